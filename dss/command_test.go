@@ -298,7 +298,7 @@ func TestCommandsStopWhenCanceled(t *testing.T) {
 func TestCmdOfRootRunsAsOwner(t *testing.T) {
 	nobody, err := user.Lookup("nobody")
 	if os.Getuid() != 0 || err != nil {
-		t.Skip("for root, where there is a user nobody: ", err)
+		t.Skip("needs root and the user nobody: ", err)
 	}
 	s := newStandIn(t, map[string]string{"getstatus": "id -u > $DSS_HOME/who"})
 	dir := filepath.Dir(s.Home)

@@ -239,7 +239,7 @@ func TestNewNodeLeaves(t *testing.T) {
 func TestOldLibrary(t *testing.T) {
 	longtest.Skip(t, "waits for elections")
 	if library(t, 1); shared.real {
-		t.Skip("a real library is as old as it is")
+		t.Skip("needs the stub library, which can act as an older release")
 	}
 	dir := t.TempDir()
 	path, err := dcfstub.BuildOld(t.Context(), dir, compilerFlags()...)

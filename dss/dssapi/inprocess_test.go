@@ -109,7 +109,7 @@ func TestPin(t *testing.T) {
 func TestOlderLibraryLacksOneCall(t *testing.T) {
 	cfg := config(t)
 	if shared.stub.Library == "" {
-		t.Skip("a real library has what it has")
+		t.Skip("needs the stub library, from which a function can be omitted")
 	}
 	cfg.Library = must[string](t)(dssstub.BuildOld(t.Context(), t.TempDir(), compilerFlags()...))
 	c := withHelper(t, cfg)

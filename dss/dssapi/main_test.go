@@ -160,7 +160,7 @@ func newServer(t testing.TB, flags ...string) (*dssstub.Server, dss.ClientConfig
 			server, err = dssstub.Start(shared.stub.Server, dir, flags, "data")
 		}
 	case shared.real.Program == "":
-		t.Skip("only a server that the test can start is killed")
+		t.Skip("needs a server that the test can kill and restart")
 	default:
 		server, dir, err = startReal("data")
 	}
@@ -185,7 +185,7 @@ func newStandby(t testing.TB) dss.ClientConfig {
 	case shared.stub.Server != "":
 		server, err = dssstub.Start(shared.stub.Server, dir, []string{"-s"}, "data")
 	case shared.real.Program == "":
-		t.Skip("a running server is no standby")
+		t.Skip("needs a server that the test can start as a standby")
 	default:
 		real := shared.real
 		if real.CM = os.Getenv("GAUSSKIT_LIBCMCLIENT"); real.CM == "" {
@@ -288,7 +288,7 @@ func children(t testing.TB) []string {
 	t.Helper()
 	paths, err := filepath.Glob("/proc/self/task/*/children")
 	if err != nil || len(paths) == 0 {
-		t.Skip("no /proc/self/task/*/children")
+		t.Skip("needs /proc/self/task/*/children")
 	}
 	var pids []string
 	for _, p := range paths {

@@ -167,7 +167,7 @@ func TestRefusedWriteFreesItsSpace(t *testing.T) {
 	c := withHelper(t, cfg)
 	eachFileOptions(t, func(t *testing.T, o fileOptions) {
 		if o.mapped {
-			longtest.Skip(t, "a new server takes seconds for its first map")
+			longtest.Skip(t, "the first mapping of a file on a new server takes seconds")
 		}
 		files, remove := o.open(t, c, "+data/f")
 		defer remove()

@@ -22,7 +22,7 @@ var imagesTo = flag.String("images", "", "write the images for the tests of exam
 //	go test ./dss/volume -run TestWriteImages -images "$PWD/examples/dssls/testdata"
 func TestWriteImages(t *testing.T) {
 	if *imagesTo == "" {
-		t.Skip("only with -images")
+		t.Skip("needs the flag -images")
 	}
 	img := writeImage(groupSpec{
 		name: "data", volumes: []int64{14, 12},
@@ -51,7 +51,7 @@ var controlTo = flag.String("control", "", "write the image for the tests of ha/
 //	go test ./dss/volume -run TestWriteControlImage -control "$PWD/ha/opengauss/testdata"
 func TestWriteControlImage(t *testing.T) {
 	if *controlTo == "" {
-		t.Skip("only with -control")
+		t.Skip("needs the flag -control")
 	}
 	img := writeImage(groupSpec{name: "data", volumes: []int64{14}, tree: []item{
 		file("pg_control", "\x01\x02\x03\x04\x05\x06\x07\x08"+strings.Repeat("\x00", 504)),

@@ -18,7 +18,7 @@ import (
 func TestRealVolume(t *testing.T) {
 	names := filepath.SplitList(os.Getenv("GAUSSKIT_DSS_VOLUMES"))
 	if len(names) == 0 {
-		t.Skip("GAUSSKIT_DSS_VOLUMES names no volumes")
+		t.Skip("GAUSSKIT_DSS_VOLUMES is not set")
 	}
 	g, err := volume.OpenFiles(names...)
 	if err != nil {

@@ -143,7 +143,7 @@ func TestMissingPatroniIsSkipped(t *testing.T) {
 
 func TestPatroni(t *testing.T) {
 	if os.Getenv("GAUSSKIT_TORTURE") == "" {
-		t.Skip("Patroni takes its time: set GAUSSKIT_TORTURE")
+		t.Skip("Patroni's failovers are slow; set GAUSSKIT_TORTURE to run them")
 	}
 	if _, err := patroniVersion(t.Context()); err != nil {
 		t.Skip(err)

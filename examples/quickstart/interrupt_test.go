@@ -200,7 +200,7 @@ func moments(random int) []int {
 }
 
 func TestInterruptLeavesNothingSimulated(t *testing.T) {
-	longtest.Skip(t, "the program is run many times")
+	longtest.Skip(t, "runs the program many times")
 	t.Parallel()
 	for _, n := range moments(4) {
 		interruptAfter(t, os.Interrupt, n, "-engine=sim", "-ttl=1s")
@@ -261,7 +261,7 @@ func TestKilledWithAFrozenManager(t *testing.T) {
 // TestInterruptWithAFrozenManager interrupts the program while a manager is frozen, and while etcd
 // is unreachable.
 func TestInterruptWithAFrozenManager(t *testing.T) {
-	longtest.Skip(t, "the program is run many times")
+	longtest.Skip(t, "runs the program many times")
 	for _, engine := range []string{engineSim, enginePostgres} {
 		for _, at := range []string{"SIGSTOP of the manager", "etcd has been unreachable since"} {
 			t.Run(engine+" "+at, func(t *testing.T) {

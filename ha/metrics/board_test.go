@@ -30,7 +30,7 @@ import (
 // TestDashboardQueriesReturnData makes a real Prometheus scrape three members. Every dashboard
 // query must return data, except the queries about failures.
 func TestDashboardQueriesReturnData(t *testing.T) {
-	longtest.Skip(t, "Prometheus collects for some seconds")
+	longtest.Skip(t, "waits several seconds for Prometheus to collect metrics")
 	program, err := exec.LookPath("prometheus")
 	if err != nil {
 		longtest.Missing(t, "prometheus is not installed")

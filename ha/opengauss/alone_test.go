@@ -14,7 +14,7 @@ import (
 // of its WAL, and keeps reporting it while its WAL receivers fail. Otherwise the only member of a
 // cluster would never be elected.
 func TestOnlyMemberFinishesRecovery(t *testing.T) {
-	longtest.Skip(t, "it observes the server many times")
+	longtest.Skip(t, "observes the server many times")
 	m := newMembers(t, 1)[0]
 	if err := m.engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartStandby}); err != nil {
 		t.Fatal(err)

@@ -90,7 +90,7 @@ func TestGapIsReportedUntilAStandbyHasItsCommits(t *testing.T) {
 // TestServerThatAdmitsNoSession replaces the server's socket with a listener that never responds,
 // while the engine's existing session stays open.
 func TestServerThatAdmitsNoSession(t *testing.T) {
-	longtest.Skip(t, "a server counts as closed after eleven seconds")
+	longtest.Skip(t, "waits 11 seconds until a server counts as closed")
 	m := newMembers(t, 2)[0]
 	if err := m.engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
 		t.Fatal(err)

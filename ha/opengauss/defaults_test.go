@@ -34,7 +34,7 @@ func (m *member) written(t *testing.T, name string) string {
 // TestNewDatabases verifies that new databases use UTF8 unless the options specify otherwise, and
 // have the same node name regardless of which member creates them.
 func TestNewDatabases(t *testing.T) {
-	longtest.Skip(t, "it creates several databases")
+	longtest.Skip(t, "creates several databases")
 	options := []struct {
 		given []string
 		utf8  bool

@@ -123,7 +123,7 @@ func TestMainStandbyIsTakenOver(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 3)
 	if !shared.simulated {
-		t.Skip("a real main standby wants a key and a user; internal/testinfra/etcdtest/sites tries that")
+		t.Skip("needs the simulator: a real main standby needs a key and a user, which internal/testinfra/etcdtest/sites covers")
 	}
 	ctx := t.Context()
 	c.pair(t)

@@ -17,7 +17,7 @@ import (
 // TestInspection verifies that the observation reports the archive queue and shows when transactions
 // are read-only by default.
 func TestInspection(t *testing.T) {
-	longtest.Skip(t, "it waits for an inspection")
+	longtest.Skip(t, "waits for an inspection")
 	ctx, m := t.Context(), newMembers(t, 2)[0]
 	if m.cfg.Parameters == nil {
 		m.cfg.Parameters = map[string]string{}
@@ -49,7 +49,7 @@ func TestInspection(t *testing.T) {
 }
 
 func TestSessionOfCMIsReported(t *testing.T) {
-	longtest.Skip(t, "it waits for inspections")
+	longtest.Skip(t, "waits for inspections")
 	ctx, m := t.Context(), newMembers(t, 2)[0]
 	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
 		t.Fatal(err)

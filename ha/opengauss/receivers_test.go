@@ -152,7 +152,7 @@ func TestFailedPromotionIsForgotten(t *testing.T) {
 	c := newMembers(t, 2)
 	c.pair(t)
 	if !shared.simulated {
-		t.Skip("a real server cannot be held up in a promotion")
+		t.Skip("needs the simulator, which can delay a promotion")
 	}
 	ctx := t.Context()
 	if err := os.WriteFile(filepath.Join(c[1].cfg.DataDir, server.SlowPromotion), []byte("1h"), 0o644); err != nil {

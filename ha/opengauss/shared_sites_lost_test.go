@@ -17,7 +17,7 @@ import (
 // cluster is then copied from the second, and the two switch roles.
 func TestSharedSiteIsLost(t *testing.T) {
 	if !realPrograms() {
-		t.Skip("there is nothing to copy on simulated storages")
+		t.Skip("needs real programs: simulated storage has no data to copy")
 	}
 	s := makeSites(t, 2)
 	lead := s.north.status("a primary of north", whole).Primary

@@ -46,7 +46,7 @@ func (c *sharers) addresses() []string {
 func makeSites(t *testing.T, members int) sites {
 	t.Helper()
 	if realPrograms() && os.Getenv("GAUSSKIT_TEST_POOL") == "" {
-		t.Skip("GAUSSKIT_TEST_POOL names no directory")
+		t.Skip("GAUSSKIT_TEST_POOL is not set")
 	}
 	base := sharedDir(t)
 	s := sites{
@@ -166,7 +166,7 @@ func TestSharedSites(t *testing.T) {
 func TestSharedCommitsWait(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	if realPrograms() {
-		t.Skip("it is about the simulated servers")
+		t.Skip("applies only to simulated servers")
 	}
 	c := newSharers(t, sharedDir(t))
 	c.simulate(1)

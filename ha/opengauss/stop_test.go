@@ -21,7 +21,7 @@ import (
 func (m *member) deafen(t *testing.T) {
 	t.Helper()
 	if !shared.simulated {
-		t.Skip("a real server does it by chance")
+		t.Skip("needs the simulator: on a real server, the fault depends on timing")
 	}
 	if err := os.WriteFile(filepath.Join(m.cfg.DataDir, server.DeafSessions), nil, 0o644); err != nil {
 		t.Fatal(err)

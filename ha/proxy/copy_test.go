@@ -30,7 +30,7 @@ func (r *countedReader) Read(b []byte) (int, error) {
 }
 
 func TestCopyThatWaitsForALockKeepsItsConnection(t *testing.T) {
-	longtest.Skip(t, "it holds a lock for several TCP timeouts")
+	longtest.Skip(t, "holds a lock for several TCP timeouts")
 	const rows = 60_000 // 60 MB, which is more than the sockets can buffer
 	s := newSite(t)
 	p := s.servers.Primary

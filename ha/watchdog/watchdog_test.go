@@ -282,7 +282,7 @@ func TestNew(t *testing.T) {
 // error, and that the "magic close" character is written to the file.
 func TestRegularFileIsRejected(t *testing.T) {
 	if !watchdog.Supported {
-		t.Skip("no devices on this system")
+		t.Skip("this system does not support watchdog devices")
 	}
 	path := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(path, nil, 0o644); err != nil {

@@ -18,7 +18,7 @@ import (
 // its PID was reused.
 func TestLastKnowsAServerByItsProcess(t *testing.T) {
 	if !postmaster.CanScan {
-		t.Skip("processes cannot be seen here")
+		t.Skip("this system does not support scanning processes")
 	}
 	dir := filepath.Join(t.TempDir(), "data")
 	if err := os.Mkdir(dir, 0o755); err != nil {

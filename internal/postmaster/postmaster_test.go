@@ -84,7 +84,7 @@ func TestClaim(t *testing.T) {
 
 func TestProcesses(t *testing.T) {
 	if !postmaster.CanScan {
-		t.Skip("processes cannot be seen here")
+		t.Skip("this system does not support scanning processes")
 	}
 	dir := t.TempDir()
 	info, err := os.Stat(dir)

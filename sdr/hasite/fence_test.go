@@ -69,7 +69,7 @@ func TestFenceSetsNoSource(t *testing.T) {
 // position that the failed primary published. Rows that the standby site never received must still
 // exist on the old site after the failover.
 func TestLossOfADeadSite(t *testing.T) {
-	longtest.Skip(t, "it waits for sessions to expire")
+	longtest.Skip(t, "waits for sessions to expire")
 	t.Parallel()
 	l, primary := related(t)
 	for _, name := range l.south.names {
@@ -177,7 +177,7 @@ func TestUnresponsiveSource(t *testing.T) {
 // before it has received north's last row and without fencing north. North must keep that row until
 // the operator confirms that north may return as the standby site.
 func TestYieldedSiteKeepsItsWrites(t *testing.T) {
-	longtest.Skip(t, "it waits for sessions to expire")
+	longtest.Skip(t, "waits for sessions to expire")
 	t.Parallel()
 	l, primary := related(t)
 	const row = "only in north"

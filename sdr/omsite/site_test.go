@@ -98,7 +98,7 @@ func (w *world) servers() (all []server) {
 
 // TestRelationLifecycle runs through the lifecycle of a relation while a client writes.
 func TestRelationLifecycle(t *testing.T) {
-	longtest.Skip(t, "openGauss's tools run some thousand times")
+	longtest.Skip(t, "runs openGauss's tools several thousand times")
 	t.Parallel()
 	w := newWorld(t)
 	if w == nil {

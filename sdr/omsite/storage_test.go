@@ -259,7 +259,7 @@ func testStorage(t *testing.T, hasCM bool) {
 	t.Helper()
 	base := os.Getenv("GAUSSKIT_TEST_POOL")
 	if _, err := os.Stat(filepath.Join(home, "bin", "dssserver")); !isReal || err != nil || base == "" {
-		t.Skip("GAUSSHOME has no real dssserver, or GAUSSKIT_TEST_POOL names no directory")
+		t.Skip("needs a real dssserver in GAUSSHOME, and GAUSSKIT_TEST_POOL")
 	}
 	lan := hostlab.New(t, 4)
 	if lan == nil {

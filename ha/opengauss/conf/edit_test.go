@@ -218,7 +218,7 @@ func TestEditHBA(t *testing.T) {
 // cannot open the lock file ignores every reload.
 func TestLockBelongsToTheServer(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("takes root")
+		t.Skip("needs root")
 	}
 	const uid, gid = 4711, 4712
 	path := filepath.Join(t.TempDir(), "postgresql.conf")

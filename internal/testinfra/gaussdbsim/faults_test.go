@@ -80,7 +80,7 @@ func TestLogLock(t *testing.T) {
 		}
 	}
 	if busy == 0 {
-		t.Skip("twenty runs of gs_ctl did not meet")
+		t.Skip("no two of the concurrent gs_ctl runs collided")
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 // TestSeeds runs the simulation as users do, without the race detector. Each seed runs in one
 // goroutine, so the detector would find nothing and would make the run ten times slower.
 func TestSeeds(t *testing.T) {
-	longtest.Skip(t, "some thousand schedules of faults")
+	longtest.Skip(t, "simulates several thousand fault schedules")
 	program := filepath.Join(t.TempDir(), "hasim")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, ".").CombinedOutput(); err != nil {
 		t.Fatalf("cannot build hasim: %v: %s", err, out)

@@ -12,7 +12,7 @@ import (
 )
 
 func TestWaysLeadToThePromotion(t *testing.T) {
-	longtest.Skip(t, "the package is built once more, with counters")
+	longtest.Skip(t, "rebuilds package ha with coverage counters")
 	var out bytes.Buffer
 	if err := count(t.Context(), "../../../..", true, &out); err != nil {
 		t.Fatal(err)
