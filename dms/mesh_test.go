@@ -173,7 +173,7 @@ func TestRebuildListsContradictions(t *testing.T) {
 		}
 	}
 	if m, found := dms.Rebuild(nil, dms.Newest); len(m.Members) > 0 || len(found) > 0 {
-		t.Errorf("nobody: %+v, %v", m, found)
+		t.Errorf("Rebuild(nil) = %+v, %v; want no members and no problems", m, found)
 	}
 	m, found := dms.Rebuild([]dms.NodeSettings{{Name: "x", Settings: dms.Settings{"ss_interconnect_url": "x"}}}, dms.Newest)
 	if len(m.Members) > 0 || !found.Has(dms.ReasonNotThreeParts) || !found.Has(dms.ReasonNotEnabled) {

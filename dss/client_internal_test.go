@@ -74,7 +74,7 @@ func FuzzFileInfo(f *testing.F) {
 			t.Errorf("% x became %v, %v", b, info, err)
 		}
 		if _, err := parseInfo("stat", "+data/f", b[:statSize-1]); err == nil {
-			t.Error("a short structure was taken")
+			t.Error("parseInfo accepts a truncated structure")
 		}
 	})
 }

@@ -30,10 +30,10 @@ func TestMend(t *testing.T) {
 			t.Errorf("%s: %q, want %q", test.name, c, test.want)
 		}
 		if after := c.Lint(now).Fatal(); len(after) > len(before)-len(repaired) {
-			t.Errorf("%s: mended %v, and %v are left of %v", test.name, repaired, after, before)
+			t.Errorf("%s: Mend fixed %v but left %v of %v", test.name, repaired, after, before)
 		}
 		if again := c.Mend(now); len(again) > 0 {
-			t.Errorf("%s: mended twice: %v", test.name, again)
+			t.Errorf("%s: a second Mend fixed %v, want nothing", test.name, again)
 		}
 	}
 }
@@ -70,7 +70,7 @@ func FuzzMend(f *testing.F) {
 		}
 		again := dss.ParseInst("f", c.String())
 		if more := again.Mend(now); len(more) > 0 {
-			t.Fatalf("%q was mended to %q, and then to %q for %v", text, c, again, more)
+			t.Fatalf("Mend changed %q to %q, and a second Mend to %q for %v", text, c, again, more)
 		}
 		if strings.Count(c.String(), "\n") != strings.Count(text, "\n") {
 			t.Fatalf("%q became %q", text, c)

@@ -106,7 +106,7 @@ func TestLintOfAPublishedGuide(t *testing.T) {
 	check(t, "mended, test build", codes(c.Lint(dss.Target{Release: release.V700RC2, TestBuild: true})), nil)
 	want := strings.NewReplacer("DISK_LOCK", "_DISK_LOCK", ", 1:", ",1:").Replace(text)
 	if c.String() != want {
-		t.Errorf("mended to %q, want %q", c, want)
+		t.Errorf("text after Mend = %q, want %q", c, want)
 	}
 }
 

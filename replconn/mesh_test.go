@@ -444,6 +444,6 @@ func TestConflictsReadAsSentences(t *testing.T) {
 	m = three(t)
 	m.Members[1].Endpoint.Port, m.Members[1].Endpoint.HeartbeatPort = 0, 0
 	if _, err = m.Settings(); strings.Count(err.Error(), "(port-range)") != 1 {
-		t.Errorf("want the one problem told once, got %v", err)
+		t.Errorf("Settings() = %v, want the port problem reported once", err)
 	}
 }

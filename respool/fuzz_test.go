@@ -40,7 +40,7 @@ func FuzzLint(f *testing.F) {
 		twice, _ := respool.Mend(once)
 		a, b := once.Sites[0].Nodes[0], twice.Sites[0].Nodes[0]
 		if a.Inst != b.Inst || a.Postgres != b.Postgres || a.HBA != b.HBA || a.Init != b.Init {
-			t.Errorf("mended twice: %+v, then %+v", a, b)
+			t.Errorf("a second Mend changed %+v to %+v", a, b)
 		}
 	})
 }

@@ -218,7 +218,7 @@ func TestMendPreservesOtherLines(t *testing.T) {
 	clean := input(pool("/srv/x"))
 	out, repaired := respool.Mend(clean)
 	if len(repaired) > 0 || print(out) != print(clean) {
-		t.Errorf("mended %s", lines(repaired))
+		t.Errorf("Mend of a clean cluster fixed %s, want no change", lines(repaired))
 	}
 	for _, sites := range [][]respool.Site{{recipeA(t)}, recipeB(t)} {
 		in := respool.Input{Release: release.V700RC2, Sites: sites}
@@ -229,7 +229,7 @@ func TestMendPreservesOtherLines(t *testing.T) {
 			t.Error("the argument was changed")
 		}
 		if len(repaired) == 0 || len(again) > 0 || print(once) != print(twice) {
-			t.Errorf("mended %d, then %s", len(repaired), lines(again))
+			t.Errorf("Mend fixed %d findings and a second Mend %s; want some, then none", len(repaired), lines(again))
 		}
 		for _, f := range respool.Lint(once).Errors() {
 			if !strings.Contains(f.Reason, "the password has fewer than 8 characters") { // only the operator can choose a new password

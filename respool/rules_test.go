@@ -388,7 +388,7 @@ func TestRules(t *testing.T) {
 					t.Errorf("shows a password: %s", f)
 				}
 				if f.Reason == "" || f.Mend == "" {
-					t.Errorf("no reason or mend: %+v", f)
+					t.Errorf("finding %+v lacks a reason or a fix", f)
 				}
 			}
 		})

@@ -105,7 +105,7 @@ func leader(t testing.TB, list []*process) *process {
 	case p := <-found:
 		return p
 	case <-time.After(patience):
-		t.Fatal("nobody leads")
+		t.Fatal("timed out waiting for a leader")
 		return nil
 	}
 }

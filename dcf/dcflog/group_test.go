@@ -73,7 +73,7 @@ func (m *machine) await(t testing.TB, what string, is func(m *machine) bool) {
 		case <-ctx.Done():
 			m.mu.Lock()
 			defer m.mu.Unlock()
-			t.Fatalf("never: %s; %d entries, notices %q", what, len(m.entries), m.notices)
+			t.Fatalf("timed out waiting for %s; %d entries, notices %q", what, len(m.entries), m.notices)
 		}
 	}
 }

@@ -145,7 +145,7 @@ func testRead(t *testing.T, members []*member) {
 			}
 			m.mu.Lock()
 			if e := m.entries[len(m.entries)-1]; e.Index != index || !bytes.Equal(e.Data, data) {
-				t.Errorf("node %d: told of entry %d with %d bytes, want %d", m.ID(), e.Index, len(e.Data), size)
+				t.Errorf("node %d reported entry %d with %d bytes, want %d", m.ID(), e.Index, len(e.Data), size)
 			}
 			m.mu.Unlock()
 		}

@@ -134,7 +134,7 @@ func TestInvalidSizingsAreRejected(t *testing.T) {
 	} {
 		_, err := lib.Memory(x.sizing)
 		if err == nil {
-			t.Errorf("%+v is taken", x.sizing)
+			t.Errorf("Memory accepts the invalid sizing %+v", x.sizing)
 			continue
 		}
 		var fields []string

@@ -123,7 +123,7 @@ func compare(t *testing.T, fsys *FS, want *model) {
 		switch {
 		case d.IsDir():
 			if !slices.Contains(want.dirs, path) {
-				t.Errorf("%s: a directory that nobody wrote", path)
+				t.Errorf("the image has the directory %s, which was not written", path)
 			}
 		case d.Type() == fs.ModeSymlink:
 			target, known := want.links[path]

@@ -201,7 +201,7 @@ func checkGoesOn(t *testing.T, events []event, steps []outcome) {
 		}
 	}
 	if away != len(memberNames()) {
-		t.Errorf("%d members say since when etcd is away", away)
+		t.Errorf("%d members report since when etcd is unreachable, want %d", away, len(memberNames()))
 	}
 }
 

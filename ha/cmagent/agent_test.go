@@ -438,7 +438,7 @@ func TestConfigIsValidated(t *testing.T) {
 		{Path: string(make([]byte, 120))},
 	} {
 		if _, err := cmagent.Listen(cfg); err == nil {
-			t.Errorf("%+v is taken", cfg)
+			t.Errorf("Listen accepts the invalid configuration %+v", cfg)
 		}
 	}
 }
@@ -491,6 +491,6 @@ func TestExpiredRequestsAreIgnored(t *testing.T) {
 		t.Error("the question is lost")
 	}
 	if s, err := h.group.Load(t.Context()); err != nil || len(s.Locks) > 0 {
-		t.Errorf("%+v, %v: a lock was taken for nobody", s, err)
+		t.Errorf("Load = %+v, %v; want no lock for the expired request", s, err)
 	}
 }

@@ -173,14 +173,14 @@ func TestGroupLimitsAreEnforced(t *testing.T) {
 		}
 	}
 	if err := g.Admit(t.Context(), cmagent.Instance{ID: 99}); err == nil {
-		t.Error("a sixty-fifth instance is taken")
+		t.Error("Admit accepts a 65th instance")
 	}
 	if err := g.Admit(t.Context(), cmagent.Instance{ID: 3, Status: 7}); err == nil {
-		t.Error("a status that stops its readers is taken")
+		t.Error("Admit accepts an unknown status")
 	}
 	for _, name := range []string{"", strings.Repeat("x", 32), "a\x00b"} {
 		if _, err := cmagent.NewGroup(newStore(t), "c", name); err == nil {
-			t.Errorf("resource %q is taken", name)
+			t.Errorf("NewGroup accepts the invalid resource %q", name)
 		}
 		if code, _ := g.Lock(t.Context(), name, 3); code != cmagent.CodeCannot {
 			t.Errorf("lock %q: %v", name, code)
@@ -276,7 +276,7 @@ func TestDelayedTransferHasNoEffect(t *testing.T) {
 			t.Fatalf("Owner after the timeout = %v, %v, %v; want 6001 and CodeDone", owner, code, err)
 		}
 		if _, err := store.Store.Commit(t.Context(), store.held[0]); !errors.Is(err, dcs.ErrConflict) {
-			t.Errorf("a transfer came after its owner was told that it has the lock: %v", err)
+			t.Errorf("commit of the delayed transfer = %v, want ErrConflict", err)
 		}
 	}
 }

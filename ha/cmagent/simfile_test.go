@@ -105,7 +105,7 @@ func TestInvalidSimFiles(t *testing.T) {
 		}
 	}
 	if err := simFile(t, "REFORMER_ID=0\nBITMAP_ONLINE=1\n").Join(64); err == nil {
-		t.Error("instance 64 is taken")
+		t.Error("Join accepts instance 64, want at most 63")
 	}
 }
 

@@ -105,7 +105,7 @@ func TestReadAndWriteAuthorization(t *testing.T) {
 				}
 			}
 			if n := l.log.FilterMessage("rejected an HTTP request").Len(); n < 5 || n > 12 {
-				l.Errorf("%d lines about requests that were turned away", n)
+				l.Errorf("the log has %d lines about rejected requests, want 5 to 12", n)
 			}
 			for _, e := range l.log.All() {
 				if text := fmt.Sprint(e); strings.Contains(text, operatorToken) || strings.Contains(text, readerToken) {

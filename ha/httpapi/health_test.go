@@ -84,7 +84,7 @@ func TestOnePrimaryAtATime(t *testing.T) {
 					break
 				}
 				if asked > 60000 {
-					l.Fatalf("nobody takes over from %v", old)
+					l.Fatalf("no member took over from %v", old)
 				}
 				<-time.After(time.Millisecond)
 			}

@@ -111,7 +111,7 @@ func TestDescriptionHasAllPaths(t *testing.T) {
 	}
 	for _, p := range reported {
 		if !slices.Contains(there, p) {
-			t.Errorf("%s has %s, which nobody serves", description, p)
+			t.Errorf("%s describes %s, which has no handler", description, p)
 		}
 	}
 }

@@ -60,7 +60,7 @@ func TestUnknownSiteValuesAreOmitted(t *testing.T) {
 		}
 	}
 	if _, ok := got["gausskit_sites_rto_seconds"]; ok {
-		t.Error("an RTO that is not known is told")
+		t.Error("gausskit_sites_rto_seconds is reported although the RTO is unknown")
 	}
 
 	s.Sites[0] = sdr.Seen{State: sdr.State{Cluster: "north"}, Unseen: "no route"}

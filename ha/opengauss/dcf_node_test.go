@@ -91,7 +91,7 @@ func (g *managed) status(what string, is func(ha.ClusterStatus) bool) ha.Cluster
 	for _, m := range last.Members {
 		g.t.Logf("%s: alive %v, %s, running %v, writable %v, %+v, %s", m.Name, m.Alive, m.Status.State, m.Status.Running, m.Status.Writable, m.Status.Group, m.Status.Problem)
 	}
-	g.t.Fatalf("waited in vain for %s: primary %q, writable %v, group %+v", what, last.Primary, last.Writable, last.Group)
+	g.t.Fatalf("timed out waiting for %s: primary %q, writable %v, group %+v", what, last.Primary, last.Writable, last.Group)
 	return last
 }
 

@@ -135,7 +135,7 @@ func TestDCFGroup(t *testing.T) {
 		return len(all) == 2 && all[0].PeerFlush == all[0].Flush && all[1].PeerFlush == all[1].Flush && all[0].PeerNode == dcf.RoleFollower
 	})
 	if err := c[next].engine.SetSync(ctx, ha.SyncSet{}); err == nil {
-		t.Error("a synchronous set is taken")
+		t.Error("SetSync succeeds under DCF, want an error")
 	}
 	if err := c[next].engine.Promote(ctx, ha.PromoteSpec{Term: 2}); err != nil {
 		t.Fatal(err)
@@ -181,7 +181,7 @@ func TestDCFMinority(t *testing.T) {
 		t.Errorf("survivor: %+v, %v", g, err)
 	}
 	if err := e.SetRunMode(ctx, ha.RunMinority, 0); err == nil {
-		t.Error("minority of no votes is taken")
+		t.Error("SetRunMode accepts minority mode with 0 votes")
 	}
 	if err := e.SetRunMode(ctx, ha.RunMinority, 1); err != nil {
 		t.Fatal(err)

@@ -43,7 +43,7 @@ func TestConnLockFile(t *testing.T) {
 		}
 	}
 	if _, err := (opengauss.ConnLock{Mode: opengauss.ConnOnly}).MarshalBinary(); err == nil {
-		t.Error("a lock on nobody is written")
+		t.Error("MarshalBinary accepts ConnOnly without a host")
 	}
 }
 

@@ -147,7 +147,7 @@ func TestNativeSwitchoverNeedsAnUpstream(t *testing.T) {
 		t.Errorf("switchover: %v", err)
 	}
 	if err := n.Failover(ctx, 0); err == nil {
-		t.Error("term 0 is taken")
+		t.Error("Failover accepts term 0")
 	}
 	ended, cancel := context.WithCancel(ctx)
 	cancel()

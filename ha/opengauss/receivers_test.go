@@ -184,7 +184,7 @@ func TestEndOfTheStreamIsReported(t *testing.T) {
 		return o
 	}
 	if o := observe(); o.Watched || o.Alarm != 0 {
-		t.Errorf("nobody listens, and the stream is said to be watched: %+v", o)
+		t.Errorf("observation without a listener = %+v, want the stream not watched and no alarm", o)
 	}
 	listening, stop := context.WithCancel(t.Context())
 	defer stop()
@@ -202,7 +202,7 @@ func TestEndOfTheStreamIsReported(t *testing.T) {
 	case <-poke:
 		t.Logf("told after %v", time.Since(began))
 	case <-time.After(limit):
-		t.Fatal("the receiver has ended, and nobody was told")
+		t.Fatal("no notification after the receiver exited")
 	}
 	await(t, "the end of the stream", func() bool { return !observe().Streaming })
 	if o := observe(); o.Silent == 0 || o.Silent > time.Since(began) {

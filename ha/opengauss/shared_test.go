@@ -35,7 +35,7 @@ func (c *sharers) status(what string, is func(ha.ClusterStatus) bool) ha.Cluster
 	for _, m := range last.Members {
 		c.t.Logf("%s: alive %v, %s, running %v, writable %v, %+v, %s", m.Name, m.Alive, m.Status.State, m.Status.Running, m.Status.Writable, m.Status.Storage, m.Status.Problem)
 	}
-	c.t.Fatalf("waited in vain for %s: primary %q, writable %v", what, last.Primary, last.Writable)
+	c.t.Fatalf("timed out waiting for %s: primary %q, writable %v", what, last.Primary, last.Writable)
 	return last
 }
 

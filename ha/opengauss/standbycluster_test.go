@@ -147,7 +147,7 @@ func (s *site) until(what string, is func(ha.ClusterStatus) bool) {
 	for _, m := range last.Members {
 		s.Logf("%s: alive %v, %v, %+v", m.Name, m.Alive, m.Role, m.Status)
 	}
-	s.Fatalf("%s: waited in vain for %s: %+v", s.name, what, last.Source)
+	s.Fatalf("%s: timed out waiting for %s: %+v", s.name, what, last.Source)
 }
 
 // follows waits until the site is a complete standby cluster whose main standby is not the given
@@ -250,7 +250,7 @@ func TestStandbyCluster(t *testing.T) {
 	main := b.follows("")
 	a.reaches(b)
 	if names := a.members[a.primary()].senders(a.ctx, t); !slices.Contains(names, "standby.south."+string(main)+" Async") {
-		t.Errorf("who streams: %q", names)
+		t.Errorf("WAL senders = %q, want the main standby %s as an asynchronous one", names, main)
 	}
 	if err := b.members[main].Write(a.ctx, "refused"); err == nil {
 		t.Error("a main standby accepts writes")

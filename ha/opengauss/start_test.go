@@ -58,7 +58,7 @@ func TestMemberWithoutPeers(t *testing.T) {
 		t.Error(err)
 	}
 	if err := e.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m-2"}}); err == nil {
-		t.Error("commits of a normal server wait for nobody, and a set was accepted")
+		t.Error("SetSync accepts a set on a server without peers, whose commits never wait")
 	}
 	if err := e.Promote(ctx, ha.PromoteSpec{Term: 2}); err != nil {
 		t.Error(err)

@@ -188,7 +188,7 @@ func TestArgumentsThatAreRefused(t *testing.T) {
 	}
 	for _, dir := range []string{"data", "/opt/$x", "/opt/a;b", "/opt/a\nb"} {
 		if _, err := opengauss.NewTool(opengauss.ToolConfig{DataDir: dir, Run: (&script{t: t}).run}); err == nil {
-			t.Errorf("data directory %q is taken", dir)
+			t.Errorf("NewTool accepts the data directory %q", dir)
 		}
 	}
 }

@@ -249,7 +249,7 @@ func TestUnstoppableDeviceIsFed(t *testing.T) {
 				before = fed()
 				<-time.After(2 * time.Second)
 				if fed() != before {
-					t.Error("somebody else feeds an armed device")
+					t.Error("the device is still fed in the background after it was armed again")
 				}
 				if err := dev.Close(); err != nil || d.open {
 					t.Errorf("Close() = %v with the device open: %v; want it closed", err, d.open)

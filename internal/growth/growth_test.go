@@ -56,7 +56,7 @@ func TestStopEndsTheWatch(t *testing.T) {
 		stopped := false
 		ctx, stop := growth.Watch(t.Context(), dir, time.Minute, func(growth.Size) {
 			if stopped {
-				t.Error("told after the stop")
+				t.Error("the callback ran after the stop")
 			}
 		})
 		stop()

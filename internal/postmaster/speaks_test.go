@@ -87,7 +87,7 @@ func TestExitOfASilentReceiver(t *testing.T) {
 		close(gone)
 		<-s.Ends()
 		if got := s.Silence(); got < silent || got > silent+30*time.Second {
-			t.Errorf("silent for %v, and %v is told", silent, got)
+			t.Errorf("Silence() = %v, want %v or up to 30s more", got, silent)
 		}
 	}
 }

@@ -103,7 +103,7 @@ func TestTraceID(t *testing.T) {
 	}
 	at, ok := id.Time()
 	if want := "2023-07-27 01:49:19"; !ok || at.Format(time.DateTime) != want || id.Node() != "08:00:27:16:c9:6f" {
-		t.Errorf("it tells %v and %s, want %s and 08:00:27:16:c9:6f", at, id.Node(), want)
+		t.Errorf("the ID has time %v and node %s, want %s and 08:00:27:16:c9:6f", at, id.Node(), want)
 	}
 	back := gssdr.NewTraceID(at, [6]byte(id[10:]), 0x12b2)
 	if back != id {
@@ -116,7 +116,7 @@ func TestTraceID(t *testing.T) {
 	}
 	random, _ := gssdr.ParseTraceID("cd7eef1a2c1f41ee92b208002716c96f") // version 4
 	if at, ok := random.Time(); ok || random.Node() != "" {
-		t.Errorf("an id by chance tells %v and %s", at, random.Node())
+		t.Errorf("a random ID has time %v and node %s, want neither", at, random.Node())
 	}
 }
 

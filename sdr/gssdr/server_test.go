@@ -142,7 +142,7 @@ func TestHBA(t *testing.T) {
 	theirs := "host all omm 192.168.56.50/32 trust\nhost replication omm 192.168.56.50/32 trust\nhost all all 192.168.56.50/32 sha256\nhost replication all 192.168.0.0/16 sha256\n"
 	h = conf.ParseHBA("pg_hba.conf", first+trust+another+theirs+b+a)
 	if _, guarded := gssdr.Decides(h); guarded {
-		t.Error("a trust line comes first, and nobody noticed")
+		t.Error("Decides reports the file as guarded, although a trust line comes first")
 	}
 	reject := strings.ReplaceAll(a+b, "sha256", "reject")
 	for range 2 {
@@ -155,7 +155,7 @@ func TestHBA(t *testing.T) {
 		t.Errorf("let in again: %v\n%s", err, h)
 	}
 	if err := r.Admit(h, ""); !errors.Is(err, gssdr.ErrInvalid) {
-		t.Errorf("nobody let in: %v", err)
+		t.Errorf("Admit without a user = %v, want ErrInvalid", err)
 	}
 	for _, rule := range r.RewindRules("omm") {
 		if err := h.Set(rule); err != nil {

@@ -162,7 +162,7 @@ func TestKilledTasksAreResumedOrUndone(t *testing.T) {
 			from, to = to, from
 		}
 		if backs == 0 {
-			t.Error("never taken back")
+			t.Error("no killed task was undone, want at least one")
 		}
 		l.has(l.there(), w.end())
 	})

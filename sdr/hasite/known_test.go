@@ -86,7 +86,7 @@ func TestServersAreReplaced(t *testing.T) {
 		l.replace(l.north)
 		l.replace(l.south)
 		if st := sdr.Query(t.Context(), l.north, l.south); !slices.ContainsFunc(st.Alarms, func(a string) bool { return strings.HasPrefix(a, "north does not know the servers of south at ") }) {
-			t.Errorf("the sites do not know each other's servers, and nobody is told: %+v", st)
+			t.Errorf("status = %+v, want an alarm that north does not know the servers of south", st)
 		}
 		if asked := l.run(sdr.Start(l.north, l.south)); len(asked) != 0 {
 			t.Errorf("nothing is replaced, and it asked %q", asked)

@@ -168,7 +168,7 @@ func (w *fake) confirm(_ context.Context, question string) (bool, error) {
 	case strings.Contains(question, "protected"):
 		w.array.copies, w.array.from = true, map[string]string{"north": "south", "south": "north"}[site[0]]
 	default:
-		w.t.Errorf("nobody knows what to do: %s", question)
+		w.t.Errorf("unexpected question about the storage array: %s", question)
 	}
 	return true, nil
 }
@@ -327,7 +327,7 @@ func (m *fakeCM) dual(w *fake, site string, args []string) plan.Result {
 		_, *at[args[2]], _ = strings.Cut(args[4], "=")
 	case "reload":
 		if !m.runs {
-			w.t.Error("CM is told to read its files, and does not run")
+			w.t.Error("CM was asked to reload its files while it is not running")
 		}
 	case "list":
 		return m.list(w, site, doubleMode, *at[args[2]])

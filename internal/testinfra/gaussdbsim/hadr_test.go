@@ -173,7 +173,7 @@ func TestMainStandbyAuthentication(t *testing.T) {
 	}
 	hba(t, primary, "host replication nobody 10.1.2.3/32 trust\n")
 	if out := files("Wrong_123"); out.Exit != 0 {
-		t.Errorf("trust for somebody else lets nobody in: %+v", out)
+		t.Errorf("a trust rule for another user and address does not admit the login: %+v", out)
 	}
 	hba(t, primary, "host replication nobody 10.1.2.3/32 reject\n")
 	s.Must(main, "gs_ctl", "restart", "-D", main.Dir, "-m", "immediate", "-M", "hadr_main_standby")

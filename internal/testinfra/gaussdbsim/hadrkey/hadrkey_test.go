@@ -27,7 +27,7 @@ func TestKnownKeys(t *testing.T) {
 	}
 	r[3]++
 	if _, err := hadrkey.Decrypt(c, r, value); err == nil {
-		t.Error("a damaged file was taken")
+		t.Error("Decrypt accepts a damaged key file")
 	}
 }
 

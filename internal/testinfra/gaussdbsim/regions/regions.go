@@ -361,7 +361,7 @@ func (c *Cluster) Eventually(what string, holds func() bool) {
 			for _, m := range c.Members {
 				all = append(all, m.Name+": "+c.Role(m))
 			}
-			c.t.Fatalf("%s: not in time: %s\n%s", c.Name, what, strings.Join(all, "\n"))
+			c.t.Fatalf("%s: timed out waiting for %s\n%s", c.Name, what, strings.Join(all, "\n"))
 		}
 	}
 }
