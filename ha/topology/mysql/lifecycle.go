@@ -143,10 +143,14 @@ func (d *Driver) Rejoin(ctx context.Context, m, parent topology.Member) error {
 }
 
 // Rebuild replaces the member's data with a copy of parent. After a clone, the server must be
-// restarted: by its supervisor, such as systemd, or else by Config.StartCommand.
+// restarted: by its supervisor, such as systemd, or else by Config.StartCommand. A parent that lacks
+// the file of a tablespace is not copied.
 func (d *Driver) Rebuild(ctx context.Context, m, parent topology.Member) error {
 	if !d.Supports(topology.OpRebuild, m) {
 		return describe("rebuild", m, fmt.Errorf("%w: a rebuild needs GTIDs, and either MySQL 8.0.17 or later or a rebuild command", errors.ErrUnsupported))
+	}
+	if err := d.checkDonor(ctx, parent); err != nil {
+		return describe("rebuild", m, err)
 	}
 	if d.canRun(d.config.RebuildCommand) {
 		return d.rebuildByCommand(ctx, m, parent)

@@ -53,6 +53,21 @@ cp -pRL "$data/." "$old" || { rm -rf "$old"; [ -z "$was_running" ] || start "$2"
 ctl build -b full -M "$1" -t 86400`
 )
 
+// checkSourceScript fails if a tablespace has no files, as when its volume is not mounted.
+const checkSourceScript = `for link in "$data"/pg_tblspc/*; do
+	[ -L "$link" ] || continue
+	set -- "$link"/PG_*
+	[ -d "$1" ] || fail "the tablespace in $(readlink "$link") has no files, and the member may have the only copy; mount the volume or restore the files"
+done`
+
+// checkSource returns an error if a build from parent would delete a tablespace without replacing it.
+func (d *Driver) checkSource(ctx context.Context, parent topology.Member) error {
+	if _, err := pgsql.Script(ctx, d.hosts, parent, checkSourceScript, nil); err != nil {
+		return fmt.Errorf("check the files of %s: %w", parent.Address, err)
+	}
+	return nil
+}
+
 func (d *Driver) run(ctx context.Context, m topology.Member, script string, args ...string) (string, error) {
 	if m.Group != nil || m.Role == topology.MainStandby {
 		return "", fmt.Errorf("%w: the server is a group member or a main standby", errors.ErrUnsupported)
@@ -136,6 +151,9 @@ func (d *Driver) rejoin(ctx context.Context, m, parent topology.Member) error {
 	if err := d.settle(ctx, m, parent); !errors.Is(err, topology.ErrNeedsRebuild) {
 		return err
 	}
+	if err := d.checkSource(ctx, parent); err != nil {
+		return err
+	}
 	_, err = d.run(ctx, m, pgsql.SaveWAL(pgsql.SavedWALSize)+rewindScript, mode)
 	if script, ok := errors.AsType[*pgsql.ScriptError](err); ok && script.Exit == exitNoRewind {
 		return fmt.Errorf("%w: %s", topology.ErrNeedsRebuild, script.Output)
@@ -150,6 +168,9 @@ func (d *Driver) rejoin(ctx context.Context, m, parent topology.Member) error {
 // DATADIR.gausskit-old-TIME, so the parent directory must be writable and have room for it.
 func (d *Driver) Rebuild(ctx context.Context, m, parent topology.Member) error {
 	mode, err := d.below(ctx, m, parent)
+	if err == nil {
+		err = d.checkSource(ctx, parent)
+	}
 	if err == nil {
 		_, err = d.run(ctx, m, rebuildScript, mode, modeOf(m))
 	}

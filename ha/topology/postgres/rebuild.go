@@ -114,8 +114,12 @@ follow`
 // Rebuild implements [topology.Lifecycle] with pg_basebackup. The server is stopped only when the
 // copy is complete, so a failed copy changes nothing. The old data directory, tablespaces and WAL
 // are kept in directories named gausskit-old-TIME, and their volumes need room for a second copy.
+// A parent that lacks data files is not copied.
 func (d *Driver) Rebuild(ctx context.Context, m, parent topology.Member) error {
 	src, err := d.prepare(ctx, m, parent)
+	if err == nil {
+		err = d.checkSource(ctx, parent)
+	}
 	if err == nil {
 		_, err = d.run(ctx, m, rebuildScript, src.password+src.settings, append([]string{src.major, src.conninfo}, src.tablespaces...)...)
 	}

@@ -10,6 +10,7 @@ import (
 	"math"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/internal/pgsql"
@@ -62,7 +63,7 @@ follow`
 
 // Rejoin implements [topology.Lifecycle]. If the member has diverged, up to 1 GiB of the WAL after
 // the fork is copied to DATADIR.gausskit-wal-TIME before pg_rewind runs. The latest five copies are
-// kept. The member keeps its own configuration files.
+// kept. The member keeps its own configuration files. No rewind runs if parent lacks data files.
 func (d *Driver) Rejoin(ctx context.Context, m, parent topology.Member) error {
 	err := d.rejoin(ctx, m, parent)
 	if errors.Is(err, errDiverged) {
@@ -78,8 +79,14 @@ func (d *Driver) rejoin(ctx context.Context, m, parent topology.Member) error {
 	if err != nil {
 		return err
 	}
-	if d.follows(ctx, m, parent, src) {
+	running, follows := d.follows(ctx, m, parent, src)
+	if follows {
 		return d.settle(ctx, m, parent, src)
+	}
+	// A refusal must leave a running server as it is. A stopped one may need no rewind, and then no check.
+	checkSource := sync.OnceValue(func() error { return d.checkSource(ctx, parent) })
+	if running && checkSource() != nil {
+		return checkSource()
 	}
 	text, err := d.run(ctx, m, stopScript, "", append([]string{src.major}, src.tablespaces...)...)
 	if err != nil {
@@ -95,7 +102,7 @@ func (d *Driver) rejoin(ctx context.Context, m, parent topology.Member) error {
 	}
 	if c.stoppedBeforeFork(src.member.Received) {
 		_, err = d.run(ctx, m, "keep; follow", src.settings)
-	} else {
+	} else if err = checkSource(); err == nil {
 		_, err = d.run(ctx, m, pgsql.SaveWAL(d.savedWALSize)+rewindScript, src.password+src.settings, src.conninfo, strconv.FormatUint(uint64(fork), 10))
 	}
 	if script, ok := errors.AsType[*pgsql.ScriptError](err); ok && script.Exit == exitNoRewind {
@@ -109,12 +116,12 @@ func (d *Driver) rejoin(ctx context.Context, m, parent topology.Member) error {
 	return d.settle(ctx, m, parent, src)
 }
 
-// follows reports whether a member already streams from parent.
-func (d *Driver) follows(ctx context.Context, m, parent topology.Member, src source) bool {
+// follows reports whether a member is running, and whether it already streams from parent.
+func (d *Driver) follows(ctx context.Context, m, parent topology.Member, src source) (running, follows bool) {
 	ctx, cancel := context.WithTimeout(ctx, topology.DefaultTimeout)
 	defer cancel()
 	now, err := d.Probe(ctx, m.Address)
-	return err == nil && now.Receiving() && now.Upstream.Address == parent.Address && now.Received.Timeline == src.member.Received.Timeline
+	return err == nil, err == nil && now.Receiving() && now.Upstream.Address == parent.Address && now.Received.Timeline == src.member.Received.Timeline
 }
 
 // control is the output of pg_controldata.

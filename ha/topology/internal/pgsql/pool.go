@@ -224,7 +224,21 @@ func (p *Pool) Config(address string) (*pgconn.Config, error) {
 
 // Connect opens a connection that the caller closes.
 func (p *Pool) Connect(ctx context.Context, address string) (*Conn, error) {
+	return p.ConnectTo(ctx, address, "")
+}
+
+// RefusesLogin reports whether a server has rejected a login, or has no free connection slot.
+func RefusesLogin(err error) bool {
+	_, full := errors.AsType[serverFull](err)
+	return full || topology.FailureOf(err) == topology.Denied
+}
+
+// ConnectTo is like Connect for the given database, or for the default one if the name is empty.
+func (p *Pool) ConnectTo(ctx context.Context, address, database string) (*Conn, error) {
 	cfg, err := p.Config(address)
+	if err == nil && database != "" {
+		cfg.Database = database
+	}
 	if err == nil && p.Configure != nil {
 		err = p.Configure(cfg)
 	}
