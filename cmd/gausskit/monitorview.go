@@ -161,8 +161,13 @@ func (p *program) writePrediction(f *recovery.Plan) {
 	if f.NoLoss && !f.Unfenced {
 		facts = append(facts, "no acknowledged commit would be lost")
 	}
-	if !f.CommitsBlocked {
+	allowsWrites := slices.ContainsFunc(f.Steps, func(s recovery.Step) bool { return s.Action == recovery.ActWritable })
+	switch {
+	case f.CommitsBlocked:
+	case allowsWrites:
 		facts = append(facts, "commits would resume")
+	default:
+		facts = append(facts, "it would stay read-only until a hook or an operator allows writes")
 	}
 	if len(f.Alternatives) > 0 {
 		facts = append(facts, "if "+strings.Join(f.Alternatives, " or ")+" has received more by then, it is promoted instead")

@@ -174,7 +174,11 @@ func (p *planner) resolve() bool {
 // or the database itself, controls.
 func (p *planner) unmanaged() bool {
 	if manager := p.Snapshot.Manager; manager != "" {
-		p.refuse("the cluster is managed by %s; use that manager's commands", manager)
+		leftovers := ""
+		if manager == topology.Patroni {
+			leftovers = ", or, if Patroni has been removed, rename postgresql.base.conf on every member and update the include line in postgresql.conf"
+		}
+		p.refuse("the cluster is managed by %s; use that manager's commands%s", manager, leftovers)
 	}
 	for _, m := range p.where(func(m *topology.Member) bool { return m.Group != nil }) {
 		if p.Request.Operation.ChangesPrimary() || p.Request.Member == m.Address {
