@@ -93,3 +93,29 @@ func TestShowsOnlyTheStepThatIsStillRunning(t *testing.T) {
 		}
 	})
 }
+
+func TestIntermediateClustersAreSelectedSeparately(t *testing.T) {
+	for name, c := range map[string]struct {
+		recovery monitor.Recovery
+		parent   string // of db2:1, after db1:1 has failed
+	}{
+		"by default as for failovers": {monitor.Recovery{Clusters: []string{"db"}}, "db0:1"},
+		"only for failovers":          {monitor.Recovery{Clusters: []string{"db"}, IntermediateClusters: []string{"other"}}, "db1:1"},
+		"only for intermediates":      {monitor.Recovery{IntermediateClusters: []string{"d."}}, "db0:1"},
+	} {
+		inVirtualTime(t, func(b *bench) {
+			b.settings.Clusters[0].Recover, b.settings.Recovery = false, c.recovery
+			b.edit("db2:1", func(s *server) { s.parent = "db1:1" })
+			b.start(b.store)
+			b.fail("db1:1", topology.Refused)
+			pass(30 * time.Second)
+			cluster := b.show()
+			if got := cluster.Snapshot.Member("db2:1").Parent; got != c.parent {
+				b.t.Errorf("%s: db2:1 follows %s, want %s", name, got, c.parent)
+			}
+			if want := len(c.recovery.Clusters) > 0; cluster.Recovery != want {
+				b.t.Errorf("%s: automatic failover is enabled: %v, want %v", name, cluster.Recovery, want)
+			}
+		})
+	}
+}

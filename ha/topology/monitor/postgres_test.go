@@ -4,16 +4,22 @@
 package monitor_test
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"flag"
+	"slices"
+	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/monitor"
 	"github.com/gausskit/gausskit/ha/topology/postgres"
+	"github.com/gausskit/gausskit/ha/topology/recovery"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/monitortest"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
@@ -107,6 +113,50 @@ func TestAsynchronousPostgreSQLPrimaryRestartsFenced(t *testing.T) {
 	if _, err := p.Try(t.Context(), "INSERT INTO t VALUES (1)"); err == nil {
 		t.Error("the former primary acknowledged a write after its restart")
 	}
+}
+
+// The standby can no longer log in, and misses more than 2 MB of WAL.
+func TestLossLimitOnPostgreSQL(t *testing.T) {
+	longtest.Skip(t, "starts two servers")
+	c := pgtest.New(t)
+	p, s1 := c.Primary, c.Standby("s1", c.Primary)
+	p.SQL("CREATE TABLE t AS SELECT 1 AS n")
+	s1.Await("SELECT count(*) FROM t", "1")
+	driver := postgres.New(postgres.Config{Credentials: c.Credentials(), Hosts: c.Hosts()})
+	t.Cleanup(func() { _ = driver.Close() }) // only closes connections
+	m := monitortest.Start(t, monitor.Config{Drivers: []topology.Driver{driver}, Settings: monitor.Settings{Clusters: []monitor.ClusterSettings{
+		{Name: "db", Seeds: []string{p.Address, s1.Address}, Recover: true, MaxLoss: recovery.LossLimit{Time: time.Hour}},
+	}}})
+	refusal := func(v monitor.Cluster) string { return cmp.Or(v.Failover, &recovery.Plan{Refusal: "no plan"}).Refusal }
+	monitortest.AwaitCluster(t, m, "db", "a possible failover", func(v monitor.Cluster) bool { return v.Up == 2 && refusal(v) == "" })
+
+	s1.Set("primary_conninfo", s1.SQL("SHOW primary_conninfo")+" password=changed")
+	p.Await("SELECT count(*) FROM pg_stat_replication", "0")
+	p.SQL("INSERT INTO t SELECT generate_series(1, 40000)")
+	monitortest.AwaitCluster(t, m, "db", "the announcement of a refusal", func(v monitor.Cluster) bool {
+		announced := slices.ContainsFunc(v.Problems, func(p topology.Problem) bool { return p.Code == topology.FailoverBlocked })
+		return announced && strings.Contains(refusal(v), "maxLoss.bytes")
+	})
+	p.Kill()
+	monitortest.AwaitCluster(t, m, "db", "the refusal", func(v monitor.Cluster) bool { return strings.Contains(v.Blocked, "maxLoss.bytes") })
+
+	client, request := m.As("dba"), recovery.Request{Operation: recovery.Failover}
+	if _, err := client.Start(t.Context(), "db", request, ""); !errors.Is(err, monitor.ErrRefused) {
+		t.Fatalf("a failover without force returned %v, want a refusal", err)
+	}
+	if got := s1.SQL("SELECT pg_is_in_recovery()"); got != "t" {
+		t.Fatal("the standby was promoted without force")
+	}
+	request.Force = true
+	id, err := client.Start(t.Context(), "db", request, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	record, err := client.Await(t.Context(), id, nil)
+	if err != nil || record.Outcome != recovery.Done || !strings.Contains(strings.Join(record.Plan.Risks, " "), "lacks at least") {
+		t.Fatalf("the forced failover returned %+v (%v), want a success that states the loss", record, err)
+	}
+	s1.Await("SELECT count(*) FROM t WHERE NOT pg_is_in_recovery()", "1")
 }
 
 func TestRandomFaults(t *testing.T) {

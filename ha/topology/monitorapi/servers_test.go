@@ -114,6 +114,15 @@ func TestLegacyOperationsOnMySQL(t *testing.T) {
 		b.legacy("GET /api/move-gtid/"+slashed(z)+"/"+slashed(a), "Details.MasterKey.Port", portOf(a))
 		b.legacy("GET /api/move-up/"+slashed(a), "Code", "ERROR")
 		b.legacy("GET /api/move-up/"+slashed(z), "Details.MasterKey.Port", portOf(p))
+		b.legacy("GET /api/move-below-gtid/"+slashed(z)+"/"+slashed(a), "Details.MasterKey.Port", portOf(a))
+		b.legacy("GET /api/move-up-replicas/"+slashed(a), "Details.*.Key.Port", portOf(z))
+		b.legacy("GET /api/restart-replica/"+slashed(z), "Details.Slave_IO_Running", "true", "Details.MasterKey.Port", portOf(p))
+		b.legacy("GET /api/tag/"+slashed(a)+"/osc/false", "Code", "OK")
+		b.legacy("GET /api/tagged?tag=osc", "*.Port", portOf(a))
+		b.legacy("GET /api/tag-value/"+slashed(a)+"/osc", "", "false")
+		b.legacy("GET /api/cluster-osc-replicas/shop", "*.Key.Port", portOf(z))
+		b.legacy("GET /api/set-cluster-alias/shop?alias=store", "Code", "OK")
+		b.legacy("GET /api/topology-tags/store", "Code", "OK")
 		b.legacy("GET /api/relocate/"+slashed(z)+"/"+slashed(a), "Details.MasterKey.Port", portOf(a))
 		b.legacy("GET /api/relocate-replicas/"+slashed(a)+"/"+slashed(p), "Details.*.Key.Port", portOf(z))
 		b.awaitTree(p, 2)
@@ -123,12 +132,15 @@ func TestLegacyOperationsOnMySQL(t *testing.T) {
 
 		c.Servers[1].Kill()
 		b.await("shop", "a dead primary", func(c monitor.Cluster) bool { return c.Worst == topology.DeadPrimary })
+		b.legacy("GET /api/audit-failure-detection/alias/store", "0.AnalysisEntry.AnalyzedInstanceKey.Port", portOf(a))
+		b.legacy("GET /api/disable-global-recoveries", "Details", "disabled") // a recovery on request still runs
 		for range 2 {
 			b.legacy("GET /api/recover/"+slashed(a)+"/"+slashed(z), "Details.Port", portOf(z))
 		}
 		c.Servers[2].Exec("INSERT INTO app.ledger VALUES (1)")
 		b.legacy("GET /api/audit-recovery/alias/shop", "*.IsSuccessful", "true true", "*.AnalysisEntry.AnalyzedInstanceKey.Port", portOf(a)+" "+portOf(p))
-		b.legacy("GET /api/ack-recovery/cluster/shop?comment=seen", "Code", "OK")
+		b.legacy("GET /api/ack-all-recoveries?comment=seen", "Code", "OK")
 		b.legacy("GET /api/audit-recovery?unacknowledged=true", "", "[]")
+		b.legacy("GET /api/ack-recovery/cluster/shop?comment=seen", "Code", "OK")
 	})
 }
