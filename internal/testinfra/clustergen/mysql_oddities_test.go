@@ -25,11 +25,7 @@ func doMySQL(apply func(c *mysqlCluster, s *server)) func(cluster, int) func() e
 }
 
 func mysqlOddities(f mysqltest.Flavor) []oddity {
-	all := slices.Concat(mysqlClusterOddities(f), mysqlLayoutOddities(), mysqlReplicaOddities())
-	if f == mysqltest.MariaDB {
-		all = append(all, oddity{name: "newer-version", onReplica: true})
-	}
-	return all
+	return slices.Concat(mysqlClusterOddities(f), mysqlLayoutOddities(), mysqlReplicaOddities())
 }
 
 // mysqlClusterOddities need all replicas to be working, so they come first.
@@ -66,6 +62,8 @@ func mysqlClusterOddities(f mysqltest.Flavor) []oddity {
 func mysqlLayoutOddities() []oddity {
 	return []oddity{
 		{name: "report-host", onReplica: true},
+		// MariaDB only reports a newer version. MySQL runs from $GAUSSKIT_NEWER_MYSQL_HOME, if that is set.
+		{name: "newer-version", onReplica: true},
 		{name: "co-primary", onReplica: true, apply: doMySQL(func(c *mysqlCluster, s *server) {
 			primary := c.members[0]
 			if c.Flavor == mysqltest.MariaDB {

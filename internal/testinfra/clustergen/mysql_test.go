@@ -7,6 +7,7 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -84,12 +85,16 @@ func startMySQL(t *testing.T, f mysqltest.Flavor, l layout) *mysqlCluster {
 		o.Parents = append(o.Parents, -1)
 	}
 	for name, option := range map[string]string{
-		"writable-at-start": "--read-only=OFF", "no-log-updates": "--log-slave-updates=OFF", "newer-version": "--version=11.4.0-MariaDB",
-		"report-host": "--report-host=localhost",
+		"writable-at-start": "--read-only=OFF", "no-log-updates": "--log-slave-updates=OFF", "report-host": "--report-host=localhost",
 	} {
 		if server, ok := l.on(name); ok {
 			o.Own[server] = append(o.Own[server], option)
 		}
+	}
+	if server, ok := l.on("newer-version"); ok && f == mysqltest.MariaDB {
+		o.Own[server] = append(o.Own[server], "--version=11.4.0-MariaDB")
+	} else if home := os.Getenv("GAUSSKIT_NEWER_MYSQL_HOME"); ok && home != "" {
+		o.Programs = map[int]string{server: filepath.Join(home, "bin", "mysqld")}
 	}
 	if l.has("client-certificates") {
 		dir := t.TempDir()

@@ -47,7 +47,7 @@ func postgresOddities() []oddity {
 // postgresSyncOddities excludes the combinations in which commits would block from the start.
 func postgresSyncOddities() []oddity {
 	const rules = "asynchronous unnamed priority-sync one-sync-standby two-acknowledgements stale-name"
-	const absent = " dead-replica removed-wal restarted-delayed remote-apply"
+	const absent = " dead-replica removed-wal wrong-password restarted-delayed remote-apply"
 	return []oddity{
 		{name: "asynchronous", lossy: true, excludes: strings.Fields(rules + " command-line-sync")},
 		{name: "unnamed", excludes: strings.Fields(rules + " patroni-leftovers")},
@@ -56,7 +56,7 @@ func postgresSyncOddities() []oddity {
 		{name: "two-acknowledgements", blocks: true, excludes: strings.Fields(rules + absent + " command-line-sync")},
 		{name: "stale-name", blocks: true, excludes: strings.Fields(rules)},
 		{name: "command-line-sync", excludes: []string{"patroni-leftovers"}},
-		{name: "remote-apply", excludes: []string{"dead-replica", "removed-wal"}, apply: setEverywhere("synchronous_commit = remote_apply")},
+		{name: "remote-apply", excludes: []string{"dead-replica", "removed-wal", "wrong-password"}, apply: setEverywhere("synchronous_commit = remote_apply")},
 		{name: "remote-write", excludes: []string{"remote-apply"}, apply: setEverywhere("synchronous_commit = remote_write")},
 		{name: "asynchronous-role", lossy: true, apply: doPostgres(func(c *postgresCluster, p *pgtest.Server) {
 			p.SQL("CREATE ROLE batch; ALTER ROLE batch SET synchronous_commit = off")
@@ -69,9 +69,16 @@ func postgresClusterOddities() []oddity {
 	return []oddity{
 		{name: "tablespace"},
 		{name: "wal-link"},
-		{name: "cascade", excludes: []string{"dead-replica", "removed-wal", "restarted-delayed", "fixed-timeline"}},
+		{name: "cascade", excludes: []string{"dead-replica", "removed-wal", "wrong-password", "restarted-delayed", "fixed-timeline"}},
 		{name: "client-certificates", apply: doPostgres(func(c *postgresCluster, _ *pgtest.Server) { c.requireCertificates() })},
 		{name: "patroni-leftovers", apply: doPostgres(leavePatroniFiles)},
+		// With a setting that takes effect from Patroni's file, Patroni may merely be paused.
+		{name: "patroni-settings", blocks: true, excludes: []string{"patroni-leftovers"}, apply: doPostgres(func(c *postgresCluster, p *pgtest.Server) {
+			c.must(os.WriteFile(p.DataDir+"/postgresql.base.conf", []byte("wal_receiver_timeout = 50s\n"), 0o644))
+			p.Configure("include 'postgresql.base.conf'")
+			p.SQL("SELECT pg_reload_conf()")
+			p.Await("SHOW wal_receiver_timeout", "50s")
+		})},
 		{name: "repmgr-leftovers", apply: doPostgres(leaveRepmgrObjects)},
 		{name: "failing-archive", apply: doPostgres(func(c *postgresCluster, p *pgtest.Server) {
 			c.restartWith(p, "archive_mode = on", "archive_command = 'false'")
@@ -112,6 +119,10 @@ func postgresStandbyOddities() []oddity {
 		{name: "fixed-timeline", onReplica: true, silent: true, apply: doPostgres(func(c *postgresCluster, s *pgtest.Server) {
 			c.restartWith(s, "recovery_target_timeline = current")
 			s.Await("SELECT status FROM pg_stat_wal_receiver", "streaming")
+		})},
+		{name: "wrong-password", onReplica: true, silent: true, withholds: true, apply: doPostgres(func(_ *postgresCluster, s *pgtest.Server) {
+			s.Set("primary_conninfo", s.SQL("SHOW primary_conninfo")+" password=changed")
+			s.Await("SELECT count(*) FROM pg_stat_wal_receiver WHERE status = 'streaming'", "0")
 		})},
 		{name: "removed-wal", onReplica: true, unfit: true, silent: true, apply: doPostgres(removeWAL)},
 	}

@@ -30,6 +30,8 @@ func postgresEngine() engine {
 		name: "postgresql", oddities: postgresOddities(),
 		start: func(t *testing.T, l layout) cluster { return startPostgres(t, l) },
 		cases: []string{
+			"replicas=1 asynchronous wrong-password@1 crash",
+			"patroni-settings crash",
 			"replicas=3 delayed@1 freeze",
 			"paused@2 stall",
 			"removed-wal@2 reboot",

@@ -25,6 +25,8 @@ type Options struct {
 	Arguments []string
 	// Own holds further options for single servers, by index.
 	Own map[int][]string
+	// Programs holds the path of another release's server program for single servers, by index.
+	Programs map[int]string
 }
 
 // replication returns the server options for replication.

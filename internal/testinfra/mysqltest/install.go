@@ -100,9 +100,8 @@ func (f Flavor) storage() []string {
 
 // template returns an initialized data directory. It is kept in the user's cache, because
 // initialization takes longer than most tests.
-func (f Flavor) template(t testing.TB) string {
+func (f Flavor) template(t testing.TB, program string) string {
 	t.Helper()
-	program := f.program(t)
 	info, err := os.Stat(program)
 	must(t, err)
 	cache, err := os.UserCacheDir()

@@ -4,6 +4,7 @@
 package mysqltest
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
@@ -37,6 +38,7 @@ type Server struct {
 	DB              *sql.DB
 
 	t       testing.TB
+	program string
 	dir     string
 	options []string
 	proxy   *proxy
@@ -46,10 +48,10 @@ type Server struct {
 
 func newServer(t testing.TB, f Flavor, id int, o Options) *Server {
 	t.Helper()
-	f.program(t)
+	program := cmp.Or(o.Programs[id-1], f.program(t))
 	ports, err := freeport.Take(2)
 	must(t, err)
-	s := &Server{Flavor: f, ID: id, Port: ports[0], t: t, dir: t.TempDir(), Direct: fmt.Sprint("127.0.0.1:", ports[0])}
+	s := &Server{Flavor: f, ID: id, Port: ports[0], t: t, program: program, dir: t.TempDir(), Direct: fmt.Sprint("127.0.0.1:", ports[0])}
 	if o.Proxied {
 		s.Port = ports[1]
 		s.proxy = &proxy{target: s.Direct}
@@ -80,7 +82,7 @@ func (s *Server) wipe() {
 	s.Kill()
 	data := filepath.Join(s.dir, "data")
 	must(s.t, os.RemoveAll(data))
-	must(s.t, os.CopyFS(data, os.DirFS(s.Flavor.template(s.t))))
+	must(s.t, os.CopyFS(data, os.DirFS(s.Flavor.template(s.t, s.program))))
 }
 
 // Open returns a connection pool for an account. The pool is closed when the test ends.
@@ -114,7 +116,7 @@ func (s *Server) launch(options []string) {
 	log, err := os.OpenFile(filepath.Join(s.dir, "log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	must(s.t, err)
 	defer log.Close()
-	cmd := exec.Command(s.Flavor.program(s.t), slices.Concat(s.options, options)...)
+	cmd := exec.Command(s.program, slices.Concat(s.options, options)...)
 	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, dieWithParent()
 	must(s.t, cmd.Start())
 	exited := make(chan struct{})
