@@ -25,25 +25,32 @@ var orchestrator = flag.String("orchestrator", "", "path of Orchestrator's binar
 // contestant is a failover manager and the replica settings that it requires.
 type contestant struct {
 	name string
-	// start returns when the manager is ready to perform a recovery.
-	start    func(*testing.B, *mysqltest.Cluster) (stop func())
-	replicas []string // SQL statements to run on the replicas
+	// prepare is called once for a series of trials.
+	prepare  func(*testing.B) starter
+	cycle    time.Duration // the longest time between two polls
+	replicas []string      // SQL statements to run on the replicas
 }
 
+// starter returns when a new manager is ready to perform a recovery of the cluster.
+type starter func(*mysqltest.Cluster) (stop func())
+
 func contestants() []contestant {
-	advised := []string{"SET GLOBAL replica_net_timeout=4", "CHANGE REPLICATION SOURCE TO SOURCE_HEARTBEAT_PERIOD=2, SOURCE_CONNECT_RETRY=1, SOURCE_RETRY_COUNT=86400"}
+	ours := []string{"CHANGE REPLICATION SOURCE TO SOURCE_HEARTBEAT_PERIOD=0.2, SOURCE_CONNECT_RETRY=1"}
+	theirs := []string{"SET GLOBAL replica_net_timeout=4", "CHANGE REPLICATION SOURCE TO SOURCE_HEARTBEAT_PERIOD=2, SOURCE_CONNECT_RETRY=1, SOURCE_RETRY_COUNT=86400"}
 	return []contestant{
-		{"gausskit-defaults", startMonitor, nil},
-		{"gausskit-advised", startMonitor, []string{"CHANGE REPLICATION SOURCE TO SOURCE_HEARTBEAT_PERIOD=0.2, SOURCE_CONNECT_RETRY=1"}},
-		{"orchestrator-defaults", startOrchestrator(nil), nil},
-		{"orchestrator-advised", startOrchestrator(nil), advised},
-		{"orchestrator-advised-poll-1s", startOrchestrator(map[string]any{"InstancePollSeconds": 1}), advised},
+		{"gausskit-defaults", prepareMonitor, time.Second / 2, nil},
+		{"gausskit-advised", prepareMonitor, time.Second / 2, ours},
+		{"orchestrator-defaults", prepareOrchestrator(5, nil), 6 * time.Second, nil},
+		{"orchestrator-advised", prepareOrchestrator(5, nil), 6 * time.Second, theirs},
+		{"orchestrator-advised-poll-1s", prepareOrchestrator(1, nil), 2 * time.Second, theirs},
+		{"orchestrator-minimal-timeouts", prepareOrchestrator(1, map[string]any{"MySQLConnectTimeoutSeconds": 1, "MySQLDiscoveryReadTimeoutSeconds": 1}),
+			2 * time.Second, append([]string{"SET GLOBAL replica_net_timeout=1"}, ours...)},
 	}
 }
 
 // BenchmarkFailover measures the time from a fault until a new primary acknowledges its first
 // write. It also counts the acknowledged rows that are missing on the new primary. Run it with
-// -benchtime 3x or more.
+// -benchtime 9x.
 func BenchmarkFailover(b *testing.B) {
 	c := mysqltest.NewCluster(b, mysqltest.MySQL, mysqltest.Options{Parents: []int{0, 0}, SlowHeartbeat: true, Arguments: []string{"--report-host=127.0.0.1"}})
 	for _, who := range contestants() {
@@ -58,10 +65,12 @@ func BenchmarkFailover(b *testing.B) {
 				var outages []float64
 				var lost int
 				var load float64
+				start := who.prepare(b)
 				for b.Loop() {
-					outage, missing := trial(b, c, who, fault.inject)
+					outage, missing := trial(b, c, who, start, fault.inject)
 					outages, lost, load = append(outages, outage.Seconds()), lost+missing, max(load, loadAverage())
 				}
+				b.Logf("outages in seconds: %.2f", outages)
 				slices.Sort(outages)
 				b.ReportMetric(0, "ns/op")
 				b.ReportMetric(outages[0], "min-s")
@@ -81,12 +90,12 @@ func loadAverage() float64 {
 	return load
 }
 
-func trial(b *testing.B, c *mysqltest.Cluster, who contestant, inject func(*mysqltest.Server)) (outage time.Duration, lost int) {
+func trial(b *testing.B, c *mysqltest.Cluster, who contestant, start starter, inject func(*mysqltest.Server)) (outage time.Duration, lost int) {
 	c.Reset()
 	for _, replica := range c.Servers[1:] {
 		replica.Exec(slices.Concat([]string{"STOP REPLICA"}, who.replicas, []string{"START REPLICA"})...)
 	}
-	defer who.start(b, c)()
+	defer start(c)()
 
 	ctx, stop := context.WithTimeout(b.Context(), 3*time.Minute)
 	defer stop()
@@ -118,7 +127,7 @@ func trial(b *testing.B, c *mysqltest.Cluster, who contestant, inject func(*mysq
 			}
 		})
 	}
-	<-time.After(2*time.Second + rand.N(5*time.Second)) // inject the fault at a random point in the polling cycle
+	<-time.After(time.Second + rand.N(who.cycle)) // inject the fault at a random point in the polling cycle
 	failed := time.Now()
 	inject(c.Servers[0])
 	clients.Wait()

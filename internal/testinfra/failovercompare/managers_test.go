@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -32,6 +33,10 @@ func must(b *testing.B, err error) {
 	}
 }
 
+func prepareMonitor(b *testing.B) starter {
+	return func(c *mysqltest.Cluster) func() { return startMonitor(b, c) }
+}
+
 // startMonitor runs the monitor with its default settings. Like Orchestrator, it keeps its records in memory.
 func startMonitor(b *testing.B, c *mysqltest.Cluster) (stop func()) {
 	store := memory.New()
@@ -45,7 +50,7 @@ func startMonitor(b *testing.B, c *mysqltest.Cluster) (stop func()) {
 	var running sync.WaitGroup
 	running.Go(func() { m.Run(ctx) })
 	mysqltest.Eventually(b, "the monitor", func() error {
-		if v, _ := m.Cluster("c"); len(v.Snapshot.Members) != len(c.Servers) || !v.Failover.NoLoss {
+		if v, _ := m.Cluster("c"); v.Up != len(c.Servers) || v.Failover == nil || !v.Failover.NoLoss {
 			return fmt.Errorf("%+v", v.Summary)
 		}
 		return nil
@@ -57,47 +62,73 @@ func startMonitor(b *testing.B, c *mysqltest.Cluster) (stop func()) {
 	}
 }
 
-// orchestratorWarmUp is how long to wait after starting Orchestrator, which performs no recovery in
-// its first 15 s.
-const orchestratorWarmUp = 16 * time.Second
-
-// startOrchestrator returns a function that starts Orchestrator on the loopback interface with
-// recovery enabled. It uses a minimal configuration plus the settings in the tuning map.
-func startOrchestrator(tuning map[string]any) func(*testing.B, *mysqltest.Cluster) func() {
-	return func(b *testing.B, c *mysqltest.Cluster) (stop func()) {
-		ports, err := freeport.Take(1)
-		must(b, err)
-		address, dir := fmt.Sprint("127.0.0.1:", ports[0]), b.TempDir()
-		settings := map[string]any{
-			"ListenAddress": address, "BackendDB": "sqlite", "SQLite3DataFile": ":memory:",
-			"MySQLTopologyUser": mysqltest.Root, "MySQLTopologyPassword": mysqltest.Password,
-			"HostnameResolveMethod": "none", "MySQLHostnameResolveMethod": "none", "DiscoverByShowSlaveHosts": true,
-			"DiscoverySeeds": []string{c.Servers[0].Address}, "RecoverMasterClusterFilters": []string{"*"},
-		}
-		maps.Copy(settings, tuning)
-		text, err := json.Marshal(settings)
-		must(b, err)
-		file := filepath.Join(dir, "settings.json")
-		must(b, os.WriteFile(file, text, 0o600))
-		cmd := exec.CommandContext(b.Context(), *orchestrator, "-config", file, "http")
-		cmd.Dir = dir
-		must(b, cmd.Start())
-		mysqltest.Eventually(b, "Orchestrator", func() error {
-			response, err := http.Get("http://" + address + "/api/all-instances")
-			if err != nil {
-				return err
+// prepareOrchestrator returns the function that prepares Orchestrator with a polling interval and
+// further settings. Orchestrator performs no recovery until three intervals after its start, so the
+// process for each trial is started one trial ahead. It knows no server until its turn.
+func prepareOrchestrator(pollSeconds int, tuning map[string]any) func(*testing.B) starter {
+	return func(b *testing.B) starter {
+		next := launchOrchestrator(b, pollSeconds, tuning)
+		return func(c *mysqltest.Cluster) (stop func()) {
+			o := next
+			next = launchOrchestrator(b, pollSeconds, tuning)
+			// In the second round, the replicas learn the name of their cluster.
+			for _, s := range slices.Concat(c.Servers, c.Servers) {
+				mysqltest.Eventually(b, "Orchestrator", func() error { return o.discover(s) })
 			}
-			defer response.Body.Close()
-			var instances []json.RawMessage
-			if err := json.NewDecoder(response.Body).Decode(&instances); err != nil || len(instances) == 0 {
-				return errors.Join(errors.New("no instance is known"), err)
-			}
-			return nil
-		})
-		<-time.After(orchestratorWarmUp)
-		return func() {
-			must(b, cmd.Process.Kill())
-			_ = cmd.Wait() // an error is expected because the process was killed
+			<-time.After(time.Until(o.ready))
+			return o.stop
 		}
 	}
+}
+
+type orchestratorProcess struct {
+	address string
+	ready   time.Time // when recoveries begin
+	stop    func()
+}
+
+// launchOrchestrator starts Orchestrator on the loopback interface, with recovery enabled and an
+// otherwise minimal configuration.
+func launchOrchestrator(b *testing.B, pollSeconds int, tuning map[string]any) orchestratorProcess {
+	ports, err := freeport.Take(1)
+	must(b, err)
+	o, dir := orchestratorProcess{address: fmt.Sprint("127.0.0.1:", ports[0])}, b.TempDir()
+	settings := map[string]any{
+		"ListenAddress": o.address, "BackendDB": "sqlite", "SQLite3DataFile": ":memory:",
+		"MySQLTopologyUser": mysqltest.Root, "MySQLTopologyPassword": mysqltest.Password,
+		"HostnameResolveMethod": "none", "MySQLHostnameResolveMethod": "none", "DiscoverByShowSlaveHosts": true,
+		"InstancePollSeconds": pollSeconds, "RecoverMasterClusterFilters": []string{"*"},
+	}
+	maps.Copy(settings, tuning)
+	text, err := json.Marshal(settings)
+	must(b, err)
+	file := filepath.Join(dir, "settings.json")
+	must(b, os.WriteFile(file, text, 0o600))
+	cmd := exec.Command(*orchestrator, "-config", file, "http")
+	cmd.Dir = dir
+	must(b, cmd.Start())
+	o.stop = sync.OnceFunc(func() {
+		must(b, cmd.Process.Kill())
+		_ = cmd.Wait() // an error is expected because the process was killed
+	})
+	b.Cleanup(o.stop)
+	mysqltest.Eventually(b, "Orchestrator", func() error { return o.get("lb-check") })
+	o.ready = time.Now().Add(time.Duration(3*pollSeconds) * time.Second)
+	return o
+}
+
+func (o orchestratorProcess) discover(s *mysqltest.Server) error {
+	return o.get(fmt.Sprint("discover/127.0.0.1/", s.Port))
+}
+
+func (o orchestratorProcess) get(path string) error {
+	response, err := http.Get("http://" + o.address + "/api/" + path)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("%s returned %s", path, response.Status)
+	}
+	return nil
 }
