@@ -54,7 +54,8 @@ type cluster struct {
 	failure    string             // why discovery fails
 	duplicate  string             // error message if a member also belongs to another cluster
 	blocked    string
-	failures   map[string]int // consecutive failed attempts, by cool-down key
+	failures   map[string]int    // consecutive failed attempts, by cool-down key
+	lastErrors map[string]string // the error of the latest of those attempts
 	running    *recovery.Record
 	cancel     context.CancelCauseFunc // cancels the operation that runs in this process; nil if there is none
 }

@@ -42,6 +42,9 @@ func (c *cluster) recover(t *term) {
 		why := plan.Refusal
 		if until := c.coolsUntil(plan.Request); why == "" && until.After(now) {
 			why = "it is in a cool-down until " + until.Format(time.TimeOnly) + "; an acknowledgement ends the cool-down"
+			if key := coolDownKey(plan.Request); c.failures[key] > 0 {
+				why = "the last attempt failed (" + c.lastErrors[key] + "), and " + why
+			}
 		}
 		switch {
 		case why != "" && operation != recovery.Verify:
@@ -297,6 +300,7 @@ func (c *cluster) coolDown(j *recovery.Job, key string) time.Duration {
 		return verifyPause
 	case j.Outcome == recovery.Failed:
 		put(&c.failures, key, c.failures[key]+1)
+		put(&c.lastErrors, key, j.Error)
 		doublings := 10 // 17 minutes
 		if operation == recovery.Failover || operation == recovery.Fence {
 			doublings = 4

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -45,6 +46,9 @@ func TestFailingRepairHasOneEntry(t *testing.T) {
 		b.ok(err)
 		if len(history) != 2 || history[0].Plan.Request.Operation != recovery.Repair || history[0].Attempts < 5 {
 			b.t.Fatalf("the history is %+v, want a failover and one repair with at least 5 attempts", history)
+		}
+		if blocked := b.show().Blocked; !strings.Contains(blocked, "injected failure") {
+			b.t.Errorf("the repair is blocked by %q, want the error of its last attempt", blocked)
 		}
 		if got := history[1].LeftOut; !slices.Equal(got, []string{"db2:1"}) {
 			b.t.Errorf("the failover left out %q, want db2:1", got)

@@ -142,7 +142,11 @@ func (p *planner) judgeUnproven(old *topology.Member, has topology.Position, f f
 	case p.Policy.AllowUnfenced:
 		p.risk("%s is not fenced and may still accept writes", old.Address)
 	default:
-		p.object("%s cannot be fenced and could still acknowledge commits, because %s; configure a fence hook, or set allowUnfenced", old.Address, why)
+		fence := "ssh or a fence hook"
+		if old.Binlog != nil {
+			fence = "a fence hook"
+		}
+		p.object("%s cannot be fenced and could still acknowledge commits, because %s; configure %s, or set allowUnfenced", old.Address, why, fence)
 	}
 	p.risk("the last commits of %s may be lost, because %s", old.Address, why)
 	if !f.forecast {

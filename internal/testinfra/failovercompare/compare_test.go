@@ -38,8 +38,9 @@ func contestants() []contestant {
 	ours := []string{"CHANGE REPLICATION SOURCE TO SOURCE_HEARTBEAT_PERIOD=0.2, SOURCE_CONNECT_RETRY=1"}
 	theirs := []string{"SET GLOBAL replica_net_timeout=4", "CHANGE REPLICATION SOURCE TO SOURCE_HEARTBEAT_PERIOD=2, SOURCE_CONNECT_RETRY=1, SOURCE_RETRY_COUNT=86400"}
 	return []contestant{
-		{"gausskit-defaults", prepareMonitor, time.Second / 2, nil},
-		{"gausskit-advised", prepareMonitor, time.Second / 2, ours},
+		{"gausskit-defaults", prepareMonitor(0, 0), time.Second / 2, nil},
+		{"gausskit-advised", prepareMonitor(0, 0), time.Second / 2, ours},
+		{"gausskit-short-timeouts", prepareMonitor(100*time.Millisecond, 300*time.Millisecond), time.Second / 2, ours},
 		{"orchestrator-defaults", prepareOrchestrator(5, nil), 6 * time.Second, nil},
 		{"orchestrator-advised", prepareOrchestrator(5, nil), 6 * time.Second, theirs},
 		{"orchestrator-advised-poll-1s", prepareOrchestrator(1, nil), 2 * time.Second, theirs},

@@ -33,18 +33,21 @@ func must(b *testing.B, err error) {
 	}
 }
 
-func prepareMonitor(b *testing.B) starter {
-	return func(c *mysqltest.Cluster) func() { return startMonitor(b, c) }
+// prepareMonitor returns the function that prepares the monitor with a polling interval and a timeout
+// for its probes. Zero means the default.
+func prepareMonitor(interval, timeout time.Duration) func(*testing.B) starter {
+	settings := monitor.Settings{Poll: monitor.Poll{Timeout: timeout}, Recovery: monitor.Recovery{Interval: interval}}
+	return func(b *testing.B) starter {
+		return func(c *mysqltest.Cluster) func() { return startMonitor(b, c, settings) }
+	}
 }
 
-// startMonitor runs the monitor with its default settings. Like Orchestrator, it keeps its records in memory.
-func startMonitor(b *testing.B, c *mysqltest.Cluster) (stop func()) {
+// startMonitor runs the monitor. Like Orchestrator, it keeps its records in memory.
+func startMonitor(b *testing.B, c *mysqltest.Cluster, settings monitor.Settings) (stop func()) {
+	settings.Clusters = []monitor.ClusterSettings{{Name: "c", Seeds: []string{c.Servers[0].Address}, Recover: true}}
 	store := memory.New()
 	driver := mysql.New(mysql.Config{Credentials: topology.Credentials{User: mysqltest.Operator, Password: mysqltest.Password}, OptionFiles: []string{}})
-	m, err := monitor.New(monitor.Config{
-		Settings: monitor.Settings{Clusters: []monitor.ClusterSettings{{Name: "c", Seeds: []string{c.Servers[0].Address}, Recover: true}}},
-		Store:    store, Drivers: []topology.Driver{driver},
-	})
+	m, err := monitor.New(monitor.Config{Settings: settings, Store: store, Drivers: []topology.Driver{driver}})
 	must(b, err)
 	ctx, cancel := context.WithCancel(b.Context())
 	var running sync.WaitGroup
