@@ -52,9 +52,10 @@ var (
 type RefusedError struct {
 	Order    OrderKind
 	Why      string
-	Failed   bool      // the request was started, but did not succeed
-	Doubt    bool      // the request may have taken effect, or may take effect later
-	Verdicts []Verdict // one verdict for each member that was considered
+	Code     RefusalCode // as in [Plan]; empty if a manager rejected the request
+	Failed   bool        // the request was started, but did not succeed
+	Doubt    bool        // the request may have taken effect, or may take effect later
+	Verdicts []Verdict   // one verdict for each member that was considered
 	// Obstacles lists everything that blocks a take-over.
 	Obstacles []Obstacle
 	// OtherWrites is copied from Answer.OtherWrites. If it is true, the error matches
@@ -344,7 +345,7 @@ func (a *Admin) Plan(ctx context.Context, o Order) (Plan, error) {
 func (a *Admin) Apply(ctx context.Context, p Plan) (Answer, error) {
 	p.checkTime(time.Now())
 	if p.Refused != "" {
-		return Answer{}, &RefusedError{Order: p.Order.Kind, Why: p.Refused, Verdicts: p.Verdicts, Obstacles: p.Obstacles}
+		return Answer{}, &RefusedError{Order: p.Order.Kind, Why: p.Refused, Code: p.Code, Verdicts: p.Verdicts, Obstacles: p.Obstacles}
 	}
 	if p.Cluster != a.cluster {
 		return Answer{}, &RefusedError{Order: p.Order.Kind, Why: fmt.Sprintf("the plan is for cluster %s, not %s", p.Cluster, a.cluster)}

@@ -189,7 +189,7 @@ func (cm *commitMonitor) blockedCause() string {
 	case !o.Writable && cm.c.Pause.Upgrade:
 		return upgradeStopsServer
 	case !o.Writable:
-		return serverCause(o.Running, cm.jobStatus.restarting(), cmp.Or(cm.problem, o.Problem))
+		return serverCause(o.Running, cm.jobStatus.restarting(), o.Unresponsive && cm.problem == "", cmp.Or(cm.problem, o.Problem))
 	case o.Closed:
 		return "its server admits no new connections; check its host and the server's log"
 	case o.WritesRefused != "":
@@ -214,8 +214,7 @@ func (cm *commitMonitor) blockedCause() string {
 }
 
 // serverCause says why a primary's server does not accept writes.
-func serverCause(running, restarting bool, problem string) string {
-	const silent = "the server does not answer"
+func serverCause(running, restarting, unresponsive bool, problem string) string {
 	switch {
 	case restarting:
 		return "its server is being restarted on request"
@@ -223,7 +222,7 @@ func serverCause(running, restarting bool, problem string) string {
 		return "its server is not running (" + oneLine(problem, 200) + "); check the server's log"
 	case !running:
 		return "its server is not running; check the server's log"
-	case problem == "", strings.HasPrefix(problem, silent):
+	case problem == "", unresponsive:
 		return "its server does not answer (it is starting, recovering or hung); check the server's log"
 	}
 	return oneLine(problem, 300)
@@ -326,7 +325,8 @@ func (s *ClusterStatus) primaryAlarms(l *alarmList, m *MemberReport) {
 	case s.Pause != nil && s.Pause.Upgrade:
 		text = fmt.Sprintf("%s on %s: %s", writesBlocked, m.Name, upgradeStopsServer)
 	default:
-		text = fmt.Sprintf("%s on %s: %s", writesBlocked, m.Name, serverCause(m.Status.Running, m.Status.Restarting, m.Status.Problem))
+		unresponsive := m.Status.Role == RoleUnknown // the member's problem has its own alarm
+		text = fmt.Sprintf("%s on %s: %s", writesBlocked, m.Name, serverCause(m.Status.Running, m.Status.Restarting, unresponsive, m.Status.Problem))
 	}
 	if text != "" {
 		a := l.add(AlarmWritesBlocked, "%s", text)

@@ -295,7 +295,8 @@ func TestReplayNoticesADifference(t *testing.T) {
 	in := randomInput(rand.New(rand.NewPCG(5, 6)))
 	for name, change := range map[string]func(*ha.Decision){
 		"Wake":    func(d *ha.Decision) { d.Wake++ },
-		"Why":     func(d *ha.Decision) { d.Why += "!" },
+		"Why":     func(d *ha.Decision) { d.Why = "" },
+		"Trigger": func(d *ha.Decision) { d.Trigger ^= 1 },
 		"Machine": func(d *ha.Decision) { d.Machine.Term++ },
 		"Actions": func(d *ha.Decision) { d.Actions = append(d.Actions, ha.Action{Kind: ha.ActStop}) },
 		"To":      func(d *ha.Decision) { d.To = ha.StateStopped },
@@ -305,6 +306,16 @@ func TestReplayNoticesADifference(t *testing.T) {
 		if err := rec.Replay(); !errors.Is(err, ha.ErrReplay) || !strings.Contains(err.Error(), ": "+name+" is ") {
 			t.Errorf("%s: %v", name, err)
 		}
+	}
+}
+
+// TestReplayIgnoresWording checks that a record still replays after its messages were reworded.
+func TestReplayIgnoresWording(t *testing.T) {
+	in := election()
+	rec := ha.Record{Input: *in, Decision: ha.Decide(in)}
+	rec.Decision.Why = "the wording of another release"
+	if err := rec.Replay(); err != nil {
+		t.Errorf("Replay of a reworded record = %v, want nil", err)
 	}
 }
 

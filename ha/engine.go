@@ -306,6 +306,8 @@ type Observation struct {
 	OtherManager string `json:"otherManager,omitempty"`
 
 	Problem string `json:"problem,omitempty"` // what could not be determined, and why
+	// Unresponsive is true if Problem says only that the server is starting, recovering or hung.
+	Unresponsive bool `json:"unresponsive,omitempty"`
 	// Warnings are conditions of the server that need an operator but do not make the
 	// member unfit. A warning is cleared when an observation no longer has it.
 	Warnings Warnings `json:"warnings,omitzero"`

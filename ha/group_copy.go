@@ -20,7 +20,8 @@ import (
 // the recorded leader in one term. From then on that majority has every acknowledged write, so the
 // copy loses nothing.
 
-// Prefixes of the polls that a member publishes in Group.Held.
+// Prefixes of the polls that a member publishes in Group.Held. Members of different releases
+// exchange them, so they must never be reworded.
 const (
 	askMark   = "needs a copy: " // the first poll, while the member's server is still running
 	asideMark = "copy of "       // the second poll, after the member has stopped its server
@@ -210,7 +211,8 @@ func (d groupArbiter) giveUpAside() {
 // have been replaced. This preserves the guarantee of recordElected: unless data is restored, an
 // older election never follows a newer one.
 
-// termMark is the prefix, in Group.Held, of the poll that confirms a restored group's leader.
+// termMark is the prefix, in Group.Held, of the poll that confirms a restored group's leader. Like
+// askMark, it must never be reworded.
 const termMark = "leads in an earlier term: "
 
 // earlier handles a group that was restored from older data, whose leader can have an older term

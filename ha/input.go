@@ -4,12 +4,6 @@
 package ha
 
 import (
-	"bytes"
-	"encoding/json"
-	"errors"
-	"fmt"
-	"reflect"
-	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
@@ -489,42 +483,4 @@ func (d *Decision) Changed() bool {
 		}
 	}
 	return false
-}
-
-// Record is a decision with its complete input. It can be stored as JSON and replayed on any
-// machine; see [Record.Replay]. It contains names, addresses, and the output of the engine, the
-// store and the hook. This package puts no secrets into it.
-type Record struct {
-	Input    Input    `json:"input"`
-	Decision Decision `json:"decision"`
-}
-
-// ErrReplay means that replaying a record produced a different decision. The error that wraps it
-// names the fields that differ.
-var ErrReplay = errors.New("ha: the replayed decision differs from the recorded one")
-
-// Replay runs [Decide] on the record's input and compares the result with the recorded decision,
-// byte for byte as JSON. A custom [Policy] is not serialized, so set Input.Policy first.
-func (r *Record) Replay() error {
-	recorded := r.Decision
-	recorded.Why = currentWording(recorded.Why)
-	now, then := reflect.ValueOf(Decide(&r.Input)), reflect.ValueOf(recorded)
-	var differ []string
-	for i := range now.NumField() {
-		a, err := json.Marshal(now.Field(i).Interface())
-		if err != nil {
-			return fmt.Errorf("ha: replay: %w", err)
-		}
-		b, err := json.Marshal(then.Field(i).Interface())
-		if err != nil {
-			return fmt.Errorf("ha: replay: %w", err)
-		}
-		if !bytes.Equal(withoutNewFields(a, b), b) {
-			differ = append(differ, fmt.Sprintf("%s is %s, was %s", now.Type().Field(i).Name, a, b))
-		}
-	}
-	if differ != nil {
-		return fmt.Errorf("%w: %s", ErrReplay, strings.Join(differ, "; "))
-	}
-	return nil
 }

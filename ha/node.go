@@ -54,6 +54,7 @@ type Node struct {
 	view       View
 	input      Input    // input of the last decision
 	decision   Decision // stored here, like input, because local variables would double the loop's stack
+	storeErr   error    // the cause of view.StoreProblem
 	storeSince time.Time
 	until      Instant // see WritesUntil
 	leaver     *leaver // pending call of Leave, or nil
@@ -81,6 +82,7 @@ type Node struct {
 // message carries the outcome of an action, and any data that it returned, to the loop.
 type message struct {
 	outcome  Outcome
+	err      error
 	cluster  *Cluster
 	observed bool
 	obs      Observation
@@ -380,14 +382,21 @@ func (n *Node) take(in *Input, msg *message) {
 	if o.Kind.Lane() == LaneStore || o.Kind.Lane() == LaneRenew {
 		switch {
 		case o.Result == ResultDone:
-			n.view.StoreProblem = ""
+			n.setStoreError(nil)
 		case o.Kind == ActLoad && o.Fault == FaultOther, o.Kind == ActConfirm && o.Fault == FaultOther:
 			n.unreadable = o.Detail
 		case o.Fault == FaultUnavailable || o.Result == ResultUncertain:
-			n.view.StoreProblem = o.Detail
+			n.setStoreError(msg.err)
 		}
 	}
 	n.logOutcome(o, msg.superseded)
+}
+
+// setStoreError records why the store is unusable, or nil if it is usable again.
+func (n *Node) setStoreError(err error) {
+	if n.storeErr, n.view.StoreProblem = err, ""; err != nil {
+		n.view.StoreProblem = err.Error()
+	}
 }
 
 // see updates the view with newer records.
@@ -395,7 +404,8 @@ func (n *Node) see(c *Cluster) {
 	switch known := n.view.Cluster; {
 	case n.wentBack: // the next run reads the restored records
 	case c.WentBack(known):
-		n.wentBack, n.view.StoreProblem = true, dcs.ErrWentBack.Error()+": its records are older than they were"
+		n.wentBack = true
+		n.setStoreError(fmt.Errorf("%w: its records are older than they were", dcs.ErrWentBack))
 	case known == nil || c.Revision >= known.Revision:
 		n.view.Cluster, n.unreadable = c, ""
 		n.logRecords(c)
@@ -405,7 +415,7 @@ func (n *Node) see(c *Cluster) {
 // update handles an update from the store watch.
 func (n *Node) update(u dcs.Update) {
 	if u.Err != nil {
-		n.view.StoreProblem = u.Err.Error()
+		n.setStoreError(u.Err)
 		n.wentBack = n.wentBack || errors.Is(u.Err, dcs.ErrWentBack)
 		return
 	}

@@ -45,6 +45,7 @@ func (n *Node) act(ctx context.Context, a Action, began Instant, known *Cluster,
 			err = n.askPrimary(ctx, a, &msg.outcome)
 		}
 	}
+	msg.err = err
 	judge(&msg.outcome, err)
 	return msg
 }

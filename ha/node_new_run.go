@@ -51,7 +51,7 @@ func (n *Node) startNewRun() {
 	n.self.Saved, n.self.Continues = n.latestSaved(), old.State == StatePrimary || (old.State == StateStarting && n.self.Continues)
 	n.view, n.input, n.decision = View{Health: n.probes.health(), Warnings: n.programWarnings(), Leaving: n.leaver != nil}, Input{}, Decision{}
 	n.decision.Machine.Reached = old.Reached
-	n.wentBack, n.unreadable, n.until, n.journal = false, "", 0, journal{}
+	n.wentBack, n.unreadable, n.storeErr, n.until, n.journal = false, "", nil, 0, journal{}
 	n.reign.set(false)
 	n.mu.Lock()
 	defer n.mu.Unlock()

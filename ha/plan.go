@@ -114,6 +114,8 @@ type Plan struct {
 	// Refused explains why the request cannot be executed now. It is empty if the request is
 	// allowed.
 	Refused string `json:"refused,omitempty"`
+	// Code classifies Refused. It is empty for refusals that have no code.
+	Code RefusalCode `json:"code,omitempty"`
 	// Obstacles lists everything that blocks a take-over, as typed values. Refused has the same
 	// information as text.
 	Obstacles []Obstacle `json:"obstacles,omitempty"`
@@ -123,6 +125,16 @@ type Plan struct {
 	// minority mode or to promote a standby cluster.
 	Loss Loss `json:"loss,omitzero"`
 }
+
+// RefusalCode identifies a mistake in a request. Codes are stable across releases, unlike the text of
+// a refusal.
+type RefusalCode string
+
+// The codes of refusals.
+const (
+	RefusalNoMember RefusalCode = "no-member" // the request names a member that the cluster does not have
+	RefusalNoReason RefusalCode = "no-reason" // the request needs Order.Reason
+)
 
 // ErrPlanStale means that the cluster has changed since the plan was created.
 var ErrPlanStale = errors.New("ha: the cluster has changed since the plan was created")
@@ -186,6 +198,21 @@ func MakePlan(name string, c *Cluster, o Order, policy Policy) Plan {
 
 func (p *Plan) refuse(format string, args ...any) { p.Refused = fmt.Sprintf(format, args...) }
 
+// refuseMember refuses the request because of the member that it names, or would choose.
+func (p *Plan) refuseMember(name MemberID, r Reason) {
+	p.Refused = refusal(name, r)
+	if name != "" && r == ReasonNotThere {
+		p.Code = RefusalNoMember
+	}
+}
+
+// refuseMissing refuses a request whose Order.Member is empty or unknown.
+func (p *Plan) refuseMissing() {
+	if p.refuseMember(p.Order.Member, ReasonNotThere); p.Order.Member == "" {
+		p.Refused = "the request specifies no member"
+	}
+}
+
 func (p *Plan) step(format string, args ...any) {
 	p.Steps = append(p.Steps, fmt.Sprintf(format, args...))
 }
@@ -229,7 +256,7 @@ func (p *Plan) planSwitchover(c *Cluster, policy Policy) {
 		p.Steps = []string{fmt.Sprintf("%s waits up to %v for this condition to clear: %s",
 			c.Grant.Holder, c.Settings.WithDefaults().SwitchoverLimit, refusal(target, reason))}
 	default:
-		p.Refused = refusal(target, reason)
+		p.refuseMember(target, reason)
 		return
 	}
 	if !p.Order.At.IsZero() {
@@ -263,7 +290,7 @@ func (p *Plan) planFailover(c *Cluster, policy Policy) {
 	target, reason := switchTarget(c, &view, q, policy)
 	p.Target = target
 	if reason != ReasonEligible {
-		p.Refused = refusal(target, reason)
+		p.refuseMember(target, reason)
 		return
 	}
 	p.choose(target)

@@ -47,7 +47,7 @@ func (p *Plan) planLead(c *Cluster) {
 	case reason == ReasonLag && o.To != "":
 		p.Steps = []string{fmt.Sprintf("%s catches up first, for at most %v", target, c.Settings.WithDefaults().SwitchoverLimit)}
 	default:
-		p.Refused = refusal(target, reason)
+		p.refuseMember(target, reason)
 		return
 	}
 	if !o.At.IsZero() {

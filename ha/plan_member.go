@@ -135,10 +135,7 @@ func (p *Plan) planMember(c *Cluster) {
 	primary := o.Member != "" && c.Grant.Holder == o.Member
 	switch {
 	case m == nil || !m.Known:
-		p.Refused = refusal(o.Member, ReasonNotThere)
-		if o.Member == "" {
-			p.Refused = "the request specifies no member"
-		}
+		p.refuseMissing()
 	case !m.Alive():
 		p.Refused = refusal(o.Member, ReasonDead) + "; start it, because it executes the request"
 	case m.Status.State == StateFenced && foreignRefusal(c, m, o) != "":

@@ -88,7 +88,7 @@ func (p *Plan) planPause(c *Cluster) {
 	}
 	switch {
 	case p.Order.Reason == "":
-		p.Refused = "a pause needs a reason"
+		p.Refused, p.Code = "a pause needs a reason", RefusalNoReason
 	case c.Pause.Upgrade:
 		p.Refused = "a major upgrade has paused the cluster; wait for it, or run gausskit upgrade --undo"
 	case c.Paused() && !p.Order.Force:
@@ -189,10 +189,7 @@ func (p *Plan) planDowntime(c *Cluster) {
 	m := c.Member(o.Member)
 	switch {
 	case m == nil:
-		p.Refused = refusal(o.Member, ReasonNotThere)
-		if o.Member == "" {
-			p.Refused = "the request specifies no member"
-		}
+		p.refuseMissing()
 		return
 	case o.Kind == OrderEndDowntime:
 		p.Steps = []string{fmt.Sprintf("%s is in service again", m.Name)}
@@ -204,7 +201,7 @@ func (p *Plan) planDowntime(c *Cluster) {
 		p.Refused = refusal(m.Name, ReasonIsPrimary) + "; switch over first"
 		return
 	case o.Reason == "":
-		p.Refused = "a downtime needs a reason"
+		p.Refused, p.Code = "a downtime needs a reason", RefusalNoReason
 		return
 	case m.Down() && !o.Force:
 		p.refuse("%s is already in downtime, set by %s: %s", m.Name, m.Downtime.By, m.Downtime.Reason)
@@ -255,11 +252,8 @@ func (p *Plan) planRemove(c *Cluster) {
 	o := &p.Order
 	m := c.Member(o.Member)
 	switch {
-	case o.Member == "":
-		p.Refused = "the request specifies no member"
-		return
-	case m == nil:
-		p.Refused = refusal(o.Member, ReasonNotThere)
+	case o.Member == "", m == nil:
+		p.refuseMissing()
 		return
 	case m.Alive():
 		p.Refused = string(m.Name) + ": its manager is running; stop it first"

@@ -362,3 +362,28 @@ func ExampleMakePlan() {
 	// m1: is the primary
 	// m2: chosen
 }
+
+func TestRefusalCodes(t *testing.T) {
+	stopped := led(3)
+	stopped.Pause, stopped.PauseRev = ha.Pause{Stopped: true}, 1
+	for _, c := range []struct {
+		records *ha.Cluster
+		order   ha.Order
+		want    ha.RefusalCode
+	}{
+		{led(3), ha.Order{Kind: ha.OrderSwitchover, To: "m9"}, ha.RefusalNoMember},
+		{led(3), ha.Order{Kind: ha.OrderFailover, To: "m9"}, ha.RefusalNoMember},
+		{led(3), ha.Order{Kind: ha.OrderRestart, Member: "m9"}, ha.RefusalNoMember},
+		{led(3), ha.Order{Kind: ha.OrderRemove, Member: "m9"}, ha.RefusalNoMember},
+		{led(3), ha.Order{Kind: ha.OrderDowntime, Member: "m9"}, ha.RefusalNoMember},
+		{led(3), ha.Order{Kind: ha.OrderDowntime, Member: "m2"}, ha.RefusalNoReason},
+		{led(3), ha.Order{Kind: ha.OrderPause}, ha.RefusalNoReason},
+		{led(3), ha.Order{Kind: ha.OrderRemove}, ""},
+		{led(3), ha.Order{Kind: ha.OrderSwitchover, To: "m1"}, ""},
+		{stopped, ha.Order{Kind: ha.OrderSwitchover, To: "m9"}, ""},
+	} {
+		if p := ha.MakePlan("orders", c.records, c.order, nil); p.Refused == "" || p.Code != c.want {
+			t.Errorf("%s: refused with %q and code %q, want a refusal with code %q", c.order.Kind, p.Refused, p.Code, c.want)
+		}
+	}
+}

@@ -125,12 +125,6 @@ type Answer struct {
 	OtherWrites bool `json:"otherWrites,omitempty"`
 }
 
-// forOtherWrites returns OtherWrites. It also recognizes answers from managers of the first
-// release, which report this only in the text.
-func (a *Answer) forOtherWrites() bool {
-	return a.OtherWrites || (a.Code == AnswerRefused && strings.Contains(a.Why, " accepts writes"))
-}
-
 // keptAnswers is the number of answers that the store keeps. A client watches the store for its
 // answer, and misses it only if this many later requests finish before the client reads the update.
 const keptAnswers = 32

@@ -6,10 +6,13 @@ package ha
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/gausskit/gausskit/ha/dcs"
 )
 
 // LocalStatus is the status of one manager and of its server.
@@ -48,6 +51,8 @@ type LocalStatus struct {
 	// when the problem began.
 	StoreProblem string    `json:"storeProblem,omitempty"`
 	StoreSince   time.Time `json:"storeSince,omitzero"`
+	// StoreFull is true if StoreProblem is that the store is out of space. It still serves reads.
+	StoreFull bool `json:"storeFull,omitempty"`
 	// Quorum is true if the member is primary in quorum mode. It keeps running when its lease
 	// expires, so its deadline does not apply.
 	Quorum bool `json:"quorum,omitempty"`
@@ -214,7 +219,7 @@ func (n *Node) publishStatus(now Instant) {
 	case n.storeSince.IsZero():
 		n.storeSince = time.Now().Round(0)
 	}
-	s.StoreSince = n.storeSince
+	s.StoreSince, s.StoreFull = n.storeSince, n.unreadable == "" && errors.Is(n.storeErr, dcs.ErrFull)
 	n.logStore(now, n.view.StoreProblem)
 	n.logProblem(now, s.Problem)
 	s.Warnings = n.decision.Machine.Warnings.Active

@@ -28,8 +28,8 @@
 // [Edit]), to undo it first, or to ask the operator. The After checks must therefore not pass until
 // the step has done its work, and the Before checks must still pass when the step is repeated.
 //
-// Progress is saved with [Plan.Fingerprint], which covers the printed plan. To reword a description
-// without invalidating saved progress, add a [Rewording] to the step.
+// Progress is saved with [Plan.Fingerprint], which covers the printed plan. Set [Plan].Version, so
+// that a later version of your program can reword descriptions and still resume that progress.
 //
 // # Secrets
 //

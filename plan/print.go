@@ -4,8 +4,6 @@
 package plan
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"strings"
 )
@@ -95,13 +93,4 @@ func indent(b *strings.Builder, text string) {
 	for line := range strings.Lines(text) {
 		b.WriteString("             | " + strings.TrimRight(line, "\n") + "\n")
 	}
-}
-
-// Fingerprint identifies a plan: two plans with the same fingerprint do the same work. The
-// fingerprint is saved with a run's progress, so that the run cannot be resumed with a different
-// plan. It is computed from the whole printed plan, so changing a description after a release
-// requires a [Rewording].
-func (p Plan) Fingerprint() string {
-	sum := sha256.Sum256([]byte(p.print(true)))
-	return hex.EncodeToString(sum[:8])
 }

@@ -10,7 +10,8 @@ import (
 
 // Rewording records that a description was reworded after a release. The Text field holds the new
 // wording, which users see. The Released field holds the original wording, which [Plan.Fingerprint]
-// uses, so that a run started by one version of a program can be resumed by another.
+// uses, so that a run started by one version of a program can be resumed by another. It is needed only for
+// progress that was saved without [Plan].Version.
 //
 // Both fields hold a phrase that may occur anywhere in a description. In a phrase, %s stands for
 // text that both wordings share, such as the name of a cluster, and both phrases must have the same

@@ -126,13 +126,14 @@ func (r *Runner) open(ctx context.Context) (p Progress, unlock func() error, err
 		return p, nil, err
 	}
 	p, err = r.Store.Load(ctx)
-	if err == nil && p.Fingerprint != "" && p.Fingerprint != r.Plan.Fingerprint() {
+	if err == nil && p.Fingerprint != "" && !p.BelongsTo(r.Plan) {
 		err = fmt.Errorf("%w: the saved progress is for %s (%s), but this plan is %s (%s)", ErrOtherPlan, p.Plan, p.Fingerprint, r.Plan.Name, r.Plan.Fingerprint())
 	}
 	if err != nil {
 		return p, nil, errors.Join(err, unlock())
 	}
 	p.Plan, p.Fingerprint = r.Plan.Name, r.Plan.Fingerprint()
+	p.Outline, p.Version = r.Plan.outline(), r.Plan.Version
 	if p.Steps == nil {
 		p.Steps = map[string]Record{}
 	}

@@ -23,6 +23,10 @@ type Plan struct {
 	// Reworded lists the phrases in Name and Notes whose wording has changed. Listing them keeps the
 	// plan's fingerprint unchanged.
 	Reworded []Rewording
+	// Version is the version of the program that built the plan. If it is set, the plan also resumes
+	// progress that another version saved for a plan with other descriptions; see
+	// [Progress.BelongsTo]. The plan's Name and its steps' names must then identify the work.
+	Version string
 }
 
 // Step is the unit of work of a plan. It either completes or is run again.

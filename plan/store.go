@@ -44,6 +44,10 @@ type Progress struct {
 	// records.
 	Saved uint64 `json:"saved,omitempty"`
 	Ended bool   `json:"ended,omitempty"` // all steps of the plan are done
+	// Outline is a second fingerprint, which leaves out descriptions, and Version is Plan.Version.
+	// Both are empty if the plan has no version, and in the records of earlier releases.
+	Outline string `json:"outline,omitempty"`
+	Version string `json:"version,omitempty"`
 }
 
 // Store persists the progress of one plan.

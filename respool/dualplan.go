@@ -11,6 +11,7 @@ import (
 
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/version"
 	"github.com/gausskit/gausskit/plan"
 )
 
@@ -57,7 +58,7 @@ func (d Dual) Plan() (plan.Plan, error) {
 		}})
 		s.build()
 		s.notef("After the build, start the managers of %s with %s as Config.Source.", d.Standby.Name, d.Primary.Name)
-		return plan.Plan{Name: name, Notes: unique(slices.Concat(p.noteLines, s.noteLines, d.warnings())), Steps: slices.Concat(p.steps, s.steps), Reworded: reworded()}, nil
+		return plan.Plan{Name: name, Notes: unique(slices.Concat(p.noteLines, s.noteLines, d.warnings())), Steps: slices.Concat(p.steps, s.steps), Reworded: reworded(), Version: version.String()}, nil
 	}
 	p.start()
 	p.verify()
@@ -69,7 +70,7 @@ func (d Dual) Plan() (plan.Plan, error) {
 	notes := slices.Concat(p.noteLines, s.noteLines, d.warnings())
 	// The steps that verify the connection come last.
 	steps := slices.Concat(p.steps[:len(p.steps)-1], s.steps[:len(s.steps)-1], p.steps[len(p.steps)-1:], s.steps[len(s.steps)-1:])
-	return plan.Plan{Name: name, Notes: unique(notes), Steps: steps, Reworded: reworded()}, nil
+	return plan.Plan{Name: name, Notes: unique(notes), Steps: steps, Reworded: reworded(), Version: version.String()}, nil
 }
 
 // CopyPlan returns the steps that overwrite the standby cluster's data with a new copy from the
@@ -92,7 +93,7 @@ func (d Dual) CopyPlan() (plan.Plan, error) {
 	}, After: []plan.Check{{What: "the marker of an earlier copy is removed", Look: plan.Missing{Path: built}}}})
 	s.build()
 	s.notef("Afterwards, delete the stored records of %s, and start its managers with %s as Config.Source.", d.Standby.Name, d.Primary.Name)
-	return plan.Plan{Name: "copy " + d.Primary.Name + " to " + d.Standby.Name, Notes: s.noteLines, Steps: s.steps, Reworded: reworded()}, nil
+	return plan.Plan{Name: "copy " + d.Primary.Name + " to " + d.Standby.Name, Notes: s.noteLines, Steps: s.steps, Reworded: reworded(), Version: version.String()}, nil
 }
 
 func (d Dual) warnings() []string {

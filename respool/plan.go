@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/version"
 	"github.com/gausskit/gausskit/plan"
 )
 
@@ -51,7 +52,7 @@ func (c Cluster) Plan() (plan.Plan, error) {
 		m.start()
 		m.verify()
 	}
-	return plan.Plan{Name: "create the resource-pooling cluster " + c.Name + ", release " + c.Release.String(), Notes: m.noteLines, Steps: m.steps, Reworded: reworded()}, nil
+	return plan.Plan{Name: "create the resource-pooling cluster " + c.Name + ", release " + c.Release.String(), Notes: m.noteLines, Steps: m.steps, Reworded: reworded(), Version: version.String()}, nil
 }
 
 // planBuilder builds the steps for one cluster. The text of the steps is part of the plan's

@@ -19,7 +19,7 @@ import (
 // repeated work: each step checks its preconditions against the sites themselves.
 type jointStore struct {
 	stores []siteStore // sorted by name, so that competing processes lock in the same order
-	only   string      // if set, saved progress is discarded unless it has this fingerprint
+	only   *plan.Plan  // if set, saved progress is discarded unless it belongs to this plan
 
 	mu   sync.Mutex
 	held []siteStore // the stores that are reachable and were locked
@@ -95,7 +95,7 @@ func (j *jointStore) load(ctx context.Context, places []siteStore) (newest plan.
 	if len(errs) == len(places) {
 		return plan.Progress{}, errors.Join(errs...)
 	}
-	if newest.Ended || len(newest.Steps) == 0 || j.only != "" && newest.Fingerprint != j.only {
+	if newest.Ended || len(newest.Steps) == 0 || j.only != nil && !newest.BelongsTo(*j.only) {
 		newest = plan.Progress{Saved: newest.Saved}
 	}
 	return newest, nil

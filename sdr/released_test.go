@@ -17,8 +17,7 @@ import (
 
 // TestReleasedFingerprints compares each task with the fingerprint that release c33d067b computes
 // for it. If the fingerprints differ, neither version can resume a task that the other has started.
-// When you reword a step's description, add a [plan.Rewording] instead of updating the expected
-// values.
+// Progress of that release has no outline (see plan.Progress), so never update the expected values.
 func TestReleasedFingerprints(t *testing.T) {
 	om := func(cm bool, storage gssdr.Storage) func(string) sdr.Site {
 		return func(name string) sdr.Site {

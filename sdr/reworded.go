@@ -5,9 +5,9 @@ package sdr
 
 import "github.com/gausskit/gausskit/plan"
 
-// reworded lists the descriptions in this package's plans that have changed since they were
-// released. The list keeps the plans' fingerprints unchanged, so that stored progress remains
-// valid. Add an entry at the top when you reword a description.
+// reworded lists the descriptions that changed before progress was saved with a plan's version. It
+// keeps the fingerprints of those releases valid. The list is frozen: progress that is saved now does
+// not depend on descriptions.
 func reworded() []plan.Rewording {
 	return []plan.Rewording{
 		{Text: "Are all servers of %s prevented from accepting writes?", Released: "Is every server of %s kept from accepting writes?"},

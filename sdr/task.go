@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/gausskit/gausskit/internal/version"
 	"github.com/gausskit/gausskit/plan"
 )
 
@@ -90,7 +91,7 @@ func Failover(to, from Site) (Task, error) {
 		}
 	}
 	b.settle(to)
-	b.store.only = b.plan.Fingerprint()
+	b.store.only = &b.plan
 	return b.task()
 }
 
@@ -136,7 +137,7 @@ func Unfinished(ctx context.Context, a, b Site) (*Task, error) {
 			func() (Task, error) { return Stop(one, lost) },
 			func() (Task, error) { return Stop(lost, one) },
 		} {
-			if t, err := task(); err == nil && t.Plan.Fingerprint() == p.Fingerprint {
+			if t, err := task(); err == nil && p.BelongsTo(t.Plan) {
 				return &t, nil
 			}
 		}
@@ -152,7 +153,7 @@ type builder struct {
 }
 
 func newBuilder(name string, sites ...Site) *builder {
-	b := &builder{plan: plan.Plan{Name: name}, store: joined(sites...)}
+	b := &builder{plan: plan.Plan{Name: name, Version: version.String()}, store: joined(sites...)}
 	if sites[0].Name() == sites[1].Name() {
 		b.errs = append(b.errs, fmt.Errorf("sdr: both sites are named %q", sites[0].Name()))
 	}

@@ -119,22 +119,22 @@ func (p *program) storeAdvice(err error) string {
 // explainRefusal prints why each member is or is not eligible, unless a single reason explains why
 // the operation was refused.
 func (p *program) explainRefusal(e *ha.RefusedError) {
-	if strings.HasPrefix(e.Why, "there is no member") {
+	switch e.Code {
+	case ha.RefusalNoMember:
 		fmt.Fprintln(p.errOut, "Run gausskit list to see the members. To select a cluster, use --cluster.")
 		return
-	}
-	if strings.HasSuffix(e.Why, "needs a reason") {
+	case ha.RefusalNoReason:
 		fmt.Fprintln(p.errOut, "Add --reason, so that other operators know why.")
 		return
 	}
 	for _, v := range e.Verdicts {
-		said := strings.HasPrefix(e.Why, string(v.Member)+": ") && strings.Contains(e.Why, v.Why)
-		if v.Reason == ha.ReasonIsPrimary || v.Reason == ha.ReasonChosen || said {
-			continue
-		}
-		text := fmt.Sprintf("%s: %s", v.Member, v.Reason)
+		text := fmt.Sprintf("%s: %s", v.Member, v.Reason.Description())
 		if v.Why != "" {
 			text += " (" + v.Why + ")"
+		}
+		alreadyPrinted := strings.HasPrefix(e.Why, text)
+		if v.Reason == ha.ReasonIsPrimary || v.Reason == ha.ReasonChosen || alreadyPrinted {
+			continue
 		}
 		if v.Behind > 0 {
 			text += fmt.Sprintf(", %s behind", v.Behind)

@@ -93,7 +93,7 @@ func (h *Handler) recordNode() {
 		}
 		if s, ok := h.cfg.Node.Cluster(); ok {
 			local, only := h.cfg.Node.Status(), ha.MemberID("")
-			if readProblem(local.StoreProblem) != "" {
+			if readProblem(local) != "" {
 				only = local.Member
 			}
 			h.recordings.Load().own.add(time.Now(), &s, only)

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/internal/remedy"
 )
 
@@ -102,7 +101,7 @@ func (h *Handler) status(ctx context.Context, admin *ha.Admin) (Status, error) {
 		return statusOfCluster(s, why), ok
 	}
 	if h.cfg.Node != nil {
-		if why := readProblem(h.cfg.Node.Status().StoreProblem); why != "" {
+		if why := readProblem(h.cfg.Node.Status()); why != "" {
 			if s, ok := known(why); ok {
 				return s, nil
 			}
@@ -123,13 +122,13 @@ func (h *Handler) status(ctx context.Context, admin *ha.Admin) (Status, error) {
 	return statusOfCluster(s, ""), nil
 }
 
-// readProblem returns the given store problem only if it affects reads. A store that is out of
+// readProblem returns a member's store problem only if it affects reads. A store that is out of
 // space still serves reads, and is reported by a separate alarm.
-func readProblem(problem string) string {
-	if strings.Contains(problem, dcs.ErrFull.Error()) {
+func readProblem(s ha.LocalStatus) string {
+	if s.StoreFull {
 		return ""
 	}
-	return problem
+	return s.StoreProblem
 }
 
 func (h *Handler) getStatus(_ http.ResponseWriter, r *http.Request, _ caller) (any, error) {

@@ -90,7 +90,7 @@ func (h *Handler) follow(ctx context.Context, s *stream, admin *ha.Admin, member
 				return
 			}
 			if err = s.event("member", "", m); err == nil {
-				err = stale(readProblem(m.StoreProblem))
+				err = stale(readProblem(m))
 			}
 		case <-beat.C:
 			if err = s.send([]byte(": \n\n")); err == nil && quiet && members == nil {

@@ -98,9 +98,9 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 			}
 			return o, nil
 		}
-		o = ha.Observation{Data: state, Running: true, Recovering: notAcceptingConnections(err)}
+		o = ha.Observation{Data: state, Running: true, Recovering: notAcceptingConnections(err), Unresponsive: unresponsive(err)}
 		what := "the server does not answer: "
-		if responded = !unresponsive(err); responded {
+		if responded = !o.Unresponsive; responded {
 			what = "cannot query the server: "
 		}
 		problems = append(problems, what+err.Error())

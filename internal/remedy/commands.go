@@ -21,6 +21,7 @@ var inShell = []string{ // read-only
 
 // Shell replaces the Go API names in a message with their command-line equivalents.
 func Shell(text string) string {
+	// Members of earlier releases quote the stored name of ha.ReasonDead, which never changes.
 	text = strings.ReplaceAll(text, "no node lives under its name", "its manager is not running")
 	return strings.NewReplacer(inShell...).Replace(text)
 }

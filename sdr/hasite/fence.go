@@ -17,7 +17,7 @@ import (
 // the task "return" sets a source, after the operator has confirmed the task.
 
 // fenceReason is the reason that is stored with a fencing request. It distinguishes a fenced
-// cluster from one whose disaster recovery relation has ended.
+// cluster from one whose disaster recovery relation has ended, so it must never be reworded.
 const fenceReason = "fenced for a failover of sites"
 
 // fenceTries limits the attempts to fence a site whose primary keeps changing.

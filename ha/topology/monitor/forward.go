@@ -28,10 +28,22 @@ const commandTimeout = 20 * time.Second
 type answer struct {
 	Result result `json:"result"`
 	Error  string `json:"error,omitempty"`
-	Is     string `json:"is,omitempty"` // the text of the sentinel that the error matches
+	Is     string `json:"is,omitempty"` // the code of the sentinel that the error matches
 }
 
-func sentinels() []error { return []error{ErrNotFound, ErrInvalid, ErrRefused, ErrStale, ErrNotActive} }
+// sentinel is an error and its code in an answer. Instances of different releases exchange the codes,
+// so they must never change.
+type sentinel struct {
+	code string
+	err  error
+}
+
+func sentinels() []sentinel {
+	return []sentinel{
+		{"not found", ErrNotFound}, {"invalid request", ErrInvalid}, {"refused", ErrRefused},
+		{"the plan has changed", ErrStale}, {"no monitor is active", ErrNotActive},
+	}
+}
 
 // remoteError is an error that the active instance returned for a forwarded command.
 type remoteError struct{ text, sentinel string }
@@ -39,8 +51,8 @@ type remoteError struct{ text, sentinel string }
 func (e *remoteError) Error() string { return e.text }
 
 func (e *remoteError) Unwrap() error {
-	if i := slices.IndexFunc(sentinels(), func(err error) bool { return err.Error() == e.sentinel }); i >= 0 {
-		return sentinels()[i]
+	if i := slices.IndexFunc(sentinels(), func(s sentinel) bool { return s.code == e.sentinel }); i >= 0 {
+		return sentinels()[i].err
 	}
 	return nil
 }
@@ -116,8 +128,8 @@ func (m *Monitor) answer(t *term, request dcs.Entry) {
 	}
 	if err != nil {
 		a.Error = err.Error()
-		if i := slices.IndexFunc(sentinels(), func(s error) bool { return errors.Is(err, s) }); i >= 0 {
-			a.Is = sentinels()[i].Error()
+		if i := slices.IndexFunc(sentinels(), func(s sentinel) bool { return errors.Is(err, s.err) }); i >= 0 {
+			a.Is = sentinels()[i].code
 		}
 	}
 	value, err := json.Marshal(a)
