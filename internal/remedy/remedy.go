@@ -63,9 +63,10 @@ var (
 // row is a remedy and the pattern that selects it.
 type row struct {
 	Remedy
-	finds  *regexp.Regexp // has a capture group for each example value
-	names  []string       // the example values, one per capture group
-	weight int            // length of the literal text that must match
+	finds   *regexp.Regexp // has a capture group for each example value
+	names   []string       // the example values, one per capture group
+	weight  int            // length of the literal text that must match
+	ofSites bool           // the message is one of siteAlarms
 }
 
 var rows = sync.OnceValue(compileRows) // read-only
@@ -86,7 +87,8 @@ func compileRows() []row {
 			continue
 		}
 		for _, message := range a.messages {
-			r := newRow(message, a.do)
+			ofSites := slices.ContainsFunc(siteAlarms, func(s advice) bool { return slices.Contains(s.messages, message) })
+			r := newRow(message, a.do, ofSites)
 			r.Code = a.code
 			out = append(out, r)
 		}
@@ -97,16 +99,22 @@ func compileRows() []row {
 	return out
 }
 
-func newRow(about, do string) row {
-	r := row{Remedy: Remedy{About: about, Do: do}}
+func newRow(about, do string, ofSites bool) row {
+	r := row{Remedy: Remedy{About: about, Do: do}, ofSites: ofSites}
 	// Do not match the text that a trailing ellipsis stands for, because it may have its own
 	// remedy.
 	text := strings.TrimSpace(strings.TrimSuffix(about, "…"))
 	var b strings.Builder
-	b.WriteString(`(?:^|\W)`)
+	start, value := `(?:^|\W)`, `(.+?)`
+	if ofSites && example.FindString(text) == "north" {
+		// The site's name is one word that begins a sentence, unlike "store node m2".
+		start, value = `(?:^|[^\w .-]) *`, `(\S+)`
+	}
+	b.WriteString(start)
 	at := 0
 	for _, m := range example.FindAllStringIndex(text, -1) {
-		b.WriteString(regexp.QuoteMeta(text[at:m[0]]) + `(.+?)`)
+		b.WriteString(regexp.QuoteMeta(text[at:m[0]]) + value)
+		value = `(.+?)`
 		r.names = append(r.names, text[m[0]:m[1]])
 		r.weight += m[0] - at
 		at = m[1]
@@ -125,7 +133,7 @@ func ForAlarm(code, member, text string) []Remedy {
 		out = append(out, Remedy{About: code, Code: code, Do: strings.ReplaceAll(do, "MEMBER", cmp.Or(member, "MEMBER"))})
 	}
 	// Match this alarm's own example messages too, but only so that they are removed from the text.
-	quoted := match(text, func(r *row) bool { return r.Code == "" || r.Code == code })
+	quoted := match(text, func(r *row) bool { return !r.ofSites && (r.Code == "" || r.Code == code) })
 	return append(out, slices.DeleteFunc(quoted, func(r Remedy) bool { return r.Code != "" })...)
 }
 

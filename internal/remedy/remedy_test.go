@@ -97,3 +97,23 @@ func TestTextHasNoMarkup(t *testing.T) {
 		t.Errorf("Text() = %q, %q, want the text without markup, and %q", do, pages, want)
 	}
 }
+
+// TestOnlySiteAlarmsGetTheAdviceForSites guards against advice to fail over to another site because
+// one node of the store is down.
+func TestOnlySiteAlarmsGetTheAdviceForSites(t *testing.T) {
+	const storeNode = "store node db-2 is unreachable: start its member"
+	for name, c := range map[string]struct {
+		found []Remedy
+		want  bool
+	}{
+		"alarm with a code":  {ForAlarm("store-degraded", "", "db-2 is unreachable: timeout"), false},
+		"pasted store alarm": {For(storeNode), false},
+		"site alarm":         {For("site-1 is unreachable: timeout"), true},
+		"pasted site alarm":  {For("  ! site-1 is unreachable: timeout"), true},
+	} {
+		got := slices.ContainsFunc(c.found, func(r Remedy) bool { return strings.Contains(r.Do, "sdr failover") })
+		if got != c.want {
+			t.Errorf("%s: advice = %v, want a failover of the site in it: %v", name, c.found, c.want)
+		}
+	}
+}
