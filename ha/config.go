@@ -142,24 +142,13 @@ func (c *Config) Validate() error {
 	if _, ok := c.Engine.(SyncSetter); c.Engine != nil && !ok {
 		bad(c.Settings.Durability.K > 0, "settings: Durability.K %d: the engine does not support synchronous replication", c.Settings.Durability.K)
 	}
-	if c.Settings.Arbitration == ArbitrationDCF {
-		_, ok := c.Engine.(GroupMember)
-		bad(c.Engine != nil && !ok, "settings: Arbitration dcf: the engine does not support this mode")
-		bad(c.Shadow, "Shadow: not allowed with Arbitration dcf, where the database elects its leader; start the managers without Shadow")
-		bad(c.Watchdog != nil && c.WatchdogMode != WatchdogOff, "Watchdog: not allowed with Arbitration dcf, where writes do not depend on a lease")
-	}
-	if c.Settings.Arbitration == ArbitrationStorage {
-		_, ok := c.Engine.(StorageMember)
-		bad(c.Engine != nil && !ok, "settings: Arbitration shared storage: the engine does not support this mode")
-		bad(c.Shadow, "Shadow: not allowed with Arbitration shared storage; start the managers without Shadow")
-		bad(c.Watchdog != nil && c.WatchdogMode != WatchdogOff, "Watchdog: not allowed with Arbitration shared storage, where writes do not depend on a lease")
-	}
+	c.checkArbitration(bad)
 	if c.Source != nil {
 		_, ok := c.Engine.(SourceFinder)
 		bad(c.Engine != nil && !ok, "Source: the engine cannot follow another cluster")
-		bad(c.Settings.Arbitration == ArbitrationDCF, "Source: a cluster with Arbitration dcf cannot follow another one")
+		bad(!c.Settings.Arbitration.supportsPartner(), "Source: a cluster with Arbitration %v cannot follow another one", c.Settings.Arbitration)
 		_, follows := c.Engine.(StorageFollower)
-		bad(c.Settings.Arbitration == ArbitrationStorage && !follows, "Source: a cluster with Arbitration shared storage cannot follow another one; its storage is copied instead")
+		bad(c.Settings.Arbitration.sharesData() && !follows, "Source: a cluster with Arbitration shared storage cannot follow another one; its storage is copied instead")
 		bad(c.Shadow, "Source: not allowed in shadow mode, where another HA tool is in control")
 		if err := c.Source.Validate(); err != nil {
 			errs = append(errs, err)

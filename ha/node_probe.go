@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/gausskit/gausskit/ha/internal/periodic"
 )
 
 // ProbeVerdict is the result of a probe.
@@ -205,73 +207,35 @@ func newProber(probes []Probe) *prober {
 // hangs.
 func (b *prober) start(ctx context.Context) {
 	for i := range b.probes {
-		b.group.Go(func() { b.repeat(ctx, i) })
+		p := &b.probes[i]
+		c := periodic.Check[probeResult]{
+			Every: p.Every, Timeout: p.Limit, Hung: probeResult{ProbeDead, "no answer within " + p.Limit.String()},
+			Run:    func(ctx context.Context) probeResult { return check(ctx, p) },
+			Report: func(r probeResult) { b.set(i, r.verdict, r.detail) },
+		}
+		b.group.Go(func() { c.Repeat(ctx) })
 	}
 }
 
 func (b *prober) wait() { b.group.Wait() }
 
-func (b *prober) repeat(ctx context.Context, i int) {
-	pause := time.NewTimer(0)
-	defer pause.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-pause.C:
-		}
-		b.once(ctx, i)
-		pause.Reset(b.probes[i].Every)
-	}
-}
-
-// once runs one check. A hung check is reported as dead, and the next one does not start until it
-// returns.
-func (b *prober) once(ctx context.Context, i int) {
-	p := &b.probes[i]
-	limited, cancel := context.WithTimeout(ctx, p.Limit)
-	defer cancel()
-	type answer struct {
-		verdict ProbeVerdict
-		detail  string
-	}
-	done := make(chan answer, 1)
-	go func() { // not waited for: a call into a dead disk may never return
-		v, detail := check(limited, p)
-		done <- answer{v, detail}
-	}()
-	// Give a check that honours its context a moment to return its own result.
-	late := time.NewTimer(p.Limit + p.Limit/10)
-	defer late.Stop()
-	for {
-		select {
-		case a := <-done:
-			if ctx.Err() == nil {
-				b.set(i, a.verdict, a.detail)
-			}
-			return
-		case <-late.C:
-			b.set(i, ProbeDead, "no answer within "+p.Limit.String())
-			late.Reset(p.Every) // evaluate again, so that Patience can expire
-		case <-ctx.Done():
-			return
-		}
-	}
+type probeResult struct {
+	verdict ProbeVerdict
+	detail  string
 }
 
 // check runs a probe's Check function. It turns a panic into an unknown verdict, because a bug in a
 // probe must not cause a failover.
-func check(ctx context.Context, p *Probe) (v ProbeVerdict, detail string) {
+func check(ctx context.Context, p *Probe) (r probeResult) {
 	defer func() {
-		if r := recover(); r != nil {
-			v, detail = ProbeUnknown, fmt.Sprintf("it panicked: %v", r)
+		if cause := recover(); cause != nil {
+			r = probeResult{ProbeUnknown, fmt.Sprintf("it panicked: %v", cause)}
 		}
 	}()
-	v, detail = p.Check(ctx)
-	if v > ProbeDead {
-		return ProbeUnknown, "no such verdict"
+	if r.verdict, r.detail = p.Check(ctx); r.verdict > ProbeDead {
+		return probeResult{ProbeUnknown, "no such verdict"}
 	}
-	return v, detail
+	return r
 }
 
 func (b *prober) set(i int, v ProbeVerdict, detail string) {

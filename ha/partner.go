@@ -106,11 +106,11 @@ func (p *Plan) planPartner(c *Cluster) {
 		p.Refused = src.Validate().Error()
 	case c.ownAddress(src) != "":
 		p.Refused = c.ownAddress(src)
-	case c.Settings.Arbitration == ArbitrationDCF:
+	case !c.Settings.Arbitration.supportsPartner():
 		p.Refused = "a DCF cluster elects its own primary, regardless of any partner"
 	case c.FollowingRev != 0:
 		p.Refused = fmt.Sprintf("this is the standby cluster of %s, which is its partner", c.Following.Cluster)
-	case c.Settings.Arbitration == ArbitrationStorage:
+	case c.Settings.Arbitration.sharesData():
 		p.Steps = []string{fmt.Sprintf("once all servers of this cluster are stopped, none is started while a server of %s accepts writes", src.Cluster)}
 	default:
 		p.Steps = []string{fmt.Sprintf("the primary and each election winner check whether a server of %s was promoted to replace this cluster; if so, no server here accepts writes", src.Cluster)}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/capacity"
 )
 
 // MemberOrder is a stored operator request for one member. That member's manager executes the
@@ -72,19 +73,6 @@ func (a *Admin) Reinit(ctx context.Context, member MemberID, force bool) (Answer
 // than its primary is rejected; see [ClusterStatus.RestartOrder].
 func (a *Admin) Restart(ctx context.Context, member MemberID, always, primary bool) (Answer, error) {
 	return a.do(ctx, Order{Kind: OrderRestart, Member: member, Force: always, Primary: primary})
-}
-
-// spared reports whether a member's data can be discarded safely. That is the case if enough other
-// standbys confirm writes, or if the synchronous rules guarantee that other members have every
-// confirmed write.
-func spared(c *Cluster, name MemberID) bool {
-	switch c.Settings.Arbitration {
-	case ArbitrationDCF:
-		return groupSpared(c, name)
-	case ArbitrationStorage:
-		return true // the member has no data of its own
-	}
-	return vouched(c, name) || confirmed(c, name)
 }
 
 // confirmed reports whether enough standbys confirm writes without the given member.
@@ -153,7 +141,7 @@ func (p *Plan) planMember(c *Cluster) {
 
 func (p *Plan) planReinit(c *Cluster, primary bool) {
 	o, holder := &p.Order, c.Grant.Holder
-	if c.Settings.Arbitration == ArbitrationStorage {
+	if c.Settings.Arbitration.sharesData() {
 		p.Refused = "all members share one copy of the data, on the shared storage: there is nothing to copy"
 		return
 	}
@@ -184,7 +172,7 @@ func (p *Plan) planReinit(c *Cluster, primary bool) {
 func (p *Plan) planRestart(c *Cluster, m *Member, primary bool) {
 	o, set := &p.Order, c.Settings.WithDefaults()
 	lead, standbys := c.capacities()
-	before := beforeRestart(capacityOf(m.Name, &m.Status), lead, standbys)
+	before := capacity.BeforeRestart(capacityOf(m.Name, &m.Status), lead, standbys)
 	switch {
 	case primary && c.Settings.Arbitration.databaseElects():
 		p.Refused = refusal(o.Member, ReasonIsPrimary) + "; switch over first"

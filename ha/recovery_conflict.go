@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/lineage"
 )
 
 // This file handles a [Fork] that a comparison of lineages has found (recovery_lineage.go). No member saves
@@ -43,12 +44,12 @@ func (c *Cluster) forkFrom(saved *Cluster) Fork {
 // holds reports whether saved records with the given lineage belong to the fork's side. The second
 // result is false if the lineages do not tell.
 func (f *Fork) holds(text string) (onFork, known bool) {
-	l, own := parseLineage(text), parseLineage(f.Lineage)
+	l, own := lineage.Parse(text), lineage.Parse(f.Lineage)
 	if l == nil || own == nil {
 		return false, false
 	}
 	last := l[len(l)-1]
-	inOwn, inRival := slices.Contains(own, last), slices.Contains(parseLineage(f.Rival), last)
+	inOwn, inRival := slices.Contains(own, last), slices.Contains(lineage.Parse(f.Rival), last)
 	return inOwn && (!inRival || last == own[len(own)-1]), inOwn || inRival
 }
 
@@ -95,7 +96,7 @@ func (c *Cluster) choseSide(timeline uint32) bool {
 // correct returns the history with the terms that either side began after a fork. Each of those
 // terms was judged without the other side's writes, so its loss is unknown.
 func (f *Fork) correct(terms []TermEntry) []TermEntry {
-	own, rival := parseLineage(f.Lineage).since(parseLineage(f.Rival))
+	own, rival := lineage.Parse(f.Lineage).Since(lineage.Parse(f.Rival))
 	if own == nil {
 		return terms
 	}
@@ -104,14 +105,14 @@ func (f *Fork) correct(terms []TermEntry) []TermEntry {
 		doubted = slices.Concat(doubted, rival[1:])
 	}
 	for _, s := range doubted {
-		i := slices.IndexFunc(terms, func(e TermEntry) bool { return e.Term == s.term && e.Wall == s.wall })
+		i := slices.IndexFunc(terms, func(e TermEntry) bool { return e.Term == Term(s.Term) && e.Wall == s.Wall })
 		if i >= 0 {
 			terms[i].Loss.Kind = LossUnknown
 			continue
 		}
-		r := Reign{Term: s.term, Holder: s.holder, Promoted: true, Timeline: s.timeline, Start: s.start, Wall: s.wall}
+		r := Reign{Term: Term(s.Term), Holder: MemberID(s.Holder), Promoted: true, Timeline: s.Timeline, Start: s.Start, Wall: s.Wall}
 		r.Cause, r.Why = causeFailover, "recorded in another copy of the store"
-		terms = append(terms, TermEntry{Reign: r, LSN: s.start})
+		terms = append(terms, TermEntry{Reign: r, LSN: s.Start})
 	}
 	slices.SortStableFunc(terms, func(a, b TermEntry) int { return cmp.Compare(a.Term, b.Term) })
 	return terms

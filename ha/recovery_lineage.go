@@ -5,90 +5,36 @@ package ha
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
+
+	"github.com/gausskit/gausskit/ha/internal/lineage"
 )
 
-// Hosts that are restored from snapshots reuse terms, timelines and revisions of the store, so none
-// of these numbers shows that one copy of the records descends from another. The lineage does. It
-// lists the points at which a primary began to write WAL. Comparing two lineages shows where two
-// copies of the records parted, and whether one of them confirms writes that the other lacks.
-
-// keptSpans is the length of a lineage. Records that are further apart cannot be compared.
-const keptSpans = 16
-
-// span is the WAL that was written after one promotion, or after one start of a stopped primary.
-type span struct {
-	term     Term
-	holder   MemberID
-	wall     int64 // when the term began; distinguishes two terms with the same number
-	timeline uint32
-	start    LSN  // the primary had no WAL beyond this position when the span began
-	lossless bool // the primary claimed to have every acknowledged write of the previous span
-	previous LSN  // how far the previous span was confirmed when this one began
-}
-
-const spanFormat = "%d %s %x %d %x %t %x"
-
-// lineage is a list of spans, oldest first. Its text is stored in Reign.Lineage.
-type lineage []span
-
-// parseLineage returns nil for text that it cannot read. An unknown lineage proves nothing.
-func parseLineage(text string) lineage {
-	var l lineage
-	for item := range strings.SplitSeq(text, ";") {
-		var s span
-		if _, err := fmt.Sscanf(item, spanFormat, &s.term, &s.holder, &s.wall, &s.timeline, &s.start, &s.lossless, &s.previous); err != nil {
-			return nil
-		}
-		l = append(l, s)
-	}
-	return l
-}
-
-func (l lineage) String() string {
-	items := make([]string, len(l))
-	for i, s := range l {
-		items[i] = fmt.Sprintf(spanFormat, uint64(s.term), string(s.holder), s.wall, s.timeline, uint64(s.start), s.lossless, uint64(s.previous))
-	}
-	return strings.Join(items, ";")
-}
-
-// since returns the spans of both lineages from the last one that they share, or nil if they share
-// none.
-func (l lineage) since(other lineage) (mine, theirs lineage) {
-	for i := len(l) - 1; i >= 0; i-- {
-		if j := slices.Index(other, l[i]); j >= 0 {
-			return l[i:], other[j:]
-		}
-	}
-	return nil, nil
-}
+// This file maintains Reign.Lineage, and compares two copies of the records by it.
 
 // extendLineage adds a span to r if its term began one. It is called before r records the server's
 // timeline.
 func (sr *storeRecovery) extendLineage(r *Reign) {
-	l, o, took := parseLineage(r.Lineage), &sr.in.View.Obs, &sr.lock.history
-	if !sr.in.Self.CanSave || (len(l) > 0 && l[len(l)-1].term == r.Term) {
+	l, o, took := lineage.Parse(r.Lineage), &sr.in.View.Obs, &sr.lock.history
+	if !sr.in.Self.CanSave || (len(l) > 0 && l[len(l)-1].Term == uint64(r.Term)) {
 		return
 	}
-	next := span{term: r.Term, holder: r.Holder, wall: r.Wall, timeline: o.Timeline, lossless: r.Loss.Kind == LossSafe}
+	next := lineage.Span{Term: uint64(r.Term), Holder: string(r.Holder), Wall: r.Wall, Timeline: o.Timeline, Lossless: r.Loss.Kind == LossSafe}
 	switch {
 	case r.Timeline != o.Timeline:
-		next.start = max(sr.promotion.startLSN, cmp.Or(o.TimelineStart, o.LSN))
+		next.Start = max(sr.promotion.startLSN, cmp.Or(o.TimelineStart, o.LSN))
 		// After a promotion that was never recorded, the election did not judge the previous span.
 		judged := slices.ContainsFunc(took.Table, func(v Verdict) bool { return v.Member == r.Holder && v.Timeline <= r.Timeline })
-		next.lossless = next.lossless && judged
+		next.Lossless = next.Lossless && judged
 	case took.Stopped:
-		next.start = o.LSN
+		next.Start = o.LSN
 	case len(l) == 0:
-		next.start = r.Start
+		next.Start = r.Start
 	default:
 		return
 	}
-	next.previous = r.Confirmed
-	r.Lineage = append(l[max(0, len(l)-keptSpans+1):], next).String()
+	next.Previous = r.Confirmed
+	r.Lineage = l.Append(next).String()
 }
 
 // confirmed returns the position on the latest timeline up to which the statuses show enough
@@ -135,14 +81,14 @@ func (c *Cluster) replayedUnder(r *SyncRule) LSN {
 
 // confirmedIn returns how far the records confirm span i of l, which ends like their own lineage.
 // It returns 0 if they confirm no WAL that was written in that span.
-func (c *Cluster) confirmedIn(l lineage, i int) LSN {
+func (c *Cluster) confirmedIn(l lineage.List, i int) LSN {
 	at := LSN(0)
 	if i+1 < len(l) {
-		at = l[i+1].previous
-	} else if l[i].timeline == c.Reign.Timeline {
+		at = l[i+1].Previous
+	} else if l[i].Timeline == c.Reign.Timeline {
 		at = c.confirmed()
 	}
-	if at <= l[i].start {
+	if at <= l[i].Start {
 		return 0
 	}
 	return at
@@ -151,11 +97,11 @@ func (c *Cluster) confirmedIn(l lineage, i int) LSN {
 // confirmedInShared is like confirmedIn for the first span of l, which another copy of the records
 // has too. A refilled store combines a saved term with statuses that may be much newer. Those can
 // show WAL of a span that the term does not list, so only the saved position counts.
-func (c *Cluster) confirmedInShared(l lineage) LSN {
+func (c *Cluster) confirmedInShared(l lineage.List) LSN {
 	if !c.recovering() || len(l) > 1 {
 		return c.confirmedIn(l, 0)
 	}
-	if r := &c.Reign; l[0].timeline == r.Timeline && r.Confirmed > l[0].start {
+	if r := &c.Reign; l[0].Timeline == r.Timeline && r.Confirmed > l[0].Start {
 		return r.Confirmed
 	}
 	return 0
@@ -164,12 +110,12 @@ func (c *Cluster) confirmedInShared(l lineage) LSN {
 // confirmedFloor returns the position that a member needs to have every write that the records
 // confirm. It ignores writes from before a failover that may have lost them.
 func (c *Cluster) confirmedFloor() position {
-	l := parseLineage(c.Reign.Lineage)
+	l := lineage.Parse(c.Reign.Lineage)
 	for i := len(l) - 1; i >= 0; i-- {
 		if at := c.confirmedIn(l, i); at != 0 {
-			return position{l[i].timeline, at}
+			return position{l[i].Timeline, at}
 		}
-		if !l[i].lossless {
+		if !l[i].Lossless {
 			break
 		}
 	}
@@ -194,13 +140,13 @@ func (c *Cluster) conflictWith(saved *Cluster) conflict {
 	if obsolete || !c.numbered() || !saved.numbered() {
 		return conflict{}
 	}
-	stored, kept := parseLineage(c.Reign.Lineage).since(parseLineage(saved.Reign.Lineage))
+	stored, kept := lineage.Parse(c.Reign.Lineage).Since(lineage.Parse(saved.Reign.Lineage))
 	if stored == nil {
 		return conflict{}
 	}
 	// A side is refuted if it claims to have all writes of the shared span, and the other side
 	// confirms WAL that it lacks.
-	refuted := func(l lineage, confirmed LSN) bool { return len(l) > 1 && l[1].lossless && confirmed > l[1].start }
+	refuted := func(l lineage.List, confirmed LSN) bool { return len(l) > 1 && l[1].Lossless && confirmed > l[1].Start }
 	storeRefuted, savedRefuted := refuted(stored, saved.confirmedInShared(kept)), refuted(kept, c.confirmedInShared(stored))
 	parted := len(stored) > 1 && len(kept) > 1
 	if !parted && !storeRefuted && !savedRefuted {
@@ -210,8 +156,8 @@ func (c *Cluster) conflictWith(saved *Cluster) conflict {
 	for i := 1; i < len(stored); i++ {
 		out.acknowledged = out.acknowledged || c.confirmedIn(stored, i) != 0
 	}
-	resumes := func(l lineage) bool { return l[1].timeline == l[0].timeline }
-	twins := parted && stored[1].timeline == kept[1].timeline && (resumes(stored) || stored[1].start == kept[1].start)
+	resumes := func(l lineage.List) bool { return l[1].Timeline == l[0].Timeline }
+	twins := parted && stored[1].Timeline == kept[1].Timeline && (resumes(stored) || stored[1].Start == kept[1].Start)
 	overwrites := (storeRefuted && resumes(stored)) || (savedRefuted && resumes(kept))
 	out.sameTimeline = twins || overwrites
 	return out

@@ -4,22 +4,12 @@
 package ha
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"time"
-)
 
-func FuzzLineage(f *testing.F) {
-	f.Add(lineage{{1, "m1", 17, 2, 100, true, 0}, {3, "m-2", -5, 4, 1 << 63, false, 99}}.String())
-	f.Add(";")
-	f.Fuzz(func(t *testing.T, text string) {
-		l := parseLineage(text)
-		if again := parseLineage(l.String()); !slices.Equal(l, again) {
-			t.Errorf("%q was read as %v, and as %v after it was written", text, l, again)
-		}
-	})
-}
+	"github.com/gausskit/gausskit/ha/internal/lineage"
+)
 
 func TestStandbyWithWALBeyondItsPrimaryRefutesTheElection(t *testing.T) {
 	saved := SavedWAL{Member: "m1", Commits: 400, FirstCommit: 120, Timeline: 2, End: 900, ForkTimeline: 2, Fork: 100, NextTimeline: 3}
@@ -42,11 +32,11 @@ func TestStandbyWithWALBeyondItsPrimaryRefutesTheElection(t *testing.T) {
 }
 
 func TestHistoryShowsBothSidesOfAFork(t *testing.T) {
-	first := span{term: 1, holder: "m2", wall: 1, timeline: 2}
-	one, other := span{term: 2, holder: "m1", wall: 2, timeline: 3}, span{term: 2, holder: "m2", wall: 3, timeline: 3}
-	f := Fork{Acknowledged: true, Lineage: lineage{first, one}.String(), Rival: lineage{first, other}.String()}
-	entry := func(s span) TermEntry {
-		return TermEntry{Reign: Reign{Term: s.term, Holder: s.holder, Wall: s.wall, Loss: Loss{Kind: LossSafe}}}
+	first := lineage.Span{Term: 1, Holder: "m2", Wall: 1, Timeline: 2}
+	one, other := lineage.Span{Term: 2, Holder: "m1", Wall: 2, Timeline: 3}, lineage.Span{Term: 2, Holder: "m2", Wall: 3, Timeline: 3}
+	f := Fork{Acknowledged: true, Lineage: lineage.List{first, one}.String(), Rival: lineage.List{first, other}.String()}
+	entry := func(s lineage.Span) TermEntry {
+		return TermEntry{Reign: Reign{Term: Term(s.Term), Holder: MemberID(s.Holder), Wall: s.Wall, Loss: Loss{Kind: LossSafe}}}
 	}
 	var got []string
 	for _, e := range f.correct([]TermEntry{entry(first), entry(one)}) {

@@ -359,20 +359,7 @@ func (f *faults) add(wrong bool, format string, args ...any) {
 
 // contradictions reports settings that are mutually exclusive.
 func (s Settings) contradictions() []string {
-	var f faults
-	switch s.Arbitration {
-	case ArbitrationDCF:
-		f.add(s.Durability != (Durability{}), "Durability: not allowed with Arbitration dcf, where the group's majority confirms commits")
-		f.add(s.FailBack != (FailBack{}), "FailBack: not allowed with Arbitration dcf; set priorities on the DCF nodes instead")
-		f.add(s.Fencing != FenceNone, "Fencing %v: not allowed with Arbitration dcf, where only a majority can commit", s.Fencing)
-		f.add(s.Approve, "Approve: not allowed with Arbitration dcf, where the group elects its own leader")
-		f.add(s.AskPrimary, "AskPrimary: not allowed with Arbitration dcf, where the group elects its own leader")
-	case ArbitrationStorage:
-		f.add(s.Durability != (Durability{}), "Durability: not allowed with Arbitration shared storage, which has a single copy of the data")
-		f.add(s.FailBack != (FailBack{}), "FailBack: not allowed with Arbitration shared storage; set member priorities instead")
-		f.add(s.Fencing != FenceNone, "Fencing %v: not allowed with Arbitration shared storage, which always fences at the storage", s.Fencing)
-		f.add(s.AskPrimary, "AskPrimary: not allowed with Arbitration shared storage, where standbys do not detect failures")
-	}
+	f := s.arbitrationFaults()
 	f.add(s.FailSafe && s.Durability.Quorum, "FailSafe: not allowed with Durability.Quorum, where the primary already survives a store outage")
 	f.add(s.FailSafe && s.Arbitration.databaseElects(), "FailSafe: not allowed with Arbitration %v, where writes do not depend on a lease", s.Arbitration)
 	f.add(s.Fencing == FenceLockedOut && !s.Durability.Quorum, "Fencing %v: needs Durability.Quorum", s.Fencing)
@@ -435,12 +422,6 @@ func (b FailBack) check() []string {
 	f.add(b.From < 0 || b.From >= day || b.To < 0 || b.To > day, "FailBack window %v to %v: want times of day", b.From, b.To)
 	f.add(b.From%time.Minute != 0 || b.To%time.Minute != 0, "FailBack window %v to %v: want whole minutes", b.From, b.To)
 	f.add(b.Mode < FailBackPreferred && b != (FailBack{Mode: b.Mode}), "FailBack: After and a window are for mode preferred, not %v", b.Mode)
-	return f
-}
-
-func (a Arbitration) check() []string {
-	var f faults
-	f.add(a > ArbitrationStorage, "Arbitration %d: no such arbitration", a)
 	return f
 }
 

@@ -22,8 +22,8 @@ func recoveryBugs() []Mutation {
 		{
 			Name: "primary on a stale snapshot is accepted", Play: "stale-primary-in-a-restored-store-gives-way", Breaks: []string{"durability"},
 			Edits: []Edit{
-				{"ha/recovery_refill.go", "	return forked, forked\n", "	return false, false\n"},
-				{"ha/recovery_refill.go", "case c.opensConflict(saved):", "case false:"},
+				{"ha/recovery_compare.go", "	return forked, forked\n", "	return false, false\n"},
+				{"ha/recovery_compare.go", "case c.opensConflict(saved):", "case false:"},
 			},
 		},
 		{

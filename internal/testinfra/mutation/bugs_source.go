@@ -9,9 +9,10 @@ import "github.com/gausskit/gausskit/ha/hatest"
 // role.
 func sourceBugs() []Mutation {
 	const (
-		theme = int(hatest.ThemeSource)
-		core  = "ha/follow.go"
-		main  = "ha/follow_main.go"
+		theme    = int(hatest.ThemeSource)
+		core     = "ha/follow.go"
+		main     = "ha/follow_main.go"
+		requests = "ha/follow_requests.go"
 	)
 	return []Mutation{
 		{
@@ -22,7 +23,7 @@ func sourceBugs() []Mutation {
 		},
 		{
 			Name: "cluster promoted while the source accepts writes", Play: "F2-wrong-word-about-the-source-is-noticed", Breaks: []string{"F2"},
-			Edits: []Edit{{main,
+			Edits: []Edit{{requests,
 				"	case q.Force:\n	case s.Best.Writable:\n",
 				"	case q.Force:\n	case s.Best.Writable && s.Best.Address == \"\":\n"}},
 		},
@@ -34,23 +35,23 @@ func sourceBugs() []Mutation {
 		},
 		{
 			Name: "cluster promoted before all log is there", Theme: theme, Breaks: []string{"F3"},
-			Edits: []Edit{{main,
+			Edits: []Edit{{requests,
 				"	case o.LSN < need:\n		return fmt.Sprintf(\"the WAL ends at %s but must reach %s\", o.LSN, need)\n	case far.Timeline == o.Timeline && far.LSN > o.LSN:\n",
 				"	case o.LSN < need && need == 0:\n		return fmt.Sprintf(\"the WAL ends at %s but must reach %s\", o.LSN, need)\n	case far.LSN > o.LSN && need == 0:\n"}},
 		},
 		{
 			Name: "source that ended before this cluster's own log taken for a part of it", First: 7800003591, Theme: int(hatest.ThemeOf(7800003591)), Breaks: []string{"F3"},
-			Edits: []Edit{{main,
+			Edits: []Edit{{requests,
 				"case d.c.Following.forked(q.UpTo, o.Timeline):",
 				"case d.c.Following.forked(0, o.Timeline):"}},
 		},
 		{
 			Name: "logs compared by their lengths alone", Play: "F3-shorter-log-of-a-source-that-failed-over", Breaks: []string{"F3"},
 			Edits: []Edit{
-				{main,
+				{requests,
 					"case far.Timeline > o.Timeline:",
 					"case far.Timeline > o.Timeline && far.Address == \"\":"},
-				{main,
+				{requests,
 					"case q.UpTo != 0 && need.Behind(o.LSN) > logPage:",
 					"case q.UpTo != 0 && need == 0:"},
 			},
@@ -63,7 +64,7 @@ func sourceBugs() []Mutation {
 		},
 		{
 			Name: "promoted cluster forgets who has all log", Play: "F3-promoted-by-a-member-that-alone-has-the-log", Breaks: []string{"F3"},
-			Edits: []Edit{{main, "if len(rule.Members) == 0 && need != 0 {", "if len(rule.Members) == 0 && need == 1 {"}},
+			Edits: []Edit{{requests, "if len(rule.Members) == 0 && need != 0 {", "if len(rule.Members) == 0 && need == 1 {"}},
 		},
 		{
 			Name: "all members stream from the other cluster", Theme: theme, Breaks: []string{"F4"},

@@ -1,0 +1,73 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+// Package lineage is the stored form of the list of points at which a primary began to write WAL.
+//
+// Hosts that are restored from snapshots reuse terms, timelines and revisions of the store, so none
+// of these numbers shows that one copy of the records descends from another. The lineage does.
+// Comparing two lineages shows where two copies of the records parted, and whether one of them
+// confirms writes that the other lacks.
+package lineage
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gausskit/gausskit/ha/wal"
+)
+
+// kept is the length of a lineage. Records that are further apart cannot be compared.
+const kept = 16
+
+// Span is the WAL that was written after one promotion, or after one start of a stopped primary.
+type Span struct {
+	Term     uint64
+	Holder   string
+	Wall     int64 // when the term began; distinguishes two terms with the same number
+	Timeline uint32
+	Start    wal.LSN // the primary had no WAL beyond this position when the span began
+	Lossless bool    // the primary claimed to have every acknowledged write of the previous span
+	Previous wal.LSN // how far the previous span was confirmed when this one began
+}
+
+const spanFormat = "%d %s %x %d %x %t %x"
+
+// List is a lineage, oldest span first.
+type List []Span
+
+// Parse returns nil for text that it cannot read. An unknown lineage proves nothing.
+func Parse(text string) List {
+	var l List
+	for item := range strings.SplitSeq(text, ";") {
+		var s Span
+		if _, err := fmt.Sscanf(item, spanFormat, &s.Term, &s.Holder, &s.Wall, &s.Timeline, &s.Start, &s.Lossless, &s.Previous); err != nil {
+			return nil
+		}
+		l = append(l, s)
+	}
+	return l
+}
+
+// String returns the text that [Parse] reads.
+func (l List) String() string {
+	items := make([]string, len(l))
+	for i, s := range l {
+		items[i] = fmt.Sprintf(spanFormat, s.Term, s.Holder, s.Wall, s.Timeline, uint64(s.Start), s.Lossless, uint64(s.Previous))
+	}
+	return strings.Join(items, ";")
+}
+
+// Append adds a span, and drops the oldest one if the lineage is full.
+func (l List) Append(next Span) List { return append(l[max(0, len(l)-kept+1):], next) }
+
+// Since returns the spans of both lineages from the last one that they share, or nil if they share
+// none.
+func (l List) Since(other List) (mine, theirs List) {
+	for i := len(l) - 1; i >= 0; i-- {
+		if j := slices.Index(other, l[i]); j >= 0 {
+			return l[i:], other[j:]
+		}
+	}
+	return nil, nil
+}
