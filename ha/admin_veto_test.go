@@ -32,7 +32,7 @@ func TestSwitchoverReportsAFailedPromotion(t *testing.T) {
 			answer, err := l.admin.Switchover(l.Context(), target)
 			explained := strings.Contains(answer.Why, "is the primary again") && strings.Contains(answer.Why, "vetoed")
 			if err == nil || answer.Code != ha.AnswerFailed || !explained {
-				l.Errorf("target %q: %+v, %v", target, answer, err)
+				l.Errorf("switchover to %q = %+v, %v; want a failure with its cause", target, answer, err)
 			}
 		})
 	}

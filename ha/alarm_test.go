@@ -83,7 +83,7 @@ func TestBlockedCommitsAreTheFirstAlarm(t *testing.T) {
 					l.blockedWithin(10*time.Second, cause)
 					l.pass(max(0, 9*time.Second-time.Since(began)))
 					if a := l.blockedWithin(0, cause); a.Member != primary || a.Since.Before(began.Add(-time.Millisecond)) || a.Since.Sub(began) > 6*time.Second {
-						t.Errorf("blocked at %v: %+v", began, a)
+						t.Errorf("alarm = %+v, want one for the primary, raised within 6s after %v", a, began)
 					}
 					current.Store(nil)
 					l.noAlarms()
@@ -115,7 +115,7 @@ func TestBusyPrimaryIsNotBlocked(t *testing.T) {
 		for range 12 {
 			l.pass(time.Second)
 			if a, blocked := l.status().WritesBlocked(); blocked {
-				t.Fatal(a)
+				t.Fatalf("a busy primary raised %+v, want no alarm about blocked writes", a)
 			}
 		}
 	})
@@ -138,7 +138,7 @@ func TestAlarmEndsWithItsCause(t *testing.T) {
 		l.eventually(5*time.Second, "no alarm", func() bool {
 			a, blocked := l.status().WritesBlocked()
 			if strings.Contains(a.Text, "remote_apply") {
-				t.Fatal(a)
+				t.Fatalf("alarm = %+v, want none that names remote_apply", a)
 			}
 			return !blocked
 		})
@@ -210,7 +210,7 @@ func TestDeadPrimaryWithLiveLease(t *testing.T) {
 		watch := l.admin.Watch(ctx)
 		l.crash(primary)
 		if a := l.blockedWithin(10*time.Second, "stopped renewing its lease"); a.Member != primary || a.Since.IsZero() {
-			t.Errorf("%+v", a)
+			t.Errorf("alarm = %+v, want one for the primary with a start time", a)
 		}
 		for s := range watch {
 			if _, blocked := s.WritesBlocked(); blocked {
@@ -250,14 +250,14 @@ func TestFormerPrimaryRaisesNoSplitBrainAlarm(t *testing.T) {
 		s := l.status()
 		for _, m := range s.Members {
 			if (m.Role == ha.RolePrimary || m.Status.Writable) != (m.Name == s.Primary) {
-				t.Errorf("primary is %s: %+v", s.Primary, m)
+				t.Errorf("member = %+v, want only %s reported as primary", m, s.Primary)
 			}
 			if m.Name == old && (!m.Alive || !m.Former || !m.Stale || m.SilentSince.IsZero()) {
-				t.Errorf("former primary: %+v", m)
+				t.Errorf("former primary = %+v, want it alive, former, stale and silent", m)
 			}
 		}
 		if got := alarmCodes(s); !slices.Equal(got, []ha.AlarmCode{ha.AlarmFormerPrimary}) {
-			t.Errorf("alarms: %q", s.Alarms())
+			t.Errorf("alarms = %q, want only former-primary", s.Alarms())
 		}
 	})
 }
@@ -273,7 +273,7 @@ func TestQuorumPrimaryWithoutManagerIsNotBlocked(t *testing.T) {
 		l.write(primary, "row")
 		s := l.status()
 		if got := alarmCodes(s); !slices.Equal(got, []ha.AlarmCode{ha.AlarmPrimaryUnmanaged, ha.AlarmManagerDown}) {
-			t.Errorf("alarms: %q", s.Alarms())
+			t.Errorf("alarms = %q, want primary-unmanaged and manager-down", s.Alarms())
 		}
 		s.Warnings = s.Warnings.With(ha.AlarmStoreFull, "full")
 		if slices.Contains(alarmCodes(s), ha.AlarmPrimaryUnmanaged) {
@@ -293,7 +293,7 @@ func TestStatusOfAnEarlierRunIsMarkedStale(t *testing.T) {
 		}},
 	})
 	if m := s.Members[1]; !m.Stale || m.Status.Streaming || alarmCodes(s)[0] != ha.AlarmNoPrimary {
-		t.Errorf("alarms %q, member %+v", s.Alarms(), m)
+		t.Errorf("alarms = %q with the member %+v, want no-primary and a stale member", s.Alarms(), m)
 	}
 }
 
@@ -306,7 +306,7 @@ func TestNoPrimaryHasStartTimeAndCause(t *testing.T) {
 		l.crash(primary)
 		l.pass(15 * time.Second)
 		if a := l.blockedWithin(0, "automatic failover is paused"); a.Code != ha.AlarmNoPrimary || time.Since(a.Since) < 8*time.Second || time.Since(a.Since) > 15*time.Second {
-			t.Errorf("at %v: %+v", time.Now(), a)
+			t.Errorf("alarm at %v = %+v, want no-primary, raised 8 to 15 s earlier", time.Now(), a)
 		}
 	})
 }
@@ -320,7 +320,7 @@ func TestNodeWithoutStoreDoesNotShowOldRecordsAsFact(t *testing.T) {
 		l.pass(10 * time.Second)
 		s, _ := l.nodes["m1"].Cluster()
 		if _, blocked := s.WritesBlocked(); !blocked || s.Writable || !slices.Contains(alarmCodes(s), ha.AlarmStoreUnreachable) {
-			t.Errorf("writable %v, alarms %q", s.Writable, s.Alarms())
+			t.Errorf("writable = %v with the alarms %q, want blocked writes and store-unreachable", s.Writable, s.Alarms())
 		}
 	})
 }
@@ -378,14 +378,14 @@ func TestFirstStartRaisesOnlyInformation(t *testing.T) {
 				// AlarmNotStreaming is allowed, because it is accurate for a standby that has
 				// finished copying the data but has not received any WAL yet.
 				if a.Code != ha.AlarmNoCluster && a.Code != ha.AlarmNotStreaming && a.Severity != ha.SeverityInfo && !seen[a.Code] {
-					t.Errorf("%+v", a)
+					t.Errorf("the first start raised %+v, want only informational alarms", a)
 				}
 				seen[a.Code] = true
 			}
 			return len(s.Alarms()) == 0
 		})
 		if !seen[ha.AlarmStarting] || !seen[ha.AlarmRejoining] {
-			t.Errorf("seen: %v", seen)
+			t.Errorf("alarms during the first start = %v, want starting and rejoining among them", seen)
 		}
 	})
 }

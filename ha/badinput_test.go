@@ -25,11 +25,11 @@ func TestSecondManagerOnTheSameData(t *testing.T) {
 		cfg.Name, cfg.Engine = "m4", l.servers.Server("m1").Twin()
 		n, err := ha.Start(l.Context(), cfg)
 		if n != nil || !errors.Is(err, ha.ErrClaimed) || !strings.Contains(err.Error(), "start m4 of c1") {
-			l.Errorf("%v", err)
+			l.Errorf("Start = %v, want ErrClaimed naming the member", err)
 		}
 		l.pass(10 * time.Second)
 		if s := l.status(); s.Term != 1 {
-			l.Errorf("%+v", s)
+			l.Errorf("status = %+v, want term 1", s)
 		}
 	})
 }
@@ -49,7 +49,7 @@ func TestSecondManagerUnderTheSameName(t *testing.T) {
 		})
 		l.pass(time.Minute)
 		if s := l.status(); s.Term != 1 || s.Primary != primary || !s.Writable {
-			l.Errorf("%+v", s)
+			l.Errorf("status = %+v, want %s writable in term 1", s, primary)
 		}
 		if !l.raised("duplicate-name") {
 			l.Errorf("no alarm about the second manager:\n%s", l.picture())
@@ -91,7 +91,7 @@ func TestWritableServerUnderATakenName(t *testing.T) {
 		}
 		l.pass(time.Minute)
 		if s := l.status(); s.Primary != primary || s.Term != 1 {
-			l.Errorf("%+v", s)
+			l.Errorf("status = %+v, want %s in term 1", s, primary)
 		}
 	})
 }
@@ -104,12 +104,12 @@ func TestUnreachableStoreAtTheStart(t *testing.T) {
 		n := l.start(cfg)
 		l.pass(time.Minute)
 		if s := n.Status(); s.State != ha.StateStarting || s.Running || !strings.Contains(s.StoreProblem, "store unavailable") {
-			l.Errorf("%+v", s)
+			l.Errorf("status = %+v, want a starting node without a server that reports the store's error", s)
 		}
 		l.lines["m1"].cut(false)
 		l.eventually(time.Minute, "a primary", func() bool { return l.status().Writable })
 		if s := n.Status(); s.StoreProblem != "" {
-			l.Errorf("%+v", s)
+			l.Errorf("status = %+v, want no store problem", s)
 		}
 	})
 }
@@ -164,8 +164,8 @@ func TestCloseBeforeFirstObservation(t *testing.T) {
 	})
 }
 
-// TestGarbageInTheStore checks that the error names the record, and that the node takes no action.
-func TestGarbageInTheStore(t *testing.T) {
+// TestUnreadableRecordsInTheStore checks that the error names the record, and that the node takes no action.
+func TestUnreadableRecordsInTheStore(t *testing.T) {
 	keys := ha.KeysOf("c1")
 	put := func(l *lab, key, value string) {
 		if _, err := l.store.Commit(l.Context(), dcs.Txn{Then: []dcs.Op{{Key: key, Value: []byte(value)}}}); err != nil {
@@ -179,13 +179,13 @@ func TestGarbageInTheStore(t *testing.T) {
 				l.members(1)
 				l.pass(30 * time.Second)
 				if s := l.nodes["m1"].Status(); s.State != ha.StateStarting || s.Running || !strings.Contains(s.StoreProblem, "record "+key) {
-					l.Errorf("%+v", s)
+					l.Errorf("status = %+v, want a starting node that names the record %s", s, key)
 				}
 				if _, err := l.admin.Status(l.Context()); err == nil || !strings.Contains(err.Error(), key) {
-					l.Errorf("status: %v", err)
+					l.Errorf("Status = %v, want an error that names %s", err, key)
 				}
 				if err := l.admin.Pause(l.Context(), "x"); err == nil || !strings.Contains(err.Error(), key) {
-					l.Errorf("pause: %v", err)
+					l.Errorf("Pause = %v, want an error that names %s", err, key)
 				}
 			})
 		})
@@ -196,7 +196,7 @@ func TestGarbageInTheStore(t *testing.T) {
 			put(l, keys.GrantKey(), "[]")
 			l.pass(time.Minute)
 			if s := l.nodes[l.other(primary)].Status(); !strings.Contains(s.StoreProblem, "record "+keys.GrantKey()) || s.State != ha.StateStandby {
-				l.Errorf("%+v", s)
+				l.Errorf("status = %+v, want a standby that names the unreadable grant", s)
 			}
 			text, err := json.Marshal(ha.Grant{})
 			if err != nil {
@@ -215,7 +215,7 @@ func TestGarbageInTheStore(t *testing.T) {
 			l.healthy(3)
 			s, err := l.store.Load(l.Context(), keys.State()+"newer")
 			if err != nil || len(s.Entries) != 1 {
-				l.Errorf("%+v, %v", s, err)
+				l.Errorf("records = %+v, %v; want one", s, err)
 			}
 		})
 	})
@@ -246,10 +246,10 @@ func TestForeignData(t *testing.T) {
 	})
 }
 
-// TestSurplusFounder checks that a member discards the unused database that it created if the
+// TestSecondBootstrappedDatabase checks that a member discards the unused database that it created if the
 // cluster has chosen another one. This also applies after the member has started that database as a
 // standby, and after a manager restart.
-func TestSurplusFounder(t *testing.T) {
+func TestSecondBootstrappedDatabase(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(3)
 		late := l.servers.Server("m4")
@@ -283,7 +283,7 @@ func TestEngineThatAlwaysFails(t *testing.T) {
 		n := l.start(cfg)
 		l.pass(time.Minute)
 		if s := n.Status(); s.State != ha.StateStarting || s.Running {
-			l.Errorf("%+v", s)
+			l.Errorf("status = %+v, want a starting node without a server", s)
 		}
 		if calls.Load() > 600 {
 			l.Errorf("%d calls in a minute", calls.Load())
@@ -340,16 +340,16 @@ func TestLostStoreResponses(t *testing.T) {
 			}
 			for i := 1; i < len(h); i++ {
 				if h[i].Term <= h[i-1].Term {
-					l.Errorf("terms %v, %v", h[i-1].Term, h[i].Term)
+					l.Errorf("the history has term %v before %v, want increasing terms", h[i-1].Term, h[i].Term)
 				}
 			}
 		})
 	}
 }
 
-// TestStoreLost checks that the primary stops before its lease can expire, that no other member is
+// TestStoreOutage checks that the primary stops before its lease can expire, that no other member is
 // promoted, and that the cluster recovers when the store does.
-func TestStoreLost(t *testing.T) {
+func TestStoreOutage(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
 		l.pass(3 * time.Second)
@@ -364,7 +364,7 @@ func TestStoreLost(t *testing.T) {
 		l.pass(time.Minute)
 		for name, n := range l.nodes {
 			if s := n.Status(); s.Writable || s.StoreProblem == "" {
-				l.Errorf("%s: %+v", name, s)
+				l.Errorf("status of %s = %+v, want no writes and a store problem", name, s)
 			}
 		}
 		for _, line := range l.lines {
@@ -419,7 +419,7 @@ func TestLeaseRevokedExternally(t *testing.T) {
 		<-time.After(100 * time.Millisecond)
 		l.settled(3)
 		if s := l.status(); s.Term != 2 {
-			l.Errorf("%+v", s)
+			l.Errorf("status = %+v, want term 2", s)
 		}
 	})
 }
@@ -438,7 +438,7 @@ func TestServerMadeWritableByHand(t *testing.T) {
 			l.Error("another primary")
 		}
 		if s := l.status(); s.Term != 1 {
-			l.Errorf("term %v", s.Term)
+			l.Errorf("term = %v, want 1", s.Term)
 		}
 	})
 }

@@ -37,7 +37,7 @@ func BenchmarkDecideSteady(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
 				if d := ha.Decide(in); len(d.Actions) != 0 {
-					b.Fatal("something to do: ", d.Actions)
+					b.Fatalf("actions = %v, want none", d.Actions)
 				}
 			}
 		})
@@ -50,7 +50,7 @@ func BenchmarkDecideElection(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		if d := ha.Decide(in); d.Election == nil {
-			b.Fatal("no election")
+			b.Fatalf("the decision has no election, want one")
 		}
 	}
 }
@@ -61,7 +61,7 @@ func TestSteadyDecisionsAllocateNothing(t *testing.T) {
 	for name, in := range steadyInputs() {
 		var d ha.Decision
 		if n := testing.AllocsPerRun(100, func() { d = ha.Decide(in) }); n != 0 {
-			t.Errorf("%s: %v allocations", name, n)
+			t.Errorf("%s: Decide made %v allocations, want 0", name, n)
 		}
 		if len(d.Actions) != 0 || d.From != d.To {
 			t.Errorf("%s: something to do: %v to %v, %+v", name, d.From, d.To, d.Actions)

@@ -123,7 +123,7 @@ func TestRestartsInOrderTerminate(t *testing.T) {
 		for _, name := range s.RestartOrder() {
 			c := look()
 			if p := ha.MakePlan("c1", c, ha.Order{Kind: ha.OrderRestart, Member: name, Primary: true}, nil); p.Refused != "" {
-				t.Fatalf("%+v to %+v: %v: %s", was, will, s.RestartOrder(), p.Refused)
+				t.Fatalf("changing %+v to %+v in the order %v: a restart was refused: %s", was, will, s.RestartOrder(), p.Refused)
 			}
 			i := slices.Index([]ha.MemberID{"m1", "m2", "m3"}, name)
 			now[i] = will
@@ -137,7 +137,7 @@ func TestRestartsInOrderTerminate(t *testing.T) {
 			}
 		}
 		if now[0] != will || now[1] != will || now[2] != will {
-			t.Errorf("%+v to %+v: %v ends with %+v", was, will, s.RestartOrder(), now)
+			t.Errorf("limits after restarts in the order %v = %+v, want a change from %+v to %+v", s.RestartOrder(), now, was, will)
 		}
 	}
 }

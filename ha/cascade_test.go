@@ -106,7 +106,7 @@ func TestParentsFormNoLoops(t *testing.T) {
 				in := ha.ParentInput{Cluster: c, Settings: ha.Settings{}.WithDefaults(), Member: c.Members[i].Name, Tags: ha.Tags{Cascade: true}, Current: current, Patient: true, Streams: true}
 				p := ha.ChooseParent(&in).Parent
 				if p == in.Member || p != "" && p != c.Grant.Holder && c.Member(p).Status.Tags.Cascade {
-					t.Fatalf("mask %b: %s streams from %s", mask, in.Member, p)
+					t.Fatalf("mask %b: %s streams from %s, want neither itself nor a cascade standby", mask, in.Member, p)
 				}
 			}
 		}
@@ -158,12 +158,12 @@ func TestCascadeStandbyInElections(t *testing.T) {
 func TestCascadeStandbyConfirmsNothing(t *testing.T) {
 	c := led(4, cascade("m4", "m2", ha.Tags{}))
 	if got := ha.WantedSync(c, "m1", 1).String(); got != "ANY 1 (m2,m3)" {
-		t.Errorf("set %s", got)
+		t.Errorf("synchronous set = %s, want ANY 1 (m2,m3)", got)
 	}
 	// With fewer than K standbys left, the synchronous set includes every eligible member. It still
 	// excludes the cascade standby.
 	if got := ha.WantedSync(led(3, cascade("m3", "m2", ha.Tags{})), "m1", 2).String(); got != "ANY 2 (m2)" {
-		t.Errorf("set %s", got)
+		t.Errorf("synchronous set = %s, want ANY 2 (m2)", got)
 	}
 }
 
@@ -191,11 +191,11 @@ func TestRequestsToCascadeStandbys(t *testing.T) {
 				t.Errorf("%q, want %q", got, test.want)
 			}
 			if p.Order.To == "" && p.Target != "m2" {
-				t.Errorf("target %s", p.Target)
+				t.Errorf("target = %s, want m2", p.Target)
 			}
 			for _, v := range p.Verdicts {
 				if v.Member == "m4" && !test.tags.Promotable && !test.order.Force && v.Reason != ha.ReasonCascade {
-					t.Errorf("verdict %v", v.Reason)
+					t.Errorf("verdict on m4 = %v, want %v", v.Reason, ha.ReasonCascade)
 				}
 			}
 		})
@@ -259,7 +259,7 @@ func TestCascadeStandby(t *testing.T) {
 			t.Errorf("tree:\n%swant:\n%s", s.Tree(), want)
 		}
 		if local := l.nodes["m4"].Status(); local.Role != ha.RoleCascade || local.Parent != "m2" || local.ParentWhy != ha.ParentPreferred {
-			t.Errorf("%+v", local)
+			t.Errorf("status of m4 = %+v, want a cascade standby of its preferred parent m2", local)
 		}
 		l.crash("m2")
 		l.eventually(time.Minute, "m4 to stream from m3", from("m3"))
@@ -274,10 +274,10 @@ func TestCascadeStandby(t *testing.T) {
 			return strings.Contains(strings.Join(l.status().Alarms(), "\n"), "m4: no election: the only remaining member is a cascade standby")
 		})
 		if s := l.nodes["m4"].Status(); s.Writable || !strings.HasPrefix(s.Problem, "no election") {
-			t.Errorf("%+v", s)
+			t.Errorf("status of m4 = %+v, want a standby that reports no election", s)
 		}
 		if got := strings.Join(told, "\n"); !strings.HasPrefix(got, "m2, preferred") || !strings.Contains(got, "m3, best standby; m2: its manager is not running") {
-			t.Errorf("told:\n%s", got)
+			t.Errorf("parent changes:\n%s\nwant first m2, and then m3 because the manager of m2 has stopped", got)
 		}
 	})
 }

@@ -36,26 +36,26 @@ func TestChangesAndRollBack(t *testing.T) {
 	}
 	changes, err := bob.Changes(t.Context())
 	if err != nil || len(changes) != 4 {
-		t.Fatalf("%+v, %v", changes, err)
+		t.Fatalf("changes = %+v, %v; want 4", changes, err)
 	}
 	if c := changes[0]; c.ID != 1 || c.By != "ann" || c.Before.MaxLag != 3 || c.After.MaxLag != 4 || c.Wall == 0 || c.Undoes != 0 {
-		t.Errorf("%+v", c)
+		t.Errorf("first change = %+v, want MaxLag from 3 to 4 by ann, with a time", c)
 	}
 	if c := changes[2]; c.ID != 3 || c.Why != "slow disks" || c.Before.MaxLag != 5 || c.After.TTL != 8*time.Second || c.After.MaxLag != 0 {
-		t.Errorf("%+v", c)
+		t.Errorf("third change = %+v, want its reason, a TTL of 8s, and MaxLag from 5 to 0", c)
 	}
 	if c := changes[3]; c.ID != 4 || c.By != "bob" || c.Why != "was wrong" || c.Undoes != 2 || c.After != (ha.Settings{MaxLag: 4}) {
-		t.Errorf("%+v", c)
+		t.Errorf("fourth change = %+v, want the rollback of change 2 by bob", c)
 	}
 	if s, err := bob.Status(t.Context()); err != nil || s.Settings.MaxLag != 4 || s.Settings.TTL != ha.DefaultTTL {
-		t.Errorf("%+v, %v", s.Settings, err)
+		t.Errorf("settings after the rollback = %+v, %v; want MaxLag 4 and the default TTL", s.Settings, err)
 	}
 	for i := range ha.Bytes(2 * ha.KeptChanges) {
 		set(10 + i)
 	}
 	changes, err = bob.Changes(t.Context())
 	if err != nil || len(changes) != ha.KeptChanges || changes[0].ID != 4+ha.KeptChanges+1 {
-		t.Errorf("%d changes from %d, %v", len(changes), changes[0].ID, err)
+		t.Errorf("%d changes from ID %d, %v; want the latest %d", len(changes), changes[0].ID, err, ha.KeptChanges)
 	}
 	if err := bob.RollBack(t.Context(), 3, ""); !errors.Is(err, ha.ErrRefused) || !strings.Contains(err.Error(), "change 3 is not in the history; the history has changes 21 to 36") {
 		t.Error(err)
@@ -68,10 +68,10 @@ func TestRollBackIsChecked(t *testing.T) {
 	c.Changes, c.ChangesRev = []ha.SettingsChange{{ID: 7, By: "ann", Before: ha.Settings{TTL: time.Millisecond}}}, 5
 	p := ha.MakePlan("c1", c, ha.Order{Kind: ha.OrderConfig, Undo: 7}, nil)
 	if !strings.Contains(p.Refused, "TTL 1ms: below 500ms") {
-		t.Errorf("%+v", p)
+		t.Errorf("plan = %+v, want a refusal of the invalid TTL", p)
 	}
 	if p = ha.MakePlan("c1", led(1), ha.Order{Kind: ha.OrderConfig, Undo: 1}, nil); p.Refused != "change 1 is not in the history" {
-		t.Errorf("%+v", p)
+		t.Errorf("plan = %+v, want a refusal of the unknown change", p)
 	}
 }
 

@@ -46,7 +46,7 @@ func TestCoolDowns(t *testing.T) {
 			in.Machine.FreeSince = in.Now.Add(-10 * time.Millisecond) // so early in the election, only the best candidate may take the lock
 			d := ha.Decide(in)
 			if d.Election == nil || d.Election.Chosen != c.chosen {
-				t.Fatalf("%+v", d.Election)
+				t.Fatalf("election = %+v, want %s chosen", d.Election, c.chosen)
 			}
 			if got := d.Election.Verdicts[1].Reason; got != c.m2 {
 				t.Errorf("m2: %v, want %v", got, c.m2)
@@ -61,14 +61,14 @@ func TestStandbyRestartBlocksNothing(t *testing.T) {
 	in.View.Cluster.Member("m3").Status.Running = false
 	in.View.Cluster.Member("m3").Status.Final = 0
 	if d := ha.Decide(in); acts(&d) != "acquire" {
-		t.Errorf("%q: %+v", acts(&d), d.Election)
+		t.Errorf("actions = %q after the election %+v, want acquire", acts(&d), d.Election)
 	}
 }
 
-// TestLogKeepsWhatCounts checks that requested failovers do not push other entries out of the
+// TestFailoverLogKeepsEntriesForLimits checks that requested failovers do not push other entries out of the
 // failover log. Automatic failovers must still count towards the limit, and a member's crashes must
 // still count towards its cool-down.
-func TestLogKeepsWhatCounts(t *testing.T) {
+func TestFailoverLogKeepsEntriesForLimits(t *testing.T) {
 	in := election()
 	c, now := in.View.Cluster, in.View.Wall
 	failedOver(now, 2)(c)

@@ -43,7 +43,7 @@ func TestPrimaryInCrashRecovery(t *testing.T) {
 			}
 		}
 		if in.Machine.State != x.want {
-			t.Errorf("%+v: %v", x, in.Machine.State)
+			t.Errorf("%+v: state = %v, want %v", x, in.Machine.State, x.want)
 		}
 	}
 }

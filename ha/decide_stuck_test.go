@@ -45,7 +45,7 @@ func TestStandbyThatOnlySeemsToStream(t *testing.T) {
 			}
 		}
 		if in.Machine.State != x.want {
-			t.Errorf("%+v: %v", x, in.Machine.State)
+			t.Errorf("%+v: state = %v, want %v", x, in.Machine.State, x.want)
 		}
 	}
 }
@@ -94,7 +94,7 @@ func TestCascadeStandbyThatOnlySeemsToStream(t *testing.T) {
 			}
 		}
 		if in.Machine.State != x.want {
-			t.Errorf("%+v: %v; %+v", x, in.Machine.State, in.Machine.Cascade)
+			t.Errorf("%+v: state = %v with parent %+v, want %v", x, in.Machine.State, in.Machine.Cascade, x.want)
 		}
 		if !x.grows && len(parents) == 0 {
 			t.Error("tries no other parent")

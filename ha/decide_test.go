@@ -278,10 +278,10 @@ func TestRecordsReplay(t *testing.T) {
 		}
 		var back ha.Record
 		if err := json.Unmarshal(text, &back); err != nil {
-			t.Fatalf("case %d: %v\n%s", i, err, text)
+			t.Fatalf("case %d: cannot decode the record: %v\n%s", i, err, text)
 		}
 		if err := back.Replay(); err != nil {
-			t.Fatalf("case %d: %v", i, err)
+			t.Fatalf("case %d: Replay = %v, want nil", i, err)
 		}
 		again, err := json.Marshal(back)
 		if err != nil || string(again) != string(text) {
@@ -304,7 +304,7 @@ func TestReplayNoticesADifference(t *testing.T) {
 		rec := ha.Record{Input: *in, Decision: ha.Decide(in)}
 		change(&rec.Decision)
 		if err := rec.Replay(); !errors.Is(err, ha.ErrReplay) || !strings.Contains(err.Error(), ": "+name+" is ") {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("Replay with a changed %s = %v, want ErrReplay naming that field", name, err)
 		}
 	}
 }
@@ -345,11 +345,11 @@ func TestStoredRecords(t *testing.T) {
 		}
 		var rec ha.Record
 		if err := json.Unmarshal(text, &rec); err != nil {
-			t.Errorf("%s: %v", path, err)
+			t.Errorf("cannot decode %s: %v", path, err)
 			continue
 		}
 		if err := rec.Replay(); err != nil {
-			t.Errorf("%s: %v", path, err)
+			t.Errorf("Replay of %s = %v, want nil", path, err)
 		}
 	}
 }
@@ -366,7 +366,7 @@ func TestRecordsHoldPlainData(t *testing.T) {
 		seen[typ] = true
 		switch typ.Kind() {
 		case reflect.Func, reflect.Interface, reflect.Chan, reflect.Map, reflect.UnsafePointer:
-			t.Errorf("%s is a %v", path, typ)
+			t.Errorf("%s has the type %v, want plain data", path, typ)
 		case reflect.Pointer, reflect.Slice, reflect.Array:
 			walk(path+"[]", typ.Elem())
 		case reflect.Struct:

@@ -131,7 +131,7 @@ func TestAsynchronousPeriodIsRecorded(t *testing.T) {
 	c := records(3, of("m1", at(0x5400)), rule("m1", 0), rule("m1", 1, "m2", "m3"))
 	e := ha.Elect(c, ha.Settings{}, nil, time.Minute, ha.Request{}, "m2")
 	if e.Chosen != "m2" || e.Behind != 0x400 {
-		t.Errorf("behind %d\n%s", e.Behind, wordOf(e))
+		t.Errorf("the winner is %d bytes behind, want m2 and 0x400:\n%s", e.Behind, wordOf(e))
 	}
 	e = ha.Elect(c, ha.Settings{MaxLag: 0x3ff}, nil, time.Minute, ha.Request{}, "m2")
 	if e.Chosen != "" || e.Verdicts[1].Reason != ha.ReasonLag {
@@ -149,7 +149,7 @@ func TestWALOnAnotherTimelineIsBehind(t *testing.T) {
 	c := records(2, of("m1", at(0x5000)), of("m2", func(s *ha.MemberStatus) { s.Timeline, s.LSN = 3, 0x5000 }))
 	c.Reign.Start = 0x2000
 	if e := ha.Elect(c, ha.Settings{}, nil, time.Minute, ha.Request{}, "m2"); e.Behind != 0x3000 {
-		t.Errorf("behind %d\n%s", e.Behind, wordOf(e))
+		t.Errorf("the winner is %d bytes behind, want 0x3000:\n%s", e.Behind, wordOf(e))
 	}
 }
 
@@ -178,7 +178,7 @@ func TestDegradeAndBack(t *testing.T) {
 				l.eventually(time.Minute, "status that says so", func() bool { return l.status().Degraded != nil })
 				s := l.status()
 				if d := *s.Degraded; d.K != 0 || d.Want != 1 || d.Since.IsZero() || s.Reign.Quorum || !l.nodes[p].Status().Degraded {
-					l.Errorf("%+v, %+v", d, s.Reign)
+					l.Errorf("degradation = %+v in the term %+v, want 0 of 1 standbys and no quorum mode", d, s.Reign)
 				}
 				if !slices.ContainsFunc(s.Rules, func(r ha.SyncRule) bool { return r.K == 0 && r.Primary == p }) {
 					l.Errorf("not on record: %+v", s.Rules)
@@ -192,7 +192,7 @@ func TestDegradeAndBack(t *testing.T) {
 				})
 				l.write(p, "c")
 				if a, b := <-steps, <-steps; a.From != 1 || a.To != 0 || !a.Degraded || a.Want != 1 || a.Term != 1 || b.From != 0 || b.To != 1 || b.Degraded {
-					l.Errorf("told %+v, %+v", a, b)
+					l.Errorf("durability events = %+v, %+v; want a change from 1 to 0, and back", a, b)
 				}
 			})
 		})
@@ -215,7 +215,7 @@ func TestDurabilityText(t *testing.T) {
 			t.Errorf("%s: %v, want %q", text, err, want)
 		}
 		if back, _ := s.MarshalJSON(); err == nil && string(back) != text {
-			t.Errorf("%s came back as %s", text, back)
+			t.Errorf("%s was encoded as %s, want the same text", text, back)
 		}
 	}
 	for d, want := range map[ha.Durability]string{

@@ -101,7 +101,7 @@ func wordOf(e *ha.Election) string {
 }
 
 // long: a table of elections, one for each reason and hold.
-func TestReasons(t *testing.T) {
+func TestElectionVerdicts(t *testing.T) {
 	const long = time.Minute
 	for _, c := range []struct {
 		name    string
@@ -260,7 +260,7 @@ func TestReasons(t *testing.T) {
 				t.Errorf("want hold %q, chosen %q, got:\n%s", c.hold, c.chosen, wordOf(e))
 			}
 			if len(e.Verdicts) != len(c.records.Members) || e.Term != c.records.Reign.Term+1 {
-				t.Errorf("term %v, %d verdicts", e.Term, len(e.Verdicts))
+				t.Errorf("election of term %v with %d verdicts, want the next term and a verdict for each member", e.Term, len(e.Verdicts))
 			}
 		})
 	}
@@ -271,7 +271,7 @@ func TestReasons(t *testing.T) {
 func TestLossIsReported(t *testing.T) {
 	c := records(3, of("m2", at(0x4000)), of("m3", at(0x4000)))
 	if e := ha.Elect(c, ha.Settings{}, nil, time.Minute, ha.Request{}, "m2"); e.Chosen != "m2" || e.Behind != 0x1000 {
-		t.Errorf("asynchronous: %s behind, %s", e.Behind, wordOf(e))
+		t.Errorf("asynchronous election: %s behind, want m2 and 4 KiB:\n%s", e.Behind, wordOf(e))
 	}
 	c = records(3, of("m2", at(0x4000)), of("m3", at(0x4000)), rule("m1", 1, "m2", "m3"))
 	if e := ha.Elect(c, ha.Settings{}, nil, time.Minute, ha.Request{}, "m2"); e.Chosen != "m2" || e.Behind != 0 {
@@ -279,7 +279,7 @@ func TestLossIsReported(t *testing.T) {
 	}
 	forced := ha.Request{Kind: ha.RequestFailover, Force: true}
 	if e := ha.Elect(c, ha.Settings{}, nil, time.Minute, forced, "m2"); e.Behind != 0x1000 || !e.Forced {
-		t.Errorf("forced: %s behind, %s", e.Behind, wordOf(e))
+		t.Errorf("forced election: %s behind, want 4 KiB:\n%s", e.Behind, wordOf(e))
 	}
 	c = records(4, back, member("m2", dead), member("m3", dead), member("m4", dead), rule("m4", 1, "m2", "m3"), cutShort)
 	if e := ha.Elect(c, ha.Settings{}, nil, time.Minute, ha.Request{}, "m1"); e.Loss.Kind != ha.LossSafe {
@@ -299,7 +299,7 @@ func TestCustomPolicy(t *testing.T) {
 	last := func(a, b ha.Candidate) int { return -strings.Compare(string(a.Member), string(b.Member)) }
 	c := records(4, of("m4", func(s *ha.MemberStatus) { s.Tags.NeverPromote = true }))
 	if e := ha.Elect(c, ha.Settings{}, last, time.Minute, ha.Request{}, "m3"); e.Chosen != "m3" {
-		t.Error(wordOf(e))
+		t.Errorf("election with a custom policy:\n%s\nwant m3 chosen", wordOf(e))
 	}
 	indifferent := func(a, b ha.Candidate) int { return 0 }
 	if e := ha.Elect(c, ha.Settings{}, indifferent, time.Millisecond, ha.Request{}, "m3"); e.Hold != ha.HoldTurn || e.Chosen != "m2" {
@@ -421,9 +421,9 @@ func TestElectionsAgree(t *testing.T) {
 	}
 }
 
-// TestHoldsEnd checks that an election that waits for a deadline is evaluated again at that
+// TestElectionWaitsExpire checks that an election that waits for a deadline is evaluated again at that
 // deadline, without a busy loop.
-func TestHoldsEnd(t *testing.T) {
+func TestElectionWaitsExpire(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
 	from := ha.Instant(time.Hour)
 	for i := range 5_000 {
@@ -523,7 +523,7 @@ func TestRestoredRecords(t *testing.T) {
 		"older session": {ha.Cluster{Revision: 25, ReignRev: 10, Members: []ha.Member{{Name: "m1", StatusRev: 22, SessionRev: 2}}}, true},
 	} {
 		if got := c.records.WentBack(known); got != c.want {
-			t.Errorf("%s: went back: %v", name, got)
+			t.Errorf("%s: WentBack = %v, want %v", name, got, c.want)
 		}
 	}
 	if known.WentBack(nil) {

@@ -67,7 +67,7 @@ func TestFencer(t *testing.T) {
 		var off switchOff
 		first := l.healthy(3, off.install, off.require(ha.FenceDevice))
 		if f := l.status().Reign.Fenced; f != ha.FenceStopped {
-			t.Errorf("first primary: %v", f)
+			t.Errorf("fencing level of the first term = %v, want stopped", f)
 		}
 		old := l.other(first)
 		if _, err := l.admin.Switchover(l.Context(), old); err != nil {
@@ -75,7 +75,7 @@ func TestFencer(t *testing.T) {
 		}
 		l.settled(3)
 		if calls := off.said(); len(calls) != 0 || l.status().Reign.Fenced != ha.FenceStopped {
-			t.Errorf("a hand-over: %q, %+v", calls, l.status().Reign)
+			t.Errorf("a switchover made the fencing calls %q and began %+v, want no calls and the level stopped", calls, l.status().Reign)
 		}
 		l.crash(old)
 		r := l.newPrimary(old)
@@ -84,10 +84,10 @@ func TestFencer(t *testing.T) {
 			t.Errorf("got %q, want %q", calls, want)
 		}
 		if r.Fenced != ha.FenceDevice || len(r.ToFence) != 0 {
-			t.Errorf("on record: %+v", r)
+			t.Errorf("recorded term = %+v, want the level device and no member left to fence", r)
 		}
 		if h, err := l.admin.History(l.Context()); err != nil || h[len(h)-1].Fenced != ha.FenceDevice {
-			t.Errorf("history: %+v, %v", h, err)
+			t.Errorf("history = %+v, %v; want the last term fenced by the device", h, err)
 		}
 	})
 }
@@ -108,14 +108,14 @@ func TestFencerThatFails(t *testing.T) {
 				l.crash(old)
 				l.pass(90 * time.Second)
 				if s := l.status(); s.Writable {
-					t.Fatalf("promoted: %+v", s.Reign)
+					t.Fatalf("term %+v is writable, want no promotion while fencing fails", s.Reign)
 				}
 				tried := map[string]bool{}
 				for _, c := range off.said() {
 					who, whom, _ := strings.Cut(c, " fences ")
 					tried[who] = true
 					if !strings.HasPrefix(whom, string(old)) {
-						t.Errorf("%s", c)
+						t.Errorf("fencing call = %s, want one for %s", c, old)
 					}
 				}
 				if len(tried) != 2 {
@@ -123,7 +123,7 @@ func TestFencerThatFails(t *testing.T) {
 				}
 				off.fail(nil)
 				if r := l.newPrimary(old); r.Fenced != ha.FenceDevice {
-					t.Errorf("%+v", r)
+					t.Errorf("new term = %+v, want it fenced by the device", r)
 				}
 			})
 		})
@@ -139,7 +139,7 @@ func TestFencingNotRequired(t *testing.T) {
 		off.fail(func(context.Context, ha.FenceInfo) error { return errors.New("no route to the switch") })
 		l.crash(old)
 		if r := l.newPrimary(old); r.Fenced != ha.FenceLease || !slices.Equal(r.ToFence, []ha.MemberID{old}) {
-			t.Errorf("%+v", r)
+			t.Errorf("new term = %+v, want it fenced by the lease, with %s still to fence", r, old)
 		}
 	})
 }
@@ -174,7 +174,7 @@ func TestFencingLevels(t *testing.T) {
 					l.crash(old)
 					if more == 0 {
 						if r := l.newPrimary(old); r.Fenced != c.want {
-							t.Errorf("%+v", r)
+							t.Errorf("new term = %+v, want the fencing level %v", r, c.want)
 						}
 						return
 					}
@@ -202,7 +202,7 @@ func TestFencerCountsWhereDatabasesElect(t *testing.T) {
 	for _, a := range []ha.Arbitration{ha.ArbitrationDCF, ha.ArbitrationStorage} {
 		c := ha.Config{Fencer: weakFencer{}, Policy: ha.DefaultPolicy}
 		if parts := ha.Ignored(&c, &ha.Cluster{Settings: ha.Settings{Arbitration: a}}); len(parts) != 1 || !strings.HasPrefix(parts[0], "Policy: ") {
-			t.Errorf("%v: without effect: %q", a, parts)
+			t.Errorf("%v: ignored configuration = %q, want only Policy", a, parts)
 		}
 	}
 }
@@ -216,14 +216,14 @@ func TestFencingConfig(t *testing.T) {
 		"Fencer: its level is lease, want storage":        {Fencer: weakFencer{}},
 	} {
 		if err := c.Validate(); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("no %q in: %v", want, err)
+			t.Errorf("Validate = %v, want %q in it", err, want)
 		}
 	}
 	s := ha.Settings{Fencing: ha.FenceDevice}
 	text, err := s.MarshalJSON()
 	var back ha.Settings
 	if err != nil || string(text) != `{"fencing":"device"}` || back.UnmarshalJSON(text) != nil || back.Fencing != ha.FenceDevice {
-		t.Errorf("%s, %v, %+v", text, err, back)
+		t.Errorf("JSON = %s, %v, read back as %+v; want the level device in both", text, err, back)
 	}
 }
 

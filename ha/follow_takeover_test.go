@@ -181,7 +181,7 @@ func TestEngineCannotTakeOver(t *testing.T) {
 		l.pass(5 * time.Minute)
 		_, err := l.admin.PromoteCluster(l.Context(), ha.PromoteClusterSpec{Force: true})
 		if err == nil || !strings.Contains(err.Error(), why) {
-			t.Errorf("promoting the cluster: %v", err)
+			t.Errorf("promotion of the cluster = %v, want an error with %q", err, why)
 		}
 		for name, e := range engines {
 			if n := e.orders.Load() - before[name]; n > 0 {

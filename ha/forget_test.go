@@ -39,7 +39,7 @@ func TestDataIsLostButRecordsRemain(t *testing.T) {
 			l.Fatalf("m3 may have the data: %+v\n%s", s.Missing, l.picture())
 		}
 		if a := strings.Join(s.Alarms(), "\n"); !strings.Contains(a, "start the managers of m3") || strings.Contains(a, "forget") {
-			l.Errorf("alarms %s", a)
+			l.Errorf("alarms = %s, want advice to start m3 and none to forget", a)
 		}
 		logs, logged := logged(zapcore.WarnLevel)
 		cfg := l.config("m3")
@@ -58,7 +58,7 @@ func TestDataIsLostButRecordsRemain(t *testing.T) {
 		}
 		if lines := texts(logs["m3"]); len(lines) != 2 || !strings.Contains(lines[1], "code:no-primary") ||
 			!strings.Contains(lines[0], "warn no member has the cluster's database "+old) {
-			l.Errorf("log:\n%s", strings.Join(lines, "\n"))
+			l.Errorf("log:\n%s\nwant a warning about the missing database", strings.Join(lines, "\n"))
 		}
 		if err := l.admin.Forget(l.Context(), "c1"); !errors.Is(err, ha.ErrRefused) || !strings.Contains(err.Error(), "m1, m2, m3") {
 			l.Fatalf("nodes live: %v", err)
@@ -72,11 +72,11 @@ func TestDataIsLostButRecordsRemain(t *testing.T) {
 			l.Fatal(err)
 		}
 		if rest, err := l.store.Load(l.Context(), ""); err != nil || len(rest.Entries) != 0 {
-			l.Fatalf("%+v, %v", rest, err)
+			l.Fatalf("records = %+v, %v; want none", rest, err)
 		}
 		l.write(l.healthy(3), "b")
 		if s := l.status(); s.Term != 1 || s.Missing != nil || s.SystemID == "" {
-			l.Errorf("%+v", s)
+			l.Errorf("status = %+v, want a new database in term 1", s)
 		}
 	})
 }
@@ -122,16 +122,16 @@ func TestForgetDeletesExactlyOneCluster(t *testing.T) {
 
 	names, err := ha.Clusters(t.Context(), store)
 	if err != nil || !slices.Equal(names, []string{"order", "orders", "orders-2", "orders2"}) {
-		t.Errorf("clusters %q, %v", names, err)
+		t.Errorf("clusters = %q, %v; want orders and its three neighbours", names, err)
 	}
 	for _, name := range []string{"", "order", "orders/", "Orders"} {
 		if err := admin.Forget(t.Context(), name); !errors.Is(err, ha.ErrRefused) || !strings.Contains(err.Error(), `it is "orders"`) {
-			t.Errorf("%q: %v", name, err)
+			t.Errorf("Forget confirmed with %q = %v, want a refusal that names the cluster", name, err)
 		}
 	}
 	p, err := admin.Plan(t.Context(), ha.Order{Kind: ha.OrderForget, Confirm: "orders"})
 	if err != nil || p.Refused != "" || len(p.Steps) != 2 || !strings.Contains(p.Steps[0], "m1") || !strings.Contains(p.Risk, "database 1") {
-		t.Errorf("%+v, %v", p, err)
+		t.Errorf("plan = %+v, %v; want two steps that name m1, and a risk that names the database", p, err)
 	}
 	if got := len(keysOf(t, store)); got != len(neighbours)+len(mine) {
 		t.Errorf("a plan has changed something: %d keys", got)
@@ -140,18 +140,18 @@ func TestForgetDeletesExactlyOneCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	if left := keysOf(t, store); len(left) != len(neighbours) {
-		t.Errorf("left: %q", left)
+		t.Errorf("keys left = %q, want only those of the other clusters", left)
 	}
 	if err := admin.Forget(t.Context(), "orders"); !errors.Is(err, ha.ErrRefused) || !strings.Contains(err.Error(), `has no cluster "orders"`) {
-		t.Errorf("forgotten twice: %v", err)
+		t.Errorf("second Forget = %v, want a refusal because the cluster does not exist", err)
 	}
 	for _, name := range []string{"", "/", "orders-2/state", "*"} {
 		if err := ha.NewAdmin(store, name, "me").Forget(t.Context(), name); !errors.Is(err, ha.ErrRefused) {
-			t.Errorf("cluster %q: %v", name, err)
+			t.Errorf("Forget of the cluster %q = %v, want ErrRefused", name, err)
 		}
 	}
 	if left := keysOf(t, store); len(left) != len(neighbours) {
-		t.Errorf("left: %q", left)
+		t.Errorf("keys left = %q, want those of the other clusters", left)
 	}
 }
 
@@ -169,16 +169,16 @@ func TestForgetRefusesRunningMembers(t *testing.T) {
 		}
 		admin := ha.NewAdmin(store, "orders", "me")
 		if err := admin.Forget(t.Context(), "orders"); !errors.Is(err, ha.ErrRefused) {
-			t.Errorf("%s: %v", key, err)
+			t.Errorf("Forget with the record %s = %v, want ErrRefused", key, err)
 		}
 		if left := keysOf(t, store); len(left) != 2 {
-			t.Errorf("%s: left %q", key, left)
+			t.Errorf("keys left after the refusal for %s = %q, want both", key, left)
 		}
 		if err := store.Revoke(t.Context(), lease); err != nil {
 			t.Fatal(err)
 		}
 		if err := admin.Forget(t.Context(), "orders"); err != nil || len(keysOf(t, store)) != 0 {
-			t.Errorf("%s: after its end: %v", key, err)
+			t.Errorf("Forget after %s expired = %v, want nil and no keys left", key, err)
 		}
 	}
 }
@@ -232,7 +232,7 @@ func TestForgetRacesWithAStartingNode(t *testing.T) {
 		}
 		err = ha.NewAdmin(m, "orders", "me").Forget(t.Context(), "orders")
 		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
-			t.Errorf("%+v: %v", c, err)
+			t.Errorf("%+v: error = %v, want %q", c, err, c.want)
 		}
 		left := keysOf(t, store)
 		if c.when == 1 && c.member == "m1" {
@@ -242,7 +242,7 @@ func TestForgetRacesWithAStartingNode(t *testing.T) {
 			continue
 		}
 		if !slices.Equal(left, own) {
-			t.Errorf("%+v: left %q", c, left)
+			t.Errorf("%+v: keys left = %q, want %q", c, left, own)
 		}
 	}
 }

@@ -119,7 +119,7 @@ func TestQuorumDecisions(t *testing.T) {
 		inQuorum(r, in)
 		d := ha.Decide(in)
 		if err := checkDecision(in, &d); err != nil {
-			t.Fatalf("case %d: %v\ninput: %s", i, err, text(in, 0))
+			t.Fatalf("case %d broke a rule: %v\ninput: %s", i, err, text(in, 0))
 		}
 		c := in.View.Cluster
 		for j := range d.Actions {

@@ -25,7 +25,7 @@ func TestFormerPrimaryStaysDownForTheElection(t *testing.T) {
 	m.Flights[ha.LaneStore] = ha.Flight{ID: 1 << 20, Kind: ha.ActRelease, Begun: in.Now, Limit: time.Second}
 	d := ha.Decide(in)
 	if d.To != ha.StateStandby || slices.ContainsFunc(d.Actions, func(a ha.Action) bool { return a.Kind == ha.ActStart }) {
-		t.Errorf("%v with %+v", d.To, d.Actions)
+		t.Errorf("decision = %v with %+v, want a standby that does not start its server", d.To, d.Actions)
 	}
 }
 
@@ -50,7 +50,7 @@ func TestRestartedStandbyDoesNotSuspect(t *testing.T) {
 		in.Now = in.Now.Add(2 * time.Millisecond)
 		in.View.ObsBegan, m.Flights = in.Now-1, ha.Machine{}.Flights
 		if got := ha.Decide(in).Machine.Publishing.Suspect != 0; got != c.suspects {
-			t.Errorf("%s: suspects %v", name, got)
+			t.Errorf("%s: suspects = %v, want %v", name, got, c.suspects)
 		}
 	}
 }

@@ -57,7 +57,7 @@ func TestStandbyWaitsForThePrimary(t *testing.T) {
 			}
 			d := ha.Decide(in)
 			if doubts := d.Machine.Publishing.Suspect == c.Reign.Term; doubts != late {
-				t.Errorf("%s: doubts it after %v: %v", x.name, in.Now.Sub(in.Machine.Heard), doubts)
+				t.Errorf("%s: suspects the primary after %v: %v, want %v", x.name, in.Now.Sub(in.Machine.Heard), doubts, late)
 			}
 		}
 	}
@@ -75,7 +75,7 @@ func TestSuspicionOutlastsAnotherObservation(t *testing.T) {
 	in.Machine.Heard = in.Now.Add(-c.Settings.WithDefaults().SuspectAfter)
 	first := ha.Decide(in)
 	if first.Machine.Publishing.Suspect != c.Reign.Term {
-		t.Fatal("no doubt")
+		t.Fatalf("the standby does not suspect the primary, want a suspicion")
 	}
 	in.Machine = first.Machine
 	in.Machine.Published, in.Machine.Flights = first.Machine.Publishing, ha.Machine{}.Flights
@@ -156,7 +156,7 @@ func TestStandbyConnectsWhenThePrimaryIsBack(t *testing.T) {
 					continue
 				}
 				if follows++; a.Upstream.Member != "m1" || i < 3 {
-					t.Errorf("step %d: follows %+v", i, a.Upstream)
+					t.Errorf("step %d: follows %+v, want m1, and not before step 3", i, a.Upstream)
 				}
 			}
 		}

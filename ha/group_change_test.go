@@ -100,7 +100,7 @@ func TestGroupChangePlans(t *testing.T) {
 				t.Errorf("got %q, want %q", text, test.want)
 			}
 			if test.want == "" && (len(p.Steps) == 0 || p.Refused != "") {
-				t.Errorf("%+v", p)
+				t.Errorf("plan = %+v, want steps and no refusal", p)
 			}
 		})
 	}
@@ -110,9 +110,9 @@ func TestGroupChangePlans(t *testing.T) {
 func TestUncertainAnswer(t *testing.T) {
 	err := error(&ha.RefusedError{Order: ha.OrderGroup, Why: "no answer", Failed: true, Doubt: true})
 	if !ha.Uncertain(err) || !errors.Is(err, ha.ErrFailed) || !strings.Contains(err.Error(), "may have happened") {
-		t.Errorf("%v, uncertain %v", err, ha.Uncertain(err))
+		t.Errorf("error = %v (uncertain: %v), want an uncertain ErrFailed", err, ha.Uncertain(err))
 	}
 	if ha.Uncertain(&ha.RefusedError{Failed: true}) {
-		t.Error("a failure is certain")
+		t.Errorf("Uncertain of a definite failure = true, want false")
 	}
 }

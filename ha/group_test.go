@@ -121,17 +121,17 @@ func TestRunModeNormal(t *testing.T) {
 		c := lostMajority(decides("m1", step))
 		p := ha.MakePlan("c1", c, order, nil)
 		if p.Refused != "" || len(p.Steps) == 0 {
-			t.Errorf("%v: %+v", step, p)
+			t.Errorf("plan at step %v = %+v, want steps and no refusal", step, p)
 		}
 		txn := p.Txn(keys, c, ha.Issue{ID: "r2", Actor: "bob"})
 		gone := slices.ContainsFunc(txn.Then, func(o dcs.Op) bool { return o.Delete && strings.HasSuffix(o.Key, "/minority") })
 		if gone != deletes {
-			t.Errorf("%v: the record goes: %v", step, gone)
+			t.Errorf("%v: the record is deleted: %v, want %v", step, gone, deletes)
 		}
 	}
 	for _, c := range []*ha.Cluster{lostMajority(), lostMajority(decides("m1", ha.MinorityDone))} {
 		if p := ha.MakePlan("c1", c, order, nil); len(p.Obstacles) != 1 || p.Obstacles[0].Kind != ha.ObstacleMode {
-			t.Errorf("normal already: %+v", p)
+			t.Errorf("plan in normal mode = %+v, want one obstacle about the mode", p)
 		}
 	}
 }
@@ -150,10 +150,10 @@ func TestGroupRequests(t *testing.T) {
 	})
 	plan := func(o ha.Order) ha.Plan { return ha.MakePlan("c1", led, o, nil) }
 	if p := plan(ha.Order{Kind: ha.OrderFailover}); p.Refused == "" {
-		t.Error("a failover is planned")
+		t.Errorf("the plan of a failover was accepted, want a refusal")
 	}
 	if p := plan(ha.Order{Kind: ha.OrderSwitchover}); p.Refused != "" || p.Target != "m1" || p.Order.To != "m1" {
-		t.Errorf("switchover: %+v", p)
+		t.Errorf("switchover plan = %+v, want the target m1", p)
 	}
 	led.Member("m1").Status.Group.Role = ha.GroupPassive
 	if p := plan(ha.Order{Kind: ha.OrderSwitchover, To: "m1"}); !strings.Contains(p.Refused, ha.ReasonNoVote.String()) {
@@ -169,7 +169,7 @@ func TestGroupRequests(t *testing.T) {
 	}
 	other := ha.Settings{}
 	if p := plan(ha.Order{Kind: ha.OrderConfig, Settings: &other}); !strings.Contains(p.Refused, "Arbitration") {
-		t.Errorf("another arbitration: %q", p.Refused)
+		t.Errorf("refusal = %q, want one that names Arbitration", p.Refused)
 	}
 }
 
@@ -180,14 +180,14 @@ func TestArbitrationForbidsWhatTheGroupDoes(t *testing.T) {
 	} {
 		s.Arbitration = ha.ArbitrationDCF
 		if err := s.Validate(); err == nil || !strings.Contains(err.Error(), name) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("Validate = %v, want an error that names %s", err, name)
 		}
 	}
 	s := ha.Settings{Arbitration: ha.ArbitrationDCF}
 	text, err := s.MarshalJSON()
 	var back ha.Settings
 	if err != nil || back.UnmarshalJSON(text) != nil || back != s {
-		t.Errorf("%s, %v: %+v", text, err, back)
+		t.Errorf("JSON = %s, %v, read back as %+v; want %+v", text, err, back, s)
 	}
 }
 

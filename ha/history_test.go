@@ -38,18 +38,18 @@ func TestHistoryOfAFailover(t *testing.T) {
 				gap := time.Since(before)
 				h := l.history()
 				if len(h) != 2 || h[0].Cause != "first primary" || h[0].Phases.Detected != 0 || h[0].Phases.Decided == 0 {
-					l.Fatalf("%+v", h)
+					l.Fatalf("history = %+v, want two terms, the first without a detection phase", h)
 				}
 				e := h[1]
 				if e.Holder == old || e.Former != old || e.Cause != "failover" || e.Term != 2 || e.LSN == 0 || e.Timeline == h[0].Timeline || e.Forced {
-					l.Errorf("%+v", e)
+					l.Errorf("entry = %+v, want an unforced failover from %s in term 2 on a new timeline", e, old)
 				}
 				table := map[ha.MemberID]ha.Reason{}
 				for _, v := range e.Candidates {
 					table[v.Member] = v.Reason
 				}
 				if len(table) != 3 || table[e.Holder] != ha.ReasonChosen || table[old] == ha.ReasonEligible {
-					l.Errorf("candidates %+v", e.Candidates)
+					l.Errorf("candidates = %+v, want three, with the holder chosen and %s excluded", e.Candidates, old)
 				}
 				// The last sign of life may precede the crash by up to one heartbeat.
 				if p := e.Phases; p.Detected < gap/2 || p.Total() > gap+2*time.Second || p.Total() < gap-50*time.Millisecond || p.Decided <= 0 || p.Promoted <= 0 {
@@ -75,10 +75,10 @@ func TestHistoryOfARequest(t *testing.T) {
 		}
 		e := l.history()[1]
 		if e.Cause != "switchover" || e.Actor != "test" || e.Why != "kernel update" || e.Former != old || len(e.Candidates) != 3 {
-			l.Errorf("%+v", e)
+			l.Errorf("entry = %+v, want the switchover from %s with its author, reason and three candidates", e, old)
 		}
 		if p := e.Phases; p.Total() > 5*time.Second || p.Decided <= 0 {
-			l.Errorf("phases %+v", p)
+			l.Errorf("phases = %+v, want a decision phase and at most 5s in all", p)
 		}
 	})
 }
@@ -99,7 +99,7 @@ func TestHistoryIsBounded(t *testing.T) {
 	}
 	h, err := ha.NewAdmin(store, "c1", "ann").History(t.Context())
 	if err != nil || len(h) < ha.KeptTerms*6/7-1 || len(h) > ha.KeptTerms {
-		t.Fatalf("%d entries, %v", len(h), err)
+		t.Fatalf("history has %d entries, %v; want nearly %d", len(h), err, ha.KeptTerms)
 	}
 	for i, e := range h {
 		if e.Term <= 2*ha.KeptTerms || i > 0 && e.Term <= h[i-1].Term {
@@ -108,7 +108,7 @@ func TestHistoryIsBounded(t *testing.T) {
 	}
 	all, err := store.Load(t.Context(), keys.History())
 	if err != nil || len(all.Entries) > ha.KeptTerms {
-		t.Errorf("%d records, %v", len(all.Entries), err)
+		t.Errorf("the store has %d history records, %v; want at most %d", len(all.Entries), err, ha.KeptTerms)
 	}
 }
 

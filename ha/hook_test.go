@@ -116,11 +116,11 @@ func TestVetoedSwitchover(t *testing.T) {
 		hook.set(func(context.Context, ha.HookInfo) error { return errors.New("month-end closing") })
 		answer, err := l.admin.Switchover(l.Context(), "")
 		if !errors.Is(err, ha.ErrRefused) || answer.Code != ha.AnswerRefused || !strings.Contains(err.Error(), "month-end closing") {
-			l.Errorf("%+v, %v", answer, err)
+			l.Errorf("switchover = %+v, %v; want a refusal with the hook's reason", answer, err)
 		}
 		l.pass(10 * time.Second)
 		if s := l.status(); s.Term != 1 || s.Primary != primary || !s.Writable {
-			l.Errorf("%+v", s)
+			l.Errorf("status = %+v, want %s writable in term 1", s, primary)
 		}
 		hook.set(nil)
 		if _, err := l.admin.Switchover(l.Context(), ""); err != nil {
@@ -223,7 +223,7 @@ func TestEventsDescribeTransitions(t *testing.T) {
 				l.Fatal(err)
 			}
 			if err := r.Replay(); err != nil {
-				l.Errorf("%v\n%s", err, text)
+				l.Errorf("Replay = %v, want nil\n%s", err, text)
 			}
 			if r.Decision.Election != nil {
 				elections++

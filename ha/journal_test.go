@@ -60,7 +60,7 @@ func TestStoreOutageIsLoggedOnce(t *testing.T) {
 		for name, log := range logs {
 			lines := texts(log)
 			if len(lines) != 2 || !strings.Contains(lines[0], "warn the store is unavailable") || !strings.Contains(lines[1], "info the store is available again map[after:") {
-				t.Errorf("%s, and %s is primary:\n%s", name, primary, strings.Join(lines, "\n"))
+				t.Errorf("log of %s, with %s as primary:\n%s\nwant one line each for the start and the end of the outage", name, primary, strings.Join(lines, "\n"))
 			}
 		}
 	})
@@ -104,7 +104,7 @@ func TestDuplicateNameIsLogged(t *testing.T) {
 		l.start(cfg)
 		l.pass(time.Minute)
 		if lines := texts(logs["m1"]); len(lines) != 1 || !strings.Contains(lines[0], "another manager is running under this member's name") {
-			t.Errorf("log:\n%s", strings.Join(lines, "\n"))
+			t.Errorf("log of m1:\n%s\nwant one line about the duplicate name", strings.Join(lines, "\n"))
 		}
 	})
 }
@@ -141,7 +141,7 @@ func TestIgnoredSettingsAreLogged(t *testing.T) {
 			switch {
 			case len(c.want) == 0 && len(lines) == 0:
 			case len(lines) != 1:
-				t.Errorf("%+v: %d warnings", c.set, len(lines))
+				t.Errorf("%+v: %d warnings, want 1", c.set, len(lines))
 			default:
 				var got []string
 				for _, s := range lines[0].ContextMap()["settings"].([]any) {
@@ -163,10 +163,10 @@ func TestIgnoredConfigurationIsLogged(t *testing.T) {
 		l.healthy(2, logged, func(c *ha.Config) { c.Tags.Preferred = c.Name == "m1" })
 		l.pass(10 * time.Second)
 		if lines := texts(logs["m1"]); len(lines) != 1 || !strings.Contains(lines[0], "parts of the configuration have no effect map[parts:[Tags.Preferred: ") {
-			t.Errorf("log:\n%s", strings.Join(lines, "\n"))
+			t.Errorf("log of m1:\n%s\nwant one line about the ignored tag", strings.Join(lines, "\n"))
 		}
 		if lines := texts(logs["m2"]); len(lines) != 0 {
-			t.Errorf("log:\n%s", strings.Join(lines, "\n"))
+			t.Errorf("log of m2:\n%s\nwant no lines", strings.Join(lines, "\n"))
 		}
 		if err := l.nodes["m2"].Close(l.Context()); err != nil {
 			t.Fatal(err)
@@ -178,7 +178,7 @@ func TestIgnoredConfigurationIsLogged(t *testing.T) {
 		l.settled(2)
 		l.pass(10 * time.Second)
 		if lines := texts(logs["m2"]); len(lines) != 1 || !strings.Contains(lines[0], "Source: the cluster does not follow another one; Admin.FollowCluster changes that") {
-			t.Errorf("log:\n%s", strings.Join(lines, "\n"))
+			t.Errorf("log of m2:\n%s\nwant one line about the ignored source", strings.Join(lines, "\n"))
 		}
 	})
 }

@@ -31,13 +31,13 @@ func TestLeave(t *testing.T) {
 					work, end := l.nodes[m].PrimaryContext(l.Context())
 					defer end()
 					if err := l.nodes[m].Leave(l.Context()); err != nil {
-						l.Fatalf("%s: %v", m, err)
+						l.Fatalf("Leave of %s = %v, want nil", m, err)
 					}
 					if o, err := l.servers.Server(m).Observe(l.Context()); err != nil || !o.Running || o.Writable != (m == primary) {
-						l.Errorf("%s: %+v, %v", m, o, err)
+						l.Errorf("server of %s = %+v, %v; want it running in its role", m, o, err)
 					}
 					if s := l.nodes[m].Status(); s.State != ha.StateStopped || s.TakesWrites {
-						l.Errorf("%s: %+v", m, s)
+						l.Errorf("status of %s = %+v, want a stopped node that takes no writes", m, s)
 					}
 					<-work.Done()
 				}
@@ -50,7 +50,7 @@ func TestLeave(t *testing.T) {
 				}
 				l.eventually(time.Second, "the primary's next node", func() bool { return l.nodes[primary].Status().TakesWrites })
 				if s := l.status(); s.Primary != primary || s.Reign.Cause != "manager restarted" {
-					l.Errorf("%+v", s.Reign)
+					l.Errorf("term = %+v, want %s to continue after its manager restarted", s.Reign, primary)
 				}
 				l.settled(3)
 				l.has(primary, "nobody looks")
@@ -80,11 +80,11 @@ func TestLeaveOfAnUnguardedPrimary(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
 		if err := l.nodes[primary].Leave(l.Context()); !errors.Is(err, ha.ErrUnguarded) {
-			l.Errorf("%v", err)
+			l.Errorf("Leave = %v, want ErrUnguarded", err)
 		}
 		l.pass(20 * time.Second)
 		if s := l.status(); s.Primary != primary || s.Term != 1 || !l.nodes[primary].Status().TakesWrites {
-			l.Errorf("%+v", s.Reign)
+			l.Errorf("term = %+v, want %s still taking writes in term 1", s.Reign, primary)
 		}
 	})
 }
@@ -101,19 +101,19 @@ func TestLeaveWithoutTime(t *testing.T) {
 		ctx, cancel := context.WithTimeoutCause(l.Context(), 100*time.Millisecond, hurry)
 		defer cancel()
 		if err := l.nodes[primary].Leave(ctx); !errors.Is(err, hurry) {
-			l.Errorf("%v", err)
+			l.Errorf("Leave = %v, want the context's cause", err)
 		}
 		l.lines[primary].cut(false)
 		l.pass(20 * time.Second)
 		if s := l.status(); s.Primary != primary || s.Term != 1 || !l.nodes[primary].Status().TakesWrites {
-			l.Errorf("%+v", s.Reign)
+			l.Errorf("term = %+v, want %s still taking writes in term 1", s.Reign, primary)
 		}
 	})
 }
 
-// TestRunLeaves checks that the cause of the context's cancellation determines what happens to the
+// TestRunLeavesTheServerRunning checks that the cause of the context's cancellation determines what happens to the
 // server.
-func TestRunLeaves(t *testing.T) {
+func TestRunLeavesTheServerRunning(t *testing.T) {
 	for _, cause := range []error{nil, ha.ErrLeave} {
 		inLab(t, func(l *lab) {
 			ctx, stop := context.WithCancelCause(l.Context())
@@ -129,9 +129,9 @@ func TestRunLeaves(t *testing.T) {
 	}
 }
 
-// TestWaitEndsANodeThatIsInUse checks that Wait shuts down a node that the program still uses for
+// TestWaitShutsDownANodeThatIsInUse checks that Wait shuts down a node that the program still uses for
 // health checks. The program should not have to guess how long the shutdown takes.
-func TestWaitEndsANodeThatIsInUse(t *testing.T) {
+func TestWaitShutsDownANodeThatIsInUse(t *testing.T) {
 	inLab(t, func(l *lab) {
 		node, err := ha.Start(l.Context(), l.config("m1"))
 		if err != nil {
@@ -143,7 +143,7 @@ func TestWaitEndsANodeThatIsInUse(t *testing.T) {
 		l.eventually(time.Minute, "a primary", func() bool { return node.Status().TakesWrites })
 		stop()
 		if err := <-ended; err != nil || node.Status().TakesWrites || l.servers.Server("m1").Writable() {
-			l.Errorf("status %+v, %v", node.Status(), err)
+			l.Errorf("Wait = %v with the status %+v, want nil and a stopped primary", err, node.Status())
 		}
 	})
 }

@@ -56,11 +56,11 @@ func leastSafeK(t *testing.T, n, lockOut int) int {
 	return least
 }
 
-// TestHalfLockOut determines when it is safe to lock out a fixed half of the members. K must be at
+// TestDetachingHalfOfTheMembers determines when it is safe to lock out a fixed half of the members. K must be at
 // least half of the members, rounded down. ANY 1 is therefore safe with two or three members, but
 // loses writes with four or more. If the number of locked-out standbys is derived from K, every K
 // is safe.
-func TestHalfLockOut(t *testing.T) {
+func TestDetachingHalfOfTheMembers(t *testing.T) {
 	for n := 2; n <= 9; n++ {
 		least := leastSafeK(t, n, lockedHalf(n))
 		t.Logf("%d members: %d of %d standbys locked out; nothing lost with K >= %d", n, lockedHalf(n), n-1, least)
@@ -125,9 +125,9 @@ func (s *streamed) judge(chosen int) ha.Loss {
 	return ha.JudgeLoss(in)
 }
 
-// TestHalfLockOutLosesWrites shows two ways in which locking out half of the members loses writes.
+// TestDetachingHalfOfTheMembersLosesWrites shows two ways in which locking out half of the members loses writes.
 // It uses ANY 1, with four and with five members. The last standby is on the old primary's side.
-func TestHalfLockOutLosesWrites(t *testing.T) {
+func TestDetachingHalfOfTheMembersLosesWrites(t *testing.T) {
 	for n := 4; n <= 5; n++ {
 		last := n - 1
 		others := set(1<<last - 2) // all standbys except the last; CM counts this set as half
@@ -136,7 +136,7 @@ func TestHalfLockOutLosesWrites(t *testing.T) {
 		t.Run(fmt.Sprintf("%d members, primary and a standby crash", n), func(t *testing.T) {
 			s := newStreamed(n, 1)
 			if !s.write(0, "w1", all) || !s.write(0, "w2", 1<<last) {
-				t.Fatal("not acknowledged")
+				t.Fatalf("a write of the setup was not acknowledged")
 			}
 			// m0 and the last standby crash; the others report and are locked out.
 			promoted, err := s.lockOut(others)
@@ -154,7 +154,7 @@ func TestHalfLockOutLosesWrites(t *testing.T) {
 		t.Run(fmt.Sprintf("%d members, partition", n), func(t *testing.T) {
 			s := newStreamed(n, 1)
 			if !s.write(0, "w1", all) {
-				t.Fatal("not acknowledged")
+				t.Fatalf("the write of the setup was not acknowledged")
 			}
 			// m0 and the last standby are cut off from the others and from the arbiter.
 			promoted, err := s.lockOut(others)
@@ -175,11 +175,11 @@ func TestHalfLockOutLosesWrites(t *testing.T) {
 	}
 }
 
-// TestHalfLockOutSuffices repeats the scenarios of TestHalfLockOutLosesWrites in safe
+// TestDetachingHalfOfTheMembersSuffices repeats the scenarios of TestDetachingHalfOfTheMembersLosesWrites in safe
 // configurations. With three members, the lock-out covers all standbys. With four or five members,
 // the test uses ANY 2. The old primary acknowledges nothing after the lock-out, and the new one has
 // all earlier writes.
-func TestHalfLockOutSuffices(t *testing.T) {
+func TestDetachingHalfOfTheMembersSuffices(t *testing.T) {
 	for _, c := range []struct{ n, k int }{{2, 1}, {3, 1}, {4, 2}, {5, 2}} {
 		standbys := set(1<<c.n - 2)
 		for locked := set(0); locked < 1<<c.n; locked += 2 {
@@ -198,7 +198,7 @@ func TestHalfLockOutSuffices(t *testing.T) {
 					t.Errorf("%+v: w2 on %b, locked out %b: lost", c, reached, locked)
 				}
 				if got := s.judge(promoted); got.Kind != ha.LossSafe {
-					t.Errorf("%+v: locked out %b: %v", c, locked, got)
+					t.Errorf("%+v with %b locked out: loss = %v, want safe", c, locked, got)
 				}
 				if s.write(0, "w3", standbys) {
 					t.Errorf("%+v: locked out %b: the old primary acknowledges", c, locked)

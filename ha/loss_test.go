@@ -46,7 +46,7 @@ func (c *lossChecker) check(m *lossModel) ha.Loss {
 	if best < 0 { // no member to promote, so the verdict must be Unknown
 		m.input(&c.in, 1)
 		if got := ha.JudgeLoss(c.in); got != (ha.Loss{}) {
-			c.t.Fatalf("nobody seen: %v: %v", m, got)
+			c.t.Fatalf("%v: loss without any position = %v, want unknown", m, got)
 		}
 		return ha.Loss{}
 	}
@@ -206,7 +206,7 @@ func TestLossSymmetry(t *testing.T) {
 							got := all.check(m)
 							want, ok := verdicts[o]
 							if !ok || got.Kind != want.Kind {
-								t.Fatalf("%v: %v, its orbit %v %v", m, got, want, ok)
+								t.Fatalf("%v: loss = %v, want %v as for the symmetric case (found: %v)", m, got, want, ok)
 							}
 							used[o] = true
 						}
@@ -421,7 +421,7 @@ func TestLossIsReadBack(t *testing.T) {
 		}
 		var back ha.Loss
 		if err := json.Unmarshal(text, &back); err != nil || back != l {
-			t.Errorf("%s is read as %v, %v", text, back, err)
+			t.Errorf("%s was decoded as %v, %v; want %v", text, back, err, l)
 		}
 	}
 	if text, err := json.Marshal(ha.Loss{Kind: 9}); err == nil {
@@ -462,7 +462,7 @@ func BenchmarkLoss(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		if ha.JudgeLoss(in).Kind != ha.LossSafe {
-			b.Fatal(ha.JudgeLoss(in))
+			b.Fatalf("JudgeLoss = %v, want safe", ha.JudgeLoss(in))
 		}
 	}
 }

@@ -22,10 +22,10 @@ func TestMistypedClusterIsRefused(t *testing.T) {
 		admin := ha.NewAdmin(l.store, "ordres", "ann")
 		const want = `the store has no cluster "ordres"`
 		if err := admin.Pause(l.Context(), "upgrade"); !errors.Is(err, ha.ErrRefused) || !strings.Contains(err.Error(), want) {
-			l.Errorf("pause: %v", err)
+			l.Errorf("Pause = %v, want a refusal with %q", err, want)
 		}
 		if s, err := admin.Status(l.Context()); err != nil || !strings.Contains(strings.Join(s.Alarms(), "\n"), want) {
-			l.Errorf("alarms %q, %v", s.Alarms(), err)
+			l.Errorf("alarms = %q, %v; want %q", s.Alarms(), err, want)
 		}
 		all, err := l.store.Load(l.Context(), "")
 		if err != nil {
@@ -53,7 +53,7 @@ func played(t *testing.T, o hatest.Options, commands ...string) *hatest.Cluster 
 	t.Helper()
 	c := hatest.NewCluster(o)
 	if !c.Settle(time.Minute) {
-		t.Fatal(c.Broken())
+		t.Fatalf("the cluster did not settle; broken rule: %v", c.Broken())
 	}
 	for _, command := range commands {
 		if err := c.Do(command); err != nil {
@@ -75,7 +75,7 @@ func TestApprovalShowsTheRiskOfAFailover(t *testing.T) {
 	}
 	for _, kind := range []ha.OrderKind{ha.OrderFailover, ha.OrderApprove} {
 		if p := ha.MakePlan("sim", r, ha.Order{Kind: kind}, nil); p.Refused != "" || !strings.Contains(p.Risk, "may be lost") {
-			t.Errorf("%v: refused %q, risk %q", kind, p.Refused, p.Risk)
+			t.Errorf("%v: refusal %q, risk %q; want no refusal and a risk of loss", kind, p.Refused, p.Risk)
 		}
 	}
 }

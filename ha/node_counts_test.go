@@ -33,11 +33,11 @@ func TestNodeReportsItsCluster(t *testing.T) {
 		l.eventually(time.Minute, "a lost store", func() bool { return node.Status().StoreProblem != "" })
 		c, known := node.Cluster()
 		if !known || c.Cluster != "c1" || c.Primary != primary || len(c.Members) != 3 {
-			l.Errorf("known %v: %+v", known, c)
+			l.Errorf("Cluster = %+v, %v; want c1 with three members and the primary %s", c, known, primary)
 		}
 		counts := node.Counts()
 		if a := counts.Actions[ha.ActObserve]; a.Done == 0 || counts.Decisions == 0 || counts.States[ha.StateStandby] == 0 {
-			l.Errorf("%+v", counts)
+			l.Errorf("counts = %+v, want observations, decisions and a change to standby", counts)
 		}
 		requests, failed := uint64(0), uint64(0)
 		for _, b := range counts.Store {
@@ -58,8 +58,8 @@ func TestNodeReportsItsCluster(t *testing.T) {
 	})
 }
 
-// TestEndedNodeHangs checks that a node that has exited does not report that it is healthy.
-func TestEndedNodeHangs(t *testing.T) {
+// TestExitedNodeIsNotHealthy checks that a node that has exited does not report that it is healthy.
+func TestExitedNodeIsNotHealthy(t *testing.T) {
 	inLab(t, func(l *lab) {
 		node := l.nodes[l.healthy(1)]
 		if ago, hangs := node.Pulse(); hangs || ago > ha.DefaultTTL {
@@ -69,7 +69,7 @@ func TestEndedNodeHangs(t *testing.T) {
 			l.Fatal(err)
 		}
 		if _, hangs := node.Pulse(); !hangs || node.Status().TakesWrites {
-			l.Errorf("hangs: %v, %+v", hangs, node.Status())
+			l.Errorf("hangs = %v with the status %+v, want true and no writes", hangs, node.Status())
 		}
 	})
 }
@@ -81,7 +81,7 @@ func TestRequestIsRecorded(t *testing.T) {
 		primary := l.healthy(2)
 		admin := l.admin.As("anna")
 		if admin.Cluster() != "c1" {
-			l.Errorf("cluster %q", admin.Cluster())
+			l.Errorf("Cluster = %q, want c1", admin.Cluster())
 		}
 		for _, e := range l.engines {
 			e.set(func(ctx context.Context, call string) error {
@@ -102,11 +102,11 @@ func TestRequestIsRecorded(t *testing.T) {
 		defer cancel()
 		first, err := admin.Apply(short, plan)
 		if first.ID == "" || !errors.Is(err, context.DeadlineExceeded) {
-			l.Fatalf("%+v, %v", first, err)
+			l.Fatalf("answer = %+v, %v; want an ID and a timeout", first, err)
 		}
 		last, err := admin.AwaitAnswer(l.Context(), first.ID)
 		if err != nil || last.ID != first.ID || last.Code != ha.AnswerDone || last.Primary == primary {
-			l.Errorf("%+v, %v", last, err)
+			l.Errorf("answer = %+v, %v; want the request %s done with a new primary", last, err, first.ID)
 		}
 		if by := l.status().Reign.Actor; by != "anna" {
 			l.Errorf("ordered by %q", by)

@@ -32,7 +32,7 @@ func TestSlowShutdownIsNotAnError(t *testing.T) {
 			l.lines[primary].cut(false)
 			log := strings.Join(texts(logs[primary]), "\n")
 			if !strings.Contains(log, "warn the fast shutdown did not finish") || strings.Contains(log, "error cannot stop the server") != (slowStops == 2) {
-				t.Errorf("after %d slow stops:\n%s", slowStops, log)
+				t.Errorf("log after %d slow stops:\n%s\nwant a warning, and an error only for the second", slowStops, log)
 			}
 		})
 	}

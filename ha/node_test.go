@@ -17,7 +17,7 @@ func TestFirstPrimary(t *testing.T) {
 		begin := time.Now()
 		primary := l.healthy(3)
 		if took := time.Since(begin); took > 5*time.Second {
-			l.Errorf("took %v", took)
+			l.Errorf("the first start took %v, want at most 5s", took)
 		}
 		l.write(primary, "a")
 		for _, m := range []ha.MemberID{"m1", "m2", "m3"} {
@@ -25,15 +25,15 @@ func TestFirstPrimary(t *testing.T) {
 		}
 		s := l.status()
 		if s.Term != 1 || s.Reign.Cause != "first primary" {
-			l.Errorf("term %v, %+v", s.Term, s.Reign)
+			l.Errorf("term %v = %+v, want term 1 of the first primary", s.Term, s.Reign)
 		}
 		h, err := l.admin.History(l.Context())
 		if err != nil || len(h) != 1 || h[0].Holder != primary || !h[0].Promoted {
-			l.Errorf("history %+v, %v", h, err)
+			l.Errorf("history = %+v, %v; want one promotion of %s", h, err, primary)
 		}
 		local := l.nodes[primary].Status()
 		if local.State != ha.StatePrimary || !local.Writable || local.LeaseFor <= 0 || local.LeaseFor > 4*time.Second || local.Problem != "" {
-			l.Errorf("%+v", local)
+			l.Errorf("status = %+v, want a writable primary with a valid lease and no problem", local)
 		}
 	})
 }
@@ -46,10 +46,10 @@ func TestSwitchover(t *testing.T) {
 		begin := time.Now()
 		answer, err := l.nodes[old].Admin().Switchover(l.Context(), to)
 		if err != nil || answer.Code != ha.AnswerDone || answer.Primary != to || answer.Term != 2 {
-			l.Fatalf("%+v, %v\n%s", answer, err, l.picture())
+			l.Fatalf("switchover = %+v, %v; want %s in term 2\n%s", answer, err, to, l.picture())
 		}
 		if took := time.Since(begin); took > time.Second {
-			l.Errorf("took %v", took)
+			l.Errorf("the switchover took %v, want at most 1s", took)
 		}
 		if now := l.settled(3); now != to {
 			l.Errorf("primary is %s", now)
@@ -58,7 +58,7 @@ func TestSwitchover(t *testing.T) {
 		l.has(old, "a", "b")
 		s := l.status()
 		if s.Reign.Cause != "switchover" || s.Reign.Actor != string(old) || s.Reign.Former != old || s.Reign.Behind != 0 || s.Request != nil {
-			l.Errorf("%+v", s.Reign)
+			l.Errorf("term = %+v, want a finished switchover from %s without loss", s.Reign, old)
 		}
 	})
 }
@@ -69,7 +69,7 @@ func TestFailoverOnRequest(t *testing.T) {
 		to := l.other(old)
 		answer, err := l.admin.Failover(l.Context(), to)
 		if err != nil || answer.Primary != to {
-			l.Fatalf("%+v, %v\n%s", answer, err, l.picture())
+			l.Fatalf("failover = %+v, %v; want the primary %s\n%s", answer, err, to, l.picture())
 		}
 		if now := l.settled(3); now != to {
 			l.Errorf("primary is %s", now)
@@ -129,7 +129,7 @@ func TestCrashOfTheServer(t *testing.T) {
 		l.servers.Server(primary).Kill()
 		gap := l.eventually(time.Minute, "writable again", l.servers.Server(primary).Writable)
 		if gap > time.Second {
-			l.Errorf("took %v", gap)
+			l.Errorf("writes were blocked for %v, want at most 1s", gap)
 		}
 		l.settled(3)
 		if s := l.status(); s.Term != 1 || s.Primary != primary {
@@ -168,17 +168,17 @@ func TestFrozenServer(t *testing.T) {
 		l.servers.Server(primary).Freeze()
 		gap := l.eventually(time.Minute, "a primary in a new term", func() bool { s := l.status(); return s.Writable && s.Term == 2 })
 		if gap < ha.DefaultHangLimit || gap > ha.DefaultHangLimit+8*time.Second {
-			l.Errorf("took %v", gap)
+			l.Errorf("writes were blocked for %v, want HangLimit plus at most 8s", gap)
 		}
 		l.servers.Server(primary).Thaw()
 		l.settled(3)
 	})
 }
 
-// TestLateAnswer checks that a server that misses one query is still reported as taking writes,
+// TestEngineRespondsLate checks that a server that misses one query is still reported as taking writes,
 // because load balancers would otherwise close all sessions whenever a machine is busy. A hung
 // server must no longer be reported that way.
-func TestLateAnswer(t *testing.T) {
+func TestEngineRespondsLate(t *testing.T) {
 	for name, durability := range map[string]ha.Durability{"lease": {}, "quorum": {K: 1, Quorum: true}} {
 		t.Run(name, func(t *testing.T) {
 			inLab(t, func(l *lab) {
@@ -228,7 +228,7 @@ func TestPauseAndResume(t *testing.T) {
 		l.servers.Server(primary).Kill()
 		l.pass(2 * time.Minute)
 		if s := l.status(); s.Term != 1 || s.Primary != primary || s.Pause == nil || s.Pause.Reason != "moving racks" {
-			l.Errorf("%+v", s)
+			l.Errorf("status = %+v, want %s in term 1 and the pause with its reason", s, primary)
 		}
 		if l.servers.Server(primary).Writable() {
 			l.Error("a paused node started its server")
@@ -243,9 +243,9 @@ func TestPauseAndResume(t *testing.T) {
 	})
 }
 
-// TestPauseKeepsR1 checks that a primary stops when it cannot renew its lease, even if the cluster
+// TestPausedPrimaryStopsWithoutItsLease checks that a primary stops when it cannot renew its lease, even if the cluster
 // is paused. The primary must take its grant back afterwards.
-func TestPauseKeepsR1(t *testing.T) {
+func TestPausedPrimaryStopsWithoutItsLease(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
 		if err := l.admin.Pause(l.Context(), "x"); err != nil {
@@ -278,7 +278,7 @@ func TestCloseHandsOver(t *testing.T) {
 		}
 		s := l.status()
 		if s.Term != 2 || s.Reign.Cause != "handed over" || s.Reign.Behind != 0 {
-			l.Errorf("%+v", s.Reign)
+			l.Errorf("term = %+v, want a handover in term 2 without loss", s.Reign)
 		}
 		l.has(s.Primary, "a")
 		for _, m := range s.Members {
@@ -295,7 +295,7 @@ func TestCloseHandsOver(t *testing.T) {
 			l.Error("Done is not closed")
 		}
 		if st := l.nodes[old].Status(); st.State != ha.StateStopped {
-			l.Errorf("%+v", st)
+			l.Errorf("status = %+v, want a stopped node", st)
 		}
 	})
 }
@@ -313,7 +313,7 @@ func TestCloseOfAStandby(t *testing.T) {
 				l.Errorf("KeepServer %v, running %v, %v", keep, o.Running, err)
 			}
 			if s := l.status(); s.Primary != primary || s.Term != 1 {
-				l.Errorf("%+v", s)
+				l.Errorf("status = %+v, want %s in term 1", s, primary)
 			}
 		})
 	}
@@ -348,13 +348,13 @@ func TestForcedClose(t *testing.T) {
 		begin := time.Now()
 		err := l.nodes[old].Close(ctx)
 		if !errors.Is(err, hurry) {
-			l.Errorf("%v", err)
+			l.Errorf("Close = %v, want the context's cause", err)
 		}
 		if l.servers.Server(old).Writable() {
 			l.Error("still writable")
 		}
 		if took := time.Since(begin); took > 100*time.Millisecond {
-			l.Errorf("took %v", took)
+			l.Errorf("Close took %v, want at most 100ms", took)
 		}
 		l.eventually(time.Minute, "another primary", func() bool { return l.status().Writable })
 	})
@@ -383,7 +383,7 @@ func TestForcedCloseOfAServerThatDoesNotStop(t *testing.T) {
 	})
 }
 
-func TestRun(t *testing.T) {
+func TestRunManagesAMemberUntilCancelled(t *testing.T) {
 	inLab(t, func(l *lab) {
 		ctx, cancel := context.WithCancel(l.Context())
 		ended := make(chan error)
@@ -541,7 +541,7 @@ func TestManagerRestart(t *testing.T) {
 		l.write(primary, "a")
 		l.settled(3)
 		if s := l.status(); s.Term != 2 || s.Reign.Cause != "manager restarted" || s.Reign.Loss.Kind != ha.LossSafe {
-			l.Errorf("%+v", s.Reign)
+			l.Errorf("term = %+v, want a lossless term 2 after the manager restarted", s.Reign)
 		}
 	})
 }

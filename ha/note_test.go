@@ -93,9 +93,9 @@ func TestChangeToLeaseModeIsRemembered(t *testing.T) {
 	}
 }
 
-// TestNoteCostsAnotherManagerNothing checks that no server is stopped because of an irrelevant
+// TestIrrelevantNoteStopsNoServer checks that no server is stopped because of an irrelevant
 // note: one for another cluster, or one for a take-over that the records do not show (S1).
-func TestNoteCostsAnotherManagerNothing(t *testing.T) {
+func TestIrrelevantNoteStopsNoServer(t *testing.T) {
 	t.Run("another cluster's", func(t *testing.T) {
 		inLab(t, func(l *lab) {
 			l.shadowed()
@@ -139,7 +139,7 @@ func TestNoTakeOverWithoutANote(t *testing.T) {
 		}
 		l.pass(time.Minute)
 		if s := l.status(); s.Term != 0 || l.nodes["m1"].Status().State != ha.StateShadow {
-			l.Errorf("%s", l.picture())
+			l.Errorf("cluster:\n%s\nwant m1 in shadow mode and no term", l.picture())
 		}
 		l.write("m1", "goes on")
 	})

@@ -26,7 +26,7 @@ func nextLook(t *testing.T, in *ha.Input) time.Duration {
 		in.Machine, in.Now = d.Machine, max(d.Wake, in.Now+1)
 		in.Machine.Flights, in.Machine.RenewAt = ha.Machine{}.Flights, in.Now.Add(time.Minute)
 	}
-	t.Fatal("no look")
+	t.Fatalf("the decision requested no observation")
 	return 0
 }
 

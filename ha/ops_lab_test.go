@@ -23,10 +23,10 @@ func TestPauseExpires(t *testing.T) {
 		}
 		l.pass(time.Second)
 		if s := l.status(); s.Pause == nil || s.Pause.Until != end.UnixNano() || s.Pause.Reason != "new switch" {
-			l.Errorf("%+v", s.Pause)
+			l.Errorf("pause = %+v, want its reason and the end %v", s.Pause, end)
 		}
 		if s := l.nodes[old].Status(); !s.Paused || !s.PausedUntil.Equal(end) {
-			l.Errorf("%+v", s)
+			l.Errorf("status = %+v, want a pause until %v", s, end)
 		}
 		l.crash(old) // so that a standby has to end the pause
 		l.pass(50 * time.Second)
@@ -58,7 +58,7 @@ func TestInvalidTimes(t *testing.T) {
 			l.Errorf("scheduled in the past: %v", err)
 		}
 		if s := l.status(); s.Pause != nil || s.Scheduled != nil {
-			l.Errorf("%+v", s)
+			l.Errorf("status = %+v, want no pause and no schedule", s)
 		}
 	})
 }
@@ -72,10 +72,10 @@ func TestSwitchoverAtATime(t *testing.T) {
 		when := time.Now().Add(time.Hour)
 		a, err := l.admin.ScheduleSwitchover(l.Context(), to, when)
 		if err != nil || a.Code != ha.AnswerScheduled {
-			l.Fatalf("%+v, %v", a, err)
+			l.Fatalf("answer = %+v, %v; want scheduled", a, err)
 		}
 		if s := l.status(); s.Scheduled == nil || s.Scheduled.To != to || s.Request != nil {
-			l.Errorf("%+v", s.Scheduled)
+			l.Errorf("schedule = %+v, want one to %s and no request in progress", s.Scheduled, to)
 		}
 		if _, err := l.admin.ScheduleSwitchover(l.Context(), "", when); !errors.Is(err, ha.ErrRefused) {
 			l.Errorf("scheduled twice: %v", err)
@@ -107,7 +107,7 @@ func TestCancelledSwitchover(t *testing.T) {
 		}
 		answer, err := l.admin.AwaitAnswer(l.Context(), a.ID)
 		if !errors.Is(err, ha.ErrRefused) || answer.Code != ha.AnswerCancelled || answer.Why != "cancelled by test" {
-			l.Errorf("%+v, %v", answer, err)
+			l.Errorf("answer = %+v, %v; want a cancellation by test", answer, err)
 		}
 		l.pass(2 * time.Minute)
 		if now := l.settled(3); now != old {
@@ -131,7 +131,7 @@ func TestFailoverBeforeScheduledSwitchover(t *testing.T) {
 		l.crash(old)
 		answer, err := l.admin.AwaitAnswer(l.Context(), a.ID)
 		if !errors.Is(err, ha.ErrRefused) || answer.Why != "void: "+string(old)+" is no longer the primary" {
-			l.Errorf("%+v, %v", answer, err)
+			l.Errorf("answer = %+v, %v; want a refusal because %s is no longer the primary", answer, err, old)
 		}
 	})
 }
@@ -154,10 +154,10 @@ func TestDowntime(t *testing.T) {
 		}
 		local := l.nodes[down].Status()
 		if local.Running || !local.Downtime {
-			l.Errorf("%+v", local)
+			l.Errorf("status = %+v, want a downtime and a stopped server", local)
 		}
 		if a := s.Alarms(); len(a) != 0 {
-			l.Errorf("alarms: %q", a)
+			l.Errorf("alarms = %q, want none", a)
 		}
 		var m ha.MemberReport
 		for _, x := range s.Members {
@@ -166,7 +166,7 @@ func TestDowntime(t *testing.T) {
 			}
 		}
 		if m.Downtime == nil || m.Downtime.By != "test" || m.Downtime.Reason != "new disks" {
-			l.Errorf("%+v", m.Downtime)
+			l.Errorf("downtime = %+v, want its author and reason", m.Downtime)
 		}
 		if _, err := l.admin.Switchover(l.Context(), down); !errors.Is(err, ha.ErrRefused) || !strings.Contains(err.Error(), "in downtime") {
 			l.Errorf("switchover to it: %v", err)
@@ -192,20 +192,20 @@ func TestFlapping(t *testing.T) {
 		fail(primary)
 		second := l.settled(3)
 		if second == primary || len(l.status().Failovers) != 1 {
-			l.Fatalf("primary %s: %+v", second, l.status().Failovers)
+			l.Fatalf("primary = %s after the failovers %+v, want a new one after one failover", second, l.status().Failovers)
 		}
 		f := l.status().Failovers[0]
 		if f.From != primary || f.To != second || f.Failure != ha.FailureNode || !f.Automatic || f.Term != 2 {
-			l.Errorf("%+v", f)
+			l.Errorf("failover = %+v, want an automatic one from %s to %s in term 2", f, primary, second)
 		}
 		l.crash(second)
 		l.eventually(time.Minute, "automation to pause itself", func() bool { return l.status().Pause != nil })
 		s := l.status()
 		if !s.Pause.Automatic || !strings.HasPrefix(s.Pause.Reason, "1 automatic failovers within 1h0m0s: term 2 ") {
-			l.Errorf("%+v", s.Pause)
+			l.Errorf("pause = %+v, want an automatic one that lists the failover", s.Pause)
 		}
 		if a := strings.Join(s.Alarms(), "\n"); !strings.Contains(a, "automatic failover has paused itself") || !strings.Contains(a, "there is no primary") {
-			l.Errorf("alarms: %s", a)
+			l.Errorf("alarms = %s, want the automatic pause and the missing primary", a)
 		}
 		l.pass(20 * time.Second)
 		if s := l.status(); s.Primary != "" {
@@ -213,13 +213,13 @@ func TestFlapping(t *testing.T) {
 		}
 		third := l.other(second, primary)
 		if a, err := l.admin.Failover(l.Context(), third); err != nil || a.Primary != third {
-			l.Fatalf("%+v, %v\n%s", a, err, l.picture())
+			l.Fatalf("failover = %+v, %v; want the primary %s\n%s", a, err, third, l.picture())
 		}
 		if err := l.admin.Resume(l.Context()); err != nil {
 			l.Fatal(err)
 		}
 		if s := l.status(); len(s.Failovers) != 0 || s.Pause != nil {
-			l.Errorf("%+v, %+v", s.Failovers, s.Pause)
+			l.Errorf("failovers = %+v and pause = %+v, want neither", s.Failovers, s.Pause)
 		}
 		l.start(l.config(second))
 		l.settled(3)
@@ -273,7 +273,7 @@ func TestCrashingServerCoolsDown(t *testing.T) {
 			}
 		}
 		if crashes != 2 || s.Primary == primary {
-			l.Fatalf("primary %s: %+v", s.Primary, s.Failovers)
+			l.Fatalf("primary = %s after the failovers %+v, want another member after two crashes", s.Primary, s.Failovers)
 		}
 		l.crash(s.Primary)
 		heir := l.other(s.Primary, primary)
@@ -299,11 +299,11 @@ func TestApproval(t *testing.T) {
 			l.Fatalf("%s is primary in term %v", s.Primary, s.Term)
 		}
 		if a := s.Alarms(); len(a) == 0 || a[0] != "writes are blocked: the failover from "+string(second)+" waits for approval; run gausskit approve, or bring "+string(second)+" back" {
-			l.Errorf("alarms: %q", a)
+			l.Errorf("alarms = %q, want the wait for approval first", a)
 		}
 		plan, err := l.admin.Plan(l.Context(), ha.Order{Kind: ha.OrderApprove})
 		if err != nil || plan.Refused != "" || plan.Target == "" || len(plan.Verdicts) != 3 || plan.Risk == "" {
-			l.Errorf("%+v, %v", plan, err)
+			l.Errorf("plan = %+v, %v; want a target, three verdicts and a risk", plan, err)
 		}
 		if _, err := l.admin.Apply(l.Context(), plan); err != nil {
 			l.Fatal(err)
@@ -325,7 +325,7 @@ func TestRemove(t *testing.T) {
 		l.crash(gone)
 		l.pass(7 * time.Second)
 		if a := l.status().Alarms(); len(a) != 1 || !strings.Contains(a[0], "its manager is not running") {
-			l.Errorf("alarms: %q", a)
+			l.Errorf("alarms = %q, want only the stopped manager", a)
 		}
 		if err := l.admin.Remove(l.Context(), gone, false); err != nil {
 			l.Fatal(err)

@@ -180,21 +180,21 @@ func TestFailoverLimit(t *testing.T) {
 			}
 			switch {
 			case c.want == "" && (d.Election.Hold != ha.HoldApproval || !strings.Contains(d.Machine.Problem, "approval")):
-				t.Errorf("hold %v, problem %q", d.Election.Hold, d.Machine.Problem)
+				t.Errorf("hold = %v with the problem %q, want a wait for approval", d.Election.Hold, d.Machine.Problem)
 			case c.want == "acquire" && !stands(&d, "/downtimes/m2"):
 				t.Error("the grant is taken without looking at downtimes")
 			case c.logged > 0 && !stands(&d, "/failovers"):
 				t.Error("the log is overwritten blindly")
 			case c.logged > 0 && (all[c.logged-1].Term != 8 || all[c.logged-1].To != "m2"):
-				t.Errorf("logged %+v", all[c.logged-1])
+				t.Errorf("last recorded failover = %+v, want term 8 to m2", all[c.logged-1])
 			}
 		})
 	}
 }
 
-// TestPausesItself checks that an automatic pause records its cause, advice for the operator, and
+// TestFailoverLimitPausesTheCluster checks that an automatic pause records its cause, advice for the operator, and
 // its expiry time.
-func TestPausesItself(t *testing.T) {
+func TestFailoverLimitPausesTheCluster(t *testing.T) {
 	in := flapping()
 	d := ha.Decide(in)
 	var p ha.Pause
@@ -203,7 +203,7 @@ func TestPausesItself(t *testing.T) {
 	}
 	want := "3 automatic failovers within 1h0m0s: term 5 m9 -> m1 (node lost), term 6 m9 -> m1 (node lost), term 7 m9 -> m1 (node lost); find the cause, then resume, or order a failover"
 	if p.Reason != want || !p.Automatic || p.By != "m2" {
-		t.Errorf("%+v", p)
+		t.Errorf("pause = %+v, want an automatic one by m2 with the reason %q", p, want)
 	}
 	if end := time.Duration(p.Until - in.View.Wall); end != 57*time.Minute {
 		t.Errorf("ends in %v; the oldest leaves the window in 57 minutes", end)
@@ -245,10 +245,10 @@ func TestPausesAndDowntimesExpire(t *testing.T) {
 					t.Errorf("%s: ordered %q, want %q", what, got, c.want)
 				}
 				if c.want == "expire" && (written(&d, what) != "deleted" || !stands(&d, what)) {
-					t.Errorf("%s: %+v", what, d.Actions)
+					t.Errorf("actions = %+v, want a conditional deletion of %s", d.Actions, what)
 				}
 				if c.wake != 0 && d.Wake > in.Now.Add(c.wake) {
-					t.Errorf("%s: wakes in %v", what, d.Wake.Sub(in.Now))
+					t.Errorf("%s: next decision in %v, want at most %v", what, d.Wake.Sub(in.Now), c.wake)
 				}
 			}
 		})
@@ -287,12 +287,12 @@ func TestScheduledSwitchover(t *testing.T) {
 			case "due":
 				var q ha.Request
 				if err := json.Unmarshal([]byte(written(&d, "/request")), &q); err != nil || q.Term != 7 || q.ID != "s1" || written(&d, "/scheduled") != "deleted" {
-					t.Errorf("%+v, %v", q, err)
+					t.Errorf("request = %+v, %v; want s1 in term 7, and the schedule deleted", q, err)
 				}
 			case "answer":
 				var a []ha.Answer
 				if err := json.Unmarshal([]byte(written(&d, "/answers")), &a); err != nil || len(a) != 1 || a[0].ID != "s1" || a[0].Code != c.code || !strings.Contains(a[0].Why, c.why) {
-					t.Errorf("%+v, %v", a, err)
+					t.Errorf("answers = %+v, %v; want one to s1 with %v and %q", a, err, c.code, c.why)
 				}
 				if written(&d, "/scheduled") != "deleted" {
 					t.Error("answered, and still scheduled")
@@ -319,12 +319,12 @@ func TestDowntimeOfAMember(t *testing.T) {
 	c := led(4)
 	inDowntime("m3", 0)(c)
 	if got := ha.WantedSync(c, "m1", 1); got.String() != "ANY 1 (m2,m4)" {
-		t.Errorf("synchronous set %v", got)
+		t.Errorf("synchronous set = %v, want ANY 1 (m2,m4)", got)
 	}
 	dead(c.Member("m2"))
 	dead(c.Member("m4"))
 	if got := ha.WantedSync(c, "m1", 1); got.String() != "ANY 1 (m2,m4)" {
-		t.Errorf("too few live: %v", got)
+		t.Errorf("synchronous set with too few running members = %v, want ANY 1 (m2,m4)", got)
 	}
 }
 
@@ -355,7 +355,7 @@ func TestNoMemberDetachesWithoutApproval(t *testing.T) {
 }
 
 // long: a table of plans.
-func TestPlansOfOperators(t *testing.T) {
+func TestPlansOfMaintenanceRequests(t *testing.T) {
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	needs := func(c *ha.Cluster) { c.Settings.Approve = true }
 	gone := func(names ...ha.MemberID) func(*ha.Cluster) {
@@ -446,7 +446,7 @@ func TestPlansOfOperators(t *testing.T) {
 			if p.Refused == "" {
 				txn := p.Txn(ha.KeysOf("c1"), c.records, ha.Issue{ID: "r1", Actor: "ann", Wall: 1})
 				if err := txn.Validate(); err != nil || len(txn.Then) == 0 {
-					t.Errorf("%v: %+v", err, txn)
+					t.Errorf("transaction = %+v, %v; want a valid one with operations", txn, err)
 				}
 			}
 		})

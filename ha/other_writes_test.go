@@ -12,10 +12,10 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// TestOtherWrites checks that callers can detect when a request is refused because of the other
+// TestRefusalMatchesErrOtherWrites checks that callers can detect when a request is refused because of the other
 // cluster's writes. This must also work with a first-release manager, which gives that reason only
 // in the message text.
-func TestOtherWrites(t *testing.T) {
+func TestRefusalMatchesErrOtherWrites(t *testing.T) {
 	for answers, want := range map[string]bool{
 		`[{"id":"x","code":"refused","why":"no","otherWrites":true}]`:                                       true,
 		`[{"id":"x","code":"refused","why":"far at s1:5432 accepts writes: stop that cluster, or let it"}]`: true,
@@ -29,7 +29,7 @@ func TestOtherWrites(t *testing.T) {
 		}
 		_, err := ha.NewAdmin(store, "c", "test").AwaitAnswer(t.Context(), "x")
 		if errors.Is(err, ha.ErrOtherWrites) != want || errors.Is(err, ha.ErrRefused) == errors.Is(err, ha.ErrFailed) {
-			t.Errorf("%s: %v", answers, err)
+			t.Errorf("%s: error = %v, want a match with ErrOtherWrites: %v", answers, err, want)
 		}
 	}
 }

@@ -89,7 +89,7 @@ func TestQuorumPrimarySurvivesEveryStoreError(t *testing.T) {
 						l.write(primary, fmt.Sprintf("%s %d", when, i))
 						l.pass(time.Second)
 						if st := l.nodes[primary].Status(); st.State != ha.StatePrimary || !st.Writable {
-							l.Fatalf("%s, second %d: %+v", when, i, st)
+							l.Fatalf("%s, second %d: status = %+v, want a writable primary", when, i, st)
 						}
 					}
 				}
@@ -97,7 +97,7 @@ func TestQuorumPrimarySurvivesEveryStoreError(t *testing.T) {
 				stays(2, "refused")
 				for m, n := range l.nodes {
 					if st := n.Status(); st.Writable != (m == primary) {
-						l.Errorf("%s: %+v", m, st)
+						l.Errorf("status of %s = %+v, want only %s writable", m, st, primary)
 					}
 				}
 				// A conflict or a lease error shows that the store is still reachable.

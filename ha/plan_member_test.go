@@ -242,7 +242,7 @@ func TestReinit(t *testing.T) {
 				})
 				answer, err := l.admin.Reinit(l.Context(), m, false)
 				if err != nil || answer.Code != ha.AnswerDone || !copied {
-					l.Fatalf("%+v, %v, copied %v\n%s", answer, err, copied, l.picture())
+					l.Fatalf("reinit = %+v, %v, copied %v; want it done with a copy\n%s", answer, err, copied, l.picture())
 				}
 				if now := l.settled(3); now != p {
 					l.Errorf("primary is %s", now)
@@ -272,7 +272,7 @@ func TestRestartOfMembers(t *testing.T) {
 				for _, m := range []ha.MemberID{l.other(p), p} {
 					var refused *ha.RefusedError
 					if _, err := l.admin.Restart(l.Context(), m, false, m == p); !errors.As(err, &refused) || !strings.Contains(refused.Why, "no changed setting requires a restart") {
-						l.Errorf("%s: %v", m, err)
+						l.Errorf("Restart of %s = %v, want a refusal because no restart is pending", m, err)
 					}
 					l.servers.Server(m).ChangeSetting()
 					l.eventually(time.Minute, "pending", func() bool {
@@ -288,10 +288,10 @@ func TestRestartOfMembers(t *testing.T) {
 					}
 					answer, err := l.admin.Restart(l.Context(), m, false, m == p)
 					if err != nil || answer.Code != ha.AnswerDone || answer.Primary != p {
-						l.Fatalf("%s: %+v, %v\n%s", m, answer, err, l.picture())
+						l.Fatalf("Restart of %s = %+v, %v; want it done with the same primary\n%s", m, answer, err, l.picture())
 					}
 					if o, err := l.servers.Server(m).Observe(l.Context()); err != nil || o.PendingRestart || !o.Running {
-						l.Errorf("%s: %+v, %v", m, o, err)
+						l.Errorf("server of %s = %+v, %v; want it running without a pending restart", m, o, err)
 					}
 					if now := l.settled(3); now != p || l.status().Term != 1 {
 						l.Errorf("primary is %s in term %v", now, l.status().Term)

@@ -116,10 +116,10 @@ func TestPlans(t *testing.T) {
 				t.Errorf("risk: %q, want %q", p.Risk, c.risk)
 			}
 			if p.Target != c.target || p.Cluster != "c1" || p.Term != 7 || p.State == "" {
-				t.Errorf("plan %+v", p)
+				t.Errorf("plan = %+v, want the target %q in term 7 of c1, with a state", p, c.target)
 			}
 			if o := c.order.Kind; (o == ha.OrderSwitchover || o == ha.OrderFailover) && c.records.GrantRev != 0 && len(p.Verdicts) != len(c.records.Members) {
-				t.Errorf("%d verdicts for %d members", len(p.Verdicts), len(c.records.Members))
+				t.Errorf("%d verdicts, want one for each of %d members", len(p.Verdicts), len(c.records.Members))
 			}
 			text, err := json.Marshal(p)
 			if err != nil {
@@ -164,10 +164,10 @@ func TestPlanningChangesNothing(t *testing.T) {
 	} {
 		p, err := admin.Plan(t.Context(), o)
 		if err != nil || p.Refused != "" {
-			t.Errorf("%v: %v, refused: %s", o.Kind, err, p.Refused)
+			t.Errorf("plan of %v: %v, refused: %q; want neither", o.Kind, err, p.Refused)
 		}
 		if _, err := admin.Apply(t.Context(), p); !errors.Is(err, errReadOnly) {
-			t.Errorf("%v: applying must write: %v", o.Kind, err)
+			t.Errorf("Apply of %v on a read-only store = %v, want the store's error", o.Kind, err)
 		}
 	}
 	if _, err := admin.Status(t.Context()); err != nil {
@@ -214,11 +214,11 @@ func TestStalePlanIsRefused(t *testing.T) {
 			}
 			_, err = admin.Apply(t.Context(), plan)
 			if errors.Is(err, ha.ErrPlanStale) != c.stale || err != nil && !c.stale {
-				t.Errorf("stale %v: %v", c.stale, err)
+				t.Errorf("Apply = %v, want ErrPlanStale: %v", err, c.stale)
 			}
 			s, err := admin.Status(t.Context())
 			if err != nil || (s.Pause == nil) != c.stale {
-				t.Errorf("paused: %+v, %v", s.Pause, err)
+				t.Errorf("pause = %+v, %v; want one only if the plan was current", s.Pause, err)
 			}
 		})
 	}
@@ -252,7 +252,7 @@ func TestPlanLosesARace(t *testing.T) {
 		t.Errorf("paused over a lost race: %v", err)
 	}
 	if s, err := admin.Status(t.Context()); err != nil || s.Pause != nil || s.Primary != "" {
-		t.Errorf("%+v, %v", s, err)
+		t.Errorf("status = %+v, %v; want no pause and no primary", s, err)
 	}
 	// Pause creates its own plan, so it plans again after the conflict. The retry succeeds because
 	// the test deletes the grant only once.
@@ -260,7 +260,7 @@ func TestPlanLosesARace(t *testing.T) {
 		t.Errorf("pause without a plan of its own: %v", err)
 	}
 	if s, err := admin.Status(t.Context()); err != nil || s.Pause == nil {
-		t.Errorf("%+v, %v", s, err)
+		t.Errorf("status = %+v, %v; want a pause", s, err)
 	}
 }
 
@@ -285,10 +285,10 @@ func TestPlanSurvivesJSON(t *testing.T) {
 	}
 	s, err := bob.Status(t.Context())
 	if err != nil || s.Settings.TTL != 8*time.Second || s.Settings.MaxLag != ha.MiB {
-		t.Errorf("%+v, %v", s.Settings, err)
+		t.Errorf("settings = %+v, %v; want a TTL of 8s and a MaxLag of 1 MiB", s.Settings, err)
 	}
 	if _, err := bob.Apply(t.Context(), back); !errors.Is(err, ha.ErrPlanStale) {
-		t.Errorf("applied twice: %v", err)
+		t.Errorf("second Apply = %v, want ErrPlanStale", err)
 	}
 	other := ha.NewAdmin(store, "c2", "bob")
 	var refused *ha.RefusedError
@@ -304,10 +304,10 @@ func TestRefusedPlanIsNotApplied(t *testing.T) {
 	_, err := admin.Switchover(t.Context(), "m2")
 	var refused *ha.RefusedError
 	if !errors.Is(err, ha.ErrRefused) || errors.Is(err, ha.ErrFailed) || !errors.As(err, &refused) {
-		t.Fatalf("%v", err)
+		t.Fatalf("error = %v, want a RefusedError that matches only ErrRefused", err)
 	}
 	if refused.Order != ha.OrderSwitchover || len(refused.Verdicts) != 3 || err.Error() != "ha: switchover refused: m2: its manager is not running" {
-		t.Errorf("%v: %+v", err, refused)
+		t.Errorf("error = %v (%+v), want a refused switchover with three verdicts", err, refused)
 	}
 }
 
@@ -325,7 +325,7 @@ func TestRequestWithoutAnAnswer(t *testing.T) {
 	}()
 	_, err := ha.NewAdmin(store, "c1", "ann").Switchover(ctx, "m2")
 	if !errors.Is(err, context.Canceled) || !ha.Uncertain(err) || !strings.Contains(err.Error(), "may still be executed") {
-		t.Errorf("%v", err)
+		t.Errorf("error = %v, want an uncertain cancellation", err)
 	}
 	s, err := ha.NewAdmin(store, "c1", "ann").Status(t.Context())
 	if err != nil || s.Request == nil || s.Request.By != "ann" || s.Request.To != "m2" {

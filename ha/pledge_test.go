@@ -130,7 +130,7 @@ func TestPrimaryRequestsPledgesInTime(t *testing.T) {
 	}
 	got := asks(cutOff(2 * time.Second))
 	if len(got) != 2 || got[0].Member != "m2" || got[0].Claim != "dir of m2" || got[0].Address != "m2:8008" || got[0].Term != 7 || time.Duration(got[0].For) != 5*time.Second {
-		t.Errorf("asks %+v", got)
+		t.Errorf("pledge requests = %+v, want two, the first to m2 for 5s in term 7", got)
 	}
 }
 
@@ -147,7 +147,7 @@ func TestPledgeConditions(t *testing.T) {
 	}
 	in, d := ask(func(*ha.PledgeRequest, *ha.Input) {})
 	if d.Pledge == nil || !d.Pledge.Pledged || d.Machine.Pledge.Until != in.Now.Add(5*time.Second) {
-		t.Fatalf("answers %+v, bound until %v", d.Pledge, d.Machine.Pledge.Until)
+		t.Fatalf("answer = %+v, valid until %v; want a pledge for 5s", d.Pledge, d.Machine.Pledge.Until)
 	}
 	for want, change := range map[string]func(*ha.PledgeRequest, *ha.Input){
 		"this is m2 of c1":                       func(q *ha.PledgeRequest, _ *ha.Input) { q.Cluster = "c2" },
@@ -166,15 +166,15 @@ func TestPledgeConditions(t *testing.T) {
 	} {
 		_, d := ask(change)
 		if d.Pledge == nil || d.Pledge.Pledged || !strings.Contains(d.Pledge.Why, want) || d.Machine.Pledge.Until != 0 {
-			t.Errorf("%s: answers %+v, bound until %v", want, d.Pledge, d.Machine.Pledge.Until)
+			t.Errorf("answer = %+v, valid until %v; want a refusal with %q", d.Pledge, d.Machine.Pledge.Until, want)
 		}
 	}
 }
 
-// TestPledgeBinds checks three cases in which a member must not become primary: it has pledged not
+// TestPledgeBlocksElection checks three cases in which a member must not become primary: it has pledged not
 // to, its manager may have given that pledge before a restart, or the last primary did not list the
 // member as a successor.
-func TestPledgeBinds(t *testing.T) {
+func TestPledgeBlocksElection(t *testing.T) {
 	takes := func(change func(*ha.Input)) bool {
 		in := election()
 		failSafe(in.View.Cluster)
@@ -223,7 +223,7 @@ func TestOlderReleasesCannotReadTheList(t *testing.T) {
 			}
 			var now ha.Reign
 			if err := json.Unmarshal(op.Value, &now); err != nil || now.FailSafe == nil || len(now.FailSafe.Successors) != 3 {
-				t.Errorf("this release reads %+v: %v", now, err)
+				t.Errorf("decoded term = %+v, %v; want three successors", now, err)
 			}
 			return
 		}
@@ -239,7 +239,7 @@ func TestFailSafeNeedsAllManagers(t *testing.T) {
 	c.Settings.FailSafe = false
 	order := ha.Order{Kind: ha.OrderConfig, Settings: &ha.Settings{FailSafe: true}}
 	if p := ha.MakePlan("c1", c, order, nil); p.Refused != "" {
-		t.Errorf("refused: %s", p.Refused)
+		t.Errorf("the plan was refused: %s", p.Refused)
 	}
 	c.Member("m3").Status.Peer = ""
 	if p := ha.MakePlan("c1", c, order, nil); !strings.Contains(p.Refused, "manager of m3") {

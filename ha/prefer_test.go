@@ -15,7 +15,7 @@ func zone(name ha.MemberID, z string) func(*ha.Cluster) {
 	return of(name, func(s *ha.MemberStatus) { s.Tags.Zone = z })
 }
 
-func TestSpread(t *testing.T) {
+func TestSpreadExcludesThePrimarysZone(t *testing.T) {
 	spread := func(c *ha.Cluster) { c.Settings.Durability.Spread = true }
 	dry := func(name ha.MemberID) func(*ha.Cluster) {
 		return of(name, func(s *ha.MemberStatus) { s.Streaming = false })
@@ -44,10 +44,10 @@ func TestSpread(t *testing.T) {
 	}
 }
 
-// TestSpreadKeepsItsSteps restricts the synchronous set to standbys in other zones. The smaller set
+// TestSpreadRecordsRulesBeforeChangingTheSet restricts the synchronous set to standbys in other zones. The smaller set
 // must be recorded before it takes effect, and the status must show when confirmations do not come
 // from another zone.
-func TestSpreadKeepsItsSteps(t *testing.T) {
+func TestSpreadRecordsRulesBeforeChangingTheSet(t *testing.T) {
 	in := lacking(0)
 	c := in.View.Cluster
 	in.Machine.LackSince = 0
@@ -58,16 +58,16 @@ func TestSpreadKeepsItsSteps(t *testing.T) {
 	}
 	d := ha.Decide(in)
 	if got := ordered(&d); got != "rules m1:ANY 1 (m2,m3) m1:ANY 1 (m3)" {
-		t.Errorf("ordered %q", got)
+		t.Errorf("actions = %q, want the rules of both sets", got)
 	}
 	rule("m1", 1, "m3")(c)
 	if d = ha.Decide(in); ordered(&d) != "set ANY 1 (m3)" {
-		t.Errorf("ordered %q", ordered(&d))
+		t.Errorf("actions = %q, want set ANY 1 (m3)", ordered(&d))
 	}
 	member("m3", dead)(c)
 	in.View.Obs.Sync, c.Rules = ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}, []ha.SyncRule{{Primary: "m1", K: 1, Members: []ha.MemberID{"m2"}}}
 	if d = ha.Decide(in); !d.Machine.Publishing.Narrow || ordered(&d) != "" {
-		t.Errorf("ordered %q, tells %+v", ordered(&d), d.Machine.Publishing)
+		t.Errorf("actions = %q with the status %+v, want no actions and Narrow", ordered(&d), d.Machine.Publishing)
 	}
 }
 
@@ -88,11 +88,11 @@ func TestMaxLagTime(t *testing.T) {
 		{"an asynchronous stretch has", records(2, of("m2", late(time.Hour)), rule("m1", 0), rule("m1", 1, "m2")), ""},
 	} {
 		if e := ha.Elect(c.records, set, nil, time.Minute, ha.Request{}, "m2"); e.Chosen != c.want {
-			t.Errorf("%s: %q\n%s", c.name, e.Chosen, wordOf(e))
+			t.Errorf("%s: chosen = %q, want %q\n%s", c.name, e.Chosen, c.want, wordOf(e))
 		}
 	}
 	if e := ha.Elect(records(2, of("m2", late(time.Hour))), set, nil, time.Minute, ha.Request{Kind: ha.RequestFailover, Force: true}, "m2"); e.Chosen != "m2" {
-		t.Errorf("forced:\n%s", wordOf(e))
+		t.Errorf("forced election:\n%s\nwant m2 chosen", wordOf(e))
 	}
 	// Check the lag that a member reports in its own status.
 	in := election()
@@ -101,12 +101,12 @@ func TestMaxLagTime(t *testing.T) {
 	in.Machine.ToldRev, in.Machine.ToldAt, in.Machine.EvenAt = 10, in.Now.Add(-10*time.Second), in.Now.Add(-17*time.Second)
 	in.Machine.Published.Final = 0
 	if d := ha.Decide(in); d.Machine.Publishing.LagTime != 7*time.Second || d.Machine.Publishing.Final != 8 {
-		t.Errorf("tells %+v", d.Machine.Publishing)
+		t.Errorf("status = %+v, want a lag of 7s and a final position for term 8", d.Machine.Publishing)
 	}
 	of("m1", at(0x5000))(in.View.Cluster) // it has all WAL that the primary reported
 	in.Machine.Published.LagTime = time.Second
 	if d := ha.Decide(in); d.Machine.Publishing.LagTime != 0 {
-		t.Errorf("tells %+v", d.Machine.Publishing)
+		t.Errorf("status = %+v, want no lag", d.Machine.Publishing)
 	}
 
 	in.Machine.EvenAt = 0 // the member became primary without ever catching up with its predecessor
@@ -170,10 +170,10 @@ func TestFailBackSteps(t *testing.T) {
 			}
 		}
 		if (got.ID != "") != c.want || c.want && (got.To != "m3" || got.Cause != "fail-back" || got.Kind != ha.RequestSwitchover || got.Term != 7) {
-			t.Errorf("%s: %+v", c.name, got)
+			t.Errorf("%s: request = %+v, want a fail-back to m3: %v", c.name, got, c.want)
 		}
 		if err := checkDecision(c.in, &d); err != nil {
-			t.Errorf("%s: %v", c.name, err)
+			t.Errorf("%s: the decision broke a rule: %v", c.name, err)
 		}
 	}
 }
@@ -188,7 +188,7 @@ func TestFailBack(t *testing.T) {
 		l.eventually(time.Minute, "m3 is primary", func() bool { s := l.status(); return s.Writable && s.Primary == "m3" && s.Reign.Promoted })
 		l.settled(3)
 		if s := l.status(); s.Term > 1 && (s.Reign.Cause != "fail-back" || s.Reign.Why == "") {
-			l.Errorf("%+v", s.Reign)
+			l.Errorf("term = %+v, want a fail-back with a reason", s.Reign)
 		}
 		l.crash("m3")
 		l.eventually(time.Minute, "another primary", func() bool { s := l.status(); return s.Writable && s.Primary != "m3" })
@@ -198,10 +198,10 @@ func TestFailBack(t *testing.T) {
 		l.settled(3)
 		took := l.eventually(time.Minute, "m3 is primary again", func() bool { s := l.status(); return s.Writable && s.Primary == "m3" })
 		if took < 15*time.Second {
-			l.Errorf("after %v", took)
+			l.Errorf("the fail-back came after %v, want at least 15s", took)
 		}
 		if now := l.settled(3); now != "m3" || l.status().Reign.Cause != "fail-back" {
-			l.Errorf("%s: %+v", now, l.status().Reign)
+			l.Errorf("primary = %s in the term %+v, want a fail-back to m3", now, l.status().Reign)
 		}
 		term := l.status().Term
 		l.pass(time.Minute)
@@ -211,26 +211,26 @@ func TestFailBack(t *testing.T) {
 	})
 }
 
-// TestPreferredGoesFirst checks that, if so configured, the preferred member wins an election among
+// TestPreferredMemberRanksFirst checks that, if so configured, the preferred member wins an election among
 // otherwise equal candidates.
-func TestPreferredGoesFirst(t *testing.T) {
+func TestPreferredMemberRanksFirst(t *testing.T) {
 	like := of("m3", func(s *ha.MemberStatus) { s.Tags.Preferred = true })
 	for mode, want := range map[ha.FailBackMode]ha.MemberID{ha.FailBackNever: "m2", ha.FailBackNeeded: "m3", ha.FailBackPreferred: "m3"} {
 		c := records(3, like, of("m2", func(s *ha.MemberStatus) { s.Tags.Priority = 9 }))
 		c.Settings.FailBack.Mode = mode
 		if e := ha.Elect(c, c.Settings, nil, time.Minute, ha.Request{}, want); e.Chosen != want {
-			t.Errorf("%v:\n%s", mode, wordOf(e))
+			t.Errorf("election in mode %v:\n%s\nwant %s chosen", mode, wordOf(e), want)
 		}
 		c = led(3, like, of("m2", at(0x5001)))
 		c.Settings.FailBack.Mode = mode
 		if p := ha.MakePlan("c1", c, ha.Order{Kind: ha.OrderSwitchover}, nil); p.Target != want {
-			t.Errorf("%v: switchover to %s", mode, p.Target)
+			t.Errorf("%v: switchover target = %s, want %s", mode, p.Target, want)
 		}
 	}
 }
 
-// TestAtOnce checks that the cluster fails over without waiting for a crashed primary to restart.
-func TestAtOnce(t *testing.T) {
+// TestRestartLimitAtOnce checks that the cluster fails over without waiting for a crashed primary to restart.
+func TestRestartLimitAtOnce(t *testing.T) {
 	inLab(t, func(l *lab) {
 		p := l.healthy(3, func(c *ha.Config) { c.Settings.RestartLimit = ha.AtOnce })
 		l.pass(5 * time.Second)
@@ -238,7 +238,7 @@ func TestAtOnce(t *testing.T) {
 		l.servers.Server(p).Kill()
 		took := l.eventually(time.Minute, "another primary", func() bool { s := l.status(); return s.Writable && s.Primary != p })
 		if took > time.Second {
-			l.Errorf("took %v", took)
+			l.Errorf("the failover took %v, want at most 1s", took)
 		}
 		now := l.settled(3)
 		l.has(now, "a")
@@ -256,7 +256,7 @@ func TestAtOnce(t *testing.T) {
 		t.Error(err)
 	}
 	if b := (ha.Settings{RestartLimit: ha.AtOnce}).Bound(); b.ServerCrash.Total() != (ha.Settings{RestartLimit: time.Nanosecond}).Bound().ServerCrash.Total()-1 {
-		t.Errorf("%+v", b)
+		t.Errorf("bound with AtOnce = %+v, want no time for a restart", b)
 	}
 }
 
@@ -275,10 +275,10 @@ func TestSettingsOfCandidates(t *testing.T) {
 			t.Errorf("%s: %v, want %q", text, err, want)
 		}
 		if back, _ := s.MarshalJSON(); err == nil && string(back) != text {
-			t.Errorf("%s came back as %s", text, back)
+			t.Errorf("%s was encoded as %s, want the same text", text, back)
 		}
 		if err == nil && s.Validate() != nil {
-			t.Errorf("%s: %v", text, s.Validate())
+			t.Errorf("%s was parsed, but Validate = %v", text, s.Validate())
 		}
 	}
 	for want, s := range map[string]ha.Settings{

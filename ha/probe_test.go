@@ -65,7 +65,7 @@ func TestDeadProbeMovesThePrimary(t *testing.T) {
 			}
 		}
 		if s := l.nodes[old].Status(); !strings.Contains(s.Problem, "probe data is dead: as told") {
-			l.Errorf("status %+v", s)
+			l.Errorf("status = %+v, want the dead probe as its problem", s)
 		}
 		if _, err := l.admin.Switchover(l.Context(), old); err == nil || !strings.Contains(err.Error(), "probes has failed") {
 			l.Errorf("switchover to it: %v", err)
@@ -95,7 +95,7 @@ func TestHangingProbeIsDead(t *testing.T) {
 		v.mu.Unlock()
 		l.eventually(20*time.Second, "another primary", func() bool { s := l.status(); return s.Writable && s.Primary != old })
 		if p := l.nodes[old].Probes(); len(p) != 1 || p[0].Verdict != ha.ProbeDead || p[0].Detail != "no answer within 2s" {
-			l.Errorf("probes: %+v", p)
+			l.Errorf("probes = %+v, want one that is dead after its timeout", p)
 		}
 		l.settled(3)
 		if err := l.nodes[old].Close(l.Context()); err != nil {
@@ -136,8 +136,8 @@ func TestProbeVetoes(t *testing.T) {
 	})
 }
 
-// TestProbeObjects checks that a member's probe can keep other members from being promoted.
-func TestProbeObjects(t *testing.T) {
+// TestProbeBlocksPromotionOfOthers checks that a member's probe can keep other members from being promoted.
+func TestProbeBlocksPromotionOfOthers(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var v vets
 		old := l.healthy(3, v.give(ha.ProbeObjects))
@@ -166,7 +166,7 @@ func TestProbeConfig(t *testing.T) {
 		`Probes[4] "e": Every 1ms: below 10ms`, `Probes[5] "f": Uses 8`, `Probes[6] "g": Limit -1ns`,
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("no %q in: %v", want, err)
+			t.Errorf("error = %v, want %q in it", err, want)
 		}
 	}
 }

@@ -17,11 +17,11 @@ func TestProfilesValidate(t *testing.T) {
 		for _, d := range []ha.Durability{{}, {K: 1}, {K: 1, Quorum: true}} {
 			s.Durability = d
 			if err := s.Validate(); err != nil {
-				t.Errorf("%s, %+v: %v", name, d, err)
+				t.Errorf("%s, %+v: Validate = %v, want nil", name, d, err)
 			}
 		}
 		if s.SuspectAfter != suspect[name] {
-			t.Errorf("%s: SuspectAfter %v", name, s.SuspectAfter)
+			t.Errorf("%s: SuspectAfter = %v, want %v", name, s.SuspectAfter, suspect[name])
 		}
 	}
 }

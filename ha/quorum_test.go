@@ -77,8 +77,8 @@ func TestRulesHold(t *testing.T) {
 	}
 }
 
-// TestEachRuleCounts checks that when there are several rules, every one must be satisfied.
-func TestEachRuleCounts(t *testing.T) {
+// TestEverySynchronousRuleMustHold checks that when there are several rules, every one must be satisfied.
+func TestEverySynchronousRuleMustHold(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	for range 20_000 {
 		c := randomRecords(r)
@@ -94,9 +94,9 @@ func TestEachRuleCounts(t *testing.T) {
 	}
 }
 
-// TestMembersThatAreGone covers a member that appears in a rule but has no record in the store. It
+// TestRulesWithRemovedMembers covers a member that appears in a rule but has no record in the store. It
 // must be treated like a member that has not reported its position.
-func TestMembersThatAreGone(t *testing.T) {
+func TestRulesWithRemovedMembers(t *testing.T) {
 	c := records(2)
 	seen := func(*ha.Member) bool { return true }
 	rules := []ha.SyncRule{{Primary: "gone", K: 1, Members: []ha.MemberID{"m2", "lost"}}}
@@ -144,7 +144,7 @@ func TestWantedSync(t *testing.T) {
 		}
 		for _, other := range []ha.SyncSet{{K: c.k + 1, Members: got.Members}, {K: 1, Members: append(slices.Clone(got.Members), "x")}, {K: 1, Members: []ha.MemberID{"m1"}}} {
 			if ha.SyncIs(other, c.records, "m1", c.k) {
-				t.Errorf("%s: %v passes for %v", c.name, other, got)
+				t.Errorf("%s: SyncIs accepts %v, want only %v", c.name, other, got)
 			}
 		}
 	}
@@ -167,7 +167,7 @@ func TestSyncIsAgrees(t *testing.T) {
 	}
 }
 
-func TestCovered(t *testing.T) {
+func TestCoveredCountsFlushedStandbys(t *testing.T) {
 	set := ha.SyncSet{K: 2, Members: []ha.MemberID{"m2", "m3", "m4"}}
 	at := func(lsns ...ha.LSN) (out []ha.Receiver) {
 		for i, l := range lsns {
@@ -183,7 +183,7 @@ func TestCovered(t *testing.T) {
 		{at(9, 9, 9, 10, 10), false}, // m5 and m6 are not in the set
 	} {
 		if got := ha.Covered(set, c.receivers, 10); got != c.want {
-			t.Errorf("%+v: %v", c.receivers, got)
+			t.Errorf("Covered(%+v) = %v, want %v", c.receivers, got, c.want)
 		}
 	}
 }

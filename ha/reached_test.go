@@ -49,7 +49,7 @@ func TestServerThatExitsDuringPromotion(t *testing.T) {
 		d := ha.Decide(in)
 		promotes := slices.ContainsFunc(d.Actions, func(a ha.Action) bool { return a.Kind == ha.ActPromote })
 		if promotes != c.promote || d.Machine.PromoFail != (c.failed != "") || c.failed != "" && !strings.HasPrefix(d.Machine.Problem, c.failed) {
-			t.Errorf("%s: promotes %v, failed %v: %q", name, promotes, d.Machine.PromoFail, d.Machine.Problem)
+			t.Errorf("%s: promotes %v, failed %v with %q; want %v and %q", name, promotes, d.Machine.PromoFail, d.Machine.Problem, c.promote, c.failed)
 		}
 	}
 }

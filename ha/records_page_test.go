@@ -36,7 +36,7 @@ func TestRecordsPage(t *testing.T) {
 	}
 	c, err := keys.Decode(all)
 	if err != nil || len(c.Members) != 1 {
-		t.Fatalf("%+v: %v", c, err)
+		t.Fatalf("decoded records = %+v, %v; want one member", c, err)
 	}
 	for _, v := range []reflect.Value{reflect.ValueOf(*c), reflect.ValueOf(c.Members[0])} {
 		for i := range v.NumField() {

@@ -60,7 +60,7 @@ func TestPromotedClusterDoesNotFollowItsSourceAgain(t *testing.T) {
 				l.has(primary, "a")
 				l.has(standby, "a")
 				if !l.raised(ha.AlarmStoreRecovery) || l.servers.Server(primary).Writable() {
-					l.Fatal(l.picture())
+					l.Fatalf("cluster:\n%s\nwant the alarm store-recovery and no writes", l.picture())
 				}
 
 				l.closeInOrder(order...) // follow the advice in the alarm

@@ -125,7 +125,7 @@ func TestEmptyMemberWithSavedRecordsCreatesNoDatabase(t *testing.T) {
 		l.startSaving(disk, "m4")
 		l.pass(time.Minute)
 		if s := l.status(); s.SystemID != id || s.Primary != "" || !l.raised(ha.AlarmStoreRecovery) {
-			l.Fatal(l.picture())
+			l.Fatalf("cluster:\n%s\nwant the same database, no primary and the alarm store-recovery", l.picture())
 		}
 		l.startSaving(disk, "m1", "m2", "m3")
 		l.settled(4)
@@ -145,20 +145,20 @@ func TestDamagedSavedRecordsAreIgnored(t *testing.T) {
 		l.startSaving(disk, a, b)
 		l.pass(time.Minute)
 		if s := l.status(); s.Term != 0 || !l.raised(ha.AlarmStoreRecovery) {
-			l.Fatal(l.picture())
+			l.Fatalf("cluster:\n%s\nwant no term and the alarm store-recovery", l.picture())
 		}
 		if _, err := l.admin.Failover(l.Context(), a); !errors.Is(err, ha.ErrRefused) {
 			l.Fatalf("failover without force: %v", err)
 		}
 		plan, err := l.admin.Plan(l.Context(), ha.Order{Kind: ha.OrderFailover, To: a, Force: true})
 		if err != nil || !strings.Contains(plan.Risk, "the store has lost its records") {
-			l.Fatalf("%+v, %v", plan, err)
+			l.Fatalf("plan = %+v, %v; want a risk about the lost records", plan, err)
 		}
 		if _, err := l.admin.Apply(l.Context(), plan); err != nil {
 			l.Fatal(err)
 		}
 		if r := l.status().Reign; r.Holder != a || r.Loss.Kind != ha.LossUnknown {
-			l.Errorf("%+v", r)
+			l.Errorf("term = %+v, want %s with an unknown loss", r, a)
 		}
 		l.startSaving(disk, primary) // its saved term is obsolete
 		if now := l.settled(3); now != a {
@@ -187,12 +187,12 @@ func TestForgottenClusterIsNotRefilled(t *testing.T) {
 			l.Fatal(err)
 		}
 		if names, err := ha.Clusters(l.Context(), l.store); err != nil || len(names) != 0 {
-			l.Errorf("clusters %v, %v", names, err)
+			l.Errorf("clusters = %v, %v; want none", names, err)
 		}
 		l.startSaving(disk, primary)
 		l.settled(1)
 		if s := l.status(); s.Term != 1 || len(s.Members) != 1 || s.Reign.Loss.Kind != ha.LossUnknown {
-			l.Error(l.picture())
+			l.Errorf("cluster:\n%s\nwant one member in term 1 with an unknown loss", l.picture())
 		}
 	})
 }
@@ -204,7 +204,7 @@ func TestMemberThatMayNotCreateADatabaseReportsIt(t *testing.T) {
 		l.start(l.config("m2"))
 		l.settled(2)
 		if l.raised(ha.AlarmNoDatabase) {
-			l.Error(l.picture())
+			l.Errorf("cluster:\n%s\nwant no alarm about a missing database", l.picture())
 		}
 	})
 }

@@ -18,7 +18,7 @@ func TestPrimaryContextHasEndedOnAStandby(t *testing.T) {
 	for range 1000 {
 		ctx, done := n.PrimaryContext(t.Context())
 		if ctx.Err() == nil || !errors.Is(context.Cause(ctx), ErrNotPrimary) {
-			t.Fatal("alive on a standby")
+			t.Fatalf("cause on a standby = %v, want ErrNotPrimary", context.Cause(ctx))
 		}
 		done()
 	}
@@ -30,7 +30,7 @@ func TestPrimaryContextHasEndedOnAStandby(t *testing.T) {
 	}
 	n.reign.end()
 	if <-ctx.Done(); !errors.Is(context.Cause(ctx), ErrNotPrimary) {
-		t.Error(context.Cause(ctx))
+		t.Errorf("cause = %v, want ErrNotPrimary", context.Cause(ctx))
 	}
 }
 
@@ -55,7 +55,7 @@ func TestLastPrimary(t *testing.T) {
 			t.Fatal(err)
 		}
 		if last := r.lastPrimary(); last != test.last {
-			t.Errorf("%s: %q, not %q", test.record, last, test.last)
+			t.Errorf("%s: last primary = %q, want %q", test.record, last, test.last)
 		}
 	}
 }

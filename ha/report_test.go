@@ -39,7 +39,7 @@ func TestLastStatusOfAnExitedNodeIsNotCurrent(t *testing.T) {
 						continue
 					}
 					if m.Alive || m.Role != ha.RoleUnknown || st.Role != ha.RoleUnknown || st.State != ha.StateStopped || st.Running || st.Writable || st.Streaming {
-						t.Errorf("%s is gone: %+v", gone, m)
+						t.Errorf("report of the stopped %s = %+v, want no role and no running server", gone, m)
 					}
 					if st.Address == "" || st.LSN == 0 || st.Data != ha.DataPresent {
 						t.Errorf("what is known of %s: %+v", gone, st)
@@ -75,33 +75,33 @@ func TestDurationsAreTextAndStayNumbers(t *testing.T) {
 	}
 	b := s.Bound.NodeCrash
 	if p := old.Bound["nodeCrash"]; old.Settings["ttl"] != "4s" || p.Detect != b.Detect || p.Decide != b.Decide || p.Promote != b.Promote || b.Detect == 0 {
-		t.Errorf("numbers: %+v of %s", p, text)
+		t.Errorf("numeric bound = %+v in %s, want %+v", p, text, b)
 	}
 	if p := now.Bound["nodeCrash"]; time.Duration(p.DetectText) != b.Detect || time.Duration(p.DecideText) != b.Decide || time.Duration(p.PromoteText) != b.Promote || time.Duration(p.TotalText) != b.Total() {
-		t.Errorf("texts: %+v of %s", p, text)
+		t.Errorf("bound as text = %+v in %s, want %+v", p, text, b)
 	}
 	if !strings.Contains(string(text), `"detectText":"5.5s"`) {
-		t.Errorf("%s", text)
+		t.Errorf("JSON = %s, want detectText", text)
 	}
 	var back ha.ClusterStatus
 	strict := json.NewDecoder(strings.NewReader(string(text)))
 	strict.DisallowUnknownFields()
 	if err := strict.Decode(&back); err != nil || back.Bound != s.Bound {
-		t.Errorf("read back: %+v, %v", back.Bound, err)
+		t.Errorf("decoded bound = %+v, %v; want %+v", back.Bound, err, s.Bound)
 	}
 	h := ha.TermEntry{Phases: ha.TermPhases{Detected: time.Second, Decided: 20 * time.Millisecond}}
 	text, err = json.Marshal(h)
 	if err != nil || !strings.Contains(string(text), `"detected":1000000000,"detectedText":"1s"`) {
-		t.Errorf("%s, %v", text, err)
+		t.Errorf("JSON = %s, %v; want the duration as a number and as text", text, err)
 	}
 	h = ha.TermEntry{}
 	if err := json.Unmarshal(text, &h); err != nil || h.Phases.Detected != time.Second || h.Phases.Decided != 20*time.Millisecond {
-		t.Errorf("%+v, %v", h, err)
+		t.Errorf("decoded entry = %+v, %v; want phases of 1s and 20ms", h, err)
 	}
 	for in, want := range map[string]ha.Duration{`"1m30s"`: ha.Duration(90 * time.Second), `1500000000`: ha.Duration(1500 * time.Millisecond), `"soon"`: -1, `"5"`: -1, `1.5`: -1, `null`: 0} {
 		var d ha.Duration
 		if err := json.Unmarshal([]byte(in), &d); (err != nil) != (want < 0) || want >= 0 && d != want {
-			t.Errorf("%s is read as %v, %v", in, d, err)
+			t.Errorf("%s was decoded as %v, %v; want %v (negative: an error)", in, d, err, want)
 		}
 	}
 }

@@ -42,7 +42,7 @@ func TestSettingFields(t *testing.T) {
 		}
 	}
 	if len(names) != typ.NumField() {
-		t.Errorf("%d lines for %d fields: %q", len(names), typ.NumField(), names)
+		t.Errorf("settingFields has %d entries, want one for each of %d fields: %q", len(names), typ.NumField(), names)
 	}
 
 	for name, path := range settingPaths(typ, "") {
@@ -57,7 +57,7 @@ func TestSettingFields(t *testing.T) {
 		case reflect.Uint8, reflect.Uint64:
 			f.SetUint(1)
 		default:
-			t.Fatalf("%s: kind %v", name, f.Kind())
+			t.Fatalf("the test has no value for %s, which is of kind %v", name, f.Kind())
 		}
 		text, err := json.Marshal(set)
 		back := Settings{TTL: 1}
@@ -65,7 +65,7 @@ func TestSettingFields(t *testing.T) {
 			err = json.Unmarshal(text, &back)
 		}
 		if err != nil || back != set {
-			t.Errorf("%s: %s, %v, reads as %+v", name, text, err, back)
+			t.Errorf("%s: %s, %v, decoded as %+v; want %+v", name, text, err, back, set)
 		}
 		top, _, _ := strings.Cut(name, ".")
 		if told := (Settings{}).differences(set); len(told) != 1 || !strings.HasPrefix(told[0], top) {
@@ -80,7 +80,7 @@ func TestSettingFields(t *testing.T) {
 		}
 	}
 	if told := (Settings{}).differences(Settings{}); told != nil {
-		t.Errorf("nothing has changed: %q", told)
+		t.Errorf("differences of equal settings = %q, want none", told)
 	}
 }
 
@@ -95,7 +95,7 @@ func TestDurationsAreChecked(t *testing.T) {
 		for _, d := range []time.Duration{-2, MaxLimit + time.Minute} {
 			f.SetInt(int64(d))
 			if set.Validate() == nil {
-				t.Errorf("%s %v is accepted", name, d)
+				t.Errorf("Validate accepts %s = %v, want an error", name, d)
 			}
 		}
 	}

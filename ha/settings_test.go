@@ -77,12 +77,12 @@ func TestSettingsRules(t *testing.T) {
 	} {
 		err := c.set.Validate()
 		if err == nil {
-			t.Errorf("%+v is accepted", c.set)
+			t.Errorf("Validate accepts %+v, want an error", c.set)
 			continue
 		}
 		for _, w := range c.want {
 			if !strings.Contains(err.Error(), w) {
-				t.Errorf("%v\ndoes not say %q", err, w)
+				t.Errorf("error = %v, want %q in it", err, w)
 			}
 		}
 		if n := len(strings.Split(err.Error(), "\n")); n != len(c.want) {
@@ -103,11 +103,11 @@ func TestSettingsJSON(t *testing.T) {
 	} {
 		text, err := json.Marshal(c.set)
 		if err != nil || string(text) != c.text {
-			t.Errorf("%+v: %s, %v", c.set, text, err)
+			t.Errorf("JSON of %+v = %s, %v; want %s", c.set, text, err, c.text)
 		}
 		back := ha.Settings{TTL: 1} // decoding must replace this value, not merge into it
 		if err := json.Unmarshal(text, &back); err != nil || back != c.set {
-			t.Errorf("%s: %+v, %v", text, back, err)
+			t.Errorf("%s was decoded as %+v, %v; want %+v", text, back, err, c.set)
 		}
 	}
 	back := ha.Settings{TTL: 1}
@@ -138,7 +138,7 @@ func TestSettingsJSON(t *testing.T) {
 			t.Errorf("%s: %v; want %q", text, err, want)
 		}
 		if set != (ha.Settings{TTL: 7}) {
-			t.Errorf("%s: half read: %+v", text, set)
+			t.Errorf("settings after the failed decoding of %s = %+v, want them unchanged", text, set)
 		}
 	}
 }
@@ -154,19 +154,19 @@ func FuzzSettingsJSON(f *testing.F) {
 		}
 		out, err := json.Marshal(set)
 		if err != nil {
-			t.Fatalf("%s: %v", text, err)
+			t.Fatalf("cannot encode the settings that were read from %s: %v", text, err)
 		}
 		var back ha.Settings
 		if err := json.Unmarshal(out, &back); err != nil || back != set {
-			t.Fatalf("%s -> %s -> %+v, %v", text, out, back, err)
+			t.Fatalf("%s was encoded as %s and decoded as %+v, %v; want the same settings", text, out, back, err)
 		}
 		_ = set.Validate() // must not panic, whatever was read
 		_ = set.Bound()
 	})
 }
 
-// TestBound checks the worst-case times that the README gives for the default settings.
-func TestBound(t *testing.T) {
+// TestFailoverTimeBounds checks the worst-case times that the README gives for the default settings.
+func TestFailoverTimeBounds(t *testing.T) {
 	b := (ha.Settings{}).Bound()
 	for _, c := range []struct {
 		name string
@@ -181,7 +181,7 @@ func TestBound(t *testing.T) {
 			t.Errorf("%s: %+v, want %+v", c.name, c.got, c.want)
 		}
 		if c.got.Total() != c.got.Detect+c.got.Decide+c.got.Promote {
-			t.Errorf("%s: total %v", c.name, c.got.Total())
+			t.Errorf("%s: total = %v, want the sum of the phases", c.name, c.got.Total())
 		}
 	}
 }
@@ -210,13 +210,13 @@ func TestBoundCoversItsParts(t *testing.T) {
 		s := randomSettings(r).WithDefaults()
 		b := s.Bound()
 		if b.NodeCrash.Total() < s.TTL+s.ElectionWait+s.StoreLimit+s.PromoteLimit {
-			t.Fatalf("%+v: node crash %+v", s, b.NodeCrash)
+			t.Fatalf("%+v: bound for a node crash = %+v, want at least the sum of its timeouts", s, b.NodeCrash)
 		}
 		if b.ServerCrash.Total() < s.Heartbeat+s.RestartLimit+3*s.StopLimit+s.ElectionWait+s.PromoteLimit {
-			t.Fatalf("%+v: server crash %+v", s, b.ServerCrash)
+			t.Fatalf("%+v: bound for a server crash = %+v, want at least the sum of its timeouts", s, b.ServerCrash)
 		}
 		if b.Switchover.Total() < s.SwitchoverLimit+s.ElectionWait+s.PromoteLimit {
-			t.Fatalf("%+v: switchover %+v", s, b.Switchover)
+			t.Fatalf("%+v: switchover bound = %+v, want at least the sum of its timeouts", s, b.Switchover)
 		}
 		longer := s
 		longer.PromoteLimit, longer.RestartLimit = s.PromoteLimit*2, s.RestartLimit*2
@@ -261,18 +261,18 @@ func TestConfigRules(t *testing.T) {
 				return
 			}
 			if !errors.Is(err, ha.ErrConfig) {
-				t.Fatalf("%v", err)
+				t.Fatalf("error = %v, want ErrConfig", err)
 			}
 			for _, w := range c.want {
 				if !strings.Contains(err.Error(), w) {
-					t.Errorf("%v\ndoes not say %q", err, w)
+					t.Errorf("error = %v, want %q in it", err, w)
 				}
 			}
 			if n := len(strings.Split(err.Error(), "\n")); n != len(c.want) {
 				t.Errorf("%d violations, want %d: %v", n, len(c.want), err)
 			}
 			if n, serr := ha.Start(t.Context(), cfg); n != nil || serr == nil || serr.Error() != err.Error() {
-				t.Errorf("Start says %v", serr)
+				t.Errorf("Start = %v, want the error of Validate", serr)
 			}
 		})
 	}

@@ -116,7 +116,7 @@ func TestShadowTouchesNothing(t *testing.T) {
 		l.entry("would start the server of m2") // the manager would restart the server in place, and wait for it
 		l.entry("would promote")
 		if s := l.nodes["m1"].Status(); s.State != ha.StateShadow || s.Primary != "m2" {
-			l.Errorf("%+v", s)
+			l.Errorf("status = %+v, want shadow mode and the primary m2", s)
 		}
 		l.pass(4 * time.Second)
 		if err := m1.Promote(l.Context(), ha.PromoteSpec{}); err != nil {
@@ -125,7 +125,7 @@ func TestShadowTouchesNothing(t *testing.T) {
 		l.followedBy("m1", "m3")
 		l.entry("m1 became primary after m2: 4")
 		if !slices.ContainsFunc(l.entries(), func(s string) bool { return strings.Contains(s, "would have been promoted") }) {
-			l.Errorf("%q", l.entries())
+			l.Errorf("journal = %q, want an entry about the member that would have been promoted", l.entries())
 		}
 
 		if calls := touched.list(); calls != nil {
@@ -161,7 +161,7 @@ func TestShadowTouchesNothing(t *testing.T) {
 				l.Error(err)
 			}
 			if len(e.Entry.Verdicts) != 3 {
-				l.Errorf("verdicts: %+v", e.Entry.Verdicts)
+				l.Errorf("verdicts = %+v, want three", e.Entry.Verdicts)
 			}
 		}
 		if promotions != 1 {
@@ -170,8 +170,8 @@ func TestShadowTouchesNothing(t *testing.T) {
 	})
 }
 
-// TestShadowEndsWithoutATrace checks that closing a node leaves its server unchanged.
-func TestShadowEndsWithoutATrace(t *testing.T) {
+// TestClosingInShadowModeLeavesTheServer checks that closing a node leaves its server unchanged.
+func TestClosingInShadowModeLeavesTheServer(t *testing.T) {
 	inLab(t, func(l *lab) {
 		touched := l.shadowed()
 		for _, name := range []ha.MemberID{"m1", "m2"} {
@@ -185,7 +185,7 @@ func TestShadowEndsWithoutATrace(t *testing.T) {
 			l.Error(err)
 		}
 		if calls := touched.list(); calls != nil || !l.servers.Server("m1").Writable() {
-			l.Errorf("%q, writable %v", calls, l.servers.Server("m1").Writable())
+			l.Errorf("engine calls = %q, writable %v; want no calls and a writable server", calls, l.servers.Server("m1").Writable())
 		}
 	})
 }
@@ -204,7 +204,7 @@ func TestShadowSurvivesTheStore(t *testing.T) {
 		}
 		l.pass(20 * time.Second)
 		if calls := touched.list(); calls != nil || l.status().Shadow.Primary != "m1" {
-			l.Errorf("%q, %+v", calls, l.status().Shadow)
+			l.Errorf("engine calls = %q with the report %+v, want no calls and the primary m1", calls, l.status().Shadow)
 		}
 	})
 }
@@ -220,11 +220,11 @@ func TestTakeOver(t *testing.T) {
 				spec := ha.TakeOverSpec{Manager: "cm", Settings: &set, Reason: "ours now"}
 				plan, err := l.admin.Plan(l.Context(), spec.Order())
 				if err != nil || plan.Refused != "" || plan.Target != "m1" || len(plan.Steps) < 3 {
-					l.Fatalf("%+v, %v", plan, err)
+					l.Fatalf("plan = %+v, %v; want at least three steps for m1", plan, err)
 				}
 				a, err := l.admin.TakeOver(l.Context(), spec)
 				if err != nil || a.Primary != "m1" || a.Term != 1 {
-					l.Fatalf("%+v, %v", a, err)
+					l.Fatalf("take-over = %+v, %v; want m1 in term 1", a, err)
 				}
 				if p := l.settled(3); p != "m1" {
 					l.Fatalf("the primary is %s", p)
@@ -235,11 +235,11 @@ func TestTakeOver(t *testing.T) {
 				})
 				s := l.status()
 				if s.Term != 1 || s.Reign.Cause != "take over" || s.Reign.Why != "from cm: ours now" || s.Settings.Durability != d {
-					l.Errorf("%+v", s)
+					l.Errorf("status = %+v, want the take-over as term 1, with its reason and settings", s)
 				}
 				for _, call := range touched.list() {
 					if strings.HasPrefix(call, "m1 ") && call != "m1 set sync" && call != "m1 keep note" || strings.Contains(call, "stop") || strings.Contains(call, "rejoin") {
-						l.Errorf("%s", call)
+						l.Errorf("the take-over made the engine call %s, want the servers left running", call)
 					}
 				}
 				var no *ha.RefusedError
@@ -250,7 +250,7 @@ func TestTakeOver(t *testing.T) {
 				l.eventually(time.Minute, "a failover", func() bool { s := l.status(); return s.Writable && s.Primary != "m1" })
 				history, err := l.admin.History(l.Context())
 				if err != nil || len(history) != 2 || history[0].Cause != "take over" {
-					l.Errorf("%+v, %v", history, err)
+					l.Errorf("history = %+v, %v; want two terms that begin with the take-over", history, err)
 				}
 			})
 		})
@@ -265,7 +265,7 @@ func TestTakeOverNamesTheEndOfSynchronousReplication(t *testing.T) {
 		warns := func(set *ha.Settings) bool {
 			plan, err := l.admin.Plan(l.Context(), ha.TakeOverSpec{Manager: "cm", Settings: set}.Order())
 			if err != nil || plan.Refused != "" {
-				l.Fatalf("%+v, %v", plan, err)
+				l.Fatalf("plan = %+v, %v; want no refusal", plan, err)
 			}
 			return strings.Contains(plan.Risk, "becomes asynchronous")
 		}
@@ -314,12 +314,12 @@ func TestTakeOverIsRefused(t *testing.T) {
 				_, err := l.admin.TakeOver(l.Context(), c.spec)
 				var no *ha.RefusedError
 				if !errors.As(err, &no) || !errors.Is(err, ha.ErrRefused) {
-					l.Fatalf("%v", err)
+					l.Fatalf("take-over = %v, want a RefusedError", err)
 				}
 				var got []ha.ObstacleKind
 				for _, o := range no.Obstacles {
 					if got = append(got, o.Kind); o.Why == "" {
-						l.Errorf("%+v", o)
+						l.Errorf("obstacle = %+v, want a reason", o)
 					}
 				}
 				if !slices.Equal(got, c.want) {
@@ -327,7 +327,7 @@ func TestTakeOverIsRefused(t *testing.T) {
 				}
 				<-time.After(10 * time.Second)
 				if s := l.status(); s.Term != 0 || touched.list() != nil {
-					l.Errorf("term %v, %q", s.Term, touched.list())
+					l.Errorf("term %v and engine calls %q, want neither", s.Term, touched.list())
 				}
 			})
 		})
@@ -367,7 +367,7 @@ func TestTakeOverIsWithdrawn(t *testing.T) {
 		l.lines["m1"].cut(false)
 		l.pass(time.Minute)
 		if s := l.status(); s.Term != 0 || touched.list() != nil || !l.servers.Server("m1").Writable() {
-			l.Errorf("term %v, %q", s.Term, touched.list())
+			l.Errorf("term %v and engine calls %q, want neither, and a writable server", s.Term, touched.list())
 		}
 	})
 }
@@ -388,7 +388,7 @@ func TestShadowRefusesRequests(t *testing.T) {
 		}
 		l.entry("would set the synchronous set of m1 to ANY 1 (m2,m3)")
 		if _, err := l.admin.TakeOver(l.Context(), ha.TakeOverSpec{Manager: "cm"}); err != nil || l.status().Settings.Durability.K != 1 {
-			l.Errorf("%v, %+v", err, l.status().Settings)
+			l.Errorf("take-over = %v with the settings %+v, want nil and K = 1", err, l.status().Settings)
 		}
 	})
 }
@@ -403,7 +403,7 @@ func TestShadowStore(t *testing.T) {
 	} {
 		_, err := s.Commit(t.Context(), dcs.Txn{Then: []dcs.Op{{Key: key, Value: []byte("{}")}}})
 		if (err == nil) != allowed {
-			t.Errorf("%s: %v", key, err)
+			t.Errorf("write to %s = %v, want allowed: %v", key, err, allowed)
 		}
 	}
 }

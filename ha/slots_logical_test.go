@@ -33,6 +33,6 @@ func TestLogicalSlotsAtRisk(t *testing.T) {
 		t.Error("the standby with the slot is not preferred")
 	}
 	if without.LSN++; DefaultPolicy(with, without) <= 0 {
-		t.Error("a slot outweighs WAL")
+		t.Errorf("DefaultPolicy prefers the member with a slot, want the one with more WAL")
 	}
 }

@@ -40,7 +40,7 @@ func TestStatisticsArePublishedSparingly(t *testing.T) {
 		for i, m := range after.Members {
 			s, was := m.Status, before.Members[i].Status
 			if s.ServerProduct != "PostgreSQL" || s.ServerVersion != "18.1" || s.ManagerVersion != version.String() {
-				t.Errorf("versions of %s: %+v", m.Name, s)
+				t.Errorf("status of %s = %+v, want the versions of its server and manager", m.Name, s)
 			}
 			if s.Usage == was.Usage || s.Backlog == was.Backlog || s.Copy == was.Copy {
 				t.Errorf("the statistics of %s are a minute old: %+v", m.Name, s)

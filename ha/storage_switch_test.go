@@ -19,12 +19,12 @@ func TestSharedStorageFollowsForNewManagersOnly(t *testing.T) {
 	c := hatest.NewCluster(hatest.Options{Seed: 3, Members: 2, Storage: true, Source: true, Settings: ha.Settings{Arbitration: ha.ArbitrationStorage}})
 	c.Settle(5 * 60e9)
 	if why := c.Order(ha.Order{Kind: ha.OrderFollowCluster, Source: &ha.Source{Cluster: "far", Addresses: []string{"s1:5432"}}}); why != "" {
-		t.Fatal(why)
+		t.Fatalf("the request to follow was refused: %s", why)
 	}
 	c.Run(30e9)
 	f := c.Records().Following
 	if c.Records().FollowingRev == 0 || f.Barrier == "" || f.Wall == 0 || f.End == 0 {
-		t.Fatalf("following %+v", f)
+		t.Fatalf("following record = %+v, want a barrier, a time and an end position", f)
 	}
 	text, err := json.Marshal(f)
 	if err != nil {
@@ -39,7 +39,7 @@ func TestSharedStorageFollowsForNewManagersOnly(t *testing.T) {
 		t.Errorf("the first release reads %s", text)
 	}
 	if s := ha.StatusOf("", c.Records()).Source; s == nil || s.Barrier != "" {
-		t.Errorf("status %+v", s)
+		t.Errorf("source status = %+v, want one without the barrier", s)
 	}
 }
 
@@ -67,7 +67,7 @@ func TestSharedStorageFollowsWithAllMembers(t *testing.T) {
 		c.Members = []ha.Member{member("m1", true, true), member("m2", test.lives, test.can)}
 		p := ha.MakePlan("c", c, order, nil)
 		if (p.Refused == "") != (test.want == "") || !strings.Contains(p.Refused, test.want) || !strings.Contains(p.Refused, test.wanted) {
-			t.Errorf("%s: refused %q", test.name, p.Refused)
+			t.Errorf("%s: refusal = %q, want %q and %q in it", test.name, p.Refused, test.want, test.wanted)
 		}
 	}
 }

@@ -10,10 +10,10 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestConflictCostsNoTime checks that an election is retried immediately if its transaction
+// TestStoreConflictIsRetriedAtOnce checks that an election is retried immediately if its transaction
 // conflicts with another member's status update, and that the number of immediate retries is
 // limited.
-func TestConflictCostsNoTime(t *testing.T) {
+func TestStoreConflictIsRetriedAtOnce(t *testing.T) {
 	in := election()
 	pause := in.View.Cluster.Settings.WithDefaults().StoreLimit / 10
 	began, tries := in.Now, []time.Duration{}
@@ -38,7 +38,7 @@ func TestConflictCostsNoTime(t *testing.T) {
 		t.Errorf("tries after %v: want three at once", tries)
 	}
 	if len(tries) > 6 {
-		t.Errorf("%d tries within %v", len(tries), 2*pause)
+		t.Errorf("%d attempts within %v, want at most 6", len(tries), 2*pause)
 	}
 }
 
@@ -69,7 +69,7 @@ func TestFormerPrimaryNeedsNoRejoin(t *testing.T) {
 			starts = starts || a.Kind == ha.ActStart && a.Mode == ha.StartStandby && a.Upstream.Member == r.Holder
 		}
 		if want := x.want == ha.StateStandby; starts != want {
-			t.Errorf("%s: started as a standby: %v", x.name, starts)
+			t.Errorf("%s: started as a standby: %v, want %v", x.name, starts, want)
 		}
 	}
 }

@@ -17,16 +17,16 @@ func TestEveryPairHasARow(t *testing.T) {
 		for _, tr := range ha.Triggers() {
 			r := ha.Transition(s, tr)
 			if r.From != s || r.Trigger != tr {
-				t.Errorf("row of (%v, %v) says (%v, %v)", s, tr, r.From, r.Trigger)
+				t.Errorf("Transition(%v, %v) returned the row of (%v, %v)", s, tr, r.From, r.Trigger)
 			}
 			if r.Kind != ha.RowAllowed && r.Kind != ha.RowIgnored && r.Kind != ha.RowRefused {
-				t.Errorf("(%v, %v): row is %v", s, tr, r.Kind)
+				t.Errorf("(%v, %v): kind = %v, want allowed, ignored or refused", s, tr, r.Kind)
 			}
 			if r.Why == "" {
-				t.Errorf("(%v, %v): no reason", s, tr)
+				t.Errorf("(%v, %v): the row has no reason", s, tr)
 			}
 			if r.Kind != ha.RowAllowed && r.To != s {
-				t.Errorf("(%v, %v): %v, and leads to %v", s, tr, r.Kind, r.To)
+				t.Errorf("(%v, %v) is %v but leads to %v, want the same state", s, tr, r.Kind, r.To)
 			}
 			if r.Kind == ha.RowAllowed && r.To == s {
 				t.Errorf("(%v, %v): leads to itself; such a row is ignored", s, tr)
@@ -42,7 +42,7 @@ func TestNoSuchPairIsRefused(t *testing.T) {
 	noState, noTrigger := ha.State(len(ha.States())), ha.Trigger(len(ha.Triggers()))
 	for _, r := range []ha.Row{ha.Transition(noState, ha.TriggerSteady), ha.Transition(ha.StatePrimary, noTrigger)} {
 		if r.Kind != ha.RowRefused || r.To != r.From || r.Why == "" {
-			t.Errorf("%+v", r)
+			t.Errorf("row = %+v, want a refusal with a reason", r)
 		}
 	}
 	if d := ha.Duties(noState); d != nil {
@@ -93,9 +93,9 @@ func TestNoDeadEnd(t *testing.T) {
 	}
 }
 
-// TestWayToPrimary checks what the safety argument relies on: a node becomes primary only by way of
+// TestOnlyPromotionLeadsToPrimary checks what the safety argument relies on: a node becomes primary only by way of
 // the state "promoting", and can leave "promoting" or "primary" only by way of "demoting".
-func TestWayToPrimary(t *testing.T) {
+func TestOnlyPromotionLeadsToPrimary(t *testing.T) {
 	for _, s := range ha.States() {
 		for _, tr := range ha.Triggers() {
 			r := ha.Transition(s, tr)
@@ -103,7 +103,7 @@ func TestWayToPrimary(t *testing.T) {
 				continue
 			}
 			if r.To == ha.StatePrimary && (s != ha.StatePromoting || tr != ha.TriggerPromoted) {
-				t.Errorf("%v becomes primary by %v", s, tr)
+				t.Errorf("%v becomes primary by %v, want only promoting by promoted", s, tr)
 			}
 			if r.To == ha.StatePromoting && tr != ha.TriggerGrantMine {
 				t.Errorf("%v begins to promote by %v, without the grant", s, tr)
@@ -125,7 +125,7 @@ func TestWayToPrimary(t *testing.T) {
 	}
 }
 
-func TestDuties(t *testing.T) {
+func TestDutiesOfEachState(t *testing.T) {
 	states := func(k ha.ActionKind) string {
 		var in []string
 		for _, s := range ha.States() {
@@ -165,11 +165,11 @@ func TestDuties(t *testing.T) {
 		}
 	}
 	if d := ha.Duties(ha.StateStopped); len(d) != 0 {
-		t.Errorf("stopped has duties: %v", d)
+		t.Errorf("duties of the state stopped = %v, want none", d)
 	}
 }
 
-func TestDrawings(t *testing.T) {
+func TestTransitionDiagrams(t *testing.T) {
 	golden(t, "testdata/states.mmd", ha.Mermaid())
 	golden(t, "testdata/states.dot", ha.DOT())
 	goldenBlock(t, "../docs/internals/architecture.md", "mermaid", "```mermaid\n"+ha.Mermaid()+"```\n")

@@ -41,11 +41,11 @@ func roundTrip[T word, P wordPtr[T]](t *testing.T, first T, want ...string) {
 			}
 			got, err := v.MarshalText()
 			if err != nil || string(got) != text {
-				t.Errorf("%s(%d) marshals to %q, %v", name, uint8(v), got, err)
+				t.Errorf("%s(%d) is encoded as %q, %v; want %q", name, uint8(v), got, err, text)
 			}
 			var back T
 			if err := P(&back).UnmarshalText([]byte(text)); err != nil || back != v {
-				t.Errorf("%q is read as %v, %v", text, back, err)
+				t.Errorf("%q was decoded as %v, %v; want %v", text, back, err, v)
 			}
 		}
 		last := first + T(len(want))
@@ -59,7 +59,7 @@ func roundTrip[T word, P wordPtr[T]](t *testing.T, first T, want ...string) {
 			var zero, back T
 			text, err := zero.MarshalText()
 			if err != nil || len(text) != 0 {
-				t.Errorf("zero marshals to %q, %v", text, err)
+				t.Errorf("the zero value is encoded as %q, %v; want the empty text", text, err)
 			}
 			back = first
 			if err := P(&back).UnmarshalText(text); err != nil || back != 0 {
@@ -70,7 +70,7 @@ func roundTrip[T word, P wordPtr[T]](t *testing.T, first T, want ...string) {
 			v := first
 			err := P(&v).UnmarshalText([]byte(bad))
 			if err == nil || v != first {
-				t.Errorf("%q is read as %v, %v", bad, v, err)
+				t.Errorf("%q was decoded as %v, %v; want an error and no change", bad, v, err)
 			}
 			if err != nil && (!strings.HasPrefix(err.Error(), "ha: parse "+name) || !strings.Contains(err.Error(), want[0])) {
 				t.Errorf("%q: the error names not the type and what it wants: %v", bad, err)
@@ -137,10 +137,10 @@ func TestEnumTextsRoundTrip(t *testing.T) {
 
 func TestParseRole(t *testing.T) {
 	if r, err := ha.ParseRole("main standby"); r != ha.RoleMainStandby || err != nil {
-		t.Error(r, err)
+		t.Errorf("ParseRole(main standby) = %v, %v; want RoleMainStandby", r, err)
 	}
 	if r, err := ha.ParseRole("Primary"); r != ha.RoleUnknown || err == nil {
-		t.Error(r, err)
+		t.Errorf("ParseRole(Primary) = %v, %v; want an error", r, err)
 	}
 }
 
@@ -161,21 +161,21 @@ func TestInstant(t *testing.T) {
 	var start ha.Instant
 	later := start.Add(1500e6)
 	if later.Sub(start) != 1500e6 || later.String() != "1.5s" {
-		t.Error(later)
+		t.Errorf("instant = %v, want 1.5s", later)
 	}
 }
 
 func TestSyncSet(t *testing.T) {
 	s := ha.SyncSet{K: 1, Members: []ha.MemberID{"m2", "m3"}}
 	if s.String() != "ANY 1 (m2,m3)" || (ha.SyncSet{}).String() != "async" {
-		t.Errorf("%v, %v", s, ha.SyncSet{})
+		t.Errorf("texts = %v, %v; want ANY 1 (m2,m3), async", s, ha.SyncSet{})
 	}
 	if !s.Has("m3") || s.Has("m1") {
-		t.Error("Has is wrong")
+		t.Errorf("%v: Has(m3) = %v and Has(m1) = %v, want true and false", s, s.Has("m3"), s.Has("m1"))
 	}
 	if !s.Equal(ha.SyncSet{K: 1, Members: []ha.MemberID{"m2", "m3"}}) || s.Equal(ha.SyncSet{K: 2, Members: s.Members}) ||
 		s.Equal(ha.SyncSet{K: 1}) {
-		t.Error("Equal is wrong")
+		t.Errorf("%v: Equal does not tell this set from others", s)
 	}
 }
 
@@ -213,7 +213,7 @@ func FuzzNames(f *testing.F) {
 				continue
 			}
 			if text, err := v.MarshalText(); err != nil || string(text) != s {
-				t.Fatalf("%T: %q comes back as %q, %v", v, s, text, err)
+				t.Fatalf("%T: %q was encoded as %q, %v; want the same text", v, s, text, err)
 			}
 		}
 	})

@@ -60,11 +60,11 @@ func TestWarningsReachAlarmsAndLog(t *testing.T) {
 		}
 		alarms := l.status().ActiveAlarms()
 		if len(alarms) != 2 {
-			t.Fatalf("alarms: %+v", alarms)
+			t.Fatalf("alarms = %+v, want 2", alarms)
 		}
 		for _, a := range alarms {
 			if a.Member != standby || a.Severity != ha.SeverityWarning || a.Text != string(standby)+": 4 files" || a.Since.Sub(began).Abs() > 5*time.Second {
-				t.Errorf("alarm %+v, raised at %v", a, began)
+				t.Errorf("alarm = %+v, want the standby's warning, raised at about %v", a, began)
 			}
 		}
 		if _, err := l.admin.Switchover(l.Context(), standby); err != nil {
@@ -116,7 +116,7 @@ func FuzzWarnings(f *testing.F) {
 		w := ha.Warnings{}.With("other", "text").Put(ha.Warning{Code: ha.AlarmCode(code), Text: text, Since: time.Unix(0, since)})
 		for _, warning := range w.List() {
 			if len(warning.Text) > 600 || !utf8.ValidString(warning.Text) || strings.ContainsAny(warning.Text, "\n\t\x1b") {
-				t.Errorf("text %q", warning.Text)
+				t.Errorf("text = %q, want one valid line of at most 600 bytes", warning.Text)
 			}
 		}
 		stored, err := json.Marshal(w)
@@ -125,7 +125,7 @@ func FuzzWarnings(f *testing.F) {
 		}
 		var read ha.Warnings
 		if err := json.Unmarshal(stored, &read); err != nil || read != w {
-			t.Errorf("%s is read as %v, %v", stored, read.List(), err)
+			t.Errorf("%s was decoded as %v, %v; want %v", stored, read.List(), err, w.List())
 		}
 	})
 }

@@ -129,7 +129,7 @@ func TestWatchdogOrder(t *testing.T) {
 		to := l.other(old)
 		l.pass(10 * time.Second)
 		if s := l.nodes[old].Status(); s.Watchdog != ha.GuardArmed || l.nodes[to].Status().Watchdog != ha.GuardOff {
-			t.Errorf("primary: %+v", s)
+			t.Errorf("status of the primary = %+v, want only its watchdog armed", s)
 		}
 		if _, err := l.admin.Switchover(l.Context(), to); err != nil {
 			t.Fatal(err)
@@ -155,14 +155,14 @@ func TestWatchdogOrder(t *testing.T) {
 			t.Error(err)
 		}
 		if got := dogs[to].said(); !strings.HasSuffix(got, "feed, disarm") {
-			t.Errorf("closed: %s", got)
+			t.Errorf("watchdog calls = %s, want them to end with feed, disarm", got)
 		}
 	})
 }
 
-// TestWatchdogOfAnUnjudgedServerStays covers a manager that has only observed its server, and so
+// TestWatchdogStaysArmedUntilTheServerIsChecked covers a manager that has only observed its server, and so
 // does not know why the watchdog is armed. Neither Close nor Leave may disarm the watchdog.
-func TestWatchdogOfAnUnjudgedServerStays(t *testing.T) {
+func TestWatchdogStaysArmedUntilTheServerIsChecked(t *testing.T) {
 	for name, end := range map[string]func(*ha.Node, context.Context) error{"close": (*ha.Node).Close, "leave": (*ha.Node).Leave} {
 		t.Run(name, func(t *testing.T) {
 			inLab(t, func(l *lab) {
@@ -228,10 +228,10 @@ func TestWatchdogCannotBeArmed(t *testing.T) {
 				l.pass(30 * time.Second)
 				s := l.nodes["m1"].Status()
 				if s.Writable != (mode == ha.WatchdogAutomatic) || !strings.Contains(s.Problem, "watchdog: no such device") {
-					t.Errorf("status %+v", s)
+					t.Errorf("status = %+v, want the watchdog's error, and writes only in automatic mode", s)
 				}
 				if a := strings.Join(l.status().Alarms(), "; "); !strings.Contains(a, "m1: watchdog: no such device") {
-					t.Errorf("alarms %s", a)
+					t.Errorf("alarms = %s, want the watchdog's error", a)
 				}
 				dogs["m1"].set("")
 				l.eventually(time.Minute, "an armed primary", func() bool {
@@ -251,10 +251,10 @@ func TestWatchdogArmedTooLate(t *testing.T) {
 		l.members(1, give, func(*ha.Config) { dogs["m1"].slow = true })
 		l.pass(10 * time.Second)
 		if s := l.nodes["m1"].Status(); s.Writable || !strings.Contains(s.Problem, "cannot arm or reset the watchdog") {
-			t.Errorf("status %+v", s)
+			t.Errorf("status = %+v, want no writes, and the late arming as the problem", s)
 		}
 		if got := dogs["m1"].said(); !strings.Contains(got, "arm, disarm") || dogs["m1"].bites() != 0 {
-			t.Errorf("%s, %d bites", got, dogs["m1"].bites())
+			t.Errorf("watchdog calls = %s with %d resets, want arm, disarm and no reset", got, dogs["m1"].bites())
 		}
 	})
 }

@@ -49,7 +49,7 @@ func TestCallsRunInTheProgram(t *testing.T) {
 		}
 	}
 	if len(heard) != 1 || heard[0].Part != 0.5 || heard[0].Left != time.Minute || heard[0].Text != "half" || heard[0].Step != "on" {
-		t.Errorf("progress: %+v", heard)
+		t.Errorf("progress events = %+v, want one for half of the step", heard)
 	}
 	if err := r.Undo(t.Context()); err != nil || on {
 		t.Errorf("undo: %v, on: %v", err, on)

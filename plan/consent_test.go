@@ -27,7 +27,7 @@ func TestConsentShowsTheFacts(t *testing.T) {
 		return yes, nil
 	}}
 	if err := r.Run(t.Context()); !errors.Is(err, plan.ErrRefused) || asked != "1 MB would be lost. go on?" {
-		t.Fatalf("asked %q: %v", asked, err)
+		t.Fatalf("Run = %v after asking %q, want ErrRefused after a question about 1 MB", err, asked)
 	}
 	none := plan.Consent{Question: "?", Facts: func(context.Context) (string, error) { return "", plan.ErrNeedless }}
 	silent := plan.Runner{Plan: plan.Plan{Name: "no need", Steps: []plan.Step{{Name: "ask", Do: []plan.Op{none}}}}, Exec: plan.Local{}, Store: new(plan.MemoryStore)}
@@ -36,11 +36,11 @@ func TestConsentShowsTheFacts(t *testing.T) {
 	}
 	yes, lost = true, "2 MB would be lost"
 	if err := r.Run(t.Context()); err != nil || asked != "2 MB would be lost. go on?" || p.Fingerprint() != fingerprint {
-		t.Fatalf("asked %q: %v", asked, err)
+		t.Fatalf("Run = %v after asking %q, want nil after a question about 2 MB, and the same fingerprint", err, asked)
 	}
 	done, err := store.Load(t.Context())
 	if err != nil || !done.Ended || done.Saved != 4 {
-		t.Errorf("%+v: %v", done, err)
+		t.Errorf("progress = %+v, %v; want it ended after 4 saves", done, err)
 	}
 	if err := r.Undo(t.Context()); err != nil {
 		t.Fatal(err)
@@ -78,7 +78,7 @@ func TestNoWayBack(t *testing.T) {
 	}
 	for range 2 {
 		if err := r.Undo(t.Context()); !errors.Is(err, plan.ErrNoWayBack) {
-			t.Errorf("undo: %v", err)
+			t.Errorf("Undo = %v, want ErrNoWayBack", err)
 		}
 	}
 	yes = true

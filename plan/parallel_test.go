@@ -74,7 +74,7 @@ func TestStepsRunTogether(t *testing.T) {
 				t.Errorf("%d at once: took %v with %d programs at once and %d events, want %v, %d, 24", tt.parallel, took, h.most, events, tt.takes, tt.most)
 			}
 			if h.ran[0] != "all" || h.ran[7] != "all" {
-				t.Errorf("order: %v", h.ran)
+				t.Errorf("order of steps = %v, want the step all first and last", h.ran)
 			}
 		})
 	}

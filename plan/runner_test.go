@@ -194,7 +194,7 @@ func TestStoppedByTheContext(t *testing.T) {
 		}
 	}
 	if err := r.Run(ctx); !errors.Is(err, context.Canceled) {
-		t.Fatalf("got %v", err)
+		t.Fatalf("Run = %v, want context.Canceled", err)
 	}
 	if progress, _ := store.Load(t.Context()); progress.Steps["server"].State != plan.StateBegun {
 		t.Errorf("on record: %+v", progress.Steps["server"])
@@ -298,7 +298,7 @@ settings (on n1): would do 1 operations
 server (on n2): preconditions not met yet: the database is made: DIR/data/db/made does not exist
 count: would do 2 operations`
 	if got := look(); got != first {
-		t.Errorf("got\n%s", got)
+		t.Errorf("state:\n%s\nwant:\n%s", got, first)
 	}
 	if progress, _ := store.Load(t.Context()); len(progress.Steps) != 0 || tree(t, dir) != before {
 		t.Error("a dry run changed something")

@@ -53,7 +53,7 @@ func script(t *testing.T, p plan.Plan, shell string) func(env ...string) (string
 		t.Fatal(err)
 	}
 	if out, err := exec.Command(shell, "-n", path).CombinedOutput(); err != nil {
-		t.Fatalf("%s -n: %v\n%s", shell, err, out)
+		t.Fatalf("%s rejects the script's syntax: %v\n%s", shell, err, out)
 	}
 	return func(env ...string) (string, error) {
 		cmd := exec.CommandContext(t.Context(), shell, path)
@@ -90,7 +90,7 @@ func TestScriptMatchesTheRunner(t *testing.T) {
 			dir := t.TempDir()
 			run := script(t, sample(t, dir), shell)
 			if out, err := run(); err != nil {
-				t.Fatalf("%v\n%s", err, out)
+				t.Fatalf("the script failed: %v\n%s", err, out)
 			}
 			if got := tree(t, dir); got != whole {
 				t.Errorf("got\n%s\nwant\n%s", got, whole)
@@ -130,12 +130,12 @@ func TestScriptResumes(t *testing.T) {
 			out, err := run()
 			if broken == "count" {
 				if err == nil || !strings.Contains(out, "was started earlier and did not finish") {
-					t.Errorf("%v\n%s", err, out)
+					t.Errorf("script = %v, want a failure for the unfinished step:\n%s", err, out)
 				}
 				return
 			}
 			if err != nil {
-				t.Fatalf("%v\n%s", err, out)
+				t.Fatalf("the script failed: %v\n%s", err, out)
 			}
 			if got := tree(t, dir); got != whole {
 				t.Errorf("got\n%s\nwant\n%s", got, whole)
@@ -148,7 +148,7 @@ func TestScriptNeedsTheSecretAndConfirmation(t *testing.T) {
 	dir := t.TempDir()
 	run := script(t, sample(t, dir), "sh")
 	if out, err := run("GAUSSKIT_SECRET_first_password="); err == nil || !strings.Contains(out, "name the file that holds the secret first-password") {
-		t.Errorf("%v\n%s", err, out)
+		t.Errorf("script = %v, want a failure that asks for the secret's file:\n%s", err, out)
 	}
 }
 
@@ -205,7 +205,7 @@ func TestSSH(t *testing.T) {
 	}
 	r, err := run("n1", "sh", "-c", `cat; echo "$GREETING $1" >&2; exit 3`, "sh", "a b")
 	if err != nil || r.Exit != 3 || string(r.Stdout) != "in" || string(r.Stderr) != "it's a b\n" {
-		t.Errorf("got %+v, %v", r, err)
+		t.Errorf("result = %+v, %v; want exit status 3 and both outputs", r, err)
 	}
 	if r, err := run("n1", "sh", "-c", "echo no >&2; exit 255"); err != nil || r.Exit != 255 || string(r.Stderr) != "no\n" {
 		t.Errorf("status 255: got %+v, %v", r, err)

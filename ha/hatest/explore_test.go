@@ -24,10 +24,10 @@ func TestExplore(t *testing.T) {
 	for _, x := range hatest.Explorations(window, false) {
 		found := x.Run(2)
 		if found.Broken != "" {
-			t.Fatal(found.Broken)
+			t.Fatalf("the exploration broke a rule: %s", found.Broken)
 		}
 		if found.Runs != 1+window*(len(x.Faults)+len(x.Delays)) || found.States < 10 {
-			t.Errorf("%s, %v: %d runs, %d states", x.Mode, x.Begin, found.Runs, found.States)
+			t.Errorf("%s, %v: %d runs and %d states, want one run for each deviation and at least 10 states", x.Mode, x.Begin, found.Runs, found.States)
 		}
 		runs, states = runs+found.Runs, states+found.States
 	}
@@ -40,7 +40,7 @@ func TestExploreReportsTheViolation(t *testing.T) {
 	found := x.Run(1)
 	for _, want := range []string{"quorum mode, crash primary", "at event 0: explode", hatest.StoryHeader, "machine crashes", "no such command"} {
 		if !strings.Contains(found.Broken, want) {
-			t.Errorf("the story lacks %q:\n%s", want, found.Broken)
+			t.Errorf("the trace lacks %q:\n%s", want, found.Broken)
 		}
 	}
 }

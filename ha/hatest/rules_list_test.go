@@ -177,9 +177,9 @@ func toldRules(t *testing.T) map[string][]string {
 	return found
 }
 
-// TestEachRuleOnce checks that each code is listed once, stands for one rule, and is checked
+// TestRuleCodesAreUnique checks that each code is listed once, stands for one rule, and is checked
 // somewhere.
-func TestEachRuleOnce(t *testing.T) {
+func TestRuleCodesAreUnique(t *testing.T) {
 	found, seen := toldRules(t), map[string]bool{}
 	for _, r := range hatest.Rules() {
 		if seen[r.Code] || r.Says == "" {
@@ -198,8 +198,8 @@ func TestEachRuleOnce(t *testing.T) {
 	}
 }
 
-// TestRulesOfTheArgument checks that every rule code mentioned in the documentation is defined.
-func TestRulesOfTheArgument(t *testing.T) {
+// TestRulesOfTheSafetyProofsAreListed checks that every rule code mentioned in the documentation is defined.
+func TestRulesOfTheSafetyProofsAreListed(t *testing.T) {
 	codes := map[string]bool{"C5": true, "S5": true} // checked only indirectly, by the "durability" rule
 	for _, r := range hatest.Rules() {
 		codes[r.Code] = true
@@ -234,7 +234,7 @@ func TestRuleOf(t *testing.T) {
 		broken, err := hatest.PlayedRule(story)
 		rule, ok := hatest.RuleOf(broken)
 		if err != nil || rule.Code != want || ok != (want != "") {
-			t.Errorf("%s: %v: %+v, %v", script, broken, rule, err)
+			t.Errorf("%s: rule of %v = %+v, %v; want %q", script, broken, rule, err, want)
 		}
 	}
 	for text, want := range map[string]string{
@@ -244,7 +244,7 @@ func TestRuleOf(t *testing.T) {
 			t.Errorf("%q is not said by a rule: %+v", text, rule)
 		}
 		if rule, ok := hatest.RuleOf(errors.New(text)); rule.Code != want || ok != (want != "") {
-			t.Errorf("%q: %+v", text, rule)
+			t.Errorf("RuleOf(%q) = %+v, want %q", text, rule, want)
 		}
 	}
 }

@@ -49,7 +49,7 @@ func decidedIn(t *testing.T) map[string][]string {
 	}
 	for code, name := range withoutBug {
 		if _, err := os.Stat("../" + name); err != nil {
-			t.Errorf("%s: %v", code, err)
+			t.Errorf("rule %s names a file that does not exist: %v", code, err)
 		}
 		if where[code] == nil {
 			where[code] = []string{name}

@@ -16,7 +16,7 @@ func BenchmarkSeed(b *testing.B) {
 	for b.Loop() {
 		seed++
 		if r := hatest.RunSeed(seed, 0); r.Broken != nil {
-			b.Fatal(r.String())
+			b.Fatalf("a rule was broken:\n%s", r.String())
 		}
 	}
 }

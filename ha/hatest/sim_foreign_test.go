@@ -34,7 +34,7 @@ func TestTakeOverLeavesNoGap(t *testing.T) {
 			gap = max(gap, c.Now()-since)
 		}
 		if r := c.Records(); c.Broken() != nil || r.Reign.Term != 1 || c.Primary() != "m1" || !c.Settle(time.Second) {
-			t.Fatalf("seed %d: term %d, primary %s, %v", seed, r.Reign.Term, c.Primary(), c.Broken())
+			t.Fatalf("seed %d: term %d, primary %s, broken rule %v; want a settled term 1 of m1", seed, r.Reign.Term, c.Primary(), c.Broken())
 		}
 		if gap > bound {
 			t.Errorf("seed %d: nothing was acknowledged for %v (%+v, the other manager's K is %d, other names: %v)", seed, gap, o.Settings.Durability, o.ForeignSync, o.Aliases)

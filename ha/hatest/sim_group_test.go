@@ -19,7 +19,7 @@ func TestFalseStopConfirmationDiverges(t *testing.T) {
 	o.Trace, o.GroupPassive = true, 0
 	c := hatest.NewCluster(o)
 	if !c.Settle(20_000_000_000) {
-		t.Fatal("no leader")
+		t.Fatalf("the group elected no leader within 20s")
 	}
 	lead := c.Primary()
 	var cut ha.MemberID

@@ -19,7 +19,7 @@ func TestRestartWithInvalidSettings(t *testing.T) {
 	for seed, checks := range map[uint64]bool{2: true, 3: false} {
 		c := hatest.NewCluster(hatest.Options{Seed: seed, Settings: ha.Settings{Durability: ha.Durability{K: 1}}})
 		if !c.Settle(time.Minute) {
-			t.Fatal("does not settle")
+			t.Fatal("the cluster did not settle within a minute")
 		}
 		for _, command := range []string{"spoil primary on", "restart-server primary force in-place", "run 30s"} {
 			if err := c.Do(command); err != nil {
@@ -31,7 +31,7 @@ func TestRestartWithInvalidSettings(t *testing.T) {
 			t.Errorf("seed %d: term %d, cause %q, why %q", seed, r.Reign.Term, r.Reign.Cause, r.Reign.Why)
 		}
 		if len(r.Answers) == 0 || !strings.Contains(r.Answers[len(r.Answers)-1].Why, "line 7") {
-			t.Errorf("seed %d: answers %+v", seed, r.Answers)
+			t.Errorf("seed %d: answers = %+v, want the last one to name line 7", seed, r.Answers)
 		}
 		if err := c.Broken(); err != nil {
 			t.Error(err)

@@ -20,7 +20,7 @@ func TestStandbyThatLags(t *testing.T) {
 		set := ha.Settings{MaxLag: 64 * ha.KiB, Durability: ha.Durability{K: 1, Quorum: true}}
 		c := hatest.NewCluster(hatest.Options{Seed: seed, Settings: set, ClockDrift: true, WriteEvery: 20 * time.Millisecond})
 		if !c.Settle(time.Minute) {
-			t.Fatal("does not settle")
+			t.Fatal("the cluster did not settle within a minute")
 		}
 		primary := c.Primary()
 		standbys := slices.DeleteFunc(c.Members(), func(m ha.MemberID) bool { return m == primary })

@@ -38,7 +38,7 @@ func TestLeavingBreaksNoRule(t *testing.T) {
 		slices.SortStableFunc(s, func(a, b hatest.Step) int { return cmp.Compare(a.At, b.At) })
 		r := hatest.Explain(hatest.RunSchedule(o, s))
 		if r.Broken != nil {
-			t.Fatalf("seed %d:\n%s", seed, r.String())
+			t.Fatalf("seed %d broke a rule:\n%s", seed, r.String())
 		}
 		left += r.Left
 	}
@@ -77,10 +77,10 @@ func TestManagerLeavesItsPrimary(t *testing.T) {
 				t.Error("the cluster does not settle again")
 			}
 			if again := l.Records().Reign; l.Primary() != primary || again.Term > term+1 || again.Term != term && again.Cause != "manager restarted" && again.Cause != "resumed" {
-				t.Errorf("primary %s, was %s: %+v", l.Primary(), primary, again)
+				t.Errorf("primary = %s in the term %+v, want %s to continue", l.Primary(), again, primary)
 			}
 			if err := l.Broken(); err != nil || l.Resets() != 0 {
-				t.Errorf("%v, %d machines were reset", err, l.Resets())
+				t.Errorf("broken rule %v and %d machines reset, want neither", err, l.Resets())
 			}
 		})
 	}
@@ -100,7 +100,7 @@ func TestNoManagerReturns(t *testing.T) {
 		l.Leave(old)
 		l.Run(20 * time.Second)
 		if err := l.Broken(); err != nil || l.Left() != 1 {
-			t.Errorf("quorum %v: %v, %d left", quorum, err, l.Left())
+			t.Errorf("quorum %v: broken rule %v, and %d managers left their servers; want none and 1", quorum, err, l.Left())
 		}
 		if is := l.Primary(); quorum != (is == old) || is == "" || quorum != (l.Resets() == 0) {
 			t.Errorf("quorum %v: the primary is %q, was %s; %d resets", quorum, is, old, l.Resets())

@@ -38,7 +38,7 @@ func TestStandbyThatReceivesNoWAL(t *testing.T) {
 			set := ha.Settings{Durability: ha.Durability{K: 1, Quorum: true}}
 			c := hatest.NewCluster(hatest.Options{Seed: seed, Settings: set, ClockDrift: true, WriteEvery: 50 * time.Millisecond})
 			if !c.Settle(time.Minute) {
-				t.Fatal("does not settle")
+				t.Fatal("the cluster did not settle within a minute")
 			}
 			primary := c.Primary()
 			i := slices.IndexFunc(c.Members(), func(m ha.MemberID) bool { return m != primary })
@@ -50,7 +50,7 @@ func TestStandbyThatReceivesNoWAL(t *testing.T) {
 			harm.do(c, standby)
 			c.Run(2 * ha.DefaultRejoinAfter)
 			if counts() {
-				t.Errorf("%s, seed %d: %s counts on: %+v", name, seed, standby, c.Records().Rules)
+				t.Errorf("%s, seed %d: rules = %+v, want them without %s", name, seed, c.Records().Rules, standby)
 			}
 			if seed == 0 { // the standby receives WAL again
 				harm.undo(c, standby)

@@ -14,7 +14,7 @@ func TestBriefKeepsVerdicts(t *testing.T) {
 		`   13.967  m1  demoting   primary    0  0/10044091         orders stop fast`:    false,
 	} {
 		if _, kept := brief(line); kept != want {
-			t.Errorf("%q is kept: %v", line, kept)
+			t.Errorf("brief keeps %q: %v, want %v", line, kept, want)
 		}
 	}
 }

@@ -60,7 +60,7 @@ func TestProfilesKeepTheirBounds(t *testing.T) {
 				for seed := range uint64(seeds) {
 					c := hatest.NewCluster(hatest.Options{Seed: seed, Settings: set, ClockDrift: true, WriteEvery: 20 * time.Millisecond})
 					if !c.Settle(time.Minute) {
-						t.Fatal("does not settle")
+						t.Fatal("the cluster did not settle within a minute")
 					}
 					c.Run(10*time.Second + time.Duration(seed)*271*time.Millisecond)
 					x.do(c)
@@ -70,7 +70,7 @@ func TestProfilesKeepTheirBounds(t *testing.T) {
 					}
 				}
 				if worst > x.bound.Total() {
-					t.Errorf("%s: %v without writes, bound %v", what, worst, x.bound.Total())
+					t.Errorf("%s: writes were blocked for %v, want at most %v", what, worst, x.bound.Total())
 				}
 				if d := x.bound.Detect + x.bound.Decide; what == "node crash" && worst > d {
 					t.Errorf("%s: %v without writes, bound %v without the promotion", what, worst, d)
@@ -87,7 +87,7 @@ func pausing(t *testing.T, o hatest.Options, pause time.Duration) ha.Term {
 	t.Helper()
 	c := hatest.NewCluster(o)
 	if !c.Settle(time.Minute) {
-		t.Fatal("does not settle")
+		t.Fatal("the cluster did not settle within a minute")
 	}
 	c.Run(10 * time.Second)
 	before := c.Term()
@@ -109,10 +109,10 @@ func pausing(t *testing.T, o hatest.Options, pause time.Duration) ha.Term {
 	return c.Term() - before
 }
 
-// TestBalancedIsCalm checks that the balanced settings tolerate pauses of 1.5 s and the loss of
+// TestBalancedProfileToleratesStalls checks that the balanced settings tolerate pauses of 1.5 s and the loss of
 // every fifth packet without a failover. As a control, it checks that the same pauses cause a
 // failover with the fast settings.
-func TestBalancedIsCalm(t *testing.T) {
+func TestBalancedProfileToleratesStalls(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		set := ha.Balanced()
 		set.Durability = ha.Durability{K: 1, Quorum: quorum}
@@ -124,7 +124,7 @@ func TestBalancedIsCalm(t *testing.T) {
 			o.Loss = 20
 			c := hatest.NewCluster(o)
 			if !c.Settle(time.Minute) {
-				t.Fatal("does not settle")
+				t.Fatal("the cluster did not settle within a minute")
 			}
 			before := c.Term()
 			c.Run(10 * time.Minute)

@@ -19,7 +19,7 @@ type brokenSeed struct {
 	what  string
 }
 
-func brokenSeeds() []brokenSeed {
+func brokenSeeds() []brokenSeed { // long: a table
 	return []brokenSeed{
 		{4400012105, hatest.ThemeOf(4400012105), "a cascade standby promoted by force died before that was recorded, and later terms promoted nobody"},
 		{1302267024, hatest.ThemeOf(1302267024), "the last primary had been made one by force, against its tag, and the promotion after it failed: nobody could lead"},
@@ -78,11 +78,6 @@ func brokenSeeds() []brokenSeed {
 		{8800202063, hatest.ThemeOf(8800202063), "a member left an idle group of three, and one of the others took no log"},
 		{8700167071, hatest.ThemeOf(8700167071), "a manager without a watchdog was killed as it asked for the first term, and its next run stopped the other manager's primary"},
 		{8810022891, hatest.ThemeFailSafe, "the simulated operator asked for quorum mode without confirmations, and was refused"},
-	}
-}
-
-func moreBrokenSeeds() []brokenSeed {
-	return []brokenSeed{
 		{9200000040, hatest.ThemeOf(9200000040), "the only voting standby had diverged at an earlier fork, and its repeated elections kept it from rejoining"},
 		{9300007953, hatest.ThemeOf(9300007953), "a member that was down during the first election became the first primary of an empty store"},
 		{9300004454, hatest.ThemeOf(9300004454), "new statuses in a store that was refilled with an older term looked like a conflict"},
@@ -129,13 +124,13 @@ func moreBrokenSeeds() []brokenSeed {
 
 // TestSeedsThatBrokeARule reruns the seeds that once violated a rule.
 func TestSeedsThatBrokeARule(t *testing.T) {
-	for _, test := range append(brokenSeeds(), moreBrokenSeeds()...) {
+	for _, test := range brokenSeeds() {
 		o := hatest.RandomOptions(test.seed, 0)
 		if test.theme == hatest.ThemeOf(test.seed) || test.theme >= hatest.ThemeCascade || test.theme == hatest.ThemeTail || test.seed > 8e9 {
 			o = hatest.ThemedOptions(test.seed, 0, test.theme)
 		}
 		if r := hatest.Explain(hatest.RunSchedule(o, hatest.RandomSchedule(test.seed, o, test.theme))); r.Broken != nil {
-			t.Errorf("again: %s\n%s", test.what, r.String())
+			t.Errorf("a fixed fault has returned: %s\n%s", test.what, r.String())
 		}
 	}
 }
@@ -173,17 +168,17 @@ func TestHandOverThatFails(t *testing.T) {
 	do("crash "+string(old), "settle 40s", "run 20s")
 	r := c.Records()
 	if r.Reign.Holder != heir || r.Reign.Cause != "failover" || r.Reign.Behind == 0 {
-		t.Errorf("%+v", r.Reign)
+		t.Errorf("term = %+v, want a failover to %s with lost WAL", r.Reign, heir)
 	}
 	if len(r.Answers) != 1 || r.Answers[0].Code != ha.AnswerFailed || !strings.Contains(r.Answers[0].Why, "last WAL of "+string(old)) {
-		t.Errorf("answers: %+v", r.Answers)
+		t.Errorf("answers = %+v, want one failure that names the last WAL of %s", r.Answers, old)
 	}
 	if err := c.Broken(); err != nil || c.Lost() == 0 {
-		t.Errorf("%v, %d rows lost", err, c.Lost())
+		t.Errorf("broken rule %v and %d rows lost, want no broken rule and some loss", err, c.Lost())
 	}
 	do("heal", "restart "+string(old))
 	if !c.Settle(40 * time.Second) {
-		t.Error("not settled")
+		t.Errorf("the cluster did not settle within 40s")
 	}
 }
 
@@ -201,7 +196,7 @@ func TestAbandonedWALIsNotCountedAsLag(t *testing.T) {
 		}
 	}
 	if p := c.Primary(); p == "" || p == "m3" || c.Lost() == 0 {
-		t.Errorf("primary %q, %d rows lost, %+v", p, c.Lost(), c.Records().Reign)
+		t.Errorf("primary %q with %d rows lost in %+v, want a primary other than m3 and some loss", p, c.Lost(), c.Records().Reign)
 	}
 	if err := c.Broken(); err != nil {
 		t.Error(err)
@@ -226,7 +221,7 @@ run 40s
 		t.Fatal(err)
 	}
 	if broken, err := hatest.PlayedRule(story); broken != nil || err != nil {
-		t.Errorf("%v, %v", broken, err)
+		t.Errorf("PlayedRule = %v, %v; want no broken rule", broken, err)
 	}
 	if n := strings.Count(story, "electing -> standby"); n > 10 {
 		t.Errorf("members gave the election up %d times", n)
@@ -236,7 +231,7 @@ run 40s
 		t.Fatal(err)
 	}
 	if broken, err := hatest.PlayedRule(story); broken != nil || err != nil {
-		t.Errorf("%v, %v", broken, err)
+		t.Errorf("PlayedRule = %v, %v; want no broken rule", broken, err)
 	}
 }
 
@@ -263,7 +258,7 @@ run 12s
 			t.Fatal(err)
 		}
 		if broken, err := hatest.PlayedRule(story); broken != nil || err != nil {
-			t.Errorf("seed %s: %v, %v", seed, broken, err)
+			t.Errorf("seed %s: PlayedRule = %v, %v; want no broken rule", seed, broken, err)
 		}
 	}
 }

@@ -21,7 +21,7 @@ func restarted(t *testing.T, o hatest.Options, commands ...string) (*hatest.Clus
 	o.Trace, o.Members = true, 3
 	c := hatest.NewCluster(o)
 	if !c.Settle(time.Minute) {
-		t.Fatal("no cluster")
+		t.Fatalf("the new cluster did not settle within a minute")
 	}
 	primary := c.Primary()
 	for _, command := range commands {
@@ -30,7 +30,7 @@ func restarted(t *testing.T, o hatest.Options, commands ...string) (*hatest.Clus
 		}
 	}
 	if err := c.Broken(); err != nil {
-		t.Errorf("%v", err)
+		t.Errorf("a rule was broken: %v", err)
 	}
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -148,14 +148,14 @@ func TestVetoLeavesStandbysAlone(t *testing.T) {
 		t.Error("a standby's server was stopped")
 	}
 	if n := c.Term() - term; n < 2 || n > 10 {
-		t.Errorf("%d terms in 30 s", n)
+		t.Errorf("%d terms in 30 s, want 2 to 10", n)
 	}
 	s := ha.StatusOf("sim", c.Records())
 	if alarms := strings.Join(s.Alarms(), "\n"); !strings.Contains(alarms, "the fencing service is away") {
-		t.Errorf("alarms: %s", alarms)
+		t.Errorf("alarms = %s, want the error of the fencing device", alarms)
 	}
 	if err := c.Do("restart m1"); err != nil || !c.Settle(time.Minute) {
-		t.Errorf("not whole again: %v", err)
+		t.Errorf("the cluster did not settle after m1 restarted: %v", err)
 	}
 }
 
@@ -224,7 +224,7 @@ func TestRequestedRestartWaitsForTheCheckpoint(t *testing.T) {
 			c, primary := restarted(t, o, "dirty all 100s")
 			member := c.Members()[slices.IndexFunc(c.Members(), func(m ha.MemberID) bool { return (m == primary) == (who == "primary") })]
 			if why := c.Order(ha.Order{Kind: ha.OrderRestart, Member: member, Force: true, Primary: true}); why != "" {
-				t.Fatal(why)
+				t.Fatalf("the restart was refused: %s", why)
 			}
 			term, still := c.Term(), time.Duration(0)
 			for range 240 {
@@ -234,7 +234,7 @@ func TestRequestedRestartWaitsForTheCheckpoint(t *testing.T) {
 				}
 			}
 			if err := c.Do("settle 30s"); err != nil || c.Broken() != nil {
-				t.Errorf("%v, %v", err, c.Broken())
+				t.Errorf("settle = %v with the broken rule %v, want neither", err, c.Broken())
 			}
 			story := strings.Join(c.Trace(), "\n")
 			if strings.Contains(story, "stopped (immediate)") || !strings.Contains(story, "stopped (fast)") {
@@ -268,7 +268,7 @@ func TestRemovedMemberThatComesBackIsKnown(t *testing.T) {
 		}
 		c.Run(15 * time.Second)
 		if m := c.Records().Member(away); (m != nil && m.Known) != step.known {
-			t.Fatalf("after %q: %+v", step.command, m)
+			t.Fatalf("member record after %q = %+v, want known: %v", step.command, m, step.known)
 		}
 	}
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestSchedulesDrawEveryKind checks that each kind of action fails in some random schedule. Device
+// TestSchedulesIncludeEveryKindOfFault checks that each kind of action fails in some random schedule. Device
 // actions must also fail in the ways that are specific to devices.
-func TestSchedulesDrawEveryKind(t *testing.T) {
+func TestSchedulesIncludeEveryKindOfFault(t *testing.T) {
 	drawn := map[string]bool{}
 	for seed := range uint64(1500) {
 		theme := hatest.ThemeOf(seed)
@@ -55,7 +55,7 @@ func TestWatchdogThatMayBeDisarmed(t *testing.T) {
 				}
 			}
 			if err := c.Broken(); err != nil {
-				t.Errorf("%s, seed %d: %v", how, seed, err)
+				t.Errorf("%s, seed %d broke a rule: %v", how, seed, err)
 			}
 			if c.Term() < 3 {
 				t.Errorf("%s, seed %d: term %d: no switchover back", how, seed, c.Term())
@@ -78,16 +78,16 @@ func TestSafeguardsThatFail(t *testing.T) {
 				}
 			}
 			if err := c.Broken(); err != nil {
-				t.Errorf("%s %s: %v", kind, how, err)
+				t.Errorf("%s %s broke a rule: %v", kind, how, err)
 			}
 			if c.Primary() == "" {
-				t.Errorf("%s %s: no primary", kind, how)
+				t.Errorf("%s %s: the cluster has no primary, want one", kind, how)
 			}
 		}
 	}
 }
 
-func TestOnlyDevicesAreDenied(t *testing.T) {
+func TestFalseFailureAppliesOnlyToDevices(t *testing.T) {
 	c := hatest.NewCluster(hatest.Options{})
 	if err := c.Do("fail m1 promote denied"); err == nil {
 		t.Error("an engine may be denied")

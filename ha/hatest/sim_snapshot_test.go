@@ -82,7 +82,7 @@ func (l *snapshotLab) has(m *member, rows map[int32]bool, when string) {
 func (l *snapshotLab) failf(format string, args ...any) {
 	l.Helper()
 	story := slices.DeleteFunc(l.Trace(), func(line string) bool { return strings.Contains(line, "BROKEN") })
-	l.Fatalf("%s\n%s", fmt.Sprintf(format, args...), strings.Join(story[max(0, len(story)-45):], "\n"))
+	l.Fatalf("%s\nend of the trace:\n%s", fmt.Sprintf(format, args...), strings.Join(story[max(0, len(story)-45):], "\n"))
 }
 
 // loseTwoHosts cuts the power, restores all hosts but one from snapshots, and returns that one.

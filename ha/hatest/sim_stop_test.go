@@ -26,7 +26,7 @@ type stopLab struct {
 func (l *stopLab) fail(format string, args ...any) {
 	l.Helper()
 	trace := l.Trace()
-	l.Fatalf("%s\n%s", fmt.Sprintf(format, args...), strings.Join(trace[max(0, len(trace)-70):], "\n"))
+	l.Fatalf("%s\nend of the trace:\n%s", fmt.Sprintf(format, args...), strings.Join(trace[max(0, len(trace)-70):], "\n"))
 }
 
 func (l *stopLab) request(kind ha.OrderKind) {

@@ -25,7 +25,7 @@ func TestLostHostIsReplacedSoon(t *testing.T) {
 	for seed := range uint64(60) {
 		c := hatest.NewCluster(hatest.Options{Seed: seed, Members: 2 + int(seed%2), Storage: true, Settings: set, Sweep: sweep, Trace: true})
 		if !c.Settle(5 * time.Minute) { // some reforms include a long recovery
-			t.Fatalf("seed %d: not settled", seed)
+			t.Fatalf("seed %d: the cluster did not settle within 5 minutes", seed)
 		}
 		old := c.Primary()
 		c.Crash(old)
@@ -47,7 +47,7 @@ func TestLostHostIsReplacedSoon(t *testing.T) {
 		counted++
 	}
 	if counted < 40 {
-		t.Errorf("only %d runs count", counted)
+		t.Errorf("%d runs reached the tested case, want at least 40", counted)
 	}
 	if limit := set.TTL + sweep + time.Second; longest > limit {
 		t.Errorf("the lock moved after %v, want %v at most", longest, limit)

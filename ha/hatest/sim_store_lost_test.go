@@ -34,9 +34,9 @@ func lostStoreScript(r *rand.Rand, members int, command string) []string {
 	return append(script, "run 20s")
 }
 
-// TestLostStoreCostsNoData checks that no confirmed row is lost and that the cluster recovers
+// TestLostStoreLosesNoData checks that no confirmed row is lost and that the cluster recovers
 // without an operator once all members are back.
-func TestLostStoreCostsNoData(t *testing.T) {
+func TestLostStoreLosesNoData(t *testing.T) {
 	for seed := range uint64(lostStoreSeeds) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		o := hatest.Options{Seed: seed, Members: 1 + r.IntN(4), ClockDrift: true, Settings: ha.Settings{FailoverLimit: -1}}
@@ -76,7 +76,7 @@ func TestLostStoreInOtherArbitrations(t *testing.T) {
 			script := fmt.Sprintf("cluster members=3 seed=3 %s\nsettle 1m\nrun 3s\n%s\nwipe-store\nrun 3s\nrestart m3\nrun 12s\nrestart all\nrun 10s\nsettle 2m\n",
 				kind, fault)
 			if broken, err := hatest.PlayedRule(script); err != nil || broken != nil {
-				t.Errorf("%s: %v, %v", script, broken, err)
+				t.Errorf("%s: PlayedRule = %v, %v; want no broken rule", script, broken, err)
 			}
 		}
 	}
@@ -104,7 +104,7 @@ func TestStoreReturnsEmptyAfterTheServerWasStopped(t *testing.T) {
 		c := hatest.NewCluster(hatest.Options{Seed: 3, Members: members})
 		play(t, c, "settle 1m", "run 3s", "kill-node all", "store down", "restart all", "run 20s", "wipe-store", "store up", "run 10s")
 		if whole := c.Settle(2 * time.Minute); c.Broken() != nil || !whole {
-			t.Errorf("%d members: whole %v, %v", members, whole, c.Broken())
+			t.Errorf("%d members: settled %v, broken rule %v; want a settled cluster", members, whole, c.Broken())
 		}
 	}
 }
@@ -122,7 +122,7 @@ func TestMemberThatMissedTheFirstElectionWaits(t *testing.T) {
 			}
 			play(t, c, "restart all", "run 2s", "resume")
 			if whole := c.Settle(2 * time.Minute); c.Broken() != nil || !whole || c.Lost() != 0 {
-				t.Errorf("%s, K %d: whole %v, %d rows lost, %v", then, k, whole, c.Lost(), c.Broken())
+				t.Errorf("%s, K %d: settled %v, %d rows lost, broken rule %v; want a settled cluster without loss", then, k, whole, c.Lost(), c.Broken())
 			}
 		}
 	}
@@ -135,7 +135,7 @@ func TestStaleRecordsWithNewerWALAreNoConflict(t *testing.T) {
 		c := hatest.NewCluster(hatest.Options{Seed: 3, Members: 3, Settings: ha.Settings{Durability: ha.Durability{K: k}}})
 		play(t, c, "settle 1m", "run 3s", "freeze m3", "crash primary", "restart all", "run 10s", "crash all", "wipe-store", "restart m3", "run 5s", "restart all")
 		if whole := c.Settle(2 * time.Minute); c.Broken() != nil || !whole || c.Lost() != 0 {
-			t.Errorf("K %d: whole %v, %d rows lost, %v", k, whole, c.Lost(), c.Broken())
+			t.Errorf("K %d: settled %v, %d rows lost, broken rule %v; want a settled cluster without loss", k, whole, c.Lost(), c.Broken())
 		}
 	}
 }

@@ -22,7 +22,7 @@ func TestClusterWithoutAlarmsFailsOver(t *testing.T) {
 		o.Late, o.Settings.Approve, o.Settings.FailoverLimit, o.Settings.Fencing = 0, false, -1, ha.FenceNone
 		c := hatest.NewCluster(o)
 		if !c.Settle(time.Minute) {
-			t.Fatalf("seed %d: %v", seed, c.Broken())
+			t.Fatalf("seed %d: the cluster did not settle; broken rule: %v", seed, c.Broken())
 		}
 		for range 1 + r.IntN(3) {
 			faults := []string{

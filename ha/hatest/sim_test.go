@@ -25,7 +25,7 @@ var update = flag.Bool("update", false, "write the transcripts anew") // read-on
 func TestTranscripts(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) < 10 {
-		t.Fatalf("%d transcripts: %v", len(files), err)
+		t.Fatalf("found %d transcripts, %v; want at least 10", len(files), err)
 	}
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
@@ -76,7 +76,7 @@ func TestSeeds(t *testing.T) {
 			t.Parallel()
 			for seed := 1 + part; seed <= seeds; seed += parts {
 				if r := hatest.RunSeed(seed, 0); r.Broken != nil {
-					t.Fatal(r.String())
+					t.Fatalf("a rule was broken:\n%s", r.String())
 				}
 			}
 		})
@@ -91,7 +91,7 @@ func TestSameSeedSameTrace(t *testing.T) {
 		o.Trace = true
 		a, b := hatest.RunSchedule(o, s), hatest.RunSchedule(o, s)
 		if a.String() != b.String() {
-			t.Fatalf("seed %d: two stories:\n%s", seed, difference(a.String(), b.String()))
+			t.Fatalf("seed %d: two runs have different traces:\n%s", seed, difference(a.String(), b.String()))
 		}
 		if plain.Decisions != a.Decisions || plain.Acked != a.Acked {
 			t.Errorf("seed %d: tracing changes what happens", seed)
@@ -109,17 +109,17 @@ func TestShrinkKeepsWhatBreaks(t *testing.T) {
 		return slices.Contains(s, step("b")) && slices.Contains(s, step("d"))
 	}
 	if got := hatest.Shrink(s, breaks); !reflect.DeepEqual(got, hatest.Schedule{step("b"), step("d")}) {
-		t.Errorf("shrunk to %v", got)
+		t.Errorf("Shrink = %v, want the steps b and d", got)
 	}
 }
 
-// TestHoleWithoutWatchdog demonstrates a limitation that package ha documents: without a watchdog,
+// TestFrozenManagerWithoutWatchdogBreaksARule demonstrates a limitation that package ha documents: without a watchdog,
 // two servers can be writable for as long as the old primary's manager is frozen.
-func TestHoleWithoutWatchdog(t *testing.T) {
+func TestFrozenManagerWithoutWatchdogBreaksARule(t *testing.T) {
 	for _, without := range []bool{false, true} {
 		c := hatest.NewCluster(hatest.Options{Seed: 1, NoWatchdog: without})
 		if !c.Settle(20 * time.Second) {
-			t.Fatal("no primary")
+			t.Fatalf("the cluster did not settle within 20s")
 		}
 		c.Freeze(c.Primary())
 		c.Run(10 * time.Second)
@@ -140,7 +140,7 @@ func TestReportIncludesTheTrace(t *testing.T) {
 	s := hatest.Schedule{{At: 4 * time.Second, Do: "nonsense"}, {At: time.Second, Do: "kill-server m2"}}
 	r := hatest.Explain(hatest.RunSchedule(o, s))
 	if r.Broken == nil || len(r.Schedule) != 1 {
-		t.Fatalf("broken %v, %d steps left", r.Broken, len(r.Schedule))
+		t.Fatalf("broken rule %v with %d steps, want a broken rule and 1 step", r.Broken, len(r.Schedule))
 	}
 	text := r.String()
 	for _, want := range []string{"seed 3: 3 members", hatest.StoryHeader, "promoted in term 1", "BROKEN", r.Broken.Error(), "\nrule script: every command in"} {
@@ -159,7 +159,7 @@ func TestInvalidCommands(t *testing.T) {
 		"pause soon", "schedule", "schedule soon", "schedule 0s m1", "downtime m9", "downtime m1 soon", "approve maybe", "limit many", "limit 2 soon", "remove m9", "clock m1 wrong",
 	} {
 		if err := c.Do(command); err == nil || !strings.HasPrefix(err.Error(), "hatest: command \"") {
-			t.Errorf("Do(%q) = %v", command, err)
+			t.Errorf("Do(%q) = %v, want an error that names the command", command, err)
 		}
 	}
 	for _, script := range []string{"settle 1s", "cluster colour=red", "cluster members=many", "cluster\nexplode m1"} {
@@ -214,7 +214,7 @@ func checkHook(t *testing.T, o hatest.Options, asked *[]ha.HookPhase) {
 		t.Fatalf("primary %q; the policy wants m3", c.Primary())
 	}
 	if refused := c.Switchover("m1"); refused != "" || !c.Settle(20*time.Second) || c.Primary() != "m1" {
-		t.Fatalf("switchover: %q, primary %q", refused, c.Primary())
+		t.Fatalf("switchover: refusal %q, primary %q; want no refusal and m1", refused, c.Primary())
 	}
 	want := []ha.HookPhase{ha.HookPromote, ha.HookSwitchover, ha.HookPromote}
 	if !slices.Equal(*asked, want) {

@@ -35,7 +35,7 @@ func TestThemeSeeds(t *testing.T) {
 					r := hatest.RunSchedule(o, hatest.RandomSchedule(seed, o, test.theme))
 					if r.Broken != nil {
 						r = hatest.Explain(r)
-						t.Fatal(r.String())
+						t.Fatalf("a rule was broken:\n%s", r.String())
 					}
 				}
 			})

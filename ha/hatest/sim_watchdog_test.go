@@ -82,10 +82,10 @@ func TestWatchdogStopsUnmanagedServers(t *testing.T) {
 				// Any primary is acceptable. The old primary keeps its role if it restarted before
 				// its lease expired.
 				if c.Primary() == "" {
-					t.Errorf("seed %d: no primary", seed)
+					t.Errorf("seed %d: the cluster has no primary, want one", seed)
 				}
 				if err := c.Broken(); err != nil {
-					t.Fatalf("seed %d: %v", seed, err)
+					t.Fatalf("seed %d broke a rule: %v", seed, err)
 				}
 			}
 		})
@@ -139,7 +139,7 @@ func TestRequiredWatchdogThatFails(t *testing.T) {
 		}
 		p := c.Primary()
 		if p == "" || p == old {
-			t.Fatalf("required %v: primary is %q", required, p)
+			t.Fatalf("required %v: primary = %q, want one other than %s", required, p, old)
 		}
 		if required && p != "m3" {
 			t.Errorf("primary is %s, whose required watchdog cannot be armed", p)
@@ -160,7 +160,7 @@ func TestWatchdogThatMayBeArmed(t *testing.T) {
 				o.Settings.Durability = durability
 				c := hatest.NewCluster(o)
 				if !c.Settle(time.Minute) {
-					t.Fatalf("seed %d: not settled", seed)
+					t.Fatalf("seed %d: the cluster did not settle within a minute", seed)
 				}
 				for _, m := range c.Members() {
 					c.FailNext(m, ha.ActArm, how)

@@ -12,10 +12,10 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestWritesMoveSoon checks that when a primary in quorum mode dies, another member takes writes
+// TestNewPrimaryTakesWritesSoon checks that when a primary in quorum mode dies, another member takes writes
 // before the old lease has expired. In a healthy cluster, or with only the store down, the primary
 // takes writes throughout.
-func TestWritesMoveSoon(t *testing.T) {
+func TestNewPrimaryTakesWritesSoon(t *testing.T) {
 	for seed := range uint64(8) {
 		until := map[ha.MemberID]ha.Instant{}
 		gaps, hears := 0, false
@@ -52,7 +52,7 @@ func TestWritesMoveSoon(t *testing.T) {
 			}
 		}
 		if err := c.Broken(); err != nil {
-			t.Errorf("seed %d: %v", seed, err)
+			t.Errorf("seed %d broke a rule: %v", seed, err)
 		}
 	}
 }
@@ -95,7 +95,7 @@ func TestWritesStayWithoutStoreAndStandby(t *testing.T) {
 			t.Errorf("seed %d: nobody has looked, so this shows nothing", seed)
 		}
 		if err := c.Broken(); err != nil {
-			t.Errorf("seed %d: %v", seed, err)
+			t.Errorf("seed %d broke a rule: %v", seed, err)
 		}
 	}
 }

@@ -20,19 +20,21 @@ const (
 // Bugs returns the bugs that the simulator must catch: one for each rule of the state machine, and
 // the known mistakes of other managers.
 func Bugs() []Mutation {
-	return slices.Concat(roleBugs(), meansBugs(), refusalBugs(), dataBugs(), cascadeBugs(), shadowBugs(), holeBugs(), lateBugs(), awayBugs(), earlierBugs(), leaveBugs(), dcfBugs(), storageBugs(), reformBugs(), turnBugs(), sourceBugs(), pledgeBugs(), partnerBugs(), recoveryBugs())
+	return slices.Concat(
+		roleBugs(), promotionBugs(), standbyBugs(), writesBugs(), restartBugs(), dataBugs(), safeguardBugs(), refusalBugs(), holeBugs(),
+		cascadeBugs(), pledgeBugs(), recoveryBugs(), shadowBugs(), dcfBugs(), storageBugs(), reformBugs(), storageFollowBugs(), sourceBugs(), partnerBugs())
 }
 
 func roleBugs() []Mutation { // long: a table
 	return []Mutation{
 		{
-			Name: "margin of the lease removed", Theme: lease, Breaks: []string{"R1"},
+			Name: "lease margin removed", Theme: lease, Breaks: []string{"R1"},
 			Edits: []Edit{{"ha/session.go",
 				"r.ends().Add(-r.margin) }",
 				"r.ends() }"}},
 		},
 		{
-			Name: "deadline counted from the reply", Theme: lease, Breaks: []string{"R1"},
+			Name: "lease deadline counted from the response", Theme: lease, Breaks: []string{"R1"},
 			Edits: []Edit{{"ha/session.go",
 				"ss.renewedAt = max(ss.renewedAt, o.Began)",
 				"ss.renewedAt = max(ss.renewedAt, o.Ended)"}},
@@ -44,13 +46,13 @@ func roleBugs() []Mutation { // long: a table
 				"return true"}},
 		},
 		{
-			Name: "grant given back before the server is stopped", Theme: hand, Breaks: []string{"R1"},
+			Name: "grant released before the server is stopped", Theme: hand, Breaks: []string{"R1"},
 			Edits: []Edit{{"ha/grant_stop.go",
 				"		return\n	}\n	if d.lock.mayBeHeld() && d.store.ready() && d.session.revision != 0 && d.server.fresh() {\n",
 				"	}\n	if d.lock.mayBeHeld() && d.store.ready() && d.session.revision != 0 {\n"}},
 		},
 		{
-			Name: "grant taken without looking whether it is free", Theme: every, Breaks: []string{"R1", "R2", "R4"},
+			Name: "grant taken without checking that it is free", Theme: every, Breaks: []string{"R1", "R2", "R4"},
 			Edits: []Edit{{"ha/leader_lock.go",
 				"	k := lk.keys()\n	return []dcs.Cond{{Key: k.grant(), Modified: lk.c.GrantRev}, {Key: k.reign(), Modified: lk.c.ReignRev}}\n",
 				"	return nil\n"}},
@@ -74,19 +76,19 @@ func roleBugs() []Mutation { // long: a table
 				"cmp.Compare(p.lsn, o.lsn)"}},
 		},
 		{
-			Name: "members behind the furthest one may lead", First: 403, Theme: sync, Breaks: []string{"durability"},
+			Name: "member with less WAL than another is elected", First: 403, Theme: sync, Breaks: []string{"durability"},
 			Edits: []Edit{{"ha/election.go",
 				"	case confirming(e.c.Rules) && m.position().compare(top) < 0:",
 				"	case false:"}},
 		},
 		{
-			Name: "one member too few seen", First: 18, Theme: sync, Breaks: []string{"Q1", "Q5", "durability"},
+			Name: "election waits for one member too few", First: 18, Theme: sync, Breaks: []string{"Q1", "Q5", "durability"},
 			Edits: []Edit{{"ha/quorum.go",
 				"n < len(r.Members)-r.K+1",
 				"n < len(r.Members)-r.K"}},
 		},
 		{
-			Name: "position fixed before the former primary was stopped", Theme: hand, Breaks: []string{"Q1", "Q3", "Q5", "durability", "switchover"},
+			Name: "final position reported before the former primary was stopped", Theme: hand, Breaks: []string{"Q1", "Q3", "Q5", "durability", "switchover"},
 			Edits: []Edit{{"ha/decide_status.go",
 				"observedSinceVacancy := d.server.fresh() && d.in.View.ObsBegan >= d.candidacy.openSince",
 				"observedSinceVacancy := true"}},
@@ -104,13 +106,13 @@ func roleBugs() []Mutation { // long: a table
 				"pr.syncSet.commitRules(wide[len(wide)-1:])"}},
 		},
 		{
-			Name: "limit on the lag ignored", First: 161, Theme: hand, Breaks: []string{"asynchronous loss"},
+			Name: "lag limit ignored", First: 161, Theme: hand, Breaks: []string{"asynchronous loss"},
 			Edits: []Edit{{"ha/election.go",
 				"asynchronous(e.c.Rules) && (behind > e.set.MaxLag || ",
 				"asynchronous(e.c.Rules) && ("}},
 		},
 		{
-			Name: "tag ignored that forbids a promotion", First: 38, Theme: every, Breaks: []string{"tags"},
+			Name: "never-promote tag ignored", First: 38, Theme: every, Breaks: []string{"tags"},
 			Edits: []Edit{{"ha/election_fitness.go",
 				"case need.tags && s.Tags.NeverPromote && !f.force && !f.last:",
 				"case need.tags && s.Tags.NeverPromote && !f.force && !f.last && s.Final == 0:"}},
@@ -145,7 +147,7 @@ func roleBugs() []Mutation { // long: a table
 			},
 		},
 		{
-			Name: "failed stop believed", Theme: lease, Breaks: []string{"R1", "W2"},
+			Name: "failed stop treated as successful", Theme: lease, Breaks: []string{"R1", "W2"},
 			Edits: []Edit{
 				{"ha/stopper.go",
 					"if o.Result == ResultDone {",
@@ -156,7 +158,7 @@ func roleBugs() []Mutation { // long: a table
 			},
 		},
 		{
-			Name: "position of a torn log believed", First: 711, Theme: sync, Mode: "lease", Breaks: []string{"recovery", "durability", "verdict", "asynchronous loss"},
+			Name: "position of an incomplete WAL record trusted", First: 711, Theme: sync, Mode: "lease", Breaks: []string{"recovery", "durability", "verdict", "asynchronous loss"},
 			Edits: []Edit{
 				{"ha/grant_elect.go",
 					"if d.mustStartForElection() && d.engine.ready() {",
@@ -173,13 +175,13 @@ func roleBugs() []Mutation { // long: a table
 				"func (c *Cluster) Paused() bool { return false }"}},
 		},
 		{
-			Name: "grant of a former manager taken for one's own", Theme: lease, Breaks: []string{"R1", "R3", "R4", "recovery"},
+			Name: "grant of a previous manager process treated as this one's", Theme: lease, Breaks: []string{"R1", "R3", "R4", "recovery"},
 			Edits: []Edit{{"ha/leader_lock.go",
 				"return lk.c.GrantRev > lk.releasedRev && lk.c.Grant.Holder == lk.in.Self.Name && lk.c.Grant.Instance == lk.in.Self.Instance",
 				"return lk.c.GrantRev > lk.releasedRev && lk.c.Grant.Holder == lk.in.Self.Name"}},
 		},
 		{
-			Name: "restart in place without asking for the grant", Theme: grant, Breaks: []string{"R1", "R3", "R4"},
+			Name: "restart in place without confirming the grant", Theme: grant, Breaks: []string{"R1", "R3", "R4"},
 			Edits: []Edit{{"ha/grant_duty.go",
 				"	if !d.lock.confirmed() {\n		d.lock.confirm()\n		return\n	}\n",
 				""}},
@@ -200,13 +202,13 @@ func roleBugs() []Mutation { // long: a table
 			// Without a watchdog, two servers are allowed to be writable briefly. With this bug,
 			// the old server stays writable alongside the new primary, so the cluster never
 			// recovers.
-			Name: "server that runs writable left alone by a new manager", First: 162, Theme: lease, Breaks: []string{"R1", "recovery"},
+			Name: "new manager leaves a writable server running", First: 162, Theme: lease, Breaks: []string{"R1", "recovery"},
 			Edits: []Edit{{"ha/grant_start.go",
 				"case d.server.mayWrite() && d.mayNotWrite(), d.startup.unobservedTooLong():",
 				"case false:"}},
 		},
 		{
-			Name: "synchronous sets not put on record", Theme: sync, Breaks: []string{"Q7", "durability"},
+			Name: "synchronous sets not recorded", Theme: sync, Breaks: []string{"Q7", "durability"},
 			Edits: []Edit{
 				{"ha/promotion.go",
 					"if wide := widened(pr.c.Rules, pr.in.Self.Name, sync, loose); wide != nil {",
@@ -220,7 +222,7 @@ func roleBugs() []Mutation { // long: a table
 			},
 		},
 		{
-			Name: "outvoted primary takes writes until its lease ends", Theme: tail, Mode: "quorum", Breaks: []string{"W3"},
+			Name: "outvoted primary takes writes until its lease expires", Theme: tail, Mode: "quorum", Breaks: []string{"W3"},
 			Edits: []Edit{{"ha/writes.go", "until = m.OwnAt.Add(m.WritesFor)", "until = m.Deadline()"}},
 		},
 		{
@@ -228,25 +230,25 @@ func roleBugs() []Mutation { // long: a table
 			Edits: []Edit{{"ha/writes.go", "return drifted(max(old.Status.WritesFor, short))", "return 0"}},
 		},
 		{
-			Name: "promise without having turned away", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q3", "durability"},
+			Name: "promise given without detaching", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q3", "durability"},
 			Edits: []Edit{{"ha/engine_control.go",
 				"return ec.detached && o.Running && o.Role == RoleStandby && hasNoUpstream",
 				"return o.Running"}},
 		},
 		{
-			Name: "log taken from the old holder in spite of a promise", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q4", "durability"},
+			Name: "WAL received from the old holder despite a promise", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q4", "durability"},
 			Edits: []Edit{{"ha/grant_duty.go",
 				"return d.publisher.revision != 0 && d.c.Revision >= d.publisher.revision && d.publisher.promisedTerm <= d.c.Reign.Term && d.recovery.keepsUpstream()",
 				"return d.publisher.revision != 0 && d.c.Revision >= d.publisher.revision && d.recovery.keepsUpstream()"}},
 		},
 		{
-			Name: "log taken from a holder that only old records know", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q4", "durability"},
+			Name: "WAL received from a holder that only stale records name", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q4", "durability"},
 			Edits: []Edit{{"ha/grant_duty.go",
 				"return d.publisher.revision != 0 && d.c.Revision >= d.publisher.revision && d.publisher.promisedTerm <= d.c.Reign.Term && d.recovery.keepsUpstream()",
 				"return d.publisher.revision != 0 && d.publisher.promisedTerm <= d.c.Reign.Term && d.recovery.keepsUpstream()"}},
 		},
 		{
-			Name: "data rejoined to the old holder in spite of a promise", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q4", "durability"},
+			Name: "rejoin to the old holder despite a promise", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q4", "durability"},
 			Edits: []Edit{{"ha/grant_duty.go",
 				"if !allowed || !d.engine.ready() || !d.mayAttach() {",
 				"if !allowed || !d.engine.ready() {"}},
@@ -256,19 +258,19 @@ func roleBugs() []Mutation { // long: a table
 			Edits: []Edit{{"ha/quorum.go", "n < len(r.Members)-r.K+1", "n < len(r.Members)-r.K"}},
 		},
 		{
-			Name: "promise counted that may have been taken back", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q5", "durability"},
+			Name: "promise counted that may have been withdrawn", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q5", "durability"},
 			Edits: []Edit{{"ha/candidacy.go",
 				"if against && m.Status.Final != cd.c.Reign.Term+1 && m.Name != cd.c.Reign.Holder {",
 				"if against {"}},
 		},
 		{
-			Name: "election by synchronous sets that may have changed", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q5", "durability"},
+			Name: "election uses synchronous sets that may have changed", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q5", "durability"},
 			Edits: []Edit{{"ha/grant_take.go",
 				"txn := d.lock.takeTxn(*next, dcs.Cond{Key: k.pause(), Modified: d.c.PauseRev}, dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev})",
 				"txn := d.lock.takeTxn(*next, dcs.Cond{Key: k.pause(), Modified: d.c.PauseRev})"}},
 		},
 		{
-			Name: "status that may arrive after a later one", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q3", "durability"},
+			Name: "status update may overwrite a later one", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q3", "durability"},
 			Edits: []Edit{
 				{"ha/publisher.go",
 					"last = me.StatusRev",
@@ -279,13 +281,13 @@ func roleBugs() []Mutation { // long: a table
 			},
 		},
 		{
-			Name: "quorum reign over a server with an unknown set", First: 147, Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q6", "durability"},
+			Name: "quorum mode recorded for a server with an unknown synchronous set", First: 147, Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q6", "durability"},
 			Edits: []Edit{{"ha/grant_take.go",
 				"return d.set.Durability.Quorum && (d.in.View.Obs.Role != RolePrimary || (r.Quorum && r.Holder == d.in.Self.Name))",
 				"return d.set.Durability.Quorum && r != nil"}},
 		},
 		{
-			Name: "lease ignored before quorum is on record", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q2"},
+			Name: "lease ignored before quorum mode is recorded", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q2"},
 			Edits: []Edit{{"ha/grant_take.go",
 				"	d.lock.requestQuorumMode(rely)\n",
 				"	d.lock.requestQuorumMode(rely)\n	d.lock.quorumMode = rely\n"}},
@@ -297,29 +299,29 @@ func roleBugs() []Mutation { // long: a table
 				"return (lk.state == StatePrimary || lk.state == StateDemoting)"}},
 		},
 		{
-			Name: "asynchronous replication while the record says quorum", First: 350, Theme: every, Mode: "quorum", Breaks: []string{"Q1", "Q6", "durability"},
+			Name: "asynchronous replication while quorum mode is recorded", First: 350, Theme: every, Mode: "quorum", Breaks: []string{"Q1", "Q6", "durability"},
 			Edits: []Edit{{"ha/sync_keeper.go",
 				"if !sk.in.Self.CanSetSync || (k == 0 && sk.c.Reign.Quorum) {",
 				"if !sk.in.Self.CanSetSync {"}},
 		},
 		{
-			Name: "position published before the own log is read", Play: "restarted-standby-reads-its-WAL-before-it-votes", Breaks: []string{"durability", "asynchronous loss", "verdict"},
+			Name: "position published before the server has read its own WAL", Play: "restarted-standby-reads-its-WAL-before-it-votes", Breaks: []string{"durability", "asynchronous loss", "verdict"},
 			Edits: []Edit{{"ha/reached.go", "(o.responds() && !o.Recovering) ||", "o.responds() ||"}},
 		},
 		{
-			Name: "free grant taken for the end of a quorum reign", Theme: cut, Mode: "quorum", Breaks: []string{"N3", "Q1", "Q3", "Q5", "durability", "busy"},
+			Name: "free grant treated as the end of a term in quorum mode", Theme: cut, Mode: "quorum", Breaks: []string{"N3", "Q1", "Q3", "Q5", "durability", "busy"},
 			Edits: []Edit{{"ha/candidacy.go",
 				"return canOutvote(cd.c) && (cd.detector.suspects() || cd.cascades())",
 				"return canOutvote(cd.c) && (cd.detector.suspects() || cd.cascades()) || cd.c.GrantRev == 0 && oldPrimaryStopped(cd.c)"}},
 		},
 		{
-			Name: "promise on an old look at the server", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q3", "durability"},
+			Name: "promise based on a stale observation", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q3", "durability"},
 			Edits: []Edit{{"ha/decide_status.go",
 				"observedSinceVacancy := d.server.fresh() && d.in.View.ObsBegan >= d.candidacy.openSince",
 				"observedSinceVacancy := true"}},
 		},
 		{
-			Name: "synchronous set not on record before the promotion", Theme: sync, Mode: "quorum", Breaks: []string{"Q7"},
+			Name: "synchronous set not recorded before the promotion", Theme: sync, Mode: "quorum", Breaks: []string{"Q7"},
 			Edits: []Edit{{"ha/promotion.go",
 				"if wide := widened(pr.c.Rules, pr.in.Self.Name, sync, loose); wide != nil {",
 				"if wide := widened(pr.c.Rules, pr.in.Self.Name, sync, loose); wide != nil && sync.K > 9 {"}},
@@ -331,7 +333,7 @@ func roleBugs() []Mutation { // long: a table
 				"return !cd.set.Approve && (cd.set.FailoverLimit < 0 || n <= cd.set.FailoverLimit || cd.c.Paused())"}},
 		},
 		{
-			Name: "failovers not put on record", Theme: ops, Breaks: []string{"flapping"},
+			Name: "failovers not recorded", Theme: ops, Breaks: []string{"flapping"},
 			Edits: []Edit{{"ha/candidacy.go",
 				"if failure == FailureNone {",
 				"if cd.c.FailoversRev != 0 || failure == FailureNone {"}},
@@ -343,7 +345,7 @@ func roleBugs() []Mutation { // long: a table
 				""}},
 		},
 		{
-			Name: "failover without the approval it needs", Theme: ops, Breaks: []string{"approval"},
+			Name: "failover without the required approval", Theme: ops, Breaks: []string{"approval"},
 			Edits: []Edit{{"ha/candidacy.go",
 				"return !cd.set.Approve && (cd.set.FailoverLimit < 0 || n < cd.set.FailoverLimit || cd.c.Paused())",
 				"return !(cd.set.Approve && cd.c.ApprovalRev != 0) && (cd.set.FailoverLimit < 0 || n < cd.set.FailoverLimit || cd.c.Paused())"}},
@@ -361,7 +363,7 @@ func roleBugs() []Mutation { // long: a table
 				"if m.DowntimeRev != 0 && m.Downtime.Until != 0 && d.passed(m.Downtime.Until, -d.set.TTL) {"}},
 		},
 		{
-			Name: "switchover before its time", Theme: ops, Breaks: []string{"schedule"},
+			Name: "scheduled switchover starts early", Theme: ops, Breaks: []string{"schedule"},
 			Edits: []Edit{{"ha/handover.go",
 				"if !ho.passed(q.NotBefore, 0) {",
 				"if !ho.passed(q.NotBefore, -ho.set.StoreLimit) {"}},

@@ -6,7 +6,7 @@ package mutation
 import "github.com/gausskit/gausskit/ha/hatest"
 
 // cascadeBugs are bugs in the handling of cascade standbys.
-func cascadeBugs() []Mutation {
+func cascadeBugs() []Mutation { // long: a table
 	const (
 		tail    = int(hatest.ThemeTail) // one in eight clusters of this theme also has cascade standbys
 		cascade = int(hatest.ThemeCascade)
@@ -17,13 +17,13 @@ func cascadeBugs() []Mutation {
 			Edits: []Edit{{"ha/cascade.go", "	case s.Tags.Cascade:\n		return ParentIsCascade\n", ""}},
 		},
 		{
-			Name: "parent chosen before the own tag is known", First: 16, Theme: cascade, Breaks: []string{"C2", "Q4"},
+			Name: "parent chosen before the member's own tag is known", First: 16, Theme: cascade, Breaks: []string{"C2", "Q4"},
 			Edits: []Edit{{"ha/grant_duty.go",
 				"	case !d.mayAttach():\n	case d.cascades():\n		up = d.cascade.parent()\n",
 				"	case d.cascades():\n		up = d.cascade.parent()\n	case !d.mayAttach():\n"}},
 		},
 		{
-			Name: "former primary follows those that stream from it", First: 31, Theme: cascade, Breaks: []string{"C2"},
+			Name: "former primary follows a standby that streams from it", First: 31, Theme: cascade, Breaks: []string{"C2"},
 			Edits: []Edit{
 				{"ha/cascade.go",
 					"	case in.feeds(m): // checked first, because the server keeps streaming without its manager\n		return ParentFollows\n",
@@ -38,7 +38,7 @@ func cascadeBugs() []Mutation {
 			Edits: []Edit{{"ha/quorum.go", "t.Tags.NeverSync || t.Tags.Cascade", "t.Tags.NeverSync"}},
 		},
 		{
-			Name: "cascade standby has a voice", Theme: cascade, Breaks: []string{"C3"},
+			Name: "cascade standby has a vote", Theme: cascade, Breaks: []string{"C3"},
 			Edits: []Edit{{"ha/cascade.go", "	case !t.Promotable:\n		return true\n", ""}},
 		},
 		{
@@ -49,22 +49,22 @@ func cascadeBugs() []Mutation {
 			},
 		},
 		{
-			Name: "forbidden cascade standby promoted after a refused order by force", Play: "C4-refused-order-by-force-allows-nothing", Breaks: []string{"C3", "C4"},
+			Name: "forbidden cascade standby promoted after a refused forced failover", Play: "C4-refused-forced-failover-allows-nothing", Breaks: []string{"C3", "C4"},
 			Edits: []Edit{
 				{"ha/cascade.go", "func (t *Tags) onlyByForce() bool { return t.Cascade && !t.Promotable }", "func (t *Tags) onlyByForce() bool { return false }"},
 				{"ha/cascade.go", "	case !t.Promotable:\n		return true\n", ""},
 			},
 		},
 		{
-			Name: "cascade standby promoted again because a rule names it as a former primary", Play: "C4-primary-by-force-hands-on-to-others", Breaks: []string{"C4"},
+			Name: "cascade standby promoted again because a rule names it as a former primary", Play: "C4-forced-primary-switches-over", Breaks: []string{"C4"},
 			Edits: []Edit{{"ha/election.go", "last: e.again && e.c.ledLast(m.Name)}", "last: e.again && e.c.ledLast(m.Name) || m.Status.Tags.Cascade && e.c.countsOn(m.Name)}"}},
 		},
 		{
-			Name: "cascade standby taken for the last primary after failed promotions", Play: "C4-failed-promotions-make-no-last-primary", Breaks: []string{"C4"},
+			Name: "cascade standby treated as the last primary after failed promotions", Play: "C4-failed-promotions-make-no-last-primary", Breaks: []string{"C4"},
 			Edits: []Edit{{"ha/record.go", "cmp.Or(r.Predecessor, r.Former)", "cmp.Or(r.Former, r.Predecessor)"}},
 		},
 		{
-			Name: "former primary goes back to its parent from before", First: 721, Theme: int(hatest.ThemeCascade), Breaks: []string{"C2"},
+			Name: "former primary returns to its earlier parent", First: 721, Theme: int(hatest.ThemeCascade), Breaks: []string{"C2"},
 			Edits: []Edit{{"ha/cascade_parent.go",
 				"if in.Current == \"\" && o.Role != RolePrimary {",
 				"if in.Current == \"\" {"}},
@@ -74,22 +74,51 @@ func cascadeBugs() []Mutation {
 			Edits: []Edit{{"ha/cascade.go", "keep := in.Current != \"\" && (out.Fault == ParentFit ||", "keep := in.Current != \"\" && (true ||"}},
 		},
 		{
-			Name: "rejected receiver feeds a cascade standby", First: 280, Theme: tail, Breaks: []string{"C6", "recovery"},
+			Name: "standby whose receiver is rejected feeds a cascade standby", First: 280, Theme: tail, Breaks: []string{"C6", "recovery"},
 			Edits: []Edit{{"ha/cascade_parent.go",
 				"receives := o.Streaming && !pc.stream.receivesNothing()",
 				"receives := o.Streaming"}},
 		},
 		{
-			Name: "receiver that is turned away feeds a standby", Theme: tail, Breaks: []string{"C6", "recovery", "Q8"},
+			Name: "standby whose receiver is rejected is chosen as a parent", Theme: tail, Breaks: []string{"C6", "recovery", "Q8"},
 			Edits: []Edit{{"ha/wal_stream.go",
 				"ws.interruptedSince = ws.observedSince(ws.interruptedSince, !o.Streaming || ws.receivesNothing() || o.NeedsRestart)",
 				"ws.interruptedSince = ws.observedSince(ws.interruptedSince, !o.Streaming || o.NeedsRestart)"}},
 		},
 		{
-			Name: "starved cascade standby waits for ever", First: 280, Theme: tail, Breaks: []string{"C6", "recovery"},
+			Name: "cascade standby without WAL waits forever", First: 280, Theme: tail, Breaks: []string{"C6", "recovery"},
 			Edits: []Edit{{"ha/grant.go",
 				"return d.cascade.notReceivingTooLong()",
 				"return false"}},
+		},
+		{
+			Name: "holder that was never promoted keeps streaming in a cycle", First: 8200030174, Theme: int(hatest.ThemeOf(8200030174)), Breaks: []string{"C2"},
+			Edits: []Edit{
+				{"ha/engine_control.go",
+					"return abandonedTerm && o.Streaming && o.Upstream != \"\" && ec.failures < 3",
+					"return abandonedTerm && o.Streaming && o.Upstream != \"\" && ec.failures < 0"},
+				{"ha/engine_control.go",
+					"if !o.Answers || ec.failures >= 3 {",
+					"if !o.Answers || ec.failures >= 0 {"},
+			},
+		},
+		{
+			Name: "delayed promotion leaves the server in a replication cycle", First: 8400093428, Theme: int(hatest.ThemeFailSafe), Breaks: []string{"C2"},
+			Edits: []Edit{{"ha/promotion.go",
+				"return (!pr.watchdog.allowsWrites() || pr.lock.blockedByPledge()) && pr.server.fresh() && pr.engine.feedsItself()",
+				"return (!pr.watchdog.allowsWrites() && pr.lock.blockedByPledge()) && pr.server.fresh() && pr.engine.feedsItself()"}},
+		},
+		{
+			Name: "replication cycle from an earlier term is kept", First: 8400074839, Theme: int(hatest.ThemeCascade), Breaks: []string{"C2"},
+			Edits: []Edit{{"ha/engine_control.go",
+				"if ec.leftInCycle() || ec.feedsItself() {",
+				"if ec.leftInCycle() {"}},
+		},
+		{
+			Name: "vetoed member leaves a change of upstream in progress", First: 8800024281, Theme: int(hatest.ThemeOf(8800024281)), Breaks: []string{"C2"},
+			Edits: []Edit{{"ha/promotion.go",
+				"mayBeAttached := !pr.server.fresh() || o.Upstream != \"\" || !pr.engine.detached",
+				"mayBeAttached := !pr.server.fresh() || o.Upstream != \"\""}},
 		},
 	}
 }

@@ -7,7 +7,6 @@ import "github.com/gausskit/gausskit/ha/hatest"
 
 // dcfBugs are bugs in managing a database that elects its own leader, and in recovering from a lost
 // majority.
-// long: a table of edits.
 func dcfBugs() []Mutation { // long: a table
 	const (
 		theme = int(hatest.ThemeDCF)
@@ -19,23 +18,23 @@ func dcfBugs() []Mutation { // long: a table
 	)
 	return []Mutation{
 		{
-			Name: "rebuilt members decide alone, too", Theme: theme, Breaks: []string{"G1"},
+			Name: "rebuilt members also run in minority mode", Theme: theme, Breaks: []string{"G1"},
 			Edits: []Edit{{order, "r.Survivor == d.in.Self.Name && r.alone()", "r.alone()"}},
 		},
 		{
-			Name: "survivor decides alone before the others are stopped", Theme: theme, Breaks: []string{"G2", "G3"},
+			Name: "survivor enters minority mode before the others are stopped", Theme: theme, Breaks: []string{"G2", "G3"},
 			Edits: []Edit{{order, "case m.Alive() && st.Held == r.ID && !m.Status.Running && m.Status.Instance == m.Session.Instance:", "case m.Alive():"}},
 		},
 		{
-			Name: "members that are gone count as stopped", Theme: theme, Breaks: []string{"G2", "G3"},
+			Name: "unreachable members count as stopped", Theme: theme, Breaks: []string{"G2", "G3"},
 			Edits: []Edit{{order, "case !m.Alive() && said:", "case !m.Alive() && (said || true):"}},
 		},
 		{
-			Name: "word on a member that lives counts", First: 42, Theme: theme, Breaks: []string{"G2", "G3"},
+			Name: "operator's claim that a running member is stopped is accepted", First: 42, Theme: theme, Breaks: []string{"G2", "G3"},
 			Edits: []Edit{{order, "case !m.Alive() && said:", "case said:"}},
 		},
 		{
-			Name: "survivor with less log", First: 20, Theme: theme, Breaks: []string{"G2", "survivor"},
+			Name: "survivor with less WAL", First: 20, Theme: theme, Breaks: []string{"G2", "survivor"},
 			Edits: []Edit{
 				{order,
 					"case further != \"\" && !r.Force:",
@@ -46,7 +45,7 @@ func dcfBugs() []Mutation { // long: a table
 			},
 		},
 		{
-			Name: "members run with their own data while one decides alone", Theme: theme, Breaks: []string{"G3"},
+			Name: "members run with their own data during minority mode", Theme: theme, Breaks: []string{"G3"},
 			Edits: []Edit{{order, "c.MinorityRev == 0 || r.Survivor == name ||", "c.MinorityRev == 0 || r.Survivor == name || r.Step >= MinorityRebuild ||"}},
 		},
 		{
@@ -60,13 +59,13 @@ func dcfBugs() []Mutation { // long: a table
 			Edits: []Edit{{alone, "\tif mark == 0 {\n\t\treturn d.caughtUp(m)", "\tif mark == 0 {\n\t\treturn true"}},
 		},
 		{
-			Name: "majority decides before it has all log", Theme: theme, Breaks: []string{"G4"},
+			Name: "normal mode before the majority has all WAL", Theme: theme, Breaks: []string{"G4"},
 			Edits: []Edit{{alone,
 				"case d.majorityHas(&r, r.Mark) && d.store.ready():",
 				"case d.store.ready():"}},
 		},
 		{
-			Name: "majority without the survivor while it decides alone", Theme: theme, Breaks: []string{"G4"},
+			Name: "majority without the survivor runs during minority mode", Theme: theme, Breaks: []string{"G4"},
 			Edits: []Edit{{alone, "return w > 0 && w <= room", "return w > 0"}},
 		},
 		{
@@ -82,51 +81,51 @@ func dcfBugs() []Mutation { // long: a table
 				"if m := &d.c.Members[i]; m.Alive() && m.Name != r.Survivor && !slices.Contains(r.Rebuilt, m.Name) {"}},
 		},
 		{
-			Name: "calling off forgets whom the order replaced", First: 688, Theme: theme, Breaks: []string{"G5"},
+			Name: "cancellation forgets the survivor that the request replaced", First: 688, Theme: theme, Breaks: []string{"G5"},
 			Edits: []Edit{{order,
 				"d.commitMinority(r.Before, &Answer{ID: r.ID, Code: AnswerFailed, Why: why, Term: d.c.Reign.Term, Primary: d.c.Grant.Holder})",
 				"d.commitMinority(nil, &Answer{ID: r.ID, Code: AnswerFailed, Why: why, Term: d.c.Reign.Term, Primary: d.c.Grant.Holder})"}},
 		},
 		{
-			Name: "calling off forgets who is still to be copied", First: 9101164, Theme: theme, Breaks: []string{"G3"},
+			Name: "cancellation forgets the members that still need a copy", First: 9101164, Theme: theme, Breaks: []string{"G3"},
 			Edits: []Edit{{"ha/plan_group.go",
 				"if c.MinorityRev != 0 && old.Step != MinorityHold {",
 				"if c.MinorityRev != 0 && old.alone() {"}},
 		},
 		{
-			Name: "older election follows a newer one on record", First: 29, Theme: theme, Breaks: []string{"reign"},
+			Name: "older election recorded after a newer one", First: 29, Theme: theme, Breaks: []string{"reign"},
 			Edits: []Edit{{group, "case !own && r.Elected >= g.Term && !d.restored():", "case false:"}},
 		},
 		{
-			Name: "leader of a restored group never goes on record", Play: "reign-restored-group-has-a-leader-on-record", Breaks: []string{"recovery"},
+			Name: "leader of a restored group is never recorded", Play: "reign-leader-of-a-restored-group-is-recorded", Breaks: []string{"recovery"},
 			Edits: []Edit{{"ha/group_copy.go", "return sum >= g.Quorum()", "return false"}},
 		},
 		{
-			Name: "promotion because nobody holds the grant", Theme: theme, Breaks: []string{"G0"},
+			Name: "promotion because the grant is free", Theme: theme, Breaks: []string{"G0"},
 			Edits: []Edit{{group,
 				"		d.considerLead()\n",
 				"		d.considerLead()\n		if d.c.GrantRev == 0 && d.engine.ready() {\n			d.engine.promote(Action{Term: d.c.Reign.Term + 1, Limit: d.set.PromoteLimit})\n		}\n"}},
 		},
 		{
-			Name: "survivor that may count as gone decides alone", First: 1676, Theme: theme, Breaks: []string{"G2"},
+			Name: "survivor whose lease may have expired enters minority mode", First: 1676, Theme: theme, Breaks: []string{"G2"},
 			Edits: []Edit{{alone,
 				"if d.held() || !d.leaseSure() || !d.engine.ready() {",
 				"if d.held() || !d.engine.ready() {"}},
 		},
 		{
-			Name: "switchover while one decides alone", First: 253, Theme: theme, Breaks: []string{"G1"},
+			Name: "switchover during minority mode", First: 253, Theme: theme, Breaks: []string{"G1"},
 			Edits: []Edit{{"ha/group_lead.go", "case m.Alive() && c.MinorityRev != 0 && c.Minority.Step != MinorityDone:", "case false:"}},
 		},
 		{
-			Name: "verdict forgets who decided alone before", Theme: theme, Breaks: []string{"verdict"}, First: 1490,
+			Name: "loss verdict ignores an earlier minority mode", Theme: theme, Breaks: []string{"verdict"}, First: 1490,
 			Edits: []Edit{{order, "for ; before != nil; before = before.Before {", "for ; before != nil && false; before = before.Before {"}},
 		},
 		{
-			Name: "members of a group that is founded run before they are copied", Theme: theme, Breaks: []string{"G3", "G4"},
+			Name: "members of a new group run before they are copied", Theme: theme, Breaks: []string{"G3", "G4"},
 			Edits: []Edit{{order, "founding := r.Founding && r.Step == MinorityHold", "founding := r.Founding"}},
 		},
 		{
-			Name: "group changed before that is on record", Theme: theme, Breaks: []string{"G7"},
+			Name: "group changed before the change is recorded", Theme: theme, Breaks: []string{"G7"},
 			Edits: []Edit{{nodes,
 				"		}\n	case !r.Asked:\n",
 				"		}\n	case !r.Asked && false:\n"}},
@@ -142,11 +141,11 @@ func dcfBugs() []Mutation { // long: a table
 				"default:"}},
 		},
 		{
-			Name: "change of the group takes the majority away", Theme: theme, Breaks: []string{"G7"},
+			Name: "change of the group removes its majority", Theme: theme, Breaks: []string{"G7"},
 			Edits: []Edit{{"ha/plan_nodes.go", "live < total/2+1 {\n		block", "live < 0 {\n		block"}},
 		},
 		{
-			Name: "failed change of the group may have happened", Play: "G7-change-that-may-still-come-is-no-failure", Breaks: []string{"G7"},
+			Name: "uncertain change of the group reported as failed", Play: "G7-uncertain-change-is-no-failure", Breaks: []string{"G7"},
 			Edits: []Edit{{nodes, "case m.ChangeNo != \"\" && !m.ChangeDoubt:", "case m.ChangeNo != \"\":"}},
 		},
 		{
@@ -154,45 +153,45 @@ func dcfBugs() []Mutation { // long: a table
 			Edits: []Edit{{nodes, "return leaves || slices.Contains(r.Outside, name)", "return leaves"}},
 		},
 		{
-			Name: "node leaves while another ceases to take log", Play: "G7-member-stays-when-another-takes-no-log", Breaks: []string{"recovery"},
+			Name: "node leaves while another stops receiving WAL", Play: "G7-member-stays-when-another-receives-no-WAL", Breaks: []string{"recovery"},
 			Edits: []Edit{{nodes,
 				"return ch.Kind == NodeRole || (d.groupMemory.ChangeFrom != 0 && d.changeConfirmed(ch))",
 				"return true"}},
 		},
 		{
-			Name: "one that cannot be spared asks for a copy for ever", Play: "G8-each-has-its-turn-to-ask-for-a-copy", Breaks: []string{"recovery"},
+			Name: "indispensable member requests a copy forever", Play: "G8-members-request-copies-in-turn", Breaks: []string{"recovery"},
 			Edits: []Edit{{aside, "	if !d.spareable(m.Ask) {\n		d.giveWay()\n	}\n", ""}},
 		},
 		{
-			Name: "group asked by what was found before a restart", First: 9200765, Theme: theme, Breaks: []string{"recovery"},
+			Name: "group queried with information from before a restart", First: 9200765, Theme: theme, Breaks: []string{"recovery"},
 			Edits: []Edit{{nodes,
 				"case r.Agreed && !m.ChangeSure && !r.Again && d.now >= m.ChangeAt:",
 				"case r.Agreed && !m.ChangeSure && !r.Again && false && d.now >= m.ChangeAt:"}},
 		},
 		{
-			Name: "survivor leads on in a term that was another's", Play: "reign-survivor-leads-anew-in-a-newer-term", Breaks: []string{"recovery"},
+			Name: "survivor continues to lead in another member's term", Play: "reign-survivor-leads-anew-in-a-newer-term", Breaks: []string{"recovery"},
 			Edits: []Edit{{alone, "if d.leads() && d.outdated(g) {", "if false {"}},
 		},
 		{
-			Name: "late order of minority mode comes when the majority decides", First: 4006400, Theme: theme, Breaks: []string{"G1"},
+			Name: "delayed request for minority mode takes effect in normal mode", First: 4006400, Theme: theme, Breaks: []string{"G1"},
 			Edits: []Edit{{alone,
 				"case d.groupMemory.Normal != r.ID:",
 				"case false:"}},
 		},
 		{
-			Name: "member that leads waits for a leader to copy", First: 4013572, Theme: theme, Breaks: []string{"recovery"},
+			Name: "leading member waits for a leader to copy from", First: 4013572, Theme: theme, Breaks: []string{"recovery"},
 			Edits: []Edit{{group,
 				"case d.myTurn() && d.stopper.stopped:",
 				"case d.myTurn():"}},
 		},
 		{
-			Name: "log that the first majority needs is replaced", First: 4022606, Theme: theme, Breaks: []string{"G4"},
+			Name: "WAL that the first majority needs is replaced", First: 4022606, Theme: theme, Breaks: []string{"G4"},
 			Edits: []Edit{{aside,
 				"return ((d.job.reinitDue() && !d.counted()) || d.receivesNoWAL()) && d.reached(d.groupMemory.CopyAt)",
 				"return (d.job.reinitDue() || d.receivesNoWAL()) && d.reached(d.groupMemory.CopyAt)"}},
 		},
 		{
-			Name: "survivor kept down because it was to leave", First: 5018309, Theme: theme, Breaks: []string{"recovery"},
+			Name: "survivor kept stopped because it was about to leave the group", First: 5018309, Theme: theme, Breaks: []string{"recovery"},
 			Edits: []Edit{
 				{nodes,
 					"otherSurvives := d.c.alone() && d.c.Minority.Survivor != d.in.Self.Name",
@@ -203,10 +202,22 @@ func dcfBugs() []Mutation { // long: a table
 			},
 		},
 		{
-			Name: "whole data replaced while nobody vouches for the rest", Theme: theme, Breaks: []string{"G8"},
+			Name: "complete data replaced while no other copy is confirmed", Theme: theme, Breaks: []string{"G8"},
 			Edits: []Edit{{aside,
 				"return d.groupMemory.Mark != \"\" && d.stopper.stopped && !d.in.View.Obs.Running && d.spareable(d.groupMemory.Mark)",
 				"return d.groupMemory.Mark != \"\" && d.stopper.stopped && !d.in.View.Obs.Running"}},
+		},
+		{
+			Name: "idle group is changed without evidence that its members receive WAL", Play: "G7-idle-group-shows-which-member-receives-no-WAL", Breaks: []string{"recovery"},
+			Edits: []Edit{{"ha/group_nodes.go",
+				"case m.ChangeWrote || !d.in.Self.CanCheckpoint || (m.ChangeIdle != 0 && index > m.ChangeIdle):",
+				"case m.ChangeWrote || d.in.Self.CanCheckpoint || (m.ChangeIdle != 0 && index > m.ChangeIdle):"}},
+		},
+		{
+			Name: "idle group is changed although its checkpoint has failed", Play: "G7-idle-group-is-not-changed-without-a-checkpoint", Breaks: []string{"recovery"},
+			Edits: []Edit{{"ha/group_nodes.go",
+				"return m.ChangeUnwritten != \"\" && m.ChangeFrom == 0 && d.server.fresh() && d.in.View.Obs.Group.Index <= m.ChangeIdle",
+				"return m.ChangeUnwritten != \"\" && m.ChangeFrom == 0 && d.server.fresh() && d.in.View.Obs.Group.Index < m.ChangeIdle"}},
 		},
 	}
 }

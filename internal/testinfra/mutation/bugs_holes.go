@@ -8,13 +8,13 @@ package mutation
 func holeBugs() []Mutation {
 	return []Mutation{
 		{
-			Name: "grant kept after a promotion that failed", Theme: every, Breaks: []string{"recovery"},
+			Name: "grant kept after a failed promotion", Theme: every, Breaks: []string{"recovery"},
 			Edits: []Edit{{"ha/grant_stop.go",
 				"if d.lock.mayBeHeld() && d.store.ready() && d.session.revision != 0 && d.server.fresh() {",
 				"if !d.promotion.failed && d.lock.mayBeHeld() && d.store.ready() && d.session.revision != 0 && d.server.fresh() {"}},
 		},
 		{
-			Name: "heir of a hand-over waited for without end", Theme: hand, Breaks: []string{"recovery"},
+			Name: "switchover target awaited forever", Theme: hand, Breaks: []string{"recovery"},
 			Edits: []Edit{{"ha/election.go", "{ return 4 * e.set.StoreLimit }", "{ return 9999 * e.set.StoreLimit }"}},
 		},
 		{
@@ -24,7 +24,7 @@ func holeBugs() []Mutation {
 				"case d.server.fresh() && d.job.reinitDue():"}},
 		},
 		{
-			Name: "grant whose answer was lost not noticed", First: 754, Theme: every, Breaks: []string{"recovery"},
+			Name: "acquisition whose response was lost goes unnoticed", First: 754, Theme: every, Breaks: []string{"recovery"},
 			Edits: []Edit{
 				{"ha/leader_lock.go",
 					"if lk.recordedAsMine() { // the leader lock was just acquired or reacquired",
@@ -35,19 +35,19 @@ func holeBugs() []Mutation {
 			},
 		},
 		{
-			Name: "giving back believed that failed", First: 185, Theme: every, Breaks: []string{"recovery"},
+			Name: "failed release of the grant treated as successful", First: 185, Theme: every, Breaks: []string{"recovery"},
 			Edits: []Edit{{"ha/sync_keeper.go",
 				"func (sk *syncKeeper) absorbStoreFailure(o *Outcome) {\n",
 				"func (sk *syncKeeper) absorbStoreFailure(o *Outcome) {\n	if o.Kind == ActRelease {\n		sk.lock.released, sk.lock.releasedRev = true, sk.c.GrantRev\n	}\n"}},
 		},
 		{
-			Name: "late giving back deletes the grant of another", First: 194, Theme: grant, Breaks: []string{"R1", "R2", "R4"},
+			Name: "delayed release deletes another member's grant", First: 194, Theme: grant, Breaks: []string{"R1", "R2", "R4"},
 			Edits: []Edit{{"ha/leader_lock.go",
 				"If:   append(on, dcs.Cond{Key: k.grant(), Modified: at}, dcs.Cond{Key: k.reign(), Modified: lk.c.ReignRev}),",
 				"If:   append(on, lk.session.unchanged()),"}},
 		},
 		{
-			Name: "empty member makes a database of its own", Theme: every, Breaks: []string{"identity", "recovery"},
+			Name: "empty member creates its own database", Theme: every, Breaks: []string{"identity", "recovery"},
 			Edits: []Edit{
 				{"ha/grant_duty.go",
 					"case id.SystemID != \"\":",
@@ -65,31 +65,31 @@ func holeBugs() []Mutation {
 			Edits: []Edit{{"ha/quorum.go", "n < len(r.Members)-r.K+1", "n < (len(r.Members)+2)/2"}},
 		},
 		{
-			Name: "cool-down keeps the only candidate out", First: 89, Theme: ops, Breaks: []string{"recovery"},
+			Name: "cool-down excludes the only candidate", First: 89, Theme: ops, Breaks: []string{"recovery"},
 			Edits: []Edit{{"ha/election.go",
 				"\tcase onForeignTimeline(e.c, m):\n\t\treturn ReasonStrayed\n",
 				"\tcase onForeignTimeline(e.c, m):\n\t\treturn ReasonStrayed\n\tcase e.cooling(m.Name):\n\t\treturn ReasonCoolDown\n"}},
 		},
 		{
-			Name: "primary that relies on its standbys stops for its lease", Theme: cut, Mode: "quorum", Breaks: []string{"N1"},
+			Name: "quorum-mode primary stops when its lease expires", Theme: cut, Mode: "quorum", Breaks: []string{"N1"},
 			Edits: []Edit{{"ha/leader_lock.go",
 				"return !lk.reliesOnStandbys() && (lk.reached(lk.session.deadline()) || (lk.session.lease == 0 && !lk.pledges.Unleased))",
 				"return (lk.reached(lk.session.deadline()) || (lk.session.lease == 0 && !lk.pledges.Unleased))"}},
 		},
 		{
-			Name: "old records take the grant away from its holder", Theme: every, Breaks: []string{"N2"},
+			Name: "stale records take the grant from its holder", Theme: every, Breaks: []string{"N2"},
 			Edits: []Edit{{"ha/leader_lock.go",
 				"return lk.revision != 0 && (lk.c.Revision < lk.revision || lk.c.GrantRev == lk.revision || lk.lapsed())",
 				"return lk.revision != 0 && (lk.c.GrantRev == lk.revision || lk.lapsed())"}},
 		},
 		{
-			Name: "one standby ends a reign where two can judge", First: 17, Theme: cut, Mode: "quorum", Breaks: []string{"N3"},
+			Name: "one standby ends a term although two can monitor the primary", First: 17, Theme: cut, Mode: "quorum", Breaks: []string{"N3"},
 			Edits: []Edit{{"ha/failure_detector.go",
 				"return n >= min(2, judges) && rulesHold(c.Rules, c.Members, doubts)",
 				"return judges > 0 && rulesHold(c.Rules, c.Members, doubts)"}},
 		},
 		{
-			Name: "who says of itself that it is primary is followed", Theme: cut, Breaks: []string{"Q1", "Q4", "C2", "durability", "recovery"},
+			Name: "member is followed because it claims to be primary", Theme: cut, Breaks: []string{"Q1", "Q4", "C2", "durability", "recovery"},
 			Edits: []Edit{{"ha/leader_lock.go",
 				"func (lk *leaderLock) leader() *Member {\n",
 				"func (lk *leaderLock) leader() *Member {\n	for i := range lk.c.Members {\n		if m := &lk.c.Members[i]; m.Name != lk.in.Self.Name && m.Status.State == StatePrimary && m.Status.Writable {\n			return m\n		}\n	}\n"}},

@@ -15,13 +15,13 @@ func partnerBugs() []Mutation {
 	)
 	return []Mutation{
 		{
-			Name: "old site comes back writable beside a promoted one", Play: back, Breaks: []string{"F6"},
+			Name: "old site restarts writable beside a promoted one", Play: back, Breaks: []string{"F6"},
 			Edits: []Edit{{look,
 				"return rc.rival() && !rc.server.writable() && rc.state != StatePrimary",
 				"return rc.rival() && rc.server.writable() && rc.state != StatePrimary"}},
 		},
 		{
-			Name: "primary goes on that sees a promoted site", Play: cut, Breaks: []string{"F6"},
+			Name: "primary keeps running although it sees a promoted site", Play: cut, Breaks: []string{"F6"},
 			Edits: []Edit{{"ha/grant.go",
 				"		return TriggerUnfit\n	case d.remote.rival() && !d.c.Paused():\n",
 				"		return TriggerUnfit\n	case d.remote.rival() && d.c.Paused():\n"}},
@@ -33,19 +33,19 @@ func partnerBugs() []Mutation {
 				"promotedLater := s.Best.Writable"}},
 		},
 		{
-			Name: "promoted site is not seen whose primary is not on record", First: 5100002683, Theme: theme, Breaks: []string{"F6"},
+			Name: "promoted site goes unnoticed if its primary is not recorded", First: 5100002683, Theme: theme, Breaks: []string{"F6"},
 			Edits: []Edit{{"ha/follow.go", "				also(p.Upstream)\n", ""}},
 		},
 		{
-			Name: "member that went on with a promoted partner is elected", Play: "member-that-went-on-with-the-partner-is-not-elected", Breaks: []string{"durability"},
+			Name: "member that followed a promoted partner is elected", Play: "member-that-followed-the-partner-is-not-elected", Breaks: []string{"durability"},
 			Edits: []Edit{{"ha/election.go", " || c.partners(at)", ""}},
 		},
 		{
-			Name: "cluster whose promotion was cut short stays on its first timeline", First: 3100001800, Theme: theme, Breaks: []string{"recovery"},
+			Name: "cluster with an interrupted promotion stays on its first timeline", First: 3100001800, Theme: theme, Breaks: []string{"recovery"},
 			Edits: []Edit{{"ha/election.go", "!r.Promoted && r.Cause == causeClusterPromoted", "false"}},
 		},
 		{
-			Name: "superseded cluster throws its data away before anybody has decided", Play: back, Breaks: []string{"F6"},
+			Name: "superseded cluster discards its data without an operator's request", Play: back, Breaks: []string{"F6"},
 			Edits: []Edit{{look,
 				"Source: Source{Cluster: d.c.Partner.Cluster}, Rival: d.remote.source.Best, End: max(o.LSN, r.End), Timeline: o.Timeline,",
 				"Source: d.c.Partner.Source, Rival: d.remote.source.Best, End: max(o.LSN, r.End), Timeline: o.Timeline,"}},

@@ -10,25 +10,25 @@ func pledgeBugs() []Mutation {
 	const theme = int(hatest.ThemeFailSafe)
 	return []Mutation{
 		{
-			Name: "primary goes on without the pledge of one member", First: 21, Theme: theme, Breaks: []string{"E1"},
+			Name: "primary continues without the pledge of one member", First: 21, Theme: theme, Breaks: []string{"E1"},
 			Edits: []Edit{{"ha/pledge.go",
 				"			ends = min(ends, bound)\n			return bound != 0\n",
 				"			if bound != 0 {\n				ends = min(ends, bound)\n			}\n			return true\n"}},
 		},
 		{
-			Name: "pledge counted from the answer", First: 17, Theme: theme, Breaks: []string{"E1"},
+			Name: "pledge counted from the response", First: 17, Theme: theme, Breaks: []string{"E1"},
 			Edits: []Edit{{"ha/pledge.go",
 				"got = append(got, Pledge{Successor: s, Asked: o.Began, For: pk.AskedFor})",
 				"got = append(got, Pledge{Successor: s, Asked: o.Ended.Add(pk.session.margin), For: pk.AskedFor})"}},
 		},
 		{
-			Name: "member elects that has pledged not to", Theme: theme, Breaks: []string{"E2"},
+			Name: "member joins an election despite its pledge", Theme: theme, Breaks: []string{"E2"},
 			Edits: []Edit{{"ha/candidacy.go",
 				"return cd.c.GrantRev == 0 && (cd.c.Reign.Holder == cd.in.Self.Name || oldPrimaryStopped(cd.c)) && !cd.lock.blockedByPledge()",
 				"return cd.c.GrantRev == 0 && (cd.c.Reign.Holder == cd.in.Self.Name || oldPrimaryStopped(cd.c))"}},
 		},
 		{
-			Name: "pledge forgotten by a new run of the manager", First: 48, Theme: theme, Breaks: []string{"E2"},
+			Name: "pledge forgotten after a manager restart", First: 48, Theme: theme, Breaks: []string{"E2"},
 			Edits: []Edit{{"ha/leader_lock.go",
 				"until = max(until, Instant(r.FailSafe.For))",
 				"until = max(until, 0)"}},
@@ -45,13 +45,13 @@ func pledgeBugs() []Mutation {
 			},
 		},
 		{
-			Name: "successors forgotten by a term in which nobody was primary", Theme: theme, Breaks: []string{"E3"},
+			Name: "successors forgotten by a term without a primary", Theme: theme, Breaks: []string{"E3"},
 			Edits: []Edit{{"ha/leader_lock.go",
 				"	next.FailSafe, next.Barrier = r.FailSafe, r.Barrier // E3: the former primary may still rely on the list\n",
 				""}},
 		},
 		{
-			Name: "successors changed by a primary that lives on pledges", First: 101, Theme: theme, Breaks: []string{"E1", "R1", "W1"},
+			Name: "successors changed by a primary that depends on pledges", First: 101, Theme: theme, Breaks: []string{"E1", "R1", "W1"},
 			Edits: []Edit{
 				{"ha/pledge.go",
 					"return (pk.set.FailSafe || pk.c.Reign.FailSafe != nil) && !pk.runsOnPledges() && !pk.successors().equal(pk.c.Reign.FailSafe)",
@@ -68,10 +68,22 @@ func pledgeBugs() []Mutation {
 				""}},
 		},
 		{
-			Name: "change of the successors without an answer taken for not made", First: 208, Theme: theme, Breaks: []string{"E1", "R1"},
+			Name: "unanswered change of the successors assumed to have failed", First: 208, Theme: theme, Breaks: []string{"E1", "R1"},
 			Edits: []Edit{{"ha/pledge.go",
 				"ending := pk.AskedNone && pk.AskedOn == pk.c.ReignRev",
 				"ending := pk.AskedNone && pk.lock.term == 0"}},
+		},
+		{
+			Name: "pledges count although the watchdog was set for a longer lease", Play: "W1-pledges-do-not-outlast-a-revoked-lease", Breaks: []string{"W1"},
+			Edits: []Edit{{"ha/pledge.go",
+				"fedBeyond := pk.in.Self.HasWatchdog && pk.Ends < pk.session.leaseEnds()",
+				"fedBeyond := pk.in.Self.HasWatchdog && pk.Ends < 0"}},
+		},
+		{
+			Name: "primary in fail-safe mode adopts changed lease settings", First: 8800064059, Theme: int(hatest.ThemeOf(8800064059)), Breaks: []string{"W1"},
+			Edits: []Edit{{"ha/session.go",
+				"ss.requestedTTL, ss.requestedMargin = ss.ttl, ss.margin",
+				"ss.requestedTTL, ss.requestedMargin = ss.set.TTL, ss.set.Margin"}},
 		},
 	}
 }

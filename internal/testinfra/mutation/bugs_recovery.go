@@ -14,7 +14,7 @@ func recoveryBugs() []Mutation {
 			Edits: []Edit{{"ha/election.go", "case !e.force && e.c.unproven():", "case false:"}},
 		},
 		{
-			Name: "standby founds a cluster in an empty store", Play: "empty-store-is-not-founded-by-a-standby", Breaks: []string{"durability"},
+			Name: "standby creates a cluster in an empty store", Play: "standby-creates-no-cluster-in-an-empty-store", Breaks: []string{"durability"},
 			Edits: []Edit{{"ha/grant_duty.go",
 				"	d.recovery.awaitPrimaryData(&txn, systemID)\n",
 				""}},
@@ -49,7 +49,7 @@ func recoveryBugs() []Mutation {
 				"st.Streaming = st.Streaming"}},
 		},
 		{
-			Name: "empty store is taken for news", First: 34, Theme: every, Breaks: []string{"recovery", "durability", "R1", "R2", "Q1"},
+			Name: "empty store treated as current", First: 34, Theme: every, Breaks: []string{"recovery", "durability", "R1", "R2", "Q1"},
 			Edits: []Edit{{"ha/record_restored.go", `(c.Identity.SystemID == "" || (c.recovering()`, `(false || (c.recovering()`}},
 		},
 	}

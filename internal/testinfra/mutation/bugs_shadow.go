@@ -28,7 +28,7 @@ func shadowBugs() []Mutation {
 				"func (d shadowArbiter) suppose(w *Machine, a *Action, o *Observation, c *Cluster, end *ending) {\n	if a.Kind == ActAcquire && d.idle(LaneEngine) {\n		d.engine.promote(Action{Term: 1, Limit: d.set.PromoteLimit})\n	}\n"}},
 		},
 		{
-			Name: "all act on the order to take over", Theme: theme, Breaks: []string{"S1", "S2"},
+			Name: "every member executes the take-over", Theme: theme, Breaks: []string{"S1", "S2"},
 			Edits: []Edit{{"ha/shadow.go", "return c.Reign.Term == 0 && c.TakeOver.Primary != self.Name", "return false"}},
 		},
 		{
@@ -50,20 +50,38 @@ func shadowBugs() []Mutation {
 				"case false:"}},
 		},
 		{
-			Name: "take-over on what others saw before the order", Theme: theme, Breaks: []string{"S3"},
+			Name: "take-over based on observations from before the request", Theme: theme, Breaks: []string{"S3"},
 			Edits: []Edit{{"ha/shadow_takeover.go", "(m.Shadow.Instance != m.Session.Instance || m.Shadow.Saw != t.ID)", "m.Shadow.Instance != m.Session.Instance"}},
 		},
 		{
-			Name: "left-over of a split elected after the take-over", First: 20504, Theme: theme, Breaks: []string{"durability", "verdict"},
+			Name: "remains of a split brain elected after the take-over", First: 20504, Theme: theme, Breaks: []string{"durability", "verdict"},
 			Edits: []Edit{{"ha/election.go", "offAdoptedTimeline := r.Adopted &&", "offAdoptedTimeline := false && r.Adopted &&"}},
 		},
 		{
-			Name: "log of an unrecorded promotion taken for a split's", First: 1285, Theme: theme, Breaks: []string{"durability", "recovery"},
+			Name: "WAL of an unrecorded promotion treated as the remains of a split brain", Play: "S5-unrecorded-promotion-after-a-take-over-keeps-its-writes", Breaks: []string{"durability"},
 			Edits: []Edit{{"ha/election.go", "at != c.adopted() && (r.Promoted || at <= c.Identity.Timeline)", "at != c.adopted()"}},
 		},
 		{
-			Name: "take-over forgets the set in force", Theme: theme, Breaks: []string{"S3"},
+			Name: "take-over forgets the active synchronous set", Theme: theme, Breaks: []string{"S3"},
 			Edits: []Edit{{"ha/shadow_takeover.go", "if rules := inheritedRules(s.Name, &seen); rules != nil {", "if rules := inheritedRules(s.Name, &seen); false {"}},
+		},
+		{
+			Name: "pending take-over counts for the next manager process", Play: "S1-take-over-that-is-withdrawn-leaves-no-claim", Breaks: []string{"S1"},
+			Edits: []Edit{{"ha/note.go",
+				"return &Note{Asked: true}",
+				"return &Note{TakenOver: true}"}},
+		},
+		{
+			Name: "first term without a watchdog lets other members be elected", Play: "R1-first-term-without-a-watchdog-has-no-other-successor", Breaks: []string{"R1"},
+			Edits: []Edit{{"ha/shadow_takeover.go",
+				"if s.Shadow && !d.watchdog.armed() {",
+				"if s.Shadow && d.watchdog.armed() {"}},
+		},
+		{
+			Name: "pending take-over without a watchdog counts for the next manager process", Play: "S1-take-over-without-a-watchdog-is-withdrawn", Breaks: []string{"S1"},
+			Edits: []Edit{{"ha/note.go",
+				"case k == ActAcquire && sw.adopting() && (s.Shadow || sw.watchdog.armed()):",
+				"case k == ActAcquire && sw.adopting() && (s.Shadow && sw.watchdog.armed()):"}},
 		},
 	}
 }

@@ -16,37 +16,37 @@ func sourceBugs() []Mutation {
 	)
 	return []Mutation{
 		{
-			Name: "main standby promoted without an order", Theme: theme, Breaks: []string{"F1"},
+			Name: "main standby promoted without a request", Theme: theme, Breaks: []string{"F1"},
 			Edits: []Edit{{core,
 				"case !d.isStandbyCluster() && d.lock.recordedAsMine():",
 				"case d.lock.recordedAsMine():"}},
 		},
 		{
-			Name: "cluster promoted while the source accepts writes", Play: "F2-wrong-word-about-the-source-is-noticed", Breaks: []string{"F2"},
+			Name: "cluster promoted while the source accepts writes", Play: "F2-false-claim-about-the-source-is-noticed", Breaks: []string{"F2"},
 			Edits: []Edit{{requests,
 				"	case q.Force:\n	case s.Best.Writable:\n",
 				"	case q.Force:\n	case s.Best.Writable && s.Best.Address == \"\":\n"}},
 		},
 		{
-			Name: "cluster follows another before its log is closed", First: 1170, Theme: theme, Breaks: []string{"F2"},
+			Name: "cluster follows another before its WAL is closed", First: 1170, Theme: theme, Breaks: []string{"F2"},
 			Edits: []Edit{{"ha/grant_take.go",
 				"if d.handover.becomesStandbyCluster(d.round) && r.Exact {",
 				"if d.handover.becomesStandbyCluster(d.round) {"}},
 		},
 		{
-			Name: "cluster promoted before all log is there", Theme: theme, Breaks: []string{"F3"},
+			Name: "cluster promoted before all WAL has arrived", Theme: theme, Breaks: []string{"F3"},
 			Edits: []Edit{{requests,
 				"	case o.LSN < need:\n		return fmt.Sprintf(\"the WAL ends at %s but must reach %s\", o.LSN, need)\n	case far.Timeline == o.Timeline && far.LSN > o.LSN:\n",
 				"	case o.LSN < need && need == 0:\n		return fmt.Sprintf(\"the WAL ends at %s but must reach %s\", o.LSN, need)\n	case far.LSN > o.LSN && need == 0:\n"}},
 		},
 		{
-			Name: "source that ended before this cluster's own log taken for a part of it", First: 7800003591, Theme: int(hatest.ThemeOf(7800003591)), Breaks: []string{"F3"},
+			Name: "source with shorter WAL treated as a prefix of this cluster's WAL", First: 7800003591, Theme: int(hatest.ThemeOf(7800003591)), Breaks: []string{"F3"},
 			Edits: []Edit{{requests,
 				"case d.c.Following.forked(q.UpTo, o.Timeline):",
 				"case d.c.Following.forked(0, o.Timeline):"}},
 		},
 		{
-			Name: "logs compared by their lengths alone", Play: "F3-shorter-log-of-a-source-that-failed-over", Breaks: []string{"F3"},
+			Name: "WAL compared by length alone", Play: "F3-shorter-WAL-of-a-source-that-failed-over", Breaks: []string{"F3"},
 			Edits: []Edit{
 				{requests,
 					"case far.Timeline > o.Timeline:",
@@ -57,13 +57,13 @@ func sourceBugs() []Mutation {
 			},
 		},
 		{
-			Name: "receiver that is turned away by the source taken for one that streams", Play: "F3-end-of-log-that-was-given-up-is-not-asked-for", Breaks: []string{"recovery"},
+			Name: "receiver that the source rejects is treated as streaming", Play: "F3-abandoned-WAL-is-not-awaited", Breaks: []string{"recovery"},
 			Edits: []Edit{{main,
 				"case o.Recovering, o.Streaming && (o.LSN != s.StillLSN || o.LSN >= s.Best.LSN) && !otherHistory(o, s):",
 				"case o.Recovering, o.Streaming && (o.LSN != s.StillLSN || o.LSN >= s.Best.LSN):"}},
 		},
 		{
-			Name: "promoted cluster forgets who has all log", Play: "F3-promoted-by-a-member-that-alone-has-the-log", Breaks: []string{"F3"},
+			Name: "promoted cluster forgets which members have all WAL", Play: "F3-promoted-by-the-only-member-with-all-WAL", Breaks: []string{"F3"},
 			Edits: []Edit{{requests, "if len(rule.Members) == 0 && need != 0 {", "if len(rule.Members) == 0 && need == 1 {"}},
 		},
 		{

@@ -16,32 +16,32 @@ func storageBugs() []Mutation { // long: a table
 	)
 	return []Mutation{
 		{
-			Name: "member is dropped before it is fenced", Theme: theme, Breaks: []string{"M1"},
+			Name: "member is removed before it is fenced", Theme: theme, Breaks: []string{"M1"},
 			Edits: []Edit{{others, "case s.Proof == x.Since:", "case true:"}},
 		},
 		{
-			Name: "proof of an earlier mark counts", Theme: theme, Breaks: []string{"M1"},
+			Name: "fencing proof for an earlier mark counts", Theme: theme, Breaks: []string{"M1"},
 			Edits: []Edit{{others, "case s.Proof == x.Since:", "case s.Proof != 0:"}},
 		},
 		{
-			Name: "fencing that failed counts", First: 19, Theme: theme, Breaks: []string{"M4", "M7"},
+			Name: "failed fencing counts", First: 19, Theme: theme, Breaks: []string{"M4", "M7"},
 			Edits: []Edit{{own,
 				"if o.Result == ResultDone {",
 				"if o.Result != ResultUncertain {"}},
 		},
 		{
-			Name: "host is fenced before that is on record", Theme: theme, Breaks: []string{"M2"},
+			Name: "host is fenced before that is recorded", Theme: theme, Breaks: []string{"M2"},
 			Edits: []Edit{{others,
 				"case !x.Fencing:",
 				"case !x.Fencing && s.Proof == x.Since:"}},
 		},
 		{
-			Name: "member is dropped whose node is back", Theme: theme, Breaks: []string{"M1"},
+			Name: "member is removed although its manager has returned", Theme: theme, Breaks: []string{"M1"},
 			Edits: []Edit{{others, "		txn.If = append(txn.If, dcs.Cond{Key: k.session(lost.Name)})\n", ""}},
 		},
 		{
-			Name: "who is being fenced learns that it has the lock", Theme: theme, Breaks: []string{"M4", "M7"},
-			Play: "M4-who-is-being-fenced-does-not-learn-that-it-has-the-lock",
+			Name: "member that is being fenced learns that it has the lock", Theme: theme, Breaks: []string{"M4", "M7"},
+			Play: "M4-fenced-member-does-not-learn-that-it-has-the-lock",
 			Edits: []Edit{
 				{others,
 					"if err := l.put(x.Name, x.ID-DMSOffset, ResourceOffline, x.Member, true); err == nil {",
@@ -52,17 +52,17 @@ func storageBugs() []Mutation { // long: a table
 			},
 		},
 		{
-			Name: "version stands for two lists", Theme: theme, Breaks: []string{"M3"},
+			Name: "one version number for two lists", Theme: theme, Breaks: []string{"M3"},
 			Edits: []Edit{{records, "r.Version = max(old.Version+1, uint64(now)+1)", "r.Version = max(old.Version, 1)"}},
 		},
 		{
-			Name: "lists do not stand on each other", Theme: theme, Breaks: []string{"M3"},
+			Name: "lists are not written conditionally on each other", Theme: theme, Breaks: []string{"M3"},
 			Edits: []Edit{{others,
 				"{Key: k.Resource(ResourceDSS), Modified: d.c.DSSRev}, {Key: k.Resource(ResourceDMS), Modified: d.c.DMSRev},",
 				"{Key: k.Resource(ResourceDSS), Modified: d.c.DSSRev}, {Key: k.settings(), Modified: d.c.SettingsRev},"}},
 		},
 		{
-			Name: "primary of the database reigns without its lock", First: 3482, Theme: theme, Breaks: []string{"M4"},
+			Name: "database primary keeps its term without its lock", First: 3482, Theme: theme, Breaks: []string{"M4"},
 			Edits: []Edit{{own,
 				"return d.server.responds() && o.Writable && d.chosen()",
 				"return d.server.responds() && o.Writable"}},
@@ -74,29 +74,29 @@ func storageBugs() []Mutation { // long: a table
 				"if !d.leaseSure() || d.inDowntime() {"}},
 		},
 		{
-			Name: "server is started again in its old place", Theme: theme, Breaks: []string{"M5"},
+			Name: "server is restarted with its old registration", Theme: theme, Breaks: []string{"M5"},
 			Edits: []Edit{{own,
 				"s.Mine, s.Begun, s.Answered = 0, false, false",
 				"s.Begun, s.Answered = false, false"}},
 		},
 		{
-			Name: "server is started in whatever place there is", Theme: theme, Breaks: []string{"M5"},
+			Name: "server is started with any registration", Theme: theme, Breaks: []string{"M5"},
 			Edits: []Edit{{own, "case x == nil, s.Mine == 0, x.Since != s.Mine, x.Fencing:", "case x == nil:"}},
 		},
 		{
-			Name: "server is started while an earlier start may go on", Theme: theme, Breaks: []string{"M5"},
+			Name: "server is started while an earlier start may still run", Theme: theme, Breaks: []string{"M5"},
 			Edits: []Edit{{own,
 				"if !d.stopper.stopped {",
 				"if !d.stopper.stopped && (o.Running || !d.server.fresh()) {"}},
 		},
 		{
-			Name: "server is started by a node that may count as gone", First: 17, Theme: theme, Breaks: []string{"M5"},
+			Name: "server is started by a manager whose lease may have expired", First: 17, Theme: theme, Breaks: []string{"M5"},
 			Edits: []Edit{{own,
 				"case d.engine.mustNotStartServer(), !d.leaseSure(), !d.engine.ready():",
 				"case d.engine.mustNotStartServer(), !d.engine.ready():"}},
 		},
 		{
-			Name: "member signs off while its server runs", Theme: theme, Breaks: []string{"M1"},
+			Name: "member deregisters while its server runs", Theme: theme, Breaks: []string{"M1"},
 			Edits: []Edit{
 				{own,
 					"if !d.stopper.stopped && !d.server.otherDatabase() {",
@@ -107,13 +107,13 @@ func storageBugs() []Mutation { // long: a table
 			},
 		},
 		{
-			Name: "fenced server is left as it is", First: 69, Theme: theme, Breaks: []string{"recovery"},
+			Name: "fenced server is left running", First: 69, Theme: theme, Breaks: []string{"recovery"},
 			Edits: []Edit{{own,
 				"if d.server.fresh() && (!o.Running || o.Storage.fenced()) {",
 				"if d.server.fresh() && !o.Running {"}},
 		},
 		{
-			Name: "standby asks to lead because it can", Theme: theme, Breaks: []string{"M0"},
+			Name: "standby requests leadership without a reason", Theme: theme, Breaks: []string{"M0"},
 			Edits: []Edit{{own,
 				"		d.considerLead()\n",
 				"		d.considerLead()\n		if d.c.GrantRev == 0 && d.engine.ready() {\n			d.engine.promote(Action{Term: d.c.Reign.Term + 1, Limit: d.set.PromoteLimit})\n		}\n"}},
@@ -132,7 +132,7 @@ func reformBugs() []Mutation {
 	)
 	return []Mutation{
 		{
-			Name: "silence counts before the first answer", Theme: theme, Breaks: []string{"M6"},
+			Name: "silence counts before the first response", Theme: theme, Breaks: []string{"M6"},
 			Edits: []Edit{
 				{reforms,
 					"if !s.Answered {",
@@ -143,13 +143,13 @@ func reformBugs() []Mutation {
 			},
 		},
 		{
-			Name: "one reform is all that a server waits for", First: 180, Theme: theme, Breaks: []string{"M6"},
+			Name: "server waits for only one reform", First: 180, Theme: theme, Breaks: []string{"M6"},
 			Edits: []Edit{{reforms,
 				"if d.storageMemory.Answered {",
 				"if false {"}},
 		},
 		{
-			Name: "reform has no more time than an answer", Theme: theme, Breaks: []string{"M6"},
+			Name: "reform gets no more time than a query", Theme: theme, Breaks: []string{"M6"},
 			Edits: []Edit{{reforms,
 				"return d.set.PromoteLimit << min(max(d.storageMemory.Starts-1, 0), 4)",
 				"return d.set.HangLimit / 2 << min(max(d.storageMemory.Starts-1, 0), 4)"}},
@@ -159,13 +159,13 @@ func reformBugs() []Mutation {
 			Edits: []Edit{{others, "status, status == ResourceOnline || d.chosen(), false)", "status, true, false)"}},
 		},
 		{
-			Name: "who is starting drops nobody", Theme: theme, Breaks: []string{"recovery"}, Play: "M6-primary-dies-while-the-only-other-member-starts",
+			Name: "starting member never removes a lost one", Theme: theme, Breaks: []string{"recovery"}, Play: "M6-primary-dies-while-the-only-other-member-starts",
 			Edits: []Edit{{own,
 				"lost := d.blockingMember()",
 				"lost := (*ResourceInstance)(nil)"}},
 		},
 		{
-			Name: "list is founded with a member on it", Theme: theme, Breaks: []string{"M3"},
+			Name: "list is created with a member on it", Theme: theme, Breaks: []string{"M3"},
 			Edits: []Edit{{reforms,
 				"if d.c.DSSRev == 0 || d.c.DMSRev == 0 {",
 				"if d.c.DSSRev < 0 {"}},
@@ -173,8 +173,8 @@ func reformBugs() []Mutation {
 	}
 }
 
-// turnBugs are bugs in how a cluster on shared storage starts and stops following another.
-func turnBugs() []Mutation {
+// storageFollowBugs are bugs in how a cluster on shared storage starts and stops following another.
+func storageFollowBugs() []Mutation {
 	const (
 		theme = int(hatest.ThemeStorage)
 		turn  = "ha/storage_switch.go"
@@ -185,30 +185,36 @@ func turnBugs() []Mutation {
 			Edits: []Edit{{turn, "m.Status.Halted != d.c.Request.ID {", "m.Status.Halted == \"?\" {"}},
 		},
 		{
-			Name: "server of a standby cluster is started as one of a primary cluster", Theme: theme, Breaks: []string{"F8"},
+			Name: "standby cluster's server is started in the role of a primary cluster", Theme: theme, Breaks: []string{"F8"},
 			Edits: []Edit{{"ha/storage.go",
 				"d.engine.start(Action{Mode: StartStandby, Following: d.isStandbyCluster(), Limit: d.set.PromoteLimit})",
 				"d.engine.start(Action{Mode: StartStandby, Limit: d.set.PromoteLimit})"}},
 		},
 		{
-			Name: "site with a storage comes back and accepts writes beside its partner", Theme: theme, Breaks: []string{"F7"},
+			Name: "shared-storage site restarts writable beside its promoted partner", Theme: theme, Breaks: []string{"F7"},
 			Play: "F7-lost-site-with-a-storage-comes-back-and-stays-without-writes",
 			Edits: []Edit{{"ha/storage.go",
 				"case first && d.remote.source.Best.Writable:",
 				"case false:"}},
 		},
 		{
-			Name: "server of a primary cluster is started on a storage that another tool lets follow one", Theme: theme, Breaks: []string{"F8"},
-			Play: "F8-storage-that-another-tool-lets-follow-is-left-alone",
+			Name: "primary cluster's server is started on storage that another tool has made a replica", Theme: theme, Breaks: []string{"F8"},
+			Play: "F8-replica-storage-of-another-tool-is-left-alone",
 			Edits: []Edit{{turn,
 				"return !d.isStandbyCluster() && !d.c.Reign.Main && d.in.View.Obs.Storage.follows()",
 				"return false && d.in.View.Obs.Storage.follows()"}},
 		},
 		{
-			Name: "shared storage follows another before its log is closed", First: 429, Theme: theme, Breaks: []string{"F2"},
+			Name: "shared storage follows another before its WAL is closed", First: 429, Theme: theme, Breaks: []string{"F2"},
 			Edits: []Edit{{turn,
 				"if follow && !o.Clean {",
 				"if follow && !o.Clean && o.Running {"}},
+		},
+		{
+			Name: "primary that a delayed start made the main standby does not report it", Play: "F8-server-that-comes-up-late-does-not-end-the-writes", Breaks: []string{"recovery"},
+			Edits: []Edit{{"ha/storage_switch.go",
+				"startedAsPrimary := !d.isStandbyCluster() && !r.Main && (d.storageMemory.Begun || r.Promoted)",
+				"startedAsPrimary := !d.isStandbyCluster() && r.Main && (d.storageMemory.Begun || r.Promoted)"}},
 		},
 	}
 }

@@ -68,7 +68,7 @@ func TestPlantedBugsAreCaught(t *testing.T) {
 				t.Fatalf("the bug survived %s", where)
 			}
 			if !errors.As(err, &exit) || exit.ExitCode() != 1 {
-				t.Fatalf("%v\n%s", err, out)
+				t.Fatalf("the simulator ended with %v, want exit status 1:\n%s", err, out)
 			}
 			broken := regexp.MustCompile(`(seed \d+|play): hatest: at [^:]+: ([^:]+): .*`).FindSubmatch(out)
 			if broken == nil || !slices.Contains(bug.Breaks, string(broken[2])) {
@@ -97,7 +97,7 @@ func TestBugsApply(t *testing.T) {
 				t.Fatal(err)
 			}
 			if _, err := e.Apply(string(source)); err != nil {
-				t.Errorf("%s: %s: %v", bug.Name, e.File, err)
+				t.Errorf("the bug %q does not apply to %s: %v", bug.Name, e.File, err)
 			}
 		}
 	}
@@ -108,7 +108,7 @@ func TestApplyRequiresAUniqueMatch(t *testing.T) {
 	for source, want := range map[string]bool{"": false, "a": true, "xax": true, "aa": false} {
 		got, err := e.Apply(source)
 		if (err == nil) != want {
-			t.Errorf("Apply(%q) = %q, %v", source, got, err)
+			t.Errorf("Apply(%q) = %q, %v; want success: %v", source, got, err, want)
 		}
 	}
 }

@@ -75,7 +75,7 @@ func TestBuildTogether(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !slices.Equal(alone, []int{3, 4, 5}) {
-		t.Errorf("alone: %v", alone)
+		t.Errorf("bugs that need their own build = %v, want [3 4 5]", alone)
 	}
 	for i := -1; i < len(tests); i++ {
 		name, want, program := "no bug", "14 true 7", all
@@ -109,7 +109,7 @@ func TestBuildTogetherReportsErrors(t *testing.T) {
 	} {
 		_, err := mutation.BuildTogether(t.Context(), here, t.TempDir(), ".", "out", []mutation.Mutation{{Name: "crooked", Edits: []mutation.Edit{e}}})
 		if err == nil || !strings.Contains(err.Error(), "crooked: ") {
-			t.Errorf("%+v: %v", e, err)
+			t.Errorf("build with %+v = %v, want an error that names the bug", e, err)
 		}
 	}
 }

@@ -21,7 +21,7 @@ func sighted(t *testing.T, seed uint64, set ha.Settings) *hatest.Cluster {
 	t.Helper()
 	c := hatest.NewCluster(hatest.Options{Seed: seed, Settings: set, ClockDrift: true, WriteEvery: 20 * time.Millisecond})
 	if !c.Settle(time.Minute) {
-		t.Fatal("does not settle")
+		t.Fatal("the cluster did not settle within a minute")
 	}
 	c.Run(10*time.Second + time.Duration(seed)*137*time.Millisecond)
 	return c
@@ -59,10 +59,10 @@ func TestPingResultAloneChangesNoRole(t *testing.T) {
 	}
 }
 
-// TestSecondViewAvoidsFailovers stops the WAL streams to all standbys for longer than SuspectAfter
+// TestAskPrimaryAvoidsFailovers stops the WAL streams to all standbys for longer than SuspectAfter
 // while the primary's server is running. As a control, the test also runs with pings disabled or
 // failing, and then expects a failover.
-func TestSecondViewAvoidsFailovers(t *testing.T) {
+func TestAskPrimaryAvoidsFailovers(t *testing.T) {
 	for _, x := range []struct {
 		name  string
 		ask   bool
@@ -89,15 +89,15 @@ func TestSecondViewAvoidsFailovers(t *testing.T) {
 				t.Fatal(err)
 			}
 			if moved := c.Term() != before; moved != x.moved {
-				t.Errorf("%s, seed %d: term %d after %d", x.name, seed, c.Term(), before)
+				t.Errorf("%s, seed %d: term %d after %d, want a new term: %v", x.name, seed, c.Term(), before, x.moved)
 			}
 		}
 	}
 }
 
-// TestSecondViewCostsNothing checks that pinging the primary does not delay the failover after its
+// TestAskPrimaryDoesNotDelayFailover checks that pinging the primary does not delay the failover after its
 // machine is lost. If all pings wrongly succeed, the failover happens HangLimit later.
-func TestSecondViewCostsNothing(t *testing.T) {
+func TestAskPrimaryDoesNotDelayFailover(t *testing.T) {
 	set := asking(true)
 	bound := set.Bound().NodeCrash
 	for sight, limit := range map[hatest.Sight]time.Duration{

@@ -5,8 +5,8 @@ package mutation
 
 import "github.com/gausskit/gausskit/ha/hatest"
 
-// meansBugs are bugs in the use of the watchdog, the probes and the fencing device.
-func meansBugs() []Mutation { // long: a table
+// safeguardBugs are bugs in the use of the watchdog, the probes and the fencing device.
+func safeguardBugs() []Mutation { // long: a table
 	const (
 		lease = int(hatest.ThemeLease)
 		every = int(hatest.ThemeAny)
@@ -17,7 +17,7 @@ func meansBugs() []Mutation { // long: a table
 	)
 	return []Mutation{
 		{
-			Name: "watchdog fed as long as the node runs", Theme: lease, Mode: "lease", Breaks: []string{"W1", "R1"},
+			Name: "watchdog fed for as long as the node runs", Theme: lease, Mode: "lease", Breaks: []string{"W1", "R1"},
 			Edits: []Edit{{"ha/watchdog.go",
 				"wd.feed(wd.boundByLease())",
 				"wd.feed(false)"}},
@@ -29,7 +29,7 @@ func meansBugs() []Mutation { // long: a table
 				"limit = wd.timeout"}},
 		},
 		{
-			Name: "watchdog fed for a lease that the grant does not hang on", Theme: lease, Breaks: []string{"W1", "R1"},
+			Name: "watchdog fed for a lease that the grant is not bound to", Theme: lease, Breaks: []string{"W1", "R1"},
 			Edits: []Edit{{"ha/session.go",
 				"case ss.lease == 0 && ss.state == StateDemoting && !ss.stopper.stopped:",
 				"case ss.lease == 0 && ss.state == StateStopped:"}},
@@ -63,11 +63,11 @@ func meansBugs() []Mutation { // long: a table
 			Edits: []Edit{{"ha/election_fitness.go", "	case need.probes && s.Health.Unfit != \"\" && !f.force:\n		return ReasonUnfit\n", ""}},
 		},
 		{
-			Name: "veto ignored because another member is promoted by force", Play: "P1-order-for-another-member-passes-no-veto", Breaks: []string{"P1"},
+			Name: "veto ignored because another member is promoted by force", Play: "P1-request-for-another-member-overrides-no-veto", Breaks: []string{"P1"},
 			Edits: []Edit{{"ha/election_fitness.go", "q.Force && (q.To == \"\" || q.To == name)", "q.Force"}},
 		},
 		{
-			Name: "primary gives the grant to nobody for a probe", First: 444, Theme: hand, Breaks: []string{"P2"},
+			Name: "primary releases the grant for a probe without a successor", First: 444, Theme: hand, Breaks: []string{"P2"},
 			Edits: []Edit{{"ha/election_fitness.go",
 				"return d.watchdog.missing() || (d.in.View.Health.Lost != \"\" && !d.c.Paused() && d.hasSuccessor())",
 				"return d.watchdog.missing() || (d.in.View.Health.Lost != \"\" && !d.c.Paused())"}},
@@ -79,43 +79,43 @@ func meansBugs() []Mutation { // long: a table
 				"if otherStandby && d.couldFixPosition(m) && keepsUpWith(view, m.Name, d.set.MaxLag) == ReasonEligible {"}},
 		},
 		{
-			Name: "server elected that says that it could not become primary", Theme: every, Breaks: []string{"P1"},
+			Name: "server that reports itself unfit is elected", Theme: every, Breaks: []string{"P1"},
 			Edits: []Edit{{"ha/election_fitness.go", "	case need.server && s.Unfit != \"\" && !f.force:\n		return ReasonServerUnfit\n", ""}},
 		},
 		{
-			Name: "member counts on that could not be the next primary", Theme: synced, Breaks: []string{"Q8"},
+			Name: "unfit member stays in the synchronous set", Theme: synced, Breaks: []string{"Q8"},
 			Edits: []Edit{{"ha/quorum.go", "!t.Lags && m.couldLead(s.c)", "!t.Lags"}},
 		},
 		{
-			Name: "standby doubts when either view of the primary is dead", Theme: cut, Mode: "quorum", Breaks: []string{"V1"},
+			Name: "standby suspects the primary when only one of its two checks fails", Theme: cut, Mode: "quorum", Breaks: []string{"V1"},
 			Edits: []Edit{{"ha/failure_detector.go",
 				"return max(fd.heardAt, min(fd.answeredAt, fd.heardAt.Add(fd.set.HangLimit)))",
 				"return min(fd.heardAt, fd.answeredAt)"}},
 		},
 		{
-			Name: "answer of the primary's server believed for ever", First: 19, Theme: cut, Mode: "quorum", Breaks: []string{"V2"},
+			Name: "ping response of the primary trusted forever", First: 19, Theme: cut, Mode: "quorum", Breaks: []string{"V2"},
 			Edits: []Edit{{"ha/failure_detector.go",
 				"return max(fd.heardAt, min(fd.answeredAt, fd.heardAt.Add(fd.set.HangLimit)))",
 				"return max(fd.heardAt, fd.answeredAt)"}},
 		},
 		{
-			Name: "standby does not wait for a server that is being brought back", Theme: every, Mode: "quorum", Breaks: []string{"N6"},
+			Name: "standby does not wait for a server that is being restarted", Theme: every, Mode: "quorum", Breaks: []string{"N6"},
 			Edits: []Edit{{"ha/grant_stop.go", "	case s.WaitFor > 0:\n		return set.SuspectAfter + min(s.WaitFor, limit)\n", "	case s.WaitFor > 0:\n		return set.SuspectAfter\n"}},
 		},
 		{
-			Name: "word of a dead manager on its server believed", First: 127, Theme: every, Mode: "quorum", Breaks: []string{"V2"},
+			Name: "server status from a dead manager trusted", First: 127, Theme: every, Mode: "quorum", Breaks: []string{"V2"},
 			Edits: []Edit{{"ha/grant_stop.go", "old == nil || !old.Alive() ||", "old == nil ||"}},
 		},
 		{
-			Name: "member that takes no log counts on", Theme: synced, Breaks: []string{"Q8"},
+			Name: "member that receives no WAL stays in the synchronous set", Theme: synced, Breaks: []string{"Q8"},
 			Edits: []Edit{{"ha/quorum.go", "streams := m.Alive() && !t.Dry", "streams := m.Alive()"}},
 		},
 		{
-			Name: "member that lags counts on", Theme: synced, Breaks: []string{"Q8"},
+			Name: "lagging member stays in the synchronous set", Theme: synced, Breaks: []string{"Q8"},
 			Edits: []Edit{{"ha/quorum.go", "!t.Lags && m.couldLead(s.c)", "m.couldLead(s.c)"}},
 		},
 		{
-			Name: "failed promotion forgets whom to fence", First: 74, Theme: every, Breaks: []string{"L1"},
+			Name: "failed promotion forgets the members to fence", First: 74, Theme: every, Breaks: []string{"L1"},
 			Edits: []Edit{{"ha/fence.go", "	if !r.Promoted { // the last", "	if false { // the last"}},
 		},
 		{
@@ -138,7 +138,7 @@ func refusalBugs() []Mutation {
 				"return d.watchdog.missing() || (d.in.View.Health.Lost != \"\" && !d.in.View.Obs.Writable && !d.c.Paused() && d.hasSuccessor())"}},
 		},
 		{
-			Name: "server that cannot be looked at taken for stopped", Theme: every, Mode: "lease", Breaks: []string{"R1"},
+			Name: "server that cannot be observed is treated as stopped", Theme: every, Mode: "lease", Breaks: []string{"R1"},
 			Edits: []Edit{
 				{"ha/grant_stop.go",
 					"	o := &d.in.View.Obs\n	if d.server.fresh() && d.stopper.stopped {\n",
@@ -149,41 +149,41 @@ func refusalBugs() []Mutation {
 			},
 		},
 		{
-			Name: "refusal of the manager's session taken for silence", First: 215, Theme: every, Breaks: []string{"N8"},
+			Name: "rejection of the manager's session treated as silence", First: 215, Theme: every, Breaks: []string{"N8"},
 			Edits: []Edit{{"ha/observer.go",
 				"silent := o.Closed || (o.Running && !o.Answers && !ob.recovering())",
 				"silent := o.Closed || (o.Running && (!o.Answers || o.Problem != \"\") && !ob.recovering())"}},
 		},
 		{
-			Name: "standby that reads its WAL is started again", Play: "standby-that-reads-its-log-is-left-alone", Breaks: []string{"recovery"},
+			Name: "standby that reads its WAL is restarted", Play: "standby-that-reads-its-WAL-is-left-alone", Breaks: []string{"recovery"},
 			Edits: []Edit{{"ha/wal_stream.go",
 				"return max(ws.interruptedSince, ws.busyAt, ws.detector.refusedAt())",
 				"return max(ws.interruptedSince, ws.detector.refusedAt())"}},
 		},
 		{
-			Name: "records of a backup are taken for news", Play: "store-is-restored-from-a-backup", Breaks: []string{"recovery"},
+			Name: "records from a backup treated as current", Play: "store-is-restored-from-a-backup", Breaks: []string{"recovery"},
 			Edits: []Edit{{"ha/record_restored.go", "if known == nil || c.Revision < known.Revision {", "if known == nil || c.Revision != 0 {"}},
 		},
 		{
-			Name: "grant of a backup is taken back", Play: "store-is-restored-while-its-primary-is-down", Breaks: []string{"durability"},
+			Name: "grant from a backup is adopted", Play: "store-is-restored-while-its-primary-is-down", Breaks: []string{"durability"},
 			Edits: []Edit{{"ha/grant_start.go",
 				"return d.c.unknownTimeline(o.SystemID, o.Timeline) || (!o.Writable && (d.c.outdated() || turnedStandby))",
 				"return d.c.unknownTimeline(o.SystemID, o.Timeline) || (false && turnedStandby)"}},
 		},
 		{
-			Name: "server stopped that would not start again", Play: "server-that-would-not-start-again-is-not-stopped", Breaks: []string{"recovery"},
+			Name: "server stopped although it would not start again", Play: "server-that-would-not-start-again-is-not-stopped", Breaks: []string{"recovery"},
 			Edits: []Edit{{"ha/member_job.go",
 				"	case jb.Why != \"\":\n		jb.reply(me, AnswerRefused, jb.Why)\n",
 				""}},
 		},
 		{
-			Name: "standby doubts a primary that turns it away", Theme: every, Mode: "quorum", Breaks: []string{"N7"},
+			Name: "standby suspects a primary that rejects its login", Theme: every, Mode: "quorum", Breaks: []string{"N7"},
 			Edits: []Edit{{"ha/failure_detector.go",
 				"case fd.answeredTerm != fd.c.Reign.Term, !fd.set.AskPrimary && !fd.holderServes():",
 				"case fd.answeredTerm != fd.c.Reign.Term, !fd.set.AskPrimary:"}},
 		},
 		{
-			Name: "refusal of a server that cannot write believed", First: 72, Theme: every, Mode: "quorum", Breaks: []string{"V2"},
+			Name: "login rejection by a server that cannot write counts as a sign of life", First: 72, Theme: every, Mode: "quorum", Breaks: []string{"V2"},
 			Edits: []Edit{{"ha/round.go",
 				"healthy := s.Health.Lost == \"\" && s.Health.Unfit == \"\"",
 				"healthy := true"}},
