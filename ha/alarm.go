@@ -177,7 +177,7 @@ func (m *MemberReport) alarms(l *alarmList, s *ClusterStatus) {
 	switch {
 	case st.Problem != "":
 		l.addMember(AlarmMemberProblem, m.Name, "%s", oneLine(st.Problem, maxProblemText))
-	case l.has(AlarmStarting), !st.Running && s.Missing != nil:
+	case l.has(AlarmStarting), !st.Running && s.Missing != nil, st.holdsRejoin():
 	case s.Writable && (st.State == StateRebuilding || (st.Data == DataNone && !st.Running)):
 		l.addMember(AlarmRejoining, m.Name, "its data is being copied or rewound from %s", s.Primary)
 	case !st.Running && st.State == StateFenced && s.Writable:

@@ -244,7 +244,9 @@ func (cm *commitMonitor) missingStandbys() string {
 	if len(states) == 0 {
 		states, fix = []string{"the cluster has too few members that can confirm commits"}, "add a member"
 	}
-	if cm.set.Durability.Degrade == 0 {
+	if slices.ContainsFunc(cm.c.Members, func(m Member) bool { return m.Alive() && m.Status.holdsRejoin() }) {
+		fix = "resolve the alarm " + string(AlarmRejoinHeld) + " first, because this primary may lack data"
+	} else if cm.set.Durability.Degrade == 0 {
 		fix += ", or allow commits without a standby: gausskit edit-config --set durability.degrade=5s"
 	}
 	return fmt.Sprintf("%d of %d required synchronous standbys are streaming (%s); %s",
@@ -256,6 +258,8 @@ func (m *Member) standbyState() string {
 	switch {
 	case !m.Alive():
 		return "is down"
+	case m.Status.holdsRejoin():
+		return "keeps its own data"
 	case m.Status.State == StateRebuilding, m.Status.Data == DataNone:
 		return gettingData
 	case m.Status.DataCheck.NoSync:

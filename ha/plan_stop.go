@@ -217,6 +217,8 @@ func (s *ClusterStatus) stoppedAlarms(l *alarmList) {
 func (s *ClusterStatus) startingCause() string {
 	if m := s.member(s.Reign.Holder); m == nil || !m.Alive {
 		return fmt.Sprintf("; the cluster is starting and waits for %s: start its manager, or run gausskit failover", s.Reign.Holder)
+	} else if m.Status.Data == DataNone || m.Status.Data == DataBroken {
+		return fmt.Sprintf("; the cluster is starting and waits for %s, which has no data: mount its volume, or run gausskit failover", m.Name)
 	}
 	if lost := s.lostWAL(); lost != "" {
 		return "; the cluster is starting" + lost

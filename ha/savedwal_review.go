@@ -158,8 +158,12 @@ func overlooked(history []TermEntry, s *SavedWAL) string {
 // heldBack reports whether a member keeps data that diverged from the primary's on another timeline.
 // A forced failover can choose that data, and the other members can then be rewound to it.
 func (m *Member) heldBack(c *Cluster) bool {
-	_, held := m.Status.Warnings.Get(AlarmRejoinHeld)
-	return held && m.Status.State == StateRebuilding && m.Status.Timeline != c.Reign.Timeline
+	return m.Status.holdsRejoin() && m.Status.State == StateRebuilding && m.Status.Timeline != c.Reign.Timeline
+}
+
+func (s *MemberStatus) holdsRejoin() bool {
+	_, held := s.Warnings.Get(AlarmRejoinHeld)
+	return held
 }
 
 // judged reports whether this term's election assessed data loss on the timeline where the saved

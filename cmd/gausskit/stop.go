@@ -46,7 +46,7 @@ func (p *program) startCommand() *cobra.Command {
 func stoppedText(answer ha.Answer) string {
 	text := fmt.Sprintf("the cluster is stopped; gausskit start starts it with %s as the primary", answer.Primary)
 	if answer.Why != "" {
-		text += "\nNote: " + plain(answer.Why)
+		text += "; " + answer.Why
 	}
 	return text
 }

@@ -322,10 +322,10 @@ var alarmAdvice = []advice{ // read-only
 		code:     "rejoin-held",
 		messages: []string{},
 		do: "`gausskit history` shows how many transactions are affected and where their WAL is saved. [Inspect " +
-			"them](saved-wal.md#inspect-saved-wal) and reapply the ones that you need on the primary. Then run `gausskit reinit m2`, which " +
+			"them](saved-wal.md#inspect-saved-wal) and reapply the ones that you need on the primary. Then run `gausskit reinit MEMBER`, which " +
 			"discards them and copies the primary's data. Add `--force` if no other standby is streaming. If the member has the data that you " +
 			"need, as after [other hosts were restored from snapshots](store-recovery.md#hosts-are-restored-from-snapshots), run `gausskit " +
-			"failover --force m2` instead. That discards what the primary wrote since the two diverged. If the alarm says that the primary is " +
+			"failover --force MEMBER` instead. That discards what the primary wrote since the two diverged. If the alarm says that the primary is " +
 			"damaged, see [The check before a copy](../operate/verify.md#the-check-before-a-copy).",
 	},
 	{

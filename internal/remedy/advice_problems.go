@@ -150,12 +150,12 @@ var memberProblems = []advice{ // read-only
 			"global/pg_control: no such file or directory",
 		},
 		do: "This is normal while the member receives its first copy of the data. At any other time, the data is damaged. Check the member's " +
-			"disk, then run `gausskit reinit m2`. If no other member has the data, restore a backup instead",
+			"disk, then run `gausskit reinit MEMBER`. If no other member has the data, restore a backup instead",
 	},
 	{
 		messages: []string{"the data is of release 15, the programs in …"},
 		do: "Point `server.programs` at the binaries of the database version that created the data directory. If the other members were " +
-			"upgraded, run `gausskit reinit m2` instead",
+			"upgraded, run `gausskit reinit MEMBER` instead",
 	},
 	{
 		messages: []string{"the server does not answer: …"},

@@ -117,3 +117,12 @@ func TestOnlySiteAlarmsGetTheAdviceForSites(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceNamesNoExampleMemberInACommand(t *testing.T) {
+	for _, text := range []string{"rejoin-held", "the control file is damaged: x", "the data is of release 15, the programs in /x"} {
+		found := For(text)
+		if len(found) == 0 || strings.Contains(found[0].Do, " m2") {
+			t.Errorf("For(%q) = %v, want advice that says MEMBER instead of an example name", text, found)
+		}
+	}
+}
