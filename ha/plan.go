@@ -104,10 +104,17 @@ func MakePlan(name string, c *Cluster, o Order, policy Policy) Plan {
 	p.planWhileStopped(c)
 	p.checkFields()
 	needsRequestKey := o.Kind <= OrderFailover || o.Kind == OrderFollowCluster || o.Kind == OrderPromoteCluster
-	if needsRequestKey && p.Refused == "" && c.RequestRev != 0 && o.At.IsZero() {
+	if busy := c.RequestRev != 0 && !p.replacesRequest(c); busy && needsRequestKey && p.Refused == "" && o.At.IsZero() {
 		p.refuse("a %s requested by %s is already in progress", c.Request.Kind, c.Request.By)
 	}
 	return p
+}
+
+// replacesRequest reports whether the plan is a forced failover that replaces a pending one. That
+// request may wait for members that never return. It stays if it has already begun a new term.
+func (p *Plan) replacesRequest(c *Cluster) bool {
+	pending := c.RequestRev != 0 && c.Request.Kind == RequestFailover && c.Request.Term == c.Reign.Term
+	return pending && c.elects() && p.Order.Kind == OrderFailover && p.Order.Force
 }
 
 func (p *Plan) refuse(format string, args ...any) { p.Refused = fmt.Sprintf(format, args...) }
@@ -396,6 +403,11 @@ func (p *Plan) Txn(k Keys, c *Cluster, by Issue) dcs.Txn {
 			ID: by.ID, Kind: kind, To: p.Order.To, Force: p.Order.Force, Term: c.Reign.Term,
 			By: by.Actor, Why: p.Order.Reason, Wall: by.Wall,
 		})}
+		if p.replacesRequest(c) {
+			txn := dcs.Txn{If: guard, Then: []dcs.Op{op}}
+			c.answer(k, &txn, Answer{ID: c.Request.ID, Code: AnswerFailed, Why: "it was replaced by a forced failover of " + by.Actor})
+			return txn
+		}
 	case OrderPause:
 		op = dcs.Op{Key: k.pause(), Value: encode(Pause{Reason: p.Order.Reason, By: by.Actor, Wall: by.Wall, Until: wallOf(p.Order.Until)})}
 	case OrderConfig:
