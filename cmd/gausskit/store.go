@@ -283,6 +283,8 @@ func recoveryTarget(r *control.Report, named, local string, hasSnapshot bool) (*
 		named = cmp.Or(named, newest.Name)
 	}
 	switch target := r.Node(cmp.Or(named, local)); {
+	case target == nil && named == "":
+		return nil, refusedf("no reachable store node has data: start a member first, or name a node with --on and give --from with a snapshot")
 	case target == nil:
 		return nil, usage(errors.New("--on must name a node of the store; gausskit store status lists them"))
 	case target.Role == control.RoleUnreachable:

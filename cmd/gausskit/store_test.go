@@ -38,3 +38,10 @@ func TestRecoveryPlan(t *testing.T) {
 		}
 	}
 }
+
+func TestRecoveryWithoutAReachableNodeIsRefused(t *testing.T) {
+	r := control.Assess([]control.Node{{Peer: control.Peer{Name: "m1"}, Role: control.RoleUnreachable}})
+	if _, err := recoveryTarget(&r, "", "operator", false); err == nil || !strings.Contains(err.Error(), "start a member first") {
+		t.Errorf("recoveryTarget returned %v, want a refusal that says to start a member", err)
+	}
+}
