@@ -299,7 +299,7 @@ var alarmAdvice = []advice{ // read-only
 	},
 	{
 		code:     "files-missing",
-		messages: []string{"the tablespace in /mnt/cold is missing; mount its volume …", "tablespace files are missing: …"},
+		messages: []string{"the tablespace in … is missing; mount its volume …", "tablespace files are missing: …"},
 		do: "If the tablespace's file system is not mounted, mount it; a PostgreSQL server stays stopped until then. Otherwise, on a standby, run `gausskit reinit MEMBER`. If it is the only " +
 			"synchronous standby, add `--force`; writes then wait for the copy. If the alarm is on the primary, first switch over to a healthy " +
 			"standby. **Do not reinitialize the healthy standby**, because a copy from the damaged primary would lack the same files. If every " +
