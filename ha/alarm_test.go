@@ -66,6 +66,9 @@ func TestBlockedCommitsAreTheFirstAlarm(t *testing.T) {
 		"read-only":                                          func(o *ha.Observation) { o.WritesRefused = "read-only" },
 		"admits no new connections":                          func(o *ha.Observation) { o.Closed = true },
 		"does not answer":                                    func(o *ha.Observation) { o.Answers, o.Writable = false, false },
+		"starting, recovering or hung": func(o *ha.Observation) {
+			o.Answers, o.Writable, o.Unresponsive, o.Problem = false, false, true, "any wording"
+		},
 	}
 	for profile, set := range map[string]ha.Settings{"default": {}, "careful": ha.Careful()} {
 		for cause, alter := range causes {
