@@ -195,3 +195,12 @@ func TestStalledReplicaIsNotChosenAgain(t *testing.T) {
 		t.Errorf("the target is %q, want s2:1", p.Target)
 	}
 }
+
+func TestReconnectionToThePrimaryIsNoRepairOfAnIntermediate(t *testing.T) {
+	w := newWorld(true, 1, 0, 0)
+	w.servers[2].edit = func(m *topology.Member) { m.Upstream.State = topology.Connecting }
+	needs := w.polls(2).cluster.Needs()
+	if len(needs) != 1 || needs[0].Request.Operation != recovery.Repair || needs[0].Cause != topology.ReplicaNotReceiving {
+		t.Errorf("the needs are %+v, want one repair with the cause replica-not-receiving", needs)
+	}
+}

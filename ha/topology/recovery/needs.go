@@ -65,7 +65,8 @@ func (c *Cluster) Needs() []Need {
 	}
 	if unfinished := c.awaitsWrites(primary); isPrimary(primary) && (unfinished || len(c.orphans()) > 0) {
 		cause := topology.DeadIntermediate
-		if len(c.State.Detached)+len(c.State.Former) > 0 || unfinished {
+		lostParent := slices.ContainsFunc(c.orphans(), func(m *topology.Member) bool { return m.Parent != primary.Address })
+		if len(c.State.Detached)+len(c.State.Former) > 0 || unfinished || !lostParent {
 			cause = topology.ReplicaNotReceiving
 		}
 		urgent = append(urgent, Need{Request{Operation: Repair}, cause, false})
