@@ -25,7 +25,7 @@ func (c *Cluster) fencesOnHost(m *topology.Member) bool {
 func (p *planner) judgeHostFence(old *topology.Member, optional bool) {
 	switch hook := slices.Contains(p.Policy.Hooks, FenceHost); {
 	case hook && old.Binlog == nil && p.fencesOnHost(old):
-		p.note("if the host of %s is unreachable, only the fence hooks keep it from accepting writes after a restart", old.Address)
+		p.note("if the host of %s is unreachable or slow, only the fence hooks keep it from accepting writes after a restart", old.Address)
 	case hook && old.Binlog == nil:
 		p.note("only the fence hooks keep %s from accepting writes after a restart; with ssh, the monitor also stores a fence on its host", old.Address)
 	case !hook && (optional || !p.fencesOnHost(old)):

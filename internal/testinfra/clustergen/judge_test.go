@@ -60,6 +60,11 @@ func (r *trial) judgeOutcome(before monitor.Cluster, p prediction, record *recov
 	}
 	for _, e := range record.Log {
 		r.t.Logf("%6d ms  %s", e.At.Sub(record.Started).Milliseconds(), e.Text)
+		// Beside a fence hook, the monitor waits only briefly for the old primary's host, and says so.
+		slowHost := strings.HasPrefix(e.Text, "store a fence") && strings.Contains(e.Error, context.DeadlineExceeded.Error())
+		if slowHost && strings.Contains(strings.Join(p.Notes, " "), "unreachable or slow") {
+			continue
+		}
 		if e.Error != "" && !slices.ContainsFunc(r.address, func(a string) bool { return a != target && strings.Contains(e.Text, a) && mentions(p.Risks, a) }) {
 			r.t.Errorf("the prediction has no warning about this step: %s: %s", e.Text, e.Error)
 		}

@@ -265,6 +265,10 @@ func (r *trial) switchOver() (p prediction, record *recovery.Record) {
 		if err != nil {
 			r.t.Fatal(err)
 		}
+		if strings.HasPrefix(plan.Refusal, "another operation is running") { // this is not yet the plan
+			attempt--
+			continue
+		}
 		id, err := client.Start(r.t.Context(), name, request, plan.State)
 		if p = r.read(&plan); err != nil && attempt < 3 {
 			continue
