@@ -4,6 +4,7 @@
 package mysql_test
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
@@ -92,5 +93,35 @@ func TestManualWritesLeavesTheNewPrimaryReadOnly(t *testing.T) {
 		b.insert(1, 6, 10)
 		b.Servers[2].Await(countRows, "10")
 		w.await("strict replication", func(c monitor.Cluster) bool { return c.Snapshot.Member(successor.Address).Sync.Strict() })
+	})
+}
+
+// A former co-primary still receives from its partner, but no replica acknowledges what it applies.
+func TestFenceOfCoPrimaryWhoseApplierWaits(t *testing.T) {
+	eachLong(t, mysqltest.Options{Parents: []int{0}}, func(b *bed) {
+		former, partner := b.Servers[0], b.Servers[1]
+		if b.Flavor == mysqltest.MariaDB {
+			former.Exec("SET GLOBAL gtid_slave_pos=@@gtid_binlog_pos")
+		}
+		b.Follow(former, partner)
+		b.refresh()
+		partner.Exec("STOP REPLICA", "SET GLOBAL read_only=OFF", "INSERT INTO app.ledger VALUES (1)")
+		former.Await("SELECT COUNT(*) FROM information_schema.processlist WHERE user = 'system user' AND state LIKE 'Waiting for semi-sync ACK%'", "1")
+		results, app := make(chan error, 1), mysqltest.Open(b.t, former.Direct, mysqltest.Application)
+		go func() {
+			_, err := app.ExecContext(b.ctx, "INSERT INTO app.ledger VALUES (2)")
+			results <- err
+		}()
+		former.Await("SELECT COUNT(*) FROM information_schema.processlist WHERE user = 'app' AND info LIKE 'INSERT%'", "1")
+
+		ctx, cancel := context.WithTimeout(b.ctx, time.Minute)
+		defer cancel()
+		must(b.t, b.driver.Fence(ctx, b.member(0)))
+		if <-results == nil {
+			b.t.Error("the client's commit was acknowledged, but no replica has it")
+		}
+		if got := former.Value("SELECT CONCAT(@@read_only + 0, @@rpl_semi_sync_source_enabled + 0)"); got != "11" {
+			b.t.Errorf("read_only and semi-sync are %q after the fence, want both on", got)
+		}
 	})
 }

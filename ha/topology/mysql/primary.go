@@ -222,8 +222,13 @@ func (o *operation) clearWay(ctx context.Context, locker string) error {
 	if err := o.disconnect(ctx, threads, locker); err != nil {
 		return err
 	}
-	if o.mariaDB || !slices.ContainsFunc(threads, waitsForAck) { // on MariaDB, KILL ends the wait
-		return nil
+	// The applier of a co-primary waits for acknowledgements too. It has no client that could see success.
+	waiting, err := o.query(ctx, "SELECT state FROM information_schema.processlist WHERE user = 'system user'")
+	if !o.mariaDB { // on MariaDB, KILL ends a client's wait
+		waiting = append(waiting, threads...)
+	}
+	if err != nil || !slices.ContainsFunc(waiting, waitsForAck) {
+		return err
 	}
 	return o.set(ctx, sourceEnabled, "OFF")
 }
