@@ -151,6 +151,15 @@ func (r *reading) upstream(c row) *topology.Upstream {
 // read-only: ownerSuffix matches the session ID after each GTID in gtid_owned.
 var ownerSuffix = regexp.MustCompile(`#\d+`)
 
+// read-only: serverUUID matches the origin of a GTID.
+var serverUUID = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
+
+// ownedGTIDs converts gtid_owned to a GTID set. The server puts no separator between a session ID and
+// the next origin, so only the length of a UUID shows where the ID ends.
+func ownedGTIDs(owned string) string {
+	return ownerSuffix.ReplaceAllString(serverUUID.ReplaceAllString(owned, ",$0"), "")
+}
+
 func (r *reading) positions() (received, applied, purged topology.Position, err error) {
 	parse := func(texts ...string) topology.GTIDSet {
 		set, errParse := topology.ParseGTIDSet(strings.Join(texts, ","))
@@ -161,7 +170,7 @@ func (r *reading) positions() (received, applied, purged topology.Position, err 
 		return received, applied, purged, nil
 	}
 	has := parse(r.gtids["executed"], r.gtids["replicated"])
-	committing := parse(ownerSuffix.ReplaceAllString(r.gtids["owned"], ""))
+	committing := parse(ownedGTIDs(r.gtids["owned"]))
 	switch {
 	case !r.mariaDB:
 		purged.GTIDs = new(parse(r.gtids["purged"]))

@@ -115,3 +115,17 @@ func TestArgumentsAreNotTranslated(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+func TestOwnedGTIDsOfSeveralOrigins(t *testing.T) {
+	const a, b = "11111111-1111-1111-1111-111111111111", "22222222-2222-2222-2222-222222222222"
+	for owned, want := range map[string]string{
+		"":                          "",
+		a + ":3#12:4#13":            a + ":3-4",
+		a + ":3#12" + b + ":1#9":    a + ":3," + b + ":1",
+		a + ":3#12,\n" + b + ":1#9": a + ":3," + b + ":1",
+	} {
+		if got, err := topology.ParseGTIDSet(ownedGTIDs(owned)); err != nil || got.String() != want {
+			t.Errorf("gtid_owned %q is read as %q (%v), want %q", owned, got, err, want)
+		}
+	}
+}
