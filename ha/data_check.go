@@ -70,3 +70,15 @@ func (p *Plan) planCopyOfDamage(c *Cluster) {
 		p.refuse("the data of %s is damaged, and %s may have the only intact copy; switch over to an intact member first, or force the reinit", primary.Name, m.Name)
 	}
 }
+
+// planReinitWithoutVolume keeps a copy out of the mount point of a tablespace. If the volume were
+// mounted again, its outdated files would replace those of the copy.
+func (p *Plan) planReinitWithoutVolume(m *Member) {
+	switch _, missing := m.Status.Warnings.Get(AlarmFilesMissing); {
+	case !missing || m.Status.Running:
+	case p.Order.Force:
+		p.risk("a tablespace of %s is missing; if its old volume is ever mounted again, the member has outdated tables", m.Name)
+	default:
+		p.refuse("a tablespace of %s is missing; mount its volume, or force the reinit if that volume is lost for good", m.Name)
+	}
+}

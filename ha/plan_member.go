@@ -161,6 +161,9 @@ func (p *Plan) planReinit(c *Cluster, primary bool) {
 	case counted(c.Rules, o.Member):
 		p.step("%s removes %s from the synchronous set; other standbys confirm all the WAL that it has", holder, o.Member)
 	}
+	if p.planReinitWithoutVolume(c.Member(o.Member)); p.Refused != "" {
+		return
+	}
 	if c.Member(o.Member).Status.State == StateFenced {
 		p.step("%s moves the contents of its data directory to its run directory, and deletes nothing", o.Member)
 	} else {

@@ -55,6 +55,9 @@ func TestPlansForMembers(t *testing.T) {
 		{name: "reinit before others have what a former primary had", records: led(3, k(1), rule("m2", 1, "m1"), of("m3", func(s *ha.MemberStatus) { s.Streaming = false })), order: reinit("m2"), refused: "only copy"},
 		{name: "reinit of the last copy, forced", records: led(2, k(1), rule("m1", 1, "m2")), order: with(reinit("m2"), force), risk: "if m1 is lost before the copy finishes, acknowledged writes are lost", step: "m2 stops its server"},
 		{name: "reinit of the primary, forced", records: led(3), order: with(reinit("m1"), force), refused: "is the primary"},
+		{name: "reinit into the mount point of a tablespace", records: led(3, of("m2", func(s *ha.MemberStatus) {
+			s.Running, s.Warnings = false, s.Warnings.With(ha.AlarmFilesMissing, "the tablespace in /mnt/cold is missing")
+		})), order: reinit("m2"), refused: "mount its volume"},
 		{name: "reinit twice", records: led(3, bidden("m2", ha.MemberOrder{Kind: ha.OrderReinit})), order: reinit("m2"), refused: "a reinit of m2 requested by ann is already in progress"},
 		{name: "reinit after an order to a run that is gone", records: led(3, bidden("m2", ha.MemberOrder{Kind: ha.OrderReinit}), member("m2", func(m *ha.Member) { m.Session.Instance = "run9" })), order: reinit("m2"), step: "m2 stops its server"},
 		{name: "reinit beside a switchover", records: led(3, asked), order: reinit("m2"), step: "m2 stops its server"},
