@@ -180,7 +180,7 @@ func (m *MemberReport) alarms(l *alarmList, s *ClusterStatus) {
 	case l.has(AlarmStarting), !st.Running && s.Missing != nil, st.holdsRejoin():
 	case s.Writable && (st.State == StateRebuilding || (st.Data == DataNone && !st.Running)):
 		l.addMember(AlarmRejoining, m.Name, "its data is being copied or rewound from %s", s.Primary)
-	case !st.Running && st.State == StateFenced && s.Writable:
+	case !st.Running && st.State == StateFenced && s.Writable && !l.has(AlarmDatabaseReplaced):
 		l.addMember(AlarmServerDown, m.Name, "its server is not running, because its data is not the cluster's; gausskit reinit --force %s moves that data aside and copies the primary's", m.Name)
 	case !st.Running:
 		l.addMember(AlarmServerDown, m.Name, "its server is not running")

@@ -69,6 +69,9 @@ func (c *Cluster) renumbered(term Term, own uint32) Identity {
 			newest = max(newest, s.Timeline, s.ForeignTimeline)
 		}
 	}
+	if c.Reign.Term == 0 { // an absent member may have a timeline of the terms that Admin.Forget has deleted
+		newest += uint32(c.timesForgotten(id.SystemID)) * forcedTermGap
+	}
 	if id.Timeline != 0 && c.PartnerRev == 0 && c.FollowingRev == 0 && newest >= id.Timeline+uint32(term) {
 		id.Timeline = newest + 1 - uint32(term)
 	}

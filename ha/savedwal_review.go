@@ -151,6 +151,8 @@ func overlooked(history []TermEntry, s *SavedWAL) string {
 		return fmt.Sprintf("%s became the first primary without a comparison with its data", terms[0].Holder)
 	case s.Timeline > history[len(history)-1].Timeline && !history[len(history)-1].lossAccepted():
 		return "its timeline is later than any in the cluster's history"
+	case s.Timeline == history[len(history)-1].Timeline && s.Commits > 0 && !history[len(history)-1].lossAccepted():
+		return "it is ahead of the primary on the primary's own timeline"
 	}
 	return ""
 }

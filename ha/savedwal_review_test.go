@@ -74,10 +74,21 @@ func TestCommitsThatNoElectionConsideredHoldARejoinWithAnySettings(t *testing.T)
 		"a timeline that the store lacks":  {[]TermEntry{first}, SavedWAL{Commits: 3, Timeline: 5, ForkTimeline: 3}, true},
 		"an operator chose the first term": {[]TermEntry{forced}, SavedWAL{Commits: 3, Timeline: 5, ForkTimeline: 2}, false},
 		"no commits":                       {[]TermEntry{first}, SavedWAL{Timeline: 3, ForkTimeline: 2}, false},
+		"ahead on the primary's timeline":  {[]TermEntry{first}, SavedWAL{Commits: 3, Timeline: 3, ForkTimeline: 3}, true},
 	} {
 		if got := overlooked(c.history, &c.saved); (got != "") != c.held {
 			t.Errorf("%s: the reason to hold is %q, want held = %t", name, got, c.held)
 		}
+	}
+}
+
+func TestFirstTermAfterForgetSkipsTheTimelinesOfAbsentMembers(t *testing.T) {
+	c := &Cluster{Identity: Identity{SystemID: "7", Timeline: 2}}
+	for _, want := range []uint32{3, 103, 203} {
+		if got := c.renumbered(1, 2).Timeline + 1; got != want {
+			t.Errorf("after %d times forget, the first timeline is %d, want %d", len(c.Forgotten), got, want)
+		}
+		c.Forgotten = append(c.Forgotten, "7")
 	}
 }
 

@@ -358,8 +358,10 @@ var alarmAdvice = []advice{ // read-only
 	{
 		code:     "database-replaced",
 		messages: []string{},
-		do: "Stop all managers and run `gausskit forget CLUSTER`. Move the data directory that contains the new database elsewhere. Start the " +
-			"members that have the original data, and then the others.",
+		do: "Decide which database to keep, and export any rows that you need from the other. To keep the original one, stop all managers, " +
+			"run `gausskit set-aside` on each host that has the new one, and run `gausskit forget CLUSTER`. With the embedded store, move the " +
+			"store directories of the other hosts elsewhere instead of running `forget`. Start the members that have the original data, and then " +
+			"the others. To keep the new database, run `gausskit reinit --force MEMBER`.",
 	},
 	{
 		code:     "no-database",
