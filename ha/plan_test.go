@@ -82,10 +82,10 @@ func TestPlans(t *testing.T) {
 		{name: "switchover without a primary", records: led(3, noGrant), order: ha.Order{Kind: ha.OrderSwitchover}, refused: "there is no primary"},
 		{name: "switchover twice", records: led(3, asked), order: ha.Order{Kind: ha.OrderSwitchover}, target: "m2", refused: "a switchover requested by ann is already in progress"},
 
-		{name: "failover twice", records: led(3, failoverPending), order: ha.Order{Kind: ha.OrderFailover}, target: "m2", refused: "a failover requested by ann is already in progress"},
+		{name: "failover twice", records: led(3, failoverPending), order: ha.Order{Kind: ha.OrderFailover}, target: "m2", refused: "a failover requested by ann is already in progress", risk: "may be lost"},
 		{name: "forced failover after one that waits", records: led(3, failoverPending), order: ha.Order{Kind: ha.OrderFailover, Force: true}, target: "m2", risk: "may be lost"},
 		{name: "forced failover after one that has begun a term", records: led(3, failoverPending, func(c *ha.Cluster) { c.Request.Term-- }),
-			order: ha.Order{Kind: ha.OrderFailover, Force: true}, target: "m2", refused: "already in progress"},
+			order: ha.Order{Kind: ha.OrderFailover, Force: true}, target: "m2", refused: "already in progress", risk: "may be lost"},
 		{name: "failover to the best", records: led(3), order: ha.Order{Kind: ha.OrderFailover}, target: "m2", step: "m1 stops its server immediately", risk: "may be lost, at least 0 B"},
 		{name: "failover without a primary", records: led(3, noGrant, member("m1", dead), of("m1", at(0x6000))), order: ha.Order{Kind: ha.OrderFailover}, target: "m2", step: "m2 acquires the leader lock for term 8", risk: "after 0/5000 may be lost, at least 4 KiB"},
 		{name: "failover in synchronous replication", records: led(3, rule("m1", 1, "m2", "m3")), order: ha.Order{Kind: ha.OrderFailover, To: "m3"}, target: "m3", step: "m3 acquires"},
