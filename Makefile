@@ -22,7 +22,7 @@ ASAN := GAUSSKIT_STUB_CFLAGS="-fsanitize=address -fno-omit-frame-pointer" $(GO) 
 export GAUSSKIT_DISK_ALARMS = off
 
 .DEFAULT_GOAL := help
-.PHONY: help quick test check ci rolling shortdrill api shortrace drill newest compat lint cross packages race mutants fuzz sim holes explore torture calm outages journey transfers faults upgrades failbench bench clibbench cover asan
+.PHONY: help quick test check ci rolling shortdrill clusters api shortrace drill newest compat lint cross packages race mutants fuzz sim holes explore torture calm outages journey transfers faults upgrades failbench bench clibbench cover asan
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -46,6 +46,9 @@ rolling: ## upgrade and downgrade a cluster's managers, starting from the newest
 shortdrill: ## play five scenarios of the drill in both modes, in about two minutes; SEED=n repeats the same faults; needs root
 	$(GO) test -count=1 -vet=off -timeout 15m ./internal/testinfra/drill -run '^TestDrill$$' -mode quorum,lease$(if $(SEED), -seed $(SEED)) \
 		-play switchover+kill-manager,failover+lose-host,reinit+wipe-store,stop-start+cut-off,kill-server
+
+clusters: ## compare the monitor's prediction with the outcome on two random clusters each of MariaDB, MySQL and PostgreSQL; SEED=n sets the first seed
+	$(GO) test -count=1 -vet=off ./internal/testinfra/clustergen -run '^TestRandomClusters$$' -clusters 2$(if $(SEED), -seed $(SEED))
 
 api: ## update .ci/api.txt, the list of exported names that "make compat" checks
 	$(GO) run ./internal/testinfra/cmd/surface -go . >.ci/api.txt
