@@ -157,7 +157,8 @@ func (p *Plan) planReinit(c *Cluster, primary bool) {
 			o.Member, holder, c.Settings.Durability.K)
 		return
 	case !spare:
-		p.Risk = fmt.Sprintf("if %s is lost before the copy finishes, acknowledged writes are lost; until then writes may be blocked", holder)
+		p.Risk = fmt.Sprintf("if %s is lost before the copy finishes, acknowledged writes are lost; until then writes may be blocked. "+
+			"If gausskit verify has reported an undecided difference, compare the rows first, because the copy that is deleted may be the right one", holder)
 	case counted(c.Rules, o.Member):
 		p.step("%s removes %s from the synchronous set; other standbys confirm all the WAL that it has", holder, o.Member)
 	}
