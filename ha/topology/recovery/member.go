@@ -109,6 +109,10 @@ func (c *Cluster) orphans() []*topology.Member {
 		if !isReplica(m) || m.Group != nil || m.Address == c.State.Primary || c.Traits[m.Address].Downtime {
 			return false
 		}
+		// A PostgreSQL standby retries by itself. A repair could only wait, and hold up other operations.
+		if m.Kind == topology.PostgreSQL && m.Parent == c.State.Primary && linkState(m) == topology.Connecting {
+			return false
+		}
 		parent := c.Snapshot.Member(m.Parent)
 		if _, former := c.State.Former[m.Parent]; former || slices.Contains(c.State.Detached, m.Address) {
 			return true

@@ -31,6 +31,7 @@ func postgresEngine() engine {
 		start: func(t *testing.T, l layout) cluster { return startPostgres(t, l) },
 		cases: []string{
 			"replicas=1 asynchronous wrong-password@1 crash",
+			"replicas=3 wrong-password@3 reboot",
 			"patroni-settings crash",
 			"replicas=3 delayed@1 freeze",
 			"paused@2 stall",
