@@ -204,3 +204,15 @@ func TestReconnectionToThePrimaryIsNoRepairOfAnIntermediate(t *testing.T) {
 		t.Errorf("the needs are %+v, want one repair with the cause replica-not-receiving", needs)
 	}
 }
+
+func TestShortHeartbeatsMakeAReconnectionNeedless(t *testing.T) {
+	for heartbeat, want := range map[time.Duration]int{0: 1, 400 * time.Millisecond: 0, 30 * time.Second: 1} {
+		w := newWorld(true, 1, 0, 0)
+		for i := 1; i <= 2; i++ {
+			w.servers[i].edit = func(m *topology.Member) { m.Upstream.State, m.Upstream.Heartbeat = topology.Streaming, heartbeat }
+		}
+		if needs := w.kill(0).polls(2).cluster.Needs(); len(needs) != want || (want > 0 && needs[0].Request.Operation != recovery.Verify) {
+			t.Errorf("with a heartbeat of %v, the needs are %+v, want %d of the operation verify", heartbeat, needs, want)
+		}
+	}
+}

@@ -14,6 +14,14 @@ import (
 // data before they are forced to reconnect.
 const quietBeforeVerify = 500 * time.Millisecond
 
+// heartbeatsDecide reports whether the replicas that still receive from a primary would all miss its
+// heartbeats within a second. Making them reconnect would take longer, and show nothing else.
+func (c *Cluster) heartbeatsDecide(primary *topology.Member) bool {
+	return !slices.ContainsFunc(c.Snapshot.Children(primary.Address), func(m *topology.Member) bool {
+		return m.Receiving() && (m.Upstream.Heartbeat == 0 || 2*m.Upstream.Heartbeat > time.Second)
+	})
+}
+
 // Need is an operation that a cluster's state calls for.
 type Need struct {
 	Request Request
@@ -60,7 +68,7 @@ func (c *Cluster) Needs() []Need {
 	case c.lost(primary):
 		// After an interrupted promotion, only the same member can be promoted safely.
 		urgent = append(urgent, Need{Request{Operation: Failover, To: c.State.Promoting}, topology.DeadPrimary, false})
-	case primary.Down() && c.quiet() >= quietBeforeVerify && c.Rehearse().Refusal == "":
+	case primary.Down() && c.quiet() >= quietBeforeVerify && !c.heartbeatsDecide(primary) && c.Rehearse().Refusal == "":
 		urgent = append(urgent, Need{Request{Operation: Verify}, topology.UnreachablePrimary, false})
 	}
 	if unfinished := c.awaitsWrites(primary); isPrimary(primary) && (unfinished || len(c.orphans()) > 0) {

@@ -40,7 +40,8 @@ func contestants() []contestant {
 	return []contestant{
 		{"gausskit-defaults", prepareMonitor(0, 0), time.Second / 2, nil},
 		{"gausskit-advised", prepareMonitor(0, 0), time.Second / 2, ours},
-		{"gausskit-short-timeouts", prepareMonitor(100*time.Millisecond, 300*time.Millisecond), time.Second / 2, ours},
+		{"gausskit-short-timeouts", prepareMonitor(100*time.Millisecond, 300*time.Millisecond), time.Second / 2,
+			[]string{"CHANGE REPLICATION SOURCE TO SOURCE_HEARTBEAT_PERIOD=0.1, SOURCE_CONNECT_RETRY=1"}},
 		{"orchestrator-defaults", prepareOrchestrator(5, nil), 6 * time.Second, nil},
 		{"orchestrator-advised", prepareOrchestrator(5, nil), 6 * time.Second, theirs},
 		{"orchestrator-advised-poll-1s", prepareOrchestrator(1, nil), 2 * time.Second, theirs},
