@@ -80,7 +80,8 @@ func postgresClusterOddities() []oddity {
 			p.Await("SHOW wal_receiver_timeout", "50s")
 		})},
 		{name: "repmgr-leftovers", apply: doPostgres(leaveRepmgrObjects)},
-		{name: "failing-archive", apply: doPostgres(func(c *postgresCluster, p *pgtest.Server) {
+		// A server does not remove WAL that it has not archived.
+		{name: "failing-archive", excludes: []string{"removed-wal"}, apply: doPostgres(func(c *postgresCluster, p *pgtest.Server) {
 			c.restartWith(p, "archive_mode = on", "archive_command = 'false'")
 			c.insert("SELECT pg_switch_wal()")
 			p.Await("SELECT count(*) > 1 FROM pg_stat_replication WHERE state = 'streaming'", "t")
