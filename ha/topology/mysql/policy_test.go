@@ -125,3 +125,19 @@ func TestFenceOfCoPrimaryWhoseApplierWaits(t *testing.T) {
 		}
 	})
 }
+
+func TestFenceOfAFullServer(t *testing.T) {
+	eachLong(t, mysqltest.Options{}, func(b *bed) {
+		primary := b.Servers[0]
+		primary.Exec("SET GLOBAL max_connections=12")
+		for app := mysqltest.Open(b.t, primary.Direct, mysqltest.Application); ; {
+			session, err := app.Conn(b.ctx)
+			if err != nil {
+				break
+			}
+			b.t.Cleanup(func() { _ = session.Close() }) // the fence has disconnected it
+		}
+		must(b.t, newDriver(b.t, configFor(mysqltest.Operator)).Fence(b.ctx, b.member(0)))
+		primary.Await("SELECT @@read_only + 0", "1")
+	})
+}

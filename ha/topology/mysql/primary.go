@@ -157,7 +157,7 @@ func (o *operation) fence(ctx context.Context) error {
 	if err := o.setScheduler(ctx, "ON", "OFF"); err != nil {
 		return err
 	}
-	locker, err := o.driver.connect(ctx, o.address)
+	locker, err := o.secondSession(ctx)
 	if err != nil {
 		return err
 	}
@@ -202,6 +202,23 @@ func (o *operation) fence(ctx context.Context) error {
 		return err
 	}
 	return o.refresh(ctx)
+}
+
+// secondSession opens another session for a fence. A full server admits only one administrator, so the
+// client that has been idle for longest is then disconnected, as the fence would do anyway.
+func (o *operation) secondSession(ctx context.Context) (s *session, err error) {
+	err = poll(ctx, func() (bool, error) {
+		var refusal error
+		if s, refusal = o.driver.connect(ctx, o.address); code(refusal) != codeTooManyConnections {
+			return true, refusal
+		}
+		idle, err := o.query(ctx, "SELECT id, state FROM information_schema.processlist WHERE command = 'Sleep' ORDER BY time DESC LIMIT 1")
+		if err != nil || len(idle) == 0 {
+			return false, errors.Join(refusal, err)
+		}
+		return false, o.disconnect(ctx, idle, "")
+	})
+	return s, err
 }
 
 // clearWay unblocks the session that is setting read_only. Once that session is waiting for its
