@@ -309,7 +309,7 @@ func TestPrimaryWhoseEngineAlwaysFails(t *testing.T) {
 			l.Errorf("%d calls in two minutes", calls.Load())
 		}
 		if s := l.nodes[primary].Status(); s.Problem == "" {
-			l.Errorf("no problem is told: %+v", s)
+			l.Errorf("status = %+v, want a problem", s)
 		}
 	})
 }

@@ -275,7 +275,7 @@ func TestLossIsReported(t *testing.T) {
 	}
 	c = records(3, of("m2", at(0x4000)), of("m3", at(0x4000)), rule("m1", 1, "m2", "m3"))
 	if e := ha.Elect(c, ha.Settings{}, nil, time.Minute, ha.Request{}, "m2"); e.Chosen != "m2" || e.Behind != 0 {
-		t.Errorf("synchronous: what nobody acknowledged is no loss: %s behind, %s", e.Behind, wordOf(e))
+		t.Errorf("synchronous: %s behind, want m2 chosen and unacknowledged WAL not counted as lost: %s", e.Behind, wordOf(e))
 	}
 	forced := ha.Request{Kind: ha.RequestFailover, Force: true}
 	if e := ha.Elect(c, ha.Settings{}, nil, time.Minute, forced, "m2"); e.Behind != 0x1000 || !e.Forced {

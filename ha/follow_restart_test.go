@@ -39,7 +39,7 @@ func TestMainStandbyMayRestartToFollow(t *testing.T) {
 				return slices.ContainsFunc(d.Actions, func(a ha.Action) bool { return a.Kind == kind })
 			}
 			if !orders(0, ha.ActFollow) {
-				t.Fatal("the server is not told to follow")
+				t.Fatal("the decision has no ActFollow")
 			}
 			o.Address, o.Upstream = "s1:5432", ""
 			for _, o.Answers = range []bool{tt.answered, false} {

@@ -150,7 +150,7 @@ func TestEngineOfTheFirstRelease(t *testing.T) {
 		l.settled(2)
 		for name, e := range engines {
 			if n := e.told.Load(); n > 0 {
-				t.Errorf("%s was told of a field that it does not know, %d times", name, n)
+				t.Errorf("%s was passed a field that its release does not know, %d times", name, n)
 			}
 		}
 	})

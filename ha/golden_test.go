@@ -26,7 +26,7 @@ func goldenBlock(t *testing.T, path, marker, got string) {
 	t.Helper()
 	text, err := os.ReadFile(path)
 	if os.IsNotExist(err) {
-		t.Skipf("%s is not there", path)
+		t.Skipf("%s does not exist", path)
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -234,7 +234,7 @@ func TestEventsDescribeTransitions(t *testing.T) {
 		}
 		for _, m := range []ha.MemberID{"m1", "m2", "m3"} {
 			if m != old && last[m] != ha.StateStopped {
-				l.Errorf("%s: last told state is %v", m, last[m])
+				l.Errorf("%s: state in the last event = %v, want StateStopped", m, last[m])
 			}
 		}
 	})

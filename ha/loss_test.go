@@ -247,7 +247,7 @@ func TestLossCountsBytes(t *testing.T) {
 	t.Logf("%d configurations: %v", configs, count)
 	for _, kind := range []ha.LossKind{ha.LossSafe, ha.LossUpTo, ha.LossUnknown} {
 		if count[kind] == 0 {
-			t.Errorf("never %v: the test shows nothing about it", kind)
+			t.Errorf("no case has the result %v, so the test does not cover it", kind)
 		}
 	}
 }

@@ -69,7 +69,7 @@ func TestSettingFields(t *testing.T) {
 		}
 		top, _, _ := strings.Cut(name, ".")
 		if told := (Settings{}).differences(set); len(told) != 1 || !strings.HasPrefix(told[0], top) {
-			t.Errorf("%s: the change is told as %q", name, told)
+			t.Errorf("%s: differences = %q, want one that names the field", name, told)
 		}
 		p := Plan{Order: Order{Kind: OrderConfig, Settings: &set}}
 		if set.Validate() != nil {

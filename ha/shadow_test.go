@@ -165,7 +165,7 @@ func TestShadowTouchesNothing(t *testing.T) {
 			}
 		}
 		if promotions != 1 {
-			l.Errorf("%d promotions were told", promotions)
+			l.Errorf("%d promotions were reported, want 1", promotions)
 		}
 	})
 }

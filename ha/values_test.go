@@ -175,7 +175,7 @@ func TestSyncSet(t *testing.T) {
 	}
 	if !s.Equal(ha.SyncSet{K: 1, Members: []ha.MemberID{"m2", "m3"}}) || s.Equal(ha.SyncSet{K: 2, Members: s.Members}) ||
 		s.Equal(ha.SyncSet{K: 1}) {
-		t.Errorf("%v: Equal does not tell this set from others", s)
+		t.Errorf("%v: Equal does not distinguish this set from others", s)
 	}
 }
 

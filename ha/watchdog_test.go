@@ -172,7 +172,7 @@ func TestWatchdogStaysArmedUntilTheServerIsChecked(t *testing.T) {
 					t.Error(err)
 				}
 				if got := dogs["m1"].said(); got != "" {
-					t.Errorf("the device was told: %s", got)
+					t.Errorf("watchdog calls = %s, want none", got)
 				}
 			})
 		})

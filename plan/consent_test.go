@@ -53,9 +53,9 @@ func TestConsentShowsTheFacts(t *testing.T) {
 	}
 }
 
-// TestNoWayBack covers a step that can no longer be undone. The step must keep its state, and the
-// plan must remain resumable.
-func TestNoWayBack(t *testing.T) {
+// TestIrreversibleStepKeepsThePlanResumable covers a step that can no longer be undone. The step
+// must keep its state, and the plan must remain resumable.
+func TestIrreversibleStepKeepsThePlanResumable(t *testing.T) {
 	done, calls := false, 0
 	set := func(context.Context, func(plan.Advance)) error { done, calls = true, calls+1; return nil }
 	p := plan.Plan{Name: "over the edge", Steps: []plan.Step{

@@ -108,7 +108,7 @@ func TestFailureAmongConcurrentSteps(t *testing.T) {
 	})
 }
 
-func TestTogetherIsPartOfThePlan(t *testing.T) {
+func TestConcurrencyChangesTheFingerprint(t *testing.T) {
 	p := builds(2)
 	before := p.Fingerprint()
 	p.Steps[2].Together = false

@@ -152,7 +152,7 @@ func TestScriptNeedsTheSecretAndConfirmation(t *testing.T) {
 	}
 }
 
-func TestCheckFindsEverything(t *testing.T) {
+func TestCheckReportsAllProblems(t *testing.T) {
 	p := plan.Plan{Steps: []plan.Step{
 		{Name: "a", Host: "-oProxyCommand=x", Env: []string{"1=2"}, Do: []plan.Op{
 			plan.Dir{Path: "rel"}, plan.File{Path: "/f", Text: "no end"}, plan.Edit{Path: "/e"}, plan.Run{}, plan.Ask{Question: "late?"},

@@ -49,7 +49,7 @@ func TestLintReportsProblems(t *testing.T) {
 	var found []finding
 	got := l.run("lint", m3, "-o", "json")
 	if err := json.Unmarshal([]byte(got.out), &found); err != nil || len(found) == 0 || found[0].Severity != severityError {
-		t.Errorf("%v: %v", err, got)
+		t.Errorf("lint -o json = %v (decoding error %v), want an error as the first finding", got, err)
 	}
 }
 
@@ -91,7 +91,7 @@ func TestVolumeCommands(t *testing.T) {
 	run("copy", "+data/base", to).wants(t, exitError, "file already exists")
 	whole, err := os.ReadFile(filepath.Join(to, "1", "1247"))
 	if got := run("copy", "+data/base/1/1247", "-"); err != nil || len(whole) == 0 || got.out != string(whole) {
-		t.Errorf("%v: %q, %q", err, whole, got.out)
+		t.Errorf("copy to stdout = %q, want the content of the copied file, %q (read error %v)", got.out, whole, err)
 	}
 
 	// On a host, the DSS configuration gives the location of the groups.
@@ -100,6 +100,6 @@ func TestVolumeCommands(t *testing.T) {
 	l.env["DSS_HOME"] = home
 	l.run("volume", "list").wants(t, exitUsage, "want one of +data, +log")
 	if got := l.run("volume", "check", "log"); got.code == exitDone || !strings.Contains(got.errOut, "/dev/nothing") {
-		t.Error(got)
+		t.Errorf("volume check of a missing device = %v, want a failure that names /dev/nothing", got)
 	}
 }

@@ -10,8 +10,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestAtNight verifies that the commands show an on-call operator what is wrong and what to do.
-func TestAtNight(t *testing.T) {
+// TestCommandsExplainAnIncident verifies that the commands show an on-call operator what is wrong
+// and what to do.
+func TestCommandsExplainAnIncident(t *testing.T) {
 	l := newLab(t, "m1", "m2", "m3")
 	first := l.status().Primary
 	l.run("pause", "--reason", "new switch", "-y").wants(t, exitDone)

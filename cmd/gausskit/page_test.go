@@ -200,9 +200,9 @@ func TestStatusShowsLagBehindSource(t *testing.T) {
 	}
 }
 
-// TestScreens compares the output with golden files, at 80 columns and with untrusted names and
-// texts.
-func TestScreens(t *testing.T) {
+// TestOutputMatchesGoldenFiles compares the output with golden files, at 80 columns and with
+// untrusted names and texts.
+func TestOutputMatchesGoldenFiles(t *testing.T) {
 	wild := night()
 	wild["pause"] = ha.Pause{Reason: "look \x1b[2J here\nsecond line", By: "bo\rb", Wall: time.Date(2026, 12, 24, 3, 0, 0, 0, time.UTC).UnixNano()}
 	problem := wild["members/m2"].(ha.MemberStatus)

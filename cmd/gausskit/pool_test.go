@@ -49,7 +49,7 @@ func TestLintOfSharedStorage(t *testing.T) {
 		path := filepath.Join(root, file)
 		text, err := os.ReadFile(path)
 		if err != nil || !strings.Contains(string(text), old) {
-			t.Fatalf("%v: %s", err, text)
+			t.Fatalf("cannot find %q in %s (read error %v): %s", old, path, err, text)
 		}
 		write(t, path, strings.Replace(string(text), old, now, 1))
 	}
@@ -60,12 +60,13 @@ func TestLintOfSharedStorage(t *testing.T) {
 	got.wants(t, exitFound, "INST_ID: is 0, but ss_instance_id is 1: the wrong host would be fenced",
 		`"+date" is not a group in `, "DMS listens on 12020, as does the database of dn0")
 	if n := strings.Count(got.out, "nosuch: "); n != 1 {
-		t.Errorf("one mistake is told %d times:\n%s", n, got.out)
+		t.Errorf("one mistake is reported %d times, want once:\n%s", n, got.out)
 	}
 }
 
-// TestCopiesOfTwoHosts checks files that were copied from two machines that use the same paths.
-func TestCopiesOfTwoHosts(t *testing.T) {
+// TestLintOfFilesCopiedFromTwoHosts checks files that were copied from two machines that use the
+// same paths.
+func TestLintOfFilesCopiedFromTwoHosts(t *testing.T) {
 	l := newLab(t)
 	_, dirs := pool(t)
 	root := t.TempDir()

@@ -36,8 +36,8 @@ func (a answer) wants(t *testing.T, code exitCode, texts ...string) {
 	}
 }
 
-// TestNothingHappensUnconfirmed verifies that an operation runs only after its plan is confirmed.
-func TestNothingHappensUnconfirmed(t *testing.T) {
+// TestOperationsRequireConfirmation verifies that an operation runs only after its plan is confirmed.
+func TestOperationsRequireConfirmation(t *testing.T) {
 	l := newLab(t, "m1", "m2", "m3")
 	first := l.status().Primary
 	l.run("switchover", "--dry-run").wants(t, exitDone, "switchover of orders from "+string(first), "\n  1. ")
@@ -54,7 +54,7 @@ func TestNothingHappensUnconfirmed(t *testing.T) {
 	var answer ha.Answer
 	got := l.run("switchover", string(first), "--yes", "-o", "json", "--reason", "back again")
 	if err := json.Unmarshal([]byte(got.out), &answer); err != nil || answer.Code != ha.AnswerDone || answer.Primary != first {
-		t.Errorf("%v: %v", err, got)
+		t.Errorf("switchover -o json = %v (decoding error %v), want AnswerDone with primary %s", got, err, first)
 	}
 	l.run("history").wants(t, exitDone, "switchover (anna: back again)")
 }
@@ -90,7 +90,7 @@ func TestRefusalsHaveTheirCode(t *testing.T) {
 		var answer ha.Answer
 		got := l.run(append(strings.Fields(args), "--yes", "-o", "json")...)
 		if err := json.Unmarshal([]byte(got.out), &answer); err != nil || answer.Code != ha.AnswerRefused || answer.Why != plan.Refused {
-			t.Errorf("%s: %v: %v", args, err, got)
+			t.Errorf("%s -o json = %v (decoding error %v), want AnswerRefused with %q", args, got, err, plan.Refused)
 		}
 	}
 	l.run("switchover", "orders").wants(t, exitRefused, "gausskit list to see the members")
@@ -101,7 +101,7 @@ func TestPauseHasAReason(t *testing.T) {
 	l.answer("new \x1b[31mkernel\ny\n", "pause", "--until", "2h").wants(t, exitDone, "Reason: ", "done")
 	l.run("status").wants(t, exitDone, `by anna since`, `new \x1b[31mkernel`)
 	if s := l.status(); s.Pause == nil || s.Pause.Until == 0 {
-		t.Errorf("%+v", s.Pause)
+		t.Errorf("pause = %+v, want one that expires", s.Pause)
 	}
 	l.run("switchover", "--at", "2h", "-y").wants(t, exitDone, "to cancel it, run gausskit cancel")
 	l.run("cancel", "-y").wants(t, exitDone)
@@ -121,7 +121,7 @@ func TestDowntimeBeginsAndEnds(t *testing.T) {
 	l.run("downtime", standby, "--end", "--until", "1h").wants(t, exitUsage)
 	l.run("downtime", standby, "--end", "-y").wants(t, exitDone, "done")
 	if s := l.eventually(func(*ha.ClusterStatus) bool { return true }); len(s.Alarms()) > 0 {
-		t.Error(s.Alarms())
+		t.Errorf("alarms after the downtime = %q, want none", s.Alarms())
 	}
 }
 
@@ -165,7 +165,7 @@ func TestSettingsAreEdited(t *testing.T) {
 	}
 	l.run("edit-config", "--file", file, "-y").wants(t, exitDone, "TTL: 5s -> 7s")
 	if s := l.status().Settings; !s.Durability.Spread || s.TTL.String() != "7s" {
-		t.Errorf("%+v", s)
+		t.Errorf("settings after edit-config = %+v, want Spread and a TTL of 7s", s)
 	}
 }
 
@@ -197,11 +197,11 @@ func TestEditorLosesNoChange(t *testing.T) {
 		t.Fatal(err)
 	}
 	if plan, err := e.plan(t.Context()); codeOf(err) != exitRefused || !strings.Contains(err.Error(), "the settings were modified while you were editing") {
-		t.Errorf("%+v, %v", plan, err)
+		t.Errorf("plan after a concurrent change = %+v, %v; want a refusal because the settings were modified", plan, err)
 	}
 }
 
-func TestForgetWantsTheName(t *testing.T) {
+func TestForgetRequiresTheClusterName(t *testing.T) {
 	l := newLab(t, "m1")
 	if err := l.nodes["m1"].Close(t.Context()); err != nil {
 		t.Fatal(err)

@@ -198,7 +198,7 @@ func TestSDRWithAnUnreachableStore(t *testing.T) {
 		t.Errorf("query without the own store: %v", a)
 	}
 	if a := l.sdr("", "query"); a.code != exitStore {
-		t.Errorf("nobody tells of the other site: %v", a)
+		t.Errorf("query with no way to find the other site = %v, want exitStore", a)
 	}
 	l.env["GAUSSKIT_ETCD"], l.env["GAUSSKIT_CLUSTER"] = southStore, "south"
 	if a := l.sdr("", "failover --yes --partner north --partner-etcd "+northStore); a.code != exitRefused || !strings.Contains(a.errOut, "if the site is lost, request a failover without it") {
@@ -239,7 +239,7 @@ func TestSDRWithAProgramForEachSite(t *testing.T) {
 	}
 	var token heard
 	if code := at("south", southStore, strings.NewReader(""), &token, "token"); code != exitDone {
-		t.Fatal(token.String())
+		t.Fatalf("sdr token exited with %d, want success: %s", code, token.String())
 	}
 	answers, typed := io.Pipe()
 	var north, south heard

@@ -73,7 +73,7 @@ func TestToolSites(t *testing.T) {
 		}
 	}
 	if a := l.tools(exec, "switchover", "-m", "disaster_standby", "--yes", "-X", north, "--partner-xml", south); a.code != exitRefused || !strings.Contains(a.errOut, "plan: switchover from north to south") {
-		t.Errorf("switchover of what is away: %v", a)
+		t.Errorf("switchover of unreachable sites = %v, want exitRefused with the plan's error", a)
 	}
 }
 
@@ -92,7 +92,7 @@ func TestSitesWithTheSameNames(t *testing.T) {
 	exec := new(away)
 	a := l.tools(exec, "switchover", "-m", "disaster_standby", "--yes", "-X", north, "--partner-xml", south)
 	if told := strings.Join(exec.told, "\n"); !strings.Contains(a.errOut, "from north-192.168.0.1 to north-192.168.1.1") || !strings.Contains(told, "192.168.1.2 ") {
-		t.Errorf("%v\n%s", a, told)
+		t.Errorf("switchover = %v, want sites that are named by their addresses, and a command for 192.168.1.2 among:\n%s", a, told)
 	}
 	if a := l.tools(exec, "query", "-X", north, "--partner-xml", north); a.code != exitUsage || !strings.Contains(a.errOut, "both XML files list the host 192.168.0.1") {
 		t.Errorf("one file for both sites: %v", a)
@@ -131,7 +131,7 @@ result:
 {'ddr_cluster_stat': 'normal', 'ddr_failover_stat': '', 'ddr_switchover_stat': ''}
 `
 	if !strings.HasPrefix(a.out, strings.Repeat("-", 80)+"\nSS DUAL-CLUSTER [stream] disaster recovery query ") || rest != want {
-		t.Errorf("%v", a)
+		t.Errorf("query = %v, want the header of gs_ddr and then\n%s", a, want)
 	}
 	if told := strings.Join(exec.told, "\n"); !strings.Contains(told, " DSS_HOME=/opt/omm/dss") {
 		t.Errorf("no DSS_HOME in\n%s", told)
@@ -140,7 +140,7 @@ result:
 		t.Errorf("as JSON: %v", a)
 	}
 	if a := l.tools(exec, append([]string{"switchover", "-m", "primary"}, both...)...); a.code == exitDone || !strings.Contains(a.errOut, "give --disaster_type") {
-		t.Errorf("nobody knows which type: %v", a)
+		t.Errorf("switchover without a type = %v, want a failure that asks for --disaster_type", a)
 	}
 	a = l.tools(exec, append([]string{"switchover", "-m", "disaster_standby", "--yes", "--disaster_type", "dorado"}, both...)...)
 	if !strings.Contains(a.errOut, "swap the primary and secondary resources of the WAL replication pair") || !strings.Contains(a.errOut, "gs_ctl failover") {

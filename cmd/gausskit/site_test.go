@@ -49,7 +49,7 @@ func (l *lab) follows() {
 			return
 		}
 	}
-	l.t.Fatalf("%s follows nobody:\n%v", l.env["GAUSSKIT_CLUSTER"], l.run("status"))
+	l.t.Fatalf("%s does not follow another cluster:\n%v", l.env["GAUSSKIT_CLUSTER"], l.run("status"))
 }
 
 // TestSitesSwapRoles follows docs/operate/second-site.md using only the command, for a planned switchover

@@ -88,12 +88,12 @@ func TestWatchMarksStaleData(t *testing.T) {
 		}
 	}
 	if shown := strings.Join(p.screenLines(&view, 100, 30), "\n"); !strings.Contains(shown, "so this view may be outdated: no leader") || !strings.Contains(shown, "primary m1") {
-		t.Error(shown)
+		t.Errorf("screen without the store lacks the warning or the last known primary:\n%s", shown)
 	}
 	if n := len(view.events); n != 2 { // one event for the alarm and one for the store
 		t.Errorf("%d events: %v", n, view.events)
 	}
 	if err := p.learn(&view, ha.KeysOf("orders"), dcs.Update{Snapshot: records}); err != nil || view.problem != nil {
-		t.Errorf("%v, %v", err, view.problem)
+		t.Errorf("learn after the store returned = %v with problem %v, want neither", err, view.problem)
 	}
 }

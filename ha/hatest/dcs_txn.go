@@ -107,7 +107,7 @@ func checkLoadSorted(t storeTest) {
 	}
 	for _, e := range s.Entries {
 		if string(e.Value) != "value of "+e.Key {
-			t.Errorf("%q = %q", e.Key, e.Value)
+			t.Errorf("value of %q = %q, want %q", e.Key, e.Value, "value of "+e.Key)
 		}
 	}
 }

@@ -128,7 +128,7 @@ func (l *lab) member(i int) EngineMember { return l.cluster.Member(i) }
 func (l *lab) must(what string, err error) {
 	l.Helper()
 	if err != nil {
-		l.Fatalf("%s: %v", what, err)
+		l.Fatalf("%s failed: %v", what, err)
 	}
 }
 

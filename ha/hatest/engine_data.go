@@ -92,7 +92,7 @@ func unservedIsReplaced(l *lab) {
 	unserved := func(when string) {
 		l.Helper()
 		if o := l.observe(born); !o.Unserved {
-			l.Errorf("%s: %+v", when, o)
+			l.Errorf("%s: Observe = %+v, want Unserved", when, o)
 		}
 	}
 	unserved("initialised")

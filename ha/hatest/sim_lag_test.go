@@ -44,7 +44,7 @@ func TestStandbyThatLags(t *testing.T) {
 			c.Crash(other)
 			c.Run(time.Minute)
 			if !counts() {
-				t.Errorf("seed %d: nobody is left but %s, and it does not count: %+v", seed, slow, c.Records().Rules)
+				t.Errorf("seed %d: %s is the only standby left, but the rules do not count it: %+v", seed, slow, c.Records().Rules)
 			}
 		case 2: // the lagging standby dies together with the primary
 			c.Crash(slow)

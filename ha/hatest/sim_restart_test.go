@@ -138,7 +138,7 @@ func TestVetoLeavesStandbysAlone(t *testing.T) {
 	o.Tags = map[ha.MemberID]ha.Tags{"m1": {Priority: 1}}
 	c, primary := restarted(t, o, "run 3s")
 	if primary != "m1" {
-		t.Skip("another member was quicker")
+		t.Skip("a member other than m1 became the first primary")
 	}
 	term, told := c.Term(), len(c.Trace())
 	c.Crash(primary)
@@ -175,7 +175,7 @@ func TestOneMemberTakesWrites(t *testing.T) {
 			t.Errorf("%s has noticed, so this shows nothing", primary)
 		}
 		if s := ha.StatusOf("sim", c.Records()); s.Primary == primary || !s.Writable {
-			t.Errorf("nobody has taken over: %+v", s.Alarms())
+			t.Errorf("no other member has become a writable primary: %+v", s.Alarms())
 		}
 	}
 }

@@ -37,7 +37,7 @@ func TestLostHostIsReplacedSoon(t *testing.T) {
 				break
 			}
 			if c.Broken() != nil || c.Now() > began+time.Minute {
-				t.Fatalf("seed %d: nobody takes over: %v", seed, c.Broken())
+				t.Fatalf("seed %d: no other instance took over (broken rule: %v)", seed, c.Broken())
 			}
 		}
 		if slices.ContainsFunc(c.Trace(), func(line string) bool { return strings.Contains(line, "kick: failed") }) {

@@ -46,7 +46,7 @@ func TestClusterWithoutAlarmsFailsOver(t *testing.T) {
 			c.Run(100 * time.Millisecond)
 		}
 		if next := c.Primary(); next == "" || c.Broken() != nil {
-			t.Errorf("seed %d: there was no alarm, and nobody has taken over from %s: %v", seed, old, c.Broken())
+			t.Errorf("seed %d: there was no alarm, but no member took over from %s: %v", seed, old, c.Broken())
 			for _, m := range c.Records().Members {
 				t.Logf("%s: %+v", m.Name, m.Status)
 			}

@@ -201,7 +201,7 @@ func TestCustomHookAndPolicy(t *testing.T) {
 		return ctx.Err()
 	}}, &asked)
 	if want := (ha.HookInfo{Phase: ha.HookSwitchover, Cluster: "sim", Member: "m3", Term: 1, To: "m1"}); len(told) != 3 || told[1] != want {
-		t.Errorf("hook was told %+v, want %+v second", told, want)
+		t.Errorf("hook calls = %+v, want three, with %+v second", told, want)
 	}
 }
 

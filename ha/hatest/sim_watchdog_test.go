@@ -172,7 +172,7 @@ func TestWatchdogThatMayBeArmed(t *testing.T) {
 				}
 				for _, m := range c.Records().Members {
 					if m.Status.Problem != "" {
-						t.Errorf("%+v, %v, seed %d: %s still tells of it: %s", durability, how, seed, m.Name, m.Status.Problem)
+						t.Errorf("%+v, %v, seed %d: %s still reports the problem %s", durability, how, seed, m.Name, m.Status.Problem)
 					}
 				}
 			}

@@ -48,7 +48,7 @@ func TestNewPrimaryTakesWritesSoon(t *testing.T) {
 		}
 		for c.Primary() == primary || until[c.Primary()] == 0 {
 			if c.Run(10 * time.Millisecond); c.Now()-began > most {
-				t.Fatalf("seed %d: nobody is the one for writes %v after the crash", seed, most)
+				t.Fatalf("seed %d: no member is marked as accepting writes %v after the crash", seed, most)
 			}
 		}
 		if err := c.Broken(); err != nil {
@@ -92,7 +92,7 @@ func TestWritesStayWithoutStoreAndStandby(t *testing.T) {
 			}
 		}
 		if looks == 0 {
-			t.Errorf("seed %d: nobody has looked, so this shows nothing", seed)
+			t.Errorf("seed %d: no member queried another server, so the test proves nothing", seed)
 		}
 		if err := c.Broken(); err != nil {
 			t.Errorf("seed %d broke a rule: %v", seed, err)

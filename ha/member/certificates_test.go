@@ -24,7 +24,7 @@ func certificateWarning(m *member.Member) string {
 // TestExpiringCertificateFiles verifies that the alarm names each file, including one with a byte
 // order mark and CRLF, and that a shorter warning period clears the alarm.
 func TestExpiringCertificateFiles(t *testing.T) {
-	longtest.Skip(t, "certificates are checked once a second at most")
+	longtest.Skip(t, "waits for the certificate check, which runs at most once per second")
 	cfg, dir := newConfig(t), t.TempDir()
 	cfg.HTTP.Cert, cfg.HTTP.Key = certify(t, dir, "http") // valid for an hour
 	cfg.Store.Endpoints[0] = "https://" + cfg.Store.Endpoints[0]
@@ -52,7 +52,7 @@ func TestExpiringCertificateFiles(t *testing.T) {
 // TestExpiringServerCertificate covers the server's default certificate file, which the member's
 // configuration does not name.
 func TestExpiringServerCertificate(t *testing.T) {
-	longtest.Skip(t, "it creates a database")
+	longtest.Skip(t, "creates a database")
 	cfg := newConfig(t)
 	cfg.Server.Parameters["ssl"] = "on"
 	e, err := member.NewEngine(&cfg, nil)

@@ -15,7 +15,7 @@ import (
 
 // TestDiskAlarm uses thresholds that any disk is below, and that none is.
 func TestDiskAlarm(t *testing.T) {
-	longtest.Skip(t, "it waits for the next measurement")
+	longtest.Skip(t, "waits for the next measurement")
 	cfg := newConfig(t)
 	cfg.HTTP.OpenRead = true
 	cfg.Disk = member.Disk{Warning: "1000000000GiB", Critical: "off"}

@@ -44,7 +44,7 @@ func TestHandBackOrder(t *testing.T) {
 		}
 		p := c.planHandBack(cluster, dcs.Snapshot{Entries: []dcs.Entry{{Key: c.handBackKey(standby), Value: []byte(tt.confirmed)}}}, false)
 		if !strings.Contains(p.Refused, tt.refusal) || (p.Refused == "") != (tt.refusal == "") || p.last != (tt.confirmed == "run") {
-			t.Errorf("%s: %+v", name, p)
+			t.Errorf("%s: plan = %+v, want refusal %q and last %v", name, p, tt.refusal, tt.confirmed == "run")
 		}
 		if p.last && !slices.Equal(p.slots, []string{"db_2_x"}) {
 			t.Errorf("%s: slots %q", name, p.slots)

@@ -129,7 +129,7 @@ func fifo(t *testing.T) string {
 }
 
 func TestSilentPipesTimeOut(t *testing.T) {
-	longtest.Skip(t, "it waits for the timeout")
+	longtest.Skip(t, "waits for the timeout")
 	idle, held := fifo(t), fifo(t)
 	if _, err := member.NewLogger(member.Log{File: idle}); err == nil {
 		t.Error("a log without a reader was opened")
@@ -174,6 +174,6 @@ func TestCrashIsNotAConfigurationError(t *testing.T) {
 	cmd.Env = append(os.Environ(), "GAUSSKIT_TEST_CRASH=1")
 	out, _ := cmd.CombinedOutput() // the exit status is checked below
 	if status := cmd.ProcessState.Sys().(syscall.WaitStatus); status.Signal() != syscall.SIGABRT || !strings.Contains(string(out), "panic: ") {
-		t.Errorf("%v:\n%.500s", cmd.ProcessState, out)
+		t.Errorf("the crashing process ended with %v, want SIGABRT and a panic message:\n%.500s", cmd.ProcessState, out)
 	}
 }

@@ -102,7 +102,7 @@ func TestEncodingsAndLineEndings(t *testing.T) {
 	} {
 		got, err := member.Parse("a", []byte(form))
 		if err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Parse: %v", name, err)
 			continue
 		}
 		if a, b := shown(t, got), shown(t, want); a != b {
@@ -192,11 +192,11 @@ name: m3
 	for i := range max(len(got), len(want)) {
 		switch {
 		case i >= len(got):
-			t.Errorf("not told: %s", want[i])
+			t.Errorf("missing problem: %s", want[i])
 		case i >= len(want):
-			t.Errorf("told as well: %s", got[i])
+			t.Errorf("unexpected problem: %s", got[i])
 		case !strings.HasPrefix(got[i], "m1.yaml:"+want[i]):
-			t.Errorf("told\n%s\nwant\nm1.yaml:%s", got[i], want[i])
+			t.Errorf("got problem\n%s\nwant\nm1.yaml:%s", got[i], want[i])
 		}
 	}
 }
@@ -237,9 +237,9 @@ func bomb() string {
 	return b.String()
 }
 
-// TestOpenGauss parses the file of an openGauss member, and rejects keys that apply only to
-// PostgreSQL.
-func TestOpenGauss(t *testing.T) {
+// TestParseOfAnOpenGaussMember parses the file of an openGauss member, and rejects keys that apply
+// only to PostgreSQL.
+func TestParseOfAnOpenGaussMember(t *testing.T) {
 	const text = `
 cluster: orders
 name: m1
@@ -257,7 +257,7 @@ server:
 `
 	c, err := member.Parse("m", []byte(text))
 	if err != nil || c.Engine != member.OpenGauss || len(c.Replication.Peers) != 2 {
-		t.Errorf("%v: %+v", err, c)
+		t.Errorf("Parse = %+v, %v; want an openGauss member with 2 peers", c, err)
 	}
 	for wrong, want := range map[string]string{
 		"setup: {program: {run: [/bin/true]}}\n":             "setup.program: has no effect with openGauss",
@@ -274,8 +274,8 @@ server:
 	}
 }
 
-// TestAliases verifies that YAML aliases can share values between sections.
-func TestAliases(t *testing.T) {
+// TestYAMLAliasesShareValues verifies that YAML aliases can share values between sections.
+func TestYAMLAliasesShareValues(t *testing.T) {
 	c, err := member.Parse("m", []byte(`
 cluster: orders
 name: m1

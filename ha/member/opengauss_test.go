@@ -101,7 +101,7 @@ func TestSharedStorageFile(t *testing.T) {
 			err = joined(c.Warnings())
 		}
 		if (err == nil) != (tt.want == "") || (err != nil && !strings.Contains(err.Error(), tt.want)) {
-			t.Errorf("%+v: %v", tt, err)
+			t.Errorf("case %+v: errors and warnings = %v, want %q", tt, err, tt.want)
 		}
 	}
 }
@@ -124,7 +124,7 @@ func TestCheckOfOpenGauss(t *testing.T) {
 		{empty, "Gauss_123", "setup: {databases: [{name: shop, compatibility: mysql}]}", `"mysql": want A, B, C, D, PG`},
 	} {
 		if _, got, _ := checkGauss(t, tt.dir, tt.password, tt.more); !strings.Contains(got, tt.want) || (got == "") != (tt.want == "") {
-			t.Errorf("%+v: %s", tt, got)
+			t.Errorf("case %+v: problems = %q, want %q", tt, got, tt.want)
 		}
 	}
 	c, refusal, _ := checkGauss(t, empty, "Gauss_123", "setup: {databases: [{name: shop, compatibility: pg}]}")
@@ -141,7 +141,7 @@ func TestFenceProgram(t *testing.T) {
 	fencer := NodeConfig(c, nil, nil, nil).Fencer
 	for target, fenced := range map[ha.MemberID]bool{"m2": true, "m3": false} {
 		if err := fencer.Fence(t.Context(), ha.FenceInfo{Member: "m1", Old: target}); (err == nil) != fenced {
-			t.Errorf("%s: %v", target, err)
+			t.Errorf("Fence of %s = %v, want success: %v", target, err, fenced)
 		}
 	}
 }

@@ -102,8 +102,9 @@ const (
 	runPage  = "../../docs/deploy/run-a-member.md"
 )
 
-// TestPage verifies that the table of keys, the complete file and the unit file in the manual match the code.
-func TestPage(t *testing.T) {
+// TestManualMatchesTheMemberFile verifies that the table of keys, the complete file and the unit
+// file in the manual match the code.
+func TestManualMatchesTheMemberFile(t *testing.T) {
 	comments := map[string]string{}
 	for _, pattern := range []string{"config.go", "disk.go", "backup.go", "backup_verify.go", "../record.go", "../follow_source.go"} {
 		readComments(t, pattern, comments)
@@ -155,7 +156,7 @@ func TestExamplesOnPage(t *testing.T) {
 		_, err := member.Parse("page", []byte(example[1]))
 		for line := range strings.Lines(fmt.Sprint(err)) {
 			if err != nil && !strings.HasSuffix(strings.TrimSpace(line), ": missing") {
-				t.Errorf("%s\n%s", line, example[1])
+				t.Errorf("Parse reports %q, want only missing keys in the example\n%s", line, example[1])
 			}
 		}
 	}
@@ -180,7 +181,7 @@ func block(t *testing.T, page, name, want string) {
 			t.Fatal(err)
 		}
 	default:
-		t.Errorf("%s: the block %s differs; go test ./ha/member -run TestPage -update rewrites it", page, name)
+		t.Errorf("%s: the block %s differs; go test ./ha/member -run TestManualMatchesTheMemberFile -update rewrites it", page, name)
 	}
 }
 
@@ -223,7 +224,7 @@ func TestCompleteExample(t *testing.T) {
 		t.Fatal(err)
 	}
 	if w := c.Warnings(); len(w) > 0 {
-		t.Error(w)
+		t.Errorf("Warnings() of the complete example = %v, want none", w)
 	}
 	text, err := os.ReadFile("testdata/complete.yaml")
 	if err != nil {

@@ -41,7 +41,7 @@ func eventually(t testing.TB, what string, done func() bool) {
 	t.Helper()
 	for until := time.Now().Add(limit); !done(); <-time.After(20 * time.Millisecond) {
 		if time.Now().After(until) {
-			t.Fatalf("never: %s", what)
+			t.Fatalf("timed out waiting for: %s", what)
 		}
 	}
 }
@@ -313,7 +313,7 @@ func TestHooksVeto(t *testing.T) {
 				t.Errorf("got %v, want %q", err, tt.want)
 			}
 			if err := ask(t.Context(), ha.HookInfo{Phase: ha.HookPromote}); err != nil {
-				t.Errorf("nobody was to be asked: %v", err)
+				t.Errorf("promotion without a hook = %v, want no veto", err)
 			}
 		})
 	}

@@ -101,7 +101,7 @@ func TestAccessChangesUnderWrites(t *testing.T) {
 	must(t, err)
 	for _, bad := range []string{"host all all 127.0.0.1/32 scram", "host all all 300.0.0.1/32 trust", "hots all all all trust"} {
 		if err := m.engine.SetAccess(ctx, []string{bad}); err == nil || !strings.Contains(err.Error(), strings.Fields(bad)[0]) && !strings.Contains(err.Error(), "pg_hba.conf: line") {
-			t.Errorf("%s: %v", bad, err)
+			t.Errorf("SetAccess(%q) = %v, want an error that names the rule or its line", bad, err)
 		}
 	}
 	after, err := os.ReadFile(filepath.Join(m.cfg.DataDir, "pg_hba.conf"))
@@ -147,7 +147,7 @@ func (m *member) byInitdb(ctx context.Context, t testing.TB, sql string) {
 		cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 		cmd.Stdin = strings.NewReader(input)
 		if out, err := cmd.CombinedOutput(); err != nil || strings.Contains(string(out), "ERROR:") {
-			t.Fatalf("%s: %v: %s", program, err, out)
+			t.Fatalf("%s failed: %v: %s", program, err, out)
 		}
 	}
 	run("", "initdb", "-D", m.cfg.DataDir, "-U", "postgres", "-A", "trust", "-k", "--wal-segsize=1")

@@ -128,7 +128,7 @@ func TestRejoinOfAHungStandby(t *testing.T) {
 	short, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	if err := standby.engine.Rejoin(short, ha.RejoinSpec{Upstream: primary.Upstream(), NoCopy: true}); err != nil {
-		t.Fatal(err, syscall.Kill(pid, syscall.SIGCONT))
+		t.Fatalf("Rejoin of a hung standby: %v (resuming the process: %v)", err, syscall.Kill(pid, syscall.SIGCONT))
 	}
 	standby.streams(ctx, t)
 }

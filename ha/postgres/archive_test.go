@@ -218,7 +218,7 @@ func TestWALIsArchivedThroughALibrary(t *testing.T) {
 	bin, err := postgres.FindBinaries(t.Context())
 	must(t, err)
 	if _, err := os.Stat(filepath.Join(bin.Dir, "..", "lib", "basic_archive.so")); err != nil {
-		t.Skipf("no library that archives: %v", err)
+		t.Skipf("needs an archive library: %v", err)
 	}
 	for _, late := range []bool{false, true} {
 		t.Run(fmt.Sprintf("late %v", late), func(t *testing.T) {
@@ -271,7 +271,7 @@ func TestOldSegmentsAreMovedToTheBacklog(t *testing.T) {
 		must(t, os.WriteFile(filepath.Join(wal, name), []byte(name), 0o600))
 		must(t, m.engine.PutAside(name, "0000000000000005"))
 		if _, err := os.Stat(filepath.Join(wal, name)); (err == nil) != stays {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("Stat of %s = %v, want the file to stay: %v", name, err, stays)
 		}
 		if text, err := os.ReadFile(filepath.Join(m.cfg.DataDir+".run", "unarchived", name)); err != nil || string(text) != name {
 			t.Errorf("%s put aside: %q, %v", name, text, err)

@@ -25,7 +25,7 @@ func TestFailedStartReportsTheCause(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name == "json" && release() < 15 {
-				t.Skip("jsonlog came with PostgreSQL 15")
+				t.Skip("jsonlog needs PostgreSQL 15 or later")
 			}
 			ctx := testContext(t)
 			m := newCopy(t, tempDir(t), "m1")
@@ -99,7 +99,7 @@ func TestDamagedControlFile(t *testing.T) {
 func TestUnreachableUpstream(t *testing.T) {
 	needPostgres(t)
 	if os.Getuid() != 0 {
-		t.Skip("only root can run the server as somebody else")
+		t.Skip("needs root to run the server as another user")
 	}
 	closed := t.TempDir()
 	must(t, os.Chmod(closed, 0o700))
@@ -115,12 +115,12 @@ func TestKernelFrom(t *testing.T) {
 		"5.8.0\n": true, "5.10.0-8-amd64": true, "6.1": true, "5.7.19": false, "4.18.0-553.el8.x86_64": false, "5.4.0-1-generic": false, "": false, "x.y": false,
 	} {
 		if got := postgres.KernelFrom(release, 5, 8); got != want {
-			t.Errorf("%q: %v", release, got)
+			t.Errorf("KernelFrom(%q, 5, 8) = %v, want %v", release, got, want)
 		}
 	}
 }
 
-func TestUnsoundReleases(t *testing.T) {
+func TestReleasesWithKnownBugs(t *testing.T) {
 	for version, want := range map[string]string{
 		"15.18 (Debian 15.18-0+deb12u1)": "", "15.13": "", "18.0": "", "17beta1": "", "nonsense": "",
 		"15.12": "install 15.13", "13.20 (Ubuntu)": "install 13.21", "16.8": "install 16.9", "17.4": "install 17.5", "12.22": "PostgreSQL 12 may",

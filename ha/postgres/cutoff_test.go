@@ -146,7 +146,7 @@ func TestOneMemberAcceptsWrites(t *testing.T) {
 	both := 0
 	for began := time.Now(); heir == nil || time.Since(began) < 10*time.Second; {
 		if ctx.Err() != nil {
-			t.Fatal("nobody has taken over")
+			t.Fatal("timed out waiting for another member to take over")
 		}
 		for id, h := range hosts {
 			if h == old {
@@ -290,7 +290,7 @@ func TestVetoLeavesStandbysAlone(t *testing.T) {
 				t.Fatalf("the server of %s was process %d, and is %d, %v", id, pid, now, err)
 			}
 			if o := hosts[id].observe(ctx, t); !o.Answers || o.Writable {
-				t.Fatalf("%s: %+v", id, o)
+				t.Fatalf("server of %s = %+v, want a standby that responds", id, o)
 			}
 		}
 	}

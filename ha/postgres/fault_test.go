@@ -71,7 +71,7 @@ func eventually(ctx context.Context, t testing.TB, ok func() bool) {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			t.Fatal("not in time")
+			t.Fatal("timed out waiting for the condition")
 		}
 	}
 }
@@ -232,7 +232,7 @@ func TestManuallyPromotedStandbyAcknowledgesNothing(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	ctx, _, standby := newPair(t)
 	if got := standby.ask(ctx, t, "SELECT pg_promote()::text"); got != "true" {
-		t.Fatal(got)
+		t.Fatalf("pg_promote() = %s, want true", got)
 	}
 	short, cancel := context.WithTimeout(ctx, 200*time.Millisecond)
 	defer cancel()

@@ -34,7 +34,7 @@ func TestFirstCopyFromABackup(t *testing.T) {
 	save := exec.Command(filepath.Join(bin.Dir, "pg_basebackup"), "-h", host, "-p", port, "-U", "gausskit", "-D", backup, "-X", "none", "-c", "fast", "--no-password")
 	save.Env = append(os.Environ(), "PGPASSWORD="+string(first.cfg.Replication.Password))
 	if out, err := save.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+		t.Fatalf("cannot take the backup: %v: %s", err, out)
 	}
 	must(t, first.Write(ctx, "after the backup"))
 	restoreTo := func(to string) error {

@@ -21,7 +21,7 @@ func FuzzConninfo(f *testing.F) {
 		for k, v := range params {
 			p, err := postgres.ParseConninfo(postgres.FormatConninfo(append(list, postgres.ParamOf(k, v))))
 			if err != nil || len(p) != 1 || p[k] != v {
-				t.Errorf("%q=%q: %q, %v", k, v, p, err)
+				t.Errorf("%q=%q reads back as %q, %v", k, v, p, err)
 			}
 		}
 	})

@@ -210,7 +210,7 @@ func TestMembersCannotFollowThemselves(t *testing.T) {
 		"rejoin": m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: m.Upstream()}),
 	} {
 		if err == nil || !strings.Contains(err.Error(), "this member itself") {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s = %v, want an error that the upstream is this member itself", name, err)
 		}
 	}
 	for _, address := range []string{"", "host", "host:0", "host:x", ":5432"} {
@@ -266,7 +266,7 @@ func TestServerRunsAsTheConfiguredUser(t *testing.T) {
 	}
 	cfg.OSUser = "no such user"
 	if _, err := postgres.New(cfg); err == nil || !strings.Contains(err.Error(), "no such user") {
-		t.Errorf("as nobody knows whom: %v", err)
+		t.Errorf("New with an unknown user = %v, want an error that names it", err)
 	}
 	nobody, err := user.Lookup("nobody")
 	if err != nil {

@@ -47,7 +47,7 @@ func TestReadOnlyDefaultRefusesWrites(t *testing.T) {
 }
 
 func TestWaitingCommitIsObserved(t *testing.T) {
-	longtest.Skip(t, "it waits for inspections")
+	longtest.Skip(t, "waits for inspections")
 	ctx, m := newPrimary(t)
 	must(t, m.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
 	soon, cancel := context.WithTimeout(ctx, time.Minute)

@@ -184,10 +184,10 @@ func TestServerThatWaitsForItsLastClient(t *testing.T) {
 	}
 	eventually(ctx, t, func() bool { return !a.observe(ctx, t).Writable && b.observe(ctx, t).Unfit != "" })
 	if o := a.observe(ctx, t); o.Answers || !o.Running || o.Role != ha.RolePrimary || !strings.Contains(o.Problem, "smart shutdown") {
-		t.Errorf("the primary lets nobody in: %+v", o)
+		t.Errorf("primary = %+v, want it running without accepting sessions, with a problem about the smart shutdown", o)
 	}
 	if o := b.observe(ctx, t); !o.NeedsRestart {
-		t.Errorf("the standby lets nobody in: %+v", o)
+		t.Errorf("standby that accepts no sessions = %+v, want NeedsRestart", o)
 	}
 	must(t, a.engine.Stop(ctx, ha.StopFast))
 	a.start(ctx, t)
@@ -369,7 +369,7 @@ func TestCollationVersionMismatch(t *testing.T) {
 	ctx := testContext(t)
 	m := newCopy(t, tempDir(t), "m1")
 	if m.engine.Binaries().Major < 15 {
-		t.Skip("databases do not know how they are sorted")
+		t.Skip("collation versions of databases need PostgreSQL 15 or later")
 	}
 	m.start(ctx, t)
 	m.exec(ctx, t, "CREATE DATABASE shop TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE 'en'", "UPDATE pg_database SET datcollversion = '1.1' WHERE datname = 'shop'")

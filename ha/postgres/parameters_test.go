@@ -190,10 +190,10 @@ func TestParametersOfAnotherManagersServer(t *testing.T) {
 	}
 }
 
-// TestCapacityRisesAndFalls raises and lowers max_connections on three members, in the order that
-// the cluster's status recommends. No standby becomes unfit, no term ends, and no acknowledged
-// write is lost. The reverse order is rejected.
-func TestCapacityRisesAndFalls(t *testing.T) {
+// TestMaxConnectionsIsRaisedAndLowered raises and lowers max_connections on three members, in the
+// order that the cluster's status recommends. No standby becomes unfit, no term ends, and no
+// acknowledged write is lost. The reverse order is rejected.
+func TestMaxConnectionsIsRaisedAndLowered(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)

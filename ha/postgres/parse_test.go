@@ -30,7 +30,7 @@ func TestConninfo(t *testing.T) {
 		`a=b\ c d=e`:                   {"a": "b c", "d": "e"},
 	} {
 		if got, err := postgres.ParseConninfo(text); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%q: %q, %v", text, got, err)
+			t.Errorf("ParseConninfo(%q) = %q, %v; want %q", text, got, err, want)
 		}
 	}
 	for text, part := range map[string]string{"host": "keyword=value", "=a": "keyword=value", "a b=c": "keyword=value", "a='b": "closing quote"} {
@@ -39,17 +39,17 @@ func TestConninfo(t *testing.T) {
 	}
 }
 
-func TestVersions(t *testing.T) {
+func TestParseVersion(t *testing.T) {
 	for text, want := range map[string]int{
 		"postgres (PostgreSQL) 15.18 (Debian 15.18-0+deb12u1)\n": 15, "postgres (PostgreSQL) 18beta1\n": 18, "postgres (PostgreSQL) 9.6.24": 9,
 	} {
 		if got, err := postgres.ParseVersion(text); err != nil || got != want {
-			t.Errorf("%q: %d, %v", text, got, err)
+			t.Errorf("ParseVersion(%q) = %d, %v; want %d", text, got, err, want)
 		}
 	}
 	for _, text := range []string{"", "gaussdb (openGauss 5.0.0)", "postgres (PostgreSQL) x"} {
 		if got, err := postgres.ParseVersion(text); err == nil {
-			t.Errorf("%q: %d", text, got)
+			t.Errorf("ParseVersion(%q) = %d, want an error", text, got)
 		}
 	}
 	for major, want := range map[int]bool{12: false, 13: true, 14: true, 15: true, 18: true, 99: true} {
@@ -74,7 +74,7 @@ func TestSlotNames(t *testing.T) {
 	}
 }
 
-func TestReceiverOfATitle(t *testing.T) {
+func TestReceiverIsReadFromProcessTitle(t *testing.T) {
 	for title, want := range map[string]string{
 		"postgres: walsender gausskit 10.0.0.2(53110) streaming 0/3000148":            "gausskit",
 		"postgres: orders: walsender debezium shop 10.0.0.9(53110) START_REPLICATION": "debezium",

@@ -157,7 +157,7 @@ func TestAskRefusal(t *testing.T) {
 		eventually(ctx, t, func() bool { // the change reaches the standby a moment later
 			shared, err := refused(limit)
 			if err != nil {
-				t.Fatalf("%s: %v", change, err)
+				t.Fatalf("AskRefusal after ALTER ROLE %s: %v", change, err)
 			}
 			return shared
 		})

@@ -45,7 +45,7 @@ func TestPromotionIsVerified(t *testing.T) {
 		for _, when := range []string{"running", "restarted"} {
 			err := damaged.engine.Promote(ctx, ha.PromoteSpec{Term: 2, LSN: end})
 			if o := damaged.observe(ctx, t); !errors.Is(err, ha.ErrShortPromotion) || ha.Uncertain(err) || o.Writable || o.Timeline != 1 {
-				t.Fatalf("%s: %v, %+v", when, err, o)
+				t.Fatalf("%s: Promote = %v with observation %+v; want a definite ErrShortPromotion, and no writes on timeline 1", when, err, o)
 			}
 			must(t, damaged.engine.Stop(ctx, ha.StopImmediate))
 			must(t, damaged.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))

@@ -85,7 +85,7 @@ func TestClientThatCountsAsAMemberIsReported(t *testing.T) {
 		var o ha.Observation
 		within(t, 30*time.Second, "the report of "+name, func() bool { o = primary.observe(ctx, t); return o.Unconfirmed })
 		if w, _ := o.Warnings.Get(ha.AlarmUnconfirmedCommits); len(o.Receivers) != 1 || !strings.Contains(w.Text, "is not that member") {
-			t.Errorf("%s: %+v", name, o)
+			t.Errorf("client %s: observation = %+v, want 1 receiver and a warning that the client is not that member", name, o)
 		}
 		end()
 		within(t, 30*time.Second, "the end of the report of "+name, func() bool { return !primary.observe(ctx, t).Unconfirmed })

@@ -49,7 +49,7 @@ func TestFollowLeavesAnIdleUpstream(t *testing.T) {
 	ctx := testContext(t)
 	old, standby := forked(ctx, t)
 	if release() < 13 {
-		t.Skip("PostgreSQL 12 starts again to follow another, and does not on this data: it is rewound")
+		t.Skip("PostgreSQL 12 must restart to change its upstream, which fails on this data and causes a rewind")
 	}
 	must(t, standby.engine.Follow(ctx, old.Upstream()))
 	want := strconv.Itoa(old.cfg.Port)

@@ -83,10 +83,10 @@ func TestArchiveByStreaming(t *testing.T) {
 	}
 }
 
-// TestProgramsMayStall checks that the members' replication timeout does not apply to backups,
-// subscribers or archivers. Such a client may read nothing for several seconds, because of a slow
-// disk or a large transaction.
-func TestProgramsMayStall(t *testing.T) {
+// TestReplicationTimeoutSparesOtherClients checks that the members' replication timeout does not
+// apply to backups, subscribers or archivers. Such a client may read nothing for several seconds,
+// because of a slow disk or a large transaction.
+func TestReplicationTimeoutSparesOtherClients(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	ctx, primary, standby := newPair(t)
 	a := newArchive(t, filepath.Dir(primary.cfg.DataDir))

@@ -91,10 +91,10 @@ func TestPrimaryThatRejectsItsManagerIsKept(t *testing.T) {
 	}
 }
 
-// TestStandbysOfAPrimaryThatCannotBeAskedFallSilent covers a primary that cannot be queried. An
+// TestStandbysOfAnUnqueriedPrimaryAreSilent covers a primary that cannot be queried. An
 // earlier observation does not prove that the standbys still follow it. They may have elected
 // another primary, and the old one would report itself as writable forever.
-func TestStandbysOfAPrimaryThatCannotBeAskedFallSilent(t *testing.T) {
+func TestStandbysOfAnUnqueriedPrimaryAreSilent(t *testing.T) {
 	ctx, primary, _ := newPair(t)
 	var before ha.Observation
 	eventually(ctx, t, func() bool {

@@ -69,7 +69,7 @@ func (m *member) has(ctx context.Context, t testing.TB, key string) {
 func TestBlockedReplay(t *testing.T) {
 	needPostgres(t)
 	if release() < 13 {
-		t.Skip("PostgreSQL 12 waits to the end of a delay that it has begun, also when there is none any more")
+		t.Skip("PostgreSQL 12 completes a replay delay even after the setting is removed")
 	}
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -136,7 +136,7 @@ func TestRejoinWaitsForTheReplay(t *testing.T) {
 	must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: heir.Upstream(), NoCopy: true}))
 	old.has(ctx, t, "new")
 	if lost, err := old.Has(ctx, "lost"); err != nil || lost {
-		t.Errorf("a row that nobody else has: %v, %v", lost, err)
+		t.Errorf("Has of the diverged row = %v, %v; want false", lost, err)
 	}
 }
 
@@ -145,7 +145,7 @@ func TestRejoinWaitsForTheReplay(t *testing.T) {
 func TestRemovedWALCausesACopy(t *testing.T) {
 	needPostgres(t)
 	if release() < 13 {
-		t.Skip("slots keep all log before PostgreSQL 13")
+		t.Skip("max_slot_wal_keep_size needs PostgreSQL 13 or later")
 	}
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -187,7 +187,7 @@ func TestRemovedWALCausesACopy(t *testing.T) {
 func TestSlotThatWasIdleForTooLong(t *testing.T) {
 	needPostgres(t)
 	if release() < 18 {
-		t.Skip("before PostgreSQL 18 slots may be idle")
+		t.Skip("idle_replication_slot_timeout needs PostgreSQL 18 or later")
 	}
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -216,7 +216,7 @@ func TestRemovedWALAfterARewind(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	if release() < 13 {
-		t.Skip("slots keep all log before PostgreSQL 13")
+		t.Skip("max_slot_wal_keep_size needs PostgreSQL 13 or later")
 	}
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -275,7 +275,7 @@ func TestDataDirectoryIsAMountPoint(t *testing.T) {
 		must(t, os.MkdirAll(filepath.Join(m.cfg.DataDir, "lost+found"), 0o700))
 		if m != found {
 			if o := m.observe(ctx, t); o.Data != ha.DataNone {
-				t.Errorf("%s: %+v", m.cfg.Member, o)
+				t.Errorf("%s with only lost+found: observation = %+v, want DataNone", m.cfg.Member, o)
 			}
 		}
 	}
@@ -308,7 +308,7 @@ func TestDirectoryWithOtherFiles(t *testing.T) {
 		"rejoin": m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: ha.Upstream{Member: "m2", Address: "127.0.0.1:1"}}),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s = %v, want an error with %q", name, err, want)
 		}
 	}
 }

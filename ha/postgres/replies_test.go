@@ -26,7 +26,7 @@ func TestPrimaryKnowsHowLongStandbysAreSilent(t *testing.T) {
 	silent := func() (silent time.Duration, streams bool) {
 		o := primary.observe(ctx, t)
 		if !o.Hears {
-			t.Fatalf("the server does not tell: %+v", o)
+			t.Fatalf("observation = %+v, want Hears", o)
 		}
 		if len(o.Receivers) != 1 || !o.Receivers[0].Streaming {
 			return 0, false

@@ -36,7 +36,7 @@ func TestCheckRestart(t *testing.T) {
 		m.addLine(t, x.file, x.line)
 		err = m.engine.CheckRestart(ctx)
 		if found := errors.Is(err, ha.ErrWouldNotStart); found != (x.want != "") || found && !strings.Contains(err.Error(), x.want) {
-			t.Errorf("%s: %v", x.line, err)
+			t.Errorf("CheckRestart with %q = %v, want ErrWouldNotStart with %q (no such error if that is empty)", x.line, err, x.want)
 		}
 		must(t, m.engine.Stop(ctx, ha.StopFast))
 		if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); (err != nil) != (x.want != "") {

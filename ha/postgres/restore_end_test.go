@@ -15,12 +15,12 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestRestoreFailsIfTheArchiveGoesOn damages a copy of the archive, and restores from it with a
+// TestRestoreFailsAtAGapInTheArchive damages a copy of the archive, and restores from it with a
 // command whose directory can be listed and with one that hides its directory.
-func TestRestoreFailsIfTheArchiveGoesOn(t *testing.T) {
+func TestRestoreFailsAtAGapInTheArchive(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
-	longtest.Skip(t, "it restores a backup many times")
+	longtest.Skip(t, "restores a backup many times")
 	ctx, base := testContext(t), tempDir(t)
 	a, source := newArchive(t, base), newCopy(t, base, "m1")
 	a.use(source, true)

@@ -56,7 +56,7 @@ func TestSecondRunWithNewData(t *testing.T) {
 	second, err := admin.AwaitPrimary(ctx)
 	must(t, err)
 	if second.SystemID == first.SystemID || second.Term != 1 || !m.observe(ctx, t).Writable {
-		t.Errorf("%+v", second)
+		t.Errorf("status of the second run = %+v, want a new, writable database in term 1", second)
 	}
 	must(t, n.Close(ctx))
 }

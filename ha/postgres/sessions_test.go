@@ -29,7 +29,7 @@ func (m *member) execIn(ctx context.Context, t testing.TB, database string, stat
 	defer conn.Close(ctx)
 	for _, s := range statements {
 		if _, err := conn.Exec(ctx, s); err != nil {
-			t.Fatalf("%s: %v", s, err)
+			t.Fatalf("statement %q failed: %v", s, err)
 		}
 	}
 }
@@ -86,7 +86,7 @@ func TestUserSettingsDoNotAffectTheEngine(t *testing.T) {
 	standby.streams(ctx, t)
 	for _, m := range []*member{primary, standby} {
 		if o := m.observe(ctx, t); !o.Answers || o.Problem != "" || o.Writable != (m == primary) {
-			t.Errorf("%s: %+v", m.cfg.Member, o)
+			t.Errorf("%s: observation = %+v, want a response without a problem, and Writable %v", m.cfg.Member, o, m == primary)
 		}
 	}
 	// The engine must see the standby, which it could not do as the unprivileged role. Retry, because
@@ -187,7 +187,7 @@ func TestLibpqEnvironmentIsIgnored(t *testing.T) {
 	primary.start(ctx, t)
 	standby.follow(ctx, t, primary)
 	if o := primary.observe(ctx, t); !o.Answers || o.Problem != "" {
-		t.Errorf("%+v", o)
+		t.Errorf("observation = %+v, want a response without a problem", o)
 	}
 	must(t, standby.engine.AskPeer(ctx, primary.Upstream()))
 	if peers, err := standby.engine.FindSource(ctx, []string{primary.Upstream().Address}); err != nil || len(peers) != 1 {

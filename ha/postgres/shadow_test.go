@@ -25,6 +25,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // byHand is a set of three servers that the test manages directly, to simulate another HA tool. It
@@ -159,7 +160,7 @@ func (h *byHand) sql(m ha.MemberID, text string) {
 		err = errors.Join(err, conn.Close(h.Context()))
 	}
 	if err != nil {
-		h.Fatalf("%s: %v", m, err)
+		h.Fatalf("statement on %s failed: %v", m, err)
 	}
 }
 
@@ -357,7 +358,7 @@ func TestShadowBesideAnotherManager(t *testing.T) {
 		return s.Shadow != nil && slices.ContainsFunc(s.Shadow.Would, func(w ha.Would) bool { return w.Kind == ha.WouldPromote })
 	})
 	if s.Term != 0 || s.Shadow.Primary == "m1" || s.Shadow.Primary == "m3" {
-		t.Fatalf("%+v", s)
+		t.Fatalf("status = %+v, want term 0 and neither m1 nor m3 as the observed primary", s)
 	}
 	due := time.Now()
 	soon(t, func() bool { return time.Since(due) > 2*time.Second }) // simulate a slow reaction by the other manager
@@ -376,7 +377,7 @@ func TestShadowBesideAnotherManager(t *testing.T) {
 	w.mark()
 	set := ha.Settings{Durability: ha.Durability{K: 1, Quorum: true}, RestartLimit: ha.AtOnce}
 	if a, err := admin.TakeOver(t.Context(), ha.TakeOverSpec{Manager: "this test", Settings: &set}); err != nil || a.Primary != "m1" {
-		t.Fatalf("%+v, %v", a, err)
+		t.Fatalf("TakeOver = %+v, %v; want primary m1", a, err)
 	}
 	await("quorum reign of m1", func(s ha.ClusterStatus) bool {
 		follow := 0
@@ -430,14 +431,5 @@ func statusOf(t *testing.T, a *ha.Admin) ha.ClusterStatus {
 
 func soon(t *testing.T, done func() bool) {
 	t.Helper()
-	end := time.After(limit)
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for !done() {
-		select {
-		case <-tick.C:
-		case <-end:
-			t.Fatal("it does not happen")
-		}
-	}
+	testkit.Await(t, limit, "the condition", done)
 }

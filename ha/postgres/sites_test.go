@@ -140,7 +140,7 @@ func runTask(t testing.TB, task sdr.Task) (asked string) {
 	r.Confirm = func(_ context.Context, question string) (bool, error) { asked += question; return true, nil }
 	began := time.Now()
 	if err := r.Run(t.Context()); err != nil {
-		t.Fatalf("%s: %v", task.Plan.Name, err)
+		t.Fatalf("task %s failed: %v", task.Plan.Name, err)
 	}
 	t.Logf("%s: %v", task.Plan.Name, time.Since(began).Round(time.Millisecond))
 	return asked

@@ -165,7 +165,7 @@ func TestFailoverSlotsSurviveThereAndBack(t *testing.T) {
 	f.switchOver("m-1")
 	f.hasSlots("m-1", "slot_type = 'logical'", "first", "second")
 	if text := f.alarm("leftover-logical-slots"); text != "" {
-		t.Error(text)
+		t.Errorf("alarm about leftover logical slots = %q, want none", text)
 	}
 
 	f.kill("m-3") // subscribers must not wait for the failed standby

@@ -36,7 +36,7 @@ func TestSlowLogin(t *testing.T) {
 		return o
 	}
 	if o := look(); o.Answers {
-		t.Errorf("the server lets nobody in for a second, and has answered: %+v", o)
+		t.Errorf("observation while logins are delayed = %+v, want no response", o)
 	}
 	eventually(ctx, t, func() bool { return look().Answers })
 

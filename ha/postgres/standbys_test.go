@@ -62,7 +62,7 @@ func TestMemberThatWasDownForTooLong(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	if release() < 13 {
-		t.Skip("slots keep all WAL before PostgreSQL 13")
+		t.Skip("max_slot_wal_keep_size needs PostgreSQL 13 or later")
 	}
 	ctx := testContext(t)
 	hosts, admin := newHosts(ctx, t, func(c *ha.Config) { c.Settings.RejoinAfter = 3 * time.Second })

@@ -20,7 +20,7 @@ func TestEndOfTheStreamIsReported(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	if !postmaster.EndsAreTold() {
-		t.Skip("this kernel does not tell of the end of a process")
+		t.Skip("this kernel does not report the exit of a process")
 	}
 	ctx, base := testContext(t), tempDir(t)
 	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
@@ -28,7 +28,7 @@ func TestEndOfTheStreamIsReported(t *testing.T) {
 	standby.follow(ctx, t, primary)
 	eventually(ctx, t, func() bool { return standby.observe(ctx, t).Streaming })
 	if standby.observe(ctx, t).Watched {
-		t.Error("nobody listens, and the stream is said to be watched")
+		t.Error("the stream is reported as watched without a listener")
 	}
 	listening, stop := context.WithCancel(ctx)
 	poke := standby.engine.Notify(listening)
@@ -46,7 +46,7 @@ func TestEndOfTheStreamIsReported(t *testing.T) {
 		case <-poke:
 			t.Logf("told after %v", time.Since(began))
 		case <-ctx.Done():
-			t.Fatal("the receiver has ended, and nobody was told")
+			t.Fatal("no notification after the receiver exited")
 		}
 	}
 	stop()
@@ -60,7 +60,7 @@ func TestSilentStreamIsReported(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	if !postmaster.EndsAreTold() {
-		t.Skip("this kernel does not tell of the end of a process")
+		t.Skip("this kernel does not report the exit of a process")
 	}
 	ctx, base := testContext(t), tempDir(t)
 	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
@@ -90,7 +90,7 @@ func TestSilentStreamIsReported(t *testing.T) {
 	select {
 	case <-poke:
 	case <-ctx.Done():
-		t.Fatal("the upstream is silent, and nobody was told")
+		t.Fatal("no notification after the upstream became silent")
 	}
 	if o := standby.observe(ctx, t); o.Silent < patience || o.Alarm != 0 {
 		t.Errorf("%v after the upstream was frozen: %+v", time.Since(began), o)

@@ -21,7 +21,7 @@ func (s *site) superseded(by *site) {
 		return st.Source != nil && st.Source.Rival.Address != "" && st.Source.Main != ""
 	})
 	if st := s.status(); st.Source.Cluster != by.name || !strings.Contains(strings.Join(st.Alarms(), "\n"), "superseded: "+by.name) {
-		s.Errorf("%+v: %q", st.Source, st.Alarms())
+		s.Errorf("source = %+v with alarms %q, want it superseded by %s", st.Source, st.Alarms(), by.name)
 	}
 	for name, m := range s.members {
 		if err := m.Write(s.ctx, rowKey()); err == nil {
@@ -71,7 +71,7 @@ func TestSupersededCluster(t *testing.T) {
 		return err == nil && has
 	})
 	if _, err := a.admin.FollowCluster(a.ctx, ha.FollowSpec{Source: partner}); err == nil {
-		t.Error("its data was thrown away without force")
+		t.Error("FollowCluster discards the superseded data without force")
 	}
 	_, err = a.admin.FollowCluster(a.ctx, ha.FollowSpec{Source: partner, Force: true})
 	must(t, err)

@@ -29,7 +29,7 @@ func TestInterruptedCopyWithATablespace(t *testing.T) {
 		return
 	}
 	if exec.Command("unshare", "-m", "--propagation", "private", "mount", "-t", "tmpfs", "none", "/mnt").Run() != nil {
-		t.Skip("needs the right to mount")
+		t.Skip("needs permission to mount file systems")
 	}
 	ctx := testContext(t)
 	base := tempDir(t)

@@ -30,7 +30,7 @@ const lookEnv = "GAUSSKIT_TEST_LOOK"
 func TestServerThatCannotBeInspected(t *testing.T) {
 	needPostgres(t)
 	if os.Getuid() != 0 {
-		t.Skip("only root can become somebody who must not look")
+		t.Skip("needs root to run as a user that cannot inspect the server")
 	}
 	me, err := os.Executable()
 	must(t, err)
@@ -61,7 +61,7 @@ func TestServerThatCannotBeInspected(t *testing.T) {
 			cmd.Stdout, cmd.Stderr = log, log
 			if err := run(t, cmd, data); err != nil {
 				text, _ := os.ReadFile(log.Name())
-				t.Errorf("%v\n%s", err, text)
+				t.Errorf("the subprocess of the other user failed: %v\n%s", err, text)
 			}
 			if postmaster.Alive(pid) {
 				t.Error("the server lives after it was stopped")
@@ -93,7 +93,7 @@ func runWithoutTrace(cmd *exec.Cmd) error {
 func TestServerOfAnotherUser(t *testing.T) {
 	told := os.Getenv(lookEnv)
 	if told == "" {
-		t.Skip("part of another test")
+		t.Skip("runs only as a subprocess of another test")
 	}
 	ctx := testContext(t)
 	number, dir, _ := strings.Cut(told, ":")

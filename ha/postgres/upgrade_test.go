@@ -33,7 +33,7 @@ func newUpgradePair(t *testing.T, parameters ...string) *upgradePair {
 	needPostgres(t)
 	programs := os.Getenv("PGBIN")
 	if programs == "" || release() >= newMajor {
-		t.Skip("make upgrades runs it: it needs PostgreSQL 18 in PGBIN, and an older version installed")
+		t.Skip("run by make upgrades; needs PostgreSQL 18 in PGBIN, and an older version installed")
 	}
 	base := tempDir(t)
 	p := &upgradePair{T: t, ctx: testContext(t), hook: filepath.Join(base, "hook")}

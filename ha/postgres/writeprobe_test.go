@@ -41,7 +41,7 @@ func TestWriteProbe(t *testing.T) {
 	usual := postgres.WriteProbeConfig{Slow: limit} // a busy machine must not count as slow
 	p := m.engine.WriteProbe(usual)
 	if p.Name != "write" || p.Limit <= 0 || p.Uses != 0 {
-		t.Errorf("%+v", p)
+		t.Errorf("WriteProbe = %+v, want the name \"write\", a positive Limit and Uses 0", p)
 	}
 	wantVerdict(t, p, limit, ha.ProbeUnknown, "is not running")
 	m.start(ctx, t)

@@ -328,7 +328,7 @@ func TestConversionNeedsItsPauseAndStandbys(t *testing.T) {
 		w.put("sessions/m3", nil)
 		_ = wait(w.Context(), time.Minute)
 		if r, err := w.Status(w.Context()); r.Phase != upgrade.Undone || !strings.Contains(r.Problem, "full copy") {
-			w.Errorf("%+v, %v", r, err)
+			w.Errorf("Status = %+v, %v; want Undone with a problem about a full copy", r, err)
 		}
 	})
 }

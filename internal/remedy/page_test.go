@@ -25,7 +25,7 @@ func TestPageHasTheAdvice(t *testing.T) {
 	want, err := withAdvice(string(page))
 	switch {
 	case err != nil:
-		t.Fatalf("%s: %v", file, err)
+		t.Fatalf("cannot put the advice into %s: %v", file, err)
 	case *update:
 		if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
 			t.Fatal(err)

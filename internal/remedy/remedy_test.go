@@ -86,7 +86,7 @@ func TestAlarmsHaveRemedies(t *testing.T) {
 		})
 	}
 	if found := For("the coffee is cold"); found != nil {
-		t.Error(found)
+		t.Errorf("For of an unknown text = %v, want nil", found)
 	}
 }
 

@@ -47,7 +47,7 @@ func shell(t *testing.T, dir, script string) {
 	cmd := exec.Command("sh", "-ec", script)
 	cmd.Dir = dir
 	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%s: %v: %s", script, err, out)
+		t.Fatalf("script %q failed: %v: %s", script, err, out)
 	}
 }
 

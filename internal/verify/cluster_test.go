@@ -83,7 +83,7 @@ func silentDamage() []damage {
 }
 
 func TestClusterFindsEachKindOfDamage(t *testing.T) {
-	longtest.Skip(t, "it restarts real servers")
+	longtest.Skip(t, "restarts real servers")
 	c := pgtest.New(t, "max_prepared_transactions = 2", "autovacuum = off")
 	p := c.Primary
 	all := append(physicalDamage(), silentDamage()...)
@@ -179,7 +179,7 @@ var maintenance = []string{
 }
 
 func TestNoFalseReportBesideAWorkload(t *testing.T) {
-	longtest.Skip(t, "it checks three real servers repeatedly")
+	longtest.Skip(t, "checks three real servers repeatedly")
 	c := pgtest.New(t, "max_prepared_transactions = 2", "autovacuum_naptime = 1", "synchronous_commit = remote_apply", "max_wal_size = 64MB")
 	p := c.Primary
 	p.SQL(untidy...)
@@ -235,7 +235,7 @@ func TestNoFalseReportBesideAWorkload(t *testing.T) {
 }
 
 func TestInterruptedCheckLeavesNothing(t *testing.T) {
-	longtest.Skip(t, "it starts real servers")
+	longtest.Skip(t, "starts real servers")
 	c := pgtest.New(t)
 	c.Standby("a", c.Primary)
 	o := serve(t, c)

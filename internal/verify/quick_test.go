@@ -205,7 +205,7 @@ func quick(t *testing.T, s *pgtest.Server) verify.Report {
 }
 
 func TestQuickFindsDamageAndNothingElse(t *testing.T) {
-	longtest.Skip(t, "it restarts real servers")
+	longtest.Skip(t, "restarts real servers")
 	c := pgtest.New(t, "max_prepared_transactions = 2", "autovacuum = off")
 	p := c.Primary
 	for _, d := range physicalDamage() {
@@ -243,7 +243,7 @@ func TestQuickFindsDamageAndNothingElse(t *testing.T) {
 // TestOnlyLostPagesOfZerosAreDamage covers the states in which the files show a page of zeros that the
 // visibility map marks, or does not mark, while nothing is lost.
 func TestOnlyLostPagesOfZerosAreDamage(t *testing.T) {
-	longtest.Skip(t, "it restarts real servers")
+	longtest.Skip(t, "restarts real servers")
 	c := pgtest.New(t, "autovacuum = off", "shared_buffers = 64MB", "bgwriter_lru_maxpages = 0")
 	p := c.Primary
 	p.SQL(filledTable("regrown"), filledTable("extended"), filledTable("tail"), "VACUUM")
@@ -270,7 +270,7 @@ func TestOnlyLostPagesOfZerosAreDamage(t *testing.T) {
 }
 
 func TestQuickTellsLocksFromDamage(t *testing.T) {
-	longtest.Skip(t, "it restarts real servers")
+	longtest.Skip(t, "restarts real servers")
 	p := pgtest.New(t, "max_prepared_transactions = 2").Primary
 	p.SQL("CREATE TABLE held (id int)", "BEGIN; LOCK held; PREPARE TRANSACTION 'lock'", "CREATE DATABASE lost")
 	report := quick(t, p)

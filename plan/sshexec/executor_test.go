@@ -51,7 +51,7 @@ func TestRun(t *testing.T) {
 			got.Stderr = nil // the message depends on the system
 		}
 		if err != nil || got.Exit != tt.want.Exit || string(got.Stdout) != string(tt.want.Stdout) || string(got.Stderr) != string(tt.want.Stderr) {
-			t.Errorf("%q: %d, %q, %q, %v", tt.command.Args, got.Exit, got.Stdout, got.Stderr, err)
+			t.Errorf("Run(%q) = %d, %q, %q, %v; want %d, %q, %q", tt.command.Args, got.Exit, got.Stdout, got.Stderr, err, tt.want.Exit, tt.want.Stdout, tt.want.Stderr)
 		}
 	}
 	if n := s.logins.Load(); n != 1 {
@@ -98,7 +98,7 @@ func TestManyConcurrentCommands(t *testing.T) {
 	for range 30 {
 		all.Go(func() {
 			if r, err := e.Run(t.Context(), s.address, plan.Command{Args: []string{"true"}}); err != nil || r.Exit != 0 {
-				t.Error(r, err)
+				t.Errorf("Run(true) = %+v, %v; want exit status 0", r, err)
 			}
 		})
 	}
@@ -136,14 +136,14 @@ func TestBrokenConnection(t *testing.T) {
 	}
 }
 
-// TestSilentMachine verifies that the executor drops a connection that stays open but stops
-// responding.
-func TestSilentMachine(t *testing.T) {
+// TestUnresponsiveConnectionIsDropped verifies that the executor drops a connection that stays open
+// but stops responding.
+func TestUnresponsiveConnectionIsDropped(t *testing.T) {
 	s, c := start(t)
 	c.KeepAlive = 50 * time.Millisecond
 	s.deaf.Store(true)
 	if r, err := open(t, c).Run(t.Context(), s.address, plan.Command{Args: []string{"sleep", "600"}}); !errors.Is(err, sshexec.ErrBroken) {
-		t.Errorf("%+v, %v", r, err)
+		t.Errorf("Run on an unresponsive connection = %+v, %v; want ErrBroken", r, err)
 	}
 }
 
@@ -154,7 +154,7 @@ func TestCancelStopsTheProgram(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	go func() { begun(t, file); cancel() }()
 	if r, err := e.Run(ctx, s.address, plan.Command{Args: []string{"sh", "-c", "touch " + file + "; exec sleep 600"}}); !errors.Is(err, context.Canceled) {
-		t.Errorf("%+v, %v", r, err)
+		t.Errorf("canceled Run = %+v, %v; want context.Canceled", r, err)
 	}
 	if err := e.Close(); err != nil { // waits for the session's end
 		t.Error(err)
@@ -164,9 +164,9 @@ func TestCancelStopsTheProgram(t *testing.T) {
 	}
 }
 
-// TestWrongMachine verifies that no command is sent to an unknown host, regardless of the host keys
-// that it presents.
-func TestWrongMachine(t *testing.T) {
+// TestUnknownHostGetsNoCommand verifies that no command is sent to an unknown host, regardless of
+// the host keys that it presents.
+func TestUnknownHostGetsNoCommand(t *testing.T) {
 	s, c := start(t)
 	other, _ := start(t)
 	for name, tt := range map[string]struct{ line, want string }{
@@ -182,7 +182,7 @@ func TestWrongMachine(t *testing.T) {
 		before := s.logins.Load()
 		_, err := open(t, c).Run(t.Context(), s.address, plan.Command{Args: []string{"true"}})
 		if (err != nil) != (tt.want != "") || err != nil && !strings.Contains(err.Error(), tt.want+file) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Run = %v, want an error with %q and the file (none if that is empty)", name, err, tt.want)
 		}
 		if tt.want != "" && s.logins.Load() != before {
 			t.Errorf("%s: it logged in", name)

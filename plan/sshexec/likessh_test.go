@@ -45,11 +45,11 @@ func TestKnownHostsAsSSHReadsThem(t *testing.T) {
 		}
 		e, err := sshexec.New(c)
 		if err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: New: %v", name, err)
 			continue
 		}
 		if _, err := e.Run(t.Context(), "Node1", plan.Command{Args: []string{"true"}}); (err == nil) != tt.trusted {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Run = %v, want the host trusted: %v", name, err, tt.trusted)
 		}
 		_ = e.Close() // it never fails
 	}
@@ -66,7 +66,7 @@ func TestLowMaxSessions(t *testing.T) {
 	run := func(script string) {
 		all.Go(func() {
 			if r, err := e.Run(t.Context(), s.address, plan.Command{Args: []string{"sh", "-c", script, file}}); err != nil || r.Exit != 0 {
-				t.Errorf("%s: %+v, %v", script, r, err)
+				t.Errorf("Run(%q) = %+v, %v; want exit status 0", script, r, err)
 			}
 		})
 	}

@@ -276,7 +276,7 @@ func TestNoStoreIsCreatedBesideAnUnreachableOne(t *testing.T) {
 	c.start(2)
 	r := c.await("m1 waits to join", func(r *control.Report) bool { return strings.Contains(r.Node("m1").Problem, "waiting to join") })
 	if r.Node("m1").HasData || r.Node("m2").HasData || r.Newest().StoreID != before.Newest().StoreID {
-		t.Errorf("%+v", r)
+		t.Errorf("report = %+v, want no data on m1 and m2, and the same store ID as before", r)
 	}
 }
 
@@ -331,7 +331,7 @@ func TestAtMostFiveVote(t *testing.T) {
 	r := c.healthy(6)
 	learner := slices.IndexFunc(r.Members, func(m control.Member) bool { return m.Learner })
 	if r.Voters != 5 || learner < 0 {
-		t.Fatalf("%+v", r.Members)
+		t.Fatalf("members = %+v, want 5 voters and a learner", r.Members)
 	}
 	c.wantKeys(r.Members[learner].Name, "k") // the learner's client connects to a voter instead
 	voter := (learner + 1) % 6

@@ -71,7 +71,7 @@ func runInProcess(t *testing.T, dir string) (*node, *etcdserver.EtcdServer) {
 // three busy members with the default heartbeat, but writes them as fast as possible. Use -days 30
 // to simulate a month.
 func TestSizeStaysFlat(t *testing.T) {
-	longtest.Skip(t, "a day has 155,000 status updates")
+	longtest.Skip(t, "writes the 155,000 status updates of a day")
 	const writers, each, roundsPerDay = 120, 8, 162 // 3 members, each writing once every 1.67 s
 	dir := t.TempDir()
 	n, s := runInProcess(t, dir)

@@ -51,7 +51,7 @@ func TestValidateNamesAllProblems(t *testing.T) {
 		}
 	}
 	if strings.Contains(err.Error(), "hidden") {
-		t.Errorf("error tells the password: %v", err)
+		t.Errorf("the error contains the password: %v", err)
 	}
 	if _, openErr := etcd.Open(t.Context(), cfg); openErr == nil || openErr.Error() != err.Error() {
 		t.Errorf("Open: %v, want the same error", openErr)
@@ -68,7 +68,7 @@ func TestValidConfigs(t *testing.T) {
 		{Endpoints: []string{"https://a:2379", "https://b:2379/"}, User: "m1", Password: "secret", Prefix: "/gausskit/c1"},
 	} {
 		if err := cfg.Validate(); err != nil {
-			t.Errorf("%+v: %v", cfg, err)
+			t.Errorf("Validate rejects %+v: %v", cfg, err)
 		}
 	}
 }

@@ -71,7 +71,7 @@ func BenchmarkThousandClusters(b *testing.B) {
 	b.ReportMetric(float64(memoryStats().Sys)/(1<<20), "MiB")
 	for _, c := range m.Clusters() {
 		if c.Up != 3 {
-			b.Fatalf("%+v", c.Summary)
+			b.Fatalf("cluster = %+v, want 3 members up", c.Summary)
 		}
 	}
 }

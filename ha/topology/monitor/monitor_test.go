@@ -161,7 +161,7 @@ func TestLeavesAloneWhatIsNotDead(t *testing.T) {
 				prepare(b)
 				pass(30 * time.Second)
 				if i := slices.IndexFunc(b.log(), func(call string) bool { return !strings.HasPrefix(call, "reconnect") }); i >= 0 {
-					b.t.Fatal(b.log())
+					b.t.Fatalf("driver calls = %q, want only reconnects", b.log())
 				}
 			})
 		})
@@ -192,7 +192,7 @@ func TestFailedDetachPreventsThePromotion(t *testing.T) {
 		b.fail("db0:1", topology.Refused)
 		pass(10 * time.Second)
 		if r := b.last(); r.Outcome != recovery.Failed || !strings.Contains(r.Error, "cannot detach db2:1") {
-			b.t.Fatalf("%+v", r)
+			b.t.Fatalf("last operation = %+v, want a failure to detach db2:1", r)
 		}
 		b.fail("db0:1", "")
 		pass(time.Second)
@@ -212,7 +212,7 @@ func TestCoolDownBlocksOnlyItsOwnKind(t *testing.T) {
 		pass(time.Minute)
 		b.expect("promote db1:1", "fence db0:1", "rejoin db0:1")
 		if c := b.show(); !strings.Contains(c.Blocked, "cool-down") || c.CoolDown.IsZero() {
-			b.t.Fatalf("%+v", c.Summary)
+			b.t.Fatalf("cluster = %+v, want it blocked by a cool-down with an end time", c.Summary)
 		}
 		b.ok(b.client.Acknowledge(b.t.Context(), "db", "seen"))
 		pass(time.Second)
@@ -236,7 +236,7 @@ func TestHopelessRejoinIsNotRepeated(t *testing.T) {
 		b.fail("db0:1", "")
 		pass(20 * time.Second)
 		if c := b.show(); !strings.Contains(c.Blocked, "needs a rebuild") {
-			b.t.Errorf("%+v", c.Summary)
+			b.t.Errorf("cluster = %+v, want it blocked because a member needs a rebuild", c.Summary)
 		}
 		stop()
 		b.settings.Recovery.Rebuild = true
@@ -264,7 +264,7 @@ func TestAnotherInstanceResumesAtEveryStep(t *testing.T) {
 				b.expect("promote db1:1")
 				b.expectTree("db1:1", "db2:1")
 				if r := b.last(); r.Outcome != recovery.Done || !r.Plan.NoLoss || first.Status().Active {
-					b.t.Fatalf("%+v %+v", r, first.Status())
+					b.t.Fatalf("last operation = %+v with first instance %+v; want it done without loss, and that instance inactive", r, first.Status())
 				}
 			})
 		})
@@ -330,7 +330,7 @@ func TestEmptiedStoreIsRefilled(t *testing.T) {
 		stop()
 		m, _ := b.start(b.store)
 		if _, err := m.Cluster("other0:1"); err != nil || len(b.show().Downtimes) != 1 {
-			b.t.Fatalf("%v %+v", err, b.show())
+			b.t.Fatalf("lookup of other0:1 = %v with cluster %+v; want success and 1 downtime", err, b.show())
 		}
 	})
 }
@@ -377,7 +377,7 @@ func TestFailedSwitchoverIsRolledBack(t *testing.T) {
 		id, err := b.client.Start(b.t.Context(), "db", recovery.Request{Operation: recovery.Switchover, To: "db1:1"}, "")
 		b.ok(err)
 		if r, err := b.client.Await(b.t.Context(), id, nil); err != nil || r.Outcome != recovery.Failed || r.Actor != "alice" {
-			b.t.Fatalf("%v %+v", err, r)
+			b.t.Fatalf("Await = %+v, %v; want a failed operation by alice", r, err)
 		}
 		pass(time.Second)
 		b.expectTree("db0:1", "db1:1", "db2:1")
@@ -397,7 +397,7 @@ func TestFailoverInterruptsARebuild(t *testing.T) {
 		pass(time.Second)
 		b.expect("promote db1:1")
 		if r, err := b.client.Operation(b.t.Context(), id); err != nil || r.Outcome != recovery.Cancelled {
-			b.t.Fatalf("%v %+v", err, r)
+			b.t.Fatalf("rebuild = %+v, %v; want it cancelled", r, err)
 		}
 	})
 }
@@ -445,14 +445,14 @@ func TestMembersAreRememberedUntilForgotten(t *testing.T) {
 		_, stop = b.start(b.store)
 		b.start(b.store)
 		if c := b.show(); c.Members != 3 || c.Failover.Refusal == "" {
-			b.t.Fatalf("%+v", c)
+			b.t.Fatalf("cluster = %+v, want 3 members and a refused failover", c)
 		}
 		b.ok(b.client.Forget(b.t.Context(), "db", "db2:1"))
 		pass(time.Second)
 		stop()
 		pass(time.Second)
 		if c := b.show(); c.Members != 2 || !c.Failover.NoLoss {
-			b.t.Fatalf("%+v", c)
+			b.t.Fatalf("cluster = %+v, want 2 members and a failover without loss", c)
 		}
 	})
 }
@@ -466,7 +466,7 @@ func TestOneClusterUnderTwoNamesRecoversOnce(t *testing.T) {
 		pass(10 * time.Second)
 		b.expect("promote db1:1")
 		if all := m.Clusters(); len(all) != 2 || !strings.Contains(all[0].Error, "also belongs to") {
-			b.t.Fatalf("%+v", all)
+			b.t.Fatalf("Clusters() = %+v, want 2, the first with the error \"also belongs to\"", all)
 		}
 	})
 }

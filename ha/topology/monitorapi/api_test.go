@@ -150,7 +150,7 @@ func TestListAndDetail(t *testing.T) {
 		b.crash("shop-3:5432")
 		list := call[List](b, http.StatusOK, "GET /api/v1/clusters", "")
 		if len(list.Clusters) != 2 || !list.Monitor.Active || list.Monitor.Problem != "" {
-			b.Fatalf("%+v", list)
+			b.Fatalf("list = %+v, want 2 clusters and an active monitor without a problem", list)
 		}
 		if s := list.Clusters[0]; s.Name != "shop" || s.Up != 2 || len(s.Addresses) != 3 || s.Problems[0] != topology.DeadReplica {
 			b.Errorf("the worst cluster is %+v", s)
@@ -174,31 +174,31 @@ func TestEditsAreAudited(t *testing.T) {
 	withCanned(t, func(b *bed) {
 		const member = shop + "/members/shop-2:5432"
 		if c := call[Cluster](b, http.StatusOK, "PATCH "+shop, `{"alias": "web shop/eu", "recovery": "on"}`); c.Alias != "web shop/eu" || !c.Recovery {
-			b.Errorf("%+v", c.Summary)
+			b.Errorf("cluster after PATCH = %+v, want the new alias and recovery on", c.Summary)
 		}
 		if c := call[Cluster](b, http.StatusOK, "PATCH /api/v1/clusters/web%20shop%2Feu", `{"alias": ""}`); c.Alias != "" {
-			b.Errorf("%+v", c.Summary)
+			b.Errorf("cluster after PATCH = %+v, want no alias", c.Summary)
 		}
 		c := call[Cluster](b, http.StatusOK, "PATCH "+member, `{"zone": "a", "promotion": "never", "tags": {"use": "backup"}}`)
 		if traits := c.Traits["shop-2:5432"]; traits.Zone != "a" || traits.Promotion != recovery.Never || traits.Tags["use"] != "backup" {
-			b.Errorf("%+v", traits)
+			b.Errorf("traits = %+v, want zone a, no promotion and the tag use=backup", traits)
 		}
 		c = call[Cluster](b, http.StatusOK, "PUT "+member+"/downtime", `{"reason": "disk", "duration": "1h"}`)
 		if len(c.Downtimes) != 1 || c.Downtimes[0].Actor != "ops" || time.Until(c.Downtimes[0].Until) != time.Hour {
-			b.Errorf("%+v", c.Downtimes)
+			b.Errorf("downtimes = %+v, want one of an hour by ops", c.Downtimes)
 		}
 		if c = call[Cluster](b, http.StatusOK, "DELETE "+member+"/downtime", ""); len(c.Downtimes) != 0 {
-			b.Errorf("%+v", c.Downtimes)
+			b.Errorf("downtimes after DELETE = %+v, want none", c.Downtimes)
 		}
 		<-time.After(time.Second)
 		call[Cluster](b, http.StatusOK, "POST "+shop+"/acknowledge", `{"reason": "seen"}`)
 		if events := call[[]monitor.Event](b, http.StatusOK, "GET /api/v1/audit?cluster=shop&limit=2", ""); len(events) != 2 || events[0].Kind != "acknowledge" || events[0].Actor != "ops" {
-			b.Errorf("%+v", events)
+			b.Errorf("audit events = %+v, want 2, the first an acknowledgement by ops", events)
 		}
 
 		b.servers.Add("crm", topology.PostgreSQL)
 		if c = call[Cluster](b, http.StatusOK, "POST /api/v1/clusters", `{"address": "crm-3:5432", "name": "crm"}`); c.Name != "crm" || c.Members != 3 {
-			b.Errorf("%+v", c.Summary)
+			b.Errorf("added cluster = %+v, want crm with 3 members", c.Summary)
 		}
 		call[struct{}](b, http.StatusOK, "DELETE /api/v1/clusters/crm", "")
 		call[httpapi.Error](b, http.StatusNotFound, "GET /api/v1/clusters/crm", "")
@@ -231,7 +231,7 @@ func TestErrorsHaveCodeAndAdvice(t *testing.T) {
 		} {
 			e := call[httpapi.Error](b, c.status, c.line, c.body)
 			if !strings.Contains(e.Message, c.message) || strings.Contains(e.Message, "secret") || e.Code == "" || e.Do == "" {
-				b.Errorf("%s: %+v", c.line, e)
+				b.Errorf("%s = %+v, want a code, advice and a message with %q and no secret", c.line, e, c.message)
 			}
 		}
 	})
@@ -250,7 +250,7 @@ func TestStandbyInstanceForwardsChanges(t *testing.T) {
 		cfg.Name = "b"
 		b := newBed(t, cfg)
 		if c := call[Cluster](b, http.StatusOK, "PATCH "+shop, `{"alias": "store"}`); c.Alias != "store" || c.Monitor.Leader.Name != "a" {
-			t.Errorf("%+v, %+v", c.Summary, c.Monitor)
+			t.Errorf("forwarded PATCH = %+v from monitor %+v, want alias store and leader a", c.Summary, c.Monitor)
 		}
 		statuses := func() string {
 			return fmt.Sprint(b.send("GET /health", "").Code, b.send("GET /api/leader-check/503", "").Code, b.send("GET /api/routed-leader-check", "").Code)
@@ -266,7 +266,7 @@ func TestStandbyInstanceForwardsChanges(t *testing.T) {
 			t.Errorf("checks without a store: %s", got)
 		}
 		if list := call[List](b, http.StatusOK, "GET /api/v1/clusters", ""); len(list.Clusters) != 1 || list.Monitor.Problem == "" {
-			t.Errorf("%+v", list)
+			t.Errorf("list without the store = %+v, want 1 cluster and a problem", list)
 		}
 		call[httpapi.Error](b, http.StatusServiceUnavailable, "PATCH "+shop, `{"alias": "other"}`)
 	})

@@ -57,7 +57,7 @@ func TestAlertRules(t *testing.T) {
 		longtest.Missing(t, "promtool is not installed")
 	}
 	if out, err := exec.CommandContext(t.Context(), program, "test", "rules", rules+"_test.yml").CombinedOutput(); err != nil {
-		t.Errorf("%v\n%s", err, out)
+		t.Errorf("promtool test rules failed: %v\n%s", err, out)
 	}
 }
 

@@ -61,11 +61,11 @@ func TestOperationsOnPostgreSQL(t *testing.T) {
 		t.Fatalf("dry run: %+v", plan)
 	}
 	if e := call[httpapi.Error](b, http.StatusConflict, "POST "+shop+"/operations", move+`, "state": "outdated"}`); e.Code != httpapi.CodeStale {
-		t.Errorf("%+v", e)
+		t.Errorf("error for an outdated plan = %+v, want CodeStale", e)
 	}
 	started := call[recovery.Record](b, http.StatusAccepted, "POST "+shop+"/operations?wait=0s", move+fmt.Sprintf(`, "state": %q}`, plan.State))
 	if r := call[recovery.Record](b, http.StatusOK, "GET /api/v1/operations/"+url.PathEscape(started.ID)+"?wait=1m", ""); r.Outcome != recovery.Done || r.Actor != "ops" {
-		t.Fatalf("%+v", r)
+		t.Fatalf("operation = %+v, want it done by ops", r)
 	}
 	b.awaitTree(p, 1)
 

@@ -77,7 +77,7 @@ func TestOtherReleases(t *testing.T) {
 			t.Errorf("%s: primary %+v", version, primary)
 		}
 		if s := primary.Sync; s.Required != 1 || s.Connected != 2 || s.FellBack || s.Gaps[0] != "rpl_semi_sync_"+timeout+" = 10000" {
-			t.Errorf("%s: %+v", version, s)
+			t.Errorf("%s: semi-sync = %+v, want 1 required, 2 connected, no fallback, and %s as the first gap", version, s, timeout)
 		}
 		// The second replica has no report_host.
 		if d := primary.Downstreams; len(d) != 2 || d[0].ID != replica.ID || !strings.HasPrefix(fmt.Sprint(d[1].Addresses), "[127.0.0.1:") {

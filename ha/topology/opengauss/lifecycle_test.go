@@ -22,7 +22,7 @@ func TestSourceWithAnEmptyTablespaceIsRefused(t *testing.T) {
 	check := func(state string, setup error, intact bool) {
 		t.Helper()
 		if setup != nil {
-			t.Fatal(setup)
+			t.Fatalf("%s: cannot prepare the source: %v", state, setup)
 		}
 		err := driver.checkSource(t.Context(), topology.Member{Address: "127.0.0.1:1", DataDir: data})
 		if intact != (err == nil) || (err != nil && !strings.Contains(err.Error(), volume)) {

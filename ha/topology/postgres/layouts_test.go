@@ -152,7 +152,7 @@ func (h otherHost) Run(ctx context.Context, host string, c plan.Command) (plan.R
 func TestRejoinNamesMissingTablespaceAndKeepsSettings(t *testing.T) {
 	l := newLab(t, "synchronous_commit = remote_apply")
 	if exec.Command("unshare", "-m", "--propagation", "private", "setpriv", "mount", "-t", "tmpfs", "none", "/mnt").Run() != nil {
-		t.Skip("needs the right to mount")
+		t.Skip("needs permission to mount file systems")
 	}
 	p, s1 := l.Primary, l.Standby("s1", l.Primary)
 	host := otherHost{own: p.DataDir + "-volumes", seen: s1.DataDir + "-volumes"}

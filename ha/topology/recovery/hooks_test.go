@@ -37,7 +37,7 @@ func TestFailedHookCancelsTheFailover(t *testing.T) {
 		// The sqlOnly stub implements no operations, so any step on a server would fail the test.
 		runner := recovery.Runner{Operator: sqlOnly{}, Hooks: recovery.Hooks{BeforeFailover: failing, Fence: failing}, Save: func(*recovery.Job) error { return nil }}
 		if err := runner.Run(t.Context(), j); err != nil || j.Outcome != recovery.Failed || !strings.HasSuffix(j.Error, "not now") {
-			t.Errorf("%s: %v, %+v", moment, err, j.Record)
+			t.Errorf("hook %s fails: Run = %v with record %+v; want a failed operation with the hook's message", moment, err, j.Record)
 		}
 	}
 }

@@ -376,7 +376,7 @@ func TestUnlistedReplicaTakesOverAcknowledgements(t *testing.T) {
 	w.sync.Names = []string{"s1"}
 	w.poll()
 	if p := w.cluster.Rehearse(); p.Target != "s1:1" || !p.NoLoss || len(p.Risks) > 0 {
-		t.Errorf("%+v", p)
+		t.Errorf("Rehearse() = %+v, want target s1:1 without loss or risks", p)
 	}
 }
 
@@ -388,6 +388,6 @@ func TestStrayIsNotAdopted(t *testing.T) {
 	w.servers[1].edit = func(m *topology.Member) { m.Role, m.Parent, m.Upstream, m.Writable = topology.Primary, "", nil, true }
 	w.poll()
 	if w.kill(0); w.cluster.State.Primary != "s0:1" || len(w.cluster.Needs()) > 0 {
-		t.Errorf("%+v %+v", w.cluster.State, w.cluster.Needs())
+		t.Errorf("state = %+v with needs %+v, want primary s0:1 and no needs", w.cluster.State, w.cluster.Needs())
 	}
 }

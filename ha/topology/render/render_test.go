@@ -62,7 +62,7 @@ func TestRingIsDrawnOnce(t *testing.T) {
 	s := sample("a")
 	s.Members[3].Role, s.Members[3].Parent = topology.Replica, "c:1"
 	if got := draw(t, render.Mermaid, s); strings.Count(got, "style") != len(s.Members) {
-		t.Error(got)
+		t.Errorf("want one style line for each of %d members in:\n%s", len(s.Members), got)
 	}
 }
 

@@ -66,7 +66,7 @@ func TestSamplesAreValid(t *testing.T) {
 	}
 	for _, sample := range samples {
 		if _, err := service.Parse("sample", []byte(sample)); err != nil {
-			t.Errorf("%v\n%s", err, sample)
+			t.Errorf("Parse rejects a sample: %v\n%s", err, sample)
 		}
 	}
 }

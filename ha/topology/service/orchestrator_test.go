@@ -31,7 +31,7 @@ func TestOrchestratorFile(t *testing.T) {
 		t.Errorf("got  %swant %s", got, want)
 	}
 	if c.Poll.Interval != 2*time.Second || c.Poll.Timeout != 3*time.Second || c.Recovery.CoolDown.Failover != 30*time.Minute {
-		t.Errorf("%+v, %+v", c.Poll, c.Recovery)
+		t.Errorf("converted settings = %+v, %+v; want a 2s interval, a 3s timeout and a 30m cool-down", c.Poll, c.Recovery)
 	}
 	if len(c.Hooks.AfterSwitchover) != 2 || !slices.Equal(c.Hooks.AfterSwitchover[0].Run, c.Hooks.AfterFailover[0].Run) {
 		t.Errorf("a switchover does not run the failover hook: %+v", c.Hooks)

@@ -358,7 +358,7 @@ func (c *cluster) run(cmd *exec.Cmd) string {
 	c.Helper()
 	out, err := cmd.CombinedOutput()
 	if err != nil {
-		c.Fatalf("%v: %v: %s", cmd, err, out)
+		c.Fatalf("command %v failed: %v: %s", cmd, err, out)
 	}
 	return string(out)
 }

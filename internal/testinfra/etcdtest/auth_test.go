@@ -72,13 +72,13 @@ func TestWrongUsersAreDenied(t *testing.T) {
 			t.Errorf("%s: %v, want ErrDenied alone", name, err)
 		}
 		if err != nil && contains(err, string(cfg.Password)) && cfg.Password != "" {
-			t.Errorf("%s: error %q tells the password", name, err)
+			t.Errorf("%s: error %q contains the password", name, err)
 		}
 	}
 	store := open(t, asM1(s))
 	put(t, store, "a", "1")
 	if got := value(load(t, store, ""), "a"); got != "1" {
-		t.Errorf("a = %s", got)
+		t.Errorf("value of a = %q, want 1", got)
 	}
 }
 

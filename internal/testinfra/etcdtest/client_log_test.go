@@ -47,7 +47,7 @@ func TestClientLibraryIsQuiet(t *testing.T) {
 	}
 	busy(ctx)
 	if n := len(logs.TakeAll()); n != 1 {
-		t.Errorf("%d warnings while etcd is away, want 1", n)
+		t.Errorf("%d warnings while etcd is unreachable, want 1", n)
 	}
 	p.Heal()
 	for _, err := store.Load(ctx, "x"); err != nil; _, err = store.Load(ctx, "x") {

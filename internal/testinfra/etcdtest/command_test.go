@@ -22,14 +22,14 @@ import (
 // TestCommandOnRealEtcd runs the gausskit command as an operator would, against a cluster whose
 // records are in a real etcd that requires a password.
 func TestCommandOnRealEtcd(t *testing.T) {
-	longtest.Skip(t, "it builds the program")
+	longtest.Skip(t, "builds the program")
 	t.Parallel()
 	dir := t.TempDir()
 	program := filepath.Join(dir, "gausskit")
 	build := exec.CommandContext(t.Context(), "go", "build", "-o", program, "./cmd/gausskit")
 	build.Dir = "../../.."
 	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+		t.Fatalf("cannot build gausskit: %v: %s", err, out)
 	}
 	s := server(t)
 	withUsers(t, s)

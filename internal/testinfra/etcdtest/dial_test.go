@@ -38,7 +38,7 @@ func TestDialConnectsWhenItCan(t *testing.T) {
 			away, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 			defer cancel()
 			if _, err := store.Load(away, ""); !errors.Is(err, dcs.ErrUnavailable) || dcs.Uncertain(err) {
-				t.Errorf("while etcd is away: %v", err)
+				t.Errorf("Load while etcd is unreachable = %v, want a definite ErrUnavailable", err)
 			}
 			if err := s.Restart(t.Context()); err != nil {
 				t.Fatal(err)

@@ -225,9 +225,9 @@ func TestUnreachableStoreIsAClearError(t *testing.T) {
 	}
 }
 
-// TestAnswerLost lets a commit succeed and drops the response. The error must say that the outcome
-// is unknown, and a later load must show the commit.
-func TestAnswerLost(t *testing.T) {
+// TestLostResponseIsUncertain lets a commit succeed and drops the response. The error must say that
+// the outcome is unknown, and a later load must show the commit.
+func TestLostResponseIsUncertain(t *testing.T) {
 	t.Parallel()
 	s := server(t)
 	p, store := proxied(t, s)

@@ -14,9 +14,9 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
 )
 
-// TestLateness verifies that the delays of a single segment match the model, both on average and at
-// the extremes.
-func TestLateness(t *testing.T) {
+// TestSegmentDelaysMatchTheModel verifies that the delays of a single segment match the model, both
+// on average and at the extremes.
+func TestSegmentDelaysMatchTheModel(t *testing.T) {
 	const draws, p = 200_000, 0.2
 	rng := rand.New(rand.NewPCG(1, 1))
 	sum, none, steps := time.Duration(0), 0, map[time.Duration]int{}

@@ -43,7 +43,7 @@ func TestRenewedAuthorityOfEtcdIsUsed(t *testing.T) {
 		t.Helper()
 		s.Stop()
 		if err := errors.Join(s.Restart(bounded(t, patience)), retry(bounded(t, patience), loader(store))); err != nil {
-			t.Fatalf("%s: %v", what, err)
+			t.Fatalf("%s: cannot restart etcd and read from it: %v", what, err)
 		}
 	}
 	a.cert, a.key = a.sign("ca", nil)
@@ -57,7 +57,7 @@ func TestRenewedAuthorityOfEtcdIsUsed(t *testing.T) {
 }
 
 func TestReloadGivesTheServerItsRenewedCertificate(t *testing.T) {
-	longtest.Skip(t, "it runs a real server")
+	longtest.Skip(t, "runs a real server")
 	if _, err := postgres.FindBinaries(t.Context()); err != nil {
 		longtest.Missing(t, "PostgreSQL: %v", err)
 	}

@@ -90,7 +90,7 @@ func countedClient(t testing.TB, s *etcdtest.Server, user, password string) (*cl
 // that watches its cluster and renews its lease every third of the TTL. For comparison, it also
 // counts the same renewals made with the client library's KeepAliveOnce.
 func TestIdleMemberMakesLessThanOneRequestPerSecond(t *testing.T) {
-	longtest.Skip(t, "it counts what is sent in many seconds")
+	longtest.Skip(t, "counts requests for many seconds")
 	s := server(t)
 	withUsers(t, s)
 	c, count := countedClient(t, s, "m1", "m1's password")

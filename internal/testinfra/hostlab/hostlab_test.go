@@ -189,7 +189,7 @@ func newLab(t *testing.T, kind string, lan *hostlab.LAN) *lab {
 func (l *lab) must(step string, err error) {
 	l.t.Helper()
 	if err != nil {
-		l.t.Fatalf("%s: %v", step, err)
+		l.t.Fatalf("%s failed: %v", step, err)
 	}
 	l.t.Logf("done: %s", step)
 }

@@ -34,7 +34,7 @@ const slowSearch = 50
 // causes a violation of one of its expected rules. "make sim" and the tests of ha/hatest show that
 // no rule is violated when no bug is active.
 func TestPlantedBugsAreCaught(t *testing.T) {
-	longtest.Skip(t, "the simulation is played with each planted bug")
+	longtest.Skip(t, "runs the simulator once for each planted bug")
 	const pkg = "./internal/testinfra/cmd/hasim"
 	bugs := mutation.Bugs()
 	all := filepath.Join(t.TempDir(), "hasim")

@@ -229,11 +229,11 @@ func (l *Lab) Do(request recovery.Request) recovery.Record {
 	client := l.monitors[0].As("test")
 	id, err := client.Start(l.t.Context(), Name, request, "")
 	if err != nil {
-		l.t.Fatalf("%+v: %v", request, err)
+		l.t.Fatalf("cannot start %+v: %v", request, err)
 	}
 	r, err := client.Await(l.t.Context(), id, nil)
 	if err != nil || r.Outcome != recovery.Done {
-		l.t.Fatalf("%+v: %v %+v", request, err, r)
+		l.t.Fatalf("operation %+v = %+v, %v; want Done", request, r, err)
 	}
 	return r
 }

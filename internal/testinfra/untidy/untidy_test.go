@@ -24,7 +24,7 @@ import (
 // TestOracleFindsDamage runs the workload on a primary with a standby, and then damages the data in
 // one way after another.
 func TestOracleFindsDamage(t *testing.T) {
-	longtest.Skip(t, "three real servers")
+	longtest.Skip(t, "starts three real servers")
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	must := func(err error) {

@@ -112,17 +112,17 @@ func TestScramVerifier(t *testing.T) {
 	}
 	const want = "SCRAM-SHA-256$4096:W22ZaJ0SNY7soEsUEjb6gQ==$WG5d8oPm3OtcPnkdi4Uo7BkeZkBFzpcXkuLmtbsT4qY=:wfPLwcE6nTWhTAmQ7tl2KeoiWGPlZqQxSrmfPwDl2dU="
 	if got, err := pgconf.ScramVerifier("pencil", salt, 4096); err != nil || got != want {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("ScramVerifier = %q, %v; want %q", got, err, want)
 	}
 }
 
 func TestPassFile(t *testing.T) {
 	text := "# other\nhost:*:*:u:no\n*:*:*:u:old\n*:*:*:v\\:w:x\\\\y\n"
 	if p, ok := pgconf.PassFileEntry(text, "u"); !ok || p != "old" {
-		t.Errorf("u: %v %v", []byte(p), ok)
+		t.Errorf("PassFileEntry for u = %q, %v; want \"old\"", []byte(p), ok)
 	}
 	if p, ok := pgconf.PassFileEntry(text, "v:w"); !ok || p != `x\y` {
-		t.Errorf("v:w: %q %v", []byte(p), ok)
+		t.Errorf("PassFileEntry for v:w = %q, %v; want the password without its escapes", []byte(p), ok)
 	}
 	if _, ok := pgconf.PassFileEntry(text, "w"); ok {
 		t.Error("w has a password")

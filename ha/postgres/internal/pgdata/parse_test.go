@@ -44,9 +44,9 @@ func TestParsePidFile(t *testing.T) {
 	}
 }
 
-// TestShutServers checks which statuses mean that a server accepts no connections and need not be
-// queried.
-func TestShutServers(t *testing.T) {
+// TestStatusesThatAcceptNoConnections checks which statuses mean that a server accepts no
+// connections and need not be queried.
+func TestStatusesThatAcceptNoConnections(t *testing.T) {
 	for status, shut := range map[string]bool{"starting": true, "stopping": true, "ready": false, "standby": false, "": false} {
 		if (pgdata.PidFile{Status: status}).Refuses() != shut {
 			t.Errorf("%q: want %v", status, shut)
@@ -168,7 +168,7 @@ func TestDecisiveLines(t *testing.T) {
 		"LOG:  starting\nFATAL:  lock file exists\nHINT:  Is another postmaster running?\nLOG:  bye\n": "FATAL:  lock file exists; HINT:  Is another postmaster running?",
 	} {
 		if got := pgdata.FailureLines(text); got != want {
-			t.Errorf("%q: %q", text, got)
+			t.Errorf("FailureLines(%q) = %q, want %q", text, got, want)
 		}
 	}
 }
@@ -177,13 +177,13 @@ func TestBackupLabel(t *testing.T) {
 	const label = "START WAL LOCATION: 0/900028 (file 000000030000000000000009)\nCHECKPOINT LOCATION: 0/900060\n" +
 		"BACKUP METHOD: streamed\nBACKUP FROM: primary\nSTART TIME: 2026-12-22 08:27:00 UTC\nLABEL: a: b\nSTART TIMELINE: 3\n"
 	if got, err := pgdata.ParseLabel(label); err != nil || got != (pgdata.Position{TLI: 3, LSN: 0x900028}) {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("ParseLabel = %+v, %v; want 0/900028 on timeline 3", got, err)
 	}
 	if got, err := pgdata.ParseLabel(strings.Replace(label, "streamed", "pg_start_backup", 1)); err != nil || got.LSN != 0 {
 		t.Errorf("of a primary that crashed: %+v, %v", got, err)
 	}
 	if _, err := pgdata.ParseLabel(strings.Replace(label, "0/900028", "nowhere", 1)); err == nil {
-		t.Error("a place that is none is taken")
+		t.Error("ParseLabel accepts an invalid WAL location")
 	}
 }
 

@@ -35,11 +35,11 @@ func TestHistoryOfAnAncestor(t *testing.T) {
 func TestPlaceholdersAreReadableByBackupTools(t *testing.T) {
 	line := regexp.MustCompile(`^[1-9][0-9]*\t[0-9A-F]+/[0-9A-F]+\t[^\t\n]+\n$`)
 	if !line.MatchString(pgdata.Placeholder) {
-		t.Errorf("%q", pgdata.Placeholder)
+		t.Errorf("Placeholder = %q, want one line of a history file", pgdata.Placeholder)
 	}
 	// The switch point must not be 0/0, because the server would take that to mean that the timeline
 	// never ended (readTimeLineHistory in timeline.c).
 	if branches, err := pgdata.ParseHistory(pgdata.Placeholder); err != nil || len(branches) != 1 || branches[0].TLI != 1 || branches[0].End != 1 {
-		t.Errorf("%+v, %v", branches, err)
+		t.Errorf("ParseHistory(Placeholder) = %+v, %v; want timeline 1 ending at 0/1", branches, err)
 	}
 }

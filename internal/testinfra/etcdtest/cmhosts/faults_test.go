@@ -19,7 +19,7 @@ import (
 
 const lock = cmagent.LockReformer
 
-func TestSevenFunctions(t *testing.T) {
+func TestEachClientLibraryFunction(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	one, two := s.host(t, 0).gaussdb(), s.host(t, 1).gaussdb()
@@ -39,7 +39,7 @@ func TestSevenFunctions(t *testing.T) {
 
 	l := one.until("two members", func(l list) bool { return l.Count == 2 })
 	if x := l.Instances[1]; l.Resource != cmagent.ResourceDMS || x.Node != 2 || x.CM != 20002 || x.ID != 6002 || x.Member != 1 || x.Status != 1 {
-		t.Errorf("%+v", l)
+		t.Errorf("list = %+v, want the DMS resource with instance 6002 (node 2, CM 20002) as an online member", l)
 	}
 }
 

@@ -243,7 +243,7 @@ func (m *member) list() list {
 	var l list
 	if text := m.ask("stats"); text != "" {
 		if err := json.Unmarshal([]byte(text), &l); err != nil {
-			m.t.Fatalf("%s: %v", text, err)
+			m.t.Fatalf("cannot decode the list %s: %v", text, err)
 		}
 	}
 	return l

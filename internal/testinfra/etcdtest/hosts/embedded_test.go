@@ -76,7 +76,7 @@ func (l *lab) makePrimary(h *host) {
 			break
 		}
 		if time.Now().After(until) {
-			l.Fatal(out)
+			l.Fatalf("timed out moving the primary to %s, away from the store's leader: %s", h.name, out)
 		}
 	}
 	l.healthy(l.hosts...)

@@ -26,7 +26,7 @@ var idle = flag.Duration("idle", 0, "how long TestIdleCost measures; 0 skips it"
 // embedded store and with the installed etcd. It only measures and enforces no limits.
 func TestIdleCost(t *testing.T) {
 	if *idle == 0 {
-		t.Skip("a measurement: give -idle")
+		t.Skip("this measurement needs the flag -idle")
 	}
 	for _, store := range []string{"embedded", "etcd"} {
 		t.Run(store, func(t *testing.T) {

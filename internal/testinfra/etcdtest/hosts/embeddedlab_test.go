@@ -63,7 +63,7 @@ func newLab(t *testing.T) *lab {
 	if *prebuilt != "" {
 		l.program = *prebuilt
 	} else if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+		t.Fatalf("cannot build gausskit: %v: %s", err, out)
 	}
 	must(t, os.WriteFile(filepath.Join(dir, "replication-password"), []byte("3q2+7wAAdGhlIHNlY3JldCBvZiBhbGw9\n"), 0o600))
 	must(t, os.WriteFile(filepath.Join(dir, "app-password"), []byte(appPassword+"\n"), 0o600))
@@ -234,7 +234,7 @@ func (l *lab) verify(after string) {
 	l.Helper()
 	if err := l.taken(l.app); err != nil {
 		out, _ := l.run(l.hosts[0], "status")
-		l.Fatalf("%s: %v\n%s", after, err, out)
+		l.Fatalf("%s: the check of the application's writes failed: %v\n%s", after, err, out)
 	}
 	acks := l.app.Ledger.Snapshot()
 	if lost := l.app.Ledger.Compare(acks, l.rows(l.conn)); len(lost) > 0 {

@@ -187,7 +187,7 @@ func TestApplication(t *testing.T) {
 			must(t, app.AwaitWrite(t.Context()))
 			app.Gaps.Mark()
 			if err := e.do(s, app, p); err != nil {
-				t.Fatalf("%s: %v", e.text, err)
+				t.Fatalf("%s failed: %v", e.text, err)
 			}
 			now := s.settled()
 			must(t, app.AwaitWrite(t.Context()))

@@ -34,7 +34,7 @@ type journey struct {
 // commands, while an application and the untidy workload write. It prints how long each step blocks writes.
 func TestJourney(t *testing.T) {
 	if *debianPackage == "" {
-		t.Skip("make journey runs it: it needs the Debian package")
+		t.Skip("run by make journey; needs the Debian package")
 	}
 	r := findReleases(t)
 	n := &journey{newcomer: newNewcomer(t, "postgres")}
@@ -127,7 +127,7 @@ func (n *journey) checkUntidy(after string) {
 	ctx, cancel := context.WithTimeout(n.Context(), patience)
 	defer cancel()
 	if err := n.db.Check(ctx, journeyServer(primary), standbys...); err != nil {
-		n.Fatalf("%s: %v", after, err)
+		n.Fatalf("%s: the check of the untidy database failed: %v", after, err)
 	}
 }
 
@@ -139,7 +139,7 @@ func (n *newcomer) installPackage() {
 			rmdir etc; ln -s root/etc/gausskit etc; ln -s root/var/lib/gausskit lib`, *debianPackage)
 		cmd.Dir = h.dir
 		if out, err := cmd.CombinedOutput(); err != nil {
-			n.Fatalf("%v: %s", err, out)
+			n.Fatalf("cannot install the package: %v: %s", err, out)
 		}
 	}
 	n.program = filepath.Join(n.hosts[0].dir, "root/usr/bin/gausskit")

@@ -38,7 +38,7 @@ func findReleases(t *testing.T) releases {
 	bin, err := postgres.FindBinaries(t.Context())
 	r := releases{os.Getenv("OLDPGBIN"), bin.Dir, os.Getenv("PGBIN")}
 	if err != nil || bin.Major > 15 || r.older == "" || r.newest == "" {
-		t.Skip("make upgrades runs it: it needs PostgreSQL 15, an older minor release of it in OLDPGBIN, and version 18 in PGBIN")
+		t.Skip("run by make upgrades; needs PostgreSQL 15, an older minor release of it in OLDPGBIN, and version 18 in PGBIN")
 	}
 	return r
 }
@@ -76,7 +76,7 @@ func (l *upgradeLab) shell(script string, args ...string) string {
 	cmd.Dir = l.dir
 	out, err := cmd.CombinedOutput()
 	if err != nil {
-		l.Fatalf("%s %q: %v\n%s", script, args, err, out)
+		l.Fatalf("script %s %q failed: %v\n%s", script, args, err, out)
 	}
 	return strings.TrimSpace(string(out))
 }
@@ -123,7 +123,7 @@ func (l *upgradeLab) compare(after string, hosts ...*host) {
 	ctx, cancel := context.WithTimeout(l.Context(), patience)
 	defer cancel()
 	if err := l.db.Check(ctx, untidyServers(primary)[0], untidyServers(standbys...)...); err != nil {
-		l.Fatalf("%s: %v", after, err)
+		l.Fatalf("%s: the check of the untidy database failed: %v", after, err)
 	}
 	l.note("%s: %d members have the same rows (%+v)", after, len(hosts), l.db.Counts())
 }

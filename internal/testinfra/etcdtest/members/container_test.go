@@ -21,10 +21,10 @@ import (
 // server is dead.
 func TestFirstProcessOfAContainer(t *testing.T) {
 	if os.Getuid() != 0 {
-		t.Skip("only root makes a namespace for processes")
+		t.Skip("needs root to create a PID namespace")
 	}
 	if out, err := exec.Command("unshare", "--pid", "--fork", "--mount-proc", "true").CombinedOutput(); err != nil {
-		t.Skipf("no namespaces for processes here: %v: %s", err, out)
+		t.Skipf("cannot create a PID namespace: %v: %s", err, out)
 	}
 	s := newSite(t, "durability: {k: 1, quorum: true}")
 	first := s.primary("", 2)

@@ -28,7 +28,7 @@ func (s *site) balance() int {
 	s.Helper()
 	program, err := exec.LookPath("haproxy")
 	if err != nil {
-		s.Skipf("no load balancer: %v", err)
+		s.Skipf("needs HAProxy: %v", err)
 	}
 	page, err := os.ReadFile(filepath.Join("..", "..", "..", "..", "docs", "reference/http.md"))
 	must(s, err)

@@ -85,7 +85,7 @@ func newSite(t *testing.T, settings string) *site {
 	build := exec.Command("go", "build", "-o", s.program, "./cmd/gausskit")
 	build.Dir = filepath.Join("..", "..", "..", "..")
 	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+		t.Fatalf("cannot build the program: %v: %s", err, out)
 	}
 	store, err := etcdtest.Start(t.Context(), dir)
 	must(t, err)
@@ -148,7 +148,7 @@ func (s *site) end(name ha.MemberID, how syscall.Signal) {
 	err := errors.Join(p.cmd.Process.Signal(how), p.cmd.Wait())
 	p.cmd = nil
 	if err != nil || s.Failed() {
-		s.Errorf("%s: %v:\n%s", name, err, p.said.String())
+		s.Errorf("member %s exited with error %v; its output:\n%s", name, err, p.said.String())
 	}
 }
 
@@ -156,7 +156,7 @@ func (s *site) eventually(what string, done func() bool) {
 	s.Helper()
 	for until := time.Now().Add(limit); !done(); <-time.After(100 * time.Millisecond) {
 		if time.Now().After(until) {
-			s.Fatalf("never: %s", what)
+			s.Fatalf("timed out waiting for: %s", what)
 		}
 	}
 }
@@ -215,9 +215,9 @@ func (s *site) serverPID(name ha.MemberID) int {
 	return pid
 }
 
-// TestProgram follows a typical operator workflow: start three members, lose a server, switch over,
-// change a parameter, replace the manager, and remove a machine.
-func TestProgram(t *testing.T) {
+// TestOperatorWorkflow follows a typical operator workflow: start three members, lose a server,
+// switch over, change a parameter, replace the manager, and remove a machine.
+func TestOperatorWorkflow(t *testing.T) {
 	s := newSite(t, "durability: {k: 1, quorum: true}")
 	first := s.primary("", 2)
 	s.eventually("the table", func() bool {
@@ -262,7 +262,7 @@ func TestProgram(t *testing.T) {
 	told, err := os.ReadFile(filepath.Join(s.dir, string(second)+".roles"))
 	must(t, err)
 	if text := string(told); !strings.Contains(text, "standby\nprimary\n") || !strings.HasSuffix(text, "stopped\n") {
-		t.Errorf("hooks.changed of %s was told %q", second, told)
+		t.Errorf("hooks.changed of %s received %q, want standby, then primary, and finally stopped", second, told)
 	}
 }
 

@@ -24,9 +24,10 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestPartner runs two clusters, each with its own etcd. Their members must report the state of
-// both clusters, the data that a failover would lose, and a missed recovery point objective (RPO).
-func TestPartner(t *testing.T) {
+// TestMembersReportBothClusters runs two clusters, each with its own etcd. Their members must
+// report the state of both clusters, the data that a failover would lose, and a missed recovery
+// point objective (RPO).
+func TestMembersReportBothClusters(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	if _, err := postgres.FindBinaries(t.Context()); err != nil {
 		longtest.Missing(t, "PostgreSQL: %v", err)
@@ -65,7 +66,7 @@ func TestPartner(t *testing.T) {
 			ctx, cancel := context.WithTimeout(context.Background(), limit)
 			defer cancel()
 			if err := m.Close(ctx); err != nil {
-				t.Errorf("%s: %v", name, err)
+				t.Errorf("cannot close %s: %v", name, err)
 			}
 		})
 	}
@@ -76,7 +77,7 @@ func TestPartner(t *testing.T) {
 		var metrics string
 		for !strings.Contains(strings.Join(sites.Alarms, "\n"), "RPO is 0 B") || !strings.Contains(metrics, "\ngausskit_sites_rpo_bytes 0\n") {
 			if ctx.Err() != nil {
-				t.Fatalf("%s tells %+v and\n%s", names[i], sites, metrics)
+				t.Fatalf("timed out: %s reports %+v and\n%s", names[i], sites, metrics)
 			}
 			sites = httpapi.Sites{}
 			_ = json.Unmarshal([]byte(get(ctx, listen[i], "/api/v1/sites")), &sites) // the data may not be available yet
@@ -84,7 +85,7 @@ func TestPartner(t *testing.T) {
 			<-time.After(100 * time.Millisecond) // more than 50 requests per second are rejected
 		}
 		if sites.Primary != "north" || sites.Standby != "south" || len(sites.Remedies) != len(sites.Alarms) || sites.Remedies[0] == "" {
-			t.Errorf("%s: %+v", names[i], sites)
+			t.Errorf("sites on %s = %+v, want primary north, standby south and a remedy for each alarm", names[i], sites)
 		}
 	}
 }

@@ -30,7 +30,7 @@ func buildUnsigned(t *testing.T) string {
 		exec.CommandContext(t.Context(), "go", "build", "-C", dir, "-o", program, "./cmd/gausskit"),
 	} {
 		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("%v: %v: %s", cmd, err, out)
+			t.Fatalf("command %v failed: %v: %s", cmd, err, out)
 		}
 	}
 	return program

@@ -86,7 +86,7 @@ func (s *site) sharedPrimary(not ha.MemberID, standbys int) (name ha.MemberID) {
 // TestSharedStorage starts two members on simulated shared storage from their member files. It tests
 // a switchover, the replacement of a manager, and the loss of a manager.
 func TestSharedStorage(t *testing.T) {
-	longtest.Skip(t, "it waits for leases to expire")
+	longtest.Skip(t, "waits for leases to expire")
 	dir, err := os.MkdirTemp("", "gkm") // short, for Unix sockets
 	must(t, err)
 	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })

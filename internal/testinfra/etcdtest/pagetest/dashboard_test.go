@@ -24,7 +24,7 @@ func (b *browser) fill(selector, text string) {
 // TestDashboard checks the tiles and charts, a scheduled switchover, the layout on a phone, and the
 // view of a read-only client.
 func TestDashboard(t *testing.T) {
-	longtest.Skip(t, "a browser and a cluster of its own")
+	longtest.Skip(t, "starts a browser and a cluster")
 	bin, err := postgres.FindBinaries(t.Context())
 	if err != nil {
 		longtest.Missing(t, "%v", err)

@@ -77,7 +77,7 @@ func (b *browser) fitsPhone(name string) {
 
 // The switchover waits for a standby whose replay is paused after the plan was checked.
 func TestMonitorShowsTheRunningStep(t *testing.T) {
-	longtest.Skip(t, "a browser and two servers")
+	longtest.Skip(t, "starts a browser and two servers")
 	c := pgtest.New(t)
 	p, a := c.Primary, c.Standby("a", c.Primary)
 	p.SQL("CREATE TABLE t (n int)")
@@ -105,7 +105,7 @@ func TestMonitorShowsTheRunningStep(t *testing.T) {
 }
 
 func TestMonitorMovesReplicas(t *testing.T) {
-	longtest.Skip(t, "a browser and four servers")
+	longtest.Skip(t, "starts a browser and four servers")
 	c := pgtest.New(t)
 	p, a, z := c.Primary.Address, c.Standby("a", c.Primary).Address, c.Standby("z", c.Primary).Address
 	y := c.Standby("y", c.Server(a)).Address
@@ -152,7 +152,7 @@ func TestMonitorMovesReplicas(t *testing.T) {
 }
 
 func TestMonitorListsThousandClusters(t *testing.T) {
-	longtest.Skip(t, "a browser and 1,000 clusters")
+	longtest.Skip(t, "starts a browser and lists 1,000 clusters")
 	const markup = `<img src=x onerror="document.title='taken'">`
 	servers, settings := &monitortest.Canned{}, monitor.Settings{Poll: monitor.Poll{Interval: 10 * time.Second}}
 	kinds := servers.Kinds()

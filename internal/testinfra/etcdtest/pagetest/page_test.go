@@ -144,7 +144,7 @@ func value[T any](b *browser, expression string) T {
 	v, err := chromedp.Run(b.ctx, chromedp.Evaluate[T](expression, chromedp.EvalAwaitPromise))
 	if err != nil {
 		b.picture("failed")
-		b.Fatalf("%s: %v", expression, err)
+		b.Fatalf("cannot evaluate %s: %v", expression, err)
 	}
 	return v
 }
@@ -219,7 +219,7 @@ func TestSwitchoverByAClick(t *testing.T) {
 // TestProblemsAreShown checks the display of a missing member, and of a pause whose reason looks
 // like HTML.
 func TestProblemsAreShown(t *testing.T) {
-	longtest.Skip(t, "a browser and a cluster of its own")
+	longtest.Skip(t, "starts a browser and a cluster")
 	c := newCluster(t)
 	b := open(t, serve(t, c))
 	b.shows("h1", "accepts writes")
@@ -256,7 +256,7 @@ func TestProblemsAreShown(t *testing.T) {
 // sites, the recovery targets, and how much data a failover would lose. It also covers a phone
 // screen and dark mode.
 func TestTwoSites(t *testing.T) {
-	longtest.Skip(t, "a browser and two clusters of its own")
+	longtest.Skip(t, "starts a browser and two clusters")
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
 	servers := hatest.NewServers()

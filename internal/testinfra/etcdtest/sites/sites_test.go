@@ -158,7 +158,7 @@ func (s *site) start(names ...ha.MemberID) {
 				return
 			}
 			if err := m.node.Close(); err != nil {
-				s.Errorf("%s/%s: %v", s.name, name, err)
+				s.Errorf("cannot close %s/%s: %v", s.name, name, err)
 			}
 			m.node = nil
 		})
@@ -197,7 +197,7 @@ func (s *site) until(what string, is func(ha.ClusterStatus) bool) {
 	for _, m := range last.Members {
 		s.Logf("%s: alive %v, %v, %+v", m.Name, m.Alive, m.Role, m.Status)
 	}
-	s.Fatalf("%s: waited in vain for %s: %+v", s.name, what, last.Source)
+	s.Fatalf("%s: timed out waiting for %s: %+v", s.name, what, last.Source)
 }
 
 // whole reports whether all other running members stream from the given member, which is either the
@@ -283,7 +283,7 @@ func (s *site) has(rows ...string) {
 // then all machines. The second site takes over writes. The first site returns and follows the
 // second, until a switchover restores the original roles.
 func TestSecondSite(t *testing.T) {
-	longtest.Skip(t, "two clusters of servers that are processes")
+	longtest.Skip(t, "starts two clusters of server processes")
 	lan := hostlab.New(t, 4)
 	if lan == nil {
 		return

@@ -104,7 +104,7 @@ func (s *site) adopt(c *regions.Cluster, other *regions.Cluster, source *ha.Sour
 // member has a manager or after that manager is killed. Finally, the test switches over to the
 // standby site and back.
 func TestTakeOverOfDisasterRecovery(t *testing.T) {
-	longtest.Skip(t, "two clusters of servers that are processes")
+	longtest.Skip(t, "starts two clusters of server processes")
 	lan := hostlab.New(t, 4)
 	if lan == nil {
 		return

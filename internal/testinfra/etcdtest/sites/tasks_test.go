@@ -33,7 +33,7 @@ func perform(t *testing.T) func(sdr.Task, error) {
 		defer cancel()
 		began := time.Now()
 		if err := r.Run(ctx); err != nil {
-			t.Fatalf("%s: %v", task.Plan.Name, err)
+			t.Fatalf("task %s failed: %v", task.Plan.Name, err)
 		}
 		t.Logf("%s: %v", task.Plan.Name, time.Since(began).Round(time.Millisecond))
 	}
@@ -64,10 +64,10 @@ func writeAnywhere(ctx context.Context, sites ...*site) (stop func() []string) {
 	}
 }
 
-// TestTasks covers the life cycle of disaster recovery between two clusters of three servers:
-// start, switchover and back, loss of a site, its return, and stop.
-func TestTasks(t *testing.T) {
-	longtest.Skip(t, "two clusters of servers that are processes")
+// TestDisasterRecoveryLifecycle covers the life cycle of disaster recovery between two clusters of
+// three servers: start, switchover and back, loss of a site, its return, and stop.
+func TestDisasterRecoveryLifecycle(t *testing.T) {
+	longtest.Skip(t, "starts two clusters of server processes")
 	lan := hostlab.New(t, 6)
 	if lan == nil {
 		return

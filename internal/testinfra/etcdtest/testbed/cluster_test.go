@@ -225,12 +225,12 @@ func TestFrozenMemberIsReplaced(t *testing.T) {
 		thaw, err := p.Freeze()
 		s.must(err)
 		if !s.isAway(p.Name()) {
-			t.Error("the manager is frozen, and nobody was told")
+			t.Error("the frozen manager is not marked as absent")
 		}
 		s.taken(p)
 		s.must(thaw())
 		if s.isAway(p.Name()) {
-			t.Error("the manager goes on, and nobody was told")
+			t.Error("the resumed manager is still marked as absent")
 		}
 		s.judge()
 	}
@@ -300,8 +300,8 @@ func TestManagersReportStoreOutages(t *testing.T) {
 	t.Run("postgres", func(t *testing.T) { play(t, needPostgres(t)) })
 }
 
-// TestLoyalClientStays verifies that the client writes only to its own member.
-func TestLoyalClientStays(t *testing.T) {
+// TestLoyalClientWritesOnlyToItsMember verifies that the client writes only to its own member.
+func TestLoyalClientWritesOnlyToItsMember(t *testing.T) {
 	longtest.Skip(t, "waits for leases to expire")
 	play := func(t *testing.T, bin postgres.Binaries) {
 		s := newScene(t, bin)
@@ -329,7 +329,7 @@ func TestClusterSurvivesOutages(t *testing.T) {
 	s := newScene(t, postgres.Binaries{})
 	start := s.StopEtcd()
 	if err := s.Admin.Pause(withLimit(t, 200*time.Millisecond), "etcd is away"); err == nil {
-		t.Error("a pause was taken while etcd is away")
+		t.Error("Pause succeeds while etcd is stopped")
 	}
 	s.must(start())
 	s.must(s.Settle(s.ctx))

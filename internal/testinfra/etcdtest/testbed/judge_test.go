@@ -76,7 +76,7 @@ func TestLedgerFindsRowsThatReappear(t *testing.T) {
 	}
 	l.Compare(l.Snapshot(), []int64{0, 3})
 	if again := l.Compare(l.Snapshot(), []int64{0, 2, 3}); len(again) != 0 {
-		t.Errorf("told twice: %v", again)
+		t.Errorf("second Compare = %v, want no repeated report", again)
 	}
 	if gone := numbers(l.Missing()); !slices.Equal(gone, []int64{1}) {
 		t.Errorf("lost for good: %v, want row 1", gone)
@@ -135,7 +135,7 @@ func TestWatcherReportsChanges(t *testing.T) {
 		w.Add("m1", p, testbed.Interval{From: time.Duration(i), To: time.Duration(i)})
 	}
 	if want := []bool{true, true, false}; !slices.Equal(told, want) {
-		t.Errorf("told %v, want %v", told, want)
+		t.Errorf("reported changes = %v, want %v", told, want)
 	}
 	if runs := w.Runs(); len(runs) != 2 || !runs["m1/a"] || !runs["m1/b"] {
 		t.Errorf("runs %v", runs)

@@ -105,7 +105,7 @@ func TestNetworkBreaksBetweenTwoParties(t *testing.T) {
 	n.Impair("m1", "m2", testbed.TroubleCut)
 	check("cut", "end", "end", "answer")
 	if n.Way("m3", "m1") != "" {
-		t.Error("there is a way that nobody made")
+		t.Error("Way(m3, m1) returns an address, although that route was not created")
 	}
 	if got := n.Others("m1"); !slices.Equal(got, []testbed.Party{"m2", "m3", "app"}) {
 		t.Errorf("others of m1: %v", got)

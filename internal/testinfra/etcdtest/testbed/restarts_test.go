@@ -78,9 +78,9 @@ func TestManagersRestartInPause(t *testing.T) {
 	}
 }
 
-// TestMembersEndWithoutStore stops all managers while etcd is unreachable. Each manager must exit
+// TestManagersExitWithoutStore stops all managers while etcd is unreachable. Each manager must exit
 // as soon as its lease is certain to have expired.
-func TestMembersEndWithoutStore(t *testing.T) {
+func TestManagersExitWithoutStore(t *testing.T) {
 	longtest.Skip(t, "waits for leases to expire")
 	for _, quorum := range []bool{false, true} {
 		t.Run(fmt.Sprintf("quorum %v", quorum), func(t *testing.T) {

@@ -78,10 +78,10 @@ func TestParseKinds(t *testing.T) {
 		t.Errorf("got %v, %v", e, err)
 	}
 	if _, err := parseEngine("oracle"); err == nil {
-		t.Error("oracle was taken")
+		t.Error("parseEngine accepts oracle")
 	}
 	if _, err := parseKinds("earthquake"); err == nil {
-		t.Error("earthquake was taken")
+		t.Error("parseKinds accepts earthquake")
 	}
 	if all, err := parseKinds(""); err != nil || len(all) != int(numKinds) {
 		t.Errorf("empty gave %v, %v", all, err)

@@ -72,7 +72,7 @@ func TestRegisterHistories(t *testing.T) {
 		}
 		for _, b := range v.Bad {
 			if b.why != porcupine.Illegal {
-				t.Errorf("%s: %s", c.name, b.why)
+				t.Errorf("%s: result for a bad register = %s, want Illegal", c.name, b.why)
 			}
 		}
 	}

@@ -52,7 +52,7 @@ func buildReleased(t *testing.T, released string) string {
 		exec.CommandContext(t.Context(), "go", "build", "-C", filepath.Join(dir, module), "-o", filepath.Join(dir, "released"), "./torture"),
 	} {
 		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("%v: %v: %s", cmd, err, out)
+			t.Fatalf("command %v failed: %v: %s", cmd, err, out)
 		}
 	}
 	return filepath.Join(dir, "released")
@@ -140,7 +140,7 @@ func newSite(t *testing.T, bin postgres.Binaries, settings ha.Settings, asks boo
 func (s *site) must(what string, err error) {
 	s.t.Helper()
 	if err != nil {
-		s.t.Fatalf("%s: %v", what, errors.Join(err, context.Cause(s.ctx)))
+		s.t.Fatalf("%s failed: %v", what, errors.Join(err, context.Cause(s.ctx)))
 	}
 }
 
