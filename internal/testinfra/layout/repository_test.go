@@ -188,6 +188,7 @@ func TestFilesFollowTheCodingRules(t *testing.T) {
 		{"panic", layout.NoPanic},
 		{"exit", layout.NoExit},
 		{"sleep", layout.NoSleepInTests},
+		{"failure message", layout.FailureMessages},
 		{"cgo", func(f *layout.File) []layout.Finding { return layout.NoC(f, "internal/clib") }},
 		{"size", layout.Sizes},
 		{"licence", layout.Licence},
