@@ -35,7 +35,7 @@ func (k keys) inquiry(m ha.MemberID) string { return k.all() + "inquiries/" + st
 func (a *Agent) CheckSource(ctx context.Context, source ha.MemberID) (damage string, err error) {
 	answer, err := a.inquire(ctx, source)
 	if err != nil {
-		return "", err
+		answer = inquiry{Damage: a.publishedDamage(ctx, source), Failure: err.Error()}
 	}
 	own := objectsOf(a.damagedTables())
 	for _, f := range answer.Damage {
@@ -47,6 +47,18 @@ func (a *Agent) CheckSource(ctx context.Context, source ha.MemberID) (damage str
 		return "", errors.New(answer.Failure)
 	}
 	return "", nil
+}
+
+// publishedDamage returns the damage that a member has reported earlier, which still counts if the
+// member does not answer in time. The record does not tell damaged tables from damaged indexes.
+func (a *Agent) publishedDamage(ctx context.Context, member ha.MemberID) (found []Finding) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
+	defer cancel()
+	known, _ := Known(ctx, a.cfg.Store, a.cfg.Cluster) // without the store, the result stays unknown
+	for _, object := range known[member] {
+		found = append(found, Finding{Object: object, Cause: "an earlier check found damage"})
+	}
+	return found
 }
 
 // inquire writes an inquiry and waits for its answer. The record expires if this manager crashes.

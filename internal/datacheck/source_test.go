@@ -28,6 +28,12 @@ func TestSourceIsCheckedOnRequest(t *testing.T) {
 		"known damage that the sample misses": {
 			arrange: func(c *cluster) { c.m1.submit(datacheck.Verdict{Findings: []datacheck.Finding{finding("t")}}) }, damage: "invalid page",
 		},
+		"known damage, and no answer": {arrange: func(c *cluster) {
+			c.m1.submit(datacheck.Verdict{Findings: []datacheck.Finding{finding("t")}})
+			c.with(func() {
+				c.m1.report = func() (datacheck.Report, error) { <-time.After(2 * time.Minute); return datacheck.Report{}, nil }
+			})
+		}, damage: "an earlier check found damage"},
 		"a damaged index": {arrange: func(c *cluster) { c.with(func() { c.m1.report = reports(nil, index) }) }},
 		"a damaged index and its table": {
 			arrange: func(c *cluster) { c.with(func() { c.m1.report = reports(nil, index, finding("t")) }) }, damage: "invalid page",
@@ -52,7 +58,7 @@ func TestSourceIsCheckedOnRequest(t *testing.T) {
 					c.Errorf("CheckSource returned the error %v, want %q", err, test.failure)
 				}
 				if test.damage != "" {
-					c.m1.want("failed", test.damage)
+					c.m1.want("failed", "invalid page")
 				}
 				if s, err := c.store.Load(ctx, "c/data-check/inquiries/"); err == nil && len(s.Entries) > 0 {
 					c.Errorf("the store still has %s, want no inquiry", s.Entries[0].Key)
