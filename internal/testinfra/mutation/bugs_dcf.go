@@ -41,7 +41,7 @@ func dcfBugs() []Mutation { // long: a table
 					"case false:"},
 				{"ha/plan_group.go",
 					"if further := furtherThan(c, s.Name, s.Status.Timeline, s.Status.Group.Index); further != \"\" && !o.Force {",
-					"if further := furtherThan(c, s.Name, s.Status.Timeline, s.Status.Group.Index); further == \"nobody\" && !o.Force {"},
+					"if further := furtherThan(c, s.Name, s.Status.Timeline, s.Status.Group.Index); false && further != \"\" && !o.Force {"},
 			},
 		},
 		{
@@ -169,7 +169,7 @@ func dcfBugs() []Mutation { // long: a table
 				"case r.Agreed && !m.ChangeSure && !r.Again && false && d.now >= m.ChangeAt:"}},
 		},
 		{
-			Name: "survivor continues to lead in another member's term", Play: "reign-survivor-leads-anew-in-a-newer-term", Breaks: []string{"recovery"},
+			Name: "survivor continues to lead in another member's term", Play: "reign-survivor-leads-again-in-a-newer-term", Breaks: []string{"recovery"},
 			Edits: []Edit{{alone, "if d.leads() && d.outdated(g) {", "if false {"}},
 		},
 		{
