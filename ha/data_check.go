@@ -71,14 +71,14 @@ func (p *Plan) planCopyOfDamage(c *Cluster) {
 	}
 }
 
-// planReinitWithoutVolume keeps a copy out of the mount point of a tablespace. If the volume were
+// planReinitWithoutVolume keeps a copy out of the mount point of a tablespace or of the WAL. If the volume were
 // mounted again, its outdated files would replace those of the copy.
 func (p *Plan) planReinitWithoutVolume(m *Member) {
 	switch _, missing := m.Status.Warnings.Get(AlarmFilesMissing); {
 	case !missing || m.Status.Running:
 	case p.Order.Force:
-		p.risk("a tablespace of %s is missing; if its old volume is ever mounted again, the member has outdated tables", m.Name)
+		p.risk("a volume of %s is missing; never mount it again after the copy, because the member would use its outdated files", m.Name)
 	default:
-		p.refuse("a tablespace of %s is missing; mount its volume, or force the reinit if that volume is lost for good", m.Name)
+		p.refuse("%s lacks a tablespace or its WAL directory; mount its volume, or force the reinit if that volume is permanently lost", m.Name)
 	}
 }

@@ -390,8 +390,8 @@ func (e *Engine) observeFiles(ctx context.Context, o *ha.Observation) error {
 		errs = append(errs, err)
 	}
 	if o.Data == ha.DataPresent && !o.Running {
-		if err := e.dir.CheckTablespaces(); err != nil {
-			o.Unfit, o.Warnings = "one of its tablespaces is missing", o.Warnings.With(ha.AlarmFilesMissing, err.Error())
+		if err := e.dir.CheckVolumes(); err != nil {
+			o.Unfit, o.Warnings = volumeMissing, o.Warnings.With(ha.AlarmFilesMissing, err.Error())
 		}
 	}
 	d, err := e.conf.ReadRole()

@@ -52,7 +52,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	case ha.DataBroken:
 		return e.copyAll(ctx, spec, errors.New("an earlier rejoin was interrupted"))
 	}
-	if err := cmp.Or(e.usable(), e.dir.CheckTablespaces()); err != nil && !spec.Copy { // a copy needs nothing from the old data
+	if err := cmp.Or(e.usable(), e.dir.CheckVolumes()); err != nil && !spec.Copy { // a copy needs nothing from the old data
 		return err
 	}
 	// Detect an unreachable upstream before changing anything.

@@ -66,7 +66,7 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 		}
 		e.log.Info("the server exited while the manager was adopting it", zap.Error(err))
 	}
-	if err := e.dir.CheckTablespaces(); err != nil {
+	if err := e.dir.CheckVolumes(); err != nil {
 		return err
 	}
 	if spec.Mode == ha.StartPrimary || spec.Upstream.Address == "" {

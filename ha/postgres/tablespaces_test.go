@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // elsewhereVar passes the upstream's address, the base directory and the tablespace directory to
@@ -180,4 +181,35 @@ func TestDataThatIsSetAsideKeepsItsTablespace(t *testing.T) {
 	if kept, _ := filepath.Glob(filepath.Join(m.cfg.DataDir+".run", "replaced-*/pg_tblspc/*/PG_*/*/*")); len(kept) == 0 {
 		t.Error("the data that was set aside has no file in its tablespace, want the table's")
 	}
+}
+
+func TestTablespaceThatDisappearsUnderARunningServerIsReported(t *testing.T) {
+	longtest.Skip(t, "waits for the next inspection of the server")
+	needPostgres(t)
+	ctx := testContext(t)
+	m, space := stoppedWithTablespace(ctx, t)
+	m.start(ctx, t)
+	raised := func() bool { _, found := m.observe(ctx, t).Warnings.Get(ha.AlarmFilesMissing); return found }
+	must(t, os.Rename(space, space+".unmounted"))
+	eventually(ctx, t, raised)
+	must(t, os.Rename(space+".unmounted", space))
+	eventually(ctx, t, func() bool { return !raised() })
+}
+
+func TestDataIsKeptWhileItsWALVolumeIsMissing(t *testing.T) {
+	needPostgres(t)
+	ctx, base := testContext(t), tempDir(t)
+	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
+	primary.start(ctx, t)
+	link, volume := filepath.Join(standby.cfg.DataDir, "pg_wal"), filepath.Join(base, "wal")
+	must(t, os.Rename(link, volume+".unmounted"))
+	standby.makeSpace(t, volume)
+	must(t, os.Symlink(volume, link))
+	err := standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()})
+	if written, _ := os.ReadDir(volume); err == nil || !strings.Contains(err.Error(), "mount its volume") || len(written) > 0 {
+		t.Fatalf("Rejoin returned %v and wrote %d files to the mount point, want advice to mount the volume and no file", err, len(written))
+	}
+	must(t, os.Remove(volume))
+	must(t, os.Rename(volume+".unmounted", volume))
+	must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
 }
