@@ -11,8 +11,8 @@ import (
 	"go.uber.org/zap"
 )
 
-// sourceCheckTimeout is how long an automatic or forced rejoin waits for the check of its upstream. After
-// that, a standby from an unchecked source is better than none.
+// sourceCheckTimeout is how long an automatic or forced rejoin waits for the check of its upstream.
+// After that, a standby from an unchecked source is better than none.
 const sourceCheckTimeout = 30 * time.Second
 
 // CheckUpstream returns nil if the member's data may be rewound to the upstream's or replaced by it.
@@ -67,8 +67,8 @@ type sourceError struct {
 }
 
 func (e *sourceError) Error() string {
-	return fmt.Sprintf("keeps its data, which may be the only intact copy, because %[2]s is damaged; "+
-		"switch over to an intact member, or copy the damage with \"gausskit reinit --force %[1]s\": %[3]s", e.member, e.source, e.damage)
+	return fmt.Sprintf("the data of %[1]s was not replaced, because the data of %[2]s is damaged and %[1]s may have the only intact copy; "+
+		"switch over to an intact member, or accept the damage with \"gausskit reinit --force %[1]s\": %[3]s", e.member, e.source, e.damage)
 }
 
 func (e *sourceError) Unwrap() error {

@@ -141,18 +141,22 @@ func refutation(history []TermEntry, s *SavedWAL) string {
 	return ""
 }
 
-// overlooked returns why no election can have considered the saved commits, or "". Asynchronous
-// replication accepts the loss of a failover, but not that of starting the wrong member first.
+// overlooked returns why no election can have considered the saved commits, or "". With any
+// settings, commits are discarded only if a failover has replaced their timeline, or an operator has
+// accepted the loss. The first term is no failover, because it need not wait for the other members.
 func overlooked(history []TermEntry, s *SavedWAL) string {
+	if s.Commits == 0 || len(history) == 0 {
+		return ""
+	}
 	terms, _ := replacing(history, s)
+	last := &history[len(history)-1]
+	notReplaced := s.Timeline > last.Timeline || (s.Timeline == last.Timeline && s.Commits != CommitsUnknown)
 	switch {
-	case s.Commits == 0, len(history) == 0, len(terms) > 0 && terms[0].lossAccepted():
+	case len(terms) > 0 && terms[0].lossAccepted():
 	case len(terms) > 0 && terms[0].Term == 1:
-		return fmt.Sprintf("%s became the first primary without a comparison with its data", terms[0].Holder)
-	case s.Timeline > history[len(history)-1].Timeline && !history[len(history)-1].lossAccepted():
-		return "its timeline is later than any in the cluster's history"
-	case s.Timeline == history[len(history)-1].Timeline && s.Commits > 0 && !history[len(history)-1].lossAccepted():
-		return "it is ahead of the primary on the primary's own timeline"
+		return fmt.Sprintf("%s became the first primary, and its data was never compared with this member's", terms[0].Holder)
+	case notReplaced && !last.lossAccepted():
+		return "the history has no failover that replaced its timeline"
 	}
 	return ""
 }

@@ -204,7 +204,7 @@ func (p *program) showUpgrade(ctx context.Context, client upgrade.Client) error 
 	case r.Problem != "":
 		r.Notes = append(r.Notes, "Problem: "+r.Problem)
 	case r.Phase.Active():
-		r.Notes = append(r.Notes, "It can no longer be undone, unless the primary is lost for good before a standby has the new version: then run gausskit upgrade --undo --force.")
+		r.Notes = append(r.Notes, "It can no longer be undone, unless the primary is permanently lost before a standby has the new version. In that case, run gausskit upgrade --undo --force.")
 	}
 	p.writeUpgradePlan(p.out, plan.Plan{Name: title, Notes: r.Notes})
 	return nil
