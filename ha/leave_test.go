@@ -41,19 +41,21 @@ func TestLeave(t *testing.T) {
 					}
 					<-work.Done()
 				}
-				l.write(primary, "nobody looks")
+				l.write(primary, "without a manager")
+				term := l.status().Term
 				l.pass(3500 * time.Millisecond) // the lease lasts 5s
 				for _, m := range []ha.MemberID{primary, standby} {
 					cfg := l.config(m)
 					cfg.Settings, cfg.Watchdog = settings, dogs[m]
 					l.start(cfg)
 				}
-				l.eventually(time.Second, "the primary's next node", func() bool { return l.nodes[primary].Status().TakesWrites })
+				// In quorum mode, the new manager takes writes even before it has recorded its term.
+				l.eventually(time.Second, "writes in a new term", func() bool { return l.nodes[primary].Status().TakesWrites && l.status().Term > term })
 				if s := l.status(); s.Primary != primary || s.Reign.Cause != "manager restarted" {
 					l.Errorf("term = %+v, want %s to continue after its manager restarted", s.Reign, primary)
 				}
 				l.settled(3)
-				l.has(primary, "nobody looks")
+				l.has(primary, "without a manager")
 				l.pass(20 * time.Second)
 				if bites := dogs[primary].bites(); bites != 0 || l.status().Primary != primary {
 					l.Errorf("%d bites, the primary is %s", bites, l.status().Primary)
