@@ -346,27 +346,55 @@ func TestInterruptedScenarios(t *testing.T) {
 	}
 }
 
+// TestTableLockProtectsReads checks that InTx takes no snapshot before the function's LOCK TABLE.
 func TestTableLockProtectsReads(t *testing.T) {
 	l, ctx := newLab(t), t.Context()
 	db := l.open(client.Options{MaxAttempts: 1})
-	for _, level := range []pgx.TxIsoLevel{pgx.ReadCommitted, pgx.RepeatableRead, pgx.Serializable} {
-		l.primary.SQL("DELETE FROM t")
-		var writers sync.WaitGroup
-		for range 4 {
-			writers.Go(func() {
-				for range 25 {
-					if err := db.InTxOptions(ctx, pgx.TxOptions{IsoLevel: level}, func(tx pgx.Tx) error {
-						_, err := tx.Exec(ctx, "LOCK TABLE t IN EXCLUSIVE MODE; INSERT INTO t SELECT coalesce(max(n), 0) + 1 FROM t")
-						return err
-					}); err != nil {
-						t.Errorf("transaction at level %s failed: %v", level, err)
-					}
+	holder, err := l.primary.Connect(ctx)
+	l.must(err)
+	defer holder.Close(ctx)
+	for i, level := range []pgx.TxIsoLevel{pgx.ReadCommitted, pgx.RepeatableRead, pgx.Serializable} {
+		_, err := holder.Exec(ctx, "BEGIN; LOCK TABLE t IN EXCLUSIVE MODE; INSERT INTO t VALUES (1)")
+		l.must(err)
+		var rows int
+		done := make(chan error, 1)
+		go func() {
+			done <- db.InTxOptions(ctx, pgx.TxOptions{IsoLevel: level}, func(tx pgx.Tx) error {
+				if _, err := tx.Exec(ctx, "LOCK TABLE t IN EXCLUSIVE MODE"); err != nil {
+					return err
 				}
+				return tx.QueryRow(ctx, "SELECT count(*) FROM t").Scan(&rows)
 			})
-		}
-		writers.Wait()
-		if distinct := l.primary.SQL("SELECT count(DISTINCT n) FROM t"); distinct != "100" {
-			t.Errorf("%s: 100 transactions chose %s distinct numbers, want 100", level, distinct)
+		}()
+		l.primary.Await("SELECT count(*) FROM pg_locks WHERE relation = 't'::regclass AND NOT granted", "1")
+		_, err = holder.Exec(ctx, "COMMIT")
+		l.must(err)
+		if err := <-done; err != nil || rows != i+1 {
+			t.Errorf("%s: transaction read %d rows after it got the lock (error %v), want %d", level, rows, err, i+1)
 		}
 	}
+}
+
+// TestTokenTableCreatedDuringLookup covers the first start of an application with several
+// instances: another session creates the table after the lookup has taken its snapshot.
+func TestTokenTableCreatedDuringLookup(t *testing.T) {
+	l, ctx := newLab(t, "default_transaction_isolation = 'repeatable read'"), t.Context()
+	db := l.open(client.Options{MaxAttempts: 1}, func(cfg *pgxpool.Config) {
+		cfg.MaxConns, cfg.ConnConfig.DefaultQueryExecMode = 1, pgx.QueryExecModeExec
+	})
+	l.must(db.Primary().Ping(ctx))
+	other, err := l.primary.Connect(ctx)
+	l.must(err)
+	defer other.Close(ctx)
+	_, err = other.Exec(ctx, "BEGIN; CREATE TABLE "+client.DefaultTable+" (token varchar(64) PRIMARY KEY, applied boolean NOT NULL, created timestamptz NOT NULL DEFAULT now());"+
+		"LOCK TABLE pg_catalog.pg_namespace")
+	l.must(err)
+	done := l.insert(ctx, db, 1)
+	for waiting := false; !waiting && len(done) == 0; {
+		l.must(other.QueryRow(ctx, "SELECT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND pid IN (SELECT pid FROM pg_stat_get_activity(NULL) WHERE backend_type = 'client backend'))").Scan(&waiting))
+	}
+	_, err = other.Exec(ctx, "COMMIT")
+	l.must(err)
+	l.must(<-done)
+	l.expectOnce(l.primary, 1, 1)
 }

@@ -44,7 +44,9 @@ func (t *tokens) locate(ctx context.Context, conn *pgx.Conn) (*tokenTable, error
 		return s.table, nil
 	}
 	table, err := t.lookUp(ctx, conn)
-	if hasCode(err, codeUndefinedTable) {
+	// The name of a table resolves as soon as another client has created it, even if the snapshot of
+	// the lookup is too old to contain its row.
+	if hasCode(err, codeUndefinedTable) || errors.Is(err, pgx.ErrNoRows) {
 		if err := t.create(ctx, conn); err != nil {
 			return nil, err
 		}
