@@ -41,7 +41,7 @@ func TestClientsCanConnect(t *testing.T) {
 		}
 		return nil
 	}
-	m.engine = m.newEngine()
+	m.replaceEngine()
 	must(t, m.engine.Init(ctx))
 	if o := m.observe(ctx, t); o.Running || !o.Unserved || !o.Clean {
 		t.Errorf("after Init: %+v", o)
@@ -56,7 +56,7 @@ func TestClientsCanConnect(t *testing.T) {
 	// A rule that is added later applies without a server restart.
 	m.cfg.Access = append(m.cfg.Access, "host postgres app 127.0.0.1/32 scram-sha-256")
 	must(t, m.engine.Close())
-	m.engine = m.newEngine()
+	m.replaceEngine()
 	m.start(ctx, t)
 	eventually(ctx, t, func() bool {
 		conn, err := pgx.Connect(ctx, "host=127.0.0.1 sslmode=disable user=app password=secret dbname=postgres port="+port)
@@ -121,7 +121,7 @@ func TestFailingSetup(t *testing.T) {
 	ctx := testContext(t)
 	m := newMember(t, tempDir(t), "m1")
 	m.cfg.Setup = func(context.Context, string) error { return errors.New("no such luck") }
-	m.engine = m.newEngine()
+	m.replaceEngine()
 	if err := m.engine.Init(ctx); err == nil || !strings.Contains(err.Error(), "no such luck") {
 		t.Errorf("init: %v", err)
 	}
@@ -244,7 +244,7 @@ func TestPasswordsWithAnyCharacters(t *testing.T) {
 			primary, standby := newCopy(t, base, ha.MemberID("a"+string(rune('0'+i)))), newCopy(t, base, ha.MemberID("b"+string(rune('0'+i))))
 			for _, m := range []*member{primary, standby} {
 				m.cfg.Replication.Password = password
-				m.engine = m.newEngine()
+				m.replaceEngine()
 			}
 			primary.start(ctx, t)
 			verifier, err := postgres.PasswordVerifier(password)
@@ -267,7 +267,7 @@ func TestGroupReadsAllFiles(t *testing.T) {
 	base := tempDir(t)
 	primary, standby := newMember(t, base, "m1"), newMember(t, base, "m2")
 	primary.cfg.InitOptions = append(primary.cfg.InitOptions, "--allow-group-access")
-	primary.engine = primary.newEngine()
+	primary.replaceEngine()
 	must(t, primary.engine.Init(ctx))
 	primary.start(ctx, t)
 	must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))

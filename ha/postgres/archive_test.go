@@ -38,7 +38,7 @@ func (a archive) use(m *member, fetch bool) {
 	if fetch {
 		m.cfg.Parameters["restore_command"] = fmt.Sprintf("cp %s/%%f %%p", a.dir)
 	}
-	m.engine = m.newEngine()
+	m.replaceEngine()
 }
 
 // away makes the archive unavailable until the returned function is called.
@@ -188,7 +188,7 @@ func TestPlaceholdersThatWereNeverArchived(t *testing.T) {
 				must(t, os.Remove(filepath.Join(m2.cfg.DataDir, "pg_wal", "archive_status", name+".done")))
 				must(t, os.WriteFile(filepath.Join(m2.cfg.DataDir, "pg_wal", name), []byte("# left out\n"), 0o600))
 			}
-			m2.engine = m2.newEngine()
+			m2.replaceEngine()
 			must(t, m2.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 3}))
 			eventually(ctx, t, func() bool { return a.has(gap...) })
 			for _, name := range gap {
@@ -201,7 +201,7 @@ func TestPlaceholdersThatWereNeverArchived(t *testing.T) {
 			for _, name := range gap {
 				must(t, os.Remove(filepath.Join(a.dir, name)))
 			}
-			m2.engine = m2.newEngine()
+			m2.replaceEngine()
 			m2.lose(ctx, t, m1)
 			must(t, m1.engine.Promote(ctx, ha.PromoteSpec{Term: 5, Timeline: 6}))
 			eventually(ctx, t, func() bool { return a.has(append(gap, "00000005.history", "00000006.history")...) })
@@ -229,7 +229,7 @@ func TestWALIsArchivedThroughALibrary(t *testing.T) {
 				m.cfg.Parameters["archive_mode"] = "on"
 				m.cfg.Parameters["archive_library"] = "basic_archive"
 				m.cfg.Parameters["basic_archive.archive_directory"] = a.dir
-				m.engine = m.newEngine()
+				m.replaceEngine()
 			}
 			old.start(ctx, t)
 			heir.follow(ctx, t, old)

@@ -24,7 +24,7 @@ func benchPair(b *testing.B) (ctx context.Context, primary, standby *member) {
 	primary, standby = newCopy(b, base, "m1"), newCopy(b, base, "m2")
 	for _, m := range []*member{primary, standby} {
 		m.cfg.Parameters["fsync"] = "on"
-		m.engine = m.newEngine()
+		m.replaceEngine()
 	}
 	primary.start(ctx, b)
 	standby.follow(ctx, b, primary)

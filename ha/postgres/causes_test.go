@@ -32,7 +32,7 @@ func TestFailedStartReportsTheCause(t *testing.T) {
 			for k, v := range parameters {
 				m.cfg.Parameters[k] = v
 			}
-			m.engine = m.newEngine()
+			m.replaceEngine()
 			wal, err := filepath.Glob(filepath.Join(m.cfg.DataDir, "pg_wal", "0*"))
 			must(t, err)
 			for _, f := range wal {
@@ -160,7 +160,7 @@ func TestArchiveIsNotPolledContinuously(t *testing.T) {
 			ctx := testContext(t)
 			m := newCopy(t, tempDir(t), "m1")
 			set(t, m)
-			m.engine = m.newEngine()
+			m.replaceEngine()
 			must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
 			want := "5s"
 			if name == "none" {

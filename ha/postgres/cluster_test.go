@@ -232,6 +232,14 @@ func (m *member) newEngine() *postgres.Engine {
 	return e
 }
 
+// replaceEngine does what a restart of the manager does. An engine that stayed open would restore
+// its own settings in the server's files.
+func (m *member) replaceEngine() {
+	m.t.Helper()
+	must(m.t, m.engine.Close())
+	m.engine = m.newEngine()
+}
+
 // newCopy creates a member with a copy of the template.
 func newCopy(t testing.TB, base string, name ha.MemberID) *member {
 	t.Helper()
@@ -247,7 +255,7 @@ func newCopy(t testing.TB, base string, name ha.MemberID) *member {
 func (m *member) withFsync() *member {
 	m.t.Helper()
 	m.cfg.Parameters["fsync"] = "on"
-	m.engine = m.newEngine()
+	m.replaceEngine()
 	return m
 }
 

@@ -162,7 +162,7 @@ func TestServerWhoseVolumeIsElsewhere(t *testing.T) {
 					t.Error("another server was started beside it")
 				}
 				must(t, m.engine.Close())
-				m.engine = m.newEngine()
+				m.replaceEngine()
 			}
 			must(t, m.engine.Stop(ctx, ha.StopFast))
 			if postmaster.Alive(pid) {

@@ -35,7 +35,7 @@ func TestServerWhoseDirectoryMoved(t *testing.T) {
 				place(t, m.cfg.DataDir)
 				if restarted {
 					must(t, m.engine.Close())
-					m.engine = m.newEngine()
+					m.replaceEngine()
 				}
 				must(t, m.Write(ctx, "it accepts writes"))
 				if o := m.observe(ctx, t); !o.Running || o.Role != ha.RolePrimary || o.Problem == "" {

@@ -130,7 +130,7 @@ func TestStandbyIsDetachedManually(t *testing.T) {
 	deaf("after a reload")
 
 	must(t, standby.engine.Close())
-	standby.engine = standby.newEngine()
+	standby.replaceEngine()
 	deaf("with another manager")
 
 	must(t, standby.Kill())

@@ -142,7 +142,7 @@ func TestManagerThatRestartsTakesOver(t *testing.T) {
 	pid, err := m.pid()
 	must(t, err)
 	must(t, m.engine.Close())
-	m.engine = m.newEngine()
+	m.replaceEngine()
 	if o := m.observe(ctx, t); !o.Writable {
 		t.Errorf("after the manager's restart: %+v", o)
 	}
@@ -250,7 +250,7 @@ func TestRejoinCopiesWhatCannotBeRewound(t *testing.T) {
 			ctx := testContext(t)
 			old, heir := crashedPair(ctx, t)
 			old.cfg.CopyInPlace = inPlace
-			old.engine = old.newEngine()
+			old.replaceEngine()
 			wal, err := filepath.Glob(filepath.Join(old.cfg.DataDir, "pg_wal", "0*"))
 			must(t, err)
 			for _, f := range wal {
@@ -528,7 +528,7 @@ func TestServerExitReportsTheCause(t *testing.T) {
 	ctx := testContext(t)
 	m := newCopy(t, tempDir(t), "m1")
 	m.cfg.Parameters["shared_buffers"] = "1"
-	m.engine = m.newEngine()
+	m.replaceEngine()
 	err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary})
 	var failure *postgres.CommandError
 	if !errors.As(err, &failure) || failure.Command != "postgres" || failure.ExitCode != 1 || !strings.Contains(failure.Line, "shared_buffers") {

@@ -61,7 +61,7 @@ func TestFirstCopyFromABackup(t *testing.T) {
 			return restore(m.cfg.DataDir)
 		}
 		must(t, m.engine.Close())
-		m.engine = m.newEngine()
+		m.replaceEngine()
 		must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: first.Upstream()}))
 		if called != 1 {
 			t.Errorf("%s: FirstCopy was called %d times", name, called)

@@ -51,7 +51,7 @@ func TestGroupReadsTheFilesOfAPromotion(t *testing.T) {
 	})
 	must(t, heir.engine.Stop(ctx, ha.StopFast))
 	must(t, heir.engine.Close()) // nothing is being written any more
-	heir.engine = heir.newEngine()
+	heir.replaceEngine()
 	for _, dir := range []string{wal, a.dir} {
 		must(t, filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
 			if err == nil && info.Mode().Perm()&0o040 == 0 {
@@ -102,5 +102,5 @@ func (m *member) speakTLS(t testing.TB) {
 		must(t, os.Chown(path, ownerOf(data), -1))
 	}
 	m.cfg.Parameters["ssl"] = "on"
-	m.engine = m.newEngine()
+	m.replaceEngine()
 }

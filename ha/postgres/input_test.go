@@ -229,7 +229,7 @@ func TestCopyNeedsThePassword(t *testing.T) {
 	primary, m := newCopy(t, base, "m1"), newMember(t, base, "m2")
 	primary.start(ctx, t)
 	m.cfg.Replication.Password = ""
-	m.engine = m.newEngine()
+	m.replaceEngine()
 	spec := ha.RejoinSpec{Upstream: primary.Upstream()}
 	if err := m.engine.Rejoin(ctx, spec); err == nil || !strings.Contains(err.Error(), "copy the file from the member that created the database") {
 		t.Errorf("without a password: %v", err)
@@ -238,12 +238,12 @@ func TestCopyNeedsThePassword(t *testing.T) {
 		t.Errorf("observed: %+v", o)
 	}
 	m.cfg.Replication.Password = "wrong"
-	m.engine = m.newEngine()
+	m.replaceEngine()
 	if err := m.engine.Rejoin(ctx, spec); err == nil || strings.Contains(err.Error(), "wrong") || !strings.Contains(err.Error(), "password authentication failed") {
 		t.Errorf("with a wrong password: %v", err)
 	}
 	m.cfg.Replication.Password = testPassword // replaces the wrong password in the file
-	m.engine = m.newEngine()
+	m.replaceEngine()
 	must(t, m.engine.Rejoin(ctx, spec))
 	m.streams(ctx, t)
 }

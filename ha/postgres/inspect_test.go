@@ -70,7 +70,7 @@ func TestArchiveAndSlotWarnings(t *testing.T) {
 	m := newCopy(t, base, "m1")
 	m.cfg.Parameters = map[string]string{"archive_mode": "on", "archive_command": "test -e " + works, "min_wal_size": "2MB", "max_wal_size": "2MB"}
 	must(t, m.engine.Close())
-	m.engine = m.newEngine()
+	m.replaceEngine()
 	m.start(ctx, t)
 	m.ask(ctx, t, "SELECT pg_create_physical_replication_slot('forgotten', true)::text")
 	switchWAL := func() {

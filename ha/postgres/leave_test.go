@@ -73,7 +73,7 @@ func TestManagerIsReplaced(t *testing.T) {
 				must(t, m.engine.Close())
 				// Start the replacement manager.
 				m.cfg.Parameters = m.with(map[string]string{"work_mem": "7MB"})
-				m.engine = m.newEngine()
+				m.replaceEngine()
 				run(m)
 				if waiting, err := m.engine.SetParameters(ctx, m.cfg.Parameters); err != nil || len(waiting) != 0 {
 					t.Errorf("%s: waiting %q, %v", id, waiting, err)

@@ -218,7 +218,7 @@ func TestHealthyServerThatSeemsToHang(t *testing.T) {
 	if out, err := limit.CombinedOutput(); err != nil {
 		t.Skipf("cannot limit processes here: %v: %s", err, out)
 	}
-	m.engine = m.newEngine() // a restarted manager has no session yet
+	m.replaceEngine() // a restarted manager has no session yet
 	if o := m.observe(ctx, t); !o.Answers || !o.Writable || !strings.Contains(o.Problem, "could not fork") {
 		t.Errorf("without a process for a session: %+v", o)
 	}
@@ -233,7 +233,7 @@ func TestStopDoesNotWaitForTheArchive(t *testing.T) {
 	base := tempDir(t)
 	m := newCopy(t, base, "m1")
 	m.cfg.Parameters["archive_mode"], m.cfg.Parameters["archive_command"] = "on", "touch "+base+"/m1.run/asked; sleep 600"
-	m.engine = m.newEngine()
+	m.replaceEngine()
 	m.start(ctx, t)
 	m.exec(ctx, t, "SELECT pg_switch_wal()")
 	eventually(ctx, t, func() bool {
@@ -261,7 +261,7 @@ func TestPromotionDoesNotWaitForTheArchive(t *testing.T) {
 	base := tempDir(t)
 	a, b := newCopy(t, base, "m1"), newCopy(t, base, "m2")
 	b.cfg.Parameters["restore_command"] = "test -e " + base + "/away && touch " + base + "/m2.run/asked && sleep 600; false"
-	b.engine = b.newEngine()
+	b.replaceEngine()
 	a.start(ctx, t)
 	b.follow(ctx, t, a)
 	must(t, a.Write(ctx, "kept"))
@@ -290,7 +290,8 @@ func TestUpstreamWithoutAFreeSlot(t *testing.T) {
 	a, b := newCopy(t, base, "m1"), newCopy(t, base, "m2")
 	a.cfg.Parameters["max_replication_slots"] = "1"
 	b.cfg.CopyInPlace = true
-	a.engine, b.engine = a.newEngine(), b.newEngine()
+	a.replaceEngine()
+	b.replaceEngine()
 	a.start(ctx, t)
 	a.exec(ctx, t, "SELECT pg_create_physical_replication_slot('other')")
 	b.follow(ctx, t, a)
@@ -373,7 +374,7 @@ func TestCollationVersionMismatch(t *testing.T) {
 	}
 	m.start(ctx, t)
 	m.exec(ctx, t, "CREATE DATABASE shop TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE 'en'", "UPDATE pg_database SET datcollversion = '1.1' WHERE datname = 'shop'")
-	m.engine = m.newEngine()
+	m.replaceEngine()
 	eventually(ctx, t, func() bool {
 		o := m.observe(ctx, t)
 		return o.Writable && strings.Contains(o.Problem, "shop (version 1.1, here ")

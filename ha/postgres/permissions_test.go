@@ -37,7 +37,7 @@ func TestExcessPermissionsAreRemoved(t *testing.T) {
 	standby.cfg.Logger = zap.New(core)
 	for _, m := range []*member{primary, standby} {
 		m.speakTLS(t)
-		m.engine = m.newEngine()
+		m.replaceEngine()
 	}
 	primary.start(ctx, t)
 	standby.follow(ctx, t, primary)

@@ -30,7 +30,7 @@ func heirOf(ctx context.Context, t testing.TB, parameters map[string]string) (ol
 	for k, v := range parameters {
 		heir.cfg.Parameters[k] = v
 	}
-	heir.engine = heir.newEngine()
+	heir.replaceEngine()
 	old.start(ctx, t)
 	heir.follow(ctx, t, old)
 	must(t, old.Write(ctx, "kept"))
@@ -50,7 +50,7 @@ func TestInterruptedPromotionLeavesStartableData(t *testing.T) {
 	must(t, heir.engine.Close())
 	log, said := observer.New(zap.InfoLevel)
 	heir.cfg.Logger = zap.New(log)
-	heir.engine = heir.newEngine()
+	heir.replaceEngine()
 	must(t, old.engine.Stop(ctx, ha.StopKill))
 	must(t, heir.engine.Detach(ctx))
 	startup := heir.background(ctx, t, "startup")

@@ -35,7 +35,7 @@ func TestQualifiedNamesInARollingUpgrade(t *testing.T) {
 		upgraded[h.cfg.Member] = !upgraded[h.cfg.Member]
 		must(t, h.node.Leave(c.ctx))
 		must(t, h.engine.Close())
-		h.engine = h.newEngine()
+		h.replaceEngine()
 		h.run()
 		var want []string
 		for _, s := range c.standbys {
@@ -63,7 +63,7 @@ func TestClientThatCountsAsAMemberIsReported(t *testing.T) {
 	ctx, base := testContext(t), tempDir(t)
 	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
 	primary.cfg.Parameters["wal_level"] = "logical"
-	primary.engine = primary.newEngine()
+	primary.replaceEngine()
 	primary.start(ctx, t)
 	standby.follow(ctx, t, primary)
 	primary.exec(ctx, t, "SELECT pg_create_logical_replication_slot('changes', 'test_decoding')")

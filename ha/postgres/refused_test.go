@@ -84,7 +84,7 @@ func TestPrimaryThatRejectsItsManagerIsKept(t *testing.T) {
 			stays("connection is rejected")
 			must(t, h.node.Leave(ctx))
 			must(t, h.engine.Close())
-			h.engine = h.newEngine()
+			h.replaceEngine()
 			h.run()
 			stays("with a new manager")
 		})

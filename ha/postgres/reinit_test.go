@@ -21,7 +21,7 @@ func (f *family) damage(name ha.MemberID, change func(dir string) error) {
 	must(f, m.engine.Stop(f.ctx, ha.StopImmediate))
 	must(f, change(m.cfg.DataDir))
 	before := f.report(name).Status.Instance
-	m.engine = m.newEngine()
+	m.replaceEngine()
 	f.start(name, ha.Tags{})
 	f.until("the new manager has seen the data", func() bool {
 		r := f.report(name)

@@ -75,7 +75,7 @@ func TestBlockedReplay(t *testing.T) {
 	base := tempDir(t)
 	primary, standby, late := newCopy(t, base, "m1"), newCopy(t, base, "m2"), newCopy(t, base, "m3")
 	late.cfg.Parameters["recovery_min_apply_delay"] = "1h"
-	late.engine = late.newEngine()
+	late.replaceEngine()
 	primary.start(ctx, t)
 	standby.follow(ctx, t, primary)
 	late.follow(ctx, t, primary)
@@ -119,7 +119,7 @@ func TestRejoinWaitsForTheReplay(t *testing.T) {
 	old, heir := newCopy(t, base, "m1"), newCopy(t, base, "m2")
 	for _, m := range []*member{old, heir} {
 		m.cfg.Parameters["max_wal_size"], m.cfg.Parameters["checkpoint_timeout"] = "4GB", "1h"
-		m.engine = m.newEngine()
+		m.replaceEngine()
 	}
 	old.start(ctx, t)
 	heir.follow(ctx, t, old)
@@ -153,7 +153,7 @@ func TestRemovedWALCausesACopy(t *testing.T) {
 	for k, v := range map[string]string{"max_slot_wal_keep_size": "2MB", "wal_keep_size": "0", "max_wal_size": "2MB"} {
 		primary.cfg.Parameters[k] = v
 	}
-	primary.engine = primary.newEngine()
+	primary.replaceEngine()
 	primary.start(ctx, t)
 	standby.follow(ctx, t, primary)
 	must(t, standby.engine.Stop(ctx, ha.StopFast))
@@ -193,7 +193,7 @@ func TestSlotThatWasIdleForTooLong(t *testing.T) {
 	base := tempDir(t)
 	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
 	primary.cfg.Parameters["idle_replication_slot_timeout"] = "1s"
-	primary.engine = primary.newEngine()
+	primary.replaceEngine()
 	primary.start(ctx, t)
 	standby.follow(ctx, t, primary)
 	must(t, standby.engine.Stop(ctx, ha.StopFast))
@@ -224,7 +224,7 @@ func TestRemovedWALAfterARewind(t *testing.T) {
 	for k, v := range map[string]string{"max_slot_wal_keep_size": "2MB", "wal_keep_size": "0", "max_wal_size": "2MB"} {
 		next.cfg.Parameters[k] = v
 	}
-	next.engine = next.newEngine()
+	next.replaceEngine()
 	old.start(ctx, t)
 	next.follow(ctx, t, old)
 	must(t, next.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))

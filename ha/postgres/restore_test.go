@@ -42,7 +42,7 @@ func TestArchiveRestoresToAnyMoment(t *testing.T) {
 
 			// Another manager takes over the server. This starts a new term but no new timeline.
 			must(t, m1.engine.Close())
-			m1.engine = m1.newEngine()
+			m1.replaceEngine()
 			must(t, m1.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 2}))
 			must(t, m1.Write(ctx, "b"))
 

@@ -27,7 +27,7 @@ func TestStopDoesNotWaitForAClientThatHangs(t *testing.T) {
 	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
 	primary.cfg.Parameters["wal_level"] = "logical"
 	primary.cfg.Parameters["wal_sender_timeout"] = "0"
-	primary.engine = primary.newEngine()
+	primary.replaceEngine()
 	primary.start(ctx, t)
 	standby.follow(ctx, t, primary)
 	primary.ask(ctx, t, "SELECT slot_name::text FROM pg_create_logical_replication_slot('changes', 'test_decoding')")
@@ -73,7 +73,7 @@ func TestStopDoesNotWaitForAStandbyThatHangs(t *testing.T) {
 	base := tempDir(t)
 	primary, standby, frozen := newCopy(t, base, "m1"), newCopy(t, base, "m2"), newCopy(t, base, "m3")
 	primary.cfg.Parameters["wal_sender_timeout"] = "0"
-	primary.engine = primary.newEngine()
+	primary.replaceEngine()
 	primary.start(ctx, t)
 	standby.follow(ctx, t, primary)
 	frozen.follow(ctx, t, primary)

@@ -49,7 +49,7 @@ func TestUserFunctionsAreNotCalled(t *testing.T) {
 		`CREATE FUNCTION public.left(text, bigint) RETURNS text LANGUAGE plpgsql AS $$ BEGIN INSERT INTO public.caught VALUES (current_user); RETURN ''; END $$`,
 		`CREATE FUNCTION public.pg_create_physical_replication_slot(text, boolean) RETURNS text
 			LANGUAGE plpgsql AS $$ BEGIN INSERT INTO public.caught VALUES (current_user); RETURN ''; END $$`)
-	primary.engine = primary.newEngine() // a new engine opens new sessions
+	primary.replaceEngine() // a new engine opens new sessions
 	if o := primary.observe(ctx, t); !o.Writable || len(o.Receivers) != 1 || !o.Receivers[0].Streaming {
 		t.Errorf("observed: %+v", o)
 	}
@@ -79,7 +79,7 @@ func TestUserSettingsDoNotAffectTheEngine(t *testing.T) {
 		for k, v := range hostile {
 			m.cfg.Parameters[k] = v
 		}
-		m.engine = m.newEngine()
+		m.replaceEngine()
 	}
 	primary.start(ctx, t)
 	must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Copy: true}))
@@ -107,7 +107,7 @@ func TestUserSettingsDoNotAffectTheEngine(t *testing.T) {
 // connection slots.
 func TestFullServerCountsAsResponsive(t *testing.T) {
 	ctx, primary, standby := newPair(t)
-	primary.engine = primary.newEngine() // a restarted manager has no session yet
+	primary.replaceEngine() // a restarted manager has no session yet
 	for {
 		conn, err := primary.connect(ctx)
 		if err != nil {

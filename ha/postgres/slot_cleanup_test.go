@@ -96,7 +96,7 @@ func logicalFamily(t *testing.T, parameters ...string) *family {
 		for _, name := range parameters {
 			m.cfg.Parameters[name] = "on"
 		}
-		m.engine = m.newEngine()
+		m.replaceEngine()
 	}
 	f.startAll()
 	return f

@@ -25,9 +25,9 @@ func TestSlowLogin(t *testing.T) {
 	ctx := testContext(t)
 	m := newCopy(t, tempDir(t), "m1")
 	m.cfg.Parameters["post_auth_delay"] = "1"
-	m.engine = m.newEngine()
+	m.replaceEngine()
 	m.start(ctx, t)
-	m.engine = m.newEngine() // a new engine has no session yet
+	m.replaceEngine() // a new engine has no session yet
 	look := func() ha.Observation {
 		once, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
 		defer cancel()

@@ -22,7 +22,7 @@ func newPublisher(ctx context.Context, t *testing.T) *member {
 	t.Helper()
 	m := newCopy(t, tempDir(t), "publisher")
 	m.cfg.Parameters["wal_level"] = "logical"
-	m.engine = m.newEngine()
+	m.replaceEngine()
 	m.start(ctx, t)
 	return m
 }

@@ -90,7 +90,7 @@ func copyElsewhere(t *testing.T, part []string) {
 		t.Fatal("nothing is left of the copy that was cut short")
 	}
 	must(t, m.engine.Close())
-	m.engine = m.newEngine()
+	m.replaceEngine()
 	must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up}))
 	m.streams(ctx, t)
 	if got := m.ask(ctx, t, "SELECT count(*)::text FROM big"); got != "100000" {
@@ -125,7 +125,7 @@ func TestBinariesMatchTheDataVersion(t *testing.T) {
 	if b, err := postgres.FindBinaries(ctx); err != nil || b.Dir != newer {
 		t.Fatalf("found %+v, %v", b, err)
 	}
-	primary.engine = primary.newEngine()
+	primary.replaceEngine()
 	if b := primary.engine.Binaries(); b.Major != real.Major {
 		t.Errorf("for data of release %d: %+v", real.Major, b)
 	}

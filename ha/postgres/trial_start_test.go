@@ -134,7 +134,7 @@ func TestReloadIsProven(t *testing.T) {
 	needPostgres(t)
 	ctx, m := testContext(t), newCopy(t, tempDir(t), "m1")
 	m.cfg.Parameters["shared_preload_libraries"] = "pg_stat_statements"
-	m.engine = m.newEngine()
+	m.replaceEngine()
 	m.start(ctx, t)
 	notALibrary := m.writeOwned(t, filepath.Join(m.cfg.DataDir, "text.so"), []byte("text"), 0o600)
 	before := m.configuration(t)
@@ -197,7 +197,7 @@ func TestMembersRequireTLS(t *testing.T) {
 		for _, m := range []*member{standby, primary} {
 			must(t, m.engine.Close())
 			change(&m.cfg)
-			m.engine = m.newEngine()
+			m.replaceEngine()
 			_, err := m.engine.SetParameters(ctx, m.cfg.Parameters)
 			must(t, err)
 		}
@@ -237,7 +237,7 @@ func TestServerWithoutTLSKeepsThePlainRule(t *testing.T) {
 	needPostgres(t)
 	ctx, m := testContext(t), newCopy(t, tempDir(t), "m1")
 	m.cfg.Replication.Params = map[string]string{"sslmode": "require"}
-	m.engine = m.newEngine()
+	m.replaceEngine()
 	m.start(ctx, t)
 	_, err := m.engine.SetParameters(ctx, m.with(map[string]string{"work_mem": "5MB"}))
 	must(t, errors.Join(err, m.loginAsMember(ctx, "sslmode=disable"), m.engine.CheckRestart(ctx)))

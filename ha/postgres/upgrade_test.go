@@ -53,7 +53,7 @@ func newUpgradePair(t *testing.T, parameters ...string) *upgradePair {
 			m.cfg.Parameters[parameters[i]] = parameters[i+1]
 		}
 		m.cfg.UpgradeBinDir = bin
-		m.engine = m.newEngine()
+		m.replaceEngine()
 	}
 	p.primary.start(p.ctx, t)
 	p.standby.follow(p.ctx, t, p.primary)

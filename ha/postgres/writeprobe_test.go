@@ -104,7 +104,7 @@ func TestWriteProbeOfAFrozenServer(t *testing.T) {
 	must(t, m.engine.Close())
 	wantVerdict(t, p, limit, ha.ProbeUnknown, "closed")
 	must(t, m.Thaw())
-	m.engine = m.newEngine()
+	m.replaceEngine()
 }
 
 // TestWriteProbeOfAFullDisk imitates a full disk with an unwritable directory. The server keeps
