@@ -450,8 +450,8 @@ func (sr *storeRecovery) learnRecovery() {
 	text := ""
 	if sr.state == StateFenced && o.SystemID == s.Identity.SystemID && c.Identity.SystemID != o.SystemID {
 		text = fmt.Sprintf("has this cluster's database %s, but the store names database %s, which %[3]s brought to an empty or restored store. "+
-			`No data is overwritten. To go back, without what was written there: stop all managers, run "gausskit forget %[4]s", move the data directory of %[3]s away, and start %[3]s last`,
-			o.SystemID, c.Identity.SystemID, c.Identity.By, sr.in.Self.Cluster)
+			`No data is overwritten. Run "gausskit explain database-replaced" to see how to keep either database`,
+			o.SystemID, c.Identity.SystemID, c.Identity.By)
 	}
 	sr.warnings.warn(AlarmDatabaseReplaced, text)
 }

@@ -71,14 +71,7 @@ func restoreInPlace(c *cluster) {
 		c.stopManager(h, syscall.SIGTERM)
 	}
 	for _, h := range c.members() {
-		// A node of the embedded store stops only after the last member.
-		c.await("gausskit set-aside on "+h.name, func() error {
-			out, err := c.commandOn(h, "set-aside", "--yes").CombinedOutput()
-			if err != nil {
-				return fmt.Errorf("%w: %s", err, out)
-			}
-			return nil
-		})
+		c.setAside(h)
 	}
 	if !c.store.embedded {
 		c.request("forget", "orders")
@@ -95,12 +88,27 @@ func restoreInPlace(c *cluster) {
 	c.giveOwnArchive()
 	c.store.snapshot()
 	for _, h := range c.members() {
-		for _, pattern := range []string{"*.before-*", "tablespace/*.before-*"} {
-			old, err := filepath.Glob(filepath.Join(h.disk(), pattern))
-			c.must(err)
-			for _, dir := range old {
-				c.must(os.RemoveAll(dir))
-			}
+		c.removeWhatWasSetAside(h)
+	}
+}
+
+func (c *cluster) setAside(h *host) {
+	// A node of the embedded store stops only after the last member.
+	c.await("gausskit set-aside on "+h.name, func() error {
+		out, err := c.commandOn(h, "set-aside", "--yes").CombinedOutput()
+		if err != nil {
+			return fmt.Errorf("%w: %s", err, out)
+		}
+		return nil
+	})
+}
+
+func (c *cluster) removeWhatWasSetAside(h *host) {
+	for _, pattern := range []string{"*.before-*", "tablespace/*.before-*"} {
+		old, err := filepath.Glob(filepath.Join(h.disk(), pattern))
+		c.must(err)
+		for _, dir := range old {
+			c.must(os.RemoveAll(dir))
 		}
 	}
 }

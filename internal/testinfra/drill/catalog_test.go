@@ -86,6 +86,7 @@ func scenarios() []scenario {
 		{name: "unmount-tablespace", min: 3, max: 4, postgres: true, command: "stop", run: unmountTablespace},
 		{name: "lose-store-and-member", min: 3, max: 4, store: externalStore, postgres: true, run: loseStoreAndMember},
 		{name: "empty-database", min: 3, max: 4, store: externalStore, postgres: true, run: createEmptyDatabase},
+		{name: "empty-database-new-store", min: 3, max: 3, store: embeddedStore, postgres: true, command: "set-aside", run: createEmptyDatabaseInNewStore},
 		{name: "start-over", min: 3, max: 4, store: externalStore, postgres: true, run: startOver},
 		{name: "rewind-without-checksums", min: 3, max: 4, postgres: true, run: rewindWithoutChecksums},
 		{name: "add-member", min: 1, max: 3, store: externalStore, resizes: true, run: addMember},

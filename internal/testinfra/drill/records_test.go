@@ -8,6 +8,8 @@ package drill
 import (
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"syscall"
 
@@ -96,6 +98,55 @@ func createEmptyDatabase(c *cluster) {
 	c.boot(fresh)
 	c.awaitHealthy()
 	c.store.snapshot()
+}
+
+// createEmptyDatabaseInNewStore is createEmptyDatabase with the embedded store. That store is created
+// only when all peers run, so the hosts with the original data start once without their volumes.
+func createEmptyDatabaseInNewStore(c *cluster) {
+	fresh := c.others(nil)[0]
+	originals := c.others(fresh)
+	c.powerOffAll()
+	defer c.app.pause()() // the empty database has no tables
+	archive := c.archive
+	c.createArchive(fmt.Sprint("unused-archive-", c.played)) // a new database refuses the cluster's archive
+	for _, h := range originals {
+		c.must(os.Rename(h.disk(), h.disk()+".unmounted"))
+	}
+	for _, h := range c.members() {
+		c.formatDisk(h)
+		c.configure(h)
+		c.boot(h)
+	}
+	c.await("the new database", func() error {
+		if s, _ := c.status(); s.Primary == "" {
+			return errors.New("there is no primary")
+		}
+		return nil
+	})
+	c.archive = archive
+	for _, h := range originals {
+		c.powerOff(h)
+		store, _ := filepath.Rel(h.disk(), h.storeDir())
+		kept := filepath.Join(h.disk()+".unmounted", store)
+		c.must(errors.Join(os.RemoveAll(kept), os.Rename(h.storeDir(), kept), os.RemoveAll(h.disk()), os.Rename(h.disk()+".unmounted", h.disk())))
+		c.configure(h)
+		c.boot(h)
+	}
+	c.awaitAlarm("database-replaced")
+
+	for _, h := range c.others(nil) {
+		c.stopManager(h, syscall.SIGTERM)
+	}
+	c.setAside(fresh)
+	c.configure(fresh)
+	for _, h := range originals {
+		c.await("the removal of the store directory", func() error { return os.RemoveAll(h.storeDir()) }) // the node may still write
+		c.boot(h)
+		c.awaitManager(h)
+	}
+	c.boot(fresh)
+	c.awaitHealthy()
+	c.removeWhatWasSetAside(fresh)
 }
 
 // startOver follows docs/troubleshoot/store-recovery.md#start-over, and keeps the primary's data.
