@@ -41,14 +41,14 @@ ci: ## run the stages of CI (at most 30 minutes), or only STAGES; see .ci/stages
 	@.ci/stages $(STAGES)
 
 rolling: ## upgrade and downgrade a cluster's managers, starting from the newest release
-	$(GO) test -C internal/testinfra/etcdtest -count=1 -vet=off ./upgrade -run '^TestRollingUpgrade$$/^newest$$'
+	$(GO) test -C test -count=1 -vet=off ./upgrade -run '^TestRollingUpgrade$$/^newest$$'
 
 shortdrill: ## play five scenarios of the drill in both modes, in about two minutes; SEED=n repeats the same faults; needs root
-	$(GO) test -count=1 -vet=off -timeout 15m ./internal/testinfra/drill -run '^TestDrill$$' -mode quorum,lease$(if $(SEED), -seed $(SEED)) \
+	$(GO) test -C test -count=1 -vet=off -timeout 15m ./drill -run '^TestDrill$$' -mode quorum,lease$(if $(SEED), -seed $(SEED)) \
 		-play switchover+kill-manager,failover+lose-host,reinit+wipe-store,stop-start+cut-off,kill-server
 
 clusters: ## compare the monitor's prediction with the outcome on two random clusters each of MariaDB, MySQL and PostgreSQL; SEED=n sets the first seed
-	$(GO) test -count=1 -vet=off ./internal/testinfra/clustergen -run '^TestRandomClusters$$' -clusters 2$(if $(SEED), -seed $(SEED))
+	$(GO) test -C test -count=1 -vet=off ./clustergen -run '^TestRandomClusters$$' -clusters 2$(if $(SEED), -seed $(SEED))
 
 api: ## update .ci/api.txt, the list of exported names that "make compat" checks
 	$(GO) run ./internal/testinfra/cmd/surface -go . >.ci/api.txt
@@ -68,7 +68,7 @@ check: lint cross compat $(if $(PGBIN),newest) ## run everything (more than an h
 newest: ## run the tests that need PostgreSQL 18 or later, with its binaries in PGBIN
 	@"$(PGBIN)/postgres" --version | awk '{ print } $$3 + 0 >= 18 { ok = 1 } END { exit !ok }' || { echo "newest: PGBIN does not contain postgres version 18 or later" >&2; exit 1; }
 	PATH="$(PGBIN):$$PATH" $(GO) test -count=1 -v -run '^(TestSlotThatWasIdleForTooLong|TestFailoverSlotsSurviveThereAndBack|TestLogicalSlotsThatStayBehind)$$' ./ha/postgres
-	PATH="$(PGBIN):$$PATH" $(GO) test -C internal/testinfra/etcdtest -count=1 -v -timeout 20m -run '^TestLogicalSubscriber$$' ./hosts
+	PATH="$(PGBIN):$$PATH" $(GO) test -C test -count=1 -v -timeout 20m -run '^TestLogicalSubscriber$$' ./hosts
 
 compat: ## compare exported names, commands, flags, JSON names, configuration keys, routes and metrics with each release; .ci/compat.txt lists the exceptions
 	@.ci/compat
@@ -101,26 +101,26 @@ explore: ## explore every deviation from a three-member cluster's recovery from 
 	$(GO) run ./internal/testinfra/cmd/haexplore
 
 torture: ## inject faults into three real PostgreSQL servers (ENGINE=opengauss: gaussdb, simulated without GAUSSHOME) for DURATION (default 10m) in each MODE (default quorum lease); STORE=embedded also targets the store's nodes; SEED=n repeats the same faults
-	@set -ex; for mode in $(MODE); do $(GO) run -C internal/testinfra/etcdtest ./torture -engine $(ENGINE) -store $(STORE) -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done
+	@set -ex; for mode in $(MODE); do $(GO) run -C test ./torture -engine $(ENGINE) -store $(STORE) -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done
 
 drill: ## test the command against operator mistakes and machine faults, on real servers of ENGINE, for DURATION, with each MODE side by side; SEED=n repeats the same scenarios; needs root
-	$(GO) test -count=1 -v -timeout 0 ./internal/testinfra/drill -engine $(ENGINE) -mode "$(MODE)" -duration $(DURATION)$(if $(SEED), -seed $(SEED))
+	$(GO) test -C test -count=1 -v -timeout 0 ./drill -engine $(ENGINE) -mode "$(MODE)" -duration $(DURATION)$(if $(SEED), -seed $(SEED))
 
 calm: ## check that stalls cause no failover on three real servers of ENGINE, for DURATION in each MODE: 0.4 s with the default settings, and 1.5 s and 20% packet loss with the balanced profile
-	@set -ex; for mode in $(MODE); do for defaults in true false; do $(GO) run -C internal/testinfra/etcdtest ./torture -engine $(ENGINE) -calm -defaults=$$defaults -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done; done
+	@set -ex; for mode in $(MODE); do for defaults in true false; do $(GO) run -C test ./torture -engine $(ENGINE) -calm -defaults=$$defaults -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done; done
 
 outages: ## measure the outages that applications see through the Go client, the proxy and HAProxy, beside Patroni, and pgbench's throughput; includes openGauss with GAUSSHOME; needs root
-	@bash -o pipefail -c "$(GO) test -C internal/testinfra/etcdtest -count=1 -v -timeout 3h ./hosts -run 'TestOutages|TestThroughput' -rounds 9 | grep -oE '(RESULT|--- FAIL|--- SKIP|^FAIL).*'"
+	@bash -o pipefail -c "$(GO) test -C test -count=1 -v -timeout 3h ./hosts -run 'TestOutages|TestThroughput' -rounds 9 | grep -oE '(RESULT|--- FAIL|--- SKIP|^FAIL).*'"
 
 upgrades: ## test upgrades from an older PostgreSQL 15 in OLDPGBIN to the installed 15, and then to 18 in PGBIN; includes openGauss with GAUSSHOME; needs root
 	$(GO) test -count=1 -v ./ha/postgres -run '^(TestUpgrade|TestWriteAfterShutdown)'
-	$(GO) test -C internal/testinfra/etcdtest -count=1 -v -timeout 1h ./hosts -run '^TestUpgrade'
+	$(GO) test -C test -count=1 -v -timeout 1h ./hosts -run '^TestUpgrade'
 
 transfers: ## inject faults for DURATION while the Go client transfers money, and check that each transfer took effect as reported; needs root
-	$(GO) test -C internal/testinfra/etcdtest -count=1 -v -timeout 0 ./hosts -run TestTransfers -duration $(DURATION)$(if $(SEED), -seed $(SEED))
+	$(GO) test -C test -count=1 -v -timeout 0 ./hosts -run TestTransfers -duration $(DURATION)$(if $(SEED), -seed $(SEED))
 
 journey: packages ## install the Debian package, then reconfigure, back up, restore and upgrade a cluster with 1 GiB of data, and print how long each step blocks writes; needs root, OLDPGBIN and PGBIN
-	@bash -o pipefail -c "$(GO) test -C internal/testinfra/etcdtest -count=1 -v -timeout 1h ./hosts -run TestJourney -scale 70 -deb $$(echo $(CURDIR)/dist/*.deb) | tee dist/journey.log | grep -oE '(RESULT|--- FAIL|--- SKIP|^FAIL).*'"
+	@bash -o pipefail -c "$(GO) test -C test -count=1 -v -timeout 1h ./hosts -run TestJourney -scale 70 -deb $$(echo $(CURDIR)/dist/*.deb) | tee dist/journey.log | grep -oE '(RESULT|--- FAIL|--- SKIP|^FAIL).*'"
 
 faults: ## inject random faults into real PostgreSQL, MySQL and MariaDB clusters under the monitor, for DURATION each
 	$(GO) test -p 1 -v -timeout 0 -run TestRandomFaults ./ha/topology/monitor ./ha/topology/mysql -faults $(DURATION)
@@ -130,7 +130,7 @@ failbench: ## measure how long writes to ENGINE's servers are blocked after each
 
 asan: ## run the tests that call C, and the library stand-ins, with the address sanitizer
 	$(ASAN) ./internal/clib/... ./dss/dssapi ./dms/dmsapi ./dcf/dcflog
-	cd internal/testinfra/etcdtest && $(ASAN) ./cmhosts
+	cd test && $(ASAN) ./cmhosts
 
 clibbench: ## compare DSS calls and DCF writes from Go with the same calls from C; BENCHTIME=2000x gives a quick result
 	@$(GO) run ./internal/testinfra/cmd/clibbench$(if $(BENCHTIME), -benchtime $(BENCHTIME))

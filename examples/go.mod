@@ -4,12 +4,12 @@ go 1.26.0
 
 replace (
 	github.com/gausskit/gausskit => ../
-	github.com/gausskit/gausskit/internal/testinfra/etcdtest => ../internal/testinfra/etcdtest
+	github.com/gausskit/gausskit/test => ../test
 )
 
 require (
 	github.com/gausskit/gausskit v0.0.0-00010101000000-000000000000
-	github.com/gausskit/gausskit/internal/testinfra/etcdtest v0.0.0-00010101000000-000000000000
+	github.com/gausskit/gausskit/test v0.0.0-00010101000000-000000000000
 	github.com/jackc/pgx/v5 v5.12.0
 	go.uber.org/zap v1.28.0
 )

@@ -52,5 +52,5 @@
 //
 // bench.go runs a repetition, faults.go defines the faults, and client.go is the application.
 // gausskit.go and patroni.go implement the two kinds of cluster, and report.go prints the results.
-// The members and checks come from internal/testinfra/etcdtest/testbed.
+// The members and checks come from test/testbed.
 package main

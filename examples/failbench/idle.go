@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
+	"github.com/gausskit/gausskit/test/testbed"
 )
 
 // calmDown is how long to wait before measuring an idle cluster, so that the work that follows an

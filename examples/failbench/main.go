@@ -13,7 +13,7 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
+	"github.com/gausskit/gausskit/test/testbed"
 )
 
 // Exit codes.

@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/test/testbed"
 )
 
 func TestMain(m *testing.M) {

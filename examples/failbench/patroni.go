@@ -19,8 +19,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/freeport"
-	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
-	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
+	"github.com/gausskit/gausskit/test/etcdtest"
+	"github.com/gausskit/gausskit/test/testbed"
 )
 
 // patroni is a cluster run by Patroni, using the same PostgreSQL and etcd as the other clusters.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
+	"github.com/gausskit/gausskit/test/testbed"
 )
 
 // patroniTiming holds the settings that determine Patroni's reaction time.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
+	"github.com/gausskit/gausskit/test/testbed"
 )
 
 var update = flag.Bool("update", false, "rewrite testdata")

@@ -18,8 +18,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha/guard"
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/test/etcdtest"
 )
 
 // programVariable is the environment variable that makes the test binary run as the member program.

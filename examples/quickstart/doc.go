@@ -48,6 +48,6 @@
 //
 // walk.go contains the steps, and outage.go the outages that writes survive in quorum mode.
 // timeline.go and table.go print the output. For a typical manager program, with an engine, a store
-// and ha.Start, see manager.go in internal/testinfra/etcdtest/testbed. That package starts, kills
+// and ha.Start, see manager.go in test/testbed. That package starts, kills
 // and monitors the members.
 package main

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
+	"github.com/gausskit/gausskit/test/testbed"
 )
 
 // Exit codes.

@@ -15,8 +15,8 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/test/testbed"
 )
 
 // programVariable is the environment variable that makes the test binary run as quickstart, so that

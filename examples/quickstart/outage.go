@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
+	"github.com/gausskit/gausskit/test/testbed"
 )
 
 // hiccup is the longest write gap that still counts as uninterrupted service. It allows for delays

@@ -123,7 +123,7 @@ func TestMainStandbyIsTakenOver(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 3)
 	if !shared.simulated {
-		t.Skip("needs the simulator: a real main standby needs a key and a user, which internal/testinfra/etcdtest/sites covers")
+		t.Skip("needs the simulator: a real main standby needs a key and a user, which test/sites covers")
 	}
 	ctx := t.Context()
 	c.pair(t)

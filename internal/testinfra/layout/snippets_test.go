@@ -80,7 +80,9 @@ type exports struct {
 var exportedPackages = sync.OnceValues(func() (*exports, error) {
 	args := []string{"list", "-export", "-deps", "-json=ImportPath,Name,Export"}
 	for _, f := range parseTree().files { // only packages that lint has already compiled and that users can import
-		if dir := "./" + f.Dir(); !f.IsTest() && !f.IsMain() && !strings.Contains(dir+"/", "/internal/") && !slices.Contains(args, dir) {
+		dir := "./" + f.Dir()
+		private := strings.Contains(dir+"/", "/internal/") || strings.HasPrefix(dir, "./test/")
+		if !f.IsTest() && !f.IsMain() && !private && !slices.Contains(args, dir) {
 			args = append(args, dir)
 		}
 	}

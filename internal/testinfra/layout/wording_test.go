@@ -41,7 +41,7 @@ var viaConstant = strings.HasPrefix(problem, silent)
 func TestNoCodeDependsOnWording(t *testing.T) {
 	files, _ := tree(t)
 	shipped := slices.DeleteFunc(slices.Clone(files), func(f *layout.File) bool {
-		return f.IsTest() || f.Dir() == "ha/hatest" || strings.HasPrefix(f.Path, "internal/testinfra/")
+		return f.IsTest() || f.Dir() == "ha/hatest" || strings.HasPrefix(f.Path, "internal/testinfra/") || strings.HasPrefix(f.Path, "test/")
 	})
 	rule := layout.Wording{
 		Fields: []string{"Why", "Refused", "Risk", "Problem", "StoreProblem", "Unfit", "Detail", "Reason", "Error"},

@@ -146,13 +146,13 @@ func TestNoModuleIsAnError(t *testing.T) {
 
 func TestFindModulesPutsTheRootFirst(t *testing.T) {
 	root := writeTree(t, map[string]string{
-		"internal/testinfra/etcdtest/go.mod": "", "examples/go.mod": "", "go.mod": "", "a/testdata/go.mod": "", ".x/go.mod": "", "tools/go.mod": "",
+		"test/nested/go.mod": "", "examples/go.mod": "", "go.mod": "", "a/testdata/go.mod": "", ".x/go.mod": "", "tools/go.mod": "",
 	})
 	got, err := findModules(root)
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []string{".", "examples", filepath.Join("internal", "testinfra", "etcdtest")}
+	want := []string{".", "examples", filepath.Join("test", "nested")}
 	if !slices.Equal(got, want) {
 		t.Errorf("findModules = %q, want %q", got, want)
 	}

@@ -1,0 +1,478 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package hosts
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/untidy"
+	"github.com/gausskit/gausskit/test/testbed"
+)
+
+const (
+	upgradePage  = "operate/upgrade-database.md"
+	minorCommand = "gausskit upgrade --reason"
+	checkCommand = "gausskit upgrade --to 18 --dry-run"
+	majorCommand = "gausskit upgrade --to 18 --reason"
+	undoCommand  = "gausskit upgrade --undo"
+)
+
+// releases holds the directories of three releases of PostgreSQL: an older minor release of the
+// installed version, the installed version, and version 18.
+type releases struct{ older, installed, newest string }
+
+func findReleases(t *testing.T) releases {
+	bin, err := postgres.FindBinaries(t.Context())
+	r := releases{os.Getenv("OLDPGBIN"), bin.Dir, os.Getenv("PGBIN")}
+	if err != nil || bin.Major > 15 || r.older == "" || r.newest == "" {
+		t.Skip("run by make upgrades; needs PostgreSQL 15, an older minor release of it in OLDPGBIN, and version 18 in PGBIN")
+	}
+	return r
+}
+
+// upgradeLab is a lab whose hosts each have their own tablespace directory under the same path.
+type upgradeLab struct {
+	*lab
+	releases
+	db *untidy.Database // nil until fill is called
+}
+
+func (l *upgradeLab) command(s *site, h *host) *exec.Cmd {
+	const script = `install -d -o postgres "$0" "$1" && mount --bind "$0" "$1" && exec "$2" member -c "$3"`
+	return h.Command(s.Context(), "unshare", "-m", "sh", "-c", script, h.dir+"/space", l.dir+"/space", l.program, h.file)
+}
+
+func newUpgradeLab(t *testing.T) *upgradeLab {
+	r := findReleases(t)
+	base := newLab(t)
+	if base == nil {
+		return nil
+	}
+	l := &upgradeLab{lab: base, releases: r}
+	l.system = l
+	// Version 18 gets a pg_upgrade that ends by running the script "afterwards".
+	l.shell(`mkdir bin && ln -s "$0"/* bin && rm bin/pg_upgrade && touch afterwards`, r.newest)
+	script := fmt.Sprintf("#!/bin/sh\n%s/pg_upgrade \"$@\" || exit\n[ \"$1\" = --check ] || . %s/afterwards\n", r.newest, l.dir)
+	must(t, os.WriteFile(l.dir+"/bin/pg_upgrade", []byte(script), 0o755))
+	return l
+}
+
+func (l *upgradeLab) shell(script string, args ...string) string {
+	l.Helper()
+	cmd := exec.Command("sh", append([]string{"-ec", script}, args...)...)
+	cmd.Dir = l.dir
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		l.Fatalf("script %s %q failed: %v\n%s", script, args, err, out)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+func (l *upgradeLab) psql(h *host, statements string) string {
+	l.Helper()
+	return l.shell(`echo "$1" | psql -XqAt -v ON_ERROR_STOP=1 -h "$0" -U postgres orders`, h.dir+"/data.run", statements)
+}
+
+// untidyServer begins the server section of a member file for the untidy database.
+const untidyServer = "server: {parameters: {" + untidy.Parameters + "}, "
+
+func untidyServers(hosts ...*host) (servers []untidy.Server) {
+	for _, h := range hosts {
+		servers = append(servers, untidy.Server{Name: h.name, DSN: "host=" + h.dir + "/data.run user=postgres dbname=orders"})
+	}
+	return servers
+}
+
+// fill creates the untidy database, whose workload and publisher then run until the test ends.
+func (l *upgradeLab) fill() {
+	l.Helper()
+	cfg := untidy.Config{Servers: untidyServers(l.hosts...), Tablespace: l.dir + "/space", Publisher: untidy.NewPublisher(l.T, "10.77.0.254")}
+	var err error
+	l.db, err = untidy.Create(l.Context(), cfg, untidyServers(l.whole())[0])
+	must(l, err)
+	l.Cleanup(l.db.Start(l.Context()))
+}
+
+// finishPrepared ends the workload's use of prepared transactions, which prevent a major upgrade.
+func (l *upgradeLab) finishPrepared() {
+	l.Helper()
+	resume, err := l.db.FinishPrepared(l.Context(), untidyServers(l.whole())[0])
+	l.Cleanup(resume)
+	must(l, err)
+}
+
+// compare checks that each of the hosts has exactly the rows that the clients and the publisher wrote.
+func (l *upgradeLab) compare(after string, hosts ...*host) {
+	l.Helper()
+	l.verify(after)
+	primary := (&site{T: l.T, hosts: hosts}).whole()
+	standbys := slices.DeleteFunc(slices.Clone(hosts), func(h *host) bool { return h == primary })
+	ctx, cancel := context.WithTimeout(l.Context(), patience)
+	defer cancel()
+	if err := l.db.Check(ctx, untidyServers(primary)[0], untidyServers(standbys...)...); err != nil {
+		l.Fatalf("%s: the check of the untidy database failed: %v", after, err)
+	}
+	l.note("%s: %d members have the same rows (%+v)", after, len(hosts), l.db.Counts())
+}
+
+// documented returns the arguments of the page's command that starts with begin.
+func (l *upgradeLab) documented(begin string) []string {
+	line, err := manual(upgradePage, begin)
+	must(l, err)
+	return append(strings.Split(l.shell(`printf '%s\n' `+line), "\n")[1:], "--yes")
+}
+
+func (l *upgradeLab) awaitFile(path string) {
+	l.Helper()
+	for until := time.Now().Add(patience); time.Now().Before(until); testbed.Wait(l.Context(), lookPause) {
+		if _, err := os.Stat(path); err == nil {
+			return
+		}
+	}
+	out, _ := l.run(l.hosts[0], "upgrade", "--status")
+	l.Fatalf("%s does not appear: %s", path, out)
+}
+
+// beginMajor starts an upgrade whose pg_upgrade does not exit until the file "afterwards" is removed. It
+// kills the command as soon as the primary's server has stopped.
+func (l *upgradeLab) beginMajor(primary *host) {
+	l.Helper()
+	l.shell(`echo "touch linked; while [ -e $PWD/afterwards ]; do sleep 0.2; done" > afterwards`)
+	cmd := primary.Command(l.Context(), l.program, append(l.documented(majorCommand), "-c", primary.file)...)
+	must(l, cmd.Start())
+	l.awaitFile(primary.dir + "/data/pgsql_tmp.conversion.json")
+	must(l, cmd.Process.Kill())
+	_ = cmd.Wait() // killed
+}
+
+const upgradeDir = "/data/pgsql_tmp.upgrade"
+
+func (l *upgradeLab) allBut(h *host) []*host {
+	return slices.DeleteFunc(slices.Clone(l.hosts), func(other *host) bool { return other == h })
+}
+
+// runsRelease checks that the hosts' servers run the programs in dir.
+func (l *upgradeLab) runsRelease(dir string, hosts ...*host) {
+	l.Helper()
+	want := l.shell(`"$0"/postgres --version`, dir)
+	for _, h := range hosts {
+		if got := l.psql(h, "SHOW server_version"); !strings.HasSuffix(want, ") "+got) {
+			l.Fatalf("%s runs %s, want %s", h.name, got, want)
+		}
+	}
+}
+
+// TestUpgrade runs the commands of docs/operate/upgrade-database.md in quorum mode, with a writer, and with the
+// failures that the page lists.
+func TestUpgrade(t *testing.T) {
+	l := newUpgradeLab(t)
+	if l == nil {
+		return
+	}
+	l.create("server: {", untidyServer+"programs: "+l.older+", ")
+	l.minorUpgrade()
+	l.fill() // not earlier, because the older release may lack ICU
+	l.psql(l.whole(), `CREATE TABLE spaced TABLESPACE untidy AS SELECT generate_series(1, 50000) n; CREATE INDEX ON spaced (n); VACUUM spaced;
+		CREATE UNLOGGED TABLE scratch AS SELECT 1 n; SELECT lo_from_bytea(77, 'large'); CREATE EXTENSION IF NOT EXISTS amcheck`)
+	l.refusedUpgrades()
+	l.undoneUpgrades()
+
+	lost := l.whole()
+	rest := l.allBut(lost)
+	l.beginMajor(lost)
+	l.awaitFile(lost.dir + upgradeDir + "/linked")
+	l.powerOff(lost)
+	l.compare("the primary's host failed before the commit", rest...)
+	l.runsRelease(l.installed, rest...)
+
+	primary, standby := (&site{T: t, hosts: rest}).whole(), rest[0]
+	if standby == primary {
+		standby = rest[1]
+	}
+	l.psql(standby, "ALTER SYSTEM SET work_mem = '7MB'")
+	history, _ := l.run(primary, "history", "-o", "json")
+	settings, _ := l.run(primary, "show-config")
+	const tableFile = `ls -iS "$0"/space/PG_*/*/* | head -1 | cut -d/ -f1`
+	inode := l.shell(tableFile, standby.dir)
+	l.beginMajor(primary)
+	l.awaitFile(primary.dir + upgradeDir + "/linked")
+	l.expect(standby, 3, "in progress", l.documented(minorCommand)...)
+	l.expect(standby, 5, "the members continue", append(l.documented(majorCommand), "--timeout=5s")...)
+	l.await(standby, 0, "as planned", "status")
+	l.restartManager(standby)
+	l.shell("rm afterwards")
+	l.verify("the members finished the upgrade without the command")
+	l.expect(standby, 0, "PostgreSQL", l.documented(majorCommand)...)
+	l.compare("the major upgrade", rest...)
+	l.expect(standby, 0, `ALTER EXTENSION "amcheck"`, l.documented("gausskit upgrade --status")...)
+	l.expect(standby, 3, "cannot be undone", l.documented(undoCommand)...)
+	l.expect(standby, 0, settings, "show-config")
+	if after, _ := l.run(primary, "history", "-o", "json"); after != history {
+		t.Errorf("history before the upgrade:\n%s\nafter it:\n%s", history, after)
+	}
+	if got := l.shell(tableFile, standby.dir); got != inode {
+		t.Errorf("the standby copied its table: inode %s, was %s", got, inode)
+	}
+	l.expect(standby, 0, "is the primary", "switchover", "--yes")
+	l.compare("the upgraded standby took over", rest...)
+	if got := l.psql(standby, "SHOW work_mem; SHOW data_checksums; INSERT INTO scratch VALUES (2) RETURNING n"); got != "7MB\non\n2" {
+		t.Errorf("the former standby answers %q", got)
+	}
+	l.shell(`"$0"/pg_amcheck -h "$1" -U postgres --heapallindexed orders`, l.newest, standby.dir+"/data.run")
+
+	l.refillFromOldMember(lost)
+	l.runsRelease(l.newest, l.hosts...)
+	l.compare("the member that missed the upgrade returned", l.hosts...)
+	for _, h := range l.hosts {
+		if got := l.psql(h, "SELECT sum(n), encode(lo_get(77), 'escape') FROM spaced"); got != "1250025000|large" {
+			t.Errorf("%s has %s", h.name, got)
+		}
+		l.shell(`test ! -e "$0$1"; test "$(ls "$0"/space | cut -c-5)" = PG_18`, h.dir, upgradeDir)
+	}
+}
+
+func (l *upgradeLab) minorUpgrade() {
+	m1 := l.hosts[0]
+	l.expect(m1, 0, "already runs", l.documented(minorCommand)...)
+	l.expect(m1, 3, "server.upgradePrograms", l.documented(checkCommand)...)
+	for _, h := range l.hosts {
+		l.write(h, l.memberFile(), "server: {", untidyServer+"programs: "+l.installed+", upgradePrograms: "+l.dir+"/bin, ")
+		l.restartManager(h)
+		if l.replicating(l.hosts...); h == m1 {
+			l.expect(m1, 3, "install the same release", l.documented(minorCommand)...)
+		}
+	}
+	l.runsRelease(l.older, l.hosts...)
+	l.expect(m1, 0, "3. switch over", l.documented(minorCommand)...)
+	l.runsRelease(l.installed, l.hosts...)
+	l.verify("the minor upgrade")
+	if history, _ := l.run(m1, "history", "-o", "json"); strings.Count(history, `"switchover"`) != 1 {
+		l.Errorf("want one switchover:\n%s", history)
+	}
+}
+
+func (l *upgradeLab) refusedUpgrades() {
+	primary := l.whole()
+	standby := l.allBut(primary)[0]
+	l.expect(standby, 3, "is not newer", "upgrade", "--to", "12")
+	l.expect(standby, 3, "no major upgrade", l.documented(undoCommand)...)
+	l.await(standby, 3, "prepared transactions", l.documented(checkCommand)...)
+	l.finishPrepared()
+	l.psql(primary, "CREATE EXTENSION adminpack")
+	l.psql(standby, "ALTER SYSTEM SET vacuum_defer_cleanup_age = 1")
+	out, code := l.run(standby, l.documented(majorCommand)...)
+	if l.Log(out); code != 3 || !strings.Contains(out, "extension adminpack") || !strings.Contains(out, "vacuum_defer_cleanup_age") {
+		l.Fatalf("exit code %d; want 3, the missing extension and the removed parameter", code)
+	}
+	l.psql(standby, "ALTER SYSTEM RESET vacuum_defer_cleanup_age")
+	l.psql(primary, "DROP EXTENSION adminpack; CREATE TABLE odd (f regproc)")
+	l.expect(standby, 3, "public.odd.f", l.documented(checkCommand)...)
+	l.psql(primary, "DROP TABLE odd")
+}
+
+func (l *upgradeLab) undoneUpgrades() {
+	primary := l.whole()
+	unchanged := func(after string) {
+		l.compare(after, l.hosts...)
+		l.replicating(l.hosts...)
+		l.runsRelease(l.installed, l.hosts...)
+		if got := l.psql(primary, "TABLE scratch"); got != "1" { // a failover or a crash empties the table
+			l.Fatalf("%s: the unlogged table has %q", after, got)
+		}
+	}
+	l.shell(`echo 'echo the disk is full; exit 1' > afterwards`)
+	l.expect(primary, 4, "the disk is full", l.documented(majorCommand)...)
+	unchanged("pg_upgrade failed")
+
+	l.beginMajor(primary)
+	l.expect(primary, 0, "can still be undone", "upgrade", "--status")
+	l.expect(primary, 0, "undone", l.documented(undoCommand)...)
+	unchanged("the operator undid the upgrade")
+
+	l.beginMajor(primary)
+	l.awaitFile(primary.dir + upgradeDir + "/new/postmaster.pid")
+	_ = primary.end(syscall.SIGKILL)
+	must(l, l.start(primary))
+	l.await(primary, 0, ": undone", "upgrade", "--status")
+	unchanged("the manager was killed during pg_upgrade")
+}
+
+// refillFromOldMember deletes the store, and lets a member that missed the upgrade refill it first.
+func (l *upgradeLab) refillFromOldMember(old *host) {
+	rest := l.allBut(old)
+	l.powerOff(rest...)
+	l.shell("rm -r m?/data.store")
+	l.boot(rest...)
+	for _, h := range rest {
+		for until := time.Now().Add(patience); !l.says(h, "/liveness") && time.Now().Before(until); {
+			testbed.Wait(l.Context(), lookPause)
+		}
+		must(l, h.manager.Process.Signal(syscall.SIGSTOP))
+	}
+	l.boot(old)
+	l.await(old, 0, "refilled by "+old.name, "status", "-o", "json")
+	for _, h := range rest {
+		must(l, h.manager.Process.Signal(syscall.SIGCONT))
+	}
+	l.verify("a member that missed the upgrade refilled the store")
+	l.replicating(l.hosts...)
+}
+
+// losePrimaryAfterCommit starts a major upgrade, and cuts the primary's power just after the commit.
+func (l *upgradeLab) losePrimaryAfterCommit() (primary *host, rest []*host) {
+	l.fill()
+	l.finishPrepared()
+	primary = l.whole()
+	rest = l.allBut(primary)
+	l.beginMajor(primary)
+	l.awaitFile(primary.dir + upgradeDir + "/linked")
+	l.shell(`rm afterwards; timeout 240 sh -c 'until grep -qs 18 "$0"; do sleep 0.01; done' "$0"`, primary.dir+"/data/PG_VERSION")
+	l.powerOff(primary)
+	l.await(rest[0], 3, "add --force", l.documented(undoCommand)...)
+	l.expect(rest[0], 0, "writes are blocked", "status")
+	l.expect(rest[0], 3, "refused", "failover", "--force", "--yes")
+	return primary, rest
+}
+
+// TestUpgradeSurvivesPowerLoss runs in lease mode. No standby may be promoted with the old database. One
+// standby has no data checksums.
+func TestUpgradeSurvivesPowerLoss(t *testing.T) {
+	l := newUpgradeLab(t)
+	if l == nil {
+		return
+	}
+	l.create("server: {", untidyServer+"upgradePrograms: "+l.dir+"/bin, ", "k: 1, quorum: true", "k: 1")
+	odd := l.allBut(l.whole())[1]
+	must(t, odd.end(syscall.SIGTERM))
+	l.shell(`"$0" "$@"`, untidy.ChecksumsCommand(l.installed, odd.dir+"/data", false)...)
+	l.boot(odd)
+	l.await(odd, 0, "checksums-differ", "status")
+	l.replicating(l.hosts...)
+
+	primary, _ := l.losePrimaryAfterCommit()
+	l.boot(primary)
+	l.verify("the primary's host returned")
+	l.expect(primary, 0, "PostgreSQL", l.documented(majorCommand)...)
+	l.expect(primary, 0, odd.name+" has no data checksums", "upgrade", "--status")
+	l.replicating(l.hosts...)
+	l.runsRelease(l.newest, l.hosts...)
+	l.compare("the upgrade continued", l.hosts...)
+}
+
+// TestUpgradeLosesItsPrimary returns to the old version after the primary was lost for good.
+func TestUpgradeLosesItsPrimary(t *testing.T) {
+	for mode, durability := range map[string]string{"quorum": "k: 1, quorum: true", "lease": "k: 1"} {
+		t.Run(mode, func(t *testing.T) {
+			l := newUpgradeLab(t)
+			if l == nil {
+				return
+			}
+			l.create("server: {", untidyServer+"programs: "+l.installed+", upgradePrograms: "+l.dir+"/bin, ", "k: 1, quorum: true", durability)
+			lost, rest := l.losePrimaryAfterCommit()
+			l.expect(rest[0], 0, ": undone", append(l.documented(undoCommand+" --force"), "--timeout=1m")...)
+			l.compare("the return to the old version", rest...)
+			l.runsRelease(l.installed, rest...)
+
+			l.boot(lost)
+			l.await(rest[0], 0, "fenced", "status")
+			l.shell(`timeout 240 sh -c 'while [ -e "$0" ]; do sleep 0.1; done' "$0"/data/pgsql_tmp.conversion.json; mv "$0"/space/PG_18_* "$0"`, lost.dir)
+			l.expect(rest[0], 0, "", "reinit", lost.name, "--force", "--yes", "--timeout=1m")
+			l.compare("the lost host returned", l.hosts...)
+			l.shell("touch afterwards")
+			l.expect(rest[0], 0, ": done", l.documented(majorCommand)...)
+			l.runsRelease(l.newest, l.hosts...)
+			l.compare("the second upgrade", l.hosts...)
+		})
+	}
+}
+
+// TestUpgradeOfAdoptedDatabase upgrades a single server in lease mode. Its database has no checksums,
+// another encoding and segment size, group access, and its WAL in a separate directory.
+func TestUpgradeOfAdoptedDatabase(t *testing.T) {
+	l := newUpgradeLab(t)
+	if l == nil {
+		return
+	}
+	h := l.hosts[0]
+	l.shell(`chown postgres m1; runuser -u postgres -- "$0"/initdb -N -g -E LATIN1 --locale=C --wal-segsize=4 -X $PWD/m1/wal m1/data
+		printf '%s\n' "CREATE USER app PASSWORD '$1'" "CREATE DATABASE orders OWNER app" | runuser -u postgres -- "$0"/postgres --single -D m1/data`, l.older, appPassword)
+	configure := func(programs string) {
+		l.write(h, l.memberFile(), l.storeLine(), "store: {embedded: {}}", "k: 1, quorum: true", "k: 0",
+			"server: {", "server: {parameters: {wal_level: logical}, programs: "+programs+", upgradePrograms: "+l.newest+", ")
+	}
+	configure(l.older)
+	l.boot(h)
+	l.await(h, 0, `"writable": true`, "status", "-o", "json")
+	l.startWriter(h)
+	configure(l.installed)
+	l.restartManager(h)
+	l.await(h, 0, "restarts in place", l.documented(minorCommand)...)
+	l.runsRelease(l.installed, h)
+
+	l.psql(h, "SELECT pg_create_logical_replication_slot('feed', 'pgoutput')")
+	l.expect(h, 3, "(feed)", l.documented(checkCommand)...)
+	l.psql(h, "SELECT pg_drop_replication_slot('feed')")
+	l.expect(h, 0, ": done", l.documented(majorCommand)...)
+	l.verify("the major upgrade")
+	must(t, h.end(syscall.SIGTERM))
+	l.boot(h)
+	l.verify("a restart with the old version still in server.programs")
+	l.runsRelease(l.newest, h)
+	if got := l.psql(h, "SHOW data_checksums; SHOW server_encoding; SHOW wal_segment_size"); got != "off\nLATIN1\n4MB" {
+		t.Errorf("the database has changed: %q", got)
+	}
+	if got := l.shell("readlink m1/data/pg_wal; stat -c %a m1/data/base"); got != filepath.Join(h.dir, "wal")+"\n750" {
+		t.Errorf("the WAL's location and the mode of the files are %q", got)
+	}
+}
+
+// TestUpgradeOpenGauss moves a cluster to another build of the programs in GAUSSHOME. That build is a
+// copy of gaussdb with a different version banner.
+func TestUpgradeOpenGauss(t *testing.T) {
+	home := os.Getenv("GAUSSHOME")
+	if home == "" {
+		t.Skip("GAUSSHOME does not name an installation of openGauss")
+	}
+	l := &upgradeLab{lab: newLab(t)}
+	if l.lab == nil {
+		return
+	}
+	l.shell(`mkdir home; ln -s "$0"/* home; rm home/bin; cp -rL "$0"/bin home; echo Between-members-12 > replication-password`, home)
+	file, err := manual("opengauss/setup.md", "cluster: orders\n")
+	must(t, err)
+	file = strings.ReplaceAll(file, "10.77.0.1", "10.77.0.")
+	for _, h := range l.hosts {
+		text := strings.Replace(file, fmt.Sprintf(`{name: %s, address: "%s:`, h.name, h.Addr), `{name: m1, address: "10.77.0.1:`, 1)
+		l.write(h, text, "/opt/opengauss", l.dir+"/home")
+	}
+	l.boot(l.hosts...)
+	l.replicating(l.hosts...)
+	before := l.whole()
+	l.expect(before, 0, "already runs", l.documented(minorCommand)...)
+	l.expect(before, 3, "only for PostgreSQL", l.documented(checkCommand)...)
+	const gsql = `runuser -u omm -- env GAUSSHOME=$PWD/home LD_LIBRARY_PATH=$PWD/home/lib home/bin/gsql -At -h "$0"/data.run -p 5432 -d orders -c "$1"`
+	l.shell(gsql, before.dir, "CREATE TABLE kept AS SELECT 42 AS n")
+	l.shell(`perl -0777 -pi -e 's/(\(openGauss \S+) build/$1 BUILD/g' home/bin/gaussdb`)
+	l.expect(before, 0, "3. switch over", l.documented(minorCommand)...)
+	if l.replicating(l.hosts...); l.whole() == before {
+		t.Error("the primary has not changed")
+	}
+	for _, h := range l.hosts {
+		if got := l.shell(gsql, h.dir, "SELECT n, version() FROM kept"); !strings.HasPrefix(got, "42|") || !strings.Contains(got, "BUILD") {
+			t.Errorf("%s answers %s", h.name, got)
+		}
+	}
+}
