@@ -11,22 +11,17 @@ import (
 )
 
 // Exports for the tests of pure functions.
-type (
-	Param = param
-)
 
 var (
-	HearRefusal    = detectForkFailure
-	ParseConninfo  = parseConninfo
-	FormatConninfo = formatConninfo
-	ParseVersion   = parseVersion
-	SlotName       = slotName
-	KernelFrom     = kernelFrom
-	Unsound        = knownDefect
-	UnitOf         = unitOf
-	EndsTheServer  = killsServer
-	OtherStarter   = otherStarter
-	ReceiverOf     = receiverOf
+	HearRefusal   = detectForkFailure
+	ParseVersion  = parseVersion
+	SlotName      = slotName
+	KernelFrom    = kernelFrom
+	Unsound       = knownDefect
+	UnitOf        = unitOf
+	EndsTheServer = killsServer
+	OtherStarter  = otherStarter
+	ReceiverOf    = receiverOf
 )
 
 // ReloadsConninfo returns the capability table's entry for a major version.
@@ -43,9 +38,6 @@ func (e *Engine) AsRelease(major int) error {
 	e.programs.installed.Store(&installation{e.programs.bin(), c})
 	return err
 }
-
-// ParamOf returns one parameter of a connection string.
-func ParamOf(key, value string) Param { return param{key, value} }
 
 // BoundSlots drops the slots that retain more WAL than limit.
 func (e *Engine) BoundSlots(ctx context.Context, limit int64) error {

@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/othermanager"
+	"github.com/gausskit/gausskit/internal/pgformat"
 )
 
 // observeTimeout is the timeout for an observation whose context has no earlier deadline.
@@ -296,9 +297,9 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 // the member name. The name is application_name if set, otherwise cluster_name if set, otherwise
 // "walreceiver" (libpqrcv_connect in libpqwalreceiver.c).
 func (e *Engine) foreignUpstream(conninfo, cluster string) (address string, alias ha.MemberID, problem string) {
-	params, err := parseConninfo(conninfo)
+	params, err := pgformat.ParseConninfo(conninfo)
 	if err != nil {
-		return "", "", err.Error()
+		return "", "", "cannot read primary_conninfo: " + err.Error()
 	}
 	name := ha.MemberID(strings.ToLower(cmp.Or(params["application_name"], cluster, "walreceiver")))
 	if name != e.cfg.Member && name.Validate() == nil {

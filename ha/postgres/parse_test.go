@@ -4,7 +4,6 @@
 package postgres_test
 
 import (
-	"reflect"
 	"strings"
 	"testing"
 
@@ -19,23 +18,6 @@ func wantError(t *testing.T, err error, part string) {
 		t.Errorf("unexpected error: %v", err)
 	case part != "" && (err == nil || !strings.Contains(err.Error(), part)):
 		t.Errorf("error %v, want one with %q", err, part)
-	}
-}
-
-func TestConninfo(t *testing.T) {
-	for text, want := range map[string]map[string]string{
-		"":                             {},
-		"host=a port = 1":              {"host": "a", "port": "1"},
-		`user='it\'s \\' passfile='' `: {"user": `it's \`, "passfile": ""},
-		`a=b\ c d=e`:                   {"a": "b c", "d": "e"},
-	} {
-		if got, err := postgres.ParseConninfo(text); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("ParseConninfo(%q) = %q, %v; want %q", text, got, err, want)
-		}
-	}
-	for text, part := range map[string]string{"host": "keyword=value", "=a": "keyword=value", "a b=c": "keyword=value", "a='b": "closing quote"} {
-		_, err := postgres.ParseConninfo(text)
-		wantError(t, err, part)
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/pgformat"
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
@@ -230,7 +231,7 @@ func (pc *peerClient) readWAL(ctx context.Context, up ha.Upstream) (pgdata.Upstr
 		return fail(errors.New("TIMELINE_HISTORY: empty result"))
 	}
 	log.Text = row[1]
-	if log.History, err = pgdata.ParseHistory(log.Text); err != nil {
+	if log.History, err = pgformat.ParseHistory(log.Text); err != nil {
 		return fail(err)
 	}
 	return log, nil

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/internal/pgformat"
 )
 
 var _ ha.NameQualifier = (*Engine)(nil)
@@ -58,7 +59,7 @@ func (e *Engine) receiverName(d pgconf.RoleSettings) string {
 // usesQualifiedName reports whether a standby with these settings connects under its
 // qualified name.
 func (e *Engine) usesQualifiedName(conninfo, cluster string) bool {
-	params, err := parseConninfo(conninfo)
+	params, err := pgformat.ParseConninfo(conninfo)
 	return err == nil && cmp.Or(params["application_name"], cluster) == pgconf.QualifiedName(e.cfg.Member, true)
 }
 

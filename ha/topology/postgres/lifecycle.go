@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/internal/pgsql"
+	"github.com/gausskit/gausskit/internal/pgformat"
 )
 
 // Start implements [topology.Lifecycle]. The server's output goes to gausskit-start.log in its data
@@ -76,7 +77,7 @@ func (d *Driver) prepare(ctx context.Context, m, parent topology.Member) (src so
 		if err != nil {
 			return err
 		}
-		tools := pgsql.Conninfo{"user": cfg.User, "dbname": cfg.Database}
+		tools := pgformat.Conninfo{"user": cfg.User, "dbname": cfg.Database}
 		if conninfo["user"] == cfg.User {
 			copyTLS(tools, conninfo, tlsOptions)
 		}
@@ -104,7 +105,7 @@ func (d *Driver) prepare(ctx context.Context, m, parent topology.Member) (src so
 // them. They exclude sslpassword, because the options of a program are visible to other users.
 const tlsOptions = "sslmode sslcert sslkey sslrootcert sslcrl"
 
-func copyTLS(to, from pgsql.Conninfo, options string) {
+func copyTLS(to, from pgformat.Conninfo, options string) {
 	for option := range strings.FieldsSeq(options) {
 		if value, ok := from[option]; ok {
 			to[option] = value
@@ -114,7 +115,7 @@ func copyTLS(to, from pgsql.Conninfo, options string) {
 
 // rejoinLogin returns primary_conninfo for a member whose present setting is own. A standby keeps
 // its login. The setting of a former primary may be outdated, so only its TLS files are kept.
-func (d *Driver) rejoinLogin(ctx context.Context, p session, m, parent topology.Member, own pgsql.Conninfo) (pgsql.Conninfo, error) {
+func (d *Driver) rejoinLogin(ctx context.Context, p session, m, parent topology.Member, own pgformat.Conninfo) (pgformat.Conninfo, error) {
 	if m.Role == topology.Replica && len(own) > 0 {
 		return pointAt(own, parent.Address), nil
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/internal/pgsql"
+	"github.com/gausskit/gausskit/internal/pgformat"
 )
 
 // detachSuffix is appended to primary_conninfo to detach a standby. It overrides the host with a socket
@@ -31,9 +32,9 @@ const wakeReplay = `(SELECT pg_reload_conf() FROM pg_stat_activity WHERE backend
 
 const noReceiver = `NOT EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'walreceiver')`
 
-func parsePrimaryConninfo(setting string) (conninfo pgsql.Conninfo, detached bool, err error) {
+func parsePrimaryConninfo(setting string) (conninfo pgformat.Conninfo, detached bool, err error) {
 	setting, detached = strings.CutSuffix(setting, detachSuffix)
-	conninfo, err = pgsql.ParseConninfo(setting)
+	conninfo, err = pgformat.ParseConninfo(setting)
 	return conninfo, detached, err
 }
 
@@ -117,7 +118,7 @@ func (s session) alter(ctx context.Context, underlying pgsql.Row, pairs []string
 		"SELECT "+strings.Join(loaded, " AND ")+" AS ok")
 }
 
-func (s session) conninfo(ctx context.Context) (pgsql.Conninfo, error) {
+func (s session) conninfo(ctx context.Context) (pgformat.Conninfo, error) {
 	setting, err := s.setting(ctx, "primary_conninfo")
 	if err != nil {
 		return nil, err
@@ -282,7 +283,7 @@ func (d *Driver) Promote(ctx context.Context, m topology.Member, p topology.Prom
 }
 
 // pointAt returns conninfo with its host and port replaced by those of another server.
-func pointAt(conninfo pgsql.Conninfo, address string) pgsql.Conninfo {
+func pointAt(conninfo pgformat.Conninfo, address string) pgformat.Conninfo {
 	conninfo["host"], conninfo["port"], _ = net.SplitHostPort(address) // members have valid addresses
 	delete(conninfo, "hostaddr")
 	delete(conninfo, "target_session_attrs")
@@ -374,7 +375,7 @@ func (d *Driver) dropSlot(ctx context.Context, m topology.Member, name string) {
 
 // replicationLogin returns primary_conninfo for a member that has none. It uses the login that the
 // parent used as a standby, or else the driver's own.
-func (d *Driver) replicationLogin(ctx context.Context, parentSession session, m, parent topology.Member) (pgsql.Conninfo, error) {
+func (d *Driver) replicationLogin(ctx context.Context, parentSession session, m, parent topology.Member) (pgformat.Conninfo, error) {
 	conninfo, err := parentSession.conninfo(ctx)
 	if err != nil {
 		return nil, err
@@ -384,7 +385,7 @@ func (d *Driver) replicationLogin(ctx context.Context, parentSession session, m,
 		if err != nil {
 			return nil, err
 		}
-		conninfo = pgsql.Conninfo{"user": cfg.User, "password": cfg.Password}
+		conninfo = pgformat.Conninfo{"user": cfg.User, "password": cfg.Password}
 	}
 	conninfo["application_name"] = pgsql.NameOf(m)
 	return pointAt(conninfo, parent.Address), nil

@@ -16,6 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/internal/pgsql"
 	"github.com/gausskit/gausskit/ha/wal"
+	"github.com/gausskit/gausskit/internal/pgformat"
 )
 
 const (
@@ -130,22 +131,13 @@ func readHistory(ctx context.Context, conn *pgsql.Conn, s state) ([]topology.For
 }
 
 // parseHistory reads a timeline history file. An invalid file yields an unknown history.
-func parseHistory(text string) []topology.Fork {
-	var forks []topology.Fork
-	for line := range strings.Lines(text) {
-		fields := strings.Fields(line)
-		if len(fields) == 0 || fields[0][0] == '#' {
-			continue
-		}
-		timeline, err := strconv.ParseUint(fields[0], 10, 32)
-		if err != nil || len(fields) < 2 {
-			return nil
-		}
-		end, err := wal.ParseLSN(fields[1])
-		if err != nil {
-			return nil
-		}
-		forks = append(forks, topology.Fork{Timeline: uint32(timeline), End: end})
+func parseHistory(text string) (forks []topology.Fork) {
+	branches, err := pgformat.ParseHistory(text)
+	if err != nil {
+		return nil
+	}
+	for _, b := range branches {
+		forks = append(forks, topology.Fork{Timeline: b.TLI, End: b.End})
 	}
 	return forks
 }
@@ -227,7 +219,7 @@ func (s state) manager() topology.Manager {
 	return pgsql.ManagerOf(s.managers)
 }
 
-func (s state) readUpstream(m *topology.Member, conninfo pgsql.Conninfo, detached bool) {
+func (s state) readUpstream(m *topology.Member, conninfo pgformat.Conninfo, detached bool) {
 	u := &topology.Upstream{
 		Applying:     !s.server.Bool("paused"),
 		Slot:         s.settings["primary_slot_name"],
@@ -257,7 +249,7 @@ func (s state) readUpstream(m *topology.Member, conninfo pgsql.Conninfo, detache
 	switch {
 	case s.receiver["status"] == "streaming":
 		u.State, u.Silence = topology.Streaming, max(s.receiver.Seconds("silence"), 1)
-		u.Address = pgsql.Address(s.receiver["sender_host"], s.receiver["sender_port"])
+		u.Address = pgformat.Address(s.receiver["sender_host"], s.receiver["sender_port"])
 	case detached:
 		u.State, u.Error = topology.Stopped, "detached by gausskit"
 	case len(conninfo) == 0:

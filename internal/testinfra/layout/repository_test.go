@@ -96,7 +96,7 @@ func arrows() []layout.Arrow {
 			"github.com/coreos/go-systemd/v22/daemon"}},
 		{Package: "ha/topology", May: []string{"ha/wal", "plan", internal}},
 		{Package: "ha/topology/internal/pgsql", May: []string{"ha/topology", "ha/wal", "plan", internal, pgx}},
-		{Package: "ha/topology/postgres", May: []string{"ha/topology", "ha/topology/internal/pgsql", "ha/wal"}},
+		{Package: "ha/topology/postgres", May: []string{"ha/topology", "ha/topology/internal/pgsql", "ha/wal", "internal/pgformat"}},
 		{Package: "ha/topology/opengauss", May: []string{"ha/topology", "ha/topology/internal/pgsql", "ha/opengauss/gausspgx", "replconn", "dcf", "dms", pgx}},
 		{Package: "ha/topology/render", May: []string{"ha/topology"}},
 		{Package: "ha/topology/topologytest", May: []string{"ha/topology"}},

@@ -18,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/pgformat"
 )
 
 // Complete archives, in the background, any missing files that a restore needs to reach this
@@ -162,7 +163,7 @@ func (ar *Archive) fillSegments(ctx context.Context, a Settings, own uint32) err
 	if err != nil {
 		return err
 	}
-	branches, err := pgdata.ParseHistory(string(text))
+	branches, err := pgformat.ParseHistory(string(text))
 	if err != nil || len(branches) == 0 {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/pgformat"
 )
 
 // PassFile is the libpq password file with the password of the replication role.
@@ -60,29 +61,11 @@ func (p *PassFile) Password(create bool) (string, error) {
 // EscapePass escapes a field of a password file.
 func EscapePass(s string) string { return strings.NewReplacer(`\`, `\\`, `:`, `\:`).Replace(s) }
 
-// passFields splits a line of a password file at its colons.
-func passFields(line string) []string {
-	fields := []string{""}
-	for i := 0; i < len(line); i++ {
-		last := &fields[len(fields)-1]
-		switch {
-		case line[i] == '\\' && i+1 < len(line):
-			i++
-			*last += line[i : i+1]
-		case line[i] == ':':
-			fields = append(fields, "")
-		default:
-			*last += line[i : i+1]
-		}
-	}
-	return fields
-}
-
 // PassFileEntry returns the given user's password from the password file entry that matches all
 // hosts, ports and databases.
 func PassFileEntry(text, user string) (string, bool) {
 	for line := range strings.Lines(text) {
-		f := passFields(strings.TrimRight(line, "\r\n"))
+		f := pgformat.PassFields(strings.TrimRight(line, "\r\n"))
 		if len(f) == 5 && f[0] == "*" && f[1] == "*" && f[2] == "*" && f[3] == user {
 			return f[4], true
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/pgformat"
 )
 
 func FuzzPidFile(f *testing.F) {
@@ -43,7 +44,7 @@ func FuzzControl(f *testing.F) {
 func FuzzHistory(f *testing.F) {
 	f.Add("1\t0/3000148\tno recovery target specified\n2\t1/5000000\tx\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		branches, err := pgdata.ParseHistory(text)
+		branches, err := pgformat.ParseHistory(text)
 		if err != nil {
 			return
 		}
@@ -51,7 +52,7 @@ func FuzzHistory(f *testing.F) {
 		for _, br := range branches {
 			fmt.Fprintf(&b, "%d\t%v\treason\n", br.TLI, br.End)
 		}
-		if again, err := pgdata.ParseHistory(b.String()); err != nil || !reflect.DeepEqual(again, branches) {
+		if again, err := pgformat.ParseHistory(b.String()); err != nil || !reflect.DeepEqual(again, branches) {
 			t.Errorf("%v, then %v, %v", branches, again, err)
 		}
 	})

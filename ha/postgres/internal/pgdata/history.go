@@ -11,48 +11,14 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/pgformat"
 	"github.com/gausskit/gausskit/internal/walfile"
 )
 
-// Branch is one line of a timeline history file: timeline TLI ended at End.
-type Branch struct {
-	TLI uint32
-	End ha.LSN
-}
-
-// ParseHistory parses a timeline history file (readTimeLineHistory in
-// src/backend/access/transam/timeline.c). Each line has a parent timeline, a switch point and a
-// reason.
-func ParseHistory(text string) ([]Branch, error) {
-	var branches []Branch
-	for i, line := range strings.Split(text, "\n") {
-		line = strings.TrimSpace(line)
-		if line == "" || line[0] == '#' {
-			continue
-		}
-		fields := strings.Fields(line)
-		if len(fields) < 2 {
-			return nil, fmt.Errorf("timeline history: line %d is %q, want a timeline and a location", i+1, line)
-		}
-		tli, err := strconv.ParseUint(fields[0], 10, 32)
-		if err != nil || tli == 0 {
-			return nil, fmt.Errorf("timeline history: line %d: invalid timeline %q", i+1, fields[0])
-		}
-		end, err := ha.ParseLSN(fields[1])
-		if err != nil {
-			return nil, fmt.Errorf("timeline history: line %d: %w", i+1, err)
-		}
-		if n := len(branches); n > 0 && uint32(tli) <= branches[n-1].TLI {
-			return nil, fmt.Errorf("timeline history: line %d: timeline %d is not after %d", i+1, tli, branches[n-1].TLI)
-		}
-		branches = append(branches, Branch{uint32(tli), end})
-	}
-	return branches, nil
-}
+// Branch is one line of a timeline history file.
+type Branch = pgformat.Branch
 
 // Position is a point in a cluster's WAL history.
 type Position struct {
@@ -104,7 +70,7 @@ func (d *Dir) CheckSameTimeline(upstream UpstreamWAL, timeline uint32) error {
 	if err != nil {
 		return err
 	}
-	history, err := ParseHistory(string(text))
+	history, err := pgformat.ParseHistory(string(text))
 	if err != nil {
 		return err
 	}
@@ -125,8 +91,8 @@ func (l UpstreamWAL) reuses(timeline uint32, history []Branch) bool {
 
 // SameHistory reports whether two history files name the same switch points.
 func SameHistory(a, b string) bool {
-	x, xerr := ParseHistory(a)
-	y, yerr := ParseHistory(b)
+	x, xerr := pgformat.ParseHistory(a)
+	y, yerr := pgformat.ParseHistory(b)
 	return xerr == nil && yerr == nil && slices.Equal(x, y)
 }
 
@@ -139,7 +105,7 @@ func HistoryIn(dir *walfile.Dir, timeline uint32) []Branch {
 	}
 	defer f.Close()
 	text, err := io.ReadAll(io.LimitReader(f, largest))
-	history, perr := ParseHistory(string(text))
+	history, perr := pgformat.ParseHistory(string(text))
 	if err != nil || perr != nil {
 		return nil
 	}

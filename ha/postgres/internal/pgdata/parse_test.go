@@ -12,6 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/pgformat"
 )
 
 func TestParsePidFile(t *testing.T) {
@@ -138,7 +139,7 @@ func TestWalNames(t *testing.T) {
 }
 
 func TestHistory(t *testing.T) {
-	got, err := pgdata.ParseHistory("1\t0/3000148\tno recovery target specified\n\n# comment\n2\t1/5000000\tat some point\n")
+	got, err := pgformat.ParseHistory("1\t0/3000148\tno recovery target specified\n\n# comment\n2\t1/5000000\tat some point\n")
 	want := []pgdata.Branch{{TLI: 1, End: 0x3000148}, {TLI: 2, End: 0x1_05000000}}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, %v", got, err)
@@ -146,7 +147,7 @@ func TestHistory(t *testing.T) {
 	for text, part := range map[string]string{
 		"1": "line 1", "x 0/1 r": "timeline \"x\"", "1 0-1 r": "LSN", "2 0/1 r\n1 0/2 r": "not after", "0 0/1 r": "timeline",
 	} {
-		_, err := pgdata.ParseHistory(text)
+		_, err := pgformat.ParseHistory(text)
 		wantError(t, err, part)
 	}
 	log := pgdata.UpstreamWAL{Position: pgdata.Position{TLI: 3, LSN: 0x2_00000000}, History: want}

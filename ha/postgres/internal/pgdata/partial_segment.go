@@ -17,6 +17,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/pgformat"
 )
 
 // A timeline starts in the middle of a segment. A standby that switches to it receives that segment
@@ -85,7 +86,7 @@ func (d *Dir) FindPartial(c Control, tail TailOnly) (files []PartialSegment, hid
 			if err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return files, hidden, err
 			}
-			branches, err := ParseHistory(string(text))
+			branches, err := pgformat.ParseHistory(string(text))
 			if err != nil {
 				continue // an invalid history file is detected elsewhere
 			}

@@ -16,6 +16,8 @@ import (
 	"syscall"
 
 	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/internal/pgformat"
 )
 
 // A placeholder is the history file of a timeline that was never started. Timeline IDs follow term
@@ -38,7 +40,7 @@ var HistoryFile = regexp.MustCompile(`^([0-9A-F]{8})\.history$`) // read-only
 // IsPlaceholder reports whether the text of a history file is a placeholder, that is, whether none
 // of its parent timelines has any WAL.
 func IsPlaceholder(text string) bool {
-	branches, err := ParseHistory(text)
+	branches, err := pgformat.ParseHistory(text)
 	return err == nil && (len(branches) == 0 || len(branches) == 1 && branches[0].End <= 1)
 }
 
@@ -104,7 +106,7 @@ func (d *Dir) FillHistoryGaps() error {
 func HistoryOf(newer string, tli uint32) string {
 	var before strings.Builder
 	for line := range strings.Lines(newer) {
-		if branches, err := ParseHistory(line); err == nil && len(branches) == 1 && branches[0].TLI == tli && before.Len() > 0 {
+		if branches, err := pgformat.ParseHistory(line); err == nil && len(branches) == 1 && branches[0].TLI == tli && before.Len() > 0 {
 			return before.String()
 		}
 		before.WriteString(line)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/pgformat"
 )
 
 // TestHistoryOfAnAncestor verifies that an ancestor's history file can be derived from the first
@@ -39,7 +40,7 @@ func TestPlaceholdersAreReadableByBackupTools(t *testing.T) {
 	}
 	// The switch point must not be 0/0, because the server would take that to mean that the timeline
 	// never ended (readTimeLineHistory in timeline.c).
-	if branches, err := pgdata.ParseHistory(pgdata.Placeholder); err != nil || len(branches) != 1 || branches[0].TLI != 1 || branches[0].End != 1 {
+	if branches, err := pgformat.ParseHistory(pgdata.Placeholder); err != nil || len(branches) != 1 || branches[0].TLI != 1 || branches[0].End != 1 {
 		t.Errorf("ParseHistory(Placeholder) = %+v, %v; want timeline 1 ending at 0/1", branches, err)
 	}
 }

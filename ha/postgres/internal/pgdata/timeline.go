@@ -14,6 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/pgformat"
 )
 
 // HistoryPath returns the path of a timeline's history file.
@@ -47,7 +48,7 @@ func (d *Dir) SegmentsOf(tli uint32) ([]string, error) {
 // switchPoint returns the position at which the data's current timeline ends according to the given
 // history file.
 func (c Control) switchPoint(history string) (ha.LSN, bool) {
-	branches, _ := ParseHistory(history) // an unreadable file has no branches
+	branches, _ := pgformat.ParseHistory(history) // an unreadable file has no branches
 	for _, b := range branches {
 		if b.TLI == c.CurrentTimeline() {
 			return b.End, true

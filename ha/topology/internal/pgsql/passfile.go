@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/gausskit/gausskit/internal/pgformat"
 	"github.com/gausskit/gausskit/internal/plaintext"
 )
 
@@ -42,7 +43,7 @@ func filePassword(host, port, database, user string) (string, error) {
 func findPassword(text string, key [4]string) string {
 lines:
 	for _, line := range strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' }) {
-		fields := passwordFields(strings.TrimLeft(line, " \t"))
+		fields := pgformat.PassFields(strings.TrimLeft(line, " \t"))
 		if len(fields) < 5 || strings.HasPrefix(fields[0], "#") {
 			continue
 		}
@@ -55,20 +56,4 @@ lines:
 		return fields[4]
 	}
 	return ""
-}
-
-func passwordFields(line string) []string {
-	var fields []string
-	var field []byte
-	for i := 0; i < len(line); i++ {
-		switch {
-		case line[i] == ':':
-			fields, field = append(fields, string(field)), nil
-			continue
-		case line[i] == '\\' && i+1 < len(line):
-			i++
-		}
-		field = append(field, line[i])
-	}
-	return append(fields, string(field))
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gausskit/gausskit/ha/topology"
+	"github.com/gausskit/gausskit/internal/pgformat"
 )
 
 // ApplicationName identifies the drivers' sessions on a server.
@@ -199,7 +200,7 @@ func (p *Pool) Config(address string) (*pgconn.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	params := Conninfo{"host": host, "port": port, "application_name": ApplicationName, "target_session_attrs": "any"}
+	params := pgformat.Conninfo{"host": host, "port": port, "application_name": ApplicationName, "target_session_attrs": "any"}
 	if p.Credentials.User != "" {
 		params["user"] = p.Credentials.User
 	}

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-package pgsql
+package pgformat
 
 import (
 	"cmp"
@@ -67,12 +67,16 @@ func parseURI(match []string) (Conninfo, error) {
 
 // String formats the connection string as keyword=value pairs.
 func (c Conninfo) String() string {
-	escape := strings.NewReplacer(`\`, `\\`, `'`, `\'`)
 	var pairs []string
 	for _, key := range slices.Sorted(maps.Keys(c)) {
-		pairs = append(pairs, key+"='"+escape.Replace(c[key])+"'")
+		pairs = append(pairs, Pair(key, c[key]))
 	}
 	return strings.Join(pairs, " ")
+}
+
+// Pair formats one keyword and its value.
+func Pair(key, value string) string {
+	return key + "='" + strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(value) + "'"
 }
 
 // Addresses returns host:port for each server that the string lists.
