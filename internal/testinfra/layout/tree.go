@@ -68,8 +68,8 @@ func ParseFile(fset *token.FileSet, path string, src []byte) (*File, error) {
 }
 
 // Load reads the tree below root: all Go files, including those of nested modules, and all other
-// text files. It skips hidden directories and those named vendor or bin. Files in testdata and .ci
-// are read, but only as text.
+// text files. It skips hidden directories, those named vendor, and the build output in bin and dist.
+// Files in testdata and .ci are read, but only as text.
 func Load(root string) ([]*File, []Text, error) {
 	var files []*File
 	var texts []Text
@@ -85,7 +85,8 @@ func Load(root string) ([]*File, []Text, error) {
 		rel = filepath.ToSlash(rel)
 		if d.IsDir() {
 			hidden := rel != "." && rel != ".ci" && strings.HasPrefix(d.Name(), ".")
-			if hidden || rel == "bin" || d.Name() == "vendor" {
+			output := rel == "bin" || rel == "dist"
+			if hidden || output || d.Name() == "vendor" {
 				return filepath.SkipDir
 			}
 			return nil
