@@ -58,9 +58,9 @@ api: ## update .ci/api.txt, the list of exported names that "make compat" checks
 SERIAL_PACKAGES := gausskit|replconn|dcf|dms|dss/volume|respool|ha/opengauss/(conf|release)|ha/hatest|internal/(walfile|testinfra/(layout|mutation|cmd/.*))
 SERIAL_TESTS := TestDecideKeepsItsRules|TestLossOneRule|TestLossTwoRules|TestQuorumPrimarySurvivesEveryStoreError|TestSyncIsAgrees
 
-shortrace: ## run the concurrent tests of "make test" with the race detector
+shortrace: ## run the concurrent tests of "make test" with the race detector; HALF=0 or HALF=1 selects every second package
 	@status=0; for m in $(MODULES); do (cd $$m && GORACE=atexit_sleep_ms=50 $(GO) test -race -short -vet=off -shuffle=on -timeout 15m \
-		-skip '^($(SERIAL_TESTS))$$' $$($(GO) list ./... | grep -Ev '/gausskit/($(SERIAL_PACKAGES))$$')) || status=1; done; exit $$status
+		-skip '^($(SERIAL_TESTS))$$' $$($(GO) list ./... | grep -Ev '/gausskit/($(SERIAL_PACKAGES))$$'$(if $(HALF), | awk 'NR % 2 == $(HALF)'))) || status=1; done; exit $$status
 
 check: lint cross compat $(if $(PGBIN),newest) ## run everything (more than an hour on two cores): lint, cross, compat, all tests of all modules with the race detector, including planted bugs, a short torture and a short drill
 	@$(RACE) -shuffle=on -timeout 60m
