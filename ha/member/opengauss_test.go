@@ -53,6 +53,7 @@ func TestOpenGaussParameters(t *testing.T) {
 		"warning": {
 			"keep_sync_window: 5s", "catchup2normal_wait_time: 0", "ignore_standby_lsn_window: 1s", "enable_stream_replication: off", "enable_xlog_prune: false",
 			"enable_double_write: off", "primary_slotname: a", "hba_file: /etc/hba", "recovery_min_apply_delay: 1h", "max_wal_senders: 2", "max_replication_slots: 1",
+			"archive_command: cp %p /archive/%f && sync",
 		},
 		"accepted": {
 			"replication_type: 1", "enable_uwal: off", "wal_receiver_buffer_size: 16MB", "recovery_parse_workers: 2, wal_receiver_buffer_size: 32MB", "wal_level: logical",

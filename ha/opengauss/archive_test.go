@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
@@ -23,15 +24,18 @@ type archivingPair struct {
 	dir string
 }
 
-func newArchivingPair(t *testing.T, command string) *archivingPair {
+// newArchivingPair archives with a script, because openGauss runs archive_command without a shell. The script
+// gets the path of the segment, and the destination, in which DIR stands for the test's directory.
+func newArchivingPair(t *testing.T, script, destination string) *archivingPair {
 	longtest.Skip(t, "starts servers, and writes several WAL segments")
 	p := &archivingPair{cluster: newMembers(t, 2), t: t, dir: testDir(t)}
-	p.must(os.Mkdir(p.dir+"/wal", 0o777), os.Chmod(p.dir+"/wal", 0o777))
+	p.must(os.Mkdir(p.dir+"/wal", 0o777), os.Chmod(p.dir+"/wal", 0o777),
+		os.WriteFile(p.dir+"/archive.sh", fmt.Appendf(nil, "DIR=%s\ntest -e $DIR/open && %s\n", p.dir, script), 0o644))
 	for _, m := range p.cluster {
 		if m.cfg.Parameters == nil {
 			m.cfg.Parameters = map[string]string{}
 		}
-		m.cfg.Parameters["archive_mode"], m.cfg.Parameters["archive_command"] = "on", fmt.Sprintf("test -e %[1]s/open && "+command, p.dir)
+		m.cfg.Parameters["archive_mode"], m.cfg.Parameters["archive_command"] = "on", "/bin/sh "+p.dir+"/archive.sh %p "+strings.ReplaceAll(destination, "DIR", p.dir)
 		m.engine = m.newEngine()
 	}
 	p.must(p.cluster[0].engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}),
@@ -87,12 +91,12 @@ func (p *archivingPair) awaitArchived(m, primary *member, segments ...string) {
 }
 
 func TestNewPrimaryFillsTheArchive(t *testing.T) {
-	for name, command := range map[string]string{
-		"a directory that refuses duplicates": "test ! -f %[1]s/wal/%%f && cp %%p %[1]s/wal/%%f",
-		"an archive that cannot be listed":    "d=%[1]s/wal && cp %%p $d/%%f",
+	for name, c := range map[string]struct{ script, destination string }{
+		"a directory that refuses duplicates": {"test ! -f $2 && cp $1 $2", "DIR/wal/%f"},
+		"an archive that cannot be listed":    {"cp $1 $DIR/wal/$2", "%f"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p, ctx := newArchivingPair(t, command), t.Context()
+			p, ctx := newArchivingPair(t, c.script, c.destination), t.Context()
 			old, next := p.cluster[0], p.cluster[1]
 			p.fill(old, "first")
 			p.must(os.WriteFile(p.dir+"/open", nil, 0o644))
@@ -112,7 +116,7 @@ func TestNewPrimaryFillsTheArchive(t *testing.T) {
 // TestFormerPrimaryArchivesOnlySharedWAL has a new primary that does not fill the gap, and a former one
 // whose last segment differs from the new primary's.
 func TestFormerPrimaryArchivesOnlySharedWAL(t *testing.T) {
-	p, ctx := newArchivingPair(t, "d=%[1]s/wal && cp %%p $d/%%f"), t.Context()
+	p, ctx := newArchivingPair(t, "cp $1 $DIR/wal/$2", "%f"), t.Context()
 	old, next := p.cluster[0], p.cluster[1]
 	p.fill(old, "first")
 	shared := p.fill(old, "shared")

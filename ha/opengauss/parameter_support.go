@@ -112,6 +112,10 @@ func (c Config) inadvisable(name string) string {
 		if g.is(name, false) && !g.is("enable_incremental_checkpoint", false) {
 			return "with incremental checkpoints, nothing else repairs a page that a power loss has torn"
 		}
+	case "archive_command":
+		if strings.ContainsAny(g[name], "|&;<>$`\"") {
+			return "openGauss splits the command at white space and runs it without a shell; put the shell syntax into a script"
+		}
 	case "primary_slotname":
 		return "the manager names each member's slot after the member, and never drops a slot with another name"
 	case "hba_file":

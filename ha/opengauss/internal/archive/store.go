@@ -42,7 +42,8 @@ func holds(listed map[string]string, path string) bool {
 	return archived.Name() != name || (err == nil && own.Size() == archived.Size())
 }
 
-// store archives a file as the server would (pgarch.cpp: pgarch_archiveXlog).
+// store archives a file as the server would (pgarch.cpp: pgarch_archiveXlog). The server splits the
+// command at white space, and runs it without a shell.
 func (k *Keeper) store(ctx context.Context, s Settings, path string) error {
 	const timeout = 5 * time.Minute
 	name := filepath.Base(path)
@@ -67,7 +68,7 @@ func (k *Keeper) store(ctx context.Context, s Settings, path string) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("timed out after %v", timeout))
 	defer cancel()
 	line := strings.NewReplacer("%%", "%", "%f", name, "%p", relative).Replace(s.Command)
-	out, err := command.Cmd{Path: "/bin/sh", Args: []string{"-c", line}, Dir: dataDir, Env: k.Environment, User: k.Account.User}.Run(ctx)
+	out, err := command.Cmd{Path: "/usr/bin/env", Args: strings.Fields(line), Dir: dataDir, Env: k.Environment, User: k.Account.User}.Run(ctx)
 	if err != nil {
 		return fmt.Errorf("archive_command failed: %w: %.200s", err, strings.TrimSpace(string(out.Stderr)))
 	}

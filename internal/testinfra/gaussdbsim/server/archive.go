@@ -119,9 +119,10 @@ func (s *Server) completeSegment(n uint64) error {
 func (s *Server) archiveSegment(n uint64) error {
 	line := s.cfg.text("archive_command")
 	if dest := s.cfg.text("archive_dest"); dest != "" {
-		line = "cp %p '" + dest + "/%f'"
+		line = "cp %p " + dest + "/%f"
 	}
-	cmd := exec.CommandContext(s.ctx, "/bin/sh", "-c", strings.NewReplacer("%%", "%", "%f", segmentName(n), "%p", "pg_xlog/"+segmentName(n)).Replace(line))
+	line = strings.NewReplacer("%%", "%", "%f", segmentName(n), "%p", "pg_xlog/"+segmentName(n)).Replace(line)
+	cmd := exec.CommandContext(s.ctx, "/usr/bin/env", strings.Fields(line)...) // the real server uses no shell
 	cmd.Dir = s.dir.Path("")
 	if err := cmd.Run(); err != nil {
 		return err
