@@ -23,6 +23,9 @@ func (e *Engine) addInspection(pid int, o *ha.Observation) {
 		}
 	}
 	e.inspector.Apply(pid, o, run, func(ctx context.Context) (engine.Inspection, error) { return e.inspect(ctx, primary, end) })
+	if _, missing := o.Warnings.Get(ha.AlarmFilesMissing); missing && !primary && o.Unfit == "" {
+		o.Unfit = engine.VolumeMissing
+	}
 	e.archive.Observe(o, run)
 	o.ServerProduct = "openGauss"
 	e.observeTablespaces(pid, o)
@@ -36,6 +39,9 @@ func (e *Engine) inspect(ctx context.Context, primary bool, end ha.LSN) (found e
 	values, err := e.watch.settings(ctx, "default_transaction_read_only", "archive_mode", "checkpoint_segments")
 	if err != nil {
 		return found, err
+	}
+	if missing := e.dir.CheckVolumes(); missing != nil {
+		found.Warnings = found.Warnings.With(ha.AlarmFilesMissing, missing.Error())
 	}
 	if primary && values[0] == "on" {
 		found.WritesRefused = engine.ReadOnlyDefault

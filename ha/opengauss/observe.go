@@ -288,6 +288,9 @@ func (e *Engine) observeFiles(ctx context.Context, o *ha.Observation) error {
 		role, err := e.leftRole(ctx)
 		o.Role = role
 		errs = append(errs, err, e.measureStopped(d, o))
+		if err := e.dir.CheckVolumes(); err != nil {
+			o.Unfit, o.Warnings = engine.VolumeMissing, o.Warnings.With(ha.AlarmFilesMissing, err.Error())
+		}
 	}
 	if o.Role != ha.RolePrimary {
 		o.Upstream, o.Address = e.upstreamOf(lock)

@@ -63,9 +63,13 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	if err := e.reach(ctx, up); err != nil {
 		return err
 	}
-	switch {
+	switch missing := e.dir.CheckVolumes(); {
 	case state == ha.DataNone:
 		return e.copy(ctx, spec, nil)
+	case state == ha.DataPresent && missing != nil && spec.Copy: // a copy needs nothing from the old data
+		return e.copy(ctx, spec, missing)
+	case state == ha.DataPresent && missing != nil:
+		return missing
 	case e.cfg.DCF && state == ha.DataPresent:
 		return e.rejoinGroup(ctx, spec)
 	case spec.Copy && state == ha.DataPresent && e.unreadable(ctx):

@@ -8,13 +8,13 @@ import (
 	"fmt"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/setaside"
 )
 
 var _ ha.DataMover = (*Engine)(nil)
 
 // SetAside implements [ha.DataMover]. The data goes to a directory named replaced-*
-// in Config.RunDir.
+// in Config.RunDir, and each tablespace to such a directory beside its own.
 func (e *Engine) SetAside(ctx context.Context) error {
 	return e.do(ctx, "set aside", func(context.Context) error {
 		srv, err := findServer(e.cfg.DataDir)
@@ -24,7 +24,7 @@ func (e *Engine) SetAside(ctx context.Context) error {
 		if srv.pid != 0 {
 			return fmt.Errorf("%w: a server is running on the data; stop it first", ha.ErrCannotCopy)
 		}
-		return engine.SetAside(e.cfg.DataDir, e.cfg.RunDir, e.dir.Owner, e.log)
+		return setaside.Foreign(e.cfg.DataDir, e.cfg.RunDir, e.dir.Owner, e.log)
 	})
 }
 

@@ -69,6 +69,9 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 		}
 		e.log.Info("the server exited while it was being adopted", zap.Error(err))
 	}
+	if err := e.dir.CheckVolumes(); err != nil {
+		return err
+	}
 	if e.cfg.DCF {
 		return e.launch(ctx, duty{}, ha.StartStandby)
 	}

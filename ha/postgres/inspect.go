@@ -73,12 +73,9 @@ func (e *Engine) addInspection(srv server, o *ha.Observation) {
 		return found, err
 	})
 	if _, missing := o.Warnings.Get(ha.AlarmFilesMissing); missing && !primary && o.Unfit == "" {
-		o.Unfit = volumeMissing
+		o.Unfit = engine.VolumeMissing
 	}
 }
-
-// volumeMissing is why a member with the alarm [ha.AlarmFilesMissing] is not promoted.
-const volumeMissing = "a tablespace or its WAL directory is missing"
 
 // confirmReadOnly repeats the query in a new session, because the persistent session keeps the role
 // and database settings from the time it was opened.

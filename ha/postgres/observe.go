@@ -18,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/othermanager"
 	"github.com/gausskit/gausskit/internal/pgformat"
 )
@@ -392,7 +393,7 @@ func (e *Engine) observeFiles(ctx context.Context, o *ha.Observation) error {
 	}
 	if o.Data == ha.DataPresent && !o.Running {
 		if err := e.dir.CheckVolumes(); err != nil {
-			o.Unfit, o.Warnings = volumeMissing, o.Warnings.With(ha.AlarmFilesMissing, err.Error())
+			o.Unfit, o.Warnings = engine.VolumeMissing, o.Warnings.With(ha.AlarmFilesMissing, err.Error())
 		}
 	}
 	d, err := e.conf.ReadRole()

@@ -6,12 +6,9 @@ package postgres
 import (
 	"context"
 	"fmt"
-	"time"
-
-	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/setaside"
 )
 
 var _ ha.DataMover = (*Engine)(nil)
@@ -27,13 +24,6 @@ func (e *Engine) SetAside(ctx context.Context) error {
 		if srv.runs() {
 			return fmt.Errorf("%w: a server is running on the data; stop it first", ha.ErrCannotCopy)
 		}
-		moved, err := e.dir.MoveTablespacesAside(".replaced-" + time.Now().UTC().Format("20060102T150405Z"))
-		for _, dir := range moved {
-			e.log.Warn("moved a tablespace aside with the data that does not belong to this cluster", zap.String("to", dir))
-		}
-		if err != nil { // the copy reports the directory if it needs it
-			e.log.Warn("cannot move a tablespace aside", zap.Error(err))
-		}
-		return engine.SetAside(e.cfg.DataDir, e.cfg.RunDir, e.dir.Owner, e.log)
+		return setaside.Foreign(e.cfg.DataDir, e.cfg.RunDir, e.dir.Owner, e.log)
 	})
 }

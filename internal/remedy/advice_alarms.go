@@ -300,7 +300,7 @@ var alarmAdvice = []advice{ // read-only
 	{
 		code:     "files-missing",
 		messages: []string{"the tablespace in … is missing; mount its volume …", "the WAL directory … is missing or empty; mount its volume", "tablespace files are missing: …"},
-		do: "If the file system of the tablespace or of the WAL is not mounted, mount it; a PostgreSQL server stays stopped until then. Otherwise, on a standby, run `gausskit reinit MEMBER`. If it is the only " +
+		do: "If the file system of the tablespace or of the WAL is not mounted, mount it; a stopped server stays stopped until then. Otherwise, on a standby, run `gausskit reinit MEMBER`. If it is the only " +
 			"synchronous standby, add `--force`; writes then wait for the copy. If the alarm is on the primary, first switch over to a healthy " +
 			"standby. **Do not reinitialize the healthy standby**, because a copy from the damaged primary would lack the same files. If every " +
 			"member lacks the files, restore the tables from a backup or drop them. See [Tablespaces](../opengauss/setup.md#tablespaces).",

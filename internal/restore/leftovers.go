@@ -18,22 +18,12 @@ import (
 // filled. These two files in the run directory tell "gausskit set-aside" which directories it may move.
 const (
 	// TablespaceList lists the tablespaces that this member has used, one on each line. A line is the
-	// directory joined with the result of [TablespacePrefix].
+	// directory joined with the result of [engine.TablespacePrefix].
 	TablespaceList = "restore.tablespaces"
 	// uncheckedMarker exists while the links in the data directory may point into a backup or to the
 	// directories of another server.
 	uncheckedMarker = "restore.unchecked"
 )
-
-// TablespacePrefix returns how the name of a server's subdirectory in a tablespace begins. The servers of
-// several major versions can share a tablespace directory.
-func TablespacePrefix(dataDir string) string {
-	version, err := os.ReadFile(filepath.Join(dataDir, "PG_VERSION"))
-	if err != nil {
-		return "PG_"
-	}
-	return "PG_" + strings.TrimSpace(string(version)) + "_"
-}
 
 // KnownTablespaces returns the lines of [TablespaceList].
 func KnownTablespaces(runDir string) []string {
@@ -80,7 +70,9 @@ func (j *Job) noteTablespaces(dirs ...string) error {
 	}
 	known := KnownTablespaces(j.RunDir)
 	for _, dir := range dirs {
-		known = append(known, filepath.Join(dir, TablespacePrefix(j.DataDir)))
+		if !engine.Within(j.DataDir, dir) {
+			known = append(known, filepath.Join(dir, engine.TablespacePrefix(j.DataDir)))
+		}
 	}
 	return SaveTablespaces(j.RunDir, known, j.Account.Owner)
 }

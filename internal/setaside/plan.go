@@ -122,7 +122,7 @@ func (h Host) addDatabase(p *Plan) error {
 	if err := p.addBeside("the data directory", h.DataDir, everything); err != nil {
 		return err
 	}
-	prefix := restore.TablespacePrefix(h.DataDir)
+	prefix := engine.TablespacePrefix(h.DataDir)
 	var links []link
 	for _, path := range restore.OwnLinks(h.DataDir, h.RunDir) {
 		old, err := os.Readlink(path)

@@ -15,6 +15,9 @@ var paxosFiles = [...]string{"paxosindex", "paxosindex.backup"} // read-only
 // PrepareBuild creates the files besides postgresql.conf that gs_ctl build needs, and removes the
 // marker of an interrupted build.
 func (d *Dir) PrepareBuild(dcf bool) error {
+	if err := d.createWALTarget(); err != nil {
+		return err
+	}
 	for _, name := range paxosFiles {
 		if found, err := engine.Exists(d.Path(name)); err != nil {
 			return err

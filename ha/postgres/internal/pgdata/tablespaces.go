@@ -167,24 +167,3 @@ func tablespaceUser(dir string) string {
 	}
 	return ""
 }
-
-// MoveTablespacesAside appends a suffix to the name of each tablespace directory, updates its link,
-// and creates an empty directory in its place. It skips a directory that a running server uses.
-func (d *Dir) MoveTablespacesAside(suffix string) (moved []string, err error) {
-	links, _ := os.ReadDir(d.Path("pg_tblspc")) // absent unless this is a data directory
-	for _, entry := range links {
-		link := d.Path("pg_tblspc/" + entry.Name())
-		dir, lerr := os.Readlink(link)
-		if lerr != nil || !filepath.IsAbs(dir) || tablespaceUser(dir) != "" {
-			continue
-		}
-		dir = filepath.Clean(dir)
-		if rerr := os.Rename(dir, dir+suffix); rerr != nil {
-			err = errors.Join(err, rerr)
-			continue
-		}
-		moved = append(moved, dir+suffix)
-		err = errors.Join(err, os.Remove(link), os.Symlink(dir+suffix, link), d.MakeDir(dir), atomicfile.SyncDir(filepath.Dir(dir)))
-	}
-	return moved, err
-}

@@ -1,0 +1,58 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package opengauss_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+)
+
+// TestDataIsKeptWhileAVolumeIsMissing links a standby's WAL directory or a tablespace to a directory that is
+// then replaced by an empty one, as by its mount point.
+func TestDataIsKeptWhileAVolumeIsMissing(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	for _, link := range []string{"pg_xlog", "pg_tblspc/99999"} {
+		t.Run(filepath.Base(link), func(t *testing.T) {
+			ctx, c := t.Context(), newMembers(t, 2)
+			m, volume, up := c[1], filepath.Join(testDir(t), "volume"), c[0].Upstream()
+			if noError(t, os.MkdirAll(m.path("pg_tblspc"), 0o700)); link != "pg_xlog" {
+				noError(t, os.MkdirAll(m.path(link+"/PG_9.2_201611171_other"), 0o700))
+			}
+			data, err := os.Stat(m.cfg.DataDir)
+			noError(t, err)
+			owner := ownerOf(data)
+			noError(t, os.Rename(m.path(link), volume), os.Symlink(volume, m.path(link)), os.Chown(volume, owner.UID, owner.GID), os.Chown(m.path("pg_tblspc"), owner.UID, owner.GID))
+			unmount := func() {
+				noError(t, os.Rename(volume, volume+".unmounted"), os.Mkdir(volume, 0o700), os.Chown(volume, owner.UID, owner.GID))
+			}
+			c.pair(t)
+			noError(t, m.engine.Stop(ctx, ha.StopFast))
+			unmount()
+
+			follow := ha.StartSpec{Mode: ha.StartStandby, Upstream: up}
+			for _, err := range []error{m.engine.Start(ctx, follow), m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up})} {
+				if err == nil || !strings.Contains(err.Error(), "mount its volume") || errors.Is(err, ha.ErrNeedsRejoin) {
+					t.Errorf("got %v, want advice to mount the volume, and no request for a rejoin", err)
+				}
+			}
+			if o, err := m.engine.Observe(ctx); err != nil || o.Running || o.Unfit == "" || !hasWarning(ha.AlarmFilesMissing)(o) {
+				t.Errorf("Observe = %+v, %v; want a stopped, unfit member with the alarm", o, err)
+			}
+
+			noError(t, os.Remove(volume), os.Rename(volume+".unmounted", volume), m.engine.Start(ctx, follow))
+			m.awaitObservation(t, "a fit standby", func(o ha.Observation) bool { return o.Streaming && o.Unfit == "" })
+			if unmount(); link != "pg_xlog" { // a server without its WAL exits
+				m.awaitObservation(t, "the alarm", func(o ha.Observation) bool { return o.Answers && o.Unfit != "" && hasWarning(ha.AlarmFilesMissing)(o) })
+			}
+			noError(t, m.engine.Stop(ctx, ha.StopKill), os.RemoveAll(volume), m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up, Copy: true}))
+			m.awaitObservation(t, "a fit copy", func(o ha.Observation) bool { return o.Streaming && o.Unfit == "" })
+		})
+	}
+}
