@@ -9,12 +9,14 @@ import (
 	"errors"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/restore"
+	"github.com/gausskit/gausskit/internal/walfile"
 )
 
 // BackupVerify describes how `gausskit backup verify` restores the newest backup.
@@ -63,16 +65,16 @@ func (k *checker) backupVerify() {
 
 // VerifyBackup restores the newest backup into a scratch directory on this host, replays the archived
 // WAL, checks the data and removes the directory again. It reports its steps to out. It does not change
-// the cluster or its archive, and needs neither the store nor a running member. PostgreSQL only.
+// the cluster or its archive, and needs neither the store nor a running member.
 //
 // The member's status then shows the result. If the backup cannot be restored or is damaged, the error
 // matches [ha.ErrFailed], and the alarm backup-unusable is raised until a verification succeeds.
 func (c *Config) VerifyBackup(ctx context.Context, out io.Writer) (ha.VerifiedBackup, error) {
 	r := c.scratchRestore()
-	switch {
-	case c.Engine != PostgreSQL:
-		return ha.VerifiedBackup{}, c.origin.problem("engine", "only backups of PostgreSQL can be verified; to test this backup, restore it into a new cluster")
-	case len(r.Run) == 0:
+	if c.Settings.Arbitration == ha.ArbitrationStorage {
+		return ha.VerifiedBackup{}, c.origin.problem("settings.arbitration", "a backup of a cluster on shared storage cannot be verified")
+	}
+	if len(r.Run) == 0 {
 		return ha.VerifiedBackup{}, c.origin.problem("backupVerify.run", verifyRunMissing)
 	}
 	if err := restore.CheckScratchCommand(r.Run, c.DataDir); err != nil {
@@ -82,9 +84,13 @@ func (c *Config) VerifyBackup(ctx context.Context, out io.Writer) (ha.VerifiedBa
 	if err != nil {
 		return ha.VerifiedBackup{}, err
 	}
-	r.Env = append(c.home(), "GAUSSKIT_CLUSTER="+c.Cluster, "GAUSSKIT_MEMBER="+string(c.Name))
+	r.Env = slices.Concat(c.home(), local.env, []string{"GAUSSKIT_CLUSTER=" + c.Cluster, "GAUSSKIT_MEMBER=" + string(c.Name)})
+	format := walfile.PostgreSQL
+	if c.Engine == OpenGauss {
+		format = walfile.OpenGauss
+	}
 	result, err := restore.Verification{Restore: r, Records: c.backupRecords(local), Account: local.account, Dir: cmp.Or(c.BackupVerify.Dir, c.runDir()),
-		Programs: local.bin, Superuser: local.dsn.User, Parameters: c.ServerValues().Parameters, Progress: out}.Run(ctx)
+		Format: format, Programs: local.bin, Superuser: local.dsn.User, Parameters: c.ServerValues().Parameters, Progress: out}.Run(ctx)
 	if errors.Is(err, restore.ErrUnusable) {
 		err = failure{err}
 	}

@@ -7,8 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"maps"
 	"slices"
 	"strings"
 
@@ -18,9 +16,6 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/restore"
 )
-
-// recoveryFile makes the server replay archived WAL at its next start.
-const recoveryFile = "recovery.conf"
 
 // recoverBackup replays the archive into a backup that Config.Restore has put in the data directory.
 func (e *Engine) recoverBackup(ctx context.Context) error {
@@ -58,18 +53,12 @@ func (e *Engine) recoverBackup(ctx context.Context) error {
 // writeRecovery writes recovery.conf. gs_probackup has already created that file, with its own
 // restore_command and target.
 func (e *Engine) writeRecovery() (restore.Recovery, error) {
-	var found map[string]string
-	if c, err := conf.Load(e.dir.Path(recoveryFile)); err == nil {
-		found = c.Effective()
-	} else if !errors.Is(err, fs.ErrNotExist) {
+	found, err := e.restore.RecoverySettings()
+	if err != nil {
 		return nil, err
 	}
 	plan := e.restore.Plan(func(name string) string { return found[name] })
-	text, quote := []byte("pause_at_recovery_target = 'false'\n"), strings.NewReplacer(`\`, `\\`, `'`, `''`)
-	for _, name := range slices.Sorted(maps.Keys(plan)) {
-		text = fmt.Appendf(text, "%s = '%s'\n", name, quote.Replace(plan[name]))
-	}
-	return plan, e.dir.Write(e.dir.Path(recoveryFile), text)
+	return plan, e.restore.WriteRecoveryFile(plan)
 }
 
 // adoptRestored gives the engines' user this cluster's password, and disables subscriptions,

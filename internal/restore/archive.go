@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -113,11 +114,18 @@ func (j *Job) shell(ctx context.Context, line string) (command.Output, error) {
 // fetchFile copies a file from the archive to a directory inside the data directory. It returns the
 // command's exit code, and an error only if the command did not run to its end.
 func (j *Job) fetchFile(ctx context.Context, name, dir string) (code int, err error) {
-	path := filepath.Join(dir, name)
+	return j.fetchTo(ctx, name, filepath.Join(dir, name), io.Discard)
+}
+
+// fetchTo is like fetchFile for a path relative to the data directory, and copies the command's messages.
+func (j *Job) fetchTo(ctx context.Context, name, path string, messages io.Writer) (code int, err error) {
 	if err := os.RemoveAll(filepath.Join(j.DataDir, path)); err != nil {
 		return 0, err
 	}
-	_, err = j.shell(ctx, strings.NewReplacer("%%", "%", "%f", name, "%p", path, "%r", strings.Repeat("0", segmentLength)).Replace(j.walCommand))
+	out, err := j.shell(ctx, strings.NewReplacer("%%", "%", "%f", name, "%p", path, "%r", strings.Repeat("0", segmentLength)).Replace(j.walCommand))
+	if text := strings.TrimSpace(string(out.Stderr)); text != "" {
+		fmt.Fprintln(messages, text)
+	}
 	if exit, ok := errors.AsType[*command.ExitError](err); ok && exit.Signal == "" {
 		return exit.Code, nil
 	} else if err != nil {

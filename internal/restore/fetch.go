@@ -120,7 +120,11 @@ func (j *Job) blockedTablespace() error {
 	if !found {
 		return nil
 	}
-	return fmt.Errorf(`%w, and replaying that would write to "%s, which another server may be using; use or take a newer backup`, errNewTablespace, location)
+	return newTablespaceError(strings.TrimSuffix(location, `"`))
+}
+
+func newTablespaceError(location string) error {
+	return fmt.Errorf(`%w, and replaying that would write to "%s", which another server may be using; use or take a newer backup`, errNewTablespace, location)
 }
 
 // exitCodeFor returns the exit code with which restore_command last failed for a file, or 0.

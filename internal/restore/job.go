@@ -46,7 +46,7 @@ type Job struct {
 
 	// These fields are set only by a Verification.
 	scratch  scratch
-	programs string // the directory of PostgreSQL's programs
+	programs string // the directory of the server's programs
 	logName  string
 	progress io.Writer
 
@@ -147,6 +147,9 @@ func (j *Job) fetch(ctx context.Context) (err error) {
 		return output.explain(err)
 	}
 	if err := j.unpack(ctx); err != nil {
+		return err
+	}
+	if err := j.relinkRelative(); err != nil {
 		return err
 	}
 	if j.scratch != "" {

@@ -27,7 +27,8 @@ const pidFile = "postmaster.pid"
 
 // Recover runs a temporary server until it has replayed the archive, and then shuts it down. It fails
 // if the replay missed its target, or ended before the archive did. The caller must have written the
-// result of [Job.Plan] to the server's configuration. The server exits with this process.
+// result of [Job.Plan] to the server's configuration, for openGauss with [Job.WriteRecoveryFile]. The server
+// exits with this process.
 func (j *Job) Recover(ctx context.Context, server command.Cmd, plan Recovery) error {
 	if plan["restore_command"] == noArchive && plan.target() == "" && j.WALCommand != backupOnly {
 		return errors.New("the backup has no restore_command, so all changes after the backup would be missing; set walCommand to a command that reads the WAL archive, or to none")
@@ -43,8 +44,12 @@ func (j *Job) Recover(ctx context.Context, server command.Cmd, plan Recovery) er
 		return err
 	}
 	before := j.surveyArchive(ctx)
+	stop, err := j.serveWAL(ctx)
+	if err != nil {
+		return err
+	}
 	replay, err := j.runUntilReady(ctx, server, step, time.Minute)
-	if err := j.blockedTablespace(); err != nil {
+	if err := cmp.Or(stop(), j.blockedTablespace()); err != nil {
 		return err
 	}
 	if err := replay.Verdict(plan, err); err != nil {

@@ -148,7 +148,7 @@ func (j *Job) confineLink(path string) error {
 		return os.Remove(path)
 	}
 	target, _ := os.Readlink(path) // only for the message
-	return fmt.Errorf("%s links to %s, which is outside the scratch directory; back up with pg_basebackup --format=tar, "+
+	return fmt.Errorf("%s links to %s, which is outside the scratch directory; back up with --format=tar, "+
 		"or copy that directory below $GAUSSKIT_TABLESPACE_DIR and link to the copy", strings.TrimPrefix(path, j.DataDir+"/"), target)
 }
 

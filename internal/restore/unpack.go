@@ -17,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/walfile"
 )
 
 // tarFile returns the tar file with the given base name in the data directory, or "".
@@ -30,8 +31,8 @@ func (j *Job) tarFile(base string) string {
 	return ""
 }
 
-// unpack extracts the files of "pg_basebackup --format=tar", if the tool has copied such files. Only
-// that format can back up tablespaces on the server's own host without a mapping for each of them.
+// unpack extracts the files of pg_basebackup or gs_basebackup with --format=tar, if the tool has copied such
+// files. Only that format can back up tablespaces on the server's own host without a mapping for each of them.
 func (j *Job) unpack(ctx context.Context) error {
 	base := j.tarFile("base")
 	if _, err := os.Stat(filepath.Join(j.DataDir, "global")); base == "" || err == nil {
@@ -51,12 +52,17 @@ func (j *Job) unpack(ctx context.Context) error {
 		return err
 	}
 	for id, dir := range mapped {
-		if j.scratch != "" {
+		if own := j.relativeLocation(dir); own != "" {
+			dir = own
+		} else if j.scratch != "" {
 			dir = filepath.Join(j.scratch.tablespaces(), id)
 		}
 		if err := j.unpackTablespace(ctx, id, dir); err != nil {
 			return fmt.Errorf("cannot unpack tablespace %s: %w", id, err)
 		}
+	}
+	if j.Format == walfile.OpenGauss {
+		return j.finishGaussUnpack()
 	}
 	return nil
 }
@@ -85,6 +91,12 @@ func (j *Job) unpackTablespace(ctx context.Context, id, dir string) error {
 
 // extract unpacks a tar file as the server's user, and removes it.
 func (j *Job) extract(ctx context.Context, file, dir string) error {
+	if j.Format == walfile.OpenGauss {
+		if err := j.extractGauss(ctx, file, dir); err != nil {
+			return fmt.Errorf("cannot unpack %s: %w", filepath.Base(file), err)
+		}
+		return os.Remove(file)
+	}
 	tar, err := exec.LookPath("tar")
 	if err != nil {
 		return err

@@ -12,7 +12,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -38,11 +37,12 @@ const (
 // commands that read them.
 var ErrUnusable = errors.New("the backup failed its verification")
 
-// Verification restores a PostgreSQL backup into a scratch directory, and checks the result.
+// Verification restores a backup into a scratch directory, and checks the result.
 type Verification struct {
 	Restore ha.Restore // without a target
 	Records Records    // of the member whose database was backed up
 	Account engine.Account
+	Format  walfile.Format // the kind of server
 	// Dir is the directory in which the scratch directory is created.
 	Dir                 string
 	Programs, Superuser string
@@ -53,7 +53,7 @@ type Verification struct {
 // Run verifies the backup, records the result, and removes the scratch directory. A verification that
 // was interrupted, or could not be completed for a reason other than the backup, is not recorded.
 func (v Verification) Run(ctx context.Context) (result ha.VerifiedBackup, err error) {
-	j := &Job{Restore: v.Restore, RunDir: v.Records.RunDir, Account: v.Account, Log: zap.NewNop(), Format: walfile.PostgreSQL,
+	j := &Job{Restore: v.Restore, RunDir: v.Records.RunDir, Account: v.Account, Log: zap.NewNop(), Format: v.Format,
 		programs: v.Programs, progress: v.Progress, logName: verifyLog}
 	lock, err := v.lock()
 	if err != nil {
@@ -157,16 +157,14 @@ func (v Verification) restoreAndCheck(ctx context.Context, j *Job) error {
 	if own, err := readControl(v.Records.DataDir); err == nil && own.systemID != j.backup.systemID {
 		return fmt.Errorf("the backup is of the database %d, but this cluster has the database %d; take a new backup after a restore or a major upgrade", j.backup.systemID, own.systemID)
 	}
-	version, err := os.ReadFile(filepath.Join(j.DataDir, "PG_VERSION"))
-	if err != nil {
+	if _, err := os.Stat(filepath.Join(j.DataDir, "PG_VERSION")); err != nil {
 		return err
 	}
-	major, _ := strconv.Atoi(strings.TrimSpace(string(version))) // the server reports an invalid version
-	server := &scratchServer{Job: j, superuser: v.Superuser}
+	server := newScratchServer(j, v.Superuser)
 	if err := server.replay(ctx, v.Parameters); err != nil {
 		return err
 	}
-	report, err := server.check(ctx, major)
+	report, err := server.check(ctx)
 	if err := cmp.Or(report.Err(), err); err != nil {
 		return err
 	}

@@ -25,13 +25,15 @@ const (
 	maxRecord = 1 << 30
 	alignment = 8
 
-	managerXLog = 0
-	managerXact = 1
+	managerXLog       = 0
+	managerXact       = 1
+	managerTablespace = 5
 
-	infoSwitch         = 0x40
-	infoCommit         = 0x00
-	infoCommitPrepared = 0x30
-	infoCommitCompact  = 0x60 // openGauss only
+	infoCreateTablespace = 0x00 // openGauss has another code for a relative location
+	infoSwitch           = 0x40
+	infoCommit           = 0x00
+	infoCommitPrepared   = 0x30
+	infoCommitCompact    = 0x60 // openGauss only
 )
 
 // headerSize returns the size of a record header. In both formats, the last eight bytes of the
@@ -61,6 +63,8 @@ const (
 type record struct {
 	end    wal.LSN // where the next record begins
 	commit bool
+	// tablespace is the body of a record that creates a tablespace in an absolute location.
+	tablespace []byte
 }
 
 // reader reads WAL pages, keeping one segment file open at a time.
@@ -150,17 +154,23 @@ func (r *reader) read(at, limit wal.LSN) (record, status) {
 		return record{}, invalid
 	}
 	header, sum := make([]byte, 0, maxHeader), uint32(0)
+	var tablespace []byte
 	for {
 		part := page[at%r.pageSize():]
 		part = part[:min(len(part), int(left))]
 		n := min(len(part), size-len(header))
 		header, sum = append(header, part[:n]...), crc32.Update(sum, r.table, part[n:])
+		if len(header) == size && createsTablespace(header) && len(tablespace) < maxTablespaceBody {
+			tablespace = append(tablespace, part[n:]...)
+		}
 		at, left = at+wal.LSN(len(part)), left-uint32(len(part))
 		if at > limit || (left > 0 && r.payloadOf(at) >= limit) {
 			return record{}, unfinished
 		}
 		if left == 0 {
-			return r.verify(header, sum, at)
+			rec, st := r.verify(header, sum, at)
+			rec.tablespace = tablespace
+			return rec, st
 		}
 		switch page = r.page(at); {
 		case page == nil:

@@ -25,8 +25,15 @@ type Summary struct {
 // damaged WAL, it resumes at the next intact page. It returns an error only if ctx is done.
 func (l *Log) Scan(ctx context.Context, from wal.LSN) (Summary, error) {
 	var s Summary
+	err := l.each(ctx, from, s.add)
+	return s, err
+}
+
+// each calls visit for the records that [Log.Scan] describes, with the position of the first damage
+// before each, or 0.
+func (l *Log) each(ctx context.Context, from wal.LSN, visit func(rec record, gap wal.LSN)) error {
 	if len(l.From(from)) == 0 {
-		return s, nil
+		return nil
 	}
 	r := l.reader()
 	defer r.close()
@@ -48,13 +55,13 @@ func (l *Log) Scan(ctx context.Context, from wal.LSN) (Summary, error) {
 			at = r.firstRecord(ctx, r.pageOf(at)+r.pageSize())
 			continue
 		case rec.end <= at: // the position has wrapped around
-			return s, nil
+			return nil
 		case st == complete && rec.end > from:
-			s.add(rec, broken)
+			visit(rec, broken)
 		}
 		at = rec.end
 	}
-	return s, ctx.Err()
+	return ctx.Err()
 }
 
 func (s *Summary) add(rec record, gap wal.LSN) {

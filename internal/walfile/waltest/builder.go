@@ -61,17 +61,33 @@ func (b *Builder) pad(to int) wal.LSN {
 	return wal.LSN(len(b.bytes))
 }
 
+// CreateTablespace appends the record of a CREATE TABLESPACE, and returns its end position. The location
+// must be shorter than 250 bytes. Only openGauss has relative locations.
+func (b *Builder) CreateTablespace(location string) wal.LSN {
+	info := byte(0x00)
+	if !filepath.IsAbs(location) {
+		info = 0x20
+	}
+	data := append(append([]byte("/oid"), location...), 0)
+	return b.add(5, info, append([]byte{255, byte(len(data))}, data...))
+}
+
 func (b *Builder) record(manager, info byte, size int) wal.LSN {
+	body := make([]byte, size)
+	for i := range body {
+		body[i] = byte(i)
+	}
+	return b.add(manager, info, body)
+}
+
+func (b *Builder) add(manager, info byte, body []byte) wal.LSN {
 	header, infoAt := 24, 16
 	if b.format == walfile.OpenGauss {
 		header, infoAt = 32, 24
 	}
-	rec := make([]byte, header+size)
+	rec := append(make([]byte, header), body...)
 	binary.NativeEndian.PutUint32(rec, uint32(len(rec)))
 	rec[infoAt], rec[infoAt+1] = info, manager
-	for i := header; i < len(rec); i++ {
-		rec[i] = byte(i)
-	}
 	covered := append(rec[header:len(rec):len(rec)], rec[:header-4]...)
 	binary.NativeEndian.PutUint32(rec[header-4:], crc32.Checksum(covered, crc32.MakeTable(crc32.Castagnoli)))
 	for i, c := range rec {

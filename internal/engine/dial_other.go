@@ -3,15 +3,15 @@
 
 //go:build !linux
 
-package opengauss
+package engine
 
 import (
 	"context"
 	"net"
 )
 
-// dialAs connects as the current user, because openGauss runs only on Linux.
-func dialAs(ctx context.Context, _ int, path string) (net.Conn, error) {
+// DialAs connects as the current user, because openGauss runs only on Linux.
+func DialAs(ctx context.Context, _ int, path string) (net.Conn, error) {
 	var d net.Dialer
 	return d.DialContext(ctx, "unix", path)
 }

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-package opengauss
+package engine
 
 import (
 	"context"
@@ -12,11 +12,11 @@ import (
 	"syscall"
 )
 
-// dialAs connects to a Unix socket as another local user, which requires root. openGauss admits its
+// DialAs connects to a Unix socket as another local user, which requires root. openGauss admits its
 // initial user without a password if the peer process belongs to that user (hba.cpp: check_hba),
 // and the kernel reports the credentials at connect time. Only the connecting thread switches its
 // user, and switches back afterwards.
-func dialAs(ctx context.Context, uid int, path string) (net.Conn, error) {
+func DialAs(ctx context.Context, uid int, path string) (net.Conn, error) {
 	type result struct {
 		conn net.Conn
 		err  error
