@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
+	"io"
 	"io/fs"
 	"math/bits"
 	"os"
@@ -17,6 +18,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/wal"
+	"github.com/gausskit/gausskit/internal/pgformat"
 )
 
 // PostgreSQL and openGauss use the same page header (XLogPageHeaderData and
@@ -202,6 +204,31 @@ func (l *Log) From(at wal.LSN) []Segment {
 		return cmp.Compare(s.Start, start)
 	})
 	return l.Segments[i:]
+}
+
+// History reads the history file of a PostgreSQL timeline. Timeline 1 has an empty history.
+func (d *Dir) History(timeline uint32) ([]Branch, error) {
+	if timeline <= 1 {
+		return nil, nil
+	}
+	f, err := d.OpenFile(HistoryName(timeline))
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	text, err := io.ReadAll(f)
+	if err != nil {
+		return nil, err
+	}
+	lines, err := pgformat.ParseHistory(string(text))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", f.Name(), err)
+	}
+	history := make([]Branch, len(lines))
+	for i, line := range lines {
+		history[i] = Branch{Timeline: line.TLI, End: line.End}
+	}
+	return history, nil
 }
 
 // HistoryName is the name of the history file of a PostgreSQL timeline.

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 	"os"
+	"time"
 
 	"github.com/gausskit/gausskit/ha/wal"
 )
@@ -30,7 +31,9 @@ const (
 	managerTablespace = 5
 
 	infoCreateTablespace = 0x00 // openGauss has another code for a relative location
+	infoShutdown         = 0x00 // a checkpoint
 	infoSwitch           = 0x40
+	infoEndOfRecovery    = 0x90
 	infoCommit           = 0x00
 	infoCommitPrepared   = 0x30
 	infoCommitCompact    = 0x60 // openGauss only
@@ -61,8 +64,13 @@ const (
 )
 
 type record struct {
+	start  wal.LSN
 	end    wal.LSN // where the next record begins
 	commit bool
+	// previous is the start of the record before this one.
+	previous wal.LSN
+	shutdown bool      // the record is a shutdown checkpoint
+	time     time.Time // see [Format.timeOf]
 	// tablespace is the body of a record that creates a tablespace in an absolute location.
 	tablespace []byte
 }
@@ -155,11 +163,13 @@ func (r *reader) read(at, limit wal.LSN) (record, status) {
 	}
 	header, sum := make([]byte, 0, maxHeader), uint32(0)
 	var tablespace []byte
+	start, body := at, make([]byte, 0, timedBody)
 	for {
 		part := page[at%r.pageSize():]
 		part = part[:min(len(part), int(left))]
 		n := min(len(part), size-len(header))
 		header, sum = append(header, part[:n]...), crc32.Update(sum, r.table, part[n:])
+		body = append(body, part[n:min(len(part), n+timedBody-len(body))]...)
 		if len(header) == size && createsTablespace(header) && len(tablespace) < maxTablespaceBody {
 			tablespace = append(tablespace, part[n:]...)
 		}
@@ -169,7 +179,8 @@ func (r *reader) read(at, limit wal.LSN) (record, status) {
 		}
 		if left == 0 {
 			rec, st := r.verify(header, sum, at)
-			rec.tablespace = tablespace
+			rec.start, rec.tablespace = start, tablespace
+			r.log.dir.format.describe(&rec, header, body)
 			return rec, st
 		}
 		switch page = r.page(at); {

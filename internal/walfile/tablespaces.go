@@ -32,20 +32,10 @@ func (l *Log) NewTablespaces(ctx context.Context, from wal.LSN) (locations []str
 	return locations, err
 }
 
-// locationIn decodes the body of a record whose data is an OID and a path (xlogrecord.h,
-// xl_tblspc_create_rec). Each header before the data begins with its ID.
+// locationIn decodes the body of a record whose data is an OID and a path (xl_tblspc_create_rec).
 func locationIn(body []byte) string {
-	const topXID, origin, longData, shortData, oidSize = 252, 253, 254, 255, 4
-	sizes := map[byte]int{topXID: 5, origin: 3, longData: 5 + oidSize, shortData: 2 + oidSize}
-	for len(body) > 0 {
-		id := body[0]
-		if size := sizes[id]; size == 0 || size > len(body) {
-			break
-		}
-		if body = body[sizes[id]:]; id >= longData {
-			path, _, _ := bytes.Cut(body, []byte{0})
-			return string(path)
-		}
-	}
-	return ""
+	const oidSize = 4
+	data := mainData(body)
+	path, _, _ := bytes.Cut(data[min(oidSize, len(data)):], []byte{0})
+	return string(path)
 }

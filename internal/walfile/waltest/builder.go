@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package waltest generates PostgreSQL or openGauss WAL segments on timeline 1 for tests.
+// Package waltest generates PostgreSQL or openGauss WAL segments for tests.
 package waltest
 
 import (
@@ -10,7 +10,9 @@ import (
 	"hash/crc32"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/gausskit/gausskit/ha/wal"
 	"github.com/gausskit/gausskit/internal/walfile"
@@ -27,6 +29,7 @@ type Builder struct {
 	format walfile.Format
 	bytes  []byte
 	flags  uint16 // header flags for the next page
+	last   uint64 // the start of the last record
 }
 
 // New returns a builder without records.
@@ -36,6 +39,32 @@ func New(format walfile.Format) *Builder {
 
 // Commit appends a commit record with a body of the given size, and returns its end position.
 func (b *Builder) Commit(size int) wal.LSN { return b.record(1, 0x00, size) }
+
+// CommitAt appends a commit record with a time, and returns its end position.
+func (b *Builder) CommitAt(t time.Time) wal.LSN { return b.add(1, 0x00, timestamp(t)) }
+
+// Promote appends the record with which a promoted standby begins its timeline.
+func (b *Builder) Promote(t time.Time) wal.LSN { return b.add(0, 0x90, timestamp(t)) }
+
+// Shutdown appends a shutdown checkpoint.
+func (b *Builder) Shutdown() wal.LSN { return b.record(0, 0x00, 90) }
+
+func timestamp(t time.Time) []byte {
+	return binary.NativeEndian.AppendUint64([]byte{255, 8}, uint64(t.Sub(time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)).Microseconds()))
+}
+
+// Clone returns a builder that continues independently from the same WAL.
+func (b *Builder) Clone() *Builder {
+	c := *b
+	c.bytes = slices.Clone(b.bytes)
+	return &c
+}
+
+// Stale appends a commit record that does not follow the last one, as in a recycled segment.
+func (b *Builder) Stale() {
+	b.last = 8
+	b.Commit(0)
+}
 
 // Change appends a non-commit record and returns its end position.
 func (b *Builder) Change(size int) wal.LSN { return b.record(10, 0x00, size) }
@@ -49,8 +78,9 @@ func (b *Builder) Switch() wal.LSN {
 // Abandon appends a record whose continuation was lost in a crash.
 func (b *Builder) Abandon() {
 	cut := len(b.bytes)/PageSize*PageSize + PageSize
+	last := b.last
 	b.Change(2 * PageSize)
-	b.bytes, b.flags = b.bytes[:cut], 0x8
+	b.bytes, b.flags, b.last = b.bytes[:cut], 0x8, last
 }
 
 // Flip corrupts the record at the given position by flipping one bit.
@@ -87,12 +117,16 @@ func (b *Builder) add(manager, info byte, body []byte) wal.LSN {
 	}
 	rec := append(make([]byte, header), body...)
 	binary.NativeEndian.PutUint32(rec, uint32(len(rec)))
+	binary.NativeEndian.PutUint64(rec[infoAt-8:], b.last)
 	rec[infoAt], rec[infoAt+1] = info, manager
 	covered := append(rec[header:len(rec):len(rec)], rec[:header-4]...)
 	binary.NativeEndian.PutUint32(rec[header-4:], crc32.Checksum(covered, crc32.MakeTable(crc32.Castagnoli)))
 	for i, c := range rec {
 		if len(b.bytes)%PageSize == 0 {
 			b.beginPage(i > 0, len(rec)-i)
+		}
+		if i == 0 {
+			b.last = uint64(len(b.bytes))
 		}
 		b.bytes = append(b.bytes, c)
 	}
@@ -118,10 +152,16 @@ func (b *Builder) beginPage(continues bool, left int) {
 // Write writes all segments into a directory, and returns their names.
 func (b *Builder) Write(t testing.TB, dir string) (names []string) {
 	t.Helper()
-	for at := SegmentSize; at < len(b.bytes); at += SegmentSize {
+	return b.WriteTimeline(t, dir, 1, SegmentSize)
+}
+
+// WriteTimeline is like Write for a timeline that begins at the given position.
+func (b *Builder) WriteTimeline(t testing.TB, dir string, timeline uint32, from wal.LSN) (names []string) {
+	t.Helper()
+	for at := int(from - from%SegmentSize); at < len(b.bytes); at += SegmentSize {
 		segment := make([]byte, SegmentSize)
 		copy(segment, b.bytes[at:])
-		names = append(names, fmt.Sprintf("00000001%016X", at/SegmentSize))
+		names = append(names, fmt.Sprintf("%08X%016X", timeline, at/SegmentSize))
 		if err := os.WriteFile(filepath.Join(dir, names[len(names)-1]), segment, 0o600); err != nil {
 			t.Fatal(err)
 		}

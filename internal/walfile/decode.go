@@ -1,0 +1,57 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package walfile
+
+import (
+	"encoding/binary"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/wal"
+)
+
+// timedBody is enough of a record's body to include its time.
+const timedBody = 96
+
+// mainData returns the data of a record that refers to no block (xlogrecord.h), or nil. Each header
+// before the data begins with its ID.
+func mainData(body []byte) []byte {
+	const topXID, origin, longData, shortData = 252, 253, 254, 255
+	for len(body) > 0 && body[0] >= topXID {
+		id := body[0]
+		size := [...]int{topXID - topXID: 5, origin - topXID: 3, longData - topXID: 5, shortData - topXID: 2}[id-topXID]
+		if body = body[min(size, len(body)):]; id >= longData {
+			return body
+		}
+	}
+	return nil
+}
+
+// describe completes a record from its header and the beginning of its body.
+func (f Format) describe(rec *record, header, body []byte) {
+	previousAt := 8
+	if f == OpenGauss {
+		previousAt = 16
+	}
+	info, manager := header[len(header)-8]&0xF0, header[len(header)-7]
+	rec.previous = wal.LSN(binary.NativeEndian.Uint64(header[previousAt:]))
+	rec.shutdown = manager == managerXLog && info == infoShutdown
+	rec.time = f.timeOf(rec, manager == managerXLog && info == infoEndOfRecovery, mainData(body))
+}
+
+// timeOf returns the time of a commit, or of a record with which a timeline can begin (xl_xact_commit,
+// xl_end_of_recovery and CheckPoint). It is zero for other records, and for those of openGauss.
+func (f Format) timeOf(rec *record, endsRecovery bool, data []byte) time.Time {
+	const epoch, checkpointTimeAt = 946684800, 64 // 2000-01-01 in Unix seconds
+	switch {
+	case f != PostgreSQL:
+	case (rec.commit || endsRecovery) && len(data) >= 8:
+		return time.UnixMicro(epoch*1e6 + int64(binary.NativeEndian.Uint64(data))).UTC()
+	case rec.shutdown && len(data) >= checkpointTimeAt+8:
+		// The time is in whole seconds, so it is rounded up. The limits reject another layout.
+		if seconds := int64(binary.NativeEndian.Uint64(data[checkpointTimeAt:])); epoch < seconds && seconds < 8*epoch {
+			return time.Unix(seconds+1, 0).UTC()
+		}
+	}
+	return time.Time{}
+}
