@@ -71,8 +71,23 @@ func describeSetAside(p *setaside.Plan) SetAsidePlan {
 	for _, m := range p.Moves {
 		out.Steps = append(out.Steps, fmt.Sprintf("move %s from %s to %s", m.What, m.From, m.To))
 	}
-	if p.Unarchived > 0 {
-		out.Risk = fmt.Sprintf("this member has %d WAL segments that it has not archived. Unless another member has archived them, a restore cannot reach their changes", p.Unarchived)
-	}
+	out.Risk = archiveRisk(p)
 	return out
+}
+
+// archiveRisk describes the WAL that the archive may lack, or returns "".
+func archiveRisk(p *setaside.Plan) string {
+	var risk string
+	switch last := p.Database.LastCommit; {
+	case p.Unarchived > 0:
+		risk = fmt.Sprintf("this member has %d WAL segments that it has not archived", p.Unarchived)
+	case !p.Database.OpenEnded:
+		return ""
+	case last.Start != 0:
+		risk = fmt.Sprintf("the archive may lack the end of this member's WAL, whose last commit is at %s", last)
+	default:
+		risk = "the archive may lack the end of this member's WAL"
+	}
+	return risk + ". Unless another member has archived that WAL, a restore cannot reach its changes. " +
+		"To archive it, start the members, wait for a primary whose archiving works, and run gausskit stop before you stop them again"
 }

@@ -37,8 +37,8 @@ func (j *Job) newEnding(plan Recovery, r *Replay) *ending {
 	e := &ending{job: j, replay: r, size: j.segmentSize(), lastTimeline: ^uint32(0)}
 	last := slices.Max(r.recent)
 	e.timeline, e.next = timelineOf(last), max(startOf(last, e.size), r.End-r.End%e.size)+e.size
-	if wanted := plan["recovery_target_timeline"]; wanted != "" && wanted != "latest" {
-		n, _ := strconv.ParseUint(wanted, 0, 32) // "current" is the timeline that was replayed
+	if plan.choosesTimeline() {
+		n, _ := strconv.ParseUint(plan[timelineTarget], 0, 32) // "current" is the timeline that was replayed
 		e.lastTimeline = max(uint32(n), e.timeline)
 	}
 	return e
@@ -69,7 +69,9 @@ func (e *ending) goesOn(ctx context.Context, before survey) (string, error) {
 	if why, err := e.damage(ctx); why != "" || err != nil {
 		return why, err
 	}
-	if before.covers(e.replay) {
+	// The backup tool lists only the newest segment, which says nothing about an earlier timeline.
+	hidden := before.exact && timelineOf(slices.Max(before.segments)) > e.lastTimeline
+	if before.covers(e.replay) && !hidden {
 		return e.listed(before), nil
 	}
 	return e.search(ctx)

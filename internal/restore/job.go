@@ -49,6 +49,9 @@ type Job struct {
 	programs string // the directory of the server's programs
 	logName  string
 	progress io.Writer
+	// memberDir is the member's data directory, and memberBefore its lineage before the replay.
+	memberDir    string
+	memberBefore lineage
 
 	backup     backupInfo    // set by fetch
 	walCommand string        // set by Plan; the restore_command as it was configured
@@ -238,6 +241,9 @@ func (j *Job) Report(o *ha.Observation, parameters map[string]string) {
 	}
 	if !o.Answers {
 		return
+	}
+	if text := (Records{DataDir: j.DataDir, RunDir: j.RunDir}).leftBehind(); text != "" {
+		o.Warnings = o.Warnings.With(ha.AlarmMemberProblem, text)
 	}
 	id, err := ReadID(j.DataDir)
 	switch ignored := id.Ignored(parameters); {

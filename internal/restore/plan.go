@@ -44,6 +44,23 @@ func Validate(r ha.Restore, add func(field, format string, args ...any)) {
 // The server parameters for a target.
 const timeTarget, nameTarget = "recovery_target_time", "recovery_target_name"
 
+// timelineTarget is the server parameter that chooses a timeline.
+const timelineTarget = "recovery_target_timeline"
+
+// TimelineVariable is the variable in [ha.Restore].Env that chooses the timeline, for the backup tool
+// and for the replay.
+const TimelineVariable = "GAUSSKIT_TARGET_TIMELINE"
+
+// chosenTimeline returns the value of [TimelineVariable], or "".
+func chosenTimeline(r ha.Restore) string {
+	for _, variable := range slices.Backward(r.Env) {
+		if value, ok := strings.CutPrefix(variable, TimelineVariable+"="); ok {
+			return value
+		}
+	}
+	return ""
+}
+
 // Target returns the server parameter that stops recovery at the configured time or name, if any.
 func Target(r ha.Restore) map[string]string {
 	switch {
@@ -71,7 +88,7 @@ type Recovery map[string]string
 // written. The found function returns the value of such a parameter, or "".
 func Plan(r ha.Restore, found func(name string) string) Recovery {
 	plan := Recovery(Target(r))
-	inherited := []string{"restore_command", "recovery_target_timeline", "recovery_target_inclusive"}
+	inherited := []string{"restore_command", timelineTarget, "recovery_target_inclusive"}
 	if len(plan) == 0 {
 		inherited = append(inherited, stops[:]...)
 	}
@@ -79,6 +96,9 @@ func Plan(r ha.Restore, found func(name string) string) Recovery {
 		if value := found(name); value != "" {
 			plan[name] = value
 		}
+	}
+	if timeline := chosenTimeline(r); timeline != "" {
+		plan[timelineTarget] = timeline
 	}
 	if r.WALCommand != "" {
 		plan["restore_command"] = r.WALCommand
@@ -99,6 +119,11 @@ func (p Recovery) target() string {
 	return ""
 }
 
+// choosesTimeline reports whether the operator has chosen the timeline to follow.
+func (p Recovery) choosesTimeline() bool {
+	return p[timelineTarget] != "" && p[timelineTarget] != "latest"
+}
+
 // Arguments returns the arguments of the backup tool. pgBackRest also gets the data directory, and
 // the target so that it can choose a backup from before a target time.
 func Arguments(r ha.Restore, dataDir string) []string {
@@ -108,6 +133,9 @@ func Arguments(r ha.Restore, dataDir string) []string {
 	}
 	if !hasOption(r, "--pg1-path", "--pg-path", "--db-path") {
 		args = append(args, "--pg1-path="+dataDir)
+	}
+	if timeline := chosenTimeline(r); timeline != "" && !hasOption(r, "--target-timeline") {
+		args = append(args, "--target-timeline="+timeline)
 	}
 	for name, value := range Target(r) {
 		args = append(args, "--type="+strings.TrimPrefix(name, "recovery_target_"), "--target="+value)

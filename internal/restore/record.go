@@ -36,6 +36,7 @@ type backupInfo struct {
 	taken    time.Time // the last change of the control file, rounded up to a whole second
 	redo     ha.LSN    // where the replay of a backup begins; 0 if there is no backup label
 	label    string    // redo as the label spells it
+	timeline uint32    // of redo; 0 if there is no backup label
 }
 
 // readControl reads the start of ControlFileData (pg_control.h), which is the same in PostgreSQL and
@@ -52,7 +53,7 @@ func readControl(dataDir string) (backupInfo, error) {
 	return backupInfo{systemID: binary.NativeEndian.Uint64(control), taken: time.Unix(int64(binary.NativeEndian.Uint64(control[timeOffset:]))+1, 0).UTC()}, nil
 }
 
-var labelStart = regexp.MustCompile(`START WAL LOCATION: (\S+)`) // read-only
+var labelStart = regexp.MustCompile(`START WAL LOCATION: (\S+)(?: \(file ([0-9A-F]{24}))?`) // read-only
 
 // readBackup is like readControl, and also reads the backup label.
 func readBackup(dataDir string) (backupInfo, error) {
@@ -61,12 +62,34 @@ func readBackup(dataDir string) (backupInfo, error) {
 	if m := labelStart.FindSubmatch(text); m != nil {
 		b.label = string(m[1])
 		b.redo, _ = ha.ParseLSN(b.label) // the server reports an invalid label
+		if segment := string(m[2]); segment != "" {
+			b.timeline = timelineOf(segment)
+		}
 	}
 	return b, err
 }
 
-func (j *Job) saveEnd() error {
-	text, err := json.Marshal(j.end)
+// savedEnd is the content of endFile.
+type savedEnd struct {
+	ha.RestoreEnd
+	// Source is the system identifier of the backup. It is set only if the restore had no target, and so
+	// was meant to have all commits of that database.
+	Source uint64 `json:"source,string,omitempty"`
+}
+
+func (r Records) readEnd() (end savedEnd) {
+	if text, err := os.ReadFile(filepath.Join(r.DataDir, endFile)); err != nil || json.Unmarshal(text, &end) != nil {
+		return savedEnd{}
+	}
+	return end
+}
+
+func (j *Job) saveEnd(plan Recovery) error {
+	end := savedEnd{RestoreEnd: j.end}
+	if plan.target() == "" {
+		end.Source = j.backup.systemID
+	}
+	text, err := json.Marshal(end)
 	if err != nil {
 		return err
 	}
@@ -102,9 +125,7 @@ func (r Records) current() record {
 // Read returns what this host knows about the backups of its database, and about its restore.
 func (r Records) Read() ha.Backups {
 	b := r.current().Backups
-	if text, err := os.ReadFile(filepath.Join(r.DataDir, endFile)); err != nil || json.Unmarshal(text, &b.Restored) != nil {
-		b.Restored = ha.RestoreEnd{}
-	}
+	b.Restored = r.readEnd().RestoreEnd
 	return b
 }
 

@@ -59,7 +59,7 @@ func (j *Job) Recover(ctx context.Context, server command.Cmd, plan Recovery) er
 		return err
 	}
 	j.Log.Info("finished replaying the WAL", zap.Stringer("position", j.end.LSN), zap.String("lastTransaction", replay.LastCommit), zap.String("lastSegment", replay.Segment))
-	return errors.Join(os.RemoveAll(filepath.Join(j.DataDir, workDir)), j.saveEnd())
+	return errors.Join(os.RemoveAll(filepath.Join(j.DataDir, workDir)), j.saveEnd(plan))
 }
 
 // explainFailure adds what is known about the archive to the error of a replay.
@@ -95,12 +95,16 @@ func (j *Job) checkEnd(ctx context.Context, plan Recovery, r *Replay, before sur
 	}
 	j.begin("checking that the archive has no WAL after " + end.String())
 	r.End = end.LSN
-	why, err := j.newEnding(plan, r).goesOn(ctx, before)
-	if err != nil || why == "" {
+	e := j.newEnding(plan, r)
+	why, err := e.goesOn(ctx, before)
+	if err != nil {
 		return end, err
 	}
-	if j.AcceptEnd == 0 {
+	if why != "" && j.AcceptEnd == 0 {
 		return end, fmt.Errorf("the restore ended at %s, but the archive goes on: %s; %s", end, why, j.advice(end.LSN))
+	}
+	if err := e.checkTimeline(ctx, plan, end); err != nil || why == "" {
+		return end, err
 	}
 	j.Log.Warn("the restore ended before the end of the archive, as acceptEnd allows", zap.Stringer("end", end), zap.String("archive", why))
 	end.Incomplete = true

@@ -160,6 +160,7 @@ func (v Verification) restoreAndCheck(ctx context.Context, j *Job) error {
 	if _, err := os.Stat(filepath.Join(j.DataDir, "PG_VERSION")); err != nil {
 		return err
 	}
+	j.memberDir, j.memberBefore = v.Records.DataDir, ownLineage(v.Records.DataDir)
 	server := newScratchServer(j, v.Superuser)
 	if err := server.replay(ctx, v.Parameters); err != nil {
 		return err

@@ -58,6 +58,8 @@ type Plan struct {
 	Tablespaces []string `json:"tablespaces,omitempty"`
 	// Unarchived is the number of WAL files that the server had yet to archive.
 	Unarchived int `json:"unarchived,omitempty"`
+	// Database describes the WAL in the data directory.
+	Database restore.Former `json:"database,omitzero"`
 }
 
 const asidePrefix = "before-"
@@ -169,7 +171,7 @@ func (h Host) addDatabase(p *Plan) error {
 // isState reports whether an entry of the run directory describes the old database or its cluster.
 func (h Host) isState(entry fs.DirEntry) bool {
 	name := entry.Name()
-	for _, pattern := range []string{claimName, "volume", restore.TablespaceList, "set-aside*", asidePrefix + "*", "*." + asidePrefix + "*",
+	for _, pattern := range []string{claimName, "volume", restore.TablespaceList, restore.FormerList, "set-aside*", asidePrefix + "*", "*." + asidePrefix + "*",
 		"replaced-*", "gausskit-verify-*", "log", "*.log", "*.log.*", "*.lock", ".*"} {
 		if stays, _ := filepath.Match(pattern, name); stays { // the patterns are valid
 			return false

@@ -59,7 +59,7 @@ func (h Host) Run(ctx context.Context, undo string, confirm func(*Plan) error) (
 	defer unlock()
 	p, err := readPlan(filepath.Join(h.RunDir, journalName))
 	if errors.Is(err, fs.ErrNotExist) {
-		p, err = h.newPlan(undo)
+		p, err = h.newPlan(ctx, undo)
 	} else if err == nil && undo != "" && undo != p.Undoes {
 		err = CheckFinished(h.RunDir)
 	}
@@ -80,7 +80,7 @@ func (h Host) Run(ctx context.Context, undo string, confirm func(*Plan) error) (
 	return p, h.execute(p)
 }
 
-func (h Host) newPlan(undo string) (*Plan, error) {
+func (h Host) newPlan(ctx context.Context, undo string) (*Plan, error) {
 	now := time.Now().UTC()
 	for isThere(h.finished(now.Format(idLayout))) {
 		now = now.Add(time.Second)
@@ -90,8 +90,11 @@ func (h Host) newPlan(undo string) (*Plan, error) {
 		return nil, err
 	}
 	if undo == "" {
-		p.Unarchived = h.countUnarchived()
-		return p, h.checkUnused(p)
+		if h.DataDir != "" {
+			p.Unarchived = h.countUnarchived()
+			p.Database, err = restore.ReadFormer(ctx, h.DataDir)
+		}
+		return p, errors.Join(err, h.checkUnused(p))
 	}
 	earlier, err := readPlan(h.finished(filepath.Base(undo)))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -237,6 +240,12 @@ func (h Host) execute(p *Plan) error {
 	}
 	if err := restore.SaveTablespaces(h.RunDir, p.Tablespaces, h.Owner); err != nil {
 		return err
+	}
+	if former := p.Database; former.LastCommit.Start != 0 {
+		former.Dir = p.Moves[0].To // the data directory is moved first
+		if err := (restore.Records{RunDir: h.RunDir, Owner: h.Owner}).AddFormer(former); err != nil {
+			return err
+		}
 	}
 	if p.Undoes != "" {
 		for _, m := range p.Moves[p.Own:] {

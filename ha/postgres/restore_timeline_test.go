@@ -1,0 +1,47 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/restore"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+)
+
+// TestRestoreBesideAForeignTimeline restores from an archive to which a restored copy has added a timeline.
+func TestRestoreBesideAForeignTimeline(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	p := newArchivingPair(t, "")
+	run := func(name ha.MemberID, env ...string) (*member, error) {
+		m := newMember(t, p.base, name)
+		m.cfg.Restore = ha.Restore{Run: []string{"/bin/cp", "-a", p.backup + "/.", "."}, Env: env}
+		p.archive.use(m, true)
+		return m, m.engine.Init(p.ctx)
+	}
+	p.restoreElsewhere("copy", "00000002.history")
+	// So far, the archive is that of a deliberate restore.
+	_, err := run("r0")
+	must(t, err)
+
+	// The start of a timeline is known only to a second.
+	next := time.Now().Truncate(time.Second).Add(time.Second)
+	eventually(p.ctx, t, func() bool { return time.Now().After(next) })
+	p.primary.fill(p.ctx, t, "own", 3)
+	eventually(p.ctx, t, func() bool { return len(p.primary.waiting(t)) == 0 })
+	if _, err := run("r1"); !strings.Contains(fmt.Sprint(err), "set timeline: 1 in setup.restore") {
+		t.Fatalf("got %v, want an error that names timeline 1", err)
+	}
+	for timeline, row := range map[string]string{"1": "own2", "2": "foreigncopy"} {
+		m, err := run(ha.MemberID("t"+timeline), restore.TimelineVariable+"="+timeline)
+		must(t, err)
+		m.start(p.ctx, t)
+		m.has(p.ctx, t, row)
+		must(t, m.engine.Stop(p.ctx, ha.StopImmediate))
+	}
+}

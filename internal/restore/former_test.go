@@ -1,0 +1,76 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package restore_test
+
+import (
+	"os"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/restore"
+	"github.com/gausskit/gausskit/internal/walfile"
+	"github.com/gausskit/gausskit/internal/walfile/waltest"
+)
+
+func TestOnlyACleanShutdownClosesTheWAL(t *testing.T) {
+	for name, c := range map[string]struct {
+		end  func(b *waltest.Builder)
+		open bool
+	}{
+		"a crash":                        {func(*waltest.Builder) {}, true},
+		"a crash after a switch":         {func(b *waltest.Builder) { b.Switch(); b.Change(10) }, true},
+		"a shutdown without an archiver": {func(b *waltest.Builder) { b.Shutdown() }, true},
+		"a shutdown":                     {func(b *waltest.Builder) { b.Switch(); b.Shutdown() }, false},
+		"a recycled segment":             {func(b *waltest.Builder) { b.Switch(); b.Shutdown(); b.Stale() }, false},
+	} {
+		for format, walDir := range map[walfile.Format]string{walfile.PostgreSQL: "/pg_wal", walfile.OpenGauss: "/pg_xlog"} {
+			b, dir := waltest.New(format), t.TempDir()
+			b.Commit(2 * waltest.SegmentSize)
+			last := b.Change(10)
+			b.Commit(10)
+			c.end(b)
+			wants(t, os.Mkdir(dir+walDir, 0o700), "")
+			b.Write(t, dir+walDir)
+			if got, err := restore.ReadFormer(t.Context(), dir); err != nil || got.OpenEnded != c.open || got.LastCommit.Start != last {
+				t.Errorf("%s in %s: got %+v, %v, want OpenEnded = %v and a commit at %s", name, walDir, got, err, c.open, last)
+			}
+		}
+	}
+}
+
+func TestRestoreIsComparedWithWhatWasSetAside(t *testing.T) {
+	at := func(lsn ha.LSN, n int) ha.RestoreEnd {
+		return ha.RestoreEnd{LSN: lsn, LastCommit: second(n).UnixNano()}
+	}
+	for name, c := range map[string]struct {
+		systemID uint64
+		target   string
+		end      ha.RestoreEnd
+		warns    bool
+	}{
+		"complete":         {7, "", at(100, 5), false},
+		"ends earlier":     {7, "", ha.RestoreEnd{LSN: 90}, true},
+		"another timeline": {7, "", at(200, 4), true},
+		"a target":         {7, "point", at(90, 4), false},
+		"another database": {8, "", at(90, 4), false},
+	} {
+		j, aside := newJob(t, "true"), t.TempDir()
+		j.Name = c.target
+		wants(t, os.Mkdir(aside+"/global", 0o700), "")
+		wants(t, restore.Records{RunDir: j.RunDir}.AddFormer(restore.Former{Dir: aside, SystemID: 7, LastCommit: walfile.Commit{Start: 100, Time: second(5)}}), "")
+		wants(t, j.SaveEnd(c.systemID, c.end), "")
+		warns := func() bool {
+			o := ha.Observation{Answers: true, Data: ha.DataPresent}
+			j.Report(&o, nil)
+			_, found := o.Warnings.Get(ha.AlarmMemberProblem)
+			return found
+		}
+		if warns() != c.warns {
+			t.Errorf("%s: got a warning: %v, want %v", name, !c.warns, c.warns)
+		}
+		if wants(t, os.RemoveAll(aside), ""); warns() {
+			t.Errorf("%s: the warning remains after the directory was deleted", name)
+		}
+	}
+}
