@@ -8,6 +8,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"reflect"
 	"slices"
@@ -34,6 +35,9 @@ type Restore struct {
 	Time string `json:"time,omitempty" yaml:"time,omitempty"`
 	// Name is the restore point to recover to, instead of a time.
 	Name string `json:"name,omitempty" yaml:"name,omitempty"`
+	// Timeline is the timeline to follow, as the error of a restore names it. The program gets it in
+	// GAUSSKIT_TARGET_TIMELINE. Default: the highest in the archive.
+	Timeline int `json:"timeline,omitempty" yaml:"timeline,omitempty"`
 	// AcceptEnd is the WAL position at or after which a restore may end although the archive goes on,
 	// such as 0/5000100. The error of such a restore gives the value. Default: the restore fails.
 	AcceptEnd string `json:"acceptEnd,omitempty" yaml:"acceptEnd,omitempty"`
@@ -60,6 +64,9 @@ func (c *Config) restore() (out ha.Restore, err error) {
 	if len(r.Run) > 0 {
 		out.Limit, out.Env = cmp.Or(out.Limit, DefaultCopyLimit), c.about(c.home()...)
 	}
+	if r.Timeline != 0 {
+		out.Env = append(out.Env, fmt.Sprint(restore.TimelineVariable, "=", r.Timeline))
+	}
 	out.AcceptEnd, _ = ha.ParseLSN(r.AcceptEnd) // the checker reports an invalid position
 	if r.Time != "" {
 		out.Time, err = parseTargetTime(r.Time)
@@ -79,6 +86,10 @@ func (k *checker) restore() {
 	for key, value := range map[string]string{"setup.restore.time": k.c.Setup.Restore.Time, "setup.restore.name": r.Name} {
 		k.add(k.c.origin.has(key) && value == "", key, "is empty; set a target or remove the key")
 	}
+	if timeline := k.c.Setup.Restore.Timeline; timeline != 0 || k.c.origin.has("setup.restore.timeline") {
+		k.add(timeline < 1 || int64(timeline) > math.MaxUint32, "setup.restore.timeline", "%d: want the number of a timeline, such as 2", timeline)
+		k.add(len(r.Run) == 0, "setup.restore.timeline", "needs setup.restore.run")
+	}
 	accept := k.c.Setup.Restore.AcceptEnd
 	k.add(accept != "" && r.AcceptEnd == 0, "setup.restore.acceptEnd", "%q: want the WAL position from the error of the restore, such as 0/5000100", accept)
 	restore.Validate(r, func(field, format string, args ...any) {
@@ -90,6 +101,9 @@ func (k *checker) restore() {
 // RunBackup runs the program in [Config].Backup on this host, as the server's user, and copies its
 // output to out. The args are appended to the configured arguments. PGHOST, PGPORT, PGUSER and PGDATA
 // refer to this member's server, whatever its role. The member's status then shows the time of the backup.
+//
+// On a primary, RunBackup checks that the member has not been replaced. If it cannot confirm that, the error
+// matches [ha.ErrRefused] before the program has run, and [ha.ErrFailed] afterward.
 //
 // In a restored cluster, RunBackup refuses a command that lacks the restore ID, because such a
 // command may have been copied from the source cluster and would write to that cluster's backups.
@@ -111,15 +125,26 @@ func (c *Config) RunBackup(ctx context.Context, out io.Writer, args ...string) e
 		return c.origin.problem("backup.run", "this cluster was restored from a backup, and the command might write to the source cluster's backups; "+
 			"choose a new destination, and include the restore ID %s in the command", id)
 	}
+	primary := c.runsAsPrimary(ctx)
+	if primary {
+		if err := c.confirmPrimary(ctx, out); err != nil {
+			return refusal{fmt.Errorf("member: backup: %w; take the backup on the primary's host", err)}
+		}
+	}
 	limit := cmp.Or(time.Duration(c.Backup.Limit), DefaultCopyLimit)
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %v", limit))
+	running, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %v", limit))
 	defer cancel()
 	dsn := local.dsn
 	host, port := splitAddress(dsn.Addresses[0])
 	env := c.about("PGHOST="+host, fmt.Sprint("PGPORT=", port), "PGUSER="+dsn.User, "PGDATABASE="+dsn.Database, "PGDATA="+c.DataDir, "PATH="+local.bin+":/usr/local/bin:/usr/bin:/bin")
 	cmd := command.Cmd{Path: run[0], Args: slices.Concat(run[1:], args), Env: slices.Concat(env, local.env, c.home()), User: local.account.User, Output: out}
-	if _, err := cmd.Run(ctx); err != nil {
+	if _, err := cmd.Run(running); err != nil {
 		return fmt.Errorf("member: backup: %w", err)
+	}
+	if primary {
+		if err := c.confirmPrimary(ctx, out); err != nil {
+			return failure{fmt.Errorf("member: backup: %w; the backup may not be restorable, so take another one on the primary's host", err)}
+		}
 	}
 	if err := c.backupRecords(local).Update(ctx, func(b *ha.Backups, now time.Time) { b.Last = now.UnixNano() }); err != nil {
 		_, err = fmt.Fprintf(out, "warning: the backup succeeded, but the status will not show it: %v\n", err)

@@ -46,8 +46,10 @@ func TestMistakesInSetupRestore(t *testing.T) {
 		"run: [/bin/x], walCommand: cp":                     "setup.restore.walCommand: want",
 		"run: [pgbackrest restore]":                         "absolute path",
 		"run: [/bin/pgbackrest, --type=immediate], name: x": "cannot be combined",
-		"name: x": "setup.restore.run: missing",
-		"":        "setup.restore.run: missing",
+		"run: [/bin/x], timeline: 2":                        "<nil>",
+		"run: [/bin/x], timeline: 0":                        "setup.restore.timeline: 0: want",
+		"name: x":                                           "setup.restore.run: missing",
+		"":                                                  "setup.restore.run: missing",
 	} {
 		_, err := Parse("file", []byte("{cluster: c, name: m, address: 'h:1', dataDir: /d, replication: {password: {env: P}}, setup: {restore: {"+keys+"}}}"))
 		if !strings.Contains(fmt.Sprint(err), want) {
