@@ -101,6 +101,9 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	}
 	if log.Has(mine) {
 		if err := e.checkWALAvailable(ctx, spec.Upstream, log, mine); err != nil {
+			if reset := e.checkNotReset(ctx, spec.Upstream, mine.LSN); reset != nil {
+				return reset
+			}
 			return e.copyAll(ctx, spec, err)
 		}
 		e.log.Info("this member's WAL has not diverged; following the upstream without a rewind", zap.Stringer("lsn", mine.LSN), zap.Uint32("timeline", mine.TLI))

@@ -5,6 +5,7 @@ package postgres_test
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -179,6 +180,37 @@ func TestRemovedWALCausesACopy(t *testing.T) {
 	if got := primary.ask(ctx, t, lost); got == "lost" {
 		t.Error("a slot without its log is kept")
 	}
+}
+
+// TestResetUpstreamIsNotCopied runs pg_resetwal on a crashed primary. That loses a row which only the
+// standby still has.
+func TestResetUpstreamIsNotCopied(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	needPostgres(t)
+	ctx := testContext(t)
+	base := tempDir(t)
+	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
+	primary.start(ctx, t)
+	standby.follow(ctx, t, primary)
+	must(t, primary.Write(ctx, "acknowledged"))
+	standby.has(ctx, t, "acknowledged")
+	must(t, primary.engine.Stop(ctx, ha.StopImmediate))
+	if out, err := primary.command(ctx, t, "pg_resetwal", "--force", primary.cfg.DataDir).CombinedOutput(); err != nil {
+		t.Fatalf("pg_resetwal: %v: %s", err, out)
+	}
+	must(t, primary.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
+	for range 3 { // the evidence must outlast checkpoints
+		primary.exec(ctx, t, "SELECT pg_logical_emit_message(false, 'x', 'x')", "SELECT pg_switch_wal()", "CHECKPOINT")
+	}
+
+	spec := ha.RejoinSpec{Upstream: primary.Upstream()}
+	if err := standby.engine.Rejoin(ctx, spec); !errors.Is(err, ha.ErrDataAtRisk) {
+		t.Fatalf("Rejoin = %v, want ErrDataAtRisk", err)
+	}
+	standby.has(ctx, t, "acknowledged")
+	spec.Copy = true
+	must(t, standby.engine.Rejoin(ctx, spec))
+	standby.streams(ctx, t)
 }
 
 // TestSlotThatWasIdleForTooLong covers PostgreSQL 18 and later, where the upstream can invalidate
