@@ -211,6 +211,8 @@ func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 	case confirming(e.c.Rules) && m.position().compare(e.floor) < 0:
 		return ReasonBehindSeen // the member was restored from a snapshot
 	case behind == 0 && r.Released && r.Exact && r.Promoted: // the member has all WAL, whatever its earlier lag
+	case asynchronous(e.c.Rules) && e.set.Durability.Degrade > 0 && behind > 0:
+		return ReasonLag // a degraded primary has acknowledged writes alone
 	case asynchronous(e.c.Rules) && (behind > e.set.MaxLag || (e.set.MaxLagTime > 0 && s.LagTime > e.set.MaxLagTime)):
 		return ReasonLag
 	case r.To == m.Name && r.Exact && s.LSN < r.End && e.free < e.reserveFor():

@@ -336,7 +336,7 @@ var reasons = []advice{ // read-only
 	},
 	{
 		messages: []string{"too far behind"},
-		do: "Wait, or raise `maxLag`. You can also promote the lagging member with `gausskit failover --force`, but the WAL that it has not " +
+		do: "Wait, or raise `maxLag` if `durability.k` is 0. You can also promote the lagging member with `gausskit failover --force`, but the WAL that it has not " +
 			"received is then lost",
 	},
 	{
