@@ -27,3 +27,14 @@ func (c *Cluster) ledUnrecorded(name MemberID) bool {
 	others := slices.ContainsFunc(c.Rules, func(rule SyncRule) bool { return rule.K > 0 && mayHaveLed(rule.Primary) })
 	return own && !others && !mayHaveLed(r.Holder)
 }
+
+// furthestAfterLostWAL returns the member with the most WAL if no election can succeed, because the
+// last primary and too many of its synchronous standbys have lost WAL. Otherwise it returns "".
+func (c *Cluster) furthestAfterLostWAL() MemberID {
+	votes := func(m *Member) bool { return m.Status.Short == 0 || m.Status.ShortVotes }
+	last := c.Member(c.Reign.Holder)
+	if c.GrantRev != 0 || last == nil || votes(last) || rulesHold(c.Rules, c.Members, votes) {
+		return ""
+	}
+	return slices.MaxFunc(c.Members, func(a, b Member) int { return a.position().compare(b.position()) }).Name
+}

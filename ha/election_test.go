@@ -85,6 +85,19 @@ func later(c *ha.Cluster) {
 	}
 }
 
+// degraded lets m1 acknowledge writes without a standby, although the settings ask for one.
+func degraded(c *ha.Cluster) {
+	c.Settings.Durability = ha.Durability{K: 1, Degrade: 5 * time.Second}
+	rule("m1", 0)(c)
+}
+
+// refilled begins a store recovery in which all members have reported.
+func refilled(restored bool) func(*ha.Cluster) {
+	return func(c *ha.Cluster) {
+		c.RecoveryRev, c.Recovery = 5, ha.Recovery{Term: c.Reign.Term, Instance: c.Reign.Instance, Restored: restored}
+	}
+}
+
 func tagged(s *ha.MemberStatus) { s.Tags.NeverPromote = true }
 
 func dead(m *ha.Member) { m.SessionRev, m.Session = 0, ha.Session{} }
@@ -188,6 +201,13 @@ func TestElectionVerdicts(t *testing.T) {
 		{name: "the furthest may not be promoted, the others lack its log", hold: ha.HoldNoCandidate,
 			records: records(3, of("m2", at(0x4FFF)), of("m3", func(s *ha.MemberStatus) { s.Tags.NeverPromote = true }), rule("m1", 1, "m2", "m3")),
 			want:    map[ha.MemberID]ha.Reason{"m2": ha.ReasonBehindSeen, "m3": ha.ReasonNeverPromote}},
+		{name: "behind a degraded primary", hold: ha.HoldNoCandidate, records: records(2, of("m2", at(0x4FFF)), degraded),
+			want: map[ha.MemberID]ha.Reason{"m2": ha.ReasonLag}},
+		{name: "level with a degraded primary", chosen: "m2", records: records(2, degraded), want: map[ha.MemberID]ha.Reason{"m2": ha.ReasonChosen}},
+		{name: "in an emptied store, the last primary vouches for a member that is still starting", me: "m1", chosen: "m1",
+			records: records(3, back, refilled(false), of("m3", func(s *ha.MemberStatus) { s.Final = 0 }), rule("m1", 1, "m2", "m3"))},
+		{name: "in a restored store, it may have been restored too", hold: ha.HoldOutdated,
+			records: records(3, back, refilled(true), of("m3", func(s *ha.MemberStatus) { s.Final = 0 }), rule("m1", 1, "m2", "m3"))},
 		{name: "too few seen", hold: ha.HoldSeen, records: records(3, member("m3", dead), rule("m1", 1, "m2", "m3")),
 			want: map[ha.MemberID]ha.Reason{"m3": ha.ReasonDead}},
 		{name: "too few seen, forced", chosen: "m2", records: records(3, member("m3", dead), rule("m1", 1, "m2", "m3")),
@@ -250,7 +270,7 @@ func TestElectionVerdicts(t *testing.T) {
 			of("m2", func(s *ha.MemberStatus) { s.Final = 1 }), of("m3", func(s *ha.MemberStatus) { s.Final = 1 }))},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			e := ha.Elect(c.records, ha.Settings{}, nil, cmp.Or(c.free, long), c.request, cmp.Or(c.me, "m2"))
+			e := ha.Elect(c.records, c.records.Settings, nil, cmp.Or(c.free, long), c.request, cmp.Or(c.me, "m2"))
 			for _, v := range e.Verdicts {
 				if want, ok := c.want[v.Member]; ok && v.Reason != want {
 					t.Errorf("%s: %v, want %v", v.Member, v.Reason, want)

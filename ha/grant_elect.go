@@ -64,7 +64,8 @@ func (d grantArbiter) mustStartForElection() bool {
 		return false
 	}
 	releasedLongAgo := d.lock.releasedRev != 0 && !d.resumesAfterStop() && !d.awaitsElection()
-	return !o.Clean || !d.engine.isDetached() || releasedLongAgo
+	// An operator needs to read the rows of both sides of a fork before choosing one.
+	return !o.Clean || !d.engine.isDetached() || releasedLongAgo || d.c.contested()
 }
 
 // mustDetachForElection reports whether the server must detach before its position is final.

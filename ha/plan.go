@@ -214,6 +214,11 @@ func (p *Plan) planFailover(c *Cluster, policy Policy) {
 		p.refuseMember(target, reason)
 		return
 	}
+	if furthest := c.furthestAfterLostWAL(); furthest != "" && !q.Force && !c.recovering() {
+		p.refuse("too many members have lost WAL to show that a failover loses no writes. %s has the most WAL: "+
+			`make sure that it is running, and run "gausskit failover --force %[1]s"`, furthest)
+		return
+	}
 	p.choose(target)
 	defer p.planRecovery(c)
 	if c.GrantRev != 0 {

@@ -30,8 +30,8 @@ type Recovery struct {
 	// which is newest.
 	Count    int   `json:"count,omitempty"`
 	Revision int64 `json:"revision,omitempty"`
-	// Restored is true if the recovery found outdated records in the store, and false if it found
-	// none.
+	// Restored is true if the recovery found records in the store that may be outdated, and false if
+	// it found none.
 	Restored bool `json:"restored,omitempty"`
 	// Held is true if the leader lock of the recovered term was already present in the store's
 	// outdated records.
@@ -122,7 +122,7 @@ func (c *Cluster) awaited() []MemberID {
 
 // owesPosition reports whether an election during a recovery needs a member's final position. The
 // saved synchronous set may be stale, so the election needs every voter's position unless the last
-// primary has reported its own.
+// primary has reported its own. If the store was restored, that primary may have been restored too.
 func (c *Cluster) owesPosition(m *Member) bool {
 	e, r := elector{c: c}, &c.Reign
 	if !c.elects() || !c.hasDatabase(m) || e.final(m) {
@@ -135,7 +135,8 @@ func (c *Cluster) owesPosition(m *Member) bool {
 	if last == nil || !r.Promoted || !e.final(last) {
 		return true
 	}
-	return c.shortOfSaved(last) || m.Status.Timeline > last.Status.Timeline
+	canVote := m.Status.Short == 0 && !m.Down()
+	return c.shortOfSaved(last) || m.Status.Timeline > last.Status.Timeline || (c.Recovery.Restored && canVote)
 }
 
 // shortOfSaved reports whether a member lacks WAL that the saved records say it should have,
@@ -190,7 +191,25 @@ func (e elector) awaitsFounder() bool {
 // lossUnproven reports whether the records are insufficient to prove that a promotion loses no
 // data.
 func (c *Cluster) lossUnproven(chosen *Member) bool {
-	return c.unproven() || (c.recovering() && (c.shortOfSaved(chosen) || c.forked(chosen)))
+	if !c.recovering() {
+		return false
+	}
+	last := c.Member(c.Reign.Holder)
+	lastLostWAL := c.Recovery.Restored && last != nil && (elector{c: c}).final(last) && last.position().compare(chosen.position()) < 0
+	doubtful := c.shortOfSaved(chosen) || c.forked(chosen) || lastLostWAL
+	return c.unproven() || doubtful || c.halfLackData()
+}
+
+// halfLackData reports whether at least half of the members have no copy of the database. If they
+// replace lost hosts, those hosts may have had a primary that no saved record shows.
+func (c *Cluster) halfLackData() bool {
+	n := 0
+	for i := range c.Members {
+		if !c.hasDatabase(&c.Members[i]) {
+			n++
+		}
+	}
+	return 2*n >= len(c.Members)
 }
 
 // nextTerm returns the term number for the next primary.
@@ -277,7 +296,7 @@ func (c *Cluster) recoveryAlarm() string {
 	}
 	cause, wayOut := "the store was empty", force
 	if c.Recovery.Restored {
-		cause = "the store had older records than the databases"
+		cause = "the store may have had older records than the databases"
 	}
 	if c.Settings.Arbitration.databaseElects() {
 		wayOut = `"gausskit remove MEMBER"`

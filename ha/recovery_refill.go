@@ -216,11 +216,8 @@ func (sr *storeRecovery) refill() {
 		return
 	}
 	c, s, k := sr.c, sr.savedRecords(), sr.keys()
-	reign := s.Reign
-	reign.Term, reign.Last = max(reign.Term, c.Reign.Term), lastKnown(s)
-	if reign.Lineage != "" {
-		reign.Confirmed = s.confirmed() // the members are about to replace the statuses that show it
-	}
+	reign := s.refilledReign()
+	reign.Term = max(reign.Term, c.Reign.Term)
 	rec := sr.nextRecovery(&reign)
 	if rec.Fork.Acknowledged {
 		reign.Loss = Loss{}
@@ -449,9 +446,9 @@ func (sr *storeRecovery) learnRecovery() {
 	}
 	text := ""
 	if sr.state == StateFenced && o.SystemID == s.Identity.SystemID && c.Identity.SystemID != o.SystemID {
-		text = fmt.Sprintf("has this cluster's database %s, but the store names database %s, which %[3]s brought to an empty or restored store. "+
+		text = fmt.Sprintf("has this cluster's database %s, but the store was empty or restored, and now names database %s. "+
 			`No data is overwritten. Run "gausskit explain database-replaced" to see how to keep either database`,
-			o.SystemID, c.Identity.SystemID, c.Identity.By)
+			o.SystemID, c.Identity.SystemID)
 	}
 	sr.warnings.warn(AlarmDatabaseReplaced, text)
 }

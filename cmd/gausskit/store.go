@@ -307,7 +307,8 @@ func recoveryPlan(cluster string, r *control.Report, target *control.Node, snaps
 		Title: fmt.Sprintf("recover the store of %s on %s", cluster, target.Name),
 		Steps: []string{fmt.Sprintf("%s becomes the only voter of a new store, created from %s", target.Name, source)},
 		Risk: "Any changes to the store that are missing from this data are lost. The command does not change the databases. " +
-			"If they hold different writes, the alarm store-recovery then asks you to choose.",
+			"No member is promoted until all members have reported, or you run gausskit failover --force. " +
+			"If the databases hold different writes, the alarm store-recovery asks you to choose.",
 	}
 	var unreachable []string
 	for _, n := range r.Nodes {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
 )
 
 // snapshotLab restores simulated hosts from snapshots. Restored hosts cannot avoid breaking the
@@ -53,6 +54,15 @@ func (l *snapshotLab) restore(m *member) {
 	served := m.db.served + 1
 	*m.db, m.saved = l.disks[m.i], l.records[m.i]
 	m.db.served = served
+}
+
+// beginRecovery marks the store's records, as "gausskit store recover" does.
+func (l *snapshotLab) beginRecovery(by *member) {
+	ops, err := l.keys.BeginRecovery(l.store.tree.Load(l.keys.State()), by.name, time.Unix(0, l.now))
+	if err != nil {
+		l.Fatal(err)
+	}
+	l.commit(dcs.Txn{Then: ops})
 }
 
 // rowsOf returns the acknowledged rows in a member's data.
@@ -121,7 +131,7 @@ func eachSnapshotCase(t *testing.T, f func(t *testing.T, seed uint64, quorum boo
 // TestRestoredHostsNeedAnOperator checks that neither side's writes are discarded before an operator
 // has chosen, whichever copy of the store survives, and that the chosen side keeps all of its rows.
 func TestRestoredHostsNeedAnOperator(t *testing.T) {
-	for _, store := range []string{"restored", "recovered", "recovered before the conflict", "empty"} {
+	for _, store := range []string{"restored", "recovered", "recovered before the conflict", "marked", "marked before the conflict", "empty"} {
 		for _, keep := range []string{"current", "restored"} {
 			t.Run(store+"/keep "+keep, func(t *testing.T) {
 				eachSnapshotCase(t, func(t *testing.T, seed uint64, quorum bool, survivor string) {
@@ -134,7 +144,7 @@ func TestRestoredHostsNeedAnOperator(t *testing.T) {
 						l.failf("the restored hosts have no primary, so the test checks nothing")
 					}
 					rows := map[*member]map[int32]bool{current: l.rowsOf(current), other: l.rowsOf(other)}
-					if store != "recovered before the conflict" {
+					if !strings.HasSuffix(store, "before the conflict") {
 						l.Restart(current.name)
 						l.pass(10 * time.Second)
 					}
@@ -145,6 +155,9 @@ func TestRestoredHostsNeedAnOperator(t *testing.T) {
 						} else {
 							l.restoreStore()
 						}
+						if strings.HasPrefix(store, "marked") {
+							l.beginRecovery(current)
+						}
 						l.Restart(current.name)
 						l.pass(15 * time.Second)
 						l.do("restart all")
@@ -152,6 +165,9 @@ func TestRestoredHostsNeedAnOperator(t *testing.T) {
 					l.pass(45 * time.Second)
 					for m := range rows {
 						l.has(m, rows[m], "before the choice")
+						if !l.Records().Member(m.name).Status.Running {
+							l.failf("the server of %s is stopped, want it running so that its rows can be compared", m.name)
+						}
 					}
 					alarm, _ := l.Records().Member(current.name).Status.Warnings.Get(ha.AlarmStoreRecovery)
 					if l.Primary() != "" || strings.Count(alarm.Text, "failover --force m") != 2 || !strings.Contains(alarm.Text, "--force "+string(current.name)) {
@@ -190,6 +206,9 @@ func TestRestoredHostsAreNotElectedInACurrentStore(t *testing.T) {
 		l.Restart(current.name)
 		l.pass(time.Minute)
 		if survivor == "standby" { // no member can vouch for the last writes
+			if why := l.Failover(current.name, false); !strings.Contains(why, "failover --force "+string(current.name)) {
+				l.failf("a failover without force is answered with %q, want a refusal that advises forcing %s", why, current.name)
+			}
 			l.do("failover " + string(current.name) + " force")
 			l.pass(time.Minute)
 		}

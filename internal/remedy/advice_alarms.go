@@ -326,7 +326,7 @@ var alarmAdvice = []advice{ // read-only
 			"discards them and copies the primary's data. Add `--force` if no other standby is streaming. If the member has the data that you " +
 			"need, as after [other hosts were restored from snapshots](store-recovery.md#hosts-are-restored-from-snapshots), run `gausskit " +
 			"failover --force MEMBER` instead. That discards what the primary wrote since the two diverged. If the alarm says that the primary is " +
-			"damaged, see [The check before a copy](../operate/verify.md#the-check-before-a-copy).",
+			"damaged or that `pg_resetwal` was run, see [The check before a copy](../operate/verify.md#the-check-before-a-copy).",
 	},
 	{
 		code:     "no-cluster",
@@ -358,10 +358,10 @@ var alarmAdvice = []advice{ // read-only
 	{
 		code:     "database-replaced",
 		messages: []string{},
-		do: "Decide which database to keep, and export any rows that you need from the other. To keep the original one, stop all managers, " +
-			"run `gausskit set-aside` on each host that has the new one, and run `gausskit forget CLUSTER`. With the embedded store, move the " +
-			"store directories of the other hosts elsewhere instead of running `forget`. Start the members that have the original data, and then " +
-			"the others. To keep the new database, run `gausskit reinit --force MEMBER`.",
+		do: "Decide which database to keep, and export any rows that you need from the other. To keep the database of MEMBER, stop all managers, " +
+			"run `gausskit set-aside` on each host that has the other one, and run `gausskit forget CLUSTER`. With the embedded store, move the " +
+			"store directories of the remaining hosts elsewhere instead of running `forget`. Start the members whose data you keep, and then " +
+			"the others. To discard the database of MEMBER and copy the current primary's, run `gausskit reinit --force MEMBER`.",
 	},
 	{
 		code:     "no-database",

@@ -204,6 +204,8 @@ func TestEmbeddedRecover(t *testing.T) {
 	l.expect(survivor, 2, "not a complete etcd snapshot", "store", "recover", "--yes", "--from", survivor.file)
 	l.expect(survivor, 0, "Make sure that these hosts are down: "+lost[1].name, "store", "recover", "--dry-run")
 	l.expect(survivor, 0, "recovered the store on "+survivor.name, "store", "recover", "--yes")
+	l.recoverUntil(survivor, "which may have newer data")
+	l.expect(survivor, 0, "", "failover", "--force", survivor.name, "--yes")
 	l.verify("the store was recovered")
 	l.boot(lost[1])
 	l.healthy(l.hosts...)

@@ -154,3 +154,29 @@ func TestHostsRestoredFromSnapshots(t *testing.T) {
 		})
 	}
 }
+
+// TestStoreRecoveredOnAnOutdatedMember recovers the store on a former primary that was down while its
+// successor acknowledged writes. Its saved records are as old as the store's, so only the recovery
+// itself can prevent it from resuming.
+func TestStoreRecoveredOnAnOutdatedMember(t *testing.T) {
+	l := newLab(t)
+	if l == nil {
+		return
+	}
+	l.create()
+	l.healthy(l.hosts...)
+	outdated := l.primary()
+	others := slices.DeleteFunc(slices.Clone(l.hosts), func(h *host) bool { return h == outdated })
+	l.powerOff(outdated)
+	l.verify("a failover")
+	l.powerOff(others...)
+
+	l.boot(outdated)
+	l.await(outdated, 0, "recovered the store", "store", "recover", "--yes")
+	l.recoverUntil(outdated, "which may have newer data")
+	l.expect(outdated, 3, "refused", "failover", outdated.name, "--yes")
+
+	l.boot(others...)
+	l.healthy(l.hosts...)
+	l.verify("the other hosts returned")
+}

@@ -123,7 +123,8 @@ func (n *node) recoverStore(ctx context.Context, data []byte) error {
 	if err := os.WriteFile(source, data, 0o600); err != nil {
 		return err
 	}
-	restorer := snapshot.NewV3(n.log.Named("etcd").WithOptions(zap.IncreaseLevel(zap.WarnLevel)))
+	etcdLog := n.log.Named("etcd").WithOptions(zap.IncreaseLevel(zap.WarnLevel))
+	restorer := snapshot.NewV3(etcdLog)
 	if _, err := restorer.Status(source); err != nil {
 		return rejection{fmt.Errorf("the data is damaged: %s", strings.TrimSpace(err.Error()))}
 	}
@@ -133,6 +134,9 @@ func (n *node) recoverStore(ctx context.Context, data []byte) error {
 	})
 	if err != nil {
 		return fmt.Errorf("cannot restore the snapshot: %w", err)
+	}
+	if err := n.markOutdated(ctx, etcdLog, target); err != nil {
+		return fmt.Errorf("cannot mark the records as outdated: %w", err)
 	}
 	// Derive the epoch from the current time, so that it exceeds the epochs of earlier recoveries even
 	// if the nodes that hold them are unreachable.
