@@ -37,7 +37,10 @@ func (e *ending) checkTimeline(ctx context.Context, plan Recovery, end ha.Restor
 		return err
 	}
 	if own := j.ownLineages(); len(own) > 0 {
-		return checkOwn(own, followed, end)
+		if err := checkOwn(own, followed, end); err != nil {
+			return err
+		}
+		return e.checkOwnRecords(ctx, end)
 	}
 	left, last, err := e.latestLeft(ctx, dir, followed)
 	if err != nil || left == 0 || !last.After(time.Unix(0, end.LastCommit)) {
@@ -53,6 +56,31 @@ func (e *ending) checkTimeline(ctx context.Context, plan Recovery, end ha.Restor
 	}
 	return fmt.Errorf("the restore followed timeline %d to %s, but timeline %d has later commits, up to %s; %s",
 		e.timeline, end, left, last.Format(time.DateTime+"-07"), advice)
+}
+
+// checkOwnRecords compares the end of the replay with the member's WAL, if the member still has it. A
+// cluster that has returned to snapshots writes other WAL under the names that it has already archived.
+func (e *ending) checkOwnRecords(ctx context.Context, end ha.RestoreEnd) error {
+	dir, err := walfile.Open(filepath.Join(e.job.memberDir, "pg_wal"), e.job.Format)
+	if err != nil {
+		return ctx.Err() // the member is being rebuilt
+	}
+	history, _ := dir.History(dir.Timeline()) // without it, only the last timeline is compared
+	own := dir.Log(dir.Timeline(), history)
+	archived, err := e.fetchLog(ctx, e.timeline, end.LSN)
+	if err != nil {
+		return err
+	}
+	// The member may have switched to its next segment before the position.
+	for _, at := range []ha.LSN{end.LSN - end.LSN%e.size, end.LSN} {
+		if differs, err := own.Differs(ctx, archived, at); err != nil {
+			return err
+		} else if differs {
+			return fmt.Errorf("the archived segment %s differs from this member's WAL, so a restore would not return the cluster's data; "+
+				"if this member is up to date, change to an empty archive and take a new backup", SegmentAt(e.timeline, at, e.size))
+		}
+	}
+	return nil
 }
 
 // ownLineages returns what a verification knows about its member's WAL.

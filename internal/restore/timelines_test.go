@@ -109,11 +109,13 @@ func TestVerificationEndsInTheMembersHistory(t *testing.T) {
 	second, foreign := first.promote(2, 10).commit(11), first.promote(3, 20).commit(21)
 	namesake := first.commit(2).promote(2, 30).commit(31)
 	third := second.promote(4, 12).commit(13)
+	snapshot := func() *branch { return firstBranch().promote(2, 10) }
 	for name, c := range map[string]struct {
 		member, followed *branch
 		want             string
 	}{
 		"the member's timeline":     {third, third, ""},
+		"a rewritten timeline":      {snapshot().commit(20, 21, 22), snapshot().commit(11, 12), "differs from this member's WAL"},
 		"an ancestor":               {third, second, ""},
 		"an unknown timeline":       {first, foreign, "timeline 3 at"},
 		"a timeline that was left":  {third, foreign, "not in the history of this member's timeline 4"},

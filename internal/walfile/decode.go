@@ -35,6 +35,7 @@ func (f Format) describe(rec *record, header, body []byte) {
 	}
 	info, manager := header[len(header)-8]&0xF0, header[len(header)-7]
 	rec.previous = wal.LSN(binary.NativeEndian.Uint64(header[previousAt:]))
+	rec.checksum = binary.NativeEndian.Uint32(header[len(header)-4:])
 	rec.shutdown = manager == managerXLog && info == infoShutdown
 	rec.time = f.timeOf(rec, manager == managerXLog && info == infoEndOfRecovery, mainData(body))
 }

@@ -69,6 +69,7 @@ type record struct {
 	commit bool
 	// previous is the start of the record before this one.
 	previous wal.LSN
+	checksum uint32
 	shutdown bool      // the record is a shutdown checkpoint
 	time     time.Time // see [Format.timeOf]
 	// tablespace is the body of a record that creates a tablespace in an absolute location.
