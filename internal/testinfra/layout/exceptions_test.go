@@ -70,7 +70,7 @@ func knownMixedConditions() map[string]int {
 		"internal/postmaster":                  2,
 		"internal/testinfra/cmd/haexplore":     2,
 		"internal/testinfra/dssstub":           1,
-		"test/testbed":  1,
+		"test/testbed":                         1,
 		"internal/testinfra/gaussdbsim/server": 23,
 		"internal/testinfra/gaussdbsim/sql":    12,
 		"internal/testinfra/gaussdbsim/tools":  3,
