@@ -79,7 +79,7 @@ ORDER BY c.oid LIMIT %d`
 // gaussListQuery omits indexes and TOAST tables, which openGauss checks with their tables.
 const gaussListQuery = `SELECT oid, relkind, oid::regclass, oid::regclass, relpersistence = 'u', relpages FROM pg_class
 WHERE oid > '%d'::oid AND relkind IN ('r', 'm', 'S', 'L') AND relpersistence IN ('p', 'u') AND (%t OR NOT relisshared)
-ORDER BY oid LIMIT %d`
+ORDER BY 1 LIMIT %d`
 
 // list returns the next relations that have storage, in the order of their OIDs. It includes the
 // catalogs that all databases share only if shared is true.
