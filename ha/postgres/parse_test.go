@@ -11,16 +11,6 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-func wantError(t *testing.T, err error, part string) {
-	t.Helper()
-	switch {
-	case part == "" && err != nil:
-		t.Errorf("unexpected error: %v", err)
-	case part != "" && (err == nil || !strings.Contains(err.Error(), part)):
-		t.Errorf("error %v, want one with %q", err, part)
-	}
-}
-
 func TestParseVersion(t *testing.T) {
 	for text, want := range map[string]int{
 		"postgres (PostgreSQL) 15.18 (Debian 15.18-0+deb12u1)\n": 15, "postgres (PostgreSQL) 18beta1\n": 18, "postgres (PostgreSQL) 9.6.24": 9,

@@ -19,7 +19,7 @@ func mainData(body []byte) []byte {
 	const topXID, origin, longData, shortData = 252, 253, 254, 255
 	for len(body) > 0 && body[0] >= topXID {
 		id := body[0]
-		size := [...]int{topXID - topXID: 5, origin - topXID: 3, longData - topXID: 5, shortData - topXID: 2}[id-topXID]
+		size := [...]int{topXID: 5, origin: 3, longData: 5, shortData: 2}[id]
 		if body = body[min(size, len(body)):]; id >= longData {
 			return body
 		}
