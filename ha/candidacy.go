@@ -158,6 +158,10 @@ func (cd *candidacy) giveUpRequest(e elector) {
 	for _, v := range cd.election.Verdicts {
 		if v.Member == cd.c.Request.To {
 			why = string(v.Member) + ": " + v.Reason.Description()
+			break
+		}
+		if v.Reason == ReasonLag || v.Reason == ReasonBehindSeen {
+			why = string(v.Member) + ": " + v.Reason.Description() + "; a forced failover accepts the loss"
 		}
 	}
 	cd.store.answer(AnswerRefused, why)

@@ -394,6 +394,8 @@ func (e *Engine) observeFiles(ctx context.Context, o *ha.Observation) error {
 	if o.Data == ha.DataPresent && !o.Running {
 		if err := e.dir.CheckVolumes(); err != nil {
 			o.Unfit, o.Warnings = engine.VolumeMissing, o.Warnings.With(ha.AlarmFilesMissing, err.Error())
+		} else if err := e.checkOwnNotReset(); err != nil {
+			o.Unfit = err.Error()
 		}
 	}
 	d, err := e.conf.ReadRole()

@@ -198,6 +198,14 @@ func TestResetUpstreamIsNotCopied(t *testing.T) {
 	if out, err := primary.command(ctx, t, "pg_resetwal", "--force", primary.cfg.DataDir).CombinedOutput(); err != nil {
 		t.Fatalf("pg_resetwal: %v: %s", err, out)
 	}
+	if err := primary.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err == nil {
+		t.Fatal("Start succeeded after pg_resetwal, want a refusal")
+	}
+	for _, action := range []string{"start", "stop"} {
+		if out, err := primary.command(ctx, t, "pg_ctl", action, "-D", primary.cfg.DataDir, "-l", os.DevNull).CombinedOutput(); err != nil {
+			t.Fatalf("pg_ctl %s: %v: %s", action, err, out)
+		}
+	}
 	must(t, primary.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
 	for range 3 { // the evidence must outlast checkpoints
 		primary.exec(ctx, t, "SELECT pg_logical_emit_message(false, 'x', 'x')", "SELECT pg_switch_wal()", "CHECKPOINT")

@@ -4,9 +4,15 @@
 package postgres
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
@@ -23,11 +29,13 @@ import (
 const oldestSegmentStart = `SELECT pg_read_binary_file('pg_wal/' || name, 0, 64, true) FROM pg_ls_dir('pg_wal', true, false) name
 	WHERE name ~ '^[0-9A-F]{24}$' ORDER BY substr(name, 9) COLLATE "C" LIMIT 1`
 
+// Offsets in the first page of a segment (xlog_internal.h and xlogrecord.h).
+const pageAddress, continued, recordLength, previousRecord = 8, 16, 40, 48
+
 // resetPosition returns the position of a segment whose first record has no predecessor, or 0. Only
 // initdb and pg_resetwal write such a record.
 func resetPosition(start []byte) ha.LSN {
-	const pageAddress, continued, recordLength, previousRecord, end = 8, 16, 40, 48, 56 // offsets in xlog_internal.h and xlogrecord.h
-	if len(start) < end {
+	if len(start) < previousRecord+8 {
 		return 0
 	}
 	order := binary.NativeEndian
@@ -36,6 +44,35 @@ func resetPosition(start []byte) ha.LSN {
 		return 0
 	}
 	return ha.LSN(order.Uint64(start[pageAddress:]))
+}
+
+// errReset keeps a server from starting on reset WAL while other members may have the lost changes.
+var errReset = errors.New("pg_resetwal was run on its data, which can lose and corrupt data. To continue with a standby's data, " +
+	"force a failover to that standby. To accept the loss, start and stop this server once with pg_ctl")
+
+// checkOwnNotReset returns errReset if the stopped server had standbys, and its WAL consists of the one
+// record that pg_resetwal writes.
+func (e *Engine) checkOwnNotReset() error {
+	segments, _ := fs.Glob(os.DirFS(e.cfg.DataDir), "pg_wal/"+strings.Repeat("[0-9A-F]", 24)) // the patterns are valid
+	slots, _ := fs.Glob(os.DirFS(e.cfg.DataDir), "pg_replslot/"+slotPrefix+"*")
+	if len(segments) != 1 || len(slots) == 0 {
+		return nil
+	}
+	f, err := os.Open(e.dir.Path(segments[0]))
+	if err != nil {
+		return nil // the server reports unreadable WAL
+	}
+	defer f.Close()
+	const afterCheckpoint = 256
+	start := make([]byte, afterCheckpoint)
+	if _, err := io.ReadFull(f, start); err != nil || resetPosition(start) == 0 {
+		return nil
+	}
+	end := recordLength + int(binary.NativeEndian.Uint32(start[recordLength:]))
+	if end < len(start) && len(bytes.Trim(start[end:], "\x00")) == 0 {
+		return errReset
+	}
+	return nil
 }
 
 // checkNotReset returns a resetError if the upstream's WAL was reset after the given position.
@@ -62,7 +99,7 @@ type resetError struct{ member, upstream ha.MemberID }
 
 func (e *resetError) Error() string {
 	return fmt.Sprintf("%[1]s keeps its data, because pg_resetwal was run on %[2]s, which can lose and corrupt data. "+
-		`To continue with the standbys' data, stop the manager of %[2]s. To accept the loss, run "gausskit reinit --force %[1]s"`, e.member, e.upstream)
+		`To continue with the standbys' data, stop the manager of %[2]s, and force a failover if none follows. To accept the loss, run "gausskit reinit --force %[1]s"`, e.member, e.upstream)
 }
 
 func (e *resetError) Unwrap() error { return ha.ErrDataAtRisk }

@@ -4,6 +4,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -66,7 +67,7 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 		}
 		e.log.Info("the server exited while the manager was adopting it", zap.Error(err))
 	}
-	if err := e.dir.CheckVolumes(); err != nil {
+	if err := cmp.Or(e.dir.CheckVolumes(), e.checkOwnNotReset()); err != nil {
 		return err
 	}
 	if spec.Mode == ha.StartPrimary || spec.Upstream.Address == "" {

@@ -76,7 +76,8 @@ var memberProblems = []advice{ // read-only
 	},
 	{
 		messages: []string{"no election: no member may be promoted"},
-		do:       "`gausskit failover --dry-run` shows the [reason](#reasons) for each member",
+		do: "`gausskit failover --dry-run` shows the [reason](#reasons) for each member. If the standbys lack writes of the last primary, as " +
+			"after it has [degraded](#degraded), start that primary, or accept the loss with `gausskit failover --force MEMBER`",
 	},
 	{
 		messages: []string{"no election: waiting for an operator's approval"},
