@@ -38,20 +38,7 @@ func newLab(t *testing.T, members ...ha.MemberID) *lab {
 	l := &lab{t: t, store: memory.New(), servers: hatest.NewServers(), nodes: map[ha.MemberID]*ha.Node{}}
 	l.env = map[string]string{"GAUSSKIT_ETCD": "127.0.0.1:2379", "GAUSSKIT_CLUSTER": "orders", "USER": "anna"}
 	for _, name := range members {
-		server := l.servers.Server(name)
-		node, err := ha.Start(t.Context(), ha.Config{
-			Cluster: "orders", Name: name, Address: server.Address(), Engine: server, Store: l.store,
-			Settings: ha.Settings{Durability: ha.Durability{K: 1, Quorum: true}},
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		l.nodes[name] = node
-		t.Cleanup(func() {
-			ctx, cancel := context.WithCancel(context.Background())
-			cancel() // stop the nodes immediately; no switchover is needed
-			_ = node.Close(ctx)
-		})
+		l.startMember(name, ha.Tags{})
 	}
 	if len(members) > 0 {
 		l.eventually(func(s *ha.ClusterStatus) bool {
@@ -62,6 +49,25 @@ func newLab(t *testing.T, members ...ha.MemberID) *lab {
 		})
 	}
 	return l
+}
+
+func (l *lab) startMember(name ha.MemberID, tags ha.Tags) {
+	t := l.t
+	t.Helper()
+	server := l.servers.Server(name)
+	node, err := ha.Start(t.Context(), ha.Config{
+		Cluster: "orders", Name: name, Address: server.Address(), Engine: server, Store: l.store, Tags: tags,
+		Settings: ha.Settings{Durability: ha.Durability{K: 1, Quorum: true}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.nodes[name] = node
+	t.Cleanup(func() {
+		ctx, cancel := context.WithCancel(context.Background())
+		cancel() // stop the nodes immediately; no switchover is needed
+		_ = node.Close(ctx)
+	})
 }
 
 // eventually waits until the cluster meets a condition.

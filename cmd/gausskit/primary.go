@@ -4,6 +4,7 @@
 package main
 
 import (
+	"errors"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,24 +18,36 @@ import (
 const changeTimeout = 5 * time.Minute
 
 func (p *program) switchoverCommand() *cobra.Command {
-	at := ""
+	at, zone := "", ""
 	cmd := &cobra.Command{
 		Use:   "switchover [MEMBER]",
 		Short: "Make another member the primary, without data loss",
 		Long: "Make the named member the primary, or by default the best candidate. No data is lost; writes are unavailable\n" +
 			"for a moment. With --at, the switchover starts at that time, or is dropped if it cannot start within 15 minutes.",
-		Example: "  gausskit switchover m2\n  gausskit switchover --at 03:00",
+		Example: "  gausskit switchover m2\n  gausskit switchover --zone west\n  gausskit switchover --at 03:00",
 		Args:    count(0, 1, "at most one member"),
 	}
 	cmd.Flags().StringVar(&at, "at", "", "`time` at which to switch over: "+whenHelp)
-	return p.requestCommand(cmd, changeTimeout, func(args []string, reason string) (ha.Order, error) {
+	cmd.Flags().StringVar(&zone, "zone", "", "choose a member with this `zone` in tags.zone")
+	plan := func(admin *ha.Admin, o ha.Order) planner {
+		if zone != "" {
+			return p.zonePlanner(admin, o, zone)
+		}
+		return p.planner(admin, o)
+	}
+	return p.plannedCommand(cmd, changeTimeout, func(args []string, reason string) (ha.Order, error) {
 		to, err := memberOf(args)
-		if err != nil {
+		switch {
+		case err != nil:
 			return ha.Order{}, err
+		case zone != "" && to != "":
+			return ha.Order{}, usage(errors.New("name either a member or a zone, not both"))
+		case zone == "" && cmd.Flags().Changed("zone"):
+			return ha.Order{}, usage(errors.New("--zone needs the name of a zone"))
 		}
 		when, err := parseOptionalWhen(at, time.Now())
 		return ha.Order{Kind: ha.OrderSwitchover, To: to, At: when, Reason: reason}, err
-	})
+	}, plan)
 }
 
 func (p *program) failoverCommand() *cobra.Command {

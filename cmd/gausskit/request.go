@@ -35,6 +35,11 @@ func (f *orderFlags) add(cmd *cobra.Command, limit time.Duration) {
 // requestCommand sets up cmd to plan, confirm and run an operation. The order function builds the
 // operation from the arguments.
 func (p *program) requestCommand(cmd *cobra.Command, limit time.Duration, order func(args []string, reason string) (ha.Order, error)) *cobra.Command {
+	return p.plannedCommand(cmd, limit, order, p.planner)
+}
+
+// plannedCommand is like requestCommand, with a function that creates the planner.
+func (p *program) plannedCommand(cmd *cobra.Command, limit time.Duration, order func(args []string, reason string) (ha.Order, error), plan func(*ha.Admin, ha.Order) planner) *cobra.Command {
 	var f orderFlags
 	f.add(cmd, limit)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -50,7 +55,7 @@ func (p *program) requestCommand(cmd *cobra.Command, limit time.Duration, order 
 			if err != nil {
 				return err
 			}
-			return p.execute(ctx, admin, p.planner(admin, o), f)
+			return p.execute(ctx, admin, plan(admin, o), f)
 		})
 	}
 	return cmd
