@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -52,11 +53,28 @@ func (e *Engine) AdoptionConflict() string {
 			return fmt.Sprintf("the manager would lower %s from %s to %s; set it in server.parameters", name, theirs[name], ours[name])
 		}
 	}
-	for address := range strings.SplitSeq(theirs["listen_addresses"], ",") {
-		address = strings.TrimSpace(address)
-		kept := address == "" || address == "localhost" || isLoopback(address) || address == e.cfg.Host
-		if !kept && e.cfg.Listen == e.cfg.Host {
-			return fmt.Sprintf("the server would stop listening on %s; set server.listen to %q", address, theirs["listen_addresses"])
+	if address := droppedAddress(theirs["listen_addresses"], e.cfg.Listen, e.cfg.Host); address != "" {
+		return fmt.Sprintf("the server would stop listening on %s; set server.listen to %q, or for a virtual IP address to \"*\" with hooks.writes",
+			address, theirs["listen_addresses"])
+	}
+	return ""
+}
+
+// droppedAddress returns an entry of listen_addresses that clients would lose if the list became
+// ours, or "". If ours is more than the default, the member's own host, then only IP addresses count:
+// such a list may narrow a wildcard on purpose, but easily omits the virtual IP address that CM adds
+// to its primary.
+func droppedAddress(theirs, ours, host string) string {
+	split := func(list string) []string { return strings.Fields(strings.ReplaceAll(list, ",", " ")) }
+	isWildcard := func(a string) bool { return a == "*" || net.ParseIP(a).IsUnspecified() }
+	kept := append(split(ours), "localhost", host)
+	if slices.ContainsFunc(kept, isWildcard) {
+		return ""
+	}
+	for _, address := range split(theirs) {
+		counts := ours == host || (net.ParseIP(address) != nil && !isWildcard(address))
+		if counts && !isLoopback(address) && !slices.Contains(kept, address) {
+			return address
 		}
 	}
 	return ""
@@ -73,7 +91,7 @@ func (e *Engine) dialSocket(ctx context.Context, network, path string) (net.Conn
 		path = filepath.Join(dir, filepath.Base(path))
 	}
 	if e.dir.Owner.Set {
-		return dialAs(ctx, e.dir.Owner.UID, path)
+		return engine.DialAs(ctx, e.dir.Owner.UID, path)
 	}
 	var d net.Dialer
 	return d.DialContext(ctx, network, path)

@@ -169,11 +169,6 @@ func dialFrom(ctx context.Context, host, network, address string) (net.Conn, err
 	return d.DialContext(ctx, network, address)
 }
 
-// dialAs connects to a Unix socket as another local user.
-func dialAs(ctx context.Context, uid int, path string) (net.Conn, error) {
-	return engine.DialAs(ctx, uid, path)
-}
-
 // sessionParams returns the settings that the engine's statements depend on. User-defined functions
 // must not shadow the server's, and timeouts meant for users must not cancel the statements.
 func sessionParams(name string) map[string]string {
