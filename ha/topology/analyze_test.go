@@ -211,6 +211,19 @@ func TestAnalysis(t *testing.T) {
 	}
 }
 
+func TestEvidenceUnderCM(t *testing.T) {
+	building := set("p", func(m *Member) { m.Downstreams = []Downstream{{Name: "gs_ctl", Addresses: []string{"a"}}} })
+	readOnly := set("p", func(m *Member) { m.Manager, m.Writable = CM, false })
+	for want, s := range map[string]Snapshot{
+		"while gs_ctl builds it from p": cluster(OpenGauss, "p p>a p>b", down("a"), building),
+		"while a disk is nearly full":   cluster(OpenGauss, "p p>a", readOnly),
+	} {
+		if got := Analyze(s, Thresholds{}); len(got) != 1 || !strings.Contains(got[0].Evidence, want) {
+			t.Errorf("problems = %+v, want one that says %q", got, want)
+		}
+	}
+}
+
 func TestProblemsPage(t *testing.T) {
 	const path, start, end = "../../docs/monitor/discover.md", "## Codes\n", "\nThese codes have no counterpart"
 	var b strings.Builder

@@ -134,12 +134,16 @@ func sameUpstream(old, m *Member) bool {
 func unidentified(m *Member) []Downstream {
 	var found []Downstream
 	for _, d := range m.Downstreams {
-		if d.Member == "" && len(d.Addresses) > 0 {
+		if d.Member == "" && len(d.Addresses) > 0 && !m.feedsBuild(d) {
 			found = append(found, d)
 		}
 	}
 	return found
 }
+
+// feedsBuild reports whether a downstream is not a replica, but openGauss's gs_ctl, which streams WAL
+// while it builds one.
+func (m *Member) feedsBuild(d Downstream) bool { return m.Kind == OpenGauss && d.Name == "gs_ctl" }
 
 // assemble builds a snapshot from the results so far.
 func (c *collection) assemble() Snapshot {

@@ -163,6 +163,9 @@ func readOnlyPrimary(n *node) finding {
 	if !n.mainUp() || n.Writable {
 		return finding{}
 	}
+	if n.Manager == CM {
+		return found("The primary is read-only%s. CM sets that mode while a disk is nearly full, and ends it when there is space again.", detail(n.State))
+	}
 	return found("The primary is read-only%s.", detail(n.State))
 }
 

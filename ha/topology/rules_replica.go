@@ -5,6 +5,7 @@ package topology
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -93,6 +94,12 @@ func deadReplica(n *node) finding {
 	f := found("The server is down%s.", detail(n.Error))
 	if n.parent != nil && n.parent.Up() && n.parent.streamsTo(n) {
 		f = found("The server does not answer%s, but is still connected to %s.", detail(n.Error), n.Parent)
+	}
+	for _, source := range n.tree.primaries {
+		builds := func(d Downstream) bool { return source.feedsBuild(d) && d.onHostOf(n.Member) }
+		if source.Up() && slices.ContainsFunc(source.Downstreams, builds) {
+			f = found("The server is down while gs_ctl builds it from %s; wait for the build.", source.Address)
+		}
 	}
 	return f.named(len(n.children) > 0, n.parent == nil || n.Kind != OpenGauss, n.parent == n.top)
 }
