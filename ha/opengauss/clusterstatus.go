@@ -144,6 +144,8 @@ func (p *clusterParser) line(line string) error {
 	switch {
 	case text == "" || strings.Trim(text, "-") == "":
 		return nil
+	case p.s.State == "" && strings.HasPrefix(text, "cm_ctl: can't connect"): // follows the table of CM's servers
+		return fmt.Errorf("%w: cluster status: CM has no primary server: %s", ErrFormat, text)
 	case strings.HasPrefix(text, "[") && strings.HasSuffix(text, "]"):
 		p.table, p.header = strings.TrimSpace(strings.Trim(text, "[]")), nil
 		return nil

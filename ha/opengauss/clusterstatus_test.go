@@ -138,3 +138,39 @@ func TestInvalidClusterStatusIsRejected(t *testing.T) {
 		}
 	}
 }
+
+// readClusterStatus checks a sample of CM or OM against the state that its name begins with.
+func readClusterStatus(t *testing.T, name, text string) {
+	state, _, _ := strings.Cut(strings.TrimPrefix(name, "cm/"), ".")
+	s, err := opengauss.ParseClusterStatus(text)
+	if state == "no-cm-primary" {
+		if !errors.Is(err, opengauss.ErrFormat) || !strings.Contains(err.Error(), "CM has no primary server") {
+			t.Errorf("error = %v, want one that blames CM's servers", err)
+		}
+		return
+	}
+	if err != nil || len(s.CMServers) != 3 || len(s.Datanodes) != 3 {
+		t.Fatalf("status = %+v, %v; want three CM servers and three datanodes", s, err)
+	}
+	type summary struct {
+		cluster   opengauss.ClusterState
+		paused    bool
+		primaries int
+		third     opengauss.DBState
+	}
+	want := map[string]summary{
+		"healthy":     {opengauss.ClusterStateNormal, false, 1, "Normal"},
+		"paused":      {opengauss.ClusterStateNormal, true, 1, "Normal"},
+		"read-only":   {opengauss.ClusterStateDegraded, false, 1, opengauss.StateReadOnly},
+		"stopped":     {opengauss.ClusterStateDegraded, false, 1, opengauss.StateManuallyStopped},
+		"building":    {opengauss.ClusterStateDegraded, false, 1, "Building"},
+		"no-primary":  {opengauss.ClusterStateUnavailable, true, 0, opengauss.StateNeedRepair},
+		"failed-over": {opengauss.ClusterStateDegraded, false, 1, "Normal"},
+	}[state]
+	if got := (summary{s.State, s.IsPaused, len(s.Primaries()), s.Datanodes[2].State}); got != want {
+		t.Errorf("status = %+v, want %+v", got, want)
+	}
+	if back, err := opengauss.ParseClusterStatus(s.String()); err != nil || !reflect.DeepEqual(back, s) {
+		t.Errorf("formatted and parsed again = %+v, %v; want %+v", back, err, s)
+	}
+}

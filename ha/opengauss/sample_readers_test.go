@@ -29,6 +29,7 @@ var readers = map[string]func(t *testing.T, name, text string){
 	"sender":   readSenderNames,
 	"position": readPositions,
 	"pid":      readPID,
+	"cm":       readClusterStatus,
 	"redo":     readKept,
 }
 
