@@ -97,10 +97,10 @@ func (p *program) handBackCommand() *cobra.Command {
 	var f orderFlags
 	cmd := &cobra.Command{
 		Use:   "hand-back",
-		Short: "Give this host's running PostgreSQL server back to Patroni",
+		Short: "Give this host's running server back to Patroni or CM",
 		Long: "Make this host's manager give up its server, which keeps running. Pause the cluster first. Run the command on each\n" +
-			"standby and then on the primary, where it also deletes the cluster's records from the store. Start Patroni only\n" +
-			"after that. See docs/deploy/migrate.md.",
+			"standby and then on the primary, where it also deletes the cluster's records from the store. Start Patroni or CM\n" +
+			"only after that. See docs/deploy/migrate.md.",
 		Args: noArguments,
 	}
 	cmd.Flags().BoolVarP(&f.yes, "yes", "y", false, "do not ask for confirmation")

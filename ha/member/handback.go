@@ -25,13 +25,14 @@ import (
 // confirmed, no manager can promote a server, so the primary's server is safe without a lease or a
 // watchdog.
 
-// handBackMarker returns the path of the marker file. The file lists the replication slots that
-// Patroni's standbys need on this server.
+// handBackMarker returns the path of the marker file. For Patroni, the file lists the replication
+// slots that its standbys need on this server. For CM, it holds the number of synchronous standbys,
+// followed by their names.
 func (c *Config) handBackMarker() string {
 	return filepath.Join(c.runDir(), "handed-back")
 }
 
-func (c *Config) readHandBackMarker() (slots []string, found bool, err error) {
+func (c *Config) readHandBackMarker() (words []string, found bool, err error) {
 	text, err := readFile(c.handBackMarker(), maxFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, false, nil
@@ -50,7 +51,7 @@ type HandBackPlan struct {
 	Steps   []string `json:"steps,omitempty"`
 	Refused string   `json:"refused,omitempty"` // why the member cannot be handed back now
 
-	slots     []string // for the marker file
+	marker    []string // for the marker file
 	confirmed bool     // the member's manager no longer controls the server
 	last      bool     // no other member remains, so the cluster's records can be deleted
 }
@@ -81,13 +82,13 @@ func (c *Config) planHandBack(cluster *ha.Cluster, confirmations dcs.Snapshot, m
 		if !confirmed {
 			remaining = append(remaining, string(m.Name))
 		}
-		p.slots = append(p.slots, strings.NewReplacer("-", "_", ".", "_").Replace(string(m.Name)))
 	}
+	p.marker = c.handBackWords(cluster)
 	p.last = me != nil && len(remaining) == 0
 	switch {
 	case marked: // an earlier call has passed the checks
-	case c.Engine != PostgreSQL:
-		p.Refused = "only a PostgreSQL member can be handed back"
+	case c.Engine != PostgreSQL && unfitForCM(c, cluster) != "":
+		p.Refused = unfitForCM(c, cluster)
 	case cluster.Shadowed():
 		p.Refused = "the cluster is in shadow mode, so there is nothing to hand back; stop the managers"
 	case me == nil || !me.Alive():
@@ -102,20 +103,44 @@ func (c *Config) planHandBack(cluster *ha.Cluster, confirmations dcs.Snapshot, m
 	if p.Refused != "" {
 		return p
 	}
-	p.Steps = []string{
-		fmt.Sprintf("the manager of %s gives up control of its server, which keeps running; from then on the manager only answers health checks", c.Name),
-		"the manager's settings move into postgresql.conf, where Patroni replaces them",
-	}
-	if p.last {
-		p.Steps = append(p.Steps, "the primary gets a replication slot for each standby, with the name that Patroni uses",
-			fmt.Sprintf("the records of %s, including its settings and history, are deleted from gausskit's store", c.Cluster))
-	}
+	p.Steps = c.handBackSteps(p.last)
 	return p
 }
 
-// HandBack makes the manager on this host give up its running PostgreSQL server, so that Patroni can
-// control the server. The cluster must be paused. Call HandBack on each standby's host, and then on
-// the primary's, where it also deletes the cluster's records. See docs/deploy/migrate.md#hand-back-to-patroni.
+func (c *Config) handBackSteps(last bool) []string {
+	steps := []string{fmt.Sprintf("the manager of %s gives up control of its server, which keeps running; from then on the manager only answers health checks", c.Name)}
+	switch {
+	case c.Engine != PostgreSQL:
+		steps = append(steps, "postgresql.conf gets its earlier replication settings again, and lists the other members as synchronous standbys if replication is synchronous")
+	case last:
+		steps = append(steps, "the manager's settings move into postgresql.conf, where Patroni replaces them",
+			"the primary gets a replication slot for each standby, with the name that Patroni uses")
+	default:
+		steps = append(steps, "the manager's settings move into postgresql.conf, where Patroni replaces them")
+	}
+	if last {
+		steps = append(steps, fmt.Sprintf("the records of %s, including its settings and history, are deleted from gausskit's store", c.Cluster))
+	}
+	return steps
+}
+
+// handBackWords returns the content of the marker file.
+func (c *Config) handBackWords(cluster *ha.Cluster) []string {
+	if c.Engine != PostgreSQL {
+		return syncWordsForCM(c.Name, cluster)
+	}
+	var slots []string
+	for i := range cluster.Members {
+		if name := cluster.Members[i].Name; name != c.Name {
+			slots = append(slots, strings.NewReplacer("-", "_", ".", "_").Replace(string(name)))
+		}
+	}
+	return slots
+}
+
+// HandBack makes the manager on this host give up its running server, so that Patroni (PostgreSQL)
+// or CM (openGauss) can control it. The cluster must be paused. Call HandBack on each standby's host, and then on
+// the primary's, where it also deletes the cluster's records. See docs/deploy/migrate.md.
 //
 // A refusal matches [ha.ErrRefused] and changes nothing. After any other error the manager may
 // still give up the server; call HandBack again.
@@ -130,7 +155,7 @@ func HandBack(ctx context.Context, c *Config, store dcs.Store) error {
 	}
 	runDir, err := os.Stat(filepath.Dir(c.handBackMarker()))
 	if err == nil {
-		err = atomicfile.Write(c.handBackMarker(), []byte(strings.Join(p.slots, "\n")+"\n"), 0o600, atomicfile.OwnerOf(runDir))
+		err = atomicfile.Write(c.handBackMarker(), []byte(strings.Join(p.marker, "\n")+"\n"), 0o600, atomicfile.OwnerOf(runDir))
 	}
 	if err != nil {
 		return failed(err)

@@ -6,6 +6,7 @@ package member
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"go.uber.org/zap"
@@ -13,13 +14,14 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
+	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
 // errHandedBack is returned for a reload after a hand-back, when the member only answers health
 // checks.
-var errHandedBack = errors.New("member: cannot reload: the server was handed back to Patroni")
+var errHandedBack = errors.New("member: cannot reload: the server was handed back to another HA tool")
 
 // startNode starts the member's node. If the server was handed back, it starts a node that only
 // observes.
@@ -53,7 +55,7 @@ func (m *Member) startObserver(ctx context.Context) (*ha.Node, error) {
 }
 
 // syncParameters applies the cluster's parameters until the member's node ends. After a hand-back,
-// the parameter agent must not run, because it would change Patroni's server and restore the deleted
+// the parameter agent must not run, because it would change the other tool's server and restore the deleted
 // records.
 func (m *Member) syncParameters() {
 	if m.observer.Load() != nil {
@@ -68,19 +70,41 @@ func (m *Member) syncParameters() {
 	}
 }
 
+// returnable is implemented by the engines whose servers can be handed back.
+type returnable interface {
+	adoptable
+	ha.NoteKeeper
+	ha.RecordSaver
+}
+
+// handBackEngine prepares the server for the other HA tool, with the words of the marker file.
+func handBackEngine(ctx context.Context, engine returnable, words []string) error {
+	switch e := engine.(type) {
+	case *postgres.Engine:
+		return e.HandBack(ctx, words)
+	case *opengauss.Engine:
+		set, err := parseSyncWords(words)
+		if err != nil {
+			return err
+		}
+		return e.HandBack(ctx, set)
+	}
+	return fmt.Errorf("a server of type %T cannot be handed back", engine)
+}
+
 // awaitHandBack waits for the marker file of [HandBack], and then gives up the server.
 func (m *Member) awaitHandBack(store dcs.Store) {
-	engine, ok := m.engine.(*postgres.Engine)
+	engine, ok := m.engine.(returnable)
 	if !ok {
 		return
 	}
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for logged := ""; ; {
-		if slots, marked, _ := m.Config().readHandBackMarker(); marked { // the engine reports an unreadable run directory
-			err := m.giveUpServer(engine, store, slots)
+		if words, marked, _ := m.Config().readHandBackMarker(); marked { // the engine reports an unreadable run directory
+			err := m.giveUpServer(engine, store, words)
 			if err == nil {
-				m.log.Warn("the server was handed back to Patroni; this manager only answers health checks while the marker file exists", zap.String("marker", m.Config().handBackMarker()))
+				m.log.Warn("the server was handed back; this manager only answers health checks while the marker file exists", zap.String("marker", m.Config().handBackMarker()))
 				return
 			}
 			if err.Error() != logged && m.life.Err() == nil {
@@ -98,7 +122,7 @@ func (m *Member) awaitHandBack(store dcs.Store) {
 
 // giveUpServer carries out a hand-back. Each step is safe to repeat, even after the manager
 // restarts.
-func (m *Member) giveUpServer(engine *postgres.Engine, store dcs.Store, slots []string) error {
+func (m *Member) giveUpServer(engine returnable, store dcs.Store, words []string) error {
 	const timeout = 30 * time.Second
 	ctx, cancel := context.WithTimeout(m.life, timeout)
 	defer cancel()
@@ -116,7 +140,7 @@ func (m *Member) giveUpServer(engine *postgres.Engine, store dcs.Store, slots []
 		}
 	}
 	c := m.Config()
-	if err := errors.Join(engine.KeepNote(ctx, ""), engine.SaveRecords(ctx, ""), atomicfile.Remove(c.parametersFile()), engine.HandBack(ctx, slots)); err != nil {
+	if err := errors.Join(engine.KeepNote(ctx, ""), engine.SaveRecords(ctx, ""), atomicfile.Remove(c.parametersFile()), handBackEngine(ctx, engine, words)); err != nil {
 		return err
 	}
 	cluster, err := c.loadCluster(ctx, store)

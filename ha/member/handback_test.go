@@ -46,8 +46,36 @@ func TestHandBackOrder(t *testing.T) {
 		if !strings.Contains(p.Refused, tt.refusal) || (p.Refused == "") != (tt.refusal == "") || p.last != (tt.confirmed == "run") {
 			t.Errorf("%s: plan = %+v, want refusal %q and last %v", name, p, tt.refusal, tt.confirmed == "run")
 		}
-		if p.last && !slices.Equal(p.slots, []string{"db_2_x"}) {
-			t.Errorf("%s: slots %q", name, p.slots)
+		if p.last && !slices.Equal(p.marker, []string{"db_2_x"}) {
+			t.Errorf("%s: slots %q", name, p.marker)
+		}
+	}
+}
+
+func TestHandBackToCM(t *testing.T) {
+	for name, tt := range map[string]struct {
+		change          func(*ha.Cluster)
+		marker, refusal string
+	}{
+		"synchronous":       {change: func(*ha.Cluster) {}, marker: "1 dn_6001 dn_6003"},
+		"asynchronous":      {change: func(c *ha.Cluster) { c.Settings.Durability.K = 0 }, marker: "0 dn_6001 dn_6003"},
+		"a cascade standby": {change: func(c *ha.Cluster) { c.Members[2].Status.Tags.Cascade = true }, marker: "1 dn_6001"},
+		"another name":      {change: func(c *ha.Cluster) { c.Members[2].Name = "m3" }, refusal: "would not recognize the member m3"},
+		"DCF":               {change: func(c *ha.Cluster) { c.Settings.Arbitration = ha.ArbitrationDCF }, refusal: "streaming replication"},
+		"a standby cluster": {change: func(c *ha.Cluster) { c.FollowingRev, c.Following.Cluster = 1, "north" }, refusal: "standby cluster"},
+	} {
+		c := &Config{Cluster: "orders", Name: "dn_6002", Engine: OpenGauss}
+		cluster := &ha.Cluster{PauseRev: 1, Reign: ha.Reign{Term: 1, Holder: "dn_6001"}, Members: []ha.Member{
+			{Name: "dn_6001", SessionRev: 1}, {Name: "dn_6002", SessionRev: 1, Status: ha.MemberStatus{Streaming: true}}, {Name: "dn_6003"},
+		}}
+		cluster.Settings.Durability.K = 1
+		tt.change(cluster)
+		p := c.planHandBack(cluster, dcs.Snapshot{}, false)
+		if !strings.Contains(p.Refused, tt.refusal) || (p.Refused == "") != (tt.refusal == "") {
+			t.Errorf("%s: refusal = %q, want %q", name, p.Refused, tt.refusal)
+		}
+		if got := strings.Join(p.marker, " "); tt.refusal == "" && got != tt.marker {
+			t.Errorf("%s: marker = %q, want %q", name, got, tt.marker)
 		}
 	}
 }

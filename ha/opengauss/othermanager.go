@@ -16,6 +16,7 @@ import (
 type otherManager struct {
 	name    atomic.Pointer[string]
 	managed atomic.Bool // the engine has run the server
+	saved   atomic.Bool // the settings are recorded for a hand-back
 }
 
 // observeOtherManager reports a session of CM. An adoption or take-over needs a current answer, so
@@ -24,6 +25,9 @@ func (e *Engine) observeOtherManager(ctx context.Context, o *ha.Observation) {
 	if !e.other.managed.Load() {
 		if e.IsUnmanaged() {
 			e.findOtherManager(ctx)
+			if !e.other.saved.Load() {
+				e.other.saved.Store(e.recordOriginal() == nil) // the run directory may not exist yet
+			}
 		} else {
 			e.other.managed.Store(true)
 		}
