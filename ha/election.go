@@ -211,14 +211,20 @@ func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 	case confirming(e.c.Rules) && m.position().compare(e.floor) < 0:
 		return ReasonBehindSeen // the member was restored from a snapshot
 	case behind == 0 && r.Released && r.Exact && r.Promoted: // the member has all WAL, whatever its earlier lag
-	case asynchronous(e.c.Rules) && e.set.Durability.Degrade > 0 && behind > 0:
-		return ReasonLag // a degraded primary has acknowledged writes alone
+	case e.degraded() && behind > 0:
+		return ReasonLag
 	case asynchronous(e.c.Rules) && (behind > e.set.MaxLag || (e.set.MaxLagTime > 0 && s.LagTime > e.set.MaxLagTime)):
 		return ReasonLag
 	case r.To == m.Name && r.Exact && s.LSN < r.End && e.free < e.reserveFor():
 		return ReasonLag // a switchover must lose no data, so wait for the remaining WAL
 	}
 	return ReasonEligible
+}
+
+// degraded reports whether the last primary acknowledged writes without a standby, although the
+// settings ask for one.
+func (e elector) degraded() bool {
+	return e.set.Durability.K > 0 && len(e.c.Rules) > 0 && asynchronous(e.c.Rules)
 }
 
 // onForeignTimeline reports whether a member's timeline may not belong to this cluster's history.

@@ -87,7 +87,7 @@ func later(c *ha.Cluster) {
 
 // degraded lets m1 acknowledge writes without a standby, although the settings ask for one.
 func degraded(c *ha.Cluster) {
-	c.Settings.Durability = ha.Durability{K: 1, Degrade: 5 * time.Second}
+	c.Settings.Durability = ha.Durability{K: 1}
 	rule("m1", 0)(c)
 }
 
