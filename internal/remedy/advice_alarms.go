@@ -272,8 +272,8 @@ var alarmAdvice = []advice{ // read-only
 	{
 		code:     "data-damaged",
 		messages: []string{"its data is damaged: database \"orders\", public.items: …"},
-		do: "Check the disk of MEMBER, then follow the alarm's text. For a standby of an intact primary, run `gausskit reinit MEMBER`. For the " +
-			"other cases, see [Clear the alarm](../operate/verify.md#clear-the-alarm).",
+		do: "Check the disk of MEMBER, then follow the alarm's text. For a standby of an intact primary, run `gausskit reinit MEMBER`. If rows " +
+			"differ, compare them first, because MEMBER may have the only right copy. For the other cases, see [Clear the alarm](../operate/verify.md#clear-the-alarm).",
 	},
 	{
 		code:     "data-unchecked",

@@ -48,6 +48,9 @@ func fixFor(r *Result, f Finding, quick bool) string {
 		return "No member has an intact copy of this table. Keep a copy of the data directories, and restore the table from a backup."
 	case quick:
 		return "Run gausskit verify without --quick to find a member whose data is intact."
+	case f.Member != primary.Name && passed(primary) && f.Kind == RowsDiffer:
+		return fmt.Sprintf("The other members agree with %[1]s, but a member that was copied from %[1]s repeats its damage, so %[2]s may have the only right copy. "+
+			"Compare the rows on %[1]s and %[2]s first. If %[1]s is right, run gausskit reinit %[2]s. Otherwise, copy the right values from %[2]s.", primary.Name, f.Member)
 	case f.Member != primary.Name && passed(primary):
 		return fmt.Sprintf("The data on %s has passed the check. Run gausskit reinit %s to copy it.", primary.Name, f.Member)
 	case f.Member == primary.Name && good > 0:

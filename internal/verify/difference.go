@@ -91,10 +91,13 @@ func judgeTable(primary, standby numbers) difference {
 }
 
 // sequence is the state of a sequence.
-type sequence struct{ last, called, increment, cache int64 }
+type sequence struct {
+	last, called, increment, cache int64
+	logged                         int64 // number of further values that the WAL already covers
+}
 
 func sequenceOf(n numbers) sequence {
-	return sequence{int64(n.at(0)), int64(n.at(1)), int64(n.at(2)), int64(n.at(3))}
+	return sequence{int64(n.at(0)), int64(n.at(1)), int64(n.at(2)), int64(n.at(3)), int64(n.at(4))}
 }
 
 // next returns the value that nextval would return, ignoring the limits of the sequence.
@@ -103,7 +106,8 @@ func (s sequence) next() *big.Int {
 }
 
 // judgeSequence compares two results of [session.sequenceValues]. The primary logs values in advance
-// (sequence.c: SEQ_LOG_VALS), so a standby may be ahead by that many, but must never be behind.
+// (sequence.c: SEQ_LOG_VALS), so a standby may be ahead by that many. Only a former primary may be
+// behind, by the values that it has logged and not used.
 func judgeSequence(primary, standby numbers) difference {
 	const loggedInAdvance = 32
 	p, s := sequenceOf(primary), sequenceOf(standby)
@@ -117,7 +121,8 @@ func judgeSequence(primary, standby numbers) difference {
 	}
 	steps := new(big.Int).Sub(s.next(), p.next())
 	steps.Quo(steps, big.NewInt(p.increment))
-	if beyondCache := new(big.Int).Sub(steps, big.NewInt(p.cache)); steps.Sign() >= 0 && beyondCache.Cmp(big.NewInt(loggedInAdvance)) <= 0 {
+	behind := steps.Cmp(big.NewInt(-s.logged)) < 0
+	if beyondCache := new(big.Int).Sub(steps, big.NewInt(p.cache)); !behind && beyondCache.Cmp(big.NewInt(loggedInAdvance)) <= 0 {
 		return difference{}
 	}
 	const text = "the next value is %d instead of about %d"

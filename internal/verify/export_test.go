@@ -18,3 +18,8 @@ func ParsePage(data []byte, heap bool) {
 		p.lastLink()
 	}
 }
+
+// SequencesDiffer compares two results of session.sequenceValues.
+func SequencesDiffer(primary, standby []uint64) bool {
+	return judgeSequence(primary, standby) != difference{}
+}

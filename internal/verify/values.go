@@ -63,9 +63,9 @@ LATERAL (SELECT t.ctid, hashtextextended(t.xmin::text COLLATE "C", %s) FROM ONLY
 // sequenceValues returns the fields of a [sequence].
 func (s *session) sequenceValues(ctx context.Context, r *relation) (numbers, error) {
 	if s.gauss {
-		return numbersOf(s.query(ctx, "SELECT last_value, is_called::int4, increment_by, cache_value FROM %s", r.sqlName))
+		return numbersOf(s.query(ctx, "SELECT last_value, is_called::int4, increment_by, cache_value, log_cnt FROM %s", r.sqlName))
 	}
-	return numbersOf(s.query(ctx, "SELECT last_value, is_called::int4, seqincrement, seqcache FROM %s t, pg_sequence WHERE seqrelid = '%d'::oid", r.sqlName, r.OID))
+	return numbersOf(s.query(ctx, "SELECT last_value, is_called::int4, seqincrement, seqcache, log_cnt FROM %s t, pg_sequence WHERE seqrelid = '%d'::oid", r.sqlName, r.OID))
 }
 
 // tableDigest returns the row count and a digest of a table that cannot be read by block. Where the
