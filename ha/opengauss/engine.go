@@ -62,6 +62,7 @@ type Engine struct {
 	crashes   engine.CrashLoop
 	server    engine.Seen
 	seen      lastSeen
+	replies   replies
 	inspector engine.Inspector
 	other     otherManager
 	copied    engine.CopyMeter

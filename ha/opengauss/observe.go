@@ -141,6 +141,7 @@ func (e *Engine) observePrimary(ctx context.Context, o *ha.Observation) (err err
 		return err
 	}
 	o.Receivers = receiversOf(senders)
+	o.Hears = e.replies.update(senders, o.Receivers, Channel.received)
 	values, err := e.watch.settings(ctx, "synchronous_standby_names", "most_available_sync", "synchronous_commit", "enable_stream_replication", "fsync")
 	if err != nil || o.Role == ha.RoleNormal { // commits on a normal server never wait
 		return err

@@ -36,6 +36,7 @@ const (
 	walLevel       = "hot_standby"
 	maxSenders     = "16"
 	maxSlots       = "16"
+	replyInterval  = "1s"            // see replies
 	defaultSilence = 6 * time.Second // the server's own wal_receiver_timeout
 )
 
@@ -52,7 +53,8 @@ type duty struct {
 // ownValues returns the parameter values that do not depend on the server's upstream or synchronous
 // standbys.
 func ownValues(parameters map[string]string) map[string]string {
-	s := map[string]string{"wal_level": walLevel, "max_wal_senders": maxSenders, "max_replication_slots": maxSlots}
+	s := map[string]string{"wal_level": walLevel, "max_wal_senders": maxSenders, "max_replication_slots": maxSlots,
+		"wal_receiver_status_interval": replyInterval}
 	maps.Copy(s, parameters)
 	if v, ok := s[napParam]; ok {
 		s[napParam] = withShortNap(v)
