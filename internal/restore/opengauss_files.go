@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/walfile"
 )
 
 // The files of "gs_basebackup --format=tar" are not tar files. Each entry has a header with these fields, and
@@ -117,17 +118,11 @@ func (j *Job) finishGaussUnpack() error {
 // another data directory, or "" if the tablespace was not created with RELATIVE LOCATION.
 func (j *Job) relativeLocation(dir string) string {
 	const parent = "/pg_location/"
-	for rest := dir; ; {
-		at := strings.Index(rest, parent)
-		if at < 0 {
-			return ""
-		}
-		own := filepath.Join(j.DataDir, rest[at:])
-		if info, err := os.Lstat(own); err == nil && info.IsDir() && filepath.IsLocal(rest[at+len(parent):]) {
-			return own
-		}
-		rest = rest[at+1:]
+	at := strings.LastIndex(dir, parent)
+	if j.Format != walfile.OpenGauss || at < 0 || !filepath.IsLocal(dir[at+len(parent):]) {
+		return ""
 	}
+	return filepath.Join(j.DataDir, dir[at:])
 }
 
 // relinkRelative points the links of tablespaces with a relative location to the restored files. The links
@@ -135,7 +130,8 @@ func (j *Job) relativeLocation(dir string) string {
 func (j *Job) relinkRelative() error {
 	for _, link := range linksIn(j.DataDir) {
 		dir, _ := os.Readlink(link) // "" if it is not a link
-		if own := j.relativeLocation(dir); own != "" && own != dir {
+		own := j.relativeLocation(dir)
+		if info, err := os.Lstat(own); err == nil && info.IsDir() && own != dir {
 			if err := errors.Join(os.Remove(link), os.Symlink(own, link)); err != nil {
 				return err
 			}

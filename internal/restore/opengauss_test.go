@@ -52,7 +52,7 @@ func TestGaussTarBackupIsUnpacked(t *testing.T) {
 			space := append(gaussEntry("PG_9.2_1_n/", '5', ""), gaussEntry("PG_9.2_1_n/table", '0', "rows")...)
 			base := bytes.Join([][]byte{
 				gaussEntry("tablespace_map", '0', "1 "+dir+"/cold\n2 /source/pg_location/near\n"),
-				gaussEntry("pg_tblspc/", '5', ""), gaussEntry("pg_location/", '5', ""), gaussEntry("pg_location/near/", '5', ""),
+				gaussEntry("pg_tblspc/", '5', ""), // the server leaves pg_location out
 				gaussEntry("global/", '5', ""), gaussEntry("global/pg_control", '0', strings.Repeat("\x00", 512)),
 				gaussEntry("pg_xlog/", '2', dir+"/live"), gaussEntry("pg_xlog/segment", '0', "wal"), c.extra,
 			}, nil)

@@ -80,13 +80,23 @@ func (j *Job) unpackTablespace(ctx context.Context, id, dir string) error {
 		return fmt.Errorf("%s is not empty; if no server uses its contents, move them away on every host", dir)
 	}
 	link := filepath.Join(j.DataDir, "pg_tblspc", id)
-	if err := errors.Join(engine.MakeDir(dir, j.Account.Owner), os.RemoveAll(link), j.noteTablespaces(dir)); err != nil {
+	if err := errors.Join(j.makeDir(dir), os.RemoveAll(link), j.noteTablespaces(dir)); err != nil {
 		return err
 	}
 	if err := os.Symlink(dir, link); err != nil {
 		return err
 	}
 	return j.extract(ctx, file, dir)
+}
+
+// makeDir creates a directory for the server's user, who also gets its parents inside the data directory.
+func (j *Job) makeDir(dir string) error {
+	if parent := filepath.Dir(dir); parent != dir && engine.Within(j.DataDir, parent) {
+		if err := j.makeDir(parent); err != nil {
+			return err
+		}
+	}
+	return engine.MakeDir(dir, j.Account.Owner)
 }
 
 // extract unpacks a tar file as the server's user, and removes it.
