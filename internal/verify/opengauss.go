@@ -5,6 +5,7 @@ package verify
 
 import (
 	"context"
+	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgproto3"
@@ -21,8 +22,15 @@ func (s *session) sampleGauss(ctx context.Context, r *relation) error {
 	if _, err := s.query(ctx, "SELECT hashtext(%s) FROM %s t LIMIT %d", gaussRowText, r.sqlName, probeRows); err != nil {
 		return err
 	}
-	if r.bytes > smallBytes {
+	// On a standby, reading the catalogs of every database in full would take most of the time.
+	const firstUserOID = 16384
+	if r.bytes > smallBytes || (s.standby && r.OID < firstUserOID) {
 		return nil
+	}
+	if s.standby { // it has no checker that would read the pages
+		if _, err := s.query(ctx, "SELECT count(hashtext(%s)) FROM %s t", gaussRowText, r.sqlName); err != nil {
+			return err
+		}
 	}
 	return s.analyzeVerify(ctx, r, "FAST")
 }
@@ -36,9 +44,35 @@ func (s *session) analyzeVerify(ctx context.Context, r *relation, mode string) e
 	err := s.execWithWarnings(ctx, "ANALYZE VERIFY "+mode+" "+r.sqlName+" CASCADE")
 	if s.standby && hasCode(err, codeReadOnly) {
 		s.refused = true
-		return nil
+		return s.scanIndexes(ctx, r)
 	}
 	return err
+}
+
+// gaussIndexQuery lists the complete B-trees of a table that begin with a plain column.
+const gaussIndexQuery = `SELECT quote_ident(c.relname), quote_ident(attname) FROM pg_index JOIN pg_class c ON c.oid = indexrelid
+JOIN pg_am m ON m.oid = c.relam JOIN pg_attribute ON attrelid = indrelid AND attnum = indkey[0]
+WHERE indrelid = $1 AND indisvalid AND indisusable AND indpred IS NULL AND attnum > 0 AND amname IN ('btree', 'ubtree')`
+
+// scanIndexes makes a standby read the leaves of a table's B-trees, and so verify their checksums.
+func (s *session) scanIndexes(ctx context.Context, r *relation) error {
+	indexes, err := s.queryCatalog(ctx, "indexes", gaussIndexQuery, r.OID)
+	if err != nil {
+		return err
+	}
+	for _, v := range indexes {
+		hint := "/*+ indexonlyscan(t " + v[0] + ") */"
+		if strings.Contains(v[0], "*") { // the name could end the comment
+			hint = ""
+		}
+		_, err := s.query(ctx, "SET LOCAL enable_seqscan = off; SELECT %s count(*) FROM %s t WHERE t.%s IS NOT NULL", hint, r.sqlName, v[1])
+		if kind := s.kindOf(err); kind != Unchecked {
+			return faultf(kind, "cannot read the table through the index %s: %s", v[0], describe(err))
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // execWithWarnings runs a statement and returns its error, or else its first warning about corruption.

@@ -81,7 +81,7 @@ func (s *session) await(ctx context.Context, q request) error {
 			}
 			return fmt.Sprintf("the server has replayed WAL only up to %s, and did not reach %s within %s", at, q.After, limit), nil
 		})
-	case !s.standby && q.Settle && !s.gauss:
+	case !s.standby && q.Settle:
 		return s.settle(ctx, limit)
 	}
 	return nil
@@ -91,9 +91,12 @@ func (s *session) await(ctx context.Context, q request) error {
 // a commit before the primary does.
 func (s *session) settle(ctx context.Context, limit time.Duration) error {
 	var waiting []row
-	first := true
+	first, query := true, "SELECT pid, query_start, xact_start FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
+	if s.gauss {
+		query = "SELECT sessionid, query_id FROM pg_thread_wait_status WHERE wait_status = 'wait wal sync'"
+	}
 	return poll(ctx, limit, func() (string, error) {
-		now, err := s.query(ctx, "SELECT pid, query_start, xact_start FROM pg_stat_activity WHERE wait_event = 'SyncRep'")
+		now, err := s.query(ctx, "%s", query)
 		if first {
 			waiting, first = slices.Clone(now), false
 		}
