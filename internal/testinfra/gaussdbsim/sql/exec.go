@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/table"
@@ -162,9 +163,26 @@ func series(args []any) ([][]any, error) {
 	return rows, nil
 }
 
+// checkOrder rejects an ORDER BY name that several different result columns have. A cast keeps the name of
+// its column.
+func (s *Select) checkOrder() error {
+	const codeAmbiguousColumn = "42702"
+	for _, o := range s.order {
+		c, isColumn := o.expr.(col)
+		named := slices.DeleteFunc(slices.Clone(s.items), func(it item) bool { return !isColumn || it.name != c.name })
+		if slices.ContainsFunc(named, func(it item) bool { return !reflect.DeepEqual(it.expr, named[0].expr) }) {
+			return Errorf(codeAmbiguousColumn, "ORDER BY %q is ambiguous", c.name)
+		}
+	}
+	return nil
+}
+
 func (r *run) sort(s *Select, sc *scope, rows [][]any) error {
 	if len(s.order) == 0 {
 		return nil
+	}
+	if err := s.checkOrder(); err != nil {
+		return err
 	}
 	keys := make(map[*any][]any, len(rows))
 	for _, row := range rows {
