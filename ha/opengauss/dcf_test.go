@@ -18,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/datadir"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
@@ -126,6 +127,12 @@ func TestDCFGroup(t *testing.T) {
 		o, err := c[next].engine.Observe(ctx)
 		return err == nil && o.Role == ha.RoleStandby && o.Streaming && o.Problem == ""
 	})
+	noError(t, conf.Edit(ctx, c[next].path("postgresql.conf"), func(f *conf.File) error { // as the leader does
+		return errors.Join(f.Set("unix_socket_directory", c[first].cfg.DataDir), f.Set("shared_buffers", "96MB"))
+	}))
+	if o, err := c[next].engine.Observe(ctx); err != nil || o.PendingRestart {
+		t.Errorf("follower with the leader's settings: %+v, %v; want no pending restart", o, err)
+	}
 	_, client := c[first].native()
 	awaitGroup(t, "followers that have all log", func() bool {
 		all, err := client.Followers(ctx)

@@ -6,6 +6,7 @@ package opengauss
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math"
 	"os"
 	"path"
@@ -29,6 +30,7 @@ type restartCheck struct {
 	mu     sync.Mutex
 	pid    int
 	files  map[string]os.FileInfo // the files that were read; a missing file is nil
+	own    map[string]string      // the result of rewritten
 	names  []string               // parameters that require a restart
 	locks  locks
 	theirs bool // the configuration belongs to a disaster recovery standby cluster
@@ -59,7 +61,8 @@ func (e *Engine) pendingRestart(ctx context.Context, pid int) ([]string, error) 
 	k := &e.restart
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.pid == pid && k.files != nil && k.unchanged() {
+	own := e.rewritten()
+	if k.pid == pid && k.files != nil && k.unchanged() && maps.Equal(own, k.own) {
 		return k.names, k.err
 	}
 	main := e.conf.Path()
@@ -80,11 +83,27 @@ func (e *Engine) pendingRestart(ctx context.Context, pid int) ([]string, error) 
 	if len(all) != 1 {
 		return nil, fmt.Errorf("%w: pg_settings: unexpected number of results (%d)", ErrFormat, len(all))
 	}
-	k.pid, k.files, k.names, k.err = pid, files, waiting(c.Effective(), all[0]), broken
-	k.locks = locksOf(c.Effective(), all[0])
+	next := c.Effective()
+	maps.Copy(next, own)
+	k.pid, k.files, k.own, k.names, k.err = pid, files, own, waiting(next, all[0]), broken
+	k.locks = locksOf(next, all[0])
 	mode, _ := standbyMode(c)
 	k.theirs = mode != ""
 	return k.names, k.err
+}
+
+// rewritten returns the values that the next start writes over those in the file, on a member of a DCF group.
+// The file of such a member does not show them, because the leader copies most of its own to the followers.
+func (e *Engine) rewritten() map[string]string {
+	if !e.cfg.DCF {
+		return nil
+	}
+	own, err := e.isolatedValues(e.parameters())
+	if err != nil {
+		return nil // the next start reports that
+	}
+	own["unix_socket_directory"] = e.cfg.RunDir
+	return own
 }
 
 func (k *restartCheck) unchanged() bool {
