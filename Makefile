@@ -22,7 +22,7 @@ ASAN := GAUSSKIT_STUB_CFLAGS="-fsanitize=address -fno-omit-frame-pointer" $(GO) 
 export GAUSSKIT_DISK_ALARMS = off
 
 .DEFAULT_GOAL := help
-.PHONY: help quick test check ci rolling shortdrill clusters api shortrace drill newest compat lint cross packages race mutants fuzz sim holes explore torture calm outages journey transfers faults upgrades failbench bench clibbench cover asan
+.PHONY: help quick test check ci rolling shortdrill clusters api shortrace drill newest compat lint cross packages race mutants fuzz sim holes explore torture calm outages cmcompare journey transfers faults upgrades failbench bench clibbench cover asan
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -111,6 +111,9 @@ calm: ## check that stalls cause no failover on three real servers of ENGINE, fo
 
 outages: ## measure the outages that applications see through the Go client, the proxy and HAProxy, beside Patroni, and pgbench's throughput; includes openGauss with GAUSSHOME; needs root
 	@bash -o pipefail -c "$(GO) test -C test -count=1 -v -timeout 3h ./hosts -run 'TestOutages|TestThroughput' -rounds 9 | grep -oE '(RESULT|--- FAIL|--- SKIP|^FAIL).*'"
+
+cmcompare: ## measure a switchover and a lost host under CM and under gausskit, nine times each; needs root, openGauss, CM and OM
+	@bash -o pipefail -c "$(GO) test -C test -count=1 -v -timeout 2h ./cmlab -run TestCompare -runs 9 | grep -oE '(RESULT|--- FAIL|--- SKIP|^FAIL).*'"
 
 upgrades: ## test upgrades from an older PostgreSQL 15 in OLDPGBIN to the installed 15, and then to 18 in PGBIN; includes openGauss with GAUSSHOME; needs root
 	$(GO) test -count=1 -v ./ha/postgres -run '^(TestUpgrade|TestWriteAfterShutdown)'

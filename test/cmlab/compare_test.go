@@ -1,0 +1,86 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package cmlab
+
+import (
+	"flag"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+)
+
+var runs = flag.Int("runs", 0, "`number` of times that TestCompare repeats each event; 0 skips the test")
+
+// manager is a way to run the cluster.
+type manager struct {
+	name       string
+	setUp      func(*lab) // gets an installed cluster that CM does not run yet
+	boot       string     // starts the manager on a host
+	await      func(*lab) *host
+	switchover func(to *host) string
+}
+
+// TestCompare measures the longest gap between acknowledged writes to a virtual IP address, under CM
+// and under gausskit.
+func TestCompare(t *testing.T) {
+	if *runs < 1 {
+		t.Skip("-runs is not set")
+	}
+	cm := func(name, tuning string) manager {
+		return manager{name: name, boot: startCM, await: (*lab).awaitCM,
+			setUp:      func(l *lab) { l.run(tuning+"\n"+startCM, l.hosts...) },
+			switchover: switchoverByCM}
+	}
+	gausskit := manager{name: "gausskit", boot: "systemctl enable --now gausskit-member", await: (*lab).awaitMembers,
+		setUp: func(l *lab) {
+			l.run(startCM, l.hosts...)
+			primary := l.awaitCM()
+			l.startShadows()
+			l.step("cm_ctl pause", primary)
+			l.takeOver(primary)
+			l.run("gausskit edit-config --yes --set durability.quorum=true --set failoverLimit=-1; gausskit restart --pending --primary --yes", primary)
+		},
+		switchover: func(to *host) string { return "gausskit switchover --yes " + to.member }}
+	// enable_e2e_rto is CM's documented switch for its shortest timeouts.
+	fast := "sed -i 's/^enable_e2e_rto.*/enable_e2e_rto = 1/' /opt/huawei/data/cmserver/*/cm_*.conf"
+	for _, m := range []manager{cm("cm", ""), cm("cm-fast", fast), gausskit} {
+		t.Run(m.name, func(t *testing.T) {
+			if l := newLab(t); l != nil {
+				l.compare(m)
+			}
+		})
+	}
+}
+
+func (l *lab) compare(m manager) {
+	l.install()
+	m.setUp(l)
+	primary := m.await(l)
+	w := l.startWriter()
+	var switchovers, losses []time.Duration
+	for range *runs {
+		to := l.hosts[primary.number%len(l.hosts)]
+		w.measure()
+		l.run(m.switchover(to), to)
+		switchovers = append(switchovers, w.report("switchover"))
+		primary = m.await(l)
+
+		w.measure()
+		l.cutPower(primary)
+		losses = append(losses, w.report("host lost"))
+		l.boot(primary)
+		l.run(m.boot, primary)
+		primary = m.await(l)
+	}
+	l.note("RESULT %s: switchover %s; host lost %s", m.name, spread(switchovers), spread(losses))
+}
+
+// spread formats the median and the range.
+func spread(gaps []time.Duration) string {
+	slices.Sort(gaps)
+	return fmt.Sprintf("%.2f s (%.2f to %.2f)", gaps[len(gaps)/2].Seconds(), gaps[0].Seconds(), gaps[len(gaps)-1].Seconds())
+}
