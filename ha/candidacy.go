@@ -144,6 +144,10 @@ func (cd *candidacy) holdProblem(h Hold) string {
 	if h == HoldOutdated && cd.c.contested() {
 		return noElection + "an operator must choose which data to keep; see the alarm " + string(AlarmStoreRecovery)
 	}
+	if name := cd.c.promotedByHand(); h == HoldOutdated && name != "" {
+		return noElection + string(name) + " is on a timeline that no manager began, as after pg_ctl promote or a restore by hand; " +
+			`run "gausskit failover --force MEMBER" with the member whose data you keep`
+	}
 	return h.problem()
 }
 

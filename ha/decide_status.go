@@ -48,6 +48,9 @@ func (d *decider) addServerStatus(st *MemberStatus) {
 	st.LogicalSlots, st.Admits, st.ForeignTimeline = o.LogicalSlots, o.Admits, o.ForeignTimeline
 	st.Timeline, st.LSN, st.Applied, st.Unfit = o.Timeline, o.LSN, o.Applied, o.Unfit
 	st.Untaken = o.Untaken
+	if d.c.numbered() && d.recovery.hasSaved() && d.c.unknownTimeline(o.SystemID, o.Timeline) {
+		st.Forked = true
+	}
 	st.Backups = o.Backups
 	st.ServerProduct, st.ServerVersion = o.ServerProduct, o.ServerVersion
 	st.Backlog, st.Usage, st.Copy = o.Backlog, o.Usage, o.Copy

@@ -113,6 +113,9 @@ func (e elector) elect(me MemberID) *Election {
 		if e.c.lossUnproven(e.c.Member(out.Chosen)) {
 			out.Loss.Kind = LossUnknown
 		}
+		if s := &e.c.Member(out.Chosen).Status; e.c.unknownTimeline(s.SystemID, s.Timeline) {
+			out.Loss.Kind = LossUnknown // no record shows where that timeline began; a backup may have been restored by hand
+		}
 	}
 	for i := range out.Verdicts {
 		switch v := &out.Verdicts[i]; {
@@ -211,7 +214,7 @@ func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 	case confirming(e.c.Rules) && m.position().compare(e.floor) < 0:
 		return ReasonBehindSeen // the member was restored from a snapshot
 	case behind == 0 && r.Released && r.Exact && r.Promoted: // the member has all WAL, whatever its earlier lag
-	case e.degraded() && behind > 0:
+	case e.c.degraded(e.set) && behind > 0:
 		return ReasonLag
 	case asynchronous(e.c.Rules) && (behind > e.set.MaxLag || (e.set.MaxLagTime > 0 && s.LagTime > e.set.MaxLagTime)):
 		return ReasonLag
@@ -221,10 +224,10 @@ func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 	return ReasonEligible
 }
 
-// degraded reports whether the last primary acknowledged writes without a standby, although the
-// settings ask for one.
-func (e elector) degraded() bool {
-	return e.set.Durability.K > 0 && len(e.c.Rules) > 0 && asynchronous(e.c.Rules)
+// degraded reports whether the last primary acknowledged writes alone because of Durability.Degrade.
+// The rules cannot show that by themselves, because a forced removal leaves the same rule.
+func (c *Cluster) degraded(set Settings) bool {
+	return set.Durability.Degrade > 0 && len(c.Rules) > 0 && asynchronous(c.Rules)
 }
 
 // onForeignTimeline reports whether a member's timeline may not belong to this cluster's history.
@@ -302,7 +305,7 @@ func (e elector) hold(out *Election, able []Candidate, me MemberID) {
 		out.Hold = HoldOutdated
 	case !e.force && e.awaitsFounder():
 		out.Hold = HoldSettle
-	case !e.force && e.c.outdated() && !e.allSeen():
+	case !e.force && e.c.outdated() && (!e.allSeen() || e.c.promotedByHand() != ""):
 		out.Hold = HoldOutdated
 	case !e.force && !e.lastHasAll() && !rulesHold(e.c.Rules, e.c.Members, e.final):
 		out.Hold = HoldSeen

@@ -87,7 +87,7 @@ func later(c *ha.Cluster) {
 
 // degraded lets m1 acknowledge writes without a standby, although the settings ask for one.
 func degraded(c *ha.Cluster) {
-	c.Settings.Durability = ha.Durability{K: 1}
+	c.Settings.Durability = ha.Durability{K: 1, Degrade: 5 * time.Second}
 	rule("m1", 0)(c)
 }
 
@@ -208,6 +208,9 @@ func TestElectionVerdicts(t *testing.T) {
 			records: records(3, back, refilled(false), of("m3", func(s *ha.MemberStatus) { s.Final = 0 }), rule("m1", 1, "m2", "m3"))},
 		{name: "in a restored store, it may have been restored too", hold: ha.HoldOutdated,
 			records: records(3, back, refilled(true), of("m3", func(s *ha.MemberStatus) { s.Final = 0 }), rule("m1", 1, "m2", "m3"))},
+		{name: "one was promoted by hand", hold: ha.HoldOutdated,
+			records: records(3, back, rule("m1", 1, "m2", "m3"), func(c *ha.Cluster) { c.Identity.Timeline = 1 },
+				of("m2", func(s *ha.MemberStatus) { s.Timeline, s.Forked = 9, true }))},
 		{name: "too few seen", hold: ha.HoldSeen, records: records(3, member("m3", dead), rule("m1", 1, "m2", "m3")),
 			want: map[ha.MemberID]ha.Reason{"m3": ha.ReasonDead}},
 		{name: "too few seen, forced", chosen: "m2", records: records(3, member("m3", dead), rule("m1", 1, "m2", "m3")),
@@ -548,5 +551,13 @@ func TestRestoredRecords(t *testing.T) {
 	}
 	if known.WentBack(nil) {
 		t.Error("the first records went back")
+	}
+}
+
+func TestWinnerOnAnUnrecordedTimelineIsNotLossless(t *testing.T) {
+	restoredByHand := of("m1", func(s *ha.MemberStatus) { s.Timeline, s.LSN = 9, 0x3000 })
+	c := records(3, back, restoredByHand, rule("m1", 1, "m2", "m3"), func(c *ha.Cluster) { c.Identity.Timeline = 1 })
+	if e := ha.Elect(c, ha.Settings{}, nil, time.Minute, ha.Request{}, "m1"); e.Chosen != "m1" || e.Loss.Kind != ha.LossUnknown {
+		t.Errorf("Elect chose %q with loss %v, want m1 with an unknown loss", e.Chosen, e.Loss)
 	}
 }

@@ -281,6 +281,9 @@ func (p *Plan) planConfig(c *Cluster) {
 	case next.Durability.Degrade > 0 && old.Durability.Degrade == 0:
 		p.Risk = "writes are acknowledged with fewer copies while standbys are missing, and eventually with none"
 	}
+	if c.degraded(old) && next.Durability.Degrade == 0 {
+		p.risk("only the primary has the writes since it degraded, and a failover within MaxLag would now lose them; let a standby catch up first")
+	}
 	if next.Fencing < old.Fencing {
 		p.risk("it is less certain that a former primary is fenced before another is promoted")
 	}

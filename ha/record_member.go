@@ -185,7 +185,8 @@ type MemberStatus struct {
 	// Group is the member's status in its DCF group (ArbitrationDCF).
 	Group GroupStatus `json:"group,omitzero"`
 	// Saves is true if the manager keeps a copy of the records on disk; see [RecordSaver]. Forked
-	// is true if a store recovery has found diverged histories and this copy is on the [Fork].
+	// is true if a store recovery has found diverged histories and this copy is on the [Fork]. It is also
+	// true if the member has saved records, and neither they nor the store show its timeline.
 	Saves  bool `json:"saves,omitempty"`
 	Forked bool `json:"forked,omitempty"`
 	// Untaken is true if the server still has another tool's configuration for a standby cluster; see

@@ -50,6 +50,20 @@ func (c *Cluster) outdated() bool {
 	})
 }
 
+// promotedByHand returns a member whose timeline appears neither in the store nor in the member's own
+// saved records, or "". No manager began that timeline, so its number says nothing about its writes.
+func (c *Cluster) promotedByHand() MemberID {
+	if c.recovering() && c.Recovery.Fork.Primary != "" {
+		return "" // the recovery knows where the other timeline came from
+	}
+	for i := range c.Members {
+		if m := &c.Members[i]; m.Alive() && m.Status.Forked && c.unknownTimeline(m.Status.SystemID, m.Status.Timeline) {
+			return m.Name
+		}
+	}
+	return ""
+}
+
 // unknownTimeline reports whether this cluster's data is on a later timeline than any in the
 // records. It returns false while a promotion is not yet recorded, because the member being
 // promoted may have created several timelines.

@@ -111,6 +111,11 @@ func (rd *round) savedRecords() *Cluster {
 	return s
 }
 
+// hasSaved reports whether this or an earlier run of the manager has saved the cluster's records.
+func (sr *storeRecovery) hasSaved() bool {
+	return sr.savedRecords() != nil || (sr.in.Self.CanSave && sr.lastSave.Mark != 0)
+}
+
 // judgesStore reports whether this manager is starting, is in charge, and has read the store.
 func (sr *storeRecovery) judgesStore() bool {
 	return sr.state == StateStarting && sr.session.recordsLoaded && !shadowed(sr.in.Self, sr.in.View.Cluster) && !sr.adopting()

@@ -26,10 +26,11 @@ type HoldMemory struct {
 
 // protectsCommits reports whether a rejoin must preserve acknowledged transactions. That is the
 // case if the settings guarantee no data loss, and no operator has requested a new copy.
-// Replication from another cluster is always asynchronous.
+// Replication from another cluster is always asynchronous. A change of the settings concerns future
+// writes, so it does not release a rejoin that is already held.
 func (rj *rejoiner) protectsCommits() bool {
 	promised := rj.set.Arbitration.managersElect() && rj.set.Durability.K > 0 && rj.set.Durability.Degrade == 0
-	return promised && !rj.isStandbyCluster() && !rj.job.Copying
+	return (promised || rj.hold.Held) && !rj.isStandbyCluster() && !rj.job.Copying
 }
 
 // holdBasis returns a value that changes whenever a new review of the saved WAL could have a
