@@ -39,8 +39,8 @@ type walPosition struct {
 	promotion *promotionState
 }
 
-// learn tracks the furthest WAL position that the server has applied. It starts over when the
-// data is replaced.
+// learn tracks the furthest WAL position that the server has applied. It usually starts over when
+// the data is replaced.
 func (wp *walPosition) learn() {
 	o := &wp.in.View.Obs
 	if me := wp.c.Member(wp.in.Self.Name); *wp.Reached == (Reached{}) && me != nil && me.Status.Instance != wp.in.Self.Instance && me.Status.Short != 0 {
@@ -51,6 +51,7 @@ func (wp *walPosition) learn() {
 	}
 	switch {
 	case !wp.server.fresh(), wp.Elected && wp.state != StatePrimary && wp.stillShort(o):
+	case (wp.state == StateRebuilding || o.Data != DataPresent) && wp.outlastsCopy():
 	case wp.state == StateRebuilding, o.Data != DataPresent, o.Role == RolePrimary && (o.Running || !wp.recalls()):
 		*wp.Reached = Reached{}
 	case o.Role == RolePrimary && o.Clean:
@@ -62,6 +63,14 @@ func (wp *walPosition) learn() {
 			wp.Short = true
 		}
 	}
+}
+
+// outlastsCopy reports whether replaced data must reach the remembered position again. The rules may
+// still count on the writes that this member confirmed, and a copy can come from an old backup.
+func (wp *walPosition) outlastsCopy() bool {
+	r, me := &wp.c.Reign, wp.c.Member(wp.in.Self.Name)
+	sameHistory := wp.c.numbered() && r.Promoted && wp.Timeline == r.Timeline
+	return sameHistory && !wp.Short && me != nil && !me.Status.Reinit
 }
 
 // short detects a standby that has lost WAL. It returns the position that the standby had reached
