@@ -267,6 +267,9 @@ type StartSpec struct {
 	// Timeline applies only to a standby. It is the timeline of the cluster's last primary according
 	// to the store, or 0 if that is unknown. The upstream's own timeline takes precedence.
 	Timeline uint32 `json:"timeline,omitempty"`
+	// Confirmed applies only to a primary. It is a position on the server's timeline that standbys have
+	// replayed, or 0. An engine should refuse to start a server whose WAL ends before it.
+	Confirmed LSN `json:"confirmed,omitempty"`
 }
 
 // StopMode selects how a server is stopped.

@@ -209,7 +209,7 @@ type Action struct {
 
 	Ask []PledgeRequest `json:"ask,omitempty"` // the pledge requests to send, one per member
 
-	LSN     LSN  `json:"lsn,omitempty"`     // for a promotion: as in [PromoteSpec]
+	LSN     LSN  `json:"lsn,omitempty"`     // for a promotion: as in [PromoteSpec]; for a start: [StartSpec].Confirmed
 	Protect bool `json:"protect,omitempty"` // forbids a rejoin to discard acknowledged transactions
 
 	Refusal bool `json:"refusal,omitempty"` // for ActAsk: check whether the primary's server rejects this member

@@ -95,7 +95,7 @@ func (n *Node) drive(ctx context.Context, a Action, with runResources) error {
 			}
 			break
 		}
-		return e.Start(ctx, StartSpec{Mode: a.Mode, Upstream: a.Upstream, Term: a.Term, Sync: a.Sync, Timeline: a.Timeline})
+		return e.Start(ctx, StartSpec{Mode: a.Mode, Upstream: a.Upstream, Term: a.Term, Sync: a.Sync, Timeline: a.Timeline, Confirmed: a.LSN})
 	case ActStop:
 		return e.Stop(ctx, a.Stop)
 	case ActPromote:

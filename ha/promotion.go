@@ -102,7 +102,7 @@ func (pr *promotion) makeWritable(sync SyncSet) {
 		pr.server.observeBy(pr.now.Add(pr.set.Heartbeat / 10)) // the server restarted, and must read its own WAL before its position is known
 		pr.wakeAt(pr.server.dueAt)
 	case o.Answers && pr.wal.lacksWhatItHad():
-		pr.fail(shortProblem(pr.wal.LSN))
+		pr.fail(shortProblem(pr.wal.short()))
 	case o.Answers:
 		pr.startLSN = max(pr.startLSN, o.LSN)
 		pr.attempts++

@@ -133,7 +133,8 @@ func (wp *walPosition) recalls() bool {
 // that the member must have had, or 0.
 func (wp *walPosition) shortAsPrimary() LSN {
 	r, o := &wp.c.Reign, &wp.in.View.Obs
-	if wp.state != StateElecting || r.Holder != wp.in.Self.Name || !r.Promoted || !o.knowsEndOfWAL() {
+	mustBePromoted := wp.state == StatePromoting && o.Role == RoleStandby // a backup was unpacked into its data directory
+	if (wp.state != StateElecting && !mustBePromoted) || r.Holder != wp.in.Self.Name || !r.Promoted || !o.knowsEndOfWAL() {
 		return 0
 	}
 	if !wp.c.numbered() || wp.c.recovering() || o.Timeline == 0 {

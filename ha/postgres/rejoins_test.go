@@ -221,6 +221,34 @@ func TestResetUpstreamIsNotCopied(t *testing.T) {
 	standby.streams(ctx, t)
 }
 
+// TestPrimaryWithoutConfirmedWALDoesNotStart takes a position that a standby has replayed. The crashed
+// primary starts if it has that WAL, also at the end of a segment, and not if it lacks it.
+func TestPrimaryWithoutConfirmedWALDoesNotStart(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	needPostgres(t)
+	ctx := testContext(t)
+	base := tempDir(t)
+	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
+	primary.start(ctx, t)
+	standby.follow(ctx, t, primary)
+	for i, last := range []string{"SELECT 1", "SELECT pg_switch_wal()", "CHECKPOINT"} {
+		key := strings.Repeat("k", i+1)
+		must(t, primary.Write(ctx, key))
+		primary.exec(ctx, t, last)
+		flushed := primary.ask(ctx, t, "SELECT pg_current_wal_flush_lsn()::text")
+		eventually(ctx, t, func() bool {
+			return standby.ask(ctx, t, "SELECT (pg_last_wal_replay_lsn() >= '"+flushed+"')::text") == "true"
+		})
+		replayed, err := ha.ParseLSN(standby.ask(ctx, t, "SELECT pg_last_wal_replay_lsn()::text"))
+		must(t, err)
+		must(t, primary.engine.Stop(ctx, ha.StopImmediate))
+		if err := primary.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Confirmed: replayed + 1<<16}); err == nil {
+			t.Fatalf("after %s: Start succeeded without the confirmed WAL, want a refusal", last)
+		}
+		must(t, primary.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Confirmed: replayed}))
+	}
+}
+
 // TestSlotThatWasIdleForTooLong covers PostgreSQL 18 and later, where the upstream can invalidate
 // an idle slot and then rejects connections that use it. All WAL still exists, so nothing is
 // copied.

@@ -89,10 +89,16 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 		if err := e.startStandby(ctx, ha.Upstream{}); err != nil {
 			return err
 		}
+		if err := e.checkReplaysConfirmed(ctx, spec.Confirmed); err != nil {
+			return err
+		}
 		return e.promote(ctx, ha.PromoteSpec{Sync: spec.Sync})
 	}
 	names, err := pgconf.FormatSync(spec.Sync)
 	if err != nil {
+		return err
+	}
+	if err := e.checkHasConfirmed(ctx, spec.Confirmed); err != nil {
 		return err
 	}
 	if err := e.launch(ctx, pgconf.RoleSettings{Sync: names}, ha.StartPrimary); err != nil {

@@ -1,0 +1,56 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/walfile"
+)
+
+// checkHasConfirmed returns an error if a stopped primary's WAL ends before a position that its
+// standbys have replayed. Such a server would write different WAL at the same positions, and the
+// standbys would apply it on top of the changes that it has lost.
+func (e *Engine) checkHasConfirmed(ctx context.Context, confirmed ha.LSN) error {
+	if confirmed == 0 {
+		return nil
+	}
+	c, err := e.control.Read(ctx)
+	if err != nil || c.Redo >= confirmed {
+		return err
+	}
+	dir, err := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(dir.Segments, func(s walfile.Segment) bool { return s.Timeline > c.Timeline }) {
+		return nil // the checkpoint precedes the promotion, so the WAL spans timelines
+	}
+	end, intact, err := dir.Log(c.Timeline, nil).Reach(ctx, c.Redo, confirmed)
+	if err != nil || intact {
+		return err
+	}
+	return lacksConfirmed(end, confirmed)
+}
+
+// checkReplaysConfirmed is like checkHasConfirmed for a server that was started in recovery, as after
+// a backup was unpacked into its data directory. It stops the server if the check fails.
+func (e *Engine) checkReplaysConfirmed(ctx context.Context, confirmed ha.LSN) error {
+	if confirmed == 0 {
+		return nil
+	}
+	end, err := e.endOfWAL(ctx)
+	if err != nil || end.LSN >= confirmed {
+		return err
+	}
+	return errors.Join(lacksConfirmed(end.LSN, confirmed), e.stop(ctx, ha.StopFast))
+}
+
+func lacksConfirmed(end, confirmed ha.LSN) error {
+	return fmt.Errorf("its WAL ends at %v, but a standby has replayed up to %v, as after a restore from a snapshot; it does not resume as the primary", end, confirmed)
+}
