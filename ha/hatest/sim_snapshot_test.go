@@ -188,6 +188,24 @@ func TestRestoredHostsNeedAnOperator(t *testing.T) {
 	}
 }
 
+// TestBlankReplacementKeepsTheConfirmedPosition replaces a standby's disk. Its copy may come from an old
+// backup, so its status must still show how far the lost disk had confirmed writes.
+func TestBlankReplacementKeepsTheConfirmedPosition(t *testing.T) {
+	set := ha.Settings{Durability: ha.Durability{K: 1, Quorum: true}}
+	l := &snapshotLab{T: t, Cluster: NewCluster(Options{Seed: 1, Members: 3, Trace: true, Settings: set, WriteEvery: 200 * time.Millisecond})}
+	l.do("settle 1m", "run 5s")
+	m := l.member(l.inRole(false))
+	l.do("crash "+string(m.name), "run 10s")
+	had := l.Records().Member(m.name).Status.Applied
+	*m.db, m.saved = database{name: m.name, data: ha.DataNone, served: m.db.served + 1}, nil
+	l.SlowDisk(m.name, 50)
+	l.Restart(m.name)
+	l.pass(time.Second)
+	if s := l.Records().Member(m.name).Status; s.State != ha.StateRebuilding || had == 0 || s.Reached.LSN != had {
+		l.failf("%s is %s and has reached %v, want it rebuilding with %v", m.name, s.State, s.Reached.LSN, had)
+	}
+}
+
 // TestRestoredHostsAreNotElectedInACurrentStore checks a store that was not restored with the hosts.
 func TestRestoredHostsAreNotElectedInACurrentStore(t *testing.T) {
 	eachSnapshotCase(t, func(t *testing.T, seed uint64, quorum bool, survivor string) {
