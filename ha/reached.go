@@ -134,7 +134,8 @@ func (wp *walPosition) recalls() bool {
 func (wp *walPosition) shortAsPrimary() LSN {
 	r, o := &wp.c.Reign, &wp.in.View.Obs
 	mustBePromoted := wp.state == StatePromoting && o.Role == RoleStandby // a backup was unpacked into its data directory
-	if (wp.state != StateElecting && !mustBePromoted) || r.Holder != wp.in.Self.Name || !r.Promoted || !o.knowsEndOfWAL() {
+	wasLastPrimary := r.Holder == wp.in.Self.Name && r.Promoted
+	if (wp.state != StateElecting && !mustBePromoted) || !wasLastPrimary || !o.knowsEndOfWAL() {
 		return 0
 	}
 	if !wp.c.numbered() || wp.c.recovering() || o.Timeline == 0 {
