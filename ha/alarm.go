@@ -39,6 +39,8 @@ type Alarm struct {
 	Member   MemberID  `json:"member,omitempty"` // empty if the alarm is about the whole cluster
 	Text     string    `json:"text"`             // one human-readable line, including the member's name
 	Since    time.Time `json:"since,omitzero"`   // when the condition began; zero if unknown
+	// ProblemCode is the [MemberStatus].ProblemCode of the problem behind the alarm, if there is one.
+	ProblemCode string `json:"problemCode,omitempty"`
 }
 
 // compare sorts alarm codes so that the most severe comes first.
@@ -105,6 +107,11 @@ func (l *alarmList) addMember(code AlarmCode, member MemberID, format string, ar
 	a := l.add(code, "%s: %s", member, fmt.Sprintf(format, args...))
 	a.Member = member
 	return a
+}
+
+// addProblem appends the alarm about a member's problem.
+func (l *alarmList) addProblem(m *MemberReport) {
+	l.addMember(AlarmMemberProblem, m.Name, "%s", oneLine(m.Status.Problem, maxProblemText)).ProblemCode = m.Status.problemCode()
 }
 
 func (l *alarmList) has(code AlarmCode) bool {
@@ -176,7 +183,7 @@ func (m *MemberReport) alarms(l *alarmList, s *ClusterStatus) {
 	}
 	switch {
 	case st.Problem != "":
-		l.addMember(AlarmMemberProblem, m.Name, "%s", oneLine(st.Problem, maxProblemText))
+		l.addProblem(m)
 	case l.has(AlarmStarting), !st.Running && s.Missing != nil, st.holdsRejoin():
 	case s.Writable && (st.State == StateRebuilding || (st.Data == DataNone && !st.Running)):
 		l.addMember(AlarmRejoining, m.Name, "its data is being copied or rewound from %s", s.Primary)

@@ -22,7 +22,7 @@ func (r MemberReport) qualified(c *Cluster, session Session) MemberReport {
 	switch {
 	case r.Alive && earlierRun && r.Name != c.Grant.Holder: // the report predates a manager restart, or was restored into the store
 		*s, r.Stale, r.Role = s.left(), true, RoleUnknown
-		s.State, s.Problem = StateStarting, ""
+		s.State, s.Problem, s.ProblemCode = StateStarting, "", ""
 	case !r.Alive || c.Reign.Term == 0 || s.State == StateShadow || s.State == StateFenced:
 	case r.Name == c.Reign.Holder:
 		r.Stale = s.State == StatePrimary && s.Writable && suspected(c)

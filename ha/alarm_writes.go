@@ -298,7 +298,8 @@ func (s *ClusterStatus) writeAlarms(l *alarmList) {
 	case s.starting():
 		l.add(AlarmStarting, "the cluster is starting for the first time and does not accept writes yet")
 	case s.Primary == "" && !s.servedByStandbys():
-		l.add(AlarmNoPrimary, "%s: there is no primary%s", writesBlocked, s.noPrimaryCause()).Since = s.noPrimarySince()
+		a := l.add(AlarmNoPrimary, "%s: there is no primary%s", writesBlocked, s.noPrimaryCause())
+		a.Since, a.ProblemCode = s.noPrimarySince(), s.stuckVoter().problemCode()
 	case holder != nil:
 		s.primaryAlarms(l, holder)
 	case !s.Writable:
@@ -309,12 +310,16 @@ func (s *ClusterStatus) writeAlarms(l *alarmList) {
 // primaryAlarms adds the alarm about a primary that cannot commit.
 func (s *ClusterStatus) primaryAlarms(l *alarmList, m *MemberReport) {
 	own, raised := m.Status.Warnings.Get(AlarmWritesBlocked)
-	text, since := "", own.Since
+	text, since, problem := "", own.Since, ""
 	switch {
 	case m.Stale && m.SilentSince.IsZero() && m.Status.State == StatePrimary:
 		text, since = fmt.Sprintf("%s: the standbys have lost contact with primary %s and are electing a new one%s", writesBlocked, m.Name, s.electionProblem()), s.noPrimarySince()
+		problem = s.stuckVoter().problemCode()
 	case raised:
 		text = own.Text
+		if !m.Status.Writable {
+			problem = m.Status.problemCode()
+		}
 	case !m.SilentSince.IsZero() && !s.servedByStandbys():
 		text, since = fmt.Sprintf("%s, or will be shortly: primary %s has stopped renewing its lease (its host is down, frozen or cut off)",
 			writesBlocked, m.Name), m.SilentSince
@@ -331,10 +336,11 @@ func (s *ClusterStatus) primaryAlarms(l *alarmList, m *MemberReport) {
 	default:
 		unresponsive := m.Status.Role == RoleUnknown // the member's problem has its own alarm
 		text = fmt.Sprintf("%s on %s: %s", writesBlocked, m.Name, serverCause(m.Status.Running, m.Status.Restarting, unresponsive, m.Status.Problem))
+		problem = m.Status.problemCode()
 	}
 	if text != "" {
 		a := l.add(AlarmWritesBlocked, "%s", text)
-		a.Member, a.Since = m.Name, since
+		a.Member, a.Since, a.ProblemCode = m.Name, since, problem
 	}
 }
 
@@ -429,12 +435,21 @@ func (s *ClusterStatus) lostWAL() string {
 // electionProblem returns the election problem that a member has reported, worded as a clause. It
 // returns "" if there is none.
 func (s *ClusterStatus) electionProblem() string {
-	for i := range s.Members {
-		if st := &s.Members[i].Status; st.State == StateElecting && st.Problem != "" {
-			return "; " + oneLine(st.Problem, 300)
-		}
+	if problem := s.stuckVoter().Problem; problem != "" {
+		return "; " + oneLine(problem, 300)
 	}
 	return ""
+}
+
+// stuckVoter returns the status of the first member that reports a problem during an election, or an
+// empty status.
+func (s *ClusterStatus) stuckVoter() *MemberStatus {
+	for i := range s.Members {
+		if st := &s.Members[i].Status; st.State == StateElecting && st.Problem != "" {
+			return st
+		}
+	}
+	return &MemberStatus{}
 }
 
 func (s *ClusterStatus) member(name MemberID) *MemberReport {

@@ -3,7 +3,10 @@
 
 package ha
 
-import "github.com/gausskit/gausskit/ha/dcs"
+import (
+	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/cause"
+)
 
 // candidacy is this member's part in an election: when the election opens, who wins, and whether
 // the winner may proceed.
@@ -35,7 +38,7 @@ func (cd *candidacy) learn() {
 		cd.openSince, cd.term = 0, cd.c.Reign.Term+1
 		if cd.c.GrantRev != 0 {
 			// A successful engine action would clear it too, but none runs if the former primary has won.
-			cd.clearProblemOf(problemElection)
+			cd.clearProblemOf(cause.Election)
 		}
 	case cd.openSince == 0 || cd.term != cd.c.Reign.Term+1 || cd.operatorRev != order:
 		// Also restart the wait when a pause ends or a request or approval arrives, because the
@@ -126,29 +129,29 @@ func (cd *candidacy) won() bool {
 
 // reportHold reports why the election does not proceed, or clears the problem if it does.
 func (cd *candidacy) reportHold() {
-	code, text := problemElection, cd.holdProblem(cd.election.Hold)
+	code, text := cd.holdProblem(cd.election.Hold)
 	if cd.hook.veto != "" {
-		code, text = problemVeto, cd.hook.veto
+		code, text = cause.Veto, cd.hook.veto
 	}
-	cd.setCodedProblem(code, text)
+	cd.setProblem(code, text)
 }
 
 // holdProblem returns the problem to report for an election that is on hold. The first election of
 // a new cluster has no candidate until the founding member has published its status; that wait is
 // not reported as a problem.
-func (cd *candidacy) holdProblem(h Hold) string {
+func (cd *candidacy) holdProblem(h Hold) (code, text string) {
 	first := cd.in.Self.Monitors && cd.c.Reign.Term == 0
 	if first && h == HoldNoCandidate && !cd.reached(cd.openSince.Add(cd.set.RejoinAfter)) {
-		return ""
+		return "", ""
 	}
 	if h == HoldOutdated && cd.c.contested() {
-		return noElection + "an operator must choose which data to keep; see the alarm " + string(AlarmStoreRecovery)
+		return cause.Election, noElection + "an operator must choose which data to keep; see the alarm " + string(AlarmStoreRecovery)
 	}
 	if name := cd.c.promotedByHand(); h == HoldOutdated && name != "" {
-		return noElection + string(name) + " is on a timeline that no manager began, as after pg_ctl promote or a restore by hand; " +
+		return cause.Election, noElection + string(name) + " is on a timeline that no manager began, as after pg_ctl promote or a restore by hand; " +
 			`run "gausskit failover --force MEMBER" with the member whose data you keep`
 	}
-	return h.problem()
+	return h.problemCode(), h.problem()
 }
 
 // giveUpRequest rejects a failover request that cannot be executed: its target is still not
@@ -262,7 +265,7 @@ func (cd *candidacy) holdBack() {
 	}
 	cd.election.Hold = HoldApproval
 	if cd.engine.failures == 0 {
-		cd.setCodedProblem(problemElection, HoldApproval.problem())
+		cd.setProblem(cause.NeedsApproval, HoldApproval.problem())
 	}
 }
 

@@ -6,6 +6,8 @@ package ha
 import (
 	"reflect"
 	"testing"
+
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // newDecider returns the components of a decision, so that a test can call one of them.
@@ -72,12 +74,12 @@ func TestTransferKeepsEveryMachineField(t *testing.T) {
 func TestProblemsFromEarlierReleasesGetTheirCodes(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                               "",
-		"no election: no candidate":      problemElection,
-		"its promotion was vetoed: busy": problemVeto,
-		"start: timeout":                 problemUpstream,
-		"rejoin: timeout":                problemUpstream,
-		"promote: timeout":               problemOther,
-		"start":                          problemOther,
+		"no election: no candidate":      cause.Election,
+		"its promotion was vetoed: busy": cause.Veto,
+		"start: timeout":                 cause.UpstreamFailed,
+		"rejoin: timeout":                cause.UpstreamFailed,
+		"promote: timeout":               cause.ActionFailed,
+		"start":                          cause.Other,
 	} {
 		in := &Input{Self: &Self{}, Machine: Machine{Problem: text, Veto: "its promotion was vetoed: busy"}}
 		if got := newDecider(in).problemCode; got != want {
@@ -87,9 +89,9 @@ func TestProblemsFromEarlierReleasesGetTheirCodes(t *testing.T) {
 }
 
 func TestProblemIsClearedByItsCodeNotItsText(t *testing.T) {
-	for code, want := range map[string]string{problemElection: "", problemOther: "no election: reworded"} {
+	for code, want := range map[string]string{cause.Election: "", cause.Other: "no election: reworded"} {
 		d := newDecider(&Input{Self: &Self{}, Machine: Machine{Problem: "no election: reworded", ProblemCode: code}})
-		if d.clearProblemOf(problemElection); d.problem != want {
+		if d.clearProblemOf(cause.Election); d.problem != want {
 			t.Errorf("problem with code %q after an election = %q, want %q", code, d.problem, want)
 		}
 	}

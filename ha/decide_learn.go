@@ -3,7 +3,10 @@
 
 package ha
 
-import "github.com/gausskit/gausskit/ha/dcs"
+import (
+	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/cause"
+)
 
 // This file implements the first step of a decision, which updates the node's in-memory state from
 // the outcomes of actions, the records and the observation.
@@ -31,7 +34,7 @@ func (d *decider) absorb(o *Outcome) {
 		d.watchdog.absorb(o)
 		armingFailed := o.Kind == ActArm && o.Result != ResultDone
 		if armingFailed && d.state == StatePromoting && d.in.Self.NeedsWatchdog {
-			d.promotion.fail(d.watchdog.lastError)
+			d.promotion.fail(cause.Watchdog, d.watchdog.lastError)
 		}
 	case LaneAsk:
 		switch {
@@ -108,7 +111,7 @@ func (d *decider) absorbHook(o *Outcome) {
 	case o.Result == ResultDone:
 		d.hook.approve(HookSwitchover)
 	case d.state == StatePromoting:
-		d.promotion.fail("hook: " + o.Detail)
+		d.promotion.fail(cause.Hook, "hook: "+o.Detail)
 		d.hook.noteVeto(o.Detail)
 	default:
 		d.handover.vetoRequest("hook: " + o.Detail)

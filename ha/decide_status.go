@@ -6,6 +6,8 @@ package ha
 import (
 	"cmp"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // This file builds the status that a node publishes for its member. The decider fills in the fields
@@ -15,7 +17,7 @@ import (
 func (d *decider) status() MemberStatus {
 	s := d.in.Self
 	st := MemberStatus{
-		Instance: s.Instance, Address: s.Address, Tags: s.Tags, State: d.state, Problem: d.problem,
+		Instance: s.Instance, Address: s.Address, Tags: s.Tags, State: d.state, Problem: d.problem, ProblemCode: d.problemCode,
 		Guarded: d.watchdog.armed(), HasGuard: s.HasWatchdog, Health: d.in.View.Health, Peer: s.Peer, WritesFor: d.writes.writesFor(), SignLasts: d.writes.publishedSignLifetime(),
 		ShortSign: d.writes.publishedShortSign(),
 		Warnings:  d.warnings.Active,
@@ -31,7 +33,7 @@ func (d *decider) status() MemberStatus {
 	}
 	d.addServerStatus(&st)
 	d.addModeStatus(&st)
-	st.Problem = cmp.Or(st.Problem, d.watchdog.lastError)
+	st.addProblem(cause.Watchdog, d.watchdog.lastError)
 	return st
 }
 
@@ -56,13 +58,12 @@ func (d *decider) addServerStatus(st *MemberStatus) {
 	st.Backlog, st.Usage, st.Copy = o.Backlog, o.Usage, o.Copy
 	d.wal.voteAsElected(st)
 	if st.Short = d.wal.short(); st.Short != 0 && confirming(d.c.Rules) && !st.ShortVotes {
-		st.Problem = cmp.Or(st.Problem, shortProblem(st.Short))
+		st.addProblem(cause.LostWAL, shortProblem(st.Short))
 	}
-	if st.Problem == "" {
-		st.Problem = cmp.Or(serverProblem(&d.flights[LaneEngine], o), s.problem(o))
-	}
-	if st.Problem == "" && st.Unfit != "" {
-		st.Problem = cannotLead + st.Unfit
+	st.addProblem(o.problemCode(), serverProblem(&d.flights[LaneEngine], o))
+	st.addProblem(cause.ServerNotTaken, s.problem(o))
+	if st.Unfit != "" {
+		st.addProblem(cause.ServerUnfit, cannotLead+st.Unfit)
 	}
 	st.Unfit = cmp.Or(st.Unfit, o.DataCheck.Unfit) // not a Problem, because the check has its own alarms
 	if d.state == StateStandby && !s.Tags.Cascade {
@@ -71,7 +72,7 @@ func (d *decider) addServerStatus(st *MemberStatus) {
 	if s.Tags.Cascade {
 		m := d.cascade.CascadeMemory
 		st.Parent, st.ParentWhy, st.ParentSince = m.Parent, m.Why, m.Wall
-		st.Problem = cmp.Or(st.Problem, onlyCascadeLeft(d.c, s.Name, &s.Tags))
+		st.addProblem(cause.OnlyCascade, onlyCascadeLeft(d.c, s.Name, &s.Tags))
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // FenceLevel describes how a member knows, before its promotion, that the former primary can no
@@ -193,7 +195,7 @@ func (pr *promotion) fence(is fencing) {
 		old := pr.c.Reign.ToFence[pr.fenced]
 		pr.order(Action{Kind: ActFence, Term: pr.lock.term, To: old, Upstream: pr.upstreamOf(pr.c.Member(old)), Limit: pr.set.SwitchoverLimit})
 	case is == fencingTooWeak:
-		pr.fail(pr.fencingProblem())
+		pr.fail(cause.FencingFailed, pr.fencingProblem())
 		pr.decideAgain()
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // Standby clusters. While this cluster follows another, the holder of the grant (the leader lock) is
@@ -383,20 +385,20 @@ func (d sourceArbiter) sourceStatus() SourceStatus {
 
 // sourceProblem returns the problem that a main standby should report to operators, or "" if there is
 // none.
-func (d sourceArbiter) sourceProblem() string {
+func (d sourceArbiter) sourceProblem() (code, text string) {
 	s := &d.remote.source
 	switch {
 	case s.LookedAt == 0, d.c.Following.held():
 	case d.keepsWrites() && d.stalled():
-		return "cannot follow " + d.c.Following.Cluster + ", which may lack writes that this cluster acknowledged; to discard them, run gausskit sdr start -m disaster_standby"
+		return cause.SourceLacksWrites, "cannot follow " + d.c.Following.Cluster + ", which may lack writes that this cluster acknowledged; to discard them, run gausskit sdr start -m disaster_standby"
 	case s.Alien:
-		return "the servers of " + d.c.Following.Cluster + " hold a different database"
+		return cause.SourceDiffers, "the servers of " + d.c.Following.Cluster + " hold a different database"
 	case s.Far.Address == "":
-		return "no server of " + d.c.Following.Cluster + " answers"
+		return cause.SourceSilent, "no server of " + d.c.Following.Cluster + " answers"
 	case s.LostSince != 0 && d.now.Sub(s.LostSince) > d.set.SwitchoverLimit:
-		return d.c.Following.Cluster + " has no primary"
+		return cause.SourceHasNoPrimary, d.c.Following.Cluster + " has no primary"
 	}
-	return ""
+	return "", ""
 }
 
 // status adds the state of replication to the status. For the main standby, it also adds the state
@@ -408,6 +410,6 @@ func (d sourceArbiter) status(st *MemberStatus) {
 	d.addReplicationStatus(st)
 	if d.state == StateMainStandby {
 		st.Source = d.sourceStatus()
-		st.Problem = cmp.Or(st.Problem, d.sourceProblem())
+		st.addProblem(d.sourceProblem())
 	}
 }

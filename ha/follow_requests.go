@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // This file makes a cluster follow another, on request or when it is created, and promotes it again.
@@ -103,7 +104,7 @@ func (d grantArbiter) createStandbyCluster() {
 	d.remote.seek(src.Addresses)
 	if s.Far.Address == "" || !d.store.ready() {
 		if s.LookedAt != 0 {
-			d.setProblem("no server of " + src.Cluster + " answers; this cluster is configured to follow it")
+			d.setProblem(cause.SourceSilent, "no server of "+src.Cluster+" answers; this cluster is configured to follow it")
 		}
 		return
 	}
@@ -121,7 +122,7 @@ func (d grantArbiter) createStandbyCluster() {
 	}
 	if d.set.Arbitration == ArbitrationStorage {
 		if why := d.storage().againstFounding(); why != "" {
-			d.setProblem(why)
+			d.setProblem(cause.CannotFollow, why)
 			return
 		}
 		d.storage().found(&txn)

@@ -3,6 +3,8 @@
 
 package ha
 
+import "github.com/gausskit/gausskit/internal/cause"
+
 // This file implements how a member becomes primary when no member holds the grant (the leader
 // lock). It covers the election; promotion.go has the steps that follow.
 
@@ -49,7 +51,7 @@ func (d grantArbiter) dutyElecting() {
 	case !d.candidacy.won() || !d.candidacy.mayLead() || d.promotion.vetoedLocally():
 		// The election has not chosen a member yet, or has chosen a different one.
 	case d.promotion.reachableFenceLevel() < d.set.Fencing:
-		d.setProblem("no promotion: fencing level " + d.set.Fencing.String() + " is required, and only " + d.promotion.reachableFenceLevel().String() + " can be reached")
+		d.setProblem(cause.FencingUnavailable, "no promotion: fencing level "+d.set.Fencing.String()+" is required, and only "+d.promotion.reachableFenceLevel().String()+" can be reached")
 	case !d.candidacy.mayFailOver():
 		d.candidacy.holdBack()
 	default:

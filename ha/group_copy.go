@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // This file replaces a member's complete database with a copy while the group is in normal mode
@@ -178,7 +180,7 @@ func (d groupArbiter) setAside() {
 		d.stopper.forgetStop()
 		d.stopper.stop(false)
 	case !d.spareable(m.Mark):
-		d.groupProblem("its data must be copied again; waiting until a majority without it follows the leader")
+		d.groupProblem(cause.AwaitsCopy, "its data must be copied again; waiting until a majority without it follows the leader")
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // With DCF, the database elects its leader (docs/internals/safety.md#the-guarantee). A manager never makes
@@ -197,9 +198,9 @@ func (d groupArbiter) dutyGroupStarting() {
 	}
 	switch {
 	case d.in.Self.Shadow:
-		d.setProblem("shadow mode does not support clusters whose database elects its leader; remove Shadow from the configuration")
+		d.setProblem(cause.NoDCFShadow, "shadow mode does not support clusters whose database elects its leader; remove Shadow from the configuration")
 	case !d.in.Self.CanElect:
-		d.setProblem("the cluster's settings have Arbitration dcf, which this member's engine does not support")
+		d.setProblem(cause.NoDCFEngine, "the cluster's settings have Arbitration dcf, which this member's engine does not support")
 	case d.c.Identity.SystemID == "" && d.canFound():
 		d.createDatabase()
 	default:
@@ -244,15 +245,15 @@ func (d groupArbiter) dutyNode() {
 
 // groupProblem reports a problem in the member's status, unless a failed action has already
 // reported a more specific problem.
-func (d groupArbiter) groupProblem(why string) {
+func (d groupArbiter) groupProblem(code, why string) {
 	o := &d.in.View.Obs
 	if d.engine.failures > 0 {
 		return
 	}
 	if why == "" && o.Group != nil && !o.Group.Majority && o.Group.Leader == 0 {
-		why = "the group has no leader"
+		code, why = cause.NoLeader, "the group has no leader"
 	}
-	d.setProblem(why)
+	d.setProblem(code, why)
 }
 
 // startNode starts the server as a node of the DCF group, unless a record in the store, a pause or
@@ -282,7 +283,7 @@ func (d groupArbiter) recordElected() {
 	case own && d.lock.recordedAsMine():
 		return
 	case !own && r.Elected >= g.Term && !d.restored():
-		d.setProblem(fmt.Sprintf("leads the group in term %d, but %s was elected in term %d; waiting for a majority to confirm this member as the leader", g.Term, r.Holder, r.Elected))
+		d.setProblem(cause.UnconfirmedLeader, fmt.Sprintf("leads the group in term %d, but %s was elected in term %d; waiting for a majority to confirm this member as the leader", g.Term, r.Holder, r.Elected))
 		return
 	}
 	if !d.store.ready() || !d.leaseSure() {
@@ -379,7 +380,7 @@ func (d groupArbiter) dutyLeading() {
 		return
 	}
 	if d.in.View.Obs.Group.Mode == RunMinority {
-		d.groupProblem("runs in minority mode without a request; make sure that no other server does, then set normal mode (gs_ctl setrunmode)")
+		d.groupProblem(cause.UnrequestedMinority, "runs in minority mode without a request; make sure that no other server does, then set normal mode (gs_ctl setrunmode)")
 	}
 	d.cancelMinorityForMajority()
 	d.rebuildRest()

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // Recovery from a lost majority (docs/internals/safety.md#the-guarantee). The database has no safeguard
@@ -94,13 +95,13 @@ func (d groupArbiter) cancelMinorityForMajority() {
 
 // holdOthers makes the survivor wait until all other members are known to be stopped. It returns
 // what it is waiting for.
-func (d groupArbiter) holdOthers() string {
+func (d groupArbiter) holdOthers() (code, why string) {
 	r, g := d.c.Minority, d.in.View.Obs.Group
 	if d.c.MinorityRev == 0 || r.Survivor != d.in.Self.Name || r.Step != MinorityHold {
-		return ""
+		return "", ""
 	}
 	if r.Founding {
-		return d.foundAlone(r, g)
+		return cause.Other, d.foundAlone(r, g)
 	}
 	m := d.groupMemory
 	if m.Seen != r.ID {
@@ -115,7 +116,7 @@ func (d groupArbiter) holdOthers() string {
 		d.cancelMinority("the group has a leader")
 	case g.Majority && g.Leader != 0 && g.Mode == RunNormal:
 		d.wakeAt(m.Since.Add(d.set.ElectionWait + d.set.Heartbeat + 1))
-		return "the group has a leader"
+		return cause.Other, "the group has a leader"
 	case g.Alone == 0:
 		d.cancelMinority("it cannot run in minority mode: it has no vote, cannot be elected, or is a majority by itself")
 	case further != "" && !r.Force:
@@ -126,9 +127,9 @@ func (d groupArbiter) holdOthers() string {
 		d.cancelMinority("these servers are not known to be stopped: " + names(missing))
 	default:
 		d.fenceGone(r, missing)
-		return "these servers are not known to be stopped: " + names(missing)
+		return cause.NotStopped, "these servers are not known to be stopped: " + names(missing)
 	}
-	return ""
+	return "", ""
 }
 
 // enterMinority records that this member runs alone, on condition that the other members' statuses are

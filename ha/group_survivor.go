@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // This file implements the duties of the survivor in minority mode, and of the members that are
@@ -22,7 +23,7 @@ func (d groupArbiter) dutyMinority() {
 		return
 	}
 	if d.server.otherDatabase() {
-		d.groupProblem("was chosen to run in minority mode, but now holds a different database; choose another survivor")
+		d.groupProblem(cause.SurvivorChanged, "was chosen to run in minority mode, but now holds a different database; choose another survivor")
 		return
 	}
 	if !o.Running {
@@ -79,7 +80,7 @@ func (d groupArbiter) restartLeader() {
 	if d.stopper.stopped {
 		d.stopper.reset()
 	}
-	d.groupProblem(fmt.Sprintf("leads the group in term %d, but %s was elected in term %d: its server is being restarted", d.in.View.Obs.Group.Term, d.c.Reign.Holder, d.c.Reign.Elected))
+	d.groupProblem(cause.DeposedLeader, fmt.Sprintf("leads the group in term %d, but %s was elected in term %d: its server is being restarted", d.in.View.Obs.Group.Term, d.c.Reign.Holder, d.c.Reign.Elected))
 	d.stopper.stop(false)
 }
 
@@ -134,7 +135,7 @@ func (d groupArbiter) continueMinority(r *Minority, majority bool) {
 			d.commitMinority(r, &Answer{ID: r.ID, Code: AnswerDone, Term: d.c.Reign.Term, Primary: d.in.Self.Name})
 		}
 	case majority:
-		d.groupProblem("the group has a leader although all other servers were declared stopped; find the one that is still running")
+		d.groupProblem(cause.LeaderRemains, "the group has a leader although all other servers were declared stopped; find the one that is still running")
 	default:
 		d.setMode(RunMinority, r.Votes)
 	}
@@ -279,9 +280,9 @@ func (d groupArbiter) passTurn(r Minority, may func(*Member) bool) {
 		missing := unproven(d.c, &r)
 		switch {
 		case !d.mayCopyOver(&r, m):
-			d.groupProblem(string(m.Name) + " has data of this database that was not copied from the leader; if that data is not needed, empty its data directory to start the copy")
+			d.groupProblem(cause.UncopiedData, string(m.Name)+" has data of this database that was not copied from the leader; if that data is not needed, empty its data directory to start the copy")
 		case r.Step < MinorityDone && len(missing) > 0:
-			d.groupProblem("these servers are not known to be stopped: " + names(missing))
+			d.groupProblem(cause.NotStopped, "these servers are not known to be stopped: "+names(missing))
 		default:
 			r.Turn = m.Name
 			// This member's server runs from now on, so earlier declarations and fencing no longer apply.
@@ -361,14 +362,14 @@ func (d groupArbiter) dutyHeld() {
 	}
 	d.stay()
 	if d.c.MinorityRev == 0 {
-		d.groupProblem("its server is kept stopped because its node is not in the group: add it with gausskit group")
+		d.groupProblem(cause.NotInGroup, "its server is kept stopped because its node is not in the group: add it with gausskit group")
 		d.dropGrant()
 		return
 	}
 	if r.Step == MinorityDone || r.Founding {
-		d.groupProblem("its server is kept stopped until its data has been copied from the leader")
+		d.groupProblem(cause.AwaitsCopy, "its server is kept stopped until its data has been copied from the leader")
 	} else {
-		d.groupProblem("its server is kept stopped because " + string(r.Survivor) + " runs in minority mode")
+		d.groupProblem(cause.AwaitsCopy, "its server is kept stopped because "+string(r.Survivor)+" runs in minority mode")
 	}
 	d.dropGrant()
 	if s := d.c.Member(r.Survivor); r.Step == MinorityHold && (s == nil || !s.Alive()) {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // This file tracks the progress of the operator's current request: when this node first saw it,
@@ -93,7 +94,7 @@ func (ho *handover) setTarget(target MemberID) { ho.target = target }
 func (ho *handover) vetoRequest(why string) {
 	ho.target, ho.seenAt = "", requestVetoed
 	ho.hook.forgetApproval()
-	ho.setProblem(why)
+	ho.setProblem(cause.Hook, why)
 }
 
 // vetoed reports whether the hook has rejected the request.

@@ -3,6 +3,8 @@
 
 package ha
 
+import "github.com/gausskit/gausskit/internal/cause"
+
 // hookCaller remembers what the user's Hook has approved and vetoed.
 type hookCaller struct {
 	*round
@@ -18,7 +20,7 @@ type hookCallerState struct {
 // clearVeto forgets that the hook vetoed this member's promotion. If the member's reported problem
 // is that veto, the problem is cleared too.
 func (hk *hookCaller) clearVeto() {
-	hk.clearProblemOf(problemVeto)
+	hk.clearProblemOf(cause.Veto)
 	hk.veto, hk.vetoes = "", 0
 }
 

@@ -131,6 +131,8 @@ type Observation struct {
 	OtherManager string `json:"otherManager,omitempty"`
 
 	Problem string `json:"problem,omitempty"` // what could not be determined, and why
+	// ProblemCode optionally identifies the kind of Problem; see [MemberStatus].ProblemCode.
+	ProblemCode string `json:"problemCode,omitempty"`
 	// Unresponsive is true if Problem says only that the server is starting, recovering or hung.
 	Unresponsive bool `json:"unresponsive,omitempty"`
 	// Warnings are conditions of the server that need an operator but do not make the

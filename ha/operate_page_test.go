@@ -49,7 +49,7 @@ func TestAlarmsPage(t *testing.T) {
 		}
 	}
 	for _, code := range ha.AlarmCodes() {
-		if !slices.Contains(documented, code) || len(remedy.ForAlarm(string(code), "", "")) == 0 {
+		if !slices.Contains(documented, code) || len(remedy.ForCode(string(code))) == 0 {
 			t.Errorf(`docs/troubleshoot/alarms.md needs a section "### %s" with a paragraph that begins with "**What to do.**"`, code)
 		}
 	}
@@ -116,7 +116,7 @@ func alarmTexts(t *testing.T) []string {
 			return true
 		})
 	}
-	maker := regexp.MustCompile(`^([aA]larms?|problem|(set|setCoded|fencing|group|source|successor)Problem|fail|reportFailure|vetoRequest)$`)
+	maker := regexp.MustCompile(`^([aA]larms?|problem|(set|add|fencing|group|source|successor)Problem|fail|reportFailure|vetoRequest)$`)
 	for _, path := range paths {
 		if strings.HasSuffix(path, "_test.go") || path == "alarm.go" {
 			continue

@@ -207,7 +207,7 @@ func (s *ClusterStatus) stoppedAlarms(l *alarmList) {
 		default:
 			l.addWarnings(m.Name, m.Status.Warnings)
 			if m.Status.Problem != "" {
-				l.addMember(AlarmMemberProblem, m.Name, "%s", oneLine(m.Status.Problem, maxProblemText))
+				l.addProblem(m)
 			}
 		}
 	}

@@ -3,47 +3,43 @@
 
 package ha
 
+import (
+	"cmp"
+
+	"github.com/gausskit/gausskit/internal/cause"
+)
+
 // This file maintains Machine.Problem, the text that tells operators why a member makes
 // no progress. The latest problem replaces the previous one. It is cleared by a successful engine
-// action, or by the step that reported it.
+// action, or by the step that reported it. Its code determines which step that is.
 
 // noElection is the prefix of the problem text when an election cannot proceed.
 const noElection = "no election: "
 
-// The values of Machine.ProblemCode. A code determines which event clears the problem.
-const (
-	problemOther    = "other"
-	problemElection = "election" // an election cannot proceed
-	problemVeto     = "veto"     // the hook has vetoed this member's promotion
-	problemUpstream = "upstream" // an action that sets the server's upstream has failed
-)
-
 // setProblem replaces the problem. An empty text clears it.
-func (rd *round) setProblem(text string) { rd.setCodedProblem(problemOther, text) }
-
-func (rd *round) setCodedProblem(code, text string) {
+func (rd *round) setProblem(code, text string) {
 	if text == "" {
 		code = ""
 	}
 	rd.problem, rd.problemCode = text, code
 }
 
-// clearProblemOf clears the problem if it has the given code.
-func (rd *round) clearProblemOf(code string) {
-	if rd.problemCode == code {
+// clearProblemOf clears the problem if its code is of the given kind.
+func (rd *round) clearProblemOf(kind string) {
+	if cause.Kind(rd.problemCode) == kind {
 		rd.clearProblem()
 	}
 }
 
-func (rd *round) clearProblem() { rd.setProblem("") }
+func (rd *round) clearProblem() { rd.setProblem("", "") }
 
 // reportFailure sets the problem text from a failed action.
 func (rd *round) reportFailure(o *Outcome) {
-	code := problemOther
+	code := cause.ActionFailed
 	if oneOf(o.Kind, ActStart, ActFollow, ActRejoin, ActDetach) {
-		code = problemUpstream
+		code = cause.UpstreamFailed
 	}
-	rd.setCodedProblem(code, o.Kind.String()+": "+o.Detail)
+	rd.setProblem(code, o.Kind.String()+": "+o.Detail)
 }
 
 // clearLateSuccess clears the problem left by a failed action if the server is nevertheless
@@ -51,6 +47,32 @@ func (rd *round) reportFailure(o *Outcome) {
 // clear the problem.
 func (rd *round) clearLateSuccess() {
 	if o := &rd.in.View.Obs; o.Answers && o.Streaming {
-		rd.clearProblemOf(problemUpstream)
+		rd.clearProblemOf(cause.UpstreamFailed)
+	}
+}
+
+// problemCode returns the code of the problem that [Hold.problem] describes.
+func (h Hold) problemCode() string { return cmp.Or(holdCodes[h], cause.Election) }
+
+var holdCodes = map[Hold]string{ // read-only
+	HoldOldPrimary:  cause.OldPrimaryWrites,
+	HoldSeen:        cause.TooFewPositions,
+	HoldNoCandidate: cause.NoCandidate,
+	HoldApproval:    cause.NeedsApproval,
+	HoldOutdated:    cause.OutdatedStore,
+}
+
+// problemCode returns the code of Problem.
+func (o *Observation) problemCode() string {
+	if o.ProblemCode == "" && o.Unresponsive {
+		return cause.Unresponsive
+	}
+	return o.ProblemCode
+}
+
+// addProblem sets the member's problem, unless it already has one.
+func (s *MemberStatus) addProblem(code, text string) {
+	if s.Problem == "" && text != "" {
+		s.Problem, s.ProblemCode = text, code
 	}
 }

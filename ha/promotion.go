@@ -3,6 +3,8 @@
 
 package ha
 
+import "github.com/gausskit/gausskit/internal/cause"
+
 // promotion makes the server writable after this member has taken the grant.
 type promotion struct {
 	*round
@@ -95,14 +97,14 @@ func (pr *promotion) makeWritable(sync SyncSet) {
 	case !o.Running && (pr.lock.resumed || pr.timelineCreated()) && o.Role == RolePrimary:
 		pr.engine.start(Action{Mode: StartPrimary, Term: pr.lock.term, Sync: sync, Limit: pr.set.PromoteLimit})
 	case !o.Running && pr.attempts >= promotionTries, o.Answers && pr.timelineCreated():
-		pr.fail("its server exited during every promotion attempt; check the server's log")
+		pr.fail(cause.PromotionCrashes, "its server exited during every promotion attempt; check the server's log")
 	case !o.Running:
 		pr.engine.start(Action{Mode: StartStandby, Limit: pr.set.PromoteLimit})
 	case o.Answers && o.Recovering && *pr.wal.Reached != (Reached{}) && pr.engine.serverTouched:
 		pr.server.observeBy(pr.now.Add(pr.set.Heartbeat / 10)) // the server restarted, and must read its own WAL before its position is known
 		pr.wakeAt(pr.server.dueAt)
 	case o.Answers && pr.wal.lacksWhatItHad():
-		pr.fail(shortProblem(pr.wal.short()))
+		pr.fail(cause.LostWAL, shortProblem(pr.wal.short()))
 	case o.Answers:
 		pr.startLSN = max(pr.startLSN, o.LSN)
 		pr.attempts++
@@ -166,9 +168,9 @@ func (pr *promotion) noteReplay() {
 }
 
 // fail abandons the promotion in progress, and reports why.
-func (pr *promotion) fail(why string) {
+func (pr *promotion) fail(code, why string) {
 	pr.failed = true
-	pr.setProblem(why)
+	pr.setProblem(code, why)
 }
 
 // delayRetry keeps this member from taking the grant again at once, because an immediate retry

@@ -198,6 +198,9 @@ type MemberStatus struct {
 	// Source describes the cluster that a main standby follows, or a primary's partner.
 	Source  SourceStatus `json:"source,omitzero"`
 	Problem string       `json:"problem,omitempty"`
+	// ProblemCode identifies the kind of Problem, and does not change with its wording. Managers of
+	// earlier releases leave it empty.
+	ProblemCode string `json:"problemCode,omitempty"`
 	// Warnings are the member's active warnings. They do not affect elections.
 	Warnings Warnings `json:"warnings,omitzero"`
 }

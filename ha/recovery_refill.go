@@ -311,7 +311,7 @@ func (sr *storeRecovery) refillMembers(txn *dcs.Txn, forked bool) []dcs.Op {
 		is := cmp.Or(c.Member(was.Name), &noMember)
 		if was.Known && !is.Known {
 			status := was.Status
-			status.Problem, status.Warnings = "", Warnings{}
+			status.Problem, status.ProblemCode, status.Warnings = "", "", Warnings{}
 			txn.If = append(txn.If, dcs.Cond{Key: k.member(was.Name)})
 			ops = append(ops, dcs.Op{Key: k.member(was.Name), Value: encode(status)})
 		}

@@ -3,24 +3,30 @@
 
 package ha
 
-import "strings"
+import (
+	"strings"
 
-// Earlier releases stored some facts only as text. This file is the only one that may read such
-// text. Its strings are those of the releases, and must not follow later changes of wording.
+	"github.com/gausskit/gausskit/internal/cause"
+)
+
+// Earlier releases stored some facts only as text. Only this file and [cause.Released] may read such
+// text. Their strings are those of the releases, and must not follow later changes of wording.
 
 // formerProblemCode returns the code of a problem in a Machine that has only the text.
 func formerProblemCode(m *Machine) string {
-	kind, _, found := strings.Cut(m.Problem, ": ")
-	switch {
-	case m.Problem == m.Veto:
-		return problemVeto
-	case !found:
-	case kind == "no election":
-		return problemElection
-	case oneOf(kind, "start", "follow", "rejoin", "detach"):
-		return problemUpstream
+	if m.Problem == m.Veto {
+		return cause.Veto
 	}
-	return problemOther
+	return cause.Released(m.Problem)
+}
+
+// problemCode returns ProblemCode. It also recognizes the problems that managers of earlier releases
+// report without a code.
+func (s *MemberStatus) problemCode() string {
+	if s.ProblemCode == "" && s.Problem != "" {
+		return cause.Released(s.Problem)
+	}
+	return s.ProblemCode
 }
 
 // forOtherWrites returns OtherWrites. It also recognizes answers from managers of the first

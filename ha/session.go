@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // session maintains this node's lease, and binds the member's name to it.
@@ -231,7 +232,7 @@ func (ss *session) awaitName(holder *Member) {
 	if !ss.reached(ss.nameTakenSince.Add(2 * ss.set.TTL)) {
 		return
 	}
-	ss.setProblem("another manager is running under this member's name")
+	ss.setProblem(cause.DuplicateName, "another manager is running under this member's name")
 	if holder.DuplicateRev == 0 && ss.state == StateStarting && !shadowed(s, ss.c) {
 		key := ss.keys().duplicate(s.Name)
 		ss.store.commit(ActIdentify, dcs.Txn{If: []dcs.Cond{{Key: key}}, Then: []dcs.Op{{Key: key, Value: encode(s.Address), Lease: ss.lease}}})

@@ -328,7 +328,7 @@ func (s *MemberStatus) left() MemberStatus {
 	return MemberStatus{
 		State: StateStopped, Instance: s.Instance, Address: s.Address, Tags: s.Tags,
 		Data: s.Data, SystemID: s.SystemID, Timeline: s.Timeline, LSN: s.LSN, Applied: s.Applied, Upstream: s.Upstream,
-		Storage: s.Storage, Problem: s.Problem, Backups: s.Backups,
+		Storage: s.Storage, Problem: s.Problem, ProblemCode: s.ProblemCode, Backups: s.Backups,
 		ServerProduct: s.ServerProduct, ServerVersion: s.ServerVersion, ManagerVersion: s.ManagerVersion,
 		Group: GroupStatus{Node: s.Group.Node, Weight: s.Group.Weight, Held: s.Group.Held, Exact: s.Group.Exact, Rebuilt: s.Group.Rebuilt},
 	}

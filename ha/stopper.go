@@ -6,6 +6,8 @@ package ha
 import (
 	"fmt"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // stopper stops the server, more forcefully with each attempt.
@@ -100,7 +102,7 @@ func (sp *stopper) stopForRestart(q *MemberOrder) {
 		sp.order(Action{Kind: ActStop, Stop: StopFast, Limit: end.Sub(sp.now)})
 	}
 	if o := &sp.in.View.Obs; sp.in.View.ObsBegan >= sp.flights[LaneStop].Begun && o.Running && !o.Answers {
-		sp.setProblem(fmt.Sprintf("its server is writing a checkpoint before the restart that %s requested", q.By))
+		sp.setProblem(cause.Checkpointing, fmt.Sprintf("its server is writing a checkpoint before the restart that %s requested", q.By))
 	}
 }
 

@@ -4,11 +4,11 @@
 package ha
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // StorageMember is an engine whose database is on storage that all members share.
@@ -238,13 +238,13 @@ func (d storageArbiter) dutyStorageStarting() {
 	}
 	switch {
 	case d.in.Self.Shadow:
-		d.setProblem("shadow mode does not support clusters on shared storage; remove Shadow from the configuration")
+		d.setProblem(cause.NoStorageShadow, "shadow mode does not support clusters on shared storage; remove Shadow from the configuration")
 	case !d.in.Self.CanShare:
-		d.setProblem("the cluster's settings have Arbitration shared storage, which this member's engine does not support")
+		d.setProblem(cause.NoStorageEngine, "the cluster's settings have Arbitration shared storage, which this member's engine does not support")
 	case o.Data != DataPresent:
-		d.setProblem("the data directory contains no database instance; create it first")
+		d.setProblem(cause.NoSharedDatabase, "the data directory contains no database instance; create it first")
 	case o.Storage == nil:
-		d.setProblem("its database is not on shared storage")
+		d.setProblem(cause.NoSharedDatabase, "its database is not on shared storage")
 	case d.c.Identity.SystemID == "" && d.in.Self.Source != nil && d.c.Reign.Term == 0:
 		grantArbiter{d.decider}.createStandbyCluster()
 	default:
@@ -375,12 +375,12 @@ func (d storageArbiter) dutyJoining() {
 	}
 	switch {
 	case d.isStandbyCluster() && !d.in.Self.CanFollow:
-		d.setProblem("the cluster follows another one, and this member's engine cannot start its server in standby cluster mode")
+		d.setProblem(cause.CannotFollow, "the cluster follows another one, and this member's engine cannot start its server in standby cluster mode")
 	case d.followsByOther():
-		d.setProblem("another tool has made the storage follow another cluster: promote it with that tool, or forget this cluster and start its managers as a standby cluster")
+		d.setProblem(cause.StorageNotTaken, "another tool has made the storage follow another cluster: promote it with that tool, or forget this cluster and start its managers as a standby cluster")
 	case first && !d.remote.isRecent(d.remote.source.LookedAt):
 	case first && d.remote.source.Best.Writable:
-		d.setProblem(fmt.Sprintf("%s at %s has replaced this cluster and accepts writes, so no server is started here", d.c.Partner.Cluster, d.remote.source.Best.Address))
+		d.setProblem(cause.Replaced, fmt.Sprintf("%s at %s has replaced this cluster and accepts writes, so no server is started here", d.c.Partner.Cluster, d.remote.source.Best.Address))
 	case x != nil && d.givesUp():
 		d.deregister()
 	case d.engine.mustNotStartServer(), !d.leaseSure(), !d.engine.ready():
@@ -459,7 +459,7 @@ func (d storageArbiter) absorb(o *Outcome) {
 		if d.state == StateJoining {
 			s.FenceAt = d.now.Add(d.set.PromoteLimit) // try starting the server in the meantime
 		}
-		d.setProblem("a lost member cannot be fenced at the storage, so no other member takes over: " + o.Detail)
+		d.setProblem(cause.StorageNotFenced, "a lost member cannot be fenced at the storage, so no other member takes over: "+o.Detail)
 	}
 }
 
@@ -479,6 +479,6 @@ func (d storageArbiter) status(st *MemberStatus) {
 	}
 	if d.in.View.ObsKnown && d.state == StateMainStandby {
 		st.Source = d.source().sourceStatus()
-		st.Problem = cmp.Or(st.Problem, d.source().sourceProblem())
+		st.addProblem(d.source().sourceProblem())
 	}
 }

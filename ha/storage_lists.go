@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // This file manages the list of members on the shared storage, and the owner of the database lock.
@@ -97,12 +98,12 @@ func (d storageArbiter) foundLists() []dcs.Op {
 func (d storageArbiter) register(status ResourceStatus) {
 	at := d.in.View.Obs.Storage
 	if at == nil || at.Instance < 0 || at.Instance >= MaxInstances {
-		d.setProblem("its instance number on the shared storage is unknown: check INST_ID in dss_inst.ini")
+		d.setProblem(cause.InstanceUnknown, "its instance number on the shared storage is unknown: check INST_ID in dss_inst.ini")
 		return
 	}
 	me, n := d.in.Self.Name, uint32(at.Instance)
 	if x := d.c.DMS.Instance(n + DMSOffset); x != nil && x.Name != me {
-		d.setProblem(fmt.Sprintf("its instance number %d is already used by %s: give each host its own INST_ID", n, x.Name))
+		d.setProblem(cause.InstanceInUse, fmt.Sprintf("its instance number %d is already used by %s: give each host its own INST_ID", n, x.Name))
 		return
 	}
 	l := d.lists()
@@ -113,7 +114,7 @@ func (d storageArbiter) register(status ResourceStatus) {
 		l.dss.Remove(n)
 	}
 	if err := l.put(me, n, status, status == ResourceOnline || d.chosen(), false); err != nil {
-		d.setProblem(err.Error())
+		d.setProblem(cause.Other, err.Error())
 		return
 	}
 	l.dss.Renew(n)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/wal"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // point is a WAL end position and the last time it was observed.
@@ -72,7 +73,7 @@ func (m *Monitor) evaluate(s *Status) {
 	for _, x := range []*Seen{a, b} {
 		switch {
 		case x.Unseen != "":
-			s.alarm("%s is unreachable: %s", x.Cluster, x.Unseen)
+			s.alarm(cause.SiteUnreachable, "%s is unreachable: %s", x.Cluster, x.Unseen)
 		case x.Writable:
 			if s.Primary != "" {
 				s.Primary = "" // the primary site is ambiguous
@@ -80,8 +81,12 @@ func (m *Monitor) evaluate(s *Status) {
 				s.Primary = x.Cluster
 			}
 		}
-		for _, o := range x.Open {
-			s.alarm("%s: %s", x.Cluster, o)
+		for i, o := range x.Open {
+			code := ""
+			if i < len(x.OpenCodes) {
+				code = x.OpenCodes[i]
+			}
+			s.alarm(code, "%s: %s", x.Cluster, o)
 		}
 	}
 	for _, pair := range [][2]*Seen{{a, b}, {b, a}} {
@@ -93,10 +98,10 @@ func (m *Monitor) evaluate(s *Status) {
 	}
 	s.contradictions(a, b)
 	if t := s.Task; t != nil {
-		s.alarm("%s is unfinished: if it is not running now, resume it or undo it", t.Name)
+		s.alarm(cause.TaskUnfinished, "%s is unfinished: if it is not running now, resume it or undo it", t.Name)
 	}
-	s.miss("RPO", s.RPO, m.Targets.RPO, m.Targets.RPOBytes)
-	s.miss("RTO", s.RTO, m.Targets.RTO, 0)
+	s.miss(cause.RPOMissed, "RPO", s.RPO, m.Targets.RPO, m.Targets.RPOBytes)
+	s.miss(cause.RTOMissed, "RTO", s.RTO, m.Targets.RTO, 0)
 }
 
 // measure compares the WAL positions of two sites. While the primary site is unreachable, its last
@@ -142,7 +147,8 @@ func (m *Monitor) measure(s *Status, p, standby *Seen) {
 	}
 }
 
-func (s *Status) alarm(format string, args ...any) {
+func (s *Status) alarm(code, format string, args ...any) {
+	s.AlarmCodes = append(s.AlarmCodes, code)
 	s.Alarms = append(s.Alarms, fmt.Sprintf(format, args...))
 }
 
@@ -153,7 +159,7 @@ func (s *Status) contradictions(a, b *Seen) {
 	}
 	for _, pair := range [][2]*Seen{{a, b}, {b, a}} {
 		if x, other := pair[0], pair[1]; len(x.Unknown(other.State)) > 0 {
-			s.alarm("%s does not know the servers of %s at %s: start disaster recovery again to record them", x.Cluster, other.Cluster, strings.Join(x.Unknown(other.State), ", "))
+			s.alarm(cause.ServersUnknown, "%s does not know the servers of %s at %s: start disaster recovery again to record them", x.Cluster, other.Cluster, strings.Join(x.Unknown(other.State), ", "))
 		}
 	}
 	switch {
@@ -163,32 +169,32 @@ func (s *Status) contradictions(a, b *Seen) {
 			old, now = b, a
 		}
 		if !now.Seized {
-			s.alarm("%s and %s both accept writes: keep clients away from one of them, and return that site as the standby of the other", a.Cluster, b.Cluster)
+			s.alarm(cause.BothSitesWrite, "%s and %s both accept writes: keep clients away from one of them, and return that site as the standby of the other", a.Cluster, b.Cluster)
 			return
 		}
-		s.alarm("%s accepts writes although %s has taken over: keep clients away from the old primary site, and return it as the standby", old.Cluster, now.Cluster)
+		s.alarm(cause.OldSiteWrites, "%s accepts writes although %s has taken over: keep clients away from the old primary site, and return it as the standby", old.Cluster, now.Cluster)
 	case a.Role == RoleYielded || b.Role == RoleYielded:
 		if !a.Writable && !b.Writable {
-			s.alarm("no site accepts writes: the old primary has stepped down, and the other site has not taken over")
+			s.alarm(cause.NoSiteTookOver, "no site accepts writes: the old primary has stepped down, and the other site has not taken over")
 		}
 	case a.Role == RoleStandby && b.Role == RoleStandby:
-		s.alarm("no site accepts writes: both are standbys")
+		s.alarm(cause.BothSitesStandby, "no site accepts writes: both are standbys")
 	case a.Writable && b.Role == RoleStandby && b.Partner != a.Cluster, b.Writable && a.Role == RoleStandby && a.Partner != b.Cluster:
-		s.alarm("the standby site follows another cluster instead of the primary site")
+		s.alarm(cause.WrongSource, "the standby site follows another cluster instead of the primary site")
 	}
 }
 
 // miss raises an alarm when a target is missed.
-func (s *Status) miss(name string, m Measure, target time.Duration, bytes wal.Bytes) {
+func (s *Status) miss(code, name string, m Measure, target time.Duration, bytes wal.Bytes) {
 	if s.Standby == "" || target == 0 && bytes == 0 {
 		return
 	}
 	switch {
 	case !m.Known:
-		s.alarm("%s is unknown", name)
+		s.alarm(cause.NotMeasured, "%s is unknown", name)
 	case target != 0 && m.Time > target:
-		s.alarm("%s is %v, and its target is %v", name, m, target)
+		s.alarm(code, "%s is %v, and its target is %v", name, m, target)
 	case bytes != 0 && m.Bytes > bytes:
-		s.alarm("%s is %v, and its target is %s", name, m, bytes)
+		s.alarm(code, "%s is %v, and its target is %s", name, m, bytes)
 	}
 }

@@ -124,6 +124,8 @@ type State struct {
 	Seized bool `json:"seized,omitempty"`
 	// Open lists unfinished work and inconsistencies, in human-readable form.
 	Open []string `json:"open,omitempty"`
+	// OpenCodes optionally has a code for each entry of Open, at the same index; see [Status].AlarmCodes.
+	OpenCodes []string `json:"openCodes,omitempty"`
 }
 
 // Member is a server of a site.

@@ -36,6 +36,9 @@ type Status struct {
 	Targets Targets `json:"targets,omitzero"`
 	// Alarms describe inconsistencies, unfinished work and missed targets, in human-readable form.
 	Alarms []string `json:"alarms,omitempty"`
+	// AlarmCodes has a code for each of Alarms, at the same index. Unlike the texts, codes are the same
+	// in every release. An entry is empty if the site gave no code.
+	AlarmCodes []string `json:"alarmCodes,omitempty"`
 }
 
 // Seen is the observed state of a site, or the reason why it could not be observed.

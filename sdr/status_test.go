@@ -60,7 +60,7 @@ func TestLagIsMeasuredAndRaisesAnAlarm(t *testing.T) {
 		if st.RPO.Bytes != 400 || st.RPO.Time != 4*time.Second || len(st.Alarms) != 0 {
 			t.Errorf("after 4 s: %+v", st)
 		}
-		if st = beat(4); st.RPO.Time != 8*time.Second || len(st.Alarms) != 1 || len(remedy.For(st.Alarms[0])) == 0 || !strings.HasPrefix(st.Alarms[0], "RPO is 800 B, 8s, and its target is 5s") {
+		if st = beat(4); st.RPO.Time != 8*time.Second || len(st.Alarms) != 1 || len(remedy.ForCode(st.AlarmCodes[0])) == 0 || !strings.HasPrefix(st.Alarms[0], "RPO is 800 B, 8s, and its target is 5s") {
 			t.Errorf("after 8 s: %+v", st)
 		}
 		s.End = n.End - 100 // the standby now lacks only the last second of WAL
@@ -161,10 +161,12 @@ func TestContradictionsAreReported(t *testing.T) {
 	} {
 		n, s := pair()
 		c.with(n, s)
-		alarms := sdr.Query(t.Context(), n, s).Alarms
-		for _, alarm := range alarms {
-			if len(remedy.For(alarm)) == 0 {
-				t.Errorf("%s: the manual does not say what to do about %q", c.what, alarm)
+		status := sdr.Query(t.Context(), n, s)
+		alarms := status.Alarms
+		for i, alarm := range alarms {
+			byCode, byText := remedy.ForCode(status.AlarmCodes[i]), remedy.Search(alarm)
+			if len(byCode) != 1 || len(byText) == 0 || byCode[0].Do != byText[0].Do {
+				t.Errorf("%s: the advice for %q is %v by its code and %v by its text, want the same advice", c.what, alarm, byCode, byText)
 			}
 		}
 		got := strings.Join(alarms, "\n")

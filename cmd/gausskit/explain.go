@@ -37,7 +37,7 @@ func (p *program) explainCommand() *cobra.Command {
 					return err
 				}
 				text := strings.Join(args, " ") // the text need not be quoted
-				return p.explain([]alarmExplanation{explanation(text, remedy.For(text))})
+				return p.explain([]alarmExplanation{explanation(text, remedy.Search(text))})
 			}
 			if err := p.find(cmd); err != nil {
 				return err
@@ -58,7 +58,7 @@ func (p *program) explainCommand() *cobra.Command {
 func explanations(s *ha.ClusterStatus) []alarmExplanation {
 	all, pauseExplained := []alarmExplanation{}, false
 	for _, a := range s.ActiveAlarms() {
-		e := explanation(a.Text, remedy.ForAlarm(string(a.Code), string(a.Member), a.Text))
+		e := explanation(a.Text, remedy.ForAlarm(a, s))
 		e.Code = a.Code
 		all = append(all, e)
 		pauseExplained = pauseExplained || a.Code == ha.AlarmAutoPaused || a.Code == ha.AlarmLongPause

@@ -51,16 +51,7 @@ func statusOfCluster(s ha.ClusterStatus, stale string) Status {
 	_, out.WritesBlocked = s.WritesBlocked()
 	out.Remedies = make([]string, len(out.ActiveAlarms))
 	for i, a := range out.ActiveAlarms {
-		out.Remedies[i] = advice(remedy.ForAlarm(string(a.Code), string(a.Member), a.Text))
-	}
-	return out
-}
-
-// remedies returns the advice for each alarm, at the same index.
-func remedies(alarms []string) []string {
-	out := make([]string, len(alarms))
-	for i, alarm := range alarms {
-		out[i] = advice(remedy.For(alarm))
+		out.Remedies[i] = advice(remedy.ForAlarm(a, &s))
 	}
 	return out
 }

@@ -6,6 +6,7 @@ package httpapi
 import (
 	"net/http"
 
+	"github.com/gausskit/gausskit/internal/remedy"
 	"github.com/gausskit/gausskit/sdr"
 )
 
@@ -28,5 +29,14 @@ func (h *Handler) getSites(http.ResponseWriter, *http.Request, caller) (any, err
 	if !ok {
 		return nil, problem(CodeUnavailable, "try again", "the sites have not been checked yet")
 	}
-	return Sites{Status: s, Alarms: append([]string{}, s.Alarms...), Remedies: remedies(s.Alarms)}, nil
+	return Sites{Status: s, Alarms: append([]string{}, s.Alarms...), Remedies: siteRemedies(&s)}, nil
+}
+
+// siteRemedies returns the advice for each alarm, at the same index.
+func siteRemedies(s *sdr.Status) []string {
+	out := make([]string, len(s.Alarms))
+	for i := range min(len(out), len(s.AlarmCodes)) {
+		out[i] = advice(remedy.ForCode(s.AlarmCodes[i]))
+	}
+	return out
 }

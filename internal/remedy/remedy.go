@@ -11,20 +11,26 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // Remedy is the advice for one kind of alarm, problem or reason.
 type Remedy struct {
-	About string // the message, with example names
+	About string // the alarm code, or the example message that Search has matched
 	Do    string // the advice in Markdown, with the actual names filled in
 	Code  string // alarm code; empty if the advice comes from a table row
 }
 
 // advice is an entry of the tables.
 type advice struct {
-	code     string   // alarm code; empty for problems and reasons
-	messages []string // examples of the messages that it applies to
+	// One of these three fields selects the entry.
+	code    string   // an alarm code
+	causes  []string // codes of package cause
+	reasons []ha.Reason
+
+	messages []string // examples for the manual, and for [Search]
 	do       string   // Markdown, with links relative to alarmsPage; empty if nothing is wrong
 }
 
@@ -52,125 +58,48 @@ func (r Remedy) Text() (do string, pages []string) {
 }
 
 var (
-	link   = regexp.MustCompile(`\[([^]]+)\]\(([^)]+)\)`) // read-only
-	span   = regexp.MustCompile("`([^`]+)`")              // read-only
-	member = regexp.MustCompile(`^m\d$`)                  // read-only; a member name in an example
-	// The example pattern matches the sample names and numbers in the messages of the tables.
-	// Real alarms have other values in these places.
-	example = regexp.MustCompile(`7312…|…|"orders"|\b(?:m\d|orders|north|south|anna?|device|lease|disk|\d+)\b`) // read-only
+	link = regexp.MustCompile(`\[([^]]+)\]\(([^)]+)\)`) // read-only
+	span = regexp.MustCompile("`([^`]+)`")              // read-only
 )
 
-// row is a remedy and the pattern that selects it.
-type row struct {
-	Remedy
-	finds   *regexp.Regexp // has a capture group for each example value
-	names   []string       // the example values, one per capture group
-	weight  int            // length of the literal text that must match
-	ofSites bool           // the message is one of siteAlarms
-}
-
-var rows = sync.OnceValue(compileRows) // read-only
-
-// adviceFor returns the advice for an alarm code, or "" if the code is unknown.
-func adviceFor(code string) string {
-	if i := slices.IndexFunc(alarmAdvice, func(a advice) bool { return a.code == code }); i >= 0 {
-		return alarmAdvice[i].do
-	}
-	return ""
-}
-
-// compileRows creates a row for each example message that has advice.
-func compileRows() []row {
-	var out []row
-	for _, a := range slices.Concat(alarmAdvice, slices.Concat(tables()...)) {
-		if a.do == "" {
-			continue
-		}
-		for _, message := range a.messages {
-			ofSites := slices.ContainsFunc(siteAlarms, func(s advice) bool { return slices.Contains(s.messages, message) })
-			r := newRow(message, a.do, ofSites)
-			r.Code = a.code
-			out = append(out, r)
+// ForAlarm returns the advice for an alarm of a cluster, followed by the advice for the problem or
+// the reasons that the alarm quotes. It does not read the alarm's text.
+func ForAlarm(a ha.Alarm, s *ha.ClusterStatus) []Remedy {
+	found := slices.Concat(ForCode(string(a.Code)), ForCode(a.ProblemCode))
+	for i := range found {
+		// In the advice for an election, MEMBER is the operator's choice, not the member that reports it.
+		if found[i].Code != "" || cause.Kind(a.ProblemCode) != cause.Election {
+			found[i].Do = strings.ReplaceAll(found[i].Do, "MEMBER", cmp.Or(string(a.Member), "MEMBER"))
 		}
 	}
-	// Prefer the longest match, which is the most specific. Alarms win ties, because they come
-	// first.
-	slices.SortStableFunc(out, func(a, b row) int { return cmp.Compare(b.weight, a.weight) })
-	return out
+	if a.Code != ha.AlarmNoCandidate {
+		return found
+	}
+	return append(found, remedies(reasons, func(entry advice) bool {
+		return slices.ContainsFunc(s.Members, func(m ha.MemberReport) bool {
+			return m.Name != s.Primary && !m.Stale && slices.Contains(entry.reasons, m.Against)
+		})
+	})...)
 }
 
-func newRow(about, do string, ofSites bool) row {
-	r := row{Remedy: Remedy{About: about, Do: do}, ofSites: ofSites}
-	// Do not match the text that a trailing ellipsis stands for, because it may have its own
-	// remedy.
-	text := strings.TrimSpace(strings.TrimSuffix(about, "…"))
-	var b strings.Builder
-	start, value := `(?:^|\W)`, `(.+?)`
-	if ofSites && example.FindString(text) == "north" {
-		// The site's name is one word that begins a sentence, unlike "store node m2".
-		start, value = `(?:^|[^\w .-]) *`, `(\S+)`
+// ForCode returns the advice for an alarm code or a code of package cause, or nil if there is none.
+func ForCode(code string) []Remedy {
+	if code == "" {
+		return nil
 	}
-	b.WriteString(start)
-	at := 0
-	for _, m := range example.FindAllStringIndex(text, -1) {
-		b.WriteString(regexp.QuoteMeta(text[at:m[0]]) + value)
-		value = `(.+?)`
-		r.names = append(r.names, text[m[0]:m[1]])
-		r.weight += m[0] - at
-		at = m[1]
-	}
-	b.WriteString(regexp.QuoteMeta(text[at:]) + `(?:\W|$)`)
-	r.weight += len(text) - at
-	r.finds = regexp.MustCompile(b.String())
-	return r
+	return remedies(entries(), func(a advice) bool { return a.code == code || slices.Contains(a.causes, code) })
 }
 
-// ForAlarm returns the advice for an alarm code, followed by advice for any problems and reasons
-// mentioned in the alarm's text. The member name may be empty.
-func ForAlarm(code, member, text string) []Remedy {
-	var out []Remedy
-	if do := adviceFor(code); do != "" {
-		out = append(out, Remedy{About: code, Code: code, Do: strings.ReplaceAll(do, "MEMBER", cmp.Or(member, "MEMBER"))})
-	}
-	// Match this alarm's own example messages too, but only so that they are removed from the text.
-	quoted := match(text, func(r *row) bool { return !r.ofSites && (r.Code == "" || r.Code == code) })
-	return append(out, slices.DeleteFunc(quoted, func(r Remedy) bool { return r.Code != "" })...)
-}
+// entries returns the entries of all tables.
+func entries() []advice { return slices.Concat(alarmAdvice, slices.Concat(tables()...)) }
 
-// tagged matches the alarm code in a line of "gausskit status" output.
-var tagged = regexp.MustCompile(`\[([a-z]+(?:-[a-z]+)*)[],]`) // read-only
-
-// For looks up advice by alarm code, or by the pasted text of an alarm, problem or reason. It
-// returns the best match first, or nil if nothing matches.
-func For(text string) []Remedy {
-	if code := strings.TrimSpace(text); adviceFor(code) != "" {
-		return ForAlarm(code, "", "")
-	}
-	if m := tagged.FindStringSubmatch(text); m != nil && adviceFor(m[1]) != "" {
-		return ForAlarm(m[1], "", text)
-	}
-	return match(text, func(*row) bool { return true })
-}
-
-// match returns the advice from the rows that pass the filter and match the alarm text, without
-// duplicates.
-func match(alarm string, wanted func(*row) bool) []Remedy {
-	var out []Remedy
-	for _, r := range rows() {
-		m := r.finds.FindStringSubmatchIndex(alarm)
-		if m == nil || !wanted(&r) {
-			continue
+// remedies returns the advice of the selected entries.
+func remedies(table []advice, selected func(advice) bool) []Remedy {
+	var found []Remedy
+	for _, a := range table {
+		if a.do != "" && selected(a) {
+			found = append(found, Remedy{About: a.code, Code: a.code, Do: a.do})
 		}
-		found := r.Remedy
-		for i, name := range r.names {
-			if member.MatchString(name) {
-				found.Do = regexp.MustCompile(`\b`+name+`\b`).ReplaceAllLiteralString(found.Do, alarm[m[2*i+2]:m[2*i+3]])
-			}
-		}
-		if !slices.ContainsFunc(out, func(o Remedy) bool { return o.Do == found.Do }) {
-			out = append(out, found)
-		}
-		alarm = alarm[:m[0]] + "\n" + alarm[m[1]:]
 	}
-	return out
+	return found
 }

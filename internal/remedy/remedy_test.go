@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // TestEachRowFindsItself verifies that looking up each documented message returns the advice for
@@ -18,7 +19,7 @@ func TestEachRowFindsItself(t *testing.T) {
 		t.Fatalf("%d rows on the page", len(rows()))
 	}
 	for _, r := range rows() {
-		found := For(r.About)
+		found := Search(r.About)
 		if len(found) == 0 || found[0].Code != r.Code || found[0].About != r.About {
 			t.Errorf("%s: found %v", r.About, found)
 		}
@@ -57,6 +58,20 @@ func TestAlarmsHaveRemedies(t *testing.T) {
 		{"failed action", status(func(s *ha.ClusterStatus) {
 			s.Members = []ha.MemberReport{member("db-1", func(m *ha.MemberReport) { m.Status.Problem = "set sync: postgres: timeout" })}
 		}), []string{"The manager's log", "The action has failed"}},
+		{"reworded problem", status(func(s *ha.ClusterStatus) {
+			s.Members = []ha.MemberReport{member("db-1", func(m *ha.MemberReport) { m.Status.Problem, m.Status.ProblemCode = "new words", cause.NotInGroup })}
+		}), []string{"The manager's log", "Add the node"}},
+		{"problem that quotes another message", status(func(s *ha.ClusterStatus) {
+			s.Members = []ha.MemberReport{member("db-1", func(m *ha.MemberReport) {
+				m.Status.Problem, m.Status.ProblemCode = "the group has no leader", cause.Other
+			})}
+		}), []string{"The manager's log"}},
+		{"election on hold", status(func(s *ha.ClusterStatus) {
+			s.Primary, s.Writable = "", false
+			s.Members = []ha.MemberReport{member("db-2", func(m *ha.MemberReport) {
+				m.Status.State, m.Status.Problem, m.Status.ProblemCode = ha.StateElecting, "new words", cause.TooFewPositions
+			})}
+		}), []string{"The rest of this alarm's text", "Start the missing members"}},
 		{"no heir", status(func(s *ha.ClusterStatus) {
 			s.Members = []ha.MemberReport{member("db-1", none), member("db-2", func(m *ha.MemberReport) { m.Against = ha.ReasonLag })}
 		}), []string{"For at least one member, fix the reason", "Wait, or raise"}},
@@ -69,9 +84,9 @@ func TestAlarmsHaveRemedies(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			alarm := test.status.ActiveAlarms()[0]
-			alarms, found := alarm.Text, ForAlarm(string(alarm.Code), string(alarm.Member), alarm.Text)
+			alarms, found := alarm.Text, ForAlarm(alarm, &test.status)
 			for _, copied := range []string{alarm.Text, string(alarm.Code), "! text [" + string(alarm.Code) + ", since 03:12:05]"} {
-				if len(For(copied)) == 0 {
+				if len(Search(copied)) == 0 && !strings.Contains(copied, "new words") {
 					t.Errorf("no advice for %q", copied)
 				}
 			}
@@ -85,8 +100,43 @@ func TestAlarmsHaveRemedies(t *testing.T) {
 			}
 		})
 	}
-	if found := For("the coffee is cold"); found != nil {
-		t.Errorf("For of an unknown text = %v, want nil", found)
+	if found := Search("the coffee is cold"); found != nil {
+		t.Errorf("Search of an unknown text = %v, want nil", found)
+	}
+}
+
+// TestReleasedProblemsGetTheirAdvice checks the codes of problems that earlier releases report as text.
+func TestReleasedProblemsGetTheirAdvice(t *testing.T) {
+	for text, want := range map[string]string{
+		"no election: no member may be promoted":                                                      "`gausskit failover --dry-run`",
+		"no promotion: fencing level device is required, and only lease can be reached":               "Repair the fencing device",
+		"fencing level device is required, and only lease was reached: timeout":                       "The fencing device has failed",
+		"rejoin: orders has no primary":                                                               "The action has failed",
+		"orders has no primary":                                                                       "Check the primary site",
+		"its server is kept stopped because db-1 runs in minority mode":                               "Wait. The leader's data",
+		"its server is kept stopped because its node is not in the group: add it with gausskit group": "Add the node",
+	} {
+		if found := ForCode(cause.Released(text)); len(found) != 1 || !strings.HasPrefix(found[0].Do, want) {
+			t.Errorf("advice for %q = %v, want one that starts with %q", text, found, want)
+		}
+	}
+}
+
+// TestEachReasonHasOneEntry guards against a new reason that gets no advice.
+func TestEachReasonHasOneEntry(t *testing.T) {
+	for r := ha.ReasonChosen; ; r++ {
+		if _, err := r.MarshalText(); err != nil {
+			return
+		}
+		var messages [][]string
+		for _, a := range reasons {
+			if slices.Contains(a.reasons, r) {
+				messages = append(messages, a.messages)
+			}
+		}
+		if len(messages) != 1 || !slices.Contains(messages[0], r.Description()) {
+			t.Fatalf("entries for the reason %q have the messages %q, want one entry with that text", r.Description(), messages)
+		}
 	}
 }
 
@@ -106,10 +156,10 @@ func TestOnlySiteAlarmsGetTheAdviceForSites(t *testing.T) {
 		found []Remedy
 		want  bool
 	}{
-		"alarm with a code":  {ForAlarm("store-degraded", "", "db-2 is unreachable: timeout"), false},
-		"pasted store alarm": {For(storeNode), false},
-		"site alarm":         {For("site-1 is unreachable: timeout"), true},
-		"pasted site alarm":  {For("  ! site-1 is unreachable: timeout"), true},
+		"alarm with a code":  {ForAlarm(ha.Alarm{Code: ha.AlarmStoreDegraded, Text: "db-2 is unreachable: timeout"}, nil), false},
+		"pasted store alarm": {Search(storeNode), false},
+		"site alarm":         {Search("site-1 is unreachable: timeout"), true},
+		"pasted site alarm":  {Search("  ! site-1 is unreachable: timeout"), true},
 	} {
 		got := slices.ContainsFunc(c.found, func(r Remedy) bool { return strings.Contains(r.Do, "sdr failover") })
 		if got != c.want {
@@ -120,9 +170,9 @@ func TestOnlySiteAlarmsGetTheAdviceForSites(t *testing.T) {
 
 func TestAdviceNamesNoExampleMemberInACommand(t *testing.T) {
 	for _, text := range []string{"rejoin-held", "the control file is damaged: x", "the data is of release 15, the programs in /x"} {
-		found := For(text)
+		found := Search(text)
 		if len(found) == 0 || strings.Contains(found[0].Do, " m2") {
-			t.Errorf("For(%q) = %v, want advice that says MEMBER instead of an example name", text, found)
+			t.Errorf("Search(%q) = %v, want advice that says MEMBER instead of an example name", text, found)
 		}
 	}
 }

@@ -26,7 +26,7 @@ func TestExamplesHaveTheCurrentWording(t *testing.T) {
 	}
 	source := shippedStrings(t)
 	separator := regexp.MustCompile(`\b\d[\w./]*…?|[:;,()]|` + example.String())
-	for _, a := range slices.Concat(alarmAdvice, slices.Concat(tables()...)) {
+	for _, a := range entries() {
 		for _, message := range a.messages {
 			for _, phrase := range separator.Split(message, -1) {
 				phrase = strings.TrimSpace(phrase)
@@ -46,7 +46,7 @@ func shippedStrings(t *testing.T) string {
 	}
 	var b strings.Builder
 	for _, f := range files {
-		if f.IsTest() || f.Dir() == "internal/remedy" || strings.HasPrefix(f.Path, "internal/testinfra/") {
+		if f.IsTest() || f.Dir() == "internal/remedy" || f.Dir() == "internal/cause" || strings.HasPrefix(f.Path, "internal/testinfra/") {
 			continue
 		}
 		ast.Inspect(f.AST, func(n ast.Node) bool {

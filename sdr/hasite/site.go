@@ -4,6 +4,7 @@
 package hasite
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -80,7 +81,10 @@ const logPage = 8 * wal.KiB
 
 // stateOf derives the site's state from the cluster's status. It is pure.
 func stateOf(st *ha.ClusterStatus, now time.Time) sdr.State {
-	out := sdr.State{Cluster: st.Cluster, At: now, Role: sdr.RoleAlone, Term: uint64(st.Term), Open: st.Alarms()}
+	out := sdr.State{Cluster: st.Cluster, At: now, Role: sdr.RoleAlone, Term: uint64(st.Term)}
+	for _, a := range st.ActiveAlarms() {
+		out.Open, out.OpenCodes = append(out.Open, a.Text), append(out.OpenCodes, cmp.Or(a.ProblemCode, string(a.Code)))
+	}
 	var first ha.MemberReport // the primary, or the main standby
 	for _, m := range st.Members {
 		out.Members = append(out.Members, sdr.Member{

@@ -86,6 +86,10 @@ func digest(h hash.Hash64, in *ha.Input, d *ha.Decision, texts bool) {
 // prose matches the human-readable parts of a record.
 var prose = regexp.MustCompile(`"(why|problem)":"(\\.|[^"\\])*"`) // read-only
 
+// problemCode matches the code of a member's problem in a record. It only selects advice for
+// operators, and the releases that a digest is compared with do not write it.
+var problemCode = regexp.MustCompile(`,"problemCode":"[^"]*"`) // read-only
+
 // canonical returns an action with its transaction sorted by key. No key occurs twice, so the order
 // is irrelevant.
 func canonical(a ha.Action, texts bool) ha.Action {
@@ -93,7 +97,9 @@ func canonical(a ha.Action, texts bool) ha.Action {
 	slices.SortStableFunc(a.Txn.If, func(x, y dcs.Cond) int { return strings.Compare(x.Key, y.Key) })
 	slices.SortStableFunc(a.Txn.Then, func(x, y dcs.Op) int { return strings.Compare(x.Key, y.Key) })
 	for i := range a.Txn.Then {
-		if op := &a.Txn.Then[i]; !texts {
+		op := &a.Txn.Then[i]
+		op.Value = problemCode.ReplaceAll(op.Value, nil)
+		if !texts {
 			op.Value = prose.ReplaceAll(op.Value, nil)
 		}
 	}

@@ -1,0 +1,115 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+// Package cause has the codes of members' problems and of the alarms about two sites. A code is
+// stored beside the message, and selects the advice in package remedy, so that messages can be
+// reworded freely. Codes are stored and published, so their values must not change.
+package cause
+
+import "strings"
+
+// Problem is a message for operators and its code. The zero value means that there is no problem.
+type Problem struct{ Code, Text string }
+
+// New returns a problem, or the zero value if text is empty.
+func New(code, text string) Problem {
+	if text == "" {
+		return Problem{}
+	}
+	return Problem{code, text}
+}
+
+// Kind returns the part of a code before the slash, or the whole code if it has none.
+func Kind(code string) string {
+	kind, _, _ := strings.Cut(code, "/")
+	return kind
+}
+
+// Problems of an election that cannot proceed. [Kind] returns Election for all of them.
+const (
+	Election         = "election" // any other reason
+	OldPrimaryWrites = "election/old-primary"
+	TooFewPositions  = "election/too-few-positions"
+	OutdatedStore    = "election/outdated-store"
+	NoCandidate      = "election/no-candidate"
+	NeedsApproval    = "election/approval"
+	OnlyCascade      = "election/only-cascade"
+)
+
+// Problems of a promotion.
+const (
+	FencingUnavailable = "fencing-unavailable"
+	FencingFailed      = "fencing-failed"
+	ServerUnfit        = "server-unfit"
+	LostWAL            = "lost-wal"
+	PromotionCrashes   = "promotion-crashes"
+	Watchdog           = "watchdog"
+	Hook               = "hook"
+	Veto               = "veto" // like Hook, but cleared when the hook may be called again
+)
+
+// Problems of a manager and its server.
+const (
+	Other               = "other" // a problem without specific advice
+	ActionFailed        = "action"
+	UpstreamFailed      = "upstream" // like ActionFailed, for an action that sets the server's upstream
+	DuplicateName       = "second-manager"
+	Checkpointing       = "checkpoint"
+	ReplicationRejected = "replication-rejected"
+	ControlFile         = "control-file"
+	OtherRelease        = "other-release"
+	Unresponsive        = "unresponsive"
+)
+
+// Problems of a member of a DCF group.
+const (
+	AwaitsCopy          = "group/awaits-copy"
+	NoLeader            = "group/no-leader"
+	NotInGroup          = "group/not-a-node"
+	NotStopped          = "group/not-stopped"
+	LeaderRemains       = "group/leader-remains"
+	UnrequestedMinority = "group/unrequested-minority"
+	DeposedLeader       = "group/deposed-leader"
+	UnconfirmedLeader   = "group/unconfirmed-leader"
+	SurvivorChanged     = "group/survivor-changed"
+	UncopiedData        = "group/uncopied-data"
+	NoDCFEngine         = "group/engine"
+	NoDCFShadow         = "group/shadow"
+)
+
+// Problems of a member on shared storage.
+const (
+	StorageNotFenced = "storage/not-fenced"
+	InstanceUnknown  = "storage/instance-unknown"
+	InstanceInUse    = "storage/instance-in-use"
+	NoSharedDatabase = "storage/no-database"
+	NoStorageEngine  = "storage/engine"
+	NoStorageShadow  = "storage/shadow"
+)
+
+// Problems of a member of a second site.
+const (
+	SourceSilent       = "source/silent"
+	SourceHasNoPrimary = "source/no-primary"
+	SourceLacksWrites  = "source/lacks-writes"
+	SourceDiffers      = "source/other-database"
+	ServerNotTaken     = "source/server-not-taken"
+	Replaced           = "source/replaced"
+	StorageNotTaken    = "source/storage-not-taken"
+	CannotFollow       = "source/cannot-follow"
+)
+
+// Alarms about two sites.
+const (
+	SiteUnreachable  = "sites/unreachable"
+	ServersUnknown   = "sites/servers-unknown"
+	RPOMissed        = "sites/rpo"
+	RTOMissed        = "sites/rto"
+	NotMeasured      = "sites/not-measured"
+	TaskUnfinished   = "sites/unfinished"
+	OldSiteWrites    = "sites/old-site-writes"
+	BothSitesWrite   = "sites/both-write"
+	NoSiteTookOver   = "sites/not-taken-over"
+	BothSitesStandby = "sites/both-standby"
+	WrongSource      = "sites/wrong-source"
+)
