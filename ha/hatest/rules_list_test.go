@@ -56,7 +56,7 @@ var checkedBy = map[string]string{
 	"N7":                "checkSuspicion",
 	"N8":                "checkNeedless",
 	"C1":                "checkConfirmers counts",
-	"C2":                "checkParent follows",
+	"C2":                "checkParent choseParent follows",
 	"C3":                "checkCascadeVote",
 	"C4":                "checkCascade durable",
 	"C6":                "watchFeeding",

@@ -126,6 +126,20 @@ func (j *judge) follows(m *member) {
 	}
 }
 
+// choseParent checks that a former primary chooses no standby whose manager still takes it for the
+// primary. That manager may follow it at any moment, which would close a cycle.
+func (j *judge) choseParent(m *member, in *ha.Input, name ha.MemberID) {
+	parent, own := j.c.member(name), in.View.Cluster
+	if parent == nil || parent.absent() || parent.view.Cluster == nil || own.FollowingRev != 0 || name == own.Grant.Holder {
+		return
+	}
+	theirs := parent.view.Cluster
+	superseded := theirs.Reign.Term < own.Reign.Term && theirs.Reign.Timeline < own.Reign.Timeline
+	if superseded && theirs.Grant.Holder == m.name && theirs.Reign.Promoted {
+		j.fail("C2: %s chooses the parent %s, whose records still show %[1]s as the primary", m.name, name)
+	}
+}
+
 // absent reports whether a member's server is unmanaged: its manager is dead or frozen, or has
 // returned so recently that it may not have acted yet.
 func (m *member) absent() bool {

@@ -384,6 +384,9 @@ func (j *judge) decided(m *member, in *ha.Input, d *ha.Decision) {
 	if j.c.opt.Storage {
 		j.silenced(m, in, d)
 	}
+	if d.Parent != nil {
+		j.choseParent(m, in, d.Parent.Parent)
+	}
 	row := ha.Transition(d.From, d.Trigger)
 	if row.Kind != ha.RowAllowed && row.Kind != ha.RowIgnored {
 		j.fail("table: %s got the unexpected trigger %q in state %s: %s: %s", m.name, d.Trigger, d.From, row.Kind, row.Why)

@@ -43,7 +43,7 @@ func recoveryBugs() []Mutation {
 				"lk.reread = lk.held() && lk.recordedAsMine() && lk.c.Grant.Term == lk.term"}},
 		},
 		{
-			Name: "standby with stale records offers to be a parent", First: 8300082004, Theme: int(hatest.ThemeCascade), Breaks: []string{"C2"},
+			Name: "standby with stale records offers to be a parent", Play: "C2-standby-with-stale-records-is-not-a-parent", Breaks: []string{"C2"},
 			Edits: []Edit{{"ha/decide_status.go",
 				"st.Streaming = st.Streaming && !d.aheadOfRecords()",
 				"st.Streaming = st.Streaming"}},
