@@ -268,7 +268,7 @@ type StartSpec struct {
 	// to the store, or 0 if that is unknown. The upstream's own timeline takes precedence.
 	Timeline uint32 `json:"timeline,omitempty"`
 	// Confirmed applies only to a primary. It is a position on the server's timeline that standbys have
-	// replayed, or 0. An engine should refuse to start a server whose WAL ends before it.
+	// replayed, or 0. If the server's WAL ends before it, an engine should return [ErrNeedsRejoin].
 	Confirmed LSN `json:"confirmed,omitempty"`
 }
 

@@ -95,6 +95,9 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 	if err != nil {
 		return err
 	}
+	if err := e.checkHasConfirmed(ctx, spec.Confirmed); err != nil {
+		return err
+	}
 	return e.launch(ctx, duty{sync: names}, ha.StartPrimary)
 }
 

@@ -6,10 +6,10 @@ package postgres
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/walfile"
 )
 
@@ -35,7 +35,7 @@ func (e *Engine) checkHasConfirmed(ctx context.Context, confirmed ha.LSN) error 
 	if err != nil || intact {
 		return err
 	}
-	return lacksConfirmed(end, confirmed)
+	return engine.LacksConfirmed(end, confirmed)
 }
 
 // checkReplaysConfirmed is like checkHasConfirmed for a server that was started in recovery, as after
@@ -48,9 +48,5 @@ func (e *Engine) checkReplaysConfirmed(ctx context.Context, confirmed ha.LSN) er
 	if err != nil || end.LSN >= confirmed {
 		return err
 	}
-	return errors.Join(lacksConfirmed(end.LSN, confirmed), e.stop(ctx, ha.StopFast))
-}
-
-func lacksConfirmed(end, confirmed ha.LSN) error {
-	return fmt.Errorf("its WAL ends at %v, but a standby has replayed up to %v, as after a restore from a snapshot; it does not resume as the primary", end, confirmed)
+	return errors.Join(engine.LacksConfirmed(end.LSN, confirmed), e.stop(ctx, ha.StopFast))
 }
