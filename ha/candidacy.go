@@ -147,6 +147,12 @@ func (cd *candidacy) holdProblem(h Hold) (code, text string) {
 	if h == HoldOutdated && cd.c.contested() {
 		return cause.Election, noElection + "an operator must choose which data to keep; see the alarm " + string(AlarmStoreRecovery)
 	}
+	if h == HoldOutdated && cd.c.unproven() && len(cd.c.awaited()) == 0 && cd.c.mayMissPrimary() {
+		return cause.OutdatedStore, noElection + "too many members have no data; see the alarm " + string(AlarmStoreRecovery)
+	}
+	if h == HoldNoCandidate && markedDegraded(cd.c.Rules) {
+		return cause.NoCandidate, h.problem() + `; a degraded primary acknowledged writes alone, so start that member, or accept their loss with "gausskit failover --force MEMBER"`
+	}
 	if name := cd.c.promotedByHand(); h == HoldOutdated && name != "" {
 		return cause.Election, noElection + string(name) + " is on a timeline that no manager began, as after pg_ctl promote or a restore by hand; " +
 			`run "gausskit failover --force MEMBER" with the member whose data you keep`

@@ -94,7 +94,10 @@ func TestDegradeStepByStep(t *testing.T) {
 		{"one whose node is gone is not", lacking(3*time.Second, streams("m3"), records(member("m3", dead))), "rules m1:ANY 1 (m2,m3) m1:async", 0},
 		{"one that never counts is not", lacking(3*time.Second, streams("m3"), records(of("m3", func(s *ha.MemberStatus) { s.Tags.NeverSync = true }))), "rules m1:ANY 1 (m2,m3) m1:async", 0},
 		{"the record first", lacking(2 * time.Second), "rules m1:ANY 1 (m2,m3) m1:async", 0},
-		{"then the server", lacking(0, degraded(0), records(rule("m1", 0))), "set async", 0},
+		{"an earlier rule gets the mark", lacking(0, degraded(0), records(rule("m1", 0))), "rules m1:ANY 1 (m2,m3) m1:async", 0},
+		{"then the server", lacking(0, degraded(0), records(func(c *ha.Cluster) {
+			c.Rules = append(c.Rules, ha.SyncRule{Primary: "m1", Degraded: true})
+		})), "set async", 0},
 		{"then nothing: what was confirmed stays promised", lacking(0, degraded(0), records(rule("m1", 0)), inForce(0)), "", 0},
 		{"to one of two", lacking(3*time.Second, streams("m3"), records(func(c *ha.Cluster) {
 			c.Settings.Durability.K, c.Rules[0].K = 2, 2

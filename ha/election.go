@@ -214,7 +214,7 @@ func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 	case confirming(e.c.Rules) && m.position().compare(e.floor) < 0:
 		return ReasonBehindSeen // the member was restored from a snapshot
 	case behind == 0 && r.Released && r.Exact && r.Promoted: // the member has all WAL, whatever its earlier lag
-	case e.c.degraded(e.set) && behind > 0:
+	case e.c.degraded(e.set) && behind > 0, e.mayLackDegradedWrites(m):
 		return ReasonLag
 	case asynchronous(e.c.Rules) && (behind > e.set.MaxLag || (e.set.MaxLagTime > 0 && s.LagTime > e.set.MaxLagTime)):
 		return ReasonLag
@@ -222,12 +222,6 @@ func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 		return ReasonLag // a switchover must lose no data, so wait for the remaining WAL
 	}
 	return ReasonEligible
-}
-
-// degraded reports whether the last primary acknowledged writes alone because of Durability.Degrade.
-// The rules cannot show that by themselves, because a forced removal leaves the same rule.
-func (c *Cluster) degraded(set Settings) bool {
-	return set.Durability.Degrade > 0 && len(c.Rules) > 0 && asynchronous(c.Rules)
 }
 
 // onForeignTimeline reports whether a member's timeline may not belong to this cluster's history.

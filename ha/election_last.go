@@ -38,3 +38,18 @@ func (c *Cluster) furthestAfterLostWAL() MemberID {
 	}
 	return slices.MaxFunc(c.Members, func(a, b Member) int { return a.position().compare(b.position()) }).Name
 }
+
+// failoverObstacle returns why the running members cannot hold an election without the absent ones, or
+// "". A request for a failover would wait indefinitely in that case.
+func (c *Cluster) failoverObstacle() string {
+	last := c.Member(c.Reign.Holder)
+	switch {
+	case c.GrantRev != 0, c.recovering(), last == nil, last.Alive():
+		return ""
+	case !rulesHold(c.Rules, c.Members, (*Member).Alive):
+		return "too few synchronous standbys are running to show that a failover loses no writes"
+	case markedDegraded(c.Rules) && !c.Reign.Exact:
+		return "the last primary was degraded, and may have the only copy of acknowledged writes"
+	}
+	return ""
+}

@@ -91,6 +91,12 @@ func degraded(c *ha.Cluster) {
 	rule("m1", 0)(c)
 }
 
+// markedDegraded records that m1 acknowledged writes alone. The settings no longer show it.
+func markedDegraded(c *ha.Cluster) {
+	rule("m1", 1, "m2")(c)
+	c.Rules = append(c.Rules, ha.SyncRule{Primary: "m1", Degraded: true})
+}
+
 // refilled begins a store recovery in which all members have reported.
 func refilled(restored bool) func(*ha.Cluster) {
 	return func(c *ha.Cluster) {
@@ -204,6 +210,15 @@ func TestElectionVerdicts(t *testing.T) {
 		{name: "behind a degraded primary", hold: ha.HoldNoCandidate, records: records(2, of("m2", at(0x4FFF)), degraded),
 			want: map[ha.MemberID]ha.Reason{"m2": ha.ReasonLag}},
 		{name: "level with a degraded primary", chosen: "m2", records: records(2, degraded), want: map[ha.MemberID]ha.Reason{"m2": ha.ReasonChosen}},
+		{name: "level with the last report of a primary that was marked as degraded", hold: ha.HoldNoCandidate, records: records(2, markedDegraded),
+			want: map[ha.MemberID]ha.Reason{"m2": ha.ReasonLag}},
+		{name: "level with the end of a primary that was marked as degraded", chosen: "m2",
+			records: records(2, markedDegraded, reign(func(r *ha.Reign) { r.Released, r.Exact, r.End = true, true, 0x5000 }))},
+		{name: "in a restored store, half of the members have no data", hold: ha.HoldOutdated,
+			records: records(2, back, refilled(true), of("m1", func(s *ha.MemberStatus) { s.Data = ha.DataNone }), rule("m1", 1, "m2"))},
+		{name: "one was promoted by hand to the timeline of a term that resumed", hold: ha.HoldOutdated,
+			records: records(3, back, rule("m1", 1, "m2", "m3"), func(c *ha.Cluster) { c.Identity.Timeline = 1 },
+				of("m2", func(s *ha.MemberStatus) { s.Timeline, s.Forked = 5, true }))},
 		{name: "in an emptied store, the last primary vouches for a member that is still starting", me: "m1", chosen: "m1",
 			records: records(3, back, refilled(false), of("m3", func(s *ha.MemberStatus) { s.Final = 0 }), rule("m1", 1, "m2", "m3"))},
 		{name: "in a restored store, it may have been restored too", hold: ha.HoldOutdated,
@@ -559,5 +574,19 @@ func TestWinnerOnAnUnrecordedTimelineIsNotLossless(t *testing.T) {
 	c := records(3, back, restoredByHand, rule("m1", 1, "m2", "m3"), func(c *ha.Cluster) { c.Identity.Timeline = 1 })
 	if e := ha.Elect(c, ha.Settings{}, nil, time.Minute, ha.Request{}, "m1"); e.Chosen != "m1" || e.Loss.Kind != ha.LossUnknown {
 		t.Errorf("Elect chose %q with loss %v, want m1 with an unknown loss", e.Chosen, e.Loss)
+	}
+}
+
+func TestFailoverThatWouldWaitForAbsentMembersIsRefused(t *testing.T) {
+	for name, c := range map[string]*ha.Cluster{
+		"too few standbys": records(3, member("m3", dead), rule("m1", 1, "m2", "m3")),
+		"degraded primary": records(2, markedDegraded),
+	} {
+		if p := ha.MakePlan("c", c, ha.Order{Kind: ha.OrderFailover}, nil); p.Refused == "" {
+			t.Errorf("%s: the failover is accepted, want a refusal", name)
+		}
+		if p := ha.MakePlan("c", c, ha.Order{Kind: ha.OrderFailover, Force: true}, nil); p.Refused != "" || p.Risk == "" {
+			t.Errorf("%s: the forced failover has refusal %q and risk %q, want only a risk", name, p.Refused, p.Risk)
+		}
 	}
 }

@@ -219,6 +219,11 @@ func (p *Plan) planFailover(c *Cluster, policy Policy) {
 			`make sure that it is running, and run "gausskit failover --force %[1]s"`, furthest)
 		return
 	}
+	obstacle := c.failoverObstacle()
+	if obstacle != "" && !q.Force {
+		p.refuse(`%s. Start the missing members, or accept the loss with "gausskit failover --force %s"`, obstacle, target)
+		return
+	}
 	p.choose(target)
 	defer p.planRecovery(c)
 	if c.GrantRev != 0 {
@@ -230,6 +235,9 @@ func (p *Plan) planFailover(c *Cluster, policy Policy) {
 		if lost := shared(&c.Reign, m).Behind(lastKnown(c)); lost > 0 || asynchronous(c.Rules) {
 			p.Risk = fmt.Sprintf("acknowledged writes after %s may be lost, at least %s of WAL", m.Status.LSN, lost)
 		}
+	}
+	if obstacle != "" && p.Risk == "" {
+		p.risk("acknowledged writes may be lost: %s", obstacle)
 	}
 	p.planLogicalSlots(c, target)
 	p.planParameters(c.Member(target))
@@ -281,7 +289,7 @@ func (p *Plan) planConfig(c *Cluster) {
 	case next.Durability.Degrade > 0 && old.Durability.Degrade == 0:
 		p.Risk = "writes are acknowledged with fewer copies while standbys are missing, and eventually with none"
 	}
-	if c.degraded(old) && next.Durability.Degrade == 0 {
+	if c.degraded(old) && !c.degraded(next) {
 		p.risk("only the primary has the writes since it degraded, and a failover within MaxLag would now lose them; let a standby catch up first")
 	}
 	if next.Fencing < old.Fencing {

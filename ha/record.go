@@ -195,6 +195,10 @@ type SyncRule struct {
 	// a member that has reached it can be elected.
 	Timeline uint32 `json:"timeline,omitempty"`
 	LSN      LSN    `json:"lsn,omitempty"`
+	// Degraded is set in an asynchronous rule if the primary committed alone because of
+	// Durability.Degrade. No member is then promoted unless it is known to have those writes, even if
+	// the settings have changed since.
+	Degraded bool `json:"degraded,omitempty"`
 }
 
 // Pause suspends all automatic role changes.

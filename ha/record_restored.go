@@ -66,11 +66,11 @@ func (c *Cluster) promotedByHand() MemberID {
 
 // unknownTimeline reports whether this cluster's data is on a later timeline than any in the
 // records. It returns false while a promotion is not yet recorded, because the member being
-// promoted may have created several timelines.
+// promoted may have created several timelines. A term in which the primary resumed creates no
+// timeline, so the number that it reserved is unknown too.
 func (c *Cluster) unknownTimeline(systemID string, timeline uint32) bool {
-	newest := max(c.Identity.Timeline+uint32(c.Reign.Term), c.Reign.Timeline)
 	recordsAllTimelines := c.Identity.Timeline != 0 && c.Reign.Promoted && c.PartnerRev == 0 && c.FollowingRev == 0
-	return recordsAllTimelines && systemID == c.Identity.SystemID && timeline > newest
+	return recordsAllTimelines && systemID == c.Identity.SystemID && timeline > c.Reign.Timeline
 }
 
 // renumbered returns the cluster's Identity, adjusted so that the given term maps to a timeline ID

@@ -174,7 +174,10 @@ func (c *Cluster) contested() bool {
 // unproven reports whether a store recovery has yet to establish which member has all acknowledged
 // writes.
 func (c *Cluster) unproven() bool {
-	return c.recovering() && (c.awaitsPrimaryData() || c.contested() || len(c.awaited()) > 0)
+	if !c.recovering() {
+		return false
+	}
+	return c.awaitsPrimaryData() || c.contested() || len(c.awaited()) > 0 || c.mayMissPrimary()
 }
 
 // awaitsFounder reports whether the first election must wait for the founder, the member that
@@ -202,14 +205,21 @@ func (c *Cluster) lossUnproven(chosen *Member) bool {
 
 // halfLackData reports whether at least half of the members have no copy of the database. If they
 // replace lost hosts, those hosts may have had a primary that no saved record shows.
-func (c *Cluster) halfLackData() bool {
-	n := 0
+func (c *Cluster) halfLackData() bool { return 2*len(c.withoutData()) >= len(c.Members) }
+
+// mayMissPrimary reports whether the members without data could have had a later primary. A host that
+// starts without its volume reports just as a blank replacement does, and neither knows what it had.
+func (c *Cluster) mayMissPrimary() bool { return c.elects() && c.Reign.Term != 0 && c.halfLackData() }
+
+// withoutData lists the members that have no copy of the database.
+func (c *Cluster) withoutData() []MemberID {
+	var names []MemberID
 	for i := range c.Members {
-		if !c.hasDatabase(&c.Members[i]) {
-			n++
+		if m := &c.Members[i]; !c.hasDatabase(m) {
+			names = append(names, m.Name)
 		}
 	}
-	return 2*n >= len(c.Members)
+	return names
 }
 
 // nextTerm returns the term number for the next primary.
@@ -291,7 +301,11 @@ func (c *Cluster) recoveryAlarm() string {
 		return c.conflictAlarm()
 	}
 	awaited := c.awaited()
-	if len(awaited) == 0 {
+	switch {
+	case len(awaited) == 0 && c.mayMissPrimary():
+		return fmt.Sprintf("the store was recovered, and the data of %s is missing, so the other members may lack later writes: "+
+			"mount the volumes or start the original hosts. If that data is lost, run %s, which can lose writes", joinMembers(c.withoutData()), force)
+	case len(awaited) == 0:
 		return ""
 	}
 	cause, wayOut := "the store was empty", force

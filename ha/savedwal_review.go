@@ -29,7 +29,7 @@ type HoldMemory struct {
 // Replication from another cluster is always asynchronous. A change of the settings concerns future
 // writes, so it does not release a rejoin that is already held.
 func (rj *rejoiner) protectsCommits() bool {
-	promised := rj.set.Arbitration.managersElect() && rj.set.Durability.K > 0 && rj.set.Durability.Degrade == 0
+	promised := rj.set.Arbitration.managersElect() && rj.set.Durability.K > 0
 	return (promised || rj.hold.Held) && !rj.isStandbyCluster() && !rj.job.Copying
 }
 

@@ -70,7 +70,7 @@ func (sk *syncKeeper) recordUnconfirmed() {
 	switch {
 	case !hasRule(sk.c.Rules, alone):
 		sk.commitRules(append([]SyncRule{alone}, sk.c.Rules...))
-	case slices.EqualFunc(sk.c.Rules, want, SyncRule.equal):
+	case slices.EqualFunc(sk.c.Rules, want, SyncRule.equal) && !markedDegraded(sk.c.Rules):
 		sk.changeLSN = 0
 	case sk.changeLSN == 0:
 		sk.changeLSN = o.LSN

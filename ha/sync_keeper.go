@@ -69,6 +69,9 @@ func (sk *syncKeeper) maintain() {
 		loose = sk.in.Self.Name // some of this primary's WAL has not reached the new synchronous set
 	}
 	wide := widened(sk.c.Rules, sk.in.Self.Name, want, loose)
+	if sk.degraded && k == 0 {
+		wide = sk.markDegraded(wide)
+	}
 	switch {
 	case sk.renaming(want):
 	case wide != nil:
@@ -79,6 +82,18 @@ func (sk *syncKeeper) maintain() {
 			sk.order(Action{Kind: ActSetSync, Sync: want, Term: sk.lock.term, Limit: sk.set.StoreLimit * 5})
 		}
 	}
+}
+
+// markDegraded returns the rules to store before this primary commits alone, or nil if the stored
+// rules suffice. The argument is the result of widened.
+func (sk *syncKeeper) markDegraded(wide []SyncRule) []SyncRule {
+	if wide == nil {
+		return withDegradedMark(sk.c.Rules, sk.in.Self.Name)
+	}
+	if marked := withDegradedMark(wide, sk.in.Self.Name); marked != nil {
+		return marked
+	}
+	return wide
 }
 
 // dropRules removes recorded rules that the active set has superseded. A rule for asynchronous
@@ -116,7 +131,7 @@ func (sk *syncKeeper) endRules() {
 	o, rules := &sk.in.View.Obs, sk.c.Rules
 	lone, end := SyncRule{Primary: sk.in.Self.Name}, confirmedEnd(rules)
 	switch {
-	case len(rules) == 0, len(rules) == 1 && rules[0].equal(lone):
+	case len(rules) == 0, len(rules) == 1 && rules[0].equal(lone) && !rules[0].Degraded:
 		sk.changeLSN = 0
 		return
 	case confirming(rules):
