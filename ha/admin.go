@@ -9,11 +9,11 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"iter"
 	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/storewatch"
 )
 
 // Admin reports the status of a cluster and submits operator requests (orders). It needs only the
@@ -103,7 +103,7 @@ func (a *Admin) Status(ctx context.Context) (ClusterStatus, error) {
 	if err != nil {
 		return ClusterStatus{}, err
 	}
-	space, _ := spaceOf(ctx, a.store)
+	space, _ := storewatch.Space(ctx, a.store)
 	return StatusOf(a.cluster, c).withSilent(a.silentMembers(ctx, c)).withWarnings(spaceWarnings(space)), nil
 }
 
@@ -124,7 +124,7 @@ func (a *Admin) Watch(ctx context.Context) <-chan ClusterStatus {
 	out := make(chan ClusterStatus, 1)
 	go func() {
 		defer close(out)
-		for s := range a.snapshots(ctx) {
+		for s := range storewatch.Snapshots(ctx, a.store, a.keys.State()) {
 			c, err := a.keys.Decode(s)
 			if err != nil {
 				continue // the managers report the error
@@ -137,28 +137,6 @@ func (a *Admin) Watch(ctx context.Context) <-chan ClusterStatus {
 		}
 	}()
 	return a.withStoreWarnings(ctx, a.watchSilence(ctx, out))
-}
-
-// snapshots yields the current records, and again after each change, until ctx is done. It restarts
-// the watch if the store was restored from a backup.
-func (a *Admin) snapshots(ctx context.Context) iter.Seq[dcs.Snapshot] {
-	return func(yield func(dcs.Snapshot) bool) {
-		watch := func() (again bool) {
-			ctx, cancel := context.WithCancel(ctx)
-			defer cancel()
-			for u := range a.store.Watch(ctx, a.keys.State()) {
-				if errors.Is(u.Err, dcs.ErrWentBack) {
-					return true
-				}
-				if u.Err == nil && !yield(u.Snapshot) {
-					break
-				}
-			}
-			return false
-		}
-		for watch() {
-		}
-	}
 }
 
 // AwaitPrimary waits until the cluster has a primary that reports itself writable. If ctx is done
@@ -308,7 +286,7 @@ func (p *Plan) checkGoal(c *Cluster, ans Answer) Answer {
 // waitFor watches the cluster's records until the done function accepts them, and returns those
 // records. It returns nil if ctx ends first.
 func (a *Admin) waitFor(ctx context.Context, done func(*Cluster) bool) (*Cluster, error) {
-	for s := range a.snapshots(ctx) {
+	for s := range storewatch.Snapshots(ctx, a.store, a.keys.State()) {
 		c, err := a.keys.Decode(s)
 		if err != nil || done(c) {
 			return c, err

@@ -6,7 +6,6 @@ package ha
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/internal/cause"
@@ -215,14 +214,6 @@ func unproven(c *Cluster, r *Minority) []MemberID {
 
 // unknownNode stands for nodes of the group that belong to no member.
 const unknownNode MemberID = "a node of the group that is not a member"
-
-func names(list []MemberID) string {
-	words := make([]string, len(list))
-	for i, m := range list {
-		words[i] = string(m)
-	}
-	return strings.Join(words, ", ")
-}
 
 // furtherThan returns a running member with more WAL than the given position. Its WAL is either
 // from a later term, or has more entries in the same term. A stopped server counts with its last

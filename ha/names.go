@@ -121,3 +121,12 @@ func validName(s string) bool {
 	}
 	return true
 }
+
+// names joins the names of members for a message.
+func names(list []MemberID) string {
+	words := make([]string, len(list))
+	for i, m := range list {
+		words[i] = string(m)
+	}
+	return strings.Join(words, ", ")
+}

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/tenure"
 	"github.com/gausskit/gausskit/internal/monotime"
 )
 
@@ -44,7 +45,7 @@ type Node struct {
 	cancels [numLanes]context.CancelFunc
 	events  *eventQueue
 	probes  *prober
-	reign   reign
+	tenure  tenure.Tenure
 	journal journal
 	counter counter
 	notes   notebook
@@ -117,7 +118,6 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	}
 	n.probes = newProber(cfg.Probes)
 	n.view.Health = n.probes.health()
-	n.reign.init()
 	n.events = newEventQueue(cfg.Events)
 	n.mu.watchers = map[chan LocalStatus]struct{}{}
 	n.mu.status, n.mu.hangTimeout = LocalStatus{Member: cfg.Name, State: StateStarting}, 2*cfg.Settings.WithDefaults().TTL
@@ -208,7 +208,7 @@ func (n *Node) run() {
 		how = n.oneRun(ctx, poke)
 	}
 	cancel()
-	n.reign.end()
+	n.tenure.Set(false)
 	n.workers.Wait()
 	n.probes.wait()
 	background.Wait()

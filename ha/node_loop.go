@@ -236,7 +236,7 @@ func (n *Node) reportDecision(in *Input, d *Decision) {
 	}
 	n.counter.decided(d)
 	n.until = WritesUntil(in.Now, &n.self, &n.decision.Machine, &n.view)
-	n.reign.set(n.until > in.Now)
+	n.tenure.Set(n.until > in.Now)
 	n.publishStatus(in.Now)
 }
 

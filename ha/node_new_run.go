@@ -52,7 +52,7 @@ func (n *Node) startNewRun() {
 	n.view, n.input, n.decision = View{Health: n.probes.health(), Warnings: n.programWarnings(), Leaving: n.leaver != nil}, Input{}, Decision{}
 	n.decision.Machine.Reached = old.Reached
 	n.wentBack, n.unreadable, n.storeErr, n.until, n.journal = false, "", nil, 0, journal{}
-	n.reign.set(false)
+	n.tenure.Set(false)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.clock, n.last = monotime.Start(), 0 // E2: restart the clock, as Start does

@@ -6,7 +6,6 @@ package ha
 import (
 	"fmt"
 	"slices"
-	"strings"
 )
 
 // A store that is empty, new or restored from a snapshot does not show which member last
@@ -321,15 +320,7 @@ func (c *Cluster) recoveryAlarm() string {
 	}
 	return fmt.Sprintf("%s and was refilled by %s (%s). Waiting for %s, which may have newer data: "+
 		"start their managers with this store. If one is lost, run %s, which can lose writes",
-		cause, c.Recovery.By, saved, joinMembers(awaited), wayOut)
-}
-
-func joinMembers(members []MemberID) string {
-	names := make([]string, len(members))
-	for i, m := range members {
-		names[i] = string(m)
-	}
-	return strings.Join(names, ", ")
+		cause, c.Recovery.By, saved, names(awaited), wayOut)
 }
 
 // planRecovery adds to the plan the consequences of a failover during a store recovery.

@@ -14,7 +14,6 @@ import (
 // context on a standby.
 func TestPrimaryContextHasEndedOnAStandby(t *testing.T) {
 	n := &Node{}
-	n.reign.init()
 	for range 1000 {
 		ctx, done := n.PrimaryContext(t.Context())
 		if ctx.Err() == nil || !errors.Is(context.Cause(ctx), ErrNotPrimary) {
@@ -22,13 +21,13 @@ func TestPrimaryContextHasEndedOnAStandby(t *testing.T) {
 		}
 		done()
 	}
-	n.reign.set(true)
+	n.tenure.Set(true)
 	ctx, done := n.PrimaryContext(t.Context())
 	defer done()
 	if ctx.Err() != nil {
 		t.Error("has ended on a primary")
 	}
-	n.reign.end()
+	n.tenure.Set(false)
 	if <-ctx.Done(); !errors.Is(context.Cause(ctx), ErrNotPrimary) {
 		t.Errorf("cause = %v, want ErrNotPrimary", context.Cause(ctx))
 	}

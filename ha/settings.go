@@ -11,6 +11,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/gausskit/gausskit/ha/internal/fields"
 )
 
 // Settings are shared by all members of a cluster. They are kept in the store and can be changed
@@ -174,17 +176,17 @@ type Durability struct {
 
 // durabilityText is the text form of Durability.
 type durabilityText struct {
-	K       int          `json:"k"`
-	Quorum  bool         `json:"quorum,omitempty"`
-	Degrade durationText `json:"degrade,omitempty"`
-	Spread  bool         `json:"spread,omitempty"`
+	K       int                 `json:"k"`
+	Quorum  bool                `json:"quorum,omitempty"`
+	Degrade fields.DurationText `json:"degrade,omitempty"`
+	Spread  bool                `json:"spread,omitempty"`
 }
 
 // MarshalJSON writes Degrade as a duration string such as "30s".
 func (d Durability) MarshalJSON() ([]byte, error) {
 	t := durabilityText{K: d.K, Quorum: d.Quorum, Spread: d.Spread}
 	if d.Degrade != 0 {
-		t.Degrade = durationText(d.Degrade.String())
+		t.Degrade = fields.DurationText(d.Degrade.String())
 	}
 	return json.Marshal(t)
 }
@@ -317,14 +319,14 @@ const MaxTTL = time.Hour
 func (s Settings) Validate() error {
 	var found faults
 	one, two := s, s
-	var broken []*settingField // timeouts with invalid values
+	var broken []*fields.Field[Settings] // timeouts with invalid values
 	for i := range settingFields {
 		f := &settingFields[i]
-		wrong := f.check(&s)
+		wrong := f.Check(&s)
 		found = append(found, wrong...)
-		if len(wrong) > 0 && f.limit != nil {
+		if len(wrong) > 0 && f.Duration != nil {
 			broken = append(broken, f)
-			*f.limit(&one) = 0
+			*f.Duration(&one) = 0
 		}
 	}
 	found = append(found, s.contradictions()...)
@@ -333,7 +335,7 @@ func (s Settings) Validate() error {
 	// so try two different substitutes and report only the violations that occur with both.
 	one = one.WithDefaults()
 	for _, f := range broken {
-		*f.limit(&two) = 2 * *f.limit(&one)
+		*f.Duration(&two) = 2 * *f.Duration(&one)
 	}
 	also := two.WithDefaults().outOfProportion()
 	for _, text := range one.outOfProportion() {

@@ -34,7 +34,7 @@ func TestSettingFields(t *testing.T) {
 	typ := reflect.TypeFor[Settings]()
 	var names []string
 	for i := range settingFields {
-		names = append(names, settingFields[i].name)
+		names = append(names, settingFields[i].Name)
 	}
 	for i := range typ.NumField() {
 		if name := typ.Field(i).Name; !slices.Contains(names, name) {

@@ -64,11 +64,7 @@ func slotsAtRisk(uncopied map[string][]MemberID, since map[string]time.Time, now
 		if now.Sub(next[slot]) < slotCopyGrace {
 			continue
 		}
-		names := make([]string, len(members))
-		for i, m := range members {
-			names[i] = string(m)
-		}
-		overdue = append(overdue, fmt.Sprintf("%s (missing on %s)", slot, strings.Join(names, ", ")))
+		overdue = append(overdue, fmt.Sprintf("%s (missing on %s)", slot, names(members)))
 	}
 	if slices.Sort(overdue); len(overdue) == 0 {
 		return "", next

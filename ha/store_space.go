@@ -10,15 +10,11 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/storewatch"
 )
 
 // A full store still renews leases and serves reads, but rejects writes, so managers cannot record
 // the condition there. Each reader therefore queries the store's usage directly.
-
-const (
-	spaceInterval = 5 * time.Second
-	spaceTimeout  = 2 * time.Second
-)
 
 // spaceWarnings returns the warnings about a store's use of its quota.
 func spaceWarnings(s dcs.Space) (w Warnings) {
@@ -36,35 +32,6 @@ func spaceWarnings(s dcs.Space) (w Warnings) {
 	return w
 }
 
-// spaceOf asks a store how much of its quota is in use. It returns false if that is unknown.
-func spaceOf(ctx context.Context, store dcs.Store) (dcs.Space, bool) {
-	reporter, ok := store.(dcs.SpaceReporter)
-	if !ok {
-		return dcs.Space{}, false
-	}
-	ctx, cancel := context.WithTimeout(ctx, spaceTimeout)
-	defer cancel()
-	space, err := reporter.Space(ctx)
-	return space, err == nil
-}
-
-// pollSpace calls report with each result until ctx is done. For a store without a quota it returns
-// immediately.
-func pollSpace(ctx context.Context, store dcs.Store, report func(dcs.Space)) {
-	if _, ok := store.(dcs.SpaceReporter); !ok {
-		return
-	}
-	for ctx.Err() == nil {
-		if space, ok := spaceOf(ctx, store); ok {
-			report(space)
-		}
-		select {
-		case <-time.After(spaceInterval):
-		case <-ctx.Done():
-		}
-	}
-}
-
 // WatchStore delivers the warnings about the store itself, such as [AlarmStoreFull], each
 // time they change. It is for programs that call [StatusOf] and fill in
 // [ClusterStatus].Warnings; [Admin.Status] and [Admin.Watch] include them. The channel is
@@ -74,7 +41,7 @@ func (a *Admin) WatchStore(ctx context.Context) <-chan Warnings {
 	go func() {
 		defer close(out)
 		var last Warnings
-		pollSpace(ctx, a.store, func(space dcs.Space) {
+		storewatch.PollSpace(ctx, a.store, func(space dcs.Space) {
 			if next := spaceWarnings(space); next != last {
 				select {
 				case out <- next:
@@ -136,7 +103,7 @@ func (s ClusterStatus) withWarnings(more Warnings) ClusterStatus {
 // not send the transaction, because a write that a full store rejects may still take effect.
 func (a *Admin) commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
 	if slices.ContainsFunc(txn.Then, func(op dcs.Op) bool { return !op.Delete }) {
-		if space, _ := spaceOf(ctx, a.store); space.Full {
+		if space, _ := storewatch.Space(ctx, a.store); space.Full {
 			return 0, &dcs.UnavailableError{Op: "commit", Cause: dcs.ErrFull}
 		}
 	}
@@ -154,7 +121,7 @@ func (n *Node) StoreSpace() dcs.Space {
 // watchSpace updates StoreSpace and logs alarms about the store's quota until ctx is done.
 func (n *Node) watchSpace(ctx context.Context) {
 	var logged Warnings
-	pollSpace(ctx, n.cfg.Store, func(space dcs.Space) {
+	storewatch.PollSpace(ctx, n.cfg.Store, func(space dcs.Space) {
 		active := spaceWarnings(space)
 		n.mu.Lock()
 		n.mu.space, n.mu.ofStore = space, active

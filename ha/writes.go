@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 	"time"
 )
 
@@ -283,56 +282,12 @@ func (wc *writeClaim) maintain() {
 // primary.
 var ErrNotPrimary = errors.New("ha: not the primary")
 
-// reign holds a context that is cancelled when this member stops being primary.
-type reign struct {
-	mu struct {
-		sync.Mutex
-		ctx    context.Context
-		cancel context.CancelCauseFunc
-	}
-}
-
-func (r *reign) init() {
-	ctx, cancel := context.WithCancelCause(context.Background())
-	cancel(ErrNotPrimary)
-	r.mu.ctx, r.mu.cancel = ctx, cancel
-}
-
-// set records whether this member is primary. The node's main loop calls it after each decision.
-func (r *reign) set(primary bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	switch alive := r.mu.ctx.Err() == nil; {
-	case primary && !alive:
-		r.mu.ctx, r.mu.cancel = context.WithCancelCause(context.Background())
-	case !primary && alive:
-		r.mu.cancel(ErrNotPrimary)
-	}
-}
-
-func (r *reign) end() { r.set(false) }
-
-func (r *reign) current() context.Context {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.mu.ctx
-}
-
 // PrimaryContext returns a context that is cancelled when parent is done or when this member stops
 // being primary. In the second case, the cause is [ErrNotPrimary]. The context is already cancelled
 // if the member is not primary. At any time, these contexts are active on at most one member; see
 // [WritesUntil]. Call the returned function when the work is done.
 func (n *Node) PrimaryContext(parent context.Context) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancelCause(parent)
-	reign := n.reign.current()
-	if reign.Err() != nil {
-		cancel(ErrNotPrimary) // AfterFunc would cancel the context only after this function returns
-	}
-	stop := context.AfterFunc(reign, func() { cancel(ErrNotPrimary) })
-	return ctx, func() {
-		stop()
-		cancel(nil)
-	}
+	return n.tenure.Context(parent, ErrNotPrimary)
 }
 
 // beginTerm forgets the confirmations of earlier terms, and starts the hold-off.
