@@ -25,6 +25,7 @@ import (
 
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 const (
@@ -115,8 +116,7 @@ func newCluster(t *testing.T, r *run, embedded bool, previous string) *cluster {
 		c.reconnect(h)
 	}
 	if c.program == "" {
-		c.program = c.path("gausskit")
-		c.run(exec.Command("go", "build", "-C", "../..", "-o", c.program, "./cmd/gausskit"))
+		c.program = fixture.Gausskit(t, dir)
 	}
 	c.engine = c.chooseEngine(lan)
 	c.createDir(c.path("tablespace"))

@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -23,9 +22,10 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
-	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
+	"github.com/gausskit/gausskit/test/testbed"
 )
 
 // engine holds the settings and SQL statements that are specific to one database product.
@@ -78,11 +78,11 @@ func workload(tablespace, switchWAL string) (schema, churn, recycle []string) {
 func needPrograms(t *testing.T) {
 	for _, program := range []string{"etcd", "etcdctl", "unshare", "setpriv"} {
 		if _, err := exec.LookPath(program); err != nil {
-			t.Skipf("the drill needs %s (Debian: etcd-server, etcd-client, util-linux)", program)
+			longtest.Missing(t, "%s (Debian: etcd-server, etcd-client, util-linux)", program)
 		}
 	}
 	if _, err := postgres.FindBinaries(t.Context()); err != nil && *engineFlag == "postgres" && *pgbinFlag == "" {
-		t.Skip(err)
+		longtest.Missing(t, "PostgreSQL: %v", err)
 	}
 }
 
@@ -148,7 +148,7 @@ func TestMain(m *testing.M) {
 	cfg, err := member.Load(os.Args[3])
 	if err == nil {
 		cfg.Guard = helper
-		cfg.OpenGauss = func(c *opengauss.Config) { c.ReadRecord = readSimulatedRecord }
+		cfg.OpenGauss = func(c *opengauss.Config) { c.ReadRecord = testbed.ReadSimulatedRecord }
 		err = member.Run(ctx, cfg)
 	}
 	if err != nil {
@@ -156,12 +156,4 @@ func TestMain(m *testing.M) {
 		os.Exit(1)
 	}
 	os.Exit(0)
-}
-
-func readSimulatedRecord(dataDir string, at ha.LSN) (opengauss.LogRecord, error) {
-	log, err := xlog.Open(filepath.Join(dataDir, "pg_xlog"))
-	if err != nil {
-		return opengauss.LogRecord{}, err
-	}
-	return opengauss.LogRecord{End: at, Term: ha.Term(log.Before(uint64(at)).Term)}, log.Close()
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/hatest"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // TestCommandOnRealEtcd runs the gausskit command as an operator would, against a cluster whose
@@ -25,12 +26,7 @@ func TestCommandOnRealEtcd(t *testing.T) {
 	longtest.Skip(t, "builds the program")
 	t.Parallel()
 	dir := t.TempDir()
-	program := filepath.Join(dir, "gausskit")
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", program, "./cmd/gausskit")
-	build.Dir = "../.."
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("cannot build gausskit: %v: %s", err, out)
-	}
+	program := fixture.Gausskit(t, dir)
 	s := server(t)
 	withUsers(t, s)
 	store := open(t, asM1(s))

@@ -19,10 +19,10 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha/member"
-	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/etcdtest"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 func TestRenewedAuthorityOfEtcdIsUsed(t *testing.T) {
@@ -58,18 +58,14 @@ func TestRenewedAuthorityOfEtcdIsUsed(t *testing.T) {
 
 func TestReloadGivesTheServerItsRenewedCertificate(t *testing.T) {
 	longtest.Skip(t, "runs a real server")
-	if _, err := postgres.FindBinaries(t.Context()); err != nil {
-		longtest.Missing(t, "PostgreSQL: %v", err)
-	}
+	fixture.Postgres(t)
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	dir, err := os.MkdirTemp("", "gkr") // short, for Unix sockets
-	must(err)
-	defer os.RemoveAll(dir)
+	dir := fixture.Dir(t)
 	ports, err := freeport.Take(1)
 	must(errors.Join(err, os.Chmod(dir, 0o755)))
 	ctx := bounded(t, 4*time.Minute)

@@ -11,7 +11,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -22,9 +21,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
-	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/test/fixture"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -43,34 +40,19 @@ type lab struct {
 
 func newLab(t *testing.T) *lab {
 	t.Helper()
-	longtest.Skip(t, "three hosts with real servers take minutes")
-	bin, err := postgres.FindBinaries(t.Context())
-	if err != nil {
-		longtest.Missing(t, "PostgreSQL: %v", err)
-	}
-	lan := hostlab.New(t, 3)
-	if lan == nil {
+	s := newHosts(t)
+	if s == nil {
 		return nil
 	}
-	dir, err := os.MkdirTemp("", "gke") // Unix sockets need a short path
-	must(t, err)
-	must(t, os.Chmod(dir, 0o755)) // the servers run as a separate user
-	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
-	t.Setenv("PATH", os.Getenv("PATH")+":"+bin.Dir)
-	l := &lab{site: &site{T: t, dir: dir}, gausskit: gausskit{program: filepath.Join(dir, "gausskit")}}
+	dir := s.dir
+	l := &lab{site: s, gausskit: gausskit{program: *prebuilt}}
 	l.system = &l.gausskit
-	build := exec.Command("go", "build", "-C", filepath.Join("..", ".."), "-o", l.program, "./cmd/gausskit")
-	if *prebuilt != "" {
-		l.program = *prebuilt
-	} else if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("cannot build gausskit: %v: %s", err, out)
+	if l.program == "" {
+		l.program = fixture.Gausskit(t, dir)
 	}
 	must(t, os.WriteFile(filepath.Join(dir, "replication-password"), []byte("3q2+7wAAdGhlIHNlY3JldCBvZiBhbGw9\n"), 0o600))
 	must(t, os.WriteFile(filepath.Join(dir, "app-password"), []byte(appPassword+"\n"), 0o600))
-	for i, machine := range lan.Hosts {
-		name := fmt.Sprintf("m%d", i+1)
-		h := &host{Host: machine, name: name, dir: filepath.Join(dir, name), file: filepath.Join(dir, name+".yaml"), log: filepath.Join(dir, name+".log")}
-		l.hosts = append(l.hosts, h)
+	for _, h := range l.hosts {
 		must(t, os.Mkdir(h.dir, 0o755))
 		t.Cleanup(func() {
 			l.powerOff(h)

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // gausskit is configured as described in docs/deploy/run-a-member.md and docs/reference/http.md.
@@ -42,12 +44,7 @@ func manual(page, begin string) (string, error) {
 
 func (g *gausskit) configure(s *site, h *host) error {
 	if g.program == "" {
-		g.program = filepath.Join(s.dir, "gausskit")
-		build := exec.Command("go", "build", "-o", g.program, "./cmd/gausskit")
-		build.Dir = filepath.Join("..", "..")
-		if out, err := build.CombinedOutput(); err != nil {
-			return fmt.Errorf("%w: %s", err, out)
-		}
+		g.program = fixture.Gausskit(s.T, s.dir)
 	}
 	text, err := manual("deploy/run-a-member.md", "cluster: orders\n")
 	if err != nil {

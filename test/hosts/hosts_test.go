@@ -24,9 +24,9 @@ import (
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.uber.org/zap"
 
-	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 const (
@@ -114,44 +114,52 @@ type system interface {
 	user() (name, password, database string)
 }
 
-func newSite(t *testing.T, with system) *site {
+// newHosts returns three hosts on which nothing runs yet, or nil if [hostlab.New] does.
+func newHosts(t *testing.T, programs ...string) *site {
 	t.Helper()
 	longtest.Skip(t, "starts three hosts with real servers")
-	bin, err := postgres.FindBinaries(t.Context())
-	if err != nil {
-		longtest.Missing(t, "PostgreSQL: %v", err)
-	}
-	if _, err := exec.LookPath("haproxy"); err != nil {
-		longtest.Missing(t, "HAProxy: %v", err)
+	bin := fixture.Postgres(t)
+	for _, program := range programs {
+		if _, err := exec.LookPath(program); err != nil {
+			longtest.Missing(t, "%s: %v", program, err)
+		}
 	}
 	lan := hostlab.New(t, 3)
 	if lan == nil {
 		return nil
 	}
-	dir, err := os.MkdirTemp("", "gkh") // Unix sockets need a short path
-	must(t, err)
-	must(t, os.Chmod(dir, 0o755)) // the servers run as a separate user
-	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
 	t.Setenv("PATH", os.Getenv("PATH")+":"+bin.Dir)
-	s := &site{T: t, system: with, dir: dir, began: time.Now()}
-	var addrs []string
-	for _, h := range lan.Hosts {
-		addrs = append(addrs, h.Addr)
-	}
+	s := &site{T: t, dir: fixture.Dir(t), began: time.Now()}
 	for i, h := range lan.Hosts {
 		name := fmt.Sprintf("m%d", i+1)
-		m := &host{Host: h, name: name, dir: filepath.Join(dir, name), file: filepath.Join(dir, name+".yaml"), log: filepath.Join(dir, name+".log")}
-		s.hosts = append(s.hosts, m)
-		text, err := json.Marshal(store{i, filepath.Join(dir, "etcd-"+name), addrs})
+		path := filepath.Join(s.dir, name)
+		s.hosts = append(s.hosts, &host{Host: h, name: name, dir: path, file: path + ".yaml", log: path + ".log"})
+	}
+	return s
+}
+
+func newSite(t *testing.T, with system) *site {
+	t.Helper()
+	s := newHosts(t, "haproxy")
+	if s == nil {
+		return nil
+	}
+	s.system = with
+	var addrs []string
+	for _, h := range s.hosts {
+		addrs = append(addrs, h.Addr)
+	}
+	for i, m := range s.hosts {
+		text, err := json.Marshal(store{i, filepath.Join(s.dir, "etcd-"+m.name), addrs})
 		must(t, err)
-		m.etcd = h.Command(context.Background(), os.Args[0])
+		m.etcd = m.Command(context.Background(), os.Args[0])
 		m.etcd.Env = append(os.Environ(), etcdVariable+"="+string(text))
 		t.Cleanup(func() {
-			h.CutPower(t)
+			m.CutPower(t)
 			_ = errors.Join(m.etcd.Wait(), m.wait()) // killed
 			if t.Failed() {
 				text, err := os.ReadFile(m.log)
-				t.Logf("%s: %v\n%s", name, err, tail(string(text)))
+				t.Logf("%s: %v\n%s", m.name, err, tail(string(text)))
 			}
 		})
 		must(t, m.etcd.Start())

@@ -21,10 +21,10 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/member"
-	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/etcdtest"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // limit is a timeout that is long enough for a busy machine.
@@ -70,27 +70,10 @@ http: {listen: 127.0.0.1:%d}
 func newSite(t *testing.T, settings string) *site {
 	t.Helper()
 	longtest.Skip(t, "starts real servers")
-	if _, err := postgres.FindBinaries(t.Context()); err != nil {
-		longtest.Missing(t, "PostgreSQL: %v", err)
-	}
-	dir, err := os.MkdirTemp("", "gkm") // short, for Unix sockets
-	must(t, err)
-	t.Cleanup(func() {
-		if err := os.RemoveAll(dir); err != nil {
-			t.Error(err)
-		}
-	})
-	must(t, os.Chmod(dir, 0o755)) // the servers run as a separate user
-	s := &site{T: t, ctx: t.Context(), dir: dir, program: filepath.Join(dir, "gausskit"), members: map[ha.MemberID]*process{}}
-	build := exec.Command("go", "build", "-o", s.program, "./cmd/gausskit")
-	build.Dir = filepath.Join("..", "..")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("cannot build the program: %v: %s", err, out)
-	}
-	store, err := etcdtest.Start(t.Context(), dir)
-	must(t, err)
-	t.Cleanup(store.Stop)
-	s.store = store
+	fixture.Postgres(t)
+	s := emptySite(t)
+	dir, store := s.dir, s.store
+	s.program = fixture.Gausskit(t, dir)
 	password := filepath.Join(dir, "password")
 	must(t, os.WriteFile(password, []byte("between members\n"), 0o600))
 	ports, err := freeport.Take(6)
@@ -102,12 +85,7 @@ func newSite(t *testing.T, settings string) *site {
 		must(t, os.WriteFile(p.file, []byte(text), 0o600))
 		s.members[ha.MemberID(name)] = p
 	}
-	cfg, err := member.Load(s.members["m1"].file)
-	must(t, err)
-	reach, err := member.OpenStore(&cfg, nil)
-	must(t, err)
-	t.Cleanup(func() { must(t, reach.Close()) })
-	s.admin = ha.NewAdmin(reach, "orders", "test")
+	s.openAdmin()
 	for name := range s.members {
 		s.start(name)
 	}
@@ -120,6 +98,28 @@ func newSite(t *testing.T, settings string) *site {
 		}
 	})
 	return s
+}
+
+// emptySite starts the store of a site without members. Its members run as this test program.
+func emptySite(t *testing.T) *site {
+	t.Helper()
+	dir := fixture.Dir(t)
+	store, err := etcdtest.Start(t.Context(), dir)
+	must(t, err)
+	t.Cleanup(store.Stop)
+	return &site{T: t, ctx: t.Context(), dir: dir, program: os.Args[0], store: store, members: map[ha.MemberID]*process{}}
+}
+
+// openAdmin connects to the store that the file of m1 names, and returns that file's configuration.
+func (s *site) openAdmin() member.Config {
+	s.Helper()
+	cfg, err := member.Load(s.members["m1"].file)
+	must(s, err)
+	store, err := member.OpenStore(&cfg, nil)
+	must(s, err)
+	s.Cleanup(func() { must(s, store.Close()) })
+	s.admin = ha.NewAdmin(store, "orders", "test")
+	return cfg
 }
 
 func must(t testing.TB, err error) {

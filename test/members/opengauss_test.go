@@ -23,9 +23,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/internal/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
-	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
-	"github.com/gausskit/gausskit/test/etcdtest"
+	"github.com/gausskit/gausskit/test/testbed"
 )
 
 // memberVariable names an environment variable that holds a member's configuration. If it is set,
@@ -49,7 +48,7 @@ func TestMain(m *testing.M) {
 		defer stop()
 		cfg.Guard = helper
 		if gaussdbsim.IsIn(cfg.Server.Programs) {
-			cfg.OpenGauss = func(c *opengauss.Config) { c.ReadRecord = simulatedRecord }
+			cfg.OpenGauss = func(c *opengauss.Config) { c.ReadRecord = testbed.ReadSimulatedRecord }
 			cfg.SharedStorage = readSimulatedVolume
 		}
 		err = member.Run(ctx, cfg)
@@ -58,15 +57,6 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, "member:", err)
 		os.Exit(1)
 	}
-}
-
-func simulatedRecord(dataDir string, at ha.LSN) (opengauss.LogRecord, error) {
-	l, err := xlog.Open(filepath.Join(dataDir, "pg_xlog"))
-	if err != nil {
-		return opengauss.LogRecord{}, err
-	}
-	m := l.Before(uint64(at))
-	return opengauss.LogRecord{End: at, Term: ha.Term(m.Term)}, l.Close()
 }
 
 const gaussConfiguration = `cluster: orders
@@ -91,21 +81,15 @@ http: {listen: off}
 // cluster is stopped and started.
 func TestOpenGauss(t *testing.T) {
 	longtest.Skip(t, "starts servers")
-	dir, err := os.MkdirTemp("", "gkm") // short, for Unix sockets
-	must(t, err)
-	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
-	must(t, os.Chmod(dir, 0o755)) // the servers run as a separate user
+	s := emptySite(t)
+	dir, store := s.dir, s.store
 	home := os.Getenv("GAUSSHOME")
 	if home == "" {
 		home = filepath.Join(dir, "app")
 		must(t, gaussdbsim.InstallPlain(t.Context(), home))
 	}
-	store, err := etcdtest.Start(t.Context(), dir)
-	must(t, err)
-	t.Cleanup(store.Stop)
 	ports, err := freeport.Take(3, 1) // the following port is used for replication
 	must(t, err)
-	s := &site{T: t, ctx: t.Context(), dir: dir, program: os.Args[0], members: map[ha.MemberID]*process{}}
 	var hosts, numbers []string
 	for i, port := range ports {
 		var peers []string
@@ -121,12 +105,7 @@ func TestOpenGauss(t *testing.T) {
 		s.members[ha.MemberID(name)] = p
 		hosts, numbers = append(hosts, "127.0.0.1"), append(numbers, fmt.Sprint(port))
 	}
-	cfg, err := member.Load(s.members["m1"].file)
-	must(t, err)
-	reach, err := member.OpenStore(&cfg, nil)
-	must(t, err)
-	t.Cleanup(func() { must(t, reach.Close()) })
-	s.admin = ha.NewAdmin(reach, "orders", "test")
+	s.openAdmin()
 	for name := range s.members {
 		s.start(name)
 		t.Cleanup(func() { s.end(name, syscall.SIGTERM) })

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -18,10 +17,10 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/httpapi"
 	"github.com/gausskit/gausskit/ha/member"
-	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/etcdtest"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // TestMembersReportBothClusters runs two clusters, each with its own etcd. Their members must
@@ -29,13 +28,8 @@ import (
 // point objective (RPO).
 func TestMembersReportBothClusters(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
-	if _, err := postgres.FindBinaries(t.Context()); err != nil {
-		longtest.Missing(t, "PostgreSQL: %v", err)
-	}
-	dir, err := os.MkdirTemp("", "gkm") // short, for Unix sockets
-	must(t, err)
-	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
-	must(t, os.Chmod(dir, 0o755)) // the servers run as a separate user
+	fixture.Postgres(t)
+	dir := fixture.Dir(t)
 	ports, err := freeport.Take(4)
 	must(t, err)
 	names := [2]string{"north", "south"}

@@ -4,8 +4,6 @@
 package members
 
 import (
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -13,28 +11,11 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
-// buildUnsigned builds gausskit from the last release before fail-safe messages were signed.
-func buildUnsigned(t *testing.T) string {
-	const root, commit = "../..", "c33d067b"
-	if out, err := exec.Command("git", "-C", root, "cat-file", "-e", commit+"^{commit}").CombinedOutput(); err != nil {
-		longtest.Missing(t, "the clone lacks the history of %s: %v: %s", commit, err, out)
-	}
-	dir := t.TempDir()
-	archive, program := filepath.Join(dir, "src.tar"), filepath.Join(dir, "unsigned")
-	for _, cmd := range []*exec.Cmd{
-		exec.CommandContext(t.Context(), "git", "-C", root, "archive", "--format=tar", "-o", archive, commit),
-		exec.CommandContext(t.Context(), "tar", "-x", "-C", dir, "-f", archive),
-		exec.CommandContext(t.Context(), "go", "build", "-C", dir, "-o", program, "./cmd/gausskit"),
-	} {
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("command %v failed: %v: %s", cmd, err, out)
-		}
-	}
-	return program
-}
+// unsignedRelease is the last release before fail-safe messages were signed.
+const unsignedRelease = "c33d067b"
 
 // TestFailSafeDuringAnUpgrade runs fail-safe mode with mixed versions. A primary on the old release
 // must still receive pledges from upgraded standbys. An upgraded primary must ignore pledges from a
@@ -42,7 +23,7 @@ func buildUnsigned(t *testing.T) string {
 func TestFailSafeDuringAnUpgrade(t *testing.T) {
 	const ttl = 10 * time.Second
 	s := newSite(t, "ttl: 10s, heartbeat: 2s, storeLimit: 2s, failSafe: true")
-	current, old := s.program, buildUnsigned(t)
+	current, old := s.program, fixture.Released(t, unsignedRelease, "cmd/gausskit")
 	settled := func() ha.MemberID {
 		s.eventually("a primary that has named its successors", func() bool {
 			status, err := s.admin.Status(s.ctx)

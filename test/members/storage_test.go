@@ -21,7 +21,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/disk"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
-	"github.com/gausskit/gausskit/test/etcdtest"
+	"github.com/gausskit/gausskit/test/testbed"
 )
 
 const storageConfiguration = `cluster: orders
@@ -58,7 +58,7 @@ func (s *site) addInstance(id, port int, endpoint string) {
 		os.WriteFile(dss.VGsPath(host+"/dss"), []byte("data:"+s.dir+"/volume\n"), 0o644),
 		os.WriteFile(p.file, fmt.Appendf(nil, storageConfiguration, name, port, host, endpoint), 0o600),
 	))
-	e, err := opengauss.New(opengauss.Config{Member: name, Host: "127.0.0.1", Port: port, DataDir: p.data, Home: host + "/app", Password: "Between_members1", ReadRecord: simulatedRecord})
+	e, err := opengauss.New(opengauss.Config{Member: name, Host: "127.0.0.1", Port: port, DataDir: p.data, Home: host + "/app", Password: "Between_members1", ReadRecord: testbed.ReadSimulatedRecord})
 	must(s, err)
 	must(s, errors.Join(e.Init(s.ctx), e.Close()))
 	must(s, conf.Edit(s.ctx, p.data+"/postgresql.conf", func(f *conf.File) error {
@@ -87,26 +87,16 @@ func (s *site) sharedPrimary(not ha.MemberID, standbys int) (name ha.MemberID) {
 // a switchover, the replacement of a manager, and the loss of a manager.
 func TestSharedStorage(t *testing.T) {
 	longtest.Skip(t, "waits for leases to expire")
-	dir, err := os.MkdirTemp("", "gkm") // short, for Unix sockets
-	must(t, err)
-	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
+	s := emptySite(t)
+	dir, store := s.dir, s.store
 	must(t, os.Chmod(dir, 0o777)) // the servers run as a separate user
-	store, err := etcdtest.Start(t.Context(), dir)
-	must(t, err)
-	t.Cleanup(store.Stop)
 	ports, err := freeport.Take(2, 1)
 	must(t, err)
-	s := &site{T: t, ctx: t.Context(), dir: dir, program: os.Args[0], members: map[ha.MemberID]*process{}}
 	for id, port := range ports {
 		s.addInstance(id, port, store.Endpoints()[0])
 	}
 	must(t, gaussdbsim.MakeVolume(dir+"/volume", s.members["m1"].data))
-	cfg, err := member.Load(s.members["m1"].file)
-	must(t, err)
-	reach, err := member.OpenStore(&cfg, nil)
-	must(t, err)
-	t.Cleanup(func() { must(t, reach.Close()) })
-	s.admin = ha.NewAdmin(reach, "orders", "test")
+	cfg := s.openAdmin()
 	for name := range s.members {
 		s.start(name)
 		t.Cleanup(func() { s.end(name, syscall.SIGTERM) })

@@ -11,8 +11,8 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // fill sets the value of a field, and notifies the page as if a user had typed it.
@@ -25,10 +25,7 @@ func (b *browser) fill(selector, text string) {
 // view of a read-only client.
 func TestDashboard(t *testing.T) {
 	longtest.Skip(t, "starts a browser and a cluster")
-	bin, err := postgres.FindBinaries(t.Context())
-	if err != nil {
-		longtest.Missing(t, "%v", err)
-	}
+	bin := fixture.Postgres(t)
 	c := newCluster(t)
 	b := open(t, serve(t, c))
 	standby := ha.MemberID("m3")

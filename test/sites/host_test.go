@@ -27,8 +27,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
-	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
+	"github.com/gausskit/gausskit/test/testbed"
 )
 
 const (
@@ -76,20 +76,9 @@ func (m member) engine(log *zap.Logger) (*opengauss.Engine, error) {
 		c.Peers = append(c.Peers, opengauss.Peer{Member: name, Host: host, Port: m.Port})
 	}
 	if gaussdbsim.IsIn(m.Home) {
-		c.ReadRecord = simulatedRecord
+		c.ReadRecord = testbed.ReadSimulatedRecord
 	}
 	return opengauss.New(c)
-}
-
-// simulatedRecord reads the WAL of the simulated server, in which a position refers to the end of a
-// record.
-func simulatedRecord(dataDir string, at ha.LSN) (opengauss.LogRecord, error) {
-	l, err := xlog.Open(filepath.Join(dataDir, "pg_xlog"))
-	if err != nil {
-		return opengauss.LogRecord{}, err
-	}
-	m := l.Before(uint64(at))
-	return opengauss.LogRecord{End: at, Term: ha.Term(m.Term)}, l.Close()
 }
 
 // serve runs a node until the test exits, and then stops the node and its server.

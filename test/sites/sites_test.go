@@ -28,6 +28,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/etcdtest"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // patience is a timeout that expires only on failure. A real gs_initdb takes minutes on a busy
@@ -64,27 +65,10 @@ func home(t *testing.T, dir string) string {
 	return built
 }
 
-// testDir returns a directory that the servers' user can access.
-func testDir(t *testing.T) string {
-	dir, err := os.MkdirTemp("", "gk")
-	if err == nil {
-		err = os.Chmod(dir, 0o755)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := os.RemoveAll(dir); err != nil {
-			t.Error(err)
-		}
-	})
-	return dir
-}
-
 // newSites divides the hosts between two sites that use the same member names. The second site is
 // configured to follow the first.
 func newSites(t *testing.T, lan *hostlab.LAN, names [2]string) (a, b *site) {
-	dir := testDir(t)
+	dir := fixture.Dir(t)
 	installed, half := home(t, dir), len(lan.Hosts)/2
 	hosts := [2][]*hostlab.Host{lan.Hosts[:half], lan.Hosts[half:]}
 	var addresses [2][]string

@@ -28,6 +28,7 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 	"github.com/gausskit/gausskit/sdr/hasite"
 	"github.com/gausskit/gausskit/sdr/omsite"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // The there type is a [plan.Executor] that runs programs on the members' hosts.
@@ -109,7 +110,7 @@ func TestTakeOverOfDisasterRecovery(t *testing.T) {
 	if lan == nil {
 		return
 	}
-	dir := testDir(t)
+	dir := fixture.Dir(t)
 	installed := home(t, dir)
 	var hosts []regions.Host
 	for _, h := range lan.Hosts {

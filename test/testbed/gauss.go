@@ -85,14 +85,14 @@ func (s spec) openGauss(log *zap.Logger) (*opengauss.Engine, error) {
 		cfg.Peers = append(cfg.Peers, opengauss.Peer{Member: name, Host: "127.0.0.1", Port: port})
 	}
 	if s.Gauss.Simulated {
-		cfg.ReadRecord = readSimulatedRecord
+		cfg.ReadRecord = ReadSimulatedRecord
 	}
 	return opengauss.New(cfg)
 }
 
-// readSimulatedRecord reads the WAL of the simulated server, whose positions refer to the end of a
+// ReadSimulatedRecord reads the WAL of the simulated server, whose positions refer to the end of a
 // record.
-func readSimulatedRecord(dataDir string, at ha.LSN) (opengauss.LogRecord, error) {
+func ReadSimulatedRecord(dataDir string, at ha.LSN) (opengauss.LogRecord, error) {
 	l, err := xlog.Open(filepath.Join(dataDir, "pg_xlog"))
 	if err != nil {
 		return opengauss.LogRecord{}, err

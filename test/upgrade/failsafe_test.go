@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/test/fixture"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -78,10 +78,7 @@ func (s *site) witnesses() *acks {
 // acknowledge writes at the same time.
 func TestFailSafeWithReleasedManagers(t *testing.T) {
 	longtest.Skip(t, "builds the first release, and stops etcd for two leases")
-	bin, err := postgres.FindBinaries(t.Context())
-	if err != nil {
-		longtest.Missing(t, "%v", err)
-	}
+	bin := fixture.Postgres(t)
 	old := buildReleased(t, firstRelease)
 	s := newSite(t, bin, ha.Settings{Durability: ha.Durability{K: 1}, FailoverLimit: -1}, true)
 	m3, admin := s.cluster.Member("m3").(*testbed.Real), s.cluster.Admin

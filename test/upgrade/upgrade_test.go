@@ -7,8 +7,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"sync"
 	"testing"
 	"time"
@@ -16,6 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/test/fixture"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -37,25 +36,10 @@ func TestMain(m *testing.M) {
 // buildReleased builds the manager from a released commit in the local Git history.
 func buildReleased(t *testing.T, released string) string {
 	t.Helper()
-	const root = "../.."
-	if out, err := exec.Command("git", "-C", root, "cat-file", "-e", released+"^{commit}").CombinedOutput(); err != nil {
-		longtest.Missing(t, "the clone lacks the history of %s: %v: %s", released, err, out)
-	}
-	dir := t.TempDir()
-	archive, module := filepath.Join(dir, "src.tar"), "internal/testinfra/etcdtest"
 	if released == firstRelease || released == secondRelease {
-		module = "internal/etcdtest"
+		return fixture.Released(t, released, "internal/etcdtest/torture")
 	}
-	for _, cmd := range []*exec.Cmd{
-		exec.CommandContext(t.Context(), "git", "-C", root, "archive", "--format=tar", "-o", archive, released),
-		exec.CommandContext(t.Context(), "tar", "-x", "-C", dir, "-f", archive),
-		exec.CommandContext(t.Context(), "go", "build", "-C", filepath.Join(dir, module), "-o", filepath.Join(dir, "released"), "./torture"),
-	} {
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("command %v failed: %v: %s", cmd, err, out)
-		}
-	}
-	return filepath.Join(dir, "released")
+	return fixture.Released(t, released, "internal/testinfra/etcdtest/torture")
 }
 
 // TestRollingUpgrade upgrades the managers of a cluster to the current version one at a time, and
@@ -63,10 +47,7 @@ func buildReleased(t *testing.T, released string) string {
 // without a failover and without waiting for a lease to expire.
 func TestRollingUpgrade(t *testing.T) {
 	longtest.Skip(t, "builds each release, and upgrades and downgrades a cluster")
-	bin, err := postgres.FindBinaries(t.Context())
-	if err != nil {
-		longtest.Missing(t, "%v", err)
-	}
+	bin := fixture.Postgres(t)
 	for name, released := range map[string]string{"first": firstRelease, "second": secondRelease, "newest": thirdRelease} {
 		t.Run(name, func(t *testing.T) { upgradeAndDowngrade(t, bin, buildReleased(t, released)) })
 	}
