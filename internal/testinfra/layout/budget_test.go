@@ -1,0 +1,53 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package layout_test
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// maxCoreLines limits the non-test files of package ha, including comments and blank lines. Lower it
+// when the package shrinks.
+const maxCoreLines = 33_000
+
+// TestCoreStaysWithinItsBudget keeps package ha from growing unnoticed.
+func TestCoreStaysWithinItsBudget(t *testing.T) {
+	files, _ := tree(t)
+	lines := 0
+	for _, f := range files {
+		if f.Dir() == "ha" && !f.IsTest() {
+			lines += bytes.Count(f.Src, []byte("\n"))
+		}
+	}
+	if lines > maxCoreLines {
+		t.Errorf("package ha has %d lines, want at most %d; put code that does not need its types under ha/internal", lines, maxCoreLines)
+	}
+}
+
+// TestManualHasTheForcedVersions compares the versions that the manual states with go.mod.
+func TestManualHasTheForcedVersions(t *testing.T) {
+	read := func(name string) string {
+		text, err := os.ReadFile(filepath.Join(root, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(text)
+	}
+	const page = "docs/sdk/manager.md"
+	required := read("go.mod")
+	rows := regexp.MustCompile("(?m)^\\| `(\\S+)` \\| (v?\\d+\\.\\d+\\.\\d+) \\|$").FindAllStringSubmatch(read(page), -1)
+	if len(rows) == 0 {
+		t.Fatalf("%s has no table of module versions", page)
+	}
+	for _, row := range rows {
+		if !strings.Contains(required, row[1]+" "+row[2]) {
+			t.Errorf("%s states %s %s, want the version in go.mod", page, row[1], row[2])
+		}
+	}
+}
