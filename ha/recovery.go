@@ -303,7 +303,7 @@ func (c *Cluster) recoveryAlarm() string {
 	switch {
 	case len(awaited) == 0 && c.mayMissPrimary():
 		return fmt.Sprintf("the store was recovered, and the data of %s is missing, so the other members may lack later writes: "+
-			"mount the volumes or start the original hosts. If that data is lost, run %s, which can lose writes", joinMembers(c.withoutData()), force)
+			"mount the volumes or start the original hosts. If that data is lost, run %s, which can lose writes", names(c.withoutData()), force)
 	case len(awaited) == 0:
 		return ""
 	}
