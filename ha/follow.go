@@ -315,7 +315,7 @@ func (rc *remoteCluster) absorbSeek(o *Outcome) {
 		s.Best = Peer{Address: s.Told.Address}
 	}
 	switch {
-	case s.Best.Writable, beside && s.Far.Address != "":
+	case s.Best.Writable, beside && s.Far.Address != "", stay && rc.streamsFrom(s.Told.Address):
 		s.LostSince, s.LostWall = 0, 0
 	case s.LostSince == 0:
 		s.LostSince, s.LostWall = max(o.Began, 1), rc.in.View.Wall
@@ -330,18 +330,24 @@ func (rc *remoteCluster) absorbSeek(o *Outcome) {
 // the primary may be unreachable from this site. A requested promotion needs the standbys' WAL
 // immediately.
 func (rc *remoteCluster) sourcePrimaryIsSlow(peers []Peer) bool {
-	s, o := &rc.source, &rc.in.View.Obs
+	s := &rc.source
 	primary := s.Told.Address
 	followed := rc.state == StateMainStandby && s.Best.Address == primary && slices.Contains(rc.links.Asked, primary)
 	answered := slices.ContainsFunc(peers, func(p Peer) bool { return p.Address == primary })
 	if !followed || answered || rc.c.requested(RequestPromote) {
 		return false
 	}
-	if o.Streaming && o.Address == primary && o.Silent < rc.set.HangLimit {
+	if rc.streamsFrom(primary) {
 		return true
 	}
 	recent := s.LostSince == 0 || rc.now.Sub(s.LostSince) < rc.set.HangLimit
 	return recent && slices.ContainsFunc(peers, func(p Peer) bool { return p.Upstream == primary })
+}
+
+// streamsFrom reports whether this member's server is receiving WAL from the given address.
+func (rc *remoteCluster) streamsFrom(address string) bool {
+	o := &rc.in.View.Obs
+	return o.Streaming && o.Address == address && o.Silent < rc.set.HangLimit
 }
 
 // choosePeer selects the server to follow: the primary, or the one on the latest timeline if there

@@ -67,6 +67,9 @@ func TestMainStandbyKeepsASlowPrimary(t *testing.T) {
 			if turns != tt.turns {
 				t.Errorf("follows the standby: %t, want %t", turns, tt.turns)
 			}
+			if lost, want := d.Machine.Source.LostSince != 0, tt.turns || !tt.streams; lost != want {
+				t.Errorf("reports the source's primary as lost: %t, want %t", lost, want)
+			}
 			if d.Machine.Source.Best.Writable {
 				t.Error("a server that did not answer counts as writable")
 			}
