@@ -22,6 +22,9 @@ type Disk struct {
 	Warning string `json:"warning,omitempty" yaml:"warning,omitempty"`
 	// Critical is the free space below which a volume raises the alarm disk-full. Default 5%.
 	Critical string `json:"critical,omitempty" yaml:"critical,omitempty"`
+	// ReadOnly is the free space of a data, WAL or tablespace volume below which the member turns on
+	// default_transaction_read_only, until space is freed. Default off.
+	ReadOnly string `json:"readOnly,omitempty" yaml:"readOnly,omitempty"`
 }
 
 const (
@@ -46,6 +49,8 @@ func (k *checker) disk() {
 	k.add(err != nil, "disk.warning", "%v", err)
 	_, err = diskspace.ParseThreshold(cmp.Or(k.c.Disk.Critical, off))
 	k.add(err != nil, "disk.critical", "%v", err)
+	_, err = diskspace.ParseThreshold(cmp.Or(k.c.Disk.ReadOnly, off))
+	k.add(err != nil, "disk.readOnly", "%v", err)
 }
 
 func (c *Config) diskMonitor() *diskspace.Monitor {
@@ -62,11 +67,12 @@ func (c *Config) diskMonitor() *diskspace.Monitor {
 // watchDisks keeps the alarms about free space current until the member closes.
 func (m *Member) watchDisks() {
 	var alarms diskspace.Alarms
+	guard := readOnlyGuard{member: m}
 	m.disks.Run(m.life, diskInterval, func(volumes []diskspace.Volume) {
 		warning, critical := m.Config().Disk.thresholds()
 		alarms = alarms.Next(volumes, warning, critical)
 		m.node.Warn(ha.AlarmDiskLow, alarms.Low)
-		m.node.Warn(ha.AlarmDiskFull, alarms.Full)
+		m.node.Warn(ha.AlarmDiskFull, cmp.Or(guard.update(volumes), alarms.Full))
 	})
 }
 

@@ -52,6 +52,7 @@ type Member struct {
 	address     string               // the manager's URL, as published to the other members
 	partner     *sites               // nil without a partner
 	disks       *diskspace.Monitor
+	readOnly    atomic.Bool // a volume is below Disk.ReadOnly
 }
 
 type closer interface{ Close() error }

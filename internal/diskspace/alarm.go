@@ -92,6 +92,17 @@ func (a Alarms) Next(volumes []Volume, warning, critical Threshold) Alarms {
 	return next
 }
 
+// DatabaseShortage describes the first data, WAL or tablespace volume that is below the threshold, or
+// returns "". If raised is true, a volume must exceed the threshold by a margin.
+func (t Threshold) DatabaseShortage(volumes []Volume, raised bool) string {
+	for _, v := range volumes {
+		if lack := t.shortage(v.Usage, raised); lack != "" && v.Use != "run" && v.Use != "store" {
+			return fmt.Sprintf("%s (%s) has %s", v.Path, usesOf(volumes, v.Device), lack)
+		}
+	}
+	return ""
+}
+
 func usesOf(volumes []Volume, device uint64) string {
 	var uses []string
 	for _, v := range volumes {
