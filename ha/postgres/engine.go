@@ -66,6 +66,7 @@ type Engine struct {
 	replies          replies
 
 	crashes engine.CrashLoop
+	marker  volumeMarker
 
 	storedTimeline atomic.Uint32 // ha.StartSpec.Timeline of the last start
 	logs           sync.Once     // starts limitLogSize

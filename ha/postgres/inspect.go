@@ -57,6 +57,7 @@ func allowWrites(ctx context.Context, conn *pgconn.PgConn) error {
 func (e *Engine) addInspection(srv server, o *ha.Observation) {
 	primary := o.Writable
 	e.inspector.Apply(srv.pid, o, e.tasks.run, func(ctx context.Context) (engine.Inspection, error) {
+		e.markVolumes()
 		found, err := inquire(ctx, e.local, srv, func(ctx context.Context, conn *pgx.Conn) (engine.Inspection, error) {
 			found, err := e.readActivity(ctx, conn)
 			if err == nil && primary {
@@ -73,7 +74,7 @@ func (e *Engine) addInspection(srv server, o *ha.Observation) {
 		return found, err
 	})
 	if _, missing := o.Warnings.Get(ha.AlarmFilesMissing); missing && !primary && o.Unfit == "" {
-		o.Unfit = engine.VolumeMissing
+		o.Unfit = volumeFault
 	}
 }
 

@@ -18,7 +18,6 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
-	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/othermanager"
 	"github.com/gausskit/gausskit/internal/pgformat"
 )
@@ -393,7 +392,7 @@ func (e *Engine) observeFiles(ctx context.Context, o *ha.Observation) error {
 	}
 	if o.Data == ha.DataPresent && !o.Running {
 		if err := e.dir.CheckVolumes(); err != nil {
-			o.Unfit, o.Warnings = engine.VolumeMissing, o.Warnings.With(ha.AlarmFilesMissing, err.Error())
+			o.Unfit, o.Warnings = volumeFault, o.Warnings.With(ha.AlarmFilesMissing, err.Error())
 		} else if err := e.checkOwnNotReset(); err != nil {
 			o.Unfit = err.Error()
 		}
@@ -408,12 +407,26 @@ func (e *Engine) observeFiles(ctx context.Context, o *ha.Observation) error {
 		return errors.Join(append(errs, err)...)
 	}
 	o.SystemID, o.Timeline, o.LSN = c.SystemID, c.CurrentTimeline(), c.KnownEnd()
-	if c.State == pgdata.StateShutDown && !o.Running && o.Data == ha.DataPresent {
-		end, err := e.dir.CleanEnd(c)
-		if err == nil {
-			o.Clean, o.LSN = true, end
-		}
-		errs = append(errs, err)
+	if c.State == pgdata.StateShutDown && o.Data == ha.DataPresent {
+		errs = append(errs, e.observeShutdown(c, o))
 	}
 	return errors.Join(errs...)
+}
+
+// observeShutdown fills in o for data that was last shut down as a primary. A server that was started on it
+// has not read its first WAL record yet.
+func (e *Engine) observeShutdown(c pgdata.Control, o *ha.Observation) error {
+	end, err := e.dir.CleanEnd(c)
+	if _, raised := o.Warnings.Get(ha.AlarmFilesMissing); err != nil && !raised {
+		o.Warnings = o.Warnings.With(ha.AlarmFilesMissing, fmt.Sprintf("the WAL lacks the last checkpoint at %v, as when the WAL directory is older than the data directory, "+
+			"so the server cannot start; mount the matching volume, or replace this member's data as gausskit explain files-missing describes", c.Checkpoint))
+	}
+	if o.Running {
+		return nil
+	}
+	unarchived, _ := e.dir.Unarchived() // only for the report of a stop
+	if o.Backlog.ArchiveFiles = len(unarchived); err == nil {
+		o.Clean, o.LSN = true, end
+	}
+	return err
 }

@@ -370,6 +370,9 @@ func (e *Engine) startFailure(exit error, logBegin int64) error {
 	if !indicatesDamagedData(text) {
 		return fmt.Errorf("%w: %w", failure, errNotDataRelated)
 	}
+	if strings.Contains(text, "could not locate a valid checkpoint record") {
+		return fmt.Errorf("%w; this data cannot be started again, so once another member is the primary and has the rows that you need, run gausskit reinit %s", failure, e.cfg.Member)
+	}
 	return failure
 }
 

@@ -34,6 +34,7 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 		return err
 	}
 	var others []client
+	stopped := false
 	var since time.Time
 	standbys := hungSenders{}
 	for sent := 0; ; {
@@ -46,7 +47,7 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 		}
 		if srv.pid != 0 && srv.pid != sent {
 			e.log.Info("stopping the server", zap.Stringer("mode", how), zap.Int("pid", srv.pid))
-			sent = srv.pid
+			sent, stopped = srv.pid, true
 			if how == ha.StopFast {
 				others = e.clients(ctx, srv)
 			}
@@ -69,6 +70,9 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 		if err := e.procs.awaitExit(ctx, srv); err != nil {
 			return err
 		}
+	}
+	if stopped && how == ha.StopFast {
+		e.markAfterShutdown(ctx)
 	}
 	return e.procs.removeLockFiles()
 }

@@ -5,6 +5,7 @@ package postgres_test
 
 import (
 	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -167,6 +168,43 @@ func TestServerDoesNotStartWithoutItsTablespace(t *testing.T) {
 	m.start(ctx, t)
 	if got := m.ask(ctx, t, "SELECT count(*)::text FROM cold"); got != "1" {
 		t.Errorf("the table has %s rows after the volume has returned, want 1", got)
+	}
+}
+
+func TestServerDoesNotStartWithAnOutdatedTablespace(t *testing.T) {
+	needPostgres(t)
+	ctx := testContext(t)
+	m, space := stoppedWithTablespace(ctx, t)
+	must(t, exec.Command("cp", "-a", space, space+".old").Run())
+	m.start(ctx, t)
+	m.exec(ctx, t, "INSERT INTO cold VALUES (2)")
+	must(t, m.engine.Stop(ctx, ha.StopFast))
+	must(t, errors.Join(os.Rename(space, space+".new"), os.Rename(space+".old", space)))
+	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1}); err == nil || !strings.Contains(err.Error(), space+" is older") {
+		t.Fatalf("Start = %v, want an error that names %s", err, space)
+	}
+	if o := m.observe(ctx, t); o.Unfit == "" {
+		t.Error("the member may be promoted, want a reason against it")
+	}
+	must(t, errors.Join(os.RemoveAll(space), os.Rename(space+".new", space)))
+	m.start(ctx, t)
+	m.exec(ctx, t, "DROP TABLE cold", "DROP TABLESPACE s") // the mark must not be in the way
+}
+
+func TestOutdatedWALDirectoryIsReported(t *testing.T) {
+	needPostgres(t)
+	ctx := testContext(t)
+	m, _ := stoppedWithTablespace(ctx, t)
+	wal := filepath.Join(m.cfg.DataDir, "pg_wal")
+	old := filepath.Join(tempDir(t), "wal")
+	must(t, exec.Command("cp", "-a", wal, old).Run())
+	m.start(ctx, t)
+	must(t, errors.Join(m.engine.Stop(ctx, ha.StopFast), os.RemoveAll(wal), exec.Command("cp", "-a", old, wal).Run()))
+	if w, _ := m.observe(ctx, t).Warnings.Get(ha.AlarmFilesMissing); !strings.Contains(w.Text, "lacks the last checkpoint") {
+		t.Errorf("the warning is %q, want one about the last checkpoint", w.Text)
+	}
+	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1}); err == nil || !strings.Contains(err.Error(), "gausskit reinit m1") {
+		t.Errorf("Start = %v, want an error that names the remedy", err)
 	}
 }
 

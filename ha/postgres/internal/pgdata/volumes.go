@@ -3,7 +3,14 @@
 
 package pgdata
 
-import "github.com/gausskit/gausskit/internal/engine"
+import (
+	"cmp"
 
-// CheckVolumes returns an error if a tablespace or the WAL directory is missing.
-func (d *Dir) CheckVolumes() error { return engine.CheckVolumes(d.DataDir, "pg_wal") }
+	"github.com/gausskit/gausskit/internal/engine"
+)
+
+// CheckVolumes returns an error if a tablespace or the WAL directory is missing, or if a tablespace is from
+// a different time than the data directory.
+func (d *Dir) CheckVolumes() error {
+	return cmp.Or(engine.CheckVolumes(d.DataDir, "pg_wal"), d.checkMarks())
+}
