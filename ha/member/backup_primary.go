@@ -42,19 +42,23 @@ func (c *Config) runsAsPrimary(ctx context.Context) bool {
 
 // primaryInStore returns the cluster's primary, or this member if it was the last one. It returns "" if
 // the store names neither.
-func (c *Config) primaryInStore(ctx context.Context) (_ ha.MemberID, err error) {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
-	defer cancel()
-	store, err := OpenStore(c, nil)
-	if err != nil {
-		return "", err
-	}
-	defer func() { err = errors.Join(err, store.Close()) }()
-	status, err := ha.NewAdmin(store, c.Cluster, string(c.Name)).Status(ctx)
+func (c *Config) primaryInStore(ctx context.Context) (ha.MemberID, error) {
+	status, err := c.statusInStore(ctx)
 	if status.Primary == "" && status.Reign.Holder == c.Name {
 		return c.Name, err
 	}
 	return status.Primary, err
+}
+
+func (c *Config) statusInStore(ctx context.Context) (none ha.ClusterStatus, err error) {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	store, err := OpenStore(c, nil)
+	if err != nil {
+		return none, err
+	}
+	defer func() { err = errors.Join(err, store.Close()) }()
+	return ha.NewAdmin(store, c.Cluster, string(c.Name)).Status(ctx)
 }
 
 // confirmPrimary returns an error unless the store or the synchronous standbys confirm that this member's

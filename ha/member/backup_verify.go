@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"path/filepath"
 	"slices"
@@ -85,12 +86,14 @@ func (c *Config) VerifyBackup(ctx context.Context, out io.Writer) (ha.VerifiedBa
 		return ha.VerifiedBackup{}, err
 	}
 	r.Env = slices.Concat(c.home(), local.env, []string{"GAUSSKIT_CLUSTER=" + c.Cluster, "GAUSSKIT_MEMBER=" + string(c.Name)})
-	format := walfile.PostgreSQL
+	format, archived := walfile.PostgreSQL, ""
 	if c.Engine == OpenGauss {
 		format = walfile.OpenGauss
+	} else if archived, err = c.lastArchived(ctx, local); err != nil {
+		fmt.Fprintf(out, "warning: cannot ask the primary what it has archived, so WAL that is missing at the end of the archive is not detected: %v\n", err)
 	}
 	result, err := restore.Verification{Restore: r, Records: c.backupRecords(local), Account: local.account, Dir: cmp.Or(c.BackupVerify.Dir, c.runDir()),
-		Format: format, Programs: local.bin, Superuser: local.dsn.User, Parameters: c.ServerValues().Parameters, Progress: out}.Run(ctx)
+		Format: format, Programs: local.bin, Superuser: local.dsn.User, Parameters: c.ServerValues().Parameters, Progress: out, Archived: archived}.Run(ctx)
 	if errors.Is(err, restore.ErrUnusable) {
 		err = failure{err}
 	}

@@ -152,6 +152,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	m.workers.Go(func() { m.awaitHandBack(store) })
 	m.workers.Go(m.watchCertificates)
 	m.workers.Go(m.watchDisks)
+	m.workers.Go(m.watchUnarchived)
 	m.workers.Go(func() { checker.Run(m.life, m.lastPrimary) })
 	m.workers.Go(func() { m.serveUpgrades(store) })
 	m.workers.Go(func() { m.serveVerify(store) })

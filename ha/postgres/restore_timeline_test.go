@@ -5,6 +5,8 @@ package postgres_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -24,7 +26,8 @@ func TestRestoreBesideAForeignTimeline(t *testing.T) {
 		p.archive.use(m, true)
 		return m, m.engine.Init(p.ctx)
 	}
-	p.restoreElsewhere("copy", "00000002.history")
+	beforeCopy := time.Now()
+	copyDir := p.restoreElsewhere("copy", "00000002.history")
 	// So far, the archive is that of a deliberate restore.
 	_, err := run("r0")
 	must(t, err)
@@ -36,6 +39,18 @@ func TestRestoreBesideAForeignTimeline(t *testing.T) {
 	eventually(p.ctx, t, func() bool { return len(p.primary.waiting(t)) == 0 })
 	if _, err := run("r1"); !strings.Contains(fmt.Sprint(err), "set timeline: 1 in setup.restore") {
 		t.Fatalf("got %v, want an error that names timeline 1", err)
+	}
+	runUntil := func(name ha.MemberID, target time.Time) error {
+		m := newMember(t, p.base, name)
+		m.cfg.Restore = ha.Restore{Run: []string{"/bin/cp", "-a", p.backup + "/.", "."}, Time: target}
+		p.archive.use(m, true)
+		return m.engine.Init(p.ctx)
+	}
+	must(t, runUntil("r2", beforeCopy))
+	promotion, err := os.Stat(filepath.Join(copyDir, "pg_wal/00000002.history"))
+	must(t, err)
+	if err := runUntil("r3", promotion.ModTime()); !strings.Contains(fmt.Sprint(err), "set timeline: 1 in setup.restore") {
+		t.Fatalf("a restore to a time on the copy's timeline got %v, want an error that names timeline 1", err)
 	}
 	for timeline, row := range map[string]string{"1": "own2", "2": "foreigncopy"} {
 		m, err := run(ha.MemberID("t"+timeline), restore.TimelineVariable+"="+timeline)

@@ -242,9 +242,11 @@ var alarmAdvice = []advice{ // read-only
 			"WAL archiving fails at …",
 			"WAL archiving makes no progress at …",
 			"the WAL archive may have a gap from a change of primary: …",
+			"the WAL archive has a gap from … to …, which this member could not archive as the primary, …",
 		},
 		do: "Read the error of `archive_command` in the server's log on MEMBER, and repair the archive. The server retries by itself. Never " +
-			"delete WAL files by hand.",
+			"delete WAL files by hand. If a former primary reports a gap that the archive cannot take, run `gausskit backup`. After a backup by " +
+			"other means, delete the directory that the alarm names.",
 	},
 	{
 		code:     "backup-unusable",
@@ -298,11 +300,12 @@ var alarmAdvice = []advice{ // read-only
 		do:       "Free space or enlarge the volume now. Never delete files from `pg_wal` or `pg_xlog`: the server needs them to start.",
 	},
 	{
-		code:     "files-missing",
-		messages: []string{"the tablespace in … is missing; mount its volume …", "the WAL directory … is missing or empty; mount its volume", "tablespace files are missing: …"},
+		code: "files-missing",
+		messages: []string{"the tablespace in … is missing; mount its volume …", "the WAL directory … is missing or empty; mount its volume", "tablespace files are missing: …",
+			"the tablespace in … is older than the data directory; …", "the WAL lacks the last checkpoint at …"},
 		do: "If the file system of the tablespace or of the WAL is not mounted, mount it; a stopped server stays stopped until then. Otherwise, on a standby, run `gausskit reinit MEMBER`. If it is the only " +
 			"synchronous standby, add `--force`; writes then wait for the copy. If the alarm is on the primary, first switch over to a healthy " +
-			"standby. **Do not reinitialize the healthy standby**, because a copy from the damaged primary would lack the same files. If every " +
+			"standby, or run `gausskit failover` if the primary's server is stopped. Do the same for an outdated volume whose current copy is lost. **Do not reinitialize the healthy standby**, because a copy from the damaged primary would lack the same files. If every " +
 			"member lacks the files, restore the tables from a backup or drop them. See [Tablespaces](../opengauss/setup.md#tablespaces).",
 	},
 	{

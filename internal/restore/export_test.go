@@ -22,6 +22,13 @@ func (j *Job) CheckTimeline(ctx context.Context, redo ha.LSN, timeline uint32, e
 	return j.newEnding(plan, &Replay{End: end.LSN, recent: []string{SegmentAt(timeline, end.LSN, j.segmentSize())}}).checkTimeline(ctx, plan, end)
 }
 
+// CheckArchived checks the end of a verification against the segment that the primary has archived last.
+func (j *Job) CheckArchived(ctx context.Context, segment string, end ha.LSN) error {
+	j.archived = segment
+	j.Plan(func(string) string { return "" })
+	return j.checkArchived(ctx, ha.RestoreEnd{LSN: end})
+}
+
 // SaveEnd records the end of a restore of the given database.
 func (j *Job) SaveEnd(systemID uint64, end ha.RestoreEnd) error {
 	j.backup.systemID, j.end = systemID, end

@@ -52,6 +52,7 @@ type Job struct {
 	// memberDir is the member's data directory, and memberBefore its lineage before the replay.
 	memberDir    string
 	memberBefore lineage
+	archived     string // see Verification.Archived
 
 	backup     backupInfo    // set by fetch
 	walCommand string        // set by Plan; the restore_command as it was configured

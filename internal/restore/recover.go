@@ -90,12 +90,15 @@ func (j *Job) checkEnd(ctx context.Context, plan Recovery, r *Replay, before sur
 	if end.LSN < j.AcceptEnd {
 		return end, fmt.Errorf("the restore ended at %s, which is before acceptEnd %s", end, j.AcceptEnd)
 	}
-	if plan.target() != "" || r.Segment == "" {
-		return end, nil
+	if r.Segment == "" {
+		return end, j.checkArchived(ctx, end)
 	}
-	j.begin("checking that the archive has no WAL after " + end.String())
 	r.End = end.LSN
 	e := j.newEnding(plan, r)
+	if plan.target() != "" {
+		return end, e.checkTimeline(ctx, plan, end)
+	}
+	j.begin("checking that the archive has no WAL after " + end.String())
 	why, err := e.goesOn(ctx, before)
 	if err != nil {
 		return end, err
@@ -103,12 +106,31 @@ func (j *Job) checkEnd(ctx context.Context, plan Recovery, r *Replay, before sur
 	if why != "" && j.AcceptEnd == 0 {
 		return end, fmt.Errorf("the restore ended at %s, but the archive goes on: %s; %s", end, why, j.advice(end.LSN))
 	}
-	if err := e.checkTimeline(ctx, plan, end); err != nil || why == "" {
+	if err := e.checkTimeline(ctx, plan, end); err != nil {
 		return end, err
+	}
+	if why == "" {
+		return end, j.checkArchived(ctx, end)
 	}
 	j.Log.Warn("the restore ended before the end of the archive, as acceptEnd allows", zap.Stringer("end", end), zap.String("archive", why))
 	end.Incomplete = true
 	return end, nil
+}
+
+// checkArchived returns an error if the archive lacks the segment that the primary had archived last
+// before a verification began. An archive_command can report success and store the file elsewhere.
+func (j *Job) checkArchived(ctx context.Context, end ha.RestoreEnd) error {
+	if !IsSegment(j.archived) || j.walCommand == noArchive {
+		return nil
+	}
+	if size := j.segmentSize(); startOf(j.archived, size)+size <= end.LSN {
+		return nil // the backup does not need the segment, so it may have expired
+	}
+	if code, err := j.fetchFile(ctx, j.archived, workDir); err != nil || code == 0 {
+		return err
+	}
+	return fmt.Errorf("the restore ended at %s, and the archive lacks %s, which the primary reports as archived; "+
+		"check that archive_command writes to the archive that is read here, and take a new backup", end, j.archived)
 }
 
 // errShutdownHangs means that the temporary server did not finish a fast shutdown in time.

@@ -36,6 +36,11 @@ func (e *ending) checkTimeline(ctx context.Context, plan Recovery, end ha.Restor
 	if err != nil && !errors.Is(err, fs.ErrNotExist) { // the server accepts a timeline without ancestors
 		return err
 	}
+	// A replay can reach its target before the timeline of its last segment begins.
+	for len(followed) > 1 && end.LSN < followed.start() && plan.target() != "" {
+		followed = followed[:len(followed)-1]
+		followed[len(followed)-1].End, e.timeline = open, followed.timeline()
+	}
 	if own := j.ownLineages(); len(own) > 0 {
 		if err := checkOwn(own, followed, end); err != nil {
 			return err

@@ -135,3 +135,16 @@ func TestChosenTimelineReachesTheToolAndTheServer(t *testing.T) {
 		t.Errorf("got the timeline %q, want 2", got)
 	}
 }
+
+func TestVerificationNeedsWhatThePrimaryHasArchived(t *testing.T) {
+	const segment = "000000010000000000000003"
+	j, archive := newJob(t, "true"), t.TempDir()
+	j.WALCommand = "cp " + archive + "/%f %p"
+	wants(t, os.Mkdir(j.DataDir+"/gausskit.restoring", 0o700), "")
+	wants(t, j.CheckArchived(t.Context(), segment, 0x2000100), "the archive lacks "+segment)
+	wants(t, j.CheckArchived(t.Context(), segment, 0x3000100), "the archive lacks "+segment)
+	wants(t, j.CheckArchived(t.Context(), segment, 0x4000100), "") // the backup is newer
+	wants(t, j.CheckArchived(t.Context(), "", 0x2000100), "")
+	wants(t, os.WriteFile(filepath.Join(archive, segment), []byte("WAL"), 0o644), "")
+	wants(t, j.CheckArchived(t.Context(), segment, 0x3000100), "")
+}

@@ -48,13 +48,15 @@ type Verification struct {
 	Programs, Superuser string
 	Parameters          map[string]string // of the member's server
 	Progress            io.Writer
+	// Archived is the segment that the primary has archived last, or "" if that is unknown.
+	Archived string
 }
 
 // Run verifies the backup, records the result, and removes the scratch directory. A verification that
 // was interrupted, or could not be completed for a reason other than the backup, is not recorded.
 func (v Verification) Run(ctx context.Context) (result ha.VerifiedBackup, err error) {
 	j := &Job{Restore: v.Restore, RunDir: v.Records.RunDir, Account: v.Account, Log: zap.NewNop(), Format: v.Format,
-		programs: v.Programs, progress: v.Progress, logName: verifyLog}
+		programs: v.Programs, progress: v.Progress, logName: verifyLog, archived: v.Archived}
 	lock, err := v.lock()
 	if err != nil {
 		return result, err

@@ -18,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/restore"
 )
 
 // Drain archives the named files in pg_wal until the deadline, moves the rest to the backlog, and
@@ -51,7 +52,7 @@ func (ar *Archive) Drain(ctx context.Context, a Settings, names []string, end ti
 }
 
 // backlogDir holds unarchived files that the data directory can no longer keep.
-const backlogDir = "unarchived"
+const backlogDir = restore.BacklogDir
 
 // neededFrom returns the name of the oldest WAL segment that this server or pg_rewind may still
 // read. The name omits the timeline prefix. That segment is some distance before the last

@@ -1,0 +1,112 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/pgformat"
+	"github.com/gausskit/gausskit/internal/restore"
+)
+
+// lastArchivedQuery returns no row on a standby. The name of a backup history file begins with a segment
+// that precedes it in the archive. A partial segment and a timeline history file imply no segment.
+const lastArchivedQuery = `SELECT 'last:' || coalesce(substring(last_archived_wal FROM '^([0-9A-F]{24})(?:$|[.].*backup$)'), '')
+	FROM pg_catalog.pg_stat_get_archiver() WHERE NOT pg_catalog.pg_is_in_recovery()`
+
+// lastArchived returns the segment that the PostgreSQL primary has archived last, or "" if it reports none.
+func (c *Config) lastArchived(ctx context.Context, local localServer) (string, error) {
+	answer, err := c.localQuery(ctx, lastArchivedQuery)
+	if err != nil {
+		return "", fmt.Errorf("cannot query this member's server: %w", err)
+	}
+	if answer == "" {
+		if answer, err = c.primaryQuery(ctx, local, lastArchivedQuery); err != nil {
+			return "", err
+		}
+	}
+	segment, primary := strings.CutPrefix(answer, "last:")
+	if !primary {
+		return "", errors.New("no primary was found")
+	}
+	return segment, nil
+}
+
+// primaryQuery runs a statement on the primary, with the login that this standby replicates with.
+func (c *Config) primaryQuery(ctx context.Context, local localServer, statement string) (string, error) {
+	text, err := c.localQuery(ctx, "SHOW primary_conninfo")
+	if err != nil {
+		return "", fmt.Errorf("cannot query this member's server: %w", err)
+	}
+	login, err := pgformat.ParseConninfo(text)
+	if err != nil || text == "" {
+		return "", errors.New("this member's server has no usable primary_conninfo")
+	}
+	status, _ := c.statusInStore(ctx) // without the store, the upstream is the best guess
+	for i := range status.Members {
+		if m := &status.Members[i]; m.Name == status.Primary && m.Status.Address != "" {
+			host, port := splitAddress(m.Status.Address)
+			login["host"], login["port"] = host, strconv.Itoa(port)
+			delete(login, "hostaddr")
+		}
+	}
+	env := append(c.home(), "PGPASSWORD="+login["password"])
+	delete(login, "password")
+	login["dbname"], login["application_name"] = "postgres", "gausskit backup verify"
+
+	const timeout = 10 * time.Second
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("timed out after %v", timeout))
+	defer cancel()
+	out, err := command.Cmd{Path: filepath.Join(local.bin, "psql"), Args: []string{"-d", login.String(), "-w", "-X", "-A", "-t", "-q", "-c", statement},
+		Env: env, Dir: c.DataDir, User: local.account.User}.Run(ctx)
+	if err != nil {
+		return "", fmt.Errorf("%w: %s", err, strings.Join(strings.Fields(string(out.Stderr)), " "))
+	}
+	return strings.TrimSpace(string(out.Stdout)), nil
+}
+
+// watchUnarchived keeps the alarm about WAL that this member could not archive as a primary, until the
+// member closes. The next primary archives normally, so nothing else shows the gap.
+func (m *Member) watchUnarchived() {
+	const interval = 5 * time.Second
+	dir := filepath.Join(m.Config().runDir(), restore.BacklogDir)
+	for before := ""; ; {
+		status, _ := m.node.Cluster()
+		text := gapWarning(dir, status.Backups.Last)
+		if text == "" || before != "" { // a working archive takes the files within one interval
+			m.node.Warn(ha.AlarmArchiveFailing, text)
+		}
+		before = text
+		select {
+		case <-m.life.Done():
+			return
+		case <-time.After(interval):
+		}
+	}
+}
+
+// gapWarning describes the segments in dir that are newer than the last backup, or returns "".
+func gapWarning(dir string, lastBackup int64) string {
+	entries, _ := os.ReadDir(dir) // it exists only after archiving has failed
+	var needed []string
+	for _, entry := range entries {
+		if info, err := entry.Info(); err == nil && restore.IsSegment(entry.Name()) && info.ModTime().UnixNano() > lastBackup {
+			needed = append(needed, entry.Name())
+		}
+	}
+	if len(needed) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("the WAL archive has a gap from %s to %s, which this member could not archive as the primary, so no backup can be restored past it; "+
+		"repair the archive, or run gausskit backup. The segments are in %s", needed[0], needed[len(needed)-1], dir)
+}

@@ -1,0 +1,31 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestGapIsReportedUntilABackupCoversIt(t *testing.T) {
+	const first, second = "000000020000000000000010", "000000020000000000000011"
+	dir, began := t.TempDir(), time.Unix(1_800_000_000, 0)
+	for i, name := range []string{first, second, second + ".partial"} {
+		path, written := filepath.Join(dir, name), began.Add(time.Duration(i)*time.Minute)
+		if err := os.WriteFile(path, nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.Chtimes(path, written, written); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for backup, want := range map[time.Duration]string{-time.Hour: first + " to " + second + ",", time.Second: second + " to " + second + ",", 90 * time.Second: ""} {
+		if got := gapWarning(dir, began.Add(backup).UnixNano()); (got == "") != (want == "") || !strings.Contains(got, want) {
+			t.Errorf("with a backup at %v the warning is %q, want %q", backup, got, want)
+		}
+	}
+}
