@@ -58,7 +58,7 @@ func (p *program) upgradeCommand() *cobra.Command {
 					return p.abandonUpgrade(ctx, client, f)
 				}
 				if undo {
-					if err := awaitUpgrade(ctx, f.limit, "gausskit upgrade --status shows whether the upgrade was undone", client.Undo); err != nil {
+					if err := awaitUpgrade(ctx, f.limit, fixedAdvice("gausskit upgrade --status shows whether the upgrade was undone"), client.Undo); err != nil {
 						return err
 					}
 				}
@@ -77,7 +77,7 @@ func (p *program) upgradeCommand() *cobra.Command {
 // upgrade plans, confirms and runs an upgrade to a major version, or a minor upgrade if to is 0.
 func (p *program) upgrade(ctx context.Context, client upgrade.Client, to int, f orderFlags) error {
 	var todo plan.Plan
-	err := awaitUpgrade(ctx, f.limit, "the checks did not finish, and nothing was changed", func(ctx context.Context) (err error) {
+	err := awaitUpgrade(ctx, f.limit, fixedAdvice("the checks did not finish, and nothing was changed"), func(ctx context.Context) (err error) {
 		if to == 0 {
 			todo, err = client.Minor(ctx)
 			return err
@@ -91,9 +91,9 @@ func (p *program) upgrade(ctx context.Context, client upgrade.Client, to int, f 
 	}
 	runs := !f.dryRun && len(todo.Steps) > 0
 	if runs {
-		advice := "run the command again to upgrade the remaining servers"
+		advice := fixedAdvice("run the command again to upgrade the remaining servers")
 		if to != 0 {
-			advice = "the members continue the upgrade; run the command again to follow it, or gausskit upgrade --undo to cancel it"
+			advice = func() string { return majorAdvice(phaseAfterWait(ctx, client)) }
 		}
 		if err := p.runUpgrade(ctx, todo, advice, f); err != nil {
 			return err
@@ -124,14 +124,14 @@ func (p *program) abandonUpgrade(ctx context.Context, client upgrade.Client, f o
 		p.writeUpgradePlan(p.out, todo)
 		return nil
 	}
-	if err := p.runUpgrade(ctx, todo, "see gausskit upgrade --status and gausskit status", f); err != nil {
+	if err := p.runUpgrade(ctx, todo, fixedAdvice("see gausskit upgrade --status and gausskit status"), f); err != nil {
 		return err
 	}
 	return p.showUpgrade(ctx, client)
 }
 
 // runUpgrade confirms and runs a plan. The advice is shown if the command stops waiting.
-func (p *program) runUpgrade(ctx context.Context, todo plan.Plan, advice string, f orderFlags) error {
+func (p *program) runUpgrade(ctx context.Context, todo plan.Plan, advice func() string, f orderFlags) error {
 	p.writeUpgradePlan(p.errOut, todo)
 	if !f.yes {
 		if err := p.confirm("Go ahead?"); err != nil {
@@ -153,7 +153,7 @@ func (p *program) runUpgrade(ctx context.Context, todo plan.Plan, advice string,
 
 // awaitUpgrade runs work until it ends, times out or is interrupted. In the last two cases, the error
 // gives the advice.
-func awaitUpgrade(ctx context.Context, limit time.Duration, advice string, work func(context.Context) error) error {
+func awaitUpgrade(ctx context.Context, limit time.Duration, advice func() string, work func(context.Context) error) error {
 	ctx, stop := interruptible(ctx)
 	defer stop()
 	if limit > 0 {
@@ -161,9 +161,33 @@ func awaitUpgrade(ctx context.Context, limit time.Duration, advice string, work 
 	}
 	err := work(ctx)
 	if err != nil && ctx.Err() != nil {
-		return &codedError{exitUncertain, errors.New("stopped waiting: " + advice)}
+		return &codedError{exitUncertain, errors.New("stopped waiting: " + advice())}
 	}
 	return err
+}
+
+func fixedAdvice(text string) func() string { return func() string { return text } }
+
+// phaseAfterWait returns the phase of the major upgrade, or "" if the store does not answer quickly.
+func phaseAfterWait(ctx context.Context, client upgrade.Client) upgrade.Phase {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
+	defer cancel()
+	r, err := client.Status(ctx)
+	if err != nil {
+		return ""
+	}
+	return r.Phase
+}
+
+// majorAdvice says how to go on after the command has stopped waiting for a major upgrade.
+func majorAdvice(phase upgrade.Phase) string {
+	switch {
+	case phase.Undoable():
+		return "the members continue the upgrade; run the command again to follow it, or gausskit upgrade --undo to cancel it before the commit"
+	case phase.Active():
+		return "the upgrade is committed, and the members continue it; run the command again to follow it"
+	}
+	return "gausskit upgrade --status shows the state of the upgrade"
 }
 
 func stepTexts(todo plan.Plan) []string {

@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
@@ -174,27 +173,7 @@ func (e *Engine) runPgUpgrade(ctx context.Context, next *programs, args ...strin
 	if !failed {
 		return err
 	}
-	// The output refers to files that are about to be removed, so quote those files.
-	text := string(out.Stdout)
-	if i := strings.LastIndex(text, " ok\n"); i >= 0 {
-		text = text[i+len(" ok\n"):]
-	}
-	text += string(out.Stderr)
-	for _, pattern := range []string{"*.*", "new/pg_upgrade_output.d/*/*.txt", "new/pg_upgrade_output.d/*/log/*.log"} {
-		files, _ := filepath.Glob(filepath.Join(dir, pattern))
-		for _, file := range files {
-			content, _ := e.dir.ReadFile(file)
-			for line := range strings.Lines(string(content)) {
-				isError := strings.Contains(line, "ERROR:") || strings.Contains(line, "FATAL:")
-				if ext := filepath.Ext(file); ext == ".txt" || (ext == ".log" && isError) {
-					text += line
-				}
-			}
-		}
-	}
-	const maxWords = 300
-	words := strings.Fields(text)
-	return &CommandError{Command: "pg_upgrade", ExitCode: exit.Code, Line: strings.Join(words[:min(len(words), maxWords)], " ")}
+	return e.upgradeFailure(exit.Code, out)
 }
 
 // Conversion returns the conversion that is waiting to be finished or discarded, or nil.

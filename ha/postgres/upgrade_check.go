@@ -47,7 +47,7 @@ func (e *Engine) PrepareUpgrade(ctx context.Context, major int) (notes []string,
 	if err != nil {
 		return nil, fmt.Errorf("cannot inspect the databases: %w", err)
 	}
-	if err := errors.Join(e.checkRunningObstacles(ctx, old.standby), e.checkTablespacesFree(major), e.DiscardUpgrade(ctx)); err != nil {
+	if err := errors.Join(e.checkRunningObstacles(ctx, old), e.checkTablespacesFree(major), e.DiscardUpgrade(ctx)); err != nil {
 		return nil, err
 	}
 	if err := e.createNewDatabase(ctx, next, old); err != nil {
@@ -76,6 +76,7 @@ type inventory struct {
 	encoding, collate, ctype string
 	settings                 map[string]string // from the configuration files
 	otherSlots               string
+	databases                []string // those that accept connections
 	origins                  int      // replication origins; each subscription has one
 	icuVersion               string   // of the ICU collation rules; empty if the server has no ICU
 	icuDatabases             []string // databases with indexes that depend on those rules
@@ -106,15 +107,14 @@ const extensionsQuery = `SELECT
 
 func (s *localServer) takeInventory(ctx context.Context) (*inventory, error) {
 	v := new(inventory)
-	var databases []string
 	err := s.withSession(ctx, func(conn *pgx.Conn) error {
 		return conn.QueryRow(ctx, inventoryQuery).Scan(&v.standby, &v.archives, &v.encoding, &v.collate, &v.ctype, &v.settings,
-			&v.otherSlots, &v.origins, &v.icuVersion, &databases)
+			&v.otherSlots, &v.origins, &v.icuVersion, &v.databases)
 	})
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range databases {
+	for _, name := range v.databases {
 		var extensions []extension
 		var libraries []string
 		var icu bool
@@ -141,13 +141,60 @@ func (s *localServer) sessions(ctx context.Context) inDatabase {
 }
 
 // checkRunningObstacles returns an error if the running server has state that an upgrade cannot keep.
-func (e *Engine) checkRunningObstacles(ctx context.Context, standby bool) error {
+func (e *Engine) checkRunningObstacles(ctx context.Context, old *inventory) error {
 	err := e.local.withSession(ctx, func(conn *pgx.Conn) error { return checkObstacles(ctx, conn) })
-	if standby {
-		return err
+	if old.standby {
+		return errors.Join(err, e.local.withSession(ctx, func(conn *pgx.Conn) error { return checkReplays(ctx, conn) }))
+	}
+	for _, name := range old.databases {
+		err = errors.Join(err, e.local.sessions(ctx)(name, func(conn *pgx.Conn) error { return checkSequences(ctx, conn) }))
 	}
 	_, unfinished := readSubscriberState(ctx, e.local.sessions(ctx))
 	return errors.Join(err, unfinished)
+}
+
+// checkReplays returns an error if a standby would not replay the primary's shutdown checkpoint, at which
+// it must change to the new version.
+func checkReplays(ctx context.Context, conn *pgx.Conn) (err error) {
+	var paused bool
+	var delay string
+	if err := conn.QueryRow(ctx, "SELECT pg_is_wal_replay_paused(), current_setting('recovery_min_apply_delay')").Scan(&paused, &delay); err != nil {
+		return err
+	}
+	if paused {
+		err = errors.New("WAL replay is paused, but a standby must replay all WAL to be upgraded; run SELECT pg_wal_replay_resume() there")
+	}
+	if delay != "0" {
+		err = errors.Join(err, fmt.Errorf("recovery_min_apply_delay is %s, but a standby must replay all WAL to be upgraded; set it to 0 until the upgrade is done", delay))
+	}
+	return err
+}
+
+// unloggedSequencesQuery lists the sequences that a promotion can leave without their row: some releases
+// copy the initial state of an unlogged sequence before they have written it to disk.
+const unloggedSequencesQuery = `SELECT ARRAY(SELECT format('%I.%I', nspname, relname) FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+	WHERE relkind = 'S' AND relpersistence = 'u' ORDER BY 1)`
+
+// checkSequences returns an error for each sequence that pg_upgrade could not dump. Its own check does
+// not read them.
+func checkSequences(ctx context.Context, conn *pgx.Conn) (unreadable error) {
+	var names []string
+	if err := conn.QueryRow(ctx, unloggedSequencesQuery).Scan(&names); err != nil {
+		return err
+	}
+	for _, name := range names {
+		const dropped = "42P01"
+		var rows int
+		err := conn.QueryRow(ctx, "SELECT count(*) FROM "+name).Scan(&rows)
+		if err != nil && !hasCode(err, dropped) {
+			return fmt.Errorf("cannot read the sequence %s in database %s: %w", name, conn.Config().Database, err)
+		}
+		if err == nil && rows == 0 {
+			unreadable = errors.Join(unreadable, fmt.Errorf("the unlogged sequence %s in database %s has lost its state in a promotion, so pg_upgrade cannot read it; "+
+				"drop and create it again, or the unlogged table that owns it", name, conn.Config().Database))
+		}
+	}
+	return unreadable
 }
 
 const obstaclesQuery = `SELECT

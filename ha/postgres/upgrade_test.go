@@ -212,3 +212,40 @@ func TestUpgradeRefusesUnfinishedWork(t *testing.T) {
 	p.primary.exec(ctx, t, "ROLLBACK PREPARED 'pay 7'", "DROP SUBSCRIPTION stuck")
 	refused("11 subscriptions and other replication origins")
 }
+
+func TestUpgradeRefusesAStandbyThatDoesNotReplay(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	p := newUpgradePair(t, "recovery_min_apply_delay", "1h")
+	p.standby.exec(p.ctx, t, "SELECT pg_wal_replay_pause()")
+	_, err := p.standby.engine.PrepareUpgrade(p.ctx, newMajor)
+	for _, want := range []string{"replay is paused", "recovery_min_apply_delay is 1h"} {
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want a refusal with %q", err, want)
+		}
+	}
+}
+
+// An unreadable sequence is refused by the check. If it appears later, the error names it.
+func TestUpgradeWithAnUnreadableSequence(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	p := newUpgradePair(t)
+	if release() < 15 {
+		t.Skip("needs unlogged sequences")
+	}
+	p.primary.exec(p.ctx, t, "CREATE UNLOGGED SEQUENCE lost")
+	file := filepath.Join(p.primary.cfg.DataDir, p.primary.ask(p.ctx, t, "SELECT pg_relation_filepath('lost')"))
+	must(t, os.WriteFile(p.hook, []byte("dd if=/dev/zero of="+file+" bs=8k count=1 conv=notrunc\n"), 0o644))
+	err := p.convert()
+	log := filepath.Join(p.primary.cfg.DataDir+".run", "pg_upgrade.log")
+	if text := fmt.Sprint(err); !strings.Contains(text, `sequence "lost"`) || !strings.Contains(text, log) || strings.Contains(text, "pgsql_tmp") {
+		t.Errorf("got %v, want an error that names the sequence and only the log %s", err, log)
+	}
+	must(t, p.primary.engine.DiscardUpgrade(p.ctx))
+	if text, err := os.ReadFile(log); !strings.Contains(string(text), `sequence "lost"`) {
+		t.Errorf("the log does not name the sequence (%v):\n%s", err, text)
+	}
+	p.primary.start(p.ctx, t)
+	if _, err := p.primary.engine.PrepareUpgrade(p.ctx, newMajor); !strings.Contains(fmt.Sprint(err), "unlogged sequence public.lost") {
+		t.Errorf("got %v, want a refusal that names the sequence", err)
+	}
+}
