@@ -100,6 +100,9 @@ func (p *program) execute(ctx context.Context, admin *ha.Admin, planned planner,
 		if errors.Is(err, ha.ErrPlanStale) && try < replans {
 			continue
 		}
+		if err == nil && plan.Order.Kind == ha.OrderStop {
+			answer.Why = withShortfalls(ctx, admin, answer)
+		}
 		return p.report(&plan, answer, err)
 	}
 }

@@ -4,7 +4,10 @@
 package main
 
 import (
+	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -49,4 +52,41 @@ func stoppedText(answer ha.Answer) string {
 		text += "; " + answer.Why
 	}
 	return text
+}
+
+// withShortfalls extends the remarks about a finished stop with the WAL that only the primary's host has.
+func withShortfalls(ctx context.Context, admin *ha.Admin, answer ha.Answer) string {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	var remarks []string
+	if answer.Why != "" {
+		remarks = append(remarks, answer.Why)
+	}
+	status, err := admin.Status(ctx)
+	if err != nil {
+		remarks = append(remarks, fmt.Sprintf("cannot check that the standbys and the archive have the last WAL: %v", err))
+	}
+	return strings.Join(append(remarks, stopShortfalls(status.Members, answer.Primary)...), "; ")
+}
+
+// stopShortfalls describes the copies of a stopped cluster that lack the end of the primary's WAL.
+func stopShortfalls(members []ha.MemberReport, primary ha.MemberID) (remarks []string) {
+	i := slices.IndexFunc(members, func(m ha.MemberReport) bool { return m.Name == primary && m.Alive })
+	if i < 0 {
+		return nil // the answer says that its server may still be running
+	}
+	last := &members[i].Status
+	var behind []string
+	for i := range members {
+		if m := &members[i]; m.Alive && m.Status.LSN < last.LSN {
+			behind = append(behind, fmt.Sprintf("%s (%v)", m.Name, ha.Bytes(last.LSN-m.Status.LSN)))
+		}
+	}
+	if len(behind) > 0 {
+		remarks = append(remarks, fmt.Sprintf("these standbys have not replayed the last WAL of %s, so keep its data: %s", primary, strings.Join(behind, ", ")))
+	}
+	if n := last.Backlog.ArchiveFiles; n > 0 {
+		remarks = append(remarks, fmt.Sprintf("%s has not archived its last WAL (files waiting: %d), so a restore would lack the last changes", primary, n))
+	}
+	return remarks
 }
