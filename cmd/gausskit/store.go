@@ -329,6 +329,20 @@ func recoveryPlan(cluster string, r *control.Report, target *control.Node, snaps
 	return plan
 }
 
+// recoveredMeanwhile reports whether a node soon runs a newer store than the one it had.
+func recoveredMeanwhile(ctx context.Context, client *control.Client, target *control.Node) bool {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	for client.Status(ctx, target.Peer).Epoch <= target.Epoch {
+		select {
+		case <-time.After(200 * time.Millisecond):
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return true
+}
+
 func (p *program) recoverStore(ctx context.Context, client *control.Client, target *control.Node, snapshot []byte, timeout time.Duration) error {
 	if timeout > 0 {
 		var cancel context.CancelFunc
@@ -336,7 +350,10 @@ func (p *program) recoverStore(ctx context.Context, client *control.Client, targ
 		defer cancel()
 	}
 	if err := client.Recover(ctx, target.Peer, snapshot); err != nil {
-		return err
+		// The node drops the connection when it restarts for a concurrent request.
+		if errors.Is(err, control.ErrRefused) || snapshot != nil || !recoveredMeanwhile(ctx, client, target) {
+			return err
+		}
 	}
 	for {
 		if n := client.Status(ctx, target.Peer); n.Epoch > target.Epoch && n.Serves() {

@@ -461,7 +461,21 @@ func TestRecover(t *testing.T) {
 		if err := c.client.Recover(t.Context(), first, []byte("not a snapshot")); !errors.Is(err, control.ErrRefused) {
 			t.Fatalf("recovery from garbage: %v", err)
 		}
-		must(t, c.client.Recover(t.Context(), first, snapshot))
+		// A concurrent request may find the node restarting, but must not fail inside it.
+		results := make(chan error, 3)
+		for range cap(results) {
+			go func() { results <- c.client.Recover(t.Context(), first, snapshot) }()
+		}
+		succeeded := false
+		for range cap(results) {
+			err := <-results
+			if succeeded = succeeded || err == nil; err != nil && strings.Contains(err.Error(), http.StatusText(http.StatusInternalServerError)) {
+				t.Errorf("a concurrent recovery failed with %v, want success or a refusal", err)
+			}
+		}
+		if !succeeded {
+			t.Fatal("none of the concurrent recoveries succeeded")
+		}
 		c.healthy(1)
 	}
 

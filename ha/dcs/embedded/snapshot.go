@@ -105,6 +105,12 @@ func (n *node) recoverStore(ctx context.Context, data []byte) error {
 	}
 	n.changes.Lock()
 	defer n.changes.Unlock()
+	if _, err := os.Stat(n.dir.recovered()); err == nil { // a concurrent request has won, and the node is about to restart
+		if len(data) > 0 {
+			return rejection{errors.New("another request has just recovered the store, so the snapshot was not used")}
+		}
+		return nil
+	}
 	var err error
 	if len(data) == 0 {
 		if data, err = n.snapshot(n.running()); err != nil {
