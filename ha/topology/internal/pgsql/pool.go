@@ -38,6 +38,8 @@ type Pool struct {
 	// Classify maps a login error to a failure reason, or returns "" if it does not recognize the
 	// error. It is needed for the authentication methods that Configure adds, and may be nil.
 	Classify func(error) topology.Failure
+	// NoPassword is the error with which those methods report a missing password; it may be nil.
+	NoPassword error
 	// Backoff doubles the retry delay after each rejected password. Set it for servers that lock an
 	// account after repeated failures.
 	Backoff bool
@@ -308,7 +310,8 @@ func (p *Pool) explain(ctx context.Context, err error, cfg *pgconn.Config, seen 
 	case ctx.Err() != nil || !seen.answered.Load():
 		failure = topology.Unreachable
 	}
-	if failure == topology.Denied && cfg.Password == "" && strings.Contains(cause.Error(), "password") {
+	wantsPassword := errors.Is(err, p.NoPassword) || (answered && strings.Contains(pg.Message, "password"))
+	if failure == topology.Denied && cfg.Password == "" && wantsPassword {
 		cause = fmt.Errorf("no password for user %s: PGPASSWORD is not set, and no line of %s matches %s:%d:%s:%[1]s", cfg.User, passwordFile(), cfg.Host, cfg.Port, cfg.Database)
 	}
 	return &topology.ProbeError{Failure: failure, Err: cause}
