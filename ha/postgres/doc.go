@@ -123,9 +123,9 @@
 // server is promoted. If the server is started manually, it loses that WAL or fails to start. Start
 // and Promote remove the segment first; the older timeline's segment contains all of its data.
 //
-// restart_after_crash stays on. When a backend crashes, the same postmaster recovers in place and
-// in the same role, which is faster than any manager. If the manager's lease expires during that
-// recovery, the manager stops the server as usual.
+// restart_after_crash is off on a server without an upstream, unless set in Parameters. When a backend
+// crashes, a primary therefore exits, and Start checks its WAL before it resumes. A postmaster that
+// recovers by itself would stop at a damaged record, and write over WAL that the standbys have applied.
 //
 // Replication slots named gausskit_<member> retain the WAL that a standby still needs, up to
 // max_slot_wal_keep_size (8GB unless set in Parameters). A member that falls further behind needs a

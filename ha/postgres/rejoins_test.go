@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -247,6 +248,24 @@ func TestPrimaryWithoutConfirmedWALDoesNotStart(t *testing.T) {
 		}
 		must(t, primary.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Confirmed: replayed}))
 	}
+}
+
+// TestCrashedBackendStopsAPromotedServer checks that a primary does not recover without Start, which
+// compares its WAL with the standbys' position.
+func TestCrashedBackendStopsAPromotedServer(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	needPostgres(t)
+	ctx := testContext(t)
+	base := tempDir(t)
+	old, next := newCopy(t, base, "m1"), newCopy(t, base, "m2")
+	old.start(ctx, t)
+	next.follow(ctx, t, old)
+	must(t, next.engine.Promote(ctx, ha.PromoteSpec{}))
+	must(t, syscall.Kill(next.background(ctx, t, "checkpointer"), syscall.SIGKILL))
+	eventually(ctx, t, func() bool {
+		o, err := next.engine.Observe(ctx)
+		return err == nil && !o.Running
+	})
 }
 
 // TestSlotThatWasIdleForTooLong covers PostgreSQL 18 and later, where the upstream can invalidate

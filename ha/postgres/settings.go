@@ -40,6 +40,9 @@ func (e *Engine) settingsWith(parameters map[string]string, d pgconf.RoleSetting
 		// The receiver pings a silent upstream after half of this time.
 		s[pgconf.ReceiverTimeout] = milliseconds(p)
 	}
+	if d.Upstream.Address == "" {
+		s["restart_after_crash"] = "off" // see the package comment
+	}
 	if e.programs.caps().syncfs && syncfsReportsErrors() {
 		// Otherwise a crashed server opens and syncs every file before recovery, which dominates
 		// the restart time if there are many files.
