@@ -226,6 +226,17 @@ func TestDamageIsClearedOnlyByMethodsThatFindIt(t *testing.T) {
 	})
 }
 
+func TestOutvotedMemberIsNotToldToDiscardItsRows(t *testing.T) {
+	run(t, func(c *cluster) {
+		f := finding("t")
+		f.Outvoted = true
+		c.m1.submit(datacheck.Verdict{Findings: []datacheck.Finding{f}})
+		c.m1.want("failed", "m1 may have the only right rows")
+		c.m1.submit(datacheck.Verdict{Findings: []datacheck.Finding{finding("t")}}) // its own pages are damaged
+		c.m1.want("failed", "switch over to an intact member")
+	})
+}
+
 func TestFailureToCheckIsNotDamage(t *testing.T) {
 	run(t, func(c *cluster) {
 		c.with(func() {

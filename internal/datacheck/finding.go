@@ -34,6 +34,9 @@ type Finding struct {
 	Needs Methods `json:"needs,omitzero"`
 	// Rebuildable is true if only indexes of the relation are damaged.
 	Rebuildable bool `json:"rebuildable,omitempty"`
+	// Outvoted is true if the only evidence is that the other members have different rows. They may have been
+	// copied from one damaged member.
+	Outvoted bool `json:"outvoted,omitempty"`
 }
 
 // Methods are the parts of a full check that do not always run.
@@ -82,8 +85,9 @@ func (v Verdict) applyTo(known []Finding) []Finding {
 				known[i].Cause, known[i].Rebuildable = shorten(f.Cause, maxCause), false
 			}
 			known[i].Needs = known[i].Needs.union(f.Needs)
+			known[i].Outvoted = known[i].Outvoted && f.Outvoted
 		} else if len(known) < maxFindings {
-			known = append(known, Finding{f.Object, shorten(f.Cause, maxCause), f.Needs, f.Rebuildable})
+			known = append(known, Finding{f.Object, shorten(f.Cause, maxCause), f.Needs, f.Rebuildable, f.Outvoted})
 		}
 	}
 	return known

@@ -27,6 +27,9 @@ func (f Finding) hasDamagedTable(g Finding) bool {
 	return same && g.Damaged() && !g.Rebuildable && g.Kind != Unreadable
 }
 
+// explainedBy reports whether g is damage of f's table that the member shows without a comparison.
+func (f Finding) explainedBy(g Finding) bool { return f.hasDamagedTable(g) && g.Kind != RowsDiffer }
+
 func fixFor(r *Result, f Finding, quick bool) string {
 	primary := r.Members[0]
 	sameTable := func(member string, rebuildable bool) bool {
@@ -38,6 +41,10 @@ func fixFor(r *Result, f Finding, quick bool) string {
 	passed := func(m Member) bool { return m.Complete && !m.Damaged }
 	good := slices.IndexFunc(r.Members, passed)
 	spared := slices.IndexFunc(r.Members, func(m Member) bool { return !sameTable(m.Name, false) })
+	// Differing rows are no evidence against a member unless their table has other damage there.
+	outvoted := slices.ContainsFunc(r.Findings, func(g Finding) bool {
+		return g.Member == f.Member && g.Kind == RowsDiffer && !slices.ContainsFunc(r.Findings, g.explainedBy)
+	})
 	switch {
 	case f.Kind == Unreadable && sameTable(f.Member, true):
 		return "Repair the damaged index of this table first, and check again."
@@ -51,6 +58,11 @@ func fixFor(r *Result, f Finding, quick bool) string {
 	case f.Member != primary.Name && passed(primary) && f.Kind == RowsDiffer:
 		return fmt.Sprintf("The other members agree with %[1]s, but a member that was copied from %[1]s repeats its damage, so %[2]s may have the only right copy. "+
 			"Compare the rows on %[1]s and %[2]s first. If %[1]s is right, run gausskit reinit %[2]s. Otherwise, copy the right values from %[2]s.", primary.Name, f.Member)
+	case f.Member == primary.Name && good > 0 && outvoted && f.Kind == RowsDiffer:
+		return fmt.Sprintf("The standbys agree, but they may have been copied from one damaged member, so %[2]s may have the only right copy. "+
+			"Compare the rows on %[1]s and %[2]s first. If %[1]s is right, run gausskit switchover %[1]s, and then gausskit reinit %[2]s.", r.Members[good].Name, f.Member)
+	case outvoted && f.Kind != RowsDiffer:
+		return fmt.Sprintf("Resolve the rows that differ on %s first, because it may have the only right copy of them.", f.Member)
 	case f.Member != primary.Name && passed(primary):
 		return fmt.Sprintf("The data on %s has passed the check. Run gausskit reinit %s to copy it.", primary.Name, f.Member)
 	case f.Member == primary.Name && good > 0:

@@ -12,6 +12,7 @@ import (
 // Record returns the finding as a manager keeps it. allIndexed is the option of the check.
 func (f Finding) Record(allIndexed bool) datacheck.Finding {
 	r := datacheck.Finding{Object: datacheck.Object{Database: f.Database, Relation: f.Relation}, Cause: f.Detail, Rebuildable: f.Rebuildable}
+	r.Outvoted = f.Kind == RowsDiffer
 	if f.Part != "" {
 		r.Cause = f.Part + ": " + r.Cause
 	}
