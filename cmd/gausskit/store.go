@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -233,6 +234,7 @@ func (p *program) storeRecoverCommand() *cobra.Command {
 				if err != nil {
 					return usage(err)
 				}
+				r = afterRestarts(ctx, client, r)
 				target, err := recoveryTarget(r, strings.ToLower(on), string(p.embedded.Name), from != "")
 				if err != nil {
 					return err
@@ -270,6 +272,21 @@ func readSnapshot(path string) ([]byte, error) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return data, nil
+}
+
+// afterRestarts inspects the nodes again if one is unreachable, because a node restarts when another
+// operator recovers the store on it.
+func afterRestarts(ctx context.Context, client *control.Client, r *control.Report) *control.Report {
+	const restart = 2 * time.Second
+	if r.Leader != "" || !slices.ContainsFunc(r.Nodes, func(n control.Node) bool { return n.Role == control.RoleUnreachable }) {
+		return r
+	}
+	select {
+	case <-time.After(restart):
+		return new(client.Inspect(ctx))
+	case <-ctx.Done():
+		return r
+	}
 }
 
 func recoveryTarget(r *control.Report, named, local string, hasSnapshot bool) (*control.Node, error) {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 )
@@ -158,5 +159,22 @@ func TestDefragmentationNeedsAllVoters(t *testing.T) {
 	down(&nodes[0])
 	if report := control.Assess(nodes); fragmented(&report) != nil {
 		t.Error("m2 is defragmented while the majority depends on it")
+	}
+}
+
+func TestSimultaneousRecoveriesHaveDifferentEpochs(t *testing.T) {
+	var r control.Report
+	for _, name := range []string{"m1", "m2", "m3"} {
+		r.Nodes = append(r.Nodes, control.Node{Peer: control.Peer{Name: name}})
+	}
+	chosenBy := map[int64]string{}
+	for second := int64(1000); second < 1010; second++ {
+		for _, n := range r.Nodes {
+			epoch := nextEpoch(time.Unix(second, 0), n.Name, &r)
+			if other, taken := chosenBy[epoch]; epoch < second || (taken && other != n.Name) {
+				t.Errorf("%s chooses the epoch %d at %d, want a current one that %q does not choose", n.Name, epoch, second, other)
+			}
+			chosenBy[epoch] = n.Name
+		}
 	}
 }

@@ -144,12 +144,7 @@ func (n *node) recoverStore(ctx context.Context, data []byte) error {
 	if err := n.markOutdated(ctx, etcdLog, target); err != nil {
 		return fmt.Errorf("cannot mark the records as outdated: %w", err)
 	}
-	// Derive the epoch from the current time, so that it exceeds the epochs of earlier recoveries even
-	// if the nodes that hold them are unreachable.
-	epoch := time.Now().Unix()
-	for _, other := range report.Nodes {
-		epoch = max(epoch, other.Epoch+1)
-	}
+	epoch := nextEpoch(time.Now(), n.self.Name, &report)
 	if err := writeIdentity(target, identity{Cluster: n.cfg.Cluster, Name: n.self.Name, Epoch: epoch}); err != nil {
 		return err
 	}
@@ -159,4 +154,20 @@ func (n *node) recoverStore(ctx context.Context, data []byte) error {
 	n.log.Warn("recovered the store with this node as its only voter; restarting", zap.Int64("epoch", epoch))
 	n.exit()
 	return nil
+}
+
+// nextEpoch returns the epoch of a recovery on the named node. It is derived from the current time, so
+// that it exceeds the epochs of earlier recoveries even if the nodes that hold them are unreachable. No
+// two nodes choose the same epoch, because neither store would give way to the other.
+func nextEpoch(now time.Time, self string, r *control.Report) int64 {
+	epoch, rank := now.Unix(), int64(0)
+	for _, other := range r.Nodes {
+		if epoch = max(epoch, other.Epoch+1); other.Name < self {
+			rank++
+		}
+	}
+	for epoch%int64(max(len(r.Nodes), 1)) != rank {
+		epoch++
+	}
+	return epoch
 }
