@@ -82,6 +82,7 @@ func (d *decider) absorbEngine(o *Outcome) {
 		d.promotion.absorb(o)
 	case ActStart:
 		d.job.absorbStart(o)
+		d.wal.noteRefusedStart(o)
 		d.lock.requireConfirmation()
 	case ActFollow:
 		d.stream.noteFollowEnded()

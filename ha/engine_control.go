@@ -43,20 +43,12 @@ func (ec *engineControl) start(a Action) {
 	if standby {
 		a.Timeline = ec.c.Reign.Timeline
 	}
-	if a.Mode == StartPrimary && ec.resumesOwnTimeline() {
-		a.LSN = ec.c.confirmed()
+	if a.Mode == StartPrimary && ec.c.resumesOwnTimeline(ec.in.Self.Name, &ec.in.View.Obs) {
+		a.LSN = ec.c.received()
 	}
 	ec.detached, ec.serverTouched = false, true
 	ec.startingDetached = standby && a.Upstream.Address == "" && a.Upstream.Member == ""
 	ec.order(a)
-}
-
-// resumesOwnTimeline reports whether the server would continue the timeline whose WAL the standbys'
-// statuses describe. An operator that forces this member has accepted any loss.
-func (ec *engineControl) resumesOwnTimeline() bool {
-	c, me := ec.c, ec.in.Self.Name
-	own := c.Reign.Holder == me && ec.in.View.Obs.Timeline == c.Reign.Timeline
-	return own && c.numbered() && !c.recovering() && !c.forcedOn(me)
 }
 
 // promote promotes the server.

@@ -126,7 +126,42 @@ func (wp *walPosition) unshownReached() Reached {
 // recalls reports whether the remembered position applies to a stopped primary's data. It does unless
 // this member became primary after it had reached that position.
 func (wp *walPosition) recalls() bool {
-	return *wp.Reached != (Reached{}) && wp.c.numbered() && wp.in.View.Obs.Timeline < wp.Timeline
+	at := wp.in.View.Obs.Timeline
+	refused := wp.Short && !wp.Elected && at == wp.Timeline // see noteRefusedStart
+	return *wp.Reached != (Reached{}) && wp.c.numbered() && (at < wp.Timeline || refused)
+}
+
+// resumesOwnTimeline reports whether a member's server would continue the timeline whose WAL the
+// standbys' statuses describe. An operator that forces this member has accepted any loss.
+func (c *Cluster) resumesOwnTimeline(me MemberID, o *Observation) bool {
+	own := c.Reign.Holder == me && o.Timeline == c.Reign.Timeline
+	return own && c.numbered() && !c.recovering() && !c.forcedOn(me)
+}
+
+// received returns the furthest position of the latest timeline that a standby has reported. A primary
+// sends only WAL that it has flushed, so it must have that much, although the last record can be incomplete.
+func (c *Cluster) received() LSN {
+	end := c.confirmed()
+	for i := range c.Members {
+		m := &c.Members[i]
+		s := &m.Status
+		follows := m.Name != c.Reign.Holder && s.Role == RoleStandby && s.State != StateRebuilding && !s.Forked
+		if follows && c.hasDatabase(m) && s.Timeline == c.Reign.Timeline {
+			end = max(end, s.LSN)
+		}
+	}
+	return end
+}
+
+// noteRefusedStart records that the engine found less WAL on this primary than its standbys have, so
+// that the member does not vouch for its term in the next election.
+func (wp *walPosition) noteRefusedStart(o *Outcome) {
+	seen := &wp.in.View.Obs
+	asPrimary := oneOf(wp.state, StatePrimary, StatePromoting) && seen.Role == RolePrimary
+	if o.Fault == FaultNeedsRejoin && asPrimary && wp.c.resumesOwnTimeline(wp.in.Self.Name, seen) {
+		had := wp.c.received()
+		*wp.Reached = Reached{Timeline: seen.Timeline, LSN: had, Short: had != 0, Asked: true}
+	}
 }
 
 // shortAsPrimary detects that the last primary has lost WAL of its own term. It returns a position

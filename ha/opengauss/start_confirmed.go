@@ -16,7 +16,7 @@ import (
 var errReset = errors.New("pg_resetxlog was run on its data, which can lose and corrupt data. To continue with a standby's data, " +
 	"force a failover to that standby. To accept the loss, force a failover to this member")
 
-// checkHasConfirmed returns an error if a stopped primary has lost WAL that its standbys have replayed.
+// checkHasConfirmed returns an error if a stopped primary has lost WAL that its standbys have received.
 func (e *Engine) checkHasConfirmed(ctx context.Context, confirmed ha.LSN) error {
 	if confirmed == 0 {
 		return nil

@@ -14,7 +14,7 @@ import (
 )
 
 // checkHasConfirmed returns an error if a stopped primary's WAL ends before a position that its
-// standbys have replayed. Such a server would write different WAL at the same positions, and the
+// standbys have received. Such a server would write different WAL at the same positions, and the
 // standbys would apply it on top of the changes that it has lost.
 func (e *Engine) checkHasConfirmed(ctx context.Context, confirmed ha.LSN) error {
 	if confirmed == 0 {

@@ -16,7 +16,7 @@ func LacksConfirmed(end, confirmed ha.LSN) error { return &shortWAL{end, confirm
 type shortWAL struct{ end, confirmed ha.LSN }
 
 func (e *shortWAL) Error() string {
-	return fmt.Sprintf("its WAL ends at %v, but a standby has replayed up to %v, as after a restore from a snapshot; it does not resume as the primary", e.end, e.confirmed)
+	return fmt.Sprintf("its WAL ends at %v, but a standby has received WAL up to %v, as after a restore from a snapshot; it does not resume as the primary", e.end, e.confirmed)
 }
 
 func (e *shortWAL) Unwrap() error { return ha.ErrNeedsRejoin }

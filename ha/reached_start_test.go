@@ -1,0 +1,38 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+// TestCrashedPrimaryMustHaveWhatAStandbyReceived uses a standby whose replay is paused. If the engine
+// refuses the start, the member must remember that it has lost WAL.
+func TestCrashedPrimaryMustHaveWhatAStandbyReceived(t *testing.T) {
+	const received = 0x9000
+	in := idlePrimary()
+	c, o := in.View.Cluster, &in.View.Obs
+	c.Identity.Timeline = 1
+	of("m2", func(s *ha.MemberStatus) { s.LSN, s.Applied = received, 0x2000 })(c)
+	o.Running, o.Answers, o.Writable, o.Receivers = false, false, false, nil
+	in.Machine.Confirmed, in.Machine.ConfirmAt = true, in.Now
+
+	d := ha.Decide(in)
+	i := slices.IndexFunc(d.Actions, func(a ha.Action) bool { return a.Kind == ha.ActStart })
+	if i < 0 || d.Actions[i].LSN != received {
+		t.Fatalf("actions = %+v, want a start that requires %v", d.Actions, ha.LSN(received))
+	}
+	in.Machine = d.Machine
+	in.Outcomes = []ha.Outcome{{ID: d.Actions[i].ID, Kind: ha.ActStart, Began: in.Now, Result: ha.ResultRefused, Fault: ha.FaultNeedsRejoin}}
+	d = ha.Decide(in)
+	in.Machine, in.Outcomes = d.Machine, nil
+	in.Now++
+	in.View.ObsBegan = in.Now
+	if d = ha.Decide(in); !d.Machine.Reached.Short || d.Machine.State == ha.StatePrimary {
+		t.Errorf("after the refusal: state %v, %+v; want a demoted member that has lost WAL", d.Machine.State, d.Machine.Reached)
+	}
+}
