@@ -60,6 +60,9 @@ func (d *decider) addServerStatus(st *MemberStatus) {
 	if st.Short = d.wal.short(); st.Short != 0 && confirming(d.c.Rules) && !st.ShortVotes {
 		st.addProblem(cause.LostWAL, shortProblem(st.Short))
 	}
+	if st.ProblemCode == cause.UpstreamFailed && oneOf(o.ProblemCode, cause.ControlFile, cause.OtherRelease) {
+		st.ProblemCode = o.ProblemCode // the reason why the action keeps failing
+	}
 	st.addProblem(o.problemCode(), serverProblem(&d.flights[LaneEngine], o))
 	st.addProblem(cause.ServerNotTaken, s.problem(o))
 	if st.Unfit != "" {

@@ -67,7 +67,7 @@ func (o *Observation) problemCode() string {
 	if o.ProblemCode == "" && o.Unresponsive {
 		return cause.Unresponsive
 	}
-	return o.ProblemCode
+	return cmp.Or(o.ProblemCode, cause.Other)
 }
 
 // addProblem sets the member's problem, unless it already has one.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // TestFailedStartReportsTheCause verifies that a startup error includes the cause, regardless of
@@ -89,7 +90,7 @@ func TestDamagedControlFile(t *testing.T) {
 	must(t, err)
 	text[0] ^= 0x55 // corrupt the system identifier
 	must(t, os.WriteFile(path, text, 0o600))
-	if o := m.observe(ctx, t); o.SystemID != "" || !strings.Contains(o.Problem, "control file is damaged") {
+	if o := m.observe(ctx, t); o.SystemID != "" || o.ProblemCode != cause.ControlFile || !strings.Contains(o.Problem, "control file is damaged") {
 		t.Errorf("observed: %+v", o)
 	}
 }

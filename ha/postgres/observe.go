@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/othermanager"
 	"github.com/gausskit/gausskit/internal/pgformat"
 )
@@ -86,7 +88,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 			e.checkCollations(srv)
 			e.recheckRole(srv, &o)
 			if entry := e.local.loginProblem.Load(); o.Problem == "" && o.Role == ha.RoleStandby && o.Address != "" && entry != nil {
-				o.Problem = *entry
+				o.Problem, o.ProblemCode = *entry, cause.ReplicationRejected
 			}
 			if sorting := e.collationProblem.Load(); o.Problem == "" && sorting != nil {
 				o.Problem = *sorting
@@ -121,7 +123,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 // own session is such a client. The server is unusable until it is restarted.
 func markShuttingDown(o *ha.Observation) {
 	const why = "the server is in a smart shutdown (SIGTERM): it rejects new connections and stops when its last client disconnects"
-	o.Problem = why
+	o.Problem, o.ProblemCode = why, ""
 	if o.Role == ha.RoleStandby {
 		o.Unfit, o.NeedsRestart = why, true
 		return
@@ -144,7 +146,7 @@ func (e *Engine) checkAddress(srv server, o *ha.Observation) {
 	default:
 		return
 	}
-	if o.Problem = why; o.Role == ha.RoleStandby {
+	if o.Problem, o.ProblemCode = why, ""; o.Role == ha.RoleStandby {
 		o.Unfit, o.NeedsRestart = why, true
 	} else {
 		o.Problem += ", so clients cannot reach it; restart it"
@@ -404,6 +406,7 @@ func (e *Engine) observeFiles(ctx context.Context, o *ha.Observation) error {
 	}
 	c, err := e.control.Read(ctx)
 	if err != nil {
+		o.ProblemCode = controlProblemCode(err)
 		return errors.Join(append(errs, err)...)
 	}
 	o.SystemID, o.Timeline, o.LSN = c.SystemID, c.CurrentTimeline(), c.KnownEnd()
@@ -429,4 +432,15 @@ func (e *Engine) observeShutdown(c pgdata.Control, o *ha.Observation) error {
 		o.Clean, o.LSN = true, end
 	}
 	return err
+}
+
+// controlProblemCode returns the code for a failure to read the control file, or "" if none applies.
+func controlProblemCode(err error) string {
+	switch {
+	case errors.Is(err, ErrVersion):
+		return cause.OtherRelease
+	case errors.Is(err, pgdata.ErrDamaged), errors.Is(err, fs.ErrNotExist):
+		return cause.ControlFile
+	}
+	return ""
 }

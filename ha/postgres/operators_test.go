@@ -18,6 +18,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
@@ -394,7 +395,7 @@ func TestStandbyThatCouldNotReconnect(t *testing.T) {
 	a.exec(ctx, t, "SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
 	eventually(ctx, t, func() bool {
 		o := b.observe(ctx, t)
-		return !o.Streaming && strings.Contains(o.Problem, "its replication connection is rejected by m1: ") && strings.Contains(o.Problem, "password")
+		return !o.Streaming && o.ProblemCode == cause.ReplicationRejected && strings.Contains(o.Problem, "its replication connection is rejected by m1: ") && strings.Contains(o.Problem, "password")
 	})
 	a.exec(ctx, t, "ALTER ROLE gausskit PASSWORD '"+strings.ReplaceAll(string(testPassword), "'", "''")+"'")
 	eventually(ctx, t, func() bool {
