@@ -63,7 +63,7 @@ func connect(m *decisionMemory) (d decider) {
 	d.lock = leaderLock{r, &m.lock, d.store, d.session, &m.stream, &m.candidacy, &m.promotion, &m.publisher, &m.pledges}
 	d.detector = failureDetector{r, &m.detector, d.server, &m.publisher, &m.rejoin}
 	d.stream = walStream{r, &m.stream, d.server, d.lock, d.detector, &m.publisher}
-	d.engine = engineControl{r, &m.engine, d.server, &m.demotion, &m.job, &m.startup}
+	d.engine = engineControl{r, &m.engine, d.server, &m.demotion, &m.job, &m.startup, &m.wal}
 	d.hook = hookCaller{r, &m.hook}
 	d.candidacy = candidacy{r, &m.candidacy, d.store, d.lock, d.detector, &m.session, &m.engine, &m.hook, &m.publisher}
 	d.wal = walPosition{r, &m.wal, d.server, &m.lock, &m.promotion}

@@ -82,7 +82,9 @@ func (d *decider) absorbEngine(o *Outcome) {
 		d.promotion.absorb(o)
 	case ActStart:
 		d.job.absorbStart(o)
-		d.wal.noteRefusedStart(o)
+		if o.Fault == FaultShortPromotion {
+			d.wal.noteLostWAL()
+		}
 		d.lock.requireConfirmation()
 	case ActFollow:
 		d.stream.noteFollowEnded()

@@ -267,8 +267,8 @@ type StartSpec struct {
 	// Timeline applies only to a standby. It is the timeline of the cluster's last primary according
 	// to the store, or 0 if that is unknown. The upstream's own timeline takes precedence.
 	Timeline uint32 `json:"timeline,omitempty"`
-	// Confirmed applies only to a primary. It is a position on the server's timeline that a standby has
-	// received, or 0. It can lie inside a record. If the server's WAL ends before it, an engine should return [ErrNeedsRejoin].
+	// Confirmed is a position up to which the server had flushed WAL, or 0. It can lie inside a record.
+	// If the server's WAL ends earlier, an engine should return [ErrLostWAL].
 	Confirmed LSN `json:"confirmed,omitempty"`
 }
 

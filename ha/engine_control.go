@@ -15,6 +15,7 @@ type engineControl struct {
 	demotion *demotionState
 	job      *Job
 	startup  *startupState
+	wal      *Reached
 }
 
 type engineControlState struct {
@@ -43,9 +44,7 @@ func (ec *engineControl) start(a Action) {
 	if standby {
 		a.Timeline = ec.c.Reign.Timeline
 	}
-	if a.Mode == StartPrimary && ec.c.resumesOwnTimeline(ec.in.Self.Name, &ec.in.View.Obs) {
-		a.LSN = ec.c.received()
-	}
+	a.LSN = ec.requiredAtStart(a.Mode, ec.wal)
 	ec.detached, ec.serverTouched = false, true
 	ec.startingDetached = standby && a.Upstream.Address == "" && a.Upstream.Member == ""
 	ec.order(a)

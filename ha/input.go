@@ -135,7 +135,7 @@ const (
 	FaultOther
 	FaultNote // the engine could not save Action.Note
 
-	FaultShortPromotion // see ErrShortPromotion
+	FaultShortPromotion // see ErrShortPromotion, and ErrLostWAL for a start
 	FaultDataAtRisk     // see ErrDataAtRisk
 )
 

@@ -206,7 +206,7 @@ func judge(o *Outcome, err error) {
 	case errors.Is(err, errNote):
 		o.Fault = FaultNote
 		return // the transaction was not sent, although the marker file may have been written
-	case errors.Is(err, ErrShortPromotion):
+	case errors.Is(err, ErrShortPromotion), errors.Is(err, ErrLostWAL):
 		o.Result, o.Fault = ResultRefused, FaultShortPromotion
 	case errors.Is(err, ErrDataAtRisk):
 		o.Result, o.Fault, o.Detail = ResultRefused, FaultDataAtRisk, holdText(err)

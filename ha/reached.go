@@ -16,6 +16,9 @@ import "fmt"
 type Reached struct {
 	Timeline uint32 `json:"timeline,omitempty"`
 	LSN      LSN    `json:"lsn,omitempty"`
+	// Received is the end of the WAL that the standby had flushed, if that is after LSN. It can lie
+	// inside a record, so only the engine can check it; see StartSpec.Confirmed.
+	Received LSN `json:"received,omitempty"`
 	// Short is true if the server was later seen at a WAL position before LSN. It stays true until
 	// the server reaches LSN again or its data is replaced.
 	Short bool `json:"short,omitempty"`
@@ -26,6 +29,13 @@ type Reached struct {
 	// is the timeline that the failed promotion may have created.
 	Elected bool   `json:"elected,omitempty"`
 	Void    uint32 `json:"void,omitempty"`
+}
+
+func reachedAt(timeline uint32, applied, received LSN) Reached {
+	if received <= applied {
+		received = 0
+	}
+	return Reached{Timeline: timeline, LSN: applied, Received: received}
 }
 
 // walPosition detects that the server has less WAL than it once had.
@@ -58,7 +68,7 @@ func (wp *walPosition) learn() {
 		wp.Short = (position{o.Timeline, o.LSN}).compare(position{wp.Timeline, wp.LSN}) < 0
 	case o.Answers && !o.Recovering:
 		if o.Timeline > wp.Timeline || o.Applied >= wp.LSN {
-			*wp.Reached = Reached{Timeline: o.Timeline, LSN: o.Applied}
+			*wp.Reached = reachedAt(o.Timeline, o.Applied, o.LSN)
 		} else {
 			wp.Short = true
 		}
@@ -95,8 +105,11 @@ func (wp *walPosition) publishedReached() Reached {
 	if s := &me.Status; s.State == StateRebuilding || s.Reinit || s.Instance == wp.in.Self.Instance {
 		return Reached{}
 	}
-	at := wp.c.replayed(me)
-	return Reached{Timeline: at.timeline, LSN: at.lsn}
+	at, received := wp.c.replayed(me), me.Status.LSN
+	if at.lsn == 0 || me.Status.Reached.LSN != 0 {
+		received = me.Status.Reached.Received
+	}
+	return reachedAt(at.timeline, at.lsn, received)
 }
 
 // replayed returns the furthest position that a member's status shows it to have replayed as a
@@ -116,52 +129,19 @@ func (c *Cluster) replayed(m *Member) position {
 // the store the evidence of the writes that this member has confirmed.
 func (wp *walPosition) unshownReached() Reached {
 	o := &wp.in.View.Obs
-	shown := wp.in.View.ObsKnown && o.Timeline >= wp.Timeline && o.Applied >= wp.LSN
+	shown := wp.in.View.ObsKnown && o.Timeline >= wp.Timeline && o.Applied >= wp.LSN && o.LSN >= wp.Received
 	if shown || wp.Elected || !wp.in.Self.CanSave || !wp.c.numbered() {
 		return Reached{}
 	}
-	return Reached{Timeline: wp.Timeline, LSN: wp.LSN}
+	return Reached{Timeline: wp.Timeline, LSN: wp.LSN, Received: wp.Received}
 }
 
 // recalls reports whether the remembered position applies to a stopped primary's data. It does unless
 // this member became primary after it had reached that position.
 func (wp *walPosition) recalls() bool {
 	at := wp.in.View.Obs.Timeline
-	refused := wp.Short && !wp.Elected && at == wp.Timeline // see noteRefusedStart
+	refused := wp.Short && !wp.Elected && at == wp.Timeline // see noteLostWAL
 	return *wp.Reached != (Reached{}) && wp.c.numbered() && (at < wp.Timeline || refused)
-}
-
-// resumesOwnTimeline reports whether a member's server would continue the timeline whose WAL the
-// standbys' statuses describe. An operator that forces this member has accepted any loss.
-func (c *Cluster) resumesOwnTimeline(me MemberID, o *Observation) bool {
-	own := c.Reign.Holder == me && o.Timeline == c.Reign.Timeline
-	return own && c.numbered() && !c.recovering() && !c.forcedOn(me)
-}
-
-// received returns the furthest position of the latest timeline that a standby has reported. A primary
-// sends only WAL that it has flushed, so it must have that much, although the last record can be incomplete.
-func (c *Cluster) received() LSN {
-	end := c.confirmed()
-	for i := range c.Members {
-		m := &c.Members[i]
-		s := &m.Status
-		follows := m.Name != c.Reign.Holder && s.Role == RoleStandby && s.State != StateRebuilding && !s.Forked
-		if follows && c.hasDatabase(m) && s.Timeline == c.Reign.Timeline {
-			end = max(end, s.LSN)
-		}
-	}
-	return end
-}
-
-// noteRefusedStart records that the engine found less WAL on this primary than its standbys have, so
-// that the member does not vouch for its term in the next election.
-func (wp *walPosition) noteRefusedStart(o *Outcome) {
-	seen := &wp.in.View.Obs
-	asPrimary := oneOf(wp.state, StatePrimary, StatePromoting) && seen.Role == RolePrimary
-	if o.Fault == FaultNeedsRejoin && asPrimary && wp.c.resumesOwnTimeline(wp.in.Self.Name, seen) {
-		had := wp.c.received()
-		*wp.Reached = Reached{Timeline: seen.Timeline, LSN: had, Short: had != 0, Asked: true}
-	}
 }
 
 // shortAsPrimary detects that the last primary has lost WAL of its own term. It returns a position

@@ -6,6 +6,7 @@ package ha_test
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/gausskit/gausskit/ha"
 )
@@ -27,7 +28,7 @@ func TestCrashedPrimaryMustHaveWhatAStandbyReceived(t *testing.T) {
 		t.Fatalf("actions = %+v, want a start that requires %v", d.Actions, ha.LSN(received))
 	}
 	in.Machine = d.Machine
-	in.Outcomes = []ha.Outcome{{ID: d.Actions[i].ID, Kind: ha.ActStart, Began: in.Now, Result: ha.ResultRefused, Fault: ha.FaultNeedsRejoin}}
+	in.Outcomes = []ha.Outcome{{ID: d.Actions[i].ID, Kind: ha.ActStart, Began: in.Now, Result: ha.ResultRefused, Fault: ha.FaultShortPromotion}}
 	d = ha.Decide(in)
 	in.Machine, in.Outcomes = d.Machine, nil
 	in.Now++
@@ -35,4 +36,35 @@ func TestCrashedPrimaryMustHaveWhatAStandbyReceived(t *testing.T) {
 	if d = ha.Decide(in); !d.Machine.Reached.Short || d.Machine.State == ha.StatePrimary {
 		t.Errorf("after the refusal: state %v, %+v; want a demoted member that has lost WAL", d.Machine.State, d.Machine.Reached)
 	}
+}
+
+// TestStoppedStandbyMustHaveWhatItReceived covers WAL that was flushed and not replayed. After a refusal,
+// the standby counts as having lost WAL, and starts without the check.
+func TestStoppedStandbyMustHaveWhatItReceived(t *testing.T) {
+	const received = 0x9000
+	in := quiet("m2", ha.StateStandby, led(3))
+	in.View.Cluster.Identity.Timeline = 1
+	o := &in.View.Obs
+	in.Machine.Reached = ha.Reached{Timeline: o.Timeline, LSN: o.Applied, Received: received}
+	o.Running, o.Answers, o.Streaming = false, false, false
+	start := func(want ha.LSN) ha.Action {
+		t.Helper()
+		d := ha.Decide(in)
+		i := slices.IndexFunc(d.Actions, func(a ha.Action) bool { return a.Kind == ha.ActStart })
+		if i < 0 || d.Actions[i].LSN != want {
+			t.Fatalf("actions = %+v, want a start that requires %v", d.Actions, want)
+		}
+		in.Machine = d.Machine
+		return d.Actions[i]
+	}
+
+	a := start(received)
+	in.Outcomes = []ha.Outcome{{ID: a.ID, Kind: ha.ActStart, Began: in.Now, Result: ha.ResultRefused, Fault: ha.FaultShortPromotion}}
+	in.Machine, in.Outcomes = ha.Decide(in).Machine, nil
+	if r := in.Machine.Reached; !r.Short || r.LSN != received {
+		t.Errorf("after the refusal: %+v, want a standby that lacks WAL up to %v", r, ha.LSN(received))
+	}
+	in.Now = in.Now.Add(time.Second)
+	in.View.ObsBegan = in.Now
+	start(0)
 }

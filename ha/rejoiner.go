@@ -25,7 +25,8 @@ type rejoinerState struct {
 func (rj *rejoiner) absorb(o *Outcome) {
 	switch o.Kind {
 	case ActStart, ActFollow:
-		rj.needed = rj.needed || o.Fault == FaultNeedsRejoin
+		mustStepDown := o.Fault == FaultShortPromotion && rj.resumes()
+		rj.needed = rj.needed || o.Fault == FaultNeedsRejoin || mustStepDown
 	case ActRejoin:
 		rj.done = o.Result == ResultDone
 	}

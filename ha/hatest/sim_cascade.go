@@ -130,7 +130,8 @@ func (j *judge) follows(m *member) {
 // primary. That manager may follow it at any moment, which would close a cycle.
 func (j *judge) choseParent(m *member, in *ha.Input, name ha.MemberID) {
 	parent, own := j.c.member(name), in.View.Cluster
-	if parent == nil || parent.absent() || parent.view.Cluster == nil || own.FollowingRev != 0 || name == own.Grant.Holder {
+	managed := parent != nil && !parent.absent() && parent.view.Cluster != nil
+	if !managed || own.FollowingRev != 0 || name == own.Grant.Holder {
 		return
 	}
 	theirs := parent.view.Cluster

@@ -29,8 +29,8 @@ func TestPrimaryWithoutConfirmedWALDoesNotStart(t *testing.T) {
 		noError(t, err)
 		replayed = standby.awaitObservation(t, "the standby to replay the write", func(o ha.Observation) bool { return o.Applied >= written.LSN }).Applied
 		noError(t, primary.engine.Stop(ctx, ha.StopKill))
-		if err := start(replayed + 1<<26); !errors.Is(err, ha.ErrNeedsRejoin) {
-			t.Fatalf("after %s: Start without the confirmed WAL = %v, want ErrNeedsRejoin", last, err)
+		if err := start(replayed + 1<<26); !errors.Is(err, ha.ErrLostWAL) {
+			t.Fatalf("after %s: Start without the confirmed WAL = %v, want ErrLostWAL", last, err)
 		}
 		noError(t, start(replayed))
 	}

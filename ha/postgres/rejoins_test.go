@@ -243,8 +243,8 @@ func TestPrimaryWithoutConfirmedWALDoesNotStart(t *testing.T) {
 		replayed, err := ha.ParseLSN(standby.ask(ctx, t, "SELECT pg_last_wal_replay_lsn()::text"))
 		must(t, err)
 		must(t, primary.engine.Stop(ctx, ha.StopImmediate))
-		if err := primary.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Confirmed: replayed + 1<<16}); !errors.Is(err, ha.ErrNeedsRejoin) {
-			t.Fatalf("after %s: Start without the confirmed WAL = %v, want ErrNeedsRejoin", last, err)
+		if err := primary.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Confirmed: replayed + 1<<16}); !errors.Is(err, ha.ErrLostWAL) {
+			t.Fatalf("after %s: Start without the confirmed WAL = %v, want ErrLostWAL", last, err)
 		}
 		must(t, primary.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Confirmed: replayed}))
 	}

@@ -81,6 +81,9 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 	}
 	switch {
 	case spec.Mode == ha.StartStandby:
+		if err := e.checkHasConfirmed(ctx, spec.Confirmed); err != nil {
+			return err
+		}
 		if err := e.mayFollow(ctx, left, spec.Upstream); err != nil {
 			return err
 		}

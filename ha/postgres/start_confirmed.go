@@ -13,9 +13,10 @@ import (
 	"github.com/gausskit/gausskit/internal/walfile"
 )
 
-// checkHasConfirmed returns an error if a stopped primary's WAL ends before a position that its
-// standbys have received. Such a server would write different WAL at the same positions, and the
-// standbys would apply it on top of the changes that it has lost.
+// checkHasConfirmed returns an error if a stopped server's WAL ends before a position that it had
+// flushed. Such a primary would write different WAL at the same positions, and the standbys would apply
+// it on top of the changes that it has lost. Such a standby would win an election without commits that
+// it had confirmed.
 func (e *Engine) checkHasConfirmed(ctx context.Context, confirmed ha.LSN) error {
 	if confirmed == 0 {
 		return nil
