@@ -94,7 +94,7 @@ func (pr *promotion) advance() {
 func (pr *promotion) makeWritable(sync SyncSet) {
 	o := &pr.in.View.Obs
 	switch {
-	case !o.Running && (pr.lock.resumed || pr.timelineCreated()) && o.Role == RolePrimary:
+	case !o.Running && (pr.keepsTimeline() || pr.timelineCreated()) && o.Role == RolePrimary:
 		pr.engine.start(Action{Mode: StartPrimary, Term: pr.lock.term, Sync: sync, Limit: pr.set.PromoteLimit})
 	case !o.Running && pr.attempts >= promotionTries, o.Answers && pr.timelineCreated():
 		pr.fail(cause.PromotionCrashes, "its server exited during every promotion attempt; check the server's log")
@@ -110,6 +110,14 @@ func (pr *promotion) makeWritable(sync SyncSet) {
 		pr.attempts++
 		pr.engine.promote(Action{Term: pr.lock.term, Timeline: pr.timeline(), LSN: pr.startLSN, Sync: sync, Limit: longLimit})
 	}
+}
+
+// keepsTimeline reports whether a stopped primary resumes without a promotion. After a crash of its
+// host, it may have lost WAL that no status shows yet. It then begins a new timeline, so that a standby
+// with that WAL finds the fork instead of applying different WAL at the same positions.
+func (pr *promotion) keepsTimeline() bool {
+	mayHaveLostWAL := !pr.in.View.Obs.Clean && len(pr.c.Members) > 1 && pr.c.numbered()
+	return pr.lock.resumed && !mayHaveLostWAL
 }
 
 // firstSyncSet returns the synchronous set with which the server becomes writable, and the member

@@ -16,7 +16,7 @@ var ErrLostWAL = errors.New("ha: engine: the server has lost WAL")
 func (rd *round) requiredAtStart(mode StartMode, had *Reached) LSN {
 	o := &rd.in.View.Obs
 	switch {
-	case mode == StartPrimary && rd.c.resumesOwnTimeline(rd.in.Self.Name, o):
+	case rd.resumes() && !had.Short:
 		return rd.c.received()
 	case mode == StartPrimary, had.Short, o.Role != RoleStandby, o.Timeline > had.Timeline:
 	case rd.c.numbered() && rd.c.elects():

@@ -25,7 +25,7 @@ func (sr *storeRecovery) extendLineage(r *Reign) {
 		next.Start = max(sr.promotion.startLSN, cmp.Or(o.TimelineStart, o.LSN))
 		// After a promotion that was never recorded, the election did not judge the previous span.
 		judged := slices.ContainsFunc(took.Table, func(v Verdict) bool { return v.Member == r.Holder && v.Timeline <= r.Timeline })
-		next.Lossless = next.Lossless && judged
+		next.Lossless = next.Lossless && (judged || sr.lock.resumed)
 	case took.Stopped:
 		next.Start = o.LSN
 	case len(l) == 0:

@@ -31,6 +31,16 @@ func TestStandbyWithWALBeyondItsPrimaryRefutesTheElection(t *testing.T) {
 	}
 }
 
+func TestStandbyWithWALBeyondAResumedPrimaryKeepsIt(t *testing.T) {
+	resumed := promotionEntry(2, 2, 3, 100, LossSafe)
+	resumed.Former, resumed.Candidates = resumed.Holder, nil
+	history := []TermEntry{promotionEntry(1, 0, 2, 10, LossSafe), resumed}
+	saved := SavedWAL{Member: "standby", Commits: 20, FirstCommit: 120, Timeline: 2, End: 900, ForkTimeline: 2, Fork: 100, NextTimeline: 3}
+	if refutation(history, &saved) == "" {
+		t.Error("refutation is empty, want a reason to keep the standby's commits")
+	}
+}
+
 func TestHistoryShowsBothSidesOfAFork(t *testing.T) {
 	first := lineage.Span{Term: 1, Holder: "m2", Wall: 1, Timeline: 2}
 	one, other := lineage.Span{Term: 2, Holder: "m1", Wall: 2, Timeline: 3}, lineage.Span{Term: 2, Holder: "m2", Wall: 3, Timeline: 3}

@@ -132,6 +132,9 @@ func refutation(history []TermEntry, s *SavedWAL) string {
 		return ""
 	}
 	e := &terms[0]
+	if continued := e.Holder == e.predecessor() && len(e.Candidates) == 0; continued && e.Holder != s.Member && e.Parent == s.Timeline {
+		return fmt.Sprintf("%s had lost WAL when it resumed in term %d, as after a restore from a snapshot", e.Holder, e.Term)
+	}
 	for _, v := range e.Candidates {
 		final := oneOf(v.Reason, ReasonChosen, ReasonEligible, ReasonLag, ReasonBehindSeen, ReasonReserved, ReasonFailedBefore, ReasonCoolDown)
 		wrote := v.Member == e.predecessor() && v.Member != s.Member && v.Timeline == s.Timeline
