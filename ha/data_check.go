@@ -27,6 +27,8 @@ type DataCheck struct {
 	Unfit string `json:"unfit,omitempty"`
 	// NoSync excludes the member from the synchronous standbys, even if commits block without it.
 	NoSync bool `json:"noSync,omitempty"`
+	// Outvoted is true if the only evidence against some rows is that the other members have different ones.
+	Outvoted bool `json:"outvoted,omitempty"`
 }
 
 // setDataCheck adds the state of the data check, and its alarm, to an observation.
@@ -61,6 +63,9 @@ func (p *Plan) planCopyOfDamage(c *Cluster) {
 	primary, m := c.Member(c.Grant.Holder), c.Member(p.Order.Member)
 	if p.Order.Kind != OrderReinit || p.Refused != "" || primary == nil || m == nil {
 		return
+	}
+	if m.Status.DataCheck.Outvoted {
+		p.risk("%s may have the only right rows, because the other members can be copies of damaged data; compare the rows first", m.Name)
 	}
 	switch {
 	case primary.Status.DataCheck.State != DataCheckFailed:

@@ -151,10 +151,17 @@ func (pr *promotion) complete() bool {
 // mustGiveUp reports whether the promotion cannot succeed, so that the grant must be released.
 func (pr *promotion) mustGiveUp() bool {
 	failed := pr.failed && !pr.mustDetach()
-	timedOut := pr.now >= pr.deadline()
+	timedOut := pr.now >= pr.deadline() || pr.cannotResume()
 	tooLateToVeto := pr.lock.resumed || pr.done || pr.inProgress(ActPromote)
 	vetoed := pr.vetoedLocally() && !tooLateToVeto
 	return failed || timedOut || pr.rejoin.needed || vetoed
+}
+
+// cannotResume reports whether a resuming primary's server has failed to start for as long as a
+// restart in place may take.
+func (pr *promotion) cannotResume() bool {
+	failing := pr.engine.failures > 1 && pr.server.fresh() && !pr.in.View.Obs.Running
+	return pr.lock.resumed && failing && !pr.c.Paused() && pr.now >= pr.since.Add(pr.set.RestartLimit)
 }
 
 // deadline returns when the promotion times out. The timeout restarts whenever WAL replay makes

@@ -76,7 +76,7 @@ func (s standing) failed(me ha.MemberID, findings []Finding) ha.DataCheck {
 	case leading:
 		advice = fmt.Sprintf("switch over to an intact member and run gausskit reinit %s; if there is none, %s", me, repair)
 	}
-	if slices.ContainsFunc(findings, func(f Finding) bool { return f.Outvoted }) {
+	if check.Outvoted = slices.ContainsFunc(findings, func(f Finding) bool { return f.Outvoted }); check.Outvoted {
 		advice = fmt.Sprintf("%s may have the only right rows, because copies repeat the damage of their source; compare the rows before you run gausskit reinit on any member", me)
 		if check.Unfit != "" {
 			advice = "it is not promoted; " + advice
