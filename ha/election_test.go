@@ -590,3 +590,10 @@ func TestFailoverThatWouldWaitForAbsentMembersIsRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestReinitOfAnOutvotedMemberHasARisk(t *testing.T) {
+	c := led(3, of("m2", func(s *ha.MemberStatus) { s.DataCheck = ha.DataCheck{State: ha.DataCheckFailed, Outvoted: true} }))
+	if p := ha.MakePlan("c", c, ha.Order{Kind: ha.OrderReinit, Member: "m2"}, nil); p.Refused != "" || p.Risk == "" {
+		t.Errorf("the plan has refusal %q and risk %q, want only a risk", p.Refused, p.Risk)
+	}
+}

@@ -50,7 +50,7 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 		return err
 	}
 	spaces, err := e.reserveTablespaces(ctx, up)
-	if spec.Copy && errors.Is(err, ErrForeignData) {
+	if spec.Copy && (errors.Is(err, ErrForeignData) || errors.Is(err, pgdata.ErrUnfitTablespace)) {
 		return fmt.Errorf("%w: %w", ha.ErrCannotCopy, err)
 	}
 	if err != nil {
@@ -206,6 +206,9 @@ func (e *Engine) reserveTablespaces(ctx context.Context, up ha.Upstream) ([]stri
 	if err != nil {
 		e.log.Info("cannot list the upstream's tablespaces", zap.Error(err)) // pg_basebackup will report any conflict
 		return e.dir.Tablespaces()
+	}
+	if err := e.dir.CheckOwnTablespaces(wanted, e.programs.bin().Major); err != nil {
+		return nil, err
 	}
 	return e.dir.ReserveTablespaces(wanted)
 }

@@ -94,6 +94,33 @@ func (d *Dir) ReserveTablespaces(wanted []string) ([]string, error) {
 	return own, nil
 }
 
+// ErrUnfitTablespace means that pg_basebackup would reject a tablespace directory.
+var ErrUnfitTablespace = errors.New("cannot copy a tablespace")
+
+// CheckOwnTablespaces returns an error if pg_basebackup would reject one of the wanted directories even
+// after this member's files were removed from it. It changes nothing.
+func (d *Dir) CheckOwnTablespaces(wanted []string, major int) error {
+	own, err := d.Tablespaces()
+	if err != nil {
+		return err
+	}
+	for _, dir := range wanted {
+		if !slices.Contains(own, dir) {
+			continue // see ReserveTablespaces
+		}
+		if strings.HasPrefix(dir, d.Path("")+string(filepath.Separator)) {
+			return fmt.Errorf("%w: %s is inside the data directory; move its tables to another tablespace, and drop it", ErrUnfitTablespace, dir)
+		}
+		entries, _ := os.ReadDir(dir) // pg_basebackup creates a missing directory, and reports an unreadable one
+		for _, entry := range entries {
+			if name := entry.Name(); name != lostFound && !strings.HasPrefix(name, fmt.Sprintf("PG_%d_", major)) {
+				return fmt.Errorf("%w: %s contains %q, which is not part of this database; move it elsewhere", ErrUnfitTablespace, dir, name)
+			}
+		}
+	}
+	return nil
+}
+
 // reservedTablespaces reads tablespaceList.
 func (d *Dir) reservedTablespaces() ([]string, error) {
 	text, err := os.ReadFile(d.RunPath(tablespaceList))
