@@ -22,8 +22,14 @@ func (e *Engine) checkHasConfirmed(ctx context.Context, confirmed ha.LSN) error 
 		return nil
 	}
 	c, err := e.control.Read(ctx)
-	if err != nil || c.Redo >= confirmed {
+	if err != nil {
 		return err
+	}
+	if last := e.local.seen.Load(); last != nil && last.wrote(c.SystemID, c.Timeline) {
+		confirmed = max(confirmed, last.o.LSN) // a standby without a manager reports no position
+	}
+	if c.Redo >= confirmed {
+		return nil
 	}
 	dir, err := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
 	if err != nil {
@@ -50,4 +56,9 @@ func (e *Engine) checkReplaysConfirmed(ctx context.Context, confirmed ha.LSN) er
 		return err
 	}
 	return errors.Join(engine.LacksConfirmed(end.LSN, confirmed), e.stop(ctx, ha.StopFast))
+}
+
+// wrote reports whether the observation shows a primary of this database and timeline.
+func (l *lastObservation) wrote(systemID string, timeline uint32) bool {
+	return l.o.Writable && l.o.SystemID == systemID && l.o.Timeline == timeline
 }
