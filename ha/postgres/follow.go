@@ -68,6 +68,9 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 	if !standby {
 		return ha.ErrWrongMode
 	}
+	if err := e.checkNoLostWAL(up); err != nil {
+		return err
+	}
 	if up.Address == "" {
 		e.log.Info("disconnecting from the upstream")
 	} else {

@@ -52,6 +52,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	o.Running = srv.runs()
 	e.noteExit()
 	defer e.crashes.Report(&o)
+	defer e.reportLostWAL(&o)
 	defer e.restore.Report(&o, e.conf.Parameters())
 	defer func() {
 		e.local.streaming.Store(o.Streaming)

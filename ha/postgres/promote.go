@@ -52,6 +52,8 @@ func (e *Engine) promote(ctx context.Context, spec ha.PromoteSpec) error {
 			err = e.restartWithoutArchive(ctx, &restore)
 		case errors.Is(err, errHiddenWAL):
 			err = e.restartToReadWAL(ctx)
+		case err == nil:
+			return e.forgetLostWAL()
 		default:
 			return err
 		}

@@ -96,7 +96,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	if log, err = e.peers.readWAL(ctx, spec.Upstream); err != nil {
 		return err
 	}
-	if err := e.dir.CheckSameTimeline(log, mine.TLI); err != nil {
+	if err := cmp.Or(e.checkNoLostWAL(spec.Upstream), e.dir.CheckSameTimeline(log, mine.TLI)); err != nil {
 		return e.copyAll(ctx, spec, err)
 	}
 	if log.Has(mine) {
@@ -151,6 +151,9 @@ func (e *Engine) measure(ctx context.Context) (pgdata.Position, error) {
 		}
 		if begin, err := e.dir.BackupStart(); err != nil || begin.LSN != 0 {
 			return begin, err
+		}
+		if err := e.noteWALGap(ctx); err != nil {
+			return pgdata.Position{}, err
 		}
 		if err := e.retryWithLimits(ctx, func() error { return e.startDetached(ctx) }); err != nil {
 			return pgdata.Position{}, err

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -248,6 +249,42 @@ func TestPrimaryWithoutConfirmedWALDoesNotStart(t *testing.T) {
 		}
 		must(t, primary.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Confirmed: replayed}))
 	}
+}
+
+// TestFormerPrimaryWithAGapInItsWALIsCopied damages a record that the successor has. The former primary
+// has later commits, which it must not replay after streaming has replaced the damaged record.
+func TestFormerPrimaryWithAGapInItsWALIsCopied(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	needPostgres(t)
+	ctx := testContext(t)
+	base := tempDir(t)
+	old, next := newCopy(t, base, "m1"), newCopy(t, base, "m2")
+	old.start(ctx, t)
+	next.follow(ctx, t, old)
+	old.exec(ctx, t, "CHECKPOINT")
+	segment, offset, _ := strings.Cut(old.ask(ctx, t, "SELECT file_name || ' ' || file_offset FROM pg_walfile_name_offset(pg_current_wal_insert_lsn())"), " ")
+	old.exec(ctx, t, "CREATE TABLE shared AS SELECT generate_series(1, 1000) n")
+	eventually(ctx, t, func() bool { return next.ask(ctx, t, "SELECT (to_regclass('shared') IS NOT NULL)::text") == "true" })
+	must(t, next.engine.Detach(ctx))
+	old.exec(ctx, t, "INSERT INTO shared SELECT generate_series(1, 5000)")
+	must(t, old.engine.Stop(ctx, ha.StopImmediate))
+	must(t, next.engine.Promote(ctx, ha.PromoteSpec{}))
+
+	path := filepath.Join(old.cfg.DataDir, "pg_wal", segment)
+	wal, err := os.ReadFile(path)
+	must(t, err)
+	at, err := strconv.Atoi(offset)
+	must(t, err)
+	copy(wal[at:], "a bad sector in the middle of the WAL")
+	must(t, os.WriteFile(path, wal, 0o600))
+
+	must(t, old.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
+	if err := old.engine.Follow(ctx, next.Upstream()); !errors.Is(err, ha.ErrNeedsRejoin) {
+		t.Fatalf("Follow = %v, want ErrNeedsRejoin", err)
+	}
+	must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream()}))
+	next.exec(ctx, t, "INSERT INTO shared VALUES (0)")
+	eventually(ctx, t, func() bool { return old.ask(ctx, t, "SELECT count(*)::text FROM shared") == "1001" })
 }
 
 // TestCrashedBackendStopsAPromotedServer checks that a primary does not recover without Start, which

@@ -84,6 +84,12 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 		if err := e.checkHasConfirmed(ctx, spec.Confirmed); err != nil {
 			return err
 		}
+		if err := e.noteWALGap(ctx); err != nil {
+			return err
+		}
+		if err := e.checkNoLostWAL(spec.Upstream); err != nil {
+			return err
+		}
 		if err := e.mayFollow(ctx, left, spec.Upstream); err != nil {
 			return err
 		}
@@ -109,7 +115,7 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 	}
 	e.archive.Complete()
 	e.preparePrimary()
-	return nil
+	return e.forgetLostWAL()
 }
 
 // takeOver checks that the running server has the requested mode, and applies the requested

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/walfile"
 )
@@ -42,7 +43,10 @@ func (e *Engine) checkHasConfirmed(ctx context.Context, confirmed ha.LSN) error 
 	if err != nil || intact {
 		return err
 	}
-	return engine.LacksConfirmed(end, confirmed)
+	if role, _ := e.dir.LastRole(); role == ha.RolePrimary && c.State != pgdata.StateShutDown {
+		err = e.dir.Write(lostWALMarker, walIsShort)
+	}
+	return errors.Join(engine.LacksConfirmed(end, confirmed), err)
 }
 
 // checkReplaysConfirmed is like checkHasConfirmed for a server that was started in recovery, as after
