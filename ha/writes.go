@@ -42,7 +42,7 @@ func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
 	case foundWritable && self.expectsQuorum(v.Cluster) && !m.othersWrite(now, self, c):
 		// The node has just restarted; see standbysDecide. The records show whether it must wait
 		// for an earlier primary. The records arrive shortly unless the store is unreachable.
-		if c.Reign.Hush != 0 || (v.Cluster == nil && now < Instant(set.StoreLimit)) {
+		if c.Reign.Hush != 0 || self.savedHoldOff(c) || (v.Cluster == nil && now < Instant(set.StoreLimit)) {
 			return 0
 		}
 		found = true
@@ -73,6 +73,12 @@ func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
 		return 0
 	}
 	return min(until, m.Deadline()) // never later than the lease deadline (R1)
+}
+
+// savedHoldOff reports whether the member's saved records show a wait for an earlier primary that the
+// store has lost.
+func (s *Self) savedHoldOff(c *Cluster) bool {
+	return s.Saved != nil && s.Saved.Reign.Term > c.Reign.Term && s.Saved.Reign.Hush != 0
 }
 
 // signLasts returns how long a primary in quorum mode reports that it takes writes after the last

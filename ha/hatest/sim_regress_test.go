@@ -84,6 +84,8 @@ func brokenSeeds() []brokenSeed { // long: a table
 		{9300006796, hatest.ThemeOf(9300006796), "a read of an empty store confirmed the leader lock"},
 		{9300004981, hatest.ThemeOf(9300004981), "the judge forgot a promotion in progress when the store was wiped, and reported a cycle"},
 		{8500087582, hatest.ThemeCascade, "the same, with a cascade standby"},
+		{9300005038, hatest.ThemeTail, "the store was emptied while a new primary waited for the claim of the former one to expire"},
+		{20504, hatest.ThemeShadow, "a timeline of the other tool was taken for one that was begun by hand"},
 		{8300082004, hatest.ThemeCascade, "a standby with stale records followed a former primary that had become its cascade standby"},
 		{8600024151, hatest.ThemeHand, "the judge took a refill from newer records for the expiry of a pause"},
 		{592, hatest.ThemeShadow, "after a take-over, standbys voted in quorum mode although they had pledged"},
