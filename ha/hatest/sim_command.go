@@ -16,6 +16,7 @@ import (
 // Do runs one simulation command. Fault schedules and transcripts use the same commands:
 //
 //	crash|restart|kill-node|kill-server|hang|wake|freeze|thaw|close|leave <member>
+//	stop-server <member>                            a clean shutdown by hand
 //	partition <place>[,<place>...] [<place>...]     only members of a group can communicate
 //	cut <place> <place>                             one way
 //	cut-off <member>                                from the store, both ways
@@ -198,7 +199,7 @@ func toggle(off, on string, f func(c *Cluster, on bool)) verbOf {
 
 var verbs = map[string]verbOf{ // read-only
 	"crash": onMember((*Cluster).Crash), "restart": onMember((*Cluster).Restart), "close": onMember((*Cluster).Close), "leave": onMember((*Cluster).Leave),
-	"kill-node": onMember((*Cluster).KillNode), "kill-server": onMember((*Cluster).KillServer),
+	"kill-node": onMember((*Cluster).KillNode), "kill-server": onMember((*Cluster).KillServer), "stop-server": onMember((*Cluster).stopServer),
 	"hang": onMember((*Cluster).HangServer), "wake": onMember((*Cluster).WakeServer),
 	"freeze": onMember((*Cluster).Freeze), "thaw": onMember((*Cluster).Thaw), "revoke": onMember((*Cluster).RevokeLease),
 	"heal": plain((*Cluster).Heal), "heal-all": plain((*Cluster).HealAll), "delete-grant": plain((*Cluster).DeleteGrant),

@@ -259,6 +259,18 @@ func (m *member) killServer() {
 	}
 }
 
+// stopServer shuts a member's server down cleanly, without its manager.
+func (c *Cluster) stopServer(name ha.MemberID) {
+	m := c.member(name)
+	if m == nil || !m.up || !m.db.running || m.db.hung {
+		return
+	}
+	m.barrier++
+	m.stopCleanly()
+	m.tell("server stopped by hand at %s", m.db.end())
+	m.serverGone()
+}
+
 // HangServer makes a member's server stop responding and acknowledging.
 func (c *Cluster) HangServer(name ha.MemberID) {
 	if m := c.member(name); m != nil && m.db.running {

@@ -33,7 +33,7 @@ func recoveryBugs() []Mutation {
 				"worthSaving := me != nil && c.Reign.Term != 0 && !c.recovering()"}},
 		},
 		{
-			Name: "statuses after a refill refute newer records", First: 9300004454, Theme: int(hatest.ThemeOf(9300004454)), Breaks: []string{"recovery"},
+			Name: "statuses after a refill refute newer records", Play: "empty-store-refilled-with-an-older-term-shows-no-conflict", Breaks: []string{"recovery"},
 			Edits: []Edit{{"ha/recovery_lineage.go", "if !c.recovering() || len(l) > 1 {", "if true {"}},
 		},
 		{
