@@ -97,10 +97,10 @@ func (d *decider) upgradeNeedsServer() bool {
 }
 
 // storeMissedUpgrade reports whether a starting manager is about to restore the records of a major
-// upgrade. Its database looks foreign until then.
+// upgrade, or of its reversal. Its database looks foreign or obsolete until then.
 func (sr *storeRecovery) storeMissedUpgrade() bool {
 	s := sr.savedRecords()
-	return sr.state == StateStarting && !sr.in.View.Closing && s != nil && sr.c.predatesUpgrade(s)
+	return sr.state == StateStarting && !sr.in.View.Closing && s != nil && (sr.c.predatesUpgrade(s) || sr.c.predatesRevert(s))
 }
 
 // predatesUpgrade reports whether these records are from before a major upgrade that the saved
@@ -110,4 +110,11 @@ func (sr *storeRecovery) storeMissedUpgrade() bool {
 func (c *Cluster) predatesUpgrade(saved *Cluster) bool {
 	id := &saved.Identity
 	return id.Upgraded != 0 && id.Upgraded != c.Identity.Upgraded && id.GivenUp == c.Identity.SystemID && c.Reign.Wall < id.Upgraded
+}
+
+// predatesRevert reports whether these records show a major upgrade that, according to the saved
+// records, an operator has reverted. The old database then has all later writes.
+func (c *Cluster) predatesRevert(saved *Cluster) bool {
+	is, was := &c.Identity, &saved.Identity
+	return is.Upgraded != 0 && is.Upgraded == was.Upgraded && was.GivenUp == "" && was.SystemID == is.GivenUp
 }

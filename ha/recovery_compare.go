@@ -18,7 +18,7 @@ func (c *Cluster) numbered() bool {
 func (c *Cluster) lacks(saved *Cluster, me MemberID) (lacks, forked bool) {
 	is, was := &c.Reign, &saved.Reign
 	switch {
-	case c.predatesUpgrade(saved):
+	case c.predatesUpgrade(saved), c.predatesRevert(saved):
 		return true, false
 	case c.Identity.SystemID != saved.Identity.SystemID, was.Term < c.Recovery.Settled:
 		return false, false

@@ -74,3 +74,35 @@ func TestStandbyRejectedForItsTimelineDoesNotSuspectThePrimary(t *testing.T) {
 		}
 	}
 }
+
+func TestCommitsThatStandbysConfirmedAreKept(t *testing.T) {
+	saved := SavedWAL{Member: "m3", Commits: 20, FirstCommit: 120, Timeline: 2, End: 900, ForkTimeline: 2, Fork: 100, NextTimeline: 3}
+	for _, c := range []struct{ confirmed, forced, held bool }{{}, {confirmed: true, held: true}, {confirmed: true, forced: true}} {
+		second := promotionEntry(2, 2, 3, 100, LossSafe)
+		second.Former, second.Forced, saved.Confirmed = "m3", c.forced, c.confirmed
+		if got := refutation([]TermEntry{promotionEntry(1, 0, 2, 10, LossSafe), second}, &saved); (got != "") != c.held {
+			t.Errorf("%+v: refutation %q, want one: %v", c, got, c.held)
+		}
+	}
+}
+
+func TestForcedFailoverToAHeldMemberReleasesTheOthers(t *testing.T) {
+	back := promotionEntry(3, 2, 4, 900, LossUnknown)
+	back.Forced = true
+	history := []TermEntry{promotionEntry(1, 0, 2, 10, LossSafe), promotionEntry(2, 2, 3, 100, LossUnknown), back}
+	saved := SavedWAL{Member: "m1", Commits: 20, FirstCommit: 120, Timeline: 3, End: 500, ForkTimeline: 2, Fork: 100, NextTimeline: 4}
+	if got := holdReason(history, &saved); got != "" {
+		t.Errorf("holdReason = %q, want none", got)
+	}
+}
+
+func TestStoreLacksARevertedUpgrade(t *testing.T) {
+	upgraded := &Cluster{Identity: Identity{SystemID: "new", GivenUp: "old", Upgraded: 5}}
+	reverted := &Cluster{Identity: Identity{SystemID: "old", Upgraded: 5}}
+	if lacks, _ := upgraded.lacks(reverted, "m2"); !lacks {
+		t.Error("records of the upgrade are accepted, want a refill with the reverted ones")
+	}
+	if lacks, _ := reverted.lacks(upgraded, "m1"); lacks {
+		t.Error("the reverted records are refilled with those of the upgrade, want them kept")
+	}
+}

@@ -49,6 +49,8 @@ type SavedWAL struct {
 	// clients received an acknowledgement is not recorded in the WAL.
 	Commits     CommitCount `json:"commits"`
 	FirstCommit LSN         `json:"firstCommit,omitempty"` // end of the first commit record
+	// Confirmed is true if the member was the primary, and its synchronous standbys had flushed that record.
+	Confirmed bool `json:"confirmed,omitempty"`
 
 	// Timeline and End locate the end of the member's WAL. ForkTimeline and Fork locate the point
 	// where that WAL diverged from the upstream's. NextTimeline is the timeline on which the upstream

@@ -112,6 +112,7 @@ func holdReason(history []TermEntry, s *SavedWAL) string {
 		e := &terms[i]
 		switch {
 		case e.lossAccepted():
+		case e.Timeline <= s.Timeline && terms[len(terms)-1].lossAccepted(): // the member's own side, which an operator has discarded
 		case e.Loss.Kind != LossSafe:
 			return fmt.Sprintf("the failover of term %d is not proven lossless", e.Term)
 		case i == 0 && !e.judged(history, s):
@@ -132,6 +133,9 @@ func refutation(history []TermEntry, s *SavedWAL) string {
 		return ""
 	}
 	e := &terms[0]
+	if s.Confirmed && !slices.ContainsFunc(terms, func(e TermEntry) bool { return e.lossAccepted() }) {
+		return fmt.Sprintf("standbys had confirmed its commits, and lost them before term %d", e.Term)
+	}
 	if continued := e.Holder == e.predecessor() && len(e.Candidates) == 0; continued && e.Holder != s.Member && e.Parent == s.Timeline {
 		return fmt.Sprintf("%s had lost WAL when it resumed in term %d, as after a restore from a snapshot", e.Holder, e.Term)
 	}

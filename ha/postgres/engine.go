@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/internal/monotime"
 	"github.com/gausskit/gausskit/internal/postmaster"
 	"github.com/gausskit/gausskit/internal/restore"
+	"github.com/gausskit/gausskit/internal/savedwal"
 )
 
 // Engine runs the PostgreSQL server of one member. Create it with New. All methods are safe for
@@ -65,8 +66,9 @@ type Engine struct {
 	asker            *asker
 	replies          replies
 
-	crashes engine.CrashLoop
-	marker  volumeMarker
+	crashes       engine.CrashLoop
+	marker        volumeMarker
+	confirmations savedwal.Confirmations
 
 	storedTimeline atomic.Uint32 // ha.StartSpec.Timeline of the last start
 	logs           sync.Once     // starts limitLogSize

@@ -84,6 +84,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 		err := e.observeServer(ctx, srv, &o)
 		if err == nil {
 			e.local.seen.Store(&lastObservation{srv.pid, o, asked})
+			e.confirmations.Note(&o, e.cfg.RunDir, e.dir.Owner, func(write func()) { e.tasks.run(func(context.Context) { write() }) })
 			e.slots.report(&o)
 			e.archive.Report(&o)
 			e.checkCollations(srv)

@@ -152,6 +152,16 @@ func unsettled(c *ha.Cluster) string {
 	return ""
 }
 
+// heldMember returns a member whose last status shows a held rejoin, even if it is down now, or "".
+func heldMember(c *ha.Cluster) ha.MemberID {
+	for i := range c.Members {
+		if _, held := c.Members[i].Status.Warnings.Get(ha.AlarmRejoinHeld); held {
+			return c.Members[i].Name
+		}
+	}
+	return ""
+}
+
 // majorObstacle returns why a major upgrade must not stop the primary now, or "".
 func majorObstacle(c *ha.Cluster) string {
 	switch k := c.Settings.Durability.K; {
@@ -161,6 +171,8 @@ func majorObstacle(c *ha.Cluster) string {
 		return "the partner cluster could not follow the new version; run gausskit partner --none first, and create the standby cluster again afterwards"
 	case knownDamage(c) != nil:
 		return knownDamage(c).Error()
+	case heldMember(c) != "":
+		return fmt.Sprintf("%s keeps commits that the primary lacks, and the upgrade would discard them; resolve the alarm %s first", heldMember(c), ha.AlarmRejoinHeld)
 	case c.Paused():
 		return "the cluster is paused; run gausskit resume first"
 	case c.RequestRev != 0:

@@ -213,4 +213,4 @@ func slotsWarning(slots []SlotUse, normal ha.Bytes) (most ha.Bytes, text string)
 
 // ReadOnlyDefault is the message reported when a primary rejects writes because its sessions are
 // read-only by default.
-const ReadOnlyDefault = "default_transaction_read_only is on, so the server rejects writes; turn it off where it was set, and reload"
+const ReadOnlyDefault = "default_transaction_read_only is on, so the server rejects writes; free disk space if disk.readOnly has set it, or else turn it off where it was set, and reload"

@@ -38,6 +38,7 @@ var setName = regexp.MustCompile(`^(.+)-\d{8}T\d{6}Z-[0-9a-f]{8}$`) // read-only
 type Store struct {
 	cfg    ha.WALSaving
 	member ha.MemberID
+	runDir string
 	owner  atomicfile.Owner
 	log    *zap.Logger
 }
@@ -46,7 +47,7 @@ type Store struct {
 func New(cfg ha.WALSaving, member ha.MemberID, runDir string, owner atomicfile.Owner, log *zap.Logger) Store {
 	cfg.Dir = cmp.Or(cfg.Dir, filepath.Join(runDir, "saved-wal"))
 	cfg.MaxSize, cfg.Keep = cmp.Or(cfg.MaxSize, ha.DefaultSavedWALSize), cmp.Or(cfg.Keep, ha.DefaultSavedWALKeep)
-	return Store{cfg: cfg, member: member, owner: owner, log: log}
+	return Store{cfg: cfg, member: member, runDir: runDir, owner: owner, log: log}
 }
 
 // Validate reports each invalid field of a configuration.
@@ -95,6 +96,7 @@ func (s Store) saveAndSubmit(ctx context.Context, t Tail, reviewer ha.WALReviewe
 		names, saved.Size = append(names, segment.Name), saved.Size+ha.Bytes(segment.Size)
 	}
 	saved.ID, saved.Member, saved.Wall = t.identify(ctx, saved, names), s.member, time.Now().UnixNano()
+	saved.Confirmed = s.wasConfirmed(t, saved)
 	sets, _ := s.sets() // if the directory is unusable, s.save reports the error
 	if i := slices.IndexFunc(sets, func(old ha.SavedWAL) bool { return old.ID == saved.ID }); i >= 0 {
 		saved = sets[i]

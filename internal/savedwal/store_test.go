@@ -8,7 +8,9 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"go.uber.org/zap"
@@ -112,5 +114,27 @@ func TestUnknownForkSavesTheNewest(t *testing.T) {
 	saved := preserve(t, store(ha.WALSaving{Dir: t.TempDir(), MaxSize: waltest.SegmentSize}, "m1"), unknown)
 	if _, err := os.Stat(filepath.Join(saved.Path, "000000010000000000000004")); err != nil || saved.Commits != ha.CommitsUnknown {
 		t.Errorf("saved WAL = %+v, and Stat of segment 4 returns %v; want that segment and CommitsUnknown", saved, err)
+	}
+}
+
+func TestCommitThatStandbysFlushedIsConfirmed(t *testing.T) {
+	wal := tail(t, 3)
+	first := preserve(t, store(ha.WALSaving{Dir: t.TempDir()}, "m1"), wal)
+	for name, c := range map[string]struct {
+		k    int
+		want bool
+	}{"asynchronous": {0, false}, "one standby is enough": {1, true}, "the second one lags": {2, false}} {
+		runDir := t.TempDir()
+		o := ha.Observation{
+			Writable: true, SystemID: strconv.FormatUint(wal.Dir.SystemID, 10), Timeline: first.Timeline,
+			Sync:      ha.SyncSet{K: c.k, Members: []ha.MemberID{"m2", "m3"}},
+			Receivers: []ha.Receiver{{Member: "m2", Streaming: true, Flushed: first.FirstCommit}, {Member: "m3", Streaming: true, Flushed: first.FirstCommit - 8}},
+		}
+		var writers sync.WaitGroup
+		new(savedwal.Confirmations).Note(&o, runDir, atomicfile.Owner{}, writers.Go)
+		writers.Wait()
+		if got := preserve(t, savedwal.New(ha.WALSaving{}, "m1", runDir, atomicfile.Owner{}, zap.NewNop()), wal).Confirmed; got != c.want {
+			t.Errorf("%s: Confirmed = %v, want %v", name, got, c.want)
+		}
 	}
 }
