@@ -208,7 +208,12 @@ func (c *Cluster) halfLackData() bool { return 2*len(c.withoutData()) >= len(c.M
 
 // mayMissPrimary reports whether the members without data could have had a later primary. A host that
 // starts without its volume reports just as a blank replacement does, and neither knows what it had.
-func (c *Cluster) mayMissPrimary() bool { return c.elects() && c.Reign.Term != 0 && c.halfLackData() }
+// The last primary may also have degraded, which the records of absent standbys do not show.
+func (c *Cluster) mayMissPrimary() bool {
+	last := c.Member(c.Reign.Holder)
+	mayHaveWrittenAlone := c.Settings.Durability.Degrade > 0 && last != nil && !c.hasDatabase(last)
+	return c.elects() && c.Reign.Term != 0 && (c.halfLackData() || mayHaveWrittenAlone)
+}
 
 // withoutData lists the members that have no copy of the database.
 func (c *Cluster) withoutData() []MemberID {

@@ -136,7 +136,8 @@ func (sr *storeRecovery) mustRefill() bool {
 	}
 	switch o := &sr.in.View.Obs; o.Data {
 	case DataPresent:
-		return o.SystemID != "" && (o.SystemID == s.Identity.SystemID || o.SystemID == s.Identity.GivenUp)
+		own := o.SystemID == s.Identity.SystemID || o.SystemID == s.Identity.GivenUp
+		return o.SystemID != "" && (own || s.Pause.Upgrade) // only the others know whether that upgrade was committed or reverted
 	case DataNone, DataBroken:
 		return len(s.Members) > 1 // another member may have the data, so this one must not create a database
 	}
