@@ -78,7 +78,10 @@ func (s standing) failed(me ha.MemberID, findings []Finding) ha.DataCheck {
 	}
 	if check.Outvoted = slices.ContainsFunc(findings, func(f Finding) bool { return f.Outvoted }); check.Outvoted {
 		advice = fmt.Sprintf("%s may have the only right rows, because copies repeat the damage of their source; compare the rows before you run gausskit reinit on any member", me)
-		if check.Unfit != "" {
+		switch {
+		case check.NoSync:
+			advice = "it is not promoted and confirms no commits; " + advice
+		case check.Unfit != "":
 			advice = "it is not promoted; " + advice
 		}
 	}
