@@ -123,7 +123,7 @@
 // server is promoted. If the server is started manually, it loses that WAL or fails to start. Start
 // and Promote remove the segment first; the older timeline's segment contains all of its data.
 //
-// restart_after_crash is off on a server without an upstream, unless set in Parameters. When a backend
+// restart_after_crash is off on a primary, unless set in Parameters. When a backend
 // crashes, a primary therefore exits, and Start checks its WAL before it resumes. A postmaster that
 // recovers by itself would stop at a damaged record, and write over WAL that the standbys have applied.
 //

@@ -40,7 +40,7 @@ func (e *Engine) settingsWith(parameters map[string]string, d pgconf.RoleSetting
 		// The receiver pings a silent upstream after half of this time.
 		s[pgconf.ReceiverTimeout] = milliseconds(p)
 	}
-	if d.Upstream.Address == "" {
+	if d.Upstream.Address == "" && d.Sync != pgconf.GuardNames {
 		s["restart_after_crash"] = "off" // see the package comment
 	}
 	if e.programs.caps().syncfs && syncfsReportsErrors() {
