@@ -18,7 +18,7 @@ import (
 func (e *Engine) runFirstCopy(ctx context.Context, up ha.Upstream, systemID string) bool {
 	err := e.dir.MarkIncomplete(pgdata.CopyMark + up.Address)
 	if err == nil {
-		err = e.dir.MakeDir(e.cfg.DataDir)
+		err = e.dir.BindMarker()
 	}
 	if err == nil {
 		err = e.dir.MakePrivate(e.cfg.DataDir)

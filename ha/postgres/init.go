@@ -80,6 +80,9 @@ func (e *Engine) init(ctx context.Context) error {
 	if err := e.dir.MarkIncomplete(pgdata.InitMark); err != nil {
 		return err
 	}
+	if err := e.dir.BindMarker(); err != nil {
+		return err
+	}
 	e.log.Info("initializing a new database", zap.String("data", e.cfg.DataDir)) // this can take a minute without other output
 	if err := e.createDatabase(ctx, password); err != nil {
 		if cerr := pgdata.Clear(e.cfg.DataDir); cerr != nil {

@@ -73,7 +73,7 @@ func (d *Dir) ClearForCopy(source, walDir string, spaces []string, major int) er
 			return err
 		}
 	}
-	if err := d.MakeDir(d.DataDir); err != nil {
+	if err := d.BindMarker(); err != nil {
 		return err
 	}
 	if err := Clear(d.DataDir); err != nil {

@@ -52,6 +52,9 @@ func (d *Dir) State() (ha.DataState, error) {
 	}
 	version := slices.Contains(names, "PG_VERSION")
 	switch {
+	case broken && control && d.exchanged():
+		return ha.DataUnknown, fmt.Errorf("%s was replaced during an interrupted copy or initialization; if it now holds a complete database, "+
+			"remove %s; otherwise empty it", d.DataDir, d.RunPath(IncompleteMarker))
 	case broken && d.InitInterrupted():
 		return ha.DataNone, nil // Init and Rejoin start over
 	case broken:
@@ -145,8 +148,43 @@ func (d *Dir) MarkIncomplete(why string) error {
 	if err := d.MakeRunDir(); err != nil {
 		return err
 	}
+	if err := atomicfile.Remove(d.RunPath(markedDirectory)); err != nil {
+		return err
+	}
 	return d.WritePath(d.RunPath(IncompleteMarker), why+"\n")
 }
 
+// markedDirectory is a file in the run directory with the inode of the data directory that
+// IncompleteMarker describes. It keeps a database that was moved or mounted there from being deleted.
+const markedDirectory = "incomplete-inode"
+
+// BindMarker creates the data directory if needed, and binds IncompleteMarker to it.
+func (d *Dir) BindMarker() error {
+	if err := d.MakeDir(d.DataDir); err != nil {
+		return err
+	}
+	return d.WritePath(d.RunPath(markedDirectory), d.inode())
+}
+
+// exchanged reports whether IncompleteMarker is bound to a directory other than the data directory.
+func (d *Dir) exchanged() bool {
+	bound, _ := os.ReadFile(d.RunPath(markedDirectory)) // absent if the marker is not bound
+	return len(bound) > 0 && string(bound) != d.inode()
+}
+
+// inode omits the device number, which can change at a reboot. It returns "" on an error.
+func (d *Dir) inode() string {
+	var st syscall.Stat_t
+	if syscall.Stat(d.DataDir, &st) != nil {
+		return ""
+	}
+	return fmt.Sprint(st.Ino)
+}
+
 // MarkComplete removes the marker that MarkIncomplete wrote.
-func (d *Dir) MarkComplete() error { return atomicfile.Remove(d.RunPath(IncompleteMarker)) }
+func (d *Dir) MarkComplete() error {
+	if err := atomicfile.Remove(d.RunPath(IncompleteMarker)); err != nil {
+		return err
+	}
+	return atomicfile.Remove(d.RunPath(markedDirectory))
+}
