@@ -102,6 +102,10 @@ func (d *decider) enter(s State, why Trigger) {
 		d.stream.restartTimers()
 	case StateRebuilding:
 		d.rejoin.begin()
+	case StatePromoting:
+		if d.rejoin.hold.Held { // the data was unfit only for the former primary
+			d.rejoin.clearNeed()
+		}
 	case StateStopping:
 		d.session.beginShutdown()
 		d.stopper.reset()

@@ -63,6 +63,18 @@ func (r *reviewer) ForkPoint(ctx context.Context, timeline uint32) (LSN, error) 
 	return forkPoint(history, timeline), err
 }
 
+// HiddenFork returns where two primaries began the same timeline at the same position, or 0. Timeline
+// histories do not show such a fork; see [Fork].
+func (r *reviewer) HiddenFork(ctx context.Context, timeline uint32) (LSN, error) {
+	ctx, cancel := context.WithTimeout(ctx, reviewTimeout)
+	defer cancel()
+	c, err := r.keys.loadState(ctx, r.store)
+	if err != nil || !c.Recovery.Fork.SameStart || c.Recovery.Fork.Timeline != timeline {
+		return 0, err
+	}
+	return c.Recovery.Fork.Start, nil
+}
+
 // Review implements WALReviewer.
 func (r *reviewer) Review(ctx context.Context, saved SavedWAL) error {
 	ctx, cancel := context.WithTimeout(ctx, reviewTimeout)

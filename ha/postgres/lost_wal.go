@@ -5,6 +5,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 
@@ -76,4 +77,6 @@ func (e *Engine) reportLostWAL(o *ha.Observation) {
 }
 
 // forgetLostWAL is called when the server has become a primary, so that its WAL defines the history.
-func (e *Engine) forgetLostWAL() error { return atomicfile.Remove(e.dir.Path(lostWALMarker)) }
+func (e *Engine) forgetLostWAL() error {
+	return errors.Join(atomicfile.Remove(e.dir.Path(lostWALMarker)), e.releaseHold())
+}

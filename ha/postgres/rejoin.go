@@ -107,6 +107,9 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 			return e.copyAll(ctx, spec, err)
 		}
 		e.log.Info("this member's WAL has not diverged; following the upstream without a rewind", zap.Stringer("lsn", mine.LSN), zap.Uint32("timeline", mine.TLI))
+		if err := e.releaseHold(); err != nil {
+			return err
+		}
 		return e.startBehind(ctx, spec.Upstream)
 	}
 	if err := e.saveWAL(ctx, spec, mine); err != nil {

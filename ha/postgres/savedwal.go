@@ -39,7 +39,23 @@ func (e *Engine) saveWAL(ctx context.Context, spec ha.RejoinSpec, measured pgdat
 	}
 	c, _ := e.control.Read(ctx) // c is zero if the control file is damaged
 	tail := divergentTail(e.dir.Path("pg_wal"), measured, c, upstream)
-	return savedwal.New(e.cfg.SavedWAL, e.cfg.Member, e.cfg.RunDir, e.dir.Owner, e.log).Preserve(ctx, tail, spec.Reviewer)
+	if finder, ok := spec.Reviewer.(hiddenForkFinder); ok && spec.Copy {
+		fork, err := finder.HiddenFork(ctx, tail.Known.Timeline)
+		if err != nil {
+			return err
+		}
+		if fork != 0 && fork < tail.Known.Fork {
+			tail.Known.Fork, tail.Known.Problem = fork, "both sides of a fork used this timeline, so the primary may have these transactions"
+		}
+	}
+	err = savedwal.New(e.cfg.SavedWAL, e.cfg.Member, e.cfg.RunDir, e.dir.Owner, e.log).Preserve(ctx, tail, spec.Reviewer)
+	return e.noteReview(err)
+}
+
+// hiddenForkFinder is a reviewer that knows of forks that timeline histories do not show. The reviewer of
+// an [ha.Node] is one.
+type hiddenForkFinder interface {
+	HiddenFork(ctx context.Context, timeline uint32) (ha.LSN, error)
 }
 
 // divergentTail finds the part of the WAL in a directory that an upstream does not have.

@@ -87,7 +87,7 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 		if err := e.noteWALGap(ctx); err != nil {
 			return err
 		}
-		if err := e.checkNoLostWAL(spec.Upstream); err != nil {
+		if err := e.checkMayStream(spec.Upstream); err != nil {
 			return err
 		}
 		if err := e.mayFollow(ctx, left, spec.Upstream); err != nil {

@@ -1,0 +1,42 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/engine"
+)
+
+// heldMarker is a file in the data directory while a rejoin waits for an operator. A server that streams
+// from a later primary overwrites its own WAL, after which no rejoin can find the commits that it held.
+const heldMarker = "pgsql_tmp.rejoin-held"
+
+// noteReview writes or removes heldMarker according to the result of a review, which it returns.
+func (e *Engine) noteReview(result error) error {
+	switch {
+	case result == nil:
+		return e.releaseHold()
+	case errors.Is(result, ha.ErrDataAtRisk):
+		return joinCleanup(result, e.dir.Write(heldMarker, ""))
+	}
+	return result
+}
+
+func (e *Engine) releaseHold() error { return atomicfile.Remove(e.dir.Path(heldMarker)) }
+
+// checkMayStream returns an error if only a rejoin may give the server this upstream.
+func (e *Engine) checkMayStream(up ha.Upstream) error {
+	held, err := engine.Exists(e.dir.Path(heldMarker))
+	if held && up.Address != "" {
+		return fmt.Errorf("%w: an earlier rejoin was held", ha.ErrNeedsRejoin)
+	}
+	if err != nil {
+		return err
+	}
+	return e.checkNoLostWAL(up)
+}
