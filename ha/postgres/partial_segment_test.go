@@ -127,10 +127,12 @@ func TestPartiallyReceivedTimeline(t *testing.T) {
 			must(t, standby.engine.Promote(ctx, ha.PromoteSpec{Term: 3, Timeline: 3}))
 		},
 		"a session crashes, and it is promoted": func(ctx context.Context, t *testing.T, standby, _ *member) {
+			before := standby.observe(ctx, t)
 			conn, err := standby.connect(ctx)
 			must(t, err)
 			defer conn.Close(context.WithoutCancel(ctx))
-			must(t, syscall.Kill(int(conn.PgConn().PID()), syscall.SIGKILL)) // the postmaster recovers in place
+			must(t, syscall.Kill(int(conn.PgConn().PID()), syscall.SIGKILL))
+			eventually(ctx, t, func() bool { return standby.observe(ctx, t).Applied < before.Applied }) // the postmaster recovers in place
 			eventually(ctx, t, func() bool { return standby.engine.Promote(ctx, ha.PromoteSpec{Term: 3, Timeline: 3}) == nil })
 		},
 		"a session crashes, and its position is asked for": func(ctx context.Context, t *testing.T, standby, _ *member) {

@@ -205,7 +205,7 @@ func TestEmbeddedRecover(t *testing.T) {
 	l.expect(survivor, 0, "Make sure that these hosts are down: "+lost[1].name, "store", "recover", "--dry-run")
 	l.expect(survivor, 0, "recovered the store on "+survivor.name, "store", "recover", "--yes")
 	l.recoverUntil(survivor, "which may have newer data")
-	l.expect(survivor, 0, "", "failover", "--force", survivor.name, "--yes")
+	l.await(survivor, 0, "", "failover", "--force", survivor.name, "--yes") // its manager may still be reconnecting
 	l.verify("the store was recovered")
 	l.boot(lost[1])
 	l.healthy(l.hosts...)
