@@ -7,11 +7,13 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/walfile"
 )
 
 // A standby follows the highest timeline that has a history file in pg_wal. The code in this file
@@ -66,7 +68,39 @@ func (e *Engine) alignTimelines(ctx context.Context, up ha.Upstream) error {
 	if cluster < c.CurrentTimeline() {
 		cluster, history = c.CurrentTimeline(), "" // a restored backup lacks even the history file of its own timeline
 	}
-	return e.archive.AddHistory(ctx, c, cluster, history)
+	if err := e.archive.AddHistory(ctx, c, cluster, history); err != nil || up.Address != "" {
+		return err
+	}
+	return e.keepOwnCommits(ctx, c.CurrentTimeline())
+}
+
+// keepOwnCommits removes the history files of later timelines that branch off before commits in this
+// member's WAL. Recovery would otherwise take such a timeline from the archive, and no rejoin could tell
+// that the member had diverged.
+func (e *Engine) keepOwnCommits(ctx context.Context, own uint32) error {
+	newer, err := e.dir.NewerHistories(own)
+	if err != nil || len(newer) == 0 {
+		return err
+	}
+	dir, err := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
+	if err != nil || dir.Timeline() != own {
+		return nil // the member has WAL of a later timeline, or the server reports what is wrong
+	}
+	for _, tli := range newer {
+		history := pgdata.HistoryIn(dir, tli)
+		i := slices.IndexFunc(history, func(b pgdata.Branch) bool { return b.TLI == own })
+		if i < 0 {
+			continue
+		}
+		after, err := pgdata.LogIn(dir, own).Scan(ctx, history[i].End)
+		if err == nil && after.Commits > 0 {
+			err = e.dir.RemoveTimeline(tli, nil)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // followsWrongTimeline reports whether a running standby targets a higher timeline than its new
