@@ -100,7 +100,8 @@ func (d *decider) upgradeNeedsServer() bool {
 // upgrade, or of its reversal. Its database looks foreign or obsolete until then.
 func (sr *storeRecovery) storeMissedUpgrade() bool {
 	s := sr.savedRecords()
-	return sr.state == StateStarting && !sr.in.View.Closing && s != nil && (sr.c.predatesUpgrade(s) || sr.c.predatesRevert(s))
+	missed := s != nil && (sr.c.predatesUpgrade(s) || sr.c.predatesRevert(s))
+	return sr.state == StateStarting && !sr.in.View.Closing && missed
 }
 
 // predatesUpgrade reports whether these records are from before a major upgrade that the saved

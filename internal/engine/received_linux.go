@@ -19,10 +19,10 @@ import (
 type diagRequest struct {
 	header                          unix.NlMsghdr
 	family, protocol, extensions, _ uint8
-	states                          uint32
+	_                               uint32  // states; ignored in a request for one socket
 	localPort, remotePort           [2]byte // in network byte order
 	local, remote                   [16]byte
-	device                          uint32
+	_                               uint32 // device
 	cookie                          [2]uint32
 }
 

@@ -1,0 +1,31 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha_test
+
+import (
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+func TestFailoverThatWouldWaitForAbsentMembersIsRefused(t *testing.T) {
+	for name, c := range map[string]*ha.Cluster{
+		"too few standbys": records(3, member("m3", dead), rule("m1", 1, "m2", "m3")),
+		"degraded primary": records(2, markedDegraded),
+	} {
+		if p := ha.MakePlan("c", c, ha.Order{Kind: ha.OrderFailover}, nil); p.Refused == "" {
+			t.Errorf("%s: the failover is accepted, want a refusal", name)
+		}
+		if p := ha.MakePlan("c", c, ha.Order{Kind: ha.OrderFailover, Force: true}, nil); p.Refused != "" || p.Risk == "" {
+			t.Errorf("%s: the forced failover has refusal %q and risk %q, want only a risk", name, p.Refused, p.Risk)
+		}
+	}
+}
+
+func TestReinitOfAnOutvotedMemberHasARisk(t *testing.T) {
+	c := led(3, of("m2", func(s *ha.MemberStatus) { s.DataCheck = ha.DataCheck{State: ha.DataCheckFailed, Outvoted: true} }))
+	if p := ha.MakePlan("c", c, ha.Order{Kind: ha.OrderReinit, Member: "m2"}, nil); p.Refused != "" || p.Risk == "" {
+		t.Errorf("the plan has refusal %q and risk %q, want only a risk", p.Refused, p.Risk)
+	}
+}
