@@ -270,6 +270,7 @@ func (e *Engine) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.Star
 	if err := os.Remove(e.dir.Path(pgdata.PromoteSignal)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
+	e.dir.TagIfComplete()
 	if err := errors.Join(e.alignTimelines(ctx, d.Upstream), e.dir.DropPlaceholders(), e.dir.FillHistoryGaps()); err != nil {
 		return err
 	}

@@ -151,6 +151,7 @@ func (d *Dir) MarkIncomplete(why string) error {
 	if err := atomicfile.Remove(d.RunPath(markedDirectory)); err != nil {
 		return err
 	}
+	d.dropCompleteTag()
 	return d.WritePath(d.RunPath(IncompleteMarker), why+"\n")
 }
 
@@ -166,10 +167,27 @@ func (d *Dir) BindMarker() error {
 	return d.WritePath(d.RunPath(markedDirectory), d.inode())
 }
 
-// exchanged reports whether IncompleteMarker is bound to a directory other than the data directory.
+// completeTag is a file in data that a server has used while there was no IncompleteMarker. It identifies
+// files that were moved into the directory of an interrupted restore. Backup tools skip its name.
+const completeTag = "pgsql_tmp.complete"
+
+// TagIfComplete updates completeTag before a start of the server. A failure only weakens the protection.
+func (d *Dir) TagIfComplete() {
+	incomplete, err := engine.Exists(d.RunPath(IncompleteMarker))
+	if tagged, _ := engine.Exists(d.Path(completeTag)); incomplete {
+		d.dropCompleteTag() // a backup that is a copy of a whole directory contains it
+	} else if err == nil && !tagged {
+		_ = d.Write(completeTag, "")
+	}
+}
+
+func (d *Dir) dropCompleteTag() { _ = os.Remove(d.Path(completeTag)) } // if it stays, an interruption needs an operator
+
+// exchanged reports whether IncompleteMarker is bound to other data than the data directory holds.
 func (d *Dir) exchanged() bool {
 	bound, _ := os.ReadFile(d.RunPath(markedDirectory)) // absent if the marker is not bound
-	return len(bound) > 0 && string(bound) != d.inode()
+	tagged, _ := engine.Exists(d.Path(completeTag))
+	return len(bound) > 0 && (tagged || string(bound) != d.inode())
 }
 
 // inode omits the device number, which can change at a reboot. It returns "" on an error.

@@ -31,4 +31,14 @@ func TestMarkerDoesNotDescribeADirectoryThatWasMovedInPlace(t *testing.T) {
 	step(ha.DataNone, fill(old), d.MarkIncomplete(InitMark), d.BindMarker(), fill(d.DataDir))
 	step(ha.DataUnknown, os.RemoveAll(d.DataDir), os.Rename(old, d.DataDir))
 	step(ha.DataPresent, os.Remove(d.RunPath(IncompleteMarker)))
+
+	// The same with files that are moved into the marked directory.
+	d.TagIfComplete()
+	step(ha.DataNone, os.Rename(d.DataDir, old), d.MarkIncomplete(InitMark), d.BindMarker())
+	for _, name := range []string{"global", "PG_VERSION", completeTag} {
+		if err := os.Rename(filepath.Join(old, name), d.Path(name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	step(ha.DataUnknown)
 }
