@@ -68,7 +68,9 @@ func TestOperationsCheckTheirResult(t *testing.T) {
 	l.replicating(l.hosts...)
 
 	l.damagePage(primary, file)
-	l.expect(primary, 4, "the data was copied, but its data is damaged", "reinit", old.name, "-y")
+	l.expect(primary, 4, "was not replaced", "reinit", old.name, "-y")
+	l.await(primary, 3, "only intact copy", "reinit", old.name, "-y")
+	l.expect(primary, 4, "the data was copied, but its data is damaged", "reinit", old.name, "--force", "-y")
 	l.await(primary, 7, "the primary has the same damage", "status", "--check")
 	l.expect(primary, 3, "only intact copy", "reinit", standby.name, "-y")
 	l.powerOff(standby)
