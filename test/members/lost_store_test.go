@@ -252,7 +252,9 @@ func TestEmptyDiskArrivesFirst(t *testing.T) {
 	s.start(standbys[0])
 	s.primary("", 0)
 	s.start(primary)
-	s.eventually("the alarm", func() bool { return strings.Contains(strings.Join(s.status().Alarms(), "\n"), string(ha.AlarmDatabaseReplaced)) })
+	s.eventually("the alarm", func() bool {
+		return strings.Contains(strings.Join(s.status().Alarms(), "\n"), string(ha.AlarmDatabaseReplaced))
+	})
 
 	s.end(primary, syscall.SIGTERM)
 	s.end(standbys[0], syscall.SIGTERM)
