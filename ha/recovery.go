@@ -204,22 +204,34 @@ func (c *Cluster) lossUnproven(chosen *Member) bool {
 
 // halfLackData reports whether at least half of the members have no copy of the database. If they
 // replace lost hosts, those hosts may have had a primary that no saved record shows.
-func (c *Cluster) halfLackData() bool { return 2*len(c.withoutData()) >= len(c.Members) }
+func (c *Cluster) halfLackData() bool {
+	n := 0
+	for i := range c.Members {
+		if !c.hasDatabase(&c.Members[i]) {
+			n++
+		}
+	}
+	return 2*n >= len(c.Members)
+}
 
 // mayMissPrimary reports whether the members without data could have had a later primary. A host that
 // starts without its volume reports just as a blank replacement does, and neither knows what it had.
 // The last primary may also have degraded, which the records of absent standbys do not show.
 func (c *Cluster) mayMissPrimary() bool {
 	last := c.Member(c.Reign.Holder)
-	mayHaveWrittenAlone := c.Settings.Durability.Degrade > 0 && last != nil && !c.hasDatabase(last)
-	return c.elects() && c.Reign.Term != 0 && (c.halfLackData() || mayHaveWrittenAlone)
+	mayHaveWrittenAlone := c.Settings.Durability.Degrade > 0 && last != nil && c.isBlank(last)
+	return c.elects() && c.Reign.Term != 0 && (2*len(c.withoutData()) >= len(c.Members) || mayHaveWrittenAlone)
 }
 
-// withoutData lists the members that have no copy of the database.
+// isBlank reports whether a member may lack its volume. One whose copy was interrupted has its volume,
+// and has contributed its saved records.
+func (c *Cluster) isBlank(m *Member) bool { return !c.hasDatabase(m) && m.Status.Data != DataBroken }
+
+// withoutData lists the blank members.
 func (c *Cluster) withoutData() []MemberID {
 	var names []MemberID
 	for i := range c.Members {
-		if m := &c.Members[i]; !c.hasDatabase(m) {
+		if m := &c.Members[i]; c.isBlank(m) {
 			names = append(names, m.Name)
 		}
 	}

@@ -86,6 +86,7 @@ func brokenSeeds() []brokenSeed { // long: a table
 		{8500087582, hatest.ThemeCascade, "the same, with a cascade standby"},
 		{9300005038, hatest.ThemeTail, "the store was emptied while a new primary waited for the claim of the former one to expire"},
 		{20504, hatest.ThemeShadow, "a timeline of the other tool was taken for one that was begun by hand"},
+		{2081600498, hatest.ThemeOf(2081600498), "members whose copy was interrupted were taken for hosts without their volumes"},
 		{8300082004, hatest.ThemeCascade, "a standby with stale records followed a former primary that had become its cascade standby"},
 		{8600024151, hatest.ThemeHand, "the judge took a refill from newer records for the expiry of a pause"},
 		{592, hatest.ThemeShadow, "after a take-over, standbys voted in quorum mode although they had pledged"},
