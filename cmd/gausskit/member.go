@@ -7,15 +7,17 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 
 	"github.com/spf13/cobra"
 
 	"github.com/gausskit/gausskit/ha/member"
+	"github.com/gausskit/gausskit/internal/supervise"
 )
 
 // memberCommand runs one server's manager in the foreground, as systemd expects.
 func (p *program) memberCommand() *cobra.Command {
-	check := false
+	check, supervised := false, false
 	cmd := &cobra.Command{
 		Use:   "member",
 		Short: "Run a member: this host's database server and its manager",
@@ -23,6 +25,7 @@ func (p *program) memberCommand() *cobra.Command {
 			"  SIGTERM  hands over to another member, then stops the server; a second SIGTERM exits immediately\n" +
 			"  SIGUSR1  stops only the manager; the server keeps running, and the next manager adopts it\n" +
 			"  SIGHUP   reloads the configuration\n\n" +
+			"With --supervise, or as process 1 of a container, a supervisor starts the manager again after a crash or SIGUSR1.\n" +
 			"docs/reference/member-file.md describes every configuration key.",
 		Example: "  gausskit member -c /etc/gausskit/member.yaml\n  gausskit member --check -c new.yaml",
 		Args:    noArguments,
@@ -32,9 +35,12 @@ func (p *program) memberCommand() *cobra.Command {
 			}
 			path := cmp.Or(p.options.config, defaultConfig)
 			var err error
-			if check {
+			switch {
+			case check:
 				err = p.checkMember(path)
-			} else {
+			case (supervised || os.Getpid() == 1) && !supervise.Supervised():
+				return p.supervise()
+			default:
 				err = member.RunFileWith(cmd.Context(), path, p.helpers)
 			}
 			if errors.Is(err, member.ErrConfig) {
@@ -44,7 +50,25 @@ func (p *program) memberCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&check, "check", false, "validate the configuration and exit; with -o json, also print it")
+	cmd.Flags().BoolVar(&supervised, "supervise", false, "run the manager as a child process, and restart it while the server keeps running; implied for process 1")
 	return cmd
+}
+
+// supervise runs the same command line as a child process, and exits with the status of the last child.
+func (p *program) supervise() error {
+	path, err := os.Executable()
+	if err != nil {
+		return fmt.Errorf("supervisor: cannot find this program: %w", err)
+	}
+	status, err := supervise.Supervisor{Path: path, Args: os.Args, Log: p.errOut}.Run()
+	if err != nil || status == 0 {
+		return err
+	}
+	code := exitError
+	if status == int(exitUsage) {
+		code = exitUsage
+	}
+	return &codedError{code, fmt.Errorf("the manager exited with status %d", status)}
 }
 
 func (p *program) checkMember(path string) error {

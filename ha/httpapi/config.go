@@ -44,6 +44,9 @@ type Config struct {
 	// Sites returns the latest status of the node's cluster and its partner, for example from
 	// [sdr.Monitor.Watch], or false if there is none yet. Leave it nil if the cluster has no partner.
 	Sites func() (sdr.Status, bool)
+	// StoreProblem returns why the member's node of the embedded store is not ready, or "" if it is.
+	// It must not block. If it is nil, /readiness?store=true is the same as /readiness.
+	StoreProblem func() string
 	// Page serves "/" to browsers. Other clients get the /primary check at that path, and so do
 	// browsers if Page is nil. If Page and Node are both set, the cluster's [Activity] is recorded
 	// for the page until [Handler.Close] is called.

@@ -4,6 +4,7 @@
 package httpapi
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"net/http"
@@ -65,6 +66,7 @@ type limits struct {
 	hasLag  bool
 	written bool   // mode=write: measure received WAL instead of replayed WAL
 	state   string // replication_state
+	store   bool   // the embedded store node must be ready too
 	tags    map[string]string
 }
 
@@ -86,6 +88,10 @@ func readLimits(rawQuery string) (limits, error) {
 		switch tag, isTag := strings.CutPrefix(name, "tag_"); {
 		case isTag:
 			l.tags[tag] = value
+		case name == "store" && (value == "true" || value == "false"):
+			l.store = value == "true"
+		case name == "store":
+			return l, fmt.Errorf("store=%s: want true or false", value)
 		case name == "lag":
 			lag, ok := parseLag(value)
 			if !ok {
@@ -101,7 +107,7 @@ func readLimits(rawQuery string) (limits, error) {
 		case name == "replication_state":
 			return l, fmt.Errorf("replication_state=%s: want streaming", value)
 		default:
-			return l, fmt.Errorf("unknown health check parameter %s; valid: lag, mode, replication_state and tag_NAME", name)
+			return l, fmt.Errorf("unknown health check parameter %s; valid: lag, mode, replication_state, store and tag_NAME", name)
 		}
 	}
 	return l, nil
@@ -275,6 +281,9 @@ func (h *Handler) serveCheck(c check) http.HandlerFunc {
 			return
 		}
 		l, err := readLimits(r.URL.RawQuery)
+		if l.store && c != checkReadiness {
+			err = errors.New("the parameter store applies only to /readiness")
+		}
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
@@ -285,6 +294,9 @@ func (h *Handler) serveCheck(c check) http.HandlerFunc {
 			l.lag, l.hasLag = h.maxLag(), true
 		}
 		why := evaluate(c, &s, &l, h.cfg.Tags)
+		if why == "" && l.store && h.cfg.StoreProblem != nil {
+			why = h.cfg.StoreProblem()
+		}
 		status := http.StatusOK
 		if why != "" {
 			status = http.StatusServiceUnavailable

@@ -20,10 +20,12 @@ import (
 type Config struct {
 	// Cluster is the name of the cluster. It must be the same on all members. Required.
 	Cluster string `json:"cluster" yaml:"cluster"`
-	// Name is the name of this member. It must be unique in the cluster. Required.
+	// Name is the name of this member. It must be unique in the cluster. Required, unless the
+	// environment variable GAUSSKIT_NAME is set.
 	Name ha.MemberID `json:"name" yaml:"name"`
 	// Address is the host:port at which other members and clients connect to this member's database
-	// server. openGauss requires an IP address. Required.
+	// server. openGauss requires an IP address. Required, unless the environment variable
+	// GAUSSKIT_ADDRESS is set.
 	Address string `json:"address" yaml:"address"`
 	// DataDir is the absolute path of the server's data directory. If it does not exist, the first
 	// member creates a new database there and the other members copy it. Required.
@@ -78,6 +80,10 @@ type Config struct {
 	HTTP HTTP `json:"http,omitzero" yaml:"http,omitempty"`
 	// Log configures the manager's log.
 	Log Log `json:"log,omitzero" yaml:"log,omitempty"`
+	// Watch reloads the configuration when this file, or a secret or certificate that it names,
+	// changes. Under `gausskit member --supervise`, it also restarts the manager if a change needs that.
+	// Default false.
+	Watch bool `json:"watch,omitempty" yaml:"watch,omitempty"`
 	// StopLimit is the timeout for a graceful shutdown of the member, which includes handing over
 	// to another member and stopping the server. When it expires, the server is stopped
 	// immediately. It is unrelated to settings.stopLimit. Default 1 min.
@@ -440,6 +446,8 @@ type Log struct {
 	// File is the file to append the log to. Default: standard error, which systemd sends to the
 	// journal.
 	File string `json:"file,omitempty" yaml:"file,omitempty"`
+	// Server copies the database server's log to the manager's log. Default false.
+	Server bool `json:"server,omitempty" yaml:"server,omitempty"`
 }
 
 // Defaults for omitted keys.

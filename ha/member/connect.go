@@ -20,6 +20,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
@@ -89,9 +90,20 @@ func (c *Config) account() (engine.Account, error) {
 	return engine.FindAccount(c.Server.OSUser, "PostgreSQL", "postgres", "nobody")
 }
 
+// provideUser gives the server's programs a passwd entry for the current user, if the host has none.
+func (c *Config) provideUser() error {
+	if as, _ := c.account(); as.Unlisted { // the engine reports an error
+		return command.ProvideUser(as.Name, c.runDir())
+	}
+	return nil
+}
+
 // home returns the HOME variable of the server's user, where backup tools look for their credentials.
 func (c *Config) home() []string {
 	as, _ := c.account() // the lookup below fails too
+	if as.Unlisted {
+		return []string{"HOME=" + c.runDir()}
+	}
 	if u, err := user.Lookup(as.Name); err == nil {
 		return []string{"HOME=" + u.HomeDir}
 	}
@@ -108,7 +120,10 @@ type localServer struct {
 
 func (c *Config) localServer(ctx context.Context) (s localServer, err error) {
 	s.dsn = c.LocalDSN()
-	if s.account, err = c.account(); err != nil {
+	if s.account, err = c.account(); err == nil {
+		err = c.provideUser()
+	}
+	if err != nil {
 		return s, c.origin.problem("server.osUser", "%v", err)
 	}
 	if c.Engine == OpenGauss {

@@ -237,3 +237,22 @@ func (m *Member) superviseStore() {
 		m.node.Warn(ha.AlarmStoreDegraded, text)
 	}
 }
+
+// storeProblem returns why a rollout must not count on a store node, or "" if it can.
+func storeProblem(n control.Node) string {
+	voters := 0
+	for _, m := range n.Members {
+		if !m.Learner {
+			voters++
+		}
+	}
+	switch {
+	case !n.Healthy:
+		return "its store node is not healthy: " + cmp.Or(n.Problem, "starting")
+	case n.Stopping || n.Leaving:
+		return "its store node is stopping"
+	case !n.Serves() && voters < control.MaxVoters:
+		return "its store node does not vote yet"
+	}
+	return ""
+}

@@ -4,8 +4,10 @@
 package member
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"reflect"
 	"strings"
 
@@ -54,16 +56,25 @@ const (
 
 // Load reads and validates a member's configuration from a YAML or JSON file. A validation error
 // lists every problem with its line, and matches [ErrConfig]. A file system error does not match
-// ErrConfig.
+// ErrConfig. If the file omits name or address, they come from the environment variables
+// GAUSSKIT_NAME and GAUSSKIT_ADDRESS.
 func Load(path string) (Config, error) {
-	text, err := readFile(path, maxFile)
-	if errors.Is(err, configfile.ErrTooLarge) {
-		return Config{}, &Problem{File: path, Text: errors.Unwrap(err).Error()}
-	}
+	text, err := readConfig(path)
 	if err != nil {
-		return Config{}, fmt.Errorf("member: configuration: %w", err)
+		return Config{}, err
 	}
 	return Parse(path, text)
+}
+
+func readConfig(path string) ([]byte, error) {
+	text, err := readFile(path, maxFile)
+	if errors.Is(err, configfile.ErrTooLarge) {
+		return nil, &Problem{File: path, Text: errors.Unwrap(err).Error()}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("member: configuration: %w", err)
+	}
+	return text, nil
 }
 
 // Parse is like [Load], but reads the configuration from text. The name argument is used as the
@@ -84,6 +95,10 @@ func Parse(name string, text []byte) (Config, error) {
 		return Config{}, (*Problem)(unreadable)
 	}
 	c.Cluster, c.origin = strings.ToLower(c.Cluster), (*origin)(doc) // names are lower case
+	c.Name = cmp.Or(c.Name, ha.MemberID(strings.ToLower(os.Getenv("GAUSSKIT_NAME"))))
+	if !c.Witness {
+		c.Address = cmp.Or(c.Address, os.Getenv("GAUSSKIT_ADDRESS"))
+	}
 	return c, joined(exported(doc.Problems(func() (list []*configfile.Problem) {
 		for _, p := range c.problems() {
 			list = append(list, (*configfile.Problem)(p))

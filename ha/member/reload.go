@@ -95,6 +95,10 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 			keep.Backup = next.Backup
 		case part[0] == "backupVerify":
 			keep.BackupVerify = next.BackupVerify
+		case key == "log.server":
+			keep.Log.Server = next.Log.Server
+		case key == "watch":
+			keep.Watch = next.Watch
 		case key == "stopLimit":
 			keep.StopLimit = next.StopLimit
 		case part[0] == "settings" || part[0] == "setup" || part[0] == "standbyOf":
@@ -120,7 +124,7 @@ func (m *Member) canServe(ctx context.Context, c *Config) error {
 	if c.HTTP.Listen == off {
 		return nil
 	}
-	handler, _, err := c.handler(m.node, m.partner, m.disks, m.log.Logger)
+	handler, _, err := c.handler(m.node, m.partner, m.disks, m.storeNode, m.log.Logger)
 	if err != nil {
 		return err
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/ha/dcs/etcd"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/diskspace"
 	"github.com/gausskit/gausskit/internal/setaside"
@@ -31,7 +32,8 @@ type Member struct {
 	node     *ha.Node
 	notifier *notifier
 	cfg      atomic.Pointer[Config]
-	leaving  atomic.Bool // Leave has been called, and has not failed
+	leaving  atomic.Bool   // Leave has been called, and has not failed
+	restarts chan struct{} // asks Wait to end the manager, so that its supervisor starts a new one
 
 	parameters parameterAgent // merges the cluster's parameters and rules with those in cfg
 
@@ -77,7 +79,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	if err := setaside.CheckFinished(cfg.journalDir()); err != nil {
 		return nil, err
 	}
-	m := &Member{disks: cfg.diskMonitor()}
+	m := &Member{disks: cfg.diskMonitor(), restarts: make(chan struct{}, 1)}
 	m.cfg.Store(&cfg)
 	m.life, m.end = context.WithCancel(context.Background())
 	defer func() {
@@ -89,6 +91,9 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 		return nil, err
 	}
 	m.logWarnings(append(cfg.Warnings(), cfg.HostWarnings()...))
+	if err := cfg.provideUser(); err != nil {
+		return nil, cfg.origin.problem("server.osUser", "%v", err)
+	}
 	m.files = cfg.fileStates()
 	if keys, err := cfg.memberKeys(); err == nil { // NewEngine reports the error
 		cfg.keys = &keys
@@ -134,9 +139,20 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	node.Hook = hook(m.Config) // picks up reloads
 	checker := m.newDataChecker(store)
 	node.CheckData, node.CheckSource = checker.State, checker.CheckSource
+	m.copyServerLog()
 	if m.node, err = m.startNode(ctx, node); err != nil {
 		return nil, err
 	}
+	m.startWorkers(&cfg, store, oerr == nil && found.Data == ha.DataPresent)
+	m.workers.Go(func() { checker.Run(m.life, m.lastPrimary) })
+	if oerr == nil && found.Running {
+		m.workers.Go(m.adopt)
+	}
+	return m, nil
+}
+
+// startWorkers starts the HTTP server and the goroutines that run beside the node.
+func (m *Member) startWorkers(cfg *Config, store *etcd.Store, hasData bool) {
 	m.workers.Go(m.syncParameters)
 	if m.storeNode != nil {
 		m.workers.Go(m.superviseStore)
@@ -144,22 +160,17 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	if m.asker != nil {
 		m.workers.Go(m.checkFailSafe)
 	}
-	m.workers.Go(func() { m.warnAboutSetup(oerr == nil && found.Data == ha.DataPresent) })
-	m.partner = newSites(&cfg, store)
-	m.workers.Go(func() { m.partner.watch(m.life, &cfg, m.log.Logger) })
-	m.serve(&cfg)
+	m.workers.Go(func() { m.warnAboutSetup(hasData) })
+	m.partner = newSites(cfg, store)
+	m.workers.Go(func() { m.partner.watch(m.life, cfg, m.log.Logger) })
+	m.serve(cfg)
 	m.announceWrites(store)
 	m.workers.Go(func() { m.awaitHandBack(store) })
 	m.workers.Go(m.watchCertificates)
 	m.workers.Go(m.watchDisks)
 	m.workers.Go(m.watchUnarchived)
-	m.workers.Go(func() { checker.Run(m.life, m.lastPrimary) })
 	m.workers.Go(func() { m.serveUpgrades(store) })
 	m.workers.Go(func() { m.serveVerify(store) })
-	if oerr == nil && found.Running {
-		m.workers.Go(m.adopt)
-	}
-	return m, nil
 }
 
 // serve applies a configuration to the HTTP server. If the address or the use of TLS has changed,
@@ -173,7 +184,7 @@ func (m *Member) serve(c *Config) {
 	}
 	ctx, end := context.WithCancel(m.life)
 	over := make(chan struct{})
-	next := &site{node: m.node, log: m.log.Logger, listener: &m.listener, cfg: c, partner: m.partner, disks: m.disks}
+	next := &site{node: m.node, log: m.log.Logger, listener: &m.listener, cfg: c, partner: m.partner, disks: m.disks, store: m.storeNode}
 	m.workers.Go(func() {
 		defer close(over)
 		next.serve(ctx)
@@ -268,15 +279,8 @@ func Run(ctx context.Context, cfg Config) error {
 
 // Wait is like [Run], but for a member that has already been started.
 func (m *Member) Wait(ctx context.Context) error {
-	select {
-	case <-ctx.Done():
-	case <-m.node.Done():
-		if observer := m.observer.Load(); observer != nil {
-			select {
-			case <-ctx.Done():
-			case <-observer.Done():
-			}
-		}
+	if left, err := m.awaitEnd(ctx); left {
+		return err
 	}
 	limit := cmp.Or(time.Duration(m.Config().StopLimit), DefaultStopLimit)
 	last, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), limit, fmt.Errorf("the shutdown timed out after %v", limit))

@@ -18,6 +18,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/httpapi"
 	"github.com/gausskit/gausskit/ha/httpapi/page"
 	"github.com/gausskit/gausskit/ha/metrics"
@@ -46,6 +47,7 @@ type site struct {
 	// nil if no partner is configured.
 	partner *sites
 	disks   *diskspace.Monitor
+	store   control.Process // nil with an external etcd
 
 	mu      sync.Mutex
 	cfg     *Config          // the latest configuration
@@ -105,7 +107,7 @@ func (s *site) serveOnce(ctx context.Context) error {
 func (s *site) begin(ctx context.Context) (*httpapi.Handler, *tls.Config, net.Listener, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	handler, secure, err := s.cfg.handler(s.node, s.partner, s.disks, s.log)
+	handler, secure, err := s.cfg.handler(s.node, s.partner, s.disks, s.store, s.log)
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -123,7 +125,7 @@ func (s *site) show(c *Config) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.handler != nil {
-		next, secure, err := c.handler(s.node, s.partner, s.disks, s.log)
+		next, secure, err := c.handler(s.node, s.partner, s.disks, s.store, s.log)
 		if err != nil {
 			return err
 		}
@@ -145,7 +147,7 @@ func (s *site) takes(c *Config) bool {
 func (h *HTTP) address() string { return cmp.Or(h.Listen, DefaultHTTP) }
 
 // handler builds the HTTP handler and its TLS configuration.
-func (c *Config) handler(node *ha.Node, partner *sites, disks *diskspace.Monitor, log *zap.Logger) (*httpapi.Handler, *tls.Config, error) {
+func (c *Config) handler(node *ha.Node, partner *sites, disks *diskspace.Monitor, store control.Process, log *zap.Logger) (*httpapi.Handler, *tls.Config, error) {
 	secure, err := c.HTTP.TLSConfig()
 	if err != nil {
 		return nil, nil, c.origin.problem("http", "%v", err)
@@ -155,6 +157,9 @@ func (c *Config) handler(node *ha.Node, partner *sites, disks *diskspace.Monitor
 		return nil, nil, err
 	}
 	cfg.Metrics = metrics.Handler(node, disks)
+	if store != nil {
+		cfg.StoreProblem = func() string { return storeProblem(store.Status()) }
+	}
 	if partner != nil {
 		cfg.Sites, cfg.Metrics = partner.status, metrics.Handler(node, disks, metrics.NewSites(partner.status))
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/guard"
+	"github.com/gausskit/gausskit/internal/supervise"
 )
 
 // RunFile runs the member described by a configuration file as a service. It handles these signals:
@@ -47,16 +48,23 @@ func RunFileWith(ctx context.Context, path string, helpers Helpers) error {
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGTERM, os.Interrupt, syscall.SIGUSR1, syscall.SIGHUP)
 	defer signal.Stop(signals)
-	cfg, err := Load(path)
-	if err != nil {
-		return err
-	}
-	cfg.Guard, cfg.StoreLauncher = helpers.Guard, helpers.Store
-	if cfg.Witness {
+	adoptCtx, release := signal.NotifyContext(ctx, syscall.SIGTERM, os.Interrupt, syscall.SIGUSR1)
+	defer release()
+	file := &memberFile{path: path, helpers: helpers, supervisor: supervise.Attach()}
+	file.supervisor.Send(supervise.Listening)
+	cfg, err := file.load()
+	if err == nil && cfg.Witness {
+		file.supervisor.Send(supervise.Started)
 		return runWitness(ctx, cfg, path, signals)
 	}
-	adoptCtx, release := signal.NotifyContext(ctx, syscall.SIGTERM, os.Interrupt, syscall.SIGUSR1)
-	m, err := start(ctx, adoptCtx, cfg)
+	var m *Member
+	unusable := err != nil
+	if err == nil {
+		m, err = start(ctx, adoptCtx, cfg)
+	}
+	if unusable || errors.Is(err, ErrConfig) {
+		m, err = file.startPrevious(ctx, adoptCtx, err)
+	}
 	release()
 	if errors.Is(err, errNotAdopted) {
 		return nil // the log has the reason
@@ -64,17 +72,15 @@ func RunFileWith(ctx context.Context, path string, helpers Helpers) error {
 	if err != nil {
 		return err
 	}
+	file.remember(m)
+	file.supervisor.Send(supervise.Started)
 	notify(m.log.Logger, daemon.SdNotifyReady)
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	over := make(chan struct{})
 	var listener sync.WaitGroup
 	reloads := make(chan struct{}, 1)
-	listener.Go(func() { // reload in a separate goroutine, so that a slow reload cannot delay other signals
-		for range reloads {
-			m.reloadFile(ctx, path)
-		}
-	})
+	listener.Go(func() { file.follow(ctx, m, reloads) }) // in a separate goroutine, so that a slow reload cannot delay other signals
 	listener.Go(func() {
 		defer close(reloads)
 		for {
@@ -91,21 +97,15 @@ func RunFileWith(ctx context.Context, path string, helpers Helpers) error {
 		}
 	})
 	err = m.Wait(ctx)
+	if m.leaving.Load() || errors.Is(context.Cause(ctx), ha.ErrLeave) {
+		file.supervisor.Send(supervise.Again)
+	}
 	close(over)
 	listener.Wait()
 	return err
 }
 
 var errAgain = errors.New("exiting immediately because a second signal was received")
-
-func (m *Member) reloadFile(ctx context.Context, path string) {
-	next, err := Load(path)
-	if err != nil {
-		m.logReload(Reloaded{}, err)
-		return
-	}
-	m.logReload(m.Reload(ctx, next))
-}
 
 func (m *Member) handleSignal(ctx context.Context, s os.Signal, end context.CancelCauseFunc) {
 	if ctx.Err() != nil && s != syscall.SIGUSR1 {

@@ -99,7 +99,7 @@ func (e *Engine) fill(ctx context.Context) error {
 	// gs_initdb may take minutes on a busy machine, but it writes continuously.
 	made, stop := growth.Watch(ctx, e.cfg.DataDir, initQuiet, nil)
 	err := e.tool.Init(made, InitOptions{
-		Node: nodeName, User: e.dir.UserName, Password: password, DCF: e.cfg.DCF, Options: withEncoding(e.cfg.InitOptions), owner: e.dir.Owner,
+		Node: nodeName, User: e.dir.UserName, Password: password, DCF: e.cfg.DCF, Options: withEncoding(e.cfg.InitOptions), owner: e.dir.Owner, runDir: e.cfg.RunDir,
 	})
 	if err == nil && e.user() != e.dir.UserName {
 		err = e.createUser(made)

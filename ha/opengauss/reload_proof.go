@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/postmaster"
 	"github.com/gausskit/gausskit/internal/wait"
 )
@@ -127,7 +128,7 @@ func (e *Engine) parseFault(ctx context.Context, f *conf.File) (fault string, er
 			lines[s.Line-1] = "\n"
 		}
 	}
-	dir, err := os.MkdirTemp("", "gausskit-trial")
+	dir, err := engine.ScratchDir(e.cfg.RunDir, "gausskit-trial")
 	if err != nil {
 		return "", err
 	}

@@ -24,7 +24,8 @@ type InitOptions struct {
 	DCF      bool     // the database is for a DCF group
 	Options  []string // additional options, such as --locale=C
 
-	owner atomicfile.Owner // owner of the password file
+	owner  atomicfile.Owner // owner of the password file
+	runDir string           // preferred directory of the password file
 }
 
 // Init creates a new database in the data directory.
@@ -40,7 +41,7 @@ func (t *Tool) Init(ctx context.Context, o InitOptions) error {
 	if info, err := os.Stat(t.dataDir); err == nil && !o.owner.Set && os.Getuid() == 0 {
 		o.owner = atomicfile.OwnerOf(info) // the user that runs gs_initdb, which refuses to run as root
 	}
-	file, err := secretFile(o.Password, o.owner)
+	file, err := secretFile(o.Password, o.runDir, o.owner)
 	if err != nil {
 		return err
 	}
@@ -63,8 +64,11 @@ func (t *Tool) Init(ctx context.Context, o InitOptions) error {
 }
 
 // secretFile writes a secret to a file that only the given owner can read.
-func secretFile(s Secret, owner atomicfile.Owner) (string, error) {
-	f, err := os.CreateTemp("", "gausskit-*")
+func secretFile(s Secret, dir string, owner atomicfile.Owner) (string, error) {
+	f, err := os.CreateTemp(dir, "gausskit-*")
+	if err != nil && dir != "" {
+		f, err = os.CreateTemp("", "gausskit-*")
+	}
 	if err != nil {
 		return "", err
 	}

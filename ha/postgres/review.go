@@ -22,6 +22,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/guc"
 	"github.com/gausskit/gausskit/internal/spell"
 )
@@ -72,7 +73,7 @@ func (p *programs) parse(ctx context.Context, parameters map[string]string) (fou
 	if err != nil {
 		return nil, err
 	}
-	dir, err := os.MkdirTemp("", "gausskit-check")
+	dir, err := engine.ScratchDir(p.cfg.RunDir, "gausskit-check")
 	if err != nil {
 		return nil, err
 	}

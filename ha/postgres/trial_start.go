@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/guc"
 )
 
@@ -176,7 +177,7 @@ func trialFault(log string) string {
 
 // runTrial runs a postmaster in a scratch directory, and returns its log.
 func (e *Engine) runTrial(ctx context.Context, files serverFiles) (log string, err error) {
-	dir, err := os.MkdirTemp("", "gausskit-trial")
+	dir, err := engine.ScratchDir(e.cfg.RunDir, "gausskit-trial")
 	if err != nil {
 		return "", err
 	}

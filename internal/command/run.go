@@ -163,7 +163,7 @@ func (c Cmd) dir() string {
 
 // env returns a copy of c.Env. The copy is never nil, because a nil environment would make the
 // program inherit the environment of this process.
-func (c Cmd) env() []string { return append([]string{}, c.Env...) }
+func (c Cmd) env() []string { return withUserDatabase(append([]string{}, c.Env...)) }
 
 func (c Cmd) attributes() *syscall.SysProcAttr {
 	attr := &syscall.SysProcAttr{}

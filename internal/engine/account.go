@@ -4,7 +4,10 @@
 package engine
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/user"
 	"strconv"
@@ -18,6 +21,8 @@ type Account struct {
 	Name  string
 	User  *command.User    // account that runs the programs; nil for the current user
 	Owner atomicfile.Owner // owner of created files
+	// Unlisted means that the user ID has no passwd entry; see [command.ProvideUser].
+	Unlisted bool
 }
 
 // FindAccount selects the operating system account that runs the server. The default is the current
@@ -26,6 +31,9 @@ type Account struct {
 func FindAccount(wanted, product string, usual ...string) (Account, error) {
 	if me := os.Getuid(); me != 0 {
 		u, err := user.LookupId(strconv.Itoa(me))
+		if _, unknown := errors.AsType[user.UnknownUserIdError](err); unknown || errors.Is(err, fs.ErrNotExist) {
+			return Account{Name: cmp.Or(append([]string{wanted}, usual...)...), Owner: atomicfile.Owner{UID: me, GID: os.Getgid()}, Unlisted: true}, nil
+		}
 		if err != nil {
 			return Account{}, err
 		}

@@ -16,9 +16,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestFirstProcessOfAContainer runs the manager as process 1. Orphaned processes become its
-// children and remain as zombies after they exit. The manager must still detect that a killed
-// server is dead.
+// TestFirstProcessOfAContainer runs a member as process 1, which makes it a supervisor. The manager
+// must detect that a killed server is dead.
 func TestFirstProcessOfAContainer(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("needs root to create a PID namespace")

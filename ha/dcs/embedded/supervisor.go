@@ -50,8 +50,8 @@ type supervisor struct {
 	client *control.Client
 	log    *zap.Logger
 	// access is a hash of the node's address and TLS configuration, and settings is a hash of its
-	// other options and its executable. If access changes, the running node is unreachable and is
-	// restarted at once. If settings changes, the restart waits until the other nodes have a majority.
+	// other options and its executable. If access changes and the running node is unreachable, it is
+	// restarted at once. Otherwise, the restart waits until the other nodes have a majority.
 	access, settings string
 
 	stop    context.CancelFunc
@@ -189,7 +189,7 @@ func (s *supervisor) check(ctx context.Context) error {
 	if pid != s.known {
 		s.known, s.responded = pid, time.Now()
 		if pid != s.child {
-			s.adopt(pid, fingerprint)
+			s.adopt(ctx, pid, fingerprint)
 		}
 	}
 	if err := s.renewCertificate(); err != nil && err.Error() != s.renewalError {
@@ -233,9 +233,10 @@ func (s *supervisor) renewCertificate() error {
 }
 
 // adopt takes over a node that an earlier manager left running.
-func (s *supervisor) adopt(pid int, fingerprint string) {
+func (s *supervisor) adopt(ctx context.Context, pid int, fingerprint string) {
 	signal, action := signalStay, "took over the running store node"
-	if !strings.HasPrefix(fingerprint, s.access) {
+	// A node that still answers, as after a CA was added to the bundle, can wait for its turn.
+	if !strings.HasPrefix(fingerprint, s.access) && !s.client.Status(ctx, s.self).Healthy {
 		signal, action = signalStopNow, "restarting the store node, because its address or credentials changed"
 	} else if fingerprint != s.access+s.settings {
 		signal, action = signalRestart, "the store node restarts with the new program or settings as soon as the majority can spare it"

@@ -124,7 +124,9 @@ log:
   level: info
   format: json
   file: /var/log/gausskit/m1.log
+  server: true
 
+watch: true
 stopLimit: 1m
 certificateWarning: 14d
 disk: {warning: 15%, critical: 5%}

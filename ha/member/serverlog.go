@@ -1,0 +1,60 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"path/filepath"
+	"time"
+
+	"go.uber.org/zap"
+	"go.uber.org/zap/zapcore"
+
+	"github.com/gausskit/gausskit/internal/serverlog"
+)
+
+// copyServerLog starts the worker for log.server. Call it before the server can start, so that its
+// first lines count as new.
+func (m *Member) copyServerLog() {
+	c := m.Config()
+	as, _ := c.account() // the engine has checked it
+	follower := serverlog.Follower{State: filepath.Join(c.runDir(), "log-position"), Owner: as.Owner}
+	collector := func() []string { return serverlog.PostgresFiles(c.DataDir) }
+	if c.Engine == OpenGauss {
+		collector = (&serverlog.GaussFiles{DataDir: c.DataDir}).Current
+	}
+	emit := func(line string) { // bypasses log.level, because the server has its own
+		_ = m.log.Core().Write(zapcore.Entry{Time: time.Now(), LoggerName: "server", Message: line}, nil) // there is no other log to report to
+	}
+	wasOn, failed := true, false
+	step := func() {
+		var err error
+		on := m.Config().Log.Server
+		if on {
+			err = follower.Copy(append([]string{m.engine.LogFile()}, collector()...), emit)
+		} else if wasOn {
+			err = follower.Forget()
+		}
+		if err != nil && !failed {
+			m.log.Warn("cannot save the position in the server's log; lines may be repeated after a restart", zap.Error(err))
+		}
+		wasOn, failed = on, err != nil
+	}
+	step()
+	m.workers.Go(func() {
+		for m.sleep(time.Second / 2) {
+			step()
+		}
+		step() // the lines of the shutdown
+	})
+}
+
+// sleep waits for the given time. It returns false if the member has closed.
+func (m *Member) sleep(d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-m.life.Done():
+		return false
+	}
+}
