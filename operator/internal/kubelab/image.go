@@ -33,6 +33,8 @@ type Image struct {
 	Entrypoint []string
 	Env        []string
 	User       string
+	// Nodes are the nodes that receive the image; empty means all. Each unpacks its own copy.
+	Nodes []string
 }
 
 // Layer maps absolute paths in an image to files. Parent directories are implied. A node receives
@@ -60,7 +62,7 @@ func BinaryImage(name, binary string) Image {
 	return Image{Name: name, Layers: []Layer{{target: {Source: binary}}}, Entrypoint: []string{target}, User: "65532:65532"}
 }
 
-// Import builds images and loads them on all nodes, replacing images of the same names. A killed
+// Import builds images and loads them on their nodes, replacing images of the same names. A killed
 // node loads them when it restarts.
 func (l *Lab) Import(ctx context.Context, images ...Image) error {
 	if err := l.checkNamespaces(); err != nil {
@@ -97,6 +99,7 @@ func (d descriptor) hex() string { return strings.TrimPrefix(d.Digest, "sha256:"
 // storedImage is an image whose blobs are in the lab's directory.
 type storedImage struct {
 	Name             string
+	Nodes            []string
 	Manifest, Config descriptor
 	Layers           []descriptor
 }
@@ -118,7 +121,12 @@ func qualified(name string) string {
 
 func (l *Lab) store(image Image) (storedImage, error) {
 	const media = "application/vnd.oci.image."
-	s := storedImage{Name: qualified(image.Name)}
+	s := storedImage{Name: qualified(image.Name), Nodes: image.Nodes}
+	for _, node := range image.Nodes {
+		if err := l.checkNode(node); err != nil {
+			return s, fmt.Errorf("%s: %w", node, err)
+		}
+	}
 	var digests []string
 	for _, layer := range image.Layers {
 		d, err := l.writeBlob(media+"layer.v1.tar", layer.write)
@@ -252,6 +260,9 @@ func (l *Lab) loadStored(ctx context.Context, node string) error {
 
 // load sends an image to a node's containerd as an OCI archive, without the layers that it has.
 func (l *Lab) load(ctx context.Context, node string, s storedImage) error {
+	if len(s.Nodes) > 0 && !slices.Contains(s.Nodes, node) {
+		return nil
+	}
 	proc, err := l.nodeProc(node)
 	if err != nil {
 		return err

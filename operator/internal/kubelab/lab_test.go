@@ -152,6 +152,7 @@ func TestCluster(t *testing.T) {
 	must(t, err)
 	image, err := kubelab.ShellImage(ctx, "shell:1")
 	must(t, err)
+	image.Nodes = []string{"node1", kubelab.ClientNode}
 	must(t, lab.Import(ctx, image))
 	c := cluster{lab, t}
 	c.expect("pod/peer", "apply", "-f", "-")
