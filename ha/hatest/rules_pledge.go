@@ -24,10 +24,11 @@ func checkPledges(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		if reign {
 			next = decode[ha.Reign](op)
 		}
+		changes := reign && f != nil && !sameList(f, next.FailSafe)
 		switch {
 		case a.Kind == ha.ActAcquire && (d.Election == nil || !d.Election.Forced) && !succeeds(c, ha.Successor{Member: in.Self.Name, Claim: in.Self.Claim}):
 			return fmt.Errorf("E3: the member takes the leader lock but is not among the successors %v", f.Successors)
-		case reign && f != nil && !sameList(f, next.FailSafe) && !next.Promoted:
+		case changes && !next.Promoted && !restoresList(in, a, &next):
 			return fmt.Errorf("E3: a member that was not primary changes the list of successors: %v", a.Kind)
 		case reign && (next.FailSafe == nil) != (next.Barrier == ""):
 			return fmt.Errorf("E3: a manager of an older release could read this record: %+v", next)
@@ -78,4 +79,15 @@ func checkWithoutLease(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		}
 	}
 	return nil
+}
+
+// restoresList reports whether an action refills the store with a term and its list of successors as this
+// member saved them. A primary wrote that list, and the store had lost it.
+func restoresList(in *ha.Input, a *ha.Action, next *ha.Reign) bool {
+	if _, refills := put(a, "/state/recovery"); !refills || a.Kind != ha.ActIdentify || in.Self.Saved == nil {
+		return false
+	}
+	saved := &in.Self.Saved.Reign
+	unchanged := sameList(saved.FailSafe, next.FailSafe) || (saved.FailSafe == nil && next.FailSafe == nil)
+	return unchanged && saved.Instance == next.Instance
 }

@@ -115,6 +115,7 @@ func brokenSeeds() []brokenSeed { // long: a table
 		{4013572, hatest.ThemeDCF, "a member that was to be copied again led, and waited for a leader"},
 		{4022606, hatest.ThemeDCF, "a member was copied by force while its log was counted for the first majority"},
 		{4026014, hatest.ThemeDCF, "a member that was being copied was counted on for log"},
+		{2081725083, hatest.ThemeOf(2081725083), "a refill that restored a newer list of successors was taken for a change of the list"},
 		{5018309, hatest.ThemeDCF, "a member that was about to leave was to decide alone, and kept down"},
 		{6000871, hatest.ThemeDCF, "a follower gave up its vote when two others had just ceased to take log"},
 		{8035012, hatest.ThemeDCF, "an order by force that was called off came at the end of a copy"},
