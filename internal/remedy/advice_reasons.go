@@ -1,0 +1,171 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package remedy
+
+import (
+	"github.com/gausskit/gausskit/ha"
+)
+
+// reasons has the advice for the reasons why a member is not promoted.
+var reasons = []advice{ // read-only
+	{
+		reasons: []ha.Reason{ha.ReasonDead},
+		messages: []string{
+			"no node lives under its name",
+			"its manager is not running",
+		},
+		do: "Start its manager",
+	},
+	{
+		reasons: []ha.Reason{ha.ReasonNotRunning},
+		messages: []string{
+			"its server does not run",
+			"its server is not running",
+		},
+		do: "Read the server's log",
+	},
+	{
+		reasons:  []ha.Reason{ha.ReasonNotStreaming},
+		messages: []string{"does not stream from the primary"},
+		do:       "Check the network, the password and `pg_hba.conf`, or wait for its copy to finish",
+	},
+	{
+		reasons:  []ha.Reason{ha.ReasonLag},
+		messages: []string{"too far behind"},
+		do: "Wait, or raise `maxLag` if `durability.k` is 0. You can also promote the lagging member with `gausskit failover --force`, but the WAL that it has not " +
+			"received is then lost",
+	},
+	{
+		reasons: []ha.Reason{ha.ReasonBehindSeen},
+		messages: []string{
+			"lacks log that another member has",
+			"it lacks WAL that another member has",
+		},
+		do: "The member with more WAL has priority. That member may be down, and may have confirmed writes before replication became " +
+			"asynchronous. Start it, or run `gausskit failover --force`",
+	},
+	{
+		reasons: []ha.Reason{ha.ReasonNotFinal},
+		messages: []string{
+			"position not fixed yet",
+			"it has not reported its final WAL position yet",
+		},
+		do: "Wait a moment",
+	},
+	{
+		reasons: []ha.Reason{ha.ReasonNoData},
+		messages: []string{
+			"no whole database",
+			"it has no complete database",
+		},
+		do: "Its data is being copied, or a copy has failed",
+	},
+	{
+		reasons: []ha.Reason{ha.ReasonForeign},
+		messages: []string{
+			"data of another database",
+			"its data directory holds a different database",
+		},
+		do: "The member is in the wrong cluster. Point it at the store of the cluster that it belongs to, or run `gausskit reinit --force`, " +
+			"which moves its data to another directory and copies the primary's data",
+	},
+	{
+		reasons: []ha.Reason{ha.ReasonServerUnfit, ha.ReasonUnfit, ha.ReasonObjected},
+		messages: []string{
+			"its server could not become primary now",
+			"one of its probes vetoes",
+			"a probe of another member vetoes",
+			"one of its probes has failed",
+			"a probe of another member forbids it",
+		},
+		do: "See that member's alarms for the cause",
+	},
+	{
+		reasons:  []ha.Reason{ha.ReasonChecking},
+		messages: []string{"its data is being checked"},
+		do:       "Wait for [the check](../operate/verify.md#the-check-after-an-operation), at most 30 seconds. A switchover waits by itself",
+	},
+	{
+		reasons:  []ha.Reason{ha.ReasonDowntime},
+		messages: []string{"in downtime"},
+		do:       "Run `gausskit downtime NAME --end`",
+	},
+	{
+		reasons: []ha.Reason{ha.ReasonLeaving},
+		messages: []string{
+			"its node is ending or rebuilding its data",
+			"it is shutting down or rebuilding its data",
+		},
+		do: "Wait until it has finished",
+	},
+	{
+		reasons: []ha.Reason{ha.ReasonFailedBefore, ha.ReasonCoolDown},
+		messages: []string{
+			"its last promotion failed",
+			"cools down after failures as primary",
+			"it is in a cool-down period after failures as primary",
+		},
+		do: "Other members have priority for some minutes. This member is still promoted if it is the only candidate",
+	},
+	{
+		reasons: []ha.Reason{ha.ReasonNeverPromote, ha.ReasonCascade},
+		messages: []string{
+			"tagged never to be promoted",
+			"cascade standby, not tagged promotable",
+		},
+		do: "Change its `tags`, or use `--force`",
+	},
+	{
+		reasons: []ha.Reason{ha.ReasonCascadeLast},
+		messages: []string{
+			"cascade standby, the others come first",
+			"it is a cascade standby, and other members take precedence",
+		},
+	},
+	{
+		reasons: []ha.Reason{ha.ReasonIsPrimary, ha.ReasonChosen, ha.ReasonEligible, ha.ReasonReserved, ha.ReasonNotThere},
+		messages: []string{
+			"is the primary",
+			"chosen",
+			"eligible, another is better",
+			"eligible, but another member ranks higher",
+			"the grant is handed to another member",
+			"the leader lock is reserved for another member",
+			"no such member",
+		},
+	},
+	{
+		reasons: []ha.Reason{ha.ReasonStrayed},
+		messages: []string{
+			"not known to have the log of the primary that was taken over",
+			"it is not known to have the WAL of the primary that was taken over",
+		},
+		do: "This occurs after a [take-over](../deploy/migrate.md), or if the member followed the [other site](../operate/second-site.md). Wait " +
+			"until it streams from the primary",
+	},
+	{
+		reasons: []ha.Reason{ha.ReasonNoVote, ha.ReasonMinority},
+		messages: []string{
+			"its group cannot elect it",
+			"one member of its group decides alone",
+			"its group is in minority mode",
+		},
+		do: "See [DCF](../opengauss/dcf.md)",
+	},
+	{
+		reasons: []ha.Reason{ha.ReasonNotJoined},
+		messages: []string{
+			"its server has not come together with the others yet",
+			"its server has not joined the other members yet",
+		},
+		do: "Wait for the reform (the cluster reconfiguration) to finish; see [shared storage](../opengauss/shared-storage.md)",
+	},
+	{
+		reasons:  []ha.Reason{ha.ReasonUnlisted},
+		messages: []string{"the last primary has not named it as a successor"},
+		do: "The member joined after the primary last recorded its possible successors for [fail-safe mode](../start/modes.md#fail-safe-mode), " +
+			"or the primary's manager exited during a take-over. Start either the primary's manager or a member that joined earlier. " +
+			"Alternatively, make sure that the last primary's server is stopped, and run `gausskit failover --force`",
+	},
+}
