@@ -155,19 +155,19 @@ type (
 var (
 	// ErrNeedsRejoin means that the data is broken or ahead of its upstream, so only Rejoin can
 	// turn it into a standby.
-	ErrNeedsRejoin = errors.New("ha: engine: the data directory needs a rejoin")
+	ErrNeedsRejoin = errors.New("the data directory needs a rejoin")
 	// ErrWrongMode means that the server is running in a different mode than requested.
-	ErrWrongMode = errors.New("ha: engine: the server is running in a different mode than requested")
+	ErrWrongMode = errors.New("the server is running in a different mode than requested")
 	// ErrDataExists means that the data directory is not empty.
-	ErrDataExists = errors.New("ha: engine: data directory is not empty")
+	ErrDataExists = errors.New("data directory is not empty")
 	// ErrWouldNotStart means that the server is running but would fail to restart.
-	ErrWouldNotStart = errors.New("ha: engine: server would not start again")
+	ErrWouldNotStart = errors.New("server would not start again")
 	// ErrAdmitted means that the server checked by a [RefusalAsker] accepted the login. Like a
 	// rejection, this proves that the server is running; the standby's own receiver is just slow to
 	// reconnect.
-	ErrAdmitted = errors.New("ha: engine: the server accepts this member's login")
+	ErrAdmitted = errors.New("the server accepts this member's login")
 	// ErrClaimed means that another process manages the data directory.
-	ErrClaimed = errors.New("ha: engine: data directory is managed by another process")
+	ErrClaimed = errors.New("data directory is managed by another process")
 )
 
 // Uncertain reports whether the action that failed with err may have taken effect, or may still

@@ -20,7 +20,7 @@ type DataMover interface {
 
 // ErrCannotCopy means that the data cannot be replaced by a copy until an operator has fixed the
 // cause. A reinit that gets this error fails instead of retrying.
-var ErrCannotCopy = errors.New("ha: engine: cannot replace the data")
+var ErrCannotCopy = errors.New("cannot replace the data")
 
 // foreignRefusal says why a request to a fenced member is refused. It is empty for a
 // forced reinit that can be carried out.

@@ -16,7 +16,7 @@ import (
 
 // ErrShortPromotion is returned by a promotion that cannot apply the WAL up to PromoteSpec.LSN. The
 // server has not acknowledged any write, but may have started the new timeline.
-var ErrShortPromotion = errors.New("ha: engine: promotion ends before the elected position")
+var ErrShortPromotion = errors.New("promotion ends before the elected position")
 
 // noteShortPromotion records the WAL position that this member failed to reach during its
 // promotion.

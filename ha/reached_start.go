@@ -9,7 +9,7 @@ import "errors"
 
 // ErrLostWAL is returned by a start if the server's WAL ends before StartSpec.Confirmed, as after a
 // restore from a snapshot. The server was not started.
-var ErrLostWAL = errors.New("ha: engine: the server has lost WAL")
+var ErrLostWAL = errors.New("the server has lost WAL")
 
 // requiredAtStart returns the value for StartSpec.Confirmed. A standby whose loss is already known
 // starts without the check, so that it can receive the WAL again.
