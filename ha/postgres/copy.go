@@ -49,6 +49,18 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 	if err := e.discardInterruptedInit(ctx); err != nil {
 		return err
 	}
+	target, err := e.dir.HoldForCopy()
+	if err != nil {
+		return err
+	}
+	defer target.Close()
+	state, err := e.dir.State()
+	if err != nil {
+		return err
+	}
+	if state == ha.DataForeign || (because == nil && state != ha.DataNone) {
+		return fmt.Errorf("%s is no longer empty: %w", e.cfg.DataDir, pgdata.ErrReplaced)
+	}
 	spaces, err := e.reserveTablespaces(ctx, up)
 	if spec.Copy && (errors.Is(err, ErrForeignData) || errors.Is(err, pgdata.ErrUnfitTablespace)) {
 		return fmt.Errorf("%w: %w", ha.ErrCannotCopy, err)
@@ -56,8 +68,7 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 	if err != nil {
 		return err
 	}
-	state, err := e.dir.State()
-	if err != nil {
+	if err := target.HoldOuter(spaces); err != nil {
 		return err
 	}
 	if err := e.discard(ctx); err != nil {
@@ -80,19 +91,19 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 		}
 	}
 	e.log.Info("copying the data directory from the upstream", zap.String("upstream", string(up.Member)), zap.NamedError("reason", because))
-	inPlace, walDir, err := e.dir.MustCopyInPlace(because != nil)
+	inPlace, err := e.dir.MustCopyInPlace(because != nil)
 	if err != nil {
 		return err
 	}
 	switch {
-	case state == ha.DataNone && e.cfg.FirstCopy != nil && e.runFirstCopy(ctx, up, log.SystemID):
+	case state == ha.DataNone && e.cfg.FirstCopy != nil && e.runFirstCopy(ctx, target, up, log.SystemID):
 	case inPlace || e.cfg.CopyInPlace:
-		err = e.copyInPlace(ctx, up, walDir, spaces)
+		err = e.copyInPlace(ctx, target, up, spaces)
 	default:
-		err = e.copyBeside(ctx, up, spaces)
+		err = e.copyBeside(ctx, target, up, spaces)
 		if noSpace(err) && ctx.Err() == nil {
 			e.log.Warn("not enough space to keep the old data during the copy; deleting it first", zap.Error(err))
-			err = e.copyInPlace(ctx, up, walDir, spaces)
+			err = e.copyInPlace(ctx, target, up, spaces)
 		}
 	}
 	if err != nil {
@@ -180,24 +191,47 @@ func (e *Engine) discard(ctx context.Context) error {
 }
 
 // copyInPlace removes the data and copies into the data directory.
-func (e *Engine) copyInPlace(ctx context.Context, up ha.Upstream, walDir string, spaces []string) error {
-	if err := e.dir.ClearForCopy(up.Address, walDir, spaces, e.programs.bin().Major); err != nil {
+func (e *Engine) copyInPlace(ctx context.Context, target *pgdata.CopyTarget, up ha.Upstream, spaces []string) error {
+	replaced, err := e.replacedRelations(ctx, up, spaces)
+	if err != nil {
 		return err
 	}
-	return e.baseBackup(ctx, up, e.cfg.DataDir, walDir, spaces)
+	if err := target.Begin(up.Address); err != nil {
+		return err
+	}
+	if err := target.Clear(e.programs.dataMajor(), replaced); err != nil {
+		return err
+	}
+	return e.baseBackup(ctx, target, up, e.cfg.DataDir, spaces)
 }
 
 // copyBeside copies into the run directory and then swaps the directories. The old data is
 // untouched until the copy is complete.
-func (e *Engine) copyBeside(ctx context.Context, up ha.Upstream, spaces []string) error {
-	staging, err := e.dir.PrepareStaging(spaces, e.programs.bin().Major)
+func (e *Engine) copyBeside(ctx context.Context, target *pgdata.CopyTarget, up ha.Upstream, spaces []string) error {
+	staging, err := e.dir.PrepareStaging()
 	if err != nil {
 		return err
 	}
-	if err := e.baseBackup(ctx, up, staging, "", spaces); err != nil {
-		return joinCleanup(err, os.RemoveAll(staging))
+	if err := target.ClearTablespaces(e.programs.bin().Major, nil); err != nil { // the old data has none
+		return err
+	}
+	if err := e.baseBackup(ctx, target, up, staging, spaces); err != nil {
+		return joinCleanup(err, errors.Join(os.RemoveAll(staging), target.ClearIncoming()))
 	}
 	return e.dir.SwapInStaging(up.Address)
+}
+
+// replacedRelations returns the relations in tablespaces that a copy of the upstream will contain.
+func (e *Engine) replacedRelations(ctx context.Context, up ha.Upstream, spaces []string) (pgdata.Relations, error) {
+	if len(spaces) == 0 {
+		return nil, nil
+	}
+	relations, err := e.peers.tablespaceRelations(ctx, up)
+	if isServerResponse(err) { // a login that may only replicate must still be able to copy
+		e.log.Warn("cannot list the files in the upstream's tablespaces, so the local ones are moved aside instead of deleted", zap.Error(err))
+		return nil, nil
+	}
+	return relations, err
 }
 
 // reserveTablespaces returns the directories to empty before a copy.
@@ -205,9 +239,8 @@ func (e *Engine) reserveTablespaces(ctx context.Context, up ha.Upstream) ([]stri
 	wanted, err := e.peers.tablespaces(ctx, up)
 	if err != nil {
 		e.log.Info("cannot list the upstream's tablespaces", zap.Error(err)) // pg_basebackup will report any conflict
-		return e.dir.Tablespaces()
 	}
-	if err := e.dir.CheckOwnTablespaces(wanted, e.programs.bin().Major); err != nil {
+	if err := e.dir.CheckOwnTablespaces(wanted, e.programs.dataMajor()); err != nil {
 		return nil, err
 	}
 	return e.dir.ReserveTablespaces(wanted)
@@ -218,40 +251,48 @@ func (e *Engine) reserveTablespaces(ctx context.Context, up ha.Upstream) ([]stri
 const copySenderTimeout = "10min"
 
 // baseBackup runs pg_basebackup into an empty directory.
-func (e *Engine) baseBackup(ctx context.Context, up ha.Upstream, dir, walDir string, spaces []string) error {
+func (e *Engine) baseBackup(ctx context.Context, target *pgdata.CopyTarget, up ha.Upstream, dir string, spaces []string) error {
 	// pg_basebackup streams WAL over a second connection, which must survive a stalled disk.
-	info, err := e.peers.toolConninfo(up, map[string]string{"wal_sender_timeout": copySenderTimeout})
+	info, err := e.peers.toolConninfo(up, map[string]string{"wal_sender_timeout": copySenderTimeout, "client_min_messages": "warning"})
 	if err != nil {
 		return err
 	}
-	args := []string{"-D", dir, "-d", info, "-X", "stream", "-c", "fast", "--no-password", "--progress"}
-	if walDir != "" {
-		args = append(args, "--waldir="+walDir)
+	held, err := e.dir.Hold(dir)
+	if err != nil {
+		return err
 	}
+	defer held.Close()
+	if err := target.Check(); err != nil {
+		return err
+	}
+	cmd := command.Cmd{Dir: dir, Progress: e.readCopyProgress}
+	cmd.Args = append(target.Args(), "-d", info, "-X", "stream", "-c", "fast", "--no-password", "--progress")
 	// The duration depends on the data size, so there is no overall timeout. The copy fails by
 	// itself if the server goes away; any other hang is detected after an hour without progress.
 	ctx, stop := growth.WatchAll(ctx, append([]string{dir}, spaces...), time.Hour, nil)
 	defer stop()
 	defer e.copied.Reset()
-	_, err = e.programs.execute(ctx, "pg_basebackup", command.Cmd{Args: args, Progress: e.readCopyProgress})
+	out, err := e.programs.execute(ctx, "pg_basebackup", cmd)
 	if failure := (*CommandError)(nil); errors.As(err, &failure) && strings.Contains(failure.Line, checksumFailure) && ctx.Err() == nil {
 		// A standby can run with the damaged page, just as the upstream does. That is safer than
 		// having no standby, because losing the upstream would then lose all data.
 		e.log.Error("the upstream has damaged pages (see its server log); copying them unchanged", zap.Error(err))
-		for _, dir := range []string{dir, walDir} {
-			if dir != "" {
-				err = pgdata.Clear(dir)
-			}
-			if err != nil {
-				return err
-			}
-		}
-		if err := e.dir.ClearTablespaces(spaces, e.programs.bin().Major); err != nil {
+		if err := errors.Join(held.Clear(), target.ClearIncoming(), target.Check()); err != nil {
 			return err
 		}
-		_, err = e.programs.execute(ctx, "pg_basebackup", command.Cmd{Args: append(args, "--no-verify-checksums"), Progress: e.readCopyProgress})
+		cmd.Args = append(cmd.Args, "--no-verify-checksums")
+		out, err = e.programs.execute(ctx, "pg_basebackup", cmd)
+	}
+	if replaced := target.Check(); errors.Is(replaced, pgdata.ErrReplaced) {
+		return joinCleanup(replaced, errors.Join(held.Clear(), target.ClearIncoming())) // the hidden copy would only fill its disk
 	}
 	if err != nil {
+		return err
+	}
+	if err := pgdata.CheckNothingSkipped(dir, string(out.Stderr)); err != nil {
+		return fmt.Errorf("%w: %w", ha.ErrCannotCopy, err)
+	}
+	if err := target.MoveIntoPlace(dir); err != nil {
 		return err
 	}
 	return pgdata.AllowGroup(dir)

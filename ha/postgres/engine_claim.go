@@ -15,9 +15,20 @@ const claimName = "claim"
 // Claim locks the file "claim" in the run directory. The file is outside the data directory so that
 // copies of the data do not include it. The returned ID combines the machine ID, the file's device
 // and inode, and a random token in the file, so it differs on a cloned machine or a copied disk.
+// Claim also fails while a manager with another run directory uses the same data directory.
 func (e *Engine) Claim(ctx context.Context) (string, error) {
 	id, err := engine.Claim(ctx, &e.claim, e.dir.RunPath(claimName), e.dir.Owner)
-	return id, e.failed("claim", err)
+	if err != nil {
+		return "", e.failed("claim", err)
+	}
+	if err := e.managerNote().Take(); err != nil {
+		return "", e.failed("claim", joinCleanup(err, e.claim.Release()))
+	}
+	return id, nil
+}
+
+func (e *Engine) managerNote() engine.ManagerNote {
+	return engine.ManagerNote{DataDir: e.cfg.DataDir, Lock: e.dir.RunPath(claimName), Owner: e.dir.Owner}
 }
 
 // Release releases the lock taken by Claim. It does nothing if the lock is not held.

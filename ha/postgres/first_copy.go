@@ -5,6 +5,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"go.uber.org/zap"
@@ -15,17 +16,15 @@ import (
 
 // runFirstCopy runs Config.FirstCopy on the empty data directory. It reports whether the directory
 // now holds a copy of the upstream's database.
-func (e *Engine) runFirstCopy(ctx context.Context, up ha.Upstream, systemID string) bool {
-	err := e.dir.MarkIncomplete(pgdata.CopyMark + up.Address)
-	if err == nil {
-		err = e.dir.BindMarker()
-	}
+func (e *Engine) runFirstCopy(ctx context.Context, target *pgdata.CopyTarget, up ha.Upstream, systemID string) bool {
+	err := target.Begin(up.Address)
 	if err == nil {
 		err = e.dir.MakePrivate(e.cfg.DataDir)
 	}
 	if err == nil {
 		e.log.Info("running the copy program to create the data directory")
 		err = e.cfg.FirstCopy(ctx, up)
+		err = errors.Join(err, target.CheckAfterProgram())
 	}
 	if err == nil {
 		var c pgdata.Control

@@ -73,3 +73,20 @@ func TestFirstCopyFromABackup(t *testing.T) {
 		must(t, m.engine.Stop(ctx, ha.StopFast))
 	}
 }
+
+func TestFirstCopyMayCreateTheDirectoryAgain(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	ctx, primary := newPrimary(t)
+	must(t, primary.Write(ctx, "a"))
+	base := tempDir(t)
+	m, backup := newMember(t, base, "m2"), primary.backup(ctx, t, filepath.Join(base, "backup"))
+	m.cfg.FirstCopy = func(context.Context, ha.Upstream) error {
+		must(t, os.WriteFile(filepath.Join(backup, "from-program"), nil, 0o644))
+		must(t, os.Remove(m.cfg.DataDir))
+		return os.Rename(backup, m.cfg.DataDir)
+	}
+	m.replaceEngine()
+	must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
+	m.has(ctx, t, "a")
+	m.file(t, "from-program")
+}

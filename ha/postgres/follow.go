@@ -68,7 +68,7 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 	if !standby {
 		return ha.ErrWrongMode
 	}
-	if err := e.checkMayStream(up); err != nil {
+	if err := e.checkMayStream(ctx, up); err != nil {
 		return err
 	}
 	if up.Address == "" {

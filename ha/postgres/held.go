@@ -4,17 +4,19 @@
 package postgres
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/savedwal"
 )
 
 // heldMarker is a file in the data directory while a rejoin waits for an operator. A server that streams
 // from a later primary overwrites its own WAL, after which no rejoin can find the commits that it held.
-const heldMarker = "pgsql_tmp.rejoin-held"
+const heldMarker = savedwal.HeldMarker
 
 // noteReview writes or removes heldMarker according to the result of a review, which it returns.
 func (e *Engine) noteReview(result error) error {
@@ -30,7 +32,7 @@ func (e *Engine) noteReview(result error) error {
 func (e *Engine) releaseHold() error { return atomicfile.Remove(e.dir.Path(heldMarker)) }
 
 // checkMayStream returns an error if only a rejoin may give the server this upstream.
-func (e *Engine) checkMayStream(up ha.Upstream) error {
+func (e *Engine) checkMayStream(ctx context.Context, up ha.Upstream) error {
 	held, err := engine.Exists(e.dir.Path(heldMarker))
 	if held && up.Address != "" {
 		return fmt.Errorf("%w: an earlier rejoin was held", ha.ErrNeedsRejoin)
@@ -38,5 +40,8 @@ func (e *Engine) checkMayStream(up ha.Upstream) error {
 	if err != nil {
 		return err
 	}
-	return e.checkNoLostWAL(up)
+	if err := e.checkNoLostWAL(up); err != nil {
+		return err
+	}
+	return e.checkSameWAL(ctx, up)
 }

@@ -83,9 +83,18 @@ func (e *Engine) init(ctx context.Context) error {
 	if err := e.dir.BindMarker(); err != nil {
 		return err
 	}
+	target, err := e.dir.HoldForCopy()
+	if err != nil {
+		return err
+	}
+	defer target.Close()
 	e.log.Info("initializing a new database", zap.String("data", e.cfg.DataDir)) // this can take a minute without other output
 	if err := e.createDatabase(ctx, password); err != nil {
-		if cerr := pgdata.Clear(e.cfg.DataDir); cerr != nil {
+		cerr := target.CheckAfterProgram()
+		if cerr == nil {
+			cerr = pgdata.Clear(e.cfg.DataDir)
+		}
+		if cerr != nil {
 			return fmt.Errorf("%w (cleanup also failed: %w)", err, cerr)
 		}
 		return fmt.Errorf("%w", joinCleanup(err, e.dir.MarkComplete()))

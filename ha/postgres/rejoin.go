@@ -99,6 +99,13 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	if err := cmp.Or(e.checkNoLostWAL(spec.Upstream), e.dir.CheckSameTimeline(log, mine.TLI)); err != nil {
 		return e.copyAll(ctx, spec, err)
 	}
+	fork, err := e.findUnrecordedFork(ctx, spec.Upstream, log)
+	if err != nil {
+		return err
+	}
+	if fork != 0 { // pg_rewind cannot undo it
+		return cmp.Or(e.saveWAL(ctx, spec, mine), error(&forkError{member: e.cfg.Member, upstream: spec.Upstream.Member, at: fork}))
+	}
 	if log.Has(mine) {
 		if err := e.checkWALAvailable(ctx, spec.Upstream, log, mine); err != nil {
 			if reset := e.checkNotReset(ctx, spec.Upstream, mine.LSN); reset != nil {

@@ -6,6 +6,7 @@ package postgres
 import (
 	"cmp"
 	"context"
+	"errors"
 	"math"
 	"strconv"
 
@@ -38,6 +39,13 @@ func (e *Engine) saveWAL(ctx context.Context, spec ha.RejoinSpec, measured pgdat
 		return err
 	}
 	c, _ := e.control.Read(ctx) // c is zero if the control file is damaged
+	unrecorded, err := e.findUnrecordedFork(ctx, spec.Upstream, upstream)
+	if err != nil {
+		return err
+	}
+	if c.SystemID != "" && c.SystemID == spec.GivenUp && upstream.Major > e.programs.dataMajor() {
+		upstream.SystemID = c.SystemID // an upgrade continues the timelines and positions of the old database
+	}
 	tail := divergentTail(e.dir.Path("pg_wal"), measured, c, upstream)
 	if finder, ok := spec.Reviewer.(hiddenForkFinder); ok && spec.Copy {
 		fork, err := finder.HiddenFork(ctx, tail.Known.Timeline)
@@ -48,7 +56,13 @@ func (e *Engine) saveWAL(ctx context.Context, spec ha.RejoinSpec, measured pgdat
 			tail.Known.Fork, tail.Known.Problem = fork, "both sides of a fork used this timeline, so the primary may have these transactions"
 		}
 	}
+	if unrecorded != 0 && (tail.Known.Fork == 0 || unrecorded < tail.Known.Fork) {
+		tail.Known.Fork = unrecorded
+	}
 	err = savedwal.New(e.cfg.SavedWAL, e.cfg.Member, e.cfg.RunDir, e.dir.Owner, e.log).Preserve(ctx, tail, spec.Reviewer)
+	if reviewed := err == nil || errors.Is(err, ha.ErrDataAtRisk); reviewed && unrecorded != 0 && !spec.Copy {
+		err = &forkError{member: e.cfg.Member, upstream: spec.Upstream.Member, at: unrecorded} // no election has judged this fork
+	}
 	return e.noteReview(err)
 }
 

@@ -61,6 +61,7 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 	if srv.pid != 0 {
 		e.recordServer(srv.pid)
 		e.checkStarter(srv.pid)
+		e.managerNote().Write()
 		err := e.takeOver(ctx, spec)
 		if !errors.Is(err, errExited) {
 			return err
@@ -87,7 +88,7 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 		if err := e.noteWALGap(ctx); err != nil {
 			return err
 		}
-		if err := e.checkMayStream(spec.Upstream); err != nil {
+		if err := e.checkMayStream(ctx, spec.Upstream); err != nil {
 			return err
 		}
 		if err := e.mayFollow(ctx, left, spec.Upstream); err != nil {
@@ -271,6 +272,7 @@ func (e *Engine) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.Star
 		return err
 	}
 	e.dir.TagIfComplete()
+	e.managerNote().Write()
 	if err := errors.Join(e.alignTimelines(ctx, d.Upstream), e.dir.DropPlaceholders(), e.dir.FillHistoryGaps()); err != nil {
 		return err
 	}

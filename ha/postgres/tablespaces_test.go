@@ -78,7 +78,7 @@ func copyElsewhere(t *testing.T, part []string) {
 	done := make(chan error, 1)
 	go func() { done <- m.engine.Rejoin(short, ha.RejoinSpec{Upstream: up}) }()
 	inSpace := func() []string {
-		files, err := filepath.Glob(filepath.Join(part[2], "PG_*", "*", "*"))
+		files, err := filepath.Glob(filepath.Join(part[2], "*", "PG_*", "*", "*"))
 		must(t, err)
 		return files
 	}

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -228,13 +227,10 @@ func (v *inventory) notes() (notes []string) {
 
 // checkTablespacesFree ensures that the upgrade will not mistake another server's files for its own.
 func (e *Engine) checkTablespacesFree(major int) error {
-	spaces, err := e.dir.Tablespaces()
-	for _, dir := range spaces {
-		if found, _ := filepath.Glob(filepath.Join(dir, fmt.Sprintf("PG_%d_*", major))); len(found) > 0 {
-			return fmt.Errorf("the upgrade must create the tablespace directory %s, which already exists; move it away", found[0])
-		}
+	if found := e.dir.VersionDirs(major); len(found) > 0 {
+		return fmt.Errorf("the upgrade must create the tablespace directory %s, which already exists; move it away", found[0])
 	}
-	return err
+	return nil
 }
 
 // awaitArchive waits until the archive has the WAL files that are waiting for it now. The upgrade

@@ -17,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // rejoinUpgraded makes a member with data of an older major version a standby of the upgraded primary.
@@ -26,6 +27,11 @@ func (e *Engine) rejoinUpgraded(ctx context.Context, spec ha.RejoinSpec, upstrea
 	next, err := e.programs.newer(ctx, upstream.Major)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ha.ErrCannotCopy, err)
+	}
+	if begun, _ := engine.Exists(e.dir.Path(pgdata.UpgradeDir)); !begun { // otherwise an earlier attempt has checked
+		if err := e.checkTablespacesFree(upstream.Major); err != nil {
+			return fmt.Errorf("%w: %w", ha.ErrCannotCopy, err)
+		}
 	}
 	conn, err := e.peers.open(ctx, spec.Upstream, applicationName, pgx.ConnectConfig)
 	if err != nil {
@@ -50,13 +56,16 @@ func (e *Engine) rejoinUpgraded(ctx context.Context, spec ha.RejoinSpec, upstrea
 	if spec.NoCopy {
 		return fmt.Errorf("%w: %w", ha.ErrNeedsRejoin, failure)
 	}
-	if err := errors.Join(e.discard(ctx), e.conf.SaveCertificate(), e.peers.checkCopyCapacity(ctx, spec.Upstream)); err != nil {
+	if err := e.discard(ctx); err != nil {
+		return err
+	}
+	if err := e.saveWAL(ctx, spec, pgdata.Position{}); err != nil {
+		return err
+	}
+	if err := errors.Join(e.dir.RemoveMajor(next.bin().Major), e.conf.SaveCertificate(), e.peers.checkCopyCapacity(ctx, spec.Upstream)); err != nil {
 		return err
 	}
 	if err := e.dir.MarkIncomplete("upgrade from " + spec.Upstream.Address); err != nil {
-		return err
-	}
-	if err := e.dir.RemoveMajor(e.programs.dataMajor()); err != nil { // pg_basebackup needs empty tablespaces
 		return err
 	}
 	return e.copyAll(ctx, spec, fmt.Errorf("cannot reuse the table files of the old major version: %w", failure))

@@ -249,3 +249,45 @@ func TestUpgradeWithAnUnreadableSequence(t *testing.T) {
 		t.Errorf("got %v, want a refusal that names the sequence", err)
 	}
 }
+
+// The standby of the pair takes over, and is upgraded while the former primary is down.
+func TestUpgradeSavesTheWALOfADivergedMember(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	p := newUpgradePair(t)
+	old, next := p.primary, p.standby
+	must(t, old.Write(p.ctx, "shared"))
+	next.has(p.ctx, t, "shared")
+	must(t, next.engine.Detach(p.ctx))
+	old.commitRows(p.ctx, t, "lost", 25)
+	must(t, errors.Join(old.engine.Stop(p.ctx, ha.StopKill), next.engine.Promote(p.ctx, ha.PromoteSpec{Term: 2})))
+	p.primary, p.standby = next, old
+	must(t, errors.Join(next.engine.SetSync(p.ctx, ha.SyncSet{}), p.convert()))
+	v, err := next.engine.Conversion()
+	must(t, errors.Join(err, next.engine.FinishUpgrade(p.ctx)))
+	next.start(p.ctx, t)
+
+	spec := ha.RejoinSpec{Upstream: next.Upstream(), GivenUp: v.From, Reviewer: refusing{}}
+	if err := old.engine.Rejoin(p.ctx, spec); !errors.Is(err, ha.ErrDataAtRisk) {
+		t.Fatalf("Rejoin = %v, want %v", err, ha.ErrDataAtRisk)
+	}
+	if saved := old.onlySavedWAL(p.ctx, t); saved.Commits != 25 {
+		t.Errorf("saved WAL: %+v, want 25 commits", saved)
+	}
+	must(t, old.engine.Start(p.ctx, ha.StartSpec{Mode: ha.StartStandby}))
+	old.has(p.ctx, t, "lost24")
+
+	spec.Reviewer = nil
+	must(t, old.engine.Rejoin(p.ctx, spec))
+	old.has(p.ctx, t, "shared")
+}
+
+func TestUpgradeDoesNotHoldAMemberThatIsOnlyBehind(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	p := newUpgradePair(t)
+	must(t, errors.Join(p.standby.engine.Stop(p.ctx, ha.StopFast), p.primary.Write(p.ctx, "a"), p.convert()))
+	v, err := p.primary.engine.Conversion()
+	must(t, errors.Join(err, p.primary.engine.FinishUpgrade(p.ctx)))
+	p.primary.start(p.ctx, t)
+	must(t, p.standby.engine.Rejoin(p.ctx, ha.RejoinSpec{Upstream: p.primary.Upstream(), GivenUp: v.From, Reviewer: refusing{}}))
+	p.standby.has(p.ctx, t, "a")
+}

@@ -32,3 +32,61 @@ func (l *Log) recordAt(ctx context.Context, at wal.LSN) (first record, err error
 	})
 	return first, err
 }
+
+// Header is the beginning of a record as it is stored, which includes its checksum and the position of its
+// predecessor. It lacks what lies in the next segment.
+type Header struct {
+	Start, End wal.LSN // of the whole record
+	Bytes      []byte
+}
+
+// LastHeader returns the header of the last record that ends at or before a position, or the zero value. It
+// returns an error only if ctx is done.
+func (l *Log) LastHeader(ctx context.Context, limit wal.LSN) (Header, error) {
+	if len(l.Segments) == 0 {
+		return Header{}, nil
+	}
+	r := l.reader()
+	defer r.close()
+	first := l.Segments[0].Start
+	top := min(limit, l.Segments[len(l.Segments)-1].Start+r.segmentSize())
+	for top > first && r.page(r.pageOf(top-1)) == nil && ctx.Err() == nil {
+		top = r.pageOf(top - 1)
+	}
+	var last record
+	for from, span := top, r.pageSize(); from > first && last.start == 0 && ctx.Err() == nil; span *= 8 {
+		from = r.pageOf(top - min(span, top-first))
+		last = r.lastBefore(ctx, from, top, limit)
+	}
+	if last.start == 0 || ctx.Err() != nil {
+		return Header{}, ctx.Err()
+	}
+	h, size := Header{Start: last.start, End: last.end}, l.dir.format.headerSize()
+	offset := last.start % r.pageSize()
+	if page := r.page(r.pageOf(last.start)); page != nil {
+		h.Bytes = append(h.Bytes, page[offset:min(offset+wal.LSN(size), r.pageSize())]...)
+	}
+	if next := r.pageOf(last.start) + r.pageSize(); len(h.Bytes) < size && next%r.segmentSize() != 0 {
+		if page := r.page(next); page != nil {
+			h.Bytes = append(h.Bytes, page[:shortHeader+size-len(h.Bytes)]...)
+		}
+	}
+	return h, nil
+}
+
+// lastBefore returns the last record that begins between a page and top, and ends at or before limit.
+func (r *reader) lastBefore(ctx context.Context, page, top, limit wal.LSN) (last record) {
+	for at := r.firstRecord(ctx, page); at != 0 && at < top && ctx.Err() == nil; {
+		rec, st := r.read(at, limit)
+		// A standby writes into recycled segments, so the rest of its last page can hold old records.
+		stale := st == complete && rec.previous < last.start
+		if st == invalid || st == unfinished || stale || rec.end <= at {
+			break
+		}
+		if st == complete && rec.end <= limit {
+			last = rec
+		}
+		at = rec.end
+	}
+	return last
+}

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"go.uber.org/zap"
+
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
@@ -64,13 +66,21 @@ func (d *Dir) RecordConversion(v ha.Conversion) error {
 	return d.WritePath(d.Path(conversionFile), string(text)+"\n")
 }
 
-// RemoveMajor removes one major version's files from all tablespaces.
+// RemoveMajor removes one major version's files from all tablespaces, except where another running server
+// of that version uses them.
 func (d *Dir) RemoveMajor(major int) error {
-	spaces, err := d.Tablespaces()
-	if err != nil {
-		return err
+	for _, dir := range d.VersionDirs(major) {
+		if user := d.tablespaceUser(filepath.Dir(dir)); user != "" && !d.contains(user) {
+			if theirs, err := MajorOf(user); err != nil || theirs == major {
+				d.Log.Warn("keeping a tablespace directory that another server uses", zap.String("directory", dir), zap.String("server", user))
+				continue
+			}
+		}
+		if err := os.RemoveAll(dir); err != nil {
+			return err
+		}
 	}
-	return d.ClearTablespaces(spaces, major)
+	return nil
 }
 
 // DiscardConversion makes the old database usable again. The new database shares its table files

@@ -22,7 +22,7 @@ import (
 
 // Errors that package postgres exports under the same names.
 var (
-	ErrForeignData = errors.New("postgres: data directory has unexpected contents and is left unchanged")
+	ErrForeignData = errors.New("data directory has unexpected contents and is left unchanged")
 	ErrPermission  = errors.New("postgres: wrong owner or permissions")
 )
 
@@ -142,23 +142,19 @@ func MayClear(dir string) bool {
 
 // Clear removes the contents of dir, so that PostgreSQL's programs consider it empty.
 func Clear(dir string) error {
-	entries, err := os.ReadDir(dir)
+	root, err := os.OpenRoot(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	for _, entry := range entries {
-		if entry.Name() == lostFound {
-			continue // files recovered by fsck may be valuable
-		}
-		if err := os.RemoveAll(filepath.Join(dir, entry.Name())); err != nil {
-			return err
-		}
-	}
-	return engine.ClearMount(dir)
+	defer root.Close()
+	return HeldDir{root}.Clear()
 }
+
+// contains reports whether a path is in the data directory.
+func (d *Dir) contains(path string) bool { return engine.Within(d.DataDir, path) }
 
 // MajorOf reads the major version of a data directory.
 func MajorOf(dir string) (int, error) {

@@ -15,24 +15,24 @@ import (
 
 // MustCopyInPlace reports whether the data directory cannot be swapped for another, because it is a
 // mount point or parts of it are stored elsewhere. It also reports true if there is no data to
-// preserve. walDir is the WAL directory if that is outside the data directory.
-func (d *Dir) MustCopyInPlace(data bool) (inPlace bool, walDir string, err error) {
+// preserve.
+func (d *Dir) MustCopyInPlace(data bool) (bool, error) {
 	if err := d.MakeRunDir(); err != nil {
-		return false, "", err
+		return false, err
 	}
-	walDir, err = os.Readlink(d.Path("pg_wal"))
+	walDir, err := os.Readlink(d.Path("pg_wal"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.EINVAL) {
-		return false, "", err
+		return false, err
 	}
 	spaces, err := d.Tablespaces()
 	if err != nil {
-		return false, "", err
+		return false, err
 	}
 	mounted, err := d.mounted()
 	if info, lerr := os.Lstat(d.DataDir); lerr == nil && info.Mode()&fs.ModeSymlink != 0 {
 		mounted = true // copy in place, so that the data stays at the link's target
 	}
-	return !data || mounted || walDir != "" || len(spaces) > 0, walDir, err
+	return !data || mounted || walDir != "" || len(spaces) > 0, err
 }
 
 // mounted reports whether the data directory is on a different file system from its parent or the
@@ -59,43 +59,17 @@ func (d *Dir) mounted() (bool, error) {
 	return false, nil
 }
 
-// ClearForCopy prepares for a new copy from the server at address source. It marks the existing
-// data as incomplete and removes it, including the WAL directory and tablespaces.
-func (d *Dir) ClearForCopy(source, walDir string, spaces []string, major int) error {
-	if err := d.MarkIncomplete(CopyMark + source); err != nil {
-		return err
-	}
-	if err := d.ClearTablespaces(spaces, major); err != nil {
-		return err
-	}
-	if walDir != "" {
-		if err := Clear(walDir); err != nil {
-			return err
-		}
-	}
-	if err := d.BindMarker(); err != nil {
-		return err
-	}
-	if err := Clear(d.DataDir); err != nil {
-		return err
-	}
-	return d.MakePrivate(d.DataDir)
-}
-
 // Subdirectories of the run directory. stagingDir receives a new copy of the data, and replacedDir
 // holds the old data during the swap.
 const stagingDir, replacedDir = "copy", "old"
 
 // PrepareStaging removes the remains of an earlier copy and returns an empty directory for the
 // next one.
-func (d *Dir) PrepareStaging(spaces []string, major int) (string, error) {
+func (d *Dir) PrepareStaging() (string, error) {
 	for _, name := range []string{stagingDir, replacedDir} {
 		if err := os.RemoveAll(d.RunPath(name)); err != nil {
 			return "", err
 		}
-	}
-	if err := d.ClearTablespaces(spaces, major); err != nil {
-		return "", err
 	}
 	return d.RunPath(stagingDir), d.MakeDir(d.RunPath(stagingDir))
 }

@@ -52,7 +52,7 @@ func (d *Dir) State() (ha.DataState, error) {
 	}
 	version := slices.Contains(names, "PG_VERSION")
 	switch {
-	case broken && control && d.exchanged():
+	case broken && d.exchanged(control):
 		return ha.DataUnknown, fmt.Errorf("%s was replaced during an interrupted copy or initialization; if it now holds a complete database, "+
 			"remove %s; otherwise empty it", d.DataDir, d.RunPath(IncompleteMarker))
 	case broken && d.InitInterrupted():
@@ -159,6 +159,9 @@ func (d *Dir) MarkIncomplete(why string) error {
 // IncompleteMarker describes. It keeps a database that was moved or mounted there from being deleted.
 const markedDirectory = "incomplete-inode"
 
+// replacedMark is the text of markedDirectory once a copy has seen that one of its directories was replaced.
+const replacedMark = "replaced"
+
 // BindMarker creates the data directory if needed, and binds IncompleteMarker to it.
 func (d *Dir) BindMarker() error {
 	if err := d.MakeDir(d.DataDir); err != nil {
@@ -184,10 +187,14 @@ func (d *Dir) TagIfComplete() {
 func (d *Dir) dropCompleteTag() { _ = os.Remove(d.Path(completeTag)) } // if it stays, an interruption needs an operator
 
 // exchanged reports whether IncompleteMarker is bound to other data than the data directory holds.
-func (d *Dir) exchanged() bool {
+// Unless a copy has seen the replacement, only data with a control file counts.
+func (d *Dir) exchanged(control bool) bool {
 	bound, _ := os.ReadFile(d.RunPath(markedDirectory)) // absent if the marker is not bound
 	tagged, _ := engine.Exists(d.Path(completeTag))
-	return len(bound) > 0 && (tagged || string(bound) != d.inode())
+	if string(bound) == replacedMark {
+		return true
+	}
+	return control && len(bound) > 0 && (tagged || string(bound) != d.inode())
 }
 
 // inode omits the device number, which can change at a reboot. It returns "" on an error.

@@ -13,7 +13,6 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/internal/atomicfile"
-	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // pg_basebackup writes tablespaces to the same paths as on the upstream, and requires those
@@ -37,7 +36,7 @@ func (d *Dir) Tablespaces() ([]string, error) {
 	}
 	var dirs []string
 	for _, entry := range entries {
-		if dir, err := os.Readlink(d.Path("pg_tblspc/" + entry.Name())); err == nil {
+		if dir, err := d.location("pg_tblspc/" + entry.Name()); err == nil {
 			dirs = append(dirs, dir)
 		}
 	}
@@ -63,16 +62,19 @@ func (d *Dir) ReserveTablespaces(wanted []string) ([]string, error) {
 		return nil, err
 	}
 	cut := strings.HasPrefix(string(mark), CopyMark)
+	for _, dir := range slices.Concat(wanted, own, noted) {
+		if user := d.tablespaceUser(dir); user != "" {
+			return nil, fmt.Errorf("%w: the copy would replace the tablespace in %s, but on this host that directory is in use by the server in %s", ErrForeignData, dir, user)
+		}
+	}
 	for _, dir := range wanted {
 		if slices.Contains(own, dir) || slices.Contains(noted, dir) {
 			continue
 		}
 		empty, err := d.isEmptyTablespace(dir)
-		switch user := tablespaceUser(dir); {
+		switch {
 		case err != nil:
 			return nil, err
-		case user != "":
-			return nil, fmt.Errorf("%w: the upstream has a tablespace in %s, but on this host that directory is in use by the server in %s", ErrForeignData, dir, user)
 		case !empty && !cut:
 			return nil, fmt.Errorf("%w: the upstream has a tablespace in %s, but that directory is not empty on this host; move its contents elsewhere", ErrForeignData, dir)
 		}
@@ -113,12 +115,17 @@ func (d *Dir) CheckOwnTablespaces(wanted []string, major int) error {
 		}
 		entries, _ := os.ReadDir(dir) // pg_basebackup creates a missing directory, and reports an unreadable one
 		for _, entry := range entries {
-			if name := entry.Name(); name != lostFound && !strings.HasPrefix(name, fmt.Sprintf("PG_%d_", major)) {
+			if name := entry.Name(); !d.ignoredInTablespace(name) && !strings.HasPrefix(name, fmt.Sprintf("PG_%d_", major)) {
 				return fmt.Errorf("%w: %s contains %q, which is not part of this database; move it elsewhere", ErrUnfitTablespace, dir, name)
 			}
 		}
 	}
 	return nil
+}
+
+// ignoredInTablespace reports whether an entry of a tablespace directory is no obstacle to a copy.
+func (d *Dir) ignoredInTablespace(name string) bool {
+	return name == lostFound || name == d.incoming() || strings.HasPrefix(name, asidePrefix)
 }
 
 // reservedTablespaces reads tablespaceList.
@@ -141,35 +148,33 @@ func (d *Dir) isEmptyTablespace(dir string) (bool, error) {
 		return true, nil
 	}
 	for _, entry := range entries {
-		if entry.Name() != lostFound {
+		if !d.ignoredInTablespace(entry.Name()) {
 			return false, nil
 		}
 	}
 	return err == nil && MayClear(dir), err
 }
 
-// ClearTablespaces removes one major version's files from the directories.
-func (d *Dir) ClearTablespaces(dirs []string, major int) error {
-	for _, dir := range dirs {
-		ours, err := filepath.Glob(filepath.Join(dir, fmt.Sprintf("PG_%d_*", major)))
+// VersionDirs returns the directories that a major version has in the tablespaces.
+func (d *Dir) VersionDirs(major int) (dirs []string) {
+	for _, oid := range d.namesIn("pg_tblspc", "") {
+		location, err := d.location("pg_tblspc/" + oid)
 		if err != nil {
-			return err
+			continue // the tablespace is inside the data directory
 		}
-		for _, dir := range ours {
-			if err := os.RemoveAll(dir); err != nil {
-				return err
-			}
+		if !filepath.IsAbs(location) {
+			location = filepath.Join(d.Path("pg_tblspc"), location)
 		}
-		if err := engine.ClearMount(dir); err != nil {
-			return err
+		for _, name := range d.namesIn("pg_tblspc/"+oid, fmt.Sprintf("PG_%d_", major)) {
+			dirs = append(dirs, filepath.Join(location, name))
 		}
 	}
-	return nil
+	return dirs
 }
 
-// tablespaceUser searches this machine for a running server that has a tablespace in dir. It
+// tablespaceUser searches this machine for another running server that has a tablespace in dir. It
 // returns that server's data directory, or "" if it finds none.
-func tablespaceUser(dir string) string {
+func (d *Dir) tablespaceUser(dir string) string {
 	info, err := os.Stat(dir)
 	if err != nil {
 		return ""
@@ -178,12 +183,16 @@ func tablespaceUser(dir string) string {
 	if err != nil {
 		return ""
 	}
+	own, _ := os.Stat(d.DataDir) // nil matches no directory
 	for _, link := range links {
 		target, err := os.Readlink(link)
 		if err != nil {
 			continue
 		}
 		process := filepath.Dir(filepath.Dir(filepath.Dir(link))) // the process may see different paths
+		if cwd, err := os.Stat(filepath.Join(process, "cwd")); err == nil && os.SameFile(own, cwd) {
+			continue
+		}
 		if other, err := os.Stat(filepath.Join(process, "root", target)); err == nil && os.SameFile(info, other) {
 			data, err := os.Readlink(filepath.Join(process, "cwd"))
 			if err != nil {

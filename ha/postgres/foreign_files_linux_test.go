@@ -1,0 +1,215 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres_test
+
+import (
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+)
+
+const (
+	bigRows   = "SELECT i, repeat(md5(i::text), 30) AS v FROM generate_series(1, 100000) i"
+	bigDigest = "SELECT count(*) || ' ' || sum(hashtext(v)) FROM big"
+)
+
+func glob(t *testing.T, pattern ...string) []string {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join(pattern...))
+	must(t, err)
+	return files
+}
+
+func mountOver(t *testing.T, volume, dir string) {
+	t.Helper()
+	if err := syscall.Mount(volume, dir, "", syscall.MS_BIND, ""); err != nil {
+		t.Skipf("cannot mount here: %v", err)
+	}
+	t.Cleanup(func() { must(t, syscall.Unmount(dir, syscall.MNT_DETACH)) })
+}
+
+func (m *member) wantAnswer(ctx context.Context, t *testing.T, query, want string) {
+	t.Helper()
+	if got := m.ask(ctx, t, query); got != want {
+		t.Errorf("on %s, %s = %s, want %s", m.cfg.Member, query, got, want)
+	}
+}
+
+// onAnotherHost runs the test again on a host that has its own volume at the path of the primary's
+// tablespace, which holds the table big. Only that second run gets a member.
+func onAnotherHost(t *testing.T, test func(ctx context.Context, m *member, up ha.Upstream, space, digest string)) {
+	longtest.Skip(t, "starts real servers")
+	needPostgres(t)
+	ctx := testContext(t)
+	if part := strings.Split(os.Getenv(elsewhereVar), "\n"); len(part) > 1 {
+		test(ctx, newMember(t, part[1], "m2"), ha.Upstream{Member: "m1", Address: part[0]}, part[2], part[3])
+		return
+	}
+	base := tempDir(t)
+	if exec.Command("unshare", "-m", "--propagation", "private", "mount", "-t", "tmpfs", "none", base).Run() != nil {
+		t.Skip("needs permission to mount file systems")
+	}
+	primary, space := newCopy(t, base, "m1"), filepath.Join(base, "space=1")
+	primary.start(ctx, t)
+	primary.makeSpace(t, space)
+	primary.exec(ctx, t, "CREATE TABLESPACE s LOCATION '"+space+"'", "CREATE TABLE big TABLESPACE s AS "+bigRows, "CREATE TABLE later TABLESPACE s AS SELECT 1")
+	cmd := exec.CommandContext(ctx, "unshare", "-m", "--propagation", "private", "sh", "-c",
+		`mount -t tmpfs none "$0" && chown postgres "$0" && exec "$@"`, space, os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
+	cmd.Env = append(os.Environ(), elsewhereVar+"="+strings.Join([]string{primary.Upstream().Address, base, space, primary.ask(ctx, t, bigDigest)}, "\n"))
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("on the other host: %v\n%s", err, out)
+	}
+}
+
+// otherInstance returns a stopped server of another database with 1000 rows in a tablespace.
+func otherInstance(ctx context.Context, t *testing.T) (other *member, space string) {
+	base := tempDir(t)
+	other, space = newCopy(t, base, "other"), filepath.Join(base, "space")
+	other.start(ctx, t)
+	other.makeSpace(t, space)
+	other.exec(ctx, t, "CREATE TABLESPACE s LOCATION '"+space+"'", "CREATE TABLE big TABLESPACE s AS SELECT 'other' AS v FROM generate_series(1, 1000)",
+		"CREATE TABLE later TABLESPACE s AS SELECT 2 AS n")
+	must(t, other.engine.Stop(ctx, ha.StopFast))
+	return other, space
+}
+
+func TestVolumeMountedDuringACopyIsKept(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	ctx, primary := newPrimary(t)
+	primary.exec(ctx, t, "CREATE TABLE big AS "+bigRows)
+	base := tempDir(t)
+	volume, m := newCopy(t, base, "volume"), newMember(t, base, "m2")
+	volume.start(ctx, t)
+	volume.commitRows(ctx, t, "only here", 20)
+	must(t, volume.engine.Stop(ctx, ha.StopFast))
+
+	done := make(chan error, 1)
+	go func() { done <- m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}) }()
+	eventually(ctx, t, func() bool { return len(glob(t, m.cfg.DataDir, "backup_label")) > 0 })
+	mountOver(t, volume.cfg.DataDir, m.cfg.DataDir)
+	expectError(t, "the copy", <-done, "was mounted or moved there")
+	expectError(t, "the next copy", m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}), "was replaced during an interrupted copy")
+
+	must(t, os.Remove(m.cfg.DataDir+".run/incomplete")) // as that error advises
+	m.start(ctx, t)
+	m.wantAnswer(ctx, t, "SELECT count(*)::text FROM rows WHERE key LIKE 'only here%'", "20")
+	must(t, m.engine.Stop(ctx, ha.StopFast))
+}
+
+func TestTablespaceMountedDuringACopyIsKept(t *testing.T) {
+	onAnotherHost(t, func(ctx context.Context, m *member, up ha.Upstream, space, _ string) {
+		other, volume := otherInstance(ctx, t)
+		done := make(chan error, 1)
+		go func() { done <- m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up}) }()
+		eventually(ctx, t, func() bool { return len(glob(t, space, "*", "*", "*")) > 0 })
+		mountOver(t, volume, space)
+		expectError(t, "the copy", <-done, "was mounted or moved there")
+		other.start(ctx, t)
+		other.wantAnswer(ctx, t, "SELECT count(*) || ' ' || (SELECT n FROM later) FROM big WHERE v = 'other'", "1000 2")
+	})
+}
+
+// Two instances share a tablespace directory if a standby replays CREATE TABLESPACE on a host where the
+// other one already uses that path.
+func TestReinitKeepsAnotherInstancesTablespaceFiles(t *testing.T) {
+	onAnotherHost(t, func(ctx context.Context, m *member, up ha.Upstream, space, digest string) {
+		reinit := ha.RejoinSpec{Upstream: up, Copy: true}
+		wal := m.cfg.DataDir + ".wal"
+		must(t, m.engine.Rejoin(ctx, reinit))
+		must(t, m.engine.Stop(ctx, ha.StopFast))
+		must(t, errors.Join(os.Rename(m.cfg.DataDir+"/pg_wal", wal), os.Symlink(wal, m.cfg.DataDir+"/pg_wal")))
+		must(t, m.engine.Rejoin(ctx, reinit))
+		m.streams(ctx, t)
+		if left := glob(t, space, "*"); len(left) != 1 {
+			t.Fatalf("after a reinit the tablespace has %v, want only the new copy", left)
+		}
+		if to, err := os.Readlink(m.cfg.DataDir + "/pg_wal"); to != wal {
+			t.Errorf("pg_wal links to %q, %v, want %s", to, err, wal)
+		}
+
+		other, own := otherInstance(ctx, t)
+		other.start(ctx, t)
+		other.exec(ctx, t, "DROP TABLE big, later", "CREATE TABLE theirs TABLESPACE s AS SELECT generate_series(1, 500) AS n", "CHECKPOINT")
+		file := other.ask(ctx, t, "SELECT pg_relation_filepath('theirs')")
+		must(t, other.engine.Stop(ctx, ha.StopFast))
+		parts := strings.SplitN(file, "/", 3) // pg_tblspc, the OID and the rest
+		link := filepath.Join(other.cfg.DataDir, parts[0], parts[1])
+		relink := func(to string) { must(t, errors.Join(os.Remove(link), os.Symlink(to, link))) }
+		must(t, exec.Command("cp", "-a", filepath.Join(own, parts[2]), filepath.Join(space, parts[2])).Run())
+		relink(space)
+		pgCtl := func(action string) {
+			must(t, other.command(ctx, t, "pg_ctl", action, "-D", other.cfg.DataDir, "-l", other.engine.LogFile()).Run())
+		}
+		pgCtl("start")
+		if err := m.engine.Rejoin(ctx, reinit); !errors.Is(err, ha.ErrCannotCopy) {
+			t.Errorf("reinit beside the running instance: %v, want %v", err, ha.ErrCannotCopy)
+		}
+		other.wantAnswer(ctx, t, "SELECT sum(n)::text FROM theirs", "125250")
+		m.wantAnswer(ctx, t, bigDigest, digest)
+
+		pgCtl("stop")
+		must(t, m.engine.Rejoin(ctx, reinit))
+		m.streams(ctx, t)
+		m.wantAnswer(ctx, t, bigDigest, digest)
+		aside := glob(t, space, "replaced-*")
+		if len(aside) != 1 || len(glob(t, aside[0], "*", "*", "*")) != 1 {
+			t.Fatalf("set aside: %v, want only the other instance's file", glob(t, space, "replaced-*", "*", "*", "*"))
+		}
+		relink(aside[0])
+		pgCtl("start")
+		other.wantAnswer(ctx, t, "SELECT sum(n)::text FROM theirs", "125250")
+	})
+}
+
+func TestCopyFailsIfItLacksALinkedDatabase(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	ctx, primary, standby := newPair(t)
+	primary.exec(ctx, t, "CREATE DATABASE moved")
+	primary.execIn(ctx, t, "moved", "CREATE TABLE kept AS SELECT generate_series(1, 500) AS n")
+	must(t, primary.Write(ctx, "a"))
+	standby.has(ctx, t, "a")
+	name := "base/" + primary.ask(ctx, t, "SELECT oid::text FROM pg_database WHERE datname = 'moved'")
+	dir, elsewhere := filepath.Join(primary.cfg.DataDir, name), primary.cfg.DataDir+".moved"
+	must(t, errors.Join(os.Rename(dir, elsewhere), os.Symlink(elsewhere, dir)))
+
+	err := standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Copy: true})
+	if expectError(t, "reinit", err, "the copy lacks "+name); !errors.Is(err, ha.ErrCannotCopy) {
+		t.Errorf("reinit: %v, want %v", err, ha.ErrCannotCopy)
+	}
+	standby.follow(ctx, t, primary)
+	standby.execIn(ctx, t, "moved", "SELECT 1 / (sum(n) = 125250)::int FROM kept")
+}
+
+func TestSecondManagerWithAnotherRunDirectory(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	ctx, first := newPrimary(t)
+	claim := func(m *member) error { _, err := m.engine.Claim(ctx); return err }
+	must(t, claim(first))
+	twin := func(dataDir string) *member {
+		m := &member{t: t, cfg: first.cfg}
+		m.cfg.DataDir, m.cfg.RunDir = dataDir, filepath.Join(tempDir(t), "run")
+		m.engine = m.newEngine()
+		return m
+	}
+	second := twin(first.cfg.DataDir)
+	if err := claim(second); !errors.Is(err, ha.ErrClaimed) {
+		t.Errorf("the second claim: %v, want %v", err, ha.ErrClaimed)
+	}
+	must(t, first.engine.Stop(ctx, ha.StopFast))
+	must(t, exec.Command("cp", "-a", first.cfg.DataDir, first.cfg.DataDir+"2").Run())
+	must(t, claim(twin(first.cfg.DataDir+"2")))
+
+	must(t, errors.Join(first.engine.Release(), claim(second)))
+	if err := claim(first); !errors.Is(err, ha.ErrClaimed) {
+		t.Errorf("the first manager's return: %v, want %v", err, ha.ErrClaimed)
+	}
+}

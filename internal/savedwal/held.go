@@ -1,0 +1,7 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package savedwal
+
+// HeldMarker is a file in a PostgreSQL data directory while a rejoin waits for an operator.
+const HeldMarker = "pgsql_tmp.rejoin-held"
