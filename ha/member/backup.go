@@ -103,7 +103,8 @@ func (k *checker) restore() {
 // refer to this member's server, whatever its role. The member's status then shows the time of the backup.
 //
 // On a primary, RunBackup checks that the member has not been replaced. If it cannot confirm that, the error
-// matches [ha.ErrRefused] before the program has run, and [ha.ErrFailed] afterward.
+// matches [ha.ErrRefused] before the program has run, and [ha.ErrFailed] afterward. It also refuses on a
+// member whose rejoin is held.
 //
 // In a restored cluster, RunBackup refuses a command that lacks the restore ID, because such a
 // command may have been copied from the source cluster and would write to that cluster's backups.
@@ -111,6 +112,10 @@ func (c *Config) RunBackup(ctx context.Context, out io.Writer, args ...string) e
 	run := c.Backup.Run
 	if len(run) == 0 {
 		return c.origin.problem("backup.run", "missing: set it to the command of your backup tool, as shown in docs/operate/backup.md")
+	}
+	if c.rejoinIsHeld(ctx) {
+		return refusal{fmt.Errorf("member: backup: the rejoin of %s is held, so its data may have left the cluster's history; "+
+			"take the backup on the primary's host, and use pg_dump or gs_dump to keep this member's rows", c.Name)}
 	}
 	local, err := c.localServer(ctx)
 	if err != nil {

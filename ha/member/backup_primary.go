@@ -10,10 +10,13 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/savedwal"
 )
 
 // A primary that was replaced can keep running, because it cannot commit without its standbys. Its
@@ -38,6 +41,20 @@ func (c *Config) localQuery(ctx context.Context, statements string) (string, err
 func (c *Config) runsAsPrimary(ctx context.Context) bool {
 	answer, err := c.localQuery(ctx, "SELECT pg_catalog.pg_is_in_recovery()")
 	return err == nil && answer == "f"
+}
+
+// rejoinIsHeld reports whether this member keeps data that its primary may lack. A backup of that data would
+// become the cluster's newest, and a restore from it would miss all later writes.
+func (c *Config) rejoinIsHeld(ctx context.Context) bool {
+	if c.Engine != OpenGauss {
+		_, err := os.Lstat(filepath.Join(c.DataDir, savedwal.HeldMarker))
+		return err == nil
+	}
+	status, _ := c.statusInStore(ctx) // an unreachable store must not prevent backups
+	return slices.ContainsFunc(status.Members, func(m ha.MemberReport) bool {
+		_, held := m.Status.Warnings.Get(ha.AlarmRejoinHeld)
+		return held && m.Name == c.Name
+	})
 }
 
 // primaryInStore returns the cluster's primary, or this member if it was the last one. It returns "" if
