@@ -68,7 +68,7 @@ type ClusterStatus struct {
 type Degradation struct {
 	K     int       `json:"k"`     // standbys that confirm a write; 0 is asynchronous
 	Want  int       `json:"want"`  // number of confirming standbys that the settings require
-	Since time.Time `json:"since"` // when the degradation began, by the primary's clock
+	Since time.Time `json:"since"` // when the degradation began, by the primary's clock; zero if unknown
 }
 
 // MemberReport is one member in a [ClusterStatus].
@@ -135,11 +135,23 @@ func StatusOf(name string, c *Cluster) ClusterStatus {
 		m := &c.Members[i]
 		if m.Name == s.Primary {
 			s.Writable = m.Alive() && m.Status.Writable
-			if m.Alive() && m.Status.Degraded {
-				s.Degraded = &Degradation{K: m.Status.SyncK, Want: s.Settings.Durability.K, Since: time.Unix(0, m.Status.DegradedSince)}
-			}
+			s.Degraded = degradationOf(m, s.Settings.Durability)
 		}
 		s.Members = append(s.Members, m.report(c, &view, last))
 	}
 	return s
+}
+
+// degradationOf also covers a primary that cannot apply its synchronous set again, as on a full disk.
+func degradationOf(primary *Member, want Durability) *Degradation {
+	st := &primary.Status
+	stuck := want.Degrade > 0 && st.State == StatePrimary && st.Writable && st.SyncK < want.K
+	if !primary.Alive() || (!st.Degraded && !stuck) {
+		return nil
+	}
+	d := &Degradation{K: st.SyncK, Want: want.K}
+	if st.Degraded {
+		d.Since = time.Unix(0, st.DegradedSince)
+	}
+	return d
 }

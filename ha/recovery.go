@@ -220,7 +220,19 @@ func (c *Cluster) halfLackData() bool {
 func (c *Cluster) mayMissPrimary() bool {
 	last := c.Member(c.Reign.Holder)
 	mayHaveWrittenAlone := c.Settings.Durability.Degrade > 0 && last != nil && c.isBlank(last)
-	return c.elects() && c.Reign.Term != 0 && (2*len(c.withoutData()) >= len(c.Members) || mayHaveWrittenAlone)
+	doubtful := 2*len(c.withoutData()) >= len(c.Members) || mayHaveWrittenAlone || len(c.withOtherDatabase()) > 0
+	return c.elects() && c.Reign.Term != 0 && doubtful
+}
+
+// withOtherDatabase lists the members whose database may have replaced the one that the records name.
+func (c *Cluster) withOtherDatabase() (names []MemberID) {
+	for i := range c.Members {
+		s := &c.Members[i].Status
+		if oneOf(s.State, StateStarting, StateFenced) && !oneOf(s.SystemID, "", c.Identity.SystemID, c.Identity.GivenUp) {
+			names = append(names, c.Members[i].Name)
+		}
+	}
+	return names
 }
 
 // isBlank reports whether a member may lack its volume. One whose copy was interrupted has its volume,
@@ -318,6 +330,9 @@ func (c *Cluster) recoveryAlarm() string {
 	}
 	awaited := c.awaited()
 	switch {
+	case len(awaited) == 0 && c.mayMissPrimary() && len(c.withOtherDatabase()) > 0:
+		return fmt.Sprintf("the store was recovered with database %s, but another database is on %s, and may be the later one. "+
+			`To keep that one, see "gausskit explain database-replaced". Otherwise run %s`, c.Identity.SystemID, names(c.withOtherDatabase()), force)
 	case len(awaited) == 0 && c.mayMissPrimary():
 		return fmt.Sprintf("the store was recovered, and the data of %s is missing, so the other members may lack later writes: "+
 			"mount the volumes or start the original hosts. If that data is lost, run %s, which can lose writes", names(c.withoutData()), force)

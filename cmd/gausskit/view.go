@@ -136,7 +136,10 @@ func durability(s *ha.ClusterStatus) string {
 		text = fmt.Sprintf("%s, each commit is confirmed by %d of the standbys", mode, d.K)
 	}
 	if g := s.Degraded; g != nil {
-		text += fmt.Sprintf("; degraded to %d since %s", g.K, g.Since.Format(time.DateTime))
+		text += fmt.Sprintf("; degraded to %d", g.K)
+		if !g.Since.IsZero() {
+			text += " since " + g.Since.Format(time.DateTime)
+		}
 	}
 	return text
 }
