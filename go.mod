@@ -8,6 +8,7 @@ require (
 	github.com/go-sql-driver/mysql v1.11.0 // ha/topology/mysql
 	github.com/jackc/pgx/v5 v5.12.0 // ha/postgres, ha/opengauss/gausspgx
 	github.com/prometheus/client_golang v1.25.0 // ha/metrics
+	github.com/robfig/cron/v3 v3.0.1 // ha/member: the backup schedule
 	github.com/spf13/cobra v1.10.2 // cmd/gausskit: commands, completion, man pages
 	github.com/spf13/pflag v1.0.10 // cmd/gausskit
 	github.com/xdg-go/stringprep v1.0.5 // ha/postgres: passwords as servers normalise them

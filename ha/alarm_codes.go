@@ -190,6 +190,9 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmDataUnchecked, severity: SeverityWarning},
 	{code: AlarmArchiveFailing, severity: SeverityWarning},
 	{code: AlarmBackupUnusable, severity: SeverityWarning},
+	{code: "backup-failed", severity: SeverityWarning}, // package member raises this one and the next two
+	{code: "setup-failed", severity: SeverityWarning},
+	{code: "password-pending", severity: SeverityWarning},
 	{code: AlarmSlotRetention, severity: SeverityWarning},
 	{code: AlarmWALRetention, severity: SeverityWarning},
 	{code: AlarmCertificateExpiring, severity: SeverityWarning},

@@ -13,6 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/guard"
 	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/internal/rotation"
 )
 
 // Config is the complete configuration of a member. [Load] reads it from a file. The key table in
@@ -67,6 +68,9 @@ type Config struct {
 	// Backup is the program that `gausskit backup` runs as the server's user; see docs/operate/backup.md. It
 	// times out after 24 h by default.
 	Backup Program `json:"backup,omitzero" yaml:"backup,omitempty"`
+	// BackupSchedule is when the primary runs the backup program: a cron expression of five fields in UTC,
+	// or an interval such as "@every 6h". Default: no scheduled backups.
+	BackupSchedule string `json:"backupSchedule,omitempty" yaml:"backupSchedule,omitempty"`
 	// BackupVerify describes how `gausskit backup verify` restores the newest backup.
 	BackupVerify BackupVerify `json:"backupVerify,omitzero" yaml:"backupVerify,omitempty"`
 	// Hooks are programs that can veto a role change, or are notified of one.
@@ -108,8 +112,8 @@ type Config struct {
 	// after the OpenGauss function.
 	SharedStorage func(*opengauss.SharedConfig) `json:"-" yaml:"-"`
 
-	origin *origin     // nil if it was not loaded from a file
-	keys   *memberKeys // fixed by Start, so that a reload does not change them
+	origin *origin        // nil if it was not loaded from a file
+	ring   *rotation.Ring // the replication passwords of a running member; set by Start
 }
 
 // MarshalYAML writes the configuration in the format that [Load] reads, with human-readable
@@ -314,16 +318,19 @@ type SavedWAL struct {
 }
 
 // Setup lists what to create in a new database before clients can connect. It has no effect on an
-// existing database.
+// existing database, unless Reconcile is set.
 type Setup struct {
 	// Restore creates the database from a backup; see docs/operate/backup.md. The other keys in setup are then
-	// ignored.
+	// ignored, except for those that reconcile applies.
 	Restore Restore `json:"restore,omitzero" yaml:"restore,omitempty"`
 	// Create lets a member with server.copy create an empty database when the cluster has none.
 	// Otherwise, such a member waits for the data, because a backup may exist. Default false.
 	Create bool `json:"create,omitempty" yaml:"create,omitempty"`
 	// InitOptions are additional options for initdb or gs_initdb, such as --locale=C.UTF-8.
 	InitOptions []string `json:"initOptions,omitempty" yaml:"initOptions,omitempty"`
+	// Reconcile makes the primary keep the roles and databases as listed, also in an existing or restored
+	// database. It never drops anything. Default false.
+	Reconcile bool `json:"reconcile,omitempty" yaml:"reconcile,omitempty"`
 	// Roles are the roles to create.
 	Roles []Role `json:"roles,omitempty" yaml:"roles,omitempty"`
 	// Databases are the databases to create, after the roles.

@@ -50,8 +50,8 @@ func (c *Config) unusedKeys() []*Problem {
 	u.add(t.NeverPromote, "with tags.neverPromote", "tags.preferred")
 	u.add(t.Cascade, "with tags.cascade: a cascade standby is never synchronous", "tags.neverSync")
 	u.add(c.Watchdog.Mode == ha.WatchdogOff, "with watchdog.mode off", "watchdog.device")
-	u.add(c.StandbyOf != nil, "with standbyOf: a standby cluster copies its database", setupKeys()...)
-	u.add(c.StandbyOf == nil && (t.NeverPromote || t.Cascade), "on a member that is not promoted: it never creates the database", setupKeys()...)
+	u.add(c.StandbyOf != nil, "with standbyOf: a standby cluster copies its database", c.creationKeys()...)
+	u.add(c.StandbyOf == nil && (t.NeverPromote || t.Cascade), "on a member that is not promoted: it never creates the database", c.creationKeys()...)
 	if c.Replication.Params["sslmode"] == "disable" {
 		for name := range c.Replication.Params {
 			if strings.HasPrefix(name, "ssl") && name != "sslmode" {
@@ -65,6 +65,13 @@ func (c *Config) unusedKeys() []*Problem {
 func setupKeys() []string {
 	return []string{"setup.initOptions", "setup.roles", "setup.databases", "setup.program", "setup.restore"}
 }
+
+// creationKeys returns the keys that apply only when the database is created.
+func (c *Config) creationKeys() []string {
+	return slices.DeleteFunc(setupKeys(), func(key string) bool { return c.Setup.Reconcile && isReconciled(key) })
+}
+
+func isReconciled(key string) bool { return key == "setup.roles" || key == "setup.databases" }
 
 // patroniTags maps Patroni's tags to the equivalent gausskit keys.
 var patroniTags = map[string]string{ // read-only
@@ -117,7 +124,7 @@ func (m *Member) warnAboutSetup(hasData bool) {
 	for range m.node.Watch(ctx) {
 		if s, known := m.node.Cluster(); known || hasData {
 			u := &unused{c: m.Config()}
-			u.add(hasData || s.SystemID != "", "because the database already exists", setupKeys()...)
+			u.add(hasData || s.SystemID != "", "because the database already exists", u.c.creationKeys()...)
 			for _, w := range u.list { // normal after the first start, so not a warning
 				m.log.Info("skipping a setup step", zap.String("reason", w.Error()))
 			}

@@ -103,11 +103,10 @@ func TestReloadReportsRenewedFiles(t *testing.T) {
 	certify(t, dir, "members")
 	certify(t, dir, "etcd")
 	must(t, os.WriteFile(dir+"/password", []byte("second"), 0o600))
-	waits := []string{"replication.password"}
-	must(t, reload([]string{"http.ca", "store.tls.ca"}, waits))
-	must(t, reload(nil, waits))
+	must(t, reload([]string{"http.ca", "replication.password", "store.tls.ca"}, nil))
+	must(t, reload(nil, nil))
 	must(t, os.WriteFile(cfg.Store.TLS.CA, []byte("-----BEGIN CERT"), 0o600))
-	if err := reload(nil, waits); err == nil || !strings.Contains(err.Error(), "store.tls.ca: cannot use the new file") {
+	if err := reload(nil, nil); err == nil || !strings.Contains(err.Error(), "store.tls.ca: cannot use the new file") {
 		t.Errorf("a truncated authority: %v", err)
 	}
 }

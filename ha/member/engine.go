@@ -52,6 +52,11 @@ func newEngine(c *Config, log *zap.Logger, opts engineOptions) (Engine, error) {
 		cfg := c.opengauss()
 		cfg.Password, cfg.Logger, cfg.Restore = opengauss.Secret(password), log, restore
 		cfg.Parameters, cfg.Access, cfg.StartHook, cfg.RejoinHook = values.Parameters, values.Access, opts.startHook, opts.rejoinHook
+		if ring := c.ring; ring != nil {
+			cfg.ChoosePassword = func(rejected opengauss.Secret) opengauss.Secret {
+				return opengauss.Secret(ring.Choose(string(rejected)))
+			}
+		}
 		if !c.Setup.isZero() {
 			cfg.Setup = c.gaussScripts
 		}
@@ -70,6 +75,9 @@ func newEngine(c *Config, log *zap.Logger, opts engineOptions) (Engine, error) {
 	cfg := c.postgres()
 	cfg.Replication.Password, cfg.Logger, cfg.Restore = postgres.Secret(password), log, restore
 	cfg.Parameters, cfg.Access, cfg.StartHook, cfg.RejoinHook = values.Parameters, values.Access, opts.startHook, opts.rejoinHook
+	if ring := c.ring; ring != nil {
+		cfg.Replication.ChoosePassword = func(rejected postgres.Secret) postgres.Secret { return postgres.Secret(ring.Choose(string(rejected))) }
+	}
 	if !c.Setup.isZero() {
 		cfg.Setup = c.setUp
 	}

@@ -4,6 +4,7 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"crypto/pbkdf2"
 	"crypto/sha256"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/httpapi"
+	"github.com/gausskit/gausskit/internal/rotation"
 )
 
 // In fail-safe mode, managers contact each other over HTTP during a store outage. They authenticate
@@ -31,22 +33,15 @@ type memberKeys struct {
 	token   httpapi.Secret // for older releases, which authenticate by sending a token
 }
 
-// memberKeys returns the keys with which managers authenticate to each other. It derives them
-// unless they were already cached at startup.
-func (c *Config) memberKeys() (memberKeys, error) {
-	if c.keys != nil {
-		return *c.keys, nil
-	}
-	password, err := c.Replication.Password.Read()
-	if err != nil || password == "" {
-		return memberKeys{}, err
-	}
+// memberKeys returns the keys with which managers authenticate to each other.
+func (c *Config) memberKeys(password string) (memberKeys, error) {
 	derive := func(purpose string) (httpapi.Secret, error) {
 		const rounds = 16384
 		key, err := pbkdf2.Key(sha256.New, password, []byte(purpose+c.Cluster), rounds, sha256.Size)
 		return httpapi.Secret(base64.RawURLEncoding.EncodeToString(key)), err
 	}
 	var keys memberKeys
+	var err error
 	if keys.token, err = derive("gausskit members of "); err == nil {
 		keys.signing, err = derive("gausskit signatures of ")
 	}
@@ -74,12 +69,19 @@ func (c *Config) managerAddress() string {
 
 // asker sends fail-safe requests to the other managers, using the CAs from the last reload.
 type asker struct {
-	members atomic.Pointer[httpapi.Members]
+	members atomic.Pointer[signers]
+}
+
+// signers has a client for each password that the member knows.
+type signers struct {
+	byPassword map[string]*httpapi.Members
+	configured string
+	ring       *rotation.Ring // nil if the password never changes
 }
 
 // load reads http.ca. After an error the asker is unchanged.
 func (a *asker) load(c *Config) error {
-	keys, err := c.memberKeys()
+	passwords, err := c.passwords()
 	if err != nil {
 		return c.origin.problem("replication.password", "%v", err)
 	}
@@ -89,13 +91,26 @@ func (a *asker) load(c *Config) error {
 			return c.origin.problem("http.ca", "%v", err)
 		}
 	}
-	a.members.Store(httpapi.AskMembers(keys.token, secure).SignedWith(keys.signing))
+	next := &signers{byPassword: map[string]*httpapi.Members{"": httpapi.AskMembers("", secure)}, configured: first(passwords), ring: c.ring}
+	for _, password := range passwords {
+		keys, err := c.memberKeys(password)
+		if err != nil {
+			return c.origin.problem("replication.password", "%v", err)
+		}
+		next.byPassword[password] = httpapi.AskMembers(keys.token, secure).SignedWith(keys.signing)
+	}
+	a.members.Store(next)
 	return nil
 }
 
 // AskPledge implements [ha.PledgeAsker].
 func (a *asker) AskPledge(ctx context.Context, q ha.PledgeRequest) (ha.PledgeAnswer, error) {
-	return a.members.Load().AskPledge(ctx, q)
+	s := a.members.Load()
+	members := s.byPassword[s.configured]
+	if s.ring != nil { // during a rotation, the password that the database has is the one that all members know
+		members = cmp.Or(s.byPassword[s.ring.Choose("")], members)
+	}
+	return members.AskPledge(ctx, q)
 }
 
 const failSafeInterval = 5 * time.Second

@@ -45,7 +45,7 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 	defer context.AfterFunc(m.life, cancel)()
 	now := *m.Config()
 	next.Guard, next.OpenGauss, next.StoreLauncher = now.Guard, now.OpenGauss, now.StoreLauncher
-	next.SharedStorage, next.keys = now.SharedStorage, now.keys
+	next.SharedStorage, next.ring = now.SharedStorage, now.ring
 	m.logWarnings(next.Warnings())
 	var done Reloaded
 	var errs []error
@@ -79,33 +79,21 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 				continue
 			}
 			keep.Server.Access = next.Server.Access
-		case key == "server.allowFromCluster":
-			keep.Server.AllowFromCluster = next.Server.AllowFromCluster
-		case part[0] == "hooks":
-			keep.Hooks = next.Hooks
-		case key == "log.level" || key == "log.file":
-			keep.Log.Level, keep.Log.File = next.Log.Level, next.Log.File
-		case part[0] == "http":
-			keep.HTTP = next.HTTP
-		case part[0] == "disk":
-			keep.Disk = next.Disk
-		case key == "certificateWarning":
-			keep.CertificateWarning = next.CertificateWarning
-		case part[0] == "backup":
-			keep.Backup = next.Backup
-		case part[0] == "backupVerify":
-			keep.BackupVerify = next.BackupVerify
-		case key == "log.server":
-			keep.Log.Server = next.Log.Server
-		case key == "watch":
-			keep.Watch = next.Watch
-		case key == "stopLimit":
-			keep.StopLimit = next.StopLimit
-		case part[0] == "settings" || part[0] == "setup" || part[0] == "standbyOf":
-			done.Ignored = append(done.Ignored, key)
-			continue
+		case key == passwordKey:
+			if _, err := now.newPassword(next.Replication.Password); err != nil {
+				errs = append(errs, next.origin.problem(key, "%v", err))
+				continue
+			}
+			keep.Replication.Password = next.Replication.Password
 		default:
-			done.Restart = append(done.Restart, key)
+			if keep.take(key, &next) {
+				break
+			}
+			if part[0] == "settings" || part[0] == "setup" || part[0] == "standbyOf" {
+				done.Ignored = append(done.Ignored, key)
+			} else {
+				done.Restart = append(done.Restart, key)
+			}
 			continue
 		}
 		done.Changed = append(done.Changed, key)
@@ -115,8 +103,41 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 	m.cfg.Store(&keep)
 	if err == nil {
 		m.serve(&keep)
+		m.password.Store(&keep.ring.Known()[0])
 	}
 	return done, errors.Join(errs...)
+}
+
+// take copies a key from the next configuration, if the member reads that key each time it needs it.
+// It reports whether that is the case.
+func (c *Config) take(key string, next *Config) bool {
+	switch section, _, _ := strings.Cut(key, "."); {
+	case key == "server.allowFromCluster":
+		c.Server.AllowFromCluster = next.Server.AllowFromCluster
+	case section == "hooks":
+		c.Hooks = next.Hooks
+	case key == "log.level" || key == "log.file" || key == "log.server":
+		c.Log.Level, c.Log.File, c.Log.Server = next.Log.Level, next.Log.File, next.Log.Server
+	case section == "http":
+		c.HTTP = next.HTTP
+	case section == "disk":
+		c.Disk = next.Disk
+	case key == "certificateWarning":
+		c.CertificateWarning = next.CertificateWarning
+	case section == "backup" || key == "backupSchedule":
+		c.Backup, c.BackupSchedule = next.Backup, next.BackupSchedule
+	case section == "backupVerify":
+		c.BackupVerify = next.BackupVerify
+	case key == "watch":
+		c.Watch = next.Watch
+	case key == "stopLimit":
+		c.StopLimit = next.StopLimit
+	case key == "setup.reconcile" || (next.Setup.Reconcile && isReconciled(key)):
+		c.Setup.Reconcile, c.Setup.Roles, c.Setup.Databases = next.Setup.Reconcile, next.Setup.Roles, next.Setup.Databases
+	default:
+		return false
+	}
+	return true
 }
 
 // canServe checks that the HTTP server's files and secrets are usable, and opens its address.

@@ -37,7 +37,7 @@ func (c *Config) files() map[string]string {
 		all[key+".tls.ca"], all[key+".tls.cert"], all[key+".tls.key"] = s.TLS.CA, s.TLS.Cert, s.TLS.Key
 	}
 	for key, s := range c.secrets() {
-		if !strings.HasPrefix(key, "setup.") {
+		if c.Setup.Reconcile || !strings.HasPrefix(key, "setup.") {
 			all[key] = s.File
 		}
 	}
@@ -85,6 +85,13 @@ func (c *Config) fileStates() map[string]fileState {
 func (m *Member) renew(ctx context.Context, c *Config, done *Reloaded) []error {
 	reloaded := slices.Contains(done.Changed, "server.parameters")
 	errs := m.renewFiles(c, done)
+	if slices.Contains(done.Changed, passwordKey) {
+		if password, err := c.newPassword(c.Replication.Password); err == nil {
+			c.ring.Configure(password)
+		} else { // the file has changed again
+			errs = append(errs, c.origin.problem(passwordKey, "%v", err))
+		}
+	}
 	if !reloaded {
 		errs = append(errs, m.reloadServer(ctx, c, done))
 	}
@@ -136,11 +143,15 @@ func (m *Member) renewFiles(c *Config, done *Reloaded) []error {
 func (c *Config) readAtStart(key string) bool {
 	store, isCA := strings.CutSuffix(key, ".tls.ca")
 	embeddedCA := isCA && c.stores()[store].Embedded != nil
-	return embeddedCA || key == "replication.password" || strings.HasSuffix(key, ".embedded.secret")
+	return embeddedCA || strings.HasSuffix(key, ".embedded.secret")
 }
 
 // checkFile returns an error if the file for a configuration key is unusable.
 func (c *Config) checkFile(key string) error {
+	if secret, ok := c.secrets()[key]; ok && secret == c.Replication.Password {
+		_, err := c.newPassword(c.Replication.Password)
+		return err
+	}
 	if secret, ok := c.secrets()[key]; ok {
 		_, err := secret.Read()
 		return err

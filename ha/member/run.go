@@ -37,6 +37,8 @@ type Member struct {
 
 	parameters parameterAgent // merges the cluster's parameters and rules with those in cfg
 
+	password atomic.Pointer[string] // the configured replication password, once the HTTP server accepts its keys
+
 	tookOver atomic.Bool             // the node has left shadow mode
 	observer atomic.Pointer[ha.Node] // answers health checks after a hand-back; nil until then
 
@@ -95,8 +97,8 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 		return nil, cfg.origin.problem("server.osUser", "%v", err)
 	}
 	m.files = cfg.fileStates()
-	if keys, err := cfg.memberKeys(); err == nil { // NewEngine reports the error
-		cfg.keys = &keys
+	if err := cfg.openRing(); err != nil {
+		return nil, cfg.origin.problem(passwordKey, "%v", err)
 	}
 	m.notifier = newNotifier(m.Config, m.log.Logger)
 	store, serr := OpenStore(&cfg, m.log.Logger)
@@ -169,6 +171,10 @@ func (m *Member) startWorkers(cfg *Config, store *etcd.Store, hasData bool) {
 	m.workers.Go(m.watchCertificates)
 	m.workers.Go(m.watchDisks)
 	m.workers.Go(m.watchUnarchived)
+	m.workers.Go(m.reconcileSetup)
+	m.workers.Go(m.scheduleBackups)
+	m.password.Store(&cfg.ring.Known()[0])
+	m.workers.Go(func() { m.rotatePassword(store) })
 	m.workers.Go(func() { m.serveUpgrades(store) })
 	m.workers.Go(func() { m.serveVerify(store) })
 }

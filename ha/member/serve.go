@@ -226,12 +226,18 @@ func HTTPConfig(c *Config, node *ha.Node, log *zap.Logger) (httpapi.Config, erro
 		}
 		cfg.Clients = append(cfg.Clients, httpapi.Client{Name: client.Name, Token: httpapi.Secret(token), Certificate: client.Certificate, ReadOnly: client.ReadOnly})
 	}
-	keys, err := c.memberKeys()
+	passwords, err := c.passwords()
 	if err != nil {
 		errs = append(errs, c.origin.problem("replication.password", "%v", err))
 	}
-	if keys.token != "" {
-		cfg.Clients = append(cfg.Clients, httpapi.Client{Name: memberClient, Token: keys.token, PledgeKey: keys.signing, Member: true})
+	for i, password := range passwords {
+		keys, err := c.memberKeys(password)
+		name := memberClient
+		if i > 0 {
+			name += fmt.Sprintf(" (earlier password %d)", i)
+		}
+		errs = append(errs, err)
+		cfg.Clients = append(cfg.Clients, httpapi.Client{Name: name, Token: keys.token, PledgeKey: keys.signing, Member: true})
 	}
 	return cfg, errors.Join(errs...)
 }

@@ -119,6 +119,7 @@ func (k *checker) databaseMember() {
 	k.setup()
 	k.restore()
 	k.backupVerify()
+	k.backupSchedule()
 	k.programs()
 	k.rest()
 }
@@ -255,6 +256,7 @@ func (k *checker) setup() {
 		name(key+".name", r.Name)
 		k.add(seen[r.Name], key+".name", "%q: duplicate name", r.Name)
 		seen[r.Name] = true
+		k.add(k.c.Setup.Reconcile && r.Name == cmp.Or(k.c.Replication.User, "gausskit"), key+".name", "%q is the replication user, which the members maintain themselves", r.Name)
 		for j, o := range r.Options {
 			k.add(!slices.Contains(roleOptions, strings.TrimPrefix(strings.ToLower(o), "no")), fmt.Sprintf("%s.options[%d]", key, j),
 				"%q: want %s, optionally prefixed with no", o, strings.Join(roleOptions, ", "))

@@ -132,7 +132,7 @@ func (e *Engine) ensureUser(ctx context.Context) {
 		_, err = ask(ctx, conn, "SET synchronous_commit = local; SET standard_conforming_strings = on")
 	}
 	if err == nil {
-		_, err = ask(ctx, conn, fmt.Sprintf("CREATE USER %s SYSADMIN PASSWORD '%s'", name, strings.ReplaceAll(string(e.cfg.Password), "'", "''")))
+		_, err = ask(ctx, conn, fmt.Sprintf("CREATE USER %s SYSADMIN PASSWORD '%s'", name, strings.ReplaceAll(string(e.cfg.password()), "'", "''")))
 	}
 	if err != nil {
 		e.log.Warn("cannot create the replication user; create it as a SYSADMIN with the replication password",

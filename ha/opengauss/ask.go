@@ -116,7 +116,7 @@ func (e *Engine) peerConfig(up ha.Upstream) (*pgconn.Config, error) {
 		return nil, err
 	}
 	cfg, err := e.peerLogin(p)
-	if err == nil && e.refused.lately(up.Address) {
+	if err == nil && e.refused.lately(attempt{up.Address, Secret(cfg.Password)}) {
 		cfg.Password = ""
 	}
 	return cfg, err
@@ -125,14 +125,23 @@ func (e *Engine) peerConfig(up ha.Upstream) (*pgconn.Config, error) {
 // noteRefusal records that a server rejected the password.
 func (e *Engine) noteRefusal(up ha.Upstream, cfg *pgconn.Config, err error) {
 	if cfg.Password != "" && errors.Is(err, gausspgx.ErrWrongPassword) {
-		e.refused.note(up.Address)
+		e.refused.note(attempt{up.Address, Secret(cfg.Password)})
+		if choose := e.cfg.ChoosePassword; choose != nil {
+			choose(Secret(cfg.Password))
+		}
 	}
 }
 
-// refusals tracks the servers that have rejected the password, by address.
+// attempt is a login at a server.
+type attempt struct {
+	address  string
+	password Secret
+}
+
+// refusals tracks the servers that have rejected a password.
 type refusals struct {
 	mu sync.Mutex
-	at map[string]time.Time
+	at map[attempt]time.Time
 	// logged is when a rejected login, for whatever reason, was last logged.
 	logged map[string]time.Time
 }
@@ -152,19 +161,19 @@ func (r *refusals) isNews(address string) bool {
 	return true
 }
 
-func (r *refusals) note(address string) {
+func (r *refusals) note(a attempt) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.at == nil {
-		r.at = map[string]time.Time{}
+		r.at = map[attempt]time.Time{}
 	}
-	r.at[address] = time.Now()
+	r.at[a] = time.Now()
 }
 
-func (r *refusals) lately(address string) bool {
+func (r *refusals) lately(a attempt) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	at, ok := r.at[address]
+	at, ok := r.at[a]
 	return ok && time.Since(at) < spareAccount
 }
 

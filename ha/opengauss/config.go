@@ -80,6 +80,10 @@ type Config struct {
 	// is openGauss's initial user and needs no password there.
 	User     string
 	Password Secret
+	// ChoosePassword lets the password change while the engine runs. If it is set, it returns the password
+	// to use instead of Password. Its argument is a password that a server has just rejected, or empty.
+	// It must not block.
+	ChoosePassword func(rejected Secret) Secret
 
 	// DCF states that the database elects its primary itself. Every member starts as a standby, and
 	// the engine only requests elections.

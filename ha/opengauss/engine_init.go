@@ -88,7 +88,7 @@ func (e *Engine) fill(ctx context.Context) error {
 		}
 		return e.restore.Do(ctx, e.recoverBackup)
 	}
-	password := e.cfg.Password
+	password := e.cfg.password()
 	if password == "" {
 		// gs_initdb requires a password with three kinds of characters.
 		password = Secret("Gk_" + rand.Text())
@@ -124,7 +124,7 @@ func (e *Engine) createUser(ctx context.Context) error {
 	name, quote := e.user(), strings.NewReplacer("'", "''")
 	cmd := e.in.cmd(Program{Name: serverProgram, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "enable_dcf=off", "postgres"}})
 	cmd.Stdin = fmt.Appendf(nil, "CREATE USER %s SYSADMIN PASSWORD '%s';\nSELECT rolname FROM pg_authid WHERE rolname = '%[1]s';\n",
-		name, quote.Replace(string(e.cfg.Password)))
+		name, quote.Replace(string(e.cfg.password())))
 	out, err := cmd.Run(ctx)
 	if err == nil && strings.Contains(string(out.Stdout), `= "`+name+`"`) {
 		return nil
@@ -133,7 +133,7 @@ func (e *Engine) createUser(ctx context.Context) error {
 		err = errors.New("the user still does not exist after the command to create it")
 	}
 	// The server may echo the statement, including the password.
-	why := strings.ReplaceAll(whyFailed(string(out.Stderr)+string(out.Stdout)), string(e.cfg.Password), "***")
+	why := strings.ReplaceAll(whyFailed(string(out.Stderr)+string(out.Stdout)), string(e.cfg.password()), "***")
 	return fmt.Errorf("opengauss: cannot create user %s: %w: %s", name, err, why)
 }
 

@@ -41,6 +41,14 @@ func (e *Engine) user() string {
 	return defaultUser
 }
 
+// password returns the password to log in with.
+func (c *Config) password() Secret {
+	if c.ChoosePassword != nil {
+		return c.ChoosePassword("")
+	}
+	return c.Password
+}
+
 // isLoopback reports whether openGauss treats a client address as local (hba.cpp: IsLoopBackAddr).
 // The rest of 127.0.0.0/8, apart from 127.0.0.1, does not count as local.
 func isLoopback(host string) bool { return host == "127.0.0.1" || host == "::1" }
@@ -66,7 +74,7 @@ func (e *Engine) loginConfig(host string, port int, user string) (*pgconn.Config
 	if err != nil {
 		return nil, fmt.Errorf("opengauss: %w", err)
 	}
-	cfg.Password, cfg.RuntimeParams = string(e.cfg.Password), sessionParams(applicationName)
+	cfg.Password, cfg.RuntimeParams = string(e.cfg.password()), sessionParams(applicationName)
 	if err := gausspgx.Configure(&cfg.Config, gausspgx.Options{}); err != nil {
 		return nil, err
 	}
@@ -76,8 +84,9 @@ func (e *Engine) loginConfig(host string, port int, user string) (*pgconn.Config
 // logins lists the ways to log in to one server, in order of preference. The one that last
 // succeeded is tried first.
 type logins struct {
-	ways  []*pgconn.Config
-	right atomic.Int32
+	ways   []*pgconn.Config
+	right  atomic.Int32
+	choose func(rejected Secret) Secret // Config.ChoosePassword
 }
 
 // ownLogins returns the ways to log in to this member's server. The first is the Unix socket as the
@@ -88,7 +97,7 @@ type logins struct {
 // threads, so they do not queue behind clients in the thread pool. Over TCP that port admits only
 // openGauss's tools.
 func (e *Engine) ownLogins() (*logins, error) {
-	l := &logins{}
+	l := &logins{choose: e.cfg.ChoosePassword}
 	add := func(host, user string) error {
 		port := e.cfg.Port
 		if host == e.cfg.RunDir {
@@ -121,7 +130,14 @@ func (l *logins) connect(ctx context.Context, open func(context.Context, *pgconn
 	first := int(l.right.Load())
 	for i := range l.ways {
 		n := (first + i) % len(l.ways)
-		conn, err := open(ctx, l.ways[n].Copy())
+		cfg := l.ways[n].Copy()
+		if l.choose != nil {
+			cfg.Password = string(l.choose(""))
+		}
+		conn, err := open(ctx, cfg)
+		if l.choose != nil && errors.Is(err, gausspgx.ErrWrongPassword) && n > 0 { // the first way needs no password
+			l.choose(Secret(cfg.Password))
+		}
 		if err == nil {
 			l.right.Store(int32(n))
 			return conn, nil

@@ -69,7 +69,7 @@ func (e *Engine) adoptRestored(ctx context.Context) error {
 	cmd.Stdin = []byte("UPDATE pg_catalog.pg_subscription SET subenabled = false;\n")
 	if e.user() != e.dir.UserName {
 		cmd.Stdin = fmt.Appendf(cmd.Stdin, "CREATE USER %s SYSADMIN PASSWORD '%s';\nALTER USER %[1]s PASSWORD '%[2]s';\n",
-			e.user(), strings.ReplaceAll(string(e.cfg.Password), "'", "''"))
+			e.user(), strings.ReplaceAll(string(e.cfg.password()), "'", "''"))
 	}
 	out, err := cmd.Run(ctx)
 	said := string(out.Stderr) + string(out.Stdout)

@@ -218,7 +218,7 @@ func (e *Engine) createOrRepairRole(ctx context.Context, first bool) error {
 					return err
 				}
 				statements = append(statements, fmt.Sprintf("ALTER ROLE %s PASSWORD '%s'", user, verifier))
-			case first && !pgconf.Verifies(stored, password):
+			case first && e.cfg.Replication.ChoosePassword == nil && !pgconf.Verifies(stored, password):
 				e.log.Warn("the replication role's password in the database differs from the configured one; run ALTER ROLE "+user+" PASSWORD '...', or correct replication.password", zap.String("role", user))
 			}
 		}

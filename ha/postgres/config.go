@@ -120,6 +120,10 @@ type Replication struct {
 	// Password is the role's password. If it is empty, the password is read from PassFile. Init
 	// generates a random password if that file does not exist, and all members need the same file.
 	Password Secret
+	// ChoosePassword lets the password change while the engine runs. If it is set, it returns the password
+	// to use instead of Password. Its argument is a password that a server has just rejected, or empty.
+	// It must not block.
+	ChoosePassword func(rejected Secret) Secret
 	// PassFile is a libpq password file that only the server's user can read. Default RunDir/pass,
 	// which is written if Password is set.
 	PassFile string

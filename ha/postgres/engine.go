@@ -128,6 +128,9 @@ func assemble(cfg Config) *Engine {
 	e.dir = &pgdata.Dir{DataDir: cfg.DataDir, RunDir: cfg.RunDir, Log: log}
 	e.conf = pgconf.New(e.dir, pgconf.Options{Superuser: cfg.Superuser, MemberRules: cfg.memberRules, Access: cfg.Access, Parameters: cfg.Parameters})
 	e.passFile = pgconf.NewPassFile(e.dir, cfg.Replication.PassFile, cfg.Replication.User, string(cfg.Replication.Password))
+	if choose := cfg.Replication.ChoosePassword; choose != nil {
+		e.passFile.Follow(func() string { return string(choose("")) })
+	}
 	e.programs = &programs{cfg: &e.cfg, dir: e.dir, log: log}
 	e.control = pgdata.NewControlFile(e.dir, e.programs.controlData)
 	e.procs = &processes{cfg: &e.cfg, dir: e.dir, log: log}

@@ -51,6 +51,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	}
 	o.Running = srv.runs()
 	e.noteExit()
+	e.passFile.Refresh()
 	defer e.crashes.Report(&o)
 	defer e.reportLostWAL(&o)
 	defer e.restore.Report(&o, e.conf.Parameters())

@@ -67,11 +67,11 @@ func (pc *peerClient) open(ctx context.Context, up ha.Upstream, application stri
 		if err != nil {
 			return nil, err
 		}
-		conn, err := connect(ctx, cfg)
-		if hasCode(err, codeUndefinedObject) {
-			dropNewerSettings(cfg)
-			conn, err = connect(ctx, cfg)
-		}
+		var conn *pgx.Conn
+		err = pc.login(cfg, func() (err error) {
+			conn, err = connect(ctx, cfg.Copy())
+			return err
+		})
 		if err == nil {
 			return conn, nil
 		}
@@ -83,6 +83,29 @@ func (pc *peerClient) open(ctx context.Context, up ha.Upstream, application stri
 		}
 	}
 	return nil, first
+}
+
+// login calls connect, and calls it again with a changed cfg while that may help. Another password is
+// also written to the password file, for the server and its tools.
+func (pc *peerClient) login(cfg *pgx.ConnConfig, connect func() error) error {
+	err := connect()
+	choose := pc.cfg.Replication.ChoosePassword
+	for tried := []string{cfg.Password}; choose != nil && hasCode(err, codeWrongPassword); tried = append(tried, cfg.Password) {
+		if inUse := choose(""); pgconf.Normalize(string(inUse)) == cfg.Password {
+			choose(inUse)
+		}
+		next, fileErr := pc.passFile.Password(false)
+		if next = pgconf.Normalize(next); fileErr != nil || slices.Contains(tried, next) {
+			return cmp.Or(fileErr, err)
+		}
+		cfg.Password = next
+		err = connect()
+	}
+	if hasCode(err, codeUndefinedObject) {
+		dropNewerSettings(cfg)
+		err = connect()
+	}
+	return err
 }
 
 // dropNewerSettings removes the settings that some versions lack. Until the engine has selected
@@ -113,11 +136,11 @@ func (pc *peerClient) replicate(ctx context.Context, up ha.Upstream, within time
 	}
 	cfg.ConnectTimeout = within
 	cfg.RuntimeParams["replication"] = "true"
-	conn, err := pgconn.ConnectConfig(ctx, &cfg.Config)
-	if hasCode(err, codeUndefinedObject) {
-		dropNewerSettings(cfg)
+	var conn *pgconn.PgConn
+	err = pc.login(cfg, func() (err error) {
 		conn, err = pgconn.ConnectConfig(ctx, &cfg.Config)
-	}
+		return err
+	})
 	if err != nil {
 		return nil, fmt.Errorf("upstream %s at %s: %w", up.Member, up.Address, pc.addRoleAdvice(err))
 	}

@@ -102,7 +102,7 @@ var alarmAdvice = []advice{ // read-only
 		code:     "fail-safe-unavailable",
 		messages: []string{"fail-safe mode is not possible: …"},
 		do: "Give the named manager an HTTP address that the others can reach, or upgrade it. If the alarm reports an invalid signature, give " +
-			"all members the same `replication.password` and restart their managers. If the member is permanently gone, run `gausskit remove " +
+			"all members the same `replication.password` and reload their managers. If the member is permanently gone, run `gausskit remove " +
 			"NAME`.",
 	},
 	{
@@ -253,6 +253,21 @@ var alarmAdvice = []advice{ // read-only
 		messages: []string{"the newest backup failed its verification: …; correct this, and run gausskit backup verify again"},
 		do: "Read `backup-verify.log` in the run directory of the host that ran the command. Correct the command or the archive, or take a new " +
 			"backup. The alarm ends when `gausskit backup verify` succeeds on any host.",
+	},
+	{
+		code:     "backup-failed",
+		messages: []string{"the scheduled backup failed: …"},
+		do:       "Read the tool's output in the manager's log on MEMBER, and correct `backup.run` or the repository. The manager retries every minute.",
+	},
+	{
+		code:     "setup-failed",
+		messages: []string{"cannot apply setup.roles and setup.databases: …"},
+		do:       "The message has the statement and the server's reason. Correct the member file or the database. The manager retries by itself.",
+	},
+	{
+		code:     "password-pending",
+		messages: []string{"the change of the replication password is not complete: …"},
+		do:       "Give the named members the same `replication.password` and reload them, or upgrade their managers. If the server rejects the password, choose another.",
 	},
 	{
 		code:     "restoring",

@@ -127,7 +127,7 @@ func replaceHost(c *cluster) {
 	}
 }
 
-// changePassword follows docs/deploy/run-a-member.md#change-the-replication-password.
+// changePassword changes the replication password by hand, as earlier releases require.
 func changePassword(c *cluster) {
 	c.primaryStays()
 	c.request("pause", "--reason", "new password")

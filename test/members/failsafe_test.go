@@ -5,6 +5,8 @@ package members
 
 import (
 	"context"
+	"os"
+	"path/filepath"
 	"syscall"
 	"testing"
 	"time"
@@ -74,4 +76,39 @@ func TestStartWithAnUnreachableStore(t *testing.T) {
 	if now := s.primary("", 2); now == primary && s.serverPID(now) == pid {
 		t.Error("the server of the primary was never stopped")
 	}
+}
+
+// TestFailSafeDuringARotation verifies that the members grant pledges while only the primary has a new
+// replication password, and after the role has changed.
+func TestFailSafeDuringARotation(t *testing.T) {
+	const ttl = 6 * time.Second
+	s := newSite(t, "ttl: 6s, heartbeat: 1s, storeLimit: 1s, failSafe: true")
+	primary := s.primary("", 2)
+	outlast := func(when string) {
+		s.eventually("a primary that has named its successors", func() bool {
+			status, err := s.admin.Status(s.ctx)
+			return err == nil && status.Writable && status.Reign.FailSafe != nil && len(status.Reign.FailSafe.Successors) == 3
+		})
+		conn, err := s.connect()
+		must(t, err)
+		defer conn.Close(s.ctx)
+		s.store.Stop()
+		for began := time.Now(); time.Since(began) < 2*ttl; <-time.After(50 * time.Millisecond) {
+			if _, err := conn.Exec(s.ctx, "CREATE TABLE t (); DROP TABLE t"); err != nil {
+				t.Fatalf("%s the rotation, writes end %v after etcd: %v", when, time.Since(began), err)
+			}
+		}
+		must(t, s.store.Restart(s.ctx))
+	}
+	must(t, os.WriteFile(filepath.Join(s.dir, "password"), []byte("another"), 0o600))
+	s.reload(t, primary)
+	outlast("during")
+	for _, p := range s.members {
+		must(t, p.cmd.Process.Signal(syscall.SIGHUP))
+	}
+	s.eventually("the new password", func() bool {
+		conn, err := pgx.Connect(s.ctx, "postgres://gausskit:another@"+s.members[primary].address+"/postgres")
+		return err == nil && conn.Close(s.ctx) == nil
+	})
+	outlast("after")
 }

@@ -157,7 +157,7 @@ func (s *pods) memberFile(name ha.MemberID) string {
 		}
 	}
 	text := fmt.Sprintf(podConfiguration, filepath.Dir(s.members[name].data), secrets, strings.Join(stores, ", "), s.ports[name].http)
-	text += fmt.Sprintf("replication: {password: {file: SECRETS/replication}, peers: [%s]}\nsetup: {%s}\n", strings.Join(peers, ", "), s.files["setup"])
+	text += fmt.Sprintf("replication: {user: gausskit, password: {file: SECRETS/replication}, peers: [%s]}\nsetup: {%s}\n", strings.Join(peers, ", "), s.files["setup"])
 	if s.gauss != "" {
 		text += fmt.Sprintf("engine: opengauss\nserver: {programs: %s, parameters: {%s}, access: [host all app 127.0.0.1/32 sha256]}\n", s.gauss, s.files["parameters"])
 	} else {
@@ -223,7 +223,7 @@ func (s *pods) keepWriting(primary ha.MemberID) (stop func()) {
 	var longest time.Duration
 	go func() {
 		var err error
-		for ; err == nil && ctx.Err() == nil; <-time.After(20 * time.Millisecond) {
+		for ; err == nil && (longest == 0 || ctx.Err() == nil); <-time.After(20 * time.Millisecond) {
 			began := time.Now()
 			_, err = conn.Exec(s.ctx, "INSERT INTO w VALUES (1)")
 			longest = max(longest, time.Since(began))
@@ -302,6 +302,12 @@ func TestSupervisedMembers(t *testing.T) {
 		stop()
 		if now := s.primary("", 3); now != primary || s.serverPID(primary) != server {
 			s.Errorf("%s is primary with server %d, want %s with server %d", now, s.serverPID(now), primary, server)
+		}
+		if s.gauss != "" {
+			text, err := os.ReadFile(filepath.Join(s.members[primary].data, "postgresql.conf"))
+			if channel := fmt.Sprint("remoteport=", s.ports["m4"].server+1); err != nil || !strings.Contains(string(text), channel) {
+				s.Errorf("the primary's configuration lacks %s: %v", channel, err)
+			}
 		}
 		log := s.output(primary)
 		if n := strings.Count(log, "CREATE TABLE IF NOT EXISTS w"); s.gauss == "" && n != 1 {

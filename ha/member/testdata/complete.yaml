@@ -65,10 +65,12 @@ settings:                            # when the cluster is new
   durability: {k: 1, quorum: true}
 
 backup: {run: [/usr/bin/pgbackrest, --stanza=orders, backup]}
+backupSchedule: "30 2 * * *"         # in UTC
 backupVerify: {dir: /var/tmp, walCommand: "pgbackrest --stanza=orders archive-get %f %p"}
 
 setup:                               # when the database is new
   create: true                       # although server.copy is set
+  reconcile: true                    # keep the roles and databases as listed
   initOptions: [--locale=C.UTF-8, --data-checksums]
   roles:
     - name: admins

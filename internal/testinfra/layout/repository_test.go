@@ -343,7 +343,7 @@ func TestLinkedModules(t *testing.T) {
 		"ha/dcs/embedded/control": etcdClient,
 		"ha/member": slices.Concat(etcdClient, []string{"github.com/beorn7/perks", "github.com/cespare/xxhash/v2", "github.com/jackc/pgpassfile", "github.com/jackc/pgservicefile",
 			"github.com/jackc/pgx/v5", "github.com/jackc/puddle/v2", "github.com/munnerz/goautoneg", "github.com/prometheus/client_golang", "github.com/prometheus/client_model",
-			"github.com/prometheus/common", "github.com/prometheus/procfs", "github.com/xdg-go/stringprep", "go.yaml.in/yaml/v4", "golang.org/x/sync"}),
+			"github.com/prometheus/common", "github.com/prometheus/procfs", "github.com/robfig/cron/v3", "github.com/xdg-go/stringprep", "go.yaml.in/yaml/v4", "golang.org/x/sync"}),
 
 		"ha/topology/postgres":  {"github.com/jackc/pgpassfile", "github.com/jackc/pgservicefile", "github.com/jackc/pgx/v5", "golang.org/x/text"},
 		"ha/topology/mysql":     {"filippo.io/edwards25519", "github.com/go-sql-driver/mysql"},

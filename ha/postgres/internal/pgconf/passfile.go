@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"strings"
+	"sync"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/pgformat"
@@ -20,6 +21,9 @@ type PassFile struct {
 	dir        *pgdata.Dir
 	path, user string
 	configured func() string // a function, so that printing a PassFile does not reveal the password
+
+	mu   sync.Mutex // serializes writes of the file
+	last string     // the configured password at the last call of Password
 }
 
 // NewPassFile returns the password file at path. If password is empty, the password is read from
@@ -28,9 +32,14 @@ func NewPassFile(dir *pgdata.Dir, path, user, password string) *PassFile {
 	return &PassFile{dir: dir, path: path, user: user, configured: func() string { return password }}
 }
 
+// Follow makes the password that of a function. Call it before the first use.
+func (p *PassFile) Follow(password func() string) { p.configured = password }
+
 // Password returns the password of the replication role and ensures that it is in the password
 // file. If create is set and there is no password, it generates one.
 func (p *PassFile) Password(create bool) (string, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	file, user := p.path, p.user
 	text, err := os.ReadFile(file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -38,6 +47,7 @@ func (p *PassFile) Password(create bool) (string, error) {
 	}
 	known, found := PassFileEntry(string(text), user)
 	want := p.configured()
+	p.last = want
 	switch {
 	case want == "" && found:
 		return known, p.dir.CheckPassFile(file)
@@ -56,6 +66,19 @@ func (p *PassFile) Password(create bool) (string, error) {
 		return "", fmt.Errorf("password file: %w", err)
 	}
 	return want, nil
+}
+
+// Refresh rewrites a password file that is in use, if the password has changed. The WAL receiver
+// reads the file when it reconnects.
+func (p *PassFile) Refresh() {
+	if !p.mu.TryLock() {
+		return
+	}
+	changed := p.last != "" && p.last != p.configured()
+	p.mu.Unlock()
+	if changed {
+		_, _ = p.Password(false) // the next login writes the file again, and reports the error
+	}
 }
 
 // EscapePass escapes a field of a password file.

@@ -6,6 +6,8 @@ package server
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgproto3"
@@ -309,7 +311,9 @@ func (c *session) definition(st sql.Stmt) (tag string, ops []table.Op, err error
 		if st.Name == "postgres" || c.s.db.HasDatabase(st.Name) {
 			return "", nil, sql.Errorf("42P04", "database %q already exists", st.Name)
 		}
-		return "CREATE DATABASE", []table.Op{{Kind: "database", Name: st.Name}}, nil
+		return "CREATE DATABASE", []table.Op{{Kind: "database", Name: st.Name, Database: table.Database{Owner: st.Owner}}}, nil
+	case sql.AlterDatabase:
+		return c.alterDatabase(st)
 	case sql.GlobalConfig:
 		return c.configure(st)
 	case sql.DropRole:
@@ -352,6 +356,15 @@ func (c *session) putRole(st sql.PutRole) (string, []table.Op, error) {
 		tag = "ALTER ROLE"
 	}
 	role.Name = st.Name
+	options := map[string]bool{}
+	maps.Copy(options, role.Options)
+	maps.Copy(options, st.Options)
+	if role.Options = options; st.Grant != "" {
+		if _, ok := c.s.db.Role(st.Grant); !ok {
+			return "", nil, sql.Errorf(sql.CodeNoObject, "role %q does not exist", st.Grant)
+		}
+		tag, role.MemberOf = "GRANT ROLE", append(slices.Clone(role.MemberOf), st.Grant)
+	}
 	if st.SysAdmin != nil {
 		role.SysAdmin = *st.SysAdmin
 	}

@@ -31,6 +31,7 @@ type session struct {
 	be       *pgproto3.Backend
 	id, key  uint32
 	user     string
+	database string
 	tool     bool
 	sysadmin bool
 	began    time.Time

@@ -285,6 +285,7 @@ func (c *client) write(m pgproto3.BackendMessage) error {
 func (c *client) newSession(user string, tool bool) (*session, error) {
 	s := c.s
 	sess := newSession(s, c.conn, c.rd)
+	sess.database = c.args["database"]
 	sess.user, sess.tool, sess.id = user, tool, s.newID()
 	role, _ := s.db.Role(user)
 	sess.sysadmin = role.SysAdmin || role.IsInitial || tool

@@ -62,7 +62,12 @@ func lookup(name string, isCall bool) (view, bool) {
 		return view{fieldsOf("datid:oid datname pid:int8 sessionid:int8 usesysid:oid usename application_name client_addr client_hostname " +
 			"client_port:int4 backend_start:timestamptz query_start:timestamptz state query"), 0, activity}, true
 	case "pg_authid":
-		return view{fieldsOf("rolname rolpassword rolcanlogin:bool rolreplication:bool rolsystemadmin:bool"), 0, authid}, true
+		return view{fieldsOf("rolname rolpassword rolcanlogin:bool rolreplication:bool rolsystemadmin:bool " +
+			"oid:oid rolinherit:bool rolcreatedb:bool rolcreaterole:bool"), 0, authid}, true
+	case "pg_auth_members":
+		return view{fieldsOf("roleid:oid member:oid"), 0, memberships}, true
+	case "pg_extension":
+		return view{fieldsOf("extname"), 0, extensions}, true
 	case "pg_roles", "pg_user":
 		return view{fieldsOf("rolname usename rolcanlogin:bool rolsystemadmin:bool userepl:bool"), 0, roles}, true
 	case "dbe_perf.global_streaming_hadr_rto_and_rpo_stat":
@@ -266,7 +271,9 @@ func authid(e *env, _ []any) ([][]any, error) {
 	}
 	var out [][]any
 	for _, r := range e.c.s.db.Roles() {
-		out = append(out, []any{r.Name, r.Password, true, r.IsInitial || r.Replicates, r.SysAdmin || r.IsInitial})
+		unlessOff := func(option string) bool { on, given := r.Options[option]; return on || !given }
+		out = append(out, []any{r.Name, r.Password, unlessOff("login"), r.IsInitial || r.Replicates, r.SysAdmin || r.IsInitial,
+			oidOf(r.Name), unlessOff("inherit"), r.Options["createdb"], r.Options["createrole"]})
 	}
 	return out, nil
 }

@@ -156,9 +156,13 @@ type (
 		// Replication lets a main standby of another cluster log in.
 		Replication *bool
 		Alter       bool
+		Options     map[string]bool // LOGIN, INHERIT, CREATEDB and CREATEROLE, in lower case
+		Grant       string          // a role that this one becomes a member of
 	}
 	// CreateDatabase creates a database.
 	CreateDatabase struct{ Name, Owner string }
+	// AlterDatabase changes the owner of the named database, or adds an extension to the session's.
+	AlterDatabase struct{ Name, Owner, Extension string }
 	// GlobalConfig is ALTER GLOBAL CONFIGURATION, or DROP if Value is nil.
 	GlobalConfig struct {
 		Name  string

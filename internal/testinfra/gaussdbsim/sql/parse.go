@@ -131,6 +131,8 @@ func (p *parser) statement() (Stmt, error) {
 		p.kw("table")
 		names, err := p.names()
 		return Truncate{names}, err
+	case p.kw("grant"):
+		return p.grant()
 	case p.kw("alter"):
 		return p.alter()
 	case p.kw("copy"):
@@ -177,7 +179,7 @@ func (p *parser) control() (Stmt, error) {
 		return nil, Errorf(CodeUnsupported, "%s statement is not yet supported.", strings.ToUpper(p.toks[p.i-1].text))
 	}
 	tags := map[string]string{"checkpoint": "CHECKPOINT", "discard": "DISCARD ALL", "deallocate": "DEALLOCATE ALL",
-		"analyze": "ANALYZE", "vacuum": "VACUUM", "grant": "GRANT", "revoke": "REVOKE", "close": "CLOSE CURSOR ALL"}
+		"analyze": "ANALYZE", "vacuum": "VACUUM", "revoke": "REVOKE", "close": "CLOSE CURSOR ALL"}
 	if tag, ok := tags[p.peek().text]; ok && p.peek().kind == word {
 		p.skip()
 		return Nothing{tag}, nil

@@ -5,6 +5,7 @@ package sql
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/table"
 )
@@ -150,8 +151,10 @@ func (p *parser) create() (Stmt, error) {
 		p.skip()
 		return Nothing{"CREATE SCHEMA"}, nil
 	case p.kw("extension"):
+		p.kw("if", "not", "exists")
+		name, err := p.ident()
 		p.skip()
-		return Nothing{"CREATE EXTENSION"}, nil
+		return AlterDatabase{Extension: name}, err
 	case p.kw("database"):
 		s := CreateDatabase{}
 		var err error
@@ -299,10 +302,27 @@ func (p *parser) alter() (Stmt, error) {
 		return AlterSystem{n, *v}, nil
 	case p.kw("user"), p.kw("role"):
 		return p.role(true)
+	case p.kw("database"):
+		name, err := p.ident()
+		if err != nil || !p.kw("owner", "to") {
+			return nil, p.syntax()
+		}
+		owner, err := p.ident()
+		return AlterDatabase{Name: name, Owner: owner}, err
 	case p.kw("global", "configuration", "with"):
 		return p.globalConfig()
 	}
 	return nil, p.syntax()
+}
+
+// grant parses the grant of a role. Privileges on objects have no effect.
+func (p *parser) grant() (Stmt, error) {
+	if group, err := p.ident(); err == nil && p.kw("to") {
+		name, err := p.name()
+		return PutRole{Name: name, Alter: true, Grant: group}, err
+	}
+	p.skip()
+	return Nothing{"GRANT"}, nil
 }
 
 // globalConfig parses "(name = 'value')".
@@ -322,7 +342,7 @@ func (p *parser) globalConfig() (Stmt, error) {
 }
 
 func (p *parser) role(alter bool) (Stmt, error) {
-	s := PutRole{Alter: alter}
+	s := PutRole{Alter: alter, Options: map[string]bool{}}
 	var err error
 	if s.Name, err = p.name(); err != nil {
 		return nil, err
@@ -346,7 +366,10 @@ func (p *parser) role(alter bool) (Stmt, error) {
 		case p.kw("noreplication"):
 			s.Replication = &no
 		default:
-			p.next() // the simulator ignores WITH, LOGIN, MONADMIN and other options
+			option, negated := strings.CutPrefix(p.next().text, "no")
+			if slices.Contains([]string{"login", "inherit", "createdb", "createrole"}, option) { // the simulator ignores WITH, MONADMIN and others
+				s.Options[option] = !negated
+			}
 		}
 	}
 	return s, nil

@@ -6,6 +6,7 @@ package table
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -60,6 +61,16 @@ type Role struct {
 	SysAdmin   bool   `json:"s,omitempty"`
 	IsInitial  bool   `json:"i,omitempty"`
 	Replicates bool   `json:"r,omitempty"` // REPLICATION
+	// Options holds the values of LOGIN, INHERIT, CREATEDB and CREATEROLE that were given, and MemberOf
+	// the granted roles. Both only appear in the catalogs.
+	Options  map[string]bool `json:"o,omitempty"`
+	MemberOf []string        `json:"m,omitempty"`
+}
+
+// Database is a database besides postgres. All databases share the same tables.
+type Database struct {
+	Owner      string   `json:"o,omitempty"`
+	Extensions []string `json:"e,omitempty"`
 }
 
 // DB holds all tables and users.
@@ -67,7 +78,7 @@ type DB struct {
 	mu     sync.RWMutex
 	tables map[string]*Table
 	roles  map[string]Role
-	bases  map[string]bool // databases besides postgres
+	bases  map[string]Database // databases besides postgres
 	undo   []func()
 	ops    []Op
 	marked []*Row // versions that the writing transaction created or deleted
@@ -75,17 +86,18 @@ type DB struct {
 
 // New returns an empty database.
 func New() *DB {
-	return &DB{tables: map[string]*Table{}, roles: map[string]Role{}, bases: map[string]bool{}}
+	return &DB{tables: map[string]*Table{}, roles: map[string]Role{}, bases: map[string]Database{}}
 }
 
 // Op is a change as recorded in the WAL.
 type Op struct {
-	Kind string    `json:"k"` // create, drop, truncate, insert, delete, role, norole, database
-	Name string    `json:"t,omitempty"`
-	Cols []Column  `json:"c,omitempty"`
-	ID   int64     `json:"i,omitempty"`
-	Vals []*string `json:"v,omitempty"`
-	Role *Role     `json:"r,omitempty"`
+	Kind     string    `json:"k"` // create, drop, truncate, insert, delete, role, norole, database, alterdatabase
+	Name     string    `json:"t,omitempty"`
+	Cols     []Column  `json:"c,omitempty"`
+	ID       int64     `json:"i,omitempty"`
+	Vals     []*string `json:"v,omitempty"`
+	Role     *Role     `json:"r,omitempty"`
+	Database Database  `json:"d,omitzero"`
 }
 
 // Role returns a user.
@@ -100,7 +112,15 @@ func (db *DB) Role(name string) (Role, bool) {
 func (db *DB) HasDatabase(name string) bool {
 	db.mu.RLock()
 	defer db.mu.RUnlock()
-	return db.bases[name]
+	_, ok := db.bases[name]
+	return ok
+}
+
+// Databases returns the databases besides postgres, by name.
+func (db *DB) Databases() map[string]Database {
+	db.mu.RLock()
+	defer db.mu.RUnlock()
+	return maps.Clone(db.bases)
 }
 
 // Roles returns all users, sorted by name.
@@ -259,11 +279,15 @@ func (db *DB) apply(op Op, at uint64) (undo func(), err error) {
 	case "role", "norole":
 		return db.applyRole(op)
 	case "database":
-		if db.bases[op.Name] {
+		if _, ok := db.bases[op.Name]; ok {
 			return nil, ErrExists
 		}
-		db.bases[op.Name] = true
+		db.bases[op.Name] = op.Database
 		return func() { delete(db.bases, op.Name) }, nil
+	case "alterdatabase":
+		old := db.bases[op.Name]
+		db.bases[op.Name] = op.Database
+		return func() { db.bases[op.Name] = old }, nil
 	case "create":
 		if db.tables[op.Name] != nil {
 			return nil, ErrExists

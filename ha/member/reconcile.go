@@ -1,0 +1,90 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/roles"
+)
+
+const (
+	alarmSetupFailed ha.AlarmCode = "setup-failed"
+	// A failed reconciliation is repeated after a delay that doubles between these limits.
+	minReconcileDelay, maxReconcileDelay = time.Second, time.Minute
+)
+
+// server returns the access to the local server's roles. It is false if the engine offers no sessions.
+func (m *Member) server() (roles.Server, bool) {
+	engine, ok := m.engine.(databaseConnector)
+	if !ok {
+		return roles.Server{}, false
+	}
+	return roles.Server{Connect: engine.ConnectDatabase, Gauss: m.Config().Engine == OpenGauss}, true
+}
+
+// reconcileSetup applies setup.roles and setup.databases after each promotion and reload.
+func (m *Member) reconcileSetup() {
+	server, ok := m.server()
+	var (
+		tried   *Config
+		term    ha.Term
+		delay   time.Duration // 0 after a success
+		retryAt time.Time
+	)
+	for ok && m.sleep(time.Second/2) {
+		c, s := m.Config(), m.node.Status()
+		if !c.Setup.Reconcile || roleOf(s.State) != "primary" {
+			tried = nil
+			m.node.Warn(alarmSetupFailed, "")
+			continue
+		}
+		if c != tried || s.Term != term {
+			delay = 0
+		} else if delay == 0 || time.Now().Before(retryAt) {
+			continue
+		}
+		if !s.TakesWrites {
+			continue
+		}
+		tried, term = c, s.Term
+		text := ""
+		if err := m.reconcile(c, server); err == nil {
+			delay = 0
+		} else if delay = min(max(2*delay, minReconcileDelay), maxReconcileDelay); m.life.Err() == nil {
+			retryAt, text = time.Now().Add(delay), "cannot apply setup.roles and setup.databases: "+alarmText(err)
+		}
+		m.node.Warn(alarmSetupFailed, text)
+	}
+}
+
+func (m *Member) reconcile(c *Config, server roles.Server) error {
+	ctx, cancel := context.WithTimeout(m.life, DefaultSetupLimit)
+	defer cancel()
+	var (
+		errs      []error
+		users     []roles.Role
+		databases []roles.Database
+	)
+	for i, r := range c.Setup.Roles {
+		password, err := r.Password.Read()
+		if err != nil {
+			errs = append(errs, fmt.Errorf("setup.roles[%d].password: %w", i, err))
+		}
+		users = append(users, roles.Role{Name: r.Name, Password: password, Options: r.Options, MemberOf: r.MemberOf})
+	}
+	for _, d := range c.Setup.Databases {
+		databases = append(databases, roles.Database{Name: d.Name, Owner: d.Owner, Create: d.create(), Extensions: d.Extensions})
+	}
+	report := func(change string) {
+		m.log.Info("applied a change for setup.reconcile", zap.String("statement", change))
+	}
+	return errors.Join(append(errs, server.Reconcile(ctx, users, databases, report))...)
+}
