@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/atomicfile"
@@ -24,9 +25,25 @@ func (e *Engine) noteReview(result error) error {
 	case result == nil:
 		return e.releaseHold()
 	case errors.Is(result, ha.ErrDataAtRisk):
-		return joinCleanup(result, e.dir.Write(heldMarker, ""))
+		text := ""
+		if _, forked := errors.AsType[*forkError](result); forked {
+			text = heldForFork
+		}
+		return joinCleanup(result, e.dir.Write(heldMarker, text))
 	}
 	return result
+}
+
+// heldForFork is the text of heldMarker after a forkError.
+const heldForFork = "fork"
+
+// reportFork keeps a member from being promoted without force after an unrecorded fork. An election compares
+// only positions, which the two sides have in common.
+func (e *Engine) reportFork(o *ha.Observation) {
+	text, _ := os.ReadFile(e.dir.Path(heldMarker)) // normally absent
+	if !o.Writable && o.Unfit == "" && string(text) == heldForFork {
+		o.Unfit = "its WAL differs from the primary's on the same timeline"
+	}
 }
 
 func (e *Engine) releaseHold() error { return atomicfile.Remove(e.dir.Path(heldMarker)) }

@@ -54,6 +54,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	e.passFile.Refresh()
 	defer e.crashes.Report(&o)
 	defer e.reportLostWAL(&o)
+	defer e.reportFork(&o)
 	defer e.restore.Report(&o, e.conf.Parameters())
 	defer func() {
 		e.local.streaming.Store(o.Streaming)
