@@ -46,8 +46,17 @@ func ReadID(dataDir string) (ID, error) {
 	return ID(id), nil
 }
 
-// Permits reports whether a command or path may be used with this database.
-func (id ID) Permits(value string) bool { return strings.Contains(value, string(id)) }
+// Permits reports whether a command or path may be used with this database. A command that names
+// [IDFile] derives its destination from the ID, so it can be written before the restore.
+func (id ID) Permits(value string) bool {
+	return strings.Contains(value, string(id)) || namesIDFile(value)
+}
+
+// namesIDFile does not accept the file's name as a directory, or inside a longer name.
+func namesIDFile(value string) bool {
+	isSeparator := func(r rune) bool { return strings.ContainsRune(" \t=<()`'\";", r) }
+	return slices.ContainsFunc(strings.FieldsFunc(value, isSeparator), func(word string) bool { return word == IDFile || strings.HasSuffix(word, "/"+IDFile) })
+}
 
 // Parameters that say where WAL is archived, and parameters that read or clean up an archive.
 var (

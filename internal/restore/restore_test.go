@@ -55,6 +55,18 @@ func TestIsolateKeepsOnlyValuesWithTheID(t *testing.T) {
 	}
 }
 
+func TestACommandMayReadTheIDFromItsFile(t *testing.T) {
+	for command, want := range map[string]bool{
+		"cp %p /archive/$(cat gausskit.restored)/%f": true, "push -id-file=/data/gausskit.restored %p": true,
+		"push --config /etc/gausskit.restored.conf %p": false, "cp %p /archive/my-gausskit.restored/%f": false,
+		"cp %p /archive/gausskit.restored/%f": false,
+	} {
+		if got := restore.ID(id).Permits(command); got != want {
+			t.Errorf("Permits(%q) = %v, want %v", command, got, want)
+		}
+	}
+}
+
 // FuzzReadID checks that a damaged file never makes a restored database look like an ordinary one.
 func FuzzReadID(f *testing.F) {
 	for _, text := range []string{"", "\n", "%p", id + "\r\n"} {

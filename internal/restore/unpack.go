@@ -13,7 +13,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/engine"
@@ -115,8 +114,11 @@ func (j *Job) extract(ctx context.Context, file, dir string) error {
 		return err
 	}
 	args := []string{"-x", "-f", file, "-C", dir}
-	if strings.HasSuffix(file, ".lz4") { // tar recognizes the other formats
+	switch filepath.Ext(file) { // GNU tar recognizes the other formats
+	case ".lz4":
 		args = append(args, "--use-compress-program=lz4")
+	case ".gz": // which the tar of BusyBox may not
+		args = append(args, "-z")
 	}
 	if output, err := j.follow(ctx, command.Cmd{Path: tar, Args: args, Env: j.Environment}, func(*Replay) {}); err != nil {
 		return fmt.Errorf("cannot unpack %s: %w", filepath.Base(file), output.explain(err))
