@@ -326,6 +326,9 @@ type Setup struct {
 	// Create lets a member with server.copy create an empty database when the cluster has none.
 	// Otherwise, such a member waits for the data, because a backup may exist. Default false.
 	Create bool `json:"create,omitempty" yaml:"create,omitempty"`
+	// Existing states that the cluster already has its database. The member then never creates or restores
+	// one, and waits if every copy is gone. It is read when the manager starts. Default false.
+	Existing bool `json:"existing,omitempty" yaml:"existing,omitempty"`
 	// InitOptions are additional options for initdb or gs_initdb, such as --locale=C.UTF-8.
 	InitOptions []string `json:"initOptions,omitempty" yaml:"initOptions,omitempty"`
 	// Reconcile makes the primary keep the roles and databases as listed, also in an existing or restored

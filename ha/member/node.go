@@ -26,6 +26,7 @@ func NodeConfig(c *Config, e Engine, store dcs.Store, log *zap.Logger) ha.Config
 		Shadow: c.Shadow, KeepServer: c.Server.KeepStandby, WatchdogMode: c.Watchdog.Mode, Logger: log,
 	}
 	cfg.NoInit = len(c.Server.Copy.Run) > 0 && !c.Setup.Create && len(c.Setup.Restore.Run) == 0
+	cfg.NoInit = cfg.NoInit || c.Setup.Existing
 	cfg.EmbeddedStore = c.UsesEmbeddedStore()
 	cfg.Hook = hook(func() *Config { return c })
 	if len(c.Storage.Fence.Run) > 0 {

@@ -122,6 +122,8 @@ func (c *Config) take(key string, next *Config) bool {
 		c.HTTP = next.HTTP
 	case section == "disk":
 		c.Disk = next.Disk
+	case key == "setup.existing":
+		c.Setup.Existing = next.Setup.Existing
 	case key == "certificateWarning":
 		c.CertificateWarning = next.CertificateWarning
 	case section == "backup" || key == "backupSchedule":

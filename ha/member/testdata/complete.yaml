@@ -71,6 +71,7 @@ backupVerify: {dir: /var/tmp, walCommand: "pgbackrest --stanza=orders archive-ge
 setup:                               # when the database is new
   create: true                       # although server.copy is set
   reconcile: true                    # keep the roles and databases as listed
+  existing: false
   initOptions: [--locale=C.UTF-8, --data-checksums]
   roles:
     - name: admins
