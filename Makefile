@@ -22,7 +22,7 @@ ASAN := GAUSSKIT_STUB_CFLAGS="-fsanitize=address -fno-omit-frame-pointer" $(GO) 
 export GAUSSKIT_DISK_ALARMS = off
 
 .DEFAULT_GOAL := help
-.PHONY: help quick test check ci rolling shortdrill clusters api shortrace drill newest compat lint cross packages race mutants fuzz sim holes explore torture calm outages cmcompare journey transfers faults upgrades failbench bench clibbench cover asan
+.PHONY: help quick test check ci rolling shortdrill clusters api shortrace drill newest compat lint cross packages race mutants fuzz sim holes explore torture calm outages cmcompare operator generate kubernetes journey transfers faults upgrades failbench bench clibbench cover asan
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -34,7 +34,7 @@ quick: ## test the decisions, plans and file formats, and simulate 300 fault sch
 	$(GO) test -short -vet=off $(QUICK)
 	$(GO) run ./internal/testinfra/cmd/hasim -seeds 300
 
-test: ## run the short tests of all packages, some with real servers (at most 6 minutes); lists the long tests that it skips
+test: ## run the short tests of all packages but the operator's, some with real servers (at most 6 minutes); lists the long tests that it skips
 	@$(GO) run ./internal/testinfra/cmd/testall $(if $(LONG_LIST),-list-long $(LONG_LIST)) -short -vet=off -shuffle=on -timeout 10m
 
 ci: ## run the stages of CI (at most 30 minutes), or only STAGES; see .ci/stages
@@ -59,7 +59,7 @@ SERIAL_PACKAGES := gausskit|replconn|dcf|dms|dss/volume|respool|ha/opengauss/(co
 SERIAL_TESTS := TestDecideKeepsItsRules|TestLossOneRule|TestLossTwoRules|TestQuorumPrimarySurvivesEveryStoreError|TestSyncIsAgrees
 
 shortrace: ## run the concurrent tests of "make test" with the race detector; HALF=0 or HALF=1 selects every second package
-	@status=0; for m in $(MODULES); do (cd $$m && GORACE=atexit_sleep_ms=50 $(GO) test -race -short -vet=off -shuffle=on -timeout 15m \
+	@status=0; for m in $(filter-out ./operator,$(MODULES)); do (cd $$m && GORACE=atexit_sleep_ms=50 $(GO) test -race -short -vet=off -shuffle=on -timeout 15m \
 		-skip '^($(SERIAL_TESTS))$$' $$($(GO) list ./... | grep -Ev '/gausskit/($(SERIAL_PACKAGES))$$'$(if $(HALF), | awk 'NR % 2 == $(HALF)'))) || status=1; done; exit $$status
 
 check: lint cross compat $(if $(PGBIN),newest) ## run everything (more than an hour on two cores): lint, cross, compat, all tests of all modules with the race detector, including planted bugs, a short torture and a short drill
@@ -114,6 +114,15 @@ outages: ## measure the outages that applications see through the Go client, the
 
 cmcompare: ## measure a switchover and a lost host under CM and under gausskit, nine times each; needs root, openGauss, CM and OM
 	@bash -o pipefail -c "$(GO) test -C test -count=1 -v -timeout 2h ./cmlab -run TestCompare -runs 9 | grep -oE '(RESULT|--- FAIL|--- SKIP|^FAIL).*'"
+
+operator: ## run the operator's short tests, with a real Kubernetes API server; see .ci/kubernetes
+	$(GO) test -C operator -short -vet=off -shuffle=on ./...
+
+generate: ## update the operator's custom resource definition, deep-copy methods and install.yaml; needs helm
+	@operator/generate
+
+kubernetes: ## test the operator on a real three-node Kubernetes cluster; needs root; OLDPGBIN and PGBIN add upgrades, GAUSSHOME adds openGauss, SOAK=30m adds a random run, ROUNDS=9 measures outages, RUN selects tests
+	$(GO) test -C operator -count=1 -v -timeout 0 ./test$(if $(RUN), -run '$(RUN)')$(if $(SOAK), -duration $(SOAK))$(if $(ROUNDS), -rounds $(ROUNDS))$(if $(SEED), -seed $(SEED))
 
 upgrades: ## test upgrades from an older PostgreSQL 15 in OLDPGBIN to the installed 15, and then to 18 in PGBIN; includes openGauss with GAUSSHOME; needs root
 	$(GO) test -count=1 -v ./ha/postgres -run '^(TestUpgrade|TestWriteAfterShutdown)'

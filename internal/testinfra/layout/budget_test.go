@@ -51,3 +51,25 @@ func TestManualHasTheForcedVersions(t *testing.T) {
 		}
 	}
 }
+
+// TestOperatorStaysAModel keeps the operator short, and limited to what other programs can import.
+func TestOperatorStaysAModel(t *testing.T) {
+	const maxLines = 7000
+	files, _ := tree(t)
+	lines, private := 0, regexp.MustCompile(`"github.com/gausskit/gausskit/(\w+/)*internal/`)
+	for _, f := range files {
+		isSupport := strings.Contains(f.Path, "/kubelab/") || strings.Contains(f.Path, "/zz_generated")
+		if !strings.HasPrefix(f.Path, "operator/") || f.IsTest() || isSupport {
+			continue
+		}
+		lines += bytes.Count(f.Src, []byte("\n"))
+		for _, spec := range f.AST.Imports {
+			if name := spec.Path.Value; private.MatchString(name) && !strings.Contains(name, "/operator/") {
+				t.Errorf("%s imports %s, want only the SDK's exported packages", f.Path, name)
+			}
+		}
+	}
+	if t.Logf("the operator has %d lines", lines); lines == 0 || lines > maxLines {
+		t.Errorf("the operator has %d lines, want 1 to %d", lines, maxLines)
+	}
+}

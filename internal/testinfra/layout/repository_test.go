@@ -119,7 +119,7 @@ func leaves() []string { return []string{"internal/enum", "internal/guc", "inter
 
 // free lists the directories with unrestricted imports: nested modules, which SDK users do not
 // depend on, and code that users cannot import.
-func free() []string { return []string{"cmd", "examples", "internal", "test", "tools"} }
+func free() []string { return []string{"cmd", "examples", "internal", "operator", "test", "tools"} }
 
 // values lists the packages that may not import ha, directly or indirectly. They depend only on
 // each other, on internal packages and on the standard library. ha itself must stay free of

@@ -81,7 +81,7 @@ var exportedPackages = sync.OnceValues(func() (*exports, error) {
 	args := []string{"list", "-export", "-deps", "-json=ImportPath,Name,Export"}
 	for _, f := range parseTree().files { // only packages that lint has already compiled and that users can import
 		dir := "./" + f.Dir()
-		private := strings.Contains(dir+"/", "/internal/") || strings.HasPrefix(dir, "./test/")
+		private := strings.Contains(dir+"/", "/internal/") || strings.HasPrefix(dir, "./test/") || strings.HasPrefix(dir, "./operator/")
 		if !f.IsTest() && !f.IsMain() && !private && !slices.Contains(args, dir) {
 			args = append(args, dir)
 		}

@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -169,6 +170,9 @@ func Attach(dir string) (*Lab, error) {
 	if err == nil {
 		_, err = l.pidOf("kube-apiserver")
 	}
+	if err == nil && l.runsThisProcess() {
+		l.state.Server = "https://" + net.JoinHostPort(bridgeIP, apiPort)
+	}
 	if err == nil {
 		l.client, err = kubernetes.NewForConfig(l.Config())
 	}
@@ -176,6 +180,14 @@ func Attach(dir string) (*Lab, error) {
 		return nil, fmt.Errorf("kubelab: attach to %s: %w", dir, err)
 	}
 	return l, nil
+}
+
+// runsThisProcess reports whether this process was started by [Lab.Command], and so cannot reach the
+// host's loopback interface.
+func (l *Lab) runsThisProcess() bool {
+	own, ownErr := os.Stat("/proc/self/ns/net")
+	client, clientErr := os.Stat(l.netns(ClientNode))
+	return !l.state.APIOnly && errors.Join(ownErr, clientErr) == nil && os.SameFile(own, client)
 }
 
 // Dir returns the lab's directory.

@@ -70,6 +70,25 @@ func PostgresImage(ctx context.Context, name, binDir string, extra ...string) (I
 	return image, nil
 }
 
+// OpenGaussImage returns [ShellImage] with the openGauss installation in home, under the same path.
+func OpenGaussImage(ctx context.Context, name, home string) (Image, error) {
+	image, err := ShellImage(ctx, name)
+	if err != nil {
+		return Image{}, err
+	}
+	programs, _ := filepath.Glob(filepath.Join(home, "bin", "*"))
+	modules, _ := filepath.Glob(filepath.Join(home, "lib", "*.so*"))
+	layer := Layer{}
+	err = errors.Join(layer.addPrograms(ctx, slices.Concat(programs, modules, []string{"/usr/bin/locale"})),
+		layer.addTree(home), layer.addTree("/usr/lib/locale/C.utf8"), layer.addTree("/usr/share/zoneinfo"))
+	if err != nil {
+		return Image{}, fmt.Errorf("kubelab: collect openGauss from %s: %w", home, err)
+	}
+	image.Layers = append(image.Layers, layer)
+	image.Env = append(image.Env, "GAUSSHOME="+home)
+	return image, nil
+}
+
 // ProgramLayer returns a layer with programs or shared libraries of the host, and the libraries
 // that they need, under their paths on the host. A name without a slash is looked up in PATH, and
 // is in the PATH of [ShellImage] too.

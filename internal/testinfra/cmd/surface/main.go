@@ -79,7 +79,7 @@ func jsonNames(tree fs.FS) (lines []string, err error) {
 
 // eachPublicFile parses the Go files of the public packages, without their tests.
 func eachPublicFile(tree fs.FS, visit func(pkg string, file *ast.File)) error {
-	private := []string{"internal", "examples", "test", "testdata", "tools", ".git"}
+	private := []string{"internal", "examples", "operator", "test", "testdata", "tools", ".git"}
 	return fs.WalkDir(tree, ".", func(name string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:

@@ -12,7 +12,8 @@
 // With -list-long, it writes the long tests that -short has skipped to FILE, for the command
 // longtests. Each line has a module directory, a package and a test.
 //
-// The module in tools is skipped, because it only pins the linter. The exit status is 0 if
+// The module in tools is skipped, because it only pins the linter. So is the operator with -short,
+// because compiling Kubernetes' libraries takes minutes; see "make operator". The exit status is 0 if
 // everything passed, 1 if a test or build failed, and 2 if go could not be run.
 package main
 
@@ -26,6 +27,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"sort"
 	"strings"
 	"time"
@@ -47,6 +49,9 @@ func run(ctx context.Context, root string, flags []string, stdout, stderr io.Wri
 	modules, err := findModules(root)
 	if err != nil {
 		return 2, err
+	}
+	if slices.Contains(flags, "-short") {
+		modules = slices.DeleteFunc(modules, func(dir string) bool { return dir == "operator" })
 	}
 	var listFile string
 	if len(flags) >= 2 && flags[0] == "-list-long" {

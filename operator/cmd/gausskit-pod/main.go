@@ -1,0 +1,98 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+// Command gausskit-pod is the operator's helper inside a member's Pod. It prepares the Pod, keeps the
+// cluster's Services current, and moves backups and WAL. It is not meant to be run by hand.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"log/slog"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"strconv"
+	"syscall"
+	"time"
+
+	"k8s.io/client-go/rest"
+
+	"github.com/gausskit/gausskit/operator/internal/endpoints"
+	"github.com/gausskit/gausskit/operator/internal/podfs"
+	"github.com/gausskit/gausskit/operator/internal/repository"
+)
+
+// options are the flags of all subcommands.
+type options struct {
+	engine     string
+	repository string // this cluster's backups
+	source     string // the backups to restore
+	idFile     string
+	keep       int
+	time       time.Time
+	args       []string
+}
+
+func main() {
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
+	err := run(ctx, os.Args[1:])
+	stop()
+	switch {
+	case errors.Is(err, repository.ErrNotArchived): // every recovery ends this way
+		os.Exit(1)
+	case err != nil:
+		fmt.Fprintln(os.Stderr, "gausskit-pod:", err)
+		os.Exit(1)
+	}
+}
+
+func run(ctx context.Context, args []string) error {
+	commands := map[string]func(context.Context, options) error{
+		"install": install, "keep-programs": keepPrograms, "member": runMember, "probe": probe, "endpoints": followEndpoints,
+		"archive": archive, "fetch": fetch, "backup": backup, "restore": restore,
+	}
+	if len(args) == 0 || commands[args[0]] == nil {
+		return errors.New("want one of the subcommands that the operator puts into a Pod")
+	}
+	var o options
+	flags := flag.NewFlagSet(args[0], flag.ContinueOnError)
+	flags.StringVar(&o.engine, "engine", "", "postgresql or opengauss")
+	flags.StringVar(&o.repository, "repository", "", "directory with this cluster's backups")
+	flags.StringVar(&o.source, "source", "", "directory with the backups to restore")
+	flags.StringVar(&o.idFile, "id-file", "", "file in the data directory that holds the restore ID")
+	flags.IntVar(&o.keep, "keep", 1, "number of backups to keep")
+	flags.TextVar(&o.time, "time", time.Time{}, "time to recover to")
+	if err := flags.Parse(args[1:]); err != nil {
+		return err
+	}
+	o.args = flags.Args()
+	return commands[args[0]](ctx, o)
+}
+
+func (o options) isOpenGauss() bool { return o.engine == "opengauss" }
+
+func localManager() string { return "localhost:" + strconv.Itoa(podfs.HTTPPort) }
+
+// followEndpoints takes the names of the write and the read Service as arguments.
+func followEndpoints(ctx context.Context, o options) error {
+	if len(o.args) != 2 {
+		return errors.New("endpoints: want the names of two Services")
+	}
+	cfg, err := rest.InClusterConfig()
+	if err != nil {
+		return err
+	}
+	slices, err := endpoints.NewSlices(cfg, os.Getenv("POD_NAMESPACE"))
+	if err != nil {
+		return err
+	}
+	follower := endpoints.Follower{
+		Slices: slices, Write: o.args[0], Read: o.args[1], Name: os.Getenv("POD_NAME"), PodIP: os.Getenv("POD_IP"),
+		LocalManager: localManager(), PeersFile: filepath.Join(podfs.Config, podfs.PeersFile), Log: slog.Default(),
+	}
+	follower.Run(ctx)
+	return nil
+}

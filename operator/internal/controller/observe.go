@@ -1,0 +1,286 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package controller
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/operator/internal/api"
+	"github.com/gausskit/gausskit/operator/internal/decide"
+	"github.com/gausskit/gausskit/operator/internal/objects"
+)
+
+// member holds the objects of a member. The volume claims are the record of which members exist.
+type member struct {
+	number  int
+	claim   *corev1.PersistentVolumeClaim
+	pod     *corev1.Pod // nil if there is none
+	address string      // of its Service
+}
+
+func (m *member) isLeaving() bool { return m.claim.Labels[objects.StateLabel] == objects.Leaving }
+
+func (m *member) isCondemned() bool {
+	return m.claim.DeletionTimestamp != nil || m.claim.Status.Phase == corev1.ClaimLost
+}
+
+func (p *pass) member(number int) *member {
+	if i := slices.IndexFunc(p.members, func(m *member) bool { return m.number == number }); i >= 0 {
+		return p.members[i]
+	}
+	return nil
+}
+
+func (p *pass) addresses() (list []objects.Address) {
+	for _, m := range p.members {
+		a := objects.Address{Number: m.number, ServiceIP: m.address}
+		if m.pod != nil {
+			a.PodIP, a.LacksBackups = m.pod.Status.PodIP, !objects.HasBackups(m.pod)
+		}
+		if a.ServiceIP != "" {
+			list = append(list, a)
+		}
+	}
+	return list
+}
+
+// observeObjects finds the members. It returns false if their volumes cannot be used yet.
+func (p *pass) observeObjects(ctx context.Context) (usable bool, err error) {
+	c := p.cluster
+	var claims corev1.PersistentVolumeClaimList
+	var pods corev1.PodList
+	ours := []client.ListOption{client.InNamespace(c.Namespace), client.MatchingLabels{objects.ClusterLabel: c.Name}}
+	if err := cmp.Or(p.client.List(ctx, &claims, ours...), p.client.List(ctx, &pods, ours...)); err != nil {
+		return false, err
+	}
+	for i := range claims.Items {
+		claim := &claims.Items[i]
+		number := objects.Number(c, claim.Name)
+		isLeftOver := claim.DeletionTimestamp != nil && c.Status.Database == nil
+		if owner := metav1.GetControllerOf(claim); isLeftOver || (owner != nil && owner.UID != c.UID) {
+			p.wait("the volume claim %s of an earlier cluster with this name is being deleted", claim.Name)
+			return false, nil
+		}
+		if p.highest = max(p.highest, number); number > 0 && claim.Labels[objects.StateLabel] != objects.Removed {
+			p.members = append(p.members, &member{number: number, claim: claim})
+		}
+	}
+	slices.SortFunc(p.members, func(a, b *member) int { return a.number - b.number })
+	for i := range pods.Items {
+		number := objects.Number(c, pods.Items[i].Name)
+		if p.highest = max(p.highest, number); p.member(number) != nil {
+			p.member(number).pod = &pods.Items[i]
+		}
+	}
+	if c.Status.Database == nil && len(p.members) > 0 {
+		return false, p.adoptVolumes()
+	}
+	return true, nil
+}
+
+// adoptVolumes continues with the volumes of a deleted resource. The copies of the record can differ
+// if that resource was deleted while they were being updated.
+func (p *pass) adoptVolumes() error {
+	var found []api.Installation
+	for _, m := range p.members {
+		var database api.Installation
+		if err := json.Unmarshal([]byte(m.claim.Annotations[objects.DatabaseAnnotation]), &database); err == nil {
+			found = append(found, database)
+		}
+	}
+	if len(found) == 0 {
+		p.fail("VolumesUnusable", fmt.Errorf("the volume claims lack the annotation %s, so their contents are unknown", objects.DatabaseAnnotation))
+		return nil
+	}
+	newest := slices.MaxFunc(found, func(a, b api.Installation) int {
+		return cmp.Or(a.Image.Since.Compare(b.Image.Since.Time), countTrue(a.Created, a.Configured, a.Next != nil, a.Upgrading)-countTrue(b.Created, b.Configured, b.Next != nil, b.Upgrading))
+	})
+	if newest.Engine != p.cluster.Spec.Engine {
+		p.fail("VolumesUnusable", fmt.Errorf("the volume claims of this name hold a database of %s; use that engine or another name", newest.Engine))
+		return nil
+	}
+	return p.record(newest, "VolumesFound", "continuing with %d existing volumes", len(p.members))
+}
+
+func countTrue(values ...bool) int {
+	return len(slices.DeleteFunc(values, func(v bool) bool { return !v }))
+}
+
+// observeStore reads the store, and builds the view for the decisions.
+func (p *pass) observeStore(ctx context.Context) error {
+	c := p.cluster
+	if slices.ContainsFunc(p.members, func(m *member) bool { return isStarted(m.pod) }) {
+		var err error
+		if p.store, p.nodes, err = p.session.read(ctx); err != nil {
+			log.FromContext(ctx).V(1).Info("cannot read the store", "error", err)
+		}
+	}
+	view := &decide.View{
+		Instances: int(c.Spec.Instances), ReplaceAfter: c.Spec.ReplaceAfter.Or(10 * time.Minute),
+		Parameters: objects.Parameters(c), Database: *c.Status.Database, Store: p.store,
+	}
+	if view.Instances == 1 && len(p.members) > 1 { // a recreated resource is not compared with the deleted one
+		view.Instances = 3
+		p.fail("InvalidSpec", errors.New("instances cannot be 1, because the volumes belong to a cluster of several members"))
+	}
+	for _, m := range p.members {
+		view.Members = append(view.Members, p.describe(m))
+	}
+	for _, number := range p.numbersInStore() {
+		if p.highest = max(p.highest, number); p.member(number) == nil {
+			gone := p.named(number)
+			gone.Leaving, gone.Problem = true, "its volume claim is gone"
+			view.Members = append(view.Members, gone)
+		}
+	}
+	p.view = view
+	if p.store != nil && p.store.Status.SystemID != "" && !view.Database.Created {
+		database := view.Database
+		database.Created = true
+		return p.record(database, "DatabaseCreated", "the members have created the database")
+	}
+	if p.store != nil && p.store.Parameters.Current.Equal(view.Parameters) && !view.Database.Configured && p.session.running() == nil {
+		database := view.Database
+		database.Configured = true
+		return p.record(database, "Configured", "the store has the parameters and access rules")
+	}
+	return nil
+}
+
+// numbersInStore lists the members that have records or a vote, except any that the user has added.
+func (p *pass) numbersInStore() (numbers []int) {
+	if p.store == nil {
+		return nil
+	}
+	for _, m := range p.store.Status.Members {
+		numbers = append(numbers, objects.Number(p.cluster, string(m.Name)))
+	}
+	for _, m := range p.nodes.Members {
+		numbers = append(numbers, objects.Number(p.cluster, m.Name))
+	}
+	slices.Sort(numbers)
+	return slices.DeleteFunc(slices.Compact(numbers), func(n int) bool { return n == 0 })
+}
+
+func (p *pass) named(number int) decide.Member {
+	return decide.Member{Number: number, Name: objects.Name(p.cluster, strconv.Itoa(number)), ID: objects.MemberID(p.cluster, number)}
+}
+
+func (p *pass) describe(m *member) decide.Member {
+	d := p.named(m.number)
+	d.Leaving, d.Condemned, d.Joined = m.isLeaving(), m.isCondemned(), p.nodes.Member(string(d.ID)) != nil
+	if pod := m.pod; pod != nil {
+		d.HasPod, d.Stopping, d.Started = true, pod.DeletionTimestamp != nil, isStarted(pod)
+		d.Outdated = objects.Outdated(pod, p.template.Pod(m.number))
+		d.Crowded = slices.ContainsFunc(p.members, func(other *member) bool {
+			return other != m && other.pod != nil && other.pod.Spec.NodeName == pod.Spec.NodeName
+		})
+		if ready := condition(pod, corev1.PodReady); ready.Status == corev1.ConditionTrue && !d.Stopping {
+			d.ReadyFor = max(p.now.Sub(ready.LastTransitionTime.Time), 1)
+		}
+		// A Pod whose volume cannot be attached never becomes ready to start its containers.
+		for _, stage := range []corev1.PodConditionType{corev1.PodScheduled, corev1.PodReadyToStartContainers} {
+			if c := condition(pod, stage); c.Status == corev1.ConditionFalse {
+				d.Stranded = max(p.now.Sub(c.LastTransitionTime.Time), 1)
+			}
+		}
+		if d.Stopping && p.now.After(pod.DeletionTimestamp.Time) { // the grace period has expired
+			d.Stranded, d.HasPod = p.now.Sub(pod.DeletionTimestamp.Time), false
+		}
+	}
+	d.Problem = cmp.Or(podProblem(m.pod), p.serverProblem(d.ID), nodeProblem(p.nodes.Node(string(d.ID))))
+	if d.Problem == "" && d.ReadyFor == 0 {
+		d.Problem = "its Pod is not ready"
+	}
+	return d
+}
+
+func condition(pod *corev1.Pod, kind corev1.PodConditionType) corev1.PodCondition {
+	for _, c := range pod.Status.Conditions {
+		if c.Type == kind {
+			return c
+		}
+	}
+	return corev1.PodCondition{}
+}
+
+func isStarted(pod *corev1.Pod) bool {
+	return pod != nil && slices.ContainsFunc(pod.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool {
+		return s.Name == objects.DatabaseContainer && s.State.Running != nil
+	})
+}
+
+// podProblem says why a Pod's main container does not run.
+func podProblem(pod *corev1.Pod) string {
+	switch {
+	case pod == nil:
+		return "it has no Pod"
+	case pod.DeletionTimestamp != nil:
+		return "its Pod is being deleted"
+	case isStarted(pod):
+		return ""
+	case condition(pod, corev1.PodScheduled).Status == corev1.ConditionFalse:
+		return "its Pod cannot be scheduled: " + condition(pod, corev1.PodScheduled).Message
+	}
+	for _, s := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		if end := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated); end != nil && end.ExitCode != 0 && s.State.Running == nil {
+			const shown = 400 // the cause is at the end of a log
+			return fmt.Sprintf("container %s exited with status %d: %s", s.Name, end.ExitCode, end.Message[max(len(end.Message)-shown, 0):])
+		}
+		if w := s.State.Waiting; w != nil && w.Message != "" {
+			return fmt.Sprintf("container %s cannot start: %s", s.Name, w.Message)
+		}
+	}
+	return "its Pod is starting"
+}
+
+func (p *pass) reportOf(id ha.MemberID) *ha.MemberReport {
+	if p.store != nil {
+		if i := slices.IndexFunc(p.store.Status.Members, func(m ha.MemberReport) bool { return m.Name == id }); i >= 0 {
+			return &p.store.Status.Members[i]
+		}
+	}
+	return nil
+}
+
+func (p *pass) serverProblem(id ha.MemberID) string {
+	switch m := p.reportOf(id); {
+	case p.store == nil:
+		return "its state is unknown"
+	case m == nil || !m.Alive || m.Stale:
+		return "its manager does not report"
+	case m.Downtime != nil:
+		return "it is in downtime"
+	case m.Order != nil || m.Status.Restarting:
+		return "it is restarting or being copied"
+	case m.Status.State == ha.StatePrimary && m.Status.Writable:
+		return ""
+	case m.Status.State != ha.StateStandby || !m.Status.Streaming:
+		return cmp.Or(m.Status.Problem, fmt.Sprintf("it is not streaming; its state is %q", m.Status.State))
+	case m.Status.Lags:
+		return "it is catching up"
+	}
+	return ""
+}
+
+func nodeProblem(n *control.Node) string {
+	if n == nil || !n.Healthy || n.Stopping || n.Leaving {
+		return "its store node is not healthy"
+	}
+	return ""
+}

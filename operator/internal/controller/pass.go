@@ -1,0 +1,64 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package controller
+
+import (
+	"context"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/operator/internal/api"
+	"github.com/gausskit/gausskit/operator/internal/decide"
+	"github.com/gausskit/gausskit/operator/internal/objects"
+)
+
+// pass is one reconciliation of one cluster.
+type pass struct {
+	*reconciler
+	cluster *api.Cluster // its status is updated as the pass goes
+	before  api.Status
+	now     time.Time
+	session *session
+
+	members  []*member // in the order of their numbers
+	highest  int       // the highest number of any member, including removed ones
+	template objects.Template
+	files    string   // a hash of the members' Secret
+	routed   []string // the addresses in the write Service
+
+	store *decide.Store // nil if it did not answer
+	nodes control.Report
+	view  *decide.View // nil if the pass ended early
+
+	seen      map[string]time.Time // the next value of session.seen
+	unsettled bool                 // something is too recent to report
+	pending   []note               // why the spec is not in effect yet
+}
+
+func (p *pass) run(ctx context.Context) error {
+	p.template = objects.Template{Cluster: p.cluster, OperatorImage: p.image}
+	if usable, err := p.observeObjects(ctx); err != nil || !usable {
+		return err
+	}
+	if p.cluster.Status.Database == nil {
+		return p.checkImage(ctx)
+	}
+	// An operation changes the store, so what is read while one runs is not a basis for the next step.
+	running := p.session.running()
+	for _, part := range []func(context.Context) error{
+		p.ensureClaims, p.ensureMemberServices, p.ensureShared, p.ensureSecrets, p.ensurePods, p.observeStore, p.checkImage, p.growClaims,
+	} {
+		if err := part(ctx); err != nil {
+			return err
+		}
+	}
+	if running != nil {
+		p.pending = append(p.pending, noteOf(*running))
+		return nil
+	}
+	if p.awaitsCheck() {
+		return nil
+	}
+	return p.act(ctx, decide.Steps(*p.view))
+}

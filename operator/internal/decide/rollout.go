@@ -1,0 +1,114 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package decide
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/upgrade"
+)
+
+// unstarted replaces outdated Pods that run no member. That needs no budget, and is how a corrected
+// spec reaches a Pod that cannot be scheduled or cannot start.
+func (v View) unstarted() (steps []Step) {
+	for _, m := range v.where(func(m Member) bool { return m.Outdated && !m.Started && !m.Stopping }) {
+		steps = append(steps, step(Delete, m, "%s differs from the spec, and is not running", m.Name)...)
+	}
+	return steps
+}
+
+func (v View) parameters() []Step {
+	record := &v.Store.Parameters
+	if record.Latest().Equal(v.Parameters) {
+		return nil
+	}
+	// Another attempt with the same values would stop a standby again.
+	if n := len(record.Changes); n > 0 && record.Changes[n-1].Failure != "" && record.Changes[n-1].After.Equal(v.Parameters) {
+		return step(ParametersFailed, Member{}, "the parameters were rolled back: %s", record.Changes[n-1].Failure)
+	}
+	standbys := v.where(func(m Member) bool { return m.Problem == "" && m.ID != v.Store.Status.Primary })
+	if record.Version == 0 && len(standbys) == 0 && len(v.Members) > 1 { // otherwise the primary would be the first to restart
+		return step(Wait, Member{}, "the parameters and access rules wait for the first standby")
+	}
+	return step(SetParameters, Member{}, "the parameters or access rules differ from the spec")
+}
+
+// rollout replaces the outdated Pods, and then restarts the servers that still need it.
+func (v View) rollout() []Step {
+	outdated := v.where(func(m Member) bool { return m.Outdated && !m.Leaving })
+	if len(outdated) == 0 {
+		return v.restart()
+	}
+	rank := func(m Member) int {
+		return slices.Index([]bool{m.Problem != "", m.ID != v.Store.Status.Primary, true}, true)
+	}
+	m := slices.MinFunc(outdated, func(a, b Member) int { return rank(a) - rank(b) })
+	if m.Stopping {
+		return step(Wait, m, "%s is shutting down", m.Name)
+	}
+	return v.stop(Evict, m, "differs from the spec")
+}
+
+func (v View) restart() []Step {
+	status := &v.Store.Status
+	for _, id := range status.RestartOrder() {
+		i := slices.IndexFunc(v.Members, func(m Member) bool { return m.ID == id })
+		if i < 0 {
+			continue
+		}
+		const why = "needs a restart for changed parameters"
+		if id == status.Primary && lowersLimits(status) { // as a standby it could not replay the WAL of its successor
+			if blocked := v.awaitOthers(v.Members[i], why); blocked != nil {
+				return blocked
+			}
+			return step(Restart, v.Members[i], "%s %s, and must be the first to lower a limit", v.Members[i].Name, why)
+		}
+		return v.stop(Restart, v.Members[i], why)
+	}
+	if trial := v.Store.Parameters.Trial; trial != nil && v.Store.Parameters.Latest().Equal(v.Parameters) {
+		if !slices.ContainsFunc(status.Members, func(m ha.MemberReport) bool { return m.Name == trial.Member && m.Alive }) {
+			return step(SetParameters, Member{}, "%s is gone, so another member must try the parameters", trial.Member)
+		}
+		return step(Wait, Member{}, "%s is trying the parameters", trial.Member)
+	}
+	return nil
+}
+
+// lowersLimits reports whether a restart lowers one of the primary's limits, such as max_connections.
+func lowersLimits(status *ha.ClusterStatus) bool {
+	return slices.ContainsFunc(status.Members, func(m ha.MemberReport) bool {
+		now, next := m.Status.Capacity, m.Status.Configured
+		lowered := []bool{next.Connections < now.Connections, next.Workers < now.Workers, next.Senders < now.Senders, next.Prepared < now.Prepared, next.Locks < now.Locks}
+		return m.Name == status.Primary && next != (ha.Capacity{}) && slices.Contains(lowered, true)
+	})
+}
+
+// upgrade runs a major upgrade once every Pod has the programs of both versions.
+func (v View) upgrade() []Step {
+	next := v.Database.Next
+	if next == nil {
+		return nil
+	}
+	if waiting := v.where(func(m Member) bool { return m.Outdated || m.Problem != "" }); len(waiting) > 0 {
+		return step(Wait, waiting[0], "the upgrade to version %s waits for %s", next.Major, waiting[0].Name)
+	}
+	record := &v.Store.Upgrade
+	switch {
+	case !slices.ContainsFunc(v.Store.Status.Members, func(m ha.MemberReport) bool { return !runs(m, next.Major) }):
+		return step(FinishUpgrade, Member{}, "all members run version %s. %s", next.Major, strings.Join(record.Notes, " "))
+	case record.Phase == upgrade.Undone && strconv.Itoa(record.To) == next.Major && !record.Began.Before(next.Since.Time):
+		// Every attempt blocks writes, so only the user repeats it.
+		return step(UpgradeFailed, Member{}, "the upgrade to version %s was undone: %s. To try again, set the old image and then the new one", next.Major, record.Problem)
+	}
+	return step(Upgrade, Member{}, "upgrading from version %s to %s", v.Database.Image.Major, next.Major)
+}
+
+// runs reports whether a member's server answers with the given major version.
+func runs(m ha.MemberReport, major string) bool {
+	rest, ok := strings.CutPrefix(m.Status.ServerVersion, major)
+	return ok && strings.IndexAny(rest, "0123456789") != 0
+}

@@ -1,0 +1,165 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package endpoints
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"os"
+	"strconv"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/route"
+	"github.com/gausskit/gausskit/operator/internal/podfs"
+)
+
+const (
+	// tick is the interval at which the list of peers is read, and a failed write is repeated.
+	tick = 500 * time.Millisecond
+	// recheck is the interval at which the primary repairs slices that were changed or recreated.
+	recheck = 5 * time.Second
+	// requestTimeout keeps a request to an unresponsive API server from delaying the next one.
+	requestTimeout = 3 * time.Second
+)
+
+// Follower publishes the routes that the managers report.
+type Follower struct {
+	Slices       Slices
+	Write, Read  string // the names of the EndpointSlices
+	Name, PodIP  string // of this member's Pod
+	LocalManager string // host:port
+	PeersFile    string
+	Log          *slog.Logger
+
+	peers   []byte
+	router  *route.Router
+	written Route
+	checked time.Time
+	failure string
+}
+
+// Run follows the cluster until ctx is done.
+func (f *Follower) Run(ctx context.Context) {
+	changed := make(chan struct{}, 1)
+	ticker := time.NewTicker(tick)
+	defer ticker.Stop()
+	defer f.closeRouter()
+	for {
+		if err := f.reload(changed); err != nil {
+			f.report(err)
+		}
+		if f.router != nil {
+			f.publish(ctx, f.router.Status())
+		}
+		select {
+		case <-changed:
+		case <-ticker.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (f *Follower) closeRouter() {
+	if f.router != nil {
+		f.router.Close()
+	}
+}
+
+// reload replaces the router if the list of peers has changed.
+func (f *Follower) reload(changed chan<- struct{}) error {
+	text, err := os.ReadFile(f.PeersFile)
+	if err != nil || bytes.Equal(text, f.peers) {
+		return err
+	}
+	var peers []podfs.Peer
+	if err := json.Unmarshal(text, &peers); err != nil {
+		return fmt.Errorf("read %s: %w", f.PeersFile, err)
+	}
+	members := []route.Member{{Address: address(f.PodIP, podfs.DatabasePort), Manager: f.LocalManager}}
+	for _, p := range peers {
+		if p.Name != f.Name && p.PodIP != "" && p.PodIP != f.PodIP {
+			members = append(members, route.Member{Address: address(p.PodIP, podfs.DatabasePort), Manager: address(p.ServiceIP, podfs.HTTPPort)})
+		}
+	}
+	const maxLag = 64 << 20 // well above the apparent lag after a switch of the WAL segment
+	router, err := route.New(route.Config{Members: members, MaxLag: maxLag, Changed: func(route.Status) {
+		select {
+		case changed <- struct{}{}:
+		default:
+		}
+	}})
+	if err != nil {
+		return err
+	}
+	f.closeRouter()
+	f.peers, f.router = text, router
+	// The new router knows no standby yet, and reads must not move to the primary for that moment.
+	ctx, cancel := context.WithTimeout(context.Background(), tick/5)
+	defer cancel()
+	_, _ = router.Await(ctx, route.Read) // there may be none
+	return nil
+}
+
+func (f *Follower) publish(ctx context.Context, status route.Status) {
+	if status.Primary != address(f.PodIP, podfs.DatabasePort) {
+		f.written = Route{}
+		return
+	}
+	want := routeOf(status)
+	if want.equal(f.written) && time.Since(f.checked) < recheck {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	// Writes go first, because kube-proxy applies a second change only a second after the first.
+	err := point(ctx, f.Slices, f.Write, want.Term, []string{want.Primary}, f.takesWrites)
+	if err == nil {
+		err = point(ctx, f.Slices, f.Read, want.Term, want.Readers, f.takesWrites)
+	}
+	if err != nil {
+		f.report(err)
+		return
+	}
+	if !want.equal(f.written) {
+		f.Log.Info("updated the Services", "term", want.Term, "writes", want.Primary, "reads", want.Readers)
+	}
+	f.written, f.checked, f.failure = want, time.Now(), ""
+}
+
+// takesWrites asks the local manager. At most one member passes this check at any moment.
+func (f *Follower) takesWrites(ctx context.Context) bool {
+	return Passes(ctx, f.LocalManager, "/primary")
+}
+
+// Passes reports whether a manager passes a health check.
+func Passes(ctx context.Context, manager, check string) bool {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodHead, "http://"+manager+check, nil)
+	if err != nil {
+		return false
+	}
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return false
+	}
+	defer response.Body.Close()
+	return response.StatusCode == http.StatusOK
+}
+
+// report logs a failure unless it repeats the last one.
+func (f *Follower) report(err error) {
+	if err.Error() != f.failure {
+		f.failure = err.Error()
+		f.Log.Warn("cannot update the Services; retrying", "error", err)
+	}
+}
+
+func address(host string, port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }

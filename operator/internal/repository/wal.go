@@ -1,0 +1,99 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package repository
+
+import (
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// ErrNotArchived means that the archive does not have a file.
+var ErrNotArchived = errors.New("not in the archive")
+
+func (d Database) walFile(name string) string {
+	return filepath.Join(d.walDir(), filepath.Base(name)+".gz")
+}
+
+// Archive stores a WAL file. It succeeds if the archive already has the same contents under that name,
+// as after a failover, and never replaces different contents.
+func (d Database) Archive(path, name string) error {
+	if err := d.archive(path, name); err != nil {
+		return fmt.Errorf("archive %s: %w", name, err)
+	}
+	return nil
+}
+
+func (d Database) archive(path, name string) error {
+	if err := createDir(d.walDir()); err != nil {
+		return err
+	}
+	source, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	temporary, err := os.CreateTemp(d.walDir(), ".partial-")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(temporary.Name())
+	sum := sha256.New()
+	packed, _ := gzip.NewWriterLevel(temporary, gzip.BestSpeed) // the level is valid
+	_, err = io.Copy(io.MultiWriter(packed, sum), source)
+	if err = errors.Join(err, packed.Close(), temporary.Chmod(0o660), temporary.Sync(), temporary.Close()); err != nil {
+		return err
+	}
+	// Unlike a rename, a link fails if the file exists.
+	if err := os.Link(temporary.Name(), d.walFile(name)); errors.Is(err, fs.ErrExist) {
+		stored := sha256.New()
+		if err := d.unpack(name, stored); err != nil {
+			return err
+		}
+		if !bytes.Equal(stored.Sum(nil), sum.Sum(nil)) {
+			return fmt.Errorf("%s exists with other contents", d.walFile(name))
+		}
+	} else if err != nil {
+		return err
+	}
+	return flush(d.walDir())
+}
+
+// Fetch writes an archived WAL file to path. The error matches [ErrNotArchived] if there is none.
+func (d Database) Fetch(name, path string) error {
+	if _, err := os.Stat(d.walFile(name)); errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("fetch %s: %w", name, ErrNotArchived)
+	}
+	target, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return fmt.Errorf("fetch %s: %w", name, err)
+	}
+	if err := errors.Join(d.unpack(name, target), target.Close()); err != nil {
+		return fmt.Errorf("fetch %s: %w", name, errors.Join(err, os.Remove(path)))
+	}
+	return nil
+}
+
+// unpack fails for a damaged file, because gzip has a checksum.
+func (d Database) unpack(name string, to io.Writer) error {
+	stored, err := os.Open(d.walFile(name))
+	if err != nil {
+		return err
+	}
+	defer stored.Close()
+	contents, err := gzip.NewReader(stored)
+	if err == nil {
+		_, err = io.Copy(to, contents)
+	}
+	if err != nil {
+		return fmt.Errorf("unpack %s: %w", stored.Name(), err)
+	}
+	return nil
+}

@@ -1,0 +1,16 @@
+# Copyright 2026 The gausskit Authors
+# SPDX-License-Identifier: Apache-2.0
+
+# A database image for "engine: opengauss". Any image works that has a shell and sets GAUSSHOME, and whose
+# programs every user may run. Unpack the server's binary release into the directory opengauss, and set BASE
+# to the distribution that the release was built for:
+#
+#   podman build -f opengauss.Containerfile --build-arg BASE=... -t opengauss:7.0.0 .
+#
+# PostgreSQL needs no such file, because its official image works unchanged.
+ARG BASE=docker.io/openeuler/openeuler:22.03-lts
+FROM $BASE
+RUN dnf install -y libaio numactl-libs readline && dnf clean all
+COPY --chmod=755 opengauss /opt/opengauss
+ENV GAUSSHOME=/opt/opengauss
+USER 999:999
