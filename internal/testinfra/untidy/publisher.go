@@ -34,6 +34,13 @@ func NewPublisher(t testing.TB, address string) *Publisher {
 	return &Publisher{Server{"publisher", fmt.Sprintf("host=%s port=%d user=feed password=feed dbname=postgres sslmode=disable connect_timeout=5", address, server.Port)}}
 }
 
+// UsePublisher makes a publisher of a running server with wal_level = logical. The members must be able
+// to reach it with the same DSN.
+func UsePublisher(ctx context.Context, s Server) (*Publisher, error) {
+	_, err := s.Query(ctx, "CREATE SCHEMA untidy", feedTable, "CREATE PUBLICATION feed FOR TABLE untidy.feed")
+	return &Publisher{s}, err
+}
+
 // Resubscribe replaces the subscription "feed" with a new one, which copies the publisher's table
 // again. A database needs that after it has gone back in time. It can be repeated after an error.
 func (d *Database) Resubscribe(ctx context.Context, primary Server) error {

@@ -1,0 +1,149 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package test
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/internal/testinfra/untidy"
+	"github.com/gausskit/gausskit/operator/internal/kubelab"
+)
+
+// The images of the tests. Without OLDPGBIN, PGBIN or GAUSSHOME, the tests that need one are skipped.
+const (
+	operatorImage  = "gausskit-operator:0.1.0" // the chart's default
+	postgresImage  = "postgres:installed"
+	olderImage     = "postgres:older-minor"
+	newerImage     = "postgres:newer-major"
+	otherLibcImage = "postgres:other-libc"
+	gaussImage     = "opengauss:installed"
+)
+
+// TestMain starts the cluster, and runs this program again inside it.
+func TestMain(m *testing.M) {
+	flag.Parse()
+	isListing := flag.Lookup("test.list").Value.String() != ""
+	if testing.Short() || isListing || os.Getenv(insideVariable) != "" || kubelab.Missing(kubelab.Options{}) != nil {
+		os.Exit(m.Run())
+	}
+	if err := runInside(context.Background()); err != nil {
+		fmt.Println(err)
+		os.Exit(1)
+	}
+}
+
+const insideVariable = "GAUSSKIT_KUBELAB_INSIDE"
+
+func runInside(ctx context.Context) (err error) {
+	bin, err := os.MkdirTemp("", "operator")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(bin)
+	images, err := buildImages(ctx, bin)
+	if err != nil {
+		return err
+	}
+	dir, err := os.MkdirTemp("", "kubelab")
+	if err != nil {
+		return err
+	}
+	lab, err := kubelab.Start(ctx, dir, kubelab.Options{})
+	if err != nil {
+		return err
+	}
+	defer func() {
+		if err = errors.Join(err, lab.Close()); err != nil {
+			err = fmt.Errorf("%w; the logs of Kubernetes are in %s", err, dir)
+		} else {
+			err = os.RemoveAll(dir)
+		}
+	}()
+	if err := lab.Import(ctx, images...); err != nil {
+		return err
+	}
+	tests := lab.Command(ctx, os.Args[0], os.Args[1:]...)
+	tests.Env, tests.Stdout, tests.Stderr = append(tests.Env, insideVariable+"="+dir), os.Stdout, os.Stderr
+	return tests.Run()
+}
+
+// installedBin returns the directory of the PostgreSQL programs in PATH, or of Debian's newest.
+func installedBin() string {
+	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/postgres"); len(found) > 0 {
+		return filepath.Dir(found[len(found)-1])
+	}
+	path, _ := exec.LookPath("postgres") // the image then reports what is missing
+	path, _ = filepath.EvalSymlinks(path)
+	return filepath.Dir(path)
+}
+
+func buildImages(ctx context.Context, bin string) ([]kubelab.Image, error) {
+	for _, build := range [][]string{{"-C", "../..", "./cmd/gausskit"}, {"-C", "..", "./cmd/gausskit-operator", "./cmd/gausskit-pod"}} {
+		cmd := exec.CommandContext(ctx, "go", append([]string{"build", build[0], build[1], "-ldflags=-s", "-o", bin + "/"}, build[2:]...)...)
+		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return nil, fmt.Errorf("%s: %w\n%s", cmd, err, out)
+		}
+	}
+	operator := kubelab.BinaryImage(operatorImage, filepath.Join(bin, "gausskit-operator"))
+	operator.Layers = append(operator.Layers, kubelab.Layer{"/gausskit": {Source: filepath.Join(bin, "gausskit")}, "/gausskit-pod": {Source: filepath.Join(bin, "gausskit-pod")}})
+	installed, err := kubelab.PostgresImage(ctx, postgresImage, installedBin())
+	if err != nil {
+		return nil, err
+	}
+	other := installed
+	other.Name, other.Layers = otherLibcImage, append(other.Layers[:len(other.Layers):len(other.Layers)], kubelab.Layer{"/bin/getconf": {Content: "#!/bin/sh\necho glibc 9.9\n", Mode: 0o755}})
+	images := []kubelab.Image{operator, installed, other}
+	for _, build := range []func(context.Context) (kubelab.Image, error){buildOlder, buildNewer, buildOpenGauss} {
+		if image, err := build(ctx); err != nil {
+			return nil, err
+		} else if image.Name != "" {
+			images = append(images, image)
+		}
+	}
+	more, err := competitorImages(ctx, installed)
+	return append(images, more...), err
+}
+
+func buildOlder(ctx context.Context) (kubelab.Image, error) {
+	if older := untidy.OlderMinor(installedBin()); older != installedBin() {
+		return kubelab.PostgresImage(ctx, olderImage, older)
+	}
+	return kubelab.Image{}, nil
+}
+
+// buildNewer adds the libraries of the installed programs, as an image of the same distribution has them.
+func buildNewer(ctx context.Context) (kubelab.Image, error) {
+	if os.Getenv("PGBIN") == "" {
+		return kubelab.Image{}, nil
+	}
+	image, err := kubelab.PostgresImage(ctx, newerImage, os.Getenv("PGBIN"))
+	if err != nil {
+		return image, err
+	}
+	programs, _ := filepath.Glob(installedBin() + "/*") // the pattern is valid
+	libraries, err := kubelab.ProgramLayer(ctx, programs...)
+	maps.DeleteFunc(libraries, func(path string, _ kubelab.File) bool { return strings.HasPrefix(path, installedBin()) })
+	image.Layers = append(image.Layers, libraries)
+	return image, err
+}
+
+func buildOpenGauss(ctx context.Context) (kubelab.Image, error) {
+	home := os.Getenv("GAUSSHOME")
+	if home == "" {
+		return kubelab.Image{}, nil
+	}
+	return kubelab.OpenGaussImage(ctx, gaussImage, home)
+}

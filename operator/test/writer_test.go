@@ -1,0 +1,209 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+)
+
+// writer inserts a row every 10 ms, and measures the gaps between acknowledgements. A Service does not
+// close connections to a lost node, so while no write succeeds, the writer opens another connection every 50 ms.
+type writer struct {
+	connect func(context.Context) (*pgx.Conn, error)
+	table   string
+	pace    time.Duration
+	nextID  atomic.Int64
+	stop    func()
+
+	mu           sync.Mutex
+	acknowledged []int64
+	last         time.Time
+	longest      time.Duration
+	leader       *pgx.Conn // the connection of the last acknowledgement
+	failure      error
+}
+
+func dial(dsn func() string, parallel int) func(context.Context) (*pgx.Conn, error) {
+	// A lost node does not answer at all. Logins are limited, so that a slow machine is not flooded with them.
+	logins := make(chan struct{}, parallel)
+	return func(ctx context.Context) (*pgx.Conn, error) {
+		cfg, err := pgx.ParseConfig(dsn())
+		if err != nil {
+			return nil, err
+		}
+		admitted := false
+		cfg.ConnectTimeout, cfg.DialFunc = 0, func(ctx context.Context, network, address string) (net.Conn, error) {
+			conn, err := (&net.Dialer{Timeout: 200 * time.Millisecond}).DialContext(ctx, network, address)
+			if err != nil || admitted {
+				return conn, err
+			}
+			select {
+			case logins <- struct{}{}:
+				admitted = true
+				return conn, nil
+			default:
+				return nil, errors.Join(errors.New("other logins are in progress"), conn.Close())
+			}
+		}
+		defer func() {
+			if admitted {
+				<-logins
+			}
+		}()
+		if err := gausspgx.Configure(&cfg.Config, gausspgx.Options{}); err != nil {
+			return nil, err
+		}
+		return pgx.ConnectConfig(ctx, cfg)
+	}
+}
+
+// write creates a table, and writes to it until the test ends or stop is called.
+func (s *site) write(table string, dsn func() string) *writer {
+	s.Helper()
+	w := &writer{connect: dial(dsn, 3), table: table, pace: 10 * time.Millisecond}
+	if s.slow {
+		w.connect, w.pace = dial(dsn, 1), 200*time.Millisecond
+	}
+	s.await(time.Minute, func() error {
+		_, err := ask(s.Context(), dsn(), "CREATE TABLE IF NOT EXISTS "+table+" (id bigint PRIMARY KEY)")
+		return err
+	})
+	ctx, cancel := context.WithCancel(context.Background())
+	var sessions sync.WaitGroup
+	sessions.Go(func() {
+		tick := time.NewTicker(5 * w.pace)
+		defer tick.Stop()
+		for ctx.Err() == nil {
+			<-tick.C
+			if w.silence() > 10*w.pace {
+				sessions.Go(func() { w.session(ctx) })
+			}
+		}
+	})
+	w.stop = func() { cancel(); sessions.Wait() }
+	s.Cleanup(w.stop)
+	w.awaitWrite(s, time.Minute)
+	w.gap()
+	return w
+}
+
+func (w *writer) silence() time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return time.Since(w.last)
+}
+
+func (w *writer) session(ctx context.Context) {
+	timeout := 3*time.Second + 20*w.pace
+	limited, cancel := context.WithTimeout(ctx, timeout)
+	conn, err := w.connect(limited)
+	if cancel(); err != nil {
+		w.note(nil, 0, err)
+		return
+	}
+	defer conn.Close(limited)
+	pace := time.NewTicker(w.pace)
+	defer pace.Stop()
+	for leads := true; leads && ctx.Err() == nil; <-pace.C {
+		id := w.nextID.Add(1)
+		limited, cancel := context.WithTimeout(ctx, timeout)
+		_, err := conn.Exec(limited, fmt.Sprintf("INSERT INTO %s VALUES (%d)", w.table, id))
+		cancel()
+		leads = w.note(conn, id, err)
+	}
+}
+
+// note records a write's outcome, and reports whether its connection is the one that continues.
+func (w *writer) note(conn *pgx.Conn, id int64, err error) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if err != nil {
+		if w.failure = err; w.leader == conn {
+			w.leader = nil
+		}
+		return false
+	}
+	gap := time.Since(w.last)
+	if w.leader == nil || gap > 10*w.pace {
+		w.leader = conn
+	}
+	w.acknowledged, w.longest, w.last = append(w.acknowledged, id), max(w.longest, gap), time.Now()
+	return w.leader == conn
+}
+
+// awaitWrite waits for a write that begins after the call.
+func (w *writer) awaitWrite(s *site, timeout time.Duration) {
+	s.Helper()
+	after := w.nextID.Load()
+	s.await(timeout, func() error {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		if n := len(w.acknowledged); n == 0 || w.acknowledged[n-1] <= after {
+			return fmt.Errorf("no write to %s succeeds: %v", w.table, w.failure)
+		}
+		return nil
+	})
+}
+
+// gap returns the longest time between two acknowledgements since the last call.
+func (w *writer) gap() time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	gap := w.longest
+	w.longest = 0
+	return gap
+}
+
+func (w *writer) rows() []int64 {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Clone(w.acknowledged)
+}
+
+// lost returns an error if a server lacks one of the given rows.
+func (w *writer) lost(ctx context.Context, dsn string, want []int64) error {
+	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
+	defer cancel()
+	conn, err := gausspgx.Connect(ctx, dsn)
+	if err != nil {
+		return err
+	}
+	defer conn.Close(ctx)
+	rows, _ := conn.Query(ctx, "SELECT id FROM "+w.table+" ORDER BY id") // CollectRows returns the error
+	got, err := pgx.CollectRows(rows, pgx.RowTo[int64])
+	missing := slices.DeleteFunc(slices.Clone(want), func(id int64) bool { _, found := slices.BinarySearch(got, id); return found })
+	if err == nil && len(missing) > 0 {
+		err = fmt.Errorf("%s lacks %d of %d acknowledged rows, such as %d", conn.Config().Host, len(missing), len(want), missing[0])
+	}
+	return err
+}
+
+// ask runs a statement on a new connection, and returns its first value.
+func ask(ctx context.Context, dsn, sql string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
+	defer cancel()
+	conn, err := gausspgx.Connect(ctx, dsn)
+	if err != nil {
+		return "", err
+	}
+	defer conn.Close(ctx)
+	results, err := conn.PgConn().Exec(ctx, sql).ReadAll()
+	if err != nil || len(results[len(results)-1].Rows) == 0 {
+		return "", err
+	}
+	return string(results[len(results)-1].Rows[0][0]), nil
+}
