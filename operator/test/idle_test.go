@@ -6,26 +6,17 @@
 package test
 
 import (
-	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"regexp"
-	"runtime"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
-
-	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
-	"github.com/gausskit/gausskit/ha/dcs/etcd"
-	"github.com/gausskit/gausskit/ha/member"
 )
 
 // TestIdleOperator checks that the operator writes nothing while a cluster only serves its clients. It also
-// prints what 100 connections to a store cost, which the operator's test with 100 resources leaves out.
+// keeps no connection to that cluster's store.
 func TestIdleOperator(t *testing.T) {
 	s := newSite(t)
 	s.prepare()
@@ -54,41 +45,12 @@ func TestIdleOperator(t *testing.T) {
 		return nil
 	})
 	<-time.After(10 * time.Second) // for the writes that describe the start
-	writesBefore, passesBefore := sum(writes), sum(passes)
-	<-time.After(65 * time.Second) // two idle passes, and several WAL segments
+	writesBefore, passesBefore, goroutines := sum(writes), sum(passes), sum("go_goroutines")
+	<-time.After(95 * time.Second) // three idle passes, and several WAL segments
 	if writesBefore == 0 || sum(writes) != writesBefore || sum(passes) < passesBefore+2 {
 		t.Errorf("the operator's writes went from %v to %v in %v passes, want no more in at least two", writesBefore, sum(writes), sum(passes)-passesBefore)
 	}
-	t.Logf("RESULT 100 connections to a store take %d MiB", c.connectionCost(100)>>20)
-}
-
-// connectionCost connects as the operator does, and returns the bytes of heap and stack that this takes.
-func (c cluster) connectionCost(connections int) uint64 {
-	inUse := func() uint64 {
-		var stats runtime.MemStats
-		runtime.GC()
-		runtime.ReadMemStats(&stats)
-		return stats.HeapInuse + stats.StackInuse
+	if after := sum("go_goroutines"); after >= goroutines {
+		t.Errorf("the operator has %v goroutines, want fewer than the %v with a connection to the store", after, goroutines)
 	}
-	cfg := control.Config{Cluster: c.name, Secret: etcd.Secret(c.secret(c.name+"-store", "password"))}
-	for i, address := range strings.Split(c.secret(c.name+"-app", "members"), ",") {
-		cfg.Peers = append(cfg.Peers, control.Peer{Name: fmt.Sprint(c.name, "-", i+1), Host: strings.TrimSuffix(address, ":5432"), Port: control.DefaultPort})
-	}
-	before := inUse()
-	for range connections {
-		nodes, err := control.NewClient(cfg)
-		c.must(err)
-		defer nodes.Close()
-		settings := nodes.StoreConfig()
-		settings.Prefix = member.DefaultPrefix
-		store, err := etcd.Dial(settings)
-		c.must(err)
-		defer store.Close()
-		ctx, cancel := context.WithCancel(c.Context())
-		defer cancel()
-		if status := <-ha.NewAdmin(store, c.name, "test").Watch(ctx); status.Primary == "" || nodes.Inspect(ctx).Leader == "" {
-			c.Fatalf("the store reports %+v, want a primary and a leader", status)
-		}
-	}
-	return inUse() - before
 }

@@ -153,8 +153,8 @@ func TestManual(t *testing.T) {
 	if table := s.kubectl("get", "gk"); !regexp.MustCompile(`orders +orders-\d +3/3 +Healthy +<1Mi +Applied`).MatchString(table) {
 		t.Errorf("kubectl get prints %q, want the primary, the health and the lag", table)
 	}
-	if log := s.kubectl("logs", d.primary().Name); !strings.Contains(log, "ready to accept connections") {
-		t.Errorf("kubectl logs prints %q, want the server's log", log)
+	if text := s.kubectl("logs", d.primary().Name); !strings.Contains(text, "ready to accept connections") {
+		t.Errorf("kubectl logs prints %q, want the server's log", text)
 	}
 	dsn := d.writes()
 	d.writer = s.write("rows", func() string { return dsn })

@@ -16,9 +16,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/operator/internal/api"
@@ -44,6 +46,7 @@ func newSite(t *testing.T) *site {
 		t.Skip(err)
 	}
 	s := &site{T: t, namespace: strings.ToLower(strings.TrimPrefix(t.Name(), "Test"))}
+	log.SetLogger(logr.Discard())
 	scheme, err := controller.Scheme()
 	s.must(err)
 	s.lab, err = kubelab.Attach(os.Getenv(insideVariable))

@@ -134,6 +134,7 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		return reconcile.Result{}, nil
 	}
 	p := &pass{reconciler: r, cluster: c, before: *c.Status.DeepCopy(), now: time.Now(), session: r.sessions.of(request.NamespacedName, c.UID)}
+	defer func() { p.session.endPass(p.isActive()) }()
 	err := p.run(ctx)
 	if isStale(err) {
 		return reconcile.Result{RequeueAfter: retryInterval}, nil
@@ -146,7 +147,7 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		return reconcile.Result{RequeueAfter: retryInterval}, nil
 	case err != nil || statusErr != nil:
 		return reconcile.Result{}, errors.Join(err, statusErr)
-	case p.isChanging():
+	case p.isActive() || p.unsettled:
 		return reconcile.Result{RequeueAfter: busyInterval}, nil
 	}
 	return reconcile.Result{RequeueAfter: idleInterval}, nil

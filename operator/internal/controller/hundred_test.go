@@ -27,7 +27,7 @@ import (
 )
 
 // TestHundredClusters runs the operator's program with 100 resources of three members. No member runs, so
-// the operator has no connections to stores; TestIdleOperator prints what those take.
+// the operator has no connections to stores, as with quiet clusters.
 func TestHundredClusters(t *testing.T) {
 	longtest.Skip(t, "it creates 2,000 objects")
 	const clusters, limit = 100, 200 << 10 // KiB

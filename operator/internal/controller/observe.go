@@ -274,8 +274,17 @@ func (p *pass) serverProblem(id ha.MemberID) string {
 		return cmp.Or(m.Status.Problem, fmt.Sprintf("it is not streaming; its state is %q", m.Status.State))
 	case m.Status.Lags:
 		return "it is catching up"
+	case m.Status.Upstream != p.store.Status.Primary || !confirmsCommits(&p.store.Status, id):
+		return "it does not confirm commits yet" // as during the check of its data after a copy or an upgrade
 	}
 	return ""
+}
+
+// confirmsCommits reports whether a standby is in the synchronous set, or there is none.
+func confirmsCommits(status *ha.ClusterStatus, id ha.MemberID) bool {
+	return status.Settings.Durability.K == 0 || slices.ContainsFunc(status.Rules, func(r ha.SyncRule) bool {
+		return r.Primary == status.Primary && slices.Contains(r.Members, id)
+	})
 }
 
 func nodeProblem(n *control.Node) string {

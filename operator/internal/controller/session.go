@@ -74,18 +74,23 @@ type session struct {
 	uid  types.UID
 	wake func()
 	cfg  control.Config
-	conn *connection // nil until the store is first read
+	conn *connection // nil while the cluster is quiet
+	// nodes outlives a connection, because deriving its certificates is slow on purpose.
+	nodes    *control.Client
+	nodesCfg control.Config
+	// active is when a pass last found something to do, or a member that does not work.
+	active time.Time
 	// seen holds since when each alarm and each level of lag has been present without a break.
 	seen map[string]time.Time
 
-	mu       sync.Mutex // guards what the running operation writes
+	mu       sync.Mutex // guards what the connection's goroutines write
 	current  *decide.Step
+	digest   string // of the last status that the watch has seen
 	failures map[attempt]failure
 }
 
 // connection owns the goroutines that watch a store and run an operation on it.
 type connection struct {
-	cfg      control.Config
 	nodes    *control.Client
 	store    *etcd.Store
 	admin    *ha.Admin
@@ -100,15 +105,18 @@ type connection struct {
 func (s *session) configure(cfg control.Config) { s.cfg = cfg }
 
 func (s *session) connect() error {
-	if s.conn != nil && (reflect.DeepEqual(s.conn.cfg, s.cfg) || s.running() != nil) {
+	if s.conn != nil && (reflect.DeepEqual(s.nodesCfg, s.cfg) || s.running() != nil) {
 		return nil
 	}
 	s.disconnect()
-	nodes, err := control.NewClient(s.cfg)
-	if err != nil {
-		return err
+	if s.nodes == nil || !reflect.DeepEqual(s.nodesCfg, s.cfg) {
+		nodes, err := control.NewClient(s.cfg)
+		if err != nil {
+			return err
+		}
+		s.nodes, s.nodesCfg = nodes, s.cfg
 	}
-	cfg := nodes.StoreConfig()
+	cfg := s.nodes.StoreConfig()
 	cfg.Prefix = memberfile.DefaultPrefix
 	store, err := etcd.Dial(cfg)
 	if err != nil {
@@ -116,17 +124,18 @@ func (s *session) connect() error {
 	}
 	name := s.cfg.Cluster
 	c := &connection{
-		cfg: s.cfg, nodes: nodes, store: store, admin: ha.NewAdmin(store, name, actor), editor: params.NewEditor(store, name, actor),
+		nodes: s.nodes, store: store, admin: ha.NewAdmin(store, name, actor), editor: params.NewEditor(store, name, actor),
 		upgrades: upgrade.Client{Store: store, Cluster: name, Actor: actor, Reason: "the image was changed"},
 	}
 	c.life, c.end = context.WithCancel(context.Background())
 	c.workers.Go(func() {
-		last := ""
 		for status := range c.admin.Watch(c.life) {
-			if now := digest(&status); now != last {
-				last = now
+			s.mu.Lock()
+			if now := digest(&status); now != s.digest {
+				s.digest = now
 				s.wake()
 			}
+			s.mu.Unlock()
 		}
 	})
 	s.conn = c
@@ -135,7 +144,7 @@ func (s *session) connect() error {
 
 // digest leaves out what changes with every heartbeat, such as WAL positions.
 func digest(s *ha.ClusterStatus) string {
-	text := fmt.Append(nil, s.Primary, s.Writable, s.Pause != nil, s.Request != nil, s.Backups.Last)
+	text := fmt.Append(nil, s.Primary, s.Writable, s.Pause != nil, s.Request != nil, s.Backups.Last, s.Rules)
 	for _, m := range s.Members {
 		text = fmt.Append(text, m.Name, m.Alive, m.Status.State, m.Status.Streaming, m.Status.PendingRestart)
 	}
@@ -143,6 +152,17 @@ func digest(s *ha.ClusterStatus) string {
 		text = fmt.Append(text, a.Code, a.Member)
 	}
 	return string(text)
+}
+
+// endPass closes the connection of a cluster that has been quiet for a while, because each takes almost
+// 1 MiB. A failure still causes a pass at once, since it changes an EndpointSlice or a Pod.
+func (s *session) endPass(isChanging bool) {
+	const linger = time.Minute
+	if isChanging || s.running() != nil {
+		s.active = time.Now()
+	} else if time.Since(s.active) > linger {
+		s.disconnect()
+	}
 }
 
 func (s *session) disconnect() {

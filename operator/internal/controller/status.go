@@ -60,9 +60,9 @@ func (p *pass) isFailing() bool {
 	return slices.ContainsFunc(p.pending, func(n note) bool { return n.failed })
 }
 
-// isChanging reports whether the next pass should follow soon, because a step waits for time to pass.
-func (p *pass) isChanging() bool {
-	return p.unsettled || slices.ContainsFunc(p.pending, func(n note) bool { return !n.failed }) || !meta.IsStatusConditionTrue(p.cluster.Status.Conditions, api.Healthy)
+// isActive reports whether a step is pending, or a member does not work.
+func (p *pass) isActive() bool {
+	return slices.ContainsFunc(p.pending, func(n note) bool { return !n.failed }) || !meta.IsStatusConditionTrue(p.cluster.Status.Conditions, api.Healthy)
 }
 
 // report writes the status if it has changed, and then the events that describe the change.
@@ -225,6 +225,11 @@ func (p *pass) headline() note {
 }
 
 func (p *pass) progress() (metav1.ConditionStatus, string, string) {
+	was := meta.FindStatusCondition(p.before.Conditions, api.Reconciled)
+	wasApplied := was != nil && was.Status == metav1.ConditionTrue
+	if i := slices.IndexFunc(p.cluster.Status.Members, func(m api.Member) bool { return m.Problem != "" }); i >= 0 && !wasApplied {
+		p.wait("waiting for %s", p.cluster.Status.Members[i].Name) // such as the last Pod of a rollout
+	}
 	if len(p.pending) == 0 {
 		return metav1.ConditionTrue, "Applied", "the spec is in effect"
 	}
