@@ -150,9 +150,12 @@ func TestManual(t *testing.T) {
 	d := &database{cluster: cluster{s, "orders"}}
 	s.expect(s.secret("orders-app", "uri"), "CREATE TABLE mine (); SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()", "t")
 	d.settle()
-	if table := s.kubectl("get", "gk"); !regexp.MustCompile(`orders +orders-\d +3/3 +Healthy +<1Mi +Applied`).MatchString(table) {
-		t.Errorf("kubectl get prints %q, want the primary, the health and the lag", table)
-	}
+	s.await(time.Minute, func() error {
+		if table := s.kubectl("get", "gk"); !regexp.MustCompile(`orders +orders-\d +3/3 +Healthy +<1Mi +Applied`).MatchString(table) {
+			return fmt.Errorf("kubectl get prints %q, want the primary, the health and the lag", table)
+		}
+		return nil
+	})
 	if text := s.kubectl("logs", d.primary().Name); !strings.Contains(text, "ready to accept connections") {
 		t.Errorf("kubectl logs prints %q, want the server's log", text)
 	}

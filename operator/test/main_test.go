@@ -124,7 +124,7 @@ func buildOlder(ctx context.Context) (kubelab.Image, error) {
 	return kubelab.Image{}, nil
 }
 
-// buildNewer adds the libraries of the installed programs, as an image of the same distribution has them.
+// buildNewer adds the libraries and time zones of the installed programs, as an image of the same distribution has them.
 func buildNewer(ctx context.Context) (kubelab.Image, error) {
 	if os.Getenv("PGBIN") == "" {
 		return kubelab.Image{}, nil
@@ -133,11 +133,14 @@ func buildNewer(ctx context.Context) (kubelab.Image, error) {
 	if err != nil {
 		return image, err
 	}
-	programs, _ := filepath.Glob(installedBin() + "/*") // the pattern is valid
-	libraries, err := kubelab.ProgramLayer(ctx, programs...)
-	maps.DeleteFunc(libraries, func(path string, _ kubelab.File) bool { return strings.HasPrefix(path, installedBin()) })
-	image.Layers = append(image.Layers, libraries)
-	return image, err
+	installed, err := kubelab.PostgresImage(ctx, postgresImage, installedBin())
+	if err != nil {
+		return image, err
+	}
+	system := installed.Layers[len(installed.Layers)-1]
+	maps.DeleteFunc(system, func(path string, _ kubelab.File) bool { return strings.Contains(path, "/postgresql/") })
+	image.Layers = append(image.Layers, system)
+	return image, nil
 }
 
 func buildOpenGauss(ctx context.Context) (kubelab.Image, error) {

@@ -4,6 +4,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -35,7 +36,30 @@ func install(_ context.Context, o options) error {
 	return errors.Join(
 		copyFile(self, podfs.Helper, 0o755),
 		copyFile(filepath.Join(filepath.Dir(self), "gausskit"), podfs.Gausskit, 0o755),
-		os.WriteFile(podfs.Passwd, []byte(passwd), 0o644))
+		os.WriteFile(podfs.Passwd, []byte(passwd), 0o644),
+		copyFile("/etc/hosts", podfs.Hosts, 0o644))
+}
+
+// listPeers replaces the members' lines of a hosts file. It writes in place, because the file is a mount point.
+func listPeers(path string, peers []podfs.Peer) error {
+	const marker = "# the members of this cluster\n"
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	text, _, _ = bytes.Cut(text, []byte(marker))
+	text = append(text, marker...)
+	for _, p := range peers {
+		if p.PodIP != "" {
+			text = fmt.Appendf(text, "%s\t%s-pod\n", p.PodIP, p.Name)
+		}
+	}
+	file, err := os.OpenFile(path, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	_, err = file.Write(text)
+	return errors.Join(err, file.Truncate(int64(len(text))), file.Close())
 }
 
 // keepPrograms runs in the old image before a major upgrade. PostgreSQL finds its files relative to

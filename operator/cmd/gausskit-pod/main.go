@@ -93,6 +93,9 @@ func followEndpoints(ctx context.Context, o options) error {
 		Slices: slices, Write: o.args[0], Read: o.args[1], Name: os.Getenv("POD_NAME"), PodIP: os.Getenv("POD_IP"),
 		LocalManager: localManager(), PeersFile: filepath.Join(podfs.Config, podfs.PeersFile), Log: slog.Default(),
 	}
+	if o.isOpenGauss() {
+		follower.PeersChanged = func(peers []podfs.Peer) error { return listPeers("/etc/hosts", peers) }
+	}
 	follower.Run(ctx)
 	return nil
 }

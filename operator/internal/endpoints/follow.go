@@ -24,6 +24,8 @@ const (
 	tick = 500 * time.Millisecond
 	// recheck is the interval at which the primary repairs slices that were changed or recreated.
 	recheck = 5 * time.Second
+	// warmUp is how long a new router may need to learn about the standbys.
+	warmUp = time.Second
 	// requestTimeout keeps a request to an unresponsive API server from delaying the next one.
 	requestTimeout = 3 * time.Second
 )
@@ -35,10 +37,12 @@ type Follower struct {
 	Name, PodIP  string // of this member's Pod
 	LocalManager string // host:port
 	PeersFile    string
+	PeersChanged func([]podfs.Peer) error // may be nil
 	Log          *slog.Logger
 
 	peers   []byte
 	router  *route.Router
+	started time.Time // of the router
 	written Route
 	checked time.Time
 	failure string
@@ -99,20 +103,22 @@ func (f *Follower) reload(changed chan<- struct{}) error {
 		return err
 	}
 	f.closeRouter()
-	f.peers, f.router = text, router
-	// The new router knows no standby yet, and reads must not move to the primary for that moment.
-	ctx, cancel := context.WithTimeout(context.Background(), tick/5)
-	defer cancel()
-	_, _ = router.Await(ctx, route.Read) // there may be none
+	f.peers, f.router, f.started = text, router, time.Now()
+	if f.PeersChanged != nil {
+		return f.PeersChanged(peers)
+	}
 	return nil
 }
 
 func (f *Follower) publish(ctx context.Context, status route.Status) {
 	if status.Primary != address(f.PodIP, podfs.DatabasePort) {
-		f.written = Route{}
+		f.checked = time.Time{}
 		return
 	}
 	want := routeOf(status)
+	if time.Since(f.started) < warmUp && want.Term == f.written.Term {
+		return
+	}
 	if want.equal(f.written) && time.Since(f.checked) < recheck {
 		return
 	}

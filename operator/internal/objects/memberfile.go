@@ -139,6 +139,7 @@ func Durability() ha.Durability { return ha.Durability{K: 1, Quorum: true} }
 // connection with their replication channels. A member without a Pod keeps a channel to its Service.
 func useOpenGauss(cfg *member.Config, c *api.Cluster, self Address, members []Address) {
 	cfg.Engine, cfg.Server.Parameters = member.OpenGauss, tlsParameters(podfs.PrivateTLS)
+	cfg.Server.Parameters["log_hostname"] = "off" // otherwise every connection waits for DNS, also a standby's
 	cfg.Address = databaseAddress(cmp.Or(self.PodIP, self.ServiceIP))
 	for _, m := range members {
 		if m.Number != self.Number {

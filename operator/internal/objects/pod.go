@@ -48,6 +48,10 @@ func (t Template) Pod(number int) *corev1.Pod {
 	certificate := ""
 	if c.Spec.Engine == api.OpenGauss {
 		certificate = t.Certificate
+		hosts := corev1.VolumeMount{Name: "tools", SubPath: path.Base(podfs.Hosts), MountPath: "/etc/hosts"}
+		for _, container := range []*corev1.Container{&spec.Containers[0], &spec.InitContainers[1]} {
+			container.VolumeMounts = append(container.VolumeMounts, hosts)
+		}
 	}
 	revision := Hash(pod, certificate)
 
@@ -177,7 +181,7 @@ func (t Template) databaseContainer(number int, image string) corev1.Container {
 
 // endpointsContainer is the only container with access to the API, and has no access to the data.
 func (t Template) endpointsContainer() corev1.Container {
-	c := t.container("endpoints", t.OperatorImage, "/gausskit-pod", "endpoints", Name(t.Cluster, Write), Name(t.Cluster, Read))
+	c := t.container("endpoints", t.OperatorImage, "/gausskit-pod", "endpoints", "-engine="+t.Cluster.Spec.Engine, Name(t.Cluster, Write), Name(t.Cluster, Read))
 	c.RestartPolicy = new(corev1.ContainerRestartPolicyAlways)
 	c.Env = []corev1.EnvVar{fromField("POD_NAME", "metadata.name"), fromField("POD_NAMESPACE", "metadata.namespace"), fromField("POD_IP", "status.podIP")}
 	c.VolumeMounts = []corev1.VolumeMount{

@@ -28,6 +28,9 @@ const (
 	Helper   = Tools + "/gausskit-pod"
 	Gausskit = Tools + "/gausskit"
 	Passwd   = Tools + "/passwd"
+	// Hosts replaces /etc/hosts for openGauss, and lists the members' Pods. Before that server admits a
+	// standby it looks up the standby's name, which would make a failover depend on DNS.
+	Hosts = Tools + "/hosts"
 	// PrivateTLS has copies of the certificate files, because openGauss must own them.
 	PrivateTLS = Tools + "/tls"
 	// Previous has the programs of the old major version during an upgrade.
