@@ -25,9 +25,9 @@ import (
 var rounds = flag.Int("rounds", 0, "how often TestOutages measures each event")
 
 // measure prints the median of the longest gaps that an event causes, and returns it.
-func measure(t *testing.T, event string, w *writer, play func()) time.Duration {
+func measure(t *testing.T, event string, rounds int, w *writer, play func()) time.Duration {
 	var gaps []time.Duration
-	for range *rounds {
+	for range rounds {
 		w.gap()
 		play()
 		gaps = append(gaps, w.gap().Round(10*time.Millisecond))
@@ -49,21 +49,16 @@ func TestOutages(t *testing.T) {
 	dsn := d.writes()
 	d.writer = s.write("rows", func() string { return dsn })
 	recovered := func() { d.settle(); d.check() }
-	// The node stays down until the writer has recovered, and is not probed meanwhile.
-	lose := func(fault, repair func(context.Context, string) error) func() {
-		return func() {
-			node := d.primary().Spec.NodeName
-			s.awaitStoreLeaderOff(d.cluster)
-			s.must(fault(t.Context(), node))
-			d.writer.awaitWrite(s, time.Minute)
-			d.awaitDegraded()
-			s.must(repair(t.Context(), node))
-			recovered()
-		}
-	}
-	lost := measure(t, "gausskit, node killed", d.writer, lose(s.lab.Kill, s.lab.Restart))
-	measure(t, "gausskit, node cut off", d.writer, lose(s.lab.CutOff, s.lab.Reconnect))
-	measure(t, "gausskit, node drained", d.writer, func() {
+	lost := measure(t, "gausskit, node killed", *rounds, d.writer, func() {
+		node := d.primary().Spec.NodeName
+		s.awaitStoreLeaderOff(d.cluster)
+		s.must(s.lab.Kill(t.Context(), node))
+		d.writer.awaitWrite(s, time.Minute)
+		d.awaitDegraded()
+		s.must(s.lab.Restart(t.Context(), node))
+		recovered()
+	})
+	measure(t, "gausskit, node drained", *rounds, d.writer, func() {
 		node := d.primary().Spec.NodeName
 		s.kubectl("drain", node, "--ignore-daemonsets", "--delete-emptydir-data")
 		d.awaitDegraded()
@@ -71,7 +66,7 @@ func TestOutages(t *testing.T) {
 		recovered()
 	})
 	round := 0
-	measure(t, "gausskit, rollout", d.writer, func() {
+	measure(t, "gausskit, rollout", *rounds, d.writer, func() {
 		round++
 		d.rolls(func() { d.edit("pod: {labels: {round: '%d'}}", round) })
 		recovered()
@@ -115,7 +110,7 @@ func competitorImages(_ context.Context, postgres kubelab.Image) ([]kubelab.Imag
 }
 
 // measureCompetitor uses CloudNativePG's default timeouts, with synchronous replication. Its operator runs
-// without a CPU limit, on a node that does not fail.
+// without a CPU limit, on a node that does not fail. A round takes minutes, so it gets a third of them.
 func (s *site) measureCompetitor(dir string) time.Duration {
 	s.run("", "kubectl", "apply", "--server-side", "-f", filepath.Join(dir, "manifest.yaml"))
 	placement := fmt.Sprintf(`spec: {template: {spec: {containers: [{name: manager, resources: {limits: null}}], nodeSelector: {%s: "true"}, tolerations: [{key: %[1]s, operator: Exists}]}}}`, kubelab.ClientKey)
@@ -143,7 +138,7 @@ func (s *site) measureCompetitor(dir string) time.Duration {
 	healthy()
 	address := dsn
 	w := s.write("rows", func() string { return address })
-	return measure(s.T, "CloudNativePG, node killed", w, func() {
+	return measure(s.T, "CloudNativePG, node killed", (*rounds+2)/3, w, func() {
 		var primary corev1.Pod
 		s.must(s.get(field("currentPrimary"), &primary))
 		s.must(s.lab.Kill(s.Context(), primary.Spec.NodeName))

@@ -77,10 +77,12 @@ func (s *site) try(input, program string, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, program, args...)
-	cmd.Stdin = strings.NewReader(input)
-	out, err := cmd.CombinedOutput()
+	var messages strings.Builder
+	cmd.Stdin, cmd.Stderr = strings.NewReader(input), &messages
+	cmd.Env = append(os.Environ(), "KUBECTL_REMOTE_COMMAND_WEBSOCKETS=false") // which can drop the first output
+	out, err := cmd.Output()
 	if err != nil {
-		err = fmt.Errorf("%s: %w\n%s", cmd, err, out)
+		err = fmt.Errorf("%s: %w\n%s%s", cmd, err, out, &messages)
 	}
 	return strings.TrimSpace(string(out)), err
 }
