@@ -128,6 +128,11 @@ func (p *pass) reportMembers() {
 			s.Lag = p.before.Lag
 		}
 	}
+	for _, m := range p.members { // writes continue without the store
+		if p.store == nil && m.pod != nil && slices.Contains(p.routed, m.pod.Status.PodIP) {
+			s.Primary = m.pod.Name
+		}
+	}
 	if p.store != nil && p.store.Status.Backups.Last != 0 {
 		s.LastBackup = new(metav1.NewTime(time.Unix(0, p.store.Status.Backups.Last).Truncate(time.Second)))
 	}
