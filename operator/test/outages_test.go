@@ -44,18 +44,25 @@ func TestOutages(t *testing.T) {
 	}
 	s := newSite(t)
 	s.prepare()
+	var competitor time.Duration
+	if dir := os.Getenv("CNPG"); dir != "" {
+		competitor = s.measureCompetitor(dir)
+		s.kubectl("delete", "clusters.postgresql.cnpg.io/other")
+		s.kubectl("delete", "pods", "-l", "cnpg.io/cluster=other", "--grace-period=1")
+		s.run("", "kubectl", "-n", "cnpg-system", "scale", "deploy/cnpg-controller-manager", "--replicas=0")
+	}
 	d := &database{cluster: s.create("orders", "image: '%s', storage: {size: 1Gi}, %s", postgresImage, adminRole)}
 	d.settle()
 	dsn := d.writes()
 	d.writer = s.write("rows", func() string { return dsn })
 	recovered := func() { d.settle(); d.check() }
-	lost := measure(t, "gausskit, node killed", *rounds, d.writer, func() {
+	lost := measure(t, "gausskit, node cut off", *rounds, d.writer, func() {
 		node := d.primary().Spec.NodeName
 		s.awaitStoreLeaderOff(d.cluster)
-		s.must(s.lab.Kill(t.Context(), node))
+		s.must(s.lab.CutOff(t.Context(), node))
 		d.writer.awaitWrite(s, time.Minute)
 		d.awaitDegraded()
-		s.must(s.lab.Restart(t.Context(), node))
+		s.must(s.lab.Reconnect(t.Context(), node))
 		recovered()
 	})
 	measure(t, "gausskit, node drained", *rounds, d.writer, func() {
@@ -71,10 +78,8 @@ func TestOutages(t *testing.T) {
 		d.rolls(func() { d.edit("pod: {labels: {round: '%d'}}", round) })
 		recovered()
 	})
-	d.writer.stop()
-	s.kubectl("delete", "gk", "orders", "--cascade=foreground")
-	if dir := os.Getenv("CNPG"); dir != "" {
-		t.Logf("RESULT a killed node blocks writes %.1f times as long with CloudNativePG", float64(s.measureCompetitor(dir))/float64(lost))
+	if competitor > 0 {
+		t.Logf("RESULT a lost node blocks writes %.1f times as long with CloudNativePG", float64(competitor)/float64(lost))
 	}
 }
 
@@ -138,12 +143,13 @@ func (s *site) measureCompetitor(dir string) time.Duration {
 	healthy()
 	address := dsn
 	w := s.write("rows", func() string { return address })
-	return measure(s.T, "CloudNativePG, node killed", (*rounds+2)/3, w, func() {
+	defer w.stop()
+	return measure(s.T, "CloudNativePG, node cut off", (*rounds+2)/3, w, func() {
 		var primary corev1.Pod
 		s.must(s.get(field("currentPrimary"), &primary))
-		s.must(s.lab.Kill(s.Context(), primary.Spec.NodeName))
+		s.must(s.lab.CutOff(s.Context(), primary.Spec.NodeName))
 		w.awaitWrite(s, 10*time.Minute)
-		s.must(s.lab.Restart(s.Context(), primary.Spec.NodeName))
+		s.must(s.lab.Reconnect(s.Context(), primary.Spec.NodeName))
 		healthy()
 		s.must(w.lost(s.Context(), dsn, w.rows()))
 	})

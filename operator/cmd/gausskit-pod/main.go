@@ -62,7 +62,7 @@ func run(ctx context.Context, args []string) error {
 	flags.StringVar(&o.engine, "engine", "", "postgresql or opengauss")
 	flags.StringVar(&o.repository, "repository", "", "directory with this cluster's backups")
 	flags.StringVar(&o.source, "source", "", "directory with the backups to restore")
-	flags.StringVar(&o.idFile, "id-file", "", "file in the data directory that holds the restore ID")
+	flags.StringVar(&o.idFile, "id-file", podfs.RestoreID, "file in the data directory that holds the restore ID")
 	flags.IntVar(&o.keep, "keep", 1, "number of backups to keep")
 	flags.TextVar(&o.time, "time", time.Time{}, "time to recover to")
 	if err := flags.Parse(args[1:]); err != nil {

@@ -182,17 +182,18 @@ func Roles(c *api.Cluster) []api.Role {
 
 func addBackups(cfg *member.Config, c *api.Cluster) {
 	b := c.Spec.Backup
+	repository := "-repository=" + path.Join(podfs.Backups, c.Name)
 	command := func(name string, args ...string) []string {
-		return append([]string{podfs.Helper, name, "-repository=" + path.Join(podfs.Backups, c.Name), "-id-file=" + podfs.RestoreID}, args...)
+		return append([]string{podfs.Helper, name, repository, "-id-file=" + podfs.RestoreID}, args...)
 	}
-	fetch := strings.Join(command("fetch", "%f", "%p"), " ")
 	cfg.Backup.Run = command("backup", "-engine="+c.Spec.Engine, fmt.Sprint("-keep=", b.Keep))
 	cfg.BackupSchedule = b.Schedule
-	cfg.BackupVerify = member.BackupVerify{Run: command("restore"), WALCommand: fetch}
+	// These must not name the data directory, which the other commands do to show that they read the restore ID.
+	cfg.BackupVerify = member.BackupVerify{Run: []string{podfs.Helper, "restore", repository}, WALCommand: podfs.Helper + " fetch " + repository + " %f %p"}
 	cfg.Server.Parameters["archive_mode"] = "on"
 	cfg.Server.Parameters["archive_command"] = strings.Join(command("archive", "%p", "%f"), " ")
 	if c.Spec.Engine == api.PostgreSQL {
-		cfg.Server.Parameters["restore_command"] = fetch
+		cfg.Server.Parameters["restore_command"] = strings.Join(command("fetch", "%f", "%p"), " ")
 	}
 }
 
