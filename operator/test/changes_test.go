@@ -315,7 +315,10 @@ func restore(d *database) {
 
 func useCommand(d *database) {
 	primary, standby := d.primary(), d.standby()
-	d.gausskit(standby.Name, "status", "--check")
+	d.await(time.Minute, func() error { // the check of a new copy is an alarm until it has passed
+		_, err := d.try("", "kubectl", "-n", d.namespace, "exec", standby.Name, "--", "gausskit", "status", "--check")
+		return err
+	})
 	d.gausskit(standby.Name, "verify", "--quick")
 	d.archived()
 	d.gausskit(standby.Name, "backup", "verify")
