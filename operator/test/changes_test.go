@@ -135,6 +135,9 @@ func growVolumes(d *database) {
 
 func changePasswords(d *database) {
 	old, password := d.secret("orders-app", "uri"), "New'pass word-1"+rand.Text()[:8]
+	if d.isOpenGauss() { // which allows only some characters
+		password = "New-pass@word-1" + rand.Text()[:8]
+	}
 	replication := "Replication-1" + rand.Text()[:12]
 	d.keepsPods(func() {
 		d.kubectl("patch", "secret", "orders-app", "-p", fmt.Sprintf(`{"stringData": {"password": %q}}`, password+"\n"))
@@ -143,10 +146,13 @@ func changePasswords(d *database) {
 			if uri := d.secret("orders-app", "uri"); uri == old {
 				return errors.New("the Secret's uri has the old password")
 			}
+			if d.isOpenGauss() { // which locks an account after ten failed logins
+				<-time.After(10 * time.Second)
+			}
 			_, err := ask(d.Context(), d.secret("orders-app", "uri"), "SELECT 1")
 			return err
 		})
-		if !d.isOpenGauss() { // which locks an account after failed logins
+		if !d.isOpenGauss() {
 			d.expect(fmt.Sprintf("host=%s user=gausskit password=%s dbname=postgres sslmode=require", d.primary().Status.PodIP, replication), "SELECT 1", "1")
 		}
 	})
