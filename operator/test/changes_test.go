@@ -264,8 +264,7 @@ func (d *database) archived() (target time.Time, rows []int64) {
 	if d.isOpenGauss() {
 		name = "pg_xlogfile_name(pg_switch_xlog())"
 	}
-	segment, err := ask(d.Context(), d.writes(), "SELECT "+name)
-	d.must(err)
+	segment := d.value(d.writes(), "SELECT "+name)
 	d.await(time.Minute, func() error {
 		_, err := d.try("", "kubectl", "-n", d.namespace, "exec", d.primary().Name, "-c", objects.DatabaseContainer, "--", "sh", "-c", "ls /backups/orders/*/wal/"+segment+".gz")
 		return err

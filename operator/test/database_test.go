@@ -124,6 +124,16 @@ func (s *site) expect(dsn, sql, want string) {
 	})
 }
 
+// value retries a statement until it succeeds, because a single connection through a Service can fail.
+func (s *site) value(dsn, sql string) (value string) {
+	s.Helper()
+	s.await(time.Minute, func() (err error) {
+		value, err = ask(s.Context(), dsn, sql)
+		return err
+	})
+	return value
+}
+
 // everywhere is like expect, for every member.
 func (d *database) everywhere(sql, want string) {
 	d.Helper()

@@ -137,8 +137,7 @@ func operatorOutage(d *database) {
 
 func crashManager(d *database) {
 	primary, started := d.primary(), "SELECT pg_postmaster_start_time()"
-	since, err := ask(d.Context(), d.writes(), started)
-	d.must(err)
+	since := d.value(d.writes(), started)
 	manager := func() string {
 		return d.kubectl("exec", primary.Name, "-c", objects.DatabaseContainer, "--", "sh", "-c",
 			`for p in /proc/[0-9]*; do [ $p != /proc/1 ] && tr '\0' ' ' <$p/cmdline 2>/dev/null | grep -q '^[^ ]*gausskit member' && echo ${p#/proc/}; done; true`)
