@@ -68,6 +68,23 @@ func TestArchiveNeverReplacesASegment(t *testing.T) {
 	}
 }
 
+func TestUnusedPagesDoNotMakeSegmentsDiffer(t *testing.T) {
+	page := func(start string) string { return start + strings.Repeat("\x00", 8192-len(start)) }
+	records, dir := page(strings.Repeat("record", 10)), t.TempDir()
+	d := repository.Database(dir)
+	for _, c := range []struct {
+		name, last string
+		want       bool
+	}{
+		{"the first version", "\x74\xd0\x04\x04\x01", true}, {"a page of zeros", "", true},
+		{"the rest of a record", "\x74\xd0\x05\x05\x01", false}, {"another record", strings.Repeat("\x04", 25), false},
+	} {
+		if err := d.Archive(write(t, filepath.Join(dir, "segment"), strings.Repeat(records, 9)+page(c.last)), "name"); (err == nil) != c.want {
+			t.Errorf("Archive of a segment that ends with %s = %v, want success = %v", c.name, err, c.want)
+		}
+	}
+}
+
 func TestPruneKeepsWhatTheRemainingBackupsNeed(t *testing.T) {
 	root := t.TempDir()
 	d, first := repository.Database(filepath.Join(root, "42")), time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)

@@ -7,8 +7,10 @@ import (
 	"bytes"
 	"compress/gzip"
 	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash"
 	"io"
 	"io/fs"
 	"os"
@@ -45,7 +47,7 @@ func (d Database) archive(path, name string) error {
 		return err
 	}
 	defer os.Remove(temporary.Name())
-	sum := sha256.New()
+	sum := newDigest()
 	packed, _ := gzip.NewWriterLevel(temporary, gzip.BestSpeed) // the level is valid
 	_, err = io.Copy(io.MultiWriter(packed, sum), source)
 	if err = errors.Join(err, packed.Close(), temporary.Chmod(0o660), temporary.Sync(), temporary.Close()); err != nil {
@@ -53,17 +55,45 @@ func (d Database) archive(path, name string) error {
 	}
 	// Unlike a rename, a link fails if the file exists.
 	if err := os.Link(temporary.Name(), d.walFile(name)); errors.Is(err, fs.ErrExist) {
-		stored := sha256.New()
+		stored := newDigest()
 		if err := d.unpack(name, stored); err != nil {
 			return err
 		}
-		if !bytes.Equal(stored.Sum(nil), sum.Sum(nil)) {
+		if !bytes.Equal(stored.sum(), sum.sum()) {
 			return fmt.Errorf("%s exists with other contents", d.walFile(name))
 		}
 	} else if err != nil {
 		return err
 	}
 	return flush(d.walDir())
+}
+
+// digest hashes a WAL file without its unused pages. After a switch of the segment, openGauss writes
+// their headers on the primary, and may leave them zero on a standby.
+type digest struct {
+	hash hash.Hash
+	page []byte // the incomplete last page
+}
+
+func newDigest() *digest { return &digest{hash: sha256.New()} }
+
+func (d *digest) Write(data []byte) (int, error) {
+	const size, header, continuesRecord = 8192, 24, 1
+	rest := append(d.page, data...)
+	for ; len(rest) >= size; rest = rest[size:] {
+		page := rest[:size]
+		if binary.NativeEndian.Uint16(page[2:])&continuesRecord == 0 && len(bytes.TrimLeft(page[header:], "\x00")) == 0 {
+			page = []byte{0}
+		}
+		d.hash.Write(page)
+	}
+	d.page = append(d.page[:0], rest...)
+	return len(data), nil
+}
+
+func (d *digest) sum() []byte {
+	d.hash.Write(d.page)
+	return d.hash.Sum(nil)
 }
 
 // Fetch writes an archived WAL file to path. The error matches [ErrNotArchived] if there is none.
