@@ -248,7 +248,11 @@ func (wd *watchdogKeeper) absorb(o *Outcome) {
 		if done {
 			wd.device, wd.disarmUnanswered, wd.feedRetryAt = GuardOff, false, 0
 			if wd.state == StatePrimary { // this primary needs no watchdog, so arming errors are irrelevant
-				wd.lastError, wd.armFailures = "", 0
+				wd.armFailures = 0
+			}
+			// No later attempt would clear a standby's error. It matters only if it prevents a promotion.
+			if wd.state == StatePrimary || !wd.in.Self.NeedsWatchdog {
+				wd.lastError = ""
 			}
 			return
 		}

@@ -243,6 +243,21 @@ func TestWatchdogCannotBeArmed(t *testing.T) {
 	}
 }
 
+func TestStandbyForgetsAFailureToArmAnOptionalWatchdog(t *testing.T) {
+	inLab(t, func(l *lab) {
+		dogs, give := kennel(l, ha.WatchdogAutomatic)
+		first := l.healthy(2, give, func(c *ha.Config) { dogs[c.Name].set("arm") })
+		l.eventually(time.Minute, "the primary's watchdog error", func() bool { return l.nodes[first].Status().Problem != "" })
+		if _, err := l.admin.Switchover(l.Context(), l.other(first)); err != nil {
+			t.Fatal(err)
+		}
+		l.settled(2)
+		if s := l.nodes[first].Status(); s.State != ha.StateStandby || s.Problem != "" {
+			t.Errorf("the former primary is %v with the problem %q, want a standby without one", s.State, s.Problem)
+		}
+	})
+}
+
 // TestWatchdogArmedTooLate covers a watchdog that was armed so late that it would fire after the
 // lease expires. The node must disarm it and must not rely on it (W1).
 func TestWatchdogArmedTooLate(t *testing.T) {
