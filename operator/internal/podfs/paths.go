@@ -1,0 +1,70 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package podfs
+
+import "time"
+
+// The ports of a member.
+const (
+	DatabasePort = 5432
+	HTTPPort     = 8008
+	StorePort    = 7379 // the first of three
+)
+
+// The mount points and files of a member's Pod.
+const (
+	Volume  = "/var/lib/gausskit" // the member's persistent volume
+	DataDir = Volume + "/data"
+	RunDir  = Volume + "/data.run"
+	// RestoreID names the file by which the archive of a restored database differs from its source's.
+	RestoreID = DataDir + "/gausskit.restored"
+	// RestoreSource holds the directory that a restore has chosen, so that it reads the same archive.
+	RestoreSource = Volume + "/restore-source"
+
+	Tools    = "/gausskit-tools" // filled by the init containers
+	Helper   = Tools + "/gausskit-pod"
+	Gausskit = Tools + "/gausskit"
+	Passwd   = Tools + "/passwd"
+	// Hosts replaces /etc/hosts for openGauss, and lists the members' Pods. Before that server admits a
+	// standby it looks up the standby's name, which would make a failover depend on DNS.
+	Hosts = Tools + "/hosts"
+	// PrivateTLS has copies of the certificate files, because openGauss must own them.
+	PrivateTLS = Tools + "/tls"
+	// Previous has the programs of the old major version during an upgrade.
+	Previous = Tools + "/previous"
+
+	Config  = "/etc/gausskit" // the Secret NAME-member
+	Backups = "/backups"
+	Restore = "/restore"
+)
+
+// The keys of the Secret NAME-member, besides the member files and the roles' passwords.
+const (
+	PeersFile           = "peers.json"
+	ReplicationPassword = "replication-password"
+	StoreSecret         = "store-secret"
+	Certificate         = "tls.crt"
+	Key                 = "tls.key"
+	Authority           = "ca.crt"
+)
+
+// TermAnnotation holds the term of the primary that last wrote an EndpointSlice.
+const TermAnnotation = "gausskit.github.io/term"
+
+// Peer is an entry of [PeersFile].
+type Peer struct {
+	Name      string `json:"name"`
+	ServiceIP string `json:"serviceIP"`
+	PodIP     string `json:"podIP,omitempty"`
+}
+
+// Probe is what "gausskit-pod probe" finds in an image and its backup volumes.
+type Probe struct {
+	Major string `json:"major,omitempty"`
+	Libc  string `json:"libc,omitempty"`
+	// LastBackup is the end of the newest backup under the cluster's name, if there is one.
+	LastBackup time.Time `json:"lastBackup,omitzero"`
+	// Problem says why the image or a volume cannot be used.
+	Problem string `json:"problem,omitempty"`
+}
