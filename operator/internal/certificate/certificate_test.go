@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"crypto/tls"
 	"crypto/x509"
+	"slices"
 	"testing"
 	"time"
 
@@ -36,6 +37,31 @@ func TestServerCertificateIsRenewedOnlyWhenNeeded(t *testing.T) {
 		got, err := certificate.Server(first, c.authority, c.names, c.lifetime, now.Add(c.after))
 		if renewed := !bytes.Equal(got.Cert, first.Cert); err != nil || renewed != c.want {
 			t.Errorf("%s: renewed = %v, %v, want %v", name, renewed, err, c.want)
+		}
+	}
+}
+
+func TestValidateRefusesWhatMembersWouldRefuse(t *testing.T) {
+	now := time.Now()
+	authority, _ := certificate.Authority(certificate.Pair{}, "a", now)
+	other, _ := certificate.Authority(certificate.Pair{}, "b", now)
+	server, err := certificate.Server(certificate.Pair{}, authority, []string{"orders-rw"}, day, now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct {
+		pair        certificate.Pair
+		authorities []byte
+		after       time.Duration
+		want        bool
+	}{
+		"its authority": {server, authority.Cert, 0, true}, "two authorities": {server, slices.Concat(other.Cert, authority.Cert), 0, true},
+		"CRLF": {server, bytes.ReplaceAll(authority.Cert, []byte("\n"), []byte("\r\n")), 0, true}, "self-signed": {other, other.Cert, 0, true},
+		"another authority": {server, other.Cert, 0, false}, "no root": {server, server.Cert, 0, false},
+		"expired": {server, authority.Cert, 2 * day, false}, "another key": {certificate.Pair{Cert: server.Cert, Key: other.Key}, authority.Cert, 0, false},
+	} {
+		if err := c.pair.Validate(c.authorities, now.Add(c.after)); (err == nil) != c.want {
+			t.Errorf("%s: Validate = %v, want success = %v", name, err, c.want)
 		}
 	}
 }

@@ -175,7 +175,7 @@ func (p *pass) certificates(ctx context.Context, inUse certificate.Pair) (server
 		if err != nil {
 			return server, nil, err
 		}
-		if err := pairIn(data).Validate(); err != nil {
+		if err := pairIn(data).Validate(data[podfs.Authority], p.now); err != nil {
 			return server, nil, fmt.Errorf("read Secret %s: %w", name, err)
 		}
 		return pairIn(data), data[podfs.Authority], nil
