@@ -297,6 +297,7 @@ func restore(d *database) {
 	c.refuses("CheckFailed", "after the requested time")
 	c.edit("restore: {time: '%s'}", target.UTC().Format(time.RFC3339))
 	c.settle()
+	d.expect(c.writes(), "SELECT pg_is_in_recovery()", "f") // kube-proxy can lag behind the condition
 	d.must(d.writer.lost(d.Context(), c.writes(), rows))
 	if d.writer.lost(d.Context(), c.writes(), later[len(later)-1:]) == nil {
 		d.Fatal("the copy has a row from after the target, want none")

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"time"
@@ -99,6 +100,11 @@ func apiOutage(d *database) {
 	routed, err := gausskit.Open(adminDSN(strings.Join(hosts, ",")), gausskit.Options{})
 	d.must(err)
 	defer routed.Close()
+	proxy := exec.CommandContext(d.Context(), "gausskit", append([]string{"proxy"}, hosts...)...)
+	d.must(proxy.Start())
+	defer func() { _, _ = proxy.Process.Kill(), proxy.Wait() }() // Wait reports the signal
+	proxied := adminDSN("127.0.0.1") + " port=5000"
+	d.expect(proxied, "SELECT host(inet_server_addr())", primary.Status.PodIP)
 	d.must(d.lab.FreezeAPI(d.Context()))
 	d.writer.awaitWrite(d.site, 10*time.Second)
 	d.must(d.lab.CutOff(d.Context(), primary.Spec.NodeName))
@@ -107,6 +113,7 @@ func apiOutage(d *database) {
 		_, err := routed.Primary().Exec(d.Context(), fmt.Sprint("INSERT INTO rows VALUES (", -rand.Int64(), ")"))
 		return err
 	})
+	d.expect(proxied, fmt.Sprint("INSERT INTO rows VALUES (", -rand.Int64(), ") ON CONFLICT DO NOTHING"), "")
 	d.must(d.lab.ThawAPI(d.Context()))
 	d.expect(service, "SELECT pg_is_in_recovery()", "f")
 	d.awaitFailover(primary)

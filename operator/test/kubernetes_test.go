@@ -172,6 +172,7 @@ func TestManual(t *testing.T) {
 	d.refuses("BackupsFound", "spec.restore")
 	d.edit("restore: {claimName: backups}")
 	d.settle()
+	s.expect(d.writes(), "SELECT pg_is_in_recovery()", "f") // kube-proxy can lag behind the condition
 	s.must(d.writer.lost(t.Context(), d.writes(), rows))
 	s.expect(s.secret("orders-app", "uri"), "SELECT count(*) FROM mine", "0")
 }
@@ -183,6 +184,12 @@ func TestSingleMember(t *testing.T) {
 	d := s.start(fmt.Sprintf("image: '%s', instances: 1, storage: {size: 1Gi}", postgresImage))
 	d.playAll([]scenario{
 		{"NewPod", func(d *database) { d.edit("resources: {requests: {memory: 100Mi}}") }},
+		{"APIOutage", func(d *database) {
+			d.must(d.lab.FreezeAPI(d.Context()))
+			<-time.After(15 * time.Second) // longer than the members' leases
+			d.writer.awaitWrite(d.site, time.Second)
+			d.must(d.lab.ThawAPI(d.Context()))
+		}},
 		{"Grow", func(d *database) { d.edit("instances: 3") }},
 		{"KilledNode", killNode},
 	})

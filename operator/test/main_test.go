@@ -24,6 +24,7 @@ import (
 // The images of the tests. Without OLDPGBIN, PGBIN or GAUSSHOME, the tests that need one are skipped.
 const (
 	operatorImage  = "gausskit-operator:0.1.0" // the chart's default
+	nextImage      = "gausskit-operator:next"
 	postgresImage  = "postgres:installed"
 	olderImage     = "postgres:older-minor"
 	newerImage     = "postgres:newer-major"
@@ -75,7 +76,7 @@ func runInside(ctx context.Context) (err error) {
 		return err
 	}
 	tests := lab.Command(ctx, os.Args[0], os.Args[1:]...)
-	tests.Env, tests.Stdout, tests.Stderr = append(tests.Env, insideVariable+"="+dir), os.Stdout, os.Stderr
+	tests.Env, tests.Stdout, tests.Stderr = append(tests.Env, insideVariable+"="+dir, "PATH="+bin+":"+os.Getenv("PATH")), os.Stdout, os.Stderr
 	return tests.Run()
 }
 
@@ -105,7 +106,9 @@ func buildImages(ctx context.Context, bin string) ([]kubelab.Image, error) {
 	}
 	other := installed
 	other.Name, other.Layers = otherLibcImage, append(other.Layers[:len(other.Layers):len(other.Layers)], kubelab.Layer{"/bin/getconf": {Content: "#!/bin/sh\necho glibc 9.9\n", Mode: 0o755}})
-	images := []kubelab.Image{operator, installed, other}
+	next := operator
+	next.Name = nextImage
+	images := []kubelab.Image{operator, next, installed, other}
 	for _, build := range []func(context.Context) (kubelab.Image, error){buildOlder, buildNewer, buildOpenGauss} {
 		if image, err := build(ctx); err != nil {
 			return nil, err

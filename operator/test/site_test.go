@@ -56,8 +56,7 @@ func newSite(t *testing.T) *site {
 	for _, name := range []string{operatorNamespace, s.namespace} {
 		s.apply("{apiVersion: v1, kind: Namespace, metadata: {name: %s, labels: {pod-security.kubernetes.io/enforce: restricted}}}", name)
 	}
-	s.run("", "helm", "upgrade", "--install", "gausskit", "../chart", "--namespace", operatorNamespace, "--wait",
-		"--set-json", `tolerations=[{"key":"`+kubelab.ClientKey+`","operator":"Exists"}]`, "--set-json", `nodeSelector={"`+kubelab.ClientKey+`":"true"}`)
+	s.install()
 	t.Cleanup(func() {
 		if t.Failed() {
 			s.dump()
@@ -65,6 +64,12 @@ func newSite(t *testing.T) *site {
 		_, _ = s.try("", "kubectl", "delete", "namespace", s.namespace, "--timeout=60s") // the next test can run regardless
 	})
 	return s
+}
+
+// install installs or upgrades the operator, on the node that never fails.
+func (s *site) install(flags ...string) {
+	s.run("", "helm", append([]string{"upgrade", "--install", "gausskit", "../chart", "--namespace", operatorNamespace, "--wait",
+		"--set-json", `tolerations=[{"key":"` + kubelab.ClientKey + `","operator":"Exists"}]`, "--set-json", `nodeSelector={"` + kubelab.ClientKey + `":"true"}`}, flags...)...)
 }
 
 func (s *site) must(err error) {

@@ -85,7 +85,8 @@ func (l *Lab) apiServerArgs(p ports) []string {
 	if l.state.APIOnly {
 		return append(args, "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none")
 	}
-	return append(args, "--bind-address="+bridgeIP, "--advertise-address="+bridgeIP, "--kubelet-preferred-address-types=InternalIP")
+	return append(args, "--bind-address="+bridgeIP, "--advertise-address="+bridgeIP, "--kubelet-preferred-address-types=InternalIP",
+		"--enable-aggregator-routing") // the control plane has routes to Pods, but not to Services
 }
 
 func (l *Lab) controllerManagerArgs() []string {
