@@ -28,7 +28,7 @@ help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 # Packages whose tests start no server.
-QUICK := ./ha ./ha/wal ./ha/params ./ha/patroni ./ha/topology ./ha/topology/recovery ./plan ./replconn ./dcf ./dms ./dss ./respool ./sdr ./sdr/gssdr
+QUICK := ./ha ./ha/internal/... ./ha/wal ./ha/params ./ha/patroni ./ha/topology ./ha/topology/recovery ./plan ./replconn ./dcf ./dms ./dss ./respool ./sdr ./sdr/gssdr
 
 quick: ## test the decisions, plans and file formats, and simulate 300 fault schedules; needs no server, and takes under a minute
 	$(GO) test -short -vet=off $(QUICK)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/latest"
 	"github.com/gausskit/gausskit/ha/internal/storewatch"
 )
 
@@ -129,11 +130,7 @@ func (a *Admin) Watch(ctx context.Context) <-chan ClusterStatus {
 			if err != nil {
 				continue // the managers report the error
 			}
-			select {
-			case <-out:
-			default:
-			}
-			out <- StatusOf(a.cluster, c)
+			latest.Send(out, StatusOf(a.cluster, c))
 		}
 	}()
 	return a.withStoreWarnings(ctx, a.watchSilence(ctx, out))
@@ -153,8 +150,8 @@ func (a *Admin) AwaitPrimary(ctx context.Context) (ClusterStatus, error) {
 		if s.Writable {
 			return s, nil
 		}
-		if alarms := s.Alarms(); len(alarms) > 0 {
-			last = " (" + strings.Join(alarms, "; ") + ")"
+		if texts := s.Alarms(); len(texts) > 0 {
+			last = " (" + strings.Join(texts, "; ") + ")"
 		}
 	}
 	return ClusterStatus{}, fmt.Errorf("ha: while waiting for a primary of %s%s: %w", a.cluster, last, context.Cause(ctx))

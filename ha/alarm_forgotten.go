@@ -5,8 +5,9 @@ package ha
 
 import (
 	"fmt"
-	"strings"
 	"time"
+
+	"github.com/gausskit/gausskit/ha/internal/display"
 )
 
 // How long a pause or a downtime without an end time may last before it raises an alarm.
@@ -23,17 +24,12 @@ func (wr *warner) checkForgotten() {
 	pause := Warning{Code: AlarmLongPause}
 	if p := &wr.c.Pause; wr.c.Paused() && !p.Automatic && !p.Stopped && forgotten(p.Wall, p.Until, longPause) {
 		pause.Since = time.Unix(0, p.Wall)
-		pause.Text = fmt.Sprintf("automatic failover has been paused for more than an hour (by %s: %s); run gausskit resume", oneLine(p.By, 60), oneLine(p.Reason, 200))
+		pause.Text = fmt.Sprintf("automatic failover has been paused for more than an hour (by %s: %s); run gausskit resume", display.OneLine(p.By, 60), display.OneLine(p.Reason, 200))
 	}
-	var names []string
-	for i := range wr.c.Members {
-		if m := &wr.c.Members[i]; m.Down() && forgotten(m.Downtime.Wall, m.Downtime.Until, longDowntime) {
-			names = append(names, string(m.Name))
-		}
-	}
+	names := wr.c.namesOf(func(m *Member) bool { return m.Down() && forgotten(m.Downtime.Wall, m.Downtime.Until, longDowntime) })
 	downtime := ""
 	if names != nil {
-		downtime = fmt.Sprintf("in downtime for more than a day: %s; run gausskit downtime %s --end", strings.Join(names, ", "), names[0])
+		downtime = fmt.Sprintf("in downtime for more than a day: %s; run gausskit downtime %s --end", display.Names(names), names[0])
 	}
 	wr.Own = wr.Own.Put(pause).With(AlarmLongDowntime, downtime)
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/latest"
 )
 
 // A member's last report stays in the store until its lease expires, even if its host is gone. This
@@ -90,50 +91,23 @@ func (s ClusterStatus) withSilent(silent map[MemberID]time.Time) ClusterStatus {
 // the last status when a manager stops or resumes renewing, because the store sends no update for
 // these events.
 func (a *Admin) watchSilence(ctx context.Context, statuses <-chan ClusterStatus) <-chan ClusterStatus {
-	out := make(chan ClusterStatus, 1)
-	go func() {
-		defer close(out)
-		var (
-			last   ClusterStatus
-			silent map[MemberID]time.Time
-			check  <-chan time.Time
-		)
-		for {
-			changed := true
-			select {
-			case s, ok := <-statuses:
-				if !ok {
-					return
-				}
-				last = s
-			case <-check:
-				check, changed = nil, false
-				if c, err := a.loadWithin(ctx, last.Settings.StoreLimit); err == nil {
-					next := a.silentMembers(ctx, c)
-					if changed = !maps.EqualFunc(next, silent, func(time.Time, time.Time) bool { return true }); changed {
-						silent = next
-					}
-				}
+	type silence = map[MemberID]time.Time
+	return latest.Poll[ClusterStatus, silence]{
+		Every: silenceInterval, Combine: ClusterStatus.withSilent,
+		Needed: func(last ClusterStatus, silent silence) bool {
+			return len(silent) > 0 || a.detectsSilence(last.Settings)
+		},
+		Check: func(last ClusterStatus, silent silence) (silence, bool) {
+			limited, cancel := context.WithTimeout(ctx, last.Settings.StoreLimit)
+			defer cancel()
+			c, err := a.load(limited)
+			if err != nil {
+				return nil, false
 			}
-			if check == nil && (len(silent) > 0 || a.detectsSilence(last.Settings)) {
-				check = time.After(silenceInterval)
-			}
-			if changed {
-				select {
-				case <-out:
-				default:
-				}
-				out <- last.withSilent(silent)
-			}
-		}
-	}()
-	return out
-}
-
-func (a *Admin) loadWithin(ctx context.Context, timeout time.Duration) (*Cluster, error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	return a.load(ctx)
+			next := a.silentMembers(ctx, c)
+			return next, !maps.EqualFunc(next, silent, func(time.Time, time.Time) bool { return true })
+		},
+	}.Forward(statuses)
 }
 
 // withLocal returns the status corrected with the node's own local status, which is current even

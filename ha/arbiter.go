@@ -194,3 +194,16 @@ func (d *decider) addFoundingRecords(txn *dcs.Txn, systemID string) {
 		d.group().founding(txn, systemID)
 	}
 }
+
+// addStandbyClusterRecords adds the mode's part to the transaction that creates a standby cluster. It
+// returns why that cluster cannot be created, or "".
+func (d *decider) addStandbyClusterRecords(txn *dcs.Txn) string {
+	if d.mode() != storageMode {
+		return ""
+	}
+	d.storage().found(txn)
+	return d.storage().againstFounding()
+}
+
+// absorbModeStore passes a successful action on the store lane to the only arbiter that needs it.
+func (d *decider) absorbModeStore(o *Outcome) { d.storage().absorbStore(o) }

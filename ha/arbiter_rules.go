@@ -3,11 +3,54 @@
 
 package ha
 
-// This file lists what each arbitration supports and forbids, so that validation and plans need not
-// name the modes.
+import (
+	"fmt"
+
+	"github.com/gausskit/gausskit/ha/internal/enums"
+)
+
+// This file defines the arbitrations, and lists what each supports and forbids, so that validation and
+// plans need not name the modes.
+
+// Arbitration selects the mechanism that decides which member accepts writes.
+type Arbitration uint8
+
+// The arbitration modes.
+const (
+	// ArbitrationGrant means that the grant in the store determines the primary. The grant is
+	// protected by its holder's lease or by its synchronous standbys; see [Durability].
+	ArbitrationGrant Arbitration = iota
+	// ArbitrationDCF means that the servers form a group that elects its own leader by majority vote,
+	// as openGauss does with DCF. Managers start servers, publish the result of elections, and
+	// execute requests. Tags, probes and downtimes affect only those requests, not the group's own
+	// elections. If no member has data, one creates the database and leads alone until a majority
+	// has a copy.
+	ArbitrationDCF
+	// ArbitrationStorage means that all members share one database on shared storage, as openGauss
+	// does with DSS and DMS. The server that owns the database's lock ([LockReformer]) becomes the
+	// primary, and the others run as standbys. Managers maintain the storage's member list, fence
+	// lost members off from the storage, and then move the lock. See [StorageMember].
+	ArbitrationStorage
+)
+
+var arbitrationNames = [...]string{"grant", "dcf", "shared storage"} // read-only
+
+// String returns the name of the arbitration mode in lower case.
+func (a Arbitration) String() string { return enums.Name(a, arbitrationNames[:]) }
+
+// MarshalText returns the same text as String.
+func (a Arbitration) MarshalText() ([]byte, error) { return enums.Marshal(a, arbitrationNames[:]) }
+
+// UnmarshalText parses the text that String returns.
+func (a *Arbitration) UnmarshalText(text []byte) error {
+	return enums.Unmarshal(a, arbitrationNames[:], text)
+}
 
 // sharesData reports whether all members use one copy of the data.
 func (a Arbitration) sharesData() bool { return a == ArbitrationStorage }
+
+// hasGroup reports whether the servers form a DCF group.
+func (a Arbitration) hasGroup() bool { return a == ArbitrationDCF }
 
 // supportsPartner reports whether the cluster can follow another one, or be replaced by it.
 func (a Arbitration) supportsPartner() bool { return a != ArbitrationDCF }
@@ -63,4 +106,48 @@ func spared(c *Cluster, name MemberID) bool {
 		return true // the member has no data of its own
 	}
 	return vouched(c, name) || confirmed(c, name)
+}
+
+// judgeLead returns why the database could not make a member its primary in place of the current one, or
+// ReasonEligible.
+func judgeLead(c *Cluster, m *Member, force bool) Reason {
+	switch {
+	case m.Name == c.Grant.Holder:
+		return ReasonIsPrimary
+	case c.Settings.Arbitration == ArbitrationStorage:
+		return judgeStorageLead(c, m, force)
+	}
+	return judgeGroupLead(c, m, force)
+}
+
+// handOverSteps describes how the database moves its primary role.
+func (a Arbitration) handOverSteps(from, to MemberID) []string {
+	if a == ArbitrationStorage {
+		return []string{
+			fmt.Sprintf("%s asks the server of %s to hand over", to, from),
+			fmt.Sprintf("the server of %s becomes a standby and passes the database's primary lock to %s; no data is copied", from, to),
+		}
+	}
+	return []string{
+		fmt.Sprintf("%s asks the group to elect it", to),
+		fmt.Sprintf("the server of %s exits when it loses the leadership, and its manager restarts it", from),
+	}
+}
+
+const noFailover = "the database elects its leader itself; if the majority is lost, use Admin.SetRunMode"
+
+// noFailover returns why a database that chooses its own primary accepts no failover.
+func (a Arbitration) noFailover() string {
+	if a == ArbitrationStorage {
+		return "another member takes over automatically when the primary is lost; to replace a running primary, request a switchover"
+	}
+	return noFailover
+}
+
+// noLeader returns why such a database accepts no switchover while it has no primary.
+func (a Arbitration) noLeader() string {
+	if a == ArbitrationStorage {
+		return "there is no primary to switch over from; another member takes over automatically"
+	}
+	return "the group has no leader; if its majority is lost, use Admin.SetRunMode"
 }

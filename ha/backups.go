@@ -3,6 +3,8 @@
 
 package ha
 
+import "github.com/gausskit/gausskit/ha/internal/display"
+
 // Backups describes the backups of a cluster's database; see docs/operate/backup.md. A member reports the
 // commands that ran on its own host, and [ClusterStatus] has the latest values of all members. No
 // decision depends on them. Times are in Unix nanoseconds.
@@ -53,7 +55,7 @@ func (e RestoreEnd) String() string {
 	if e.LastCommit == 0 {
 		return e.LSN.String() + " (no transaction after the backup)"
 	}
-	return e.LSN.String() + " (last transaction at " + wallTime(e.LastCommit).Format("2006-01-02 15:04:05.999999-07") + ")"
+	return e.LSN.String() + " (last transaction at " + display.Time(e.LastCommit).Format("2006-01-02 15:04:05.999999-07") + ")"
 }
 
 // latestBackups combines the reports of the members that have the cluster's database.
@@ -79,10 +81,4 @@ func latestBackups(c *Cluster) (all Backups) {
 		all.Failed = BackupFailure{}
 	}
 	return all
-}
-
-func (b *Backups) alarms(l *alarmList) {
-	if f := b.Failed; f.At != 0 {
-		l.add(AlarmBackupUnusable, "the newest backup failed its verification: %s; correct this, and run gausskit backup verify again", oneLine(f.Cause, maxProblemText)).Since = wallTime(f.At)
-	}
 }

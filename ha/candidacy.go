@@ -257,7 +257,7 @@ func (cd *candidacy) mayFailOver() bool {
 	if !cd.automatic() {
 		return true
 	}
-	n, _ := recentFailovers(cd.c.Failovers, cd.in.View.Wall, cd.set.FailoverWindow)
+	n, _ := logOf(cd.c.Failovers).Recent(cd.in.View.Wall, cd.set.FailoverWindow)
 	return !cd.set.Approve && (cd.set.FailoverLimit < 0 || n < cd.set.FailoverLimit || cd.c.Paused())
 }
 
@@ -265,7 +265,7 @@ func (cd *candidacy) mayFailOver() bool {
 // failover limit has been reached, pauses the cluster.
 func (cd *candidacy) holdBack() {
 	if !cd.set.Approve {
-		_, oldest := recentFailovers(cd.c.Failovers, cd.in.View.Wall, cd.set.FailoverWindow)
+		_, oldest := logOf(cd.c.Failovers).Recent(cd.in.View.Wall, cd.set.FailoverWindow)
 		cd.pauseCluster(oldest)
 		return
 	}
@@ -288,7 +288,7 @@ func (cd *candidacy) pauseCluster(oldest int64) {
 			{Key: k.failovers(), Modified: cd.c.FailoversRev}, {Key: k.request(), Modified: cd.c.RequestRev},
 		},
 		Then: []dcs.Op{{Key: k.pause(), Value: encode(Pause{
-			Reason: flapReason(cd.c.Failovers, cd.in.View.Wall, cd.set.FailoverWindow), By: string(cd.in.Self.Name), Wall: cd.in.View.Wall,
+			Reason: logOf(cd.c.Failovers).PauseReason(cd.in.View.Wall, cd.set.FailoverWindow), By: string(cd.in.Self.Name), Wall: cd.in.View.Wall,
 			Until: oldest + int64(cd.set.FailoverWindow), Automatic: true,
 		})}},
 	})
@@ -311,9 +311,7 @@ func (cd *candidacy) logFailover(txn *dcs.Txn, next *Reign) {
 	if failure == FailureNone {
 		return
 	}
-	log := remember(cd.c.Failovers, Failover{
+	cd.c.remember(k, txn, Failover{
 		Term: next.Term, From: cd.c.Reign.Holder, To: next.Holder, Failure: failure, Automatic: cd.automatic(), Wall: next.Wall,
 	})
-	txn.If = append(txn.If, dcs.Cond{Key: k.failovers(), Modified: cd.c.FailoversRev})
-	txn.Then = append(txn.Then, dcs.Op{Key: k.failovers(), Value: encode(log)})
 }

@@ -8,6 +8,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/gausskit/gausskit/ha/internal/display"
+	"github.com/gausskit/gausskit/ha/internal/enums"
 )
 
 // Cascade standbys (Tags.Cascade) receive WAL from another standby, which relieves the primary.
@@ -48,12 +51,7 @@ func staysOut(c *Cluster, name MemberID, t *Tags) bool {
 	case r.Released && r.To == name:
 		return false
 	}
-	for i := range c.Members {
-		if m := &c.Members[i]; m.Name != name && m.stands(c) {
-			return true
-		}
-	}
-	return false
+	return c.has(func(m *Member) bool { return m.Name != name && m.stands(c) })
 }
 
 func (m *Member) staysOut(c *Cluster) bool { return staysOut(c, m.Name, &m.Status.Tags) }
@@ -86,14 +84,14 @@ var parentReasons = [...]string{ // read-only
 }
 
 // String returns a short description of the reason.
-func (r ParentReason) String() string { return nameOf(r, parentReasons[:]) }
+func (r ParentReason) String() string { return enums.Name(r, parentReasons[:]) }
 
 // MarshalText returns the same text as String.
-func (r ParentReason) MarshalText() ([]byte, error) { return marshalName(r, parentReasons[:]) }
+func (r ParentReason) MarshalText() ([]byte, error) { return enums.Marshal(r, parentReasons[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (r *ParentReason) UnmarshalText(text []byte) error {
-	return unmarshalName(r, parentReasons[:], text)
+	return enums.Unmarshal(r, parentReasons[:], text)
 }
 
 // ParentFault is the reason why a member cannot be a cascade standby's parent.
@@ -124,14 +122,14 @@ var parentFaults = [...]string{ // read-only
 }
 
 // String returns a short description of the fault.
-func (f ParentFault) String() string { return nameOf(f, parentFaults[:]) }
+func (f ParentFault) String() string { return enums.Name(f, parentFaults[:]) }
 
 // MarshalText returns the same text as String.
-func (f ParentFault) MarshalText() ([]byte, error) { return marshalName(f, parentFaults[:]) }
+func (f ParentFault) MarshalText() ([]byte, error) { return enums.Marshal(f, parentFaults[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (f *ParentFault) UnmarshalText(text []byte) error {
-	return unmarshalName(f, parentFaults[:], text)
+	return enums.Unmarshal(f, parentFaults[:], text)
 }
 
 // passes reports whether the fault usually clears by itself. Such faults appear in every failover,
@@ -287,15 +285,9 @@ func (in *ParentInput) best() (*Member, ParentReason) {
 // soon reports whether a standby is about to become eligible as a parent, for example just after a
 // failover.
 func (in *ParentInput) soon() bool {
-	for i := range in.Cluster.Members {
-		switch m := &in.Cluster.Members[i]; in.fault(m, m.Name) {
-		case ParentElecting, ParentDry, ParentTimeline:
-			if m.Status.Running {
-				return true
-			}
-		}
-	}
-	return false
+	return in.Cluster.has(func(m *Member) bool {
+		return m.Status.Running && oneOf(in.fault(m, m.Name), ParentElecting, ParentDry, ParentTimeline)
+	})
 }
 
 // before reports whether member a is a better parent than member b. Both must be eligible.
@@ -305,13 +297,10 @@ func (in *ParentInput) before(a, b *Member, loadA, loadB int) bool {
 }
 
 // load counts the other cascade standbys that have chosen the named member as their parent.
-func (in *ParentInput) load(name MemberID) (n int) {
-	for i := range in.Cluster.Members {
-		if m := &in.Cluster.Members[i]; m.Name != in.Member && m.Alive() && m.Status.Tags.Cascade && m.Status.Parent == name {
-			n++
-		}
-	}
-	return n
+func (in *ParentInput) load(name MemberID) int {
+	return in.Cluster.count(func(m *Member) bool {
+		return m.Name != in.Member && m.Alive() && m.Status.Tags.Cascade && m.Status.Parent == name
+	})
 }
 
 // fault returns why a member cannot be the parent, or ParentFit.
@@ -416,42 +405,20 @@ func roleOf(c *Cluster, role Role, upstream MemberID) Role {
 // indented two spaces below its configured upstream. Members with no upstream, or an unknown one,
 // start at the margin.
 func (s *ClusterStatus) Tree() string {
-	var b strings.Builder
-	drawn := map[MemberID]bool{}
-	known := map[MemberID]bool{}
+	var nodes []display.Node
 	for i := range s.Members {
-		known[s.Members[i].Name] = true
-	}
-	var draw func(m *MemberReport, depth int)
-	draw = func(m *MemberReport, depth int) {
-		if drawn[m.Name] {
-			return
-		}
-		drawn[m.Name] = true
-		fmt.Fprintf(&b, "%s%s  %s", strings.Repeat("  ", depth), m.Name, m.Role)
+		m := &s.Members[i]
+		text := fmt.Sprintf("%s  %s", m.Name, m.Role)
 		switch {
 		case !m.Alive:
-			b.WriteString(", no node")
+			text += ", no node"
 		case m.Name != s.Primary && !m.Status.Streaming:
-			b.WriteString(", does not stream")
+			text += ", does not stream"
 		}
-		if t := &m.Status; t.ParentWhy != ParentNone && t.ParentWhy != ParentKept {
-			fmt.Fprintf(&b, " (%s)", t.ParentWhy.description())
+		if why := m.Status.ParentWhy; why != ParentNone && why != ParentKept {
+			text += " (" + why.description() + ")"
 		}
-		b.WriteString("\n")
-		for i := range s.Members {
-			if x := &s.Members[i]; x.Status.Upstream == m.Name && x.Name != s.Primary {
-				draw(x, depth+1)
-			}
-		}
+		nodes = append(nodes, display.Node{Name: string(m.Name), Parent: string(m.Status.Upstream), Text: text})
 	}
-	for pass := range 3 { // the primary, then the other roots, then members in cycles
-		for i := range s.Members {
-			m := &s.Members[i]
-			if m.Name == s.Primary || (pass > 0 && !known[m.Status.Upstream]) || pass > 1 {
-				draw(m, 0)
-			}
-		}
-	}
-	return b.String()
+	return display.Tree(string(s.Primary), nodes)
 }

@@ -171,10 +171,11 @@ func onlyCascadeLeft(c *Cluster, name MemberID, t *Tags) string {
 	if !t.onlyByForce() || c.GrantRev != 0 || c.Reign.Term == 0 || !staysOut(c, name, t) {
 		return ""
 	}
-	for i := range c.Members {
-		if m := &c.Members[i]; m.Name != name && (m.stands(c) || (m.Alive() && m.Status.Tags.Promotable)) {
-			return ""
-		}
+	mayLead := func(m *Member) bool {
+		return m.Name != name && (m.stands(c) || (m.Alive() && m.Status.Tags.Promotable))
+	}
+	if c.has(mayLead) {
+		return ""
 	}
 	return onlyCascade
 }

@@ -4,15 +4,11 @@
 package ha
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"reflect"
-	"slices"
 	"strconv"
 	"time"
 
@@ -246,27 +242,8 @@ type HookInfo struct {
 // ignoredSettings lists the configured settings that differ from the cluster's, with both values.
 // Settings that the configuration leaves unset are skipped.
 func ignoredSettings(given, cluster Settings) []string {
-	mine, theirs := settingsByName(given), settingsByName(cluster.WithDefaults())
-	var out []string
-	for _, name := range slices.Sorted(maps.Keys(mine)) {
-		has := theirs[name]
-		if len(has) == 0 {
-			has = []byte("its default")
-		}
-		if !bytes.Equal(mine[name], has) {
-			out = append(out, fmt.Sprintf("%s: %s here, %s in the cluster", name, bytes.Trim(mine[name], `"`), bytes.Trim(has, `"`)))
-		}
-	}
-	return out
-}
-
-// settingsByName returns the fields of the settings' JSON form.
-func settingsByName(s Settings) map[string]json.RawMessage {
-	var out map[string]json.RawMessage
-	if err := json.Unmarshal(encode(s), &out); err != nil {
-		return nil
-	}
-	return out
+	cluster = cluster.WithDefaults()
+	return settingFields.Overridden(&given, &cluster)
 }
 
 // ignored lists the configuration fields, other than Settings, that have no effect in the cluster.

@@ -75,11 +75,8 @@ func (k Keys) RevertConversion(c *Cluster) dcs.Txn {
 	}
 }
 
-// The causes of blocked writes that a major upgrade plans for.
-const (
-	upgradeStopsServer   = "its server is stopped for a major upgrade, as planned; gausskit upgrade --status shows the progress"
-	upgradeAwaitsStandby = "the standbys are restarting with the new major version, as planned; gausskit upgrade --status shows the progress"
-)
+// upgradeAwaitsStandby is the cause of blocked writes after a major upgrade has converted the primary.
+const upgradeAwaitsStandby = "the standbys are restarting with the new major version, as planned; gausskit upgrade --status shows the progress"
 
 // standbysConvert reports whether the upgraded primary is waiting for running standbys that still have
 // the old database and report no problem.

@@ -3,6 +3,11 @@
 
 package ha
 
+import (
+	"github.com/gausskit/gausskit/ha/internal/alarms"
+	"github.com/gausskit/gausskit/ha/internal/display"
+)
+
 // DataCheckState is the result of the latest check of a member's data.
 type DataCheckState string
 
@@ -33,7 +38,7 @@ type DataCheck struct {
 
 // setDataCheck adds the state of the data check, and its alarm, to an observation.
 func (o *Observation) setDataCheck(check DataCheck) {
-	check.Detail = oneLine(check.Detail, maxWarningText)
+	check.Detail = display.OneLine(check.Detail, alarms.MaxText)
 	o.DataCheck = check
 	switch check.State {
 	case DataCheckPending:
@@ -56,34 +61,4 @@ func (m *Member) hasDoubtfulData(c *Cluster) bool {
 	state := m.Status.DataCheck.State
 	unproven := state == DataCheckPending || state == DataCheckInconclusive
 	return state == DataCheckFailed || (unproven && m.Name != c.Reign.lastPrimary())
-}
-
-// planCopyOfDamage protects a member's data from being replaced by a copy of a damaged primary.
-func (p *Plan) planCopyOfDamage(c *Cluster) {
-	primary, m := c.Member(c.Grant.Holder), c.Member(p.Order.Member)
-	if p.Order.Kind != OrderReinit || p.Refused != "" || primary == nil || m == nil {
-		return
-	}
-	if m.Status.DataCheck.Outvoted {
-		p.risk("%s may have the only right rows, because the other members can be copies of damaged data; compare the rows first", m.Name)
-	}
-	switch {
-	case primary.Status.DataCheck.State != DataCheckFailed:
-	case p.Order.Force || m.Status.Data != DataPresent:
-		p.risk("the data of %s is damaged, and the copy will have the same damage", primary.Name)
-	default:
-		p.refuse("the data of %s is damaged, and %s may have the only intact copy; switch over to an intact member first, or force the reinit", primary.Name, m.Name)
-	}
-}
-
-// planReinitWithoutVolume keeps a copy out of the mount point of a tablespace or of the WAL. If the volume were
-// mounted again, its outdated files would replace those of the copy.
-func (p *Plan) planReinitWithoutVolume(m *Member) {
-	switch _, missing := m.Status.Warnings.Get(AlarmFilesMissing); {
-	case !missing || m.Status.Running:
-	case p.Order.Force:
-		p.risk("a volume of %s is missing; never mount it again after the copy, because the member would use its outdated files", m.Name)
-	default:
-		p.refuse("%s lacks a tablespace or its WAL directory; mount its volume, or force the reinit if that volume is permanently lost", m.Name)
-	}
 }

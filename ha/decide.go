@@ -14,7 +14,7 @@ import (
 // simulator, or from a stored record.
 //
 // Decide works in four steps. First, absorb and learn update the memory (decide_learn.go). Second,
-// trigger picks the most urgent condition that holds. Third, the table in transition.go gives the
+// trigger picks the most urgent condition that holds. Third, [Transition] gives the
 // next state. Finally, duty picks the next action for that state. The arbiter implements trigger
 // and duty (arbiter.go), and components own the memory (components.go).
 //

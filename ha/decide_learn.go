@@ -71,7 +71,7 @@ func (d *decider) absorbStore(o *Outcome) {
 	d.session.absorbStore(o)
 	d.lock.absorb(o)
 	d.publisher.absorb(o)
-	d.storageMemory.absorbStore(o)
+	d.absorbModeStore(o)
 }
 
 func (d *decider) absorbEngine(o *Outcome) {
@@ -95,7 +95,6 @@ func (d *decider) absorbEngine(o *Outcome) {
 		d.syncSet.absorb(o)
 	case ActCheckpoint:
 		d.handover.markPrepared()
-		d.groupMemory.absorbCheckpoint(o)
 		d.job.absorbCheckpoint(o)
 	case ActCheck:
 		d.job.absorbCheck(o)

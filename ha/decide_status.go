@@ -79,52 +79,6 @@ func (d *decider) addServerStatus(st *MemberStatus) {
 	}
 }
 
-// status adds the state of replication and this member's vote in an election.
-func (d grantArbiter) status(st *MemberStatus) {
-	if !d.in.View.ObsKnown {
-		return
-	}
-	d.addStopStatus(st)
-	d.addReplicationStatus(st)
-	if d.positionIsFinal() {
-		st.Final = d.candidacy.term
-		if d.set.MaxLagTime > 0 {
-			st.LagTime = d.stream.lagTime()
-		}
-	}
-}
-
-// addReplicationStatus adds a primary's replication state, or a standby's assessment of its primary.
-func (d grantArbiter) addReplicationStatus(st *MemberStatus) {
-	o := &d.in.View.Obs
-	st.WaitFor, st.Dry = d.worthWaiting(), d.stream.interruptedTooLong()
-	st.Streaming = st.Streaming && !d.aheadOfRecords()
-	if d.state == StatePrimary && o.Writable {
-		st.Narrow = d.set.Durability.Spread && syncMembersOf(d.c, d.in.Self.Name, d.syncSet.copies()).away == ""
-		st.SyncK, st.Degraded, st.DegradedSince = o.Sync.K, d.syncSet.degraded, d.syncSet.degradedWall
-	}
-	if d.state == StatePrimary {
-		st.Source = d.remote.partnerStatus()
-	}
-	if d.detector.suspects() {
-		st.Suspect = d.c.Reign.Term
-	}
-}
-
-// positionIsFinal reports whether this member can promise that its WAL will not grow under the old
-// primary. Elections compare only positions that carry this promise.
-func (d grantArbiter) positionIsFinal() bool {
-	o := &d.in.View.Obs
-	if d.state != StateElecting || d.candidacy.openSince == 0 {
-		return false
-	}
-	observedSinceVacancy := d.server.fresh() && d.in.View.ObsBegan >= d.candidacy.openSince
-	if !observedSinceVacancy || o.Writable || !o.knowsEndOfWAL() {
-		return false
-	}
-	return d.engine.isDetached() && !d.myself().abstains(d.c) && d.wal.knowsWhatItConfirmed()
-}
-
 // myself returns this member's record, updated with the node's current knowledge.
 func (d *decider) myself() *Member {
 	m, o := Member{Name: d.in.Self.Name}, &d.in.View.Obs
@@ -197,8 +151,7 @@ func (d *decider) syncRecords() {
 	if !d.idle(LaneStore) || d.session.lease == 0 {
 		return
 	}
-	if d.now < d.store.retryAt {
-		d.wakeAt(d.store.retryAt)
+	if !d.reached(d.store.retryAt) {
 		return
 	}
 	switch {

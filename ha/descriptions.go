@@ -3,7 +3,11 @@
 
 package ha
 
-import "cmp"
+import (
+	"cmp"
+
+	"github.com/gausskit/gausskit/ha/internal/planner"
+)
 
 // The results of these types' String methods are saved in the store, so they must never change.
 // User-facing messages use the descriptions in this file, or String if a value has no description.
@@ -14,10 +18,10 @@ func (r Reason) Description() string { return cmp.Or(reasonDescriptions[r], r.St
 
 var reasonDescriptions = map[Reason]string{ // read-only
 	ReasonEligible:    "eligible, but another member ranks higher",
-	ReasonDead:        "its manager is not running",
+	ReasonDead:        planner.ManagerDown,
 	ReasonNotFinal:    "it has not reported its final WAL position yet",
 	ReasonNoData:      "it has no complete database",
-	ReasonForeign:     "its data directory holds a different database",
+	ReasonForeign:     planner.OtherDatabase,
 	ReasonBehindSeen:  "it lacks WAL that another member has",
 	ReasonReserved:    "the leader lock is reserved for another member",
 	ReasonLeaving:     "it is shutting down or rebuilding its data",
@@ -50,7 +54,7 @@ var parentReasonDescriptions = map[ParentReason]string{ // read-only
 func (f ParentFault) description() string { return cmp.Or(parentFaultDescriptions[f], f.String()) }
 
 var parentFaultDescriptions = map[ParentFault]string{ // read-only
-	ParentDead:        "its manager is not running",
+	ParentDead:        planner.ManagerDown,
 	ParentLeaving:     "it is shutting down or rebuilding its data",
 	ParentUnreachable: "no WAL arrives from it",
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/gausskit/gausskit/ha/internal/enums"
 )
 
 // Election is the result of one evaluation of the candidates.
@@ -44,13 +46,13 @@ var holdTexts = [...]string{ // read-only
 }
 
 // String returns a short description of why the election is on hold.
-func (h Hold) String() string { return nameOf(h, holdTexts[:]) }
+func (h Hold) String() string { return enums.Name(h, holdTexts[:]) }
 
 // MarshalText returns the same text as String.
-func (h Hold) MarshalText() ([]byte, error) { return marshalName(h, holdTexts[:]) }
+func (h Hold) MarshalText() ([]byte, error) { return enums.Marshal(h, holdTexts[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (h *Hold) UnmarshalText(text []byte) error { return unmarshalName(h, holdTexts[:], text) }
+func (h *Hold) UnmarshalText(text []byte) error { return enums.Unmarshal(h, holdTexts[:], text) }
 
 // problem returns the message for operators while the election is on hold. It is empty if the hold
 // will end without intervention.
@@ -390,8 +392,8 @@ func (e elector) lastHasAll() bool {
 // allSeen reports whether every member with data has reported its final position. The furthest one
 // then has all writes.
 func (e elector) allSeen() bool {
-	return !slices.ContainsFunc(e.c.Members, func(m Member) bool {
-		return !e.final(&m) && !m.staysOut(e.c) && m.Status.Data != DataNone && m.Status.Data != DataBroken
+	return !e.c.has(func(m *Member) bool {
+		return !e.final(m) && !m.staysOut(e.c) && m.Status.Data != DataNone && m.Status.Data != DataBroken
 	})
 }
 

@@ -7,6 +7,8 @@ import (
 	"cmp"
 	"strings"
 	"time"
+
+	"github.com/gausskit/gausskit/ha/internal/failovers"
 )
 
 // Candidate is a member as a [Policy] sees it.
@@ -125,9 +127,9 @@ func (e elector) cools(name MemberID, kind Failure, least int, coolDown time.Dur
 	window := max(e.set.FailoverWindow, coolDown)
 	for i := range e.c.Failovers {
 		f := &e.c.Failovers[i]
-		if f.From == name && f.Failure == kind && within(e.wall, f.Wall, window) {
+		if f.From == name && f.Failure == kind && failovers.Within(e.wall, f.Wall, window) {
 			n++
-			last = last || within(e.wall, f.Wall, coolDown)
+			last = last || failovers.Within(e.wall, f.Wall, coolDown)
 		}
 	}
 	return last && n >= least

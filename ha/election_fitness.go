@@ -3,7 +3,11 @@
 
 package ha
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/gausskit/gausskit/ha/internal/enums"
+)
 
 // This file is the only place that decides whether a member could be primary now. The requirements
 // differ for an election, a switchover and a standby cluster, so the caller passes a purpose. The
@@ -144,56 +148,9 @@ func (m *Member) why(r Reason) string {
 	return ""
 }
 
-// Two rules govern how probes (View.Health) and the server's own report (Observation.Unfit) affect
-// the choice of primary.
-//
-// P1: a member does not take the grant if its promotion is vetoed by its own probe, its server, or
-// another member's probe. A forced failover overrides this, and its plan states the risk.
-//
-// P2: a primary releases the grant because of a probe only while another member could take over. A
-// fault common to all members, or a faulty probe, therefore does not stop writes. The member does
-// not take the grant back until the probe has recovered.
-
-// unfit reports whether the primary has lost a prerequisite for staying primary.
-func (d grantArbiter) unfit() bool {
-	return d.watchdog.missing() || (d.in.View.Health.Lost != "" && !d.c.Paused() && d.hasSuccessor())
-}
-
-// hasSuccessor reports whether another member could take over immediately. That member must be
-// eligible and have the WAL. Because this server may not come back, the other members must also be
-// able to prove without it that no acknowledged write is lost.
-func (d grantArbiter) hasSuccessor() bool {
-	view := &d.in.View.Obs
-	if d.in.View.Health.Objects != "" || !rulesHold(d.c.Rules, d.c.Members, func(m *Member) bool { return m.Name != d.in.Self.Name && d.couldFixPosition(m) }) {
-		return false
-	}
-	if !view.Answers {
-		told := observedByStatus(d.c)
-		view = &told
-	}
-	for i := range d.c.Members {
-		m := &d.c.Members[i]
-		otherStandby := m.Name != d.in.Self.Name && m.Status.State == StateStandby
-		if otherStandby && d.couldFixPosition(m) && m.couldLead(d.c) && keepsUpWith(view, m.Name, d.set.MaxLag) == ReasonEligible {
-			return true
-		}
-	}
-	return false
-}
-
-// couldFixPosition reports whether a member could report a final position for an election now.
-func (d grantArbiter) couldFixPosition(m *Member) bool {
-	return m.Alive() && m.Known && m.Status.Data == DataPresent && m.Status.Running
-}
-
 // objected reports whether a probe of another running member forbids the promotion of name.
 func objected(c *Cluster, name MemberID) bool {
-	for i := range c.Members {
-		if m := &c.Members[i]; m.Name != name && m.Alive() && m.Status.Health.Objects != "" {
-			return true
-		}
-	}
-	return false
+	return c.has(func(m *Member) bool { return m.Name != name && m.Alive() && m.Status.Health.Objects != "" })
 }
 
 // Reason explains why a member is, or is not, chosen for promotion.
@@ -252,13 +209,13 @@ var reasonTexts = [...]string{ // read-only
 }
 
 // String returns a short description of the reason.
-func (r Reason) String() string { return nameOf(r, reasonTexts[:]) }
+func (r Reason) String() string { return enums.Name(r, reasonTexts[:]) }
 
 // MarshalText returns the same text as String.
-func (r Reason) MarshalText() ([]byte, error) { return marshalName(r, reasonTexts[:]) }
+func (r Reason) MarshalText() ([]byte, error) { return enums.Marshal(r, reasonTexts[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (r *Reason) UnmarshalText(text []byte) error { return unmarshalName(r, reasonTexts[:], text) }
+func (r *Reason) UnmarshalText(text []byte) error { return enums.Unmarshal(r, reasonTexts[:], text) }
 
 // Verdict is an election's assessment of one member.
 type Verdict struct {

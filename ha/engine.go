@@ -10,6 +10,9 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/gausskit/gausskit/ha/internal/display"
+	"github.com/gausskit/gausskit/ha/internal/enums"
 )
 
 // Engine is the interface through which a manager controls its member's database server. An engine
@@ -205,11 +208,7 @@ func (s SyncSet) String() string {
 	if s.K == 0 {
 		return "async"
 	}
-	names := make([]string, len(s.Members))
-	for i, m := range s.Members {
-		names[i] = string(m)
-	}
-	return fmt.Sprintf("ANY %d (%s)", s.K, strings.Join(names, ","))
+	return fmt.Sprintf("ANY %d (%s)", s.K, strings.Join(display.Strings(s.Members), ","))
 }
 
 // Upstream is the server from which a standby receives WAL. Address is host:port; the engine
@@ -248,14 +247,14 @@ const (
 var startModeNames = [...]string{"standby", "primary"} // read-only
 
 // String returns the mode in lower case.
-func (m StartMode) String() string { return nameOf(m, startModeNames[:]) }
+func (m StartMode) String() string { return enums.Name(m, startModeNames[:]) }
 
 // MarshalText returns the same text as String.
-func (m StartMode) MarshalText() ([]byte, error) { return marshalName(m, startModeNames[:]) }
+func (m StartMode) MarshalText() ([]byte, error) { return enums.Marshal(m, startModeNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (m *StartMode) UnmarshalText(text []byte) error {
-	return unmarshalName(m, startModeNames[:], text)
+	return enums.Unmarshal(m, startModeNames[:], text)
 }
 
 // StartSpec holds the parameters of Engine.Start.
@@ -289,13 +288,15 @@ const (
 var stopModeNames = [...]string{"fast", "immediate", "kill"} // read-only
 
 // String returns the mode in lower case.
-func (m StopMode) String() string { return nameOf(m, stopModeNames[:]) }
+func (m StopMode) String() string { return enums.Name(m, stopModeNames[:]) }
 
 // MarshalText returns the same text as String.
-func (m StopMode) MarshalText() ([]byte, error) { return marshalName(m, stopModeNames[:]) }
+func (m StopMode) MarshalText() ([]byte, error) { return enums.Marshal(m, stopModeNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (m *StopMode) UnmarshalText(text []byte) error { return unmarshalName(m, stopModeNames[:], text) }
+func (m *StopMode) UnmarshalText(text []byte) error {
+	return enums.Unmarshal(m, stopModeNames[:], text)
+}
 
 // PromoteSpec holds the parameters of Engine.Promote.
 type PromoteSpec struct {

@@ -4,15 +4,14 @@
 package ha
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"strconv"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/enums"
+	"github.com/gausskit/gausskit/ha/internal/fields"
 )
 
 // FailBackMode selects the effect of a member's Preferred tag.
@@ -28,14 +27,14 @@ const (
 var failBackNames = [...]string{"never", "needed", "preferred"} // read-only
 
 // String returns the mode in lower case.
-func (m FailBackMode) String() string { return nameOf(m, failBackNames[:]) }
+func (m FailBackMode) String() string { return enums.Name(m, failBackNames[:]) }
 
 // MarshalText returns the same text as String.
-func (m FailBackMode) MarshalText() ([]byte, error) { return marshalName(m, failBackNames[:]) }
+func (m FailBackMode) MarshalText() ([]byte, error) { return enums.Marshal(m, failBackNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (m *FailBackMode) UnmarshalText(text []byte) error {
-	return unmarshalName(m, failBackNames[:], text)
+	return enums.Unmarshal(m, failBackNames[:], text)
 }
 
 // DefaultFailBackAfter is how long a preferred member must be eligible for promotion before the
@@ -65,19 +64,7 @@ type FailBack struct {
 	To time.Duration
 }
 
-const day = 24 * time.Hour
-
-// open reports whether the window is open at the given time, in Unix nanoseconds.
-func (f FailBack) open(wall int64) bool {
-	at := time.Duration(wall) % day
-	switch {
-	case f.From == f.To:
-		return true
-	case f.From < f.To:
-		return f.From <= at && at < f.To
-	}
-	return at >= f.From || at < f.To
-}
+func (f FailBack) window() fields.Window { return fields.Window{From: f.From, To: f.To} }
 
 // failBackText is the text form of FailBack.
 type failBackText struct {
@@ -86,48 +73,26 @@ type failBackText struct {
 	Window string       `json:"window,omitempty"`
 }
 
-var errWindow = errors.New("want a time window such as \"02:00-04:30\"")
-
 // MarshalJSON writes {"mode":"preferred","after":"10m0s","window":"02:00-04:30"}.
 func (f FailBack) MarshalJSON() ([]byte, error) {
-	t := failBackText{Mode: f.Mode}
-	if f.After != 0 {
-		t.After = f.After.String()
-	}
-	if f.From != f.To {
-		clock := func(d time.Duration) string { return fmt.Sprintf("%02d:%02d", d/time.Hour, d%time.Hour/time.Minute) }
-		t.Window = clock(f.From) + "-" + clock(f.To)
-	}
-	return json.Marshal(t)
+	return json.Marshal(failBackText{Mode: f.Mode, After: fields.FormatDuration(f.After), Window: f.window().String()})
 }
 
 // UnmarshalJSON reads what MarshalJSON writes.
 func (f *FailBack) UnmarshalJSON(text []byte) error {
 	var t failBackText
-	strict := json.NewDecoder(bytes.NewReader(text))
-	strict.DisallowUnknownFields()
-	if err := strict.Decode(&t); err != nil {
+	if err := fields.DecodeStrictly(text, &t); err != nil {
 		return err
 	}
-	out := FailBack{Mode: t.Mode}
-	if t.After != "" {
-		var err error
-		if out.After, err = time.ParseDuration(t.After); err != nil {
-			return fmt.Errorf("after: %w", err)
-		}
+	after, err := fields.ParseDuration("after", t.After)
+	if err != nil {
+		return err
 	}
-	if t.Window != "" {
-		var h1, m1, h2, m2 int
-		n, err := fmt.Sscanf(t.Window, "%02d:%02d-%02d:%02d", &h1, &m1, &h2, &m2)
-		inRange := h1 <= 23 && h2 <= 24 && m1 <= 59 && m2 <= 59
-		if err != nil || n != 4 || len(t.Window) != len("00:00-00:00") || !inRange {
-			return fmt.Errorf("window %q: %w", t.Window, errWindow)
-		}
-		out.From = time.Duration(h1)*time.Hour + time.Duration(m1)*time.Minute
-		out.To = time.Duration(h2)*time.Hour + time.Duration(m2)*time.Minute
+	window, err := fields.ParseWindow(t.Window)
+	if err == nil {
+		*f = FailBack{Mode: t.Mode, After: after, From: window.From, To: window.To}
 	}
-	*f = out
-	return nil
+	return err
 }
 
 // failBack requests a switchover to a preferred member that has been fit for long enough, within
@@ -161,7 +126,7 @@ func (ho *handover) failBack() {
 	}
 	due := ho.preferredFitSince.Add(cmp.Or(f.After, DefaultFailBackAfter))
 	ho.wakeAt(due)
-	if ho.now < due || !f.open(ho.in.View.Wall) || !ho.store.ready() || !ho.lock.held() {
+	if ho.now < due || !f.window().Open(ho.in.View.Wall) || !ho.store.ready() || !ho.lock.held() {
 		return
 	}
 	ho.preferredFitSince = ho.now // after a rejection, the wait starts again

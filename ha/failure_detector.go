@@ -267,8 +267,7 @@ func (fd *failureDetector) ping() {
 		return
 	}
 	due := max(fd.heardAt.Add(fd.set.SuspectAfter/2), fd.nextPingAt)
-	if fd.now < due {
-		fd.wakeAt(due)
+	if !fd.reached(due) {
 		return
 	}
 	fd.pingedTerm, fd.nextPingAt = fd.c.Reign.Term, fd.now.Add(max(fd.set.SuspectAfter/5, 50*time.Millisecond))

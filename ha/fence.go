@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/gausskit/gausskit/ha/internal/enums"
 	"github.com/gausskit/gausskit/internal/cause"
 )
 
@@ -43,13 +44,13 @@ const (
 var fenceNames = [...]string{"none", "lease", "locked out", "storage", "watchdog", "device", "stopped"} // read-only
 
 // String returns the level in lower case.
-func (f FenceLevel) String() string { return nameOf(f, fenceNames[:]) }
+func (f FenceLevel) String() string { return enums.Name(f, fenceNames[:]) }
 
 // MarshalText returns the same text as String.
-func (f FenceLevel) MarshalText() ([]byte, error) { return marshalName(f, fenceNames[:]) }
+func (f FenceLevel) MarshalText() ([]byte, error) { return enums.Marshal(f, fenceNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (f *FenceLevel) UnmarshalText(text []byte) error { return unmarshalName(f, fenceNames[:], text) }
+func (f *FenceLevel) UnmarshalText(text []byte) error { return enums.Unmarshal(f, fenceNames[:], text) }
 
 // Fencer is a user-supplied device that fences a former primary, such as a power switch (IPMI), a
 // cloud API, or the storage's reservations.

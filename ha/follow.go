@@ -205,11 +205,7 @@ func mainOrder(c *Cluster) []MemberID {
 			strings.Compare(string(a.Name), string(b.Name)),
 		)
 	})
-	names := make([]MemberID, len(able))
-	for i, m := range able {
-		names[i] = m.Name
-	}
-	return names
+	return convert(able, func(m *Member) MemberID { return m.Name })
 }
 
 // hasCompleteData reports whether a member has a complete database that is not being rebuilt.
@@ -232,8 +228,7 @@ func (rc *remoteCluster) seek(addresses []string) {
 	if !rc.idle(LaneAsk) {
 		return
 	}
-	if rc.now < rc.source.AskAt {
-		rc.wakeAt(rc.source.AskAt)
+	if !rc.reached(rc.source.AskAt) {
 		return
 	}
 	s := &rc.links
@@ -377,32 +372,32 @@ func choosePeer(peers []Peer, systemID string, o *Observation) (best, far Peer, 
 }
 
 // sourceStatus returns what a main standby publishes about the other cluster.
-func (d sourceArbiter) sourceStatus() SourceStatus {
-	s, o := &d.remote.source, &d.in.View.Obs
+func (rc *remoteCluster) sourceStatus() SourceStatus {
+	s, o := &rc.source, &rc.in.View.Obs
 	st := SourceStatus{Address: o.Address, Writable: s.Best.Writable && o.Address == s.Best.Address, Timeline: s.Told.Timeline, LSN: s.Told.LSN, Lost: s.LostWall}
 	if o.LSN >= s.Told.LSN || s.EvenAt == 0 {
 		s.EvenAt = max(s.LookedAt, 1)
 	}
 	if o.LSN < s.Told.LSN {
-		st.LagTime = d.now.Sub(s.EvenAt).Truncate(time.Second)
+		st.LagTime = rc.now.Sub(s.EvenAt).Truncate(time.Second)
 	}
 	return st
 }
 
 // sourceProblem returns the problem that a main standby should report to operators, or "" if there is
 // none.
-func (d sourceArbiter) sourceProblem() (code, text string) {
-	s := &d.remote.source
+func (rc *remoteCluster) sourceProblem() (code, text string) {
+	s := &rc.source
 	switch {
-	case s.LookedAt == 0, d.c.Following.held():
-	case d.keepsWrites() && d.stalled():
-		return cause.SourceLacksWrites, "cannot follow " + d.c.Following.Cluster + ", which may lack writes that this cluster acknowledged; to discard them, run gausskit sdr start -m disaster_standby"
+	case s.LookedAt == 0, rc.c.Following.held():
+	case rc.keepsWrites() && rc.stalled():
+		return cause.SourceLacksWrites, "cannot follow " + rc.c.Following.Cluster + ", which may lack writes that this cluster acknowledged; to discard them, run gausskit sdr start -m disaster_standby"
 	case s.Alien:
-		return cause.SourceDiffers, "the servers of " + d.c.Following.Cluster + " hold a different database"
+		return cause.SourceDiffers, "the servers of " + rc.c.Following.Cluster + " hold a different database"
 	case s.Far.Address == "":
-		return cause.SourceSilent, "no server of " + d.c.Following.Cluster + " answers"
-	case s.LostSince != 0 && d.now.Sub(s.LostSince) > d.set.SwitchoverLimit:
-		return cause.SourceHasNoPrimary, d.c.Following.Cluster + " has no primary"
+		return cause.SourceSilent, "no server of " + rc.c.Following.Cluster + " answers"
+	case s.LostSince != 0 && rc.now.Sub(s.LostSince) > rc.set.SwitchoverLimit:
+		return cause.SourceHasNoPrimary, rc.c.Following.Cluster + " has no primary"
 	}
 	return "", ""
 }
@@ -415,7 +410,7 @@ func (d sourceArbiter) status(st *MemberStatus) {
 	}
 	d.addReplicationStatus(st)
 	if d.state == StateMainStandby {
-		st.Source = d.sourceStatus()
-		st.addProblem(d.sourceProblem())
+		st.Source = d.remote.sourceStatus()
+		st.addProblem(d.remote.sourceProblem())
 	}
 }

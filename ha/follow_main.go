@@ -100,7 +100,7 @@ func (d sourceArbiter) feedMain() {
 	}
 	needsCopy := oneOf(o.Data, DataNone, DataBroken) || d.data.replaceable()
 	switch {
-	case needsCopy || (d.stalled() && !d.keepsWrites()):
+	case needsCopy || (d.remote.stalled() && !d.remote.keepsWrites()):
 		if best.Address != "" {
 			d.orderRejoin(Action{Upstream: d.sourceServer(best.Address), Term: d.lock.term, Limit: longLimit})
 		}
@@ -123,14 +123,14 @@ func (d sourceArbiter) feedMain() {
 }
 
 // stalled reports whether the server has failed to follow the source's primary for RejoinAfter.
-func (d sourceArbiter) stalled() bool {
-	s := &d.remote.source
-	return s.StillAt != 0 && d.reached(s.StillAt.Add(d.set.RejoinAfter))
+func (rc *remoteCluster) stalled() bool {
+	s := &rc.source
+	return s.StillAt != 0 && rc.reached(s.StillAt.Add(rc.set.RejoinAfter))
 }
 
 // keepsWrites reports whether this member's data may be rewound only after an operator's request.
-func (d sourceArbiter) keepsWrites() bool {
-	return d.c.Following.KeepsWrites(d.in.View.Obs.Timeline)
+func (rc *remoteCluster) keepsWrites() bool {
+	return rc.c.Following.KeepsWrites(rc.in.View.Obs.Timeline)
 }
 
 // sourceServer returns a server of the other cluster as an Upstream.

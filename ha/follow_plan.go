@@ -5,160 +5,28 @@ package ha
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/planner"
 )
 
 // Plans for the requests to follow another cluster and to stop following it.
 
-// planFollow builds the plan for a request to follow another cluster.
-func (p *Plan) planFollow(c *Cluster) {
-	o, lead := &p.Order, c.Grant.Holder
-	if o.Source == nil {
-		p.Refused = "no source cluster was specified"
-		return
-	}
-	if err := o.Source.Validate(); err != nil && !(o.Hold && len(o.Source.Addresses) == 0 && validName(o.Source.Cluster)) {
-		p.Refused = err.Error()
-		return
-	}
-	if p.Refused = c.ownAddress(o.Source); p.Refused != "" {
-		return
-	}
-	name := o.Source.Cluster
-	switch {
-	case c.Settings.Arbitration == ArbitrationDCF:
-		p.Refused = "a DCF cluster elects its own leader and cannot follow another cluster"
-	case c.Settings.Arbitration == ArbitrationStorage && c.againstTurn(o) != "":
-		p.Refused = c.againstTurn(o)
-	case c.Settings.Arbitration == ArbitrationStorage && c.FollowingRev == 0:
-		p.Steps = []string{
-			fmt.Sprintf("%s checks the servers of %s: they must hold this database, and none may accept writes", lead, name),
-			"all other members stop their servers",
-			fmt.Sprintf("%s shuts its server down cleanly; this cluster accepts no writes from then on", lead),
-			"all servers are restarted as a standby cluster",
-		}
-		p.Risk = "neither cluster can accept writes until " + name + " is promoted"
-	case o.Hold:
-		p.planHold(c)
-	case c.FollowingRev != 0 && c.Following.Rival.Address != "" && !o.Force:
-		p.refuse("this cluster has been superseded; following %s would discard the writes that exist only here; use force to accept that", name)
-	case c.FollowingRev != 0 && c.Following.held():
-		p.Steps = []string{fmt.Sprintf("the main standby connects to %v, which is cluster %s", o.Source.Addresses, name)}
-		p.Risk = "WAL of this cluster that " + name + " lacks is discarded"
-	case c.FollowingRev != 0:
-		p.Steps = []string{fmt.Sprintf("the main standby connects to %v, which is cluster %s, instead of %v", o.Source.Addresses, name, c.Following.Addresses)}
-		p.Risk = "members with WAL that " + name + " lacks are rewound or copied"
-	case c.GrantRev == 0 && !o.Force:
-		p.Refused = "there is no primary to stop"
-	case c.GrantRev == 0:
-		p.Steps = []string{noElections, "the member with the most WAL becomes main standby and streams from " + name}
-		p.Risk = "WAL of this cluster that " + name + " lacks is lost" + mayStillWrite(c)
-	default:
-		p.Steps = []string{
-			fmt.Sprintf("%s checks the servers of %s: they must hold this database, and almost all of its WAL", lead, name),
-			fmt.Sprintf("%s writes a checkpoint while writes continue", lead),
-			fmt.Sprintf("%s shuts its server down cleanly; this cluster accepts no writes from then on", lead),
-			fmt.Sprintf("%s becomes main standby and streams from the primary of %s as soon as there is one; the others stream from %s", lead, name, lead),
-		}
-		if o.Replace {
-			p.Steps[0] = fmt.Sprintf("%s checks the servers of %s: one of them must accept writes", lead, name)
-			p.Steps = append(p.Steps, "all members copy the data of "+name+" if it holds a different database")
-			p.Risk = "if " + name + " holds a different database, all data of this cluster is lost"
-			return
-		}
-		if p.Risk = "neither cluster can accept writes until " + name + " is promoted"; o.Force {
-			p.Risk += "; WAL of this cluster that " + name + " lacks is lost"
-		}
-	}
-}
-
-const noElections = "no more elections are held; a server that accepts writes is stopped as soon as its manager is running"
-
-// mayStillWrite returns a warning if the last primary may accept writes although the grant is free. In
-// quorum mode, or with pledges, the primary keeps accepting writes until its manager learns of the
-// change.
-func mayStillWrite(c *Cluster) string {
-	if !needsPromises(c) && (c.Reign.FailSafe == nil || c.Reign.Released) {
-		return ""
-	}
-	return fmt.Sprintf("; %s may accept writes until its manager sees this change", c.Reign.Holder)
-}
-
-// planHold builds the plan for a request that stops all writes but names no cluster to follow.
-func (p *Plan) planHold(c *Cluster) {
-	switch lead := c.Grant.Holder; {
-	case c.FollowingRev != 0 && c.Following.held():
-		p.Refused = "this cluster already follows no other cluster and accepts no writes"
-	case c.FollowingRev != 0:
-		p.Steps = []string{"the main standby detaches from " + c.Following.Cluster + "; no server accepts writes"}
-	case c.GrantRev == 0 && mayStillWrite(c) != "" && !p.Order.Force:
-		p.Refused = "there is no primary to stop" + mayStillWrite(c)
-	case c.GrantRev == 0:
-		p.Steps = []string{noElections}
-		p.Risk = strings.TrimPrefix(mayStillWrite(c), "; ")
-	default:
-		p.Steps = []string{
-			fmt.Sprintf("%s writes a checkpoint while writes continue", lead),
-			fmt.Sprintf("%s shuts its server down cleanly; this cluster accepts no writes from then on, and keeps its data", lead),
-		}
-		p.Risk = "neither cluster can accept writes until " + p.Order.Source.Cluster + " or this cluster is promoted"
-	}
-}
-
 // planPromoteCluster plans the promotion of a standby cluster.
 func (p *Plan) planPromoteCluster(c *Cluster) {
-	o := &p.Order
-	r := sourceReport(c)
-	storage := c.Settings.Arbitration == ArbitrationStorage
-	switch {
-	case r == nil:
-		p.Refused = "this is not a standby cluster"
-		return
-	case !o.SourceStopped && !o.Force:
-		p.Refused = fmt.Sprintf("if %s still accepts writes, the two clusters will diverge: confirm that it is stopped (SourceStopped), or use force", r.Cluster)
-		return
-	case r.Main == "":
-		p.Refused = "there is no main standby"
-		return
-	case r.refusesHandOver(o) != "":
-		p.Refused = r.refusesHandOver(o)
-		return
+	o, w, loss := &p.Order, planner.Promotion{}, Loss{}
+	if r := sourceReport(c); r != nil && r.Main != "" {
+		timeline := c.Member(r.Main).Status.Timeline
+		w = planner.Promotion{Rejected: r.refusesHandOver(o), Has: r.Has, Need: max(o.UpTo, r.needs(timeline)), GaveUp: r.gaveUp(timeline)}
+		loss.Bytes = r.Has.Behind(max(w.Need, r.Status.LSN))
+		reachesEnd := o.UpTo != 0 && (loss.Bytes == 0 || !o.Force) // without force, the promotion waits for the WAL
+		if w.Lossless = reachesEnd && !w.GaveUp && !r.forked(o.UpTo, timeline); w.Lossless {
+			loss = Loss{Kind: LossSafe}
+		}
+		w.Loss = loss.String()
 	}
-	p.Target = r.Main
-	timeline := c.Member(r.Main).Status.Timeline
-	need, gaveUp := max(o.UpTo, r.needs(timeline)), r.gaveUp(timeline)
-	missing := r.Has.Behind(max(need, r.Status.LSN))
-	reachesEnd := o.UpTo != 0 && (missing == 0 || !o.Force) // without force, the promotion waits for the WAL
-	if p.Loss = (Loss{Kind: LossUnknown, Bytes: missing}); reachesEnd && !gaveUp && !r.forked(o.UpTo, timeline) {
-		p.Loss = Loss{Kind: LossSafe}
-	}
-	if need > r.Has && !o.Force {
-		p.Steps = append(p.Steps, fmt.Sprintf("%s waits until it has all WAL up to %s, for at most %v", r.Main, need, c.Settings.WithDefaults().SwitchoverLimit))
-	}
-	if storage {
-		p.Steps = append(p.Steps,
-			fmt.Sprintf("%s checks the servers of %s once more", r.Main, r.Cluster),
-			"all servers are stopped, and this cluster stops following the other",
-			"the servers are restarted as a primary cluster; if a storage array replicates the WAL, the local volume must be writable by then")
-	} else {
-		p.Steps = append(p.Steps,
-			fmt.Sprintf("%s checks the servers of %s once more, and fetches any missing WAL from a standby there", r.Main, r.Cluster),
-			fmt.Sprintf("%s acquires the leader lock for term %d, and in the same step this cluster stops following the other", r.Main, c.Reign.Term+1),
-			fmt.Sprintf("%s is promoted; the other members follow it", r.Main))
-	}
-	switch {
-	case gaveUp:
-		p.Risk = fmt.Sprintf("%s has the WAL of %s: writes that this cluster acknowledged after the other was promoted are lost", r.Main, r.Cluster)
-	case p.Loss.Kind != LossSafe:
-		p.Risk = fmt.Sprintf("writes that %s acknowledged and %s has not received are lost: %s", r.Cluster, r.Main, p.Loss)
-	}
-	if r.Rival.Address != "" && !gaveUp {
-		p.Risk = joinRisk(p.Risk, fmt.Sprintf("%s was promoted to replace this cluster: its writes since then are lost, and it stops when it detects this promotion", r.Cluster))
-	}
-	if o.Force && !o.SourceStopped {
-		p.Risk = joinRisk(p.Risk, fmt.Sprintf("if a server of %s accepts writes, the two clusters will diverge, and the writes of one of them will be lost", r.Cluster))
+	if p.draft(c, func(d *planner.Plan, c *planner.Cluster) { d.PromoteCluster(c, w) }); p.Refused == "" {
+		p.Loss = loss
 	}
 }
 

@@ -6,6 +6,7 @@ package ha
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/internal/cause"
@@ -96,7 +97,7 @@ func (d grantArbiter) becomeStandbyCluster(r Reign) {
 // createStandbyCluster makes a cluster without a database a standby cluster of the configured
 // source. It records the source's database identity; the data is copied once there is a main
 // standby.
-func (d grantArbiter) createStandbyCluster() {
+func (d *decider) createStandbyCluster() {
 	if !d.in.Self.CanSeek || d.recovery.hasPromotedData() {
 		return
 	}
@@ -120,12 +121,9 @@ func (d grantArbiter) createStandbyCluster() {
 		txn.If = append(txn.If, dcs.Cond{Key: k.settings()})
 		txn.Then = append(txn.Then, dcs.Op{Key: k.settings(), Value: encode(d.in.Self.Defaults)})
 	}
-	if d.set.Arbitration == ArbitrationStorage {
-		if why := d.storage().againstFounding(); why != "" {
-			d.setProblem(cause.CannotFollow, why)
-			return
-		}
-		d.storage().found(&txn)
+	if why := d.addStandbyClusterRecords(&txn); why != "" {
+		d.setProblem(cause.CannotFollow, why)
+		return
 	}
 	d.clearProblem()
 	d.store.commit(ActIdentify, txn)
@@ -156,7 +154,7 @@ func (d sourceArbiter) considerPromote(q *Request, progress requestProgress, nex
 		d.store.refuseForWrites(sourceAcceptsWrites(d.c.Following.Cluster, s.Best.Address))
 		return
 	default:
-		why = d.lacks(q)
+		why = d.remote.lacks(q)
 	}
 	switch {
 	case why == "" && o.Untaken:
@@ -177,9 +175,9 @@ func (d sourceArbiter) considerPromote(q *Request, progress requestProgress, nex
 // Positions are compared only on the same timeline. After a failover in the source, its WAL may end
 // earlier and still contain changes that never arrived here. WAL that a source server has on an
 // older timeline was given up when this cluster failed over.
-func (d sourceArbiter) lacks(q *Request) string {
-	o, far := &d.in.View.Obs, &d.remote.source.Far
-	need := max(q.UpTo, d.c.Following.needs(o.Timeline))
+func (rc *remoteCluster) lacks(q *Request) string {
+	o, far := &rc.in.View.Obs, &rc.source.Far
+	need := max(q.UpTo, rc.c.Following.needs(o.Timeline))
 	switch {
 	case far.Timeline > o.Timeline:
 		return fmt.Sprintf("%s is on timeline %d, but this cluster's WAL is on timeline %d; this cluster must first follow the primary there", far.Address, far.Timeline, o.Timeline)
@@ -187,10 +185,10 @@ func (d sourceArbiter) lacks(q *Request) string {
 		return fmt.Sprintf("the WAL ends at %s but must reach %s", o.LSN, need)
 	case far.Timeline == o.Timeline && far.LSN > o.LSN:
 		return fmt.Sprintf("%s has WAL up to %s, but this cluster's WAL ends at %s", far.Address, far.LSN, o.LSN)
-	case d.c.Following.forked(q.UpTo, o.Timeline):
-		return fmt.Sprintf("the WAL of %s ended at %s, before this cluster's own at %s, so the two have diverged; follow its primary first, or use force to discard its writes", d.c.Following.Cluster, q.UpTo, need)
+	case rc.c.Following.forked(q.UpTo, o.Timeline):
+		return fmt.Sprintf("the WAL of %s ended at %s, before this cluster's own at %s, so the two have diverged; follow its primary first, or use force to discard its writes", rc.c.Following.Cluster, q.UpTo, need)
 	case q.UpTo != 0 && need.Behind(o.LSN) > logPage:
-		return fmt.Sprintf("this cluster's WAL continues past %s, where the WAL of %s ended, so the two have diverged", need, d.c.Following.Cluster)
+		return fmt.Sprintf("this cluster's WAL continues past %s, where the WAL of %s ended, so the two have diverged", need, rc.c.Following.Cluster)
 	}
 	return ""
 }
@@ -201,28 +199,18 @@ const logPage = 8 * KiB
 // holders returns the members that take part in elections and have the WAL up to lsn, as reported
 // by this member's server.
 func (d sourceArbiter) holders(lsn LSN) []MemberID {
-	var names []MemberID
-	for i := range d.c.Members {
-		m := &d.c.Members[i]
-		for _, r := range d.in.View.Obs.Receivers {
-			if r.Member == m.Name && m.Name != d.in.Self.Name && r.Flushed >= lsn && !m.Status.Tags.Cascade {
-				names = append(names, m.Name)
-				break
-			}
-		}
-	}
-	return names
+	return d.c.namesOf(func(m *Member) bool {
+		flushed := slices.ContainsFunc(d.in.View.Obs.Receivers, func(r Receiver) bool { return r.Member == m.Name && r.Flushed >= lsn })
+		return flushed && m.Name != d.in.Self.Name && !m.Status.Tags.Cascade
+	})
 }
 
 // allHave reports whether all running, streaming members have all WAL.
 func (d sourceArbiter) allHave(lsn LSN) bool {
-	n := 0
-	for i := range d.c.Members {
-		if m := &d.c.Members[i]; m.Name != d.in.Self.Name && m.Alive() && m.Status.Streaming && !m.Status.Tags.Cascade {
-			n++
-		}
+	streams := func(m *Member) bool {
+		return m.Name != d.in.Self.Name && m.Alive() && m.Status.Streaming && !m.Status.Tags.Cascade
 	}
-	return len(d.holders(lsn)) >= n
+	return len(d.holders(lsn)) >= d.c.count(streams)
 }
 
 // clusterGap is the number of timelines that a promoted cluster skips. The skipped numbers are left

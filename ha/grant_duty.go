@@ -56,8 +56,7 @@ func restartCause(o *Observation) string {
 // createDatabase creates a database once this member has claimed the right to do so. It first
 // waits, so that a member with existing data can register its database.
 func (d *decider) createDatabase() {
-	if wait := d.since.Add(d.set.ElectionWait); d.now < wait {
-		d.wakeAt(wait)
+	if !d.reached(d.since.Add(d.set.ElectionWait)) {
 		return
 	}
 	switch {
@@ -320,4 +319,40 @@ func (d *decider) identify(systemID string) {
 // members still count the promise.
 func (d *decider) mayAttach() bool {
 	return d.publisher.revision != 0 && d.c.Revision >= d.publisher.revision && d.publisher.promisedTerm <= d.c.Reign.Term && d.recovery.keepsUpstream()
+}
+
+// considerRequest either prepares the primary to carry out the pending request, or refuses the
+// request.
+func (d grantArbiter) considerRequest() {
+	q := &d.c.Request
+	if d.c.RequestRev == 0 {
+		d.handover.forget()
+		return
+	}
+	if q.Term < d.lock.term {
+		if d.lock.promotionRev == 0 {
+			return // the request may have started this term; if so, it is answered when the term is recorded
+		}
+		d.store.answer(AnswerRefused, "the request was submitted in an earlier term")
+		return
+	}
+	progress := d.handover.track()
+	if d.handover.vetoed() {
+		progress.refuseVetoed()
+		return
+	}
+	if q.Kind > RequestFailover {
+		d.prepareFollow(q, progress)
+		return
+	}
+	target, reason := switchTarget(d.c, &d.in.View.Obs, *q, d.in.Policy)
+	switch {
+	case reason == ReasonEligible:
+		d.handover.setTarget(target)
+		d.handover.prepare(q)
+	case reason.waits():
+		progress.refuseIfExpired(refusal(target, reason))
+	default:
+		d.store.answer(AnswerRefused, refusal(target, reason))
+	}
 }

@@ -41,8 +41,7 @@ func (d grantArbiter) dutyElecting() {
 	if d.engine.failures == 0 {
 		d.candidacy.reportHold()
 	}
-	if d.now < d.promotion.retryAt {
-		d.wakeAt(d.promotion.retryAt)
+	if !d.reached(d.promotion.retryAt) {
 		return
 	}
 	switch {

@@ -276,3 +276,28 @@ func (d grantArbiter) keepReign() {
 		d.recordReign(rely)
 	}
 }
+
+// standDown records that the partner was promoted to replace this cluster. The same transaction
+// releases the grant, if it is held, so no member is elected afterwards. The record has no
+// addresses, so no server attaches to the partner and nothing is rewound, even under a manager of
+// an earlier release.
+func (d grantArbiter) standDown(r Reign) {
+	if !d.store.ready() {
+		return
+	}
+	k, q, o := d.keys(), &d.c.Request, &d.in.View.Obs
+	r.Released, r.To = true, d.in.Self.Name // this member has all WAL, or is the best candidate
+	txn := d.lock.releaseTxn(r, d.session.unchanged(), dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev},
+		dcs.Cond{Key: k.following(), Modified: d.c.FollowingRev}, dcs.Cond{Key: k.partner(), Modified: d.c.PartnerRev})
+	f := Following{
+		Source: Source{Cluster: d.c.Partner.Cluster}, Rival: d.remote.source.Best, End: max(o.LSN, r.End), Timeline: o.Timeline,
+		By: string(d.in.Self.Name), Why: "it was promoted to replace this cluster", Wall: d.in.View.Wall,
+	}
+	d.candidacy.requireSameVotes(&txn)
+	if d.c.RequestRev != 0 {
+		a := d.newAnswer(q.ID, AnswerRefused, f.Cluster+" was promoted to replace this cluster")
+		d.c.end(k, &txn, dcs.Cond{Key: k.request(), Modified: d.c.RequestRev}, a)
+	}
+	txn.Then = append(txn.Then, dcs.Op{Key: k.following(), Value: encode(f)})
+	d.store.commit(ActRelease, txn)
+}

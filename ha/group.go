@@ -3,41 +3,12 @@
 
 package ha
 
-import "context"
+import (
+	"context"
 
-// Arbitration selects the mechanism that decides which member accepts writes.
-type Arbitration uint8
-
-// The arbitration modes.
-const (
-	// ArbitrationGrant means that the grant in the store determines the primary. The grant is
-	// protected by its holder's lease or by its synchronous standbys; see [Durability].
-	ArbitrationGrant Arbitration = iota
-	// ArbitrationDCF means that the servers form a group that elects its own leader by majority vote,
-	// as openGauss does with DCF. Managers start servers, publish the result of elections, and
-	// execute requests. Tags, probes and downtimes affect only those requests, not the group's own
-	// elections. If no member has data, one creates the database and leads alone until a majority
-	// has a copy.
-	ArbitrationDCF
-	// ArbitrationStorage means that all members share one database on shared storage, as openGauss
-	// does with DSS and DMS. The server that owns the database's lock ([LockReformer]) becomes the
-	// primary, and the others run as standbys. Managers maintain the storage's member list, fence
-	// lost members off from the storage, and then move the lock. See [StorageMember].
-	ArbitrationStorage
+	"github.com/gausskit/gausskit/ha/internal/enums"
+	"github.com/gausskit/gausskit/ha/internal/planner"
 )
-
-var arbitrationNames = [...]string{"grant", "dcf", "shared storage"} // read-only
-
-// String returns the name of the arbitration mode in lower case.
-func (a Arbitration) String() string { return nameOf(a, arbitrationNames[:]) }
-
-// MarshalText returns the same text as String.
-func (a Arbitration) MarshalText() ([]byte, error) { return marshalName(a, arbitrationNames[:]) }
-
-// UnmarshalText parses the text that String returns.
-func (a *Arbitration) UnmarshalText(text []byte) error {
-	return unmarshalName(a, arbitrationNames[:], text)
-}
 
 // RunMode selects whether a DCF group needs a majority or runs on a single surviving member. An
 // operator requests the second mode after the majority is lost.
@@ -52,13 +23,13 @@ const (
 var runModeNames = [...]string{"normal", "minority"} // read-only
 
 // String returns the mode in lower case.
-func (m RunMode) String() string { return nameOf(m, runModeNames[:]) }
+func (m RunMode) String() string { return enums.Name(m, runModeNames[:]) }
 
 // MarshalText returns the same text as String.
-func (m RunMode) MarshalText() ([]byte, error) { return marshalName(m, runModeNames[:]) }
+func (m RunMode) MarshalText() ([]byte, error) { return enums.Marshal(m, runModeNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (m *RunMode) UnmarshalText(text []byte) error { return unmarshalName(m, runModeNames[:], text) }
+func (m *RunMode) UnmarshalText(text []byte) error { return enums.Unmarshal(m, runModeNames[:], text) }
 
 // GroupRole is the role of a node in a DCF group.
 type GroupRole uint8
@@ -73,17 +44,15 @@ const (
 	GroupPassive                    // has WAL and data, and no vote
 )
 
-var groupRoleNames = [...]string{"unknown", "leader", "follower", "candidate", "logger", "passive"} // read-only
-
 // String returns the role in lower case.
-func (r GroupRole) String() string { return nameOf(r, groupRoleNames[:]) }
+func (r GroupRole) String() string { return enums.Name(r, planner.GroupRoleNames[:]) }
 
 // MarshalText returns the same text as String.
-func (r GroupRole) MarshalText() ([]byte, error) { return marshalName(r, groupRoleNames[:]) }
+func (r GroupRole) MarshalText() ([]byte, error) { return enums.Marshal(r, planner.GroupRoleNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (r *GroupRole) UnmarshalText(text []byte) error {
-	return unmarshalName(r, groupRoleNames[:], text)
+	return enums.Unmarshal(r, planner.GroupRoleNames[:], text)
 }
 
 // GroupMember is an engine whose database elects its own leader. [ArbitrationDCF] requires it. In
@@ -206,14 +175,14 @@ const (
 var minorityStepNames = [...]string{"", "hold", "alone", "rebuild", "return", "done"} // read-only
 
 // String returns the step in lower case.
-func (s MinorityStep) String() string { return nameOf(s, minorityStepNames[:]) }
+func (s MinorityStep) String() string { return enums.Name(s, minorityStepNames[:]) }
 
 // MarshalText returns the same text as String.
-func (s MinorityStep) MarshalText() ([]byte, error) { return marshalName(s, minorityStepNames[:]) }
+func (s MinorityStep) MarshalText() ([]byte, error) { return enums.Marshal(s, minorityStepNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (s *MinorityStep) UnmarshalText(text []byte) error {
-	return unmarshalName(s, minorityStepNames[:], text)
+	return enums.Unmarshal(s, minorityStepNames[:], text)
 }
 
 // Minority records which member of a DCF group (the survivor) runs without a majority, and the
@@ -323,17 +292,17 @@ const (
 	NodeRole                         // a follower becomes passive, or a passive node becomes a follower
 )
 
-var changeKindNames = [...]string{"", "joins", "leaves", "role"} // read-only
-
 // String returns the kind in lower case.
-func (k ChangeKind) String() string { return nameOf(k, changeKindNames[:]) }
+func (k ChangeKind) String() string { return enums.Name(k, planner.ChangeKindNames[:]) }
 
 // MarshalText returns the same text as String.
-func (k ChangeKind) MarshalText() ([]byte, error) { return marshalName(k, changeKindNames[:]) }
+func (k ChangeKind) MarshalText() ([]byte, error) {
+	return enums.Marshal(k, planner.ChangeKindNames[:])
+}
 
 // UnmarshalText parses the text that String returns.
 func (k *ChangeKind) UnmarshalText(text []byte) error {
-	return unmarshalName(k, changeKindNames[:], text)
+	return enums.Unmarshal(k, planner.ChangeKindNames[:], text)
 }
 
 // GroupChange is one change of one node of a DCF group.

@@ -145,18 +145,14 @@ func (d groupArbiter) askForCopy() {
 // member's poll for a while. It does so if the group has no majority without this member, because
 // rebuilding another member may restore that majority.
 func (d groupArbiter) giveWay() {
-	m, waiting := d.groupMemory, time.Duration(0)
-	for i := range d.c.Members {
-		x := &d.c.Members[i]
-		if x.Name != d.in.Self.Name && x.Alive() && strings.HasPrefix(x.Status.Group.Held, askMark) {
-			waiting++
-		}
+	asks := func(x *Member) bool {
+		return x.Name != d.in.Self.Name && x.Alive() && strings.HasPrefix(x.Status.Group.Held, askMark)
 	}
+	m, waiting := d.groupMemory, time.Duration(d.c.count(asks))
 	if m.Saw != m.Ask || waiting == 0 {
 		return
 	}
-	if end := m.SawAt.Add(d.set.HangLimit); d.now < end {
-		d.wakeAt(end)
+	if !d.reached(m.SawAt.Add(d.set.HangLimit)) {
 		return
 	}
 	m.Ask, m.CopyAt = "", d.now.Add((waiting+1)*d.set.HangLimit) // give each waiting member time for its poll
@@ -191,16 +187,10 @@ func (d groupArbiter) giveUpAside() {
 	if m.Mark == "" || d.inProgress(ActRejoin) {
 		return
 	}
-	if end := m.MarkAt.Add(d.set.PromoteLimit); d.now < end {
-		d.wakeAt(end)
+	if !d.reached(m.MarkAt.Add(d.set.PromoteLimit)) {
 		return
 	}
-	turn := time.Duration(1)
-	for i := range d.c.Members {
-		if d.c.Members[i].Name < d.in.Self.Name {
-			turn++
-		}
-	}
+	turn := time.Duration(1 + d.c.count(func(x *Member) bool { return x.Name < d.in.Self.Name }))
 	m.Mark, m.Starved, m.CopyAt = "", false, d.now.Add(turn*d.set.RejoinAfter)
 	d.decideAgain()
 }

@@ -160,13 +160,6 @@ func (d groupArbiter) isRecordedLeader() bool {
 	return d.lock.recordedAsMine() && r.Holder == d.in.Self.Name && r.Elected == d.in.View.Obs.Group.Term
 }
 
-// leaseSure reports whether this node's session is certainly alive and the records were read during
-// that session. Otherwise another member might consider this one gone, and accept an operator's
-// declaration that its server is stopped.
-func (d databaseArbiter) leaseSure() bool {
-	return d.session.lease != 0 && d.session.revision != 0 && d.session.recordsLoaded && d.now < d.session.deadline()
-}
-
 func (d groupArbiter) duty() {
 	d.notePoll()
 	switch d.state {
@@ -238,7 +231,7 @@ func (d groupArbiter) dutyNode() {
 	}
 	if o.Answers && o.Group != nil {
 		d.groupProblem(d.holdOthers())
-		d.considerLead()
+		d.considerLead(d.groupStatus())
 		d.ownRegroup()
 	}
 }
@@ -263,8 +256,7 @@ func (d groupArbiter) startNode() {
 	if d.engine.mustNotStartServer() || d.held() || !d.leaseSure() || !d.engine.ready() {
 		return
 	}
-	if d.now < g.StartAt {
-		d.wakeAt(g.StartAt)
+	if !d.reached(g.StartAt) {
 		return
 	}
 	g.Starts++
@@ -335,38 +327,6 @@ const (
 	causeRestored = "restored"
 	causeMinority = "minority"
 )
-
-// noteElected logs an unrequested election as a failover, and answers any pending request.
-func (d databaseArbiter) noteElected(txn *dcs.Txn, next *Reign) {
-	k, q := d.keys(), &d.c.Request
-	if d.c.RequestRev != 0 && q.Term < next.Term {
-		a := Answer{ID: q.ID, Code: AnswerDone, Term: next.Term, Primary: next.Holder}
-		if q.To != next.Holder && !d.c.promoting() {
-			a.Code, a.Why = AnswerFailed, fmt.Sprintf("the group has elected %s", next.Holder)
-		}
-		d.c.end(k, txn, dcs.Cond{Key: k.request(), Modified: d.c.RequestRev}, a)
-	}
-	if next.Cause != causeElected || next.Former == "" || next.Former == next.Holder {
-		return
-	}
-	failure := FailureNode
-	if m := d.c.Member(next.Former); m != nil && m.Alive() {
-		failure = FailureCrash
-	}
-	log := remember(d.c.Failovers, Failover{
-		Term: next.Term, From: next.Former, To: next.Holder, Failure: failure, Automatic: true, Wall: next.Wall,
-	})
-	txn.If = append(txn.If, dcs.Cond{Key: k.failovers(), Modified: d.c.FailoversRev})
-	txn.Then = append(txn.Then, dcs.Op{Key: k.failovers(), Value: encode(log)})
-}
-
-// dropGrant deletes this member's grant, because it is no longer primary.
-func (d databaseArbiter) dropGrant() {
-	if d.lock.recordedAsMine() && d.store.ready() {
-		key := d.keys().grant()
-		d.store.commit(ActRelease, dcs.Txn{If: []dcs.Cond{{Key: key, Modified: d.c.GrantRev}}, Then: []dcs.Op{{Key: key, Delete: true}}})
-	}
-}
 
 // dutyLeading keeps the record of the election current, and performs the leader's cluster-wide
 // tasks.
@@ -441,6 +401,8 @@ func (d groupArbiter) absorb(o *Outcome) {
 		if g.Normal = ""; o.Result == ResultDone {
 			g.Normal = g.ToNormal
 		}
+	case ActCheckpoint:
+		g.absorbCheckpoint(o)
 	case ActRegroup:
 		d.absorbRegroup(o)
 	case ActFence:
@@ -450,4 +412,27 @@ func (d groupArbiter) absorb(o *Outcome) {
 			g.Fenced = g.Fence
 		}
 	}
+}
+
+// judgeGroupLead returns why the group could not elect a member in place of the current leader, or
+// ReasonEligible.
+func judgeGroupLead(c *Cluster, m *Member, force bool) Reason {
+	st := &m.Status
+	switch {
+	case m.Alive() && c.MinorityRev != 0 && c.Minority.Step != MinorityDone:
+		return ReasonMinority
+	case m.Alive() && (keptOut(c, m.Name) || (c.Regroup.ID != "" && c.Regroup.Change.Member == m.Name)):
+		return ReasonLeaving
+	}
+	switch reason := (fitness{purpose: toLead, force: force}).judge(c, m); {
+	case reason != ReasonEligible:
+		return reason
+	case st.Group.Role == GroupLogger || st.Group.Role == GroupPassive:
+		return ReasonNoVote
+	case !st.Running || st.Group.Role != GroupFollower || !st.Group.Majority:
+		return ReasonNotStreaming
+	case st.LSN.Behind(lastKnown(c)) > maxHandOverLag:
+		return ReasonLag
+	}
+	return ReasonEligible
 }

@@ -4,10 +4,12 @@
 package ha
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/display"
 	"github.com/gausskit/gausskit/internal/cause"
 )
 
@@ -123,10 +125,10 @@ func (d groupArbiter) holdOthers() (code, why string) {
 	case len(missing) == 0:
 		d.enterMinority(r, g)
 	case d.now >= end:
-		d.cancelMinority("these servers are not known to be stopped: " + names(missing))
+		d.cancelMinority("these servers are not known to be stopped: " + display.Names(missing))
 	default:
 		d.fenceGone(r, missing)
-		return cause.NotStopped, "these servers are not known to be stopped: " + names(missing)
+		return cause.NotStopped, "these servers are not known to be stopped: " + display.Names(missing)
 	}
 	return "", ""
 }
@@ -219,15 +221,11 @@ const unknownNode MemberID = "a node of the group that is not a member"
 // from a later term, or has more entries in the same term. A stopped server counts with its last
 // reported position.
 func furtherThan(c *Cluster, name MemberID, timeline uint32, index uint64) MemberID {
-	for i := range c.Members {
-		m := &c.Members[i]
+	return c.nameOf(func(m *Member) bool {
 		st := &m.Status
 		further := st.Timeline > timeline || (st.Timeline == timeline && st.Group.Index > index)
-		if m.Name != name && m.Alive() && st.Data == DataPresent && further {
-			return m.Name
-		}
-	}
-	return ""
+		return m.Name != name && m.Alive() && st.Data == DataPresent && further
+	})
 }
 
 // groupLoss assesses whether the survivor may lack acknowledged writes. The group acknowledges a
@@ -267,10 +265,5 @@ func groupLoss(c *Cluster, survivor MemberID, end MemberEnd, g *Group, before *M
 // memberOfNode returns the member that a node belongs to. If there is none, it returns a
 // placeholder name that matches no member.
 func memberOfNode(c *Cluster, node int) MemberID {
-	for i := range c.Members {
-		if c.Members[i].Status.Group.Node == node {
-			return c.Members[i].Name
-		}
-	}
-	return MemberID(fmt.Sprintf("node %d", node))
+	return cmp.Or(c.nameOf(func(m *Member) bool { return m.Status.Group.Node == node }), MemberID(fmt.Sprintf("node %d", node)))
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/planner"
 )
 
 // Membership changes of a group (docs/internals/safety.md#the-guarantee). The leader's manager adds and removes
@@ -172,9 +173,9 @@ func (d groupArbiter) executeRegroup(r Regroup) {
 func (d groupArbiter) agree(r Regroup) {
 	m := d.groupMemory
 	d.noteFrom(&r.Change)
-	why := changeObstacles(d.c, &r.Change, r.question())
+	why := planner.ChangeObstacles(d.forPlan(), r.Change.forPlan(), r.question())
 	if !d.changeConfirmed(&r.Change) {
-		why = append(why, Obstacle{Why: fewConfirm})
+		why = append(why, planner.Obstacle{Why: fewConfirm})
 	}
 	wait := m.ChangeAsked.Add(d.set.HangLimit)
 	switch {
@@ -208,30 +209,14 @@ func (d groupArbiter) changeConfirmed(ch *GroupChange) bool {
 	if ch.Kind != NodeRole {
 		return d.in.View.Obs.Group.has(from, ch)
 	}
-	if from == 0 {
-		return false
-	}
-	t, sum := tallyOf(d.c, d.c.Regroup.question()), 0
-	for i := range d.c.Members {
-		m := &d.c.Members[i]
-		switch {
-		case !t.touches(m) || m.Status.Group.Index < from:
-		case m.Name != ch.Member:
-			sum += m.Status.Group.Weight
-		case ch.Role == GroupFollower:
-			sum++
-		}
-	}
-	total, _ := t.after(d.c, ch)
-	return sum > total/2
+	return from != 0 && planner.MajorityHas(d.forPlan(), ch.forPlan(), d.c.Regroup.question(), from)
 }
 
 // noteFrom reads the leader's answer to learn which WAL position the remaining voters must reach. It
 // runs on a member whose role is changing.
 func (d groupArbiter) noteFrom(ch *GroupChange) {
-	t := tallyOf(d.c, d.c.Regroup.question())
-	if ch.Kind == NodeRole && d.groupMemory.ChangeFrom == 0 && t.lead != nil && t.lead.Status.Group.Saw == t.asked {
-		d.groupMemory.ChangeFrom = t.lead.Status.Group.Index
+	if ch.Kind == NodeRole && d.groupMemory.ChangeFrom == 0 {
+		d.groupMemory.ChangeFrom = planner.LeaderIndex(d.forPlan(), d.c.Regroup.question())
 	}
 }
 
@@ -377,16 +362,10 @@ func (g *Group) has(index uint64, change *GroupChange) bool {
 
 // strays returns the members whose nodes are not in the group, according to its leader.
 func (d groupArbiter) strays() []MemberID {
-	var out []MemberID
-	g := d.in.View.Obs.Group
-	for i := range d.c.Members {
-		m := &d.c.Members[i]
+	return d.c.namesOf(func(m *Member) bool {
 		in := func(n GroupNode) bool { return n.Node == m.Status.Group.Node }
-		if m.Name != d.in.Self.Name && m.Status.Group.Node != 0 && !slices.ContainsFunc(g.Nodes, in) {
-			out = append(out, m.Name)
-		}
-	}
-	return out
+		return m.Name != d.in.Self.Name && m.Status.Group.Node != 0 && !slices.ContainsFunc(d.in.View.Obs.Group.Nodes, in)
+	})
 }
 
 // noteOutside records the members that are not in the group.
@@ -448,3 +427,5 @@ func (g *GroupMemory) absorbCheckpoint(o *Outcome) {
 		g.ChangeUnwritten = cmp.Or(o.Detail, o.Result.String())
 	}
 }
+
+func (d groupArbiter) forPlan() *planner.Cluster { return d.c.forPlan(d.in.Self.Cluster) }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/display"
 	"github.com/gausskit/gausskit/internal/cause"
 )
 
@@ -89,13 +90,9 @@ func (d groupArbiter) restartLeader() {
 // that hears from a leader follows it even in minority mode.
 func (d groupArbiter) heardLeader(r *Minority) *Member {
 	g := d.in.View.Obs.Group
-	for i := range d.c.Members {
-		m := &d.c.Members[i]
-		if slices.Contains(r.Rebuilt, m.Name) && m.Status.Group.Node == g.Leader && g.Leader != g.Node && d.fits(m) {
-			return m
-		}
-	}
-	return nil
+	return d.c.find(func(m *Member) bool {
+		return slices.Contains(r.Rebuilt, m.Name) && m.Status.Group.Node == g.Leader && g.Leader != g.Node && d.fits(m)
+	})
 }
 
 // underMajority reports whether two conditions hold: one of the rebuilt members is the leader, and
@@ -145,8 +142,7 @@ func (d groupArbiter) continueMinority(r *Minority, majority bool) {
 // member lost.
 func (d groupArbiter) setMode(mode RunMode, votes int) {
 	m := d.groupMemory
-	if d.now < m.ModeAt {
-		d.wakeAt(m.ModeAt)
+	if !d.reached(m.ModeAt) {
 		return
 	}
 	g := d.in.View.Obs.Group
@@ -282,7 +278,7 @@ func (d groupArbiter) passTurn(r Minority, may func(*Member) bool) {
 		case !d.mayCopyOver(&r, m):
 			d.groupProblem(cause.UncopiedData, string(m.Name)+" has data of this database that was not copied from the leader; if that data is not needed, empty its data directory to start the copy")
 		case r.Step < MinorityDone && len(missing) > 0:
-			d.groupProblem(cause.NotStopped, "these servers are not known to be stopped: "+names(missing))
+			d.groupProblem(cause.NotStopped, "these servers are not known to be stopped: "+display.Names(missing))
 		default:
 			r.Turn = m.Name
 			// This member's server runs from now on, so earlier declarations and fencing no longer apply.
@@ -408,12 +404,9 @@ func (d groupArbiter) founding(txn *dcs.Txn, systemID string) {
 
 // hasCopy returns another member that has the given database, or "".
 func (d groupArbiter) hasCopy(systemID string) MemberID {
-	for i := range d.c.Members {
-		if m := &d.c.Members[i]; m.Name != d.in.Self.Name && m.Status.Data == DataPresent && m.Status.SystemID == systemID {
-			return m.Name
-		}
-	}
-	return ""
+	return d.c.nameOf(func(m *Member) bool {
+		return m.Name != d.in.Self.Name && m.Status.Data == DataPresent && m.Status.SystemID == systemID
+	})
 }
 
 // foundAlone lets the member that creates the group (the founder) run alone. That is unnecessary if

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/enums"
 )
 
 // Instant is a moment on a node's monotonic clock, counted from the node's
@@ -113,13 +114,13 @@ const (
 var resultNames = [...]string{"", "done", "refused", "failed", "uncertain"} // read-only
 
 // String returns the result in lower case.
-func (r Result) String() string { return nameOf(r, resultNames[:]) }
+func (r Result) String() string { return enums.Name(r, resultNames[:]) }
 
 // MarshalText returns the same text as String.
-func (r Result) MarshalText() ([]byte, error) { return marshalName(r, resultNames[:]) }
+func (r Result) MarshalText() ([]byte, error) { return enums.Marshal(r, resultNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (r *Result) UnmarshalText(text []byte) error { return unmarshalName(r, resultNames[:], text) }
+func (r *Result) UnmarshalText(text []byte) error { return enums.Unmarshal(r, resultNames[:], text) }
 
 // Fault classifies the error of an action for use in decisions.
 type Fault uint8
@@ -142,13 +143,13 @@ const (
 var faultNames = [...]string{"none", "conflict", "lease gone", "unavailable", "needs rejoin", "veto", "other", "note", "short promotion", "data at risk"} // read-only
 
 // String returns the fault in lower case.
-func (f Fault) String() string { return nameOf(f, faultNames[:]) }
+func (f Fault) String() string { return enums.Name(f, faultNames[:]) }
 
 // MarshalText returns the same text as String.
-func (f Fault) MarshalText() ([]byte, error) { return marshalName(f, faultNames[:]) }
+func (f Fault) MarshalText() ([]byte, error) { return enums.Marshal(f, faultNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (f *Fault) UnmarshalText(text []byte) error { return unmarshalName(f, faultNames[:], text) }
+func (f *Fault) UnmarshalText(text []byte) error { return enums.Unmarshal(f, faultNames[:], text) }
 
 // Outcome describes a finished action.
 type Outcome struct {

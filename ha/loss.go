@@ -3,7 +3,11 @@
 
 package ha
 
-import "math"
+import (
+	"github.com/gausskit/gausskit/ha/internal/display"
+	"github.com/gausskit/gausskit/ha/internal/enums"
+	"github.com/gausskit/gausskit/ha/internal/walloss"
+)
 
 // LossKind classifies the effect of a promotion on acknowledged writes.
 type LossKind uint8
@@ -18,14 +22,14 @@ const (
 var lossKindNames = [...]string{"unknown", "safe", "loses up to"} // read-only
 
 // String returns the kind in lower case.
-func (k LossKind) String() string { return nameOf(k, lossKindNames[:]) }
+func (k LossKind) String() string { return enums.Name(k, lossKindNames[:]) }
 
 // MarshalText returns the same text as String.
-func (k LossKind) MarshalText() ([]byte, error) { return marshalName(k, lossKindNames[:]) }
+func (k LossKind) MarshalText() ([]byte, error) { return enums.Marshal(k, lossKindNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (k *LossKind) UnmarshalText(text []byte) error {
-	return unmarshalName(k, lossKindNames[:], text)
+	return enums.Unmarshal(k, lossKindNames[:], text)
 }
 
 // Loss describes how much data the promotion of a member would lose: Safe, LosesUpTo(n) or Unknown.
@@ -55,8 +59,6 @@ type MemberEnd struct {
 	Timeline uint32 // 0 if unknown, which makes LSN meaningless
 	LSN      LSN
 }
-
-func (e *MemberEnd) position() position { return position{e.Timeline, e.LSN} }
 
 // Branch describes where a timeline begins. Up to Start, the timeline shares the WAL of Parent.
 type Branch struct {
@@ -105,9 +107,6 @@ type LossInput struct {
 	Branches []Branch
 }
 
-// endless is greater than every WAL position. It is used when the end of a member's WAL is unknown.
-var endless = position{math.MaxUint32, math.MaxUint64} // read-only
-
 // JudgeLoss determines whether promoting the chosen member loses acknowledged writes.
 //
 // A write acknowledged under a rule is on the rule's primary and on K of its members. The members'
@@ -133,141 +132,21 @@ var endless = position{math.MaxUint32, math.MaxUint64} // read-only
 // Writes of sessions that did not request a synchronous commit were never guaranteed and do not
 // count.
 func JudgeLoss(in LossInput) Loss {
-	chosen := in.end(in.Chosen)
-	if chosen == endless {
-		return Loss{}
+	end := func(e MemberEnd) walloss.End {
+		return walloss.End{Member: string(e.Member), Timeline: e.Timeline, LSN: e.LSN}
 	}
-	bound := in.acknowledged()
-	switch missing, counted := in.missing(chosen, bound); {
-	case bound.compare(chosen) <= 0, counted && missing == 0:
-		return Loss{Kind: LossSafe}
-	case counted && bound != endless:
+	rule := func(r SyncRule) walloss.Rule {
+		return walloss.Rule{Primary: string(r.Primary), K: r.K, Members: display.Strings(r.Members)}
+	}
+	plain := walloss.Input{
+		Rules: convert(in.Rules, rule), Degrades: in.Degrades, Seen: convert(in.Seen, end), Chosen: string(in.Chosen), Old: end(in.Old), OldExact: in.OldExact,
+		Branches: convert(in.Branches, func(b Branch) walloss.Branch { return walloss.Branch(b) }),
+	}
+	switch missing, bounded := plain.Missing(); {
+	case !bounded:
+		return Loss{Kind: LossUnknown, Bytes: missing}
+	case missing > 0:
 		return Loss{Kind: LossUpTo, Bytes: missing}
 	}
-	return Loss{Kind: LossUnknown, Bytes: in.atLeast(chosen)}
-}
-
-// end returns an upper bound on a member's WAL position. That is its final position if the member
-// was seen, and the value endless otherwise. A position without a timeline cannot be compared, so
-// it counts as not seen.
-func (in *LossInput) end(m MemberID) position {
-	for i := range in.Seen {
-		if in.Seen[i].Member == m && in.Seen[i].Timeline != 0 {
-			return in.Seen[i].position()
-		}
-	}
-	return endless
-}
-
-// acknowledged returns the position beyond which nothing was acknowledged. If no such bound is
-// known, it returns the value endless.
-func (in *LossInput) acknowledged() position {
-	last := in.primaryEnd(in.Old.Member)
-	if len(in.Rules) == 0 || in.Degrades {
-		return last
-	}
-	var bound position
-	for i := range in.Rules {
-		r := &in.Rules[i]
-		bound = later(bound, earlier(in.primaryEnd(r.Primary), in.held(r)))
-	}
-	return earlier(bound, last)
-}
-
-// primaryEnd returns the end of a primary's WAL, or endless if it is unknown. A position without a
-// timeline counts as unknown even if it is marked exact, unless nothing was ever written.
-func (in *LossInput) primaryEnd(m MemberID) position {
-	p := in.end(m)
-	neverWritten := m == "" && in.Old.LSN == 0
-	exact := in.OldExact && m == in.Old.Member && (in.Old.Timeline != 0 || neverWritten)
-	switch {
-	case !exact:
-		return p
-	case p == endless:
-		return in.Old.position()
-	}
-	return later(p, in.Old.position()) // if the two disagree, assume the later one
-}
-
-// held returns the furthest WAL position that at least K of a rule's members may have reached. If
-// the rule has fewer than K members, the result precedes every write.
-func (in *LossInput) held(r *SyncRule) position {
-	if r.K <= 0 {
-		return endless
-	}
-	var held position
-	for _, m := range r.Members {
-		p := in.end(m)
-		if p.compare(held) <= 0 {
-			continue
-		}
-		n := 0
-		for _, o := range r.Members {
-			if in.end(o).compare(p) >= 0 {
-				n++
-			}
-		}
-		if n >= r.K {
-			held = p
-		}
-	}
-	return held
-}
-
-// missing returns the number of WAL bytes needed to get from the first position to the second. It
-// also reports whether the branches between the two are known. WAL that continues on an old
-// timeline past a branch point does not count towards the second position.
-func (in *LossInput) missing(from, to position) (Bytes, bool) {
-	common, at := from.lsn, to.timeline
-	for at > from.timeline {
-		b := in.branch(at)
-		if b == nil || b.Parent >= at {
-			return 0, false
-		}
-		common, at = min(common, b.Start), b.Parent
-	}
-	return common.Behind(to.lsn), at == from.timeline
-}
-
-func (in *LossInput) branch(timeline uint32) *Branch {
-	for i := range in.Branches {
-		if in.Branches[i].Timeline == timeline {
-			return &in.Branches[i]
-		}
-	}
-	return nil
-}
-
-// atLeast counts the bytes that are known to have been written after the given position.
-func (in *LossInput) atLeast(from position) Bytes {
-	var most Bytes
-	for i := -1; i < len(in.Seen); i++ {
-		e := &in.Old
-		if i >= 0 {
-			e = &in.Seen[i]
-		}
-		if e.Timeline < from.timeline {
-			continue // an abandoned or unknown timeline
-		}
-		n, counted := in.missing(from, e.position())
-		if !counted {
-			n = from.lsn.Behind(e.LSN)
-		}
-		most = max(most, n)
-	}
-	return most
-}
-
-func later(a, b position) position {
-	if a.compare(b) >= 0 {
-		return a
-	}
-	return b
-}
-
-func earlier(a, b position) position {
-	if a.compare(b) <= 0 {
-		return a
-	}
-	return b
+	return Loss{Kind: LossSafe}
 }

@@ -4,6 +4,8 @@
 package ha
 
 import (
+	"context"
+	"errors"
 	"fmt"
 
 	"github.com/gausskit/gausskit/ha/dcs"
@@ -266,4 +268,29 @@ func (jb *memberJob) absorbRejoin(o *Outcome) {
 		jb.Why = o.Detail
 	}
 	jb.Copying = false
+}
+
+// DataMover is an optional ability of an [Engine]. A forced reinit needs it to replace
+// data that is not the cluster's. Such data may be the only copy of another database,
+// so it is never deleted.
+type DataMover interface {
+	// SetAside empties the data directory by moving its contents elsewhere, and logs the new
+	// location. It returns [ErrCannotCopy] if that is impossible or if a server is running in the
+	// directory.
+	SetAside(ctx context.Context) error
+}
+
+// ErrCannotCopy means that the data cannot be replaced by a copy until an operator has fixed the
+// cause. A reinit that gets this error fails instead of retrying.
+var ErrCannotCopy = errors.New("cannot replace the data")
+
+// setAside moves the existing data out of the data directory, if the rejoin action requests that.
+func setAside(ctx context.Context, a Action, e Engine) error {
+	if !a.SetAside {
+		return nil
+	}
+	if m, ok := e.(DataMover); ok {
+		return m.SetAside(ctx)
+	}
+	return errNoAbility
 }

@@ -5,41 +5,11 @@ package ha
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/gausskit/gausskit/ha/internal/enums"
 )
-
-// The enumerations of this package (states, reasons, results, ...) are small integers with a table
-// of names. JSON uses the names. Every value that is written can be read back. Encoding a value that
-// has no name is an error, but an unnamed zero value is encoded as the empty string.
-
-// nameOf returns the name of a value, or Type(n) if it has none.
-func nameOf[T ~uint8](v T, names []string) string {
-	if int(v) < len(names) && names[v] != "" {
-		return names[v]
-	}
-	return fmt.Sprintf("%s(%d)", typeName(v), uint8(v))
-}
-
-func marshalName[T ~uint8](v T, names []string) ([]byte, error) {
-	if int(v) >= len(names) || (names[v] == "" && v != 0) {
-		return nil, fmt.Errorf("ha: cannot format %s: no such value", nameOf(v, names))
-	}
-	return []byte(names[v]), nil
-}
-
-func unmarshalName[T ~uint8](v *T, names []string, text []byte) error {
-	i := slices.Index(names, string(text))
-	if i < 0 {
-		return fmt.Errorf("ha: parse %s %q: not one of %q", typeName(*v), text, slices.DeleteFunc(slices.Clone(names), func(s string) bool { return s == "" }))
-	}
-	*v = T(i)
-	return nil
-}
-
-// typeName is the name of a type of this package.
-func typeName(v any) string { return fmt.Sprintf("%T", v)[len("ha."):] }
 
 // Role is a server's role in its cluster, in openGauss's terminology.
 type Role uint8
@@ -62,13 +32,13 @@ var roleNames = [numRoles]string{ // read-only
 }
 
 // String returns the role in lower case, such as "cascade standby".
-func (r Role) String() string { return nameOf(r, roleNames[:]) }
+func (r Role) String() string { return enums.Name(r, roleNames[:]) }
 
 // MarshalText returns the same text as String.
-func (r Role) MarshalText() ([]byte, error) { return marshalName(r, roleNames[:]) }
+func (r Role) MarshalText() ([]byte, error) { return enums.Marshal(r, roleNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (r *Role) UnmarshalText(text []byte) error { return unmarshalName(r, roleNames[:], text) }
+func (r *Role) UnmarshalText(text []byte) error { return enums.Unmarshal(r, roleNames[:], text) }
 
 // ParseRole parses the text that String returns.
 func ParseRole(s string) (Role, error) {
@@ -120,13 +90,4 @@ func validName(s string) bool {
 		}
 	}
 	return true
-}
-
-// names joins the names of members for a message.
-func names(list []MemberID) string {
-	words := make([]string, len(list))
-	for i, m := range list {
-		words[i] = string(m)
-	}
-	return strings.Join(words, ", ")
 }

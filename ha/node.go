@@ -13,6 +13,9 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/logbook"
+	"github.com/gausskit/gausskit/ha/internal/notebook"
+	"github.com/gausskit/gausskit/ha/internal/probes"
 	"github.com/gausskit/gausskit/ha/internal/tenure"
 	"github.com/gausskit/gausskit/internal/monotime"
 )
@@ -44,11 +47,11 @@ type Node struct {
 	workers sync.WaitGroup
 	cancels [numLanes]context.CancelFunc
 	events  *eventQueue
-	probes  *prober
+	probes  *probes.Runner
 	tenure  tenure.Tenure
-	journal journal
+	book    logbook.Book
 	counter counter
-	notes   notebook
+	notes   notebook.Book
 	records recordWriter
 
 	// Owned by the loop.
@@ -63,6 +66,7 @@ type Node struct {
 	unreadable string // why the latest records cannot be decoded, or empty
 	wentBack   bool   // the store was restored from a backup
 
+	configChecked  bool // the configuration was compared with the records
 	loggedWarnings Warnings
 
 	mu struct {
@@ -112,12 +116,12 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 		n.log = zap.NewNop()
 	}
 	n.log = n.log.With(zap.String("cluster", cfg.Cluster), zap.String("member", string(cfg.Name)))
-	n.self = selfOf(&cfg)
+	n.self, n.book = selfOf(&cfg), logbook.New(n.log, string(cfg.Name))
 	if err := n.takeData(ctx); err != nil {
 		return nil, fmt.Errorf("ha: cannot start %s of %s: %w", cfg.Name, cfg.Cluster, err)
 	}
-	n.probes = newProber(cfg.Probes)
-	n.view.Health = n.probes.health()
+	n.probes = probes.New(convert(cfg.Probes, Probe.forRunner))
+	n.view.Health = Health(n.probes.Health())
 	n.events = newEventQueue(cfg.Events)
 	n.mu.watchers = map[chan LocalStatus]struct{}{}
 	n.mu.status, n.mu.hangTimeout = LocalStatus{Member: cfg.Name, State: StateStarting}, 2*cfg.Settings.WithDefaults().TTL
@@ -197,7 +201,7 @@ func (n *Node) run() {
 		poke = p.Notify(ctx)
 	}
 	var background sync.WaitGroup
-	n.probes.start(ctx)
+	n.probes.Start(ctx)
 	if keeper, ok := n.cfg.Engine.(SlotKeeper); ok {
 		background.Go(func() { n.keepSlots(ctx, keeper) })
 	}
@@ -210,7 +214,7 @@ func (n *Node) run() {
 	cancel()
 	n.tenure.Set(false)
 	n.workers.Wait()
-	n.probes.wait()
+	n.probes.Wait()
 	background.Wait()
 	spaceWatch.Wait()
 	var err error
@@ -224,7 +228,7 @@ func (n *Node) run() {
 	case err == nil: // after a failed stop, only the watchdog can stop the server
 		err = n.leaveWatchdog()
 	}
-	n.records.done.Wait()
+	n.records.Wait()
 	if c, ok := n.cfg.Engine.(Claimer); ok {
 		err = errors.Join(err, c.Release())
 	}

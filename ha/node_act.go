@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/notebook"
 )
 
 // errNoAbility means that a decision requested something that the engine does not support. It
@@ -52,7 +53,7 @@ func (n *Node) act(ctx context.Context, a Action, began Instant, known *Cluster,
 
 func (n *Node) askStore(ctx context.Context, a Action, known *Cluster, store dcs.Store, msg *message) error {
 	if a.Note != nil {
-		if err := n.notes.keep(ctx, *a.Note); err != nil {
+		if err := n.notes.Keep(ctx, notebook.Note(*a.Note)); err != nil {
 			return err
 		}
 	}
@@ -203,7 +204,7 @@ func judge(o *Outcome, err error) {
 	switch {
 	case errors.As(err, new(vetoError)):
 		o.Result, o.Fault = ResultRefused, FaultVeto
-	case errors.Is(err, errNote):
+	case errors.Is(err, notebook.ErrNotSaved):
 		o.Fault = FaultNote
 		return // the transaction was not sent, although the marker file may have been written
 	case errors.Is(err, ErrShortPromotion), errors.Is(err, ErrLostWAL):

@@ -83,8 +83,8 @@ func (n *Node) loop(ctx context.Context, watch <-chan dcs.Update, poke <-chan st
 				poke = nil
 			}
 			in.Poked = ok
-		case <-n.probes.news:
-			n.view.Health = n.probes.health()
+		case <-n.probes.Changed():
+			n.view.Health = Health(n.probes.Health())
 		case <-n.warned:
 			n.view.Warnings = n.programWarnings()
 		case <-closing:
@@ -215,7 +215,9 @@ func (n *Node) start(ctx context.Context, a *Action, began Instant) {
 
 // reportDecision publishes a decision to the log, the events, the counters and the status.
 func (n *Node) reportDecision(in *Input, d *Decision) {
-	n.logDecision(in, d)
+	if n.book.Enabled() {
+		n.logDecision(in, d)
+	}
 	if d.From != d.To {
 		n.events.stateChanged(StateChange{
 			Member: n.cfg.Name, From: d.From, To: d.To, Trigger: d.Trigger, Why: d.Why,

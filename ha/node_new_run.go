@@ -9,6 +9,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gausskit/gausskit/ha/internal/logbook"
 	"github.com/gausskit/gausskit/internal/monotime"
 )
 
@@ -47,11 +48,12 @@ func (n *Node) startNewRun() {
 		<-n.inbox
 	}
 	old := n.decision.Machine
-	n.self.Instance, n.self.Note = rand.Text(), n.notes.read()
-	n.self.Saved, n.self.Continues = n.latestSaved(), old.State == StatePrimary || (old.State == StateStarting && n.self.Continues)
-	n.view, n.input, n.decision = View{Health: n.probes.health(), Warnings: n.programWarnings(), Leaving: n.leaver != nil}, Input{}, Decision{}
+	n.self.Instance, n.self.Note = rand.Text(), Note(n.notes.Read())
+	n.self.Saved, n.self.Continues = n.records.Get(), old.State == StatePrimary || (old.State == StateStarting && n.self.Continues)
+	n.view, n.input, n.decision = View{Health: Health(n.probes.Health()), Warnings: n.programWarnings(), Leaving: n.leaver != nil}, Input{}, Decision{}
 	n.decision.Machine.Reached = old.Reached
-	n.wentBack, n.unreadable, n.storeErr, n.until, n.journal = false, "", nil, 0, journal{}
+	n.wentBack, n.unreadable, n.storeErr, n.until = false, "", nil, 0
+	n.book, n.configChecked = logbook.New(n.log, string(n.cfg.Name)), false
 	n.tenure.Set(false)
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -8,10 +8,10 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"sync"
 	"time"
 
-	"github.com/gausskit/gausskit/ha/internal/periodic"
+	"github.com/gausskit/gausskit/ha/internal/enums"
+	"github.com/gausskit/gausskit/ha/internal/probes"
 )
 
 // ProbeVerdict is the result of a probe.
@@ -25,16 +25,16 @@ const (
 	ProbeDead    // the checked resource does not work
 )
 
-var probeNames = [...]string{"unknown", "healthy", "suspect", "dead"} // read-only
-
 // String returns the verdict in lower case.
-func (v ProbeVerdict) String() string { return nameOf(v, probeNames[:]) }
+func (v ProbeVerdict) String() string { return enums.Name(v, probes.VerdictNames[:]) }
 
 // MarshalText returns the same text as String.
-func (v ProbeVerdict) MarshalText() ([]byte, error) { return marshalName(v, probeNames[:]) }
+func (v ProbeVerdict) MarshalText() ([]byte, error) { return enums.Marshal(v, probes.VerdictNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (v *ProbeVerdict) UnmarshalText(text []byte) error { return unmarshalName(v, probeNames[:], text) }
+func (v *ProbeVerdict) UnmarshalText(text []byte) error {
+	return enums.Unmarshal(v, probes.VerdictNames[:], text)
+}
 
 // ProbeUse is a set of flags that select the effects of a dead verdict. If no flag is set, a dead
 // verdict has only two effects: it is shown in the status, and the member ranks behind others in an
@@ -115,14 +115,14 @@ func (p Probe) withDefaults() Probe {
 }
 
 // validateProbes returns all violations.
-func validateProbes(probes []Probe) []error {
+func validateProbes(list []Probe) []error {
 	var errs []error
-	if len(probes) > MaxProbes {
-		errs = append(errs, fmt.Errorf("Probes: %d are configured, but at most %d are allowed", len(probes), MaxProbes))
+	if len(list) > MaxProbes {
+		errs = append(errs, fmt.Errorf("Probes: %d are configured, but at most %d are allowed", len(list), MaxProbes))
 	}
 	seen := map[string]bool{}
-	for i := range probes {
-		p := probes[i].withDefaults()
+	for i := range list {
+		p := list[i].withDefaults()
 		bad := func(wrong bool, format string, args ...any) {
 			if wrong {
 				errs = append(errs, fmt.Errorf("Probes[%d] %q: "+format, append([]any{i, p.Name}, args...)...))
@@ -139,144 +139,23 @@ func validateProbes(probes []Probe) []error {
 	return errs
 }
 
-// probed is the state of one probe.
-type probed struct {
-	verdict ProbeVerdict
-	detail  string
-	at      time.Time // when the check ended
-	since   time.Time // when the verdict last changed
-	why     string    // the probe's detail text when the verdict last changed
-}
-
-// judgeProbes combines the verdicts of all probes.
-func judgeProbes(probes []Probe, known []probed, now time.Time) Health {
-	var h Health
-	words := make([]string, len(probes))
-	for i := range probes {
-		p, k := &probes[i], &known[i]
-		words[i] = p.Name + "=" + k.verdict.String()
-		h.Weak = h.Weak || k.verdict == ProbeSuspect || k.verdict == ProbeDead
-		if k.verdict != ProbeDead {
-			continue
-		}
-		why := "probe " + p.Name + " is dead: " + k.why
-		if p.Uses&(ProbeVetoes|ProbeTriggers) != 0 {
-			h.Unfit = cmp.Or(h.Unfit, why)
-		}
-		if p.Uses&ProbeTriggers != 0 && now.Sub(k.since) >= p.Patience {
-			h.Lost = cmp.Or(h.Lost, why)
-		}
-		if p.Writes {
-			h.Unwritable = cmp.Or(h.Unwritable, k.why, why)
-		}
-		if p.Uses&ProbeObjects != 0 {
-			h.Objects = cmp.Or(h.Objects, why)
-		}
-	}
-	h.Probes = strings.Join(words, " ")
-	return h
-}
-
-// maxProbeDetail limits the length of a probe's detail in the cluster's records, in bytes.
-const maxProbeDetail = 120
-
-// prober runs a node's probes, one goroutine for each.
-type prober struct {
-	probes []Probe
-	news   chan struct{} // signals a change in the probes' results
-	group  sync.WaitGroup
-
-	mu struct {
-		sync.Mutex
-		known  []probed
-		health Health
-	}
-}
-
-func newProber(probes []Probe) *prober {
-	b := &prober{news: make(chan struct{}, 1)}
-	for _, p := range probes {
-		b.probes = append(b.probes, p.withDefaults())
-	}
-	b.mu.known = make([]probed, len(probes))
-	b.mu.health = judgeProbes(b.probes, b.mu.known, time.Now())
-	return b
-}
-
-// start runs the probes until ctx is done. After that, the wait method returns even if a check
-// hangs.
-func (b *prober) start(ctx context.Context) {
-	for i := range b.probes {
-		p := &b.probes[i]
-		c := periodic.Check[probeResult]{
-			Every: p.Every, Timeout: p.Limit, Hung: probeResult{ProbeDead, "no answer within " + p.Limit.String()},
-			Run:    func(ctx context.Context) probeResult { return check(ctx, p) },
-			Report: func(r probeResult) { b.set(i, r.verdict, r.detail) },
-		}
-		b.group.Go(func() { c.Repeat(ctx) })
-	}
-}
-
-func (b *prober) wait() { b.group.Wait() }
-
-type probeResult struct {
-	verdict ProbeVerdict
-	detail  string
-}
-
-// check runs a probe's Check function. It turns a panic into an unknown verdict, because a bug in a
-// probe must not cause a failover.
-func check(ctx context.Context, p *Probe) (r probeResult) {
-	defer func() {
-		if cause := recover(); cause != nil {
-			r = probeResult{ProbeUnknown, fmt.Sprintf("it panicked: %v", cause)}
-		}
-	}()
-	if r.verdict, r.detail = p.Check(ctx); r.verdict > ProbeDead {
-		return probeResult{ProbeUnknown, "no such verdict"}
-	}
-	return r
-}
-
-func (b *prober) set(i int, v ProbeVerdict, detail string) {
-	if len(detail) > maxProbeDetail {
-		detail = strings.ToValidUTF8(detail[:maxProbeDetail], "") + "..."
-	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	now := time.Now()
-	k := &b.mu.known[i]
-	if k.verdict != v || k.since.IsZero() {
-		k.since, k.why = now, detail
-	}
-	k.verdict, k.detail, k.at = v, detail, now
-	if h := judgeProbes(b.probes, b.mu.known, now); h != b.mu.health {
-		b.mu.health = h
-		select {
-		case b.news <- struct{}{}:
-		default:
-		}
-	}
-}
-
-func (b *prober) health() Health {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.mu.health
-}
-
 // Probes returns the latest verdict of each probe, in the order of Config.Probes.
 func (n *Node) Probes() []ProbeStatus {
-	b := n.probes
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	out := make([]ProbeStatus, len(b.probes))
-	for i := range out {
-		k := &b.mu.known[i]
-		out[i] = ProbeStatus{Name: b.probes[i].Name, Verdict: k.verdict, Detail: k.detail}
-		if !k.at.IsZero() {
-			out[i].Age = time.Since(k.at)
-		}
+	out := []ProbeStatus{}
+	for _, s := range n.probes.Statuses() {
+		out = append(out, ProbeStatus{s.Name, ProbeVerdict(s.Verdict), s.Detail, s.Age})
 	}
 	return out
+}
+
+func (p Probe) forRunner() probes.Probe {
+	p = p.withDefaults()
+	return probes.Probe{
+		Name: p.Name, Every: p.Every, Limit: p.Limit, Patience: p.Patience,
+		Vetoes: p.Uses&ProbeVetoes != 0, Triggers: p.Uses&ProbeTriggers != 0, Objects: p.Uses&ProbeObjects != 0, Writes: p.Writes,
+		Check: func(ctx context.Context) (probes.Verdict, string) {
+			verdict, detail := p.Check(ctx)
+			return probes.Verdict(verdict), detail
+		},
+	}
 }

@@ -9,12 +9,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/latest"
 )
 
 // RecordSaver is an engine that can keep a copy of the cluster's records on the member's disk. The
@@ -84,16 +84,9 @@ func (f *savedFile) validate() error {
 
 // recordWriter saves records in the background, so that a slow disk delays no decision.
 type recordWriter struct {
+	latest.Writer[*Cluster]
 	saver RecordSaver // nil if the engine does not implement it
-	done  sync.WaitGroup
-	file  savedFile // owned by the goroutine that writes
-
-	mu struct {
-		sync.Mutex
-		latest, written *Cluster
-		busy            bool
-		retryAt         time.Time
-	}
+	file  savedFile   // owned by the goroutine that writes
 }
 
 // loadSaved reads the records that an earlier run saved. A manager can work without them, so a
@@ -111,14 +104,7 @@ func (n *Node) loadSaved(ctx context.Context) {
 	if err != nil {
 		n.log.Warn("cannot read the saved cluster records; continuing without them", zap.Error(err))
 	}
-	w.mu.latest, w.mu.written = n.self.Saved, n.self.Saved
-}
-
-// latestSaved returns the newest records that a decision has asked to save.
-func (n *Node) latestSaved() *Cluster {
-	n.records.mu.Lock()
-	defer n.records.mu.Unlock()
-	return n.records.mu.latest
+	w.Init(n.self.Saved)
 }
 
 // saveRecords carries out [Decision].Save, and repeats a write that failed.
@@ -127,26 +113,16 @@ func (n *Node) saveRecords(save bool) {
 	if w.saver == nil {
 		return
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
 	if save {
-		w.mu.latest = n.view.Cluster
+		w.Set(n.view.Cluster)
 	}
-	if w.mu.busy || w.mu.latest == w.mu.written || time.Now().Before(w.mu.retryAt) {
-		return
+	if w.Begin() {
+		w.Flush(n.writeRecords, saveTimeout)
 	}
-	w.mu.busy = true
-	records := w.mu.latest
-	w.done.Go(func() {
-		for records != nil {
-			records = n.writeRecords(records)
-		}
-	})
 }
 
-// writeRecords saves the given records. If newer records arrived in the meantime, it returns them so
-// that they are saved next.
-func (n *Node) writeRecords(records *Cluster) *Cluster {
+// writeRecords saves the given records.
+func (n *Node) writeRecords(records *Cluster) error {
 	w := &n.records
 	w.file.Format, w.file.Cluster, w.file.Records = savedFormat, n.cfg.Cluster, records
 	err := w.write()
@@ -162,16 +138,7 @@ func (n *Node) writeRecords(records *Cluster) *Cluster {
 		problem = "cannot save the cluster's records, which are needed to refill a lost store: " + err.Error()
 	}
 	n.Warn(AlarmRecordsNotSaved, problem)
-
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if err != nil {
-		w.mu.retryAt = time.Now().Add(saveTimeout)
-	} else if w.mu.written = records; w.mu.latest != records {
-		return w.mu.latest
-	}
-	w.mu.busy = false
-	return nil
+	return err
 }
 
 func (w *recordWriter) write() error {

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/walreview"
 )
 
 // keptSaves is how many sets of saved WAL the history lists for each member.
@@ -60,7 +61,7 @@ func (r *reviewer) ForkPoint(ctx context.Context, timeline uint32) (LSN, error) 
 		return primary.Status.LSN, nil
 	}
 	history, err := r.keys.loadTerms(ctx, r.store)
-	return forkPoint(history, timeline), err
+	return walreview.ForkPoint(convert(history, TermEntry.forReview), timeline), err
 }
 
 // HiddenFork returns where two primaries began the same timeline at the same position, or 0. Timeline
@@ -79,13 +80,14 @@ func (r *reviewer) HiddenFork(ctx context.Context, timeline uint32) (LSN, error)
 func (r *reviewer) Review(ctx context.Context, saved SavedWAL) error {
 	ctx, cancel := context.WithTimeout(ctx, reviewTimeout)
 	defer cancel()
-	history, err := r.keys.loadTerms(ctx, r.store)
+	entries, err := r.keys.loadTerms(ctx, r.store)
 	if err != nil {
 		return err
 	}
 	saved.Member, saved.Term = r.member, r.term
-	if terms, complete := replacing(history, &saved); complete && saved.Timeline != 0 {
-		saved.Term = terms[len(terms)-1].Term
+	history, lost := convert(entries, TermEntry.forReview), saved.forReview()
+	if terms, complete := walreview.Replacing(history, lost); complete && saved.Timeline != 0 {
+		saved.Term = Term(terms[len(terms)-1].Term)
 	}
 	if err := r.record(ctx, saved); err != nil {
 		return fmt.Errorf("cannot record the saved WAL in the history: %w", err)
@@ -96,10 +98,10 @@ func (r *reviewer) Review(ctx context.Context, saved SavedWAL) error {
 	}
 	why := ""
 	if c.elects() && !r.copy {
-		why = cmp.Or(refutation(history, &saved), overlooked(history, &saved))
+		why = cmp.Or(walreview.Refutation(history, lost), walreview.Overlooked(history, lost))
 	}
 	if r.protect {
-		why = cmp.Or(why, holdReason(history, &saved))
+		why = cmp.Or(why, walreview.HoldReason(history, lost))
 	}
 	if why == "" || c.choseSide(saved.Timeline) {
 		return nil

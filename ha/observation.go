@@ -3,7 +3,11 @@
 
 package ha
 
-import "time"
+import (
+	"time"
+
+	"github.com/gausskit/gausskit/ha/internal/enums"
+)
 
 // DataState describes the contents of a data directory.
 type DataState uint8
@@ -21,14 +25,14 @@ const (
 var dataStateNames = [numDataStates]string{"unknown", "none", "present", "broken", "foreign"} // read-only
 
 // String returns the state in lower case.
-func (d DataState) String() string { return nameOf(d, dataStateNames[:]) }
+func (d DataState) String() string { return enums.Name(d, dataStateNames[:]) }
 
 // MarshalText returns the same text as String.
-func (d DataState) MarshalText() ([]byte, error) { return marshalName(d, dataStateNames[:]) }
+func (d DataState) MarshalText() ([]byte, error) { return enums.Marshal(d, dataStateNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (d *DataState) UnmarshalText(text []byte) error {
-	return unmarshalName(d, dataStateNames[:], text)
+	return enums.Unmarshal(d, dataStateNames[:], text)
 }
 
 // Observation is the state of an engine's server at one moment.

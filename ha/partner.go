@@ -93,30 +93,6 @@ func (p *Plan) restoreAccess(k Keys, c *Cluster) []dcs.Op {
 	return []dcs.Op{{Key: k.revoked(), Delete: true}}
 }
 
-// planPartner plans setting or removing the partner.
-func (p *Plan) planPartner(c *Cluster) {
-	src := p.Order.Source
-	switch {
-	case src == nil && c.PartnerRev == 0:
-		p.Refused = "the cluster has no partner"
-	case src == nil:
-		p.Steps = []string{fmt.Sprintf("stop checking whether %s has been promoted", c.Partner.Cluster)}
-		p.Risk = "if " + c.Partner.Cluster + " is promoted while this cluster is running, the two clusters will diverge without an alarm"
-	case src.Validate() != nil:
-		p.Refused = src.Validate().Error()
-	case c.ownAddress(src) != "":
-		p.Refused = c.ownAddress(src)
-	case !c.Settings.Arbitration.supportsPartner():
-		p.Refused = "a DCF cluster elects its own primary, regardless of any partner"
-	case c.FollowingRev != 0:
-		p.Refused = fmt.Sprintf("this is the standby cluster of %s, which is its partner", c.Following.Cluster)
-	case c.Settings.Arbitration.sharesData():
-		p.Steps = []string{fmt.Sprintf("once all servers of this cluster are stopped, none is started while a server of %s accepts writes", src.Cluster)}
-	default:
-		p.Steps = []string{fmt.Sprintf("the primary and each election winner check whether a server of %s was promoted to replace this cluster; if so, no server here accepts writes", src.Cluster)}
-	}
-}
-
 // partnerOp returns the store operation that sets or removes the partner record, and its
 // precondition.
 func (p *Plan) partnerOp(k Keys, c *Cluster, by Issue) (dcs.Cond, dcs.Op) {

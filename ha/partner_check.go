@@ -3,8 +3,6 @@
 
 package ha
 
-import "github.com/gausskit/gausskit/ha/dcs"
-
 // This file detects and handles the promotion of a cluster's partner. No transaction spans the
 // stores of two clusters, so each relies on what the other's servers report. If both accept writes,
 // the one on the newer timeline was promoted later, by an operator. That cluster stays primary. The
@@ -85,31 +83,6 @@ func (rc *remoteCluster) mustQueryPartner() bool {
 func (rc *remoteCluster) supersededHere() bool {
 	s := &rc.source
 	return s.Superseded && rc.c.PartnerRev != 0 && !rc.isStandbyCluster() && rc.isRecent(s.LookedAt)
-}
-
-// standDown records that the partner was promoted to replace this cluster. The same transaction
-// releases the grant, if it is held, so no member is elected afterwards. The record has no
-// addresses, so no server attaches to the partner and nothing is rewound, even under a manager of
-// an earlier release.
-func (d grantArbiter) standDown(r Reign) {
-	if !d.store.ready() {
-		return
-	}
-	k, q, o := d.keys(), &d.c.Request, &d.in.View.Obs
-	r.Released, r.To = true, d.in.Self.Name // this member has all WAL, or is the best candidate
-	txn := d.lock.releaseTxn(r, d.session.unchanged(), dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev},
-		dcs.Cond{Key: k.following(), Modified: d.c.FollowingRev}, dcs.Cond{Key: k.partner(), Modified: d.c.PartnerRev})
-	f := Following{
-		Source: Source{Cluster: d.c.Partner.Cluster}, Rival: d.remote.source.Best, End: max(o.LSN, r.End), Timeline: o.Timeline,
-		By: string(d.in.Self.Name), Why: "it was promoted to replace this cluster", Wall: d.in.View.Wall,
-	}
-	d.candidacy.requireSameVotes(&txn)
-	if d.c.RequestRev != 0 {
-		a := d.newAnswer(q.ID, AnswerRefused, f.Cluster+" was promoted to replace this cluster")
-		d.c.end(k, &txn, dcs.Cond{Key: k.request(), Modified: d.c.RequestRev}, a)
-	}
-	txn.Then = append(txn.Then, dcs.Op{Key: k.following(), Value: encode(f)})
-	d.store.commit(ActRelease, txn)
 }
 
 // partnerStatus returns what a primary publishes about its partner.

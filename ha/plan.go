@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/planner"
 )
 
 // Plan describes what a request would do to the cluster in its current state. It can be printed,
@@ -63,22 +64,21 @@ func MakePlan(name string, c *Cluster, o Order, policy Policy) Plan {
 	case OrderFailover:
 		p.planFailover(c, policy)
 	case OrderPause:
-		p.planPause(c)
+		p.draft(c, (*planner.Plan).Pause)
 	case OrderResume:
-		p.planResume(c)
+		p.draft(c, (*planner.Plan).Resume)
 	case OrderConfig:
 		p.planConfig(c)
 	case OrderReinit, OrderRestart:
-		p.planMember(c)
-		p.planCopyOfDamage(c)
+		p.draft(c, (*planner.Plan).Member)
 	case OrderCancel:
-		p.planCancel(c)
+		p.draft(c, (*planner.Plan).Cancel)
 	case OrderApprove:
 		p.planApprove(c, policy)
 	case OrderRemove:
-		p.planRemove(c)
+		p.draft(c, (*planner.Plan).Remove)
 	case OrderDowntime, OrderEndDowntime:
-		p.planDowntime(c)
+		p.draft(c, (*planner.Plan).Downtime)
 	case OrderTakeOver:
 		p.planTakeOver(c)
 	case OrderRunMode:
@@ -86,17 +86,17 @@ func MakePlan(name string, c *Cluster, o Order, policy Policy) Plan {
 	case OrderGroup:
 		p.planRegroup(c)
 	case OrderFollowCluster:
-		p.planFollow(c)
+		p.draft(c, (*planner.Plan).Follow)
 	case OrderPromoteCluster:
 		p.planPromoteCluster(c)
 	case OrderForget:
-		p.planForget(c)
+		p.draft(c, (*planner.Plan).Forget)
 	case OrderPartner:
-		p.planPartner(c)
+		p.draft(c, (*planner.Plan).Partner)
 	case OrderStop:
-		p.planStop(c)
+		p.draft(c, (*planner.Plan).Stop)
 	case OrderStart:
-		p.planStart(c)
+		p.draft(c, (*planner.Plan).Start)
 	default:
 		p.refuse("%v is not a valid request", o.Kind)
 	}
@@ -127,26 +127,15 @@ func (p *Plan) refuseMember(name MemberID, r Reason) {
 	}
 }
 
-// refuseMissing refuses a request whose Order.Member is empty or unknown.
-func (p *Plan) refuseMissing() {
-	if p.refuseMember(p.Order.Member, ReasonNotThere); p.Order.Member == "" {
-		p.Refused = "the request specifies no member"
-	}
-}
-
 func (p *Plan) step(format string, args ...any) {
 	p.Steps = append(p.Steps, fmt.Sprintf(format, args...))
 }
 
 func (p *Plan) risk(format string, args ...any) {
-	p.Risk = joinRisk(p.Risk, fmt.Sprintf(format, args...))
-}
-
-func joinRisk(a, b string) string {
-	if a == "" {
-		return b
+	if p.Risk != "" {
+		p.Risk += "; "
 	}
-	return a + "; " + b
+	p.Risk += fmt.Sprintf(format, args...)
 }
 
 func (p *Plan) planSwitchover(c *Cluster, policy Policy) {
@@ -186,19 +175,12 @@ func (p *Plan) planSwitchover(c *Cluster, policy Policy) {
 	}
 	p.planLogicalSlots(c, target)
 	p.planParameters(c.Member(target))
-	if target == "" {
-		target = "the best standby"
-	}
-	p.step("%s writes a checkpoint while writes continue", c.Grant.Holder)
-	p.step("%s shuts its server down, and writes stop", c.Grant.Holder)
-	p.step("%s releases the leader lock and records the end of its WAL", c.Grant.Holder)
-	p.step("%s acquires the leader lock for term %d once it has all WAL, and is promoted; writes resume", target, c.Reign.Term+1)
-	p.step("%s and the other members follow %s", c.Grant.Holder, target)
+	p.Steps = append(p.Steps, planner.SwitchoverSteps(string(c.Grant.Holder), string(target), uint64(c.Reign.Term+1))...)
 }
 
 func (p *Plan) planFailover(c *Cluster, policy Policy) {
 	if c.Settings.Arbitration.databaseElects() {
-		p.Refused = noFailoverWith(c.Settings.Arbitration)
+		p.Refused = c.Settings.Arbitration.noFailover()
 		return
 	}
 	if c.FollowingRev != 0 {
@@ -257,58 +239,16 @@ func (p *Plan) planParameters(target *Member) {
 	}
 }
 
-func (p *Plan) planConfig(c *Cluster) {
-	if p.undo(c); p.Refused != "" {
-		return
-	}
-	if p.Order.Settings == nil {
-		p.Refused = "the request contains no settings"
-		return
-	}
-	if err := p.Order.Settings.Validate(); err != nil {
-		p.Refused = err.Error()
-		return
-	}
-	old, next := c.Settings.WithDefaults(), p.Order.Settings.WithDefaults()
-	if old.Arbitration != next.Arbitration && c.Reign.Term != 0 {
-		p.refuse("Arbitration is %s, and cannot be changed once the cluster has a database", old.Arbitration)
-		return
-	}
-	if next.FailSafe && !old.FailSafe && len(c.Members) > 1 {
-		for i := range c.Members {
-			if m := &c.Members[i]; m.Status.Peer == "" {
-				p.refuse("FailSafe: the manager of %s cannot be contacted by the other members, or is an older release that could no longer read the settings; configure an address for that manager, or upgrade it", m.Name)
-				return
-			}
-		}
-	}
-	p.Steps = append(p.Steps, old.differences(next)...)
-	switch {
-	case next.Durability.K < old.Durability.K:
-		p.Risk = "writes are acknowledged with fewer copies than before"
-	case next.Durability.Degrade > 0 && old.Durability.Degrade == 0:
-		p.Risk = "writes are acknowledged with fewer copies while standbys are missing, and eventually with none"
-	}
-	if c.degraded(old) && !c.degraded(next) {
-		p.risk("only the primary has the writes since it degraded, and a failover within MaxLag would now lose them; let a standby catch up first")
-	}
-	if next.Fencing < old.Fencing {
-		p.risk("it is less certain that a former primary is fenced before another is promoted")
-	}
-}
-
 // refusal explains why target cannot take over as primary. If target is empty, it explains why no
 // member can.
 func refusal(target MemberID, r Reason) string {
 	switch {
 	case target != "" && r == ReasonIsPrimary:
-		return string(target) + " is the primary"
-	case target != "" && r == ReasonNotThere:
-		return "there is no member " + string(target)
+		return planner.IsPrimary(string(target))
+	case r == ReasonNotThere:
+		return planner.NoMember(string(target))
 	case target != "":
 		return string(target) + ": " + r.Description()
-	case r == ReasonNotThere:
-		return "there is no other member"
 	}
 	return "no other member can take over: " + r.Description()
 }

@@ -6,12 +6,10 @@ package ha
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/ha/internal/capacity"
 )
 
 // MemberOrder is a stored operator request for one member. That member's manager executes the
@@ -77,14 +75,8 @@ func (a *Admin) Restart(ctx context.Context, member MemberID, always, primary bo
 
 // confirmed reports whether enough standbys confirm writes without the given member.
 func confirmed(c *Cluster, name MemberID) bool {
-	n := 0
 	s := syncMembers{c: c, me: c.Grant.Holder}
-	for i := range c.Members {
-		if m := &c.Members[i]; m.Name != name && s.has(m) && m.Status.Streaming {
-			n++
-		}
-	}
-	return n >= c.Settings.Durability.K
+	return c.count(func(m *Member) bool { return m.Name != name && s.has(m) && m.Status.Streaming }) >= c.Settings.Durability.K
 }
 
 // vouched reports whether the synchronous replication rules guarantee that other members have every
@@ -113,93 +105,6 @@ func (m *Member) keeps(r *Reign) bool {
 // counted reports whether any synchronous replication rule relies on the named member.
 func counted(rules []SyncRule, name MemberID) bool {
 	return slices.ContainsFunc(rules, func(r SyncRule) bool { return r.K > 0 && slices.Contains(r.Members, name) })
-}
-
-// planMember plans a request to one member.
-func (p *Plan) planMember(c *Cluster) {
-	o := &p.Order
-	m := c.Member(o.Member)
-	p.Target = o.Member
-	primary := o.Member != "" && c.Grant.Holder == o.Member
-	switch {
-	case m == nil || !m.Known:
-		p.refuseMissing()
-	case !m.Alive():
-		p.Refused = refusal(o.Member, ReasonDead) + "; start it, because it executes the request"
-	case m.Status.State == StateFenced && foreignRefusal(c, m, o) != "":
-		p.Refused = foreignRefusal(c, m, o)
-	case m.given():
-		p.refuse("a %s of %s requested by %s is already in progress", m.Order.Kind, o.Member, m.Order.By)
-	case o.Limit < 0 || o.Limit > MaxLimit:
-		p.refuse("limit %v: want 0 to %v", o.Limit, MaxLimit)
-	case o.Kind == OrderReinit:
-		p.planReinit(c, primary)
-	default:
-		p.planRestart(c, m, primary)
-	}
-}
-
-func (p *Plan) planReinit(c *Cluster, primary bool) {
-	o, holder := &p.Order, c.Grant.Holder
-	if c.Settings.Arbitration.sharesData() {
-		p.Refused = "all members share one copy of the data, on the shared storage: there is nothing to copy"
-		return
-	}
-	switch spare := spared(c, o.Member); {
-	case primary:
-		p.Refused = refusal(o.Member, ReasonIsPrimary) + ", and the others copy its data; switch over first"
-		return
-	case c.GrantRev == 0 || !c.Reign.Promoted:
-		p.Refused = "there is no primary to copy from"
-		return
-	case !spare && !o.Force:
-		p.Refused = fmt.Sprintf("%s has the only copy besides %s's that the synchronous set relies on: fewer than %d other standbys are streaming; use force to replace its data anyway",
-			o.Member, holder, c.Settings.Durability.K)
-		return
-	case !spare:
-		p.Risk = fmt.Sprintf("if %s is lost before the copy finishes, acknowledged writes are lost; until then writes may be blocked. "+
-			"If gausskit verify has reported an undecided difference, compare the rows first, because the copy that is deleted may be the right one", holder)
-	case counted(c.Rules, o.Member):
-		p.step("%s removes %s from the synchronous set; other standbys confirm all the WAL that it has", holder, o.Member)
-	}
-	if p.planReinitWithoutVolume(c.Member(o.Member)); p.Refused != "" {
-		return
-	}
-	if c.Member(o.Member).Status.State == StateFenced {
-		p.step("%s moves the contents of its data directory to its run directory, and deletes nothing", o.Member)
-	} else {
-		p.step("%s stops its server and deletes its data", o.Member)
-	}
-	p.step("%s copies the data of %s and follows it", o.Member, holder)
-}
-
-func (p *Plan) planRestart(c *Cluster, m *Member, primary bool) {
-	o, set := &p.Order, c.Settings.WithDefaults()
-	lead, standbys := c.capacities()
-	before := capacity.BeforeRestart(capacityOf(m.Name, &m.Status), lead, standbys)
-	switch {
-	case primary && c.Settings.Arbitration.databaseElects():
-		p.Refused = refusal(o.Member, ReasonIsPrimary) + "; switch over first"
-	case primary && !o.Primary:
-		p.Refused = refusal(o.Member, ReasonIsPrimary) + "; its server is restarted only if the request allows that (Primary)"
-	case m.Status.State != StateStandby && m.Status.State != StatePrimary:
-		p.refuse("%s cannot be restarted in state %s", o.Member, m.Status.State)
-	case before != "" && (primary || !o.Force):
-		p.Refused = string(o.Member) + ": " + before
-	case !m.Status.PendingRestart && !o.Force && (primary || !m.Status.Configured.known()):
-		p.Refused = string(o.Member) + ": no changed setting requires a restart"
-	case primary:
-		p.Risk = fmt.Sprintf("writes stop until the server is up again; if it is not up %v after its stop, another member takes over", max(set.RestartLimit, DefaultRestartLimit))
-	case counted(c.Rules, o.Member) && !confirmed(c, o.Member):
-		p.Risk = "writes are blocked while the server is down, because too few other standbys can confirm them"
-	}
-	if p.Refused == "" {
-		if primary {
-			p.Steps = []string{fmt.Sprintf("%s writes a checkpoint while writes continue", o.Member)}
-		}
-		p.step("%s shuts its server down and waits for its last checkpoint, for at most %v from now", o.Member, cmp.Or(o.Limit, DefaultRestartOrder))
-		p.step("%s restarts it in the same role", o.Member)
-	}
 }
 
 // memberOp returns the condition and the write that submit a request to a member.

@@ -3,7 +3,11 @@
 
 package ha
 
-import "time"
+import (
+	"time"
+
+	"github.com/gausskit/gausskit/ha/internal/enums"
+)
 
 // OrderKind is the kind of an operator request.
 type OrderKind uint8
@@ -41,13 +45,13 @@ var orderNames = [...]string{ // read-only
 }
 
 // String returns the kind in lower case.
-func (k OrderKind) String() string { return nameOf(k, orderNames[:]) }
+func (k OrderKind) String() string { return enums.Name(k, orderNames[:]) }
 
 // MarshalText returns the same text as String.
-func (k OrderKind) MarshalText() ([]byte, error) { return marshalName(k, orderNames[:]) }
+func (k OrderKind) MarshalText() ([]byte, error) { return enums.Marshal(k, orderNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (k *OrderKind) UnmarshalText(text []byte) error { return unmarshalName(k, orderNames[:], text) }
+func (k *OrderKind) UnmarshalText(text []byte) error { return enums.Unmarshal(k, orderNames[:], text) }
 
 // Order is an operator request, for [Admin.Plan] and [MakePlan].
 type Order struct {

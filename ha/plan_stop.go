@@ -7,64 +7,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/display"
+	"github.com/gausskit/gausskit/ha/internal/planner"
 )
 
-// This file plans the requests to stop and start a whole cluster, and waits for their results. See
-// cluster_stop.go for the managers' part.
-
-func (p *Plan) planStop(c *Cluster) {
-	if c.Pause.Stopped {
-		p.step("the stop was already requested by %s; wait until all servers have stopped", c.Pause.By)
-		return
-	}
-	if p.Refused = stopObstacle(c); p.Refused != "" {
-		return
-	}
-	if c.GrantRev != 0 {
-		p.step("%s shuts its server down and sends its last WAL to the standbys; writes stop", c.Grant.Holder)
-	}
-	p.step("the standbys shut their servers down")
-	p.step("the managers keep all servers stopped until gausskit start, even after a reboot; %s will be the primary then", c.Reign.Holder)
-	if c.Paused() && !keepsPause(c) && !c.Pause.Starting {
-		p.step("replace the pause by %s: %s", c.Pause.By, c.Pause.Reason)
-	}
-	p.risk("all clients are disconnected")
-	if servers := unmanagedServers(c); servers != "" {
-		p.risk("%s", servers)
-	}
-}
-
-// stopObstacle returns why the cluster cannot be stopped now, or "".
-func stopObstacle(c *Cluster) string {
-	switch {
-	case c.Settings.Arbitration.databaseElects():
-		return fmt.Sprintf("a cluster with arbitration %s cannot be stopped as a whole; stop its managers instead", c.Settings.Arbitration)
-	case c.FollowingRev != 0:
-		return "a standby cluster has no primary to keep; stop its managers instead"
-	case c.Reign.Term == 0:
-		return "the cluster has had no primary yet; stop its managers instead"
-	case c.Pause.Upgrade:
-		return "a major upgrade is in progress; wait for it, or run gausskit upgrade --undo"
-	case c.RequestRev != 0:
-		return fmt.Sprintf("a %s requested by %s is in progress", c.Request.Kind, c.Request.By)
-	case c.GrantRev != 0 && !c.Reign.Promoted:
-		return fmt.Sprintf("%s is being promoted; try again when it accepts writes", c.Grant.Holder)
-	case c.recovering():
-		return "the store is being recovered"
-	}
-	for i := range c.Members {
-		switch m := &c.Members[i]; {
-		case m.Alive() && m.OrderRev != 0:
-			return fmt.Sprintf("a %s of %s is in progress", m.Order.Kind, m.Name)
-		case m.Known && !m.Status.CanHalt && (m.Alive() || m.Name == c.Reign.Holder):
-			return fmt.Sprintf("the manager of %s is an older release that cannot keep its server stopped; upgrade that manager", m.Name)
-		}
-	}
-	return ""
-}
+// This file submits the requests to stop and start a whole cluster, and waits for their results. See
+// grant_cluster_stop.go for the managers' part.
 
 // keepsPause reports whether an operator's open-ended pause continues after a stop and a start.
 func keepsPause(c *Cluster) bool {
@@ -72,40 +22,6 @@ func keepsPause(c *Cluster) bool {
 		return c.Pause.Kept
 	}
 	return c.Paused() && c.Pause.Until == 0
-}
-
-// unmanagedServers describes the servers that a stop cannot reach, or returns "".
-func unmanagedServers(c *Cluster) string {
-	var names []string
-	for i := range c.Members {
-		if m := &c.Members[i]; !m.Alive() && m.Status.Halted != c.Pause.stopID() {
-			names = append(names, string(m.Name))
-		}
-	}
-	if names == nil {
-		return ""
-	}
-	return fmt.Sprintf("no manager is running on %s, so a server there may still be running; the manager stops it when it returns", strings.Join(names, ", "))
-}
-
-func (p *Plan) planStart(c *Cluster) {
-	if !c.Pause.Stopped && !c.Pause.Starting {
-		if c.Paused() && !StatusOf(p.Cluster, c).Writable {
-			p.refuse("the cluster is not stopped, but paused by %s: %s; run gausskit resume", c.Pause.By, c.Pause.Reason)
-		}
-		p.step("the cluster is not stopped; wait until it accepts writes")
-		return
-	}
-	p.Target = c.Reign.Holder
-	if m := c.Member(p.Target); m == nil || !m.Alive() {
-		p.step("wait for the manager of %s, which is not running; to continue without it, run gausskit failover after this command", p.Target)
-	}
-	p.step("%s starts its server as the primary, and the standbys follow it; writes resume", p.Target)
-	if c.Pause.Kept {
-		p.step("the pause by %s continues: %s", c.Pause.By, c.Pause.Reason)
-	} else {
-		p.step("automatic failover resumes when the standbys are streaming")
-	}
 }
 
 // planWhileStopped refuses the requests that need a running server or would end the stop.
@@ -160,23 +76,18 @@ func (a *Admin) awaitStopOrStart(ctx context.Context, kind OrderKind, revision d
 	}
 	answer := Answer{Code: AnswerDone, Term: c.Reign.Term, Primary: c.Reign.Holder}
 	if kind == OrderStop {
-		answer.Why = unmanagedServers(c)
+		answer.Why = planner.UnmanagedServers(c.forPlan(a.cluster))
 	}
 	return answer, nil
 }
 
 // stopProgress says what a stop is waiting for, or returns "" if it has finished.
 func stopProgress(c *Cluster) string {
-	var names []string
-	for i := range c.Members {
-		if m := &c.Members[i]; m.Alive() && !m.halted(c) {
-			names = append(names, string(m.Name))
-		}
-	}
+	names := c.namesOf(func(m *Member) bool { return m.Alive() && !m.halted(c) })
 	if names == nil {
 		return ""
 	}
-	return "waiting for the servers of " + strings.Join(names, ", ")
+	return "waiting for the servers of " + display.Names(names)
 }
 
 // startProgress says what a start is waiting for, or returns "" if it has finished.
@@ -189,42 +100,4 @@ func startProgress(name string, c *Cluster) string {
 		return "waiting for the standbys to stream"
 	}
 	return ""
-}
-
-// stoppedAlarms adds the alarms of a stopped cluster. A server that is not running is no fault then.
-func (s *ClusterStatus) stoppedAlarms(l *alarmList) {
-	l.add(AlarmClusterStopped, "%s: the cluster is stopped (by %s: %s); run gausskit start",
-		writesBlocked, oneLine(s.Pause.By, 60), oneLine(s.Pause.Reason, 200)).Since = wallTime(s.Pause.Wall)
-	if s.Missing != nil { // a start would not help
-		l.add(AlarmDataMissing, "%s: there is no primary: %s", writesBlocked, s.Missing)
-	}
-	l.addWarnings("", s.Warnings)
-	for i := range s.Members {
-		switch m := &s.Members[i]; {
-		case m.Downtime != nil:
-		case !m.Alive:
-			m.alarms(l, s)
-		default:
-			l.addWarnings(m.Name, m.Status.Warnings)
-			if m.Status.Problem != "" {
-				l.addProblem(m)
-			}
-		}
-	}
-}
-
-// startingCause explains why a starting cluster has no primary yet.
-func (s *ClusterStatus) startingCause() string {
-	if m := s.member(s.Reign.Holder); m == nil || !m.Alive {
-		return fmt.Sprintf("; the cluster is starting and waits for %s: start its manager, or run gausskit failover", s.Reign.Holder)
-	} else if m.Status.Data == DataNone || m.Status.Data == DataBroken {
-		return fmt.Sprintf("; the cluster is starting and waits for %s, which has no data: mount its volume, or run gausskit failover", m.Name)
-	}
-	if lost := s.lostWAL(); lost != "" {
-		return "; the cluster is starting" + lost
-	}
-	if problem := s.electionProblem(); problem != "" {
-		return "; the cluster is starting" + problem + "; run gausskit resume to let any member be elected"
-	}
-	return "; the cluster is starting"
 }

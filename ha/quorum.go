@@ -50,7 +50,9 @@ func confirming(rules []SyncRule) bool {
 func confirmedEnd(rules []SyncRule) position {
 	var end position
 	for i := range rules {
-		end = later(end, position{rules[i].Timeline, rules[i].LSN})
+		if at := (position{rules[i].Timeline, rules[i].LSN}); at.compare(end) > 0 {
+			end = at
+		}
 	}
 	return end
 }
@@ -106,15 +108,7 @@ func syncMembersOf(c *Cluster, me MemberID, k int) syncMembers {
 	return s
 }
 
-func (s syncMembers) count() int {
-	n := 0
-	for i := range s.c.Members {
-		if s.has(&s.c.Members[i]) {
-			n++
-		}
-	}
-	return n
-}
+func (s syncMembers) count() int { return s.c.count(s.has) }
 
 // awayFrom returns the zone to exclude from the synchronous set, or "" for none. The primary's zone
 // is excluded if the settings require confirmation from other zones, and at least k members there
@@ -124,13 +118,8 @@ func awayFrom(c *Cluster, me MemberID, k int) string {
 	if !c.Settings.Durability.Spread || m == nil || m.Status.Tags.Zone == "" || k == 0 {
 		return ""
 	}
-	s, n := syncMembers{c: c, me: me, slow: true, away: m.Status.Tags.Zone}, 0
-	for i := range c.Members {
-		if x := &c.Members[i]; s.has(x) && x.Status.Streaming {
-			n++
-		}
-	}
-	if n < k {
+	s := syncMembers{c: c, me: me, slow: true, away: m.Status.Tags.Zone}
+	if c.count(func(x *Member) bool { return s.has(x) && x.Status.Streaming }) < k {
 		return ""
 	}
 	return s.away
@@ -158,13 +147,7 @@ func wantedSync(c *Cluster, me MemberID, k int) SyncSet {
 	if k == 0 {
 		return SyncSet{}
 	}
-	s := syncMembersOf(c, me, k)
-	var names []MemberID
-	for i := range c.Members {
-		if s.has(&c.Members[i]) {
-			names = append(names, c.Members[i].Name)
-		}
-	}
+	names := c.namesOf(syncMembersOf(c, me, k).has)
 	return c.qualify(me, SyncSet{K: k, Members: names})
 }
 

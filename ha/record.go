@@ -290,6 +290,42 @@ func (c *Cluster) Member(name MemberID) *Member {
 	return &c.Members[i]
 }
 
+// namesOf lists the members that satisfy f.
+func (c *Cluster) namesOf(f func(*Member) bool) (names []MemberID) {
+	for i := range c.Members {
+		if m := &c.Members[i]; f(m) {
+			names = append(names, m.Name)
+		}
+	}
+	return names
+}
+
+// count returns the number of members that satisfy f.
+func (c *Cluster) count(f func(*Member) bool) (n int) {
+	for i := range c.Members {
+		if f(&c.Members[i]) {
+			n++
+		}
+	}
+	return n
+}
+
+// find returns the first member that satisfies f, or nil.
+func (c *Cluster) find(f func(*Member) bool) *Member {
+	for i := range c.Members {
+		if m := &c.Members[i]; f(m) {
+			return m
+		}
+	}
+	return nil
+}
+
+// nameOf returns the name of the first member that satisfies f, or "".
+func (c *Cluster) nameOf(f func(*Member) bool) MemberID { return cmp.Or(c.find(f), &noMember).Name }
+
+// has reports whether any member satisfies f.
+func (c *Cluster) has(f func(*Member) bool) bool { return c.find(f) != nil }
+
 // Paused reports whether automatic role changes are suspended.
 func (c *Cluster) Paused() bool { return c.PauseRev != 0 }
 

@@ -3,11 +3,7 @@
 
 package ha
 
-import (
-	"slices"
-
-	"github.com/gausskit/gausskit/ha/dcs"
-)
+import "github.com/gausskit/gausskit/ha/dcs"
 
 // A store that was restored from a backup is detected in two ways: records are older than they were
 // before, or databases are newer than the records.
@@ -26,7 +22,7 @@ func (c *Cluster) WentBack(known *Cluster) bool {
 	}
 	// A snapshot of an earlier etcd cluster can have higher revisions in every record.
 	termWentBack := c.ReignRev != 0 && c.Reign.Term < known.Reign.Term
-	return termWentBack || c.olderThan(known) || (!c.recovering() && c.conflictWith(known).found)
+	return termWentBack || c.olderThan(known) || (!c.recovering() && c.conflictWith(known).Found)
 }
 
 // olderThan reports whether any record has a lower revision than its previously known version.
@@ -45,7 +41,7 @@ func (c *Cluster) olderThan(known *Cluster) bool {
 // means that the store was restored from a backup. No record shows which writes were acknowledged
 // since then, or by which members.
 func (c *Cluster) outdated() bool {
-	return slices.ContainsFunc(c.Members, func(m Member) bool {
+	return c.has(func(m *Member) bool {
 		return m.Alive() && m.Status.Data == DataPresent && c.unknownTimeline(m.Status.SystemID, m.Status.Timeline)
 	})
 }
@@ -56,12 +52,9 @@ func (c *Cluster) promotedByHand() MemberID {
 	if c.recovering() && c.Recovery.Fork.Primary != "" {
 		return "" // the recovery knows where the other timeline came from
 	}
-	for i := range c.Members {
-		if m := &c.Members[i]; m.Alive() && m.Status.Forked && c.unknownTimeline(m.Status.SystemID, m.Status.Timeline) {
-			return m.Name
-		}
-	}
-	return ""
+	return c.nameOf(func(m *Member) bool {
+		return m.Alive() && m.Status.Forked && c.unknownTimeline(m.Status.SystemID, m.Status.Timeline)
+	})
 }
 
 // unknownTimeline reports whether this cluster's data is on a later timeline than any in the

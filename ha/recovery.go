@@ -5,7 +5,8 @@ package ha
 
 import (
 	"fmt"
-	"slices"
+
+	"github.com/gausskit/gausskit/ha/internal/display"
 )
 
 // A store that is empty, new or restored from a snapshot does not show which member last
@@ -87,12 +88,7 @@ func (c *Cluster) reported(m *Member) bool {
 // allReported reports whether the records are at least as new as every member's saved copy, and no
 // server accepts writes except the last primary's.
 func (c *Cluster) allReported() bool {
-	for i := range c.Members {
-		if m := &c.Members[i]; !c.reported(m) || c.rivalsHolder(m) {
-			return false
-		}
-	}
-	return true
+	return !c.has(func(m *Member) bool { return !c.reported(m) || c.rivalsHolder(m) })
 }
 
 func (c *Cluster) rivalsHolder(m *Member) bool {
@@ -110,13 +106,7 @@ func (c *Cluster) elects() bool {
 
 // awaited lists the members that a recovery is waiting for.
 func (c *Cluster) awaited() []MemberID {
-	var names []MemberID
-	for i := range c.Members {
-		if m := &c.Members[i]; !c.reported(m) || c.rivalsHolder(m) || c.owesPosition(m) {
-			names = append(names, m.Name)
-		}
-	}
-	return names
+	return c.namesOf(func(m *Member) bool { return !c.reported(m) || c.rivalsHolder(m) || c.owesPosition(m) })
 }
 
 // owesPosition reports whether an election during a recovery needs a member's final position. The
@@ -162,12 +152,7 @@ func (c *Cluster) contested() bool {
 	if f.Primary == "" || !c.recovering() {
 		return false
 	}
-	for i := range c.Members {
-		if m := &c.Members[i]; m.Name != f.Primary && c.forked(m) {
-			return true
-		}
-	}
-	return f.Asynchronous || f.Acknowledged
+	return f.Asynchronous || f.Acknowledged || c.has(func(m *Member) bool { return m.Name != f.Primary && c.forked(m) })
 }
 
 // unproven reports whether a store recovery has yet to establish which member has all acknowledged
@@ -204,15 +189,7 @@ func (c *Cluster) lossUnproven(chosen *Member) bool {
 
 // halfLackData reports whether at least half of the members have no copy of the database. If they
 // replace lost hosts, those hosts may have had a primary that no saved record shows.
-func (c *Cluster) halfLackData() bool {
-	n := 0
-	for i := range c.Members {
-		if !c.hasDatabase(&c.Members[i]) {
-			n++
-		}
-	}
-	return 2*n >= len(c.Members)
-}
+func (c *Cluster) halfLackData() bool { return 2*c.count(c.hasDatabase) <= len(c.Members) }
 
 // mayMissPrimary reports whether the members without data could have had a later primary. A host that
 // starts without its volume reports just as a blank replacement does, and neither knows what it had.
@@ -225,14 +202,10 @@ func (c *Cluster) mayMissPrimary() bool {
 }
 
 // withOtherDatabase lists the members whose database may have replaced the one that the records name.
-func (c *Cluster) withOtherDatabase() (names []MemberID) {
-	for i := range c.Members {
-		s := &c.Members[i].Status
-		if oneOf(s.State, StateStarting, StateFenced) && !oneOf(s.SystemID, "", c.Identity.SystemID, c.Identity.GivenUp) {
-			names = append(names, c.Members[i].Name)
-		}
-	}
-	return names
+func (c *Cluster) withOtherDatabase() []MemberID {
+	return c.namesOf(func(m *Member) bool {
+		return oneOf(m.Status.State, StateStarting, StateFenced) && !oneOf(m.Status.SystemID, "", c.Identity.SystemID, c.Identity.GivenUp)
+	})
 }
 
 // isBlank reports whether a member may lack its volume. One whose copy was interrupted has its volume,
@@ -240,15 +213,7 @@ func (c *Cluster) withOtherDatabase() (names []MemberID) {
 func (c *Cluster) isBlank(m *Member) bool { return !c.hasDatabase(m) && m.Status.Data != DataBroken }
 
 // withoutData lists the blank members.
-func (c *Cluster) withoutData() []MemberID {
-	var names []MemberID
-	for i := range c.Members {
-		if m := &c.Members[i]; c.isBlank(m) {
-			names = append(names, m.Name)
-		}
-	}
-	return names
-}
+func (c *Cluster) withoutData() []MemberID { return c.namesOf(c.isBlank) }
 
 // nextTerm returns the term number for the next primary.
 func (c *Cluster) nextTerm(force bool) Term {
@@ -265,7 +230,7 @@ func (sr *storeRecovery) mayResume() bool {
 	if !sr.lastPrimaryRuns() {
 		return false
 	}
-	if slices.ContainsFunc(c.Members, func(m Member) bool { return c.hasDatabase(&m) && m.Status.Timeline > o.Timeline && !c.forked(&m) }) {
+	if c.has(func(m *Member) bool { return c.hasDatabase(m) && m.Status.Timeline > o.Timeline && !c.forked(m) }) {
 		return false
 	}
 	// If K standbys are still streaming, no successor can have been elected: an election requires
@@ -310,7 +275,7 @@ func (c *Cluster) awaitsMembers() bool {
 	if !c.recovering() || c.forcedOn(c.Request.To) {
 		return false
 	}
-	return slices.ContainsFunc(c.Members, func(m Member) bool { return !c.reported(&m) })
+	return c.has(func(m *Member) bool { return !c.reported(m) })
 }
 
 // recoveryAlarm returns the alarm text that explains what a store recovery is waiting for and what
@@ -332,10 +297,10 @@ func (c *Cluster) recoveryAlarm() string {
 	switch {
 	case len(awaited) == 0 && c.mayMissPrimary() && len(c.withOtherDatabase()) > 0:
 		return fmt.Sprintf("the store was recovered with database %s, but another database is on %s, and may be the later one. "+
-			`To keep that one, see "gausskit explain database-replaced". Otherwise run %s`, c.Identity.SystemID, names(c.withOtherDatabase()), force)
+			`To keep that one, see "gausskit explain database-replaced". Otherwise run %s`, c.Identity.SystemID, display.Names(c.withOtherDatabase()), force)
 	case len(awaited) == 0 && c.mayMissPrimary():
 		return fmt.Sprintf("the store was recovered, and the data of %s is missing, so the other members may lack later writes: "+
-			"mount the volumes or start the original hosts. If that data is lost, run %s, which can lose writes", names(c.withoutData()), force)
+			"mount the volumes or start the original hosts. If that data is lost, run %s, which can lose writes", display.Names(c.withoutData()), force)
 	case len(awaited) == 0:
 		return ""
 	}
@@ -352,7 +317,7 @@ func (c *Cluster) recoveryAlarm() string {
 	}
 	return fmt.Sprintf("%s and was refilled by %s (%s). Waiting for %s, which may have newer data: "+
 		"start their managers with this store. If one is lost, run %s, which can lose writes",
-		cause, c.Recovery.By, saved, names(awaited), wayOut)
+		cause, c.Recovery.By, saved, display.Names(awaited), wayOut)
 }
 
 // planRecovery adds to the plan the consequences of a failover during a store recovery.

@@ -3,7 +3,11 @@
 
 package ha
 
-import "cmp"
+import (
+	"cmp"
+
+	"github.com/gausskit/gausskit/ha/internal/lineage"
+)
 
 // This file compares the store's records with those that a member has saved.
 
@@ -87,7 +91,7 @@ func (c *Cluster) onFork(saved *Cluster) bool {
 		return false
 	}
 	r := &saved.Reign
-	if onFork, known := f.holds(r.Lineage); known {
+	if onFork, known := lineage.Holds(lineage.Parse(f.Lineage), lineage.Parse(f.Rival), lineage.Parse(r.Lineage)); known {
 		return onFork
 	}
 	return r.Timeline == f.Timeline && r.Start == f.Start && (f.Timeline >= c.Reign.Timeline || r.Wall > c.Reign.Wall)

@@ -22,10 +22,10 @@ import (
 func (c *Cluster) opensConflict(saved *Cluster) bool {
 	f := &c.Recovery.Fork
 	if !c.recovering() || f.Primary == "" {
-		return c.conflictWith(saved).found
+		return c.conflictWith(saved).Found
 	}
 	// The store may have had older statuses than a member on the fork has saved.
-	return !f.Acknowledged && c.onFork(saved) && saved.conflictWith(c).acknowledged
+	return !f.Acknowledged && c.onFork(saved) && saved.conflictWith(c).Acknowledged
 }
 
 // forkFrom describes the store's side of a fork, for a refill from the given saved records.
@@ -33,24 +33,12 @@ func (c *Cluster) forkFrom(saved *Cluster) Fork {
 	r, kept := &c.Reign, &saved.Reign
 	f := Fork{Primary: cmp.Or(r.lastPrimary(), r.Holder), Timeline: r.Timeline, Start: r.Start, Asynchronous: asynchronous(c.Rules)}
 	f.SameStart = r.Timeline == kept.Timeline && r.Start == kept.Start
-	if found := c.conflictWith(saved); found.found {
+	if found := c.conflictWith(saved); found.Found {
 		second := c.recovering() && c.Recovery.Fork.Primary != ""
-		f.Acknowledged, f.SameStart = found.acknowledged || second, f.SameStart || found.sameTimeline
+		f.Acknowledged, f.SameStart = found.Acknowledged || second, f.SameStart || found.SameTimeline
 		f.Lineage, f.Rival = r.Lineage, kept.Lineage
 	}
 	return f
-}
-
-// holds reports whether saved records with the given lineage belong to the fork's side. The second
-// result is false if the lineages do not tell.
-func (f *Fork) holds(text string) (onFork, known bool) {
-	l, own := lineage.Parse(text), lineage.Parse(f.Lineage)
-	if l == nil || own == nil {
-		return false, false
-	}
-	last := l[len(l)-1]
-	inOwn, inRival := slices.Contains(own, last), slices.Contains(lineage.Parse(f.Rival), last)
-	return inOwn && (!inRival || last == own[len(own)-1]), inOwn || inRival
 }
 
 // conflictAlarm names the two sides of a contested fork, and the command that keeps each.

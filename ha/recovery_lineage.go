@@ -79,86 +79,26 @@ func (c *Cluster) replayedUnder(r *SyncRule) LSN {
 	return 0
 }
 
-// confirmedIn returns how far the records confirm span i of l, which ends like their own lineage.
-// It returns 0 if they confirm no WAL that was written in that span.
-func (c *Cluster) confirmedIn(l lineage.List, i int) LSN {
-	at := LSN(0)
-	if i+1 < len(l) {
-		at = l[i+1].Previous
-	} else if l[i].Timeline == c.Reign.Timeline {
-		at = c.confirmed()
-	}
-	if at <= l[i].Start {
-		return 0
-	}
-	return at
+// lineageCopy returns what these records show about the WAL.
+func (c *Cluster) lineageCopy() *lineage.Copy {
+	r := &c.Reign
+	return &lineage.Copy{List: lineage.Parse(r.Lineage), Timeline: r.Timeline, Confirmed: c.confirmed(), Refilled: c.recovering(), SavedConfirmed: r.Confirmed}
 }
 
-// confirmedInShared is like confirmedIn for the first span of l, which another copy of the records
-// has too. A refilled store combines a saved term with statuses that may be much newer. Those can
-// show WAL of a span that the term does not list, so only the saved position counts.
-func (c *Cluster) confirmedInShared(l lineage.List) LSN {
-	if !c.recovering() || len(l) > 1 {
-		return c.confirmedIn(l, 0)
-	}
-	if r := &c.Reign; l[0].Timeline == r.Timeline && r.Confirmed > l[0].Start {
-		return r.Confirmed
-	}
-	return 0
-}
-
-// confirmedFloor returns the position that a member needs to have every write that the records
-// confirm. It ignores writes from before a failover that may have lost them.
+// confirmedFloor returns the position that a member needs to have every write that the records confirm.
 func (c *Cluster) confirmedFloor() position {
-	l := lineage.Parse(c.Reign.Lineage)
-	for i := len(l) - 1; i >= 0; i-- {
-		if at := c.confirmedIn(l, i); at != 0 {
-			return position{l[i].Timeline, at}
-		}
-		if !l[i].Lossless {
-			break
-		}
-	}
-	return position{}
-}
-
-// conflict describes two copies of the records of which neither contains the other.
-type conflict struct {
-	found bool
-	// acknowledged is true if the store's side may hold acknowledged writes that the other lacks.
-	acknowledged bool
-	// sameTimeline is true if both sides wrote different WAL under one timeline history.
-	sameTimeline bool
+	timeline, at := c.lineageCopy().Floor()
+	return position{timeline, at}
 }
 
 // conflictWith compares the store's records with a copy that a member saved or read earlier.
-func (c *Cluster) conflictWith(saved *Cluster) conflict {
+func (c *Cluster) conflictWith(saved *Cluster) lineage.Conflict {
 	if c.Reign.Lineage == saved.Reign.Lineage || c.Identity.SystemID != saved.Identity.SystemID {
-		return conflict{}
+		return lineage.Conflict{}
 	}
 	obsolete := saved.Reign.Term < c.Recovery.Settled || c.Reign.Term < saved.Recovery.Settled
 	if obsolete || !c.numbered() || !saved.numbered() {
-		return conflict{}
+		return lineage.Conflict{}
 	}
-	stored, kept := lineage.Parse(c.Reign.Lineage).Since(lineage.Parse(saved.Reign.Lineage))
-	if stored == nil {
-		return conflict{}
-	}
-	// A side is refuted if it claims to have all writes of the shared span, and the other side
-	// confirms WAL that it lacks.
-	refuted := func(l lineage.List, confirmed LSN) bool { return len(l) > 1 && l[1].Lossless && confirmed > l[1].Start }
-	storeRefuted, savedRefuted := refuted(stored, saved.confirmedInShared(kept)), refuted(kept, c.confirmedInShared(stored))
-	parted := len(stored) > 1 && len(kept) > 1
-	if !parted && !storeRefuted && !savedRefuted {
-		return conflict{}
-	}
-	out := conflict{found: true, acknowledged: savedRefuted}
-	for i := 1; i < len(stored); i++ {
-		out.acknowledged = out.acknowledged || c.confirmedIn(stored, i) != 0
-	}
-	resumes := func(l lineage.List) bool { return l[1].Timeline == l[0].Timeline }
-	twins := parted && stored[1].Timeline == kept[1].Timeline && (resumes(stored) || stored[1].Start == kept[1].Start)
-	overwrites := (storeRefuted && resumes(stored)) || (savedRefuted && resumes(kept))
-	out.sameTimeline = twins || overwrites
-	return out
+	return lineage.Compare(c.lineageCopy(), saved.lineageCopy())
 }

@@ -396,10 +396,8 @@ func (sr *storeRecovery) bringsPrimaryData() bool {
 	if o.Data != DataPresent || o.SystemID != c.Identity.SystemID || o.hasStandbyData() {
 		return false
 	}
-	for i := range c.Members {
-		if m := &c.Members[i]; c.hasDatabase(m) && m.Status.Timeline > o.Timeline {
-			return false // another member was promoted after this one
-		}
+	if c.has(func(m *Member) bool { return c.hasDatabase(m) && m.Status.Timeline > o.Timeline }) {
+		return false // another member was promoted after this one
 	}
 	return o.Timeline >= c.Identity.Timeline
 }

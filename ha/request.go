@@ -4,12 +4,12 @@
 package ha
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/enums"
+	"github.com/gausskit/gausskit/ha/internal/failovers"
 )
 
 // RequestKind is the kind of a cluster-wide operator request.
@@ -32,14 +32,14 @@ const (
 var requestNames = [...]string{"", "switchover", "failover", "follow cluster", "promote cluster"} // read-only
 
 // String returns the kind in lower case.
-func (k RequestKind) String() string { return nameOf(k, requestNames[:]) }
+func (k RequestKind) String() string { return enums.Name(k, requestNames[:]) }
 
 // MarshalText returns the same text as String.
-func (k RequestKind) MarshalText() ([]byte, error) { return marshalName(k, requestNames[:]) }
+func (k RequestKind) MarshalText() ([]byte, error) { return enums.Marshal(k, requestNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (k *RequestKind) UnmarshalText(text []byte) error {
-	return unmarshalName(k, requestNames[:], text)
+	return enums.Unmarshal(k, requestNames[:], text)
 }
 
 // Request is a cluster-wide operator request. It stays in the store until it is answered. A cluster
@@ -102,13 +102,15 @@ const (
 var answerNames = [...]string{"", "done", "refused", "failed", "scheduled", "cancelled", "uncertain"} // read-only
 
 // String returns the answer in lower case.
-func (c AnswerCode) String() string { return nameOf(c, answerNames[:]) }
+func (c AnswerCode) String() string { return enums.Name(c, answerNames[:]) }
 
 // MarshalText returns the same text as String.
-func (c AnswerCode) MarshalText() ([]byte, error) { return marshalName(c, answerNames[:]) }
+func (c AnswerCode) MarshalText() ([]byte, error) { return enums.Marshal(c, answerNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (c *AnswerCode) UnmarshalText(text []byte) error { return unmarshalName(c, answerNames[:], text) }
+func (c *AnswerCode) UnmarshalText(text []byte) error {
+	return enums.Unmarshal(c, answerNames[:], text)
+}
 
 // Answer is the response to a request.
 type Answer struct {
@@ -172,13 +174,13 @@ var failureNames = [...]string{ // read-only
 }
 
 // String returns a short description of the failure.
-func (f Failure) String() string { return nameOf(f, failureNames[:]) }
+func (f Failure) String() string { return enums.Name(f, failureNames[:]) }
 
 // MarshalText returns the same text as String.
-func (f Failure) MarshalText() ([]byte, error) { return marshalName(f, failureNames[:]) }
+func (f Failure) MarshalText() ([]byte, error) { return enums.Marshal(f, failureNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (f *Failure) UnmarshalText(text []byte) error { return unmarshalName(f, failureNames[:], text) }
+func (f *Failure) UnmarshalText(text []byte) error { return enums.Unmarshal(f, failureNames[:], text) }
 
 // Failover records a change of primary caused by a failure.
 type Failover struct {
@@ -196,76 +198,20 @@ type Failover struct {
 // maximum Settings.FailoverLimit. The store keeps the same number of other failovers.
 const KeptFailovers = 16
 
-// remember appends a failover to the log. If the log is full, it drops an entry of the same kind,
-// so that requested failovers do not evict the automatic failovers that count towards the failover
-// limit.
-func remember(log []Failover, f Failover) []Failover {
-	log = append(slices.Clone(log), f)
-	var same []int
-	for i := range log {
-		if log[i].Automatic == f.Automatic {
-			same = append(same, i)
-		}
-	}
-	if len(same) <= KeptFailovers {
-		return log
-	}
-	out := same[0]
-	if i := slices.IndexFunc(same, func(i int) bool { return outdone(log[i:]) }); i >= 0 && !f.Automatic {
-		out = same[i]
-	}
-	return slices.Delete(log, out, out+1)
+func logOf(list []Failover) failovers.Log {
+	return convert(list, func(f Failover) failovers.Entry {
+		return failovers.Entry{Term: uint64(f.Term), From: string(f.From), To: string(f.To), Failure: f.Failure.String(), Automatic: f.Automatic, Wall: f.Wall}
+	})
 }
 
-// outdone reports whether log[0] is no longer needed to compute a cool-down, because the log has
-// enough later failovers with the same member and cause.
-func outdone(log []Failover) bool {
-	n := 0
-	for i := range log[1:] {
-		if f := &log[1+i]; f.From == log[0].From && f.Failure == log[0].Failure {
-			n++
-		}
+// remember adds operations to txn that append a failover to the stored list.
+func (c *Cluster) remember(k Keys, txn *dcs.Txn, f Failover) {
+	list := append(slices.Clone(c.Failovers), f)
+	if i := logOf(list).Surplus(KeptFailovers, repeated); i >= 0 {
+		list = slices.Delete(list, i, i+1)
 	}
-	return n >= repeated
-}
-
-// within reports whether a wall-clock timestamp, possibly from another machine, is less than d away
-// from now. The limit also applies to future timestamps, so that one from a wrong clock does not
-// count as recent indefinitely.
-func within(now, wall int64, d time.Duration) bool {
-	age := time.Duration(now - wall)
-	return -d < age && age < d
-}
-
-// recentFailovers returns the number of automatic failovers within the window, and the time of the
-// oldest.
-func recentFailovers(log []Failover, now int64, window time.Duration) (n int, oldest int64) {
-	for i := range log {
-		if f := &log[i]; f.Automatic && within(now, f.Wall, window) {
-			if n == 0 || f.Wall < oldest {
-				oldest = f.Wall
-			}
-			n++
-		}
-	}
-	return n, oldest
-}
-
-// flapReason returns the message that explains why automatic failover was paused after too many
-// failovers.
-func flapReason(log []Failover, now int64, window time.Duration) string {
-	var b strings.Builder
-	n, _ := recentFailovers(log, now, window)
-	fmt.Fprintf(&b, "%d automatic failovers within %v:", n, window)
-	sep := " "
-	for i := range log {
-		if f := &log[i]; f.Automatic && within(now, f.Wall, window) {
-			fmt.Fprintf(&b, "%sterm %d %s -> %s (%s)", sep, f.Term, f.From, f.To, f.Failure)
-			sep = ", "
-		}
-	}
-	b.WriteString("; find the cause, then resume, or order a failover")
-	return b.String()
+	txn.If = append(txn.If, dcs.Cond{Key: k.failovers(), Modified: c.FailoversRev})
+	txn.Then = append(txn.Then, dcs.Op{Key: k.failovers(), Value: encode(list)})
 }
 
 // Downtime marks a member as under maintenance. The member is not promoted, its server is not
@@ -291,6 +237,3 @@ type Approval struct {
 // Approved reports whether an operator has approved the failover that would
 // begin the next term.
 func (c *Cluster) Approved() bool { return c.ApprovalRev != 0 && c.Approval.Term == c.Reign.Term+1 }
-
-// clockText formats a wall-clock time for display.
-func clockText(wall int64) string { return time.Unix(0, wall).UTC().Format(time.RFC3339) }

@@ -170,3 +170,12 @@ func (rd *round) newAnswer(id string, code AnswerCode, why string) Answer {
 
 // oneOf reports whether v is one of the given values.
 func oneOf[T comparable](v T, values ...T) bool { return slices.Contains(values, v) }
+
+// convert returns the result of f for each element, or nil for an empty list.
+func convert[A, B any](list []A, f func(A) B) []B {
+	out := slices.Grow([]B(nil), len(list))
+	for _, x := range list {
+		out = append(out, f(x))
+	}
+	return out
+}

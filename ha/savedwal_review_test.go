@@ -6,6 +6,8 @@ package ha
 import (
 	"strings"
 	"testing"
+
+	"github.com/gausskit/gausskit/ha/internal/walreview"
 )
 
 // promotionEntry returns the history entry of a term whose elected primary started a new timeline.
@@ -14,6 +16,14 @@ func promotionEntry(term Term, parent, timeline uint32, start LSN, loss LossKind
 		Reign:      Reign{Term: term, Holder: "m2", Parent: parent, Timeline: timeline, Start: start, Loss: Loss{Kind: loss}},
 		Candidates: []Verdict{{Member: "m2", Timeline: parent, LSN: start}},
 	}
+}
+
+func holdReasonOf(history []TermEntry, s *SavedWAL) string {
+	return walreview.HoldReason(convert(history, TermEntry.forReview), s.forReview())
+}
+
+func refutationOf(history []TermEntry, s *SavedWAL) string {
+	return walreview.Refutation(convert(history, TermEntry.forReview), s.forReview())
 }
 
 func TestWhenSavedWALHoldsARejoin(t *testing.T) {
@@ -53,7 +63,7 @@ func TestWhenSavedWALHoldsARejoin(t *testing.T) {
 		"ahead on the current timeline":    {[]TermEntry{first}, with(func(s *SavedWAL) { s.NextTimeline = 0 }), "no failover"},
 		"timeline that the store forgot":   {[]TermEntry{first, safe}, with(func(s *SavedWAL) { s.Timeline = 7 }), "no failover"},
 	} {
-		if got := holdReason(c.history, &c.saved); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+		if got := holdReasonOf(c.history, &c.saved); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%s: reason %q, want %q", name, got, c.want)
 		}
 	}
@@ -76,7 +86,7 @@ func TestCommitsThatNoElectionConsideredHoldARejoinWithAnySettings(t *testing.T)
 		"no commits":                       {[]TermEntry{first}, SavedWAL{Timeline: 3, ForkTimeline: 2}, false},
 		"ahead on the primary's timeline":  {[]TermEntry{first}, SavedWAL{Commits: 3, Timeline: 3, ForkTimeline: 3}, true},
 	} {
-		if got := overlooked(c.history, &c.saved); (got != "") != c.held {
+		if got := walreview.Overlooked(convert(c.history, TermEntry.forReview), c.saved.forReview()); (got != "") != c.held {
 			t.Errorf("%s: the reason to hold is %q, want held = %t", name, got, c.held)
 		}
 	}
@@ -114,11 +124,11 @@ func TestForceAcceptsOnlyKnownDamageOfTheSource(t *testing.T) {
 func TestForkPointFromHistory(t *testing.T) {
 	history := []TermEntry{promotionEntry(1, 0, 2, 10, LossSafe), promotionEntry(2, 2, 3, 100, LossSafe), promotionEntry(4, 3, 5, 900, LossSafe)}
 	for timeline, want := range map[uint32]LSN{2: 100, 3: 900, 4: 0, 5: 0, 1: 0} {
-		if got := forkPoint(history, timeline); got != want {
+		if got := walreview.ForkPoint(convert(history, TermEntry.forReview), timeline); got != want {
 			t.Errorf("timeline %d: %v, want %v", timeline, got, want)
 		}
 	}
-	if got := forkPoint(append(history, promotionEntry(5, 5, 6, 50, LossUnknown)), 3); got != 50 {
+	if got := walreview.ForkPoint(convert(append(history, promotionEntry(5, 5, 6, 50, LossUnknown)), TermEntry.forReview), 3); got != 50 {
 		t.Errorf("after a failover to stale data: %v", got)
 	}
 }

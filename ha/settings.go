@@ -4,12 +4,10 @@
 package ha
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/internal/fields"
@@ -184,30 +182,20 @@ type durabilityText struct {
 
 // MarshalJSON writes Degrade as a duration string such as "30s".
 func (d Durability) MarshalJSON() ([]byte, error) {
-	t := durabilityText{K: d.K, Quorum: d.Quorum, Spread: d.Spread}
-	if d.Degrade != 0 {
-		t.Degrade = fields.DurationText(d.Degrade.String())
-	}
-	return json.Marshal(t)
+	return json.Marshal(durabilityText{K: d.K, Quorum: d.Quorum, Degrade: fields.DurationText(fields.FormatDuration(d.Degrade)), Spread: d.Spread})
 }
 
 // UnmarshalJSON reads the output of MarshalJSON. Unknown keys are an error.
 func (d *Durability) UnmarshalJSON(text []byte) error {
 	var t durabilityText
-	strict := json.NewDecoder(bytes.NewReader(text))
-	strict.DisallowUnknownFields()
-	if err := strict.Decode(&t); err != nil {
+	if err := fields.DecodeStrictly(text, &t); err != nil {
 		return err
 	}
-	out := Durability{K: t.K, Quorum: t.Quorum, Spread: t.Spread}
-	if t.Degrade != "" {
-		var err error
-		if out.Degrade, err = time.ParseDuration(string(t.Degrade)); err != nil {
-			return fmt.Errorf("degrade: %w", err)
-		}
+	degrade, err := fields.ParseDuration("degrade", string(t.Degrade))
+	if err == nil {
+		*d = Durability{K: t.K, Quorum: t.Quorum, Degrade: degrade, Spread: t.Spread}
 	}
-	*d = out
-	return nil
+	return err
 }
 
 // AtOnce is a value for Settings.RestartLimit. It makes the cluster fail over immediately instead
@@ -317,37 +305,8 @@ const MaxTTL = time.Hour
 // Validate checks the settings with their defaults filled in and returns one error that joins all
 // violations.
 func (s Settings) Validate() error {
-	var found faults
-	one, two := s, s
-	var broken []*fields.Field[Settings] // timeouts with invalid values
-	for i := range settingFields {
-		f := &settingFields[i]
-		wrong := f.Check(&s)
-		found = append(found, wrong...)
-		if len(wrong) > 0 && f.Duration != nil {
-			broken = append(broken, f)
-			*f.Duration(&one) = 0
-		}
-	}
-	found = append(found, s.contradictions()...)
-
-	// Check the timeouts against each other. The intended value of an invalid timeout is unknown,
-	// so try two different substitutes and report only the violations that occur with both.
-	one = one.WithDefaults()
-	for _, f := range broken {
-		*f.Duration(&two) = 2 * *f.Duration(&one)
-	}
-	also := two.WithDefaults().outOfProportion()
-	for _, text := range one.outOfProportion() {
-		if slices.Contains(also, text) {
-			found = append(found, text)
-		}
-	}
-	errs := make([]error, len(found))
-	for i, text := range found {
-		errs[i] = errors.New("settings: " + text)
-	}
-	return errors.Join(errs...)
+	found := settingFields.Validate(s, Settings.WithDefaults, Settings.contradictions, Settings.outOfProportion)
+	return errors.Join(convert(found, func(text string) error { return errors.New("settings: " + text) })...)
 }
 
 // faults collects validation messages.
@@ -421,7 +380,7 @@ func (b FailBack) check() []string {
 	var f faults
 	f.add(b.Mode > FailBackPreferred, "FailBack.Mode %v: not a mode", b.Mode)
 	f.add(b.After < 0 || b.After > MaxLimit, "FailBack.After %v: want 0 to %v", b.After, MaxLimit)
-	f.add(b.From < 0 || b.From >= day || b.To < 0 || b.To > day, "FailBack window %v to %v: want times of day", b.From, b.To)
+	f.add(b.From < 0 || b.From >= fields.Day || b.To < 0 || b.To > fields.Day, "FailBack window %v to %v: want times of day", b.From, b.To)
 	f.add(b.From%time.Minute != 0 || b.To%time.Minute != 0, "FailBack window %v to %v: want whole minutes", b.From, b.To)
 	f.add(b.Mode < FailBackPreferred && b != (FailBack{Mode: b.Mode}), "FailBack: After and a window are for mode preferred, not %v", b.Mode)
 	return f

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/enums"
 )
 
 // Shadow mode (docs/internals/safety.md#shadow-mode-and-take-over): managers run alongside another HA
@@ -36,13 +37,13 @@ const (
 var wouldNames = [...]string{"nothing", "sync", "follow", "start", "rejoin", "stop", "wait", "promote"} // read-only
 
 // String returns the kind in lower case.
-func (k WouldKind) String() string { return nameOf(k, wouldNames[:]) }
+func (k WouldKind) String() string { return enums.Name(k, wouldNames[:]) }
 
 // MarshalText returns the same text as String.
-func (k WouldKind) MarshalText() ([]byte, error) { return marshalName(k, wouldNames[:]) }
+func (k WouldKind) MarshalText() ([]byte, error) { return enums.Marshal(k, wouldNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (k *WouldKind) UnmarshalText(text []byte) error { return unmarshalName(k, wouldNames[:], text) }
+func (k *WouldKind) UnmarshalText(text []byte) error { return enums.Unmarshal(k, wouldNames[:], text) }
 
 // Would describes the action that a manager in shadow mode would take now if it controlled the
 // server.
@@ -89,14 +90,14 @@ const (
 var shadowKindNames = [...]string{"", "would", "changed", "back", "split"} // read-only
 
 // String returns the kind in lower case.
-func (k ShadowKind) String() string { return nameOf(k, shadowKindNames[:]) }
+func (k ShadowKind) String() string { return enums.Name(k, shadowKindNames[:]) }
 
 // MarshalText returns the same text as String.
-func (k ShadowKind) MarshalText() ([]byte, error) { return marshalName(k, shadowKindNames[:]) }
+func (k ShadowKind) MarshalText() ([]byte, error) { return enums.Marshal(k, shadowKindNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (k *ShadowKind) UnmarshalText(text []byte) error {
-	return unmarshalName(k, shadowKindNames[:], text)
+	return enums.Unmarshal(k, shadowKindNames[:], text)
 }
 
 // ShadowEntry is one entry in the journal of a manager in shadow mode.
@@ -247,7 +248,7 @@ func shadowed(self *Self, c *Cluster) bool {
 
 // Shadowed reports whether the cluster's managers are in shadow mode.
 func (c *Cluster) Shadowed() bool {
-	return c.Reign.Term == 0 && c.IdentityRev == 0 && slices.ContainsFunc(c.Members, func(m Member) bool {
+	return c.Reign.Term == 0 && c.IdentityRev == 0 && c.has(func(m *Member) bool {
 		return m.Alive() && m.Known && m.Status.State == StateShadow
 	})
 }

@@ -390,8 +390,7 @@ func (d shadowArbiter) noteSplit(s *Shadow, p *Member) {
 		s.Split, s.SplitAt = other.Name, d.now
 		d.wakeAt(d.now.Add(d.set.TTL))
 	case s.SplitAt >= 0:
-		if told := s.SplitAt.Add(d.set.TTL); d.now < told {
-			d.wakeAt(told)
+		if !d.reached(s.SplitAt.Add(d.set.TTL)) {
 			return
 		}
 		d.enterJournal(s, ShadowEntry{Kind: ShadowSplit, From: p.Name, To: other.Name, Timeline: p.Status.Timeline})

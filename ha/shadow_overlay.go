@@ -46,12 +46,7 @@ func leads(m *Member) bool {
 // otherwise it returns nil.
 func splitOf(c *Cluster) *Member {
 	p := primaryOf(c)
-	for i := range c.Members {
-		if m := &c.Members[i]; m != p && p != nil && leads(m) && leads(p) {
-			return m
-		}
-	}
-	return nil
+	return c.find(func(m *Member) bool { return m != p && p != nil && leads(m) && leads(p) })
 }
 
 // overlay builds the simulated records on top of the real ones. The revisions are synthetic: only a

@@ -62,14 +62,13 @@ func (d grantArbiter) dutyAdopt() {
 // witnessed reports whether all other members have observed their servers since the request.
 func (d grantArbiter) witnessed() bool {
 	t := &d.c.TakeOver
-	for i := range d.c.Members {
-		m := &d.c.Members[i]
-		if m.Name != d.in.Self.Name && m.Alive() && (m.Shadow.Instance != m.Session.Instance || m.Shadow.Saw != t.ID) {
-			d.passed(t.Wall, TakeOverLimit)
-			return false
-		}
+	waits := d.c.has(func(m *Member) bool {
+		return m.Name != d.in.Self.Name && m.Alive() && (m.Shadow.Instance != m.Session.Instance || m.Shadow.Saw != t.ID)
+	})
+	if waits {
+		d.passed(t.Wall, TakeOverLimit)
 	}
-	return true
+	return !waits
 }
 
 // takeOverObstacle returns why this node cannot begin the first term, or "".

@@ -3,6 +3,11 @@
 
 package ha
 
+import (
+	"github.com/gausskit/gausskit/ha/internal/chart"
+	"github.com/gausskit/gausskit/ha/internal/enums"
+)
+
 // State is the state of the node that manages a member. It is distinct from the database server's
 // [Role].
 type State uint8
@@ -62,19 +67,16 @@ const (
 	numStates
 )
 
-var stateNames = [numStates]string{ // read-only
-	"starting", "standby", "electing", "promoting", "primary", "demoting", "rebuilding", "fenced", "stopping", "stopped", "shadow",
-	"leading", "minority", "held", "joining", "main",
-}
-
 // String returns the state in lower case.
-func (s State) String() string { return nameOf(s, stateNames[:]) }
+func (s State) String() string { return enums.Name(s, chart.StateNames[:]) }
 
 // MarshalText returns the same text as String.
-func (s State) MarshalText() ([]byte, error) { return marshalName(s, stateNames[:]) }
+func (s State) MarshalText() ([]byte, error) { return enums.Marshal(s, chart.StateNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (s *State) UnmarshalText(text []byte) error { return unmarshalName(s, stateNames[:], text) }
+func (s *State) UnmarshalText(text []byte) error {
+	return enums.Unmarshal(s, chart.StateNames[:], text)
+}
 
 // States returns all states, in order.
 func States() []State {
@@ -89,7 +91,7 @@ func States() []State {
 // state, it selects a row of the transition table.
 type Trigger uint8
 
-// The triggers, in no particular order. Their priority depends on the state; see transition.go.
+// The triggers, in no particular order. Their priority depends on the state; see [Transition].
 const (
 	// TriggerSteady means that nothing calls for a change of state.
 	TriggerSteady Trigger = iota
@@ -161,21 +163,16 @@ const (
 	numTriggers
 )
 
-var triggerNames = [numTriggers]string{ // read-only
-	"steady", "ready", "outside", "grant free", "grant mine", "grant elsewhere", "grant lost", "deadline", "writable without right",
-	"promoted", "promotion failed", "server lost", "unfit", "hand over", "released", "diverged", "rejoined", "foreign data",
-	"closing", "closed", "shadow", "take over",
-	"elected", "deposed", "alone", "majority", "held", "main standby", "superseded",
-}
-
 // String returns the trigger in lower case.
-func (t Trigger) String() string { return nameOf(t, triggerNames[:]) }
+func (t Trigger) String() string { return enums.Name(t, chart.TriggerNames[:]) }
 
 // MarshalText returns the same text as String.
-func (t Trigger) MarshalText() ([]byte, error) { return marshalName(t, triggerNames[:]) }
+func (t Trigger) MarshalText() ([]byte, error) { return enums.Marshal(t, chart.TriggerNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (t *Trigger) UnmarshalText(text []byte) error { return unmarshalName(t, triggerNames[:], text) }
+func (t *Trigger) UnmarshalText(text []byte) error {
+	return enums.Unmarshal(t, chart.TriggerNames[:], text)
+}
 
 // Triggers returns all triggers, in order.
 func Triggers() []Trigger {

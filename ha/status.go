@@ -9,10 +9,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/display"
+	"github.com/gausskit/gausskit/ha/internal/latest"
+	"github.com/gausskit/gausskit/ha/internal/logbook"
 )
 
 // LocalStatus is the status of one manager and of its server.
@@ -220,10 +222,12 @@ func (n *Node) publishStatus(now Instant) {
 		n.storeSince = time.Now().Round(0)
 	}
 	s.StoreSince, s.StoreFull = n.storeSince, n.unreadable == "" && errors.Is(n.storeErr, dcs.ErrFull)
-	n.logStore(now, n.view.StoreProblem)
-	n.logProblem(now, s.Problem)
+	delay := n.settings().StoreLimit
+	n.book.Store(time.Duration(now), n.view.StoreProblem, delay)
+	n.book.Problem(time.Duration(now), s.Problem, delay)
 	s.Warnings = n.decision.Machine.Warnings.Active
-	n.logWarnings(s.Warnings)
+	logbook.Warnings(n.log, n.loggedWarnings.set, s.Warnings.set)
+	n.loggedWarnings = s.Warnings
 	until := n.until
 	if !s.Writable {
 		set := n.settings()
@@ -243,11 +247,7 @@ func (n *Node) publishStatus(now Instant) {
 		return
 	}
 	for w := range n.mu.watchers {
-		select {
-		case <-w:
-		default:
-		}
-		w <- s
+		latest.Send(w, s)
 	}
 }
 
@@ -353,11 +353,7 @@ func (d *MissingData) String() string {
 		}
 		return fmt.Sprintf("no member has the cluster's database %s: check that the data volumes are mounted; to restore a backup or start over, stop the managers and %s", d.SystemID, step)
 	}
-	names := make([]string, len(d.Unseen))
-	for i, m := range d.Unseen {
-		names[i] = string(m)
-	}
-	return fmt.Sprintf("no running member has the cluster's database %s: start the managers of %s, which may have it", d.SystemID, strings.Join(names, ", "))
+	return fmt.Sprintf("no running member has the cluster's database %s: start the managers of %s, which may have it", d.SystemID, display.Names(d.Unseen))
 }
 
 // missingData checks the statuses that the running managers have published. It returns nil if a

@@ -246,7 +246,7 @@ func (d storageArbiter) dutyStorageStarting() {
 	case o.Storage == nil:
 		d.setProblem(cause.NoSharedDatabase, "its database is not on shared storage")
 	case d.c.Identity.SystemID == "" && d.in.Self.Source != nil && d.c.Reign.Term == 0:
-		grantArbiter{d.decider}.createStandbyCluster()
+		d.createStandbyCluster()
 	default:
 		d.nameDatabase()
 	}
@@ -291,7 +291,7 @@ func (d storageArbiter) dutySharing() {
 	}
 	switch {
 	case d.state == StateStandby:
-		d.considerLead()
+		d.considerLead(GroupStatus{})
 	case d.reigns() && d.c.RequestRev != 0 && d.c.Request.Kind >= RequestFollow:
 		d.considerTurn()
 	case d.reigns() && d.isStandbyCluster():
@@ -463,13 +463,6 @@ func (d storageArbiter) absorb(o *Outcome) {
 	}
 }
 
-// absorbStore records a successful action on the store lane.
-func (s *StorageMemory) absorbStore(o *Outcome) {
-	if o.Kind == ActResources {
-		s.Mine = s.Asked
-	}
-}
-
 // status adds this member's state while the cluster switches between the primary and standby roles.
 func (d storageArbiter) status(st *MemberStatus) {
 	d.databaseArbiter.status(st)
@@ -478,7 +471,14 @@ func (d storageArbiter) status(st *MemberStatus) {
 		st.Halted = d.c.Request.ID
 	}
 	if d.in.View.ObsKnown && d.state == StateMainStandby {
-		st.Source = d.source().sourceStatus()
-		st.addProblem(d.source().sourceProblem())
+		st.Source = d.remote.sourceStatus()
+		st.addProblem(d.remote.sourceProblem())
+	}
+}
+
+// absorbStore records a successful action on the store lane.
+func (d storageArbiter) absorbStore(o *Outcome) {
+	if o.Kind == ActResources {
+		d.storageMemory.Mine = d.storageMemory.Asked
 	}
 }

@@ -295,8 +295,8 @@ const causeHanded = "handed over by the database"
 
 // others reports whether another member could take the lock.
 func (d storageArbiter) others() bool {
-	return slices.ContainsFunc(d.c.Members, func(m Member) bool {
-		return m.Name != d.in.Self.Name && judgeSharing(d.c, &m, false) == ReasonEligible
+	return d.c.has(func(m *Member) bool {
+		return m.Name != d.in.Self.Name && judgeSharing(d.c, m, false) == ReasonEligible
 	})
 }
 
@@ -448,4 +448,13 @@ func (d storageArbiter) blockingMember() *ResourceInstance {
 		return nil
 	}
 	return x
+}
+
+// judgeStorageLead returns why the primary's server could not hand over to a member, or ReasonEligible.
+func judgeStorageLead(c *Cluster, m *Member, force bool) Reason {
+	r := judgeSharing(c, m, force)
+	if r == ReasonEligible && m.Status.Role == RoleUnknown {
+		return ReasonNotJoined
+	}
+	return r
 }

@@ -9,6 +9,7 @@ import (
 	"fmt"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/planner"
 )
 
 // Standby clusters on their own shared storage (docs/operate/second-site.md). At startup, a database
@@ -97,11 +98,9 @@ func (d storageArbiter) unhalted() MemberID {
 		}
 	}
 	if d.c.Request.Kind == RequestFollow {
-		for i := range d.c.Members {
-			if m := &d.c.Members[i]; m.Name != me && (m.Known || m.Alive()) && m.Status.Halted != d.c.Request.ID {
-				return m.Name
-			}
-		}
+		return d.c.nameOf(func(m *Member) bool {
+			return m.Name != me && (m.Known || m.Alive()) && m.Status.Halted != d.c.Request.ID
+		})
 	}
 	return ""
 }
@@ -156,13 +155,9 @@ func (d storageArbiter) wouldBeFirst() bool {
 // othersRun reports whether another member reports that its servers are running. A status from
 // before that manager's restart does not count.
 func (d storageArbiter) othersRun() bool {
-	for i := range d.c.Members {
-		m := &d.c.Members[i]
-		if m.Name != d.in.Self.Name && m.Alive() && m.StatusRev >= m.SessionRev && m.Status.Running {
-			return true
-		}
-	}
-	return false
+	return d.c.has(func(m *Member) bool {
+		return m.Name != d.in.Self.Name && m.Alive() && m.StatusRev >= m.SessionRev && m.Status.Running
+	})
 }
 
 // considerTurn handles a request to start or stop following another cluster. It executes the steps
@@ -198,7 +193,7 @@ func (d storageArbiter) againstTurn(q *Request, progress requestProgress, src *S
 		return "no source cluster was specified", true
 	}
 	if name := d.c.cannotFollow(); name != "" && q.Kind == RequestFollow {
-		return cannotHalt(name), true
+		return planner.CannotHalt(string(name)), true
 	}
 	switch {
 	case !progress.bothObserved():
@@ -212,7 +207,7 @@ func (d storageArbiter) againstTurn(q *Request, progress requestProgress, src *S
 	case s.Best.Writable:
 		return sourceAcceptsWrites(src.Cluster, s.Best.Address), true
 	case q.Kind == RequestPromote:
-		return d.source().lacks(q), false
+		return d.remote.lacks(q), false
 	case s.Far.Address == "":
 		return "no server of " + src.Cluster + " answers", false
 	case s.Far.LSN.Behind(o.LSN) > maxHandOverLag:
@@ -225,16 +220,7 @@ func (d storageArbiter) againstTurn(q *Request, progress requestProgress, src *S
 // cluster, or "" if there is none. Such a member's manager is either not running or unable to start
 // the server in standby cluster mode.
 func (c *Cluster) cannotFollow() MemberID {
-	for i := range c.Members {
-		if m := &c.Members[i]; (m.Known || m.Alive()) && !(m.Alive() && m.Status.CanFollow) {
-			return m.Name
-		}
-	}
-	return ""
-}
-
-func cannotHalt(name MemberID) string {
-	return fmt.Sprintf("the manager of %s is not running, is an older release, or has a server that is not configured for a second cluster, so it could turn this back into a primary cluster", name)
+	return c.nameOf(func(m *Member) bool { return (m.Known || m.Alive()) && !(m.Alive() && m.Status.CanFollow) })
 }
 
 // agree records that all servers must stop.
@@ -361,30 +347,6 @@ func (d storageArbiter) found(txn *dcs.Txn) {
 	k := d.keys()
 	txn.If = append(txn.If, dcs.Cond{Key: k.Resource(ResourceDSS), Modified: d.c.DSSRev}, dcs.Cond{Key: k.Resource(ResourceDMS), Modified: d.c.DMSRev})
 	txn.Then[1].Value = encode(Following{Source: *d.in.Self.Source, By: string(d.in.Self.Name), Wall: d.in.View.Wall, Barrier: followBarrier})
-}
-
-// againstTurn checks the cluster's stored records and returns the reason, if any, why a cluster on
-// shared storage cannot become a standby cluster.
-func (c *Cluster) againstTurn(o *Order) string {
-	able := false
-	for i := range c.Members {
-		able = able || c.Members[i].Status.CanFollow
-	}
-	switch {
-	case !able:
-		return "the members of this cluster use shared storage, which has its own replication; they cannot follow another cluster"
-	case o.Hold:
-		return "servers on shared storage read WAL from the source in their configuration files, so they cannot run without a source"
-	case o.Replace:
-		return "the managers do not copy shared storage: copy it first, and start them with Config.Source"
-	case c.FollowingRev != 0:
-		return ""
-	case c.GrantRev == 0:
-		return "there is no primary to stop"
-	case c.cannotFollow() != "":
-		return cannotHalt(c.cannotFollow())
-	}
-	return ""
 }
 
 // noMainSwitchover is the reason for rejecting a switchover of the main standby on shared storage.

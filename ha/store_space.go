@@ -5,11 +5,13 @@ package ha
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/alarms"
+	"github.com/gausskit/gausskit/ha/internal/latest"
+	"github.com/gausskit/gausskit/ha/internal/logbook"
 	"github.com/gausskit/gausskit/ha/internal/storewatch"
 )
 
@@ -17,20 +19,7 @@ import (
 // the condition there. Each reader therefore queries the store's usage directly.
 
 // spaceWarnings returns the warnings about a store's use of its quota.
-func spaceWarnings(s dcs.Space) (w Warnings) {
-	usage := ""
-	if s.Quota > 0 {
-		usage = fmt.Sprintf(" (%d%% of its %.0f MiB quota)", 100*s.Size/s.Quota, float64(s.Quota)/float64(MiB))
-	}
-	switch {
-	case s.Full:
-		return w.With(AlarmStoreFull, "etcd is full"+usage+" and rejects writes: no failover or switchover is possible, and member status is out of date; "+
-			"run etcdctl compact, etcdctl defrag and etcdctl alarm disarm")
-	case s.NearlyFull():
-		return w.With(AlarmStoreNearlyFull, "etcd is nearly full"+usage+": once it is full, no failover is possible; run etcdctl compact and etcdctl defrag")
-	}
-	return w
-}
+func spaceWarnings(s dcs.Space) Warnings { return Warnings{alarms.OfStoreSpace(s)} }
 
 // WatchStore delivers the warnings about the store itself, such as [AlarmStoreFull], each
 // time they change. It is for programs that call [StatusOf] and fill in
@@ -60,42 +49,13 @@ func (a *Admin) withStoreWarnings(ctx context.Context, statuses <-chan ClusterSt
 	if _, ok := a.store.(dcs.SpaceReporter); !ok {
 		return statuses
 	}
-	out := make(chan ClusterStatus, 1)
-	go func() {
-		defer close(out)
-		var last *ClusterStatus
-		var warnings Warnings
-		for store := a.WatchStore(ctx); statuses != nil || store != nil; {
-			select {
-			case s, ok := <-statuses:
-				if !ok {
-					statuses = nil
-					continue
-				}
-				last = &s
-			case w, ok := <-store:
-				if !ok {
-					store = nil
-					continue
-				}
-				warnings = w
-			}
-			if last != nil {
-				select {
-				case <-out:
-				default:
-				}
-				out <- last.withWarnings(warnings)
-			}
-		}
-	}()
-	return out
+	return latest.Combine(statuses, a.WatchStore(ctx), ClusterStatus.withWarnings)
 }
 
 // withWarnings returns the status with the given warnings added. The status must not already have
 // warnings with the same codes.
 func (s ClusterStatus) withWarnings(more Warnings) ClusterStatus {
-	s.Warnings.lines += more.lines
+	s.Warnings.set += more.set
 	return s
 }
 
@@ -126,12 +86,9 @@ func (n *Node) watchSpace(ctx context.Context) {
 		n.mu.Lock()
 		n.mu.space, n.mu.ofStore = space, active
 		n.mu.Unlock()
-		if !active.sameCodes(logged) {
-			for _, w := range active.List() {
-				w.Since = time.Now()
-				active = active.Put(w)
-			}
-			n.logWarningChanges(logged, active)
+		if !active.set.SameCodes(logged.set) {
+			active.set = active.set.Dated("", time.Now())
+			logbook.Warnings(n.log, logged.set, active.set)
 			logged = active
 		}
 	})

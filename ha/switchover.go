@@ -9,42 +9,6 @@ import (
 	"strings"
 )
 
-// considerRequest either prepares the primary to carry out the pending request, or refuses the
-// request.
-func (d grantArbiter) considerRequest() {
-	q := &d.c.Request
-	if d.c.RequestRev == 0 {
-		d.handover.forget()
-		return
-	}
-	if q.Term < d.lock.term {
-		if d.lock.promotionRev == 0 {
-			return // the request may have started this term; if so, it is answered when the term is recorded
-		}
-		d.store.answer(AnswerRefused, "the request was submitted in an earlier term")
-		return
-	}
-	progress := d.handover.track()
-	if d.handover.vetoed() {
-		progress.refuseVetoed()
-		return
-	}
-	if q.Kind > RequestFailover {
-		d.prepareFollow(q, progress)
-		return
-	}
-	target, reason := switchTarget(d.c, &d.in.View.Obs, *q, d.in.Policy)
-	switch {
-	case reason == ReasonEligible:
-		d.handover.setTarget(target)
-		d.handover.prepare(q)
-	case reason.waits():
-		progress.refuseIfExpired(refusal(target, reason))
-	default:
-		d.store.answer(AnswerRefused, refusal(target, reason))
-	}
-}
-
 // waits reports whether the obstacle is temporary, so that waiting may resolve it.
 func (r Reason) waits() bool {
 	return oneOf(r, ReasonLag, ReasonNotStreaming, ReasonDead, ReasonNoData, ReasonLeaving, ReasonNotRunning, ReasonNotJoined, ReasonChecking)

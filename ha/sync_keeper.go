@@ -298,13 +298,9 @@ func (sk *syncKeeper) degrade() {
 		sk.lackingSince = 0
 		return
 	}
-	have, set := 0, syncMembersOf(sk.c, sk.in.Self.Name, sk.copies())
+	set := syncMembersOf(sk.c, sk.in.Self.Name, sk.copies())
 	set.slow, set.all = true, false
-	for i := range sk.c.Members {
-		if sk.keepsUp(set, &sk.c.Members[i]) {
-			have++
-		}
-	}
+	have := sk.c.count(func(m *Member) bool { return sk.keepsUp(set, m) })
 	switch now := sk.copies(); {
 	case sk.degraded && have > now:
 		sk.degradedK = min(have, want.K)

@@ -4,7 +4,6 @@
 package ha
 
 import (
-	"slices"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
@@ -196,7 +195,7 @@ func (ws *walStream) lags() bool {
 	if old == nil || !ws.c.Reign.Promoted {
 		return false
 	}
-	if ws.set.Durability.K == 0 && !slices.ContainsFunc(ws.c.Members, func(m Member) bool { return m.Status.Tags.Cascade }) {
+	if ws.set.Durability.K == 0 && !ws.c.has(func(m *Member) bool { return m.Status.Tags.Cascade }) {
 		return false // only synchronous sets and cascade standbys use the flag
 	}
 	if ws.publisher.published.Lags {

@@ -31,13 +31,13 @@ func decidedIn(t *testing.T) map[string][]string {
 	for _, b := range mutation.Bugs() {
 		for _, code := range b.Breaks {
 			for _, e := range b.Edits {
-				if path.Dir(e.File) != "ha" {
+				if path.Dir(e.File) != "ha" && !strings.HasPrefix(e.File, "ha/internal/") {
 					continue
 				}
 				if bugs[code] == nil {
 					bugs[code] = map[string]int{}
 				}
-				bugs[code][path.Base(e.File)]++
+				bugs[code][strings.TrimPrefix(e.File, "ha/")]++
 			}
 		}
 	}

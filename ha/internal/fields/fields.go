@@ -6,6 +6,8 @@
 package fields
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -183,4 +185,81 @@ func unreadable(err error) error {
 		want = "want " + want
 	}
 	return fmt.Errorf("%s, not a JSON %s", want, wrong.Value)
+}
+
+// Validate checks each field, then calls contradictions, and finally checks the durations against each
+// other by calling proportions with the defaults filled in. It returns all violations.
+func (t Table[S]) Validate(s S, withDefaults func(S) S, contradictions, proportions func(S) []string) (found []string) {
+	one, two := s, s
+	var broken []*Field[S] // timeouts with invalid values
+	for i := range t {
+		f := &t[i]
+		wrong := f.Check(&s)
+		found = append(found, wrong...)
+		if len(wrong) > 0 && f.Duration != nil {
+			broken = append(broken, f)
+			*f.Duration(&one) = 0
+		}
+	}
+	found = append(found, contradictions(s)...)
+
+	// Check the timeouts against each other. The intended value of an invalid timeout is unknown,
+	// so try two different substitutes and report only the violations that occur with both.
+	one = withDefaults(one)
+	for _, f := range broken {
+		*f.Duration(&two) = 2 * *f.Duration(&one)
+	}
+	also := proportions(withDefaults(two))
+	for _, text := range proportions(one) {
+		if slices.Contains(also, text) {
+			found = append(found, text)
+		}
+	}
+	return found
+}
+
+// Overridden lists the fields that are set in mine and differ in theirs, with both values, sorted by key.
+func (t Table[S]) Overridden(mine, theirs *S) []string {
+	text := func(f *Field[S], s *S) []byte {
+		v := f.text(s)
+		if v == nil {
+			return nil
+		}
+		encoded, _ := json.Marshal(v) // a value that cannot be encoded counts as unset
+		return bytes.Trim(encoded, `"`)
+	}
+	var out []string
+	for _, f := range slices.SortedFunc(slices.Values(t), func(a, b Field[S]) int { return strings.Compare(a.key, b.key) }) {
+		if given, has := text(&f, mine), text(&f, theirs); given != nil && !bytes.Equal(given, has) {
+			out = append(out, fmt.Sprintf("%s: %s here, %s in the cluster", f.key, given, cmp.Or(string(has), "its default")))
+		}
+	}
+	return out
+}
+
+// DecodeStrictly is like json.Unmarshal, but rejects unknown keys.
+func DecodeStrictly(text []byte, v any) error {
+	strict := json.NewDecoder(bytes.NewReader(text))
+	strict.DisallowUnknownFields()
+	return strict.Decode(v)
+}
+
+// FormatDuration returns the text of a duration, or "" if it is unset.
+func FormatDuration(d time.Duration) string {
+	if d == 0 {
+		return ""
+	}
+	return d.String()
+}
+
+// ParseDuration reads the output of [FormatDuration]. The error begins with the key.
+func ParseDuration(key, text string) (time.Duration, error) {
+	if text == "" {
+		return 0, nil
+	}
+	d, err := time.ParseDuration(text)
+	if err != nil {
+		return 0, fmt.Errorf("%s: %w", key, err)
+	}
+	return d, nil
 }

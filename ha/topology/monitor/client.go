@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/topology/recovery"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // Client sends an operator's requests to the active monitor instance. If that instance is another
@@ -214,7 +215,7 @@ func (c *Client) Await(ctx context.Context, id string, report func(recovery.Entr
 		if r.Outcome != recovery.Running {
 			return r, nil
 		}
-		if !sleep(ctx, pause) {
+		if !wait.For(ctx, pause) {
 			return r, context.Cause(ctx)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // The keys in the store. Cluster names in keys end with a slash, so that a prefix read for one
@@ -68,7 +69,7 @@ func (t *term) commit(ops ...dcs.Op) error {
 			t.end(errDeposed)
 			return fmt.Errorf("%w: %w", ErrNotActive, errDeposed)
 		}
-		if !errors.Is(err, dcs.ErrUnavailable) || !sleep(t.ctx, timeout/20) {
+		if !errors.Is(err, dcs.ErrUnavailable) || !wait.For(t.ctx, timeout/20) {
 			break
 		}
 	}
@@ -90,16 +91,16 @@ func (m *Monitor) campaign(ctx context.Context) *term {
 	defer follower.Wait()
 	defer stop()
 	follower.Go(func() {
-		for ok := true; ok; ok = sleep(following, time.Second) {
+		for ok := true; ok; ok = wait.For(following, time.Second) {
 			m.follow(following)
 		}
 	})
 	follower.Go(func() {
-		for ok := true; ok; ok = sleep(following, time.Second) {
+		for ok := true; ok; ok = wait.For(following, time.Second) {
 			m.followSwitch(following)
 		}
 	})
-	for ok := true; ok; ok = sleep(ctx, m.cfg.Lease/15) {
+	for ok := true; ok; ok = wait.For(ctx, m.cfg.Lease/15) {
 		t, leader, err := m.tryLease(ctx)
 		if ctx.Err() == nil {
 			m.reportStore(leader, err)
@@ -240,7 +241,7 @@ func (m *Monitor) renew(t *term) {
 	valid := ttl - ttl/10
 	expiry := time.AfterFunc(time.Until(t.renewed.Add(valid)), func() { t.end(errors.New("cannot renew the lease")) })
 	defer expiry.Stop()
-	for sleep(t.ctx, ttl/6) {
+	for wait.For(t.ctx, ttl/6) {
 		sent := time.Now()
 		ctx, cancel := context.WithTimeout(t.ctx, ttl/3)
 		err := t.store.KeepAlive(ctx, t.lease)

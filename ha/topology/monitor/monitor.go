@@ -16,6 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/recovery"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // Monitor is one instance of the service. It is safe for concurrent use.
@@ -194,7 +195,7 @@ func (m *Monitor) release(c *cluster, address string) {
 func (m *Monitor) discoverSeeds(t *term) {
 	const retry = 5 * time.Second
 	pending := slices.Clone(m.cfg.Seeds)
-	for first := true; len(pending) > 0 && (first || sleep(t.ctx, retry)); first = false {
+	for first := true; len(pending) > 0 && (first || wait.For(t.ctx, retry)); first = false {
 		pending = slices.DeleteFunc(pending, func(seed string) bool {
 			_, err := m.discover(t.ctx, t, command{Actor: m.cfg.Name, Member: seed})
 			if err != nil && first && t.ctx.Err() == nil {
@@ -202,17 +203,5 @@ func (m *Monitor) discoverSeeds(t *term) {
 			}
 			return err == nil
 		})
-	}
-}
-
-// sleep waits for d. It returns false if ctx is done.
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 // maxCoreLines limits the non-test files of package ha, including comments and blank lines. Lower it
 // when the package shrinks.
-const maxCoreLines = 33_000
+const maxCoreLines = 29_800
 
 // TestCoreStaysWithinItsBudget keeps package ha from growing unnoticed.
 func TestCoreStaysWithinItsBudget(t *testing.T) {

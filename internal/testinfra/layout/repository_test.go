@@ -24,6 +24,8 @@ const (
 // arrows lists what each package may import besides the standard library. Dependencies point
 // downwards: value packages do not import ha, and ha imports no database or store, only its own
 // interfaces.
+//
+// long: a table
 func arrows() []layout.Arrow {
 	const (
 		zap     = "go.uber.org/zap/..."
@@ -33,6 +35,9 @@ func arrows() []layout.Arrow {
 		yaml    = "go.yaml.in/yaml/v4"
 
 		internal = "internal/..."
+		chart    = "ha/internal/chart"
+		display  = "ha/internal/display"
+		enums    = "ha/internal/enums"
 	)
 	leaves := leaves()
 	return []layout.Arrow{
@@ -61,15 +66,28 @@ func arrows() []layout.Arrow {
 		{Package: "ha/dcs/embedded/control", May: []string{"ha/dcs", "ha/dcs/etcd", internal, zap}},
 		{Package: "ha/wal"},
 		{Package: "ha", May: []string{"ha/dcs", "ha/wal", "ha/internal/...", internal, zap, backoff, xsync}},
+		{Package: "ha/internal/alarms", May: []string{"ha/dcs", "ha/wal", chart, display}},
 		{Package: "ha/internal/capacity"},
+		{Package: chart, May: []string{enums}},
+		{Package: display},
+		{Package: enums},
 		{Package: "ha/internal/eventqueue"},
+		{Package: "ha/internal/failovers"},
 		{Package: "ha/internal/fields"},
+		{Package: "ha/internal/latest"},
 		{Package: "ha/internal/lineage", May: []string{"ha/wal"}},
+		{Package: "ha/internal/logbook", May: []string{"ha/wal", "ha/internal/alarms", "ha/internal/logfilter", chart, display, zap}},
 		{Package: "ha/internal/logfilter"},
+		{Package: "ha/internal/notebook"},
 		{Package: "ha/internal/periodic"},
+		{Package: "ha/internal/planner", May: []string{"ha/wal", chart, display, enums}},
+		{Package: "ha/internal/probes", May: []string{"ha/internal/periodic", enums}},
+		{Package: "ha/internal/purge", May: []string{"ha/dcs"}},
 		{Package: "ha/internal/replay"},
 		{Package: "ha/internal/storewatch", May: []string{"ha/dcs"}},
 		{Package: "ha/internal/tenure"},
+		{Package: "ha/internal/walloss", May: []string{"ha/wal"}},
+		{Package: "ha/internal/walreview", May: []string{"ha/wal"}},
 		{Package: "ha/upgrade", May: []string{"ha", "ha/dcs", "plan", internal, zap}},
 		{Package: "ha/watchdog"},
 		{Package: "ha/guard", May: []string{internal}},
@@ -105,7 +123,7 @@ func arrows() []layout.Arrow {
 		{Package: "ha/topology/topologytest", May: []string{"ha/topology"}},
 		{Package: "ha/topology/mysql", May: []string{"ha/topology", "plan", internal, "github.com/go-sql-driver/mysql"}},
 		{Package: "ha/topology/recovery", May: []string{"ha/topology", "ha/wal", "plan", internal}},
-		{Package: "ha/topology/monitor", May: []string{"ha", "ha/dcs", "ha/topology", "ha/topology/recovery", zap}},
+		{Package: "ha/topology/monitor", May: []string{"ha", "ha/dcs", "ha/topology", "ha/topology/recovery", "internal/wait", zap}},
 		{Package: "ha/topology/monitorapi", May: []string{"ha/dcs", "ha/httpapi", "ha/httpapi/page", "ha/topology", "ha/topology/monitor", "ha/topology/recovery", internal, zap,
 			"github.com/prometheus/client_golang/..."}},
 		{Package: "ha/topology/service", May: []string{"ha", "ha/httpapi", "ha/dcs/etcd", "ha/dcs/embedded/control", "ha/member", "ha/topology/...", "plan", internal, zap}},

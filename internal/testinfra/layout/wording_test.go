@@ -45,7 +45,8 @@ func TestNoCodeDependsOnWording(t *testing.T) {
 	})
 	rule := layout.Wording{
 		Fields: []string{"Why", "Refused", "Risk", "Problem", "StoreProblem", "Unfit", "Detail", "Reason", "Error"},
-		Closed: []string{"cmd/gausskit", "ha", "ha/httpapi", "ha/params", "ha/upgrade", "ha/topology/monitor", "ha/topology/recovery", "plan", "sdr", "sdr/hasite"},
+		Closed: []string{"cmd/gausskit", "ha", "ha/httpapi", "ha/params", "ha/upgrade", "ha/topology/monitor", "ha/topology/recovery", "plan", "sdr", "sdr/hasite",
+			"ha/internal/alarms", "ha/internal/failovers", "ha/internal/logbook", "ha/internal/planner", "ha/internal/walloss", "ha/internal/walreview"},
 	}
 	found := map[string][]layout.Finding{}
 	for _, f := range layout.WordingAsData(rule, shipped) {

@@ -89,7 +89,7 @@ func roleBugs() []Mutation { // long: a table
 		},
 		{
 			Name: "final position reported before the former primary was stopped", Theme: hand, Breaks: []string{"Q1", "Q3", "Q5", "durability", "switchover"},
-			Edits: []Edit{{"ha/decide_status.go",
+			Edits: []Edit{{"ha/grant_status.go",
 				"observedSinceVacancy := d.server.fresh() && d.in.View.ObsBegan >= d.candidacy.openSince",
 				"observedSinceVacancy := true"}},
 		},
@@ -316,7 +316,7 @@ func roleBugs() []Mutation { // long: a table
 		},
 		{
 			Name: "promise based on a stale observation", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q3", "durability"},
-			Edits: []Edit{{"ha/decide_status.go",
+			Edits: []Edit{{"ha/grant_status.go",
 				"observedSinceVacancy := d.server.fresh() && d.in.View.ObsBegan >= d.candidacy.openSince",
 				"observedSinceVacancy := true"}},
 		},

@@ -39,9 +39,9 @@ func dcfBugs() []Mutation { // long: a table
 				{order,
 					"case further != \"\" && !r.Force:",
 					"case false:"},
-				{"ha/plan_group.go",
-					"if further := furtherThan(c, s.Name, s.Status.Timeline, s.Status.Group.Index); further != \"\" && !o.Force {",
-					"if further := furtherThan(c, s.Name, s.Status.Timeline, s.Status.Group.Index); false && further != \"\" && !o.Force {"},
+				{"ha/internal/planner/run_mode.go",
+					"if further := chosen.Further; further != \"\" && !o.Force {",
+					"if further := chosen.Further; false && further != \"\" && !o.Force {"},
 			},
 		},
 		{
@@ -88,7 +88,7 @@ func dcfBugs() []Mutation { // long: a table
 		},
 		{
 			Name: "cancellation forgets the members that still need a copy", First: 9101164, Theme: theme, Breaks: []string{"G3"},
-			Edits: []Edit{{"ha/plan_group.go",
+			Edits: []Edit{{"ha/group_plan.go",
 				"if c.MinorityRev != 0 && old.Step != MinorityHold {",
 				"if c.MinorityRev != 0 && old.alone() {"}},
 		},
@@ -103,8 +103,8 @@ func dcfBugs() []Mutation { // long: a table
 		{
 			Name: "promotion because the grant is free", Theme: theme, Breaks: []string{"G0"},
 			Edits: []Edit{{group,
-				"		d.considerLead()\n",
-				"		d.considerLead()\n		if d.c.GrantRev == 0 && d.engine.ready() {\n			d.engine.promote(Action{Term: d.c.Reign.Term + 1, Limit: d.set.PromoteLimit})\n		}\n"}},
+				"		d.considerLead(d.groupStatus())\n",
+				"		d.considerLead(d.groupStatus())\n		if d.c.GrantRev == 0 && d.engine.ready() {\n			d.engine.promote(Action{Term: d.c.Reign.Term + 1, Limit: d.set.PromoteLimit})\n		}\n"}},
 		},
 		{
 			Name: "survivor whose lease may have expired enters minority mode", First: 1676, Theme: theme, Breaks: []string{"G2"},
@@ -114,7 +114,7 @@ func dcfBugs() []Mutation { // long: a table
 		},
 		{
 			Name: "switchover during minority mode", First: 253, Theme: theme, Breaks: []string{"G1"},
-			Edits: []Edit{{"ha/group_lead.go", "case m.Alive() && c.MinorityRev != 0 && c.Minority.Step != MinorityDone:", "case false:"}},
+			Edits: []Edit{{"ha/group_elect.go", "case m.Alive() && c.MinorityRev != 0 && c.Minority.Step != MinorityDone:", "case false:"}},
 		},
 		{
 			Name: "loss verdict ignores an earlier minority mode", Theme: theme, Breaks: []string{"verdict"}, First: 1490,
@@ -142,7 +142,7 @@ func dcfBugs() []Mutation { // long: a table
 		},
 		{
 			Name: "change of the group removes its majority", Theme: theme, Breaks: []string{"G7"},
-			Edits: []Edit{{"ha/plan_nodes.go", "live < total/2+1 {\n		block", "live < 0 {\n		block"}},
+			Edits: []Edit{{"ha/internal/planner/membership.go", "live < total/2+1 {\n		block", "live < 0 {\n		block"}},
 		},
 		{
 			Name: "uncertain change of the group reported as failed", Play: "G7-uncertain-change-is-no-failure", Breaks: []string{"G7"},
@@ -196,7 +196,7 @@ func dcfBugs() []Mutation { // long: a table
 				{nodes,
 					"otherSurvives := d.c.alone() && d.c.Minority.Survivor != d.in.Self.Name",
 					"otherSurvives := d.c.alone()"},
-				{"ha/plan_group.go",
+				{"ha/group_plan.go",
 					"case keptOut(c, m.Name):",
 					"case false:"},
 			},

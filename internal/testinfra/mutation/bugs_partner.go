@@ -46,7 +46,7 @@ func partnerBugs() []Mutation {
 		},
 		{
 			Name: "superseded cluster discards its data without an operator's request", Play: back, Breaks: []string{"F6"},
-			Edits: []Edit{{look,
+			Edits: []Edit{{"ha/grant_take.go",
 				"Source: Source{Cluster: d.c.Partner.Cluster}, Rival: d.remote.source.Best, End: max(o.LSN, r.End), Timeline: o.Timeline,",
 				"Source: d.c.Partner.Source, Rival: d.remote.source.Best, End: max(o.LSN, r.End), Timeline: o.Timeline,"}},
 		},

@@ -27,8 +27,8 @@ func promotionBugs() []Mutation {
 		{
 			Name: "grant taken for a request that was already answered", First: 1503, Theme: int(hatest.ThemeOps), Breaks: []string{"approval"},
 			Edits: []Edit{{"ha/grant_take.go",
-				"if d.c.RequestRev != 0 {",
-				"if d.c.RequestRev < 0 {"}},
+				"if d.c.RequestRev != 0 { // a requested change",
+				"if d.c.RequestRev < 0 { // a requested change"}},
 		},
 		{
 			Name: "unrecorded promotion assumed not to have happened", Play: "C4-unrecorded-promotion-may-have-happened", Breaks: []string{"C4"},

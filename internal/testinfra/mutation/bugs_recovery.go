@@ -34,7 +34,7 @@ func recoveryBugs() []Mutation {
 		},
 		{
 			Name: "statuses after a refill refute newer records", Play: "empty-store-refilled-with-an-older-term-shows-no-conflict", Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/recovery_lineage.go", "if !c.recovering() || len(l) > 1 {", "if true {"}},
+			Edits: []Edit{{"ha/internal/lineage/compare.go", "if !c.Refilled || len(l) > 1 {", "if true {"}},
 		},
 		{
 			Name: "read of an empty store confirms the leader lock", First: 9300006796, Theme: int(hatest.ThemeOf(9300006796)), Breaks: []string{"R3"},
@@ -44,7 +44,7 @@ func recoveryBugs() []Mutation {
 		},
 		{
 			Name: "standby with stale records offers to be a parent", Play: "C2-standby-with-stale-records-is-not-a-parent", Breaks: []string{"C2"},
-			Edits: []Edit{{"ha/decide_status.go",
+			Edits: []Edit{{"ha/grant_status.go",
 				"st.Streaming = st.Streaming && !d.aheadOfRecords()",
 				"st.Streaming = st.Streaming"}},
 		},

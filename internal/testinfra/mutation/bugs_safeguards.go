@@ -68,13 +68,13 @@ func safeguardBugs() []Mutation { // long: a table
 		},
 		{
 			Name: "primary releases the grant for a probe without a successor", First: 444, Theme: hand, Breaks: []string{"P2"},
-			Edits: []Edit{{"ha/election_fitness.go",
+			Edits: []Edit{{"ha/grant.go",
 				"return d.watchdog.missing() || (d.in.View.Health.Lost != \"\" && !d.c.Paused() && d.hasSuccessor())",
 				"return d.watchdog.missing() || (d.in.View.Health.Lost != \"\" && !d.c.Paused())"}},
 		},
 		{
 			Name: "primary releases the grant for a probe to an ineligible member", First: 262, Theme: every, Breaks: []string{"P2"},
-			Edits: []Edit{{"ha/election_fitness.go",
+			Edits: []Edit{{"ha/grant.go",
 				"if otherStandby && d.couldFixPosition(m) && m.couldLead(d.c) && keepsUpWith(view, m.Name, d.set.MaxLag) == ReasonEligible {",
 				"if otherStandby && d.couldFixPosition(m) && keepsUpWith(view, m.Name, d.set.MaxLag) == ReasonEligible {"}},
 		},
@@ -133,7 +133,7 @@ func refusalBugs() []Mutation {
 	return []Mutation{
 		{
 			Name: "primary with a full disk keeps the grant", Play: "P2-primary-with-a-full-disk-hands-over", Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/election_fitness.go",
+			Edits: []Edit{{"ha/grant.go",
 				"return d.watchdog.missing() || (d.in.View.Health.Lost != \"\" && !d.c.Paused() && d.hasSuccessor())",
 				"return d.watchdog.missing() || (d.in.View.Health.Lost != \"\" && !d.in.View.Obs.Writable && !d.c.Paused() && d.hasSuccessor())"}},
 		},

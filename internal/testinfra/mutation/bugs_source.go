@@ -42,8 +42,8 @@ func sourceBugs() []Mutation {
 		{
 			Name: "source with shorter WAL treated as a prefix of this cluster's WAL", First: 7800003591, Theme: int(hatest.ThemeOf(7800003591)), Breaks: []string{"F3"},
 			Edits: []Edit{{requests,
-				"case d.c.Following.forked(q.UpTo, o.Timeline):",
-				"case d.c.Following.forked(0, o.Timeline):"}},
+				"case rc.c.Following.forked(q.UpTo, o.Timeline):",
+				"case rc.c.Following.forked(0, o.Timeline):"}},
 		},
 		{
 			Name: "WAL compared by length alone", Play: "F3-shorter-WAL-of-a-source-that-failed-over", Breaks: []string{"F3"},

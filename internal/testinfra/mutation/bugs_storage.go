@@ -115,8 +115,8 @@ func storageBugs() []Mutation { // long: a table
 		{
 			Name: "standby requests leadership without a reason", Theme: theme, Breaks: []string{"M0"},
 			Edits: []Edit{{own,
-				"		d.considerLead()\n",
-				"		d.considerLead()\n		if d.c.GrantRev == 0 && d.engine.ready() {\n			d.engine.promote(Action{Term: d.c.Reign.Term + 1, Limit: d.set.PromoteLimit})\n		}\n"}},
+				"		d.considerLead(GroupStatus{})\n",
+				"		d.considerLead(GroupStatus{})\n		if d.c.GrantRev == 0 && d.engine.ready() {\n			d.engine.promote(Action{Term: d.c.Reign.Term + 1, Limit: d.set.PromoteLimit})\n		}\n"}},
 		},
 	}
 }
@@ -182,7 +182,7 @@ func storageFollowBugs() []Mutation {
 	return []Mutation{
 		{
 			Name: "cluster follows another while a lost host may still start a server", Theme: theme, Breaks: []string{"F8"}, First: 1850,
-			Edits: []Edit{{turn, "m.Status.Halted != d.c.Request.ID {", "m.Status.Halted == \"?\" {"}},
+			Edits: []Edit{{turn, "m.Status.Halted != d.c.Request.ID", "m.Status.Halted == \"?\""}},
 		},
 		{
 			Name: "standby cluster's server is started in the role of a primary cluster", Theme: theme, Breaks: []string{"F8"},

@@ -3,10 +3,15 @@
 
 package ha
 
-import "fmt"
+import (
+	"fmt"
 
-// This file implements switchovers in a DCF group. The target's manager asks the group to elect the
-// target. If the switchover stalls, the leader's manager answers the request.
+	"github.com/gausskit/gausskit/ha/dcs"
+)
+
+// This file implements switchovers where the database chooses its primary: with DCF and on shared
+// storage. The target's manager asks the database to elect the target. If the switchover stalls, the
+// leader's manager answers the request.
 
 func (d databaseArbiter) enter(s State, _ Trigger) {
 	switch s {
@@ -33,15 +38,16 @@ func (d databaseArbiter) absorb(o *Outcome) {
 	}
 }
 
-// considerLead asks the group to elect this member when a switchover names it.
-func (d databaseArbiter) considerLead() {
+// considerLead asks the group to elect this member when a switchover names it. The argument is
+// the member's current status in its DCF group, if it has one.
+func (d databaseArbiter) considerLead(group GroupStatus) {
 	g, q := d.groupMemory, &d.c.Request
 	if d.c.RequestRev == 0 || q.Kind != RequestSwitchover || q.To != d.in.Self.Name {
 		return
 	}
 	progress := d.trackLeadRequest()
 	late := progress.expired()
-	reason := d.leadReason()
+	reason := d.leadReason(group)
 	switch {
 	case d.inProgress(ActPromote), d.inProgress(ActHook):
 	case d.handover.vetoed():
@@ -85,45 +91,13 @@ func (d databaseArbiter) askToLead() {
 
 // leadReason returns why this member cannot become the next leader, or ReasonEligible. It uses the
 // manager's own observation of the server.
-func (d databaseArbiter) leadReason() Reason {
-	o := &d.in.View.Obs
+func (d databaseArbiter) leadReason(group GroupStatus) Reason {
 	m := d.myself()
-	if !m.Known || (o.Group == nil && d.set.Arbitration == ArbitrationDCF) {
+	if !m.Known {
 		return ReasonNotStreaming
 	}
-	m.Status.Group, m.Status.Role = d.group().groupStatus(), o.Role
+	m.Status.Group, m.Status.Role = group, d.in.View.Obs.Role
 	return judgeLead(d.c, m, false)
-}
-
-// judgeLead returns why the group could not elect a member in place of the current leader, or
-// ReasonEligible.
-func judgeLead(c *Cluster, m *Member, force bool) Reason {
-	st := &m.Status
-	switch {
-	case m.Name == c.Grant.Holder:
-		return ReasonIsPrimary
-	case c.Settings.Arbitration == ArbitrationStorage:
-		r := judgeSharing(c, m, force)
-		if r == ReasonEligible && st.Role == RoleUnknown {
-			return ReasonNotJoined
-		}
-		return r
-	case m.Alive() && c.MinorityRev != 0 && c.Minority.Step != MinorityDone:
-		return ReasonMinority
-	case m.Alive() && (keptOut(c, m.Name) || (c.Regroup.ID != "" && c.Regroup.Change.Member == m.Name)):
-		return ReasonLeaving
-	}
-	switch reason := (fitness{purpose: toLead, force: force}).judge(c, m); {
-	case reason != ReasonEligible:
-		return reason
-	case st.Group.Role == GroupLogger || st.Group.Role == GroupPassive:
-		return ReasonNoVote
-	case !st.Running || st.Group.Role != GroupFollower || !st.Group.Majority:
-		return ReasonNotStreaming
-	case st.LSN.Behind(lastKnown(c)) > maxHandOverLag:
-		return ReasonLag
-	}
-	return ReasonEligible
 }
 
 // bestLead chooses the new leader when a switchover request has no target.
@@ -197,4 +171,90 @@ func (d databaseArbiter) status(st *MemberStatus) {
 	if d.in.View.ObsKnown && d.state == StateLeading {
 		st.Source = d.remote.partnerStatus()
 	}
+}
+
+// leaseSure reports whether this node's session is certainly alive and the records were read during
+// that session. Otherwise another member might consider this one gone, and accept an operator's
+// declaration that its server is stopped.
+func (d databaseArbiter) leaseSure() bool {
+	return d.session.lease != 0 && d.session.revision != 0 && d.session.recordsLoaded && d.now < d.session.deadline()
+}
+
+// noteElected logs an unrequested election as a failover, and answers any pending request.
+func (d databaseArbiter) noteElected(txn *dcs.Txn, next *Reign) {
+	k, q := d.keys(), &d.c.Request
+	if d.c.RequestRev != 0 && q.Term < next.Term {
+		a := Answer{ID: q.ID, Code: AnswerDone, Term: next.Term, Primary: next.Holder}
+		if q.To != next.Holder && !d.c.promoting() {
+			a.Code, a.Why = AnswerFailed, fmt.Sprintf("the group has elected %s", next.Holder)
+		}
+		d.c.end(k, txn, dcs.Cond{Key: k.request(), Modified: d.c.RequestRev}, a)
+	}
+	if next.Cause != causeElected || next.Former == "" || next.Former == next.Holder {
+		return
+	}
+	failure := FailureNode
+	if m := d.c.Member(next.Former); m != nil && m.Alive() {
+		failure = FailureCrash
+	}
+	d.c.remember(k, txn, Failover{
+		Term: next.Term, From: next.Former, To: next.Holder, Failure: failure, Automatic: true, Wall: next.Wall,
+	})
+}
+
+// dropGrant deletes this member's grant, because it is no longer primary.
+func (d databaseArbiter) dropGrant() {
+	if d.lock.recordedAsMine() && d.store.ready() {
+		key := d.keys().grant()
+		d.store.commit(ActRelease, dcs.Txn{If: []dcs.Cond{{Key: key, Modified: d.c.GrantRev}}, Then: []dcs.Op{{Key: key, Delete: true}}})
+	}
+}
+
+// planLead plans a switchover that the database carries out.
+func (p *Plan) planLead(c *Cluster) {
+	if c.FollowingRev != 0 {
+		p.Refused = noMainSwitchover
+		return
+	}
+	o := &p.Order
+	if c.GrantRev == 0 {
+		p.Refused = c.Settings.Arbitration.noLeader()
+		return
+	}
+	last := lastKnown(c)
+	for i := range c.Members {
+		m := &c.Members[i]
+		p.Verdicts = append(p.Verdicts, Verdict{
+			Member: m.Name, Reason: judgeLead(c, m, o.Force), Timeline: m.Status.Timeline, LSN: m.Status.LSN, Behind: m.Status.LSN.Behind(last),
+		})
+	}
+	target, reason := o.To, ReasonNotThere
+	if m := c.Member(o.To); m != nil {
+		reason = judgeLead(c, m, o.Force)
+	} else if o.To == "" {
+		target, reason = bestLead(c, o.Force)
+	}
+	p.Target = target
+	switch {
+	case reason == ReasonEligible:
+		p.choose(target)
+	case !o.At.IsZero() && (reason.waits() || reason == ReasonDowntime):
+		p.Steps = []string{"not possible now; it will be checked again at the scheduled time: " + refusal(target, reason)}
+	case reason == ReasonLag && o.To != "":
+		p.Steps = []string{fmt.Sprintf("%s catches up first, for at most %v", target, c.Settings.WithDefaults().SwitchoverLimit)}
+	default:
+		p.refuseMember(target, reason)
+		return
+	}
+	if !o.At.IsZero() {
+		p.planSchedule(c)
+		p.Target, target = o.To, o.To
+	} else {
+		o.To = target // the managers do not choose a target themselves
+	}
+	if target == "" {
+		target = "the best follower"
+	}
+	p.Steps = append(p.Steps, c.Settings.Arbitration.handOverSteps(c.Grant.Holder, target)...)
+	p.step("%s records term %d; writes resume", target, c.Reign.Term+1)
 }

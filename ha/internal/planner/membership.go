@@ -1,15 +1,13 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-package ha
+package planner
 
 import (
 	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
-
-	"github.com/gausskit/gausskit/ha/dcs"
 )
 
 // This file checks whether a DCF group's membership can be changed. The same check runs when the
@@ -32,15 +30,15 @@ type tally struct {
 // tallyOf counts a DCF group's votes. If the asked argument holds a poll ID, only members that have
 // answered that poll count as live.
 func tallyOf(c *Cluster, asked string) tally {
-	t := tally{lead: c.Member(c.Grant.Holder), asked: asked}
-	if c.GrantRev == 0 || t.lead == nil || t.lead.Status.Group.Role != GroupLeader {
+	t := tally{lead: c.Member(c.Primary), asked: asked}
+	if !c.Locked || t.lead == nil || t.lead.Group.Role != GroupLeader {
 		t.lead = nil
 		return t
 	}
-	t.total = t.lead.Status.Group.Total
+	t.total = t.lead.Group.Total
 	for i := range c.Members {
 		if m := &c.Members[i]; t.touches(m) {
-			t.live += m.Status.Group.Weight
+			t.live += m.Group.Weight
 		}
 	}
 	return t
@@ -48,18 +46,17 @@ func tallyOf(c *Cluster, asked string) tally {
 
 // touches reports whether a member is connected to the leader.
 func (t *tally) touches(m *Member) bool {
-	st := &m.Status
-	answered := m.Alive() && st.Running && (t.asked == "" || st.Group.Saw == t.asked)
-	return answered && st.Group.Majority && t.lead != nil && st.Group.Leader == t.lead.Status.Group.Node
+	answered := m.Alive && m.Running && (t.asked == "" || m.Group.Saw == t.asked)
+	return answered && m.Group.Majority && t.lead != nil && m.Group.Leader == t.lead.Group.Node
 }
 
 // after returns the total and live votes after a change. A member is stopped before it is removed,
 // so its vote still counts toward the total but is not live.
-func (t *tally) after(c *Cluster, ch *GroupChange) (total, live int) {
+func (t *tally) after(c *Cluster, ch *Change) (total, live int) {
 	m := c.Member(ch.Member)
 	weight, living := 0, 0
 	if m != nil {
-		if weight = m.Status.Group.Weight; t.touches(m) {
+		if weight = m.Group.Weight; t.touches(m) {
 			living = weight
 		}
 	}
@@ -76,24 +73,24 @@ func (t *tally) after(c *Cluster, ch *GroupChange) (total, live int) {
 	return t.total - weight, t.live - living
 }
 
-// changeObstacles lists all reasons why a DCF membership change is not possible now. The asked
+// ChangeObstacles lists all reasons why a DCF membership change is not possible now. The asked
 // argument is the ID of the poll that members must have answered to count as live. It is empty
 // during planning.
-func changeObstacles(c *Cluster, ch *GroupChange, asked string) (found []Obstacle) {
+func ChangeObstacles(c *Cluster, ch *Change, asked string) (found []Obstacle) {
 	block := func(k ObstacleKind, format string, args ...any) {
 		found = append(found, Obstacle{Kind: k, Member: ch.Member, Why: fmt.Sprintf(format, args...)})
 	}
 	t, m := tallyOf(c, asked), c.Member(ch.Member)
 	switch {
-	case c.Settings.Arbitration != ArbitrationDCF:
+	case !c.HasGroup:
 		block(ObstacleMode, "this cluster has no DCF group")
 		return found
-	case c.alone():
+	case c.Minority != nil && !c.Minority.Done:
 		block(ObstacleHolder, "%s runs in minority mode, or is about to", c.Minority.Survivor)
 	case t.lead == nil:
 		block(ObstacleNoPrimary, "the group has no leader")
 	}
-	if c.RequestRev != 0 {
+	if c.Request != nil {
 		block(ObstacleUnderWay, "a %s requested by %s is already in progress", c.Request.Kind, c.Request.By)
 	}
 	switch ch.Kind {
@@ -106,13 +103,13 @@ func changeObstacles(c *Cluster, ch *GroupChange, asked string) (found []Obstacl
 		switch {
 		case ch.Member == "" && ch.Kind == NodeLeaves && ch.Node > 0:
 		case m == nil || !m.Known:
-			block(ObstacleMissing, "%s", refusal(ch.Member, ReasonNotThere))
-		case slices.Contains(c.Regroup.Outside, ch.Member):
+			block(ObstacleMissing, "%s", NoMember(ch.Member))
+		case slices.Contains(c.Outside, ch.Member):
 			block(ObstacleMissing, "%s: its node is not in the group", ch.Member)
-		case ch.Node != 0 && ch.Node != m.Status.Group.Node:
-			block(ObstacleSettings, "%s: its node has number %d, not %d", ch.Member, m.Status.Group.Node, ch.Node)
+		case ch.Node != 0 && ch.Node != m.Group.Node:
+			block(ObstacleSettings, "%s: its node has number %d, not %d", ch.Member, m.Group.Node, ch.Node)
 		}
-		if c.GrantRev != 0 && c.Grant.Holder == ch.Member {
+		if c.Locked && c.Primary == ch.Member {
 			block(ObstacleLeader, "%s leads the group; switch over first", ch.Member)
 		}
 		if ch.Kind == NodeRole && m != nil {
@@ -130,7 +127,7 @@ func changeObstacles(c *Cluster, ch *GroupChange, asked string) (found []Obstacl
 	return found
 }
 
-func joinObstacles(c *Cluster, ch *GroupChange, block func(ObstacleKind, string, ...any)) {
+func joinObstacles(c *Cluster, ch *Change, block func(ObstacleKind, string, ...any)) {
 	at, err := netip.ParseAddrPort(ch.Address)
 	node := nodeOf(c, ch)
 	switch {
@@ -141,7 +138,7 @@ func joinObstacles(c *Cluster, ch *GroupChange, block func(ObstacleKind, string,
 	}
 	for i := range c.Members {
 		m := &c.Members[i]
-		if m.Status.Group.Node == node && m.Name != ch.Member && !slices.Contains(c.Regroup.Outside, m.Name) {
+		if m.Group.Node == node && m.Name != ch.Member && !slices.Contains(c.Outside, m.Name) {
 			block(ObstacleSettings, "node number %d belongs to %s", node, m.Name)
 		}
 	}
@@ -154,68 +151,59 @@ func joinObstacles(c *Cluster, ch *GroupChange, block func(ObstacleKind, string,
 	}
 }
 
-func roleObstacles(c *Cluster, ch *GroupChange, m *Member, t *tally, block func(ObstacleKind, string, ...any)) {
-	st := &m.Status
-	logger := st.Group.Role == GroupLogger
+func roleObstacles(c *Cluster, ch *Change, m *Member, t *tally, block func(ObstacleKind, string, ...any)) {
+	logger := m.Group.Role == GroupLogger
 	switch {
 	case ch.Role == GroupLogger || logger:
 		block(ObstacleRole, "%s: a node cannot change to or from logger while it is in the group: remove it, and add it again", m.Name)
 	case ch.Role != GroupPassive && ch.Role != GroupFollower:
 		block(ObstacleSettings, "role %v: want passive or follower", ch.Role)
-	case (st.Group.Weight == 0) == (ch.Role == GroupPassive):
+	case (m.Group.Weight == 0) == (ch.Role == GroupPassive):
 		block(ObstacleRole, "%s is already %s", m.Name, ch.Role)
-	case !m.Alive():
-		block(ObstacleMissing, "%s; start it, because it executes the request", refusal(m.Name, ReasonDead))
+	case !m.Alive:
+		block(ObstacleMissing, "%s; start it, because it executes the request", managerDown(m.Name))
 	case !t.touches(m):
 		block(ObstacleNotReady, "%s: its server is not connected to the leader", m.Name)
-	case ch.Role == GroupFollower && st.LSN.Behind(lastKnown(c)) > maxHandOverLag:
-		block(ObstacleBehind, "%s is %s of WAL behind, and its vote would delay writes", m.Name, st.LSN.Behind(lastKnown(c)))
+	case ch.Role == GroupFollower && m.Group.Lags:
+		block(ObstacleBehind, "%s is %s of WAL behind, and its vote would delay writes", m.Name, m.Group.Behind)
 	case ch.Role == GroupPassive && t.total <= leastDCFVoters:
 		block(ObstacleMajority, "the group has %d votes, and a vote can be removed only while it has more than %d", t.total, leastDCFVoters)
 	}
 }
 
-// nodeOf returns the number of the node that a change affects, or 0 if unknown.
-func nodeOf(c *Cluster, ch *GroupChange) int {
-	if m := c.Member(ch.Member); ch.Node == 0 && m != nil {
-		return m.Status.Group.Node
-	}
-	return ch.Node
-}
-
-// planRegroup plans adding a node, removing one, or changing its role.
-func (p *Plan) planRegroup(c *Cluster) {
+// Regroup plans adding a node, removing one, or changing its role.
+func (p *Plan) Regroup(c *Cluster) {
 	if p.Order.Change == nil {
 		p.Refused = "the request specifies no change"
 		return
 	}
 	ch := *p.Order.Change
-	if r := &c.Regroup; r.ID != "" {
+	if r := c.Changing; r != nil {
 		p.block(ObstacleUnderWay, r.Change.Member, "a change of the group (%s %s) requested by %s is already in progress", cmp.Or(r.Change.Member, "a node"), r.Change.Kind, r.By)
 	}
-	p.Obstacles = append(p.Obstacles, changeObstacles(c, &ch, "")...)
+	p.Obstacles = append(p.Obstacles, ChangeObstacles(c, &ch, "")...)
 	if len(p.Obstacles) > 0 {
 		p.refuseObstacles()
 		return
 	}
 	ch.Node = nodeOf(c, &ch)
 	p.Order.Change, p.Target = &ch, ch.Member
-	who := cmp.Or(string(ch.Member), fmt.Sprintf("node %d", ch.Node))
+	who := cmp.Or(ch.Member, fmt.Sprintf("node %d", ch.Node))
 	t := tallyOf(c, "")
 	total, live := t.after(c, &ch)
 	switch ch.Kind {
 	case NodeJoins:
 		p.Steps = []string{
-			fmt.Sprintf("%s adds node %d at %s to the group as %s", c.Grant.Holder, ch.Node, ch.Address, ch.Role),
+			fmt.Sprintf("%s adds node %d at %s to the group as %s", c.Primary, ch.Node, ch.Address, ch.Role),
 			fmt.Sprintf("the server of %s may run from then on; if it has no data, the data is copied first", who),
 		}
 	case NodeLeaves:
-		if m := c.Member(ch.Member); m != nil && m.Alive() {
+		if m := c.Member(ch.Member); m != nil && m.Alive {
 			p.Steps = []string{fmt.Sprintf("%s stops its server, and keeps it stopped", who)}
 		} else {
 			p.Risk = fmt.Sprintf("make sure that the server of %s is stopped: it is not notified of its removal, and would keep requesting votes", who)
 		}
-		p.step("%s removes node %d from the group", c.Grant.Holder, ch.Node)
+		p.step("%s removes node %d from the group", c.Primary, ch.Node)
 	case NodeRole:
 		p.Steps = []string{fmt.Sprintf("%s asks the group to make it %s", who, ch.Role)}
 	}
@@ -225,12 +213,36 @@ func (p *Plan) planRegroup(c *Cluster) {
 	}
 }
 
-// regroupTxn returns the transaction that submits the request.
-func (p *Plan) regroupTxn(k Keys, c *Cluster, by Issue, guard []dcs.Cond) dcs.Txn {
-	return dcs.Txn{
-		If: append(guard, dcs.Cond{Key: k.regroup(), Modified: c.RegroupRev}, dcs.Cond{Key: k.minority(), Modified: c.MinorityRev}),
-		Then: []dcs.Op{{Key: k.regroup(), Value: encode(Regroup{
-			ID: by.ID, Change: *p.Order.Change, By: by.Actor, Why: p.Order.Reason, Wall: by.Wall, Outside: c.Regroup.Outside,
-		})}},
+// nodeOf returns the number of the node that a change affects, or 0 if unknown.
+func nodeOf(c *Cluster, ch *Change) int {
+	if m := c.Member(ch.Member); ch.Node == 0 && m != nil {
+		return m.Group.Node
 	}
+	return ch.Node
+}
+
+// LeaderIndex returns the end of the leader's log in its answer to a poll, or 0 if it has not answered.
+func LeaderIndex(c *Cluster, poll string) uint64 {
+	if t := tallyOf(c, poll); t.lead != nil && t.lead.Group.Saw == poll {
+		return t.lead.Group.Index
+	}
+	return 0
+}
+
+// MajorityHas reports whether a majority of the voters after a change of role has answered a poll, and
+// has the log up to the given index.
+func MajorityHas(c *Cluster, ch *Change, poll string, index uint64) bool {
+	t, sum := tallyOf(c, poll), 0
+	for i := range c.Members {
+		m := &c.Members[i]
+		switch {
+		case !t.touches(m) || m.Group.Index < index:
+		case m.Name != ch.Member:
+			sum += m.Group.Weight
+		case ch.Role == GroupFollower:
+			sum++
+		}
+	}
+	total, _ := t.after(c, ch)
+	return sum > total/2
 }

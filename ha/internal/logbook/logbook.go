@@ -1,0 +1,146 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+// Package logbook writes a manager's log. It describes an incident in one sentence per event, and logs
+// each change once and each failure when it starts and when it ends. Each line has an "event" field,
+// which stays the same when the sentence is reworded.
+//
+// The package receives copies of the facts, so it cannot affect a decision.
+package logbook
+
+import (
+	"time"
+
+	"go.uber.org/zap"
+	"go.uber.org/zap/zapcore"
+
+	"github.com/gausskit/gausskit/ha/internal/alarms"
+	"github.com/gausskit/gausskit/ha/internal/display"
+	"github.com/gausskit/gausskit/ha/internal/logfilter"
+)
+
+// maxText limits a log message, which can quote errors and an operator's text.
+const maxText = 2000
+
+// Book is the log of one run of a manager. It is not safe for concurrent use. All times are readings of
+// the manager's clock.
+type Book struct {
+	log    *zap.Logger
+	member string
+
+	store, trouble logfilter.Condition
+	problem        string // the problem that was logged last
+	problems       logfilter.Limiter
+	failures       map[string]*logfilter.Limiter // for each kind of action that has failed
+
+	term           uint64 // the newest term whose primary was logged
+	request, pause int64  // the revisions that were logged last
+	incident       incident
+}
+
+// New returns a book for the manager of the given member.
+func New(log *zap.Logger, member string) Book { return Book{log: log, member: member} }
+
+// Enabled reports whether the logger writes anything.
+func (b *Book) Enabled() bool { return b.log.Core().Enabled(zapcore.ErrorLevel) }
+
+// Event writes one sentence to the log.
+func (b *Book) Event(level zapcore.Level, event, text string, fields ...zap.Field) {
+	if b.log.Core().Enabled(level) {
+		b.log.Log(level, display.OneLine(text, maxText), append([]zap.Field{zap.String("event", event)}, fields...)...)
+	}
+}
+
+// Store logs the start and the end of a store outage, once they have lasted for the given delay.
+func (b *Book) Store(now time.Duration, problem string, delay time.Duration) {
+	switch is, took := b.store.Step(now, problem != "", delay); is {
+	case logfilter.Began:
+		b.Event(zapcore.WarnLevel, "store lost", "the store is unavailable", zap.String("problem", problem))
+	case logfilter.Ended:
+		b.Event(zapcore.InfoLevel, "store back", "the store is available again", zap.Duration("after", took.Round(time.Millisecond)))
+	}
+}
+
+// Problem logs the member's problem, unless it clears within the given delay.
+func (b *Book) Problem(now time.Duration, problem string, delay time.Duration) {
+	if b.trouble.Idle() && problem == "" {
+		return
+	}
+	is, took := b.trouble.Step(now, problem != "", delay)
+	switch end := "the end of " + b.problem; {
+	case is == logfilter.Ended && b.problems.Allow(now, end):
+		b.Event(zapcore.InfoLevel, "problem resolved", "resolved: "+b.problem, zap.Duration("after", took.Round(time.Millisecond)))
+	case is == logfilter.Began || (b.trouble.Logged() && problem != "" && problem != b.problem):
+		if b.problems.Allow(now, problem) {
+			b.Event(zapcore.WarnLevel, "problem", problem)
+		}
+		b.problem = problem
+	}
+	if is == logfilter.Ended {
+		b.problem = ""
+		b.problems.Recovered(now)
+	}
+}
+
+// Failure is an action that did not succeed.
+type Failure struct {
+	Action, Result  string
+	Message, Detail string
+	Level           zapcore.Level
+	Superseded      bool // it was cancelled in favour of another action
+	Always          bool // log it even if it repeats
+}
+
+// Failed logs a failure. A repeated or superseded one is logged only at debug level.
+func (b *Book) Failed(now time.Duration, f Failure) {
+	if b.failures[f.Action] == nil {
+		if b.failures == nil {
+			b.failures = map[string]*logfilter.Limiter{}
+		}
+		b.failures[f.Action] = &logfilter.Limiter{}
+	}
+	if f.Superseded || (!f.Always && !b.failures[f.Action].Allow(now, f.Detail)) {
+		f.Level = zapcore.DebugLevel
+	}
+	if f.Level > zapcore.DebugLevel {
+		b.problems.Allow(now, f.Action+": "+f.Detail) // do not log it again as the member's problem
+	}
+	if b.log.Core().Enabled(f.Level) {
+		b.Event(f.Level, "action failed", f.Message, zap.String("detail", display.OneLine(f.Detail, maxText)), zap.String("action", f.Action), zap.String("result", f.Result))
+	}
+}
+
+// Succeeded records the success of an action, so that its next failure is logged sooner.
+func (b *Book) Succeeded(now time.Duration, action string) {
+	if l := b.failures[action]; l != nil {
+		l.Recovered(now)
+	}
+}
+
+// Warnings logs the warnings that were raised or cleared between two sets. It is safe for concurrent
+// use, because it needs no [Book].
+func Warnings(log *zap.Logger, logged, active alarms.Set) {
+	if logged.SameCodes(active) {
+		return
+	}
+	for _, w := range active.List() {
+		if _, ok := logged.Get(w.Code); !ok {
+			log.Log(levelOf(w.Code), "alarm raised", zap.String("code", string(w.Code)), zap.String("alarm", w.Text))
+		}
+	}
+	for _, w := range logged.List() {
+		if _, ok := active.Get(w.Code); !ok {
+			log.Info("alarm cleared", zap.String("code", string(w.Code)), zap.Duration("after", time.Since(w.Since).Round(time.Millisecond)))
+		}
+	}
+}
+
+func levelOf(code alarms.Code) zapcore.Level {
+	switch code.Severity() {
+	case alarms.SeverityCritical:
+		return zapcore.ErrorLevel
+	case alarms.SeverityInfo:
+		return zapcore.InfoLevel
+	}
+	return zapcore.WarnLevel
+}

@@ -1,0 +1,181 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+// Package walreview decides whether a member may discard WAL that its new primary lacks. After an
+// ordinary failover the former primary has commits that no standby confirmed and no client saw, and it must
+// rejoin by itself. The WAL does not show which commits were acknowledged, so the decision rests on
+// the verdict of the election that replaced that primary.
+package walreview
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/gausskit/gausskit/ha/wal"
+)
+
+// Term is an entry of the cluster's history. Fields with the name of a field of ha.TermEntry have its
+// meaning.
+type Term struct {
+	Term                uint64
+	Holder, Predecessor string
+	Timeline, Parent    uint32
+	Start               wal.LSN
+	Lossless            bool // its election proved that no acknowledged write was lost
+	LossAccepted        bool // an operator began the term and accepted the resulting data loss
+	Candidates          []Candidate
+}
+
+// Candidate is a member's position in an election.
+type Candidate struct {
+	Member   string
+	Timeline uint32
+	LSN      wal.LSN
+	Final    bool // the member reported this position as the end of its WAL
+}
+
+// Saved describes WAL that a member had and its new upstream lacked; see ha.SavedWAL.
+type Saved struct {
+	Member                               string
+	Commits                              int
+	Confirmed                            bool
+	FirstCommit, End, Fork               wal.LSN
+	Timeline, ForkTimeline, NextTimeline uint32
+}
+
+// commitsUnknown is the value of Saved.Commits if the WAL could not be read completely.
+const commitsUnknown = -1
+
+// promotions returns the entries of history in which a new timeline was started.
+func promotions(history []Term) []Term {
+	return slices.CompactFunc(slices.Clone(history), func(a, b Term) bool { return a.Timeline == b.Timeline })
+}
+
+// Replacing returns the promotions that made the saved WAL obsolete, oldest first. The list starts
+// with the first promotion after the fork and ends with the one from which the upstream descends.
+// complete is true if the history covers that whole range.
+func Replacing(history []Term, s *Saved) (terms []Term, complete bool) {
+	fork := s.ForkTimeline
+	if fork == 0 {
+		fork = s.Timeline
+	}
+	for _, e := range promotions(history) {
+		if e.Timeline <= fork {
+			continue
+		}
+		if terms = append(terms, e); e.Timeline > s.Timeline && e.Timeline >= s.NextTimeline {
+			return terms, true
+		}
+	}
+	return terms, false
+}
+
+// HoldReason returns the reason why a rejoin must wait for an operator, or "" if the member may
+// discard the WAL. A rejoin must wait if the WAL may contain acknowledged transactions and no
+// operator has accepted their loss.
+func HoldReason(history []Term, s *Saved) string {
+	terms, complete := Replacing(history, s)
+	current := len(history) > 0 && s.Timeline == history[len(history)-1].Timeline
+	ahead := s.Commits > 0 || (s.Fork != 0 && s.End > s.Fork)
+	switch {
+	case s.Commits == 0:
+		return ""
+	case current && !ahead:
+		return "" // the WAL is unreadable, but no promotion has made it obsolete
+	case !complete && (len(terms) == 0 || !terms[len(terms)-1].LossAccepted):
+		return "the history has no failover that replaced its timeline"
+	}
+	for i := range terms {
+		e := &terms[i]
+		switch {
+		case e.LossAccepted:
+		case e.Timeline <= s.Timeline && terms[len(terms)-1].LossAccepted: // the member's own side, which an operator has discarded
+		case !e.Lossless:
+			return fmt.Sprintf("the failover of term %d is not proven lossless", e.Term)
+		case i == 0 && !e.judged(history, s):
+			return fmt.Sprintf("the history does not show what term %d was based on", e.Term)
+		case e.electedWith(s):
+			return fmt.Sprintf("%s won term %d with more WAL than it was promoted with", e.Holder, e.Term)
+		}
+	}
+	return ""
+}
+
+// Refutation returns how the saved WAL disproves the election that replaced its timeline, or "". A
+// standby receives only WAL that its primary has flushed. If it has a commit beyond the end that the
+// primary reported, the primary's data was restored or damaged, and its report proves nothing.
+func Refutation(history []Term, s *Saved) string {
+	terms, _ := Replacing(history, s)
+	if len(terms) == 0 || terms[0].LossAccepted || s.FirstCommit == 0 || s.Timeline != s.ForkTimeline {
+		return ""
+	}
+	e := &terms[0]
+	if s.Confirmed && !slices.ContainsFunc(terms, func(e Term) bool { return e.LossAccepted }) {
+		return fmt.Sprintf("standbys had confirmed its commits, and lost them before term %d", e.Term)
+	}
+	if continued := e.Holder == e.Predecessor && len(e.Candidates) == 0; continued && e.Holder != s.Member && e.Parent == s.Timeline {
+		return fmt.Sprintf("%s had lost WAL when it resumed in term %d, as after a restore from a snapshot", e.Holder, e.Term)
+	}
+	for _, v := range e.Candidates {
+		wrote := v.Member == e.Predecessor && v.Member != s.Member && v.Timeline == s.Timeline
+		if v.Final && wrote && v.LSN < s.FirstCommit {
+			return fmt.Sprintf("%s had lost WAL before the election of term %d, as after a restore from a snapshot", v.Member, e.Term)
+		}
+	}
+	return ""
+}
+
+// Overlooked returns why no election can have considered the saved commits, or "". With any
+// settings, commits are discarded only if a failover has replaced their timeline, or an operator has
+// accepted the loss. The first term is no failover, because it need not wait for the other members.
+func Overlooked(history []Term, s *Saved) string {
+	if s.Commits == 0 || len(history) == 0 {
+		return ""
+	}
+	terms, _ := Replacing(history, s)
+	last := &history[len(history)-1]
+	notReplaced := s.Timeline > last.Timeline || (s.Timeline == last.Timeline && s.Commits != commitsUnknown)
+	switch {
+	case len(terms) > 0 && terms[0].LossAccepted:
+	case len(terms) > 0 && terms[0].Term == 1:
+		return fmt.Sprintf("%s became the first primary, and its data was never compared with this member's", terms[0].Holder)
+	case notReplaced && !last.LossAccepted:
+		return "the history has no failover that replaced its timeline"
+	}
+	return ""
+}
+
+// judged reports whether this term's election assessed data loss on the timeline where the saved
+// WAL diverged. It returns false for the first term in a new store, which has no information about
+// earlier terms. It also returns false if the primary merely continued from its previous term,
+// because the new term inherits the timeline but not the assessment.
+func (e *Term) judged(history []Term, s *Saved) bool {
+	if e.Parent == 0 || e.Parent > max(s.ForkTimeline, s.Timeline) {
+		return false
+	}
+	return len(e.Candidates) > 0 || history[0].Term < e.Term
+}
+
+// electedWith reports whether this term's primary is missing a saved commit even though the WAL
+// position it reported in the election included that commit.
+func (e *Term) electedWith(s *Saved) bool {
+	return s.FirstCommit != 0 && slices.ContainsFunc(e.Candidates, func(v Candidate) bool {
+		return v.Member == e.Holder && v.Timeline == s.ForkTimeline && s.FirstCommit <= v.LSN
+	})
+}
+
+// ForkPoint returns the position at which the newest term's WAL branches off the given timeline. It
+// returns 0 if the history does not prove that the term descends from that timeline.
+func ForkPoint(history []Term, timeline uint32) wal.LSN {
+	terms, complete := Replacing(history, &Saved{Timeline: timeline})
+	if !complete || terms[0].Parent != timeline {
+		return 0
+	}
+	fork := terms[0].Start
+	for _, e := range history {
+		if e.Term > terms[0].Term { // a later forced failover may have branched off at an earlier position
+			fork = min(fork, e.Start)
+		}
+	}
+	return fork
+}
