@@ -32,6 +32,7 @@ func (d directory) previous() string  { return d.path("etcd.old") } // previous 
 func (d directory) recovered() string { return d.path("etcd.new") } // recovered data, installed at the next start
 func (d directory) snapshots() string { return d.path("snapshots") }
 func (d directory) log() string       { return d.path("store.log") }
+func (d directory) peers() string     { return d.path("peers.json") } // a change since the node started
 func (d directory) lock() string      { return d.path("lock") }
 
 // identityFile is inside etcd's data directory, so that both are renamed together.

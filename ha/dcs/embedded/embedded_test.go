@@ -402,8 +402,8 @@ func TestSecretAndAddressChange(t *testing.T) {
 	c.wantKeys("m1", "k")
 }
 
-// TestOneNodeMoves changes one address while the other nodes run. They have the old address until they restart, and
-// may restart only if they can see the node that moved.
+// TestOneNodeMoves changes one address while the other nodes run. With another setting changed too, they have the
+// old address until they restart, and may restart only if they can see the node that moved.
 func TestOneNodeMoves(t *testing.T) {
 	c := startCluster(t, 3)
 	ports, err := freeport.Take(1, 1, 2)
@@ -417,7 +417,7 @@ func TestOneNodeMoves(t *testing.T) {
 	for i := 1; i < len(c.configs); i++ {
 		old := c.pid(i)
 		c.processes[i].Detach()
-		c.configs[i].Peers = peers
+		c.configs[i].Peers, c.configs[i].ElectionTimeout = peers, time.Second
 		c.start(i)
 		c.await("the restart of "+c.configs[i].Name, func(r *control.Report) bool { return c.pid(i) != old && r.Healthy == 3 })
 	}

@@ -161,7 +161,7 @@ func (n *node) lead(ctx context.Context, s *etcdserver.EtcdServer, r *control.Re
 	}
 	if node := fragmented(r); node != nil {
 		n.log.Info("defragmenting", zap.String("member", node.Name), zap.Int64("size", node.Size), zap.Int64("inUse", node.SizeInUse))
-		return n.client.Defragment(ctx, node.Peer)
+		return n.client.Load().Defragment(ctx, node.Peer)
 	}
 	return n.reclaimSpace(ctx, s, r)
 }
@@ -186,7 +186,7 @@ func (n *node) reclaimSpace(ctx context.Context, s *etcdserver.EtcdServer, r *co
 	}
 	n.forcedAt = time.Now()
 	n.log.Warn("the store is full; defragmenting", zap.String("member", largest.Name), zap.Int64("size", largest.Size))
-	return n.client.Defragment(ctx, largest.Peer)
+	return n.client.Load().Defragment(ctx, largest.Peer)
 }
 
 // compact drops old revisions. It is triggered by their number and size, not by their age, so

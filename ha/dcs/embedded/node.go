@@ -42,10 +42,10 @@ type node struct {
 	self   control.Peer
 	dir    directory
 	log    *zap.Logger
-	client *control.Client
-	exit   context.CancelFunc // makes node.run return
-	asked  chan struct{}      // wakes leaveOnRequest
-	joined chan struct{}      // wakes node.maintain
+	client atomic.Pointer[control.Client] // replaced when the peers change
+	exit   context.CancelFunc             // makes node.run return
+	asked  chan struct{}                  // wakes leaveOnRequest
+	joined chan struct{}                  // wakes node.maintain
 
 	changes    sync.Mutex   // serializes membership changes, starts and recoveries
 	admitted   control.Peer // the node that joined last; guarded by the changes mutex
@@ -58,7 +58,8 @@ type node struct {
 	saving sync.Mutex // serializes writes of the identity
 
 	mu           sync.Mutex
-	id           identity // as stored on disk
+	peers        []control.Peer // as last configured; cfg has those of the start
+	id           identity       // as stored on disk
 	hasData      bool
 	server       *etcdserver.EtcdServer // nil until etcd runs
 	problem      string
@@ -77,7 +78,8 @@ func newNode(cfg control.Config, log *zap.Logger) (*node, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &node{cfg: cfg, dir: directory(cfg.Dir), log: log, client: client, problem: "starting"}
+	n := &node{cfg: cfg, dir: directory(cfg.Dir), log: log, peers: cfg.Peers, problem: "starting"}
+	n.client.Store(client)
 	n.asked, n.joined = make(chan struct{}, 1), make(chan struct{}, 1)
 	n.self, _ = cfg.Self()
 	if err := n.dir.installRecovered(); err != nil {
@@ -101,7 +103,7 @@ func (n *node) run(ctx context.Context) error {
 	var workers sync.WaitGroup
 	defer workers.Wait()
 	defer n.exit()
-	defer n.client.Close()
+	defer func() { n.client.Load().Close() }()
 	listener, err := n.listen()
 	if err != nil {
 		return err
@@ -177,7 +179,7 @@ func (n *node) start(ctx context.Context) (*embed.Etcd, error) {
 			n.log.Info("joining the store with a new ID", zap.String("reason", reason), zap.String("leader", report.Leader))
 			request, cancel := context.WithTimeout(ctx, requestTimeout)
 			var err error
-			leader, err = n.client.Join(request, report.Node(report.Leader).Peer, n.self)
+			leader, err = n.client.Load().Join(request, report.Node(report.Leader).Peer, n.self)
 			cancel()
 			if err != nil {
 				n.setProblem("cannot join: " + err.Error())
@@ -311,13 +313,13 @@ func (n *node) inspect(ctx context.Context) control.Report {
 	for _, m := range n.status().Members {
 		known = append(known, m.Peer)
 	}
-	return n.client.Inspect(ctx, known...)
+	return n.client.Load().Inspect(ctx, known...)
 }
 
 func (n *node) status() control.Node {
 	n.mu.Lock()
 	st := control.Node{
-		Peer: n.self, Cluster: n.cfg.Cluster, Peers: n.cfg.Peers, Role: control.RoleWaiting, Problem: n.problem, Warnings: n.warnings,
+		Peer: n.self, Cluster: n.cfg.Cluster, Peers: n.peers, Role: control.RoleWaiting, Problem: n.problem, Warnings: n.warnings,
 		HasData: n.hasData, StoreID: n.id.StoreID, ID: n.id.ID, Epoch: n.id.Epoch, Generation: n.id.Generation, Members: n.id.Members,
 		Leaving: n.requested == signalLeave, Stopping: n.stopping, LastSnapshot: n.lastSnapshot,
 		Skipped: n.id.Skipped, Obsolete: n.obsolete, DiskFull: n.diskFull,

@@ -38,7 +38,7 @@ const (
 	signalStopNow = syscall.SIGTERM
 	signalLeave   = syscall.SIGUSR1 // stop once this node is not needed for a majority
 	signalRestart = syscall.SIGUSR2 // like signalLeave, but the node will be restarted immediately
-	signalStay    = syscall.SIGHUP  // cancels a pending leave or restart
+	signalStay    = syscall.SIGHUP  // cancels a pending leave or restart, and reloads the peers
 )
 
 // launch holds the startup parameters that the supervisor passes to the node's process. It contains
@@ -103,7 +103,9 @@ func runProcess(text string) error {
 		for tick := time.Tick(healthInterval); ; {
 			select {
 			case s := <-requests:
-				n.request(s)
+				if n.request(s); s == signalStay {
+					n.reloadPeers()
+				}
 			case <-tick:
 				if !isLinked(lock) {
 					cancel(errDeleted)

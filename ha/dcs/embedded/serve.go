@@ -123,12 +123,12 @@ func (n *node) admit(ctx context.Context, s *etcdserver.EtcdServer, body []byte)
 	}
 	// Check that the joining node is reachable. Otherwise it could replace an existing member and then
 	// never catch up.
-	if joiner := n.client.Status(ctx, peer); joiner.Role != control.RoleWaiting {
+	if joiner := n.client.Load().Status(ctx, peer); joiner.Role != control.RoleWaiting {
 		return rejection{fmt.Errorf("no node is waiting to join at %s: %s %s", peer.ControlAddress(), joiner.Role, joiner.Problem)}
 	}
 	// Wait for the previously admitted node to start. Its etcd would fail if the membership changed
 	// between the join request and startup.
-	for n.admitted.Name != peer.Name && time.Since(n.admittedAt) < healthyFor && n.client.Status(ctx, n.admitted).Role == control.RoleWaiting {
+	for n.admitted.Name != peer.Name && time.Since(n.admittedAt) < healthyFor && n.client.Load().Status(ctx, n.admitted).Role == control.RoleWaiting {
 		pause(ctx, retryInterval/5)
 	}
 	defer func() { n.admitted, n.admittedAt = peer, time.Now() }()
@@ -168,7 +168,7 @@ func (n *node) dismiss(ctx context.Context, s *etcdserver.EtcdServer, body []byt
 // been asked to stop. Such a node would rejoin at once, and two hosts with the same name would
 // evict each other forever.
 func (n *node) remove(ctx context.Context, s *etcdserver.EtcdServer, m control.Member) error {
-	if st := n.client.Status(ctx, m.Peer); st.ID == m.ID && st.Role != control.RoleWaiting && !st.Leaving {
+	if st := n.client.Load().Status(ctx, m.Peer); st.ID == m.ID && st.Role != control.RoleWaiting && !st.Leaving {
 		return rejection{fmt.Errorf("%s is running at %s: stop that member first", m.Name, m.ClientAddress())}
 	}
 	id, err := types.IDFromString(m.ID)

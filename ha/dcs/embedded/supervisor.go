@@ -50,7 +50,7 @@ type supervisor struct {
 	client *control.Client
 	log    *zap.Logger
 	// access is a hash of the node's address and TLS configuration, and settings is a hash of its
-	// other options and its executable. If access changes and the running node is unreachable, it is
+	// election timeout and its executable. If access changes and the running node is unreachable, it is
 	// restarted at once. Otherwise, the restart waits until the other nodes have a majority.
 	access, settings string
 
@@ -75,7 +75,7 @@ type supervisor struct {
 
 // Launch starts the node named cfg.Name, or takes over a node that is already running in cfg.Dir. A
 // running node with a different configuration or program is restarted as soon as the other nodes
-// can keep a majority during the restart.
+// can keep a majority during the restart. A change of the other peers needs no restart.
 //
 // If a node without data cannot start, for example because a port is in use, Launch returns an
 // error. If the node has data, the start is retried in the background, so that the manager can
@@ -146,7 +146,7 @@ func (c Command) newSupervisor(cfg control.Config, log *zap.Logger) (*supervisor
 	}
 	hash := func(values ...any) string { return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, values...))) }
 	s.access = hash(cfg.Cluster, self, cfg.ListenHost(), cfg.Certificates, s.creds.CA)
-	s.settings = hash(cfg.Peers, cfg.ElectionTimeout, program.Size(), program.ModTime().UnixNano())
+	s.settings = hash(cfg.ElectionTimeout, program.Size(), program.ModTime().UnixNano())
 	return s, nil
 }
 
@@ -240,6 +240,8 @@ func (s *supervisor) adopt(ctx context.Context, pid int, fingerprint string) {
 		signal, action = signalStopNow, "restarting the store node, because its address or credentials changed"
 	} else if fingerprint != s.access+s.settings {
 		signal, action = signalRestart, "the store node restarts with the new program or settings as soon as the majority can spare it"
+	} else if err := s.dir.writePeers(s.cfg.Peers); err != nil {
+		s.log.Warn("cannot pass the list of peers to the store node; it keeps the old list", zap.Error(err))
 	}
 	s.log.Info(action, zap.Int("pid", pid))
 	_ = syscall.Kill(pid, signal) // if the process has exited, the next check detects that
@@ -250,6 +252,9 @@ func (s *supervisor) spawn() error {
 	// Create the parent with mode 0755, because it usually also contains the database's data
 	// directory, which may belong to another user.
 	if err := errors.Join(os.MkdirAll(filepath.Dir(string(s.dir)), 0o755), os.MkdirAll(string(s.dir), 0o700)); err != nil {
+		return err
+	}
+	if err := os.Remove(s.dir.peers()); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	cfg := s.cfg

@@ -138,8 +138,8 @@ func (c *Client) Inspect(ctx context.Context, more ...Peer) Report {
 	return Assess(nodes)
 }
 
-// findMoved asks each unreachable peer again if the store lists it at another address. A node keeps the
-// configuration with which it started, and restarts only if it can see that the other voters are healthy.
+// findMoved asks each unreachable peer again if the store lists it at another address. A node that is waiting
+// to restart keeps its old peers, and restarts only if it can see that the other voters are healthy.
 func (c *Client) findMoved(ctx context.Context, nodes []Node) {
 	report := Assess(nodes)
 	var requests sync.WaitGroup
