@@ -192,6 +192,8 @@ func (p *pass) describe(m *member) decide.Member {
 		})
 		if ready := condition(pod, corev1.PodReady); ready.Status == corev1.ConditionTrue && !d.Stopping {
 			d.ReadyFor = max(p.now.Sub(ready.LastTransitionTime.Time), 1)
+		} else if ready.Status == corev1.ConditionFalse {
+			d.UnreadyFor = p.now.Sub(ready.LastTransitionTime.Time)
 		}
 		// A Pod whose volume cannot be attached never becomes ready to start its containers.
 		for _, stage := range []corev1.PodConditionType{corev1.PodScheduled, corev1.PodReadyToStartContainers} {

@@ -66,6 +66,12 @@ func TestSteps(t *testing.T) {
 		{"nothing to do", 3, func(*decide.View) {}, ""},
 		{"a rollout begins with a standby", 3, func(v *decide.View) { outdate(v, 1, 2, 3) }, "ReplacingPod 2"},
 		{"or with the member that is down", 3, func(v *decide.View) { outdate(v, 1, 2, 3); down(&v.Members[2]) }, "ReplacingPod 3"},
+		{"but not with a primary that has a brief problem", 3, func(v *decide.View) { outdate(v, 1, 3); down(&v.Members[0]) }, "Waiting 3"},
+		{"unless the problem lasts", 3, func(v *decide.View) {
+			outdate(v, 1, 3)
+			down(&v.Members[0])
+			v.Members[0].UnreadyFor = time.Minute
+		}, "SwitchingOver 1"},
 		{"and waits for any other", 3, func(v *decide.View) { outdate(v, 1, 2); down(&v.Members[2]) }, "Waiting 2"},
 		{"the primary hands over", 3, func(v *decide.View) { outdate(v, 1) }, "SwitchingOver 1"},
 		{"unless it is alone", 1, func(v *decide.View) { outdate(v, 1) }, "ReplacingPod 1"},

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/upgrade"
@@ -44,7 +45,9 @@ func (v View) rollout() []Step {
 		return v.restart()
 	}
 	rank := func(m Member) int {
-		return slices.Index([]bool{m.Problem != "", m.ID != v.Store.Status.Primary, true}, true)
+		isStandby := m.ID != v.Store.Status.Primary
+		// A primary that stays unready would block the others forever. A brief problem must not put it first.
+		return slices.Index([]bool{m.Problem != "" && (isStandby || m.UnreadyFor >= time.Minute), isStandby, true}, true)
 	}
 	m := slices.MinFunc(outdated, func(a, b Member) int { return rank(a) - rank(b) })
 	if m.Stopping {

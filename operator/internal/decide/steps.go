@@ -40,12 +40,13 @@ type Member struct {
 	Leaving   bool // the member is being removed, or its volume claim is gone
 	Condemned bool // its volume claim is being deleted, or has lost its volume
 
-	HasPod   bool          // false also for a Pod whose node has not confirmed its deletion in time
-	Stopping bool          // the Pod is being deleted
-	Started  bool          // the database container runs
-	Outdated bool          // the Pod differs from the spec
-	ReadyFor time.Duration // 0 if the Pod is not ready
-	Stranded time.Duration // for how long the Pod has been unschedulable or stuck on its node
+	HasPod     bool          // false also for a Pod whose node has not confirmed its deletion in time
+	Stopping   bool          // the Pod is being deleted
+	Started    bool          // the database container runs
+	Outdated   bool          // the Pod differs from the spec
+	ReadyFor   time.Duration // 0 if the Pod is not ready
+	UnreadyFor time.Duration // 0 if the Pod is ready
+	Stranded   time.Duration // for how long the Pod has been unschedulable or stuck on its node
 
 	Crowded bool // another member runs on the same node
 	Joined  bool // the store has a node of this name
