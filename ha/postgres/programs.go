@@ -7,9 +7,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync/atomic"
+	"time"
 
 	"go.uber.org/zap"
 
@@ -24,6 +27,7 @@ type programs struct {
 	dir       *pgdata.Dir
 	log       *zap.Logger
 	installed atomic.Pointer[installation]
+	syncfs    atomic.Pointer[syncfsSupport]
 }
 
 // installation holds the binaries that an engine runs and the capabilities of their version.
@@ -35,6 +39,31 @@ type installation struct {
 func (p *programs) bin() Binaries { return p.installed.Load().Binaries }
 
 func (p *programs) caps() capabilities { return p.installed.Load().capabilities }
+
+// syncfsSupport is the result of hasSyncfs for one server program.
+type syncfsSupport struct {
+	program os.FileInfo
+	has     bool
+}
+
+// hasSyncfs reports whether recovery_init_sync_method can be syncfs. That depends on the system on which the
+// server was built, and a server without it does not start with that value.
+func (p *programs) hasSyncfs(ctx context.Context) bool {
+	program, err := os.Stat(filepath.Join(p.bin().Dir, "postgres"))
+	if err != nil || !p.caps().syncfs || !syncfsReportsErrors() {
+		return false
+	}
+	if known := p.syncfs.Load(); known != nil && os.SameFile(known.program, program) {
+		return known.has
+	}
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	const name = "recovery_init_sync_method"
+	out, _ := p.run(ctx, "postgres", nil, "-C", name, "-c", name+"=syncfs", "-c", "config_file=/dev/null", "-D", "/") // the default is safe
+	has := strings.TrimSpace(out) == "syncfs"
+	p.syncfs.Store(&syncfsSupport{program, has})
+	return has
+}
 
 // install switches the engine to the given binaries.
 func (p *programs) install(b Binaries) error {

@@ -43,7 +43,7 @@ func (e *Engine) settingsWith(parameters map[string]string, d pgconf.RoleSetting
 	if d.Upstream.Address == "" && d.Sync != pgconf.GuardNames {
 		s["restart_after_crash"] = "off" // see the package comment
 	}
-	if e.programs.caps().syncfs && syncfsReportsErrors() {
+	if e.programs.hasSyncfs(e.tasks.ctx) {
 		// Otherwise a crashed server opens and syncs every file before recovery, which dominates
 		// the restart time if there are many files.
 		s["recovery_init_sync_method"] = "syncfs"

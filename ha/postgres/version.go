@@ -22,8 +22,8 @@ type capabilities struct {
 	rewindEnsures bool
 	// rewindStandby is true if pg_rewind may read from a standby.
 	rewindStandby bool
-	// syncfs is true if the server can sync a whole file system at once before crash recovery
-	// (recovery_init_sync_method=syncfs, where the system has it).
+	// syncfs is true if the server may be able to sync a whole file system at once before crash
+	// recovery; see programs.hasSyncfs.
 	syncfs bool
 	// archiveLibrary is true if a library may archive the WAL in place of a command.
 	archiveLibrary bool
