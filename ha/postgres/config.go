@@ -96,7 +96,8 @@ type Config struct {
 	// example to restore a backup. It must fill DataDir, which exists and is empty, with files
 	// owned by the server's user. The server then fetches the remaining WAL from the upstream or
 	// through a restore_command in Parameters. If FirstCopy fails or restores a different database,
-	// the engine falls back to pg_basebackup.
+	// the engine falls back to pg_basebackup. It must stop writing as soon as ctx is done, because a
+	// volume may have been mounted over DataDir.
 	FirstCopy func(ctx context.Context, up ha.Upstream) error
 
 	// SavedWAL sets where Rejoin saves the WAL that the upstream lacks and how much WAL is kept.

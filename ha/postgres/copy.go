@@ -15,12 +15,12 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/datacheck"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/growth"
+	"github.com/gausskit/gausskit/internal/tablespace"
 )
 
 // copyAll replaces the data with a copy of the upstream and starts the server. The because argument
@@ -71,6 +71,7 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 	if err := target.HoldOuter(spaces); err != nil {
 		return err
 	}
+	e.listRelations(ctx)
 	if err := e.discard(ctx); err != nil {
 		return err
 	}
@@ -96,7 +97,7 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 		return err
 	}
 	switch {
-	case state == ha.DataNone && e.cfg.FirstCopy != nil && e.runFirstCopy(ctx, target, up, log.SystemID):
+	case state == ha.DataNone && e.cfg.FirstCopy != nil && e.runFirstCopy(ctx, target, up, spaces, log.SystemID):
 	case inPlace || e.cfg.CopyInPlace:
 		err = e.copyInPlace(ctx, target, up, spaces)
 	default:
@@ -105,6 +106,9 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 			e.log.Warn("not enough space to keep the old data during the copy; deleting it first", zap.Error(err))
 			err = e.copyInPlace(ctx, target, up, spaces)
 		}
+	}
+	if noSpace(err) {
+		return tablespace.AddSpaceAdvice(err, spaces)
 	}
 	if err != nil {
 		return err
@@ -122,16 +126,17 @@ func (e *Engine) markUnchecked(op datacheck.Operation) error {
 
 // startCopied starts the server on data and configuration copied from an upstream.
 func (e *Engine) startCopied(ctx context.Context, up ha.Upstream) error {
+	e.relations = nil
 	if err := e.dir.Write(pgdata.StandbySignal, ""); err != nil {
 		return err
 	}
-	if err := errors.Join(e.conf.RestoreCertificate(), e.writeFiles(pgconf.RoleSettings{Upstream: up, Sync: pgconf.GuardNames})); err != nil {
+	if err := errors.Join(e.conf.RestoreCertificate(), e.writeFiles(standbyOf(up))); err != nil {
 		return err
 	}
 	if err := e.dir.MarkComplete(); err != nil {
 		return err
 	}
-	return e.startStandby(ctx, up)
+	return e.startStandby(ctx, standbyOf(up))
 }
 
 // noSpace reports whether a program failed because the disk is full.
@@ -192,14 +197,10 @@ func (e *Engine) discard(ctx context.Context) error {
 
 // copyInPlace removes the data and copies into the data directory.
 func (e *Engine) copyInPlace(ctx context.Context, target *pgdata.CopyTarget, up ha.Upstream, spaces []string) error {
-	replaced, err := e.replacedRelations(ctx, up, spaces)
-	if err != nil {
-		return err
-	}
 	if err := target.Begin(up.Address); err != nil {
 		return err
 	}
-	if err := target.Clear(e.programs.dataMajor(), replaced); err != nil {
+	if err := target.Clear(e.programs.dataMajor(), e.relations); err != nil {
 		return err
 	}
 	return e.baseBackup(ctx, target, up, e.cfg.DataDir, spaces)
@@ -219,19 +220,6 @@ func (e *Engine) copyBeside(ctx context.Context, target *pgdata.CopyTarget, up h
 		return joinCleanup(err, errors.Join(os.RemoveAll(staging), target.ClearIncoming()))
 	}
 	return e.dir.SwapInStaging(up.Address)
-}
-
-// replacedRelations returns the relations in tablespaces that a copy of the upstream will contain.
-func (e *Engine) replacedRelations(ctx context.Context, up ha.Upstream, spaces []string) (pgdata.Relations, error) {
-	if len(spaces) == 0 {
-		return nil, nil
-	}
-	relations, err := e.peers.tablespaceRelations(ctx, up)
-	if isServerResponse(err) { // a login that may only replicate must still be able to copy
-		e.log.Warn("cannot list the files in the upstream's tablespaces, so the local ones are moved aside instead of deleted", zap.Error(err))
-		return nil, nil
-	}
-	return relations, err
 }
 
 // reserveTablespaces returns the directories to empty before a copy.
@@ -292,7 +280,7 @@ func (e *Engine) baseBackup(ctx context.Context, target *pgdata.CopyTarget, up h
 	if err := pgdata.CheckNothingSkipped(dir, string(out.Stderr)); err != nil {
 		return fmt.Errorf("%w: %w", ha.ErrCannotCopy, err)
 	}
-	if err := target.MoveIntoPlace(dir); err != nil {
+	if err := target.MoveIntoPlace(dir, e.programs.bin().Major); err != nil {
 		return err
 	}
 	return pgdata.AllowGroup(dir)

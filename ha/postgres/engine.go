@@ -22,6 +22,7 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 	"github.com/gausskit/gausskit/internal/restore"
 	"github.com/gausskit/gausskit/internal/savedwal"
+	"github.com/gausskit/gausskit/internal/tablespace"
 )
 
 // Engine runs the PostgreSQL server of one member. Create it with New. All methods are safe for
@@ -69,6 +70,8 @@ type Engine struct {
 	crashes       engine.CrashLoop
 	marker        volumeMarker
 	confirmations savedwal.Confirmations
+	gate          streamGate
+	relations     tablespace.Relations // see listRelations; guarded by ops
 
 	storedTimeline atomic.Uint32 // ha.StartSpec.Timeline of the last start
 	logs           sync.Once     // starts limitLogSize

@@ -24,6 +24,7 @@ func (e *Engine) Claim(ctx context.Context) (string, error) {
 	if err := e.managerNote().Take(); err != nil {
 		return "", e.failed("claim", joinCleanup(err, e.claim.Release()))
 	}
+	e.gate.reset(true)
 	return id, nil
 }
 
@@ -32,7 +33,10 @@ func (e *Engine) managerNote() engine.ManagerNote {
 }
 
 // Release releases the lock taken by Claim. It does nothing if the lock is not held.
-func (e *Engine) Release() error { return e.failed("release", e.claim.Release()) }
+func (e *Engine) Release() error {
+	e.gate.reset(false)
+	return e.failed("release", e.claim.Release())
+}
 
 // KeepNote implements ha.NoteKeeper, with the file "note" in the run directory.
 func (e *Engine) KeepNote(ctx context.Context, text string) error {

@@ -12,18 +12,25 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // runFirstCopy runs Config.FirstCopy on the empty data directory. It reports whether the directory
 // now holds a copy of the upstream's database.
-func (e *Engine) runFirstCopy(ctx context.Context, target *pgdata.CopyTarget, up ha.Upstream, systemID string) bool {
+func (e *Engine) runFirstCopy(ctx context.Context, target *pgdata.CopyTarget, up ha.Upstream, spaces []string, systemID string) bool {
 	err := target.Begin(up.Address)
 	if err == nil {
 		err = e.dir.MakePrivate(e.cfg.DataDir)
 	}
 	if err == nil {
 		e.log.Info("running the copy program to create the data directory")
-		err = e.cfg.FirstCopy(ctx, up)
+		err = e.dir.Incomplete().Protect(ctx, func(ctx context.Context, mounts *engine.MountWatch) error {
+			mounts.Add(spaces...)
+			if err := target.Check(); err != nil {
+				return err
+			}
+			return e.cfg.FirstCopy(ctx, up)
+		})
 		err = errors.Join(err, target.CheckAfterProgram())
 	}
 	if err == nil {

@@ -68,7 +68,8 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 	if !standby {
 		return ha.ErrWrongMode
 	}
-	if err := e.checkMayStream(ctx, up); err != nil {
+	d, err := e.checkMayStream(ctx, up)
+	if err != nil {
 		return err
 	}
 	if up.Address == "" {
@@ -88,9 +89,13 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 			return err
 		}
 	}
+	if old.Upstream.Address == up.Address && !old.Gated && e.local.streaming.Load() {
+		d.Gated = false // a slow login must not end a working stream
+	}
+	defer e.restartGate(d)
 	e.slots.stop()
 	e.slots.stay(up.Address)
-	if err := e.repoint(ctx, srv, up, refusing); err != nil {
+	if err := e.repoint(ctx, srv, d, refusing); err != nil {
 		if up.Address != "" {
 			e.slots.watch(up, true) // the server may have read the change
 		}
@@ -162,8 +167,8 @@ func (s *localServer) attached(ctx context.Context, srv server, up ha.Upstream) 
 }
 
 // repoint switches the server to another upstream.
-func (e *Engine) repoint(ctx context.Context, srv server, up ha.Upstream, refusing bool) error {
-	d := pgconf.RoleSettings{Upstream: up, Sync: pgconf.GuardNames}
+func (e *Engine) repoint(ctx context.Context, srv server, d pgconf.RoleSettings, refusing bool) error {
+	up := d.Upstream
 	if !e.programs.caps().conninfoReload || e.followsWrongTimeline(ctx, up) {
 		if err := e.stop(ctx, ha.StopFast); err != nil {
 			return err

@@ -118,6 +118,21 @@ func TestTablespaceMountedDuringACopyIsKept(t *testing.T) {
 	})
 }
 
+// TestReinitOfAStoppedServerDeletesNoTablespaceFile covers data whose catalog cannot be read.
+func TestReinitOfAStoppedServerDeletesNoTablespaceFile(t *testing.T) {
+	onAnotherHost(t, func(ctx context.Context, m *member, up ha.Upstream, space, digest string) {
+		must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up}))
+		m.streams(ctx, t)
+		file := m.ask(ctx, t, "SELECT regexp_replace(pg_relation_filepath('later'), '^pg_tblspc/[0-9]+/', '')")
+		must(t, m.engine.Stop(ctx, ha.StopFast))
+		check := shareTablespace(ctx, t, filepath.Join(space, file))
+		must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up, Copy: true}))
+		m.streams(ctx, t)
+		m.wantAnswer(ctx, t, bigDigest, digest)
+		check(strings.Join(glob(t, space, "replaced-*", file), ""))
+	})
+}
+
 // Two instances share a tablespace directory if a standby replays CREATE TABLESPACE on a host where the
 // other one already uses that path.
 func TestReinitKeepsAnotherInstancesTablespaceFiles(t *testing.T) {
@@ -127,6 +142,8 @@ func TestReinitKeepsAnotherInstancesTablespaceFiles(t *testing.T) {
 		must(t, m.engine.Rejoin(ctx, reinit))
 		must(t, m.engine.Stop(ctx, ha.StopFast))
 		must(t, errors.Join(os.Rename(m.cfg.DataDir+"/pg_wal", wal), os.Symlink(wal, m.cfg.DataDir+"/pg_wal")))
+		must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: up}))
+		m.streams(ctx, t)
 		must(t, m.engine.Rejoin(ctx, reinit))
 		m.streams(ctx, t)
 		if left := glob(t, space, "*"); len(left) != 1 {

@@ -8,8 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/savedwal"
@@ -26,39 +28,53 @@ func (e *Engine) noteReview(result error) error {
 		return e.releaseHold()
 	case errors.Is(result, ha.ErrDataAtRisk):
 		text := ""
-		if _, forked := errors.AsType[*forkError](result); forked {
-			text = heldForFork
+		if fork, forked := errors.AsType[*forkError](result); forked {
+			text = heldForFork + fork.at.String()
 		}
 		return joinCleanup(result, e.dir.Write(heldMarker, text))
 	}
 	return result
 }
 
-// heldForFork is the text of heldMarker after a forkError.
-const heldForFork = "fork"
+// heldForFork begins the text of heldMarker after a forkError. The position follows.
+const heldForFork = "fork "
+
+// heldFork returns the position of the forkError for which this member is held, or 0.
+func (e *Engine) heldFork() ha.LSN {
+	text, _ := os.ReadFile(e.dir.Path(heldMarker))                      // normally absent
+	at, _ := ha.ParseLSN(strings.TrimPrefix(string(text), heldForFork)) // 0 for any other hold
+	return at
+}
 
 // reportFork keeps a member from being promoted without force after an unrecorded fork. An election compares
 // only positions, which the two sides have in common.
 func (e *Engine) reportFork(o *ha.Observation) {
-	text, _ := os.ReadFile(e.dir.Path(heldMarker)) // normally absent
-	if !o.Writable && o.Unfit == "" && string(text) == heldForFork {
+	if !o.Writable && o.Unfit == "" && e.heldFork() != 0 {
 		o.Unfit = "its WAL differs from the primary's on the same timeline"
 	}
 }
 
 func (e *Engine) releaseHold() error { return atomicfile.Remove(e.dir.Path(heldMarker)) }
 
-// checkMayStream returns an error if only a rejoin may give the server this upstream.
-func (e *Engine) checkMayStream(ctx context.Context, up ha.Upstream) error {
+// standbyOf returns the settings of a standby that may stream from an upstream.
+func standbyOf(up ha.Upstream) pgconf.RoleSettings {
+	return pgconf.RoleSettings{Upstream: up, Sync: pgconf.GuardNames}
+}
+
+// checkMayStream returns the settings with which the server follows an upstream, or an error if only a rejoin
+// may give it that upstream.
+func (e *Engine) checkMayStream(ctx context.Context, up ha.Upstream) (d pgconf.RoleSettings, err error) {
+	d = standbyOf(up)
 	held, err := engine.Exists(e.dir.Path(heldMarker))
-	if held && up.Address != "" {
-		return fmt.Errorf("%w: an earlier rejoin was held", ha.ErrNeedsRejoin)
-	}
-	if err != nil {
-		return err
+	switch {
+	case err != nil || up.Address == "":
+		return d, err
+	case held:
+		return d, fmt.Errorf("%w: an earlier rejoin was held", ha.ErrNeedsRejoin)
 	}
 	if err := e.checkNoLostWAL(up); err != nil {
-		return err
+		return d, err
 	}
-	return e.checkSameWAL(ctx, up)
+	d.Gated, err = e.checkSameWAL(ctx, up)
+	return d, err
 }

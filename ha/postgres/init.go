@@ -25,7 +25,7 @@ import (
 // superuser has no password and uses peer authentication on the Unix socket. An interrupted
 // initialization starts over. With [Config].Restore, Init restores a backup instead.
 func (e *Engine) Init(ctx context.Context) error {
-	return e.do(ctx, "init", func(ctx context.Context) error { return e.init(ctx) })
+	return e.do(ctx, "init", func(ctx context.Context) error { return e.dir.Incomplete().Protect(ctx, e.init) })
 }
 
 // initIdleTimeout is how long initdb may run without writing to disk before it is considered hung.
@@ -50,7 +50,7 @@ func (e *Engine) createDatabase(ctx context.Context, password string) error {
 	return e.control.MarkUnserved(ctx)
 }
 
-func (e *Engine) init(ctx context.Context) error {
+func (e *Engine) init(ctx context.Context, mounts *engine.MountWatch) error {
 	state, err := e.dir.State()
 	if err != nil {
 		return err
@@ -59,6 +59,9 @@ func (e *Engine) init(ctx context.Context) error {
 		return fmt.Errorf("%w (%v)", ha.ErrDataExists, state)
 	}
 	if err := e.restore.Prepare(ctx); err != nil {
+		return err
+	}
+	if err := mounts.Check(); err != nil {
 		return err
 	}
 	if err := e.discardInterruptedInit(ctx); err != nil {

@@ -60,6 +60,9 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 		e.local.streaming.Store(o.Streaming)
 		if !o.Streaming && !o.Writable {
 			o.Silent = e.stream.Silence()
+			if o.Running && state == ha.DataPresent {
+				e.watchGate()
+			}
 		}
 	}()
 	if srv.displaced {

@@ -223,6 +223,11 @@ func (pc *peerClient) readWAL(ctx context.Context, up ha.Upstream) (pgdata.Upstr
 		return pgdata.UpstreamWAL{}, err
 	}
 	defer conn.Close(context.WithoutCancel(ctx))
+	return identify(ctx, conn, up)
+}
+
+// identify is like readWAL for an open replication connection.
+func identify(ctx context.Context, conn *pgconn.PgConn, up ha.Upstream) (pgdata.UpstreamWAL, error) {
 	fail := func(err error) (pgdata.UpstreamWAL, error) {
 		return pgdata.UpstreamWAL{}, fmt.Errorf("upstream %s at %s: %w", up.Member, up.Address, err)
 	}
@@ -284,29 +289,4 @@ func (pc *peerClient) tablespaces(ctx context.Context, up ha.Upstream) ([]string
 		return nil, err
 	}
 	return pgx.CollectRows(rows, pgx.RowTo[string])
-}
-
-// tablespaceFiles lists the files of this server's version in its tablespaces.
-const tablespaceFiles = `SELECT t.oid::text, db, file FROM pg_tablespace t,
-  concat('pg_tblspc/', t.oid, '/PG_', current_setting('server_version_num')::int / 10000, '_', (pg_control_system()).catalog_version_no) dir,
-  LATERAL (SELECT db FROM pg_ls_dir(dir, true, false) db WHERE db ~ '^[0-9]+$' OFFSET 0) d, pg_ls_dir(dir || '/' || db, true, false) file`
-
-// tablespaceRelations queries the relations that an upstream has in tablespaces.
-func (pc *peerClient) tablespaceRelations(ctx context.Context, up ha.Upstream) (pgdata.Relations, error) {
-	conn, err := pc.open(ctx, up, applicationName, pgx.ConnectConfig)
-	if err != nil {
-		return nil, err
-	}
-	defer closeSession(conn)
-	rows, err := conn.Query(ctx, tablespaceFiles)
-	if err != nil {
-		return nil, err
-	}
-	var tablespace, database, file string
-	relations := pgdata.Relations{}
-	_, err = pgx.ForEachRow(rows, []any{&tablespace, &database, &file}, func() error {
-		relations.Add(tablespace, database, file)
-		return nil
-	})
-	return relations, err
 }

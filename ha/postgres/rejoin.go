@@ -16,7 +16,9 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/datacheck"
+	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // Rejoin first determines exactly where this member's WAL ends. For a cleanly stopped primary it
@@ -99,7 +101,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	if err := cmp.Or(e.checkNoLostWAL(spec.Upstream), e.dir.CheckSameTimeline(log, mine.TLI)); err != nil {
 		return e.copyAll(ctx, spec, err)
 	}
-	fork, err := e.findUnrecordedFork(ctx, spec.Upstream, log)
+	fork, err := e.findUnrecordedFork(ctx, spec.Upstream)
 	if err != nil {
 		return err
 	}
@@ -124,8 +126,8 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	}
 	e.log.Info("this member's WAL has diverged from the upstream's; running pg_rewind", zap.Stringer("lsn", mine.LSN), zap.Uint32("timeline", mine.TLI),
 		zap.String("upstream", string(spec.Upstream.Member)), zap.Stringer("upstreamLsn", log.LSN), zap.Uint32("upstreamTimeline", log.TLI))
-	failure := e.rewind(ctx, spec.Upstream, log)
-	if failure == nil || errors.Is(failure, errRewindRejected) {
+	failure := e.rewind(ctx, spec.Upstream, log, mine.TLI)
+	if failure == nil || errors.Is(failure, errRewindRejected) || errors.Is(failure, pgdata.ErrReplaced) {
 		return failure
 	}
 	if ctx.Err() != nil {
@@ -208,20 +210,28 @@ func (e *Engine) startBehind(ctx context.Context, up ha.Upstream) error {
 	if err != nil {
 		return err
 	}
-	return e.demote(ctx, left, up)
+	return e.demote(ctx, left, standbyOf(up))
 }
 
 // errRewindRejected means that the upstream is currently rejecting pg_rewind's connection. All
 // clients reconnect after a failover, and waiting for a free connection is faster than a full copy.
 var errRewindRejected = errors.New("the upstream has no free connection for pg_rewind")
 
-// rewind runs pg_rewind and starts the server. It is called after measure.
-func (e *Engine) rewind(ctx context.Context, up ha.Upstream, log pgdata.UpstreamWAL) error {
+// rewind runs pg_rewind and starts the server. It is called after measure, which found the given timeline.
+func (e *Engine) rewind(ctx context.Context, up ha.Upstream, log pgdata.UpstreamWAL, timeline uint32) error {
 	database, err := e.peers.awaitRewindable(ctx, up, log.TLI)
 	if err != nil {
 		return err
 	}
 	if err := e.checkRewindChecksums(ctx, up); err != nil {
+		return err
+	}
+	target, err := e.dir.HoldForCopy()
+	if err != nil {
+		return err
+	}
+	defer target.Close()
+	if err := e.holdTablespaces(ctx, target); err != nil {
 		return err
 	}
 	if err := e.stop(ctx, ha.StopFast); err != nil {
@@ -237,20 +247,25 @@ func (e *Engine) rewind(ctx context.Context, up ha.Upstream, log pgdata.Upstream
 	if err := errors.Join(e.dir.ChownAll(), e.conf.SaveCertificate(), e.markUnchecked(datacheck.Rewind)); err != nil {
 		return err
 	}
-	if err := e.dir.MarkIncomplete("rewind to " + up.Address); err != nil {
+	major := e.programs.dataMajor()
+	moved, err := target.BeginRewind(up.Address, major, e.relations)
+	if err != nil {
 		return err
 	}
-	args := []string{"-D", e.cfg.DataDir, "--source-server=" + info + " " + formatConninfo([]param{{"dbname", database}})}
+	args := []string{"-D", ".", "--source-server=" + info + " " + formatConninfo([]param{{"dbname", database}})}
 	if e.programs.caps().rewindEnsures {
 		args = append(args, "--no-ensure-shutdown") // the stop above was clean
 	}
-	if err := e.runRewind(ctx, args); err != nil {
-		if errors.Is(err, errRewindRejected) {
-			return errors.Join(err, e.conf.RestoreCertificate(), e.dir.MarkComplete())
-		}
+	if err = e.runRewind(ctx, args); err != nil && (moved || !errors.Is(err, errRewindRejected)) {
+		return joinCleanup(err, target.Check())
+	}
+	if err := target.MoveIntoPlace(e.cfg.DataDir, major); err != nil {
 		return err
 	}
-	if err := errors.Join(e.dir.MarkAllArchived(), e.checkRewoundWAL(ctx, up, log)); err != nil {
+	if err != nil { // the data is unchanged
+		return errors.Join(err, e.conf.RestoreCertificate(), e.dir.MarkComplete())
+	}
+	if err := errors.Join(e.dropRewoundTimelines(log.TLI, timeline), e.dir.MarkAllArchived(), e.checkRewoundWAL(ctx, up, log)); err != nil {
 		return err
 	}
 	if err := e.startCopied(ctx, up); err != nil {
@@ -259,12 +274,51 @@ func (e *Engine) rewind(ctx context.Context, up ha.Upstream, log pgdata.Upstream
 	return e.verify(ctx, up)
 }
 
+// dropRewoundTimelines removes this member's timelines that are higher than the upstream's. pg_rewind keeps the
+// segments that it has read, so the member would still appear to be on its former timeline.
+func (e *Engine) dropRewoundTimelines(upstream, former uint32) error {
+	if rewound, err := engine.Exists(e.dir.Path(pgdata.BackupLabel)); !rewound {
+		return err
+	}
+	for timeline := former; timeline > upstream; timeline-- {
+		segments, err := e.dir.SegmentsOf(timeline)
+		if err == nil && len(segments) > 0 {
+			err = e.dir.RemoveTimeline(timeline, segments)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// holdTablespaces prepares the tablespaces for a rewind, while the data is as measure has left it.
+func (e *Engine) holdTablespaces(ctx context.Context, target *pgdata.CopyTarget) error {
+	spaces, err := e.dir.Tablespaces()
+	if err == nil {
+		err = e.dir.CheckUnshared(spaces)
+	}
+	if err != nil {
+		return err
+	}
+	if _, err := e.procs.running(); err != nil && len(spaces) > 0 { // only a running server can list its relations
+		if err := e.retryWithLimits(ctx, func() error { return e.startDetached(ctx) }); err != nil {
+			return err
+		}
+		if _, err := e.endOfWAL(ctx); err != nil {
+			return err
+		}
+	}
+	e.listRelations(ctx)
+	return target.HoldOuter(spaces)
+}
+
 // runRewind runs pg_rewind. The program connects before it writes anything, so a failed connection
 // can be retried.
 func (e *Engine) runRewind(ctx context.Context, args []string) error {
 	const tries, between = 10, time.Second
 	for n := 1; ; n++ {
-		_, err := e.programs.run(ctx, "pg_rewind", nil, args...)
+		_, err := e.programs.execute(ctx, "pg_rewind", command.Cmd{Dir: e.cfg.DataDir, Args: args})
 		switch {
 		case err == nil, ctx.Err() != nil, !rewindRejected(err):
 			return err

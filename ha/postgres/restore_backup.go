@@ -4,6 +4,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -120,5 +121,13 @@ func (e *Engine) discardInterruptedInit(ctx context.Context) error {
 	if err := e.restore.AwaitOrphans(ctx); err != nil {
 		return err
 	}
-	return pgdata.Clear(e.cfg.DataDir)
+	dir, err := e.dir.Hold(e.cfg.DataDir)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	if state, err := e.dir.State(); err != nil || state != ha.DataNone { // a volume may have been mounted during the wait
+		return cmp.Or(err, fmt.Errorf("%s is no longer empty: %w", e.cfg.DataDir, pgdata.ErrReplaced))
+	}
+	return dir.Clear()
 }

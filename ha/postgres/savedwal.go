@@ -39,7 +39,7 @@ func (e *Engine) saveWAL(ctx context.Context, spec ha.RejoinSpec, measured pgdat
 		return err
 	}
 	c, _ := e.control.Read(ctx) // c is zero if the control file is damaged
-	unrecorded, err := e.findUnrecordedFork(ctx, spec.Upstream, upstream)
+	unrecorded, err := e.findUnrecordedFork(ctx, spec.Upstream)
 	if err != nil {
 		return err
 	}

@@ -86,7 +86,9 @@ func (e *Engine) settingsWith(parameters map[string]string, d pgconf.RoleSetting
 			return nil, err
 		}
 		s["primary_conninfo"] = info
-		if !e.slots.full(d.Upstream.Address) {
+		if d.Gated {
+			s["primary_slot_name"] = pgconf.GateSlot
+		} else if !e.slots.full(d.Upstream.Address) {
 			s["primary_slot_name"] = e.slots.nameAt(d.Upstream)
 		}
 	}

@@ -88,15 +88,16 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 		if err := e.noteWALGap(ctx); err != nil {
 			return err
 		}
-		if err := e.checkMayStream(ctx, spec.Upstream); err != nil {
+		d, err := e.checkMayStream(ctx, spec.Upstream)
+		if err != nil {
 			return err
 		}
 		if err := e.mayFollow(ctx, left, spec.Upstream); err != nil {
 			return err
 		}
-		return e.demote(ctx, left, spec.Upstream)
+		return e.demote(ctx, left, d)
 	case left == ha.RoleStandby:
-		if err := e.startStandby(ctx, ha.Upstream{}); err != nil {
+		if err := e.startStandby(ctx, standbyOf(ha.Upstream{})); err != nil {
 			return err
 		}
 		if err := e.checkReplaysConfirmed(ctx, spec.Confirmed); err != nil {
@@ -145,6 +146,7 @@ func (e *Engine) takeOver(ctx context.Context, spec ha.StartSpec) error {
 	}
 	if d.Upstream == spec.Upstream {
 		e.slots.maintain(ctx, spec.Upstream)
+		e.restartGate(d)
 		return nil
 	}
 	return e.follow(ctx, spec.Upstream)
@@ -192,7 +194,8 @@ func (e *Engine) mayFollow(ctx context.Context, left ha.Role, up ha.Upstream) er
 }
 
 // startStandby starts a stopped server as a standby.
-func (e *Engine) startStandby(ctx context.Context, up ha.Upstream) error {
+func (e *Engine) startStandby(ctx context.Context, d pgconf.RoleSettings) error {
+	up := d.Upstream
 	if up.Address != "" {
 		if _, err := e.passFile.Password(false); err != nil {
 			return err
@@ -212,9 +215,8 @@ func (e *Engine) startStandby(ctx context.Context, up ha.Upstream) error {
 		return err
 	}
 	e.slots.maintain(ctx, up)
-	return e.retryWithLimits(ctx, func() error {
-		return e.launch(ctx, pgconf.RoleSettings{Upstream: up, Sync: pgconf.GuardNames}, ha.StartStandby)
-	})
+	defer e.restartGate(d)
+	return e.retryWithLimits(ctx, func() error { return e.launch(ctx, d, ha.StartStandby) })
 }
 
 // checkNewArchive prevents a database that has never been used from starting with another database's WAL archive.
@@ -249,11 +251,11 @@ func detachedArgs() []string {
 
 // demote starts a stopped server as a standby and drops the slots that a former primary held for
 // other members.
-func (e *Engine) demote(ctx context.Context, left ha.Role, up ha.Upstream) error {
-	if err := e.startStandby(ctx, up); err != nil {
+func (e *Engine) demote(ctx context.Context, left ha.Role, d pgconf.RoleSettings) error {
+	if err := e.startStandby(ctx, d); err != nil {
 		return err
 	}
-	if left == ha.RoleStandby || up.Address == "" {
+	if left == ha.RoleStandby || d.Upstream.Address == "" {
 		return nil
 	}
 	if err := e.slots.dropIdle(ctx); err != nil {

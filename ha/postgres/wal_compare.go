@@ -10,9 +10,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/jackc/pgx/v5"
-	"go.uber.org/zap"
-
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/walfile"
@@ -26,30 +23,50 @@ import (
 type walComparison struct {
 	local    *walfile.Log
 	upstream pgdata.UpstreamWAL
-	conn     *pgx.Conn
-	segments pgdata.Control // only its segment size is set
-	shared   ha.LSN         // the histories agree up to this position
+	fetcher  walFetcher
+	shared   ha.LSN // the histories agree up to this position
 }
 
-// differs compares the last local record that ends at or before a position. It is false if either side lacks
-// that WAL.
-func (w *walComparison) differs(ctx context.Context, before ha.LSN) (bool, error) {
+// walMatch is the result of a comparison.
+type walMatch int
+
+const (
+	walAbsent walMatch = iota // one side lacks the WAL
+	walSame
+	walDiffers
+	walAhead // the upstream is a primary that lacks the end of the local WAL, so its next records will differ
+)
+
+// compare compares the last local record that ends at or before a position.
+func (w *walComparison) compare(ctx context.Context, before ha.LSN) (walMatch, error) {
 	mine, err := w.local.LastHeader(ctx, before)
 	if err != nil || mine.Start == 0 {
+		return walAbsent, err
+	}
+	switch theirs, err := w.fetcher.fetch(ctx, w.upstream.TimelineAt(mine.Start), mine.Start, len(mine.Bytes)); {
+	case theirs == nil:
+		return walAbsent, err
+	case slices.Equal(theirs, mine.Bytes):
+		return walSame, nil
+	}
+	return walDiffers, nil
+}
+
+// isAhead reports whether the upstream, which is on the same timeline, is a primary whose WAL ends before the
+// local WAL. An upstream that is a standby may just be lagging.
+func (w *walComparison) isAhead(ctx context.Context, up ha.Upstream, segmentSize ha.LSN) (bool, error) {
+	if err := w.fetcher.finish(ctx); err != nil || len(w.local.Segments) == 0 {
 		return false, err
 	}
-	// The first segment of a timeline begins with a copy of the previous timeline's WAL.
-	size, compared := ha.LSN(w.segments.SegSize), false
-	for _, timeline := range slices.Compact([]uint32{w.upstream.TimelineAt(mine.Start), w.upstream.TimelineAt(mine.Start | (size - 1))}) {
-		var theirs []byte
-		name := "pg_wal/" + w.segments.WALName(timeline, mine.Start)
-		err := w.conn.QueryRow(ctx, "SELECT pg_read_binary_file($1, $2, $3, true)", name, int64(mine.Start%size), len(mine.Bytes)).Scan(&theirs)
-		if err != nil || slices.Equal(theirs, mine.Bytes) {
-			return false, err
-		}
-		compared = compared || len(theirs) == len(mine.Bytes)
+	if readOnly, err := runCommand(ctx, w.fetcher.conn, "SHOW transaction_read_only"); !slices.Contains(readOnly, "off") {
+		return false, err
 	}
-	return compared, nil
+	last, err := w.local.LastHeader(ctx, w.upstream.LSN+segmentSize)
+	if err != nil {
+		return false, err
+	}
+	now, err := identify(ctx, w.fetcher.conn, up) // a running receiver may have got more WAL meanwhile
+	return err == nil && max(last.End, w.local.Segments[0].Start) > now.LSN, err
 }
 
 // fork returns the end of the last local record before the first one that is known to differ.
@@ -57,10 +74,10 @@ func (w *walComparison) fork(ctx context.Context) (ha.LSN, error) {
 	same, different := w.local.Segments[0].Start, w.shared
 	for same+1 < different {
 		middle := same + (different-same)/2
-		switch differs, err := w.differs(ctx, middle); {
+		switch match, err := w.compare(ctx, middle); {
 		case err != nil:
 			return 0, err
-		case differs:
+		case match == walDiffers:
 			different = middle
 		default:
 			same = middle
@@ -70,56 +87,65 @@ func (w *walComparison) fork(ctx context.Context) (ha.LSN, error) {
 	return max(last.End, w.local.Segments[0].Start), err
 }
 
-// compareWAL calls found if the local WAL differs from the upstream's where their histories agree. It
-// returns an error if the upstream does not respond.
-func (e *Engine) compareWAL(ctx context.Context, up ha.Upstream, log pgdata.UpstreamWAL, found func(*walComparison) error) error {
+// compareWAL compares the local WAL with the upstream's where their histories agree. If they differ, it calls
+// found, unless that is nil.
+func (e *Engine) compareWAL(ctx context.Context, up ha.Upstream, found func(*walComparison) error) (match walMatch, err error) {
+	conn, err := e.peers.replicate(ctx, up, 0)
+	if err != nil {
+		return walAbsent, err
+	}
+	defer conn.Close(context.WithoutCancel(ctx))
+	log, err := identify(ctx, conn, up)
+	if err != nil {
+		return walAbsent, err
+	}
 	dir, err := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
 	if err != nil || strconv.FormatUint(dir.SystemID, 10) != log.SystemID {
-		return nil // there is no WAL to compare
+		return walAbsent, nil
 	}
 	timeline := dir.Timeline()
-	w := &walComparison{local: pgdata.LogIn(dir, timeline), upstream: log, segments: pgdata.Control{SegSize: dir.SegmentSize}}
+	w := &walComparison{local: pgdata.LogIn(dir, timeline), upstream: log, fetcher: walFetcher{conn: conn}}
 	w.shared = divergence(timeline, pgdata.HistoryIn(dir, timeline), log).Fork
-	differs := false
-	if w.conn, err = e.peers.connect(ctx, up); err == nil {
-		defer closeSession(w.conn)
-		differs, err = w.differs(ctx, w.shared)
+	if match, err = w.compare(ctx, w.shared); match == walDiffers && found != nil {
+		err = found(w)
 	}
-	switch {
-	case differs:
-		return found(w)
-	case isServerResponse(err): // a login that may only replicate must still be able to stream
-		e.log.Warn("cannot compare the local WAL with the upstream's", zap.Error(err))
-	case err != nil:
-		return fmt.Errorf("cannot compare the local WAL with that of %s: %w", up.Member, err)
+	if err == nil && match != walDiffers && timeline == log.TLI {
+		var ahead bool
+		if ahead, err = w.isAhead(ctx, up, ha.LSN(dir.SegmentSize)); ahead {
+			match = walAhead
+		}
 	}
-	return nil
+	if err != nil {
+		err = fmt.Errorf("cannot compare the local WAL with that of %s: %w", up.Member, err)
+	}
+	return match, err
 }
 
 // findUnrecordedFork returns where the local WAL differs from the upstream's although their histories agree,
-// or 0.
-func (e *Engine) findUnrecordedFork(ctx context.Context, up ha.Upstream, log pgdata.UpstreamWAL) (fork ha.LSN, err error) {
+// or 0. A fork that was found earlier stands after the upstream has removed the WAL that shows it.
+func (e *Engine) findUnrecordedFork(ctx context.Context, up ha.Upstream) (fork ha.LSN, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	err = e.compareWAL(ctx, up, log, func(w *walComparison) (err error) {
+	match, err := e.compareWAL(ctx, up, func(w *walComparison) (err error) {
 		fork, err = w.fork(ctx)
 		return err
 	})
+	if match == walAbsent || match == walAhead {
+		fork = e.heldFork()
+	}
 	return fork, err
 }
 
-// checkSameWAL returns ErrNeedsRejoin if the local WAL is known to differ from the upstream's. An upstream that
-// does not respond quickly passes, because commits may be waiting for this standby.
-func (e *Engine) checkSameWAL(ctx context.Context, up ha.Upstream) (result error) {
+// checkSameWAL returns ErrNeedsRejoin if the local WAL is known to differ from the upstream's. It does not wait
+// for an upstream that does not respond quickly; the server must then be gated until the comparison succeeds.
+func (e *Engine) checkSameWAL(ctx context.Context, up ha.Upstream) (gated bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	if log, ok := e.peers.tryReadWAL(ctx, up); ok {
-		_ = e.compareWAL(ctx, up, log, func(*walComparison) error {
-			result = fmt.Errorf("%w: the local WAL differs from that of %s on the same timeline", ha.ErrNeedsRejoin, up.Member)
-			return nil
-		})
+	match, err := e.compareWAL(ctx, up, nil)
+	if match == walDiffers {
+		return false, fmt.Errorf("%w: the local WAL differs from that of %s on the same timeline", ha.ErrNeedsRejoin, up.Member)
 	}
-	return result
+	return (err != nil || match == walAhead) && e.programs.caps().conninfoReload, nil
 }
 
 // forkError holds back a rejoin after an unrecorded fork.

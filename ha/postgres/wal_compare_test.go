@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
@@ -21,6 +22,12 @@ const lostAndNew = "SELECT count(*) FILTER (WHERE key LIKE 'lost%') || ' ' || co
 // standby with 25 rows that the primary has lost.
 func rewrittenTimeline(t *testing.T, rewritten int) (ctx context.Context, primary, standby *member) {
 	ctx, primary, standby = newPair(t)
+	rewriteTimeline(ctx, t, primary, standby, rewritten, func() { must(t, standby.engine.Detach(ctx)) })
+	return ctx, primary, standby
+}
+
+// rewriteTimeline is like rewrittenTimeline, and calls down instead of detaching the standby.
+func rewriteTimeline(ctx context.Context, t *testing.T, primary, standby *member, rewritten int, down func()) {
 	dir := primary.cfg.DataDir
 	primary.commitRows(ctx, t, "shared", 5)
 	must(t, primary.engine.Stop(ctx, ha.StopFast))
@@ -28,12 +35,117 @@ func rewrittenTimeline(t *testing.T, rewritten int) (ctx context.Context, primar
 	primary.start(ctx, t)
 	primary.commitRows(ctx, t, "lost", 25)
 	standby.has(ctx, t, "lost24")
-	must(t, errors.Join(standby.engine.Detach(ctx), primary.engine.Stop(ctx, ha.StopFast)))
+	must(t, primary.engine.Stop(ctx, ha.StopFast))
+	down()
 	must(t, errors.Join(os.RemoveAll(dir), os.Rename(dir+".snapshot", dir)))
 	must(t, primary.command(ctx, t, "pg_ctl", "start", "-D", dir, "-l", primary.engine.LogFile()).Run())
 	must(t, primary.Write(ctx, "new"))
 	primary.commitRows(ctx, t, "other", rewritten)
-	return ctx, primary, standby
+}
+
+// wantHeld checks that a standby has kept its side of a rewritten timeline, also in its WAL.
+func (m *member) wantHeld(ctx context.Context, t *testing.T, up ha.Upstream) {
+	t.Helper()
+	must(t, m.engine.Stop(ctx, ha.StopKill))
+	if err := m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up}); !errors.Is(err, ha.ErrDataAtRisk) {
+		t.Fatalf("Rejoin: %v, want %v", err, ha.ErrDataAtRisk)
+	}
+	eventually(ctx, t, func() bool { return m.observe(ctx, t).Answers })
+	if got := m.ask(ctx, t, lostAndNew); got != "25 0" {
+		t.Fatalf("the standby has %s lost and new rows, want 25 0", got)
+	}
+}
+
+// observeFor observes a server as its manager would.
+func (m *member) observeFor(ctx context.Context, t *testing.T, d time.Duration) {
+	began := time.Now()
+	eventually(ctx, t, func() bool { m.observe(ctx, t); return time.Since(began) > d })
+}
+
+func TestStandbyComparesItsWALBeforeItConnectsByItself(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	for name, down := range map[string]func(context.Context, *testing.T, *member, ha.Upstream){
+		"lost connection": func(ctx context.Context, t *testing.T, m *member, _ ha.Upstream) { m.observeFor(ctx, t, 5*time.Second) },
+		"follow": func(ctx context.Context, t *testing.T, m *member, up ha.Upstream) {
+			must(t, errors.Join(m.engine.Detach(ctx), m.engine.Follow(ctx, up)))
+		},
+		"start and new manager": func(ctx context.Context, t *testing.T, m *member, up ha.Upstream) {
+			must(t, errors.Join(m.engine.Stop(ctx, ha.StopFast), m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: up})))
+			m.replaceEngine()
+			_, err := m.engine.Claim(ctx)
+			must(t, err)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			ctx, primary, standby := newPair(t)
+			rewriteTimeline(ctx, t, primary, standby, 300, func() { down(ctx, t, standby, primary.Upstream()) })
+			standby.observeFor(ctx, t, 2*time.Second)
+			standby.wantHeld(ctx, t, primary.Upstream())
+		})
+		t.Run(name+", same WAL", func(t *testing.T) {
+			ctx, primary, standby := newPair(t)
+			must(t, primary.engine.Stop(ctx, ha.StopFast))
+			down(ctx, t, standby, primary.Upstream())
+			primary.start(ctx, t)
+			must(t, primary.Write(ctx, "a"))
+			standby.streams(ctx, t)
+			standby.has(ctx, t, "a")
+		})
+	}
+}
+
+func TestStandbyComparesItsWALWithAnUnhelpfulUpstream(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	for name, statement := range map[string]string{
+		"slow":   "ALTER SYSTEM SET pre_auth_delay = 1",
+		"denied": "REVOKE EXECUTE ON FUNCTION pg_read_binary_file(text, bigint, bigint, boolean) FROM gausskit",
+	} {
+		t.Run(name, func(t *testing.T) {
+			ctx, primary, standby := rewrittenTimeline(t, 300)
+			primary.exec(ctx, t, statement, "SELECT pg_reload_conf()")
+			if err := standby.engine.Follow(ctx, primary.Upstream()); !errors.Is(err, ha.ErrNeedsRejoin) {
+				must(t, err)
+			}
+			standby.observeFor(ctx, t, 4*time.Second)
+			primary.exec(ctx, t, "ALTER SYSTEM RESET pre_auth_delay", "SELECT pg_reload_conf()")
+			standby.wantHeld(ctx, t, primary.Upstream())
+		})
+	}
+}
+
+func TestForkStaysHeldAfterTheUpstreamRemovesItsWAL(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	ctx, primary, standby := rewrittenTimeline(t, 300)
+	standby.wantHeld(ctx, t, primary.Upstream())
+	segment := standby.ask(ctx, t, "SELECT pg_last_wal_replay_lsn()::text")
+	segment = primary.ask(ctx, t, "SELECT pg_walfile_name('"+segment+"')")
+	primary.exec(ctx, t, "ALTER SYSTEM SET wal_keep_size = 0", "SELECT pg_reload_conf()", "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots")
+	eventually(ctx, t, func() bool {
+		primary.exec(ctx, t, "SELECT pg_switch_wal()", "CHECKPOINT")
+		return primary.ask(ctx, t, "SELECT count(*)::text FROM pg_ls_waldir() WHERE name = '"+segment+"'") == "0"
+	})
+	standby.wantHeld(ctx, t, primary.Upstream())
+	if saved := standby.onlySavedWAL(ctx, t); saved.Commits != 25 {
+		t.Errorf("saved WAL: %+v, want 25 commits", saved)
+	}
+}
+
+// TestManagerHoldsAStandbyThatWasWaitingForItsUpstream covers a standby that no failover gives another upstream.
+func TestManagerHoldsAStandbyThatWasWaitingForItsUpstream(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	ctx, primary, standby := newPair(t)
+	rewriteTimeline(ctx, t, primary, standby, 300, func() { standby.observeFor(ctx, t, 5*time.Second) })
+	f := newFamily(t, 0)
+	f.members["m1"], f.members["m2"] = primary, standby
+	f.start("m1", ha.Tags{})
+	f.until("m1 is the primary", func() bool { return f.status().Writable })
+	f.start("m2", ha.Tags{})
+	f.until("m2 is held", func() bool {
+		return strings.Contains(strings.Join(f.status().Alarms(), "\n"), "m2 keeps its data, because m1 has different WAL")
+	})
+	if got := standby.ask(ctx, t, lostAndNew); got != "25 0" {
+		t.Errorf("the held standby has %s lost and new rows, want 25 0", got)
+	}
 }
 
 func TestStandbyIsHeldIfItsUpstreamRewroteTheTimeline(t *testing.T) {

@@ -65,8 +65,14 @@ func (v Volume) Remember() error {
 }
 
 // Missing is called for an empty data directory. It returns ErrNotMounted if the directory used to
-// be a mount point and no longer is.
+// be a mount point and no longer is, or if it lies on a file system of /etc/fstab that is not mounted.
 func (v Volume) Missing() error {
+	fstab, _ := os.ReadFile(configuredMounts) // optional
+	if mounted, err := os.ReadFile(mountTable); err == nil {
+		if point := AwaitedMount(v.DataDir, string(fstab), string(mounted)); point != "" {
+			return fmt.Errorf("%w: %s (if it is no longer used, remove it from %s)", ErrNotMounted, point, configuredMounts)
+		}
+	}
 	if noted, err := Exists(v.Note); err != nil || !noted {
 		return err
 	}

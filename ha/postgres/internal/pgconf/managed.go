@@ -63,7 +63,12 @@ type RoleSettings struct {
 	NoDelay bool
 	// Stopped is true if the server will read these settings at its next start.
 	Stopped bool
+	// Gated keeps the server from streaming, by making it request GateSlot.
+	Gated bool
 }
+
+// GateSlot is the name of a replication slot that no upstream has.
+const GateSlot = "awaiting_wal_comparison"
 
 // ReadRole reads the managed file. It returns the zero value if the file is missing.
 func (cf *Files) ReadRole() (RoleSettings, error) {
@@ -82,6 +87,7 @@ func (cf *Files) ReadRole() (RoleSettings, error) {
 	return RoleSettings{
 		Upstream: ha.Upstream{Member: upstream, Address: s[AddressSetting], As: s[AliasSetting], Qualified: qualified},
 		Sync:     cmp.Or(s[SyncNames], cf.AutoSetting(SyncNames)),
+		Gated:    s["primary_slot_name"] == GateSlot,
 	}, nil
 }
 

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/tablespace"
 )
 
 // pg_basebackup opens each file by its path, so it would write into a volume that is mounted while it
@@ -105,7 +106,7 @@ func (t *CopyTarget) Check() error {
 	for _, dir := range append(t.outer(), t.data) {
 		err := dir.Check()
 		if _, marked := t.run.Lstat(IncompleteMarker); errors.Is(err, ErrReplaced) && marked == nil && t.run.Check() == nil {
-			err = errors.Join(err, t.d.WritePath(t.d.RunPath(markedDirectory), replacedMark))
+			err = errors.Join(err, t.d.Incomplete().MarkReplaced())
 		}
 		if err != nil {
 			return err
@@ -128,19 +129,25 @@ func (t *CopyTarget) CheckAfterProgram() error {
 }
 
 // Begin marks the data as incomplete, for a copy into the data directory from the server at an address.
-func (t *CopyTarget) Begin(source string) error {
+func (t *CopyTarget) Begin(source string) error { return t.begin(CopyMark + source) }
+
+func (t *CopyTarget) begin(why string) error {
 	if err := t.Check(); err != nil {
 		return err
 	}
-	if err := t.d.MarkIncomplete(CopyMark + source); err != nil {
+	held, err := t.data.Stat(".")
+	if err != nil {
 		return err
 	}
-	return t.d.WritePath(t.d.RunPath(markedDirectory), t.data.inode())
+	if err := t.d.MarkIncomplete(why); err != nil {
+		return err
+	}
+	return t.d.Incomplete().BindTo(held)
 }
 
 // Clear removes the old data, including the WAL directory and the tablespaces.
-func (t *CopyTarget) Clear(major int, replaced Relations) error {
-	if err := t.ClearTablespaces(major, replaced); err != nil {
+func (t *CopyTarget) Clear(major int, own tablespace.Relations) error {
+	if err := t.ClearTablespaces(major, own); err != nil {
 		return err
 	}
 	for _, dir := range append(t.wal[:len(t.wal):len(t.wal)], t.data) {
@@ -175,7 +182,7 @@ func (t *CopyTarget) ClearIncoming() (err error) {
 }
 
 // MoveIntoPlace completes the WAL directory and the tablespaces of the copy in dir, and corrects its links.
-func (t *CopyTarget) MoveIntoPlace(dir string) error {
+func (t *CopyTarget) MoveIntoPlace(dir string, major int) error {
 	if err := t.Check(); err != nil {
 		return err
 	}
@@ -184,8 +191,12 @@ func (t *CopyTarget) MoveIntoPlace(dir string) error {
 	for _, oid := range copied.namesIn("pg_tblspc", "") {
 		links = append(links, filepath.Join(dir, "pg_tblspc", oid))
 	}
-	for _, outer := range t.outer() {
-		if err := outer.moveUp(t.d.incoming()); err != nil {
+	for i, outer := range t.outer() {
+		prefix := versionPrefix(major) // pg_rewind also copies whatever else the upstream has in that directory
+		if i < len(t.wal) {
+			prefix = ""
+		}
+		if err := outer.moveUp(t.d.incoming(), prefix); err != nil {
 			return err
 		}
 		for _, link := range links {

@@ -9,12 +9,14 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // ErrReplaced means that a path no longer leads to the directory that an operation began with.
-var ErrReplaced = errors.New("another directory was mounted or moved there")
+var ErrReplaced = engine.ErrReplaced // read-only
 
 // HeldDir is an open directory. A volume can be mounted over a path at any time, so files are removed
 // through the directory that was inspected, not through its path.
@@ -87,23 +89,16 @@ func (h HeldDir) Clear() error {
 	return nil
 }
 
-// moveUp moves the entries of a subdirectory into the directory itself. The subdirectory stays.
-func (h HeldDir) moveUp(dir string) error {
+// moveUp moves the entries of a subdirectory that have a prefix into the directory itself. The subdirectory stays.
+func (h HeldDir) moveUp(dir, prefix string) error {
 	names, err := h.names(dir)
 	for _, name := range names {
-		err = errors.Join(err, h.Rename(filepath.Join(dir, name), name))
+		if strings.HasPrefix(name, prefix) {
+			err = errors.Join(err, h.Rename(filepath.Join(dir, name), name))
+		}
 	}
 	if err != nil {
 		return fmt.Errorf("cannot move the copy into %s: %w", h.Name(), err)
 	}
 	return atomicfile.SyncDir(h.Name())
-}
-
-// inode omits the device number, which can change at a reboot. It returns "" on an error.
-func (h HeldDir) inode() string {
-	info, err := h.Stat(".")
-	if err != nil {
-		return ""
-	}
-	return fmt.Sprint(idOf(info).inode)
 }

@@ -24,7 +24,7 @@ const (
 
 	// IncompleteMarker exists in the run directory while the data directory is being created,
 	// rewound or replaced.
-	IncompleteMarker = "incomplete"
+	IncompleteMarker = engine.IncompleteMarker
 )
 
 // ManagedFile holds the settings that the engine writes.
@@ -50,11 +50,16 @@ func (d *Dir) State() (ha.DataState, error) {
 	if err != nil {
 		return ha.DataUnknown, err
 	}
+	if broken {
+		tagged, _ := engine.Exists(d.Path(completeTag))
+		mark, _ := os.ReadFile(d.RunPath(IncompleteMarker))
+		rewound := strings.HasPrefix(string(mark), rewindMark) // pg_rewind copies the upstream's tag
+		if err := d.Incomplete().Check(control, tagged && !rewound); err != nil {
+			return ha.DataUnknown, err
+		}
+	}
 	version := slices.Contains(names, "PG_VERSION")
 	switch {
-	case broken && d.exchanged(control):
-		return ha.DataUnknown, fmt.Errorf("%s was replaced during an interrupted copy or initialization; if it now holds a complete database, "+
-			"remove %s; otherwise empty it", d.DataDir, d.RunPath(IncompleteMarker))
 	case broken && d.InitInterrupted():
 		return ha.DataNone, nil // Init and Rejoin start over
 	case broken:
@@ -135,6 +140,9 @@ const InitMark = "initialisation"
 // directory.
 const CopyMark = "copy of "
 
+// rewindMark begins the text of IncompleteMarker during a rewind.
+const rewindMark = "rewind to "
+
 // InitInterrupted reports whether an initialization was interrupted, in which case its files can be
 // discarded.
 func (d *Dir) InitInterrupted() bool {
@@ -148,26 +156,24 @@ func (d *Dir) MarkIncomplete(why string) error {
 	if err := d.MakeRunDir(); err != nil {
 		return err
 	}
-	if err := atomicfile.Remove(d.RunPath(markedDirectory)); err != nil {
+	if err := d.Incomplete().Unbind(); err != nil {
 		return err
 	}
 	d.dropCompleteTag()
 	return d.WritePath(d.RunPath(IncompleteMarker), why+"\n")
 }
 
-// markedDirectory is a file in the run directory with the inode of the data directory that
-// IncompleteMarker describes. It keeps a database that was moved or mounted there from being deleted.
-const markedDirectory = "incomplete-inode"
-
-// replacedMark is the text of markedDirectory once a copy has seen that one of its directories was replaced.
-const replacedMark = "replaced"
+// Incomplete returns the binding of IncompleteMarker to the data directory.
+func (d *Dir) Incomplete() engine.Incomplete {
+	return engine.Incomplete{DataDir: d.DataDir, RunDir: d.RunDir, Owner: d.Owner}
+}
 
 // BindMarker creates the data directory if needed, and binds IncompleteMarker to it.
 func (d *Dir) BindMarker() error {
 	if err := d.MakeDir(d.DataDir); err != nil {
 		return err
 	}
-	return d.WritePath(d.RunPath(markedDirectory), d.inode())
+	return d.Incomplete().Bind()
 }
 
 // completeTag is a file in data that a server has used while there was no IncompleteMarker. It identifies
@@ -186,30 +192,10 @@ func (d *Dir) TagIfComplete() {
 
 func (d *Dir) dropCompleteTag() { _ = os.Remove(d.Path(completeTag)) } // if it stays, an interruption needs an operator
 
-// exchanged reports whether IncompleteMarker is bound to other data than the data directory holds.
-// Unless a copy has seen the replacement, only data with a control file counts.
-func (d *Dir) exchanged(control bool) bool {
-	bound, _ := os.ReadFile(d.RunPath(markedDirectory)) // absent if the marker is not bound
-	tagged, _ := engine.Exists(d.Path(completeTag))
-	if string(bound) == replacedMark {
-		return true
-	}
-	return control && len(bound) > 0 && (tagged || string(bound) != d.inode())
-}
-
-// inode omits the device number, which can change at a reboot. It returns "" on an error.
-func (d *Dir) inode() string {
-	var st syscall.Stat_t
-	if syscall.Stat(d.DataDir, &st) != nil {
-		return ""
-	}
-	return fmt.Sprint(st.Ino)
-}
-
 // MarkComplete removes the marker that MarkIncomplete wrote.
 func (d *Dir) MarkComplete() error {
 	if err := atomicfile.Remove(d.RunPath(IncompleteMarker)); err != nil {
 		return err
 	}
-	return atomicfile.Remove(d.RunPath(markedDirectory))
+	return d.Incomplete().Unbind()
 }

@@ -4,115 +4,98 @@
 package pgdata
 
 import (
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
-	"go.uber.org/zap"
+	"github.com/gausskit/gausskit/internal/tablespace"
 )
 
-// Several instances can have files in one tablespace directory, and no file shows its owner. A copy deletes
-// only the files that it replaces. The others cannot stay, because the server would take them for its own
-// when it reuses their names, so they are moved aside.
-
-// asidePrefix begins the name of the subdirectory of a tablespace that receives those files.
-const asidePrefix = "replaced-"
-
-// Relations is a set of relations in tablespaces.
-type Relations map[string]bool
-
-// Add adds the relation of a file in a database's directory.
-func (r Relations) Add(tablespace, database, file string) {
-	r[relationKey(tablespace, database, file)] = true
-}
-
-// relationKey is the same for all forks and segments of a relation.
-func relationKey(tablespace, database, file string) string {
-	if i := strings.IndexAny(file, "._"); i > 0 && '0' <= file[0] && file[0] <= '9' {
-		file = file[:i]
-	}
-	return path.Join(tablespace, database, file)
-}
+// versionPrefix begins the name of a major version's directory in a tablespace.
+func versionPrefix(major int) string { return fmt.Sprintf("PG_%d_", major) }
 
 // ClearTablespaces removes one major version's files from the tablespaces. It deletes the given relations,
 // and moves all other files aside.
-func (t *CopyTarget) ClearTablespaces(major int, replaced Relations) error {
+func (t *CopyTarget) ClearTablespaces(major int, own tablespace.Relations) error {
 	if err := errors.Join(t.Check(), t.ClearIncoming()); err != nil {
 		return err
 	}
+	_, err := t.sweep(major, own, HeldDir.RemoveAll)
+	return err
+}
+
+// BeginRewind marks the data as incomplete, for a rewind to the server at an address. pg_rewind deletes
+// everything in a tablespace's directory that the upstream lacks, so the given relations move to a
+// subdirectory, and the link with them, until MoveIntoPlace. It reports whether other files were moved aside.
+// Those may belong to a transaction in progress, in which case pg_rewind copies them again.
+func (t *CopyTarget) BeginRewind(source string, major int, own tablespace.Relations) (moved bool, err error) {
+	if err := errors.Join(t.begin(rewindMark+source), t.ClearIncoming()); err != nil {
+		return false, err
+	}
+	return t.sweep(major, own, func(space HeldDir, version string) error {
+		inner := filepath.Join(space.Name(), t.d.incoming())
+		if err := t.d.MakeDir(inner); err != nil {
+			return err
+		}
+		if err := t.d.relink(t.d.Path("pg_tblspc/"+t.d.linkTo(space)), inner); err != nil {
+			return err
+		}
+		return space.Rename(version, path.Join(t.d.incoming(), version))
+	})
+}
+
+// sweep moves aside the files that are not part of the given relations, and then calls finish, for each
+// directory of a major version in the tablespaces.
+func (t *CopyTarget) sweep(major int, own tablespace.Relations, finish func(space HeldDir, version string) error) (moved bool, err error) {
 	for _, space := range t.spaces {
 		names, err := space.names(".")
 		if err != nil {
-			return err
+			return moved, err
 		}
 		for _, version := range names {
-			if !strings.HasPrefix(version, fmt.Sprintf("PG_%d_", major)) {
+			if !strings.HasPrefix(version, versionPrefix(major)) {
 				continue
 			}
-			if err := t.d.sweep(space, version, replaced); err != nil {
-				return fmt.Errorf("cannot empty the tablespace in %s: %w", space.Name(), err)
+			others, err := tablespace.Others(space.Root, version, t.d.ownerOf(space, version), own)
+			if moved = moved || len(others) > 0; err == nil {
+				err = tablespace.SetAside(space.Root, others, t.d.Owner, t.d.Log)
+			}
+			if err == nil {
+				err = finish(space, version)
+			}
+			if err != nil {
+				return moved, fmt.Errorf("cannot prepare the tablespace in %s: %w", space.Name(), err)
 			}
 		}
 	}
-	return nil
+	return moved, nil
 }
 
-// sweep removes one version directory from a tablespace.
-func (d *Dir) sweep(space HeldDir, version string, replaced Relations) error {
-	oid, kept := d.ownerOf(space, version), 0
-	err := fs.WalkDir(space.FS(), version, func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
-			return err
+// linkTo returns the OID under which the data directory links to a tablespace, or "".
+func (d *Dir) linkTo(space HeldDir) string {
+	for _, oid := range d.namesIn("pg_tblspc", "") {
+		if dir, _ := d.location("pg_tblspc/" + oid); dir == space.Name() { // "" unless it is a link
+			return oid
 		}
-		database, file, _ := strings.Cut(strings.TrimPrefix(name, version+"/"), "/")
-		temporary := database == "pgsql_tmp" || file == "pg_internal.init"
-		if temporary || (oid != "" && replaced[relationKey(oid, database, file)]) {
-			return space.Remove(name)
-		}
-		kept++
-		return nil
-	})
-	if err != nil {
-		return err
 	}
-	if kept == 0 {
-		return space.RemoveAll(version)
-	}
-	aside := asidePrefix + time.Now().UTC().Format("20060102T150405Z-") + rand.Text()[:4]
-	if err := space.Mkdir(aside, 0o755); err != nil {
-		return err
-	}
-	d.Log.Warn("moving tablespace files aside that the copy does not replace; delete them unless they belong to another instance",
-		zap.Int("files", kept), zap.String("to", filepath.Join(space.Name(), aside)))
-	return space.Rename(version, path.Join(aside, version))
+	return ""
 }
 
-// ownerOf returns the OID under which the data directory links to a tablespace. It returns "" if there is no
-// link, or if the tablespace's marks are not the ones that this member has left there.
+// ownerOf is like linkTo, but returns "" if the tablespace's marks are not the ones that this member has left there.
 func (d *Dir) ownerOf(space HeldDir, version string) string {
-	oids := d.namesIn("pg_tblspc", "")
-	i := slices.IndexFunc(oids, func(oid string) bool {
-		dir, _ := d.location("pg_tblspc/" + oid) // "" unless it is a link
-		return dir == space.Name()
-	})
-	if i < 0 {
-		return ""
-	}
+	oid := d.linkTo(space)
 	var m marks
 	if text, err := d.ReadFile(d.Path(marksFile)); err == nil {
 		_ = json.Unmarshal(text, &m) // then no mark is this member's
 	}
-	dir := path.Join("pg_tblspc", oids[i], version)
+	dir := path.Join("pg_tblspc", oid, version)
 	all, own := d.namesIn(dir, markPrefix), d.namesIn(dir, markPrefix+m.Series+".")
 	if len(all) != len(own) || (len(own) == 0 && slices.Contains(m.Spaces, dir)) {
 		return ""
 	}
-	return oids[i]
+	return oid
 }

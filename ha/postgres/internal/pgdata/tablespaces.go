@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/tablespace"
 )
 
 // pg_basebackup writes tablespaces to the same paths as on the upstream, and requires those
@@ -62,10 +63,8 @@ func (d *Dir) ReserveTablespaces(wanted []string) ([]string, error) {
 		return nil, err
 	}
 	cut := strings.HasPrefix(string(mark), CopyMark)
-	for _, dir := range slices.Concat(wanted, own, noted) {
-		if user := d.tablespaceUser(dir); user != "" {
-			return nil, fmt.Errorf("%w: the copy would replace the tablespace in %s, but on this host that directory is in use by the server in %s", ErrForeignData, dir, user)
-		}
+	if err := d.CheckUnshared(slices.Concat(wanted, own, noted)); err != nil {
+		return nil, err
 	}
 	for _, dir := range wanted {
 		if slices.Contains(own, dir) || slices.Contains(noted, dir) {
@@ -96,6 +95,16 @@ func (d *Dir) ReserveTablespaces(wanted []string) ([]string, error) {
 	return own, nil
 }
 
+// CheckUnshared returns ErrForeignData if another running server has a tablespace in one of the directories.
+func (d *Dir) CheckUnshared(dirs []string) error {
+	for _, dir := range dirs {
+		if user := d.tablespaceUser(dir); user != "" {
+			return fmt.Errorf("%w: the copy would replace the tablespace in %s, but on this host that directory is in use by the server in %s", ErrForeignData, dir, user)
+		}
+	}
+	return nil
+}
+
 // ErrUnfitTablespace means that pg_basebackup would reject a tablespace directory.
 var ErrUnfitTablespace = errors.New("cannot copy a tablespace")
 
@@ -115,7 +124,7 @@ func (d *Dir) CheckOwnTablespaces(wanted []string, major int) error {
 		}
 		entries, _ := os.ReadDir(dir) // pg_basebackup creates a missing directory, and reports an unreadable one
 		for _, entry := range entries {
-			if name := entry.Name(); !d.ignoredInTablespace(name) && !strings.HasPrefix(name, fmt.Sprintf("PG_%d_", major)) {
+			if name := entry.Name(); !d.ignoredInTablespace(name) && !strings.HasPrefix(name, versionPrefix(major)) {
 				return fmt.Errorf("%w: %s contains %q, which is not part of this database; move it elsewhere", ErrUnfitTablespace, dir, name)
 			}
 		}
@@ -125,7 +134,7 @@ func (d *Dir) CheckOwnTablespaces(wanted []string, major int) error {
 
 // ignoredInTablespace reports whether an entry of a tablespace directory is no obstacle to a copy.
 func (d *Dir) ignoredInTablespace(name string) bool {
-	return name == lostFound || name == d.incoming() || strings.HasPrefix(name, asidePrefix)
+	return name == lostFound || name == d.incoming() || strings.HasPrefix(name, tablespace.AsidePrefix)
 }
 
 // reservedTablespaces reads tablespaceList.
@@ -165,41 +174,17 @@ func (d *Dir) VersionDirs(major int) (dirs []string) {
 		if !filepath.IsAbs(location) {
 			location = filepath.Join(d.Path("pg_tblspc"), location)
 		}
-		for _, name := range d.namesIn("pg_tblspc/"+oid, fmt.Sprintf("PG_%d_", major)) {
+		for _, name := range d.namesIn("pg_tblspc/"+oid, versionPrefix(major)) {
 			dirs = append(dirs, filepath.Join(location, name))
 		}
 	}
 	return dirs
 }
 
-// tablespaceUser searches this machine for another running server that has a tablespace in dir. It
-// returns that server's data directory, or "" if it finds none.
+// tablespaceUser returns the data directory of another running server that has a tablespace in dir, or "".
 func (d *Dir) tablespaceUser(dir string) string {
-	info, err := os.Stat(dir)
-	if err != nil {
-		return ""
-	}
-	links, err := filepath.Glob("/proc/[0-9]*/cwd/pg_tblspc/[0-9]*")
-	if err != nil {
-		return ""
-	}
-	own, _ := os.Stat(d.DataDir) // nil matches no directory
-	for _, link := range links {
-		target, err := os.Readlink(link)
-		if err != nil {
-			continue
-		}
-		process := filepath.Dir(filepath.Dir(filepath.Dir(link))) // the process may see different paths
-		if cwd, err := os.Stat(filepath.Join(process, "cwd")); err == nil && os.SameFile(own, cwd) {
-			continue
-		}
-		if other, err := os.Stat(filepath.Join(process, "root", target)); err == nil && os.SameFile(info, other) {
-			data, err := os.Readlink(filepath.Join(process, "cwd"))
-			if err != nil {
-				data = process
-			}
-			return data
-		}
+	if users := tablespace.Users(dir, d.DataDir); len(users) > 0 {
+		return users[0].DataDir
 	}
 	return ""
 }

@@ -1,0 +1,152 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres_test
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+)
+
+// TestVolumeMountedUnderAProgramIsKept mounts a volume while a program waits for its backup, which it would
+// then unpack by the data directory's path.
+func TestVolumeMountedUnderAProgramIsKept(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	ctx, primary := newPrimary(t)
+	backup := primary.backup(ctx, t, filepath.Join(tempDir(t), "backup"))
+	for _, c := range []struct {
+		name            string
+		restore, parent bool
+	}{{name: "copy"}, {name: "copy below the mount point", parent: true}, {name: "restore", restore: true}, {name: "restore below the mount point", restore: true, parent: true}} {
+		t.Run(c.name, func(t *testing.T) {
+			volume, m := newCopy(t, tempDir(t), "m2"), newMember(t, tempDir(t), "m2")
+			volume.start(ctx, t)
+			volume.commitRows(ctx, t, "only here", 20)
+			must(t, volume.engine.Stop(ctx, ha.StopFast))
+
+			dir := m.cfg.DataDir
+			run := []string{"/bin/sh", "-c", `touch "$1/began"; while [ -e "$1/began" ]; do sleep 0.1; done; sleep 2; cp -a "$0/." "$1"`, backup, dir}
+			fill := func() error { return m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}) }
+			m.cfg.FirstCopy = func(ctx context.Context, _ ha.Upstream) error {
+				_, err := command.Cmd{Path: run[0], Args: run[1:], Env: os.Environ()}.Run(ctx)
+				return err
+			}
+			if c.restore {
+				m.cfg.Restore, fill = ha.Restore{Run: run}, func() error { return m.engine.Init(ctx) }
+			}
+			m.replaceEngine()
+			done := make(chan error, 1)
+			go func() { done <- fill() }()
+			eventually(ctx, t, func() bool { return len(glob(t, dir, "began")) > 0 })
+			if c.parent {
+				mountOver(t, filepath.Dir(volume.cfg.DataDir), filepath.Dir(dir))
+			} else {
+				mountOver(t, volume.cfg.DataDir, dir)
+			}
+			expectError(t, "the first attempt", <-done, "was mounted or moved there")
+			expectError(t, "the next attempt", fill(), "was replaced during an interrupted copy")
+
+			must(t, os.Remove(dir+".run/incomplete")) // as that error advises
+			m.start(ctx, t)
+			m.wantAnswer(ctx, t, "SELECT count(*)::text FROM rows WHERE key LIKE 'only here%'", "20")
+			must(t, m.engine.Stop(ctx, ha.StopFast))
+		})
+	}
+}
+
+func TestCopyWaitsForAVolumeOfFstab(t *testing.T) {
+	if _, err := os.Stat("/etc/fstab"); err != nil {
+		t.Skip("needs /etc/fstab")
+	}
+	onAnotherHost(t, func(ctx context.Context, _ *member, up ha.Upstream, _, digest string) {
+		point, fstab := tempDir(t), filepath.Join(tempDir(t), "fstab")
+		must(t, os.WriteFile(fstab, []byte("/dev/sdb "+point+" ext4 nofail 0 2\n"), 0o644))
+		mountOver(t, fstab, "/etc/fstab") // only this process has it
+		m := newMember(t, point, "m2")
+		expectError(t, "Rejoin", m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up}), "is not mounted: "+point)
+		expectError(t, "Init", m.engine.Init(ctx), "is not mounted: "+point)
+
+		mountOver(t, tempDir(t), point)
+		must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up}))
+		m.streams(ctx, t)
+		m.wantAnswer(ctx, t, bigDigest, digest)
+		must(t, m.engine.Stop(ctx, ha.StopFast))
+	})
+}
+
+// shareTablespace gives a stopped instance a table of 500 rows, and puts its file at a path in another tablespace
+// directory. It returns a function that checks the rows, given the file's present path.
+func shareTablespace(ctx context.Context, t *testing.T, path string) (check func(path string)) {
+	other, _ := otherInstance(ctx, t)
+	other.start(ctx, t)
+	other.exec(ctx, t, "CREATE TABLE theirs TABLESPACE s AS SELECT generate_series(1, 500) AS n")
+	own := filepath.Join(other.cfg.DataDir, other.ask(ctx, t, "SELECT pg_relation_filepath('theirs')"))
+	must(t, errors.Join(other.engine.Stop(ctx, ha.StopFast), os.MkdirAll(filepath.Dir(path), 0o755), exec.Command("mv", own, path).Run()))
+	return func(path string) {
+		t.Helper()
+		if out, err := exec.Command("cp", "-a", path, own).CombinedOutput(); err != nil {
+			t.Fatalf("the other instance's file is lost: %s", out)
+		}
+		other.start(ctx, t)
+		other.wantAnswer(ctx, t, "SELECT count(*) || ' ' || sum(n) FROM theirs", "500 125250")
+	}
+}
+
+// TestRejoinKeepsAFileWithTheNameOfAnUpstreamRelation covers a relation that the member does not have yet.
+func TestRejoinKeepsAFileWithTheNameOfAnUpstreamRelation(t *testing.T) {
+	for name, spec := range map[string]ha.RejoinSpec{"copy": {Copy: true}, "rewind": {NoCopy: true}, "rewind_after_a_crash": {NoCopy: true}} {
+		t.Run(name, func(t *testing.T) {
+			onAnotherHost(t, func(ctx context.Context, m *member, up ha.Upstream, space, digest string) {
+				primary := &member{t: t, cfg: m.cfg}
+				primary.cfg.Member, primary.cfg.DataDir, primary.cfg.Port = up.Member, filepath.Join(filepath.Dir(m.cfg.DataDir), "m1"), portOf(t, up)
+				primary.engine = primary.newEngine() // only for its connection string
+				must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up}))
+				primary.exec(ctx, t, "CREATE DATABASE inside TABLESPACE s")
+				must(t, primary.Write(ctx, "shared"))
+				m.has(ctx, t, "shared")
+				must(t, m.engine.Detach(ctx))
+				if !spec.Copy {
+					must(t, m.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+					m.exec(ctx, t, "CHECKPOINT", "DELETE FROM big WHERE i < 100")
+					must(t, m.engine.Stop(ctx, map[bool]ha.StopMode{true: ha.StopFast, false: ha.StopKill}[name == "rewind"]))
+				}
+				primary.exec(ctx, t, "CREATE TABLE newer TABLESPACE s AS SELECT generate_series(1, 7) AS n")
+				file := primary.ask(ctx, t, "SELECT regexp_replace(pg_relation_filepath('newer'), '^pg_tblspc/[0-9]+/', '')")
+				sameName := shareTablespace(ctx, t, filepath.Join(space, file))
+				elsewhere := filepath.Join(space, "replaced-earlier/PG_11_201809051/1/16385")
+				otherVersion := shareTablespace(ctx, t, elsewhere)
+
+				spec.Upstream = up
+				must(t, errors.Join(m.engine.Rejoin(ctx, spec), primary.Write(ctx, "last")))
+				m.has(ctx, t, "last")
+				if left := glob(t, m.cfg.DataDir, "pg_wal", "00000002*"); len(left) > 0 {
+					t.Errorf("the member still has %v, want no WAL of its own timeline", left)
+				}
+				m.wantAnswer(ctx, t, bigDigest, digest)
+				m.wantAnswer(ctx, t, "SELECT sum(n)::text FROM newer", "28")
+				m.execIn(ctx, t, "inside", "SELECT count(*) FROM pg_proc")
+				aside := glob(t, space, "replaced-2*", "*", "*", "*")
+				if len(aside) != 1 || len(glob(t, space, "*")) != 3 {
+					t.Fatalf("the tablespace has %v, with %v set aside, want only the other instance's file there", glob(t, space, "*"), aside)
+				}
+				sameName(aside[0])
+				otherVersion(elsewhere)
+			})
+		})
+	}
+}
+
+func portOf(t *testing.T, up ha.Upstream) int {
+	address, err := netip.ParseAddrPort(up.Address)
+	must(t, err)
+	return int(address.Port())
+}

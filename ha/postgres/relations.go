@@ -1,0 +1,68 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/internal/tablespace"
+)
+
+// relationsQuery returns the arguments of tablespace.Relations.Add for the current database.
+const relationsQuery = `SELECT coalesce(nullif(reltablespace, 0), dattablespace)::text, d.oid::text, pg_relation_filenode(c.oid)::text
+  FROM pg_class c, pg_database d WHERE datname = current_database() AND pg_relation_filenode(c.oid) IS NOT NULL
+    AND coalesce(nullif(reltablespace, 0), dattablespace) NOT IN (1663, 1664)
+  UNION ALL SELECT dattablespace::text, oid::text, '' FROM pg_database WHERE datname = current_database()`
+
+// listRelations records which files in the tablespaces belong to this member, before its server is stopped for a
+// copy or a rewind. If the server cannot be queried, the list of an earlier attempt remains. Files that are not
+// listed are moved aside instead of deleted.
+func (e *Engine) listRelations(ctx context.Context) {
+	if spaces, _ := e.dir.Tablespaces(); len(spaces) == 0 { // the caller reports an error
+		return
+	}
+	var databases []string
+	err := e.queryIn(ctx, defaultDatabase, "SELECT datname FROM pg_database WHERE datallowconn", func(row []string) { databases = append(databases, row[0]) })
+	if err == nil {
+		e.relations = tablespace.Relations{}
+	}
+	for _, database := range databases {
+		err = errors.Join(err, e.queryIn(ctx, database, relationsQuery, func(row []string) { e.relations.Add(row[0], row[1], row[2]) }))
+	}
+	if err != nil {
+		e.log.Info("cannot list all relations of this member", zap.Error(err))
+	}
+}
+
+// queryIn runs a query in a new session with one database, and visits its rows.
+func (e *Engine) queryIn(ctx context.Context, database, query string, visit func(row []string)) error {
+	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
+	defer cancel()
+	conn, err := e.local.loginTo(ctx, database)
+	if hasCode(err, codeNoDatabase, codeNotInState) && database == defaultDatabase {
+		conn, err = e.local.loginTo(ctx, fallbackDatabase)
+	}
+	if err != nil {
+		return err
+	}
+	defer closeSession(conn)
+	rows, err := conn.Query(ctx, query, pgx.QueryExecModeSimpleProtocol)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	for rows.Next() {
+		var row []string
+		for _, field := range rows.RawValues() {
+			row = append(row, string(field))
+		}
+		visit(row)
+	}
+	return rows.Err()
+}

@@ -1,0 +1,137 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"sync"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/internal/wait"
+)
+
+// A standby connects to its upstream by itself, and its first message overwrites the WAL that shows a fork.
+// While the upstream is unreachable, it may be restored from a snapshot. The standby is therefore gated: it keeps
+// its upstream, but requests a slot that does not exist, until the engine has compared the WAL again.
+
+// gateDelay is how long a standby may reconnect by itself. It keeps the gate out of brief interruptions.
+const gateDelay = 2 * time.Second
+
+// streamGate owns the goroutine that runs keepGate.
+type streamGate struct {
+	sync.Mutex
+	active bool            // this engine manages the server, and does not only observe it
+	task   context.Context // done when the goroutine has ended
+	cancel context.CancelFunc
+}
+
+// reset abandons a running comparison, and sets whether the engine may start another.
+func (g *streamGate) reset(active bool) {
+	g.Lock()
+	defer g.Unlock()
+	if g.active = active; g.cancel != nil {
+		g.cancel()
+	}
+}
+
+// restartGate is called when the server was given new settings.
+func (e *Engine) restartGate(d pgconf.RoleSettings) {
+	if e.gate.reset(true); d.Gated {
+		e.watchGate()
+	}
+}
+
+// watchGate runs keepGate in the background, unless it is already running.
+func (e *Engine) watchGate() {
+	e.gate.Lock()
+	defer e.gate.Unlock()
+	if running := e.gate.task != nil && e.gate.task.Err() == nil; running || !e.gate.active || !e.programs.caps().conninfoReload {
+		return
+	}
+	ctx, cancel := context.WithCancel(e.tasks.ctx)
+	e.gate.task, e.gate.cancel = ctx, cancel
+	e.tasks.run(func(context.Context) {
+		defer cancel()
+		e.keepGate(ctx)
+	})
+}
+
+// keepGate gates a standby that is not streaming for as long as its WAL cannot be compared with the upstream's.
+func (e *Engine) keepGate(ctx context.Context) {
+	const again = 100 * time.Millisecond
+	d, err := e.conf.ReadRole()
+	if err != nil || d.Upstream.Address == "" || (!d.Gated && !wait.For(ctx, gateDelay)) {
+		return
+	}
+	up, limit := d.Upstream, time.Second
+	for {
+		d, err := e.conf.ReadRole()
+		if _, stopped := e.procs.running(); cmp.Or(err, stopped) != nil || d.Upstream != up || e.heldFork() != 0 {
+			return
+		}
+		if !d.Gated && e.local.streaming.Load() {
+			return
+		}
+		try, cancel := context.WithTimeout(ctx, limit)
+		match, unknown := e.compareWAL(try, up, nil)
+		limit = nextTimeout(try, limit)
+		cancel()
+		gated := unknown != nil || match == walDiffers || match == walAhead
+		if gated != d.Gated || match == walDiffers {
+			err = e.ops.Do(ctx, func(ctx context.Context) error { return e.setGate(ctx, up, gated, match == walDiffers) })
+		}
+		pause := again
+		switch {
+		case err == nil && !gated:
+			return
+		case err != nil && ctx.Err() == nil:
+			e.log.Warn("cannot change whether this standby may stream", zap.Error(err))
+			pause = gateDelay
+		case isServerResponse(unknown), match == walAhead: // neither ends soon
+			pause = time.Second
+		}
+		if !wait.For(ctx, pause) {
+			return
+		}
+	}
+}
+
+// setGate gates a running standby of the given upstream, or lets it stream. If the last argument is true, it
+// also holds the member if its WAL has forked.
+func (e *Engine) setGate(ctx context.Context, up ha.Upstream, gated, forked bool) error {
+	d, err := e.conf.ReadRole()
+	srv, stopped := e.procs.running()
+	if cmp.Or(err, stopped, ctx.Err()) != nil || d.Upstream != up || srv.displaced {
+		return err
+	}
+	if d.Gated != gated {
+		if d.Upstream.Patience, err = e.conf.ReadReceiverTimeout(); err != nil {
+			return err
+		}
+		d.Gated = gated
+		e.log.Info("changing whether this standby waits for a comparison of its WAL before it streams", zap.String("upstream", string(up.Member)), zap.Bool("waits", gated))
+		if err := e.writeRole(d); err != nil {
+			return err
+		}
+		e.procs.wakeReceiver()
+	}
+	if !forked {
+		return nil
+	}
+	fork, err := e.findUnrecordedFork(ctx, up)
+	if err != nil || fork == 0 {
+		return err
+	}
+	held := e.noteReview(&forkError{member: e.cfg.Member, upstream: up.Member, at: fork})
+	if e.heldFork() == 0 {
+		return held
+	}
+	e.log.Error("this standby does not stream", zap.Error(held))
+	return nil
+}

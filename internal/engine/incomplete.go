@@ -1,0 +1,97 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"github.com/gausskit/gausskit/internal/atomicfile"
+)
+
+// IncompleteMarker is a file in the run directory while the data directory is being created, rewound or
+// replaced. Such data is discarded after an interruption.
+const IncompleteMarker = "incomplete"
+
+// boundDirectory is a file in the run directory with the inode of the data directory that IncompleteMarker
+// describes, or with replacedMark once an operation has seen that one of its directories was replaced.
+const boundDirectory, replacedMark = "incomplete-inode", "replaced"
+
+// Incomplete binds IncompleteMarker to one data directory, so that a database that is moved or mounted there
+// is not discarded.
+type Incomplete struct {
+	DataDir, RunDir string
+	Owner           atomicfile.Owner
+}
+
+func (i Incomplete) write(name, text string) error {
+	return atomicfile.Write(filepath.Join(i.RunDir, name), []byte(text), 0o600, i.Owner)
+}
+
+// inode omits the device number, which can change at a reboot.
+func inode(info os.FileInfo) string {
+	if st, ok := info.Sys().(*syscall.Stat_t); ok {
+		return fmt.Sprint(st.Ino)
+	}
+	return ""
+}
+
+// Bind binds the marker to the directory that is now at the data directory's path.
+func (i Incomplete) Bind() error {
+	info, err := os.Stat(i.DataDir)
+	if err != nil {
+		return err
+	}
+	return i.BindTo(info)
+}
+
+// BindTo binds the marker to the given directory.
+func (i Incomplete) BindTo(dir os.FileInfo) error { return i.write(boundDirectory, inode(dir)) }
+
+// Unbind undoes Bind and MarkReplaced.
+func (i Incomplete) Unbind() error { return atomicfile.Remove(filepath.Join(i.RunDir, boundDirectory)) }
+
+// MarkReplaced makes Check fail until an operator removes the marker or empties the data directory.
+func (i Incomplete) MarkReplaced() error {
+	if err := MakeDir(i.RunDir, i.Owner); err != nil { // the volume may have hidden the run directory too
+		return err
+	}
+	if err := i.write(boundDirectory, replacedMark); err != nil {
+		return err
+	}
+	if marked, err := Exists(filepath.Join(i.RunDir, IncompleteMarker)); marked || err != nil {
+		return err
+	}
+	return i.write(IncompleteMarker, replacedMark+"\n")
+}
+
+// Check is called while the marker exists, and returns an error if the marker describes other data than the
+// data directory holds. Unless an operation has seen the replacement, only data with a control file counts.
+// The second argument is true if the files themselves show that they are other data.
+func (i Incomplete) Check(control, other bool) error {
+	bound, _ := os.ReadFile(filepath.Join(i.RunDir, boundDirectory)) // absent if the marker is not bound
+	info, err := os.Stat(i.DataDir)
+	other = other || err != nil || string(bound) != inode(info)
+	if string(bound) == replacedMark || (control && len(bound) > 0 && other) {
+		return fmt.Errorf("%s was replaced during an interrupted copy or initialization; if it now holds a complete database, "+
+			"remove %s; otherwise empty it", i.DataDir, filepath.Join(i.RunDir, IncompleteMarker))
+	}
+	return nil
+}
+
+// Protect calls fill, which writes the data by its paths, under a [MountWatch]. If a volume is mounted
+// meanwhile, it returns ErrReplaced and calls MarkReplaced.
+func (i Incomplete) Protect(ctx context.Context, fill func(context.Context, *MountWatch) error) error {
+	ctx, mounts := WatchMounts(ctx, i.DataDir)
+	defer mounts.Stop()
+	err := fill(ctx, mounts)
+	if replaced := mounts.Check(); replaced != nil {
+		return errors.Join(replaced, i.MarkReplaced())
+	}
+	return err
+}

@@ -1,0 +1,40 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package engine
+
+import (
+	"errors"
+
+	"golang.org/x/sys/unix"
+)
+
+// onMountChange calls changed once at the start and after each change of mountTable, until stop is called.
+func onMountChange(changed func()) (stop func()) {
+	// Package os would add the file to the runtime's poller, which would consume its events.
+	table, err := unix.Open(mountTable, unix.O_RDONLY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return func() {}
+	}
+	var pipe [2]int
+	if unix.Pipe2(pipe[:], unix.O_CLOEXEC) != nil {
+		return func() { unix.Close(table) }
+	}
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		events := []unix.PollFd{{Fd: int32(table), Events: unix.POLLPRI}, {Fd: int32(pipe[0]), Events: unix.POLLIN}}
+		for events[1].Revents == 0 {
+			changed()
+			if _, err := unix.Poll(events, -1); err != nil && !errors.Is(err, unix.EINTR) {
+				return
+			}
+		}
+	}()
+	return func() {
+		unix.Close(pipe[1])
+		<-done
+		unix.Close(pipe[0])
+		unix.Close(table)
+	}
+}

@@ -1,0 +1,9 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build !linux
+
+package engine
+
+// onMountChange does nothing outside Linux.
+func onMountChange(func()) (stop func()) { return func() {} }
