@@ -23,6 +23,7 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/postmaster"
 	"github.com/gausskit/gausskit/internal/restore"
+	"github.com/gausskit/gausskit/internal/tablespace"
 	"github.com/gausskit/gausskit/internal/walfile"
 )
 
@@ -77,6 +78,10 @@ type Engine struct {
 	syncSure  atomic.Int64  // PID of the server whose commits are known to wait for standbys
 	known     atomic.Int64  // PID of the server whose database is recorded as matching an upstream's; see knowSystem
 	patience  time.Duration // timeout for a clean shutdown before a restart; see halt
+
+	// These fields are used only by a rejoin.
+	mounts    *engine.MountWatch   // since the rejoin inspected the data
+	relations tablespace.Relations // see listRelations
 
 	// background is canceled by Close, which waits for the work that uses it.
 	background context.Context

@@ -37,10 +37,10 @@ const (
 // Config.User with the same password and with system administrator rights, which openGauss's views
 // require. An interrupted initialization is started over.
 func (e *Engine) Init(ctx context.Context) error {
-	return e.do(ctx, "init", func(ctx context.Context) error { return e.init(ctx) })
+	return e.do(ctx, "init", func(ctx context.Context) error { return e.dir.Incomplete().Protect(ctx, e.init) })
 }
 
-func (e *Engine) init(ctx context.Context) error {
+func (e *Engine) init(ctx context.Context, mounts *engine.MountWatch) error {
 	state, err := e.dir.State()
 	if err != nil {
 		return err
@@ -49,6 +49,9 @@ func (e *Engine) init(ctx context.Context) error {
 		return fmt.Errorf("%w (%v)", ha.ErrDataExists, state)
 	}
 	if err := e.restore.Prepare(ctx); err != nil {
+		return err
+	}
+	if err := mounts.Check(); err != nil {
 		return err
 	}
 	if err := e.discardInterruptedInit(ctx); err != nil {
@@ -63,21 +66,24 @@ func (e *Engine) init(ctx context.Context) error {
 	if err := e.dir.MakePrivate(); err != nil {
 		return err
 	}
-	if err := errors.Join(e.dir.Mark(gsdata.BrokenMarker, gsdata.InitMark), e.dir.AboutToServe(), e.conf.RecordParameters(nil)); err != nil {
+	if err := errors.Join(e.dir.MarkIncomplete(gsdata.InitMark), e.dir.AboutToServe(), e.conf.RecordParameters(nil)); err != nil {
 		return err
 	}
 	e.log.Info("initializing a new database", zap.String("data", e.cfg.DataDir)) // it can take minutes, with no other log output
 	if err := e.fill(ctx); err != nil {
+		if mounts.Check() != nil {
+			return err // the path leads to other data now
+		}
 		if cerr := e.dir.Empty(); cerr != nil {
 			return fmt.Errorf("%w (cleanup also failed: %w)", err, cerr)
 		}
-		return errors.Join(err, e.dir.Unmark(gsdata.BrokenMarker))
+		return errors.Join(err, e.dir.MarkComplete())
 	}
 	if err := e.markUnserved(ctx); err != nil {
 		return err
 	}
 	e.log.Info("initialized a new database", zap.String("data", e.cfg.DataDir))
-	return errors.Join(e.dir.Unmark(gsdata.BuiltMarker), e.dir.Unmark(gsdata.BrokenMarker))
+	return errors.Join(e.dir.Unmark(gsdata.BuiltMarker), e.dir.MarkComplete())
 }
 
 // fill creates the database in the empty data directory.

@@ -4,6 +4,7 @@
 package opengauss
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // Rejoin first lets the member try to follow, so that the servers themselves determine whether its
@@ -49,11 +51,13 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	if ctx.Err() != nil {
 		return ended(ctx, "the rejoin")
 	}
-	if err := e.discardInterruptedInit(ctx); err != nil {
-		return err
-	}
+	ctx, e.mounts = engine.WatchMounts(ctx, e.cfg.DataDir)
+	defer e.mounts.Stop()
 	state, err := e.dir.State()
 	if err != nil {
+		return err
+	}
+	if err := e.discardInterruptedInit(ctx); err != nil {
 		return err
 	}
 	if state == ha.DataForeign {
@@ -128,18 +132,22 @@ func (e *Engine) rejoinServed(ctx context.Context, spec ha.RejoinSpec) error {
 	if e.roleBehind(ctx, up) == ha.RoleCascade { // gs_ctl can rewind only to a primary's WAL
 		return e.copyUnless(ctx, spec, errors.New(string(s.Detail)))
 	}
-	if err := e.checkRewindable(ctx, up); err != nil {
+	spaces, err := e.inspectTablespaces(ctx, up)
+	if err != nil {
+		return err
+	}
+	if err := cmp.Or(e.checkRewindable(ctx, up), e.dir.CheckOnlyOwn(spaces)); err != nil {
 		return e.copyUnless(ctx, spec, fmt.Errorf("%s; %w", s.Detail, err))
 	}
 	if err := e.haltAndSave(ctx, spec); err != nil {
 		return err
 	}
 	e.log.Info("rejoining with an incremental build", zap.String("upstream", string(up.Member)), zap.String("reason", string(s.Detail)))
-	failure := e.build(ctx, up, BuildIncremental)
+	failure := e.build(ctx, up, BuildIncremental, spaces)
 	switch {
 	case failure == nil:
 		return nil
-	case ctx.Err() != nil:
+	case ctx.Err() != nil, errors.Is(failure, engine.ErrReplaced):
 		return uncertain(failure)
 	case spec.NoCopy:
 		return fmt.Errorf("%w: %w", ha.ErrNeedsRejoin, failure)

@@ -15,17 +15,25 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/datacheck"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/tablespace"
 	"github.com/gausskit/gausskit/replconn"
 )
 
 // copy replaces the data with the upstream's.
 func (e *Engine) copy(ctx context.Context, spec ha.RejoinSpec, why error) error {
 	e.log.Info("copying the data from the upstream", zap.String("upstream", string(spec.Upstream.Member)), zap.NamedError("why", why))
+	spaces, err := e.inspectTablespaces(ctx, spec.Upstream)
+	if spec.Copy && errors.Is(err, ErrForeignData) {
+		return fmt.Errorf("%w: %w", ha.ErrCannotCopy, err)
+	}
+	if err != nil {
+		return err
+	}
 	if err := e.haltAndSave(ctx, spec); err != nil {
 		return err
 	}
-	if err := e.build(ctx, spec.Upstream, BuildFull); err != nil {
-		return errors.Join(err, why)
+	if err := e.build(ctx, spec.Upstream, BuildFull, spaces); err != nil {
+		return errors.Join(tablespace.AddSpaceAdvice(err, spaces.Dirs), why)
 	}
 	return nil
 }
@@ -55,17 +63,39 @@ func (e *Engine) buildMode(ctx context.Context, up ha.Upstream, mode BuildMode) 
 }
 
 // build rebuilds the data of a stopped server and starts it.
-func (e *Engine) build(ctx context.Context, up ha.Upstream, mode BuildMode) error {
+func (e *Engine) build(ctx context.Context, up ha.Upstream, mode BuildMode, spaces gsdata.Spaces) error {
+	err := e.dir.Incomplete().Protect(ctx, func(ctx context.Context, mounts *engine.MountWatch) error {
+		mounts.Add(spaces.Dirs...)
+		if err := e.mounts.Check(); err != nil {
+			return err
+		}
+		return e.replaceData(ctx, up, mode, spaces)
+	})
+	if err != nil {
+		return err
+	}
+	e.relations = nil
+	return uncertain(e.launch(ctx, duty{upstream: up, sync: guardNames}, ha.StartStandby))
+}
+
+// replaceData runs gs_ctl build, and marks the data as incomplete meanwhile.
+func (e *Engine) replaceData(ctx context.Context, up ha.Upstream, mode BuildMode, spaces gsdata.Spaces) error {
 	if err := e.dir.MakeDir(e.cfg.DataDir); err != nil {
 		return err
 	}
+	full := mode == BuildFull
 	mode, err := e.buildMode(ctx, up, mode)
 	if err != nil {
 		return err
 	}
 	e.keepUnarchived(ctx)
-	if err := errors.Join(e.dir.AboutToServe(), e.dir.Mark(gsdata.BrokenMarker, "build "+mode.String()+" from "+up.Address)); err != nil {
+	if err := errors.Join(e.dir.AboutToServe(), e.dir.MarkIncomplete("build "+mode.String()+" from "+up.Address)); err != nil {
 		return err
+	}
+	if full {
+		if err := e.dir.SetOthersAside(spaces); err != nil {
+			return err
+		}
 	}
 	if err := e.dir.Unmark(gsdata.NodeMarker); err != nil { // gs_ctl uses the name in postgresql.conf
 		return err
@@ -90,7 +120,7 @@ func (e *Engine) build(ctx context.Context, up ha.Upstream, mode BuildMode) erro
 		return err
 	}
 	op := datacheck.Rewind
-	if mode != BuildIncremental && mode != BuildCrossClusterIncremental {
+	if full {
 		op = datacheck.Copy
 		if err := e.dir.Unmark(gsdata.MissingMarker); err != nil {
 			return uncertain(err)
@@ -99,10 +129,7 @@ func (e *Engine) build(ctx context.Context, up ha.Upstream, mode BuildMode) erro
 	if err := datacheck.Mark(e.cfg.RunDir, e.dir.Owner, op); err != nil {
 		return uncertain(err)
 	}
-	if err := errors.Join(e.rememberSystem(ctx), e.dir.Mark(gsdata.BuiltMarker, mode.String()), e.dir.Unmark(gsdata.BrokenMarker)); err != nil {
-		return uncertain(err)
-	}
-	return uncertain(e.launch(ctx, duty{upstream: up, sync: guardNames}, ha.StartStandby))
+	return uncertain(errors.Join(e.rememberSystem(ctx), e.dir.Mark(gsdata.BuiltMarker, mode.String()), e.dir.MarkComplete()))
 }
 
 // buildLog is a file in the run directory that holds the output of the last build. If GAUSSLOG is

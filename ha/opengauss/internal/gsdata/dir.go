@@ -59,15 +59,20 @@ func (d *Dir) Write(path string, content []byte) error {
 	return atomicfile.Write(path, content, 0o600, d.Owner)
 }
 
-// Empty removes the contents of the data directory, but not the directory itself.
+// Empty removes the contents of the data directory, but not the directory itself. It stays in that directory if a
+// volume is mounted over it meanwhile.
 func (d *Dir) Empty() error {
-	entries, err := os.ReadDir(d.DataDir)
+	root, err := os.OpenRoot(d.DataDir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
+	} else if err != nil {
+		return err
 	}
+	defer root.Close()
+	entries, err := fs.ReadDir(root.FS(), ".")
 	for _, entry := range entries {
 		if entry.Name() != engine.LostFound {
-			err = errors.Join(err, os.RemoveAll(filepath.Join(d.DataDir, entry.Name())))
+			err = errors.Join(err, root.RemoveAll(entry.Name()))
 		}
 	}
 	return err

@@ -4,15 +4,17 @@
 package gsdata
 
 import (
+	"cmp"
 	"os"
 	"strings"
 
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // BrokenMarker is a file in the run directory that exists while the data directory is being
 // created, rewound or copied.
-const BrokenMarker = "incomplete"
+const BrokenMarker = engine.IncompleteMarker
 
 // InitMark is the content of BrokenMarker while a new database is being created.
 const InitMark = "initialisation"
@@ -60,3 +62,32 @@ func (d *Dir) IsMarked(name string) (why string, ok bool) {
 // AboutToServe permanently removes UnservedMarker. It is called before a client or an upstream can
 // modify the database.
 func (d *Dir) AboutToServe() error { return d.Unmark(UnservedMarker) }
+
+// Incomplete returns the binding of BrokenMarker to the data directory.
+func (d *Dir) Incomplete() engine.Incomplete {
+	return engine.Incomplete{DataDir: d.DataDir, RunDir: d.RunDir, Owner: d.Owner}
+}
+
+// MarkIncomplete writes BrokenMarker, and binds it to the existing data directory.
+func (d *Dir) MarkIncomplete(why string) error {
+	if err := d.MakeDir(d.RunDir); err != nil {
+		return err
+	}
+	if _, interrupted := d.IsMarked(BrokenMarker); !interrupted {
+		if err := d.Unmark(sweptMarker); err != nil { // an operator has removed BrokenMarker
+			return err
+		}
+	}
+	if err := d.Incomplete().Bind(); err != nil {
+		return err
+	}
+	return d.Mark(BrokenMarker, why)
+}
+
+// MarkComplete undoes MarkIncomplete.
+func (d *Dir) MarkComplete() error {
+	if err := d.Unmark(BrokenMarker); err != nil {
+		return err
+	}
+	return cmp.Or(d.Incomplete().Unbind(), d.Unmark(sweptMarker))
+}

@@ -35,13 +35,15 @@ func (d *Dir) State() (ha.DataState, error) {
 	if err != nil {
 		return ha.DataUnknown, err
 	}
-	if why, _ := d.IsMarked(BrokenMarker); why == InitMark {
-		return ha.DataNone, nil // a partly initialized database counts as no data
-	}
 	control, err := engine.Exists(d.Path(ControlFile))
-	switch {
+	if err == nil && broken {
+		err = d.Incomplete().Check(control, false)
+	}
+	switch why, _ := d.IsMarked(BrokenMarker); {
 	case err != nil:
 		return ha.DataUnknown, err
+	case why == InitMark:
+		return ha.DataNone, nil // a partly initialized database counts as no data
 	case broken || slices.Contains(names, BuildMarker):
 		return ha.DataBroken, nil
 	case control && slices.Contains(names, "pg_xlog") && slices.Contains(names, "pg_csnlog"): // only openGauss has both

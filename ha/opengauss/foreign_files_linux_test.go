@@ -1,0 +1,163 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package opengauss_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+)
+
+func glob(t *testing.T, pattern ...string) []string {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join(pattern...))
+	noError(t, err)
+	return files
+}
+
+func (m *member) awaitRow(t *testing.T, key string) {
+	t.Helper()
+	await(t, "row "+key+" on "+string(m.cfg.Member), func() bool { found, err := m.Has(t.Context(), key); return err == nil && found })
+}
+
+func (m *member) answer(t *testing.T, query string) (text string) {
+	t.Helper()
+	conn, err := m.connect(t.Context())
+	noError(t, err)
+	noError(t, conn.QueryRow(t.Context(), query).Scan(&text), conn.Close(t.Context()))
+	return text
+}
+
+// TestVolumeMountedDuringABuildOrRestoreIsKept mounts a member's volume while its empty mount point is being filled.
+func TestVolumeMountedDuringABuildOrRestoreIsKept(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	ctx, c := t.Context(), newMembers(t, 2)
+	m, dir, primary := c[1], c[1].cfg.DataDir, ha.StartSpec{Mode: ha.StartPrimary}
+	noError(t, c[0].engine.Start(ctx, primary), m.engine.Start(ctx, primary), m.Write(ctx, "only here"), m.engine.Stop(ctx, ha.StopFast), os.Rename(dir, dir+".volume"))
+	m.cfg.Restore.Run = []string{"/bin/sh", "-c", `touch "$1/began"; while [ -e "$1/began" ]; do sleep 0.1; done; sleep 2; cp -a "$0/." "$1"`, shared.data, dir}
+	for began, fill := range map[string]func(*opengauss.Engine) error{
+		"began":                 func(e *opengauss.Engine) error { return e.Init(ctx) },
+		"build_completed.start": func(e *opengauss.Engine) error { return e.Rejoin(ctx, ha.RejoinSpec{Upstream: c[0].Upstream()}) },
+	} {
+		noError(t, m.engine.Close(), os.RemoveAll(dir))
+		m.engine = m.newEngine()
+		done, ended := make(chan error, 1), false
+		go func() { done <- fill(m.engine) }()
+		await(t, "the file "+began, func() bool { ended = len(done) > 0; return ended || len(glob(t, dir, began)) > 0 })
+		if ended {
+			t.Fatalf("ended without creating %s: %v", began, <-done)
+		}
+		if err := syscall.Mount(dir+".volume", dir, "", syscall.MS_BIND, ""); err != nil {
+			t.Skipf("cannot mount here: %v", err)
+		}
+		first, second := <-done, fill(m.engine)
+		noError(t, m.engine.Stop(ctx, ha.StopKill), syscall.Unmount(dir, syscall.MNT_DETACH))
+		if !strings.Contains(fmt.Sprint(first), "was mounted or moved there") || !strings.Contains(fmt.Sprint(second), "was replaced during an interrupted copy") {
+			t.Errorf("after %s: the first attempt returned %v, and the second %v; want both to report the volume", began, first, second)
+		}
+		noError(t, os.RemoveAll(dir+".run/incomplete")) // as that error advises
+	}
+	noError(t, os.RemoveAll(dir), os.Rename(dir+".volume", dir), m.engine.Start(ctx, primary))
+	if found, err := m.Has(ctx, "only here"); err != nil || !found {
+		t.Errorf("the volume's row: %t, %v, want it to be found", found, err)
+	}
+}
+
+// primaryVar passes the port of the second member and the primary's directories to a test on another host.
+const primaryVar = "GAUSSKIT_TEST_PRIMARY"
+
+// TestBuildKeepsAnotherInstancesTablespaceFiles runs the standby on a host that has its own volume at the path of the
+// primary's tablespace.
+func TestBuildKeepsAnotherInstancesTablespaceFiles(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	if text := os.Getenv(primaryVar); text != "" {
+		var ports [2]int
+		var base string
+		_, err := fmt.Sscan(text, &ports[0], &ports[1], &base)
+		noError(t, err)
+		buildBesideAnotherInstance(t, ports, base)
+		return
+	}
+	ctx, c := t.Context(), realMembers(t, 2, nil)
+	base := filepath.Dir(c[0].cfg.DataDir)
+	space := filepath.Join(base, "space")
+	if exec.Command("unshare", "-m", "--propagation", "private", "mount", "-t", "tmpfs", "none", base).Run() != nil {
+		t.Skip("needs permission to mount file systems")
+	}
+	data, err := os.Stat(c[0].cfg.DataDir)
+	noError(t, err)
+	owner := ownerOf(data)
+	noError(t, os.Mkdir(space, 0o700), os.Chown(space, owner.UID, owner.GID), c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}), c[0].execute(ctx,
+		"CREATE TABLESPACE cold LOCATION '"+space+"'", "ALTER TABLE rows SET TABLESPACE cold",
+		"CREATE TABLE columnar WITH (orientation = column) TABLESPACE cold AS SELECT 1 AS i",
+		"CREATE TABLE segmented (i int) WITH (segment = on) TABLESPACE cold PARTITION BY HASH (i) (PARTITION a)", "INSERT INTO segmented VALUES (1)",
+		"CREATE TABLE nested (i int, j int) TABLESPACE cold PARTITION BY HASH (i) SUBPARTITION BY HASH (j) (PARTITION a (SUBPARTITION b))", "INSERT INTO nested VALUES (1, 1)",
+	), c[0].Write(ctx, "first"), c[0].engine.Checkpoint(ctx))
+
+	noError(t, os.RemoveAll(c[1].cfg.DataDir))
+	if err := c[1].engine.Rejoin(ctx, ha.RejoinSpec{Upstream: c[0].Upstream(), Copy: true}); !errors.Is(err, ha.ErrCannotCopy) {
+		t.Fatalf("a copy on the primary's own host: %v, want %v", err, ha.ErrCannotCopy)
+	}
+	c[0].awaitRow(t, "first")
+
+	cmd := exec.CommandContext(ctx, "unshare", "-m", "--propagation", "private", "sh", "-c",
+		fmt.Sprintf(`mount -t tmpfs -o uid=%d,mode=700 none "$0" && exec "$@"`, owner.UID), space, os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
+	cmd.Env = append(os.Environ(), fmt.Sprint(primaryVar, "=", c[0].cfg.Port, c[1].cfg.Port, " ", base))
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("on the other host: %v\n%s", err, out)
+	}
+}
+
+func buildBesideAnotherInstance(t *testing.T, ports [2]int, base string) {
+	ctx, space := t.Context(), filepath.Join(base, "space")
+	shared.home = os.Getenv("GAUSSHOME")
+	peers := []opengauss.Peer{{Member: "m-1", Host: "127.0.0.1", Port: ports[0]}, {Member: "m-2", Host: "127.0.0.1", Port: ports[1]}}
+	primary := &member{t: t, cfg: config("m-1", filepath.Join(base, "m-1"), ports[0], peers[1:])}
+	primary.engine = primary.newEngine() // only for its connection string
+	m, spec := newMember(t, config("m-2", filepath.Join(base, "m-2"), ports[1], peers[:1])), ha.RejoinSpec{Upstream: primary.Upstream()}
+
+	// rejoin gives another instance a file with the name of a table that the member does not have yet.
+	rejoin := func(table string) {
+		t.Helper()
+		noError(t, primary.execute(ctx, "CREATE TABLE "+table+" TABLESPACE cold AS SELECT generate_series(1, 7) AS n"))
+		file := strings.SplitN(primary.answer(t, "SELECT pg_relation_filepath('"+table+"')"), "/", 3)[2]
+		owner, err := os.Stat(space)
+		noError(t, err, os.MkdirAll(filepath.Dir(filepath.Join(space, file)), 0o700), os.WriteFile(filepath.Join(space, file), []byte(table), 0o600),
+			exec.Command("chown", "-R", fmt.Sprint(ownerOf(owner).UID), space).Run(), m.engine.Rejoin(ctx, spec), primary.Write(ctx, table))
+		m.awaitRow(t, table)
+		if got := m.answer(t, "SELECT sum(n) + (SELECT count(*) FROM columnar, segmented, nested) || '' FROM "+table); got != "29" {
+			t.Errorf("after the rejoin, the sum over %s is %s, want 29", table, got)
+		}
+		aside := glob(t, space, "replaced-*", "*", "*", "*")
+		if len(aside) != 1 {
+			t.Fatalf("set aside: %v, want only the other instance's file", aside)
+		}
+		if text, err := os.ReadFile(aside[0]); string(text) != table {
+			t.Errorf("the other instance's file has %q, %v, want %q", text, err, table)
+		}
+		noError(t, os.RemoveAll(glob(t, space, "replaced-*")[0]))
+	}
+	rejoin("for_a_new_member")
+
+	noError(t, m.engine.Stop(ctx, ha.StopFast), m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}), m.Write(ctx, "lost"), m.engine.Stop(ctx, ha.StopFast))
+	rejoin("after_a_fork")
+
+	// Without other files, an incremental build is enough.
+	noError(t, m.engine.Stop(ctx, ha.StopFast), m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}), m.Write(ctx, "lost"), m.Kill(), primary.Write(ctx, "last"))
+	spec.NoCopy = true
+	noError(t, m.engine.Rejoin(ctx, spec))
+	m.awaitRow(t, "last")
+	if found, err := m.Has(ctx, "lost"); found || err != nil {
+		t.Errorf("the row of the fork: %t, %v, want it to be gone", found, err)
+	}
+}
