@@ -44,29 +44,35 @@ func TestVolumeMountedDuringABuildOrRestoreIsKept(t *testing.T) {
 	ctx, c := t.Context(), newMembers(t, 2)
 	m, dir, primary := c[1], c[1].cfg.DataDir, ha.StartSpec{Mode: ha.StartPrimary}
 	noError(t, c[0].engine.Start(ctx, primary), m.engine.Start(ctx, primary), m.Write(ctx, "only here"), m.engine.Stop(ctx, ha.StopFast), os.Rename(dir, dir+".volume"))
-	m.cfg.Restore.Run = []string{"/bin/sh", "-c", `touch "$1/began"; while [ -e "$1/began" ]; do sleep 0.1; done; sleep 2; cp -a "$0/." "$1"`, shared.data, dir}
-	for began, fill := range map[string]func(*opengauss.Engine) error{
-		"began":                 func(e *opengauss.Engine) error { return e.Init(ctx) },
-		"build_completed.start": func(e *opengauss.Engine) error { return e.Rejoin(ctx, ha.RejoinSpec{Upstream: c[0].Upstream()}) },
+	// Both programs wait for the mount, and then take a moment before they write.
+	wait := fmt.Sprintf(`touch %[1]s/began; while [ -e %[1]s/began ]; do sleep 0.1; done; sleep 2`, dir)
+	cfg := m.cfg
+	cfg.Home, cfg.Restore.Run = filepath.Join(testDir(t), "home"), []string{"/bin/sh", "-c", wait + `; cp -a "$0/." "$1"`, shared.data, dir}
+	ctl := filepath.Join(cfg.Home, "bin", "gs_ctl")
+	script := fmt.Sprintf("#!/bin/sh\ncase \" $* \" in *' build '*) %s; esac\nGAUSSHOME=%s exec %[2]s/bin/gs_ctl \"$@\"\n", wait, shared.home)
+	noError(t, exec.Command("cp", "-as", shared.home+"/.", cfg.Home).Run(), os.Remove(ctl), os.WriteFile(ctl, []byte(script), 0o755), m.engine.Close())
+	for name, fill := range map[string]func(*opengauss.Engine) error{
+		"restore": func(e *opengauss.Engine) error { return e.Init(ctx) },
+		"build":   func(e *opengauss.Engine) error { return e.Rejoin(ctx, ha.RejoinSpec{Upstream: c[0].Upstream()}) },
 	} {
-		noError(t, m.engine.Close(), os.RemoveAll(dir))
-		m.engine = m.newEngine()
-		done, ended := make(chan error, 1), false
-		go func() { done <- fill(m.engine) }()
-		await(t, "the file "+began, func() bool { ended = len(done) > 0; return ended || len(glob(t, dir, began)) > 0 })
-		if ended {
-			t.Fatalf("ended without creating %s: %v", began, <-done)
+		noError(t, os.RemoveAll(dir))
+		e, done := (&member{t: t, cfg: cfg}).newEngine(), make(chan error, 1)
+		go func() { done <- fill(e) }()
+		await(t, "the program", func() bool { return len(done) > 0 || len(glob(t, dir, "began")) > 0 })
+		if len(done) > 0 {
+			t.Fatalf("the %s ended before its program ran: %v", name, <-done)
 		}
 		if err := syscall.Mount(dir+".volume", dir, "", syscall.MS_BIND, ""); err != nil {
 			t.Skipf("cannot mount here: %v", err)
 		}
-		first, second := <-done, fill(m.engine)
-		noError(t, m.engine.Stop(ctx, ha.StopKill), syscall.Unmount(dir, syscall.MNT_DETACH))
+		first, second := <-done, fill(e)
+		noError(t, e.Stop(ctx, ha.StopKill), e.Close(), syscall.Unmount(dir, syscall.MNT_DETACH))
 		if !strings.Contains(fmt.Sprint(first), "was mounted or moved there") || !strings.Contains(fmt.Sprint(second), "was replaced during an interrupted copy") {
-			t.Errorf("after %s: the first attempt returned %v, and the second %v; want both to report the volume", began, first, second)
+			t.Errorf("%s: the first attempt returned %v, and the second %v; want both to report the volume", name, first, second)
 		}
 		noError(t, os.RemoveAll(dir+".run/incomplete")) // as that error advises
 	}
+	m.engine = m.newEngine()
 	noError(t, os.RemoveAll(dir), os.Rename(dir+".volume", dir), m.engine.Start(ctx, primary))
 	if found, err := m.Has(ctx, "only here"); err != nil || !found {
 		t.Errorf("the volume's row: %t, %v, want it to be found", found, err)
