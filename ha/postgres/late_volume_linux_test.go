@@ -124,6 +124,7 @@ func TestRejoinKeepsAFileWithTheNameOfAnUpstreamRelation(t *testing.T) {
 				sameName := shareTablespace(ctx, t, filepath.Join(space, file))
 				elsewhere := filepath.Join(space, "replaced-earlier/PG_11_201809051/1/16385")
 				otherVersion := shareTablespace(ctx, t, elsewhere)
+				must(t, exec.Command("chown", "-R", "postgres", space).Run())
 
 				spec.Upstream = up
 				must(t, errors.Join(m.engine.Rejoin(ctx, spec), primary.Write(ctx, "last")))
