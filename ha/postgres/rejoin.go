@@ -301,15 +301,9 @@ func (e *Engine) holdTablespaces(ctx context.Context, target *pgdata.CopyTarget)
 	if err != nil {
 		return err
 	}
-	if _, err := e.procs.running(); err != nil && len(spaces) > 0 { // only a running server can list its relations
-		if err := e.retryWithLimits(ctx, func() error { return e.startDetached(ctx) }); err != nil {
-			return err
-		}
-		if _, err := e.endOfWAL(ctx); err != nil {
-			return err
-		}
+	if err := e.startAndListRelations(ctx); err != nil {
+		return err
 	}
-	e.listRelations(ctx)
 	return target.HoldOuter(spaces)
 }
 

@@ -4,6 +4,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -38,6 +39,26 @@ func (e *Engine) listRelations(ctx context.Context) {
 	if err != nil {
 		e.log.Info("cannot list all relations of this member", zap.Error(err))
 	}
+}
+
+// startAndListRelations is like listRelations, but first starts a stopped server as a standby without an upstream.
+func (e *Engine) startAndListRelations(ctx context.Context) error {
+	if spaces, err := e.dir.Tablespaces(); len(spaces) == 0 {
+		return err
+	}
+	if _, stopped := e.procs.running(); stopped != nil {
+		if err := cmp.Or(e.usable(), e.dir.CheckVolumes()); err != nil {
+			return err
+		}
+		if err := e.retryWithLimits(ctx, func() error { return e.startDetached(ctx) }); err != nil {
+			return err
+		}
+		if _, err := e.endOfWAL(ctx); err != nil {
+			return err
+		}
+	}
+	e.listRelations(ctx)
+	return nil
 }
 
 // queryIn runs a query in a new session with one database, and visits its rows.

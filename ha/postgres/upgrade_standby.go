@@ -56,6 +56,9 @@ func (e *Engine) rejoinUpgraded(ctx context.Context, spec ha.RejoinSpec, upstrea
 	if spec.NoCopy {
 		return fmt.Errorf("%w: %w", ha.ErrNeedsRejoin, failure)
 	}
+	if err := e.startAndListRelations(ctx); err != nil {
+		e.log.Info("cannot start the old version to list its relations", zap.Error(err)) // the copy moves their files aside
+	}
 	if err := e.discard(ctx); err != nil {
 		return err
 	}
