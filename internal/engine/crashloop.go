@@ -32,6 +32,7 @@ type CrashLoop struct {
 	mu      sync.Mutex
 	started time.Time // when the running server was started; zero once its exit is recorded
 	logFrom int64     // where its log begins
+	seenUp  time.Time // since when observations have found the server running
 	crashes int
 	cause   string
 	next    time.Time // no start before this time
@@ -41,7 +42,7 @@ type CrashLoop struct {
 func (c *CrashLoop) Started(logFrom int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.started, c.logFrom = time.Now(), logFrom
+	c.started, c.logFrom, c.seenUp = time.Now(), logFrom, time.Time{}
 }
 
 // Reconfigured ends the current delay, because new parameters may have removed the cause.
@@ -85,6 +86,15 @@ func (c *CrashLoop) Update(ended bool, exit error, readLog func(from int64) stri
 func (c *CrashLoop) Report(o *ha.Observation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	// A server can also recover without a successful start: after a start that timed out, or by hand.
+	switch {
+	case !o.Running:
+		c.seenUp = time.Time{}
+	case c.seenUp.IsZero():
+		c.seenUp = time.Now()
+	case time.Since(c.seenUp) > stableAfter:
+		c.crashes = 0
+	}
 	if c.crashes >= loopAfter {
 		o.Warnings = o.Warnings.With(ha.AlarmCrashLoop, c.describe())
 	}

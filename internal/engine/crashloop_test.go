@@ -65,6 +65,24 @@ func TestCrashLoopDelaysStarts(t *testing.T) {
 	})
 }
 
+func TestCrashLoopEndsWithoutASuccessfulStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var c engine.CrashLoop
+		for range 3 {
+			c.Started(0)
+			c.Update(true, &command.ExitError{Code: 1}, func(int64) string { return "" })
+		}
+		for i, step := range []struct{ running, want bool }{{true, true}, {false, true}, {true, true}, {true, true}, {true, false}} {
+			o := ha.Observation{Running: step.running}
+			c.Report(&o)
+			if _, raised := o.Warnings.Get(ha.AlarmCrashLoop); raised != step.want {
+				t.Errorf("after %d s the alarm is raised = %v, want %v", 40*i, raised, step.want)
+			}
+			<-time.After(40 * time.Second)
+		}
+	})
+}
+
 func FuzzLastFatal(f *testing.F) {
 	f.Add("x FATAL:  a\ny PANIC:  b")
 	f.Fuzz(func(t *testing.T, log string) {
