@@ -7,7 +7,7 @@
 #
 #   podman build -f opengauss.Containerfile --build-arg BASE=... -t opengauss:7.0.0 .
 #
-# PostgreSQL needs no such file, because its official image works unchanged.
+# PostgreSQL needs no such file, because any image with its programs, a shell and tar is enough.
 ARG BASE=docker.io/openeuler/openeuler:22.03-lts
 FROM $BASE
 RUN dnf install -y libaio numactl-libs readline && dnf clean all
