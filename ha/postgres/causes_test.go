@@ -47,6 +47,32 @@ func TestFailedStartReportsTheCause(t *testing.T) {
 	}
 }
 
+// TestFailedStartWaitsForTheLoggingCollector suspends the collector until the postmaster has exited,
+// as a busy machine can. The restore_command does that, and then fails in a way that ends recovery.
+func TestFailedStartWaitsForTheLoggingCollector(t *testing.T) {
+	needPostgres(t)
+	ctx := testContext(t)
+	base := tempDir(t)
+	script := filepath.Join(base, "restore")
+	must(t, os.WriteFile(script, []byte(`#!/bin/sh
+postmaster=$(head -n 1 postmaster.pid)
+for child in $(cat /proc/$postmaster/task/$postmaster/children); do
+	grep -qa logger /proc/$child/cmdline || continue
+	kill -STOP $child
+	setsid -w sh -c "(tail -s 0.3 --pid=$postmaster -f /dev/null; kill -CONT $child) &" >/dev/null 2>&1
+done
+exit 127
+`), 0o755))
+	m := newCopy(t, base, "m1")
+	m.cfg.Parameters["logging_collector"] = "on"
+	m.cfg.Parameters["restore_command"] = script
+	m.replaceEngine()
+	err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby})
+	if want := "FATAL:  could not restore file"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("Start() = %v, want an error that contains %q", err, want)
+	}
+}
+
 // TestMissingTablespaceDirectoryIsNamed covers the case in which CREATE TABLESPACE names a
 // directory that a standby does not have.
 func TestMissingTablespaceDirectoryIsNamed(t *testing.T) {

@@ -337,7 +337,7 @@ func (e *Engine) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.Star
 		}
 		return err
 	}
-	if err := e.explainExit(e.awaitConnection(ctx, mode), begin); err != nil {
+	if err := e.explainExit(ctx, e.awaitConnection(ctx, mode), begin); err != nil {
 		return err
 	}
 	e.crashes.Started(begin)
@@ -354,7 +354,7 @@ func (e *Engine) awaitUp(ctx context.Context, pid int, logBegin int64, mode ha.S
 	began := time.Now()
 	err := poll(ctx, "the server to come up", func() (bool, error) {
 		if ended, err := e.procs.child.Reap(serverPrograms()[0]); ended {
-			return false, e.startFailure(err, logBegin)
+			return false, e.startFailure(ctx, err, logBegin)
 		}
 		file, err := e.dir.ReadPidFile()
 		if err != nil || file.PID != pid {
@@ -372,7 +372,8 @@ func (e *Engine) awaitUp(ctx context.Context, pid int, logBegin int64, mode ha.S
 }
 
 // startFailure returns an error that explains the server's exit, quoting its log.
-func (e *Engine) startFailure(exit error, logBegin int64) error {
+func (e *Engine) startFailure(ctx context.Context, exit error, logBegin int64) error {
+	e.awaitLogWriters(ctx)
 	text := e.dir.ReadServerLog(logBegin)
 	failure := &CommandError{Command: "postgres", ExitCode: -1, Line: pgdata.FailureLines(text)}
 	if x := (*command.ExitError)(nil); errors.As(exit, &x) {

@@ -4,12 +4,18 @@
 package postgres
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"os"
 	"regexp"
 	"strings"
+	"time"
+
+	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
 // A full copy discards the data directory and may take hours, so it is used only for unrecoverable
@@ -64,11 +70,30 @@ func copyMayHelp(err error) bool {
 }
 
 // explainExit extends err with the exit reason found in the server's log.
-func (e *Engine) explainExit(err error, begin int64) error {
+func (e *Engine) explainExit(ctx context.Context, err error, begin int64) error {
 	if !errors.Is(err, errExited) {
 		return err
 	}
-	return fmt.Errorf("%w: %w", errExited, e.startFailure(nil, begin))
+	return fmt.Errorf("%w: %w", errExited, e.startFailure(ctx, nil, begin))
+}
+
+// awaitLogWriters waits briefly for the remaining processes of a server that has exited. The logging
+// collector outlives the postmaster, and may not have written the cause of the exit yet.
+func (e *Engine) awaitLogWriters(ctx context.Context) {
+	const timeout = 3 * time.Second
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	err := poll(ctx, "the processes of the server to exit", func() (bool, error) {
+		dir, err := os.Stat(e.cfg.DataDir)
+		if err != nil {
+			return false, err
+		}
+		pids, err := postmaster.ProcessesIn(dir, serverPrograms()...)
+		return len(pids) == 0, err
+	})
+	if err != nil {
+		e.log.Debug("the server's log may be incomplete", zap.Error(err))
+	}
 }
 
 // noteExit records whether the server that this engine started has crashed.
