@@ -25,6 +25,9 @@ func (e *Engine) restoreDatabase(ctx context.Context, password string) error {
 		return err
 	}
 	return e.restore.Do(ctx, func(ctx context.Context) error {
+		if err := e.restore.CheckManifest(ctx, e.programs.bin().Dir); err != nil {
+			return err
+		}
 		if err := e.recoverBackup(ctx); err != nil {
 			return err
 		}

@@ -96,3 +96,47 @@ func TestInitRestoresABackup(t *testing.T) {
 		must(t, m.engine.Stop(ctx, ha.StopImmediate))
 	}
 }
+
+// The restore command unpacks the backup, adapts it to another host, and leaves the tablespace's link to the server.
+func TestRestoreComparesTheFilesWithTheManifest(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	if needPostgres(t); release() < 13 {
+		t.Skip("backups have a manifest from PostgreSQL 13 on")
+	}
+	ctx, base := testContext(t), tempDir(t)
+	a, source := newArchive(t, base), newCopy(t, base, "m1")
+	a.use(source, true)
+	source.start(ctx, t)
+	space, backup := filepath.Join(base, "space"), filepath.Join(base, "backup")
+	source.makeSpace(t, space)
+	source.exec(ctx, t, "CREATE TABLESPACE s LOCATION '"+space+"'", "CREATE TABLE near AS SELECT generate_series(1, 9999)", "CREATE TABLE far TABLESPACE s AS TABLE near")
+	id := source.ask(ctx, t, "SELECT oid::text FROM pg_tablespace WHERE spcname = 's'")
+	near, far := source.ask(ctx, t, "SELECT pg_relation_filepath('near')"), source.ask(ctx, t, "SELECT pg_relation_filepath('far')")
+	source.backup(ctx, t, backup, "--format=tar")
+	const zero = "dd if=/dev/zero bs=8k seek=7 count=1 conv=notrunc of="
+	for i, c := range []struct{ then, failure string }{
+		{},
+		{then: zero + near, failure: near},
+		{then: zero + "$space" + strings.TrimPrefix(far, "pg_tblspc/"+id), failure: far},
+		{then: "rm " + near, failure: near},
+	} {
+		m, moved := newMember(t, base, ha.MemberID(fmt.Sprint("r", i))), fmt.Sprint(space, i)
+		source.makeSpace(t, moved)
+		script := fmt.Sprintf(`backup=%s id=%s space=%s; tar -xf $backup/base.tar; tar -xf $backup/$id.tar -C $space; cp $backup/backup_manifest .
+			echo "$id $space" >tablespace_map; echo "# edited" >>postgresql.conf; %s`, backup, id, moved, c.then)
+		m.cfg.Restore.Run = []string{"/bin/sh", "-ec", script}
+		a.use(m, true)
+		err := m.engine.Init(ctx)
+		if c.failure != "" {
+			if !strings.Contains(fmt.Sprint(err), `"`+c.failure+`"`) {
+				t.Errorf("Init() after %q = %v, want an error that names %s", c.then, err, c.failure)
+			}
+			continue
+		}
+		must(t, err)
+		m.start(ctx, t)
+		if got := m.ask(ctx, t, "SELECT count(*)::text FROM far"); got != "9999" {
+			t.Errorf("the restored table has %s rows, want 9999", got)
+		}
+	}
+}

@@ -109,7 +109,7 @@ func (m *member) lose(ctx context.Context, t testing.TB, heir *member) {
 }
 
 // backup creates a base backup that needs WAL from the archive to be restored.
-func (m *member) backup(ctx context.Context, t testing.TB, dir string) string {
+func (m *member) backup(ctx context.Context, t testing.TB, dir string, options ...string) string {
 	t.Helper()
 	bin, err := postgres.FindBinaries(ctx)
 	must(t, err)
@@ -118,6 +118,7 @@ func (m *member) backup(ctx context.Context, t testing.TB, dir string) string {
 	must(t, os.Mkdir(dir, 0o700))
 	must(t, os.Chown(dir, ownerOf(data), -1))
 	cmd := exec.CommandContext(ctx, filepath.Join(bin.Dir, "pg_basebackup"), "-D", dir, "-d", m.engine.ConnString("postgres"), "-X", "none", "-c", "fast", "--no-sync")
+	cmd.Args = append(cmd.Args, options...)
 	cmd.Env = []string{"LC_ALL=C"}
 	cmd.Dir = "/"
 	cmd.SysProcAttr = &syscall.SysProcAttr{}

@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/atomicfile"
-	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
@@ -72,37 +71,10 @@ func (j *Job) prepareScratch(ctx context.Context) error {
 	if err := j.confine(); err != nil {
 		return err
 	}
-	if err := j.checkManifest(ctx); err != nil {
+	if err := j.CheckManifest(ctx, j.programs); err != nil {
 		return err
 	}
 	return atomicfile.Remove(filepath.Join(j.DataDir, tablespaceMap))
-}
-
-// checkManifest compares the files of pg_basebackup with their checksums, which finds damage in pages that
-// the quick check does not sample. Other tools check their files while they restore them.
-func (j *Job) checkManifest(ctx context.Context) error {
-	const tail = 16 << 10 // the WAL ranges are at the end
-	manifest := filepath.Join(j.DataDir, "backup_manifest")
-	info, err := os.Stat(manifest)
-	backup, berr := readBackup(j.DataDir)
-	if err != nil || berr != nil {
-		return nil // the caller reports a missing database
-	}
-	// A data directory can contain the manifest of the copy that once created it.
-	if !strings.Contains(engine.ReadLogEnd(manifest, max(0, info.Size()-tail)), `"Start-LSN": "`+backup.label+`"`) {
-		return nil
-	}
-	j.begin("comparing the files with the backup's manifest")
-	out, err := command.Cmd{Path: filepath.Join(j.programs, "pg_verifybackup"), Args: []string{"--no-parse-wal", "--quiet", j.DataDir}, Env: j.Environment, User: j.Account.User}.Run(ctx)
-	if exit, ok := errors.AsType[*command.ExitError](err); !ok || exit.Signal != "" {
-		return err
-	}
-	for line := range strings.Lines(string(out.Stderr)) {
-		if !strings.Contains(line, "is present on disk but not in the manifest") {
-			return fmt.Errorf("%.300s", strings.TrimSpace(line))
-		}
-	}
-	return nil
 }
 
 // confine checks that the server cannot reach files outside the scratch directory through the
@@ -141,10 +113,7 @@ func (j *Job) confineLink(path string) error {
 	if target, err := filepath.EvalSymlinks(path); err == nil && engine.Within(string(j.scratch), target) {
 		return nil
 	}
-	name := filepath.Base(path)
-	holdsData := name == "base" || name == "global" || strings.HasPrefix(name, "pg_")
-	auxiliary := name == "pg_log" || filepath.Ext(name) == ".conf"
-	if filepath.Dir(path) == j.DataDir && (auxiliary || !holdsData) {
+	if filepath.Dir(path) == j.DataDir && !holdsData(filepath.Base(path)) {
 		return os.Remove(path)
 	}
 	target, _ := os.Readlink(path) // only for the message
