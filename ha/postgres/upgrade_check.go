@@ -146,7 +146,9 @@ func (e *Engine) checkRunningObstacles(ctx context.Context, old *inventory) erro
 		return errors.Join(err, e.local.withSession(ctx, func(conn *pgx.Conn) error { return checkReplays(ctx, conn) }))
 	}
 	for _, name := range old.databases {
-		err = errors.Join(err, e.local.sessions(ctx)(name, func(conn *pgx.Conn) error { return checkSequences(ctx, conn) }))
+		err = errors.Join(err, e.local.sessions(ctx)(name, func(conn *pgx.Conn) error {
+			return errors.Join(checkSequences(ctx, conn), checkSystemSchemas(ctx, conn))
+		}))
 	}
 	_, unfinished := readSubscriberState(ctx, e.local.sessions(ctx))
 	return errors.Join(err, unfinished)
@@ -194,6 +196,23 @@ func checkSequences(ctx context.Context, conn *pgx.Conn) (unreadable error) {
 		}
 	}
 	return unreadable
+}
+
+// systemSchemaTablesQuery lists the tables and sequences that users have created in the schemas that
+// pg_dump skips. The tables of the SQL standard get new OIDs if information_schema is created again.
+const systemSchemaTablesQuery = `SELECT coalesce(string_agg(format('%I.%I', nspname, relname), ', ' ORDER BY nspname, relname), '')
+	FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+	WHERE c.oid >= 16384 AND relkind IN ('r', 'p', 'm', 'S') AND relpersistence <> 't'
+		AND (nspname ~ '^pg_' OR nspname = 'information_schema' AND relname !~ '^sql_(features|implementation_info|languages|packages|parts|sizing|sizing_profiles)$')
+		AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype IN ('e', 'i'))`
+
+// checkSystemSchemas returns an error for the tables that pg_upgrade would leave out without a message.
+func checkSystemSchemas(ctx context.Context, conn *pgx.Conn) error {
+	var names string
+	if err := conn.QueryRow(ctx, systemSchemaTablesQuery).Scan(&names); err != nil || names == "" {
+		return err
+	}
+	return fmt.Errorf("pg_upgrade does not copy tables in system schemas, and database %s has these: %s; copy them to another schema, and drop them", conn.Config().Database, names)
 }
 
 const obstaclesQuery = `SELECT

@@ -250,6 +250,20 @@ func TestUpgradeWithAnUnreadableSequence(t *testing.T) {
 	}
 }
 
+func TestUpgradeRefusesTablesInSystemSchemas(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	p := newUpgradePair(t)
+	p.primary.exec(p.ctx, t, "CREATE TABLE information_schema.mine AS SELECT 1", "SET allow_system_table_mods = on; CREATE TABLE pg_catalog.mine AS SELECT 1")
+	const want = "information_schema.mine, pg_catalog.mine;"
+	if _, err := p.primary.engine.PrepareUpgrade(p.ctx, newMajor); !strings.Contains(fmt.Sprint(err), want) {
+		t.Errorf("PrepareUpgrade() = %v, want a refusal with %q", err, want)
+	}
+	p.primary.exec(p.ctx, t, "DROP TABLE information_schema.mine, pg_catalog.mine")
+	if _, err := p.primary.engine.PrepareUpgrade(p.ctx, newMajor); err != nil {
+		t.Errorf("PrepareUpgrade() without those tables = %v, want success", err)
+	}
+}
+
 // The standby of the pair takes over, and is upgraded while the former primary is down.
 func TestUpgradeSavesTheWALOfADivergedMember(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
