@@ -20,6 +20,10 @@ import (
 // received it.
 const waitSetting = "synchronized_standby_slots"
 
+// decodesOnStandby is the first major version in which a standby can read its logical slots, and
+// invalidates those whose catalog rows the primary has removed.
+const decodesOnStandby = 16
+
 // logicalSlots returns the logical slots that subscribers can use on this server when it is the
 // primary. On a standby these are the synchronized slots, because any other slot does not reflect
 // the subscriber's later progress.
@@ -40,7 +44,6 @@ func (v *slotView) blockingSlots() []string {
 // timeline began. The start argument is the position at which it began. Before PostgreSQL 16, a
 // standby's logical slots cannot be read at all.
 func (v *slotView) leftoverSlots(major int, start ha.LSN) []string {
-	const decodesOnStandby = 16
 	return v.names(func(s slot) bool {
 		maintained := (s.Synced && v.syncs) || v.blocks(s)
 		unread := !s.Active && (major < decodesOnStandby || s.Confirmed <= start)

@@ -109,6 +109,9 @@ func (e *Engine) promoteOnce(ctx context.Context, spec ha.PromoteSpec, restore *
 	if err != nil {
 		return err
 	}
+	if err := e.dropStaleSlots(ctx); err != nil {
+		return errors.Join(err, e.dir.DropPlaceholders())
+	}
 	if err := e.signalPromotion(ctx, srv, spec.Timeline); err != nil {
 		return errors.Join(err, e.dir.DropPlaceholders())
 	}

@@ -38,6 +38,7 @@ type slotView struct {
 	standby  bool
 	receives bool   // the server is a standby that is connected to its upstream
 	syncs    bool   // sync_replication_slots
+	feedback bool   // hot_standby_feedback
 	waitsFor string // synchronized_standby_slots
 	sync     string // synchronous_standby_names
 	slots    []slot
@@ -47,7 +48,7 @@ type slotView struct {
 // of reading the view pg_replication_slots, which waits for a lock on pg_database.
 const slotQuery = `
 SELECT pg_is_in_recovery(), EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming'),
-  coalesce(current_setting('sync_replication_slots', true) = 'on', false),
+  coalesce(current_setting('sync_replication_slots', true) = 'on', false), current_setting('hot_standby_feedback')::bool,
   coalesce(current_setting('synchronized_standby_slots', true), ''), current_setting('synchronous_standby_names'),
   coalesce((SELECT json_agg(json_build_object('name', slot_name, 'logical', slot_type = 'logical', 'active', active,
       'streaming', active_pid IN (SELECT pid FROM pg_stat_get_wal_senders() WHERE state = 'streaming'),
@@ -76,7 +77,7 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 		return nil // Observe reports this error
 	}
 	v, err := inquire(ctx, e.local, srv, func(ctx context.Context, conn *pgx.Conn) (v slotView, err error) {
-		err = conn.QueryRow(ctx, slotQuery).Scan(&v.standby, &v.receives, &v.syncs, &v.waitsFor, &v.sync, &v.slots)
+		err = conn.QueryRow(ctx, slotQuery).Scan(&v.standby, &v.receives, &v.syncs, &v.feedback, &v.waitsFor, &v.sync, &v.slots)
 		return v, err
 	})
 	if unresponsive(err) || (err == nil && v.standby == spec.Primary) {
@@ -96,6 +97,7 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 	care.primary = !v.standby
 	care.Unlock()
 	return e.failed("keep slots", errors.Join(
+		e.noteStaleSlots(&v),
 		e.holdSubscribers(ctx, &v, spec),
 		e.slots.hastenCopies(ctx, &v, spec),
 		e.slots.dropNamed(ctx, &v, drop, "no member streams from this server through it"),

@@ -5,6 +5,8 @@ package postgres_test
 
 import (
 	"context"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -121,6 +123,39 @@ func TestLogicalSlotsThatStayBehind(t *testing.T) {
 	f.until("the alarm names the slots", func() bool { return strings.Contains(f.alarm("leftover-logical-slots"), "audit, cdc") })
 	old.exec(f.ctx, t, "SELECT pg_drop_replication_slot('audit')", "SELECT pg_drop_replication_slot('cdc')")
 	f.until("the alarm ends", func() bool { return f.alarm("leftover-logical-slots") == "" })
+}
+
+// Before PostgreSQL 16, a slot that has lost its catalog rows skips changes without an error. After a
+// switch back, the slot must either be unusable or return every change.
+func TestSlotSkipsNoChangeAfterASwitchBack(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	for name, parameters := range map[string][]string{"without feedback": nil, "with feedback": {"hot_standby_feedback"}} {
+		t.Run(name, func(t *testing.T) {
+			f := logicalFamily(t, parameters...)
+			old, next := f.members["m-1"], f.members["m-2"]
+			old.exec(f.ctx, t, "CREATE TABLE feed (id int PRIMARY KEY)", "CREATE PUBLICATION feed FOR TABLE feed", "SELECT pg_create_logical_replication_slot('cdc', 'pgoutput')")
+			f.switchOver("m-2")
+			f.streams("m-1", "m-2")
+			f.until("the slot is protected, or known to be unprotected", func() bool {
+				_, err := os.Stat(filepath.Join(old.cfg.DataDir, "gausskit.stale_slots"))
+				protected := next.ask(f.ctx, t, "SELECT count(catalog_xmin)::text FROM pg_replication_slots") == "1"
+				return err == nil || protected || (parameters == nil && release() >= 16)
+			})
+			next.exec(f.ctx, t, "INSERT INTO feed VALUES (1)", "ALTER PUBLICATION feed DROP TABLE feed; ALTER PUBLICATION feed ADD TABLE feed", "INSERT INTO feed VALUES (2)", "VACUUM")
+			f.switchOver("m-1")
+			usable := old.ask(f.ctx, t, "SELECT count(*)::text FROM pg_replication_slots s WHERE slot_name = 'cdc' AND to_jsonb(s)->>'conflicting' IS DISTINCT FROM 'true'") == "1"
+			if want := parameters != nil; usable != want {
+				t.Fatalf("the slot is usable: %v, want %v", usable, want)
+			}
+			const inserts = `SELECT count(*)::text FROM pg_logical_slot_peek_binary_changes('cdc', NULL, NULL, 'proto_version', '1', 'publication_names', 'feed')
+				WHERE get_byte(data, 0) = ascii('I')`
+			if usable {
+				if got := old.ask(f.ctx, t, inserts); got != "2" {
+					t.Errorf("the slot returns %s inserts, want 2", got)
+				}
+			}
+		})
+	}
 }
 
 // consume reads a slot on the primary until the standbys have usable copies of it.

@@ -227,8 +227,8 @@ var alarmAdvice = []advice{ // read-only
 	{
 		code:     "leftover-logical-slots",
 		messages: []string{},
-		do: "Set the subscribers up again on the primary, then run `SELECT pg_drop_replication_slot('NAME')` on the standby for each slot. To " +
-			"keep the slots instead, switch back to that member with `gausskit switchover`.",
+		do: "Set the subscribers up again on the primary, then run `SELECT pg_drop_replication_slot('NAME')` on the standby for each slot. " +
+			"Switching back to that member keeps the slots only [under some conditions](../operate/replication.md#postgresql-16-and-earlier).",
 	},
 	{
 		code:     "parameters-not-applied",
