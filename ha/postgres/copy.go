@@ -71,6 +71,11 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 	if err := target.HoldOuter(spaces); err != nil {
 		return err
 	}
+	if state == ha.DataPresent && !spec.Copy { // while the server still runs, so that its rows can be exported
+		if err := e.keepUncompared(ctx, up); err != nil {
+			return e.noteReview(err)
+		}
+	}
 	e.listRelations(ctx)
 	if err := e.discard(ctx); err != nil {
 		return err
@@ -127,7 +132,7 @@ func (e *Engine) markUnchecked(op datacheck.Operation) error {
 // startCopied starts the server on data and configuration copied from an upstream.
 func (e *Engine) startCopied(ctx context.Context, up ha.Upstream) error {
 	e.relations = nil
-	if err := e.dir.Write(pgdata.StandbySignal, ""); err != nil {
+	if err := errors.Join(e.forgetOverwritten(), e.dir.Write(pgdata.StandbySignal, "")); err != nil {
 		return err
 	}
 	if err := errors.Join(e.conf.RestoreCertificate(), e.writeFiles(standbyOf(up))); err != nil {

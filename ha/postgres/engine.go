@@ -71,6 +71,7 @@ type Engine struct {
 	marker        volumeMarker
 	confirmations savedwal.Confirmations
 	gate          streamGate
+	walWatch      walWatch
 	relations     tablespace.Relations // see listRelations; guarded by ops
 
 	storedTimeline atomic.Uint32 // ha.StartSpec.Timeline of the last start
@@ -129,6 +130,7 @@ func assemble(cfg Config) *Engine {
 	e.stream = postmaster.NewStream(e.tasks.ctx, &e.tasks.workers)
 
 	e.dir = &pgdata.Dir{DataDir: cfg.DataDir, RunDir: cfg.RunDir, Log: log}
+	e.walWatch.DataDir, e.walWatch.RunDir = cfg.DataDir, cfg.RunDir
 	e.conf = pgconf.New(e.dir, pgconf.Options{Superuser: cfg.Superuser, MemberRules: cfg.memberRules, Access: cfg.Access, Parameters: cfg.Parameters})
 	e.passFile = pgconf.NewPassFile(e.dir, cfg.Replication.PassFile, cfg.Replication.User, string(cfg.Replication.Password))
 	if choose := cfg.Replication.ChoosePassword; choose != nil {

@@ -101,7 +101,7 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 		}
 		return err
 	}
-	if up.Address == "" {
+	if up.Address == "" && e.overwrittenAt() == 0 {
 		err := e.removePartialSegments(ctx, srv)
 		if errors.Is(err, errHiddenWAL) {
 			err = e.restartToReadWAL(ctx)

@@ -22,13 +22,6 @@ const (
 	bigDigest = "SELECT count(*) || ' ' || sum(hashtext(v)) FROM big"
 )
 
-func glob(t *testing.T, pattern ...string) []string {
-	t.Helper()
-	files, err := filepath.Glob(filepath.Join(pattern...))
-	must(t, err)
-	return files
-}
-
 func mountOver(t *testing.T, volume, dir string) {
 	t.Helper()
 	if err := syscall.Mount(volume, dir, "", syscall.MS_BIND, ""); err != nil {

@@ -46,10 +46,13 @@ func (e *Engine) heldFork() ha.LSN {
 	return at
 }
 
+// isForked reports whether this member is known to be one side of an unrecorded fork.
+func (e *Engine) isForked() bool { return e.heldFork() != 0 || e.overwrittenAt() != 0 }
+
 // reportFork keeps a member from being promoted without force after an unrecorded fork. An election compares
 // only positions, which the two sides have in common.
 func (e *Engine) reportFork(o *ha.Observation) {
-	if !o.Writable && o.Unfit == "" && e.heldFork() != 0 {
+	if !o.Writable && o.Unfit == "" && e.isForked() {
 		o.Unfit = "its WAL differs from the primary's on the same timeline"
 	}
 }

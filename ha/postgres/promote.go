@@ -44,6 +44,9 @@ func (e *Engine) Promote(ctx context.Context, spec ha.PromoteSpec) error {
 }
 
 func (e *Engine) promote(ctx context.Context, spec ha.PromoteSpec) error {
+	if err := e.holdAt(0); err != nil {
+		return err
+	}
 	for {
 		var restore restoreMonitor
 		err := e.promoteOnce(ctx, spec, &restore)

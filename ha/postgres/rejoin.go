@@ -82,10 +82,11 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	if spec.Copy {
 		return e.copyAll(ctx, spec, errors.New("a copy was requested"))
 	}
-	if o, err := e.Observe(ctx); err == nil && o.Streaming && o.Upstream == spec.Upstream.Member && o.Address == spec.Upstream.Address && o.Timeline == log.TLI && !o.NeedsRestart {
-		if srv, err := e.procs.running(); err == nil && e.local.attached(ctx, srv, spec.Upstream) {
-			return nil // already in the requested state
-		}
+	if err := e.holdIfOverwritten(ctx); err != nil {
+		return err
+	}
+	if e.streamsFrom(ctx, spec.Upstream, log.TLI) {
+		return nil // already in the requested state
 	}
 	mine, err := e.measure(ctx)
 	if err != nil {
@@ -135,6 +136,19 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	}
 	e.log.Warn("pg_rewind failed; falling back to a full copy", zap.Error(failure))
 	return e.copyAll(ctx, spec, failure)
+}
+
+// streamsFrom reports whether the server streams a timeline from an upstream, and needs no restart.
+func (e *Engine) streamsFrom(ctx context.Context, up ha.Upstream, timeline uint32) bool {
+	o, err := e.Observe(ctx)
+	if err != nil || !o.Streaming || o.NeedsRestart {
+		return false
+	}
+	if o.Upstream != up.Member || o.Address != up.Address || o.Timeline != timeline {
+		return false
+	}
+	srv, err := e.procs.running()
+	return err == nil && e.local.attached(ctx, srv, up)
 }
 
 // measure returns the end of this member's WAL. Afterwards the server is either cleanly stopped or

@@ -34,6 +34,11 @@ func (e *Engine) saveWAL(ctx context.Context, spec ha.RejoinSpec, measured pgdat
 	if begun, err := engine.Exists(e.dir.RunPath(pgdata.IncompleteMarker)); begun || err != nil || e.control.Unserved(ctx) {
 		return err
 	}
+	if !spec.Copy { // the server may have received WAL since the rejoin began
+		if err := e.holdIfOverwritten(ctx); err != nil {
+			return err
+		}
+	}
 	upstream, err := e.peers.readWAL(ctx, spec.Upstream)
 	if err != nil {
 		return err

@@ -270,6 +270,9 @@ func (e *Engine) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.Star
 	if err := e.stop(ctx, ha.StopKill); err != nil {
 		return err
 	}
+	if err := e.checkMayReplay(); err != nil {
+		return err
+	}
 	if err := os.Remove(e.dir.Path(pgdata.PromoteSignal)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
@@ -316,6 +319,7 @@ func (e *Engine) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.Star
 		return err
 	}
 	defer log.Close()
+	defer e.recordLaunch()()
 	pid, err := command.Cmd{
 		Path: filepath.Join(e.programs.bin().Dir, "postgres"), Args: slices.Concat([]string{"-D", e.cfg.DataDir}, e.nameArgs(mode), e.limitArgs(ctx, mode), args),
 		Dir: e.cfg.DataDir, Env: environment(), User: e.dir.User,

@@ -40,6 +40,12 @@ func (g *streamGate) reset(active bool) {
 	}
 }
 
+func (g *streamGate) isActive() bool {
+	g.Lock()
+	defer g.Unlock()
+	return g.active
+}
+
 // restartGate is called when the server was given new settings.
 func (e *Engine) restartGate(d pgconf.RoleSettings) {
 	if e.gate.reset(true); d.Gated {
@@ -72,7 +78,7 @@ func (e *Engine) keepGate(ctx context.Context) {
 	up, limit := d.Upstream, time.Second
 	for {
 		d, err := e.conf.ReadRole()
-		if _, stopped := e.procs.running(); cmp.Or(err, stopped) != nil || d.Upstream != up || e.heldFork() != 0 {
+		if _, stopped := e.procs.running(); cmp.Or(err, stopped) != nil || d.Upstream != up || e.isForked() {
 			return
 		}
 		if !d.Gated && e.local.streaming.Load() {
@@ -110,7 +116,7 @@ func (e *Engine) setGate(ctx context.Context, up ha.Upstream, gated, forked bool
 	if cmp.Or(err, stopped, ctx.Err()) != nil || d.Upstream != up || srv.displaced {
 		return err
 	}
-	if d.Gated != gated {
+	if gated = gated || e.overwrittenAt() != 0; d.Gated != gated {
 		if d.Upstream.Patience, err = e.conf.ReadReceiverTimeout(); err != nil {
 			return err
 		}

@@ -31,7 +31,8 @@ type walComparison struct {
 type walMatch int
 
 const (
-	walAbsent walMatch = iota // one side lacks the WAL
+	walAbsent  walMatch = iota // there is no local WAL to compare
+	walRemoved                 // the upstream has removed the WAL
 	walSame
 	walDiffers
 	walAhead // the upstream is a primary that lacks the end of the local WAL, so its next records will differ
@@ -44,8 +45,10 @@ func (w *walComparison) compare(ctx context.Context, before ha.LSN) (walMatch, e
 		return walAbsent, err
 	}
 	switch theirs, err := w.fetcher.fetch(ctx, w.upstream.TimelineAt(mine.Start), mine.Start, len(mine.Bytes)); {
-	case theirs == nil:
+	case err != nil:
 		return walAbsent, err
+	case theirs == nil:
+		return walRemoved, nil
 	case slices.Equal(theirs, mine.Bytes):
 		return walSame, nil
 	}
@@ -130,7 +133,7 @@ func (e *Engine) findUnrecordedFork(ctx context.Context, up ha.Upstream) (fork h
 		fork, err = w.fork(ctx)
 		return err
 	})
-	if match == walAbsent || match == walAhead {
+	if match != walSame && match != walDiffers {
 		fork = e.heldFork()
 	}
 	return fork, err

@@ -26,8 +26,9 @@ func rewrittenTimeline(t *testing.T, rewritten int) (ctx context.Context, primar
 	return ctx, primary, standby
 }
 
-// rewriteTimeline is like rewrittenTimeline, and calls down instead of detaching the standby.
-func rewriteTimeline(ctx context.Context, t *testing.T, primary, standby *member, rewritten int, down func()) {
+// rewriteTimeline is like rewrittenTimeline, and calls down instead of detaching the standby. The
+// last argument adds to the new side.
+func rewriteTimeline(ctx context.Context, t *testing.T, primary, standby *member, rewritten int, down func(), more ...func()) {
 	dir := primary.cfg.DataDir
 	primary.commitRows(ctx, t, "shared", 5)
 	must(t, primary.engine.Stop(ctx, ha.StopFast))
@@ -41,6 +42,9 @@ func rewriteTimeline(ctx context.Context, t *testing.T, primary, standby *member
 	must(t, primary.command(ctx, t, "pg_ctl", "start", "-D", dir, "-l", primary.engine.LogFile()).Run())
 	must(t, primary.Write(ctx, "new"))
 	primary.commitRows(ctx, t, "other", rewritten)
+	for _, write := range more {
+		write()
+	}
 }
 
 // wantHeld checks that a standby has kept its side of a rewritten timeline, also in its WAL.
@@ -117,13 +121,7 @@ func TestForkStaysHeldAfterTheUpstreamRemovesItsWAL(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	ctx, primary, standby := rewrittenTimeline(t, 300)
 	standby.wantHeld(ctx, t, primary.Upstream())
-	segment := standby.ask(ctx, t, "SELECT pg_last_wal_replay_lsn()::text")
-	segment = primary.ask(ctx, t, "SELECT pg_walfile_name('"+segment+"')")
-	primary.exec(ctx, t, "ALTER SYSTEM SET wal_keep_size = 0", "SELECT pg_reload_conf()", "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots")
-	eventually(ctx, t, func() bool {
-		primary.exec(ctx, t, "SELECT pg_switch_wal()", "CHECKPOINT")
-		return primary.ask(ctx, t, "SELECT count(*)::text FROM pg_ls_waldir() WHERE name = '"+segment+"'") == "0"
-	})
+	primary.removeWAL(ctx, t, standby)
 	standby.wantHeld(ctx, t, primary.Upstream())
 	if saved := standby.onlySavedWAL(ctx, t); saved.Commits != 25 {
 		t.Errorf("saved WAL: %+v, want 25 commits", saved)

@@ -3,5 +3,6 @@
 
 package savedwal
 
-// HeldMarker is a file in a PostgreSQL data directory while a rejoin waits for an operator.
+// HeldMarker is a file in a PostgreSQL data directory while a rejoin waits for an operator. It is
+// empty unless the member is one side of a fork on the same timeline.
 const HeldMarker = "pgsql_tmp.rejoin-held"

@@ -23,6 +23,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/walfile"
 )
 
 // manifestName is the name of the file that describes a set of saved WAL files. The manifest is
@@ -87,15 +88,7 @@ func (s Store) saveAndSubmit(ctx context.Context, t Tail, reviewer ha.WALReviewe
 	if err != nil || !found {
 		return err
 	}
-	var names []string
-	for _, segment := range segments {
-		if saved.Size+ha.Bytes(segment.Size) > s.cfg.MaxSize {
-			addProblem(&saved, fmt.Sprintf("only %d of %d segments fit the size limit of %v", len(names), len(segments), s.cfg.MaxSize))
-			break
-		}
-		names, saved.Size = append(names, segment.Name), saved.Size+ha.Bytes(segment.Size)
-	}
-	saved.ID, saved.Member, saved.Wall = t.identify(ctx, saved, names), s.member, time.Now().UnixNano()
+	names := s.describe(ctx, t, &saved, segments)
 	saved.Confirmed = s.wasConfirmed(t, saved)
 	sets, _ := s.sets() // if the directory is unusable, s.save reports the error
 	if i := slices.IndexFunc(sets, func(old ha.SavedWAL) bool { return old.ID == saved.ID }); i >= 0 {
@@ -109,11 +102,29 @@ func (s Store) saveAndSubmit(ctx context.Context, t Tail, reviewer ha.WALReviewe
 	return reviewer.Review(ctx, saved)
 }
 
+// describe completes the description of a set, and returns the names of the segments that fit in it.
+func (s Store) describe(ctx context.Context, t Tail, saved *ha.SavedWAL, segments []walfile.Segment) (names []string) {
+	for _, segment := range segments {
+		if saved.Size+ha.Bytes(segment.Size) > s.cfg.MaxSize {
+			addProblem(saved, fmt.Sprintf("only %d of %d segments fit the size limit of %v", len(names), len(segments), s.cfg.MaxSize))
+			break
+		}
+		names, saved.Size = append(names, segment.Name), saved.Size+ha.Bytes(segment.Size)
+	}
+	saved.ID, saved.Member, saved.Wall = t.identify(ctx, *saved, names), s.member, time.Now().UnixNano()
+	return names
+}
+
+// pathOf returns the directory of a set.
+func (s Store) pathOf(saved ha.SavedWAL) string {
+	stamp := time.Unix(0, saved.Wall).UTC().Format("20060102T150405Z")
+	return filepath.Join(s.cfg.Dir, fmt.Sprintf("%s-%s-%s", s.member, stamp, saved.ID))
+}
+
 // save copies diverged WAL that has not been saved before. It returns an error only if ctx is done.
 func (s Store) save(ctx context.Context, t Tail, saved ha.SavedWAL, names []string) (ha.SavedWAL, error) {
 	if len(names) > 0 {
-		stamp := time.Unix(0, saved.Wall).UTC().Format("20060102T150405Z")
-		saved.Path = filepath.Join(s.cfg.Dir, fmt.Sprintf("%s-%s-%s", s.member, stamp, saved.ID))
+		saved.Path = s.pathOf(saved)
 		if err := s.write(ctx, t, saved, names); err != nil {
 			saved.Path, saved.Size = "", 0
 			addProblem(&saved, err.Error())

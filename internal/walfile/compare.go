@@ -38,6 +38,7 @@ func (l *Log) recordAt(ctx context.Context, at wal.LSN) (first record, err error
 type Header struct {
 	Start, End wal.LSN // of the whole record
 	Bytes      []byte
+	checksum   uint32
 }
 
 // LastHeader returns the header of the last record that ends at or before a position, or the zero value. It
@@ -61,7 +62,7 @@ func (l *Log) LastHeader(ctx context.Context, limit wal.LSN) (Header, error) {
 	if last.start == 0 || ctx.Err() != nil {
 		return Header{}, ctx.Err()
 	}
-	h, size := Header{Start: last.start, End: last.end}, l.dir.format.headerSize()
+	h, size := Header{Start: last.start, End: last.end, checksum: last.checksum}, l.dir.format.headerSize()
 	offset := last.start % r.pageSize()
 	if page := r.page(r.pageOf(last.start)); page != nil {
 		h.Bytes = append(h.Bytes, page[offset:min(offset+wal.LSN(size), r.pageSize())]...)

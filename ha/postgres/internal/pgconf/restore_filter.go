@@ -11,6 +11,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/savedwal"
 )
 
 // Other servers may write to the archive. For example, a restored backup that still has the
@@ -29,16 +30,24 @@ const memberMarker = "pg_wal/gausskit.member"
 // requests are not affected.
 const historyFilter = `case "%p" in *RECOVERYHISTORY) test -e ` + memberMarker + ` && test ! -e ` + pgdata.RecoverySignal + ` && exit 1;; esac; `
 
+// forkFilter follows historyFilter, and rejects the server's requests for segments while the member is held as one
+// side of a fork on the same timeline. The archive may have the other side under the same names.
+const forkFilter = `case "%p" in *RECOVERYXLOG) test -s ` + savedwal.HeldMarker + ` && exit 1;; esac; `
+
+// unfiltered undoes Filtered, also that of earlier releases, which lacked forkFilter.
+func unfiltered(command string) string {
+	return strings.TrimPrefix(strings.TrimPrefix(command, historyFilter), forkFilter)
+}
+
 // RestoreSetting is the setting with the command that fetches WAL from the archive.
 const RestoreSetting = "restore_command"
 
-// Filtered wraps a restore command so that it skips history files when it runs on a member's
-// server.
+// Filtered wraps a restore command in the filters for a member's server.
 func Filtered(command string) string {
-	if command == "" || strings.HasPrefix(command, historyFilter) {
+	if command == "" {
 		return command
 	}
-	return historyFilter + command
+	return historyFilter + forkFilter + unfiltered(command)
 }
 
 // withFilter returns the text of a configuration file with its restore_command changed to skip

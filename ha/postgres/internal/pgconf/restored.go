@@ -19,7 +19,7 @@ import (
 func (cf *Files) BackupSetting(name string) string {
 	text, _ := cf.dir.ReadFile(cf.dir.Path(pgdata.ManagedFile)) // missing if gausskit did not manage the source
 	managed, _ := Parse(string(text))
-	return strings.TrimPrefix(cmp.Or(cf.AutoSetting(name), managed[name], cf.readSetting(name, MainFile)), historyFilter)
+	return unfiltered(cmp.Or(cf.AutoSetting(name), managed[name], cf.readSetting(name, MainFile)))
 }
 
 // DropSourceSettings removes the settings that tie a restored backup to its source: paths,

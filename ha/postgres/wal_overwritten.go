@@ -1,0 +1,127 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"sync"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/savedwal"
+)
+
+// A standby whose WAL was overwritten by the other side of a fork (see savedwal.Witness) has its own side only
+// in its tables. A restart would replay the other side over them, and a promotion would read the overwritten
+// records again. The engine therefore does neither, and leaves the server running for the operator.
+
+// overwrittenMarker is a file in the data directory that holds the position of an overwrittenError.
+const overwrittenMarker = "pgsql_tmp.wal-overwritten"
+
+// walWatch runs the witness in the background.
+type walWatch struct {
+	savedwal.Witness
+
+	mu      sync.Mutex
+	busy    bool
+	began   time.Time
+	checked [2]ha.LSN // the standby's positions at the last check
+}
+
+// overwrittenAt returns the position in overwrittenMarker, or 0.
+func (e *Engine) overwrittenAt() ha.LSN {
+	text, _ := os.ReadFile(e.dir.Path(overwrittenMarker)) // normally absent
+	at, _ := ha.ParseLSN(string(text))
+	return at
+}
+
+// watchWAL handles the observation of a running standby. It checks the WAL at most once a second, and not while
+// an idle standby is streaming.
+func (e *Engine) watchWAL(o ha.Observation) {
+	w, positions := &e.walWatch, [2]ha.LSN{o.LSN, o.Applied}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	idle := o.Streaming && positions == w.checked
+	if w.busy || idle || time.Since(w.began) < time.Second || !e.gate.isActive() {
+		return
+	}
+	w.busy, w.began = true, time.Now()
+	e.tasks.run(func(ctx context.Context) {
+		at, err := w.Advance(ctx, o, e.dir.Owner)
+		if at != 0 && (o.Streaming || e.overwrittenAt() == 0) {
+			err = e.ops.Do(ctx, e.holdIfOverwritten) // an operation may have replaced the data meanwhile
+		}
+		if err != nil && !errors.Is(err, ha.ErrDataAtRisk) {
+			e.log.Debug("cannot note the last WAL record of this standby", zap.Error(err))
+		}
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		if w.busy = false; err == nil {
+			w.checked = positions
+		}
+	})
+}
+
+// holdIfOverwritten returns an overwrittenError if the WAL was overwritten. It then also ends the stream.
+func (e *Engine) holdIfOverwritten(ctx context.Context) error {
+	o, err := e.Observe(ctx)
+	if err != nil || !o.Answers || o.Writable {
+		o = ha.Observation{}
+	}
+	held := e.holdAt(e.walWatch.Check(o))
+	if held == nil || !e.programs.caps().conninfoReload {
+		return held
+	}
+	d, err := e.conf.ReadRole()
+	if err == nil && d.Upstream.Address != "" {
+		err = e.setGate(ctx, d.Upstream, true, false)
+	}
+	return joinCleanup(held, err)
+}
+
+// checkMayReplay returns an error if a stopped server must not start, because its WAL was overwritten.
+func (e *Engine) checkMayReplay() error {
+	at, err := e.walWatch.CheckStopped()
+	if held := e.holdAt(at); held != nil {
+		return fmt.Errorf("%w: %v", ha.ErrNeedsRejoin, held) // the rejoin raises the alarm
+	}
+	return err
+}
+
+// holdAt records the result of a check. It returns an overwrittenError if this check or an earlier one has failed.
+func (e *Engine) holdAt(at ha.LSN) error {
+	if known := e.overwrittenAt(); known != 0 {
+		return &overwrittenError{member: e.cfg.Member, at: known}
+	}
+	if at == 0 {
+		return nil
+	}
+	held := &overwrittenError{member: e.cfg.Member, at: at}
+	e.log.Error("this standby's WAL was overwritten", zap.Error(held))
+	return joinCleanup(held, errors.Join(e.dir.Write(overwrittenMarker, at.String()), e.dir.Write(heldMarker, "overwritten")))
+}
+
+// forgetOverwritten is called when the data has been rewound or replaced.
+func (e *Engine) forgetOverwritten() error {
+	return errors.Join(e.walWatch.Forget(), atomicfile.Remove(e.dir.Path(overwrittenMarker)))
+}
+
+// overwrittenError holds back a standby whose WAL was overwritten.
+type overwrittenError struct {
+	member ha.MemberID
+	at     ha.LSN
+}
+
+func (e *overwrittenError) Error() string {
+	return fmt.Sprintf("%[1]s keeps its data, because its WAL at %[2]v was overwritten with different WAL of the same timeline, as when restored data is started by hand. "+
+		`Its tables may have rows that the primary lacks. Export them without restarting its server, and then run "gausskit reinit %[1]s"`, e.member, e.at)
+}
+
+func (e *overwrittenError) Unwrap() error { return ha.ErrDataAtRisk }

@@ -1,0 +1,208 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres_test
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+)
+
+// wantKept checks that a rejoin is held for the given reason, and that the standby still has its side of the fork.
+func (m *member) wantKept(ctx context.Context, t *testing.T, up ha.Upstream, reason string) {
+	t.Helper()
+	for range 2 {
+		if err := m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up}); !errors.Is(err, ha.ErrDataAtRisk) || !strings.Contains(err.Error(), reason) {
+			t.Fatalf("Rejoin: %v, want %v with %q", err, ha.ErrDataAtRisk, reason)
+		}
+		if got := m.ask(ctx, t, lostAndNew); got != "25 0" {
+			t.Fatalf("the standby has %s lost and new rows, want 25 0", got)
+		}
+	}
+}
+
+// wantReinit checks that an operator's copy ends a hold.
+func (m *member) wantReinit(ctx context.Context, t *testing.T, up ha.Upstream) {
+	t.Helper()
+	must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up, Copy: true}))
+	m.streams(ctx, t)
+	m.observeFor(ctx, t, 1500*time.Millisecond)
+	if got, o := m.ask(ctx, t, lostAndNew), m.observe(ctx, t); got != "0 1" || o.Unfit != "" || !o.Streaming {
+		t.Errorf("after a reinit the standby has %s lost and new rows, is unfit because %q, and streams: %t; want 0 1, no reason and true", got, o.Unfit, o.Streaming)
+	}
+}
+
+// awaitSameSegment waits until a standby's segment has the upstream's bytes up to the standby's replay position.
+func (m *member) awaitSameSegment(ctx context.Context, t *testing.T, upstream *member) {
+	t.Helper()
+	at := m.ask(ctx, t, "SELECT pg_last_wal_replay_lsn()::text")
+	name, offset, _ := strings.Cut(upstream.ask(ctx, t, "SELECT file_name || ' ' || file_offset FROM pg_walfile_name_offset('"+at+"')"), " ")
+	digest := "SELECT md5(pg_read_binary_file('pg_wal/" + name + "', 0, " + offset + " + 8192, true))"
+	want := upstream.ask(ctx, t, digest)
+	eventually(ctx, t, func() bool { return m.ask(ctx, t, "SELECT coalesce(("+digest+"), '')") == want })
+}
+
+// noteLastRecord observes a standby until its engine has noted a record.
+func (m *member) noteLastRecord(ctx context.Context, t *testing.T) {
+	t.Helper()
+	file := m.cfg.DataDir + ".run/last-record.json"
+	must(t, os.RemoveAll(file))
+	eventually(ctx, t, func() bool { m.observe(ctx, t); _, err := os.Stat(file); return err == nil })
+}
+
+// forkedArchive is like rewrittenTimeline for members with an archive. Once fill returns, the archive has the
+// primary's side of the standby's last segment.
+func forkedArchive(t *testing.T) (ctx context.Context, primary, standby *member, fill func()) {
+	ctx, primary, standby = newPair(t)
+	a := newArchive(t, filepath.Dir(primary.cfg.DataDir))
+	must(t, errors.Join(standby.engine.Stop(ctx, ha.StopFast), primary.engine.Stop(ctx, ha.StopFast)))
+	a.use(primary, false)
+	a.use(standby, true)
+	back := a.away(t)
+	primary.start(ctx, t)
+	standby.follow(ctx, t, primary)
+	rewriteTimeline(ctx, t, primary, standby, 0, func() { standby.noteLastRecord(ctx, t); must(t, standby.engine.Detach(ctx)) })
+	segment := primary.ask(ctx, t, "SELECT pg_walfile_name('"+standby.observe(ctx, t).LSN.String()+"')")
+	for primary.ask(ctx, t, "SELECT pg_walfile_name(pg_current_wal_lsn())") <= segment {
+		primary.commitRows(ctx, t, "filler "+primary.ask(ctx, t, "SELECT pg_current_wal_lsn()::text"), 3)
+		primary.exec(ctx, t, "SELECT pg_switch_wal()")
+	}
+	return ctx, primary, standby, func() {
+		back()
+		primary.commitRows(ctx, t, "wakes the archiver", 1)
+		primary.exec(ctx, t, "SELECT pg_switch_wal()")
+		eventually(ctx, t, func() bool { return a.has(segment) })
+		standby.exec(ctx, t, "SELECT pg_reload_conf()")
+	}
+}
+
+func TestHeldStandbyDoesNotRestoreTheOtherSide(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	ctx, primary, standby, fill := forkedArchive(t)
+	standby.wantKept(ctx, t, primary.Upstream(), "m1 has different WAL")
+	fill()
+	must(t, errors.Join(standby.engine.Stop(ctx, ha.StopKill), standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby})))
+	must(t, standby.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+	if got := standby.ask(ctx, t, lostAndNew); got != "25 0" {
+		t.Errorf("the promoted standby has %s lost and new rows, want 25 0", got)
+	}
+}
+
+func TestStandbyIsHeldAfterItsWALWasOverwritten(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	const reason = "was overwritten with different WAL"
+	t.Run("while no manager ran", func(t *testing.T) {
+		ctx, primary, standby := newPair(t)
+		rewriteTimeline(ctx, t, primary, standby, 0, func() { must(t, standby.engine.Close()) }, func() {
+			// One record covers the standby's position.
+			primary.exec(ctx, t, "SELECT pg_logical_emit_message(true, 'x', repeat('x', 1000000))")
+		})
+		standby.awaitSameSegment(ctx, t, primary)
+		must(t, os.RemoveAll(standby.cfg.DataDir+".run/last-record.json"))
+		standby.engine = standby.newEngine()
+		standby.wantKept(ctx, t, primary.Upstream(), reason)
+		standby.wantReinit(ctx, t, primary.Upstream())
+	})
+	t.Run("and its server was killed", func(t *testing.T) {
+		ctx, primary, standby := newPair(t)
+		rewriteTimeline(ctx, t, primary, standby, 300, func() { standby.noteLastRecord(ctx, t); must(t, standby.engine.Release()) })
+		standby.awaitSameSegment(ctx, t, primary)
+		must(t, standby.engine.Stop(ctx, ha.StopKill))
+		for _, up := range []ha.Upstream{primary.Upstream(), {}} {
+			if err := standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: up}); !errors.Is(err, ha.ErrNeedsRejoin) {
+				t.Fatalf("Start with upstream %q: %v, want %v", up.Member, err, ha.ErrNeedsRejoin)
+			}
+		}
+		expectError(t, "Rejoin", standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}), reason)
+		standby.wantReinit(ctx, t, primary.Upstream())
+	})
+	t.Run("from the archive", func(t *testing.T) {
+		ctx, primary, standby, fill := forkedArchive(t)
+		fill()
+		eventually(ctx, t, func() bool { return strings.Contains(standby.observe(ctx, t).Unfit, "differs") })
+		expectError(t, "Promote", standby.engine.Promote(ctx, ha.PromoteSpec{Term: 2}), reason)
+		standby.wantKept(ctx, t, primary.Upstream(), reason)
+	})
+}
+
+func TestManagerHoldsAStandbyThatReconnectedWithoutIt(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	ctx, primary, standby := newPair(t)
+	rewriteTimeline(ctx, t, primary, standby, 300, func() { standby.noteLastRecord(ctx, t); must(t, standby.engine.Release()) })
+	standby.awaitSameSegment(ctx, t, primary)
+	const started = "SELECT pg_postmaster_start_time()::text"
+	before := standby.ask(ctx, t, started)
+	f := newFamily(t, 0)
+	f.members["m1"], f.members["m2"] = primary, standby
+	f.start("m1", ha.Tags{})
+	f.until("m1 is the primary", func() bool { return f.status().Writable })
+	f.start("m2", ha.Tags{})
+	f.until("m2 is held", func() bool {
+		return strings.Contains(strings.Join(f.status().Alarms(), "\n"), "m2 keeps its data, because its WAL at")
+	})
+	if now := standby.ask(ctx, t, started); now != before {
+		t.Errorf("the held server was started at %s, want %s", now, before)
+	}
+}
+
+// removeWAL makes a primary remove the segment that holds a standby's position, and returns its name.
+func (m *member) removeWAL(ctx context.Context, t *testing.T, standby *member) string {
+	segment := standby.ask(ctx, t, "SELECT pg_last_wal_replay_lsn()::text")
+	segment = m.ask(ctx, t, "SELECT pg_walfile_name('"+segment+"')")
+	m.exec(ctx, t, "ALTER SYSTEM SET wal_keep_size = 0", "SELECT pg_reload_conf()", "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots")
+	eventually(ctx, t, func() bool {
+		m.exec(ctx, t, "SELECT pg_switch_wal()", "CHECKPOINT")
+		return m.ask(ctx, t, "SELECT count(*)::text FROM pg_ls_waldir() WHERE name = '"+segment+"'") == "0"
+	})
+	return segment
+}
+
+func TestStandbyWhoseWALCannotBeCompared(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	t.Run("waits after a start by hand", func(t *testing.T) {
+		ctx, primary, standby := newPair(t)
+		standby.observeFor(ctx, t, time.Second) // the time of a start is in whole seconds
+		rewriteTimeline(ctx, t, primary, standby, 300, func() { must(t, standby.engine.Detach(ctx)) })
+		primary.removeWAL(ctx, t, standby)
+		standby.wantKept(ctx, t, primary.Upstream(), "m1 was started outside gausskit")
+		must(t, primary.engine.Stop(ctx, ha.StopFast))
+		primary.start(ctx, t)
+		standby.wantKept(ctx, t, primary.Upstream(), "m1 was started outside gausskit")
+		standby.wantReinit(ctx, t, primary.Upstream())
+	})
+	t.Run("is copied if it is only outdated", func(t *testing.T) {
+		ctx, primary, standby := newPair(t)
+		must(t, primary.engine.Stop(ctx, ha.StopFast))
+		must(t, primary.command(ctx, t, "pg_ctl", "start", "-D", primary.cfg.DataDir, "-l", primary.engine.LogFile()).Run())
+		standby.observeFor(ctx, t, time.Second) // the time of a start is in whole seconds
+		must(t, primary.Write(ctx, "after the start by hand"))
+		standby.has(ctx, t, "after the start by hand")
+		must(t, errors.Join(standby.engine.Detach(ctx), primary.engine.Stop(ctx, ha.StopFast)))
+		primary.start(ctx, t)
+		must(t, primary.Write(ctx, "new"))
+		segment := primary.removeWAL(ctx, t, standby)
+		must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
+		standby.has(ctx, t, "new")
+		if kept := glob(t, standby.cfg.DataDir+".run/saved-wal/uncompared/*", segment); len(kept) != 1 {
+			t.Errorf("saved copies of the last segment: %v, want one", kept)
+		}
+		if sets, err := standby.engine.SavedWAL(ctx); len(sets) != 0 || err != nil {
+			t.Errorf("SavedWAL() = %v, %v, want no set with lost commits", sets, err)
+		}
+	})
+}
+
+func glob(t *testing.T, pattern ...string) []string {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join(pattern...))
+	must(t, err)
+	return files
+}
