@@ -29,7 +29,7 @@ func (e *Engine) runFirstCopy(ctx context.Context, target *pgdata.CopyTarget, up
 			if err := target.Check(); err != nil {
 				return err
 			}
-			return e.cfg.FirstCopy(ctx, up)
+			return e.cfg.FirstCopy(engine.HideLateMounts(ctx), up)
 		})
 		err = errors.Join(err, target.CheckAfterProgram())
 	}

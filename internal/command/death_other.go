@@ -9,3 +9,6 @@ import "syscall"
 
 // dieWithParent does nothing outside Linux.
 func dieWithParent(*syscall.SysProcAttr) {}
+
+// onOwnThread is onThread outside Linux, where no setup changes a thread.
+func onOwnThread(f func() error) error { return onThread(f) }

@@ -77,7 +77,7 @@ func (c Cmd) Run(ctx context.Context) (Output, error) {
 	}
 	// A descendant in another process group could keep the pipes open.
 	cmd.WaitDelay = 2 * time.Second
-	err := onThread(cmd.Run)
+	err := runOnThread(ctx, cmd.Run)
 	if errors.Is(err, exec.ErrWaitDelay) {
 		err = nil // the program succeeded, but started a server that keeps the output pipes open
 	}

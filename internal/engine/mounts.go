@@ -7,11 +7,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/gausskit/gausskit/internal/command"
 )
 
 // ErrReplaced means that a path no longer leads to the directory that an operation began with.
@@ -78,8 +82,8 @@ func AwaitedMount(dir, fstab, mountinfo string) string {
 }
 
 // MountWatch stops programs that write a data directory by its path when a volume is mounted under them.
-// They would otherwise continue in that volume, and overwrite its data. A program can still write until the
-// signal reaches it, so the volume needs an operator's decision afterwards; see [Incomplete.Protect].
+// They would otherwise continue in that volume, and overwrite its data. Unless [HideLateMounts] takes effect, a program
+// can still write until the signal reaches it, so the volume needs an operator's decision; see [Incomplete.Protect].
 type MountWatch struct {
 	dataDir string
 	before  map[mount]int
@@ -99,7 +103,26 @@ func WatchMounts(ctx context.Context, dataDir string) (context.Context, *MountWa
 	w := &MountWatch{dataDir: dataDir, before: parseMounts(string(table)), cancel: cancel, dirs: map[string]bool{}}
 	w.Add(w.parts()...) // a program may remove the links first
 	w.stop = onMountChange(func() { _ = w.Check() })
-	return ctx, w
+	return context.WithValue(ctx, mountWatchKey{}, w), w
+}
+
+type mountWatchKey struct{}
+
+// HideLateMounts returns a context whose programs do not see a volume that is mounted over a directory that
+// ctx watches, if this process may create mount namespaces. The programs must not leave a server running.
+func HideLateMounts(ctx context.Context) context.Context {
+	w, watched := ctx.Value(mountWatchKey{}).(*MountWatch)
+	if !watched {
+		return ctx
+	}
+	return command.WithThreadSetup(ctx, func() error {
+		w.Add(w.parts()...)
+		w.mu.Lock()
+		dirs := slices.Collect(maps.Keys(w.dirs))
+		w.mu.Unlock()
+		freezeMounts(dirs)
+		return w.Check() // the namespace has any volume that was mounted until now
+	})
 }
 
 // parts returns the directories that the data occupies now.

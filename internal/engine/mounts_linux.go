@@ -5,6 +5,8 @@ package engine
 
 import (
 	"errors"
+	"os"
+	"slices"
 
 	"golang.org/x/sys/unix"
 )
@@ -36,5 +38,21 @@ func onMountChange(changed func()) (stop func()) {
 		<-done
 		unix.Close(pipe[0])
 		unix.Close(table)
+	}
+}
+
+// freezeMounts moves the calling thread into a mount namespace in which nothing that is mounted later can appear at
+// or above the directories. Other mounts still receive events, as an automounted backup share needs; see
+// mount_namespaces(7). It does nothing without CAP_SYS_ADMIN. A user namespace would grant that, but would
+// break programs that run sudo or check the owners of files, as ssh does.
+func freezeMounts(dirs []string) {
+	if unix.Unshare(unix.CLONE_NEWNS) != nil {
+		return
+	}
+	table, _ := os.ReadFile("/proc/thread-self/mountinfo") // without it, only the watch protects a volume
+	for m := range parseMounts(string(table)) {
+		if slices.ContainsFunc(dirs, func(dir string) bool { return Within(m.point, dir) }) {
+			_ = unix.Mount("", m.point, "", unix.MS_PRIVATE, "") // fails for a mount that another one hides
+		}
 	}
 }

@@ -7,3 +7,6 @@ package engine
 
 // onMountChange does nothing outside Linux.
 func onMountChange(func()) (stop func()) { return func() {} }
+
+// freezeMounts does nothing outside Linux.
+func freezeMounts([]string) {}

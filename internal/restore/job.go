@@ -205,7 +205,7 @@ func (j *Job) follow(ctx context.Context, cmd command.Cmd, progress func(*Replay
 	cmd.Dir, cmd.User, cmd.Output = j.DataDir, j.Account.User, log
 	exited := make(chan error, 1)
 	go func() {
-		_, err := cmd.Run(ctx)
+		_, err := cmd.Run(engine.HideLateMounts(ctx))
 		exited <- err
 	}()
 	lines, line := bufio.NewReader(io.NewSectionReader(file, begin, math.MaxInt64-begin)), ""
