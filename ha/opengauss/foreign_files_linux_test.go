@@ -132,6 +132,8 @@ func buildBesideAnotherInstance(t *testing.T, ports [2]int, base string) {
 	primary.engine = primary.newEngine() // only for its connection string
 	m, spec := newMember(t, config("m-2", filepath.Join(base, "m-2"), ports[1], peers[:1])), ha.RejoinSpec{Upstream: primary.Upstream()}
 
+	rows := strings.SplitN(primary.answer(t, "SELECT pg_relation_filepath('rows')"), "/", 3)[2]
+
 	// rejoin gives another instance a file with the name of a table that the member does not have yet.
 	rejoin := func(table string) {
 		t.Helper()
@@ -144,9 +146,12 @@ func buildBesideAnotherInstance(t *testing.T, ports [2]int, base string) {
 		if got := m.answer(t, "SELECT sum(n) + (SELECT count(*) FROM columnar, segmented, nested) || '' FROM "+table); got != "29" {
 			t.Errorf("after the rejoin, the sum over %s is %s, want 29", table, got)
 		}
-		aside := glob(t, space, "replaced-*", "*", "*", "*")
+		aside := glob(t, space, "replaced-*", file)
 		if len(aside) != 1 {
-			t.Fatalf("set aside: %v, want only the other instance's file", aside)
+			t.Fatalf("set aside: %v, want the other instance's file", aside)
+		}
+		if own := glob(t, space, "replaced-*", rows); (len(own) > 0) != (table == "after_a_fork") {
+			t.Errorf("%s: set aside %v, want the member's own file only if it had one, whose name the instances may share", table, own)
 		}
 		if text, err := os.ReadFile(aside[0]); string(text) != table {
 			t.Errorf("the other instance's file has %q, %v, want %q", text, err, table)
@@ -166,4 +171,23 @@ func buildBesideAnotherInstance(t *testing.T, ports [2]int, base string) {
 	if found, err := m.Has(ctx, "lost"); found || err != nil {
 		t.Errorf("the row of the fork: %t, %v, want it to be gone", found, err)
 	}
+}
+
+func TestBuildWaitsUntilItKnowsTheUpstreamsTablespaces(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	ctx, c := t.Context(), newMembers(t, 2)
+	m, spec := c[1], ha.RejoinSpec{Upstream: c[0].Upstream()}
+	noError(t, c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}), c[0].Write(ctx, "first"), m.Wipe())
+	cfg := m.cfg
+	cfg.Password = "Other_1234"
+	e := (&member{t: t, cfg: cfg}).newEngine()
+	if err := e.Rejoin(ctx, spec); !strings.Contains(fmt.Sprint(err), "whose directories a full build would empty") {
+		t.Fatalf("Rejoin with a wrong password: %v, want it to wait for the list of tablespaces", err)
+	}
+	if files := glob(t, cfg.DataDir, "*"); len(files) > 0 {
+		t.Errorf("the data directory has %v, want no build", files)
+	}
+	spec.Copy = true
+	noError(t, e.Rejoin(ctx, spec), e.Close())
+	m.awaitRow(t, "first")
 }

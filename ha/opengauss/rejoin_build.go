@@ -29,6 +29,9 @@ func (e *Engine) copy(ctx context.Context, spec ha.RejoinSpec, why error) error 
 	if err != nil {
 		return err
 	}
+	if err := e.checkListed(spec, spaces); err != nil {
+		return err
+	}
 	if err := e.haltAndSave(ctx, spec); err != nil {
 		return err
 	}
@@ -138,7 +141,7 @@ const buildLog = "last-build.log"
 
 func (e *Engine) runBuild(ctx context.Context, o BuildOptions) error {
 	defer e.copied.Reset()
-	r, err := e.tool.Build(ctx, o)
+	r, err := e.tool.Build(engine.HideLateMounts(ctx), o)
 	if r.output == "" {
 		return err
 	}

@@ -36,7 +36,7 @@ func (e *Engine) inspectTablespaces(ctx context.Context, up ha.Upstream) (gsdata
 	rows, err := e.queryUpstream(ctx, up, upstreamTablespaces)
 	switch {
 	case errors.Is(err, errNoPassword), refusesSession(err), isStatementError(err): // a build needs no session
-		e.log.Warn("cannot list the upstream's tablespaces, so the build does not check their directories for the files of other instances", zap.Error(err))
+		s.Unlisted = err
 	case err != nil:
 		return s, fmt.Errorf("cannot list the tablespaces of upstream %s: %w", up.Member, err)
 	}
@@ -55,6 +55,20 @@ func (e *Engine) inspectTablespaces(ctx context.Context, up ha.Upstream) (gsdata
 		}
 	}
 	return s, nil
+}
+
+// checkListed returns an error if a full build would empty directories that are unknown, because the upstream
+// has not listed its tablespaces. The build proceeds if it was requested, or if the engine is set up never to log in.
+func (e *Engine) checkListed(spec ha.RejoinSpec, s gsdata.Spaces) error {
+	if s.Unlisted == nil {
+		return nil
+	}
+	if spec.Copy || errors.Is(s.Unlisted, errNoPassword) {
+		e.log.Warn("cannot list the upstream's tablespaces, so the build does not check their directories for the files of other instances", zap.Error(s.Unlisted))
+		return nil
+	}
+	return fmt.Errorf(`cannot list the tablespaces of upstream %s, whose directories a full build would empty on this host; `+
+		`fix the login, or run "gausskit reinit %s" to build anyway: %w`, spec.Upstream.Member, e.cfg.Member, s.Unlisted)
 }
 
 // nodeNameIn returns the node name in a configuration file, or "".

@@ -171,8 +171,8 @@ func TestReinitKeepsAnotherInstancesTablespaceFiles(t *testing.T) {
 		m.streams(ctx, t)
 		m.wantAnswer(ctx, t, bigDigest, digest)
 		aside := glob(t, space, "replaced-*")
-		if len(aside) != 1 || len(glob(t, aside[0], "*", "*", "*")) != 1 {
-			t.Fatalf("set aside: %v, want only the other instance's file", glob(t, space, "replaced-*", "*", "*", "*"))
+		if len(aside) != 1 || len(glob(t, aside[0], parts[2])) != 1 {
+			t.Fatalf("set aside: %v, want one directory with the other instance's file", glob(t, space, "replaced-*", "*", "*", "*"))
 		}
 		relink(aside[0])
 		pgCtl("start")
@@ -221,5 +221,62 @@ func TestSecondManagerWithAnotherRunDirectory(t *testing.T) {
 	must(t, errors.Join(first.engine.Release(), claim(second)))
 	if err := claim(first); !errors.Is(err, ha.ErrClaimed) {
 		t.Errorf("the first manager's return: %v, want %v", err, ha.ErrClaimed)
+	}
+}
+
+// TestCopyKeepsASharedFileIfThereIsASecondInstance gives a stopped instance one file of its own, and one with the name
+// of a relation of the member.
+func TestCopyKeepsASharedFileIfThereIsASecondInstance(t *testing.T) {
+	onAnotherHost(t, func(ctx context.Context, m *member, up ha.Upstream, space, digest string) {
+		must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up}))
+		m.streams(ctx, t)
+		file := m.ask(ctx, t, "SELECT regexp_replace(pg_relation_filepath('later'), '^pg_tblspc/[0-9]+/', '')")
+		sign := filepath.Join(filepath.Dir(file), "99999")
+		shared, own := shareTablespace(ctx, t, filepath.Join(space, file)), shareTablespace(ctx, t, filepath.Join(space, sign))
+		must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up, Copy: true}))
+		m.streams(ctx, t)
+		m.wantAnswer(ctx, t, bigDigest, digest)
+		shared(strings.Join(glob(t, space, "replaced-*", file), ""))
+		own(strings.Join(glob(t, space, "replaced-*", sign), ""))
+
+		// Without room for two copies, only the file that is not the member's is kept.
+		must(t, os.RemoveAll(glob(t, space, "replaced-*")[0]))
+		size := m.ask(ctx, t, "SELECT (pg_tablespace_size('s') * 3 / 2)::text")
+		must(t, errors.Join(os.WriteFile(filepath.Join(space, sign), []byte("other"), 0o600), syscall.Mount("", space, "", syscall.MS_REMOUNT, "size="+size)))
+		must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up, Copy: true}))
+		m.streams(ctx, t)
+		if aside := glob(t, space, "replaced-*", "*", "*", "*"); len(aside) != 1 {
+			t.Errorf("set aside on a small volume: %v, want only the other instance's file", aside)
+		}
+	})
+}
+
+func TestUpgradeKeepsAnotherInstancesTablespaceFiles(t *testing.T) {
+	for _, name := range []string{"same manager", "restarted manager"} {
+		t.Run(name, func(t *testing.T) {
+			p := newUpgradePair(t)
+			ctx, m, space := p.ctx, p.primary, filepath.Join(tempDir(t), "space")
+			must(t, p.standby.engine.Stop(ctx, ha.StopFast)) // it would use the same directory
+			m.makeSpace(t, space)
+			m.exec(ctx, t, "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT active",
+				"CREATE TABLESPACE s LOCATION '"+space+"'", "CREATE TABLE big TABLESPACE s AS "+bigRows, "CREATE DATABASE inside TABLESPACE s")
+			digest, mine := m.ask(ctx, t, bigDigest), m.ask(ctx, t, "SELECT regexp_replace(pg_relation_filepath('big'), '^pg_tblspc/[0-9]+/', '')")
+			theirs := filepath.Join(filepath.Dir(mine), "99999")
+			check := shareTablespace(ctx, t, filepath.Join(space, theirs))
+			must(t, p.convert())
+			if name == "restarted manager" {
+				m.replaceEngine()
+			}
+			must(t, m.engine.FinishUpgrade(ctx))
+			m.start(ctx, t)
+			m.wantAnswer(ctx, t, bigDigest, digest)
+			check(strings.Join(glob(t, space, "replaced-*", theirs), ""))
+			if left := append(glob(t, space, "replaced-*", mine), glob(t, space, filepath.Dir(mine))...); len(left) > 0 {
+				t.Errorf("the tablespace still has %v, want nothing of the old version's tables", left)
+			}
+			if aside := glob(t, space, "replaced-*", "*", "*", "*"); name == "same manager" && len(aside) != 1 {
+				t.Errorf("set aside: %v, want only the other instance's file", aside)
+			}
+		})
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"syscall"
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
@@ -136,6 +137,9 @@ func TestRejoinKeepsAFileWithTheNameOfAnUpstreamRelation(t *testing.T) {
 				m.wantAnswer(ctx, t, "SELECT sum(n)::text FROM newer", "28")
 				m.execIn(ctx, t, "inside", "SELECT count(*) FROM pg_proc")
 				aside := glob(t, space, "replaced-2*", "*", "*", "*")
+				if spec.Copy { // it also keeps the files whose names the instances may share
+					aside = glob(t, space, "replaced-2*", file)
+				}
 				if len(aside) != 1 || len(glob(t, space, "*")) != 3 {
 					t.Fatalf("the tablespace has %v, with %v set aside, want only the other instance's file there", glob(t, space, "*"), aside)
 				}
@@ -150,4 +154,49 @@ func portOf(t *testing.T, up ha.Upstream) int {
 	address, err := netip.ParseAddrPort(up.Address)
 	must(t, err)
 	return int(address.Port())
+}
+
+// TestProgramDoesNotSeeALateVolume lets a part of a program outlive the signal, and write by the data directory's path.
+func TestProgramDoesNotSeeALateVolume(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	ctx, primary := newPrimary(t)
+	shared := func(t *testing.T) string { // as all mounts are under systemd
+		dir := tempDir(t)
+		mountOver(t, dir, dir)
+		must(t, syscall.Mount("", dir, "", syscall.MS_SHARED, ""))
+		must(t, os.Chmod(dir, 0o777))
+		return dir
+	}
+	for _, name := range []string{"copy", "restore"} {
+		t.Run(name, func(t *testing.T) {
+			m, volume, backups, other := newMember(t, shared(t), "m2"), tempDir(t), shared(t), tempDir(t)
+			dir, share := m.cfg.DataDir, filepath.Join(backups, "share")
+			must(t, errors.Join(os.Chmod(volume, 0o777), os.Mkdir(share, 0o755), os.WriteFile(filepath.Join(other, "backup"), nil, 0o644)))
+			const late = `touch "$1/began"; while [ ! -e "$1/go" ]; do sleep 0.1; done; cp "$1/share/backup" "$1/seen"; touch "$0/written" "$1/done"`
+			run := []string{"/bin/sh", "-c", `setsid timeout 60 sh -c "$2" "$0" "$1" >/dev/null 2>&1 & sleep 60`, dir, backups, late}
+			fill := func() error { return m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}) }
+			m.cfg.FirstCopy = func(ctx context.Context, _ ha.Upstream) error {
+				_, err := command.Cmd{Path: run[0], Args: run[1:], Env: os.Environ()}.Run(ctx)
+				return err
+			}
+			if name == "restore" {
+				m.cfg.Restore, fill = ha.Restore{Run: run}, func() error { return m.engine.Init(ctx) }
+			}
+			m.replaceEngine()
+			done := make(chan error, 1)
+			go func() { done <- fill() }()
+			eventually(ctx, t, func() bool { return len(glob(t, backups, "began")) > 0 })
+			mountOver(t, other, share)
+			mountOver(t, volume, dir)
+			expectError(t, "the attempt", <-done, "was mounted or moved there")
+			must(t, os.WriteFile(filepath.Join(backups, "go"), nil, 0o644))
+			eventually(ctx, t, func() bool { return len(glob(t, backups, "done")) > 0 })
+			if files := glob(t, volume, "*"); len(files) > 0 {
+				t.Errorf("the volume has %v, want no file", files)
+			}
+			if len(glob(t, backups, "seen")) == 0 {
+				t.Error("the program did not see a share that was mounted elsewhere during its run")
+			}
+		})
+	}
 }

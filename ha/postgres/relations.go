@@ -22,7 +22,7 @@ const relationsQuery = `SELECT coalesce(nullif(reltablespace, 0), dattablespace)
   UNION ALL SELECT dattablespace::text, oid::text, '' FROM pg_database WHERE datname = current_database()`
 
 // listRelations records which files in the tablespaces belong to this member, before its server is stopped for a
-// copy or a rewind. If the server cannot be queried, the list of an earlier attempt remains. Files that are not
+// copy, a rewind or an upgrade. If the server cannot be queried, the list of an earlier attempt remains. Files that are not
 // listed are moved aside instead of deleted.
 func (e *Engine) listRelations(ctx context.Context) {
 	if spaces, _ := e.dir.Tablespaces(); len(spaces) == 0 { // the caller reports an error

@@ -88,6 +88,7 @@ func (e *Engine) Convert(ctx context.Context, major int) error {
 	}
 	v := ha.Conversion{FromMajor: e.programs.dataMajor(), ToMajor: major}
 	err = e.do(ctx, "stop", func(ctx context.Context) error {
+		e.listRelations(ctx)
 		e.slots.stop()
 		if err := e.stop(ctx, ha.StopFast); err != nil {
 			return err
@@ -208,7 +209,11 @@ func (e *Engine) finishConversion(ctx context.Context, v ha.Conversion) error {
 	if err := e.programs.matchData(ctx, v.ToMajor); err != nil {
 		return err
 	}
-	return e.dir.FinishConversion(v)
+	if err := e.dir.FinishConversion(v, e.relations); err != nil {
+		return err
+	}
+	e.relations = nil
+	return nil
 }
 
 // DiscardUpgrade removes the temporary files and servers of an upgrade. If there is an unfinished

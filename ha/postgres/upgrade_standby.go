@@ -88,6 +88,7 @@ func (e *Engine) unpackBundle(ctx context.Context, next *programs, conn *pgx.Con
 	if err := e.awaitReplayOf(ctx, b.Checkpoint); err != nil {
 		return none, err
 	}
+	e.listRelations(ctx)
 	if err := e.stop(ctx, ha.StopFast); err != nil {
 		return none, err
 	}

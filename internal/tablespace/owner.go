@@ -44,6 +44,9 @@ func temporary(database, file string) bool {
 	return relation || database == "pgsql_tmp" || strings.HasPrefix(file, "pg_internal.init")
 }
 
+// Lister is [Others] or [Doubtful].
+type Lister func(space *os.Root, version, oid string, own Relations) ([]string, error)
+
 // Others lists the files in a version directory, such as PG_15_202209061, that do not belong to the given
 // relations. The OID is that of the tablespace. The list is empty if none of those files has any content,
 // as with the remains of dropped relations.
@@ -68,6 +71,30 @@ func Others(space *os.Root, version, oid string, own Relations) (files []string,
 		return nil, err
 	}
 	return files, nil
+}
+
+// Doubtful is like [Others], for a copy that replaces all files. If there are others, a second instance may also
+// write to a file that has the name of one of the relations, so the list includes those. It omits them if the file
+// system lacks ample room for them beside the copy, since the others may be just the remains of a transaction.
+func Doubtful(space *os.Root, version, oid string, own Relations) ([]string, error) {
+	others, err := Others(space, version, oid, own)
+	if len(others) == 0 {
+		return nil, err
+	}
+	all, err := Others(space, version, oid, nil)
+	if err != nil {
+		return nil, err
+	}
+	var size uint64
+	for _, name := range all {
+		if info, err := space.Lstat(name); err == nil {
+			size += uint64(info.Size())
+		}
+	}
+	if lacksRoom(space.Name(), 2*size) {
+		return others, nil
+	}
+	return all, nil
 }
 
 // SetAside moves the result of [Others] into a new subdirectory of the tablespace, which can then serve as the

@@ -30,6 +30,8 @@ type Spaces struct {
 	Dirs  []string
 	Nodes []string             // the node names whose directories it changes
 	Own   tablespace.Relations // the member's relations
+	// Unlisted is why the upstream has not listed its tablespaces, which Dirs then lacks.
+	Unlisted error
 }
 
 // OuterTablespaces returns the OIDs of the tablespaces outside the data directory, by their directories.
@@ -44,9 +46,9 @@ func (d *Dir) OuterTablespaces() map[string]string {
 	return oids
 }
 
-// eachOther calls visit for each existing tablespace, with the files in the nodes' directories that do not belong to the
-// member, and the entries that are not the directory of any node.
-func (d *Dir) eachOther(s Spaces, visit func(space *os.Root, files, strays []string) error) error {
+// eachOther calls visit for each existing tablespace, with the files in the nodes' directories that list
+// returns, and the entries that are not the directory of any node.
+func (d *Dir) eachOther(s Spaces, list tablespace.Lister, visit func(space *os.Root, files, strays []string) error) error {
 	oids := d.OuterTablespaces()
 	inspect := func(space *os.Root) error {
 		entries, err := fs.ReadDir(space.FS(), ".")
@@ -59,7 +61,7 @@ func (d *Dir) eachOther(s Spaces, visit func(space *os.Root, files, strays []str
 				strays = append(strays, name)
 			case slices.ContainsFunc(s.Nodes, func(node string) bool { return isDirOfNode(name, node) }):
 				var others []string
-				others, err = tablespace.Others(space, name, oids[space.Name()], s.Own)
+				others, err = list(space, name, oids[space.Name()], s.Own)
 				files = append(files, others...)
 			case slices.ContainsFunc(s.Nodes, func(node string) bool { return strings.Contains(name, node) }):
 				strays = append(strays, name) // an incremental build matches a part of the name
@@ -87,7 +89,7 @@ func (d *Dir) eachOther(s Spaces, visit func(space *os.Root, files, strays []str
 
 // CheckOnlyOwn returns an error if an incremental build could delete files that are not known to belong to the member.
 func (d *Dir) CheckOnlyOwn(s Spaces) error {
-	return d.eachOther(s, func(space *os.Root, files, strays []string) error {
+	return d.eachOther(s, tablespace.Others, func(space *os.Root, files, strays []string) error {
 		if all := append(strays, files...); len(all) > 0 {
 			return fmt.Errorf("an incremental build could delete %s, which is not known to belong to this member", filepath.Join(space.Name(), all[0]))
 		}
@@ -99,7 +101,7 @@ func (d *Dir) CheckOnlyOwn(s Spaces) error {
 // The data must be marked as incomplete.
 func (d *Dir) SetOthersAside(s Spaces) error {
 	swept, _ := d.IsMarked(sweptMarker)
-	return d.eachOther(s, func(space *os.Root, files, _ []string) error {
+	return d.eachOther(s, tablespace.Doubtful, func(space *os.Root, files, _ []string) error {
 		info, err := space.Stat(".")
 		if err != nil {
 			return err

@@ -116,7 +116,7 @@ func TestStandbyRepeatsTheConversion(t *testing.T) {
 
 		obstacle := standby.Path(pgdata.UpgradeDir + "/old/" + []string{"base", "global", "pg_wal"}[seed%3])
 		writeTree(t, obstacle, files{"file": ""})
-		if standby.FinishConversion(conversion()) == nil {
+		if standby.FinishConversion(conversion(), nil) == nil {
 			t.Fatal("the obstacle did not interrupt the conversion")
 		}
 		succeed(t, os.RemoveAll(standby.RunDir)) // as after a reboot with the run directory on tmpfs
@@ -125,7 +125,7 @@ func TestStandbyRepeatsTheConversion(t *testing.T) {
 		if _, err := standby.State(); !errors.Is(err, pgdata.ErrConverting) || standby.DiscardConversion(*v) == nil {
 			t.Fatalf("seed %d: half-replaced data can be used or discarded: %v", seed, err)
 		}
-		succeed(t, os.RemoveAll(obstacle), standby.FinishConversion(*v))
+		succeed(t, os.RemoveAll(obstacle), standby.FinishConversion(*v, nil))
 		if got := readTree(t, standby.DataDir); !maps.Equal(got, want) || standby.Converting() {
 			t.Errorf("seed %d: got %v, want %v", seed, got, want)
 		}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/tablespace"
 )
 
 // The paths that a major upgrade uses in the data directory. The new database is built there because
@@ -66,9 +67,12 @@ func (d *Dir) RecordConversion(v ha.Conversion) error {
 	return d.WritePath(d.Path(conversionFile), string(text)+"\n")
 }
 
-// RemoveMajor removes one major version's files from all tablespaces, except where another running server
+// RemoveMajor removes the files that an upgrade to a major version has created in the tablespaces.
+func (d *Dir) RemoveMajor(major int) error { return d.eachUnused(major, os.RemoveAll) }
+
+// eachUnused visits a major version's directories in the tablespaces, except where another running server
 // of that version uses them.
-func (d *Dir) RemoveMajor(major int) error {
+func (d *Dir) eachUnused(major int, visit func(dir string) error) error {
 	for _, dir := range d.VersionDirs(major) {
 		if user := d.tablespaceUser(filepath.Dir(dir)); user != "" && !d.contains(user) {
 			if theirs, err := MajorOf(user); err != nil || theirs == major {
@@ -76,7 +80,7 @@ func (d *Dir) RemoveMajor(major int) error {
 				continue
 			}
 		}
-		if err := os.RemoveAll(dir); err != nil {
+		if err := visit(dir); err != nil {
 			return err
 		}
 	}
@@ -117,8 +121,8 @@ func (d *Dir) CheckReplaceable() error {
 
 // FinishConversion replaces the old database's files with those in NewDir. Everything that NewDir
 // does not contain stays in place, such as configuration files, certificates and logs. An interrupted
-// call can be repeated.
-func (d *Dir) FinishConversion(v ha.Conversion) error {
+// call can be repeated. The last argument lists the old database's relations, as far as they are known.
+func (d *Dir) FinishConversion(v ha.Conversion, own tablespace.Relations) error {
 	v.Committed = true
 	entries, err := os.ReadDir(d.Path(NewDir))
 	if err != nil {
@@ -126,6 +130,10 @@ func (d *Dir) FinishConversion(v ha.Conversion) error {
 	}
 	if err := errors.Join(d.RecordConversion(v), d.MakeDir(d.Path(oldDir))); err != nil {
 		return err
+	}
+	// The links still have the OIDs of the old catalog.
+	if err := d.eachUnused(v.FromMajor, func(dir string) error { return d.removeUpgraded(dir, v.ToMajor, own) }); err != nil {
+		return fmt.Errorf("cannot remove the old version from the tablespaces: %w", err)
 	}
 	for _, entry := range entries {
 		name := entry.Name()
@@ -145,7 +153,7 @@ func (d *Dir) FinishConversion(v ha.Conversion) error {
 	if err := errors.Join(atomicfile.SyncDir(d.Path(NewDir)), atomicfile.SyncDir(d.DataDir)); err != nil {
 		return err
 	}
-	if err := errors.Join(d.RemoveMajor(v.FromMajor), os.RemoveAll(d.Path(oldDir))); err != nil {
+	if err := os.RemoveAll(d.Path(oldDir)); err != nil {
 		return err
 	}
 	return atomicfile.Remove(d.Path(conversionFile))

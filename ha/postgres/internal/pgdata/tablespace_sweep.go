@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path"
 	"path/filepath"
 	"slices"
@@ -19,12 +20,12 @@ import (
 func versionPrefix(major int) string { return fmt.Sprintf("PG_%d_", major) }
 
 // ClearTablespaces removes one major version's files from the tablespaces. It deletes the given relations,
-// and moves all other files aside.
+// and moves the files aside that tablespace.Doubtful lists.
 func (t *CopyTarget) ClearTablespaces(major int, own tablespace.Relations) error {
 	if err := errors.Join(t.Check(), t.ClearIncoming()); err != nil {
 		return err
 	}
-	_, err := t.sweep(major, own, HeldDir.RemoveAll)
+	_, err := t.sweep(major, own, tablespace.Doubtful, HeldDir.RemoveAll)
 	return err
 }
 
@@ -36,7 +37,7 @@ func (t *CopyTarget) BeginRewind(source string, major int, own tablespace.Relati
 	if err := errors.Join(t.begin(rewindMark+source), t.ClearIncoming()); err != nil {
 		return false, err
 	}
-	return t.sweep(major, own, func(space HeldDir, version string) error {
+	return t.sweep(major, own, tablespace.Others, func(space HeldDir, version string) error {
 		inner := filepath.Join(space.Name(), t.d.incoming())
 		if err := t.d.MakeDir(inner); err != nil {
 			return err
@@ -48,9 +49,9 @@ func (t *CopyTarget) BeginRewind(source string, major int, own tablespace.Relati
 	})
 }
 
-// sweep moves aside the files that are not part of the given relations, and then calls finish, for each
+// sweep moves aside the files that list returns, and then calls finish, for each
 // directory of a major version in the tablespaces.
-func (t *CopyTarget) sweep(major int, own tablespace.Relations, finish func(space HeldDir, version string) error) (moved bool, err error) {
+func (t *CopyTarget) sweep(major int, own tablespace.Relations, list tablespace.Lister, finish func(space HeldDir, version string) error) (moved bool, err error) {
 	for _, space := range t.spaces {
 		names, err := space.names(".")
 		if err != nil {
@@ -60,7 +61,7 @@ func (t *CopyTarget) sweep(major int, own tablespace.Relations, finish func(spac
 			if !strings.HasPrefix(version, versionPrefix(major)) {
 				continue
 			}
-			others, err := tablespace.Others(space.Root, version, t.d.ownerOf(space, version), own)
+			others, err := list(space.Root, version, t.d.ownerOf(space, version), own)
 			if moved = moved || len(others) > 0; err == nil {
 				err = tablespace.SetAside(space.Root, others, t.d.Owner, t.d.Log)
 			}
@@ -73,6 +74,54 @@ func (t *CopyTarget) sweep(major int, own tablespace.Relations, finish func(spac
 		}
 	}
 	return moved, nil
+}
+
+// removeUpgraded removes an old major version's directory from a tablespace. It deletes the files that the new
+// version links to and the given relations, and moves all other files aside.
+func (d *Dir) removeUpgraded(dir string, newMajor int, own tablespace.Relations) error {
+	space, err := d.Hold(filepath.Dir(dir))
+	if err != nil {
+		return err
+	}
+	defer space.Close()
+	eachFile := func(version string, visit func(name string, id fileID) error) error {
+		return fs.WalkDir(space.FS(), version, func(name string, entry fs.DirEntry, err error) error {
+			if err != nil || !entry.Type().IsRegular() {
+				return err
+			}
+			info, err := entry.Info()
+			if err != nil {
+				return err
+			}
+			return visit(name, idOf(info))
+		})
+	}
+	names, err := space.names(".")
+	linked, version := map[fileID]bool{}, filepath.Base(dir)
+	for _, name := range names {
+		if err == nil && strings.HasPrefix(name, versionPrefix(newMajor)) {
+			err = eachFile(name, func(_ string, id fileID) error { linked[id] = true; return nil })
+		}
+	}
+	if err != nil {
+		return err
+	}
+	if err := eachFile(version, func(name string, id fileID) error {
+		if !linked[id] {
+			return nil
+		}
+		return space.Remove(name)
+	}); err != nil {
+		return err
+	}
+	others, err := tablespace.Others(space.Root, version, d.ownerOf(space, version), own)
+	if err != nil {
+		return err
+	}
+	if err := tablespace.SetAside(space.Root, others, d.Owner, d.Log); err != nil {
+		return err
+	}
+	return space.RemoveAll(version)
 }
 
 // linkTo returns the OID under which the data directory links to a tablespace, or "".
