@@ -58,12 +58,12 @@ func (e *Engine) inspectTablespaces(ctx context.Context, up ha.Upstream) (gsdata
 }
 
 // checkListed returns an error if a full build would empty directories that are unknown, because the upstream
-// has not listed its tablespaces. The build proceeds if it was requested, or if the engine is set up never to log in.
+// has refused the login. The build proceeds if it was requested, or if a working login would not list them either.
 func (e *Engine) checkListed(spec ha.RejoinSpec, s gsdata.Spaces) error {
 	if s.Unlisted == nil {
 		return nil
 	}
-	if spec.Copy || errors.Is(s.Unlisted, errNoPassword) {
+	if spec.Copy || !refusesSession(s.Unlisted) {
 		e.log.Warn("cannot list the upstream's tablespaces, so the build does not check their directories for the files of other instances", zap.Error(s.Unlisted))
 		return nil
 	}
