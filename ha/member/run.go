@@ -120,6 +120,9 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	if err := cfg.checkDottedName(ctx, store); err != nil {
 		return nil, err
 	}
+	if err := m.checkClusterName(ctx, store); err != nil {
+		return nil, err
+	}
 	if err := m.awaitAdoption(adoptCtx, store); err != nil {
 		return nil, err
 	}

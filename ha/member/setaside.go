@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/setaside"
@@ -44,13 +45,17 @@ func (c *Config) SetAside(ctx context.Context, undo string, confirm func(SetAsid
 		}
 		host.DataDir, host.Owner = c.DataDir, account.Owner
 	}
-	p, err := host.Run(ctx, undo, func(p *setaside.Plan) error { return confirm(describeSetAside(p)) })
+	risk := ""
+	if undo == "" && !c.Witness {
+		risk = c.durabilityRisk(ctx)
+	}
+	p, err := host.Run(ctx, undo, func(p *setaside.Plan) error { return confirm(describeSetAside(p, risk)) })
 	if errors.Is(err, setaside.ErrRefused) {
 		return SetAsidePlan{}, refusal{err}
 	} else if err != nil {
 		return SetAsidePlan{}, err
 	}
-	return describeSetAside(p), nil
+	return describeSetAside(p, risk), nil
 }
 
 // refusal is an error that matches [ha.ErrRefused] without including its text.
@@ -66,12 +71,24 @@ func (c *Config) journalDir() string {
 	return c.runDir()
 }
 
-func describeSetAside(p *setaside.Plan) SetAsidePlan {
+// durabilityRisk describes how a cluster that is created from this file would be less durable than the
+// present one, or returns "".
+func (c *Config) durabilityRisk(ctx context.Context) string {
+	_, saved := c.savedRecords(ctx)
+	had := saved.Settings.Durability
+	if had.K <= c.Settings.Durability.K {
+		return ""
+	}
+	return fmt.Sprintf("a new cluster takes its settings from the member files, and this file has durability.k %d, so a failover could lose more writes than now. "+
+		"Add settings: {durability: {k: %d, quorum: %t}} to every member file", c.Settings.Durability.K, had.K, had.Quorum)
+}
+
+func describeSetAside(p *setaside.Plan, otherRisk string) SetAsidePlan {
 	out := SetAsidePlan{ID: p.ID, Steps: []string{}}
 	for _, m := range p.Moves {
 		out.Steps = append(out.Steps, fmt.Sprintf("move %s from %s to %s", m.What, m.From, m.To))
 	}
-	out.Risk = archiveRisk(p)
+	out.Risk = strings.Trim(archiveRisk(p)+"; "+otherRisk, "; ")
 	return out
 }
 

@@ -40,6 +40,9 @@ func (p *Plan) Forget(c *Cluster) {
 	if m := memberWithOtherDatabase(c); m != nil {
 		p.Risk += fmt.Sprintf(". To keep database %s of %s instead, move the data directory of %s away and start it last", m.SystemID, m.Name, c.Holder)
 	}
+	if c.K > 0 {
+		p.risk("a new cluster takes its settings from the member files, and replicates asynchronously unless they set durability.k, which is now %d", c.K)
+	}
 	switch {
 	case len(live) > 0:
 		p.refuse("managers of %s are running; stop them first", strings.Join(live, ", "))

@@ -1,0 +1,65 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/engine"
+)
+
+// checkClusterName keeps the data of one cluster from founding another. A node ignores the records that it
+// saved under a different name, so after a misspelling a former primary would promote itself beside its successor.
+func (m *Member) checkClusterName(ctx context.Context, store dcs.Store) error {
+	c := m.Config()
+	former, saved := c.savedRecords(ctx)
+	if former == c.Cluster || len(saved.Members) < 2 {
+		return nil
+	}
+	systemID := saved.Identity.SystemID
+	o, err := m.engine.Observe(ctx)
+	otherData := o.Data == ha.DataNone || (o.SystemID != "" && o.SystemID != systemID)
+	if err == nil && otherData {
+		return nil
+	}
+	const timeout = 5 * time.Second
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	named, err := c.loadCluster(ctx, store)
+	if err != nil {
+		return fmt.Errorf("the data directory belongs to cluster %q, but the member file names %q, and the store is unreachable: %w", former, c.Cluster, err)
+	}
+	if named.Identity.SystemID != "" {
+		return nil // the member joins an existing cluster
+	}
+	old, err := (&Config{Cluster: former}).loadCluster(ctx, store)
+	if err == nil && old.Identity.SystemID == "" && slices.Contains(old.Forgotten, systemID) {
+		return nil
+	}
+	return c.origin.problem("cluster", "the data directory belongs to cluster %q, not %q; correct the name. To rename the cluster, stop all of its managers, "+
+		"and then run gausskit forget %[1]s with the old member file, or delete %[3]s on every host", former, c.Cluster, c.recordsFile())
+}
+
+func (c *Config) recordsFile() string { return filepath.Join(c.runDir(), engine.RecordsName) }
+
+// savedRecords returns the records that this member's node saved last, and the name of their cluster. Both
+// are empty if there are none. The node reports a file that is unreadable.
+func (c *Config) savedRecords(ctx context.Context) (cluster string, records ha.Cluster) {
+	var saved struct {
+		Cluster string
+		Records ha.Cluster
+	}
+	text, err := engine.ReadNote(ctx, c.recordsFile())
+	if err != nil || json.Unmarshal([]byte(text), &saved) != nil {
+		return "", ha.Cluster{}
+	}
+	return saved.Cluster, saved.Records
+}

@@ -1,0 +1,106 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/dcs/memory"
+	"github.com/gausskit/gausskit/ha/hatest"
+)
+
+// withSavedRecords returns the configuration of a member that has saved the records of cluster orders.
+func withSavedRecords(t *testing.T, records *ha.Cluster) *Config {
+	t.Helper()
+	c := &Config{Cluster: "orders", Name: "m1", DataDir: filepath.Join(t.TempDir(), "data")}
+	saved, err := json.Marshal(map[string]any{"format": 1, "cluster": "orders", "records": records})
+	if err := errors.Join(err, os.Mkdir(c.runDir(), 0o700), os.WriteFile(c.recordsFile(), saved, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+// runCluster runs two members until one is the primary, stops them, and returns the records.
+func runCluster(t *testing.T, store dcs.Store, name string) *ha.Cluster {
+	t.Helper()
+	ctx, servers := t.Context(), hatest.NewServers()
+	for _, member := range []ha.MemberID{"m1", "m2"} {
+		server := servers.Server(member)
+		node, err := ha.Start(ctx, ha.Config{Cluster: name, Name: member, Address: server.Address(), Engine: server, Store: store})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer node.Close(ctx)
+	}
+	for {
+		_, err := ha.NewAdmin(store, name, "test").AwaitPrimary(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		records, err := (&Config{Cluster: name}).loadCluster(ctx, store)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(records.Members) == 2 {
+			return records
+		}
+	}
+}
+
+func TestDataOfOneClusterFoundsNoOther(t *testing.T) {
+	store, forgotten := memory.New(), memory.New()
+	records := runCluster(t, store, "orders")
+	runCluster(t, store, "existing")
+	mark := dcs.Op{Key: "orders/state/forgotten", Value: fmt.Appendf(nil, "[%q]", records.Identity.SystemID)} // as Admin.Forget leaves it
+	if _, err := forgotten.Commit(t.Context(), dcs.Txn{Then: []dcs.Op{mark}}); err != nil {
+		t.Fatal(err)
+	}
+	same := ha.Observation{Data: ha.DataPresent, SystemID: records.Identity.SystemID}
+	const refusal = `belongs to cluster "orders"`
+	for name, tt := range map[string]struct {
+		cluster string
+		data    ha.Observation
+		store   dcs.Store
+		want    string
+	}{
+		"the same name":               {"orders", same, unreachableStore{}, ""},
+		"a misspelled name":           {"order", same, store, refusal},
+		"and an empty store":          {"order", same, memory.New(), refusal},
+		"and an unreachable store":    {"order", same, unreachableStore{}, refusal},
+		"and unreadable data":         {"order", ha.Observation{}, store, refusal},
+		"an existing cluster":         {"existing", same, store, ""},
+		"a rename after forget":       {"renamed", same, forgotten, ""},
+		"an emptied data directory":   {"new", ha.Observation{Data: ha.DataNone}, store, ""},
+		"a directory with other data": {"new", ha.Observation{Data: ha.DataPresent, SystemID: "other"}, store, ""},
+	} {
+		m, c := &Member{engine: foundServer{seen: tt.data}}, withSavedRecords(t, records)
+		c.Cluster = tt.cluster
+		m.cfg.Store(c)
+		if err := m.checkClusterName(t.Context(), tt.store); (err == nil) != (tt.want == "") || !strings.Contains(fmt.Sprint(err), tt.want) {
+			t.Errorf("%s: checkClusterName() = %v, want %q", name, err, tt.want)
+		}
+	}
+}
+
+func TestSetAsideReportsALossOfSynchronousReplication(t *testing.T) {
+	var records ha.Cluster
+	records.Settings.Durability = ha.Durability{K: 1, Quorum: true}
+	const want = "durability: {k: 1, quorum: true}"
+	c := withSavedRecords(t, &records)
+	if got := c.durabilityRisk(t.Context()); !strings.Contains(got, want) {
+		t.Errorf("durabilityRisk() without settings in the file = %q, want %q", got, want)
+	}
+	c.Settings.Durability = records.Settings.Durability
+	if got := c.durabilityRisk(t.Context()); got != "" {
+		t.Errorf("durabilityRisk() with the same settings = %q, want none", got)
+	}
+}
