@@ -34,7 +34,7 @@ func (e *Engine) restoreDatabase(ctx context.Context, password string) error {
 		if err := e.programs.renewSystemID(ctx); err != nil {
 			return err
 		}
-		if err := e.programs.adoptRestored(ctx, password); err != nil {
+		if err := e.programs.adoptRestored(ctx, password, e.restore.EndedEarly()); err != nil {
 			return err
 		}
 		return e.control.MarkUnserved(ctx)
@@ -101,8 +101,9 @@ func (p *programs) renewSystemID(ctx context.Context) error {
 
 // adoptRestored makes sure that the manager and the other members can log in to a restored database.
 // It also disables subscriptions, which would consume the changes that their publishers keep for the
-// source cluster.
-func (p *programs) adoptRestored(ctx context.Context, password string) error {
+// source cluster. After a restore that ended early, a subscription would skip the changes that the source
+// has confirmed since, so it also loses its slot, and cannot be enabled.
+func (p *programs) adoptRestored(ctx context.Context, password string, endedEarly bool) error {
 	verifier, err := pgconf.NewVerifier(password)
 	if err != nil {
 		return err
@@ -110,6 +111,9 @@ func (p *programs) adoptRestored(ctx context.Context, password string) error {
 	const create = "DO $$BEGIN IF to_regrole('%s') IS NULL THEN CREATE ROLE %[1]s LOGIN %s; END IF; END$$;\n"
 	statements := fmt.Sprintf(create, p.cfg.Superuser, "SUPERUSER") + fmt.Sprintf(create, p.cfg.Replication.User, "REPLICATION") +
 		fmt.Sprintf("ALTER ROLE %s PASSWORD '%s';\nUPDATE pg_catalog.pg_subscription SET subenabled = false;\n", p.cfg.Replication.User, verifier)
+	if endedEarly {
+		statements += "UPDATE pg_catalog.pg_subscription SET subslotname = NULL;\n"
+	}
 	_, err = p.run(ctx, "postgres", []byte(statements), "--single", "-D", p.cfg.DataDir, "-c", "exit_on_error=on",
 		"-c", "synchronous_standby_names=", "-c", "default_transaction_read_only=off", "-c", "search_path=pg_catalog", fallbackDatabase)
 	return err

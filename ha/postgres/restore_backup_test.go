@@ -75,6 +75,9 @@ func TestInitRestoresABackup(t *testing.T) {
 		if got != "off,,f" || m.ask(ctx, t, systemID) == sourceID || a.has("00000002.history") {
 			t.Errorf("case %d: the restored database is not separated from its source: %s", i, got)
 		}
+		if got, want := m.ask(ctx, t, "SELECT (subslotname IS NOT NULL)::text FROM pg_subscription"), fmt.Sprint(c.late); got != want {
+			t.Errorf("case %d: the subscription has its slot: %s, want %s", i, got, want)
+		}
 		if auto := m.file(t, "postgresql.auto.conf"); strings.Contains(auto, "archive") {
 			t.Errorf("case %d: the source's archive settings remain:\n%s", i, auto)
 		}

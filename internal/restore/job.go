@@ -57,6 +57,7 @@ type Job struct {
 	backup     backupInfo    // set by fetch
 	walCommand string        // set by Plan; the restore_command as it was configured
 	end        ha.RestoreEnd // set by Recover
+	early      bool          // set by Recover
 }
 
 // Wanted reports whether a restore is configured.

@@ -58,9 +58,13 @@ func (j *Job) Recover(ctx context.Context, server command.Cmd, plan Recovery) er
 	if j.end, err = j.checkEnd(ctx, plan, &replay, before); err != nil {
 		return err
 	}
+	j.early = plan.target() != "" || j.end.Incomplete || plan["restore_command"] == noArchive
 	j.Log.Info("finished replaying the WAL", zap.Stringer("position", j.end.LSN), zap.String("lastTransaction", replay.LastCommit), zap.String("lastSegment", replay.Segment))
 	return errors.Join(os.RemoveAll(filepath.Join(j.DataDir, workDir)), j.saveEnd(plan))
 }
+
+// EndedEarly reports whether [Job.Recover] left out later WAL of the source, as it was configured to.
+func (j *Job) EndedEarly() bool { return j.early }
 
 // explainFailure adds what is known about the archive to the error of a replay.
 func (j *Job) explainFailure(err error, plan Recovery, r *Replay, before survey) error {

@@ -172,6 +172,22 @@ func TestDirectoriesOfARunningServerAreRefused(t *testing.T) {
 	}
 }
 
+// A file-level backup keeps the links of a database that was spread over disks by hand.
+func TestOtherLinksIntoTheSourceAreRefused(t *testing.T) {
+	for _, name := range []string{"base/5", "base/5/16384", "pg_xact", "pg_tblspc/1/PG_15_1/5"} {
+		t.Run(name, func(t *testing.T) {
+			source, disk := t.TempDir(), t.TempDir()
+			link := fmt.Sprintf("mkdir -p global %s; head -c 99 /dev/zero >global/pg_control; ln -s %s %s", filepath.Dir(name), disk, name)
+			shell(t, source, link+"; touch "+disk+"/table")
+			j := newJob(t, "true")
+			shell(t, j.DataDir, link)
+			wants(t, j.CheckLinks(time.Now().Add(time.Hour)), "which the tool has not written")
+			t.Chdir(source) // a server runs in its data directory
+			wants(t, newJob(t, link).Do(t.Context(), nil), "another server on this host")
+		})
+	}
+}
+
 func TestSkippedRestoreIsReported(t *testing.T) {
 	o := ha.Observation{Answers: true}
 	newJob(t, "true").Report(&o, map[string]string{"archive_command": "cp"})

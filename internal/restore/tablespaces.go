@@ -82,7 +82,38 @@ func InUse(dir, dataDir string) bool {
 	return slices.ContainsFunc(usedLinks(dataDir), func(link string) bool { return sameFile(dir, link) })
 }
 
-// checkLinks rejects a backup whose tablespace or WAL directory is used by a running server, which
+// otherLinks returns the symbolic links among the files of a database that linksIn omits, such as a
+// database directory that was moved to another disk.
+func otherLinks(dataDir string) (links []string) {
+	usual := linksIn(dataDir)
+	var walk func(dir string)
+	walk = func(dir string) {
+		entries, _ := os.ReadDir(dir) // the server reports a directory that it needs and cannot read
+		for _, entry := range entries {
+			path, isLink := filepath.Join(dir, entry.Name()), entry.Type()&fs.ModeSymlink != 0
+			switch {
+			case dir == dataDir && (!holdsData(entry.Name()) || entry.Name() == "pg_stat_tmp"):
+			case entry.IsDir() || slices.Contains(usual, path):
+				walk(path)
+			case isLink:
+				links = append(links, path)
+			}
+		}
+	}
+	walk(dataDir)
+	return links
+}
+
+// linkedByAnother reports whether another running server has the same link as the database in dataDir.
+func linkedByAnother(link, dataDir string) bool {
+	name, inside := strings.CutPrefix(link, filepath.Clean(dataDir)+"/")
+	processes, _ := filepath.Glob("/proc/[0-9]*/cwd") // fails only for a malformed pattern
+	return inside && slices.ContainsFunc(processes, func(dir string) bool {
+		return !sameFile(dir, dataDir) && sameFile(link, filepath.Join(dir, name))
+	})
+}
+
+// checkLinks rejects a backup whose tablespace, WAL directory or other linked file is used by a running server, which
 // happens when the backup is restored on a host of the source cluster. It also rejects a directory
 // that the tool has not filled, such as one inside the backup, because recovery would modify it.
 func (j *Job) checkLinks(began time.Time) error {
@@ -94,15 +125,16 @@ func (j *Job) checkLinks(began time.Time) error {
 	for _, dir := range mapped {
 		ours = append(ours, dir)
 	}
+	ours = append(ours, otherLinks(j.DataDir)...)
 	for _, link := range ours {
-		if InUse(link, j.DataDir) {
+		if InUse(link, j.DataDir) || linkedByAnother(link, j.DataDir) {
 			dir, _ := filepath.EvalSymlinks(link) // only for the message
 			return fmt.Errorf("the backup refers to the directory %s, which another server on this host is using; restore that directory to another path", dir)
 		}
 	}
 	for _, dir := range ours {
 		if file := fileChangedBefore(dir, began); file != "" {
-			return fmt.Errorf("the restored database would modify %s, which the tool has not written; copy tablespaces and WAL to empty directories, and link to the copies", file)
+			return fmt.Errorf("the restored database would modify %s, which the tool has not written; copy tablespaces, WAL and other linked files to empty directories, and link to the copies", file)
 		}
 	}
 	return nil
