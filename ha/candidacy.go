@@ -28,6 +28,8 @@ type candidacyState struct {
 	openSince   Instant      // 0 while there is a primary
 	term        Term         // the term that the election assigns
 	operatorRev dcs.Revision // revision of the latest pause, request or approval
+	able        int          // number of eligible candidates; 0 while the election is on hold
+	ableSince   Instant
 }
 
 // learn opens the election when the primary role is vacant, and closes it otherwise; see open.
@@ -119,6 +121,22 @@ func (cd *candidacy) elector() elector {
 		e.to, e.force = cd.c.Request.To, cd.c.Request.Force
 	}
 	return e
+}
+
+// elect runs the election. The turns count from when the last candidate could first
+// proceed. Otherwise, after a long hold, the member that has waited longest would win.
+func (cd *candidacy) elect(e elector) *Election {
+	first, able := e.elect(""), 0
+	for _, v := range first.Verdicts {
+		if first.Chosen != "" && oneOf(v.Reason, ReasonChosen, ReasonEligible, ReasonFailedBefore, ReasonCoolDown) {
+			able++
+		}
+	}
+	if able > cd.able {
+		cd.ableSince = cd.now
+	}
+	cd.able, e.ableFrom = able, cd.ableSince
+	return e.elect(cd.in.Self.Name)
 }
 
 // won reports whether the election has chosen this member, and its final WAL position (its

@@ -229,6 +229,8 @@ func (s *decisionMemory) transfer(m *Machine, dir direction) { // long: a table
 	move(dir, &s.candidacy.openSince, &m.FreeSince)
 	move(dir, &s.candidacy.term, &m.FreeTerm)
 	move(dir, &s.candidacy.operatorRev, &m.FreeMark)
+	move(dir, &s.candidacy.able, &m.Able)
+	move(dir, &s.candidacy.ableSince, &m.AbleSince)
 	move(dir, &s.wal, &m.Reached)
 	move(dir, &s.syncSet.changeLSN, &m.SyncLSN)
 	move(dir, &s.syncSet.requestedAsync, &m.AskedAsync)

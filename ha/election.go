@@ -71,6 +71,7 @@ type elector struct {
 	policy   Policy
 	free     time.Duration // how long this node has seen that no member holds the grant
 	freeFrom Instant
+	ableFrom Instant  // since when all eligible candidates have been able to take the grant
 	last     LSN      // last known position of the former primary
 	floor    position // how far the records confirm writes
 	wall     int64
@@ -211,6 +212,8 @@ func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 		return ReasonStrayed
 	case confirming(e.c.Rules) && m.position().compare(top) < 0:
 		return ReasonBehindSeen
+	case r.Term == 0 && m.position().compare(top) < 0:
+		return ReasonBehindSeen // no record shows which writes were acknowledged before the first term
 	case m.position().compare(confirmedEnd(e.c.Rules)) < 0:
 		return ReasonBehindSeen
 	case confirming(e.c.Rules) && m.position().compare(e.floor) < 0:
@@ -324,11 +327,11 @@ func (e elector) hold(out *Election, able []Candidate, me MemberID) {
 			return
 		}
 		// The best candidate goes first. If it does not take the grant in time, the next one may.
-		turn := e.set.ElectionWait + time.Duration(rank)*2*e.set.StoreLimit
+		turn := e.set.ElectionWait
 		if r.To != "" {
 			turn += e.reserveFor()
 		}
-		if e.free < turn {
+		if turn = max(turn, e.ableFrom.Sub(e.freeFrom)) + time.Duration(rank)*2*e.set.StoreLimit; e.free < turn {
 			out.Hold, out.Until = HoldTurn, e.freeFrom.Add(turn)
 			return
 		}

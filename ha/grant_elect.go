@@ -34,7 +34,7 @@ func (d grantArbiter) dutyElecting() {
 		return
 	}
 	e := d.candidacy.elector()
-	d.election = e.elect(d.in.Self.Name)
+	d.election = d.candidacy.elect(e)
 	if d.election.Until != 0 {
 		d.wakeAt(d.election.Until)
 	}

@@ -355,6 +355,8 @@ type Machine struct {
 	FreeSince   Instant      `json:"freeSince,omitempty"` // when this node saw that the grant was free and the old primary had stopped
 	FreeTerm    Term         `json:"freeTerm,omitempty"`  // the term to be assigned, which follows the term that ended
 	FreeMark    dcs.Revision `json:"freeMark,omitempty"`  // revision of the pause, request or approval that the wait depends on
+	Able        int          `json:"able,omitempty"`      // number of eligible candidates; 0 while the election is on hold
+	AbleSince   Instant      `json:"ableSince,omitempty"` // when that number last rose
 	NeedsRejoin bool         `json:"needsRejoin,omitempty"`
 	Rejoined    bool         `json:"rejoined,omitempty"`
 	RejoinFrom  MemberID     `json:"rejoinFrom,omitempty"`
