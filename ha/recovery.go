@@ -6,6 +6,7 @@ package ha
 import (
 	"fmt"
 
+	"github.com/gausskit/gausskit/ha/internal/alarms"
 	"github.com/gausskit/gausskit/ha/internal/display"
 )
 
@@ -285,7 +286,6 @@ func (c *Cluster) recoveryAlarm() string {
 		return ""
 	}
 	const force = `"gausskit failover --force MEMBER"`
-	r := &c.Reign
 	switch {
 	case c.awaitsPrimaryData():
 		return fmt.Sprintf("the store has no records of this cluster, and %s has a standby's data and no saved records: "+
@@ -304,20 +304,14 @@ func (c *Cluster) recoveryAlarm() string {
 	case len(awaited) == 0:
 		return ""
 	}
-	cause, wayOut := "the store was empty", force
-	if c.Recovery.Restored {
-		cause = "the store may have had older records than the databases"
-	}
-	if c.Settings.Arbitration.databaseElects() {
-		wayOut = `"gausskit remove MEMBER"`
-	}
-	saved := fmt.Sprintf("term %d, primary %s", r.Term, r.Holder)
-	if r.Term == 0 {
-		saved = "before the first term"
-	}
-	return fmt.Sprintf("%s and was refilled by %s (%s). Waiting for %s, which may have newer data: "+
-		"start their managers with this store. If one is lost, run %s, which can lose writes",
-		cause, c.Recovery.By, saved, display.Names(awaited), wayOut)
+	return alarms.RecoveryWait{
+		Restored: c.Recovery.Restored, By: string(c.Recovery.By), Term: uint64(c.Reign.Term), Primary: string(c.Reign.Holder),
+		Paused: c.Paused(), Stopped: c.Pause.Stopped, DatabaseElects: c.Settings.Arbitration.databaseElects(),
+		Members: convert(awaited, func(name MemberID) alarms.Awaited {
+			m := c.Member(name)
+			return alarms.Awaited{Name: string(name), Reported: c.reported(m), Writable: c.rivalsHolder(m), Down: m.Down()}
+		}),
+	}.String()
 }
 
 // planRecovery adds to the plan the consequences of a failover during a store recovery.
