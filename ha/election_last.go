@@ -31,23 +31,27 @@ func (c *Cluster) ledUnrecorded(name MemberID) bool {
 // furthestAfterLostWAL returns the member with the most WAL if no election can succeed, because the
 // last primary and too many of its synchronous standbys have lost WAL. Otherwise it returns "".
 func (c *Cluster) furthestAfterLostWAL() MemberID {
-	votes := func(m *Member) bool { return m.Status.Short == 0 || m.Status.ShortVotes }
 	last := c.Member(c.Reign.Holder)
-	if c.GrantRev != 0 || last == nil || votes(last) || rulesHold(c.Rules, c.Members, votes) {
+	if c.GrantRev != 0 || last == nil || last.keptWAL() || rulesHold(c.Rules, c.Members, (*Member).keptWAL) {
 		return ""
 	}
 	return slices.MaxFunc(c.Members, func(a, b Member) int { return a.position().compare(b.position()) }).Name
 }
 
+// keptWAL reports whether a member still has the WAL that it confirmed, so that its vote counts.
+func (m *Member) keptWAL() bool {
+	return (m.Status.Short == 0 || m.Status.ShortVotes) && !oneOf(m.Status.Data, DataNone, DataBroken, DataForeign)
+}
+
 // failoverObstacle returns why the running members cannot hold an election without the absent ones, or
 // "". A request for a failover would wait indefinitely in that case.
 func (c *Cluster) failoverObstacle() string {
-	last := c.Member(c.Reign.Holder)
+	last, votes := c.Member(c.Reign.Holder), func(m *Member) bool { return m.Alive() && m.keptWAL() }
 	switch {
-	case c.GrantRev != 0, c.recovering(), last == nil, last.Alive():
+	case c.GrantRev != 0, c.recovering(), last == nil, votes(last):
 		return ""
-	case !rulesHold(c.Rules, c.Members, (*Member).Alive):
-		return "too few synchronous standbys are running to show that a failover loses no writes"
+	case !rulesHold(c.Rules, c.Members, votes):
+		return "too few synchronous standbys are running with all their WAL to show that a failover loses no writes"
 	case markedDegraded(c.Rules) && !c.Reign.Exact:
 		return "the last primary was degraded, and may have the only copy of acknowledged writes"
 	}

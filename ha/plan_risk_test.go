@@ -4,15 +4,22 @@
 package ha_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
 )
 
 func TestFailoverThatWouldWaitForAbsentMembersIsRefused(t *testing.T) {
+	wiped := func(s *ha.MemberStatus) {
+		*s = ha.MemberStatus{Instance: s.Instance, State: ha.StateRebuilding, Data: ha.DataNone}
+	}
 	for name, c := range map[string]*ha.Cluster{
 		"too few standbys": records(3, member("m3", dead), rule("m1", 1, "m2", "m3")),
 		"degraded primary": records(2, markedDegraded),
+		"wiped standby":    records(3, rule("m1", 1, "m2", "m3"), of("m3", wiped)),
+		"restored standby": records(3, rule("m1", 1, "m2", "m3"), of("m3", func(s *ha.MemberStatus) { s.LSN, s.Short, s.Final = 0x2000, 0x5000, 0 })),
+		"wiped primary":    records(3, back, of("m1", wiped), member("m3", dead), rule("m1", 1, "m2", "m3")),
 	} {
 		if p := ha.MakePlan("c", c, ha.Order{Kind: ha.OrderFailover}, nil); p.Refused == "" {
 			t.Errorf("%s: the failover is accepted, want a refusal", name)
@@ -20,6 +27,13 @@ func TestFailoverThatWouldWaitForAbsentMembersIsRefused(t *testing.T) {
 		if p := ha.MakePlan("c", c, ha.Order{Kind: ha.OrderFailover, Force: true}, nil); p.Refused != "" || p.Risk == "" {
 			t.Errorf("%s: the forced failover has refusal %q and risk %q, want only a risk", name, p.Refused, p.Risk)
 		}
+	}
+}
+
+func TestForgetOfARestoredClusterAllowsForAnUndo(t *testing.T) {
+	c := records(1, of("m1", func(s *ha.MemberStatus) { s.Backups.Restored.LSN = 0x4000 }))
+	if p := ha.MakePlan("c", c, ha.Order{Kind: ha.OrderForget, Confirm: "c"}, nil); !strings.Contains(p.Risk, "primary from before the restore") {
+		t.Errorf("risk = %q, want it to name the primary from before the restore", p.Risk)
 	}
 }
 

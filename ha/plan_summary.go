@@ -52,7 +52,7 @@ func (o *Order) forPlan(c *Cluster) planner.Order {
 func (c *Cluster) forPlan(name string) *planner.Cluster {
 	r, p, set, primary := &c.Reign, &c.Pause, c.Settings.WithDefaults(), c.Member(c.Grant.Holder)
 	out := &planner.Cluster{
-		Name: name, SystemID: c.Identity.SystemID, Locked: c.GrantRev != 0, Primary: string(c.Grant.Holder),
+		Name: name, SystemID: c.Identity.SystemID, Restored: latestBackups(c).Restored.LSN != 0, Locked: c.GrantRev != 0, Primary: string(c.Grant.Holder),
 		Writable: primary != nil && primary.Alive() && primary.Status.Writable, Recovering: c.recovering(), HasFailovers: c.FailoversRev != 0,
 		Term: uint64(r.Term), Holder: string(r.Holder), Promoted: r.Promoted, Released: r.Released,
 		OutlastsLease: needsPromises(c) || (r.FailSafe != nil && !r.Released),

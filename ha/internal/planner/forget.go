@@ -34,8 +34,12 @@ func (p *Plan) Forget(c *Cluster) {
 	if c.Term != 0 && !c.Released {
 		p.Risk = fmt.Sprintf("%s, the last primary, did not shut down cleanly: make sure that its server is not running", c.Holder)
 	}
-	if id := c.SystemID; id != "" {
-		p.Risk = strings.TrimPrefix(fmt.Sprintf("%s; to keep the data of database %s, start %s before any other member: the store will no longer know which member has the newest data", p.Risk, id, c.Holder), "; ")
+	if c.SystemID != "" {
+		first := fmt.Sprintf("to keep the data of database %s, start %s before any other member", c.SystemID, c.Holder)
+		if c.Restored { // the records cannot show whether the restore was undone on the hosts
+			first = fmt.Sprintf("after set-aside --undo, start the primary from before the restore first; to keep the restored database %s instead, start %s first", c.SystemID, c.Holder)
+		}
+		p.Risk = strings.TrimPrefix(p.Risk+"; "+first+": the store will no longer know which member has the newest data", "; ")
 	}
 	if m := memberWithOtherDatabase(c); m != nil {
 		p.Risk += fmt.Sprintf(". To keep database %s of %s instead, move the data directory of %s away and start it last", m.SystemID, m.Name, c.Holder)

@@ -44,6 +44,7 @@ type Order struct {
 // Cluster is what plans need to know about a cluster.
 type Cluster struct {
 	Name, SystemID                     string
+	Restored                           bool   // the database was created from a backup
 	Locked                             bool   // a member holds the leader lock
 	Primary                            string // that member
 	Writable, Recovering, HasFailovers bool
