@@ -145,11 +145,7 @@ type holdError struct {
 
 func (e *holdError) Error() string {
 	// The commands come before the path, because the text of an alarm is cut off when it is long.
-	choice := fmt.Sprintf(`accepts a possible loss with "gausskit reinit %s"`, e.saved.Member)
-	if e.promotable {
-		choice += fmt.Sprintf(`, or keeps its data instead of the primary's with "gausskit failover --force %s"`, e.saved.Member)
-	}
-	return fmt.Sprintf("does not rejoin until an operator %s: %s, and the primary lacks %s", choice, e.why, e.saved)
+	return fmt.Sprintf("does not rejoin until an operator %s: %s, and the primary lacks %s", walreview.Choices(string(e.saved.Member), e.promotable), e.why, e.saved)
 }
 
 func (e *holdError) Unwrap() error { return ErrDataAtRisk }

@@ -121,6 +121,13 @@ func TestForceAcceptsOnlyKnownDamageOfTheSource(t *testing.T) {
 	}
 }
 
+func TestHeldRejoinOffersReinitLast(t *testing.T) {
+	text := (&holdError{saved: SavedWAL{Member: "m1"}, promotable: true}).Error()
+	if keep := strings.Index(text, "failover --force m1"); keep < 0 || strings.Index(text, "reinit m1") < keep {
+		t.Errorf("alarm = %q, want the command that keeps the data before the one that discards it", text)
+	}
+}
+
 func TestForkPointFromHistory(t *testing.T) {
 	history := []TermEntry{promotionEntry(1, 0, 2, 10, LossSafe), promotionEntry(2, 2, 3, 100, LossSafe), promotionEntry(4, 3, 5, 900, LossSafe)}
 	for timeline, want := range map[uint32]LSN{2: 100, 3: 900, 4: 0, 5: 0, 1: 0} {

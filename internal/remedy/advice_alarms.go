@@ -340,10 +340,11 @@ var alarmAdvice = []advice{ // read-only
 		code:     "rejoin-held",
 		messages: []string{},
 		do: "`gausskit history` shows how many transactions are affected and where their WAL is saved. [Inspect " +
-			"them](saved-wal.md#inspect-saved-wal) and reapply the ones that you need on the primary. Then run `gausskit reinit MEMBER`, which " +
-			"discards them and copies the primary's data. Add `--force` if no other standby is streaming. If the member has the data that you " +
+			"them](saved-wal.md#inspect-saved-wal) first. If the member has the data that you " +
 			"need, as after [other hosts were restored from snapshots](store-recovery.md#hosts-are-restored-from-snapshots), run `gausskit " +
-			"failover --force MEMBER` instead. That discards what the primary wrote since the two diverged. If the alarm says that the primary is " +
+			"failover --force MEMBER`. That discards what the primary wrote since the two diverged. Otherwise, reapply the transactions that you " +
+			"need on the primary, and run `gausskit reinit MEMBER`, which discards the member's data and copies the primary's. Add `--force` if " +
+			"no other standby is streaming. If the alarm says that the primary is " +
 			"damaged or that `pg_resetwal` was run, see [The check before a copy](../operate/verify.md#the-check-before-a-copy).",
 	},
 	{
@@ -368,7 +369,8 @@ var alarmAdvice = []advice{ // read-only
 	{
 		code:     "store-recovery",
 		messages: []string{},
-		do: "Start the managers that the alarm names, with the same `store.endpoints`. If one is permanently lost, make sure that its server is " +
+		do: "End a pause or a downtime if the alarm asks for it, because both can keep a running manager from reporting. " +
+			"Start the managers that the alarm names, with the same `store.endpoints`. If one is permanently lost, make sure that its server is " +
 			"not running and run `gausskit failover --force MEMBER`, which can lose writes. In a DCF group or on shared storage, run `gausskit " +
 			"remove MEMBER` instead. If the alarm names two histories, [compare them and export the rows that you " +
 			"need](store-recovery.md#hosts-are-restored-from-snapshots) before you choose.",
