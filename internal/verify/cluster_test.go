@@ -82,6 +82,32 @@ func silentDamage() []damage {
 	}
 }
 
+// TestEmptiedFileOfASmallTable truncates tables that have no index to show the loss. With checksums, the
+// primary's first read of a page logs its image, and replay restores the standby's file from that.
+func TestEmptiedFileOfASmallTable(t *testing.T) {
+	longtest.Skip(t, "restarts real servers")
+	c := pgtest.New(t, "autovacuum = off", "wal_log_hints = on")
+	p := c.Primary
+	a := c.Standby("a", p)
+	c.Standby("b", p)
+	p.SQL("CREATE TABLE seen AS SELECT 'row'::text v", "SELECT * FROM seen", "CREATE TABLE unseen AS SELECT 'row'::text v")
+	settle(c)
+	empty := func(t testing.TB, path string) { edit(t, path, func([]byte) []byte { return nil }) }
+	all := []damage{{"seen", "", verify.RowsDiffer, empty}, {"unseen", "", verify.RowsDiffer, empty}}
+	plant(t, a, all)
+	o := serve(t, c)
+	o.Databases, o.Tables = []string{"postgres"}, []string{"seen", "unseen"}
+	found := check(t, o).Findings
+	for _, d := range all {
+		reported := slices.ContainsFunc(found, func(f verify.Finding) bool { return f.Relation == "public."+d.table && f.Member == "a" && f.Damaged() })
+		rows := a.SQL("SELECT count(*) FROM " + d.table)
+		t.Logf("%s: %s rows on the standby, reported: %t", d.table, rows, reported)
+		if !reported && (rows != "1" || d.table == "seen") {
+			t.Errorf("%s has %s rows on the standby, and the findings are %v; want it reported", d.table, rows, found)
+		}
+	}
+}
+
 func TestClusterFindsEachKindOfDamage(t *testing.T) {
 	longtest.Skip(t, "restarts real servers")
 	c := pgtest.New(t, "max_prepared_transactions = 2", "autovacuum = off")

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -26,6 +27,7 @@ const (
 	codeNoFunction       = "42883"
 	codeNoTable          = "42P01"
 	codeNoSchema         = "3F000"
+	classResources       = "53"
 	codeLocked           = "55P03"
 	codeCanceled         = "57014"
 	codeIO               = "58030"
@@ -39,6 +41,7 @@ const (
 	fixRepeat   = "Run the check again."
 	fixConflict = "Run the check again when there are fewer writes and no DDL on this table."
 	fixLock     = "Run the check again after the transaction that holds the lock has ended."
+	fixRoom     = "Check the member's free disk space, quota and memory, and run the check again."
 	fixTable    = "Keep a copy of the data directory. Then copy the data from a member that passes the check, or restore a backup."
 )
 
@@ -65,6 +68,8 @@ func (s *session) kindOf(err error) Kind {
 		return f.kind
 	}
 	switch {
+	case lacksResources(err):
+		return Unchecked
 	case hasCode(err, codeNoFile):
 		return MissingFile
 	case hasCode(err, codeIndexCorrupted):
@@ -75,6 +80,21 @@ func (s *session) kindOf(err error) Kind {
 		return Unreadable
 	}
 	return Unchecked
+}
+
+// lacksResources reports whether the server has failed for lack of disk space or memory. Some of these
+// errors have the code of an internal error: a quota, and a failure to write the cache of the catalogs
+// (relcache.c), whose message does not even have the cause.
+func lacksResources(err error) bool {
+	e, ok := errors.AsType[*pgconn.PgError](err)
+	if !ok {
+		return false
+	}
+	writesCache := e.File == "relcache.c" && (e.Routine == "write_relcache_init_file" || e.Routine == "write_item")
+	names := func(cause syscall.Errno) bool {
+		return strings.HasSuffix(strings.ToLower(e.Message), ": "+cause.Error())
+	}
+	return writesCache || strings.HasPrefix(e.Code, classResources) || slices.ContainsFunc([]syscall.Errno{syscall.ENOSPC, syscall.EDQUOT, syscall.ENOMEM}, names)
 }
 
 // isTransient reports whether a concurrent change or WAL replay can have caused the error.
@@ -105,6 +125,8 @@ func (s *session) finding(e entry, kind Kind, err error) *Finding {
 	}
 	_, throughIndex := errors.AsType[*tableFault](err)
 	switch {
+	case kind == Unchecked && lacksResources(err):
+		f.Fix = fixRoom
 	case kind == Unchecked && hasCode(err, codeLocked):
 		f.Fix = fixLock
 	case kind == Unchecked && hasCode(err, codeCanceled) && s.yields:

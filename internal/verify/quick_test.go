@@ -12,9 +12,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
@@ -287,6 +290,25 @@ func TestQuickTellsLocksFromDamage(t *testing.T) {
 	p.Kill()
 	if report, err := verify.Quick(t.Context(), connector(p)); err == nil || report.Err() != nil {
 		t.Errorf("stopped server: error %v and findings %v, want an error and no damage", err, report.Findings)
+	}
+}
+
+func TestFullDiskIsNoDamage(t *testing.T) {
+	direct := connector(pgtest.New(t).Primary)
+	for _, failure := range []*pgconn.PgError{
+		{Code: "XX000", Message: "could not write init file", File: "relcache.c", Routine: "write_item"},
+		{Code: "XX000", Message: `could not extend file "base/1/2": ` + syscall.EDQUOT.Error()},
+	} {
+		report, err := verify.Quick(t.Context(), func(ctx context.Context, database string) (*pgx.Conn, error) {
+			if database == "template1" {
+				return nil, failure
+			}
+			return direct(ctx, database)
+		})
+		must(t, err)
+		if found := report.Findings; len(found) != 1 || found[0].Damaged() || !strings.Contains(found[0].Fix, "disk space") {
+			t.Errorf("%s: findings %+v, want one unchecked database with advice about disk space", failure.Message, found)
+		}
 	}
 }
 
