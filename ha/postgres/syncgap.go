@@ -69,13 +69,16 @@ func (g *syncGap) persistent(now time.Time, senders []receiver) []receiver {
 // sortSenders separates the members' senders from those that merely use a member's name or slot.
 // The slots argument maps each slot to the sender that holds it, or to 0. The role argument is the
 // OID of the replication role, or 0. A member that does not yet use the name listed in the
-// synchronous set is in neither result.
+// synchronous set is in neither result, nor is one that is between two timelines.
 func sortSenders(all []receiver, set ha.SyncSet, slots map[string]int, role uint32) (members, foreign []receiver) {
 	for _, r := range all {
 		holder, hasSlot := slots[slotName(r.Member)]
 		otherClient := r.logical || r.storesOnly || (role != 0 && r.user != role)
 		takesSlot := slices.ContainsFunc(set.Members, func(m ha.MemberID) bool { return m != r.Member && slots[slotName(m)] == r.connection })
+		// A sender releases its slot at the end of a timeline, and confirms nothing until it streams the next.
+		betweenTimelines := hasSlot && holder == 0 && !r.Streaming
 		switch listed := set.Has(r.Member); {
+		case betweenTimelines && !takesSlot && !otherClient:
 		case takesSlot, hasSlot && holder != r.connection, otherClient && (hasSlot || listed):
 			foreign = append(foreign, r)
 		case r.Member.Validate() == nil && (!listed || pgconf.IndexIn(set, r.name) >= 0):
