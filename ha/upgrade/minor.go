@@ -138,7 +138,11 @@ func (c Client) addRestarts(p *plan.Plan, cluster *ha.Cluster, members []ha.Memb
 	switch o := (ha.Order{Kind: ha.OrderSwitchover}); {
 	case !slices.Contains(members, primary):
 	case ha.MakePlan(c.Cluster, cluster, o, nil).Refused == "":
-		add(primary, "switch over", fmt.Sprintf("a standby takes over, which blocks writes briefly, and %s restarts with the new release", primary), o)
+		why := fmt.Sprintf("a standby takes over, which blocks writes briefly, and %s restarts with the new release", primary)
+		if cluster.Settings.Arbitration != ha.ArbitrationStorage {
+			why += "; unlogged tables are emptied, because standbys do not have their rows"
+		}
+		add(primary, "switch over", why, o)
 	default:
 		o = restart(primary)
 		o.Primary = true

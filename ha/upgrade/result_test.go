@@ -133,3 +133,15 @@ func TestAbandonedUpgrade(t *testing.T) {
 		})
 	}
 }
+
+func TestMinorPlanSaysThatUnloggedTablesAreEmptied(t *testing.T) {
+	inWorld(t, "PostgreSQL 15.1", "PostgreSQL 15.2", func(w *world) {
+		p, err := w.Minor(w.Context())
+		if err != nil {
+			w.Fatal(err)
+		}
+		if why := p.Steps[len(p.Steps)-1].Why; !strings.Contains(why, "unlogged tables are emptied") {
+			w.Errorf("the switchover is described as %q, want it to mention unlogged tables", why)
+		}
+	})
+}
