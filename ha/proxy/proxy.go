@@ -47,6 +47,8 @@ type Proxy struct {
 	router *route.Router
 	drops  *zap.Logger // sampled, because clients can cause any number of drops
 	ports  [2]port     // indexed by route.Purpose
+
+	buffers bufferPool
 }
 
 // port is the state of the connections for one purpose.

@@ -53,7 +53,10 @@ func (p *Proxy) hold(ctx context.Context, client net.Conn, purpose route.Purpose
 		case <-ctx.Done():
 		}
 	})
-	server, err = p.dial(ctx, client, purpose)
+	// Dialing needs a large stack, which this goroutine would keep for as long as the session lasts.
+	var dialer sync.WaitGroup
+	dialer.Go(func() { server, err = p.dial(ctx, client, purpose) })
+	dialer.Wait()
 	cancel()
 	_ = client.SetReadDeadline(time.Unix(1, 0)) // if the connection is broken, the read fails anyway
 	reader.Wait()
@@ -74,13 +77,16 @@ func (p *Proxy) relay(ctx context.Context, client, server net.Conn, early []byte
 	var sender sync.WaitGroup
 	ended := make(chan struct{})
 	sender.Go(func() {
-		from := io.MultiReader(bytes.NewReader(early), fastIO(client))
-		if request := toServer.pumpOpenings(from); request != nil {
+		held, from := bytes.NewBuffer(early), fastIO(client)
+		if request := toServer.pumpOpenings(io.MultiReader(held, from)); request != nil {
 			p.broadcast(ctx, purpose, request)
 			closeBoth()
 			return
 		}
-		toServer.pump(from)
+		if toServer.healthy() {
+			toServer.write(held.Bytes())
+		}
+		toServer.pump(from, &p.buffers)
 		// Close only the write side, so that the client still receives the server's last message,
 		// which may explain the disconnect.
 		if half, ok := server.(interface{ CloseWrite() error }); ok {
@@ -95,7 +101,7 @@ func (p *Proxy) relay(ctx context.Context, client, server net.Conn, early []byte
 		case <-ended:
 		}
 	})
-	toClient.pump(fastIO(socket))
+	toClient.pump(fastIO(socket), &p.buffers)
 	closeBoth()
 	close(ended)
 	sender.Wait()
@@ -143,11 +149,40 @@ func (s *stream) pumpOpenings(from io.Reader) (request opening) {
 
 // pump copies until the first error. It avoids io.Copy, because that would use splice(2), which
 // needs four more file descriptors for each connection and does not count bytes until the end.
-func (s *stream) pump(from io.Reader) {
-	buffer := make([]byte, bufferSize)
+func (s *stream) pump(from io.Reader, pool *bufferPool) {
+	borrowing, borrows := from.(borrower)
 	for s.healthy() {
+		var b *buffer
 		var n int
-		n, s.readErr = from.Read(buffer)
-		s.write(buffer[:n])
+		if borrows {
+			b, n, s.readErr = borrowing.readBorrowed(pool)
+		} else {
+			b = pool.get()
+			n, s.readErr = from.Read(b[:])
+		}
+		if b != nil {
+			s.write(b[:n])
+			pool.put(b)
+		}
 	}
 }
+
+// borrower is a connection that needs no buffer while it waits for data.
+type borrower interface {
+	// readBorrowed reads into a buffer of the pool, which the caller must return unless it is nil.
+	readBorrowed(pool *bufferPool) (b *buffer, n int, err error)
+}
+
+type buffer [bufferSize]byte
+
+// bufferPool shares buffers among all sessions, most of which are idle. The zero value is ready to use.
+type bufferPool struct{ pool sync.Pool }
+
+func (p *bufferPool) get() *buffer {
+	if b, ok := p.pool.Get().(*buffer); ok {
+		return b
+	}
+	return new(buffer)
+}
+
+func (p *bufferPool) put(b *buffer) { p.pool.Put(b) }

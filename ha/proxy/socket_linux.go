@@ -17,12 +17,16 @@ import (
 type rawSocket struct {
 	conn    syscall.RawConn
 	attempt func(fd uintptr) bool // the try method, bound once to avoid an allocation per call
+	borrow  func(fd uintptr) bool // likewise, the tryBorrowed method
 
 	// The arguments and the result of the current system call.
 	trap   uintptr
 	buffer []byte
 	n      uintptr
 	errno  syscall.Errno
+
+	pool     *bufferPool
+	borrowed *buffer
 }
 
 // fastIO returns the cheapest way for one goroutine to read or write c.
@@ -36,7 +40,7 @@ func fastIO(c net.Conn) io.ReadWriter {
 		return c
 	}
 	s := &rawSocket{conn: conn}
-	s.attempt = s.try
+	s.attempt, s.borrow = s.try, s.tryBorrowed
 	return s
 }
 
@@ -48,6 +52,32 @@ func (s *rawSocket) try(fd uintptr) bool {
 			return s.errno != syscall.EAGAIN
 		}
 	}
+}
+
+// tryBorrowed reads into a buffer of the pool, and returns the buffer at once if the socket is not ready.
+func (s *rawSocket) tryBorrowed(fd uintptr) bool {
+	b := s.pool.get()
+	s.trap, s.buffer = syscall.SYS_READ, b[:]
+	done := s.try(fd)
+	if s.buffer = nil; done {
+		s.borrowed = b
+	} else {
+		s.pool.put(b)
+	}
+	return done
+}
+
+func (s *rawSocket) readBorrowed(pool *bufferPool) (b *buffer, n int, err error) {
+	s.pool = pool
+	err = s.conn.Read(s.borrow)
+	b, s.borrowed = s.borrowed, nil
+	switch {
+	case err != nil || s.errno != 0:
+		return b, 0, cmp.Or[error](err, s.errno)
+	case s.n == 0:
+		return b, 0, io.EOF
+	}
+	return b, int(s.n), nil
 }
 
 // Read implements [io.Reader].
@@ -69,5 +99,6 @@ func (s *rawSocket) Write(b []byte) (int, error) {
 			return len(b) - len(s.buffer), cmp.Or[error](err, s.errno)
 		}
 	}
+	s.buffer = nil // an empty slice would keep the pool's buffer from being collected
 	return len(b), nil
 }
