@@ -109,6 +109,7 @@ new=$real.gausskit-new
 [ -f "$new/gausskit-swap" ] && [ ! -e "$real" ] || copy "$@"
 swap
 trap - HUP INT TERM PIPE
+rm -f "$rewinding"
 follow`
 
 // Rebuild implements [topology.Lifecycle] with pg_basebackup. The server is stopped only when the

@@ -19,7 +19,12 @@ import (
 
 // stopScript stops the server and prints its control file. It first checks that the host can hold
 // the upstream's tablespaces, because pg_rewind would fail halfway and replay would stop the server.
+// The member's own volumes must be mounted too, or pg_rewind would fill their mount points.
 const stopScript = `major=$1; shift
+! half_rewound || { echo "pg_rewind did not finish in $data"; exit 9; }
+need_files() { [ -e "$2" ] || [ ! -L "$1" ] || fail "$(readlink "$1") lacks the files of $data; mount the volume, or rebuild the member"; }
+for link in "$data"/pg_tblspc/*; do need_files "$link" "$link"/PG_*; done
+need_files "$data/pg_wal" "$data"/pg_wal/0*
 while [ $# -gt 0 ]; do
 	locate "$1" "$2"; shift 2
 	[ -d "$dir" ] && [ -O "$dir" ] ||
@@ -27,7 +32,7 @@ while [ $# -gt 0 ]; do
 done
 stop; LC_ALL=C pg_controldata "$data"`
 
-// Exit statuses of rewindScript.
+// Exit statuses of stopScript and rewindScript.
 const (
 	exitNoConnection = 8 // pg_rewind could not log in, and has changed nothing
 	exitNoRewind     = 9
@@ -40,6 +45,10 @@ const (
 // configuration file outside the data directory, and the final checkpoint could remove WAL that the
 // rewind needs. A standby recovers as a standby: single-user mode would append a checkpoint to the
 // upstream's own timeline, which pg_rewind cannot detect.
+//
+// With --progress, pg_rewind prints "need to copy" before it changes the first file. It keeps the
+// segments that it has read. Those of a timeline above the upstream's ($3) are removed, because the
+// member would otherwise still appear to be on that timeline.
 const rewindScript = `password; keep
 recover() {
 	! LC_ALL=C pg_controldata "$data" | grep -q 'cluster state: *shut down' || return 0
@@ -53,17 +62,29 @@ give_up() { : >"$data/standby.signal"; restore; release; exit "$1"; }
 if [ ! -f "$data/backup_label" ]; then
 	save_wal "$data/pg_wal" "$2"
 	recover || give_up 9
-	if ! output=$(LC_ALL=C pg_rewind -D "$data" --source-server "$1" 2>&1 </dev/null); then
-		printf '%s\n' "$output"
+	cp "$data/global/pg_control" "$rewinding"; flush "$rewinding" "${data%/*}/"
+	if ! output=$(LC_ALL=C pg_rewind -D "$data" --source-server "$1" --progress 2>&1 </dev/null); then
+		printf '%s\n' "$output" | grep -v '%) copied' || :
+		case $output in *'need to copy'*) give_up 9 ;; esac
+		rm "$rewinding"
 		case $output in *'connection to server '* | *'could not connect to server'*) give_up 8 ;; esac
 		give_up 9
 	fi
 fi
+if [ -f "$data/backup_label" ]; then
+	for name in $(ls "$data/pg_wal/" | grep -E '^[0-9A-F]{24}(\.partial)?$'); do
+		[ $((0x$(printf %.8s "$name"))) -le "$3" ] || rm -f "$data/pg_wal/$name" "$data/pg_wal/archive_status/$name".*
+	done
+fi
+rm -f "$rewinding"
 follow`
 
 // Rejoin implements [topology.Lifecycle]. If the member has diverged, up to 1 GiB of the WAL after
 // the fork is copied to DATADIR.gausskit-wal-TIME before pg_rewind runs. The latest five copies are
 // kept. The member keeps its own configuration files. No rewind runs if parent lacks data files.
+//
+// The error is [topology.ErrNeedsRebuild] if pg_rewind fails, if an earlier run of it did not finish,
+// or if the member and parent have different WAL under one timeline ID.
 func (d *Driver) Rejoin(ctx context.Context, m, parent topology.Member) error {
 	err := d.rejoin(ctx, m, parent)
 	if errors.Is(err, errDiverged) {
@@ -90,11 +111,14 @@ func (d *Driver) rejoin(ctx context.Context, m, parent topology.Member) error {
 	}
 	text, err := d.run(ctx, m, stopScript, "", append([]string{src.major}, src.tablespaces...)...)
 	if err != nil {
-		return err
+		return rewindError(err, parent)
 	}
 	c := control(text)
 	if id := c.field("Database system identifier"); id != src.member.SystemID {
 		return fmt.Errorf("%w: the server's system identifier %s differs from the upstream's", topology.ErrNeedsRebuild, id)
+	}
+	if err := d.checkHiddenFork(ctx, m, parent, c, src.member.Received); err != nil {
+		return err
 	}
 	fork := c.fork(m.Received, src.member.Received)
 	if fork != 0 && fork < src.member.Purged.LSN && !src.restores {
@@ -103,17 +127,23 @@ func (d *Driver) rejoin(ctx context.Context, m, parent topology.Member) error {
 	if c.stoppedBeforeFork(src.member.Received) {
 		_, err = d.run(ctx, m, "keep; follow", src.settings)
 	} else if err = checkSource(); err == nil {
-		_, err = d.run(ctx, m, pgsql.SaveWAL(d.savedWALSize)+rewindScript, src.password+src.settings, src.conninfo, strconv.FormatUint(uint64(fork), 10))
+		_, err = d.run(ctx, m, pgsql.SaveWAL(d.savedWALSize)+rewindScript, src.password+src.settings, src.conninfo,
+			strconv.FormatUint(uint64(fork), 10), fmt.Sprint(src.member.Received.Timeline))
 	}
+	if err != nil {
+		return rewindError(err, parent)
+	}
+	return d.settle(ctx, m, parent, src)
+}
+
+// rewindError translates the exit statuses of stopScript and rewindScript.
+func rewindError(err error, parent topology.Member) error {
 	if script, ok := errors.AsType[*pgsql.ScriptError](err); ok && script.Exit == exitNoRewind {
 		return fmt.Errorf("%w: %s", topology.ErrNeedsRebuild, script.Output)
 	} else if ok && script.Exit == exitNoConnection {
 		return fmt.Errorf("pg_rewind cannot log in to %s: %s", parent.Address, script.Output)
 	}
-	if err != nil {
-		return err
-	}
-	return d.settle(ctx, m, parent, src)
+	return err
 }
 
 // follows reports whether a member is running, and whether it already streams from parent.
@@ -139,10 +169,15 @@ func (c control) timeline(name string) uint32 {
 	return uint32(n)
 }
 
+// lastTimeline returns the timeline that the member was last on.
+func (c control) lastTimeline() uint32 {
+	return max(c.timeline("Latest checkpoint's TimeLineID"), c.timeline("Min recovery ending loc's timeline"))
+}
+
 // fork returns the position up to which the member's timeline is part of the parent's WAL, or 0 if
 // that is unknown. The member's position is from its last probe, and supplies its timeline history.
 func (c control) fork(member, parent topology.Position) wal.LSN {
-	if member.Timeline < max(c.timeline("Latest checkpoint's TimeLineID"), c.timeline("Min recovery ending loc's timeline")) {
+	if member.Timeline < c.lastTimeline() {
 		return 0
 	}
 	member.LSN = math.MaxInt64

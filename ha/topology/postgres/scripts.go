@@ -16,7 +16,12 @@ import (
 // reuse a relative data directory path, or the options with which rewindScript recovers a standby.
 // A fast shutdown can be blocked by the standbys or by a frozen server, so the stop function falls
 // back to an immediate shutdown.
+//
+// While pg_rewind runs, $rewinding is a copy of the control file, which pg_rewind changes last. As
+// long as the two are equal, the data may mix the pages of two servers, and must not be started.
 const serverFunctions = `
+rewinding=$data.gausskit-rewind
+half_rewound() { cmp -s "$rewinding" "$data/global/pg_control"; }
 running() {
 	status=0; pg_ctl status -D "$data" >/dev/null || status=$?
 	case $status in 0) return 0 ;; 3 | 4) return 1 ;; *) exit $status ;; esac
@@ -25,6 +30,7 @@ last_options() { [ ! -f "$data/postmaster.opts" ] || sed 's/^[^"]*//; s|"-D" "[^
 setting() { eval 'postgres -C "$1" -D "$data"' "$(last_options)" 2>/dev/null </dev/null; }
 start() {
 	running && return
+	! half_rewound || fail "pg_rewind did not finish in $data, so the data is inconsistent; rebuild the member"
 	options="$(last_options)${1:+ $1}"
 	pg_ctl start -D "$data" ${options:+-o "$options"} -l "$data/gausskit-start.log" -s -w -t 86400 </dev/null || { tail -n 3 "$data/gausskit-start.log"; return 1; }
 }
