@@ -6,7 +6,7 @@ package dms
 import (
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/problem"
+	"github.com/gausskit/gausskit/internal/excerpt"
 )
 
 // maxName is how many bytes of a name the server keeps (NAMEDATALEN - 1).
@@ -37,7 +37,7 @@ func names(text string, separator byte) (list []name, ok bool) {
 		if !ok {
 			return nil, false
 		}
-		n.text = problem.Clip(n.text, maxName)
+		n.text = excerpt.Clip(n.text, maxName)
 		i = skipSpace(text, i)
 		if i < len(text) && text[i] != separator {
 			return nil, false

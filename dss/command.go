@@ -17,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/excerpt"
 )
 
 // These errors are returned by [Cmd] methods and can be tested with errors.Is. See [*Error] for the
@@ -209,7 +210,8 @@ func (c Cmd) run(ctx context.Context, does effect, results []int, verb string, a
 func (e *CommandError) explain(exit *command.ExitError, output string, does effect) {
 	e.ExitCode, e.Signal, e.Err = exit.Code, exit.Signal, nil
 	line, reason := failure(e.Verb, output)
-	e.Line = shorten(line)
+	const maxLine = 200
+	e.Line = excerpt.Shorten(line, maxLine)
 	switch {
 	case reason != nil:
 		e.Err = reason
@@ -220,15 +222,6 @@ func (e *CommandError) explain(exit *command.ExitError, output string, does effe
 		e.Err = ErrUnreachable
 	}
 	e.Uncertain = bool(does) && (exit.Signal != "" || errors.Is(e.Err, ErrConnectionLost))
-}
-
-// shorten truncates a line to fit in a log message.
-func shorten(line string) string {
-	const limit = 200
-	if len(line) > limit {
-		return line[:limit] + "..."
-	}
-	return line
 }
 
 // client returns the arguments for a dsscmd subcommand that connects to the server.

@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/gausskit/gausskit/internal/excerpt"
 )
 
 // Errors that callers can test for with errors.Is.
@@ -83,15 +85,12 @@ func (e *ExitError) Error() string {
 	return text
 }
 
+// maxLine limits the bytes of a program's output in a message.
+const maxLine = 300
+
 // lastLine returns the last non-empty line, truncated to fit in a message.
 func lastLine(outputs ...[]byte) string {
-	for _, out := range outputs {
-		lines := bytes.Split(bytes.TrimSpace(out), []byte("\n"))
-		if last := strings.TrimSpace(string(lines[len(lines)-1])); last != "" {
-			return shorten(last)
-		}
-	}
-	return ""
+	return excerpt.Shorten(excerpt.LastLine(outputs...), maxLine)
 }
 
 // reason returns the output line that explains why a program failed. It prefers a fatal server
@@ -104,7 +103,7 @@ func reason(outputs ...[]byte) string {
 		for line := range bytes.Lines(out) {
 			for _, mark := range [...]string{"FATAL:", "PANIC:"} {
 				if at := bytes.Index(line, []byte(mark)); at >= 0 {
-					return shorten(strings.TrimSpace(string(line[at:])))
+					return excerpt.Shorten(strings.TrimSpace(string(line[at:])), maxLine)
 				}
 			}
 			if !bytes.Contains(line, []byte(": removing ")) {
@@ -114,12 +113,4 @@ func reason(outputs ...[]byte) string {
 		reported = append(reported, rest)
 	}
 	return lastLine(reported...)
-}
-
-func shorten(line string) string {
-	const limit = 300
-	if len(line) > limit {
-		return line[:limit] + "..."
-	}
-	return line
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/gausskit/gausskit/internal/problem"
+	"github.com/gausskit/gausskit/internal/excerpt"
 )
 
 // Reader identifies a program or component that has its own way of parsing values.
@@ -78,7 +78,7 @@ func PollCM(text string) (p Poll, missing string, ok bool) {
 	if i := strings.IndexByte(text, 0); i >= 0 {
 		text = text[:i]
 	}
-	next := pollWords(problem.Clip(text, pollWindow))
+	next := pollWords(excerpt.Clip(text, pollWindow))
 	if p.Host, ok = pollField(next(), KeyLocalHost); !ok {
 		return Poll{}, KeyLocalHost, false
 	}

@@ -25,6 +25,7 @@ import (
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/freeport"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 const demoMembers = 3
@@ -240,10 +241,7 @@ func (d *demo) supervise(ctx context.Context, i int) error {
 		if err != nil && !killed && ctx.Err() == nil {
 			return fmt.Errorf("member m%d failed (%w); its log ends with:\n%s", i+1, err, d.logTail(i))
 		}
-		select {
-		case <-time.After(3 * time.Second):
-		case <-ctx.Done():
-		}
+		wait.For(ctx, 3*time.Second)
 	}
 	return nil
 }

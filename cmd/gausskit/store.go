@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // storeCommand groups the commands for the embedded store. They talk to the nodes' control
@@ -351,9 +352,7 @@ func recoveredMeanwhile(ctx context.Context, client *control.Client, target *con
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	for client.Status(ctx, target.Peer).Epoch <= target.Epoch {
-		select {
-		case <-time.After(200 * time.Millisecond):
-		case <-ctx.Done():
+		if !wait.For(ctx, 200*time.Millisecond) {
 			return false
 		}
 	}
@@ -380,9 +379,7 @@ func (p *program) recoverStore(ctx context.Context, client *control.Client, targ
 			_, err := fmt.Fprintf(p.out, "recovered the store on %s; gausskit status shows whether the cluster needs a failover\n", target.Name)
 			return err
 		}
-		select {
-		case <-time.After(200 * time.Millisecond):
-		case <-ctx.Done():
+		if !wait.For(ctx, 200*time.Millisecond) {
 			return &codedError{exitUncertain, fmt.Errorf("the new store on %s is not running yet: check that its manager runs, and see gausskit store status", target.Name)}
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/httpkit"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 const (
@@ -101,10 +102,7 @@ func (h *Handler) follow(ctx context.Context, s *stream, admin *ha.Admin, member
 		case <-ctx.Done():
 			return
 		}
-		select { // coalesce a burst of changes
-		case <-time.After(pace):
-		case <-ctx.Done():
-		}
+		wait.For(ctx, pace) // coalesce a burst of changes
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // A node stops a writable server if it cannot query the server or the store, because another member
@@ -43,9 +44,7 @@ func (m *Member) awaitAdoption(ctx context.Context, store dcs.Store) error {
 			m.log.Warn("cannot adopt the running server yet; leaving it as it is", zap.String("reason", why))
 			logged = why
 		}
-		select {
-		case <-time.After(interval):
-		case <-ctx.Done():
+		if !wait.For(ctx, interval) {
 			return fmt.Errorf("%w: %s: %w", errNotAdopted, logged, context.Cause(ctx))
 		}
 	}

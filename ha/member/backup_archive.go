@@ -17,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/pgformat"
 	"github.com/gausskit/gausskit/internal/restore"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // lastArchivedQuery returns no row on a standby. The name of a backup history file begins with a segment
@@ -87,10 +88,8 @@ func (m *Member) watchUnarchived() {
 			m.node.Warn(ha.AlarmArchiveFailing, text)
 		}
 		before = text
-		select {
-		case <-m.life.Done():
+		if !wait.For(m.life, interval) {
 			return
-		case <-time.After(interval):
 		}
 	}
 }

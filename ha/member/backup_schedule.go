@@ -15,6 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/schedule"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 const (
@@ -40,7 +41,7 @@ func (m *Member) scheduleBackups() {
 			at     time.Time
 		}
 	)
-	for m.sleep(time.Second) {
+	for wait.For(m.life, time.Second) {
 		c := m.Config()
 		if c.BackupSchedule == "" || roleOf(m.node.Status().State) != "primary" {
 			failed = nil

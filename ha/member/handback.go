@@ -17,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // A cluster is handed back one member at a time, and the primary is last. HandBack creates a marker
@@ -172,9 +173,7 @@ func HandBack(ctx context.Context, c *Config, store dcs.Store) error {
 		if err == nil {
 			return nil
 		}
-		select {
-		case <-time.After(interval):
-		case <-ctx.Done():
+		if !wait.For(ctx, interval) {
 			return failed(fmt.Errorf("%v: %w", err, context.Cause(ctx)))
 		}
 	}

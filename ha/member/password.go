@@ -16,6 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/internal/rotation"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 const (
@@ -78,7 +79,7 @@ func (m *Member) rotatePassword(store dcs.Store) {
 	c := m.Config()
 	server, ok := m.server()
 	agent := rotation.Agent{Ring: c.ring, Store: store, Server: server, Cluster: c.Cluster, Member: c.Name, Role: c.replicationUser(), Log: m.log.Logger}
-	for ok && m.sleep(time.Second) && m.observer.Load() == nil {
+	for ok && wait.For(m.life, time.Second) && m.observer.Load() == nil {
 		v := rotation.View{Password: *m.password.Load(), Local: m.node.Status()}
 		v.Cluster, _ = m.node.Cluster() // without the store it has no members, and the agent waits
 		v.Primary = m.inCharge() && v.Local.Writable && v.Local.Primary == c.Name

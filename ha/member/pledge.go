@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/httpapi"
 	"github.com/gausskit/gausskit/internal/rotation"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // In fail-safe mode, managers contact each other over HTTP during a store outage. They authenticate
@@ -120,9 +121,7 @@ const failSafeInterval = 5 * time.Second
 // fails.
 func (m *Member) checkFailSafe() {
 	for failed := false; ; {
-		select {
-		case <-time.After(failSafeInterval):
-		case <-m.life.Done():
+		if !wait.For(m.life, failSafeInterval) {
 			return
 		}
 		text, err := "", m.askSuccessors()

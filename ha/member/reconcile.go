@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/roles"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 const (
@@ -39,7 +40,7 @@ func (m *Member) reconcileSetup() {
 		delay   time.Duration // 0 after a success
 		retryAt time.Time
 	)
-	for ok && m.sleep(time.Second/2) {
+	for ok && wait.For(m.life, time.Second/2) {
 		c, s := m.Config(), m.node.Status()
 		if !c.Setup.Reconcile || roleOf(s.State) != "primary" {
 			tried = nil

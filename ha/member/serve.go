@@ -23,6 +23,7 @@ import (
 	"github.com/gausskit/gausskit/ha/httpapi/page"
 	"github.com/gausskit/gausskit/ha/metrics"
 	"github.com/gausskit/gausskit/internal/diskspace"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // Serve serves a node's health checks, metrics and API until ctx is done. It logs failures and
@@ -69,10 +70,7 @@ func (s *site) serve(ctx context.Context) {
 			last = err.Error()
 			logProblems(s.log, zap.ErrorLevel, "cannot serve HTTP", err)
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-		}
+		wait.For(ctx, pause)
 	}
 }
 

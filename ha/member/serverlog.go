@@ -11,6 +11,7 @@ import (
 	"go.uber.org/zap/zapcore"
 
 	"github.com/gausskit/gausskit/internal/serverlog"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // copyServerLog starts the worker for log.server. Call it before the server can start, so that its
@@ -42,19 +43,9 @@ func (m *Member) copyServerLog() {
 	}
 	step()
 	m.workers.Go(func() {
-		for m.sleep(time.Second / 2) {
+		for wait.For(m.life, time.Second/2) {
 			step()
 		}
 		step() // the lines of the shutdown
 	})
-}
-
-// sleep waits for the given time. It returns false if the member has closed.
-func (m *Member) sleep(d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-m.life.Done():
-		return false
-	}
 }

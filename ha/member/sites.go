@@ -12,6 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
+	"github.com/gausskit/gausskit/internal/wait"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/hasite"
 )
@@ -53,10 +54,7 @@ func (s *sites) watch(ctx context.Context, c *Config, log *zap.Logger) {
 			last = err.Error()
 			logProblems(log, zap.ErrorLevel, "cannot monitor the partner site", err)
 		}
-		select {
-		case <-time.After(pollInterval):
-		case <-ctx.Done():
-		}
+		wait.For(ctx, pollInterval)
 	}
 }
 

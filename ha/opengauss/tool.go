@@ -15,6 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/excerpt"
 	"github.com/gausskit/gausskit/internal/wait"
 )
 
@@ -71,7 +72,7 @@ func ReadRelease(ctx context.Context, run Runner) (release.Release, error) {
 		return release.Unknown, err
 	}
 	if out.Exit != 0 {
-		return release.Unknown, fmt.Errorf("opengauss: gaussdb --version: exit code %d: %s", out.Exit, lastLine(out.Stdout+out.Stderr))
+		return release.Unknown, fmt.Errorf("opengauss: gaussdb --version: exit code %d: %s", out.Exit, excerpt.LastLine(out.Stdout+out.Stderr))
 	}
 	return release.Parse(out.Stdout)
 }
@@ -168,9 +169,4 @@ func (t *Tool) become(ctx context.Context, c Command, want []ha.Role, args ...st
 		return r, r.Err()
 	}
 	return r, err
-}
-
-func lastLine(text string) string {
-	lines := strings.Split(strings.TrimSpace(text), "\n")
-	return strings.TrimSpace(lines[len(lines)-1])
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/excerpt"
 )
 
 // InitOptions controls how a new database is created.
@@ -92,7 +93,7 @@ func whyFailed(text string) string {
 			}
 		}
 	}
-	return lastLine(text)
+	return excerpt.LastLine(text)
 }
 
 // ControlData reads the control file. It needs no server.
@@ -102,7 +103,7 @@ func (t *Tool) ControlData(ctx context.Context) (ControlData, error) {
 		return ControlData{}, err
 	}
 	if out.Exit != 0 {
-		return ControlData{}, &CommandError{Command: CommandControlData, ExitCode: out.Exit, Outcome: Failed, Line: lastLine(out.Stdout + out.Stderr)}
+		return ControlData{}, &CommandError{Command: CommandControlData, ExitCode: out.Exit, Outcome: Failed, Line: excerpt.LastLine(out.Stdout + out.Stderr)}
 	}
 	return ParseControlData(out.Stdout)
 }

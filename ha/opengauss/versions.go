@@ -7,6 +7,8 @@ import (
 	"context"
 	"fmt"
 	"strings"
+
+	"github.com/gausskit/gausskit/internal/excerpt"
 )
 
 // Versions returns the version of the running server, and the version that a restart would run. Both
@@ -19,7 +21,7 @@ func (e *Engine) Versions(ctx context.Context) (running, installed string, err e
 	}
 	out, err := e.in.Run(ctx, Program{Name: "gaussdb", Args: []string{"--version"}})
 	if err == nil && out.Exit != 0 {
-		err = fmt.Errorf("gaussdb --version: exit code %d: %s", out.Exit, lastLine(out.Stdout+out.Stderr))
+		err = fmt.Errorf("gaussdb --version: exit code %d: %s", out.Exit, excerpt.LastLine(out.Stdout+out.Stderr))
 	}
 	return buildOf(row.Field("version")), buildOf(out.Stdout), e.failed(op, err)
 }

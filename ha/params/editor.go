@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // Editor reads and changes a cluster's parameters and rules. Like [ha.Admin], it needs only the store.
@@ -72,9 +73,7 @@ func (e *Editor) await(ctx context.Context, what string, missing func(*view) []h
 		case !errors.Is(err, dcs.ErrUnavailable):
 			return last, err
 		}
-		select {
-		case <-time.After(pollInterval):
-		case <-ctx.Done():
+		if !wait.For(ctx, pollInterval) {
 			return last, fmt.Errorf("params: stopped waiting for %s to %s: %w", who, what, ctx.Err())
 		}
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // Engine is what a minor upgrade needs from a member's engine.
@@ -80,10 +81,7 @@ func (cfg Agent) Run(ctx context.Context) {
 		if delay == 0 {
 			continue
 		}
-		select {
-		case <-time.After(delay):
-		case <-ctx.Done():
-		}
+		wait.For(ctx, delay)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // Phase is how far a major upgrade has progressed.
@@ -137,9 +138,7 @@ func (r records) await(ctx context.Context, done func(state) (bool, error)) erro
 		if !retry && (ok || err != nil) {
 			return err
 		}
-		select {
-		case <-time.After(pollInterval):
-		case <-ctx.Done():
+		if !wait.For(ctx, pollInterval) {
 			return errors.Join(context.Cause(ctx), err)
 		}
 	}

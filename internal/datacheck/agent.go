@@ -16,6 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/excerpt"
 )
 
 const (
@@ -120,7 +121,7 @@ func (a *Agent) State(o ha.Observation) ha.DataCheck {
 		return ha.DataCheck{State: ha.DataCheckPassed}
 	case a.failure != "" && a.failedAt == m.ID:
 		return ha.DataCheck{State: ha.DataCheckInconclusive, Detail: fmt.Sprintf(
-			"its data could not be checked after the %s: %s; the manager keeps trying", op, shorten(a.failure, 400))}
+			"its data could not be checked after the %s: %s; the manager keeps trying", op, excerpt.Shorten(a.failure, 400))}
 	}
 	check := ha.DataCheck{State: ha.DataCheckPending, Detail: fmt.Sprintf("its data is being checked after the %s", op)}
 	if now.answers && !o.Writable && time.Since(a.since) < promotionDelay {

@@ -7,9 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/excerpt"
 )
 
 // Object names a relation.
@@ -82,12 +82,12 @@ func (v Verdict) applyTo(known []Finding) []Finding {
 	for _, f := range v.Findings {
 		if i := slices.Index(objectsOf(known), f.Object); i >= 0 {
 			if known[i].Rebuildable && !f.Rebuildable {
-				known[i].Cause, known[i].Rebuildable = shorten(f.Cause, maxCause), false
+				known[i].Cause, known[i].Rebuildable = excerpt.Shorten(f.Cause, maxCause), false
 			}
 			known[i].Needs = known[i].Needs.union(f.Needs)
 			known[i].Outvoted = known[i].Outvoted && f.Outvoted
 		} else if len(known) < maxFindings {
-			known = append(known, Finding{f.Object, shorten(f.Cause, maxCause), f.Needs, f.Rebuildable, f.Outvoted})
+			known = append(known, Finding{f.Object, excerpt.Shorten(f.Cause, maxCause), f.Needs, f.Rebuildable, f.Outvoted})
 		}
 	}
 	return known
@@ -99,13 +99,6 @@ func objectsOf(findings []Finding) []Object {
 		objects = append(objects, f.Object)
 	}
 	return objects
-}
-
-func shorten(text string, limit int) string {
-	if len(text) <= limit {
-		return text
-	}
-	return strings.ToValidUTF8(text[:limit], "") + "..."
 }
 
 // Outcome reports whether a member's server is running and no check of its data is pending. The

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/excerpt"
 )
 
 // A copy or a rewind gives a member the damage of its source, and destroys what may be the only
@@ -40,7 +41,7 @@ func (a *Agent) CheckSource(ctx context.Context, source ha.MemberID) (damage str
 	own := objectsOf(a.damagedTables())
 	for _, f := range answer.Damage {
 		if !slices.Contains(own, f.Object) {
-			return shorten(f.String(), 200), nil
+			return excerpt.Shorten(f.String(), 200), nil
 		}
 	}
 	if answer.Failure != "" {
@@ -138,7 +139,7 @@ func (a *Agent) inspect(ctx context.Context) inquiry {
 	}
 	answer := inquiry{Source: a.cfg.Member, Answered: true, Damage: a.damagedTables()}
 	if err != nil {
-		answer.Failure = shorten(err.Error(), maxCause)
+		answer.Failure = excerpt.Shorten(err.Error(), maxCause)
 	}
 	return answer
 }

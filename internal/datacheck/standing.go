@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/excerpt"
 )
 
 // damage is a damaged member's record in the store.
@@ -85,7 +86,7 @@ func (s standing) failed(me ha.MemberID, findings []Finding) ha.DataCheck {
 			advice = "it is not promoted; " + advice
 		}
 	}
-	what := shorten(findings[0].String(), 330)
+	what := excerpt.Shorten(findings[0].String(), 330)
 	if len(findings) > 1 {
 		what += fmt.Sprintf(" (and %d more in the manager's log)", len(findings)-1)
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 const (
@@ -122,9 +123,7 @@ func (c *CrashLoop) Wait(ctx context.Context) error {
 		if time.Now().After(giveUp) {
 			return fmt.Errorf("the start is delayed, because %s", why)
 		}
-		select {
-		case <-time.After(min(left, step)):
-		case <-ctx.Done():
+		if !wait.For(ctx, min(left, step)) {
 			return ctx.Err()
 		}
 	}

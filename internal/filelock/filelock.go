@@ -6,7 +6,8 @@
 //
 // There are two kinds of lock, and on Linux they are independent: each excludes only locks of the
 // same kind. Try and Wait use flock(2), for gausskit's own files. TryRecord and WaitRecord use
-// fcntl(2), as openGauss does on postgresql.conf.lock, pg_hba.conf.lock and pg_ctl.lock.
+// fcntl(2), as openGauss does on postgresql.conf.lock, pg_hba.conf.lock and pg_ctl.lock. So does
+// TryProcess, for a lock whose holder other processes must find.
 package filelock
 
 import (

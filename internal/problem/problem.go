@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 )
 
 // Text formats a problem's location, description, detail and code, as in "node m1: port: must be
@@ -47,17 +46,6 @@ func Quote(s string, most int) string {
 		return fmt.Sprintf("%q...", s[:most])
 	}
 	return fmt.Sprintf("%q", s)
-}
-
-// Clip truncates s to at most the given number of bytes without splitting a character.
-func Clip(s string, most int) string {
-	if len(s) <= most {
-		return s
-	}
-	for most > 0 && !utf8.RuneStart(s[most]) {
-		most--
-	}
-	return s[:most]
 }
 
 // Join builds one error message from a sentinel error and a list of problems.

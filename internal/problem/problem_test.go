@@ -107,11 +107,3 @@ func TestCompare(t *testing.T) {
 		t.Errorf("found %q, want %q", found, want)
 	}
 }
-
-func TestClipKeepsWholeCharacters(t *testing.T) {
-	for most, want := range []string{"", "a", "a", "aé", "aé"} {
-		if got := problem.Clip("aé", most); got != want {
-			t.Errorf("Clip(%q, %d) = %q, want %q", "aé", most, got, want)
-		}
-	}
-}

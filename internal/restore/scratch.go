@@ -18,6 +18,7 @@ import (
 
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // scratch is the directory of a verification. Neither the tool nor the server may write outside it.
@@ -144,10 +145,7 @@ func (s scratch) watchSpace(ctx context.Context, stop context.CancelCauseFunc) {
 		if err := s.checkSpace(); err != nil {
 			stop(err)
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(100 * time.Millisecond):
-		}
+		wait.For(ctx, 100*time.Millisecond)
 	}
 }
 

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // SQLSTATE codes, from appendix A of the PostgreSQL manual.
@@ -188,10 +190,8 @@ func (s *session) attempt(ctx context.Context, e entry, check func(*relation) er
 }
 
 func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
+	if !wait.For(ctx, d) {
 		return context.Cause(ctx)
 	}
+	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gausskit/gausskit/internal/excerpt"
 	"github.com/gausskit/gausskit/internal/wait"
 	"github.com/gausskit/gausskit/plan"
 )
@@ -93,22 +94,14 @@ func exitError(n *Node, program string, r plan.Result) error {
 // lastLine returns the last informative line of output, searching the given texts in order. It
 // skips the boilerplate that gs_guc prints on every run or every failure.
 func lastLine(texts ...string) string {
-	for _, t := range texts {
-		for _, line := range slices.Backward(strings.Split(t, "\n")) {
-			line = strings.TrimSpace(line)
-			if line == "" || slices.ContainsFunc(boilerplate(), func(p string) bool { return strings.HasPrefix(line, p) }) || strings.HasSuffix(line, "/"+confFile+"]") {
-				continue
-			}
-			const limit = 300
-			return line[:min(len(line), limit)]
-		}
-	}
-	return ""
+	const limit = 300
+	return excerpt.Clip(excerpt.LastLineExcept(isBoilerplate, texts...), limit)
 }
 
-// boilerplate returns the prefixes of lines that do not explain a failure.
-func boilerplate() []string {
-	return []string{"The gs_guc run with the following arguments", `Try "gs_`, "Failure to perform gs_guc", "Failed instance information", "Total instances:"}
+// isBoilerplate reports whether a line does not explain a failure.
+func isBoilerplate(line string) bool {
+	prefixes := []string{"The gs_guc run with the following arguments", `Try "gs_`, "Failure to perform gs_guc", "Failed instance information", "Total instances:"}
+	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(line, p) }) || strings.HasSuffix(line, "/"+confFile+"]")
 }
 
 // sqlArgs returns the gsql command line. gsql connects as the cluster's user over the Unix socket

@@ -18,6 +18,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/filelock"
 )
 
 // directory is the path under which a store node keeps its files.
@@ -126,14 +127,13 @@ func (d directory) installRecovered() error {
 }
 
 // acquire locks the directory for the life of the process, and records a fingerprint of the
-// process's startup configuration. A POSIX lock is used because the kernel can report which process
-// holds it.
+// process's startup configuration.
 func (d directory) acquire(fingerprint string) (*os.File, error) {
 	f, err := os.OpenFile(d.lock(), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	if err := syscall.FcntlFlock(f.Fd(), syscall.F_SETLK, &syscall.Flock_t{Type: syscall.F_WRLCK}); err != nil {
+	if err := filelock.TryProcess(f); err != nil {
 		return nil, errors.Join(fmt.Errorf("another store node uses %s: %w", d, err), f.Close())
 	}
 	if _, err := f.WriteAt([]byte(fingerprint), 0); err != nil { // the fingerprint has a constant length
@@ -153,15 +153,15 @@ func (d directory) holder() (pid int, fingerprint string, err error) {
 		return 0, "", err
 	}
 	defer f.Close()
-	lock := syscall.Flock_t{Type: syscall.F_WRLCK}
-	if err := syscall.FcntlFlock(f.Fd(), syscall.F_GETLK, &lock); err != nil || lock.Type == syscall.F_UNLCK {
+	pid, held, err := filelock.Holder(f)
+	if !held {
 		return 0, "", err
 	}
-	if lock.Pid <= 0 {
+	if pid == 0 {
 		return 0, "", fmt.Errorf("%s is locked by a process in another container or on another host", d)
 	}
 	text, err := io.ReadAll(io.LimitReader(f, 1<<10))
-	return int(lock.Pid), string(text), err
+	return pid, string(text), err
 }
 
 // ProcessID returns the ID of the process that runs the node in dir, or 0 if there is none.

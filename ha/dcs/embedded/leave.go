@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // request records a supervisor's signal.
@@ -36,7 +37,7 @@ func (n *node) setStopping(stopping bool) {
 // leaveOnRequest stops the node once a stop has been requested and the node is not needed for a
 // majority.
 func (n *node) leaveOnRequest(ctx context.Context) {
-	for ; ctx.Err() == nil; pause(ctx, retryInterval/2+rand.N(retryInterval)) {
+	for ; ctx.Err() == nil; wait.For(ctx, retryInterval/2+rand.N(retryInterval)) {
 		n.mu.Lock()
 		wish, s := n.requested, n.server
 		n.mu.Unlock()
@@ -49,7 +50,7 @@ func (n *node) leaveOnRequest(ctx context.Context) {
 			return
 		}
 		if report := n.inspect(ctx); !mayStop(n.status(), wish == signalRestart, &report) {
-			pause(ctx, 2*retryInterval)
+			wait.For(ctx, 2*retryInterval)
 			continue
 		}
 		// Announce the stop first, and then check again. If two nodes stop at the same time, at least one

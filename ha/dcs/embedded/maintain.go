@@ -18,6 +18,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 const (
@@ -51,13 +52,13 @@ func (n *node) checkHealth(ctx context.Context, s *etcdserver.EtcdServer) {
 			err = n.save(func(id *identity) { id.Tentative, id.Failures, id.Members = false, 0, membersOf(s, nil) })
 		}
 		if err != nil {
-			pause(ctx, retryInterval)
+			wait.For(ctx, retryInterval)
 			continue
 		}
 		n.mu.Lock()
 		n.lastRead = began
 		n.mu.Unlock()
-		pause(ctx, healthInterval)
+		wait.For(ctx, healthInterval)
 	}
 }
 
@@ -97,7 +98,7 @@ func (n *node) maintain(ctx context.Context, s *etcdserver.EtcdServer) {
 			}
 		}
 		if !self.Healthy || awaitsPromotion(&self) {
-			pause(ctx, 2*retryInterval)
+			wait.For(ctx, 2*retryInterval)
 		} else {
 			pauseUnless(ctx, inspectInterval, n.joined)
 		}

@@ -25,6 +25,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 const (
@@ -155,7 +156,7 @@ func (n *node) local() control.Peer { return control.Peer{Host: n.cfg.ListenHost
 // start waits until the node may start etcd, and starts it. It returns nil when ctx ends.
 func (n *node) start(ctx context.Context) (*embed.Etcd, error) {
 	began := time.Now()
-	for ; ctx.Err() == nil; pause(ctx, retryInterval) {
+	for ; ctx.Err() == nil; wait.For(ctx, retryInterval) {
 		report := n.inspect(ctx)
 		self, failures := n.status(), n.identity().Failures
 		next, reason := nextStep(self, failures, &report)
@@ -183,7 +184,7 @@ func (n *node) start(ctx context.Context) (*embed.Etcd, error) {
 			cancel()
 			if err != nil {
 				n.setProblem("cannot join: " + err.Error())
-				pause(ctx, time.Second)
+				wait.For(ctx, time.Second)
 				continue
 			}
 		}
@@ -368,8 +369,6 @@ func membersOf(s *etcdserver.EtcdServer, known []control.Member) []control.Membe
 	slices.SortFunc(members, func(a, b control.Member) int { return byName(a.Peer, b.Peer) })
 	return members
 }
-
-func pause(ctx context.Context, d time.Duration) { pauseUnless(ctx, d, nil) }
 
 func pauseUnless(ctx context.Context, d time.Duration, woken <-chan struct{}) {
 	select {

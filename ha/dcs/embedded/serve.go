@@ -22,6 +22,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // rejection is the error returned when a request is refused without any change to the store.
@@ -129,7 +130,7 @@ func (n *node) admit(ctx context.Context, s *etcdserver.EtcdServer, body []byte)
 	// Wait for the previously admitted node to start. Its etcd would fail if the membership changed
 	// between the join request and startup.
 	for n.admitted.Name != peer.Name && time.Since(n.admittedAt) < healthyFor && n.client.Load().Status(ctx, n.admitted).Role == control.RoleWaiting {
-		pause(ctx, retryInterval/5)
+		wait.For(ctx, retryInterval/5)
 	}
 	defer func() { n.admitted, n.admittedAt = peer, time.Now() }()
 	for _, m := range n.status().Members {

@@ -25,6 +25,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 const (
@@ -85,9 +86,9 @@ func (c Command) Launch(ctx context.Context, cfg control.Config, log *zap.Logger
 	if err != nil {
 		return nil, fmt.Errorf("cannot start the store node: %w", err)
 	}
-	wait, cancel := context.WithTimeout(ctx, requestTimeout)
+	starting, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	for ; wait.Err() == nil && s.Status().Role == control.RoleUnreachable; pause(wait, pollInterval) {
+	for ; starting.Err() == nil && s.Status().Role == control.RoleUnreachable; wait.For(starting, pollInterval) {
 		if err := s.check(wait); err != nil {
 			if _, statErr := os.Stat(s.dir.data()); statErr != nil {
 				return nil, fmt.Errorf("cannot start the store node: %w", err)
@@ -105,9 +106,9 @@ func (c Command) Launch(ctx context.Context, cfg control.Config, log *zap.Logger
 		for life.Err() == nil {
 			s.report(s.check(life))
 			if s.Status().Healthy {
-				pause(life, healthInterval)
+				wait.For(life, healthInterval)
 			} else {
-				pause(life, retryInterval)
+				wait.For(life, retryInterval)
 			}
 		}
 	})
@@ -392,7 +393,7 @@ func (s *supervisor) Stop(ctx context.Context) error {
 	s.Detach()
 	ctx, cancel := context.WithTimeout(ctx, leaveTimeout)
 	defer cancel()
-	for asked := 0; ; pause(ctx, pollInterval) {
+	for asked := 0; ; wait.For(ctx, pollInterval) {
 		_ = s.reap() // the node is being stopped, so ignore its exit status
 		pid, _, err := s.dir.holder()
 		if err != nil || (pid == 0 && s.child == 0) {

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // repeatable states whether a request may be resent even though an earlier attempt may have been
@@ -132,14 +133,7 @@ func newBackoff() *backoff.ExponentialBackOff {
 
 // pause waits, and returns false if ctx is done first.
 func pause(ctx context.Context, pauses *backoff.ExponentialBackOff) bool {
-	timer := time.NewTimer(pauses.NextBackOff())
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return wait.For(ctx, pauses.NextBackOff())
 }
 
 // errEmpty reports a response that lacks a required part.

@@ -18,6 +18,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 const (
@@ -198,9 +200,7 @@ func (s *selector) probe(ctx context.Context, index int) (response, bool) {
 		if err == nil || errors.Is(rpctypes.Error(err), rpctypes.ErrUserEmpty) || code(err) == codes.PermissionDenied {
 			return response{index, resp.GetHeader().GetRaftTerm()}, true
 		}
-		select {
-		case <-time.After(headStart / 2):
-		case <-ctx.Done():
+		if !wait.For(ctx, headStart/2) {
 			return response{}, false
 		}
 	}

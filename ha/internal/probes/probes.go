@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/internal/enums"
 	"github.com/gausskit/gausskit/ha/internal/periodic"
+	"github.com/gausskit/gausskit/internal/excerpt"
 )
 
 // Verdict is the result of a probe.
@@ -155,9 +156,7 @@ func check(ctx context.Context, p *Probe) (r result) {
 }
 
 func (b *Runner) set(i int, v Verdict, detail string) {
-	if len(detail) > maxDetail {
-		detail = strings.ToValidUTF8(detail[:maxDetail], "") + "..."
-	}
+	detail = excerpt.Shorten(detail, maxDetail)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	now := time.Now()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/topology"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // Supports reports whether an operation is available for m. Rebuild needs MySQL 8.0.17 or later
@@ -154,10 +155,8 @@ func poll(ctx context.Context, done func() (bool, error)) error {
 		if ok, err := done(); ok || err != nil {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if !wait.For(ctx, min(2*time.Millisecond+time.Since(start)/20, 200*time.Millisecond)) {
 			return context.Cause(ctx)
-		case <-time.After(min(2*time.Millisecond+time.Since(start)/20, 200*time.Millisecond)):
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/topology"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // act performs a step on the servers.
@@ -177,10 +178,8 @@ func (x *execution) whileProgressing(ctx context.Context, s Step, m topology.Mem
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
 		for {
-			select {
-			case <-ctx.Done():
+			if !wait.For(ctx, x.StepTimeout) {
 				return
-			case <-time.After(x.StepTimeout):
 			}
 			now := x.Probe(ctx, m)
 			if !applies || now.Applied.Compare(m.Applied) != topology.Ahead {
@@ -207,10 +206,7 @@ func (x *execution) reconnect(ctx context.Context, m topology.Member) error {
 		if now := x.Probe(ctx, m); now.Receiving() {
 			break
 		}
-		select {
-		case <-time.After(x.ReconnectTimeout / 10):
-		case <-ctx.Done():
-		}
+		wait.For(ctx, x.ReconnectTimeout/10)
 	}
 	return ctx.Err()
 }

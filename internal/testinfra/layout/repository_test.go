@@ -81,7 +81,7 @@ func arrows() []layout.Arrow {
 		{Package: "ha/internal/notebook"},
 		{Package: "ha/internal/periodic"},
 		{Package: "ha/internal/planner", May: []string{"ha/wal", chart, display, enums}},
-		{Package: "ha/internal/probes", May: []string{"ha/internal/periodic", enums}},
+		{Package: "ha/internal/probes", May: []string{"ha/internal/periodic", "internal/excerpt", enums}},
 		{Package: "ha/internal/purge", May: []string{"ha/dcs"}},
 		{Package: "ha/internal/replay"},
 		{Package: "ha/internal/storewatch", May: []string{"ha/dcs"}},
@@ -133,7 +133,7 @@ func arrows() []layout.Arrow {
 
 // leaves lists the internal helper packages that the value packages share; see values(). They only
 // handle text and have no dependencies.
-func leaves() []string { return []string{"internal/enum", "internal/guc", "internal/problem"} }
+func leaves() []string { return []string{"internal/enum", "internal/excerpt", "internal/guc", "internal/problem"} }
 
 // free lists the directories with unrestricted imports: nested modules, which SDK users do not
 // depend on, and code that users cannot import.

@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gausskit/gausskit/ha/wal"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // Conn is a connection to a PostgreSQL or openGauss server.
@@ -158,10 +159,8 @@ func Poll(ctx context.Context, what string, done func() (bool, error)) error {
 		if ok, err := done(); ctx.Err() == nil && (ok || err != nil) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if !wait.For(ctx, pause) {
 			return fmt.Errorf("timed out waiting for %s: %w", what, ctx.Err())
-		case <-time.After(pause):
 		}
 	}
 }
