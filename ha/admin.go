@@ -57,6 +57,8 @@ type RefusedError struct {
 	Failed   bool        // the request was started, but did not succeed
 	Doubt    bool        // the request may have taken effect, or may take effect later
 	Verdicts []Verdict   // one verdict for each member that was considered
+	// Ineligible is the member whose verdict is the reason in Why, if any.
+	Ineligible MemberID
 	// Obstacles lists everything that blocks a take-over.
 	Obstacles []Obstacle
 	// OtherWrites is copied from Answer.OtherWrites. If it is true, the error matches
@@ -185,7 +187,7 @@ func (a *Admin) Plan(ctx context.Context, o Order) (Plan, error) {
 func (a *Admin) Apply(ctx context.Context, p Plan) (Answer, error) {
 	p.checkTime(time.Now())
 	if p.Refused != "" {
-		return Answer{}, &RefusedError{Order: p.Order.Kind, Why: p.Refused, Code: p.Code, Verdicts: p.Verdicts, Obstacles: p.Obstacles}
+		return Answer{}, &RefusedError{Order: p.Order.Kind, Why: p.Refused, Code: p.Code, Ineligible: p.Ineligible, Verdicts: p.Verdicts, Obstacles: p.Obstacles}
 	}
 	if p.Cluster != a.cluster {
 		return Answer{}, &RefusedError{Order: p.Order.Kind, Why: fmt.Sprintf("the plan is for cluster %s, not %s", p.Cluster, a.cluster)}

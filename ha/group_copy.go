@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/frozen"
 )
 
 // This file replaces a member's complete database with a copy while the group is in normal mode
@@ -21,13 +22,6 @@ import (
 // majority must exist without this member. The server is then stopped, and a majority must follow
 // the recorded leader in one term. From then on that majority has every acknowledged write, so the
 // copy loses nothing.
-
-// Prefixes of the polls that a member publishes in Group.Held. Members of different releases
-// exchange them, so they must never be reworded.
-const (
-	askMark   = "needs a copy: " // the first poll, while the member's server is still running
-	asideMark = "copy of "       // the second poll, after the member has stopped its server
-)
 
 // question returns the poll that all members must answer now. The poll comes from a leader that is
 // not recorded yet, from a membership change, or from the first member that needs a copy. Only one
@@ -42,9 +36,9 @@ func question(c *Cluster) string {
 		held := m.Status.Group.Held
 		switch {
 		case !m.Alive() || m.Status.Instance != m.Session.Instance:
-		case strings.HasPrefix(held, asideMark) && !m.Status.Running:
+		case strings.HasPrefix(held, frozen.PollAfterStop) && !m.Status.Running:
 			return held
-		case strings.HasPrefix(held, askMark) && first == "":
+		case strings.HasPrefix(held, frozen.PollBeforeCopy) && first == "":
 			first = held
 		}
 	}
@@ -134,7 +128,7 @@ func (d groupArbiter) askForCopy() {
 	case d.state == StateRebuilding, d.forcedReinit():
 		return
 	case m.Ask == "":
-		m.Ask = fmt.Sprintf("%s%s %d", askMark, d.in.Self.Instance, d.lastAction)
+		m.Ask = fmt.Sprintf("%s%s %d", frozen.PollBeforeCopy, d.in.Self.Instance, d.lastAction)
 	}
 	if !d.spareable(m.Ask) {
 		d.giveWay()
@@ -146,7 +140,7 @@ func (d groupArbiter) askForCopy() {
 // rebuilding another member may restore that majority.
 func (d groupArbiter) giveWay() {
 	asks := func(x *Member) bool {
-		return x.Name != d.in.Self.Name && x.Alive() && strings.HasPrefix(x.Status.Group.Held, askMark)
+		return x.Name != d.in.Self.Name && x.Alive() && strings.HasPrefix(x.Status.Group.Held, frozen.PollBeforeCopy)
 	}
 	m, waiting := d.groupMemory, time.Duration(d.c.count(asks))
 	if m.Saw != m.Ask || waiting == 0 {
@@ -168,7 +162,7 @@ func (d groupArbiter) isAside() bool {
 func (d groupArbiter) setAside() {
 	m := d.groupMemory
 	if m.Mark == "" {
-		m.Mark, m.MarkAt = fmt.Sprintf("%s%s %d", asideMark, d.in.Self.Instance, d.lastAction), d.now
+		m.Mark, m.MarkAt = fmt.Sprintf("%s%s %d", frozen.PollAfterStop, d.in.Self.Instance, d.lastAction), d.now
 		d.stopper.reset()
 	}
 	switch {
@@ -203,10 +197,6 @@ func (d groupArbiter) giveUpAside() {
 // have been replaced. This preserves the guarantee of recordElected: unless data is restored, an
 // older election never follows a newer one.
 
-// termMark is the prefix, in Group.Held, of the poll that confirms a restored group's leader. Like
-// askMark, it must never be reworded.
-const termMark = "leads in an earlier term: "
-
 // earlier handles a group that was restored from older data, whose leader can have an older term
 // than the one recorded in the store. If this member is such a leader, earlier returns the text of a
 // poll that asks the other members to confirm its leadership; otherwise it returns "". The text
@@ -220,7 +210,7 @@ func (d groupArbiter) earlier() string {
 	if term := d.in.View.Obs.Group.Term; r.Elected < term || (r.Holder == d.in.Self.Name && r.Elected == term) {
 		return ""
 	}
-	return fmt.Sprintf("%s%s, %d after %d at %d", termMark, d.in.Self.Instance, d.in.View.Obs.Group.Term, r.Elected, d.c.ReignRev)
+	return fmt.Sprintf("%s%s, %d after %d at %d", frozen.PollEarlierTerm, d.in.Self.Instance, d.in.View.Obs.Group.Term, r.Elected, d.c.ReignRev)
 }
 
 // leaderPoll returns the poll started by a leader whose term is older than the recorded term. If
@@ -230,7 +220,7 @@ func leaderPoll(c *Cluster) string {
 	best := (*Member)(nil)
 	for i := range c.Members {
 		m := &c.Members[i]
-		asks := m.Alive() && m.Status.Instance == m.Session.Instance && m.Status.Writable && strings.HasPrefix(m.Status.Group.Held, termMark)
+		asks := m.Alive() && m.Status.Instance == m.Session.Instance && m.Status.Writable && strings.HasPrefix(m.Status.Group.Held, frozen.PollEarlierTerm)
 		if asks && (best == nil || m.Status.Group.Term > best.Status.Group.Term) {
 			best = m
 		}

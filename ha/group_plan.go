@@ -76,7 +76,7 @@ func (p *Plan) noSurvivor() planner.Obstacle {
 	}
 	for _, v := range p.Verdicts {
 		if name != "" && v.Member == name {
-			why = refusal(name, v.Reason)
+			why, p.Ineligible = refusal(name, v.Reason), name
 		} else if name == "" && v.Reason == ReasonNotRunning { // a leader's server exits when it loses the majority, and is restarted
 			name, why = v.Member, fmt.Sprintf("the server of %s is not running; repeat the request when it is", v.Member)
 			break

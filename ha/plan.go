@@ -31,6 +31,8 @@ type Plan struct {
 	Refused string `json:"refused,omitempty"`
 	// Code classifies Refused. It is empty for refusals that have no code.
 	Code RefusalCode `json:"code,omitempty"`
+	// Ineligible is the member whose verdict is the reason in Refused, if any.
+	Ineligible MemberID `json:"ineligible,omitempty"`
 	// Obstacles lists everything that blocks a take-over, as typed values. Refused has the same
 	// information as text.
 	Obstacles []Obstacle `json:"obstacles,omitempty"`
@@ -121,7 +123,7 @@ func (p *Plan) refuse(format string, args ...any) { p.Refused = fmt.Sprintf(form
 
 // refuseMember refuses the request because of the member that it names, or would choose.
 func (p *Plan) refuseMember(name MemberID, r Reason) {
-	p.Refused = refusal(name, r)
+	p.Refused, p.Ineligible = refusal(name, r), name
 	if name != "" && r == ReasonNotThere {
 		p.Code = RefusalNoMember
 	}

@@ -28,7 +28,7 @@ func keepsPause(c *Cluster) bool {
 func (p *Plan) planWhileStopped(c *Cluster) {
 	allowed := oneOf(p.Order.Kind, OrderStop, OrderStart, OrderConfig, OrderCancel, OrderRemove, OrderDowntime, OrderEndDowntime, OrderForget, OrderPartner)
 	if c.Pause.Stopped && !allowed {
-		p.Refused, p.Code, p.Verdicts = "the cluster is stopped; run gausskit start first", "", nil
+		p.Refused, p.Code, p.Ineligible, p.Verdicts = "the cluster is stopped; run gausskit start first", "", "", nil
 	}
 }
 

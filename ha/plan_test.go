@@ -396,3 +396,22 @@ func TestRefusalCodes(t *testing.T) {
 		}
 	}
 }
+
+func TestPlanNamesTheIneligibleMember(t *testing.T) {
+	dead, stopped := led(3), led(3)
+	dead.Member("m2").SessionRev = 0
+	stopped.Pause, stopped.PauseRev = ha.Pause{Stopped: true}, 1
+	for name, c := range map[string]struct {
+		records *ha.Cluster
+		order   ha.Order
+		want    ha.MemberID
+	}{
+		"dead target":     {dead, ha.Order{Kind: ha.OrderSwitchover, To: "m2"}, "m2"},
+		"invalid request": {dead, ha.Order{Kind: ha.OrderSwitchover, To: "m3", Member: "m3"}, ""},
+		"stopped cluster": {stopped, ha.Order{Kind: ha.OrderSwitchover, To: "m1"}, ""},
+	} {
+		if p := ha.MakePlan("orders", c.records, c.order, nil); p.Refused == "" || p.Ineligible != c.want {
+			t.Errorf("%s: refused with %q because of member %q, want a refusal because of %q", name, p.Refused, p.Ineligible, c.want)
+		}
+	}
+}

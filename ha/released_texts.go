@@ -7,24 +7,24 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/frozen"
 )
 
-// Earlier releases stored some facts only as text. Only this file and [cause.Released] may read such
-// text. Their strings are those of the releases, and must not follow later changes of wording.
+// Earlier releases stored some facts only as text. Package frozen has those texts.
 
 // formerProblemCode returns the code of a problem in a Machine that has only the text.
 func formerProblemCode(m *Machine) string {
 	if m.Problem == m.Veto {
 		return cause.Veto
 	}
-	return cause.Released(m.Problem)
+	return frozen.ProblemCode(m.Problem)
 }
 
 // problemCode returns ProblemCode. It also recognizes the problems that managers of earlier releases
 // report without a code.
 func (s *MemberStatus) problemCode() string {
 	if s.ProblemCode == "" && s.Problem != "" {
-		return cause.Released(s.Problem)
+		return frozen.ProblemCode(s.Problem)
 	}
 	return s.ProblemCode
 }
@@ -32,5 +32,5 @@ func (s *MemberStatus) problemCode() string {
 // forOtherWrites returns OtherWrites. It also recognizes answers from managers of the first
 // release, which report this only in the text.
 func (a *Answer) forOtherWrites() bool {
-	return a.OtherWrites || (a.Code == AnswerRefused && strings.Contains(a.Why, " accepts writes"))
+	return a.OtherWrites || (a.Code == AnswerRefused && strings.Contains(a.Why, frozen.OtherWrites))
 }

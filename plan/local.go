@@ -119,7 +119,7 @@ func (s SSH) Run(ctx context.Context, host string, c Command) (Result, error) {
 	if path == "" {
 		path = "/usr/bin/ssh"
 	}
-	const mark = "gausskit: exit status 255"
+	const mark = "gausskit-exit-255"
 	remote := s.remote(c) + "; s=$?; [ $s -ne 255 ] || { echo '" + mark + "' >&2; s=254; }; exit $s"
 	args := slices.Concat([]string{"-o", "BatchMode=yes"}, s.Options, strings.Fields(sshTimeouts), []string{"--", host, remote})
 	var env []string

@@ -132,7 +132,7 @@ func (p *program) explainRefusal(e *ha.RefusedError) {
 		if v.Why != "" {
 			text += " (" + v.Why + ")"
 		}
-		alreadyPrinted := strings.HasPrefix(e.Why, text)
+		alreadyPrinted := v.Member == e.Ineligible && v.Why == ""
 		if v.Reason == ha.ReasonIsPrimary || v.Reason == ha.ReasonChosen || alreadyPrinted {
 			continue
 		}

@@ -122,7 +122,7 @@ func (p *program) showPlan(plan ha.Plan) error {
 		writePlan(p, p.out, &plan)
 	}
 	if err == nil && plan.Refused != "" {
-		err = &ha.RefusedError{Order: plan.Order.Kind, Why: plan.Refused, Code: plan.Code, Verdicts: plan.Verdicts, Obstacles: plan.Obstacles}
+		err = &ha.RefusedError{Order: plan.Order.Kind, Why: plan.Refused, Code: plan.Code, Ineligible: plan.Ineligible, Verdicts: plan.Verdicts, Obstacles: plan.Obstacles}
 	}
 	return err
 }

@@ -96,6 +96,15 @@ func TestRefusalsHaveTheirCode(t *testing.T) {
 	l.run("switchover", "orders").wants(t, exitRefused, "gausskit list to see the members")
 }
 
+func TestRefusalPrintsEachVerdictOnce(t *testing.T) {
+	var out strings.Builder
+	p := &program{errOut: &out}
+	p.explainRefusal(&ha.RefusedError{Ineligible: "m2", Verdicts: []ha.Verdict{{Member: "m2", Reason: ha.ReasonDead}, {Member: "m3", Reason: ha.ReasonDead}}})
+	if got := out.String(); strings.Contains(got, "m2") || !strings.Contains(got, "m3") {
+		t.Errorf("the verdicts after a refusal because of m2 are %q, want only that of m3", got)
+	}
+}
+
 func TestPauseHasAReason(t *testing.T) {
 	l := newLab(t, "m1", "m2")
 	l.answer("new \x1b[31mkernel\ny\n", "pause", "--until", "2h").wants(t, exitDone, "Reason: ", "done")

@@ -4,10 +4,15 @@
 package member
 
 import (
+	"crypto"
 	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
+	"strings"
 	"sync/atomic"
 
 	"github.com/gausskit/gausskit/internal/configfile"
@@ -30,10 +35,44 @@ func readKeyPair(certPath, keyPath string) (*tls.Certificate, error) {
 		return nil, err
 	}
 	pair, err := tls.X509KeyPair(cert, key)
+	if err != nil && keysDiffer(cert, key) {
+		err = errKeyMismatch
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s and %s: %w", certPath, keyPath, err)
 	}
 	return &pair, nil
+}
+
+var errKeyMismatch = errors.New("the private key does not match the certificate")
+
+// keysDiffer reports whether a certificate and a private key are both readable, but are not a pair.
+func keysDiffer(certPEM, keyPEM []byte) bool {
+	cert, err := x509.ParseCertificate(firstBlock(certPEM, "CERTIFICATE"))
+	if err != nil {
+		return false
+	}
+	der := firstBlock(keyPEM, "PRIVATE KEY")
+	key, err := x509.ParsePKCS8PrivateKey(der)
+	if err != nil {
+		key, err = x509.ParsePKCS1PrivateKey(der)
+	}
+	if err != nil {
+		key, err = x509.ParseECPrivateKey(der)
+	}
+	signer, signs := key.(crypto.Signer)
+	public, known := cert.PublicKey.(interface{ Equal(crypto.PublicKey) bool })
+	return err == nil && signs && known && !public.Equal(signer.Public())
+}
+
+// firstBlock returns the contents of the first PEM block whose type ends with kind, or nil.
+func firstBlock(text []byte, kind string) []byte {
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		if strings.HasSuffix(block.Type, kind) {
+			return block.Bytes
+		}
+	}
+	return nil
 }
 
 // renewableKeyPair reads a certificate and its key, and returns a function that reads them

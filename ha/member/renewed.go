@@ -173,7 +173,7 @@ func (c *Config) checkFile(key string) error {
 	case serverParameter + "ssl_cert_file", serverParameter + "ssl_key_file":
 		// The server accepts some formats that Go cannot read, such as an encrypted key.
 		_, err := readKeyPair(files[serverParameter+"ssl_cert_file"], files[serverParameter+"ssl_key_file"])
-		if err != nil && strings.Contains(err.Error(), "does not match") {
+		if errors.Is(err, errKeyMismatch) {
 			return err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/frozen"
 )
 
 // TestEachRowFindsItself verifies that looking up each documented message returns the advice for
@@ -116,7 +117,7 @@ func TestReleasedProblemsGetTheirAdvice(t *testing.T) {
 		"its server is kept stopped because db-1 runs in minority mode":                               "Wait. The leader's data",
 		"its server is kept stopped because its node is not in the group: add it with gausskit group": "Add the node",
 	} {
-		if found := ForCode(cause.Released(text)); len(found) != 1 || !strings.HasPrefix(found[0].Do, want) {
+		if found := ForCode(frozen.ProblemCode(text)); len(found) != 1 || !strings.HasPrefix(found[0].Do, want) {
 			t.Errorf("advice for %q = %v, want one that starts with %q", text, found, want)
 		}
 	}

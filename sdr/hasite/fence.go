@@ -9,16 +9,13 @@ import (
 	"fmt"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/frozen"
 	"github.com/gausskit/gausskit/plan"
 )
 
 // Fencing must stop writes while preserving the cluster's data. A cluster that has a replication
 // source rewinds itself to match that source, so a fenced cluster is left without a source. Only
 // the task "return" sets a source, after the operator has confirmed the task.
-
-// fenceReason is the reason that is stored with a fencing request. It distinguishes a fenced
-// cluster from one whose disaster recovery relation has ended, so it must never be reworded.
-const fenceReason = "fenced for a failover of sites"
 
 // fenceTries limits the attempts to fence a site whose primary keeps changing.
 const fenceTries = 5
@@ -33,7 +30,7 @@ func (w work) fence(ctx context.Context, _ func(plan.Advance)) error {
 		if err != nil {
 			return err
 		}
-		spec := ha.FollowSpec{Source: src, Force: true, Hold: canHold(&st), Reason: fenceReason}
+		spec := ha.FollowSpec{Source: src, Force: true, Hold: canHold(&st), Reason: frozen.SiteFenced}
 		err = w.submit(ctx, func(st *ha.ClusterStatus) bool { return w.isFenced(ctx, st) }, func() error {
 			_, err := w.admin.FollowCluster(ctx, spec)
 			return err

@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/wal"
+	"github.com/gausskit/gausskit/internal/frozen"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
 )
@@ -106,7 +107,7 @@ func stateOf(st *ha.ClusterStatus, now time.Time) sdr.State {
 		switch {
 		case f.Rival.Address != "":
 			out.Role, out.Partner = sdr.RoleOld, f.Cluster
-		case len(f.Addresses) == 0 && f.Why == fenceReason:
+		case len(f.Addresses) == 0 && f.Why == frozen.SiteFenced:
 			out.Role, out.Partner = sdr.RoleOld, f.Cluster
 			out.End, out.Timeline = max(out.End, f.End), max(out.Timeline, f.Timeline)
 		case len(f.Addresses) == 0: // the cluster was detached from its source

@@ -89,7 +89,7 @@ func (c Command) Launch(ctx context.Context, cfg control.Config, log *zap.Logger
 	starting, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	for ; starting.Err() == nil && s.Status().Role == control.RoleUnreachable; wait.For(starting, pollInterval) {
-		if err := s.check(wait); err != nil {
+		if err := s.check(starting); err != nil {
 			if _, statErr := os.Stat(s.dir.data()); statErr != nil {
 				return nil, fmt.Errorf("cannot start the store node: %w", err)
 			}

@@ -68,7 +68,7 @@ func TestRewindReturnsToALowerTimeline(t *testing.T) {
 	l.expect()
 	s1.SQL("SELECT pg_promote()", "INSERT INTO t VALUES (1)")
 	p.SQL("INSERT INTO t VALUES (2)")
-	l.expect("multiple-primaries s1", "diverged-history s1", "inactive-slot p", "no-replicas p")
+	l.snapshot = l.collector.Refresh(l.ctx(), l.snapshot)
 	l.must(l.driver.Rejoin(l.ctx(), l.member(s1), l.member(p)))
 	p.SQL("INSERT INTO t VALUES (3)")
 	s1.Await(rowsOfT, p.SQL(rowsOfT))

@@ -16,14 +16,24 @@ import (
 // when the package shrinks.
 const maxCoreLines = 29_800
 
-// TestCoreStaysWithinItsBudget keeps package ha from growing unnoticed.
+// maxCoreInternalLines is the same limit for all packages under ha/internal together.
+const maxCoreInternalLines = 7_200
+
+// TestCoreStaysWithinItsBudget keeps package ha and its private packages from growing unnoticed.
 func TestCoreStaysWithinItsBudget(t *testing.T) {
 	files, _ := tree(t)
-	lines := 0
+	lines, internalLines := 0, 0
 	for _, f := range files {
-		if f.Dir() == "ha" && !f.IsTest() {
+		switch {
+		case f.IsTest():
+		case f.Dir() == "ha":
 			lines += bytes.Count(f.Src, []byte("\n"))
+		case strings.HasPrefix(f.Path, "ha/internal/"):
+			internalLines += bytes.Count(f.Src, []byte("\n"))
 		}
+	}
+	if internalLines == 0 || internalLines > maxCoreInternalLines {
+		t.Errorf("the packages under ha/internal have %d lines, want 1 to %d", internalLines, maxCoreInternalLines)
 	}
 	if lines > maxCoreLines {
 		t.Errorf("package ha has %d lines, want at most %d; put code that does not need its types under ha/internal", lines, maxCoreLines)

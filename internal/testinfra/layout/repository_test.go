@@ -55,7 +55,7 @@ func arrows() []layout.Arrow {
 		{Package: "plan/sshexec", May: []string{"plan", "golang.org/x/crypto/ssh/..."}},
 		{Package: "sdr", May: []string{"ha/wal", "plan", internal}},
 		{Package: "sdr/gssdr", May: []string{"replconn", "ha/opengauss/conf", internal}},
-		{Package: "sdr/hasite", May: []string{"sdr", "plan", "ha", "ha/dcs", "ha/wal", "internal/wait"}},
+		{Package: "sdr/hasite", May: []string{"sdr", "plan", "ha", "ha/dcs", "ha/wal", "internal/frozen", "internal/wait"}},
 		{Package: "sdr/omsite", May: []string{"sdr", "sdr/gssdr", "plan", "dss", "replconn", "ha/wal", "ha/opengauss/conf", internal}},
 		{Package: "respool", May: []string{"plan", "dss", "dms", "replconn", "ha/opengauss/conf", "ha/opengauss/release", "internal/problem", "internal/spell", "internal/version"}},
 		{Package: "ha/dcs"},
@@ -133,7 +133,9 @@ func arrows() []layout.Arrow {
 
 // leaves lists the internal helper packages that the value packages share; see values(). They only
 // handle text and have no dependencies.
-func leaves() []string { return []string{"internal/enum", "internal/excerpt", "internal/guc", "internal/problem"} }
+func leaves() []string {
+	return []string{"internal/enum", "internal/excerpt", "internal/guc", "internal/problem"}
+}
 
 // free lists the directories with unrestricted imports: nested modules, which SDK users do not
 // depend on, and code that users cannot import.

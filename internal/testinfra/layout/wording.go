@@ -14,10 +14,13 @@ import (
 
 // Wording configures [WordingAsData].
 type Wording struct {
+	Module string   // the import path of the directory that the files' paths are relative to
 	Fields []string // names of the fields that hold messages, such as "Why"
 	// Closed lists the directories that never read the output of another program, so that every text
 	// that they search is a message.
 	Closed []string
+	// Frozen is the directory of the package whose texts are stored data. Code may search for them.
+	Frozen string
 }
 
 var (
@@ -31,7 +34,7 @@ type comparison struct{ text, wanted ast.Expr }
 // WordingAsData finds code that depends on the wording of a message in the given files. It reports
 // two things: a search for the text of a sentinel error, and a comparison of a message with a phrase
 // that the files also contain elsewhere. A message is the result of an Error method, one of w.Fields,
-// or any text that is searched in w.Closed.
+// or any text that is searched in w.Closed. A constant of a named type is a code, not a phrase.
 func WordingAsData(w Wording, files []*File) []Finding {
 	var written strings.Builder
 	var found []Finding
@@ -49,10 +52,7 @@ func WordingAsData(w Wording, files []*File) []Finding {
 				return true
 			}
 			wanted[c.wanted] = true
-			text := literalText(c.wanted)
-			if id, ok := c.wanted.(*ast.Ident); ok {
-				text = constants[f.Dir()+"."+id.Name]
-			}
+			text := w.textOf(f, c.wanted, constants)
 			message := w.isMessage(c.text) || (search && slices.Contains(w.Closed, f.Dir()))
 			if isSentinelText(c.wanted) {
 				found = append(found, Finding{f.pos(n.Pos()), "wording", "depends on the text of a sentinel error", "use errors.Is, and store a code beside the text"})
@@ -68,6 +68,22 @@ func WordingAsData(w Wording, files []*File) []Finding {
 		}
 	}
 	return found
+}
+
+// textOf returns the value of a string literal, or of a constant from outside w.Frozen.
+func (w Wording) textOf(f *File, e ast.Expr, constants map[string]string) string {
+	switch e := e.(type) {
+	case *ast.Ident:
+		return constants[f.Dir()+"."+e.Name]
+	case *ast.SelectorExpr:
+		for _, spec := range f.AST.Imports {
+			path := literalText(spec.Path)
+			if _, ok := isSelector(e, f.localName(path), e.Sel.Name); ok && !strings.HasSuffix(path, "/"+w.Frozen) {
+				return constants[strings.TrimPrefix(path, w.Module+"/")+"."+e.Sel.Name]
+			}
+		}
+	}
+	return literalText(e)
 }
 
 // comparisonOf returns the operands if n searches or compares text.
@@ -120,7 +136,7 @@ func literalText(e ast.Expr) string {
 	return text
 }
 
-// stringConstants returns the string constants of the files, at any level, by directory and name.
+// stringConstants returns the plain string constants of the files, at any level, by directory and name.
 func stringConstants(files []*File) map[string]string {
 	values := map[string]string{}
 	for _, f := range files {
@@ -131,6 +147,9 @@ func stringConstants(files []*File) map[string]string {
 			}
 			for _, s := range decl.Specs {
 				spec := s.(*ast.ValueSpec)
+				if id, ok := spec.Type.(*ast.Ident); spec.Type != nil && (!ok || id.Name != "string") {
+					continue
+				}
 				for i, value := range spec.Values {
 					values[f.Dir()+"."+spec.Names[i].Name] = literalText(value)
 				}

@@ -26,15 +26,30 @@ var packagePrefix = strings.HasPrefix(err.Error(), "a: ")
 var changed = last != err.Error()
 `, "closed/c.go", `package closed
 
-import "strings"
+import (
+	"strings"
+	"m/frozen"
+	"m/texts"
+)
 
 const silent = "does not answer"
+const denied Detail = "access denied"
 
 var viaConstant = strings.HasPrefix(problem, silent)
+var viaPackage = strings.HasPrefix(problem, texts.Full)
+var storedData = strings.HasPrefix(problem, frozen.Poll)
+var code = e.Why == denied
+`, "texts/t.go", `package texts
+
+const Full = "is full"
+`, "frozen/f.go", `package frozen
+
+const Poll = "needs a copy"
 `)
-	expect(t, layout.WordingAsData(layout.Wording{Fields: []string{"Why"}, Closed: []string{"closed"}}, files),
+	expect(t, layout.WordingAsData(layout.Wording{Module: "m", Frozen: "frozen", Fields: []string{"Why"}, Closed: []string{"closed"}}, files),
 		`a/a.go:6 depends on the wording "needs a reason"`, `a/a.go:7 depends on the wording "a pause needs a reason"`,
-		"a/a.go:8 depends on the text of a sentinel error", `closed/c.go:7 depends on the wording "does not answer"`)
+		"a/a.go:8 depends on the text of a sentinel error", `closed/c.go:12 depends on the wording "does not answer"`,
+		`closed/c.go:13 depends on the wording "is full"`)
 }
 
 // TestNoCodeDependsOnWording checks that a message can be reworded without changing behaviour.
@@ -44,21 +59,10 @@ func TestNoCodeDependsOnWording(t *testing.T) {
 		return f.IsTest() || f.Dir() == "ha/hatest" || strings.HasPrefix(f.Path, "internal/testinfra/") || strings.HasPrefix(f.Path, "test/")
 	})
 	rule := layout.Wording{
+		Module: module, Frozen: "internal/frozen",
 		Fields: []string{"Why", "Refused", "Risk", "Problem", "StoreProblem", "Unfit", "Detail", "Reason", "Error"},
 		Closed: []string{"cmd/gausskit", "ha", "ha/httpapi", "ha/params", "ha/upgrade", "ha/topology/monitor", "ha/topology/recovery", "plan", "sdr", "sdr/hasite",
 			"ha/internal/alarms", "ha/internal/failovers", "ha/internal/logbook", "ha/internal/planner", "ha/internal/walloss", "ha/internal/walreview"},
 	}
-	found := map[string][]layout.Finding{}
-	for _, f := range layout.WordingAsData(rule, shipped) {
-		file, _, _ := strings.Cut(f.Pos, ":")
-		found[file] = append(found[file], f)
-	}
-	report(t, layout.Except(found, map[string]int{
-		"ha/released_texts.go":  1, // the frozen text of an earlier release
-		"ha/group_copy.go":      4, // frozen prefixes that members exchange in the store
-		"sdr/hasite/site.go":    1, // a frozen reason in the store
-		"ha/opengauss/query.go": 1, // the text is from gs_ctl
-		"plan/local.go":         1, // a marker that the same function has sent to a shell
-		"ha/member/renewed.go":  1, // the text is from crypto/tls
-	}))
+	report(t, layout.WordingAsData(rule, shipped))
 }

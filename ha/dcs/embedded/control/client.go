@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/frozen"
 )
 
 // The URL paths that the control port serves.
@@ -93,7 +94,7 @@ func (c *Client) Status(ctx context.Context, p Peer) Node {
 }
 
 // NoAnswer is the value of [Node].Problem if connecting to the node times out or it does not reply.
-const NoAnswer = "no answer"
+const NoAnswer = frozen.NodeTimeout
 
 // explain shortens a connection error and names its usual cause.
 func explain(err error) string {
