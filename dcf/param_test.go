@@ -247,7 +247,7 @@ func TestChanges(t *testing.T) {
 	}
 }
 
-func TestEnumerationNames(t *testing.T) {
+func TestEnumerationsRoundTripAsText(t *testing.T) {
 	for r := dcf.RoleUnknown; r <= dcf.RoleCandidate; r++ {
 		text, err := r.MarshalText()
 		var back dcf.Role

@@ -382,7 +382,7 @@ func TestCheckReportsOffsets(t *testing.T) {
 	}
 }
 
-func TestMarshaling(t *testing.T) {
+func TestConfigRoundTripsAsTextAndJSON(t *testing.T) {
 	text := article(t)
 	var holder struct{ Config dcf.Config }
 	if err := json.Unmarshal([]byte(`{"Config":`+text+`}`), &holder); err != nil {

@@ -83,7 +83,7 @@ func TestClusterInfoErrors(t *testing.T) {
 	}
 }
 
-func TestStatistics(t *testing.T) {
+func TestParseStatistics(t *testing.T) {
 	list, err := dcf.ParseStatistics(samples(t, "statistics-info.json")["statistics-info.json"])
 	if err != nil || len(list) != 18 || list[0].Name != "DCFWriteCount" || list[17].Name != "MecBuddyMem" || list[0].Known {
 		t.Errorf("ParseStatistics of the sample = %+v, %v; want 18 entries from DCFWriteCount, without a value, to MecBuddyMem", list, err)

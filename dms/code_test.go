@@ -108,7 +108,7 @@ func TestErrorsOfTheLibraryMatchEachOfTheirNumbers(t *testing.T) {
 	}
 }
 
-func TestServerErrors(t *testing.T) {
+func TestParseServerError(t *testing.T) {
 	line := "2025-08-01 10:00:00.123 [unknown] FATAL:  failed to initialize dms, errno: 10006, reason: dms param is invalid, param = total_ctx_cnt"
 	got, ok := dms.ParseServerError(line)
 	if !ok || !errors.Is(got, dms.CodeParamInvalid) || got.Causes[0].Text != "dms param is invalid, param = total_ctx_cnt" {

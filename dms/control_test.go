@@ -71,7 +71,7 @@ func TestControlFileInTheOldLayout(t *testing.T) {
 	}
 }
 
-func TestDamagedControl(t *testing.T) {
+func TestDamagedControlPageIsRejected(t *testing.T) {
 	good := control(1, 2, 0)
 	for i := range 36 {
 		bad := bytes.Clone(good)

@@ -42,8 +42,8 @@ func questions(r dms.Release) map[string]asked {
 	}
 }
 
-// TestQueries compares the SQL of each release with a golden file.
-func TestQueries(t *testing.T) {
+// TestQueriesMatchTheGoldenFile compares the SQL of each release with a golden file.
+func TestQueriesMatchTheGoldenFile(t *testing.T) {
 	var b strings.Builder
 	before := map[string]asked{}
 	for r := range dms.Releases() {
@@ -67,7 +67,7 @@ func TestQueries(t *testing.T) {
 	testkit.Golden(t, *update, "testdata/queries.sql", b.String())
 }
 
-func TestNodeReforms(t *testing.T) {
+func TestNodeReformRowsAreParsed(t *testing.T) {
 	q, err := dms.NodeReformQuery(dms.Newest)
 	if err != nil {
 		t.Fatal(err)

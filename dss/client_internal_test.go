@@ -79,7 +79,7 @@ func FuzzFileInfo(f *testing.F) {
 	})
 }
 
-func TestRelativeLinks(t *testing.T) {
+func TestRelativeLinksAreResolved(t *testing.T) {
 	for _, test := range []struct{ from, target, want string }{
 		{"data/link", "data/f", "f"},
 		{"data/a/link", "data/b/f", "../b/f"},

@@ -162,7 +162,7 @@ func TestCommandsReturnTypedResults(t *testing.T) {
 		"PATH=" + cmd.Home + "/bin:/usr/bin:/bin"})
 }
 
-func TestFailingCommands(t *testing.T) {
+func TestFailedCommandsMapToErrors(t *testing.T) {
 	cmd := newStandIn(t, map[string]string{
 		"getstatus": "exit 255", "lsvg": says(t, "lsvg") + "exit 255", "ls": says(t, "ls -p +data/none"), "getcfg": says(t, "getcfg -n NOSUCH"),
 		"setcfg": says(t, "setcfg -n INST_ID -v 3"), "kickh": says(t, "kickh -i 0"), "reghl": "echo Begin to register.\nexit 141",

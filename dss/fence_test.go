@@ -66,7 +66,7 @@ func TestFenceRetries(t *testing.T) {
 	}
 }
 
-func TestUnverifiableFence(t *testing.T) {
+func TestFenceFailsIfItCannotBeVerified(t *testing.T) {
 	for name, test := range map[string]struct {
 		verbs  map[string]string
 		opts   dss.FenceOptions

@@ -304,7 +304,7 @@ func TestSetKeepsEverythingElse(t *testing.T) {
 	}
 }
 
-func TestIncludes(t *testing.T) {
+func TestInstanceFileFollowsIncludes(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) string {
 		path := filepath.Join(dir, name)

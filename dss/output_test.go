@@ -110,9 +110,9 @@ func (c call) parse() (any, bool, error) {
 	return v, true, err
 }
 
-// TestRecordedOutputs verifies that the recorded output of every successful command parses, and
+// TestOnlyOutputOfSuccessfulCommandsParses verifies that the recorded output of every successful command parses, and
 // that the output of a failed command is never accepted as a result.
-func TestRecordedOutputs(t *testing.T) {
+func TestOnlyOutputOfSuccessfulCommandsParses(t *testing.T) {
 	read := 0
 	for _, name := range []string{"dsscmd-session.txt", "two-instance-session.txt"} {
 		for _, c := range session(t, name) {
@@ -134,7 +134,7 @@ func TestRecordedOutputs(t *testing.T) {
 	}
 }
 
-func TestRecordedValues(t *testing.T) {
+func TestValuesInRecordedOutputAreParsed(t *testing.T) {
 	day := func(clock string) time.Time {
 		at, err := time.Parse(time.DateTime, "2026-11-21 "+clock)
 		if err != nil {
@@ -188,7 +188,7 @@ func TestRecordedValues(t *testing.T) {
 	}
 }
 
-func TestRecordedStructures(t *testing.T) {
+func TestStructuresInRecordedOutputAreParsed(t *testing.T) {
 	structs := map[string]*dss.Struct{}
 	for _, c := range session(t, "dsscmd-session.txt") {
 		if c.args[0] != "showdisk" {
@@ -234,9 +234,9 @@ func TestRecordedStructures(t *testing.T) {
 	}
 }
 
-// TestRecordedFailures verifies that the error code in the output of a failed command maps to the
+// TestRecordedErrorCodesMapToErrors verifies that the error code in the output of a failed command maps to the
 // correct error.
-func TestRecordedFailures(t *testing.T) {
+func TestRecordedErrorCodesMapToErrors(t *testing.T) {
 	for _, test := range []struct {
 		call string
 		code dss.Code
@@ -359,7 +359,7 @@ func TestParseCfgAndParseBuild(t *testing.T) {
 	}
 }
 
-func TestRegistrations(t *testing.T) {
+func TestRegistrationsAndReservationsAreParsed(t *testing.T) {
 	for text, want := range map[string]dss.Registration{
 		"Begin to inq reg.\niofence_key=0,               \nThe node 1 is not registered, inq_result = 0.\nSucceed to inq reg host 1.\n": {Instance: 1, Keys: []int{0}},
 		"iofence_key=-1\nThe node 1 is not registered, inq_result = 0.\n":                                                               {Instance: 1, Keys: []int{}},

@@ -221,8 +221,8 @@ func TestUnreadableRecordsInTheStore(t *testing.T) {
 	})
 }
 
-// TestForeignData checks that a manager never touches a server that holds another cluster's data.
-func TestForeignData(t *testing.T) {
+// TestServerWithForeignDataIsNotTouched checks that a manager never touches a server that holds another cluster's data.
+func TestServerWithForeignDataIsNotTouched(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(3)
 		stranger := l.servers.Server("m4")
@@ -347,9 +347,9 @@ func TestLostStoreResponses(t *testing.T) {
 	}
 }
 
-// TestStoreOutage checks that the primary stops before its lease can expire, that no other member is
+// TestPrimaryStopsDuringAStoreOutage checks that the primary stops before its lease can expire, that no other member is
 // promoted, and that the cluster recovers when the store does.
-func TestStoreOutage(t *testing.T) {
+func TestPrimaryStopsDuringAStoreOutage(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
 		l.pass(3 * time.Second)

@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-func TestCoolDowns(t *testing.T) {
+func TestCoolDownsAffectTheElection(t *testing.T) {
 	now := election().View.Wall
 	long := func(s *ha.Settings) { s.CrashCoolDown = 2 * time.Hour }
 	crash, hang, promote := ha.FailureCrash, ha.FailureHang, ha.FailurePromotion

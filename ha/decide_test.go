@@ -266,8 +266,8 @@ func mayWrite(in *ha.Input, d *ha.Decision, a *ha.Action) error {
 	return nil
 }
 
-// TestRecordsReplay checks that a recorded input leads to the same decision after a JSON round trip.
-func TestRecordsReplay(t *testing.T) {
+// TestRecordsReplayAfterAJSONRoundTrip checks that a recorded input leads to the same decision after a JSON round trip.
+func TestRecordsReplayAfterAJSONRoundTrip(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	for i := range 300 {
 		in := randomInput(r)
@@ -319,10 +319,10 @@ func TestReplayIgnoresWording(t *testing.T) {
 	}
 }
 
-// TestStoredRecords replays the records in testdata, one for each important kind of decision. An
+// TestRecordsOfAnEarlierBuildReplay replays the records in testdata, one for each important kind of decision. An
 // earlier build wrote them, so the test detects any change of behaviour or format. The -update flag
 // rewrites the records.
-func TestStoredRecords(t *testing.T) {
+func TestRecordsOfAnEarlierBuildReplay(t *testing.T) {
 	inputs := map[string]*ha.Input{
 		"idle-primary": idlePrimary(), "idle-standby": idleStandby(), "election": election(), "deadline": deadline(),
 		"switchover": switchover(), "foreign": foreign(), "preparing": preparing(), "founding": founding(),

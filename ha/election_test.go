@@ -338,9 +338,9 @@ func TestLossIsReported(t *testing.T) {
 	}
 }
 
-// TestCustomPolicy checks that a policy ranks eligible members but cannot make an ineligible member
+// TestPolicyRanksOnlyEligibleMembers checks that a policy ranks eligible members but cannot make an ineligible member
 // eligible.
-func TestCustomPolicy(t *testing.T) {
+func TestPolicyRanksOnlyEligibleMembers(t *testing.T) {
 	last := func(a, b ha.Candidate) int { return -strings.Compare(string(a.Member), string(b.Member)) }
 	c := records(4, of("m4", func(s *ha.MemberStatus) { s.Tags.NeverPromote = true }))
 	if e := ha.Elect(c, ha.Settings{}, last, time.Minute, ha.Request{}, "m3"); e.Chosen != "m3" {
@@ -443,9 +443,9 @@ func TestElectionProperties(t *testing.T) {
 	}
 }
 
-// TestElectionsAgree checks that members with the same records at the same time choose the same
+// TestMembersElectTheSameWinner checks that members with the same records at the same time choose the same
 // winner. This holds until the best candidate's time runs out and the second may take the grant.
-func TestElectionsAgree(t *testing.T) {
+func TestMembersElectTheSameWinner(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	for i := range 5_000 {
 		c := randomRecords(r)
@@ -551,9 +551,9 @@ func TestTimelinesAreNumberedOnce(t *testing.T) {
 	}
 }
 
-// TestRestoredRecords checks that a restore from a backup is detected only when a record reverts to
+// TestOnlyRevertedRecordsShowARestore checks that a restore from a backup is detected only when a record reverts to
 // an older version. A deleted record or a superseded update is not treated as a restore.
-func TestRestoredRecords(t *testing.T) {
+func TestOnlyRevertedRecordsShowARestore(t *testing.T) {
 	known := &ha.Cluster{Revision: 20, ReignRev: 10, Members: []ha.Member{{Name: "m1", StatusRev: 18, SessionRev: 5}}}
 	for name, c := range map[string]struct {
 		records ha.Cluster

@@ -207,7 +207,7 @@ func TestFencerCountsWhereDatabasesElect(t *testing.T) {
 	}
 }
 
-func TestFencingConfig(t *testing.T) {
+func TestFencingConfigIsValidated(t *testing.T) {
 	for want, c := range map[string]ha.Config{
 		"Fencing is set to device, but Fencer is missing": {Settings: ha.Settings{Fencing: ha.FenceDevice}},
 		"Fencing locked out: needs":                       {Settings: ha.Settings{Fencing: ha.FenceLockedOut}},

@@ -108,9 +108,9 @@ func standsOn(a *ha.Action, m *ha.Member) bool {
 	})
 }
 
-// TestQuorumDecisions checks the steps of the safety argument on random
+// TestQuorumDecisionsFollowTheSafetyArgument checks the steps of the safety argument on random
 // inputs of clusters in quorum mode.
-func TestQuorumDecisions(t *testing.T) {
+func TestQuorumDecisionsFollowTheSafetyArgument(t *testing.T) {
 	longtest.Skip(t, "makes 200,000 decisions")
 	r := rand.New(rand.NewPCG(5, 6))
 	seen := map[string]int{}

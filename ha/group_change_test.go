@@ -106,8 +106,8 @@ func TestGroupChangePlans(t *testing.T) {
 	}
 }
 
-// TestUncertainAnswer checks that a caller can distinguish an unknown result from a failure.
-func TestUncertainAnswer(t *testing.T) {
+// TestUncertainAnswerDiffersFromAFailure checks that a caller can distinguish an unknown result from a failure.
+func TestUncertainAnswerDiffersFromAFailure(t *testing.T) {
 	err := error(&ha.RefusedError{Order: ha.OrderGroup, Why: "no answer", Failed: true, Doubt: true})
 	if !ha.Uncertain(err) || !errors.Is(err, ha.ErrFailed) || !strings.Contains(err.Error(), "may have happened") {
 		t.Errorf("error = %v (uncertain: %v), want an uncertain ErrFailed", err, ha.Uncertain(err))

@@ -136,9 +136,9 @@ func TestRunModeNormal(t *testing.T) {
 	}
 }
 
-// TestGroupRequests checks how ordinary requests are planned in a DCF group, where the database's
+// TestPlansOfRequestsInADCFGroup checks how ordinary requests are planned in a DCF group, where the database's
 // own rules apply.
-func TestGroupRequests(t *testing.T) {
+func TestPlansOfRequestsInADCFGroup(t *testing.T) {
 	led := lostMajority(alive("m2"), alive("m3"), func(c *ha.Cluster) {
 		c.GrantRev, c.Grant = 41, ha.Grant{Holder: "m2", Term: 4}
 		for i := range c.Members {

@@ -129,9 +129,9 @@ func TestVetoedSwitchover(t *testing.T) {
 	})
 }
 
-// TestSlowListener checks that a listener never delays the node, and that dropped events are
+// TestSlowListenerDoesNotDelayTheNode checks that a listener never delays the node, and that dropped events are
 // counted.
-func TestSlowListener(t *testing.T) {
+func TestSlowListenerDoesNotDelayTheNode(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var mu sync.Mutex
 		dropped, changes := 0, 0

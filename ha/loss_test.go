@@ -83,7 +83,7 @@ func TestLossOneRule(t *testing.T) {
 
 // orbit is a class of test cases that differ only in the names of the standbys. Each case consists
 // of two synchronous rules and a set of reporting members. A verdict on the most advanced member
-// does not depend on names; TestLossSymmetry checks that for small sizes. Each standby is then
+// does not depend on names; TestSymmetricRulesGetTheSameLossVerdict checks that for small sizes. Each standby is then
 // described by three booleans: whether it is in the first set, whether it is in the second set, and
 // whether it reported. The orbits of n-1 standbys are therefore the ways to distribute them over
 // eight kinds.
@@ -185,10 +185,10 @@ func TestLossTwoRules(t *testing.T) {
 	}
 }
 
-// TestLossSymmetry enumerates all pairs of rules for up to five members, and checks that each pair
+// TestSymmetricRulesGetTheSameLossVerdict enumerates all pairs of rules for up to five members, and checks that each pair
 // gets the same verdict as its orbit (the cases that differ from it only in member names). That
 // shows that the orbits are complete, and that verdicts do not depend on names.
-func TestLossSymmetry(t *testing.T) {
+func TestSymmetricRulesGetTheSameLossVerdict(t *testing.T) {
 	for n := 2; n <= 5; n++ {
 		verdicts, used := map[orbit]ha.Loss{}, map[orbit]bool{}
 		few, all := &lossChecker{t: t}, &lossChecker{t: t}
@@ -335,8 +335,8 @@ func checkBytes(t *testing.T, m *lossModel, in *ha.LossInput, chosen, beyond int
 	return got.Kind
 }
 
-// TestLossDegraded covers asynchronous replication, and synchronous rules that are not enforced.
-func TestLossDegraded(t *testing.T) {
+// TestLossWithoutEnforcedSynchronousRules covers asynchronous replication, and synchronous rules that are not enforced.
+func TestLossWithoutEnforcedSynchronousRules(t *testing.T) {
 	rule := ha.SyncRule{Primary: "a", K: 1, Members: []ha.MemberID{"b", "c"}}
 	seen := []ha.MemberEnd{{"b", 1, 100}, {"c", 1, 80}}
 	old := ha.MemberEnd{Member: "a", Timeline: 1, LSN: 164}

@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-func TestFirstPrimary(t *testing.T) {
+func TestNewClusterElectsItsFirstPrimary(t *testing.T) {
 	inLab(t, func(l *lab) {
 		begin := time.Now()
 		primary := l.healthy(3)
@@ -160,9 +160,9 @@ func TestServerThatCannotStart(t *testing.T) {
 	})
 }
 
-// TestFrozenServer covers a server that keeps its sockets open and does not respond. It is killed
+// TestFrozenServerIsKilled covers a server that keeps its sockets open and does not respond. It is killed
 // after HangLimit, and its member may be the best candidate again.
-func TestFrozenServer(t *testing.T) {
+func TestFrozenServerIsKilled(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
 		l.servers.Server(primary).Freeze()
@@ -319,7 +319,7 @@ func TestCloseOfAStandby(t *testing.T) {
 	}
 }
 
-func TestCloseAll(t *testing.T) {
+func TestClosingAllNodesLeavesNoWritableServer(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(3)
 		for _, n := range l.nodes {
@@ -337,9 +337,9 @@ func TestCloseAll(t *testing.T) {
 	})
 }
 
-// TestForcedClose checks that Close with an expired context stops the server immediately and lets
+// TestCloseWithAnExpiredContextStopsTheServer checks that Close with an expired context stops the server immediately and lets
 // the grant expire.
-func TestForcedClose(t *testing.T) {
+func TestCloseWithAnExpiredContextStopsTheServer(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)
 		ctx, cancel := context.WithCancelCause(l.Context())
@@ -523,9 +523,9 @@ func TestTwoClustersInOneProcess(t *testing.T) {
 	})
 }
 
-// TestManagerRestart checks that the successor of a killed manager adopts the running server,
+// TestRestartedManagerAdoptsItsServer checks that the successor of a killed manager adopts the running server,
 // without blocking writes.
-func TestManagerRestart(t *testing.T) {
+func TestRestartedManagerAdoptsItsServer(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
 		l.killManager(primary)

@@ -21,8 +21,8 @@ import (
 	"github.com/gausskit/gausskit/internal/remedy"
 )
 
-// TestAdminPage checks that docs/sdk/manager.md describes each method of Admin.
-func TestAdminPage(t *testing.T) {
+// TestManualDescribesEachAdminMethod checks that docs/sdk/manager.md describes each method of Admin.
+func TestManualDescribesEachAdminMethod(t *testing.T) {
 	text, err := os.ReadFile("../docs/sdk/manager.md")
 	if err != nil {
 		t.Fatal(err)
@@ -36,10 +36,10 @@ func TestAdminPage(t *testing.T) {
 	}
 }
 
-// TestAlarmsPage compares docs/troubleshoot/alarms.md with the code. The page must have a section with advice
+// TestManualDescribesEachAlarm compares docs/troubleshoot/alarms.md with the code. The page must have a section with advice
 // for each alarm code, and a row for each reason and each problem. It must list only alarms that
 // the code can raise.
-func TestAlarmsPage(t *testing.T) {
+func TestManualDescribesEachAlarm(t *testing.T) {
 	page := docs.Alarms
 	var documented []ha.AlarmCode
 	for _, m := range regexp.MustCompile(`(?m)^### (.*)`).FindAllStringSubmatch(page, -1) {

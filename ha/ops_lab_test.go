@@ -42,7 +42,7 @@ func TestPauseExpires(t *testing.T) {
 	})
 }
 
-func TestInvalidTimes(t *testing.T) {
+func TestRequestsWithInvalidTimesAreRefused(t *testing.T) {
 	inLab(t, func(l *lab) {
 		standby := l.other(l.healthy(2))
 		for want, err := range map[string]error{
@@ -179,9 +179,9 @@ func TestDowntime(t *testing.T) {
 	})
 }
 
-// TestFlapping checks that automatic failover pauses once the failover limit is reached. Operator
+// TestFailoverPausesAtItsLimit checks that automatic failover pauses once the failover limit is reached. Operator
 // requests must still work, and resuming must reset the failover count.
-func TestFlapping(t *testing.T) {
+func TestFailoverPausesAtItsLimit(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3, func(c *ha.Config) { c.Settings.FailoverLimit = 1 })
 		fail := func(name ha.MemberID) {

@@ -48,7 +48,7 @@ func failoverPending(c *ha.Cluster) {
 	c.Request.Kind = ha.RequestFailover
 }
 
-func TestPlans(t *testing.T) {
+func TestMakePlanForEachRequest(t *testing.T) {
 	cascade := func(c *ha.Cluster) {
 		c.Members[1].Status.Streaming = false
 		c.Members[1].Status.Data = ha.DataNone

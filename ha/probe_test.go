@@ -153,7 +153,7 @@ func TestProbeBlocksPromotionOfOthers(t *testing.T) {
 	})
 }
 
-func TestProbeConfig(t *testing.T) {
+func TestProbeConfigIsValidated(t *testing.T) {
 	check := func(context.Context) (ha.ProbeVerdict, string) { return ha.ProbeHealthy, "" }
 	cfg := ha.Config{Probes: []ha.Probe{
 		{Name: "a", Check: check}, {Name: "a", Check: check}, {Name: "B c", Check: check}, {Name: "d"},

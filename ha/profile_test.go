@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-func TestProfilesValidate(t *testing.T) {
+func TestProfilesAreValid(t *testing.T) {
 	suspect := map[string]time.Duration{"fast": 400 * time.Millisecond, "balanced": 3 * time.Second, "careful": 10 * time.Second}
 	for name, s := range map[string]ha.Settings{"fast": ha.Fast(), "balanced": ha.Balanced(), "careful": ha.Careful()} {
 		for _, d := range []ha.Durability{{}, {K: 1}, {K: 1, Quorum: true}} {
@@ -26,9 +26,9 @@ func TestProfilesValidate(t *testing.T) {
 	}
 }
 
-// TestQuorumBound checks that the time to replace a crashed node depends on the TTL in lease mode,
+// TestOnlyLeaseModeFailoverDependsOnTheTTL checks that the time to replace a crashed node depends on the TTL in lease mode,
 // but not in quorum mode.
-func TestQuorumBound(t *testing.T) {
+func TestOnlyLeaseModeFailoverDependsOnTheTTL(t *testing.T) {
 	crash := func(ttl time.Duration, quorum bool) time.Duration {
 		s := ha.Fast()
 		s.TTL, s.StoreLimit = ttl, 500*time.Millisecond

@@ -14,9 +14,9 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// TestRecordsPage checks that the list of records in docs/internals/architecture.md matches the records that
+// TestManualListsEachRecord checks that the list of records in docs/internals/architecture.md matches the records that
 // a cluster keeps in the store.
-func TestRecordsPage(t *testing.T) {
+func TestManualListsEachRecord(t *testing.T) {
 	page, err := os.ReadFile("../docs/internals/architecture.md")
 	if err != nil {
 		t.Fatal(err)

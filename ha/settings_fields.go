@@ -13,7 +13,7 @@ import (
 )
 
 // settingFields lists each field of Settings once, in the order in which plans show them. A new
-// field needs an entry here, which TestSettingFields checks.
+// field needs an entry here, which TestEachSettingIsWrittenReadAndCompared checks.
 //
 // read-only
 var settingFields = fields.Table[Settings]{

@@ -28,9 +28,9 @@ func settingPaths(t reflect.Type, name string) map[string][]int {
 	return all
 }
 
-// TestSettingFields checks that every field of Settings has an entry in the table, is written and
+// TestEachSettingIsWrittenReadAndCompared checks that every field of Settings has an entry in the table, is written and
 // read, and is reported when it changes.
-func TestSettingFields(t *testing.T) {
+func TestEachSettingIsWrittenReadAndCompared(t *testing.T) {
 	typ := reflect.TypeFor[Settings]()
 	var names []string
 	for i := range settingFields {

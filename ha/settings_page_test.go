@@ -23,10 +23,10 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestSettingsPage keeps the tables of docs/reference/cluster-settings.md in step with the code. Names and defaults
+// TestManualListsEachSetting keeps the tables of docs/reference/cluster-settings.md in step with the code. Names and defaults
 // come from the Settings type. Ranges and rules are found by calling Validate. The descriptions
 // come from the field comments.
-func TestSettingsPage(t *testing.T) {
+func TestManualListsEachSetting(t *testing.T) {
 	const page = "../docs/reference/cluster-settings.md"
 	comments := fieldComments(t)
 	fields := settingLeaves(reflect.TypeFor[ha.Settings](), "", nil)

@@ -41,7 +41,7 @@ func TestDefaultsAreConsistent(t *testing.T) {
 	}
 }
 
-func TestSettingsRules(t *testing.T) {
+func TestInvalidSettingsAreRejected(t *testing.T) {
 	for _, c := range []struct {
 		set  ha.Settings
 		want []string // a substring of each expected violation
@@ -226,7 +226,7 @@ func TestBoundCoversItsParts(t *testing.T) {
 	}
 }
 
-func TestConfigRules(t *testing.T) {
+func TestInvalidConfigIsRejected(t *testing.T) {
 	good := func() ha.Config {
 		return ha.Config{Cluster: "c1", Name: "m1", Address: "db1:5432", Store: memory.New(), Engine: hatest.NewServers().Server("m1")}
 	}

@@ -120,9 +120,9 @@ func kennel(l *lab, mode ha.WatchdogMode) (map[ha.MemberID]*dog, func(*ha.Config
 	return dogs, func(c *ha.Config) { dogs[c.Name] = l.dog(c, mode) }
 }
 
-// TestWatchdogOrder checks that the watchdog is armed before the promotion, is then reset
+// TestWatchdogIsArmedWhileTheServerMayWrite checks that the watchdog is armed before the promotion, is then reset
 // regularly, and is disarmed after the server stops.
-func TestWatchdogOrder(t *testing.T) {
+func TestWatchdogIsArmedWhileTheServerMayWrite(t *testing.T) {
 	inLab(t, func(l *lab) {
 		dogs, give := kennel(l, ha.WatchdogRequired)
 		old := l.healthy(3, give)
@@ -274,7 +274,7 @@ func TestWatchdogArmedTooLate(t *testing.T) {
 	})
 }
 
-func TestWatchdogConfig(t *testing.T) {
+func TestWatchdogConfigIsValidated(t *testing.T) {
 	bad := ha.Config{WatchdogMode: ha.WatchdogRequired}
 	if err := bad.Validate(); err == nil || !strings.Contains(err.Error(), "WatchdogMode is set to required, but Watchdog is missing") {
 		t.Error(err)

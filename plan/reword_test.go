@@ -62,7 +62,7 @@ func TestRewordingHidesNoChangeOfWork(t *testing.T) {
 	}
 }
 
-func TestInvalidRewording(t *testing.T) {
+func TestInvalidRewordingIsRejected(t *testing.T) {
 	for _, r := range []plan.Rewording{{}, {Text: "%s", Released: "%s"}, {Text: "a %s", Released: "b"}} {
 		p := described("a b", r)
 		if err := p.Check(); !errors.Is(err, plan.ErrInvalid) || strings.Count(err.Error(), "Reworded") != 2 {

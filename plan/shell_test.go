@@ -103,9 +103,9 @@ func TestScriptMatchesTheRunner(t *testing.T) {
 	}
 }
 
-// TestScriptResumes makes a program in each step fail once, and verifies that the script can be
+// TestScriptResumesAfterAFailedStep makes a program in each step fail once, and verifies that the script can be
 // resumed.
-func TestScriptResumes(t *testing.T) {
+func TestScriptResumesAfterAFailedStep(t *testing.T) {
 	t.Parallel()
 	whole := want(t)
 	for _, broken := range []string{"make-db", "serve", "count"} {
@@ -181,7 +181,7 @@ func FuzzQuote(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, s string) {
 		if strings.ContainsRune(s, 0) {
-			t.Skip()
+			t.Skip("an argument cannot contain a zero byte")
 		}
 		out, err := exec.Command("sh", "-c", "printf '%s.' "+plan.Quote(s, s)).Output()
 		if err != nil || !bytes.Equal(out, []byte(s+"."+s+".")) {

@@ -51,7 +51,7 @@ func FuzzInitWords(f *testing.F) {
 	f.Add(`it's`, `"x\`)
 	f.Fuzz(func(t *testing.T, name, dir string) {
 		if strings.ContainsRune(name+dir, 0) {
-			t.Skip()
+			t.Skip("an argument cannot contain a zero byte")
 		}
 		in := input(pool("/srv/x"))
 		n := &in.Sites[0].Nodes[0]

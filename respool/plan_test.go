@@ -81,7 +81,7 @@ func plans(t *testing.T, root string) map[string]plan.Plan {
 	return map[string]plan.Plan{"one": one, "simulated": simulated, "two": two, "stopped": nodes, "two-stopped": twoNodes}
 }
 
-func TestPrintedPlans(t *testing.T) {
+func TestPrintedPlansAreValidScripts(t *testing.T) {
 	shared := small("/srv/x")
 	shared.Storage, shared.LockDir = respool.StorageShared, ""
 	for i := range shared.Groups {

@@ -10,10 +10,10 @@ import (
 	"github.com/gausskit/gausskit/respool"
 )
 
-// TestReleasedFingerprints compares each plan with the fingerprint that release c33d067b computes
+// TestFingerprintsMatchTheRelease compares each plan with the fingerprint that release c33d067b computes
 // for it. If the fingerprints differ, neither version can resume a plan that the other has started.
 // Progress of that release has no outline (see plan.Progress), so never update the expected values.
-func TestReleasedFingerprints(t *testing.T) {
+func TestFingerprintsMatchTheRelease(t *testing.T) {
 	const root = "/srv/x"
 	all := plans(t, root)
 	all["two-5.0.3"], all["two-stream"] = otherPairs(t)

@@ -15,10 +15,10 @@ import (
 	"github.com/gausskit/gausskit/sdr/omsite"
 )
 
-// TestReleasedFingerprints compares each task with the fingerprint that release c33d067b computes
+// TestFingerprintsMatchTheRelease compares each task with the fingerprint that release c33d067b computes
 // for it. If the fingerprints differ, neither version can resume a task that the other has started.
 // Progress of that release has no outline (see plan.Progress), so never update the expected values.
-func TestReleasedFingerprints(t *testing.T) {
+func TestFingerprintsMatchTheRelease(t *testing.T) {
 	om := func(cm bool, storage gssdr.Storage) func(string) sdr.Site {
 		return func(name string) sdr.Site {
 			s, err := omsite.New(omsite.Config{

@@ -26,9 +26,9 @@ func withoutStore(t *testing.T, line string, code exitCode, want string) {
 	}
 }
 
-func TestInit(t *testing.T) {
+func TestInitWritesAValidMemberFile(t *testing.T) {
 	if _, err := user.Lookup("postgres"); err != nil && os.Getuid() == 0 {
-		t.Skip(err)
+		t.Skipf("needs the user postgres when run as root: %v", err)
 	}
 	dir := t.TempDir()
 	t.Chdir(dir)

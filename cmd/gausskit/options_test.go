@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// TestClusterDiscovery verifies that flags override environment variables, which override the
+// TestFlagsOverrideEnvironmentAndMemberFile verifies that flags override environment variables, which override the
 // member file.
-func TestClusterDiscovery(t *testing.T) {
+func TestFlagsOverrideEnvironmentAndMemberFile(t *testing.T) {
 	dir := t.TempDir()
 	file := func(name, text string) string {
 		path := filepath.Join(dir, name)

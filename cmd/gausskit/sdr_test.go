@@ -104,9 +104,9 @@ func (l *twoSites) until(text, args string) answer {
 	return a
 }
 
-// TestSDR runs through the lifecycle of a disaster recovery pair, as an operator who knows gs_sdr
+// TestSDRCommandsRunTheLifecycleOfAPair runs through the lifecycle of a disaster recovery pair, as an operator who knows gs_sdr
 // would.
-func TestSDR(t *testing.T) {
+func TestSDRCommandsRunTheLifecycleOfAPair(t *testing.T) {
 	l := newSites(t)
 	a := l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)
 	if !strings.Contains(a.out, "A failover would lose: ") || a.code != exitDone {
@@ -267,7 +267,7 @@ func TestSDRWithAProgramForEachSite(t *testing.T) {
 	l.until("'hadr_cluster_stat': 'recovery', ", "query"+toSouth)
 }
 
-func TestSDRMistakes(t *testing.T) {
+func TestSDRCommandsRejectMistakes(t *testing.T) {
 	l := newSites(t)
 	for args, want := range map[string]string{
 		"start" + toSouth:                 "start needs this cluster's new role: use -m primary or -m disaster_standby",

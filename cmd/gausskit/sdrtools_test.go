@@ -115,8 +115,8 @@ func dualFiles(t *testing.T) (north, south string) {
 	return north, south
 }
 
-// TestDualSites verifies that the output for clusters on shared storage uses gs_ddr's terms.
-func TestDualSites(t *testing.T) {
+// TestSharedStorageSitesUseTheTermsOfGsDDR verifies that the output for clusters on shared storage uses gs_ddr's terms.
+func TestSharedStorageSitesUseTheTermsOfGsDDR(t *testing.T) {
 	l := newLab(t)
 	north, south := dualFiles(t)
 	exec := new(away)

@@ -107,7 +107,7 @@ func TestSecretsAreNotShown(t *testing.T) {
 	}
 }
 
-func TestMissingLibrary(t *testing.T) {
+func TestStartFailsWithoutTheLibrary(t *testing.T) {
 	cfg := valid()
 	cfg.Library = "/nowhere/libdcf.so"
 	_, err := dcflog.Start(cfg)

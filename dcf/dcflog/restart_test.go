@@ -46,9 +46,9 @@ func (m *member) awaitWritable(t testing.TB) {
 	}
 }
 
-// TestRestart restarts a node in the same process. Delivery must resume after the last index that
+// TestDeliveryResumesAfterARestart restarts a node in the same process. Delivery must resume after the last index that
 // the application has applied.
-func TestRestart(t *testing.T) {
+func TestDeliveryResumesAfterARestart(t *testing.T) {
 	longtest.Skip(t, "waits for elections")
 	m := alone(t, configOf(t, groupOf(t, 1), 1))
 	var last uint64
@@ -234,9 +234,9 @@ func TestNewNodeLeaves(t *testing.T) {
 	}
 }
 
-// TestOldLibrary verifies that each function missing from the first library version fails with
+// TestFunctionsMissingFromAnOldLibraryAreUnsupported verifies that each function missing from the first library version fails with
 // ErrUnsupported, while the others work.
-func TestOldLibrary(t *testing.T) {
+func TestFunctionsMissingFromAnOldLibraryAreUnsupported(t *testing.T) {
 	longtest.Skip(t, "waits for elections")
 	if library(t, 1); shared.real {
 		t.Skip("needs the stub library, which can act as an older release")
@@ -266,9 +266,9 @@ func TestOldLibrary(t *testing.T) {
 	}
 }
 
-// TestLogLines verifies that the library's log goes to Events.Log if it is set, and to files
+// TestLibraryLogGoesToEventsOrFiles verifies that the library's log goes to Events.Log if it is set, and to files
 // otherwise.
-func TestLogLines(t *testing.T) {
+func TestLibraryLogGoesToEventsOrFiles(t *testing.T) {
 	longtest.Skip(t, "waits for elections")
 	for _, wanted := range []bool{true, false} {
 		cfg := configOf(t, groupOf(t, 1), 1)

@@ -59,7 +59,7 @@ func TestConcurrentCallsGetTheirOwnErrors(t *testing.T) {
 	})
 }
 
-func TestPin(t *testing.T) {
+func TestPinnedThreadReadsFiles(t *testing.T) {
 	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
 		ctx := t.Context()
 		create(t, c, dir+"/f", random(9000))
@@ -155,7 +155,7 @@ func TestOpenReportsTheCause(t *testing.T) {
 	check(t, c.Close())
 }
 
-func TestLog(t *testing.T) {
+func TestLibraryLogReachesTheCallback(t *testing.T) {
 	server, cfg := newServer(t)
 	lines := make(chan dss.LogLine, 100)
 	cfg.Log = func(l dss.LogLine) { lines <- l }

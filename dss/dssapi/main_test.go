@@ -278,7 +278,7 @@ func descriptors(t testing.TB) int {
 	t.Helper()
 	entries, err := os.ReadDir("/proc/self/fd")
 	if err != nil {
-		t.Skip(err)
+		t.Skipf("needs /proc: %v", err)
 	}
 	return len(entries)
 }

@@ -20,10 +20,10 @@ import (
 
 var update = flag.Bool("update", false, "write testdata anew, from the library that the test runs on")
 
-// TestLibraryQuirks calls libdssapi directly and compares its behavior with recordings of two real
+// TestLibraryBehavesAsRecorded calls libdssapi directly and compares its behavior with recordings of two real
 // libraries: one built from the June 2026 sources and one from 7.0.0-RC2. The stubs must behave
 // identically, or tests that use them would prove nothing.
-func TestLibraryQuirks(t *testing.T) {
+func TestLibraryBehavesAsRecorded(t *testing.T) {
 	if shared.stub.Library == "" {
 		server, cfg := newServer(t)
 		testQuirks(t, server, cfg, "manners.txt", "manners-release.txt")

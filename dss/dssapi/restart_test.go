@@ -367,7 +367,7 @@ func sharedMemory(t testing.TB) int {
 	t.Helper()
 	b, err := os.ReadFile("/proc/self/maps")
 	if err != nil {
-		t.Skip(err)
+		t.Skipf("needs /proc: %v", err)
 	}
 	return strings.Count(string(b), "gausskit-dss")
 }

@@ -344,9 +344,9 @@ func TestSharedUnitsAreFound(t *testing.T) {
 	}
 }
 
-// TestTruncatedImages truncates the volumes at many offsets. Either Open must fail or Check must
+// TestTruncatedVolumesAreDetected truncates the volumes at many offsets. Either Open must fail or Check must
 // report the wrong size.
-func TestTruncatedImages(t *testing.T) {
+func TestTruncatedVolumesAreDetected(t *testing.T) {
 	whole := writeImage(sample())
 	for vol := range whole.vols {
 		for size := int64(0); size < whole.vols[vol].size; size += 3<<20 + 77 {

@@ -13,9 +13,9 @@ import (
 	"github.com/gausskit/gausskit/dss/volume"
 )
 
-// TestRealVolume reads the real group whose volumes are listed in GAUSSKIT_DSS_VOLUMES, separated
+// TestRealGroupHasNoFaults reads the real group whose volumes are listed in GAUSSKIT_DSS_VOLUMES, separated
 // by colons. The group must have no faults, and every file must be readable.
-func TestRealVolume(t *testing.T) {
+func TestRealGroupHasNoFaults(t *testing.T) {
 	names := filepath.SplitList(os.Getenv("GAUSSKIT_DSS_VOLUMES"))
 	if len(names) == 0 {
 		t.Skip("GAUSSKIT_DSS_VOLUMES is not set")

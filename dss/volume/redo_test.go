@@ -31,7 +31,7 @@ func pendingSample() []change {
 	}
 }
 
-func TestPendingRedo(t *testing.T) {
+func TestPendingRedoIsReported(t *testing.T) {
 	for _, test := range []struct {
 		name     string
 		at       int64

@@ -168,7 +168,7 @@ func TestOpenChoosesVolumes(t *testing.T) {
 	}
 }
 
-func TestMissingVolume(t *testing.T) {
+func TestMissingVolumeIsReported(t *testing.T) {
 	img := writeImage(sample())
 	g, err := Open(img.sources()[1:]...) // without volume 2
 	if err != nil {

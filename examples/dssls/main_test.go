@@ -87,7 +87,7 @@ func golden(t *testing.T, name, got string) {
 	testkit.Golden(t, *update, filepath.Join("testdata", name), got)
 }
 
-func TestListings(t *testing.T) {
+func TestListingsOfAVolumeGroup(t *testing.T) {
 	volumes := images(t)
 	for _, test := range []struct {
 		golden string
@@ -137,7 +137,7 @@ func TestDamageIsReportedWithItsLocation(t *testing.T) {
 	}
 }
 
-func TestCopy(t *testing.T) {
+func TestCopyOutOfAVolumeGroup(t *testing.T) {
 	volumes := images(t)
 	to := filepath.Join(t.TempDir(), "out")
 	if _, errs, code := dssls(t, volumes, "-copy", "+data", "-to", to); code != 0 || errs != "" {

@@ -146,7 +146,7 @@ func TestPatroni(t *testing.T) {
 		t.Skip("Patroni's failovers are slow; set GAUSSKIT_TORTURE to run them")
 	}
 	if _, err := patroniVersion(t.Context()); err != nil {
-		t.Skip(err)
+		t.Skipf("needs Patroni: %v", err)
 	}
 	needPostgres(t)
 	r := runJSON(t, "-n=1", "-hold=1s", "-modes=patroni-fast", "-faults=kill-server,switchover")
@@ -155,7 +155,7 @@ func TestPatroni(t *testing.T) {
 	}
 }
 
-func TestBadFlags(t *testing.T) {
+func TestInvalidFlagsAreRejected(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
 		{"-n 0", "-n 0: want 1 to 10000"},
 		{"-ttl 10ms", "-ttl 10ms: want 1s to 60s"},

@@ -50,9 +50,9 @@ func TestPageShowsTheProgram(t *testing.T) {
 	}
 }
 
-// TestThreeMembers follows the steps in docs/sdk/manager.md: it starts three members, switches over, and
+// TestThreeMembersSwitchOverAndShutDown follows the steps in docs/sdk/manager.md: it starts three members, switches over, and
 // shuts down.
-func TestThreeMembers(t *testing.T) {
+func TestThreeMembersSwitchOverAndShutDown(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	if _, err := postgres.FindBinaries(t.Context()); err != nil {
 		longtest.Missing(t, "PostgreSQL: %v", err)

@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-func TestProgram(t *testing.T) {
+func TestProgramRunsAndReportsItsResults(t *testing.T) {
 	var out bytes.Buffer
 	if err := run(&out, 50); err != nil {
 		t.Fatalf("run failed: %v\n%s", err, out.String())

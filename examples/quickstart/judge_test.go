@@ -54,7 +54,7 @@ func TestJudge(t *testing.T) {
 
 var update = flag.Bool("update", false, "rewrite testdata")
 
-func TestTable(t *testing.T) {
+func TestTableMatchesTheGoldenFile(t *testing.T) {
 	for _, name := range []string{"good", "quorum", "lost", "failed"} {
 		r := newResult(options{settings: ha.Settings{Durability: ha.Durability{K: 1, Quorum: name == "quorum"}}, keep: true})
 		r.Seconds, r.Asked, r.Dir = 14.2, 4321, "/somewhere"

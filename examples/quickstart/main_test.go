@@ -205,7 +205,7 @@ func checkGoesOn(t *testing.T, events []event, steps []outcome) {
 	}
 }
 
-func TestWalkSimulated(t *testing.T) {
+func TestWalkthroughOnSimulatedServers(t *testing.T) {
 	for _, c := range []struct{ args, mode, durability string }{
 		{"", modeQuorum, "sync"},
 		{"-mode=lease", modeLease, "sync"},
@@ -225,7 +225,7 @@ func TestWalkSimulated(t *testing.T) {
 	}
 }
 
-func TestWalkPostgres(t *testing.T) {
+func TestWalkthroughOnPostgreSQL(t *testing.T) {
 	needPostgres(t)
 	for _, mode := range []string{modeQuorum, modeLease} {
 		t.Run(mode, func(t *testing.T) {
@@ -263,7 +263,7 @@ func TestWalkOpenGauss(t *testing.T) {
 	logSteps(t, r)
 }
 
-func TestBadFlags(t *testing.T) {
+func TestInvalidFlagsAreRejected(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
 		{"-engine oracle", `-engine "oracle": want postgres, opengauss or sim`},
 		{"-durability eventually", `-durability "eventually": want sync or async`},

@@ -315,9 +315,9 @@ func TestSameAsPlainTransaction(t *testing.T) {
 	}
 }
 
-// TestInterruptedScenarios loses the response to COMMIT in each scenario that commits. The rows must be
+// TestScenariosWithALostCommitResponse loses the response to COMMIT in each scenario that commits. The rows must be
 // those of a plain transaction, and the outcome may be unknown only if no token could be written.
-func TestInterruptedScenarios(t *testing.T) {
+func TestScenariosWithALostCommitResponse(t *testing.T) {
 	longtest.Skip(t, "runs every scenario twice")
 	l := newLab(t)
 	l.primary.SQL(differentialSchema)

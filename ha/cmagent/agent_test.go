@@ -359,7 +359,7 @@ func TestAgentAnnouncesItsShutdown(t *testing.T) {
 	}
 }
 
-func TestRejectedClients(t *testing.T) {
+func TestInvalidClientsAreRejected(t *testing.T) {
 	h := newHost(t, newStore(t), 6001)
 	for _, x := range []struct {
 		resource string
@@ -443,10 +443,10 @@ func TestConfigIsValidated(t *testing.T) {
 	}
 }
 
-// TestStaleRequests covers requests that the library queues while it is disconnected. After
+// TestRequestsQueuedBeforeAReconnect covers requests that the library queues while it is disconnected. After
 // reconnecting, the library sends them before it identifies itself. A response to such a request
 // must not be mistaken for the response to a later one.
-func TestStaleRequests(t *testing.T) {
+func TestRequestsQueuedBeforeAReconnect(t *testing.T) {
 	h := newHost(t, newStore(t), 6001)
 	h.admit(6001, 6002)
 	if code, err := h.group.Lock(t.Context(), cmagent.LockReformer, 6002); code != cmagent.CodeDone {

@@ -25,9 +25,9 @@ func simFile(t *testing.T, text string) cmagent.SimFile {
 	return f
 }
 
-// TestSimFailover simulates a failed primary in the same way as openGauss's own tests: it first
+// TestFailoverThroughTheSimulationFile simulates a failed primary in the same way as openGauss's own tests: it first
 // updates the set of online instances, and then changes the leader.
-func TestSimFailover(t *testing.T) {
+func TestFailoverThroughTheSimulationFile(t *testing.T) {
 	f := simFile(t, "# of the tests\nREFORMER_ID = 0\nBITMAP_ONLINE=3\n")
 	if err := f.Lead(1); err == nil || !strings.Contains(err.Error(), "instance 0 is the leader") {
 		t.Errorf("a second leader: %v", err)

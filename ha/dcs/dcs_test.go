@@ -40,7 +40,7 @@ func TestValidateNamesAllFaults(t *testing.T) {
 	}
 }
 
-func TestValidTransactions(t *testing.T) {
+func TestValidateAcceptsValidTransactions(t *testing.T) {
 	for _, txn := range []dcs.Txn{
 		{},
 		{If: []dcs.Cond{{Key: "a"}, {Key: "a"}}},

@@ -201,9 +201,9 @@ func TestAbandonedServerIsKilledInTime(t *testing.T) {
 	}
 }
 
-// TestFrozenManager checks that the guard kills the server when the manager freezes, even if the
+// TestGuardKillsTheServerOfAFrozenManager checks that the guard kills the server when the manager freezes, even if the
 // data directory has been moved.
-func TestFrozenManager(t *testing.T) {
+func TestGuardKillsTheServerOfAFrozenManager(t *testing.T) {
 	longtest.Skip(t, "waits for guards to expire")
 	s := newServer(t)
 	manager := s.manage(t)

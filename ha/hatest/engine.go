@@ -259,7 +259,7 @@ func (l *lab) sync(m EngineMember) ha.SyncSetter {
 	l.Helper()
 	s, ok := m.Engine().(ha.SyncSetter)
 	if !ok {
-		l.Skip("the engine has no synchronous replication")
+		l.Skip("the engine does not implement ha.SyncSetter")
 	}
 	return s
 }

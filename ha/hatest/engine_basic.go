@@ -384,7 +384,7 @@ func claimExcludes(l *lab) {
 	m := l.member(0)
 	first, ok := m.Engine().(ha.Claimer)
 	if !ok {
-		l.Skip("the engine has no claims")
+		l.Skip("the engine does not implement ha.Claimer")
 	}
 	second := m.Twin().(ha.Claimer)
 	name, err := first.Claim(l.ctx)
@@ -413,7 +413,7 @@ func notifySignalsChanges(l *lab) {
 	m := l.member(0)
 	n, ok := m.Engine().(ha.Notifier)
 	if !ok {
-		l.Skip("the engine does not notify")
+		l.Skip("the engine does not implement ha.Notifier")
 	}
 	l.startPrimary(m, ha.SyncSet{})
 	ctx, cancel := context.WithCancel(l.ctx)
@@ -439,7 +439,7 @@ func initLeavesExistingData(l *lab) {
 	m := l.member(0)
 	i, ok := m.Engine().(ha.Initialiser)
 	if !ok {
-		l.Skip("the engine does not initialise")
+		l.Skip("the engine does not implement ha.Initialiser")
 	}
 	before := l.observe(m)
 	l.wants("init over data", i.Init(l.ctx), ha.ErrDataExists)

@@ -72,7 +72,7 @@ func (l *lab) createUnserved() (born, primary EngineMember) {
 	born, primary = l.member(2), l.member(0)
 	i, ok := born.Engine().(ha.Initialiser)
 	if !ok {
-		l.Skip("the engine does not initialise")
+		l.Skip("the engine does not implement ha.Initialiser")
 	}
 	if o := l.observe(born); o.Unserved {
 		l.Errorf("unexpected state of data that was copied from another member: %+v", o)
@@ -168,7 +168,7 @@ func servedDataIsKept(l *lab) {
 func noteIsKept(l *lab) {
 	primary, standby := l.pair()
 	if _, ok := primary.Engine().(ha.NoteKeeper); !ok {
-		l.Skip("the engine keeps no notes")
+		l.Skip("the engine does not implement ha.NoteKeeper")
 	}
 	keep := func(m EngineMember, text string) {
 		l.must("keep a note", m.Engine().(ha.NoteKeeper).KeepNote(l.ctx, text))

@@ -16,7 +16,7 @@ func pingFindsOnlyAPrimary(l *lab) {
 	primary, standby := l.pair()
 	asker, ok := standby.Engine().(ha.PeerAsker)
 	if !ok {
-		l.Skip("the engine cannot ask other members")
+		l.Skip("the engine does not implement ha.PeerAsker")
 	}
 	ask := func(e ha.PeerAsker, of EngineMember, within time.Duration) error {
 		ctx, cancel := context.WithTimeout(l.ctx, within)

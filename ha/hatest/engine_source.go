@@ -16,7 +16,7 @@ func sourceIsFound(l *lab) {
 	primary, standby := l.pair()
 	finder, ok := standby.Engine().(ha.SourceFinder)
 	if !ok {
-		l.Skip("the engine does not look at other clusters")
+		l.Skip("the engine does not implement ha.SourceFinder")
 	}
 	at := []string{primary.Upstream().Address, standby.Upstream().Address}
 	find := func() map[string]ha.Peer {

@@ -58,10 +58,10 @@ func decidedIn(t *testing.T) map[string][]string {
 	return where
 }
 
-// TestRulesPage checks that the table in docs/internals/safety.md matches [hatest.Rules]. The -update flag
+// TestManualListsEachRule checks that the table in docs/internals/safety.md matches [hatest.Rules]. The -update flag
 // rewrites the table. The table lists at most three files per rule, and adding a planted bug does
 // not require an update.
-func TestRulesPage(t *testing.T) {
+func TestManualListsEachRule(t *testing.T) {
 	const page, begin, end, most = "../../docs/internals/safety.md", "<!-- rules:begin -->\n", "<!-- rules:end -->", 3
 	text, err := os.ReadFile(page)
 	if err != nil {
@@ -100,6 +100,6 @@ func TestRulesPage(t *testing.T) {
 			t.Fatal(err)
 		}
 	default:
-		t.Errorf("%s: the register differs from the code; go test ./ha/hatest -run TestRulesPage -update writes it anew", page)
+		t.Errorf("%s: the register differs from the code; go test ./ha/hatest -run TestManualListsEachRule -update writes it anew", page)
 	}
 }

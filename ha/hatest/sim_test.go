@@ -150,7 +150,7 @@ func TestReportIncludesTheTrace(t *testing.T) {
 	}
 }
 
-func TestInvalidCommands(t *testing.T) {
+func TestInvalidCommandsAreRejected(t *testing.T) {
 	c := hatest.NewCluster(hatest.Options{})
 	for _, command := range []string{
 		"explode m1", "crash", "crash m9", "crash m1 m2", "cut m1", "cut m1 m9", "partition m1,m9", "slow-store m1 soon",

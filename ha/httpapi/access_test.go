@@ -116,8 +116,8 @@ func TestReadAndWriteAuthorization(t *testing.T) {
 	}
 }
 
-// TestPathErrors covers unknown paths and unsupported methods.
-func TestPathErrors(t *testing.T) {
+// TestUnknownPathsAndMethodsAreRejected covers unknown paths and unsupported methods.
+func TestUnknownPathsAndMethodsAreRejected(t *testing.T) {
 	inLab(t, 1, nil, func(l *lab) {
 		for _, c := range []struct {
 			method, path string

@@ -57,8 +57,8 @@ func TestSwitchoverByHTTP(t *testing.T) {
 	})
 }
 
-// TestRejectedRequest verifies that the response includes the reason for each member.
-func TestRejectedRequest(t *testing.T) {
+// TestRefusalListsTheReasonForEachMember verifies that the response includes the reason for each member.
+func TestRefusalListsTheReasonForEachMember(t *testing.T) {
 	inLab(t, 2, nil, func(l *lab) {
 		primary := l.status().Primary
 		var e httpapi.Error

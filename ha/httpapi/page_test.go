@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/ha/httpapi"
 )
 
-// TestPage verifies that docs/reference/http.md lists exactly the existing paths, codes and limits.
-func TestPage(t *testing.T) {
+// TestManualListsEachPathCodeAndLimit verifies that docs/reference/http.md lists exactly the existing paths, codes and limits.
+func TestManualListsEachPathCodeAndLimit(t *testing.T) {
 	text, err := os.ReadFile("../../docs/reference/http.md")
 	if err != nil {
 		t.Fatal(err)

@@ -149,9 +149,9 @@ func TestReplacedHandlerKeepsConnections(t *testing.T) {
 	}
 }
 
-// TestEvents verifies that a stream delivers the current status and then each change. A server
+// TestEventStreamDeliversStatusAndChanges verifies that a stream delivers the current status and then each change. A server
 // shutdown must end the stream instead of waiting for it.
-func TestEvents(t *testing.T) {
+func TestEventStreamDeliversStatusAndChanges(t *testing.T) {
 	s := serve(t, nil)
 	stream := s.events(t)
 	paused, member := false, false

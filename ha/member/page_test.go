@@ -217,8 +217,8 @@ func readComments(t *testing.T, path string, all map[string]string) {
 	})
 }
 
-// TestCompleteExample verifies that the example contains every key that applies to PostgreSQL.
-func TestCompleteExample(t *testing.T) {
+// TestExampleFileHasEveryKey verifies that the example contains every key that applies to PostgreSQL.
+func TestExampleFileHasEveryKey(t *testing.T) {
 	c, err := member.Load("testdata/complete.yaml")
 	if err != nil {
 		t.Fatal(err)

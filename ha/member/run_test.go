@@ -293,8 +293,8 @@ func TestSetupOfOpenGauss(t *testing.T) {
 	must(t, err)
 }
 
-// TestHooksVeto verifies that a hook vetoes an action by its exit code or by timing out.
-func TestHooksVeto(t *testing.T) {
+// TestHookVetoesByExitCodeOrTimeout verifies that a hook vetoes an action by its exit code or by timing out.
+func TestHookVetoesByExitCodeOrTimeout(t *testing.T) {
 	for name, tt := range map[string]struct {
 		script string
 		limit  time.Duration
@@ -319,9 +319,9 @@ func TestHooksVeto(t *testing.T) {
 	}
 }
 
-// TestServeRetries verifies that the member starts listening as soon as its address is no longer in
+// TestServeRetriesUntilItsAddressIsFree verifies that the member starts listening as soon as its address is no longer in
 // use.
-func TestServeRetries(t *testing.T) {
+func TestServeRetriesUntilItsAddressIsFree(t *testing.T) {
 	cfg := newConfig(t)
 	taken, err := net.Listen("tcp", cfg.HTTP.Listen)
 	must(t, err)

@@ -79,8 +79,8 @@ func values(t *testing.T, node *ha.Node) map[string]float64 {
 	return out
 }
 
-// TestMetrics compares the metrics of a primary and its standbys with their actual state.
-func TestMetrics(t *testing.T) {
+// TestMetricsMatchTheStateOfTheMembers compares the metrics of a primary and its standbys with their actual state.
+func TestMetricsMatchTheStateOfTheMembers(t *testing.T) {
 	inCluster(t, func(t *testing.T, admin *ha.Admin, nodes map[ha.MemberID]*ha.Node) {
 		want := func(m ha.MemberID, wanted map[string]float64) func() []string {
 			return func() (wrong []string) {

@@ -241,7 +241,7 @@ func TestOverridesAndLateMembers(t *testing.T) {
 	})
 }
 
-func TestFailedStart(t *testing.T) {
+func TestValueThatFailsAStartReachesNoOtherMember(t *testing.T) {
 	withCluster(t, func(c *cluster) {
 		c.apply(c.plan("memory", "1", true), nil, "")
 		c.apply(c.plan("memory", "m2", true), ha.ErrFailed, "rolled back")

@@ -81,7 +81,7 @@ func format(addresses, name string) edit {
 func grouped(addresses string, g Group) edit { return set(addresses, func(m *Member) { m.Group = &g }) }
 
 // long: a table
-func TestAnalysis(t *testing.T) {
+func TestAnalyzeFindsEachProblem(t *testing.T) {
 	const pair, star, deep, ring = "p p>a", "p p>a p>b", "p p>a p>b a>c a>d", "q>p p>q p>a"
 	pg := func(links string, edits ...edit) Snapshot { return cluster(PostgreSQL, links, edits...) }
 	my := func(links string, edits ...edit) Snapshot { return cluster(MySQL, links, edits...) }
@@ -224,7 +224,7 @@ func TestEvidenceUnderCM(t *testing.T) {
 	}
 }
 
-func TestProblemsPage(t *testing.T) {
+func TestManualListsEachProblem(t *testing.T) {
 	const path, start, end = "../../docs/monitor/discover.md", "## Codes\n", "\nThese codes have no counterpart"
 	var b strings.Builder
 	for _, severity := range []Severity{Critical, Warning, Notice} {

@@ -96,7 +96,7 @@ func TestMembersThatDiffer(t *testing.T) {
 }
 
 // A committed upgrade can be abandoned only while the old database has every replicated write.
-func TestAbandonedUpgrade(t *testing.T) {
+func TestUpgradeIsAbandonedOnlyWithoutLoss(t *testing.T) {
 	for want, change := range map[string]func(*world){
 		"":                         func(*world) {},
 		"manager of m1 is running": func(w *world) { w.put("sessions/m1", ha.Session{}) },

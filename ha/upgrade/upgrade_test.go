@@ -268,7 +268,7 @@ func (w *world) minorPlan() string {
 	return "[" + strings.Join(steps, ", ") + "] " + strings.Join(p.Notes, " ")
 }
 
-func TestMinorPlans(t *testing.T) {
+func TestPlansOfMinorUpgrades(t *testing.T) {
 	const older, newer = "PostgreSQL 15.9", "PostgreSQL 15.10 (Debian 15.10-1)"
 	for _, c := range []struct {
 		running, installed, want string

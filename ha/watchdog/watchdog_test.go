@@ -178,8 +178,8 @@ type stale struct{ context.Context }
 
 func (stale) Err() error { return nil }
 
-// TestFailedArm verifies that a failed Arm leaves the device stopped.
-func TestFailedArm(t *testing.T) {
+// TestFailedArmLeavesTheDeviceStopped verifies that a failed Arm leaves the device stopped.
+func TestFailedArmLeavesTheDeviceStopped(t *testing.T) {
 	cases := map[string]struct {
 		within time.Duration
 		set    func(*dog)

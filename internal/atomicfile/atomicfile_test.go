@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-func TestWriteReplaces(t *testing.T) {
+func TestWriteReplacesContentAndMode(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "f")
 	for _, text := range []string{"one", "two"} {

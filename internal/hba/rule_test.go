@@ -10,7 +10,7 @@ import (
 	"github.com/gausskit/gausskit/internal/hba"
 )
 
-func TestEarlierRules(t *testing.T) {
+func TestEarlierRuleHidesOrCoversALaterOne(t *testing.T) {
 	for _, c := range []struct {
 		first, later  string
 		hides, covers bool

@@ -295,8 +295,8 @@ func randomTxn(r *rand.Rand, m *model) dcs.Txn {
 	return txn
 }
 
-// TestAgainstModel runs random calls on a tree and on the model, and compares all results.
-func TestAgainstModel(t *testing.T) {
+// TestTreeAgreesWithAModel runs random calls on a tree and on the model, and compares all results.
+func TestTreeAgreesWithAModel(t *testing.T) {
 	for seed := range uint64(300) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		sweep := time.Duration(r.IntN(3)) * 50 * time.Millisecond

@@ -82,7 +82,7 @@ func TestClaim(t *testing.T) {
 	}
 }
 
-func TestProcesses(t *testing.T) {
+func TestProcessesAreFoundByTheirDirectory(t *testing.T) {
 	if !postmaster.CanScan {
 		t.Skip("this system does not support scanning processes")
 	}

@@ -13,9 +13,9 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// TestSpeaks verifies that a server counts as unresponsive if it accepts the connection and then
+// TestSpeaksDetectsAServerThatResponds verifies that a server counts as unresponsive if it accepts the connection and then
 // sends nothing. A reply, a closed connection and a refused connection all count as responses.
-func TestSpeaks(t *testing.T) {
+func TestSpeaksDetectsAServerThatResponds(t *testing.T) {
 	serve := func(answer func(net.Conn)) string {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {

@@ -22,7 +22,7 @@ func TestText(t *testing.T) {
 	}
 }
 
-func TestList(t *testing.T) {
+func TestJoinAndErrors(t *testing.T) {
 	invalid := errors.New("x: invalid value")
 	a, b := errors.New("a"), errors.New("b")
 	if got, want := problem.Join(invalid, []error{a, b}), "x: invalid value: a; b"; got != want {
@@ -36,7 +36,7 @@ func TestList(t *testing.T) {
 	}
 }
 
-func TestMembers(t *testing.T) {
+func TestMostRepeatedAndNames(t *testing.T) {
 	same := func(a, b string) bool { return a == b && a != "" }
 	for _, c := range []struct {
 		members []string

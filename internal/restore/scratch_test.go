@@ -69,7 +69,7 @@ func TestTarBackupIsUnpacked(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if _, err := exec.LookPath(c.program); c.program != "" && err != nil {
-				t.Skip(err)
+				t.Skipf("needs a program that is not installed: %v", err)
 			}
 			dir := t.TempDir()
 			shell(t, dir, tarBackup+c.then)

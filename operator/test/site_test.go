@@ -41,9 +41,9 @@ type site struct {
 }
 
 func newSite(t *testing.T) *site {
-	longtest.Skip(t, "it starts a Kubernetes cluster")
+	longtest.Skip(t, "starts a Kubernetes cluster")
 	if err := kubelab.Missing(kubelab.Options{}); err != nil {
-		t.Skip(err)
+		t.Skipf("needs the prerequisites of a Kubernetes cluster: %v", err)
 	}
 	s := &site{T: t, namespace: strings.ToLower(strings.TrimPrefix(t.Name(), "Test"))}
 	log.SetLogger(logr.Discard())

@@ -65,8 +65,8 @@ func TestRun(t *testing.T) {
 	}
 }
 
-// TestPlan runs steps on two machines concurrently, through a runner.
-func TestPlan(t *testing.T) {
+// TestPlanRunsOnTwoMachines runs steps on two machines concurrently, through a runner.
+func TestPlanRunsOnTwoMachines(t *testing.T) {
 	s1, c1 := start(t)
 	s2, c2 := start(t)
 	c1.KnownHosts, c1.Keys = append(c1.KnownHosts, c2.KnownHosts...), append(c1.Keys, c2.Keys...)
@@ -190,7 +190,7 @@ func TestUnknownHostGetsNoCommand(t *testing.T) {
 	}
 }
 
-func TestAgent(t *testing.T) {
+func TestLoginThroughAnAgent(t *testing.T) {
 	s, c := start(t)
 	text, err := os.ReadFile(c.Keys[0])
 	if err != nil {

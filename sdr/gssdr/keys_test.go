@@ -97,7 +97,7 @@ func TestLoginsRoundTrip(t *testing.T) {
 	}
 }
 
-func TestDamagedKeys(t *testing.T) {
+func TestDamagedKeysAreRejected(t *testing.T) {
 	k, err := gssdr.NewKeys(rand.Reader)
 	if err != nil {
 		t.Fatal(err)

@@ -109,8 +109,8 @@ func TestConnectRejectsInvalidInput(t *testing.T) {
 	}
 }
 
-// TestHBA checks the pg_hba.conf rules at each stage from setting up a relation to ending it.
-func TestHBA(t *testing.T) {
+// TestAccessRulesAtEachStageOfARelation checks the pg_hba.conf rules at each stage from setting up a relation to ending it.
+func TestAccessRulesAtEachStageOfARelation(t *testing.T) {
 	const (
 		first   = "local   all             all                                     trust\n"
 		gsinit  = "host    all             all             127.0.0.1/32            trust\n"

@@ -156,9 +156,9 @@ func TestResumeDoesNotWait(t *testing.T) {
 	l.wants("south", "north")
 }
 
-// TestUnresponsiveSource verifies that the error for an unresponsive source does not claim that the
+// TestUnresponsiveSourceIsNotReportedAsWithoutPrimary verifies that the error for an unresponsive source does not claim that the
 // source has no primary.
-func TestUnresponsiveSource(t *testing.T) {
+func TestUnresponsiveSourceIsNotReportedAsWithoutPrimary(t *testing.T) {
 	longtest.Skip(t, "the primary waits for the source")
 	t.Parallel()
 	l := &lab{TB: t, servers: hatest.NewServers()}

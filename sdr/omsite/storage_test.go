@@ -61,7 +61,7 @@ func newStorageSite(t *testing.T, base, name string, hosts []*hostlab.Host, key 
 	t.Helper()
 	who, err := user.Lookup("nobody")
 	if err != nil {
-		t.Skip(err)
+		t.Skipf("needs the user nobody: %v", err)
 	}
 	s := &storageSite{t: t, dir: filepath.Join(base, name)}
 	s.pool = respool.Cluster{

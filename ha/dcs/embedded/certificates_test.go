@@ -48,8 +48,8 @@ func issue(t *testing.T, ip string, usage ...x509.ExtKeyUsage) control.Certifica
 	return files
 }
 
-func TestOwnCertificates(t *testing.T) {
-	longtest.Skip(t, "several store processes take seconds")
+func TestNodeUsesAndRenewsOwnCertificates(t *testing.T) {
+	longtest.Skip(t, "starts several store processes")
 	c := newCluster(t, 3)
 	files := issue(t, "127.0.0.1", x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth)
 	for i := range c.configs {

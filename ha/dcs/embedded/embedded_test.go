@@ -81,7 +81,7 @@ func newCluster(t *testing.T, n int) *cluster {
 
 // startCluster returns a store of n healthy nodes that holds the key "k".
 func startCluster(t *testing.T, n int) *cluster {
-	longtest.Skip(t, "several store processes take seconds")
+	longtest.Skip(t, "starts several store processes")
 	c := newCluster(t, n)
 	for i := range n {
 		c.start(i)
@@ -446,7 +446,7 @@ func TestClientLeavesAFrozenNode(t *testing.T) {
 	t.Error("the watch ended")
 }
 
-func TestRecover(t *testing.T) {
+func TestStoreIsRecoveredFromASnapshot(t *testing.T) {
 	c := startCluster(t, 3)
 	first := c.configs[0].Peers[0]
 	snapshot, err := c.client.Snapshot(t.Context(), c.leader())

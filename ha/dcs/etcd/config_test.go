@@ -61,7 +61,7 @@ func TestValidateNamesAllProblems(t *testing.T) {
 	}
 }
 
-func TestValidConfigs(t *testing.T) {
+func TestValidateAcceptsValidConfigs(t *testing.T) {
 	for _, cfg := range []etcd.Config{
 		{Endpoints: []string{"127.0.0.1:2379"}},
 		{Endpoints: []string{"[::1]:2379", "etcd-1.example:2379"}, TLS: &tls.Config{}},

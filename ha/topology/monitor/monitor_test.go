@@ -402,7 +402,7 @@ func TestFailoverInterruptsARebuild(t *testing.T) {
 	})
 }
 
-func TestRejectsMistakes(t *testing.T) {
+func TestInvalidRequestsAreRejected(t *testing.T) {
 	inVirtualTime(t, func(b *bench) {
 		ctx, c, switchover := b.t.Context(), b.client, recovery.Request{Operation: recovery.Switchover}
 		if _, err := c.List(ctx); !errors.Is(err, monitor.ErrNotActive) {

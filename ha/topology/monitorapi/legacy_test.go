@@ -60,7 +60,7 @@ func (b *bed) legacy(line string, want ...string) {
 	}
 }
 
-func TestLegacyReads(t *testing.T) {
+func TestOrchestratorAPIReads(t *testing.T) {
 	withCanned(t, func(b *bed) {
 		b.legacy("GET /api/problems", "", "[]")
 		b.legacy("GET /api/replication-analysis", "Details", "[]")
@@ -95,7 +95,7 @@ func TestLegacyReads(t *testing.T) {
 	})
 }
 
-func TestLegacyChanges(t *testing.T) {
+func TestOrchestratorAPIChanges(t *testing.T) {
 	withCanned(t, func(b *bed) {
 		b.legacy("GET /api/begin-downtime/shop-2/5432/root%0A/disk%2Fraid%20swap%0A/2d", "Details.Hostname", "shop-2")
 		b.legacy("GET /api/downtimed/", "*.DowntimeReason", "disk/raid swap (root)", "0.DowntimeEndTimestamp", timestamp(time.Now().Add(48*time.Hour)))

@@ -154,7 +154,7 @@ func TestMixedVersions(t *testing.T) {
 	b.expect("mixed-versions@1")
 }
 
-func TestPurgedLog(t *testing.T) {
+func TestFollowOfAServerThatPurgedItsLog(t *testing.T) {
 	eachLong(t, mysqltest.Options{Parents: []int{0, 0}}, func(b *bed) {
 		primary := b.Servers[0]
 		b.detach(2)

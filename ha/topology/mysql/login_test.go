@@ -32,7 +32,7 @@ func TestTLSModes(t *testing.T) {
 				"ssl-mode=DISABLED": topology.Denied, "ssl-mode=VERIFY_CA": topology.Denied, "ssl-mode=VERIFY_IDENTITY" + ca: topology.Denied,
 			}
 		} else if s.Value("SELECT @@have_ssl") == "YES" {
-			b.t.Skip("this MariaDB has a certificate")
+			b.t.Skip("needs a MariaDB server without a certificate")
 		}
 		for option, want := range cases {
 			path := filepath.Join(b.t.TempDir(), "my.cnf")

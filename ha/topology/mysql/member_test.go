@@ -69,7 +69,7 @@ func (r *reading) mustMember(t *testing.T) topology.Member {
 	return m
 }
 
-func TestOtherReleases(t *testing.T) {
+func TestStatusOfOtherReleasesIsParsed(t *testing.T) {
 	for version, timeout := range map[string]string{"5.7.20": "master_timeout", "8.0.33": "source_timeout", "9.6.0": "source_timeout"} {
 		r := captured(t, "mysql-"+version, "primary")
 		primary, replica := r.mustMember(t), captured(t, "mysql-"+version, "replica1").mustMember(t)

@@ -23,7 +23,7 @@ func writeFile(t *testing.T, path, text string) string {
 	return path
 }
 
-func TestOptionFile(t *testing.T) {
+func TestLoginIsReadFromAnOptionFile(t *testing.T) {
 	t.Setenv("MYSQL_PWD", "from the environment")
 	for text, want := range map[string]string{
 		"[client]\nuser=u\npassword=p":                                                    "p",

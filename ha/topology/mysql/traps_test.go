@@ -181,9 +181,9 @@ func TestFormerPrimaryWithExtraTransaction(t *testing.T) {
 	})
 }
 
-// TestSilentPrimary covers a frozen primary. It is hard to detect, because its replicas report no
+// TestFrozenPrimaryIsDetected covers a frozen primary. It is hard to detect, because its replicas report no
 // problem for a minute.
-func TestSilentPrimary(t *testing.T) {
+func TestFrozenPrimaryIsDetected(t *testing.T) {
 	for name, slow := range map[string]bool{"heartbeats": false, "reconnection": true} {
 		t.Run(name, func(t *testing.T) {
 			eachLong(t, mysqltest.Options{Parents: []int{0, 0}, SlowHeartbeat: slow}, func(b *bed) {

@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
 )
 
-func TestDeadServers(t *testing.T) {
+func TestDeadServersAreReported(t *testing.T) {
 	l := newLab(t)
 	p := l.Primary
 	l.discover(p)
@@ -64,7 +64,7 @@ func TestSilentPrimaryIsDeadOnlyWhenReplicasAgree(t *testing.T) {
 	l.expect("dead-former-primary p", "replica-not-receiving s2")
 }
 
-func TestReplicationProblems(t *testing.T) {
+func TestReplicationProblemsAreReported(t *testing.T) {
 	l := newLab(t)
 	p, s1 := l.Primary, l.Standby("s1", l.Primary)
 	c1 := l.Standby("c1", s1)
@@ -137,7 +137,7 @@ func TestArchiveAndUnavailableServers(t *testing.T) {
 	l.expect("unavailable-primary p", "unavailable-member s1")
 }
 
-func TestAccessProblems(t *testing.T) {
+func TestAccessProblemsAreReported(t *testing.T) {
 	l := newLab(t)
 	p, s1 := l.Primary, l.Standby("s1", l.Primary)
 	p.SQL("CREATE ROLE viewer LOGIN PASSWORD 'v'")

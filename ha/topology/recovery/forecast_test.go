@@ -92,7 +92,7 @@ func TestEvidenceOfLagStaysSmall(t *testing.T) {
 	}
 }
 
-func TestOddReplicas(t *testing.T) {
+func TestForecastWithUnusualReplicas(t *testing.T) {
 	const ownUUID = "22222222-2222-2222-2222-222222222222"
 	delayed := func(m *topology.Member) { m.Upstream.Delay, m.Applied = time.Hour, gtids(primaryUUID+":1") }
 	filtered := func(m *topology.Member) { m.Binlog.Filtered = true }

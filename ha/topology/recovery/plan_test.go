@@ -272,7 +272,7 @@ func TestStoredClusterGivesTheSamePlan(t *testing.T) {
 
 func cascadeStandby(m *topology.Member) { m.Kind, m.Upstream.Acknowledges = topology.OpenGauss, false }
 
-func TestPlans(t *testing.T) {
+func TestPlanForEachRequest(t *testing.T) {
 	failover := recovery.Request{Operation: recovery.Failover}
 	edit := func(w *world, i int, change func(*topology.Member)) {
 		w.servers[i].edit = change

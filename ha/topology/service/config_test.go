@@ -38,7 +38,7 @@ func TestReadsKeysOfAllSections(t *testing.T) {
 	}
 }
 
-func TestNamesMistakes(t *testing.T) {
+func TestConfigErrorsNameTheMistake(t *testing.T) {
 	for text, want := range map[string]string{
 		"clusters:\n  - {name: a, seeds: [h:1], recovery: true}":          "f:2:29: clusters[0].recovery: no such key; did you mean recover?",
 		"clusters: [{name: a, seeds: [h]}]":                               "clusters[0].seeds[0]: ",

@@ -19,7 +19,7 @@ import (
 
 const orchestratorSample = "testdata/orchestrator.conf.json"
 
-func TestOrchestratorFile(t *testing.T) {
+func TestOrchestratorFileIsConverted(t *testing.T) {
 	c, err := Load(orchestratorSample)
 	if err != nil {
 		t.Fatal(err)
@@ -101,7 +101,7 @@ func TestValidationErrorsAreNotDroppedByTheirText(t *testing.T) {
 	}
 }
 
-func TestOrchestratorMistakes(t *testing.T) {
+func TestInvalidOrchestratorFilesAreRejected(t *testing.T) {
 	for rest, want := range map[string]string{
 		``:                              "f:2:1: invalid JSON",
 		`“Debug”: true`:                 "typographic",

@@ -78,8 +78,8 @@ func TestErrorsBelongToTheirCall(t *testing.T) {
 	}
 }
 
-// TestSlots loads one copy of the library into each slot.
-func TestSlots(t *testing.T) {
+// TestEachSlotLoadsItsOwnCopy loads one copy of the library into each slot.
+func TestEachSlotLoadsItsOwnCopy(t *testing.T) {
 	text := library(t)
 	var all []*libdcf.Library
 	for i := range libdcf.Slots {

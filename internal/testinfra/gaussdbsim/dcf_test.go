@@ -120,9 +120,9 @@ func TestDCFMajority(t *testing.T) {
 	}
 }
 
-// TestDCFCheckpoint verifies that a checkpoint in an idle group produces an entry for the followers
+// TestCheckpointInAnIdleDCFGroupWritesAnEntry verifies that a checkpoint in an idle group produces an entry for the followers
 // to acknowledge.
-func TestDCFCheckpoint(t *testing.T) {
+func TestCheckpointInAnIdleDCFGroupWritesAnEntry(t *testing.T) {
 	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	first := leader(group(t, 3))
@@ -170,9 +170,9 @@ func TestDCFMinority(t *testing.T) {
 	}
 }
 
-// TestDCFSingle verifies that the only node of a DCF group becomes the DCF leader immediately, but
+// TestOnlyDCFNodeLeadsButStaysAStandby verifies that the only node of a DCF group becomes the DCF leader immediately, but
 // that its database server remains a standby.
-func TestDCFSingle(t *testing.T) {
+func TestOnlyDCFNodeLeadsButStaysAStandby(t *testing.T) {
 	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nd := group(t, 1)[0]

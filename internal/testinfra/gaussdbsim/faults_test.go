@@ -22,8 +22,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestIncompleteBuild verifies that a server does not start from a partial copy.
-func TestIncompleteBuild(t *testing.T) {
+// TestServerDoesNotStartFromAPartialCopy verifies that a server does not start from a partial copy.
+func TestServerDoesNotStartFromAPartialCopy(t *testing.T) {
 	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	n := newNodes(t, 2)[0]
@@ -51,8 +51,8 @@ func TestBadConfiguration(t *testing.T) {
 	}
 }
 
-// TestLogLock verifies that all gs_ctl processes of a user share one lock if GAUSSLOG is set.
-func TestLogLock(t *testing.T) {
+// TestToolsShareOneLogLock verifies that all gs_ctl processes of a user share one lock if GAUSSLOG is set.
+func TestToolsShareOneLogLock(t *testing.T) {
 	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	n := newNodes(t, 1)[0]

@@ -150,8 +150,8 @@ func TestNothingConfirmedIsLostByMajority(t *testing.T) {
 	t.Logf("%d rows confirmed", len(confirmed))
 }
 
-// TestDCFMembers changes a member's role and the member list.
-func TestDCFMembers(t *testing.T) {
+// TestDCFRolesAndMembersChange changes a member's role and the member list.
+func TestDCFRolesAndMembersChange(t *testing.T) {
 	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nodes := group(t, 4)

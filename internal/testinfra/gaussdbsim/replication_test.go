@@ -27,7 +27,7 @@ func wantCode(t *testing.T, err error, code string) {
 	}
 }
 
-func TestReplication(t *testing.T) {
+func TestStandbyReplicatesFromThePrimary(t *testing.T) {
 	t.Parallel()
 	nodes := cluster(t, 2)
 	a, b := nodes[0], nodes[1]
@@ -82,7 +82,7 @@ func TestCommitsSurviveACrash(t *testing.T) {
 	}
 }
 
-func TestCascade(t *testing.T) {
+func TestCascadeStandbyFollowsAStandby(t *testing.T) {
 	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nodes := cluster(t, 3)
@@ -213,9 +213,9 @@ func TestSwitchoverWithoutPrimary(t *testing.T) {
 	}
 }
 
-// TestFrozenPrimary verifies that gs_ctl falls back to the state file when it queries a frozen
+// TestQueryOfAFrozenPrimaryReadsTheStateFile verifies that gs_ctl falls back to the state file when it queries a frozen
 // primary.
-func TestFrozenPrimary(t *testing.T) {
+func TestQueryOfAFrozenPrimaryReadsTheStateFile(t *testing.T) {
 	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nodes := cluster(t, 2)
@@ -260,7 +260,7 @@ func TestBuildFromStandby(t *testing.T) {
 	}
 }
 
-func TestNotify(t *testing.T) {
+func TestNotifyEndsThePendingState(t *testing.T) {
 	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nodes := cluster(t, 2)

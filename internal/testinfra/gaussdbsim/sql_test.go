@@ -218,7 +218,7 @@ func TestCancelAndTimeout(t *testing.T) {
 	wantCode(t, err, "57014")
 }
 
-func TestPool(t *testing.T) {
+func TestConnectionPoolRunsQueries(t *testing.T) {
 	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	n := alone(t)
@@ -274,9 +274,9 @@ func TestAlterSystem(t *testing.T) {
 	wantCode(t, err, "22023")
 }
 
-// TestInitialUser verifies that the initial user cannot log in remotely with a password, and needs
+// TestInitialUserCannotLogInRemotely verifies that the initial user cannot log in remotely with a password, and needs
 // a password for local TCP connections even though pg_hba.conf specifies trust.
-func TestInitialUser(t *testing.T) {
+func TestInitialUserCannotLogInRemotely(t *testing.T) {
 	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	n := alone(t)

@@ -323,7 +323,7 @@ func TestPredicatesHaveNoSideEffects(t *testing.T) {
 	report(t, layout.Questions(module, "ha", files, asked()...))
 }
 
-func TestImportArrows(t *testing.T) {
+func TestImportsAreAllowed(t *testing.T) {
 	files, _ := tree(t)
 	report(t, layout.Arrows(module, arrows(), free(), files))
 }

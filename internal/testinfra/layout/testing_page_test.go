@@ -13,9 +13,9 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/layout"
 )
 
-// TestTestingPage checks that docs/internals/testing.md lists exactly the targets of the Makefile, and that
+// TestManualListsEachMakeTarget checks that docs/internals/testing.md lists exactly the targets of the Makefile, and that
 // each variable named on that page is in use.
-func TestTestingPage(t *testing.T) {
+func TestManualListsEachMakeTarget(t *testing.T) {
 	page, err := os.ReadFile(root + "/docs/internals/testing.md")
 	if err != nil {
 		t.Fatal(err)

@@ -155,7 +155,7 @@ func vitessHoles() []Hole {
 		{
 			Name: "a saturated primary that answers now and then looks healthy", Source: "vitess#19340",
 			Bugs:  []string{"ping response of the primary trusted forever", "primary releases the grant for a probe without a successor"},
-			Tests: []string{"TestFrozenServer", "TestDeadProbeMovesThePrimary", "TestWriteProbeOfAFrozenServer"},
+			Tests: []string{"TestFrozenServerIsKilled", "TestDeadProbeMovesThePrimary", "TestWriteProbeOfAFrozenServer"},
 		},
 		{
 			Name: "a second failure during a recovery is not handled", Source: "vitess#11488, vitess#11662",
@@ -222,7 +222,7 @@ func ham4dbHoles() []Hole {
 		{
 			Name: "a graceful takeover checks nothing, and assumes that it succeeded", Source: "HAM4DB",
 			Bugs:  []string{"switchover recorded without the end of the WAL", "switchover target awaited forever"},
-			Tests: []string{"TestPlans", "TestHandOverThatFails"},
+			Tests: []string{"TestMakePlanForEachRequest", "TestHandOverThatFails"},
 		},
 		{
 			Name: "the analysis query is assembled from names, and selects the wrong one", Source: "HAM4DB",

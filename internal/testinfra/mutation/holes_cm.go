@@ -42,12 +42,12 @@ func cmHoles() []Hole {
 		{
 			Name: "with one member left a cluster flaps until the others are back", Source: "openGauss, page on troubleshooting",
 			Bugs:  []string{"one automatic failover too many", "failovers not recorded"},
-			Tests: []string{"TestFlapping", "TestCoolDowns"},
+			Tests: []string{"TestFailoverPausesAtItsLimit", "TestCoolDownsAffectTheElection"},
 		},
 		{
 			Name: "the primary changes after a plain restart of the cluster", Source: "openGauss, page on troubleshooting",
 			Why:   "not prevented, and harmless: any member with all WAL may be promoted; fail-back returns to a preferred member",
-			Tests: []string{"TestCloseAll", "TestFailBack"},
+			Tests: []string{"TestClosingAllNodesLeavesNoWritableServer", "TestFailBack"},
 		},
 		{
 			Name: "limits of the two-site mode: no DCF, no cascade standbys, data rebuilt after a failover", Source: "openGauss gs_sdr",

@@ -73,7 +73,7 @@ func operatorHoles() []Hole {
 			Name: "an isolation timeout of one second fences after every short stall", Source: "home-ops pull request 2265, on cloudnative-pg",
 			Bugs:  []string{"quorum-mode primary stops when its lease expires"},
 			Why:   "settings that leave no time to repeat a lost request are rejected, and the balanced profile tolerates stalls and packet loss",
-			Tests: []string{"TestSettingsRules", "TestProfilesValidate", "TestBalancedProfileToleratesStalls", "TestCalm"},
+			Tests: []string{"TestInvalidSettingsAreRejected", "TestProfilesAreValid", "TestBalancedProfileToleratesStalls", "TestCalm"},
 		},
 	}
 }

@@ -39,7 +39,7 @@ func repmgrHoles() []Hole {
 		{
 			Name: "the warning threshold can exceed the failover threshold", Source: "pglookout pull request 63",
 			Why:   "settings are checked against each other as a whole, before they are written and when they are read",
-			Tests: []string{"TestSettingsRules", "TestConfigRules", "TestBoundCoversItsParts"},
+			Tests: []string{"TestInvalidSettingsAreRejected", "TestInvalidConfigIsRejected", "TestBoundCoversItsParts"},
 		},
 	}
 }

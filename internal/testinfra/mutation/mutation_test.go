@@ -82,8 +82,8 @@ func TestPlantedBugsAreCaught(t *testing.T) {
 	}
 }
 
-// TestBugsApply is a quick check that the planted bugs still match the sources.
-func TestBugsApply(t *testing.T) {
+// TestPlantedBugsMatchTheSources is a quick check that the planted bugs still match the sources.
+func TestPlantedBugsMatchTheSources(t *testing.T) {
 	rules := hatest.Rules()
 	for _, bug := range mutation.Bugs() {
 		for _, code := range bug.Breaks {

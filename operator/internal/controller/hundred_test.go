@@ -29,7 +29,7 @@ import (
 // TestHundredClusters runs the operator's program with 100 resources of three members. No member runs, so
 // the operator has no connections to stores, as with quiet clusters.
 func TestHundredClusters(t *testing.T) {
-	longtest.Skip(t, "it creates 2,000 objects")
+	longtest.Skip(t, "creates 2,000 objects")
 	const clusters, limit = 100, 200 << 10 // KiB
 	s, program := startServer(t, "--service-cluster-ip-range=10.79.0.0/20"), filepath.Join(t.TempDir(), "operator")
 	if out, err := exec.Command("go", "build", "-o", program, "../../cmd/gausskit-operator").CombinedOutput(); err != nil {

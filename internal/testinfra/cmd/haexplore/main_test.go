@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-func TestBadFlags(t *testing.T) {
+func TestInvalidFlagsAreRejected(t *testing.T) {
 	for _, args := range [][]string{{"-window", "0"}, {"-pairs", "-1"}, {"-mode", "both"}, {"-colour"}} {
 		if status := run(args, new(bytes.Buffer), new(bytes.Buffer)); status != 2 {
 			t.Errorf("haexplore %v: status %d, want 2", args, status)

@@ -64,8 +64,8 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-// TestStoredPasswords uses the password formats of pg_authid (user.cpp: encode_iteration).
-func TestStoredPasswords(t *testing.T) {
+// TestPasswordFormatsOfPgAuthid uses the password formats of pg_authid (user.cpp: encode_iteration).
+func TestPasswordFormatsOfPgAuthid(t *testing.T) {
 	for n, want := range map[int]string{10000: "ecdfecefade", 2048: "mgdhdcefade"} {
 		if got := encodeIterations(n); got != want {
 			t.Errorf("%d: %s, want %s", n, got, want)

@@ -27,7 +27,7 @@ func count(db *table.DB, at uint64) int {
 	return len(rows)
 }
 
-func TestVersions(t *testing.T) {
+func TestRowVersionsAreVisibleAfterCommit(t *testing.T) {
 	db := fresh(t)
 	if count(db, 9) != 0 || count(db, 10) != 1 {
 		t.Errorf("before and at the insert: %d, %d", count(db, 9), count(db, 10))
@@ -47,7 +47,7 @@ func TestVersions(t *testing.T) {
 	}
 }
 
-func TestUndo(t *testing.T) {
+func TestRollbackToASavepoint(t *testing.T) {
 	db := fresh(t)
 	insert := table.Op{Kind: "insert", Name: "t", ID: 2, Vals: []*string{text("1"), nil}}
 	if err := db.Do(insert); !errors.Is(err, table.ErrDuplicate) {
@@ -91,7 +91,7 @@ func TestVacuum(t *testing.T) {
 	}
 }
 
-func TestValues(t *testing.T) {
+func TestValuesAreParsedAndFormatted(t *testing.T) {
 	for _, c := range []struct {
 		oid  uint32
 		text string

@@ -44,7 +44,7 @@ func fill(t *testing.T, l *xlog.Log, term uint64, texts ...string) {
 	}
 }
 
-func TestReopen(t *testing.T) {
+func TestReopenedLogKeepsItsRecords(t *testing.T) {
 	l, dir := fresh(t)
 	fill(t, l, 1, "one", "two", "three")
 	again := open(t, dir)
@@ -124,8 +124,8 @@ func TestReadLimit(t *testing.T) {
 	}
 }
 
-// TestSharedLog verifies that a reader sees the writer's records after it rereads the log.
-func TestSharedLog(t *testing.T) {
+// TestReaderSeesTheWritersRecords verifies that a reader sees the writer's records after it rereads the log.
+func TestReaderSeesTheWritersRecords(t *testing.T) {
 	l, dir := fresh(t)
 	fill(t, l, 1, "one")
 	refused := errors.New("fenced")
