@@ -5,6 +5,8 @@ package verify
 
 import (
 	"context"
+	"fmt"
+	"strings"
 )
 
 // amcheck holds the qualified names of amcheck's functions. A name is empty if the function is not
@@ -73,8 +75,16 @@ func (s *session) checkHeap(ctx context.Context, r *relation, spans []span) erro
 			first, last = append(first, from), append(last, min(from+ringBlocks, end)-1)
 		}
 	}
-	rows, err := s.query(ctx, `SELECT v.blkno, v.offnum, v.msg FROM unnest(%s, %s) b(lo, hi),
-%s('%d'::oid::regclass, true, true, 'none'::text, b.lo, b.hi) v LIMIT 1`, arrayOf(first), arrayOf(last), s.tools.heap, r.OID)
+	const query = `SELECT v.blkno, v.offnum, v.msg FROM unnest(%s, %s) b(lo, hi),
+%s('%d'::oid::regclass, %t, true, 'none'::text, b.lo, b.hi) v WHERE %s LIMIT 1`
+	rows, err := s.query(ctx, query, arrayOf(first), arrayOf(last), s.tools.heap, r.OID, true, "true")
+	// After a change of primary, a standby regards the interrupted transactions as running for a while.
+	// amcheck then expects the TOAST values of deleted rows, which the primary has already removed.
+	const aboutToast = "toast value "
+	if err == nil && len(rows) > 0 && strings.HasPrefix(rows[0][2], aboutToast) {
+		matters := fmt.Sprintf(`CASE WHEN starts_with(v.msg, '%s') THEN EXISTS (SELECT FROM ONLY %s t WHERE t.ctid = format('(%%s,%%s)', v.blkno, v.offnum)::tid) ELSE true END`, aboutToast, r.sqlName)
+		rows, err = s.query(ctx, query, arrayOf(first), arrayOf(last), s.tools.heap, r.OID, false, matters)
+	}
 	if err != nil || len(rows) == 0 {
 		return err
 	}

@@ -82,6 +82,40 @@ func silentDamage() []damage {
 	}
 }
 
+// A standby whose snapshots are older than the primary's has deleted rows whose TOAST values are gone. Here a
+// prepared transaction keeps the snapshots old, and pg_surgery removes the values.
+func TestOnlyVisibleRowsNeedTheirToastValues(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	c := pgtest.New(t, "autovacuum = off", "max_prepared_transactions = 1")
+	p := c.Primary
+	if p.SQL("SELECT count(*) FROM pg_available_extensions WHERE name = 'pg_surgery'") == "0" {
+		t.Skip("needs the extension pg_surgery of PostgreSQL 14 or later")
+	}
+	c.Standby("a", p)
+	p.SQL("CREATE EXTENSION pg_surgery", "CREATE TABLE documents (id int, body text); ALTER TABLE documents ALTER body SET STORAGE EXTERNAL",
+		"INSERT INTO documents SELECT i, repeat('x', 9000) FROM generate_series(1, 2) i",
+		"BEGIN; SELECT txid_current(); PREPARE TRANSACTION 'old'")
+	toast := p.SQL("SELECT reltoastrelid::regclass FROM pg_class WHERE relname = 'documents'")
+	removeFirstValue := func() {
+		chunks := p.SQL(fmt.Sprintf("SELECT array_agg(ctid) FROM %s WHERE chunk_id = (SELECT min(chunk_id) FROM %[1]s)", toast))
+		p.SQL(fmt.Sprintf("SELECT heap_force_kill('%s', '%s')", toast, chunks))
+	}
+	o := serve(t, c)
+	o.Databases, o.Tables = []string{"postgres"}, []string{"documents"}
+
+	removeFirstValue()
+	p.SQL("DELETE FROM documents WHERE id = 1")
+	settle(c)
+	if result := check(t, o); len(result.Findings) > 0 {
+		t.Errorf("findings without the value of a deleted row = %v, want none", result.Findings)
+	}
+	removeFirstValue()
+	settle(c)
+	if found := check(t, o).Damage(); !strings.Contains(fmt.Sprint(found), "row (0,2): toast value") {
+		t.Errorf("damage without the value of a visible row = %v, want row (0,2)", found)
+	}
+}
+
 // TestEmptiedFileOfASmallTable truncates tables that have no index to show the loss. With checksums, the
 // primary's first read of a page logs its image, and replay restores the standby's file from that.
 func TestEmptiedFileOfASmallTable(t *testing.T) {
