@@ -20,6 +20,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/cmagent"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/test/etcdtest"
 )
 
@@ -250,21 +251,10 @@ func (m *member) list() list {
 }
 
 // until waits until the library's instance list satisfies want.
-func (m *member) until(what string, want func(list) bool) list {
+func (m *member) until(what string, want func(list) bool) (l list) {
 	m.t.Helper()
-	ctx, cancel := context.WithTimeout(m.t.Context(), patience)
-	defer cancel()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		l := m.list()
-		if want(l) {
-			return l
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			m.t.Fatalf("no %s: %+v", what, l)
-		}
+	if !testkit.Poll(patience, func() bool { l = m.list(); return want(l) }) {
+		m.t.Fatalf("timed out waiting for %s; the list is %+v", what, l)
 	}
+	return l
 }

@@ -20,6 +20,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/test/etcdtest"
 )
 
@@ -422,9 +423,7 @@ func untilRenewed(t *testing.T, c *clientv3.Client, id clientv3.LeaseID) {
 func untilTTL(t *testing.T, c *clientv3.Client, id clientv3.LeaseID, is func(int64) bool) {
 	t.Helper()
 	ctx := bounded(t, patience)
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for ; ; <-tick.C {
+	testkit.Await(t, patience, "the lease's TTL", func() bool {
 		resp, err := c.TimeToLive(ctx, id)
 		if err != nil {
 			t.Fatal(err)
@@ -432,8 +431,6 @@ func untilTTL(t *testing.T, c *clientv3.Client, id clientv3.LeaseID, is func(int
 		if resp.TTL <= 0 {
 			t.Fatalf("lease %x has ended", id)
 		}
-		if is(resp.TTL) {
-			return
-		}
-	}
+		return is(resp.TTL)
+	})
 }

@@ -26,6 +26,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 const (
@@ -208,21 +209,11 @@ func (l *lab) shows(i int, rows ...string) {
 	for _, row := range rows {
 		questions["SELECT count(*) FROM rows WHERE key = '"+row+"'"] = "1"
 	}
-	end := time.Now().Add(patience)
 	for sql, want := range questions {
-		for {
-			got, err := l.members[i].Query(sql)
-			if err == nil && got == want {
-				break
-			}
-			if time.Now().After(end) {
-				l.t.Fatalf("m%d: %s: %q, want %s: %v", i+1, sql, got, want, err)
-			}
-			select {
-			case <-l.t.Context().Done():
-				l.t.Fatal(l.t.Context().Err())
-			case <-time.After(50 * time.Millisecond):
-			}
+		var got string
+		var err error
+		if !testkit.Poll(patience, func() bool { got, err = l.members[i].Query(sql); return err == nil && got == want }) {
+			l.t.Fatalf("m%d: %s: %q, want %s: %v", i+1, sql, got, want, err)
 		}
 	}
 	l.t.Logf("m%d has %v", i+1, rows)

@@ -4,6 +4,7 @@
 package testkit
 
 import (
+	"errors"
 	"testing"
 	"time"
 )
@@ -20,29 +21,33 @@ func Await(t testing.TB, timeout time.Duration, what string, holds func() bool) 
 // Poll checks a condition every 10 ms, and reports whether it held before the timeout expired. Use
 // it instead of Await to add details to the failure.
 func Poll(timeout time.Duration, holds func() bool) bool {
-	deadline := time.Now().Add(timeout)
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for !holds() {
-		if time.Now().After(deadline) {
-			return false
-		}
-		<-tick.C
-	}
-	return true
+	return Retry(timeout, 10*time.Millisecond, Check(holds)) == nil
 }
 
 // Eventually polls check until it returns nil. After two minutes it fails the test with the last error.
 func Eventually(t testing.TB, check func() error) {
 	t.Helper()
-	deadline := time.After(2 * time.Minute)
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for err := check(); err != nil; err = check() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			t.Fatal(err)
+	if err := Retry(2*time.Minute, 50*time.Millisecond, check); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Retry calls check until it returns nil, with a pause between the calls. When the timeout has
+// expired, it returns the last error.
+func Retry(timeout, pause time.Duration, check func() error) error {
+	for deadline := time.Now().Add(timeout); ; time.Sleep(pause) {
+		if err := check(); err == nil || time.Now().After(deadline) {
+			return err
 		}
+	}
+}
+
+// Check turns a condition into a check for Retry.
+func Check(holds func() bool) func() error {
+	return func() error {
+		if !holds() {
+			return errors.New("the condition does not hold")
+		}
+		return nil
 	}
 }
