@@ -132,8 +132,14 @@ func configure(t *testing.T, commands ...string) {
 	}
 }
 
+// Loopback returns the test's own host. It can run commands, but cannot be unplugged or signalled.
+func Loopback() *Host { return &Host{Addr: "127.0.0.1"} }
+
 // Command returns a command that runs on the host.
 func (h *Host) Command(ctx context.Context, name string, args ...string) *exec.Cmd {
+	if h.pid == 0 {
+		return exec.CommandContext(ctx, name, args...)
+	}
 	enter := append(strings.Fields(h.Enter()), "--", name)
 	return exec.CommandContext(ctx, enter[0], append(enter[1:], args...)...)
 }
