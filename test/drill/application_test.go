@@ -46,7 +46,7 @@ type ack struct {
 func newApplication(c *cluster) *application {
 	var conn *pgx.Conn
 	var primary *host
-	c.await("a writable server", func() (err error) {
+	c.Await("a writable server", func() (err error) {
 		for _, primary = range c.members() {
 			if conn, err = connect(c.Context(), primary, "read-write"); err == nil {
 				break
@@ -57,16 +57,16 @@ func newApplication(c *cluster) *application {
 	defer conn.Close(c.Context())
 	for _, statement := range c.engine.schema {
 		_, err := conn.Exec(c.Context(), statement)
-		c.must(err)
+		c.Must(err)
 	}
 	a := &application{c: c, resume: func() {}}
 	if c.engine.isPostgres() {
-		cfg := untidy.Config{Tablespace: c.path("tablespace/untidy"), Publisher: untidy.NewPublisher(c, "10.77.0.254"), Interval: 200 * time.Millisecond}
+		cfg := untidy.Config{Tablespace: c.Path("tablespace/untidy"), Publisher: untidy.NewPublisher(c, "10.77.0.254"), Interval: 200 * time.Millisecond}
 		cfg.Collation = untidy.CollationFor(c.engine.programs, c.engine.olderMinor)
 		for _, h := range c.hosts {
 			cfg.Servers = append(cfg.Servers, h.server())
 		}
-		c.must(c.withTimeout(func(ctx context.Context) (err error) {
+		c.Must(c.WithTimeout(func(ctx context.Context) (err error) {
 			a.db, err = untidy.Create(ctx, cfg, primary.server())
 			return err
 		}))

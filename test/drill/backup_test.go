@@ -21,7 +21,7 @@ func (c *cluster) restoreKeys() string {
 
 func (c *cluster) backUp() {
 	c.logf("gausskit backup")
-	c.run(c.commandOn(c.primary(), "backup", "--if-primary"))
+	c.MustRun(c.commandOn(c.primary(), "backup", "--if-primary"))
 }
 
 // takeBackup takes a backup, which must also work after a fault has struck the previous one.
@@ -37,18 +37,18 @@ func takeBackup(c *cluster) {
 // backUpAndVerify verifies a new backup, which must also work after a fault has struck the previous attempt.
 func backUpAndVerify(c *cluster) {
 	h := c.others(nil)[0]
-	c.write(h.file(), c.memberText(h)+"backupVerify: {"+c.restoreKeys()+"}\n", 0o600)
+	c.Configure(h.Host, c.memberText(h)+"backupVerify: {"+c.restoreKeys()+"}\n")
 	defer c.configure(h)
 	if c.pending != nil {
 		c.backUp()
 		c.disturb(step{cmd: c.commandOn(h, "backup", "verify"), span: 2 * time.Second})
 		c.awaitWrites()
-		c.await("a primary whose standbys stream", func() error { return c.healthyExcept("backup-unusable") })
+		c.Await("a primary whose standbys stream", func() error { return c.healthyExcept("backup-unusable") })
 		c.awaitWrites()
 	}
 	c.primaryStays()
 	c.backUp()
-	c.logf("gausskit backup verify: %s", lastLine(c.run(c.commandOn(h, "backup", "verify"))))
+	c.logf("gausskit backup verify: %s", lastLine(c.MustRun(c.commandOn(h, "backup", "verify"))))
 }
 
 // restoreInPlace returns the cluster to a restore point on the same hosts, as docs/operate/backup.md describes.
@@ -64,7 +64,7 @@ func restoreInPlace(c *cluster) {
 	defer resume()
 	c.query(c.primary(), "DROP TABLE untidy.history CASCADE")
 	segment := c.query(c.primary(), "SELECT pg_walfile_name(pg_switch_wal())")
-	c.await("the archived WAL", func() error { _, err := os.Stat(filepath.Join(c.archive, segment)); return err })
+	c.Await("the archived WAL", func() error { _, err := os.Stat(filepath.Join(c.archive, segment)); return err })
 	c.app.giveUp(point, c.app.mark(), true)
 
 	for _, h := range c.primaryLast() {
@@ -81,7 +81,7 @@ func restoreInPlace(c *cluster) {
 		c.configure(h)
 		c.boot(h)
 	}
-	c.await("the restored cluster", func() error { return c.healthyExcept("archive-disabled") })
+	c.Await("the restored cluster", func() error { return c.healthyExcept("archive-disabled") })
 	resume()
 	c.awaitWrites()
 	c.resubscribe()
@@ -94,7 +94,7 @@ func restoreInPlace(c *cluster) {
 
 func (c *cluster) setAside(h *host) {
 	// A node of the embedded store stops only after the last member.
-	c.await("gausskit set-aside on "+h.name, func() error {
+	c.Await("gausskit set-aside on "+h.Name, func() error {
 		out, err := c.commandOn(h, "set-aside", "--yes").CombinedOutput()
 		if err != nil {
 			return fmt.Errorf("%w: %s", err, out)
@@ -106,25 +106,25 @@ func (c *cluster) setAside(h *host) {
 func (c *cluster) removeWhatWasSetAside(h *host) {
 	for _, pattern := range []string{"*.before-*", "tablespace/*.before-*"} {
 		old, err := filepath.Glob(filepath.Join(h.disk(), pattern))
-		c.must(err)
+		c.Must(err)
 		for _, dir := range old {
-			c.must(os.RemoveAll(dir))
+			c.Must(os.RemoveAll(dir))
 		}
 	}
 }
 
 // giveOwnArchive follows docs/operate/backup.md#give-the-new-cluster-its-own-archive.
 func (c *cluster) giveOwnArchive() {
-	id, err := os.ReadFile(filepath.Join(c.primary().dataDir(), "gausskit.restored"))
-	c.must(err)
-	c.must(os.RemoveAll(c.archive))
+	id, err := os.ReadFile(filepath.Join(c.primary().Data, "gausskit.restored"))
+	c.Must(err)
+	c.Must(os.RemoveAll(c.archive))
 	c.createArchive("archive-" + strings.TrimSpace(string(id)))
 	c.setup = ""
 	for _, h := range c.members() {
 		c.configure(h)
-		c.must(h.manager.Process.Signal(syscall.SIGHUP))
+		c.Signal(syscall.SIGHUP, h.Host)
 	}
-	c.await("restart pending on all members", func() error {
+	c.Await("restart pending on all members", func() error {
 		out, _ := c.gausskit("status", "-o", "json")
 		if n := strings.Count(out, `"pendingRestart": true`); n != len(c.members()) {
 			return fmt.Errorf("%d members", n)

@@ -24,8 +24,8 @@ func unmountTablespace(c *cluster) {
 		c.survive(h)
 	}
 	dir := filepath.Join(h.disk(), "tablespace", "cold")
-	c.logf("unmount a tablespace of %s", h.name)
-	c.must(os.Rename(dir, dir+".unmounted"))
+	c.logf("unmount a tablespace of %s", h.Name)
+	c.Must(os.Rename(dir, dir+".unmounted"))
 	c.createDir(dir)
 	c.boot(h)
 	if wholeCluster {
@@ -36,11 +36,11 @@ func unmountTablespace(c *cluster) {
 	}
 	c.awaitAlarm("tablespace in [^ ]*/cold is missing")
 	if execute(c.Context(), h, "SELECT 1") == nil {
-		c.Fatalf("the server of %s runs without its tablespace", h.name)
+		c.Fatalf("the server of %s runs without its tablespace", h.Name)
 	}
-	c.logf("mount the tablespace of %s", h.name)
-	c.must(os.Remove(dir))
-	c.must(os.Rename(dir+".unmounted", dir))
+	c.logf("mount the tablespace of %s", h.Name)
+	c.Must(os.Remove(dir))
+	c.Must(os.Rename(dir+".unmounted", dir))
 	if wholeCluster {
 		c.insist(isPaused, "start")
 	}
@@ -55,20 +55,20 @@ func reinitFromDamagedPrimary(c *cluster) {
 	c.query(primary, "VACUUM FREEZE "+table)
 	c.query(primary, "CHECKPOINT")
 	file := c.query(primary, "SELECT pg_relation_filepath('"+table+"')")
-	c.logf("remove the file of %s on %s", table, primary.name)
-	c.must(os.Remove(filepath.Join(primary.dataDir(), file)))
+	c.logf("remove the file of %s on %s", table, primary.Name)
+	c.Must(os.Remove(filepath.Join(primary.Data, file)))
 
-	out, code := c.gausskit("reinit", standby.name, "--yes", commandTimeout)
-	if _, err := os.Stat(filepath.Join(standby.dataDir(), file)); err != nil {
-		c.Fatalf("gausskit reinit has replaced the intact table on %s: %v\n%s", standby.name, err, out)
+	out, code := c.gausskit("reinit", standby.Name, "--yes", commandTimeout)
+	if _, err := os.Stat(filepath.Join(standby.Data, file)); err != nil {
+		c.Fatalf("gausskit reinit has replaced the intact table on %s: %v\n%s", standby.Name, err, out)
 	}
 	if code == 0 || !strings.Contains(out, "summary") {
 		c.Fatalf("gausskit reinit exits with %d, want a failure that names %s:\n%s", code, table, out)
 	}
-	c.awaitAlarm(primary.name + ": [^!]*data-damaged")
-	c.request("switchover", standby.name)
+	c.awaitAlarm(primary.Name + ": [^!]*data-damaged")
+	c.request("switchover", standby.Name)
 	c.awaitWrites()
-	c.request("reinit", primary.name)
+	c.request("reinit", primary.Name)
 }
 
 // damagePage overwrites a page on one member's disk, and follows docs/operate/verify.md#clear-the-alarm.
@@ -79,20 +79,20 @@ func damagePage(c *cluster) {
 	c.query(c.primary(), "CHECKPOINT")
 	c.checkData() // waits for the replay
 	c.query(h, "CHECKPOINT")
-	c.logf("damage a page of %s on %s", table, h.name)
-	file, err := os.OpenFile(filepath.Join(h.dataDir(), c.query(h, "SELECT pg_relation_filepath('"+table+"')")), os.O_WRONLY, 0)
-	c.must(err)
+	c.logf("damage a page of %s on %s", table, h.Name)
+	file, err := os.OpenFile(filepath.Join(h.Data, c.query(h, "SELECT pg_relation_filepath('"+table+"')")), os.O_WRONLY, 0)
+	c.Must(err)
 	defer file.Close()
 	_, err = file.WriteAt([]byte(strings.Repeat("damaged ", 1024)), 8192)
-	c.must(err)
+	c.Must(err)
 
 	if out, code := c.runVerify(); code != exitAlarm || !strings.Contains(out, "summary") {
-		c.Fatalf("gausskit verify exits with %d, want %d and a finding for %s on %s:\n%s", code, exitAlarm, table, h.name, out)
+		c.Fatalf("gausskit verify exits with %d, want %d and a finding for %s on %s:\n%s", code, exitAlarm, table, h.Name, out)
 	}
-	c.awaitAlarm(h.name + ": [^!]*data-damaged")
+	c.awaitAlarm(h.Name + ": [^!]*data-damaged")
 	if h == c.primary() {
 		c.request("switchover")
 		c.awaitWrites()
 	}
-	c.request("reinit", h.name)
+	c.request("reinit", h.Name)
 }

@@ -50,7 +50,7 @@ func fixedSize() int {
 }
 
 func TestDrill(t *testing.T) {
-	longtest.Skip(t, "the drill takes minutes")
+	longtest.Skip(t, "injects faults into clusters of real servers for minutes")
 	if n := fixedSize(); n != 0 && (n < 2 || n > memberHosts) {
 		t.Fatalf("-members %d: want 2 to %d", n, memberHosts)
 	}

@@ -6,26 +6,17 @@
 package drill
 
 import (
-	"context"
-	"fmt"
 	"os"
-	"os/exec"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 
-	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/guard"
-	"github.com/gausskit/gausskit/ha/member"
-	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
-	"github.com/gausskit/gausskit/test/testbed"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // engine holds the settings and SQL statements that are specific to one database product.
@@ -76,11 +67,7 @@ func workload(tablespace, switchWAL string) (schema, churn, recycle []string) {
 }
 
 func needPrograms(t *testing.T) {
-	for _, program := range []string{"etcd", "etcdctl", "unshare", "setpriv"} {
-		if _, err := exec.LookPath(program); err != nil {
-			longtest.Missing(t, "%s (Debian: etcd-server, etcd-client, util-linux)", program)
-		}
-	}
+	fixture.Programs(t, "etcd", "etcdctl", "unshare", "setpriv") // Debian: etcd-server, etcd-client, util-linux
 	if _, err := postgres.FindBinaries(t.Context()); err != nil && *engineFlag == "postgres" && *pgbinFlag == "" {
 		longtest.Missing(t, "PostgreSQL: %v", err)
 	}
@@ -92,32 +79,32 @@ func (c *cluster) chooseEngine(lan *hostlab.LAN) engine {
 	case "postgres":
 		if e.programs = *pgbinFlag; e.programs == "" {
 			found, err := postgres.FindBinaries(c.Context())
-			c.must(err)
+			c.Must(err)
 			e.programs = found.Dir
 		}
 		var addresses []string
 		for _, h := range lan.Hosts {
 			addresses = append(addresses, h.Addr)
 		}
-		c.tls = untidy.NewTLS(c, c.dir, addresses, "dba", "gausskit")
+		c.tls = untidy.NewTLS(c, c.Dir, addresses, "dba", "gausskit")
 		e.name, e.walDir, e.maxWAL, e.nextMajor = "postgresql", "pg_wal", 64<<20, *nextMajorFlag
 		e.access, e.ssl = c.tls.Rule("all", "dba")+", "+c.tls.Rule("replication", "dba"), c.tls.DSN("dba")
 		e.initOptions = "--wal-segsize=1, --data-checksums, --no-sync, --encoding=UTF8"
 		e.parameters = "shared_buffers: 32MB, min_wal_size: 4MB, max_wal_size: 16MB, wal_keep_size: 8MB, archive_mode: on, " +
 			untidy.Parameters + ", " + c.tls.Parameters()
-		e.schema, e.churn, e.recycle = workload(c.path("tablespace/cold"), "pg_switch_wal()")
+		e.schema, e.churn, e.recycle = workload(c.Path("tablespace/cold"), "pg_switch_wal()")
 	case "opengauss":
 		e.name, e.programs, e.walDir, e.maxWAL = "opengauss", os.Getenv("GAUSSHOME"), "pg_xlog", 512<<20
 		e.access, e.ssl = "host all all 10.77.0.0/24 sha256, host replication dba 10.77.0.0/24 sha256", "sslmode=disable"
 		e.parameters = "shared_buffers: 64MB, cstore_buffers: 16MB, wal_keep_segments: 4, checkpoint_segments: 4"
-		e.schema, e.churn, e.recycle = workload(c.path("tablespace/cold"), "pg_switch_xlog()")
+		e.schema, e.churn, e.recycle = workload(c.Path("tablespace/cold"), "pg_switch_xlog()")
 		e.schema = append(e.schema, "CREATE TABLESPACE near RELATIVE LOCATION 'near'", "ALTER TABLE acked SET TABLESPACE near")
 		e.churn = append(slices.Repeat(e.churn, 2), "SELECT pg_switch_xlog()") // each WAL segment is 16 MiB
 		if e.programs == "" {
 			// The simulated server has no tablespaces and never removes WAL.
-			e.programs, e.simulated, e.parameters = c.path("opengauss"), true, ""
+			e.programs, e.simulated, e.parameters = c.Path("opengauss"), true, ""
 			e.schema, e.tables, e.churn, e.recycle = []string{rowsTable}, []string{"acked"}, nil, nil
-			c.must(gaussdbsim.InstallPlain(c.Context(), e.programs))
+			c.Must(gaussdbsim.InstallPlain(c.Context(), e.programs))
 		}
 	default:
 		c.Fatalf("unknown engine %q", *engineFlag)
@@ -129,31 +116,4 @@ func (c *cluster) chooseEngine(lan *hostlab.LAN) engine {
 	return e
 }
 
-// TestMain lets the test binary act as "gausskit member -c FILE" for the simulated openGauss,
-// whose WAL format the command cannot read. This substitute does not reload its configuration file.
-func TestMain(m *testing.M) {
-	helper := guard.Helper()
-	if len(os.Args) != 4 || !slices.Equal(os.Args[1:3], []string{"member", "-c"}) {
-		os.Exit(m.Run())
-	}
-	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, syscall.SIGTERM, syscall.SIGUSR1)
-	ctx, end := context.WithCancelCause(context.Background())
-	go func() {
-		if <-signals == syscall.SIGUSR1 {
-			end(ha.ErrLeave)
-		}
-		end(nil)
-	}()
-	cfg, err := member.Load(os.Args[3])
-	if err == nil {
-		cfg.Guard = helper
-		cfg.OpenGauss = func(c *opengauss.Config) { c.ReadRecord = testbed.ReadSimulatedRecord }
-		err = member.Run(ctx, cfg)
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	os.Exit(0)
-}
+func TestMain(m *testing.M) { os.Exit(fixture.Main(m, nil)) }

@@ -58,8 +58,8 @@ func (f fault) fits(c *cluster) bool { return !f.external || !c.store.embedded }
 
 // crashServer kills the postmaster, unless the operation has stopped it already.
 func crashServer(c *cluster, h *host) func() {
-	server, _ := h.readPID() // 0 matches no process
-	c.logf("kill the server of %s: %d processes", h.name, h.Signal(c.T, syscall.SIGKILL, func(pid int) bool { return pid == server }))
+	server, _ := h.ReadPID() // 0 matches no process
+	c.logf("kill the server of %s: %d processes", h.Name, h.Signal(c.T, syscall.SIGKILL, func(pid int) bool { return pid == server }))
 	return func() {}
 }
 
@@ -72,13 +72,13 @@ func crashManager(c *cluster, h *host) func() {
 
 // freeze suspends a host, as a hypervisor does.
 func (c *cluster) freeze(h *host) (thaw func()) {
-	c.logf("freeze %s", h.name)
+	c.logf("freeze %s", h.Name)
 	c.store.mayElect()
 	for before, count := -1, 0; count != before; { // a process may start another just before it stops
 		before, count = count, h.Signal(c.T, syscall.SIGSTOP, nil)
 	}
 	return func() {
-		c.logf("thaw %s", h.name)
+		c.logf("thaw %s", h.Name)
 		c.store.mayElect()
 		h.Signal(c.T, syscall.SIGCONT, nil)
 	}
@@ -197,11 +197,11 @@ func (c *cluster) disturb(s step) (output string, exitCode int) {
 	if c.rand.IntN(5) == 0 && f.inject != nil {
 		heal = f.inject(c, victim)
 	}
-	c.write(c.path("command.log"), "", 0o644)
-	exited := c.start(s.cmd, "command.log")
+	c.WriteFile(c.Path("command.log"), "", 0o644)
+	command := c.Spawn(s.cmd, c.Path("command.log"))
 	if heal == nil {
 		select {
-		case <-exited:
+		case <-command.Exited:
 			c.logf("the command has exited before the fault")
 		case <-time.After(delay):
 		}
@@ -216,14 +216,13 @@ func (c *cluster) disturb(s step) (output string, exitCode int) {
 		c.observe("")
 		heal()
 	}
-	c.awaitExit(exited, s.cmd.String())
-	out, err := os.ReadFile(c.path("command.log"))
-	c.must(err)
-	c.logf("the command ends with %v: %s", s.cmd.ProcessState, lastLine(string(out)))
+	_ = command.Wait() // the exit code is checked below
+	out := c.ReadFile(c.Path("command.log"))
+	c.logf("the command ends with %v: %s", s.cmd.ProcessState, lastLine(out))
 	if exit := s.cmd.ProcessState; !isSignalled(exit) && f.inject != nil {
-		c.checkExit(s.cmd.String(), exit.ExitCode(), string(out))
+		c.checkExit(s.cmd.String(), exit.ExitCode(), out)
 	}
-	return string(out), s.cmd.ProcessState.ExitCode()
+	return out, s.cmd.ProcessState.ExitCode()
 }
 
 // isSignalled reports whether Ctrl-C or a power failure ended a command.

@@ -25,13 +25,13 @@ func (c *cluster) restartManagers() {
 func rollingUpgrade(c *cluster) {
 	c.primaryStaysInQuorumMode()
 	for _, h := range c.primaryLast() {
-		h.gausskit = c.program
-		c.run(c.commandOn(h, "member", "--check"))
+		h.gausskit = c.Program
+		c.MustRun(c.commandOn(h, "member", "--check"))
 		c.restartManager(h)
 		c.awaitManager(h)
 		c.awaitHealthy()
 		if c.store.embedded {
-			c.await("gausskit store status --check", func() error { return c.command("store", "status", "--check").Run() })
+			c.Await("gausskit store status --check", func() error { return c.command("store", "status", "--check").Run() })
 		}
 		c.awaitWrites()
 	}
@@ -44,7 +44,8 @@ func changeAddress(c *cluster) {
 	c.stopManager(old, syscall.SIGTERM)
 	c.powerOff(old)
 	old.identity, moved.identity = moved.identity, old.identity
-	c.logf("move %s from %s to %s", moved.name, old.Addr, moved.Addr)
+	old.Machine, moved.Machine = moved.Machine, old.Machine // the machines keep their addresses
+	c.logf("move %s from %s to %s", moved.Name, old.Addr, moved.Addr)
 	c.store.publish()
 	c.configure(moved)
 	c.boot(moved)
@@ -53,7 +54,7 @@ func changeAddress(c *cluster) {
 		node := c.storeNode(h)
 		c.restartManager(h)
 		c.awaitManager(h)
-		c.await("the restart of the store node on "+h.name, func() error {
+		c.Await("the restart of the store node on "+h.Name, func() error {
 			if node != 0 && c.storeNode(h) == node {
 				return errors.New("it still runs with the old addresses")
 			}
@@ -76,7 +77,7 @@ func (c *cluster) storeNode(h *host) (node int) {
 // changeStoreSecret follows docs/deploy/store.md#security.
 func changeStoreSecret(c *cluster) {
 	c.primaryStaysInQuorumMode()
-	c.write(c.path("store-secret"), fmt.Sprint("the secret of the store, number ", c.played), 0o600)
+	c.WriteFile(c.Path("store-secret"), fmt.Sprint("the secret of the store, number ", c.played), 0o600)
 	c.restartManagers()
 }
 
@@ -95,9 +96,9 @@ func renewCertificates(c *cluster) {
 	c.primaryStays()
 	serial := c.tls.Renew(c)
 	for _, h := range c.members() {
-		c.must(h.manager.Process.Signal(syscall.SIGHUP))
-		c.await("the new certificate on "+h.name, func() error {
-			return c.withTimeout(func(ctx context.Context) error {
+		c.Signal(syscall.SIGHUP, h.Host)
+		c.Await("the new certificate on "+h.Name, func() error {
+			return c.WithTimeout(func(ctx context.Context) error {
 				conn, err := connect(ctx, h, "any")
 				if err != nil {
 					return err

@@ -25,12 +25,12 @@ func (c *cluster) candidate() *host {
 
 func switchover(c *cluster) {
 	target := c.candidate()
-	c.operate(step{span: 800 * time.Millisecond}, func(s status) bool { return s.Primary != target.name }, "switchover", target.name)
+	c.operate(step{span: 800 * time.Millisecond}, func(s status) bool { return s.Primary != target.Name }, "switchover", target.Name)
 }
 
 func failover(c *cluster) {
 	old := c.primary()
-	c.operate(step{span: 800 * time.Millisecond}, func(s status) bool { return s.Primary == old.name }, "failover")
+	c.operate(step{span: 800 * time.Millisecond}, func(s status) bool { return s.Primary == old.Name }, "failover")
 }
 
 // schedule schedules a switchover, and cancels it.
@@ -45,7 +45,7 @@ func schedule(c *cluster) {
 func restart(c *cluster) {
 	args := []string{"restart", "--primary"}
 	for _, h := range c.members() {
-		args = append(args, h.name)
+		args = append(args, h.Name)
 	}
 	c.operate(step{span: 5 * time.Second}, nil, args...)
 }
@@ -53,7 +53,7 @@ func restart(c *cluster) {
 func reinit(c *cluster) {
 	c.primaryStays()
 	h := c.others(c.primary())[0]
-	c.operate(step{span: 3 * time.Second, weak: h}, func(s status) bool { return s.Primary != h.name }, "reinit", h.name)
+	c.operate(step{span: 3 * time.Second, weak: h}, func(s status) bool { return s.Primary != h.Name }, "reinit", h.Name)
 }
 
 func isPaused(s status) bool { return s.Pause != nil }
@@ -71,9 +71,9 @@ func downtime(c *cluster) {
 	h := c.others(c.primary())[0]
 	isDown := func(s status) bool { return s.member(h).Downtime != nil }
 	release := c.maybeLater()
-	c.operate(step{span: quick, weak: h}, func(s status) bool { return !isDown(s) && s.Primary != h.name }, "downtime", h.name, "--reason", "drill")
+	c.operate(step{span: quick, weak: h}, func(s status) bool { return !isDown(s) && s.Primary != h.Name }, "downtime", h.Name, "--reason", "drill")
 	release()
-	c.followUp(step{span: quick, weak: h}, isDown, "downtime", h.name, "--end")
+	c.followUp(step{span: quick, weak: h}, isDown, "downtime", h.Name, "--end")
 }
 
 // approve changes a setting, so that a failover needs the operator's approval.
@@ -86,7 +86,7 @@ func approve(c *cluster) {
 	c.awaitAlarm("approval-needed")
 	c.operate(step{span: time.Second}, needsApproval, "approve")
 	reconnect()
-	c.await("a healthy cluster", func() error {
+	c.Await("a healthy cluster", func() error {
 		c.insist(needsApproval, "approve") // the fault may have caused another failover
 		return c.healthy()
 	})
@@ -112,13 +112,13 @@ func stopAndStart(c *cluster) {
 	}
 	for _, h := range c.members() {
 		if execute(c.Context(), h, "SELECT 1") == nil {
-			c.Fatalf("gausskit stop succeeded, but the server of %s is running", h.name)
+			c.Fatalf("gausskit stop succeeded, but the server of %s is running", h.Name)
 		}
 	}
 	cutAllPower(c, nil)()
 	c.insist(nil, "start")
 	if c.awaitWrites(); c.primary() != primary {
-		c.Fatalf("the cluster stopped with the primary %s, and started with %s", primary.name, c.primary().name)
+		c.Fatalf("the cluster stopped with the primary %s, and started with %s", primary.Name, c.primary().Name)
 	}
 }
 
@@ -127,7 +127,7 @@ func stopAndStart(c *cluster) {
 func changeParameters(c *cluster) {
 	const state = `SELECT current_setting('max_locks_per_transaction') || ' ' || count(*) FROM pg_hba_file_rules WHERE user_name = '{retired}'`
 	var changes []struct{ ID int }
-	c.must(json.Unmarshal([]byte(c.run(c.command("history", "--server", "-o", "json"))), &changes))
+	c.Must(json.Unmarshal([]byte(c.MustRun(c.command("history", "--server", "-o", "json"))), &changes))
 	first := 1
 	for _, change := range changes {
 		first = max(first, change.ID+1)
@@ -137,7 +137,7 @@ func changeParameters(c *cluster) {
 		c.awaitHealthy()
 		for _, h := range c.members() {
 			if got := c.query(h, state); got != want {
-				c.Fatalf("edit-config succeeded, but the limit and the number of rules on %s are %q, want %q", h.name, got, want)
+				c.Fatalf("edit-config succeeded, but the limit and the number of rules on %s are %q, want %q", h.Name, got, want)
 			}
 		}
 		c.awaitWrites()
@@ -151,8 +151,8 @@ func changeParameters(c *cluster) {
 // query returns the first value of a query's result. It waits for a server that is restarting.
 func (c *cluster) query(h *host, sql string) (value string) {
 	c.Helper()
-	c.await("a query on "+h.name, func() error {
-		return c.withTimeout(func(ctx context.Context) (err error) {
+	c.Await("a query on "+h.Name, func() error {
+		return c.WithTimeout(func(ctx context.Context) (err error) {
 			value, err = h.server().Query(ctx, sql)
 			return err
 		})
@@ -185,7 +185,7 @@ func verifyData(c *cluster) {
 // runVerify runs "gausskit verify". It retries a refusal, because an interrupted check keeps its lock until that expires.
 func (c *cluster) runVerify() (output string, exitCode int) {
 	c.Helper()
-	c.await("gausskit verify", func() error {
+	c.Await("gausskit verify", func() error {
 		if output, exitCode = c.gausskit("verify"); exitCode == exitRefused {
 			return errors.New(output)
 		}

@@ -16,8 +16,6 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-const operatorFile = "operator.yaml"
-
 // The exit codes of docs/reference/command.md#in-scripts.
 const (
 	exitUsage   = 2 // also of a Go program that panics
@@ -27,22 +25,15 @@ const (
 )
 
 // command returns the command as an operator runs it on a workstation.
-func (c *cluster) command(args ...string) *exec.Cmd {
-	return exec.CommandContext(c.Context(), c.program, append(slices.Clip(args), "-c", c.path(operatorFile))...)
-}
+func (c *cluster) command(args ...string) *exec.Cmd { return c.Command(c.operator, args...) }
 
 // commandOn returns the command as root runs it on a member's host.
 func (c *cluster) commandOn(h *host, args ...string) *exec.Cmd {
-	return c.onHost(h, slices.Concat([]string{c.program}, args, []string{"-c", h.file()})...)
+	return c.onHost(h, slices.Concat([]string{c.Program}, args, []string{"-c", h.File})...)
 }
 
 func (c *cluster) gausskit(args ...string) (output string, exitCode int) {
-	cmd := c.command(args...)
-	out, err := cmd.CombinedOutput()
-	if cmd.ProcessState == nil {
-		return err.Error(), -1
-	}
-	return string(out), cmd.ProcessState.ExitCode()
+	return c.Gausskit(c.operator, args...)
 }
 
 // hasCommand reports whether the program has a command. The help of an unknown subcommand is its parent's.
@@ -56,7 +47,7 @@ func (c *cluster) hasCommand(name string) bool {
 func (c *cluster) request(args ...string) {
 	c.Helper()
 	c.logf("gausskit %s", strings.Join(args, " "))
-	c.await("gausskit "+args[0], func() error {
+	c.Await("gausskit "+args[0], func() error {
 		switch out, code := c.gausskit(append(slices.Clip(args), "--yes")...); code {
 		case 0:
 		case exitRefused:
@@ -73,7 +64,7 @@ func (c *cluster) request(args ...string) {
 func (c *cluster) insist(needed func(status) bool, args ...string) {
 	c.Helper()
 	last := ""
-	c.await("gausskit "+args[0], func() error {
+	c.Await("gausskit "+args[0], func() error {
 		if needed != nil {
 			if s, _ := c.status(); s.Cluster == "" {
 				return errors.New("there is no status")
@@ -135,7 +126,7 @@ func (s status) alarms() (codes []string) {
 
 // member returns a member's status, whose name is empty if the cluster has no such member.
 func (s status) member(h *host) memberStatus {
-	if i := slices.IndexFunc(s.Members, func(m memberStatus) bool { return m.Name == h.name }); i >= 0 {
+	if i := slices.IndexFunc(s.Members, func(m memberStatus) bool { return m.Name == h.Name }); i >= 0 {
 		return s.Members[i]
 	}
 	return memberStatus{}
@@ -154,7 +145,7 @@ func (c *cluster) status() (s status, exitCode int) {
 // awaitStatus waits until the store answers, and returns the status.
 func (c *cluster) awaitStatus() (s status) {
 	c.Helper()
-	c.await("the status", func() error {
+	c.Await("the status", func() error {
 		var code int
 		if s, code = c.status(); s.Cluster == "" {
 			return fmt.Errorf("exit code %d", code)

@@ -18,7 +18,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 )
 
-func (h *host) storeDir() string { return h.dataDir() + ".store" }
+func (h *host) storeDir() string { return h.Data + ".store" }
 
 func isStoreNode(pid int) bool {
 	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
@@ -32,7 +32,7 @@ func (c *cluster) primaryLast() []*host { return append(c.others(c.primary()), c
 func moveStore(c *cluster) {
 	c.request("pause", "--reason", "moving to another etcd")
 	c.primaryStaysInQuorumMode()
-	old := store{c: c, embedded: c.store.embedded, process: c.store.process, exited: c.store.exited}
+	old := store{c: c, embedded: c.store.embedded, process: c.store.process}
 	oldDir := c.store.dir()
 	c.store.choose(!old.embedded)
 	c.restartManagers()
@@ -40,19 +40,19 @@ func moveStore(c *cluster) {
 	c.awaitHealthy()
 	if old.embedded {
 		for _, h := range c.members() {
-			c.await("the removal of the store directory", func() error { return os.RemoveAll(h.storeDir()) }) // the node may still write
+			c.Await("the removal of the store directory", func() error { return os.RemoveAll(h.storeDir()) }) // the node may still write
 		}
 		c.store.snapshot()
 		return
 	}
 	old.kill()
-	c.must(os.RemoveAll(oldDir))
+	c.Must(os.RemoveAll(oldDir))
 }
 
 // awaitManager waits until a manager has started, as systemctl does.
 func (c *cluster) awaitManager(h *host) {
 	c.Helper()
-	c.await("the manager of "+h.name, func() error {
+	c.Await("the manager of "+h.Name, func() error {
 		conn, err := net.DialTimeout("tcp", h.Addr+":8008", time.Second)
 		if err != nil {
 			return err
@@ -66,8 +66,8 @@ func recoverStore(c *cluster) {
 	survivor, lost := c.primary(), c.others(c.primary())
 	args := []string{"store", "recover"}
 	if c.rand.IntN(2) == 0 {
-		file := c.path(fmt.Sprintf("store-%d.db", c.played))
-		c.run(c.command("store", "snapshot", file))
+		file := c.Path(fmt.Sprintf("store-%d.db", c.played))
+		c.MustRun(c.command("store", "snapshot", file))
 		args = append(args, "--from", file)
 	}
 	for _, h := range lost {
@@ -81,7 +81,7 @@ func recoverStore(c *cluster) {
 	} else {
 		c.target = survivor
 		c.disturb(step{cmd: c.command(append(args, "--yes")...), span: 3 * time.Second})
-		c.await("gausskit store recover", func() error {
+		c.Await("gausskit store recover", func() error {
 			if s, _ := c.status(); s.Cluster != "" {
 				return nil
 			}
@@ -91,12 +91,12 @@ func recoverStore(c *cluster) {
 			return fmt.Errorf("there is no status; the command exits with %d: %s", code, out)
 		})
 	}
-	c.await("a primary, or the advice to force a failover", func() error {
+	c.Await("a primary, or the advice to force a failover", func() error {
 		out, _ := c.gausskit("status")
 		switch {
-		case strings.Contains(out, "orders: primary "+survivor.name):
+		case strings.Contains(out, "orders: primary "+survivor.Name):
 		case strings.Contains(alarmsOf(out), "failover --force"):
-			c.insist(func(s status) bool { return s.Primary == "" }, "failover", "--force", survivor.name)
+			c.insist(func(s status) bool { return s.Primary == "" }, "failover", "--force", survivor.Name)
 		default:
 			return errors.New("neither")
 		}
@@ -114,7 +114,7 @@ func replaceHost(c *cluster) {
 	c.powerOff(old)
 	c.survive(old)
 	old.member = false
-	c.operate(step{span: quick}, func(s status) bool { return s.member(old).Name != "" }, "remove", old.name)
+	c.operate(step{span: quick}, func(s status) bool { return s.member(old).Name != "" }, "remove", old.Name)
 	c.awaitWrites()
 	fresh.member = true
 	c.store.publish()
@@ -132,8 +132,8 @@ func changePassword(c *cluster) {
 	c.primaryStays()
 	c.request("pause", "--reason", "new password")
 	secret := fmt.Sprint(password, c.played)
-	c.must(execute(c.Context(), c.primary(), "ALTER ROLE gausskit PASSWORD '"+secret+"'"))
-	c.write(c.path("replication-password"), secret, 0o600)
+	c.Must(execute(c.Context(), c.primary(), "ALTER ROLE gausskit PASSWORD '"+secret+"'"))
+	c.WriteFile(c.Path("replication-password"), secret, 0o600)
 	for _, h := range c.others(nil) {
 		c.restartManager(h)
 		c.awaitManager(h)
@@ -148,8 +148,8 @@ func (c *cluster) setChecksums(h *host, on bool) {
 		return
 	}
 	c.stopManager(h, syscall.SIGTERM)
-	c.logf("set the data checksums of %s to %t", h.name, on)
-	c.run(c.onHost(h, untidy.ChecksumsCommand(h.programs, h.dataDir(), on)...))
+	c.logf("set the data checksums of %s to %t", h.Name, on)
+	c.MustRun(c.onHost(h, untidy.ChecksumsCommand(h.programs, h.Data, on)...))
 	c.boot(h)
 	c.awaitHealthy()
 }
@@ -159,7 +159,7 @@ func (c *cluster) setChecksums(h *host, on bool) {
 func rewindWithoutChecksums(c *cluster) {
 	h := c.candidate()
 	c.setChecksums(h, false)
-	c.request("switchover", h.name)
+	c.request("switchover", h.Name)
 	c.awaitHealthy()
 	for _, other := range c.others(h) {
 		c.setChecksums(other, true)

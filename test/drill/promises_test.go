@@ -84,7 +84,7 @@ func (c *cluster) observe(cause string) {
 	c.cause.Store(&cause)
 	defer c.cause.Store(nil)
 	rows, checks := c.app.acknowledged()+4*rowsPerSecond, c.blockedChecks.Load()+1+c.rand.Int64N(3)
-	c.await("writes, or a check of the status", func() error {
+	c.Await("writes, or a check of the status", func() error {
 		if c.app.acknowledged() < rows && c.blockedChecks.Load() < checks {
 			return errors.New("neither happened")
 		}
@@ -101,7 +101,7 @@ func (c *cluster) awaitWrites() {
 func (c *cluster) awaitRows(count int) {
 	c.Helper()
 	rows := c.app.acknowledged()
-	c.await("writes", func() error {
+	c.Await("writes", func() error {
 		if c.app.acknowledged() < rows+count {
 			return fmt.Errorf("blocked for %v", c.app.blockedFor())
 		}
@@ -112,7 +112,7 @@ func (c *cluster) awaitRows(count int) {
 // awaitAlarm waits until "status --check" fails with an alarm that matches the pattern.
 func (c *cluster) awaitAlarm(pattern string) {
 	c.Helper()
-	c.await("an alarm that matches "+pattern, func() error {
+	c.Await("an alarm that matches "+pattern, func() error {
 		out, code := c.gausskit("status", "--check")
 		if code != exitAlarm || !regexp.MustCompile(pattern).MatchString(alarmsOf(out)) {
 			return fmt.Errorf("exit code %d", code)
@@ -125,7 +125,7 @@ func (c *cluster) awaitAlarm(pattern string) {
 // awaitHealthy waits until all members replicate and "status --check" passes.
 func (c *cluster) awaitHealthy() {
 	c.Helper()
-	c.await("a healthy cluster", c.healthy)
+	c.Await("a healthy cluster", c.healthy)
 }
 
 func (c *cluster) healthy() error { return c.healthyExcept("") }
@@ -157,7 +157,7 @@ type primaryIdentity struct {
 // primaryStays declares that the primary must not be replaced or restarted during this scenario.
 func (c *cluster) primaryStays() {
 	h := c.primary()
-	c.unchanged = &primaryIdentity{h, c.serverPID(h), c.app.acknowledged()}
+	c.unchanged = &primaryIdentity{h, c.ServerPID(h.Host), c.app.acknowledged()}
 }
 
 // primaryStaysInQuorumMode expects the primary to keep running, but only in quorum mode. Use it for
@@ -202,22 +202,16 @@ func (c *cluster) compareMembers() {
 				standbys = append(standbys, h.server())
 			}
 		}
-		c.must(c.withTimeout(func(ctx context.Context) error { return c.app.db.Check(ctx, c.primary().server(), standbys...) }))
+		c.Must(c.WithTimeout(func(ctx context.Context) error { return c.app.db.Check(ctx, c.primary().server(), standbys...) }))
 	}
 	c.checkTables()
-}
-
-func (c *cluster) withTimeout(f func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(c.Context(), *timeoutFlag)
-	defer cancel()
-	return f(ctx)
 }
 
 func (c *cluster) checkRows() {
 	c.Helper()
 	var acks []ack
 	present := map[string]bool{}
-	c.await("the rows of the primary", func() error {
+	c.Await("the rows of the primary", func() error {
 		acks = c.app.acksFrom(0)
 		clear(present)
 		return scan(c.Context(), acks[len(acks)-1].host, "acked", func(columns [][]byte) { present[string(columns[0])] = true })
@@ -226,7 +220,7 @@ func (c *cluster) checkRows() {
 	c.compared += int64(total)
 	if lost := slices.DeleteFunc(acks, func(a ack) bool { return a.void || present[strconv.FormatInt(a.id, 10)] }); len(lost) > 0 {
 		c.Fatalf("%d of %d acknowledged rows are missing on the primary %s; the first was acknowledged by %s at %s",
-			len(lost), total, c.primary().name, lost[0].host.name, lost[0].at.Format("15:04:05.000"))
+			len(lost), total, c.primary().Name, lost[0].host.Name, lost[0].at.Format("15:04:05.000"))
 	}
 }
 
@@ -234,7 +228,7 @@ func (c *cluster) checkTables() {
 	c.Helper()
 	primary := c.primary()
 	for _, table := range c.engine.tables {
-		c.await("equal checksums of table "+table, func() error {
+		c.Await("equal checksums of table "+table, func() error {
 			want, err := checksum(c.Context(), primary, table)
 			for _, h := range c.members() {
 				if h == primary || err != nil {
@@ -242,14 +236,14 @@ func (c *cluster) checkTables() {
 				}
 				var got string
 				if got, err = checksum(c.Context(), h, table); err == nil && got != want {
-					err = fmt.Errorf("%s has %s, the primary %s has %s", h.name, got, primary.name, want)
+					err = fmt.Errorf("%s has %s, the primary %s has %s", h.Name, got, primary.Name, want)
 				}
 			}
 			return err
 		})
 	}
 	if !c.engine.simulated {
-		c.await("the unlogged table", func() error { return execute(c.Context(), primary, "SELECT count(*) FROM scratch") })
+		c.Await("the unlogged table", func() error { return execute(c.Context(), primary, "SELECT count(*) FROM scratch") })
 	}
 }
 
@@ -261,19 +255,19 @@ func (c *cluster) checkPrimaryStayed() {
 	}
 	for _, a := range c.app.acksFrom(was.acks) {
 		if a.host != was.host {
-			c.Fatalf("the healthy primary %s was replaced by %s at %s", was.host.name, a.host.name, a.at.Format("15:04:05.000"))
+			c.Fatalf("the healthy primary %s was replaced by %s at %s", was.host.Name, a.host.Name, a.at.Format("15:04:05.000"))
 		}
 	}
-	if c.serverPID(was.host) != was.pid {
-		c.Fatalf("the server of the healthy primary %s was restarted", was.host.name)
+	if c.ServerPID(was.host.Host) != was.pid {
+		c.Fatalf("the server of the healthy primary %s was restarted", was.host.Name)
 	}
 }
 
 func (c *cluster) checkWAL() {
 	c.Helper()
 	for _, h := range c.members() {
-		c.await("bounded WAL on "+h.name, func() error {
-			entries, err := os.ReadDir(filepath.Join(h.dataDir(), c.engine.walDir))
+		c.Await("bounded WAL on "+h.Name, func() error {
+			entries, err := os.ReadDir(filepath.Join(h.Data, c.engine.walDir))
 			var size int64
 			for _, entry := range entries {
 				if info, err := entry.Info(); err == nil { // segments are renamed all the time

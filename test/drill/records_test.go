@@ -42,15 +42,15 @@ func loseStoreAndMember(c *cluster) {
 	for _, h := range survivors {
 		c.boot(h)
 	}
-	c.awaitAlarm(lost.name + "[^!]*store-recovery")
+	c.awaitAlarm(lost.Name + "[^!]*store-recovery")
 	var best *host
-	c.await("the WAL positions of the survivors", func() error {
+	c.Await("the WAL positions of the survivors", func() error {
 		s, _ := c.status()
 		var most ha.LSN
 		for _, h := range survivors {
 			switch m := s.member(h).Status; {
 			case !m.Running || m.LSN == 0:
-				return fmt.Errorf("%s has not reported a position", h.name)
+				return fmt.Errorf("%s has not reported a position", h.Name)
 			case m.LSN > most:
 				best, most = h, m.LSN
 			}
@@ -58,7 +58,7 @@ func loseStoreAndMember(c *cluster) {
 		return nil
 	})
 	c.observe("store-recovery")
-	c.insist(func(s status) bool { return s.Primary == "" }, "failover", "--force", best.name)
+	c.insist(func(s status) bool { return s.Primary == "" }, "failover", "--force", best.Name)
 	c.awaitWrites()
 	c.boot(lost)
 }
@@ -88,7 +88,7 @@ func createEmptyDatabase(c *cluster) {
 	for _, h := range c.others(fresh) {
 		c.boot(h)
 	}
-	c.await("the members with the original data", func() error {
+	c.Await("the members with the original data", func() error {
 		s, _ := c.status()
 		if slices.ContainsFunc(c.others(fresh), func(h *host) bool { return s.member(h).Name == "" }) {
 			return errors.New("not all have reported")
@@ -110,14 +110,14 @@ func createEmptyDatabaseInNewStore(c *cluster) {
 	archive := c.archive
 	c.createArchive(fmt.Sprint("unused-archive-", c.played)) // a new database refuses the cluster's archive
 	for _, h := range originals {
-		c.must(os.Rename(h.disk(), h.disk()+".unmounted"))
+		c.Must(os.Rename(h.disk(), h.disk()+".unmounted"))
 	}
 	for _, h := range c.members() {
 		c.formatDisk(h)
 		c.configure(h)
 		c.boot(h)
 	}
-	c.await("the new database", func() error {
+	c.Await("the new database", func() error {
 		if s, _ := c.status(); s.Primary == "" {
 			return errors.New("there is no primary")
 		}
@@ -128,7 +128,7 @@ func createEmptyDatabaseInNewStore(c *cluster) {
 		c.powerOff(h)
 		store, _ := filepath.Rel(h.disk(), h.storeDir())
 		kept := filepath.Join(h.disk()+".unmounted", store)
-		c.must(errors.Join(os.RemoveAll(kept), os.Rename(h.storeDir(), kept), os.RemoveAll(h.disk()), os.Rename(h.disk()+".unmounted", h.disk())))
+		c.Must(errors.Join(os.RemoveAll(kept), os.Rename(h.storeDir(), kept), os.RemoveAll(h.disk()), os.Rename(h.disk()+".unmounted", h.disk())))
 		c.configure(h)
 		c.boot(h)
 	}
@@ -140,7 +140,7 @@ func createEmptyDatabaseInNewStore(c *cluster) {
 	c.setAside(fresh)
 	c.configure(fresh)
 	for _, h := range originals {
-		c.await("the removal of the store directory", func() error { return os.RemoveAll(h.storeDir()) }) // the node may still write
+		c.Await("the removal of the store directory", func() error { return os.RemoveAll(h.storeDir()) }) // the node may still write
 		c.boot(h)
 		c.awaitManager(h)
 	}
@@ -170,8 +170,8 @@ func startOver(c *cluster) {
 // awaitPrimary waits until the status shows a member as the primary.
 func (c *cluster) awaitPrimary(h *host) {
 	c.Helper()
-	c.await("the primary "+h.name, func() error {
-		if s, _ := c.status(); s.Primary != h.name {
+	c.Await("the primary "+h.Name, func() error {
+		if s, _ := c.status(); s.Primary != h.Name {
 			return fmt.Errorf("the primary is %q", s.Primary)
 		}
 		return nil

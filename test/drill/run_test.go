@@ -206,7 +206,7 @@ func (c *cluster) play(s scenario) {
 	if c.playing = s.name; mixed {
 		c.playing += "+" + c.pending.name
 	}
-	c.logf("=== %s (%d members, primary %s, embedded store %t)", c.playing, len(c.members()), c.primary().name, embedded)
+	c.logf("=== %s (%d members, primary %s, embedded store %t)", c.playing, len(c.members()), c.primary().Name, embedded)
 	s.run(c)
 	if c.pending != nil {
 		c.Fatalf("the scenario has not injected its fault")

@@ -34,26 +34,26 @@ mv "$2/base.$$" "$2/base"
 // createArchive creates an empty archive, which member files use from now on.
 func (c *cluster) createArchive(name string) {
 	if c.archive == "" {
-		c.write(c.path("archive.sh"), archiveScript, 0o755)
-		c.write(c.path("backup.sh"), backupScript, 0o755)
+		c.WriteFile(c.Path("archive.sh"), archiveScript, 0o755)
+		c.WriteFile(c.Path("backup.sh"), backupScript, 0o755)
 	}
-	c.archive = c.path(name)
+	c.archive = c.Path(name)
 	c.createDir(c.archive)
 }
 
 func breakArchive(c *cluster) {
 	c.primaryStays()
 	c.logf("make the archive read-only")
-	c.must(os.Chmod(c.archive, 0o555))
+	c.Must(os.Chmod(c.archive, 0o555))
 	c.awaitAlarm(`(?i)archiv`)
-	c.must(os.Chmod(c.archive, 0o755))
+	c.Must(os.Chmod(c.archive, 0o755))
 }
 
 // onSpare returns a command that runs one of PostgreSQL's programs on the spare host.
 func (c *cluster) onSpare(program string, args ...string) *exec.Cmd {
 	prefix := []string{"setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", filepath.Join(c.engine.programs, program)}
 	cmd := c.onHost(c.spare, append(prefix, args...)...)
-	cmd.Env = append(os.Environ(), "PGPASSWORD="+password, "PGSSLCERT="+c.path("user-dba.crt"), "PGSSLKEY="+c.path("user-dba.key"))
+	cmd.Env = append(os.Environ(), "PGPASSWORD="+password, "PGSSLCERT="+c.Path("user-dba.crt"), "PGSSLKEY="+c.Path("user-dba.key"))
 	return cmd
 }
 
@@ -62,22 +62,22 @@ func (c *cluster) onSpare(program string, args ...string) *exec.Cmd {
 func (c *cluster) startCopy(signalFile string, options ...string) {
 	c.spare.Plug(c.T)
 	c.formatDisk(c.spare)
-	data := c.spare.dataDir()
-	c.run(c.onSpare("pg_basebackup", "-h", c.primary().Addr, "-U", "dba", "-D", data, "--checkpoint=fast", "--no-sync"))
-	c.write(filepath.Join(data, signalFile), "", 0o644)
+	data := c.spare.Data
+	c.MustRun(c.onSpare("pg_basebackup", "-h", c.primary().Addr, "-U", "dba", "-D", data, "--checkpoint=fast", "--no-sync"))
+	c.WriteFile(filepath.Join(data, signalFile), "", 0o644)
 	args := []string{"-D", data, "--listen_addresses=" + c.spare.Addr, "--unix_socket_directories=" + c.spare.disk(),
 		"--synchronous_standby_names=", "--primary_slot_name=", "--logging_collector=off", "--max_logical_replication_workers=0"}
-	c.start(c.onSpare("postgres", append(args, options...)...), "spare.log")
+	c.Spawn(c.onSpare("postgres", append(args, options...)...), c.spare.Log)
 }
 
 // foreignStandby starts an unmanaged standby under a member's name, then cuts the primary off
 // from everything but that standby and the application.
 func foreignStandby(c *cluster) {
 	primary := c.primary()
-	name := c.others(primary)[0].name
+	name := c.others(primary)[0].Name
 	c.logf("start a foreign standby named %s", name)
 	c.startCopy("standby.signal", fmt.Sprintf("--primary_conninfo=host=%s user=dba application_name=%s", primary.Addr, name))
-	c.await("the foreign standby", func() error { return execute(c.Context(), c.spare, "SELECT 1") })
+	c.Await("the foreign standby", func() error { return execute(c.Context(), c.spare, "SELECT 1") })
 	c.observe("")
 	reconnect := c.isolate(primary)
 	c.survive(primary)
@@ -91,14 +91,14 @@ func foreignStandby(c *cluster) {
 func restoreIntoArchive(c *cluster) {
 	histories := func() []string {
 		names, err := filepath.Glob(c.archive + "/*.history")
-		c.must(err)
+		c.Must(err)
 		return names
 	}
 	before := histories()
 	c.logf("restore a backup that archives into the same directory")
 	c.startCopy("recovery.signal", "--recovery_target=immediate", "--recovery_target_action=promote", "--recovery_target_timeline=current")
 	var foreign []string
-	c.await("the history file of the restored copy", func() error {
+	c.Await("the history file of the restored copy", func() error {
 		if foreign = slices.DeleteFunc(histories(), func(name string) bool { return slices.Contains(before, name) }); len(foreign) == 0 {
 			return errors.New("not archived yet")
 		}
@@ -106,7 +106,7 @@ func restoreIntoArchive(c *cluster) {
 	})
 	c.observe("")
 	c.powerOff(c.spare)
-	c.must(execute(c.Context(), c.primary(), "CHECKPOINT"))
+	c.Must(execute(c.Context(), c.primary(), "CHECKPOINT"))
 	c.logf("the archive now has %s", filepath.Base(foreign[0]))
 	if c.rand.IntN(2) == 0 {
 		blackout(c, func() {})
@@ -118,9 +118,9 @@ func restoreIntoArchive(c *cluster) {
 
 	// The operator removes the files of the foreign timeline, as the alarm advises.
 	files, err := filepath.Glob(foreign[0][:len(foreign[0])-len(".history")] + "*")
-	c.must(err)
+	c.Must(err)
 	for _, file := range files {
-		c.must(os.Remove(file))
+		c.Must(os.Remove(file))
 	}
 }
 
@@ -135,10 +135,10 @@ func overwriteServerFiles(c *cluster) {
 		{"pg_hba.conf", "local all all peer\nlocal replication all peer\nhost all all samenet scram-sha-256\n"},
 	}
 	for _, i := range c.rand.Perm(len(templates))[:1+c.rand.IntN(len(templates))] {
-		c.logf("overwrite %s of %s", templates[i][0], h.name)
-		c.write(filepath.Join(h.dataDir(), templates[i][0]), templates[i][1], 0o600)
+		c.logf("overwrite %s of %s", templates[i][0], h.Name)
+		c.WriteFile(filepath.Join(h.Data, templates[i][0]), templates[i][1], 0o600)
 	}
-	c.must(syscall.Kill(c.serverPID(h), syscall.SIGHUP))
+	c.SignalServer(syscall.SIGHUP, h.Host)
 	c.observe("")
 	c.verify()
 	// If the overwrite had left synchronous replication disabled, the next step would lose rows.

@@ -28,7 +28,7 @@ func (c *cluster) victim() *host {
 // survive observes a cluster that has lost one member. If the cluster had three or more members,
 // writes must resume.
 func (c *cluster) survive(lost *host) {
-	c.observe(lost.name + "|standby")
+	c.observe(lost.Name + "|standby")
 	if len(c.members()) > 2 {
 		c.awaitWrites()
 	}
@@ -36,18 +36,18 @@ func (c *cluster) survive(lost *host) {
 
 func killServer(c *cluster) {
 	h := c.victim()
-	c.logf("kill the server of %s", h.name)
-	c.must(syscall.Kill(c.serverPID(h), syscall.SIGKILL))
-	c.observe(h.name + "|standby")
+	c.logf("kill the server of %s", h.Name)
+	c.SignalServer(syscall.SIGKILL, h.Host)
+	c.observe(h.Name + "|standby")
 }
 
 // freezePostmaster suspends only the postmaster. Existing sessions keep running, but new
 // connections hang.
 func freezePostmaster(c *cluster) {
 	h := c.victim()
-	c.logf("freeze the postmaster of %s", h.name)
-	c.must(syscall.Kill(c.serverPID(h), syscall.SIGSTOP))
-	c.observe(h.name + "|standby")
+	c.logf("freeze the postmaster of %s", h.Name)
+	c.SignalServer(syscall.SIGSTOP, h.Host)
+	c.observe(h.Name + "|standby")
 }
 
 func loseHost(c *cluster) {
@@ -79,19 +79,19 @@ func (c *cluster) isolate(h *host) (reconnect func()) {
 		addresses = append(addresses, other.Addr)
 	}
 	c.store.mayElect()
-	c.logf("cut off %s", h.name)
+	c.logf("cut off %s", h.Name)
 	for _, address := range addresses {
-		c.run(h.Command(c.Context(), "ip", "route", "replace", "blackhole", address))
+		c.MustRun(h.Command(c.Context(), "ip", "route", "replace", "blackhole", address))
 	}
 	return func() {
 		c.store.mayElect()
-		c.logf("reconnect %s", h.name)
-		c.reconnect(h.Host)
+		c.logf("reconnect %s", h.Name)
+		c.reconnect(h.Machine)
 	}
 }
 
 func (c *cluster) reconnect(h *hostlab.Host) {
-	c.run(h.Command(c.Context(), "ip", "route", "flush", "type", "blackhole"))
+	c.MustRun(h.Command(c.Context(), "ip", "route", "flush", "type", "blackhole"))
 }
 
 func cutOffPrimary(c *cluster) {
@@ -175,7 +175,7 @@ func replaceStore(c *cluster) {
 		c.request("pause", "--reason", "move to another etcd")
 	}
 	c.primaryStaysInQuorumMode()
-	old := store{c: c, process: c.store.process, exited: c.store.exited}
+	old := store{c: c, process: c.store.process}
 	oldDir := c.store.dir()
 	c.store.choose(false)
 	for _, h := range c.others(nil) {
@@ -183,7 +183,7 @@ func replaceStore(c *cluster) {
 		c.observe("")
 	}
 	old.kill()
-	c.must(os.RemoveAll(oldDir))
+	c.Must(os.RemoveAll(oldDir))
 	if paused {
 		out, code := c.gausskit("resume", "--yes") // the command is refused if the cluster is not paused in the new store
 		c.logf("gausskit resume exits with %d: %s", code, out)
@@ -195,20 +195,19 @@ func replaceStore(c *cluster) {
 func overwriteMemberFile(c *cluster) {
 	c.primaryStays()
 	h := c.others(nil)[0]
-	good, err := os.ReadFile(h.file())
-	c.must(err)
-	for _, text := range []string{"", string(good[:len(good)/2]), "server: &a {<<: *a}\n", "{{ template }}\n"} {
-		c.logf("reload %s with the file %.30q", h.name, text)
-		c.write(h.file(), text, 0o600)
-		c.must(h.manager.Process.Signal(syscall.SIGHUP))
+	good := c.ReadFile(h.File)
+	for _, text := range []string{"", good[:len(good)/2], "server: &a {<<: *a}\n", "{{ template }}\n"} {
+		c.logf("reload %s with the file %.30q", h.Name, text)
+		c.Configure(h.Host, text)
+		c.Signal(syscall.SIGHUP, h.Host)
 		c.awaitWrites()
 	}
 	c.observe("")
-	if !h.isRunning() {
-		c.Fatalf("the manager of %s exited after a reload: %v", h.name, h.manager.ProcessState)
+	if !h.Manager.IsRunning() {
+		c.Fatalf("the manager of %s exited after a reload: %v", h.Name, h.Manager.ProcessState)
 	}
 	c.configure(h)
-	c.must(h.manager.Process.Signal(syscall.SIGHUP))
+	c.Signal(syscall.SIGHUP, h.Host)
 }
 
 // updatePeers applies a change of membership to openGauss members, whose files list their peers.
@@ -250,9 +249,9 @@ func removeMember(c *cluster) {
 	if len(c.members()) == 2 {
 		c.observe("standby")
 		c.setSynchronous(0)
-		c.request("remove", h.name, "--force") // --force is needed because this standby has the only replica of the rows that it confirmed
+		c.request("remove", h.Name, "--force") // --force is needed because this standby has the only replica of the rows that it confirmed
 	} else {
-		c.request("remove", h.name)
+		c.request("remove", h.Name)
 	}
 	h.member = false
 	c.updatePeers(nil)

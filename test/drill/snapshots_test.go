@@ -22,23 +22,23 @@ import (
 // covers four heartbeats.
 const recordedRows = 8 * rowsPerSecond
 
-func (h *host) snapshotDir() string { return filepath.Join(h.dir, "snapshot") }
+func (h *host) snapshotDir() string { return filepath.Join(h.Dir, "snapshot") }
 
 // snapshotHosts copies the disks of hosts while they are suspended, as a hypervisor does.
 func (c *cluster) snapshotHosts(hosts ...*host) {
 	for _, h := range hosts {
-		c.must(os.RemoveAll(h.snapshotDir()))
+		c.Must(os.RemoveAll(h.snapshotDir()))
 		thaw := c.freeze(h)
-		c.run(exec.Command("cp", "-a", h.disk(), h.snapshotDir()))
+		c.MustRun(exec.Command("cp", "-a", h.disk(), h.snapshotDir()))
 		thaw()
 	}
 }
 
 // restoreHost returns the disk of a host that is powered off to its snapshot.
 func (c *cluster) restoreHost(h *host) {
-	c.logf("restore %s from its snapshot", h.name)
-	c.must(os.RemoveAll(h.disk()))
-	c.must(os.Rename(h.snapshotDir(), h.disk()))
+	c.logf("restore %s from its snapshot", h.Name)
+	c.Must(os.RemoveAll(h.disk()))
+	c.Must(os.Rename(h.snapshotDir(), h.disk()))
 }
 
 // restoreHosts restores two of three hosts from snapshots, and starts them first. They cannot know that their data
@@ -82,7 +82,7 @@ func restoreHosts(c *cluster, failOver bool) {
 		defer resume()
 		if c.rand.IntN(3) > 0 {
 			c.app.giveUp(outage, c.app.mark(), true)
-			c.insist(func(s status) bool { return s.Primary != current.name }, "failover", "--force", current.name)
+			c.insist(func(s status) bool { return s.Primary != current.Name }, "failover", "--force", current.Name)
 		} else {
 			c.app.giveUp(before, outage, false)
 			c.keepRestoredSide(current, restored)
@@ -99,7 +99,7 @@ func restoreHosts(c *cluster, failOver bool) {
 // choose between two histories, and false if the cluster has become healthy without asking.
 func (c *cluster) followAdvice(current *host, wasPrimary bool) (mustChoose bool) {
 	advised, held := 0, 0
-	c.await("a healthy cluster, or the request to choose a side", func() error {
+	c.Await("a healthy cluster, or the request to choose a side", func() error {
 		out, code := c.gausskit("status", "--check")
 		alarms := alarmsOf(out)
 		if mustChoose = strings.Contains(alarms, "rejoin-held") || strings.Contains(alarms, "may have acknowledged"); mustChoose {
@@ -120,7 +120,7 @@ func (c *cluster) followAdvice(current *host, wasPrimary bool) (mustChoose bool)
 		if !strings.Contains(alarms, "too few members of the synchronous set") && !strings.Contains(alarms, "less WAL") {
 			held = 0
 		} else if held++; held >= 10 && !wasPrimary {
-			c.insist(func(s status) bool { return s.Primary == "" }, "failover", "--force", current.name)
+			c.insist(func(s status) bool { return s.Primary == "" }, "failover", "--force", current.Name)
 		}
 		if strings.Contains(alarms, "archive-failing") || strings.Contains(alarms, "foreign-timeline") {
 			c.emptyArchive()
@@ -135,15 +135,15 @@ func (c *cluster) followAdvice(current *host, wasPrimary bool) (mustChoose bool)
 
 // keepRestoredSide discards the data of the host that was not restored.
 func (c *cluster) keepRestoredSide(current *host, restored []*host) {
-	if s := c.awaitStatus(); slices.Contains(s.alarms(), "rejoin-held") && s.Primary != "" && s.Primary != current.name {
-		c.insist(nil, "reinit", current.name)
+	if s := c.awaitStatus(); slices.Contains(s.alarms(), "rejoin-held") && s.Primary != "" && s.Primary != current.Name {
+		c.insist(nil, "reinit", current.Name)
 		return
 	}
 	keep := c.primary()
 	if keep == current {
 		keep = restored[0]
 	}
-	c.insist(func(s status) bool { return s.Primary != keep.name }, "failover", "--force", keep.name)
+	c.insist(func(s status) bool { return s.Primary != keep.Name }, "failover", "--force", keep.Name)
 }
 
 // emptyArchive removes the WAL of both histories, as docs/troubleshoot/store-recovery.md advises after a divergence.
@@ -153,7 +153,7 @@ func (c *cluster) emptyArchive() {
 	for _, file := range files {
 		err = errors.Join(err, os.RemoveAll(file))
 	}
-	c.must(err)
+	c.Must(err)
 }
 
 // resubscribe copies the publisher's table again. The publisher does not repeat the changes that a discarded
@@ -161,7 +161,7 @@ func (c *cluster) emptyArchive() {
 func (c *cluster) resubscribe() {
 	c.Helper()
 	c.logf("create the subscription again")
-	c.await("a new subscription", func() error {
-		return c.withTimeout(func(ctx context.Context) error { return c.app.db.Resubscribe(ctx, c.primary().server()) })
+	c.Await("a new subscription", func() error {
+		return c.WithTimeout(func(ctx context.Context) error { return c.app.db.Resubscribe(ctx, c.primary().server()) })
 	})
 }

@@ -17,19 +17,18 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // store is the cluster's store: either the embedded one, or a single etcd server that is operated with
 // etcdctl.
 type store struct {
 	c          *cluster
-	host       *hostlab.Host
+	host       *fixture.Host
 	embedded   bool
 	generation atomic.Int32 // counts etcd replacements; each one gets its own ports and directory
 	started    atomic.Int64 // Unix nanoseconds of the last event that made etcd extend its leases
-	process    *exec.Cmd
-	exited     chan struct{}
+	process    *fixture.Process
 }
 
 func (s *store) url(offset int) string {
@@ -37,7 +36,7 @@ func (s *store) url(offset int) string {
 }
 
 func (s *store) endpoint() string { return s.url(0) }
-func (s *store) dir() string      { return s.c.path(fmt.Sprint("etcd", s.generation.Load())) }
+func (s *store) dir() string      { return s.c.Path(fmt.Sprint("etcd", s.generation.Load())) }
 
 // identity returns the flags that etcd and "etcdctl snapshot restore" share.
 func (s *store) identity() []string {
@@ -61,16 +60,16 @@ func (s *store) section() string {
 	}
 	var peers []string
 	for _, h := range s.c.members() {
-		peers = append(peers, h.name+"="+h.Addr)
+		peers = append(peers, h.Name+"="+h.Addr)
 	}
-	return fmt.Sprintf("{embedded: {peers: [%s], secret: {file: %s}, electionTimeout: 1s}}", strings.Join(peers, ", "), s.c.path("store-secret"))
+	return fmt.Sprintf("{embedded: {peers: [%s], secret: {file: %s}, electionTimeout: 1s}}", strings.Join(peers, ", "), s.c.Path("store-secret"))
 }
 
 // publish replaces the file with which the operator's commands find the store.
 func (s *store) publish() {
-	path := s.c.path(operatorFile)
-	s.c.write(path+".new", "cluster: orders\nstore: "+s.section()+"\n", 0o600)
-	s.c.must(os.Rename(path+".new", path))
+	path := s.c.operator.File
+	s.c.WriteFile(path+".new", "cluster: orders\nstore: "+s.section()+"\n", 0o600)
+	s.c.Must(os.Rename(path+".new", path))
 }
 
 // mayElect records an event after which the embedded store may elect a leader, which extends all leases.
@@ -89,10 +88,10 @@ func (s *store) start() {
 	if _, err := os.Stat(s.dir()); err == nil {
 		s.started.Store(time.Now().UnixNano())
 	}
-	s.process = s.host.Command(context.Background(), "etcd", append(s.identity(), "--listen-peer-urls="+s.url(1),
+	cmd := s.host.Command(context.Background(), "etcd", append(s.identity(), "--listen-peer-urls="+s.url(1),
 		"--listen-client-urls="+s.endpoint(), "--advertise-client-urls="+s.endpoint(), "--quota-backend-bytes=33554432")...)
-	s.exited = s.c.start(s.process, "etcd.log")
-	s.c.await("etcd", func() error { _, err := s.ctl("", "get", "probe"); return err })
+	s.process = s.c.Spawn(cmd, s.c.Path("etcd.log"))
+	s.c.Await("etcd", func() error { _, err := s.ctl("", "get", "probe"); return err })
 }
 
 // extendsLeases reports whether etcd still lists managers that died while etcd was down. At
@@ -109,13 +108,13 @@ func (s *store) kill() {
 		return
 	}
 	s.c.logf("kill etcd")
-	s.c.must(s.process.Process.Kill())
-	<-s.exited
+	s.c.Must(s.process.Process.Kill())
+	<-s.process.Exited
 }
 
 func (s *store) erase() {
 	s.c.logf("erase the data of etcd")
-	s.c.must(os.RemoveAll(s.dir()))
+	s.c.Must(os.RemoveAll(s.dir()))
 }
 
 func (s *store) snapshot() {
@@ -123,13 +122,13 @@ func (s *store) snapshot() {
 		return
 	}
 	s.c.logf("save a snapshot of etcd")
-	s.mustCtl("snapshot", "save", s.c.path("snapshot.db"))
+	s.mustCtl("snapshot", "save", s.c.Path("snapshot.db"))
 }
 
 func (s *store) restore() {
 	s.erase()
 	s.c.logf("restore the snapshot of etcd")
-	s.mustCtl(append([]string{"snapshot", "restore", s.c.path("snapshot.db")}, s.identity()...)...)
+	s.mustCtl(append([]string{"snapshot", "restore", s.c.Path("snapshot.db")}, s.identity()...)...)
 }
 
 // fill writes another application's data until etcd exceeds its quota.
@@ -147,7 +146,7 @@ func (s *store) fill() {
 func (s *store) reclaim() {
 	s.c.logf("reclaim the space of etcd")
 	var reply struct{ Header struct{ Revision int64 } }
-	s.c.must(json.Unmarshal([]byte(s.mustCtl("del", "--prefix", "/other/", "-w", "json")), &reply))
+	s.c.Must(json.Unmarshal([]byte(s.mustCtl("del", "--prefix", "/other/", "-w", "json")), &reply))
 	s.mustCtl("compact", "--physical", strconv.FormatInt(reply.Header.Revision, 10))
 	s.mustCtl("defrag")
 	s.mustCtl("alarm", "disarm")
@@ -165,6 +164,6 @@ func (s *store) ctl(input string, args ...string) (string, error) {
 
 func (s *store) mustCtl(args ...string) string {
 	out, err := s.ctl("", args...)
-	s.c.must(err)
+	s.c.Must(err)
 	return out
 }

@@ -29,10 +29,10 @@ func (c *cluster) install(h *host, programs string) {
 func (c *cluster) checkRelease(programs string) {
 	c.Helper()
 	c.awaitHealthy()
-	want := strings.TrimSpace(c.run(c.onHost(c.spare, programs+"/postgres", "--version")))
+	want := strings.TrimSpace(c.MustRun(c.onHost(c.spare, programs+"/postgres", "--version")))
 	for _, h := range c.members() {
 		if got := c.query(h, "SHOW server_version"); !strings.HasSuffix(want, ") "+got) {
-			c.Fatalf("gausskit upgrade succeeded, but %s runs %s, want %s", h.name, got, want)
+			c.Fatalf("gausskit upgrade succeeded, but %s runs %s, want %s", h.Name, got, want)
 		}
 	}
 }
@@ -52,7 +52,7 @@ func minorUpgrade(c *cluster) {
 	c.awaitWrites()
 	h := c.others(c.primary())[0]
 	c.install(h, other)
-	c.request("restart", h.name)
+	c.request("restart", h.Name)
 }
 
 // majorUpgrade follows docs/operate/upgrade-database.md#major-version, with a standby whose data checksums differ from the primary's.
@@ -64,13 +64,13 @@ func majorUpgrade(c *cluster) {
 	c.setChecksums(standbys[1], checksums)
 	c.rewriteHistory()
 	var resumePrepared, resumePublished func()
-	c.must(c.withTimeout(func(ctx context.Context) error { return c.app.db.Mirror(ctx, primary.server()) }))
+	c.Must(c.WithTimeout(func(ctx context.Context) error { return c.app.db.Mirror(ctx, primary.server()) }))
 	c.awaitWrites()
-	c.must(c.withTimeout(func(ctx context.Context) (err error) {
+	c.Must(c.WithTimeout(func(ctx context.Context) (err error) {
 		resumePublished, err = c.app.db.SuspendMirror(ctx, primary.server())
 		return err
 	}))
-	c.must(c.withTimeout(func(ctx context.Context) (err error) {
+	c.Must(c.WithTimeout(func(ctx context.Context) (err error) {
 		resumePrepared, err = c.app.db.FinishPrepared(ctx, primary.server())
 		return err
 	}))
@@ -79,17 +79,17 @@ func majorUpgrade(c *cluster) {
 	c.undoUpgrade(args)
 	// Just after the commit, the primary has the only copy of the new version's catalogs.
 	c.operate(step{span: 14 * time.Second, weak: standbys[0]}, nil, append(args, "--reason", "new version")...)
-	c.logf("%s", c.run(c.command("upgrade", "--status")))
+	c.logf("%s", c.MustRun(c.command("upgrade", "--status")))
 	c.checkRelease(e.nextMajor)
 	c.awaitWrites()
 	// PostgreSQL's manual prescribes these statements after pg_upgrade. They must not lose the publisher's backlog.
 	c.query(c.primary(), "ALTER SUBSCRIPTION feed ENABLE")
 	c.query(c.primary(), "ALTER SUBSCRIPTION feed REFRESH PUBLICATION WITH (copy_data = false)")
 	resumePrepared()
-	c.must(c.withTimeout(func(ctx context.Context) error { return c.app.db.ResumeMirror(ctx, c.primary().server()) }))
+	c.Must(c.WithTimeout(func(ctx context.Context) error { return c.app.db.ResumeMirror(ctx, c.primary().server()) }))
 	resumePublished()
 	c.awaitRows(2 * rowsPerSecond)
-	c.must(c.withTimeout(func(ctx context.Context) error { return c.app.db.EndMirror(ctx, c.primary().server()) }))
+	c.Must(c.WithTimeout(func(ctx context.Context) error { return c.app.db.EndMirror(ctx, c.primary().server()) }))
 	c.verify()
 
 	e.programs, e.olderMinor, e.nextMajor = e.nextMajor, e.nextMajor, ""
@@ -108,8 +108,8 @@ func majorUpgrade(c *cluster) {
 func (c *cluster) undoUpgrade(args []string) {
 	primary := c.primary()
 	c.logf("gausskit %s, to be undone", strings.Join(args, " "))
-	exited := c.start(c.command(slices.Concat(args, []string{"--reason", "mistake", "--yes"})...), "undone.log")
-	c.await("the shutdown of the primary's server", func() error {
+	upgrade := c.Spawn(c.command(slices.Concat(args, []string{"--reason", "mistake", "--yes"})...), c.Path("undone.log"))
+	c.Await("the shutdown of the primary's server", func() error {
 		if execute(c.Context(), primary, "SELECT 1") == nil {
 			return errors.New("it is running")
 		}
@@ -117,7 +117,7 @@ func (c *cluster) undoUpgrade(args []string) {
 	})
 	out, code := c.gausskit("upgrade", "--undo", "--yes")
 	c.logf("gausskit upgrade --undo exits with %d: %s", code, lastLine(out))
-	c.awaitExit(exited, "gausskit upgrade")
+	_ = upgrade.Wait() // it fails if the undo comes first
 	c.verify()
 	version := c.query(c.primary(), "SHOW server_version")
 	// The command is refused if the upgrade was committed first.
