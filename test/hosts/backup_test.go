@@ -18,7 +18,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 const backupManual = "operate/backup.md"
@@ -26,13 +26,13 @@ const backupManual = "operate/backup.md"
 // addKeys merges the sections of a YAML example into the member files.
 func (n *newcomer) addKeys(example string) {
 	n.Helper()
-	for _, h := range n.hosts {
+	for _, h := range n.Hosts {
 		var file map[string]any
 		var sections map[string]map[string]any
-		text, err := os.ReadFile(h.file)
-		must(n, err)
-		must(n, yaml.Load(text, &file))
-		must(n, yaml.Load([]byte(n.localize(h, example)), &sections))
+		text, err := os.ReadFile(h.File)
+		n.Must(err)
+		n.Must(yaml.Load(text, &file))
+		n.Must(yaml.Load([]byte(n.localize(h, example)), &sections))
 		for name, keys := range sections {
 			if old, ok := file[name].(map[string]any); ok {
 				maps.Copy(old, keys)
@@ -41,20 +41,18 @@ func (n *newcomer) addKeys(example string) {
 			}
 		}
 		text, err = yaml.Dump(file)
-		must(n, err)
-		must(n, os.WriteFile(h.file, text, 0o644))
+		n.Must(err)
+		n.Must(os.WriteFile(h.File, text, 0o644))
 	}
 }
 
 // enableArchive applies an example that turns archiving on, and runs the commands that follow it.
 func (n *newcomer) enableArchive(keys, commands string) {
 	n.addKeys(n.example(backupManual, keys))
-	for _, h := range n.hosts {
-		must(n, h.manager.Process.Signal(syscall.SIGHUP))
-	}
-	n.enter(n.hosts[0], `timeout 120 sh -c 'until [ $(gausskit status | grep -c "^ *m[1-3] .*restart pending") = 3 ]; do sleep 1; done'`)
+	n.Signal(syscall.SIGHUP, n.Hosts...)
+	n.enter(n.Hosts[0], `timeout 120 sh -c 'until [ $(gausskit status | grep -c "^ *m[1-3] .*restart pending") = 3 ]; do sleep 1; done'`)
 	n.enter(n.whole(), n.example(backupManual, commands))
-	n.healthy(n.hosts...)
+	n.healthy(n.Hosts...)
 }
 
 // query runs a statement as the superuser on the primary.
@@ -66,21 +64,21 @@ func (n *newcomer) query(statement string) string {
 // archiveAll switches to a new WAL segment, and waits until the previous one is archived.
 func (n *newcomer) archiveAll(wal string) {
 	segment := n.query(fmt.Sprintf("SELECT pg_%sfile_name(pg_switch_%[1]s())", wal))
-	n.enter(n.hosts[0], `timeout 120 sh -c 'until find /mnt/backup -name "`+segment+`*" ! -name "*.tmp" ! -size -2 | grep -q .; do sleep 1; done'`)
+	n.enter(n.Hosts[0], `timeout 120 sh -c 'until find /mnt/backup -name "`+segment+`*" ! -name "*.tmp" ! -size -2 | grep -q .; do sleep 1; done'`)
 	n.enter(n.whole(), `timeout 120 sh -c 'while [ -e /var/lib/gausskit/data/pg_`+wal+`/archive_status/`+segment+`.ready ]; do sleep 1; done'`)
 }
 
 // loseEverything stops all hosts, and deletes their databases and their store. The member files remain.
 func (n *newcomer) loseEverything() {
-	n.powerOff(n.hosts...)
-	for _, h := range n.hosts {
+	n.PowerOff(n.Hosts...)
+	for _, h := range n.Hosts {
 		n.enter(h, "rm -r /var/lib/gausskit/*")
 	}
 }
 
 // fingerprint returns a value that changes when a file in a directory changes.
 func (n *newcomer) fingerprint(dir string) string {
-	return n.enter(n.hosts[0], "find "+dir+" -type f -printf '%p %s %T@\\n' | sort | sha256sum")
+	return n.enter(n.Hosts[0], "find "+dir+" -type f -printf '%p %s %T@\\n' | sort | sha256sum")
 }
 
 func (n *newcomer) hasSteps(want string) {
@@ -93,33 +91,31 @@ func (n *newcomer) hasSteps(want string) {
 // installPgBackRest gives each host its own configuration of pgBackRest.
 func (n *newcomer) installPgBackRest() {
 	program, err := exec.LookPath("pgbackrest")
-	must(n, err)
-	for _, h := range n.hosts {
+	n.Must(err)
+	for _, h := range n.Hosts {
 		private := "[global]\nlog-level-file=off\ncompress-type=lz4\nlock-path=/var/lib/gausskit/lock\nspool-path=/var/lib/gausskit/spool"
 		text := strings.Replace(n.example(backupManual, "[global]"), "[global]", private, 1)
-		must(n, os.WriteFile(filepath.Join(h.dir, "pgbackrest.conf"), []byte(n.localize(h, text)), 0o644))
-		must(n, os.WriteFile(filepath.Join(h.dir, "pgbackrest"), fmt.Appendf(nil, "#!/bin/sh\nexec %s --config=%s/pgbackrest.conf \"$@\"\n", program, h.dir), 0o755))
+		n.WriteFile(filepath.Join(h.Dir, "pgbackrest.conf"), n.localize(h, text), 0o644)
+		n.WriteFile(filepath.Join(h.Dir, "pgbackrest"), fmt.Sprintf("#!/bin/sh\nexec %s --config=%s/pgbackrest.conf \"$@\"\n", program, h.Dir), 0o755)
 	}
 }
 
-// TestPgBackRest runs the commands of docs/operate/backup.md. The restored clusters keep the source's member
-// files, including its archive settings.
-func TestPgBackRest(t *testing.T) {
-	if _, err := exec.LookPath("pgbackrest"); err != nil {
-		longtest.Missing(t, "%v", err)
-	}
+// TestRestoreWithPgBackRest runs the commands of docs/operate/backup.md. The restored clusters keep
+// the source's member files, including its archive settings.
+func TestRestoreWithPgBackRest(t *testing.T) {
+	fixture.Programs(t, "pgbackrest")
 	n := newNewcomer(t, "postgres")
 	if n == nil {
 		return
 	}
 	n.writeFiles("")
-	first := n.hosts[0]
+	first := n.Hosts[0]
 	n.enter(first, "install -d -o postgres /mnt/backup")
 	n.installPgBackRest()
-	n.boot(n.hosts...)
-	n.healthy(n.hosts...)
+	n.Boot(n.Hosts...)
+	n.healthy(n.Hosts...)
 	n.enableArchive("archive-push", "stanza-create")
-	for _, h := range n.hosts {
+	for _, h := range n.Hosts {
 		n.sees(h, n.example(backupManual, "--if-primary"), map[bool]string{true: "backed up", false: "skipped"}[h == n.whole()])
 	}
 	n.query("CREATE TABLE steps AS SELECT 1 AS n")
@@ -133,24 +129,22 @@ func TestPgBackRest(t *testing.T) {
 
 	restoreTo := func(time string) {
 		n.addKeys(strings.Replace(n.example(backupManual, "restore]"), "2026-03-14 09:30:00+01", time, 1))
-		n.boot(n.hosts...)
+		n.Boot(n.Hosts...)
 	}
 	restoreTo(time.Now().Format(time.RFC3339Nano))
-	n.await(first, 0, "before the target", "status", "-o", "json")
+	n.AwaitOutput(first, 0, "before the target", "status", "-o", "json")
 	n.enter(first, "gausskit status")
-	for _, h := range n.hosts {
-		must(t, h.end(syscall.SIGUSR1))
-	}
+	n.Stop(syscall.SIGUSR1, n.Hosts...)
 	restoreTo(target)
-	n.await(first, 0, "restoring a backup", "status")
+	n.AwaitOutput(first, 0, "restoring a backup", "status")
 	n.enter(first, "gausskit status")
-	n.powerOff(n.hosts...)
-	n.boot(n.hosts...)
+	n.PowerOff(n.Hosts...)
+	n.Boot(n.Hosts...)
 	n.hasSteps("1 2")
 
 	id := n.enter(n.whole(), "cat /var/lib/gausskit/data/gausskit.restored")
-	n.await(first, 0, id, "status")
-	n.expect(first, 2, id, "backup")
+	n.AwaitOutput(first, 0, id, "status")
+	n.Expect(first, 2, id, "backup")
 	n.enter(first, "gausskit status; gausskit switchover")
 	n.query("INSERT INTO steps VALUES (4); SELECT pg_switch_wal()")
 	n.sees(n.whole(), "gausskit sql 'SHOW archive_mode'", "off")
@@ -161,7 +155,7 @@ func TestPgBackRest(t *testing.T) {
 	n.archiveAll("wal")
 	n.loseEverything()
 	n.addKeys("setup: {restore: {run: [/usr/bin/pgbackrest, --repo1-path=/mnt/backup/" + id + ", --stanza=orders, restore]}}")
-	n.boot(n.hosts...)
+	n.Boot(n.Hosts...)
 	n.hasSteps("1 2 4 5")
 	n.sees(n.whole(), "gausskit sql 'SHOW archive_mode'", "off") // the files contain the ID of the previous restore
 	if n.fingerprint("/mnt/backup/orders") != source {
@@ -169,8 +163,8 @@ func TestPgBackRest(t *testing.T) {
 	}
 }
 
-// TestOtherBackupTools runs the examples for pg_basebackup and gs_basebackup in docs/operate/backup.md.
-func TestOtherBackupTools(t *testing.T) {
+// TestRestoreFromABaseBackup runs the examples for pg_basebackup and gs_basebackup in docs/operate/backup.md.
+func TestRestoreFromABaseBackup(t *testing.T) {
 	for _, c := range []struct{ engine, account, tool, wal string }{{"postgresql", "postgres", "pg_basebackup", "wal"}, {"opengauss", "omm", "gs_basebackup", "xlog"}} {
 		t.Run(c.engine, func(t *testing.T) {
 			if _, err := os.Stat(filepath.Join(os.Getenv("GAUSSHOME"), "bin", c.tool)); err != nil && c.engine == "opengauss" {
@@ -180,13 +174,13 @@ func TestOtherBackupTools(t *testing.T) {
 			if n == nil {
 				return
 			}
-			first := n.hosts[0]
+			first := n.Hosts[0]
 			n.oldNew = []string{"pg_switch_wal", "pg_switch_" + c.wal}
 			n.writeFiles(" --engine " + c.engine)
 			n.enter(first, "install -d -o "+c.account+" /mnt/backup /mnt/backup/wal")
 			n.addKeys(n.example(backupManual, c.tool))
-			n.boot(n.hosts...)
-			n.healthy(n.hosts...)
+			n.Boot(n.Hosts...)
+			n.healthy(n.Hosts...)
 			n.enter(n.whole(), "gausskit backup")
 			n.enter(first, "gausskit switchover")
 			n.query("CREATE TABLE steps AS SELECT 1 AS n")
@@ -196,18 +190,18 @@ func TestOtherBackupTools(t *testing.T) {
 			n.loseEverything()
 			source := n.fingerprint("/mnt/backup")
 
-			for _, h := range n.hosts {
+			for _, h := range n.Hosts {
 				n.enter(h, "echo Another_password_16 > /etc/gausskit/secrets/replication-password")
 			}
 			n.addKeys(n.example(backupManual, "walCommand"))
-			n.boot(n.hosts...)
+			n.Boot(n.Hosts...)
 			n.hasSteps("1")
-			n.await(first, 0, "", "switchover", "--yes")
+			n.AwaitOutput(first, 0, "", "switchover", "--yes")
 			n.query("INSERT INTO steps VALUES (3); SELECT pg_switch_wal()")
-			n.powerOff(n.hosts...)
-			n.boot(n.hosts...) // setup.restore is still in the files
+			n.PowerOff(n.Hosts...)
+			n.Boot(n.Hosts...) // setup.restore is still in the files
 			n.hasSteps("1 3")
-			for _, h := range n.hosts {
+			for _, h := range n.Hosts {
 				n.sees(h, "gausskit sql 'SHOW archive_mode'", "off")
 			}
 			if n.sees(first, "gausskit status", "restored from a backup"); n.fingerprint("/mnt/backup") != source {

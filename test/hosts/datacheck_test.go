@@ -17,11 +17,11 @@ import (
 
 // damagePage overwrites the first page of a relation's file.
 func (l *lab) damagePage(h *host, file string) {
-	f, err := os.OpenFile(filepath.Join(h.dir, "data", file), os.O_WRONLY, 0)
-	must(l, err)
+	f, err := os.OpenFile(filepath.Join(h.Data, file), os.O_WRONLY, 0)
+	l.Must(err)
 	defer f.Close()
 	_, err = f.Write(bytes.Repeat([]byte("damaged."), 1024))
-	must(l, err)
+	l.Must(err)
 }
 
 // TestOperationsCheckTheirResult follows docs/operate/verify.md: first a rewound member is damaged, and
@@ -41,49 +41,49 @@ func TestOperationsCheckTheirResult(t *testing.T) {
 
 	old.Unplug(t)
 	l.onSocket(old, "SET synchronous_commit = local; CREATE TABLE diverged ()")
-	l.powerOff(old)
+	l.PowerOff(old)
 	l.damagePage(old, file)
 	l.verify("a failover")
-	l.boot(old)
-	other := l.allBut(old)[0]
-	l.await(other, 7, "confirms no commits", "status", "--check")
-	l.expect(other, 7, `"Old Orders"`, "status", "--check")
-	l.expect(other, 3, "could not become primary", "switchover", old.name, "-y")
-	l.restartManager(old)
+	l.Boot(old)
+	other := l.Others(old)[0]
+	l.AwaitOutput(other, 7, "confirms no commits", "status", "--check")
+	l.Expect(other, 7, `"Old Orders"`, "status", "--check")
+	l.Expect(other, 3, "could not become primary", "switchover", old.Name, "-y")
+	l.Restart(old)
 
 	primary := l.whole()
-	standby := l.allBut(old)[0]
+	standby := l.Others(old)[0]
 	if standby == primary {
-		standby = l.allBut(old)[1]
+		standby = l.Others(old)[1]
 	}
-	l.powerOff(standby)
-	l.await(primary, 7, "[writes-blocked", "status", "--check")
-	if names := l.onSocket(primary, "SHOW synchronous_standby_names"); strings.Contains(names, old.name) {
-		t.Fatalf("synchronous_standby_names is %q, want it without the damaged %s", names, old.name)
+	l.PowerOff(standby)
+	l.AwaitOutput(primary, 7, "[writes-blocked", "status", "--check")
+	if names := l.onSocket(primary, "SHOW synchronous_standby_names"); strings.Contains(names, old.Name) {
+		t.Fatalf("synchronous_standby_names is %q, want it without the damaged %s", names, old.Name)
 	}
-	l.expect(primary, 7, "[data-damaged", "status", "--check")
-	l.boot(standby)
+	l.Expect(primary, 7, "[data-damaged", "status", "--check")
+	l.Boot(standby)
 	l.verify("the intact standby returned")
-	l.await(primary, 0, "done", "reinit", old.name, "-y")
-	l.replicating(l.hosts...)
+	l.AwaitOutput(primary, 0, "done", "reinit", old.Name, "-y")
+	l.replicating(l.Hosts...)
 
 	l.damagePage(primary, file)
-	l.expect(primary, 4, "was not replaced", "reinit", old.name, "-y")
-	l.await(primary, 3, "only intact copy", "reinit", old.name, "-y")
-	l.expect(primary, 4, "the data was copied, but its data is damaged", "reinit", old.name, "--force", "-y")
-	l.await(primary, 7, "the primary has the same damage", "status", "--check")
-	l.expect(primary, 3, "only intact copy", "reinit", standby.name, "-y")
-	l.powerOff(standby)
+	l.Expect(primary, 4, "was not replaced", "reinit", old.Name, "-y")
+	l.AwaitOutput(primary, 3, "only intact copy", "reinit", old.Name, "-y")
+	l.Expect(primary, 4, "the data was copied, but its data is damaged", "reinit", old.Name, "--force", "-y")
+	l.AwaitOutput(primary, 7, "the primary has the same damage", "status", "--check")
+	l.Expect(primary, 3, "only intact copy", "reinit", standby.Name, "-y")
+	l.PowerOff(standby)
 	l.verify("only members with the same damage are left")
-	l.boot(standby)
-	l.await(primary, 0, standby.name+" is the primary", "switchover", standby.name, "-y")
-	l.await(primary, 0, "done", "reinit", primary.name, "-y", "--force")
-	l.await(primary, 0, "done", "reinit", old.name, "-y")
-	l.replicating(l.hosts...)
+	l.Boot(standby)
+	l.AwaitOutput(primary, 0, standby.Name+" is the primary", "switchover", standby.Name, "-y")
+	l.AwaitOutput(primary, 0, "done", "reinit", primary.Name, "-y", "--force")
+	l.AwaitOutput(primary, 0, "done", "reinit", old.Name, "-y")
+	l.replicating(l.Hosts...)
 	l.verify("the damaged members were copied from the intact one")
-	for _, h := range l.hosts {
+	for _, h := range l.Hosts {
 		if rows := l.onSocket(h, `SELECT count(*) FROM "Old Orders"`); rows != "1000" {
-			t.Errorf("%s has %s rows, want 1000", h.name, rows)
+			t.Errorf("%s has %s rows, want 1000", h.Name, rows)
 		}
 	}
 }
@@ -99,32 +99,32 @@ func TestUpgradeAndRestoreAreChecked(t *testing.T) {
 	if l == nil {
 		return
 	}
-	h, backup := l.hosts[0], filepath.Join(l.dir, "backup")
+	h, backup := l.Hosts[0], l.Path("backup")
 	configure := func(oldNew ...string) {
 		l.write(h, l.memberFile(), append(oldNew, l.storeLine(), "store: {embedded: {}}", "{k: 1, quorum: true}", "{k: 0}")...)
 	}
 	configure("server: {", "server: {programs: "+older+", ")
-	l.boot(h)
-	l.await(h, 0, `"serverVersion"`, "status", "--check", "-o", "json")
+	l.Boot(h)
+	l.AwaitOutput(h, 0, `"serverVersion"`, "status", "--check", "-o", "json")
 	l.onSocket(h, "CREATE TABLE items AS SELECT generate_series(1, 1000) n")
 	file := l.onSocket(h, "SELECT pg_relation_filepath('items')")
-	l.expect(h, 0, "the cluster is stopped", "stop", "-y")
-	must(t, h.end(syscall.SIGTERM))
+	l.Expect(h, 0, "the cluster is stopped", "stop", "-y")
+	l.Stop(syscall.SIGTERM, h)
 	l.damagePage(h, file)
-	must(t, exec.Command("cp", "-a", filepath.Join(h.dir, "data"), backup).Run())
+	l.Must(exec.Command("cp", "-a", filepath.Join(h.Dir, "data"), backup).Run())
 
 	configure()
-	l.boot(h)
-	l.await(h, 0, "m1 is the primary", "start", "-y")
-	l.await(h, 7, "public.items", "status", "--check")
-	l.expect(h, 0, "the cluster is stopped", "stop", "-y")
-	l.expect(h, 0, "m1 is the primary", "start", "-y") // damage does not keep the last primary from resuming
-	l.expect(h, 7, "[data-damaged", "status", "--check")
+	l.Boot(h)
+	l.AwaitOutput(h, 0, "m1 is the primary", "start", "-y")
+	l.AwaitOutput(h, 7, "public.items", "status", "--check")
+	l.Expect(h, 0, "the cluster is stopped", "stop", "-y")
+	l.Expect(h, 0, "m1 is the primary", "start", "-y") // damage does not keep the last primary from resuming
+	l.Expect(h, 7, "[data-damaged", "status", "--check")
 
-	l.powerOff(h)
+	l.PowerOff(h)
 	l.replaceDisk(h)
 	configure("setup:\n", "setup:\n  restore: {run: [/bin/cp, -a, "+backup+"/., .], walCommand: 'cp "+backup+"/pg_wal/%f %p'}\n",
 		"  roles: [", "  #roles: [", "  databases: [", "  #databases: [")
-	l.boot(h)
-	l.await(h, 7, "public.items", "status", "--check")
+	l.Boot(h)
+	l.AwaitOutput(h, 7, "public.items", "status", "--check")
 }

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package hosts contains only a test. It sets up three hosts as a new user would, each with etcd,
+// Package hosts contains only tests. One sets up three hosts as a new user would, each with etcd,
 // `gausskit member` and the configuration from the manual, with HAProxy in front and an application
 // that knows only HAProxy's address. It measures how long the application's writes are blocked
 // while hosts are maintained, fail or are disconnected:

@@ -6,19 +6,15 @@
 package hosts
 
 import (
-	"net/url"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
 
-	"go.etcd.io/etcd/server/v3/embed"
-
 	"github.com/gausskit/gausskit/ha/dcs/embedded"
-	"github.com/gausskit/gausskit/test/etcdtest"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -30,70 +26,69 @@ func TestEmbeddedClusterNeedsNoOperator(t *testing.T) {
 		return
 	}
 	l.create()
-	l.healthy(l.hosts...)
-	l.note("three members and three voters are running")
+	l.healthy(l.Hosts...)
+	l.Note("three members and three voters are running")
 
-	for _, h := range l.hosts {
+	for _, h := range l.Hosts {
 		l.makePrimary(h)
-		l.powerOff(h)
-		l.verify(h.name + " lost power")
-		l.boot(h)
-		l.healthy(l.hosts...)
+		l.PowerOff(h)
+		l.verify(h.Name + " lost power")
+		l.Boot(h)
+		l.healthy(l.Hosts...)
 
 		l.makePrimary(h)
 		h.Unplug(t)
-		l.verify(h.name + " was cut off")
+		l.verify(h.Name + " was cut off")
 		h.Plug(t)
-		l.healthy(l.hosts...)
+		l.healthy(l.Hosts...)
 
 		l.makePrimary(h)
 		before := l.store(h)
-		l.powerOff(h)
+		l.PowerOff(h)
 		l.replaceDisk(h)
-		l.boot(h)
-		l.verify(h.name + " was replaced")
-		l.healthy(l.hosts...)
-		if after := l.store(h); after.Member(h.name).ID == before.Member(h.name).ID || len(after.Members) != 3 {
-			t.Fatalf("the members were %v, and are %v after %s was replaced", before.Members, after.Members, h.name)
+		l.Boot(h)
+		l.verify(h.Name + " was replaced")
+		l.healthy(l.Hosts...)
+		if after := l.store(h); after.Member(h.Name).ID == before.Member(h.Name).ID || len(after.Members) != 3 {
+			t.Fatalf("the members were %v, and are %v after %s was replaced", before.Members, after.Members, h.Name)
 		}
 	}
 
-	l.powerOff(l.hosts...)
-	l.boot(l.hosts...)
+	l.PowerOff(l.Hosts...)
+	l.Boot(l.Hosts...)
 	l.verify("all lost power")
-	l.healthy(l.hosts...)
+	l.healthy(l.Hosts...)
 }
 
 // makePrimary makes h the primary, so that the next fault hits a primary, and waits until the
 // store's leader is on another host.
 func (l *lab) makePrimary(h *host) {
 	l.Helper()
-	for until := time.Now().Add(patience); ; testbed.Wait(l.Context(), time.Second) {
+	l.Await("the primary "+h.Name+", away from the store's leader", func() error {
 		out := "the store's leader is on the primary's host"
 		if l.primary() != h {
-			out, _ = l.run(h, "switchover", h.name, "--yes")
-		} else if leader := l.store(h).Leader; leader != "" && leader != h.name {
-			break
+			out, _ = l.Gausskit(h, "switchover", h.Name, "--yes")
+		} else if leader := l.store(h).Leader; leader != "" && leader != h.Name {
+			return nil
 		}
-		if time.Now().After(until) {
-			l.Fatalf("timed out moving the primary to %s, away from the store's leader: %s", h.name, out)
-		}
-	}
-	l.healthy(l.hosts...)
+		testbed.Wait(l.Context(), time.Second)
+		return errors.New(out)
+	})
+	l.healthy(l.Hosts...)
 }
 
-func TestEmbeddedWitness(t *testing.T) {
+func TestEmbeddedWitnessKeepsTheMajority(t *testing.T) {
 	l := newLab(t)
 	if l == nil {
 		return
 	}
-	members, witness := l.hosts[:2], l.hosts[2]
-	witness.name = "w1"
-	l.write(witness, l.block("witness: true\n"))
+	members, witness := l.Hosts[:2], l.Hosts[2]
+	witness.Name = "w1"
+	l.write(witness, l.block(storePage, "witness: true\n"))
 	for _, h := range members {
-		l.write(h, l.memberFile(), "m3=", "w1=", "settings:\n  durability: {k: 1, quorum: true}\n", l.block("settings:\n  durability: {k: 1, degrade"))
+		l.write(h, l.memberFile(), "m3=", "w1=", "settings:\n  durability: {k: 1, quorum: true}\n", l.block(storePage, "settings:\n  durability: {k: 1, degrade"))
 	}
-	l.boot(l.hosts...)
+	l.Boot(l.Hosts...)
 	l.healthy(members...)
 	l.startWriter(members...)
 
@@ -103,146 +98,128 @@ func TestEmbeddedWitness(t *testing.T) {
 			primary := slices.Index(members, l.primary())
 			h = map[string]*host{"the primary": members[primary], "the standby": members[1-primary]}[lost]
 		}
-		l.powerOff(h)
+		l.PowerOff(h)
 		l.verify(lost + " lost power")
 		if h == witness {
-			l.await(members[0], 7, "store node w1 is unreachable", "status", "--check")
+			l.AwaitOutput(members[0], 7, "store node w1 is unreachable", "status", "--check")
 			l.verify("the witness stayed down")
 		}
-		l.boot(h)
+		l.Boot(h)
 		l.healthy(members...)
 	}
 
-	l.expect(members[0], 3, "stop that member first", "remove", "w1", "--yes")
-	must(t, witness.end(syscall.SIGTERM))
-	l.expect(members[0], 0, "Removed w1 from the store", "remove", "w1", "--yes")
-	l.await(members[0], 0, "2 of 2 voters", "store", "status", "--check")
+	l.Expect(members[0], 3, "stop that member first", "remove", "w1", "--yes")
+	l.Stop(syscall.SIGTERM, witness)
+	l.Expect(members[0], 0, "Removed w1 from the store", "remove", "w1", "--yes")
+	l.AwaitOutput(members[0], 0, "2 of 2 voters", "store", "status", "--check")
 }
 
-// TestEmbeddedMove moves a running cluster from an external etcd to the embedded store and back.
-func TestEmbeddedMove(t *testing.T) {
+// TestEmbeddedMoveFromAndToEtcd moves a running cluster from an external etcd to the embedded store and back.
+func TestEmbeddedMoveFromAndToEtcd(t *testing.T) {
 	for mode, durability := range map[string]string{"quorum": "{k: 1, quorum: true}", "lease": "{k: 1}"} {
 		t.Run(mode, func(t *testing.T) {
 			l := newLab(t)
 			if l == nil {
 				return
 			}
-			server, err := etcdtest.Start(t.Context(), l.dir, func(c *embed.Config) {
-				c.ListenClientUrls = []url.URL{{Scheme: "http", Host: "10.77.0.254:2379"}}
-				c.AdvertiseClientUrls = c.ListenClientUrls
-			})
-			must(t, err)
-			t.Cleanup(server.Stop)
+			l.StartEtcd("etcd", "10.77.0.254:2379")
 			external := func(prefix string) string { return `store: {endpoints: "10.77.0.254:2379", prefix: ` + prefix + "}" }
 			l.create("{k: 1, quorum: true}", durability, l.storeLine(), external("/before"))
 
 			for _, to := range []string{l.storeLine(), external("/after")} {
 				primary := l.primary()
-				postmaster := func() string {
-					text, _ := os.ReadFile(filepath.Join(primary.dir, "data", "postmaster.pid")) // empty if the server stopped
-					pid, _, _ := strings.Cut(string(text), "\n")
-					return pid
-				}
-				before := postmaster()
-				l.expect(primary, 0, "", "pause", "--yes", "--reason", "moving to another etcd")
-				standbys := slices.DeleteFunc(slices.Clone(l.hosts), func(h *host) bool { return h == primary })
+				before := l.ServerPID(primary)
+				l.Expect(primary, 0, "", "pause", "--yes", "--reason", "moving to another etcd")
+				standbys := l.Others(primary)
 				for _, h := range append(standbys, primary) {
 					l.write(h, l.memberFile(), "{k: 1, quorum: true}", durability, l.storeLine(), to)
-					l.restartManager(h)
-					l.verify(h.name + " moved")
+					l.Restart(h)
+					l.verify(h.Name + " moved")
 				}
-				l.await(primary, 0, "primary "+primary.name, "status")
-				l.expect(primary, 0, "", "resume", "--yes")
-				l.replicating(l.hosts...)
+				l.AwaitOutput(primary, 0, "primary "+primary.Name, "status")
+				l.Expect(primary, 0, "", "resume", "--yes")
+				l.replicating(l.Hosts...)
 				l.verify("moved to " + to)
 				// In lease mode the primary waits for its standbys, which can reach the new store
 				// only after the primary has moved.
 				mayRestart := mode == "lease" && to == l.storeLine()
-				if after := postmaster(); after != before && !mayRestart {
-					t.Errorf("the primary's server was process %s, and is %s after the move to %s", before, after, to)
+				if after := l.ServerPID(primary); after != before && !mayRestart {
+					t.Errorf("the primary's server was process %d, and is %d after the move to %s", before, after, to)
 				}
 			}
-			for _, h := range l.hosts {
-				dir := filepath.Join(h.dir, "data.store")
+			for _, h := range l.Hosts {
+				dir := filepath.Join(h.Dir, "data.store")
 				pid, err := embedded.ProcessID(dir)
-				must(t, err)
-				must(t, os.RemoveAll(dir))
-				for until := time.Now().Add(patience); runs(pid); testbed.Wait(t.Context(), lookPause) {
-					if time.Now().After(until) {
-						t.Fatalf("the store node of %s outlives its directory", h.name)
-					}
-				}
+				l.Must(err)
+				l.Must(os.RemoveAll(dir))
+				l.Until("the store node of "+h.Name+" to exit without its directory", func() bool { return !runs(pid) })
 			}
-			l.powerOff(l.primary())
+			l.PowerOff(l.primary())
 			l.verify("a failover in the external etcd")
 		})
 	}
 }
 
-// TestEmbeddedRecover tests recovery from the loss of two of three hosts. One is replaced, and the
-// other returns with its old disk.
-func TestEmbeddedRecover(t *testing.T) {
+// TestEmbeddedRecoversFromALostMajority tests recovery from the loss of two of three hosts. One is
+// replaced, and the other returns with its old disk.
+func TestEmbeddedRecoversFromALostMajority(t *testing.T) {
 	l := newLab(t)
 	if l == nil {
 		return
 	}
 	l.create()
-	l.healthy(l.hosts...)
+	l.healthy(l.Hosts...)
 	survivor := l.primary()
-	lost := slices.DeleteFunc(slices.Clone(l.hosts), func(h *host) bool { return h == survivor })
-	l.expect(survivor, 0, "saved", "store", "snapshot", filepath.Join(l.dir, "store.db"))
-	l.expect(survivor, 3, "already exists", "store", "snapshot", filepath.Join(l.dir, "store.db"))
-	l.expect(survivor, 3, "has a majority", "store", "recover", "--yes")
+	lost := l.Others(survivor)
+	l.Expect(survivor, 0, "saved", "store", "snapshot", l.Path("store.db"))
+	l.Expect(survivor, 3, "already exists", "store", "snapshot", l.Path("store.db"))
+	l.Expect(survivor, 3, "has a majority", "store", "recover", "--yes")
 
-	l.powerOff(lost...)
-	l.await(survivor, 7, "no leader", "store", "status", "--check")
+	l.PowerOff(lost...)
+	l.AwaitOutput(survivor, 7, "no leader", "store", "status", "--check")
 	l.replaceDisk(lost[0])
-	l.boot(lost[0])
-	l.await(survivor, 7, "waiting to join", "store", "status", "--check")
-	l.expect(survivor, 6, "gausskit store status", "status")
-	l.expect(survivor, 3, "not confirmed", "store", "recover")
-	l.expect(survivor, 2, "not a complete etcd snapshot", "store", "recover", "--yes", "--from", survivor.file)
-	l.expect(survivor, 0, "Make sure that these hosts are down: "+lost[1].name, "store", "recover", "--dry-run")
-	l.expect(survivor, 0, "recovered the store on "+survivor.name, "store", "recover", "--yes")
+	l.Boot(lost[0])
+	l.AwaitOutput(survivor, 7, "waiting to join", "store", "status", "--check")
+	l.Expect(survivor, 6, "gausskit store status", "status")
+	l.Expect(survivor, 3, "not confirmed", "store", "recover")
+	l.Expect(survivor, 2, "not a complete etcd snapshot", "store", "recover", "--yes", "--from", survivor.File)
+	l.Expect(survivor, 0, "Make sure that these hosts are down: "+lost[1].Name, "store", "recover", "--dry-run")
+	l.Expect(survivor, 0, "recovered the store on "+survivor.Name, "store", "recover", "--yes")
 	l.recoverUntil(survivor, "which may have newer data")
-	l.await(survivor, 0, "", "failover", "--force", survivor.name, "--yes") // its manager may still be reconnecting
+	l.AwaitOutput(survivor, 0, "", "failover", "--force", survivor.Name, "--yes") // its manager may still be reconnecting
 	l.verify("the store was recovered")
-	l.boot(lost[1])
-	l.healthy(l.hosts...)
+	l.Boot(lost[1])
+	l.healthy(l.Hosts...)
 	l.verify("an old host returned")
 
-	l.powerOff(survivor)
+	l.PowerOff(survivor)
 	l.verify("a failover in the recovered store")
-	l.await(lost[0], 0, "Removed "+survivor.name+" from the store", "remove", survivor.name, "--yes", "--force")
-	l.await(lost[0], 0, "2 of 2 voters", "store", "status", "--check")
+	l.AwaitOutput(lost[0], 0, "Removed "+survivor.Name+" from the store", "remove", survivor.Name, "--yes", "--force")
+	l.AwaitOutput(lost[0], 0, "2 of 2 voters", "store", "status", "--check")
 }
 
-// TestEmbeddedGrows grows a cluster whose initial configuration file has no store settings.
-func TestEmbeddedGrows(t *testing.T) {
+// TestEmbeddedGrowsFromOneMember grows a cluster whose initial configuration file has no store settings.
+func TestEmbeddedGrowsFromOneMember(t *testing.T) {
 	l := newLab(t)
 	if l == nil {
 		return
 	}
-	first := l.hosts[0]
+	first := l.Hosts[0]
 	l.write(first, l.memberFile(), l.storeLine(), "", "{k: 1, quorum: true}", "{k: 0}")
-	l.boot(first)
-	l.startWriter(l.hosts...)
-	l.expect(first, 0, "127.0.0.1:7379", "store", "status", "--check")
-	for _, h := range l.hosts {
+	l.Boot(first)
+	l.startWriter(l.Hosts...)
+	l.Expect(first, 0, "127.0.0.1:7379", "store", "status", "--check")
+	for _, h := range l.Hosts {
 		l.write(h, l.memberFile())
 	}
-	l.restartManager(first)
-	l.boot(l.hosts[1:]...)
-	l.await(first, 0, "3 of 3 voters", "store", "status", "--check")
-	for _, h := range l.hosts[1:] {
-		for until := time.Now().Add(patience); !l.says(h, "/replica"); testbed.Wait(t.Context(), lookPause) {
-			if time.Now().After(until) {
-				t.Fatalf("%s does not become a standby", h.name)
-			}
-		}
+	l.Restart(first)
+	l.Boot(l.Hosts[1:]...)
+	l.AwaitOutput(first, 0, "3 of 3 voters", "store", "status", "--check")
+	for _, h := range l.Hosts[1:] {
+		l.Until(h.Name+" to become a standby", func() bool { return l.says(h, "/replica") })
 	}
-	l.await(first, 0, "", "edit-config", "--yes", "--set", "durability.k=1", "--set", "durability.quorum=true")
-	l.healthy(l.hosts...)
-	l.powerOff(l.primary())
+	l.AwaitOutput(first, 0, "", "edit-config", "--yes", "--set", "durability.k=1", "--set", "durability.quorum=true")
+	l.healthy(l.Hosts...)
+	l.PowerOff(l.primary())
 	l.verify("a failover in the grown cluster")
 }

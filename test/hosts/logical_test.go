@@ -26,22 +26,16 @@ import (
 const logicalPage = "operate/replication.md"
 
 func (l *lab) logicalSQL(begin string) string {
-	text, err := manual(logicalPage, begin)
-	must(l, err)
-	return strings.TrimSuffix(strings.ReplaceAll(text, "10.77.0.1", "10.77.0."), ";\n")
+	return strings.TrimSuffix(l.block(logicalPage, begin), ";\n")
 }
 
-func (l *lab) serverOf(h *host) *pgx.ConnConfig { return l.connConfig(h.Addr + ":5432") }
-
-func (l *lab) peersOf(h *host) []*host {
-	return slices.DeleteFunc(slices.Clone(l.hosts), func(other *host) bool { return other == h })
-}
+func (l *lab) serverOf(h *host) *pgx.ConnConfig { return l.connConfig(h.Address()) }
 
 func (l *lab) execOnce(server *pgx.ConnConfig, sql string) {
 	l.Helper()
-	l.ask(server, func(conn *pgx.Conn) error {
+	l.InSession(server, func(conn *pgx.Conn) error {
 		_, err := conn.Exec(l.Context(), sql)
-		must(l, err)
+		l.Must(err)
 		return nil
 	})
 }
@@ -49,7 +43,7 @@ func (l *lab) execOnce(server *pgx.ConnConfig, sql string) {
 // awaitTrue waits until an SQL condition holds.
 func (l *lab) awaitTrue(server *pgx.ConnConfig, condition string) {
 	l.Helper()
-	l.ask(server, func(conn *pgx.Conn) error {
+	l.InSession(server, func(conn *pgx.Conn) error {
 		var holds bool
 		if err := conn.QueryRow(l.Context(), "SELECT "+condition).Scan(&holds); err != nil || !holds {
 			testbed.Wait(l.Context(), time.Second)
@@ -61,18 +55,14 @@ func (l *lab) awaitTrue(server *pgx.ConnConfig, condition string) {
 
 // startSubscriber starts a PostgreSQL server on the application's host.
 func (l *lab) startSubscriber() *pgx.ConnConfig {
-	e, err := postgres.New(postgres.Config{Member: "subscriber", DataDir: filepath.Join(l.dir, "subscriber"), Port: 5440})
-	must(l, err)
-	l.Cleanup(func() {
-		must(l, errors.Join(e.Stop(context.Background(), ha.StopKill), e.Close()))
-		if text, err := os.ReadFile(e.LogFile()); err == nil && l.Failed() {
-			l.Logf("subscriber:\n%s", tail(string(text)))
-		}
-	})
-	must(l, e.Init(l.Context()))
-	must(l, e.Start(l.Context(), ha.StartSpec{Mode: ha.StartPrimary}))
+	e, err := postgres.New(postgres.Config{Member: "subscriber", DataDir: l.Path("subscriber"), Port: 5440})
+	l.Must(err)
+	l.AddLog(e.LogFile())
+	l.Cleanup(func() { l.Must(errors.Join(e.Stop(context.Background(), ha.StopKill), e.Close())) })
+	l.Must(e.Init(l.Context()))
+	l.Must(e.Start(l.Context(), ha.StartSpec{Mode: ha.StartPrimary}))
 	cfg, err := pgx.ParseConfig(e.ConnString("postgres"))
-	must(l, err)
+	l.Must(err)
 	return cfg
 }
 
@@ -90,19 +80,19 @@ func (l *lab) compareSubscriber(subscriber *pgx.ConnConfig, after string) {
 	if missed, ahead := without(before, received), without(received, l.rows(l.conn)); len(missed)+len(ahead) > 0 {
 		l.Fatalf("%s: the subscriber lacks the rows %v, and the primary lacks the subscriber's rows %v", after, missed, ahead)
 	}
-	l.note("%s: the subscriber has %d rows; none is missing, and the primary has all of them", after, len(received))
+	l.Note("%s: the subscriber has %d rows; none is missing, and the primary has all of them", after, len(received))
 }
 
 // failWithUnreplicatedRow makes the primary fail after a commit that no standby has received, and
 // that only the subscriber could have received.
 func (l *lab) failWithUnreplicatedRow(primary *host) {
-	for _, h := range l.peersOf(primary) {
+	for _, h := range l.Others(primary) {
 		h.Unplug(l.T)
 	}
 	l.execOnce(l.serverOf(primary), "SET synchronous_commit = local; INSERT INTO "+table+" VALUES (-1)")
 	l.awaitTrue(l.serverOf(primary), "array_agg(application_name) = '{reports}' FROM pg_stat_replication") // the standbys have timed out
-	l.powerOff(primary)
-	for _, h := range l.peersOf(primary) {
+	l.PowerOff(primary)
+	for _, h := range l.Others(primary) {
 		h.Plug(l.T)
 	}
 	if slices.Contains(l.rows(l.conn), -1) {
@@ -120,7 +110,7 @@ func TestLogicalSubscriber(t *testing.T) {
 		return
 	}
 	l.create("{name: app, ", "{name: app, options: [login, superuser], ")
-	l.expect(l.hosts[0], 3, "requires wal_level = logical", "edit-config", "--yes", "-p", "sync_replication_slots=on")
+	l.Expect(l.Hosts[0], 3, "requires wal_level = logical", "edit-config", "--yes", "-p", "sync_replication_slots=on")
 	l.runBlock(logicalPage, "gausskit edit-config -p wal_level")
 	l.runBlock(logicalPage, "gausskit edit-config -p gausskit.permanent_slots")
 	subscriber := l.startSubscriber()
@@ -131,43 +121,43 @@ func TestLogicalSubscriber(t *testing.T) {
 
 	var former *host
 	for _, event := range []string{"switchover", "failover with an unreplicated row", "switchover back", "failover", "failover with an unreplicated row"} {
-		l.healthy(l.hosts...)
+		l.healthy(l.Hosts...)
 		primary := l.whole()
 		var archived string
-		l.ask(l.conn, func(conn *pgx.Conn) error {
+		l.InSession(l.conn, func(conn *pgx.Conn) error {
 			return conn.QueryRow(t.Context(), "SELECT end_lsn::text FROM pg_replication_slot_advance('barman', pg_current_wal_flush_lsn())").Scan(&archived)
 		})
 		keepsWAL := "restart_lsn = '" + archived + "' FROM pg_replication_slots WHERE slot_name = 'barman'"
-		for _, h := range l.peersOf(primary) {
+		for _, h := range l.Others(primary) {
 			l.awaitTrue(l.serverOf(h), "'reports' IN ("+l.logicalSQL("SELECT slot_name")+")")
 			l.awaitTrue(l.serverOf(h), keepsWAL)
 		}
-		l.note("both standbys of %s have the slots", primary.name)
+		l.Note("both standbys of %s have the slots", primary.Name)
 		switch event {
 		case "switchover":
-			l.expect(primary, 0, "is the primary", "switchover", "--yes")
+			l.Expect(primary, 0, "is the primary", "switchover", "--yes")
 		case "switchover back":
-			l.expect(primary, 0, "is the primary", "switchover", former.name, "--yes")
+			l.Expect(primary, 0, "is the primary", "switchover", former.Name, "--yes")
 		case "failover":
-			l.powerOff(primary)
+			l.PowerOff(primary)
 		default:
 			l.failWithUnreplicatedRow(primary)
 		}
 		l.compareSubscriber(subscriber, event)
 		l.awaitTrue(l.conn, keepsWAL)
-		if former = primary; primary.manager == nil {
-			l.boot(primary)
+		if former = primary; primary.Manager == nil {
+			l.Boot(primary)
 		}
 	}
 
-	l.healthy(l.hosts...)
+	l.healthy(l.Hosts...)
 	l.execOnce(l.conn, "SELECT pg_create_logical_replication_slot('plain', 'pgoutput')")
-	l.expect(former, 0, "done", "edit-config", "--yes", "-p", "gausskit.permanent_slots=")
-	for _, h := range l.hosts {
+	l.Expect(former, 0, "done", "edit-config", "--yes", "-p", "gausskit.permanent_slots=")
+	for _, h := range l.Hosts {
 		l.awaitTrue(l.serverOf(h), "count(*) = 0 FROM pg_replication_slots WHERE slot_name = 'barman'")
 	}
-	l.await(former, 0, "set up again: plain", "switchover", "--dry-run")
-	l.await(former, 7, "plain (missing on", "status", "--check")
+	l.AwaitOutput(former, 0, "set up again: plain", "switchover", "--dry-run")
+	l.AwaitOutput(former, 7, "plain (missing on", "status", "--check")
 }
 
 // TestLogicalSlotOfOpenGauss follows the section of docs/operate/replication.md about openGauss.
@@ -182,14 +172,14 @@ func TestLogicalSlotOfOpenGauss(t *testing.T) {
 	l.startMembers(true, "{name: app, ", "{name: app, options: [login, superuser, replication], ")
 	l.runBlock(logicalPage, "gausskit edit-config -p enable_slot_log")
 	old := l.whole()
-	next := l.peersOf(old)[0]
+	next := l.Others(old)[0]
 	for _, sql := range []string{
 		"CREATE TABLE t (n int)", "SELECT pg_create_logical_replication_slot('cdc', 'mppdb_decoding')", "INSERT INTO t VALUES (4711)",
 		"SET enable_slot_log = off; SELECT pg_create_logical_replication_slot('plain', 'mppdb_decoding')",
 	} {
 		l.execOnce(l.serverOf(old), sql)
 	}
-	l.await(old, 0, "set up again: plain", "switchover", next.name, "--dry-run")
-	l.expect(old, 0, "is the primary", "switchover", next.name, "--yes")
+	l.AwaitOutput(old, 0, "set up again: plain", "switchover", next.Name, "--dry-run")
+	l.Expect(old, 0, "is the primary", "switchover", next.Name, "--yes")
 	l.awaitTrue(l.serverOf(next), "count(*) = 1 FROM pg_logical_slot_peek_changes('cdc', NULL, NULL) WHERE data LIKE '%INSERT%4711%'")
 }

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // TestMigrationFromCM follows docs/deploy/migrate.md on real openGauss servers. The test takes the place of
@@ -22,33 +24,33 @@ import (
 func TestMigrationFromCM(t *testing.T) {
 	home := os.Getenv("GAUSSHOME")
 	if home == "" {
-		t.Skip("GAUSSHOME is not set")
+		t.Skip("runs real openGauss servers; needs an installation in GAUSSHOME")
 	}
 	m := newMigration(t, "omm")
 	if m == nil {
 		return
 	}
-	primary, renamed := m.hosts[0], m.hosts[2]
-	primary.name, m.hosts[1].name, renamed.name = "dn_6001", "dn_6002", "db3.example.com"
+	primary, renamed := m.Hosts[0], m.Hosts[2]
+	primary.Name, m.Hosts[1].Name, renamed.Name = "dn_6001", "dn_6002", "db3.example.com"
 	tool := `env LD_LIBRARY_PATH="$GAUSSHOME/lib" PATH="$GAUSSHOME/bin:$PATH" PGHOST="$HOME" `
 	gsql := tool + "gsql -p 5432 -d postgres -c "
 	m.execute(tool+`gs_initdb -D "$HOME/data" --nodename=dn_6001_6002_6003 -w `+appPassword, primary)
-	m.execute("cp -a --sparse=always "+primary.dir+"/data data", m.hosts[1:]...)
-	for i, h := range m.hosts {
+	m.execute("cp -a --sparse=always "+primary.Dir+"/data data", m.Hosts[1:]...)
+	for i, h := range m.Hosts {
 		m.configureAsOM(i, h, home)
 	}
 	m.execute(tool+`gs_ctl start -t 240 -D "$HOME/data" -l server.log -M primary`, primary)
-	m.execute(tool+`gs_ctl start -t 240 -D "$HOME/data" -l server.log -M standby`, m.hosts[1:]...)
+	m.execute(tool+`gs_ctl start -t 240 -D "$HOME/data" -l server.log -M standby`, m.Hosts[1:]...)
 	m.execute(gsql+`"CREATE USER app SYSADMIN PASSWORD '`+appPassword+`'"`+"\n"+gsql+`"CREATE DATABASE orders OWNER app"`, primary)
-	m.execute(gsql+`"SELECT * FROM disable_conn('specify_connection', '`+primary.Addr+`', 5433)"`, m.hosts[1:]...)
+	m.execute(gsql+`"SELECT * FROM disable_conn('specify_connection', '`+primary.Addr+`', 5433)"`, m.Hosts[1:]...)
 	m.execute(strings.Replace(gsql, "postgres", "orders", 1)+`"GRANT ALL ON SCHEMA public TO app"`, primary)
 	app := m.startApplication("cm", primary.Addr+":5432", nil)
-	m.conn = app.conn
+	m.conn = m.applicationConfig(primary.Address())
 
 	before := m.files("postgresql.conf", "pg_hba.conf", "postmaster.pid")
-	m.execute("gausskit member --check\nsystemctl enable --now gausskit-member", m.hosts...)
+	m.execute("gausskit member --check\nsystemctl enable --now gausskit-member", m.Hosts...)
 	m.roles(managerPort)
-	m.await(primary, 0, "synchronous set is recorded", "take-over", "cm", "--dry-run")
+	m.AwaitOutput(primary, 0, "synchronous set is recorded", "take-over", "cm", "--dry-run")
 	m.execute("gausskit status\ngausskit history --shadow", primary)
 	if m.files("postgresql.conf", "pg_hba.conf", "postmaster.pid") != before {
 		t.Error("a manager in shadow mode changed its server")
@@ -57,24 +59,23 @@ func TestMigrationFromCM(t *testing.T) {
 	app.Gaps.Mark()
 	m.execute(m.step("gausskit take-over cm"), primary)
 	m.holds("count(*) = 1 FROM pg_stat_replication WHERE application_name LIKE '%[_member_db3.example.com]' AND sync_state = 'Quorum'")
-	m.await(primary, 0, "", "switchover", renamed.name, "--dry-run")
-	app.verify()
-	gap, writes := app.Gaps.Measured(time.Since(m.began))
+	m.AwaitOutput(primary, 0, "", "switchover", renamed.Name, "--dry-run")
+	app.Verify("the take-over")
+	gap, writes := app.Blocked()
 	t.Logf("RESULT take-over: %d writes, at most %v apart", writes, gap.Round(time.Millisecond))
-	if n := app.errors.Load(); n > 0 {
-		t.Errorf("%d writes failed", n)
+	if n := app.Outages.Load(); n > 0 {
+		t.Errorf("writes failed %d times, want never", n)
 	}
-	for _, h := range m.hosts[:2] {
-		if pid, err := os.ReadFile(filepath.Join(h.dir, "data", "postmaster.pid")); err != nil || !strings.Contains(before, string(pid)) {
-			t.Errorf("the server of %s was restarted: %v", h.name, err)
+	for _, h := range m.Hosts[:2] {
+		if pid, err := os.ReadFile(filepath.Join(h.Data, "postmaster.pid")); err != nil || !strings.Contains(before, string(pid)) {
+			t.Errorf("the server of %s was restarted: %v", h.Name, err)
 		}
 	}
 
-	m.execute("gausskit switchover --yes "+renamed.name, primary)
-	app.conn = m.connConfig(renamed.Addr + ":5432")
-	m.ask(app.conn, func(conn *pgx.Conn) error {
+	m.execute("gausskit switchover --yes "+renamed.Name, primary)
+	m.InSession(m.serverOf(renamed), func(conn *pgx.Conn) error {
 		var newest int64
-		err := conn.QueryRow(t.Context(), "SELECT max(n) FROM "+app.table).Scan(&newest)
+		err := conn.QueryRow(t.Context(), "SELECT max(n) FROM by_cm").Scan(&newest)
 		if err == nil && newest < app.Newest() {
 			t.Errorf("the new primary has rows up to %d, but %d was acknowledged", newest, app.Newest())
 		}
@@ -84,26 +85,25 @@ func TestMigrationFromCM(t *testing.T) {
 
 // configureAsOM writes a server's configuration, and the member file for it.
 func (m *migration) configureAsOM(i int, h *host, home string) {
-	settings := fmt.Sprintf("\nport = 5432\nlisten_addresses = '%s'\nunix_socket_directory = '%s'\napplication_name = 'dn_600%d'\n", h.Addr, h.dir, i+1) +
+	settings := fmt.Sprintf("\nport = 5432\nlisten_addresses = '%s'\nunix_socket_directory = '%s'\napplication_name = 'dn_600%d'\n", h.Addr, h.Dir, i+1) +
 		"wal_level = hot_standby\nhot_standby = on\nsynchronous_commit = on\nshared_buffers = 32MB\ncstore_buffers = 16MB\n"
-	var peers, standbys []string
-	for j, other := range m.hosts {
+	var standbys []string
+	for j, other := range m.Hosts {
 		if other != h {
-			peers = append(peers, fmt.Sprintf("{name: %s, address: %q}", other.name, other.Addr+":5432"))
 			standbys = append(standbys, fmt.Sprintf("dn_600%d", j+1))
 			settings += fmt.Sprintf("replconninfo%d = 'localhost=%s localport=5433 localheartbeatport=5437 localservice=5436 "+
-				"remotehost=%s remoteport=5433 remoteheartbeatport=5437 remoteservice=5436'\n", len(peers), h.Addr, other.Addr)
+				"remotehost=%s remoteport=5433 remoteheartbeatport=5437 remoteservice=5436'\n", len(standbys), h.Addr, other.Addr)
 		}
 	}
 	for name, text := range map[string]string{
 		"data/postgresql.conf": settings + "synchronous_standby_names = 'ANY 1(" + strings.Join(standbys, ",") + ")'\n",
 		"data/pg_hba.conf":     "\nhost all omm 10.77.0.0/30 trust\nhost orders app 10.77.0.254/32 sha256\n",
 		"member.yaml": fmt.Sprintf("cluster: orders\nname: %s\nengine: opengauss\naddress: %s:5432\ndataDir: %s/data\nstore: {endpoints: [10.77.0.1:2379]}\n"+
-			"server: {programs: %s}\nhttp: {listen: %q}\nreplication: {password: Between-members-1, peers: [%s]}\n%s\n",
-			h.name, h.Addr, h.dir, home, managerPort, strings.Join(peers, ", "), m.step("shadow: true")),
+			"server: {programs: %s}\nhttp: {listen: %q}\nreplication: {password: Between-members-1, peers: %s}\n%s\n",
+			h.Name, h.Addr, h.Dir, home, managerPort, fixture.Peers(m.Others(h)), m.step("shadow: true")),
 	} {
-		path := filepath.Join(h.dir, name)
+		path := filepath.Join(h.Dir, name)
 		old, _ := os.ReadFile(path) // the member file does not exist yet
-		must(m, os.WriteFile(path, append(old, text...), 0o644))
+		m.Must(os.WriteFile(path, append(old, text...), 0o644))
 	}
 }

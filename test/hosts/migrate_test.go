@@ -17,14 +17,14 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
+	"github.com/gausskit/gausskit/test/fixture"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -32,40 +32,21 @@ const patroniPort, managerPort = ":8008", ":8009"
 
 const exitRefusedCode = 3
 
-// migration runs the commands of docs/deploy/migrate.md. host.dir takes the place of the directories in /etc.
+// migration runs the commands of docs/deploy/migrate.md. host.Dir takes the place of the directories in /etc.
 type migration struct {
 	*lab
-	osUser  string
-	store   string              // flags that select the store in the conversion
-	daemons map[*host]*exec.Cmd // Patroni
+	osUser     string
+	storeFlags string                     // flags that select the store in the conversion
+	daemons    map[*host]*fixture.Process // Patroni
 }
 
-// step returns the indented code block of the page that starts with begin.
-func (m *migration) step(begin string) string {
-	page, err := os.ReadFile("../../docs/deploy/migrate.md")
-	must(m, err)
-	found := regexp.MustCompile("(?s)```\\w+\n   (" + regexp.QuoteMeta(begin) + ".*?)\n   ```").FindSubmatch(page)
-	if found == nil {
-		m.Fatalf("docs/deploy/migrate.md has no block that begins with %q", begin)
-	}
-	return strings.ReplaceAll(string(found[1]), "\n   ", "\n")
-}
+func (m *migration) step(begin string) string { return fixture.Step(m, "deploy/migrate.md", begin) }
 
 // shell returns a command that runs on a host as the database's user.
 func (m *migration) shell(h *host, line string) *exec.Cmd {
-	line = strings.NewReplacer("/etc/patroni", h.dir, "/etc/gausskit", h.dir, "gausskit ", m.program+" ").Replace(line)
+	line = strings.NewReplacer("/etc/patroni", h.Dir, "/etc/gausskit", h.Dir, "gausskit ", m.Program+" ").Replace(line)
 	cmd := h.Command(m.Context(), "setpriv", "--reuid="+m.osUser, "--regid=65534", "--clear-groups", "sh", "-c", "exec "+line)
-	cmd.Dir, cmd.Env = h.dir, append(os.Environ(), "HOME="+h.dir, "LC_ALL=C.UTF-8", "GAUSSKIT_CONFIG="+h.file)
-	return cmd
-}
-
-func (m *migration) daemon(h *host, line, logFile string) *exec.Cmd {
-	log, err := os.OpenFile(logFile, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
-	must(m, err)
-	defer log.Close()
-	cmd := m.shell(h, line)
-	cmd.Stdout, cmd.Stderr = log, log
-	must(m, cmd.Start())
+	cmd.Dir, cmd.Env = h.Dir, append(os.Environ(), "HOME="+h.Dir, "LC_ALL=C.UTF-8", "GAUSSKIT_CONFIG="+h.File)
 	return cmd
 }
 
@@ -74,24 +55,21 @@ func (m *migration) execute(lines string, hosts ...*host) {
 	m.Helper()
 	for _, h := range hosts {
 		for line := range strings.SplitSeq(lines, "\n") {
-			m.note("%s$ %s", h.name, line)
+			m.Note("%s$ %s", h.Name, line)
 			switch strings.TrimPrefix(line, "systemctl ") {
 			case "enable --now patroni", "start patroni":
-				m.daemons[h] = m.daemon(h, "patroni /etc/patroni/patroni.yml", h.log+".patroni")
+				m.daemons[h] = m.Spawn(m.shell(h, "patroni /etc/patroni/patroni.yml"), h.Log+".patroni")
 			case "disable --now patroni", "stop patroni":
-				must(m, m.daemons[h].Process.Signal(syscall.SIGTERM))
-				must(m, m.daemons[h].Wait())
+				m.Must(m.daemons[h].Process.Signal(syscall.SIGTERM))
+				m.Must(m.daemons[h].Wait())
 			case "restart gausskit-member":
-				must(m, h.end(syscall.SIGUSR1))
-				fallthrough
+				m.Restart(h)
 			case "enable --now gausskit-member":
-				h.manager = m.daemon(h, "gausskit member", h.log)
+				m.Start(h)
 			case "disable --now gausskit-member":
-				must(m, h.end(syscall.SIGTERM))
+				m.Stop(syscall.SIGTERM, h)
 			default:
-				out, err := m.shell(h, line).CombinedOutput()
-				m.Logf("%s", out)
-				must(m, err)
+				m.Log(m.MustRun(m.shell(h, line)))
 			}
 		}
 	}
@@ -114,15 +92,15 @@ func (m *migration) get(h *host, portAndPath string) (body any) {
 // primary, a synchronous standby and the other standby.
 func (m *migration) roles(port string) (hosts []*host) {
 	m.Helper()
-	m.eventually("the cluster is complete on port "+port, func() bool {
+	m.Until("a complete cluster on port "+port, func() bool {
 		testbed.Wait(m.Context(), 500*time.Millisecond) // each of Patroni's checks queries the server
 		hosts = nil
 		for _, path := range []string{"/primary", "/sync", "/replica"} {
-			i := slices.IndexFunc(m.hosts, func(h *host) bool { return !slices.Contains(hosts, h) && m.get(h, port+path) != nil })
+			i := slices.IndexFunc(m.Hosts, func(h *host) bool { return !slices.Contains(hosts, h) && m.get(h, port+path) != nil })
 			if i < 0 {
 				return false
 			}
-			hosts = append(hosts, m.hosts[i])
+			hosts = append(hosts, m.Hosts[i])
 		}
 		return true
 	})
@@ -132,9 +110,9 @@ func (m *migration) roles(port string) (hosts []*host) {
 // holds waits until a condition is true on the primary.
 func (m *migration) holds(condition string) {
 	m.Helper()
-	m.ask(m.conn, func(conn *pgx.Conn) error {
-		m.eventually(condition, func() (is bool) {
-			must(m, conn.QueryRow(m.Context(), "SELECT "+condition).Scan(&is))
+	m.InSession(m.conn, func(conn *pgx.Conn) error {
+		m.Until(condition, func() (is bool) {
+			m.Must(conn.QueryRow(m.Context(), "SELECT "+condition).Scan(&is))
 			return is
 		})
 		return nil
@@ -143,11 +121,9 @@ func (m *migration) holds(condition string) {
 
 // files returns the content of files in all data directories.
 func (m *migration) files(names ...string) (all string) {
-	for _, h := range m.hosts {
+	for _, h := range m.Hosts {
 		for _, name := range names {
-			text, err := os.ReadFile(filepath.Join(h.dir, "data", name))
-			must(m, err)
-			all += string(text)
+			all += m.ReadFile(filepath.Join(h.Data, name))
 		}
 	}
 	return all
@@ -162,7 +138,7 @@ func (m *migration) undisturbed(what string, steps func()) {
 	m.app.Gaps.Mark()
 	steps()
 	m.verify("after the " + what)
-	gap, writes := m.app.Gaps.Measured(time.Since(m.began))
+	gap, writes := m.app.Blocked()
 	m.Logf("RESULT %s: %d writes, at most %v apart", what, writes, gap.Round(time.Millisecond))
 	if gap > time.Second {
 		m.Errorf("the %s blocked writes for %v", what, gap)
@@ -174,19 +150,16 @@ func (m *migration) undisturbed(what string, steps func()) {
 
 // balanced runs steps while it checks the primary as the HAProxy of docs/reference/http.md does.
 func (m *migration) balanced(primary *host, steps func()) {
-	ctx, stop := context.WithCancel(m.Context())
-	var checking sync.WaitGroup
-	defer checking.Wait()
-	defer stop()
-	checking.Go(func() {
+	stop := m.Go(func(ctx context.Context) {
 		for failures := 0; ctx.Err() == nil; testbed.Wait(ctx, 100*time.Millisecond) {
 			if failures++; m.get(primary, managerPort+"/primary") != nil {
 				failures = 0
 			} else if failures == 3 {
-				m.Errorf("after %v, a load balancer would have closed all sessions", time.Since(m.began))
+				m.Errorf("after %v, a load balancer would have closed all sessions", m.Now())
 			}
 		}
 	})
+	defer stop()
 	steps()
 }
 
@@ -215,15 +188,15 @@ func stable(key string, value any) string {
 // answersLikePatroni waits until a manager and the Patroni next to it give the same response.
 func (m *migration) answersLikePatroni(h *host, path string) {
 	m.Helper()
-	for until := time.Now().Add(time.Minute); ; testbed.Wait(m.Context(), time.Second) {
+	err := testkit.Retry(time.Minute, time.Second, func() error {
 		got, want := stable("", m.get(h, managerPort+path)), stable("", m.get(h, patroniPort+path))
-		if got == want && strings.Contains(got, "role=") {
-			return
+		if got != want || !strings.Contains(got, "role=") {
+			return fmt.Errorf("%s of %s:\n%s\nPatroni:\n%s", path, h.Name, got, want)
 		}
-		if time.Now().After(until) {
-			m.Errorf("%s of %s:\n%s\nPatroni:\n%s", path, h.name, got, want)
-			return
-		}
+		return nil
+	})
+	if err != nil {
+		m.Error(err)
 	}
 }
 
@@ -232,49 +205,36 @@ func newMigration(t *testing.T, osUser string) *migration {
 	if l == nil {
 		return nil
 	}
-	first := l.hosts[0]
-	text, err := json.Marshal(store{0, filepath.Join(l.dir, "etcd"), []string{first.Addr}})
-	must(t, err)
-	etcd := first.Command(t.Context(), os.Args[0])
-	etcd.Env = append(os.Environ(), etcdVariable+"="+string(text))
-	must(t, etcd.Start())
-	t.Cleanup(func() { _ = etcd.Wait() }) // killed
-	for _, h := range l.hosts {
-		h.file = filepath.Join(h.dir, "member.yaml")
-		must(t, exec.Command("chown", osUser, h.dir).Run())
+	l.startEtcdOn(l.Hosts[0], l.Hosts[:1])
+	for _, h := range l.Hosts {
+		h.File = filepath.Join(h.Dir, "member.yaml")
+		l.Must(exec.Command("chown", osUser, h.Dir).Run())
 	}
-	return &migration{lab: l, osUser: osUser, daemons: map[*host]*exec.Cmd{}}
+	m := &migration{lab: l, osUser: osUser, daemons: map[*host]*fixture.Process{}}
+	l.Launch = func(h *host) *exec.Cmd { return m.shell(h, "gausskit member") }
+	return m
 }
 
 // startPatroni starts a cluster. The edits are pairs of old and new text in patroni.yml.
 func (m *migration) startPatroni(options string, edits ...string) {
-	for i, h := range m.hosts {
-		h.name = fmt.Sprintf("pg%d.example.com", i+1)
+	for i, h := range m.Hosts {
+		h.Name = fmt.Sprintf("pg%d.example.com", i+1)
 		text := strings.NewReplacer(",10.77.0.2:2379,10.77.0.3:2379", "", "  pg_hba:\n", "  pg_hba:\n  - local all postgres peer\n",
 			"    synchronous_mode: true\n", "    synchronous_mode: true\n    "+options+"\n", "loop_wait: 1", "loop_wait: 2", "retry_timeout: 3", "retry_timeout: 9",
 			"rep-pass", "long-enough-for-the-store",
-		).Replace(fmt.Sprintf(patroniConfig, h.name, h.Addr, h.dir, `""`))
-		text = strings.ReplaceAll(strings.NewReplacer(edits...).Replace(text), "$HOME", h.dir)
-		must(m, os.WriteFile(filepath.Join(h.dir, "patroni.yml"), []byte(text), 0o644))
+		).Replace(fmt.Sprintf(patroniConfig, h.Name, h.Addr, h.Dir, `""`))
+		text = strings.ReplaceAll(strings.NewReplacer(edits...).Replace(text), "$HOME", h.Dir)
+		m.WriteFile(filepath.Join(h.Dir, "patroni.yml"), text, 0o644)
 		m.execute("systemctl enable --now patroni", h)
-		m.Cleanup(func() {
-			_ = m.daemons[h].Wait() // killed
-			if text, err := os.ReadFile(h.log + ".patroni"); err == nil && m.Failed() {
-				m.Logf("Patroni on %s:\n%s", h.name, tail(string(text)))
-			}
-		})
 	}
 	m.execute(`psql -h "$HOME" -c "CREATE USER app SUPERUSER PASSWORD '`+appPassword+`'" -c "CREATE DATABASE orders"`, m.roles(patroniPort)[0])
-	m.startWriter(m.hosts...)
+	m.startWriter(m.Hosts...)
 }
 
 // TestMigrationFromPatroni follows docs/deploy/migrate.md from Patroni to gausskit, back, and to gausskit again. Each tool
 // changes the primary while it is in charge.
 func TestMigrationFromPatroni(t *testing.T) {
-	program, err := exec.LookPath("patroni")
-	if err != nil {
-		longtest.Missing(t, "%v", err)
-	}
+	fixture.Programs(t, "patroni")
 	for _, tt := range []struct{ name, options, store string }{
 		{name: "synchronous"},
 		{name: "two", options: "synchronous_node_count: 2"},
@@ -285,23 +245,23 @@ func TestMigrationFromPatroni(t *testing.T) {
 			if m == nil {
 				return
 			}
-			m.store = tt.store
+			m.storeFlags = tt.store
 			m.startPatroni(tt.options)
 			m.observePatroni()
-			if out, _ := exec.Command(program, "--version").Output(); strings.Contains(string(out), " 3.0.2") { // other releases have other keys
-				for _, h := range m.hosts {
+			if out, _ := exec.Command("patroni", "--version").Output(); strings.Contains(string(out), " 3.0.2") { // other releases have other keys
+				for _, h := range m.Hosts {
 					m.answersLikePatroni(h, "/patroni")
 				}
-				m.answersLikePatroni(m.hosts[0], "/cluster")
+				m.answersLikePatroni(m.Hosts[0], "/cluster")
 			}
 			m.undisturbed("take-over", m.takeOverPatroni)
-			m.execute("gausskit switchover --yes", m.hosts[0])
+			m.execute("gausskit switchover --yes", m.Hosts[0])
 			m.holds(allMembersStream)
-			history, _ := m.get(m.hosts[0], managerPort+"/history").([]any)
+			history, _ := m.get(m.Hosts[0], managerPort+"/history").([]any)
 			m.undisturbed("hand-back", m.handBack)
 			m.compareHistory(history)
 			m.switchOverPatroni()
-			m.execute("rm data.run/handed-back member.yaml", m.hosts...)
+			m.execute("rm data.run/handed-back member.yaml", m.Hosts...)
 			m.startShadows()
 			m.undisturbed("second take-over", m.takeOverPatroni)
 		})
@@ -311,23 +271,21 @@ func TestMigrationFromPatroni(t *testing.T) {
 // TestMigrationFromConfigDir starts with the configuration files outside the data directory, as on
 // Debian, and moves them as docs/deploy/migrate.md says.
 func TestMigrationFromConfigDir(t *testing.T) {
-	if _, err := exec.LookPath("patroni"); err != nil {
-		longtest.Missing(t, "%v", err)
-	}
+	fixture.Programs(t, "patroni")
 	m := newMigration(t, "postgres")
 	if m == nil {
 		return
 	}
-	m.execute("mkdir -p etc/conf.d\ntouch etc/pg_ident.conf etc/conf.d/site.conf", m.hosts...)
-	for _, h := range m.hosts {
-		text := fmt.Sprintf("data_directory = '%[1]s/data'\nhba_file = '%[1]s/etc/pg_hba.conf'\nident_file = '%[1]s/etc/pg_ident.conf'\ninclude_dir = 'conf.d'\n", h.dir)
-		must(t, os.WriteFile(filepath.Join(h.dir, "etc", "postgresql.conf"), []byte(text), 0o644))
-		must(t, os.WriteFile(filepath.Join(h.dir, "etc", "conf.d", "site.conf"), []byte("work_mem = 7MB\n"), 0o644))
-		must(t, exec.Command("chown", "-R", m.osUser, filepath.Join(h.dir, "etc")).Run())
+	m.execute("mkdir -p etc/conf.d\ntouch etc/pg_ident.conf etc/conf.d/site.conf", m.Hosts...)
+	for _, h := range m.Hosts {
+		text := fmt.Sprintf("data_directory = '%[1]s/data'\nhba_file = '%[1]s/etc/pg_hba.conf'\nident_file = '%[1]s/etc/pg_ident.conf'\ninclude_dir = 'conf.d'\n", h.Dir)
+		m.WriteFile(filepath.Join(h.Dir, "etc", "postgresql.conf"), text, 0o644)
+		m.WriteFile(filepath.Join(h.Dir, "etc", "conf.d", "site.conf"), "work_mem = 7MB\n", 0o644)
+		m.Must(exec.Command("chown", "-R", m.osUser, filepath.Join(h.Dir, "etc")).Run())
 	}
 	m.startPatroni("", "  pgpass:", "  config_dir: $HOME/etc\n  pgpass:")
 	move := func(h *host) {
-		m.execute(strings.NewReplacer("$CONFIG_DIR", h.dir+"/etc", "$DATA_DIR", h.dir+"/data").Replace(m.step("systemctl stop patroni")), h)
+		m.execute(strings.NewReplacer("$CONFIG_DIR", h.Dir+"/etc", "$DATA_DIR", h.Dir+"/data").Replace(m.step("systemctl stop patroni")), h)
 		m.execute("mv etc etc.unused", h)
 		m.roles(patroniPort)
 	}
@@ -338,7 +296,7 @@ func TestMigrationFromConfigDir(t *testing.T) {
 	move(former)
 	m.startShadows()
 	m.undisturbed("take-over", m.takeOverPatroni)
-	m.execute("gausskit switchover --yes", m.hosts[0])
+	m.execute("gausskit switchover --yes", m.Hosts[0])
 	m.holds(allMembersStream)
 	m.holds("current_setting('work_mem') = '7MB'")
 	m.verify("the switchover")
@@ -349,14 +307,14 @@ const allMembersStream = "count(*) = 2 FROM pg_stat_replication WHERE applicatio
 func (m *migration) switchOverPatroni() (from, to *host) {
 	m.holds("bool_or(sync_state = 'sync') IS TRUE FROM pg_stat_replication")
 	hosts := m.roles(patroniPort)
-	must(m, patroni{}.switchOver(m.site, hosts[0]))
+	patroni{}.switchOver(m.lab, hosts[0])
 	m.verify("Patroni's switchover")
 	m.holds("count(*) = 2 FROM pg_stat_replication WHERE state = 'streaming'")
 	return hosts[0], m.roles(patroniPort)[0]
 }
 
 func (m *migration) startShadows() {
-	m.execute(strings.Replace(m.step("gausskit import-patroni"), "\n", m.store+"\n", 1), m.hosts...)
+	m.execute(strings.Replace(m.step("gausskit import-patroni"), "\n", m.storeFlags+"\n", 1), m.Hosts...)
 }
 
 func (m *migration) observePatroni() {
@@ -366,13 +324,13 @@ func (m *migration) observePatroni() {
 	before := configuration()
 	m.startShadows()
 	primary := m.roles(managerPort)[0]
-	m.expect(primary, exitRefusedCode, "shadow mode", "hand-back", "--yes")
+	m.Expect(primary, exitRefusedCode, "shadow mode", "hand-back", "--yes")
 	m.execute("systemctl disable --now gausskit-member\nsystemctl enable --now gausskit-member", primary)
 	if m.roles(managerPort); configuration() != before {
 		m.Error("a manager in shadow mode changed its server")
 	}
 	from, to := m.switchOverPatroni()
-	m.await(from, 0, to.name+" became primary after "+from.name, "history", "--shadow")
+	m.AwaitOutput(from, 0, to.Name+" became primary after "+from.Name, "history", "--shadow")
 	m.roles(managerPort)
 	m.execute(m.step("gausskit history --shadow"), from)
 }
@@ -381,23 +339,20 @@ func (m *migration) takeOverPatroni() {
 	primary := m.roles(managerPort)[0]
 	m.balanced(primary, func() {
 		m.execute(m.step("patronictl -c /etc/patroni/patroni.yml pause"), primary)
-		others := slices.DeleteFunc(slices.Clone(m.hosts), func(h *host) bool { return h == primary })
+		others := m.Others(primary)
 		m.execute(m.step("systemctl disable --now patroni"), others...)
-		m.expect(primary, exitRefusedCode, "Patroni is still connected", "take-over", "patroni", "--yes")
+		m.Expect(primary, exitRefusedCode, "Patroni is still connected", "take-over", "patroni", "--yes")
 		m.execute(m.step("systemctl disable --now patroni"), primary)
-		m.execute(m.step("gausskit take-over patroni"), m.hosts[0])
+		m.execute(m.step("gausskit take-over patroni"), m.Hosts[0])
 		m.holds(allMembersStream)
-		m.ask(m.conn, func(conn *pgx.Conn) error {
-			_, err := conn.Exec(m.Context(), m.step("SELECT pg_drop_replication_slot(slot_name)"))
-			return err
-		})
+		m.Exec(m.conn, m.step("SELECT pg_drop_replication_slot(slot_name)"))
 		m.holds("bool_and(active) FROM pg_replication_slots")
 	})
-	for _, h := range m.hosts {
+	for _, h := range m.Hosts {
 		m.execute(m.step("sed -i"), h)
 		m.roles(managerPort)
 	}
-	m.await(primary, 0, "", "status", "--check")
+	m.AwaitOutput(primary, 0, "", "status", "--check")
 	if strings.Contains(m.files("postgresql.conf"), "hba_file") {
 		m.Error("a copy of a data directory would use the pg_hba.conf of its source")
 	}
@@ -407,27 +362,27 @@ func (m *migration) handBack() {
 	hosts := m.roles(managerPort)
 	primary := hosts[0]
 	m.balanced(primary, func() {
-		m.expect(hosts[1], exitRefusedCode, "must be paused", "hand-back", "--yes")
+		m.Expect(hosts[1], exitRefusedCode, "must be paused", "hand-back", "--yes")
 		m.execute(m.step("gausskit pause"), primary)
-		m.expect(primary, exitRefusedCode, "handed back last", "hand-back", "--yes")
+		m.Expect(primary, exitRefusedCode, "handed back last", "hand-back", "--yes")
 		m.execute(m.step("gausskit hand-back"), hosts[1], hosts[2], primary, primary)
 		m.execute("systemctl restart gausskit-member", hosts[1]) // must not take the server again
 		for i, path := range []string{"/primary", "/replica", "/replica"} {
 			m.execute(m.step("systemctl enable --now patroni"), hosts[i])
-			m.eventually("Patroni passes "+path, func() bool {
+			m.Until("Patroni to pass "+path, func() bool {
 				return m.get(hosts[i], patroniPort+path) != nil && m.get(hosts[i], managerPort+path) != nil
 			})
 		}
 		m.roles(patroniPort)
 	})
-	m.execute(m.step("systemctl disable --now gausskit-member"), m.hosts...)
+	m.execute(m.step("systemctl disable --now gausskit-member"), m.Hosts...)
 	m.execute(m.step("patronictl -c /etc/patroni/patroni.yml resume"), primary)
 	m.holds("count(*) = 2 AND bool_and(active AND slot_name LIKE 'pg%') FROM pg_replication_slots")
 	m.holds("bool_or(sync_state = 'sync') IS TRUE FROM pg_stat_replication")
 	if left := m.files("postgresql.conf", "postgresql.auto.conf", "pg_hba.conf"); strings.Contains(left, "gausskit") {
 		m.Errorf("settings of gausskit remain:\n%s", left)
 	}
-	if guard, err := net.Dial("unix", filepath.Join(primary.dir, "data.run", "guard")); err == nil {
+	if guard, err := net.Dial("unix", filepath.Join(primary.Dir, "data.run", "guard")); err == nil {
 		m.Error("the primary's guard is still running", guard.Close())
 	}
 }
@@ -442,7 +397,7 @@ func (m *migration) compareHistory(ours []any) {
 		m.Fatal("want one row for each switchover")
 	}
 	got, want, full := ours[0].([]any), theirs[1].([]any), theirs[0].([]any) // Patroni has the time only for its own promotion
-	if !slices.Equal(got[:3], want[:3]) || stable("location", got[3]) != stable("location", full[3]) || got[4] != primary.name {
+	if !slices.Equal(got[:3], want[:3]) || stable("location", got[3]) != stable("location", full[3]) || got[4] != primary.Name {
 		m.Error("the histories differ")
 	}
 }

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build linux
+
 package hosts
 
 import (
@@ -13,8 +15,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -23,24 +23,25 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/client"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/test/fixture"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
 const proxyAddress, pgBouncerAddress = "127.0.0.1:5000", "127.0.0.1:6432"
 
 // background runs a program on the application's host until the test ends, and logs its messages.
-func (s *site) background(name string, args ...string) {
-	cmd := exec.CommandContext(s.Context(), name, args...)
+func (l *lab) background(name string, args ...string) {
+	cmd := exec.CommandContext(l.Context(), name, args...)
 	messages, err := cmd.StderrPipe()
-	must(s, err)
-	must(s, cmd.Start())
+	l.Must(err)
+	l.Must(cmd.Start())
 	var reading sync.WaitGroup
 	reading.Go(func() {
 		for lines := bufio.NewScanner(messages); lines.Scan(); {
-			s.note("%s: %s", filepath.Base(name), lines.Text())
+			l.Note("%s: %s", filepath.Base(name), lines.Text())
 		}
 	})
-	s.Cleanup(func() {
+	l.Cleanup(func() {
 		reading.Wait()
 		_ = cmd.Wait() // killed at the end of the test
 	})
@@ -48,108 +49,65 @@ func (s *site) background(name string, args ...string) {
 
 // startProxy starts the proxy with the command line shown in the manual.
 func (l *lab) startProxy() {
-	line, err := manual("deploy/applications.md", "gausskit proxy ")
-	must(l, err)
-	l.background(l.program, strings.Fields(line)[1:]...)
+	l.background(l.Program, strings.Fields(fixture.Example(l, "deploy/applications.md", "gausskit proxy "))[1:]...)
 }
 
 // connString returns the application's connection string for comma-separated addresses.
-func (s *site) connString(addresses string) string {
-	user, password, database := s.system.user()
+func (l *lab) connString(addresses string) string {
+	user, password, database := l.system.user()
 	return fmt.Sprintf("postgres://%s:%s@%s/%s?sslmode=disable", user, password, addresses, database)
 }
 
-func (s *site) connConfig(address string) *pgx.ConnConfig {
+func (l *lab) connConfig(address string) *pgx.ConnConfig {
 	parse := gausspgx.ParseConfig
 	if address == pgBouncerAddress { // PgBouncer rejects openGauss's protocol version
 		parse = pgx.ParseConfig
 	}
-	cfg, err := parse(s.connString(address))
-	must(s, err)
+	cfg, err := parse(l.connString(address))
+	l.Must(err)
 	return cfg
 }
 
-func (s *site) openPool() *client.Cluster {
-	db, err := client.Open(s.connString("10.77.0.1,10.77.0.2,10.77.0.3")+"&pool_max_conns=8", client.Options{MaxLag: 16 << 20})
-	must(s, err)
-	s.Cleanup(db.Close)
+func (l *lab) openPool() *client.Cluster {
+	db, err := client.Open(l.connString("10.77.0.1,10.77.0.2,10.77.0.3")+"&pool_max_conns=8", client.Options{MaxLag: 16 << 20})
+	l.Must(err)
+	l.Cleanup(db.Close)
 	return db
 }
 
 // poolInserter writes with InTx.
 type poolInserter struct {
-	db    *client.Cluster
-	table string
-	began time.Time
+	testbed.Client // reads the rows
+	db             *client.Cluster
+	table          string
+	now            func() time.Duration
 }
 
 func (p poolInserter) Insert(ctx context.Context, n int64) (testbed.Ack, error) {
-	sent := time.Since(p.began)
+	sent := p.now()
 	err := p.db.InTx(ctx, func(tx pgx.Tx) error {
 		_, err := tx.Exec(ctx, "INSERT INTO "+p.table+" (n) VALUES ($1)", n)
 		return err
 	})
-	return testbed.Ack{N: n, When: testbed.Interval{From: sent, To: time.Since(p.began)}}, err
+	return testbed.Ack{N: n, When: testbed.Interval{From: sent, To: p.now()}}, err
 }
 
-func (poolInserter) Close() {}
-
-// application is a writer with its own table. It has no timeout that could shorten an outage.
-type application struct {
-	testbed.Writer
-	site   *site
-	table  string
-	conn   *pgx.ConnConfig
-	errors atomic.Int64
+func (l *lab) applicationConfig(address string) *pgx.ConnConfig {
+	cfg := l.connConfig(address)
+	cfg.DefaultQueryExecMode = pgx.QueryExecModeSimpleProtocol // for PgBouncer
+	return cfg
 }
 
-// startApplication starts a writer that connects to the given address, or uses db if db is not nil.
-func (s *site) startApplication(name, address string, db *client.Cluster) *application {
-	a := &application{site: s, table: "by_" + name, conn: s.connConfig(address)}
-	a.conn.DefaultQueryExecMode = pgx.QueryExecModeSimpleProtocol // for PgBouncer
-	s.ask(a.conn, func(conn *pgx.Conn) error {
-		_, err := conn.Exec(s.Context(), "CREATE TABLE IF NOT EXISTS "+a.table+" (n bigint PRIMARY KEY)")
-		return err
-	})
-	a.To = testbed.NewLoyalClient(a.conn, a.table, nil, func() time.Duration { return time.Since(s.began) })
+// startApplication starts a writer with its own table, and without a timeout that could shorten an
+// outage. It connects to the given address, or uses db if db is not nil.
+func (l *lab) startApplication(name, address string, db *client.Cluster) *fixture.Writer {
+	to := l.Table(l.applicationConfig(address), "by_"+name)
 	if db != nil {
-		a.To = poolInserter{db, a.table, s.began}
+		to = poolInserter{to, db, "by_" + name, l.Now}
 	}
-	a.Ledger, a.Pace, a.Rest, a.Limit = testbed.NewLedger(), 10*time.Millisecond, 10*time.Millisecond, time.Minute
-	a.Failed = func(_ int64, err error) {
-		a.errors.Add(1)
-		s.note("application on %s: %v", name, err)
-	}
-	var writing sync.WaitGroup
-	writing.Go(func() { a.Write(s.Context()) })
-	s.Cleanup(writing.Wait)
-	a.verify()
-	return a
-}
-
-// verify waits for a new commit, and checks that every acknowledged row exists.
-func (a *application) verify() {
-	s := a.site
-	s.Helper()
-	ctx, cancel := context.WithTimeout(s.Context(), patience)
-	defer cancel()
-	must(s, a.AwaitWrite(ctx))
-	acks := a.Ledger.Snapshot()
-	s.ask(a.conn, func(conn *pgx.Conn) error {
-		rows, err := testbed.ReadRows(ctx, conn, a.table)
-		if err == nil && len(a.Ledger.Compare(acks, rows)) > 0 {
-			s.Fatalf("%s lacks acknowledged rows", a.table)
-		}
-		return err
-	})
-}
-
-// killMember kills the primary's manager and server on a host that keeps running.
-func killMember(s *site, app *testbed.Writer, p *host) error {
-	_ = p.end(syscall.SIGKILL) // the error only says that the process was killed
-	must(s, killServer(s, app, p))
-	must(s, s.taken(app))
-	return s.start(p)
+	app := l.StartWriter(name, to, 10*time.Millisecond, time.Minute)
+	app.CheckRows("the start")
+	return app
 }
 
 // TestOutages prints the table of docs/reference/measurements.md, one row per setup and event. Applications
@@ -164,7 +122,7 @@ func TestOutages(t *testing.T) {
 	} {
 		t.Run(setup.name, func(t *testing.T) {
 			if setup.name == "opengauss" && os.Getenv("GAUSSHOME") == "" {
-				t.Skip("GAUSSHOME is not set")
+				t.Skip("runs real openGauss servers; needs an installation in GAUSSHOME")
 			}
 			l := newLab(t)
 			if l == nil {
@@ -174,18 +132,18 @@ func TestOutages(t *testing.T) {
 			l.startProxy()
 			pool := l.startApplication("pool", proxyAddress, l.openPool())
 			l.measure(setup.name, setup.events, pool, l.startApplication("proxy", proxyAddress, nil), l.startApplication("haproxy", l.balance(), nil))
-			if n := pool.errors.Load(); n != 0 {
-				t.Errorf("InTx failed %d times", n)
+			if n := pool.Outages.Load(); n != 0 {
+				t.Errorf("InTx failed %d times, want never", n)
 			}
 		})
 	}
 	t.Run("patroni", func(t *testing.T) {
 		if _, err := exec.LookPath("patroni"); err != nil || *rounds == 1 {
-			t.Skip("the comparison needs Patroni and more than one round")
+			t.Skip("compares outages with Patroni's; needs Patroni, and the flag -rounds above 1")
 		}
-		if s := newSite(t, patroni{}); s != nil {
-			s.settled()
-			s.measure("patroni", "host server switchover", s.startApplication("haproxy", s.balance(), nil))
+		if l := startWithEtcd(t, patroni{}); l != nil {
+			l.settled()
+			l.measure("patroni", "host server switchover", l.startApplication("haproxy", l.balance(), nil))
 		}
 	})
 }
@@ -193,49 +151,45 @@ func TestOutages(t *testing.T) {
 // startMembers starts the cluster described in the documentation. The string replacements in oldNew
 // are applied to its member files.
 func (l *lab) startMembers(openGauss bool, oldNew ...string) {
-	for _, h := range l.hosts {
+	for _, h := range l.Hosts {
 		edits := slices.Clone(oldNew)
 		if openGauss {
-			var peers []string
-			for _, other := range slices.DeleteFunc(slices.Clone(l.hosts), func(other *host) bool { return other == h }) {
-				peers = append(peers, fmt.Sprintf("{name: %s, address: %q}", other.name, other.Addr+":5432"))
-			}
 			edits = append(edits, "server: {", "engine: opengauss\nserver: {programs: "+os.Getenv("GAUSSHOME")+", ",
-				"all all samenet scram-sha-256", "orders app 10.77.0.254/32 sha256", "replication: {", "replication: {peers: ["+strings.Join(peers, ", ")+"], ")
+				"all all samenet scram-sha-256", "orders app 10.77.0.254/32 sha256", "replication: {", "replication: {peers: "+fixture.Peers(l.Others(h))+", ")
 		}
 		l.write(h, l.memberFile(), edits...)
 	}
-	l.boot(l.hosts...)
-	l.healthy(l.hosts...)
+	l.Boot(l.Hosts...)
+	l.healthy(l.Hosts...)
 }
 
 // measure repeats each event, and logs the longest gap between acknowledged writes of each application.
-func (s *site) measure(setup, names string, apps ...*application) {
+func (l *lab) measure(setup, names string, apps ...*fixture.Writer) {
 	for _, e := range events() {
 		if !slices.Contains(strings.Fields(names), e.name) || !e.selected() {
 			continue
 		}
 		gaps := make([][]float64, len(apps))
-		primary := s.settled()
+		primary := l.settled()
 		for range *rounds {
 			for _, a := range apps {
 				a.Gaps.Mark()
 			}
-			s.note("%s: %s", primary.name, e.text)
-			must(s, e.do(s, &apps[len(apps)-1].Writer, primary))
-			must(s, s.taken(&apps[len(apps)-1].Writer))
+			l.Note("%s: %s", primary.Name, e.text)
+			e.do(l, apps[len(apps)-1], primary)
+			l.taken(apps[len(apps)-1])
 			for i, a := range apps {
-				gap, _ := a.Gaps.Measured(time.Since(s.began))
+				gap, _ := a.Blocked()
 				gaps[i] = append(gaps[i], gap.Seconds())
 			}
-			primary = s.settled()
+			primary = l.settled()
 		}
 		row := fmt.Sprintf("RESULT | %s | %s |", setup, e.text)
 		for i, a := range apps {
-			a.verify()
+			a.Verify(e.text)
 			slices.Sort(gaps[i])
-			row += fmt.Sprintf(" %s %.2f (%.2f to %.2f) |", strings.TrimPrefix(a.table, "by_"), gaps[i][*rounds/2], gaps[i][0], gaps[i][*rounds-1])
+			row += fmt.Sprintf(" %s %.2f (%.2f to %.2f) |", a.Name, gaps[i][*rounds/2], gaps[i][0], gaps[i][*rounds-1])
 		}
-		s.Log(row)
+		l.Log(row)
 	}
 }

@@ -15,15 +15,15 @@ import (
 	"testing"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // runBlock runs the gausskit commands in a code block of a page, confirms their plans, and returns
 // their output.
 func (l *lab) runBlock(page, begin string, oldNew ...string) (output string) {
 	l.Helper()
-	block, err := manual(page, begin)
-	must(l, err)
-	for line := range strings.Lines(strings.NewReplacer(oldNew...).Replace(block)) {
+	for line := range strings.Lines(strings.NewReplacer(oldNew...).Replace(fixture.Example(l, page, begin))) {
 		args := regexp.MustCompile(`"[^"]*"|\S+`).FindAllString(line, -1)[1:]
 		for i := range args {
 			args[i] = strings.Trim(args[i], `"`)
@@ -31,8 +31,8 @@ func (l *lab) runBlock(page, begin string, oldNew ...string) (output string) {
 		if args[0] == "edit-config" {
 			args = append(args, "--yes")
 		}
-		out, code := l.run(l.hosts[0], args...)
-		if l.note("%s%s", line, out); code != 0 {
+		out, code := l.Gausskit(l.Hosts[0], args...)
+		if l.Note("%s%s", line, out); code != 0 {
 			l.Fatalf("exit code %d", code)
 		}
 		output += out
@@ -43,11 +43,11 @@ func (l *lab) runBlock(page, begin string, oldNew ...string) (output string) {
 // expectSetting checks the value of a parameter on every server.
 func (l *lab) expectSetting(name, want string) {
 	l.Helper()
-	for _, h := range l.hosts {
+	for _, h := range l.Hosts {
 		var got string
-		l.ask(l.connConfig(h.Addr+":5432"), func(conn *pgx.Conn) error { return conn.QueryRow(l.Context(), "SHOW "+name).Scan(&got) })
+		l.InSession(l.serverOf(h), func(conn *pgx.Conn) error { return conn.QueryRow(l.Context(), "SHOW "+name).Scan(&got) })
 		if got != want {
-			l.Fatalf("%s on %s is %s, want %s", name, h.name, got, want)
+			l.Fatalf("%s on %s is %s, want %s", name, h.Name, got, want)
 		}
 	}
 }
@@ -67,7 +67,7 @@ func TestClusterParameters(t *testing.T) {
 	app := l.startApplication("pool", l.primary().Addr+":5432", l.openPool())
 	edit := func(code int, text string, args ...string) {
 		t.Helper()
-		l.expect(l.primary(), code, text, append([]string{"edit-config", "--yes"}, args...)...)
+		l.Expect(l.primary(), code, text, append([]string{"edit-config", "--yes"}, args...)...)
 	}
 	edit(3, "not a parameter of", "-p", "shared_bufers=1GB")
 	edit(3, "work_mem", "-p", "work_mem=64M")
@@ -90,8 +90,8 @@ func TestClusterParameters(t *testing.T) {
 		edit(4, "rolled back", "-p", "shared_buffers=8000GB", "--restart")
 	}
 	l.expectSetting("shared_buffers", "256MB")
-	l.healthy(l.hosts...)
-	app.verify()
+	l.healthy(l.Hosts...)
+	app.Verify("the restarts")
 	if !openGauss {
 		l.changeLimitsAndMembers(edit)
 	}
@@ -99,7 +99,7 @@ func TestClusterParameters(t *testing.T) {
 		t.Fatal("the history is incomplete")
 	}
 	l.expectSetting("work_mem", defaultMemory)
-	app.verify()
+	app.Verify("the undo")
 }
 
 // changeLimitsAndMembers checks the restart order after a server limit changes. It also checks the
@@ -107,34 +107,32 @@ func TestClusterParameters(t *testing.T) {
 func (l *lab) changeLimitsAndMembers(edit func(int, string, ...string)) {
 	const page = "operate/parameters.md"
 	primary := l.primary()
-	standbys := l.peersOf(primary)
+	standbys := l.Others(primary)
 	edit(0, "is stored", "-p", "max_connections=120")
-	l.expect(primary, 0, "3 servers restarted", "restart", "--pending", "--primary", "--yes")
-	edit(0, fmt.Sprintf("%s, %s, %s", primary.name, standbys[0].name, standbys[1].name), "-p", "max_connections=110")
+	l.Expect(primary, 0, "3 servers restarted", "restart", "--pending", "--primary", "--yes")
+	edit(0, fmt.Sprintf("%s, %s, %s", primary.Name, standbys[0].Name, standbys[1].Name), "-p", "max_connections=110")
 	l.runBlock(page, "gausskit edit-config --restart")
 	l.expectSetting("max_connections", "110")
 
-	text, err := manual(page, "parameters:\n")
-	must(l, err)
-	file := filepath.Join(l.dir, "server.yaml")
-	must(l, os.WriteFile(file, []byte(text), 0o600))
-	must(l, standbys[0].end(syscall.SIGTERM))
-	edit(0, standbys[0].name+" is down", "--server", "--file", file, "--restart")
+	file := l.Path("server.yaml")
+	l.WriteFile(file, fixture.Example(l, page, "parameters:\n"), 0o600)
+	l.Stop(syscall.SIGTERM, standbys[0])
+	edit(0, standbys[0].Name+" is down", "--server", "--file", file, "--restart")
 	edit(3, "pg_stat_statements.max?", "-p", "pg_stat_statements.mx=500")
-	l.boot(standbys[0])
-	l.healthy(l.hosts...)
-	l.powerOff(standbys[1])
+	l.Boot(standbys[0])
+	l.healthy(l.Hosts...)
+	l.PowerOff(standbys[1])
 	l.replaceDisk(standbys[1])
-	l.boot(standbys[1])
-	l.healthy(l.hosts...)
+	l.Boot(standbys[1])
+	l.healthy(l.Hosts...)
 	l.expectSetting("pg_stat_statements.max", "5000") // both members loaded the library at their first start
 
-	l.powerOff(l.hosts...)
-	for _, h := range l.hosts {
-		must(l, os.RemoveAll(filepath.Join(h.dir, "data.store")))
+	l.PowerOff(l.Hosts...)
+	for _, h := range l.Hosts {
+		l.Must(os.RemoveAll(filepath.Join(h.Dir, "data.store")))
 	}
-	l.boot(l.hosts...)
-	l.healthy(l.hosts...)
-	l.await(primary, 0, "work_mem: 16MB", "show-config", "--server")
+	l.Boot(l.Hosts...)
+	l.healthy(l.Hosts...)
+	l.AwaitOutput(primary, 0, "work_mem: 16MB", "show-config", "--server")
 	l.expectSetting("work_mem", "16MB")
 }

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build linux
+
 package hosts
 
 import (
@@ -16,7 +18,7 @@ import (
 // their health checks. It also checks that an idle primary keeps passing /primary without the store.
 func TestOneOpenGaussMemberTakesWrites(t *testing.T) {
 	if os.Getenv("GAUSSHOME") == "" {
-		t.Skip("GAUSSHOME is not set")
+		t.Skip("runs real openGauss servers; needs an installation in GAUSSHOME")
 	}
 	l := newLab(t)
 	if l == nil {
@@ -25,13 +27,13 @@ func TestOneOpenGaussMemberTakesWrites(t *testing.T) {
 	l.startMembers(true)
 	primary := l.settled()
 	l.cutStore("add")
-	for began := time.Now(); time.Since(began) < *away; testbed.Wait(t.Context(), lookPause) {
+	for began := time.Now(); time.Since(began) < *away; testbed.Wait(t.Context(), l.Pause) {
 		if !l.says(primary, "/primary") {
-			t.Errorf("%s fails /primary after %v without the store", primary.name, time.Since(began))
+			t.Errorf("%s fails /primary after %v without the store", primary.Name, time.Since(began))
 			break
 		}
 	}
-	if out, code := l.run(primary, "store", "status", "--check"); code == 0 {
+	if out, code := l.Gausskit(primary, "store", "status", "--check"); code == 0 {
 		t.Errorf("the store was not cut:\n%s", out)
 	}
 	l.cutStore("del")
@@ -43,20 +45,18 @@ func TestOneOpenGaussMemberTakesWrites(t *testing.T) {
 			l.partition(old, lost, "add")
 			l.watchHandOver(old, lost)
 			l.partition(old, lost, "del")
-			app.verify()
+			app.Verify("the partition")
 		}
 	}
 }
 
 func (l *lab) ip(h *host, args string) {
-	if out, err := h.Command(l.Context(), "ip", strings.Fields(args)...).CombinedOutput(); err != nil {
-		l.Fatalf("on %s: ip %s: %v: %s", h.name, args, err, out)
-	}
+	l.MustRun(h.Command(l.Context(), "ip", strings.Fields(args)...))
 }
 
 // cutStore adds or deletes rules that drop the packets between the nodes of the embedded store.
 func (l *lab) cutStore(verb string) {
-	for _, h := range l.hosts {
+	for _, h := range l.Hosts {
 		for _, end := range []string{"sport", "dport"} {
 			l.ip(h, "rule "+verb+" ipproto tcp "+end+" 7379-7380 blackhole")
 		}
@@ -65,7 +65,7 @@ func (l *lab) cutStore(verb string) {
 
 // partition adds or deletes routes that drop the packets from a host to the other hosts, to it, or both.
 func (l *lab) partition(h *host, lost, verb string) {
-	for _, other := range l.peersOf(h) {
+	for _, other := range l.Others(h) {
 		if strings.Contains(lost, "from") {
 			l.ip(h, "route "+verb+" blackhole "+other.Addr)
 		}
@@ -80,19 +80,19 @@ func (l *lab) partition(h *host, lost, verb string) {
 func (l *lab) watchHandOver(old *host, lost string) {
 	const watched = 3 * time.Second
 	var last, first time.Duration
-	for began := time.Now(); first == 0 || time.Since(began) < first+watched; testbed.Wait(l.Context(), lookPause) {
-		for _, h := range l.peersOf(old) {
+	for began := time.Now(); first == 0 || time.Since(began) < first+watched; testbed.Wait(l.Context(), l.Pause) {
+		for _, h := range l.Others(old) {
 			if first == 0 && l.says(h, "/primary") {
 				first = time.Since(began)
 			}
 		}
 		if l.says(old, "/primary") {
 			if last = time.Since(began); first != 0 {
-				l.Fatalf("%s passes /primary after %v, and its successor has done so since %v", old.name, last, first)
+				l.Fatalf("%s passes /primary after %v, and its successor has done so since %v", old.Name, last, first)
 			}
 		}
-		if time.Since(began) > patience {
-			l.Fatalf("no member has replaced %s", old.name)
+		if time.Since(began) > l.Timeout {
+			l.Fatalf("no member has replaced %s", old.Name)
 		}
 	}
 	l.Logf("RESULT packets %s the primary are lost: it passed /primary for %.2f s, and its successor after %.2f s", lost, last.Seconds(), first.Seconds())

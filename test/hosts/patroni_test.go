@@ -10,13 +10,12 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"os/exec"
 	"strings"
 	"syscall"
 	"time"
 
-	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // patroni is configured with the lowest timeouts that its manual allows. Like the gausskit cluster,
@@ -51,70 +50,45 @@ postgresql:
   parameters: {unix_socket_directories: '%[3]s'}
 `
 
-func (patroni) configure(s *site, h *host) error {
-	if _, err := exec.LookPath("patroni"); err != nil {
-		return err
+func (patroni) install(l *lab) {
+	_, err := exec.LookPath("patroni")
+	l.Must(err)
+	for _, h := range l.Hosts {
+		l.MustRun(exec.Command("chown", "postgres:", h.Dir))
+		l.WriteFile(h.File, fmt.Sprintf(patroniConfig, h.Name, h.Addr, h.Dir, fixture.Postgres(l).Dir), 0o644) // the passwords are test values from this source file
 	}
-	bin, err := postgres.FindBinaries(s.Context())
-	if err != nil {
-		return err
+	l.Launch = func(h *host) *exec.Cmd {
+		cmd := h.Command(l.Context(), "setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", "patroni", h.File)
+		cmd.Dir, cmd.Env = h.Dir, []string{"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C.UTF-8", "HOME=" + h.Dir}
+		return cmd
 	}
-	if err := os.Mkdir(h.dir, 0o700); err != nil {
-		return err
-	}
-	if out, err := exec.Command("chown", "postgres:", h.dir).CombinedOutput(); err != nil {
-		return fmt.Errorf("%w: %s", err, out)
-	}
-	return os.WriteFile(h.file, fmt.Appendf(nil, patroniConfig, h.name, h.Addr, h.dir, bin.Dir), 0o644) // the passwords are test values from this source file
-}
-
-func (patroni) command(s *site, h *host) *exec.Cmd {
-	cmd := h.Command(s.Context(), "setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", "patroni", h.file)
-	cmd.Dir = h.dir
-	cmd.Env = []string{"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C.UTF-8", "HOME=" + h.dir}
-	return cmd
 }
 
 // replace restarts Patroni while the cluster is paused. Without the pause, Patroni would stop the
 // database when it exits.
-func (p patroni) replace(s *site, h *host) error {
-	if err := p.pause(s, true); err != nil {
-		return err
-	}
-	if err := h.end(syscall.SIGTERM); err != nil {
-		return err
-	}
-	if err := s.start(h); err != nil {
-		return err
-	}
-	s.whole()
-	return p.pause(s, false)
+func (p patroni) replace(l *lab, h *host) {
+	p.pause(l, true)
+	l.Stop(syscall.SIGTERM, h)
+	l.Start(h)
+	l.whole()
+	p.pause(l, false)
 }
 
 // pause pauses or resumes the cluster, and waits until all members have seen the change.
-func (p patroni) pause(s *site, on bool) error {
-	if _, err := p.request(s.hosts[0], http.MethodPatch, "/config", fmt.Sprintf(`{"pause": %t}`, on)); err != nil {
-		return err
-	}
-	for until := time.Now().Add(patience); ; <-time.After(lookPause) {
-		know := 0
-		for _, h := range s.hosts {
-			if text, err := p.request(h, http.MethodGet, "/patroni", ""); err == nil && strings.Contains(text, `"pause": true`) == on {
-				know++
-			}
-		}
-		if know == len(s.hosts) {
-			return nil
-		}
-		if time.Now().After(until) {
-			return fmt.Errorf("%d of %d members know of the pause", know, len(s.hosts))
-		}
+func (p patroni) pause(l *lab, on bool) {
+	_, err := p.request(l.Hosts[0], http.MethodPatch, "/config", fmt.Sprintf(`{"pause": %t}`, on))
+	l.Must(err)
+	for _, h := range l.Hosts {
+		l.Until(h.Name+" to see the pause", func() bool {
+			text, err := p.request(h, http.MethodGet, "/patroni", "")
+			return err == nil && strings.Contains(text, `"pause": true`) == on
+		})
 	}
 }
 
-func (p patroni) switchOver(_ *site, from *host) error {
-	_, err := p.request(from, http.MethodPost, "/switchover", `{"leader": "`+from.name+`"}`)
-	return err
+func (p patroni) switchOver(l *lab, from *host) {
+	_, err := p.request(from, http.MethodPost, "/switchover", `{"leader": "`+from.Name+`"}`)
+	l.Must(err)
 }
 
 func (patroni) request(h *host, method, path, body string) (string, error) {

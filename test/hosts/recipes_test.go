@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build linux
+
 package hosts
 
 import (
@@ -17,12 +19,10 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
-	"github.com/gausskit/gausskit/test/testbed"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // recipeLab creates a lab, or skips the test if any of the given programs is missing. Like newLab,
@@ -30,7 +30,7 @@ import (
 func recipeLab(t *testing.T, programs ...string) *lab {
 	for _, name := range programs {
 		if _, err := exec.LookPath(name); err != nil {
-			t.Skip(err)
+			t.Skipf("tests a recipe that needs %s: %v", name, err)
 		}
 	}
 	t.Setenv("PGPASSWORD", appPassword)
@@ -40,22 +40,11 @@ func recipeLab(t *testing.T, programs ...string) *lab {
 // recipe returns a code block from docs/deploy/applications.md, with script paths changed to point into
 // this repository.
 func (l *lab) recipe(begin string) string {
-	text, err := manual("deploy/applications.md", begin)
-	must(l, err)
+	text := fixture.Example(l, "deploy/applications.md", begin)
 	contrib, err := filepath.Abs("../../contrib")
-	must(l, err)
+	l.Must(err)
 	return strings.NewReplacer("/usr/share/gausskit/gausskit-vip", contrib+"/vip/gausskit-vip",
-		"/usr/share/gausskit", contrib+"/pgbouncer", "/etc/pgbouncer", l.dir).Replace(strings.TrimSpace(text))
-}
-
-func (l *lab) eventually(what string, holds func() bool) {
-	l.Helper()
-	for until := time.Now().Add(patience); !holds(); testbed.Wait(l.Context(), lookPause) {
-		if time.Now().After(until) {
-			l.Fatal("timed out waiting until " + what)
-		}
-	}
-	l.note("%s", what)
+		"/usr/share/gausskit", contrib+"/pgbouncer", "/etc/pgbouncer", l.Dir).Replace(strings.TrimSpace(text))
 }
 
 func TestPgBouncerRecipe(t *testing.T) {
@@ -65,20 +54,20 @@ func TestPgBouncerRecipe(t *testing.T) {
 	}
 	l.startMembers(false)
 	l.startProxy()
-	file := filepath.Join(l.dir, "pgbouncer.ini")
-	must(t, os.WriteFile(file, []byte(l.recipe("[databases]\n")+"\nunix_socket_dir =\n"), 0o644))
-	must(t, os.WriteFile(filepath.Join(l.dir, "userlist.txt"), fmt.Appendf(nil, "\"app\" %q\n\"pgbouncer\" %[1]q\n", appPassword), 0o644))
+	file := l.Path("pgbouncer.ini")
+	l.WriteFile(file, l.recipe("[databases]\n")+"\nunix_socket_dir =\n", 0o644)
+	l.WriteFile(l.Path("userlist.txt"), fmt.Sprintf("\"app\" %q\n\"pgbouncer\" %[1]q\n", appPassword), 0o644)
 	l.background("pgbouncer", "-u", "nobody", file)
 	app := l.startApplication("pgbouncer", pgBouncerAddress, nil)
 	paused := func(variables, command string) error {
 		out, err := exec.Command("sh", "-c", variables+" "+strings.Replace(l.recipe("PGHOST="), "gausskit switchover --yes", command, 1)).CombinedOutput()
-		l.note("gausskit-paused: %v\n%s", err, out)
-		app.verify()
+		l.Note("gausskit-paused: %v\n%s", err, out)
+		app.Verify("gausskit-paused")
 		return err
 	}
-	switchover := l.program + " switchover --yes -c " + l.hosts[0].file
+	switchover := l.Program + " switchover --yes -c " + l.Hosts[0].File
 	first := l.settled()
-	l.ask(app.conn, func(conn *pgx.Conn) error {
+	l.InSession(l.applicationConfig(pgBouncerAddress), func(conn *pgx.Conn) error {
 		_, err := conn.Exec(t.Context(), "BEGIN")
 		if err == nil && (paused("PAUSE_TIMEOUT=2", switchover) == nil || l.whole() != first) {
 			t.Error("the switchover ran although a transaction was open")
@@ -88,36 +77,36 @@ func TestPgBouncerRecipe(t *testing.T) {
 	if paused("RESUME_AFTER=3", `sh -c 'kill -9 $PPID'`) == nil {
 		t.Error("the script was not killed")
 	}
-	must(t, paused("", switchover))
-	if second := l.settled(); second == first || app.errors.Load() != 0 {
-		t.Errorf("switchover from %s to %s, with %d errors", first.name, second.name, app.errors.Load())
+	l.Must(paused("", switchover))
+	if second := l.settled(); second == first || app.Outages.Load() != 0 {
+		t.Errorf("switchover from %s to %s, with %d errors", first.Name, second.Name, app.Outages.Load())
 	}
-	must(t, losePower(l.site, &app.Writer, l.whole()))
-	app.verify()
+	losePower(l, app, l.whole())
+	app.Verify("the power failure")
 }
 
 const virtualAddress = "10.77.0.100"
 
 func (l *lab) hasVirtualAddress(h *host) bool {
 	out, err := h.Command(l.Context(), "ip", "-o", "address", "show", "to", virtualAddress).Output()
-	must(l, err)
+	l.Must(err)
 	return len(out) > 0
 }
 
 // moveVirtualAddress disconnects the primary from the network. It reports whether the primary
 // released the virtual IP address before another host took it over.
 func (l *lab) moveVirtualAddress() (inTime bool) {
-	l.startWriter(&host{Host: &hostlab.Host{Addr: virtualAddress}})
+	l.startWriter(&host{Machine: &fixture.Machine{Addr: virtualAddress}, Port: 5432})
 	old := l.settled()
 	old.Unplug(l.T)
-	l.note("cut off %s", old.name)
-	l.eventually("another host has the address", func() bool {
-		return slices.ContainsFunc(l.hosts, func(h *host) bool { return h != old && l.hasVirtualAddress(h) })
+	l.Note("cut off %s", old.Name)
+	l.Until("another host to have the address", func() bool {
+		return slices.ContainsFunc(l.Hosts, func(h *host) bool { return h != old && l.hasVirtualAddress(h) })
 	})
 	inTime = !l.hasVirtualAddress(old)
 	l.verify("the address moved")
 	old.Plug(l.T)
-	l.eventually("the former primary has no address", func() bool { return !l.hasVirtualAddress(old) })
+	l.Until("the former primary to release the address", func() bool { return !l.hasVirtualAddress(old) })
 	return inTime
 }
 
@@ -131,11 +120,11 @@ func TestVirtualAddressRecipe(t *testing.T) {
 		t.Error("two hosts had the address")
 	}
 	p := l.settled()
-	if must(t, p.end(syscall.SIGUSR1)); !l.hasVirtualAddress(p) {
+	if l.Stop(syscall.SIGUSR1, p); !l.hasVirtualAddress(p) {
 		t.Error("replacing the manager removed the address")
 	}
-	l.eventually("the address of a host without a manager has expired", func() bool { return !l.hasVirtualAddress(p) })
-	must(t, l.start(p))
+	l.Until("the address of a host without a manager to expire", func() bool { return !l.hasVirtualAddress(p) })
+	l.Start(p)
 	l.verify("the manager returned")
 }
 
@@ -145,11 +134,11 @@ func TestVIPManagerRecipe(t *testing.T) {
 		return
 	}
 	l.startMembers(false, "server: {", "publishPrimary: true\nserver: {listen: \"*\", ")
-	for _, h := range l.hosts {
-		file := filepath.Join(h.dir, "vip-manager.yml")
-		text := strings.Replace(l.recipe("trigger-key: "), "m1", h.name, 1) + fmt.Sprintf("\nip: %s\nnetmask: 24\ninterface: eth0\ndcs-endpoints: [\"https://%s:7379\"]\n"+
-			"etcd-ca-file: %[3]s/ca.pem\netcd-cert-file: %[3]s/cert.pem\netcd-key-file: %[3]s/key.pem\n", virtualAddress, h.Addr, filepath.Join(h.dir, "data.store"))
-		must(t, os.WriteFile(file, []byte(text), 0o600))
+	for _, h := range l.Hosts {
+		file := filepath.Join(h.Dir, "vip-manager.yml")
+		text := strings.Replace(l.recipe("trigger-key: "), "m1", h.Name, 1) + fmt.Sprintf("\nip: %s\nnetmask: 24\ninterface: eth0\ndcs-endpoints: [\"https://%s:7379\"]\n"+
+			"etcd-ca-file: %[3]s/ca.pem\netcd-cert-file: %[3]s/cert.pem\netcd-key-file: %[3]s/key.pem\n", virtualAddress, h.Addr, filepath.Join(h.Dir, "data.store"))
+		l.WriteFile(file, text, 0o600)
 		cmd := h.Command(t.Context(), "vip-manager", "--config", file)
 		l.background(cmd.Path, cmd.Args[1:]...)
 	}
@@ -167,15 +156,15 @@ const javaClient = `class Client { public static void main(String[] args) throws
 func TestConnectionStringRecipes(t *testing.T) {
 	const driver, write = "/usr/share/java/postgresql.jar", "SELECT host(inet_server_addr()) WHERE txid_current() > 0"
 	if _, err := os.Stat(driver); err != nil {
-		t.Skip(err)
+		t.Skipf("tests the JDBC connection string; needs the driver: %v", err)
 	}
 	l := recipeLab(t, "psql", "java", "javac")
 	if l == nil {
 		return
 	}
 	l.startMembers(false)
-	source := filepath.Join(l.dir, "Client.java")
-	must(t, os.WriteFile(source, []byte(javaClient), 0o600))
+	source := l.Path("Client.java")
+	l.WriteFile(source, javaClient, 0o600)
 	clients := [][]string{
 		{"sh", "-c", `while :; do printf '%s \\watch 0.05\n' "$1" | psql -XAtq "$0"; done`, l.recipe("host="), write},
 		{"java", "-cp", driver, source, l.recipe("jdbc:"), write},
@@ -184,8 +173,8 @@ func TestConnectionStringRecipes(t *testing.T) {
 	for i, args := range clients {
 		cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
 		out, err := cmd.StdoutPipe()
-		must(t, err)
-		must(t, cmd.Start())
+		l.Must(err)
+		l.Must(cmd.Start())
 		var reading sync.WaitGroup
 		reading.Go(func() {
 			for words := bufio.NewScanner(out); words.Scan(); {
@@ -202,9 +191,9 @@ func TestConnectionStringRecipes(t *testing.T) {
 	for range 2 {
 		var p *host
 		for i, name := range []string{"libpq", "JDBC"} {
-			l.eventually(name+" writes to the primary", func() bool { p = l.primary(); return p != nil && servers[i].Load() == p.Addr })
+			l.Until(name+" to write to the primary", func() bool { p = l.primary(); return p != nil && servers[i].Load() == p.Addr })
 		}
-		l.powerOff(p)
+		l.PowerOff(p)
 	}
 }
 
@@ -212,7 +201,7 @@ func TestConnectionStringRecipes(t *testing.T) {
 // transaction rates.
 func TestThroughput(t *testing.T) {
 	if *rounds == 1 {
-		t.Skip("the comparison needs more than one round")
+		t.Skip("compares the proxy's throughput with HAProxy's; needs the flag -rounds above 1")
 	}
 	l := recipeLab(t, "pgbench", "haproxy")
 	if l == nil {
@@ -221,12 +210,8 @@ func TestThroughput(t *testing.T) {
 	l.startMembers(false)
 	l.startProxy()
 	addresses := []string{proxyAddress, l.balance()}
-	pgbench := func(address string, args ...string) []byte {
-		out, err := exec.Command("pgbench", append(args, l.connString(address))...).CombinedOutput()
-		if err != nil {
-			t.Fatalf("pgbench: %v: %s", err, out)
-		}
-		return out
+	pgbench := func(address string, args ...string) string {
+		return l.MustRun(exec.Command("pgbench", append(args, l.connString(address))...))
 	}
 	l.settled()
 	pgbench(proxyAddress, "-i", "-s", "4")
@@ -234,8 +219,8 @@ func TestThroughput(t *testing.T) {
 		var rates [2][]float64
 		for i := range 2 * *rounds {
 			out := pgbench(addresses[i%2], "-n", "-b", script, "-c", "8", "-T", "2")
-			rate, err := strconv.ParseFloat(string(regexp.MustCompile(`tps = (\S+)`).FindSubmatch(out)[1]), 64)
-			must(t, err)
+			rate, err := strconv.ParseFloat(regexp.MustCompile(`tps = (\S+)`).FindStringSubmatch(out)[1], 64)
+			l.Must(err)
 			rates[i%2] = append(rates[i%2], rate)
 			slices.Sort(rates[i%2])
 		}

@@ -6,6 +6,7 @@
 package hosts
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"slices"
@@ -13,30 +14,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jackc/pgx/v5"
-
 	"github.com/gausskit/gausskit/test/testbed"
 )
-
-// connTo returns the settings for a connection to whichever of the hosts accepts writes.
-func (l *lab) connTo(hosts ...*host) *pgx.ConnConfig {
-	var addresses []string
-	for _, h := range hosts {
-		addresses = append(addresses, h.Addr+":5432")
-	}
-	cfg, err := pgx.ParseConfig("postgres://app@" + strings.Join(addresses, ",") + "/orders?sslmode=disable&target_session_attrs=read-write&connect_timeout=1")
-	must(l, err)
-	cfg.Password = appPassword
-	return cfg
-}
 
 // insert commits n rows, numbered from first, at a pace that spans several heartbeats.
 func (l *lab) insert(first, n int64) (acknowledged []int64) {
 	for row := first; row < first+n; row++ {
-		l.ask(l.conn, func(conn *pgx.Conn) error {
-			_, err := conn.Exec(l.Context(), "INSERT INTO "+table+" VALUES ($1) ON CONFLICT DO NOTHING", row)
-			return err
-		})
+		l.Exec(l.conn, "INSERT INTO "+table+" VALUES ($1) ON CONFLICT DO NOTHING", row)
 		acknowledged = append(acknowledged, row)
 		testbed.Wait(l.Context(), 100*time.Millisecond)
 	}
@@ -44,22 +28,22 @@ func (l *lab) insert(first, n int64) (acknowledged []int64) {
 }
 
 // recoverUntil follows the advice to recover the store until the status shows the given text.
-func (l *lab) recoverUntil(h *host, text string) string {
+func (l *lab) recoverUntil(h *host, text string) (status string) {
 	l.Helper()
-	for until := time.Now().Add(patience); ; testbed.Wait(l.Context(), time.Second) {
-		status, _ := l.run(h, "status")
+	l.Await("the status to show "+text, func() error {
+		status, _ = l.Gausskit(h, "status")
 		if status = strings.Join(strings.Fields(status), " "); strings.Contains(status, text) {
-			return status
+			return nil
 		}
-		store, _ := l.run(h, "store", "status")
+		store, _ := l.Gausskit(h, "store", "status")
 		if strings.Contains(strings.Join(strings.Fields(store), " "), "no leader can be elected; run gausskit store recover") {
-			l.note("%s\n%s", status, store)
-			l.expect(h, 0, "recovered the store", "store", "recover", "--yes")
+			l.Note("%s\n%s", status, store)
+			l.Expect(h, 0, "recovered the store", "store", "recover", "--yes")
 		}
-		if time.Now().After(until) {
-			l.Fatalf("the status lacks %q:\n%s\n%s", text, status, store)
-		}
-	}
+		testbed.Wait(l.Context(), time.Second)
+		return fmt.Errorf("%s\n%s", status, store)
+	})
+	return status
 }
 
 // TestHostsRestoredFromSnapshots restores two of three hosts, which then acknowledge writes on old
@@ -79,40 +63,35 @@ func TestHostsRestoredFromSnapshots(t *testing.T) {
 			if l == nil {
 				return
 			}
-			for _, h := range l.hosts {
+			for _, h := range l.Hosts {
 				l.write(h, l.memberFile(), "{k: 1, quorum: true}", c.durability)
 			}
-			l.boot(l.hosts...)
-			l.healthy(l.hosts...)
-			l.conn = l.connTo(l.hosts...)
-			l.ask(l.conn, func(conn *pgx.Conn) error {
-				_, err := conn.Exec(l.Context(), "CREATE TABLE IF NOT EXISTS "+table+" (n bigint PRIMARY KEY)")
-				return err
-			})
+			l.Boot(l.Hosts...)
+			l.healthy(l.Hosts...)
+			l.conn = l.connTo(l.Hosts...)
+			l.Table(l.conn, table)
 			shared := l.insert(1, 5)
 
-			restored := slices.DeleteFunc(slices.Clone(l.hosts), func(h *host) bool { return h == l.primary() })
+			restored := l.Others(l.primary())
 			current := restored[0]
 			restored[0] = l.primary()
-			l.powerOff(l.hosts...)
+			l.PowerOff(l.Hosts...)
 			for _, h := range restored {
-				if out, err := exec.Command("cp", "-a", h.dir, h.dir+".snapshot").CombinedOutput(); err != nil {
-					t.Fatalf("cp: %v: %s", err, out)
-				}
+				l.MustRun(exec.Command("cp", "-a", h.Dir, h.Dir+".snapshot"))
 			}
-			l.boot(l.hosts...)
-			l.healthy(l.hosts...)
+			l.Boot(l.Hosts...)
+			l.healthy(l.Hosts...)
 			if c.failover {
 				l.makePrimary(current)
 			}
 			want := l.insert(1000, 220)
 
-			l.powerOff(l.hosts...)
+			l.PowerOff(l.Hosts...)
 			for _, h := range restored {
-				must(t, os.RemoveAll(h.dir))
-				must(t, os.Rename(h.dir+".snapshot", h.dir))
+				l.Must(os.RemoveAll(h.Dir))
+				l.Must(os.Rename(h.Dir+".snapshot", h.Dir))
 			}
-			l.boot(restored...)
+			l.Boot(restored...)
 			all := l.conn
 			l.conn = l.connTo(restored...)
 			onOldData := l.insert(2000, 40)
@@ -122,35 +101,32 @@ func TestHostsRestoredFromSnapshots(t *testing.T) {
 				chosen, want = l.primary(), onOldData
 			}
 			if c.together {
-				l.powerOff(restored...)
+				l.PowerOff(restored...)
 			} else {
-				l.boot(current)
-				l.recoverUntil(current, `"gausskit failover --force `+current.name+`"`)
-				l.powerOff(l.hosts...)
+				l.Boot(current)
+				l.recoverUntil(current, `"gausskit failover --force `+current.Name+`"`)
+				l.PowerOff(l.Hosts...)
 			}
-			l.boot(current)
-			l.boot(restored...)
-			l.note("%s", l.recoverUntil(current, `"gausskit failover --force `+current.name+`"`))
+			l.Boot(current)
+			l.Boot(restored...)
+			l.Note("%s", l.recoverUntil(current, `"gausskit failover --force `+current.Name+`"`))
 			if p := l.primary(); p != nil {
-				t.Fatalf("%s is primary before an operator has chosen", p.name)
+				t.Fatalf("%s is primary before an operator has chosen", p.Name)
 			}
-			l.await(current, 0, "", "failover", "--force", chosen.name, "--yes")
-			l.healthy(l.hosts...)
+			l.AwaitOutput(current, 0, "", "failover", "--force", chosen.Name, "--yes")
+			l.healthy(l.Hosts...)
 			want = slices.Concat(shared, want, l.insert(3000, 1))
-			for _, h := range l.hosts {
+			for _, h := range l.Hosts {
 				own := l.connTo(h)
 				own.ValidateConnect = nil
-				for until := time.Now().Add(patience); ; testbed.Wait(t.Context(), lookPause) {
-					got := slices.Sorted(slices.Values(l.rows(own)))
-					if slices.Equal(got, want) {
-						break
+				l.Await("the rows of "+h.Name, func() error {
+					if got := l.rows(own); !slices.Equal(got, want) {
+						return fmt.Errorf("got %v, want %v", got, want)
 					}
-					if time.Now().After(until) {
-						t.Fatalf("%s has the rows %v, want %v", h.name, got, want)
-					}
-				}
+					return nil
+				})
 			}
-			l.expect(current, 0, "lacks WAL of", "history")
+			l.Expect(current, 0, "lacks WAL of", "history")
 		})
 	}
 }
@@ -164,19 +140,19 @@ func TestStoreRecoveredOnAnOutdatedMember(t *testing.T) {
 		return
 	}
 	l.create()
-	l.healthy(l.hosts...)
+	l.healthy(l.Hosts...)
 	outdated := l.primary()
-	others := slices.DeleteFunc(slices.Clone(l.hosts), func(h *host) bool { return h == outdated })
-	l.powerOff(outdated)
+	others := l.Others(outdated)
+	l.PowerOff(outdated)
 	l.verify("a failover")
-	l.powerOff(others...)
+	l.PowerOff(others...)
 
-	l.boot(outdated)
-	l.await(outdated, 0, "recovered the store", "store", "recover", "--yes")
+	l.Boot(outdated)
+	l.AwaitOutput(outdated, 0, "recovered the store", "store", "recover", "--yes")
 	l.recoverUntil(outdated, "which may have newer data")
-	l.expect(outdated, 3, "refused", "failover", outdated.name, "--yes")
+	l.Expect(outdated, 3, "refused", "failover", outdated.Name, "--yes")
 
-	l.boot(others...)
-	l.healthy(l.hosts...)
+	l.Boot(others...)
+	l.healthy(l.Hosts...)
 	l.verify("the other hosts returned")
 }

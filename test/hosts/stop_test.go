@@ -8,8 +8,6 @@ package hosts
 import (
 	"encoding/json"
 	"path/filepath"
-	"slices"
-	"strconv"
 	"syscall"
 	"testing"
 
@@ -21,11 +19,11 @@ import (
 // onSocket runs statements as the superuser on a host's server, and returns the last value.
 func (l *lab) onSocket(h *host, statements string) (value string) {
 	l.Helper()
-	conn, err := pgx.Connect(l.Context(), "user=postgres dbname=orders host="+filepath.Join(h.dir, "data.run"))
-	must(l, err)
+	conn, err := pgx.Connect(l.Context(), "user=postgres dbname=orders host="+filepath.Join(h.Dir, "data.run"))
+	l.Must(err)
 	defer conn.Close(l.Context())
 	results, err := conn.PgConn().Exec(l.Context(), statements).ReadAll()
-	must(l, err)
+	l.Must(err)
 	for _, r := range results {
 		for _, row := range r.Rows {
 			value = string(row[0])
@@ -36,20 +34,16 @@ func (l *lab) onSocket(h *host, statements string) (value string) {
 
 func (l *lab) clusterStatus(h *host) (s ha.ClusterStatus) {
 	l.Helper()
-	out, _ := l.run(h, "status", "-o", "json")
-	must(l, json.Unmarshal([]byte(out), &s))
+	out, _ := l.Gausskit(h, "status", "-o", "json")
+	l.Must(json.Unmarshal([]byte(out), &s))
 	return s
-}
-
-func (l *lab) allBut(h *host) []*host {
-	return slices.DeleteFunc(slices.Clone(l.hosts), func(other *host) bool { return other == h })
 }
 
 func (l *lab) wantNoServer(hosts ...*host) {
 	l.Helper()
 	for _, h := range hosts {
-		if files, _ := filepath.Glob(filepath.Join(h.dir, "data", "postmaster.pid")); files != nil {
-			l.Fatalf("the server of %s is running or was not shut down cleanly", h.name)
+		if files, _ := filepath.Glob(filepath.Join(h.Data, "postmaster.pid")); files != nil {
+			l.Fatalf("the server of %s is running or was not shut down cleanly", h.Name)
 		}
 	}
 }
@@ -68,12 +62,12 @@ func TestStopAndStartACluster(t *testing.T) {
 
 func (l *lab) stopAndStart() {
 	primary := l.whole()
-	a, b := l.allBut(primary)[0], l.allBut(primary)[1]
+	a, b := l.Others(primary)[0], l.Others(primary)[1]
 	l.onSocket(primary, "CREATE UNLOGGED TABLE cache AS SELECT generate_series(1, 100)")
 	timeline := l.clusterStatus(a).Reign.Timeline
 	start := func(after string) {
 		l.Helper()
-		l.await(a, 0, primary.name+" is the primary", "start", "-y")
+		l.AwaitOutput(a, 0, primary.Name+" is the primary", "start", "-y")
 		l.verify(after)
 		s, rows := l.clusterStatus(a), l.onSocket(primary, "SELECT count(*) FROM cache")
 		if s.Pause != nil || s.Reign.Timeline != timeline || rows != "100" {
@@ -81,36 +75,33 @@ func (l *lab) stopAndStart() {
 		}
 	}
 
-	l.expect(a, 0, primary.name+" is the primary", "start", "-y")
-	l.expect(a, 0, "the cluster is stopped", "stop", "-y", "--reason", "power maintenance")
-	l.wantNoServer(l.hosts...)
-	l.expect(a, 7, "[cluster-stopped", "status", "--check")
-	l.expect(a, 3, "run gausskit start", "resume", "-y")
-	l.expect(a, 3, "run gausskit start", "failover", "-y")
+	l.Expect(a, 0, primary.Name+" is the primary", "start", "-y")
+	l.Expect(a, 0, "the cluster is stopped", "stop", "-y", "--reason", "power maintenance")
+	l.wantNoServer(l.Hosts...)
+	l.Expect(a, 7, "[cluster-stopped", "status", "--check")
+	l.Expect(a, 3, "run gausskit start", "resume", "-y")
+	l.Expect(a, 3, "run gausskit start", "failover", "-y")
 	start("a stop and a start")
 
 	// The managers finish a stop whose command has timed out. Then the hosts go down in different ways.
-	postmaster, err := strconv.Atoi(l.onSocket(primary, `SELECT split_part(pg_read_file('postmaster.pid'), E'\n', 1)`))
-	must(l, err)
-	must(l, syscall.Kill(postmaster, syscall.SIGSTOP))
-	l.await(a, 5, "waiting for the servers", "stop", "-y", "--timeout", "1s")
-	must(l, syscall.Kill(postmaster, syscall.SIGCONT))
-	l.expect(b, 0, "the cluster is stopped", "stop", "-y")
-	must(l, primary.end(syscall.SIGTERM))
-	primary.Unplug(l.T)
-	primary.CutPower(l.T)
-	l.powerOff(a, b)
-	l.boot(b, a)
-	l.await(a, 0, "no manager is running on "+primary.name, "stop", "-y")
-	l.wantNoServer(l.hosts...)
-	l.await(a, 5, "waits for "+primary.name, "start", "-y", "--timeout", "2s")
-	l.boot(primary)
+	l.SignalServer(syscall.SIGSTOP, primary)
+	l.AwaitOutput(a, 5, "waiting for the servers", "stop", "-y", "--timeout", "1s")
+	l.SignalServer(syscall.SIGCONT, primary)
+	l.Expect(b, 0, "the cluster is stopped", "stop", "-y")
+	l.Stop(syscall.SIGTERM, primary)
+	l.PowerOff(primary)
+	l.PowerOff(a, b)
+	l.Boot(b, a)
+	l.AwaitOutput(a, 0, "no manager is running on "+primary.Name, "stop", "-y")
+	l.wantNoServer(l.Hosts...)
+	l.AwaitOutput(a, 5, "waits for "+primary.Name, "start", "-y", "--timeout", "2s")
+	l.Boot(primary)
 	start("all hosts were rebooted")
 
-	l.powerOff(b)
-	l.await(a, 0, "no manager is running on "+b.name, "stop", "-y")
+	l.PowerOff(b)
+	l.AwaitOutput(a, 0, "no manager is running on "+b.Name, "stop", "-y")
 	l.wantNoServer(primary, a)
 	start("a standby was down")
-	l.boot(b)
-	l.replicating(l.hosts...)
+	l.Boot(b)
+	l.replicating(l.Hosts...)
 }

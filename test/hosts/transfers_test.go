@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build linux
+
 package hosts
 
 import (
@@ -18,6 +20,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha/client"
+	"github.com/gausskit/gausskit/test/fixture"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -62,14 +65,14 @@ func (b *bank) transfer(ctx context.Context) {
 }
 
 // audit compares the reported results with the journal, and the journal with the balances.
-func (b *bank) audit(t *testing.T) {
+func (b *bank) audit(l *lab) {
 	var ids []int64
 	var unbalanced int
-	must(t, b.db.InTxOptions(t.Context(), pgx.TxOptions{AccessMode: pgx.ReadOnly}, func(tx pgx.Tx) (err error) {
-		if ids, err = testbed.ReadRows(t.Context(), tx.Conn(), "journal"); err != nil {
+	l.Must(b.db.InTxOptions(l.Context(), pgx.TxOptions{AccessMode: pgx.ReadOnly}, func(tx pgx.Tx) (err error) {
+		if ids, err = testbed.ReadRows(l.Context(), tx.Conn(), "journal"); err != nil {
 			return err
 		}
-		return tx.QueryRow(t.Context(), `SELECT count(*) FROM accounts WHERE balance <> 1000
+		return tx.QueryRow(l.Context(), `SELECT count(*) FROM accounts WHERE balance <> 1000
 			+ (SELECT coalesce(sum(amount), 0) FROM journal WHERE payee = id) - (SELECT coalesce(sum(amount), 0) FROM journal WHERE payer = id)`).Scan(&unbalanced)
 	}))
 	done, late := 0, 0
@@ -77,20 +80,20 @@ func (b *bank) audit(t *testing.T) {
 		committed := result == nil
 		if unknown, ok := errors.AsType[*client.UnknownOutcomeError](result); ok {
 			var err error
-			committed, err = b.db.Resolve(t.Context(), unknown.Token)
-			must(t, err)
+			committed, err = b.db.Resolve(l.Context(), unknown.Token)
+			l.Must(err)
 			late++
 		}
 		if _, found := slices.BinarySearch(ids, id); found != committed {
-			t.Errorf("transfer %d returned %v; in the journal: %v", id, result, found)
+			l.Errorf("transfer %d returned %v; in the journal: %v", id, result, found)
 		} else if found {
 			done++
 		}
 	}
 	if done == 0 || done != len(ids) || unbalanced != 0 {
-		t.Errorf("%d transfers are done, the journal has %d rows, and %d balances differ from it", done, len(ids), unbalanced)
+		l.Errorf("%d transfers are done, the journal has %d rows, and %d balances differ from it", done, len(ids), unbalanced)
 	}
-	t.Logf("RESULT %d transfers done, %d failed, %d attempts repeated, %d outcomes resolved later", done, len(b.results)-done, b.repeated, late)
+	l.Logf("RESULT %d transfers done, %d failed, %d attempts repeated, %d outcomes resolved later", done, len(b.results)-done, b.repeated, late)
 }
 
 // TestTransfers injects random faults while eight clients transfer money with InTx. It uses openGauss
@@ -104,7 +107,7 @@ func TestTransfers(t *testing.T) {
 	l.startProxy()
 	witness := l.startApplication("proxy", proxyAddress, nil)
 	b := &bank{db: l.openPool(), results: map[int64]error{}}
-	must(t, b.db.InTx(t.Context(), func(tx pgx.Tx) error {
+	l.Must(b.db.InTx(t.Context(), func(tx pgx.Tx) error {
 		_, err := tx.Exec(t.Context(), `CREATE TABLE accounts (id int PRIMARY KEY, balance int CHECK (balance >= 0));
 			CREATE TABLE journal (n bigint, payer int, payee int, amount int);
 			INSERT INTO accounts SELECT generate_series(1, $1::int) - 1, 1000`, pgx.QueryExecModeSimpleProtocol, accounts)
@@ -122,19 +125,19 @@ func TestTransfers(t *testing.T) {
 		})
 	}
 	faults := slices.DeleteFunc(events(), func(e event) bool { return e.name == "etcd" || e.name == "reboot" })
-	faults = append(faults, event{text: "commits block, and then the primary's host loses power", do: l.loseBlockedPrimary})
+	faults = append(faults, event{text: "commits block, and then the primary's host loses power", do: loseBlockedPrimary})
 	chosen := cmp.Or(*seed, rand.Uint64N(1e9))
 	rng, injected := rand.New(rand.NewPCG(chosen, 0)), 0
 	for t.Logf("RESULT seed %d", chosen); ctx.Err() == nil; injected++ {
 		e, primary := faults[rng.IntN(len(faults))], l.settled()
-		l.note("%s: %s", primary.name, e.text)
-		must(t, e.do(l.site, &witness.Writer, primary))
+		l.Note("%s: %s", primary.Name, e.text)
+		e.do(l, witness, primary)
 	}
 	clients.Wait()
 	l.settled()
-	witness.verify()
+	witness.Verify("the faults")
 	t.Logf("RESULT %d faults", injected)
-	b.audit(t)
+	b.audit(l)
 	var standby bool
 	if err := b.db.Standbys().QueryRow(t.Context(), "SELECT pg_is_in_recovery()").Scan(&standby); !standby {
 		t.Errorf("the pool for reads does not reach a standby: %v", err)
@@ -142,16 +145,16 @@ func TestTransfers(t *testing.T) {
 }
 
 // loseBlockedPrimary makes the primary fail while it has commits that have not reached any standby.
-func (l *lab) loseBlockedPrimary(_ *site, app *testbed.Writer, primary *host) error {
-	standbys := slices.DeleteFunc(slices.Clone(l.hosts), func(h *host) bool { return h == primary })
+func loseBlockedPrimary(l *lab, app *fixture.Writer, primary *host) {
+	standbys := l.Others(primary)
 	for _, h := range standbys {
 		h.Unplug(l.T)
 	}
 	testbed.Wait(l.Context(), 300*time.Millisecond)
-	l.powerOff(primary)
+	l.PowerOff(primary)
 	for _, h := range standbys {
 		h.Plug(l.T)
 	}
-	defer l.boot(primary)
-	return l.taken(app)
+	l.taken(app)
+	l.Boot(primary)
 }

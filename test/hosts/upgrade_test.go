@@ -6,20 +6,18 @@
 package hosts
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
-	"github.com/gausskit/gausskit/test/testbed"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 const (
@@ -38,7 +36,7 @@ func findReleases(t *testing.T) releases {
 	bin, err := postgres.FindBinaries(t.Context())
 	r := releases{os.Getenv("OLDPGBIN"), bin.Dir, os.Getenv("PGBIN")}
 	if err != nil || bin.Major > 15 || r.older == "" || r.newest == "" {
-		t.Skip("run by make upgrades; needs PostgreSQL 15, an older minor release of it in OLDPGBIN, and version 18 in PGBIN")
+		t.Skip("upgrades between releases, as in make upgrades; needs PostgreSQL 15, an older minor release of it in OLDPGBIN, and version 18 in PGBIN")
 	}
 	return r
 }
@@ -47,12 +45,6 @@ func findReleases(t *testing.T) releases {
 type upgradeLab struct {
 	*lab
 	releases
-	db *untidy.Database // nil until fill is called
-}
-
-func (l *upgradeLab) command(s *site, h *host) *exec.Cmd {
-	const script = `install -d -o postgres "$0" "$1" && mount --bind "$0" "$1" && exec "$2" member -c "$3"`
-	return h.Command(s.Context(), "unshare", "-m", "sh", "-c", script, h.dir+"/space", l.dir+"/space", l.program, h.file)
 }
 
 func newUpgradeLab(t *testing.T) *upgradeLab {
@@ -62,88 +54,61 @@ func newUpgradeLab(t *testing.T) *upgradeLab {
 		return nil
 	}
 	l := &upgradeLab{lab: base, releases: r}
-	l.system = l
+	l.Explain = func() string {
+		status, _ := l.Gausskit(l.Hosts[0], "status")
+		upgrade, _ := l.Gausskit(l.Hosts[0], "upgrade", "--status")
+		return status + upgrade
+	}
+	l.Launch = func(h *host) *exec.Cmd {
+		const script = `install -d -o postgres "$0" "$1" && mount --bind "$0" "$1" && exec "$2" member -c "$3"`
+		return h.Command(l.Context(), "unshare", "-m", "sh", "-c", script, h.Dir+"/space", l.Dir+"/space", l.Program, h.File)
+	}
 	// Version 18 gets a pg_upgrade that ends by running the script "afterwards".
 	l.shell(`mkdir bin && ln -s "$0"/* bin && rm bin/pg_upgrade && touch afterwards`, r.newest)
-	script := fmt.Sprintf("#!/bin/sh\n%s/pg_upgrade \"$@\" || exit\n[ \"$1\" = --check ] || . %s/afterwards\n", r.newest, l.dir)
-	must(t, os.WriteFile(l.dir+"/bin/pg_upgrade", []byte(script), 0o755))
+	script := fmt.Sprintf("#!/bin/sh\n%s/pg_upgrade \"$@\" || exit\n[ \"$1\" = --check ] || . %s/afterwards\n", r.newest, l.Dir)
+	l.WriteFile(l.Dir+"/bin/pg_upgrade", script, 0o755)
 	return l
 }
 
 func (l *upgradeLab) shell(script string, args ...string) string {
 	l.Helper()
 	cmd := exec.Command("sh", append([]string{"-ec", script}, args...)...)
-	cmd.Dir = l.dir
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		l.Fatalf("script %s %q failed: %v\n%s", script, args, err, out)
-	}
-	return strings.TrimSpace(string(out))
+	cmd.Dir = l.Dir
+	return strings.TrimSpace(l.MustRun(cmd))
 }
 
 func (l *upgradeLab) psql(h *host, statements string) string {
 	l.Helper()
-	return l.shell(`echo "$1" | psql -XqAt -v ON_ERROR_STOP=1 -h "$0" -U postgres orders`, h.dir+"/data.run", statements)
+	return l.shell(`echo "$1" | psql -XqAt -v ON_ERROR_STOP=1 -h "$0" -U postgres orders`, h.Dir+"/data.run", statements)
 }
 
-// untidyServer begins the server section of a member file for the untidy database.
-const untidyServer = "server: {parameters: {" + untidy.Parameters + "}, "
-
-func untidyServers(hosts ...*host) (servers []untidy.Server) {
-	for _, h := range hosts {
-		servers = append(servers, untidy.Server{Name: h.name, DSN: "host=" + h.dir + "/data.run user=postgres dbname=orders"})
-	}
-	return servers
-}
-
-// fill creates the untidy database, whose workload and publisher then run until the test ends.
-func (l *upgradeLab) fill() {
-	l.Helper()
-	cfg := untidy.Config{Servers: untidyServers(l.hosts...), Tablespace: l.dir + "/space", Publisher: untidy.NewPublisher(l.T, "10.77.0.254")}
-	var err error
-	l.db, err = untidy.Create(l.Context(), cfg, untidyServers(l.whole())[0])
-	must(l, err)
-	l.Cleanup(l.db.Start(l.Context()))
-}
+// untidySection begins the server section of a member file for the untidy database.
+const untidySection = "server: {parameters: {" + untidy.Parameters + "}, "
 
 // finishPrepared ends the workload's use of prepared transactions, which prevent a major upgrade.
 func (l *upgradeLab) finishPrepared() {
 	l.Helper()
-	resume, err := l.db.FinishPrepared(l.Context(), untidyServers(l.whole())[0])
+	resume, err := l.db.FinishPrepared(l.Context(), untidyServer(l.whole()))
 	l.Cleanup(resume)
-	must(l, err)
+	l.Must(err)
 }
 
-// compare checks that each of the hosts has exactly the rows that the clients and the publisher wrote.
+// compare checks the application's rows, and the untidy database on each of the hosts.
 func (l *upgradeLab) compare(after string, hosts ...*host) {
 	l.Helper()
 	l.verify(after)
-	primary := (&site{T: l.T, hosts: hosts}).whole()
-	standbys := slices.DeleteFunc(slices.Clone(hosts), func(h *host) bool { return h == primary })
-	ctx, cancel := context.WithTimeout(l.Context(), patience)
-	defer cancel()
-	if err := l.db.Check(ctx, untidyServers(primary)[0], untidyServers(standbys...)...); err != nil {
-		l.Fatalf("%s: the check of the untidy database failed: %v", after, err)
-	}
-	l.note("%s: %d members have the same rows (%+v)", after, len(hosts), l.db.Counts())
+	l.checkUntidy(after, hosts...)
 }
 
 // documented returns the arguments of the page's command that starts with begin.
 func (l *upgradeLab) documented(begin string) []string {
-	line, err := manual(upgradePage, begin)
-	must(l, err)
+	line := fixture.Example(l, upgradePage, begin)
 	return append(strings.Split(l.shell(`printf '%s\n' `+line), "\n")[1:], "--yes")
 }
 
 func (l *upgradeLab) awaitFile(path string) {
 	l.Helper()
-	for until := time.Now().Add(patience); time.Now().Before(until); testbed.Wait(l.Context(), lookPause) {
-		if _, err := os.Stat(path); err == nil {
-			return
-		}
-	}
-	out, _ := l.run(l.hosts[0], "upgrade", "--status")
-	l.Fatalf("%s does not appear: %s", path, out)
+	l.Await("a file of the upgrade", func() error { _, err := os.Stat(path); return err })
 }
 
 // beginMajor starts an upgrade whose pg_upgrade does not exit until the file "afterwards" is removed. It
@@ -151,18 +116,12 @@ func (l *upgradeLab) awaitFile(path string) {
 func (l *upgradeLab) beginMajor(primary *host) {
 	l.Helper()
 	l.shell(`echo "touch linked; while [ -e $PWD/afterwards ]; do sleep 0.2; done" > afterwards`)
-	cmd := primary.Command(l.Context(), l.program, append(l.documented(majorCommand), "-c", primary.file)...)
-	must(l, cmd.Start())
-	l.awaitFile(primary.dir + "/data/pgsql_tmp.conversion.json")
-	must(l, cmd.Process.Kill())
-	_ = cmd.Wait() // killed
+	command := l.Spawn(l.Command(primary, l.documented(majorCommand)...), l.Path("upgrade.log"))
+	l.awaitFile(primary.Dir + "/data/pgsql_tmp.conversion.json")
+	command.Kill()
 }
 
 const upgradeDir = "/data/pgsql_tmp.upgrade"
-
-func (l *upgradeLab) allBut(h *host) []*host {
-	return slices.DeleteFunc(slices.Clone(l.hosts), func(other *host) bool { return other == h })
-}
 
 // runsRelease checks that the hosts' servers run the programs in dir.
 func (l *upgradeLab) runsRelease(dir string, hosts ...*host) {
@@ -170,7 +129,7 @@ func (l *upgradeLab) runsRelease(dir string, hosts ...*host) {
 	want := l.shell(`"$0"/postgres --version`, dir)
 	for _, h := range hosts {
 		if got := l.psql(h, "SHOW server_version"); !strings.HasSuffix(want, ") "+got) {
-			l.Fatalf("%s runs %s, want %s", h.name, got, want)
+			l.Fatalf("%s runs %s, want %s", h.Name, got, want)
 		}
 	}
 }
@@ -182,168 +141,164 @@ func TestUpgrade(t *testing.T) {
 	if l == nil {
 		return
 	}
-	l.create("server: {", untidyServer+"programs: "+l.older+", ")
+	l.create("server: {", untidySection+"programs: "+l.older+", ")
 	l.minorUpgrade()
-	l.fill() // not earlier, because the older release may lack ICU
+	l.createUntidy(untidy.Config{Tablespace: l.Path("space")}) // not earlier, because the older release may lack ICU
 	l.psql(l.whole(), `CREATE TABLE spaced TABLESPACE untidy AS SELECT generate_series(1, 50000) n; CREATE INDEX ON spaced (n); VACUUM spaced;
 		CREATE UNLOGGED TABLE scratch AS SELECT 1 n; SELECT lo_from_bytea(77, 'large'); CREATE EXTENSION IF NOT EXISTS amcheck`)
 	l.refusedUpgrades()
 	l.undoneUpgrades()
 
 	lost := l.whole()
-	rest := l.allBut(lost)
+	rest := l.Others(lost)
 	l.beginMajor(lost)
-	l.awaitFile(lost.dir + upgradeDir + "/linked")
-	l.powerOff(lost)
+	l.awaitFile(lost.Dir + upgradeDir + "/linked")
+	l.PowerOff(lost)
 	l.compare("the primary's host failed before the commit", rest...)
 	l.runsRelease(l.installed, rest...)
 
-	primary, standby := (&site{T: t, hosts: rest}).whole(), rest[0]
+	primary, standby := l.wholeAmong(rest), rest[0]
 	if standby == primary {
 		standby = rest[1]
 	}
 	l.psql(standby, "ALTER SYSTEM SET work_mem = '7MB'")
-	history, _ := l.run(primary, "history", "-o", "json")
-	settings, _ := l.run(primary, "show-config")
+	history, _ := l.Gausskit(primary, "history", "-o", "json")
+	settings, _ := l.Gausskit(primary, "show-config")
 	const tableFile = `ls -iS "$0"/space/PG_*/*/* | head -1 | cut -d/ -f1`
-	inode := l.shell(tableFile, standby.dir)
+	inode := l.shell(tableFile, standby.Dir)
 	l.beginMajor(primary)
-	l.awaitFile(primary.dir + upgradeDir + "/linked")
-	l.expect(standby, 3, "in progress", l.documented(minorCommand)...)
-	l.expect(standby, 5, "the members continue", append(l.documented(majorCommand), "--timeout=5s")...)
-	l.await(standby, 0, "as planned", "status")
-	l.restartManager(standby)
+	l.awaitFile(primary.Dir + upgradeDir + "/linked")
+	l.Expect(standby, 3, "in progress", l.documented(minorCommand)...)
+	l.Expect(standby, 5, "the members continue", append(l.documented(majorCommand), "--timeout=5s")...)
+	l.AwaitOutput(standby, 0, "as planned", "status")
+	l.Restart(standby)
 	l.shell("rm afterwards")
 	l.verify("the members finished the upgrade without the command")
-	l.expect(standby, 0, "PostgreSQL", l.documented(majorCommand)...)
+	l.Expect(standby, 0, "PostgreSQL", l.documented(majorCommand)...)
 	l.compare("the major upgrade", rest...)
-	l.expect(standby, 0, `ALTER EXTENSION "amcheck"`, l.documented("gausskit upgrade --status")...)
-	l.expect(standby, 3, "cannot be undone", l.documented(undoCommand)...)
-	l.expect(standby, 0, settings, "show-config")
-	if after, _ := l.run(primary, "history", "-o", "json"); after != history {
+	l.Expect(standby, 0, `ALTER EXTENSION "amcheck"`, l.documented("gausskit upgrade --status")...)
+	l.Expect(standby, 3, "cannot be undone", l.documented(undoCommand)...)
+	l.Expect(standby, 0, settings, "show-config")
+	if after, _ := l.Gausskit(primary, "history", "-o", "json"); after != history {
 		t.Errorf("history before the upgrade:\n%s\nafter it:\n%s", history, after)
 	}
-	if got := l.shell(tableFile, standby.dir); got != inode {
+	if got := l.shell(tableFile, standby.Dir); got != inode {
 		t.Errorf("the standby copied its table: inode %s, was %s", got, inode)
 	}
-	l.expect(standby, 0, "is the primary", "switchover", "--yes")
+	l.Expect(standby, 0, "is the primary", "switchover", "--yes")
 	l.compare("the upgraded standby took over", rest...)
 	if got := l.psql(standby, "SHOW work_mem; SHOW data_checksums; INSERT INTO scratch VALUES (2) RETURNING n"); got != "7MB\non\n2" {
 		t.Errorf("the former standby answers %q", got)
 	}
-	l.shell(`"$0"/pg_amcheck -h "$1" -U postgres --heapallindexed orders`, l.newest, standby.dir+"/data.run")
+	l.shell(`"$0"/pg_amcheck -h "$1" -U postgres --heapallindexed orders`, l.newest, standby.Dir+"/data.run")
 
 	l.refillFromOldMember(lost)
-	l.runsRelease(l.newest, l.hosts...)
-	l.compare("the member that missed the upgrade returned", l.hosts...)
-	for _, h := range l.hosts {
+	l.runsRelease(l.newest, l.Hosts...)
+	l.compare("the member that missed the upgrade returned", l.Hosts...)
+	for _, h := range l.Hosts {
 		if got := l.psql(h, "SELECT sum(n), encode(lo_get(77), 'escape') FROM spaced"); got != "1250025000|large" {
-			t.Errorf("%s has %s", h.name, got)
+			t.Errorf("%s has %s", h.Name, got)
 		}
-		l.shell(`test ! -e "$0$1"; test "$(ls "$0"/space | cut -c-5)" = PG_18`, h.dir, upgradeDir)
+		l.shell(`test ! -e "$0$1"; test "$(ls "$0"/space | cut -c-5)" = PG_18`, h.Dir, upgradeDir)
 	}
 }
 
 func (l *upgradeLab) minorUpgrade() {
-	m1 := l.hosts[0]
-	l.expect(m1, 0, "already runs", l.documented(minorCommand)...)
-	l.expect(m1, 3, "server.upgradePrograms", l.documented(checkCommand)...)
-	for _, h := range l.hosts {
-		l.write(h, l.memberFile(), "server: {", untidyServer+"programs: "+l.installed+", upgradePrograms: "+l.dir+"/bin, ")
-		l.restartManager(h)
-		if l.replicating(l.hosts...); h == m1 {
-			l.expect(m1, 3, "install the same release", l.documented(minorCommand)...)
+	m1 := l.Hosts[0]
+	l.Expect(m1, 0, "already runs", l.documented(minorCommand)...)
+	l.Expect(m1, 3, "server.upgradePrograms", l.documented(checkCommand)...)
+	for _, h := range l.Hosts {
+		l.write(h, l.memberFile(), "server: {", untidySection+"programs: "+l.installed+", upgradePrograms: "+l.Dir+"/bin, ")
+		l.Restart(h)
+		if l.replicating(l.Hosts...); h == m1 {
+			l.Expect(m1, 3, "install the same release", l.documented(minorCommand)...)
 		}
 	}
-	l.runsRelease(l.older, l.hosts...)
-	l.expect(m1, 0, "3. switch over", l.documented(minorCommand)...)
-	l.runsRelease(l.installed, l.hosts...)
+	l.runsRelease(l.older, l.Hosts...)
+	l.Expect(m1, 0, "3. switch over", l.documented(minorCommand)...)
+	l.runsRelease(l.installed, l.Hosts...)
 	l.verify("the minor upgrade")
-	if history, _ := l.run(m1, "history", "-o", "json"); strings.Count(history, `"switchover"`) != 1 {
+	if history, _ := l.Gausskit(m1, "history", "-o", "json"); strings.Count(history, `"switchover"`) != 1 {
 		l.Errorf("want one switchover:\n%s", history)
 	}
 }
 
 func (l *upgradeLab) refusedUpgrades() {
 	primary := l.whole()
-	standby := l.allBut(primary)[0]
-	l.expect(standby, 3, "is not newer", "upgrade", "--to", "12")
-	l.expect(standby, 3, "no major upgrade", l.documented(undoCommand)...)
-	l.await(standby, 3, "prepared transactions", l.documented(checkCommand)...)
+	standby := l.Others(primary)[0]
+	l.Expect(standby, 3, "is not newer", "upgrade", "--to", "12")
+	l.Expect(standby, 3, "no major upgrade", l.documented(undoCommand)...)
+	l.AwaitOutput(standby, 3, "prepared transactions", l.documented(checkCommand)...)
 	l.finishPrepared()
 	l.psql(primary, "CREATE EXTENSION adminpack")
 	l.psql(standby, "ALTER SYSTEM SET vacuum_defer_cleanup_age = 1")
-	out, code := l.run(standby, l.documented(majorCommand)...)
+	out, code := l.Gausskit(standby, l.documented(majorCommand)...)
 	if l.Log(out); code != 3 || !strings.Contains(out, "extension adminpack") || !strings.Contains(out, "vacuum_defer_cleanup_age") {
 		l.Fatalf("exit code %d; want 3, the missing extension and the removed parameter", code)
 	}
 	l.psql(standby, "ALTER SYSTEM RESET vacuum_defer_cleanup_age")
 	l.psql(primary, "DROP EXTENSION adminpack; CREATE TABLE odd (f regproc)")
-	l.expect(standby, 3, "public.odd.f", l.documented(checkCommand)...)
+	l.Expect(standby, 3, "public.odd.f", l.documented(checkCommand)...)
 	l.psql(primary, "DROP TABLE odd")
 }
 
 func (l *upgradeLab) undoneUpgrades() {
 	primary := l.whole()
 	unchanged := func(after string) {
-		l.compare(after, l.hosts...)
-		l.replicating(l.hosts...)
-		l.runsRelease(l.installed, l.hosts...)
+		l.compare(after, l.Hosts...)
+		l.replicating(l.Hosts...)
+		l.runsRelease(l.installed, l.Hosts...)
 		if got := l.psql(primary, "TABLE scratch"); got != "1" { // a failover or a crash empties the table
 			l.Fatalf("%s: the unlogged table has %q", after, got)
 		}
 	}
 	l.shell(`echo 'echo the disk is full; exit 1' > afterwards`)
-	l.expect(primary, 4, "the disk is full", l.documented(majorCommand)...)
+	l.Expect(primary, 4, "the disk is full", l.documented(majorCommand)...)
 	unchanged("pg_upgrade failed")
 
 	l.beginMajor(primary)
-	l.expect(primary, 0, "can still be undone", "upgrade", "--status")
-	l.expect(primary, 0, "undone", l.documented(undoCommand)...)
+	l.Expect(primary, 0, "can still be undone", "upgrade", "--status")
+	l.Expect(primary, 0, "undone", l.documented(undoCommand)...)
 	unchanged("the operator undid the upgrade")
 
 	l.beginMajor(primary)
-	l.awaitFile(primary.dir + upgradeDir + "/new/postmaster.pid")
-	_ = primary.end(syscall.SIGKILL)
-	must(l, l.start(primary))
-	l.await(primary, 0, ": undone", "upgrade", "--status")
+	l.awaitFile(primary.Dir + upgradeDir + "/new/postmaster.pid")
+	l.Kill(primary)
+	l.Start(primary)
+	l.AwaitOutput(primary, 0, ": undone", "upgrade", "--status")
 	unchanged("the manager was killed during pg_upgrade")
 }
 
 // refillFromOldMember deletes the store, and lets a member that missed the upgrade refill it first.
 func (l *upgradeLab) refillFromOldMember(old *host) {
-	rest := l.allBut(old)
-	l.powerOff(rest...)
+	rest := l.Others(old)
+	l.PowerOff(rest...)
 	l.shell("rm -r m?/data.store")
-	l.boot(rest...)
+	l.Boot(rest...)
 	for _, h := range rest {
-		for until := time.Now().Add(patience); !l.says(h, "/liveness") && time.Now().Before(until); {
-			testbed.Wait(l.Context(), lookPause)
-		}
-		must(l, h.manager.Process.Signal(syscall.SIGSTOP))
+		testkit.Poll(l.Timeout, func() bool { return l.says(h, "/liveness") })
+		l.Signal(syscall.SIGSTOP, h)
 	}
-	l.boot(old)
-	l.await(old, 0, "refilled by "+old.name, "status", "-o", "json")
-	for _, h := range rest {
-		must(l, h.manager.Process.Signal(syscall.SIGCONT))
-	}
+	l.Boot(old)
+	l.AwaitOutput(old, 0, "refilled by "+old.Name, "status", "-o", "json")
+	l.Signal(syscall.SIGCONT, rest...)
 	l.verify("a member that missed the upgrade refilled the store")
-	l.replicating(l.hosts...)
+	l.replicating(l.Hosts...)
 }
 
 // losePrimaryAfterCommit starts a major upgrade, and cuts the primary's power just after the commit.
 func (l *upgradeLab) losePrimaryAfterCommit() (primary *host, rest []*host) {
-	l.fill()
+	l.createUntidy(untidy.Config{Tablespace: l.Path("space")})
 	l.finishPrepared()
 	primary = l.whole()
-	rest = l.allBut(primary)
+	rest = l.Others(primary)
 	l.beginMajor(primary)
-	l.awaitFile(primary.dir + upgradeDir + "/linked")
-	l.shell(`rm afterwards; timeout 240 sh -c 'until grep -qs 18 "$0"; do sleep 0.01; done' "$0"`, primary.dir+"/data/PG_VERSION")
-	l.powerOff(primary)
-	l.await(rest[0], 3, "add --force", l.documented(undoCommand)...)
-	l.expect(rest[0], 0, "writes are blocked", "status")
-	l.expect(rest[0], 3, "refused", "failover", "--force", "--yes")
+	l.awaitFile(primary.Dir + upgradeDir + "/linked")
+	l.shell(`rm afterwards; timeout 240 sh -c 'until grep -qs 18 "$0"; do sleep 0.01; done' "$0"`, primary.Dir+"/data/PG_VERSION")
+	l.PowerOff(primary)
+	l.AwaitOutput(rest[0], 3, "add --force", l.documented(undoCommand)...)
+	l.Expect(rest[0], 0, "writes are blocked", "status")
+	l.Expect(rest[0], 3, "refused", "failover", "--force", "--yes")
 	return primary, rest
 }
 
@@ -354,22 +309,22 @@ func TestUpgradeSurvivesPowerLoss(t *testing.T) {
 	if l == nil {
 		return
 	}
-	l.create("server: {", untidyServer+"upgradePrograms: "+l.dir+"/bin, ", "k: 1, quorum: true", "k: 1")
-	odd := l.allBut(l.whole())[1]
-	must(t, odd.end(syscall.SIGTERM))
-	l.shell(`"$0" "$@"`, untidy.ChecksumsCommand(l.installed, odd.dir+"/data", false)...)
-	l.boot(odd)
-	l.await(odd, 0, "checksums-differ", "status")
-	l.replicating(l.hosts...)
+	l.create("server: {", untidySection+"upgradePrograms: "+l.Dir+"/bin, ", "k: 1, quorum: true", "k: 1")
+	odd := l.Others(l.whole())[1]
+	l.Stop(syscall.SIGTERM, odd)
+	l.shell(`"$0" "$@"`, untidy.ChecksumsCommand(l.installed, odd.Dir+"/data", false)...)
+	l.Boot(odd)
+	l.AwaitOutput(odd, 0, "checksums-differ", "status")
+	l.replicating(l.Hosts...)
 
 	primary, _ := l.losePrimaryAfterCommit()
-	l.boot(primary)
+	l.Boot(primary)
 	l.verify("the primary's host returned")
-	l.expect(primary, 0, "PostgreSQL", l.documented(majorCommand)...)
-	l.expect(primary, 0, odd.name+" has no data checksums", "upgrade", "--status")
-	l.replicating(l.hosts...)
-	l.runsRelease(l.newest, l.hosts...)
-	l.compare("the upgrade continued", l.hosts...)
+	l.Expect(primary, 0, "PostgreSQL", l.documented(majorCommand)...)
+	l.Expect(primary, 0, odd.Name+" has no data checksums", "upgrade", "--status")
+	l.replicating(l.Hosts...)
+	l.runsRelease(l.newest, l.Hosts...)
+	l.compare("the upgrade continued", l.Hosts...)
 }
 
 // TestUpgradeLosesItsPrimary returns to the old version after the primary was lost for good.
@@ -380,21 +335,21 @@ func TestUpgradeLosesItsPrimary(t *testing.T) {
 			if l == nil {
 				return
 			}
-			l.create("server: {", untidyServer+"programs: "+l.installed+", upgradePrograms: "+l.dir+"/bin, ", "k: 1, quorum: true", durability)
+			l.create("server: {", untidySection+"programs: "+l.installed+", upgradePrograms: "+l.Dir+"/bin, ", "k: 1, quorum: true", durability)
 			lost, rest := l.losePrimaryAfterCommit()
-			l.expect(rest[0], 0, ": undone", append(l.documented(undoCommand+" --force"), "--timeout=1m")...)
+			l.Expect(rest[0], 0, ": undone", append(l.documented(undoCommand+" --force"), "--timeout=1m")...)
 			l.compare("the return to the old version", rest...)
 			l.runsRelease(l.installed, rest...)
 
-			l.boot(lost)
-			l.await(rest[0], 0, "fenced", "status")
-			l.shell(`timeout 240 sh -c 'while [ -e "$0" ]; do sleep 0.1; done' "$0"/data/pgsql_tmp.conversion.json; mv "$0"/space/PG_18_* "$0"`, lost.dir)
-			l.expect(rest[0], 0, "", "reinit", lost.name, "--force", "--yes", "--timeout=1m")
-			l.compare("the lost host returned", l.hosts...)
+			l.Boot(lost)
+			l.AwaitOutput(rest[0], 0, "fenced", "status")
+			l.shell(`timeout 240 sh -c 'while [ -e "$0" ]; do sleep 0.1; done' "$0"/data/pgsql_tmp.conversion.json; mv "$0"/space/PG_18_* "$0"`, lost.Dir)
+			l.Expect(rest[0], 0, "", "reinit", lost.Name, "--force", "--yes", "--timeout=1m")
+			l.compare("the lost host returned", l.Hosts...)
 			l.shell("touch afterwards")
-			l.expect(rest[0], 0, ": done", l.documented(majorCommand)...)
-			l.runsRelease(l.newest, l.hosts...)
-			l.compare("the second upgrade", l.hosts...)
+			l.Expect(rest[0], 0, ": done", l.documented(majorCommand)...)
+			l.runsRelease(l.newest, l.Hosts...)
+			l.compare("the second upgrade", l.Hosts...)
 		})
 	}
 }
@@ -406,7 +361,7 @@ func TestUpgradeOfAdoptedDatabase(t *testing.T) {
 	if l == nil {
 		return
 	}
-	h := l.hosts[0]
+	h := l.Hosts[0]
 	l.shell(`chown postgres m1; runuser -u postgres -- "$0"/initdb -N -g -E LATIN1 --locale=C --wal-segsize=4 -X $PWD/m1/wal m1/data
 		printf '%s\n' "CREATE USER app PASSWORD '$1'" "CREATE DATABASE orders OWNER app" | runuser -u postgres -- "$0"/postgres --single -D m1/data`, l.older, appPassword)
 	configure := func(programs string) {
@@ -414,27 +369,27 @@ func TestUpgradeOfAdoptedDatabase(t *testing.T) {
 			"server: {", "server: {parameters: {wal_level: logical}, programs: "+programs+", upgradePrograms: "+l.newest+", ")
 	}
 	configure(l.older)
-	l.boot(h)
-	l.await(h, 0, `"writable": true`, "status", "-o", "json")
+	l.Boot(h)
+	l.AwaitOutput(h, 0, `"writable": true`, "status", "-o", "json")
 	l.startWriter(h)
 	configure(l.installed)
-	l.restartManager(h)
-	l.await(h, 0, "restarts in place", l.documented(minorCommand)...)
+	l.Restart(h)
+	l.AwaitOutput(h, 0, "restarts in place", l.documented(minorCommand)...)
 	l.runsRelease(l.installed, h)
 
 	l.psql(h, "SELECT pg_create_logical_replication_slot('feed', 'pgoutput')")
-	l.expect(h, 3, "(feed)", l.documented(checkCommand)...)
+	l.Expect(h, 3, "(feed)", l.documented(checkCommand)...)
 	l.psql(h, "SELECT pg_drop_replication_slot('feed')")
-	l.expect(h, 0, ": done", l.documented(majorCommand)...)
+	l.Expect(h, 0, ": done", l.documented(majorCommand)...)
 	l.verify("the major upgrade")
-	must(t, h.end(syscall.SIGTERM))
-	l.boot(h)
+	l.Stop(syscall.SIGTERM, h)
+	l.Boot(h)
 	l.verify("a restart with the old version still in server.programs")
 	l.runsRelease(l.newest, h)
 	if got := l.psql(h, "SHOW data_checksums; SHOW server_encoding; SHOW wal_segment_size"); got != "off\nLATIN1\n4MB" {
 		t.Errorf("the database has changed: %q", got)
 	}
-	if got := l.shell("readlink m1/data/pg_wal; stat -c %a m1/data/base"); got != filepath.Join(h.dir, "wal")+"\n750" {
+	if got := l.shell("readlink m1/data/pg_wal; stat -c %a m1/data/base"); got != filepath.Join(h.Dir, "wal")+"\n750" {
 		t.Errorf("the WAL's location and the mode of the files are %q", got)
 	}
 }
@@ -444,35 +399,33 @@ func TestUpgradeOfAdoptedDatabase(t *testing.T) {
 func TestUpgradeOpenGauss(t *testing.T) {
 	home := os.Getenv("GAUSSHOME")
 	if home == "" {
-		t.Skip("GAUSSHOME does not name an installation of openGauss")
+		t.Skip("runs real openGauss servers; needs an installation in GAUSSHOME")
 	}
 	l := &upgradeLab{lab: newLab(t)}
 	if l.lab == nil {
 		return
 	}
 	l.shell(`mkdir home; ln -s "$0"/* home; rm home/bin; cp -rL "$0"/bin home; echo Between-members-12 > replication-password`, home)
-	file, err := manual("opengauss/setup.md", "cluster: orders\n")
-	must(t, err)
-	file = strings.ReplaceAll(file, "10.77.0.1", "10.77.0.")
-	for _, h := range l.hosts {
-		text := strings.Replace(file, fmt.Sprintf(`{name: %s, address: "%s:`, h.name, h.Addr), `{name: m1, address: "10.77.0.1:`, 1)
-		l.write(h, text, "/opt/opengauss", l.dir+"/home")
+	file := l.block("opengauss/setup.md", "cluster: orders\n")
+	for _, h := range l.Hosts {
+		text := strings.Replace(file, fmt.Sprintf(`{name: %s, address: "%s:`, h.Name, h.Addr), `{name: m1, address: "10.77.0.1:`, 1)
+		l.write(h, text, "/opt/opengauss", l.Dir+"/home")
 	}
-	l.boot(l.hosts...)
-	l.replicating(l.hosts...)
+	l.Boot(l.Hosts...)
+	l.replicating(l.Hosts...)
 	before := l.whole()
-	l.expect(before, 0, "already runs", l.documented(minorCommand)...)
-	l.expect(before, 3, "only for PostgreSQL", l.documented(checkCommand)...)
+	l.Expect(before, 0, "already runs", l.documented(minorCommand)...)
+	l.Expect(before, 3, "only for PostgreSQL", l.documented(checkCommand)...)
 	const gsql = `runuser -u omm -- env GAUSSHOME=$PWD/home LD_LIBRARY_PATH=$PWD/home/lib home/bin/gsql -At -h "$0"/data.run -p 5432 -d orders -c "$1"`
-	l.shell(gsql, before.dir, "CREATE TABLE kept AS SELECT 42 AS n")
+	l.shell(gsql, before.Dir, "CREATE TABLE kept AS SELECT 42 AS n")
 	l.shell(`perl -0777 -pi -e 's/(\(openGauss \S+) build/$1 BUILD/g' home/bin/gaussdb`)
-	l.expect(before, 0, "3. switch over", l.documented(minorCommand)...)
-	if l.replicating(l.hosts...); l.whole() == before {
+	l.Expect(before, 0, "3. switch over", l.documented(minorCommand)...)
+	if l.replicating(l.Hosts...); l.whole() == before {
 		t.Error("the primary has not changed")
 	}
-	for _, h := range l.hosts {
-		if got := l.shell(gsql, h.dir, "SELECT n, version() FROM kept"); !strings.HasPrefix(got, "42|") || !strings.Contains(got, "BUILD") {
-			t.Errorf("%s answers %s", h.name, got)
+	for _, h := range l.Hosts {
+		if got := l.shell(gsql, h.Dir, "SELECT n, version() FROM kept"); !strings.HasPrefix(got, "42|") || !strings.Contains(got, "BUILD") {
+			t.Errorf("%s answers %s", h.Name, got)
 		}
 	}
 }
