@@ -1,11 +1,12 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build linux
+
 package members
 
 import (
 	"errors"
-	"os"
 	"syscall"
 	"testing"
 
@@ -18,43 +19,33 @@ import (
 // reload, and end when the threshold is removed.
 func TestReadOnlyBelowADiskThreshold(t *testing.T) {
 	s, primary, _ := withRows(t, quorumMode)
-	conn, err := s.connect()
-	must(t, err)
-	defer conn.Close(s.ctx)
-	p := s.members[primary]
-	original, err := os.ReadFile(p.file)
-	must(t, err)
+	conn := s.connect()
+	original := s.ReadFile(primary.File)
 	reload := func(more string) {
-		must(t, os.WriteFile(p.file, append(original[:len(original):len(original)], more...), 0o600))
-		must(t, p.cmd.Process.Signal(syscall.SIGHUP))
+		s.Configure(primary, original+more)
+		s.Signal(syscall.SIGHUP, primary)
 	}
 	rejectsWrites := func() bool {
-		_, err := conn.Exec(s.ctx, "UPDATE t SET row = row")
+		_, err := conn.Exec(s.Context(), "UPDATE t SET n = n")
 		pgErr, ok := errors.AsType[*pgconn.PgError](err)
 		return ok && pgErr.Code == "25006"
 	}
-	raised := func(code ha.AlarmCode) bool {
-		for _, a := range s.status().ActiveAlarms() {
-			if a.Code == code {
-				return true
-			}
-		}
-		return false
-	}
 
 	reload("disk: {readOnly: 1000000000GiB}\n")
-	s.eventually("a rejected write", rejectsWrites)
-	s.eventually("the alarms", func() bool { return raised(ha.AlarmDiskFull) && raised(ha.AlarmWritesBlocked) })
+	s.Until("a rejected write", rejectsWrites)
+	s.AwaitStatus(s.admin, "both alarms", func(status ha.ClusterStatus) bool {
+		return hasAlarm(status, ha.AlarmDiskFull) && hasAlarm(status, ha.AlarmWritesBlocked)
+	})
 	reload("disk: {readOnly: 1000000000GiB, warning: 1000000000GiB}\n")
-	s.eventually("the second reload", func() bool { return raised(ha.AlarmDiskLow) })
+	s.awaitAlarm(ha.AlarmDiskLow, true)
 	if !rejectsWrites() {
 		t.Error("the server accepts writes after a reload, want it read-only")
 	}
 
 	reload("")
 	s.write(4)
-	s.eventually("the end of the alarm", func() bool { return !raised(ha.AlarmDiskFull) })
-	if now := s.primary("", 2); now != primary {
+	s.awaitAlarm(ha.AlarmDiskFull, false)
+	if now := s.primary(nil, 2); now != primary {
 		t.Errorf("the primary is %s, want %s", now, primary)
 	}
 	s.hasRows(4)

@@ -1,131 +1,103 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build linux
+
 package members
 
 import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
 
-	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/member"
-	"github.com/gausskit/gausskit/test/etcdtest"
-)
+	"github.com/jackc/pgx/v5"
 
-const quorumMode = "durability: {k: 1, quorum: true}"
+	"github.com/gausskit/gausskit/ha"
+)
 
 // wipeStore replaces etcd with an empty one at the same address.
 func (s *site) wipeStore() {
 	s.Helper()
 	s.store.Stop()
-	must(s, os.RemoveAll(filepath.Join(s.dir, "e0")))
-	must(s, s.store.Restart(s.ctx))
+	s.Must(os.RemoveAll(s.Path("etcd")))
+	s.Must(s.store.Restart(s.Context()))
 }
 
-// powerOff kills the managers and servers of the given members without a clean shutdown.
-func (s *site) powerOff(names ...ha.MemberID) {
+// crash kills the managers and servers of the given members without a clean shutdown.
+func (s *site) crash(hosts ...*host) {
 	s.Helper()
-	for _, name := range names {
-		must(s, s.members[name].cmd.Process.Kill())
-	}
-	for _, name := range names {
-		p, server := s.members[name], s.serverPID(name)
-		if exit := new(*exec.ExitError); !errors.As(p.cmd.Wait(), exit) {
-			s.Fatalf("the manager of %s was not killed", name)
-		}
-		p.cmd = nil
-		must(s, syscall.Kill(server, syscall.SIGQUIT))
-		s.eventually("the end of the server of "+string(name), func() bool {
-			_, err := os.Stat(filepath.Join(p.data, "postmaster.pid"))
+	s.Kill(hosts...)
+	for _, h := range hosts {
+		s.SignalServer(syscall.SIGQUIT, h)
+		s.Until("the end of the server of "+h.Name, func() bool {
+			_, err := h.ReadPID()
 			return errors.Is(err, os.ErrNotExist)
 		})
 	}
 }
 
 // withRows starts a cluster, writes rows 1 to 3, and returns its primary and its standbys.
-func withRows(t *testing.T, settings string) (s *site, primary ha.MemberID, standbys []ha.MemberID) {
+func withRows(t *testing.T, settings string) (s *site, primary *host, standbys []*host) {
 	s = newSite(t, settings)
-	s.primary("", 2)
-	s.eventually("the table", func() bool {
-		conn, err := s.connect()
-		if err != nil {
-			return false
-		}
-		defer conn.Close(s.ctx)
-		_, err = conn.Exec(s.ctx, "CREATE TABLE IF NOT EXISTS t (row int PRIMARY KEY)")
-		return err == nil
-	})
+	s.primary(nil, 2)
+	s.Table(s.app, "t")
 	for row := 1; row <= 3; row++ {
 		s.write(row)
 	}
-	primary = s.primary("", 2)
-	for name := range s.members {
-		if name != primary {
-			standbys = append(standbys, name)
-		}
-	}
-	return s, primary, standbys
-}
-
-func (s *site) status() (status ha.ClusterStatus) {
-	s.Helper()
-	s.eventually("a status", func() bool {
-		var err error
-		status, err = s.admin.Status(s.ctx)
-		return err == nil
-	})
-	return status
+	primary = s.primary(nil, 2)
+	return s, primary, s.Others(primary)
 }
 
 // waitsFor waits for an alarm that contains text, and fails if a member is promoted instead.
 func (s *site) waitsFor(text string) {
 	s.Helper()
-	s.eventually("the alarm "+text, func() bool {
-		status := s.status()
+	s.AwaitStatus(s.admin, "the alarm "+text, func(status ha.ClusterStatus) bool {
 		if status.Primary != "" {
 			s.Fatalf("%s became primary in term %d", status.Primary, status.Term)
 		}
-		return strings.Contains(strings.Join(status.Alarms(), "\n"), text)
+		return alarmSays(text)(status)
 	})
 }
 
-func (s *site) recordsFile(name ha.MemberID) string {
-	return filepath.Join(s.members[name].data+".run", "records.json")
+func recordsFile(h *host) string { return h.Data + ".run/records.json" }
+
+// awaitSaved waits until a member's saved records contain a text.
+func (s *site) awaitSaved(h *host, text string) {
+	s.Helper()
+	s.Until(text+" in the saved records of "+h.Name, func() bool {
+		saved, _ := os.ReadFile(recordsFile(h)) // the file may not exist yet
+		return strings.Contains(string(saved), text)
+	})
 }
 
-// command runs gausskit with a member's configuration file.
-func (s *site) command(name ha.MemberID, args ...string) {
+// forceFailover waits until a member can be promoted by force, and runs the command on a host.
+func (s *site) forceFailover(on, to *host) {
 	s.Helper()
-	cmd := exec.Command(s.program, append(args, "-c", s.members[name].file)...)
-	cmd.Env = append(os.Environ(), "APP_PASSWORD=of the app")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		s.Fatalf("gausskit %s: %v: %s", strings.Join(args, " "), err, out)
-	}
+	s.Until("a plan that promotes "+to.Name, func() bool {
+		plan, err := s.admin.Plan(s.Context(), ha.Order{Kind: ha.OrderFailover, To: to.ID(), Force: true})
+		return err == nil && plan.Refused == ""
+	})
+	s.Expect(on, 0, "", "failover", "--force", to.Name, "--yes")
 }
 
 func TestStoreIsWipedUnderRunningManagers(t *testing.T) {
 	s, primary, _ := withRows(t, quorumMode)
-	s.command(primary, "edit-config", "--set", "maxLag=3MiB", "--yes")
-	for name := range s.members {
-		s.eventually("saved settings", func() bool {
-			text, _ := os.ReadFile(s.recordsFile(name))
-			return strings.Contains(string(text), `"changes"`)
-		})
+	s.Expect(primary, 0, "", "edit-config", "--set", "maxLag=3MiB", "--yes")
+	for _, h := range s.Hosts {
+		s.awaitSaved(h, `"changes"`)
 	}
-	before, server := s.status(), s.serverPID(primary)
+	before, server := s.status(), s.ServerPID(primary)
 	s.wipeStore()
 	s.write(4)
 	s.healed(before.Term)
 	s.hasRows(4)
-	if after := s.status(); after.Primary != primary || s.serverPID(primary) != server || after.Settings != before.Settings {
-		t.Errorf("primary %s, server %d, settings %+v; want %s, %d, %+v", after.Primary, s.serverPID(primary), after.Settings, primary, server, before.Settings)
+	if after := s.status(); after.Primary != primary.ID() || s.ServerPID(primary) != server || after.Settings != before.Settings {
+		t.Errorf("primary %s, server %d, settings %+v; want %s, %d, %+v", after.Primary, s.ServerPID(primary), after.Settings, primary, server, before.Settings)
 	}
 }
 
@@ -136,31 +108,20 @@ func TestMoveToAnotherStore(t *testing.T) {
 	for _, saved := range []bool{true, false} {
 		t.Run(fmt.Sprint("saved=", saved), func(t *testing.T) {
 			s, primary, standbys := withRows(t, quorumMode)
-			s.command(primary, "pause", "--reason", "new etcd", "--yes")
-			server, term := s.serverPID(primary), s.status().Term
-			dir := filepath.Join(s.dir, "new")
-			must(t, os.Mkdir(dir, 0o755))
-			other, err := etcdtest.Start(t.Context(), dir)
-			must(t, err)
-			defer other.Stop()
-			move := func(name ha.MemberID) {
-				s.end(name, syscall.SIGUSR1)
-				text, err := os.ReadFile(s.members[name].file)
-				must(t, err)
-				must(t, os.WriteFile(s.members[name].file, []byte(strings.Replace(string(text), s.store.Endpoints()[0], other.Endpoints()[0], 1)), 0o600))
+			s.Expect(primary, 0, "", "pause", "--reason", "new etcd", "--yes")
+			server, term := s.ServerPID(primary), s.status().Term
+			other := s.StartEtcd("new", "")
+			move := func(h *host) {
+				s.Stop(syscall.SIGUSR1, h)
+				s.Configure(h, s.Replace(s.ReadFile(h.File), s.store.Endpoints()[0], other.Endpoints()[0]))
 				if !saved {
-					must(t, os.RemoveAll(s.recordsFile(name)))
+					s.Must(os.RemoveAll(recordsFile(h)))
 				}
-				s.start(name)
+				s.Start(h)
 			}
 
 			move(standbys[0])
-			cfg, err := member.Load(s.members[standbys[0]].file)
-			must(t, err)
-			store, err := member.OpenStore(&cfg, nil)
-			must(t, err)
-			defer store.Close()
-			s.admin = ha.NewAdmin(store, "orders", "test")
+			s.openAdmin(standbys[0])
 			alarm := "start the manager of the former primary"
 			if saved {
 				alarm = "Waiting for "
@@ -174,33 +135,31 @@ func TestMoveToAnotherStore(t *testing.T) {
 			s.waitsFor(alarm)
 			move(primary)
 			s.write(6)
-			s.primary("", 2)
+			s.primary(nil, 2)
 			if saved {
-				s.command(primary, "resume", "--yes")
+				s.Expect(primary, 0, "", "resume", "--yes")
 			}
 			s.healed(term)
 			s.hasRows(6)
-			if now := s.status().Primary; now != primary || s.serverPID(primary) != server {
-				t.Errorf("%s is primary with server %d, want %s with %d", now, s.serverPID(primary), primary, server)
+			if now := s.host(s.status().Primary); now != primary || s.ServerPID(primary) != server {
+				t.Errorf("%s is primary with server %d, want %s with %d", now, s.ServerPID(primary), primary, server)
 			}
-			for name := range s.members {
-				s.end(name, syscall.SIGTERM)
-			}
+			s.stopInTurn()
 		})
 	}
 }
 
 // staleStandbyBootsFirst stops a standby after three of five rows have been written. It then kills
 // the other members, wipes the store, and starts only the stale standby.
-func staleStandbyBootsFirst(t *testing.T, settings string) (s *site, stale ha.MemberID, others []ha.MemberID) {
+func staleStandbyBootsFirst(t *testing.T, settings string) (s *site, stale *host, others []*host) {
 	s, primary, standbys := withRows(t, settings)
-	stale, others = standbys[0], []ha.MemberID{standbys[1], primary}
-	s.powerOff(stale)
+	stale, others = standbys[0], []*host{standbys[1], primary}
+	s.crash(stale)
 	s.write(4)
 	s.write(5)
-	s.powerOff(others...)
+	s.crash(others...)
 	s.wipeStore()
-	s.start(stale)
+	s.Start(stale)
 	s.waitsFor("Waiting for ")
 	return s, stale, others
 }
@@ -209,9 +168,9 @@ func TestStoreIsWipedDuringPowerLoss(t *testing.T) {
 	for mode, settings := range map[string]string{"quorum": quorumMode, "lease": "durability: {k: 1}, ttl: 20s, heartbeat: 1s, storeLimit: 2s"} {
 		t.Run(mode, func(t *testing.T) {
 			s, _, others := staleStandbyBootsFirst(t, settings)
-			s.start(others[0])
-			s.waitsFor("Waiting for " + string(others[1]) + ",")
-			s.start(others[1])
+			s.Start(others[0])
+			s.waitsFor("Waiting for " + others[1].Name + ",")
+			s.Start(others[1])
 			s.write(6)
 			s.healed(1)
 			s.hasRows(6)
@@ -224,19 +183,15 @@ func TestStoreIsWipedDuringPowerLoss(t *testing.T) {
 
 func TestForcedFailoverEndsTheWaitForALostMember(t *testing.T) {
 	s, stale, others := staleStandbyBootsFirst(t, quorumMode)
-	s.start(others[0])
-	s.waitsFor("Waiting for " + string(others[1]) + ",")
-	s.eventually("a standby that can be promoted", func() bool {
-		plan, err := s.admin.Plan(s.ctx, ha.Order{Kind: ha.OrderFailover, To: others[0], Force: true})
-		return err == nil && plan.Refused == ""
-	})
-	s.command(stale, "failover", "--force", string(others[0]), "--yes")
+	s.Start(others[0])
+	s.waitsFor("Waiting for " + others[1].Name + ",")
+	s.forceFailover(stale, others[0])
 	s.write(6)
 	s.hasRows(6)
 	if r := s.status().Reign; r.Loss.Kind != ha.LossUnknown || r.Term < 100 {
 		t.Errorf("term %d with loss %v, want a gap and unknown", r.Term, r.Loss)
 	}
-	s.start(others[1])
+	s.Start(others[1])
 	s.healed(100)
 }
 
@@ -245,25 +200,23 @@ func TestForcedFailoverEndsTheWaitForALostMember(t *testing.T) {
 // resulting alarm.
 func TestEmptyDiskArrivesFirst(t *testing.T) {
 	s, primary, standbys := withRows(t, quorumMode)
-	replaced := s.members[standbys[0]]
-	s.powerOff(primary, standbys[0], standbys[1])
-	must(t, errors.Join(os.RemoveAll(replaced.data), os.RemoveAll(replaced.data+".run")))
+	replaced := standbys[0]
+	s.crash(primary, standbys[0], standbys[1])
+	s.Must(errors.Join(os.RemoveAll(replaced.Data), os.RemoveAll(replaced.Data+".run")))
 	s.wipeStore()
-	s.start(standbys[0])
-	s.primary("", 0)
-	s.start(primary)
-	s.eventually("the alarm", func() bool {
-		return strings.Contains(strings.Join(s.status().Alarms(), "\n"), string(ha.AlarmDatabaseReplaced))
-	})
+	s.Start(standbys[0])
+	s.primary(nil, 0)
+	s.Start(primary)
+	s.AwaitStatus(s.admin, "the alarm", alarmSays(string(ha.AlarmDatabaseReplaced)))
 
-	s.end(primary, syscall.SIGTERM)
-	s.end(standbys[0], syscall.SIGTERM)
-	s.eventually("forget", func() bool { return s.admin.Forget(s.ctx, "orders") == nil })
-	must(t, os.RemoveAll(replaced.data))
-	s.start(primary)
-	s.start(standbys[1])
-	s.waitsFor("Waiting for " + string(standbys[0]) + ",")
-	s.start(standbys[0])
+	s.Stop(syscall.SIGTERM, primary)
+	s.Stop(syscall.SIGTERM, standbys[0])
+	s.Await("forget", func() error { return s.admin.Forget(s.Context(), "orders") })
+	s.Must(os.RemoveAll(replaced.Data))
+	s.Start(primary)
+	s.Start(standbys[1])
+	s.waitsFor("Waiting for " + standbys[0].Name + ",")
+	s.Start(standbys[0])
 	s.write(4)
 	s.healed(1)
 	s.hasRows(4)
@@ -274,24 +227,24 @@ func TestEmptyDiskArrivesFirst(t *testing.T) {
 func TestForgetVoidsSavedRecords(t *testing.T) {
 	s, primary, standbys := withRows(t, quorumMode)
 	forget := func() {
-		for _, name := range append(standbys, primary) {
-			s.end(name, syscall.SIGTERM)
+		for _, h := range append(standbys, primary) {
+			s.Stop(syscall.SIGTERM, h)
 		}
-		s.eventually("forget", func() bool { return s.admin.Forget(s.ctx, "orders") == nil })
+		s.Await("forget", func() error { return s.admin.Forget(s.Context(), "orders") })
 	}
 	forget()
-	s.start(primary)
-	s.primary("", 0)
-	s.start(standbys[0])
-	s.start(standbys[1])
+	s.Start(primary)
+	s.primary(nil, 0)
+	s.Start(standbys[0])
+	s.Start(standbys[1])
 	s.healed(0)
 	s.hasRows(3)
 
 	old := s.status().SystemID
 	forget()
-	for name, p := range s.members {
-		must(t, os.RemoveAll(p.data))
-		s.start(name)
+	for _, h := range s.Hosts {
+		s.Must(os.RemoveAll(h.Data))
+		s.Start(h)
 	}
 	s.healed(0)
 	if s.status().SystemID == old {
@@ -300,22 +253,17 @@ func TestForgetVoidsSavedRecords(t *testing.T) {
 }
 
 // awaitReplication waits until a standby streams from the primary and has all its current WAL.
-func (s *site) awaitReplication(standby, primary ha.MemberID) {
+func (s *site) awaitReplication(standby, primary *host) {
 	s.Helper()
 	var text string
-	s.eventually("the primary's position", func() bool {
-		conn, err := s.connect()
-		if err != nil {
-			return false
-		}
-		defer conn.Close(s.ctx)
-		return conn.QueryRow(s.ctx, "SELECT pg_current_wal_lsn()::text").Scan(&text) == nil
+	s.InSession(s.app, func(conn *pgx.Conn) error {
+		return conn.QueryRow(s.Context(), "SELECT pg_current_wal_lsn()::text").Scan(&text)
 	})
 	lsn, err := ha.ParseLSN(text)
-	must(s, err)
-	s.eventually("replication to "+string(standby), func() bool {
-		return slices.ContainsFunc(s.status().Members, func(m ha.MemberReport) bool {
-			return m.Name == standby && m.Status.Streaming && m.Status.Upstream == primary && m.Status.LSN >= lsn
+	s.Must(err)
+	s.AwaitStatus(s.admin, "replication to "+standby.Name, func(status ha.ClusterStatus) bool {
+		return slices.ContainsFunc(status.Members, func(m ha.MemberReport) bool {
+			return m.Name == standby.ID() && m.Status.Streaming && m.Status.Upstream == primary.ID() && m.Status.LSN >= lsn
 		})
 	})
 }
@@ -329,47 +277,38 @@ func TestBothSidesAcknowledgedAfterASnapshot(t *testing.T) {
 			s, first, standbys := withRows(t, "ttl: 10s, heartbeat: 2s, storeLimit: 1s")
 			stale, second := standbys[0], standbys[1]
 			s.awaitReplication(stale, first)
-			s.powerOff(stale)
+			s.crash(stale)
 			restore := s.backUp()
 			s.write(4)
-			s.eventually("a switchover", func() bool {
-				_, err := s.admin.Switchover(s.ctx, second)
-				return err == nil || s.status().Primary == second
+			s.Until("a switchover", func() bool {
+				_, err := s.admin.Switchover(s.Context(), second.ID())
+				return err == nil || s.status().Primary == second.ID()
 			})
 			s.awaitReplication(first, second)
 			for row := 5; row <= 20; row++ {
 				s.write(row)
 			}
-			s.eventually("saved records", func() bool {
-				text, _ := os.ReadFile(s.recordsFile(second))
-				return strings.Contains(string(text), `"cause":"switchover"`)
-			})
-			s.powerOff(first, second)
+			s.awaitSaved(second, `"cause":"switchover"`)
+			s.crash(first, second)
 			restore()
-			s.start(stale)
+			s.Start(stale)
 			s.write(100)
-			s.start(second)
-			s.start(first)
-			s.eventually("the alarm", func() bool {
-				return strings.Contains(strings.Join(s.status().Alarms(), "\n"), "both may have acknowledged writes")
-			})
+			s.Start(second)
+			s.Start(first)
+			s.AwaitStatus(s.admin, "the alarm", alarmSays("both may have acknowledged writes"))
 
 			winner, loser, rows := second, stale, 20
 			if keep == "stale" {
 				winner, loser, rows = stale, second, 4
 			}
-			s.eventually("a forced failover", func() bool {
-				plan, err := s.admin.Plan(s.ctx, ha.Order{Kind: ha.OrderFailover, To: winner, Force: true})
-				return err == nil && plan.Refused == ""
-			})
-			s.command(winner, "failover", "--force", string(winner), "--yes")
+			s.forceFailover(winner, winner)
 			s.primary(loser, 2)
 			s.healed(100)
 			s.hasRows(rows)
-			if saved, _ := filepath.Glob(filepath.Join(s.members[loser].data+".run", "saved-wal", "*", "0*[0-9A-F]")); len(saved) == 0 {
+			if saved, _ := filepath.Glob(filepath.Join(loser.Data+".run", "saved-wal", "*", "0*[0-9A-F]")); len(saved) == 0 {
 				t.Errorf("%s has saved no WAL", loser)
 			}
-			s.command(winner, "switchover", string(loser), "--yes")
+			s.Expect(winner, 0, "", "switchover", loser.Name, "--yes")
 			s.hasRows(rows)
 		})
 	}

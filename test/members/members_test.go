@@ -1,25 +1,25 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build linux
+
 package members
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strconv"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/internal/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
@@ -27,32 +27,21 @@ import (
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
-// limit is a timeout that is long enough for a busy machine.
-const limit = 4 * time.Minute
+type host = fixture.Host
 
-// site is a cluster of three members on this machine, each running as a separate process.
+// site is a cluster whose members run as separate processes on the loopback address.
 type site struct {
-	*testing.T
-	ctx     context.Context
-	dir     string
-	program string
-	store   *etcdtest.Server
-	admin   *ha.Admin
-	members map[ha.MemberID]*process
+	*fixture.Lab
+	store *etcdtest.Server
+	admin *ha.Admin
+	app   *pgx.ConnConfig // of the role app, on whichever member accepts writes
 }
 
-type process struct {
-	file    string // configuration file
-	address string
-	data    string
-	env     []string // additional environment variables
-	cmd     *exec.Cmd
-	said    bytes.Buffer
-}
+const quorumMode = "durability: {k: 1, quorum: true}"
 
 const configuration = `cluster: orders
 name: %s
-address: 127.0.0.1:%d
+address: %s
 dataDir: %s
 store: {endpoints: %s}
 replication: {password: {file: %s}}
@@ -67,202 +56,167 @@ hooks: {changed: {run: [/bin/sh, -c, 'echo "$GAUSSKIT_ROLE" >> %s']}}
 http: {listen: 127.0.0.1:%d}
 `
 
+// newSite starts three PostgreSQL members.
 func newSite(t *testing.T, settings string) *site {
 	t.Helper()
-	longtest.Skip(t, "starts real servers")
+	longtest.Skip(t, "starts three members with real servers")
 	fixture.Postgres(t)
 	s := emptySite(t)
-	dir, store := s.dir, s.store
-	s.program = fixture.Gausskit(t, dir)
-	password := filepath.Join(dir, "password")
-	must(t, os.WriteFile(password, []byte("between members\n"), 0o600))
+	s.Build("")
+	t.Setenv("APP_PASSWORD", "of the app")
+	s.WriteFile(s.Path("password"), "between members\n", 0o600)
 	ports, err := freeport.Take(6)
-	must(t, err)
+	s.Must(err)
 	for i := range 3 {
-		name := fmt.Sprintf("m%d", i+1)
-		p := &process{file: filepath.Join(dir, name+".yaml"), address: fmt.Sprintf("127.0.0.1:%d", ports[i]), data: filepath.Join(dir, name)}
-		text := fmt.Sprintf(configuration, name, ports[i], p.data, store.Endpoints()[0], password, settings, filepath.Join(dir, name+".roles"), ports[i+3])
-		must(t, os.WriteFile(p.file, []byte(text), 0o600))
-		s.members[ha.MemberID(name)] = p
+		h := s.AddLocalHost(ports[i])
+		s.Configure(h, fmt.Sprintf(configuration, h, h.Address(), h.Data, s.store.Endpoints()[0], s.Path("password"), settings, h.Dir+".roles", ports[i+3]))
 	}
-	s.openAdmin()
-	for name := range s.members {
-		s.start(name)
-	}
-	t.Cleanup(func() {
-		for name, p := range s.members {
-			if p.cmd == nil && t.Failed() {
-				t.Logf("%s, which had ended:\n%s", name, p.said.String())
-			}
-			s.end(name, syscall.SIGTERM)
-		}
-	})
+	s.app, err = pgx.ParseConfig(fixture.AppURL("of the app", 5, s.Hosts...))
+	s.Must(err)
+	s.openAdmin(s.Hosts[0])
+	s.Start(s.Hosts...)
 	return s
 }
 
 // emptySite starts the store of a site without members. Its members run as this test program.
 func emptySite(t *testing.T) *site {
 	t.Helper()
-	dir := fixture.Dir(t)
-	store, err := etcdtest.Start(t.Context(), dir)
-	must(t, err)
-	t.Cleanup(store.Stop)
-	return &site{T: t, ctx: t.Context(), dir: dir, program: os.Args[0], store: store, members: map[ha.MemberID]*process{}}
+	s := &site{Lab: fixture.NewLab(t)}
+	s.Program, s.store = os.Args[0], s.StartEtcd("etcd", "")
+	t.Cleanup(s.stopInTurn)
+	return s
 }
 
-// openAdmin connects to the store that the file of m1 names, and returns that file's configuration.
-func (s *site) openAdmin() member.Config {
+// stopInTurn stops the managers and their servers, one member after the other.
+func (s *site) stopInTurn() {
+	for _, h := range s.Hosts {
+		s.Stop(syscall.SIGTERM, h)
+	}
+}
+
+// openStore connects to the store that a member's file names, and returns that file's configuration.
+func (s *site) openStore(h *host) (dcs.Store, member.Config) {
 	s.Helper()
-	cfg, err := member.Load(s.members["m1"].file)
-	must(s, err)
+	cfg, err := member.Load(h.File)
+	s.Must(err)
 	store, err := member.OpenStore(&cfg, nil)
-	must(s, err)
-	s.Cleanup(func() { must(s, store.Close()) })
+	s.Must(err)
+	s.Cleanup(func() { s.Must(store.Close()) })
+	return store, cfg
+}
+
+func (s *site) openAdmin(h *host) member.Config {
+	s.Helper()
+	store, cfg := s.openStore(h)
 	s.admin = ha.NewAdmin(store, "orders", "test")
 	return cfg
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
+// host returns the host of a member, or nil.
+func (s *site) host(name ha.MemberID) *host {
+	if i := slices.IndexFunc(s.Hosts, func(h *host) bool { return h.ID() == name }); i >= 0 {
+		return s.Hosts[i]
 	}
+	return nil
 }
 
-func (s *site) start(name ha.MemberID) {
+func (s *site) status() ha.ClusterStatus {
 	s.Helper()
-	p := s.members[name]
-	p.cmd = exec.Command(s.program, "member", "-c", p.file)
-	p.cmd.Env = append(append(os.Environ(), "APP_PASSWORD=of the app", "GAUSSKIT_DISK_ALARMS=off"), p.env...)
-	p.cmd.Stderr = &p.said
-	must(s, p.cmd.Start())
+	return s.AwaitStatus(s.admin, "a status", func(ha.ClusterStatus) bool { return true })
 }
 
-// end sends a signal to a member's process and waits for it to exit successfully.
-func (s *site) end(name ha.MemberID, how syscall.Signal) {
+// primary waits until a member is primary and has streaming standbys. The first argument names a
+// member that must not be that primary, and may be nil.
+func (s *site) primary(not *host, standbys int) *host {
 	s.Helper()
-	p := s.members[name]
-	if p.cmd == nil {
-		return
-	}
-	err := errors.Join(p.cmd.Process.Signal(how), p.cmd.Wait())
-	p.cmd = nil
-	if err != nil || s.Failed() {
-		s.Errorf("member %s exited with error %v; its output:\n%s", name, err, p.said.String())
-	}
-}
-
-func (s *site) eventually(what string, done func() bool) {
-	s.Helper()
-	for until := time.Now().Add(limit); !done(); <-time.After(100 * time.Millisecond) {
-		if time.Now().After(until) {
-			s.Fatalf("timed out waiting for: %s", what)
-		}
-	}
-}
-
-// primary waits until a member other than the given one is primary and has streaming standbys.
-func (s *site) primary(not ha.MemberID, standbys int) (name ha.MemberID) {
-	s.Helper()
-	s.eventually("a primary other than "+string(not), func() bool {
-		status, err := s.admin.Status(s.ctx)
-		if err != nil || status.Primary == "" || status.Primary == not {
-			return false
-		}
+	return s.host(s.AwaitStatus(s.admin, fmt.Sprint("a primary other than ", not), func(status ha.ClusterStatus) bool {
 		streams := 0
 		for _, m := range status.Members {
 			if m.Alive && m.Status.Streaming {
 				streams++
 			}
 		}
-		name = status.Primary
-		return streams >= standbys
+		return status.Primary != "" && s.host(status.Primary) != not && streams >= standbys
+	}).Primary)
+}
+
+// switchOver moves the primary to any standby, and returns the new primary.
+func (s *site) switchOver() *host {
+	s.Helper()
+	before := s.primary(nil, len(s.Hosts)-1)
+	s.Await("a switchover", func() error {
+		_, err := s.admin.Switchover(s.Context(), "")
+		return err // rejected until a standby has caught up
 	})
-	return name
+	return s.primary(before, len(s.Hosts)-1)
 }
 
-// connect opens an application session on the primary.
-func (s *site) connect() (*pgx.Conn, error) {
-	var hosts, ports []string
-	for _, p := range s.members {
-		host, port, _ := strings.Cut(p.address, ":")
-		hosts, ports = append(hosts, host), append(ports, port)
-	}
-	return pgx.Connect(s.ctx, fmt.Sprintf("host=%s port=%s user=app password='of the app' dbname=orders sslmode=disable connect_timeout=5 target_session_attrs=read-write",
-		strings.Join(hosts, ","), strings.Join(ports, ",")))
+// awaitAlarm waits until an alarm is raised, or has ended.
+func (s *site) awaitAlarm(code ha.AlarmCode, raised bool) {
+	s.Helper()
+	s.AwaitStatus(s.admin, fmt.Sprintf("the alarm %s to be %v", code, raised), func(status ha.ClusterStatus) bool {
+		return raised == hasAlarm(status, code)
+	})
 }
 
+func hasAlarm(status ha.ClusterStatus, code ha.AlarmCode) bool {
+	return slices.ContainsFunc(status.ActiveAlarms(), func(a ha.Alarm) bool { return a.Code == code })
+}
+
+// alarmSays returns the condition that an alarm contains a text.
+func alarmSays(text string) func(ha.ClusterStatus) bool {
+	return func(status ha.ClusterStatus) bool { return strings.Contains(strings.Join(status.Alarms(), "\n"), text) }
+}
+
+// connect opens an application session on the primary, until the end of the test.
+func (s *site) connect() *pgx.Conn {
+	s.Helper()
+	conn, err := pgx.ConnectConfig(s.Context(), s.app)
+	s.Must(err)
+	s.Cleanup(func() { _ = conn.Close(context.Background()) }) // the server may be gone
+	return conn
+}
+
+// write repeats the insertion of a row into the table t until it succeeds.
 func (s *site) write(row int) {
 	s.Helper()
-	s.eventually("row "+strconv.Itoa(row), func() bool {
-		conn, err := s.connect()
-		if err != nil {
-			return false
-		}
-		defer conn.Close(s.ctx)
-		_, err = conn.Exec(s.ctx, "INSERT INTO t VALUES ($1) ON CONFLICT DO NOTHING", row)
-		return err == nil
-	})
+	s.Exec(s.app, "INSERT INTO t VALUES ($1) ON CONFLICT DO NOTHING", row)
 }
 
-func (s *site) serverPID(name ha.MemberID) int {
+func (s *site) hasRows(want int) {
 	s.Helper()
-	text, err := os.ReadFile(filepath.Join(s.members[name].data, "postmaster.pid"))
-	must(s, err)
-	line, _, _ := strings.Cut(string(text), "\n")
-	pid, err := strconv.Atoi(line)
-	must(s, err)
-	return pid
+	var rows int
+	if s.Must(s.connect().QueryRow(s.Context(), "SELECT count(*) FROM t").Scan(&rows)); rows != want {
+		s.Errorf("the table has %d rows, want %d", rows, want)
+	}
 }
 
 // TestOperatorWorkflow follows a typical operator workflow: start three members, lose a server,
 // switch over, change a parameter, replace the manager, and remove a machine.
 func TestOperatorWorkflow(t *testing.T) {
-	s := newSite(t, "durability: {k: 1, quorum: true}")
-	first := s.primary("", 2)
-	s.eventually("the table", func() bool {
-		conn, err := s.connect()
-		if err != nil {
-			return false
-		}
-		defer conn.Close(s.ctx)
-		_, err = conn.Exec(s.ctx, "CREATE TABLE IF NOT EXISTS t (row int PRIMARY KEY)")
-		return err == nil
-	})
+	s := newSite(t, quorumMode)
+	first := s.primary(nil, 2)
+	s.Table(s.app, "t")
 	s.write(1)
 
-	must(t, syscall.Kill(s.serverPID(first), syscall.SIGKILL))
+	s.SignalServer(syscall.SIGKILL, first)
 	s.write(2)
 
-	before := s.primary("", 2)
-	s.eventually("a switchover", func() bool {
-		_, err := s.admin.Switchover(s.ctx, "")
-		return err == nil // rejected until a standby has caught up
-	})
-	second := s.primary(before, 2)
+	second := s.switchOver()
 	s.write(3)
 
-	t.Run("reload", func(t *testing.T) { s.reload(t, second) })
-	t.Run("upgrade", func(t *testing.T) { s.upgrade(t, second) })
+	s.reload(second)
+	s.upgrade(second)
 
-	s.end(second, syscall.SIGTERM)
-	if _, err := os.Stat(filepath.Join(s.members[second].data, "postmaster.pid")); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("the server of a member that has ended: %v", err)
+	s.Stop(syscall.SIGTERM, second)
+	if _, err := os.Stat(filepath.Join(second.Data, "postmaster.pid")); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("postmaster.pid of a stopped member: got %v, want no such file", err)
 	}
 	s.primary(second, 1)
 	s.write(4)
-	conn, err := s.connect()
-	must(t, err)
-	defer conn.Close(s.ctx)
-	var rows int
-	must(t, conn.QueryRow(s.ctx, "SELECT count(*) FROM t").Scan(&rows))
-	if rows != 4 {
-		t.Errorf("%d rows, want 4", rows)
-	}
-	told, err := os.ReadFile(filepath.Join(s.dir, string(second)+".roles"))
-	must(t, err)
-	if text := string(told); !strings.Contains(text, "standby\nprimary\n") || !strings.HasSuffix(text, "stopped\n") {
-		t.Errorf("hooks.changed of %s received %q, want standby, then primary, and finally stopped", second, told)
+	s.hasRows(4)
+	if text := s.ReadFile(second.Dir + ".roles"); !strings.Contains(text, "standby\nprimary\n") || !strings.HasSuffix(text, "stopped\n") {
+		t.Errorf("hooks.changed of %s received %q, want standby, then primary, and finally stopped", second, text)
 	}
 }
 
@@ -270,18 +224,18 @@ func TestOperatorWorkflow(t *testing.T) {
 // while the manager is being replaced. The guard runs from the same executable as the manager.
 func TestUpgradeUnderALease(t *testing.T) {
 	s := newSite(t, "ttl: 5m, heartbeat: 2s, storeLimit: 1s")
-	s.upgrade(t, s.primary("", 2))
+	s.upgrade(s.primary(nil, 2))
 }
 
 // manager returns an identifier for the member's current manager process, or "" if that manager has
 // not reported its server as primary.
-func (s *site) manager(name ha.MemberID) string {
-	status, err := s.admin.Status(s.ctx)
+func (s *site) manager(h *host) string {
+	status, err := s.admin.Status(s.Context())
 	if err != nil {
 		return ""
 	}
 	for _, m := range status.Members {
-		if m.Name == name && m.Alive && m.Status.State == ha.StatePrimary {
+		if m.Name == h.ID() && m.Alive && m.Status.State == ha.StatePrimary {
 			return m.Status.Instance
 		}
 	}
@@ -289,42 +243,32 @@ func (s *site) manager(name ha.MemberID) string {
 }
 
 // reload changes a parameter while a session stays open.
-func (s *site) reload(t *testing.T, name ha.MemberID) {
-	conn, err := s.connect()
-	must(t, err)
-	defer conn.Close(s.ctx)
-	p := s.members[name]
-	text, err := os.ReadFile(p.file)
-	must(t, err)
-	change := func(text string) {
-		must(t, os.WriteFile(p.file, []byte(text), 0o600))
-		must(t, p.cmd.Process.Signal(syscall.SIGHUP))
-	}
-	change(strings.Replace(string(text), "work_mem: 5MB", "work_mem: 6MB", 1))
-	s.eventually("the new work_mem", func() bool {
+func (s *site) reload(h *host) {
+	conn := s.connect()
+	s.Configure(h, strings.Replace(s.ReadFile(h.File), "work_mem: 5MB", "work_mem: 6MB", 1))
+	s.Signal(syscall.SIGHUP, h)
+	s.Until("the new work_mem", func() bool {
 		var is string
-		must(t, conn.QueryRow(s.ctx, "SHOW work_mem").Scan(&is))
+		s.Must(conn.QueryRow(s.Context(), "SHOW work_mem").Scan(&is))
 		return is == "6MB"
 	})
 }
 
 // upgrade replaces the primary's manager while a session stays open.
-func (s *site) upgrade(t *testing.T, name ha.MemberID) {
-	conn, err := s.connect()
-	must(t, err)
-	defer conn.Close(s.ctx)
-	pid, manager := s.serverPID(name), s.manager(name)
-	s.end(name, syscall.SIGUSR1)
-	_, err = conn.Exec(s.ctx, "CREATE TABLE between_managers ()")
-	must(t, err)
-	s.start(name)
-	s.eventually("the new manager", func() bool {
-		now := s.manager(name)
+func (s *site) upgrade(h *host) {
+	conn := s.connect()
+	pid, manager := s.ServerPID(h), s.manager(h)
+	s.Stop(syscall.SIGUSR1, h)
+	_, err := conn.Exec(s.Context(), "CREATE TABLE between_managers ()")
+	s.Must(err)
+	s.Start(h)
+	s.Until("the new manager", func() bool {
+		now := s.manager(h)
 		return now != "" && now != manager
 	})
-	if now := s.primary("", 2); now != name || s.serverPID(name) != pid {
-		t.Errorf("%s is primary, want %s; its server is process %d, and was %d", now, name, s.serverPID(name), pid)
+	if now := s.primary(nil, 2); now != h || s.ServerPID(h) != pid {
+		s.Errorf("%s is primary, want %s; its server is process %d, and was %d", now, h, s.ServerPID(h), pid)
 	}
-	_, err = conn.Exec(s.ctx, "DROP TABLE between_managers")
-	must(t, err)
+	_, err = conn.Exec(s.Context(), "DROP TABLE between_managers")
+	s.Must(err)
 }

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build linux
+
 package members
 
 import (
@@ -9,7 +11,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -19,7 +20,6 @@ import (
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/internal/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
-	"github.com/gausskit/gausskit/test/etcdtest"
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
@@ -27,57 +27,54 @@ import (
 // report the state of both clusters, the data that a failover would lose, and a missed recovery
 // point objective (RPO).
 func TestMembersReportBothClusters(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
+	longtest.Skip(t, "starts two clusters with real servers")
 	fixture.Postgres(t)
-	dir := fixture.Dir(t)
+	s := fixture.NewLab(t)
 	ports, err := freeport.Take(4)
-	must(t, err)
+	s.Must(err)
 	names := [2]string{"north", "south"}
 	var stores [2]member.Store
 	for i, name := range names {
-		s, err := etcdtest.Start(t.Context(), filepath.Join(dir, name+"-etcd"))
-		must(t, err)
-		t.Cleanup(s.Stop)
-		stores[i] = member.Store{Endpoints: s.Endpoints()}
+		stores[i] = member.Store{Endpoints: s.StartEtcd(name+"-etcd", "").Endpoints()}
 	}
 	var listen [2]string
 	for i, name := range names {
 		listen[i] = fmt.Sprint("127.0.0.1:", ports[i+2])
 		cfg := member.Config{
-			Cluster: name, Name: "m1", Address: fmt.Sprint("127.0.0.1:", ports[i]), DataDir: filepath.Join(dir, name), Store: stores[i],
+			Cluster: name, Name: "m1", Address: fmt.Sprint("127.0.0.1:", ports[i]), DataDir: s.Path(name), Store: stores[i],
 			Replication: member.Replication{Password: member.ClearSecret("between members")},
 			Server:      member.Server{Parameters: map[string]string{"shared_buffers": "16MB", "fsync": "off"}},
 			HTTP:        member.HTTP{Listen: listen[i], OpenRead: true},
 			Partner:     &member.Partner{Cluster: names[1-i], Store: &stores[1-i], RPO: ha.Duration(time.Millisecond)}, // below the measurement resolution
-			Log:         member.Log{File: filepath.Join(dir, name+".log")},
+			Log:         member.Log{File: s.Path(name + ".log")},
 		}
 		if i == 1 {
 			cfg.StandbyOf = &ha.Source{Cluster: names[0], Addresses: []string{fmt.Sprint("127.0.0.1:", ports[0])}}
 		}
 		m, err := member.Start(t.Context(), cfg)
-		must(t, err)
+		s.Must(err)
 		t.Cleanup(func() {
-			ctx, cancel := context.WithTimeout(context.Background(), limit)
+			ctx, cancel := context.WithTimeout(context.Background(), s.Timeout)
 			defer cancel()
 			if err := m.Close(ctx); err != nil {
 				t.Errorf("cannot close %s: %v", name, err)
 			}
 		})
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	s.Pause = 100 * time.Millisecond // more than 50 requests per second are rejected
+	ctx, cancel := context.WithTimeout(t.Context(), s.Timeout)
 	defer cancel()
 	for i := range names {
 		var sites httpapi.Sites
-		var metrics string
-		for !strings.Contains(strings.Join(sites.Alarms, "\n"), "RPO is 0 B") || !strings.Contains(metrics, "\ngausskit_sites_rpo_bytes 0\n") {
-			if ctx.Err() != nil {
-				t.Fatalf("timed out: %s reports %+v and\n%s", names[i], sites, metrics)
-			}
+		s.Await("the missed RPO on "+names[i], func() error {
 			sites = httpapi.Sites{}
 			_ = json.Unmarshal([]byte(get(ctx, listen[i], "/api/v1/sites")), &sites) // the data may not be available yet
-			metrics = get(ctx, listen[i], "/metrics")
-			<-time.After(100 * time.Millisecond) // more than 50 requests per second are rejected
-		}
+			metrics := get(ctx, listen[i], "/metrics")
+			if !strings.Contains(strings.Join(sites.Alarms, "\n"), "RPO is 0 B") || !strings.Contains(metrics, "\ngausskit_sites_rpo_bytes 0\n") {
+				return fmt.Errorf("it reports %+v and\n%s", sites, metrics)
+			}
+			return nil
+		})
 		if sites.Primary != "north" || sites.Standby != "south" || len(sites.Remedies) != len(sites.Alarms) || sites.Remedies[0] == "" {
 			t.Errorf("sites on %s = %+v, want primary north, standby south and a remedy for each alarm", names[i], sites)
 		}

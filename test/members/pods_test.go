@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build linux
+
 package members
 
 import (
@@ -21,7 +23,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/internal/freeport"
@@ -36,8 +37,8 @@ type pods struct {
 	*site
 	gauss string // the openGauss installation, or "" for PostgreSQL
 	uid   int
-	size  int // the number of members that the files list
-	ports map[ha.MemberID]podPorts
+	size  int                 // the number of members that the files list
+	ports map[string]podPorts // by member
 	// files holds the secrets, and the variable parts of the member file.
 	files map[string]string
 }
@@ -53,11 +54,11 @@ http: {listen: '127.0.0.1:%[4]d'}
 settings: {durability: {k: 1, quorum: true}}
 `
 
-func podName(i int) ha.MemberID { return ha.MemberID(fmt.Sprint("m", i+1)) }
+func podName(i int) string { return fmt.Sprint("m", i+1) }
 
 // onBothEngines runs a test on three PostgreSQL members and on three openGauss members.
 func onBothEngines(t *testing.T, test func(*pods)) {
-	longtest.Skip(t, "starts real servers")
+	longtest.Skip(t, "starts three supervised members on each engine")
 	if os.Getuid() != 0 {
 		t.Skip("needs root to run members as another user")
 	}
@@ -72,91 +73,69 @@ func onBothEngines(t *testing.T, test func(*pods)) {
 	})
 	t.Run("opengauss", func(t *testing.T) {
 		home := filepath.Join(fixture.Dir(t), "app")
-		must(t, gaussdbsim.InstallPlain(t.Context(), home))
+		if err := gaussdbsim.InstallPlain(t.Context(), home); err != nil {
+			t.Fatal(err)
+		}
 		const nobody = 65534
 		test(newPods(t, program, home, nobody))
 	})
 }
 
 func newPods(t *testing.T, program, gauss string, uid int) *pods {
-	s := &pods{site: &site{T: t, ctx: t.Context(), dir: fixture.Dir(t), program: program, members: map[ha.MemberID]*process{}},
-		gauss: gauss, uid: uid, size: 3, ports: map[ha.MemberID]podPorts{}, files: map[string]string{
+	s := &pods{site: &site{Lab: fixture.NewLab(t)},
+		gauss: gauss, uid: uid, size: 3, ports: map[string]podPorts{}, files: map[string]string{
 			"store": "the secret of the store", "replication": "Between_members1", "app": "Of_the_app1", "parameters": "work_mem: 5MB",
 			"setup": "roles: [{name: app, password: {file: SECRETS/app}}], databases: [{name: orders, owner: app}]", "more": "",
 		}}
 	ports, err := freeport.Take(12, 1, 2)
-	must(t, err)
+	s.Must(err)
 	for i := range 4 {
 		s.ports[podName(i)] = podPorts{ports[3*i], ports[3*i+1], ports[3*i+2]}
 	}
-	t.Cleanup(func() {
-		for _, p := range s.members {
-			if p.cmd != nil {
-				_ = p.cmd.Process.Signal(syscall.SIGTERM) // Wait reports the result
-			}
-		}
-		for name, p := range s.members {
-			if p.cmd == nil {
-				continue
-			}
-			if err := p.cmd.Wait(); err != nil || t.Failed() {
-				t.Errorf("member %s exited with error %v; its output:\n%s", name, err, s.output(name))
-			}
-		}
-	})
-	for i := range s.size {
-		s.add(podName(i))
+	s.Launch = func(h *host) *exec.Cmd {
+		cmd := exec.Command(program, "member", "--supervise", "-c", h.File)
+		cmd.Env = []string{"GAUSSKIT_NAME=" + h.Name, "GAUSSKIT_ADDRESS=" + h.Address(), "GAUSSKIT_DISK_ALARMS=off", "TMPDIR=/missing", "PATH=" + os.Getenv("PATH")}
+		cmd.Dir, cmd.SysProcAttr = "/", &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(uid), Gid: uint32(uid)}}
+		return cmd
+	}
+	t.Cleanup(func() { s.Stop(syscall.SIGTERM, s.Hosts...) })
+	for range s.size {
+		s.add()
 	}
 	t.Setenv("GAUSSKIT_NAME", "m1")
-	t.Setenv("GAUSSKIT_ADDRESS", s.members["m1"].address)
-	s.openAdmin()
-	s.primary("", 2)
+	t.Setenv("GAUSSKIT_ADDRESS", s.Hosts[0].Address())
+	s.openAdmin(s.Hosts[0])
+	s.primary(nil, 2)
 	s.awaitReady()
 	return s
 }
 
-func (s *pods) add(name ha.MemberID) {
-	volume := filepath.Join(s.dir, string(name))
-	must(s, errors.Join(os.Mkdir(volume, 0o700), os.Chown(volume, s.uid, s.uid), os.Mkdir(volume+".secrets", 0o755)))
-	s.members[name] = &process{file: volume + ".secrets/member.yaml", address: fmt.Sprint("127.0.0.1:", s.ports[name].server), data: volume + "/data"}
-	s.deliver(name)
-	s.run(name)
+// add starts the next member.
+func (s *pods) add() *host {
+	h := s.AddLocalHost(s.ports[podName(len(s.Hosts))].server)
+	s.Must(errors.Join(os.Chmod(h.Dir, 0o700), os.Chown(h.Dir, s.uid, s.uid), os.Mkdir(h.Dir+".secrets", 0o755)))
+	h.File = h.Dir + ".secrets/member.yaml"
+	s.deliver(h)
+	s.Start(h)
+	return h
 }
 
-func (s *pods) run(name ha.MemberID) {
-	p := s.members[name]
-	out, err := os.OpenFile(filepath.Join(s.dir, string(name)+".log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
-	must(s, err)
-	defer out.Close()
-	p.cmd = exec.Command(s.program, "member", "--supervise", "-c", p.file)
-	p.cmd.Env = []string{"GAUSSKIT_NAME=" + string(name), "GAUSSKIT_ADDRESS=" + p.address, "GAUSSKIT_DISK_ALARMS=off", "TMPDIR=/missing", "PATH=" + os.Getenv("PATH")}
-	p.cmd.Stderr, p.cmd.Dir = out, "/"
-	p.cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(s.uid), Gid: uint32(s.uid)}}
-	must(s, p.cmd.Start())
-}
-
-func (s *pods) output(name ha.MemberID) string {
-	text, err := os.ReadFile(filepath.Join(s.dir, string(name)+".log"))
-	must(s, err)
-	return string(text)
-}
-
-func (s *pods) awaitOutput(name ha.MemberID, text string) {
+func (s *pods) awaitOutput(h *host, text string) {
 	s.Helper()
-	s.eventually(fmt.Sprintf("%q in the log of %s", text, name), func() bool { return strings.Contains(s.output(name), text) })
+	s.Until(fmt.Sprintf("%q in the log of %s", text, h), func() bool { return strings.Contains(s.ReadFile(h.Log), text) })
 }
 
-func (s *pods) memberFile(name ha.MemberID) string {
-	secrets := filepath.Dir(s.members[name].file)
+func (s *pods) memberFile(h *host) string {
+	secrets := filepath.Dir(h.File)
 	var stores, peers []string
 	for i := range s.size {
 		other := podName(i)
 		stores = append(stores, fmt.Sprintf("'%s=127.0.0.1:%d'", other, s.ports[other].store))
-		if other != name && s.gauss != "" {
+		if other != h.Name && s.gauss != "" {
 			peers = append(peers, fmt.Sprintf("{name: %s, address: '127.0.0.1:%d'}", other, s.ports[other].server))
 		}
 	}
-	text := fmt.Sprintf(podConfiguration, filepath.Dir(s.members[name].data), secrets, strings.Join(stores, ", "), s.ports[name].http)
+	text := fmt.Sprintf(podConfiguration, h.Dir, secrets, strings.Join(stores, ", "), s.ports[h.Name].http)
 	text += fmt.Sprintf("replication: {user: gausskit, password: {file: SECRETS/replication}, peers: [%s]}\nsetup: {%s}\n", strings.Join(peers, ", "), s.files["setup"])
 	if s.gauss != "" {
 		text += fmt.Sprintf("engine: opengauss\nserver: {programs: %s, parameters: {%s}, access: [host all app 127.0.0.1/32 sha256]}\n", s.gauss, s.files["parameters"])
@@ -167,32 +146,32 @@ func (s *pods) memberFile(name ha.MemberID) string {
 }
 
 // deliver replaces the files of a member in one step, as a kubelet does.
-func (s *pods) deliver(name ha.MemberID) {
-	secrets := filepath.Dir(s.members[name].file)
+func (s *pods) deliver(h *host) {
+	secrets := filepath.Dir(h.File)
 	next, err := os.MkdirTemp(secrets, "..version")
-	must(s, errors.Join(err, os.Chmod(next, 0o755)))
+	s.Must(errors.Join(err, os.Chmod(next, 0o755)))
 	files := maps.Clone(s.files)
-	files["member.yaml"] = s.memberFile(name)
+	files["member.yaml"] = s.memberFile(h)
 	for file, text := range files {
-		must(s, errors.Join(os.WriteFile(filepath.Join(next, file), []byte(text), 0o440), os.Chown(filepath.Join(next, file), 0, s.uid)))
+		s.Must(errors.Join(os.WriteFile(filepath.Join(next, file), []byte(text), 0o440), os.Chown(filepath.Join(next, file), 0, s.uid)))
 		if err := os.Symlink("..data/"+file, filepath.Join(secrets, file)); !errors.Is(err, os.ErrExist) {
-			must(s, err)
+			s.Must(err)
 		}
 	}
-	must(s, errors.Join(os.Symlink(next, secrets+"/..new"), os.Rename(secrets+"/..new", secrets+"/..data")))
+	s.Must(errors.Join(os.Symlink(next, secrets+"/..new"), os.Rename(secrets+"/..new", secrets+"/..data")))
 }
 
 func (s *pods) deliverAll() {
-	for name := range s.members {
-		s.deliver(name)
+	for _, h := range s.Hosts {
+		s.deliver(h)
 	}
 }
 
 func (s *pods) awaitReady() {
 	s.Helper()
-	for name := range s.members {
-		s.eventually("the readiness of "+string(name), func() bool {
-			r, err := http.Get(fmt.Sprintf("http://127.0.0.1:%d/readiness?store=true", s.ports[name].http))
+	for _, h := range s.Hosts {
+		s.Until("the readiness of "+h.Name, func() bool {
+			r, err := http.Get(fmt.Sprintf("http://127.0.0.1:%d/readiness?store=true", s.ports[h.Name].http))
 			if err != nil {
 				return false
 			}
@@ -203,44 +182,44 @@ func (s *pods) awaitReady() {
 }
 
 // login opens a session of the role app on a member.
-func (s *pods) login(name ha.MemberID, database, password string) (*pgx.Conn, error) {
-	at := fmt.Sprintf("host=127.0.0.1 port=%d user=app password=%s dbname=%s sslmode=disable connect_timeout=5", s.ports[name].server, password, database)
+func (s *pods) login(h *host, database, password string) (*pgx.Conn, error) {
+	at := fmt.Sprintf("host=127.0.0.1 port=%d user=app password=%s dbname=%s sslmode=disable connect_timeout=5", s.ports[h.Name].server, password, database)
 	if s.gauss != "" {
-		return gausspgx.Connect(s.ctx, at)
+		return gausspgx.Connect(s.Context(), at)
 	}
-	return pgx.Connect(s.ctx, at)
+	return pgx.Connect(s.Context(), at)
 }
 
 // keepWriting writes in one session until the returned function is called. That function fails the
 // test if a write has failed.
-func (s *pods) keepWriting(primary ha.MemberID) (stop func()) {
+func (s *pods) keepWriting(primary *host) (stop func()) {
 	conn, err := s.login(primary, "orders", s.files["app"])
-	must(s, err)
-	_, err = conn.Exec(s.ctx, "CREATE TABLE IF NOT EXISTS w (n int)")
-	must(s, err)
-	ctx, cancel := context.WithCancel(s.ctx)
+	s.Must(err)
+	_, err = conn.Exec(s.Context(), "CREATE TABLE IF NOT EXISTS w (n int)")
+	s.Must(err)
+	ctx, cancel := context.WithCancel(s.Context())
 	result := make(chan error, 1)
 	var longest time.Duration
 	go func() {
 		var err error
 		for ; err == nil && (longest == 0 || ctx.Err() == nil); <-time.After(20 * time.Millisecond) {
 			began := time.Now()
-			_, err = conn.Exec(s.ctx, "INSERT INTO w VALUES (1)")
+			_, err = conn.Exec(s.Context(), "INSERT INTO w VALUES (1)")
 			longest = max(longest, time.Since(began))
 		}
-		result <- errors.Join(err, conn.Close(s.ctx))
+		result <- errors.Join(err, conn.Close(s.Context()))
 	}()
 	return func() {
 		s.Helper()
 		cancel()
-		must(s, <-result)
+		s.Must(<-result)
 		s.Logf("the longest write took %v", longest)
 	}
 }
 
 // child returns the process ID of the supervisor's child with the given first argument, or 0.
-func (s *pods) child(name ha.MemberID, argument string) int {
-	lists, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", s.members[name].cmd.Process.Pid))
+func (s *pods) child(h *host, argument string) int {
+	lists, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", h.Manager.Process.Pid))
 	for _, list := range lists {
 		text, _ := os.ReadFile(list) // the thread may have ended
 		for word := range strings.FieldsSeq(string(text)) {
@@ -254,31 +233,31 @@ func (s *pods) child(name ha.MemberID, argument string) int {
 }
 
 // replaceManager signals a member's manager, and waits for the next one.
-func (s *pods) replaceManager(name ha.MemberID, how syscall.Signal) {
+func (s *pods) replaceManager(h *host, how syscall.Signal) {
 	s.Helper()
-	old := s.child(name, "member")
+	old := s.child(h, "member")
 	if old == 0 {
-		s.Fatalf("found no manager of %s", name)
+		s.Fatalf("found no manager of %s", h)
 	}
-	must(s, syscall.Kill(old, how))
-	s.eventually("a new manager", func() bool { now := s.child(name, "member"); return now != 0 && now != old })
+	s.Must(syscall.Kill(old, how))
+	s.Until("a new manager", func() bool { now := s.child(h, "member"); return now != 0 && now != old })
 	s.awaitReady()
 }
 
 // TestSupervisedMembers changes files, kills managers and adds a member during writes.
 func TestSupervisedMembers(t *testing.T) {
 	onBothEngines(t, func(s *pods) {
-		primary := s.primary("", 2)
-		server, stop := s.serverPID(primary), s.keepWriting(primary)
+		primary := s.primary(nil, 2)
+		server, stop := s.ServerPID(primary), s.keepWriting(primary)
 
 		s.files["parameters"] = "work_mem: 6MB, log_connections: on"
 		s.deliverAll()
-		s.eventually("the new work_mem", func() bool {
+		s.Until("the new work_mem", func() bool {
 			conn, err := s.login(primary, "orders", s.files["app"])
-			must(s, err)
-			defer conn.Close(s.ctx)
+			s.Must(err)
+			defer conn.Close(s.Context())
 			var is string
-			must(s, conn.QueryRow(s.ctx, "SHOW work_mem").Scan(&is))
+			s.Must(conn.QueryRow(s.Context(), "SHOW work_mem").Scan(&is))
 			return is == "6MB"
 		})
 		s.awaitOutput(primary, "\tserver\t")
@@ -293,23 +272,23 @@ func TestSupervisedMembers(t *testing.T) {
 
 		s.size = 4
 		s.deliverAll()
-		for name := range s.members {
-			s.awaitOutput(name, "as soon as the majority can spare it")
+		for _, h := range s.Hosts {
+			s.awaitOutput(h, "as soon as the majority can spare it")
 		}
-		s.add("m4")
-		s.primary("", 3)
+		s.add()
+		s.primary(nil, 3)
 		s.awaitReady()
 		stop()
-		if now := s.primary("", 3); now != primary || s.serverPID(primary) != server {
-			s.Errorf("%s is primary with server %d, want %s with server %d", now, s.serverPID(now), primary, server)
+		if now := s.primary(nil, 3); now != primary || s.ServerPID(primary) != server {
+			s.Errorf("%s is primary with server %d, want %s with server %d", now, s.ServerPID(now), primary, server)
 		}
 		if s.gauss != "" {
-			text, err := os.ReadFile(filepath.Join(s.members[primary].data, "postgresql.conf"))
+			text, err := os.ReadFile(filepath.Join(primary.Data, "postgresql.conf"))
 			if channel := fmt.Sprint("remoteport=", s.ports["m4"].server+1); err != nil || !strings.Contains(string(text), channel) {
 				s.Errorf("the primary's configuration lacks %s: %v", channel, err)
 			}
 		}
-		log := s.output(primary)
+		log := s.ReadFile(primary.Log)
 		if n := strings.Count(log, "CREATE TABLE IF NOT EXISTS w"); s.gauss == "" && n != 1 {
 			s.Errorf("the manager's log has a line of the server %d times, want once", n)
 		}
@@ -322,10 +301,10 @@ func TestSupervisedMembers(t *testing.T) {
 // TestSupervisorEndsOnAnInvalidFile verifies that a mistake in the first file is not retried.
 func TestSupervisorEndsOnAnInvalidFile(t *testing.T) {
 	longtest.Skip(t, "builds the command")
-	dir := fixture.Dir(t)
-	file := filepath.Join(dir, filepath.Base(member.DefaultFile))
-	must(t, os.WriteFile(file, []byte("noSuchKey: 1\n"), 0o600))
-	out, err := exec.CommandContext(t.Context(), fixture.Gausskit(t, dir), "member", "--supervise", "-c", file).CombinedOutput()
+	l := fixture.NewLab(t)
+	file := l.Path(filepath.Base(member.DefaultFile))
+	l.WriteFile(file, "noSuchKey: 1\n", 0o600)
+	out, err := exec.CommandContext(t.Context(), fixture.Gausskit(t, l.Dir), "member", "--supervise", "-c", file).CombinedOutput()
 	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != 2 || strings.Count(string(out), "noSuchKey") != 1 {
 		t.Errorf("the supervisor ended with %v and printed %s, want status 2 and one error", err, out)
 	}

@@ -1,13 +1,14 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build linux
+
 package members
 
 import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -18,18 +19,16 @@ import (
 )
 
 // query runs a query on a member's server as its superuser.
-func (s *pods) query(name ha.MemberID, query string) string {
+func (s *pods) query(h *host, query string) string {
 	s.Helper()
-	text, err := os.ReadFile(s.members[name].file)
-	must(s, err)
-	cfg, err := member.Parse("m", fmt.Appendf(text, "name: %s\naddress: %s\n", name, s.members[name].address))
-	must(s, err)
+	cfg, err := member.Parse("m", fmt.Appendf(nil, "%sname: %s\naddress: %s\n", s.ReadFile(h.File), h, h.Address()))
+	s.Must(err)
 	at := cfg.LocalDSN()
 	if s.gauss != "" {
 		cfg.Server.OSUser, at.User = "nobody", "nobody"
 	}
-	client, err := cfg.SQLClient(s.ctx, at, "-X", "-A", "-t", "-q", "-c", query)
-	must(s, err)
+	client, err := cfg.SQLClient(s.Context(), at, "-X", "-A", "-t", "-q", "-c", query)
+	s.Must(err)
 	out, err := client.CombinedOutput()
 	if err != nil {
 		return fmt.Sprintf("%v: %s", err, out)
@@ -37,39 +36,23 @@ func (s *pods) query(name ha.MemberID, query string) string {
 	return strings.TrimSpace(string(out))
 }
 
-func (s *pods) awaitQuery(name ha.MemberID, query, want string) {
+func (s *pods) awaitQuery(h *host, query, want string) {
 	s.Helper()
-	got := ""
-	defer func() {
-		if got != want {
-			s.Logf("the last result was %q", got)
+	s.Await(query, func() error {
+		if got := s.query(h, query); got != want {
+			return fmt.Errorf("got %q, want %q", got, want)
 		}
-	}()
-	s.eventually(query+" to return "+want, func() bool { got = s.query(name, query); return got == want })
-}
-
-func (s *pods) awaitAlarm(code ha.AlarmCode, raised bool) {
-	s.Helper()
-	s.eventually(fmt.Sprintf("the alarm %s to be %v", code, raised), func() bool {
-		status, err := s.admin.Status(s.ctx)
-		return err == nil && raised == slices.ContainsFunc(status.ActiveAlarms(), func(a ha.Alarm) bool { return a.Code == code })
+		return nil
 	})
-}
-
-func (s *pods) switchOver() ha.MemberID {
-	s.Helper()
-	before := s.primary("", len(s.members)-1)
-	s.eventually("a switchover", func() bool { _, err := s.admin.Switchover(s.ctx, ""); return err == nil })
-	return s.primary(before, len(s.members)-1)
 }
 
 // checkNoLeak fails the test if a log has one of the texts.
 func (s *pods) checkNoLeak(secrets ...string) {
 	s.Helper()
-	for name := range s.members {
+	for _, h := range s.Hosts {
 		for _, secret := range secrets {
-			if strings.Contains(s.output(name), secret) {
-				s.Errorf("the log of %s contains %s", name, secret)
+			if strings.Contains(s.ReadFile(h.Log), secret) {
+				s.Errorf("the log of %s contains %s", h, secret)
 			}
 		}
 	}
@@ -79,7 +62,7 @@ func (s *pods) checkNoLeak(secrets ...string) {
 // running cluster.
 func TestReconcileAndScheduledBackups(t *testing.T) {
 	onBothEngines(t, func(s *pods) {
-		primary := s.primary("", 2)
+		primary := s.primary(nil, 2)
 		const setup = "reconcile: true, roles: [{name: app, password: {file: SECRETS/app}, options: [%s], memberOf: [%s]}, {name: readers, options: [nologin]}], " +
 			"databases: [{name: orders, owner: readers}, {name: shop, owner: app, extensions: [hstore]}]"
 		s.files["setup"], s.files["app"] = fmt.Sprintf(setup, "login, createdb", "absent, readers"), "Second_of_app2"
@@ -88,9 +71,9 @@ func TestReconcileAndScheduledBackups(t *testing.T) {
 		s.awaitAlarm("setup-failed", true)
 		s.awaitAlarm("backup-failed", true)
 		conn, err := s.login(primary, "shop", "Second_of_app2")
-		must(s, err)
-		must(s, conn.QueryRow(s.ctx, "SELECT extname FROM pg_extension WHERE extname = 'hstore'").Scan(new(string)))
-		must(s, conn.Close(s.ctx))
+		s.Must(err)
+		s.Must(conn.QueryRow(s.Context(), "SELECT extname FROM pg_extension WHERE extname = 'hstore'").Scan(new(string)))
+		s.Must(conn.Close(s.Context()))
 		s.awaitQuery(primary, "SELECT rolcreatedb FROM pg_authid WHERE rolname = 'app'", "t")
 		readers := s.query(primary, "SELECT oid FROM pg_authid WHERE rolname = 'readers'")
 		s.awaitQuery(primary, "SELECT datdba FROM pg_database WHERE datname = 'orders'", readers)
@@ -102,41 +85,31 @@ func TestReconcileAndScheduledBackups(t *testing.T) {
 		s.awaitAlarm("setup-failed", false)
 		s.awaitAlarm("backup-failed", false)
 		s.awaitQuery(primary, "SELECT rolcreatedb FROM pg_authid WHERE rolname = 'app'", "f")
-		s.eventually("the recorded backup", func() bool { status, err := s.admin.Status(s.ctx); return err == nil && status.Backups.Last != 0 })
+		s.AwaitStatus(s.admin, "the recorded backup", func(status ha.ClusterStatus) bool { return status.Backups.Last != 0 })
 
 		// The next primary finds nothing to do, until only a password file changes.
 		next := s.switchOver()
 		s.files["app"] = "Third_of_app3"
 		s.deliver(next)
 		s.awaitOutput(next, "PASSWORD ***")
-		if log := s.output(next); strings.Count(log, "applied a change") != 1 || strings.Contains(log, "scheduled backup") {
+		if log := s.ReadFile(next.Log); strings.Count(log, "applied a change") != 1 || strings.Contains(log, "scheduled backup") {
 			s.Error("the next primary has repeated a change or a backup")
 		}
 		s.files["more"] = "backup: {run: [/bin/echo, copied]}\nbackupSchedule: '@every 1s'\n"
 		s.deliver(next)
-		s.eventually("two more backups", func() bool { return strings.Count(s.output(next), "finished the scheduled backup") >= 2 })
+		s.Until("two more backups", func() bool { return strings.Count(s.ReadFile(next.Log), "finished the scheduled backup") >= 2 })
 		s.checkNoLeak("Second_of_app2", "Third_of_app3", "SCRAM-SHA-256$")
 	})
 }
 
-func (s *pods) hasReplicationPassword(name ha.MemberID, password string) bool {
-	return roles.Matches(s.query(name, "SELECT rolpassword FROM pg_authid WHERE rolname = 'gausskit'"), "gausskit", password)
+func (s *pods) hasReplicationPassword(h *host, password string) bool {
+	return roles.Matches(s.query(h, "SELECT rolpassword FROM pg_authid WHERE rolname = 'gausskit'"), "gausskit", password)
 }
 
 func (s *pods) awaitReplicationPassword(password string) {
 	s.Helper()
-	for name := range s.members {
-		s.eventually("the new password on "+string(name), func() bool { return s.hasReplicationPassword(name, password) })
-	}
-}
-
-func (s *pods) stop(names ...ha.MemberID) {
-	for _, name := range names {
-		must(s, s.members[name].cmd.Process.Signal(syscall.SIGTERM))
-	}
-	for _, name := range names {
-		must(s, s.members[name].cmd.Wait())
-		s.members[name].cmd = nil
+	for _, h := range s.Hosts {
+		s.Until("the new password on "+h.Name, func() bool { return s.hasReplicationPassword(h, password) })
 	}
 }
 
@@ -146,43 +119,41 @@ func TestPasswordRotation(t *testing.T) {
 	onBothEngines(t, func(s *pods) {
 		s.size = 4
 		s.deliverAll()
-		for name := range s.members {
-			s.awaitOutput(name, "as soon as the majority can spare it")
+		for _, h := range s.Hosts {
+			s.awaitOutput(h, "as soon as the majority can spare it")
 		}
 		s.awaitReady()
-		first, old := s.primary("", 2), s.files["replication"]
-		standbys := slices.DeleteFunc([]ha.MemberID{"m1", "m2", "m3"}, func(name ha.MemberID) bool { return name == first })
+		first, old := s.primary(nil, 2), s.files["replication"]
+		standbys := s.Others(first)
 		s.files["replication"] = "Between_members2"
-		for _, name := range []ha.MemberID{first, standbys[0]} {
-			s.deliver(name)
-			s.awaitOutput(name, `"changed": ["replication.password"]`)
+		for _, h := range []*host{first, standbys[0]} {
+			s.deliver(h)
+			s.awaitOutput(h, `"changed": ["replication.password"]`)
 		}
-		s.stop(standbys[0])
-		s.run(standbys[0])
+		s.Stop(syscall.SIGTERM, standbys[0])
+		s.Start(standbys[0])
 		s.awaitReady()
-		must(s, syscall.Kill(s.serverPID(first), syscall.SIGKILL))
+		s.SignalServer(syscall.SIGKILL, first)
 		s.replaceManager(first, syscall.SIGKILL)
 		primary := s.switchOver()
-		s.add("m4")
-		s.awaitOutput("m4", "the store node is healthy")
+		s.awaitOutput(s.add(), "the store node is healthy")
 		if !s.hasReplicationPassword(primary, old) {
 			s.Fatalf("the password has changed, although %s lacks the new one", standbys[1])
 		}
 		stop := s.keepWriting(primary)
 		s.deliver(standbys[1])
 		s.awaitReplicationPassword("Between_members2")
-		s.primary("", 3)
+		s.primary(nil, 3)
 		stop()
 		s.switchOver()
 
 		// All members start with a password that neither they nor the database have seen.
-		all := []ha.MemberID{"m1", "m2", "m3", "m4"}
-		s.stop(all...)
+		s.Stop(syscall.SIGTERM, s.Hosts...)
 		s.files["replication"] = "Between_members3"
 		s.deliverAll()
-		for _, name := range all {
-			must(s, os.Remove(filepath.Join(s.members[name].data+".run", "passwords.json")))
-			s.run(name)
+		for _, h := range s.Hosts {
+			s.Must(os.Remove(filepath.Join(h.Data+".run", "passwords.json")))
+			s.Start(h)
 		}
 		s.awaitReplicationPassword("Between_members3")
 		s.keepWriting(s.switchOver())()

@@ -1,13 +1,13 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build linux
+
 package members
 
 import (
 	"os"
 	"os/exec"
-	"path/filepath"
-	"strings"
 	"syscall"
 	"testing"
 
@@ -17,15 +17,13 @@ import (
 // backUp copies etcd's data and returns a function that restores the copy.
 func (s *site) backUp() (restore func()) {
 	s.Helper()
-	data := filepath.Join(s.dir, "e0")
+	data := s.Path("etcd")
 	replace := func(from, to string) {
 		s.Helper()
 		s.store.Stop()
-		must(s, os.RemoveAll(to))
-		if out, err := exec.Command("cp", "-a", from, to).CombinedOutput(); err != nil {
-			s.Fatalf("cp: %v: %s", err, out)
-		}
-		must(s, s.store.Restart(s.ctx))
+		s.Must(os.RemoveAll(to))
+		s.MustRun(exec.Command("cp", "-a", from, to))
+		s.Must(s.store.Restart(s.Context()))
 	}
 	replace(data, data+".backup")
 	return func() {
@@ -39,35 +37,26 @@ func (s *site) backUp() (restore func()) {
 // and no data may be lost.
 func TestStoreIsRestoredFromABackup(t *testing.T) {
 	for mode, settings := range map[string]string{
-		"quorum": "durability: {k: 1, quorum: true}",
+		"quorum": quorumMode,
 		"lease":  "durability: {k: 1}, ttl: 5s, heartbeat: 1s, storeLimit: 1s",
 	} {
 		t.Run(mode, func(t *testing.T) {
 			s := newSite(t, settings)
-			first := s.primary("", 2)
+			first := s.primary(nil, 2)
 			restore := s.backUpAndMoveOn()
 			restore()
 			s.write(3)
 			s.healed(1)
-			must(t, syscall.Kill(s.serverPID(s.primary("", 2)), syscall.SIGKILL))
+			s.SignalServer(syscall.SIGKILL, s.primary(nil, 2))
 			s.write(4)
 
 			// Stop all members, restore the store, and start the primary named in the old records
 			// first.
-			for name := range s.members {
-				s.end(name, syscall.SIGTERM)
-			}
+			s.stopInTurn()
 			restore()
-			s.start(first)
-			s.eventually("a member that waits for the others", func() bool {
-				status, err := s.admin.Status(s.ctx)
-				return err == nil && strings.Contains(strings.Join(status.Alarms(), "\n"), "older records than the databases")
-			})
-			for name := range s.members {
-				if name != first {
-					s.start(name)
-				}
-			}
+			s.Start(first)
+			s.AwaitStatus(s.admin, "a member that waits for the others", alarmSays("older records than the databases"))
+			s.Start(s.Others(first)...)
 			s.write(5)
 			s.healed(1)
 			s.hasRows(5)
@@ -79,25 +68,20 @@ func TestStoreIsRestoredFromABackup(t *testing.T) {
 // than before, so only the content of the cluster records reveals the restore. etcd's manual
 // recommends raising the revision during a restore, and writes by other clients also raise it.
 func TestStoreIsRestoredUnderAHigherRevision(t *testing.T) {
-	s := newSite(t, "durability: {k: 1, quorum: true}")
-	s.primary("", 2)
+	s := newSite(t, quorumMode)
+	s.primary(nil, 2)
 	restore := s.backUpAndMoveOn()
 	client, err := s.store.Client(nil)
-	must(t, err)
+	s.Must(err)
 	defer client.Close()
 	put := func() int64 {
-		done, err := client.Put(s.ctx, "somebody else's", "")
-		must(t, err)
+		done, err := client.Put(s.Context(), "another client's key", "")
+		s.Must(err)
 		return done.Header.Revision
 	}
-	signal := func(how syscall.Signal) {
-		for _, p := range s.members {
-			must(t, p.cmd.Process.Signal(how))
-		}
-	}
 	func() {
-		signal(syscall.SIGSTOP)
-		defer signal(syscall.SIGCONT)
+		s.Signal(syscall.SIGSTOP, s.Hosts...)
+		defer s.Signal(syscall.SIGCONT, s.Hosts...)
 		was := put()
 		restore()
 		for put() <= was {
@@ -112,44 +96,18 @@ func TestStoreIsRestoredUnderAHigherRevision(t *testing.T) {
 // second row.
 func (s *site) backUpAndMoveOn() (restore func()) {
 	s.Helper()
-	s.eventually("the table", func() bool {
-		conn, err := s.connect()
-		if err != nil {
-			return false
-		}
-		defer conn.Close(s.ctx)
-		_, err = conn.Exec(s.ctx, "CREATE TABLE IF NOT EXISTS t (row int PRIMARY KEY)")
-		return err == nil
-	})
+	s.Table(s.app, "t")
 	s.write(1)
 	restore = s.backUp()
-	before := s.primary("", 2)
-	s.eventually("a switchover", func() bool {
-		_, err := s.admin.Switchover(s.ctx, "")
-		return err == nil
-	})
-	s.primary(before, 2)
+	s.switchOver()
 	s.write(2)
 	return restore
-}
-
-func (s *site) hasRows(want int) {
-	s.Helper()
-	conn, err := s.connect()
-	must(s, err)
-	defer conn.Close(s.ctx)
-	var rows int
-	must(s, conn.QueryRow(s.ctx, "SELECT count(*) FROM t").Scan(&rows))
-	if rows != want {
-		s.Errorf("%d rows, want %d", rows, want)
-	}
 }
 
 // healed waits until the records show a primary in a later term and there are no alarms.
 func (s *site) healed(after ha.Term) {
 	s.Helper()
-	s.eventually("records that are right again", func() bool {
-		status, err := s.admin.Status(s.ctx)
-		return err == nil && status.Term > after && status.Primary != "" && status.Writable && len(status.Alarms()) == 0
+	s.AwaitStatus(s.admin, "a writable primary without alarms", func(status ha.ClusterStatus) bool {
+		return status.Term > after && status.Primary != "" && status.Writable && len(status.Alarms()) == 0
 	})
 }

@@ -1,12 +1,13 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build linux
+
 package members
 
 import (
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -23,35 +24,29 @@ const unsignedRelease = "c33d067b"
 func TestFailSafeDuringAnUpgrade(t *testing.T) {
 	const ttl = 10 * time.Second
 	s := newSite(t, "ttl: 10s, heartbeat: 2s, storeLimit: 2s, failSafe: true")
-	current, old := s.program, fixture.Released(t, unsignedRelease, "cmd/gausskit")
-	settled := func() ha.MemberID {
-		s.eventually("a primary that has named its successors", func() bool {
-			status, err := s.admin.Status(s.ctx)
-			return err == nil && status.Writable && status.Reign.FailSafe != nil && len(status.Reign.FailSafe.Successors) == 3
-		})
-		return s.primary("", 2)
+	current, old := s.Program, fixture.Released(t, unsignedRelease, "cmd/gausskit")
+	settled := func() *host {
+		s.awaitSuccessors()
+		return s.primary(nil, 2)
 	}
-	replace := func(name ha.MemberID, program string) {
-		s.end(name, syscall.SIGUSR1)
-		s.program = program
-		s.start(name)
+	replace := func(h *host, program string) {
+		s.Program = program
+		s.Restart(h)
 		<-time.After(ttl) // wait for the previous manager's session to expire
 	}
 	outlivesLease := func() bool {
-		conn, err := s.connect()
-		must(t, err)
-		defer conn.Close(s.ctx)
+		conn := s.connect()
 		s.store.Stop()
-		defer func() { must(t, s.store.Restart(s.ctx)) }()
+		defer func() { s.Must(s.store.Restart(s.Context())) }()
 		<-time.After(ttl + ttl/2)
-		_, err = conn.Exec(s.ctx, "CREATE TEMP TABLE t ()")
+		_, err := conn.Exec(s.Context(), "CREATE TEMP TABLE t ()")
 		return err == nil
 	}
 	primary := settled()
 	replace(primary, old)
 	if now := settled(); now != primary {
-		_, err := s.admin.Switchover(s.ctx, primary)
-		must(t, err)
+		_, err := s.admin.Switchover(s.Context(), primary.ID())
+		s.Must(err)
 		settled()
 	}
 	if !outlivesLease() {
@@ -60,19 +55,19 @@ func TestFailSafeDuringAnUpgrade(t *testing.T) {
 	settled()
 	replace(primary, current)
 	primary = settled()
-	standby := map[bool]ha.MemberID{true: "m2", false: "m1"}[primary == "m1"]
+	standby := s.Others(primary)[0]
 	replace(standby, old)
 	alarmed := func() bool {
-		status, err := s.admin.Status(s.ctx)
+		status, err := s.admin.Status(s.Context())
 		return err == nil && slices.ContainsFunc(status.ActiveAlarms(), func(a ha.Alarm) bool {
 			return a.Code == ha.AlarmNoFailSafe && strings.Contains(a.Text, "does not sign")
 		})
 	}
-	s.eventually("an alarm about the older standby", alarmed)
+	s.Until("an alarm about the older standby", alarmed)
 	if outlivesLease() {
 		t.Error("the primary counted an unsigned answer")
 	}
 	settled()
 	replace(standby, current)
-	s.eventually("the end of the alarm", func() bool { return !alarmed() })
+	s.Until("the end of the alarm", func() bool { return !alarmed() })
 }

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build linux
+
 package members
 
 import (
@@ -8,7 +10,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"syscall"
 	"testing"
 
 	"github.com/gausskit/gausskit/dss"
@@ -47,81 +48,70 @@ func readSimulatedVolume(c *opengauss.SharedConfig) {
 }
 
 // addInstance creates a simulated instance on shared storage, and its member file.
-func (s *site) addInstance(id, port int, endpoint string) {
-	name := ha.MemberID(fmt.Sprint("m", id+1))
-	host := filepath.Join(s.dir, string(name))
-	p := &process{file: host + "/member.yaml", data: host + "/data", env: []string{memberVariable + "=" + host + "/member.yaml"}}
-	s.members[name] = p
-	must(s, errors.Join(
-		os.MkdirAll(host+"/dss/cfg", 0o755), os.Chmod(host+"/dss", 0o777), gaussdbsim.InstallPlain(s.ctx, host+"/app"),
-		os.WriteFile(dss.InstPath(host+"/dss"), fmt.Appendf(nil, "INST_ID = %d\n", id), 0o644),
-		os.WriteFile(dss.VGsPath(host+"/dss"), []byte("data:"+s.dir+"/volume\n"), 0o644),
-		os.WriteFile(p.file, fmt.Appendf(nil, storageConfiguration, name, port, host, endpoint), 0o600),
+func (s *site) addInstance(id, port int) {
+	h := s.AddLocalHost(port)
+	s.Configure(h, fmt.Sprintf(storageConfiguration, h, port, h.Dir, s.store.Endpoints()[0]))
+	s.Must(errors.Join(
+		os.MkdirAll(h.Dir+"/dss/cfg", 0o755), os.Chmod(h.Dir+"/dss", 0o777), gaussdbsim.InstallPlain(s.Context(), h.Dir+"/app"),
+		os.WriteFile(dss.InstPath(h.Dir+"/dss"), fmt.Appendf(nil, "INST_ID = %d\n", id), 0o644),
+		os.WriteFile(dss.VGsPath(h.Dir+"/dss"), []byte("data:"+s.Dir+"/volume\n"), 0o644),
 	))
-	e, err := opengauss.New(opengauss.Config{Member: name, Host: "127.0.0.1", Port: port, DataDir: p.data, Home: host + "/app", Password: "Between_members1", ReadRecord: testbed.ReadSimulatedRecord})
-	must(s, err)
-	must(s, errors.Join(e.Init(s.ctx), e.Close()))
-	must(s, conf.Edit(s.ctx, p.data+"/postgresql.conf", func(f *conf.File) error {
+	e, err := opengauss.New(opengauss.Config{Member: h.ID(), Host: "127.0.0.1", Port: port, DataDir: h.Data, Home: h.Dir + "/app", Password: "Between_members1", ReadRecord: testbed.ReadSimulatedRecord})
+	s.Must(err)
+	s.Must(errors.Join(e.Init(s.Context()), e.Close()))
+	s.Must(conf.Edit(s.Context(), h.Data+"/postgresql.conf", func(f *conf.File) error {
 		return errors.Join(f.Set("ss_enable_dss", "on"), f.Set("ss_enable_dms", "on"), f.Set("ss_instance_id", fmt.Sprint(id)))
 	}))
 }
 
 // sharedPrimary waits until there is a primary with the given number of standbys. The first argument
 // names a member that must not be that primary.
-func (s *site) sharedPrimary(not ha.MemberID, standbys int) (name ha.MemberID) {
+func (s *site) sharedPrimary(not *host, standbys int) *host {
 	s.Helper()
-	s.eventually("a primary on shared storage", func() bool {
-		status, states := s.status(), map[ha.State]int{}
+	return s.host(s.AwaitStatus(s.admin, "a primary on shared storage", func(status ha.ClusterStatus) bool {
+		states := map[ha.State]int{}
 		for _, m := range status.Members {
 			if m.Alive && m.Status.Role != ha.RoleUnknown {
 				states[m.Status.State]++
 			}
 		}
-		name = status.Primary
-		return status.Writable && name != not && states[ha.StateLeading] == 1 && states[ha.StateStandby] == standbys
-	})
-	return name
+		return status.Writable && s.host(status.Primary) != not && states[ha.StateLeading] == 1 && states[ha.StateStandby] == standbys
+	}).Primary)
 }
 
-// TestSharedStorage starts two members on simulated shared storage from their member files. It tests
-// a switchover, the replacement of a manager, and the loss of a manager.
-func TestSharedStorage(t *testing.T) {
-	longtest.Skip(t, "waits for leases to expire")
+// TestSharedStorageHasOneWriterAtATime starts two members on simulated shared storage from their
+// member files. It tests a switchover, the replacement of a manager, and the loss of a manager.
+func TestSharedStorageHasOneWriterAtATime(t *testing.T) {
+	longtest.Skip(t, "starts two members on simulated shared storage, and waits for leases to expire")
 	s := emptySite(t)
-	dir, store := s.dir, s.store
-	must(t, os.Chmod(dir, 0o777)) // the servers run as a separate user
+	s.Must(os.Chmod(s.Dir, 0o777)) // the servers run as a separate user
 	ports, err := freeport.Take(2, 1)
-	must(t, err)
+	s.Must(err)
 	for id, port := range ports {
-		s.addInstance(id, port, store.Endpoints()[0])
+		s.addInstance(id, port)
 	}
-	must(t, gaussdbsim.MakeVolume(dir+"/volume", s.members["m1"].data))
-	cfg := s.openAdmin()
-	for name := range s.members {
-		s.start(name)
-		t.Cleanup(func() { s.end(name, syscall.SIGTERM) })
-	}
-	first := s.sharedPrimary("", 1)
+	s.Must(gaussdbsim.MakeVolume(s.Dir+"/volume", s.Hosts[0].Data))
+	cfg := s.openAdmin(s.Hosts[0])
+	s.Start(s.Hosts...)
+	first := s.sharedPrimary(nil, 1)
 	if _, err := member.Start(t.Context(), cfg); !errors.Is(err, cmagent.ErrInUse) {
-		t.Fatalf("a second manager: %v", err)
+		t.Fatalf("starting a second manager = %v, want ErrInUse", err)
 	}
 	_, err = s.admin.Switchover(t.Context(), "")
-	must(t, err)
+	s.Must(err)
 	second := s.sharedPrimary(first, 1)
 
-	pid := s.serverPID(second)
-	s.end(second, syscall.SIGUSR1)
-	s.start(second)
-	if now := s.sharedPrimary("", 1); now != second || s.serverPID(second) != pid {
+	pid := s.ServerPID(second)
+	s.Restart(second)
+	if now := s.sharedPrimary(nil, 1); now != second || s.ServerPID(second) != pid {
 		t.Errorf("replacing the manager of %s stopped its server; the primary is %s", second, now)
 	}
 
-	must(t, s.members[second].cmd.Process.Kill()) // its servers keep running, and must be fenced
-	_ = s.members[second].cmd.Wait()
+	s.Kill(second) // its servers keep running, and must be fenced
 	s.sharedPrimary(second, 0)
-	s.start(second)
+	s.Start(second)
 	s.sharedPrimary(second, 1)
-	v, err := disk.Read(dir + "/volume")
+	v, err := disk.Read(s.Dir + "/volume")
 	if err != nil || len(v.Rows) != 3 { // more would mean two concurrent writers
 		t.Errorf("primaries wrote in these turns, want 3: %v, %v", v.Rows, err)
 	}
