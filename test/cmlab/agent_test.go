@@ -21,9 +21,9 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// TestAgentMessages sends the same requests to CM's agents and to those of ha/cmagent, and compares
+// TestAgentRespondsLikeCM sends the same requests to CM's agents and to those of ha/cmagent, and compares
 // the responses.
-func TestAgentMessages(t *testing.T) {
+func TestAgentRespondsLikeCM(t *testing.T) {
 	l := newLab(t)
 	if l == nil {
 		return
@@ -33,7 +33,7 @@ func TestAgentMessages(t *testing.T) {
 		for n in 1 2 3; do cm_ctl res --edit --res_name=demo --add_inst=node_id=$n,res_instance_id=$n,res_args=none; done
 		`+startCM, l.hosts...)
 	l.awaitCM()
-	l.await("all instances are online", func() error {
+	l.Await("all instances to be online", func() error {
 		if out, _ := l.try(l.hosts[0], "cm_ctl query -Cv"); strings.Count(out, "OnLine") != len(l.hosts) {
 			return fmt.Errorf("CM reports:\n%s", out)
 		}
@@ -44,7 +44,7 @@ func TestAgentMessages(t *testing.T) {
 		theirs = append(theirs, cmagent.SocketPath(fmt.Sprintf("/proc/%d/root/opt/huawei/install/app", h.first.Process.Pid)))
 	}
 	want := l.converse(theirs)
-	l.note("CM:\n%s", strings.Join(want, "\n"))
+	l.Note("CM:\n%s", strings.Join(want, "\n"))
 	if got := l.converse(l.startAgents()); !slices.Equal(got, want) {
 		t.Errorf("cmagent responds differently:\n%s", strings.Join(got, "\n"))
 	}
@@ -53,15 +53,15 @@ func TestAgentMessages(t *testing.T) {
 // startAgents serves the same resource with ha/cmagent, and returns the sockets.
 func (l *lab) startAgents() (sockets []string) {
 	group, err := cmagent.NewGroup(memory.New(), "orders", "demo")
-	l.must(err)
+	l.Must(err)
 	var serving sync.WaitGroup
 	l.Cleanup(serving.Wait)
 	for _, h := range l.hosts {
 		n := uint32(h.number)
-		l.must(group.Admit(l.Context(), cmagent.Instance{Node: n, CMInstance: 20000 + n, ID: n, Status: cmagent.StatusOnline}))
-		sockets = append(sockets, filepath.Join(l.dir, h.name+".socket"))
+		l.Must(group.Admit(l.Context(), cmagent.Instance{Node: n, CMInstance: 20000 + n, ID: n, Status: cmagent.StatusOnline}))
+		sockets = append(sockets, filepath.Join(l.Dir, h.Name+".socket"))
 		agent, err := cmagent.Listen(cmagent.Config{Path: sockets[n-1], Instances: []cmagent.Local{{Group: group, ID: n}}})
-		l.must(err)
+		l.Must(err)
 		serving.Go(func() { _ = agent.Serve(l.Context()) }) // a failure shows in the responses
 	}
 	return sockets
@@ -89,7 +89,7 @@ func (l *lab) converse(sockets []string) (lines []string) {
 	for i, path := range sockets {
 		var err error
 		conns[i], err = net.Dial("unix", path)
-		l.must(err)
+		l.Must(err)
 		defer conns[i].Close()
 	}
 	lines = append(lines, fmt.Sprint("unknown instance: ", l.exchange(conns[2], msgInit, named(stranger, 0, "demo"), msgInitAck)[0]))
@@ -130,21 +130,21 @@ func (l *lab) converse(sockets []string) (lines []string) {
 func (l *lab) exchange(conn net.Conn, kind uint64, body []byte, want uint32) []byte {
 	l.Helper()
 	order := binary.LittleEndian
-	l.must(conn.SetDeadline(time.Now().Add(10 * time.Second)))
+	l.Must(conn.SetDeadline(time.Now().Add(10 * time.Second)))
 	_, err := conn.Write(append(order.AppendUint64(order.AppendUint64(nil, kind), 1), body...))
-	l.must(err)
+	l.Must(err)
 	sizes := map[uint32]int{msgHeartbeatAck: 0, msgList: 1328, msgChange: 1328, msgInitAck: 8, msgLockAck: 40}
 	for {
 		head := make([]byte, 16)
 		_, err := io.ReadFull(conn, head)
-		l.must(err)
+		l.Must(err)
 		size, known := sizes[order.Uint32(head)]
 		if !known {
 			l.Fatalf("the response to message %d has the unknown header %x", kind, head)
 		}
 		response := make([]byte, size)
 		_, err = io.ReadFull(conn, response)
-		l.must(err)
+		l.Must(err)
 		if order.Uint32(head) == want {
 			return response
 		}

@@ -26,27 +26,27 @@ const (
 // GAUSSKIT_TEST_POOL caches the database.
 func (l *lab) install() {
 	l.Helper()
-	template := filepath.Join(cmp.Or(os.Getenv("GAUSSKIT_TEST_POOL"), l.dir), "cmlab-database")
+	template := filepath.Join(cmp.Or(os.Getenv("GAUSSKIT_TEST_POOL"), l.Dir), "cmlab-database")
 	if _, err := os.Stat(template); err != nil {
 		l.run(fmt.Sprintf(`gs_initdb -D %[1]s --nodename=dn_6001_6002_6003 -E UTF8 -w %[2]s
 			gs_ctl start -D %[1]s -o '-c shared_buffers=64MB' -p "$GAUSSHOME/bin/gaussdb"
 			gsql -d postgres -c "CREATE USER app SYSADMIN MONADMIN PASSWORD '%[2]s'"
 			gsql -d postgres -c "CREATE TABLE app.rows (n bigint PRIMARY KEY)"
 			gs_ctl stop -D %[1]s`, dataDir, appPassword), l.hosts[0])
-		l.local("mv", filepath.Join(l.dir, l.hosts[0].name, dataDir), template)
+		l.local("mv", filepath.Join(l.Dir, l.hosts[0].Name, dataDir), template)
 	}
 	for _, h := range l.hosts {
-		l.local("cp", "-a", "--sparse=always", template, filepath.Join(l.dir, h.name, dataDir))
-		l.run(fmt.Sprintf("bash %[1]s/install.sh %[2]d %[1]s/cluster.xml", l.dir, h.number), h)
+		l.local("cp", "-a", "--sparse=always", template, filepath.Join(l.Dir, h.Name, dataDir))
+		l.run(fmt.Sprintf("bash %[1]s/install.sh %[2]d %[1]s/cluster.xml", l.Dir, h.number), h)
 	}
-	l.note("installed")
+	l.Note("installed")
 }
 
 // awaitCM waits until CM reports a healthy cluster whose primary has the virtual IP address, and
 // returns the primary.
 func (l *lab) awaitCM() (primary *host) {
 	l.Helper()
-	l.await("CM reports a healthy cluster", func() error {
+	l.Await("CM to report a healthy cluster", func() error {
 		out, err := l.try(l.hosts[0], "cm_ctl query -Cv")
 		if err != nil {
 			return err
@@ -69,7 +69,7 @@ func (l *lab) onlyHolder(want *host) error {
 		}
 		out, err := l.try(h, "ip -o address show to "+virtualIP)
 		if err != nil || strings.Contains(out, virtualIP) != (h == want) {
-			return fmt.Errorf("only %s should have the virtual IP address, but %s shows %q: %v", want.name, h.name, out, err)
+			return fmt.Errorf("only %s should have the virtual IP address, but %s shows %q: %v", want.Name, h.Name, out, err)
 		}
 	}
 	return nil

@@ -28,7 +28,7 @@ type manager struct {
 // and under gausskit.
 func TestCompare(t *testing.T) {
 	if *runs < 1 {
-		t.Skip("-runs is not set")
+		t.Skip("compares outages under CM and under gausskit; needs the flag -runs")
 	}
 	cm := func(name, tuning string) manager {
 		return manager{name: name, boot: startCM, await: (*lab).awaitCM,
@@ -76,7 +76,7 @@ func (l *lab) compare(m manager) {
 		l.run(m.boot, primary)
 		primary = m.await(l)
 	}
-	l.note("RESULT %s: switchover %s; host lost %s", m.name, spread(switchovers), spread(losses))
+	l.Note("RESULT %s: switchover %s; host lost %s", m.name, spread(switchovers), spread(losses))
 }
 
 // spread formats the median and the range.

@@ -20,25 +20,20 @@ import (
 
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
-const (
-	dataDir  = "/opt/huawei/install/data/dn"
-	patience = 100 * time.Second
-)
+const dataDir = "/opt/huawei/install/data/dn"
 
 // lab is a network with three hosts that have openGauss, CM, OM and gausskit.
 type lab struct {
-	*testing.T
-	dir   string // visible on all hosts, and in their PATH
-	hosts []*host
-	began time.Time
+	*fixture.Lab // its directory is visible on all hosts, and in their PATH
+	hosts        []*host
 }
 
 type host struct {
-	*hostlab.Host
+	*fixture.Host
 	number int
-	name   string // the host name
 	member string // the server's application_name
 	first  *exec.Cmd
 	input  io.Closer // the host shuts down when this is closed
@@ -49,7 +44,7 @@ func newLab(t *testing.T) *lab {
 	t.Helper()
 	for _, name := range []string{"GAUSSHOME", "GAUSSKIT_CM_HOME", "GAUSSKIT_OM_HOME"} {
 		if os.Getenv(name) == "" {
-			t.Skip(name + " is not set")
+			t.Skip("runs real openGauss servers with CM and OM; needs an installation in " + name)
 		}
 	}
 	longtest.Skip(t, "starts three hosts with real openGauss and CM")
@@ -57,23 +52,13 @@ func newLab(t *testing.T) *lab {
 	if lan == nil {
 		return nil
 	}
-	l := &lab{T: t, began: time.Now()}
-	var err error
-	l.dir, err = os.MkdirTemp("", "cmlab")
-	l.must(err)
-	t.Cleanup(func() {
-		if t.Failed() {
-			t.Log("the hosts' files are kept in", l.dir)
-			return
-		}
-		l.must(os.RemoveAll(l.dir))
-	})
-	l.must(os.Chmod(l.dir, 0o755))
-	l.local("go", "build", "-C", "../..", "-o", l.dir, "./cmd/gausskit")
-	l.local("cp", "../../contrib/vip/gausskit-vip", "testdata/install.sh", "testdata/crontab", "testdata/systemctl", "testdata/cluster.xml", l.dir)
-	l.local("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", filepath.Join(l.dir, "key"))
+	l := &lab{Lab: fixture.NewLab(t)}
+	l.Timeout, l.Pause, l.KeepFiles = 100*time.Second, time.Second, true // the checks start programs
+	l.Build("")
+	l.local("cp", "../../contrib/vip/gausskit-vip", "testdata/install.sh", "testdata/crontab", "testdata/systemctl", "testdata/cluster.xml", l.Dir)
+	l.local("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", filepath.Join(l.Dir, "key"))
 	for i, h := range lan.Hosts {
-		h := &host{Host: h, number: i + 1, name: fmt.Sprintf("db%d", i+1), member: fmt.Sprintf("dn_600%d", i+1)}
+		h := &host{Host: l.AddHost(fmt.Sprintf("db%d", i+1), h), number: i + 1, member: fmt.Sprintf("dn_600%d", i+1)}
 		l.hosts = append(l.hosts, h)
 		l.boot(h)
 		t.Cleanup(func() { l.cutPower(h) })
@@ -81,40 +66,26 @@ func newLab(t *testing.T) *lab {
 	return l
 }
 
-func (l *lab) must(err error) {
-	l.Helper()
-	if err != nil {
-		l.Fatal(err)
-	}
-}
-
-func (l *lab) note(format string, args ...any) {
-	l.Helper()
-	l.Logf("%5.1f s: %s", time.Since(l.began).Seconds(), fmt.Sprintf(format, args...))
-}
-
 // local runs a program outside the hosts.
 func (l *lab) local(program string, args ...string) {
 	l.Helper()
-	if out, err := exec.CommandContext(l.Context(), program, args...).CombinedOutput(); err != nil {
-		l.Fatalf("%s failed: %v: %s", program, err, out)
-	}
+	l.MustRun(exec.CommandContext(l.Context(), program, args...))
 }
 
 // boot starts a host with only sshd, and without any address that a program has added.
 func (l *lab) boot(h *host) {
 	l.Helper()
-	l.must(h.Command(l.Context(), "ip", "address", "flush", "to", virtualIP).Run())
+	l.Must(h.Command(l.Context(), "ip", "address", "flush", "to", virtualIP).Run())
 	h.first = h.Command(context.Background(), "unshare", "--pid", "--mount", "--uts", "--ipc", "--kill-child", "--mount-proc",
-		"bash", "testdata/boot.sh", filepath.Join(l.dir, h.name), h.name)
+		"bash", "testdata/boot.sh", filepath.Join(l.Dir, h.Name), h.Name)
 	h.first.Stderr = l.Output()
 	out, err := h.first.StdoutPipe()
-	l.must(err)
+	l.Must(err)
 	h.input, err = h.first.StdinPipe()
-	l.must(err)
-	l.must(h.first.Start())
+	l.Must(err)
+	l.Must(h.first.Start())
 	if _, err := bufio.NewReader(out).ReadString('\n'); err != nil {
-		l.Fatalf("cannot boot %s: %v", h.name, err)
+		l.Fatalf("cannot boot %s: %v", h.Name, err)
 	}
 	h.Plug(l.T)
 }
@@ -125,7 +96,7 @@ func (l *lab) cutPower(h *host) {
 		return
 	}
 	h.Unplug(l.T)
-	l.must(h.input.Close())
+	l.Must(h.input.Close())
 	_ = h.first.Wait() // the script fails at the end of its input
 	h.first = nil
 }
@@ -133,13 +104,13 @@ func (l *lab) cutPower(h *host) {
 // try runs a script on a host as omm, and returns its output. Without pipes to wait for, the script
 // can leave daemons behind.
 func (l *lab) try(h *host, script string) (string, error) {
-	out, err := os.CreateTemp(l.dir, "output")
+	out, err := os.CreateTemp(l.Dir, "output")
 	if err != nil {
 		return "", err
 	}
 	defer os.Remove(out.Name())
 	defer out.Close()
-	ctx, cancel := context.WithTimeout(l.Context(), patience)
+	ctx, cancel := context.WithTimeout(l.Context(), l.Timeout)
 	defer cancel()
 	pid := strconv.Itoa(h.first.Process.Pid)
 	args := []string{"-t", pid, "--net", "--mount", "--uts", "--ipc", "--pid=/proc/" + pid + "/ns/pid_for_children",
@@ -150,7 +121,7 @@ func (l *lab) try(h *host, script string) (string, error) {
 	runErr := cmd.Run()
 	text, err := os.ReadFile(out.Name())
 	if runErr != nil {
-		err = fmt.Errorf("%s$ %s: %w\n%s", h.name, script, runErr, text)
+		err = fmt.Errorf("%s$ %s: %w\n%s", h.Name, script, runErr, text)
 	}
 	return string(text), err
 }
@@ -160,44 +131,20 @@ func (l *lab) run(script string, hosts ...*host) (all string) {
 	l.Helper()
 	for _, h := range hosts {
 		out, err := l.try(h, script)
-		l.must(err)
+		l.Must(err)
 		all += out
 	}
 	return all
 }
 
-// await waits until check returns nil. Checks start programs, so they are a second apart.
-func (l *lab) await(what string, check func() error) {
-	l.Helper()
-	deadline := time.After(patience)
-	for err := check(); err != nil; err = check() {
-		select {
-		case <-time.After(time.Second):
-		case <-deadline:
-			l.Fatalf("timed out waiting until %s: %v", what, err)
-		}
-	}
-	l.note("%s", what)
-}
-
 // awaitOutput waits until a script's output contains a text, whatever the exit status.
 func (l *lab) awaitOutput(h *host, script, text string) (out string) {
 	l.Helper()
-	l.await(fmt.Sprintf("%s prints %q", script, text), func() error {
+	l.Await(fmt.Sprintf("%s to print %q", script, text), func() error {
 		if out, _ = l.try(h, script); !strings.Contains(out, text) {
 			return fmt.Errorf("it prints:\n%s", out)
 		}
 		return nil
 	})
 	return out
-}
-
-// others returns all hosts but one.
-func (l *lab) others(h *host) (list []*host) {
-	for _, other := range l.hosts {
-		if other != h {
-			list = append(list, other)
-		}
-	}
-	return list
 }

@@ -7,10 +7,11 @@ package cmlab
 
 import (
 	"fmt"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 const (
@@ -59,14 +60,14 @@ func TestMigrationFromCM(t *testing.T) {
 
 	l.step(`gausskit pause --reason "back to CM"`, second)
 	servers = l.run(serverPID, l.hosts...)
-	l.run("gausskit hand-back --yes", l.others(second)...)
+	l.run("gausskit hand-back --yes", fixture.Without(l.hosts, second)...)
 	l.step("gausskit hand-back --yes &&", second)
 	l.step("crontab -l | sed '/om_monitor/s/^#//'", l.hosts...)
 	l.awaitOutput(second, "cm_ctl query -Cv", "cluster_state   : Normal")
 	l.step("cm_ctl resume", second)
 	l.run("systemctl disable --now gausskit-member", l.hosts...)
 	if now := l.awaitCM(); now != second {
-		t.Errorf("after the hand-back the primary is %s, want %s", now.name, second.name)
+		t.Errorf("after the hand-back the primary is %s, want %s", now.Name, second.Name)
 	}
 	w.undisturbed("hand-back")
 	if now := l.run(restoredSettings, l.hosts...); now != settings {
@@ -79,7 +80,7 @@ func TestMigrationFromCM(t *testing.T) {
 	l.run(switchoverByCM(first), first)
 	w.report("switchover by CM")
 	if now := l.awaitCM(); now != first {
-		t.Fatalf("after the switchover the primary is %s, want %s", now.name, first.name)
+		t.Fatalf("after the switchover the primary is %s, want %s", now.Name, first.Name)
 	}
 	l.cutPower(first)
 	w.report("failover by CM")
@@ -102,19 +103,13 @@ const migration = "deploy/migrate.md"
 // block returns the indented code block of a manual page that starts with begin, with the lab's addresses.
 func (l *lab) block(page, begin string) string {
 	l.Helper()
-	text, err := os.ReadFile("../../docs/" + page)
-	l.must(err)
-	found := regexp.MustCompile("(?s)```\\w+\n   (" + regexp.QuoteMeta(begin) + ".*?)\n   ```").FindSubmatch(text)
-	if found == nil {
-		l.Fatalf("%s has no block that begins with %q", page, begin)
-	}
-	return strings.NewReplacer("\n   ", "\n", "10.0.0.100", virtualIP, "10.0.0.1", "10.77.0.").Replace(string(found[1]))
+	return strings.NewReplacer("10.0.0.100", virtualIP, "10.0.0.1", "10.77.0.").Replace(fixture.Step(l, page, begin))
 }
 
 // step runs a block of the migration page on each host.
 func (l *lab) step(begin string, hosts ...*host) {
 	l.Helper()
-	l.note("%s\n%s", begin, l.run(l.block(migration, begin), hosts...))
+	l.Note("%s\n%s", begin, l.run(l.block(migration, begin), hosts...))
 }
 
 // startShadows writes the member files as the manual says, and starts the managers in shadow mode.
@@ -138,7 +133,7 @@ func (l *lab) startShadows() {
 func (l *lab) takeOver(primary *host) {
 	l.Helper()
 	l.step("crontab -l | sed '/om_monitor/s/^/#/'", l.hosts...)
-	l.await("the take-over is possible", func() error {
+	l.Await("a possible take-over", func() error {
 		_, err := l.try(primary, "gausskit take-over cm --dry-run")
 		return err
 	})
@@ -154,7 +149,7 @@ func (l *lab) takeOver(primary *host) {
 // address, and returns the primary.
 func (l *lab) awaitMembers() (primary *host) {
 	l.Helper()
-	l.await("gausskit reports a healthy cluster", func() error {
+	l.Await("gausskit to report a healthy cluster", func() error {
 		out, err := l.try(l.hosts[0], "gausskit status --check; gausskit switchover --dry-run >/dev/null")
 		if err != nil {
 			return err

@@ -101,7 +101,7 @@ func (l *lab) state(name, status, printed string) {
 	h := l.hosts[1]
 	for _, command := range []string{"cm_ctl query -Cv", "cm_ctl query -Cvidpw -z ALL", "gs_om -t status --detail"} {
 		var out string
-		l.await(command+" shows the state "+name, func() error {
+		l.Await(command+" to show the state "+name, func() error {
 			out, _ = l.try(h, command) // the exit status is unreliable
 			s, err := opengauss.ParseClusterStatus(out)
 			if err == nil && !regexp.MustCompile("^"+status+"$").MatchString(summary(s)) {
@@ -111,11 +111,11 @@ func (l *lab) state(name, status, printed string) {
 		})
 		if *capture != "" {
 			file := name + "." + strings.Join(strings.Fields(strings.ReplaceAll(command, "-", "")), "_") + ".txt"
-			l.must(os.WriteFile(filepath.Join(*capture, file), []byte(out), 0o644))
+			l.Must(os.WriteFile(filepath.Join(*capture, file), []byte(out), 0o644))
 		}
 	}
 	for _, command := range []string{"discover -U app --timeout 3s 10.77.0.2:15400", "monitor -c monitor.yaml status orders"} {
-		l.await(command+" shows the state "+name, func() error {
+		l.Await(command+" to show the state "+name, func() error {
 			out, err := l.try(h, "PGPASSWORD="+appPassword+" gausskit "+command)
 			if !regexp.MustCompile("(?s)3 members, managed by CM.*"+printed).MatchString(out) || strings.Contains(out, "replica-not-found") {
 				return fmt.Errorf("it prints:\n%s%v", out, err)

@@ -12,9 +12,7 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"path/filepath"
 	"strconv"
-	"syscall"
 	"testing"
 	"time"
 
@@ -34,7 +32,6 @@ import (
 const (
 	nodeVariable = "GAUSSKIT_TEST_NODE" // if set, the test binary runs the member that this JSON describes
 	password     = "Gauss_123"
-	port         = 5432 // port of the servers that the test creates itself
 	queryLimit   = 10 * time.Second
 )
 
@@ -62,10 +59,6 @@ type member struct {
 	DataDir string
 	Home    string
 }
-
-func addressOf(host string, port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }
-
-func (m member) address() string { return addressOf(m.Host, m.Port) }
 
 func (m member) engine(log *zap.Logger) (*opengauss.Engine, error) {
 	c := opengauss.Config{
@@ -99,7 +92,7 @@ func serve(text string) error {
 		return errors.Join(err, e.Close())
 	}
 	node, err := ha.Start(ctx, ha.Config{
-		Cluster: m.Cluster, Name: m.Name, Address: m.address(), Engine: e, Store: store, Source: m.Source, Logger: log,
+		Cluster: m.Cluster, Name: m.Name, Address: net.JoinHostPort(m.Host, strconv.Itoa(m.Port)), Engine: e, Store: store, Source: m.Source, Logger: log,
 		Settings: ha.Settings{TTL: 4 * time.Second, RejoinAfter: 8 * time.Second, Durability: ha.Durability{K: 1, Degrade: time.Second}},
 	})
 	if err != nil {
@@ -129,19 +122,4 @@ func ask(ctx context.Context, e *opengauss.Engine, sql string) (string, error) {
 		err = nil
 	}
 	return fmt.Sprint(value), errors.Join(err, conn.Close(context.WithoutCancel(ctx)))
-}
-
-// killServer kills a server to simulate the loss of its machine.
-func killServer(dataDir string) error {
-	text, err := os.ReadFile(filepath.Join(dataDir, "postmaster.pid"))
-	if errors.Is(err, os.ErrNotExist) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	file, err := opengauss.ParsePIDFile(string(text))
-	if err != nil {
-		return err
-	}
-	return syscall.Kill(file.PID, syscall.SIGKILL)
 }

@@ -10,42 +10,31 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/url"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"go.etcd.io/etcd/server/v3/embed"
-
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
-	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/etcdtest"
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
-// patience is a timeout that expires only on failure. A real gs_initdb takes minutes on a busy
-// machine.
-const patience = 5 * time.Minute
-
 // machine is a host with a member on it.
 type machine struct {
 	member
-	host *hostlab.Host
-	cmd  *exec.Cmd
+	host *fixture.Host
 	node *hostlab.Engine // nil while the machine is off
 }
 
-// site is a cluster with an etcd of its own.
+// site is a cluster with an etcd of its own. Both sites of a test share a lab.
 type site struct {
-	*testing.T
+	*fixture.Lab
 	name     string
 	etcd     *etcdtest.Server
 	store    dcs.Store
@@ -53,75 +42,55 @@ type site struct {
 	machines map[ha.MemberID]*machine
 }
 
-// home finds openGauss, or builds the simulated version under dir.
-func home(t *testing.T, dir string) string {
-	if found := os.Getenv("GAUSSHOME"); found != "" {
-		return found
+// newLab returns hosts for two sites, or nil if [fixture.NewNetwork] does.
+func newLab(t *testing.T, hosts int) *fixture.Lab {
+	longtest.Skip(t, "starts two clusters of server processes")
+	l := fixture.NewNetwork(t, hosts)
+	if l != nil {
+		l.Timeout = 5 * time.Minute // a real gs_initdb takes minutes on a busy machine
 	}
-	built := filepath.Join(dir, "app")
-	if err := gaussdbsim.InstallPlain(t.Context(), built); err != nil {
-		t.Fatal(err)
-	}
-	return built
+	return l
 }
 
 // newSites divides the hosts between two sites that use the same member names. The second site is
 // configured to follow the first.
-func newSites(t *testing.T, lan *hostlab.LAN, names [2]string) (a, b *site) {
-	dir := fixture.Dir(t)
-	installed, half := home(t, dir), len(lan.Hosts)/2
-	hosts := [2][]*hostlab.Host{lan.Hosts[:half], lan.Hosts[half:]}
-	var addresses [2][]string
-	for i := range hosts {
-		for _, h := range hosts[i] {
-			addresses[i] = append(addresses[i], addressOf(h.Addr, port))
-		}
+func newSites(l *fixture.Lab, home string) (north, south *site) {
+	half := len(l.Hosts) / 2
+	north = newSite(l, "north", "10.77.0.254:2379", home, l.Hosts[:half], l.Hosts[half:])
+	south = newSite(l, "south", "10.77.0.254:2380", home, l.Hosts[half:], l.Hosts[:half])
+	source := north.asSource()
+	for _, m := range south.machines {
+		m.Source = &source
 	}
-	var sites [2]*site
-	for i, name := range names {
-		s := &site{T: t, name: name, machines: map[ha.MemberID]*machine{}}
-		s.openStore(filepath.Join(dir, name+"-etcd"), fmt.Sprintf("10.77.0.254:%d", 2379+i))
-		for k, h := range hosts[i] {
-			m := &machine{host: h, member: member{
-				Cluster: name, Name: memberName(k), Host: h.Addr, Port: port, Peers: map[ha.MemberID]string{}, Others: addresses[1-i],
-				Etcd: s.etcd.Endpoints(), DataDir: filepath.Join(dir, name+"-"+string(memberName(k))), Home: installed,
-			}}
-			for j, other := range hosts[i] {
-				if j != k {
-					m.Peers[memberName(j)] = other.Addr
-				}
+	return north, south
+}
+
+// newSite starts a site's etcd, and describes its members.
+func newSite(l *fixture.Lab, name, etcdAddress, home string, hosts, otherSite []*fixture.Host) *site {
+	s := &site{Lab: l, name: name, etcd: l.StartEtcd(name+"-etcd", etcdAddress), machines: map[ha.MemberID]*machine{}}
+	store, err := etcd.Open(l.Context(), etcd.Config{Endpoints: s.etcd.Endpoints()})
+	l.Must(err)
+	l.Cleanup(func() { _ = store.Close() })
+	s.store, s.admin = store, ha.NewAdmin(store, name, "test")
+	for i, h := range hosts {
+		m := &machine{host: h, member: member{
+			Cluster: name, Name: memberName(i), Host: h.Addr, Port: h.Port, Peers: map[ha.MemberID]string{},
+			Etcd: s.etcd.Endpoints(), DataDir: h.Data, Home: home,
+		}}
+		for j, peer := range hosts {
+			if j != i {
+				m.Peers[memberName(j)] = peer.Addr
 			}
-			if i == 1 {
-				m.Source = &ha.Source{Cluster: names[0], Addresses: addresses[0]}
-			}
-			s.machines[m.Name] = m
 		}
-		sites[i] = s
+		for _, other := range otherSite {
+			m.Others = append(m.Others, other.Address())
+		}
+		s.machines[m.Name] = m
 	}
-	return sites[0], sites[1]
+	return s
 }
 
 func memberName(i int) ha.MemberID { return ha.MemberID(fmt.Sprintf("m-%d", i+1)) }
-
-// openStore starts the site's etcd at an address that its hosts can reach.
-func (s *site) openStore(dir, at string) {
-	var err error
-	s.etcd, err = etcdtest.Start(s.Context(), dir, func(c *embed.Config) {
-		c.ListenClientUrls = []url.URL{{Scheme: "http", Host: at}}
-		c.AdvertiseClientUrls = c.ListenClientUrls
-	})
-	if err != nil {
-		s.Fatal(err)
-	}
-	s.Cleanup(s.etcd.Stop)
-	store, err := etcd.Open(s.Context(), etcd.Config{Endpoints: s.etcd.Endpoints()})
-	if err != nil {
-		s.Fatal(err)
-	}
-	s.Cleanup(func() { _ = store.Close() })
-	s.store = store
-	s.admin = ha.NewAdmin(store, s.name, "test")
-}
 
 // start boots the given machines.
 func (s *site) start(names ...ha.MemberID) {
@@ -129,14 +98,12 @@ func (s *site) start(names ...ha.MemberID) {
 	for _, name := range names {
 		m := s.machines[name]
 		text, err := json.Marshal(m.member)
-		if err != nil {
-			s.Fatal(err)
-		}
-		m.cmd = m.host.Command(context.Background(), os.Args[0])
-		m.cmd.Env, m.cmd.Stderr = append(os.Environ(), nodeVariable+"="+string(text)), s.Output()
-		if m.node, err = hostlab.Connect(m.cmd); err != nil {
-			s.Fatal(err)
-		}
+		s.Must(err)
+		m.host.Plug(s.T)
+		cmd := m.host.Command(context.Background(), os.Args[0])
+		cmd.Env, cmd.Stderr = append(os.Environ(), nodeVariable+"="+string(text)), s.Output()
+		m.node, err = hostlab.Connect(cmd)
+		s.Must(err)
 		s.Cleanup(func() {
 			if m.node == nil {
 				return
@@ -153,35 +120,10 @@ func (s *site) start(names ...ha.MemberID) {
 func (s *site) cut(name ha.MemberID) {
 	s.Helper()
 	m := s.machines[name]
-	m.host.Unplug(s.T)
-	if err := m.cmd.Process.Kill(); err != nil {
-		s.Fatal(err)
-	}
+	s.PowerOff(m.host)
 	_ = m.node.Close() // reports that the process was killed
 	m.node = nil
-	if err := killServer(m.DataDir); err != nil {
-		s.Fatal(err)
-	}
 	s.Logf("%s/%s is lost", s.name, name)
-}
-
-// until waits until the cluster status satisfies a condition.
-func (s *site) until(what string, is func(ha.ClusterStatus) bool) {
-	s.Helper()
-	ctx, cancel := context.WithTimeout(s.Context(), patience)
-	defer cancel()
-	began := time.Now()
-	var last ha.ClusterStatus
-	for last = range s.admin.Watch(ctx) {
-		if is(last) {
-			s.Logf("%s: %s, after %v", s.name, what, time.Since(began).Round(100*time.Millisecond))
-			return
-		}
-	}
-	for _, m := range last.Members {
-		s.Logf("%s: alive %v, %v, %+v", m.Name, m.Alive, m.Role, m.Status)
-	}
-	s.Fatalf("%s: timed out waiting for %s: %+v", s.name, what, last.Source)
 }
 
 // whole reports whether all other running members stream from the given member, which is either the
@@ -195,7 +137,7 @@ func whole(s ha.ClusterStatus, first ha.MemberID) bool {
 // leads waits until the site accepts writes and returns its primary.
 func (s *site) leads(members int) (now ha.MemberID) {
 	s.Helper()
-	s.until("a primary with its standbys", func(st ha.ClusterStatus) bool {
+	s.AwaitStatus(s.admin, s.name+" to have a primary with its standbys", func(st ha.ClusterStatus) bool {
 		now = st.Primary
 		return st.Writable && st.Source == nil && alive(st) == members && whole(st, now)
 	})
@@ -205,7 +147,7 @@ func (s *site) leads(members int) (now ha.MemberID) {
 // follows waits until the site is a standby cluster and all its members have received WAL.
 func (s *site) follows() (main ha.MemberID) {
 	s.Helper()
-	s.until("a main standby with its standbys", func(st ha.ClusterStatus) bool {
+	s.AwaitStatus(s.admin, s.name+" to have a main standby with its standbys", func(st ha.ClusterStatus) bool {
 		if st.Source == nil || st.Source.Main == "" || !st.Source.Streams || !st.Source.Status.Writable {
 			return false
 		}
@@ -227,7 +169,7 @@ func alive(s ha.ClusterStatus) (n int) {
 func (s *site) asSource() ha.Source {
 	src := ha.Source{Cluster: s.name}
 	for i := range len(s.machines) {
-		src.Addresses = append(src.Addresses, s.machines[memberName(i)].address())
+		src.Addresses = append(src.Addresses, s.machines[memberName(i)].host.Address())
 	}
 	return src
 }
@@ -244,35 +186,31 @@ func (s *site) write(primary ha.MemberID, row string) {
 func (s *site) has(rows ...string) {
 	s.Helper()
 	want := fmt.Sprint(len(rows))
-	ctx, cancel := context.WithTimeout(s.Context(), patience)
-	defer cancel()
 	for name, m := range s.machines {
-		for m.node != nil {
+		if m.node == nil {
+			continue
+		}
+		s.Await(fmt.Sprintf("the rows %q on %s/%s", rows, s.name, name), func() error {
 			all, err := m.node.Query("SELECT count(*) FROM rows")
 			ours, oerr := m.node.Query("SELECT count(*) FROM rows WHERE key IN ('" + strings.Join(rows, "', '") + "')")
-			if all == want && ours == want {
-				break
+			if all != want || ours != want {
+				return errors.Join(fmt.Errorf("it has %q rows, and %q of these", all, ours), err, oerr)
 			}
-			select {
-			case <-ctx.Done():
-				s.Fatalf("%s/%s: %q rows, %q of %q: %v", s.name, name, all, ours, rows, errors.Join(err, oerr))
-			case <-time.After(50 * time.Millisecond):
-			}
-		}
+			return nil
+		})
 	}
 	s.Logf("%s has %q", s.name, rows)
 }
 
-// TestSecondSite sets up a site and a standby site. The first site loses its primary's machine, and
-// then all machines. The second site takes over writes. The first site returns and follows the
-// second, until a switchover restores the original roles.
-func TestSecondSite(t *testing.T) {
-	longtest.Skip(t, "starts two clusters of server processes")
-	lan := hostlab.New(t, 4)
-	if lan == nil {
+// TestStandbySiteTakesOverAndSwitchesBack sets up a site and a standby site. The first site loses its
+// primary's machine, and then all machines. The second site takes over writes. The first site returns
+// and follows the second, until a switchover restores the original roles.
+func TestStandbySiteTakesOverAndSwitchesBack(t *testing.T) {
+	l := newLab(t, 4)
+	if l == nil {
 		return
 	}
-	north, south := newSites(t, lan, [2]string{"north", "south"})
+	north, south := newSites(l, l.OpenGauss())
 	north.start("m-1")
 	first := north.leads(1)
 	if _, err := north.machines[first].node.Query("CREATE TABLE rows (key text PRIMARY KEY)"); err != nil {
@@ -302,11 +240,8 @@ func TestSecondSite(t *testing.T) {
 	south.has("a", "b", "c")
 
 	// The first site returns, unaware of the failover.
-	if err := north.etcd.Restart(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	for name, m := range north.machines {
-		m.host.Plug(t)
+	l.Must(north.etcd.Restart(t.Context()))
+	for name := range north.machines {
 		north.start(name)
 	}
 	north.write(north.leads(2), "thrown away")
@@ -318,9 +253,7 @@ func TestSecondSite(t *testing.T) {
 
 	// A planned switchover loses no data.
 	answer, err := south.admin.FollowCluster(t.Context(), ha.FollowSpec{Source: north.asSource()})
-	if err != nil {
-		t.Fatal(err)
-	}
+	l.Must(err)
 	if _, err := north.admin.PromoteCluster(t.Context(), ha.PromoteClusterSpec{SourceStopped: true, UpTo: answer.End}); err != nil {
 		t.Fatal(err)
 	}

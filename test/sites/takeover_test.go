@@ -21,14 +21,13 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/regions"
-	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/gssdr"
 	"github.com/gausskit/gausskit/sdr/hasite"
 	"github.com/gausskit/gausskit/sdr/omsite"
 	"github.com/gausskit/gausskit/test/fixture"
+	"github.com/gausskit/gausskit/test/testbed"
 )
 
 // The there type is a [plan.Executor] that runs programs on the members' hosts.
@@ -42,60 +41,36 @@ func (e there) Run(ctx context.Context, host string, c plan.Command) (plan.Resul
 
 // relate sets up disaster recovery between two clusters as gs_sdr does: without managers, and with
 // servers started in main standby and cascade standby mode.
-func relate(t *testing.T, p, s *regions.Cluster) {
-	t.Helper()
+func relate(l *fixture.Lab, p, s *regions.Cluster) {
+	l.Helper()
 	p.Start()
 	s.Start()
 	p.SQL(p.Members[0], "create user dr_user with replication password '"+password+"'; create user gausskit with sysadmin password '"+password+"'; CREATE TABLE rows (key text PRIMARY KEY)")
 	var both [2]sdr.Site
 	for i, c := range []*regions.Cluster{p, s} {
 		run := there{}
-		cfg := omsite.Config{Name: c.Name, Port: c.Port, Parallel: len(c.Members), Exec: run, Patience: patience, Poll: 100 * time.Millisecond,
+		cfg := omsite.Config{Name: c.Name, Port: c.Port, Parallel: len(c.Members), Exec: run, Patience: l.Timeout, Poll: 100 * time.Millisecond,
 			Login: func(context.Context) (gssdr.Login, error) { return gssdr.NewLogin("dr_user", password) }}
 		for _, m := range c.Members {
 			run[m.Name] = m.Enter
 			cfg.Nodes = append(cfg.Nodes, omsite.Node{Name: m.Name, Host: m.Name, Address: m.Address, Dir: m.Dir, Env: m.Env()})
 		}
 		site, err := omsite.New(cfg)
-		if err != nil {
-			t.Fatal(err)
-		}
+		l.Must(err)
 		both[i] = site
 	}
-	perform(t)(sdr.Start(both[0], both[1]))
+	perform(l)(sdr.Start(both[0], both[1]))
 	s.Becomes(s.Members[0], "Main Standby|Normal")
 	s.Becomes(s.Members[1], "Cascade Standby|Normal")
 	// The managers query each other's servers as user gausskit.
 	for _, c := range []*regions.Cluster{p, s} {
 		for _, m := range c.Members {
-			err := conf.EditHBA(t.Context(), filepath.Join(m.Dir, "pg_hba.conf"), func(h *conf.HBA) error {
+			err := conf.EditHBA(l.Context(), filepath.Join(m.Dir, "pg_hba.conf"), func(h *conf.HBA) error {
 				return h.Set(conf.HBARule{Type: "host", Databases: conf.Words("postgres"), Users: conf.Words("gausskit"), Method: "sha256", Address: conf.HBAToken{Text: "10.77.0.0/24"}})
 			})
-			if err != nil {
-				t.Fatal(err)
-			}
+			l.Must(err)
 			c.Must(m, "gs_ctl", "reload", "-D", m.Dir)
 		}
-	}
-}
-
-// adopt creates managers for the members of a running cluster.
-func (s *site) adopt(c *regions.Cluster, other *regions.Cluster, source *ha.Source) {
-	s.machines = map[ha.MemberID]*machine{}
-	for i, m := range c.Members {
-		n := &machine{member: member{
-			Cluster: s.name, Name: memberName(i), Host: m.Address, Port: c.Port, Peers: map[ha.MemberID]string{}, Etcd: s.etcd.Endpoints(),
-			DataDir: m.Dir, Home: m.Home, Source: source,
-		}}
-		for k, peer := range c.Members {
-			if k != i {
-				n.Peers[memberName(k)] = peer.Address
-			}
-		}
-		for _, o := range other.Members {
-			n.Others = append(n.Others, addressOf(o.Address, other.Port))
-		}
-		s.machines[n.Name] = n
 	}
 }
 
@@ -105,39 +80,31 @@ func (s *site) adopt(c *regions.Cluster, other *regions.Cluster, source *ha.Sour
 // member has a manager or after that manager is killed. Finally, the test switches over to the
 // standby site and back.
 func TestTakeOverOfDisasterRecovery(t *testing.T) {
-	longtest.Skip(t, "starts two clusters of server processes")
-	lan := hostlab.New(t, 4)
-	if lan == nil {
+	l := newLab(t, 4)
+	if l == nil {
 		return
 	}
-	dir := fixture.Dir(t)
-	installed := home(t, dir)
+	installed := l.OpenGauss()
 	var hosts []regions.Host
-	for _, h := range lan.Hosts {
+	for _, h := range l.Hosts {
 		hosts = append(hosts, regions.Host{Address: h.Addr, Enter: h.Enter()})
 	}
 	p, s := regions.On(t, installed, "north", hosts[:2]...), regions.On(t, installed, "south", hosts[2:]...)
-	relate(t, p, s)
+	relate(l, p, s)
 	var marks []string // a rebuild would delete these files
 	for _, m := range s.Members {
 		marks = append(marks, filepath.Join(m.Dir, "not-copied"))
-		if err := os.WriteFile(marks[len(marks)-1], nil, 0o644); err != nil {
-			t.Fatal(err)
-		}
+		l.Must(os.WriteFile(marks[len(marks)-1], nil, 0o644))
 	}
 
-	a, b := &site{T: t, name: "north"}, &site{T: t, name: "south"}
-	a.openStore(filepath.Join(dir, "north-etcd"), "10.77.0.254:2379")
-	b.openStore(filepath.Join(dir, "south-etcd"), "10.77.0.254:2380")
-	a.adopt(p, s, nil)
-	source := a.asSource()
-	b.adopt(s, p, &source)
-	for _, x := range []*site{a, b} {
-		for i, h := range map[string][]*hostlab.Host{"north": lan.Hosts[:2], "south": lan.Hosts[2:]}[x.name] {
-			x.machines[memberName(i)].host = h
-		}
+	for i, m := range slices.Concat(p.Members, s.Members) {
+		l.Hosts[i].Data, l.Hosts[i].Port = m.Dir, []int{p.Port, s.Port}[i/len(p.Members)]
 	}
-	never := neverWritable(t, s)
+	a, b := newSites(l, installed)
+	for i := range p.Members { // each host has its own installation
+		a.machines[memberName(i)].Home, b.machines[memberName(i)].Home = p.Members[i].Home, s.Members[i].Home
+	}
+	never := neverWritable(l, s)
 
 	a.start("m-1")
 	a.leads(1)
@@ -147,7 +114,7 @@ func TestTakeOverOfDisasterRecovery(t *testing.T) {
 	hasRows(t, s, "1") // still running as gs_sdr set it up
 
 	b.start("m-2") // the cascade standby; the main standby has no manager
-	b.until("a main standby", func(st ha.ClusterStatus) bool {
+	b.AwaitStatus(b.admin, "a main standby", func(st ha.ClusterStatus) bool {
 		return st.Source != nil && st.Source.Main == "m-2" && st.Source.Streams && !st.Members[0].Status.Untaken
 	})
 	a.write("m-1", "b")
@@ -165,17 +132,17 @@ func TestTakeOverOfDisasterRecovery(t *testing.T) {
 	never()
 
 	north, south := hasite.New(a.store, "north", "test"), hasite.New(b.store, "south", "test")
-	perform(t)(sdr.Start(north, south)) // detects the existing setup and registers the sites as partners
+	perform(l)(sdr.Start(north, south)) // detects the existing setup and registers the sites as partners
 	for _, m := range marks {
 		if _, err := os.Stat(m); errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("%s: the data were copied by a start of what works", m)
 		}
 	}
-	perform(t)(sdr.Switchover(north, south))
+	perform(l)(sdr.Switchover(north, south))
 	b.write(b.leads(2), "d")
 	a.follows()
 	a.has("a", "b", "c", "d")
-	perform(t)(sdr.Switchover(south, north))
+	perform(l)(sdr.Switchover(south, north))
 	a.write(a.leads(2), "e")
 	b.follows()
 	b.has("a", "b", "c", "d", "e")
@@ -207,31 +174,23 @@ func hasRows(t *testing.T, c *regions.Cluster, want string) {
 
 // neverWritable continuously checks that no server of a cluster accepts writes, until the returned
 // function is called.
-func neverWritable(t *testing.T, c *regions.Cluster) func() {
-	ctx, cancel := context.WithCancel(t.Context())
-	done, asked := make(chan struct{}), 0
-	go func() {
-		defer close(done)
-		for ctx.Err() == nil {
+func neverWritable(l *fixture.Lab, c *regions.Cluster) func() {
+	asked := 0
+	stop := l.Go(func(ctx context.Context) {
+		for ; ctx.Err() == nil; testbed.Wait(ctx, 100*time.Millisecond) {
 			for _, m := range c.Members {
 				switch got, err := visit(ctx, c, m, "SELECT pg_is_in_recovery()"); {
 				case err != nil: // the server is restarting
 				case got != "true":
-					t.Errorf("%s %s accepts writes: %s", c.Name, m.Name, got)
+					l.Errorf("%s %s accepts writes: %s", c.Name, m.Name, got)
 				default:
 					asked++
 				}
 			}
-			select {
-			case <-ctx.Done():
-			case <-time.After(100 * time.Millisecond):
-			}
 		}
-	}()
-	t.Cleanup(func() { cancel(); <-done })
+	})
 	return func() {
-		cancel()
-		<-done
-		t.Logf("%s has answered %d times that it accepts no writes", c.Name, asked)
+		stop()
+		l.Logf("%s has answered %d times that it accepts no writes", c.Name, asked)
 	}
 }

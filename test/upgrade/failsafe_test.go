@@ -1,12 +1,12 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build linux
+
 package upgrade_test
 
 import (
 	"cmp"
-	"context"
-	"errors"
 	"slices"
 	"strings"
 	"sync"
@@ -53,22 +53,16 @@ func (a *acks) between(from, to time.Duration) (found []ack) {
 // witnesses starts one writer per server, regardless of the server's role.
 func (s *site) witnesses() *acks {
 	a := &acks{}
-	ctx, stop := context.WithCancel(s.ctx)
-	var writing sync.WaitGroup
 	for _, m := range s.cluster.Members {
 		cfg, err := m.(*testbed.Real).ConnConfig()
-		s.must("connect", err)
+		s.Must(err)
 		w := &testbed.Writer{
-			To: testbed.NewLoyalClient(cfg, "upgrade", nil, s.now), Ledger: s.ledger,
+			To: testbed.NewLoyalClient(cfg, "upgrade", nil, s.Now), Ledger: s.app.Ledger,
 			Pace: 50 * time.Millisecond, Rest: 50 * time.Millisecond, Limit: 3 * time.Second,
 			Acknowledged: func(x testbed.Ack, _ time.Duration) { a.add(m.Name(), x.When.From) },
 		}
-		writing.Go(func() { w.Write(ctx) })
+		s.Go(w.Write)
 	}
-	s.t.Cleanup(func() {
-		stop()
-		writing.Wait()
-	})
 	return a
 }
 
@@ -82,66 +76,48 @@ func TestFailSafeWithReleasedManagers(t *testing.T) {
 	old := buildReleased(t, firstRelease)
 	s := newSite(t, bin, ha.Settings{Durability: ha.Durability{K: 1}, FailoverLimit: -1}, true)
 	m3, admin := s.cluster.Member("m3").(*testbed.Real), s.cluster.Admin
-	runBy := func(program string) {
-		t.Helper()
-		s.must("replace the manager of m3", m3.Stop(s.ctx))
-		m3.RunBy(program)
-		s.must("replace the manager of m3", m3.Start(s.ctx))
-	}
-	// This helper retries an operation while etcd or the cluster is not ready.
-	until := func(what string, done func() (bool, error)) {
-		t.Helper()
-		is, err := done()
-		for ; (err != nil || !is) && s.ctx.Err() == nil; is, err = done() {
-			testbed.Wait(s.ctx, 100*time.Millisecond)
-		}
-		s.must(what, errors.Join(err, s.ctx.Err()))
-	}
-	failSafe := func() error { return admin.SetConfig(s.ctx, func(c *ha.Settings) { c.FailSafe = true }) }
+	failSafe := func() error { return admin.SetConfig(s.Context(), func(c *ha.Settings) { c.FailSafe = true }) }
 	m3.RunBy(old)
-	for _, m := range s.cluster.Members {
-		s.must("start "+string(m.Name()), m.Start(s.ctx))
-	}
 	s.begin()
 	seen := s.witnesses()
 	if err := failSafe(); err == nil || !strings.Contains(err.Error(), "m3") {
-		t.Errorf("fail-safe mode beside a manager that cannot be asked: %v", err)
+		t.Errorf("enabling fail-safe mode beside a released manager = %v, want an error that names m3", err)
 	}
 
-	runBy("")
-	until("switch fail-safe mode on", func() (bool, error) { return true, failSafe() })
-	until("wait for a primary that has named its successors", func() (bool, error) {
-		status, err := admin.Status(s.ctx)
-		return err == nil && status.Reign.FailSafe != nil && len(status.Reign.FailSafe.Successors) == 3, err
+	s.replace(m3, "")
+	s.Await("fail-safe mode", failSafe)
+	s.AwaitStatus(admin, "a primary that has named its successors", func(status ha.ClusterStatus) bool {
+		return status.Reign.FailSafe != nil && len(status.Reign.FailSafe.Successors) == 3
 	})
 	if s.cluster.Status.Get().Primary == "m3" {
-		until("make m1 the primary", func() (bool, error) {
-			_, err := admin.Switchover(s.ctx, "m1")
-			return err == nil, err
+		s.Await("a switchover to m1", func() error {
+			_, err := admin.Switchover(s.Context(), "m1")
+			return err
 		})
 	}
-	runBy(old)
-	s.must("write", s.app.AwaitWrite(s.ctx))
+	s.replace(m3, old)
+	s.app.AwaitCommit()
 	start := s.cluster.StopEtcd()
-	gone := s.now()
-	testbed.Wait(s.ctx, 2*ha.DefaultTTL)
-	back := s.now()
-	s.must("start etcd", errors.Join(start(), s.app.AwaitWrite(s.ctx)))
+	gone := s.Now()
+	testbed.Wait(s.Context(), 2*ha.DefaultTTL)
+	back := s.Now()
+	s.Must(start())
+	s.app.AwaitCommit()
 	if late := seen.between(gone+ha.DefaultTTL, back); len(late) > 0 {
 		t.Errorf("%d rows were acknowledged after the lease had ended, the first by %s %v after etcd", len(late), late[0].by, late[0].sent-gone)
 	}
-	runBy("")
-	s.must("settle", s.cluster.Settle(s.ctx))
+	s.replace(m3, "")
+	s.do("the upgrade of m3", s.settle)
 
-	all, changes := seen.between(0, s.now()), 0
+	all, changes := seen.between(0, s.Now()), 0
 	for i := range all[1:] {
 		if all[i].by != all[i+1].by {
 			changes++
 		}
 	}
 	if term := s.cluster.Status.Get().Reign.Term; changes >= int(term) {
-		t.Errorf("%d times another member acknowledged than before, in %d terms", changes, term)
+		t.Errorf("the acknowledging member changed %d times in %d terms, want fewer changes than terms", changes, term)
 	}
 	s.app.Gaps.Mark() // writes may be blocked for any length of time during an etcd outage
-	s.judge("all that")
+	s.judge("the outage of etcd")
 }

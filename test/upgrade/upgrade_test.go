@@ -1,13 +1,14 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build linux
+
 package upgrade_test
 
 import (
 	"context"
 	"errors"
 	"os"
-	"sync"
 	"testing"
 	"time"
 
@@ -59,20 +60,18 @@ func upgradeAndDowngrade(t *testing.T, bin postgres.Binaries, old string) {
 			s := newSite(t, bin, ha.Settings{Durability: ha.Durability{K: 1, Quorum: quorum}, FailoverLimit: -1}, false)
 			for _, m := range s.cluster.Members {
 				m.(*testbed.Real).RunBy(old)
-				s.must("start "+string(m.Name()), m.Start(s.ctx))
 			}
 			s.begin()
 			s.bound = ha.Settings{}.WithDefaults().TTL
 			for _, to := range []struct{ what, program string }{{"upgrade", ""}, {"downgrade", old}} {
 				for _, m := range s.inTurn() {
 					what := to.what + " of " + string(m.Name())
-					s.must(what, m.Stop(s.ctx))
-					m.(*testbed.Real).RunBy(to.program)
-					s.must(what, m.Start(s.ctx))
-					s.must(what, errors.Join(s.cluster.Settle(s.ctx), s.app.AwaitWrite(s.ctx)))
+					s.replace(m, to.program)
+					s.do(what, s.settle)
+					s.app.AwaitCommit()
 					s.judge(what)
 					if failovers := s.cluster.Status.Get().Failovers; len(failovers) > 0 {
-						t.Fatalf("%s: failovers: %+v", what, failovers)
+						t.Fatalf("%s: got the failovers %+v, want none", what, failovers)
 					}
 				}
 			}
@@ -80,97 +79,75 @@ func upgradeAndDowngrade(t *testing.T, bin postgres.Binaries, old string) {
 	}
 }
 
-// site is a cluster with an application.
+// site is a cluster with an application. Its managers are programs that embed the SDK, because the
+// test must also cover that use of each release.
 type site struct {
-	t       *testing.T
-	ctx     context.Context
+	*fixture.Lab
 	cluster *testbed.Cluster
-	client  testbed.Client
-	ledger  *testbed.Ledger
-	app     *testbed.Writer
-	bound   time.Duration
-	now     func() time.Duration
+	app     *fixture.Writer
+	bound   time.Duration // the longest time for which a step may block writes
 }
 
 func newSite(t *testing.T, bin postgres.Binaries, settings ha.Settings, asks bool) *site {
+	s := &site{Lab: fixture.NewLab(t), bound: (&ha.Config{Settings: settings}).Bound().Switchover.Total()}
 	dir, err := testbed.MakeDir("gkupgrade", true)
-	if err != nil {
-		t.Fatal(err)
-	}
-	began := time.Now()
-	s := &site{t: t, ledger: testbed.NewLedger(), now: func() time.Duration { return time.Since(began) }}
-	config := ha.Config{Settings: settings}
-	s.bound = config.Bound().Switchover.Total()
-	ctx, cancel := context.WithTimeout(t.Context(), 6*time.Minute)
-	t.Cleanup(cancel)
-	s.ctx = ctx
-	s.cluster, err = testbed.Open(ctx, testbed.Config{
-		Name: "upgrade", Dir: dir, Members: []ha.MemberID{"m1", "m2", "m3"}, Settings: settings, Binaries: bin, Now: s.now,
+	s.Must(err)
+	s.cluster, err = testbed.Open(t.Context(), testbed.Config{
+		Name: "upgrade", Dir: dir, Members: []ha.MemberID{"m1", "m2", "m3"}, Settings: settings, Binaries: bin, Now: s.Now,
 		Parameters: map[string]string{"fsync": "off"}, Asks: asks,
 		Hooks: testbed.Hooks{Failed: func(err error) { t.Error(err) }},
 	})
-	t.Cleanup(func() {
-		if err := s.cluster.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	s.must("open the cluster", err)
+	t.Cleanup(func() { s.Must(s.cluster.Close()) })
+	s.Must(err)
 	return s
 }
 
-func (s *site) must(what string, err error) {
-	s.t.Helper()
-	if err != nil {
-		s.t.Fatalf("%s failed: %v", what, errors.Join(err, context.Cause(s.ctx)))
+// do runs a step with a timeout.
+func (s *site) do(what string, step func(context.Context) error) {
+	s.Helper()
+	if err := s.WithTimeout(step); err != nil {
+		s.Fatalf("%s failed: %v", what, err)
 	}
 }
 
-// begin waits until the cluster is stable and starts the application.
+func (s *site) settle(ctx context.Context) error { return s.cluster.Settle(ctx) }
+
+// replace restarts a member's manager with a program, or with the current version if that is empty.
+func (s *site) replace(m testbed.Member, program string) {
+	s.Helper()
+	s.do("stopping "+string(m.Name()), m.Stop)
+	m.(*testbed.Real).RunBy(program)
+	s.do("starting "+string(m.Name()), m.Start)
+}
+
+// begin starts the members, waits until the cluster is stable, and starts the application.
 func (s *site) begin() {
-	_, err := s.cluster.Admin.AwaitPrimary(s.ctx)
-	s.must("wait for a primary", err)
-	s.must("prepare", errors.Join(s.cluster.Settle(s.ctx), s.cluster.Prepare(s.ctx)))
-	s.client, err = s.cluster.Client()
-	s.must("connect", err)
-	s.app = &testbed.Writer{To: s.client, Ledger: s.ledger, Pace: 5 * time.Millisecond, Rest: 10 * time.Millisecond, Limit: 3 * time.Second}
-	writing, stop := context.WithCancel(s.ctx)
-	var group sync.WaitGroup
-	group.Go(func() { s.app.Write(writing) })
-	s.t.Cleanup(func() {
-		stop()
-		group.Wait()
+	for _, m := range s.cluster.Members {
+		s.do("starting "+string(m.Name()), m.Start)
+	}
+	s.do("the first start", func(ctx context.Context) error {
+		_, err := s.cluster.Admin.AwaitPrimary(ctx)
+		return errors.Join(err, s.cluster.Settle(ctx), s.cluster.Prepare(ctx))
 	})
-	s.must("write", s.app.AwaitWrite(s.ctx))
+	client, err := s.cluster.Client()
+	s.Must(err)
+	s.app = s.StartWriter("the application", client, 5*time.Millisecond, 3*time.Second)
 }
 
 // inTurn returns the members in upgrade order, with the primary last.
 func (s *site) inTurn() []testbed.Member {
-	primary := s.cluster.Status.Get().Primary
-	var all []testbed.Member
-	for _, m := range s.cluster.Members {
-		if m.Name() != primary {
-			all = append(all, m)
-		}
-	}
-	return append(all, s.cluster.Member(primary))
+	primary := s.cluster.Member(s.cluster.Status.Get().Primary)
+	return append(fixture.Without(s.cluster.Members, primary), primary)
 }
 
 // judge checks the impact of the last step on the application.
 func (s *site) judge(what string) {
-	s.t.Helper()
-	gap, n := s.app.Gaps.Measured(s.now())
+	s.Helper()
+	gap, n := s.app.Blocked()
 	s.app.Gaps.Mark()
-	acked := s.ledger.Snapshot()
-	rows, err := s.client.Rows(s.ctx)
-	for ; err != nil && s.ctx.Err() == nil; rows, err = s.client.Rows(s.ctx) {
-		testbed.Wait(s.ctx, 20*time.Millisecond)
-	}
-	s.must("read the rows after the "+what, err)
-	s.t.Logf("%s: writes were blocked for %v, %d acknowledged", what, gap, n)
-	if lost := s.ledger.Compare(acked, rows); len(lost) > 0 {
-		s.t.Errorf("%s: %d acknowledged rows are lost", what, len(lost))
-	}
+	s.app.CheckRows(what)
+	s.Logf("%s: writes were blocked for %v, %d acknowledged", what, gap, n)
 	if gap > s.bound {
-		s.t.Errorf("%s: writes were blocked for %v; at most %v", what, gap, s.bound)
+		s.Errorf("%s: writes were blocked for %v, want at most %v", what, gap, s.bound)
 	}
 }
