@@ -6,16 +6,17 @@ package main
 import (
 	"bufio"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // mainVariable makes the test binary act as the gausskit command, so that the demo can start its
@@ -51,15 +52,13 @@ func TestDemo(t *testing.T) {
 		t.Fatalf("the demo printed:\n%s", text)
 	}
 	try := func(command, want string) {
-		for until := time.Now().Add(2 * time.Minute); ; <-time.After(500 * time.Millisecond) {
+		testkit.Eventually(t, func() error {
 			out, err := exec.Command("sh", "-c", export[0]+"; "+command).CombinedOutput()
-			if err == nil && strings.Contains(string(out), want) {
-				return
+			if err != nil || !strings.Contains(string(out), want) {
+				return fmt.Errorf("%s: %v, want %q:\n%s", command, err, want, out)
 			}
-			if time.Now().After(until) {
-				t.Fatalf("%s: %v, want %q:\n%s", command, err, want, out)
-			}
-		}
+			return nil
+		})
 	}
 	try(steps[0][1], "SELECT 1")
 	try(steps[2][1], "")

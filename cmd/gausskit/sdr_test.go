@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
@@ -95,12 +96,9 @@ const toSouth = " --partner south --partner-etcd " + southStore
 func (l *twoSites) until(text, args string) answer {
 	l.t.Helper()
 	var a answer
-	for begin := time.Now(); time.Since(begin) < time.Minute; {
-		if a = l.sdr("", args); strings.Contains(a.out, text) {
-			return a
-		}
+	if !testkit.Poll(time.Minute, func() bool { a = l.sdr("", args); return strings.Contains(a.out, text) }) {
+		l.t.Fatalf("%s never says %q: %v", args, text, a)
 	}
-	l.t.Fatalf("%s never says %q: %v", args, text, a)
 	return a
 }
 

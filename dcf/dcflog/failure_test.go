@@ -5,6 +5,7 @@ package dcflog_test
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -123,11 +124,8 @@ func without(list []*process, p *process) []*process {
 // awaitCount waits until n writes are acknowledged.
 func (l *ledger) awaitCount(t testing.TB, n int) {
 	t.Helper()
-	for end := time.Now().Add(patience); l.count() < n; {
-		if time.Now().After(end) {
-			t.Fatalf("%d writes are acknowledged, want %d", l.count(), n)
-		}
-		<-time.After(10 * time.Millisecond)
+	if !testkit.Poll(patience, func() bool { return l.count() >= n }) {
+		t.Fatalf("%d writes are acknowledged, want %d", l.count(), n)
 	}
 }
 
@@ -201,39 +199,29 @@ func writeSomewhere(t testing.TB, list []*process, text string) *process {
 // awaitAll waits until the leader reports that the listed nodes have the whole log.
 func awaitAll(t testing.TB, leader *process, list []*process) {
 	t.Helper()
-	for end := time.Now().Add(patience); ; {
-		info, behind := leader.info(), 0
+	err := testkit.Retry(patience, 50*time.Millisecond, func() error {
+		info := leader.info()
 		for _, p := range list {
 			if n, ok := info.Node(p.id); !ok || n.Match == nil || *n.Match+1000 < info.Last {
-				behind++
+				return fmt.Errorf("node %d does not catch up: %v", p.id, info)
 			}
 		}
-		if behind == 0 {
-			return
-		}
-		if time.Now().After(end) {
-			t.Fatalf("nodes do not catch up: %v", info)
-		}
-		<-time.After(50 * time.Millisecond)
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 
 // awaitText waits until a text is delivered to a node, and returns all entries delivered so far.
-func (p *process) awaitText(t testing.TB, text string) []dcflog.Entry {
+func (p *process) awaitText(t testing.TB, text string) (entries []dcflog.Entry) {
 	t.Helper()
-	for end := time.Now().Add(patience); ; {
-		var entries []dcflog.Entry
+	testkit.Await(t, patience, fmt.Sprintf("the entry %q on node %d", text, p.id), func() bool {
+		entries = nil
 		p.call("Entries", 0, &entries)
-		for _, e := range entries {
-			if string(e.Data) == text {
-				return entries
-			}
-		}
-		if time.Now().After(end) {
-			t.Fatalf("node %d has %d entries, and not %q", p.id, len(entries), text)
-		}
-		<-time.After(20 * time.Millisecond)
-	}
+		return slices.ContainsFunc(entries, func(e dcflog.Entry) bool { return string(e.Data) == text })
+	})
+	return entries
 }
 
 // TestWriteFailsWithFrozenFollowers writes to a leader whose followers are frozen. The write must

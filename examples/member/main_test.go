@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/guard"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/test/etcdtest"
 )
 
@@ -100,17 +101,16 @@ func TestThreeMembersSwitchOverAndShutDown(t *testing.T) {
 		})
 	}
 	first := awaitPrimary(t, checks, "")
-	for until := time.Now().Add(3 * time.Minute); ; <-time.After(200 * time.Millisecond) {
-		out, err := program("switchover").CombinedOutput() // refused until a standby has all data
-		if err == nil {
-			break
-		}
-		if time.Now().After(until) {
-			t.Fatalf("no switchover: %v: %s", err, out)
-		}
+	var out []byte
+	err = testkit.Retry(3*time.Minute, 200*time.Millisecond, func() (err error) {
+		out, err = program("switchover").CombinedOutput() // refused until a standby has all data
+		return err
+	})
+	if err != nil {
+		t.Fatalf("no switchover: %v: %s", err, out)
 	}
 	second := awaitPrimary(t, checks, first)
-	out, err := program("status").CombinedOutput()
+	out, err = program("status").CombinedOutput()
 	if err != nil || !strings.Contains(string(out), fmt.Sprintf("%s  primary ", second)) {
 		t.Errorf("%s is primary, and the status says %v:\n%s", second, err, out)
 	}
@@ -118,9 +118,9 @@ func TestThreeMembersSwitchOverAndShutDown(t *testing.T) {
 
 // awaitPrimary waits until a member passes the load balancer's health check for the primary. It
 // ignores the member named by the last argument.
-func awaitPrimary(t *testing.T, checks map[string]string, not string) string {
+func awaitPrimary(t *testing.T, checks map[string]string, not string) (primary string) {
 	t.Helper()
-	for until := time.Now().Add(3 * time.Minute); time.Now().Before(until); <-time.After(50 * time.Millisecond) {
+	testkit.Await(t, 3*time.Minute, "a member that accepts writes", func() bool {
 		for name, at := range checks {
 			answer, err := http.Get("http://" + at + "/primary")
 			if err != nil {
@@ -128,12 +128,13 @@ func awaitPrimary(t *testing.T, checks map[string]string, not string) string {
 			}
 			_ = answer.Body.Close()
 			if answer.StatusCode == http.StatusOK && name != not {
-				return name
+				primary = name
+				return true
 			}
 		}
-	}
-	t.Fatal("no member takes writes")
-	return ""
+		return false
+	})
+	return primary
 }
 
 func freeAddress(t *testing.T) string {

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // program is a quickstart process with its own directory for temporary files.
@@ -232,15 +233,8 @@ func TestKilledLeavesNothing(t *testing.T) {
 
 func (p *program) awaitNothingLeft() {
 	p.t.Helper()
-	deadline := time.After(20 * time.Second)
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for leftovers(p.t, p.dir) != "" {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			p.t.Fatalf("left behind: %s", leftovers(p.t, p.dir))
-		}
+	if !testkit.Poll(20*time.Second, func() bool { return leftovers(p.t, p.dir) == "" }) {
+		p.t.Fatalf("left behind: %s", leftovers(p.t, p.dir))
 	}
 }
 

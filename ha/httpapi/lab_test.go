@@ -16,14 +16,16 @@ import (
 	"testing/synctest"
 	"time"
 
+	"go.uber.org/zap"
+	"go.uber.org/zap/zapcore"
+	"go.uber.org/zap/zaptest/observer"
+
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/hatest"
 	"github.com/gausskit/gausskit/ha/httpapi"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/sdr"
-	"go.uber.org/zap"
-	"go.uber.org/zap/zapcore"
-	"go.uber.org/zap/zaptest/observer"
 )
 
 const (
@@ -130,13 +132,9 @@ func (l *lab) status() ha.ClusterStatus {
 // eventually waits for a condition in virtual time.
 func (l *lab) eventually(what string, is func() bool) {
 	l.Helper()
-	for range 6000 {
-		if is() {
-			return
-		}
-		<-time.After(10 * time.Millisecond)
+	if !testkit.Poll(time.Minute, is) {
+		l.Fatalf("not within a minute: %s\n%+v", what, l.status())
 	}
-	l.Fatalf("not within a minute: %s\n%+v", what, l.status())
 }
 
 func (l *lab) standby() ha.MemberID {

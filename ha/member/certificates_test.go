@@ -14,6 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func certificateWarning(m *member.Member) string {
@@ -37,7 +38,7 @@ func TestExpiringCertificateFiles(t *testing.T) {
 	m, err := member.Start(t.Context(), cfg)
 	must(t, err)
 	defer func() { must(t, m.Close(context.WithoutCancel(t.Context()))) }()
-	eventually(t, "the alarm", func() bool { return certificateWarning(m) != "" })
+	testkit.Await(t, limit, "the alarm", func() bool { return certificateWarning(m) != "" })
 	for _, key := range []string{"http.cert", "store.tls.cert", "replication.params.sslrootcert"} {
 		if !strings.Contains(certificateWarning(m), key) {
 			t.Errorf("%q does not name %s", certificateWarning(m), key)
@@ -46,7 +47,7 @@ func TestExpiringCertificateFiles(t *testing.T) {
 	cfg.CertificateWarning = ha.Duration(time.Minute)
 	_, err = m.Reload(t.Context(), cfg)
 	must(t, err)
-	eventually(t, "no alarm", func() bool { return certificateWarning(m) == "" })
+	testkit.Await(t, limit, "no alarm", func() bool { return certificateWarning(m) == "" })
 }
 
 // TestExpiringServerCertificate covers the server's default certificate file, which the member's
@@ -76,5 +77,5 @@ func TestExpiringServerCertificate(t *testing.T) {
 	m, err := member.Start(t.Context(), cfg)
 	must(t, err)
 	defer func() { must(t, m.Close(context.WithoutCancel(t.Context()))) }()
-	eventually(t, "the alarm", func() bool { return strings.Contains(certificateWarning(m), "the database server's certificate") })
+	testkit.Await(t, limit, "the alarm", func() bool { return strings.Contains(certificateWarning(m), "the database server's certificate") })
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestDiskAlarm uses thresholds that any disk is below, and that none is.
@@ -26,8 +27,8 @@ func TestDiskAlarm(t *testing.T) {
 		w, _ := m.Node().Status().Warnings.Get(code)
 		return w.Text
 	}
-	eventually(t, "an alarm that names the data directory", func() bool { return strings.Contains(alarm(ha.AlarmDiskLow), cfg.DataDir+" (data, run)") })
-	eventually(t, "the metric", func() bool {
+	testkit.Await(t, limit, "an alarm that names the data directory", func() bool { return strings.Contains(alarm(ha.AlarmDiskLow), cfg.DataDir+" (data, run)") })
+	testkit.Await(t, limit, "the metric", func() bool {
 		return strings.Contains(read(cfg.HTTP.Listen, "/metrics"), `gausskit_disk_free_bytes{cluster="orders",member="m1",path="`+cfg.DataDir+`",volume="data"}`)
 	})
 
@@ -38,5 +39,5 @@ func TestDiskAlarm(t *testing.T) {
 	cfg.Disk.Critical = cfg.Disk.Warning
 	_, err = m.Reload(t.Context(), cfg)
 	must(t, err)
-	eventually(t, "only the critical alarm", func() bool { return alarm(ha.AlarmDiskFull) != "" && alarm(ha.AlarmDiskLow) == "" })
+	testkit.Await(t, limit, "only the critical alarm", func() bool { return alarm(ha.AlarmDiskFull) != "" && alarm(ha.AlarmDiskLow) == "" })
 }

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/member"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestReloadInterruptsNothing reloads the configuration repeatedly while all kinds of clients send
@@ -32,7 +33,7 @@ func TestReloadInterruptsNothing(t *testing.T) {
 	m, err := member.Start(t.Context(), cfg)
 	must(t, err)
 	defer func() { must(t, m.Close(context.WithoutCancel(t.Context()))) }()
-	eventually(t, "an answer", func() bool { return lives(cfg.HTTP.Listen) })
+	testkit.Await(t, limit, "an answer", func() bool { return lives(cfg.HTTP.Listen) })
 
 	ctx, enough := context.WithCancel(t.Context())
 	var clients sync.WaitGroup
@@ -99,7 +100,7 @@ func TestReloadOfCertificates(t *testing.T) {
 		state := conn.ConnectionState()
 		return state.PeerCertificates[0].DNSNames[0], state.NegotiatedProtocol
 	}
-	eventually(t, "the first certificate", func() bool { name, protocol := seen(); return name == "first" && protocol == "h2" })
+	testkit.Await(t, limit, "the first certificate", func() bool { name, protocol := seen(); return name == "first" && protocol == "h2" })
 	cfg.HTTP.Cert, cfg.HTTP.Key = certify(t, dir, "second")
 	_, err = m.Reload(t.Context(), cfg)
 	must(t, err)
@@ -109,5 +110,5 @@ func TestReloadOfCertificates(t *testing.T) {
 	cfg.HTTP.Cert, cfg.HTTP.Key = "", ""
 	_, err = m.Reload(t.Context(), cfg)
 	must(t, err)
-	eventually(t, "an answer without TLS", func() bool { return lives(cfg.HTTP.Listen) })
+	testkit.Await(t, limit, "an answer without TLS", func() bool { return lives(cfg.HTTP.Listen) })
 }

@@ -26,6 +26,7 @@ import (
 	"github.com/gausskit/gausskit/internal/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 const limit = 4 * time.Minute // generous timeout for a busy machine
@@ -34,15 +35,6 @@ func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
-	}
-}
-
-func eventually(t testing.TB, what string, done func() bool) {
-	t.Helper()
-	for until := time.Now().Add(limit); !done(); <-time.After(20 * time.Millisecond) {
-		if time.Now().After(until) {
-			t.Fatalf("timed out waiting for: %s", what)
-		}
 	}
 }
 
@@ -108,10 +100,10 @@ func TestStartWithAnUnreachableStore(t *testing.T) {
 	cfg.Partner = &member.Partner{Cluster: "south", Store: &member.Store{Endpoints: cfg.Store.Endpoints}, RPO: ha.Duration(30 * time.Second)}
 	m, err := member.Start(t.Context(), cfg)
 	must(t, err)
-	eventually(t, "an answer", func() bool { return lives(cfg.HTTP.Listen) })
-	eventually(t, "the store's problem", func() bool { return m.Node().Status().StoreProblem != "" })
+	testkit.Await(t, limit, "an answer", func() bool { return lives(cfg.HTTP.Listen) })
+	testkit.Await(t, limit, "the store's problem", func() bool { return m.Node().Status().StoreProblem != "" })
 
-	eventually(t, "both sites, which cannot be seen", func() bool {
+	testkit.Await(t, limit, "both sites, which cannot be seen", func() bool {
 		return strings.Contains(read(cfg.HTTP.Listen, "/api/v1/sites"), `"south is unreachable: `) && strings.Contains(read(cfg.HTTP.Listen, "/metrics"), `gausskit_site_seen{cluster="south"} 0`)
 	})
 
@@ -130,7 +122,7 @@ func TestStartWithAnUnreachableStore(t *testing.T) {
 	if !slices.Equal(done.Changed, want.Changed) || !slices.Equal(done.Restart, want.Restart) || !slices.Equal(done.Ignored, want.Ignored) {
 		t.Errorf("reloaded %+v, want %+v", done, want)
 	}
-	eventually(t, "an answer at the new address", func() bool { return lives(next.HTTP.Listen) })
+	testkit.Await(t, limit, "an answer at the new address", func() bool { return lives(next.HTTP.Listen) })
 	if lives(cfg.HTTP.Listen) {
 		t.Error("it still answers at the old address")
 	}
@@ -327,12 +319,12 @@ func TestServeRetriesUntilItsAddressIsFree(t *testing.T) {
 	must(t, err)
 	m, err := member.Start(t.Context(), cfg)
 	must(t, err)
-	eventually(t, "a line in the log", func() bool {
+	testkit.Await(t, limit, "a line in the log", func() bool {
 		text, err := os.ReadFile(cfg.Log.File)
 		return err == nil && strings.Contains(string(text), "cannot serve HTTP")
 	})
 	must(t, taken.Close())
-	eventually(t, "an answer", func() bool { return lives(cfg.HTTP.Listen) })
+	testkit.Await(t, limit, "an answer", func() bool { return lives(cfg.HTTP.Listen) })
 	must(t, m.Close(t.Context()))
 }
 

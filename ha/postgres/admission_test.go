@@ -14,6 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func shortHangLimit(c *ha.Config) { c.Settings.HangLimit = 3 * time.Second }
@@ -39,14 +40,14 @@ func TestHungPostmaster(t *testing.T) {
 		next := c.hosts[c.failedOver().Primary]
 		next.has(c.ctx, t, "a")
 		must(t, next.Write(c.ctx, "b"))
-		within(t, time.Minute, "a new server", replaced)
+		testkit.Await(t, time.Minute, "a new server", replaced)
 	})
 	t.Run("standby", func(t *testing.T) {
 		c := newQuorumCluster(t, shortHangLimit)
 		h := c.standbys[0]
 		replaced := hang(t, h)
 		c.alarm("could not become primary: the server admits no new connections")
-		within(t, time.Minute, "a new server", replaced)
+		testkit.Await(t, time.Minute, "a new server", replaced)
 		h.streams(c.ctx, t)
 		if s := c.status(); s.Term != c.term {
 			t.Errorf("term %d after %d", s.Term, c.term)
@@ -106,7 +107,7 @@ func TestStalledStandbysRestartForAnElection(t *testing.T) {
 	c := newQuorumCluster(t, func(c *ha.Config) { c.Settings.RejoinAfter = 5 * time.Minute })
 	c.primary.exec(c.ctx, t, "ALTER SYSTEM SET max_connections = 60", "CHECKPOINT")
 	must(t, c.primary.Kill())
-	within(t, time.Minute, "paused replay on both standbys", func() bool {
+	testkit.Await(t, time.Minute, "paused replay on both standbys", func() bool {
 		return c.standbys[0].observe(c.ctx, t).NeedsRestart && c.standbys[1].observe(c.ctx, t).NeedsRestart
 	})
 	must(t, c.primary.Write(c.ctx, "a"))

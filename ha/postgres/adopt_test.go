@@ -13,6 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestRunningServerIsSetUp verifies that a manually started server is adopted with asynchronous
@@ -34,7 +35,7 @@ func TestRunningServerIsSetUp(t *testing.T) {
 			admin := ha.NewAdmin(store, "c1", "test")
 			eventually(ctx, t, func() bool { return statusOf(t, admin).Writable })
 			standby.manage(ctx, t, store, ha.Durability{})
-			within(t, 40*time.Second, "the new member to stream", func() bool { return standby.observe(ctx, t).Streaming })
+			testkit.Await(t, 40*time.Second, "the new member to stream", func() bool { return standby.observe(ctx, t).Streaming })
 			if !primary.acknowledges(ctx, t) {
 				t.Error("commits wait for the former synchronous set")
 			}

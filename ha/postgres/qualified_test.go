@@ -12,6 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // plainEngine imitates an older release without qualified names.
@@ -46,7 +47,7 @@ func TestQualifiedNamesInARollingUpgrade(t *testing.T) {
 			want = append(want, name)
 		}
 		slices.Sort(want)
-		within(t, 30*time.Second, fmt.Sprint(want), func() bool {
+		testkit.Await(t, 30*time.Second, fmt.Sprint(want), func() bool {
 			const query = "SELECT coalesce(string_agg(application_name, ' ' ORDER BY application_name), '') FROM pg_stat_replication WHERE sync_state = 'quorum'"
 			return c.primary.ask(c.ctx, t, query) == strings.Join(want, " ")
 		})
@@ -83,11 +84,11 @@ func TestClientThatCountsAsAMemberIsReported(t *testing.T) {
 	} {
 		end := start()
 		var o ha.Observation
-		within(t, 30*time.Second, "the report of "+name, func() bool { o = primary.observe(ctx, t); return o.Unconfirmed })
+		testkit.Await(t, 30*time.Second, "the report of "+name, func() bool { o = primary.observe(ctx, t); return o.Unconfirmed })
 		if w, _ := o.Warnings.Get(ha.AlarmUnconfirmedCommits); len(o.Receivers) != 1 || !strings.Contains(w.Text, "is not that member") {
 			t.Errorf("client %s: observation = %+v, want 1 receiver and a warning that the client is not that member", name, o)
 		}
 		end()
-		within(t, 30*time.Second, "the end of the report of "+name, func() bool { return !primary.observe(ctx, t).Unconfirmed })
+		testkit.Await(t, 30*time.Second, "the end of the report of "+name, func() bool { return !primary.observe(ctx, t).Unconfirmed })
 	}
 }

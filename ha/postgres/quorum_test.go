@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // quorumCluster is a three-member cluster in quorum mode.
@@ -56,23 +57,9 @@ func newQuorumCluster(t *testing.T, change func(*ha.Config)) *quorumCluster {
 
 func (c *quorumCluster) status() ha.ClusterStatus { return statusOf(c.t, c.admin) }
 
-// within waits for a condition, with a shorter timeout than the whole test.
-func within(t *testing.T, timeout time.Duration, what string, ok func() bool) {
-	t.Helper()
-	tick, end := time.NewTicker(20*time.Millisecond), time.After(timeout)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-end:
-			t.Fatalf("after %v still waiting for %s", timeout, what)
-		}
-	}
-}
-
 func (c *quorumCluster) alarm(part string) {
 	c.t.Helper()
-	within(c.t, 30*time.Second, "an alarm with "+strconv.Quote(part), func() bool {
+	testkit.Await(c.t, 30*time.Second, "an alarm with "+strconv.Quote(part), func() bool {
 		return strings.Contains(strings.Join(c.status().Alarms(), "\n"), part)
 	})
 }
@@ -80,7 +67,7 @@ func (c *quorumCluster) alarm(part string) {
 // failedOver waits for a writable primary in a later term and returns the status.
 func (c *quorumCluster) failedOver() (s ha.ClusterStatus) {
 	c.t.Helper()
-	within(c.t, time.Minute, "a new primary", func() bool {
+	testkit.Await(c.t, time.Minute, "a new primary", func() bool {
 		s = c.status()
 		return s.Term > c.term && s.Writable && s.Reign.Promoted
 	})
@@ -188,7 +175,7 @@ func TestOnlyMembersConfirm(t *testing.T) {
 	name := string(standby.cfg.Member)
 	foreign, clone := primary.clone(ctx, t), standby.clone(ctx, t)
 	foreign.startUnmanaged(ctx, t, "primary_conninfo="+primary.engine.ConnString("postgres")+" application_name="+strings.ToUpper(name))
-	within(t, limit, "the foreign standby", func() bool { return foreign.observe(ctx, t).Streaming })
+	testkit.Await(t, limit, "the foreign standby", func() bool { return foreign.observe(ctx, t).Streaming })
 	t.Run("alarm", func(t *testing.T) {
 		c := *c
 		c.t = t
@@ -208,19 +195,19 @@ func TestOnlyMembersConfirm(t *testing.T) {
 	must(t, foreign.engine.Stop(ctx, ha.StopImmediate))
 
 	end := primary.replicationClient(ctx, t, name, "pg_receivewal", "--synchronous", "-D", primary.ownDir(t, tempDir(t)))
-	within(t, limit, "pg_receivewal", senders("replay_lsn IS NULL"))
+	testkit.Await(t, limit, "pg_receivewal", senders("replay_lsn IS NULL"))
 	if primary.acknowledges(ctx, t) {
 		t.Error("pg_receivewal has confirmed a write")
 	}
 	end()
 
 	// The clone has the member's role, password and slot. Only its network path differs.
-	within(t, limit, "the end of all senders", func() bool { return primary.ask(ctx, t, "SELECT count(*)::text FROM pg_stat_replication") == "0" })
+	testkit.Await(t, limit, "the end of all senders", func() bool { return primary.ask(ctx, t, "SELECT count(*)::text FROM pg_stat_replication") == "0" })
 	_, port, err := net.SplitHostPort(primary.way.address)
 	must(t, err)
 	clone.overwrite(t, "gausskit.conf", strings.ReplaceAll(clone.file(t, "gausskit.conf"), port, strconv.Itoa(primary.cfg.Port)))
 	clone.startUnmanaged(ctx, t)
-	within(t, limit, "the clone", senders("usename = 'gausskit'"))
+	testkit.Await(t, limit, "the clone", senders("usename = 'gausskit'"))
 	if primary.acknowledges(ctx, t) {
 		t.Error("a clone of a member has confirmed a write")
 	}
@@ -261,7 +248,7 @@ func TestOverwrittenFilesKeepCommitsWaiting(t *testing.T) {
 			if _, err := conn.Exec(short, "INSERT INTO rows VALUES ('alone')"); err == nil {
 				t.Error("a write was acknowledged without a standby")
 			}
-			within(t, 20*time.Second, "the repair", func() bool {
+			testkit.Await(t, 20*time.Second, "the repair", func() bool {
 				o := m.observe(ctx, t)
 				conn, err := m.connect(ctx)
 				if err != nil {
@@ -287,7 +274,7 @@ func TestAlterSystemIsRevertedAndReported(t *testing.T) {
 	} {
 		before := c.primary.ask(c.ctx, t, "SHOW "+x.setting)
 		c.primary.exec(c.ctx, t, "ALTER SYSTEM SET "+x.setting+" = "+x.value, "SELECT pg_reload_conf()")
-		within(t, 30*time.Second, "the report of "+x.value, func() bool {
+		testkit.Await(t, 30*time.Second, "the report of "+x.value, func() bool {
 			s := c.status()
 			return len(s.Rules) == 1 && slices.ContainsFunc(s.Alarms(), func(a string) bool {
 				return strings.Contains(a, "without a synchronous standby from") && strings.Contains(a, x.reported)
@@ -313,7 +300,7 @@ func TestFailoverAfterUnconfirmedCommitsIsNotSafe(t *testing.T) {
 		c.t = t
 		c.alarm("role loader, database postgres")
 		c.alarm("fsync is off") // every test server runs with fsync off
-		within(t, 30*time.Second, "an asynchronous rule", func() bool {
+		testkit.Await(t, 30*time.Second, "an asynchronous rule", func() bool {
 			return slices.ContainsFunc(c.status().Rules, func(r ha.SyncRule) bool { return r.K == 0 })
 		})
 	})
@@ -367,7 +354,7 @@ func TestFilesAreOverwrittenOnAllMembers(t *testing.T) {
 		}
 		c.keepsPrimary(5 * time.Second)
 		must(t, c.primary.Write(c.ctx, file))
-		within(t, 30*time.Second, "two synchronous standbys after "+file, func() bool {
+		testkit.Await(t, 30*time.Second, "two synchronous standbys after "+file, func() bool {
 			return c.primary.ask(c.ctx, t, "SELECT count(*)::text FROM pg_stat_replication WHERE sync_state = 'quorum'") == "2"
 		})
 	}

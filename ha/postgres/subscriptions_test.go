@@ -15,6 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // newPublisher starts a server outside the cluster, with wal_level = logical.
@@ -68,7 +69,7 @@ func TestFailoverOfASubscriber(t *testing.T) {
 			if fixed {
 				want = "300 50"
 				c.primary.exec(ctx, t, fix)
-				within(t, time.Minute, "the alarm to clear", func() bool { return !strings.Contains(strings.Join(c.status().Alarms(), "\n"), fix) })
+				testkit.Await(t, time.Minute, "the alarm to clear", func() bool { return !strings.Contains(strings.Join(c.status().Alarms(), "\n"), fix) })
 			}
 			insert()
 			publisher.awaitConfirmed(ctx, t)

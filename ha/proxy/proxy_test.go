@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"os"
@@ -20,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha/proxy"
 	"github.com/gausskit/gausskit/ha/route"
 	"github.com/gausskit/gausskit/internal/testinfra/routetest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // lab is a test fixture with a proxy in front of two members, "a" and "b". Each member's server
@@ -106,7 +108,7 @@ func (l *lab) expectClosed(c net.Conn) {
 // awaitMetric waits until the sum of a metric over both ports has the given value.
 func (l *lab) awaitMetric(name string, want float64) {
 	l.Helper()
-	for deadline := time.Now().Add(time.Minute); ; <-time.After(5 * time.Millisecond) {
+	l.must(testkit.Retry(time.Minute, 5*time.Millisecond, func() error {
 		families, err := l.registry.Gather()
 		l.must(err)
 		sums := map[string]float64{}
@@ -115,13 +117,11 @@ func (l *lab) awaitMetric(name string, want float64) {
 				sums[f.GetName()] += m.GetGauge().GetValue() + m.GetCounter().GetValue()
 			}
 		}
-		if got, ok := sums["gausskit_proxy_"+name]; ok && got == want {
-			return
+		if got, ok := sums["gausskit_proxy_"+name]; !ok || got != want {
+			return fmt.Errorf("%s is not %v: %v", name, want, sums)
 		}
-		if time.Now().After(deadline) {
-			l.Fatalf("%s is not %v: %v", name, want, sums)
-		}
-	}
+		return nil
+	}))
 }
 
 func TestConnectionsAreHeldForwardedAndClosed(t *testing.T) {

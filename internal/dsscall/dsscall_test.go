@@ -160,11 +160,7 @@ func TestHelperExitsWithItsProgram(t *testing.T) {
 		t.Fatal(err)
 	}
 	program.Wait()
-	for deadline := time.Now().Add(20 * time.Second); isAlive(pid); runtime.Gosched() {
-		if time.Now().After(deadline) {
-			t.Fatalf("helper %d outlives its program", pid)
-		}
-	}
+	testkit.Await(t, 20*time.Second, "the helper to exit with its program", func() bool { return !isAlive(pid) })
 }
 
 // isAlive reports whether a process exists and is not a zombie.

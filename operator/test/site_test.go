@@ -23,6 +23,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/operator/internal/api"
 	"github.com/gausskit/gausskit/operator/internal/controller"
 	"github.com/gausskit/gausskit/operator/internal/kubelab"
@@ -128,14 +129,8 @@ func (s *site) await(timeout time.Duration, check func() error) {
 	if s.slow {
 		interval, timeout = time.Second, 2*timeout
 	}
-	tick, deadline := time.NewTicker(interval), time.After(timeout)
-	defer tick.Stop()
-	for err := check(); err != nil; err = check() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			s.Fatalf("timed out after %v: %v", timeout, err)
-		}
+	if err := testkit.Retry(timeout, interval, check); err != nil {
+		s.Fatalf("timed out after %v: %v", timeout, err)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/sdr"
 )
 
@@ -50,14 +51,8 @@ func related(t *testing.T) (*lab, ha.MemberID) {
 // accepts writes, and checks that it becomes the standby site.
 func (l *lab) returns(old, now *cluster) {
 	l.Helper()
-	ctx, cancel := context.WithTimeout(l.Context(), time.Minute)
-	defer cancel()
-	for l.writable(old) {
-		select {
-		case <-ctx.Done():
-			l.Fatalf("%s accepts writes, and %s has taken its place", old.Name(), now.Name())
-		case <-time.After(10 * time.Millisecond):
-		}
+	if !testkit.Poll(time.Minute, func() bool { return !l.writable(old) }) {
+		l.Fatalf("%s accepts writes, and %s has taken its place", old.Name(), now.Name())
 	}
 	l.run(sdr.Return(now, old))
 	l.wants(now.Name(), old.Name())

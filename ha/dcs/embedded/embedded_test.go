@@ -27,6 +27,7 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 	"github.com/gausskit/gausskit/internal/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func TestMain(m *testing.M) {
@@ -121,15 +122,11 @@ func (c *cluster) kill(nodes ...int) {
 
 func (c *cluster) await(what string, holds func(r *control.Report) bool) *control.Report {
 	c.Helper()
-	for until := time.Now().Add(patience); ; <-time.After(100 * time.Millisecond) {
-		r := c.client.Inspect(c.Context())
-		if holds(&r) {
-			return &r
-		}
-		if time.Now().After(until) {
-			c.Fatalf("timed out waiting for: %s\n%+v", what, r)
-		}
+	var r control.Report
+	if testkit.Retry(patience, 100*time.Millisecond, testkit.Check(func() bool { r = c.client.Inspect(c.Context()); return holds(&r) })) != nil {
+		c.Fatalf("timed out waiting for: %s\n%+v", what, r)
 	}
+	return &r
 }
 
 func (c *cluster) healthy(members int) *control.Report {
@@ -156,16 +153,13 @@ func (c *cluster) open(t testing.TB, local, prefix string) *etcd.Store {
 // retry repeats a request that an election may interrupt.
 func (c *cluster) retry(request func(context.Context) error) {
 	c.Helper()
-	for until := time.Now().Add(patience); ; <-time.After(100 * time.Millisecond) {
+	err := testkit.Retry(patience, 100*time.Millisecond, func() error {
 		ctx, cancel := context.WithTimeout(c.Context(), 2*time.Second)
-		err := request(ctx)
-		cancel()
-		if err == nil {
-			return
-		}
-		if time.Now().After(until) {
-			c.Fatal(err)
-		}
+		defer cancel()
+		return request(ctx)
+	})
+	if err != nil {
+		c.Fatal(err)
 	}
 }
 
@@ -368,16 +362,14 @@ func TestNewSettingsRestartOneNodeAtATime(t *testing.T) {
 		c.configs[i].ElectionTimeout = time.Second
 	}
 	c.start(0, 1, 2)
-	for until := time.Now().Add(patience); ; <-time.After(10 * time.Millisecond) {
+	testkit.Await(t, patience, "the restart of all nodes", func() bool {
 		now := []int{c.pid(0), c.pid(1), c.pid(2)}
 		running := slices.DeleteFunc(slices.Clone(now), func(pid int) bool { return pid == 0 })
-		if len(running) < 2 || time.Now().After(until) {
+		if len(running) < 2 {
 			t.Fatalf("the processes were %v, and are %v", old, now)
 		}
-		if len(running) == 3 && !slices.ContainsFunc(now, func(pid int) bool { return slices.Contains(old, pid) }) {
-			break
-		}
-	}
+		return len(running) == 3 && !slices.ContainsFunc(now, func(pid int) bool { return slices.Contains(old, pid) })
+	})
 	c.wantKeys("", "k")
 }
 

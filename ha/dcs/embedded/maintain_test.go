@@ -24,6 +24,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/internal/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 var days = flag.Int("days", 2, "days of status updates in TestSizeStaysFlat") // read-only
@@ -32,15 +33,6 @@ func check(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
-	}
-}
-
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for until := time.Now().Add(2 * time.Minute); !holds(); <-time.After(50 * time.Millisecond) {
-		if time.Now().After(until) {
-			t.Fatal("timed out waiting for: " + what)
-		}
 	}
 }
 
@@ -63,7 +55,7 @@ func runInProcess(t *testing.T, dir string) (*node, *etcdserver.EtcdServer) {
 		stop()
 		check(t, <-done)
 	})
-	eventually(t, "a healthy node", func() bool { return n.status().Healthy })
+	testkit.Await(t, 2*time.Minute, "a healthy node", func() bool { return n.status().Healthy })
 	return n, n.running()
 }
 
@@ -102,7 +94,7 @@ func TestSizeStaysFlat(t *testing.T) {
 		t.Errorf("the file grew to %d bytes", largest)
 	}
 	var total int64
-	eventually(t, "old log segments are deleted", func() bool {
+	testkit.Await(t, 2*time.Minute, "old log segments are deleted", func() bool {
 		total = 0
 		_ = filepath.Walk(dir, func(_ string, info fs.FileInfo, err error) error { // files may disappear during the walk
 			if err == nil {

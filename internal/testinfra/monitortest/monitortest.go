@@ -17,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/monitor"
 	"github.com/gausskit/gausskit/ha/wal"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // Start runs a monitor until the test ends. If cfg has no store, Start creates one and waits until
@@ -46,14 +47,9 @@ func Start(t testing.TB, cfg monitor.Config) *monitor.Monitor {
 // Await waits until a condition on the monitor holds.
 func Await(t testing.TB, m *monitor.Monitor, what string, holds func() bool) {
 	t.Helper()
-	deadline := time.After(2 * time.Minute)
-	for !holds() {
-		select {
-		case <-time.After(20 * time.Millisecond):
-		case <-deadline:
-			all := m.Clusters()
-			t.Fatalf("timed out waiting for %s: %+v", what, all[:min(len(all), 2)])
-		}
+	if testkit.Retry(2*time.Minute, 20*time.Millisecond, testkit.Check(holds)) != nil {
+		all := m.Clusters()
+		t.Fatalf("timed out waiting for %s: %+v", what, all[:min(len(all), 2)])
 	}
 }
 

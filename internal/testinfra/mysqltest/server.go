@@ -256,15 +256,7 @@ func (f Flavor) Dialect(statement string) string {
 // Eventually calls check until it succeeds, and fails the test if that takes too long.
 func Eventually(t testing.TB, what string, check func() error) {
 	t.Helper()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for deadline := time.Now().Add(patience); ; <-tick.C {
-		err := check()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("timeout waiting for %s: %v", what, err)
-		}
+	if err := testkit.Retry(patience, 20*time.Millisecond, check); err != nil {
+		t.Fatalf("timeout waiting for %s: %v", what, err)
 	}
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/gausskit/gausskit/internal/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
 	simulated "github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/tools"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // Cluster is an openGauss cluster created for a test.
@@ -350,19 +351,12 @@ func (c *Cluster) Eventually(what string, holds func() bool) {
 	if c.Members[0].real {
 		patience, between = 10*patience, 10*between
 	}
-	deadline := time.After(patience)
-	tick := time.NewTicker(between)
-	defer tick.Stop()
-	for !holds() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			var all []string
-			for _, m := range c.Members {
-				all = append(all, m.Name+": "+c.Role(m))
-			}
-			c.t.Fatalf("%s: timed out waiting for %s\n%s", c.Name, what, strings.Join(all, "\n"))
+	if testkit.Retry(patience, between, testkit.Check(holds)) != nil {
+		var all []string
+		for _, m := range c.Members {
+			all = append(all, m.Name+": "+c.Role(m))
 		}
+		c.t.Fatalf("%s: timed out waiting for %s\n%s", c.Name, what, strings.Join(all, "\n"))
 	}
 }
 
