@@ -60,18 +60,18 @@ func (l *lab) compare(m manager) {
 	l.install()
 	m.setUp(l)
 	primary := m.await(l)
-	w := l.startWriter()
+	l.startWriter()
 	var switchovers, losses []time.Duration
 	for range *runs {
 		to := l.hosts[primary.number%len(l.hosts)]
-		w.measure()
+		l.measure()
 		l.run(m.switchover(to), to)
-		switchovers = append(switchovers, w.report("switchover"))
+		switchovers = append(switchovers, l.report("switchover"))
 		primary = m.await(l)
 
-		w.measure()
+		l.measure()
 		l.cutPower(primary)
-		losses = append(losses, w.report("host lost"))
+		losses = append(losses, l.report("host lost"))
 		l.boot(primary)
 		l.run(m.boot, primary)
 		primary = m.await(l)

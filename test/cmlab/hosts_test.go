@@ -29,6 +29,7 @@ const dataDir = "/opt/huawei/install/data/dn"
 type lab struct {
 	*fixture.Lab // its directory is visible on all hosts, and in their PATH
 	hosts        []*host
+	app          *fixture.Writer // see startWriter
 }
 
 type host struct {

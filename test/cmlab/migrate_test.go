@@ -32,21 +32,21 @@ func TestMigrationFromCM(t *testing.T) {
 	l.install()
 	l.run(startCM, l.hosts...)
 	first := l.awaitCM()
-	w := l.startWriter()
+	l.startWriter()
 	servers, settings := l.run(serverPID, l.hosts...), l.run(restoredSettings, l.hosts...)
 
 	l.startShadows()
-	w.undisturbed("shadow mode")
+	l.undisturbed("shadow mode")
 	l.step("cm_ctl pause", first)
 	if out, err := l.try(first, "gausskit take-over cm --yes"); err == nil || !strings.Contains(out, "CM is still connected") {
 		t.Fatalf("the take-over must be refused while CM runs: %v\n%s", err, out)
 	}
 	l.takeOver(first)
-	w.undisturbed("take-over")
+	l.undisturbed("take-over")
 	l.sameServers(servers)
 
 	l.cutPower(first)
-	w.report("first failover")
+	l.report("first failover")
 	l.boot(first)
 	l.run("systemctl enable --now gausskit-member", first)
 	second := l.awaitMembers()
@@ -56,7 +56,7 @@ func TestMigrationFromCM(t *testing.T) {
 	l.awaitOutput(second, "gausskit status", "other-manager")
 	l.step("crontab -l | sed '/om_monitor/s/^/#/'", second)
 	l.awaitMembers()
-	w.undisturbed("return of CM's agent")
+	l.undisturbed("return of CM's agent")
 
 	l.step(`gausskit pause --reason "back to CM"`, second)
 	servers = l.run(serverPID, l.hosts...)
@@ -69,7 +69,7 @@ func TestMigrationFromCM(t *testing.T) {
 	if now := l.awaitCM(); now != second {
 		t.Errorf("after the hand-back the primary is %s, want %s", now.Name, second.Name)
 	}
-	w.undisturbed("hand-back")
+	l.undisturbed("hand-back")
 	if now := l.run(restoredSettings, l.hosts...); now != settings {
 		t.Errorf("the settings after the hand-back are\n%s\nwant\n%s", now, settings)
 	}
@@ -78,16 +78,16 @@ func TestMigrationFromCM(t *testing.T) {
 	// CM must be able to move the address that the manual added, and to control a server that
 	// gausskit started.
 	l.run(switchoverByCM(first), first)
-	w.report("switchover by CM")
+	l.report("switchover by CM")
 	if now := l.awaitCM(); now != first {
 		t.Fatalf("after the switchover the primary is %s, want %s", now.Name, first.Name)
 	}
 	l.cutPower(first)
-	w.report("failover by CM")
+	l.report("failover by CM")
 	l.boot(first)
 	l.run(startCM, first)
 	l.awaitCM()
-	w.report("return of the former primary under CM")
+	l.report("return of the former primary under CM")
 }
 
 // sameServers checks that no server was restarted since serverPID printed before.

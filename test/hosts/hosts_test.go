@@ -82,6 +82,8 @@ type lab struct {
 	app    *fixture.Writer            // see startWriter
 	conn   *pgx.ConnConfig            // of app
 	db     *untidy.Database           // see createUntidy
+
+	releases // see newUpgradeLab
 }
 
 // system is the HA software that manages the database servers.

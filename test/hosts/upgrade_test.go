@@ -41,19 +41,14 @@ func findReleases(t *testing.T) releases {
 	return r
 }
 
-// upgradeLab is a lab whose hosts each have their own tablespace directory under the same path.
-type upgradeLab struct {
-	*lab
-	releases
-}
-
-func newUpgradeLab(t *testing.T) *upgradeLab {
+// newUpgradeLab returns a lab whose hosts each have their own tablespace directory under the same path.
+func newUpgradeLab(t *testing.T) *lab {
 	r := findReleases(t)
-	base := newLab(t)
-	if base == nil {
+	l := newLab(t)
+	if l == nil {
 		return nil
 	}
-	l := &upgradeLab{lab: base, releases: r}
+	l.releases = r
 	l.Explain = func() string {
 		status, _ := l.Gausskit(l.Hosts[0], "status")
 		upgrade, _ := l.Gausskit(l.Hosts[0], "upgrade", "--status")
@@ -70,14 +65,14 @@ func newUpgradeLab(t *testing.T) *upgradeLab {
 	return l
 }
 
-func (l *upgradeLab) shell(script string, args ...string) string {
+func (l *lab) shell(script string, args ...string) string {
 	l.Helper()
 	cmd := exec.Command("sh", append([]string{"-ec", script}, args...)...)
 	cmd.Dir = l.Dir
 	return strings.TrimSpace(l.MustRun(cmd))
 }
 
-func (l *upgradeLab) psql(h *host, statements string) string {
+func (l *lab) psql(h *host, statements string) string {
 	l.Helper()
 	return l.shell(`echo "$1" | psql -XqAt -v ON_ERROR_STOP=1 -h "$0" -U postgres orders`, h.Dir+"/data.run", statements)
 }
@@ -86,7 +81,7 @@ func (l *upgradeLab) psql(h *host, statements string) string {
 const untidySection = "server: {parameters: {" + untidy.Parameters + "}, "
 
 // finishPrepared ends the workload's use of prepared transactions, which prevent a major upgrade.
-func (l *upgradeLab) finishPrepared() {
+func (l *lab) finishPrepared() {
 	l.Helper()
 	resume, err := l.db.FinishPrepared(l.Context(), untidyServer(l.whole()))
 	l.Cleanup(resume)
@@ -94,26 +89,26 @@ func (l *upgradeLab) finishPrepared() {
 }
 
 // compare checks the application's rows, and the untidy database on each of the hosts.
-func (l *upgradeLab) compare(after string, hosts ...*host) {
+func (l *lab) compare(after string, hosts ...*host) {
 	l.Helper()
 	l.verify(after)
 	l.checkUntidy(after, hosts...)
 }
 
 // documented returns the arguments of the page's command that starts with begin.
-func (l *upgradeLab) documented(begin string) []string {
+func (l *lab) documented(begin string) []string {
 	line := fixture.Example(l, upgradePage, begin)
 	return append(strings.Split(l.shell(`printf '%s\n' `+line), "\n")[1:], "--yes")
 }
 
-func (l *upgradeLab) awaitFile(path string) {
+func (l *lab) awaitFile(path string) {
 	l.Helper()
 	l.Await("a file of the upgrade", func() error { _, err := os.Stat(path); return err })
 }
 
 // beginMajor starts an upgrade whose pg_upgrade does not exit until the file "afterwards" is removed. It
 // kills the command as soon as the primary's server has stopped.
-func (l *upgradeLab) beginMajor(primary *host) {
+func (l *lab) beginMajor(primary *host) {
 	l.Helper()
 	l.shell(`echo "touch linked; while [ -e $PWD/afterwards ]; do sleep 0.2; done" > afterwards`)
 	command := l.Spawn(l.Command(primary, l.documented(majorCommand)...), l.Path("upgrade.log"))
@@ -124,7 +119,7 @@ func (l *upgradeLab) beginMajor(primary *host) {
 const upgradeDir = "/data/pgsql_tmp.upgrade"
 
 // runsRelease checks that the hosts' servers run the programs in dir.
-func (l *upgradeLab) runsRelease(dir string, hosts ...*host) {
+func (l *lab) runsRelease(dir string, hosts ...*host) {
 	l.Helper()
 	want := l.shell(`"$0"/postgres --version`, dir)
 	for _, h := range hosts {
@@ -203,7 +198,7 @@ func TestUpgrade(t *testing.T) {
 	}
 }
 
-func (l *upgradeLab) minorUpgrade() {
+func (l *lab) minorUpgrade() {
 	m1 := l.Hosts[0]
 	l.Expect(m1, 0, "already runs", l.documented(minorCommand)...)
 	l.Expect(m1, 3, "server.upgradePrograms", l.documented(checkCommand)...)
@@ -223,7 +218,7 @@ func (l *upgradeLab) minorUpgrade() {
 	}
 }
 
-func (l *upgradeLab) refusedUpgrades() {
+func (l *lab) refusedUpgrades() {
 	primary := l.whole()
 	standby := l.Others(primary)[0]
 	l.Expect(standby, 3, "is not newer", "upgrade", "--to", "12")
@@ -242,7 +237,7 @@ func (l *upgradeLab) refusedUpgrades() {
 	l.psql(primary, "DROP TABLE odd")
 }
 
-func (l *upgradeLab) undoneUpgrades() {
+func (l *lab) undoneUpgrades() {
 	primary := l.whole()
 	unchanged := func(after string) {
 		l.compare(after, l.Hosts...)
@@ -270,7 +265,7 @@ func (l *upgradeLab) undoneUpgrades() {
 }
 
 // refillFromOldMember deletes the store, and lets a member that missed the upgrade refill it first.
-func (l *upgradeLab) refillFromOldMember(old *host) {
+func (l *lab) refillFromOldMember(old *host) {
 	rest := l.Others(old)
 	l.PowerOff(rest...)
 	l.shell("rm -r m?/data.store")
@@ -287,7 +282,7 @@ func (l *upgradeLab) refillFromOldMember(old *host) {
 }
 
 // losePrimaryAfterCommit starts a major upgrade, and cuts the primary's power just after the commit.
-func (l *upgradeLab) losePrimaryAfterCommit() (primary *host, rest []*host) {
+func (l *lab) losePrimaryAfterCommit() (primary *host, rest []*host) {
 	l.createUntidy(untidy.Config{Tablespace: l.Path("space")})
 	l.finishPrepared()
 	primary = l.whole()
@@ -401,8 +396,8 @@ func TestUpgradeOpenGauss(t *testing.T) {
 	if home == "" {
 		t.Skip("runs real openGauss servers; needs an installation in GAUSSHOME")
 	}
-	l := &upgradeLab{lab: newLab(t)}
-	if l.lab == nil {
+	l := newLab(t)
+	if l == nil {
 		return
 	}
 	l.shell(`mkdir home; ln -s "$0"/* home; rm home/bin; cp -rL "$0"/bin home; echo Between-members-12 > replication-password`, home)

@@ -9,7 +9,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -19,51 +18,25 @@ import (
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
-// acks records the rows that each member has acknowledged to its dedicated client.
-type acks struct {
-	mu  sync.Mutex
-	all []ack
-}
-
-type ack struct {
-	by   ha.MemberID
-	sent time.Duration
-}
-
-func (a *acks) add(by ha.MemberID, sent time.Duration) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.all = append(a.all, ack{by, sent})
-}
-
-// between returns the acknowledgements for the rows that were sent in the given interval, ordered
-// by send time.
-func (a *acks) between(from, to time.Duration) (found []ack) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	for _, x := range a.all {
-		if from < x.sent && x.sent < to {
-			found = append(found, x)
-		}
-	}
-	slices.SortFunc(found, func(x, y ack) int { return cmp.Compare(x.sent, y.sent) })
-	return found
-}
-
-// witnesses starts one writer per server, regardless of the server's role.
-func (s *site) witnesses() *acks {
-	a := &acks{}
+// witnesses starts one writer per server, regardless of the server's role. The returned function lists
+// their acknowledgements for the rows that were sent in an interval, ordered by send time.
+func (s *site) witnesses() (between func(from, to time.Duration) []testbed.Ack) {
+	seen := testbed.NewLedger()
 	for _, m := range s.cluster.Members {
 		cfg, err := m.(*testbed.Real).ConnConfig()
 		s.Must(err)
 		w := &testbed.Writer{
 			To: testbed.NewLoyalClient(cfg, "upgrade", nil, s.Now), Ledger: s.app.Ledger,
 			Pace: 50 * time.Millisecond, Rest: 50 * time.Millisecond, Limit: 3 * time.Second,
-			Acknowledged: func(x testbed.Ack, _ time.Duration) { a.add(m.Name(), x.When.From) },
+			Acknowledged: func(x testbed.Ack, _ time.Duration) { x.Member = m.Name(); seen.Acknowledged(x) },
 		}
 		s.Go(w.Write)
 	}
-	return a
+	return func(from, to time.Duration) []testbed.Ack {
+		found := slices.DeleteFunc(slices.Clone(seen.Snapshot()), func(x testbed.Ack) bool { return x.When.From <= from || x.When.From >= to })
+		slices.SortFunc(found, func(x, y testbed.Ack) int { return cmp.Compare(x.When.From, y.When.From) })
+		return found
+	}
 }
 
 // TestFailSafeWithReleasedManagers covers managers of the released version, which cannot answer
@@ -79,7 +52,7 @@ func TestFailSafeWithReleasedManagers(t *testing.T) {
 	failSafe := func() error { return admin.SetConfig(s.Context(), func(c *ha.Settings) { c.FailSafe = true }) }
 	m3.RunBy(old)
 	s.begin()
-	seen := s.witnesses()
+	between := s.witnesses()
 	if err := failSafe(); err == nil || !strings.Contains(err.Error(), "m3") {
 		t.Errorf("enabling fail-safe mode beside a released manager = %v, want an error that names m3", err)
 	}
@@ -103,15 +76,15 @@ func TestFailSafeWithReleasedManagers(t *testing.T) {
 	back := s.Now()
 	s.Must(start())
 	s.app.AwaitCommit()
-	if late := seen.between(gone+ha.DefaultTTL, back); len(late) > 0 {
-		t.Errorf("%d rows were acknowledged after the lease had ended, the first by %s %v after etcd", len(late), late[0].by, late[0].sent-gone)
+	if late := between(gone+ha.DefaultTTL, back); len(late) > 0 {
+		t.Errorf("%d rows were acknowledged after the lease had ended, the first by %s %v after etcd", len(late), late[0].Member, late[0].When.From-gone)
 	}
 	s.replace(m3, "")
 	s.do("the upgrade of m3", s.settle)
 
-	all, changes := seen.between(0, s.Now()), 0
+	all, changes := between(0, s.Now()), 0
 	for i := range all[1:] {
-		if all[i].by != all[i+1].by {
+		if all[i].Member != all[i+1].Member {
 			changes++
 		}
 	}
