@@ -167,6 +167,18 @@ func (s *pods) deliverAll() {
 	}
 }
 
+// announceMember adds a member to the files, and waits until the running store nodes know it.
+func (s *pods) announceMember() {
+	s.Helper()
+	s.size++
+	s.deliverAll()
+	for _, h := range s.Hosts {
+		s.Until("the new peers on "+h.Name, func() bool {
+			return strings.Contains(s.ReadFile(h.Data+".store/store.log"), "applied the new list of peers")
+		})
+	}
+}
+
 func (s *pods) awaitReady() {
 	s.Helper()
 	for _, h := range s.Hosts {
@@ -270,11 +282,7 @@ func TestSupervisedMembers(t *testing.T) {
 		s.deliver(primary)
 		s.replaceManager(primary, syscall.SIGUSR1)
 
-		s.size = 4
-		s.deliverAll()
-		for _, h := range s.Hosts {
-			s.awaitOutput(h, "as soon as the majority can spare it")
-		}
+		s.announceMember()
 		s.add()
 		s.primary(nil, 3)
 		s.awaitReady()

@@ -117,11 +117,7 @@ func (s *pods) awaitReplicationPassword(password string) {
 // and a new member in between.
 func TestPasswordRotation(t *testing.T) {
 	onBothEngines(t, func(s *pods) {
-		s.size = 4
-		s.deliverAll()
-		for _, h := range s.Hosts {
-			s.awaitOutput(h, "as soon as the majority can spare it")
-		}
+		s.announceMember()
 		s.awaitReady()
 		first, old := s.primary(nil, 2), s.files["replication"]
 		standbys := s.Others(first)
