@@ -16,19 +16,19 @@ import (
 )
 
 // accessRules returns Config.Access, or the rules that SetAccess replaced it with.
-func (e *Engine) accessRules() []string { return *e.access.Load() }
+func (mc *managedConfig) accessRules() []string { return *mc.access.Load() }
 
 // admit writes the pg_hba.conf rules for the members of both clusters and for the clients.
-func (e *Engine) admit(ctx context.Context) error {
-	a := gsconf.Admission{User: e.user(), Clients: e.accessRules(), Dismissed: e.closeCrossChannels}
-	for _, p := range slices.Concat(e.cfg.Peers, e.admittedServers(), []Peer{e.cfg.self()}) {
+func (mc *managedConfig) admit(ctx context.Context) error {
+	a := gsconf.Admission{User: mc.user, Clients: mc.accessRules(), Dismissed: mc.closeCrossChannels}
+	for _, p := range slices.Concat(mc.cfg.Peers, mc.admittedServers(), []Peer{mc.cfg.self()}) {
 		host, err := netip.ParseAddr(p.Host)
 		if err != nil {
 			return err
 		}
 		a.Hosts = append(a.Hosts, host.WithZone(""))
 	}
-	return e.conf.Admit(ctx, a)
+	return mc.conf.Admit(ctx, a)
 }
 
 // SetAccess replaces all of [Config].Access while the server is running. New sessions use the rules
@@ -46,24 +46,24 @@ func (e *Engine) SetAccess(ctx context.Context, rules []string) error {
 		if err != nil {
 			return err
 		}
-		old := e.access.Swap(&next)
+		old := e.managed.access.Swap(&next)
 		if state != ha.DataPresent { // the file is written when the data is created
 			return nil
 		}
-		srv, err := e.find()
-		if err == nil && srv.astray {
+		srv, err := e.procs.Find()
+		if err == nil && srv.Astray {
 			err = errAstray
 		}
 		if err == nil {
-			err = e.admit(ctx)
+			err = e.managed.admit(ctx)
 		}
 		if err != nil {
-			e.access.Store(old)
+			e.managed.access.Store(old)
 			return err
 		}
-		if srv.pid == 0 {
+		if srv.PID == 0 {
 			return nil
 		}
-		return postmaster.Signal(srv.pid, syscall.SIGHUP)
+		return postmaster.Signal(srv.PID, syscall.SIGHUP)
 	})
 }

@@ -7,40 +7,29 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"go.uber.org/zap"
 
-	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // IsUnmanaged reports whether the data directory's configuration shows that no engine has ever run
 // its server. It returns false if that cannot be determined.
-func (e *Engine) IsUnmanaged() bool {
-	c, err := conf.Load(e.conf.Path())
-	if err != nil {
-		return false
-	}
-	// An engine puts the socket in its run directory. An earlier engine may have used a different run
-	// directory.
-	socketDir := c.Effective()["unix_socket_directory"]
-	claimed, err := engine.Exists(filepath.Join(socketDir, claimName))
-	return err == nil && !claimed && socketDir != e.cfg.RunDir
-}
+func (e *Engine) IsUnmanaged() bool { return e.conf.IsUnmanaged() }
 
 // AdoptionConflict checks whether adopting an unmanaged server would harm its clients by replacing
 // one of its settings with the engine's default. It returns a description of that setting, or "" if
 // there is none.
 func (e *Engine) AdoptionConflict() string {
-	c, err := conf.Load(e.conf.Path())
+	c, err := e.conf.Load()
 	if err != nil {
 		return ""
 	}
-	theirs, given := givenParameters(c.Effective()), e.parameters()
+	theirs, given := givenParameters(c.Effective()), e.managed.parameters()
 	ours := givenParameters(ownValues(given))
 	for _, name := range []string{"wal_level", "max_wal_senders", "max_replication_slots"} {
 		has, _ := theirs.number(name)
@@ -80,16 +69,9 @@ func droppedAddress(theirs, ours, host string) string {
 	return ""
 }
 
-// dialSocket connects to the server's Unix socket as the operating system user. A server that
-// another program started has its socket in the directory that postmaster.pid names.
+// dialSocket connects to the server's Unix socket as the operating system user.
 func (e *Engine) dialSocket(ctx context.Context, network, path string) (net.Conn, error) {
-	if file, err := readPIDFile(e.cfg.DataDir); err == nil && file.SocketDir != "" && file.Port == e.cfg.Port {
-		dir := file.SocketDir
-		if !filepath.IsAbs(dir) {
-			dir = e.dir.Path(dir)
-		}
-		path = filepath.Join(dir, filepath.Base(path))
-	}
+	path = e.procs.Socket(path)
 	if e.dir.Owner.Set {
 		return engine.DialAs(ctx, e.dir.Owner.UID, path)
 	}
@@ -99,11 +81,11 @@ func (e *Engine) dialSocket(ctx context.Context, network, path string) (net.Conn
 
 // loginProblem explains why a running server could not be queried. It returns "" while the server
 // is expected to drop sessions, because it is starting or the engine is stopping it.
-func (e *Engine) loginProblem(srv server, err error) string {
+func (e *Engine) loginProblem(srv gsproc.Server, err error) string {
 	const startup = 20 * time.Second
-	answered, stopping := e.seen.phase(srv.pid)
-	starting := !answered && time.Since(time.Unix(srv.file.Started, 0)) < startup
-	switch port := srv.file.Port; {
+	answered, stopping := e.seen.phase(srv.PID)
+	starting := !answered && time.Since(time.Unix(srv.File.Started, 0)) < startup
+	switch port := srv.File.Port; {
 	case port != 0 && port != e.cfg.Port:
 		return fmt.Sprintf("the server runs on port %d, but the member's address has port %d", port, e.cfg.Port)
 	case refusesUser(err):

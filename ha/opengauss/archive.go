@@ -32,7 +32,7 @@ func (e *Engine) keepUnarchived(ctx context.Context) {
 	const margin = ha.LSN(1024 * ha.MiB)
 	var unneeded ha.LSN
 	if e.archive.HasUnarchived() {
-		if d, err := e.readControl(ctx); err == nil {
+		if d, err := e.control.read(ctx); err == nil {
 			unneeded = d.Redo - min(d.Redo, margin)
 		}
 	}

@@ -22,7 +22,7 @@ import (
 // replicate from the given upstream. If the upstream cannot be queried, it returns the previous
 // role, or standby if there is none.
 func (e *Engine) roleBehind(ctx context.Context, up ha.Upstream) ha.Role {
-	return e.askRoleBehind(ctx, up, e.lastRoleBehind(up))
+	return e.askRoleBehind(ctx, up, e.dir.LastRoleBehind(up))
 }
 
 // askRoleBehind is like roleBehind, but the caller supplies the previous role.
@@ -39,28 +39,6 @@ func (e *Engine) askRoleBehind(ctx context.Context, up ha.Upstream, last ha.Role
 		e.log.Debug("cannot query the upstream's role", zap.String("upstream", string(up.Member)), zap.Error(err))
 	}
 	return last
-}
-
-// lastRoleBehind returns the role that was last used to follow an upstream.
-func (e *Engine) lastRoleBehind(up ha.Upstream) ha.Role {
-	if _, ok := e.dir.IsMarked(cascadeMarker); ok {
-		if last, err := e.dir.ReadUpstream(); err == nil && last.Address == up.Address {
-			return ha.RoleCascade
-		}
-	}
-	return ha.RoleStandby
-}
-
-// cascadeMarker is the name of a file in the run directory that marks the server as a cascade
-// standby.
-const cascadeMarker = "cascade"
-
-// rememberRole saves a standby's role, in case the upstream is unreachable at the next start.
-func (e *Engine) rememberRole(role ha.Role) error {
-	if role == ha.RoleCascade {
-		return e.dir.Mark(cascadeMarker, "receives from a standby")
-	}
-	return e.dir.Unmark(cascadeMarker)
 }
 
 // askWhether reports whether another member is a streaming standby. A standby that is not streaming
@@ -100,8 +78,8 @@ func (e *Engine) askWhether(ctx context.Context, up ha.Upstream) (bool, error) {
 // isMain reports whether the connection lock l points to a server of the other cluster, which
 // identifies a main standby.
 func (e *Engine) isMain(l ConnLock) bool {
-	_, address := e.upstreamOf(l)
-	return slices.ContainsFunc(e.otherCluster(), func(p Peer) bool { return p.address() == address })
+	_, address := e.managed.upstreamOf(l)
+	return slices.ContainsFunc(e.managed.otherCluster(), func(p Peer) bool { return p.address() == address })
 }
 
 // kindCheck holds the result of checking whether a server that is not streaming should run as a

@@ -6,12 +6,8 @@ package opengauss
 import (
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"testing"
-	"time"
 
-	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/replconn"
@@ -107,34 +103,5 @@ func TestFlagChannels(t *testing.T) {
 		if got := flagChannels(tc.own, tc.cross, tc.use); !maps.Equal(got, tc.want) {
 			t.Errorf("%s: got %q, want %q", name, got, tc.want)
 		}
-	}
-}
-
-func TestOldestSegment(t *testing.T) {
-	dir := t.TempDir()
-	for _, name := range []string{"0000000100000001000000FE", "000000010000000200000009", "000000010000000000000001.backup", "archive_status"} {
-		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if got, want := oldestSegment(dir, 2<<32), ha.LSN(0x1_FE00_0000); got != want {
-		t.Errorf("got %v, want %v", got, want)
-	}
-}
-
-func TestUnmodifiedFor(t *testing.T) {
-	dir := t.TempDir()
-	file, old := filepath.Join(dir, "segment"), time.Now().Add(-2*time.Hour)
-	if err := os.WriteFile(file, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if got := unmodifiedFor(dir, time.Hour); got >= time.Hour {
-		t.Errorf("a new file: %v", got)
-	}
-	if err := os.Chtimes(file, old, old); err != nil {
-		t.Fatal(err)
-	}
-	if got := unmodifiedFor(dir, time.Hour); got != time.Hour {
-		t.Errorf("an old file: %v", got)
 	}
 }

@@ -296,7 +296,7 @@ func (c Config) validateParameters(v *problems) {
 			v.add("Parameters", "wal_level = %q: want hot_standby or logical", value)
 		case strings.ContainsAny(value, "\x00\n\r"):
 			v.add("Parameters", "%s: contains a newline or NUL byte", name)
-		case slices.Contains(runModes[:], name) && strings.EqualFold(value, "cluster_standby"):
+		case gsconf.MakesStandbyCluster(name, value):
 			v.add("Parameters", "%s = %s: %w", name, value, ErrStandbyCluster)
 		case c.unsupported(name) != "":
 			v.add("Parameters", "%s = %s is not supported: %s", name, value, c.unsupported(name))

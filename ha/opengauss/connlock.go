@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io/fs"
 	"net/netip"
-	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -288,7 +287,7 @@ func writeLock(dir *gsdata.Dir, l ConnLock) error {
 
 // readLock reads the connection lock. Without the file, the server may stream from any upstream.
 func readLock(dir *gsdata.Dir) (ConnLock, error) {
-	b, err := os.ReadFile(dir.Path(ConnLockFile))
+	b, err := dir.Read(ConnLockFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return ConnLock{}, nil
 	}

@@ -14,7 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
 )
 
 // ErrStandbyCluster means that the member belongs to a disaster recovery standby cluster that
@@ -25,38 +25,22 @@ import (
 // adopt the members of a streaming standby cluster; see [ha.Upstream].TakeOver.
 var ErrStandbyCluster = errors.New("opengauss: the server belongs to a disaster recovery standby cluster")
 
-// runModes are the parameters that assign a member to the primary or standby cluster, for streaming
-// and for storage replication.
-var runModes = [...]string{streamMode, "cluster_run_mode"} // read-only
-
-const streamMode = "stream_cluster_run_mode"
-
 // refuseStandbyCluster returns ErrStandbyCluster if the member's configuration assigns it to a
 // standby cluster, unless the member may be adopted. Channels to the other cluster do not count,
 // because members of the primary cluster have them too.
 func (e *Engine) refuseStandbyCluster(up ha.Upstream) error {
-	c, err := conf.Load(e.conf.Path())
+	c, err := e.conf.Load()
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && c == nil:
 		return nil
 	case c == nil:
 		return err
 	}
-	if name, s := standbyMode(c); name != "" && !(up.TakeOver && name == streamMode && s.File == e.conf.Path()) {
+	if name, s := gsconf.StandbyMode(c); name != "" && !(up.TakeOver && name == gsconf.StreamMode && s.File == e.conf.Path()) {
 		return fmt.Errorf("%w: %s:%d sets %s = %s. Such a cluster is operated with \"gausskit sdr\". To use a manager, stop disaster recovery and remove that line, "+
 			"or configure the managed cluster to follow the other one (ha.Config.Source, ha.Admin.FollowCluster)", ErrStandbyCluster, s.File, s.Line, name, s.Value)
 	}
 	return nil
-}
-
-// standbyMode returns the parameter that assigns the member to a standby cluster, or an empty name.
-func standbyMode(c *conf.Config) (name string, s conf.Setting) {
-	for _, name := range runModes {
-		if s, ok := c.Get(name); ok && strings.EqualFold(s.Value, "cluster_standby") {
-			return name, s
-		}
-	}
-	return "", s
 }
 
 // ofOtherTool reports whether the role or configuration of a running server shows that it belongs
@@ -65,11 +49,11 @@ func (e *Engine) ofOtherTool(s HAState) (bool, error) {
 	if s.Role == ha.RoleMainStandby {
 		return true, nil
 	}
-	c, err := conf.Load(e.conf.Path())
+	c, err := e.conf.Load()
 	if c == nil {
 		return false, err
 	}
-	name, _ := standbyMode(c)
+	name, _ := gsconf.StandbyMode(c)
 	return name != "", nil
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/internal/archive"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/postmaster"
@@ -34,14 +35,15 @@ import (
 // writes its term into every WAL record.
 type Engine struct {
 	cfg     Config
-	params  atomic.Pointer[map[string]string] // see parameters
-	access  atomic.Pointer[[]string]          // see accessRules
 	logical atomic.Pointer[logicalSlots]
 	in      Installation
-	release release.Release
-	mayKnow bool // the server may know unlisted parameters; see findRelease
+	dialect gsconf.Dialect // see findRelease
 	dir     *gsdata.Dir
 	conf    *gsconf.Files
+	managed *managedConfig
+	control *controlFile
+	procs   *gsproc.Tracker
+	files   *fileCheck
 	log     *zap.Logger
 
 	tool   *Tool
@@ -59,20 +61,16 @@ type Engine struct {
 	claim     postmaster.Claim
 	note      engine.Note
 	records   engine.Note
-	child     postmaster.Child
 	crashes   engine.CrashLoop
-	server    engine.Seen
 	seen      lastSeen
 	replies   replies
 	inspector engine.Inspector
 	other     otherManager
 	copied    engine.CopyMeter
-	control   controlCache
 	kind      kindCheck
 	refused   refusals
 	restart   restartCheck
 	keep      keeper
-	files     fileCheck
 	assumed   assumptions
 	stream    *postmaster.Stream
 	syncSure  atomic.Int64  // PID of the server whose commits are known to wait for standbys
@@ -114,12 +112,10 @@ func New(cfg Config) (*Engine, error) {
 	list := []error{cfg.Validate()}
 	cfg = cfg.withDefaults()
 	e := &Engine{cfg: cfg, ops: postmaster.NewGate(), asker: newAsker(), patience: sessionsEnd}
-	e.params.Store(&cfg.Parameters)
-	e.access.Store(&cfg.Access)
 	e.log = cfg.Logger.With(zap.String("member", string(cfg.Member)))
 	e.dir = &gsdata.Dir{DataDir: cfg.DataDir, RunDir: cfg.RunDir, Log: e.log}
 	e.conf = &gsconf.Files{Dir: e.dir}
-	e.server.Record = e.dir.RunPath(serverRecord)
+	e.procs = gsproc.NewTracker(e.dir, cfg.Port)
 	e.background, e.end = context.WithCancel(context.Background())
 	e.stream = postmaster.NewStream(e.background, &e.workers)
 	if err := e.install(); err != nil {
@@ -133,6 +129,11 @@ func New(cfg Config) (*Engine, error) {
 		e.end()
 		return nil, err
 	}
+	e.managed = &managedConfig{cfg: cfg, user: e.user(), in: e.in, dialect: e.dialect, dir: e.dir, conf: e.conf, assumed: &e.assumed, keep: &e.keep}
+	e.managed.params.Store(&cfg.Parameters)
+	e.managed.access.Store(&cfg.Access)
+	e.control = &controlFile{dir: e.dir, tool: e.tool}
+	e.files = &fileCheck{dir: e.dir, own: e.own, log: e.log, background: e.background, workers: &e.workers}
 	return e, nil
 }
 
@@ -168,10 +169,10 @@ func (e *Engine) connectTools() error {
 		return err
 	}
 	e.own, e.client, e.watch = own, newClient(own), newClient(own)
-	if e.tool, err = NewTool(ToolConfig{DataDir: e.cfg.DataDir, Run: e.in.Run, Release: e.release}); err != nil {
+	if e.tool, err = NewTool(ToolConfig{DataDir: e.cfg.DataDir, Run: e.in.Run, Release: e.dialect.Release}); err != nil {
 		return err
 	}
-	e.native, err = NewNative(e.cfg.DataDir, e.client, e.release, e.dir.Owner)
+	e.native, err = NewNative(e.cfg.DataDir, e.client, e.dialect.Release, e.dir.Owner)
 	return err
 }
 
@@ -191,7 +192,7 @@ func (e *Engine) Upstream() ha.Upstream {
 
 // ServerRelease returns the release of the installed openGauss programs. If that release is
 // unknown, it returns Config.Release.
-func (e *Engine) ServerRelease() release.Release { return e.release }
+func (e *Engine) ServerRelease() release.Release { return e.dialect.Release }
 
 // LogFile is the path of the file that the server writes its output to before it
 // opens its own log.

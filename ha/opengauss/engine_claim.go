@@ -6,16 +6,15 @@ package opengauss
 import (
 	"context"
 
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-const claimName = "claim"
-
 // Claim locks the file "claim" in the run directory. The file is outside the data directory so that
 // a copy of the data does not include it.
 func (e *Engine) Claim(ctx context.Context) (string, error) {
-	id, err := engine.Claim(ctx, &e.claim, e.dir.RunPath(claimName), e.dir.Owner)
+	id, err := engine.Claim(ctx, &e.claim, e.dir.RunPath(gsdata.ClaimFile), e.dir.Owner)
 	return id, e.failed("claim", err)
 }
 
@@ -51,18 +50,5 @@ func (e *Engine) SavedRecords(ctx context.Context) (string, error) {
 // threads (Linux 6.9), and otherwise within 200 ms.
 func (e *Engine) Notify(ctx context.Context) <-chan struct{} {
 	e.stream.Listen(ctx)
-	return postmaster.Watcher{PID: e.pid, Ended: e.reap, Also: e.stream.Ends(), Workers: &e.workers}.Notify(ctx, e.background)
+	return postmaster.Watcher{PID: e.procs.PID, Ended: e.procs.Reap, Also: e.stream.Ends(), Workers: &e.workers}.Notify(ctx, e.background)
 }
-
-// pid returns the server's process ID, or 0 if it is not running.
-func (e *Engine) pid() int {
-	file, err := readPIDFile(e.cfg.DataDir)
-	if err != nil || file.PID <= 0 || !postmaster.Alive(file.PID) {
-		return 0
-	}
-	return file.PID
-}
-
-// reap collects the exit status of a server that this engine started, so that no zombie remains.
-// The code that started the server handles the status.
-func (e *Engine) reap() { _, _ = e.child.Reap(serverProgram) }

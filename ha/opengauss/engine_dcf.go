@@ -186,7 +186,7 @@ func (e *Engine) group(info *dcf.StreamInfo) *ha.Group {
 	if info.Leader != nil {
 		g.Leader = info.Leader.ID
 	}
-	listed, err := dcf.Parse(e.parameters()[dcf.ParamConfig])
+	listed, err := dcf.Parse(e.managed.parameters()[dcf.ParamConfig])
 	if err != nil {
 		listed = dcf.Config{}
 	}
@@ -216,14 +216,14 @@ func (e *Engine) group(info *dcf.StreamInfo) *ha.Group {
 // configuredGroup returns the DCF group as configured, for a member that has no data yet. After the
 // first start, the membership that DCF has stored is used instead.
 func (e *Engine) configuredGroup() (*ha.Group, error) {
-	listed, err := dcf.Parse(e.parameters()[dcf.ParamConfig])
+	listed, err := dcf.Parse(e.managed.parameters()[dcf.ParamConfig])
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", dcf.ParamConfig, err)
 	}
-	id, err := strconv.Atoi(e.parameters()[dcf.ParamNodeID])
+	id, err := strconv.Atoi(e.managed.parameters()[dcf.ParamNodeID])
 	me, ok := listed.Node(id)
 	if err != nil || !ok {
-		return nil, fmt.Errorf("%s %q: want the node_id of one of the nodes in %s", dcf.ParamNodeID, e.parameters()[dcf.ParamNodeID], dcf.ParamConfig)
+		return nil, fmt.Errorf("%s %q: want the node_id of one of the nodes in %s", dcf.ParamNodeID, e.managed.parameters()[dcf.ParamNodeID], dcf.ParamConfig)
 	}
 	if len(listed.Nodes) == 1 {
 		return nil, errors.New(single)

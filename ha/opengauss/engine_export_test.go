@@ -72,7 +72,7 @@ func KnownAs(m ha.MemberID, up ha.Upstream) string { return knownAs(m, up) }
 func (e *Engine) SetPatience(d time.Duration) { e.patience = d }
 
 // ApplicationName returns the name that the engine would configure for an upstream.
-func (e *Engine) ApplicationName(up ha.Upstream) string { return e.applicationName(up) }
+func (e *Engine) ApplicationName(up ha.Upstream) string { return e.managed.applicationName(up) }
 
 // RememberNodeName saves the node name in a marker file, as the tablespace check does on a real
 // server.
@@ -80,6 +80,6 @@ func (e *Engine) RememberNodeName(name string) error { return e.dir.Mark(gsdata.
 
 // ConfigureStart writes postgresql.conf as the engine does before it starts the server.
 func (e *Engine) ConfigureStart(ctx context.Context) error {
-	_, err := e.configure(ctx, duty{sync: guardNames, starts: true})
+	_, err := e.managed.configure(ctx, duty{sync: guardNames, starts: true})
 	return err
 }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/internal/datacheck"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/growth"
@@ -79,7 +80,7 @@ func (e *Engine) init(ctx context.Context, mounts *engine.MountWatch) error {
 		}
 		return errors.Join(err, e.dir.MarkComplete())
 	}
-	if err := e.markUnserved(ctx); err != nil {
+	if err := e.control.markUnserved(ctx); err != nil {
 		return err
 	}
 	e.log.Info("initialized a new database", zap.String("data", e.cfg.DataDir))
@@ -118,7 +119,7 @@ func (e *Engine) fill(ctx context.Context) error {
 	if stop(); err != nil {
 		return err
 	}
-	_, err = e.configure(ctx, duty{sync: guardNames})
+	_, err = e.managed.configure(ctx, duty{sync: guardNames})
 	return err
 }
 
@@ -128,7 +129,7 @@ func (e *Engine) fill(ctx context.Context) error {
 // the user exists.
 func (e *Engine) createUser(ctx context.Context) error {
 	name, quote := e.user(), strings.NewReplacer("'", "''")
-	cmd := e.in.cmd(Program{Name: serverProgram, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "enable_dcf=off", "postgres"}})
+	cmd := e.in.cmd(Program{Name: gsproc.Program, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "enable_dcf=off", "postgres"}})
 	cmd.Stdin = fmt.Appendf(nil, "CREATE USER %s SYSADMIN PASSWORD '%s';\nSELECT rolname FROM pg_authid WHERE rolname = '%[1]s';\n",
 		name, quote.Replace(string(e.cfg.password())))
 	out, err := cmd.Run(ctx)
@@ -151,7 +152,7 @@ func (e *Engine) setUp(ctx context.Context) error {
 	}
 	for _, s := range scripts {
 		database := cmp.Or(s.Database, "postgres")
-		cmd := e.in.cmd(Program{Name: serverProgram, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "enable_dcf=off", database}})
+		cmd := e.in.cmd(Program{Name: gsproc.Program, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "enable_dcf=off", database}})
 		for _, text := range s.Statements {
 			if strings.ContainsAny(string(text), "\r\n\x00") { // each line is one statement
 				return errors.New("a statement contains a newline or NUL byte")

@@ -12,6 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
@@ -32,7 +33,7 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 	if up.Address == e.Upstream().Address || up.Member == e.cfg.Member {
 		return fmt.Errorf("upstream %s at %s is this member itself", up.Member, up.Address)
 	}
-	lock, err := e.lockFor(up)
+	lock, err := e.managed.lockFor(up)
 	if err != nil {
 		return err
 	}
@@ -63,7 +64,7 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 	// A server that has just been promoted may reject logins for a second. Point the standby at that
 	// server immediately, and check in the meantime whether it must run as an ordinary or a cascade
 	// standby.
-	last, why := e.lastRoleBehind(up), e.mustForget(ctx, s, lock, up)
+	last, why := e.dir.LastRoleBehind(up), e.mustForget(ctx, s, lock, up)
 	if why == "" {
 		if err := e.turnTo(ctx, up, lock); err != nil {
 			return err
@@ -114,7 +115,7 @@ func (e *Engine) turnTo(ctx context.Context, up ha.Upstream, lock ConnLock) erro
 //     that name, and a reload does not change it (guc.cpp: set_config_option). This happens if
 //     another program started the standby.
 func (e *Engine) mustForget(ctx context.Context, s HAState, want ConnLock, up ha.Upstream) string {
-	if name, known := e.conf.ApplicationName(); known && name != e.applicationName(up) {
+	if name, known := e.conf.ApplicationName(); known && name != e.managed.applicationName(up) {
 		return "it connects to its upstream under the name " + name
 	}
 	if _, ok := e.dir.IsMarked(promotionMarker); ok {
@@ -129,17 +130,17 @@ func (e *Engine) mustForget(ctx context.Context, s HAState, want ConnLock, up ha
 // wake wakes the server's recovery thread. Without an upstream, that thread checks for one only
 // every half second (walreceiverfuncs.cpp: RequestXLogStreaming). Any signal will do.
 func (e *Engine) wake() error {
-	srv, err := findServer(e.cfg.DataDir)
-	if err != nil || srv.pid == 0 {
+	srv, err := gsproc.Find(e.cfg.DataDir)
+	if err != nil || srv.PID == 0 {
 		return err
 	}
-	return postmaster.Signal(srv.pid, syscall.SIGHUP)
+	return postmaster.Signal(srv.PID, syscall.SIGHUP)
 }
 
 // wakeOnce is the wake function for [Client.forbid].
 func (e *Engine) wakeOnce() bool {
-	srv, err := findServer(e.cfg.DataDir)
-	return err == nil && srv.pid != 0 && wakeRecovery(srv.pid)
+	srv, err := gsproc.Find(e.cfg.DataDir)
+	return err == nil && srv.PID != 0 && wakeRecovery(srv.PID)
 }
 
 // detach stops the standby from streaming, and waits until its receiver has exited.

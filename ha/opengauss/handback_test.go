@@ -31,7 +31,7 @@ func TestHandBackRestoresSettings(t *testing.T) {
 		"a server without a record": {want: map[string]string{"replconninfo1": channel, "synchronous_standby_names": ""}},
 	} {
 		f := conf.Parse("postgresql.conf", managed)
-		if err := restoreOriginal(f, conf.Parse(originalRecord, tt.original), tt.set); err != nil {
+		if err := restoreOriginal(f, conf.Parse("original.conf", tt.original), tt.set); err != nil {
 			t.Fatal(err)
 		}
 		for key, want := range tt.want {

@@ -8,9 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -31,18 +29,18 @@ import (
 // inherit creates the configuration of a member that has none, or whose file contains only what the
 // engine writes. If the upstream does not report its settings, the member is still created.
 func (e *Engine) inherit(ctx context.Context, up ha.Upstream) error {
-	text, err := os.ReadFile(e.conf.Path())
+	text, err := e.dir.Read(gsdata.ConfFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	missing := err != nil
-	if !missing && !e.isBare(conf.Parse(gsdata.ConfFile, string(text))) {
+	if !missing && !e.managed.isBare(conf.Parse(gsdata.ConfFile, string(text))) {
 		return nil
 	}
 	f, sampled := gsconf.Sample(e.in.Home)
 	theirs, err := e.settingsOf(ctx, up)
 	if err == nil {
-		err = errors.Join(e.adopt(f, theirs), e.adoptOriginals(ctx, up, f))
+		err = errors.Join(e.managed.adopt(f, theirs), e.adoptOriginals(ctx, up, f))
 		e.adoptExtensionSettings(ctx, up, f, sampled)
 	}
 	switch {
@@ -62,8 +60,8 @@ func (e *Engine) inherit(ctx context.Context, up ha.Upstream) error {
 }
 
 // isBare reports whether a file has nothing but what the engine writes.
-func (e *Engine) isBare(f *conf.File) bool {
-	written, err := e.settings(duty{sync: guardNames})
+func (mc *managedConfig) isBare(f *conf.File) bool {
+	written, err := mc.settings(duty{sync: guardNames})
 	if err != nil {
 		return false
 	}
@@ -149,9 +147,9 @@ func (e *Engine) settingsOf(ctx context.Context, up ha.Upstream) ([]Guc, error) 
 
 // adopt writes an upstream's settings, except those that are member-specific or would prevent a
 // server of this release from starting.
-func (e *Engine) adopt(f *conf.File, theirs []Guc) error {
+func (mc *managedConfig) adopt(f *conf.File, theirs []Guc) error {
 	for _, s := range theirs {
-		if belongsToMember(s) || isManaged(s.Name) || !e.knows(s.Name) || strings.HasPrefix(s.Name, gsconf.OriginalPrefix) {
+		if belongsToMember(s) || isManaged(s.Name) || !mc.dialect.Knows(s.Name) || strings.HasPrefix(s.Name, gsconf.OriginalPrefix) {
 			continue
 		}
 		if err := f.Set(s.Name, s.Value); err != nil {
@@ -161,24 +159,19 @@ func (e *Engine) adopt(f *conf.File, theirs []Guc) error {
 	return nil
 }
 
-// ownPlaces lists parameters that point to a member's own files. openGauss's configuration sync
-// copies them although they are member-specific. pgxc_node_name is not included, because a copy
-// needs its source's value; see nodeName.
-var ownPlaces = [...]string{"data_directory", "config_file", "hba_file", "ident_file", "external_pid_file"} // read-only
-
 // belongsToMember reports whether a setting must not be copied to another member. A relative
 // log_directory may be copied, because it is resolved against each member's own data directory.
 func belongsToMember(s Guc) bool {
 	if s.Name == "log_directory" && !filepath.IsAbs(s.Value) {
 		return false
 	}
-	return conf.IsMemberOwn(s.Name) || slices.Contains(ownPlaces[:], s.Name)
+	return conf.IsMemberOwn(s.Name) || gsconf.IsOwnPlace(s.Name)
 }
 
 // adoptOriginals replaces the inherited values of the configured parameters with those that the
 // upstream had before they were configured. All members then return to the same value.
 func (e *Engine) adoptOriginals(ctx context.Context, up ha.Upstream, f *conf.File) error {
-	for name, value := range e.parameters() {
+	for name, value := range e.managed.parameters() {
 		inherited, ok := f.Get(name)
 		if !ok || name == gsconf.NodeParameter || strings.Contains(name, ".") {
 			continue
@@ -188,7 +181,7 @@ func (e *Engine) adoptOriginals(ctx context.Context, up ha.Upstream, f *conf.Fil
 			original = rows[0][0].Value
 		}
 		switch {
-		case original == gsconf.NoOriginal, original == "" && sameSetting(name, inherited.Value, value):
+		case original == gsconf.NoOriginal, original == "" && gsconf.SameSetting(name, inherited.Value, value):
 			f.Unset(name)
 		case original != "":
 			if err := f.Set(name, original); err != nil {

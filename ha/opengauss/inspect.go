@@ -28,7 +28,7 @@ func (e *Engine) addInspection(pid int, o *ha.Observation) {
 	}
 	e.archive.Observe(o, run)
 	o.ServerProduct = "openGauss"
-	e.observeTablespaces(pid, o)
+	e.files.observe(pid, o)
 	e.logical.Load().report(o)
 }
 
@@ -47,7 +47,7 @@ func (e *Engine) inspect(ctx context.Context, primary bool, end ha.LSN) (found e
 		found.WritesRefused = engine.ReadOnlyDefault
 	}
 	if primary && values[1] == "on" {
-		found.ArchiveStatus = filepath.Join(e.cfg.DataDir, "pg_xlog", "archive_status")
+		found.ArchiveStatus = filepath.Join(e.dir.WALPath(), "archive_status")
 	}
 	if segments, err := strconv.Atoi(values[2]); err == nil {
 		found.NormalWAL = ha.Bytes(2*segments+1) * segmentSize // two checkpoint cycles

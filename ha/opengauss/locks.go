@@ -55,7 +55,7 @@ func (e *Engine) observeRestart(ctx context.Context, pid int, standby bool, o *h
 		return
 	}
 	o.Configured.Locks = l.next
-	if c, err := e.readControl(ctx); err == nil && standby && uint64(l.next) < c.MaxLocksPerXact {
+	if c, err := e.control.read(ctx); err == nil && standby && uint64(l.next) < c.MaxLocksPerXact {
 		o.KeepsRoom, o.PendingRestart = true, false
 	}
 }

@@ -190,3 +190,16 @@ func dialFrom(ctx context.Context, host, network, address string) (net.Conn, err
 func sessionParams(name string) map[string]string {
 	return map[string]string{"application_name": name, "search_path": "pg_catalog", "statement_timeout": "0"}
 }
+
+// askDatabase runs statements in a new session with one of this server's databases.
+func (l *logins) askDatabase(ctx context.Context, database, sql string) ([][]Row, error) {
+	conn, err := l.connect(ctx, func(ctx context.Context, cfg *pgconn.Config) (*pgconn.PgConn, error) {
+		cfg.Database = database
+		return pgconn.ConnectConfig(ctx, cfg)
+	})
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close(ctx)
+	return ask(ctx, conn, sql)
+}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/filelock"
@@ -143,14 +144,14 @@ func (n *Native) enter(ctx context.Context, c Command) (*visit, error) {
 }
 
 func (v *visit) look(ctx context.Context) error {
-	srv, err := findServer(v.n.dataDir)
+	srv, err := gsproc.Find(v.n.dataDir)
 	if err != nil {
 		return err
 	}
-	if srv.pid == 0 {
+	if srv.PID == 0 {
 		return &CommandError{Command: v.command, ExitCode: -1, Outcome: NotRunning, Line: "no server is running in " + v.n.dataDir}
 	}
-	v.pid = srv.pid
+	v.pid = srv.PID
 	if v.dcf, err = isDCF(v.n.dataDir); err != nil {
 		return err
 	}
@@ -200,7 +201,7 @@ func (v *visit) write(name string, content []byte) error {
 // signal wakes the server. It fails if the server has exited.
 func (v *visit) signal() error {
 	dir, err := os.Stat(v.n.dataDir)
-	if err == nil && !worksIn(v.pid, dir) {
+	if err == nil && !gsproc.WorksIn(v.pid, dir) {
 		err = &CommandError{Command: v.command, ExitCode: -1, Outcome: NotRunning, Line: "the server exited"}
 	}
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/wait"
 )
@@ -311,7 +312,7 @@ func (v *visit) status(ctx context.Context, file string) (int32, error) {
 		if err == nil && len(b) >= 4 {
 			return int32(binary.LittleEndian.Uint32(b)), nil
 		}
-		if dir, derr := os.Stat(v.n.dataDir); derr != nil || !worksIn(v.pid, dir) {
+		if dir, derr := os.Stat(v.n.dataDir); derr != nil || !gsproc.WorksIn(v.pid, dir) {
 			return 0, &CommandError{Command: v.command, ExitCode: -1, Outcome: Failed, Line: "the server exited"}
 		}
 		select {

@@ -25,25 +25,25 @@ const observeLimit = 5 * time.Second
 func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	ctx, cancel := context.WithTimeout(ctx, observeLimit)
 	defer cancel()
-	defer e.restore.Report(&o, e.parameters())
+	defer e.restore.Report(&o, e.managed.parameters())
 	state, derr := e.dir.State()
-	o.Data, o.Admits, o.Copy = state, e.admits(), e.copied.Progress()
-	srv, err := e.find()
+	o.Data, o.Admits, o.Copy = state, e.managed.admits(), e.copied.Progress()
+	srv, err := e.procs.Find()
 	if err != nil {
 		return ha.Observation{}, e.failed("observe", err)
 	}
-	if derr != nil && srv.blind == nil { // responses from memory do not prove that the server can write
-		srv.blind, srv.astray = derr, srv.pid != 0
+	if derr != nil && srv.Blind == nil { // responses from memory do not prove that the server can write
+		srv.Blind, srv.Astray = derr, srv.PID != 0
 	}
 	e.noteExit()
 	defer e.crashes.Report(&o)
-	o.Running = srv.runs()
-	if srv.astray {
+	o.Running = srv.Runs()
+	if srv.Astray {
 		e.observeAstray(ctx, srv, &o)
 		return o, nil
 	}
-	if srv.blind != nil {
-		o.Problem = unseenDir(srv.blind)
+	if srv.Blind != nil {
+		o.Problem = unseenDir(srv.Blind)
 		return o, nil
 	}
 	if state == ha.DataNone && e.cfg.DCF {
@@ -53,19 +53,19 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 		return o, e.failed("observe", err)
 	}
 	var problems []string
-	if srv.pid != 0 {
+	if srv.PID != 0 {
 		seen, written := o, e.assumed.written.Load()
-		err := e.observeServer(ctx, srv.pid, &seen)
+		err := e.observeServer(ctx, srv.PID, &seen)
 		if err == nil {
-			seen.Unserved = state == ha.DataPresent && !seen.Writable && e.unserved(ctx)
-			e.checkAssumptions(srv.pid, written, &seen)
-			e.addInspection(srv.pid, &seen)
+			seen.Unserved = state == ha.DataPresent && !seen.Writable && e.control.unserved(ctx)
+			e.checkAssumptions(srv.PID, written, &seen)
+			e.addInspection(srv.PID, &seen)
 			e.observeOtherManager(ctx, &seen)
-			e.seen.keep(srv.pid, seen)
+			e.seen.keep(srv.PID, seen)
 			return seen, nil
 		}
-		if answers := refusesSession(err) || hasCode(err, noDatabase); answers && e.seen.recall(srv.pid, &seen) {
-			seen.Streaming = seen.Streaming && stillReceives(srv.pid)
+		if answers := refusesSession(err) || hasCode(err, noDatabase); answers && e.seen.recall(srv.PID, &seen) {
+			seen.Streaming = seen.Streaming && stillReceives(srv.PID)
 			seen.Problem = "the server is running but rejects the manager's login: " + err.Error()
 			return seen, nil
 		}
@@ -77,11 +77,11 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 		problems = append(problems, err.Error())
 	}
 	// The state file's term lags behind a standby's position, which would look like diverged WAL.
-	if last := (ha.Observation{}); srv.pid != 0 && e.seen.recall(srv.pid, &last) {
+	if last := (ha.Observation{}); srv.PID != 0 && e.seen.recall(srv.PID, &last) {
 		o.Timeline = max(o.Timeline, last.Timeline)
 	}
 	o.Silent = e.stream.Silence()
-	o.Problem, o.Unserved = strings.Join(problems, "; "), state == ha.DataPresent && e.unserved(ctx)
+	o.Problem, o.Unserved = strings.Join(problems, "; "), state == ha.DataPresent && e.control.unserved(ctx)
 	return o, nil
 }
 
@@ -95,7 +95,7 @@ func (e *Engine) observeServer(ctx context.Context, pid int, o *ha.Observation) 
 	if err != nil {
 		return err
 	}
-	id, err := e.systemID(ctx)
+	id, err := e.control.systemID(ctx)
 	if err != nil {
 		return err
 	}
@@ -118,12 +118,6 @@ func (e *Engine) observeServer(ctx context.Context, pid int, o *ha.Observation) 
 		o.Silent = e.stream.Silence()
 	}
 	return nil
-}
-
-// systemID returns the database's system identifier from the control file. It never changes.
-func (e *Engine) systemID(ctx context.Context) (string, error) {
-	d, err := e.readControl(ctx)
-	return strconv.FormatUint(d.SystemID, 10), err
 }
 
 // observePrimary adds the state of a primary. A primary that is stepping down counts as writable
@@ -257,7 +251,7 @@ func (e *Engine) observeStandby(ctx context.Context, s HAState, p Position, o *h
 			return err
 		}
 	}
-	o.Upstream, o.Address = e.upstreamOf(lock.ConnLock)
+	o.Upstream, o.Address = e.managed.upstreamOf(lock.ConnLock)
 	if o.Address != "" && r == nil && s.State == StateNeedRepair && e.isWrongKind(ha.Upstream{Member: o.Upstream, Address: o.Address}, s.Role) {
 		o.Address = "" // the standby does not count as following until Follow is called again
 	}
@@ -280,13 +274,13 @@ func (e *Engine) observeFiles(ctx context.Context, o *ha.Observation) error {
 	}
 	lock, err := readLock(e.dir)
 	errs = append(errs, err)
-	d, err := e.readControl(ctx)
+	d, err := e.control.read(ctx)
 	if err != nil {
 		return errors.Join(append(errs, err)...)
 	}
 	o.SystemID, o.LSN = strconv.FormatUint(d.SystemID, 10), max(d.Checkpoint, d.MinRecovery)
 	if o.Data == ha.DataPresent && !o.Running {
-		role, err := e.leftRole(ctx)
+		role, err := e.control.leftRole(ctx)
 		o.Role = role
 		errs = append(errs, err, e.measureStopped(d, o))
 		if err := e.dir.CheckVolumes(); err != nil {
@@ -294,7 +288,7 @@ func (e *Engine) observeFiles(ctx context.Context, o *ha.Observation) error {
 		}
 	}
 	if o.Role != ha.RolePrimary {
-		o.Upstream, o.Address = e.upstreamOf(lock)
+		o.Upstream, o.Address = e.managed.upstreamOf(lock)
 	}
 	return errors.Join(errs...)
 }

@@ -26,7 +26,7 @@ func (e *Engine) observeOtherManager(ctx context.Context, o *ha.Observation) {
 		if e.IsUnmanaged() {
 			e.findOtherManager(ctx)
 			if !e.other.saved.Load() {
-				e.other.saved.Store(e.recordOriginal() == nil) // the run directory may not exist yet
+				e.other.saved.Store(e.conf.RecordOriginal(isManaged) == nil) // the run directory may not exist yet
 			}
 		} else {
 			e.other.managed.Store(true)

@@ -11,6 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
 )
 
 // A server started with sync_config_strategy = all_node, which includes every server that the
@@ -61,7 +62,7 @@ func (k *keeper) begin(got string) bool {
 	const pause = time.Second
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.silence == "" || sameSetting(silenceName, got, k.silence) || k.busy || time.Since(k.looked) < pause {
+	if k.silence == "" || gsconf.SameSetting(silenceName, got, k.silence) || k.busy || time.Since(k.looked) < pause {
 		return false
 	}
 	k.busy, k.looked = true, time.Now()
@@ -110,11 +111,11 @@ func (e *Engine) keepSettings(ctx context.Context) error {
 func (e *Engine) restoreSettings(ctx context.Context) error {
 	want := e.keep.wanted()
 	got, err := e.client.Setting(ctx, silenceName)
-	if want == "" || err != nil || sameSetting(silenceName, got, want) {
+	if want == "" || err != nil || gsconf.SameSetting(silenceName, got, want) {
 		return err
 	}
 	e.log.Info("the managed configuration was overwritten; restoring it")
-	err = conf.Edit(ctx, e.conf.Path(), func(f *conf.File) error {
+	err = e.conf.Edit(ctx, func(f *conf.File) error {
 		if err := f.Set("unix_socket_directory", e.cfg.RunDir); err != nil {
 			return err
 		}

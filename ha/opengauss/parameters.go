@@ -21,7 +21,7 @@ import (
 
 // parameters returns the values last passed to SetParameters, or Config.Parameters if it has not
 // been called.
-func (e *Engine) parameters() map[string]string { return *e.params.Load() }
+func (mc *managedConfig) parameters() map[string]string { return *mc.params.Load() }
 
 // SetParameters replaces all of [Config].Parameters while the server is running. Reloadable
 // settings take effect before the call returns, and no session is interrupted. Omitted parameters
@@ -59,25 +59,25 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 		return nil, err
 	}
 	if state != ha.DataPresent { // the file is written when the data is created
-		e.params.Store(&next)
+		e.managed.params.Store(&next)
 		return nil, nil
 	}
-	srv, err := e.find()
+	srv, err := e.procs.Find()
 	if err != nil {
 		return nil, err
 	}
-	if srv.astray {
+	if srv.Astray {
 		return nil, errAstray
 	}
-	change, err := e.planParameters(ctx, next)
+	change, err := e.managed.planParameters(ctx, next)
 	if err != nil {
 		return nil, err
 	}
 	var before map[string]Row
-	if srv.pid != 0 && len(change.values) > 0 {
+	if srv.PID != 0 && len(change.values) > 0 {
 		before, _ = e.runningSettings(ctx) // nil if the server does not answer
 	}
-	undo, err := e.writeParameters(ctx, next)
+	undo, err := e.managed.writeParameters(ctx, next)
 	if err != nil {
 		return nil, err
 	}
@@ -85,18 +85,18 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 		e.crashes.Reconfigured()
 		e.log.Info("changed the server's parameters", zap.Strings("settings", slices.Sorted(maps.Keys(change.values))))
 	}
-	if srv.pid == 0 {
+	if srv.PID == 0 {
 		return nil, nil
 	}
 	if len(change.values) > 0 {
 		if before == nil { // the server may be crashing, and these values may be the remedy
-			return nil, postmaster.Signal(srv.pid, syscall.SIGHUP)
+			return nil, postmaster.Signal(srv.PID, syscall.SIGHUP)
 		}
-		if err := e.proveReload(ctx, srv.pid, change, before); err != nil {
-			return nil, errors.Join(err, undo(), postmaster.Signal(srv.pid, syscall.SIGHUP))
+		if err := e.proveReload(ctx, srv.PID, change, before); err != nil {
+			return nil, errors.Join(err, undo(), postmaster.Signal(srv.PID, syscall.SIGHUP))
 		}
 	}
-	waiting, err := e.pendingRestart(ctx, srv.pid)
+	waiting, err := e.pendingRestart(ctx, srv.PID)
 	if err != nil && ctx.Err() == nil {
 		if _, down := e.client.State(ctx); down != nil {
 			return nil, nil // like a stopped server, it gets the parameters at its next start
@@ -107,31 +107,31 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 
 // writeParameters writes the parameters to the file and makes them the engine's. It returns a function
 // that reverses this.
-func (e *Engine) writeParameters(ctx context.Context, next map[string]string) (undo func() error, err error) {
-	written, err := e.conf.WrittenParameters()
+func (mc *managedConfig) writeParameters(ctx context.Context, next map[string]string) (undo func() error, err error) {
+	written, err := mc.conf.WrittenParameters()
 	if err != nil {
 		return nil, err
 	}
 	var before string
-	err = conf.Edit(ctx, e.conf.Path(), func(f *conf.File) error {
+	err = mc.conf.Edit(ctx, func(f *conf.File) error {
 		before = f.String()
-		return e.editParameters(f, next, written)
+		return mc.editParameters(f, next, written)
 	})
 	if err != nil {
 		return nil, err
 	}
-	old := e.params.Swap(&next)
+	old := mc.params.Swap(&next)
 	undo = func() error {
 		const timeout = 5 * time.Second // the change may have failed because ctx is done
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 		defer cancel()
-		e.params.Store(old)
-		return errors.Join(e.conf.RecordNames(written), conf.Edit(ctx, e.conf.Path(), func(f *conf.File) error {
+		mc.params.Store(old)
+		return errors.Join(mc.conf.RecordNames(written), mc.conf.Edit(ctx, func(f *conf.File) error {
 			*f = *conf.Parse(f.Name(), before)
 			return nil
 		}))
 	}
-	if err := e.conf.RecordParameters(next); err != nil {
+	if err := mc.conf.RecordParameters(next); err != nil {
 		return nil, errors.Join(err, undo())
 	}
 	return undo, nil
@@ -139,8 +139,8 @@ func (e *Engine) writeParameters(ctx context.Context, next map[string]string) (u
 
 // editParameters sets the parameters in a file, and restores the lines of those that are no longer
 // configured. It rejects values that package conf knows to prevent the server from starting.
-func (e *Engine) editParameters(f *conf.File, next map[string]string, written []string) error {
-	want, err := e.isolatedValues(next)
+func (mc *managedConfig) editParameters(f *conf.File, next map[string]string, written []string) error {
+	want, err := mc.isolatedValues(next)
 	if err != nil {
 		return err
 	}
@@ -148,7 +148,7 @@ func (e *Engine) editParameters(f *conf.File, next map[string]string, written []
 	gsconf.BeginOverrides(f, next, written)
 	for _, name := range slices.Sorted(maps.Keys(want)) {
 		f.Spell(name)
-		if is, ok := f.Get(name); ok && sameSetting(name, is.Value, want[name]) {
+		if is, ok := f.Get(name); ok && gsconf.SameSetting(name, is.Value, want[name]) {
 			continue
 		}
 		if err := f.Set(name, want[name]); err != nil {
@@ -159,5 +159,5 @@ func (e *Engine) editParameters(f *conf.File, next map[string]string, written []
 	if err != nil {
 		return err
 	}
-	return e.judge(c)
+	return mc.dialect.Judge(c)
 }

@@ -7,8 +7,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -18,7 +16,6 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
-	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/internal/postmaster"
 	"github.com/gausskit/gausskit/replconn"
 )
@@ -26,31 +23,26 @@ import (
 // A server keeps three things for another cluster: channels, pg_hba.conf rules and the slot of that
 // cluster's main standby. The code in this file removes them when they are no longer needed.
 
-// revokedMarker is a file in the run directory. It lists the servers of Config.OtherCluster whose
-// access was revoked, so that a start does not depend on the store.
-const revokedMarker = "revoked"
-
 // admittedServers returns the servers of the other cluster whose access is not revoked.
-func (e *Engine) admittedServers() []Peer {
-	text, _ := e.dir.IsMarked(revokedMarker)
-	revoked := strings.Fields(text)
-	return slices.DeleteFunc(e.otherCluster(), func(p Peer) bool { return slices.Contains(revoked, p.address()) })
+func (mc *managedConfig) admittedServers() []Peer {
+	revoked := mc.dir.Revoked()
+	return slices.DeleteFunc(mc.otherCluster(), func(p Peer) bool { return slices.Contains(revoked, p.address()) })
 }
 
 // hasOwnCrossChannels reports whether the channels to another cluster are configured by the user
 // instead of the engine.
-func (e *Engine) hasOwnCrossChannels() bool {
-	return slices.ContainsFunc(slices.Collect(maps.Keys(e.parameters())), func(name string) bool { return strings.HasPrefix(name, crossPrefix) })
+func (mc *managedConfig) hasOwnCrossChannels() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Keys(mc.parameters())), func(name string) bool { return strings.HasPrefix(name, crossPrefix) })
 }
 
 // admits returns ha.Observation.Admits. Revoked servers are included, because pairing the clusters
 // again restores their access.
-func (e *Engine) admits() string {
-	if e.hasOwnCrossChannels() {
+func (mc *managedConfig) admits() string {
+	if mc.hasOwnCrossChannels() {
 		return ""
 	}
 	var hosts []string
-	for _, p := range slices.Concat(e.cfg.Peers, e.otherCluster(), []Peer{e.cfg.self()}) {
+	for _, p := range slices.Concat(mc.cfg.Peers, mc.otherCluster(), []Peer{mc.cfg.self()}) {
 		hosts = append(hosts, p.Host)
 	}
 	slices.Sort(hosts)
@@ -61,9 +53,8 @@ func (e *Engine) admits() string {
 // again.
 func (e *Engine) revoke(ctx context.Context, addresses []string) error {
 	revoked := slices.DeleteFunc(slices.Clone(e.cfg.OtherCluster), func(a string) bool { return !slices.Contains(addresses, a) })
-	next := strings.Join(revoked, " ")
-	before, _ := e.dir.IsMarked(revokedMarker)
-	if next == before {
+	before := e.dir.Revoked()
+	if slices.Equal(revoked, before) {
 		return nil
 	}
 	ctx, leave, err := e.ops.Enter(ctx)
@@ -71,13 +62,18 @@ func (e *Engine) revoke(ctx context.Context, addresses []string) error {
 		return nil // a long operation is in progress
 	}
 	defer leave()
-	if err := e.dir.Mark(revokedMarker, next); err != nil {
+	if err := e.dir.SetRevoked(revoked); err != nil {
 		return err
 	}
-	if err := e.writeCrossAccess(ctx); err != nil {
-		return errors.Join(err, e.dir.Mark(revokedMarker, before))
+	if err = e.managed.writeCrossAccess(ctx); err == nil {
+		if pid := e.procs.PID(); pid != 0 {
+			err = postmaster.Signal(pid, syscall.SIGHUP)
+		}
 	}
-	if next == "" {
+	if err != nil {
+		return errors.Join(err, e.dir.SetRevoked(before))
+	}
+	if len(revoked) == 0 {
 		e.log.Info("restored the other cluster's access to this server")
 	} else {
 		e.log.Info("revoked the other cluster's access to this server; run gausskit sdr start or gausskit partner to restore it", zap.Strings("servers", revoked))
@@ -85,45 +81,34 @@ func (e *Engine) revoke(ctx context.Context, addresses []string) error {
 	return nil
 }
 
-// writeCrossAccess writes the channels and rules for the other cluster, and reloads the server.
-func (e *Engine) writeCrossAccess(ctx context.Context) error {
-	channels, err := e.crossChannels(duty{})
+// writeCrossAccess writes the channels and rules for the other cluster.
+func (mc *managedConfig) writeCrossAccess(ctx context.Context) error {
+	channels, err := mc.crossChannels(duty{})
 	if err != nil {
 		return err
 	}
-	err = conf.Edit(ctx, e.conf.Path(), func(f *conf.File) error {
+	err = mc.conf.Edit(ctx, func(f *conf.File) error {
 		channels := maps.Clone(channels)
 		if cross, managed := channelsInMap(channels, crossPrefix); managed {
 			cross = placeCross(channelsInFile(f, crossPrefix), cross, channelsInFile(f, ownChannel))
 			cross.store(channels, crossPrefix)
 		}
-		for _, name := range slices.Sorted(maps.Keys(channels)) {
-			if old, _ := f.Get(name); old.Value == channels[name] {
-				continue
-			}
-			if err := f.Set(name, channels[name]); err != nil {
-				return err
-			}
-		}
-		return nil
+		return gsconf.SetChanged(f, channels)
 	})
-	if err == nil {
-		err = e.admit(ctx)
+	if err != nil {
+		return err
 	}
-	if pid := e.pid(); err == nil && pid != 0 {
-		return postmaster.Signal(pid, syscall.SIGHUP)
-	}
-	return err
+	return mc.admit(ctx)
 }
 
 // closeCrossChannels empties the channels to hosts that are no longer admitted. Channels to other
 // hosts may belong to another tool.
-func (e *Engine) closeCrossChannels(ctx context.Context, hosts []string) error {
-	if len(hosts) == 0 || e.hasOwnCrossChannels() {
+func (mc *managedConfig) closeCrossChannels(ctx context.Context, hosts []string) error {
+	if len(hosts) == 0 || mc.hasOwnCrossChannels() {
 		return nil
 	}
 	stale := func(c replconn.Channel) bool { return slices.Contains(hosts, c.Remote.Host.String()) }
-	return conf.Edit(ctx, e.conf.Path(), func(f *conf.File) error {
+	return mc.conf.Edit(ctx, func(f *conf.File) error {
 		var names []string
 		for s := range f.Settings() {
 			if !strings.HasPrefix(s.Name, crossPrefix) {
@@ -156,34 +141,14 @@ func (e *Engine) copiesOtherCluster(mode BuildMode) bool {
 // servers' tablespaces apart.
 func (e *Engine) takeNodeName(ctx context.Context, up ha.Upstream) error {
 	p, err := e.cfg.peerAt(up)
-	if _, configured := e.parameters()[gsconf.NodeParameter]; err != nil || configured || p.Host == e.cfg.Host {
+	if _, configured := e.managed.parameters()[gsconf.NodeParameter]; err != nil || configured || p.Host == e.cfg.Host {
 		return err
 	}
 	rows, err := e.queryUpstream(ctx, up, "SHOW "+gsconf.NodeParameter)
 	if err != nil {
 		return nil // a copy needs the name only if there are tablespaces, and a failed copy is retried
 	}
-	return conf.Edit(ctx, e.conf.Path(), func(f *conf.File) error {
-		old, _ := f.Get(gsconf.NodeParameter)
-		if old.Value == rows[0][0].Value {
-			return nil
-		}
-		// gs_ctl removes only the directories that have the new name.
-		links, _ := os.ReadDir(e.dir.Path(gsdata.TablespaceLinks))
-		for _, link := range links {
-			location := filepath.Join(e.dir.Path(gsdata.TablespaceLinks), link.Name())
-			dirs, _ := os.ReadDir(location)
-			for _, dir := range dirs {
-				if parts := strings.SplitN(dir.Name(), "_", 4); len(parts) < 4 || parts[0] != "PG" || parts[3] != old.Value {
-					continue
-				}
-				if err := os.RemoveAll(filepath.Join(location, dir.Name())); err != nil {
-					return err
-				}
-			}
-		}
-		return f.Set(gsconf.NodeParameter, rows[0][0].Value)
-	})
+	return e.conf.RenameNode(ctx, rows[0][0].Value)
 }
 
 // slotCluster extracts the cluster name from the name of a main standby's slot. Unlike a member
@@ -218,7 +183,7 @@ func (e *Engine) unusedCrossSlots(ctx context.Context, slots []Slot, spec ha.Slo
 			return nil, err
 		}
 	}
-	admitted := len(e.admittedServers()) > 0 || e.hasOwnCrossChannels()
+	admitted := len(e.managed.admittedServers()) > 0 || e.managed.hasOwnCrossChannels()
 	var unused []Slot
 	for _, s := range slots {
 		cluster := slotCluster(s.Name)
@@ -236,7 +201,7 @@ func (e *Engine) unusedCrossSlots(ctx context.Context, slots []Slot, spec ha.Slo
 func (e *Engine) streamingClusters(ctx context.Context) (clusters []string) {
 	senders, _ := e.client.Senders(ctx) // Observe reports a server that does not answer
 	for _, s := range senders {
-		listed := slices.ContainsFunc(e.otherCluster(), func(p Peer) bool { return p.Host == s.Channel.Remote.Host })
+		listed := slices.ContainsFunc(e.managed.otherCluster(), func(p Peer) bool { return p.Host == s.Channel.Remote.Host })
 		if cluster := slotCluster(s.Name); listed && cluster != "" {
 			clusters = append(clusters, cluster)
 		}

@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"os"
 	"path"
 	"strings"
 	"sync"
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
 )
 
 // The server does not report which settings require a restart. Its pg_settings has no such column,
@@ -29,30 +29,12 @@ const settingsQuery = "SELECT name, setting, unit, vartype, source, boot_val FRO
 type restartCheck struct {
 	mu     sync.Mutex
 	pid    int
-	files  map[string]os.FileInfo // the files that were read; a missing file is nil
-	own    map[string]string      // the result of rewritten
-	names  []string               // parameters that require a restart
+	files  gsconf.Stamp
+	own    map[string]string // the result of rewritten
+	names  []string          // parameters that require a restart
 	locks  locks
 	theirs bool // the configuration belongs to a disaster recovery standby cluster
 	err    error
-}
-
-// fileInfo returns a file's info, or nil if it does not exist.
-func fileInfo(path string) os.FileInfo {
-	info, err := os.Stat(path)
-	if err != nil {
-		return nil
-	}
-	return info
-}
-
-// sameContent reports whether a file is unchanged. Programs that edit this file replace it with a
-// new one.
-func sameContent(a, b os.FileInfo) bool {
-	if a == nil || b == nil {
-		return a == nil && b == nil
-	}
-	return os.SameFile(a, b) && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime())
 }
 
 // pendingRestart returns the parameters whose value in the file differs from the running value and
@@ -61,20 +43,13 @@ func (e *Engine) pendingRestart(ctx context.Context, pid int) ([]string, error) 
 	k := &e.restart
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	own := e.rewritten()
-	if k.pid == pid && k.files != nil && k.unchanged() && maps.Equal(own, k.own) {
+	own := e.managed.rewritten()
+	if k.pid == pid && k.files.IsCurrent() && maps.Equal(own, k.own) {
 		return k.names, k.err
 	}
-	main := e.conf.Path()
-	files := map[string]os.FileInfo{main: fileInfo(main)} // stat the file before reading it
-	c, broken := conf.Load(main)
+	c, files, broken := e.conf.LoadStamped()
 	if c == nil {
 		return nil, broken
-	}
-	for f := range c.Files() {
-		if _, ok := files[f.Name()]; !ok {
-			files[f.Name()] = fileInfo(f.Name())
-		}
 	}
 	all, err := e.watch.look(ctx, settingsQuery)
 	if err != nil {
@@ -87,32 +62,23 @@ func (e *Engine) pendingRestart(ctx context.Context, pid int) ([]string, error) 
 	maps.Copy(next, own)
 	k.pid, k.files, k.own, k.names, k.err = pid, files, own, waiting(next, all[0]), broken
 	k.locks = locksOf(next, all[0])
-	mode, _ := standbyMode(c)
+	mode, _ := gsconf.StandbyMode(c)
 	k.theirs = mode != ""
 	return k.names, k.err
 }
 
 // rewritten returns the values that the next start writes over those in the file, on a member of a DCF group.
 // The file of such a member does not show them, because the leader copies most of its own to the followers.
-func (e *Engine) rewritten() map[string]string {
-	if !e.cfg.DCF {
+func (mc *managedConfig) rewritten() map[string]string {
+	if !mc.cfg.DCF {
 		return nil
 	}
-	own, err := e.isolatedValues(e.parameters())
+	own, err := mc.isolatedValues(mc.parameters())
 	if err != nil {
 		return nil // the next start reports that
 	}
-	own["unix_socket_directory"] = e.cfg.RunDir
+	own["unix_socket_directory"] = mc.cfg.RunDir
 	return own
-}
-
-func (k *restartCheck) unchanged() bool {
-	for name, was := range k.files {
-		if !sameContent(was, fileInfo(name)) {
-			return false
-		}
-	}
-	return true
 }
 
 // waiting returns the parameters whose value in the file differs from the running value in the rows

@@ -15,6 +15,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
@@ -55,7 +57,7 @@ func (e *Engine) promote(ctx context.Context, spec ha.PromoteSpec) error {
 	if err := errors.Join(mayChange(s), e.refuseStandbyCluster(ha.Upstream{})); err != nil {
 		return err
 	}
-	if err := checkReplayable(ctx, e.dir.Path(walDir), p.Applied, max(spec.LSN, p.Received)); err != nil {
+	if err := checkReplayable(ctx, e.dir.WALPath(), p.Applied, max(spec.LSN, p.Received)); err != nil {
 		return err
 	}
 	names, err := formatSync(spec.Sync)
@@ -118,11 +120,11 @@ func (e *Engine) running(ctx context.Context) (HAState, error) {
 	if err := ctx.Err(); err != nil {
 		return HAState{}, ended(ctx, "the server")
 	}
-	srv, err := findServer(e.cfg.DataDir)
+	srv, err := gsproc.Find(e.cfg.DataDir)
 	if err != nil {
 		return HAState{}, err
 	}
-	if srv.pid == 0 {
+	if srv.PID == 0 {
 		return HAState{}, ErrNotRunning
 	}
 	s, err := e.client.State(ctx)
@@ -133,11 +135,11 @@ func (e *Engine) running(ctx context.Context) (HAState, error) {
 // settings are in effect. The reload signal is sent repeatedly, because the server ignores the
 // signal while the configuration file is locked.
 func (e *Engine) reconfigure(ctx context.Context, d duty) error {
-	want, err := e.settings(d)
+	want, err := e.managed.settings(d)
 	if err != nil {
 		return err
 	}
-	changed, err := e.configure(ctx, d)
+	changed, err := e.managed.configure(ctx, d)
 	if err != nil {
 		return err
 	}
@@ -160,15 +162,15 @@ func (e *Engine) reload(ctx context.Context, want map[string]string, names []str
 	var asked time.Time
 	return poll(ctx, "the server to reload its configuration", func() (bool, error) {
 		if time.Since(asked) > again {
-			srv, err := findServer(e.cfg.DataDir)
+			srv, err := gsproc.Find(e.cfg.DataDir)
 			if err != nil {
 				return false, err
 			}
-			if srv.pid == 0 {
+			if srv.PID == 0 {
 				return false, uncertain(ErrNotRunning)
 			}
 			asked = time.Now()
-			if err := postmaster.Signal(srv.pid, syscall.SIGHUP); err != nil {
+			if err := postmaster.Signal(srv.PID, syscall.SIGHUP); err != nil {
 				return false, err
 			}
 		}
@@ -197,5 +199,5 @@ func (e *Engine) hasSetting(ctx context.Context, name, want string) (bool, error
 	if err != nil {
 		return false, err
 	}
-	return sameSetting(name, got, want), nil
+	return gsconf.SameSetting(name, got, want), nil
 }

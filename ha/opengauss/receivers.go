@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/internal/postmaster"
 	"github.com/gausskit/gausskit/internal/wait"
 )
@@ -90,18 +91,7 @@ func (e *Engine) silenceBefore() time.Duration {
 	if postmaster.Speaks(ctx, up.Address) {
 		return 0
 	}
-	return unmodifiedFor(e.dir.Path(walDir), allowed)
-}
-
-// unmodifiedFor returns the time since a file in dir was last written, but at most limit.
-func unmodifiedFor(dir string, limit time.Duration) time.Duration {
-	entries, _ := os.ReadDir(dir) // if the directory is unreadable, the result is limit
-	for _, entry := range entries {
-		if info, err := entry.Info(); err == nil && info.Mode().IsRegular() {
-			limit = min(limit, max(time.Since(info.ModTime()), 0))
-		}
-	}
-	return limit
+	return e.dir.WALIdleFor(allowed)
 }
 
 // recoveryThread is the name of the thread that reads the WAL on a standby.
@@ -124,19 +114,19 @@ func (e *Engine) hurry(ctx context.Context) {
 		between = 4 * time.Millisecond // allows time for each read of the WAL
 		settled = 30 * time.Millisecond
 	)
-	srv, err := findServer(e.cfg.DataDir)
-	if err != nil || srv.pid == 0 {
+	srv, err := gsproc.Find(e.cfg.DataDir)
+	if err != nil || srv.PID == 0 {
 		return
 	}
 	var since time.Time // when a receiver appeared; zero until then
 	for began := time.Now(); time.Since(began) < most && wait.For(ctx, between); {
-		switch has, known := hasReceiver(srv.pid); {
+		switch has, known := hasReceiver(srv.PID); {
 		case has && since.IsZero():
 			since = time.Now()
 		case has && time.Since(since) > settled, !known:
 			return
 		case has:
-		case !wakeRecovery(srv.pid):
+		case !wakeRecovery(srv.PID):
 			return
 		default:
 			since = time.Time{}
@@ -153,13 +143,13 @@ func (e *Engine) betweenReceivers(ctx context.Context) {
 		settled = 100 * time.Millisecond
 		none    = 300 * time.Millisecond
 	)
-	srv, err := findServer(e.cfg.DataDir)
-	if err != nil || srv.pid == 0 {
+	srv, err := gsproc.Find(e.cfg.DataDir)
+	if err != nil || srv.PID == 0 {
 		return
 	}
 	began, since := time.Now(), time.Time{}
 	for {
-		has, known := hasReceiver(srv.pid)
+		has, known := hasReceiver(srv.PID)
 		switch {
 		case !known, !has && !since.IsZero(), !has && time.Since(began) > none:
 			return

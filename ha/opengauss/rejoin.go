@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
@@ -76,7 +77,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 		return missing
 	case e.cfg.DCF && state == ha.DataPresent:
 		return e.rejoinGroup(ctx, spec)
-	case spec.Copy && state == ha.DataPresent && e.unreadable(ctx):
+	case spec.Copy && state == ha.DataPresent && e.control.unreadable(ctx):
 		return e.copy(ctx, spec, errors.New("a copy was requested, and the control file cannot be read"))
 	case state == ha.DataBroken:
 		return e.copyUnless(ctx, spec, errors.New("an earlier build was interrupted"))
@@ -87,7 +88,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	if err := e.refuseStandbyCluster(spec.Upstream); err != nil {
 		return err
 	}
-	if e.unserved(ctx) {
+	if e.control.unserved(ctx) {
 		return e.rejoinUnserved(ctx, spec)
 	}
 	return e.rejoinServed(ctx, spec)
@@ -111,16 +112,16 @@ func (e *Engine) rejoinServed(ctx context.Context, spec ha.RejoinSpec) error {
 	s, fits, err := e.tryFollow(ctx, up)
 	var broken *CommandError
 	switch {
-	case spec.Copy && errors.As(err, &broken) && e.isKnownSystem(ctx):
+	case spec.Copy && errors.As(err, &broken) && e.control.isKnownSystem(ctx):
 		// The system identifiers cannot be compared now, but an earlier check found them equal.
 		return e.copy(ctx, spec, err)
 	case err != nil:
 		return err
-	case fits == misfit && s.Detail.Rebuild() == RebuildSystemID && spec.GivenUp != "" && !spec.NoCopy && e.hasSystem(ctx, spec.GivenUp):
+	case fits == misfit && s.Detail.Rebuild() == RebuildSystemID && spec.GivenUp != "" && !spec.NoCopy && e.control.hasSystem(ctx, spec.GivenUp):
 		return e.copy(ctx, spec, errors.New("the local database was abandoned in favor of the upstream's database"))
 	case fits == misfit && s.Detail.Rebuild() == RebuildSystemID:
 		return fmt.Errorf("%w: the local database differs from that of upstream %s: %s", ErrForeignData, up.Member, s.Detail)
-	case fits == unknownFit && spec.Copy && e.isKnownSystem(ctx):
+	case fits == unknownFit && spec.Copy && e.control.isKnownSystem(ctx):
 		return e.copy(ctx, spec, fmt.Errorf("a copy was requested, but the upstream is not sending WAL: %s, %s", s.State, s.Detail))
 	case fits == unknownFit:
 		return fmt.Errorf("upstream %s at %s is not sending WAL: %s, %s", up.Member, up.Address, s.State, s.Detail)
@@ -213,11 +214,11 @@ func (e *Engine) reach(ctx context.Context, up ha.Upstream) error {
 // servers' verdict.
 func (e *Engine) tryFollow(ctx context.Context, up ha.Upstream) (HAState, fitting, error) {
 	const patience = 15 * time.Second
-	srv, err := findServer(e.cfg.DataDir)
+	srv, err := gsproc.Find(e.cfg.DataDir)
 	if err != nil {
 		return HAState{}, unknownFit, err
 	}
-	if srv.pid != 0 {
+	if srv.PID != 0 {
 		done, err := e.followRunning(ctx, up)
 		if err != nil {
 			return HAState{}, unknownFit, err

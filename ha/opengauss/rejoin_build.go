@@ -49,7 +49,7 @@ func (e *Engine) buildMode(ctx context.Context, up ha.Upstream, mode BuildMode) 
 	if err != nil {
 		return mode, err
 	}
-	cross := isAbroad(up) && ours && e.release.Can(release.CrossClusterBuild)
+	cross := isAbroad(up) && ours && e.dialect.Release.Can(release.CrossClusterBuild)
 	switch {
 	case mode == BuildIncremental && cross:
 		return BuildCrossClusterIncremental, nil
@@ -132,7 +132,7 @@ func (e *Engine) replaceData(ctx context.Context, up ha.Upstream, mode BuildMode
 	if err := datacheck.Mark(e.cfg.RunDir, e.dir.Owner, op); err != nil {
 		return uncertain(err)
 	}
-	return uncertain(errors.Join(e.rememberSystem(ctx), e.dir.Mark(gsdata.BuiltMarker, mode.String()), e.dir.MarkComplete()))
+	return uncertain(errors.Join(e.control.rememberSystem(ctx), e.dir.Mark(gsdata.BuiltMarker, mode.String()), e.dir.MarkComplete()))
 }
 
 // buildLog is a file in the run directory that holds the output of the last build. If GAUSSLOG is
@@ -183,6 +183,6 @@ func (e *Engine) prepareBuild(ctx context.Context, up ha.Upstream) error {
 	if err := e.dir.PrepareBuild(e.cfg.DCF); err != nil {
 		return err
 	}
-	_, err := e.configure(ctx, duty{upstream: up, sync: guardNames, only: true})
+	_, err := e.managed.configure(ctx, duty{upstream: up, sync: guardNames, only: true})
 	return err
 }

@@ -8,8 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,8 +18,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/internal/command"
-	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/postmaster"
 	"github.com/gausskit/gausskit/internal/wait"
 )
@@ -38,28 +36,28 @@ type parameterChange struct {
 
 // planParameters returns what the parameters would change, or an error if the server would not start
 // with them. It changes nothing.
-func (e *Engine) planParameters(ctx context.Context, next map[string]string) (c parameterChange, err error) {
-	written, err := e.conf.WrittenParameters()
+func (mc *managedConfig) planParameters(ctx context.Context, next map[string]string) (c parameterChange, err error) {
+	written, err := mc.conf.WrittenParameters()
 	if err != nil {
 		return c, err
 	}
-	old, err := conf.Open(e.conf.Path())
+	old, err := mc.conf.Open()
 	if err != nil {
 		return c, err
 	}
 	f := conf.Parse(old.Name(), old.String())
-	if err := e.editParameters(f, next, written); err != nil {
+	if err := mc.editParameters(f, next, written); err != nil {
 		return c, err
 	}
-	if c.values = changedValues(old, f); len(c.values) == 0 {
+	if c.values = gsconf.ChangedValues(old, f); len(c.values) == 0 {
 		return c, nil
 	}
-	fault, err := e.parseFault(ctx, f)
+	fault, err := mc.parseFault(ctx, f)
 	if c.parsed = err == nil && fault == ""; fault == "" {
 		return c, ctx.Err()
 	}
 	// A fault that the file already has must not block an unrelated change.
-	if known, err := e.parseFault(ctx, old); err == nil && digits.ReplaceAllString(known, "") != digits.ReplaceAllString(fault, "") {
+	if known, err := mc.parseFault(ctx, old); err == nil && digits.ReplaceAllString(known, "") != digits.ReplaceAllString(fault, "") {
 		return c, fmt.Errorf("the server would not start: %s", fault)
 	}
 	return c, ctx.Err()
@@ -67,12 +65,12 @@ func (e *Engine) planParameters(ctx context.Context, next map[string]string) (c 
 
 // checkNextStart returns [ha.ErrWouldNotStart] if the gaussdb program rejects the file that Start would
 // write.
-func (e *Engine) checkNextStart(ctx context.Context) error {
-	f, err := conf.Open(e.conf.Path())
+func (mc *managedConfig) checkNextStart(ctx context.Context) error {
+	f, err := mc.conf.Open()
 	if err != nil {
 		return err
 	}
-	fresh, err := e.settings(duty{})
+	fresh, err := mc.settings(duty{})
 	if err != nil {
 		return err
 	}
@@ -81,11 +79,11 @@ func (e *Engine) checkNextStart(ctx context.Context) error {
 			return err
 		}
 	}
-	fault, _ := e.parseFault(ctx, f) // an inconclusive check does not block a restart
+	fault, _ := mc.parseFault(ctx, f) // an inconclusive check does not block a restart
 	if fault == "" {
 		return nil
 	}
-	if plain, err := e.parseFault(ctx, conf.Parse(gsdata.ConfFile, "")); err != nil || plain != "" {
+	if plain, err := mc.parseFault(ctx, conf.Parse(gsdata.ConfFile, "")); err != nil || plain != "" {
 		return nil // the file is not the cause
 	}
 	return fmt.Errorf("%w: %s", ha.ErrWouldNotStart, fault)
@@ -96,58 +94,24 @@ var (
 	severity = regexp.MustCompile(`^.*?\b(LOG|WARNING|ERROR|FATAL): +`) // read-only
 )
 
-// changedValues returns the settings that differ between two files, with their values in the second.
-func changedValues(old, next *conf.File) map[string]string {
-	changed := map[string]string{}
-	for _, s := range slices.Concat(slices.Collect(old.Settings()), slices.Collect(next.Settings())) {
-		a, inOld := old.Get(s.Name)
-		b, inNext := next.Get(s.Name)
-		if name := strings.ToLower(s.Name); !strings.HasPrefix(name, gsconf.OriginalPrefix) && (inOld != inNext || !sameSetting(name, a.Value, b.Value)) {
-			changed[name] = b.Value
-		}
-	}
-	return changed
-}
-
 // parseFault has the gaussdb program read a copy of the file as it does at startup, and returns the
 // error that it reports, or "". With -C it exits before it uses the data directory (postmaster.cpp:
 // PostmasterMain).
-func (e *Engine) parseFault(ctx context.Context, f *conf.File) (fault string, err error) {
+func (mc *managedConfig) parseFault(ctx context.Context, f *conf.File) (fault string, err error) {
 	const timeout = 10 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	lines := slices.Collect(strings.Lines(f.String()))
-	for s := range f.Settings() {
-		if is, _ := s.IsInclude(); is && !filepath.IsAbs(s.Value) {
-			path, err := conf.Quote(e.dir.Path(s.Value))
-			if err != nil {
-				return "", err
-			}
-			lines[s.Line-1] = s.Name + " " + path + "\n"
-		} else if slices.Contains(ownPlaces[:], strings.ToLower(s.Name)) {
-			lines[s.Line-1] = "\n"
+	err = mc.conf.WithTrialCopy(f, func(dir string) error {
+		cmd := mc.in.cmd(Program{Name: gsproc.Program, Args: []string{"-D", dir, "-C", "port"}})
+		cmd.Dir = dir
+		out, err := cmd.Run(ctx)
+		if exit, ok := errors.AsType[*command.ExitError](err); !ok || exit.Signal != "" {
+			return err
 		}
-	}
-	dir, err := engine.ScratchDir(e.cfg.RunDir, "gausskit-trial")
-	if err != nil {
-		return "", err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	if err := e.dir.Write(filepath.Join(dir, gsdata.ConfFile), []byte(strings.Join(lines, ""))); err != nil {
-		return "", err
-	}
-	if e.dir.Owner.Set {
-		if err := os.Chown(dir, e.dir.Owner.UID, e.dir.Owner.GID); err != nil {
-			return "", err
-		}
-	}
-	cmd := e.in.cmd(Program{Name: serverProgram, Args: []string{"-D", dir, "-C", "port"}})
-	cmd.Dir = dir
-	out, err := cmd.Run(ctx)
-	if exit, ok := errors.AsType[*command.ExitError](err); !ok || exit.Signal != "" {
-		return "", err
-	}
-	return severity.ReplaceAllString(whyFailed(strings.ReplaceAll(string(out.Stderr)+string(out.Stdout), dir, e.cfg.DataDir)), ""), nil
+		fault = severity.ReplaceAllString(whyFailed(strings.ReplaceAll(string(out.Stderr)+string(out.Stdout), dir, mc.cfg.DataDir)), "")
+		return nil
+	})
+	return fault, err
 }
 
 // runningSettings returns the rows of pg_settings by lower-case name. It opens a new session, which
@@ -174,7 +138,7 @@ func (e *Engine) proveReload(ctx context.Context, pid int, change parameterChang
 	const interval, again, patience, timeout = 50 * time.Millisecond, 500 * time.Millisecond, 2 * time.Second, 10 * time.Second
 	var asked time.Time
 	for began := time.Now(); ; {
-		if srv, err := findServer(e.cfg.DataDir); err == nil && srv.pid != pid {
+		if srv, err := gsproc.Find(e.cfg.DataDir); err == nil && srv.PID != pid {
 			return nil // the next server reads the file
 		}
 		if time.Since(asked) > again {

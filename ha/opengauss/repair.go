@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/internal/setaside"
 )
 
@@ -17,20 +18,13 @@ var _ ha.DataMover = (*Engine)(nil)
 // in Config.RunDir, and each tablespace to such a directory beside its own.
 func (e *Engine) SetAside(ctx context.Context) error {
 	return e.do(ctx, "set aside", func(context.Context) error {
-		srv, err := findServer(e.cfg.DataDir)
+		srv, err := gsproc.Find(e.cfg.DataDir)
 		if err != nil {
 			return err
 		}
-		if srv.pid != 0 {
+		if srv.PID != 0 {
 			return fmt.Errorf("%w: a server is running on the data; stop it first", ha.ErrCannotCopy)
 		}
 		return setaside.Foreign(e.cfg.DataDir, e.cfg.RunDir, e.dir.Owner, e.log)
 	})
-}
-
-// unreadable reports whether the control file is unreadable, which prevents the server from
-// starting.
-func (e *Engine) unreadable(ctx context.Context) bool {
-	_, err := e.readControl(ctx)
-	return err != nil && ctx.Err() == nil
 }

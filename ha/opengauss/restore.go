@@ -11,9 +11,8 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/internal/restore"
 )
 
@@ -23,18 +22,10 @@ func (e *Engine) recoverBackup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = conf.Edit(ctx, e.conf.Path(), func(f *conf.File) error {
-		// These settings name the source's archive, directories and address, or its kind of cluster.
-		for _, name := range []string{"archive_command", "archive_dest", "data_directory", "hba_file", "ident_file", "external_pid_file",
-			"log_directory", "audit_directory", "local_bind_address", "enable_dcf", streamMode} {
-			f.Unset(name)
-		}
-		return nil
-	})
-	if err != nil {
+	if err := e.conf.ForgetSource(ctx); err != nil {
 		return err
 	}
-	if err := e.prepare(ctx, duty{sync: guardNames}, ha.StartPrimary); err != nil {
+	if err := e.managed.prepare(ctx, duty{sync: guardNames}, ha.StartPrimary); err != nil {
 		return err
 	}
 	// openGauss cannot run without listening on an address, so clients are kept out by an access rule.
@@ -44,10 +35,10 @@ func (e *Engine) recoverBackup(ctx context.Context) error {
 	}
 	// One parse worker turns extreme RTO off, so that the ordinary recovery loop checks the target.
 	args := []string{"-D", e.cfg.DataDir, "-c", "hba_file=" + e.dir.RunPath(rules), "-c", "recovery_parse_workers=1", "-c", "recovery_min_apply_delay=0"}
-	if err := e.restore.Recover(ctx, e.in.cmd(Program{Name: serverProgram, Args: args}), plan); err != nil {
+	if err := e.restore.Recover(ctx, e.in.cmd(Program{Name: gsproc.Program, Args: args}), plan); err != nil {
 		return err
 	}
-	return errors.Join(atomicfile.Remove(e.dir.Path("recovery.done")), e.dir.Unmark(rules), e.adoptRestored(ctx))
+	return errors.Join(e.dir.Remove("recovery.done"), e.dir.Unmark(rules), e.adoptRestored(ctx))
 }
 
 // writeRecovery writes recovery.conf. gs_probackup has already created that file, with its own
@@ -64,7 +55,7 @@ func (e *Engine) writeRecovery() (restore.Recovery, error) {
 // adoptRestored gives the engines' user this cluster's password, and disables subscriptions,
 // which would consume the changes that their publishers keep for the source cluster.
 func (e *Engine) adoptRestored(ctx context.Context) error {
-	cmd := e.in.cmd(Program{Name: serverProgram, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "synchronous_commit=local",
+	cmd := e.in.cmd(Program{Name: gsproc.Program, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "synchronous_commit=local",
 		"-c", "password_reuse_time=0", "-c", "password_reuse_max=0", "postgres"}})
 	cmd.Stdin = []byte("UPDATE pg_catalog.pg_subscription SET subenabled = false;\n")
 	if e.user() != e.dir.UserName {
@@ -100,7 +91,7 @@ func (e *Engine) discardInterruptedInit(ctx context.Context) error {
 
 // isolatedValues is like ownValues, but omits the archive settings that a restored database must
 // not use.
-func (e *Engine) isolatedValues(parameters map[string]string) (map[string]string, error) {
-	id, err := restore.ReadID(e.cfg.DataDir)
+func (mc *managedConfig) isolatedValues(parameters map[string]string) (map[string]string, error) {
+	id, err := restore.ReadID(mc.cfg.DataDir)
 	return ownValues(id.Isolate(parameters)), err
 }

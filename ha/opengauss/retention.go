@@ -8,7 +8,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/replconn"
 )
 
@@ -28,16 +28,16 @@ import (
 
 const (
 	pruneParameter = "max_size_for_xlog_prune"
-	segmentSize    = 16 * ha.MiB
+	segmentSize    = gsdata.SegmentSize
 )
 
 // defaultPrune adds a retention limit to the wanted settings unless one is configured, because the
 // server's default is 2 TiB. The limit overrides wal_keep_segments, so it must cover at least that
 // many segments.
-func (e *Engine) defaultPrune(f *conf.File, want map[string]string) {
+func (mc *managedConfig) defaultPrune(f *conf.File, want map[string]string) {
 	_, inFile := f.Get(pruneParameter)
 	_, wanted := want[pruneParameter]
-	if inFile || wanted || e.cfg.DCF || !e.knows(pruneParameter) {
+	if inFile || wanted || mc.cfg.DCF || !mc.dialect.Knows(pruneParameter) {
 		return
 	}
 	const least, most = 8 << 10, 2<<20 - 1 // MiB
@@ -118,7 +118,7 @@ func (e *Engine) keepChannelFlags(ctx context.Context, keep []ha.MemberID, slots
 		}
 		return flagChannels(channelsInFile(f, ownChannel), channelsInFile(f, crossPrefix), use)
 	}
-	if f, err := conf.Open(e.conf.Path()); err != nil || len(changesIn(f)) == 0 {
+	if f, err := e.conf.Open(); err != nil || len(changesIn(f)) == 0 {
 		return err
 	}
 	return e.do(ctx, "flag channels", func(ctx context.Context) error {
@@ -126,7 +126,7 @@ func (e *Engine) keepChannelFlags(ctx context.Context, keep []ha.MemberID, slots
 			return nil
 		}
 		var changes map[string]string
-		err := conf.Edit(ctx, e.conf.Path(), func(f *conf.File) error {
+		err := e.conf.Edit(ctx, func(f *conf.File) error {
 			changes = changesIn(f)
 			for name, value := range changes {
 				if err := f.Set(name, value); err != nil {
@@ -168,7 +168,7 @@ func (e *Engine) standbyUse(keep []ha.MemberID, slots []Slot, senders []Downstre
 // retentionWarning returns a warning if a primary retains more than the normal amount of WAL
 // because it lacks senders, and "" otherwise. The end argument is the end of the primary's WAL.
 func (e *Engine) retentionWarning(ctx context.Context, end ha.LSN, normal ha.Bytes) (string, error) {
-	held := oldestSegment(e.dir.Path(walDir), end).Behind(end)
+	held := e.dir.OldestSegment(end).Behind(end)
 	if held <= normal {
 		return "", nil
 	}
@@ -183,7 +183,7 @@ func (e *Engine) retentionWarning(ctx context.Context, end ha.LSN, normal ha.Byt
 	if err != nil {
 		return "", err
 	}
-	f, err := conf.Open(e.conf.Path())
+	f, err := e.conf.Open()
 	if err != nil {
 		return "", err
 	}
@@ -202,17 +202,4 @@ func (e *Engine) retentionWarning(ctx context.Context, end ha.LSN, normal ha.Byt
 	}
 	return fmt.Sprintf("the primary retains %d MiB of WAL, and will retain WAL %s, because only %d of %d expected standbys are connected",
 		held/ha.MiB, limit, len(senders), expected), nil
-}
-
-// oldestSegment returns the start of the oldest WAL segment in dir, or the end position if no
-// segment is older.
-func oldestSegment(dir string, end ha.LSN) ha.LSN {
-	entries, _ := os.ReadDir(dir) // Observe reports an unreadable data directory
-	for _, entry := range entries {
-		var timeline, high, low uint64
-		if n, _ := fmt.Sscanf(entry.Name(), "%8X%8X%8X", &timeline, &high, &low); n == 3 && len(entry.Name()) == 24 {
-			end = min(end, ha.LSN(high<<32+low*uint64(segmentSize)))
-		}
-	}
-	return end
 }

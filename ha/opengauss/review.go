@@ -26,15 +26,15 @@ func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules
 	next.Parameters = parameters
 	next.validateParameters(v)
 	e.checkParameters(v, parameters)
-	e.reviewRules(v, rules)
+	e.managed.reviewRules(v, rules)
 	if len(v.list) > 0 {
 		return nil, errors.Join(v.list...)
 	}
-	if err := e.lintParameters(parameters); err != nil || len(changed) == 0 {
+	if err := e.managed.lintParameters(parameters); err != nil || len(changed) == 0 {
 		return nil, err
 	}
 	if state, _ := e.dir.State(); state == ha.DataPresent { // otherwise the file is yet to be written
-		if _, err := e.planParameters(ctx, parameters); err != nil {
+		if _, err := e.managed.planParameters(ctx, parameters); err != nil {
 			v.add("Parameters", "%w", err)
 		}
 	}
@@ -67,7 +67,7 @@ func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules
 }
 
 // lintParameters checks the type, unit and range of each value.
-func (e *Engine) lintParameters(parameters map[string]string) error {
+func (mc *managedConfig) lintParameters(parameters map[string]string) error {
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(parameters)) {
 		text.WriteString(name + " = '" + strings.NewReplacer(`'`, `''`, `\`, `\\`).Replace(parameters[name]) + "'\n")
@@ -77,7 +77,7 @@ func (e *Engine) lintParameters(parameters map[string]string) error {
 		return err
 	}
 	v := &problems{}
-	for _, p := range conf.Lint(c, e.release) {
+	for _, p := range conf.Lint(c, mc.dialect.Release) {
 		if p.Reason == conf.ReasonValue {
 			v.add("Parameters", "%s: %s", p.Name, p.Detail)
 		}
@@ -87,7 +87,7 @@ func (e *Engine) lintParameters(parameters map[string]string) error {
 
 // reviewRules rejects new rules that could replace or hide the rules that the managers and
 // replication depend on.
-func (e *Engine) reviewRules(v *problems, texts []string) {
+func (mc *managedConfig) reviewRules(v *problems, texts []string) {
 	rules, err := gsconf.ParseAccess(texts)
 	if err != nil {
 		v.add("Access", "%w", err)
@@ -97,9 +97,9 @@ func (e *Engine) reviewRules(v *problems, texts []string) {
 		return slices.ContainsFunc(tokens, func(t conf.HBAToken) bool { return slices.Contains(names, t.Text) })
 	}
 	for i, r := range rules {
-		internal := mentions(r.Users, e.dir.UserName, e.user())
+		internal := mentions(r.Users, mc.dir.UserName, mc.user)
 		everyone := mentions(r.Users, "all") && (r.Type == "local" || mentions(r.Databases, "replication"))
-		if (internal || everyone) && !slices.Contains(e.accessRules(), texts[i]) {
+		if (internal || everyone) && !slices.Contains(mc.accessRules(), texts[i]) {
 			v.add("Access", "%q: could lock out the managers or replication; name only the users of your applications", texts[i])
 		}
 	}

@@ -11,11 +11,12 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 )
 
 // ErrFormat means that a text or file is not in openGauss's format, because it is truncated,
 // damaged or from another program.
-var ErrFormat = errors.New("opengauss: unexpected format")
+var ErrFormat = gsdata.ErrFormat // read-only
 
 // Field is a name-value pair from the output of gs_ctl or from a row of a system view.
 type Field struct{ Name, Value string }

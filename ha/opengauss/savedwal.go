@@ -15,9 +15,6 @@ import (
 
 var _ ha.WALSaver = (*Engine)(nil)
 
-// walDir holds the segments. They are always on timeline 1; terms take the place of timelines.
-const walDir = "pg_xlog"
-
 // SavedWAL lists the WAL that Rejoin has saved; see Config.SavedWAL.
 func (e *Engine) SavedWAL(context.Context) ([]ha.SavedWAL, error) {
 	sets, err := savedwal.New(e.cfg.SavedWAL, e.cfg.Member, e.cfg.RunDir, e.dir.Owner, e.log).List()
@@ -28,7 +25,7 @@ func (e *Engine) SavedWAL(context.Context) ([]ha.SavedWAL, error) {
 // build may then replace the data.
 func (e *Engine) haltAndSave(ctx context.Context, spec ha.RejoinSpec) error {
 	// If a build was interrupted, the WAL was already saved before that build changed the data.
-	if state, err := e.dir.State(); err != nil || state != ha.DataPresent || e.unserved(ctx) {
+	if state, err := e.dir.State(); err != nil || state != ha.DataPresent || e.control.unserved(ctx) {
 		return e.halt(ctx)
 	}
 	o, err := e.Observe(ctx)
@@ -52,7 +49,7 @@ func (e *Engine) haltAndSave(ctx context.Context, spec ha.RejoinSpec) error {
 	if t.Known.Fork != 0 {
 		t.Known.ForkTimeline = o.Timeline
 	}
-	if t.Dir, err = walfile.Open(e.dir.Path(walDir), walfile.OpenGauss); err != nil {
+	if t.Dir, err = walfile.Open(e.dir.WALPath(), walfile.OpenGauss); err != nil {
 		t.Known.Problem = err.Error()
 	} else {
 		t.Log = t.Dir.Log(1, nil)

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
@@ -25,24 +26,18 @@ func (e *Engine) findRelease(ctx context.Context) error {
 			return fmt.Errorf("%w; set Release to the most similar known release", err)
 		}
 		e.log.Warn("unknown server release; using the configured release instead", zap.Stringer("release", e.cfg.Release), zap.Error(err))
-		e.release, e.mayKnow = e.cfg.Release, true
+		e.dialect = gsconf.Dialect{Release: e.cfg.Release, MayKnow: true}
 		return nil
 	}
-	e.release, e.mayKnow = r, r != r.Like()
+	e.dialect = gsconf.Dialect{Release: r, MayKnow: r != r.Like()}
 	return err
-}
-
-// knows reports whether the server supports a parameter, as far as can be determined.
-func (e *Engine) knows(name string) bool {
-	in := conf.Known(name)
-	return in.Has(e.release) || in == 0 && e.mayKnow
 }
 
 // checkKnown reports parameters that the release does not support, which would prevent the server
 // from starting.
 func (e *Engine) checkKnown(v *problems) {
-	if len(e.cfg.OtherCluster) > 0 && !e.knows(crossPrefix+"1") {
-		v.add("OtherCluster", "release %s does not support channels to another cluster", e.release)
+	if len(e.cfg.OtherCluster) > 0 && !e.dialect.Knows(crossPrefix+"1") {
+		v.add("OtherCluster", "release %s does not support channels to another cluster", e.dialect.Release)
 	}
 	e.checkParameters(v, e.cfg.Parameters)
 }
@@ -50,11 +45,11 @@ func (e *Engine) checkKnown(v *problems) {
 func (e *Engine) checkParameters(v *problems, parameters map[string]string) {
 	for _, name := range slices.Sorted(maps.Keys(parameters)) {
 		switch in := conf.Known(name); {
-		case e.knows(name):
+		case e.dialect.Knows(name):
 		case in == 0:
 			v.add("Parameters", "%s: not a parameter of any known release", name)
 		default:
-			v.add("Parameters", "%s: not a parameter of release %s; supported by: %s", name, e.release, in)
+			v.add("Parameters", "%s: not a parameter of release %s; supported by: %s", name, e.dialect.Release, in)
 		}
 	}
 }

@@ -5,7 +5,6 @@ package opengauss
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -56,39 +55,39 @@ func ownValues(parameters map[string]string) map[string]string {
 	s := map[string]string{"wal_level": walLevel, "max_wal_senders": maxSenders, "max_replication_slots": maxSlots,
 		"wal_receiver_status_interval": replyInterval}
 	maps.Copy(s, parameters)
-	if v, ok := s[napParam]; ok {
-		s[napParam] = withShortNap(v)
+	if v, ok := s[gsconf.NapParameter]; ok {
+		s[gsconf.NapParameter] = gsconf.WithShortNap(v)
 	}
 	return s
 }
 
 // settings returns the values of the managed parameters for the replication setup d.
-func (e *Engine) settings(d duty) (map[string]string, error) {
-	s, err := e.isolatedValues(e.parameters())
+func (mc *managedConfig) settings(d duty) (map[string]string, error) {
+	s, err := mc.isolatedValues(mc.parameters())
 	if err != nil {
 		return nil, err
 	}
 	maps.Copy(s, map[string]string{
-		"port": strconv.Itoa(e.cfg.Port), "listen_addresses": e.cfg.Listen, "unix_socket_directory": e.cfg.RunDir,
-		"application_name": e.applicationName(d.upstream), "hot_standby": "on", "wal_receiver_timeout": silence(d.upstream),
+		"port": strconv.Itoa(mc.cfg.Port), "listen_addresses": mc.cfg.Listen, "unix_socket_directory": mc.cfg.RunDir,
+		"application_name": mc.applicationName(d.upstream), "hot_standby": "on", "wal_receiver_timeout": silence(d.upstream),
 	})
-	if !e.cfg.DCF {
+	if !mc.cfg.DCF {
 		s["synchronous_standby_names"], s["most_available_sync"], s["synchronous_commit"] = d.sync, "off", "on"
 		s["enable_stream_replication"] = "on" // if this is off, commits never wait for standbys
 	}
 	// Each member has its own settings, which configuration sync from the primary would overwrite.
-	if conf.Known("sync_config_strategy").Has(e.release) {
+	if conf.Known("sync_config_strategy").Has(mc.dialect.Release) {
 		s["sync_config_strategy"] = "none_node"
 	}
-	if e.cfg.DCF {
+	if mc.cfg.DCF {
 		s["enable_dcf"] = "on"
 	}
-	channels, err := e.channels(d)
+	channels, err := mc.channels(d)
 	if err != nil {
 		return nil, err
 	}
 	maps.Copy(s, channels)
-	channels, err = e.crossChannels(d)
+	channels, err = mc.crossChannels(d)
 	maps.Copy(s, channels)
 	return s, err
 }
@@ -106,10 +105,10 @@ func silence(up ha.Upstream) string {
 
 // channels returns the values of replconninfo1 to 8: one per peer, ordered by name, then one for an
 // upstream that is not a peer. The remaining ones are empty.
-func (e *Engine) channels(d duty) (map[string]string, error) {
-	peers := slices.Clone(e.cfg.Peers)
+func (mc *managedConfig) channels(d duty) (map[string]string, error) {
+	peers := slices.Clone(mc.cfg.Peers)
 	if d.upstream.Address != "" {
-		up, err := e.cfg.peerAt(d.upstream)
+		up, err := mc.cfg.peerAt(d.upstream)
 		if err != nil {
 			return nil, err
 		}
@@ -127,15 +126,15 @@ func (e *Engine) channels(d duty) (map[string]string, error) {
 	if len(peers) > replconn.SlotsPerKind {
 		return nil, fmt.Errorf("no replication channel is free for upstream %s at %s", d.upstream.Member, d.upstream.Address)
 	}
-	return e.channelsTo(peers, ownChannel)
+	return mc.channelsTo(peers, ownChannel)
 }
 
 const ownChannel = "replconninfo" // prefix of the channels within the cluster
 
 // channelsTo returns the numbered channel settings whose names start with prefix. There is one
 // channel per peer, and the unused settings are empty.
-func (e *Engine) channelsTo(peers []Peer, prefix string) (map[string]string, error) {
-	local, err := e.cfg.self().endpoint()
+func (mc *managedConfig) channelsTo(peers []Peer, prefix string) (map[string]string, error) {
+	local, err := mc.cfg.self().endpoint()
 	if err != nil {
 		return nil, err
 	}
@@ -167,16 +166,16 @@ func (e *Engine) channelsTo(peers []Peer, prefix string) (map[string]string, err
 
 // configure writes the replication setup d into postgresql.conf, and returns the new values of the
 // settings that changed.
-func (e *Engine) configure(ctx context.Context, d duty) (changed map[string]string, err error) {
-	want, err := e.settings(d)
+func (mc *managedConfig) configure(ctx context.Context, d duty) (changed map[string]string, err error) {
+	want, err := mc.settings(d)
 	if err != nil {
 		return nil, err
 	}
-	written, err := e.conf.WrittenParameters()
+	written, err := mc.conf.WrittenParameters()
 	if err != nil {
 		return nil, err
 	}
-	if name := e.dir.TablespaceNodeName(); d.starts && name != "" && want[gsconf.NodeParameter] == "" {
+	if name := mc.dir.TablespaceNodeName(); d.starts && name != "" && want[gsconf.NodeParameter] == "" {
 		want[gsconf.NodeParameter] = name
 	}
 	var timeout string
@@ -185,14 +184,14 @@ func (e *Engine) configure(ctx context.Context, d duty) (changed map[string]stri
 		if d.starts { // on a running server, SetParameters removes dropped parameters and reloads
 			gsconf.EndOverrides(f, want, written)
 		}
-		gsconf.BeginOverrides(f, e.parameters(), written)
+		gsconf.BeginOverrides(f, mc.parameters(), written)
 		want := maps.Clone(want)
 		placeChannels(f, want, d)
 		if own, _ := channelsInMap(want, ownChannel); own.hasHeartbeat() {
 			want[silenceName] = silence(ha.Upstream{Patience: max(d.upstream.Patience, defaultSilence)})
 		}
 		timeout = want[silenceName]
-		e.defaultPrune(f, want)
+		mc.defaultPrune(f, want)
 		for _, name := range slices.Sorted(maps.Keys(want)) {
 			f.Spell(name) // otherwise configuration sync would not treat it as member-specific
 			old, is := f.Get(name)
@@ -205,72 +204,63 @@ func (e *Engine) configure(ctx context.Context, d duty) (changed map[string]stri
 			}
 		}
 		if d.starts && d.upstream.TakeOver {
-			f.Unset(streamMode)
+			f.Unset(gsconf.StreamMode)
 		}
 		return nil
 	}
-	e.assumed.wrote(d.sync)
-	if err := conf.Edit(ctx, e.conf.Path(), edit); err != nil {
+	mc.assumed.wrote(d.sync)
+	if err := mc.conf.Edit(ctx, edit); err != nil {
 		return nil, err
 	}
-	e.keep.configured(d, timeout)
+	mc.keep.configured(d, timeout)
 	if d.starts {
-		return changed, e.conf.RecordParameters(e.parameters())
+		return changed, mc.conf.RecordParameters(mc.parameters())
 	}
 	return changed, nil
 }
 
 // lint rejects a configuration with which the server would not start.
-func (e *Engine) lint() error {
-	c, err := conf.Load(e.conf.Path())
+func (mc *managedConfig) lint() error {
+	c, err := mc.conf.Load()
 	if c == nil || err != nil {
 		return err
 	}
-	return e.judge(c)
+	return mc.dialect.Judge(c)
 }
 
 // CheckRestart implements ha.RestartChecker. It runs the same checks on postgresql.conf as Start,
 // but skips the settings that Start rewrites. The gaussdb program then parses the file. Problems that
 // appear only later in a start, such as insufficient memory, are not found.
 func (e *Engine) CheckRestart(ctx context.Context) error {
-	return e.do(ctx, "check restart", func(ctx context.Context) error {
-		c, err := conf.Load(e.conf.Path())
-		if c == nil || err != nil {
-			return err
-		}
-		fresh, err := e.settings(duty{})
-		if err != nil {
-			return err
-		}
-		for f := range c.Files() {
-			for name := range fresh {
-				f.Unset(name)
-			}
-		}
-		if err := e.judge(c); err != nil {
-			return fmt.Errorf("%w: %w", ha.ErrWouldNotStart, err)
-		}
-		return e.checkNextStart(ctx)
-	})
+	return e.do(ctx, "check restart", e.managed.checkRestart)
 }
 
-// judge returns the problems that would prevent a server from starting.
-func (e *Engine) judge(c *conf.Config) error {
-	var errs []error
-	for _, p := range conf.Lint(c, e.release) {
-		if p.Reason.IsFatal() && !(p.Reason == conf.ReasonUnknown && e.knows(p.Name)) {
-			errs = append(errs, errors.New(p.String()))
+func (mc *managedConfig) checkRestart(ctx context.Context) error {
+	c, err := mc.conf.Load()
+	if c == nil || err != nil {
+		return err
+	}
+	fresh, err := mc.settings(duty{})
+	if err != nil {
+		return err
+	}
+	for f := range c.Files() {
+		for name := range fresh {
+			f.Unset(name)
 		}
 	}
-	return errors.Join(errs...)
+	if err := mc.dialect.Judge(c); err != nil {
+		return fmt.Errorf("%w: %w", ha.ErrWouldNotStart, err)
+	}
+	return mc.checkNextStart(ctx)
 }
 
 // lockFor returns the connection lock for following an upstream.
-func (e *Engine) lockFor(up ha.Upstream) (ConnLock, error) {
+func (mc *managedConfig) lockFor(up ha.Upstream) (ConnLock, error) {
 	if up.Address == "" {
 		return ConnLock{Mode: ConnForbidden}, nil
 	}
-	p, err := e.cfg.peerAt(up)
+	p, err := mc.cfg.peerAt(up)
 	if err != nil {
 		return ConnLock{}, err
 	}
@@ -284,15 +274,15 @@ func (e *Engine) lockFor(up ha.Upstream) (ConnLock, error) {
 
 // upstreamOf returns the upstream that a connection lock allows. The lock contains the replication
 // port; the returned address uses the client port, which is one lower.
-func (e *Engine) upstreamOf(l ConnLock) (ha.MemberID, string) {
+func (mc *managedConfig) upstreamOf(l ConnLock) (ha.MemberID, string) {
 	if l.Mode != ConnOnly || l.isDeaf() {
 		return "", ""
 	}
 	address := Peer{Host: l.Host.String(), Port: int(l.Port) - 1}.address()
-	if m := e.cfg.memberAt(address); m != "" {
+	if m := mc.cfg.memberAt(address); m != "" {
 		return m, address
 	}
-	if up, err := e.dir.ReadUpstream(); err == nil && up.Address == address {
+	if up, err := mc.dir.ReadUpstream(); err == nil && up.Address == address {
 		return up.Member, address
 	}
 	return "", address
@@ -302,19 +292,4 @@ func (e *Engine) upstreamOf(l ConnLock) (ha.MemberID, string) {
 func needsRestart(name string) bool {
 	p, ok := conf.ParamByName(name)
 	return ok && p.Apply == conf.ApplyRestart || !ok && name != "listen_addresses" && name != "application_name"
-}
-
-// sameSetting reports whether two values of a parameter are equivalent, even if they are spelled
-// differently.
-func sameSetting(name, a, b string) bool {
-	p, ok := conf.ParamByName(name)
-	if !ok {
-		return a == b
-	}
-	va, aerr := p.Parse(a)
-	vb, berr := p.Parse(b)
-	if aerr != nil || berr != nil {
-		return a == b
-	}
-	return va == vb
 }

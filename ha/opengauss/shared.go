@@ -23,6 +23,7 @@ import (
 
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
@@ -151,23 +152,23 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 	dual, err := e.dualMode()
 	note("cannot determine the dual-cluster mode", err)
 	o.Storage.Dual = dual != dualNone
-	srv, err := findServer(e.db.cfg.DataDir)
+	srv, err := gsproc.Find(e.db.cfg.DataDir)
 	if err != nil {
 		return o, e.db.failed("observe", err)
 	}
-	_, _ = e.db.child.Reap(serverProgram)
+	_, _ = e.db.procs.Child.Reap(gsproc.Program)
 	storage, err := e.dssPID()
 	if err != nil {
 		return o, e.db.failed("observe", err)
 	}
-	o.Running = srv.runs() && storage != 0
+	o.Running = srv.Runs() && storage != 0
 	note("cannot identify the database on the storage", e.observeStorage(&o))
 	if !e.cfg.Unfenced {
 		r, err := e.cfg.DSS.Registration(ctx, e.cfg.Instance)
 		note("cannot determine whether this host may write", err)
 		o.Storage.Fenced = err == nil && r.State == dss.RegNone
 	}
-	if srv.pid != 0 {
+	if srv.PID != 0 {
 		s, spoke, err := e.ask(ctx)
 		if o.Answers = spoke; err == nil {
 			o.Role, o.Writable = s.Role, s.Role == ha.RolePrimary && s.State == StateNormal
@@ -312,13 +313,13 @@ func (e *SharedEngine) FenceHost(ctx context.Context, instance int) error {
 		return e.db.failed("fence", err)
 	}
 	defer leave()
-	srv, err := findServer(e.db.cfg.DataDir)
+	srv, err := gsproc.Find(e.db.cfg.DataDir)
 	if err != nil {
 		return e.db.failed("fence", err)
 	}
 	if storage, err := e.dssPID(); err != nil {
 		return e.db.failed("fence", err)
-	} else if !srv.runs() && storage == 0 {
+	} else if !srv.Runs() && storage == 0 {
 		if err := e.register(ctx); err != nil {
 			return e.db.failed("fence", err)
 		}

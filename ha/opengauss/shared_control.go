@@ -20,7 +20,6 @@ import (
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/dss/volume"
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
 // This file reads the state of a database on shared storage while none of its servers is running.
@@ -69,7 +68,7 @@ func (e *SharedEngine) readStored() (c storedControl, err error) {
 
 // openGroup opens the volume group named by the first of these parameters that is set.
 func (e *SharedEngine) openGroup(params ...string) (*volume.Group, error) {
-	c, err := conf.Load(e.db.conf.Path())
+	c, err := e.db.conf.Load()
 	if c == nil {
 		return nil, err
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/gausskit/gausskit/dms"
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/engine"
 )
@@ -44,7 +43,7 @@ const (
 
 // dualMode reads the mode from postgresql.conf.
 func (e *SharedEngine) dualMode() (dualMode, error) {
-	c, err := conf.Load(e.db.conf.Path())
+	c, err := e.db.conf.Load()
 	if c == nil {
 		return dualNone, err
 	}

@@ -17,6 +17,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/postmaster"
@@ -31,7 +32,7 @@ func (e *SharedEngine) Start(ctx context.Context, _ ha.StartSpec) error {
 }
 
 func (e *SharedEngine) start(ctx context.Context, following bool) error {
-	srv, err := findServer(e.db.cfg.DataDir)
+	srv, err := gsproc.Find(e.db.cfg.DataDir)
 	if err != nil {
 		return err
 	}
@@ -39,7 +40,7 @@ func (e *SharedEngine) start(ctx context.Context, following bool) error {
 	if err != nil {
 		return err
 	}
-	if srv.pid != 0 && storage != 0 {
+	if srv.PID != 0 && storage != 0 {
 		return nil
 	}
 	// Kill any leftover dssserver or gaussdb process: neither is useful alone, and it would
@@ -145,20 +146,20 @@ func (e *SharedEngine) startDatabase(ctx context.Context, mode runMode) error {
 	if mode != runAlone {
 		args = append(args, "-z", string(mode))
 	}
-	cmd := e.command(filepath.Join(e.db.in.Home, "bin", serverProgram), args...)
+	cmd := e.command(filepath.Join(e.db.in.Home, "bin", gsproc.Program), args...)
 	cmd.Dir = e.db.cfg.DataDir
 	pid, err := cmd.Detach(log)
 	if err != nil {
 		return err
 	}
-	e.db.child.Started(pid)
+	e.db.procs.Child.Started(pid)
 	e.db.log.Info("started gaussdb", zap.Int("pid", pid))
 	return poll(ctx, "gaussdb to start", func() (bool, error) {
-		if ended, err := e.db.child.Reap(serverProgram); ended {
+		if ended, err := e.db.procs.Child.Reap(gsproc.Program); ended {
 			return false, fmt.Errorf("gaussdb exited, see %s: %w", log.Name(), errors.Join(err, errGone))
 		}
-		srv, err := findServer(e.db.cfg.DataDir)
-		return srv.pid != 0, err
+		srv, err := gsproc.Find(e.db.cfg.DataDir)
+		return srv.PID != 0, err
 	})
 }
 

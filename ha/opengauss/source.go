@@ -64,20 +64,20 @@ func slotName(as string, most int) string {
 // applicationName is like knownAs, except that a main standby keeps a name without the prefix if an
 // earlier release assigned one. Renaming the standby would leave its old slot on the source, where
 // the slot would retain WAL.
-func (e *Engine) applicationName(up ha.Upstream) string {
+func (mc *managedConfig) applicationName(up ha.Upstream) string {
 	if up.As != "" {
-		if name, _ := e.conf.ApplicationName(); name == slotName(up.As, longestSlot) {
+		if name, _ := mc.conf.ApplicationName(); name == slotName(up.As, longestSlot) {
 			return name
 		}
 	}
-	return knownAs(e.cfg.Member, up)
+	return knownAs(mc.cfg.Member, up)
 }
 
 // otherCluster returns the members of the other cluster.
-func (e *Engine) otherCluster() []Peer {
+func (mc *managedConfig) otherCluster() []Peer {
 	var all []Peer
-	for _, a := range e.cfg.OtherCluster {
-		if p, err := e.cfg.peerAt(ha.Upstream{Address: a}); err == nil { // Validate has checked the addresses
+	for _, a := range mc.cfg.OtherCluster {
+		if p, err := mc.cfg.peerAt(ha.Upstream{Address: a}); err == nil { // Validate has checked the addresses
 			all = append(all, p)
 		}
 	}
@@ -89,22 +89,22 @@ func (e *Engine) otherCluster() []Peer {
 // upstream, and any other build gets none. When no build is running, there is a channel to each
 // admitted server of the other cluster. If no server of another cluster is configured or followed,
 // the channels may belong to another tool; see closeCrossChannels.
-func (e *Engine) crossChannels(d duty) (map[string]string, error) {
-	if !e.knows(crossPrefix+"1") || (len(e.cfg.OtherCluster) == 0 && !isAbroad(d.upstream)) {
+func (mc *managedConfig) crossChannels(d duty) (map[string]string, error) {
+	if !mc.dialect.Knows(crossPrefix+"1") || (len(mc.cfg.OtherCluster) == 0 && !isAbroad(d.upstream)) {
 		return nil, nil
 	}
-	peers := e.admittedServers()
+	peers := mc.admittedServers()
 	if d.only {
 		peers = nil
 	}
 	if d.only && isAbroad(d.upstream) {
-		up, err := e.cfg.peerAt(d.upstream)
+		up, err := mc.cfg.peerAt(d.upstream)
 		if err != nil {
 			return nil, err
 		}
 		peers = []Peer{up}
 	}
-	channels, err := e.channelsTo(peers, crossPrefix)
+	channels, err := mc.channelsTo(peers, crossPrefix)
 	// Mark all channels except the first as cascade channels, because only one server of the other
 	// cluster streams. A primary retains extra WAL while any unmarked channel lacks a sender
 	// (walsender.cpp: WalSndAllInProgress).

@@ -7,15 +7,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/engine"
 )
@@ -54,15 +54,15 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 	if err := e.refuseStandbyCluster(spec.Upstream); err != nil {
 		return err
 	}
-	srv, err := e.find()
+	srv, err := e.procs.Find()
 	switch {
 	case err != nil:
 		return err
-	case srv.astray:
-		return fmt.Errorf("%w: process %d", errAstray, srv.pid)
+	case srv.Astray:
+		return fmt.Errorf("%w: process %d", errAstray, srv.PID)
 	}
-	if srv.pid != 0 {
-		e.remember(srv.pid)
+	if srv.PID != 0 {
+		e.procs.Remember(srv.PID)
 		err := e.takeOver(ctx, spec)
 		if !errors.Is(err, errGone) {
 			return err
@@ -75,7 +75,7 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 	if e.cfg.DCF {
 		return e.launch(ctx, duty{}, ha.StartStandby)
 	}
-	left, err := e.leftRole(ctx)
+	left, err := e.control.leftRole(ctx)
 	if err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 	if err != nil {
 		return err
 	}
-	if err := e.checkHasConfirmed(ctx, spec.Confirmed); err != nil {
+	if err := e.control.checkHasConfirmed(ctx, spec.Confirmed); err != nil {
 		return err
 	}
 	return e.launch(ctx, duty{sync: names}, ha.StartPrimary)
@@ -129,7 +129,7 @@ func (e *Engine) takeOver(ctx context.Context, spec ha.StartSpec) error {
 	}
 	s, err := e.client.State(ctx)
 	if err != nil {
-		if srv, ferr := findServer(e.cfg.DataDir); ferr == nil && srv.pid == 0 {
+		if srv, ferr := gsproc.Find(e.cfg.DataDir); ferr == nil && srv.PID == 0 {
 			err = fmt.Errorf("%w: %w", errGone, err)
 		}
 		return uncertain(err)
@@ -146,7 +146,7 @@ func (e *Engine) takeOver(ctx context.Context, spec ha.StartSpec) error {
 		}
 		return e.setSync(ctx, spec.Sync)
 	}
-	want, err := e.lockFor(spec.Upstream)
+	want, err := e.managed.lockFor(spec.Upstream)
 	if err != nil {
 		return err
 	}
@@ -180,11 +180,11 @@ func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode) error {
 		if role = d.as; role == ha.RoleUnknown {
 			role = e.roleBehind(ctx, d.upstream)
 		}
-		if err := e.rememberRole(role); err != nil {
+		if err := e.dir.RememberRole(role); err != nil {
 			return err
 		}
 	}
-	if err := e.prepare(ctx, d, mode); err != nil {
+	if err := e.managed.prepare(ctx, d, mode); err != nil {
 		return err
 	}
 	if err := e.portsFree(ctx); err != nil {
@@ -203,15 +203,15 @@ func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode) error {
 	if ctx.Err() != nil {
 		return ended(ctx, "the start")
 	}
-	cmd := e.in.cmd(Program{Name: serverProgram, Args: []string{"-D", e.cfg.DataDir, "-M", startModes[role]}})
+	cmd := e.in.cmd(Program{Name: gsproc.Program, Args: []string{"-D", e.cfg.DataDir, "-M", startModes[role]}})
 	cmd.Dir = e.cfg.DataDir
 	pid, err := cmd.Detach(log)
 	if err != nil {
 		return fmt.Errorf("opengauss: %w", err)
 	}
 	e.noteExit()
-	e.child.Started(pid)
-	e.remember(pid)
+	e.procs.Child.Started(pid)
+	e.procs.Remember(pid)
 	e.kind.forget()
 	e.log.Info("started the server", zap.Int("pid", pid), zap.Stringer("as", role), zap.String("upstream", string(d.upstream.Member)))
 	if err := e.awaitUp(ctx, begin, mode); err != nil {
@@ -231,7 +231,7 @@ func (e *Engine) relock(ctx context.Context, up ha.Upstream, mode ha.StartMode) 
 	if mode != ha.StartStandby || e.cfg.DCF || up.Address == "" {
 		return
 	}
-	lock, err := e.lockFor(up)
+	lock, err := e.managed.lockFor(up)
 	if err == nil {
 		err = e.client.disableConn(ctx, lock)
 	}
@@ -241,34 +241,37 @@ func (e *Engine) relock(ctx context.Context, up ha.Upstream, mode ha.StartMode) 
 }
 
 // prepare writes the files that a server reads at startup.
-func (e *Engine) prepare(ctx context.Context, d duty, mode ha.StartMode) error {
-	if err := e.dir.MakeDir(e.cfg.RunDir); err != nil {
+func (mc *managedConfig) prepare(ctx context.Context, d duty, mode ha.StartMode) error {
+	if err := mc.dir.MakeDir(mc.cfg.RunDir); err != nil {
 		return err
 	}
-	if err := clearRequests(e.cfg.DataDir); err != nil {
+	if err := clearRequests(mc.cfg.DataDir); err != nil {
 		return err
 	}
-	lock, err := e.lockFor(d.upstream)
+	lock, err := mc.lockFor(d.upstream)
 	if err != nil {
 		return err
 	}
-	if mode == ha.StartPrimary || e.cfg.DCF {
+	if mode == ha.StartPrimary || mc.cfg.DCF {
 		lock = ConnLock{} // the lock would outlast the standby role
 	}
-	if err := writeLock(e.dir, lock); err != nil {
+	if err := writeLock(mc.dir, lock); err != nil {
 		return err
 	}
-	if err := e.dir.RememberUpstream(d.upstream); err != nil {
+	if err := mc.dir.RememberUpstream(d.upstream); err != nil {
 		return err
 	}
 	d.starts = true
-	if _, err := e.configure(ctx, d); err != nil {
+	if _, err := mc.configure(ctx, d); err != nil {
 		return err
 	}
-	if err := errors.Join(e.shortenNap(ctx), e.admit(ctx)); err != nil {
+	if mc.dialect.Knows(gsconf.NapParameter) {
+		err = mc.conf.ShortenNap(ctx)
+	}
+	if err := errors.Join(err, mc.admit(ctx)); err != nil {
 		return err
 	}
-	return e.lint()
+	return mc.lint()
 }
 
 // recoveryGrace is how long Start waits for a standby to accept connections. After that time, Start
@@ -279,26 +282,15 @@ const recoveryGrace = time.Second
 func (e *Engine) awaitUp(ctx context.Context, logBegin int64, mode ha.StartMode) error {
 	began := time.Now()
 	return poll(ctx, "the server to start", func() (bool, error) {
-		if ended, err := e.child.Reap(serverProgram); ended {
+		if ended, err := e.procs.Child.Reap(gsproc.Program); ended {
 			return false, e.startFailure(err, logBegin)
 		}
 		s, err := e.client.State(ctx)
 		if err == nil {
 			return mode == ha.StartStandby || e.leads(s.Role), nil
 		}
-		return mode == ha.StartStandby && time.Since(began) > recoveryGrace && e.recovering(ctx), nil
+		return mode == ha.StartStandby && time.Since(began) > recoveryGrace && e.control.recovering(ctx), nil
 	})
-}
-
-// recovering reports whether the files show a recovery in progress. They must have been written by
-// the running server, because a killed server can also leave the state "in archive recovery" behind.
-func (e *Engine) recovering(ctx context.Context) bool {
-	srv, err := findServer(e.cfg.DataDir)
-	if err != nil || srv.pid == 0 || !e.dir.WrittenSinceStart(gsdata.ControlFile) {
-		return false
-	}
-	d, err := e.readControl(ctx)
-	return err == nil && (d.State == ControlArchiveRecovery || d.State == ControlCrashRecovery)
 }
 
 // startFailure explains why the server exited, quoting its log.
@@ -328,15 +320,15 @@ func (e *Engine) awaitAnswer(ctx context.Context, mode ha.StartMode) error {
 		if err == nil || ctx.Err() != nil {
 			return err == nil, nil
 		}
-		return mode == ha.StartStandby && time.Since(began) > recoveryGrace && e.recovering(ctx), e.lost(err)
+		return mode == ha.StartStandby && time.Since(began) > recoveryGrace && e.control.recovering(ctx), e.lost(err)
 	})
 }
 
 // lost handles a failed query during a wait. It returns an error if the server has exited, because
 // the wait would never end.
 func (e *Engine) lost(err error) error {
-	srv, ferr := findServer(e.cfg.DataDir)
-	if ferr != nil || srv.pid != 0 {
+	srv, ferr := gsproc.Find(e.cfg.DataDir)
+	if ferr != nil || srv.PID != 0 {
 		return ferr
 	}
 	return uncertain(fmt.Errorf("%w: %w", errGone, err))
@@ -359,21 +351,4 @@ func (e *Engine) portsFree(ctx context.Context) error {
 		}
 		return true, nil
 	})
-}
-
-// clear removes the lock files of a server that has exited, because their PID may have been reused.
-// If the disk is read-only or unresponsive the files remain, but the server still counts as
-// stopped.
-func (e *Engine) clear() {
-	e.reap()
-	errs := []error{clearRequests(e.cfg.DataDir)}
-	if file, err := readPIDFile(e.cfg.DataDir); err == nil && file.PID > 0 {
-		errs = append(errs, atomicfile.Remove(e.dir.Path(gsdata.PIDFile)))
-	}
-	for _, port := range []int{e.cfg.Port, e.cfg.Port + 1} {
-		errs = append(errs, atomicfile.Remove(e.dir.RunPath(".s.PGSQL."+strconv.Itoa(port)+".lock")))
-	}
-	if err := errors.Join(errs...); err != nil {
-		e.log.Warn("cannot remove the lock files of the previous server process", zap.Error(err))
-	}
 }

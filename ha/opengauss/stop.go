@@ -6,8 +6,6 @@ package opengauss
 import (
 	"context"
 	"errors"
-	"io/fs"
-	"os"
 	"syscall"
 	"time"
 
@@ -37,22 +35,22 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 	sent := 0
 	defer e.seen.setStopping(0)
 	err = poll(ctx, "the server to stop", func() (bool, error) {
-		e.reap()
-		srv, err := e.find()
-		if err != nil || !srv.runs() {
+		e.procs.Reap()
+		srv, err := e.procs.Find()
+		if err != nil || !srv.Runs() {
 			return err == nil, err
 		}
-		if srv.pid != 0 && srv.pid != sent {
-			e.log.Info("stopping the server", zap.Stringer("mode", how), zap.Int("pid", srv.pid))
-			sent = srv.pid
+		if srv.PID != 0 && srv.PID != sent {
+			e.log.Info("stopping the server", zap.Stringer("mode", how), zap.Int("pid", srv.PID))
+			sent = srv.PID
 			e.seen.setStopping(sent)
-			return false, postmaster.Signal(srv.pid, sig)
+			return false, postmaster.Signal(srv.PID, sig)
 		}
 		// A session that is just starting may miss the shutdown signal, and the server then waits
 		// until its client disconnects.
 		e.client.hangUp()
 		e.watch.hangUp()
-		for _, pid := range srv.others {
+		for _, pid := range srv.Others {
 			// Processes without a pid file are either starting or exiting. Kill them instead of waiting
 			// for them.
 			if err := postmaster.Signal(pid, syscall.SIGKILL); err != nil {
@@ -65,10 +63,14 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 		return err
 	}
 	e.syncSure.Store(0)
-	if _, err := os.Stat(e.cfg.DataDir); errors.Is(err, fs.ErrNotExist) {
+	if e.dir.IsGone() {
 		return nil
 	}
-	e.clear()
+	e.procs.Reap()
+	// If the disk is read-only or unresponsive the files remain, but the server still counts as stopped.
+	if err := errors.Join(clearRequests(e.cfg.DataDir), e.procs.RemoveLockFiles()); err != nil {
+		e.log.Warn("cannot remove the lock files of the previous server process", zap.Error(err))
+	}
 	return nil
 }
 

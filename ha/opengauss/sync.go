@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 )
 
 // SetSync writes synchronous_standby_names and returns when the server enforces it. A reload alone
@@ -50,7 +51,7 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	case s.Role == ha.RoleNormal && set.K > 0:
 		return errors.New("a server without peers cannot have synchronous standbys")
 	}
-	srv, err := findServer(e.cfg.DataDir)
+	srv, err := gsproc.Find(e.cfg.DataDir)
 	if err != nil {
 		return err
 	}
@@ -64,7 +65,7 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 		e.log.Info("changing the synchronous set", zap.String("from", old), zap.String("to", names))
 	}
 	if e.assumed.written.Load() == nil { // a server that was taken over has no pg_hba.conf rules for the members yet
-		if err := e.admit(ctx); err != nil {
+		if err := e.managed.admit(ctx); err != nil {
 			return err
 		}
 		e.ensureUser(ctx)
@@ -90,7 +91,7 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	}
 	// Commits use the state in shared memory. If an earlier change was interrupted before its
 	// checkpoint, that state may differ from the value that a session shows.
-	if loose || set.K > 0 && e.syncSure.Load() != int64(srv.pid) {
+	if loose || set.K > 0 && e.syncSure.Load() != int64(srv.PID) {
 		if err := e.client.Checkpoint(ctx); err != nil {
 			return uncertain(err)
 		}
@@ -103,7 +104,7 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 			return uncertain(err)
 		}
 	}
-	e.syncSure.Store(int64(srv.pid))
+	e.syncSure.Store(int64(srv.PID))
 	if set.K == 0 {
 		e.syncSure.Store(0)
 	}

@@ -15,7 +15,6 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/internal/engine"
@@ -32,7 +31,7 @@ func (e *Engine) inspectTablespaces(ctx context.Context, up ha.Upstream) (gsdata
 	if len(s.Dirs) > 0 {
 		e.listRelations(ctx)
 	}
-	s.Own, s.Nodes = e.relations, []string{nodeNameIn(e.conf.Path()), e.parameters()[gsconf.NodeParameter]}
+	s.Own, s.Nodes = e.relations, []string{gsconf.NodeNameIn(e.conf.Path()), e.managed.parameters()[gsconf.NodeParameter]}
 	rows, err := e.queryUpstream(ctx, up, upstreamTablespaces)
 	switch {
 	case errors.Is(err, errNoPassword), refusesSession(err), isStatementError(err): // a build needs no session
@@ -49,7 +48,7 @@ func (e *Engine) inspectTablespaces(ctx context.Context, up ha.Upstream) (gsdata
 	s.Nodes = slices.DeleteFunc(s.Nodes, func(node string) bool { return node == "" })
 	for _, dir := range s.Dirs {
 		for _, user := range tablespace.Users(dir, e.cfg.DataDir) {
-			if slices.Contains(s.Nodes, nodeNameIn(filepath.Join(user.Path, gsdata.ConfFile))) {
+			if slices.Contains(s.Nodes, gsconf.NodeNameIn(filepath.Join(user.Path, gsdata.ConfFile))) {
 				return s, fmt.Errorf("%w: a build would replace the tablespace in %s, but on this host that directory is in use by the server in %s", ErrForeignData, dir, user.DataDir)
 			}
 		}
@@ -71,16 +70,6 @@ func (e *Engine) checkListed(spec ha.RejoinSpec, s gsdata.Spaces) error {
 		`fix the login, or run "gausskit reinit %s" to build anyway: %w`, spec.Upstream.Member, e.cfg.Member, s.Unlisted)
 }
 
-// nodeNameIn returns the node name in a configuration file, or "".
-func nodeNameIn(path string) string {
-	f, err := conf.Open(path)
-	if err != nil {
-		return ""
-	}
-	name, _ := f.Get(gsconf.NodeParameter)
-	return name.Value
-}
-
 // ownRelations returns the tablespace and file node of the current database's relations; see tablespace.Relations.
 // Relations in segment storage (relbucket) share the files 1 to 5.
 const ownRelations = `SELECT CASE space WHEN 0 THEN dattablespace ELSE space END AS space, node FROM (
@@ -98,7 +87,7 @@ func (e *Engine) listRelations(ctx context.Context) {
 	query := func(database, sql string) ([]Row, error) {
 		ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 		defer cancel()
-		all, err := e.askDatabase(ctx, database, sql)
+		all, err := e.own.askDatabase(ctx, database, sql)
 		return slices.Concat(all...), err
 	}
 	databases, err := query("postgres", "SELECT oid, datname, dattablespace FROM pg_database WHERE datallowconn")

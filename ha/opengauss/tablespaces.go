@@ -12,13 +12,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgconn"
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/internal/wait"
 )
 
@@ -31,7 +30,7 @@ import (
 // compareNodeNames returns an error unless the upstream is known to have the same pgxc_node_name as
 // this member.
 func (e *Engine) compareNodeNames(ctx context.Context, up ha.Upstream) error {
-	f, err := conf.Open(e.conf.Path())
+	f, err := e.conf.Open()
 	if err != nil {
 		return err
 	}
@@ -40,7 +39,7 @@ func (e *Engine) compareNodeNames(ctx context.Context, up ha.Upstream) error {
 	if stored := e.dir.TablespaceNodeName(); stored != "" && stored != name {
 		return fmt.Errorf("its %s changes from %s to %s", gsconf.NodeParameter, stored, name)
 	}
-	if configured, ok := e.parameters()[gsconf.NodeParameter]; ok && configured != name {
+	if configured, ok := e.managed.parameters()[gsconf.NodeParameter]; ok && configured != name {
 		return fmt.Errorf("its %s changes from %s to %s", gsconf.NodeParameter, name, configured)
 	}
 	rows, err := e.queryUpstream(ctx, up, "SHOW "+gsconf.NodeParameter)
@@ -69,61 +68,66 @@ func (e *Engine) checkRewindable(ctx context.Context, up ha.Upstream) error {
 	return nil
 }
 
-// fileCheck schedules the check for relations whose tablespace files are missing.
+// fileCheck periodically looks for relations whose tablespace files are missing.
 type fileCheck struct {
+	dir        *gsdata.Dir
+	own        *logins
+	log        *zap.Logger
+	background context.Context
+	workers    *sync.WaitGroup
+
 	mu      sync.Mutex
 	pid     int // PID of the server for which the check is scheduled
 	next    time.Time
 	running bool
 }
 
-// observeTablespaces reports missing files, and starts a check in the background if one is due.
-func (e *Engine) observeTablespaces(pid int, o *ha.Observation) {
+// observe reports missing files, and starts a check in the background if one is due.
+func (fc *fileCheck) observe(pid int, o *ha.Observation) {
 	const interval, retry, timeout = 10 * time.Minute, 10 * time.Second, 5 * time.Minute
-	text, marked := e.dir.IsMarked(gsdata.MissingMarker)
+	text, marked := fc.dir.IsMarked(gsdata.MissingMarker)
 	if marked {
 		o.Warnings = o.Warnings.With(ha.AlarmFilesMissing, text)
 		if !o.Writable && o.Unfit == "" {
 			o.Unfit = "files of its tablespaces are missing"
 		}
 	}
-	c := &e.files
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if due := c.pid != pid || time.Now().After(c.next); !due || c.running || e.background.Err() != nil {
+	fc.mu.Lock()
+	defer fc.mu.Unlock()
+	if due := fc.pid != pid || time.Now().After(fc.next); !due || fc.running || fc.background.Err() != nil {
 		return
 	}
-	c.pid, c.next = pid, time.Now().Add(retry)
-	if !marked && !e.dir.HasTablespaces() {
+	fc.pid, fc.next = pid, time.Now().Add(retry)
+	if !marked && !fc.dir.HasTablespaces() {
 		return
 	}
-	c.running = true
-	e.workers.Go(func() {
-		ctx, cancel := context.WithTimeout(e.background, timeout)
+	fc.running = true
+	fc.workers.Go(func() {
+		ctx, cancel := context.WithTimeout(fc.background, timeout)
 		defer cancel()
-		complete, err := e.checkTablespaces(ctx, pid)
+		complete, err := fc.run(ctx, pid)
 		if err != nil {
-			e.log.Info("cannot check the files of the tablespaces; will retry", zap.Error(err))
+			fc.log.Info("cannot check the files of the tablespaces; will retry", zap.Error(err))
 		}
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		if c.running, c.next = false, time.Now().Add(retry); complete {
-			c.next = time.Now().Add(interval)
+		fc.mu.Lock()
+		defer fc.mu.Unlock()
+		if fc.running, fc.next = false, time.Now().Add(retry); complete {
+			fc.next = time.Now().Add(interval)
 		}
 	})
 }
 
-// checkTablespaces updates gsdata.MissingMarker. A file counts as missing only if two passes agree,
+// run updates gsdata.MissingMarker. A file counts as missing only if two passes agree,
 // because a relation can be dropped or rewritten during a pass.
-func (e *Engine) checkTablespaces(ctx context.Context, pid int) (complete bool, err error) {
+func (fc *fileCheck) run(ctx context.Context, pid int) (complete bool, err error) {
 	const between, maxNamed = 2 * time.Second, 3
-	missing, err := e.missingFiles(ctx)
+	missing, err := fc.missingFiles(ctx)
 	if len(missing) > 0 && wait.For(ctx, between) {
 		first := missing
-		missing, err = e.missingFiles(ctx)
+		missing, err = fc.missingFiles(ctx)
 		missing = slices.DeleteFunc(missing, func(name string) bool { return !slices.Contains(first, name) })
 	}
-	if srv, ferr := findServer(e.cfg.DataDir); ferr != nil || srv.pid != pid || ctx.Err() != nil {
+	if srv, ferr := gsproc.Find(fc.dir.DataDir); ferr != nil || srv.PID != pid || ctx.Err() != nil {
 		return false, ferr // the data may have been replaced meanwhile
 	}
 	switch {
@@ -132,13 +136,13 @@ func (e *Engine) checkTablespaces(ctx context.Context, pid int) (complete bool, 
 	case len(missing) == 0 && err != nil:
 		return false, err
 	case len(missing) == 0:
-		return true, e.dir.Unmark(gsdata.MissingMarker)
+		return true, fc.dir.Unmark(gsdata.MissingMarker)
 	}
 	text := "tablespace files are missing: " + strings.Join(missing, ", ")
-	if old, _ := e.dir.IsMarked(gsdata.MissingMarker); old == text {
+	if old, _ := fc.dir.IsMarked(gsdata.MissingMarker); old == text {
 		return false, nil
 	}
-	return false, e.dir.Mark(gsdata.MissingMarker, text)
+	return false, fc.dir.Mark(gsdata.MissingMarker, text)
 }
 
 // relationFiles lists the permanent relations and partitions that have a file of their own
@@ -156,8 +160,8 @@ const relationFiles = `SELECT * FROM (
 
 // missingFiles lists the relations whose files are missing from their tablespaces. If it returns an
 // error, the list covers only some of the databases.
-func (e *Engine) missingFiles(ctx context.Context) (missing []string, err error) {
-	all, err := e.askDatabase(ctx, "postgres", "SHOW "+gsconf.NodeParameter+"; SELECT oid, datname, dattablespace FROM pg_database WHERE datallowconn")
+func (fc *fileCheck) missingFiles(ctx context.Context) (missing []string, err error) {
+	all, err := fc.own.askDatabase(ctx, "postgres", "SHOW "+gsconf.NodeParameter+"; SELECT oid, datname, dattablespace FROM pg_database WHERE datallowconn")
 	if err != nil {
 		return nil, err
 	}
@@ -166,17 +170,17 @@ func (e *Engine) missingFiles(ctx context.Context) (missing []string, err error)
 	}
 	var errs []error
 	node := all[0][0][0].Value
-	if old, _ := e.dir.IsMarked(gsdata.NodeMarker); old != node {
-		errs = append(errs, e.dir.Mark(gsdata.NodeMarker, node))
+	if old, _ := fc.dir.IsMarked(gsdata.NodeMarker); old != node {
+		errs = append(errs, fc.dir.Mark(gsdata.NodeMarker, node))
 	}
 	for _, db := range all[1] {
-		files := e.dir.DatabaseFiles(node, db.Field("oid"))
+		files := fc.dir.DatabaseFiles(node, db.Field("oid"))
 		name, home := db.Field("datname"), db.Field("dattablespace")
 		if home != "1663" && !files.Has(home, "PG_VERSION") { // the server rejects connections to such a database
 			missing = append(missing, "database "+name)
 			continue
 		}
-		relations, err := e.askDatabase(ctx, name, fmt.Sprintf(relationFiles, home))
+		relations, err := fc.own.askDatabase(ctx, name, fmt.Sprintf(relationFiles, home))
 		files.Refresh() // list the files after the query, to include those of new relations
 		for _, r := range slices.Concat(relations...) {
 			if !files.Has(r.Field("space"), r.Field("relfilenode")) {
@@ -186,17 +190,4 @@ func (e *Engine) missingFiles(ctx context.Context) (missing []string, err error)
 		errs = append(errs, err, files.Err())
 	}
 	return missing, errors.Join(errs...)
-}
-
-// askDatabase runs statements in a new session with one of this server's databases.
-func (e *Engine) askDatabase(ctx context.Context, database, sql string) ([][]Row, error) {
-	conn, err := e.own.connect(ctx, func(ctx context.Context, cfg *pgconn.Config) (*pgconn.PgConn, error) {
-		cfg.Database = database
-		return pgconn.ConnectConfig(ctx, cfg)
-	})
-	if err != nil {
-		return nil, err
-	}
-	defer conn.Close(ctx)
-	return ask(ctx, conn, sql)
 }

@@ -5,9 +5,6 @@ package opengauss
 
 import (
 	"context"
-	"errors"
-	"io/fs"
-	"os"
 	"strconv"
 
 	"go.uber.org/zap"
@@ -19,8 +16,8 @@ import (
 
 // markUnserved marks the database as new and unused. Init calls it before marking the data as
 // complete.
-func (e *Engine) markUnserved(ctx context.Context) error {
-	d, err := e.readControl(ctx)
+func (cf *controlFile) markUnserved(ctx context.Context) error {
+	d, err := cf.read(ctx)
 	if err != nil {
 		return err
 	}
@@ -28,17 +25,17 @@ func (e *Engine) markUnserved(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return e.dir.Mark(gsdata.UnservedMarker, text)
+	return cf.dir.Mark(gsdata.UnservedMarker, text)
 }
 
 // unserved reports whether the database is known to be unmodified since Init. It returns false on
 // any read error.
-func (e *Engine) unserved(ctx context.Context) bool {
-	b, ok := engine.ReadBirth(e.dir.RunPath(gsdata.UnservedMarker))
+func (cf *controlFile) unserved(ctx context.Context) bool {
+	b, ok := engine.ReadBirth(cf.dir.RunPath(gsdata.UnservedMarker))
 	if !ok {
 		return false
 	}
-	d, err := e.readControl(ctx)
+	d, err := cf.read(ctx)
 	return err == nil && d.bornAs(b)
 }
 
@@ -59,10 +56,10 @@ func (d ControlData) bornAs(b engine.Birth) bool {
 // detached standby with data unchanged since Init. With DCF the marker is always removed, because
 // the server can be elected as soon as it runs.
 func (e *Engine) aboutToLaunch(ctx context.Context, d duty, mode ha.StartMode) error {
-	if _, err := os.Lstat(e.dir.RunPath(gsdata.UnservedMarker)); errors.Is(err, fs.ErrNotExist) {
+	if !e.dir.MayBeUnserved() {
 		return nil
 	}
-	if mode == ha.StartStandby && d.upstream.Address == "" && !e.cfg.DCF && e.unserved(ctx) {
+	if mode == ha.StartStandby && d.upstream.Address == "" && !e.cfg.DCF && e.control.unserved(ctx) {
 		return nil
 	}
 	e.log.Info("marking the new database as in use", zap.String("data", e.cfg.DataDir))
@@ -76,20 +73,17 @@ func (e *Engine) spare(ctx context.Context) error {
 	if err := e.follow(ctx, ha.Upstream{}); err != nil {
 		return err
 	}
-	return e.markUnserved(ctx)
+	return e.control.markUnserved(ctx)
 }
 
 // rememberSystem records the data's system identifier, once that is known to match the upstream's
 // identifier.
-func (e *Engine) rememberSystem(ctx context.Context) error {
-	id, err := e.systemID(ctx)
+func (cf *controlFile) rememberSystem(ctx context.Context) error {
+	id, err := cf.systemID(ctx)
 	if err != nil {
 		return err
 	}
-	if old, ok := e.dir.IsMarked(gsdata.SystemMarker); ok && old == id {
-		return nil
-	}
-	return e.dir.Write(e.dir.RunPath(gsdata.SystemMarker), []byte(id+"\n"))
+	return cf.dir.RememberSystem(id)
 }
 
 // knowSystem calls rememberSystem in the background for a streaming standby, once per server
@@ -99,22 +93,22 @@ func (e *Engine) knowSystem(pid int) {
 		return
 	}
 	e.workers.Go(func() {
-		if err := e.rememberSystem(e.background); err != nil {
+		if err := e.control.rememberSystem(e.background); err != nil {
 			e.known.Store(0)
 		}
 	})
 }
 
 // hasSystem reports whether the data has the given system identifier.
-func (e *Engine) hasSystem(ctx context.Context, systemID string) bool {
-	id, err := e.systemID(ctx)
+func (cf *controlFile) hasSystem(ctx context.Context, systemID string) bool {
+	id, err := cf.systemID(ctx)
 	return err == nil && id == systemID
 }
 
 // isKnownSystem reports whether the data, even if damaged, has the system identifier that was last
 // confirmed to match an upstream's.
-func (e *Engine) isKnownSystem(ctx context.Context) bool {
-	known, ok := e.dir.IsMarked(gsdata.SystemMarker)
-	id, err := e.systemID(ctx)
+func (cf *controlFile) isKnownSystem(ctx context.Context) bool {
+	known, ok := cf.dir.IsMarked(gsdata.SystemMarker)
+	id, err := cf.systemID(ctx)
 	return ok && err == nil && id == known
 }

@@ -59,7 +59,7 @@ func (e *Engine) fits(ctx context.Context, up ha.Upstream, patience time.Duratio
 		return time.Since(began) > patience, nil
 	})
 	if err == nil && found == fit {
-		err = e.rememberSystem(ctx)
+		err = e.control.rememberSystem(ctx)
 	}
 	return s, found, err
 }
@@ -85,7 +85,7 @@ func (e *Engine) outranks(ctx context.Context, up ha.Upstream) Detail {
 	if err != nil || own.Term <= ha.Term(p.Timeline) {
 		return ""
 	}
-	if id, err := e.systemID(ctx); err != nil || id != p.SystemID {
+	if id, err := e.control.systemID(ctx); err != nil || id != p.SystemID {
 		return Detail(RebuildSystemID.String())
 	}
 	return Detail(fmt.Sprintf("its term is %d, but the upstream's is %d", own.Term, p.Timeline))

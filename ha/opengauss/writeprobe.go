@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/engine"
 )
@@ -56,8 +57,8 @@ func (e *Engine) WriteProbe(cfg WriteProbeConfig) ha.Probe {
 	w := &engine.WriteProbe[*pgconn.PgConn]{
 		Slow: cmp.Or(cfg.Slow, DefaultSlowWrite), Life: e.background, Workers: &e.workers,
 		Runs: func() (bool, error) {
-			srv, err := findServer(e.cfg.DataDir)
-			return srv.pid != 0, err
+			srv, err := gsproc.Find(e.cfg.DataDir)
+			return srv.PID != 0, err
 		},
 		Connect: e.connectProbe, Wire: func(c *pgconn.PgConn) *pgconn.PgConn { return c }, Write: e.tryWrite,
 	}
@@ -72,7 +73,7 @@ func (e *Engine) tryWrite(ctx context.Context, conn *pgconn.PgConn) (detail stri
 	}
 	detail = "temporary file"
 	primary := s.Role == ha.RolePrimary || s.Role == ha.RoleNormal
-	if primary && e.release.Can(release.TermLog) {
+	if primary && e.dialect.Release.Can(release.TermLog) {
 		detail = "log and temporary file"
 		if _, err := ask(ctx, conn, "SELECT gs_write_term_log()"); err != nil {
 			return "", err

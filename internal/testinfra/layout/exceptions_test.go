@@ -57,7 +57,7 @@ func knownMixedConditions() map[string]int {
 		"ha/dcs/memory":                        1,
 		"ha/guard":                             2,
 		"ha/member":                            3,
-		"ha/opengauss":                         16,
+		"ha/opengauss":                         15,
 		"ha/opengauss/conf":                    8,
 		"ha/opengauss/gausspgx":                4,
 		"ha/postgres":                          12,

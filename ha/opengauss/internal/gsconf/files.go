@@ -5,6 +5,7 @@ package gsconf
 
 import (
 	"cmp"
+	"context"
 	"os"
 	"path/filepath"
 	"time"
@@ -77,4 +78,15 @@ func Sample(home string) (f *conf.File, names []string) {
 		f.Unset(name)
 	}
 	return f, names
+}
+
+// Open reads postgresql.conf without the files that it includes.
+func (c *Files) Open() (*conf.File, error) { return conf.Open(c.Path()) }
+
+// Load reads postgresql.conf and the files that it includes; see [conf.Load].
+func (c *Files) Load() (*conf.Config, error) { return conf.Load(c.Path()) }
+
+// Edit changes postgresql.conf under the server's lock; see [conf.Edit].
+func (c *Files) Edit(ctx context.Context, edit func(*conf.File) error) error {
+	return conf.Edit(ctx, c.Path(), edit)
 }

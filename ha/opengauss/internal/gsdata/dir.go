@@ -85,3 +85,15 @@ func (d *Dir) WrittenSinceStart(name string) bool {
 	started, pidErr := os.Stat(d.Path(PIDFile))
 	return fileErr == nil && pidErr == nil && file.ModTime().After(started.ModTime())
 }
+
+// IsGone reports whether the data directory is known not to exist.
+func (d *Dir) IsGone() bool {
+	_, err := os.Stat(d.DataDir)
+	return errors.Is(err, fs.ErrNotExist)
+}
+
+// Read returns the content of a file in the data directory.
+func (d *Dir) Read(name string) ([]byte, error) { return os.ReadFile(d.Path(name)) }
+
+// Remove removes a file from the data directory, if it exists.
+func (d *Dir) Remove(name string) error { return atomicfile.Remove(d.Path(name)) }

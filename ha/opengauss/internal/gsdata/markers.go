@@ -5,6 +5,8 @@ package gsdata
 
 import (
 	"cmp"
+	"errors"
+	"io/fs"
 	"os"
 	"strings"
 
@@ -15,6 +17,9 @@ import (
 // BrokenMarker is a file in the run directory that exists while the data directory is being
 // created, rewound or copied.
 const BrokenMarker = engine.IncompleteMarker
+
+// ClaimFile is the file in the run directory that a manager locks.
+const ClaimFile = "claim"
 
 // InitMark is the content of BrokenMarker while a new database is being created.
 const InitMark = "initialisation"
@@ -90,4 +95,18 @@ func (d *Dir) MarkComplete() error {
 		return err
 	}
 	return cmp.Or(d.Incomplete().Unbind(), d.Unmark(sweptMarker))
+}
+
+// MayBeUnserved reports whether UnservedMarker exists, or cannot be inspected.
+func (d *Dir) MayBeUnserved() bool {
+	_, err := os.Lstat(d.RunPath(UnservedMarker))
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+// RememberSystem writes SystemMarker, unless it has that identifier already.
+func (d *Dir) RememberSystem(id string) error {
+	if old, ok := d.IsMarked(SystemMarker); ok && old == id {
+		return nil
+	}
+	return d.Write(d.RunPath(SystemMarker), []byte(id+"\n"))
 }

@@ -63,3 +63,40 @@ func (d *Dir) SlotOwners(names []string) ([]string, error) {
 	}
 	return owners, d.Write(path, []byte(strings.Join(owners, "\n")+"\n"))
 }
+
+// cascadeMarker is the name of a file in the run directory that marks the server as a cascade
+// standby.
+const cascadeMarker = "cascade"
+
+// RememberRole saves a standby's role, in case the upstream is unreachable at the next start.
+func (d *Dir) RememberRole(role ha.Role) error {
+	if role == ha.RoleCascade {
+		return d.Mark(cascadeMarker, "receives from a standby")
+	}
+	return d.Unmark(cascadeMarker)
+}
+
+// LastRoleBehind returns the role that was last used to follow an upstream.
+func (d *Dir) LastRoleBehind(up ha.Upstream) ha.Role {
+	if _, ok := d.IsMarked(cascadeMarker); ok {
+		if last, err := d.ReadUpstream(); err == nil && last.Address == up.Address {
+			return ha.RoleCascade
+		}
+	}
+	return ha.RoleStandby
+}
+
+// revokedMarker is a file in the run directory. It lists the servers of the other cluster whose
+// access was revoked, so that a start does not depend on the store.
+const revokedMarker = "revoked"
+
+// Revoked returns the addresses that SetRevoked saved.
+func (d *Dir) Revoked() []string {
+	text, _ := d.IsMarked(revokedMarker)
+	return strings.Fields(text)
+}
+
+// SetRevoked saves the addresses of the servers whose access is revoked.
+func (d *Dir) SetRevoked(addresses []string) error {
+	return d.Mark(revokedMarker, strings.Join(addresses, " "))
+}

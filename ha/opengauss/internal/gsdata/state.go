@@ -17,6 +17,7 @@ import (
 // Errors that package opengauss exports under the same names.
 var (
 	ErrForeignData = errors.New("opengauss: the data directory contains foreign data")
+	ErrFormat      = errors.New("opengauss: unexpected format")
 	ErrPermission  = errors.New("opengauss: wrong owner or permissions")
 )
 

@@ -89,3 +89,21 @@ func (f *DatabaseFiles) list(tablespace string) (map[string]bool, error) {
 	}
 	return names, nil
 }
+
+// RemoveTablespacesOf removes a node's directory from each tablespace.
+func (d *Dir) RemoveTablespacesOf(node string) error {
+	links, _ := os.ReadDir(d.Path(TablespaceLinks)) // a member without data has none
+	for _, link := range links {
+		location := filepath.Join(d.Path(TablespaceLinks), link.Name())
+		dirs, _ := os.ReadDir(location) // the link may dangle
+		for _, dir := range dirs {
+			if !strings.HasPrefix(dir.Name(), "PG_") || !isDirOfNode(dir.Name(), node) {
+				continue
+			}
+			if err := os.RemoveAll(filepath.Join(location, dir.Name())); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

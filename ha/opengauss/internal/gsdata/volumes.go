@@ -10,8 +10,6 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-const walDir = "pg_xlog"
-
 // CheckVolumes returns an error if a tablespace or the WAL directory is missing.
 func (d *Dir) CheckVolumes() error { return engine.CheckVolumes(d.DataDir, walDir) }
 

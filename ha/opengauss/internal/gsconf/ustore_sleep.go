@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-package opengauss
+package gsconf
 
 import (
 	"context"
@@ -15,15 +15,15 @@ import (
 // GlobalStatsTrackerMain). A clean shutdown waits for that thread, so its sleep is set to the
 // minimum instead of the default of 20 s.
 const (
-	napParam = "ustore_attr"
-	napKey   = "ustats_tracker_naptime"
-	shortNap = napKey + "=1"
-	napSep   = ";"
+	NapParameter = "ustore_attr" // holds the sleep time among other options
+	napKey       = "ustats_tracker_naptime"
+	shortNap     = napKey + "=1"
+	napSep       = ";"
 )
 
-// withShortNap adds the minimum sleep time of the "global stats" thread to a ustore_attr value,
+// WithShortNap adds the minimum sleep time of the "global stats" thread to a ustore_attr value,
 // unless the value already specifies a sleep time.
-func withShortNap(value string) string {
+func WithShortNap(value string) string {
 	value = strings.Trim(value, "; \t")
 	for part := range strings.SplitSeq(value, napSep) {
 		if key, _, _ := strings.Cut(part, "="); strings.EqualFold(strings.Trim(key, " \t\""), napKey) {
@@ -36,16 +36,13 @@ func withShortNap(value string) string {
 	return value + napSep + shortNap
 }
 
-// shortenNap configures the minimum sleep time for the "global stats" thread. The thread reads the
+// ShortenNap configures the minimum sleep time for the "global stats" thread. The thread reads the
 // setting only at startup. Other parts of the setting's value are preserved.
-func (e *Engine) shortenNap(ctx context.Context) error {
-	if !e.knows(napParam) {
-		return nil
-	}
-	return conf.Edit(ctx, e.conf.Path(), func(f *conf.File) error {
-		old, _ := f.Get(napParam)
-		if value := withShortNap(old.Value); value != old.Value {
-			return f.Set(napParam, value)
+func (c *Files) ShortenNap(ctx context.Context) error {
+	return c.Edit(ctx, func(f *conf.File) error {
+		old, _ := f.Get(NapParameter)
+		if value := WithShortNap(old.Value); value != old.Value {
+			return f.Set(NapParameter, value)
 		}
 		return nil
 	})
