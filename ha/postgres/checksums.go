@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // Data checksums are a property of each data directory, and replication works between servers that
@@ -76,9 +77,7 @@ func (e *Engine) warnOfChecksums(receiver int, o *ha.Observation) {
 	e.tasks.run(func(ctx context.Context) {
 		// The first attempt is delayed too, because a new primary is busy with reconnecting clients.
 		for delay := 5 * time.Second; ; delay = time.Minute {
-			select {
-			case <-time.After(delay):
-			case <-ctx.Done():
+			if !wait.For(ctx, delay) {
 				return
 			}
 			if w.receiver.Load() != int64(receiver) || !e.local.streaming.Load() {

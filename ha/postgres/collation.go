@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // Collation rules come from an operating system library. If its version differs from the one that
@@ -29,9 +31,7 @@ func (e *Engine) checkCollations(srv server) {
 		const delay, limit = time.Second, time.Minute
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
-		select {
-		case <-time.After(delay):
-		case <-ctx.Done():
+		if !wait.For(ctx, delay) {
 			return
 		}
 		found, err := e.local.value(ctx, collationQuery)

@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // Promote writes the synchronous set and waits until all received WAL is replayed, terminating any
@@ -133,9 +134,7 @@ func (e *Engine) promoteOnce(ctx context.Context, spec ha.PromoteSpec, restore *
 		const delay, limit = 500 * time.Millisecond, time.Minute
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
-		select {
-		case <-time.After(delay): // let the standbys connect first, because commits are waiting for them
-		case <-ctx.Done():
+		if !wait.For(ctx, delay) { // let the standbys connect first, because commits are waiting for them
 			return
 		}
 		if err := e.local.checkpoint(ctx); err != nil {

@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/datacheck"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // Rejoin first determines exactly where this member's WAL ends. For a cleanly stopped primary it
@@ -333,9 +334,7 @@ func (e *Engine) runRewind(ctx context.Context, args []string) error {
 		case n == tries:
 			return fmt.Errorf("%w: %w", errRewindRejected, err)
 		}
-		select {
-		case <-time.After(between):
-		case <-ctx.Done():
+		if !wait.For(ctx, between) {
 			return err
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // fileKeeper is the state of keepFiles.
@@ -43,9 +44,7 @@ func (e *Engine) keepFiles(srv server, loaded string, wrong bool) {
 			return
 		}
 		const quiet, timeout = 50 * time.Millisecond, 5 * time.Second
-		select {
-		case <-time.After(quiet):
-		case <-ctx.Done():
+		if !wait.For(ctx, quiet) {
 			return
 		}
 		if e.conf.Stamp() != stamp {

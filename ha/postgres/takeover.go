@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // When the managers take over a running cluster, each standby reconnects with another role, name
@@ -70,9 +71,7 @@ func (e *Engine) awaitAdmission(ctx context.Context, srv server, up ha.Upstream)
 		if err == nil || time.Since(began) > takeOverWait || !e.IsUnmanaged() {
 			return err
 		}
-		select {
-		case <-time.After(interval):
-		case <-ctx.Done():
+		if !wait.For(ctx, interval) {
 			return err
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/restore"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // Drain archives the named files in pg_wal until the deadline, moves the rest to the backlog, and
@@ -113,7 +114,7 @@ func (ar *Archive) FlushBacklog() {
 	ar.run(func(ctx context.Context) {
 		defer ar.flushing.Store(false)
 		const first, limit = 2 * time.Second, 5 * time.Minute
-		for wait := first; ctx.Err() == nil; wait = min(2*wait, limit) {
+		for delay := first; ctx.Err() == nil; delay = min(2*delay, limit) {
 			names := ar.backlog()
 			if len(names) == 0 {
 				return
@@ -121,10 +122,7 @@ func (ar *Archive) FlushBacklog() {
 			if err := ar.storeBacklog(ctx, names); err != nil && ctx.Err() == nil {
 				ar.log.Warn("WAL files are still waiting to be archived", zap.Int("files", len(ar.backlog())), zap.String("directory", ar.dir.RunPath(backlogDir)), zap.Error(err))
 			}
-			select {
-			case <-time.After(wait):
-			case <-ctx.Done():
-			}
+			wait.For(ctx, delay)
 		}
 	})
 }

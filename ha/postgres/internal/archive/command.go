@@ -17,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // Settings holds a server's WAL archiving settings.
@@ -116,9 +117,7 @@ func (ar *Archive) storeWithRetries(ctx context.Context, a Settings, name, path 
 		if err == nil || n == tries || errors.Is(err, context.DeadlineExceeded) {
 			return err
 		}
-		select {
-		case <-time.After(between):
-		case <-ctx.Done():
+		if !wait.For(ctx, between) {
 			return err
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/pgformat"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // Complete archives, in the background, any missing files that a restore needs to reach this
@@ -31,11 +32,9 @@ func (ar *Archive) Complete() {
 	ar.run(func(ctx context.Context) {
 		defer ar.completing.Store(false)
 		const delay, limit, rounds = 500 * time.Millisecond, 5 * time.Minute, 12
-		wait := delay // delay the work, because clients are reconnecting now
+		pause := delay // delay the work, because clients are reconnecting now
 		for range rounds {
-			select {
-			case <-time.After(wait):
-			case <-ctx.Done():
+			if !wait.For(ctx, pause) {
 				return
 			}
 			if left, err := ar.dir.LastRole(); err != nil || left != ha.RolePrimary {
@@ -48,7 +47,7 @@ func (ar *Archive) Complete() {
 			if err != nil && ctx.Err() == nil {
 				ar.log.Warn("cannot add the missing files to the WAL archive after the promotion; a restore may stop at the last change of primary", zap.Error(err))
 			}
-			wait = min(2*wait, limit)
+			pause = min(2*pause, limit)
 		}
 	})
 }
