@@ -415,3 +415,11 @@ func TestPlanNamesTheIneligibleMember(t *testing.T) {
 		}
 	}
 }
+
+// An emptied store has no pause until the members have refilled it.
+func TestResumeSaysThatTheStoreIsEmpty(t *testing.T) {
+	const want = "the store has no cluster"
+	if p := ha.MakePlan("c1", &ha.Cluster{}, ha.Order{Kind: ha.OrderResume}, nil); !strings.Contains(p.Refused, want) {
+		t.Errorf("resume is refused with %q, want %q", p.Refused, want)
+	}
+}

@@ -45,7 +45,10 @@ func (p *Plan) Resume(c *Cluster) {
 	if c.HasFailovers {
 		p.step("forget recent failovers: FailoverLimit counts from now, and cool-downs end")
 	}
-	if !c.Paused {
+	switch {
+	case !c.Paused && len(c.Members) == 0:
+		p.refuse("the store has no cluster %q; if the store was emptied, repeat the command when the members have refilled it", c.Name)
+	case !c.Paused:
 		p.Refused = "the cluster is not paused"
 	}
 }
