@@ -8,7 +8,6 @@ package drill
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"syscall"
 )
@@ -51,27 +50,12 @@ func changeAddress(c *cluster) {
 	c.boot(moved)
 	c.awaitManager(moved)
 	for _, h := range c.others(moved) {
-		node := c.storeNode(h)
 		c.restartManager(h)
 		c.awaitManager(h)
-		c.Await("the restart of the store node on "+h.Name, func() error {
-			if node != 0 && c.storeNode(h) == node {
-				return errors.New("it still runs with the old addresses")
-			}
-			return nil
-		})
 	}
-}
-
-// storeNode returns the process ID of a host's node of the embedded store, or 0.
-func (c *cluster) storeNode(h *host) (node int) {
-	h.Signal(c.T, 0, func(pid int) bool {
-		if isStoreNode(pid) {
-			node = pid
-		}
-		return false
-	})
-	return node
+	if c.store.embedded {
+		c.Await("gausskit store status --check", func() error { return c.command("store", "status", "--check").Run() })
+	}
 }
 
 // changeStoreSecret follows docs/deploy/store.md#security.

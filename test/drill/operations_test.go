@@ -92,7 +92,7 @@ func approve(c *cluster) {
 	})
 	c.awaitWrites()
 	release()
-	c.operate(step{span: quick}, nil, "edit-config", "--set", "approve=false")
+	c.operate(step{span: quick}, func(s status) bool { return s.Settings.Approve }, "edit-config", "--set", "approve=false")
 }
 
 // stopAndStart stops the whole cluster and starts it again. Without a fault, it must keep its primary.

@@ -66,8 +66,8 @@ func (c *cluster) insist(needed func(status) bool, args ...string) {
 	last := ""
 	c.Await("gausskit "+args[0], func() error {
 		if needed != nil {
-			if s, _ := c.status(); s.Cluster == "" {
-				return errors.New("there is no status")
+			if s, _ := c.status(); len(s.Members) == 0 {
+				return errors.New("there is no status, or the store has not been refilled")
 			} else if !needed(s) {
 				return nil
 			}
@@ -101,6 +101,7 @@ type status struct {
 	Cluster, Primary string
 	Pause, Scheduled *struct{}
 	NeedsApproval    bool
+	Settings         struct{ Approve bool }
 	ActiveAlarms     []struct{ Code string }
 	Members          []memberStatus
 }

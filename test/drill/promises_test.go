@@ -22,6 +22,8 @@ import (
 
 const (
 	blockedAfter = 10 * time.Second
+	// leaseExtension allows for etcd's election, plus the election timeout that etcd adds to each lease.
+	leaseExtension = ttl + 4*time.Second
 )
 
 // watchStatus checks that "gausskit status --check" fails and names the cause whenever writes have
@@ -29,6 +31,7 @@ const (
 func (c *cluster) watchStatus(ctx context.Context) {
 	effect := regexp.MustCompile(`(?i)blocked|no primary|(not|no|cannot) accept|the store has no (cluster|leader)|cluster-stopped`)
 	reported := ""
+	var leaderless time.Time // when status last found no store; the election that follows extends all leases
 	for tick := time.NewTicker(2 * time.Second); next(ctx, tick); {
 		before := c.app.acknowledged()
 		blocked := c.app.blockedFor()
@@ -48,6 +51,11 @@ func (c *cluster) watchStatus(ctx context.Context) {
 		explained := code == exitAlarm && effect.MatchString(alarms)
 		if cause != nil && cause == c.cause.Load() {
 			explained = explained && regexp.MustCompile(*cause).MatchString(alarms)
+		}
+		if code == exitNoStore || strings.Contains(alarms, "the store has no leader") {
+			leaderless = time.Now()
+		} else if !explained && time.Since(leaderless) < leaseExtension {
+			continue
 		}
 		if !explained && code != exitNoStore && !c.writesResume(ctx, before) {
 			c.Errorf("writes have been blocked for %v, but status --check exits with %d and does not name the cause:\n%s", blocked, code, out)

@@ -140,7 +140,10 @@ func createEmptyDatabaseInNewStore(c *cluster) {
 	c.setAside(fresh)
 	c.configure(fresh)
 	for _, h := range originals {
-		c.Await("the removal of the store directory", func() error { return os.RemoveAll(h.storeDir()) }) // the node may still write
+		c.awaitStoreNodeExit(h)
+	}
+	for _, h := range originals {
+		c.Must(os.RemoveAll(h.storeDir()))
 		c.boot(h)
 		c.awaitManager(h)
 	}
@@ -175,5 +178,19 @@ func (c *cluster) awaitPrimary(h *host) {
 			return fmt.Errorf("the primary is %q", s.Primary)
 		}
 		return nil
+	})
+}
+
+// awaitStoreNodeExit waits for a node of the embedded store that has outlived its manager.
+func (c *cluster) awaitStoreNodeExit(h *host) {
+	c.Helper()
+	c.Await("the exit of the store node on "+h.Name, func() (running error) {
+		h.Signal(c.T, 0, func(pid int) bool {
+			if isStoreNode(pid) {
+				running = fmt.Errorf("process %d is running", pid)
+			}
+			return false
+		})
+		return running
 	})
 }

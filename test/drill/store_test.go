@@ -98,8 +98,7 @@ func (s *store) start() {
 // startup, etcd gives every stored lease a full TTL. The status is read only from the store, so it
 // still shows those managers as running.
 func (s *store) extendsLeases() bool {
-	const startup = 4 * time.Second // allows for etcd's election, plus the election timeout that etcd adds to each lease
-	return time.Since(time.Unix(0, s.started.Load())) < ttl+startup
+	return time.Since(time.Unix(0, s.started.Load())) < leaseExtension
 }
 
 // kill stops the external etcd. The embedded store stops with the hosts.
