@@ -278,3 +278,48 @@ func TestOldSegmentsAreMovedToTheBacklog(t *testing.T) {
 		}
 	}
 }
+
+// A standby that changes timelines through the archive keeps the file that it had preallocated for the old one.
+func TestUnusedSegmentOfAnOldTimelineIsNotArchived(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	ctx := testContext(t)
+	needPostgres(t)
+	base := tempDir(t)
+	a, first, second, late := newArchive(t, base), newCopy(t, base, "m1"), newCopy(t, base, "m2"), newCopy(t, base, "m3")
+	late.cfg.Parameters[map[bool]string{true: "wal_keep_size", false: "wal_keep_segments"}[release() >= 13]] = "0"
+	for _, m := range []*member{first, second, late} {
+		a.use(m, true)
+	}
+	first.start(ctx, t)
+	second.follow(ctx, t, first)
+	late.follow(ctx, t, first)
+	const currentSegment = "SELECT pg_walfile_name(pg_current_wal_insert_lsn())"
+	previous := first.ask(ctx, t, currentSegment)
+	must(t, late.engine.Stop(ctx, ha.StopFast))
+	first.fill(ctx, t, "first", 1)
+	must(t, first.Write(ctx, "last"))
+	unused, end := first.ask(ctx, t, currentSegment), first.observe(ctx, t).LSN
+	eventually(ctx, t, func() bool { return a.has(previous) && second.observe(ctx, t).LSN >= end })
+	must(t, first.engine.Stop(ctx, ha.StopKill))
+	must(t, second.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+	second.fill(ctx, t, "second", 1)
+	eventually(ctx, t, func() bool { return a.has("00000002" + unused[8:]) })
+
+	recycled, err := os.ReadFile(filepath.Join(a.dir, previous))
+	must(t, err)
+	path := filepath.Join(late.cfg.DataDir, "pg_wal", unused)
+	must(t, os.WriteFile(path, recycled, 0o666))
+	must(t, os.Chmod(path, 0o666)) // the server runs as another user
+	late.follow(ctx, t, second)
+	must(t, second.engine.Stop(ctx, ha.StopFast))
+	must(t, late.engine.Promote(ctx, ha.PromoteSpec{Term: 3}))
+	eventually(ctx, t, func() bool {
+		late.fill(ctx, t, fmt.Sprint("late", late.observe(ctx, t).LSN), 1)
+		late.exec(ctx, t, "CHECKPOINT")
+		_, err := os.Stat(path)
+		return err != nil
+	})
+	if a.has(unused) {
+		t.Errorf("the archive has %s, which contains no WAL of that position", unused)
+	}
+}

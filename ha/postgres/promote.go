@@ -106,6 +106,9 @@ func (e *Engine) promoteOnce(ctx context.Context, spec ha.PromoteSpec, restore *
 	if err := e.removePartialSegments(ctx, srv); err != nil {
 		return err
 	}
+	if err := e.dir.SkipSuperseded(); err != nil {
+		e.log.Warn("cannot exclude the superseded WAL segments from archiving", zap.Error(err))
+	}
 	end, err := e.replayable(ctx, srv, spec.LSN)
 	if err == nil && end.pending() { // no commit may return before the result is verified
 		err = cmp.Or(e.applyRole(pgconf.RoleSettings{Sync: pgconf.GuardNames}), e.reread(ctx, srv, "synchronous_standby_names", pgconf.GuardNames))

@@ -77,3 +77,30 @@ func (d *Dir) MarkAllArchived() error {
 	}
 	return nil
 }
+
+// SkipSuperseded keeps the server from archiving the segments that a later timeline has replaced. A standby
+// that restores the first segment of a timeline from the archive keeps the old timeline's file of that position,
+// which is incomplete or only preallocated. After a promotion, the server would archive that file because it has no
+// status, and either block the archiver or overwrite the real segment.
+func (d *Dir) SkipSuperseded() error {
+	entries, err := os.ReadDir(d.Path("pg_wal"))
+	if err != nil {
+		return err
+	}
+	names := make([]string, len(entries))
+	for i, entry := range entries {
+		names[i] = entry.Name()
+	}
+	for _, twins := range duplicateSegments(names) {
+		for _, name := range twins[:len(twins)-1] {
+			ready, err := engine.Exists(d.StatusFile(name, ".ready"))
+			if err == nil && !ready {
+				err = d.WriteStatus(name, ".done")
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
