@@ -100,6 +100,6 @@ func TestManualListsEachRule(t *testing.T) {
 			t.Fatal(err)
 		}
 	default:
-		t.Errorf("%s: the register differs from the code; go test ./ha/hatest -run TestManualListsEachRule -update writes it anew", page)
+		t.Errorf("%s: the register differs from the code; go test ./ha/hatest -run TestManualListsEachRule -update regenerates it", page)
 	}
 }
