@@ -2,7 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Command longtests runs as many long tests as fit into a time budget. Most of the time goes to the
-// packages that changed. The other tests take turns, so that successive runs cover all of them.
+// packages that changed, beginning with the tests on the subjects of the changed files. The other
+// tests take turns, so that successive runs cover all of them.
 //
 // Usage, in the root of the repository:
 //
@@ -68,7 +69,10 @@ func run(ctx context.Context, root string, args []string, out io.Writer) (int, e
 	if err != nil {
 		return 2, fmt.Errorf("list the files changed since %s: %w", *base, err)
 	}
-	changed := changedPackages(strings.Split(string(files), "\x00"))
+	if err := locate(root, tests); err != nil {
+		return 2, err
+	}
+	relevant := relevance(tests, strings.Split(string(files), "\x00"))
 
 	scratch, err := os.MkdirTemp("", "longtests")
 	if err != nil {
@@ -80,16 +84,16 @@ func run(ctx context.Context, root string, args []string, out io.Writer) (int, e
 		return 2, err
 	}
 	fmt.Fprintf(out, "long tests: turn %d, changes since %s, budget %s\n", *turn, *base, *budget)
-	queue := sequence(tests, changed, uint32(*turn))
+	queue := sequence(tests, relevant, uint32(*turn))
 	r := runner{root: root, scratch: scratch, out: out}
 	started, failed := r.runAll(ctx, queue, *workers, *budget)
 	left := 0
 	for _, t := range queue[started:] {
-		if changed[t.dir] {
+		if relevant[t] > 0 {
 			left++
 		}
 	}
-	fmt.Fprintf(out, "long tests: %d of %d ran, %d failed; not run in changed packages: %d\n", started, len(queue), failed, left)
+	fmt.Fprintf(out, "long tests: %d of %d ran, %d failed; related to the changes but not run: %d\n", started, len(queue), failed, left)
 	if failed > 0 {
 		return 1, nil
 	}

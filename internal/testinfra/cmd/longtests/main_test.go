@@ -6,7 +6,6 @@ package main
 import (
 	"bytes"
 	"fmt"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,22 +16,53 @@ import (
 
 func manyTests(dir string, n int) (tests []test) {
 	for i := range n {
-		tests = append(tests, test{dir, fmt.Sprint("Test", i)})
+		tests = append(tests, test{dir: dir, name: fmt.Sprint("Test", i)})
 	}
 	return tests
 }
 
 func TestChangedPackagesComeFirst(t *testing.T) {
-	changed := changedPackages([]string{"a/x.go", "b/testdata/deep/file", "docs/operate/operations.md", ""})
-	if got, want := slices.Sorted(maps.Keys(changed)), []string{"a", "b"}; !slices.Equal(got, want) {
-		t.Fatalf("changed packages = %q, want %q", got, want)
-	}
+	tests := slices.Concat(manyTests("c", 4), manyTests("a", 5), manyTests("b", 2), manyTests("docs", 1))
+	relevant := relevance(tests, []string{"a/x.go", "b/testdata/deep/file", "docs/operations.md", ""})
 	var got string
-	for _, test := range sequence(slices.Concat(manyTests("c", 4), manyTests("a", 7)), changed, 5) {
-		got += test.dir
+	for _, test := range sequence(tests, relevant, 5) {
+		if relevant[test] > 0 {
+			got += test.dir
+		} else {
+			got += "-"
+		}
 	}
-	if want := "aaacaaacacc"; got != want {
-		t.Errorf("packages in sequence = %s, want %s", got, want)
+	if want := "bba-aaa-a---"; got != want {
+		t.Errorf("changed packages in sequence = %s, want %s", got, want)
+	}
+}
+
+func TestSubjectOfChangedFileComesFirst(t *testing.T) {
+	byName := test{dir: "a", name: "TestPromotionIsVerified", file: "engine_test.go"}
+	byFile := test{dir: "a", name: "TestStalledReplay", file: "promote_linux_test.go"}
+	elsewhere := test{dir: "b", name: "TestPromoteTwice", file: "b_test.go"}
+	tests := append(manyTests("a", 200), elsewhere, byFile, byName)
+	for _, c := range []struct {
+		changed string
+		want    []test
+	}{
+		{"a/promote_verify.go", []test{byName, byFile}},
+		{"a/promote_linux_test.go", []test{byFile, byName}},
+		{"internal/verify/heap.go", []test{byName}},
+	} {
+		for turn := range uint32(5) {
+			got := sequence(tests, relevance(tests, []string{c.changed}), turn)[:len(c.want)]
+			if !slices.Equal(got, c.want) {
+				t.Errorf("first tests after a change of %s in turn %d = %v, want %v", c.changed, turn, got, c.want)
+			}
+		}
+	}
+}
+
+func TestLocateFindsTheDeclaringFile(t *testing.T) {
+	tests := []test{{dir: ".", name: t.Name()}}
+	if err := locate(".", tests); err != nil || tests[0].file != "main_test.go" {
+		t.Errorf("locate(%s) = %q, %v, want main_test.go", t.Name(), tests[0].file, err)
 	}
 }
 
@@ -75,7 +105,7 @@ func TestBad(t *testing.T) { t.Error("rows differ") }`,
 		want []string
 	}{
 		{"-budget=1h", 1, []string{"ok   . TestGood", "skip . TestAbsent", "rows differ", "FAIL . TestBad", "3 of 3 ran, 1 failed"}},
-		{"-budget=0s", 0, []string{"0 of 3 ran, 0 failed; not run in changed packages: 3"}},
+		{"-budget=0s", 0, []string{"0 of 3 ran, 0 failed; related to the changes but not run: 3"}},
 	} {
 		var out bytes.Buffer
 		code, err := run(t.Context(), root, []string{"-list", filepath.Join(root, "list"), c.flag}, &out)

@@ -20,6 +20,7 @@ const rootModule = "github.com/gausskit/gausskit"
 type test struct {
 	dir  string // directory of its package, relative to the root
 	name string
+	file string // name of the file that declares it
 }
 
 // parseList reads the output of "testall -list-long".
@@ -35,26 +36,13 @@ func parseList(text string) ([]test, error) {
 	return tests, nil
 }
 
-// changedPackages returns the directories of the packages that the files belong to.
-func changedPackages(files []string) map[string]bool {
-	changed := map[string]bool{}
-	for _, file := range files {
-		if dir, _, found := strings.Cut(file, "/testdata/"); found {
-			changed[dir] = true
-		} else if path.Ext(file) == ".go" {
-			changed[path.Dir(file)] = true
-		}
-	}
-	return changed
-}
-
-// sequence sorts the tests for one run. While tests of changed packages remain, they take three of
-// every four places.
+// sequence sorts the tests for one run. While relevant tests remain, they take three of every four
+// places, the most relevant first.
 //
 // Each test has a fixed position on a ring, and a run starts at a position that depends on its
 // turn. A new test therefore does not move the others. The start advances by the golden ratio of
 // the ring, which leaves no part uncovered, however few tests fit into a run.
-func sequence(tests []test, changed map[string]bool, turn uint32) []test {
+func sequence(tests []test, relevant map[test]float64, turn uint32) []test {
 	const goldenRatio = 0x9E3779B9
 	position := func(t test) uint32 {
 		sum := sha256.Sum256([]byte(t.dir + " " + t.name))
@@ -62,12 +50,13 @@ func sequence(tests []test, changed map[string]bool, turn uint32) []test {
 	}
 	var first, rest, queue []test
 	for _, t := range slices.SortedFunc(slices.Values(tests), func(a, b test) int { return cmp.Compare(position(a), position(b)) }) {
-		if changed[t.dir] {
+		if relevant[t] > 0 {
 			first = append(first, t)
 		} else {
 			rest = append(rest, t)
 		}
 	}
+	slices.SortStableFunc(first, func(a, b test) int { return cmp.Compare(relevant[b], relevant[a]) })
 	for some := range slices.Chunk(first, 3) {
 		n := min(1, len(rest))
 		queue, rest = slices.Concat(queue, some, rest[:n]), rest[n:]
