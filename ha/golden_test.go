@@ -25,9 +25,6 @@ func golden(t *testing.T, path, got string) {
 func goldenBlock(t *testing.T, path, marker, got string) {
 	t.Helper()
 	text, err := os.ReadFile(path)
-	if os.IsNotExist(err) {
-		t.Skipf("%s does not exist", path)
-	}
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -138,7 +138,7 @@ func TestVetoLeavesStandbysAlone(t *testing.T) {
 	o.Tags = map[ha.MemberID]ha.Tags{"m1": {Priority: 1}}
 	c, primary := restarted(t, o, "run 3s")
 	if primary != "m1" {
-		t.Skip("a member other than m1 became the first primary")
+		t.Fatalf("first primary = %s, want m1, which has the highest priority", primary)
 	}
 	term, told := c.Term(), len(c.Trace())
 	c.Crash(primary)

@@ -22,17 +22,13 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
-// recipeLab creates a lab, or skips the test if any of the given programs is missing. Like newLab,
-// it may return nil.
+// recipeLab creates a lab for a recipe that needs the given programs. Like newLab, it may return nil.
 func recipeLab(t *testing.T, programs ...string) *lab {
-	for _, name := range programs {
-		if _, err := exec.LookPath(name); err != nil {
-			t.Skipf("tests a recipe that needs %s: %v", name, err)
-		}
-	}
+	fixture.Programs(t, programs...)
 	t.Setenv("PGPASSWORD", appPassword)
 	return newLab(t)
 }
@@ -129,7 +125,10 @@ func TestVirtualAddressRecipe(t *testing.T) {
 }
 
 func TestVIPManagerRecipe(t *testing.T) {
-	l := recipeLab(t, "vip-manager")
+	if _, err := exec.LookPath("vip-manager"); err != nil {
+		t.Skipf("needs vip-manager 2 or later, which Debian 12 lacks: %v", err)
+	}
+	l := recipeLab(t)
 	if l == nil {
 		return
 	}
@@ -156,7 +155,7 @@ const javaClient = `class Client { public static void main(String[] args) throws
 func TestConnectionStringRecipes(t *testing.T) {
 	const driver, write = "/usr/share/java/postgresql.jar", "SELECT host(inet_server_addr()) WHERE txid_current() > 0"
 	if _, err := os.Stat(driver); err != nil {
-		t.Skipf("tests the JDBC connection string; needs the driver: %v", err)
+		longtest.Missing(t, "JDBC driver: %v", err)
 	}
 	l := recipeLab(t, "psql", "java", "javac")
 	if l == nil {
