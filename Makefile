@@ -30,7 +30,7 @@ help: ## list the targets
 # Packages whose tests start no server.
 QUICK := ./ha ./ha/internal/... ./ha/wal ./ha/params ./ha/patroni ./ha/topology ./ha/topology/recovery ./plan ./replconn ./dcf ./dms ./dss ./respool ./sdr ./sdr/gssdr
 
-quick: ## test the decisions, plans and file formats, and simulate 300 fault schedules; needs no server, and takes under a minute
+quick: ## test the decisions, plans and file formats, and simulate 300 fault schedules; needs no server, and takes under a minute with a warm build cache
 	$(GO) test -short -vet=off $(QUICK)
 	$(GO) run ./internal/testinfra/cmd/hasim -seeds 300
 

@@ -51,8 +51,8 @@ const DefaultFailBackAfter = 10 * time.Minute
 // another request. After a rejected attempt, the wait starts again.
 type FailBack struct {
 	// Mode is the effect of a member's preferred tag. With never it has none. With needed, the
-	// next switchover or failover goes to that member. With preferred, the primary also switches
-	// over to it automatically.
+	// next switchover goes to that member, as does a failover if no member has more WAL or better
+	// health. With preferred, the primary also switches over to it automatically.
 	Mode FailBackMode
 	// After is how long the member must be healthy before an automatic switchover in mode
 	// preferred. 0 means 10 min.
