@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/hatest"
@@ -52,11 +53,16 @@ func newLab(t *testing.T, members ...ha.MemberID) *lab {
 }
 
 func (l *lab) startMember(name ha.MemberID, tags ha.Tags) {
+	l.t.Helper()
+	l.startMemberOn(l.store, name, tags)
+}
+
+func (l *lab) startMemberOn(store dcs.Store, name ha.MemberID, tags ha.Tags) {
 	t := l.t
 	t.Helper()
 	server := l.servers.Server(name)
 	node, err := ha.Start(t.Context(), ha.Config{
-		Cluster: "orders", Name: name, Address: server.Address(), Engine: server, Store: l.store, Tags: tags,
+		Cluster: "orders", Name: name, Address: server.Address(), Engine: server, Store: store, Tags: tags,
 		Settings: ha.Settings{Durability: ha.Durability{K: 1, Quorum: true}},
 	})
 	if err != nil {

@@ -5,8 +5,12 @@ package main
 
 import (
 	"context"
+	"sync/atomic"
 	"testing"
 
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
@@ -14,13 +18,27 @@ import (
 // standby has died. The old primary must step down and then become primary again.
 func TestFailedSwitchoverKeepsTheOldPrimary(t *testing.T) {
 	longtest.Skip(t, "the primary waits for the target")
-	l := newLab(t, "m1", "m2")
+	l := newLab(t, "m1")
+	link := &severable{Store: l.store}
+	l.startMemberOn(link, "m2", ha.Tags{})
+	l.eventually(func(s *ha.ClusterStatus) bool { return s.Writable && len(s.Members) == 2 && len(s.Alarms()) == 0 })
+	// A manager that dies cannot announce its shutdown, which would refuse the switchover.
+	link.severed.Store(true)
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	for name, node := range l.nodes {
-		if !l.servers.Server(name).Writable() {
-			_ = node.Close(ended) // Close returns an error, because its context is already done
-		}
-	}
+	_ = l.nodes["m2"].Close(ended) // Close returns an error, because its context is already done
 	l.run("switchover", "--yes").wants(t, exitFailed, "did not take over")
+}
+
+// severable is a store whose writes can be made to fail.
+type severable struct {
+	*memory.Store
+	severed atomic.Bool
+}
+
+func (s *severable) Commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
+	if s.severed.Load() {
+		return 0, dcs.ErrClosed
+	}
+	return s.Store.Commit(ctx, txn)
 }
