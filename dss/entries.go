@@ -67,6 +67,9 @@ func ParseEntries(text string, m Measure, loc *time.Location) ([]Entry, error) {
 			return nil, lines[i].bad("ls", "want a column named "+name)
 		}
 	}
+	if distinct := slices.Compact(slices.Sorted(slices.Values(header))); len(distinct) < len(header) {
+		return nil, lines[i].bad("ls", "want each column once")
+	}
 	entries := []Entry{}
 	for _, line := range lines[i+1:] {
 		if isSummary(line.text) {

@@ -3,7 +3,10 @@
 
 package dss
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Mend fixes the problems that have exactly one possible fix and need no decision: parameters that
 // the release has renamed, extra spaces and commas in DSS_NODES_LIST, values in the wrong case, and
@@ -16,7 +19,14 @@ func (c *Inst) Mend(t Target) Problems {
 			repaired = append(repaired, p)
 		}
 	}
-	return repaired
+	if len(repaired) == 0 {
+		return nil
+	}
+	// Some problems, such as an overlong line, remain when their line is a comment.
+	left := c.Lint(t)
+	return slices.DeleteFunc(repaired, func(p Problem) bool {
+		return slices.ContainsFunc(left, func(q Problem) bool { return q.File == p.File && q.Line == p.Line && q.Reason == p.Reason })
+	})
 }
 
 // suggestFix fixes one problem in a line and reports whether it succeeded.

@@ -157,6 +157,7 @@ func FuzzOutputs(f *testing.F) {
 	for _, c := range session(f, "dsscmd-session.txt") {
 		f.Add(c.output)
 	}
+	f.Add("type time size name time\nd 2026-11-21 09:56:59 0 a 2026-11-21\n")
 	for _, text := range []string{"iofence_key=0,1,\nThe node 1 is not registered, inq_result = 0.\n",
 		"Dev Generation RESKEY REGKEY\n/dev/a 1 - 0,1\nSucceed to inquiry\n", "Dev Vendor Model ArraySN LUNID LUNWWN\n/dev/a\nSucceed to inquiry\n"} {
 		f.Add(text)
