@@ -170,9 +170,9 @@ func TestLong(t *testing.T) { long(t) }
 func TestPartly(t *testing.T) { t.Run("a", long); t.Run("b", long) }`,
 	})
 	file := filepath.Join(t.TempDir(), "long")
-	var out bytes.Buffer
-	if code, err := run(t.Context(), root, []string{"-list-long", file, "-vet=off"}, &out, &out); code != 0 || err != nil {
-		t.Fatalf("run = %d, %v, want 0, nil; output:\n%s", code, err, &out)
+	var out, errOut bytes.Buffer
+	if code, err := run(t.Context(), root, []string{"-list-long", file, "-vet=off"}, &out, &errOut); code != 0 || err != nil {
+		t.Fatalf("run = %d, %v, want 0, nil; output:\n%s%s", code, err, &out, &errOut)
 	}
 	got, err := os.ReadFile(file)
 	if want := ". example.org/m TestLong\n. example.org/m TestPartly\n"; string(got) != want {
