@@ -48,6 +48,15 @@ func (m *Member) checkClusterName(ctx context.Context, store dcs.Store) error {
 		"and then run gausskit forget %[1]s with the old member file, or delete %[3]s on every host", former, c.Cluster, c.recordsFile())
 }
 
+// clusterNameWarnings reports what checkClusterName may refuse, as far as the files on this host show it.
+func (c *Config) clusterNameWarnings() []*Problem {
+	former, saved := c.savedRecords(context.Background())
+	if former == c.Cluster || len(saved.Members) < 2 {
+		return nil
+	}
+	return []*Problem{c.origin.problem("cluster", "this member last ran in cluster %q; with the same data it starts only if cluster %q exists, or after gausskit forget %[1]s", former, c.Cluster)}
+}
+
 func (c *Config) recordsFile() string { return filepath.Join(c.runDir(), engine.RecordsName) }
 
 // savedRecords returns the records that this member's node saved last, and the name of their cluster. Both

@@ -91,16 +91,34 @@ func TestDataOfOneClusterFoundsNoOther(t *testing.T) {
 	}
 }
 
-func TestSetAsideReportsALossOfSynchronousReplication(t *testing.T) {
+func TestSetAsideRefusesToEndSynchronousReplication(t *testing.T) {
 	var records ha.Cluster
 	records.Settings.Durability = ha.Durability{K: 1, Quorum: true}
 	const want = "durability: {k: 1, quorum: true}"
 	c := withSavedRecords(t, &records)
-	if got := c.durabilityRisk(t.Context()); !strings.Contains(got, want) {
-		t.Errorf("durabilityRisk() without settings in the file = %q, want %q", got, want)
+	if os.Getuid() == 0 {
+		c.Server.OSUser = "nobody"
+	}
+	confirmed := func(SetAsidePlan) error { return nil }
+	if _, err := c.SetAside(t.Context(), "", confirmed); !errors.Is(err, ha.ErrRefused) || !strings.Contains(err.Error(), want) {
+		t.Errorf("SetAside() without settings in the file = %v, want a refusal with %q", err, want)
+	}
+	if _, err := os.Stat(c.recordsFile()); err != nil {
+		t.Errorf("saved records after the refusal: %v, want them in place", err)
 	}
 	c.Settings.Durability = records.Settings.Durability
-	if got := c.durabilityRisk(t.Context()); got != "" {
-		t.Errorf("durabilityRisk() with the same settings = %q, want none", got)
+	if plan, err := c.SetAside(t.Context(), "", confirmed); err != nil || len(plan.Steps) == 0 {
+		t.Errorf("SetAside() with the same settings = %v, %v, want the records to be moved", plan, err)
+	}
+}
+
+func TestHostWarningsNameTheClusterOfTheData(t *testing.T) {
+	records := ha.Cluster{Members: []ha.Member{{Name: "m1"}, {Name: "m2"}}}
+	for cluster, want := range map[string]int{"orders": 0, "order": 1} {
+		c := withSavedRecords(t, &records)
+		c.Cluster = cluster
+		if got := c.HostWarnings(); len(got) != want || (want > 0 && !strings.Contains(got[0].Error(), `"orders"`)) {
+			t.Errorf("HostWarnings() with cluster %s = %v, want %d that name the saved cluster", cluster, got, want)
+		}
 	}
 }

@@ -12,8 +12,13 @@ import (
 )
 
 // HostWarnings reports what suggests that the configuration belongs to another host: the member would
-// have to listen on an IP address that this host lacks. Host names are not resolved.
+// have to listen on an IP address that this host lacks, or its data belongs to a cluster of another
+// name. Host names are not resolved.
 func (c *Config) HostWarnings() []*Problem {
+	return append(c.addressWarnings(), c.clusterNameWarnings()...)
+}
+
+func (c *Config) addressWarnings() []*Problem {
 	own, err := net.InterfaceAddrs()
 	if err != nil {
 		return nil

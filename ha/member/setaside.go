@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/setaside"
@@ -29,7 +28,8 @@ type SetAsidePlan struct {
 //
 // SetAside calls confirm before it changes anything, and returns its error. The plan has no steps if
 // there is nothing to move. The error matches [ha.ErrRefused] while the member, its server or its store
-// node runs. After any other error, the member cannot start until another call has succeeded.
+// node runs, and if the configuration has a lower durability.k than the cluster. After any other error,
+// the member cannot start until another call has succeeded.
 func (c *Config) SetAside(ctx context.Context, undo string, confirm func(SetAsidePlan) error) (SetAsidePlan, error) {
 	host := setaside.Host{RunDir: c.journalDir(), Keep: append(slices.Collect(maps.Values(c.files())), c.Log.File)}
 	if c.UsesEmbeddedStore() {
@@ -45,17 +45,20 @@ func (c *Config) SetAside(ctx context.Context, undo string, confirm func(SetAsid
 		}
 		host.DataDir, host.Owner = c.DataDir, account.Owner
 	}
-	risk := ""
-	if undo == "" && !c.Witness {
-		risk = c.durabilityRisk(ctx)
-	}
-	p, err := host.Run(ctx, undo, func(p *setaside.Plan) error { return confirm(describeSetAside(p, risk)) })
+	p, err := host.Run(ctx, undo, func(p *setaside.Plan) error {
+		if p.Undoes == "" && !c.Witness {
+			if err := c.checkDurabilityIsKept(ctx); err != nil {
+				return refusal{err}
+			}
+		}
+		return confirm(describeSetAside(p))
+	})
 	if errors.Is(err, setaside.ErrRefused) {
 		return SetAsidePlan{}, refusal{err}
 	} else if err != nil {
 		return SetAsidePlan{}, err
 	}
-	return describeSetAside(p, risk), nil
+	return describeSetAside(p), nil
 }
 
 // refusal is an error that matches [ha.ErrRefused] without including its text.
@@ -71,24 +74,24 @@ func (c *Config) journalDir() string {
 	return c.runDir()
 }
 
-// durabilityRisk describes how a cluster that is created from this file would be less durable than the
-// present one, or returns "".
-func (c *Config) durabilityRisk(ctx context.Context) string {
+// checkDurabilityIsKept fails if a cluster that is created from this file would be less durable than the
+// present one.
+func (c *Config) checkDurabilityIsKept(ctx context.Context) error {
 	_, saved := c.savedRecords(ctx)
 	had := saved.Settings.Durability
 	if had.K <= c.Settings.Durability.K {
-		return ""
+		return nil
 	}
-	return fmt.Sprintf("a new cluster takes its settings from the member files, and this file has durability.k %d, so a failover could lose more writes than now. "+
-		"Add settings: {durability: {k: %d, quorum: %t}} to every member file", c.Settings.Durability.K, had.K, had.Quorum)
+	return fmt.Errorf("cannot set aside member %s: a new cluster takes its settings from the member files, and this file has durability.k %d, so a failover could lose more writes than now. "+
+		"Add settings: {durability: {k: %d, quorum: %t}} to every member file; gausskit edit-config can lower it afterwards", c.Name, c.Settings.Durability.K, had.K, had.Quorum)
 }
 
-func describeSetAside(p *setaside.Plan, otherRisk string) SetAsidePlan {
+func describeSetAside(p *setaside.Plan) SetAsidePlan {
 	out := SetAsidePlan{ID: p.ID, Steps: []string{}}
 	for _, m := range p.Moves {
 		out.Steps = append(out.Steps, fmt.Sprintf("move %s from %s to %s", m.What, m.From, m.To))
 	}
-	out.Risk = strings.Trim(archiveRisk(p)+"; "+otherRisk, "; ")
+	out.Risk = archiveRisk(p)
 	return out
 }
 
