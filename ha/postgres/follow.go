@@ -88,6 +88,11 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 		if err := e.awaitAdmission(ctx, srv, up); err != nil {
 			return err
 		}
+		if d.Gated && e.IsUnmanaged() { // the comparison may have failed only because it came before the admission
+			if d, err = e.checkMayStream(ctx, up); err != nil {
+				return err
+			}
+		}
 	}
 	if old.Upstream.Address == up.Address && !old.Gated && e.local.streaming.Load() {
 		d.Gated = false // a slow login must not end a working stream

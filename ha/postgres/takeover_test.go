@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
@@ -35,4 +36,30 @@ func TestForeignSyncSetStaysUntilTheStandbyReconnects(t *testing.T) {
 	must(t, standby.engine.Follow(ctx, primary.Upstream()))
 	must(t, primary.engine.SetSync(ctx, set))
 	must(t, primary.Write(ctx, "c"))
+}
+
+// TestStandbyIsNotGatedForAskingBeforeItsAdmission covers a take-over in which the primary's manager is late.
+// The standby cannot compare its WAL at first, and a gate would block commits.
+func TestStandbyIsNotGatedForAskingBeforeItsAdmission(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	needPostgres(t)
+	ctx := testContext(t)
+	primary := newMember(t, tempDir(t), "m1")
+	primary.byInitdb(ctx, t, "CREATE TABLE rows (key text PRIMARY KEY)")
+	primary.addLine(t, "postgresql.conf", "logging_collector = on\nlog_directory = '.'\nlog_filename = 'logins'")
+	primary.runByHand(ctx, t)
+	standby := primary.clone(ctx, t)
+	standby.addLine(t, "postgresql.auto.conf", fmt.Sprintf("primary_conninfo = 'host=127.0.0.1 port=%d user=postgres'", primary.cfg.Port))
+	standby.runByHand(ctx, t)
+	eventually(ctx, t, func() bool { return standby.observe(ctx, t).Streaming })
+
+	followed := make(chan error, 1)
+	go func() { followed <- standby.engine.Follow(ctx, primary.Upstream()) }()
+	eventually(ctx, t, func() bool { return strings.Contains(primary.file(t, "logins"), `role "gausskit" does not exist`) })
+	must(t, primary.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{standby.cfg.Member}}))
+	must(t, <-followed)
+	must(t, primary.Write(ctx, "a"))
+	if log := primary.file(t, "logins"); strings.Contains(log, pgconf.GateSlot) {
+		t.Errorf("the standby requested the slot %s, want it to stream at once:\n%s", pgconf.GateSlot, log)
+	}
 }
