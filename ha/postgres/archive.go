@@ -32,7 +32,8 @@ const archivingMark = "archiving"
 // server or its data is rewound or replaced. An archive that is unavailable, or takes longer than
 // the timeout, does not block the rejoin: the files are set aside and archived later.
 func (e *Engine) archiveRemaining(ctx context.Context, timeout time.Duration) error {
-	if state, err := e.dir.State(); err != nil || state != ha.DataPresent {
+	// A new database may yet be replaced by the cluster's. If it is promoted instead, its server archives the WAL.
+	if state, err := e.dir.State(); err != nil || state != ha.DataPresent || e.control.Unserved(ctx) {
 		return err
 	}
 	left, err := e.dir.LastRole()

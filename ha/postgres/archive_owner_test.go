@@ -43,3 +43,39 @@ func TestNewDatabaseRejectsUsedArchive(t *testing.T) {
 		t.Fatalf("Start with an empty archive: %v", err)
 	}
 }
+
+// TestReplacedDatabaseStaysOutOfTheArchive covers a member that has created a database of its own before it
+// learns of the cluster's. Its segments have the names of the cluster's first ones.
+func TestReplacedDatabaseStaysOutOfTheArchive(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	needPostgres(t)
+	for name, served := range map[string]bool{"new": false, "given up": true} {
+		t.Run(name, func(t *testing.T) {
+			ctx, base := testContext(t), tempDir(t)
+			shared, m, primary := newArchive(t, base), newMember(t, base, "m1"), newCopy(t, base, "m2")
+			primary.start(ctx, t)
+			shared.use(m, false)
+			must(t, m.engine.Init(ctx))
+			spec := ha.RejoinSpec{Upstream: primary.Upstream()}
+			if served {
+				back := shared.away(t)
+				m.start(ctx, t)
+				spec.GivenUp, spec.Copy = m.observe(ctx, t).SystemID, true
+				must(t, m.engine.Stop(ctx, ha.StopImmediate))
+				back()
+			}
+			if len(m.waiting(t)) == 0 {
+				t.Fatal("no segment waits for the archiver, so the test would prove nothing")
+			}
+			if !served { // as for an election
+				must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
+			}
+			must(t, m.engine.Rejoin(ctx, spec))
+			for _, dir := range []string{shared.dir, filepath.Join(m.cfg.DataDir+".run", "unarchived")} {
+				if found, _ := filepath.Glob(filepath.Join(dir, "0*")); len(found) > 0 {
+					t.Errorf("found %q, want no WAL of the replaced database", found)
+				}
+			}
+		})
+	}
+}
