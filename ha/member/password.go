@@ -79,6 +79,9 @@ func (m *Member) rotatePassword(store dcs.Store) {
 	c := m.Config()
 	server, ok := m.server()
 	agent := rotation.Agent{Ring: c.ring, Store: store, Server: server, Cluster: c.Cluster, Member: c.Name, Role: c.replicationUser(), Log: m.log.Logger}
+	if e, withholds := m.engine.(interface{ RetryPasswords() }); withholds {
+		agent.Retry = e.RetryPasswords
+	}
 	for ok && wait.For(m.life, time.Second) && m.observer.Load() == nil {
 		v := rotation.View{Password: *m.password.Load(), Local: m.node.Status()}
 		v.Cluster, _ = m.node.Cluster() // without the store it has no members, and the agent waits

@@ -132,6 +132,14 @@ func (e *Engine) noteRefusal(up ha.Upstream, cfg *pgconn.Config, err error) {
 	}
 }
 
+// RetryPasswords ends the ten minutes for which the engine withholds a rejected password; see [Engine.AskPeer].
+// Call it when the password of Config.User has changed in the database.
+func (e *Engine) RetryPasswords() {
+	e.refused.mu.Lock()
+	defer e.refused.mu.Unlock()
+	clear(e.refused.at)
+}
+
 // attempt is a login at a server.
 type attempt struct {
 	address  string

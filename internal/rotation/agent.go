@@ -36,6 +36,7 @@ const (
 type report struct {
 	Instance    string `json:"instance"`
 	Fingerprint string `json:"fingerprint"`
+	Applied     bool   `json:"applied,omitempty"` // the member is the primary, and its database has this password
 }
 
 // Agent does one member's part of a rotation. It is not safe for concurrent use.
@@ -47,6 +48,9 @@ type Agent struct {
 	Member  ha.MemberID
 	Role    string // the replication user
 	Log     *zap.Logger
+	// Retry, if set, is called when a member that cannot read the password from its own server learns that
+	// the primary's database has the configured one.
+	Retry func()
 
 	password, fingerprint string
 	published             report
@@ -55,6 +59,7 @@ type Agent struct {
 	matching              string    // the known password that the verifier belongs to, or ""
 	since                 time.Time // when the situation or the verifier last changed
 	retryAt               time.Time
+	retried               bool // Retry was called in this situation
 	problem               error
 }
 
@@ -78,7 +83,7 @@ type View struct {
 
 // Step advances the rotation; call it about once a second. It reports whether earlier passwords were
 // forgotten. The error describes a rotation that needs attention. When there is no rotation, a step
-// accesses neither the store nor the server.
+// accesses the store and the server only after a change of the member's role or stream.
 func (a *Agent) Step(ctx context.Context, v View) (forgot bool, problem error) {
 	if v.Password != a.password {
 		const rounds, size = 100_000, 8 // slows down guessing by a reader of the store
@@ -90,17 +95,20 @@ func (a *Agent) Step(ctx context.Context, v View) (forgot bool, problem error) {
 	}
 	if now := (situation{v.Primary, v.Local.Streaming, v.Local.Term, v.Password}); now != a.situation {
 		a.situation, a.verifier, a.matching, a.since, a.retryAt, a.problem = now, "", "", time.Now(), time.Time{}, nil
+		a.retried = false
 	}
 	saveErr := a.Ring.save() // before the report, which promises that a restart keeps both passwords
 	if saveErr != nil {
 		saveErr = fmt.Errorf("cannot save the replication passwords: %w", saveErr)
 	}
-	a.publish(ctx, &v.Cluster)
+	a.publish(ctx, &v.Cluster, v.Primary && a.matching == a.password)
 	switch {
 	case a.matching == a.password:
 		a.problem, forgot = nil, time.Since(a.since) > keepEarlier && a.Ring.keepOnly(a.password)
 	case (v.Primary || v.Local.Streaming) && time.Now().After(a.retryAt):
 		a.problem = a.advance(ctx, &v)
+	case a.Retry != nil && !a.retried && time.Now().After(a.retryAt):
+		a.retryIfApplied(ctx, v.Cluster.Primary)
 	}
 	if len(a.Ring.Known()) == 1 {
 		saveErr = nil // nothing would be lost
@@ -110,13 +118,13 @@ func (a *Agent) Step(ctx context.Context, v View) (forgot bool, problem error) {
 
 func (a *Agent) prefix() string { return a.Cluster + "/password/" }
 
-func (a *Agent) publish(ctx context.Context, c *ha.ClusterStatus) {
+func (a *Agent) publish(ctx context.Context, c *ha.ClusterStatus, applied bool) {
 	i := slices.IndexFunc(c.Members, func(m ha.MemberReport) bool { return m.Name == a.Member && m.Alive })
 	if i < 0 {
 		a.published = report{} // the store may have lost its data
 		return
 	}
-	now := report{c.Members[i].Status.Instance, a.fingerprint}
+	now := report{c.Members[i].Status.Instance, a.fingerprint, applied}
 	if now == a.published {
 		return
 	}
@@ -127,6 +135,27 @@ func (a *Agent) publish(ctx context.Context, c *ha.ClusterStatus) {
 	if err == nil { // the node reports an unavailable store
 		a.published = now
 	}
+}
+
+// retryIfApplied calls Retry if the primary reports that its database has this member's password.
+func (a *Agent) retryIfApplied(ctx context.Context, primary ha.MemberID) {
+	if primary == "" {
+		return
+	}
+	a.retryAt = time.Now().Add(retryDelay)
+	reports, _ := a.Store.Load(ctx, a.prefix()) // the node reports an unavailable store
+	if r := reportOf(reports, a.prefix(), primary); r.Applied && r.Fingerprint == a.fingerprint {
+		a.retried = true
+		a.Retry()
+	}
+}
+
+// reportOf returns a member's report, which is zero if it is missing or unreadable.
+func reportOf(reports dcs.Snapshot, prefix string, name ha.MemberID) (r report) {
+	if entry, _ := reports.Get(prefix + string(name)); json.Unmarshal(entry.Value, &r) != nil {
+		return report{}
+	}
+	return r
 }
 
 // read finds out which password the local database has.
@@ -185,9 +214,8 @@ func lacking(c *ha.ClusterStatus, reports dcs.Snapshot, prefix, fingerprint stri
 		return []string{"the other members"}
 	}
 	for _, m := range c.Members {
-		var r report
-		entry, _ := reports.Get(prefix + string(m.Name))
-		has := json.Unmarshal(entry.Value, &r) == nil && r == report{m.Status.Instance, fingerprint}
+		r := reportOf(reports, prefix, m.Name)
+		has := r.Instance == m.Status.Instance && r.Fingerprint == fingerprint
 		if !has && (m.Alive || m.Name == c.Primary) {
 			names = append(names, string(m.Name))
 		}
