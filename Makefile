@@ -62,8 +62,8 @@ shortrace: ## run the concurrent tests of "make test" with the race detector; HA
 	@status=0; for m in $(filter-out ./operator,$(MODULES)); do (cd $$m && GORACE=atexit_sleep_ms=50 $(GO) test -race -short -vet=off -shuffle=on -timeout 15m \
 		-skip '^($(SERIAL_TESTS))$$' $$($(GO) list ./... | grep -Ev '/gausskit/($(SERIAL_PACKAGES))$$'$(if $(HALF), | awk 'NR % 2 == $(HALF)'))) || status=1; done; exit $$status
 
-check: lint cross compat $(if $(PGBIN),newest) ## run everything (more than an hour on two cores): lint, cross, compat, all tests of all modules with the race detector, including planted bugs, a short torture and a short drill
-	@$(RACE) -shuffle=on -timeout 60m
+check: lint cross compat $(if $(PGBIN),newest) ## run everything (about two hours on two cores): lint, cross, compat, all tests of all modules with the race detector, including planted bugs, a short torture and a short drill
+	@$(RACE) -shuffle=on -timeout 2h
 
 newest: ## run the tests that need PostgreSQL 18 or later, with its binaries in PGBIN
 	@"$(PGBIN)/postgres" --version | awk '{ print } $$3 + 0 >= 18 { ok = 1 } END { exit !ok }' || { echo "newest: PGBIN does not contain postgres version 18 or later" >&2; exit 1; }
@@ -83,7 +83,7 @@ packages: ## build the Debian and RPM packages of the gausskit command in dist/,
 	@packaging/build $(VERSION)
 
 race: ## run all tests with the race detector, without cached results
-	@$(RACE) -count=1 -timeout 60m
+	@$(RACE) -count=1 -timeout 2h
 
 fuzz: ## run each fuzz target for FUZZTIME (default 30s)
 	@.ci/fuzz $(FUZZTIME) $(MODULES)
