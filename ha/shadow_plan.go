@@ -57,7 +57,7 @@ func (p *Plan) takeOverTxn(k Keys, c *Cluster, by Issue, guard []dcs.Cond) dcs.T
 // planShadowed rejects requests that make no sense while another HA tool is in charge.
 func (p *Plan) planShadowed(c *Cluster) {
 	switch p.Order.Kind {
-	case OrderTakeOver, OrderConfig, OrderRemove, OrderForget:
+	case OrderTakeOver, OrderConfig, OrderRemove, OrderForget, OrderEndDowntime:
 		return
 	}
 	if p.Refused == "" && c.Shadowed() {

@@ -456,3 +456,25 @@ func TestOtherManagerPreventsTakeOver(t *testing.T) {
 		})
 	}
 }
+
+// TestTakeOverWaitsForTheEndOfADowntime covers a downtime that was set while no manager was running, so that
+// the cluster did not appear to be in shadow mode.
+func TestTakeOverWaitsForTheEndOfADowntime(t *testing.T) {
+	inLab(t, func(l *lab) {
+		l.shadowed()
+		ctx, spec := l.Context(), ha.TakeOverSpec{Manager: "cm"}
+		downtime := dcs.Op{Key: "c1/state/downtimes/m1", Value: []byte(`{"reason":"repair"}`)}
+		if _, err := l.store.Commit(ctx, dcs.Txn{Then: []dcs.Op{downtime}}); err != nil {
+			l.Fatal(err)
+		}
+		if _, err := l.admin.TakeOver(ctx, spec); !errors.Is(err, ha.ErrRefused) {
+			l.Errorf("TakeOver() with the primary in downtime = %v, want a refusal", err)
+		}
+		if err := l.admin.EndDowntime(ctx, "m1"); err != nil {
+			l.Fatalf("EndDowntime() in shadow mode = %v, want nil", err)
+		}
+		if _, err := l.admin.TakeOver(ctx, spec); err != nil {
+			l.Errorf("TakeOver() after the downtime = %v, want nil", err)
+		}
+	})
+}

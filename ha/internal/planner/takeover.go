@@ -59,6 +59,8 @@ func (p *Plan) TakeOver(c *Cluster, t TakeOver) {
 			p.block(ObstacleMissing, m.Name, "%s; name it in Without to continue anyway", managerDown(m.Name))
 		case !m.Shadow.Observes:
 			p.block(ObstacleNotReady, m.Name, "%s: its manager has not started observing yet", m.Name)
+		case m == lead && m.Down: // set while no manager was running to show the shadow mode
+			p.block(ObstacleNotReady, m.Name, "%s is the primary, but is in downtime; end the downtime first", m.Name)
 		case m != lead && !m.Shadow.Leads && m.Running && m.IsPrimary:
 			p.block(ObstacleSplit, m.Name, "%s: its server is hung, and would accept writes as soon as it resumes", m.Name)
 		case lead != nil && m.SystemID != "" && m.SystemID != lead.SystemID:
