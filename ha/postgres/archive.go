@@ -72,6 +72,15 @@ func (e *Engine) archiveRemaining(ctx context.Context, timeout time.Duration) er
 	return atomicfile.Remove(e.dir.RunPath(archivingMark))
 }
 
+// archiveBeforeCopy is archiveRemaining for data that a copy of the given database will replace. It skips another
+// database, whose segments have the same names as the cluster's and would displace them in the archive.
+func (e *Engine) archiveBeforeCopy(ctx context.Context, systemID string) error {
+	if c, err := e.control.Read(ctx); err == nil && c.SystemID != systemID {
+		return nil
+	}
+	return e.archiveRemaining(ctx, archiveTimeout)
+}
+
 // archiveByServer runs the server as a standby with archiving on and no upstream, because only a
 // server can load an archive library. It returns the files that are still unarchived.
 func (e *Engine) archiveByServer(ctx context.Context, names []string, end time.Time) ([]string, error) {

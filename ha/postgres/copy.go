@@ -85,11 +85,8 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 			return err
 		}
 	}
-	// The segments of another database have the same names as the cluster's, and would displace them in the archive.
-	if c, _ := e.control.Read(ctx); c.SystemID == "" || c.SystemID == log.SystemID {
-		if err := e.archiveRemaining(ctx, archiveTimeout); err != nil {
-			return err
-		}
+	if err := e.archiveBeforeCopy(ctx, log.SystemID); err != nil {
+		return err
 	}
 	if err := e.peers.checkCopyCapacity(ctx, up); err != nil {
 		return err

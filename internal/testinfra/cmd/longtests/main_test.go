@@ -23,7 +23,7 @@ func manyTests(dir string, n int) (tests []test) {
 
 func TestChangedPackagesComeFirst(t *testing.T) {
 	tests := slices.Concat(manyTests("c", 4), manyTests("a", 5), manyTests("b", 2), manyTests("docs", 1))
-	relevant := relevance(tests, []string{"a/x.go", "b/testdata/deep/file", "docs/operations.md", ""})
+	relevant := relevance(tests, []string{"a/x.go", "b/testdata/deep/file", "docs/README.md", ""})
 	var got string
 	for _, test := range sequence(tests, relevant, 5) {
 		if relevant[test] > 0 {
