@@ -258,7 +258,12 @@ func TestMembersOnSeparateHosts(t *testing.T) {
 			l.must("rewind m1", first.Rejoin(ha.RejoinSpec{Upstream: l.ups[1], Term: 2, NoCopy: true}))
 			l.shows(0, "a", "c")
 
-			l.must("let m3 follow m1, a standby", third.Rejoin(ha.RejoinSpec{Upstream: l.ups[0], Term: 2}))
+			// m1 has the rows from its rewind before it streams, and an openGauss standby sends no WAL until then.
+			testkit.Poll(patience, func() bool {
+				err = third.Rejoin(ha.RejoinSpec{Upstream: l.ups[0], Term: 2})
+				return err == nil
+			})
+			l.must("let m3 follow m1, a standby", err)
 			l.write(1, "d")
 			l.shows(2, "a", "c", "d")
 		})
