@@ -54,7 +54,7 @@ func (c *Config) clusterNameWarnings() []*Problem {
 	if former == c.Cluster || len(saved.Members) < 2 {
 		return nil
 	}
-	return []*Problem{c.origin.problem("cluster", "this member last ran in cluster %q; with the same data it starts only if cluster %q exists, or after gausskit forget %[1]s", former, c.Cluster)}
+	return []*Problem{c.origin.problem("cluster", "this member last ran in cluster %q, not %q; check the name. The manager refuses to create a second cluster from the same data", former, c.Cluster)}
 }
 
 func (c *Config) recordsFile() string { return filepath.Join(c.runDir(), engine.RecordsName) }
