@@ -34,8 +34,10 @@ quick: ## test the decisions, plans and file formats, and simulate 300 fault sch
 	$(GO) test -short -vet=off $(QUICK)
 	$(GO) run ./internal/testinfra/cmd/hasim -seeds 300
 
-test: ## run the short tests of all packages but the operator's, some with real servers (about 7 minutes on two cores); lists the long tests that it skips
-	@$(GO) run ./internal/testinfra/cmd/testall $(if $(LONG_LIST),-list-long $(LONG_LIST)) -short -vet=off -shuffle=on -timeout 10m
+# Many short tests wait for a server or a lease, so two more packages run than there are processors.
+test: ## run the short tests of all packages but the operator's, some with real servers (under 6 minutes on two cores); lists the long tests that it skips
+	@$(GO) run ./internal/testinfra/cmd/testall $(if $(LONG_LIST),-list-long $(LONG_LIST)) -short -vet=off -shuffle=on -timeout 10m \
+		-p $$(($$(getconf _NPROCESSORS_ONLN) + 2))
 
 ci: ## run the stages of CI (at most 30 minutes), or only STAGES; see .ci/stages
 	@.ci/stages $(STAGES)
