@@ -73,7 +73,7 @@ func (s *MemberStatus) holdsRejoin() bool {
 
 func (e TermEntry) forReview() walreview.Term {
 	return walreview.Term{
-		Term: uint64(e.Term), Holder: string(e.Holder), Predecessor: string(e.predecessor()), Timeline: e.Timeline, Parent: e.Parent, Start: e.Start,
+		Term: uint64(e.Term), Holder: string(e.Holder), Predecessor: string(e.predecessor()), Timeline: e.Timeline, Parent: e.Parent, Start: e.Start, Wall: e.Wall,
 		Lossless: e.Loss.Kind == LossSafe, LossAccepted: e.Forced || e.Cause == causeClusterPromoted, Candidates: convert(e.Candidates, Verdict.forReview),
 	}
 }

@@ -341,8 +341,8 @@ func recoveryPlan(cluster string, r *control.Report, target *control.Node, snaps
 		}
 	}
 	if len(unreachable) > 0 {
-		plan.Risk += fmt.Sprintf(" Make sure that these hosts are down: %s. If they are only cut off from this one, they keep the old store, and each side can have a primary.",
-			strings.Join(unreachable, ", "))
+		plan.Risk += fmt.Sprintf(" Make sure that these hosts are down: %s. If they are only cut off from this one, they keep the old store, and each side can have a primary."+
+			" Keep them down until they can reach %s, because they can also form the old store again when they return.", strings.Join(unreachable, ", "), target.Name)
 	}
 	return plan
 }

@@ -21,6 +21,7 @@ type Term struct {
 	Holder, Predecessor string
 	Timeline, Parent    uint32
 	Start               wal.LSN
+	Wall                int64
 	Lossless            bool // its election proved that no acknowledged write was lost
 	LossAccepted        bool // an operator began the term and accepted the resulting data loss
 	Candidates          []Candidate
@@ -133,6 +134,9 @@ func Overlooked(history []Term, s *Saved) string {
 		return ""
 	}
 	terms, _ := Replacing(history, s)
+	if why := writtenAfterConsent(terms, s); why != "" {
+		return why
+	}
 	last := &history[len(history)-1]
 	notReplaced := s.Timeline > last.Timeline || (s.Timeline == last.Timeline && s.Commits != commitsUnknown)
 	switch {
@@ -141,6 +145,27 @@ func Overlooked(history []Term, s *Saved) string {
 		return fmt.Sprintf("%s became the first primary, and its data was never compared with this member's", terms[0].Holder)
 	case notReplaced && !last.LossAccepted:
 		return "the history has no failover that replaced its timeline"
+	}
+	return ""
+}
+
+// writtenAfterConsent returns why a forced failover among terms does not cover the saved commits, or
+// "". An operator accepts the loss of the writes that exist at that time. Hosts that return with the
+// old store can elect another primary later, with a lower term and timeline, so only the wall clock
+// shows the order. A wrong clock can cause a needless hold, or miss a term that began within its offset.
+func writtenAfterConsent(terms []Term, s *Saved) string {
+	if len(terms) == 0 || s.ForkTimeline == 0 || s.Timeline <= s.ForkTimeline {
+		return ""
+	}
+	forced := &terms[len(terms)-1]
+	if !forced.LossAccepted || forced.Timeline <= s.Timeline || forced.Term == 1 {
+		return ""
+	}
+	switch own := slices.IndexFunc(terms, func(e Term) bool { return e.Timeline == s.Timeline }); {
+	case own >= 0 && terms[own].Wall > forced.Wall:
+		return fmt.Sprintf("%s began term %d after the forced failover of term %d", terms[own].Holder, terms[own].Term, forced.Term)
+	case own < 0 && s.Confirmed: // the member has not yet written its history back
+		return fmt.Sprintf("the history does not show that its commits are older than the forced failover of term %d", forced.Term)
 	}
 	return ""
 }
