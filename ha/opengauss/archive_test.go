@@ -5,6 +5,7 @@ package opengauss_test
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"os"
@@ -128,4 +129,33 @@ func TestFormerPrimaryArchivesOnlySharedWAL(t *testing.T) {
 	p.awaitStatus(next, p.fill(next, "kept"), ".done")
 	p.must(old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream(), NoCopy: true}))
 	p.awaitArchived(old, next, shared, diverged)
+}
+
+// TestBacklogOfAnotherDatabaseStaysOutOfTheArchive gives a standby the backlogs that a replaced database has left.
+func TestBacklogOfAnotherDatabaseStaysOutOfTheArchive(t *testing.T) {
+	p := newArchivingPair(t, "cp $1 $DIR/wal/$2", "%f")
+	primary, standby := p.cluster[0], p.cluster[1]
+	p.fill(primary, "first")
+	own := p.fill(primary, "own")
+	p.awaitStatus(standby, own, ".done")
+	segment, err := os.ReadFile(filepath.Join(primary.cfg.DataDir, "pg_xlog", own))
+	p.must(err, os.WriteFile(p.dir+"/open", nil, 0o644))
+	save := func(dir, name string, content []byte) {
+		dir = filepath.Join(standby.cfg.DataDir+".run", dir)
+		p.must(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, name), content, 0o644))
+	}
+	save("unarchived-unconfirmed", own, segment) // confirms all earlier segments
+	foreign := slices.Clone(segment)
+	binary.NativeEndian.PutUint16(foreign, 0xD074) // xlp_magic, xlp_info and xlp_sysid
+	binary.NativeEndian.PutUint16(foreign[2:], 2)
+	binary.NativeEndian.PutUint64(foreign[24:], 77)
+	save("unarchived-unconfirmed", "000000010000000000000000", foreign)
+	save("unarchived", "0000000100000000000000F0", foreign)
+	p.awaitArchived(standby, primary, own)
+	for _, name := range []string{"000000010000000000000000", "0000000100000000000000F0"} {
+		_, archived := os.Stat(filepath.Join(p.dir, "wal", name))
+		if _, kept := os.Stat(filepath.Join(standby.cfg.DataDir+".run", "foreign-wal-77", name)); archived == nil || kept != nil {
+			t.Errorf("%s: Stat in the archive = %v, and in the run directory = %v; want it only in the run directory", name, archived, kept)
+		}
+	}
 }

@@ -182,6 +182,7 @@ func (e *Engine) findUser() error {
 	e.dir.UserName, e.in.User, e.dir.Owner = a.Name, a.User, a.Owner
 	e.restore = restore.Job{Restore: e.cfg.Restore, DataDir: e.cfg.DataDir, RunDir: e.cfg.RunDir, Account: a, Log: e.log, Format: walfile.OpenGauss}
 	e.archive = archive.Keeper{DataDir: e.cfg.DataDir, RunDir: e.cfg.RunDir, Account: a, Log: e.log, Settings: e.archiveSettings}
+	e.archive.SystemID = func(ctx context.Context) (string, error) { return e.control.systemID(ctx) } // e.control is set later
 	return err
 }
 

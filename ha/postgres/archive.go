@@ -75,6 +75,9 @@ func (e *Engine) archiveRemaining(ctx context.Context, timeout time.Duration) er
 // archiveBeforeCopy is archiveRemaining for data that a copy of the given database will replace. It skips another
 // database, whose segments have the same names as the cluster's and would displace them in the archive.
 func (e *Engine) archiveBeforeCopy(ctx context.Context, systemID string) error {
+	if err := e.archive.KeepOnly(systemID); err != nil { // the old control file may exist until the copy ends
+		return err
+	}
 	if c, err := e.control.Read(ctx); err == nil && c.SystemID != systemID {
 		return nil
 	}

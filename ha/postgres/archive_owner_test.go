@@ -5,6 +5,7 @@ package postgres_test
 
 import (
 	"encoding/binary"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -75,6 +76,43 @@ func TestReplacedDatabaseStaysOutOfTheArchive(t *testing.T) {
 				if found, _ := filepath.Glob(filepath.Join(dir, "0*")); len(found) > 0 {
 					t.Errorf("found %q, want no WAL of the replaced database", found)
 				}
+			}
+		})
+	}
+}
+
+// TestBacklogOfAReplacedDatabaseStaysOutOfTheArchive covers WAL that was set aside while the archive was unavailable.
+func TestBacklogOfAReplacedDatabaseStaysOutOfTheArchive(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	needPostgres(t)
+	for name, byHand := range map[string]bool{"by a copy": false, "by hand": true} {
+		t.Run(name, func(t *testing.T) {
+			ctx, base := testContext(t), tempDir(t)
+			shared, m, primary := newArchive(t, base), newMember(t, base, "m1"), newCopy(t, base, "m2")
+			primary.start(ctx, t)
+			shared.use(m, false)
+			back, run := shared.away(t), m.cfg.DataDir+".run"
+			must(t, m.engine.Init(ctx))
+			m.start(ctx, t)
+			m.exec(ctx, t, "CREATE TABLE old ()", "SELECT pg_switch_wal()")
+			old := m.observe(ctx, t).SystemID
+			must(t, errors.Join(m.engine.Stop(ctx, ha.StopImmediate), m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}), m.engine.Stop(ctx, ha.StopFast), m.engine.Close()))
+			must(t, os.WriteFile(filepath.Join(run, "unarchived", "00000002.history"), []byte("1\t0/1000000\tno reason\n"), 0o644))
+			waiting := len(glob(t, run, "unarchived", "0*"))
+			if waiting < 2 {
+				t.Fatal("no segment was set aside, so the test would prove nothing")
+			}
+			back()
+			m.engine = m.newEngine()
+			if byHand {
+				must(t, errors.Join(os.RemoveAll(m.cfg.DataDir), os.Rename(newCopy(t, base, "other").cfg.DataDir, m.cfg.DataDir)))
+				must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
+			} else {
+				must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), GivenUp: old, Copy: true}))
+			}
+			eventually(ctx, t, func() bool { return len(glob(t, run, "unarchived", "0*")) == 0 })
+			if archived, kept := glob(t, shared.dir, "0*"), glob(t, run, "foreign-wal-"+old, "0*"); len(archived) > 0 || len(kept) != waiting {
+				t.Errorf("archived %q and kept %q, want all %d files kept", archived, kept, waiting)
 			}
 		})
 	}

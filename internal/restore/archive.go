@@ -22,10 +22,6 @@ import (
 	"github.com/gausskit/gausskit/internal/command"
 )
 
-// BacklogDir is the subdirectory of the run directory with the WAL files that a former primary has yet to
-// archive.
-const BacklogDir = "unarchived"
-
 // segmentLength is the length of a segment's name: 8 hexadecimal digits for the timeline, and 16 for
 // the position.
 const segmentLength = 24

@@ -149,10 +149,13 @@ func isPowerOfTwo(n, least, most uint64) bool {
 
 func flagsOf(page []byte) uint16 { return binary.NativeEndian.Uint16(page[2:]) }
 
-// isPageAt reports whether a page has a valid header for the given WAL position. The magic number
-// changes with every PostgreSQL release, so only the bits common to all releases are compared.
+// hasMagic reports whether a page begins with the magic number. That number changes with every PostgreSQL
+// release, so only the bits common to all releases are compared.
+func hasMagic(page []byte) bool { return binary.NativeEndian.Uint16(page)>>12 == 0xD }
+
+// isPageAt reports whether a page has a valid header for the given WAL position.
 func isPageAt(page []byte, at wal.LSN) bool {
-	return binary.NativeEndian.Uint16(page)>>12 == 0xD && binary.NativeEndian.Uint64(page[8:]) == uint64(at)
+	return hasMagic(page) && binary.NativeEndian.Uint64(page[8:]) == uint64(at)
 }
 
 // Timeline returns the newest timeline that has a valid segment, or 0.

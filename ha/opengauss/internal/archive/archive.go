@@ -46,6 +46,8 @@ type Keeper struct {
 	Log             *zap.Logger
 	// Settings asks the running server.
 	Settings func(context.Context) (Settings, error)
+	// SystemID returns the system identifier of the local database.
+	SystemID func(context.Context) (string, error)
 
 	files sync.Mutex // held while files are moved to the backlog; not while the archive is used
 
@@ -134,6 +136,9 @@ func (k *Keeper) Round(ctx context.Context, primary bool, position ha.LSN) error
 			return err
 		}
 	}
+	if err := k.keepOwn(ctx, unconfirmedDir); err != nil { // or a later segment would confirm them
+		return err
+	}
 	undecided, err := k.confirm(position)
 	if err != nil {
 		return err
@@ -186,6 +191,9 @@ func (k *Keeper) fill(ctx context.Context, s Settings, position ha.LSN) error {
 
 // flush archives the backlog, oldest segment first.
 func (k *Keeper) flush(ctx context.Context, s Settings) error {
+	if err := k.keepOwn(ctx, backlogDir); err != nil {
+		return err
+	}
 	dir, listed := k.runPath(backlogDir), s.list()
 	names := segments(dir, "")
 	for i, name := range names {

@@ -5,6 +5,7 @@ package archive
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -17,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/restore"
 )
 
 // HasUnarchived reports whether the server has segments that wait for its archiver.
@@ -103,6 +105,20 @@ func (k *Keeper) keep(name, dir string, move bool) error {
 		return fmt.Errorf("cannot save the unarchived segment %s: %w", name, err)
 	}
 	return nil
+}
+
+// keepOwn moves the segments that are not from the local database out of a directory in the run directory.
+func (k *Keeper) keepOwn(ctx context.Context, dir string) error {
+	if len(segments(k.runPath(dir), "")) == 0 {
+		return nil
+	}
+	id, err := k.SystemID(ctx)
+	if err != nil {
+		return fmt.Errorf("cannot identify the database of the unarchived segments: %w", err)
+	}
+	k.files.Lock()
+	defer k.files.Unlock()
+	return restore.MoveForeignWAL(k.runPath(dir), id, k.Account.Owner, k.Log)
 }
 
 // errUnconfirmed means that the member has nothing to compare its saved segments with.

@@ -30,6 +30,11 @@ func (ar *Archive) Drain(ctx context.Context, a Settings, names []string, end ti
 	if err != nil {
 		return err
 	}
+	if c, err := ar.control.Read(ctx); err == nil { // keeps the files of two databases apart
+		if err := ar.KeepOnly(c.SystemID); err != nil {
+			return err
+		}
+	}
 	for _, name := range names {
 		if works {
 			if err := ar.storeWithRetries(ctx, a, name, filepath.Join("pg_wal", name), end); err != nil {
@@ -105,6 +110,11 @@ func (ar *Archive) backlog() []string {
 	return names
 }
 
+// KeepOnly moves the files of all other databases out of the backlog.
+func (ar *Archive) KeepOnly(systemID string) error {
+	return restore.MoveForeignWAL(ar.dir.RunPath(backlogDir), systemID, ar.dir.Owner, ar.log)
+}
+
 // FlushBacklog archives the files that were set aside, retrying in the background until none are
 // left.
 func (ar *Archive) FlushBacklog() {
@@ -115,11 +125,10 @@ func (ar *Archive) FlushBacklog() {
 		defer ar.flushing.Store(false)
 		const first, limit = 2 * time.Second, 5 * time.Minute
 		for delay := first; ctx.Err() == nil; delay = min(2*delay, limit) {
-			names := ar.backlog()
-			if len(names) == 0 {
+			if len(ar.backlog()) == 0 {
 				return
 			}
-			if err := ar.storeBacklog(ctx, names); err != nil && ctx.Err() == nil {
+			if err := ar.storeBacklog(ctx); err != nil && ctx.Err() == nil {
 				ar.log.Warn("WAL files are still waiting to be archived", zap.Int("files", len(ar.backlog())), zap.String("directory", ar.dir.RunPath(backlogDir)), zap.Error(err))
 			}
 			wait.For(ctx, delay)
@@ -127,7 +136,26 @@ func (ar *Archive) FlushBacklog() {
 	})
 }
 
-func (ar *Archive) storeBacklog(ctx context.Context, names []string) error {
+// ownBacklog is like backlog, but first moves the files away that are not from the local database.
+func (ar *Archive) ownBacklog(ctx context.Context) ([]string, error) {
+	if len(ar.backlog()) == 0 {
+		return nil, nil
+	}
+	c, err := ar.control.Read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := ar.KeepOnly(c.SystemID); err != nil {
+		return nil, err
+	}
+	return ar.backlog(), nil
+}
+
+func (ar *Archive) storeBacklog(ctx context.Context) error {
+	names, err := ar.ownBacklog(ctx)
+	if err != nil || len(names) == 0 {
+		return err
+	}
 	a, err := ar.archiver.Settings(ctx)
 	if err != nil {
 		return err

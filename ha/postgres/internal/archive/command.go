@@ -99,6 +99,9 @@ func (ar *Archive) store(ctx context.Context, a Settings, name, path string) err
 	const limit = 15 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+	if err := ar.checkOwn(ctx, path); err != nil {
+		return err
+	}
 	err := ar.shell(ctx, a.Command, name, path)
 	if err != nil && ctx.Err() == nil && ar.contains(ctx, a, name, path) {
 		return nil

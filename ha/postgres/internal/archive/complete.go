@@ -71,8 +71,12 @@ func (ar *Archive) fill(ctx context.Context) (done bool, err error) {
 	if err != nil || !a.On {
 		return err == nil, err
 	}
-	if names := ar.backlog(); a.Library != "" && len(names) > 0 {
-		if err := ar.requeue(ctx, names); err != nil {
+	if a.Library != "" {
+		names, err := ar.ownBacklog(ctx)
+		if err == nil && len(names) > 0 {
+			err = ar.requeue(ctx, names)
+		}
+		if err != nil {
 			return false, err
 		}
 	}

@@ -5,16 +5,29 @@ package archive
 
 import (
 	"context"
-	"encoding/binary"
 	"fmt"
 	"os"
-	"strconv"
+	"path/filepath"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/walfile"
 )
 
-// systemIDOffset is the position of xlp_sysid in the first page header of a WAL segment (xlog_internal.h).
-const systemIDOffset = 24
+// checkOwn returns an error if a file is a segment of another database than the local one.
+func (ar *Archive) checkOwn(ctx context.Context, path string) error {
+	if !filepath.IsAbs(path) {
+		path = ar.dir.Path(path)
+	}
+	owner, err := walfile.SystemIDOf(path)
+	if err != nil || owner == "" {
+		return err
+	}
+	c, err := ar.control.Read(ctx)
+	if err == nil && owner != c.SystemID {
+		return fmt.Errorf("%s has the system identifier %s, but the database has %s", path, owner, c.SystemID)
+	}
+	return err
+}
 
 // CheckOwner returns an error if the archive has another database's WAL under the name of the segment with the last
 // checkpoint. A standby prefers the archive to pg_wal, and replaces its own segment before it reads the header, so the
@@ -32,11 +45,7 @@ func (ar *Archive) CheckOwner(ctx context.Context, c pgdata.Control) error {
 	if ar.shell(ctx, command, name, got) != nil {
 		return nil
 	}
-	segment, err := ar.dir.ReadFile(got)
-	if err != nil || len(segment) < systemIDOffset+8 {
-		return nil
-	}
-	if owner := strconv.FormatUint(binary.NativeEndian.Uint64(segment[systemIDOffset:]), 10); owner != c.SystemID {
+	if owner, _ := walfile.SystemIDOf(got); owner != "" && owner != c.SystemID { // "" after an error
 		return fmt.Errorf("the WAL archive belongs to another database (%s has the system identifier %s); "+
 			"restore that database, or set archive_command and restore_command to an empty archive", name, owner)
 	}
