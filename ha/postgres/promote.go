@@ -103,6 +103,9 @@ func (e *Engine) promoteOnce(ctx context.Context, spec ha.PromoteSpec, restore *
 	if err := e.catchUp(ctx, srv, restore); err != nil {
 		return err
 	}
+	if err := e.liftBar(ctx); err != nil { // recovery asks the archive once more before it ends
+		return err
+	}
 	if err := e.removePartialSegments(ctx, srv); err != nil {
 		return err
 	}

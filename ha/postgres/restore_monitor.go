@@ -66,6 +66,6 @@ func (e *Engine) restartWithoutArchive(ctx context.Context, restore *restoreMoni
 		return err
 	}
 	return e.retryWithLimits(ctx, func() error {
-		return e.launch(ctx, pgconf.RoleSettings{Sync: pgconf.GuardNames}, ha.StartStandby, "-c", "restore_command=")
+		return e.launch(ctx, pgconf.RoleSettings{Sync: pgconf.GuardNames}, ha.StartStandby, "-c", noArchive)
 	})
 }

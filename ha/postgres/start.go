@@ -246,8 +246,11 @@ func (e *Engine) startDetached(ctx context.Context) error {
 
 // detachedArgs returns the server arguments for startDetached.
 func detachedArgs() []string {
-	return []string{"-c", "recovery_target_timeline=current", "-c", "restore_command="}
+	return []string{"-c", "recovery_target_timeline=current", "-c", noArchive}
 }
+
+// noArchive is the setting with which a server restores no WAL from the archive.
+const noArchive = "restore_command="
 
 // demote starts a stopped server as a standby and drops the slots that a former primary held for
 // other members.
@@ -307,6 +310,11 @@ func (e *Engine) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.Star
 	d.Stopped = true
 	if err := e.writeFiles(d); err != nil {
 		return err
+	}
+	if mode == ha.StartStandby {
+		if err := e.barArchive(ctx, d.Upstream, args); err != nil {
+			return err
+		}
 	}
 	if err := e.portFree(ctx); err != nil {
 		return err

@@ -46,9 +46,10 @@ func (e *Engine) overwrittenAt() ha.LSN {
 // an idle standby is streaming.
 func (e *Engine) watchWAL(o ha.Observation) {
 	w, positions := &e.walWatch, [2]ha.LSN{o.LSN, o.Applied}
+	lift := e.mayLiftBar(o)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	idle := o.Streaming && positions == w.checked
+	idle := o.Streaming && positions == w.checked && !lift
 	if w.busy || idle || time.Since(w.began) < time.Second || !e.gate.isActive() {
 		return
 	}
@@ -57,6 +58,8 @@ func (e *Engine) watchWAL(o ha.Observation) {
 		at, err := w.Advance(ctx, o, e.dir.Owner)
 		if at != 0 && (o.Streaming || e.overwrittenAt() == 0) {
 			err = e.ops.Do(ctx, e.holdIfOverwritten) // an operation may have replaced the data meanwhile
+		} else if at == 0 && lift {
+			err = errors.Join(err, e.ops.Do(ctx, e.liftBar))
 		}
 		if err != nil && !errors.Is(err, ha.ErrDataAtRisk) {
 			e.log.Debug("cannot note the last WAL record of this standby", zap.Error(err))

@@ -80,7 +80,9 @@ func forkedArchive(t *testing.T) (ctx context.Context, primary, standby *member,
 		primary.commitRows(ctx, t, "wakes the archiver", 1)
 		primary.exec(ctx, t, "SELECT pg_switch_wal()")
 		eventually(ctx, t, func() bool { return a.has(segment) })
-		standby.exec(ctx, t, "SELECT pg_reload_conf()")
+		if standby.observe(ctx, t).Running {
+			standby.exec(ctx, t, "SELECT pg_reload_conf()")
+		}
 	}
 }
 
@@ -155,8 +157,11 @@ func TestManagerHoldsAStandbyThatReconnectedWithoutIt(t *testing.T) {
 
 // removeWAL makes a primary remove the segment that holds a standby's position, and returns its name.
 func (m *member) removeWAL(ctx context.Context, t *testing.T, standby *member) string {
-	segment := standby.ask(ctx, t, "SELECT pg_last_wal_replay_lsn()::text")
-	segment = m.ask(ctx, t, "SELECT pg_walfile_name('"+segment+"')")
+	return m.removeWALAt(ctx, t, standby.ask(ctx, t, "SELECT pg_last_wal_replay_lsn()::text"))
+}
+
+func (m *member) removeWALAt(ctx context.Context, t *testing.T, position string) string {
+	segment := m.ask(ctx, t, "SELECT pg_walfile_name('"+position+"')")
 	m.exec(ctx, t, "ALTER SYSTEM SET wal_keep_size = 0", "SELECT pg_reload_conf()", "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots")
 	eventually(ctx, t, func() bool {
 		m.exec(ctx, t, "SELECT pg_switch_wal()", "CHECKPOINT")

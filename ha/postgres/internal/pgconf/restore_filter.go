@@ -34,9 +34,19 @@ const historyFilter = `case "%p" in *RECOVERYHISTORY) test -e ` + memberMarker +
 // side of a fork on the same timeline. The archive may have the other side under the same names.
 const forkFilter = `case "%p" in *RECOVERYXLOG) test -s ` + savedwal.HeldMarker + ` && exit 1;; esac; `
 
-// unfiltered undoes Filtered, also that of earlier releases, which lacked forkFilter.
+// BarredFile is a file in the data directory. Its first line lists the segments that the server must not restore,
+// or is BarredAll. Base backups and pg_rewind skip the file because of its prefix.
+const BarredFile, BarredAll = "pgsql_tmp.barred-segments", "all"
+
+// barFilter follows forkFilter, and applies BarredFile.
+const barFilter = `case "%p" in *RECOVERYXLOG) case "$(read -r s 2>/dev/null <` + BarredFile + ` && echo "$s")" in ` + BarredAll + `|*%f*) exit 1;; esac;; esac; `
+
+// unfiltered undoes Filtered, also that of earlier releases, which had only historyFilter.
 func unfiltered(command string) string {
-	return strings.TrimPrefix(strings.TrimPrefix(command, historyFilter), forkFilter)
+	for _, filter := range []string{historyFilter, forkFilter, barFilter} {
+		command = strings.TrimPrefix(command, filter)
+	}
+	return command
 }
 
 // RestoreSetting is the setting with the command that fetches WAL from the archive.
@@ -47,7 +57,7 @@ func Filtered(command string) string {
 	if command == "" {
 		return command
 	}
-	return historyFilter + forkFilter + unfiltered(command)
+	return historyFilter + forkFilter + barFilter + unfiltered(command)
 }
 
 // withFilter returns the text of a configuration file with its restore_command changed to skip

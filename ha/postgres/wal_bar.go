@@ -1,0 +1,101 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/walfile"
+)
+
+// A starting standby prefers the archive to pg_wal. After a fork on one timeline, it would replace its own WAL with
+// the other side, and replay that over its tables. The engine therefore compares the WAL that is to be replayed with
+// the archive's, and bars the server from restoring the segments that are not known to match. The second line of
+// pgconf.BarredFile is the position of the last local record. Once the server has replayed that record, the bar
+// is lifted, and savedwal.Witness takes over.
+
+// barArchive writes pgconf.BarredFile for a standby that is about to start with the given arguments.
+func (e *Engine) barArchive(ctx context.Context, up ha.Upstream, args []string) error {
+	if err := atomicfile.Remove(e.dir.Path(pgconf.BarredFile)); err != nil {
+		return err
+	}
+	if command, _ := e.conf.RestoreCommand(); command == "" || slices.Contains(args, noArchive) || e.isForked() {
+		return nil
+	}
+	if copied, err := engine.Exists(e.dir.Path(pgdata.BackupLabel)); copied || err != nil { // the WAL is not its own
+		return err
+	}
+	c, cerr := e.control.Read(ctx)
+	dir, derr := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
+	if cmp.Or(cerr, derr) != nil {
+		return nil // the server cannot start either, and reports why
+	}
+	local := pgdata.LogIn(dir, dir.Timeline())
+	last, err := local.LastHeader(ctx, ^ha.LSN(0))
+	if err != nil || last.Start == 0 {
+		return err
+	}
+	found := e.archive.Compare(ctx, local, local.From(c.Redo), ha.LSN(dir.SegmentSize))
+	switch {
+	case found.Differs != 0:
+		return e.barForkedArchive(ctx, up, found.Differs)
+	case len(found.Unconfirmed) == 0, last.End < c.KnownEnd(): // in the second case, only the archive can make the data consistent
+		return nil
+	}
+	return e.dir.Write(pgconf.BarredFile, strings.Join(found.Unconfirmed, " ")+"\n"+last.Start.String())
+}
+
+// barForkedArchive keeps the server from an archive that has other WAL, until its next start. The comparison with the
+// upstream decides which side is the cluster's. If the upstream has removed that WAL, the member is held.
+func (e *Engine) barForkedArchive(ctx context.Context, up ha.Upstream, at ha.LSN) error {
+	e.log.Error("the archive has different WAL on the same timeline, so this standby restores no WAL from it", zap.Stringer("lsn", at))
+	if err := e.dir.Write(pgconf.BarredFile, pgconf.BarredAll+"\n"); err != nil || up.Address == "" {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	if match, err := e.compareWAL(ctx, up, nil); err != nil || match != walRemoved {
+		return nil // see checkSameWAL and keepGate
+	}
+	held := e.noteReview(&forkError{member: e.cfg.Member, upstream: up.Member, at: at})
+	return fmt.Errorf("%w: %v", ha.ErrNeedsRejoin, held) // the rejoin raises the alarm
+}
+
+// barredUntil returns the position of the record after which the bar is lifted, or 0.
+func (e *Engine) barredUntil() ha.LSN {
+	text, _ := os.ReadFile(e.dir.Path(pgconf.BarredFile)) // normally absent
+	_, second, _ := strings.Cut(string(text), "\n")
+	at, _ := ha.ParseLSN(second) // 0 if there is none
+	return at
+}
+
+// mayLiftBar reports whether a standby has replayed all WAL that it had at its start, while a bar is in place.
+func (e *Engine) mayLiftBar(o ha.Observation) bool {
+	until := e.barredUntil()
+	return until != 0 && o.Applied > until
+}
+
+// liftBar lets a standby use the whole archive if mayLiftBar agrees.
+func (e *Engine) liftBar(ctx context.Context) error {
+	if e.barredUntil() == 0 {
+		return nil
+	}
+	if o, err := e.Observe(ctx); err != nil || !e.mayLiftBar(o) {
+		return err
+	}
+	return atomicfile.Remove(e.dir.Path(pgconf.BarredFile))
+}

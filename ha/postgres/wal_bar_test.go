@@ -1,0 +1,93 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+)
+
+// TestRestartedStandbyDoesNotReplayTheOtherSide restarts a standby that has never compared its WAL.
+func TestRestartedStandbyDoesNotReplayTheOtherSide(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	t.Run("without an upstream", func(t *testing.T) {
+		ctx, primary, standby, fill := forkedArchive(t)
+		must(t, standby.engine.Stop(ctx, ha.StopKill))
+		fill()
+		must(t, standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
+		standby.observeFor(ctx, t, 2*time.Second)
+		standby.wantAnswer(ctx, t, lostAndNew, "25 0")
+		standby.wantKept(ctx, t, primary.Upstream(), "m1 has different WAL")
+		if saved := standby.onlySavedWAL(ctx, t); saved.Commits != 25 {
+			t.Errorf("saved WAL: %+v, want 25 commits", saved)
+		}
+	})
+	t.Run("whose upstream has removed the WAL", func(t *testing.T) {
+		ctx, primary, standby, fill := forkedArchive(t)
+		must(t, primary.engine.Stop(ctx, ha.StopFast))
+		primary.start(ctx, t)
+		at := standby.ask(ctx, t, "SELECT pg_last_wal_replay_lsn()::text")
+		must(t, standby.engine.Stop(ctx, ha.StopKill))
+		fill()
+		primary.removeWALAt(ctx, t, at)
+		if err := standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: primary.Upstream()}); !errors.Is(err, ha.ErrNeedsRejoin) {
+			t.Fatalf("Start: %v, want %v", err, ha.ErrNeedsRejoin)
+		}
+		standby.wantKept(ctx, t, primary.Upstream(), "m1 has different WAL")
+		standby.wantReinit(ctx, t, primary.Upstream())
+	})
+	t.Run("from an archive that fails only the manager", func(t *testing.T) {
+		ctx, _, standby, fill := forkedArchive(t)
+		must(t, standby.engine.Stop(ctx, ha.StopKill))
+		fill()
+		standby.restoreOnlyByServer()
+		must(t, standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
+		eventually(ctx, t, func() bool { return standby.observe(ctx, t).Answers })
+		standby.observeFor(ctx, t, 2*time.Second)
+		standby.wantAnswer(ctx, t, lostAndNew, "25 0")
+	})
+}
+
+// restoreOnlyByServer makes the manager's own requests to the archive fail.
+func (m *member) restoreOnlyByServer() {
+	m.cfg.Parameters["restore_command"] = "test %p = pg_wal/RECOVERYXLOG && " + m.cfg.Parameters["restore_command"]
+	m.replaceEngine()
+}
+
+// TestBarredStandbyCatchesUpFromTheArchive covers a standby whose last segment could not be compared at its start.
+func TestBarredStandbyCatchesUpFromTheArchive(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	needPostgres(t)
+	for name, mode := range map[string]ha.StartMode{"as a standby": ha.StartStandby, "before its promotion": ha.StartPrimary} {
+		t.Run(name, func(t *testing.T) {
+			ctx, base := testContext(t), tempDir(t)
+			a, primary, standby := newArchive(t, base), newCopy(t, base, "m1"), newCopy(t, base, "m2")
+			a.use(primary, false)
+			a.use(standby, true)
+			standby.restoreOnlyByServer()
+			primary.start(ctx, t)
+			standby.follow(ctx, t, primary)
+			must(t, primary.Write(ctx, "streamed"))
+			standby.has(ctx, t, "streamed")
+			must(t, standby.engine.Stop(ctx, ha.StopFast))
+			primary.fill(ctx, t, "archived", 2)
+			must(t, errors.Join(primary.engine.Stop(ctx, ha.StopFast), standby.engine.Start(ctx, ha.StartSpec{Mode: mode})))
+			eventually(ctx, t, func() bool {
+				writable := standby.observe(ctx, t).Writable
+				found, _ := standby.Has(ctx, "archived1") // fails while the server starts
+				return found || writable
+			})
+			standby.wantAnswer(ctx, t, "SELECT count(*)::text FROM rows WHERE key LIKE 'archived%'", "2")
+			if _, err := os.Stat(filepath.Join(standby.cfg.DataDir, "pgsql_tmp.barred-segments")); err == nil {
+				t.Error("the bar is still in place, want it lifted")
+			}
+		})
+	}
+}
