@@ -6,12 +6,16 @@ package postgres_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/command"
@@ -199,4 +203,82 @@ func TestProgramDoesNotSeeALateVolume(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestConfinedProgramCannotChangeALateVolume is like TestProgramDoesNotSeeALateVolume for a manager that may not
+// create mount namespaces, and has the environment of the packaged unit. That manager is a second run of the test.
+func TestConfinedProgramCannotChangeALateVolume(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	needPostgres(t)
+	const baseVar = "GAUSSKIT_TEST_CONFINED"
+	const late = `touch "$1/began"; while [ ! -e "$1/go" ]; do sleep 0.1; done
+		echo new >"$0/kept"; rm "$0/kept"; mv "$0/kept" "$0/moved"; mkdir "$0/made"; touch "$0/written"; touch "$1/done"`
+	if base := os.Getenv(baseVar); base != "" {
+		ctx, m := testContext(t), newMember(t, base+"/host", "m2")
+		m.cfg.Restore = ha.Restore{Run: []string{"/bin/sh", "-c", `setsid timeout 60 sh -c "$2" "$0" "$1" >/dev/null 2>&1 & sleep 60`, m.cfg.DataDir, base + "/signals", late}}
+		if backup := os.Getenv(baseVar + "_BACKUP"); backup != "" {
+			m.cfg.Restore.WALCommand = "none"
+			m.cfg.Restore.Run = []string{"/bin/sh", "-c", `mkdir "$1/part" && cp -a "$0/." "$1/part" && mv "$1"/part/* "$1" && rmdir "$1/part"`, backup, m.cfg.DataDir}
+			m.replaceEngine()
+			must(t, m.engine.Init(ctx))
+			m.start(ctx, t)
+			m.has(ctx, t, "in the backup")
+			return
+		}
+		m.replaceEngine()
+		expectError(t, "the restore", m.engine.Init(ctx), "was mounted or moved there")
+		return
+	}
+	version, _, errno := unix.Syscall(unix.SYS_LANDLOCK_CREATE_RULESET, 0, 0, unix.LANDLOCK_CREATE_RULESET_VERSION)
+	if _, err := exec.LookPath("setpriv"); err != nil || errno != 0 || version < 2 || os.Getuid() != 0 {
+		t.Skip("needs root, setpriv and version 2 of Landlock")
+	}
+	unit, err := os.ReadFile("../../packaging/systemd/gausskit-member.service")
+	must(t, err)
+	manager := func(t *testing.T, more ...string) (base string, done chan error) {
+		base, err := os.MkdirTemp("", "gk")
+		must(t, errors.Join(err, os.Chmod(base, 0o755)))
+		t.Cleanup(func() { must(t, os.RemoveAll(base)) })
+		for _, dir := range []string{"host", "signals", "disk", "disk/volume", "disk/volume/m2"} {
+			must(t, errors.Join(os.Mkdir(filepath.Join(base, dir), 0o777), os.Chmod(filepath.Join(base, dir), 0o777)))
+		}
+		name, _, _ := strings.Cut(t.Name(), "/")
+		cmd := exec.CommandContext(t.Context(), "setpriv", "--bounding-set=-sys_admin", "--inh-caps=-sys_admin", os.Args[0], "-test.run=^"+name+"$")
+		cmd.Env = append(append(os.Environ(), baseVar+"="+base), more...)
+		for line := range strings.Lines(string(unit)) {
+			if variable, ok := strings.CutPrefix(strings.TrimSpace(line), "Environment="); ok {
+				cmd.Env = append(cmd.Env, variable)
+			}
+		}
+		done = make(chan error, 1)
+		go func() {
+			out, err := cmd.CombinedOutput()
+			if err != nil {
+				err = fmt.Errorf("the manager: %w\n%s", err, out)
+			}
+			done <- err
+		}()
+		return base, done
+	}
+	for name, c := range map[string]struct{ volume, point string }{"at the data directory": {"disk/volume/m2", "host/m2"}, "above it": {"disk/volume", "host"}} {
+		t.Run(name, func(t *testing.T) {
+			ctx := testContext(t)
+			base, done := manager(t)
+			kept := filepath.Join(base, "disk/volume/m2/kept")
+			must(t, errors.Join(os.WriteFile(kept, []byte("old"), 0o666), os.Chmod(kept, 0o666)))
+			eventually(ctx, t, func() bool { return len(done) > 0 || len(glob(t, base, "signals/began")) > 0 })
+			mountOver(t, filepath.Join(base, c.volume), filepath.Join(base, c.point))
+			must(t, errors.Join(<-done, os.WriteFile(filepath.Join(base, "signals/go"), nil, 0o644)))
+			eventually(ctx, t, func() bool { return len(glob(t, base, "signals/done")) > 0 })
+			if text, _ := os.ReadFile(kept); string(text) != "old" || len(glob(t, filepath.Dir(kept), "*")) != 1 {
+				t.Errorf("the volume has %v, and its file contains %q; want only that file, unchanged", glob(t, filepath.Dir(kept), "*"), text)
+			}
+		})
+	}
+	t.Run("and restores without one", func(t *testing.T) {
+		ctx, primary := newPrimary(t)
+		must(t, primary.Write(ctx, "in the backup"))
+		_, done := manager(t, baseVar+"_BACKUP="+primary.backup(ctx, t, filepath.Join(tempDir(t), "backup"), "-X", "fetch"))
+		must(t, <-done)
+	})
 }

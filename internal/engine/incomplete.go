@@ -89,9 +89,10 @@ func (i Incomplete) Check(control, other bool) error {
 func (i Incomplete) Protect(ctx context.Context, fill func(context.Context, *MountWatch) error) error {
 	ctx, mounts := WatchMounts(ctx, i.DataDir)
 	defer mounts.Stop()
+	mounts.owner = i.Owner
 	err := fill(ctx, mounts)
 	if replaced := mounts.Check(); replaced != nil {
 		return errors.Join(replaced, i.MarkReplaced())
 	}
-	return err
+	return mounts.explain(err)
 }

@@ -14,7 +14,9 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 
+	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/command"
 )
 
@@ -90,6 +92,9 @@ type MountWatch struct {
 	cancel  context.CancelCauseFunc
 	stop    func()
 
+	owner    atomicfile.Owner // of the directories that confine creates
+	confined atomic.Bool      // a program has run under confineWrites
+
 	mu    sync.Mutex
 	dirs  map[string]bool
 	found error
@@ -109,7 +114,8 @@ func WatchMounts(ctx context.Context, dataDir string) (context.Context, *MountWa
 type mountWatchKey struct{}
 
 // HideLateMounts returns a context whose programs do not see a volume that is mounted over a directory that
-// ctx watches, if this process may create mount namespaces. The programs must not leave a server running.
+// ctx watches, if this process may create mount namespaces. Otherwise they cannot write to it if ConfineVariable
+// is on. The programs must not leave a server running.
 func HideLateMounts(ctx context.Context) context.Context {
 	w, watched := ctx.Value(mountWatchKey{}).(*MountWatch)
 	if !watched {
@@ -120,9 +126,41 @@ func HideLateMounts(ctx context.Context) context.Context {
 		w.mu.Lock()
 		dirs := slices.Collect(maps.Keys(w.dirs))
 		w.mu.Unlock()
-		freezeMounts(dirs)
-		return w.Check() // the namespace has any volume that was mounted until now
+		if !freezeMounts(dirs) && os.Getenv(ConfineVariable) == "on" {
+			if err := w.confine(dirs); err != nil {
+				return fmt.Errorf("cannot confine the program, as %s requires: %w", ConfineVariable, err)
+			}
+		}
+		return w.Check() // the program can write to any volume that was mounted until now
 	})
+}
+
+// ConfineVariable is the environment variable with which the packaged systemd unit turns on confineWrites. That is
+// not the default, because a confined program cannot run sudo, or create files beside the data directory.
+const ConfineVariable = "GAUSSKIT_CONFINE_COPY"
+
+// confine calls confineWrites for the outermost directories. It first creates those that are missing, since the
+// program could not.
+func (w *MountWatch) confine(dirs []string) error {
+	outer := slices.DeleteFunc(slices.Clone(dirs), func(dir string) bool {
+		return slices.ContainsFunc(dirs, func(other string) bool { return other != dir && Within(other, dir) })
+	})
+	for _, dir := range outer {
+		if err := MakeDir(dir, w.owner); err != nil {
+			return err
+		}
+	}
+	confined, err := confineWrites(outer)
+	w.confined.Store(confined)
+	return err
+}
+
+// explain adds the restrictions of a confined program to its failure.
+func (w *MountWatch) explain(err error) error {
+	if _, exited := errors.AsType[*command.ExitError](err); !exited || !w.confined.Load() {
+		return err
+	}
+	return fmt.Errorf("%w (%s is on, so the program cannot run sudo, or create or remove entries in the parents of %s)", err, ConfineVariable, w.dataDir)
 }
 
 // parts returns the directories that the data occupies now.

@@ -43,11 +43,11 @@ func onMountChange(changed func()) (stop func()) {
 
 // freezeMounts moves the calling thread into a mount namespace in which nothing that is mounted later can appear at
 // or above the directories. Other mounts still receive events, as an automounted backup share needs; see
-// mount_namespaces(7). It does nothing without CAP_SYS_ADMIN. A user namespace would grant that, but would
+// mount_namespaces(7). It returns false without CAP_SYS_ADMIN. A user namespace would grant that, but would
 // break programs that run sudo or check the owners of files, as ssh does.
-func freezeMounts(dirs []string) {
+func freezeMounts(dirs []string) bool {
 	if unix.Unshare(unix.CLONE_NEWNS) != nil {
-		return
+		return false
 	}
 	table, _ := os.ReadFile("/proc/thread-self/mountinfo") // without it, only the watch protects a volume
 	for m := range parseMounts(string(table)) {
@@ -55,4 +55,5 @@ func freezeMounts(dirs []string) {
 			_ = unix.Mount("", m.point, "", unix.MS_PRIVATE, "") // fails for a mount that another one hides
 		}
 	}
+	return true
 }

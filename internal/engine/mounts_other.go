@@ -9,4 +9,7 @@ package engine
 func onMountChange(func()) (stop func()) { return func() {} }
 
 // freezeMounts does nothing outside Linux.
-func freezeMounts([]string) {}
+func freezeMounts([]string) bool { return false }
+
+// confineWrites does nothing outside Linux.
+func confineWrites([]string) (bool, error) { return false, nil }
