@@ -65,6 +65,7 @@ type Engine struct {
 	seen      lastSeen
 	replies   replies
 	inspector engine.Inspector
+	sharing   tablespace.Watch
 	other     otherManager
 	copied    engine.CopyMeter
 	kind      kindCheck

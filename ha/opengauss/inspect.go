@@ -11,6 +11,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/tablespace"
 )
 
 // addInspection adds two kinds of finding to an observation: missing files, and conditions that
@@ -43,6 +44,7 @@ func (e *Engine) inspect(ctx context.Context, primary bool, end ha.LSN) (found e
 	if missing := e.dir.CheckVolumes(); missing != nil {
 		found.Warnings = found.Warnings.With(ha.AlarmFilesMissing, missing.Error())
 	}
+	found.Warnings = found.Warnings.With(tablespace.AlarmShared, e.sharedTablespace())
 	if primary && values[0] == "on" {
 		found.WritesRefused = engine.ReadOnlyDefault
 	}

@@ -25,7 +25,7 @@ import (
 const upstreamTablespaces = "SELECT pg_tablespace_location(oid) AS dir, current_setting('" + gsconf.NodeParameter + "') AS node FROM pg_tablespace WHERE NOT relative"
 
 // inspectTablespaces finds the tablespaces that a build would change, before the server is stopped. It returns
-// ErrForeignData if another running server has files there.
+// ErrForeignData if another instance is known to have files there.
 func (e *Engine) inspectTablespaces(ctx context.Context, up ha.Upstream) (gsdata.Spaces, error) {
 	s := gsdata.Spaces{Dirs: slices.Sorted(maps.Keys(e.dir.OuterTablespaces()))}
 	if len(s.Dirs) > 0 {
@@ -47,13 +47,25 @@ func (e *Engine) inspectTablespaces(ctx context.Context, up ha.Upstream) (gsdata
 	}
 	s.Nodes = slices.DeleteFunc(s.Nodes, func(node string) bool { return node == "" })
 	for _, dir := range s.Dirs {
-		for _, user := range tablespace.Users(dir, e.cfg.DataDir) {
+		for _, user := range tablespace.Sharers(dir, e.cfg.DataDir, e.cfg.RunDir) {
 			if slices.Contains(s.Nodes, gsconf.NodeNameIn(filepath.Join(user.Path, gsdata.ConfFile))) {
 				return s, fmt.Errorf("%w: a build would replace the tablespace in %s, but on this host that directory is in use by the server in %s", ErrForeignData, dir, user.DataDir)
 			}
 		}
 	}
 	return s, nil
+}
+
+// sharedTablespace returns the text of the alarm about a tablespace that another instance uses, or "". Each node name
+// has its own subdirectory.
+func (e *Engine) sharedTablespace() string {
+	return e.sharing.Check(tablespace.Instance{
+		DataDir: e.cfg.DataDir, RunDir: e.cfg.RunDir, Owner: e.dir.Owner, Spaces: slices.Sorted(maps.Keys(e.dir.OuterTablespaces())),
+		Collides: func(s tablespace.Server) bool {
+			name := gsconf.NodeNameIn(filepath.Join(s.Path, gsdata.ConfFile))
+			return name != "" && name == gsconf.NodeNameIn(e.conf.Path())
+		},
+	})
 }
 
 // checkListed returns an error if a full build would empty directories that are unknown, because the upstream

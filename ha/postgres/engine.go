@@ -62,6 +62,7 @@ type Engine struct {
 	login            atomic.Pointer[loginInfo]
 	admission        engine.Admission
 	inspector        engine.Inspector
+	sharing          tablespace.Watch
 	copied           engine.CopyMeter
 	stream           *postmaster.Stream
 	asker            *asker

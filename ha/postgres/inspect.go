@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/tablespace"
 )
 
 // activityQuery reads the archiver, the slots and the sessions. It uses no catalog table,
@@ -71,6 +72,7 @@ func (e *Engine) addInspection(srv server, o *ha.Observation) {
 		if missing := e.dir.CheckVolumes(); missing != nil {
 			found.Warnings = found.Warnings.With(ha.AlarmFilesMissing, missing.Error())
 		}
+		found.Warnings = found.Warnings.With(tablespace.AlarmShared, e.dir.SharedTablespace(&e.sharing))
 		return found, err
 	})
 	if _, missing := o.Warnings.Get(ha.AlarmFilesMissing); missing && !primary && o.Unfit == "" {

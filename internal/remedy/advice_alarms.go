@@ -211,6 +211,12 @@ var alarmAdvice = []advice{ // read-only
 			"them first.",
 	},
 	{
+		code:     "tablespace-shared",
+		messages: []string{"the tablespace in … is shared with the instance in …, so they can overwrite each other's tables"},
+		do: "Stop the other instance. Give it a copy of the tablespace directory and change its link in `pg_tblspc`, or remove its data " +
+			"directory. Then run `gausskit verify`, and `gausskit reinit MEMBER` if the member is a damaged standby.",
+	},
+	{
 		code:     "foreign-timeline",
 		messages: []string{},
 		do: "Stop the restored copy, or restart it with `archive_mode = off`. Then run `gausskit switchover`, which moves the cluster to a " +

@@ -70,15 +70,17 @@ func (d *Dir) RecordConversion(v ha.Conversion) error {
 // RemoveMajor removes the files that an upgrade to a major version has created in the tablespaces.
 func (d *Dir) RemoveMajor(major int) error { return d.eachUnused(major, os.RemoveAll) }
 
-// eachUnused visits a major version's directories in the tablespaces, except where another running server
+// eachUnused visits a major version's directories in the tablespaces, except where another instance
 // of that version uses them.
 func (d *Dir) eachUnused(major int, visit func(dir string) error) error {
 	for _, dir := range d.VersionDirs(major) {
-		if user := d.tablespaceUser(filepath.Dir(dir)); user != "" && !d.contains(user) {
-			if theirs, err := MajorOf(user); err != nil || theirs == major {
-				d.Log.Warn("keeping a tablespace directory that another server uses", zap.String("directory", dir), zap.String("server", user))
-				continue
-			}
+		users := slices.DeleteFunc(d.tablespaceUsers(filepath.Dir(dir)), func(s tablespace.Server) bool {
+			theirs, err := MajorOf(s.DataDir)
+			return d.contains(s.DataDir) || (err == nil && theirs != major)
+		})
+		if len(users) > 0 {
+			d.Log.Warn("keeping a tablespace directory that another server uses", zap.String("directory", dir), zap.String("server", users[0].DataDir))
+			continue
 		}
 		if err := visit(dir); err != nil {
 			return err

@@ -95,11 +95,11 @@ func (d *Dir) ReserveTablespaces(wanted []string) ([]string, error) {
 	return own, nil
 }
 
-// CheckUnshared returns ErrForeignData if another running server has a tablespace in one of the directories.
+// CheckUnshared returns ErrForeignData if another instance is known to have a tablespace in one of the directories.
 func (d *Dir) CheckUnshared(dirs []string) error {
 	for _, dir := range dirs {
-		if user := d.tablespaceUser(dir); user != "" {
-			return fmt.Errorf("%w: the copy would replace the tablespace in %s, but on this host that directory is in use by the server in %s", ErrForeignData, dir, user)
+		if users := d.tablespaceUsers(dir); len(users) > 0 {
+			return fmt.Errorf("%w: the copy would replace the tablespace in %s, but on this host that directory is in use by the server in %s", ErrForeignData, dir, users[0].DataDir)
 		}
 	}
 	return nil
@@ -181,10 +181,17 @@ func (d *Dir) VersionDirs(major int) (dirs []string) {
 	return dirs
 }
 
-// tablespaceUser returns the data directory of another running server that has a tablespace in dir, or "".
-func (d *Dir) tablespaceUser(dir string) string {
-	if users := tablespace.Users(dir, d.DataDir); len(users) > 0 {
-		return users[0].DataDir
-	}
-	return ""
+// tablespaceUsers returns the other instances that are known to have a tablespace in dir.
+func (d *Dir) tablespaceUsers(dir string) []tablespace.Server {
+	return tablespace.Sharers(dir, d.DataDir, d.RunDir)
+}
+
+// SharedTablespace returns the text of the alarm about a tablespace that another instance uses, or "".
+func (d *Dir) SharedTablespace(w *tablespace.Watch) string {
+	spaces, _ := d.Tablespaces() // CheckVolumes reports an error
+	return w.Check(tablespace.Instance{DataDir: d.DataDir, RunDir: d.RunDir, Owner: d.Owner, Spaces: spaces, Collides: func(s tablespace.Server) bool {
+		own, err := MajorOf(d.DataDir)
+		theirs, terr := MajorOf(s.Path)
+		return err == nil && terr == nil && own == theirs
+	}})
 }
