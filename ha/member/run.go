@@ -123,6 +123,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	if err := m.checkClusterName(ctx, store); err != nil {
 		return nil, err
 	}
+	m.noteDurability(ctx)
 	if err := m.awaitAdoption(adoptCtx, store); err != nil {
 		return nil, err
 	}
@@ -174,6 +175,7 @@ func (m *Member) startWorkers(cfg *Config, store *etcd.Store, hasData bool) {
 	m.workers.Go(m.watchCertificates)
 	m.workers.Go(m.watchDisks)
 	m.workers.Go(m.watchUnarchived)
+	m.workers.Go(func() { m.watchDurability(store) })
 	m.workers.Go(m.reconcileSetup)
 	m.workers.Go(m.scheduleBackups)
 	m.password.Store(&cfg.ring.Known()[0])

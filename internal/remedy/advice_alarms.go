@@ -200,6 +200,12 @@ var alarmAdvice = []advice{ // read-only
 			"off` themselves.",
 	},
 	{
+		code:     "durability-lowered",
+		messages: []string{"the cluster was created again with durability.k 0 instead of 1, so a failover can lose more writes; …"},
+		do: "Run the `gausskit edit-config` command that the alarm shows, and add the same settings to every member file. To accept the " +
+			"lower durability, delete `former-durability.json` in the run directory of each member that reports it.",
+	},
+	{
 		code:     "no-new-connections",
 		messages: []string{},
 		do:       "Look at the server's log and at the host's process and memory limits. If the cluster is paused, run `gausskit resume`.",

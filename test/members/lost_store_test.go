@@ -252,6 +252,37 @@ func TestForgetVoidsSavedRecords(t *testing.T) {
 	}
 }
 
+// TestForgetReportsLoweredDurability starts over with member files that lack the cluster's synchronous replication.
+func TestForgetReportsLoweredDurability(t *testing.T) {
+	s, primary, standbys := withRows(t, quorumMode)
+	alarms := func(want int) {
+		t.Helper()
+		s.AwaitStatus(s.admin, fmt.Sprint(want, " alarms about the durability"), func(status ha.ClusterStatus) bool {
+			return status.Primary != "" && strings.Count(strings.Join(status.Alarms(), "\n"), "durability.k 1 instead of 2") == want
+		})
+	}
+	s.Expect(primary, 0, "", "edit-config", "--set", "durability.k=2", "--yes")
+	for _, h := range s.Hosts {
+		s.awaitSaved(h, `"k":2`)
+	}
+	for _, h := range append(standbys, primary) {
+		s.Stop(syscall.SIGTERM, h)
+	}
+	s.Await("forget", func() error { return s.admin.Forget(s.Context(), "orders") })
+	for _, h := range append([]*host{primary}, standbys...) {
+		s.Start(h)
+	}
+	alarms(3)
+	s.awaitSaved(standbys[0], `"forgotten"`)
+	s.Stop(syscall.SIGUSR1, standbys[0])
+	s.Must(os.Remove(standbys[1].Data + ".run/former-durability.json"))
+	s.Start(standbys[0])
+	s.primary(nil, 2)
+	alarms(2)
+	s.Expect(primary, 0, "", "edit-config", "--set", "durability.k=2", "--yes")
+	alarms(0)
+}
+
 // awaitReplication waits until a standby streams from the primary and has all its current WAL.
 func (s *site) awaitReplication(standby, primary *host) {
 	s.Helper()

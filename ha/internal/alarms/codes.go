@@ -137,6 +137,7 @@ var kinds = [...]kind{ // read-only
 	{code: "records-not-saved", severity: SeverityWarning},
 	{code: "foreign-standby", severity: SeverityWarning},
 	{code: "unsafe-setting", severity: SeverityWarning},
+	{code: "durability-lowered", severity: SeverityWarning},
 	{code: "tablespace-shared", severity: SeverityWarning},
 	{code: "parameters-not-applied", severity: SeverityWarning},
 	{code: NoFailSafe, severity: SeverityWarning},
