@@ -38,12 +38,30 @@ const (
 	walAhead // the upstream is a primary that lacks the end of the local WAL, so its next records will differ
 )
 
-// compare compares the last local record that ends at or before a position.
+// compare compares the last local record that ends at or before a position, and the last commit shortly before it.
 func (w *walComparison) compare(ctx context.Context, before ha.LSN) (walMatch, error) {
 	mine, err := w.local.LastHeader(ctx, before)
 	if err != nil || mine.Start == 0 {
 		return walAbsent, err
 	}
+	if match, err := w.compareRecord(ctx, mine); match != walSame {
+		return match, err
+	}
+	const reach = 64 << 20 // limits the time that the search takes during a long transaction
+	commit, err := w.local.LastCommitHeader(ctx, mine.Start-min(mine.Start, reach), mine.End)
+	if err != nil {
+		return walAbsent, err
+	}
+	if commit.Start == 0 || commit.Start == mine.Start {
+		return walSame, nil
+	}
+	if match, err := w.compareRecord(ctx, commit); match != walRemoved {
+		return match, err
+	}
+	return walSame, nil
+}
+
+func (w *walComparison) compareRecord(ctx context.Context, mine walfile.Header) (walMatch, error) {
 	switch theirs, err := w.fetcher.fetch(ctx, w.upstream.TimelineAt(mine.Start), mine.Start, len(mine.Bytes)); {
 	case err != nil:
 		return walAbsent, err

@@ -209,3 +209,26 @@ func TestOperatorKeepsTheStandbysSideOfARewrittenTimeline(t *testing.T) {
 	f.start("m1", ha.Tags{})
 	f.until("m1 is held", held("m1 keeps its data, because m2 has different WAL"))
 }
+
+// TestForkThatEndsWithTheSameRecordIsDetected covers a quiet cluster with archive_timeout. A segment switch brings
+// both sides to the same position, where they write the same records.
+func TestForkThatEndsWithTheSameRecordIsDetected(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	ctx, primary, standby := newPair(t)
+	dir := primary.cfg.DataDir
+	must(t, errors.Join(primary.engine.Stop(ctx, ha.StopFast), exec.Command("cp", "-a", dir, dir+".snapshot").Run()))
+	side := func(key string) {
+		primary.start(ctx, t)
+		must(t, primary.Write(ctx, key))
+		primary.exec(ctx, t, "SELECT pg_switch_wal()", "SELECT pg_logical_emit_message(true, 'x', 'x')", "SELECT pg_switch_wal()")
+	}
+	side("lost")
+	end := primary.observe(ctx, t).LSN
+	eventually(ctx, t, func() bool { return standby.observe(ctx, t).Applied >= end })
+	must(t, errors.Join(standby.engine.Detach(ctx), primary.engine.Stop(ctx, ha.StopImmediate), os.RemoveAll(dir), os.Rename(dir+".snapshot", dir)))
+	side("new")
+	must(t, primary.Write(ctx, "later"))
+	if err := standby.engine.Follow(ctx, primary.Upstream()); !errors.Is(err, ha.ErrNeedsRejoin) {
+		t.Errorf("Follow: %v, want %v", err, ha.ErrNeedsRejoin)
+	}
+}

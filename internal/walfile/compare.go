@@ -44,12 +44,23 @@ type Header struct {
 // LastHeader returns the header of the last record that ends at or before a position, or the zero value. It
 // returns an error only if ctx is done.
 func (l *Log) LastHeader(ctx context.Context, limit wal.LSN) (Header, error) {
+	return l.lastHeader(ctx, 0, limit, false)
+}
+
+// LastCommitHeader is like [Log.LastHeader] for the last commit, and searches no further back than the page of floor.
+// Two servers can write the same record at the same position, such as a page image after a segment switch. A commit
+// has a timestamp, so an equal commit shows that they share all earlier WAL.
+func (l *Log) LastCommitHeader(ctx context.Context, floor, limit wal.LSN) (Header, error) {
+	return l.lastHeader(ctx, floor, limit, true)
+}
+
+func (l *Log) lastHeader(ctx context.Context, floor, limit wal.LSN, commit bool) (Header, error) {
 	if len(l.Segments) == 0 {
 		return Header{}, nil
 	}
 	r := l.reader()
 	defer r.close()
-	first := l.Segments[0].Start
+	first := max(l.Segments[0].Start, r.pageOf(floor))
 	top := min(limit, l.Segments[len(l.Segments)-1].Start+r.segmentSize())
 	for top > first && r.page(r.pageOf(top-1)) == nil && ctx.Err() == nil {
 		top = r.pageOf(top - 1)
@@ -57,7 +68,7 @@ func (l *Log) LastHeader(ctx context.Context, limit wal.LSN) (Header, error) {
 	var last record
 	for from, span := top, r.pageSize(); from > first && last.start == 0 && ctx.Err() == nil; span *= 8 {
 		from = r.pageOf(top - min(span, top-first))
-		last = r.lastBefore(ctx, from, top, limit)
+		last = r.lastBefore(ctx, from, top, limit, commit)
 	}
 	if last.start == 0 || ctx.Err() != nil {
 		return Header{}, ctx.Err()
@@ -76,7 +87,9 @@ func (l *Log) LastHeader(ctx context.Context, limit wal.LSN) (Header, error) {
 }
 
 // lastBefore returns the last record that begins between a page and top, and ends at or before limit.
-func (r *reader) lastBefore(ctx context.Context, page, top, limit wal.LSN) (last record) {
+// If the last argument is true, only commits count.
+func (r *reader) lastBefore(ctx context.Context, page, top, limit wal.LSN, commit bool) (found record) {
+	var last record
 	for at := r.firstRecord(ctx, page); at != 0 && at < top && ctx.Err() == nil; {
 		rec, st := r.read(at, limit)
 		// A standby writes into recycled segments, so the rest of its last page can hold old records.
@@ -85,9 +98,11 @@ func (r *reader) lastBefore(ctx context.Context, page, top, limit wal.LSN) (last
 			break
 		}
 		if st == complete && rec.end <= limit {
-			last = rec
+			if last = rec; rec.commit || !commit {
+				found = rec
+			}
 		}
 		at = rec.end
 	}
-	return last
+	return found
 }

@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"slices"
 
@@ -22,44 +23,59 @@ type Comparison struct {
 	Unconfirmed []string
 }
 
-// Compare compares local segments of the given size with the archive's, newest first, until the archive has one. A record
-// contains the position of its predecessor and a checksum, so an equal record also confirms the earlier segments.
-// An archive that is slow or unavailable confirms nothing.
+// Compare compares local segments of the given size with the archive's, newest first, until it finds an equal commit,
+// which also confirms the earlier segments. An archive that is slow or unavailable confirms nothing.
 func (ar *Archive) Compare(ctx context.Context, local *walfile.Log, segments []walfile.Segment, size ha.LSN) (c Comparison) {
 	command, _ := ar.conf.RestoreCommand()
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	for _, s := range slices.Backward(segments) {
-		if last, _ := local.LastHeader(ctx, s.Start+size); last.Start >= s.Start { // zero once ctx is done
-			switch theirs := ar.fetchBytes(ctx, command, s.Name, int64(last.Start-s.Start), len(last.Bytes)); {
-			case theirs == nil:
-			case bytes.Equal(theirs, last.Bytes):
-				return c
-			default:
-				return Comparison{Differs: last.Start}
-			}
+		theirs := ar.fetchSegment(ctx, command, s)
+		if theirs == nil {
+			c.Unconfirmed = append(c.Unconfirmed, s.Name)
+			continue
 		}
-		c.Unconfirmed = append(c.Unconfirmed, s.Name)
+		last, _ := local.LastHeader(ctx, s.Start+size) // both are zero once ctx is done
+		commit, err := local.LastCommitHeader(ctx, s.Start, s.Start+size)
+		differs := firstDifferent(theirs, s.Start, commit, last)
+		theirs.Close()
+		switch {
+		case differs != 0:
+			return Comparison{Differs: differs}
+		case commit.Start >= s.Start:
+			return c
+		case err != nil || last.Start < s.Start:
+			c.Unconfirmed = append(c.Unconfirmed, s.Name)
+		}
 	}
 	return c
 }
 
-// fetchBytes returns a part of an archived segment, or nil if it cannot be read.
-func (ar *Archive) fetchBytes(ctx context.Context, command, name string, offset int64, length int) []byte {
+// firstDifferent returns the position of the first record in whose place a segment has other bytes, or 0.
+func firstDifferent(segment io.ReaderAt, start ha.LSN, records ...walfile.Header) ha.LSN {
+	for _, record := range records {
+		if record.Start < start {
+			continue
+		}
+		part := make([]byte, len(record.Bytes))
+		if _, err := segment.ReadAt(part, int64(record.Start-start)); err != nil || !bytes.Equal(part, record.Bytes) {
+			return record.Start
+		}
+	}
+	return 0
+}
+
+// fetchSegment opens the archive's copy of a segment, or returns nil if there is no complete one.
+func (ar *Archive) fetchSegment(ctx context.Context, command string, s walfile.Segment) *os.File {
 	got := ar.dir.RunPath(fmt.Sprintf("segment.%d", ar.fetches.Add(1)))
 	_ = os.Remove(got) // left by a manager that crashed
 	defer os.Remove(got)
-	if ar.shell(ctx, command, name, got) != nil {
+	if ar.shell(ctx, command, s.Name, got) != nil {
 		return nil
 	}
-	f, err := os.Open(got)
-	if err != nil {
+	if info, err := os.Stat(got); err != nil || info.Size() != s.Size {
 		return nil
 	}
-	defer f.Close()
-	part := make([]byte, length)
-	if _, err := f.ReadAt(part, offset); err != nil {
-		return nil
-	}
-	return part
+	f, _ := os.Open(got) // nil after an error
+	return f
 }
