@@ -38,6 +38,8 @@ func reachedAt(timeline uint32, applied, received LSN) Reached {
 	return Reached{Timeline: timeline, LSN: applied, Received: received}
 }
 
+func (r Reached) end() position { return position{r.Timeline, max(r.LSN, r.Received)} }
+
 // walPosition detects that the server has less WAL than it once had.
 type walPosition struct {
 	*round
@@ -56,8 +58,9 @@ func (wp *walPosition) learn() {
 	if me := wp.c.Member(wp.in.Self.Name); *wp.Reached == (Reached{}) && me != nil && me.Status.Instance != wp.in.Self.Instance && me.Status.Short != 0 {
 		*wp.Reached = Reached{Timeline: me.Status.Timeline, LSN: me.Status.Short, Short: true, Elected: me.Status.ShortVotes, Void: wp.c.Reign.Void} // detected by an earlier run of this manager
 	}
-	if *wp.Reached == (Reached{}) {
-		*wp.Reached = wp.publishedReached()
+	// While this manager waits for its name, the manager that has the name keeps confirming writes.
+	if p := wp.publishedReached(); *wp.Reached == (Reached{}) || (!wp.Short && p.end().compare(wp.end()) > 0) {
+		*wp.Reached = p
 	}
 	switch {
 	case !wp.server.fresh(), wp.Elected && wp.state != StatePrimary && wp.stillShort(o):

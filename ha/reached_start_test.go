@@ -68,3 +68,20 @@ func TestStoppedStandbyMustHaveWhatItReceived(t *testing.T) {
 	in.View.ObsBegan = in.Now
 	start(0)
 }
+
+// TestWaitingDuplicateMustHaveWhatTheMemberConfirmed starts a manager on a clone of a running member.
+// If the clone takes over the name, its old position must not count as that member's vote.
+func TestWaitingDuplicateMustHaveWhatTheMemberConfirmed(t *testing.T) {
+	in := quiet("m2", ha.StateStarting, led(3))
+	c := in.View.Cluster
+	c.Identity.Timeline = 1
+	in.Self.Instance = "clone"
+	in.View.Obs.Running, in.View.Obs.Answers, in.View.Obs.Streaming = false, false, false
+	for _, confirmed := range []ha.LSN{0x5000, 0x9000} {
+		of("m2", func(s *ha.MemberStatus) { s.LSN, s.Applied = confirmed, confirmed })(c)
+		in.Machine = ha.Decide(in).Machine
+		if m := &in.Machine; m.State != ha.StateStarting || m.Reached.LSN != confirmed {
+			t.Fatalf("the clone is %v and must reach %v, want it starting and required to reach %v", m.State, m.Reached.LSN, confirmed)
+		}
+	}
+}
