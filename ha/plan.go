@@ -223,6 +223,9 @@ func (p *Plan) planFailover(c *Cluster, policy Policy) {
 	if obstacle != "" && p.Risk == "" {
 		p.risk("acknowledged writes may be lost: %s", obstacle)
 	}
+	if obstacle != "" && c.Reign.Quorum && !c.Reign.Released {
+		p.risk("make sure that the server of %s is stopped: if it is only cut off with its standbys, both primaries acknowledge writes", c.Reign.Holder)
+	}
 	p.planLogicalSlots(c, target)
 	p.planParameters(c.Member(target))
 	if m := c.Member(target); m != nil && !c.listed(m.Name, m.Session.Claim) {

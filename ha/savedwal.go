@@ -51,6 +51,8 @@ type SavedWAL struct {
 	FirstCommit LSN         `json:"firstCommit,omitempty"` // end of the first commit record
 	// Confirmed is true if the member was the primary, and its synchronous standbys had flushed that record.
 	Confirmed bool `json:"confirmed,omitempty"`
+	// LastConfirmed is the time of the last commit that they had flushed, in Unix nanoseconds, or 0.
+	LastConfirmed int64 `json:"lastConfirmed,omitempty"`
 
 	// Timeline and End locate the end of the member's WAL. ForkTimeline and Fork locate the point
 	// where that WAL diverged from the upstream's. NextTimeline is the timeline on which the upstream

@@ -86,6 +86,6 @@ func (v Verdict) forReview() walreview.Candidate {
 func (s *SavedWAL) forReview() *walreview.Saved {
 	return &walreview.Saved{
 		Member: string(s.Member), Commits: int(s.Commits), Confirmed: s.Confirmed, FirstCommit: s.FirstCommit, End: s.End, Fork: s.Fork,
-		Timeline: s.Timeline, ForkTimeline: s.ForkTimeline, NextTimeline: s.NextTimeline,
+		Timeline: s.Timeline, ForkTimeline: s.ForkTimeline, NextTimeline: s.NextTimeline, LastConfirmed: s.LastConfirmed,
 	}
 }

@@ -92,25 +92,27 @@ func TestCommitsThatNoElectionConsideredHoldARejoinWithAnySettings(t *testing.T)
 	}
 }
 
-func TestForcedFailoverCoversOnlyEarlierTerms(t *testing.T) {
-	at := func(e TermEntry, wall int64) TermEntry { e.Wall = wall; return e }
+func TestForcedFailoverCoversOnlyEarlierWrites(t *testing.T) {
+	at := func(e TermEntry, second int64) TermEntry { e.Wall = second * 1e9; return e }
 	first, forced := promotionEntry(1, 0, 2, 10, LossSafe), at(promotionEntry(101, 2, 102, 100, LossUnknown), 50)
 	forced.Forced = true
 	own, next := promotionEntry(2, 2, 3, 100, LossSafe), at(promotionEntry(102, 102, 103, 900, LossSafe), 70)
 	saved := SavedWAL{Commits: 3, Timeline: 3, ForkTimeline: 2, NextTimeline: 102}
-	confirmed := saved
-	confirmed.Confirmed = true
+	confirmedAt := func(second int64) SavedWAL {
+		return SavedWAL{Commits: 3, Confirmed: true, LastConfirmed: second * 1e9, Timeline: 2, ForkTimeline: 2, NextTimeline: 102}
+	}
 	for name, c := range map[string]struct {
 		history []TermEntry
 		saved   SavedWAL
 		held    bool
 	}{
-		"its term began earlier":          {[]TermEntry{first, at(own, 40), forced}, confirmed, false},
+		"its term began earlier":          {[]TermEntry{first, at(own, 40), forced}, saved, false},
 		"its term began later":            {[]TermEntry{first, at(own, 60), forced}, saved, true},
 		"another failover has followed":   {[]TermEntry{first, at(own, 60), forced, next}, saved, true},
-		"its term is not in the history":  {[]TermEntry{first, forced}, confirmed, true},
-		"the timeline that was replaced":  {[]TermEntry{first, forced}, SavedWAL{Commits: 3, Confirmed: true, Timeline: 2, ForkTimeline: 2}, false},
 		"a later term without any commit": {[]TermEntry{first, at(own, 60), forced}, SavedWAL{Timeline: 3, ForkTimeline: 2}, false},
+		"confirmed earlier":               {[]TermEntry{first, forced}, confirmedAt(49), false},
+		"confirmed within the tolerance":  {[]TermEntry{first, forced}, confirmedAt(51), false},
+		"confirmed later":                 {[]TermEntry{first, forced, next}, confirmedAt(52), true},
 	} {
 		if got := walreview.Overlooked(convert(c.history, TermEntry.forReview), c.saved.forReview()); (got != "") != c.held {
 			t.Errorf("%s: the reason to hold is %q, want held = %t", name, got, c.held)

@@ -4,6 +4,7 @@
 package savedwal
 
 import (
+	"context"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -80,13 +81,21 @@ func (c *Confirmations) Note(o *ha.Observation, runDir string, owner atomicfile.
 	})
 }
 
-// wasConfirmed reports whether the file shows that standbys had confirmed the first saved commit.
-func (s Store) wasConfirmed(t Tail, saved ha.SavedWAL) bool {
+// markConfirmed records in saved which of its commits the file shows to have been confirmed by
+// standbys. It returns an error only if ctx is done.
+func (s Store) markConfirmed(ctx context.Context, t Tail, saved *ha.SavedWAL) error {
 	var c confirmed
 	text, err := os.ReadFile(filepath.Join(s.runDir, confirmedName))
 	if err != nil || json.Unmarshal(text, &c) != nil || t.Dir == nil {
-		return false
+		return nil
 	}
 	sameHistory := c.SystemID == strconv.FormatUint(t.Dir.SystemID, 10) && c.Timeline == saved.Timeline
-	return sameHistory && saved.FirstCommit != 0 && saved.FirstCommit <= c.LSN
+	if saved.Confirmed = sameHistory && saved.FirstCommit != 0 && saved.FirstCommit <= c.LSN; !saved.Confirmed {
+		return nil
+	}
+	last, err := t.Log.LastCommitTime(ctx, saved.Fork, c.LSN)
+	if !last.IsZero() {
+		saved.LastConfirmed = last.UnixNano()
+	}
+	return err
 }

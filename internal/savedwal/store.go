@@ -89,7 +89,9 @@ func (s Store) saveAndSubmit(ctx context.Context, t Tail, reviewer ha.WALReviewe
 		return err
 	}
 	names := s.describe(ctx, t, &saved, segments)
-	saved.Confirmed = s.wasConfirmed(t, saved)
+	if err := s.markConfirmed(ctx, t, &saved); err != nil {
+		return err
+	}
 	sets, _ := s.sets() // if the directory is unusable, s.save reports the error
 	if i := slices.IndexFunc(sets, func(old ha.SavedWAL) bool { return old.ID == saved.ID }); i >= 0 {
 		saved = sets[i]

@@ -6,6 +6,7 @@ package walfile
 import (
 	"context"
 	"math"
+	"time"
 
 	"github.com/gausskit/gausskit/ha/wal"
 )
@@ -27,6 +28,17 @@ func (l *Log) Scan(ctx context.Context, from wal.LSN) (Summary, error) {
 	var s Summary
 	err := l.each(ctx, from, s.add)
 	return s, err
+}
+
+// LastCommitTime returns the time of the last commit record that ends after from and not after to. It
+// returns the zero time if there is none, and for openGauss. It returns an error only if ctx is done.
+func (l *Log) LastCommitTime(ctx context.Context, from, to wal.LSN) (last time.Time, err error) {
+	err = l.each(ctx, from, func(rec record, _ wal.LSN) {
+		if rec.commit && rec.end <= to {
+			last = rec.time
+		}
+	})
+	return last, err
 }
 
 // each calls visit for the records that [Log.Scan] describes, with the position of the first damage

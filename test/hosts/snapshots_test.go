@@ -147,44 +147,6 @@ func TestStoreRecoveredOnAnOutdatedMember(t *testing.T) {
 	l.verify("the other hosts returned")
 }
 
-// TestOldMajorityReturnsAfterARecovery boots two lost hosts while the survivor is down, so that they
-// form the old store again and acknowledge writes. The earlier forced failover must not discard those.
-func TestOldMajorityReturnsAfterARecovery(t *testing.T) {
-	l := newLab(t)
-	if l == nil {
-		return
-	}
-	for _, h := range l.Hosts {
-		l.write(h, l.memberFile())
-	}
-	l.Boot(l.Hosts...)
-	l.healthy(l.Hosts...)
-	all := l.connTo(l.Hosts...)
-	l.conn = all
-	l.Table(l.conn, table)
-	shared := l.insert(1, 5)
-	survivor := l.Others(l.primary())[0]
-	lost := l.Others(survivor)
-
-	l.PowerOff(lost...)
-	l.AwaitOutput(survivor, 0, "Keep them down", "store", "recover", "--dry-run")
-	l.Expect(survivor, 0, "recovered the store", "store", "recover", "--yes")
-	l.recoverUntil(survivor, "which may have newer data")
-	l.AwaitOutput(survivor, 0, "", "failover", "--force", survivor.Name, "--yes")
-	l.PowerOff(survivor)
-	l.Boot(lost...)
-	l.conn = l.connTo(lost...)
-	late := l.insert(1000, 30)
-	chosen := l.primaryAmong(lost)
-
-	l.Boot(survivor)
-	l.recoverUntil(survivor, "after the forced failover")
-	l.AwaitOutput(survivor, 0, "", "failover", "--force", chosen.Name, "--yes")
-	l.healthy(l.Hosts...)
-	l.conn = all
-	l.awaitRowsEverywhere(slices.Concat(shared, late, l.insert(3000, 1)))
-}
-
 // awaitRowsEverywhere waits until every host has exactly the given rows.
 func (l *lab) awaitRowsEverywhere(want []int64) {
 	l.Helper()

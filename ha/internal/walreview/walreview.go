@@ -10,6 +10,7 @@ package walreview
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/gausskit/gausskit/ha/wal"
 )
@@ -40,6 +41,7 @@ type Saved struct {
 	Member                               string
 	Commits                              int
 	Confirmed                            bool
+	LastConfirmed                        int64
 	FirstCommit, End, Fork               wal.LSN
 	Timeline, ForkTimeline, NextTimeline uint32
 }
@@ -149,12 +151,15 @@ func Overlooked(history []Term, s *Saved) string {
 	return ""
 }
 
+// clockTolerance is the difference between two hosts' clocks that causes no needless hold.
+const clockTolerance = int64(time.Second)
+
 // writtenAfterConsent returns why a forced failover among terms does not cover the saved commits, or
-// "". An operator accepts the loss of the writes that exist at that time. Hosts that return with the
-// old store can elect another primary later, with a lower term and timeline, so only the wall clock
-// shows the order. A wrong clock can cause a needless hold, or miss a term that began within its offset.
+// "". An operator accepts the loss of the writes that exist at that time. A primary that is cut off
+// with its standbys keeps acknowledging writes, and hosts that return with the old store can elect
+// another primary. The two sides share no records then, so only the wall clock shows the order.
 func writtenAfterConsent(terms []Term, s *Saved) string {
-	if len(terms) == 0 || s.ForkTimeline == 0 || s.Timeline <= s.ForkTimeline {
+	if len(terms) == 0 {
 		return ""
 	}
 	forced := &terms[len(terms)-1]
@@ -162,10 +167,10 @@ func writtenAfterConsent(terms []Term, s *Saved) string {
 		return ""
 	}
 	switch own := slices.IndexFunc(terms, func(e Term) bool { return e.Timeline == s.Timeline }); {
-	case own >= 0 && terms[own].Wall > forced.Wall:
+	case s.LastConfirmed > forced.Wall+clockTolerance:
+		return fmt.Sprintf("standbys confirmed its commits after the forced failover of term %d", forced.Term)
+	case own >= 0 && terms[own].Wall > forced.Wall+clockTolerance:
 		return fmt.Sprintf("%s began term %d after the forced failover of term %d", terms[own].Holder, terms[own].Term, forced.Term)
-	case own < 0 && s.Confirmed: // the member has not yet written its history back
-		return fmt.Sprintf("the history does not show that its commits are older than the forced failover of term %d", forced.Term)
 	}
 	return ""
 }

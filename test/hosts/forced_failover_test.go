@@ -1,0 +1,88 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package hosts
+
+import (
+	"slices"
+	"testing"
+)
+
+// A forced failover accepts the loss of earlier writes. In these tests the other side acknowledges
+// writes afterwards, and the operator can still choose to keep them.
+
+// TestOldMajorityReturnsAfterARecovery boots two lost hosts while the survivor is down, so that they
+// form the old store again and acknowledge writes. The earlier forced failover must not discard those.
+func TestOldMajorityReturnsAfterARecovery(t *testing.T) {
+	l := newLab(t)
+	if l == nil {
+		return
+	}
+	for _, h := range l.Hosts {
+		l.write(h, l.memberFile())
+	}
+	l.Boot(l.Hosts...)
+	l.healthy(l.Hosts...)
+	all := l.connTo(l.Hosts...)
+	l.conn = all
+	l.Table(l.conn, table)
+	shared := l.insert(1, 5)
+	survivor := l.Others(l.primary())[0]
+	lost := l.Others(survivor)
+
+	l.PowerOff(lost...)
+	l.AwaitOutput(survivor, 0, "Keep them down", "store", "recover", "--dry-run")
+	l.Expect(survivor, 0, "recovered the store", "store", "recover", "--yes")
+	l.recoverUntil(survivor, "which may have newer data")
+	l.AwaitOutput(survivor, 0, "", "failover", "--force", survivor.Name, "--yes")
+	l.PowerOff(survivor)
+	l.Boot(lost...)
+	l.conn = l.connTo(lost...)
+	late := l.insert(1000, 30)
+	chosen := l.primaryAmong(lost)
+
+	l.Boot(survivor)
+	l.recoverUntil(survivor, "after the forced failover")
+	l.AwaitOutput(survivor, 0, "", "failover", "--force", chosen.Name, "--yes")
+	l.healthy(l.Hosts...)
+	l.conn = all
+	l.awaitRowsEverywhere(slices.Concat(shared, late, l.insert(3000, 1)))
+}
+
+// TestForcedFailoverDuringAPartition cuts the primary and one standby off from the store and the third member.
+func TestForcedFailoverDuringAPartition(t *testing.T) {
+	l := newLab(t)
+	if l == nil {
+		return
+	}
+	l.StartEtcd("etcd", "10.77.0.254:2379")
+	for _, h := range l.Hosts {
+		l.write(h, l.memberFile(), l.storeLine(), `store: {endpoints: "10.77.0.254:2379"}`)
+	}
+	l.Boot(l.Hosts...)
+	l.replicating(l.Hosts...)
+	former, all := l.primary(), l.connTo(l.Hosts...)
+	l.conn = l.connTo(former)
+	l.Table(l.conn, table)
+	shared := l.insert(1, 5)
+	alone := l.Others(former)[0]
+	partition := func(verb string) {
+		for _, h := range l.Others(alone) {
+			l.ip(h, "rule "+verb+" ipproto tcp dport 2379 blackhole")
+			l.ip(h, "route "+verb+" blackhole "+alone.Addr)
+		}
+	}
+
+	partition("add")
+	l.AwaitOutput(alone, 0, "make sure that the server of "+former.Name+" is stopped", "failover", "--force", alone.Name, "--dry-run")
+	l.Expect(alone, 0, "", "failover", "--force", alone.Name, "--yes")
+	late := l.insert(1000, 50)
+	partition("del")
+	l.recoverUntil(alone, "after the forced failover")
+	l.AwaitOutput(alone, 0, "", "failover", "--force", former.Name, "--yes")
+	l.replicating(l.Hosts...)
+	l.conn = all
+	l.awaitRowsEverywhere(slices.Concat(shared, late, l.insert(3000, 1)))
+}
