@@ -205,6 +205,31 @@ func TestProgramDoesNotSeeALateVolume(t *testing.T) {
 	}
 }
 
+// environmentOfThePackage returns the variables that the unit has after the first installation. It also
+// checks that an upgrade adds none.
+func environmentOfThePackage(t *testing.T) (variables []string) {
+	root := t.TempDir()
+	install := func() ([]byte, error) {
+		cmd := exec.CommandContext(t.Context(), "/bin/sh", "../../packaging/postinstall")
+		cmd.Env = append(os.Environ(), "DPKG_ROOT="+root)
+		must(t, cmd.Run())
+		file := filepath.Join(root, "etc/default/gausskit-member")
+		defer os.Remove(file)
+		return os.ReadFile(file)
+	}
+	text, err := install()
+	must(t, err)
+	if again, err := install(); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("an upgrade wrote the environment %q (error %v), want no file", again, err)
+	}
+	for line := range strings.Lines(string(text)) {
+		if !strings.HasPrefix(line, "#") {
+			variables = append(variables, strings.TrimSpace(line))
+		}
+	}
+	return variables
+}
+
 // TestConfinedProgramCannotChangeALateVolume is like TestProgramDoesNotSeeALateVolume for a manager that may not
 // create mount namespaces, and has the environment of the packaged unit. That manager is a second run of the test.
 func TestConfinedProgramCannotChangeALateVolume(t *testing.T) {
@@ -233,8 +258,7 @@ func TestConfinedProgramCannotChangeALateVolume(t *testing.T) {
 	if _, err := exec.LookPath("setpriv"); err != nil || errno != 0 || version < 2 || os.Getuid() != 0 {
 		t.Skip("needs root, setpriv and version 2 of Landlock")
 	}
-	unit, err := os.ReadFile("../../packaging/systemd/gausskit-member.service")
-	must(t, err)
+	defaults := environmentOfThePackage(t)
 	manager := func(t *testing.T, more ...string) (base string, done chan error) {
 		base, err := os.MkdirTemp("", "gk")
 		must(t, errors.Join(err, os.Chmod(base, 0o755)))
@@ -245,11 +269,7 @@ func TestConfinedProgramCannotChangeALateVolume(t *testing.T) {
 		name, _, _ := strings.Cut(t.Name(), "/")
 		cmd := exec.CommandContext(t.Context(), "setpriv", "--bounding-set=-sys_admin", "--inh-caps=-sys_admin", os.Args[0], "-test.run=^"+name+"$")
 		cmd.Env = append(append(os.Environ(), baseVar+"="+base), more...)
-		for line := range strings.Lines(string(unit)) {
-			if variable, ok := strings.CutPrefix(strings.TrimSpace(line), "Environment="); ok {
-				cmd.Env = append(cmd.Env, variable)
-			}
-		}
+		cmd.Env = append(cmd.Env, defaults...)
 		done = make(chan error, 1)
 		go func() {
 			out, err := cmd.CombinedOutput()

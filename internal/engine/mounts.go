@@ -135,7 +135,7 @@ func HideLateMounts(ctx context.Context) context.Context {
 	})
 }
 
-// ConfineVariable is the environment variable with which the packaged systemd unit turns on confineWrites. That is
+// ConfineVariable is the environment variable with which a new installation of the package turns on confineWrites. That is
 // not the default, because a confined program cannot run sudo, or create files beside the data directory.
 const ConfineVariable = "GAUSSKIT_CONFINE_COPY"
 
