@@ -124,7 +124,7 @@ func (r *MemberReport) summary() alarms.Member {
 		State: chart.State(s.State), IsPrimary: s.Role == RolePrimary, IsStandby: s.Role == RoleStandby, RoleUnknown: s.Role == RoleUnknown,
 		HasData: s.Data == DataPresent, NoData: s.Data == DataNone, BrokenData: s.Data == DataBroken,
 		Running: s.Running, Writable: s.Writable, Streaming: s.Streaming, Restarting: s.Restarting,
-		LostWAL: s.Short != 0, HoldsRejoin: s.holdsRejoin(), Cascade: s.Tags.Cascade, NeverSync: s.Tags.NeverSync,
+		LostWAL: s.Short != 0, HoldsRejoin: s.holdsRejoin(), Cascade: s.Tags.Cascade, NeverSync: s.Tags.NeverSync, NeverPromote: s.Tags.NeverPromote,
 		Upstream: string(s.Upstream), ParentWhy: s.ParentWhy.description(), Suspect: uint64(s.Suspect),
 		Problem: s.Problem, ProblemCode: s.problemCode(), ProbeFailure: s.Health.Unfit, Warnings: s.Warnings.set,
 	}

@@ -258,9 +258,16 @@ func (p *Plan) addRisks(r *Record, s *ha.ClusterStatus) {
 		on, isBool := guc.Bool(p.After.Parameters[name])
 		risk(isBool && !on && (name == "fsync" || name == "full_page_writes"), "without %s, a power loss can corrupt the database", name)
 		risk(on && (name == "zero_damaged_pages" || name == "ignore_checksum_failure" || name == "ignore_invalid_pages"), "%s hides damage, and can destroy the rows in a damaged page", name)
+		risk(name == "archive_mode" && archives(r.Current) && !archives(p.After), "no WAL is archived unless the member files set archive_mode, so a restore cannot reach later changes")
 		risk(on && name == "data_sync_retry", "with %s, a failed write to the disk can corrupt the database", name)
 		weak := (isBool && !on) || slices.Contains([]string{"local", "remote_write"}, strings.ToLower(p.After.Parameters[name]))
 		risk(weak && name == "synchronous_commit" && s.Settings.Durability.K > 0, "synchronous_commit stays on, because the cluster replicates synchronously")
 		risk(on && name == "default_transaction_read_only", "applications cannot write while %s is on", name)
 	}
+}
+
+func archives(s Set) bool {
+	mode := s.Parameters["archive_mode"]
+	on, _ := guc.Bool(mode)
+	return on || strings.EqualFold(mode, "always")
 }

@@ -97,6 +97,17 @@ func TestPlanNamesHiddenRules(t *testing.T) {
 	})
 }
 
+func TestPlanWarnsWhenArchivingEnds(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		c.apply(c.plan("archive_mode", "on", true), nil, "")
+		for value, want := range map[string]bool{"off": true, "always": false} {
+			if risks := fmt.Sprint(c.plan("archive_mode", value, false).Risks); strings.Contains(risks, "no WAL is archived") != want {
+				c.Errorf("archive_mode = %s has the risks %s, want a warning about the archive: %t", value, risks, want)
+			}
+		}
+	})
+}
+
 func TestStandbyThatDoesNotStreamIsNotFirst(t *testing.T) {
 	withCluster(t, func(c *cluster) {
 		c.servers[1].mu.Lock()

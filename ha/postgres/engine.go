@@ -58,7 +58,7 @@ type Engine struct {
 	roleCheck        roleCheck
 	collationChecked atomic.Int64           // postmaster whose collation versions were checked
 	collationProblem atomic.Pointer[string] // the mismatch found by checkCollations
-	checksums        checksumWatch
+	traits           traitsWatch
 	login            atomic.Pointer[loginInfo]
 	admission        engine.Admission
 	inspector        engine.Inspector

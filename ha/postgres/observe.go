@@ -293,7 +293,7 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 		if o.Streaming {
 			o.Silent = max(0, time.Duration(a.silent)*time.Microsecond)
 			e.watchStream(srv, &a, o)
-			e.warnOfChecksums(a.receiver, o)
+			e.warnOfTraits(a.receiver, a.conninfo, o)
 			o.Silent -= a.unprobed(o.Silent)
 		}
 		if o.Address == "" { // another program wrote primary_conninfo

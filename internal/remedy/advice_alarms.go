@@ -293,6 +293,12 @@ var alarmAdvice = []advice{ // read-only
 			"cluster](../operate/backup.md#restore-into-a-new-cluster).",
 	},
 	{
+		code:     "archiving-differs",
+		messages: []string{"archive_mode is on for m1, but off for m4: no WAL is archived while m4 is the primary"},
+		do: "Give every member the same archive parameters, and restart the servers that show a pending restart. If the member without them " +
+			"has been the primary, the archive lacks that WAL, so take a new backup.",
+	},
+	{
 		code:     "archive-disabled",
 		messages: []string{},
 		do: "[Give the cluster its own archive](../operate/backup.md#give-the-new-cluster-its-own-archive). If the cluster is only a temporary " +

@@ -52,7 +52,7 @@ type Member struct {
 	HasData, NoData, BrokenData              bool
 	Running, Writable, Streaming, Restarting bool
 	LostWAL, HoldsRejoin                     bool
-	Cascade, NeverSync                       bool
+	Cascade, NeverSync, NeverPromote         bool
 	Upstream, ParentWhy                      string
 	Suspect                                  uint64
 

@@ -14,6 +14,7 @@ type Code string
 // The codes that this package raises or looks for.
 const (
 	ApprovalNeeded     Code = "approval-needed"
+	ArchivingDiffers   Code = "archiving-differs"
 	AutoPaused         Code = "auto-paused"
 	BackupUnusable     Code = "backup-unusable"
 	ClusterStopped     Code = "cluster-stopped"
@@ -144,6 +145,7 @@ var kinds = [...]kind{ // read-only
 	{code: PartnerUnreachable, severity: SeverityWarning},
 	{code: "foreign-timeline", severity: SeverityWarning, shared: true},
 	{code: "restore-skipped", severity: SeverityWarning, shared: true},
+	{code: ArchivingDiffers, severity: SeverityWarning},
 	{code: "archive-disabled", severity: SeverityWarning, shared: true},
 	{code: "logical-slots-at-risk", severity: SeverityWarning},
 	{code: "leftover-logical-slots", severity: SeverityWarning},

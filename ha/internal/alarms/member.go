@@ -29,7 +29,11 @@ func (m *Member) alarms(l *list, s *Cluster) {
 	case m.Stale:
 		return // already reported by the alarm about blocked writes
 	}
-	l.addWarnings(m.Name, m.Warnings)
+	warnings := m.Warnings
+	if m.NeverPromote || m.Cascade { // such a standby needs no archive
+		warnings = warnings.Put(Warning{Code: ArchivingDiffers})
+	}
+	l.addWarnings(m.Name, warnings)
 	if m.secondWriter(s) {
 		l.addMember(SplitBrain, m.Name, "its server accepts writes although %s is the primary; stop it immediately", s.Primary)
 	}

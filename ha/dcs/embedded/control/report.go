@@ -157,7 +157,7 @@ func Assess(nodes []Node) Report {
 		case !n.HasData && n.Host != m.Host && r.Leader == "" && newest.Healthy:
 			add("the store has its node %s at %s, but the peers of this host list it at %s: two hosts may have the same name", m.Name, m.Host, n.Host)
 		case r.Leader != "" || n.DiskFull:
-			add("store node %s is not healthy: %s", m.Name, n.Problem)
+			add("store node %s is not healthy: %s", m.Name, cmp.Or(n.Problem, "it does not take part in this store"))
 		}
 	}
 	for _, n := range nodes {

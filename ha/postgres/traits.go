@@ -1,0 +1,119 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/pgformat"
+	"github.com/gausskit/gausskit/internal/wait"
+)
+
+const alarmArchivingDiffers ha.AlarmCode = "archiving-differs"
+
+// traits are the properties in which servers can differ without an effect on replication, but with one
+// on a later promotion or rewind. They change only with a restart.
+type traits struct {
+	checksums   bool
+	archiveMode string
+}
+
+const traitsTimeout = 30 * time.Second
+
+func (t *traits) read(ctx context.Context, conn *pgx.Conn) error {
+	return conn.QueryRow(ctx, "SELECT current_setting('data_checksums')::bool, current_setting('archive_mode')").Scan(&t.checksums, &t.archiveMode)
+}
+
+// traits reads the traits of another member's server.
+func (pc *peerClient) traits(ctx context.Context, up ha.Upstream) (t traits, err error) {
+	ctx, cancel := context.WithTimeout(ctx, traitsTimeout)
+	defer cancel()
+	conn, err := pc.open(ctx, up, applicationName, pgx.ConnectConfig)
+	if err != nil {
+		return t, err
+	}
+	defer closeSession(conn)
+	err = t.read(ctx, conn)
+	return t, err
+}
+
+// ownTraits reads the traits of the local server.
+func (e *Engine) ownTraits(ctx context.Context) (t traits, err error) {
+	ctx, cancel := context.WithTimeout(ctx, traitsTimeout)
+	defer cancel()
+	srv, err := e.procs.running()
+	if err != nil {
+		return t, err
+	}
+	err = e.local.onSession(ctx, srv, func(conn *pgx.Conn) error { return t.read(ctx, conn) })
+	return t, err
+}
+
+// traitsWatch compares a standby's traits with its upstream's, once in the life of a WAL receiver.
+type traitsWatch struct {
+	receiver atomic.Int64 // process ID of the WAL receiver whose comparison has begun
+	result   atomic.Pointer[traitsResult]
+}
+
+type traitsResult struct {
+	receiver             int
+	checksums, archiving string // the texts of the warnings
+}
+
+// warnOfTraits adds warnings to a streaming standby's observation if it differs from its upstream.
+func (e *Engine) warnOfTraits(receiver int, conninfo string, o *ha.Observation) {
+	w, up := &e.traits, ha.Upstream{Member: o.Upstream, Address: o.Address}
+	if r := w.result.Load(); r != nil && r.receiver == receiver {
+		o.Warnings = o.Warnings.With(ha.AlarmChecksumsDiffer, r.checksums).With(alarmArchivingDiffers, r.archiving)
+	}
+	if up.Address == "" || w.receiver.Swap(int64(receiver)) == int64(receiver) {
+		return
+	}
+	e.tasks.run(func(ctx context.Context) {
+		// The first attempt is delayed too, because a new primary is busy with reconnecting clients.
+		for delay := 5 * time.Second; ; delay = time.Minute {
+			if !wait.For(ctx, delay) {
+				return
+			}
+			if w.receiver.Load() != int64(receiver) || !e.local.streaming.Load() {
+				w.receiver.CompareAndSwap(int64(receiver), 0)
+				return
+			}
+			ours, ownErr := e.ownTraits(ctx)
+			if theirs, err := e.peers.traits(ctx, up); err == nil && ownErr == nil {
+				r := &traitsResult{receiver: receiver, checksums: checksumWarning(e.cfg.Member, up.Member, ours.checksums, theirs.checksums)}
+				if !followsAnotherCluster(conninfo) {
+					r.archiving = archivingWarning(e.cfg.Member, up.Member, ours.archiveMode, theirs.archiveMode)
+				}
+				w.result.Store(r)
+				return
+			}
+		}
+	})
+}
+
+// followsAnotherCluster reports whether a standby connects under a name of the form "cluster/member".
+func followsAnotherCluster(conninfo string) bool {
+	params, err := pgformat.ParseConninfo(conninfo)
+	return err == nil && strings.Contains(params["application_name"], "/")
+}
+
+// archivingWarning ignores the mode "always", with which a standby can archive in place of the primary.
+func archivingWarning(member, upstream ha.MemberID, ours, theirs string) string {
+	const text = "archive_mode is on for %s, but off for %s: no WAL is archived while %[2]s is the primary"
+	switch {
+	case ours == "on" && theirs == "off":
+		return fmt.Sprintf(text, member, upstream)
+	case ours == "off" && theirs == "on":
+		return fmt.Sprintf(text, upstream, member)
+	}
+	return ""
+}
