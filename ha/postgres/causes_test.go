@@ -55,6 +55,7 @@ func TestFailedStartWaitsForTheLoggingCollector(t *testing.T) {
 	base := tempDir(t)
 	script := filepath.Join(base, "restore")
 	must(t, os.WriteFile(script, []byte(`#!/bin/sh
+test -e postmaster.pid || exec cp "pg_wal/$1" "$2" # the manager's comparison before the start
 postmaster=$(head -n 1 postmaster.pid)
 for child in $(cat /proc/$postmaster/task/$postmaster/children); do
 	grep -qa logger /proc/$child/cmdline || continue
@@ -65,7 +66,7 @@ exit 127
 `), 0o755))
 	m := newCopy(t, base, "m1")
 	m.cfg.Parameters["logging_collector"] = "on"
-	m.cfg.Parameters["restore_command"] = script
+	m.cfg.Parameters["restore_command"] = script + " %f %p"
 	m.replaceEngine()
 	err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby})
 	if want := "FATAL:  could not restore file"; err == nil || !strings.Contains(err.Error(), want) {
