@@ -133,9 +133,18 @@ func changeParameters(c *cluster) {
 		first = max(first, change.ID+1)
 	}
 	apply := func(want string, args ...string) {
+		disturbed := c.pending != nil
 		c.operate(step{span: 8 * time.Second}, nil, append([]string{"edit-config", "--restart"}, args...)...)
 		c.awaitHealthy()
 		for _, h := range c.members() {
+			// A member that returns with older WAL needs the former limit to replay it.
+			if disturbed && c.query(h, state) != want && h != c.primary() {
+				c.Until("the pending restart of "+h.Name, func() bool {
+					return slices.ContainsFunc(c.awaitStatus().Members, func(m memberStatus) bool { return m.Name == h.Name && m.Status.PendingRestart })
+				})
+				c.insist(nil, "restart", "--pending")
+				c.awaitHealthy()
+			}
 			if got := c.query(h, state); got != want {
 				c.Fatalf("edit-config succeeded, but the limit and the number of rules on %s are %q, want %q", h.Name, got, want)
 			}

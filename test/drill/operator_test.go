@@ -110,8 +110,8 @@ type memberStatus struct {
 	Name     string
 	Downtime *struct{}
 	Status   struct {
-		Running, Streaming bool
-		LSN                ha.LSN
+		Running, Streaming, PendingRestart bool
+		LSN                                ha.LSN
 	}
 }
 
