@@ -154,7 +154,16 @@ func (pr *promotion) mustGiveUp() bool {
 	timedOut := pr.now >= pr.deadline() || pr.cannotResume()
 	tooLateToVeto := pr.lock.resumed || pr.done || pr.inProgress(ActPromote)
 	vetoed := pr.vetoedLocally() && !tooLateToVeto
-	return failed || timedOut || pr.rejoin.needed || vetoed
+	impossible := pr.rejoin.needed || pr.recordedAsRunning()
+	return failed || timedOut || impossible || vetoed
+}
+
+// recordedAsRunning reports whether the term was recorded for a running primary that is now a standby.
+// Such a term allows no new timeline: until it was recorded, it would look like a promotion by hand.
+func (pr *promotion) recordedAsRunning() bool {
+	r, o := &pr.c.Reign, &pr.in.View.Obs
+	continues := pr.lock.resumed && r.Promoted && r.Term == pr.lock.term
+	return continues && !pr.done && o.Answers && o.Role == RoleStandby
 }
 
 // cannotResume reports whether a resuming primary's server has failed to start for as long as a

@@ -26,7 +26,7 @@ func (sr *storeRecovery) extendLineage(r *Reign) {
 		// After a promotion that was never recorded, the election did not judge the previous span.
 		judged := slices.ContainsFunc(took.Table, func(v Verdict) bool { return v.Member == r.Holder && v.Timeline <= r.Timeline })
 		next.Lossless = next.Lossless && (judged || sr.lock.resumed)
-	case took.Stopped:
+	case took.Stopped && !r.Promoted: // otherwise the term began like a restart in place, and its writes already count as confirmed
 		next.Start = o.LSN
 	case len(l) == 0:
 		next.Start = r.Start
