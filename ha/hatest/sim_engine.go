@@ -270,6 +270,9 @@ func (m *member) performRole(a *ha.Action) error {
 		}
 	case ha.ActPromote:
 		at := c.lastTL + 1
+		if at == c.store.records().Reign.Void && a.Timeline > at {
+			at++ // that number belongs to an earlier term, so a real engine would not use it
+		}
 		if c.opt.Source && a.Timeline > db.timelineAt(db.flushed) {
 			at = a.Timeline // use the requested timeline, since each cluster numbers timelines independently
 		}

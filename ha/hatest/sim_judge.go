@@ -299,6 +299,13 @@ func (j *judge) checkHoldsGrant(m *member) {
 	}
 }
 
+// forces reports whether an operator has forced the promotion of m, before or after its term began.
+func (j *judge) forces(m *member) bool {
+	r := j.c.store.records()
+	pending := r.RequestRev != 0 && r.Request.Kind == ha.RequestFailover && r.Request.Force
+	return j.given.force || (pending && (r.Request.To == "" || r.Request.To == m.name))
+}
+
 // ordered is called when a manager starts an engine action. A server may be made writable only if
 // the store has just confirmed that its member holds the leader lock (rule R3).
 func (j *judge) ordered(m *member, a *ha.Action) {
@@ -311,7 +318,7 @@ func (j *judge) ordered(m *member, a *ha.Action) {
 	if j.c.opt.Group || j.c.opt.Storage {
 		return // the database decides which server becomes writable
 	}
-	if a.Kind == ha.ActPromote && m.health.Unfit != "" && !m.machine.Resumed && !j.given.force {
+	if a.Kind == ha.ActPromote && m.health.Unfit != "" && !m.machine.Resumed && !j.forces(m) {
 		j.fail("P1: %s is promoted although %s", m.name, m.health.Unfit)
 	}
 	onItsTimeline := a.Timeline != 0 && m.db.role == ha.RoleStandby && m.db.timelineAt(m.db.flushed) >= a.Timeline

@@ -21,6 +21,10 @@ type brokenSeed struct {
 
 func brokenSeeds() []brokenSeed { // long: a table
 	return []brokenSeed{
+		{3909238365, hatest.ThemeOf(3909238365), "a primary whose server had crashed renewed its term, and its standbys took the late record for a restored store"},
+		{3909256968, hatest.ThemeOf(3909256968), "a term for a running primary began after the server had stopped, and its promotion was taken for one by hand"},
+		{3909252222, hatest.ThemeOf(3909252222), "a failover was forced during a promotion, and the check still expected the probe's veto"},
+		{3909210795, hatest.ThemeOf(3909210795), "a simulated server chose the timeline that a failed promotion had made void"},
 		{4400012105, hatest.ThemeOf(4400012105), "a cascade standby promoted by force died before that was recorded, and later terms promoted nobody"},
 		{1302267024, hatest.ThemeOf(1302267024), "the last primary had been made one by force, against its tag, and the promotion after it failed: nobody could lead"},
 		{1302263324, hatest.ThemeOf(1302263324), "a cascade standby that had been primary by force took over again, because a rule still named it"},
