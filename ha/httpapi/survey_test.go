@@ -102,31 +102,32 @@ func TestOverviewListsAllClusters(t *testing.T) {
 // response.
 func BenchmarkManyClusters(b *testing.B) {
 	store := manyClusters(b, 1000)
-	var before, after runtime.MemStats
-	runtime.GC()
-	runtime.ReadMemStats(&before)
-	api, err := httpapi.New(httpapi.Config{Store: store, OpenRead: true})
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer api.Close()
-	begin := time.Now()
-	o := overview(b, api)
-	first, there := time.Since(begin), len(o.Clusters)
-	for o.Reading {
-		o = overview(b, api)
-	}
-	all := time.Since(begin)
-	runtime.GC()
-	runtime.ReadMemStats(&after)
-	b.ResetTimer()
-	for b.Loop() {
-		if o = overview(b, api); len(o.Clusters) != 1000 {
-			b.Fatalf("%d clusters", len(o.Clusters))
+	var first, all time.Duration
+	var kept float64
+	for b.Loop() { // a new handler each time, because one handler limits the rate of requests
+		var before, after runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&before)
+		api, err := httpapi.New(httpapi.Config{Store: store, OpenRead: true})
+		if err != nil {
+			b.Fatal(err)
 		}
+		begin := time.Now()
+		o := overview(b, api)
+		first += time.Since(begin)
+		for o.Reading {
+			o = overview(b, api)
+		}
+		all += time.Since(begin)
+		if len(o.Clusters) != 1000 {
+			b.Fatalf("the overview has %d clusters, want 1000", len(o.Clusters))
+		}
+		runtime.GC()
+		runtime.ReadMemStats(&after)
+		kept += float64(after.HeapAlloc) - float64(before.HeapAlloc)
+		api.Close()
 	}
-	b.ReportMetric(float64(first.Microseconds())/1000, "ms-first")
-	b.ReportMetric(float64(there), "clusters-in-first")
-	b.ReportMetric(float64(all.Microseconds())/1000, "ms-all")
-	b.ReportMetric(float64(after.HeapAlloc)-float64(before.HeapAlloc), "B-kept")
+	b.ReportMetric(first.Seconds()*1000/float64(b.N), "ms-first")
+	b.ReportMetric(all.Seconds()*1000/float64(b.N), "ms-all")
+	b.ReportMetric(kept/float64(b.N), "B-kept")
 }
