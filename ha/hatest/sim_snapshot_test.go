@@ -12,6 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // snapshotLab restores simulated hosts from snapshots. Restored hosts cannot avoid breaking the
@@ -134,6 +135,9 @@ func TestRestoredHostsNeedAnOperator(t *testing.T) {
 	for _, store := range []string{"restored", "recovered", "recovered before the conflict", "marked", "marked before the conflict", "empty"} {
 		for _, keep := range []string{"current", "restored"} {
 			t.Run(store+"/keep "+keep, func(t *testing.T) {
+				if store != "restored" && store != "recovered" {
+					longtest.Skip(t, "simulates many restores")
+				}
 				eachSnapshotCase(t, func(t *testing.T, seed uint64, quorum bool, survivor string) {
 					l, current, restored := loseTwoHosts(t, seed, quorum, survivor)
 					newest := l.store.tree.Backup()

@@ -20,6 +20,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/test/etcdtest"
 )
@@ -338,6 +339,7 @@ func TestIssue17623CandidateOutlivesItsToken(t *testing.T) {
 // lease. Counting from before the request was sent is safe, because the lease cannot expire earlier
 // than that estimate.
 func TestSessionDoneIsNoFence(t *testing.T) {
+	longtest.Skip(t, "waits for the store's timeouts")
 	t.Parallel()
 	const ttl = 5 * time.Second
 	s := server(t)

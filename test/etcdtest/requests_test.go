@@ -155,6 +155,7 @@ func TestIdleMemberMakesLessThanOneRequestPerSecond(t *testing.T) {
 // TestIdleStoreIsNotConsideredDead verifies that a watch on an etcd without writes gets responses
 // to its progress requests, and does not reload all keys.
 func TestIdleStoreIsNotConsideredDead(t *testing.T) {
+	longtest.Skip(t, "waits for the store's timeouts")
 	s := server(t)
 	c, count := countedClient(t, s, "", "")
 	store := etcd.New(c, "c1")
