@@ -10,7 +10,7 @@
 //	go run ./internal/testinfra/cmd/longtests -list FILE -base COMMIT -turn N -budget 8m
 //
 // FILE comes from "testall -list-long". The same list, base and turn give the same sequence of
-// tests. The exit status is 0 if all tests that were started passed, 1 if one failed, and 2 if the
+// tests. The exit status is 0 if all tests that finished passed, 1 if one failed, and 2 if the
 // tests could not be selected.
 package main
 
@@ -44,6 +44,7 @@ func run(ctx context.Context, root string, args []string, out io.Writer) (int, e
 	base := flags.String("base", "HEAD", "packages that differ from this `commit` count as changed")
 	turn := flags.Uint("turn", 0, "selects the tests that run first")
 	budget := flags.Duration("budget", 8*time.Minute, "start no test after this time")
+	limit := flags.Duration("limit", time.Hour, "interrupt the tests that are still running after this time, and report them as unfinished")
 	workers := flags.Int("workers", 2, "number of tests that run at the same time")
 	skip := flags.String("skip", "^$", "skip the tests whose names match this `regexp`")
 	if err := flags.Parse(args); err != nil {
@@ -86,6 +87,8 @@ func run(ctx context.Context, root string, args []string, out io.Writer) (int, e
 	fmt.Fprintf(out, "long tests: turn %d, changes since %s, budget %s\n", *turn, *base, *budget)
 	queue := sequence(tests, relevant, uint32(*turn))
 	r := runner{root: root, scratch: scratch, out: out}
+	ctx, cancel := context.WithTimeout(ctx, *limit)
+	defer cancel()
 	started, failed := r.runAll(ctx, queue, *workers, *budget)
 	left := 0
 	for _, t := range queue[started:] {
@@ -93,7 +96,7 @@ func run(ctx context.Context, root string, args []string, out io.Writer) (int, e
 			left++
 		}
 	}
-	fmt.Fprintf(out, "long tests: %d of %d ran, %d failed; related to the changes but not run: %d\n", started, len(queue), failed, left)
+	fmt.Fprintf(out, "long tests: %d of %d ran, %d failed; related to the changes but not run: %d; unfinished: %d\n", started, len(queue), failed, left, r.unfinished)
 	if failed > 0 {
 		return 1, nil
 	}

@@ -82,10 +82,12 @@ func TestTurnsCoverAllTests(t *testing.T) {
 func TestFailuresAndUnstartedTestsAreReported(t *testing.T) {
 	root := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod": "module " + rootModule + "\n\ngo 1.25\n",
-		"list":   fmt.Sprintf(". %[1]s TestGood\n. %[1]s TestBad\n. %[1]s TestAbsent\n", rootModule),
+		"go.mod":  "module " + rootModule + "\n\ngo 1.25\n",
+		"list":    fmt.Sprintf(". %[1]s TestGood\n. %[1]s TestBad\n. %[1]s TestAbsent\n", rootModule),
+		"endless": fmt.Sprintf(". %s TestEndless\n", rootModule),
 		"m_test.go": `package m
 import "testing"
+func TestEndless(t *testing.T) { select {} }
 func TestGood(t *testing.T) {}
 func TestAbsent(t *testing.T) { t.Skip("no server") }
 func TestBad(t *testing.T) { t.Error("rows differ") }`,
@@ -100,15 +102,16 @@ func TestBad(t *testing.T) { t.Error("rows differ") }`,
 		t.Fatalf("create a repository: %v: %s", err, out)
 	}
 	for _, c := range []struct {
-		flag string
-		code int
-		want []string
+		list, flag string
+		code       int
+		want       []string
 	}{
-		{"-budget=1h", 1, []string{"ok   . TestGood", "skip . TestAbsent", "rows differ", "FAIL . TestBad", "3 of 3 ran, 1 failed"}},
-		{"-budget=0s", 0, []string{"0 of 3 ran, 0 failed; related to the changes but not run: 3"}},
+		{"list", "-budget=1h", 1, []string{"ok   . TestGood", "skip . TestAbsent", "rows differ", "FAIL . TestBad", "3 of 3 ran, 1 failed"}},
+		{"endless", "-limit=2s", 0, []string{"unfinished . TestEndless", "0 failed", "unfinished: 1"}},
+		{"list", "-budget=0s", 0, []string{"0 of 3 ran, 0 failed; related to the changes but not run: 3"}},
 	} {
 		var out bytes.Buffer
-		code, err := run(t.Context(), root, []string{"-list", filepath.Join(root, "list"), c.flag}, &out)
+		code, err := run(t.Context(), root, []string{"-list", filepath.Join(root, c.list), c.flag}, &out)
 		if code != c.code || err != nil {
 			t.Errorf("run %s = %d, %v, want %d, nil", c.flag, code, err, c.code)
 		}

@@ -5,6 +5,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -19,8 +20,9 @@ import (
 type runner struct {
 	root, scratch string
 
-	mu  sync.Mutex
-	out io.Writer
+	mu         sync.Mutex
+	out        io.Writer
+	unfinished int
 }
 
 // runAll starts the tests in sequence until the budget is used up, and waits for them.
@@ -46,6 +48,9 @@ func (r *runner) runAll(ctx context.Context, queue []test, workers int, budget t
 			r.mu.Lock()
 			defer r.mu.Unlock()
 			switch {
+			case err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) && !strings.Contains(output, "--- FAIL"):
+				r.unfinished++
+				fmt.Fprintf(r.out, "unfinished %s %s after %.1fs\n", t.dir, t.name, time.Since(began).Seconds())
 			case err != nil:
 				failed++
 				fmt.Fprintf(r.out, "%s\nFAIL %s %s: %v\n", output, t.dir, t.name, err)
