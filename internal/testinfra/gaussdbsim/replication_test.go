@@ -4,9 +4,11 @@
 package gaussdbsim_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"syscall"
 	"testing"
 	"time"
@@ -15,6 +17,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
@@ -50,6 +54,43 @@ func TestStandbyReplicatesFromThePrimary(t *testing.T) {
 	b.mustCtl("stop", "-m", "fast")
 	b.start("standby")
 	b.follows()
+}
+
+// A client that reconnects during a fast shutdown must not write after the shutdown checkpoint. The
+// standbys would lack that WAL, and none of them could take over in a switchover.
+func TestFastShutdownEndsTheWALWithItsCheckpoint(t *testing.T) {
+	t.Parallel()
+	nodes := cluster(t, 2)
+	a, b := nodes[0], nodes[1]
+	a.exec("insert into t values (1, 'one')")
+	b.eventually("replicated", func() bool { return b.rows() == 1 })
+	old, standby := a.open(), b.pid()
+	// The frozen standby keeps the primary in the phase in which it sends its last WAL.
+	if err := errors.Join(syscall.Kill(standby, syscall.SIGSTOP), syscall.Kill(a.pid(), syscall.SIGINT)); err != nil {
+		t.Fatal(err)
+	}
+	a.eventually("the end of the old session", func() bool {
+		_, err := old.Exec(t.Context(), "select 1")
+		return err != nil
+	})
+	conn, err := gausspgx.Connect(t.Context(), a.dsn())
+	if err == nil {
+		conn.Close(t.Context())
+	}
+	wantCode(t, err, "57P03")
+	if err := syscall.Kill(standby, syscall.SIGCONT); err != nil {
+		t.Fatal(err)
+	}
+	a.eventually("stopped", func() bool { return a.pid() == 0 })
+	var logs [2][]byte
+	for i, n := range nodes {
+		if logs[i], err = os.ReadFile(n.path("pg_xlog/" + xlog.FileName)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if !bytes.Equal(logs[0], logs[1]) {
+		t.Errorf("the standby has %d bytes of WAL, want the primary's %d bytes", len(logs[1]), len(logs[0]))
+	}
 }
 
 // TestCommitsSurviveACrash kills the primary between commits and verifies that all acknowledged

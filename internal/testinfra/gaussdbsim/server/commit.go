@@ -186,7 +186,7 @@ func (s *Server) writableLocked(what string) error {
 	switch {
 	case s.mu.mode != opengauss.ModePrimary && s.mu.mode != opengauss.ModeNormal:
 		return readOnly
-	case s.mu.phase != steady:
+	case s.mu.phase != steady, s.mu.draining:
 		return &sql.Error{Code: "57P03", Message: "the database system is shutting down"}
 	}
 	return nil

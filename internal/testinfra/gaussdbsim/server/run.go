@@ -328,10 +328,16 @@ func (s *Server) postmaster(signals <-chan os.Signal) error {
 }
 
 // shutdown is the first phase of a fast shutdown: sessions end, and the standbys receive the
-// remaining WAL.
+// remaining WAL. Like the real server, it rejects new sessions from now on (postmaster.cpp:
+// canAcceptConnections), so the shutdown checkpoint is the last record.
 func (s *Server) shutdown() {
 	s.out.printf("received fast shutdown request")
-	s.endSessions()
+	s.mu.Lock()
+	s.mu.draining = true
+	for _, c := range s.mu.sessions {
+		c.terminate(errShutdown)
+	}
+	s.mu.Unlock()
 	if s.inRecovery() || s.dcf != nil {
 		return
 	}
@@ -356,7 +362,8 @@ func (s *Server) shutdown() {
 	// Ignore a timeout, so that unresponsive standbys cannot block the shutdown.
 	_ = s.wait(ctx, func() bool {
 		for snd := range s.mu.senders {
-			if snd.state == opengauss.SenderStreaming && snd.ack.Flush < end {
+			// A standby that is still catching up counts too (walsender.cpp: WalSndLoop).
+			if snd.state != opengauss.SenderBackup && snd.ack.Flush < end {
 				return false
 			}
 		}

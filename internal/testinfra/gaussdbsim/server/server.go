@@ -86,6 +86,7 @@ type Server struct {
 		nextID     uint32
 		conns      map[net.Conn]bool
 		closing    bool
+		draining   bool // a fast shutdown has begun
 		changed    chan struct{}
 		role       context.Context // canceled when the server's role changes
 		endRole    context.CancelCauseFunc

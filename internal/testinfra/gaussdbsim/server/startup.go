@@ -309,7 +309,7 @@ func (c *client) newSession(user string, tool bool) (*session, error) {
 	sess.key = binary.BigEndian.Uint32(key[:])
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.mu.closing {
+	if s.mu.closing || s.mu.draining {
 		return nil, sql.Errorf("57P03", "the database system is shutting down")
 	}
 	s.mu.sessions[sess.id] = sess
