@@ -21,11 +21,13 @@ import (
 
 	"github.com/gausskit/gausskit/ha/route"
 	"github.com/gausskit/gausskit/internal/pgxread"
+	"github.com/gausskit/gausskit/internal/slowstart"
 )
 
 // session is the state of one pooled connection.
 type session struct {
 	target     *route.Target
+	login      *slowstart.Login
 	committing atomic.Bool // COMMIT has been sent, and the response has not arrived yet
 	warned     atomic.Bool // the server has sent a warning since the last commit began
 	abandoned  atomic.Bool // a statement's context has ended since the transaction began
@@ -57,13 +59,14 @@ func (c *Cluster) newPool(base *pgxpool.Config, purpose route.Purpose) (*pgxpool
 	//lint:ignore SA1019 the pool ignores the caller's BeforeAcquire once PrepareConn is set
 	beforeAcquire := cfg.BeforeAcquire
 	beforeConnect, prepare := cfg.BeforeConnect, cfg.PrepareConn
+	dialer := slowstart.New(c.router, purpose)
 	cfg.BeforeConnect = func(ctx context.Context, conn *pgx.ConnConfig) error {
 		if beforeConnect != nil {
 			if err := beforeConnect(ctx, conn); err != nil {
 				return err
 			}
 		}
-		return c.connect(ctx, conn, purpose)
+		return c.connect(ctx, conn, dialer, purpose)
 	}
 	cfg.PrepareConn = func(ctx context.Context, conn *pgx.Conn) (bool, error) {
 		switch {
@@ -80,24 +83,26 @@ func (c *Cluster) newPool(base *pgxpool.Config, purpose route.Purpose) (*pgxpool
 // connect opens the socket for a new connection, and configures pgx to use that socket. The chosen
 // member may change while connect waits, so connect must run before pgx chooses the host's TLS
 // settings.
-func (c *Cluster) connect(ctx context.Context, config *pgx.ConnConfig, purpose route.Purpose) error {
+func (c *Cluster) connect(ctx context.Context, config *pgx.ConnConfig, dialer *slowstart.Dialer, purpose route.Purpose) error {
 	cfg := &config.Config
 	ctx, cancel := context.WithTimeout(ctx, c.wait)
 	defer cancel()
-	socket, target, err := c.router.Dial(ctx, purpose, route.DialFunc(cfg.DialFunc))
+	dialed, err := dialer.Dial(ctx, slowstart.Request{Dial: route.DialFunc(cfg.DialFunc)})
 	if err != nil {
 		return err
 	}
+	socket, target := dialed.Socket, dialed.Target
 	attempts := slices.DeleteFunc(hosts(cfg), func(h *pgconn.FallbackConfig) bool { return address(h) != target.Address })
 	if len(attempts) == 0 {
 		return errors.Join(errors.New("client: connect: BeforeConnect must not change the hosts"), socket.Close())
 	}
 	cfg.Host, cfg.Port, cfg.TLSConfig, cfg.Fallbacks = attempts[0].Host, attempts[0].Port, attempts[0].TLSConfig, attempts[1:]
 	cfg.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
-	s, afterConnect := &session{target: target}, cfg.AfterConnect
+	s, afterConnect := &session{target: target, login: dialed.Login}, cfg.AfterConnect
 	s.attach(cfg, socket)
 	s.watchEnd(cfg)
 	cfg.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
+		s.login.Done() // pgx has no hook for a failed login, whose slot expires instead
 		conn.CustomData()[sessionKey] = s
 		s.describe(conn, config.DefaultQueryExecMode)
 		if purpose == route.Write {
@@ -144,8 +149,11 @@ func (s *session) watchEnd(cfg *pgconn.Config) {
 	onError, buildHandler, buildFrontend := cfg.OnPgError, cfg.BuildContextWatcherHandler, cfg.BuildFrontend
 	cfg.BuildFrontend = func(r io.Reader, w io.Writer) *pgproto3.Frontend { return buildFrontend(pgxread.Wrap(r), w) }
 	cfg.OnPgError = func(conn *pgconn.PgConn, err *pgconn.PgError) bool {
-		if err.Code == codeIdleInTransaction || err.Code == codeTransactionTimeout {
+		switch err.Code {
+		case codeIdleInTransaction, codeTransactionTimeout:
 			s.timedOut.Store(true)
+		case codeCannotConnect:
+			s.login.Refused()
 		}
 		return onError == nil || onError(conn, err)
 	}

@@ -82,9 +82,17 @@ func classifyConnect(err error) error {
 	return err
 }
 
+// longestPause limits the pause after a transient error. While the primary changes or starts, the
+// pool already limits the attempts to connect, so a long pause would only prolong the outage.
+func longestPause(err error) time.Duration {
+	if hasCode(err, codeCannotConnect) || errors.Is(err, route.ErrMoved) {
+		return 20 * time.Millisecond
+	}
+	return 250 * time.Millisecond
+}
+
 // retry repeats attempt while it returns a transient error, for up to c.wait after the first failure.
 func (c *Cluster) retry(ctx context.Context, attempt func() error) error {
-	const longestPause = 250 * time.Millisecond
 	var first time.Time
 	for {
 		err := attempt()
@@ -101,7 +109,7 @@ func (c *Cluster) retry(ctx context.Context, attempt func() error) error {
 		}
 		// The pause grows with the length of the outage, so it delays recovery only by a fraction of
 		// that length.
-		if !wait.For(ctx, rand.N(min(2*time.Millisecond+failing/8, longestPause))) {
+		if !wait.For(ctx, rand.N(min(2*time.Millisecond+failing/8, longestPause(failure.error)))) {
 			return fmt.Errorf("client: %w; last error: %w", ctx.Err(), failure.error)
 		}
 	}

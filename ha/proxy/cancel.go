@@ -17,6 +17,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/route"
+	"github.com/gausskit/gausskit/internal/slowstart"
 )
 
 const (
@@ -81,7 +82,7 @@ func (p *Proxy) admitCancel(ctx context.Context, client net.Conn, purpose route.
 	defer port.encrypted.Add(-1)
 	limited, cancel := context.WithTimeout(ctx, cancelTime)
 	defer cancel()
-	server, err := p.dial(limited, client, purpose)
+	server, err := p.dial(limited, client, purpose, slowstart.Request{Urgent: func(string) bool { return true }})
 	if err != nil {
 		return false
 	}

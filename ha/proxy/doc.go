@@ -5,7 +5,7 @@
 // command gausskit proxy runs it; docs/deploy/applications.md#the-proxy is the manual.
 //
 // The proxy uses a [route.Router] to track the primary with the highest term. It closes the
-// connections to a former primary, and makes new connections wait until there is a primary. It reads
-// only a client's first packets, to recognize cancel requests, so TLS and all authentication methods
-// pass through.
+// connections to a former primary, and makes new connections wait until there is a primary. It then
+// releases them a few at a time. It examines only the start of a session, to recognize cancel requests
+// and the end of the login, so TLS and all authentication methods pass through.
 package proxy

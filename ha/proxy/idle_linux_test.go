@@ -71,10 +71,3 @@ func residentKiB(b *testing.B) int {
 	must(b, err)
 	return resident * os.Getpagesize() / 1024
 }
-
-func must(b *testing.B, err error) {
-	b.Helper()
-	if err != nil {
-		b.Fatal(err)
-	}
-}

@@ -17,6 +17,7 @@ import (
 	"go.uber.org/zap/zapcore"
 
 	"github.com/gausskit/gausskit/ha/route"
+	"github.com/gausskit/gausskit/internal/slowstart"
 )
 
 // Defaults of [Config].
@@ -53,6 +54,11 @@ type Proxy struct {
 
 // port is the state of the connections for one purpose.
 type port struct {
+	dialer *slowstart.Dialer
+	// With sslmode=prefer, pgx reconnects if the server declines TLS. places has the arrival times of
+	// such clients, so that the second connection does not queue behind all first ones.
+	places chan time.Time
+
 	placement           placement
 	examined, encrypted atomic.Int64 // connections beyond the limit that may be cancel requests
 
@@ -100,7 +106,8 @@ func New(cfg Config) (*Proxy, error) {
 	sample := zap.WrapCore(func(c zapcore.Core) zapcore.Core { return zapcore.NewSamplerWithOptions(c, 10*time.Second, 1, 0) })
 	p := &Proxy{cfg: cfg, router: router, drops: log.WithOptions(sample)}
 	for i := range p.ports {
-		p.ports[i].placement = placement{sessions: map[string]int{}, pins: map[string]*pin{}}
+		p.ports[i].placement = placement{sessions: map[string]usage{}, pins: map[string]*pin{}}
+		p.ports[i].dialer, p.ports[i].places = slowstart.New(router, route.Purpose(i)), make(chan time.Time, keptPlaces)
 	}
 	return p, nil
 }
@@ -160,7 +167,7 @@ func (p *Proxy) forward(ctx context.Context, client net.Conn, purpose route.Purp
 		return
 	}
 	port.waiting.Add(1)
-	server, early, err := p.hold(ctx, client, purpose)
+	server, early, err := p.hold(ctx, client, purpose, first)
 	port.waiting.Add(-1)
 	if errors.Is(err, context.DeadlineExceeded) {
 		port.timedOut.Add(1)
@@ -171,7 +178,10 @@ func (p *Proxy) forward(ctx context.Context, client net.Conn, purpose route.Purp
 	}
 	defer server.leave()
 	port.forwarded.Add(1)
-	cause := p.relay(ctx, client, server.Conn, append(first, early...), purpose)
+	if len(first) == 0 {
+		server.login.Done()
+	}
+	cause := p.relay(ctx, client, server, append(first, early...), purpose)
 	if cause == nil || errors.Is(cause, route.ErrClosed) {
 		return
 	}

@@ -41,10 +41,19 @@ func (l *lab) must(err error) {
 	}
 }
 
-func (l *lab) listen() net.Listener {
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (l *lab) listen() net.Listener { return listen(l.T) }
+
+func listen(t testing.TB) net.Listener {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	l.must(err)
-	l.Cleanup(func() { _ = listener.Close() })
+	must(t, err)
+	t.Cleanup(func() { _ = listener.Close() })
 	return listener
 }
 
@@ -108,9 +117,14 @@ func (l *lab) expectClosed(c net.Conn) {
 // awaitMetric waits until the sum of a metric over both ports has the given value.
 func (l *lab) awaitMetric(name string, want float64) {
 	l.Helper()
-	l.must(testkit.Retry(time.Minute, 5*time.Millisecond, func() error {
-		families, err := l.registry.Gather()
-		l.must(err)
+	awaitMetric(l.T, l.registry, name, want)
+}
+
+func awaitMetric(t testing.TB, registry *prometheus.Registry, name string, want float64) {
+	t.Helper()
+	must(t, testkit.Retry(time.Minute, 5*time.Millisecond, func() error {
+		families, err := registry.Gather()
+		must(t, err)
 		sums := map[string]float64{}
 		for _, f := range families {
 			for _, m := range f.GetMetric() {

@@ -38,7 +38,7 @@ func awaitOpening(client net.Conn) opening {
 // hold connects to a server on behalf of a client, and returns any data that the client sent while
 // waiting. It keeps reading from the client to detect a disconnect, so that clients that have left
 // do not count against the limit.
-func (p *Proxy) hold(ctx context.Context, client net.Conn, purpose route.Purpose) (server *upstream, early []byte, err error) {
+func (p *Proxy) hold(ctx context.Context, client net.Conn, purpose route.Purpose, first opening) (server *upstream, early []byte, err error) {
 	ctx, cancel := context.WithTimeout(ctx, p.cfg.Wait)
 	var reader sync.WaitGroup
 	reader.Go(func() {
@@ -55,7 +55,7 @@ func (p *Proxy) hold(ctx context.Context, client net.Conn, purpose route.Purpose
 	})
 	// Dialing needs a large stack, which this goroutine would keep for as long as the session lasts.
 	var dialer sync.WaitGroup
-	dialer.Go(func() { server, err = p.dial(ctx, client, purpose) })
+	dialer.Go(func() { server, err = p.dial(ctx, client, purpose, p.ports[purpose].request(first)) })
 	dialer.Wait()
 	cancel()
 	_ = client.SetReadDeadline(time.Unix(1, 0)) // if the connection is broken, the read fails anyway
@@ -66,7 +66,8 @@ func (p *Proxy) hold(ctx context.Context, client net.Conn, purpose route.Purpose
 
 // relay copies in both directions, and closes both connections when the server's ends, the client's
 // fails, or ctx is done. It returns the cause if the router or a TCP timeout ended the session.
-func (p *Proxy) relay(ctx context.Context, client, server net.Conn, early []byte, purpose route.Purpose) (cause error) {
+func (p *Proxy) relay(ctx context.Context, client net.Conn, to *upstream, early []byte, purpose route.Purpose) (cause error) {
+	server := to.Conn
 	closeBoth := func() { _ = errors.Join(client.Close(), server.Close()) } // either may be closed already
 	defer context.AfterFunc(ctx, closeBoth)()
 	socket := server
@@ -74,6 +75,10 @@ func (p *Proxy) relay(ctx context.Context, client, server net.Conn, early []byte
 		socket = routed.NetConn()
 	}
 	toServer, toClient := &stream{to: fastIO(socket), total: &p.ports[purpose].sent}, &stream{to: fastIO(client), total: &p.ports[purpose].received}
+	if to.login.Paced() {
+		w := &loginWatch{login: to.login, arrived: to.arrived, places: p.ports[purpose].places}
+		toServer.watch, toClient.watch = w.request, w.response
+	}
 	var sender sync.WaitGroup
 	ended := make(chan struct{})
 	sender.Go(func() {
@@ -118,12 +123,16 @@ func (p *Proxy) relay(ctx context.Context, client, server net.Conn, early []byte
 type stream struct {
 	to                io.Writer
 	total             *atomic.Int64
-	started           atomic.Bool // data has been forwarded
+	watch             func([]byte) bool // if set, it is called with the data until it returns false
+	started           atomic.Bool       // data has been forwarded
 	readErr, writeErr error
 }
 
 func (s *stream) write(b []byte) {
 	if len(b) > 0 {
+		if s.watch != nil && !s.watch(b) {
+			s.watch = nil
+		}
 		s.started.Store(true)
 		s.total.Add(int64(len(b)))
 		_, s.writeErr = s.to.Write(b)

@@ -13,13 +13,20 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/route"
+	"github.com/gausskit/gausskit/internal/slowstart"
 )
 
 // placement records where the sessions of one port are. It is safe for concurrent use.
 type placement struct {
 	mu       sync.Mutex
-	sessions map[string]int  // by server address
-	pins     map[string]*pin // by client host; used only with Config.ReadAffinity
+	sessions map[string]usage // by server address
+	pins     map[string]*pin  // by client host; used only with Config.ReadAffinity
+}
+
+// usage describes the sessions on one server.
+type usage struct {
+	sessions int
+	since    time.Time // when the server last had none
 }
 
 // pin is the server for the connections of one client host.
@@ -32,6 +39,8 @@ type pin struct {
 type upstream struct {
 	net.Conn
 	address string
+	login   *slowstart.Login
+	arrived time.Time
 	leave   func() // closes the connection, and removes it from the placement
 }
 
@@ -54,58 +63,53 @@ func (p *Proxy) candidates(purpose route.Purpose) []string {
 	return slices.Compact(addresses)
 }
 
-// dial connects to a server for a client. It waits until one is available or ctx ends.
-func (p *Proxy) dial(ctx context.Context, client net.Conn, purpose route.Purpose) (*upstream, error) {
+// dial connects to a server for a client. It waits until one is available and can take another login,
+// or ctx ends.
+func (p *Proxy) dial(ctx context.Context, client net.Conn, purpose route.Purpose, r slowstart.Request) (*upstream, error) {
 	where := &p.ports[purpose].placement
-	var conn net.Conn
-	var target *route.Target
+	var conn slowstart.Conn
 	var err error
 	unpin := func() {}
+	r.Dial = new(net.Dialer).DialContext
 	if purpose == route.Read && p.cfg.ReadAffinity {
 		host, _, _ := net.SplitHostPort(client.RemoteAddr().String()) // clients without a host share one server
 		var pinned *pin
 		pinned, unpin = where.pin(host)
-		conn, target, err = p.dialPinned(ctx, pinned)
+		conn, err = p.dialPinned(ctx, pinned, r)
 	} else {
-		conn, target, err = p.router.Dial(ctx, purpose, new(net.Dialer).DialContext)
+		conn, err = p.ports[purpose].dialer.Dial(ctx, r)
 	}
 	if err != nil {
 		unpin()
 		return nil, err
 	}
-	where.count(target.Address, 1)
-	return &upstream{conn, target.Address, func() {
-		_ = conn.Close() // it may be closed already
-		where.count(target.Address, -1)
+	where.count(conn.Target.Address, 1)
+	return &upstream{conn.Socket, conn.Target.Address, conn.Login, r.Arrived, func() {
+		_ = conn.Socket.Close() // it may be closed already
+		where.count(conn.Target.Address, -1)
+		conn.Login.Done()
 		unpin()
 	}}, nil
 }
 
 // dialPinned connects to a pin's server. It moves the pin if that server no longer qualifies for reads,
 // or is unreachable.
-func (p *Proxy) dialPinned(ctx context.Context, pinned *pin) (net.Conn, *route.Target, error) {
-	const attemptTimeout = 2 * time.Second
-	where := &p.ports[route.Read].placement
+func (p *Proxy) dialPinned(ctx context.Context, pinned *pin, r slowstart.Request) (slowstart.Conn, error) {
+	port := &p.ports[route.Read]
 	// Skip a random number of turns, or all proxies would choose the same standby.
 	var proposed *route.Target
 	for range 1 + rand.IntN(max(len(p.Status().Standbys), 1)) {
 		var err error
-		if proposed, err = p.router.Await(ctx, route.Read); err != nil {
-			return nil, nil, err
+		if proposed, err = port.dialer.Await(ctx); err != nil {
+			return slowstart.Conn{}, err
 		}
 	}
-	target := where.move(pinned, nil, proposed)
-	attempt, cancel := context.WithTimeout(ctx, attemptTimeout)
-	defer cancel()
-	conn, err := target.Dial(attempt, new(net.Dialer).DialContext)
-	if err == nil {
-		return conn, target, nil
+	r.Preferred = port.placement.move(pinned, nil, proposed)
+	conn, err := port.dialer.Dial(ctx, r)
+	if err == nil && conn.Target != r.Preferred {
+		port.placement.move(pinned, r.Preferred, conn.Target)
 	}
-	conn, other, err := p.router.Dial(ctx, route.Read, new(net.Dialer).DialContext)
-	if err == nil {
-		where.move(pinned, target, other)
-	}
-	return conn, other, err
+	return conn, err
 }
 
 // move sets a pin's server if it has none that qualifies, or has the failed one. It returns the server.
@@ -139,7 +143,20 @@ func (w *placement) pin(host string) (pinned *pin, release func()) {
 func (w *placement) count(address string, change int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.sessions[address] += change; w.sessions[address] == 0 {
+	u, used := w.sessions[address]
+	if !used {
+		u.since = time.Now()
+	}
+	u.sessions += change
+	if w.sessions[address] = u; u.sessions == 0 {
 		delete(w.sessions, address)
 	}
+}
+
+// usedBefore reports whether a server can have a session that began before the given time.
+func (w *placement) usedBefore(address string, t time.Time) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	u, used := w.sessions[address]
+	return used && !u.since.After(t)
 }
