@@ -12,6 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/successor"
 )
 
 // loopEnd is the reason why the loop exited.
@@ -200,6 +201,9 @@ func (n *Node) start(ctx context.Context, a *Action, began Instant) {
 		}
 	}
 	limit, cancel := context.WithTimeout(ctx, a.Limit)
+	if m := &n.decision.Machine; m.HandTo != "" {
+		limit = successor.With(limit, successor.Hint{Member: string(m.HandTo), Waited: began.Sub(m.HandSince), Leaving: n.view.Closing})
+	}
 	n.cancels[lane] = cancel
 	known, with := n.view.Cluster, n.resourcesFor(n.decision.Machine.State)
 	n.workers.Go(func() {

@@ -274,6 +274,10 @@ type Server struct {
 	// CopyInPlace deletes the old data before copying, instead of afterwards. This needs half the
 	// disk space, but a failed copy leaves no data. PostgreSQL only. Default false.
 	CopyInPlace bool `json:"copyInPlace,omitempty" yaml:"copyInPlace,omitempty"`
+	// PrewarmRate makes a standby load the blocks that are in its upstream's shared buffers into the page
+	// cache, at most this much per second. Every member needs pg_prewarm in shared_preload_libraries.
+	// PostgreSQL only. Default: nothing is loaded.
+	PrewarmRate ha.Bytes `json:"prewarmRate,omitempty" yaml:"prewarmRate,omitempty"`
 	// Copy is the program that creates the data directory of a new member instead of pg_basebackup,
 	// such as [pgbackrest, restore]. It runs as the server's user. WAL newer than the backup is
 	// streamed from the primary or fetched by restore_command. If the program fails, pg_basebackup

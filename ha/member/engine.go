@@ -107,7 +107,7 @@ func (c *Config) postgres() postgres.Config {
 		Member: c.Name, DataDir: c.DataDir, Host: host, Port: port, Listen: s.Listen, RunDir: s.RunDir, BinDir: s.Programs, UpgradeBinDir: s.UpgradePrograms, OSUser: s.OSUser, Superuser: s.Superuser,
 		Replication: postgres.Replication{User: c.Replication.User, Networks: c.Replication.Networks, Params: c.Replication.Params, ClientCert: c.Replication.ClientCert},
 		Parameters:  s.Parameters, Access: s.Access, InitOptions: c.Setup.InitOptions, CopyInPlace: s.CopyInPlace,
-		SavedWAL: ha.WALSaving(s.SavedWAL),
+		SavedWAL: ha.WALSaving(s.SavedWAL), PrewarmRate: s.PrewarmRate,
 	}
 }
 

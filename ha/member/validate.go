@@ -196,7 +196,7 @@ func (k *checker) engine() {
 		for key, is := range map[string]bool{
 			"replication.networks": len(c.Replication.Networks) > 0, "replication.params": len(c.Replication.Params) > 0,
 			"server.superuser": c.Server.Superuser != "", "server.upgradePrograms": c.Server.UpgradePrograms != "", "server.copyInPlace": c.Server.CopyInPlace, "server.copy": len(c.Server.Copy.Run) > 0,
-			"setup.program": len(c.Setup.Program.Run) > 0, "replication.clientCert": c.Replication.ClientCert != "",
+			"setup.program": len(c.Setup.Program.Run) > 0, "replication.clientCert": c.Replication.ClientCert != "", "server.prewarmRate": c.Server.PrewarmRate != 0,
 		} {
 			k.add(is, key, "has no effect with openGauss")
 		}
@@ -334,7 +334,7 @@ var (
 	engineKeys = map[string]string{ // read-only
 		"Member": "name", "Host": "address", "Port": "address", "DataDir": "dataDir", "RunDir": "server.runDir", "BinDir": "server.programs", "Home": "server.programs",
 		"Listen": "server.listen", "Superuser": "server.superuser", "Parameters": "server.parameters", "Access": "server.access", "InitOptions": "setup.initOptions",
-		"SavedWAL.Dir": "server.savedWal.dir", "SavedWAL.Keep": "server.savedWal.keep", "UpgradeBinDir": "server.upgradePrograms",
+		"SavedWAL.Dir": "server.savedWal.dir", "SavedWAL.Keep": "server.savedWal.keep", "UpgradeBinDir": "server.upgradePrograms", "PrewarmRate": "server.prewarmRate",
 		"Replication": "replication", "User": "replication.user", "Password": "replication.password", "Peers": "replication.peers", "OtherCluster": "replication.otherCluster",
 	}
 )

@@ -43,6 +43,9 @@ func (la *localArchiver) Settings(ctx context.Context) (archive.Settings, error)
 	return a, errors.Join(cerr, rerr, err)
 }
 
+// archiverQuery returns the process ID of the archiver, or 0.
+const archiverQuery = "SELECT coalesce(max(pid), 0) FROM pg_stat_get_activity(NULL) WHERE backend_type = 'archiver'"
+
 // Wake tells the server's archiver to check for work, which it otherwise does once a
 // minute.
 func (la *localArchiver) Wake(ctx context.Context) error {
@@ -52,7 +55,7 @@ func (la *localArchiver) Wake(ctx context.Context) error {
 	}
 	var pid int
 	err = la.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
-		return conn.QueryRow(ctx, "SELECT coalesce(max(pid), 0) FROM pg_stat_activity WHERE backend_type = 'archiver'").Scan(&pid)
+		return conn.QueryRow(ctx, archiverQuery).Scan(&pid)
 	})
 	if err != nil || pid == 0 {
 		return err

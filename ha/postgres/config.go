@@ -92,6 +92,11 @@ type Config struct {
 	// data directory is a mount point, or has tablespaces or a WAL directory elsewhere.
 	CopyInPlace bool
 
+	// PrewarmRate, if not zero, makes a standby load the blocks that are in its upstream's shared buffers
+	// into the page cache, at most this many bytes per second and at least 1 MiB. The upstream needs
+	// pg_prewarm in shared_preload_libraries.
+	PrewarmRate ha.Bytes
+
 	// FirstCopy, if set, replaces pg_basebackup for the first copy of a member without data, for
 	// example to restore a backup. It must fill DataDir, which exists and is empty, with files
 	// owned by the server's user. The server then fetches the remaining WAL from the upstream or
@@ -228,6 +233,9 @@ func (c Config) Validate() error {
 	}
 	if c.BinDir != "" {
 		v.path("BinDir", c.BinDir)
+	}
+	if c.PrewarmRate != 0 && c.PrewarmRate < ha.MiB {
+		v.add("PrewarmRate", "%v: want 0 or at least 1 MiB", c.PrewarmRate)
 	}
 	if c.Port < 1 || c.Port > 65535 {
 		v.add("Port", "%d: want 1 to 65535", c.Port)

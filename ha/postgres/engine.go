@@ -75,12 +75,14 @@ type Engine struct {
 	walWatch      walWatch
 	relations     tablespace.Relations // see listRelations; guarded by ops
 
-	storedTimeline atomic.Uint32 // ha.StartSpec.Timeline of the last start
-	logs           sync.Once     // starts limitLogSize
-	supervisor     sync.Once     // runs checkSupervisor
-	claim          postmaster.Claim
-	note           engine.Note
-	records        engine.Note
+	storedTimeline  atomic.Uint32 // ha.StartSpec.Timeline of the last start
+	firstCheckpoint atomic.Int64  // postmaster for which finishFirstCheckpoint has run
+	warming         sync.Once     // starts keepWarm
+	logs            sync.Once     // starts limitLogSize
+	supervisor      sync.Once     // runs checkSupervisor
+	claim           postmaster.Claim
+	note            engine.Note
+	records         engine.Note
 }
 
 var (

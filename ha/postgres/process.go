@@ -119,6 +119,7 @@ func (e *Engine) recordServer(pid int) {
 		}
 	}()
 	e.limitLogSize()
+	e.keepWarm()
 	err = e.procs.seen.Remember(dir, pid, func(path, text string) error { return errors.Join(e.dir.MakeRunDir(), e.dir.WritePath(path, text)) })
 	if err != nil {
 		e.log.Warn("cannot record which server is running", zap.Error(err))

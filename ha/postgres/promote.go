@@ -20,15 +20,14 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/postmaster"
-	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // Promote writes the synchronous set and waits until all received WAL is replayed, terminating any
 // sessions that block replay. It then requests the promotion with a signal file, as pg_ctl does,
 // and polls until recovery has ended. A guard value in synchronous_standby_names blocks commits
 // until the set takes effect, so no commit is acknowledged too early. Slots for the members of the
-// set are created first. Afterwards a checkpoint runs in the background; until it completes,
-// pg_rewind cannot see this server's new timeline.
+// set are created first. Afterwards a checkpoint runs in the background, at full speed only if it is
+// small or a member needs it for pg_rewind.
 //
 // WAL that was received but not replayed is read from disk before the server is signaled. If that
 // WAL is damaged before spec.LSN, the error is ha.ErrShortPromotion. One incomplete record is
@@ -136,17 +135,7 @@ func (e *Engine) promoteOnce(ctx context.Context, spec ha.PromoteSpec, restore *
 	}
 	e.archive.Complete()
 	e.preparePrimary()
-	e.tasks.run(func(ctx context.Context) {
-		const delay, limit = 500 * time.Millisecond, time.Minute
-		ctx, cancel := context.WithTimeout(ctx, limit)
-		defer cancel()
-		if !wait.For(ctx, delay) { // let the standbys connect first, because commits are waiting for them
-			return
-		}
-		if err := e.local.checkpoint(ctx); err != nil {
-			e.log.Info("cannot run a checkpoint after the promotion", zap.Error(err))
-		}
-	})
+	e.finishFirstCheckpoint(srv)
 	return nil
 }
 

@@ -129,7 +129,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	e.log.Info("this member's WAL has diverged from the upstream's; running pg_rewind", zap.Stringer("lsn", mine.LSN), zap.Uint32("timeline", mine.TLI),
 		zap.String("upstream", string(spec.Upstream.Member)), zap.Stringer("upstreamLsn", log.LSN), zap.Uint32("upstreamTimeline", log.TLI))
 	failure := e.rewind(ctx, spec.Upstream, log, mine.TLI)
-	if failure == nil || errors.Is(failure, errRewindRejected) || errors.Is(failure, pgdata.ErrReplaced) {
+	if failure == nil || errors.Is(failure, errRewindRejected) || errors.Is(failure, errRewindEarly) || errors.Is(failure, pgdata.ErrReplaced) {
 		return failure
 	}
 	if ctx.Err() != nil {
@@ -231,6 +231,10 @@ func (e *Engine) startBehind(ctx context.Context, up ha.Upstream) error {
 // errRewindRejected means that the upstream is currently rejecting pg_rewind's connection. All
 // clients reconnect after a failover, and waiting for a free connection is faster than a full copy.
 var errRewindRejected = errors.New("the upstream has no free connection for pg_rewind")
+
+// errRewindEarly means that the upstream is still writing its first checkpoint. That takes longest in a large
+// database, where a full copy takes longer still.
+var errRewindEarly = errors.New("the upstream is not ready for pg_rewind yet")
 
 // rewind runs pg_rewind and starts the server. It is called after measure, which found the given timeline.
 func (e *Engine) rewind(ctx context.Context, up ha.Upstream, log pgdata.UpstreamWAL, timeline uint32) error {
@@ -365,11 +369,15 @@ func (pc *peerClient) awaitRewindable(ctx context.Context, up ha.Upstream, tli u
 	if standby && !pc.programs.caps().rewindStandby {
 		return "", fmt.Errorf("pg_rewind in PostgreSQL %d cannot read from a standby", pc.programs.bin().Major)
 	}
-	return conn.Config().Database, poll(ctx, "the upstream's checkpoint after its promotion", func() (bool, error) {
+	err = poll(ctx, "the upstream's checkpoint after its promotion", func() (bool, error) {
 		var at uint32
-		err := conn.QueryRow(ctx, "SELECT timeline_id FROM pg_control_checkpoint()").Scan(&at)
+		err := conn.QueryRow(ctx, rewindQuery).Scan(&at)
 		return at >= tli || standby, err
 	})
+	if err != nil && ctx.Err() != nil {
+		err = fmt.Errorf("%w: %w", errRewindEarly, err)
+	}
+	return conn.Config().Database, err
 }
 
 // verify checks that the rewound data is part of the upstream's WAL history. pg_rewind wrongly

@@ -352,6 +352,9 @@ func (e *Engine) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.Star
 	if err := e.explainExit(ctx, e.awaitConnection(ctx, mode), begin); err != nil {
 		return err
 	}
+	if mode == ha.StartStandby && d.Sync != "" { // its checkpointer starts with this value, so a promotion needs no checkpoint to enforce one
+		e.syncConfirmed.Store(int64(pid))
+	}
 	e.crashes.Started(begin)
 	e.log.Info("started the server", zap.Int("pid", pid), zap.Bool("standby", mode == ha.StartStandby), zap.String("upstream", string(d.Upstream.Member)))
 	return nil

@@ -17,7 +17,8 @@ import (
 // Stop sends the same signals as pg_ctl and waits until no process of the data directory remains,
 // including children of a dead postmaster. It cancels any other operation in progress. A frozen
 // server responds only to StopKill. StopFast waits for standbys that are receiving WAL, but only
-// briefly for other replication clients and for the archiver.
+// briefly for other replication clients and for the archiver. In a switchover it waits only for the
+// standby that takes over.
 func (e *Engine) Stop(ctx context.Context, how ha.StopMode) error {
 	leave, err := e.ops.EnterStop(ctx)
 	if err != nil {
@@ -50,6 +51,7 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 			sent, stopped = srv.pid, true
 			if how == ha.StopFast {
 				others = e.clients(ctx, srv)
+				defer e.hurryHandover(ctx, srv)()
 			}
 			if err := postmaster.Signal(srv.pid, sig); err != nil {
 				return err
@@ -75,19 +77,4 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 		e.markAfterShutdown(ctx)
 	}
 	return e.procs.removeLockFiles()
-}
-
-// Checkpoint makes the server flush the data that a shutdown would otherwise have to write.
-func (e *Engine) Checkpoint(ctx context.Context) error {
-	return e.failed("checkpoint", e.local.checkpoint(ctx))
-}
-
-func (s *localServer) checkpoint(ctx context.Context) error {
-	conn, err := s.connect(ctx)
-	if err != nil {
-		return err
-	}
-	defer closeSession(conn)
-	_, err = conn.Exec(ctx, "CHECKPOINT")
-	return err
 }

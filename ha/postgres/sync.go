@@ -45,6 +45,7 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	if standby {
 		return ha.ErrWrongMode
 	}
+	e.finishFirstCheckpoint(srv) // an earlier manager may have promoted the server
 	if set.K > 0 && e.IsUnmanaged() {
 		if err := e.admitStandbys(ctx, srv, set); err != nil {
 			return err

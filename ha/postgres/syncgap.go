@@ -37,6 +37,9 @@ func (e *Engine) wrote(names string) {
 	if was := e.inForce.Load(); was != nil && was.value != names {
 		e.inForce.Store(nil)
 	}
+	if names == "" {
+		e.syncConfirmed.Store(0)
+	}
 	e.written.Store(&names)
 }
 

@@ -49,6 +49,7 @@ server:
   superuser: postgres
   copy: {run: [/usr/bin/pgbackrest, --stanza=orders, --type=standby, restore], limit: 6h}
   copyInPlace: false
+  prewarmRate: 16 MiB
   savedWal: {dir: /var/lib/gausskit/saved-wal, maxSize: 2 GiB, keep: 3}
   keepStandby: false
   writeProbe: handOver

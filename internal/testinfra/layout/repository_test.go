@@ -103,6 +103,7 @@ func arrows() []layout.Arrow {
 		{Package: "ha/metrics", May: []string{"ha", "sdr", "github.com/prometheus/client_golang/..."}},
 		{Package: "ha/postgres", May: []string{"ha", "ha/postgres/internal/...", internal, pgx, zap}},
 		{Package: "ha/postgres/internal/pgdata", May: []string{"ha", internal, zap}},
+		{Package: "ha/postgres/internal/prewarm", May: []string{"internal/engine", "golang.org/x/sys/unix"}},
 		{Package: "ha/postgres/internal/pgconf", May: []string{"ha", "ha/postgres/internal/pgdata", internal, zap, "github.com/xdg-go/stringprep"}},
 		{Package: "ha/postgres/internal/archive", May: []string{"ha", "ha/postgres/internal/pgdata", "ha/postgres/internal/pgconf", internal, zap}},
 		{Package: "ha/opengauss/internal/archive", May: []string{"ha", internal, zap}},

@@ -1,0 +1,77 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/gausskit/gausskit/internal/wait"
+)
+
+func TestStopPreparation(t *testing.T) {
+	const ms, s = time.Millisecond, time.Second
+	none := func(time.Duration) int64 { return 0 }
+	for _, c := range []struct {
+		name        string
+		budget      time.Duration
+		checkpoints []time.Duration // all of them must run
+		backlog     func(since time.Duration) int64
+		took        time.Duration
+	}{
+		{"idle", 15 * s, []time.Duration{20 * ms}, none, 20 * ms},
+		{"shrinks", 15 * s, []time.Duration{4 * s, s, 300 * ms, 90 * ms}, none, 5390 * ms},
+		{"levels", 15 * s, []time.Duration{4 * s, s, 900 * ms}, none, 5900 * ms},
+		{"slow disk", 15 * s, []time.Duration{8 * s}, none, 8 * s},
+		{"late request", -s, []time.Duration{s}, func(time.Duration) int64 { return 1 << 30 }, s},
+		{"successor catches up", 15 * s, []time.Duration{200 * ms, 400 * ms, 50 * ms}, func(d time.Duration) int64 { return 2<<20 + int64(5*s-d) }, 5450 * ms},
+		{"successor falls behind", 15 * s, []time.Duration{50 * ms, 50 * ms}, func(d time.Duration) int64 { return 1<<30 + int64(d) }, 2120 * ms},
+		{"successor is too far behind", 15 * s, []time.Duration{s, s, 80 * ms}, func(d time.Duration) int64 { return int64(time.Hour - d) }, 11080 * ms},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				began, left := time.Now(), slices.Clone(c.checkpoints)
+				p := stopPreparation{budget: c.budget, backlog: func() int64 { return c.backlog(time.Since(began)) }}
+				p.checkpoint = func() error {
+					if len(left) == 0 {
+						return errors.New("one checkpoint too many")
+					}
+					wait.For(t.Context(), left[0])
+					left = left[1:]
+					return nil
+				}
+				rounds, err := p.run(t.Context())
+				if took := time.Since(began); err != nil || len(left) > 0 || took != c.took {
+					t.Errorf("run() = %v, %v after %v, want %d rounds in %v", rounds, err, took, len(c.checkpoints), c.took)
+				}
+			})
+		})
+	}
+}
+
+func TestPacer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		streaming := true
+		p := pacer{rate: 1 << 20, goOn: func() bool { return streaming }}
+		for range 2 {
+			wait.For(t.Context(), time.Hour) // gives no credit
+			began := time.Now()
+			for range 1280 {
+				if err := p.take(t.Context(), 8192); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if took := time.Since(began); took < 9900*time.Millisecond || took > 10*time.Second {
+				t.Errorf("10 MiB at 1 MiB/s took %v, want 10s", took)
+			}
+		}
+		streaming = false
+		if err := p.take(t.Context(), 1); !errors.Is(err, errNotStreaming) {
+			t.Errorf("take() = %v without streaming, want %v", err, errNotStreaming)
+		}
+	})
+}
