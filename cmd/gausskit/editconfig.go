@@ -61,7 +61,8 @@ func (p *program) editConfigCommand() *cobra.Command {
 		Use:   "edit-config",
 		Short: "Change the cluster's settings, server parameters or pg_hba.conf rules",
 		Long: "Edit the cluster's settings in $VISUAL or $EDITOR. The command validates them and shows the changes before\n" +
-			"applying them. They take effect immediately. docs/reference/cluster-settings.md lists each setting with its range.\n\n" +
+			"applying them. If they raise the durability, it waits until the primary confirms that, and exits with 5 otherwise.\n" +
+			"docs/reference/cluster-settings.md lists each setting with its range.\n\n" +
 			"-p, --add-rule, --remove-rule and --server change the server parameters and pg_hba.conf rules of all members.\n" +
 			"Each running member validates them first, and --timeout then defaults to 30 minutes. See docs/operate/parameters.md.",
 		Example: "  gausskit edit-config\n  gausskit edit-config --set ttl=8s --set durability.k=2\n  gausskit edit-config --set maxLag=   # reset to the default\n" +
@@ -165,12 +166,27 @@ func (e *settingsEdit) plan(ctx context.Context) (ha.Plan, error) {
 		before := now
 		if now, err = e.p.settings(ctx, e.store); err == nil && now == before {
 			if plan.Refused == "" && len(plan.Steps) == 0 {
-				plan.Refused = "the cluster already has these settings"
+				plan.Refused = "the cluster already has these settings" + e.unconfirmed(ctx)
 			}
 			return plan, nil
 		}
 	}
 	return ha.Plan{}, err
+}
+
+// unconfirmed returns a clause if the stored durability is not known to be in force. A user sees it
+// after repeating a command that timed out.
+func (e *settingsEdit) unconfirmed(ctx context.Context) string {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	s, err := e.admin.Status(ctx)
+	if err != nil || s.Settings.Durability.K == 0 || awaitsNextPrimary(&s) {
+		return ""
+	}
+	if why := notInForce(&s, s.Settings.Durability); why != "" {
+		return ", but the durability is not confirmed: " + why
+	}
+	return ""
 }
 
 // fromText takes the settings from a file, or from an editor.

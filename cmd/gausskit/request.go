@@ -166,8 +166,12 @@ func (p *program) apply(ctx context.Context, admin *ha.Admin, plan ha.Plan, limi
 		ctx, cancel = context.WithTimeout(ctx, limit)
 		defer cancel()
 	}
+	run := admin.Apply
+	if plan.Order.Kind == ha.OrderConfig {
+		run = func(ctx context.Context, plan ha.Plan) (ha.Answer, error) { return applySettings(ctx, admin, plan) }
+	}
 	if !p.screen.out {
-		return admin.Apply(ctx, plan)
+		return run(ctx, plan)
 	}
 	watch, end := context.WithCancel(ctx)
 	told := make(chan struct{})
@@ -175,7 +179,7 @@ func (p *program) apply(ctx context.Context, admin *ha.Admin, plan ha.Plan, limi
 		defer close(told)
 		p.printProgress(admin.Watch(watch))
 	}()
-	answer, err := admin.Apply(ctx, plan)
+	answer, err := run(ctx, plan)
 	end()
 	<-told
 	return answer, err
@@ -195,7 +199,8 @@ func (p *program) printProgress(statuses <-chan ha.ClusterStatus) {
 // report prints the outcome of an operation.
 func (p *program) report(plan *ha.Plan, answer ha.Answer, err error) error {
 	var refused *ha.RefusedError
-	if p.options.output == outputJSON && (err == nil || errors.As(err, &refused)) {
+	_, unconfirmed := errors.AsType[unconfirmedError](err)
+	if p.options.output == outputJSON && (err == nil || unconfirmed || errors.As(err, &refused)) {
 		if refused != nil && answer.Code == 0 {
 			answer = ha.Answer{Code: ha.AnswerRefused, Why: refused.Why, Term: plan.Term, Primary: plan.Primary}
 		}
@@ -212,6 +217,8 @@ func (p *program) report(plan *ha.Plan, answer ha.Answer, err error) error {
 		text = stoppedText(answer)
 	case plan.Order.Kind == ha.OrderSwitchover, plan.Order.Kind == ha.OrderFailover, plan.Order.Kind == ha.OrderTakeOver, plan.Order.Kind == ha.OrderStart:
 		text = fmt.Sprintf("%s is the primary, term %s", answer.Primary, answer.Term)
+	case plan.Order.Kind == ha.OrderConfig && answer.Why != "":
+		text = "stored; " + answer.Why
 	case answer.End != 0:
 		text = fmt.Sprintf("done; no server accepts writes now. On the other site: gausskit promote-cluster --source-stopped --up-to %s", answer.End)
 	}
