@@ -107,6 +107,7 @@ type cluster struct {
 	dir     string
 	all     *hatest.Servers
 	servers []*server
+	allowed []string // the restricted parameters that all members accept
 }
 
 func withCluster(t *testing.T, test func(*cluster)) {
@@ -147,7 +148,10 @@ func (c *cluster) join() {
 
 // startAgent also starts the manager, the first time.
 func (c *cluster) startAgent(s *server) {
-	agent, err := params.NewAgent(params.AgentConfig{Cluster: "orders", Member: s.name, Store: c.store, Server: s, File: filepath.Join(c.dir, string(s.name))})
+	agent, err := params.NewAgent(params.AgentConfig{
+		Cluster: "orders", Member: s.name, Store: c.store, Server: s, File: filepath.Join(c.dir, string(s.name)),
+		Allow: func() []string { return c.allowed },
+	})
 	c.must(err)
 	s.mu.Lock()
 	s.agent = agent

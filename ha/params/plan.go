@@ -259,6 +259,10 @@ func (p *Plan) addRisks(r *Record, s *ha.ClusterStatus) {
 		risk(isBool && !on && (name == "fsync" || name == "full_page_writes"), "without %s, a power loss can corrupt the database", name)
 		risk(on && (name == "zero_damaged_pages" || name == "ignore_checksum_failure" || name == "ignore_invalid_pages"), "%s hides damage, and can destroy the rows in a damaged page", name)
 		risk(name == "archive_mode" && archives(r.Current) && !archives(p.After), "no WAL is archived unless the member files set archive_mode, so a restore cannot reach later changes")
+		removed := r.Current.Parameters[name] != "" && p.After.Parameters[name] == ""
+		risk(removed && slices.Contains([]string{"archive_command", "archive_library", "archive_dest"}, name) && !hasArchiver(p.After),
+			"without %s, no WAL is archived unless the member files set it: a restore cannot reach later changes, and WAL fills the disk while archive_mode is on", name)
+		risk(removed && name == "restore_command", "without restore_command, a standby cannot fetch WAL from the archive, and a new primary cannot check the archive for gaps, unless the member files set it")
 		risk(on && name == "data_sync_retry", "with %s, a failed write to the disk can corrupt the database", name)
 		weak := (isBool && !on) || slices.Contains([]string{"local", "remote_write"}, strings.ToLower(p.After.Parameters[name]))
 		risk(weak && name == "synchronous_commit" && s.Settings.Durability.K > 0, "synchronous_commit stays on, because the cluster replicates synchronously")
@@ -270,4 +274,9 @@ func archives(s Set) bool {
 	mode := s.Parameters["archive_mode"]
 	on, _ := guc.Bool(mode)
 	return on || strings.EqualFold(mode, "always")
+}
+
+// hasArchiver reports whether the values name a command, a library or, on openGauss, a directory that receives the WAL.
+func hasArchiver(s Set) bool {
+	return cmp.Or(s.Parameters["archive_command"], s.Parameters["archive_library"], s.Parameters["archive_dest"]) != ""
 }

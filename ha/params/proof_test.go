@@ -108,6 +108,24 @@ func TestPlanWarnsWhenArchivingEnds(t *testing.T) {
 	})
 }
 
+func TestUndoWarnsWhenArchivingEnds(t *testing.T) {
+	for name, want := range map[string]string{
+		"archive_mode": "unless the member files set archive_mode", "archive_command": "without archive_command, no WAL is archived",
+		"archive_library": "without archive_library", "restore_command": "without restore_command",
+	} {
+		withCluster(t, func(c *cluster) {
+			c.allowed = []string{name}
+			set := c.plan(name, "on", false)
+			c.apply(set, nil, "")
+			undo, err := c.Plan(c.Context(), params.Request{Undo: 1})
+			c.must(err)
+			if changed := c.plan(name, "always", false); len(set.Risks)+len(changed.Risks) > 0 || !strings.Contains(fmt.Sprint(undo.Risks), want) {
+				c.Errorf("the risks of setting, changing and undoing %s are %q, %q and %q, want only %q for the last", name, set.Risks, changed.Risks, undo.Risks, want)
+			}
+		})
+	}
+}
+
 func TestStandbyThatDoesNotStreamIsNotFirst(t *testing.T) {
 	withCluster(t, func(c *cluster) {
 		c.servers[1].mu.Lock()

@@ -5,7 +5,6 @@ package postgres
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/archive"
 	"github.com/gausskit/gausskit/internal/pgformat"
 	"github.com/gausskit/gausskit/internal/wait"
 )
@@ -20,16 +20,26 @@ import (
 const alarmArchivingDiffers ha.AlarmCode = "archiving-differs"
 
 // traits are the properties in which servers can differ without an effect on replication, but with one
-// on a later promotion or rewind. They change only with a restart.
+// on a later promotion or rewind.
 type traits struct {
-	checksums   bool
-	archiveMode string
+	checksums bool
+	archiving archive.Setup
 }
 
-const traitsTimeout = 30 * time.Second
+const (
+	traitsTimeout = 30 * time.Second
+	// traitsSoon is the delay before the first comparison, and between comparisons while the archive
+	// parameters differ. Otherwise they are compared every traitsInterval, because a reload can change them.
+	traitsSoon, traitsInterval = 5 * time.Second, time.Minute
+)
 
 func (t *traits) read(ctx context.Context, conn *pgx.Conn) error {
-	return conn.QueryRow(ctx, "SELECT current_setting('data_checksums')::bool, current_setting('archive_mode')").Scan(&t.checksums, &t.archiveMode)
+	// The engine itself removes restore_command on the command line; see noArchive.
+	const query = `SELECT current_setting('data_checksums')::bool, current_setting('archive_mode'), current_setting('archive_command'),
+		coalesce(current_setting('archive_library', true), ''), current_setting('restore_command'),
+		EXISTS (SELECT FROM pg_settings WHERE name = 'restore_command' AND source = 'command line')`
+	a := &t.archiving
+	return conn.QueryRow(ctx, query).Scan(&t.checksums, &a.Mode, &a.Command, &a.Library, &a.Restore, &a.RestoreSuspended)
 }
 
 // traits reads the traits of another member's server.
@@ -57,7 +67,7 @@ func (e *Engine) ownTraits(ctx context.Context) (t traits, err error) {
 	return t, err
 }
 
-// traitsWatch compares a standby's traits with its upstream's, once in the life of a WAL receiver.
+// traitsWatch compares a standby's traits with its upstream's while its WAL receiver is running.
 type traitsWatch struct {
 	receiver atomic.Int64 // process ID of the WAL receiver whose comparison has begun
 	result   atomic.Pointer[traitsResult]
@@ -79,10 +89,8 @@ func (e *Engine) warnOfTraits(receiver int, conninfo string, o *ha.Observation) 
 	}
 	e.tasks.run(func(ctx context.Context) {
 		// The first attempt is delayed too, because a new primary is busy with reconnecting clients.
-		for delay := 5 * time.Second; ; delay = time.Minute {
-			if !wait.For(ctx, delay) {
-				return
-			}
+		for delay := traitsSoon; wait.For(ctx, delay); {
+			delay = traitsInterval
 			if w.receiver.Load() != int64(receiver) || !e.local.streaming.Load() {
 				w.receiver.CompareAndSwap(int64(receiver), 0)
 				return
@@ -91,10 +99,11 @@ func (e *Engine) warnOfTraits(receiver int, conninfo string, o *ha.Observation) 
 			if theirs, err := e.peers.traits(ctx, up); err == nil && ownErr == nil {
 				r := &traitsResult{receiver: receiver, checksums: checksumWarning(e.cfg.Member, up.Member, ours.checksums, theirs.checksums)}
 				if !followsAnotherCluster(conninfo) {
-					r.archiving = archivingWarning(e.cfg.Member, up.Member, ours.archiveMode, theirs.archiveMode)
+					r.archiving = archive.Difference(string(e.cfg.Member), string(up.Member), ours.archiving, theirs.archiving)
 				}
-				w.result.Store(r)
-				return
+				if w.result.Store(r); r.archiving != "" {
+					delay = traitsSoon
+				}
 			}
 		}
 	})
@@ -104,16 +113,4 @@ func (e *Engine) warnOfTraits(receiver int, conninfo string, o *ha.Observation) 
 func followsAnotherCluster(conninfo string) bool {
 	params, err := pgformat.ParseConninfo(conninfo)
 	return err == nil && strings.Contains(params["application_name"], "/")
-}
-
-// archivingWarning ignores the mode "always", with which a standby can archive in place of the primary.
-func archivingWarning(member, upstream ha.MemberID, ours, theirs string) string {
-	const text = "archive_mode is on for %s, but off for %s: no WAL is archived while %[2]s is the primary"
-	switch {
-	case ours == "on" && theirs == "off":
-		return fmt.Sprintf(text, member, upstream)
-	case ours == "off" && theirs == "on":
-		return fmt.Sprintf(text, upstream, member)
-	}
-	return ""
 }

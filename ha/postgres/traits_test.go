@@ -14,11 +14,27 @@ import (
 func TestStandbyThatWouldNotArchiveIsReported(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	ctx, primary, standby := newPair(t)
-	primary.exec(ctx, t, "ALTER SYSTEM SET archive_mode = on", "ALTER SYSTEM SET archive_command = 'true'")
+	primary.exec(ctx, t, "ALTER SYSTEM SET archive_mode = on", "ALTER SYSTEM SET archive_command = 'test -n m1/%f'")
 	must(t, primary.engine.Stop(ctx, ha.StopFast))
 	primary.start(ctx, t)
-	eventually(ctx, t, func() bool {
-		w, _ := standby.observe(ctx, t).Warnings.Get("archiving-differs")
-		return strings.Contains(w.Text, "on for m1, but off for m2")
-	})
+	expect := func(text string) {
+		t.Helper()
+		eventually(ctx, t, func() bool {
+			w, raised := standby.observe(ctx, t).Warnings.Get("archiving-differs")
+			return raised == (text != "") && strings.Contains(w.Text, text)
+		})
+	}
+	expect("on for m1, but off for m2")
+
+	standby.exec(ctx, t, "ALTER SYSTEM SET archive_mode = on")
+	must(t, standby.engine.Stop(ctx, ha.StopFast))
+	standby.follow(ctx, t, primary)
+	expect("archive_command is empty or does nothing for m2")
+
+	// A reload changes the result, although the WAL receiver stays the same.
+	standby.exec(ctx, t, "ALTER SYSTEM SET archive_command = 'test -n m2/%f'", "SELECT pg_reload_conf()")
+	primary.exec(ctx, t, "ALTER SYSTEM SET restore_command = 'test -z %f'", "SELECT pg_reload_conf()")
+	expect("restore_command is set for m1, but not for m2")
+	primary.exec(ctx, t, "ALTER SYSTEM RESET restore_command", "SELECT pg_reload_conf()")
+	expect("")
 }

@@ -293,8 +293,14 @@ var alarmAdvice = []advice{ // read-only
 			"cluster](../operate/backup.md#restore-into-a-new-cluster).",
 	},
 	{
-		code:     "archiving-differs",
-		messages: []string{"archive_mode is on for m1, but off for m4: no WAL is archived while m4 is the primary"},
+		code: "archiving-differs",
+		messages: []string{
+			"archive_mode is on for m1, but off for m4: no WAL is archived while m4 is the primary",
+			"m1 archives its WAL, but archive_command is empty or does nothing for m4: …",
+			"restore_command is set for m1, but not for m4: …",
+			"archive_command names different backup tools or stanzas for m4 and m1: …",
+			"restore_command names different backup tools or stanzas for m4 and m1: …",
+		},
 		do: "Give every member the same archive parameters, and restart the servers that show a pending restart. If the member without them " +
 			"has been the primary, the archive lacks that WAL, so take a new backup.",
 	},
