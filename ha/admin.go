@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/internal/latest"
 	"github.com/gausskit/gausskit/ha/internal/storewatch"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // Admin reports the status of a cluster and submits operator requests (orders). It needs only the
@@ -68,13 +69,14 @@ type RefusedError struct {
 
 // Error returns the kind of request and the reason.
 func (e *RefusedError) Error() string {
+	outcome := "refused"
 	switch {
 	case e.Doubt:
-		return fmt.Sprintf("ha: %s may have happened, or may still happen: %s", e.Order, e.Why)
+		outcome = "may have happened, or may still happen"
 	case e.Failed:
-		return fmt.Sprintf("ha: %s failed: %s", e.Order, e.Why)
+		outcome = "failed"
 	}
-	return fmt.Sprintf("ha: %s refused: %s", e.Order, e.Why)
+	return fmt.Sprintf("ha: %s %s: %s", cause.Operation(e.Order.String()), outcome, e.Why)
 }
 
 // Uncertain reports whether the request may have taken effect, or may take effect later. See
@@ -211,10 +213,10 @@ func (a *Admin) Apply(ctx context.Context, p Plan) (Answer, error) {
 	}
 	by := Issue{ID: rand.Text(), Actor: a.actor, Wall: time.Now().UnixNano()}
 	revision, err := a.commit(ctx, p.Txn(a.keys, c, by))
+	if errors.Is(err, dcs.ErrConflict) {
+		err = ErrPlanStale
+	}
 	if err != nil {
-		if errors.Is(err, dcs.ErrConflict) {
-			return Answer{}, fmt.Errorf("ha: cannot apply %s to %s: %w", p.Order.Kind, a.cluster, ErrPlanStale)
-		}
 		return Answer{}, fmt.Errorf("ha: cannot apply %s to %s: %w", p.Order.Kind, a.cluster, err)
 	}
 	if !p.Order.At.IsZero() {
@@ -272,7 +274,7 @@ func (p *Plan) checkGoal(c *Cluster, ans Answer) Answer {
 	}
 	why := "see its manager's log"
 	if m := c.Member(p.Target); m == nil || !m.Alive() {
-		why = "its manager is not running"
+		why = ReasonDead.Description()
 	} else if problem := cmp.Or(m.Status.Problem, m.Status.Unfit); problem != "" {
 		why = problem
 	} else if c.Reign.Former == p.Target {

@@ -84,7 +84,7 @@ func (s *ClusterStatus) summary() *alarms.Cluster {
 		Name: s.Cluster, Primary: string(s.Primary), Writable: s.Writable, NeedsApproval: s.NeedsApproval,
 		ByPledges: s.ByPledges, NotFailSafe: s.NotFailSafe, K: s.Settings.Durability.K,
 		Term: uint64(s.Term), TermBegan: r.Wall, Holder: string(r.Holder), LastPrimary: string(r.lastPrimary()),
-		Promoted: r.Promoted, Released: r.Released, Quorum: r.Quorum,
+		Promoted: r.Promoted, Released: r.Released, Quorum: r.Quorum, FailSafe: r.FailSafe != nil,
 		Degraded: (*alarms.Degradation)(s.Degraded), BackupFailure: alarms.BackupFailure(s.Backups.Failed), Warnings: s.Warnings.set,
 	}
 	if s.Request != nil {

@@ -44,8 +44,8 @@ func TestChooseParent(t *testing.T) {
 		{name: "also when a better one has less to do", changes: []func(*ha.Cluster){cascade("m4", "m2", ha.Tags{})}, in: input{Current: "m2", Streams: true, Settled: true}, want: "m2, the current parent is acceptable"},
 		{name: "the preferred one has to prove itself", in: input{Current: "m2", Tags: ha.Tags{Parent: "m3"}, Streams: true}, want: "m2, the current parent is acceptable"},
 		{name: "and has done so", in: input{Current: "m2", Tags: ha.Tags{Parent: "m3"}, Streams: true, Settled: true}, want: "m3, preferred"},
-		{name: "its node is gone", changes: []func(*ha.Cluster){member("m2", dead)}, in: input{Current: "m2"}, want: "m3, best standby; m2: its manager is not running"},
-		{name: "its node is gone and it feeds on", changes: []func(*ha.Cluster){member("m2", dead)}, in: input{Current: "m2", Streams: true, Patient: true}, want: "m2, the current parent is acceptable; m2: its manager is not running"},
+		{name: "its node is gone", changes: []func(*ha.Cluster){member("m2", dead)}, in: input{Current: "m2"}, want: "m3, best standby; m2: its manager is not running, or cannot reach the store"},
+		{name: "its node is gone and it feeds on", changes: []func(*ha.Cluster){member("m2", dead)}, in: input{Current: "m2", Streams: true, Patient: true}, want: "m2, the current parent is acceptable; m2: its manager is not running, or cannot reach the store"},
 		{name: "in downtime", changes: []func(*ha.Cluster){inDowntime("m2", 0)}, in: input{Current: "m2", Streams: true, Patient: true}, want: "m3, best standby; m2: in downtime"},
 		{name: "about to be copied", changes: []func(*ha.Cluster){of("m2", func(s *ha.MemberStatus) { s.Reinit = true })}, in: input{Current: "m2", Streams: true, Patient: true}, want: "m3, best standby; m2: it is shutting down or rebuilding its data"},
 		{name: "does not stream, for a moment", changes: []func(*ha.Cluster){of("m2", func(s *ha.MemberStatus) { s.Streaming = false })}, in: input{Current: "m2", Patient: true}, want: "m2, the current parent is acceptable; m2: does not stream from the primary"},
@@ -276,7 +276,7 @@ func TestCascadeStandby(t *testing.T) {
 		if s := l.nodes["m4"].Status(); s.Writable || !strings.HasPrefix(s.Problem, "no election") {
 			t.Errorf("status of m4 = %+v, want a standby that reports no election", s)
 		}
-		if got := strings.Join(told, "\n"); !strings.HasPrefix(got, "m2, preferred") || !strings.Contains(got, "m3, best standby; m2: its manager is not running") {
+		if got := strings.Join(told, "\n"); !strings.HasPrefix(got, "m2, preferred") || !strings.Contains(got, "m3, best standby; m2: its manager is not running, or cannot reach the store") {
 			t.Errorf("parent changes:\n%s\nwant first m2, and then m3 because the manager of m2 has stopped", got)
 		}
 	})

@@ -30,7 +30,7 @@ func ExampleChooseParent() {
 		Cluster: c, Settings: ha.Settings{}.WithDefaults(), Member: "m5", Tags: ha.Tags{Cascade: true, Zone: "b"}, Current: "m2",
 	})
 	fmt.Println(choice)
-	// Output: m3, best standby; m2: its manager is not running
+	// Output: m3, best standby; m2: its manager is not running, or cannot reach the store
 }
 
 // Three members in one program. In production each runs in a program of its

@@ -263,8 +263,12 @@ func (p *Plan) judgeAll(c *Cluster, view *Observation, q Request) {
 	for i := range c.Members {
 		m := &c.Members[i]
 		reason := judgeTarget(c, view, q, m.Name)
+		why := m.why(reason)
+		if reason == ReasonEligible && !m.keptWAL() {
+			why = "it has lost WAL that it once had"
+		}
 		p.Verdicts = append(p.Verdicts, Verdict{
-			Member: m.Name, Reason: reason, Why: m.why(reason),
+			Member: m.Name, Reason: reason, Why: why,
 			Timeline: m.Status.Timeline, LSN: m.Status.LSN, Behind: shared(&c.Reign, m).Behind(last),
 		})
 	}

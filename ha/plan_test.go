@@ -101,10 +101,10 @@ func TestMakePlanForEachRequest(t *testing.T) {
 		{name: "resume", records: led(3, paused), order: ha.Order{Kind: ha.OrderResume}, step: "allow automatic role changes"},
 		{name: "resume what is not paused", records: led(3), order: ha.Order{Kind: ha.OrderResume}, refused: "the cluster is not paused"},
 
-		{name: "config", records: led(3), order: ha.Order{Kind: ha.OrderConfig, Settings: &ha.Settings{TTL: 10 * time.Second}}, step: "TTL: 5s -> 10s"},
-		{name: "config, a default that follows", records: led(3), order: ha.Order{Kind: ha.OrderConfig, Settings: &ha.Settings{TTL: 10 * time.Second}}, step: "Margin: 1s -> 2s"},
-		{name: "config, lag", records: led(3), order: ha.Order{Kind: ha.OrderConfig, Settings: &ha.Settings{MaxLag: ha.MiB}}, step: "MaxLag: 16 MiB -> 1 MiB"},
-		{name: "config, fewer copies", records: led(3, func(c *ha.Cluster) { c.Settings.Durability.K = 1 }), order: ha.Order{Kind: ha.OrderConfig, Settings: &ha.Settings{}}, step: "Durability.K: 1 -> 0", risk: "fewer copies"},
+		{name: "config", records: led(3), order: ha.Order{Kind: ha.OrderConfig, Settings: &ha.Settings{TTL: 10 * time.Second}}, step: "ttl: 5s -> 10s"},
+		{name: "config, a default that follows", records: led(3), order: ha.Order{Kind: ha.OrderConfig, Settings: &ha.Settings{TTL: 10 * time.Second}}, step: "margin: 1s -> 2s"},
+		{name: "config, lag", records: led(3), order: ha.Order{Kind: ha.OrderConfig, Settings: &ha.Settings{MaxLag: ha.MiB}}, step: "maxLag: 16 MiB -> 1 MiB"},
+		{name: "config, fewer copies", records: led(3, func(c *ha.Cluster) { c.Settings.Durability.K = 1 }), order: ha.Order{Kind: ha.OrderConfig, Settings: &ha.Settings{}}, step: "durability.k: 1 -> 0", risk: "fewer copies"},
 		{name: "config that breaks rules", records: led(3), order: ha.Order{Kind: ha.OrderConfig, Settings: &ha.Settings{TTL: time.Millisecond}}, refused: "TTL 1ms: below 500ms"},
 		{name: "config of nothing", records: led(3), order: ha.Order{Kind: ha.OrderConfig}, refused: "the request contains no settings"},
 		{name: "no order", records: led(3), order: ha.Order{}, refused: "OrderKind(0) is not a valid request"},
@@ -315,7 +315,7 @@ func TestRefusedPlanIsNotApplied(t *testing.T) {
 	if !errors.Is(err, ha.ErrRefused) || errors.Is(err, ha.ErrFailed) || !errors.As(err, &refused) {
 		t.Fatalf("error = %v, want a RefusedError that matches only ErrRefused", err)
 	}
-	if refused.Order != ha.OrderSwitchover || len(refused.Verdicts) != 3 || err.Error() != "ha: switchover refused: m2: its manager is not running" {
+	if refused.Order != ha.OrderSwitchover || len(refused.Verdicts) != 3 || err.Error() != "ha: switchover refused: m2: its manager is not running, or cannot reach the store" {
 		t.Errorf("error = %v (%+v), want a refused switchover with three verdicts", err, refused)
 	}
 }

@@ -88,13 +88,13 @@ func (p *Plan) planConfig(c *Cluster) {
 	}
 	old, next := c.Settings.WithDefaults(), p.Order.Settings.WithDefaults()
 	if old.Arbitration != next.Arbitration && c.Reign.Term != 0 {
-		p.refuse("Arbitration is %s, and cannot be changed once the cluster has a database", old.Arbitration)
+		p.refuse("arbitration is %s, and cannot be changed once the cluster has a database", old.Arbitration)
 		return
 	}
 	if next.FailSafe && !old.FailSafe && len(c.Members) > 1 {
 		for i := range c.Members {
 			if m := &c.Members[i]; m.Status.Peer == "" {
-				p.refuse("FailSafe: the manager of %s cannot be contacted by the other members, or is an older release that could no longer read the settings; configure an address for that manager, or upgrade it", m.Name)
+				p.refuse("failSafe: the manager of %s cannot be contacted by the other members, or is an older release that could no longer read the settings; configure an address for that manager, or upgrade it", m.Name)
 				return
 			}
 		}
@@ -107,7 +107,7 @@ func (p *Plan) planConfig(c *Cluster) {
 		p.Risk = "writes are acknowledged with fewer copies while standbys are missing, and eventually with none"
 	}
 	if c.degraded(old) && !c.degraded(next) {
-		p.risk("only the primary has the writes since it degraded, and a failover within MaxLag would now lose them; let a standby catch up first")
+		p.risk("only the primary has the writes since it degraded, and a failover within maxLag would now lose them; let a standby catch up first")
 	}
 	if next.Fencing < old.Fencing {
 		p.risk("it is less certain that a former primary is fenced before another is promoted")

@@ -59,7 +59,7 @@ func durationSetting(name string, at func(*Settings) *time.Duration, word ...tim
 }
 
 // differences lists the settings that differ between s and next, or returns nil if none do. The
-// entries have the form "TTL: 5s -> 8s" and follow the order of settingFields. An omitted setting
+// entries have the form "ttl: 5s -> 8s" and follow the order of settingFields. An omitted setting
 // differs from one that is set to its default, so either apply WithDefaults to both or to neither.
 func (s Settings) differences(next Settings) []string { return settingFields.Differences(&s, &next) }
 
@@ -116,7 +116,7 @@ func (d *Duration) UnmarshalJSON(text []byte) error {
 
 // MarshalJSON writes each duration twice: as a number of nanoseconds and as readable text.
 func (p Phases) MarshalJSON() ([]byte, error) {
-	return phasesText([...]string{"detect", "decide", "promote"}, p.Detect, p.Decide, p.Promote), nil
+	return fields.PhasesJSON([...]string{"detect", "decide", "promote"}, p.Detect, p.Decide, p.Promote), nil
 }
 
 // UnmarshalJSON reads the nanosecond fields and ignores the text fields that MarshalJSON adds, even
@@ -128,20 +128,11 @@ func (p *Phases) UnmarshalJSON(text []byte) error {
 
 // MarshalJSON writes each duration twice: as a number of nanoseconds and as readable text.
 func (p TermPhases) MarshalJSON() ([]byte, error) {
-	return phasesText([...]string{"detected", "decided", "promoted"}, p.Detected, p.Decided, p.Promoted), nil
+	return fields.PhasesJSON([...]string{"detected", "decided", "promoted"}, p.Detected, p.Decided, p.Promoted), nil
 }
 
 // UnmarshalJSON reads the nanosecond fields and ignores the text fields that MarshalJSON adds.
 func (p *TermPhases) UnmarshalJSON(text []byte) error {
 	type plain TermPhases
 	return json.Unmarshal(text, (*plain)(p))
-}
-
-func phasesText(names [3]string, parts ...time.Duration) []byte {
-	text, total := []byte("{"), time.Duration(0)
-	for i, part := range parts {
-		text = fmt.Appendf(text, "%q:%d,%q:%q,", names[i], part, names[i]+"Text", part)
-		total += part
-	}
-	return fmt.Appendf(text, "%q:%q}", "totalText", total)
 }

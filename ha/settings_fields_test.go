@@ -68,7 +68,7 @@ func TestEachSettingIsWrittenReadAndCompared(t *testing.T) {
 			t.Errorf("%s: %s, %v, decoded as %+v; want %+v", name, text, err, back, set)
 		}
 		top, _, _ := strings.Cut(name, ".")
-		if told := (Settings{}).differences(set); len(told) != 1 || !strings.HasPrefix(told[0], top) {
+		if told := (Settings{}).differences(set); len(told) != 1 || !strings.HasPrefix(strings.ToLower(told[0]), strings.ToLower(top)) {
 			t.Errorf("%s: differences = %q, want one that names the field", name, told)
 		}
 		p := Plan{Order: Order{Kind: OrderConfig, Settings: &set}}

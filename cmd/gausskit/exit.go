@@ -6,6 +6,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -127,8 +128,12 @@ func (p *program) explainRefusal(e *ha.RefusedError) {
 		fmt.Fprintln(p.errOut, "Add --reason, so that other operators know why.")
 		return
 	}
+	ranked := slices.ContainsFunc(e.Verdicts, func(v ha.Verdict) bool { return v.Reason == ha.ReasonChosen })
 	for _, v := range e.Verdicts {
 		text := fmt.Sprintf("%s: %s", v.Member, v.Reason.Description())
+		if v.Reason == ha.ReasonEligible && !ranked { // the request was refused before any member was chosen
+			text = fmt.Sprintf("%s: a candidate with WAL up to %s", v.Member, v.LSN)
+		}
 		if v.Why != "" {
 			text += " (" + v.Why + ")"
 		}

@@ -4,6 +4,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // orderFlags are the flags of all commands that start an operation.
@@ -129,13 +131,19 @@ func (p *program) showPlan(plan ha.Plan) error {
 
 // writePlan prints a plan for the operator to review.
 func writePlan(p *program, w io.Writer, plan *ha.Plan) {
-	what := plan.Order.Kind.String()
-	if plan.Order.Kind == ha.OrderConfig {
+	heading := "%s of %s"
+	what := cause.Operation(plan.Order.Kind.String())
+	switch plan.Order.Kind {
+	case ha.OrderConfig:
 		what = "new settings"
+	case ha.OrderRemove:
+		what, heading = "removal of "+p.paint(bold, string(cmp.Or(plan.Target, plan.Order.Member))), "%s from %s"
+	case ha.OrderApprove, ha.OrderCancel, ha.OrderEndDowntime:
+		heading = "%s in %s"
 	}
-	fmt.Fprintf(w, "%s of %s", what, p.paint(bold, plan.Cluster))
+	fmt.Fprintf(w, heading, what, p.paint(bold, plan.Cluster))
 	switch to := p.paint(bold, string(plan.Target)); {
-	case plan.Target == "":
+	case plan.Target == "", plan.Order.Kind == ha.OrderRemove:
 	case plan.Primary != "" && plan.Primary != plan.Target && (plan.Order.Kind == ha.OrderSwitchover || plan.Order.Kind == ha.OrderFailover):
 		fmt.Fprintf(w, " from %s to %s", p.paint(bold, string(plan.Primary)), to)
 	default:

@@ -149,10 +149,10 @@ func TestRestartPending(t *testing.T) {
 
 func TestSettingsAreEdited(t *testing.T) {
 	l := newLab(t, "m1", "m2")
-	l.run("edit-config", "--set", "TTL=8s", "--set", "durability.quorum=false", "--set", "Durability.K=0", "-y").wants(t, exitDone, "TTL: 5s -> 8s", "Durability.K: 1 -> 0", "fewer copies")
+	l.run("edit-config", "--set", "TTL=8s", "--set", "durability.quorum=false", "--set", "Durability.K=0", "-y").wants(t, exitDone, "ttl: 5s -> 8s", "durability.k: 1 -> 0", "fewer copies")
 	l.run("edit-config", "--set", "ttl=8s", "-y").wants(t, exitRefused, "the cluster already has these settings")
-	l.run("edit-config", "--set", "ttl=", "-y", "--reason", "the default will do").wants(t, exitDone, "TTL: 8s -> 5s")
-	l.run("history", "--settings").wants(t, exitDone, "change 1", "change 2", "the default will do", "TTL: 5s -> 8s")
+	l.run("edit-config", "--set", "ttl=", "-y", "--reason", "the default will do").wants(t, exitDone, "ttl: 8s -> 5s")
+	l.run("history", "--settings").wants(t, exitDone, "change 1", "change 2", "the default will do", "ttl: 5s -> 8s")
 	l.run("edit-config", "--undo", "1", "-y").wants(t, exitDone, "restore the settings from before change 1")
 	l.run("edit-config", "--set", "tll=8s", "-y").wants(t, exitUsage, "tll: unknown setting")
 	l.run("edit-config", "--set", "ttl=-8s", "-y").wants(t, exitUsage, "TTL")
@@ -160,7 +160,7 @@ func TestSettingsAreEdited(t *testing.T) {
 
 	// Test two editors: the first makes a valid change, and the second an invalid one.
 	l.env["EDITOR"] = "sed -i 's/k: 1/k: 1\\n    spread: true/'"
-	l.run("edit-config", "-y").wants(t, exitDone, "Durability.Spread: false -> true")
+	l.run("edit-config", "-y").wants(t, exitDone, "durability.spread: false -> true")
 	l.env["EDITOR"] = "sed -i 's/spread/sprad/'"
 	l.answer("n\n", "edit-config", "-y").wants(t, exitRefused, "sprad", "Edit them again? [Y/n]", "nothing was changed")
 	l.env["EDITOR"] = "false"
@@ -172,7 +172,7 @@ func TestSettingsAreEdited(t *testing.T) {
 	if err := os.WriteFile(file, []byte(strings.Replace(shown.out, "# ttl: 5s", "ttl: 7s", 1)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	l.run("edit-config", "--file", file, "-y").wants(t, exitDone, "TTL: 5s -> 7s")
+	l.run("edit-config", "--file", file, "-y").wants(t, exitDone, "ttl: 5s -> 7s")
 	if s := l.status().Settings; !s.Durability.Spread || s.TTL.String() != "7s" {
 		t.Errorf("settings after edit-config = %+v, want Spread and a TTL of 7s", s)
 	}

@@ -65,7 +65,7 @@ func tree(s ha.Settings) (map[string]any, error) {
 	return out, yaml.Unmarshal(text, &out) // the YAML decoder accepts JSON and keeps integers as integers
 }
 
-// parseSettings parses the format of settingsText. Keys are case-insensitive, because plans and
+// parseSettings parses the format of settingsText. Keys are case-insensitive, because
 // errors write "TTL" and "Durability.K".
 func parseSettings(text []byte) (ha.Settings, error) {
 	// Replace tabs and non-breaking spaces, which users cannot tell from ordinary spaces. This is

@@ -147,7 +147,7 @@ func chooseMembers(o *verify.Options, status ha.ClusterStatus, only []string) (a
 		switch {
 		case name == o.Primary, len(only) > 0 && !slices.Contains(only, name):
 		case !m.Alive:
-			f.Detail = "its manager is not running"
+			f.Detail = ha.ReasonDead.Description()
 		case !m.Status.Running:
 			f.Detail = "its server is not running"
 		case m.Status.Writable || m.Former:

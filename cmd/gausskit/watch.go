@@ -244,7 +244,7 @@ func changes(old, now *ha.ClusterStatus) []string {
 		case j < 0:
 			add("%s joined the cluster", m.Name)
 		case old.Members[j].Alive && !m.Alive:
-			add("%s: its manager is not running", m.Name)
+			add("%s: %s", m.Name, ha.ReasonDead.Description())
 		case !old.Members[j].Alive && m.Alive:
 			add("%s: its manager is running, state %s", m.Name, m.Status.State)
 		case old.Members[j].Status.State != m.Status.State:

@@ -54,7 +54,7 @@ func TestPageInfo(t *testing.T) {
 		for token, readOnly := range map[string]bool{operatorToken: false, readerToken: true, "": false} {
 			var info httpapi.PageInfo
 			l.ask("m1", token, http.MethodGet, "/api/v1/page", "", &info)
-			if info.ReadOnly != readOnly || info.Reasons[ha.ReasonDead.String()] != "its manager is not running" {
+			if info.ReadOnly != readOnly || info.Reasons[ha.ReasonDead.String()] != "its manager is not running, or cannot reach the store" {
 				l.Errorf("token %q: %+v", token, info)
 			}
 		}

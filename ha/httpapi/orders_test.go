@@ -100,7 +100,7 @@ func TestSettingsByHTTP(t *testing.T) {
 			return l.ask(m, operatorToken, http.MethodPatch, orders+"/settings"+query, patch, into)
 		}
 		var plan ha.Plan
-		if got := change("?dryRun=true", `{"ttl": "8s"}`, &plan); got != http.StatusOK || fmt.Sprint(plan.Steps) != "[TTL: 5s -> 8s Margin: 1s -> 1.6s Heartbeat: 1.666666666s -> 2.666666666s StoreLimit: 1s -> 1.6s StopLimit: 333.333333ms -> 533.333333ms]" {
+		if got := change("?dryRun=true", `{"ttl": "8s"}`, &plan); got != http.StatusOK || fmt.Sprint(plan.Steps) != "[ttl: 5s -> 8s margin: 1s -> 1.6s heartbeat: 1.666666666s -> 2.666666666s storeLimit: 1s -> 1.6s stopLimit: 333.333333ms -> 533.333333ms]" {
 			l.Errorf("dry run of ttl 8s = %d, %q; want 200 and the changes of TTL and of the four settings derived from it", got, plan.Steps)
 		}
 		if got := change("?reason=slow+network", `{"ttl": "8s", "durability": {"spread": true}}`, nil); got != http.StatusOK {

@@ -3,7 +3,8 @@
 
 // Package cause has the codes of members' problems and of the alarms about two sites. A code is
 // stored beside the message, and selects the advice in package remedy, so that messages can be
-// reworded freely. Codes are stored and published, so their values must not change.
+// reworded freely. Codes are stored and published, so their values must not change. The package
+// also names operations for messages.
 package cause
 
 import "strings"

@@ -14,8 +14,9 @@ var reasons = []advice{ // read-only
 		messages: []string{
 			"no node lives under its name",
 			"its manager is not running",
+			"its manager is not running, or cannot reach the store",
 		},
-		do: "Start its manager",
+		do: "Start its manager, or check its connection to the store",
 	},
 	{
 		reasons: []ha.Reason{ha.ReasonNotRunning},

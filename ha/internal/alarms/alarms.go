@@ -24,6 +24,7 @@ type Cluster struct {
 	TermBegan                  int64
 	Holder, LastPrimary        string
 	Promoted, Released, Quorum bool
+	FailSafe                   bool // the primary may continue on pledges
 
 	Request                    string // the kind of the pending request, if any
 	Missing                    string // why no running member has the database, if so

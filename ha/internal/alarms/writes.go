@@ -36,7 +36,7 @@ func (s *Cluster) writeAlarms(l *list) {
 	case s.starting():
 		l.add(Starting, "the cluster is starting for the first time and does not accept writes yet")
 	case s.Primary == "" && !s.servedByStandbys():
-		a := l.add(NoPrimary, "%s: there is no primary%s", Blocked, s.noPrimaryCause())
+		a := l.add(NoPrimary, "%s%s: there is no primary%s", Blocked, s.unlessCutOff(), s.noPrimaryCause())
 		a.Since, a.ProblemCode = s.noPrimarySince(), s.stuckVoter().ProblemCode
 	case holder != nil:
 		s.primaryAlarms(l, holder)
@@ -58,6 +58,8 @@ func (s *Cluster) primaryAlarms(l *list, m *Member) {
 		if !m.Writable {
 			problem = m.ProblemCode
 		}
+	case !m.SilentSince.IsZero() && !s.servedByStandbys() && s.unlessCutOff() != "":
+		text, since = fmt.Sprintf("%s%s: primary %s has stopped renewing its lease", Blocked, s.unlessCutOff(), m.Name), m.SilentSince
 	case !m.SilentSince.IsZero() && !s.servedByStandbys():
 		text, since = fmt.Sprintf("%s, or will be shortly: primary %s has stopped renewing its lease (its host is down, frozen or cut off)",
 			Blocked, m.Name), m.SilentSince
@@ -115,6 +117,20 @@ func (s *Cluster) servedByStandbys() bool {
 	return n >= max(s.K, 1)
 }
 
+// unlessCutOff returns a clause if the last primary needs no lease, and both it and another member are
+// out of sight. They may then be committing on the other side of a network partition.
+func (s *Cluster) unlessCutOff() string {
+	unseen := func(m Member) bool { return !m.Alive || !m.SilentSince.IsZero() }
+	needsNoLease := s.Promoted && !s.Released && (s.Quorum || s.FailSafe)
+	if m := s.member(s.Holder); !needsNoLease || m == nil || !unseen(*m) {
+		return ""
+	}
+	if !slices.ContainsFunc(s.Members, func(m Member) bool { return m.Name != s.Holder && unseen(m) }) {
+		return ""
+	}
+	return fmt.Sprintf(", unless %s is only cut off from the store", s.Holder)
+}
+
 // noPrimarySince returns when a manager first saw the cluster without a primary, if one
 // has reported it.
 func (s *Cluster) noPrimarySince() (since time.Time) {
@@ -134,7 +150,7 @@ func (s *Cluster) noPrimaryCause() string {
 	}
 	switch {
 	case !slices.ContainsFunc(s.Members, func(m Member) bool { return m.Alive }):
-		return last + "; no manager is running"
+		return last + "; no manager is connected to the store"
 	case s.Request != "":
 		return fmt.Sprintf("%s; a %s is in progress%s", last, s.Request, s.electionProblem())
 	case s.Pause != nil && s.Pause.Starting:

@@ -20,7 +20,7 @@ import (
 
 // Field describes one field of the struct S.
 type Field[S any] struct {
-	Name     string                  // the Go field name, also used in descriptions of changes
+	Name     string                  // the Go field name
 	Check    func(*S) []string       // validates the field independently of the others
 	Duration func(*S) *time.Duration // the field's address; nil if it is not a duration
 
@@ -108,13 +108,17 @@ func (t Table[S]) Differences(old, next *S) []string {
 	return all
 }
 
-// Change formats the old and new values of a setting, as in "TTL: 5s -> 8s".
-// It returns nil if they are equal.
+// Change formats the old and new values of a setting, as in "ttl: 5s -> 8s". The name is
+// a path of Go field names, and appears as users write it. Change returns nil if they are equal.
 func Change[T comparable](name string, old, next T) []string {
 	if old == next {
 		return nil
 	}
-	return []string{fmt.Sprintf("%s: %v -> %v", name, old, next)}
+	path := strings.Split(name, ".")
+	for i := range path {
+		path[i] = keyOf(path[i])
+	}
+	return []string{fmt.Sprintf("%s: %v -> %v", strings.Join(path, "."), old, next)}
 }
 
 // Marshal returns the fields that are set as a JSON object.
@@ -262,4 +266,14 @@ func ParseDuration(key, text string) (time.Duration, error) {
 		return 0, fmt.Errorf("%s: %w", key, err)
 	}
 	return d, nil
+}
+
+// PhasesJSON returns a JSON object with each duration as a number and as text, and with their total.
+func PhasesJSON(names [3]string, parts ...time.Duration) []byte {
+	text, total := []byte("{"), time.Duration(0)
+	for i, part := range parts {
+		text = fmt.Appendf(text, "%q:%d,%q:%q,", names[i], part, names[i]+"Text", part)
+		total += part
+	}
+	return fmt.Appendf(text, "%q:%q}", "totalText", total)
 }

@@ -142,7 +142,7 @@ func (c *Cluster) Member(name string) *Member {
 
 // Reasons for a refusal that elections give too.
 const (
-	ManagerDown   = "its manager is not running"
+	ManagerDown   = "its manager is not running, or cannot reach the store"
 	OtherDatabase = "its data directory holds a different database"
 )
 

@@ -5,6 +5,7 @@ package planner
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -71,7 +72,11 @@ func UnmanagedServers(c *Cluster) string {
 	if names == nil {
 		return ""
 	}
-	return fmt.Sprintf("no manager is running on %s, so a server there may still be running; the manager stops it when it returns", strings.Join(names, ", "))
+	writes := ""
+	if c.OutlastsLease && slices.Contains(names, c.Holder) {
+		writes = fmt.Sprintf(", and %s may still accept writes", c.Holder)
+	}
+	return fmt.Sprintf("no manager is connected to the store on %s, so a server there may still be running%s; the manager stops it when it returns", strings.Join(names, ", "), writes)
 }
 
 // Start plans the start of a stopped cluster.
@@ -85,7 +90,7 @@ func (p *Plan) Start(c *Cluster) {
 	}
 	p.Target = c.Holder
 	if m := c.Member(p.Target); m == nil || !m.Alive {
-		p.step("wait for the manager of %s, which is not running; to continue without it, run gausskit failover after this command", p.Target)
+		p.step("wait for the manager of %s, which is not connected to the store; to continue without it, run gausskit failover after this command", p.Target)
 	}
 	p.step("%s starts its server as the primary, and the standbys follow it; writes resume", p.Target)
 	if c.Pause.Kept {

@@ -91,7 +91,7 @@ func (p *Plan) takeOverSteps(c *Cluster, t TakeOver, lead *Member) {
 		switch {
 		case m == lead:
 		case !m.Alive:
-			p.step("%s: no action, because its manager is not running", m.Name)
+			p.step("%s: no action, because %s", m.Name, ManagerDown)
 		case !m.HasData:
 			p.step("%s: its data is copied from %s", m.Name, lead.Name)
 		case !m.Running && m.IsPrimary:

@@ -11,7 +11,7 @@ function headline(s, local) {
   }
   if (s.activeAlarms[0]?.code === "starting") return { tone: "warn", text: "The cluster is starting" };
   if (s.request && !s.writable) return { tone: "warn", text: `${cap(s.request.kind)}${s.request.to ? ` to ${s.request.to}` : ""}: no server accepts writes for a moment` };
-  if (s.writesBlocked) return { tone: "bad", text: primary ? `Writes are blocked on ${primary}` : "Writes are blocked: there is no primary" };
+  if (s.writesBlocked) return { tone: "bad", text: (primary ? `Writes are blocked on ${primary}` : "Writes are blocked: there is no primary") + unlessCutOff(s) };
   if (s.stale && !(local?.writable && local.member === primary)) return { tone: "warn", text: `The store is unreachable; the last known primary is ${primary || s.reign.holder}` };
   if (s.writable) return { tone: s.activeAlarms[0]?.severity === "critical" ? "bad" : alarms || s.pause ? "warn" : "ok", text: `${primary} accepts writes` };
   if (s.reign.holder) return { tone: "warn", text: `Primary ${s.reign.holder} has no lease; its standbys still follow it` };
@@ -55,7 +55,7 @@ const kinds = { primary: "accepts writes", standby: "streaming", busy: "blocked,
 
 // activity describes what a member is doing. An outdated report is never shown as current.
 function activity(m, s) {
-  if (!m.alive) return "its manager is not running";
+  if (!m.alive) return "its manager is not running, or cannot reach the store";
   const heard = m.silentSince ? `, last heard ${ago(m.silentSince)} ago` : "";
   if (m.former) return `cannot commit${heard}`;
   if (m.stale) return `state unknown${heard}`;
@@ -95,4 +95,11 @@ function forest(s) {
   const roots = below.get("").sort((a, b) => (b.name === s.primary) - (a.name === s.primary)).map(grow);
   for (const m of s.members) if (!seen.has(m.name)) roots.push(grow(m)); // their upstreams form a cycle
   return roots;
+}
+
+// A primary that needs no lease may still commit if another member is out of sight too.
+function unlessCutOff(s) {
+  const r = s.reign, unseen = s.members.filter((m) => !m.alive || m.silentSince).map((m) => m.name);
+  const needsNoLease = r.promoted && !r.released && (r.quorum || r.failSafe);
+  return needsNoLease && unseen.includes(r.holder) && unseen.length > 1 ? `, unless ${r.holder} is only cut off` : "";
 }

@@ -110,6 +110,6 @@ function planned(plan) {
     !plan.refused && plan.steps?.length > 0 && el("ol", {}, plan.steps.map((s) => el("li", {}, s))),
     plan.risk && el("p", { class: "note warn" }, `Risk: ${plan.risk}`),
     plan.verdicts?.length > 0 && el("details", {}, el("summary", {}, "Assessment of each member"),
-      el("ul", {}, plan.verdicts.map((v) => el("li", {}, `${v.member}: ${describe(v.reason)}${v.why ? ` (${v.why})` : ""}`)))),
+      el("ul", {}, plan.verdicts.map((v) => el("li", {}, `${v.member}: ${plan.refused && v.reason === "eligible, another is better" ? `a candidate with WAL up to ${v.lsn}` : describe(v.reason)}${v.why ? ` (${v.why})` : ""}`)))),
   ].filter(Boolean);
 }
