@@ -17,9 +17,9 @@ type Setup struct {
 
 var (
 	// doesNothing matches the commands that are commonly used to turn archiving off without a restart.
-	doesNothing = regexp.MustCompile(`^\s*((/usr)?(/bin/)?(true|false)|:|exit \d+|cd \.)?\s*;?\s*(#.*)?$`)
-	toolName    = regexp.MustCompile(`(?:^|[\s/])(pgbackrest|wal-g|pg_probackup|barman)(?:-[\w.-]+)?\s`)
-	stanzaName  = regexp.MustCompile(`--stanza[= ]+['"]?([\w.-]+)['"]?(?:\s|$)`)
+	doesNothing = regexp.MustCompile(`^\s*((/usr)?(/bin/)?(true|false)|:|exit \d+|cd \.)?\s*;?\s*(#.*)?$`) // read-only
+	toolName    = regexp.MustCompile(`(?:^|[\s/])(pgbackrest|wal-g|pg_probackup|barman)(?:-[\w.-]+)?\s`)   // read-only
+	stanzaName  = regexp.MustCompile(`--stanza[= ]+['"]?([\w.-]+)['"]?(?:\s|$)`)                           // read-only
 )
 
 func (s Setup) stores() bool { return s.Library != "" || !doesNothing.MatchString(s.Command) }
