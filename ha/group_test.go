@@ -168,8 +168,8 @@ func TestPlansOfRequestsInADCFGroup(t *testing.T) {
 		t.Error("the leader is restarted")
 	}
 	other := ha.Settings{}
-	if p := plan(ha.Order{Kind: ha.OrderConfig, Settings: &other}); !strings.Contains(p.Refused, "Arbitration") {
-		t.Errorf("refusal = %q, want one that names Arbitration", p.Refused)
+	if p := plan(ha.Order{Kind: ha.OrderConfig, Settings: &other}); !strings.Contains(p.Refused, "arbitration") {
+		t.Errorf("refusal = %q, want one that names arbitration", p.Refused)
 	}
 }
 
