@@ -4,63 +4,119 @@
 package proxy_test
 
 import (
+	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"os"
+	"os/exec"
 	"sync"
 	"syscall"
 	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gausskit/gausskit/ha/proxy"
 	"github.com/gausskit/gausskit/ha/route"
 	"github.com/gausskit/gausskit/internal/testinfra/routetest"
 )
 
-// BenchmarkIdleConnections prints the resident memory for each connection that has exchanged a full buffer
-// in both directions and is now idle. The figure includes the benchmark's own ends of the connections. It
-// opens 10,000 connections, or as many as the limit of open files allows.
+// peersVariable makes BenchmarkIdleConnections act as the clients and the server. Its value is the proxy's
+// address and the number of connections.
+const peersVariable = "GAUSSKIT_TEST_IDLE_PEERS"
+
+// BenchmarkIdleConnections prints the resident memory of a proxy whose connections have exchanged a full
+// buffer in both directions and are now idle. The clients and the server run in a child process. It opens
+// 10,000 connections, or as many as the limit of open files allows: the proxy needs two for each.
 func BenchmarkIdleConnections(b *testing.B) {
+	if order := os.Getenv(peersVariable); order != "" {
+		holdConnections(b, order)
+		return
+	}
+	const wanted, spareFiles = 10_000, 20
 	var limit syscall.Rlimit
 	must(b, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit))
-	count := min(10_000, (int(limit.Cur)-100)/4)
-	server, err := net.Listen("tcp", "127.0.0.1:0")
-	must(b, err)
-	defer server.Close()
-	front, err := net.Listen("tcp", "127.0.0.1:0")
-	must(b, err)
-	manager := routetest.New(b, "a")
+	count := int(min(wanted, (limit.Cur-spareFiles)/2))
+	if count < wanted {
+		b.Logf("the limit of open files is %d, but %d connections need %d", limit.Cur, wanted, 2*wanted+spareFiles)
+	}
+	server, front, manager := listen(b), listen(b), routetest.New(b, "a")
 	manager.Set(1, "a")
 	p, err := proxy.New(proxy.Config{MaxConnections: count, Route: route.Config{Members: []route.Member{{Address: server.Addr().String(), Manager: manager.URL}}}})
 	must(b, err)
+	registry := prometheus.NewRegistry()
+	must(b, registry.Register(p))
 	var serving sync.WaitGroup
 	b.Cleanup(serving.Wait)
 	b.Cleanup(p.Close)
-	serving.Go(func() { _ = p.Serve(b.Context(), front, route.Write) }) // a failure closes the connections below
+	serving.Go(func() { _ = p.Serve(b.Context(), front, route.Write) }) // a failure ends the child process
 
-	before, message := residentKiB(b), make([]byte, 16<<10)
-	send := func(from, to net.Conn, data []byte) {
-		_, err := from.Write(data)
-		must(b, err)
-		_, err = io.ReadFull(to, data)
-		must(b, err)
+	before := residentKiB(b)
+	socket, err := server.(*net.TCPListener).File()
+	must(b, err)
+	peers := exec.Command(os.Args[0], "-test.run=^$", "-test.bench=^BenchmarkIdleConnections$", "-test.benchtime=1x")
+	peers.Env = append(os.Environ(), fmt.Sprintf("%s=%s %d", peersVariable, front.Addr(), count))
+	peers.ExtraFiles, peers.Stderr = []*os.File{socket}, os.Stderr
+	hold, err := peers.StdinPipe()
+	must(b, err)
+	output, err := peers.StdoutPipe()
+	must(b, err)
+	must(b, errors.Join(peers.Start(), socket.Close(), server.Close()))
+	defer func() { must(b, errors.Join(hold.Close(), peers.Wait())) }()
+	for lines := bufio.NewScanner(output); lines.Text() != peersVariable; {
+		if !lines.Scan() {
+			b.Fatal("the child process ended before it had opened all connections")
+		}
+	}
+	awaitMetric(b, registry, "connections", float64(count))
+	after := residentKiB(b)
+	b.ReportMetric(float64(count), "connections")
+	b.ReportMetric(float64(after)/1024, "MiB")
+	b.ReportMetric(float64(after-before)/float64(count), "KiB/connection")
+}
+
+// holdConnections opens connections through a proxy to the inherited listener. It then prints
+// peersVariable, and keeps them until its input ends.
+func holdConnections(b *testing.B, order string) {
+	check := func(err error) {
+		if err != nil {
+			fmt.Fprintln(os.Stderr, "cannot open the connections:", err) // the parent consumes the standard output
+			b.FailNow()
+		}
+	}
+	var address string
+	var count int
+	_, err := fmt.Sscan(order, &address, &count)
+	check(err)
+	server, err := net.FileListener(os.NewFile(3, "listener"))
+	check(err)
+	check(server.(*net.TCPListener).SetDeadline(time.Now().Add(5 * time.Minute)))
+	message := make([]byte, 16<<10)
+	send := func(from, to net.Conn) {
+		_, err := from.Write(message)
+		check(err)
+		_, err = io.ReadFull(to, message)
+		check(err)
 	}
 	for range count {
-		client, err := net.Dial("tcp", front.Addr().String())
-		must(b, err)
+		client, err := net.Dial("tcp", address)
+		check(err)
 		defer client.Close()
 		_, err = client.Write([]byte{1})
-		must(b, err)
+		check(err)
 		backend, err := server.Accept()
-		must(b, err)
+		check(err)
 		defer backend.Close()
 		_, err = backend.Read(message[:1])
-		must(b, err)
-		send(client, backend, message)
-		send(backend, client, message)
+		check(err)
+		send(client, backend)
+		send(backend, client)
 	}
-	b.ReportMetric(float64(count), "connections")
-	b.ReportMetric(float64(residentKiB(b)-before)/float64(count), "KiB/connection")
+	fmt.Print("\n", peersVariable, "\n")
+	_, err = io.Copy(io.Discard, os.Stdin)
+	check(err)
 }
 
 func residentKiB(b *testing.B) int {
