@@ -27,7 +27,12 @@ type rawSocket struct {
 
 	pool     *bufferPool
 	borrowed *buffer
+	streak   int // reads since the socket was last empty
 }
+
+// longStreak is the number of reads without a wait after which system calls are announced. The monitor
+// thread may be asleep otherwise, and only it preempts a long transfer in favour of other sessions.
+const longStreak = 16
 
 // fastIO returns the cheapest way for one goroutine to read or write c.
 func fastIO(c net.Conn) io.ReadWriter {
@@ -47,7 +52,11 @@ func fastIO(c net.Conn) io.ReadWriter {
 // try performs the current system call. It returns false if the socket is not ready.
 func (s *rawSocket) try(fd uintptr) bool {
 	for {
-		s.n, _, s.errno = syscall.RawSyscall(s.trap, fd, uintptr(unsafe.Pointer(unsafe.SliceData(s.buffer))), uintptr(len(s.buffer)))
+		if data := unsafe.Pointer(unsafe.SliceData(s.buffer)); s.streak < longStreak {
+			s.n, _, s.errno = syscall.RawSyscall(s.trap, fd, uintptr(data), uintptr(len(s.buffer)))
+		} else {
+			s.n, _, s.errno = syscall.Syscall(s.trap, fd, uintptr(data), uintptr(len(s.buffer)))
+		}
 		if s.errno != syscall.EINTR {
 			return s.errno != syscall.EAGAIN
 		}
@@ -60,9 +69,10 @@ func (s *rawSocket) tryBorrowed(fd uintptr) bool {
 	s.trap, s.buffer = syscall.SYS_READ, b[:]
 	done := s.try(fd)
 	if s.buffer = nil; done {
-		s.borrowed = b
+		s.borrowed, s.streak = b, min(s.streak+1, longStreak)
 	} else {
 		s.pool.put(b)
+		s.streak = 0
 	}
 	return done
 }
