@@ -7,11 +7,9 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/internal/alarms"
-	"github.com/gausskit/gausskit/ha/internal/display"
 )
 
 // This file implements how a manager detects that clients cannot commit. Nothing here influences a
@@ -24,8 +22,6 @@ const (
 	// maxObserveInterval is the longest interval between two observations of a primary,
 	// so that a long heartbeat does not delay the alarm.
 	maxObserveInterval = 5 * time.Second
-
-	gettingData = "is still getting its data"
 )
 
 // CommitMemory is the part of a [Machine] that detects blocked commits. A zero instant
@@ -183,76 +179,29 @@ func streams(o *Observation, name MemberID) bool {
 
 // blockedCause says why this primary cannot commit, and how to fix the problem.
 func (cm *commitMonitor) blockedCause() string {
-	v := &cm.in.View
-	o := &v.Obs
-	switch {
-	case !v.ObsKnown:
-		return "the state of its server cannot be read; check its host"
-	case !o.Writable && cm.c.Pause.Upgrade:
-		return alarms.UpgradeStopsServer
-	case !o.Writable:
-		return alarms.ServerCause(o.Running, cm.jobStatus.restarting(), o.Unresponsive && cm.problem == "", cmp.Or(cm.problem, o.Problem))
-	case o.Closed:
-		return "its server admits no new connections; check its host and the server's log"
-	case o.WritesRefused != "":
-		return o.WritesRefused
-	case v.Health.Unwritable != "":
-		return "its server cannot write (" + v.Health.Unwritable + "); check for a full or failed disk, or run gausskit switchover"
-	case streamingStandbys(o) < o.Sync.K && cm.c.standbysConvert():
-		return upgradeAwaitsStandby
-	case streamingStandbys(o) < o.Sync.K:
-		return cm.missingStandbys()
-	case cm.UnconfirmedSince == 0 || v.ObsBegan.Sub(cm.UnconfirmedSince) < blockedAfter:
-		return "commits wait for a synchronous standby to apply them (synchronous_commit = remote_apply); check the standbys for paused or delayed replay"
+	v, o := &cm.in.View, &cm.in.View.Obs
+	p := alarms.BlockedPrimary{
+		Known: v.ObsKnown, Writable: o.Writable, Closed: o.Closed, Refused: o.WritesRefused, Unwritable: v.Health.Unwritable,
+		ServerCause: alarms.ServerCause(o.Running, cm.jobStatus.restarting(), o.Unresponsive && cm.problem == "", cmp.Or(cm.problem, o.Problem)),
+		Upgrading:   cm.c.Pause.Upgrade, K: o.Sync.K, Streaming: streamingStandbys(o), Degrades: cm.set.Durability.Degrade != 0,
+		Unconfirmed: cm.UnconfirmedSince != 0 && v.ObsBegan.Sub(cm.UnconfirmedSince) >= blockedAfter,
+		RejoinHeld:  cm.c.has(func(m *Member) bool { return m.Alive() && m.Status.holdsRejoin() }),
 	}
-	var stalled []string
+	if cm.c.standbysConvert() {
+		p.Converting = upgradeAwaitsStandby
+	}
 	for _, name := range o.Sync.Members {
 		if streams(o, name) && !covered(SyncSet{K: 1, Members: []MemberID{name}}, o.Receivers, cm.Unconfirmed) {
-			stalled = append(stalled, string(name))
+			p.Stalled = append(p.Stalled, string(name))
 		}
 	}
-	return fmt.Sprintf("synchronous standbys are connected but do not confirm commits (%s); check their hosts, disks and network, or restart them with gausskit restart",
-		strings.Join(stalled, ", "))
-}
-
-// missingStandbys describes a synchronous set in which too few standbys stream.
-func (cm *commitMonitor) missingStandbys() string {
-	o := &cm.in.View.Obs
-	var states []string
-	fix := "start or repair a standby"
 	for i := range cm.c.Members {
-		if m := &cm.c.Members[i]; m.Name != cm.in.Self.Name && (!streams(o, m.Name) || m.Status.DataCheck.NoSync) {
-			states = append(states, string(m.Name)+" "+m.standbyState())
-			if m.standbyState() == gettingData {
-				fix = "wait for the copy"
-			}
+		if m, s := &cm.c.Members[i], &cm.c.Members[i].Status; m.Name != cm.in.Self.Name && (!streams(o, m.Name) || s.DataCheck.NoSync) {
+			p.Missing = append(p.Missing, alarms.MissingStandby{
+				Name: string(m.Name), Alive: m.Alive(), HoldsRejoin: s.holdsRejoin(), Damaged: s.DataCheck.NoSync, Running: s.Running,
+				GettingData: s.State == StateRebuilding || s.Data == DataNone,
+			})
 		}
 	}
-	if len(states) == 0 {
-		states, fix = []string{"the cluster has too few members that can confirm commits"}, "add a member"
-	}
-	if cm.c.has(func(m *Member) bool { return m.Alive() && m.Status.holdsRejoin() }) {
-		fix = "resolve the alarm " + string(AlarmRejoinHeld) + " first, because this primary may lack data"
-	} else if cm.set.Durability.Degrade == 0 {
-		fix += ", or allow commits without a standby: gausskit edit-config --set durability.degrade=5s"
-	}
-	return fmt.Sprintf("%d of %d required synchronous standbys are streaming (%s); %s",
-		streamingStandbys(o), o.Sync.K, display.OneLine(strings.Join(states, ", "), 300), fix)
-}
-
-// standbyState says in a few words why a member does not stream.
-func (m *Member) standbyState() string {
-	switch {
-	case !m.Alive():
-		return "is down"
-	case m.Status.holdsRejoin():
-		return "keeps its own data"
-	case m.Status.State == StateRebuilding, m.Status.Data == DataNone:
-		return gettingData
-	case m.Status.DataCheck.NoSync:
-		return "has damaged data"
-	case !m.Status.Running:
-		return "is stopped"
-	}
-	return "is not connected or is catching up"
+	return p.Cause()
 }

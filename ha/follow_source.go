@@ -28,7 +28,7 @@ const maxSources = 16
 // Validate returns one error that joins all violations, or nil if the source is valid.
 func (s *Source) Validate() error {
 	var errs []error
-	if !validName(s.Cluster) {
+	if ValidateClusterName(s.Cluster) != nil {
 		errs = append(errs, fmt.Errorf("source: Cluster %w", ValidateClusterName(s.Cluster)))
 	}
 	if len(s.Addresses) == 0 || len(s.Addresses) > maxSources {

@@ -34,7 +34,7 @@ func Clusters(ctx context.Context, store dcs.Store) ([]string, error) {
 // exist reports whether the store has records of the cluster, other than the one that remains after the
 // cluster is deleted.
 func (k Keys) exist(ctx context.Context, store dcs.Store) (bool, error) {
-	if !validName(k.cluster) {
+	if ValidateClusterName(k.cluster) != nil {
 		return false, nil // belongs to another program
 	}
 	parts, err := dcs.Names(ctx, store, k.all())
@@ -83,7 +83,7 @@ func (k Keys) salvage(s dcs.Snapshot) *Cluster {
 
 // leftovers reads all of the cluster's records.
 func (a *Admin) leftovers(ctx context.Context) (dcs.Snapshot, error) {
-	if !validName(a.cluster) { // an invalid name could match other clusters' keys
+	if ValidateClusterName(a.cluster) != nil { // an invalid name could match other clusters' keys
 		return dcs.Snapshot{}, &RefusedError{Order: OrderForget, Why: fmt.Sprintf("%q is not a valid cluster name", a.cluster)}
 	}
 	s, err := a.store.Load(ctx, a.keys.all())

@@ -4,11 +4,10 @@
 package ha
 
 import (
-	"fmt"
 	"strconv"
-	"strings"
 
 	"github.com/gausskit/gausskit/ha/internal/enums"
+	"github.com/gausskit/gausskit/ha/internal/names"
 )
 
 // Role is a server's role in its cluster, in openGauss's terminology.
@@ -61,33 +60,7 @@ func (t Term) String() string { return strconv.FormatUint(uint64(t), 10) }
 type MemberID string
 
 // Validate returns an error if the name is not a valid [MemberID].
-func (m MemberID) Validate() error {
-	for part := range strings.SplitSeq(string(m), ".") {
-		if len(m) > 63 || !validName(part) {
-			return fmt.Errorf("%q: want 1 to 63 characters from a-z, 0-9, '-', '_' and '.', with a letter or digit at the start and after each dot", string(m))
-		}
-	}
-	return nil
-}
+func (m MemberID) Validate() error { return names.CheckMember(string(m)) }
 
 // ValidateClusterName returns an error unless name is a valid [MemberID] without dots.
-func ValidateClusterName(name string) error {
-	if !validName(name) {
-		return fmt.Errorf("%q: want 1 to 63 characters from a-z, 0-9, '-' and '_', starting with a letter or digit", name)
-	}
-	return nil
-}
-
-func validName(s string) bool {
-	if len(s) == 0 || len(s) > 63 || s[0] == '-' || s[0] == '_' {
-		return false
-	}
-	for i := range len(s) {
-		switch c := s[i]; {
-		case 'a' <= c && c <= 'z', '0' <= c && c <= '9', c == '-', c == '_':
-		default:
-			return false
-		}
-	}
-	return true
-}
+func ValidateClusterName(name string) error { return names.CheckCluster(name) }

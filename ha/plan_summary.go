@@ -41,7 +41,7 @@ func (o *Order) forPlan(c *Cluster) planner.Order {
 		out.UnknownMode = o.Mode.String()
 	}
 	if s := o.Source; s != nil {
-		out.Source = &planner.Other{Cluster: s.Cluster, Addresses: s.Addresses, Invalid: s.Validate(), HasValidName: validName(s.Cluster), Own: c.ownAddress(s)}
+		out.Source = &planner.Other{Cluster: s.Cluster, Addresses: s.Addresses, Invalid: s.Validate(), HasValidName: ValidateClusterName(s.Cluster) == nil, Own: c.ownAddress(s)}
 	}
 	if o.Change != nil {
 		out.Change = o.Change.forPlan()

@@ -5,7 +5,6 @@ package ha
 
 import (
 	"encoding/json"
-	"fmt"
 	"slices"
 	"time"
 
@@ -99,19 +98,7 @@ func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil
 
 // UnmarshalJSON accepts a text such as "5s", or a number of nanoseconds.
 func (d *Duration) UnmarshalJSON(text []byte) error {
-	var word string
-	if len(text) == 0 || text[0] != '"' {
-		return json.Unmarshal(text, (*time.Duration)(d))
-	}
-	if err := json.Unmarshal(text, &word); err != nil {
-		return err
-	}
-	v, err := time.ParseDuration(word)
-	if err != nil {
-		return fmt.Errorf("ha: parse duration: %w", err)
-	}
-	*d = Duration(v)
-	return nil
+	return fields.UnmarshalDuration(text, (*time.Duration)(d))
 }
 
 // MarshalJSON writes each duration twice: as a number of nanoseconds and as readable text.
