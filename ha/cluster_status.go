@@ -32,6 +32,8 @@ type ClusterStatus struct {
 	Settings      Settings       `json:"settings"` // the cluster's settings, with defaults filled in
 	Bound         Bound          `json:"bound"`
 	Members       []MemberReport `json:"members"`
+	// ExpectedOutage is omitted if there is no estimate.
+	ExpectedOutage *ExpectedOutage `json:"expectedOutage,omitempty"`
 	// SystemID identifies the cluster's database. It is empty until one exists.
 	SystemID string `json:"systemId,omitempty"`
 	// Backups describes the latest backups of that database.
@@ -135,7 +137,7 @@ func StatusOf(name string, c *Cluster) ClusterStatus {
 		m := &c.Members[i]
 		if m.Name == s.Primary {
 			s.Writable = m.Alive() && m.Status.Writable
-			s.Degraded = degradationOf(m, s.Settings.Durability)
+			s.Degraded, s.ExpectedOutage = degradationOf(m, s.Settings.Durability), c.expectedOutage(m)
 		}
 		s.Members = append(s.Members, m.report(c, &view, last))
 	}

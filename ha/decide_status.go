@@ -49,7 +49,7 @@ func (d *decider) addServerStatus(st *MemberStatus) {
 	st.Capacity, st.Configured = o.Capacity, o.Configured
 	st.LogicalSlots, st.Admits, st.ForeignTimeline = o.LogicalSlots, o.Admits, o.ForeignTimeline
 	st.Timeline, st.LSN, st.Applied, st.Unfit = o.Timeline, o.LSN, o.Applied, o.Unfit
-	st.Untaken = o.Untaken
+	st.Untaken, st.RecoveryTime = o.Untaken, o.RecoveryTime
 	if d.c.numbered() && d.recovery.hasSaved() && d.c.unknownTimeline(o.SystemID, o.Timeline) {
 		st.Forked = true
 	}

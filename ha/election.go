@@ -102,6 +102,7 @@ func (e elector) elect(me MemberID) *Election {
 		e.again = true
 		return e.elect(me)
 	}
+	e.c.setReplayDelays(able)
 	slices.SortFunc(able, func(a, b Candidate) int {
 		return cmp.Or(cmpBool(a.Cascade, b.Cascade), cmpBool(a.Cooling, b.Cooling), e.policy(a, b), strings.Compare(string(a.Member), string(b.Member)))
 	})
@@ -367,8 +368,8 @@ func (e elector) unsettled() bool {
 		if (m.Down() && !m.Status.Running) || m.staysOut(e.c) || m.abstains(e.c) {
 			continue // the member's server is kept stopped, or the member has no vote
 		}
-		hasData := m.Status.Data != DataNone && m.Status.Data != DataBroken
-		if m.Alive() && !e.final(m) && hasData && !oneOf(m.Status.State, StateFenced, StateStopping) {
+		mayReport := m.Status.Data != DataNone && m.Status.Data != DataBroken && !e.c.sitsOut(m.Name, m.Status.RecoveryTime)
+		if m.Alive() && !e.final(m) && mayReport && !oneOf(m.Status.State, StateFenced, StateStopping) {
 			return true
 		}
 	}

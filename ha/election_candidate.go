@@ -33,6 +33,9 @@ type Candidate struct {
 	LogicalSlots int
 	// LacksParameters is true if the member has raised [AlarmParametersNotApplied].
 	LacksParameters bool
+	// ReplayDelay is how much longer than the quickest candidate the member needs to replay its WAL,
+	// rounded down to half seconds. It is 0 unless all candidates report a RecoveryTime.
+	ReplayDelay time.Duration
 }
 
 // Policy compares two eligible candidates, and returns a negative number if a is preferred. With
@@ -43,8 +46,8 @@ type Policy func(a, b Candidate) int
 
 // DefaultPolicy ranks candidates by these criteria, in order: no recently failed promotion, higher
 // timeline, higher LSN, no recent loss of the server, healthy probes, the cluster's parameters and
-// rules applied, more logical slots, the Preferred tag, higher priority, the same zone as the former
-// primary, and the name that sorts first.
+// rules applied, more logical slots, a shorter replay, the Preferred tag, higher priority, the same zone
+// as the former primary, and the name that sorts first.
 func DefaultPolicy(a, b Candidate) int {
 	return cmp.Or(
 		cmpBool(a.Failed, b.Failed),
@@ -54,6 +57,7 @@ func DefaultPolicy(a, b Candidate) int {
 		cmpBool(a.Weak, b.Weak),
 		cmpBool(a.LacksParameters, b.LacksParameters),
 		-cmp.Compare(a.LogicalSlots, b.LogicalSlots),
+		cmp.Compare(a.ReplayDelay, b.ReplayDelay),
 		-cmpBool(a.Preferred, b.Preferred),
 		-cmp.Compare(a.Tags.Priority, b.Tags.Priority),
 		-cmpBool(a.SameZone, b.SameZone),

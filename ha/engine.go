@@ -233,6 +233,8 @@ type Upstream struct {
 	TakeOver bool `json:"takeOver,omitempty"`
 	// Qualified asks the standby to use its qualified name; see [NameQualifier].
 	Qualified bool `json:"qualified,omitempty"`
+	// Awaited says that commits wait until this standby streams, so queries must not delay its replay.
+	Awaited bool `json:"awaited,omitempty"`
 }
 
 // StartMode is the role in which a server starts.

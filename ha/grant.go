@@ -203,7 +203,7 @@ func (d grantArbiter) serverLost() bool {
 	if d.server.responds() && !o.Writable && d.promotion.done && o.Role == RoleStandby {
 		return true // the server was turned into a standby externally
 	}
-	if d.rejoin.needed {
+	if d.rejoin.needed || d.failsOverAtOnce() {
 		return true
 	}
 	if d.jobStatus.stoppingForRestart() {

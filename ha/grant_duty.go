@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/outage"
 )
 
 // This file implements the work that a node does in each state. Each duty method can be called at
@@ -114,15 +115,31 @@ func (d grantArbiter) dutyStandby() {
 		return // this node stopped the server and requested the first term; the result decides its role
 	case stoppedAsPrimary && lead != nil && !d.isStandbyCluster() && !d.rejoin.endedBeforeFork():
 		return // any rejoin must wait until the grant holder is promoted
-	case !o.Running && o.Clean && d.awaitsElection(), d.resumesAfterStop():
+	case !o.Running && (o.Clean || d.c.sitsOut(d.in.Self.Name, o.RecoveryTime)) && d.awaitsElection(), d.resumesAfterStop():
 		return
 	case !o.Running:
 		d.engine.start(Action{Mode: StartStandby, Upstream: up, Limit: d.set.PromoteLimit})
 	case o.Answers && up.Address != "" && (misdirected || missed):
+		up.Awaited = d.awaited()
 		d.follow(Action{Upstream: up, Limit: d.set.StoreLimit * 5})
 	case !misdirected:
 		d.clearLateSuccess()
 	}
+}
+
+// awaited reports whether commits after a failover have to wait for this standby's replay backlog.
+func (d grantArbiter) awaited() bool {
+	o, r := &d.in.View.Obs, &d.c.Reign
+	confirms := func(m *Member) bool { return m.Name != r.Holder && !m.Status.Tags.NeverSync && !m.Status.Tags.Cascade }
+	if r.Cause != causeFailover || o.RecoveryTime == 0 || o.Applied >= o.LSN || !confirms(d.myself()) {
+		return false
+	}
+	ready := d.c.namesOf(func(m *Member) bool {
+		s := &m.Status
+		caughtUp := s.Role == RoleStandby && s.Running && (s.Applied >= s.LSN || s.Streaming)
+		return m.Name != d.in.Self.Name && m.Alive() && confirms(m) && caughtUp
+	})
+	return len(ready) < d.set.Durability.K
 }
 
 // awaitsElection reports whether a member that has just released the grant should delay starting its
@@ -185,6 +202,19 @@ func (d grantArbiter) dutyPrimary() {
 	d.considerRequest()
 	d.handover.considerScheduled()
 	d.finishStart()
+}
+
+// failsOverAtOnce reports whether this primary's server has crashed, and a failover ends the outage sooner
+// than a restart. A failover beyond the limit would pause the cluster instead.
+func (d grantArbiter) failsOverAtOnce() bool {
+	o := &d.in.View.Obs
+	if !d.server.fresh() || o.Running || !outage.Slow(o.RecoveryTime) || d.jobStatus.restarting() {
+		return false
+	}
+	n, _ := logOf(d.c.Failovers).Recent(d.in.View.Wall, d.set.FailoverWindow)
+	allowed := d.set.FailoverLimit < 0 || n < d.set.FailoverLimit
+	recordsCurrent := d.in.View.StoreProblem == "" && !d.lock.lapsed() && d.syncSet.rulesSure()
+	return allowed && recordsCurrent && d.c.outlook(o.RecoveryTime).FailsOverAtOnce()
 }
 
 // restartInPlace restarts a primary's server with a recorded synchronous set. In quorum mode, a

@@ -66,7 +66,8 @@ func (d grantArbiter) mustStartForElection() bool {
 	}
 	releasedLongAgo := d.lock.releasedRev != 0 && !d.resumesAfterStop() && !d.awaitsElection()
 	// An operator needs to read the rows of both sides of a fork before choosing one.
-	return !o.Clean || !d.engine.isDetached() || releasedLongAgo || d.c.contested()
+	mustRecover := !o.Clean && (d.lock.releasedRev == 0 || !d.c.sitsOut(d.in.Self.Name, o.RecoveryTime))
+	return mustRecover || !d.engine.isDetached() || releasedLongAgo || d.c.contested()
 }
 
 // mustDetachForElection reports whether the server must detach before its position is final.

@@ -109,20 +109,21 @@ func (d *decider) dutyStopping() {
 // standbys should wait for the restart. They wait that long instead of electing a new primary, and
 // reconnect as soon as the server is back.
 //
-// The duration of crash recovery is unknown, so the server gets as long as a failover would take.
+// Unless it is replaced at once (see failsOverAtOnce), the server gets as long as a failover would take.
 // Waiting that long and then failing over at most doubles the outage, and most servers are back
 // sooner.
 
 // worthWaiting returns how long beyond SuspectAfter the standbys should wait for this primary's
 // server. The result estimates the duration of a failover: one election, plus the time that this
-// primary's own promotion took. It is at least the time needed to detect a silent primary, or 0 if
-// there is no restart to wait for.
+// primary's own promotion took. It is at least the time needed to detect a silent primary and to
+// replay the standbys' backlogs, or 0 if there is no restart to wait for.
 func (d *decider) worthWaiting() time.Duration {
 	if d.server.exitedAt == 0 || d.set.Arbitration.databaseElects() {
 		return 0
 	}
 	change := d.set.ElectionWait + d.lock.history.Phases.Promoted.Round(time.Millisecond)
-	return min(max(change, d.set.SuspectAfter), d.jobStatus.restartLimit())
+	replay, _ := d.c.outlook(0).Replay()
+	return min(max(change, d.set.SuspectAfter, replay), d.jobStatus.restartLimit())
 }
 
 // patience returns how long a quorum-mode primary may be silent before a standby suspects it. The

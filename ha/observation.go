@@ -58,6 +58,9 @@ type Observation struct {
 	// reached, according to the control file. Applied is a standby's replay position.
 	LSN     LSN `json:"lsn"`
 	Applied LSN `json:"applied"`
+	// RecoveryTime estimates how long a standby needs to replay the WAL that it has received, or a
+	// primary to restart after a crash. It is 0 if unknown, and must not change on an idle server.
+	RecoveryTime time.Duration `json:"recoveryTime,omitempty"`
 	// TimelineStart is where a primary's timeline begins, or 0 if unknown.
 	TimelineStart LSN `json:"timelineStart,omitempty"`
 	// Recovering is true until a started server has read its own WAL to the end. Until then, LSN is

@@ -42,7 +42,7 @@ func (pb *publisher) publish(st MemberStatus, urgent bool) {
 		return
 	}
 	moved.LSN, moved.Applied, moved.Group.Index = pb.published.LSN, pb.published.Applied, pb.published.Group.Index
-	moved.Source.LSN, moved.Source.LagTime = pb.published.Source.LSN, pb.published.Source.LagTime
+	moved.Source.LSN, moved.Source.LagTime, moved.RecoveryTime = pb.published.Source.LSN, pb.published.Source.LagTime, pb.published.RecoveryTime
 	if st.Warnings.set.SameCodes(pb.published.Warnings.set) {
 		moved.Warnings = pb.published.Warnings // a changed warning text can wait for the next heartbeat
 	}

@@ -63,6 +63,8 @@ type MemberStatus struct {
 	Timeline  uint32    `json:"timeline"`
 	LSN       LSN       `json:"lsn"`
 	Applied   LSN       `json:"applied"`
+	// RecoveryTime estimates a standby's replay of its backlog, or a primary's restart after a crash; 0 if unknown.
+	RecoveryTime time.Duration `json:"recoveryTime,omitempty"`
 	// Short is nonzero if the server lost WAL in a restart, and holds the position that it had applied
 	// before. Until the server is back at that position, the member withholds its final position from
 	// elections that must preserve confirmed writes.

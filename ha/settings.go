@@ -40,7 +40,8 @@ type Settings struct {
 	// longer.
 	PromoteLimit time.Duration
 	// RestartLimit is how long a crashed primary may take to restart in place before another member
-	// is promoted. The value -1ns fails over as soon as the crash is detected. Default 10 s.
+	// is promoted. The value -1ns fails over as soon as the crash is detected. Unless a value is set,
+	// PostgreSQL is not restarted if a failover loses nothing and is at least a second faster. Default 10 s.
 	//
 	// In Go, use [AtOnce] for that value.
 	RestartLimit time.Duration

@@ -54,6 +54,12 @@ func switchTarget(c *Cluster, o *Observation, q Request, policy Policy) (MemberI
 	if liked := func(x Candidate) bool { return x.Preferred && !x.Cascade }; q.Kind == RequestSwitchover && slices.ContainsFunc(able, liked) {
 		able = slices.DeleteFunc(able, func(x Candidate) bool { return !liked(x) }) // the target receives the remaining WAL anyway
 	}
+	c.setReplayDelays(able)
+	if q.Kind == RequestSwitchover && slices.ContainsFunc(able, func(x Candidate) bool { return x.ReplayDelay != 0 }) {
+		for i := range able {
+			able[i].LSN = o.LSN // for the same reason, a slightly newer report must not outweigh a backlog
+		}
+	}
 	best := slices.MinFunc(able, func(a, b Candidate) int {
 		return cmp.Or(cmpBool(a.Cascade, b.Cascade), policy(a, b), strings.Compare(string(a.Member), string(b.Member)))
 	})

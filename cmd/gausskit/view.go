@@ -95,6 +95,9 @@ func (p *program) writeDetails(w io.Writer, s *ha.ClusterStatus) {
 	if s.Term != 0 && s.Settings.Arbitration != ha.ArbitrationStorage && s.Source == nil {
 		say("writes", "%s", durability(s))
 	}
+	if o := s.ExpectedOutage; o != nil {
+		say("outage", "%s", outageText(o))
+	}
 	backupLines(s.Backups, time.Now(), say)
 	if q := s.Pause; q != nil && !q.Stopped {
 		say("paused", "%s", pauseText(q))
@@ -130,6 +133,17 @@ func (p *program) writeDetails(w io.Writer, s *ha.ClusterStatus) {
 			say("copying", "to %s: %s", m.Name, c)
 		}
 	}
+}
+
+// outageText describes how long writes would stop if the primary failed now.
+func outageText(o *ha.ExpectedOutage) string {
+	about := func(seconds float64) string {
+		if seconds == 0 {
+			return "no estimate"
+		}
+		return fmt.Sprintf("about %.1f s", seconds)
+	}
+	return about(o.HostLostSeconds) + " if the primary's host is lost, " + about(o.ServerKilledSeconds) + " if its server crashes"
 }
 
 func pauseText(q *ha.Pause) string {

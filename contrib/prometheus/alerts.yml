@@ -35,7 +35,7 @@ groups:
       - alert: GausskitMaintenanceNeeded
         expr: |
           max by (cluster, code, subject) (
-            gausskit_alarm{code=~"disk-low|data-unchecked|archive-failing|archiving-differs|backup-unusable|backup-failed|setup-failed|password-pending|durability-lowered|tablespace-shared|slot-retention|wal-retention|certificate-expiring|connections-full|store-nearly-full|store-degraded"}
+            gausskit_alarm{code=~"disk-low|data-unchecked|archive-failing|archiving-differs|backup-unusable|backup-failed|setup-failed|password-pending|durability-lowered|tablespace-shared|slot-retention|wal-retention|certificate-expiring|connections-full|replay-backlog|store-nearly-full|store-degraded"}
             and on (cluster, member) gausskit_store_up == 1
           )
         for: 5m

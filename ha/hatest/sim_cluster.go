@@ -97,6 +97,8 @@ type Options struct {
 	Untaken bool
 	// Trace records every event. When enabled, tracing takes up most of the run time.
 	Trace bool
+
+	estimates bool // the engines report Observation.RecoveryTime
 }
 
 func (o Options) withDefaults() Options {
@@ -105,6 +107,9 @@ func (o Options) withDefaults() Options {
 	o.WriteEvery = cmp.Or(o.WriteEvery, 100*time.Millisecond)
 	o.RowSize = cmp.Or(o.RowSize, 8*ha.KiB)
 	o.Base = cmp.Or(o.Base, 0x3000000)
+	if o.estimates && o.Settings.RestartLimit != ha.AtOnce {
+		o.Settings.RestartLimit = 0
+	}
 	o.Settings = o.Settings.WithDefaults()
 	return o
 }

@@ -86,6 +86,7 @@ func (m *member) observation() ha.Observation {
 		m.observeGroup(&o)
 		return o
 	}
+	o.RecoveryTime = m.recoveryTime(&o)
 	if o.Answers {
 		o.Hears = m.hears()
 		for _, s := range m.c.members {
@@ -111,4 +112,27 @@ func (m *member) unapplied() int64 {
 		return max(m.applied-m.c.now, 0)
 	}
 	return m.backlog
+}
+
+// recoveryTime returns the engine's estimate. One engine in eight has none, like an older release. A
+// primary's estimate is often too high, which must do no harm.
+func (m *member) recoveryTime(o *ha.Observation) time.Duration {
+	luck := mix(m.c.opt.Seed ^ 0x7ec0 ^ uint64(m.i)<<32)
+	switch {
+	case !m.c.opt.estimates || luck%8 == 0 || o.Clean:
+	case o.Role == ha.RolePrimary:
+		return 300*time.Millisecond + time.Duration(m.backlog) + time.Duration(luck/8%3)*2*time.Second
+	case o.Answers && !o.Recovering:
+		return 10*time.Millisecond + time.Duration(m.unapplied()).Truncate(100*time.Millisecond)
+	}
+	return 0
+}
+
+// givenSettings returns the settings in a member's configuration.
+func (o *Options) givenSettings() ha.Settings {
+	s := o.Settings
+	if o.estimates && s.RestartLimit == ha.DefaultRestartLimit {
+		s.RestartLimit = 0 // lets the estimates choose between a restart and a failover
+	}
+	return s
 }

@@ -133,6 +133,7 @@ func RandomOptions(seed uint64, members int) Options {
 	if own := (dice{seed: mix(seed ^ 0xe7)}); own.oneIn(3) {
 		s.AskPrimary = s.Durability.Quorum
 	}
+	o.estimates = mix(seed^0x7ec0)%3 == 0
 	return o
 }
 

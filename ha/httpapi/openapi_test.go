@@ -179,7 +179,9 @@ func unlike(doc, schema object, v any, at string) []string {
 	case bool:
 		kind = "boolean"
 	case float64:
-		kind = "integer"
+		if kind = "integer"; schema["type"] == "number" {
+			kind = "number"
+		}
 	case string:
 		kind = "string"
 	case []any:

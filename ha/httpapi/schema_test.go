@@ -76,6 +76,8 @@ func (s *schemas) schema(t reflect.Type) object {
 		return object{"$ref": "#/components/schemas/" + name}
 	case reflect.Int, reflect.Int32, reflect.Int64, reflect.Uint8, reflect.Uint32, reflect.Uint64:
 		return object{"type": "integer"}
+	case reflect.Float64:
+		return object{"type": "number"}
 	}
 	s.t.Errorf("no schema for %v", t)
 	return nil

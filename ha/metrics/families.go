@@ -77,6 +77,7 @@ func families() []family {
 			_, blocked := s.cluster.WritesBlocked()
 			return blocked
 		})),
+		ofCluster(several(prometheus.GaugeValue, "expected_outage_seconds", "Estimated time without writes if the primary failed now, by failure: host_lost or server_killed. Absent without an estimate.", "failure", collectOutage)),
 		ofCluster(ageOf("backup_age_seconds", "Time since the last backup finished. Absent if there is none.", func(b *ha.Backups) int64 { return b.Last })),
 		ofCluster(ageOf("backup_verified_age_seconds", "Time since a backup last passed its verification. Absent if none has.", func(b *ha.Backups) int64 { return b.Verified.At })),
 		ofCluster(ageOf("backup_verified_data_age_seconds", "Age of the newest data that the last successful verification restored. Absent if none has succeeded.", verifiedData)),
@@ -164,6 +165,16 @@ func collectAlarms(s *sample, add adder) {
 			seen[key] = true
 			add(1, string(a.Code), a.Severity.String(), string(a.Member))
 		}
+	}
+}
+
+func collectOutage(s *sample, add adder) {
+	o := s.cluster.ExpectedOutage
+	if o != nil && o.HostLostSeconds != 0 {
+		add(o.HostLostSeconds, "host_lost")
+	}
+	if o != nil && o.ServerKilledSeconds != 0 {
+		add(o.ServerKilledSeconds, "server_killed")
 	}
 }
 

@@ -67,6 +67,7 @@ type Engine struct {
 	stream           *postmaster.Stream
 	asker            *asker
 	replies          replies
+	recoveryTime     recoveryMeter
 
 	crashes       engine.CrashLoop
 	marker        volumeMarker

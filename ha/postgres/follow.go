@@ -31,7 +31,12 @@ func (e *Engine) Follow(ctx context.Context, up ha.Upstream) error {
 	if err := e.checkUpstream(up); err != nil {
 		return e.failed("follow", err)
 	}
-	return e.failed("follow", e.follow(ctx, up))
+	awaited := up.Awaited
+	up.Awaited = false // not a setting of the server
+	if err = e.follow(ctx, up); err == nil && awaited {
+		e.tasks.run(e.unblockReplay)
+	}
+	return e.failed("follow", err)
 }
 
 // checkUpstream rejects an invalid upstream.

@@ -121,6 +121,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	if err := e.observeFiles(ctx, &o); err != nil {
 		problems = append(problems, err.Error())
 	}
+	e.recallRecoveryTime(&o)
 	if responded {
 		e.reuseLastObservation(srv, &o)
 	}
@@ -202,7 +203,10 @@ SELECT r.standby,
   coalesce((SELECT json_object_agg(slot_name, coalesce(active_pid, 0)) FROM pg_get_replication_slots())::text, '{}'),
   pg_conf_load_time()::text,
   NOT current_setting('fsync')::bool, current_setting('wal_receiver_timeout')::interval,
-  ARRAY(SELECT DISTINCT application_name FROM pg_stat_get_activity(NULL) WHERE ` + othermanager.Sessions + `)
+  ARRAY(SELECT DISTINCT application_name FROM pg_stat_get_activity(NULL) WHERE ` + othermanager.Sessions + `),
+  CASE WHEN r.standby THEN '0/0' ELSE (SELECT redo_lsn::text FROM pg_control_checkpoint()) END,
+  pg_size_bytes(current_setting('shared_buffers')), pg_size_bytes(current_setting('wal_segment_size')),
+  coalesce(current_setting('recovery_init_sync_method', true) = 'syncfs', false)
 FROM (SELECT pg_is_in_recovery() AS standby) r LEFT JOIN pg_stat_wal_receiver w ON true,
   (SELECT coalesce(bool_or(pending_restart AND source <> 'command line' AND NOT room), false) AS pending,
       coalesce(bool_or((pending_restart OR source = 'command line') AND room), false) AS room
@@ -236,6 +240,9 @@ type observationRow struct {
 	loaded            string         // time of the last reload
 	receiverTimeout   time.Duration
 	noFsync           bool
+	redo              string        // where a primary's crash recovery would begin
+	buffers, segment  int64         // shared_buffers and wal_segment_size in bytes
+	syncfs            bool          // recovery_init_sync_method
 	managers          []string      // application names of other HA tools
 	inForce           *appliedNames // the value that was in effect before the query
 	routeErr          error         // why the usual connection failed
@@ -270,6 +277,7 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 		receivers = e.checkSync(srv, &a, receivers, o)
 		o.Hears = e.replies.update(a.began, receivers)
 		o.Receivers = receiversOf(receivers)
+		e.recoveryTime.report(srv, &a, o)
 		return nil
 	}
 	o.Receivers = receiversOf(validMembers(receivers))
@@ -278,6 +286,7 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 	if o.Applied, err = ha.ParseLSN(a.applied); err != nil {
 		return err
 	}
+	e.recoveryTime.report(srv, &a, o)
 	if a.receiver == 0 {
 		// The server does not report the timeline of received WAL, so derive it from the WAL files.
 		if tli, err := e.control.TimelineAt(ctx, o.LSN); err == nil {
@@ -329,7 +338,8 @@ func (e *Engine) queryServer(ctx context.Context, srv server) (observationRow, e
 		var slots string
 		err = conn.QueryRow(ctx, observationQuery).Scan(&a.standby, &a.systemID, &a.timeline, &a.lsn, &a.applied,
 			&a.receiver, &a.streaming, &a.recovering, &a.silent, &a.upstream, &a.address, &a.wantedTimeout, &a.conninfo, &a.cluster, &a.sync, &a.pendingRestart, &a.limitsChanged,
-			&a.paused, &a.delay, &a.limits, &a.receivers, &slots, &a.loaded, &a.noFsync, &a.receiverTimeout, &a.managers)
+			&a.paused, &a.delay, &a.limits, &a.receivers, &slots, &a.loaded, &a.noFsync, &a.receiverTimeout, &a.managers,
+			&a.redo, &a.buffers, &a.segment, &a.syncfs)
 		if err == nil {
 			err = json.Unmarshal([]byte(slots), &a.slots)
 		}

@@ -74,6 +74,13 @@ var alarmAdvice = []advice{ // read-only
 		do:       "For at least one member, fix the reason why it cannot take over.",
 	},
 	{
+		code:     "replay-backlog",
+		messages: []string{"replay does not keep up: … MiB of received WAL take about … to replay, and a failover may have to wait for that"},
+		do: "On MEMBER, look at the startup process in `pg_stat_activity`. If replay is paused, run `SELECT pg_wal_replay_resume()`. If it waits for " +
+			"queries, end them, lower `max_standby_streaming_delay`, or move them to a cascade standby. Otherwise give the standby a faster disk " +
+			"or more memory, or write less.",
+	},
+	{
 		code:     "degraded",
 		messages: []string{"commits are confirmed by 0 of 1 required standbys, so a failover can lose them"},
 		do:       "Start or repair the standbys. Full durability returns when they have caught up.",

@@ -42,6 +42,7 @@ const (
 	PrimaryUnmanaged   Code = "primary-without-lease"
 	ProbeFailed        Code = "probe-failed"
 	Rejoining          Code = "rejoining"
+	ReplayBacklog      Code = "replay-backlog"
 	ServerDown         Code = "server-down"
 	SourceUnreachable  Code = "source-unreachable"
 	SplitBrain         Code = "split-brain"
@@ -124,6 +125,7 @@ var kinds = [...]kind{ // read-only
 	{code: ServerDown, severity: SeverityWarning},
 	{code: NotStreaming, severity: SeverityWarning},
 	{code: NoCandidate, severity: SeverityWarning},
+	{code: ReplayBacklog, severity: SeverityWarning},
 	{code: "disk-low", severity: SeverityWarning},
 	{code: "data-unchecked", severity: SeverityWarning},
 	{code: "archive-failing", severity: SeverityWarning},

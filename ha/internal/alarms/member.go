@@ -33,6 +33,9 @@ func (m *Member) alarms(l *list, s *Cluster) {
 	if m.NeverPromote || m.Cascade { // such a standby needs no archive
 		warnings = warnings.Put(Warning{Code: ArchivingDiffers})
 	}
+	if m.Cascade || (m.NeverPromote && m.NeverSync) { // no failover waits for such a standby
+		warnings = warnings.Put(Warning{Code: ReplayBacklog})
+	}
 	l.addWarnings(m.Name, warnings)
 	if m.secondWriter(s) {
 		l.addMember(SplitBrain, m.Name, "its server accepts writes although %s is the primary; stop it immediately", s.Primary)

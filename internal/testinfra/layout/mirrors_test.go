@@ -52,7 +52,7 @@ func TestAlarmCodesMatch(t *testing.T) {
 		slices.Sort(found)
 		return found
 	}
-	exported := append(codes("ha", `AlarmCode = "(.+?)"`), "backup-failed", "password-pending", "setup-failed", "durability-lowered", "archiving-differs", "tablespace-shared") // raised outside package ha
+	exported := append(codes("ha", `AlarmCode = "(.+?)"`), "backup-failed", "password-pending", "setup-failed", "durability-lowered", "archiving-differs", "tablespace-shared", "replay-backlog") // raised outside package ha
 	slices.Sort(exported)
 	if internal := codes("ha/internal/alarms", `(?:Code =|code:) "(.+?)"`); !slices.Equal(internal, exported) {
 		t.Errorf("ha/internal/alarms has the codes\n%q, want\n%q", internal, exported)

@@ -1,0 +1,10 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package hatest
+
+// WithoutEstimates returns the options for engines that report no recovery time.
+func WithoutEstimates(o Options) Options {
+	o.estimates = false
+	return o
+}

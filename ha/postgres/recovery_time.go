@@ -1,0 +1,87 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/internal/alarms"
+	"github.com/gausskit/gausskit/ha/internal/outage"
+)
+
+// recoveryMeter estimates [ha.Observation].RecoveryTime.
+type recoveryMeter struct {
+	sync.Mutex
+	meter outage.Meter
+}
+
+// report adds the estimate to the observation of a server that responds.
+func (r *recoveryMeter) report(srv server, a *observationRow, o *ha.Observation) {
+	s := outage.Sample{
+		At: a.began, Process: srv.pid, Standby: a.standby, End: o.LSN, From: o.Applied,
+		Paused: a.paused, Unknown: a.standby && (a.recovering || a.delay != "0"),
+		Buffers: ha.Bytes(a.buffers), Segment: ha.Bytes(a.segment), SyncsEachFile: !a.syncfs && !a.noFsync,
+	}
+	if !a.standby {
+		s.From, _ = ha.ParseLSN(a.redo) // 0 means no estimate
+	}
+	r.Lock()
+	defer r.Unlock()
+	r.meter = r.meter.Sampled(s)
+	o.RecoveryTime = r.meter.Time()
+	if text := r.meter.Warning(); text != "" {
+		o.Warnings = o.Warnings.With(ha.AlarmCode(alarms.ReplayBacklog), text)
+	}
+}
+
+// recallRecoveryTime gives a crashed primary the estimate from its last response. A primary that may have
+// acknowledged unconfirmed commits gets none, so that it is restarted even if the store does not show that yet.
+func (e *Engine) recallRecoveryTime(o *ha.Observation) {
+	last := e.local.seen.Load()
+	crashed := o.Role == ha.RolePrimary && !o.Clean
+	if crashed && last != nil && last.wrote(o.SystemID, last.o.Timeline) && !last.o.Unconfirmed {
+		o.RecoveryTime = last.o.RecoveryTime
+	}
+}
+
+// unblockReplay terminates the sessions that block replay, until the standby has a WAL receiver. The server
+// starts one only after it has replayed its own WAL, and the new primary's commits wait for that. Replay that
+// an operator has paused stays paused.
+func (e *Engine) unblockReplay(ctx context.Context) {
+	const every, limit = 50 * time.Millisecond, 10 * time.Minute
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	srv, err := e.procs.running()
+	if err != nil {
+		return
+	}
+	last, moved := "", time.Now()
+	err = pollEach(ctx, every, "the standby to replay its WAL", func() (bool, error) {
+		var r replay
+		var receives bool
+		err := e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
+			return conn.QueryRow(ctx, "SELECT *, EXISTS (SELECT FROM pg_stat_wal_receiver) FROM ("+replayQuery+") r").
+				Scan(&r.PID, &r.Standby, &r.Applied, &r.Kind, &r.Event, &r.Paused, &r.Target, &receives)
+		})
+		if r.Applied != last {
+			last, moved = r.Applied, time.Now()
+		}
+		switch {
+		case err != nil, receives, r.drained(), r.Paused, r.waitsForPromotion():
+			return true, err
+		case r.blocked(time.Since(moved)):
+			return false, e.terminateBlockers(ctx, srv)
+		}
+		return false, nil
+	})
+	if err != nil && ctx.Err() == nil {
+		e.log.Info("cannot check whether sessions block replay", zap.Error(err))
+	}
+}
