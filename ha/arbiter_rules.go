@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/gausskit/gausskit/ha/internal/enums"
+	"github.com/gausskit/gausskit/ha/internal/fields"
 )
 
 // This file defines the arbitrations, and lists what each supports and forbids, so that validation and
@@ -56,25 +57,25 @@ func (a Arbitration) hasGroup() bool { return a == ArbitrationDCF }
 func (a Arbitration) supportsPartner() bool { return a != ArbitrationDCF }
 
 func (a Arbitration) check() []string {
-	var f faults
-	f.add(a > ArbitrationStorage, "Arbitration %d: no such arbitration", a)
+	var f fields.Faults
+	f.Add(a > ArbitrationStorage, "Arbitration %d: no such arbitration", a)
 	return f
 }
 
 // arbitrationFaults lists the settings that the arbitration forbids.
-func (s Settings) arbitrationFaults() (f faults) {
+func (s Settings) arbitrationFaults() (f fields.Faults) {
 	switch s.Arbitration {
 	case ArbitrationDCF:
-		f.add(s.Durability != (Durability{}), "Durability: not allowed with Arbitration dcf, where the group's majority confirms commits")
-		f.add(s.FailBack != (FailBack{}), "FailBack: not allowed with Arbitration dcf; set priorities on the DCF nodes instead")
-		f.add(s.Fencing != FenceNone, "Fencing %v: not allowed with Arbitration dcf, where only a majority can commit", s.Fencing)
-		f.add(s.Approve, "Approve: not allowed with Arbitration dcf, where the group elects its own leader")
-		f.add(s.AskPrimary, "AskPrimary: not allowed with Arbitration dcf, where the group elects its own leader")
+		f.Add(s.Durability != (Durability{}), "Durability: not allowed with Arbitration dcf, where the group's majority confirms commits")
+		f.Add(s.FailBack != (FailBack{}), "FailBack: not allowed with Arbitration dcf; set priorities on the DCF nodes instead")
+		f.Add(s.Fencing != FenceNone, "Fencing %v: not allowed with Arbitration dcf, where only a majority can commit", s.Fencing)
+		f.Add(s.Approve, "Approve: not allowed with Arbitration dcf, where the group elects its own leader")
+		f.Add(s.AskPrimary, "AskPrimary: not allowed with Arbitration dcf, where the group elects its own leader")
 	case ArbitrationStorage:
-		f.add(s.Durability != (Durability{}), "Durability: not allowed with Arbitration shared storage, which has a single copy of the data")
-		f.add(s.FailBack != (FailBack{}), "FailBack: not allowed with Arbitration shared storage; set member priorities instead")
-		f.add(s.Fencing != FenceNone, "Fencing %v: not allowed with Arbitration shared storage, which always fences at the storage", s.Fencing)
-		f.add(s.AskPrimary, "AskPrimary: not allowed with Arbitration shared storage, where standbys do not detect failures")
+		f.Add(s.Durability != (Durability{}), "Durability: not allowed with Arbitration shared storage, which has a single copy of the data")
+		f.Add(s.FailBack != (FailBack{}), "FailBack: not allowed with Arbitration shared storage; set member priorities instead")
+		f.Add(s.Fencing != FenceNone, "Fencing %v: not allowed with Arbitration shared storage, which always fences at the storage", s.Fencing)
+		f.Add(s.AskPrimary, "AskPrimary: not allowed with Arbitration shared storage, where standbys do not detect failures")
 	}
 	return f
 }

@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/internal/fields"
@@ -310,85 +309,62 @@ func (s Settings) Validate() error {
 	return errors.Join(convert(found, func(text string) error { return errors.New("settings: " + text) })...)
 }
 
-// faults collects validation messages.
-type faults []string
-
-func (f *faults) add(wrong bool, format string, args ...any) {
-	if wrong {
-		*f = append(*f, fmt.Sprintf(format, args...))
-	}
-}
-
 // contradictions reports settings that are mutually exclusive.
 func (s Settings) contradictions() []string {
 	f := s.arbitrationFaults()
-	f.add(s.FailSafe && s.Durability.Quorum, "FailSafe: not allowed with Durability.Quorum, where the primary already survives a store outage")
-	f.add(s.FailSafe && s.Arbitration.databaseElects(), "FailSafe: not allowed with Arbitration %v, where writes do not depend on a lease", s.Arbitration)
-	f.add(s.Fencing == FenceLockedOut && !s.Durability.Quorum, "Fencing %v: needs Durability.Quorum", s.Fencing)
-	f.add(s.Fencing == FenceWatchdog && s.Durability.Quorum, "Fencing %v: not allowed with Durability.Quorum, because a watchdog relies on lease expiry", s.Fencing)
+	f.Add(s.FailSafe && s.Durability.Quorum, "FailSafe: not allowed with Durability.Quorum, where the primary already survives a store outage")
+	f.Add(s.FailSafe && s.Arbitration.databaseElects(), "FailSafe: not allowed with Arbitration %v, where writes do not depend on a lease", s.Arbitration)
+	f.Add(s.Fencing == FenceLockedOut && !s.Durability.Quorum, "Fencing %v: needs Durability.Quorum", s.Fencing)
+	f.Add(s.Fencing == FenceWatchdog && s.Durability.Quorum, "Fencing %v: not allowed with Durability.Quorum, because a watchdog relies on lease expiry", s.Fencing)
 	return f
 }
 
-// outOfProportion reports timeouts that are too short or too long relative to each other. Defaults
-// must be filled in. Each message includes the values of all timeouts that it depends on.
+// outOfProportion reports timeouts that do not fit each other. Defaults must be filled in.
 func (s Settings) outOfProportion() []string {
-	var f faults
-	f.add(s.TTL < 500*time.Millisecond, "TTL %v: below 500ms", s.TTL)
-	f.add(s.TTL > MaxTTL, "TTL %v: above 1h", s.TTL)
-	f.add(s.Margin < s.TTL*2*MaxDrift/1000, "Margin %v: below 2%% of TTL %v, the allowance for clock drift", s.Margin, s.TTL)
-	f.add(s.Margin < 3*s.StopLimit, "Margin %v: below 3 x StopLimit %v, so a fast stop, an immediate stop and a kill together could outlast the lease", s.Margin, s.StopLimit)
-	f.add(s.Heartbeat+2*s.StoreLimit > s.TTL-s.Margin,
-		"Heartbeat %v + 2 x StoreLimit %v: above TTL %v - Margin %v, so one lost renewal would demote a primary",
-		s.Heartbeat, s.StoreLimit, s.TTL, s.Margin)
-	f.add(s.Heartbeat < 10*time.Millisecond, "Heartbeat %v: below 10ms", s.Heartbeat)
-	f.add(s.StoreLimit < 10*time.Millisecond, "StoreLimit %v: below 10ms", s.StoreLimit)
-	f.add(s.ElectionWait > s.TTL, "ElectionWait %v: above TTL %v", s.ElectionWait, s.TTL)
-	f.add(s.MaxLagTime > 0 && s.MaxLagTime < 2*s.Heartbeat, "MaxLagTime %v: below 2 x Heartbeat %v, the interval between the primary's position reports", s.MaxLagTime, s.Heartbeat)
-	f.add(s.SuspectAfter < 100*time.Millisecond, "SuspectAfter %v: below 100ms", s.SuspectAfter)
-	f.add(s.ParentSettle < 100*time.Millisecond, "ParentSettle %v: below 100ms", s.ParentSettle)
-	f.add(s.PromoteLimit < s.StoreLimit, "PromoteLimit %v: below StoreLimit %v", s.PromoteLimit, s.StoreLimit)
-	f.add(s.FailoverWindow < time.Second, "FailoverWindow %v: below 1s", s.FailoverWindow)
-	f.add(s.SwitchoverLimit < s.StoreLimit, "SwitchoverLimit %v: below StoreLimit %v", s.SwitchoverLimit, s.StoreLimit)
-	return f
+	return fields.Timeouts{
+		TTL: s.TTL, Margin: s.Margin, StopLimit: s.StopLimit, Heartbeat: s.Heartbeat, StoreLimit: s.StoreLimit, ElectionWait: s.ElectionWait,
+		MaxLagTime: s.MaxLagTime, SuspectAfter: s.SuspectAfter, ParentSettle: s.ParentSettle, PromoteLimit: s.PromoteLimit,
+		FailoverWindow: s.FailoverWindow, SwitchoverLimit: s.SwitchoverLimit,
+	}.OutOfProportion(MaxTTL, MaxDrift)
 }
 
 func checkDuration(name string, d time.Duration) []string {
-	var f faults
-	f.add(d < 0, "%s %v: negative", name, d)
-	f.add(d > MaxLimit, "%s %v: above %v", name, d, MaxLimit)
+	var f fields.Faults
+	f.Add(d < 0, "%s %v: negative", name, d)
+	f.Add(d > MaxLimit, "%s %v: above %v", name, d, MaxLimit)
 	return f
 }
 
 func checkFailoverLimit(n int) []string {
-	var f faults
-	f.add(n < -1, "FailoverLimit %d: below -1, which means no limit", n)
-	f.add(n > KeptFailovers, "FailoverLimit %d: above %d, the number of failovers that the store keeps", n, KeptFailovers)
+	var f fields.Faults
+	f.Add(n < -1, "FailoverLimit %d: below -1, which means no limit", n)
+	f.Add(n > KeptFailovers, "FailoverLimit %d: above %d, the number of failovers that the store keeps", n, KeptFailovers)
 	return f
 }
 
 func (d Durability) check() []string {
-	var f faults
-	f.add(d.K < 0, "Durability.K %d: negative", d.K)
-	f.add(d.Quorum && d.K == 0, "Durability.Quorum: needs Durability.K of 1 or more, so that standbys know every acknowledged write")
-	f.add(d.Spread && d.K == 0, "Durability.Spread: needs Durability.K of 1 or more")
+	var f fields.Faults
+	f.Add(d.K < 0, "Durability.K %d: negative", d.K)
+	f.Add(d.Quorum && d.K == 0, "Durability.Quorum: needs Durability.K of 1 or more, so that standbys know every acknowledged write")
+	f.Add(d.Spread && d.K == 0, "Durability.Spread: needs Durability.K of 1 or more")
 	f = append(f, checkDuration("Durability.Degrade", d.Degrade)...)
-	f.add(d.Degrade > 0 && d.Degrade < 100*time.Millisecond, "Durability.Degrade %v: below 100ms", d.Degrade)
-	f.add(d.Degrade != 0 && d.K == 0, "Durability.Degrade %v: needs Durability.K of 1 or more", d.Degrade)
+	f.Add(d.Degrade > 0 && d.Degrade < 100*time.Millisecond, "Durability.Degrade %v: below 100ms", d.Degrade)
+	f.Add(d.Degrade != 0 && d.K == 0, "Durability.Degrade %v: needs Durability.K of 1 or more", d.Degrade)
 	return f
 }
 
 func (b FailBack) check() []string {
-	var f faults
-	f.add(b.Mode > FailBackPreferred, "FailBack.Mode %v: not a mode", b.Mode)
-	f.add(b.After < 0 || b.After > MaxLimit, "FailBack.After %v: want 0 to %v", b.After, MaxLimit)
-	f.add(b.From < 0 || b.From >= fields.Day || b.To < 0 || b.To > fields.Day, "FailBack window %v to %v: want times of day", b.From, b.To)
-	f.add(b.From%time.Minute != 0 || b.To%time.Minute != 0, "FailBack window %v to %v: want whole minutes", b.From, b.To)
-	f.add(b.Mode < FailBackPreferred && b != (FailBack{Mode: b.Mode}), "FailBack: After and a window are for mode preferred, not %v", b.Mode)
+	var f fields.Faults
+	f.Add(b.Mode > FailBackPreferred, "FailBack.Mode %v: not a mode", b.Mode)
+	f.Add(b.After < 0 || b.After > MaxLimit, "FailBack.After %v: want 0 to %v", b.After, MaxLimit)
+	f.Add(b.From < 0 || b.From >= fields.Day || b.To < 0 || b.To > fields.Day, "FailBack window %v to %v: want times of day", b.From, b.To)
+	f.Add(b.From%time.Minute != 0 || b.To%time.Minute != 0, "FailBack window %v to %v: want whole minutes", b.From, b.To)
+	f.Add(b.Mode < FailBackPreferred && b != (FailBack{Mode: b.Mode}), "FailBack: After and a window are for mode preferred, not %v", b.Mode)
 	return f
 }
 
 func (l FenceLevel) check() []string {
-	var f faults
-	f.add(l > FenceStopped, "Fencing %d: no such level", l)
+	var f fields.Faults
+	f.Add(l > FenceStopped, "Fencing %d: no such level", l)
 	return f
 }
