@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gausskit/gausskit/ha/member"
+	"github.com/gausskit/gausskit/internal/priority"
 	"github.com/gausskit/gausskit/internal/supervise"
 )
 
@@ -41,6 +42,7 @@ func (p *program) memberCommand() *cobra.Command {
 			case (supervised || os.Getpid() == 1) && !supervise.Supervised():
 				return p.supervise()
 			default:
+				defer priority.Raise()()
 				err = member.RunFileWith(cmd.Context(), path, p.helpers)
 			}
 			if errors.Is(err, member.ErrConfig) {

@@ -74,6 +74,7 @@ type Engine struct {
 	confirmations savedwal.Confirmations
 	gate          streamGate
 	walWatch      walWatch
+	vital         vitalProcesses
 	relations     tablespace.Relations // see listRelations; guarded by ops
 
 	storedTimeline  atomic.Uint32 // ha.StartSpec.Timeline of the last start

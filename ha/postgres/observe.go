@@ -220,6 +220,7 @@ type observationRow struct {
 	version           string // without the packager's suffix
 	timeline          int64
 	lsn, applied      string
+	session           int // process ID of the manager's session
 	receiver          int // process ID; 0 if none
 	streaming         bool
 	recovering        bool // local WAL is still being replayed: nothing was received since the start, and recovery is not waiting
@@ -267,6 +268,7 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 	if err != nil {
 		return err
 	}
+	e.raiseVital(&a, receivers)
 	defer e.warnOfSettings(srv, &a, o)
 	if !a.standby {
 		o.Role, o.Writable = ha.RolePrimary, true
@@ -333,7 +335,7 @@ func (e *Engine) foreignUpstream(conninfo, cluster string) (address string, alia
 func (e *Engine) queryServer(ctx context.Context, srv server) (observationRow, error) {
 	ask := func(ctx context.Context, conn *pgx.Conn) (a observationRow, err error) {
 		a.routeErr, a.asked, a.began = e.local.route.defaultErr, time.Now(), e.replies.clock.Since()
-		a.inForce = e.inForce.Load()
+		a.inForce, a.session = e.inForce.Load(), int(conn.PgConn().PID())
 		a.version, _, _ = strings.Cut(conn.PgConn().ParameterStatus("server_version"), " ")
 		var slots string
 		err = conn.QueryRow(ctx, observationQuery).Scan(&a.standby, &a.systemID, &a.timeline, &a.lsn, &a.applied,

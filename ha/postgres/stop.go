@@ -52,6 +52,7 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 			if how == ha.StopFast {
 				others = e.clients(ctx, srv)
 				defer e.hurryHandover(ctx, srv)()
+				e.lowerSessions(ctx, srv)
 			}
 			if err := postmaster.Signal(srv.pid, sig); err != nil {
 				return err

@@ -20,6 +20,7 @@ import (
 	"go.uber.org/zap/zapcore"
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/internal/priority"
 )
 
 // variable is the environment variable that makes this program a store node. It holds a [launch] as
@@ -92,6 +93,7 @@ func runProcess(text string) error {
 	// Limit resource use: the store holds only kilobytes of data and shares its host with a database.
 	wal.SegmentSizeBytes = walSegment
 	runtime.GOMAXPROCS(1) // avoids waking a second thread on every heartbeat
+	defer priority.Raise()()
 
 	n, err := newNode(l.Config, newLogger())
 	if err != nil {

@@ -1,0 +1,15 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build !linux
+
+package priority
+
+// Raise does nothing on this operating system.
+func Raise() (stop func()) { return func() {} }
+
+// RaiseProcess does nothing on this operating system.
+func RaiseProcess(int) {}
+
+// LowerProcess does nothing on this operating system.
+func LowerProcess(int) {}
