@@ -88,10 +88,14 @@ func killMember(l *lab, app *fixture.Writer, p *host) {
 func losePower(l *lab, app *fixture.Writer, p *host) {
 	l.PowerOff(p)
 	l.taken(app)
-	if p.Plug(l.T); l.etcds[p] != nil {
-		l.startEtcdOn(p, l.Hosts)
+	l.restorePower(p)
+}
+
+func (l *lab) restorePower(h *host) {
+	if h.Plug(l.T); l.etcds[h] != nil {
+		l.startEtcdOn(h, l.Hosts)
 	}
-	l.Start(p)
+	l.Start(h)
 }
 
 func cutOff(l *lab, app *fixture.Writer, p *host) {

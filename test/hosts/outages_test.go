@@ -9,6 +9,7 @@ import (
 	"bufio"
 	"context"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -50,6 +51,13 @@ func (l *lab) background(name string, args ...string) {
 // startProxy starts the proxy with the command line shown in the manual.
 func (l *lab) startProxy() {
 	l.background(l.Program, strings.Fields(fixture.Example(l, "deploy/applications.md", "gausskit proxy "))[1:]...)
+	l.Await("the proxy to listen", func() error {
+		conn, err := net.Dial("tcp", proxyAddress)
+		if err != nil {
+			return err
+		}
+		return conn.Close()
+	})
 }
 
 // connString returns the application's connection string for comma-separated addresses.

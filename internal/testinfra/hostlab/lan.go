@@ -36,6 +36,8 @@ type Host struct {
 	Addr string // its IP address
 	link string // the bridge-side interface of the host's veth pair
 	pid  int    // a process in the host's network namespace
+
+	group string // the process list of its control group, if any; see ShareProcessors
 }
 
 // New creates a network with n hosts, starting at 10.77.0.1. The test itself is at 10.77.0.254. If
@@ -141,6 +143,9 @@ func (h *Host) Command(ctx context.Context, name string, args ...string) *exec.C
 		return exec.CommandContext(ctx, name, args...)
 	}
 	enter := append(strings.Fields(h.Enter()), "--", name)
+	if h.group != "" {
+		enter = append([]string{"sh", "-c", `echo $$ >"$0" && exec "$@"`, h.group}, enter...)
+	}
 	return exec.CommandContext(ctx, enter[0], append(enter[1:], args...)...)
 }
 
