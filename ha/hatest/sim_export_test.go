@@ -8,3 +8,9 @@ func WithoutEstimates(o Options) Options {
 	o.estimates = false
 	return o
 }
+
+// WithEstimates returns the options for engines that report their recovery time.
+func WithEstimates(o Options) Options {
+	o.estimates = true
+	return o
+}

@@ -272,3 +272,21 @@ func TestRemovedMemberThatComesBackIsKnown(t *testing.T) {
 		}
 	}
 }
+
+// TestLongRecoveryIsNotAwaited crashes a primary whose recovery takes a minute. Writes must resume before its
+// standbys or its manager would have given up on the restart.
+func TestLongRecoveryIsNotAwaited(t *testing.T) {
+	for _, quorum := range []bool{false, true} {
+		o := hatest.Options{Seed: 1, Settings: ha.Settings{Durability: ha.Durability{K: 1, Quorum: quorum}}}
+		c, primary := restarted(t, hatest.WithEstimates(o), "run 3s")
+		c.Backlog(primary, time.Minute)
+		if err := c.Do("kill-server " + string(primary)); err != nil {
+			t.Fatal(err)
+		}
+		acked := c.Acked()
+		c.Run(1900 * time.Millisecond)
+		if c.Primary() == primary || c.Acked() == acked || c.Broken() != nil {
+			t.Errorf("quorum %v: the primary is %q, was %q; %d rows came; broken rule: %v", quorum, c.Primary(), primary, c.Acked()-acked, c.Broken())
+		}
+	}
+}

@@ -90,6 +90,19 @@ func TestLongCrashRecoveryFailsOver(t *testing.T) {
 	testkit.Await(t, time.Minute, "the former primary to stream", func() bool { return c.primary.node.Status().Streaming })
 }
 
+func TestRestartLimitKeepsRestartInPlace(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	c := newQuorumCluster(t, func(cfg *ha.Config) { cfg.Settings.SuspectAfter, cfg.Settings.RestartLimit = time.Minute, time.Minute })
+	c.fill("3000000")
+	c.awaitReplay(c.standbys...)
+	testkit.Await(t, time.Minute, "a long crash recovery", func() bool { return c.recoveryTime(c.primary) > 2*time.Second })
+	t.Logf("expected: %+v", c.status().ExpectedOutage)
+	must(t, c.primary.Kill())
+	if h := c.firstCommit(time.Now(), c.primary, c.standbys[0], c.standbys[1]); h != c.primary {
+		t.Errorf("%s was promoted, want a restart in place", h.cfg.Member)
+	}
+}
+
 // TestStandbyWithBacklogIsNotPromoted blocks the replay of the standby that would otherwise win. It cannot
 // confirm the new primary's commits until its manager has ended the blocking session.
 func TestStandbyWithBacklogIsNotPromoted(t *testing.T) {
