@@ -58,7 +58,7 @@ func (a Arbitration) supportsPartner() bool { return a != ArbitrationDCF }
 
 func (a Arbitration) check() []string {
 	var f fields.Faults
-	f.Add(a > ArbitrationStorage, "Arbitration %d: no such arbitration", a)
+	f.Report(a > ArbitrationStorage, "Arbitration %d: no such arbitration", a)
 	return f
 }
 
@@ -66,16 +66,16 @@ func (a Arbitration) check() []string {
 func (s Settings) arbitrationFaults() (f fields.Faults) {
 	switch s.Arbitration {
 	case ArbitrationDCF:
-		f.Add(s.Durability != (Durability{}), "Durability: not allowed with Arbitration dcf, where the group's majority confirms commits")
-		f.Add(s.FailBack != (FailBack{}), "FailBack: not allowed with Arbitration dcf; set priorities on the DCF nodes instead")
-		f.Add(s.Fencing != FenceNone, "Fencing %v: not allowed with Arbitration dcf, where only a majority can commit", s.Fencing)
-		f.Add(s.Approve, "Approve: not allowed with Arbitration dcf, where the group elects its own leader")
-		f.Add(s.AskPrimary, "AskPrimary: not allowed with Arbitration dcf, where the group elects its own leader")
+		f.Report(s.Durability != (Durability{}), "Durability: not allowed with Arbitration dcf, where the group's majority confirms commits")
+		f.Report(s.FailBack != (FailBack{}), "FailBack: not allowed with Arbitration dcf; set priorities on the DCF nodes instead")
+		f.Report(s.Fencing != FenceNone, "Fencing %v: not allowed with Arbitration dcf, where only a majority can commit", s.Fencing)
+		f.Report(s.Approve, "Approve: not allowed with Arbitration dcf, where the group elects its own leader")
+		f.Report(s.AskPrimary, "AskPrimary: not allowed with Arbitration dcf, where the group elects its own leader")
 	case ArbitrationStorage:
-		f.Add(s.Durability != (Durability{}), "Durability: not allowed with Arbitration shared storage, which has a single copy of the data")
-		f.Add(s.FailBack != (FailBack{}), "FailBack: not allowed with Arbitration shared storage; set member priorities instead")
-		f.Add(s.Fencing != FenceNone, "Fencing %v: not allowed with Arbitration shared storage, which always fences at the storage", s.Fencing)
-		f.Add(s.AskPrimary, "AskPrimary: not allowed with Arbitration shared storage, where standbys do not detect failures")
+		f.Report(s.Durability != (Durability{}), "Durability: not allowed with Arbitration shared storage, which has a single copy of the data")
+		f.Report(s.FailBack != (FailBack{}), "FailBack: not allowed with Arbitration shared storage; set member priorities instead")
+		f.Report(s.Fencing != FenceNone, "Fencing %v: not allowed with Arbitration shared storage, which always fences at the storage", s.Fencing)
+		f.Report(s.AskPrimary, "AskPrimary: not allowed with Arbitration shared storage, where standbys do not detect failures")
 	}
 	return f
 }

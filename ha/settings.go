@@ -312,10 +312,10 @@ func (s Settings) Validate() error {
 // contradictions reports settings that are mutually exclusive.
 func (s Settings) contradictions() []string {
 	f := s.arbitrationFaults()
-	f.Add(s.FailSafe && s.Durability.Quorum, "FailSafe: not allowed with Durability.Quorum, where the primary already survives a store outage")
-	f.Add(s.FailSafe && s.Arbitration.databaseElects(), "FailSafe: not allowed with Arbitration %v, where writes do not depend on a lease", s.Arbitration)
-	f.Add(s.Fencing == FenceLockedOut && !s.Durability.Quorum, "Fencing %v: needs Durability.Quorum", s.Fencing)
-	f.Add(s.Fencing == FenceWatchdog && s.Durability.Quorum, "Fencing %v: not allowed with Durability.Quorum, because a watchdog relies on lease expiry", s.Fencing)
+	f.Report(s.FailSafe && s.Durability.Quorum, "FailSafe: not allowed with Durability.Quorum, where the primary already survives a store outage")
+	f.Report(s.FailSafe && s.Arbitration.databaseElects(), "FailSafe: not allowed with Arbitration %v, where writes do not depend on a lease", s.Arbitration)
+	f.Report(s.Fencing == FenceLockedOut && !s.Durability.Quorum, "Fencing %v: needs Durability.Quorum", s.Fencing)
+	f.Report(s.Fencing == FenceWatchdog && s.Durability.Quorum, "Fencing %v: not allowed with Durability.Quorum, because a watchdog relies on lease expiry", s.Fencing)
 	return f
 }
 
@@ -330,41 +330,41 @@ func (s Settings) outOfProportion() []string {
 
 func checkDuration(name string, d time.Duration) []string {
 	var f fields.Faults
-	f.Add(d < 0, "%s %v: negative", name, d)
-	f.Add(d > MaxLimit, "%s %v: above %v", name, d, MaxLimit)
+	f.Report(d < 0, "%s %v: negative", name, d)
+	f.Report(d > MaxLimit, "%s %v: above %v", name, d, MaxLimit)
 	return f
 }
 
 func checkFailoverLimit(n int) []string {
 	var f fields.Faults
-	f.Add(n < -1, "FailoverLimit %d: below -1, which means no limit", n)
-	f.Add(n > KeptFailovers, "FailoverLimit %d: above %d, the number of failovers that the store keeps", n, KeptFailovers)
+	f.Report(n < -1, "FailoverLimit %d: below -1, which means no limit", n)
+	f.Report(n > KeptFailovers, "FailoverLimit %d: above %d, the number of failovers that the store keeps", n, KeptFailovers)
 	return f
 }
 
 func (d Durability) check() []string {
 	var f fields.Faults
-	f.Add(d.K < 0, "Durability.K %d: negative", d.K)
-	f.Add(d.Quorum && d.K == 0, "Durability.Quorum: needs Durability.K of 1 or more, so that standbys know every acknowledged write")
-	f.Add(d.Spread && d.K == 0, "Durability.Spread: needs Durability.K of 1 or more")
+	f.Report(d.K < 0, "Durability.K %d: negative", d.K)
+	f.Report(d.Quorum && d.K == 0, "Durability.Quorum: needs Durability.K of 1 or more, so that standbys know every acknowledged write")
+	f.Report(d.Spread && d.K == 0, "Durability.Spread: needs Durability.K of 1 or more")
 	f = append(f, checkDuration("Durability.Degrade", d.Degrade)...)
-	f.Add(d.Degrade > 0 && d.Degrade < 100*time.Millisecond, "Durability.Degrade %v: below 100ms", d.Degrade)
-	f.Add(d.Degrade != 0 && d.K == 0, "Durability.Degrade %v: needs Durability.K of 1 or more", d.Degrade)
+	f.Report(d.Degrade > 0 && d.Degrade < 100*time.Millisecond, "Durability.Degrade %v: below 100ms", d.Degrade)
+	f.Report(d.Degrade != 0 && d.K == 0, "Durability.Degrade %v: needs Durability.K of 1 or more", d.Degrade)
 	return f
 }
 
 func (b FailBack) check() []string {
 	var f fields.Faults
-	f.Add(b.Mode > FailBackPreferred, "FailBack.Mode %v: not a mode", b.Mode)
-	f.Add(b.After < 0 || b.After > MaxLimit, "FailBack.After %v: want 0 to %v", b.After, MaxLimit)
-	f.Add(b.From < 0 || b.From >= fields.Day || b.To < 0 || b.To > fields.Day, "FailBack window %v to %v: want times of day", b.From, b.To)
-	f.Add(b.From%time.Minute != 0 || b.To%time.Minute != 0, "FailBack window %v to %v: want whole minutes", b.From, b.To)
-	f.Add(b.Mode < FailBackPreferred && b != (FailBack{Mode: b.Mode}), "FailBack: After and a window are for mode preferred, not %v", b.Mode)
+	f.Report(b.Mode > FailBackPreferred, "FailBack.Mode %v: not a mode", b.Mode)
+	f.Report(b.After < 0 || b.After > MaxLimit, "FailBack.After %v: want 0 to %v", b.After, MaxLimit)
+	f.Report(b.From < 0 || b.From >= fields.Day || b.To < 0 || b.To > fields.Day, "FailBack window %v to %v: want times of day", b.From, b.To)
+	f.Report(b.From%time.Minute != 0 || b.To%time.Minute != 0, "FailBack window %v to %v: want whole minutes", b.From, b.To)
+	f.Report(b.Mode < FailBackPreferred && b != (FailBack{Mode: b.Mode}), "FailBack: After and a window are for mode preferred, not %v", b.Mode)
 	return f
 }
 
 func (l FenceLevel) check() []string {
 	var f fields.Faults
-	f.Add(l > FenceStopped, "Fencing %d: no such level", l)
+	f.Report(l > FenceStopped, "Fencing %d: no such level", l)
 	return f
 }
