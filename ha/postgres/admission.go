@@ -93,7 +93,8 @@ func (s *localServer) loginTo(ctx context.Context, database string) (*pgx.Conn, 
 	if err != nil {
 		return nil, err
 	}
-	delete(cfg.RuntimeParams, pgconf.SyncCommit) // so that the session shows the value that clients get
+	delete(cfg.RuntimeParams, pgconf.SyncCommit)     // so that the session shows the value that clients get
+	cfg.DefaultQueryExecMode = pgx.QueryExecModeExec // each query runs once, so preparing it would only add a round trip
 	return connectOnce(ctx, cfg)
 }
 

@@ -26,6 +26,9 @@ type volumeMarker struct {
 func (e *Engine) markVolumes() {
 	e.marker.Lock()
 	defer e.marker.Unlock()
+	if !e.dir.HasTablespaces() {
+		return
+	}
 	if state, err := e.dir.State(); err != nil || state != ha.DataPresent {
 		return
 	}

@@ -112,7 +112,7 @@ func exists(pid int) bool { return !errors.Is(syscall.Kill(pid, 0), syscall.ESRC
 // readStat returns the state of a process and the remaining fields of its stat file, starting with
 // the parent's PID (proc(5), /proc/pid/stat, fields 3 and 4).
 func readStat(pid int) (state byte, rest []string, err error) {
-	stat, err := os.ReadFile(procPath(pid, "stat"))
+	stat, err := ReadFile(procPath(pid, "stat"))
 	if err != nil {
 		return 0, nil, err
 	}

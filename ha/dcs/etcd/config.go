@@ -205,6 +205,10 @@ func (c Config) client(life context.Context, secure func() *tls.Config) clientv3
 		Backoff:           backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},
 		MinConnectTimeout: c.DialTimeout,
 	})}
+	// With a dynamic window, gRPC sends a ping after each response to estimate the bandwidth, which wakes
+	// an idle member once more.
+	const window = 4 << 20
+	options = append(options, grpc.WithStaticStreamWindowSize(window), grpc.WithStaticConnWindowSize(window))
 	if c.TLS != nil && c.TLS.ServerName != "" {
 		// Without this option, gRPC would use each endpoint's host instead of ServerName.
 		options = append(options, grpc.WithAuthority(c.TLS.ServerName))

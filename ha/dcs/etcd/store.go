@@ -50,7 +50,8 @@ var _ dcs.Store = (*Store)(nil)
 // New returns a store for the keys under prefix (see [Config].Prefix). It uses client but does not
 // own it, so many stores can share one client. Configure the client as [Dial] and [Open] do: a
 // DialKeepAliveTime of 10 s, a DialKeepAliveTimeout of 2 s, and grpc.WithConnectParams with a
-// reconnect backoff of at most 1 s, because gRPC's default grows to two minutes.
+// reconnect backoff of at most 1 s, because gRPC's default grows to two minutes. Static
+// flow control windows also save a ping after each response.
 func New(client *clientv3.Client, prefix string) *Store {
 	return newStore(client.Ctx(), client.ActiveConnection(), client.Endpoints(), prefix)
 }

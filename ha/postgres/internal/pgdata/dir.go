@@ -18,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
 // Errors that package postgres exports under the same names.
@@ -159,7 +160,7 @@ func (d *Dir) contains(path string) bool { return engine.Within(d.DataDir, path)
 // MajorOf reads the major version of a data directory.
 func MajorOf(dir string) (int, error) {
 	path := filepath.Join(dir, "PG_VERSION")
-	text, err := os.ReadFile(path)
+	text, err := postmaster.ReadFile(path)
 	if err != nil {
 		return 0, err
 	}

@@ -6,9 +6,10 @@ package pgdata
 import (
 	"fmt"
 	"io/fs"
-	"os"
 	"strconv"
 	"strings"
+
+	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
 // PidFileName is the name of the lock file in the data directory.
@@ -69,7 +70,7 @@ func (p PidFile) Refuses() bool { return p.Status == statusStarting || p.Status 
 // ReadPidFile reads postmaster.pid. A malformed file counts as missing, because the server may be
 // writing it.
 func (d *Dir) ReadPidFile() (PidFile, error) {
-	text, err := os.ReadFile(d.Path(PidFileName))
+	text, err := postmaster.ReadFile(d.Path(PidFileName))
 	if err != nil {
 		return PidFile{}, err
 	}

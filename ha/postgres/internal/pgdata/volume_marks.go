@@ -89,6 +89,9 @@ func (d *Dir) namesIn(dir, prefix string) (names []string) {
 	return names
 }
 
+// HasTablespaces reports whether there is anything to mark.
+func (d *Dir) HasTablespaces() bool { return len(d.namesIn("pg_tblspc", "")) > 0 }
+
 // versionDirs returns this server's directory in each tablespace.
 func (d *Dir) versionDirs() (dirs []string) {
 	for _, oid := range d.namesIn("pg_tblspc", "") {
