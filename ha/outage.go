@@ -44,8 +44,8 @@ func (c *Cluster) expectedOutage(primary *Member) *ExpectedOutage {
 	if s := &primary.Status; !primary.Alive() || !s.Writable || s.State != StatePrimary || s.RecoveryTime == 0 {
 		return nil
 	}
-	o := c.outlook(primary.Status.RecoveryTime)
-	if e := (ExpectedOutage{outage.Seconds(o.HostLost()), outage.Seconds(o.ServerKilled())}); e != (ExpectedOutage{}) {
+	o, sessions := c.outlook(primary.Status.RecoveryTime), primary.Status.Usage.Connections
+	if e := (ExpectedOutage{outage.Seconds(o.HostLost(sessions)), outage.Seconds(o.ServerKilled(sessions))}); e != (ExpectedOutage{}) {
 		return &e
 	}
 	return nil

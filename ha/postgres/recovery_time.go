@@ -4,7 +4,12 @@
 package postgres
 
 import (
+	"bytes"
 	"context"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -20,6 +25,37 @@ import (
 type recoveryMeter struct {
 	sync.Mutex
 	meter outage.Meter
+
+	postmaster, startup int // process IDs; startup is 0 if it was not found
+	applied             ha.LSN
+	worked              time.Duration
+}
+
+// replayTime returns the processor time of a standby's startup process, or 0 if that is unknown. It reads
+// the time only if replay has advanced. The caller holds the lock.
+func (r *recoveryMeter) replayTime(srv server, applied ha.LSN) time.Duration {
+	if r.postmaster != srv.pid {
+		r.postmaster, r.startup, r.applied = srv.pid, startupOf(srv.pid), 0
+	}
+	if r.startup != 0 && applied != r.applied {
+		r.applied, r.worked = applied, 0
+		if text, err := os.ReadFile(fmt.Sprintf("/proc/%d/schedstat", r.startup)); err == nil {
+			_, _ = fmt.Sscan(string(text), &r.worked) // nanoseconds; 0 after an error
+		}
+	}
+	return r.worked
+}
+
+// startupOf returns the ID of a postmaster's startup process, or 0.
+func startupOf(postmaster int) int {
+	children, _ := os.ReadFile(fmt.Sprintf("/proc/%[1]d/task/%[1]d/children", postmaster)) // not every kernel has the file
+	for child := range strings.FieldsSeq(string(children)) {
+		pid, _ := strconv.Atoi(child) // 0 has no title
+		if title, err := processTitle(pid); err == nil && bytes.HasPrefix(title, []byte("postgres: startup")) {
+			return pid
+		}
+	}
+	return 0
 }
 
 // report adds the estimate to the observation of a server that responds.
@@ -34,6 +70,9 @@ func (r *recoveryMeter) report(srv server, a *observationRow, o *ha.Observation)
 	}
 	r.Lock()
 	defer r.Unlock()
+	if a.standby {
+		s.Worked = r.replayTime(srv, o.Applied)
+	}
 	r.meter = r.meter.Sampled(s)
 	o.RecoveryTime = r.meter.Time()
 	if text := r.meter.Warning(); text != "" {

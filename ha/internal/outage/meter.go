@@ -40,6 +40,8 @@ type Sample struct {
 	Standby bool
 	End     wal.LSN // written by a primary, or received by a standby
 	From    wal.LSN // where replay would begin: a standby's position, or a primary's last redo point
+	// Worked is the processor time that a standby's replay has used so far, or 0 if unknown.
+	Worked time.Duration
 
 	Paused bool // replay is paused
 	// Unknown is true if End does not show the backlog yet, or if replay is delayed on purpose.
@@ -92,8 +94,9 @@ func (m Meter) Sampled(s Sample) Meter {
 	return m
 }
 
-// learnRate measures only intervals in which replay never ran out of WAL. An interval without progress
-// shows a recovery conflict, which a promotion ends, and says nothing about the rate.
+// learnRate measures an interval by its length if replay never ran out of WAL, and otherwise by the
+// processor time that replay used. An interval without progress shows a recovery conflict, which a
+// promotion ends, and says nothing about the rate.
 func (m *Meter) learnRate(old, s *Sample) {
 	took := s.At - old.At
 	if !old.replays() || !s.replays() || took <= 0 || s.From <= old.From {
@@ -101,10 +104,13 @@ func (m *Meter) learnRate(old, s *Sample) {
 	}
 	// A small remainder can be an incomplete record, at which replay waits.
 	busy := s.From.Behind(old.End) >= wal.MiB || min(old.backlog(), s.backlog()) >= deep
-	if !busy {
-		return
-	}
 	weight := min(took.Seconds()/memory.Seconds()*3, 0.5)
+	if !busy {
+		// With little WAL, most of the processor time is for waking up.
+		if took = s.Worked - old.Worked; old.Worked == 0 || took <= 0 || old.From.Behind(s.From) < 4*wal.MiB {
+			return
+		}
+	}
 	rate := float64(s.From-old.From) / took.Seconds()
 	m.rate = cmp.Or(m.rate, defaultRate)*(1-weight) + rate*weight
 }

@@ -14,6 +14,9 @@ import (
 const (
 	// takeOver is the time from the start of an election until a standby without a backlog commits.
 	takeOver = 350 * time.Millisecond
+	// sessionExit is how long each session delays the exit of a crashed server, and sessionLogin how long
+	// each client that connects again delays the first commit.
+	sessionExit, sessionLogin = 3 * time.Millisecond, 700 * time.Microsecond
 	// worthFailover is the least time that a failover must save. A restart is preferred otherwise,
 	// because after a failover the former primary has to be rewound.
 	worthFailover = time.Second
@@ -99,7 +102,7 @@ func (c *Cluster) FailsOverAtOnce() bool {
 func Slow(restart time.Duration) bool { return restart > takeOver+worthFailover }
 
 // HostLost returns the outage after the loss of the primary's host, or 0 if there is no estimate.
-func (c *Cluster) HostLost() time.Duration {
+func (c *Cluster) HostLost(sessions int) time.Duration {
 	replay, ok := c.Replay()
 	if !ok {
 		return 0
@@ -108,18 +111,27 @@ func (c *Cluster) HostLost() time.Duration {
 	if c.Quorum {
 		detect = c.SuspectAfter
 	}
-	return max(detect, replay) + takeOver // the standbys keep replaying while they wait
+	return max(detect, replay) + resume(sessions) // the standbys keep replaying while they wait
 }
 
+// resume returns the time from the start of an election until the first commit.
+func resume(sessions int) time.Duration { return takeOver + time.Duration(sessions)*sessionLogin }
+
 // ServerKilled returns the outage after a crash of the primary's server, or 0 if there is no estimate.
-func (c *Cluster) ServerKilled() time.Duration {
-	restart := c.inPlace()
+func (c *Cluster) ServerKilled(sessions int) time.Duration {
+	restart, exit := c.inPlace(), time.Duration(sessions)*sessionExit
+	if restart != 0 {
+		restart += exit
+	}
+	if c.Quorum {
+		exit = min(exit, c.SuspectAfter) // the standbys then elect without the primary's manager
+	}
 	replay, ok := c.Replay()
 	switch {
 	case !ok || restart == 0:
 		return restart
 	case c.FailsOverAtOnce():
-		return takeOver + replay
+		return max(exit, replay) + resume(sessions)
 	}
 	wait := max(c.RestartLimit, 0)
 	if c.Quorum {
@@ -128,7 +140,7 @@ func (c *Cluster) ServerKilled() time.Duration {
 	if restart <= wait {
 		return restart
 	}
-	return max(wait, replay) + takeOver
+	return max(wait, replay) + resume(sessions)
 }
 
 // Delays replaces the replay times of candidates with how much longer each takes than the quickest,

@@ -53,9 +53,23 @@ func TestCluster(t *testing.T) {
 			RestartLimit: 10000 * ms, SuspectAfter: 1000 * ms, ElectionWait: 500 * ms, TTL: 5000 * ms, Heartbeat: 1000 * ms,
 		}
 		x.change(&c)
-		if c.FailsOverAtOnce() != x.atOnce || c.HostLost() != x.lost || c.ServerKilled() != x.killed {
-			t.Errorf("%s: at once, host lost, server killed = %v, %v, %v, want %v, %v, %v", x.name, c.FailsOverAtOnce(), c.HostLost(), c.ServerKilled(), x.atOnce, x.lost, x.killed)
+		if c.FailsOverAtOnce() != x.atOnce || c.HostLost(0) != x.lost || c.ServerKilled(0) != x.killed {
+			t.Errorf("%s: at once, host lost, server killed = %v, %v, %v, want %v, %v, %v", x.name, c.FailsOverAtOnce(), c.HostLost(0), c.ServerKilled(0), x.atOnce, x.lost, x.killed)
 		}
+	}
+}
+
+func TestSessionsLengthenTheEstimates(t *testing.T) {
+	standby := outage.Standby{Replay: 10 * ms, Leads: true, Confirms: true}
+	c := outage.Cluster{
+		Restart: 9000 * ms, Standbys: []outage.Standby{standby, standby},
+		Elects: true, Lossless: true, Quorum: true, K: 1, SuspectAfter: 1000 * ms,
+	}
+	if host, killed := c.HostLost(500), c.ServerKilled(500); host != 1700*ms || killed != 1700*ms {
+		t.Errorf("HostLost() = %v and ServerKilled() = %v, want 1.7s for both", host, killed)
+	}
+	if c.Elects = false; c.ServerKilled(500) != 10500*ms {
+		t.Errorf("for a restart in place, ServerKilled() = %v, want 10.5s", c.ServerKilled(500))
 	}
 }
 
@@ -91,6 +105,8 @@ func TestMeter(t *testing.T) {
 		{"caught up", nil, []step{{0, 0}}, 10 * ms},
 		{"default rate", nil, []step{{0, 256}}, 2000 * ms},
 		{"a slow primary teaches nothing", nil, []step{{0, 1}, {2, 3}, {4, 5}, {6, 262}}, 2000 * ms},
+		{"processor time", func(s *sample) { s.Worked = (s.At + time.Second) / 4 }, []step{{0, 0}, {8, 8}, {16, 16}, {24, 24}, {32, 32}, {32, 288}}, 4700 * ms},
+		{"wake-ups teach nothing", func(s *sample) { s.Worked = (s.At + time.Second) / 4 }, []step{{0, 0}, {1, 1}, {2, 2}, {2, 258}}, 2000 * ms},
 		{"a conflict teaches nothing", nil, []step{{0, 256}, {0, 256}, {0, 256}}, 2000 * ms},
 		{"a pause teaches nothing", func(s *sample) { s.Paused = true }, []step{{0, 258}, {1, 258}, {2, 258}}, 2000 * ms},
 		{"slow replay", nil, []step{{0, 256}, {16, 256}, {32, 256}, {48, 256}, {64, 256}}, 4500 * ms},
