@@ -82,7 +82,11 @@ func (p stopPreparation) run(ctx context.Context) (rounds []time.Duration, err e
 		rounds = append(rounds, round)
 		waited := round-wrote > short
 		levelled := !waited && previous > 0 && wrote > previous*3/4
-		if round <= short || levelled || time.Since(start)+wrote > p.budget {
+		next := wrote
+		if len(rounds) == 1 {
+			next /= 4 // the first checkpoint also wrote the pages of the minutes before it
+		}
+		if round <= short || levelled || time.Since(start)+next > p.budget {
 			return rounds, nil
 		}
 		if previous = wrote; waited {
