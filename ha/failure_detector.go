@@ -158,8 +158,17 @@ func (fd *failureDetector) suspects() bool {
 	last, limit := fd.lastSeen(), patience(old, r, &fd.set)+fd.switchoverGrace(old)
 	if limit == fd.set.SuspectAfter && fd.serverGone() {
 		limit /= 2 // half the time is enough for a running manager to announce a restart
+	} else if fd.awaitsFirstStream() {
+		limit += fd.set.TTL // its login may be queued behind those of all clients
 	}
 	return (fd.engineNotifies() || fd.reached(last.Add(limit))) && fd.in.View.ObsBegan.Sub(last) >= limit
+}
+
+// awaitsFirstStream reports whether this member has yet to receive WAL from a new primary that its manager
+// reports as healthy.
+func (fd *failureDetector) awaitsFirstStream() bool {
+	at := fd.in.View.Obs.Timeline
+	return at != 0 && at < fd.c.Reign.Timeline && fd.holderServes()
 }
 
 // serverGone reports whether the holder's host has refused a connection since the stream ended, and
@@ -319,7 +328,8 @@ func (fd *failureDetector) learn() {
 		fd.heardAt, fd.streamWatched = max(fd.heardAt, fd.in.View.ObsBegan.Add(-o.Silent)), o.Watched
 		return
 	}
-	if o.Recovering && fd.state == StateStandby && fd.holderServes() {
+	replays := o.Recovering || (fd.awaitsFirstStream() && o.Applied.Behind(o.LSN) > MiB)
+	if replays && fd.state == StateStandby && fd.holderServes() {
 		fd.heardAt = max(fd.heardAt, fd.in.View.ObsBegan) // the standby connects only after it has read its own WAL
 	}
 	if fd.streamWatched && (o.Silent > 0 || fd.in.View.ObsBegan < fd.heardAt.Add(fd.set.SuspectAfter)) {

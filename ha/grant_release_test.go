@@ -29,6 +29,35 @@ func TestFormerPrimaryStaysDownForTheElection(t *testing.T) {
 	}
 }
 
+// TestStandbyOfANewPrimaryIsPatient covers a standby that has not received the new timeline yet. It must
+// first replay its backlog, and then log in among the primary's clients.
+func TestStandbyOfANewPrimaryIsPatient(t *testing.T) {
+	for name, c := range map[string]struct {
+		silent            time.Duration
+		backlog           ha.LSN
+		writable, suspect bool
+	}{
+		"logs in":          {silent: 3 * time.Second, writable: true},
+		"cannot log in":    {silent: 20 * time.Second, writable: true, suspect: true},
+		"replays":          {silent: 20 * time.Second, backlog: 1 << 30, writable: true},
+		"primary has died": {silent: 3 * time.Second, backlog: 1 << 30, suspect: true},
+	} {
+		in := idleStandby()
+		records, m, o := in.View.Cluster, &in.Machine, &in.View.Obs
+		lead := records.Member(records.Reign.Holder)
+		records.Reign.Quorum, records.Reign.Instance, records.Reign.Timeline = true, lead.Status.Instance, o.Timeline+1
+		lead.Status.State, lead.Status.Writable = ha.StatePrimary, c.writable
+		o.Streaming, o.Applied, o.LSN = false, o.LSN, o.LSN+c.backlog
+		records.Reign.Start = o.LSN
+		m.Heard, m.Watched = in.Now.Add(-c.silent), false
+		in.Now = in.Now.Add(2 * time.Millisecond)
+		in.View.ObsBegan, m.Flights = in.Now-1, ha.Machine{}.Flights
+		if got := ha.Decide(in).Machine.Publishing.Suspect != 0; got != c.suspect {
+			t.Errorf("%s: suspects = %v, want %v", name, got, c.suspect)
+		}
+	}
+}
+
 // TestRestartedStandbyDoesNotSuspect checks that a standby does not suspect the primary merely
 // because it received nothing while its own server was down or replaying local WAL.
 func TestRestartedStandbyDoesNotSuspect(t *testing.T) {

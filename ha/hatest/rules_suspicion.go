@@ -45,6 +45,10 @@ func checkSuspicion(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		least = set.SuspectAfter + min(s.WaitFor, max(set.RestartLimit, 0))
 		most += s.WaitFor + set.SuspectAfter/2
 	}
+	reportsHealthy := holder.Alive() && holder.Status.Instance == r.Instance && holder.Status.Writable
+	if firstStream := o.Timeline != 0 && o.Timeline < r.Timeline; firstStream && reportsHealthy {
+		most += set.TTL // for its login among the new primary's clients
+	}
 	refused := refusedFor(in, d, holder, &set)
 	told, tells := m.Published.Suspect == r.Term, false
 	for i := range d.Actions {
