@@ -5,7 +5,7 @@
 // the server can take. Each login costs the server a process and a password check. If hundreds start
 // together, all of them finish late, and they delay the standbys for which the first commit waits.
 //
-// A window limits the logins in progress on each server. It starts small, doubles at a fixed
-// interval, and is removed after a few seconds, so it has no effect on a server in steady operation,
+// A window limits the logins in progress on each server. It starts small, grows, and is removed
+// once the waiting connections are released, so it has no effect on a server in steady operation,
 // however slow the network or the authentication is.
 package slowstart

@@ -12,12 +12,14 @@ import (
 )
 
 const (
-	firstWindow  = 4
-	doublingTime = 500 * time.Millisecond
-	// rampTime is how long the window applies after the server has accepted its first connection.
-	rampTime = 4 * time.Second
+	// The window doubles a few times. With more logins in progress, those of standbys and managers time out.
+	firstWindow, doublings = 4, 2
+	doublingTime           = 500 * time.Millisecond
+	// The window applies for rampTime after the server has accepted its first connection. It then applies
+	// until no connection waits, but at most until drainTime.
+	rampTime, drainTime = 4 * time.Second, 20 * time.Second
 	// slotTime is how long a login counts against the window if its end is not reported.
-	slotTime = 100 * time.Millisecond
+	slotTime = 250 * time.Millisecond
 	// retryTime is how long a failed attempt keeps its slot. That limits the attempts on a server that
 	// is down, however many connections wait for it.
 	retryTime = 20 * time.Millisecond
@@ -89,7 +91,8 @@ func (g *gate) room() (limited, free bool) {
 	if !g.opened.IsZero() {
 		age = time.Since(g.opened)
 	}
-	return age < rampTime, age >= rampTime || g.active < firstWindow<<(age/doublingTime)
+	limited = age < rampTime || (age < drainTime && len(g.waiting) > 0)
+	return limited, !limited || g.active < firstWindow<<min(age/doublingTime, doublings)
 }
 
 // enter waits for a slot, behind the connections that arrived earlier. An urgent connection takes a

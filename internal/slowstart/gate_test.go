@@ -42,7 +42,7 @@ func TestLoginsAreReleasedInOrder(t *testing.T) {
 		takes, fifth, last time.Duration
 	}{
 		{"fast", 2 * time.Millisecond, 2 * time.Millisecond, 248 * time.Millisecond},
-		{"silent", time.Hour, slotTime, 2300 * time.Millisecond},
+		{"silent", time.Hour, slotTime, 8250 * time.Millisecond},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			got := herd(t, new(gate), 500, c.takes)
@@ -51,6 +51,14 @@ func TestLoginsAreReleasedInOrder(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestWindowEndsAlthoughConnectionsWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		if got := slices.Max(herd(t, new(gate), 3000, time.Second)); got != drainTime {
+			t.Errorf("the last login was admitted after %v, want %v", got, drainTime)
+		}
+	})
 }
 
 func TestWindowAppliesOnlyAfterAnOutage(t *testing.T) {
