@@ -21,9 +21,9 @@ import (
 )
 
 var (
-	scales        = flag.String("scales", "", "pgbench's scale factors for TestBusyOutages, separated by commas")       // read-only
-	busyRounds    = flag.Int("busy-rounds", 3, "how often TestBusyOutages repeats each event")                          // read-only
-	patroniRounds = flag.Int("patroni-rounds", 3, "how often TestBusyOutages repeats each event under Patroni")         // read-only
+	scales        = flag.String("scales", "", "pgbench's scale factors for TestBusyOutages, separated by commas")      // read-only
+	busyRounds    = flag.Int("busy-rounds", 3, "how often TestBusyOutages repeats each event")                         // read-only
+	patroniRounds = flag.Int("patroni-rounds", 1, "how often TestBusyOutages repeats each event under Patroni")        // read-only
 	keepLogs      = flag.String("logs", "", "a directory to which the busy benchmarks copy the logs of their members") // read-only
 )
 
@@ -58,7 +58,9 @@ func TestBusyOutages(t *testing.T) {
 			fixture.Programs(t, "patroni", "haproxy")
 			l.changeToPatroni()
 			l.settled()
-			l.measureBusy("patroni", *patroniRounds, l.startWorkload(scale, l.addressRoute("haproxy", l.balance())), rate)
+			// Under this load Patroni misses a short timeout, and HAProxy would close all sessions again and again.
+			haproxy := l.balance("timeout check 400ms", "timeout check 5s", "inter 100ms fall 3", "inter 250ms fall 2")
+			l.measureBusy("patroni", *patroniRounds, l.startWorkload(scale, l.addressRoute("haproxy", haproxy)), rate)
 		})
 	}
 }
@@ -70,6 +72,7 @@ func startBusyCluster(t *testing.T, scale int, keys string) *lab {
 	if l == nil {
 		return nil
 	}
+	l.Timeout = 6 * time.Minute
 	for _, h := range l.Hosts {
 		h.ShareProcessors(t)
 	}
@@ -145,20 +148,29 @@ func (f *figures) String() (row string) {
 // measureBusy repeats each event at the given rate, or else at busyShare of the highest rate. It
 // returns the rate that it used.
 func (l *lab) measureBusy(manager string, rounds int, w *workload, rate float64) float64 {
-	w.rate(5 * time.Second) // warms the caches
-	highest := w.rate(10 * time.Second)
 	if rate == 0 {
+		w.rate(10 * time.Second) // warms the caches
+		highest := w.rate(10 * time.Second)
 		rate = busyShare * highest
+		l.Logf("RESULT | scale %d | %d clients at %.0f of at most %.0f transactions per second |", w.scale, busyClients, rate, highest)
 	}
 	w.pace(rate)
-	l.Logf("RESULT | %s, scale %d | %d clients at %.0f of at most %.0f transactions per second |", manager, w.scale, busyClients, rate, highest)
 	for _, e := range busyEvents() {
-		if !e.selected() {
+		if !e.selected() || (e.backlog == 1 && manager == "patroni") { // its replay would end before Patroni's lease
 			continue
 		}
 		var f figures
-		for range rounds {
-			l.busyRound(w, e, &f)
+		for round := range rounds {
+			former, since := l.busyRound(w, e, &f)
+			// Under load, a rewind takes minutes here, so only the first round waits for that.
+			timed := round == 0 && e.backlog < 1
+			if w.paused.Store(!timed); e.repair != nil {
+				since = l.Now()
+				e.repair(l, former)
+			}
+			if l.awaitStandby(former) && timed {
+				f.add("standby after", (l.Now() - since).Seconds())
+			}
 			l.Note("so far:%s", &f)
 		}
 		l.Logf("RESULT | %s, scale %d | %s |%s", manager, w.scale, e.text, &f)
@@ -168,8 +180,9 @@ func (l *lab) measureBusy(manager string, rounds int, w *workload, rate float64)
 }
 
 // busyRound dirties the primary's buffers, the last of them while one standby cannot replay, and then
-// causes the event.
-func (l *lab) busyRound(w *workload, e busyEvent, f *figures) {
+// causes the event. It returns that primary, and when the outage began.
+func (l *lab) busyRound(w *workload, e busyEvent, f *figures) (*host, time.Duration) {
+	w.paused.Store(true) // the preparation would take several times as long under load
 	primary := l.settled()
 	standbys := l.Others(primary)
 	l.awaitReplay(standbys...)
@@ -177,9 +190,11 @@ func (l *lab) busyRound(w *workload, e busyEvent, f *figures) {
 	l.Note("%s has written a checkpoint", primary)
 	l.dirtyBuffers(primary, w.scale, 0, 1-e.backlog)
 	l.awaitReplay(standbys...)
+	w.paused.Store(false)
 	release := l.blockReplay(primary, standbys[0])
 	l.dirtyBuffers(primary, w.scale, 1-e.backlog, 1)
 	l.awaitReplay(standbys[1])
+	testbed.Wait(l.Context(), time.Second) // let the rate settle
 	f.add("dirty %", l.dirtyShare(primary))
 	before := w.rate(3 * time.Second)
 	f.add("tps before", before)
@@ -199,14 +214,7 @@ func (l *lab) busyRound(w *workload, e busyEvent, f *figures) {
 		f.add(r.name, (blocked.To - blocked.From).Seconds())
 	}
 	f.add("90% after", (end - gap.From).Seconds())
-	returned := gap.From
-	if e.repair != nil {
-		returned = l.Now()
-		e.repair(l, primary)
-	}
-	if l.awaitStandby(primary) {
-		f.add("standby after", (l.Now() - returned).Seconds())
-	}
+	return primary, gap.From
 }
 
 // awaitRecovery waits until the rate is back at 90% after the longest gap since the given time. It

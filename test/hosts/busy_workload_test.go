@@ -99,15 +99,18 @@ type workload struct {
 	scale  int
 	routes []*route
 	period atomic.Int64 // mean time between two transactions of a client; 0 is as fast as possible
+	paused atomic.Bool  // the clients keep their connections, but begin no transaction
 	lastID atomic.Int64
 	stop   func()
 }
 
-// startWorkload starts the clients at full speed, and waits until all have committed.
+// startWorkload waits for a commit of each client, and then lets them run at full speed.
 func (l *lab) startWorkload(scale int, routes ...*route) *workload {
 	w := &workload{lab: l, scale: scale, routes: routes}
 	w.lastID.Store(int64(l.number(l.appOn(l.whole()), "SELECT coalesce(max(filler::text::bigint), 0) FROM pgbench_history")))
 	var started atomic.Int64
+	w.paused.Store(true)
+	defer w.paused.Store(false)
 	w.stop = l.Go(func(ctx context.Context) {
 		var clients sync.WaitGroup
 		for i := range busyClients {
@@ -140,6 +143,9 @@ func (w *workload) serve(ctx context.Context, r *route, run transaction, committ
 		committed()
 		if period := time.Duration(w.period.Load()); period > 0 {
 			testbed.Wait(ctx, period/2+rand.N(period)-time.Since(began))
+		}
+		for w.paused.Load() && ctx.Err() == nil {
+			testbed.Wait(ctx, time.Second/2+rand.N(time.Second)) // the clients resume at different times
 		}
 	}
 }

@@ -196,11 +196,12 @@ func (l *lab) wholeAmong(hosts []*host) (primary *host) {
 	return primary
 }
 
-// balance starts HAProxy on the application's host and returns its address for writes.
-func (l *lab) balance() string {
+// balance starts HAProxy on the application's host and returns its address for writes. The string
+// replacements in oldNew are applied to the manual's configuration.
+func (l *lab) balance(oldNew ...string) string {
 	l.Helper()
 	const address = "10.77.0.254:5000"
-	text := fixture.Example(l, "reference/http.md", "defaults\n")
+	text := l.Replace(fixture.Example(l, "reference/http.md", "defaults\n"), oldNew...)
 	file := l.Path("haproxy.cfg")
 	l.WriteFile(file, debian+strings.ReplaceAll(text, "bind *", "bind 10.77.0.254"), 0o600) // the gausskit proxy uses the same ports on the loopback address
 	l.background("haproxy", "-db", "-f", file)
