@@ -56,7 +56,7 @@ func TestIdleCost(t *testing.T) {
 			began := time.Now()
 			testbed.Wait(t.Context(), *idle)
 			for _, h := range l.Hosts {
-				text := h.Name
+				text := "RESULT idle, " + store + ", " + h.Name
 				for i, pid := range []int{h.Manager.Process.Pid, stores[h]} {
 					share := 100 * (l.cpuTime(pid) - before[pid]).Seconds() / time.Since(began).Seconds()
 					text += fmt.Sprintf("  %s: %.2f%% of a core, %.1f MiB private, %.1f MiB mapped files", []string{"manager", "store"}[i],
