@@ -61,7 +61,7 @@ func connect(m *decisionMemory) (d decider) {
 	d.store = storeWriter{r, &m.store, &m.watchdog}
 	d.session = session{r, &m.session, d.store, &m.lock, &m.stopper, &m.pledges}
 	d.lock = leaderLock{r, &m.lock, d.store, d.session, &m.stream, &m.candidacy, &m.promotion, &m.publisher, &m.pledges}
-	d.detector = failureDetector{r, &m.detector, d.server, &m.publisher, &m.rejoin}
+	d.detector = failureDetector{r, &m.detector, d.server, &m.publisher, &m.rejoin, &m.stream}
 	d.stream = walStream{r, &m.stream, d.server, d.lock, d.detector, &m.publisher}
 	d.engine = engineControl{r, &m.engine, d.server, &m.demotion, &m.job, &m.startup, &m.wal}
 	d.hook = hookCaller{r, &m.hook}

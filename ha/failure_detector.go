@@ -100,6 +100,7 @@ type failureDetector struct {
 
 	publisher *publisherState
 	rejoin    *rejoinerState
+	stream    *walStreamState
 }
 
 type failureDetectorState struct {
@@ -164,11 +165,11 @@ func (fd *failureDetector) suspects() bool {
 	return (fd.engineNotifies() || fd.reached(last.Add(limit))) && fd.in.View.ObsBegan.Sub(last) >= limit
 }
 
-// awaitsFirstStream reports whether this member has yet to receive WAL from a new primary that its manager
+// awaitsFirstStream reports whether this member has yet to connect to a new primary that its manager
 // reports as healthy.
 func (fd *failureDetector) awaitsFirstStream() bool {
-	at := fd.in.View.Obs.Timeline
-	return at != 0 && at < fd.c.Reign.Timeline && fd.holderServes()
+	at, connected := fd.in.View.Obs.Timeline, fd.stream.upstreamAliveAt >= fd.since
+	return at != 0 && at < fd.c.Reign.Timeline && !connected && fd.holderServes()
 }
 
 // serverGone reports whether the holder's host has refused a connection since the stream ended, and

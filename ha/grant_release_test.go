@@ -36,9 +36,11 @@ func TestStandbyOfANewPrimaryIsPatient(t *testing.T) {
 		silent            time.Duration
 		backlog           ha.LSN
 		writable, suspect bool
+		connected         bool
 	}{
 		"logs in":          {silent: 3 * time.Second, writable: true},
 		"cannot log in":    {silent: 20 * time.Second, writable: true, suspect: true},
+		"was connected":    {silent: 3 * time.Second, writable: true, connected: true, suspect: true},
 		"replays":          {silent: 20 * time.Second, backlog: 1 << 30, writable: true},
 		"primary has died": {silent: 3 * time.Second, backlog: 1 << 30, suspect: true},
 	} {
@@ -48,7 +50,9 @@ func TestStandbyOfANewPrimaryIsPatient(t *testing.T) {
 		records.Reign.Quorum, records.Reign.Instance, records.Reign.Timeline = true, lead.Status.Instance, o.Timeline+1
 		lead.Status.State, lead.Status.Writable = ha.StatePrimary, c.writable
 		o.Streaming, o.Applied, o.LSN = false, o.LSN, o.LSN+c.backlog
-		records.Reign.Start = o.LSN
+		if records.Reign.Start = o.LSN; c.connected {
+			m.Sign = in.Now.Add(-c.silent)
+		}
 		m.Heard, m.Watched = in.Now.Add(-c.silent), false
 		in.Now = in.Now.Add(2 * time.Millisecond)
 		in.View.ObsBegan, m.Flights = in.Now-1, ha.Machine{}.Flights

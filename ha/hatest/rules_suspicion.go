@@ -46,7 +46,7 @@ func checkSuspicion(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		most += s.WaitFor + set.SuspectAfter/2
 	}
 	reportsHealthy := holder.Alive() && holder.Status.Instance == r.Instance && holder.Status.Writable
-	if firstStream := o.Timeline != 0 && o.Timeline < r.Timeline; firstStream && reportsHealthy {
+	if firstStream := o.Timeline != 0 && o.Timeline < r.Timeline && m.Sign < m.Since; firstStream && reportsHealthy {
 		most += set.TTL // for its login among the new primary's clients
 	}
 	refused := refusedFor(in, d, holder, &set)
