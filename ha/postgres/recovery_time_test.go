@@ -13,13 +13,17 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
-// fill writes about 100 MiB of WAL for each million rows, and keeps the server from a checkpoint.
-func (c *quorumCluster) fill(rows string) {
+// fill writes until the given amount of WAL follows the last checkpoint. The manager may write one meanwhile,
+// when it first changes the synchronous set.
+func (c *quorumCluster) fill(size string) {
 	c.t.Helper()
 	for _, h := range c.hosts {
 		h.exec(c.ctx, c.t, "ALTER SYSTEM SET max_wal_size = '2GB'", "SELECT pg_reload_conf()")
 	}
-	c.primary.exec(c.ctx, c.t, "CREATE TABLE filler AS SELECT i, repeat('x', 40) AS pad FROM generate_series(1, "+rows+") i")
+	c.primary.exec(c.ctx, c.t, "CREATE TABLE filler (i int, pad text)")
+	for c.primary.ask(c.ctx, c.t, "SELECT (pg_current_wal_lsn() - redo_lsn < pg_size_bytes('"+size+"'))::text FROM pg_control_checkpoint()") == "true" {
+		c.primary.exec(c.ctx, c.t, "INSERT INTO filler SELECT i, repeat('x', 40) FROM generate_series(1, 100000) i")
+	}
 	must(c.t, c.primary.Write(c.ctx, "acknowledged"))
 }
 
@@ -76,7 +80,7 @@ func TestLongCrashRecoveryFailsOver(t *testing.T) {
 	}
 
 	c.primary.exec(c.ctx, t, "DELETE FROM rows")
-	c.fill("3000000")
+	c.fill("300MB")
 	c.awaitReplay(c.standbys...)
 	testkit.Await(t, time.Minute, "a long crash recovery", func() bool { return c.recoveryTime(c.primary) > 2*time.Second })
 	t.Logf("expected with a restart of %v: %+v", c.recoveryTime(c.primary), c.status().ExpectedOutage)
@@ -93,7 +97,7 @@ func TestLongCrashRecoveryFailsOver(t *testing.T) {
 func TestRestartLimitKeepsRestartInPlace(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	c := newQuorumCluster(t, func(cfg *ha.Config) { cfg.Settings.SuspectAfter, cfg.Settings.RestartLimit = time.Minute, time.Minute })
-	c.fill("3000000")
+	c.fill("300MB")
 	c.awaitReplay(c.standbys...)
 	testkit.Await(t, time.Minute, "a long crash recovery", func() bool { return c.recoveryTime(c.primary) > 2*time.Second })
 	t.Logf("expected: %+v", c.status().ExpectedOutage)
@@ -119,7 +123,7 @@ func TestStandbyWithBacklogIsNotPromoted(t *testing.T) {
 	_, err = reader.Exec(c.ctx, "BEGIN; SELECT FROM rows")
 	must(t, err)
 	c.primary.exec(c.ctx, t, "TRUNCATE rows")
-	c.fill("2000000")
+	c.fill("200MB")
 	c.awaitReplay(quick)
 	c.alarm("replay does not keep up")
 	c.primary.exec(c.ctx, t, "CHECKPOINT") // so that no more WAL follows soon
