@@ -145,10 +145,12 @@ func (l *lab) blockReplay(primary, standby *host) (release func()) {
 func (l *lab) dirtyBuffers(primary *host, scale int, from, to float64) {
 	accounts := float64(min(dirtyAccounts, scale*accountsPerScale))
 	const batch = 1000 * accountsPerPage
+	offset := l.updates % accountsPerPage // an account that was updated before may have moved to another page
+	l.updates++
 	l.InSession(l.appOn(primary), func(conn *pgx.Conn) error {
 		for first := 1 + int(from*accounts); first < int(to*accounts); first += batch {
 			const update = "UPDATE pgbench_accounts SET abalance = abalance WHERE aid = ANY (ARRAY(SELECT generate_series($1::int, $2, $3)))"
-			if _, err := conn.Exec(l.Context(), update, first, first+batch-1, accountsPerPage); err != nil {
+			if _, err := conn.Exec(l.Context(), update, first+offset, first+batch-1, accountsPerPage); err != nil {
 				return err
 			}
 		}

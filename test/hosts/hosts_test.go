@@ -83,6 +83,8 @@ type lab struct {
 	conn   *pgx.ConnConfig            // of app
 	db     *untidy.Database           // see createUntidy
 
+	updates int // calls of dirtyBuffers
+
 	releases // see newUpgradeLab
 }
 
