@@ -40,6 +40,18 @@ func (m *member) wantReinit(ctx context.Context, t *testing.T, up ha.Upstream) {
 	}
 }
 
+// overwriteWAL lets a standby without a manager receive a rewritten timeline. The standby is frozen while the
+// primary writes, because it would stop at the first message that reaches past its position.
+func overwriteWAL(ctx context.Context, t *testing.T, primary, standby *member) {
+	t.Helper()
+	rewriteTimeline(ctx, t, primary, standby, 300, func() {
+		standby.noteLastRecord(ctx, t)
+		must(t, errors.Join(standby.engine.Release(), standby.Freeze()))
+	})
+	must(t, standby.Thaw())
+	standby.awaitSameSegment(ctx, t, primary)
+}
+
 // awaitSameSegment waits until a standby's segment has the upstream's bytes up to the standby's replay position.
 func (m *member) awaitSameSegment(ctx context.Context, t *testing.T, upstream *member) {
 	t.Helper()
@@ -115,8 +127,7 @@ func TestStandbyIsHeldAfterItsWALWasOverwritten(t *testing.T) {
 	})
 	t.Run("and its server was killed", func(t *testing.T) {
 		ctx, primary, standby := newPair(t)
-		rewriteTimeline(ctx, t, primary, standby, 300, func() { standby.noteLastRecord(ctx, t); must(t, standby.engine.Release()) })
-		standby.awaitSameSegment(ctx, t, primary)
+		overwriteWAL(ctx, t, primary, standby)
 		must(t, standby.engine.Stop(ctx, ha.StopKill))
 		for _, up := range []ha.Upstream{primary.Upstream(), {}} {
 			if err := standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: up}); !errors.Is(err, ha.ErrNeedsRejoin) {
@@ -138,8 +149,7 @@ func TestStandbyIsHeldAfterItsWALWasOverwritten(t *testing.T) {
 func TestManagerHoldsAStandbyThatReconnectedWithoutIt(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	ctx, primary, standby := newPair(t)
-	rewriteTimeline(ctx, t, primary, standby, 300, func() { standby.noteLastRecord(ctx, t); must(t, standby.engine.Release()) })
-	standby.awaitSameSegment(ctx, t, primary)
+	overwriteWAL(ctx, t, primary, standby)
 	const started = "SELECT pg_postmaster_start_time()::text"
 	before := standby.ask(ctx, t, started)
 	f := newFamily(t, 0)
