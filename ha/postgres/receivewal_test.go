@@ -96,7 +96,7 @@ func TestReplicationTimeoutSparesOtherClients(t *testing.T) {
 	var before string
 	eventually(ctx, t, func() bool { before = primary.ask(ctx, t, sender); return before != "0" })
 	must(t, standby.Freeze())
-	freeze(t, pid, 8*time.Second)
+	must(t, freeze(pid, 8*time.Second))
 	if now := primary.ask(ctx, t, sender); now != before {
 		t.Errorf("the sender was process %s, and is %s", before, now)
 	}

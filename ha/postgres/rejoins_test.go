@@ -380,8 +380,8 @@ func TestCopySurvivesAStalledDisk(t *testing.T) {
 			receiver = logReceiver(t, empty.cfg.DataDir)
 			return receiver != 0 || len(done) > 0
 		})
-		if receiver != 0 {
-			freeze(t, receiver, 3*time.Second)
+		if receiver != 0 && freeze(receiver, 3*time.Second) != nil {
+			receiver = 0 // it has just exited
 		}
 		must(t, <-done) // retry if the copy finished before it could be stalled
 	}

@@ -45,11 +45,12 @@ func logReceiver(t testing.TB, dir string) int {
 }
 
 // freeze suspends a process for a while, to imitate a stalled disk.
-func freeze(t testing.TB, pid int, d time.Duration) {
-	t.Helper()
-	must(t, syscall.Kill(pid, syscall.SIGSTOP))
+func freeze(pid int, d time.Duration) error {
+	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
+		return err
+	}
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	<-timer.C
-	must(t, syscall.Kill(pid, syscall.SIGCONT))
+	return syscall.Kill(pid, syscall.SIGCONT)
 }
