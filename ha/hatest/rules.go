@@ -253,6 +253,9 @@ func checkPromise(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	if o := &in.View.Obs; o.Upstream != "" || o.Streaming || !o.Running || !o.Answers || o.Role != ha.RoleStandby {
 		return fmt.Errorf("Q3: the standby votes without having detached from the primary: %+v", o)
 	}
+	if !in.Machine.Detached {
+		return fmt.Errorf("Q3: the standby has no upstream, but votes although an earlier request to follow may still take effect: %+v", st)
+	}
 	if in.View.ObsBegan < in.Machine.ObsAfter || st.Suspect != c.Reign.Term {
 		return fmt.Errorf("Q3: the standby votes based on a stale observation, or without suspecting that the primary has failed: %+v", st)
 	}

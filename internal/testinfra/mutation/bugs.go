@@ -76,7 +76,7 @@ func roleBugs() []Mutation { // long: a table
 				"cmp.Compare(p.lsn, o.lsn)"}},
 		},
 		{
-			Name: "member with less WAL than another is elected", First: 403, Theme: sync, Breaks: []string{"durability"},
+			Name: "member with less WAL than another is elected", First: 661, Theme: sync, Breaks: []string{"durability"},
 			Edits: []Edit{{"ha/election.go",
 				"	case confirming(e.c.Rules) && m.position().compare(top) < 0:",
 				"	case false:"}},

@@ -77,7 +77,7 @@ func dataBugs() []Mutation {
 				"sk.requestedAsync = k == 0"}},
 		},
 		{
-			Name: "server without an upstream treated as detached", First: 505, Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q3", "durability"},
+			Name: "server without an upstream treated as detached", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q3", "durability"},
 			Edits: []Edit{{"ha/engine_control.go",
 				"return ec.detached && o.Running && o.Role == RoleStandby && hasNoUpstream",
 				"return o.Running && o.Role == RoleStandby && hasNoUpstream"}},

@@ -24,7 +24,7 @@ func holeBugs() []Mutation {
 				"case d.server.fresh() && d.job.reinitDue():"}},
 		},
 		{
-			Name: "acquisition whose response was lost goes unnoticed", First: 754, Theme: every, Breaks: []string{"recovery"},
+			Name: "acquisition whose response was lost goes unnoticed", First: 966, Theme: every, Breaks: []string{"recovery"},
 			Edits: []Edit{
 				{"ha/leader_lock.go",
 					"if lk.recordedAsMine() { // the leader lock was just acquired or reacquired",

@@ -35,7 +35,7 @@ func promotionBugs() []Mutation {
 			Edits: []Edit{{"ha/record.go", "\tif r.Holder == name || h == nil {", "\tif r.Holder != \"\" || h == nil {"}, {"ha/record.go", "	if c.lastPrimary() != name {", "	if r.lastPrimary() != name {"}},
 		},
 		{
-			Name: "second promotion in one term", First: 8100005191, Theme: int(hatest.ThemeOf(8100005191)), Breaks: []string{"R2"},
+			Name: "second promotion in one term", Play: "R2-term-has-one-timeline", Breaks: []string{"R2"},
 			Edits: []Edit{{"ha/promotion.go",
 				"return pr.attempts > 0 && pr.timeline() != 0 && pr.in.View.Obs.Timeline >= pr.timeline()",
 				"return pr.attempts < 0 && pr.timeline() != 0 && pr.in.View.Obs.Timeline >= pr.timeline()"}},
