@@ -326,7 +326,11 @@ func (fd *failureDetector) learn() {
 		if receiverTimeoutTooLong(o, fd.set.SuspectAfter) {
 			fd.heardAt = max(fd.heardAt, fd.in.View.ObsBegan) // an idle primary is pinged so rarely that silence does not indicate a failure
 		}
-		fd.heardAt, fd.streamWatched = max(fd.heardAt, fd.in.View.ObsBegan.Add(-o.Silent)), o.Watched
+		silent := o.Silent
+		if o.Alarm == 1 && !fd.set.AskPrimary { // the engine knows only that the receiver has not timed out yet
+			silent = fd.set.SuspectAfter - fd.set.SuspectAfter/5
+		}
+		fd.heardAt, fd.streamWatched = max(fd.heardAt, fd.in.View.ObsBegan.Add(-silent)), o.Watched
 		return
 	}
 	replays := o.Recovering || (fd.awaitsFirstStream() && o.Applied.Behind(o.LSN) > MiB)

@@ -118,3 +118,25 @@ func TestEndOfAWatchedStream(t *testing.T) {
 		}
 	}
 }
+
+// TestConnectedReceiverIsNoRecentSignOfLife covers an engine that cannot measure silence. An
+// observation just before its receiver times out must not restart the timeout, and must not raise a
+// suspicion either.
+func TestConnectedReceiverIsNoRecentSignOfLife(t *testing.T) {
+	in := idleStandby()
+	c, o := in.View.Cluster, &in.View.Obs
+	c.Settings.Durability = ha.Durability{K: 1, Quorum: true}
+	c.Reign.Quorum, c.Reign.Promoted = true, true
+	in.Machine.Heard = in.Now.Add(-2 * time.Second)
+	in.View.ObsBegan, o.Watched, o.Silent, o.Alarm = in.Now, true, 0, 1
+	in.Machine = ha.Decide(in).Machine
+	if got := in.Now.Sub(in.Machine.Heard); got >= time.Second {
+		t.Errorf("a streaming standby counts its primary as silent for %v, want less than suspectAfter", got)
+	}
+
+	in.Now = in.Now.Add(300 * time.Millisecond)
+	in.View.ObsBegan, o.Streaming, o.Watched, o.Silent, o.Alarm = in.Now, false, false, time.Second, 0
+	if got := in.Now.Sub(ha.Decide(in).Machine.Heard); got != time.Second {
+		t.Errorf("after the receiver's timeout the primary counts as silent for %v, want 1s", got)
+	}
+}
