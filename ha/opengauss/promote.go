@@ -67,11 +67,11 @@ func (e *Engine) promote(ctx context.Context, spec ha.PromoteSpec) error {
 	if err := e.dir.AboutToServe(); err != nil {
 		return err
 	}
+	e.quieten(ctx) // before the reload, whose signal would start another receiver
 	if err := e.reconfigure(ctx, duty{sync: names}); err != nil {
 		return err
 	}
 	e.log.Info("promoting", zap.Uint64("term", uint64(term)), zap.String("synchronous_standby_names", names))
-	e.quieten(ctx)
 	if s.Role == ha.RoleCascade { // a cascade standby must become a standby first
 		err = e.native.Failover(ctx, term)
 	}

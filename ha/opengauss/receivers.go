@@ -35,24 +35,36 @@ func findReceiver(pid int) (tid int, known bool) { return findThread(pid, receiv
 
 // findThread returns the ID of a server's thread with the given name, or 0.
 func findThread(pid int, thread string) (tid int, known bool) {
+	known = eachThread(pid, func(id int, name string) bool {
+		if name == thread {
+			tid = id
+		}
+		return tid == 0
+	})
+	return tid, known
+}
+
+// eachThread calls visit for a server's threads until it returns false. The result is false if the
+// threads cannot be inspected.
+func eachThread(pid int, visit func(tid int, name string) bool) (known bool) {
 	tasks := filepath.Join("/proc", strconv.Itoa(pid), "task")
 	dir, err := os.Open(tasks)
 	if err != nil {
-		return 0, false
+		return false
 	}
 	defer dir.Close()
 	names, err := dir.Readdirnames(-1)
 	if err != nil {
-		return 0, false
+		return false
 	}
 	for _, task := range names {
 		name, err := os.ReadFile(filepath.Join(tasks, task, "comm")) // the thread may have exited
-		if err == nil && strings.TrimSpace(string(name)) == thread {
-			tid, err := strconv.Atoi(task)
-			return tid, err == nil
+		tid, nameErr := strconv.Atoi(task)
+		if err == nil && nameErr == nil && !visit(tid, strings.TrimSpace(string(name))) {
+			break
 		}
 	}
-	return 0, true
+	return true
 }
 
 // watchStream watches the receiver thread of a streaming server, and records in o that the thread's

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/monotime"
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
@@ -32,7 +33,7 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 	if err != nil {
 		return err
 	}
-	sent := 0
+	sent, began := 0, monotime.Start()
 	defer e.seen.setStopping(0)
 	err = poll(ctx, "the server to stop", func() (bool, error) {
 		e.procs.Reap()
@@ -50,6 +51,9 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 		// until its client disconnects.
 		e.client.hangUp()
 		e.watch.hangUp()
+		if how == ha.StopFast && srv.PID != 0 && began.Since() < hurryStopFor {
+			hurryStop(srv.PID)
+		}
 		for _, pid := range srv.Others {
 			// Processes without a pid file are either starting or exiting. Kill them instead of waiting
 			// for them.
@@ -72,6 +76,23 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 		e.log.Warn("cannot remove the lock files of the previous server process", zap.Error(err))
 	}
 	return nil
+}
+
+// hurryStopFor limits the use of hurryStop. A longer shutdown has work to do, and gains little.
+const hurryStopFor = 2 * time.Second
+
+// hurryStop interrupts the sleeps of 100 ms in a clean shutdown, like [wakeRecovery]. The
+// checkpointer sleeps twice while the page writer syncs the files (knl_usync.cpp: PageWriterSync).
+// A sender sleeps after its standby has confirmed all WAL (walsender.cpp: WalSndKill).
+func hurryStop(pid int) {
+	left := 100 // a server with more threads is still ending its sessions
+	eachThread(pid, func(tid int, name string) bool {
+		if name == "checkpointer" || name == "WalSender" {
+			_ = postmaster.SignalThread(pid, tid, syscall.SIGUSR2) // the thread may have exited
+		}
+		left--
+		return left > 0
+	})
 }
 
 // sessionsEnd is the timeout for a clean shutdown of a standby.
