@@ -8,9 +8,12 @@ package cmlab
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 var runs = flag.Int("runs", 0, "`number` of times that TestCompare repeats each event; 0 skips the test")
@@ -22,10 +25,11 @@ type manager struct {
 	boot       string     // starts the manager on a host
 	await      func(*lab) *host
 	switchover func(to *host) string
+	goClient   bool // the Go client works with this manager
 }
 
 // TestCompare measures the longest gap between acknowledged writes to a virtual IP address, under CM
-// and under gausskit.
+// and under gausskit. Under gausskit it also measures the gaps of the Go client.
 func TestCompare(t *testing.T) {
 	if *runs < 1 {
 		t.Skip("compares outages under CM and under gausskit; needs the flag -runs")
@@ -35,14 +39,18 @@ func TestCompare(t *testing.T) {
 			setUp:      func(l *lab) { l.run(tuning+"\n"+startCM, l.hosts...) },
 			switchover: switchoverByCM}
 	}
-	gausskit := manager{name: "gausskit", boot: "systemctl enable --now gausskit-member", await: (*lab).awaitMembers,
+	gausskit := manager{name: "gausskit", boot: "systemctl enable --now gausskit-member", await: (*lab).awaitMembers, goClient: true,
 		setUp: func(l *lab) {
 			l.run(startCM, l.hosts...)
 			primary := l.awaitCM()
 			l.startShadows()
 			l.step("cm_ctl pause", primary)
 			l.takeOver(primary)
-			l.run("gausskit edit-config --yes --set durability.quorum=true --set failoverLimit=-1; gausskit restart --pending --primary --yes", primary)
+			l.run("gausskit edit-config --yes --set durability.quorum=true --set failoverLimit=-1", primary)
+			l.Await("the pending restarts", func() error { // the restarted managers may still be starting
+				_, err := l.try(primary, "gausskit restart --pending --primary --yes")
+				return err
+			})
 		},
 		switchover: func(to *host) string { return "gausskit switchover --yes " + to.member }}
 	// enable_e2e_rto is CM's documented switch for its shortest timeouts.
@@ -61,22 +69,38 @@ func (l *lab) compare(m manager) {
 	m.setUp(l)
 	primary := m.await(l)
 	l.startWriter()
-	var switchovers, losses []time.Duration
+	apps := []*fixture.Writer{l.app}
+	if m.goClient {
+		apps = append(apps, l.startGoClient())
+	}
+	gaps := map[string][]time.Duration{}
+	measure := func(event string, cause func()) {
+		for _, app := range apps {
+			app.AwaitCommit()
+			app.Gaps.Mark()
+		}
+		cause()
+		for _, app := range apps {
+			app.Verify(event)
+			gap, _ := app.Blocked()
+			key := event + ", " + app.Name
+			gaps[key] = append(gaps[key], gap)
+		}
+		l.report(event)
+	}
 	for range *runs {
 		to := l.hosts[primary.number%len(l.hosts)]
-		l.measure()
-		l.run(m.switchover(to), to)
-		switchovers = append(switchovers, l.report("switchover"))
+		measure("switchover", func() { l.run(m.switchover(to), to) })
 		primary = m.await(l)
 
-		l.measure()
-		l.cutPower(primary)
-		losses = append(losses, l.report("host lost"))
+		measure("host lost", func() { l.cutPower(primary) })
 		l.boot(primary)
 		l.run(m.boot, primary)
 		primary = m.await(l)
 	}
-	l.Note("RESULT %s: switchover %s; host lost %s", m.name, spread(switchovers), spread(losses))
+	for _, key := range slices.Sorted(maps.Keys(gaps)) {
+		l.Note("RESULT %s: %s: %s", m.name, key, spread(gaps[key]))
+	}
 }
 
 // spread formats the median and the range.

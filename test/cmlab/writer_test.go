@@ -7,11 +7,14 @@ package cmlab
 
 import (
 	"fmt"
+	"net"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/gausskit/gausskit/ha/client"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/test/fixture"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -29,8 +32,21 @@ func (l *lab) client(address string) testbed.Client {
 // startWriter starts an application that knows only the virtual IP address.
 func (l *lab) startWriter() {
 	l.Helper()
-	l.app = l.StartWriter("the application", l.client(virtualIP), 20*time.Millisecond, time.Second)
+	server := l.server(virtualIP)
+	// The kernel repeats a connection request only after a second, which would round up the gaps.
+	server.DialFunc = (&net.Dialer{Timeout: 100 * time.Millisecond}).DialContext
+	l.app = l.StartWriter("the application", testbed.NewLoyalClient(server, "app.rows", nil, l.Now), 20*time.Millisecond, time.Second)
 	l.measure()
+}
+
+// startGoClient starts an application that finds the primary with the help of gausskit's managers.
+func (l *lab) startGoClient() *fixture.Writer {
+	l.Helper()
+	db, err := client.Open(fmt.Sprintf("host=10.77.0.1,10.77.0.2,10.77.0.3 port=15400 user=app password=%s dbname=postgres sslmode=disable", appPassword), client.Options{})
+	l.Must(err)
+	l.Cleanup(db.Close)
+	const table = "app.by_client"
+	return l.StartWriter("the Go client", l.InTx(db, table, l.Table(l.server(virtualIP), table)), 20*time.Millisecond, time.Minute)
 }
 
 // measure waits until writes succeed. It returns the longest gap between two acknowledgements, and

@@ -83,23 +83,6 @@ func (l *lab) openPool() *client.Cluster {
 	return db
 }
 
-// poolInserter writes with InTx.
-type poolInserter struct {
-	testbed.Client // reads the rows
-	db             *client.Cluster
-	table          string
-	now            func() time.Duration
-}
-
-func (p poolInserter) Insert(ctx context.Context, n int64) (testbed.Ack, error) {
-	sent := p.now()
-	err := p.db.InTx(ctx, func(tx pgx.Tx) error {
-		_, err := tx.Exec(ctx, "INSERT INTO "+p.table+" (n) VALUES ($1)", n)
-		return err
-	})
-	return testbed.Ack{N: n, When: testbed.Interval{From: sent, To: p.now()}}, err
-}
-
 func (l *lab) applicationConfig(address string) *pgx.ConnConfig {
 	cfg := l.connConfig(address)
 	cfg.DefaultQueryExecMode = pgx.QueryExecModeSimpleProtocol // for PgBouncer
@@ -111,7 +94,7 @@ func (l *lab) applicationConfig(address string) *pgx.ConnConfig {
 func (l *lab) startApplication(name, address string, db *client.Cluster) *fixture.Writer {
 	to := l.Table(l.applicationConfig(address), "by_"+name)
 	if db != nil {
-		to = poolInserter{to, db, "by_" + name, l.Now}
+		to = l.InTx(db, "by_"+name, to)
 	}
 	app := l.StartWriter(name, to, 10*time.Millisecond, time.Minute)
 	app.CheckRows("the start")
@@ -189,6 +172,9 @@ func (l *lab) measure(setup, names string, apps ...*fixture.Writer) {
 			for i, a := range apps {
 				gap, _ := a.Blocked()
 				gaps[i] = append(gaps[i], gap.Seconds())
+			}
+			if _, ours := l.system.(gausskit); ours {
+				l.replicating(l.Hosts...) // a rewound member is no synchronous standby until its data is checked
 			}
 			primary = l.settled()
 		}
