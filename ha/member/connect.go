@@ -73,13 +73,29 @@ func (d DSN) options() []string {
 // password, and works for the server's operating system user. With PostgreSQL it also works for root.
 func (c *Config) LocalDSN() DSN {
 	_, port := splitAddress(c.Address)
-	dir := c.runDir()
-	d := DSN{Addresses: []string{net.JoinHostPort(dir, strconv.Itoa(port))}, Database: "postgres", User: cmp.Or(c.Server.Superuser, "postgres")}
+	d := DSN{Addresses: []string{net.JoinHostPort(c.socketDir(port), strconv.Itoa(port))}, Database: "postgres", User: cmp.Or(c.Server.Superuser, "postgres")}
 	if c.Engine == OpenGauss {
 		as, _ := c.account() // without a name, the client uses that of the current user
 		d.User = as.Name
 	}
 	return d
+}
+
+// socketDir returns the directory of the server's Unix socket. An openGauss server on shared storage,
+// or one that another program started, may have it outside the run directory.
+func (c *Config) socketDir(port int) string {
+	if c.Engine != OpenGauss {
+		return c.runDir()
+	}
+	text, _ := os.ReadFile(filepath.Join(c.DataDir, "postmaster.pid")) // missing unless the server runs
+	file, err := opengauss.ParsePIDFile(string(text))
+	switch {
+	case err != nil || file.SocketDir == "" || file.Port != port:
+		return c.runDir()
+	case filepath.IsAbs(file.SocketDir):
+		return file.SocketDir
+	}
+	return filepath.Join(c.DataDir, file.SocketDir)
 }
 
 // account returns the operating system user that runs the server.

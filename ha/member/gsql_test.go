@@ -6,11 +6,14 @@ package member_test
 import (
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/member"
+	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
@@ -38,6 +41,27 @@ store: {endpoints: ["127.0.0.1:1"]}, replication: {password: {env: APP_PASSWORD}
 		}
 		if string(input) != want || slices.Contains(cmd.Args, "--pipeline") != (want != "") || strings.Contains(cmd.String(), "Gauss_123") {
 			t.Errorf("%s: the command is %s with the input %q, want the input %q", arguments, cmd, input, want)
+		}
+	}
+}
+
+// TestLocalDSNFindsTheSocket covers a server whose postgresql.conf names a socket directory, as OM's does.
+func TestLocalDSNFindsTheSocket(t *testing.T) {
+	c := member.Config{Engine: member.OpenGauss, Address: "10.0.0.1:5432", DataDir: t.TempDir()}
+	for _, test := range []struct {
+		file opengauss.PIDFile
+		want string
+	}{
+		{opengauss.PIDFile{PID: 7, Port: 5432, SocketDir: "/opt/tmp"}, "/opt/tmp"},
+		{opengauss.PIDFile{PID: 7, Port: 5432, SocketDir: "."}, c.DataDir},
+		{opengauss.PIDFile{PID: 7, Port: 5432}, c.DataDir + ".run"},
+		{opengauss.PIDFile{PID: 7, Port: 6000, SocketDir: "/opt/tmp"}, c.DataDir + ".run"},
+	} {
+		if err := os.WriteFile(filepath.Join(c.DataDir, "postmaster.pid"), []byte(test.file.String()), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := c.LocalDSN().Addresses; !slices.Equal(got, []string{test.want + ":5432"}) {
+			t.Errorf("with the pid file %+v, the addresses are %q, want the directory %s", test.file, got, test.want)
 		}
 	}
 }
