@@ -27,7 +27,7 @@ const (
 	comparedSettings = `max_connections max_wal_senders max_replication_slots max_prepared_transactions max_locks_per_transaction
 		wal_level synchronous_commit most_available_sync`
 	otherSettings = `port data_directory default_transaction_read_only synchronous_standby_names primary_slotname pgxc_node_name
-		recovery_min_apply_delay enable_dcf ss_enable_dms ss_interconnect_url ss_instance_id`
+		recovery_min_apply_delay enable_dcf ss_enable_dms ss_interconnect_url ss_instance_id ss_dss_data_vg_name ss_dss_vg_name`
 
 	serverQuery = `SELECT local_role, db_state, detail_information, pg_is_in_recovery() AS standby,
 	extract(epoch FROM pg_postmaster_start_time()) AS started,
@@ -253,6 +253,10 @@ func (s state) readGroup(m *topology.Member) {
 				m.Peers = append(m.Peers, net.JoinHostPort(instance.Addr.Addr().String(), s.settings["port"]))
 			}
 		}
+	case s.settings["ss_enable_dms"] == "" && cmp.Or(s.settings["ss_dss_data_vg_name"], s.settings["ss_dss_vg_name"]) != "":
+		// Only SYSADMIN sees ss_enable_dms and the list of instances, but every user sees the volume group.
+		m.Group = &topology.Group{Kind: topology.SharedStorage, HasQuorum: true}
+		m.MissingRights = []string{"ALTER USER " + pgsql.Identifier(s.server["login"]) + " SYSADMIN"}
 	default:
 		return
 	}

@@ -35,6 +35,9 @@ func TestKindsOfClusters(t *testing.T) {
 			server:   role("Standby", "Normal", "Normal"),
 			settings: pgsql.Row{"ss_enable_dms": "on", "ss_instance_id": "1", "ss_interconnect_url": "0:10.0.0.1:1611,1:10.0.0.2:1611"},
 		},
+		"replica [] &{shared-storage   0 true false} [no-primary missing-rights]": { // as a user with only MONADMIN sees it
+			server: role("Standby", "Normal", "Normal"), settings: pgsql.Row{"ss_dss_data_vg_name": "+data"},
+		},
 		"main-standby [[fd00::2]:6000] <nil> [] streaming [fd00::2]:6000": {
 			server: role("Main Standby", "Normal", "Normal"), receiver: pgsql.Row{"channel": "fd00::1:40000<--fd00::2:6001"},
 			settings: pgsql.Row{"replconninfo2": channel + " iscrossregion=true"},
