@@ -125,6 +125,7 @@ type visit struct {
 	lock    *os.File
 	before  HAState
 	dcf     bool
+	shared  bool // the database is on shared storage
 }
 
 // enter takes the lock, finds the server and queries its role.
@@ -152,9 +153,12 @@ func (v *visit) look(ctx context.Context) error {
 		return &CommandError{Command: v.command, ExitCode: -1, Outcome: NotRunning, Line: "no server is running in " + v.n.dataDir}
 	}
 	v.pid = srv.PID
-	if v.dcf, err = isDCF(v.n.dataDir); err != nil {
+	c, err := conf.Load(v.path("postgresql.conf"))
+	if c == nil {
 		return err
 	}
+	settings := c.Effective()
+	v.dcf, v.shared = isOn(settings, "enable_dcf"), isOn(settings, "ss_enable_dms")
 	v.before, err = v.n.client.State(ctx)
 	if hasCode(err, "57P03") && isPending(v.n.dataDir) {
 		v.before, err = HAState{Role: ha.RolePending}, nil
@@ -175,14 +179,10 @@ func isPending(dataDir string) bool {
 	return err == nil && s.Mode == ModePending
 }
 
-// isDCF reports whether the server's configuration turns DCF on.
-func isDCF(dataDir string) (bool, error) {
-	c, err := conf.Load(filepath.Join(dataDir, "postgresql.conf"))
-	if c == nil {
-		return false, err
-	}
-	on, err := c.Effective().Value("enable_dcf")
-	return err == nil && on.Bool(), nil // an invalid value prevents the server from starting
+// isOn reports whether a configuration turns a parameter on.
+func isOn(settings conf.Settings, name string) bool {
+	on, err := settings.Value(name)
+	return err == nil && on.Bool() // an invalid value prevents the server from starting
 }
 
 func (v *visit) leave() { _ = v.lock.Close() } // releases the lock

@@ -88,7 +88,7 @@ func (n *Native) Switchover(ctx context.Context, term ha.Term, extreme bool) err
 	case role != ha.RoleStandby:
 		return v.refuse("cannot switchover server: it is %s, not a standby", FormatRole(role))
 	}
-	if !v.dcf {
+	if !v.dcf && !v.shared {
 		if r, err := n.client.Receiver(ctx); err != nil {
 			return err
 		} else if r == nil {
@@ -132,6 +132,15 @@ func (n *Native) Switchover(ctx context.Context, term ha.Term, extreme bool) err
 // awaitSwitchover waits until the server has one of the wanted roles. With DCF it also watches for
 // the group's response, so that a rejection ends the wait early.
 func (v *visit) awaitSwitchover(ctx context.Context, want []ha.Role) error {
+	if v.shared { // the reform waits for all sessions to end, so open none until it has finished
+		err := v.until(ctx, 0, nil, func() (bool, error) {
+			s, err := readStateFile(v.n.dataDir)
+			return err == nil && s.Mode != ModeStandby && s.DBState() == StateNormal, nil
+		})
+		if err != nil {
+			return err
+		}
+	}
 	if !v.dcf {
 		return v.await(ctx, nil, want...)
 	}

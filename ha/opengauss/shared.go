@@ -297,8 +297,7 @@ func (e *SharedEngine) Promote(ctx context.Context, spec ha.PromoteSpec) error {
 		return e.db.failed("promote", err)
 	}
 	defer leave()
-	_, err = e.db.tool.Switchover(ctx, spec.Term, false, 0)
-	return e.db.failed("promote", err)
+	return e.db.failed("promote", e.db.native.Switchover(ctx, spec.Term, false)) // gs_ctl would return 3 s late
 }
 
 // FenceHost evicts a host from the storage, and returns nil only if the eviction is verified. Only a

@@ -17,6 +17,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/engine"
@@ -179,7 +180,7 @@ func (e *SharedEngine) logFile(name string) (*os.File, error) {
 }
 
 // Stop stops gaussdb and then dssserver, and returns when no process of either remains. It cancels
-// any operation in progress.
+// any operation in progress. If gaussdb has crashed, dssserver is killed.
 func (e *SharedEngine) Stop(ctx context.Context, how ha.StopMode) error {
 	leave, err := e.db.ops.EnterStop(ctx)
 	if err != nil {
@@ -190,11 +191,12 @@ func (e *SharedEngine) Stop(ctx context.Context, how ha.StopMode) error {
 }
 
 func (e *SharedEngine) stop(ctx context.Context, how ha.StopMode) error {
+	crashed := e.hasCrashed()
 	if err := e.db.stop(ctx, how); err != nil {
 		return err
 	}
 	sig, sent := syscall.SIGTERM, 0
-	if how == ha.StopKill {
+	if how == ha.StopKill || crashed { // a clean shutdown of dssserver would delay the restart by 5 s
 		sig = syscall.SIGKILL
 	}
 	return poll(ctx, "dssserver to stop", func() (bool, error) {
@@ -209,4 +211,12 @@ func (e *SharedEngine) stop(ctx context.Context, how ha.StopMode) error {
 		}
 		return false, nil
 	})
+}
+
+// hasCrashed reports whether gaussdb has exited and left its pid file behind.
+func (e *SharedEngine) hasCrashed() bool {
+	e.db.procs.Reap()
+	srv, err := e.db.procs.Find()
+	left, _ := engine.Exists(e.db.dir.Path(gsdata.PIDFile)) // in doubt, dssserver is stopped cleanly
+	return err == nil && srv.PID == 0 && left
 }
