@@ -41,7 +41,7 @@ func (d grantArbiter) enter(s State, why Trigger) {
 		d.cascade.reset()
 		d.demotion.forgetFailure()
 	case StatePrimary:
-		d.lock.notePromoted()
+		d.lock.notePromoted(d.since)
 		if d.lock.history.Forced { // only now can the former primary detect its successor; see seekSuccessor
 			d.writes.startHoldOff()
 		}

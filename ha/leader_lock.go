@@ -244,7 +244,7 @@ func (lk *leaderLock) beginPromotion() {
 }
 
 // notePromoted records the duration of the promotion for the term's history.
-func (lk *leaderLock) notePromoted() { lk.history.Phases.Promoted = lk.now.Sub(lk.since) }
+func (lk *leaderLock) notePromoted(began Instant) { lk.history.Phases.Promoted = lk.now.Sub(began) }
 
 // requestQuorumMode records whether the primary enters quorum mode once the term record is stored.
 func (lk *leaderLock) requestQuorumMode(on bool) { lk.requestedQuorumMode = on }

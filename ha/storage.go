@@ -16,8 +16,8 @@ import (
 //
 //   - Observe fills in Observation.Storage. Running is true only if both the database and the
 //     storage's own server are running. Answers is true for any response, even one that rejects the
-//     session. Writable means that a reform has made the database primary and it serves
-//     sessions.
+//     session. Writable means that a reform has made the database primary and it serves sessions.
+//     Streaming is true for a standby that has joined, and for a main standby that receives WAL.
 //   - Start always starts a standby, regardless of the spec. It first gives this host
 //     write access to the storage, unless a server of this member is running. It then
 //     starts the storage's server and the database, and returns when both are running.

@@ -155,6 +155,9 @@ func (d storageArbiter) gone(x *ResourceInstance) bool {
 // does this. If that manager is down too, the manager of the next primary does it.
 func (d storageArbiter) keepList() {
 	s := d.storageMemory
+	if d.problemCode == cause.StorageNotFenced && !slices.ContainsFunc(d.c.DMS.Instances, func(x ResourceInstance) bool { return x.Fencing }) {
+		d.clearProblem() // the lost member has returned or has been removed
+	}
 	if d.c.Paused() || !d.leaseSure() || d.inDowntime() {
 		return
 	}
@@ -166,9 +169,7 @@ func (d storageArbiter) keepList() {
 		s.Vacant = 0
 		return
 	default:
-		if s.Vacant == 0 {
-			s.Vacant = d.now
-		}
+		s.Vacant = cmp.Or(s.Vacant, d.now)
 		if d.election = d.successors(); d.election.Until != 0 {
 			d.wakeAt(d.election.Until)
 		}
@@ -271,6 +272,7 @@ func (d storageArbiter) recordStorageTerm() {
 	}
 	next, begins := r, !own || (!r.Promoted && !r.Main)
 	if !own {
+		d.lock.noteTaking()
 		next = d.nextStorageTerm(causeHanded)
 		next.Fenced = FenceStopped // the server stopped being primary before it transferred the lock
 		if q := &d.c.Request; d.c.RequestRev != 0 && q.To == s.Name {
@@ -283,14 +285,14 @@ func (d storageArbiter) recordStorageTerm() {
 		txn.Then = slices.DeleteFunc(txn.Then, func(op dcs.Op) bool { return op.Key == k.grant() })
 	}
 	if begins {
+		d.lock.notePromoted(cmp.Or(d.lock.history.Free, d.now)) // the fencing and the reform
 		txn.Then = append(txn.Then, dcs.Op{Key: k.term(next.Term), Value: encode(d.lock.termEntry(next))})
 		d.noteElected(&txn, &next)
 	}
 	d.store.commit(ActReign, txn)
 }
 
-// causeHanded is the cause recorded for a new term when the database servers transferred the lock
-// themselves.
+// causeHanded is the cause recorded for a new term when the database servers transferred the lock themselves.
 const causeHanded = "handed over by the database"
 
 // others reports whether another member could take the lock.
@@ -381,8 +383,7 @@ func (d storageArbiter) writableAt(name MemberID) bool {
 }
 
 // reformLimit returns the timeout of a reform. The timeout doubles after each failed start.
-// Otherwise, if recovery needed more time than the timeout allows, no member could ever become
-// primary.
+// Otherwise, if recovery needed more time than the timeout allows, no member could ever become primary.
 func (d storageArbiter) reformLimit() time.Duration {
 	return d.set.PromoteLimit << min(max(d.storageMemory.Starts-1, 0), 4)
 }
@@ -396,8 +397,7 @@ func (d storageArbiter) silentTooLong() bool {
 		return false
 	}
 	if !s.Answered {
-		x := d.c.DMS.Holder(LockReformer)
-		if x == nil || x.Name == d.in.Self.Name || d.gone(x) || !d.writableAt(x.Name) {
+		if x := d.c.DMS.Holder(LockReformer); x == nil || x.Name == d.in.Self.Name || d.gone(x) || !d.writableAt(x.Name) {
 			return false
 		}
 	}

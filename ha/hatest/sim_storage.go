@@ -433,6 +433,7 @@ func (m *member) observeStorage(o *ha.Observation) {
 		o.Writable, o.Problem = false, "sessions wait for a reform"
 	default:
 		m.sharer.hung = 0
+		o.Streaming = o.Streaming || o.Role == ha.RoleStandby
 	}
 }
 

@@ -172,6 +172,7 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 		s, spoke, err := e.ask(ctx)
 		if o.Answers = spoke; err == nil {
 			o.Role, o.Writable = s.Role, s.Role == ha.RolePrimary && s.State == StateNormal
+			o.Streaming = s.Role == ha.RoleStandby && s.State == StateNormal // it reads the primary's pages, so it is never behind
 		}
 		note("the database does not respond", err)
 		if err == nil && o.Storage.Dual {
@@ -206,7 +207,8 @@ func (e *SharedEngine) observeStorage(o *ha.Observation) error {
 	return nil
 }
 
-// observeLog queries the WAL position if this server is the primary or the main standby.
+// observeLog queries the WAL position if this server is the primary or the main standby, and whether
+// a main standby is connected to the other cluster.
 func (e *SharedEngine) observeLog(ctx context.Context, o *ha.Observation) error {
 	if o.Role != ha.RolePrimary && o.Role != ha.RoleMainStandby {
 		return nil
@@ -218,7 +220,10 @@ func (e *SharedEngine) observeLog(ctx context.Context, o *ha.Observation) error 
 	o.Timeline, o.LSN, o.Applied = uint32(p.Term), max(p.Received, p.Applied), p.Applied
 	if o.Role == ha.RolePrimary {
 		o.LSN, err = e.db.watch.WritePosition(ctx)
+		return err
 	}
+	r, err := e.db.watch.Receiver(ctx)
+	o.Streaming = r != nil
 	return err
 }
 

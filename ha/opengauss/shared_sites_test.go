@@ -206,7 +206,7 @@ func (c *sharers) follows() (main ha.MemberID) {
 				others++
 			}
 		}
-		return mains == 1 && mains+others == len(s.Members)
+		return s.Source != nil && s.Source.Streams && mains == 1 && mains+others == len(s.Members)
 	})
 	return main
 }

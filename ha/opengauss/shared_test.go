@@ -46,7 +46,7 @@ func whole(s ha.ClusterStatus) bool {
 		switch {
 		case m.Status.State == ha.StateLeading:
 			leading++
-		case m.Status.State == ha.StateStandby && m.Status.Role == ha.RoleStandby:
+		case m.Status.State == ha.StateStandby && m.Status.Role == ha.RoleStandby && m.Status.Streaming:
 			standing++
 		}
 	}

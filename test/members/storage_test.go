@@ -94,6 +94,7 @@ func TestSharedStorageHasOneWriterAtATime(t *testing.T) {
 	cfg := s.openAdmin(s.Hosts[0])
 	s.Start(s.Hosts...)
 	first := s.sharedPrimary(nil, 1)
+	s.AwaitStatus(s.admin, "a status without alarms", func(status ha.ClusterStatus) bool { return len(status.ActiveAlarms()) == 0 })
 	if _, err := member.Start(t.Context(), cfg); !errors.Is(err, cmagent.ErrInUse) {
 		t.Fatalf("starting a second manager = %v, want ErrInUse", err)
 	}
@@ -109,6 +110,10 @@ func TestSharedStorageHasOneWriterAtATime(t *testing.T) {
 
 	s.Kill(second) // its servers keep running, and must be fenced
 	s.sharedPrimary(second, 0)
+	terms, err := s.admin.History(t.Context())
+	if s.Must(err); terms[len(terms)-1].Phases.Promoted == 0 {
+		t.Errorf("the history of the failover omits the fencing and the reform: %+v", terms)
+	}
 	s.Start(second)
 	s.sharedPrimary(second, 1)
 	v, err := disk.Read(s.Dir + "/volume")
