@@ -308,8 +308,3 @@ func (e *Engine) measureStopped(d ControlData, o *ha.Observation) error {
 	o.Clean = d.State == ControlShutDown && o.Role == ha.RolePrimary
 	return nil
 }
-
-// Checkpoint flushes the data that a shutdown would otherwise have to write.
-func (e *Engine) Checkpoint(ctx context.Context) error {
-	return e.failed("checkpoint", e.client.Checkpoint(ctx))
-}

@@ -15,7 +15,35 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/monotime"
 	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/wait"
 )
+
+// Checkpoint flushes the data that a shutdown would otherwise have to write.
+func (e *Engine) Checkpoint(ctx context.Context) error {
+	if err := e.client.Checkpoint(ctx); err != nil {
+		return e.failed("checkpoint", err)
+	}
+	e.leaveTransactionOpen(ctx)
+	return nil
+}
+
+// leaveTransactionOpen keeps an empty transaction open for a second, so that a shutdown in that time
+// writes an abort record. The record wakes the WAL writer, which otherwise notices the shutdown only
+// after 300 ms (walwriter.cpp: WalWriterMain). This is only an optimization.
+func (e *Engine) leaveTransactionOpen(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	c := newClient(e.own)
+	if _, err := c.rows(ctx, "BEGIN; SELECT txid_current() WHERE NOT pg_is_in_recovery()"); err != nil {
+		e.log.Debug("cannot begin a transaction before the shutdown", zap.Error(err))
+		c.Close()
+		return
+	}
+	e.workers.Go(func() {
+		defer c.Close()
+		wait.For(e.background, time.Second)
+	})
+}
 
 // Stop sends the same signals as gs_ctl, and waits until all of the server's processes have exited.
 // It cancels any operation in progress. Only StopKill stops a frozen server.
