@@ -1,0 +1,118 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package members
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
+	"github.com/gausskit/gausskit/test/fixture"
+)
+
+// newGroup starts three hosts with the manual's member file for DCF. It returns nil if the test has run
+// in another process.
+func newGroup(t *testing.T) *site {
+	t.Helper()
+	longtest.Skip(t, "creates a DCF group of real servers")
+	home := os.Getenv("GAUSSHOME")
+	if _, err := os.Stat(filepath.Join(home, "lib", "libdcf.so")); home == "" || err != nil {
+		t.Skip("GAUSSHOME does not name an openGauss installation with libdcf.so")
+	}
+	lab := fixture.NewNetwork(t, 3)
+	if lab == nil {
+		return nil
+	}
+	s := &site{Lab: lab}
+	s.Build(*program)
+	s.Explain = func() string {
+		status, _ := s.Gausskit(s.Hosts[0], "status")
+		return status
+	}
+	s.WriteFile(s.Path("password"), "Between_members1\n", 0o600)
+	example := strings.ReplaceAll(fixture.Example(t, "opengauss/dcf.md", "cluster: orders"), "10.77.0.1", "10.77.0.")
+	for i, h := range s.Hosts {
+		text := s.Replace(example, "name: m1", "name: "+h.Name, "address: 10.77.0.1:5432", "address: "+h.Address(),
+			`[{name: m2, address: "10.77.0.2:5432"}, {name: m3, address: "10.77.0.3:5432"}]`, fixture.Peers(s.Others(h)),
+			"/etc/gausskit/replication-password", s.Path("password"), "dcf_node_id: 1", fmt.Sprint("dcf_node_id: ", i+1),
+			"/opt/opengauss", home+"\n  access: [host orders app 10.77.0.0/24 sha256]",
+			"  parameters:\n", "  parameters:\n    shared_buffers: 64MB\n    cstore_buffers: 16MB\n    max_process_memory: 2GB\n")
+		s.Configure(h, strings.ReplaceAll(text, "/var/lib/gausskit", h.Dir)+`setup:
+  initOptions: [--locale=C, -E, UTF8]
+  roles: [{name: app, password: Of_the_app1}]
+  databases: [{name: orders, owner: app}]
+`)
+	}
+	s.Start(s.Hosts...)
+	s.openAdmin(s.Hosts[0])
+	return s
+}
+
+// TestRealDCFMemberFile runs the manual's member file with real servers, under a writer.
+// The hosts' directories differ, so the file that the leader sends to its followers is wrong for them.
+func TestRealDCFMemberFile(t *testing.T) {
+	s := newGroup(t)
+	if s == nil {
+		return
+	}
+	leader := s.wholeGroup()
+	var err error
+	s.app, err = gausspgx.ParseConfig(fixture.AppURL("Of_the_app1", 1, s.Hosts...))
+	s.Must(err)
+	w := s.StartWriter("the application", s.Table(s.app, "t"), 20*time.Millisecond, 2*time.Second)
+
+	s.Expect(leader, 0, "", "edit-config", "-y", "-p", "work_mem=8MB")
+	next := s.Others(leader)[0]
+	synced := func() bool { return strings.Contains(s.ReadFile(next.Data+"/postgresql.conf"), leader.Data+".run") }
+	if err := testkit.Retry(20*time.Second, s.Pause, testkit.Check(synced)); err != nil {
+		t.Errorf("the leader's socket directory is not in the file of %s: %v", next, err)
+	}
+	s.awaitPending(0)
+	s.Expect(leader, 0, "", "switchover", next.Name, "-y")
+	w.Verify("a switchover")
+	if leader = s.wholeGroup(); leader != next {
+		t.Errorf("the leader is %s, want %s", leader, next)
+	}
+
+	s.Expect(leader, 0, "", "edit-config", "-y", "-p", "max_files_per_process=900")
+	s.awaitPending(1) // one follower receives such a change first
+	s.Expect(leader, 0, "", "edit-config", "-y", "--restart")
+	w.Verify("a rolling restart")
+	leader = s.wholeGroup()
+	s.awaitPending(0)
+
+	s.PowerOff(leader)
+	w.Verify("without the leader's host")
+	s.Boot(leader)
+	leader = s.wholeGroup()
+	w.Stop()
+	s.Expect(leader, 0, "", "verify")
+}
+
+// wholeGroup waits until "gausskit status --check" passes with a leader and two followers, and returns
+// the leader.
+func (s *site) wholeGroup() *host {
+	s.Helper()
+	s.primary(nil, 2)
+	s.AwaitOutput(s.Hosts[0], 0, "", "status", "--check")
+	return s.primary(nil, 2)
+}
+
+// awaitPending waits until the given number of members report a pending restart.
+func (s *site) awaitPending(members int) {
+	s.Helper()
+	s.AwaitStatus(s.admin, fmt.Sprint(members, " members with a pending restart"), func(status ha.ClusterStatus) bool {
+		return members == len(slices.DeleteFunc(status.Members, func(m ha.MemberReport) bool { return !m.Status.PendingRestart }))
+	})
+}

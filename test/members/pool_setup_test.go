@@ -1,0 +1,187 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package members
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"net/netip"
+	"os"
+	"os/exec"
+	"os/user"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/gausskit/gausskit/dss"
+	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
+	"github.com/gausskit/gausskit/plan"
+	"github.com/gausskit/gausskit/respool"
+	"github.com/gausskit/gausskit/test/fixture"
+)
+
+var program = flag.String("program", "", "the gausskit command for the tests on real openGauss; by default it is built")
+
+// pool is two hosts with real gaussdb and dssserver processes, whose volumes are plain files.
+// Everything on the hosts runs as the user omm.
+type pool struct {
+	*site
+	omm  *user.User
+	base string // holds the installations, the instances and the volumes
+}
+
+// newPool follows the manual's steps up to the start of the managers. It returns nil if the test has
+// run in another process.
+func newPool(t *testing.T) *pool {
+	t.Helper()
+	longtest.Skip(t, "creates a database on real shared storage")
+	home := os.Getenv("GAUSSHOME")
+	if _, err := os.Stat(filepath.Join(home, "bin", "dssserver")); home == "" || err != nil || gaussdbsim.IsIn(home) {
+		t.Skip("GAUSSHOME does not name an openGauss installation with dssserver")
+	}
+	lab := fixture.NewNetwork(t, 2)
+	if lab == nil {
+		return nil
+	}
+	p := &pool{site: &site{Lab: lab}, base: lab.Path("pool")}
+	var err error
+	p.omm, err = user.Lookup("omm")
+	p.Must(err)
+	p.Build(*program)
+	p.store = p.StartEtcd("etcd", "10.77.0.254:2379")
+	p.Launch = func(h *host) *exec.Cmd { return p.asOmm(h, p.Program, "member", "-c", h.File) }
+	p.Explain = func() string {
+		status, _ := p.Gausskit(p.Hosts[0], "status")
+		return status
+	}
+	cache := os.Getenv("GAUSSKIT_TEST_POOL")
+	if cache != "" {
+		p.base = filepath.Join(cache, "members") // the instances' files contain absolute paths
+	}
+	for _, h := range p.Hosts {
+		h.Dir = filepath.Join(p.base, h.Name)
+		h.Data = h.Dir + "/dn"
+		p.writeMemberFile(h)
+		p.AddLog(h.Data + ".run/dssserver.log")
+	}
+	p.Must(os.RemoveAll(p.base))
+	kept := p.base + ".new"
+	if _, err := os.Stat(kept); err == nil {
+		p.MustRun(exec.Command("cp", "-a", kept+"/.", p.base))
+	} else if p.createInstances(home); cache != "" {
+		p.MustRun(exec.Command("cp", "-aT", p.base, kept+".part"))
+		p.Must(os.Rename(kept+".part", kept))
+	}
+	m1, m2 := p.Hosts[0], p.Hosts[1]
+	p.Note("gausskit lint\n%s", p.MustRun(exec.Command(p.Program, "lint", m1.Dir+"/dss", m1.Data, m2.Dir+"/dss", m2.Data)))
+	p.moveToHosts()
+	p.openAdmin(m1)
+	return p
+}
+
+// moveToHosts gives the instances their hosts' addresses. The plan and the linter accept plain files
+// on one machine only, because DSS locks them with a local file. These hosts share that file.
+func (p *pool) moveToHosts() {
+	move := strings.NewReplacer("0:127.0.0.1:", "0:"+p.Hosts[0].Addr+":", "1:127.0.0.1:", "1:"+p.Hosts[1].Addr+":",
+		"listen_addresses = 'localhost'", "listen_addresses = '*'", "port = 5532", "port = 5432")
+	for _, h := range p.Hosts {
+		for _, file := range []string{dss.InstPath(h.Dir + "/dss"), h.Data + "/postgresql.conf"} {
+			p.WriteFile(file, move.Replace(p.ReadFile(file)), 0o600)
+		}
+	}
+}
+
+// asOmm returns a command that runs on a host as the servers' user.
+func (p *pool) asOmm(h *host, args ...string) *exec.Cmd {
+	return exec.Command("env", slices.Concat(strings.Fields(h.Enter()), []string{"-S", p.omm.Uid, "-G", p.omm.Gid, "--"}, args)...)
+}
+
+// writeMemberFile writes the manual's file, with this host's paths. Plain files cannot fence a host,
+// so the file also names a program that confirms a power cut.
+func (p *pool) writeMemberFile(h *host) {
+	password := p.Path("password")
+	p.WriteFile(password, "Between_members1\n", 0o600)
+	p.Configure(h, p.Replace(fixture.Example(p, "opengauss/shared-storage.md", "cluster: orders"),
+		"name: m1", "name: "+h.Name, "10.77.0.11:5432", h.Address(), "/srv/dn", h.Data, "/opt/opengauss", h.Dir+"/app",
+		"/srv/dss", fmt.Sprintf(`%s/dss, plainFiles: true, fence: {run: [/bin/sh, -c, 'test -e %s/$GAUSSKIT_TARGET.off']}`, h.Dir, p.Dir),
+		`"10.77.0.1:2379", "10.77.0.2:2379", "10.77.0.3:2379"`, `"10.77.0.254:2379"`, "/etc/gausskit/replication-password", password))
+	p.MustRun(exec.Command("chown", "omm:", password, h.File))
+}
+
+// createInstances runs the plan of package respool. Each host gets its own GAUSSHOME, because the
+// agent's socket is in it.
+func (p *pool) createInstances(home string) {
+	c := respool.Cluster{
+		Name: "orders", Release: release.V700RC2, Data: "data", Log: "log", LockDir: p.base + "/lock",
+		Groups: []respool.Group{
+			{Name: "data", Volume: p.base + "/dev/data", Size: 12 << 30, Unit: 2048},
+			{Name: "log", Volume: p.base + "/dev/log", Size: 12 << 30, Unit: 2048},
+		},
+		Manager: respool.Manager{Kind: respool.ManagerNodes},
+		Install: respool.Install{Home: home, User: "omm", OS: "omm", Logs: p.base + "/log", Root: p.base, Init: []string{"--locale=C", "--encoding=UTF8"}},
+		Clients: []netip.Prefix{netip.MustParsePrefix("10.77.0.0/24")},
+		Params: map[string]string{
+			"shared_buffers": "128MB", "bulk_write_ring_size": "16MB", "cstore_buffers": "16MB", "max_connections": "60", "max_process_memory": "3GB",
+			"ss_interconnect_channel_count": "1", "ss_work_thread_count": "16", "ss_recv_msg_pool_size": "32MB",
+			"unix_socket_directory": ".", // OM also sets a directory, which is then not the manager's run directory
+		},
+	}
+	for i, h := range p.Hosts {
+		p.Must(os.MkdirAll(h.Dir+"/app/bin", 0o755))
+		for _, pattern := range []string{"lib", "share", "etc", "bin/*"} {
+			files, err := filepath.Glob(filepath.Join(home, pattern))
+			p.Must(err)
+			for _, file := range files {
+				p.Must(os.Symlink(file, filepath.Join(h.Dir, "app", filepath.Dir(pattern), filepath.Base(file))))
+			}
+		}
+		c.Members = append(c.Members, respool.Member{
+			Name: fmt.Sprint("dn", i), Addr: netip.MustParseAddr("127.0.0.1"), DSSHome: h.Dir + "/dss", DataDir: h.Data,
+			Port: uint16(5432 + 100*i), ShmKey: 1 + os.Getpid()%32,
+		})
+	}
+	p.MustRun(exec.Command("chown", "-hR", "omm:", p.base))
+	steps, err := c.Plan()
+	p.Must(err)
+	omm, err := command.AsUser(p.omm)
+	p.Must(err)
+	runner := plan.Runner{
+		Plan: steps, Exec: pgtest.As{User: omm}, Store: new(plan.MemoryStore), Timeout: 30 * time.Minute,
+		Secret: func(context.Context, string) (string, error) { return "Gauss_123", nil },
+	}
+	p.Must(runner.Run(p.Context()))
+	p.Note("the instances exist")
+}
+
+// cutPower switches a host off, and lets the fence program confirm it.
+func (p *pool) cutPower(h *host) {
+	p.PowerOff(h)
+	p.WriteFile(p.Path(h.Name+".off"), "", 0o644)
+}
+
+func (p *pool) boot(h *host) {
+	p.Must(os.Remove(p.Path(h.Name + ".off")))
+	p.Boot(h)
+}
+
+// killDSS kills a host's dssserver.
+func (p *pool) killDSS(h *host) {
+	isDSS := func(pid int) bool {
+		program, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", pid))
+		return err == nil && filepath.Base(program) == "dssserver"
+	}
+	if n := h.Signal(p.T, syscall.SIGKILL, isDSS); n != 1 {
+		p.Fatalf("killed %d dssservers on %s, want 1", n, h)
+	}
+}
