@@ -112,6 +112,9 @@ func canSwitch(from, to Site) plan.Check {
 		case err != nil:
 			return "", err
 		case b.Writable && !a.Writable && a.Partner == to.Name():
+			if a.Role == RoleStandby { // a site whose steps would stop its servers again refuses here
+				return "", ready(ctx, from, PartYield)
+			}
 			return "", nil
 		case !a.Writable && a.Role != RoleYielded:
 			return fmt.Sprintf("%s is %s", from.Name(), a.relation()), nil

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"path"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/gausskit/gausskit/plan"
@@ -23,6 +24,29 @@ func (s *Site) cm(ctx context.Context, args ...string) (string, error) {
 func (s *Site) runCM(ctx context.Context, args ...string) (plan.Result, error) {
 	_, r, err := s.runAny(ctx, s.timeout(), append([]string{"cm_ctl"}, args...)...)
 	return r, err
+}
+
+// onOwnNode runs cm_ctl for the node on which the script runs.
+const onOwnNode = `id=$(cm_ctl view -N | sed -n 's/^node://p'); exec cm_ctl "$@" -n "${id:?cm_ctl view shows no node}"`
+
+// controlCM stops or starts CM, and returns the result of a cm_ctl that failed, if any did. For a whole
+// cluster, cm_ctl waits a minute for an unreachable machine. A failover of a streaming cluster therefore
+// addresses each remaining node by itself, as gs_sdr does.
+func (s *Site) controlCM(ctx context.Context, args ...string) (result plan.Result, err error) {
+	if s.c.Storage != "" || !s.skipsAnyNode(ctx) {
+		return s.runCM(ctx, args...)
+	}
+	var mu sync.Mutex
+	err = s.onEach(ctx, func(ctx context.Context, n *Node) error {
+		r, err := s.runWithin(ctx, s.timeout(), n, append([]string{"sh", "-euc", onOwnNode, "sh"}, args...)...)
+		mu.Lock()
+		defer mu.Unlock()
+		if err == nil && result.Exit == 0 {
+			result = r
+		}
+		return err
+	})
+	return result, err
 }
 
 // isManaged reports whether a cm_server responds. It returns an error if cm_ctl failed before it
@@ -68,7 +92,7 @@ func (s *Site) stopCM(ctx context.Context, how string, up bool) error {
 			return err
 		}
 	}
-	r, err := s.runCM(ctx, "stop", "-m", how[:1], "-t", "1800")
+	r, err := s.controlCM(ctx, "stop", "-m", how[:1], "-t", "1800")
 	if err != nil {
 		return err
 	}
@@ -87,8 +111,8 @@ func (s *Site) stopCM(ctx context.Context, how string, up bool) error {
 	return nil
 }
 
-// findCM queries CM, if it is installed.
-const findCM = `command -v cm_ctl >/dev/null || exit 9; exec cm_ctl query`
+// findCM queries CM, if it is installed. cm_ctl fails if CM is stopped, as it is on a former primary site.
+const findCM = `command -v cm_ctl >/dev/null || exit 9; cm_ctl query || true`
 
 // cmIsConfigured is a precondition for stopping and starting servers. It detects a cluster that is
 // managed by CM although Config.HasCM is false. CM would restart the servers that gs_ctl stops.
@@ -104,16 +128,20 @@ func (s *Site) cmIsConfigured() plan.Check {
 }
 
 // startCM repeats "cm_ctl start" until a cm_server responds, because the command can fail without
-// starting anything.
-func (s *Site) startCM(ctx context.Context) error {
+// starting anything. If awaitServers is set, cm_ctl also waits a while for the servers to become healthy.
+func (s *Site) startCM(ctx context.Context, awaitServers bool) error {
 	return s.until(ctx, func(ctx context.Context) (string, error) {
-		output, err := s.cm(ctx, "start", "-t", "300")
+		seconds := "300"
+		if !awaitServers || s.skipsAnyNode(ctx) { // cm_ctl would wait for the missing machine's server
+			seconds = "5"
+		}
+		r, err := s.controlCM(ctx, "start", "-t", seconds)
 		if err != nil {
 			return "", err
 		}
 		if up, err := s.isManaged(ctx); up || err != nil {
 			return "", err
 		}
-		return "CM is not running: cm_ctl start: " + cmp.Or(lastLine(output), "no output"), nil
+		return "CM is not running: cm_ctl start: " + cmp.Or(lastLine(string(r.Stdout)+string(r.Stderr)), "no output"), nil
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
@@ -172,4 +173,33 @@ func TestCMThatCannotBeStopped(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestReturnOfAStoppedCM verifies that the old primary site returns although cm_ctl fails there.
+func TestReturnOfAStoppedCM(t *testing.T) {
+	t.Parallel()
+	onManaged(t, func(t *testing.T, w *fake) {
+		w.run(failover)
+		w.run(func(n, s *Site) (sdr.Task, error) { return sdr.Return(s, n) })
+		if cm := w.cm["north"]; !cm.runs || w.hosts["n1"].role == rolePrimary {
+			t.Errorf("CM is %+v and n1 is %s, want a running standby site", *cm, w.hosts["n1"].role)
+		}
+	})
+}
+
+// TestReturnOfAPrimaryWithAVirtualIP covers the address that CM leaves in listen_addresses when the
+// primary's machine fails. Without CM, the address is not removed, and the error must name it.
+func TestReturnOfAPrimaryWithAVirtualIP(t *testing.T) {
+	onKinds(t, siteKinds[:2], func(t *testing.T, w *fake) {
+		w.run(failover)
+		w.hosts["n1"].files["/data/"+confFile] += "listen_addresses = 'localhost,10.0.0.1," + fakeVirtualIP + "'\n"
+		err := w.runner(func(n, s *Site) (sdr.Task, error) { return sdr.Return(s, n) }).Run(t.Context())
+		listens := *settingIn(w.hosts["n1"].files["/data/"+confFile], "listen_addresses")
+		if w.cm != nil && (err != nil || listens != "localhost,10.0.0.1") {
+			t.Errorf("Return = %v with listen_addresses %q, want success without the virtual IP address", err, listens)
+		}
+		if w.cm == nil && (err == nil || !strings.Contains(err.Error(), "could not create listen socket")) {
+			t.Errorf("Return = %v, want the server's reason", err)
+		}
+	})
 }

@@ -225,10 +225,10 @@ func TestNodeThatCMDoesNotList(t *testing.T) {
 }
 
 // TestCascadeStandbyKeepsItsRole verifies that a cascade standby has the same role after a
-// switchover in each direction.
+// switchover in each direction. For CM, see TestCascadeStandbyUnderCMIsRefused.
 func TestCascadeStandbyKeepsItsRole(t *testing.T) {
 	t.Parallel()
-	for _, k := range siteKinds[:2] {
+	for _, k := range siteKinds[:1] {
 		k.build(t).simulate(t, func(t *testing.T, w *fake) {
 			w.addThirdNodes(true)
 			w.run(start)
@@ -323,4 +323,16 @@ func TestReleasedTasksCanBeResumed(t *testing.T) {
 	if text := strings.Join(got, " "); text != want {
 		t.Errorf("got %s", text)
 	}
+}
+
+// TestFormerPrimaryKeepsNoSlot verifies that a switchover drops the slot that would retain WAL on the
+// new standby site.
+func TestFormerPrimaryKeepsNoSlot(t *testing.T) {
+	onKinds(t, siteKinds[:2], func(t *testing.T, w *fake) {
+		before := len(w.hosts["n1"].slots)
+		w.run(switchover)
+		if north, south := w.hosts["n1"].slots, w.hosts["s1"].slots; before != 1 || len(north) != 0 || len(south) != 1 {
+			t.Errorf("n1 had %d slots, and has %v; s1 has %v; want one slot that moves to s1", before, north, south)
+		}
+	})
 }

@@ -23,19 +23,21 @@
 // # Passwords
 //
 // The password for the other cluster does not appear in arguments or the environment. This package
-// encrypts it and passes it to the database on a program's standard input. Building a main standby
-// needs no password, because the primary treats every address in its channels as part of its own
-// cluster. There is one exception. If the other site is operated by a separate program and is
-// unreachable from this program, the keys must be fetched by gs_ctl, which takes the password as an
-// argument and erases it immediately. The description of that step mentions the exception.
+// encrypts it and passes it to the database on a program's standard input. The start task logs in
+// with it before it changes anything, because building a main standby needs no password: the
+// primary treats every address in its channels as part of its own cluster. There is one exception
+// to the rule on arguments. If the other site is operated by a separate program and is unreachable
+// from this program, the keys must be fetched by gs_ctl, which takes the password as an argument
+// and erases it immediately. The description of that step mentions the exception.
 //
 // # Clusters managed by CM
 //
 // With [Config.HasCM], cm_ctl stops and starts the servers in the same order as gs_sdr, and
 // backup_open and agent_backup_open determine their roles. A CM that has lost its majority does not
 // respond, so it cannot be told apart from a stopped CM. The package therefore always stops CM,
-// unless every responding node has $GAUSSHOME/bin/cluster_manual_start. This was tested with a
-// stand-in for CM, not with a real one, so rehearse a switchover on a test system first.
+// unless every responding node has $GAUSSHOME/bin/cluster_manual_start. A cluster with a cascade
+// standby cannot become a standby site, because CM would restart that server continuously. The
+// streaming tasks were tested with CM 7.0.0-RC2.
 //
 // # Clusters on shared storage
 //

@@ -4,6 +4,7 @@
 package omsite
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -42,6 +43,8 @@ type fake struct {
 	clients bool               // if true, a simulated client tries to write to every server before each command
 	acked   []string           // the writes that were acknowledged to the client
 	single  bool               // at most one server may accept writes
+
+	password string // the replication user's password, if it is not fakePassword
 
 	// before is a hook that runs before each command and can supply the command's result.
 	before func(h *fakeHost, args []string) (plan.Result, bool)
@@ -142,6 +145,14 @@ func (w *fake) kill() error {
 	return errKilled
 }
 
+// logIn simulates a login as the replication user.
+func (w *fake) logIn(line string) plan.Result {
+	if line != cmp.Or(w.password, fakePassword)+"\n" {
+		return plan.Result{Exit: 2, Stderr: []byte("gsql: FATAL:  Invalid username/password,login denied.\n")}
+	}
+	return out("1\n")
+}
+
 func out(format string, args ...any) plan.Result {
 	return plan.Result{Stdout: fmt.Appendf(nil, format, args...)}
 }
@@ -159,6 +170,9 @@ func (h *fakeHost) do(w *fake, c plan.Command) plan.Result {
 		if !h.runs {
 			return plan.Result{Exit: 2, Stderr: []byte("gsql: could not connect to server: No such file or directory\n")}
 		}
+		if slices.Contains(c.Args, "--pipeline") {
+			return w.logIn(string(c.Stdin))
+		}
 		return h.gsql(w, string(c.Stdin))
 	case "gs_ctl":
 		return h.gsCtl(w, c.Args[1:])
@@ -167,7 +181,7 @@ func (h *fakeHost) do(w *fake, c plan.Command) plan.Result {
 	case "id":
 		return out("omm\n")
 	case "gs_guc":
-		if i := slices.Index(c.Args, "-N"); i > 0 {
+		if slices.Contains(c.Args, "cmserver") || slices.Contains(c.Args, "cmagent") {
 			return w.cm[h.site].guc(w, h.site, c.Args)
 		}
 		return h.gsGuc(c.Args[1:])
@@ -183,7 +197,14 @@ func (h *fakeHost) shell(w *fake, script string, args []string, stdin string) pl
 		if w.cm == nil {
 			return plan.Result{Exit: notThere}
 		}
-		return w.cm[h.site].ctl(w, h.site, []string{"query"})
+		r := w.cm[h.site].ctl(w, h.site, []string{"query"})
+		if strings.HasSuffix(script, "|| true") {
+			r.Exit = 0
+		}
+		return r
+	}
+	if script == readResources {
+		return out(`{"resources": [{"name": "vip", "resources_type": "VIP", "float_ip": "%s"}]}`, fakeVirtualIP)
 	}
 	text, there := h.files[args[0]]
 	switch script {
@@ -223,6 +244,12 @@ func (h *fakeHost) shell(w *fake, script string, args []string, stdin string) pl
 		}
 		return r
 	case findProgram:
+	case onOwnNode:
+		return w.cm[h.site].ctlNode(w, h, args)
+	case anyTablespace, listTablespaces:
+		if h.spaces != "" {
+			return out("%s/pg_location/fast/PG_9.2_201611171_%s\n", args[0], h.spaces)
+		}
 	case touchFile:
 		h.ages[args[0]] = w.now
 	case startJob:

@@ -8,12 +8,13 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gausskit/gausskit/plan"
 )
 
-// fakeCM simulates the documented behavior of CM: it runs a site's servers in the mode that was
-// configured when CM started. Its exit status is always 0.
+// fakeCM simulates CM: it runs a site's servers in the mode that was configured when CM started. Its
+// texts, exit statuses and delays are those that test/cmlab shows for 7.0.0-RC2.
 type fakeCM struct {
 	runs                 bool
 	headless             bool // CM's agents are running, but no cm_server has a majority
@@ -42,10 +43,35 @@ func (h *fakeHost) mayStop(w *fake) {
 func (m *fakeCM) guc(w *fake, site string, args []string) plan.Result {
 	name, value, _ := strings.Cut(args[len(args)-1], "=")
 	*map[string]*string{"backup_open": &m.server, "agent_backup_open": &m.agent}[name] = value
-	if slices.ContainsFunc(w.at(site), func(h *fakeHost) bool { return !w.isUp(h) }) {
-		return plan.Result{Exit: 1, Stdout: []byte("Failure to perform gs_guc!\n")}
+	if slices.Contains(args, "-N") && w.waitsForMachine(site, 2*time.Minute) {
+		return plan.Result{Exit: 1, Stdout: []byte("ALL: Failure to perform gs_guc!\n")}
 	}
 	return out("Success to perform gs_guc!\n")
+}
+
+// waitsForMachine reports whether a site lacks a machine. If so, it counts the time for which a tool
+// that works on the whole cluster waits for that machine.
+func (w *fake) waitsForMachine(site string, d time.Duration) bool {
+	lacks := slices.ContainsFunc(w.at(site), func(h *fakeHost) bool { return !w.isUp(h) })
+	if lacks {
+		w.waited += d
+	}
+	return lacks
+}
+
+// ctlNode simulates cm_ctl stop and start with the option -n.
+func (m *fakeCM) ctlNode(w *fake, h *fakeHost, args []string) plan.Result {
+	const file = "/app/bin/" + stopFile
+	if delete(h.files, file); args[0] == "stop" {
+		h.files[file], h.runs = "0\n2\n1\n", false
+	}
+	started := slices.DeleteFunc(w.at(h.site), func(h *fakeHost) bool { return !w.isUp(h) || h.files[file] != "" })
+	m.runs = len(started) > 0
+	m.headless = m.headless && m.runs
+	if args[0] == "start" {
+		m.elect(w, started)
+	}
+	return out("cm_ctl: %s node successfully.\n", args[0])
 }
 
 func (m *fakeCM) ctl(w *fake, site string, args []string) plan.Result {
@@ -55,20 +81,21 @@ func (m *fakeCM) ctl(w *fake, site string, args []string) plan.Result {
 			all = append(all, h)
 		}
 	}
+	if args[0] == "stop" || args[0] == "start" {
+		w.waitsForMachine(site, time.Minute)
+	}
 	switch args[0] {
 	case "query":
 		if m.runs && !m.headless {
-			return out("cluster_state   : Normal\n")
+			return out("cluster_state             : Normal\n")
 		}
-		return out("cm_ctl: can't connect to cm_server.\nMaybe cm_server is not running, or timeout expired. Please try again.\n")
+		return plan.Result{Exit: 255, Stdout: []byte("cm_ctl: can't connect to cm_server.\nMaybe cm_server is not running, or timeout expired. Please try again.\n")}
 	case "ddb":
 		if !m.runs || m.headless {
-			return out("cm_ctl: can't connect to cm_server.\n")
+			return out("cm_ctl: exec ddb cmd fail, can't connect to cmserver.\n")
 		}
 		m.store = args[3]
-		return out("exec ddb --put command success.\n")
-	case "list":
-		return m.list(w, site, "agent_backup_open", m.agent)
+		return out("cm_ctl: exec ddb --put command success.\n")
 	case "stop":
 		m.turn(w, site, false)
 		for _, h := range all {

@@ -27,13 +27,15 @@ type fakeServer struct {
 	detail     string
 	slots      []string
 	job        plan.Result
-	copies     int // number of full builds, as opposed to incremental ones
+	spaces     string // the node name in the directory of its relative tablespace; empty if it has none
+	copies     int    // number of full builds, as opposed to incremental ones
 }
 
 const (
-	fakePassword = "Secret_12"
-	recordSize   = 0x100
-	infoRecord   = "info=" // hadr_user_info
+	fakePassword  = "Secret_12"
+	fakeVirtualIP = "10.0.0.100" // no machine has this address
+	recordSize    = 0x100
+	infoRecord    = "info=" // hadr_user_info
 )
 
 func (v *fakeServer) end() wal.LSN { return wal.LSN(0x1000000 + recordSize*len(v.wal)) }
@@ -130,6 +132,9 @@ func (h *fakeHost) gsCtl(w *fake, args []string) plan.Result {
 		h.mayStop(w)
 		h.runs = false
 	case "start":
+		if strings.Contains(h.files[h.node.Dir+"/"+confFile], fakeVirtualIP) {
+			return plan.Result{Exit: 1, Stdout: []byte("FATAL:  could not create listen socket for \"" + fakeVirtualIP + ":26000\"\nExamine the log output.\n")}
+		}
 		_, h.maintained = h.files[h.node.Dir+"/"+maintenanceFile]
 		h.runs, h.barred = true, false
 		h.role = map[string]string{modePrimary: rolePrimary, modeStandby: roleStandby, modeMain: roleMain, modeCascade: roleCascade, modePending: rolePending}[flag("-M")]
@@ -161,7 +166,7 @@ func (h *fakeHost) build(w *fake, mode string, quiet bool) plan.Result {
 			if from.system != h.system || !strings.Contains(strings.Join(strings.Fields(from.files[from.node.Dir+"/"+hbaFile]), " "), "host all omm "+h.node.Address+"/32 trust") {
 				h.copies++
 			}
-			h.wal, h.system, h.term = slices.Clone(from.wal), from.system, from.term
+			h.wal, h.system, h.term, h.spaces = slices.Clone(from.wal), from.system, from.term, from.spaces
 			h.files[h.node.Dir+"/"+hbaFile] = from.files[from.node.Dir+"/"+hbaFile]
 			h.runs, h.role = !quiet, roleOf(mode)
 			return plan.Result{}
@@ -230,6 +235,8 @@ func (h *fakeHost) gsql(w *fake, text string) (r plan.Result) {
 			if h.maintained || h.role != rolePrimary {
 				fail("cannot execute DROP TABLE in a read-only transaction")
 			}
+		case has(nodeNameParameter):
+			row(h.spaces)
 		case has("pg_user"):
 			row("dr_user", "t")
 		case has("GLOBAL CONFIGURATION"):

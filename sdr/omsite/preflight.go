@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/gausskit/gausskit/sdr"
 )
@@ -14,9 +15,12 @@ import (
 var _ sdr.Preflight = (*Site)(nil)
 
 // Ready implements [sdr.Preflight]. For a failover, at least half of the site's machines must be
-// reachable. For every other task, all of them must be.
+// reachable. For every other task, all of them must be. A standby site cannot step down or be fenced.
 func (s *Site) Ready(ctx context.Context, p sdr.Part) error {
-	var err error
+	err := s.hasRoleFor(ctx, p)
+	if err != nil {
+		return err
+	}
 	switch p {
 	case sdr.PartFence:
 		if err = s.with(view{partial: true, eager: true}).readyToFence(ctx); err != nil {
@@ -27,11 +31,45 @@ func (s *Site) Ready(ctx context.Context, p sdr.Part) error {
 			err = fmt.Errorf("%s cannot take over: %w", s.c.Name, err)
 		}
 	default:
-		if err = s.with(view{eager: true}).hasTools(ctx); err != nil {
+		if err = s.with(view{eager: true}).readyFor(ctx, p); err != nil {
 			err = fmt.Errorf("%s is not ready: %w", s.c.Name, err)
 		}
 	}
 	return err
+}
+
+// hasRoleFor detects a switchover or failover that was requested in the wrong direction.
+func (s *Site) hasRoleFor(ctx context.Context, p sdr.Part) error {
+	if p != sdr.PartYield && p != sdr.PartFence {
+		return nil
+	}
+	// If the record cannot be read, the remaining checks or the first step report that.
+	if r, err := s.load(ctx); err == nil && r.Role == sdr.RoleStandby {
+		return fmt.Errorf("%s is already the standby site of %s; to swap the roles, promote %[1]s", s.c.Name, r.Partner)
+	}
+	return nil
+}
+
+// readyFor checks a part that needs all machines.
+func (s *Site) readyFor(ctx context.Context, p sdr.Part) error {
+	if err := s.checkCascades(p); err != nil {
+		return err
+	}
+	if err := s.hasTools(ctx); err != nil || p != sdr.PartOffer || s.c.Login == nil {
+		return err
+	}
+	return unmet(streaming{s}.mayReplicate(ctx))
+}
+
+// checkCascades rejects a cluster that CM could not run as a standby site. There, CM mistakes a server
+// that was installed as a cascade standby for an ordinary standby, and restarts it every few seconds.
+// gs_sdr rejects such clusters too.
+func (s *Site) checkCascades(p sdr.Part) error {
+	isAffected := s.c.HasCM && s.c.Storage == "" && (p == sdr.PartJoin || p == sdr.PartYield)
+	if i := slices.IndexFunc(s.c.Nodes, func(n Node) bool { return n.Cascade }); isAffected && i >= 0 {
+		return fmt.Errorf("%s is installed as a cascade standby (cascadeRole), which CM restarts continuously on a standby site: remove that node, or add it again as an ordinary standby", s.c.Nodes[i].Name)
+	}
+	return nil
 }
 
 // FenceAdvice implements [sdr.Preflight]. The advice is needed because a node can restart its

@@ -272,7 +272,7 @@ func (s sharedStorage) start(ctx context.Context, m runMode) error {
 		if err := s.sequentially(ctx, s.endMaintenance); err != nil { // CM would mistake a running dssserver for the one that CM starts
 			return err
 		}
-		return s.startCM(ctx)
+		return s.startCM(ctx, true)
 	}
 	if err := s.sequentially(ctx, s.startStorage); err != nil {
 		return err

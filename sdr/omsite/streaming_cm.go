@@ -5,7 +5,7 @@ package omsite
 
 import (
 	"context"
-	"errors"
+	"encoding/json"
 	"fmt"
 	"path"
 	"slices"
@@ -58,21 +58,7 @@ func (s streaming) halt(ctx context.Context, next roles) error {
 	if err := s.stopManaged(ctx, next); err != nil {
 		return err
 	}
-	err := s.setFileMode(ctx, next)
-	if err != nil && s.skipsAnyNode(ctx) { // if a node is unreachable, gs_guc updates the other nodes and then reports failure
-		return s.checkAgents(ctx, next, err)
-	}
-	return err
-}
-
-// checkAgents is called after gs_guc has failed. It returns that failure if CM lists an agent whose
-// agent_backup_open has the wrong value.
-func (s streaming) checkAgents(ctx context.Context, next roles, failure error) error {
-	text, err := s.cm(ctx, "list", "--param", "--agent")
-	if slices.ContainsFunc(listed(text, "agent_backup_open"), func(v string) bool { return v != backupMode(next) }) {
-		return failure
-	}
-	return err
+	return s.setFileMode(ctx, next)
 }
 
 // stopManaged stops CM and the servers. If possible, it first updates CM's store.
@@ -94,19 +80,33 @@ func (s streaming) stopManaged(ctx context.Context, next roles) error {
 
 // setFileMode writes backup_open and agent_backup_open on all nodes.
 func (s streaming) setFileMode(ctx context.Context, next roles) error {
-	var errs []error
 	for _, x := range [][2]string{{"cmserver", "backup_open"}, {"cmagent", "agent_backup_open"}} {
-		kind, name := x[0], x[1]
-		text, err := s.mustAny(ctx, "gs_guc", "set", "-Z", kind, "-N", "all", "-I", "all", "-c", name+"="+backupMode(next))
+		if err := s.setCMParameter(ctx, x[0], x[1]+"="+backupMode(next)); err != nil {
+			return err
+		}
+	}
+	return s.updateRecord(ctx, func(r *record) error { r.Mode = backupMode(next); return nil })
+}
+
+// setCMParameter writes a setting to the files of CM's servers or agents. "gs_guc -N all" retries an
+// unreachable machine for minutes and then fails, so a failover writes each remaining node's own file.
+func (s streaming) setCMParameter(ctx context.Context, kind, setting string) error {
+	if !s.skipsAnyNode(ctx) {
+		text, err := s.mustAny(ctx, "gs_guc", "set", "-Z", kind, "-N", "all", "-I", "all", "-c", setting)
 		if err == nil && strings.Contains(text, "Failure to perform") {
 			err = fmt.Errorf("%s: gs_guc set -Z %s: %s", s.c.Name, kind, lastLine(text))
 		}
-		errs = append(errs, err)
-	}
-	if err := errors.Join(errs...); err != nil {
 		return err
 	}
-	return s.updateRecord(ctx, func(r *record) error { r.Mode = backupMode(next); return nil })
+	return s.onEach(ctx, func(ctx context.Context, n *Node) error {
+		// gs_guc looks up the directory if it gets this literal name.
+		r, err := s.runWithin(ctx, toolTimeout, n, "gs_guc", "set", "-Z", kind, "-D", "cm_instance_data_path", "-c", setting)
+		hasNoServer := strings.Contains(string(r.Stdout)+string(r.Stderr), "cm_server.conf does not exist")
+		if err == nil && r.Exit != 0 && !hasNoServer {
+			err = exitError(n, "gs_guc", r)
+		}
+		return err
+	})
 }
 
 // startsAs returns checks that CM, if present, will next start the servers in the given roles. It
@@ -148,11 +148,13 @@ func (s streaming) hasBackupMode(ctx context.Context, as roles) (string, error) 
 // updated now and CM is restarted.
 func (s streaming) startManaged(ctx context.Context, as roles) error {
 	for {
-		if err := s.startCM(ctx); err != nil {
+		r, err := s.load(ctx)
+		if err != nil {
 			return err
 		}
-		r, err := s.load(ctx)
-		if err != nil || r.Store == backupMode(as) {
+		// If CM has to be restarted, do not wait for a primary that clients would lose again.
+		isFinal := r.Store == backupMode(as)
+		if err := s.startCM(ctx, isFinal); err != nil || isFinal {
 			return err
 		}
 		if err := s.halt(ctx, as); err != nil {
@@ -171,4 +173,39 @@ func (s streaming) handOverToCM() plan.Step {
 			}),
 			check("one server is Main Standby, and the others follow it", func(ctx context.Context) (string, error) { return s.areAll(ctx, asStandby) }),
 		}}
+}
+
+// readResources prints CM's resource file, if the node has one.
+const readResources = `file=$(cm_ctl view -N | sed -n 's/^cmDataPath *://p' | head -n 1)/cm_agent/cm_resource.json
+[ ! -e "$file" ] || cat -- "$file"`
+
+// dropVirtualIPs removes CM's virtual IP addresses from a server's listen_addresses. CM adds them on
+// the primary, and they remain if its machine fails. gs_ctl then cannot start the server.
+func (s streaming) dropVirtualIPs(ctx context.Context, n *Node) error {
+	if !s.c.HasCM {
+		return nil
+	}
+	text, err := s.configuration(ctx, n)
+	listens := settingIn(text, "listen_addresses")
+	if err != nil || listens == nil {
+		return err
+	}
+	r, err := s.shell(ctx, n, nil, readResources)
+	if err != nil || len(r.Stdout) == 0 {
+		return err
+	}
+	var file struct {
+		Resources []struct {
+			FloatIP string `json:"float_ip"`
+		} `json:"resources"`
+	}
+	if err := json.Unmarshal(r.Stdout, &file); err != nil {
+		return fmt.Errorf("%s: cm_resource.json: %w", n.Name, err)
+	}
+	addresses := strings.Split(*listens, ",")
+	for _, x := range file.Resources {
+		addresses = slices.DeleteFunc(addresses, func(a string) bool { return x.FloatIP != "" && strings.TrimSpace(a) == x.FloatIP })
+	}
+	kept := strings.Join(addresses, ",")
+	return s.set(ctx, n, nil, map[string]*string{"listen_addresses": &kept})
 }

@@ -42,7 +42,10 @@ func (s streaming) join(other sdr.Site) []plan.Step {
 					if err := s.updateRecord(ctx, func(r *record) error { r.Copied = true; return nil }); err != nil {
 						return err
 					}
-					return s.replace(ctx, n, report, "gs_ctl", "build", "-D", n.Dir, "-M", modeMain, "-r", receiveTimeout, "-q")
+					if err := s.replace(ctx, n, other, report, "gs_ctl", "build", "-D", n.Dir, "-M", modeMain, "-r", receiveTimeout, "-q"); err != nil {
+						return err
+					}
+					return s.checkTablespaces(ctx, n)
 				}},
 				do("on the leading node: gs_ctl start -M hadr_main_standby", func(ctx context.Context) error {
 					n, err := s.first(ctx)
@@ -63,7 +66,7 @@ func (s streaming) join(other sdr.Site) []plan.Step {
 					if err != nil || n == first {
 						return err
 					}
-					return s.replace(ctx, n, report, "sh", "-c", buildCascade, "sh",
+					return s.replace(ctx, n, other, report, "sh", "-c", buildCascade, "sh",
 						"-D", n.Dir, "-M", modeCascade, "-r", receiveTimeout)
 				}}},
 			After: []plan.Check{check(n.Name+" streams", func(ctx context.Context) (string, error) {
@@ -116,7 +119,13 @@ func (s streaming) savedRules(n *Node) string { return path.Join(s.files(n), hba
 
 // replace runs a build that overwrites the server's data, and preserves the server's own
 // pg_hba.conf.
-func (s streaming) replace(ctx context.Context, n *Node, report func(plan.Advance), args ...string) error {
+func (s streaming) replace(ctx context.Context, n *Node, other sdr.Site, report func(plan.Advance), args ...string) error {
+	if err := s.dropVirtualIPs(ctx, n); err != nil {
+		return err
+	}
+	if err := s.takeNodeName(ctx, n, other); err != nil {
+		return err
+	}
 	if _, ok, err := s.read(ctx, n, s.savedRules(n)); err != nil {
 		return err
 	} else if !ok { // keep an existing backup: an interrupted build may have overwritten pg_hba.conf

@@ -36,6 +36,8 @@ func (s streaming) login() plan.Step {
 	}
 }
 
+// mayReplicate checks that the user has the REPLICATION attribute and can log in. Nothing else would
+// detect a wrong password before the other site's data is replaced, because a build needs none.
 func (s streaming) mayReplicate(ctx context.Context) (string, error) {
 	l, err := s.loginFor(ctx)
 	if err != nil {
@@ -48,10 +50,25 @@ func (s streaming) mayReplicate(ctx context.Context) (string, error) {
 	rows, err := s.sql(ctx, n, "select 'gk', usename, userepl from pg_user;")
 	for _, row := range rows {
 		if row[0] == l.Name && strings.HasPrefix(row[len(row)-1], "t") {
-			return "", nil
+			return s.loginRefusal(ctx, n, l)
 		}
 	}
 	return fmt.Sprintf("on %s: CREATE USER %s WITH REPLICATION PASSWORD ..., or ALTER USER %s WITH REPLICATION", n.Name, l.Name, l.Name), err
+}
+
+// loginRefusal logs in once, and returns the reason if the server rejects the account. It ignores other
+// refusals, because a replication user needs no access to a database or to the Unix socket.
+func (s streaming) loginRefusal(ctx context.Context, n *Node, l gssdr.Login) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	r, err := s.run(ctx, n, []byte(l.Password()+"\n"), append(s.sqlArgs(n), "-U", l.Name, "--pipeline", "-c", "select 1")...)
+	message := sqlError(string(r.Stderr))
+	for _, refusal := range []string{"Invalid username/password", "account has been locked", "period of validity"} {
+		if strings.Contains(message, refusal) {
+			return fmt.Sprintf("cannot log in as %s on %s: %s", l.Name, n.Name, message), nil
+		}
+	}
+	return "", err
 }
 
 func (s streaming) hasLogin(ctx context.Context) (string, error) {

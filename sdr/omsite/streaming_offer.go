@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
@@ -110,7 +111,7 @@ func (s streaming) settle() []plan.Step {
 	return []plan.Step{{Name: "settle", Why: "reverts the temporary changes of the task",
 		Do: []plan.Op{
 			do("remove "+secureDir+" and "+maintenanceFile+" in all data directories", func(ctx context.Context) error {
-				return errors.Join(s.removeOfferedKeys(ctx), s.setMaintenance(ctx, false), s.removeToolSteps(ctx))
+				return errors.Join(s.removeOfferedKeys(ctx), s.setMaintenance(ctx, false), s.removeToolSteps(ctx), s.dropStaleSlots(ctx))
 			}),
 			do("restore the previous wal_keep_segments", func(ctx context.Context) error { return s.restoreSettings(ctx, beforeTask) }),
 			do("remove the rules for builds from "+hbaFile, func(ctx context.Context) error {
@@ -133,6 +134,9 @@ func (s streaming) settle() []plan.Step {
 				return why, err
 			}
 			return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
+				if slots, err := s.staleSlots(ctx, n, r); err != nil || len(slots) > 0 {
+					return "the slots " + strings.Join(slots, ", ") + " still exist", err
+				}
 				for _, name := range append(s.maintenanceFiles(n), path.Join(n.Dir, secureDir)) {
 					r, err := s.shell(ctx, n, nil, isMissing, name)
 					if err != nil || r.Exit == notThere {
@@ -143,4 +147,33 @@ func (s streaming) settle() []plan.Step {
 			})
 		})},
 	}}
+}
+
+// staleSlots returns the slots that a server of a standby site still has for the other site's main
+// standby. They remain from the time when it was the primary, and would retain WAL forever.
+func (s streaming) staleSlots(ctx context.Context, n *Node, r record) (names []string, err error) {
+	if r.Role != sdr.RoleStandby {
+		return nil, nil
+	}
+	rows, err := s.sql(ctx, n, slotsQuery)
+	for _, row := range rows {
+		if strings.HasSuffix(row[0], "_hadr") {
+			names = append(names, row[0])
+		}
+	}
+	return names, err
+}
+
+func (s streaming) dropStaleSlots(ctx context.Context) error {
+	r, err := s.load(ctx)
+	if err != nil {
+		return err
+	}
+	return s.onEach(ctx, func(ctx context.Context, n *Node) error {
+		names, err := s.staleSlots(ctx, n, r)
+		for _, name := range names {
+			err = errors.Join(err, s.dropSlot(ctx, n, name))
+		}
+		return err
+	})
 }

@@ -33,10 +33,13 @@ func (s streaming) start(ctx context.Context, n *Node, mode string) error {
 		return err
 	}
 	r, err := s.ctlWithTimeout(ctx, n, "start", "-D", n.Dir, "-M", mode)
-	if err == nil && r.Exit != 0 {
-		err = exitError(n, "gs_ctl", r)
+	if err != nil || r.Exit == 0 {
+		return err
 	}
-	return err
+	if cause := sqlError(string(r.Stdout) + string(r.Stderr)); cause != "" { // the last line only refers to the log
+		r = plan.Result{Exit: r.Exit, Stderr: []byte(cause)}
+	}
+	return exitError(n, "gs_ctl", r)
 }
 
 // ctlWithTimeout runs a command of gs_ctl that waits for recovery. Without the option -t, gs_ctl

@@ -30,13 +30,20 @@ func (s streaming) dissolve() []plan.Step {
 	}
 }
 
+const slotsQuery = "select 'gk', slot_name from pg_get_replication_slots();"
+
+func (s streaming) dropSlot(ctx context.Context, n *Node, name string) error {
+	_, err := s.sql(ctx, n, "select pg_drop_replication_slot('"+name+"');")
+	return err
+}
+
 // mainSlots returns the slots and WAL senders of main standbys.
 func (s streaming) mainSlots(ctx context.Context) ([]string, error) {
 	n, err := s.primary(ctx)
 	if err != nil {
 		return nil, err
 	}
-	rows, err := s.sql(ctx, n, "select 'gk', slot_name from pg_get_replication_slots();\n"+sendersQuery)
+	rows, err := s.sql(ctx, n, slotsQuery+"\n"+sendersQuery)
 	var left []string
 	for _, row := range rows {
 		if strings.HasSuffix(row[0], "_hadr") || strings.Contains(row[0], "[hadr_") {
@@ -69,7 +76,7 @@ func (s streaming) endStream(ctx context.Context) error {
 		}
 		for _, name := range left {
 			if strings.HasSuffix(name, "_hadr") { // if the slot is still in use, the next poll tries to drop it again
-				if _, err := s.sql(ctx, n, "select pg_drop_replication_slot('"+name+"');"); err != nil {
+				if err := s.dropSlot(ctx, n, name); err != nil {
 					return "", err
 				}
 			}

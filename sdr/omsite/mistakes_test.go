@@ -1,0 +1,116 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package omsite
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/plan"
+	"github.com/gausskit/gausskit/sdr"
+)
+
+// wantNoChange runs a task that must be refused, and must leave neither a change nor an unfinished task.
+func (w *fake) wantNoChange(do task, want string) {
+	w.t.Helper()
+	was, r := w.ends(), w.runner(do)
+	var failed *plan.StepError
+	if err := r.Run(w.t.Context()); !errors.As(err, &failed) || failed.Step != "ready" || !strings.Contains(err.Error(), want) {
+		w.t.Errorf("%s = %v, want a refusal in the first step with %q", r.Plan.Name, err, want)
+	}
+	if now := w.ends(); now != was {
+		w.t.Errorf("%s changed the sites:\n%s", r.Plan.Name, differ(now, was))
+	}
+	north, south := w.sites()
+	if left, err := sdr.Unfinished(w.t.Context(), north, south); left != nil || err != nil {
+		w.t.Errorf("%s left an unfinished task: %v", r.Plan.Name, err)
+	}
+}
+
+// TestWrongPasswordIsRefused verifies that the password is checked before any data is replaced.
+func TestWrongPasswordIsRefused(t *testing.T) {
+	t.Parallel()
+	for _, k := range siteKinds[:2] {
+		k.build(t).simulate(t, func(t *testing.T, w *fake) {
+			w.password = "Another_12"
+			w.wantNoChange(start, "cannot log in as dr_user on n1: Invalid username/password")
+		})
+	}
+}
+
+// TestReplicationUserNeedsNoDatabase verifies that only a rejected account prevents the start.
+func TestReplicationUserNeedsNoDatabase(t *testing.T) {
+	t.Parallel()
+	newFake(t).simulate(t, func(t *testing.T, w *fake) {
+		w.before = func(_ *fakeHost, args []string) (plan.Result, bool) {
+			return plan.Result{Exit: 2, Stderr: []byte(`gsql: FATAL:  permission denied for database "postgres"`)}, strings.Contains(strings.Join(args, " "), "-U dr_user")
+		}
+		w.run(start)
+	})
+}
+
+// TestWrongDirectionIsRefused requests the promotion of the site that is already the primary.
+func TestWrongDirectionIsRefused(t *testing.T) {
+	onKinds(t, siteKinds, func(t *testing.T, w *fake) {
+		const want = "south is already the standby site of north"
+		w.wantNoChange(func(n, s *Site) (sdr.Task, error) { return sdr.Failover(n, s) }, want)
+		w.wantNoChange(func(n, s *Site) (sdr.Task, error) { return sdr.Switchover(s, n) }, want)
+	})
+}
+
+// TestCascadeStandbyUnderCMIsRefused verifies that no cluster becomes a standby site if CM would then
+// restart one of its servers forever.
+func TestCascadeStandbyUnderCMIsRefused(t *testing.T) {
+	t.Parallel()
+	siteKind{hasCM: true}.build(t).simulate(t, func(t *testing.T, w *fake) {
+		w.addThirdNodes(true)
+		w.wantNoChange(start, "s3 is installed as a cascade standby")
+		w.hosts["s3"].node.Cascade, w.hosts["s3"].role = false, roleStandby
+		w.run(start)
+		w.wantNoChange(switchover, "n3 is installed as a cascade standby")
+	})
+}
+
+// withTablespace gives north a relative tablespace, and each cluster its own node name.
+func (w *fake) withTablespace() {
+	for _, h := range w.hosts {
+		h.files["/data/"+confFile] += "pgxc_node_name = 'dn_" + h.site + "'\n"
+		if h.site == "north" {
+			h.spaces = "dn_north"
+		}
+	}
+}
+
+// TestCopyFindsItsTablespaces verifies that the copies get the node name under which the tablespaces
+// are stored, and keep it.
+func TestCopyFindsItsTablespaces(t *testing.T) {
+	t.Parallel()
+	newFake(t).simulate(t, func(t *testing.T, w *fake) {
+		w.withTablespace()
+		w.hosts["s2"].files["/data/"+confFile] += "application_name = 'second'\n"
+		w.run(start)
+		w.run(stop)
+		for name, application := range map[string]string{"s1": "dn_south", "s2": "second"} {
+			text := w.hosts[name].files["/data/"+confFile]
+			if !strings.Contains(text, "pgxc_node_name = 'dn_north'") || !strings.Contains(text, "application_name = '"+application+"'") {
+				t.Errorf("%s has\n%swant the node name dn_north and the application name %s", name, text, application)
+			}
+		}
+	})
+}
+
+// TestTablespaceUnderAnotherNameIsReported covers a source that is known only by its token.
+func TestTablespaceUnderAnotherNameIsReported(t *testing.T) {
+	t.Parallel()
+	newFake(t).simulate(t, func(t *testing.T, w *fake) {
+		w.withTablespace()
+		w.hosts["s1"].spaces = "dn_north"
+		_, south := w.sites()
+		const want = "set pgxc_node_name = 'dn_north' on all servers of south"
+		if err := (streaming{south}).checkTablespaces(t.Context(), south.nodes()[0]); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("checkTablespaces = %v, want %q", err, want)
+		}
+	})
+}

@@ -1,0 +1,78 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package omsite
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"strings"
+
+	"github.com/gausskit/gausskit/sdr"
+)
+
+// A server keeps a tablespace in the directory PG_9.2_<catalog version>_<pgxc_node_name>, and OM derives
+// that name from the size of the cluster. If the source of a build has another name, a full build
+// leaves relative tablespaces in a directory that the server does not use, and an incremental build
+// deletes the target's files. Both report success.
+
+const (
+	nodeNameParameter = "pgxc_node_name"
+	// anyTablespace prints something if the data directory $1 has a tablespace.
+	anyTablespace = `[ ! -d "$1/pg_tblspc" ] || ls -A "$1/pg_tblspc"`
+	// listTablespaces prints the directories of relative tablespaces below $1 that are not empty.
+	listTablespaces = `for d in "$1"/pg_location/*/PG_* "$1"/pg_location/*/*/PG_*; do [ ! -d "$d" ] || [ -z "$(ls -A "$d")" ] || echo "$d"; done`
+)
+
+// takeNodeName gives a server the node name of the other site's primary, if there are tablespaces. The
+// name belongs to the copied data, so it is not restored when the relation ends.
+func (s streaming) takeNodeName(ctx context.Context, n *Node, other sdr.Site) error {
+	source, ok := other.(*Site)
+	if !ok {
+		return nil // see checkTablespaces
+	}
+	primary, err := source.primary(ctx)
+	if err != nil {
+		return err
+	}
+	r, err := source.shell(ctx, primary, nil, anyTablespace, primary.Dir)
+	if err != nil || len(r.Stdout) == 0 {
+		return err
+	}
+	want, err := source.queryValue(ctx, primary, "select 'gk', current_setting('"+nodeNameParameter+"');")
+	if err != nil {
+		return err
+	}
+	text, err := s.configuration(ctx, n)
+	own := settingIn(text, nodeNameParameter)
+	if err != nil || same(own, &want) {
+		return err
+	}
+	changes := map[string]*string{nodeNameParameter: &want}
+	if name := settingIn(text, "application_name"); own != nil && (name == nil || *name == "") {
+		changes["application_name"] = own // otherwise the node name would name the slots of all servers
+	}
+	return s.set(ctx, n, nil, changes)
+}
+
+// checkTablespaces returns an error if a build has left a tablespace under another node name.
+func (s streaming) checkTablespaces(ctx context.Context, n *Node) error {
+	r, err := s.shell(ctx, n, nil, listTablespaces, n.Dir)
+	if err != nil || len(r.Stdout) == 0 {
+		return err
+	}
+	text, err := s.configuration(ctx, n)
+	if err != nil {
+		return err
+	}
+	own := settingIn(text, nodeNameParameter)
+	for dir := range strings.Lines(string(r.Stdout)) {
+		const before = 3 // PG, the version and the catalog version
+		dir = strings.TrimSuffix(dir, "\n")
+		if parts := strings.SplitN(path.Base(dir), "_", before+1); len(parts) > before && !same(own, &parts[before]) {
+			return fmt.Errorf("%s: the server would not find the tablespace in %s: set %s = '%s' on all servers of %s", n.Name, dir, nodeNameParameter, parts[before], s.c.Name)
+		}
+	}
+	return nil
+}
