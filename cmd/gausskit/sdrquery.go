@@ -9,11 +9,13 @@ import (
 	"encoding/binary"
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/gssdr"
+	"github.com/gausskit/gausskit/sdr/omsite"
 )
 
 // sdrAnswer is the JSON output of a query. It has gs_sdr's keys in addition to gausskit's.
@@ -45,7 +47,8 @@ func (p *program) querySDR(ctx context.Context, local, other sdr.Site, storage g
 	if storage != "" {
 		tool = gssdr.DDR
 	}
-	answer := answerOf(&s, tool)
+	_, byTools := local.(*omsite.Site)
+	answer := answerOf(&s, tool, byTools)
 	answer.Storage = storage
 	switch {
 	case p.options.output == outputJSON && tool == gssdr.DDR:
@@ -71,8 +74,9 @@ func newTraceID() gssdr.TraceID {
 	return gssdr.NewTraceID(time.Now(), [6]byte(chance[:6]), binary.BigEndian.Uint16(chance[6:])).MadeUp()
 }
 
-// answerOf converts the status of the local site (the first site in s) to the format of gs_sdr.
-func answerOf(s *sdr.Status, tool gssdr.Tool) gssdr.Answer {
+// answerOf converts the status of the local site (the first site in s) to the format of gs_sdr. The
+// byTools argument states that openGauss's tools run the clusters.
+func answerOf(s *sdr.Status, tool gssdr.Tool, byTools bool) gssdr.Answer {
 	local, other := &s.Sites[0], &s.Sites[1]
 	seen := gssdr.Seen{Healthy: local.Unseen == "", Primary: local.Writable, Main: local.Role == sdr.RoleStandby, Link: gssdr.LinkDown}
 	if t := s.Task; t != nil {
@@ -85,7 +89,7 @@ func answerOf(s *sdr.Status, tool gssdr.Tool) gssdr.Answer {
 		switch {
 		case local.Role == sdr.RolePrimary, s.Standby != "" && s.Standby != local.Cluster: // the other site replicates from the local one
 			seen.Word = gssdr.StatusArchive
-		case local.Role == sdr.RoleStandby:
+		case local.Role == sdr.RoleStandby && (local.Partner != "" || !byTools): // a stop removes the tool's status file
 			seen.Word = gssdr.StatusRecovery
 		}
 	}
@@ -94,6 +98,12 @@ func answerOf(s *sdr.Status, tool gssdr.Tool) gssdr.Answer {
 	} else if other.Unseen != "" && local.Role == sdr.RoleStandby {
 		seen.Link = gssdr.LinkUnknown
 	}
+	if byTools && (isDisconnected(local) || isDisconnected(other)) {
+		seen.Link = gssdr.LinkDown
+	}
+	if byTools && seen.Link == gssdr.LinkDown {
+		return seen.Answer(tool) // the tool has figures only for a connected main standby
+	}
 	if s.RPO.Known {
 		seen.RPO = gssdr.SecondsOf(s.RPO.Time)
 	}
@@ -101,6 +111,14 @@ func answerOf(s *sdr.Status, tool gssdr.Tool) gssdr.Answer {
 		seen.RTO = gssdr.SecondsOf(s.RTO.Time)
 	}
 	return seen.Answer(tool)
+}
+
+// isDisconnected reports whether a standby site that openGauss's tools run has no main standby that
+// receives WAL. A token does not include the state of the servers.
+func isDisconnected(site *sdr.Seen) bool {
+	hasState := func(m sdr.Member) bool { return m.State != "" }
+	receives := func(m sdr.Member) bool { return m.Main && m.State == "Normal" }
+	return site.Role == sdr.RoleStandby && slices.ContainsFunc(site.Members, hasState) && !slices.ContainsFunc(site.Members, receives)
 }
 
 func taskStatusText(t *sdr.TaskStatus, local *sdr.Seen) gssdr.Status {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -51,6 +52,10 @@ func (p *program) withSites(ctx context.Context, cmd *cobra.Command, f *siteFlag
 	}
 	if err := p.options.complete(cmd, p.env); err != nil {
 		return err
+	}
+	if dir, err := os.MkdirTemp("", "gausskit"); err == nil { // without it, the task is only slower
+		defer os.RemoveAll(dir)
+		f.sockets = dir
 	}
 	local, other, err := p.toolSites(ctx, f)
 	if err != nil {

@@ -33,6 +33,8 @@ type toolSites struct {
 	disasterType       string
 	// storage is the kind of shared storage. It is empty for streaming clusters.
 	storage gssdr.Storage
+	// sockets is a private directory for ssh's shared connections. If it is empty, none are shared.
+	sockets string
 }
 
 func (f *toolSites) add(flags *pflag.FlagSet) {
@@ -60,7 +62,7 @@ func (p *program) toolSites(ctx context.Context, f *siteFlags) (local, other sdr
 		return nil, nil, err
 	}
 	if f.theirXML == "" {
-		local, err = omsite.New(p.toolConfig(ours, f.name, f.storage, login))
+		local, err = omsite.New(p.toolConfig(ours, f.name, f, login))
 		return local, nil, err
 	}
 	theirs, err := installation(f.theirXML)
@@ -73,10 +75,10 @@ func (p *program) toolSites(ctx context.Context, f *siteFlags) (local, other sdr
 	if err := disambiguate(&ours, &theirs); err != nil {
 		return nil, nil, usage(fmt.Errorf("%s and %s: %w", f.xml, f.theirXML, err))
 	}
-	if local, err = omsite.New(p.toolConfig(ours, theirs.Name, f.storage, login)); err != nil {
+	if local, err = omsite.New(p.toolConfig(ours, theirs.Name, f, login)); err != nil {
 		return nil, nil, err
 	}
-	other, err = omsite.New(p.toolConfig(theirs, ours.Name, f.storage, login))
+	other, err = omsite.New(p.toolConfig(theirs, ours.Name, f, login))
 	return local, other, err
 }
 
@@ -109,17 +111,29 @@ func sitesTimeout(local sdr.Site) time.Duration {
 	return readTimeout
 }
 
-// sshPorts is an executor that runs programs over ssh. It maps each host to the SSH port given in
-// the cluster's XML file.
-type sshPorts map[string]uint16
+// sshHosts is an executor that runs programs over ssh.
+type sshHosts struct {
+	ports   map[string]uint16 // by host, from the cluster's XML file
+	sockets string            // see toolSites.sockets
+}
 
 // Run implements [plan.Executor].
-func (ports sshPorts) Run(ctx context.Context, host string, c plan.Command) (plan.Result, error) {
-	ssh := plan.SSH{Extend: []string{"PATH", "LD_LIBRARY_PATH", "PYTHONPATH"}}
-	if port := ports[host]; port != 0 {
-		ssh.Options = []string{"-p", strconv.Itoa(int(port))}
+func (h sshHosts) Run(ctx context.Context, host string, c plan.Command) (plan.Result, error) {
+	return plan.SSH{Options: h.options(host), Extend: []string{"PATH", "LD_LIBRARY_PATH", "PYTHONPATH"}}.Run(ctx, host, c)
+}
+
+// options returns the options of ssh for a host. A task runs hundreds of short programs on each host
+// while writes are blocked, so they share one connection. ssh closes it after 10 idle seconds.
+func (h sshHosts) options(host string) (options []string) {
+	if port := h.ports[host]; port != 0 {
+		options = []string{"-p", strconv.Itoa(int(port))}
 	}
-	return ssh.Run(ctx, host, c)
+	// ssh adds 58 bytes to the directory, and fails if the result is too long for a socket.
+	const longest = 44
+	if h.sockets == "" || len(h.sockets) > longest || strings.ContainsAny(h.sockets, " \t%$\"'") {
+		return options
+	}
+	return append(options, "-o", "ControlMaster=auto", "-o", "ControlPersist=10", "-o", "ControlPath="+h.sockets+"/%C")
 }
 
 // systemUser returns the operating system user that runs this command. ssh logs in as the same
@@ -148,7 +162,7 @@ func (p *program) findStorage(ctx context.Context, f *siteFlags, x gssdr.Install
 	}
 	ctx, cancel := context.WithTimeout(ctx, readTimeout+silentMachine)
 	defer cancel()
-	found, err := omsite.FindStorage(ctx, p.toolConfig(x, "", "", nil))
+	found, err := omsite.FindStorage(ctx, p.toolConfig(x, "", f, nil))
 	if err != nil {
 		return fmt.Errorf("%w: give --disaster_type", err)
 	}
@@ -167,15 +181,15 @@ func installation(file string) (x gssdr.Installation, err error) {
 	return x, nil
 }
 
-func (p *program) toolConfig(x gssdr.Installation, partner string, storage gssdr.Storage, login func() (gssdr.Login, error)) omsite.Config {
+func (p *program) toolConfig(x gssdr.Installation, partner string, f *siteFlags, login func() (gssdr.Login, error)) omsite.Config {
 	c := omsite.Config{
-		Name: x.Name, Port: int(x.Port), HasCM: x.HasCM, Storage: storage, Partner: partner, Exec: p.exec,
+		Name: x.Name, Port: int(x.Port), HasCM: x.HasCM, Storage: f.storage, Partner: partner, Exec: p.exec,
 		Env:   x.Env(p.systemUser()),
 		Login: func(context.Context) (gssdr.Login, error) { return login() },
 	}
-	ports := sshPorts{}
+	ports := map[string]uint16{}
 	if c.Exec == nil {
-		c.Exec, c.Parallel = ports, len(x.Servers)
+		c.Exec, c.Parallel = sshHosts{ports, f.sockets}, len(x.Servers)
 	}
 	for _, s := range x.Servers {
 		ports[s.SSHIP.String()] = s.SSHPort
