@@ -203,3 +203,18 @@ func TestReturnOfAPrimaryWithAVirtualIP(t *testing.T) {
 		}
 	})
 }
+
+// TestReturnOfAMachineThatMissedTheFence verifies that CM's files are written again if a machine was
+// dead during the failover. Its agent would otherwise run its server as part of a primary site.
+func TestReturnOfAMachineThatMissedTheFence(t *testing.T) {
+	onKinds(t, siteKinds[1:2], func(t *testing.T, w *fake) {
+		w.powerOff("n3")
+		w.run(failover)
+		w.silent, w.hosts["n3"].files["/app/bin/"+stopFile] = nil, ""
+		w.cm["north"].agent = "0" // as in the file of n3
+		w.run(func(n, s *Site) (sdr.Task, error) { return sdr.Return(s, n) })
+		if cm := w.cm["north"]; cm.agent != "2" {
+			t.Errorf("CM is %+v, want agent_backup_open = 2", *cm)
+		}
+	})
+}

@@ -80,12 +80,17 @@ func (s streaming) stopManaged(ctx context.Context, next roles) error {
 
 // setFileMode writes backup_open and agent_backup_open on all nodes.
 func (s streaming) setFileMode(ctx context.Context, next roles) error {
+	missed := s.skipsAnyNode(ctx)
 	for _, x := range [][2]string{{"cmserver", "backup_open"}, {"cmagent", "agent_backup_open"}} {
 		if err := s.setCMParameter(ctx, x[0], x[1]+"="+backupMode(next)); err != nil {
 			return err
 		}
 	}
-	return s.updateRecord(ctx, func(r *record) error { r.Mode = backupMode(next); return nil })
+	mode := backupMode(next)
+	if missed || s.skipsAnyNode(ctx) {
+		mode = "" // the next task must write the files again
+	}
+	return s.updateRecord(ctx, func(r *record) error { r.Mode = mode; return nil })
 }
 
 // setCMParameter writes a setting to the files of CM's servers or agents. "gs_guc -N all" retries an
