@@ -16,28 +16,40 @@ import (
 )
 
 const (
-	virtualIP   = "10.77.0.100"
-	appPassword = "Orders-app-1"
+	virtualIP = "10.77.0.100"
+	// secondVirtualIP belongs to the cluster at the second site.
+	secondVirtualIP = "10.77.0.101"
+	appPassword     = "Orders-app-1"
 	// startCM installs the crontab entry of an installation.
 	startCM = `echo '*/1 * * * * om_monitor -L $GAUSSLOG/cm/om_monitor' | crontab -`
 )
 
 // install creates a database with the user app, and configures all hosts. It starts nothing.
-// GAUSSKIT_TEST_POOL caches the database.
 func (l *lab) install() {
 	l.Helper()
-	template := filepath.Join(cmp.Or(os.Getenv("GAUSSKIT_TEST_POOL"), l.Dir), "cmlab-database")
+	l.installCluster("cluster.xml", virtualIP, l.hosts)
+}
+
+// installCluster is like install, for the hosts that an XML file lists. GAUSSKIT_TEST_POOL caches one
+// database for each size of cluster.
+func (l *lab) installCluster(xml, vip string, hosts []*host) {
+	l.Helper()
+	nodeName := "dn" // as gs_install names it
+	for i := range hosts {
+		nodeName += fmt.Sprint("_600", i+1)
+	}
+	template := filepath.Join(cmp.Or(os.Getenv("GAUSSKIT_TEST_POOL"), l.Dir), "cmlab-"+nodeName)
 	if _, err := os.Stat(template); err != nil {
-		l.run(fmt.Sprintf(`gs_initdb -D %[1]s --nodename=dn_6001_6002_6003 -E UTF8 -w %[2]s
+		l.run(fmt.Sprintf(`gs_initdb -D %[1]s --nodename=%[3]s -E UTF8 -w %[2]s
 			gs_ctl start -D %[1]s -o '-c shared_buffers=64MB' -p "$GAUSSHOME/bin/gaussdb"
 			gsql -d postgres -c "CREATE USER app SYSADMIN MONADMIN PASSWORD '%[2]s'"
 			gsql -d postgres -c "CREATE TABLE app.rows (n bigint PRIMARY KEY)"
-			gs_ctl stop -D %[1]s`, dataDir, appPassword), l.hosts[0])
-		l.local("mv", filepath.Join(l.Dir, l.hosts[0].Name, dataDir), template)
+			gs_ctl stop -D %[1]s`, dataDir, appPassword, nodeName), hosts[0])
+		l.local("mv", filepath.Join(l.Dir, hosts[0].Name, dataDir), template)
 	}
-	for _, h := range l.hosts {
+	for i, h := range hosts {
 		l.local("cp", "-a", "--sparse=always", template, filepath.Join(l.Dir, h.Name, dataDir))
-		l.run(fmt.Sprintf("bash %[1]s/install.sh %[2]d %[1]s/cluster.xml", l.Dir, h.number), h)
+		l.run(fmt.Sprintf("bash %[1]s/install.sh %[2]d %[1]s/%[3]s %[4]s", l.Dir, i+1, xml, vip), h)
 	}
 	l.Note("installed")
 }

@@ -25,7 +25,7 @@ import (
 
 const dataDir = "/opt/huawei/install/data/dn"
 
-// lab is a network with three hosts that have openGauss, CM, OM and gausskit.
+// lab is a network with hosts that have openGauss, CM, OM and gausskit.
 type lab struct {
 	*fixture.Lab // its directory is visible on all hosts, and in their PATH
 	hosts        []*host
@@ -40,23 +40,29 @@ type host struct {
 	input  io.Closer // the host shuts down when this is closed
 }
 
-// newLab boots the hosts. Like hostlab.New, it returns nil if the test has run in another process.
+// newLab boots three hosts. Like hostlab.New, it returns nil if the test has run in another process.
 func newLab(t *testing.T) *lab {
+	t.Helper()
+	return newLabOf(t, 3)
+}
+
+func newLabOf(t *testing.T, hosts int) *lab {
 	t.Helper()
 	for _, name := range []string{"GAUSSHOME", "GAUSSKIT_CM_HOME", "GAUSSKIT_OM_HOME"} {
 		if os.Getenv(name) == "" {
 			t.Skip("runs real openGauss servers with CM and OM; needs an installation in " + name)
 		}
 	}
-	longtest.Skip(t, "starts three hosts with real openGauss and CM")
-	lan := hostlab.New(t, 3)
+	longtest.Skip(t, "starts hosts with real openGauss and CM")
+	lan := hostlab.New(t, hosts)
 	if lan == nil {
 		return nil
 	}
 	l := &lab{Lab: fixture.NewLab(t)}
 	l.Timeout, l.Pause, l.KeepFiles = 100*time.Second, time.Second, true // the checks start programs
 	l.Build("")
-	l.local("cp", "../../contrib/vip/gausskit-vip", "testdata/install.sh", "testdata/crontab", "testdata/systemctl", "testdata/cluster.xml", l.Dir)
+	l.local("cp", "../../contrib/vip/gausskit-vip", "testdata/install.sh", "testdata/crontab", "testdata/systemctl",
+		"testdata/cluster.xml", "testdata/north.xml", "testdata/south.xml", l.Dir)
 	l.local("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", filepath.Join(l.Dir, "key"))
 	for i, h := range lan.Hosts {
 		h := &host{Host: l.AddHost(fmt.Sprintf("db%d", i+1), h), number: i + 1, member: fmt.Sprintf("dn_600%d", i+1)}
@@ -76,7 +82,9 @@ func (l *lab) local(program string, args ...string) {
 // boot starts a host with only sshd, and without any address that a program has added.
 func (l *lab) boot(h *host) {
 	l.Helper()
-	l.Must(h.Command(l.Context(), "ip", "address", "flush", "to", virtualIP).Run())
+	for _, address := range []string{virtualIP, secondVirtualIP} {
+		l.Must(h.Command(l.Context(), "ip", "address", "flush", "to", address).Run())
+	}
 	h.first = h.Command(context.Background(), "unshare", "--pid", "--mount", "--uts", "--ipc", "--kill-child", "--mount-proc",
 		"bash", "testdata/boot.sh", filepath.Join(l.Dir, h.Name), h.Name)
 	h.first.Stderr = l.Output()

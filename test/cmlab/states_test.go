@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-var capture = flag.String("capture", "", "`directory` in which to save the output of cm_ctl and gs_om")
+var capture = flag.String("capture", "", "`directory` in which to save the output of cm_ctl, gs_om and gs_sdr")
 
 const setLimit = `cm_ctl set --param --server -k datastorage_threshold_value_check=%d; cm_ctl reload --param --server`
 

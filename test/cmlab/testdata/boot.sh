@@ -31,12 +31,14 @@ if [ ! -d /home/omm ]; then
 	echo 'omm:*:20000::::::' >>/etc/shadow
 	echo 'dbgrp:x:7700:' >>/etc/group
 	echo 'omm ALL=(root) NOPASSWD: ALL' >/etc/sudoers.d/omm
-	printf '127.0.0.1 localhost\n10.77.0.1 db1\n10.77.0.2 db2\n10.77.0.3 db3\n' >/etc/hosts
+	echo '127.0.0.1 localhost' >/etc/hosts
+	for n in {1..9}; do echo "10.77.0.$n db$n"; done >>/etc/hosts
 	: >/etc/resolv.conf
 	mkdir -p /home/omm/.ssh /etc/gausskit /usr/share/gausskit /opt/huawei/{tmp,log/omm/cm,install/data,data/cmserver}
 	cp "$dir/../key" /home/omm/.ssh/id_ed25519
 	cp "$dir/../key.pub" /home/omm/.ssh/authorized_keys
-	printf 'StrictHostKeyChecking no\nLogLevel ERROR\n' >/home/omm/.ssh/config
+	# The default key exchange needs several times as much CPU time.
+	printf 'StrictHostKeyChecking no\nLogLevel ERROR\nKexAlgorithms curve25519-sha256\n' >/home/omm/.ssh/config
 	cp "$dir/../gausskit-vip" /usr/share/gausskit/
 	cat >/home/omm/.bashrc <<-END
 		export GAUSSHOME=/opt/huawei/install/app GPHOME=/opt/huawei/install/om GAUSSLOG=/opt/huawei/log/omm

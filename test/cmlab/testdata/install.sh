@@ -3,31 +3,36 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Configures a test host's server and CM with the values that gs_install writes, except that memory
-# is smaller and CM does not use TLS. Usage, as omm: install.sh NUMBER CLUSTER_XML
+# is smaller and CM does not use TLS. Usage, as omm: install.sh NODE_ID CLUSTER_XML VIRTUAL_IP
 set -eu
 n=$1 data=/opt/huawei/install/data/dn cm=/opt/huawei/data/cmserver
-PYTHONPATH=$GPHOME/script python3 - "$2" "$n" <<'END'
+PYTHONPATH=$GPHOME/script python3 - "$2" "$n" >~/nodes <<'END'
 import os, sys
 from gspylib.common.DbClusterInfo import dbClusterInfo
 info = dbClusterInfo()
 info.initFromXml(sys.argv[1])
 info.saveToStaticConfig(os.environ["GAUSSHOME"] + "/bin/cluster_static_config", int(sys.argv[2]))
+for node in info.dbNodes:
+    print(node.backIps[0], node.name, node.id, node.cascadeRole)
 END
 
-grep db /etc/hosts >"$GPHOME/hosts"
+cut -d' ' -f1,2 ~/nodes >"$GPHOME/hosts"
+# The package of OM has this copy. Without it, cm_ctl stop leaves the CM servers running.
+install "$GPHOME/script/gspylib/common/py_pstree.py" "$GPHOME/script/"
+own=$(sed -n "${n}s/ .*//p" ~/nodes)
 
 standbys= channel=0
-for other in 1 2 3; do
-	echo "host all omm 10.77.0.$other/32 trust" >>$data/pg_hba.conf
-	[ $other = "$n" ] && continue
-	standbys+=,dn_600$other
-	echo "replconninfo$((++channel)) = 'localhost=10.77.0.$n localport=15401 localheartbeatport=15405 localservice=15404" \
-		"remotehost=10.77.0.$other remoteport=15401 remoteheartbeatport=15405 remoteservice=15404'" >>$data/postgresql.conf
-done
+while read -r address _ other cascade; do
+	echo "host all omm $address/32 trust" >>$data/pg_hba.conf
+	[ "$other" = "$n" ] && continue
+	[ "$cascade" = on ] && flag=' iscascade=true' || { flag= standbys+=,dn_600$other; }
+	echo "replconninfo$((++channel)) = 'localhost=$own localport=15401 localheartbeatport=15405 localservice=15404" \
+		"remotehost=$address remoteport=15401 remoteheartbeatport=15405 remoteservice=15404$flag'" >>$data/postgresql.conf
+done <~/nodes
 echo 'host all all 10.77.0.0/24 sha256' >>$data/pg_hba.conf
 cat >>$data/postgresql.conf <<END
-listen_addresses = 'localhost,10.77.0.$n'
-local_bind_address = '10.77.0.$n'
+listen_addresses = 'localhost,$own'
+local_bind_address = '$own'
 port = 15400
 application_name = 'dn_600$n'
 available_zone = 'AZ1'
@@ -49,7 +54,7 @@ for part in cm_server cm_agent; do
 		"$GAUSSHOME/share/config/$part.conf.sample" >$cm/$part/$part.conf
 done
 mkdir -p "$GAUSSLOG"/{cm/om_monitor,cm/cm_ctl,om,bin,pg_log/dn_600"$n"}
-cm_ctl res --add --res_name=vip --res_attr=resources_type=VIP,float_ip=10.77.0.100
-for other in 1 2 3; do
-	cm_ctl res --edit --res_name=vip --add_inst=node_id=$other,res_instance_id=600$other --inst_attr=base_ip=10.77.0.$other
-done
+cm_ctl res --add --res_name=vip --res_attr=resources_type=VIP,float_ip="$3"
+while read -r -u 3 address _ other _; do
+	cm_ctl res --edit --res_name=vip --add_inst=node_id=$other,res_instance_id=600$other --inst_attr=base_ip=$address
+done 3<~/nodes
