@@ -15,11 +15,14 @@ const timedBody = 96
 
 // mainData returns the data of a record that refers to no block (xlogrecord.h), or nil. Each header
 // before the data begins with its ID.
-func mainData(body []byte) []byte {
+func (f Format) mainData(body []byte) []byte {
 	const topXID, origin, longData, shortData = 252, 253, 254, 255
 	for len(body) > 0 && body[0] >= topXID {
 		id := body[0]
 		size := [...]int{topXID: 5, origin: 3, longData: 5, shortData: 2}[id]
+		if id == origin && f == OpenGauss {
+			size = 5 // its RepOriginId has four bytes
+		}
 		if body = body[min(size, len(body)):]; id >= longData {
 			return body
 		}
@@ -37,18 +40,21 @@ func (f Format) describe(rec *record, header, body []byte) {
 	rec.previous = wal.LSN(binary.NativeEndian.Uint64(header[previousAt:]))
 	rec.checksum = binary.NativeEndian.Uint32(header[len(header)-4:])
 	rec.shutdown = manager == managerXLog && info == infoShutdown
-	rec.time = f.timeOf(rec, manager == managerXLog && info == infoEndOfRecovery, mainData(body))
+	data := f.mainData(body)
+	if f == OpenGauss && manager == managerXact && info&0x70 == infoCommitPrepared {
+		data = data[min(8, len(data)):] // xl_xact_commit_prepared begins with the transaction ID
+	}
+	rec.time = f.timeOf(rec, f == PostgreSQL && manager == managerXLog && info == infoEndOfRecovery, data)
 }
 
-// timeOf returns the time of a commit, or of a record with which a timeline can begin (xl_xact_commit,
-// xl_end_of_recovery and CheckPoint). It is zero for other records, and for those of openGauss.
+// timeOf returns the time of a commit, or of a record with which a PostgreSQL timeline can begin
+// (xl_xact_commit, xl_end_of_recovery and CheckPoint). It is zero for other records.
 func (f Format) timeOf(rec *record, endsRecovery bool, data []byte) time.Time {
 	const epoch, checkpointTimeAt = 946684800, 64 // 2000-01-01 in Unix seconds
 	switch {
-	case f != PostgreSQL:
 	case (rec.commit || endsRecovery) && len(data) >= 8:
 		return time.UnixMicro(epoch*1e6 + int64(binary.NativeEndian.Uint64(data))).UTC()
-	case rec.shutdown && len(data) >= checkpointTimeAt+8:
+	case f == PostgreSQL && rec.shutdown && len(data) >= checkpointTimeAt+8:
 		// The time is in whole seconds, so it is rounded up. The limits reject another layout.
 		if seconds := int64(binary.NativeEndian.Uint64(data[checkpointTimeAt:])); epoch < seconds && seconds < 8*epoch {
 			return time.Unix(seconds+1, 0).UTC()

@@ -31,7 +31,7 @@ func (l *Log) Scan(ctx context.Context, from wal.LSN) (Summary, error) {
 }
 
 // LastCommitTime returns the time of the last commit record that ends after from and not after to. It
-// returns the zero time if there is none, and for openGauss. It returns an error only if ctx is done.
+// returns the zero time if there is none. It returns an error only if ctx is done.
 func (l *Log) LastCommitTime(ctx context.Context, from, to wal.LSN) (last time.Time, err error) {
 	err = l.each(ctx, from, func(rec record, _ wal.LSN) {
 		if rec.commit && rec.end <= to {

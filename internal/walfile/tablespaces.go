@@ -26,16 +26,16 @@ func (l *Log) NewTablespaces(ctx context.Context, from wal.LSN) (locations []str
 	}
 	err = l.each(ctx, from, func(rec record, _ wal.LSN) {
 		if rec.tablespace != nil {
-			locations = append(locations, locationIn(rec.tablespace))
+			locations = append(locations, l.dir.format.locationIn(rec.tablespace))
 		}
 	})
 	return locations, err
 }
 
 // locationIn decodes the body of a record whose data is an OID and a path (xl_tblspc_create_rec).
-func locationIn(body []byte) string {
+func (f Format) locationIn(body []byte) string {
 	const oidSize = 4
-	data := mainData(body)
+	data := f.mainData(body)
 	path, _, _ := bytes.Cut(data[min(oidSize, len(data)):], []byte{0})
 	return string(path)
 }

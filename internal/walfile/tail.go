@@ -13,7 +13,7 @@ import (
 // Commit describes a commit record. The zero value stands for no record.
 type Commit struct {
 	Start wal.LSN   `json:"start"`
-	Time  time.Time `json:"time,omitzero"` // zero in the WAL of openGauss
+	Time  time.Time `json:"time,omitzero"` // zero if unknown
 }
 
 // String returns the position, and the time if it is known.

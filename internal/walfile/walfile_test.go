@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/gausskit/gausskit/ha/wal"
 	"github.com/gausskit/gausskit/internal/walfile"
@@ -155,4 +156,20 @@ func FuzzScan(f *testing.F) {
 			t.Fatalf("reach: %v, %v", end, err)
 		}
 	})
+}
+
+func TestLastCommitTime(t *testing.T) {
+	first := time.Date(2026, 3, 2, 2, 12, 45, 678000, time.UTC)
+	second := first.Add(time.Minute)
+	for _, format := range []walfile.Format{walfile.PostgreSQL, walfile.OpenGauss} {
+		b, dir := waltest.New(format), t.TempDir()
+		from := b.Change(10)
+		plain, prepared := b.CommitAt(first), b.CommitPreparedAt(second)
+		b.Write(t, dir)
+		for to, want := range map[wal.LSN]time.Time{plain - 8: {}, plain: first, prepared: second} {
+			if got, err := open(t, dir, format).LastCommitTime(t.Context(), from, to); err != nil || !got.Equal(want) {
+				t.Errorf("format %d: LastCommitTime up to %v = %v, %v; want %v", format, to, got, err, want)
+			}
+		}
+	}
 }

@@ -43,6 +43,16 @@ func (b *Builder) Commit(size int) wal.LSN { return b.record(1, 0x00, size) }
 // CommitAt appends a commit record with a time, and returns its end position.
 func (b *Builder) CommitAt(t time.Time) wal.LSN { return b.add(1, 0x00, timestamp(t)) }
 
+// CommitPreparedAt appends the record of a COMMIT PREPARED that has a replication origin, and returns its
+// end position.
+func (b *Builder) CommitPreparedAt(t time.Time) wal.LSN {
+	headers := []byte{253, 1, 0, 255, 8}
+	if b.format == walfile.OpenGauss { // a longer origin, and a transaction ID before the time
+		headers = binary.NativeEndian.AppendUint64([]byte{253, 1, 0, 0, 0, 255, 16}, 7412)
+	}
+	return b.add(1, 0x30, append(headers, timestamp(t)[2:]...))
+}
+
 // Promote appends the record with which a promoted standby begins its timeline.
 func (b *Builder) Promote(t time.Time) wal.LSN { return b.add(0, 0x90, timestamp(t)) }
 
