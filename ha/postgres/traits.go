@@ -12,26 +12,19 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/postgres/internal/archive"
+	"github.com/gausskit/gausskit/internal/archivesetup"
 	"github.com/gausskit/gausskit/internal/pgformat"
 	"github.com/gausskit/gausskit/internal/wait"
 )
-
-const alarmArchivingDiffers ha.AlarmCode = "archiving-differs"
 
 // traits are the properties in which servers can differ without an effect on replication, but with one
 // on a later promotion or rewind.
 type traits struct {
 	checksums bool
-	archiving archive.Setup
+	archiving archivesetup.Setup
 }
 
-const (
-	traitsTimeout = 30 * time.Second
-	// traitsSoon is the delay before the first comparison, and between comparisons while the archive
-	// parameters differ. Otherwise they are compared every traitsInterval, because a reload can change them.
-	traitsSoon, traitsInterval = 5 * time.Second, time.Minute
-)
+const traitsTimeout = 30 * time.Second
 
 func (t *traits) read(ctx context.Context, conn *pgx.Conn) error {
 	// The engine itself removes restore_command on the command line; see noArchive.
@@ -82,15 +75,15 @@ type traitsResult struct {
 func (e *Engine) warnOfTraits(receiver int, conninfo string, o *ha.Observation) {
 	w, up := &e.traits, ha.Upstream{Member: o.Upstream, Address: o.Address}
 	if r := w.result.Load(); r != nil && r.receiver == receiver {
-		o.Warnings = o.Warnings.With(ha.AlarmChecksumsDiffer, r.checksums).With(alarmArchivingDiffers, r.archiving)
+		o.Warnings = o.Warnings.With(ha.AlarmChecksumsDiffer, r.checksums).With(archivesetup.Alarm, r.archiving)
 	}
 	if up.Address == "" || w.receiver.Swap(int64(receiver)) == int64(receiver) {
 		return
 	}
 	e.tasks.run(func(ctx context.Context) {
 		// The first attempt is delayed too, because a new primary is busy with reconnecting clients.
-		for delay := traitsSoon; wait.For(ctx, delay); {
-			delay = traitsInterval
+		for delay := archivesetup.Soon; wait.For(ctx, delay); {
+			delay = archivesetup.Interval
 			if w.receiver.Load() != int64(receiver) || !e.local.streaming.Load() {
 				w.receiver.CompareAndSwap(int64(receiver), 0)
 				return
@@ -99,10 +92,10 @@ func (e *Engine) warnOfTraits(receiver int, conninfo string, o *ha.Observation) 
 			if theirs, err := e.peers.traits(ctx, up); err == nil && ownErr == nil {
 				r := &traitsResult{receiver: receiver, checksums: checksumWarning(e.cfg.Member, up.Member, ours.checksums, theirs.checksums)}
 				if !followsAnotherCluster(conninfo) {
-					r.archiving = archive.Difference(string(e.cfg.Member), string(up.Member), ours.archiving, theirs.archiving)
+					r.archiving = archivesetup.Difference(string(e.cfg.Member), string(up.Member), ours.archiving, theirs.archiving)
 				}
 				if w.result.Store(r); r.archiving != "" {
-					delay = traitsSoon
+					delay = archivesetup.Soon
 				}
 			}
 		}

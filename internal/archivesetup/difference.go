@@ -1,16 +1,28 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-package archive
+package archivesetup
 
 import (
 	"fmt"
 	"regexp"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
 )
+
+// Alarm is the code of the warning that has the result of [Difference] as its text.
+const Alarm ha.AlarmCode = "archiving-differs"
+
+// Soon is the delay before a standby's first comparison, and between comparisons while the parameters differ.
+// Otherwise they are compared at the Interval, because a reload can change them.
+const Soon, Interval = 5 * time.Second, time.Minute
 
 // Setup holds the archive parameters of a running server.
 type Setup struct {
 	Mode, Command, Library, Restore string
+	// Dest is the archive_dest of openGauss. Like Library, it takes the place of Command.
+	Dest string
 	// RestoreSuspended is true if the server was started without its restore_command.
 	RestoreSuspended bool
 }
@@ -22,7 +34,9 @@ var (
 	stanzaName  = regexp.MustCompile(`--stanza[= ]+['"]?([\w.-]+)['"]?(?:\s|$)`)                           // read-only
 )
 
-func (s Setup) stores() bool { return s.Library != "" || !doesNothing.MatchString(s.Command) }
+func (s Setup) usesCommand() bool { return s.Library == "" && s.Dest == "" }
+
+func (s Setup) stores() bool { return !s.usesCommand() || !doesNothing.MatchString(s.Command) }
 
 // Difference describes the most serious way in which two members would treat the archive differently
 // as the primary, or returns "". Paths, hosts and options may differ between members that share an
@@ -39,7 +53,7 @@ func Difference(first, second string, a, b Setup) string {
 	}
 	switch {
 	case a.Mode == "off" || b.Mode == "off":
-	case a.Library == "" && b.Library == "" && otherArchive(a.Command, b.Command):
+	case a.usesCommand() && b.usesCommand() && otherArchive(a.Command, b.Command):
 		return fmt.Sprintf("archive_command names different backup tools or stanzas for %s and %s: a change of primary splits the WAL between two archives", first, second)
 	case otherArchive(a.Restore, b.Restore):
 		return fmt.Sprintf("restore_command names different backup tools or stanzas for %s and %s: one of them does not read the cluster's archive", first, second)
