@@ -51,7 +51,7 @@ type SavedWAL struct {
 	FirstCommit LSN         `json:"firstCommit,omitempty"` // end of the first commit record
 	// Confirmed is true if the member was the primary, and its synchronous standbys had flushed that record.
 	Confirmed bool `json:"confirmed,omitempty"`
-	// LastConfirmed is the time of the last commit that they had flushed, in Unix nanoseconds, or 0.
+	// LastConfirmed is the time of the last commit that they had flushed, in Unix nanoseconds, or 0. It is an estimate if Commits is unknown.
 	LastConfirmed int64 `json:"lastConfirmed,omitempty"`
 
 	// Timeline and End locate the end of the member's WAL. ForkTimeline and Fork locate the point

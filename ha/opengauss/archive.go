@@ -10,19 +10,29 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/archive"
+	"github.com/gausskit/gausskit/internal/archivesetup"
 )
 
-// archiveSettings asks the running server where it archives.
-func (e *Engine) archiveSettings(ctx context.Context) (archive.Settings, error) {
-	values, err := e.watch.settings(ctx, "archive_mode", "archive_command", "archive_dest")
-	if err != nil || values[0] != "on" {
-		return archive.Settings{}, err
+// archiveSetup queries the archive parameters.
+func (c *Client) archiveSetup(ctx context.Context) (archivesetup.Setup, error) {
+	values, err := c.settings(ctx, "archive_mode", "archive_command", "archive_dest")
+	if err != nil {
+		return archivesetup.Setup{}, err
 	}
 	const unset = "%p %f" // the default, which archives nothing
 	if values[1] == unset {
 		values[1] = ""
 	}
-	return archive.Settings{Command: values[1], Dest: values[2]}, nil
+	return archivesetup.Setup{Mode: values[0], Command: values[1], Dest: values[2]}, nil
+}
+
+// archiveSettings asks the running server where it archives.
+func (e *Engine) archiveSettings(ctx context.Context) (archive.Settings, error) {
+	s, err := e.watch.archiveSetup(ctx)
+	if err != nil || s.Mode != "on" {
+		return archive.Settings{}, err
+	}
+	return archive.Settings{Command: s.Command, Dest: s.Dest}, nil
 }
 
 // keepUnarchived saves the WAL that a stopped server has yet to archive, before it runs as a standby or

@@ -159,3 +159,23 @@ func TestBacklogOfAnotherDatabaseStaysOutOfTheArchive(t *testing.T) {
 		}
 	}
 }
+
+func TestStandbyThatWouldNotArchiveIsReported(t *testing.T) {
+	p, ctx := newArchivingPair(t, "true", "%f"), t.Context()
+	standby := p.cluster[1]
+	expect := func(parameters map[string]string, text string) {
+		t.Helper()
+		standby.setParameters(parameters)
+		p.must(standby.engine.Stop(ctx, ha.StopFast), standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: p.cluster[0].Upstream()}))
+		standby.awaitObservation(t, "the warning "+text, func(o ha.Observation) bool {
+			w, _ := o.Warnings.Get("archiving-differs")
+			return strings.Contains(w.Text, text)
+		})
+	}
+	expect(nil, "archive_mode is on for m-1, but off for m-2")
+	expect(map[string]string{"archive_mode": "on"}, "archive_command is empty or does nothing for m-2")
+	standby.setParameters(map[string]string{"archive_mode": "on", "archive_dest": p.dir + "/wal"})
+	standby.awaitObservation(t, "the end of the warning", func(o ha.Observation) bool {
+		return o.Streaming && !hasWarning("archiving-differs")(o)
+	})
+}

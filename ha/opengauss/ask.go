@@ -178,6 +178,13 @@ func (r *refusals) note(a attempt) {
 	r.at[a] = time.Now()
 }
 
+func (r *refusals) ever(a attempt) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	_, ok := r.at[a]
+	return ok
+}
+
 func (r *refusals) lately(a attempt) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

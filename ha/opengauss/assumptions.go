@@ -39,12 +39,7 @@ func (e *Engine) checkAssumptions(pid int, before *string, o *ha.Observation) {
 		return // the DCF group handles commit confirmation and failover itself
 	}
 	a, now := &e.assumed, time.Now()
-	run := func(f func(context.Context)) {
-		if e.background.Err() == nil {
-			e.workers.Go(func() { f(e.background) })
-		}
-	}
-	engine.MarkClosed(o, a.admission.Check(now, pid, run, func(ctx context.Context, _ bool) error {
+	engine.MarkClosed(o, a.admission.Check(now, pid, e.inBackground, func(ctx context.Context, _ bool) error {
 		conn, err := e.own.connect(ctx, pgconn.ConnectConfig)
 		if err != nil {
 			return err

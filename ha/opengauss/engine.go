@@ -24,6 +24,7 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/postmaster"
 	"github.com/gausskit/gausskit/internal/restore"
+	"github.com/gausskit/gausskit/internal/savedwal"
 	"github.com/gausskit/gausskit/internal/tablespace"
 	"github.com/gausskit/gausskit/internal/walfile"
 )
@@ -62,6 +63,8 @@ type Engine struct {
 	note      engine.Note
 	records   engine.Note
 	crashes   engine.CrashLoop
+	confirmed savedwal.Confirmations
+	archiving archivingWatch
 	seen      lastSeen
 	replies   replies
 	inspector engine.Inspector
@@ -217,6 +220,13 @@ func (e *Engine) Close() error {
 	e.watch.Close()
 	e.asker.Close()
 	return e.Release()
+}
+
+// inBackground runs f in a goroutine that Close waits for, unless the engine is closed.
+func (e *Engine) inBackground(f func(context.Context)) {
+	if e.background.Err() == nil {
+		e.workers.Go(func() { f(e.background) })
+	}
 }
 
 // failed adds the operation and the data directory to an error.

@@ -18,16 +18,12 @@ import (
 // block commits or prevent WAL removal.
 func (e *Engine) addInspection(pid int, o *ha.Observation) {
 	primary, end := o.Writable, o.LSN
-	run := func(f func(context.Context)) {
-		if e.background.Err() == nil {
-			e.workers.Go(func() { f(e.background) })
-		}
-	}
-	e.inspector.Apply(pid, o, run, func(ctx context.Context) (engine.Inspection, error) { return e.inspect(ctx, primary, end) })
+	e.inspector.Apply(pid, o, e.inBackground, func(ctx context.Context) (engine.Inspection, error) { return e.inspect(ctx, primary, end) })
 	if _, missing := o.Warnings.Get(ha.AlarmFilesMissing); missing && !primary && o.Unfit == "" {
 		o.Unfit = engine.VolumeMissing
 	}
-	e.archive.Observe(o, run)
+	e.archive.Observe(o, e.inBackground)
+	e.archiving.observe(o, e.inBackground, e.compareArchiving)
 	o.ServerProduct = "openGauss"
 	e.files.observe(pid, o)
 	e.logical.Load().report(o)

@@ -61,6 +61,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 			e.checkAssumptions(srv.PID, written, &seen)
 			e.addInspection(srv.PID, &seen)
 			e.observeOtherManager(ctx, &seen)
+			e.confirmed.Note(&seen, e.cfg.RunDir, e.dir.Owner, func(write func()) { e.inBackground(func(context.Context) { write() }) })
 			e.seen.keep(srv.PID, seen)
 			return seen, nil
 		}

@@ -5,10 +5,12 @@ package opengauss_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
@@ -67,11 +69,48 @@ func TestBuildSavesWAL(t *testing.T) {
 	must(old.engine.Rejoin(ctx, spec)) // a standby has no diverged WAL
 
 	sets, err := old.engine.SavedWAL(ctx)
-	if must(err); len(sets) != 1 || len(r.saved) != 2 || sets[0].Commits != ha.CommitsUnknown {
+	if must(err); len(sets) != 1 || len(r.saved) != 2 || (sets[0].Commits == ha.CommitsUnknown) != shared.simulated {
 		t.Fatalf("saved %+v, reviewed %+v", sets, r.saved)
 	}
 	if saved, err := os.ReadFile(filepath.Join(sets[0].Path, "000000010000000000000002")); err != nil || string(saved) != string(segment) {
 		t.Errorf("the saved segment differs from the one before the build: %v", err)
+	}
+}
+
+// TestSavedWALDatesConfirmedCommits gives the reviewer what it needs to hold the rejoin of a primary that kept
+// committing after a forced failover. A real server's WAL has the time of each commit. The simulated server's
+// WAL cannot be read, so the time at which the engine saw the confirmation takes its place.
+func TestSavedWALDatesConfirmedCommits(t *testing.T) {
+	longtest.Skip(t, "starts three servers")
+	ctx, c := t.Context(), newMembers(t, 3)
+	old, next := c[0], c[2]
+	noError(t, old.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1}))
+	for _, m := range c[1:] {
+		noError(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: old.Upstream()}))
+		m.streams(t)
+	}
+	noError(t, old.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{c[1].cfg.Member}}), next.engine.Detach(ctx))
+	fork := next.awaitObservation(t, "the end of the stream", func(o ha.Observation) bool { return !o.Streaming })
+	noError(t, next.engine.Promote(ctx, ha.PromoteSpec{Term: 2, Timeline: 3}))
+
+	promoted := time.Now()
+	noError(t, old.Write(ctx, "acknowledged"))
+	end := old.awaitObservation(t, "the primary's position", func(o ha.Observation) bool { return o.Writable }).LSN
+	old.awaitObservation(t, "the record of the confirmation", func(ha.Observation) bool {
+		var noted struct{ LSN ha.LSN }
+		text, _ := os.ReadFile(old.cfg.DataDir + ".run/confirmed.json") // absent at first
+		return json.Unmarshal(text, &noted) == nil && noted.LSN >= end
+	})
+	noError(t, old.engine.Stop(ctx, ha.StopKill))
+	stopped := time.Now()
+
+	r := &reviewer{fork: fork.LSN, refuse: ha.ErrDataAtRisk}
+	if err := old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream(), Term: 2, Reviewer: r}); !errors.Is(err, ha.ErrDataAtRisk) {
+		t.Fatalf("Rejoin = %v, want ErrDataAtRisk", err)
+	}
+	saved := r.saved[0]
+	if last := time.Unix(0, saved.LastConfirmed); last.Before(promoted) || last.After(stopped) || saved.Confirmed == shared.simulated {
+		t.Errorf("the saved WAL is %#v; want a commit between %v and %v, and Confirmed if the WAL is readable", saved, promoted, stopped)
 	}
 }
 

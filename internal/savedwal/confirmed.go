@@ -31,6 +31,7 @@ type confirmed struct {
 	SystemID string `json:"systemId"`
 	Timeline uint32 `json:"timeline"`
 	LSN      ha.LSN `json:"lsn"`
+	Wall     int64  `json:"wall,omitempty"` // when the position was noted, in Unix nanoseconds
 }
 
 // confirmedIn returns the position that enough synchronous standbys have flushed, or the zero value.
@@ -46,7 +47,7 @@ func confirmedIn(o *ha.Observation) confirmed {
 		return confirmed{}
 	}
 	slices.Sort(flushed)
-	return confirmed{o.SystemID, o.Timeline, flushed[len(flushed)-o.Sync.K]}
+	return confirmed{SystemID: o.SystemID, Timeline: o.Timeline, LSN: flushed[len(flushed)-o.Sync.K]}
 }
 
 // Confirmations keeps the confirmed position on disk. The zero value is ready for use.
@@ -68,6 +69,7 @@ func (c *Confirmations) Note(o *ha.Observation, runDir string, owner atomicfile.
 		return
 	}
 	c.busy, c.began = true, time.Now()
+	now.Wall = c.began.UnixNano()
 	background(func() {
 		text, err := json.Marshal(now)
 		if err == nil {
@@ -86,16 +88,21 @@ func (c *Confirmations) Note(o *ha.Observation, runDir string, owner atomicfile.
 func (s Store) markConfirmed(ctx context.Context, t Tail, saved *ha.SavedWAL) error {
 	var c confirmed
 	text, err := os.ReadFile(filepath.Join(s.runDir, confirmedName))
-	if err != nil || json.Unmarshal(text, &c) != nil || t.Dir == nil {
+	if err != nil || json.Unmarshal(text, &c) != nil || c.Timeline != saved.Timeline {
 		return nil
 	}
-	sameHistory := c.SystemID == strconv.FormatUint(t.Dir.SystemID, 10) && c.Timeline == saved.Timeline
-	if saved.Confirmed = sameHistory && saved.FirstCommit != 0 && saved.FirstCommit <= c.LSN; !saved.Confirmed {
+	if t.Dir != nil && t.Dir.SystemID != 0 && c.SystemID != strconv.FormatUint(t.Dir.SystemID, 10) {
+		return nil
+	}
+	if saved.Commits == ha.CommitsUnknown && c.LSN > saved.Fork {
+		saved.LastConfirmed = c.Wall // the WAL that cannot be read may have a commit up to that time
+	}
+	if saved.Confirmed = saved.FirstCommit != 0 && saved.FirstCommit <= c.LSN; !saved.Confirmed {
 		return nil
 	}
 	last, err := t.Log.LastCommitTime(ctx, saved.Fork, c.LSN)
 	if !last.IsZero() {
-		saved.LastConfirmed = last.UnixNano()
+		saved.LastConfirmed = max(saved.LastConfirmed, last.UnixNano())
 	}
 	return err
 }

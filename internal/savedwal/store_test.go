@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
@@ -135,6 +136,28 @@ func TestCommitThatStandbysFlushedIsConfirmed(t *testing.T) {
 		writers.Wait()
 		if got := preserve(t, savedwal.New(ha.WALSaving{}, "m1", runDir, atomicfile.Owner{}, zap.NewNop()), wal).Confirmed; got != c.want {
 			t.Errorf("%s: Confirmed = %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestUnreadableWALCountsAsConfirmedWhenItWasNoted(t *testing.T) {
+	const fork = 0x4000
+	for name, c := range map[string]struct {
+		timeline uint32
+		flushed  ha.LSN
+		want     bool
+	}{"beyond the fork": {1, fork + 8, true}, "up to the fork": {1, fork, false}, "on another timeline": {2, fork + 8, false}} {
+		runDir, before := t.TempDir(), time.Now().UnixNano()
+		o := ha.Observation{
+			Writable: true, SystemID: "7", Timeline: c.timeline, Sync: ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}},
+			Receivers: []ha.Receiver{{Member: "m2", Streaming: true, Flushed: c.flushed}},
+		}
+		var writers sync.WaitGroup
+		new(savedwal.Confirmations).Note(&o, runDir, atomicfile.Owner{}, writers.Go)
+		writers.Wait()
+		got := preserve(t, savedwal.New(ha.WALSaving{}, "m1", runDir, atomicfile.Owner{}, zap.NewNop()), savedwal.Tail{Known: ha.SavedWAL{Timeline: 1, Fork: fork}})
+		if (got.LastConfirmed >= before) != c.want || got.Confirmed {
+			t.Errorf("%s: LastConfirmed = %d and Confirmed = %v; want a time: %v, and false", name, got.LastConfirmed, got.Confirmed, c.want)
 		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
@@ -98,7 +99,7 @@ func (l *lab) startWriter(members ...*host) {
 
 // connTo returns the settings for a connection to whichever of the hosts accepts writes.
 func (l *lab) connTo(hosts ...*host) *pgx.ConnConfig {
-	cfg, err := pgx.ParseConfig(fixture.AppURL(appPassword, 1, hosts...))
+	cfg, err := gausspgx.ParseConfig(fixture.AppURL(appPassword, 1, hosts...))
 	l.Must(err)
 	return cfg
 }

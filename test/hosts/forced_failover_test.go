@@ -6,6 +6,7 @@
 package hosts
 
 import (
+	"os"
 	"slices"
 	"testing"
 )
@@ -52,15 +53,14 @@ func TestOldMajorityReturnsAfterARecovery(t *testing.T) {
 }
 
 // TestForcedFailoverDuringAPartition cuts the primary and one standby off from the store and the third member.
+// It uses openGauss if GAUSSHOME is set.
 func TestForcedFailoverDuringAPartition(t *testing.T) {
 	l := newLab(t)
 	if l == nil {
 		return
 	}
 	l.StartEtcd("etcd", "10.77.0.254:2379")
-	for _, h := range l.Hosts {
-		l.write(h, l.memberFile(), l.storeLine(), `store: {endpoints: "10.77.0.254:2379"}`)
-	}
+	l.writeMembers(os.Getenv("GAUSSHOME") != "", l.storeLine(), `store: {endpoints: "10.77.0.254:2379"}`)
 	l.Boot(l.Hosts...)
 	l.replicating(l.Hosts...)
 	former, all := l.primary(), l.connTo(l.Hosts...)

@@ -142,6 +142,12 @@ func TestOutages(t *testing.T) {
 // startMembers starts the cluster described in the documentation. The string replacements in oldNew
 // are applied to its member files.
 func (l *lab) startMembers(openGauss bool, oldNew ...string) {
+	l.writeMembers(openGauss, oldNew...)
+	l.Boot(l.Hosts...)
+	l.healthy(l.Hosts...)
+}
+
+func (l *lab) writeMembers(openGauss bool, oldNew ...string) {
 	for _, h := range l.Hosts {
 		edits := slices.Clone(oldNew)
 		if openGauss {
@@ -150,8 +156,6 @@ func (l *lab) startMembers(openGauss bool, oldNew ...string) {
 		}
 		l.write(h, l.memberFile(), edits...)
 	}
-	l.Boot(l.Hosts...)
-	l.healthy(l.Hosts...)
 }
 
 // measure repeats each event, and logs the longest gap between acknowledged writes of each application.

@@ -20,7 +20,7 @@ import (
 // insert commits n rows, numbered from first, at a pace that spans several heartbeats.
 func (l *lab) insert(first, n int64) (acknowledged []int64) {
 	for row := first; row < first+n; row++ {
-		l.Exec(l.conn, "INSERT INTO "+table+" VALUES ($1) ON CONFLICT DO NOTHING", row)
+		l.Exec(l.conn, "INSERT INTO "+table+" SELECT $1::bigint WHERE NOT EXISTS (SELECT 1 FROM "+table+" WHERE n = $1::bigint)", row)
 		acknowledged = append(acknowledged, row)
 		testbed.Wait(l.Context(), 100*time.Millisecond)
 	}
