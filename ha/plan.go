@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/alarms"
 	"github.com/gausskit/gausskit/ha/internal/planner"
 )
 
@@ -175,8 +176,7 @@ func (p *Plan) planSwitchover(c *Cluster, policy Policy) {
 		p.planSchedule(c)
 		p.Target, target = p.Order.To, p.Order.To // without a named target, choose at the scheduled time
 	}
-	p.planLogicalSlots(c, target)
-	p.planParameters(c.Member(target))
+	p.planSuccessor(c, target)
 	p.Steps = append(p.Steps, planner.SwitchoverSteps(string(c.Grant.Holder), string(target), uint64(c.Reign.Term+1))...)
 }
 
@@ -226,8 +226,7 @@ func (p *Plan) planFailover(c *Cluster, policy Policy) {
 	if obstacle != "" && c.Reign.Quorum && !c.Reign.Released {
 		p.risk("make sure that the server of %s is stopped: if it is only cut off with its standbys, both primaries acknowledge writes", c.Reign.Holder)
 	}
-	p.planLogicalSlots(c, target)
-	p.planParameters(c.Member(target))
+	p.planSuccessor(c, target)
 	if m := c.Member(target); m != nil && !c.listed(m.Name, m.Session.Claim) {
 		p.risk("%s has not named %s as a successor, and may still be accepting writes: make sure that its server is not running", c.Reign.Holder, target)
 	}
@@ -237,10 +236,13 @@ func (p *Plan) planFailover(c *Cluster, policy Policy) {
 	}
 }
 
-// planParameters warns if the next primary lacks the cluster's parameters or rules.
-func (p *Plan) planParameters(target *Member) {
-	if target != nil && target.lacksParameters() {
-		p.risk("%s has not applied all of the cluster's parameters and access rules; see the alarm %s", target.Name, AlarmParametersNotApplied)
+// planSuccessor warns if the next primary lacks slots, parameters or rules, or would archive differently.
+func (p *Plan) planSuccessor(c *Cluster, target MemberID) {
+	p.planLogicalSlots(c, target)
+	if m := c.Member(target); m != nil {
+		for _, risk := range alarms.SuccessorRisks(string(target), m.Status.Warnings.set) {
+			p.risk("%s", risk)
+		}
 	}
 }
 

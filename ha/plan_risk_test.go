@@ -43,3 +43,15 @@ func TestReinitOfAnOutvotedMemberHasARisk(t *testing.T) {
 		t.Errorf("the plan has refusal %q and risk %q, want only a risk", p.Refused, p.Risk)
 	}
 }
+
+func TestSuccessorThatArchivesDifferentlyHasARisk(t *testing.T) {
+	const text = "no WAL is archived while m2 is the primary"
+	c := led(3, of("m2", func(s *ha.MemberStatus) { s.Warnings = s.Warnings.With("archiving-differs", text) }))
+	for _, kind := range []ha.OrderKind{ha.OrderSwitchover, ha.OrderFailover} {
+		for to, want := range map[ha.MemberID]bool{"m2": true, "m3": false} {
+			if p := ha.MakePlan("c", c, ha.Order{Kind: kind, To: to}, nil); p.Refused != "" || strings.Contains(p.Risk, text) != want {
+				t.Errorf("%v to %s has refusal %q and risk %q; want no refusal, and the archive named: %v", kind, to, p.Refused, p.Risk, want)
+			}
+		}
+	}
+}

@@ -74,3 +74,14 @@ func (m *Member) secondWriter(s *Cluster) bool {
 	idle := m.State == chart.StateStandby || m.State == chart.StateElecting || m.State == chart.StateRebuilding
 	return idle && m.Writable && s.Writable && m.Name != s.Primary
 }
+
+// SuccessorRisks returns the risks of promoting a member that has these warnings.
+func SuccessorRisks(name string, warnings Set) (risks []string) {
+	if _, raised := warnings.Get(ParametersNotApplied); raised {
+		risks = append(risks, name+" has not applied all of the cluster's parameters and access rules; see the alarm "+string(ParametersNotApplied))
+	}
+	if w, raised := warnings.Get(ArchivingDiffers); raised {
+		risks = append(risks, w.Text)
+	}
+	return risks
+}
