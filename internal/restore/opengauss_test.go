@@ -137,3 +137,17 @@ touch received backup/PG_VERSION backup/postgresql.conf`)
 		})
 	}
 }
+
+func TestRecoveryFileOfProbackupIsRead(t *testing.T) {
+	for line, want := range map[string]string{
+		"restore_command = 'cp /wal/%f %p'\n":   "cp /wal/%f %p",
+		"restore_command = 'cp /wal/%f %p\n":    "cp /wal/%f %p", // as gs_probackup 7.0 writes it
+		"restore_command = 'cp '/my wal/%f' %p": "cp '/my wal/%f' %p",
+	} {
+		j := &restore.Job{DataDir: t.TempDir()}
+		wants(t, os.WriteFile(j.DataDir+"/recovery.conf", []byte("recovery_target_name = 'x'\n"+line), 0o600), "")
+		if got, err := j.RecoverySettings(); err != nil || got["restore_command"] != want || got["recovery_target_name"] != "x" {
+			t.Errorf("RecoverySettings of %q = %q, %v; want the command %q and the target x", line, got, err, want)
+		}
+	}
+}

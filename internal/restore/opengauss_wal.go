@@ -43,13 +43,29 @@ const recoveryFile = "recovery.conf"
 
 // RecoverySettings returns the settings in the recovery.conf that a tool such as gs_probackup has written.
 func (j *Job) RecoverySettings() (map[string]string, error) {
-	c, err := conf.Load(filepath.Join(j.DataDir, recoveryFile))
+	c, err := conf.LoadFunc(filepath.Join(j.DataDir, recoveryFile), func(path string) ([]byte, error) {
+		text, err := os.ReadFile(path)
+		return closeRestoreCommand(text), err
+	})
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	} else if err != nil {
 		return nil, err
 	}
 	return c.Effective(), nil
+}
+
+// closeRestoreCommand repairs a file of gs_probackup, which omits the closing quote of restore_command, and does
+// not escape the quotes inside it (restore.cpp: construct_restore_cmd). It changes no line that is valid.
+func closeRestoreCommand(text []byte) (repaired []byte) {
+	const prefix = "restore_command = '"
+	for line := range strings.Lines(string(text)) {
+		if command, found := strings.CutPrefix(line, prefix); found && conf.Parse(recoveryFile, line).Err() != nil {
+			line = prefix + strings.NewReplacer(`'`, `''`, `\`, `\\`, "\n", "").Replace(command) + "'\n"
+		}
+		repaired = append(repaired, line...)
+	}
+	return repaired
 }
 
 // WriteRecoveryFile writes the result of [Job.Plan] to the recovery.conf of openGauss.
