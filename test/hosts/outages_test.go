@@ -7,7 +7,6 @@ package hosts
 
 import (
 	"bufio"
-	"context"
 	"fmt"
 	"net"
 	"os"
@@ -25,7 +24,6 @@ import (
 	"github.com/gausskit/gausskit/ha/client"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/test/fixture"
-	"github.com/gausskit/gausskit/test/testbed"
 )
 
 const proxyAddress, pgBouncerAddress = "127.0.0.1:5000", "127.0.0.1:6432"
