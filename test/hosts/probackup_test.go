@@ -1,0 +1,69 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package hosts
+
+import (
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// TestRestoreWithProbackup runs the examples for gs_probackup in docs/operate/backup.md. The full backup and the
+// incremental one are taken on different members, and the restore also needs the archive.
+func TestRestoreWithProbackup(t *testing.T) {
+	home := os.Getenv("GAUSSHOME")
+	if _, err := os.Stat(home + "/bin/gs_probackup"); err != nil || home == "" {
+		t.Skip("GAUSSHOME is not set to an installation with gs_probackup")
+	}
+	n := newNewcomer(t, "omm")
+	if n == nil {
+		return
+	}
+	first := n.Hosts[0]
+	n.oldNew = []string{"-- gs_probackup", "-- env LD_LIBRARY_PATH=" + home + "/lib " + home + "/bin/gs_probackup"}
+	n.writeFiles(" --engine opengauss")
+	n.Boot(n.Hosts...)
+	n.healthy(n.Hosts...)
+	n.enter(first, "install -d -o omm /mnt/backup")
+	n.enter(first, n.example(backupManual, "add-instance"))
+	n.addKeys(n.example(backupManual, "enable_cbm_tracking"))
+	n.Signal(syscall.SIGHUP, n.Hosts...)
+	for _, h := range n.Hosts {
+		n.AwaitOutput(h, 0, " on", "sql", "SHOW enable_cbm_tracking")
+	}
+	rows := func() string {
+		return n.query("SELECT count(*), md5(string_agg(n || body, ',' ORDER BY n)) FROM items")
+	}
+	change := func(step string) string {
+		n.query("UPDATE items SET body = md5(body) WHERE n % 7 = " + step + "; DELETE FROM items WHERE n % 100 = " + step)
+		return rows()
+	}
+
+	n.query("CREATE TABLE items AS SELECT n, md5(n::text) AS body FROM generate_series(1, 20000) n")
+	full, incremental, _ := strings.Cut(n.example(backupManual, "-b FULL"), "\n")
+	n.sees(n.whole(), full, "backed up")
+	change("1")
+	n.enter(first, "gausskit switchover")
+	change("2")
+	n.sees(n.whole(), incremental, "backed up")
+	atPoint := change("3")
+	n.query("SELECT pg_create_restore_point('third')")
+	atEnd := change("4")
+	n.archiveAll("xlog")
+	n.enter(n.standby(), "gausskit backup verify")
+
+	restore := n.example(backupManual, "restore:\n    run: [/bin/sh, -c, 'gs_probackup")
+	byTool := n.Replace(restore, "$PGDATA']\n    walCommand: ", `$PGDATA --restore-command="`, "%p\n", "%p\"']\n    name: third\n")
+	for _, c := range []struct{ keys, want string }{{byTool, atPoint}, {restore, atEnd}} {
+		n.loseEverything()
+		n.addKeys(c.keys)
+		n.Boot(n.Hosts...)
+		if got := rows(); got != c.want {
+			t.Errorf("the restored table has the count and hash %s, want %s, after\n%s", got, c.want, c.keys)
+		}
+	}
+}
