@@ -51,6 +51,7 @@ func newSites(t *testing.T) *sites {
 		north: &site{name: "north", vip: virtualIP, hosts: l.hosts[:2]},
 		south: &site{name: "south", vip: secondVirtualIP, hosts: l.hosts[2:]}}
 	s.north.other, s.south.other = s.south, s.north
+	l.silenceDeadHosts()
 	for _, c := range []*site{s.north, s.south} {
 		l.installCluster(c.name+".xml", c.vip, c.hosts)
 	}
@@ -61,6 +62,18 @@ func newSites(t *testing.T) *sites {
 	s.awaitRoles(s.south, asPrimary)
 	l.app = l.StartWriter("the application", &eitherSite{Client: l.client(s.north.vip), other: l.client(s.south.vip)}, 100*time.Millisecond, 4*time.Second)
 	return s
+}
+
+// silenceDeadHosts gives each host permanent ARP entries for the others. A connection to a dead host
+// then times out, as it does across routers, instead of failing with "no route to host".
+func (l *lab) silenceDeadHosts() {
+	l.Helper()
+	var script strings.Builder
+	for _, h := range l.hosts {
+		mac := strings.TrimSpace(l.run(`ip -br link show eth0 | awk '{print $3}'`, h))
+		fmt.Fprintf(&script, "sudo ip neighbour replace %s lladdr %s dev eth0 nud permanent\n", h.Addr, mac)
+	}
+	l.run(script.String(), l.hosts...)
 }
 
 // eitherSite is a client that tries the other site's virtual IP address after each failure.
