@@ -393,7 +393,7 @@ var alarmAdvice = []advice{ // read-only
 	{
 		code:     "store-degraded",
 		messages: []string{},
-		do: "Run `gausskit store status`. Start the member or witness that it names, free space if it reports a full disk, or read `store.log` " +
+		do: "Run `gausskit store status`. Start the member or witness that it names, free space if it reports a full disk, complete the `peers` of a file that it names, or read `store.log` " +
 			"in its store directory. If the host is permanently gone, start a replacement host with the same configuration file, or run " +
 			"`gausskit remove MEMBER`.",
 	},

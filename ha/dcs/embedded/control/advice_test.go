@@ -46,3 +46,26 @@ func TestAdviceWithoutALeader(t *testing.T) {
 		}
 	}
 }
+
+func TestIncompletePeersAreReported(t *testing.T) {
+	for _, c := range []struct {
+		listed, voters int
+		reported       bool
+	}{{1, 1, false}, {1, 2, true}, {1, 3, true}, {2, 3, false}, {2, 5, true}, {3, 5, false}} {
+		var peers []control.Peer
+		var members []control.Member
+		for _, name := range []string{"m1", "m2", "m3", "m4", "m5"}[:c.voters] {
+			peers = append(peers, control.Peer{Name: name, Host: name})
+			members = append(members, control.Member{Peer: peers[len(peers)-1], ID: name})
+		}
+		var nodes []control.Node
+		for _, m := range members {
+			nodes = append(nodes, control.Node{Peer: m.Peer, ID: m.ID, Role: control.RoleFollower, Healthy: true, HasData: true, Peers: peers, Members: members})
+		}
+		nodes[0].Role, nodes[0].Peers = control.RoleLeader, peers[:c.listed]
+		problems := control.Assess(nodes).Problems
+		if reported := len(problems) == 1 && strings.Contains(problems[0], "member file of m1"); reported != c.reported || len(problems) > 1 {
+			t.Errorf("m1 lists %d of %d voters: the problems are %q, want a report: %t", c.listed, c.voters, problems, c.reported)
+		}
+	}
+}

@@ -165,6 +165,11 @@ func Assess(nodes []Node) Report {
 			add("%s and %s belong to different stores: if you have undone a restore in place, run gausskit set-aside --undo on the remaining host; "+
 				"otherwise stop the member that was started by mistake, and run gausskit set-aside there", n.Name, newest.Name)
 		}
+		// A host without data asks only its own peers before it creates a store.
+		if listed := len(n.Peers); n.Healthy && listed > 0 && listed <= r.Voters/2 {
+			add("the member file of %s lists %d of the store's %d voters, so a replacement host with that file could create a second, empty cluster: "+
+				"complete store.embedded.peers there, and restart its manager", n.Name, listed, r.Voters)
+		}
 		if n.Quota > 0 && n.Size > n.Quota/5*4 {
 			add("store node %s uses %d of %d MiB", n.Name, n.Size>>20, n.Quota>>20)
 		}
