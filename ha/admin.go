@@ -346,7 +346,7 @@ func (a *Admin) Resume(ctx context.Context) error {
 // SetConfig changes the cluster's settings. It calls edit with the current settings, without
 // defaults. If the result is invalid, the error lists all violations. Managers apply new limits
 // immediately, and a new TTL from their next session. After a concurrent change, edit is called
-// again with the new settings.
+// again. SetConfig does not wait for a higher durability: watch the primary's [MemberStatus].SyncK.
 func (a *Admin) SetConfig(ctx context.Context, edit func(*Settings)) error {
 	_, err := a.replan(ctx, func(c *Cluster) Order {
 		next := c.Settings
