@@ -141,6 +141,7 @@ touch received backup/PG_VERSION backup/postgresql.conf`)
 func TestRecoveryFileOfProbackupIsRead(t *testing.T) {
 	for line, want := range map[string]string{
 		"restore_command = 'cp /wal/%f %p'\n":   "cp /wal/%f %p",
+		"restore_command = 'cp /wal/%f %p\r\n":  "cp /wal/%f %p",
 		"restore_command = 'cp /wal/%f %p\n":    "cp /wal/%f %p", // as gs_probackup 7.0 writes it
 		"restore_command = 'cp '/my wal/%f' %p": "cp '/my wal/%f' %p",
 	} {

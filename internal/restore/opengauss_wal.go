@@ -61,7 +61,7 @@ func closeRestoreCommand(text []byte) (repaired []byte) {
 	const prefix = "restore_command = '"
 	for line := range strings.Lines(string(text)) {
 		if command, found := strings.CutPrefix(line, prefix); found && conf.Parse(recoveryFile, line).Err() != nil {
-			line = prefix + strings.NewReplacer(`'`, `''`, `\`, `\\`, "\n", "").Replace(command) + "'\n"
+			line = prefix + strings.NewReplacer(`'`, `''`, `\`, `\\`, "\r\n", "", "\n", "").Replace(command) + "'\n"
 		}
 		repaired = append(repaired, line...)
 	}
