@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gausskit/gausskit/internal/plaintext"
 	"github.com/gausskit/gausskit/plan"
 )
 
@@ -199,18 +200,34 @@ func (s streaming) dropVirtualIPs(ctx context.Context, n *Node) error {
 	if err != nil || len(r.Stdout) == 0 {
 		return err
 	}
+	virtual, err := virtualIPs(r.Stdout)
+	if err != nil {
+		return fmt.Errorf("%s: cm_resource.json: %w", n.Name, err)
+	}
+	addresses := slices.DeleteFunc(strings.Split(*listens, ","), func(a string) bool { return slices.Contains(virtual, strings.TrimSpace(a)) })
+	kept := strings.Join(addresses, ",")
+	return s.set(ctx, n, nil, map[string]*string{"listen_addresses": &kept})
+}
+
+// virtualIPs returns the virtual IP addresses in CM's resource file. Like CM, it accepts a byte order
+// mark, and ignores any text after the JSON object.
+func virtualIPs(raw []byte) (addresses []string, err error) {
+	text, err := plaintext.Decode(raw)
+	if err != nil || strings.TrimSpace(text) == "" {
+		return nil, err
+	}
 	var file struct {
 		Resources []struct {
 			FloatIP string `json:"float_ip"`
 		} `json:"resources"`
 	}
-	if err := json.Unmarshal(r.Stdout, &file); err != nil {
-		return fmt.Errorf("%s: cm_resource.json: %w", n.Name, err)
+	if err := json.NewDecoder(strings.NewReader(text)).Decode(&file); err != nil {
+		return nil, err
 	}
-	addresses := strings.Split(*listens, ",")
 	for _, x := range file.Resources {
-		addresses = slices.DeleteFunc(addresses, func(a string) bool { return x.FloatIP != "" && strings.TrimSpace(a) == x.FloatIP })
+		if x.FloatIP != "" {
+			addresses = append(addresses, x.FloatIP)
+		}
 	}
-	kept := strings.Join(addresses, ",")
-	return s.set(ctx, n, nil, map[string]*string{"listen_addresses": &kept})
+	return addresses, nil
 }
