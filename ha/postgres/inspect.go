@@ -35,7 +35,8 @@ FROM pg_stat_get_activity(NULL)`
 // are read-only in every application database; "postgres" counts only if there is no other database.
 // reset_val is the server's default unless a setting for this session's role or database hides it.
 // The second column is true if transaction IDs have run out, which happens 3 million transactions
-// before the wraparound (1 million before release 14).
+// before the wraparound (1 million before release 14). The third column lists the databases whose
+// DROP DATABASE has begun, and is no longer running.
 const refusalQuery = `SET LOCAL lock_timeout = '50ms';
 WITH s AS (SELECT setdatabase AS db, setrole AS role, split_part(c, '=', 2)::bool AS value
     FROM pg_db_role_setting, unnest(setconfig) c WHERE c LIKE 'default\_transaction\_read\_only=%'),
@@ -45,7 +46,9 @@ SELECT (SELECT coalesce(bool_and(coalesce(
       (SELECT reset_val::bool FROM pg_settings WHERE name = 'default_transaction_read_only') AND NOT EXISTS (SELECT FROM s
         WHERE (role = 0 OR pg_get_userbyid(role) = session_user) AND db IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))))), false)
     FROM d WHERE datname <> 'postgres' OR (SELECT count(*) FROM d) = 1),
-  (SELECT max(age(datfrozenxid)) FROM pg_database) >= 2147483647 - CASE WHEN current_setting('server_version_num')::int < 140000 THEN 1000000 ELSE 3000000 END`
+  (SELECT max(age(datfrozenxid)) FROM pg_database) >= 2147483647 - CASE WHEN current_setting('server_version_num')::int < 140000 THEN 1000000 ELSE 3000000 END,
+  (SELECT coalesce(string_agg(quote_ident(datname), ', ' ORDER BY datname), '') FROM pg_database p WHERE CASE WHEN datconnlimit = -2
+    THEN NOT EXISTS (SELECT FROM pg_locks WHERE classid = 'pg_database'::regclass AND objid = p.oid AND mode = 'AccessExclusiveLock') END)`
 
 // allowWrites makes a new session read-write. A startup parameter would do the same, but
 // would hide the server's default from refusalQuery.
@@ -62,7 +65,9 @@ func (e *Engine) addInspection(srv server, o *ha.Observation) {
 		found, err := inquire(ctx, e.local, srv, func(ctx context.Context, conn *pgx.Conn) (engine.Inspection, error) {
 			found, err := e.readActivity(ctx, conn)
 			if err == nil && primary {
-				found.WritesRefused, err = readRefusal(ctx, conn)
+				var invalid string
+				found.WritesRefused, invalid, err = readCatalogs(ctx, conn)
+				found.Warnings = found.Warnings.With(ha.AlarmMemberProblem, e.restore.DescribeInvalid(invalid))
 			}
 			return found, err
 		})
@@ -85,7 +90,7 @@ func (e *Engine) addInspection(srv server, o *ha.Observation) {
 func (s *localServer) confirmReadOnly(ctx context.Context, found *engine.Inspection) {
 	var again string
 	err := s.withSession(ctx, func(conn *pgx.Conn) (err error) {
-		again, err = readRefusal(ctx, conn)
+		again, _, err = readCatalogs(ctx, conn)
 		return err
 	})
 	if err == nil && again != found.WritesRefused {
@@ -126,19 +131,20 @@ func (e *Engine) readActivity(ctx context.Context, conn *pgx.Conn) (found engine
 	return found, nil
 }
 
-// readRefusal returns why a primary rejects writes, or "" if the primary accepts writes or its
-// catalogs are locked.
-func readRefusal(ctx context.Context, conn *pgx.Conn) (string, error) {
+// readCatalogs returns why a primary rejects writes, and the names of its invalid databases. Each is ""
+// if there is nothing to report, or if the catalogs are locked.
+func readCatalogs(ctx context.Context, conn *pgx.Conn) (refusal, invalid string, err error) {
 	const lockNotAvailable = "55P03"
 	row, err := runCommand(ctx, conn.PgConn(), refusalQuery)
 	switch {
-	case hasCode(err, lockNotAvailable):
-	case err != nil:
-		return "", fmt.Errorf("cannot check whether writes are rejected: %w", err)
-	case len(row) == 2 && row[1] == "t":
-		return "the server has run out of transaction IDs and rejects writes to prevent wraparound; run VACUUM in all databases", nil
-	case len(row) == 2 && row[0] == "t":
-		return engine.ReadOnlyDefault, nil
+	case err != nil && !hasCode(err, lockNotAvailable):
+		return "", "", fmt.Errorf("cannot check whether writes are rejected: %w", err)
+	case err != nil || len(row) != 3:
+		return "", "", nil
+	case row[1] == "t":
+		refusal = "the server has run out of transaction IDs and rejects writes to prevent wraparound; run VACUUM in all databases"
+	case row[0] == "t":
+		refusal = engine.ReadOnlyDefault
 	}
-	return "", nil
+	return refusal, row[2], nil
 }

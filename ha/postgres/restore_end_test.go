@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
@@ -81,5 +82,58 @@ func TestRestoreFailsAtAGapInTheArchive(t *testing.T) {
 			}
 			must(t, m.engine.Stop(ctx, ha.StopImmediate))
 		})
+	}
+}
+
+// The first commit after the target is that of the drop, so the replay has already deleted the files.
+func TestRestoreIntoADropDatabaseRaisesAnAlarm(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	needPostgres(t)
+	ctx, base := testContext(t), tempDir(t)
+	a, source := newArchive(t, base), newCopy(t, base, "m1")
+	a.use(source, true)
+	source.start(ctx, t)
+	exec := func(m *member, statement string) {
+		t.Helper()
+		conn, err := m.connect(ctx)
+		must(t, err)
+		defer conn.Close(ctx)
+		_, err = conn.Exec(ctx, statement)
+		must(t, err)
+	}
+	exec(source, `CREATE DATABASE "Shop"`)
+	backup := filepath.Join(base, "backup")
+	source.backup(ctx, t, backup)
+	exec(source, "SELECT pg_sleep(1)") // a target must not be in the backup's last second
+	must(t, source.Write(ctx, "last"))
+	target := time.Now()
+	exec(source, `DROP DATABASE "Shop"`)
+	source.fill(ctx, t, "late", 1)
+	eventually(ctx, t, func() bool { return len(source.waiting(t)) == 0 })
+
+	restoreTo := func(name ha.MemberID, target time.Time) *member {
+		m := newMember(t, base, name)
+		m.cfg.Restore = ha.Restore{Time: target, Run: []string{"/bin/cp", "-a", backup + "/.", "."}}
+		a.use(m, true)
+		must(t, m.engine.Init(ctx))
+		m.start(ctx, t)
+		return m
+	}
+	m := restoreTo("late", target)
+	var end ha.RestoreEnd
+	warning := func() string {
+		o, _ := m.engine.Observe(ctx)
+		w, _ := o.Warnings.Get(ha.AlarmMemberProblem)
+		end = o.Backups.Restored
+		return w.Text
+	}
+	eventually(ctx, t, func() bool { return strings.Contains(warning(), `"Shop"`) })
+	exec(m, `DROP DATABASE "Shop"`)
+	eventually(ctx, t, func() bool { return warning() == "" })
+
+	m = restoreTo("advised", time.Unix(0, end.LastCommit).Add(-time.Microsecond))
+	const usable = `SELECT (datconnlimit = -1 AND pg_database_size(oid) > 0)::text FROM pg_database WHERE datname = 'Shop'`
+	if got := m.ask(ctx, t, usable); got != "true" {
+		t.Errorf("after a restore to the advised time, the database is usable: %s", got)
 	}
 }

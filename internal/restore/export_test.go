@@ -30,8 +30,8 @@ func (j *Job) CheckArchived(ctx context.Context, segment string, end ha.LSN) err
 }
 
 // SaveEnd records the end of a restore of the given database.
-func (j *Job) SaveEnd(systemID uint64, end ha.RestoreEnd) error {
-	j.backup.systemID, j.end = systemID, end
+func (j *Job) SaveEnd(systemID uint64, taken time.Time, end ha.RestoreEnd) error {
+	j.backup.systemID, j.backup.taken, j.end = systemID, taken, end
 	return j.saveEnd(Plan(j.Restore, func(string) string { return "" }))
 }
 

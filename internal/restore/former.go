@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/walfile"
@@ -66,11 +67,15 @@ func (r Records) AddFormer(f Former) error {
 }
 
 // exceeds reports whether the database has a commit that a restore without a target has not reached.
-// Only the times show that if the restore has followed another timeline.
+// Only the times show that if the restore has followed another timeline, or has read the backups from
+// before an earlier restore or a major upgrade, which both change the system identifier.
 func (f Former) exceeds(end savedEnd) bool {
 	c := f.LastCommit
-	later := end.LastCommit != 0 && !c.Time.IsZero() && c.Time.UnixNano() > end.LastCommit
-	return f.SystemID == end.Source && (c.Start > end.LSN || later)
+	later := end.LastCommit != 0 && c.Time.After(time.Unix(0, end.LastCommit))
+	if f.SystemID == end.Source {
+		return c.Start > end.LSN || later
+	}
+	return later || (end.LastCommit == 0 && !end.Taken.IsZero() && c.Time.After(end.Taken))
 }
 
 // leftBehind returns a warning if a database that was set aside on this host has commits that the
@@ -81,10 +86,15 @@ func (r Records) leftBehind() string {
 		return ""
 	}
 	for _, f := range slices.Backward(r.formers()) {
-		if f.exceeds(end) {
-			return fmt.Sprintf("the restore lacks commits that are in %s: it ended at %s, but that database has a commit at %s. "+
-				"To keep them, undo the restore with gausskit set-aside --undo; to accept their loss, delete that directory", f.Dir, end.RestoreEnd, f.LastCommit)
+		if !f.exceeds(end) {
+			continue
 		}
+		hint := ""
+		if f.SystemID != end.Source {
+			hint = "The backup is not of that database, so check that setup.restore reads its repository, and not an older one. "
+		}
+		return fmt.Sprintf("the restore lacks commits that are in %s: it ended at %s, but that database has a commit at %s. %s"+
+			"To keep them, undo the restore with gausskit set-aside --undo; to accept their loss, delete that directory", f.Dir, end.RestoreEnd, f.LastCommit, hint)
 	}
 	return ""
 }

@@ -49,17 +49,19 @@ func TestRestoreIsComparedWithWhatWasSetAside(t *testing.T) {
 		end      ha.RestoreEnd
 		warns    bool
 	}{
-		"complete":         {7, "", at(100, 5), false},
-		"ends earlier":     {7, "", ha.RestoreEnd{LSN: 90}, true},
-		"another timeline": {7, "", at(200, 4), true},
-		"a target":         {7, "point", at(90, 4), false},
-		"another database": {8, "", at(90, 4), false},
+		"complete":                            {7, "", at(100, 5), false},
+		"ends earlier":                        {7, "", ha.RestoreEnd{LSN: 90}, true},
+		"another timeline":                    {7, "", at(200, 4), true},
+		"a target":                            {7, "point", at(90, 4), false},
+		"an older repository":                 {8, "", at(200, 4), true},
+		"an older repository without commits": {8, "", ha.RestoreEnd{LSN: 200}, true},
+		"a later database":                    {8, "", at(90, 6), false},
 	} {
 		j, aside := newJob(t, "true"), t.TempDir()
 		j.Name = c.target
 		wants(t, os.Mkdir(aside+"/global", 0o700), "")
 		wants(t, restore.Records{RunDir: j.RunDir}.AddFormer(restore.Former{Dir: aside, SystemID: 7, LastCommit: walfile.Commit{Start: 100, Time: second(5)}}), "")
-		wants(t, j.SaveEnd(c.systemID, c.end), "")
+		wants(t, j.SaveEnd(c.systemID, second(1), c.end), "")
 		warns := func() bool {
 			o := ha.Observation{Answers: true, Data: ha.DataPresent}
 			j.Report(&o, nil)

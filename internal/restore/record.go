@@ -75,6 +75,8 @@ type savedEnd struct {
 	// Source is the system identifier of the backup. It is set only if the restore had no target, and so
 	// was meant to have all commits of that database.
 	Source uint64 `json:"source,string,omitempty"`
+	// Taken is when the backup was taken. It stands for the last commit if none was replayed.
+	Taken time.Time `json:"taken,omitzero"`
 }
 
 func (r Records) readEnd() (end savedEnd) {
@@ -84,8 +86,23 @@ func (r Records) readEnd() (end savedEnd) {
 	return end
 }
 
+// DescribeInvalid returns a warning about databases whose DROP DATABASE did not finish, or "" if there
+// are no names. The server deletes the files before it commits the drop, so a restore that stops at that
+// commit has already lost them.
+func (j *Job) DescribeInvalid(names string) string {
+	if names == "" {
+		return ""
+	}
+	text := "DROP DATABASE did not finish for " + names + ", whose data is unusable; run it again"
+	if end := (Records{DataDir: j.DataDir}).readEnd(); end.LSN != 0 {
+		text += fmt.Sprintf(". If the restore was meant to undo the drop, it went too far: it ended at %s. "+
+			"Restore again to a time before that last transaction", end.RestoreEnd)
+	}
+	return text
+}
+
 func (j *Job) saveEnd(plan Recovery) error {
-	end := savedEnd{RestoreEnd: j.end}
+	end := savedEnd{RestoreEnd: j.end, Taken: j.backup.taken}
 	if plan.target() == "" {
 		end.Source = j.backup.systemID
 	}

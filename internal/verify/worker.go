@@ -119,7 +119,7 @@ func (w *worker) hello(ctx context.Context, a *reply) error {
 	if a.Standby = s.standby; !s.gauss && !s.checksums {
 		a.Notes = append(a.Notes, "data checksums are off, so only the comparison between members can find a changed value")
 	}
-	closed, err := s.query(ctx, "SELECT datname FROM pg_database WHERE NOT datallowconn AND datname <> 'template0'")
+	closed, err := s.query(ctx, "SELECT datname FROM pg_database WHERE (NOT datallowconn OR datconnlimit = -2) AND datname <> 'template0'")
 	for _, v := range closed {
 		a.Closed = append(a.Closed, v[0])
 	}
