@@ -55,6 +55,7 @@ type Job struct {
 	archived     string // see Verification.Archived
 
 	backup     backupInfo    // set by fetch
+	sourceID   ID            // set by fetch; the restore ID of the cluster that was backed up, if it has one
 	walCommand string        // set by Plan; the restore_command as it was configured
 	end        ha.RestoreEnd // set by Recover
 	early      bool          // set by Recover
@@ -168,6 +169,7 @@ func (j *Job) fetch(ctx context.Context) (err error) {
 	if err := errors.Join(j.noteLinkedTablespaces(), j.checkBackup(), os.Chmod(j.DataDir, 0o700)); err != nil {
 		return err
 	}
+	j.sourceID, _ = ReadID(j.DataDir) // without it, a command that needs it fetches no WAL, and the restore fails
 	// The slots belong to the source cluster's standbys and subscribers. In openGauss, a slot can also
 	// archive WAL to object storage.
 	slots := filepath.Join(j.DataDir, "pg_replslot")

@@ -212,3 +212,18 @@ func TestRestoreWithoutArchiveMustBeRequested(t *testing.T) {
 		wants(t, j.Recover(t.Context(), command.Cmd{Path: "/bin/false"}, plan), want)
 	}
 }
+
+func TestWALIsFetchedWithTheRestoreIDOfTheSource(t *testing.T) {
+	const source = "20260314-101500"
+	j := newJob(t, "mkdir global; head -c 99 /dev/zero > global/pg_control; echo "+source+" > "+restore.IDFile)
+	wants(t, j.Do(t.Context(), func(context.Context) error { return nil }), "")
+	plan := j.Plan(func(name string) string {
+		return map[string]string{"restore_command": "cp /archive/$(cat gausskit.restored)/%f %p"}[name]
+	})
+	if got := plan["restore_command"]; !strings.Contains(got, "/archive/"+source+"/%f") {
+		t.Errorf("restore_command is %q, want the archive of %s", got, source)
+	}
+	if id, err := restore.ReadID(j.DataDir); err != nil || id == source {
+		t.Errorf("the restored database has the ID %q, %v; want a new one", id, err)
+	}
+}
