@@ -169,6 +169,13 @@ func durability(s *ha.ClusterStatus) string {
 		if !g.Since.IsZero() {
 			text += " since " + g.Since.Format(time.DateTime)
 		}
+		return text
+	}
+	for _, m := range s.Members {
+		serves := m.Name == s.Primary && m.Alive && m.Status.State == ha.StatePrimary
+		if serves && m.Status.SyncK < d.K {
+			return fmt.Sprintf("%s, durability.k is %d, but the primary reports that commits wait for %d of the standbys", mode, d.K, m.Status.SyncK)
+		}
 	}
 	return text
 }
