@@ -233,7 +233,8 @@ func (h Host) execute(p *Plan) error {
 		}
 		m := p.Moves[p.Done]
 		if err := m.execute(); errors.Is(err, syscall.EXDEV) {
-			return fmt.Errorf("cannot move %s, because %s is a mount point: move %s to another volume yourself, and then run gausskit set-aside again", m.What, m.From, m.subject())
+			return fmt.Errorf("cannot move %s, because %s and %s are on different volumes: move %[4]s into %[3]s yourself, for example with mv, and then run gausskit set-aside again",
+				m.What, m.From, m.To, m.subject())
 		} else if err != nil {
 			return fmt.Errorf("cannot move %s to %s: %w; correct this, and then run gausskit set-aside again", m.What, m.To, err)
 		}
@@ -262,7 +263,7 @@ func (m Move) subject() string {
 	if len(m.Names) == 1 {
 		return filepath.Join(m.From, m.Names[0])
 	}
-	return "its contents"
+	return "the contents of " + m.From
 }
 
 // execute can be repeated after an interruption.
