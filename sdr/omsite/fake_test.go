@@ -42,6 +42,7 @@ type fake struct {
 	gone    string             // a machine that does not answer
 	clients bool               // if true, a simulated client tries to write to every server before each command
 	acked   []string           // the writes that were acknowledged to the client
+	noLogin bool               // the operator gives no replication user
 	single  bool               // at most one server may accept writes
 
 	password string // the replication user's password, if it is not fakePassword

@@ -69,6 +69,9 @@ func (w *fake) sites() (north, south *Site) {
 	make := func(name string) *Site {
 		c := Config{Name: name, Partner: map[string]string{"north": "south", "south": "north"}[name], HasCM: w.cm != nil, Port: 26000, Exec: w, Patience: 20 * time.Second, Poll: w.poll, Env: []string{"GAUSSHOME=/app", "PGHOST=/run"},
 			Login: func(context.Context) (gssdr.Login, error) { return gssdr.NewLogin("dr_user", fakePassword) }}
+		if w.noLogin {
+			c.Login = func(context.Context) (gssdr.Login, error) { return gssdr.Login{}, errors.New("no user was given") }
+		}
 		if w.array != nil {
 			c.Storage, c.Env = w.array.storage, append(c.Env, "DSS_HOME=/dss")
 		}
@@ -431,10 +434,16 @@ func TestRelationOfGsSdrIsContinued(t *testing.T) {
 		maps.DeleteFunc(h.files, func(name, _ string) bool { return strings.Contains(name, recordDir) })
 		h.files[cabin+".streaming_start_primary.step"] = "7_build_dn_instance_step"
 	}
-	w.clients, w.single = true, true
+	const toolRule = "host all omm 10.0.0.1/32 trust\n"
+	hba := w.hosts["s1"].node.Dir + "/" + hbaFile
+	w.hosts["s1"].files[hba] += toolRule
+	w.clients, w.single, w.noLogin = true, true, true
 	w.run(switchover)
 	if n := w.missing(); n > 0 {
 		t.Errorf("%d rows are lost", n)
+	}
+	if rules := w.hosts["s1"].files[hba]; !strings.Contains(rules, toolRule) {
+		t.Errorf("the switchover has removed a rule of gs_sdr:\n%s", rules)
 	}
 	north, south := w.sites()
 	st, err := north.Look(t.Context())

@@ -4,6 +4,7 @@
 package omsite
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -108,20 +109,17 @@ func (s *Site) rules(ctx context.Context, n *Node, change func(p gssdr.Relation,
 	if err != nil {
 		return err
 	}
-	if r.User == "" && s.c.Login != nil { // a relation created by gs_sdr
-		l, err := s.loginFor(ctx)
-		if err != nil {
-			return err
-		}
-		r.User = l.Name
-	}
 	name, err := s.must(ctx, n, nil, "id", "-un")
 	if err != nil {
 		return err
 	}
+	// A relation that gs_sdr created has no recorded user. Its only new rule is the one that rejects the
+	// other site, and the server ignores the user of that rule.
+	osUser := strings.TrimSpace(name)
+	user := cmp.Or(r.User, osUser)
 	err = s.edit(ctx, n, path.Join(n.Dir, hbaFile), func(text string) (string, error) {
 		h := conf.ParseHBA(hbaFile, text)
-		if err := change(p, h, r.User, strings.TrimSpace(name)); err != nil {
+		if err := change(p, h, user, osUser); err != nil {
 			return "", err
 		}
 		return h.String(), nil

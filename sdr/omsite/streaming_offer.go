@@ -116,7 +116,7 @@ func (s streaming) settle() []plan.Step {
 			do("restore the previous wal_keep_segments", func(ctx context.Context) error { return s.restoreSettings(ctx, beforeTask) }),
 			do("remove the rules for builds from "+hbaFile, func(ctx context.Context) error {
 				r, err := s.load(ctx)
-				if err != nil || len(r.Peers) == 0 {
+				if err != nil || len(r.Peers) == 0 || r.isFromGsSdr() {
 					return err
 				}
 				return s.onEach(ctx, func(ctx context.Context, n *Node) error { return s.rules(ctx, n, endRewind) })
@@ -130,8 +130,10 @@ func (s streaming) settle() []plan.Step {
 			if len(r.Moment) > 0 {
 				return "the settings are not restored", nil
 			}
-			if why, err := s.remainingBuildRules(ctx, r); err != nil || why != "" {
-				return why, err
+			if !r.isFromGsSdr() {
+				if why, err := s.remainingBuildRules(ctx, r); err != nil || why != "" {
+					return why, err
+				}
 			}
 			return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
 				if slots, err := s.staleSlots(ctx, n, r); err != nil || len(slots) > 0 {
@@ -148,6 +150,10 @@ func (s streaming) settle() []plan.Step {
 		})},
 	}}
 }
+
+// isFromGsSdr reports whether gs_sdr created a streaming relation. The rules for builds then belong to
+// that tool, which keeps them for as long as the clusters are paired.
+func (r record) isFromGsSdr() bool { return r.User == "" }
 
 // staleSlots returns the slots that a server of a standby site still has for the other site's main
 // standby. They remain from the time when it was the primary, and would retain WAL forever.
