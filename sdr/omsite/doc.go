@@ -51,7 +51,7 @@
 //
 // On clusters managed by CM, the package can continue a relation that gs_sdr or gs_ddr created
 // ([Config.Partner]). It maintains the tool's files: the record of the two clusters, the status and
-// the locks. It does not track what the tool does, so after a failover with the tool, stop the
+// the locks. It follows a switchover by the tool. After a failover with the tool, stop the
 // relation on both sites.
 //
 // # Unreachable machines

@@ -23,6 +23,8 @@ const (
 	recordDir    = "gausskit_sdr"
 	relationFile = "relation.json"
 	progressFile = "progress.json"
+	// rewriteFile has the save count of the last record for which the files of gs_sdr or gs_ddr were rewritten.
+	rewriteFile = "tool_files"
 )
 
 // record is the state of a site's disaster recovery relation, which this package's steps save on
@@ -83,7 +85,7 @@ func (s *Site) load(ctx context.Context) (newest record, err error) {
 		}
 		failed[i] = err
 	})
-	seen, errs := 0, []error(nil)
+	seen, holder, errs := 0, 0, []error(nil)
 	for i, r := range all {
 		if failed[i] != nil {
 			errs = append(errs, failed[i])
@@ -91,13 +93,16 @@ func (s *Site) load(ctx context.Context) (newest record, err error) {
 		}
 		seen++
 		if r.Saved >= newest.Saved {
-			newest = r
+			newest, holder = r, i
 		}
 	}
-	if err := s.enough(seen, errs); err != nil || newest.Saved > 0 {
+	if err := s.enough(seen, errs); err != nil {
 		return newest, err
 	}
-	return s.adopt(ctx)
+	if newest.Saved == 0 {
+		return s.adopt(ctx)
+	}
+	return s.followTool(ctx, s.nodes()[holder], newest)
 }
 
 // updateRecord modifies the relation record and saves it on the nodes.

@@ -47,6 +47,9 @@ func (s *Site) writeToolFiles(ctx context.Context, old, new record) error {
 		if new.Partner == "" {
 			return s.remove(ctx, n, s.toolDir(n))
 		}
+		if err := s.write(ctx, n, path.Join(s.files(n), rewriteFile), fmt.Append(nil, new.Saved+1)); err != nil {
+			return err
+		}
 		if err := s.write(ctx, n, path.Join(s.toolDir(n), names.Record), []byte(s.pairOf(new).Record())); err != nil {
 			return err
 		}
@@ -96,15 +99,43 @@ func (s *Site) adopt(ctx context.Context) (r record, err error) {
 		for _, peer := range p.Remote.Nodes {
 			r.Peers = append(r.Peers, peer.DataIP)
 		}
-		switch output {
-		case gssdr.StatusArchive, gssdr.StatusArchiveFail, gssdr.StatusFullBackup, gssdr.StatusBackupFail:
-			r.Role = sdr.RolePrimary
-		case gssdr.StatusRecovery, gssdr.StatusRecoveryFail, gssdr.StatusRestore, gssdr.StatusRestoreFail:
-			r.Role = sdr.RoleStandby
-		}
+		r.Role = roleIn(output)
 		return r, nil
 	}
 	return r, nil
+}
+
+// roleIn returns the role of a site with the given status, or "".
+func roleIn(status gssdr.Status) sdr.Role {
+	switch status {
+	case gssdr.StatusArchive, gssdr.StatusArchiveFail, gssdr.StatusFullBackup, gssdr.StatusBackupFail:
+		return sdr.RolePrimary
+	case gssdr.StatusRecovery, gssdr.StatusRecoveryFail, gssdr.StatusRestore, gssdr.StatusRestoreFail:
+		return sdr.RoleStandby
+	}
+	return ""
+}
+
+// followTool returns the record with the other role, if gs_sdr or gs_ddr has switched the sites over
+// since node n saved it.
+func (s *Site) followTool(ctx context.Context, n *Node, r record) (record, error) {
+	if !s.c.HasCM || r.Role != sdr.RolePrimary && r.Role != sdr.RoleStandby {
+		return r, nil
+	}
+	text, _, err := s.read(ctx, n, path.Join(s.toolDir(n), s.procedures().tool().Names().Status))
+	status, _ := gssdr.ParseStatus(string(text)) // a missing or damaged file has no role
+	role := roleIn(status)
+	if err != nil || role == "" || role == r.Role {
+		return r, err
+	}
+	// This package may have written the status itself, and stopped before it saved the record. Without
+	// rewriteFile, that cannot be ruled out.
+	rewritten, known, err := s.read(ctx, n, path.Join(s.files(n), rewriteFile))
+	if err != nil || !known || string(rewritten) == fmt.Sprint(r.Saved+1) {
+		return r, err
+	}
+	return record{Saved: r.Saved, Partner: r.Partner, Role: role, User: r.User, Peers: r.Peers, PeerPort: r.PeerPort,
+		Settings: r.Settings, Moment: r.Moment, Login: r.Login, Copied: r.Copied, Whole: r.Whole}, nil
 }
 
 // removeToolSteps removes the step files that the tool left behind for an unfinished task. While
