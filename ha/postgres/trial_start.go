@@ -142,6 +142,9 @@ func (e *Engine) trialSettings(files serverFiles) map[string]string {
 // trialStart returns the error that keeps a server from starting with the configuration. It returns
 // "" if there is none, or if the trial could not be run.
 func (e *Engine) trialStart(ctx context.Context, files serverFiles) string {
+	if fault := e.dataFault(files.settings); fault != "" {
+		return fault
+	}
 	const timeout = 10 * time.Second // ssl_passphrase_command may wait for input
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -128,6 +128,42 @@ func TestValuesThatOnlyAStartRejects(t *testing.T) {
 	expectError(t, "CheckRestart with a bad user name map", m.engine.CheckRestart(ctx), "pg_ident.conf")
 }
 
+func TestValuesThatTheDataRulesOut(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	needPostgres(t)
+	ctx, m := testContext(t), newCopy(t, tempDir(t), "m1")
+	m.cfg.Parameters["wal_level"], m.cfg.Parameters["max_prepared_transactions"] = "logical", "5"
+	m.replaceEngine()
+	m.start(ctx, t)
+	conn, err := m.connect(ctx)
+	must(t, err)
+	defer conn.Close(ctx)
+	exec := func(statements ...string) {
+		for _, statement := range statements {
+			_, err := conn.Exec(ctx, statement)
+			must(t, err)
+		}
+	}
+	exec("SELECT pg_create_logical_replication_slot('changes', 'pgoutput'), pg_create_physical_replication_slot('backup')",
+		"BEGIN", "SELECT txid_current()", "PREPARE TRANSACTION 'order'", "CHECKPOINT")
+	cases := []struct{ name, value, want string }{
+		{"wal_level", "replica", "slot changes"},
+		{"max_replication_slots", "1", "2 replication slots"},
+		{"max_prepared_transactions", "0", "1 transactions"},
+	}
+	review := func(name, value string) error {
+		_, _, err := m.engine.Review(ctx, m.with(map[string]string{name: value}), nil, []string{name})
+		return err
+	}
+	for _, c := range cases {
+		expectError(t, "Review of "+c.name, review(c.name, c.value), c.want)
+	}
+	exec("SELECT pg_drop_replication_slot('changes')", "ROLLBACK PREPARED 'order'")
+	for _, c := range cases {
+		must(t, review(c.name, c.value))
+	}
+}
+
 // TestReloadIsProven covers values that the running server does not take, or that break new sessions.
 func TestReloadIsProven(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
