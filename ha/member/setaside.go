@@ -91,7 +91,10 @@ func describeSetAside(p *setaside.Plan) SetAsidePlan {
 	for _, m := range p.Moves {
 		out.Steps = append(out.Steps, fmt.Sprintf("move %s from %s to %s", m.What, m.From, m.To))
 	}
-	out.Risk = archiveRisk(p)
+	if out.Risk = archiveRisk(p); p.Subscribes { // an undo has no risk for the archive
+		out.Risk = "a publisher does not send changes twice, so the old database's subscriptions will skip whatever the restored database has received. " +
+			"If you have enabled a subscription since the restore, truncate its tables and create it again after the undo"
+	}
 	return out
 }
 

@@ -58,6 +58,8 @@ type Plan struct {
 	Tablespaces []string `json:"tablespaces,omitempty"`
 	// Unarchived is the number of WAL files that the server had yet to archive.
 	Unarchived int `json:"unarchived,omitempty"`
+	// Subscribes is set for an undo if the database that it replaces has replication origins.
+	Subscribes bool `json:"subscribes,omitempty"`
 	// Database describes the WAL in the data directory.
 	Database restore.Former `json:"database,omitzero"`
 }

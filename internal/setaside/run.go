@@ -102,7 +102,16 @@ func (h Host) newPlan(ctx context.Context, undo string) (*Plan, error) {
 	} else if err != nil {
 		return nil, err
 	}
+	p.Subscribes = h.hasOrigins()
 	return p, errors.Join(p.undo(earlier), h.checkUnused(p))
+}
+
+// hasOrigins reports whether the database had a replication origin at its last checkpoint. Each
+// subscription has one.
+func (h Host) hasOrigins() bool {
+	const empty = 8 // a magic number and a checksum (CheckPointReplicationOrigin in origin.c)
+	info, err := os.Stat(filepath.Join(h.DataDir, "pg_logical", "replorigin_checkpoint"))
+	return h.DataDir != "" && err == nil && info.Size() > empty
 }
 
 // ids lists the plans that can be undone.

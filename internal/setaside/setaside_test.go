@@ -158,3 +158,18 @@ func FuzzJournal(f *testing.F) {
 		}
 	})
 }
+
+func TestUndoNotesSubscriptions(t *testing.T) {
+	for size, want := range map[int]bool{8: false, 24: true} {
+		_, h := newHost(t)
+		p, err := h.Run(t.Context(), "", accept)
+		must(t, err)
+		dir := filepath.Join(h.DataDir, "pg_logical")
+		must(t, errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, "replorigin_checkpoint"), make([]byte, size), 0o600)))
+		undo, err := h.Run(t.Context(), p.ID, accept)
+		must(t, err)
+		if undo.Subscribes != want {
+			t.Errorf("with %d bytes of origins, Subscribes = %t, want %t", size, undo.Subscribes, want)
+		}
+	}
+}
