@@ -217,7 +217,7 @@ func (p *Plan) planFailover(c *Cluster, policy Policy) {
 	p.step("the other members follow it; those that have diverged are rewound or copied")
 	if m := c.Member(target); m != nil && (asynchronous(c.Rules) || p.Order.Force) {
 		if lost := shared(&c.Reign, m).Behind(lastKnown(c)); lost > 0 || asynchronous(c.Rules) {
-			p.Risk = fmt.Sprintf("acknowledged writes after %s may be lost, at least %s of WAL", m.Status.LSN, lost)
+			p.Risk = fmt.Sprintf("acknowledged writes after %s may be lost, at least %s of WAL", shared(&c.Reign, m), lost)
 		}
 	}
 	if obstacle != "" && p.Risk == "" {
