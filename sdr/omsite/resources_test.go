@@ -24,7 +24,7 @@ func TestResourceFileAsUsersSaveIt(t *testing.T) {
 func FuzzVirtualIPs(f *testing.F) {
 	f.Add([]byte(resourceFile))
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		if got, err := virtualIPs(raw); slices.Contains(got, "") || err != nil && got != nil {
+		if got, err := virtualIPs(raw); slices.Contains(got, "") || (err != nil && got != nil) {
 			t.Errorf("virtualIPs(%q) = %q, %v", raw, got, err)
 		}
 	})

@@ -6,6 +6,8 @@ package omsite_test
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -94,6 +96,41 @@ func (w *world) servers() (all []server) {
 		}
 	}
 	return all
+}
+
+// TestFenceOfARealServerThatRefusesLogins fails over from a site whose primary still serves its
+// clients, but admits no new ones.
+func TestFenceOfARealServerThatRefusesLogins(t *testing.T) {
+	if !isReal {
+		t.Skip("needs real servers in GAUSSHOME")
+	}
+	w := newWorld(t)
+	if w == nil {
+		return // the test has already run in a separate network namespace
+	}
+	w.run(sdr.Start(w.north, w.south))
+	old := w.p.Members[0]
+	hba := filepath.Join(old.Dir, "pg_hba.conf")
+	rules, err := os.ReadFile(hba)
+	if err == nil {
+		err = os.WriteFile(hba, append([]byte("local all all reject\n"), rules...), 0)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.p.Must(old, "gs_ctl", "reload", "-D", old.Dir)
+	w.p.Eventually("the primary refuses logins", func() bool { return w.p.Ask(old, "select 1").Exit != 0 })
+	if out := w.p.Try(old, "gs_ctl", "status", "-D", old.Dir); out.Exit != 0 {
+		t.Fatalf("the primary should still be running: %s", out.Text)
+	}
+
+	w.run(sdr.Failover(w.south, w.north))
+	for _, m := range w.p.Members {
+		if out := w.p.Try(m, "gs_ctl", "status", "-D", m.Dir); !strings.Contains(out.Text, "no server running") {
+			t.Errorf("%s of the old site is not stopped: %s", m.Name, out.Text)
+		}
+	}
+	w.s.SQL(w.s.Members[0], "insert into t values (1)")
 }
 
 // TestRelationLifecycle runs through the lifecycle of a relation while a client writes.

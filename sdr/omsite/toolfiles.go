@@ -119,7 +119,7 @@ func roleIn(status gssdr.Status) sdr.Role {
 // followTool returns the record with the other role, if gs_sdr or gs_ddr has switched the sites over
 // since node n saved it.
 func (s *Site) followTool(ctx context.Context, n *Node, r record) (record, error) {
-	if !s.c.HasCM || r.Role != sdr.RolePrimary && r.Role != sdr.RoleStandby {
+	if !s.c.HasCM || (r.Role != sdr.RolePrimary && r.Role != sdr.RoleStandby) {
 		return r, nil
 	}
 	text, _, err := s.read(ctx, n, path.Join(s.toolDir(n), s.procedures().tool().Names().Status))

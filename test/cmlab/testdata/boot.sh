@@ -44,7 +44,7 @@ if [ ! -d /home/omm ]; then
 		export GAUSSHOME=/opt/huawei/install/app GPHOME=/opt/huawei/install/om GAUSSLOG=/opt/huawei/log/omm
 		export PGHOST=/opt/huawei/tmp PGPORT=15400 GAUSS_ENV=2 GS_CLUSTER_NAME=orders USER=omm
 		export LD_LIBRARY_PATH=\$GAUSSHOME/lib
-		export PATH=\$GAUSSHOME/bin:\$GPHOME/script:\$GPHOME/script/gspylib/pssh/bin:$(dirname "$dir"):/usr/bin:/usr/sbin
+		export PATH=\$GAUSSHOME/bin:\$GPHOME/script:\$GPHOME/script/gspylib/pssh/bin:$(dirname "$dir"):${GAUSSKIT_OM_PYTHON:+$GAUSSKIT_OM_PYTHON:}/usr/bin:/usr/sbin
 	END
 	cp /home/omm/.bashrc /etc/profile
 	chown -R omm:dbgrp /home/omm /etc/gausskit /opt/huawei/{tmp,log,data,install/data}
