@@ -30,10 +30,10 @@ func (s *Site) runCM(ctx context.Context, args ...string) (plan.Result, error) {
 const onOwnNode = `id=$(cm_ctl view -N | sed -n 's/^node://p'); exec cm_ctl "$@" -n "${id:?cm_ctl view shows no node}"`
 
 // controlCM stops or starts CM, and returns the result of a cm_ctl that failed, if any did. For a whole
-// cluster, cm_ctl waits a minute for an unreachable machine. A failover of a streaming cluster therefore
-// addresses each remaining node by itself, as gs_sdr does.
+// cluster, cm_ctl waits a minute for an unreachable machine. A failover therefore addresses each
+// remaining node by itself, as gs_sdr does.
 func (s *Site) controlCM(ctx context.Context, args ...string) (result plan.Result, err error) {
-	if s.c.Storage != "" || !s.skipsAnyNode(ctx) {
+	if !s.skipsAnyNode(ctx) {
 		return s.runCM(ctx, args...)
 	}
 	var mu sync.Mutex

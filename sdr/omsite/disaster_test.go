@@ -216,9 +216,9 @@ func TestConfirmationWarnsOfCM(t *testing.T) {
 func TestNodeThatCMDoesNotList(t *testing.T) {
 	onKinds(t, []siteKind{{gssdr.Stream, true}}, func(t *testing.T, w *fake) {
 		w.before = func(h *fakeHost, args []string) (plan.Result, bool) {
-			return out("[conf of node(1)]\n%s = 2\n", doubleMode), h.site == "north" && args[0] == "cm_ctl" && args[1] == "list"
+			return plan.Result{}, h == w.hosts["n2"] && slices.Contains(args, ownParameters) && args[4] == "list"
 		}
-		if err := w.runner(switchover).Run(t.Context()); err == nil || !strings.Contains(err.Error(), "for 1 of 3 nodes") {
+		if err := w.runner(switchover).Run(t.Context()); err == nil || !strings.Contains(err.Error(), "shows "+doubleMode+" as []") {
 			t.Errorf("got %v", err)
 		}
 	})

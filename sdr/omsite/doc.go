@@ -45,7 +45,7 @@
 // started by CM or directly. A switchover shuts the old primary cluster down cleanly. The standby
 // cluster is promoted only after it has replayed the checkpoint at the end of the WAL. For actions
 // that require the storage array's console, a step asks the operator. [gssdr.Stream] was tested on
-// real servers with a stand-in for CM. No storage array was tested.
+// real servers with CM 7.0.0-RC2, without I/O fencing. No storage array was tested.
 //
 // # Relations created by openGauss's tools
 //

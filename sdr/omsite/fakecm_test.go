@@ -4,7 +4,6 @@
 package omsite
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -106,16 +105,6 @@ func (m *fakeCM) ctl(w *fake, site string, args []string) plan.Result {
 		m.elect(w, all)
 	}
 	return plan.Result{}
-}
-
-// list prints a parameter for each node that cm_ctl reaches.
-func (m *fakeCM) list(w *fake, site, name, value string) (r plan.Result) {
-	for i, h := range w.at(site) {
-		if w.isUp(h) {
-			r.Stdout = fmt.Appendf(r.Stdout, "\n[conf of node(%d)]\nlog_dir = 'log'\n%s = %s\n", i+1, name, value)
-		}
-	}
-	return r
 }
 
 // elect starts the stopped servers and elects a leader. If the three mode settings disagree, it

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
@@ -36,6 +37,8 @@ type fakeDSS struct {
 	mode    string // the run mode with which the database was started
 	mute    bool   // the WAL ends at a segment boundary, so a streaming main standby rejects logins
 	control string // state in the control file, which all servers of a site share
+
+	cmAgent, cmServer string // ss_double_cluster_mode in CM's files; cmServer is empty if the node has no cm_server
 }
 
 const dualInst = "/dss/cfg/dss_inst.ini"
@@ -52,7 +55,7 @@ func newDual(t *testing.T, storage gssdr.Storage, hasCM bool) *fake {
 		h.files["/data/"+confFile] = "port = 26000\nss_dss_data_vg_name = '+data'\n"
 		h.files["/data/"+hbaFile] = "local all all trust\nhost all all 127.0.0.1/32 trust\n"
 		h.files[dualInst] = fmt.Sprintf("INST_ID=%d\n", i%2)
-		h.dss = fakeDSS{serves: true, mode: string(runAlone), control: "in production"}
+		h.dss = fakeDSS{serves: true, mode: string(runAlone), control: "in production", cmAgent: "0", cmServer: "0"}
 	}
 	w.replicate()
 	return w
@@ -189,7 +192,10 @@ func (h *fakeHost) doDual(w *fake, c plan.Command) (plan.Result, bool) {
 		}
 		return h.dualCtl(w, c.Args[1:]), true
 	case "cm_ctl":
-		return w.cm[h.site].dual(w, h.site, c.Args[1:]), true
+		if c.Args[1] != "query" {
+			w.waitsForMachine(h.site, time.Minute)
+		}
+		return w.cm[h.site].dual(w, h.site, w.at(h.site), c.Args[1:]), true
 	case "dsscmd":
 		return h.dsscmd(w, c.Args[1:]), true
 	case "env":
@@ -204,6 +210,12 @@ func (h *fakeHost) doDual(w *fake, c plan.Command) (plan.Result, bool) {
 				state = 1
 			}
 			return plan.Result{Stdout: []byte{3, 0, 0, 0, 2, 0, 0, 0, state, 0, 0, 0}}, true
+		}
+		if c.Args[2] == onOwnNode {
+			return w.cm[h.site].dual(w, h.site, []*fakeHost{h}, c.Args[4:]), true
+		}
+		if c.Args[2] == ownParameters {
+			return w.cm[h.site].parameters(w, h, c.Args[4:]), true
 		}
 		if c.Args[2] == findStorage {
 			return plan.Result{}, true
@@ -306,49 +318,69 @@ func (h *fakeHost) dualCtl(w *fake, args []string) plan.Result {
 	return plan.Result{}
 }
 
-// dual is the variant of ctl for a cluster on shared storage.
-func (m *fakeCM) dual(w *fake, site string, args []string) plan.Result {
-	at := map[string]*string{"--agent": &m.agent, "--server": &m.server}
+// parameters sets, reloads or lists the parameters in one node's files.
+func (m *fakeCM) parameters(w *fake, h *fakeHost, args []string) plan.Result {
+	own, latest := &h.dss.cmAgent, &m.agent
+	if args[1] == cmServer {
+		own, latest = &h.dss.cmServer, &m.server
+	}
+	switch {
+	case *own == "":
+		return plan.Result{Exit: notThere}
+	case args[0] == "set":
+		_, *own, _ = strings.Cut(args[3], "=")
+		*latest = *own
+	case args[0] == "reload" && !m.runs:
+		w.t.Error("CM was asked to reload its files while it is not running")
+	case args[0] == "list":
+		return out("\n[conf of node(1)]\nlog_dir = 'log'\n%s = %s\n", doubleMode, *own)
+	}
+	return plan.Result{}
+}
+
+// dual is the variant of ctl for some or all nodes of a cluster on shared storage.
+func (m *fakeCM) dual(w *fake, site string, nodes []*fakeHost, args []string) plan.Result {
+	const file = "/app/bin/" + stopFile
+	nodes = slices.DeleteFunc(nodes, func(h *fakeHost) bool { return !w.isUp(h) })
 	switch args[0] {
 	case "query":
 		return m.ctl(w, site, args)
 	case "stop":
-		m.turn(w, site, false)
-		for _, h := range w.at(site) {
+		for _, h := range nodes {
 			h.quit(w, args[2] == "f")
-			h.dss.serves = false
+			h.dss.serves, h.files[file] = false, "0\n2\n3\n"
 		}
 		if w.array.hasty > 0 {
 			w.array.hasty--
 			w.at(site)[0].dss.control = "in production"
 			w.share(w.at(site)[0])
 		}
-	case "set":
-		_, *at[args[2]], _ = strings.Cut(args[4], "=")
-	case "reload":
-		if !m.runs {
-			w.t.Error("CM was asked to reload its files while it is not running")
-		}
-	case "list":
-		return m.list(w, site, doubleMode, *at[args[2]])
 	case "start":
-		m.turn(w, site, true)
-		for _, h := range w.at(site) {
-			if !w.isUp(h) {
-				continue
-			}
-			if h.dss.alone {
-				w.t.Errorf("CM starts %s while its dssserver maintains the volumes", h.node.Name)
-			}
-			if h.dss.serves = true; !h.runs {
-				h.runs, h.role = true, roleStandby
-				h.dss.mode = map[string]string{"0": string(runAlone), "1": string(runPrimary), "2": string(runStandby)}[m.agent]
-			}
+		for _, h := range nodes {
+			delete(h.files, file)
+			h.startByCM(w)
+		}
+		if w.replicateDual(); w.isMute(site) { // cm_ctl waits until the cluster is Normal
+			limit, _ := time.ParseDuration(args[2] + "s")
+			w.waited += limit
 		}
 	default:
 		w.t.Errorf("cm_ctl %v", args)
 	}
+	m.runs = slices.ContainsFunc(w.at(site), func(h *fakeHost) bool { return w.isUp(h) && h.files[file] == "" })
+	m.headless = m.headless && m.runs
 	return plan.Result{}
+}
+
+// startByCM starts a node's servers in the run mode that its own agent has.
+func (h *fakeHost) startByCM(w *fake) {
+	if h.dss.alone {
+		w.t.Errorf("CM starts %s while its dssserver maintains the volumes", h.node.Name)
+	}
+	if h.dss.serves = true; !h.runs && !strings.Contains(h.files["/data/"+confFile], fakeVirtualIP) {
+		h.runs, h.role = true, roleStandby
+		h.dss.mode = map[string]string{"0": string(runAlone), "1": string(runPrimary), "2": string(runStandby)}[h.dss.cmAgent]
+	}
 }
 
 func (h *fakeHost) dualSQL(w *fake, text string) (r plan.Result) {
@@ -360,15 +392,15 @@ func (h *fakeHost) dualSQL(w *fake, text string) (r plan.Result) {
 		switch {
 		case strings.TrimSpace(st) == "", has("pg_terminate_backend"):
 		case has("pg_stat_get_stream_replications"):
-			state := stateNormal
-			if h.role == roleMain && h.upstream == nil {
-				state = "Need repair"
+			detail := h.detail
+			if h.role == roleMain && h.upstream == nil && detail == stateNormal {
+				detail = "Disconnected"
 			}
 			role := h.role
 			if text := h.files["/data/"+confFile]; role == rolePrimary && settingIn(text, "ss_disaster_mode") != nil && !strings.Contains(text, "remotehost=") {
 				role = roleUnknown
 			}
-			row("role", role, state, h.detail)
+			row("role", role, stateNormal, detail) // db_state ignores replication
 		case has("pg_last_xlog_replay_location"):
 			row("replay", "0", h.end().String())
 		case has("pg_stat_get_wal_receiver"):

@@ -65,8 +65,18 @@ func (s *Site) remove(ctx context.Context, n *Node, paths ...string) error {
 	return err
 }
 
-// edit changes an existing file.
+// edit changes an existing file. It starts again if the file is replaced in the meantime, as it is
+// on a standby whenever the primary reloads its own configuration files.
 func (s *Site) edit(ctx context.Context, n *Node, path string, change func(text string) (string, error)) error {
+	const tries = 3
+	for try := 1; ; try++ {
+		if err := s.editOnce(ctx, n, path, change); !errors.Is(err, errChanged) || try == tries {
+			return err
+		}
+	}
+}
+
+func (s *Site) editOnce(ctx context.Context, n *Node, path string, change func(text string) (string, error)) error {
 	old, ok, err := s.read(ctx, n, path)
 	if err != nil {
 		return err

@@ -26,6 +26,8 @@ const (
 	roleCascade = "Cascade Standby"
 	rolePending = "Pending"
 	stateNormal = "Normal"
+
+	stateDisconnected = "Disconnected" // of a main standby on shared storage that receives no WAL
 )
 
 // status queries a server's state. A standby rejects the last statement, which is harmless.
@@ -141,6 +143,9 @@ func (s *Site) Look(ctx context.Context) (sdr.State, error) {
 	}
 	st.Partner, st.Refused, st.Seized = r.Partner, r.Refused, r.Seized
 	for _, v := range all {
+		if s.c.Storage != "" && v.is(roleMain) && v.peer == "" { // on shared storage, db_state ignores replication
+			v.state = stateDisconnected
+		}
 		m := sdr.Member{Name: v.node.Name, Address: net.JoinHostPort(v.node.Address, strconv.Itoa(s.c.Port)), Role: v.role, State: v.state, Seen: v.err == nil, Main: v.role == roleMain}
 		if v.down {
 			m.State = "stopped"

@@ -60,7 +60,7 @@ func (s *Site) set(ctx context.Context, n *Node, where func(*record) *map[string
 			args = append(args, "-c", name)
 			continue
 		}
-		args = append(args, "-c", name+"='"+strings.ReplaceAll(*want, "'", "''")+"'")
+		args = append(args, "-c", name+"="+spelling(name, *want))
 	}
 	if len(old) == 0 {
 		return s.reload(ctx, n)
@@ -80,6 +80,15 @@ func (s *Site) set(ctx context.Context, n *Node, where func(*record) *map[string
 		return err
 	}
 	return s.reload(ctx, n)
+}
+
+// spelling returns a parameter's value as gs_guc must write it. gs_ddr compares the text of
+// ss_disaster_mode in the file with "dorado" and "stream", so it does not recognize a quoted value.
+func spelling(name, value string) string {
+	if name == "ss_disaster_mode" {
+		return value
+	}
+	return "'" + strings.ReplaceAll(value, "'", "''") + "'"
 }
 
 // guc runs gs_guc and retries if needed, because gs_guc refuses to write while the server is

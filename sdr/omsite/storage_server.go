@@ -170,15 +170,8 @@ func (s sharedStorage) setMode(ctx context.Context, m runMode) error {
 		if err != nil {
 			return err
 		}
-		for _, kind := range []string{"--agent", "--server"} {
-			if _, err := s.cm(ctx, "set", "--param", kind, "-k", doubleMode+"="+m.double()); err != nil {
-				return err
-			}
-			if up {
-				if _, err := s.cm(ctx, "reload", "--param", kind); err != nil {
-					return err
-				}
-			}
+		if err := s.onEach(ctx, func(ctx context.Context, n *Node) error { return s.setCMMode(ctx, n, m, up) }); err != nil {
+			return err
 		}
 	}
 	if s.c.Storage == gssdr.Dorado {
@@ -224,27 +217,11 @@ func (s sharedStorage) hasMode(m runMode) plan.Check {
 }
 
 // isMode checks the run mode in the configuration files, and names the files in which it is wrong.
-// The result that CM's tools report for a change is unreliable, because it covers only the last
-// node.
 func (s sharedStorage) isMode(ctx context.Context, m runMode) (string, error) {
 	if s.c.HasCM {
-		for _, kind := range []string{"--agent", "--server"} {
-			text, err := s.cm(ctx, "list", "--param", kind)
-			if err != nil {
-				return "", err
-			}
-			// cm_ctl skips any node that pssh cannot reach, both when setting and when listing
-			// parameters. OM installs an agent and a cm_server on every node, so every node must be
-			// listed.
-			values := listed(text, doubleMode)
-			if want := len(s.present(ctx)); len(values) < want {
-				return fmt.Sprintf("cm_ctl list --param %s shows %s for %d of %d nodes", kind, doubleMode, len(values), want), nil
-			}
-			for _, v := range values {
-				if v != m.double() {
-					return "cm_ctl list --param " + kind + " has " + doubleMode + "=" + v, nil
-				}
-			}
+		why, err := s.every(ctx, func(ctx context.Context, n *Node) (string, error) { return s.hasCMMode(ctx, n, m) })
+		if err != nil || why != "" {
+			return why, err
 		}
 	}
 	if s.c.Storage != gssdr.Dorado {
@@ -272,7 +249,7 @@ func (s sharedStorage) start(ctx context.Context, m runMode) error {
 		if err := s.sequentially(ctx, s.endMaintenance); err != nil { // CM would mistake a running dssserver for the one that CM starts
 			return err
 		}
-		return s.startCM(ctx, true)
+		return s.startManaged(ctx, m)
 	}
 	if err := s.sequentially(ctx, s.startStorage); err != nil {
 		return err

@@ -247,17 +247,25 @@ func (s sharedStorage) seize(other sdr.Site) []plan.Step {
 		func(r *record) error { r.Role, r.Seized = sdr.RolePrimary, true; return nil },
 		func(r *record) error { r.Role, r.Seized = sdr.RoleStandby, false; return nil })
 	steps := []plan.Step{{Name: "main standby", Why: "the main standby has the most WAL",
-		Do: []plan.Op{do(s.startCommands(runStandby)+", unless the servers are running", func(ctx context.Context) error { return s.start(ctx, runStandby) })},
-		After: []plan.Check{check("one server is Main Standby", func(ctx context.Context) (string, error) {
-			for _, v := range s.servers(ctx) {
-				if v.role == roleMain || v.isWritable() {
-					return "", nil
-				}
+		Do: []plan.Op{do(s.startCommands(runStandby)+", unless the servers are running", func(ctx context.Context) error {
+			if why, err := s.hasLeader(ctx); err != nil || why == "" {
+				return err // the remaining servers are started after the promotion
 			}
-			return "no server is Main Standby", nil
-		})}}}
+			return s.start(ctx, runStandby)
+		})},
+		After: []plan.Check{check("one server is Main Standby", s.hasLeader)}}}
 	steps = append(steps, s.askAboutArray(fmt.Sprintf("In the storage array's console, split the WAL replication pair and remove the write protection of the secondary resource. Can %s write to its WAL volume now?", s.c.Name), true)...)
 	return append(append(steps, step), s.promote(other)...)
+}
+
+// hasLeader checks that a server is the main standby, or has already been promoted.
+func (s sharedStorage) hasLeader(ctx context.Context) (string, error) {
+	for _, v := range s.servers(ctx) {
+		if v.role == roleMain || v.isWritable() {
+			return "", nil
+		}
+	}
+	return "no server is Main Standby", nil
 }
 
 // dissolve revokes the other site's access and removes that site from the relation record. Removing

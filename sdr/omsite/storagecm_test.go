@@ -5,6 +5,7 @@ package omsite_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,8 +42,8 @@ type realCM struct {
 	dms   *cmagent.Group
 
 	mu      sync.Mutex        // one command at a time
-	written map[string]string // ss_double_cluster_mode as written, keyed by "--agent" or "--server"
-	mode    string            // the run mode that the agents have read
+	written map[string]string // ss_double_cluster_mode as written, keyed by the host and "--agent" or "--server"
+	modes   sync.Map          // the run mode that each host's agent has read
 	agents  []*cmagent.Agent
 	end     []func() // functions that stop the agents; nil while CM is not running
 	watches func()   // stops monitoring the servers
@@ -50,7 +51,7 @@ type realCM struct {
 
 func newRealCM(s *storageSite) *realCM {
 	s.t.Helper()
-	cm := &realCM{there: there{}, t: s.t, nodes: s.nodes, written: map[string]string{"--agent": "0", "--server": "0"}}
+	cm := &realCM{there: there{}, t: s.t, nodes: s.nodes, written: map[string]string{}}
 	for _, n := range s.nodes {
 		cm.there[n.Host] = n.enter
 	}
@@ -95,6 +96,10 @@ func (cm *realCM) Run(ctx context.Context, host string, c plan.Command) (plan.Re
 		return out(cm.ctl(ctx, "query")), nil
 	case c.Args[len(c.Args)-1] == "pssh": // the stand-in does not need pssh
 		return plan.Result{}, nil
+	case len(c.Args) > 5 && strings.Contains(c.Args[2], "--param"): // one node's parameters
+		return out(cm.parameters(host, c.Args[4:]...)), nil
+	case len(c.Args) > 2 && strings.Contains(c.Args[2], "cm_resource.json"): // there is no virtual IP address
+		return plan.Result{}, nil
 	case c.Args[0] == "cm_ctl":
 		return out(cm.ctl(ctx, c.Args[1:]...)), nil
 	}
@@ -103,26 +108,35 @@ func (cm *realCM) Run(ctx context.Context, host string, c plan.Command) (plan.Re
 
 func out(text string) plan.Result { return plan.Result{Stdout: []byte(text)} }
 
+// parameters imitates "cm_ctl ACTION --param PART" for one node.
+func (cm *realCM) parameters(host string, args ...string) string {
+	cm.mu.Lock()
+	defer cm.mu.Unlock()
+	const param = "ss_double_cluster_mode"
+	switch args[0] {
+	case "set":
+		cm.written[host+args[1]] = strings.TrimPrefix(args[3], param+"=")
+	case "reload":
+		cm.modes.Store(host, cm.written[host+"--agent"])
+	}
+	return fmt.Sprintf("\n[conf of node]\n%s = %s\n", param, cmp.Or(cm.written[host+args[1]], "0"))
+}
+
 // ctl imitates the parts of cm_ctl that sites use.
 func (cm *realCM) ctl(ctx context.Context, args ...string) string {
 	cm.mu.Lock()
 	defer cm.mu.Unlock()
-	const param = "ss_double_cluster_mode"
 	switch args[0] {
 	case "query":
 		if cm.end == nil {
 			return "cm_ctl: can't connect to cm_server.\nMaybe cm_server is not running, or timeout expired. Please try again.\n"
 		}
 		return "[   Cluster State   ]\n\ncluster_state   : Normal\n"
-	case "set":
-		cm.written[args[2]] = strings.TrimPrefix(args[4], param+"=")
-	case "list":
-		return strings.Repeat(fmt.Sprintf("\n[conf of node]\n%s = %s\n", param, cm.written[args[2]]), len(cm.there))
-	case "reload":
-		cm.mode = cm.written["--agent"]
 	case "start":
 		if cm.end == nil {
-			cm.mode = cm.written["--agent"]
+			for _, n := range cm.nodes {
+				cm.modes.Store(n.Host, cm.written[n.Host+"--agent"])
+			}
 			cm.start()
 		}
 	case "stop":
@@ -235,7 +249,8 @@ func (cm *realCM) look(ctx context.Context, i int) {
 			return
 		}
 		args := []string{"gaussdb", "-D", n.DataDir}
-		if mode := map[string]string{"1": "cluster_primary", "2": "cluster_standby"}[cm.mode]; mode != "" {
+		double, _ := cm.modes.Load(n.Host)
+		if mode := map[any]string{"1": "cluster_primary", "2": "cluster_standby"}[double]; mode != "" {
 			args = append(args, "-z", mode)
 		}
 		cm.free(ending, n, args...)
