@@ -26,7 +26,8 @@ import (
 // the other side, and replay that over its tables. The engine therefore compares the WAL that is to be replayed with
 // the archive's, and bars the server from restoring the segments that are not known to match. The second line of
 // pgconf.BarredFile is the position of the last local record. Once the server has replayed that record, the bar
-// is lifted, and savedwal.Witness takes over.
+// is lifted when the server streams, or when the archive has the same WAL. The other side may archive its copy of
+// the last segment at any time before that. After the bar, savedwal.Witness takes over.
 
 // barArchive writes pgconf.BarredFile for a standby that is about to start with the given arguments.
 func (e *Engine) barArchive(ctx context.Context, up ha.Upstream, args []string) error {
@@ -87,6 +88,25 @@ func (e *Engine) barredUntil() ha.LSN {
 func (e *Engine) mayLiftBar(o ha.Observation) bool {
 	until := e.barredUntil()
 	return until != 0 && o.Applied > until
+}
+
+// recheckBar compares the last barred segment with the archive again, and reports whether they match. If they differ,
+// it bars the whole archive.
+func (e *Engine) recheckBar(ctx context.Context) (matches bool, err error) {
+	until := e.barredUntil()
+	if until == 0 {
+		return false, nil
+	}
+	dir, err := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
+	if err != nil {
+		return false, err
+	}
+	local := pgdata.LogIn(dir, dir.Timeline())
+	found := e.archive.Compare(ctx, local, local.From(until), ha.LSN(dir.SegmentSize))
+	if found.Differs != 0 {
+		return false, e.barForkedArchive(ctx, ha.Upstream{}, found.Differs)
+	}
+	return len(found.Unconfirmed) == 0 && e.barredUntil() == until, nil
 }
 
 // liftBar lets a standby use the whole archive if mayLiftBar agrees.

@@ -29,6 +29,17 @@ func TestRestartedStandbyDoesNotReplayTheOtherSide(t *testing.T) {
 			t.Errorf("saved WAL: %+v, want 25 commits", saved)
 		}
 	})
+	for name, wait := range map[string]time.Duration{"that is archived later": 7 * time.Second, "that is archived just before its promotion": 0} {
+		t.Run(name, func(t *testing.T) {
+			ctx, _, standby, fill := forkedArchive(t)
+			must(t, errors.Join(standby.engine.Stop(ctx, ha.StopKill), standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby})))
+			standby.observeFor(ctx, t, 3*time.Second)
+			fill()
+			standby.observeFor(ctx, t, wait) // the server asks the archive every five seconds
+			must(t, standby.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+			standby.wantAnswer(ctx, t, lostAndNew, "25 0")
+		})
+	}
 	t.Run("whose upstream has removed the WAL", func(t *testing.T) {
 		ctx, primary, standby, fill := forkedArchive(t)
 		must(t, primary.engine.Stop(ctx, ha.StopFast))
@@ -55,11 +66,13 @@ func TestRestartedStandbyDoesNotReplayTheOtherSide(t *testing.T) {
 	})
 }
 
-// restoreOnlyByServer makes the manager's own requests to the archive fail.
+// restoreOnlyByServer makes the manager's own requests to the archive fail, until the file managerMayRestore exists.
 func (m *member) restoreOnlyByServer() {
-	m.cfg.Parameters["restore_command"] = "test %p = pg_wal/RECOVERYXLOG && " + m.cfg.Parameters["restore_command"]
+	m.cfg.Parameters["restore_command"] = "test %p = pg_wal/RECOVERYXLOG -o -e " + m.managerMayRestore() + " && " + m.cfg.Parameters["restore_command"]
 	m.replaceEngine()
 }
+
+func (m *member) managerMayRestore() string { return m.cfg.DataDir + ".may-restore" }
 
 // TestBarredStandbyCatchesUpFromTheArchive covers a standby whose last segment could not be compared at its start.
 func TestBarredStandbyCatchesUpFromTheArchive(t *testing.T) {
@@ -79,6 +92,9 @@ func TestBarredStandbyCatchesUpFromTheArchive(t *testing.T) {
 			must(t, standby.engine.Stop(ctx, ha.StopFast))
 			primary.fill(ctx, t, "archived", 2)
 			must(t, errors.Join(primary.engine.Stop(ctx, ha.StopFast), standby.engine.Start(ctx, ha.StartSpec{Mode: mode})))
+			if mode == ha.StartStandby { // only a promotion does not wait for the comparison
+				must(t, os.WriteFile(standby.managerMayRestore(), nil, 0o600))
+			}
 			eventually(ctx, t, func() bool {
 				writable := standby.observe(ctx, t).Writable
 				found, _ := standby.Has(ctx, "archived1") // fails while the server starts

@@ -56,6 +56,11 @@ func (e *Engine) watchWAL(o ha.Observation) {
 	w.busy, w.began = true, time.Now()
 	e.tasks.run(func(ctx context.Context) {
 		at, err := w.Advance(ctx, o, e.dir.Owner)
+		if lift && !o.Streaming {
+			var cerr error
+			lift, cerr = e.recheckBar(ctx)
+			err = errors.Join(err, cerr)
+		}
 		if at != 0 && (o.Streaming || e.overwrittenAt() == 0) {
 			err = e.ops.Do(ctx, e.holdIfOverwritten) // an operation may have replaced the data meanwhile
 		} else if at == 0 && lift {
