@@ -29,7 +29,7 @@ func (p *Plan) Forget(c *Cluster) {
 	}
 	p.Steps = []string{
 		fmt.Sprintf("delete all records of %s in the store: members (%s), settings, history up to term %d", c.Name, strings.Join(all, ", "), c.Term),
-		"leave the members' servers and data unchanged",
+		"leave the members' servers and data unchanged; the first primary of the next cluster empties unlogged tables",
 	}
 	if c.Term != 0 && !c.Released {
 		p.Risk = fmt.Sprintf("%s, the last primary, did not shut down cleanly: make sure that its server is not running", c.Holder)
