@@ -38,6 +38,8 @@ const maxHome = 187
 
 // Cmd runs dsscmd for one instance. It starts the program directly, without a shell and without
 // this process's environment. When the context is done, it kills the program and all its children.
+// The commands for registration and fencing first get up to 3 seconds to finish, because a killed one
+// can leave a volume group locked against all other hosts.
 // It is safe for concurrent use.
 //
 // dsscmd refuses to run as root, so if this process is root, dsscmd runs as the owner of Home.
@@ -183,6 +185,11 @@ func (c Cmd) run(ctx context.Context, does effect, results []int, verb string, a
 	if err != nil {
 		return "", &CommandError{Verb: verb, ExitCode: -1, Err: err}
 	}
+	if locksGroups(verb) {
+		var release func()
+		ctx, release = withGrace(ctx, lockGrace)
+		defer release()
+	}
 	out, err := command.Cmd{Path: c.Path, Args: append([]string{verb}, args...), Env: c.environment(), User: as}.Run(ctx)
 	text := string(out.Stdout)
 	var exit *command.ExitError
@@ -310,7 +317,8 @@ func (c Cmd) Register(ctx context.Context) error {
 	return err
 }
 
-// Unregister removes this host's registration.
+// Unregister removes this host's registration. If this host holds the reservation, that ends too, and
+// fenced hosts can write again until another host calls [Cmd.Register].
 func (c Cmd) Unregister(ctx context.Context) error {
 	_, err := c.run(ctx, mutating, nil, "unreghl")
 	return err
@@ -318,7 +326,8 @@ func (c Cmd) Unregister(ctx context.Context) error {
 
 // Registration returns whether an instance is registered. If the instance is not registered on the
 // entry volumes, dsscmd reports [RegNone] without checking the other volumes or the reservation.
-// dsscmd also reports RegNone for every instance if dss_vg_conf.ini is empty.
+// dsscmd also reports RegNone for every instance if dss_vg_conf.ini is empty. Some releases do the same
+// if this host is not registered, so check [Registration].Keys.
 func (c Cmd) Registration(ctx context.Context, instance int) (Registration, error) {
 	id, err := instanceArg("inq_reg", instance)
 	if err != nil {
@@ -327,6 +336,11 @@ func (c Cmd) Registration(ctx context.Context, instance int) (Registration, erro
 	reg, err := output(ParseRegistration)(c.run(ctx, readOnly, []int{0, 1, 2}, "inq_reg", "-i", id))
 	if err == nil && reg.Instance != instance {
 		return Registration{}, &OutputError{Verb: "inq_reg", Reason: "the response refers to instance " + itoa(reg.Instance) + ", not " + id}
+	}
+	// DSS 7.0.0-RC2 searches the entry volumes for the caller's key instead of the instance's
+	// (dss_inq_reg_core), and so reports a fenced instance as registered. Its list of keys is right.
+	if len(reg.Keys) > 0 && !slices.Contains(reg.Keys, instance) {
+		reg.State, reg.NoHolder = RegNone, false
 	}
 	return reg, err
 }

@@ -293,6 +293,15 @@ func TestCommandsStopWhenCanceled(t *testing.T) {
 	}
 }
 
+// A killed command would leave its lock on the disk.
+func TestCommandThatLocksMayFinishAfterItsTimeout(t *testing.T) {
+	cmd := newStandIn(t, map[string]string{"reghl": "sleep 0.5; echo Succeed to register."})
+	cmd.Timeout = 200 * time.Millisecond
+	if err := cmd.Register(t.Context()); err != nil {
+		t.Errorf("Register: %v", err)
+	}
+}
+
 // TestCmdOfRootRunsAsOwner verifies that dsscmd runs as the owner of DSS_HOME, because the real
 // dsscmd refuses to run as root.
 func TestCmdOfRootRunsAsOwner(t *testing.T) {

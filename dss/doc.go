@@ -84,8 +84,8 @@
 // The package does not check whether a path exists, an address is local, or a port is free. Its
 // tables describe the community builds for openGauss 3.1.1 to 7.0.0-RC2. Commands run only on Unix.
 // The command outputs were recorded from the sources of June 2026, with plain files as volumes. The
-// parsers for commands that need SCSI reservations (inq_reg, inq) follow the source code and were
-// not tested on a disk array.
+// commands that need SCSI reservations were tested with 7.0.0-RC2 on Linux's SCSI target, and not on a
+// disk array.
 //
 // A Client must run on Linux, on the server's machine and as the server's user. It is tested
 // against a real library and server, and against a stand-in with the same behavior. It cannot list

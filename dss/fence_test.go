@@ -158,3 +158,18 @@ func TestFenceOfEntryVolumesOnly(t *testing.T) {
 	}
 	check(t, "calls", cmd.calls(), []string{"kickh -i 1", "inq_reg -i 1"})
 }
+
+// These are the responses of DSS 7.0.0-RC2 about a fenced instance, with and without further volumes.
+func TestFenceTrustsTheListOfKeys(t *testing.T) {
+	for _, response := range []string{
+		"echo 'The node 1 is registered partially, inq_result = 1.'\necho 'iofence_key=0,2,      '\nexit 1",
+		"echo 'The node 1 is registered, inq_result = 2.'\necho 'iofence_key=0,      '\nexit 2",
+	} {
+		cmd := newStandIn(t, map[string]string{"kickh": kicks, "inq_reg": response, "inq": clean})
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		if _, err := cmd.Fence(ctx, 1, dss.FenceOptions{}); err != nil {
+			t.Errorf("%s: %v", response, err)
+		}
+		cancel()
+	}
+}

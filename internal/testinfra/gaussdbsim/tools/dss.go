@@ -178,7 +178,7 @@ func dssCmd(argv []string, stdout io.Writer) int {
 		return code
 	case "inq_reg":
 		fmt.Fprintf(stdout, "iofence_key=%s\n", keys(s.Hosts, ","))
-		if slices.Contains(s.Hosts, peer) {
+		if slices.Contains(s.Hosts, id) { // as in 7.0.0-RC2, the caller's key decides
 			fmt.Fprintf(stdout, "The node %d is registered, inq_result = 2.\n", peer)
 			return 2
 		}
