@@ -99,7 +99,7 @@ func TestCommandsReturnTypedResults(t *testing.T) {
 		"en_grab_lock": says(t, "en_grab_lock"), "query_latch_remain": says(t, "query_latch_remain -i 0"), "clean_vglock": says(t, "clean_vglock"),
 		"showdisk": says(t, "showdisk -g data -s volume_ctrl"), "ts": says(t, "ts"), "cv": "echo Succeed", "adv": "echo Succeed", "rmv": "echo Succeed",
 		"-v": says(t, "-v"), "reghl": "echo Begin to register.\necho Succeed to register.\n", "unreghl": "echo Succeed to unregister.\n",
-		"inq_reg": "echo 'iofence_key=0,'\necho 'The node 1 is registered partially, inq_result = 1.'\nexit 1\n",
+		"inq_reg": "echo 'iofence_key=0,1,'\necho 'The node 1 is registered partially, inq_result = 1.'\nexit 1\n",
 		"kickh":   "echo 'Succeed to kick host, kickid 1.'\n",
 		"inq":     "echo 'Dev Generation RESKEY REGKEY'\necho '/dev/sda 3 0 0'\necho Succeed to inquiry LUN information.\n",
 	})

@@ -168,7 +168,7 @@ func TestFenceTrustsTheListOfKeys(t *testing.T) {
 		cmd := newStandIn(t, map[string]string{"kickh": kicks, "inq_reg": response, "inq": clean})
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		if _, err := cmd.Fence(ctx, 1, dss.FenceOptions{}); err != nil {
-			t.Errorf("%s: %v", response, err)
+			t.Errorf("Fence with the response %q: %v, want no error", response, err)
 		}
 		cancel()
 	}
