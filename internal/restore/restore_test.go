@@ -125,7 +125,7 @@ func TestPgBackRestErrorsDoNotEndRecovery(t *testing.T) {
 		j := newJob(t, "true")
 		j.WALCommand = fmt.Sprintf("sh -c 'exit %d' # pgbackrest", code)
 		plan := j.Plan(func(string) string { return "" })
-		wants(t, j.Recover(t.Context(), command.Cmd{Path: "/bin/false"}, plan), "exit status 1") // writes the files that the command needs
+		wants(t, j.Recover(t.Context(), failingServer(t), plan), "exit status 1") // writes the files that the command needs
 		cmd := exec.Command("/bin/sh", "-c", strings.ReplaceAll(plan["restore_command"], "%f", "00000002.history"))
 		cmd.Dir = j.DataDir
 		if err := cmd.Run(); cmd.ProcessState.ExitCode() != want {
@@ -209,7 +209,7 @@ func TestRestoreWithoutArchiveMustBeRequested(t *testing.T) {
 		j := newJob(t, "true")
 		j.WALCommand = walCommand
 		plan := restore.Plan(j.Restore, func(string) string { return "" })
-		wants(t, j.Recover(t.Context(), command.Cmd{Path: "/bin/false"}, plan), want)
+		wants(t, j.Recover(t.Context(), failingServer(t), plan), want)
 	}
 }
 
@@ -226,4 +226,12 @@ func TestWALIsFetchedWithTheRestoreIDOfTheSource(t *testing.T) {
 	if id, err := restore.ReadID(j.DataDir); err != nil || id == source {
 		t.Errorf("the restored database has the ID %q, %v; want a new one", id, err)
 	}
+}
+
+// failingServer returns a server that exits with 1. It has a pg_waldump beside it, which a restore
+// requires while any other server on this machine has a tablespace.
+func failingServer(t *testing.T) command.Cmd {
+	dir := t.TempDir()
+	wants(t, errors.Join(os.WriteFile(dir+"/pg_waldump", nil, 0o700), os.Symlink("/bin/false", dir+"/postgres")), "")
+	return command.Cmd{Path: dir + "/postgres"}
 }
