@@ -38,7 +38,7 @@ func (e *Engine) dataFault(settings map[string]string) string {
 		return fmt.Sprintf("max_replication_slots is %d, but %d replication slots exist", limit, slots)
 	}
 	if limit, err := strconv.Atoi(settings["max_prepared_transactions"]); err == nil && len(prepared) > limit {
-		return fmt.Sprintf("max_prepared_transactions is %d, but %d transactions are prepared", limit, len(prepared))
+		return fmt.Sprintf("max_prepared_transactions is %d, but the number of prepared transactions is %d", limit, len(prepared))
 	}
 	return ""
 }

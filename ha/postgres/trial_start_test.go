@@ -149,7 +149,7 @@ func TestValuesThatTheDataRulesOut(t *testing.T) {
 	cases := []struct{ name, value, want string }{
 		{"wal_level", "replica", "slot changes"},
 		{"max_replication_slots", "1", "2 replication slots"},
-		{"max_prepared_transactions", "0", "1 transactions"},
+		{"max_prepared_transactions", "0", "prepared transactions is 1"},
 	}
 	review := func(name, value string) error {
 		_, _, err := m.engine.Review(ctx, m.with(map[string]string{name: value}), nil, []string{name})
