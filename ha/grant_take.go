@@ -79,6 +79,7 @@ func (d grantArbiter) successorReign(cause string, behind Bytes, resumed bool) R
 	}
 	runsInQuorumMode := next.Quorum && (d.lock.lapsed() || d.server.writable())
 	next.Promoted = resumed && (runsInQuorumMode || d.pledges.Unleased)
+	next.Chosen = d.c.contested() && !next.Promoted
 	return next
 }
 
@@ -187,7 +188,7 @@ func (d grantArbiter) recordReign(rely bool) {
 		d.promotion.noteFence(&r)
 	}
 	d.recovery.extendLineage(&r)
-	r.Promoted = true
+	r.Promoted, r.Chosen = true, false
 	r.Hush = max(d.writes.holdOffUntil.Sub(d.now), 0)
 	d.pledges.putList(&r)
 	r.Quorum = d.syncSet.wantsQuorumMode() && (rely || r.Quorum)

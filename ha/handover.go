@@ -4,8 +4,6 @@
 package ha
 
 import (
-	"fmt"
-
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/internal/cause"
 )
@@ -126,18 +124,6 @@ func (p requestProgress) bothObserved() bool {
 	h := p.handover
 	queried := p.sourceQueried() || (h.c.Request.Force && h.reached(p.since.Add(3*h.set.StoreLimit)))
 	return queried && h.server.fresh() && h.in.View.ObsBegan >= p.since
-}
-
-// notObserved returns the message for a request that is rejected because the other cluster or the
-// local server could not be queried in time.
-func notObserved(cluster string) string {
-	return "this member's server does not respond, or no server of " + cluster + " responds"
-}
-
-// sourceAcceptsWrites returns the message for a promotion that is rejected because the source
-// cluster is still writable.
-func sourceAcceptsWrites(cluster, address string) string {
-	return fmt.Sprintf("%s at %s accepts writes: stop that cluster, or make it follow this one", cluster, address)
 }
 
 // considerScheduled turns a scheduled switchover into a request when it is due. It is then

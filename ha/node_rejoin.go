@@ -103,7 +103,7 @@ func (r *reviewer) Review(ctx context.Context, saved SavedWAL) error {
 	if r.protect {
 		why = cmp.Or(why, walreview.HoldReason(history, lost))
 	}
-	if why = walreview.AfterChoice(history, uint64(c.Recovery.Settled), c.choseSide(saved.Timeline), r.protect && saved.Commits != 0, why); why == "" {
+	if why == "" || c.choseSide(saved.Timeline) {
 		return nil
 	}
 	return &holdError{saved: saved, why: why, promotable: saved.Timeline != c.Reign.Timeline}

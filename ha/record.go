@@ -54,6 +54,9 @@ type Reign struct {
 	// counting as many standbys as a commit needed. During a store recovery it is how far they had
 	// replayed the last primary's WAL when the records were saved.
 	Confirmed LSN `json:"confirmed,omitempty"`
+	// Chosen is true from an operator's choice between the sides of a [Fork] until the holder's promotion
+	// is recorded. Meanwhile only another forced failover can elect a member.
+	Chosen bool `json:"chosen,omitempty"`
 	// Loss is the election's assessment of the data that the promotion loses.
 	Loss Loss `json:"loss,omitzero"`
 	// Quorum is true if the holder keeps running when its lease expires. An expired session then

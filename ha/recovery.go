@@ -4,8 +4,6 @@
 package ha
 
 import (
-	"fmt"
-
 	"github.com/gausskit/gausskit/ha/internal/alarms"
 	"github.com/gausskit/gausskit/ha/internal/display"
 )
@@ -150,8 +148,8 @@ func (c *Cluster) forked(m *Member) bool {
 // operator can decide which side's writes to discard.
 func (c *Cluster) contested() bool {
 	f := &c.Recovery.Fork
-	if f.Primary == "" || !c.recovering() {
-		return false
+	if f.Primary == "" || !c.recovering() || c.Reign.Chosen {
+		return c.Reign.Chosen
 	}
 	return f.Asynchronous || f.Acknowledged || c.has(func(m *Member) bool { return m.Name != f.Primary && c.forked(m) })
 }
@@ -160,7 +158,7 @@ func (c *Cluster) contested() bool {
 // writes.
 func (c *Cluster) unproven() bool {
 	if !c.recovering() {
-		return false
+		return c.contested()
 	}
 	return c.awaitsPrimaryData() || c.contested() || len(c.awaited()) > 0 || c.mayMissPrimary()
 }
@@ -282,25 +280,20 @@ func (c *Cluster) awaitsMembers() bool {
 // recoveryAlarm returns the alarm text that explains what a store recovery is waiting for and what
 // an operator can do. It returns "" if no recovery is in progress.
 func (c *Cluster) recoveryAlarm() string {
-	if !c.recovering() {
-		return ""
-	}
-	const force = `"gausskit failover --force MEMBER"`
 	switch {
+	case c.Reign.Chosen && c.GrantRev == 0:
+		return alarms.ChoiceFailed(string(c.Reign.Holder))
+	case !c.recovering():
+		return ""
 	case c.awaitsPrimaryData():
-		return fmt.Sprintf("the store has no records of this cluster, and %s has a standby's data and no saved records: "+
-			"start the manager of the former primary. If that member is lost, run %s, which can lose writes", c.Recovery.By, force)
+		return alarms.NoPrimaryData(string(c.Recovery.By))
 	case c.contested():
 		return c.conflictAlarm()
 	}
 	awaited := c.awaited()
 	switch {
-	case len(awaited) == 0 && c.mayMissPrimary() && len(c.withOtherDatabase()) > 0:
-		return fmt.Sprintf("the store was recovered with database %s, but another database is on %s, and may be the later one. "+
-			`To keep that one, see "gausskit explain database-replaced". Otherwise run %s`, c.Identity.SystemID, display.Names(c.withOtherDatabase()), force)
 	case len(awaited) == 0 && c.mayMissPrimary():
-		return fmt.Sprintf("the store was recovered, and the data of %s is missing, so the other members may lack later writes: "+
-			"mount the volumes or start the original hosts. If that data is lost, run %s, which can lose writes", display.Names(c.withoutData()), force)
+		return alarms.MissingData(c.Identity.SystemID, display.Names(c.withOtherDatabase()), display.Names(c.withoutData()))
 	case len(awaited) == 0:
 		return ""
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/alarms"
 	"github.com/gausskit/gausskit/ha/internal/lineage"
 )
 
@@ -54,23 +55,16 @@ func (c *Cluster) conflictAlarm() string {
 			others = append(others, m)
 		}
 	}
-	return fmt.Sprintf("the members hold two different histories, because hosts or the store were restored from a snapshot; "+
-		"both may have acknowledged writes, so compare their rows. No primary is chosen until you run either %s, or %s. The other side saves its WAL and is then overwritten",
-		describeSide(others), describeSide(forked))
+	return alarms.TwoHistories(bestOfSide(others), bestOfSide(forked))
 }
 
-// describeSide returns the command that keeps the data of the given members.
-func describeSide(members []*Member) string {
+// bestOfSide returns the member with the most WAL, or the zero value if there are no members.
+func bestOfSide(members []*Member) alarms.Side {
 	if len(members) == 0 {
-		return `"gausskit failover --force MEMBER" with a member that has not reported yet`
+		return alarms.Side{}
 	}
-	best := members[0]
-	for _, m := range members {
-		if m.position().compare(best.position()) > 0 {
-			best = m
-		}
-	}
-	return fmt.Sprintf(`"gausskit failover --force %s" to keep its data (timeline %d, up to %s)`, best.Name, best.Status.Timeline, best.Status.LSN)
+	best := slices.MaxFunc(members, func(a, b *Member) int { return a.position().compare(b.position()) })
+	return alarms.Side{Member: string(best.Name), Timeline: best.position().timeline, End: best.position().lsn}
 }
 
 // choseSide reports whether an operator has resolved a fork that WAL on the given timeline may belong

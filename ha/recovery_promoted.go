@@ -3,7 +3,7 @@
 
 package ha
 
-import "fmt"
+import "github.com/gausskit/gausskit/ha/internal/alarms"
 
 // The configuration of a promoted standby cluster often still names its source. When the store is
 // empty and no saved records refill it, that configuration would turn the cluster into a standby
@@ -73,7 +73,5 @@ func (sr *storeRecovery) promotedDataAlarm() string {
 	if sr.c.FollowingRev == 0 {
 		source = sr.in.Self.Source
 	}
-	return fmt.Sprintf("%[1]s has the data of a promoted cluster, and standbyOf would make it follow %[2]s and discard its writes. "+
-		`To keep them: stop all managers, remove standbyOf from the member files, run "gausskit forget %[3]s", and start the former primary first. `+
-		"To follow %[2]s: move the data directory of %[1]s away", sr.in.Self.Name, source.Cluster, sr.in.Self.Cluster)
+	return alarms.PromotedData(string(sr.in.Self.Name), sr.in.Self.Cluster, source.Cluster)
 }

@@ -5,10 +5,10 @@ package ha
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/alarms"
 )
 
 // At startup, a manager first compares the store with the records that it saved on disk
@@ -450,9 +450,7 @@ func (sr *storeRecovery) learnRecovery() {
 	}
 	text := ""
 	if sr.state == StateFenced && o.SystemID == s.Identity.SystemID && c.Identity.SystemID != o.SystemID {
-		text = fmt.Sprintf("has this cluster's database %s, but the store was empty or restored, and now names database %s. "+
-			`No data is overwritten. Run "gausskit explain database-replaced" to see how to keep either database`,
-			o.SystemID, c.Identity.SystemID)
+		text = alarms.OtherDatabase(o.SystemID, c.Identity.SystemID)
 	}
 	sr.warnings.warn(AlarmDatabaseReplaced, text)
 }
@@ -466,6 +464,5 @@ func (sr *storeRecovery) noDatabaseAlarm() string {
 	if sr.in.View.Obs.Data != DataNone || !sr.reached(sr.since.Add(2*sr.set.ElectionWait)) {
 		return ""
 	}
-	return "the cluster has no database, and this member is configured not to create one. Start a member that has the data, " +
-		"or restore a backup into the data directory. For a new, empty database set setup.create in the member file"
+	return alarms.CannotCreate
 }

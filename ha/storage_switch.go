@@ -197,7 +197,7 @@ func (d storageArbiter) againstTurn(q *Request, progress requestProgress, src *S
 	}
 	switch {
 	case !progress.bothObserved():
-		return notObserved(src.Cluster), false
+		return planner.NotObserved(src.Cluster), false
 	case s.Alien:
 		return "the servers of " + src.Cluster + " hold a different database", true
 	case s.Best.Writable && q.Kind == RequestFollow:
@@ -205,7 +205,7 @@ func (d storageArbiter) againstTurn(q *Request, progress requestProgress, src *S
 	case q.Force:
 		return "", false
 	case s.Best.Writable:
-		return sourceAcceptsWrites(src.Cluster, s.Best.Address), true
+		return planner.SourceAcceptsWrites(src.Cluster, s.Best.Address), true
 	case q.Kind == RequestPromote:
 		return d.remote.lacks(q), false
 	case s.Far.Address == "":

@@ -96,9 +96,26 @@ func (l *snapshotLab) failf(format string, args ...any) {
 	l.Fatalf("%s\nend of the trace:\n%s", fmt.Sprintf(format, args...), strings.Join(story[max(0, len(story)-45):], "\n"))
 }
 
+// choose forces a failover, and checks that all members then follow the chosen one and have its rows.
+func (l *snapshotLab) choose(chosen *member, rows map[int32]bool) {
+	l.Helper()
+	l.do("failover " + string(chosen.name) + " force")
+	l.pass(45 * time.Second)
+	for _, m := range l.members {
+		if l.Primary() != chosen.name || (m != chosen && m.stream.up != chosen) {
+			l.failf("after choosing %s: the primary is %q, and %s does not stream", chosen.name, l.Primary(), m.name)
+		}
+		l.has(m, rows, "after the choice")
+	}
+}
+
 // loseTwoHosts cuts the power, restores all hosts but one from snapshots, and returns that one.
 func loseTwoHosts(t *testing.T, seed uint64, quorum bool, survivor string) (l *snapshotLab, current *member, restored []*member) {
-	set := ha.Settings{FailoverLimit: -1, Durability: ha.Durability{K: 1, Quorum: quorum}}
+	return loseTwoHostsWith(t, seed, ha.Durability{K: 1, Quorum: quorum}, survivor)
+}
+
+func loseTwoHostsWith(t *testing.T, seed uint64, durability ha.Durability, survivor string) (l *snapshotLab, current *member, restored []*member) {
+	set := ha.Settings{FailoverLimit: -1, Durability: durability}
 	l = &snapshotLab{T: t, Cluster: NewCluster(Options{Seed: seed, Members: 3, Trace: true, Settings: set, NoClaim: seed%2 == 0, WriteEvery: 200 * time.Millisecond})}
 	l.do("settle 1m", "run 3s")
 	l.snapshot()
@@ -178,14 +195,7 @@ func TestRestoredHostsNeedAnOperator(t *testing.T) {
 						l.failf("primary %q and alarm %q, want no primary and both choices", l.Primary(), alarm.Text)
 					}
 					chosen := map[string]*member{"current": current, "restored": other}[keep]
-					l.do("failover " + string(chosen.name) + " force")
-					l.pass(45 * time.Second)
-					for _, m := range l.members {
-						if l.Primary() != chosen.name || (m != chosen && m.stream.up != chosen) {
-							l.failf("after choosing %s: the primary is %q, and %s does not stream", chosen.name, l.Primary(), m.name)
-						}
-						l.has(m, rows[chosen], "after the choice")
-					}
+					l.choose(chosen, rows[chosen])
 				})
 			})
 		}
@@ -277,5 +287,46 @@ func TestSwitchoverCountsTheShutdown(t *testing.T) {
 	l.do("settle 1m")
 	if took := l.member(l.Primary()).machine.Took.Phases; took.Detected < shutdown {
 		l.failf("the phases are %+v, want at least %v for the shutdown", took, shutdown)
+	}
+}
+
+// TestChosenMemberFailsBeforeItsPromotion cuts the power of the member that an operator has chosen, as
+// soon as it holds the leader lock. The other side must not take over, and the choice can be repeated.
+func TestChosenMemberFailsBeforeItsPromotion(t *testing.T) {
+	for name, durability := range map[string]ha.Durability{"asynchronous": {}, "lease": {K: 1}, "quorum": {K: 1, Quorum: true}} {
+		for _, second := range []string{"same", "other"} {
+			t.Run(name+"/then the "+second+" side", func(t *testing.T) {
+				l, current, restored := loseTwoHostsWith(t, 1, durability, "successor")
+				l.do("restore-store", "restart "+string(restored[0].name), "restart "+string(restored[1].name))
+				l.pass(30 * time.Second)
+				other := l.member(l.Primary())
+				l.Restart(current.name)
+				l.pass(45 * time.Second)
+				rows := map[*member]map[int32]bool{current: l.rowsOf(current), other: l.rowsOf(other)}
+				l.do("failover " + string(current.name) + " force")
+				for i := 0; i < 100_000 && !l.Records().Reign.Chosen; i++ {
+					l.pass(100 * time.Microsecond)
+				}
+				if r := l.Records().Reign; !r.Chosen || r.Holder != current.name {
+					l.failf("term record %+v, want one that shows the choice of %s", r, current.name)
+				}
+				l.do("crash " + string(current.name))
+				l.pass(time.Minute)
+				if a := l.Records().Answers; len(a) == 0 || a[len(a)-1].Code != ha.AnswerFailed {
+					l.failf("answers %+v, want a failure", a)
+				}
+				l.Restart(current.name)
+				l.pass(time.Minute)
+				alarm, _ := l.Records().Member(other.name).Status.Warnings.Get(ha.AlarmStoreRecovery)
+				if l.Primary() != "" || !strings.Contains(alarm.Text, "--force "+string(current.name)) {
+					l.failf("primary %q and alarm %q, want no primary and the advice to repeat the choice", l.Primary(), alarm.Text)
+				}
+				for m := range rows {
+					l.has(m, rows[m], "before the second choice")
+				}
+				chosen := map[string]*member{"same": current, "other": other}[second]
+				l.choose(chosen, rows[chosen])
+			})
+		}
 	}
 }

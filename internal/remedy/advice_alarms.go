@@ -404,7 +404,8 @@ var alarmAdvice = []advice{ // read-only
 			"Start the managers that the alarm names, with the same `store.endpoints`. If one is permanently lost, make sure that its server is " +
 			"not running and run `gausskit failover --force MEMBER`, which can lose writes. In a DCF group or on shared storage, run `gausskit " +
 			"remove MEMBER` instead. If the alarm names two histories, [compare them and export the rows that you " +
-			"need](store-recovery.md#hosts-are-restored-from-snapshots) before you choose.",
+			"need](store-recovery.md#hosts-are-restored-from-snapshots) before you choose. If the chosen member failed before its " +
+			"promotion, start it and repeat the command.",
 	},
 	{
 		code:     "database-replaced",

@@ -149,6 +149,18 @@ const (
 // IsPrimary is the reason for refusing a request that must not name the primary.
 func IsPrimary(name string) string { return name + " is the primary" }
 
+// NotObserved returns the message for a request that is rejected because the other cluster or the
+// local server could not be queried in time.
+func NotObserved(cluster string) string {
+	return "this member's server does not respond, or no server of " + cluster + " responds"
+}
+
+// SourceAcceptsWrites returns the message for a promotion that is rejected because the source
+// cluster is still writable.
+func SourceAcceptsWrites(cluster, address string) string {
+	return fmt.Sprintf("%s at %s accepts writes: stop that cluster, or make it follow this one", cluster, address)
+}
+
 // NoMember is the reason for refusing a request that names no known member.
 func NoMember(name string) string {
 	if name == "" {
