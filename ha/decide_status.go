@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/gausskit/gausskit/ha/internal/alarms"
 	"github.com/gausskit/gausskit/internal/cause"
 )
 
@@ -58,7 +59,7 @@ func (d *decider) addServerStatus(st *MemberStatus) {
 	st.Backlog, st.Usage, st.Copy = o.Backlog, o.Usage, o.Copy
 	d.wal.voteAsElected(st)
 	if st.Short = d.wal.short(); st.Short != 0 && confirming(d.c.Rules) && !st.ShortVotes {
-		st.addProblem(cause.LostWAL, shortProblem(st.Short))
+		st.addProblem(cause.LostWAL, alarms.LostWAL(st.Short))
 	}
 	if st.ProblemCode == cause.UpstreamFailed && oneOf(o.ProblemCode, cause.ControlFile, cause.OtherRelease) {
 		st.ProblemCode = o.ProblemCode // the reason why the action keeps failing

@@ -114,7 +114,7 @@ func (e elector) elect(me MemberID) *Election {
 		if s := &e.c.Member(out.Chosen).Status; s.Short != 0 && confirming(e.c.Rules) {
 			out.Loss = Loss{Bytes: max(out.Loss.Bytes, s.Applied.Behind(s.Short))} // only a forced failover chooses a member that lost WAL in a restart
 		}
-		if e.c.lossUnproven(e.c.Member(out.Chosen)) {
+		if m := e.c.Member(out.Chosen); e.c.lossUnproven(m) || e.onlyArchiveHad(m) {
 			out.Loss.Kind = LossUnknown
 		}
 		if s := &e.c.Member(out.Chosen).Status; e.c.unknownTimeline(s.SystemID, s.Timeline) {

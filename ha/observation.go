@@ -58,6 +58,10 @@ type Observation struct {
 	// reached, according to the control file. Applied is a standby's replay position.
 	LSN     LSN `json:"lsn"`
 	Applied LSN `json:"applied"`
+	// OwnEnd is where a standby's own WAL ended when it started. It is set only if the standby has
+	// replayed further WAL from an archive, and has not streamed since. That WAL does not show which
+	// writes the standby had confirmed, because it may have been restored from a snapshot.
+	OwnEnd LSN `json:"ownEnd,omitempty"`
 	// RecoveryTime estimates how long a standby needs to replay the WAL that it has received, or a
 	// primary to restart after a crash. It is 0 if unknown, and must not change on an idle server.
 	RecoveryTime time.Duration `json:"recoveryTime,omitempty"`

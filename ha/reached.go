@@ -3,8 +3,6 @@
 
 package ha
 
-import "fmt"
-
 // A server can restart with less WAL than it had, because a disk snapshot was restored, the disk
 // lied about a flush, or the server has a bug. It has lost writes that it confirmed, so its
 // position may be before writes that were acknowledged. An election must not count this server's
@@ -70,12 +68,33 @@ func (wp *walPosition) learn() {
 	case o.Role == RolePrimary && o.Clean:
 		wp.Short = (position{o.Timeline, o.LSN}).compare(position{wp.Timeline, wp.LSN}) < 0
 	case o.Answers && !o.Recovering:
-		if o.Timeline > wp.Timeline || o.Applied >= wp.LSN {
-			*wp.Reached = reachedAt(o.Timeline, o.Applied, o.LSN)
+		if applied := wp.own(o.Applied); o.Timeline > wp.Timeline || applied >= wp.LSN {
+			*wp.Reached = reachedAt(o.Timeline, applied, wp.own(o.LSN))
 		} else {
 			wp.Short = true
 		}
 	}
+}
+
+// own excludes from a position of the server the WAL that only an archive has provided. It does so only
+// if the member's status can show the result; see unshownReached.
+func (wp *walPosition) own(at LSN) LSN {
+	if end := wp.in.View.Obs.OwnEnd; end != 0 && wp.in.Self.CanSave && wp.c.numbered() {
+		return min(at, end)
+	}
+	return at
+}
+
+// onlyArchiveHad reports whether the end of the chosen member's WAL came from an archive, and was in no
+// voter's own WAL. The voters may then have been restored from snapshots, and have confirmed later writes.
+func (e elector) onlyArchiveHad(chosen *Member) bool {
+	archived := func(m *Member) bool { return m.Status.Reached.LSN != 0 && m.Status.Applied > m.Status.Reached.LSN }
+	vouches := func(m *Member) bool {
+		return e.final(m) && !archived(m) && m.position().compare(chosen.position()) >= 0
+	}
+	r := &e.c.Reign
+	endsAsReleased := r.Released && r.Exact && chosen.Status.LSN <= r.End
+	return archived(chosen) && !endsAsReleased && !e.c.has(vouches)
 }
 
 // outlastsCopy reports whether replaced data must reach the remembered position again. The rules may
@@ -132,7 +151,8 @@ func (c *Cluster) replayed(m *Member) position {
 // the store the evidence of the writes that this member has confirmed.
 func (wp *walPosition) unshownReached() Reached {
 	o := &wp.in.View.Obs
-	shown := wp.in.View.ObsKnown && o.Timeline >= wp.Timeline && o.Applied >= wp.LSN && o.LSN >= wp.Received
+	passed := o.Timeline >= wp.Timeline && o.Applied >= wp.LSN && o.LSN >= wp.Received
+	shown := wp.in.View.ObsKnown && passed && o.OwnEnd == 0
 	if shown || wp.Elected || !wp.in.Self.CanSave || !wp.c.numbered() {
 		return Reached{}
 	}
@@ -160,7 +180,7 @@ func (wp *walPosition) shortAsPrimary() LSN {
 		return 0
 	}
 	had := position{r.Timeline, max(wp.c.confirmed(), r.Start)}
-	if (position{o.Timeline, o.LSN}).compare(had) >= 0 {
+	if (position{o.Timeline, wp.own(o.LSN)}).compare(had) >= 0 {
 		return 0
 	}
 	return had.lsn
@@ -181,8 +201,3 @@ func (wp *walPosition) lacksWhatItHad() bool {
 // knowsWhatItConfirmed reports whether the position in this member's status is at or after every
 // write that the member has confirmed. Only then may the member vote with that position.
 func (wp *walPosition) knowsWhatItConfirmed() bool { return !wp.lacksWhatItHad() || wp.Elected }
-
-// shortProblem returns the message that tells operators about this member's missing WAL.
-func shortProblem(had LSN) string {
-	return fmt.Sprintf("its server restarted with less WAL than before, when it had replayed up to %v; it is excluded from elections until it has followed a primary", had)
-}

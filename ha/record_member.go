@@ -70,7 +70,7 @@ type MemberStatus struct {
 	// elections that must preserve confirmed writes.
 	Short LSN `json:"short,omitempty"`
 	// Reached is the furthest position that the member has replayed as a standby. It is set only
-	// while Applied does not show that position, as during a restart.
+	// while Applied does not show that position, as during a restart or after a replay from an archive.
 	Reached Reached `json:"reached,omitzero"`
 	// ShortVotes is true if the member won an election with the position in Short but could not
 	// replay its WAL that far. The member then reports that position as LSN and votes with it, but

@@ -58,6 +58,9 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	defer e.restore.Report(&o, e.conf.Parameters())
 	defer func() {
 		e.local.streaming.Store(o.Streaming)
+		if o.Answers {
+			e.reportOwnEnd(&o)
+		}
 		if o.Answers && !o.Writable && state == ha.DataPresent {
 			e.watchWAL(o)
 		}

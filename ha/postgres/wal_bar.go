@@ -27,7 +27,8 @@ import (
 // the archive's, and bars the server from restoring the segments that are not known to match. The second line of
 // pgconf.BarredFile is the position of the last local record. Once the server has replayed that record, the bar
 // is lifted when the server streams, or when the archive has the same WAL. The other side may archive its copy of
-// the last segment at any time before that. After the bar, savedwal.Witness takes over.
+// the last segment at any time before that. After the bar, savedwal.Witness takes over. A running standby is barred in
+// the same way once its stream has been interrupted for gateDelay.
 
 // barArchive writes pgconf.BarredFile for a standby that is about to start with the given arguments.
 func (e *Engine) barArchive(ctx context.Context, up ha.Upstream, args []string) error {
@@ -50,6 +51,9 @@ func (e *Engine) barArchive(ctx context.Context, up ha.Upstream, args []string) 
 	if err != nil || last.Start == 0 {
 		return err
 	}
+	if err := e.noteOwnEnd(last.End); err != nil {
+		return err
+	}
 	found := e.archive.Compare(ctx, local, local.From(c.Redo), ha.LSN(dir.SegmentSize))
 	switch {
 	case found.Differs != 0:
@@ -57,7 +61,40 @@ func (e *Engine) barArchive(ctx context.Context, up ha.Upstream, args []string) 
 	case len(found.Unconfirmed) == 0, last.End < c.KnownEnd(): // in the second case, only the archive can make the data consistent
 		return nil
 	}
-	return e.dir.Write(pgconf.BarredFile, strings.Join(found.Unconfirmed, " ")+"\n"+last.Start.String())
+	return e.writeBar(found.Unconfirmed, last.Start)
+}
+
+func (e *Engine) writeBar(segments []string, until ha.LSN) error {
+	return e.dir.Write(pgconf.BarredFile, strings.Join(segments, " ")+"\n"+until.String())
+}
+
+// barInterrupted bars the segments that a running standby has not replayed completely, after its stream has ended.
+// It does not wait for the archive; recheckBar compares them.
+func (e *Engine) barInterrupted(ctx context.Context) error {
+	barred, err := engine.Exists(e.dir.Path(pgconf.BarredFile))
+	if command, _ := e.conf.RestoreCommand(); command == "" || barred || err != nil {
+		return err
+	}
+	o, err := e.Observe(ctx)
+	if err != nil || !o.Answers || o.Writable || o.Streaming {
+		return err
+	}
+	dir, err := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
+	if err != nil {
+		return err
+	}
+	local := pgdata.LogIn(dir, dir.Timeline())
+	last, err := local.LastHeader(ctx, o.LSN)
+	if err != nil || last.Start == 0 {
+		return err
+	}
+	var names []string
+	for _, s := range local.From(min(o.Applied, last.Start)) {
+		if s.Start < last.End {
+			names = append(names, s.Name)
+		}
+	}
+	return e.writeBar(names, last.Start)
 }
 
 // barForkedArchive keeps the server from an archive that has other WAL, until its next start. The comparison with the

@@ -66,6 +66,17 @@ func TestRestartedStandbyDoesNotReplayTheOtherSide(t *testing.T) {
 	})
 }
 
+// TestRunningStandbyDoesNotRestoreTheOtherSide covers a standby that was never restarted, and has no upstream.
+func TestRunningStandbyDoesNotRestoreTheOtherSide(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	ctx, _, standby, fill := forkedArchive(t)
+	standby.observeFor(ctx, t, 3*time.Second)
+	fill()
+	standby.observeFor(ctx, t, 6*time.Second) // the server asks the archive every five seconds
+	must(t, standby.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+	standby.wantAnswer(ctx, t, lostAndNew, "25 0")
+}
+
 // restoreOnlyByServer makes the manager's own requests to the archive fail, until the file managerMayRestore exists.
 func (m *member) restoreOnlyByServer() {
 	m.cfg.Parameters["restore_command"] = "test %p = pg_wal/RECOVERYXLOG -o -e " + m.managerMayRestore() + " && " + m.cfg.Parameters["restore_command"]

@@ -33,6 +33,8 @@ type walWatch struct {
 	busy    bool
 	began   time.Time
 	checked [2]ha.LSN // the standby's positions at the last check
+	// streamed is when the standby was last seen streaming. It is zero once the interruption has been handled.
+	streamed time.Time
 }
 
 // overwrittenAt returns the position in overwrittenMarker, or 0.
@@ -49,11 +51,16 @@ func (e *Engine) watchWAL(o ha.Observation) {
 	lift := e.mayLiftBar(o)
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if o.Streaming {
+		w.streamed = time.Now()
+	}
 	idle := o.Streaming && positions == w.checked && !lift
 	if w.busy || idle || time.Since(w.began) < time.Second || !e.gate.isActive() {
 		return
 	}
 	w.busy, w.began = true, time.Now()
+	streamed := w.streamed
+	bar := !streamed.IsZero() && time.Since(streamed) >= gateDelay
 	e.tasks.run(func(ctx context.Context) {
 		at, err := w.Advance(ctx, o, e.dir.Owner)
 		if lift && !o.Streaming {
@@ -65,6 +72,8 @@ func (e *Engine) watchWAL(o ha.Observation) {
 			err = e.ops.Do(ctx, e.holdIfOverwritten) // an operation may have replaced the data meanwhile
 		} else if at == 0 && lift {
 			err = errors.Join(err, e.ops.Do(ctx, e.liftBar))
+		} else if at == 0 && bar {
+			err = errors.Join(err, e.ops.Do(ctx, e.barInterrupted))
 		}
 		if err != nil && !errors.Is(err, ha.ErrDataAtRisk) {
 			e.log.Debug("cannot note the last WAL record of this standby", zap.Error(err))
@@ -73,6 +82,9 @@ func (e *Engine) watchWAL(o ha.Observation) {
 		defer w.mu.Unlock()
 		if w.busy = false; err == nil {
 			w.checked = positions
+		}
+		if bar && err == nil && w.streamed.Equal(streamed) {
+			w.streamed = time.Time{}
 		}
 	})
 }
@@ -118,7 +130,7 @@ func (e *Engine) holdAt(at ha.LSN) error {
 
 // forgetOverwritten is called when the data has been rewound or replaced.
 func (e *Engine) forgetOverwritten() error {
-	return errors.Join(e.walWatch.Forget(), atomicfile.Remove(e.dir.Path(overwrittenMarker)))
+	return errors.Join(e.walWatch.Forget(), e.forgetOwnEnd(), atomicfile.Remove(e.dir.Path(overwrittenMarker)))
 }
 
 // overwrittenError holds back a standby whose WAL was overwritten.

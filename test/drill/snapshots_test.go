@@ -59,6 +59,12 @@ func restoreHosts(c *cluster, failOver bool) {
 	c.awaitRows(recordedRows + c.rand.IntN(2)*25*rowsPerSecond)
 	wasPrimary := current == c.primary()
 	if wasPrimary {
+		if len(c.engine.recycle) > 0 && c.rand.IntN(2) == 0 {
+			// The archive then takes the restored hosts past every recorded position, but not to the last write.
+			c.logf("switch the WAL segment just before the outage")
+			c.Must(execute(c.T.Context(), current, c.engine.recycle[0]))
+			c.awaitRows(3)
+		}
 		c.powerOffAll()
 	}
 	resume := c.app.pause()
