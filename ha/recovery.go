@@ -302,7 +302,7 @@ func (c *Cluster) recoveryAlarm() string {
 		Paused: c.Paused(), Stopped: c.Pause.Stopped, DatabaseElects: c.Settings.Arbitration.databaseElects(),
 		Members: convert(awaited, func(name MemberID) alarms.Awaited {
 			m := c.Member(name)
-			return alarms.Awaited{Name: string(name), Reported: c.reported(m), Writable: c.rivalsHolder(m), Down: m.Down()}
+			return alarms.Awaited{Name: string(name), Reported: c.reported(m), Writable: c.rivalsHolder(m), Down: m.Down(), LostWAL: m.Status.Short != 0}
 		}),
 	}.String()
 }

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -123,7 +124,7 @@ func (c *cluster) followAdvice(current *host, wasPrimary bool) (mustChoose bool)
 			}
 		}
 		// The store shows that the restored members have lost WAL, and one standby cannot prove that it has every write.
-		if !strings.Contains(alarms, "too few members of the synchronous set") && !strings.Contains(alarms, "less WAL") {
+		if !regexp.MustCompile("too few members of the synchronous set|less WAL|has lost WAL").MatchString(alarms) {
 			held = 0
 		} else if held++; held >= 10 && !wasPrimary {
 			c.insist(func(s status) bool { return s.Primary == "" }, "failover", "--force", current.Name)

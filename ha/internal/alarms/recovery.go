@@ -27,9 +27,10 @@ type Awaited struct {
 	Reported bool // its manager is running with this store
 	Writable bool // its server accepts writes, although it is not the last primary
 	Down     bool // it is in downtime, so its manager does not start its server
+	LostWAL  bool // it has less WAL than it had, so it reports no position
 }
 
-// String returns the text of the alarm. It offers a command that can lose writes only if a member is absent.
+// String returns the text of the alarm. It offers a command that can lose writes only if a member is absent or has lost WAL.
 func (w RecoveryWait) String() string {
 	cause, saved := "the store was empty", fmt.Sprintf("term %d, primary %s", w.Term, w.Primary)
 	if w.Restored {
@@ -72,6 +73,8 @@ func (w RecoveryWait) step(m Awaited) string {
 		return `run "gausskit resume", because standbys report no position during a pause`
 	case m.Down:
 		return fmt.Sprintf(`run "gausskit downtime %s --end", so that its server can start`, m.Name)
+	case m.LostWAL:
+		return fmt.Sprintf("%s has lost WAL, as after a restore from a snapshot, so run %s with the member that has the most WAL, which can lose writes", m.Name, forceAny)
 	}
 	return fmt.Sprintf("the server of %s has yet to report the end of its WAL", m.Name)
 }
