@@ -6,6 +6,7 @@ package postgres
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -39,7 +40,7 @@ func (e *Engine) barArchive(ctx context.Context, up ha.Upstream, args []string) 
 		return nil
 	}
 	if copied, err := engine.Exists(e.dir.Path(pgdata.BackupLabel)); copied || err != nil { // the WAL is not its own
-		return err
+		return cmp.Or(err, e.noteCopyStart())
 	}
 	c, cerr := e.control.Read(ctx)
 	dir, derr := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
@@ -76,8 +77,11 @@ func (e *Engine) barInterrupted(ctx context.Context) error {
 		return err
 	}
 	o, err := e.Observe(ctx)
-	if err != nil || !o.Answers || o.Writable || o.Streaming {
+	switch {
+	case err != nil, o.Writable, o.Streaming, !o.Running:
 		return err
+	case !o.Answers:
+		return errors.New("cannot bar the last WAL segment from the archive: the server does not respond")
 	}
 	dir, err := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
 	if err != nil {

@@ -51,7 +51,7 @@ func (e *Engine) watchWAL(o ha.Observation) {
 	lift := e.mayLiftBar(o)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if o.Streaming {
+	if first := w.began.IsZero() && w.streamed.IsZero(); o.Streaming || first { // the stream may have ended before this manager started
 		w.streamed = time.Now()
 	}
 	idle := o.Streaming && positions == w.checked && !lift
@@ -63,7 +63,7 @@ func (e *Engine) watchWAL(o ha.Observation) {
 	bar := !streamed.IsZero() && time.Since(streamed) >= gateDelay
 	e.tasks.run(func(ctx context.Context) {
 		at, err := w.Advance(ctx, o, e.dir.Owner)
-		if lift && !o.Streaming {
+		if lift && !e.receivesWAL(&o) {
 			var cerr error
 			lift, cerr = e.recheckBar(ctx)
 			err = errors.Join(err, cerr)

@@ -9,7 +9,9 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // A standby that was restored from a snapshot replays the archive, and then looks like one that has lost nothing.
@@ -34,11 +36,34 @@ func (e *Engine) noteOwnEnd(end ha.LSN) error {
 	return e.dir.Write(ownEndMarker, end.String())
 }
 
+// noteCopyStart is like noteOwnEnd for a copy or a backup, which has no WAL of its own. A restore is
+// expected to end in the archive.
+func (e *Engine) noteCopyStart() error {
+	if restores, err := engine.Exists(e.dir.Path(pgdata.RecoverySignal)); restores || err != nil {
+		return err
+	}
+	begin, _ := e.dir.BackupStart() // the server reports an unreadable label
+	if begin.LSN == 0 {
+		return nil
+	}
+	return e.noteOwnEnd(begin.LSN)
+}
+
+// receivesWAL is like o.Streaming, but false for a gated standby, whose receiver appears to stream until the
+// upstream has rejected its slot.
+func (e *Engine) receivesWAL(o *ha.Observation) bool {
+	if !o.Streaming {
+		return false
+	}
+	d, err := e.conf.ReadRole()
+	return err == nil && !d.Gated
+}
+
 // reportOwnEnd sets o.OwnEnd for a server that responds.
 func (e *Engine) reportOwnEnd(o *ha.Observation) {
 	switch end := e.ownEnd(); {
 	case end == 0:
-	case o.Streaming || o.Writable:
+	case o.Writable || e.receivesWAL(o):
 		if err := e.forgetOwnEnd(); err != nil {
 			e.log.Debug("cannot remove the note of where this server's own WAL ended", zap.Error(err))
 		}
