@@ -195,10 +195,6 @@ func (cd *candidacy) giveUpRequest(e elector) {
 			why = string(v.Member) + ": " + v.Reason.Description() + "; a forced failover accepts the loss"
 		}
 	}
-	if cd.c.Reign.Chosen && cd.c.Request.Term < cd.c.Reign.Term {
-		cd.store.answer(AnswerFailed, why+"; see the alarm "+string(AlarmStoreRecovery))
-		return
-	}
 	cd.store.answer(AnswerRefused, why)
 }
 

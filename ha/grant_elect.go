@@ -44,7 +44,9 @@ func (d grantArbiter) dutyElecting() {
 	if !d.reached(d.promotion.retryAt) {
 		return
 	}
-	switch {
+	switch r := &d.c.Reign; {
+	case r.Chosen && d.c.GrantRev == 0 && d.c.RequestRev != 0 && d.c.Request.Term < r.Term:
+		d.store.answer(AnswerFailed, string(r.Holder)+" did not complete its promotion; see the alarm "+string(AlarmStoreRecovery))
 	case d.election.Hold == HoldNoCandidate && d.c.RequestRev != 0 && d.c.Request.Kind == RequestFailover:
 		d.candidacy.giveUpRequest(e)
 	case !d.candidacy.won() || !d.candidacy.mayLead() || d.promotion.vetoedLocally():

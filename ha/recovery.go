@@ -312,11 +312,7 @@ func (p *Plan) planRecovery(c *Cluster) {
 	if !c.unproven() {
 		return
 	}
-	if !p.Order.Force {
-		p.Refused = c.recoveryAlarm()
-		return
-	}
-	if c.contested() && p.Order.To == "" {
+	if !p.Order.Force || (c.contested() && p.Order.To == "") {
 		p.Refused = c.recoveryAlarm()
 		return
 	}

@@ -298,6 +298,8 @@ func (sr *storeRecovery) nextRecovery(reign *Reign) Recovery {
 	}
 	if _, forked := c.lacks(s, sr.in.Self.Name); forked && c.Reign.Term != 0 {
 		rec.Fork = c.forkFrom(s)
+	} else if s.Reign.Chosen {
+		rec.Fork = s.Recovery.Fork // it is not resolved yet
 	}
 	return rec
 }
@@ -427,7 +429,7 @@ func (sr *storeRecovery) replaceStandbyIdentity() {
 // term. The recovery ends only if an election was held or all members have reported.
 func (sr *storeRecovery) endRecovery(txn *dcs.Txn, next *Reign) {
 	c, k := sr.c, sr.keys()
-	if !c.recovering() {
+	if choosesAgain := c.Reign.Chosen && sr.election != nil; !c.recovering() && !choosesAgain {
 		return
 	}
 	txn.If = append(txn.If, dcs.Cond{Key: k.recovery(), Modified: c.RecoveryRev})

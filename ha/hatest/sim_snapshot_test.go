@@ -294,8 +294,8 @@ func TestSwitchoverCountsTheShutdown(t *testing.T) {
 // soon as it holds the leader lock. The other side must not take over, and the choice can be repeated.
 func TestChosenMemberFailsBeforeItsPromotion(t *testing.T) {
 	for name, durability := range map[string]ha.Durability{"asynchronous": {}, "lease": {K: 1}, "quorum": {K: 1, Quorum: true}} {
-		for _, second := range []string{"same", "other"} {
-			t.Run(name+"/then the "+second+" side", func(t *testing.T) {
+		for _, second := range []string{"same", "other", "same, in an empty store", "other, in an empty store"} {
+			t.Run(name+"/then "+second, func(t *testing.T) {
 				l, current, restored := loseTwoHostsWith(t, 1, durability, "successor")
 				l.do("restore-store", "restart "+string(restored[0].name), "restart "+string(restored[1].name))
 				l.pass(30 * time.Second)
@@ -315,6 +315,10 @@ func TestChosenMemberFailsBeforeItsPromotion(t *testing.T) {
 				if a := l.Records().Answers; len(a) == 0 || a[len(a)-1].Code != ha.AnswerFailed {
 					l.failf("answers %+v, want a failure", a)
 				}
+				second, storeLost := strings.CutSuffix(second, ", in an empty store")
+				if storeLost {
+					l.wipeStore()
+				}
 				l.Restart(current.name)
 				l.pass(time.Minute)
 				alarm, _ := l.Records().Member(other.name).Status.Warnings.Get(ha.AlarmStoreRecovery)
@@ -326,6 +330,9 @@ func TestChosenMemberFailsBeforeItsPromotion(t *testing.T) {
 				}
 				chosen := map[string]*member{"same": current, "other": other}[second]
 				l.choose(chosen, rows[chosen])
+				if c := l.Records(); c.Recovery.Settled != c.Reign.Term || c.Recovery.Fork.Primary == "" {
+					l.failf("recovery record %+v, want a fork that was settled in term %d", c.Recovery, c.Reign.Term)
+				}
 			})
 		}
 	}
