@@ -139,6 +139,11 @@ func TestStandbyIsHeldAfterItsWALWasOverwritten(t *testing.T) {
 	})
 	t.Run("from the archive", func(t *testing.T) {
 		ctx, primary, standby, fill := forkedArchive(t)
+		// There would be no bar if the manager had not been running.
+		eventually(ctx, t, func() bool {
+			standby.observe(ctx, t)
+			return os.Remove(filepath.Join(standby.cfg.DataDir, "pgsql_tmp.barred-segments")) == nil
+		})
 		fill()
 		eventually(ctx, t, func() bool { return strings.Contains(standby.observe(ctx, t).Unfit, "differs") })
 		expectError(t, "Promote", standby.engine.Promote(ctx, ha.PromoteSpec{Term: 2}), reason)
