@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/plan"
@@ -29,6 +30,14 @@ func (c Client) Abandon(ctx context.Context) (plan.Plan, error) {
 		"such as those of subscriptions with synchronous_commit = off."
 	if d := s.cluster.Settings.Durability; d.K == 0 || d.Degrade != 0 {
 		risk = fmt.Sprintf("Commits do not always wait for a standby, so all writes that %s accepted on the new version are lost.", r.Primary)
+	}
+	if unseen := unseenStandbys(r, s.cluster); len(unseen) > 0 {
+		names := make([]string, len(unseen))
+		for i, m := range unseen {
+			names[i] = string(m.Name)
+		}
+		risk = fmt.Sprintf("The data of %s cannot be seen, and may have the new version. All writes to the new version are lost, even if a standby has confirmed them. "+
+			"If too few standbys remain for an election, run gausskit failover --force with one of them.", strings.Join(names, ", "))
 	}
 	return plan.Plan{
 		Name: fmt.Sprintf("return of %s from PostgreSQL %d to %d", c.Cluster, r.To, r.From),
@@ -92,5 +101,24 @@ func abandonObstacle(r Record, c *ha.Cluster) string {
 	if !slices.ContainsFunc(c.Members, hasOld) {
 		return "no running member has the old database"
 	}
+	for _, m := range unseenStandbys(r, c) {
+		if !m.Down() {
+			return fmt.Sprintf("%[1]s may have received the new version and confirmed writes to it; start that member with its data. "+
+				`If its data is lost for good, accept the loss of those writes with "gausskit downtime %[1]s"`, m.Name)
+		}
+	}
 	return ""
+}
+
+// unseenStandbys lists the standbys that do not show the old database now. A stored status proves
+// nothing, because a standby converts and confirms writes without the store.
+func unseenStandbys(r Record, c *ha.Cluster) (unseen []*ha.Member) {
+	for i := range c.Members {
+		m := &c.Members[i]
+		showsOld := m.Alive() && m.Status.Instance == m.Session.Instance && m.Status.SystemID == c.Identity.GivenUp
+		if m.Name != r.Primary && !showsOld {
+			unseen = append(unseen, m)
+		}
+	}
+	return unseen
 }

@@ -20,6 +20,10 @@ func (c Client) Status(ctx context.Context) (Record, error) {
 			s.Problem = failed.Error()
 		}
 	}
+	// A store that was restored from before the commit undoes its record, and the members then restore the commit.
+	if err == nil && s.Phase == Undone && s.cluster.Identity.GivenUp != "" && s.cluster.Identity.Upgraded > s.Began.UnixNano() {
+		s.Phase, s.Problem = Done, ""
+	}
 	return s.Record, err
 }
 

@@ -5,12 +5,14 @@ package upgrade_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/upgrade"
 )
 
@@ -98,12 +100,15 @@ func TestMembersThatDiffer(t *testing.T) {
 // A committed upgrade can be abandoned only while the old database has every replicated write.
 func TestUpgradeIsAbandonedOnlyWithoutLoss(t *testing.T) {
 	for want, change := range map[string]func(*world){
-		"":                         func(*world) {},
-		"manager of m1 is running": func(w *world) { w.put("sessions/m1", ha.Session{}) },
-		"m2 may have the new":      func(w *world) { w.put("members/m2", ha.MemberStatus{SystemID: "new"}); w.put("sessions/m2", nil) },
-		"m3 may have the new":      func(w *world) { w.put("members/m3", ha.MemberStatus{}) },
-		"no running member":        func(w *world) { w.put("sessions/m2", nil); w.put("sessions/m3", nil) },
-		"standbys have received":   func(w *world) { w.put("reign", ha.Reign{Holder: "m2", Term: 2}) },
+		"":                              func(*world) {},
+		"manager of m1 is running":      func(w *world) { w.put("sessions/m1", ha.Session{}) },
+		"m2 may have the new":           func(w *world) { w.put("members/m2", ha.MemberStatus{SystemID: "new"}); w.put("sessions/m2", nil) },
+		"m3 may have the new":           func(w *world) { w.put("members/m3", ha.MemberStatus{}) },
+		"m2 may have received":          func(w *world) { w.put("sessions/m2", nil) },
+		"m3 may have received":          func(w *world) { w.put("members/m3", ha.MemberStatus{Data: ha.DataNone}) },
+		"The data of m2 cannot be seen": func(w *world) { w.put("sessions/m2", nil); w.put("downtimes/m2", ha.Downtime{}) },
+		"no running member":             func(w *world) { w.put("sessions/m2", nil); w.put("sessions/m3", nil) },
+		"standbys have received":        func(w *world) { w.put("reign", ha.Reign{Holder: "m2", Term: 2}) },
 	} {
 		inWorld(t, "PostgreSQL 15.1", "PostgreSQL 15.1", func(w *world) {
 			p, err := w.Major(w.Context(), 18)
@@ -117,9 +122,9 @@ func TestUpgradeIsAbandonedOnlyWithoutLoss(t *testing.T) {
 			w.put("sessions/m1", nil)
 			change(w)
 			p, err = w.Abandon(w.Context())
-			if want != "" {
-				if !errors.Is(err, ha.ErrRefused) || !strings.Contains(err.Error(), want) {
-					w.Errorf("got %v, want a refusal with %q", err, want)
+			if warns := err == nil && strings.HasPrefix(p.Notes[0], want); !warns {
+				if want == "" || !errors.Is(err, ha.ErrRefused) || !strings.Contains(err.Error(), want) {
+					w.Errorf("got %v and the notes %q, want a refusal or a warning with %q", err, p.Notes, want)
 				}
 				return
 			}
@@ -132,6 +137,22 @@ func TestUpgradeIsAbandonedOnlyWithoutLoss(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestUpgradeIsDoneIfTheMembersHaveRestoredItsCommit(t *testing.T) {
+	inWorld(t, "", "", func(w *world) {
+		now := time.Now()
+		record, _ := json.Marshal(upgrade.Record{Phase: upgrade.Undone, Began: now})
+		if _, err := w.Store.Commit(w.Context(), dcs.Txn{Then: []dcs.Op{{Key: "orders/upgrade/major", Value: record}}}); err != nil {
+			w.Fatal(err)
+		}
+		for want, committed := range map[upgrade.Phase]time.Time{upgrade.Undone: now.Add(-time.Hour), upgrade.Done: now.Add(time.Minute)} {
+			w.put("identity", ha.Identity{SystemID: "new", GivenUp: "old", Upgraded: committed.UnixNano()})
+			if r, err := w.Status(w.Context()); err != nil || r.Phase != want {
+				w.Errorf("with a commit at %v: phase %s and error %v, want %s", committed, r.Phase, err, want)
+			}
+		}
+	})
 }
 
 func TestMinorPlanSaysThatUnloggedTablesAreEmptied(t *testing.T) {
