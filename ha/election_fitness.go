@@ -63,7 +63,8 @@ func (f fitness) judge(c *Cluster, m *Member) Reason {
 	}
 	s, need := &m.Status, neededFor[f.purpose]
 	forcedByName := f.force && f.named
-	rebuilding := s.State == StateRebuilding && !(forcedByName && m.heldBack(c))
+	awaitsPrimary := c.GrantRev == 0 && f.purpose == toBePrimary && c.hasDatabase(m) // it joins the election once that opens
+	rebuilding := s.State == StateRebuilding && !(forcedByName && (awaitsPrimary || m.heldBack(c)))
 	leaving := oneOf(s.State, StateStopping, StateStopped) || (s.State == StateHeld && f.purpose == toLead)
 	wrongState := need.states != 0 && need.states&(1<<s.State) == 0
 	switch {

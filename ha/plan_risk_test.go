@@ -55,3 +55,13 @@ func TestSuccessorThatArchivesDifferentlyHasARisk(t *testing.T) {
 		}
 	}
 }
+
+// TestOnlyStandbyCanBeForcedWhileItWaitsToRejoin covers a member that needs a primary to leave its state.
+func TestOnlyStandbyCanBeForcedWhileItWaitsToRejoin(t *testing.T) {
+	for data, accepted := range map[ha.DataState]bool{ha.DataPresent: true, ha.DataBroken: false} {
+		c := records(3, member("m3", dead), of("m2", func(s *ha.MemberStatus) { s.State, s.Data = ha.StateRebuilding, data }))
+		if p := ha.MakePlan("orders", c, ha.Order{Kind: ha.OrderFailover, To: "m2", Force: true}, nil); (p.Refused == "") != accepted {
+			t.Errorf("with data that is %v: the refusal is %q, want the failover accepted: %t", data, p.Refused, accepted)
+		}
+	}
+}
