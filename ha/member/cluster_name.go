@@ -44,8 +44,12 @@ func (m *Member) checkClusterName(ctx context.Context, store dcs.Store) error {
 	if err == nil && old.Identity.SystemID == "" && slices.Contains(old.Forgotten, systemID) {
 		return nil
 	}
-	return c.origin.problem("cluster", "the data directory belongs to cluster %q, not %q; correct the name. To rename the cluster, stop all of its managers, "+
-		"and then run gausskit forget %[1]s with the old member file, or delete %[3]s on every host", former, c.Cluster, c.recordsFile())
+	// While the store has the old records, a member that keeps the old name can be elected.
+	step := fmt.Sprintf("run gausskit forget %s with the old member file", former)
+	if (err == nil && old.Identity.SystemID == "") || c.Store.Embedded != nil {
+		step = fmt.Sprintf("delete %s on every host, and move any embedded store's directory away", c.recordsFile())
+	}
+	return c.origin.problem("cluster", "the data directory belongs to cluster %q, not %q; correct the name. To rename the cluster, stop all of its managers, and then %s", former, c.Cluster, step)
 }
 
 // clusterNameWarnings reports what checkClusterName may refuse, as far as the files on this host show it.
