@@ -84,6 +84,7 @@ func (r *reviewer) Review(ctx context.Context, saved SavedWAL) error {
 	if err != nil {
 		return err
 	}
+	heldIn := uint64(saved.Term)
 	saved.Member, saved.Term = r.member, r.term
 	history, lost := convert(entries, TermEntry.forReview), saved.forReview()
 	if terms, complete := walreview.Replacing(history, lost); complete && saved.Timeline != 0 {
@@ -98,7 +99,7 @@ func (r *reviewer) Review(ctx context.Context, saved SavedWAL) error {
 	}
 	why := ""
 	if c.elects() && !r.copy {
-		why = cmp.Or(walreview.Refutation(history, lost), walreview.Overlooked(history, lost))
+		why = cmp.Or(walreview.Refutation(history, lost), walreview.Overlooked(history, lost), walreview.StillHeld(history, heldIn, lost))
 	}
 	if r.protect {
 		why = cmp.Or(why, walreview.HoldReason(history, lost))

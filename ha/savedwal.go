@@ -28,7 +28,8 @@ type WALReviewer interface {
 	ForkPoint(ctx context.Context, timeline uint32) (LSN, error)
 
 	// Review records saved WAL in the cluster's history, and returns nil if the data may be
-	// rewound or replaced. The error wraps [ErrDataAtRisk] if an operator has to decide.
+	// rewound or replaced. The error wraps [ErrDataAtRisk] if an operator has to decide. If the same
+	// WAL was held before, saved.Term is the term of that rejoin, and no later failover ends the hold.
 	Review(ctx context.Context, saved SavedWAL) error
 }
 

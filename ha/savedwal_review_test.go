@@ -167,3 +167,25 @@ func TestForkPointFromHistory(t *testing.T) {
 		t.Errorf("after a failover to stale data: %v", got)
 	}
 }
+
+func TestOrdinaryFailoverDoesNotEndAHold(t *testing.T) {
+	first, later := promotionEntry(2, 2, 3, 100, LossSafe), promotionEntry(3, 3, 4, 300, LossSafe)
+	resumed, forced := first, later
+	resumed.Term, forced.Forced = 3, true
+	for name, c := range map[string]struct {
+		next   TermEntry
+		heldIn uint64
+		held   bool
+	}{
+		"failover":                  {later, 2, true},
+		"forced failover":           {forced, 2, false},
+		"the primary only resumed":  {resumed, 2, false},
+		"the WAL was never held":    {later, 0, false},
+		"held after that promotion": {later, 3, false},
+	} {
+		history := convert([]TermEntry{first, c.next}, TermEntry.forReview)
+		if why := walreview.StillHeld(history, c.heldIn, &walreview.Saved{Commits: 3}); (why != "") != c.held {
+			t.Errorf("%s: reason %q, want a hold: %t", name, why, c.held)
+		}
+	}
+}

@@ -54,6 +54,7 @@ func (e *Engine) haltAndSave(ctx context.Context, spec ha.RejoinSpec) error {
 	} else {
 		t.Log = t.Dir.Log(1, nil)
 	}
+	t.Term = spec.Term
 	return savedwal.New(e.cfg.SavedWAL, e.cfg.Member, e.cfg.RunDir, e.dir.Owner, e.log).Preserve(ctx, t, spec.Reviewer)
 }
 

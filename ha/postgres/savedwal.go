@@ -52,6 +52,7 @@ func (e *Engine) saveWAL(ctx context.Context, spec ha.RejoinSpec, measured pgdat
 		upstream.SystemID = c.SystemID // an upgrade continues the timelines and positions of the old database
 	}
 	tail := divergentTail(e.dir.Path("pg_wal"), measured, c, upstream)
+	tail.Term = spec.Term
 	if finder, ok := spec.Reviewer.(hiddenForkFinder); ok && spec.Copy {
 		fork, err := finder.HiddenFork(ctx, tail.Known.Timeline)
 		if err != nil {

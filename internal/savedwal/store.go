@@ -101,7 +101,7 @@ func (s Store) saveAndSubmit(ctx context.Context, t Tail, reviewer ha.WALReviewe
 	if reviewer == nil {
 		return nil
 	}
-	return reviewer.Review(ctx, saved)
+	return s.submit(ctx, saved, t.Term, reviewer)
 }
 
 // describe completes the description of a set, and returns the names of the segments that fit in it.

@@ -16,8 +16,10 @@ import (
 
 // Tail is the part of a member's WAL that its upstream lacks.
 type Tail struct {
-	Dir *walfile.Dir // the WAL directory; nil if it could not be listed
-	Log *walfile.Log // WAL of the member's timeline; nil if Dir is nil
+	// Term is the term in which the rejoin began.
+	Term ha.Term
+	Dir  *walfile.Dir // the WAL directory; nil if it could not be listed
+	Log  *walfile.Log // WAL of the member's timeline; nil if Dir is nil
 	// Known holds the timelines and the position at which they diverge, if the engine knows them.
 	Known ha.SavedWAL
 	// Reported is the end of the WAL according to the server, or 0.

@@ -151,6 +151,17 @@ func Overlooked(history []Term, s *Saved) string {
 	return ""
 }
 
+// StillHeld returns why WAL that was held in the given term stays held, or "". The term is 0 if it was
+// not held. The members' saved history may explain the WAL later, but a later promotion does not: its
+// election ignored the held member.
+func StillHeld(history []Term, heldIn uint64, s *Saved) string {
+	later := slices.DeleteFunc(promotions(history), func(e Term) bool { return e.Term <= heldIn })
+	if heldIn == 0 || s.Commits == 0 || len(later) == 0 || slices.ContainsFunc(later, func(e Term) bool { return e.LossAccepted }) {
+		return ""
+	}
+	return fmt.Sprintf("it has been held since term %d, and no operator has accepted the loss", heldIn)
+}
+
 // clockTolerance is the difference between two hosts' clocks that causes no needless hold.
 const clockTolerance = int64(time.Second)
 
