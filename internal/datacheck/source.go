@@ -10,11 +10,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/internal/excerpt"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // A copy or a rewind gives a member the damage of its source, and destroys what may be the only
@@ -84,6 +86,11 @@ func (a *Agent) inquire(ctx context.Context, source ha.MemberID) (inquiry, error
 	if err != nil {
 		return inquiry{}, err
 	}
+	ctx, giveUp := context.WithCancelCause(ctx)
+	var watcher sync.WaitGroup
+	watcher.Go(func() { giveUp(a.awaitLoss(ctx, source)) })
+	defer watcher.Wait()
+	defer giveUp(nil)
 	for u := range store.Watch(ctx, key) {
 		if errors.Is(u.Err, dcs.ErrWentBack) {
 			return inquiry{}, u.Err
@@ -103,6 +110,22 @@ func (a *Agent) inquire(ctx context.Context, source ha.MemberID) (inquiry, error
 		return inquiry{}, dcs.ErrClosed
 	}
 	return inquiry{}, fmt.Errorf("its manager did not answer: %w", context.Cause(ctx))
+}
+
+// awaitLoss returns an error once the records show that a member's manager is gone, and nil when ctx is done. A
+// member that waits for an answer cannot take part in the election that follows.
+func (a *Agent) awaitLoss(ctx context.Context, member ha.MemberID) error {
+	keys := ha.KeysOf(a.cfg.Cluster)
+	for wait.For(ctx, time.Second) {
+		snapshot, err := a.cfg.Store.Load(ctx, keys.State())
+		if err != nil {
+			continue // the inquiry has its own timeout
+		}
+		if c, err := keys.Decode(snapshot); err == nil && c.Member(member) != nil && !c.Member(member).Alive() {
+			return errors.New("it is no longer running")
+		}
+	}
+	return nil
 }
 
 // answerInquiries is the step that checks this member's data for the members that want to copy it.

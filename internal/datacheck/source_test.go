@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/internal/datacheck"
 )
 
@@ -44,6 +46,13 @@ func TestSourceIsCheckedOnRequest(t *testing.T) {
 		}},
 		"the check fails": {arrange: func(c *cluster) { c.with(func() { c.m1.report = reports(errors.New("too many clients")) }) }, failure: "too many clients"},
 		"no manager":      {arrange: func(c *cluster) { c.m1.stop() }, failure: "did not answer"},
+		"the manager's lease has expired": {arrange: func(c *cluster) {
+			c.m1.stop()
+			status := dcs.Op{Key: ha.KeysOf("c").State() + "members/m1", Value: []byte("{}")}
+			if _, err := c.store.Commit(c.Context(), dcs.Txn{Then: []dcs.Op{status}}); err != nil {
+				c.Fatal(err)
+			}
+		}, failure: "no longer running"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			run(t, func(c *cluster) {
