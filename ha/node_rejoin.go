@@ -37,6 +37,7 @@ type reviewer struct {
 	term    Term // the term in which the rejoin began
 	protect bool
 	copy    bool // the data is replaced on request
+	givenUp bool // the data is a database that the cluster has replaced
 
 	upstream    Upstream
 	checkSource func(context.Context, MemberID) (string, error)
@@ -45,7 +46,7 @@ type reviewer struct {
 
 func (n *Node) rejoin(ctx context.Context, a Action, with runResources) error {
 	r := &reviewer{keys: n.keys, member: n.cfg.Name, store: with.store, engine: with.hands, term: a.Term, protect: a.Protect, copy: a.Copy}
-	r.upstream, r.checkSource, r.log = a.Upstream, n.cfg.CheckSource, n.log
+	r.givenUp, r.upstream, r.checkSource, r.log = a.GivenUp != "", a.Upstream, n.cfg.CheckSource, n.log
 	return with.hands.Rejoin(ctx, RejoinSpec{Upstream: a.Upstream, Term: a.Term, Copy: a.Copy, GivenUp: a.GivenUp, Reviewer: r})
 }
 
@@ -107,7 +108,7 @@ func (r *reviewer) Review(ctx context.Context, saved SavedWAL) error {
 	if why == "" || c.choseSide(saved.Timeline) {
 		return nil
 	}
-	return &holdError{saved: saved, why: why, promotable: saved.Timeline != c.Reign.Timeline}
+	return &holdError{saved: saved, why: why, promotable: saved.Timeline != c.Reign.Timeline && !r.givenUp}
 }
 
 // record adds saved WAL to the member's record, and marks the entries whose files the engine no
