@@ -91,6 +91,9 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 	if err := e.peers.checkCopyCapacity(ctx, up); err != nil {
 		return err
 	}
+	if _, err := e.peers.readWAL(ctx, up); err != nil { // the steps since the first check can take minutes
+		return err
+	}
 	if because != nil && state == ha.DataPresent {
 		if err := e.conf.SaveCertificate(); err != nil {
 			return err

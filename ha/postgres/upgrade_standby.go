@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"syscall"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -46,7 +47,8 @@ func (e *Engine) rejoinUpgraded(ctx context.Context, spec ha.RejoinSpec, upstrea
 		e.log.Info("upgraded this standby without copying its tables", zap.Int("version", v.ToMajor))
 		return errors.Join(e.startCopied(ctx, spec.Upstream), os.RemoveAll(e.dir.Path(pgdata.UpgradeDir)))
 	}
-	if disconnected { // the next attempt can still reuse the table files
+	full := noSpace(failure) || errors.Is(failure, syscall.ENOSPC) || errors.Is(failure, syscall.EDQUOT)
+	if disconnected || full { // the next attempt can still reuse the table files
 		return fmt.Errorf("cannot fetch the new system catalogs: %w", failure)
 	}
 	// If the upstream has failed, the old data may be the last copy of the database.
@@ -68,10 +70,24 @@ func (e *Engine) rejoinUpgraded(ctx context.Context, spec ha.RejoinSpec, upstrea
 	if err := errors.Join(e.dir.RemoveMajor(next.bin().Major), e.conf.SaveCertificate(), e.peers.checkCopyCapacity(ctx, spec.Upstream)); err != nil {
 		return err
 	}
-	if err := e.dir.MarkIncomplete("upgrade from " + spec.Upstream.Address); err != nil {
+	return e.copyOverOldVersion(ctx, spec, fmt.Errorf("cannot reuse the table files of the old major version: %w", failure))
+}
+
+// copyOverOldVersion is like copyAll for data that the upstream's programs cannot read. If the copy fails before it has
+// changed that data, the data stays usable, because the upgrade may yet be abandoned.
+func (e *Engine) copyOverOldVersion(ctx context.Context, spec ha.RejoinSpec, because error) error {
+	why, major := "upgrade from "+spec.Upstream.Address, e.programs.dataMajor()
+	if err := e.dir.MarkIncomplete(why); err != nil {
 		return err
 	}
-	return e.copyAll(ctx, spec, fmt.Errorf("cannot reuse the table files of the old major version: %w", failure))
+	failure := e.copyAll(ctx, spec, because)
+	// Every step that changes the data first writes a marker of its own.
+	if marker, _ := os.ReadFile(e.dir.RunPath(pgdata.IncompleteMarker)); failure == nil || string(marker) != why+"\n" {
+		return failure
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+	defer cancel()
+	return joinCleanup(failure, errors.Join(e.dir.MarkComplete(), e.programs.matchData(ctx, major)))
 }
 
 // unpackBundle stops the standby, and builds the new database from the bundle of the server that conn

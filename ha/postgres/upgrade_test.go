@@ -305,3 +305,34 @@ func TestUpgradeDoesNotHoldAMemberThatIsOnlyBehind(t *testing.T) {
 	must(t, p.standby.engine.Rejoin(p.ctx, ha.RejoinSpec{Upstream: p.primary.Upstream(), GivenUp: v.From, Reviewer: refusing{}}))
 	p.standby.has(p.ctx, t, "a")
 }
+
+// failingUpstream is a reviewer that loses the upstream while it checks that upstream's data.
+type failingUpstream struct {
+	ha.WALReviewer
+	fail func() error
+}
+
+func (f failingUpstream) CheckUpstream(context.Context) error { return f.fail() }
+
+// The standby needs a full copy, and its old database is the last one if the upgrade is abandoned.
+func TestUpgradeKeepsTheOldDatabaseIfACopyCannotBegin(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	p := newUpgradePair(t)
+	p.standby.disableChecksums(p.ctx, t)
+	p.standby.follow(p.ctx, t, p.primary)
+	must(t, p.primary.Write(p.ctx, "a"))
+	p.standby.has(p.ctx, t, "a")
+	must(t, p.convert())
+	v, err := p.primary.engine.Conversion()
+	must(t, errors.Join(err, p.primary.engine.FinishUpgrade(p.ctx)))
+	p.primary.start(p.ctx, t)
+	reviewer := failingUpstream{refusing{}, func() error { return p.primary.engine.Stop(p.ctx, ha.StopKill) }}
+	if err := p.standby.engine.Rejoin(p.ctx, ha.RejoinSpec{Upstream: p.primary.Upstream(), GivenUp: v.From, Reviewer: reviewer}); err == nil {
+		t.Fatal("Rejoin succeeded without an upstream, want an error")
+	}
+	if o := p.standby.observe(p.ctx, t); o.Data != ha.DataPresent || o.SystemID != v.From {
+		t.Fatalf("the data is %v with database %s, want it present with database %s", o.Data, o.SystemID, v.From)
+	}
+	must(t, p.standby.engine.Start(p.ctx, ha.StartSpec{Mode: ha.StartPrimary}))
+	p.standby.has(p.ctx, t, "a")
+}

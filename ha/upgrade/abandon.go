@@ -78,7 +78,9 @@ func (c Client) revert(ctx context.Context, r Record) error {
 
 // abandonObstacle returns why a committed upgrade must not be abandoned, or "".
 func abandonObstacle(r Record, c *ha.Cluster) string {
-	hasOld := func(m ha.Member) bool { return m.Alive() && m.Status.SystemID == c.Identity.GivenUp }
+	hasOld := func(m ha.Member) bool {
+		return m.Alive() && m.Status.SystemID == c.Identity.GivenUp && m.Status.Data != ha.DataBroken
+	}
 	// With synchronous replication, the phase after Committed proves that a standby had the new version.
 	unreplicated := r.Phase == Committed || (r.Phase == Analyzed && c.Settings.Durability.K == 0)
 	switch {
