@@ -88,10 +88,7 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 	if err := e.archiveBeforeCopy(ctx, log.SystemID); err != nil {
 		return err
 	}
-	if err := e.peers.checkCopyCapacity(ctx, up); err != nil {
-		return err
-	}
-	if _, err := e.peers.readWAL(ctx, up); err != nil { // the steps since the first check can take minutes
+	if err := e.peers.checkCanCopy(ctx, up); err != nil {
 		return err
 	}
 	if because != nil && state == ha.DataPresent {
@@ -151,6 +148,16 @@ func (e *Engine) startCopied(ctx context.Context, up ha.Upstream) error {
 func noSpace(err error) bool {
 	failure := (*CommandError)(nil)
 	return errors.As(err, &failure) && (strings.Contains(failure.Line, "No space left on device") || strings.Contains(failure.Line, "Disk quota exceeded"))
+}
+
+// checkCanCopy is the last check of the upstream before the old data is removed. The steps since the first
+// one can take minutes.
+func (pc *peerClient) checkCanCopy(ctx context.Context, up ha.Upstream) error {
+	if err := pc.checkCopyCapacity(ctx, up); err != nil {
+		return err
+	}
+	_, err := pc.readWAL(ctx, up)
+	return err
 }
 
 // checkCopyCapacity checks, before the old data is removed, that the upstream has the two free WAL
