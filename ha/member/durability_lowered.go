@@ -42,8 +42,9 @@ func (c *Config) readFormerDurability(ctx context.Context) (former formerDurabil
 	return former
 }
 
-// noteDurability keeps the durability of the saved records before the node replaces them. The file is needed even
-// if this member's settings are as durable, because another member may create the cluster.
+// noteDurability keeps the durability of the saved records before the node replaces them, and when the manager
+// stops, after which an operator may delete them for a rename. The file is needed even if this member's
+// settings are as durable, because another member may create the cluster.
 func (m *Member) noteDurability(ctx context.Context) {
 	c := m.Config()
 	name, saved := c.savedRecords(ctx)

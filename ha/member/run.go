@@ -234,6 +234,7 @@ func (m *Member) Leave(ctx context.Context) error {
 // is done first, the server is stopped immediately.
 func (m *Member) Close(ctx context.Context) error {
 	err := m.node.Close(ctx)
+	m.noteDurability(ctx)
 	if terr := m.notifier.wait(ctx); terr != nil {
 		m.log.Warn("shutting down before hooks.changed has finished", zap.Error(terr))
 	}

@@ -283,6 +283,24 @@ func TestForgetReportsLoweredDurability(t *testing.T) {
 	alarms(0)
 }
 
+// TestLoweredDurabilityIsReportedWithoutSavedRecords deletes the saved records, as a rename with the embedded store requires.
+func TestLoweredDurabilityIsReportedWithoutSavedRecords(t *testing.T) {
+	s, primary, standbys := withRows(t, quorumMode)
+	s.Expect(primary, 0, "", "edit-config", "--set", "durability.k=2", "--yes")
+	for _, h := range append(standbys, primary) {
+		s.awaitSaved(h, `"k":2`)
+		s.Stop(syscall.SIGTERM, h)
+		s.Must(os.Remove(h.Data + ".run/records.json"))
+	}
+	s.Await("forget", func() error { return s.admin.Forget(s.Context(), "orders") })
+	for _, h := range append([]*host{primary}, standbys...) {
+		s.Start(h)
+	}
+	s.AwaitStatus(s.admin, "an alarm about the durability", func(status ha.ClusterStatus) bool {
+		return strings.Contains(strings.Join(status.Alarms(), "\n"), "durability.k 1 instead of 2")
+	})
+}
+
 // awaitReplication waits until a standby streams from the primary and has all its current WAL.
 func (s *site) awaitReplication(standby, primary *host) {
 	s.Helper()
