@@ -50,7 +50,8 @@ func (c *Cluster) lacks(saved *Cluster, me MemberID) (lacks, forked bool) {
 		return true, is.Wall > was.Wall
 	}
 	bypassed := is.Parent != 0 && is.Parent < was.Timeline
-	replacedBlindly := wentBack && was.Holder == me && is.Holder != me && is.Loss.Kind != LossSafe
+	knowsMore := was.Holder == me || (confirming(saved.Rules) && !confirming(c.Rules)) // the store may have accepted a loss that the settings forbade
+	replacedBlindly := wentBack && knowsMore && is.Holder != me && is.Loss.Kind != LossSafe
 	forked = is.Term <= was.Term || bypassed || replacedBlindly
 	return forked, forked
 }

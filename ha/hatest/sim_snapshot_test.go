@@ -337,3 +337,30 @@ func TestChosenMemberFailsBeforeItsPromotion(t *testing.T) {
 		}
 	}
 }
+
+// TestSnapshotsFromBeforeSynchronousReplication restores two hosts and a store that still allow a loss.
+func TestSnapshotsFromBeforeSynchronousReplication(t *testing.T) {
+	l := &snapshotLab{T: t, Cluster: NewCluster(Options{Seed: 1, Members: 3, Trace: true, WriteEvery: 200 * time.Millisecond})}
+	l.do("settle 1m", "run 3s")
+	l.snapshot()
+	l.do("sync 1", "run 20s")
+	current, last := l.member(l.inRole(false)), l.member(l.Primary())
+	rows := l.rowsOf(current)
+	l.do("crash all", "restore-store")
+	for _, m := range l.members {
+		if m != current {
+			l.restore(m)
+		}
+		if m != current && m != last {
+			l.Restart(m.name)
+		}
+	}
+	l.pass(30 * time.Second)
+	if l.Primary() == "" {
+		l.failf("the restored hosts have no primary, so the test checks nothing")
+	}
+	l.do("restart all")
+	l.pass(time.Minute)
+	l.has(current, rows, "before the choice")
+	l.choose(current, rows)
+}
