@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/lineage"
 	"github.com/gausskit/gausskit/ha/internal/planner"
 	"github.com/gausskit/gausskit/internal/cause"
 )
@@ -214,17 +215,6 @@ func (d sourceArbiter) allHave(lsn LSN) bool {
 	return len(d.holders(lsn)) >= d.c.count(streams)
 }
 
-// clusterGap is the number of timelines that a promoted cluster skips. The skipped numbers are left
-// for its former source, which may keep running. If both clusters created the same timeline, their
-// WAL could not be told apart. The number depends on the cluster's name, and ranges from 16 to 31.
-func clusterGap(cluster string) uint32 {
-	sum := uint32(0)
-	for i := range len(cluster) {
-		sum = sum*31 + uint32(cluster[i])
-	}
-	return 16 + sum%16
-}
-
 // causeClusterPromoted is the cause of the term that promoteCluster begins.
 const causeClusterPromoted = "cluster promoted"
 
@@ -247,7 +237,7 @@ func (d sourceArbiter) promoteCluster(q *Request) {
 		next.Loss = Loss{Kind: LossSafe}
 	}
 	id := d.c.Identity
-	id.Timeline = max(id.Timeline, o.Timeline, d.remote.source.Told.Timeline, d.c.Following.Rival.Timeline) + clusterGap(s.Cluster)
+	id.Timeline = max(id.Timeline, o.Timeline, d.remote.source.Told.Timeline, d.c.Following.Rival.Timeline) + lineage.ClusterGap(s.Cluster)
 	rule := SyncRule{Primary: s.Name, Members: d.holders(o.LSN)}
 	if len(rule.Members) == 0 && need != 0 {
 		rule.Members = []MemberID{s.Name} // only this member has all the WAL, so elections must wait for it

@@ -77,6 +77,15 @@ func (r *reviewer) HiddenFork(ctx context.Context, timeline uint32) (LSN, error)
 	return c.Recovery.Fork.Start, nil
 }
 
+// FirstTerm returns the cluster's first term, or the zero value if the history no longer has it.
+func (r *reviewer) FirstTerm(ctx context.Context) (Reign, error) {
+	history, err := r.keys.loadTerms(ctx, r.store)
+	if err != nil || len(history) == 0 || history[0].Term != 1 {
+		return Reign{}, err
+	}
+	return history[0].Reign, nil
+}
+
 // Review implements WALReviewer.
 func (r *reviewer) Review(ctx context.Context, saved SavedWAL) error {
 	ctx, cancel := context.WithTimeout(ctx, reviewTimeout)

@@ -47,7 +47,7 @@ func partnerReport(c *Cluster) *PartnerReport {
 
 // ownTimelines returns the highest timeline that a member of this cluster may have created, or may
 // be about to create. A server on a later timeline must belong to another cluster, because
-// promoting a standby cluster skips timelines; see clusterGap.
+// promoting a standby cluster skips timelines; see lineage.ClusterGap.
 func (c *Cluster) ownTimelines() uint32 {
 	return max(c.Identity.Timeline+uint32(c.Reign.Term), c.Reign.Timeline) + 1
 }

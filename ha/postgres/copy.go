@@ -72,7 +72,7 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 		return err
 	}
 	if state == ha.DataPresent && !spec.Copy { // while the server still runs, so that its rows can be exported
-		if err := e.keepUncompared(ctx, up); err != nil {
+		if err := e.keepUncompared(ctx, spec); err != nil {
 			return e.noteReview(err)
 		}
 	}

@@ -198,6 +198,20 @@ func TestStandbyWhoseWALCannotBeCompared(t *testing.T) {
 		standby.wantKept(ctx, t, primary.Upstream(), "m1 was started outside gausskit")
 		standby.wantReinit(ctx, t, primary.Upstream())
 	})
+	t.Run("waits if its commits are older than the first term", func(t *testing.T) {
+		ctx, primary, standby := newPair(t)
+		must(t, primary.Write(ctx, "old"))
+		standby.has(ctx, t, "old")
+		must(t, standby.engine.Detach(ctx))
+		primary.removeWAL(ctx, t, standby)
+		first := ha.Reign{Term: 1, Holder: "m1", Timeline: standby.observe(ctx, t).Timeline, Wall: time.Now().Add(time.Minute).UnixNano()}
+		err := standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Reviewer: foundedIn{refusing{}, first}})
+		if !errors.Is(err, ha.ErrDataAtRisk) || !strings.Contains(err.Error(), "became the first primary") {
+			t.Fatalf("Rejoin: %v, want a hold that names the first primary", err)
+		}
+		first.Wall = time.Now().Add(-time.Hour).UnixNano()
+		must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Reviewer: foundedIn{refusing{}, first}}))
+	})
 	t.Run("is copied if it is only outdated", func(t *testing.T) {
 		ctx, primary, standby := newPair(t)
 		must(t, primary.engine.Stop(ctx, ha.StopFast))
@@ -219,6 +233,14 @@ func TestStandbyWhoseWALCannotBeCompared(t *testing.T) {
 		}
 	})
 }
+
+// foundedIn is a reviewer that knows the cluster's first term.
+type foundedIn struct {
+	ha.WALReviewer
+	first ha.Reign
+}
+
+func (f foundedIn) FirstTerm(context.Context) (ha.Reign, error) { return f.first, nil }
 
 func glob(t *testing.T, pattern ...string) []string {
 	t.Helper()
