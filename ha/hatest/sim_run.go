@@ -183,6 +183,7 @@ func (c *Cluster) finish() {
 			c.judge.fail("recovery: the cluster is still unhealthy %v after all faults ended: %s", bound, c.unsettled())
 			return
 		}
+		c.confirmable() // a lost store may have been refilled with the setting only now
 		// A member may not have noticed yet that its lease has expired.
 		acked := c.Acked()
 		c.Run(2 * time.Second)
