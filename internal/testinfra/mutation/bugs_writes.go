@@ -35,8 +35,8 @@ func writesBugs() []Mutation {
 					"next.Hush = d.writes.holdOffFor(&next)",
 					"next.Hush = 0 * d.writes.holdOffFor(&next)"},
 				{"ha/grant_take.go",
-					"	r.Promoted = true\n	r.Hush = max(d.writes.holdOffUntil.Sub(d.now), 0)\n",
-					"	r.Promoted = true\n"},
+					"	r.Promoted, r.Chosen = true, false\n	r.Hush = max(d.writes.holdOffUntil.Sub(d.now), 0)\n",
+					"	r.Promoted, r.Chosen = true, false\n"},
 			},
 		},
 	}
