@@ -159,7 +159,7 @@ func StillHeld(history []Term, heldIn uint64, s *Saved) string {
 	if heldIn == 0 || s.Commits == 0 || len(later) == 0 || slices.ContainsFunc(later, func(e Term) bool { return e.LossAccepted }) {
 		return ""
 	}
-	return fmt.Sprintf("it has been held since term %d, and no operator has accepted the loss", heldIn)
+	return fmt.Sprintf("it has waited for that decision since term %d", heldIn)
 }
 
 // clockTolerance is the difference between two hosts' clocks that causes no needless hold.
