@@ -19,7 +19,7 @@ import (
 func (c *Cluster) Settle(ctx context.Context, down ...ha.MemberID) error {
 	st, err := c.Status.Await(ctx, func(st *ha.ClusterStatus) bool { return c.Unsettled(st, down...) == "" })
 	if err != nil {
-		return fmt.Errorf("wait for a calm cluster: %w: %s", err, c.Unsettled(&st, down...))
+		return fmt.Errorf("wait for a calm cluster: %w: %s; alarms: %q", err, c.Unsettled(&st, down...), st.Alarms())
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"os/signal"
 	"slices"
@@ -239,7 +240,7 @@ func TestGuardClosesTheHole(t *testing.T) {
 // With K = 1, the former primary can acknowledge writes only while a standby still streams from it.
 // To keep one streaming, the test also freezes the manager of the standby that is not promoted, as
 // soon as it has voted. Writes that the former primary acknowledges after the promotion are lost.
-// Earlier writes are not.
+// Earlier writes are not. The former primary may notice the loss, and then keeps its data.
 func TestHoleOfLeaseMode(t *testing.T) {
 	t.Parallel()
 	served := false
@@ -293,5 +294,32 @@ func (s *stage) freezeManagers() (served bool, err error) {
 		err = forgotten.AwaitWrite(soon)
 	}
 	s.story.say("fault", "both managers go on")
-	return err == nil, errors.Join(thaw(), thawOther())
+	served = err == nil
+	if err := errors.Join(thaw(), thawOther()); err != nil {
+		return false, err
+	}
+	return served, s.acceptLoss(ctx, old)
+}
+
+// acceptLoss waits for a former primary to rejoin. If its manager has seen that a standby confirmed the lost
+// writes, the rejoin is held, and acceptLoss releases it as an operator would.
+func (s *stage) acceptLoss(ctx context.Context, former ha.MemberID) error {
+	hold := func(st *ha.ClusterStatus) string {
+		for _, a := range st.ActiveAlarms() {
+			if a.Code == ha.AlarmRejoinHeld && a.Member == former {
+				return a.Text
+			}
+		}
+		return ""
+	}
+	st, err := s.cluster.Status.Await(ctx, func(st *ha.ClusterStatus) bool { return hold(st) != "" || s.cluster.Unsettled(st) == "" })
+	if err != nil {
+		return fmt.Errorf("wait for %s to rejoin: %w: %s", former, err, s.cluster.Unsettled(&st))
+	}
+	if hold(&st) == "" {
+		return nil
+	}
+	s.story.say("check", "reinit, because %s", hold(&st))
+	_, err = s.cluster.Admin.Reinit(ctx, former, true)
+	return err
 }
