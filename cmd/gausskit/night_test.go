@@ -5,6 +5,7 @@ package main
 
 import (
 	"context"
+	"slices"
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
@@ -30,6 +31,8 @@ func TestCommandsExplainAnIncident(t *testing.T) {
 			_ = node.Close(ended) // the context is done, so this stops the node immediately
 		}
 	}
-	l.eventually(func(s *ha.ClusterStatus) bool { return len(s.Alarms()) > 1 })
+	l.eventually(func(s *ha.ClusterStatus) bool { // a manager reports that it is stopping before its session ends
+		return !slices.ContainsFunc(s.Members, func(m ha.MemberReport) bool { return m.Alive && m.Name != now.Primary })
+	})
 	l.run("failover", "-y").wants(t, exitRefused, ": its manager is not running")
 }
