@@ -47,7 +47,7 @@ func (p *program) verifyCommand() *cobra.Command {
 		},
 	}
 	flags := cmd.Flags()
-	flags.BoolVar(&o.Quick, "quick", false, "only sample each relation on each member, and compare nothing")
+	flags.BoolVar(&o.Quick, "quick", false, "only sample each relation on each member, and compare no rows")
 	flags.StringArrayVar(&members, "member", nil, "check only the primary and this `member` (repeatable)")
 	flags.StringArrayVar(&o.Databases, "database", nil, "check only this `database` (repeatable)")
 	flags.StringArrayVar(&o.Tables, "table", nil, "check only this `schema.table`, with its indexes (repeatable)")

@@ -13,6 +13,7 @@ import (
 func advise(r *Result, quick bool) {
 	for i, f := range r.Findings {
 		switch {
+		case f.Kind == OutdatedPage: // its fix names the member that has the newer page
 		case f.Damaged() && !f.Rebuildable:
 			r.Findings[i].Fix = fixFor(r, f, quick)
 		case f.Rebuildable && slices.ContainsFunc(r.Findings, f.hasDamagedTable):

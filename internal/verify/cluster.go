@@ -34,7 +34,7 @@ type Options struct {
 
 	Databases []string // all if empty
 	Tables    []string // as in a [Finding], or without "public."; all if empty
-	// Quick runs [Quick] on each member, and compares nothing.
+	// Quick runs [Quick] on each member, and compares no rows.
 	Quick bool
 	// AllIndexed makes amcheck also check that every row has its B-tree entries.
 	AllIndexed bool
@@ -147,6 +147,12 @@ func (r *run) check(ctx context.Context) error {
 	if len(r.Tables) > 0 {
 		r.progress.Total = 0
 	}
+	if outdated, err := r.findOutdated(ctx, names, replies); err != nil {
+		return err
+	} else if outdated {
+		r.stopAtOutdated()
+		return nil
+	}
 	if r.Quick {
 		replies, err := r.ask(ctx, r.active(), request{Op: opQuick, Databases: r.Databases})
 		if a := replies[r.primary()]; a != nil && a.Report != nil {
@@ -172,6 +178,11 @@ func (r *run) check(ctx context.Context) error {
 // selects reports whether a name in Options.Tables refers to a table.
 func selects(name, table string) bool {
 	return table == name || table == "public."+name || table == "pg_catalog."+name || "pg_catalog."+table == name
+}
+
+// isSelected reports whether a relation belongs to one of the tables in Options.Tables, or the list is empty.
+func (e entry) isSelected(names []string) bool {
+	return len(names) == 0 || slices.ContainsFunc(names, func(name string) bool { return selects(name, e.Table) })
 }
 
 // errSkipped means that the primary cannot check the current database.
@@ -239,7 +250,7 @@ func (r *run) absorb(m *member, q request, a *reply, failure error) (usable bool
 			r.report(m, Finding{Database: r.progress.Database, Kind: Unchecked, Detail: "the member does not have this database, or it was dropped during the check", Fix: fixRepeat})
 		}
 		return false, nil
-	case q.Op == opQuick:
+	case slices.Contains([]operation{opQuick, opSample, opStamps, opOlder}, q.Op):
 		return true, nil
 	case q.Op == opHello:
 		m.standby = a.Standby

@@ -19,6 +19,7 @@ const (
 	TruncatedFile     Kind = "truncated-file"     // a file has lost its end
 	InvalidPage       Kind = "invalid-page"       // a page has an invalid header, layout or checksum
 	ZeroedPage        Kind = "zeroed-page"        // a page that had rows contains only zeros
+	OutdatedPage      Kind = "outdated-page"      // a page of the primary is older than a standby's
 	FutureTransaction Kind = "future-transaction" // a row has a transaction ID that is not assigned yet
 	FutureWAL         Kind = "future-wal"         // a page was changed by WAL that the server does not have
 	Unreadable        Kind = "unreadable"         // a query fails with an error that indicates corruption

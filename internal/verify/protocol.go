@@ -20,6 +20,9 @@ type operation string
 const (
 	opHello    operation = "hello"    // list the databases
 	opQuick    operation = "quick"    // run the quick check
+	opSample   operation = "sample"   // describe sampled pages of the primary's next tables
+	opStamps   operation = "stamps"   // describe a standby's pages where they differ from that sample
+	opOlder    operation = "older"    // find the primary's pages that are older than those
 	opOpen     operation = "open"     // connect to a database
 	opList     operation = "list"     // list its relations
 	opHold     operation = "hold"     // keep the primary from removing row versions until the next hold
@@ -45,6 +48,9 @@ type request struct {
 	Temporary string   `json:"temporary,omitempty"` // the primary's schema with amcheck's functions
 	AfterOID  int64    `json:"afterOid,omitempty"`
 	Shared    bool     `json:"shared,omitempty"`
+	Tables    []string `json:"tables,omitempty"`
+
+	Sample *pageSample `json:"sample,omitempty"`
 
 	Items      []item `json:"items,omitempty"`
 	Compare    bool   `json:"compare,omitempty"`
@@ -82,6 +88,10 @@ type reply struct {
 	Refused   bool     `json:"refused,omitempty"` // the server does not run its checker on a standby
 	Entries   []entry  `json:"entries,omitempty"`
 	Results   []result `json:"results,omitempty"` // one for each item
+
+	Samples bool        `json:"samples,omitempty"` // the member takes part in opSample and the following operations
+	Sample  *pageSample `json:"sample,omitempty"`
+	LastOID int64       `json:"lastOid,omitempty"` // the last relation that opSample has covered; 0 at the end
 }
 
 // result is the outcome for one item.

@@ -52,9 +52,7 @@ func (r *run) selected(entries []entry) []entry {
 	if len(r.Tables) == 0 {
 		return entries
 	}
-	entries = slices.DeleteFunc(entries, func(e entry) bool {
-		return !slices.ContainsFunc(r.Tables, func(name string) bool { return selects(name, e.Table) })
-	})
+	entries = slices.DeleteFunc(entries, func(e entry) bool { return !e.isSelected(r.Tables) })
 	for _, e := range entries {
 		if e.Name == e.Table {
 			r.result.Tables = append(r.result.Tables, Table{r.progress.Database, e.Table})

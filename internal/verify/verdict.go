@@ -17,7 +17,7 @@ func (f Finding) Record(allIndexed bool) datacheck.Finding {
 		r.Cause = f.Part + ": " + r.Cause
 	}
 	switch f.Kind {
-	case RowsDiffer, SequenceDiffers, ZeroedPage: // a later VACUUM can remove the evidence of a zeroed page
+	case RowsDiffer, SequenceDiffers, OutdatedPage, ZeroedPage: // a later VACUUM can remove the evidence of a zeroed page
 		r.Needs.Comparison = true
 	case CorruptHeap, CorruptIndex:
 		r.Needs.Checker, r.Needs.AllIndexed = true, allIndexed && f.Kind == CorruptIndex

@@ -62,6 +62,11 @@ func (w *worker) dispatch(ctx context.Context, q request, a *reply) error {
 		report, err := quick(ctx, w.connect, q.Databases)
 		a.Report = &report
 		return err
+	case q.Op == opSample && len(q.Databases) == 1:
+		w.sampleTables(ctx, q, a)
+		return nil
+	case (q.Op == opStamps || q.Op == opOlder) && q.Sample != nil:
+		return w.compareStamps(ctx, q, a)
 	case q.Op == opOpen && len(q.Databases) == 1:
 		return w.open(ctx, q, a)
 	case w.work == nil:
@@ -116,7 +121,7 @@ func (w *worker) hello(ctx context.Context, a *reply) error {
 	if a.Databases, err = databases(ctx, w.connect); err != nil {
 		return err
 	}
-	if a.Standby = s.standby; !s.gauss && !s.checksums {
+	if a.Standby, a.Samples = s.standby, s.takesSamples(ctx); !s.gauss && !s.checksums {
 		a.Notes = append(a.Notes, "data checksums are off, so only the comparison between members can find a changed value")
 	}
 	closed, err := s.query(ctx, "SELECT datname FROM pg_database WHERE (NOT datallowconn OR datconnlimit = -2) AND datname <> 'template0'")

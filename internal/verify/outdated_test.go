@@ -1,0 +1,56 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build unix
+
+package verify_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
+	"github.com/gausskit/gausskit/internal/verify"
+)
+
+// TestOutdatedFileIsNotSentToTheStandbys puts back older files on the primary. Their rows have no hint bits, so
+// reading them would log the pages.
+func TestOutdatedFileIsNotSentToTheStandbys(t *testing.T) {
+	longtest.Skip(t, "restarts real servers")
+	c := pgtest.New(t, "autovacuum = off", "wal_log_hints = on")
+	p := c.Primary
+	a := c.Standby("a", p)
+	p.SQL("CREATE TABLE small AS SELECT generate_series(1, 50) n", "CREATE TABLE large AS SELECT generate_series(1, 50000) n",
+		"CREATE TABLE untouched AS SELECT generate_series(1, 50) n", "CHECKPOINT")
+	var all []damage
+	for _, table := range []string{"small", "large"} {
+		old, err := os.ReadFile(fileOf(p, table))
+		must(t, err)
+		all = append(all, damage{table, "", verify.OutdatedPage, func(t testing.TB, path string) { edit(t, path, func([]byte) []byte { return old }) }})
+		p.SQL("INSERT INTO " + table + " SELECT generate_series(1, 50)")
+	}
+	o := serve(t, c)
+	streaming := func() { a.Await("SELECT status FROM pg_stat_wal_receiver", "streaming") }
+	settle(c)
+	plant(t, p, all) // the standby has the newer pages only in its cache
+	streaming()
+	settle(c)
+
+	for _, o.Quick = range []bool{true, false} {
+		result := check(t, o)
+		wantDamage(t, result.Findings, "p", all)
+		if len(result.Findings) == 0 || !strings.Contains(result.Findings[0].Fix, "switchover a") || result.Members[1].Complete {
+			t.Errorf("findings %+v and members %v, want a switchover as the fix, and no complete member", result.Findings, result.Members)
+		}
+		settle(c)
+		if rows := a.SQL("SELECT (SELECT count(*) FROM small) || ' ' || (SELECT count(*) FROM large)"); rows != "100 50050" {
+			t.Fatalf("rows on the standby after the check = %s, want 100 50050", rows)
+		}
+	}
+	o.Databases, o.Tables = []string{"postgres"}, []string{"untouched"}
+	if result := check(t, o); len(result.Findings) > 0 || !result.Members[0].Complete {
+		t.Errorf("check of another table: findings %v and members %v, want a complete check without findings", result.Findings, result.Members)
+	}
+}

@@ -1,0 +1,190 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package verify
+
+import (
+	"context"
+	"encoding/binary"
+	"hash/fnv"
+	"path/filepath"
+	"slices"
+
+	"github.com/gausskit/gausskit/ha/wal"
+)
+
+// pageSample describes sampled pages of some tables; see [run.findOutdated].
+type pageSample struct {
+	Redo    wal.LSN       `json:"redo,omitempty"`    // of the primary's last checkpoint
+	Started int64         `json:"started,omitempty"` // when the primary's server started, in Unix seconds
+	Files   []sampledFile `json:"files,omitempty"`
+}
+
+// sampledFile is the sample of one table. Members of a cluster have the same paths.
+type sampledFile struct {
+	Table  string  `json:"table"`
+	Path   string  `json:"path"`
+	Blocks int64   `json:"blocks,omitempty"` // on the primary; selects the sample
+	Digest uint64  `json:"digest,omitempty"` // of the primary's stamps
+	Stamps numbers `json:"stamps,omitempty"` // block, WAL position and rows of each stamp
+}
+
+// stamp identifies the version of a table's page.
+type stamp struct{ block, lsn, rows uint64 }
+
+const stampNumbers = 3
+
+// precedes reports whether a page lacks a change that another version has. The rows must differ too, because a few
+// kinds of WAL record advance the position on some servers only.
+func (s stamp) precedes(other stamp) bool {
+	return s.block == other.block && s.lsn < other.lsn && s.rows != other.rows
+}
+
+// rowsDigest hashes the transaction IDs of a valid heap page. It returns 0 if the page has no rows.
+func (p page) rowsDigest() uint64 {
+	h, empty := fnv.New64a(), true
+	for i := range p.items() {
+		if offset, _, normal := p.item(i); normal {
+			_, _ = h.Write(append([]byte{byte(i), byte(i >> 8)}, p[offset:offset+8]...)) // cannot fail
+			empty = false
+		}
+	}
+	if empty {
+		return 0
+	}
+	return h.Sum64()
+}
+
+func digestOf(stamps []stamp) uint64 {
+	h := fnv.New64a()
+	for _, s := range stamps {
+		_ = binary.Write(h, binary.BigEndian, [...]uint64{s.block, s.rows}) // cannot fail
+	}
+	return h.Sum64()
+}
+
+// readStamps reads the sample of a file from disk. It omits invalid and missing pages, which other checks report.
+func (s *session) readStamps(ctx context.Context, f sampledFile) []stamp {
+	var stamps []stamp
+	if !filepath.IsLocal(f.Path) {
+		return nil
+	}
+	buffer := make([]byte, s.blockSize)
+	for _, sp := range sampleOf(f.Blocks) {
+		for block := sp.From; block < sp.To; block++ {
+			path, offset := s.locate(&relation{path: f.Path}, block)
+			data, err := s.readInto(ctx, path, offset, buffer)
+			if err != nil || len(data) < len(buffer) {
+				return stamps
+			}
+			p := page(data)
+			if defect, _ := p.defect(block, s.checksums, true); defect == "" && !p.isNew() {
+				stamps = append(stamps, stamp{uint64(block), p.lsn(), p.rowsDigest()})
+			}
+		}
+	}
+	return stamps
+}
+
+// takesSamples reports whether the server can take part in the search for outdated pages. A standby that does not
+// stream may be on another branch of the WAL, where positions mean nothing.
+func (s *session) takesSamples(ctx context.Context) bool {
+	if s.gauss {
+		return false
+	}
+	v, err := s.queryRow(ctx, "SELECT NOT pg_is_in_recovery() OR EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming')")
+	return err == nil && v.bool(0)
+}
+
+// sampleTables samples the next tables of a database on the primary. It skips what it cannot read, because the rest
+// of the check reports that.
+func (w *worker) sampleTables(ctx context.Context, q request, a *reply) {
+	s := &session{connect: w.connect, database: q.Databases[0], timeout: sampleTimeout}
+	defer s.close()
+	entries, err := s.listAgain(ctx, q.AfterOID, q.Shared)
+	if err != nil || len(entries) == 0 || s.standby {
+		return
+	}
+	v, err := s.queryRow(ctx, "SELECT redo_lsn - '0/0', ceil(extract(epoch FROM pg_postmaster_start_time())) FROM pg_control_checkpoint()")
+	if err != nil {
+		return
+	}
+	s.findDataDir(ctx)
+	a.Sample = &pageSample{Redo: wal.LSN(v.int(0)), Started: v.int(1)}
+	for _, e := range entries {
+		if a.LastOID = e.OID; e.Kind == kindIndex || e.isSequence() || !e.isSelected(q.Tables) {
+			continue
+		}
+		r, err := s.lookup(ctx, e)
+		if err != nil || r == nil || r.Unlogged || !r.plain {
+			continue
+		}
+		f := sampledFile{Table: e.Table, Path: r.path, Blocks: r.blocks}
+		if stamps := s.readStamps(ctx, f); len(stamps) > 0 {
+			f.Digest = digestOf(stamps)
+			a.Sample.Files = append(a.Sample.Files, f)
+		}
+		if len(a.Sample.Files) == batchItems {
+			return
+		}
+	}
+}
+
+// compareStamps runs opStamps or opOlder.
+func (w *worker) compareStamps(ctx context.Context, q request, a *reply) error {
+	s, err := w.anySession(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	s.findDataDir(ctx)
+	switch {
+	case !s.takesSamples(ctx) || s.standby != (q.Op == opStamps):
+	case s.standby:
+		a.Sample = s.differingStamps(ctx, q.Sample)
+	default:
+		a.Sample = s.olderPages(ctx, q.Sample)
+	}
+	return nil
+}
+
+// differingStamps returns a standby's stamps that the primary must have on disk, for the files that differ.
+func (s *session) differingStamps(ctx context.Context, primary *pageSample) *pageSample {
+	// Files are replaced while the primary is stopped, and the standby may have the newer pages only in its cache.
+	if v, err := s.queryRow(ctx, "SELECT extract(epoch FROM checkpoint_time) <= %d FROM pg_control_checkpoint()", primary.Started); err == nil && v.bool(0) {
+		_, _ = s.query(ctx, "CHECKPOINT") // after a failure, the pages on disk are still valid evidence
+	}
+	own := &pageSample{}
+	for _, f := range primary.Files {
+		stamps := s.readStamps(ctx, f)
+		if digestOf(stamps) == f.Digest {
+			continue
+		}
+		for _, st := range stamps {
+			if st.lsn <= uint64(primary.Redo) {
+				f.Stamps = append(f.Stamps, st.block, st.lsn, st.rows)
+			}
+		}
+		if len(f.Stamps) > 0 {
+			own.Files = append(own.Files, f)
+		}
+	}
+	return own
+}
+
+// olderPages returns the files in which a page with rows precedes a standby's, each with the first such stamp.
+func (s *session) olderPages(ctx context.Context, standby *pageSample) *pageSample {
+	older := &pageSample{}
+	for _, f := range standby.Files {
+		own := s.readStamps(ctx, f)
+		for n := range slices.Chunk(f.Stamps, stampNumbers) {
+			newer := stamp{n.at(0), n.at(1), n.at(2)}
+			if slices.ContainsFunc(own, func(st stamp) bool { return st.rows != 0 && st.precedes(newer) }) {
+				f.Stamps = n
+				older.Files = append(older.Files, f)
+				break
+			}
+		}
+	}
+	return older
+}
