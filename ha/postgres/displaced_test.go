@@ -86,3 +86,17 @@ func TestPrimaryWhoseDirectoryMovedIsReplacedOnce(t *testing.T) {
 		return err == nil && has
 	})
 }
+
+func TestCopiedRunDirectoryNamesNoServer(t *testing.T) {
+	needPostgres(t)
+	ctx, base := testContext(t), tempDir(t)
+	m1, m2 := newCopy(t, base, "m1"), newCopy(t, base, "m2")
+	m1.start(ctx, t)
+	must(t, exec.Command("cp", "-aT", m1.cfg.DataDir+".run", m2.cfg.DataDir+".run").Run())
+	m2.replaceEngine()
+	if o := m2.observe(ctx, t); o.Running {
+		t.Errorf("m2 observes %+v, want no running server", o)
+	}
+	must(t, m2.engine.Stop(ctx, ha.StopFast))
+	must(t, m1.Write(ctx, "m1 still runs"))
+}

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -62,10 +63,19 @@ func (s *Seen) Blind(why error, programs ...string) (pid int, others []int, err 
 // recall loads the file at s.Record, unless it has already been loaded.
 func (s *Seen) recall() {
 	s.recalled.Do(func() {
-		if text, err := os.ReadFile(s.Record); err == nil {
-			s.last.Recall(string(text))
+		text, _ := os.ReadFile(s.Record) // absent before the first start
+		if server, origin, _ := strings.Cut(string(text), "\n"); !s.copiedFrom(origin) {
+			s.last.Recall(server)
 		}
 	})
+}
+
+// copiedFrom reports whether the record was written at another path that still exists. It then describes
+// another member's server.
+func (s *Seen) copiedFrom(origin string) bool {
+	original, err := os.Stat(origin)
+	own, ownErr := os.Stat(s.Record)
+	return err == nil && ownErr == nil && !os.SameFile(original, own)
 }
 
 // Remember saves the identity of the server running in dir. It writes the file only if the identity
@@ -73,10 +83,10 @@ func (s *Seen) recall() {
 func (s *Seen) Remember(dir os.FileInfo, pid int, write func(path, text string) error) error {
 	s.last.Saw(pid, dir)
 	record := s.last.Record()
-	if old, err := os.ReadFile(s.Record); record == "" || err == nil && string(old) == record {
+	if old, err := os.ReadFile(s.Record); record == "" || err == nil && string(old) == record+s.Record {
 		return nil
 	}
-	return write(s.Record, record)
+	return write(s.Record, record+s.Record)
 }
 
 // Claim locks a file in the run directory, creating the directory if necessary.
