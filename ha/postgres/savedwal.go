@@ -31,7 +31,8 @@ func (e *Engine) SavedWAL(context.Context) ([]ha.SavedWAL, error) {
 // it works even if the data is damaged.
 func (e *Engine) saveWAL(ctx context.Context, spec ha.RejoinSpec, measured pgdata.Position) error {
 	// If a rejoin was interrupted, the WAL was already saved before that rejoin changed the data.
-	if begun, err := engine.Exists(e.dir.RunPath(pgdata.IncompleteMarker)); begun || err != nil || e.control.Unserved(ctx) {
+	begun, err := engine.Exists(e.dir.RunPath(pgdata.IncompleteMarker))
+	if saved := begun || e.dir.Superseded.Load(); saved || err != nil || e.control.Unserved(ctx) {
 		return err
 	}
 	if !spec.Copy { // the server may have received WAL since the rejoin began

@@ -73,21 +73,18 @@ func (e *Engine) rejoinUpgraded(ctx context.Context, spec ha.RejoinSpec, upstrea
 	return e.copyOverOldVersion(ctx, spec, fmt.Errorf("cannot reuse the table files of the old major version: %w", failure))
 }
 
-// copyOverOldVersion is like copyAll for data that the upstream's programs cannot read. If the copy fails before it has
-// changed that data, the data stays usable, because the upgrade may yet be abandoned.
+// copyOverOldVersion is like copyAll for data that the upstream's programs cannot read. That data stays usable until
+// the copy changes it, also after a crash, because the upgrade may yet be abandoned.
 func (e *Engine) copyOverOldVersion(ctx context.Context, spec ha.RejoinSpec, because error) error {
-	why, major := "upgrade from "+spec.Upstream.Address, e.programs.dataMajor()
-	if err := e.dir.MarkIncomplete(why); err != nil {
-		return err
-	}
+	e.dir.Superseded.Store(true)
 	failure := e.copyAll(ctx, spec, because)
-	// Every step that changes the data first writes a marker of its own.
-	if marker, _ := os.ReadFile(e.dir.RunPath(pgdata.IncompleteMarker)); failure == nil || string(marker) != why+"\n" {
+	e.dir.Superseded.Store(false)
+	if state, _ := e.dir.State(); failure == nil || state != ha.DataPresent {
 		return failure
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
-	return joinCleanup(failure, errors.Join(e.dir.MarkComplete(), e.programs.matchData(ctx, major)))
+	return joinCleanup(failure, e.programs.matchData(ctx, e.programs.dataMajor()))
 }
 
 // unpackBundle stops the standby, and builds the new database from the bundle of the server that conn

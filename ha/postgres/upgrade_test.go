@@ -336,3 +336,29 @@ func TestUpgradeKeepsTheOldDatabaseIfACopyCannotBegin(t *testing.T) {
 	must(t, p.standby.engine.Start(p.ctx, ha.StartSpec{Mode: ha.StartPrimary}))
 	p.standby.has(p.ctx, t, "a")
 }
+
+// The copy records what a manager would find in the run directory after a crash.
+func TestUpgradeKeepsTheOldDatabaseDuringACopy(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	p := newUpgradePair(t)
+	p.standby.disableChecksums(p.ctx, t)
+	p.standby.follow(p.ctx, t, p.primary)
+	must(t, p.primary.Write(p.ctx, "a"))
+	p.standby.has(p.ctx, t, "a")
+	must(t, p.convert())
+	v, err := p.primary.engine.Conversion()
+	must(t, errors.Join(err, p.primary.engine.FinishUpgrade(p.ctx)))
+	p.primary.start(p.ctx, t)
+	run, program := p.standby.cfg.DataDir+".run", filepath.Join(p.standby.cfg.UpgradeBinDir, "pg_basebackup")
+	script := fmt.Sprintf("#!/bin/sh\nls %[1]s >%[1]s/listing\nexit 1\n", run)
+	must(t, errors.Join(os.Remove(program), os.WriteFile(program, []byte(script), 0o755)))
+	if err := p.standby.engine.Rejoin(p.ctx, ha.RejoinSpec{Upstream: p.primary.Upstream(), GivenUp: v.From}); err == nil {
+		t.Fatal("Rejoin succeeded although the copy failed, want an error")
+	}
+	listing, err := os.ReadFile(filepath.Join(run, "listing"))
+	if must(t, err); strings.Contains(string(listing), "incomplete") {
+		t.Errorf("the data was marked incomplete during the copy; the run directory had:\n%s", listing)
+	}
+	must(t, p.standby.engine.Start(p.ctx, ha.StartSpec{Mode: ha.StartPrimary}))
+	p.standby.has(p.ctx, t, "a")
+}

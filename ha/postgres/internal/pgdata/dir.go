@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"go.uber.org/zap"
 
@@ -34,6 +35,9 @@ type Dir struct {
 	UserName        string           // name of the account that owns the directories
 	Owner           atomicfile.Owner // owner of created files
 	Log             *zap.Logger
+	// Superseded makes the data count as broken while a copy is about to replace it. Unlike IncompleteMarker, it
+	// does not survive a crash. MarkComplete clears it.
+	Superseded atomic.Bool
 }
 
 // Path returns a path in the data directory.

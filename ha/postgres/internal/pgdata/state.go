@@ -62,7 +62,7 @@ func (d *Dir) State() (ha.DataState, error) {
 	switch {
 	case broken && d.InitInterrupted():
 		return ha.DataNone, nil // Init and Rejoin start over
-	case broken:
+	case broken, d.Superseded.Load():
 		return ha.DataBroken, nil
 	case version && control:
 		return ha.DataPresent, nil
@@ -194,6 +194,7 @@ func (d *Dir) dropCompleteTag() { _ = os.Remove(d.Path(completeTag)) } // if it 
 
 // MarkComplete removes the marker that MarkIncomplete wrote.
 func (d *Dir) MarkComplete() error {
+	d.Superseded.Store(false)
 	if err := atomicfile.Remove(d.RunPath(IncompleteMarker)); err != nil {
 		return err
 	}
