@@ -195,7 +195,11 @@ func (cd *candidacy) giveUpRequest(e elector) {
 			why = string(v.Member) + ": " + v.Reason.Description() + "; a forced failover accepts the loss"
 		}
 	}
-	cd.store.answer(AnswerRefused, why)
+	code := AnswerRefused
+	if r := &cd.c.Reign; r.Released && cd.c.ReignRev > cd.c.RequestRev {
+		code, why = AnswerFailed, why+"; "+string(r.Holder)+" had already stepped down"
+	}
+	cd.store.answer(code, why)
 }
 
 // cause briefly describes why the next term begins. A handover implies that the new holder has all

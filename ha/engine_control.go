@@ -3,7 +3,11 @@
 
 package ha
 
-import "time"
+import (
+	"time"
+
+	"github.com/gausskit/gausskit/internal/wait"
+)
 
 // engineControl starts the server and changes its upstream, and delays retries after a failure.
 type engineControl struct {
@@ -73,7 +77,7 @@ func (ec *engineControl) absorb(o *Outcome) {
 		if !oneOf(o.Kind, ActCheckpoint, ActHook, ActFence, ActKick, ActCheck) {
 			ec.failures++
 			ec.reportFailure(o)
-			ec.delay(backoff(ec.failures, ec.set.Heartbeat))
+			ec.delay(wait.Backoff(ec.failures, ec.set.Heartbeat))
 		}
 		return
 	}
@@ -85,12 +89,6 @@ func (ec *engineControl) absorb(o *Outcome) {
 	case ActStart:
 		ec.detached = ec.startingDetached
 	}
-}
-
-// backoff returns the delay before a retry. The delay grows with the number of consecutive
-// failures, from a tenth of a heartbeat to four heartbeats.
-func backoff(fails int, heartbeat time.Duration) time.Duration {
-	return min(heartbeat/10<<min(fails-1, 10), 4*heartbeat)
 }
 
 func (ec *engineControl) resetBackoff() { ec.failures, ec.retryAt = 0, 0 }

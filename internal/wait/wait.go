@@ -21,3 +21,9 @@ func For(ctx context.Context, d time.Duration) bool {
 		return false
 	}
 }
+
+// Backoff returns the delay before a retry. The delay grows with the number of consecutive
+// failures, from a tenth of a heartbeat to four heartbeats.
+func Backoff(fails int, heartbeat time.Duration) time.Duration {
+	return min(heartbeat/10<<min(fails-1, 10), 4*heartbeat)
+}
