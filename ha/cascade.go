@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gausskit/gausskit/ha/internal/compare"
 	"github.com/gausskit/gausskit/ha/internal/display"
 	"github.com/gausskit/gausskit/ha/internal/enums"
 )
@@ -293,7 +294,7 @@ func (in *ParentInput) soon() bool {
 // before reports whether member a is a better parent than member b. Both must be eligible.
 func (in *ParentInput) before(a, b *Member, loadA, loadB int) bool {
 	zone := func(m *Member) bool { return in.Tags.Zone != "" && m.Status.Tags.Zone == in.Tags.Zone }
-	return cmp.Or(-cmpBool(zone(a), zone(b)), cmp.Compare(loadA, loadB), strings.Compare(string(a.Name), string(b.Name))) < 0
+	return cmp.Or(-compare.Bools(zone(a), zone(b)), cmp.Compare(loadA, loadB), strings.Compare(string(a.Name), string(b.Name))) < 0
 }
 
 // load counts the other cascade standbys that have chosen the named member as their parent.

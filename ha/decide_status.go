@@ -58,7 +58,9 @@ func (d *decider) addServerStatus(st *MemberStatus) {
 	st.ServerProduct, st.ServerVersion = o.ServerProduct, o.ServerVersion
 	st.Backlog, st.Usage, st.Copy = o.Backlog, o.Usage, o.Copy
 	d.wal.voteAsElected(st)
-	if st.Short = d.wal.short(); st.Short != 0 && confirming(d.c.Rules) && !st.ShortVotes {
+	if st.Short = d.wal.short(); o.ConfirmedByOther != 0 {
+		st.Problem, st.ProblemCode = o.Problem, o.ProblemCode // it is also the cause of a blocked election
+	} else if st.Short != 0 && confirming(d.c.Rules) && !st.ShortVotes {
 		st.addProblem(cause.LostWAL, alarms.LostWAL(st.Short))
 	}
 	if st.ProblemCode == cause.UpstreamFailed && oneOf(o.ProblemCode, cause.ControlFile, cause.OtherRelease) {

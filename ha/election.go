@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gausskit/gausskit/ha/internal/compare"
 	"github.com/gausskit/gausskit/ha/internal/enums"
 )
 
@@ -104,7 +105,7 @@ func (e elector) elect(me MemberID) *Election {
 	}
 	e.c.setReplayDelays(able)
 	slices.SortFunc(able, func(a, b Candidate) int {
-		return cmp.Or(cmpBool(a.Cascade, b.Cascade), cmpBool(a.Cooling, b.Cooling), e.policy(a, b), strings.Compare(string(a.Member), string(b.Member)))
+		return cmp.Or(compare.Bools(a.Cascade, b.Cascade), compare.Bools(a.Cooling, b.Cooling), e.policy(a, b), strings.Compare(string(a.Member), string(b.Member)))
 	})
 	e.hold(out, able, me)
 	if out.Chosen != "" {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gausskit/gausskit/ha/internal/compare"
 	"github.com/gausskit/gausskit/ha/internal/failovers"
 )
 
@@ -50,30 +51,19 @@ type Policy func(a, b Candidate) int
 // as the former primary, and the name that sorts first.
 func DefaultPolicy(a, b Candidate) int {
 	return cmp.Or(
-		cmpBool(a.Failed, b.Failed),
+		compare.Bools(a.Failed, b.Failed),
 		-cmp.Compare(a.Timeline, b.Timeline),
 		-cmp.Compare(a.LSN, b.LSN),
-		cmpBool(a.Lost, b.Lost),
-		cmpBool(a.Weak, b.Weak),
-		cmpBool(a.LacksParameters, b.LacksParameters),
+		compare.Bools(a.Lost, b.Lost),
+		compare.Bools(a.Weak, b.Weak),
+		compare.Bools(a.LacksParameters, b.LacksParameters),
 		-cmp.Compare(a.LogicalSlots, b.LogicalSlots),
 		cmp.Compare(a.ReplayDelay, b.ReplayDelay),
-		-cmpBool(a.Preferred, b.Preferred),
+		-compare.Bools(a.Preferred, b.Preferred),
 		-cmp.Compare(a.Tags.Priority, b.Tags.Priority),
-		-cmpBool(a.SameZone, b.SameZone),
+		-compare.Bools(a.SameZone, b.SameZone),
 		strings.Compare(string(a.Member), string(b.Member)),
 	)
-}
-
-// cmpBool orders false before true.
-func cmpBool(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case b:
-		return -1
-	}
-	return 1
 }
 
 // candidate describes an eligible member from the records.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gausskit/gausskit/ha/internal/compare"
 	"github.com/gausskit/gausskit/internal/cause"
 )
 
@@ -196,10 +197,10 @@ func mainOrder(c *Cluster) []MemberID {
 	slices.SortFunc(able, func(a, b *Member) int {
 		s, t := &a.Status, &b.Status
 		return cmp.Or(
-			-cmpBool(a.Name == to, b.Name == to),
-			-cmpBool(a.hasCompleteData(), b.hasCompleteData()),
-			cmpBool(r.Lost && a.Name == r.Holder, r.Lost && b.Name == r.Holder),
-			-cmpBool(a.couldLead(c), b.couldLead(c)),
+			-compare.Bools(a.Name == to, b.Name == to),
+			-compare.Bools(a.hasCompleteData(), b.hasCompleteData()),
+			compare.Bools(r.Lost && a.Name == r.Holder, r.Lost && b.Name == r.Holder),
+			-compare.Bools(a.couldLead(c), b.couldLead(c)),
 			-a.position().compare(b.position()),
 			-cmp.Compare(s.Tags.Priority, t.Tags.Priority),
 			strings.Compare(string(a.Name), string(b.Name)),
@@ -362,7 +363,7 @@ func choosePeer(peers []Peer, systemID string, o *Observation) (best, far Peer, 
 		if !p.Writable && (p.Timeline < o.Timeline || p.LSN <= o.LSN) {
 			continue
 		}
-		c := cmp.Or(-cmpBool(best.Writable, p.Writable), cmp.Compare(p.Timeline, best.Timeline))
+		c := cmp.Or(-compare.Bools(best.Writable, p.Writable), cmp.Compare(p.Timeline, best.Timeline))
 		winsTie := p.Address == o.Address || (best.Address != o.Address && p.LSN > best.LSN) // prefer the current upstream, then the peer with the most WAL
 		if best.Address == "" || c > 0 || (c == 0 && winsTie) {
 			best = p

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/internal/alarms"
+	"github.com/gausskit/gausskit/ha/internal/display"
 	"github.com/gausskit/gausskit/ha/internal/planner"
 )
 
@@ -376,7 +377,7 @@ func (p *Plan) Txn(k Keys, c *Cluster, by Issue) dcs.Txn {
 			return txn
 		}
 	case OrderPause:
-		op = dcs.Op{Key: k.pause(), Value: encode(Pause{Reason: p.Order.Reason, By: by.Actor, Wall: by.Wall, Until: wallOf(p.Order.Until)})}
+		op = dcs.Op{Key: k.pause(), Value: encode(Pause{Reason: p.Order.Reason, By: by.Actor, Wall: by.Wall, Until: display.Wall(p.Order.Until)})}
 	case OrderConfig:
 		op = dcs.Op{Key: k.settings(), Value: encode(p.Order.Settings)}
 		cond, note := p.changeOp(k, c, by)

@@ -14,14 +14,6 @@ import (
 	"github.com/gausskit/gausskit/ha/internal/planner"
 )
 
-// wallOf converts a time to Unix nanoseconds, and the zero time to 0.
-func wallOf(t time.Time) int64 {
-	if t.IsZero() {
-		return 0
-	}
-	return t.UnixNano()
-}
-
 // checkFields rejects fields that do not apply to the kind of request. Ignoring them would mislead
 // a caller that expects them to have an effect.
 func (p *Plan) checkFields() {
@@ -175,7 +167,7 @@ func (p *Plan) opsTxn(k Keys, c *Cluster, by Issue, guard []dcs.Cond) dcs.Txn {
 		when(k.scheduled(), c.ScheduledRev)
 		then(dcs.Op{Key: k.scheduled(), Value: encode(Request{
 			ID: by.ID, Kind: RequestSwitchover, To: o.To, Term: c.Reign.Term, By: by.Actor, Why: o.Reason, Wall: by.Wall,
-			NotBefore: wallOf(o.At), From: c.Grant.Holder,
+			NotBefore: display.Wall(o.At), From: c.Grant.Holder,
 		})})
 	case OrderCancel:
 		c.end(k, &txn, dcs.Cond{Key: k.scheduled(), Modified: c.ScheduledRev}, Answer{
@@ -193,7 +185,7 @@ func (p *Plan) opsTxn(k Keys, c *Cluster, by Issue, guard []dcs.Cond) dcs.Txn {
 	case OrderDowntime:
 		when(k.downtime(o.Member), c.Member(o.Member).DowntimeRev)
 		then(dcs.Op{Key: k.downtime(o.Member), Value: encode(Downtime{
-			Reason: o.Reason, By: by.Actor, Wall: by.Wall, Until: wallOf(o.Until),
+			Reason: o.Reason, By: by.Actor, Wall: by.Wall, Until: display.Wall(o.Until),
 		})})
 	case OrderEndDowntime:
 		when(k.downtime(o.Member), c.Member(o.Member).DowntimeRev)

@@ -111,7 +111,7 @@ func (wp *walPosition) short() LSN {
 	if wp.Short {
 		return wp.LSN
 	}
-	return wp.shortAsPrimary()
+	return max(wp.shortAsPrimary(), wp.in.View.Obs.ConfirmedByOther)
 }
 
 // noteRechecked records that the engine was asked to look for the missing WAL again.

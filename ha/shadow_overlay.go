@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/compare"
 )
 
 // This file builds the overlay, which consists of the records that the store would hold if these
@@ -30,9 +31,9 @@ func primaryOf(c *Cluster) *Member {
 
 func morePrimary(a, b *Member) int {
 	return cmp.Or(
-		cmpBool(leads(a), leads(b)),
+		compare.Bools(leads(a), leads(b)),
 		cmp.Compare(a.Status.Timeline, b.Status.Timeline),
-		cmpBool(a.Alive(), b.Alive()),
+		compare.Bools(a.Alive(), b.Alive()),
 		cmp.Compare(a.Status.LSN, b.Status.LSN),
 	)
 }

@@ -7,6 +7,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/gausskit/gausskit/ha/internal/compare"
 )
 
 // waits reports whether the obstacle is temporary, so that waiting may resolve it.
@@ -61,7 +63,7 @@ func switchTarget(c *Cluster, o *Observation, q Request, policy Policy) (MemberI
 		}
 	}
 	best := slices.MinFunc(able, func(a, b Candidate) int {
-		return cmp.Or(cmpBool(a.Cascade, b.Cascade), policy(a, b), strings.Compare(string(a.Member), string(b.Member)))
+		return cmp.Or(compare.Bools(a.Cascade, b.Cascade), policy(a, b), strings.Compare(string(a.Member), string(b.Member)))
 	})
 	return best.Member, ReasonEligible
 }

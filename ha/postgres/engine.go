@@ -73,6 +73,7 @@ type Engine struct {
 	marker        volumeMarker
 	confirmations savedwal.Confirmations
 	gate          streamGate
+	rivals        rivalWatch
 	walWatch      walWatch
 	vital         vitalProcesses
 	relations     tablespace.Relations // see listRelations; guarded by ops

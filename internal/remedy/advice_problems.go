@@ -70,8 +70,9 @@ var memberProblems = []advice{ // read-only
 	},
 	{
 		causes:   []string{cause.DuplicateName},
-		messages: []string{"another manager is running under this member's name"},
-		do:       "Two managers have the same `name`. Stop one of them",
+		messages: []string{"another manager is running under this member's name", "another server, at 10.0.0.13, has streamed from m1 under this member's name; …"},
+		do: "Two hosts have the same `name`. Stop one of them. On a host that was replaced, also stop the server with `pg_ctl stop`. " +
+			"If the primary is lost meanwhile, that server may have the latest commits: stop the replacement, and start the old host's manager",
 	},
 	{
 		causes:   []string{cause.ServerUnfit},

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/internal/chart"
 	"github.com/gausskit/gausskit/ha/internal/display"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // Blocked begins the text of each alarm that means that clients cannot commit.
@@ -51,7 +52,7 @@ func (s *Cluster) primaryAlarms(l *list, m *Member) {
 	text, since, problem := "", own.Since, ""
 	switch {
 	case m.Stale && m.SilentSince.IsZero() && m.State == chart.StatePrimary:
-		text, since = fmt.Sprintf("%s: the standbys have lost contact with primary %s and are electing a new one%s", Blocked, m.Name, s.electionProblem()), s.noPrimarySince()
+		text, since = fmt.Sprintf("%s: the standbys have lost contact with primary %s %s", Blocked, m.Name, s.electionProgress()), s.noPrimarySince()
 		problem = s.stuckVoter().ProblemCode
 	case raised:
 		text = own.Text
@@ -175,7 +176,11 @@ func (s *Cluster) otherDatabase() string {
 func (s *Cluster) lostWAL() string {
 	var names []string
 	for i := range s.Members {
-		if m := &s.Members[i]; m.Alive && m.LostWAL {
+		switch m := &s.Members[i]; {
+		case !m.Alive || !m.LostWAL:
+		case m.ProblemCode == cause.DuplicateName:
+			return fmt.Sprintf("; the old server of %s may have the latest commits, so start the last primary, or stop the new manager of %[1]s and start the one on its old host", m.Name)
+		default:
 			names = append(names, m.Name)
 		}
 	}
@@ -184,6 +189,18 @@ func (s *Cluster) lostWAL() string {
 	}
 	return fmt.Sprintf("; WAL was lost on %s, as after a restore from a snapshot; run gausskit failover with the member that has the most WAL, "+
 		"and add --force only if that is refused while all members are running", strings.Join(names, ", "))
+}
+
+// electionProgress says what the standbys do after they have lost contact with the primary.
+func (s *Cluster) electionProgress() string {
+	votes := func(m Member) bool {
+		return m.Alive && (m.State == chart.StateStandby || m.State == chart.StateElecting)
+	}
+	rebuilds := func(m Member) bool { return m.Alive && m.State == chart.StateRebuilding }
+	if !slices.ContainsFunc(s.Members, votes) && slices.ContainsFunc(s.Members, rebuilds) {
+		return "while they rebuild their data"
+	}
+	return "and are electing a new one" + s.electionProblem()
 }
 
 // electionProblem returns the election problem that a member has reported, worded as a clause. It

@@ -31,6 +31,14 @@ func Time(wall int64) time.Time {
 	return time.Unix(0, wall).UTC()
 }
 
+// Wall is the inverse of [Time].
+func Wall(t time.Time) int64 {
+	if t.IsZero() {
+		return 0
+	}
+	return t.UnixNano()
+}
+
 // Clock formats a wall-clock time for display.
 func Clock(wall int64) string { return time.Unix(0, wall).UTC().Format(time.RFC3339) }
 

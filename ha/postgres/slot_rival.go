@@ -1,0 +1,102 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/cause"
+)
+
+// A host can be replaced while its server still runs without a manager. That server keeps the member's slot, and
+// confirms commits under the member's name. The replacement cannot stream, and must not vote for those commits.
+
+// rivalInterval is how often a standby that does not stream examines its slot.
+const rivalInterval = time.Second
+
+// rivalQuery returns the position that the user of a slot has confirmed. It ignores a new connection, which the
+// upstream may be about to reject. A connection that this server has lost never has a position ahead of the server's.
+const rivalQuery = `SELECT restart_lsn::text, coalesce(host(client_addr), 'a local socket') FROM pg_replication_slots JOIN pg_stat_activity ON pid = active_pid
+WHERE slot_name = $1 AND restart_lsn IS NOT NULL AND backend_start < now() - interval '1 second'`
+
+// rival is another server that streams through this member's slot.
+type rival struct {
+	confirmed ha.LSN
+	address   string
+	upstream  ha.MemberID
+	timeline  uint32 // of this member's server
+}
+
+// rivalWatch remembers a rival until this member's server has the WAL that the rival has confirmed.
+type rivalWatch struct {
+	mu      sync.Mutex
+	found   rival
+	pending bool
+	began   time.Time
+}
+
+func (w *rivalWatch) last() rival {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.found
+}
+
+// reportRival adds to an observation a rival that was found before the observation began. A later result could
+// show this server's own progress.
+func (e *Engine) reportRival(r rival, o *ha.Observation) {
+	w := &e.rivals
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	caughtUp := o.Answers && (o.LSN >= r.confirmed || o.Timeline > r.timeline)
+	switch {
+	case r.confirmed == 0:
+	case !caughtUp && !o.Writable:
+		o.ConfirmedByOther, o.ProblemCode = r.confirmed, cause.DuplicateName
+		o.Problem = fmt.Sprintf("another server, at %s, has streamed from %s under this member's name; stop it. This member does not vote until it has caught up", r.address, r.upstream)
+	case w.found == r:
+		w.found = rival{}
+	}
+	detached := o.Answers && o.Role == ha.RoleStandby && !o.Streaming
+	if !detached || w.pending || time.Since(w.began) < rivalInterval || !e.gate.isActive() {
+		return
+	}
+	w.pending, w.began = true, time.Now()
+	timeline := o.Timeline
+	e.tasks.run(func(ctx context.Context) {
+		found, err := e.findRival(ctx)
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		if w.pending, found.timeline = false, timeline; err == nil && found.confirmed > w.found.confirmed {
+			w.found = found
+		}
+	})
+}
+
+// findRival asks the upstream about this member's slot. It returns an error if the slot is not in use.
+func (e *Engine) findRival(ctx context.Context) (rival, error) {
+	d, err := e.conf.ReadRole()
+	if up := d.Upstream; err != nil || up.Address == "" || up.As != "" { // another cluster's members confirm nothing
+		return rival{}, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	defer cancel()
+	conn, err := e.peers.open(ctx, d.Upstream, applicationName, pgx.ConnectConfig)
+	if err != nil {
+		return rival{}, err
+	}
+	defer closeSession(conn)
+	r := rival{upstream: d.Upstream.Member}
+	var position string
+	if err := conn.QueryRow(ctx, rivalQuery, slotName(e.cfg.Member)).Scan(&position, &r.address); err != nil {
+		return rival{}, err
+	}
+	r.confirmed, err = ha.ParseLSN(position)
+	return r, err
+}
