@@ -21,6 +21,7 @@ import (
 
 // A cluster that is created again, as after gausskit forget, takes its settings from a member file. It does not inherit
 // the former durability, which would block all commits if too few members are left. Each member reports the loss instead.
+// It does the same if the cluster continues with the settings of a restored store.
 
 const alarmDurabilityLowered ha.AlarmCode = "durability-lowered"
 
@@ -30,6 +31,9 @@ type formerDurability struct {
 	Deleted int    `json:"deleted"` // how often a cluster of that name had been deleted before
 	K       int    `json:"k"`
 	Quorum  bool   `json:"quorum"`
+	// Settings and Recovery are the revisions of those records. Settings is 0 in the file of an older release.
+	Settings dcs.Revision `json:"settings,omitempty"`
+	Recovery dcs.Revision `json:"recovery,omitempty"`
 }
 
 func (c *Config) durabilityFile() string { return filepath.Join(c.runDir(), "former-durability.json") }
@@ -52,7 +56,8 @@ func (m *Member) noteDurability(ctx context.Context) {
 	if had.K <= c.readFormerDurability(ctx).K {
 		return
 	}
-	text, err := json.Marshal(formerDurability{Cluster: name, Deleted: len(saved.Forgotten), K: had.K, Quorum: had.Quorum})
+	text, err := json.Marshal(formerDurability{Cluster: name, Deleted: len(saved.Forgotten), K: had.K, Quorum: had.Quorum,
+		Settings: saved.SettingsRev, Recovery: saved.RecoveryRev})
 	if err == nil {
 		err = atomicfile.Write(c.durabilityFile(), text, 0o644, atomicfile.Owner{})
 	}
@@ -61,10 +66,11 @@ func (m *Member) noteDurability(ctx context.Context) {
 	}
 }
 
-// isLostIn reports whether a cluster has replaced the former one, and is less durable.
+// isLostIn reports whether a cluster has replaced the former one or was restored, and is less durable.
 func (f formerDurability) isLostIn(name string, now *ha.Cluster) bool {
 	replaced := name != f.Cluster || len(now.Forgotten) > f.Deleted
-	return replaced && now.Settings.Durability.K < f.K
+	restored := f.Settings != 0 && (now.SettingsRev < f.Settings || now.RecoveryRev != f.Recovery)
+	return (replaced || restored) && now.Settings.Durability.K < f.K
 }
 
 // watchDurability keeps the alarm until the cluster is as durable as before, or an operator deletes the file.
@@ -84,7 +90,7 @@ func (m *Member) watchDurability(store dcs.Store) {
 				_ = atomicfile.Remove(c.durabilityFile()) // the next start tries again
 				break
 			}
-			m.node.Warn(alarmDurabilityLowered, fmt.Sprintf("the cluster was created again with durability.k %d instead of %d, so a failover can lose more writes; "+
+			m.node.Warn(alarmDurabilityLowered, fmt.Sprintf("the cluster was created again or restored with durability.k %d instead of %d, so a failover can lose more writes; "+
 				"run gausskit edit-config --set durability.k=%[2]d --set durability.quorum=%t, or delete %s to accept this",
 				now.Settings.Durability.K, former.K, former.Quorum, c.durabilityFile()))
 		}

@@ -208,7 +208,7 @@ var alarmAdvice = []advice{ // read-only
 	},
 	{
 		code:     "durability-lowered",
-		messages: []string{"the cluster was created again with durability.k 0 instead of 1, so a failover can lose more writes; …"},
+		messages: []string{"the cluster was created again or restored with durability.k 0 instead of 1, so a failover can lose more writes; …"},
 		do: "Run the `gausskit edit-config` command that the alarm shows, and add the same settings to every member file. To accept the " +
 			"lower durability, delete `former-durability.json` in the run directory of each member that reports it.",
 	},
