@@ -68,12 +68,12 @@ func (e *Engine) reportRival(r rival, o *ha.Observation) {
 		return
 	}
 	w.pending, w.began = true, time.Now()
-	timeline := o.Timeline
+	timeline, own := o.Timeline, o.LSN
 	e.tasks.run(func(ctx context.Context) {
 		found, err := e.findRival(ctx)
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		if w.pending, found.timeline = false, timeline; err == nil && found.confirmed > w.found.confirmed {
+		if w.pending, found.timeline = false, timeline; err == nil && found.confirmed > max(own, w.found.confirmed) {
 			w.found = found
 		}
 	})
