@@ -59,9 +59,9 @@ func (p *programs) newer(ctx context.Context, major int) (*programs, error) {
 	if major <= p.dataMajor() {
 		return nil, fmt.Errorf("version %d is not newer than the database's version, %d", major, p.dataMajor())
 	}
-	cfg, dir := *p.cfg, *p.dir
-	cfg.DataDir, dir.DataDir = p.dir.Path(pgdata.NewDir), p.dir.Path(pgdata.NewDir)
-	next := &programs{cfg: &cfg, dir: &dir, log: zap.NewNop()}
+	cfg := *p.cfg
+	cfg.DataDir = p.dir.Path(pgdata.NewDir)
+	next := &programs{cfg: &cfg, dir: p.dir.At(cfg.DataDir), log: zap.NewNop()}
 	next.installed.Store(p.installed.Load())
 	err := next.matchData(ctx, major)
 	switch {

@@ -40,6 +40,11 @@ type Dir struct {
 	Superseded atomic.Bool
 }
 
+// At returns another data directory of the same member.
+func (d *Dir) At(dataDir string) *Dir {
+	return &Dir{DataDir: dataDir, RunDir: d.RunDir, User: d.User, UserName: d.UserName, Owner: d.Owner, Log: d.Log}
+}
+
 // Path returns a path in the data directory.
 func (d *Dir) Path(name string) string { return filepath.Join(d.DataDir, name) }
 
