@@ -19,7 +19,13 @@ import (
 // findOutdated reports the outdated pages of the primary, and whether there are any.
 func (r *run) findOutdated(ctx context.Context, databases []string, hellos map[*member]*reply) (bool, error) {
 	witnesses := slices.DeleteFunc(r.active(), func(m *member) bool { return hellos[m] == nil || !hellos[m].Samples })
-	if len(witnesses) < 2 || witnesses[0] != r.primary() {
+	switch hello := hellos[r.primary()]; {
+	case !hello.Samples || hello.Standby: // reading a standby's rows writes no WAL
+		return false, nil
+	case len(witnesses) == 1:
+		if len(r.members) > 1 {
+			r.note(fmt.Sprintf("the rows on %s were read without a search for outdated pages, because no standby streams, or their managers are older", r.Primary))
+		}
 		return false, nil
 	}
 	for i, name := range databases {

@@ -21,7 +21,7 @@ func TestOutdatedFileIsNotSentToTheStandbys(t *testing.T) {
 	longtest.Skip(t, "restarts real servers")
 	c := pgtest.New(t, "autovacuum = off", "wal_log_hints = on")
 	p := c.Primary
-	a := c.Standby("a", p)
+	a := c.Standby("a", p, "wal_retrieve_retry_interval = 2s")
 	p.SQL("CREATE TABLE small AS SELECT generate_series(1, 50) n", "CREATE TABLE large AS SELECT generate_series(1, 50000) n",
 		"CREATE TABLE untouched AS SELECT generate_series(1, 50) n", "CHECKPOINT")
 	var all []damage
@@ -32,11 +32,8 @@ func TestOutdatedFileIsNotSentToTheStandbys(t *testing.T) {
 		p.SQL("INSERT INTO " + table + " SELECT generate_series(1, 50)")
 	}
 	o := serve(t, c)
-	streaming := func() { a.Await("SELECT status FROM pg_stat_wal_receiver", "streaming") }
 	settle(c)
-	plant(t, p, all) // the standby has the newer pages only in its cache
-	streaming()
-	settle(c)
+	plant(t, p, all) // the standby has the newer pages only in its cache, and has yet to reconnect
 
 	for _, o.Quick = range []bool{true, false} {
 		result := check(t, o)

@@ -9,15 +9,18 @@ import (
 	"hash/fnv"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/gausskit/gausskit/ha/wal"
 )
 
 // pageSample describes sampled pages of some tables; see [run.findOutdated].
 type pageSample struct {
-	Redo    wal.LSN       `json:"redo,omitempty"`    // of the primary's last checkpoint
-	Started int64         `json:"started,omitempty"` // when the primary's server started, in Unix seconds
-	Files   []sampledFile `json:"files,omitempty"`
+	Redo     wal.LSN       `json:"redo,omitempty"`     // of the primary's last checkpoint
+	Position wal.LSN       `json:"position,omitempty"` // the end of its flushed WAL
+	Timeline int64         `json:"timeline,omitempty"`
+	Started  int64         `json:"started,omitempty"` // when the primary's server started, in Unix seconds
+	Files    []sampledFile `json:"files,omitempty"`
 }
 
 // sampledFile is the sample of one table. Members of a cluster have the same paths.
@@ -86,14 +89,27 @@ func (s *session) readStamps(ctx context.Context, f sampledFile) []stamp {
 	return stamps
 }
 
-// takesSamples reports whether the server can take part in the search for outdated pages. A standby that does not
-// stream may be on another branch of the WAL, where positions mean nothing.
-func (s *session) takesSamples(ctx context.Context) bool {
-	if s.gauss {
-		return false
+// sampleWait is how long a standby may take to stream and to catch up, as after a start of the primary.
+const sampleWait = 5 * time.Second
+
+// streamedTimeline returns the timeline that a standby streams, or 0. On any other branch of the WAL, positions
+// mean nothing.
+func (s *session) streamedTimeline(ctx context.Context) int64 {
+	v, err := s.queryRow(ctx, "SELECT max(received_tli) FROM pg_stat_wal_receiver WHERE status = 'streaming'")
+	if err != nil {
+		return 0
 	}
-	v, err := s.queryRow(ctx, "SELECT NOT pg_is_in_recovery() OR EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming')")
-	return err == nil && v.bool(0)
+	return v.int(0)
+}
+
+// takesSamples reports whether the server can take part in the search for outdated pages.
+func (s *session) takesSamples(ctx context.Context) bool {
+	return !s.gauss && poll(ctx, sampleWait, func() (string, error) {
+		if s.standby && s.streamedTimeline(ctx) == 0 {
+			return "the server does not stream", nil
+		}
+		return "", nil
+	}) == nil
 }
 
 // sampleTables samples the next tables of a database on the primary. It skips what it cannot read, because the rest
@@ -105,12 +121,13 @@ func (w *worker) sampleTables(ctx context.Context, q request, a *reply) {
 	if err != nil || len(entries) == 0 || s.standby {
 		return
 	}
-	v, err := s.queryRow(ctx, "SELECT redo_lsn - '0/0', ceil(extract(epoch FROM pg_postmaster_start_time())) FROM pg_control_checkpoint()")
+	v, err := s.queryRow(ctx, `SELECT redo_lsn - '0/0', l - '0/0', ('x' || left(pg_walfile_name(l), 8))::bit(32)::bigint,
+  ceil(extract(epoch FROM pg_postmaster_start_time())) FROM pg_control_checkpoint(), pg_current_wal_flush_lsn() l`)
 	if err != nil {
 		return
 	}
 	s.findDataDir(ctx)
-	a.Sample = &pageSample{Redo: wal.LSN(v.int(0)), Started: v.int(1)}
+	a.Sample = &pageSample{Redo: wal.LSN(v.int(0)), Position: wal.LSN(v.int(1)), Timeline: v.int(2), Started: v.int(3)}
 	for _, e := range entries {
 		if a.LastOID = e.OID; e.Kind == kindIndex || e.isSequence() || !e.isSelected(q.Tables) {
 			continue
@@ -139,21 +156,27 @@ func (w *worker) compareStamps(ctx context.Context, q request, a *reply) error {
 	defer s.close()
 	s.findDataDir(ctx)
 	switch {
-	case !s.takesSamples(ctx) || s.standby != (q.Op == opStamps):
-	case s.standby:
+	case q.Op == opStamps && s.streamedTimeline(ctx) == q.Sample.Timeline:
+		w.flushed.Do(func() { s.flushSinceStart(ctx, q.Sample) })
 		a.Sample = s.differingStamps(ctx, q.Sample)
-	default:
+	case q.Op == opOlder && !s.standby:
 		a.Sample = s.olderPages(ctx, q.Sample)
 	}
 	return nil
 }
 
+// flushSinceStart writes a standby's cache to disk, unless it has done so since the primary started. Files are
+// replaced while the primary is stopped. After a failure, the pages on disk are still valid evidence.
+func (s *session) flushSinceStart(ctx context.Context, primary *pageSample) {
+	v, err := s.queryRow(ctx, "SELECT extract(epoch FROM checkpoint_time) <= %d FROM pg_control_checkpoint()", primary.Started)
+	if err == nil && v.bool(0) {
+		_ = s.await(ctx, request{After: primary.Position, WaitMillis: sampleWait.Milliseconds()})
+		_, _ = s.query(ctx, "CHECKPOINT")
+	}
+}
+
 // differingStamps returns a standby's stamps that the primary must have on disk, for the files that differ.
 func (s *session) differingStamps(ctx context.Context, primary *pageSample) *pageSample {
-	// Files are replaced while the primary is stopped, and the standby may have the newer pages only in its cache.
-	if v, err := s.queryRow(ctx, "SELECT extract(epoch FROM checkpoint_time) <= %d FROM pg_control_checkpoint()", primary.Started); err == nil && v.bool(0) {
-		_, _ = s.query(ctx, "CHECKPOINT") // after a failure, the pages on disk are still valid evidence
-	}
 	own := &pageSample{}
 	for _, f := range primary.Files {
 		stamps := s.readStamps(ctx, f)

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 )
 
@@ -21,6 +22,7 @@ type worker struct {
 	work    *session // runs the checks
 	side    *session // guards the work session, and holds the primary's snapshot
 	due     time.Time
+	flushed sync.Once // runs flushSinceStart
 }
 
 func (w *worker) close() {
