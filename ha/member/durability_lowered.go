@@ -4,6 +4,7 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -51,18 +52,24 @@ func (c *Config) readFormerDurability(ctx context.Context) (former formerDurabil
 // settings are as durable, because another member may create the cluster.
 func (m *Member) noteDurability(ctx context.Context) {
 	c := m.Config()
-	name, saved := c.savedRecords(ctx)
-	had := saved.Settings.Durability
-	if had.K <= c.readFormerDurability(ctx).K {
-		return
+	if name, saved := c.savedRecords(ctx); saved.Settings.Durability.K > c.readFormerDurability(ctx).K {
+		m.writeFormerDurability(durabilityOf(name, &saved))
 	}
-	text, err := json.Marshal(formerDurability{Cluster: name, Deleted: len(saved.Forgotten), K: had.K, Quorum: had.Quorum,
-		Settings: saved.SettingsRev, Recovery: saved.RecoveryRev})
+}
+
+func durabilityOf(name string, c *ha.Cluster) formerDurability {
+	d := c.Settings.Durability
+	return formerDurability{Cluster: name, Deleted: len(c.Forgotten), K: d.K, Quorum: d.Quorum, Settings: c.SettingsRev, Recovery: c.RecoveryRev}
+}
+
+func (m *Member) writeFormerDurability(f formerDurability) {
+	c := m.Config()
+	text, err := json.Marshal(f)
 	if err == nil {
 		err = atomicfile.Write(c.durabilityFile(), text, 0o644, atomicfile.Owner{})
 	}
 	if err != nil {
-		m.log.Warn("cannot record the cluster's durability, so a lower one after gausskit forget would raise no alarm", zap.Error(err))
+		m.log.Warn("cannot record the cluster's durability, so a lower one may raise no alarm", zap.Error(err))
 	}
 }
 
@@ -73,30 +80,56 @@ func (f formerDurability) isLostIn(name string, now *ha.Cluster) bool {
 	return (replaced || restored) && now.Settings.Durability.K < f.K
 }
 
-// watchDurability keeps the alarm until the cluster is as durable as before, or an operator deletes the file.
+const durabilityInterval = 2 * time.Second
+
+// watchDurability keeps the alarm until the cluster is as durable as before, or an operator deletes the file. Without
+// the alarm, it reads the store only if the setting changes, and once a minute to follow the revisions.
 func (m *Member) watchDurability(store dcs.Store) {
-	const interval = 2 * time.Second
-	c := m.Config()
+	var last formerDurability
+	var settledAt time.Time
 	for {
-		former := c.readFormerDurability(m.life)
-		if former.K == 0 {
-			break
+		select {
+		case <-m.node.Done():
+			return // Close writes the file for the next start
+		default:
 		}
-		ctx, cancel := context.WithTimeout(m.life, interval)
-		now, err := c.loadCluster(ctx, store)
-		cancel()
-		if err == nil && now.Identity.SystemID != "" && now.SettingsRev != 0 {
-			if !former.isLostIn(c.Cluster, now) {
-				_ = atomicfile.Remove(c.durabilityFile()) // the next start tries again
-				break
+		status, known := m.node.Cluster()
+		if changed := known && status.Settings.Durability.K != last.K; changed || time.Since(settledAt) > time.Minute {
+			if settledAt = (time.Time{}); m.checkDurability(store, &last) {
+				settledAt = time.Now()
 			}
-			m.node.Warn(alarmDurabilityLowered, fmt.Sprintf("the cluster was created again or restored with durability.k %d instead of %d, so a failover can lose more writes; "+
-				"run gausskit edit-config --set durability.k=%[2]d --set durability.quorum=%t, or delete %s to accept this",
-				now.Settings.Durability.K, former.K, former.Quorum, c.durabilityFile()))
 		}
-		if !wait.For(m.life, interval) {
+		if !wait.For(m.life, durabilityInterval) {
 			return
 		}
 	}
-	m.node.Warn(alarmDurabilityLowered, "")
+}
+
+// checkDurability compares the cluster's durability with the file, or else with the last one seen, which it updates.
+// It reports whether there is no alarm.
+func (m *Member) checkDurability(store dcs.Store, last *formerDurability) bool {
+	ctx, cancel := context.WithTimeout(m.life, durabilityInterval)
+	defer cancel()
+	c := m.Config()
+	inFile := c.readFormerDurability(ctx)
+	now, err := c.loadCluster(ctx, store)
+	if err != nil || now.Identity.SystemID == "" || now.SettingsRev == 0 {
+		return false
+	}
+	former := cmp.Or(inFile, *last)
+	*last = durabilityOf(c.Cluster, now)
+	if !former.isLostIn(c.Cluster, now) {
+		if inFile.K != 0 {
+			_ = atomicfile.Remove(c.durabilityFile()) // the next check tries again
+		}
+		m.node.Warn(alarmDurabilityLowered, "")
+		return true
+	}
+	if former != inFile {
+		m.writeFormerDurability(former)
+	}
+	m.node.Warn(alarmDurabilityLowered, fmt.Sprintf("the cluster was created again or restored with durability.k %d instead of %d, so a failover can lose more writes; "+
+		"run gausskit edit-config --set durability.k=%[2]d --set durability.quorum=%t, or delete %s to accept this",
+		now.Settings.Durability.K, former.K, former.Quorum, c.durabilityFile()))
+	return false
 }
