@@ -153,6 +153,9 @@ func noSpace(err error) bool {
 // checkCanCopy is the last check of the upstream before the old data is removed. The steps since the first
 // one can take minutes.
 func (pc *peerClient) checkCanCopy(ctx context.Context, up ha.Upstream) error {
+	if err := pc.checkNoRival(ctx, up); err != nil {
+		return err
+	}
 	if err := pc.checkCopyCapacity(ctx, up); err != nil {
 		return err
 	}

@@ -70,7 +70,8 @@ func (e *Engine) reportRival(r rival, o *ha.Observation) {
 	w.pending, w.began = true, time.Now()
 	timeline, own := o.Timeline, o.LSN
 	e.tasks.run(func(ctx context.Context) {
-		found, err := e.findRival(ctx)
+		d, _ := e.conf.ReadRole() // after a failure, there is no upstream to ask
+		found, err := e.peers.findRival(ctx, d.Upstream)
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		if w.pending, found.timeline = false, timeline; err == nil && found.confirmed > max(own, w.found.confirmed) {
@@ -80,23 +81,36 @@ func (e *Engine) reportRival(r rival, o *ha.Observation) {
 }
 
 // findRival asks the upstream about this member's slot. It returns an error if the slot is not in use.
-func (e *Engine) findRival(ctx context.Context) (rival, error) {
-	d, err := e.conf.ReadRole()
-	if up := d.Upstream; err != nil || up.Address == "" || up.As != "" { // another cluster's members confirm nothing
-		return rival{}, err
+func (pc *peerClient) findRival(ctx context.Context, up ha.Upstream) (rival, error) {
+	if up.Address == "" || up.As != "" { // another cluster's members confirm nothing
+		return rival{}, pgx.ErrNoRows
 	}
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
-	conn, err := e.peers.open(ctx, d.Upstream, applicationName, pgx.ConnectConfig)
+	conn, err := pc.open(ctx, up, applicationName, pgx.ConnectConfig)
 	if err != nil {
 		return rival{}, err
 	}
 	defer closeSession(conn)
-	r := rival{upstream: d.Upstream.Member}
+	r := rival{upstream: up.Member}
 	var position string
-	if err := conn.QueryRow(ctx, rivalQuery, slotName(e.cfg.Member)).Scan(&position, &r.address); err != nil {
+	if err := conn.QueryRow(ctx, rivalQuery, slotName(pc.cfg.Member)).Scan(&position, &r.address); err != nil {
 		return rival{}, err
 	}
 	r.confirmed, err = ha.ParseLSN(position)
 	return r, err
+}
+
+// checkNoRival is called before a copy, while this member's server is stopped. A member without data does not vote,
+// so it waits for as long as another server uses its slot.
+func (pc *peerClient) checkNoRival(ctx context.Context, up ha.Upstream) error {
+	const timeout, every = 10 * time.Second, 250 * time.Millisecond // time for the upstream to drop the connection of a lost host
+	began := time.Now()
+	return pollEach(ctx, every, "the release of this member's replication slot", func() (bool, error) {
+		r, err := pc.findRival(ctx, up)
+		if err != nil || time.Since(began) < timeout {
+			return err != nil, nil // the copy reports an unreachable upstream
+		}
+		return false, fmt.Errorf("another server, at %s, streams from %s under this member's name; stop it, or give this member a name of its own", r.address, r.upstream)
+	})
 }

@@ -41,3 +41,24 @@ func TestReplacementBesideTheOldServer(t *testing.T) {
 	eventually(ctx, t, func() bool { return replacement.observe(ctx, t).ConfirmedByOther == 0 })
 	replacement.has(ctx, t, "a")
 }
+
+func TestCopyWaitsForTheOldServer(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	needPostgres(t)
+	ctx, base := testContext(t), tempDir(t)
+	primary, old, replacement := newCopy(t, base, "m1"), newCopy(t, base, "m2"), newMember(t, tempDir(t), "m2")
+	primary.start(ctx, t)
+	old.follow(ctx, t, primary)
+	eventually(ctx, t, func() bool {
+		return primary.ask(ctx, t, "SELECT count(*)::text FROM pg_stat_replication WHERE backend_start < now() - interval '1 second'") == "1"
+	})
+	spec := ha.RejoinSpec{Upstream: primary.Upstream()}
+	if err := replacement.engine.Rejoin(ctx, spec); err == nil || !strings.Contains(err.Error(), "another server") {
+		t.Fatalf("Rejoin: %v, want an error about another server", err)
+	}
+	if o := replacement.observe(ctx, t); o.Data != ha.DataNone {
+		t.Errorf("the data of the replacement is %v, want none", o.Data)
+	}
+	must(t, old.engine.Stop(ctx, ha.StopFast))
+	must(t, replacement.engine.Rejoin(ctx, spec))
+}
