@@ -372,7 +372,8 @@ func missingData(c *Cluster) *MissingData {
 		}
 		live, d.EmbeddedStore = true, d.EmbeddedStore || m.Status.EmbeddedStore
 		// A status published before the identity record may predate the database.
-		if m.StatusRev <= c.IdentityRev || m.Status.Instance != m.Session.Instance || !m.Status.lacks(d.SystemID) {
+		mayHaveIt := m.DuplicateRev != 0 || !m.Status.lacks(d.SystemID) // a second manager with the name cannot report its data
+		if m.StatusRev <= c.IdentityRev || m.Status.Instance != m.Session.Instance || mayHaveIt {
 			return nil
 		}
 	}
