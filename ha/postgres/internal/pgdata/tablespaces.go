@@ -75,7 +75,7 @@ func (d *Dir) ReserveTablespaces(wanted []string) ([]string, error) {
 		case err != nil:
 			return nil, err
 		case !empty && !cut:
-			return nil, fmt.Errorf("%w: the upstream has a tablespace in %s, but that directory is not empty on this host; move its contents elsewhere", ErrForeignData, dir)
+			return nil, fmt.Errorf("%w: the upstream has a tablespace in %s, but that directory is not empty on this host; if it belongs to another instance, run this member on another host, and otherwise move its contents elsewhere", ErrForeignData, dir)
 		}
 		noted = append(noted, dir)
 	}
