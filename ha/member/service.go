@@ -86,6 +86,11 @@ func RunFileWith(ctx context.Context, path string, helpers Helpers) error {
 		for {
 			select {
 			case s := <-signals:
+				if s == syscall.SIGUSR1 && namesOtherData(path, m.Config().DataDir) {
+					m.log.Warn("stopping the server too, because the member file names another data directory, so the next manager would not adopt the server")
+					file.supervisor.Send(supervise.Again)
+					s = syscall.SIGTERM
+				}
 				if s != syscall.SIGHUP {
 					m.handleSignal(ctx, s, end)
 				} else if len(reloads) == 0 {
@@ -103,6 +108,21 @@ func RunFileWith(ctx context.Context, path string, helpers Helpers) error {
 	close(over)
 	listener.Wait()
 	return err
+}
+
+// namesOtherData reports whether a valid member file names a data directory other than the given one.
+func namesOtherData(path, dataDir string) bool {
+	text, err := readConfig(path)
+	if err != nil {
+		return false
+	}
+	next, err := Parse(path, text)
+	if err != nil || next.DataDir == dataDir {
+		return false
+	}
+	was, wasErr := os.Stat(dataDir)
+	is, err := os.Stat(next.DataDir)
+	return wasErr == nil && (err != nil || !os.SameFile(was, is)) // a server is also found in a directory that has moved
 }
 
 var errAgain = errors.New("exiting immediately because a second signal was received")

@@ -227,6 +227,18 @@ func TestUpgradeUnderALease(t *testing.T) {
 	s.upgrade(s.primary(nil, 2))
 }
 
+// TestRestartWithAnotherDataDirectory verifies that no server is left behind where the next manager does not look.
+func TestRestartWithAnotherDataDirectory(t *testing.T) {
+	s, primary, _ := withRows(t, quorumMode)
+	s.Configure(primary, strings.Replace(s.ReadFile(primary.File), primary.Data, primary.Data+"2", 1))
+	s.Stop(syscall.SIGUSR1, primary)
+	if pid, err := primary.ReadPID(); err == nil {
+		t.Errorf("the server in the former data directory still runs as process %d, want it stopped", pid)
+	}
+	s.primary(primary, 1)
+	s.hasRows(3)
+}
+
 // manager returns an identifier for the member's current manager process, or "" if that manager has
 // not reported its server as primary.
 func (s *site) manager(h *host) string {
