@@ -235,8 +235,8 @@ func TestRestartWithAnotherDataDirectory(t *testing.T) {
 	if pid, err := primary.ReadPID(); err == nil {
 		t.Errorf("the server in the former data directory still runs as process %d, want it stopped", pid)
 	}
-	s.primary(primary, 1)
-	s.hasRows(3)
+	s.write(4) // waits until the successor is writable
+	s.hasRows(4)
 }
 
 // manager returns an identifier for the member's current manager process, or "" if that manager has
