@@ -76,7 +76,10 @@ func (m *Member) writeFormerDurability(f formerDurability) {
 // isLostIn reports whether a cluster has replaced the former one or was restored, and is less durable.
 func (f formerDurability) isLostIn(name string, now *ha.Cluster) bool {
 	replaced := name != f.Cluster || len(now.Forgotten) > f.Deleted
-	restored := f.Settings != 0 && (now.SettingsRev < f.Settings || now.RecoveryRev != f.Recovery)
+	restored := now.SettingsRev < f.Settings
+	if f.Settings != 0 && now.RecoveryRev != f.Recovery { // the revisions may be those of another store
+		restored = now.SettingsRev <= now.RecoveryRev // an operator has changed nothing since the recovery
+	}
 	return (replaced || restored) && now.Settings.Durability.K < f.K
 }
 

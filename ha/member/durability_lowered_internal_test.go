@@ -18,6 +18,7 @@ func TestLowerDurabilityCountsOnlyWithoutAnOperatorsChange(t *testing.T) {
 		"changed by an operator":       {ha.Cluster{SettingsRev: 60}, false},
 		"restored from a snapshot":     {ha.Cluster{SettingsRev: 40}, true},
 		"recovered from another copy":  {ha.Cluster{SettingsRev: 60, RecoveryRev: 60}, true},
+		"changed after a recovery":     {ha.Cluster{SettingsRev: 20, RecoveryRev: 10}, false},
 		"created again":                {ha.Cluster{SettingsRev: 60, Forgotten: []string{"1"}}, true},
 		"restored with the same value": {ha.Cluster{SettingsRev: 40, Settings: ha.Settings{Durability: ha.Durability{K: 1}}}, false},
 	} {
