@@ -92,9 +92,10 @@ func (cd *candidacy) excluded() bool { return cd.pausedOut() || cd.staysOut() }
 
 // pausedOut reports whether a pause keeps this member out of an election. The last holder may take
 // the grant back, because that changes no role. A request submitted during the pause needs the
-// positions of all members. A stopped cluster holds no election.
+// positions of all members, and so does a start with a recovered store. A stopped cluster holds no election.
 func (cd *candidacy) pausedOut() bool {
-	return cd.c.Pause.Stopped || (cd.c.Paused() && !cd.changeRequested() && cd.c.Reign.Holder != cd.in.Self.Name)
+	needsVotes := cd.changeRequested() || (cd.c.Pause.Starting && cd.c.recovering())
+	return cd.c.Pause.Stopped || (cd.c.Paused() && !needsVotes && cd.c.Reign.Holder != cd.in.Self.Name)
 }
 
 // mayLead reports whether this member may take the grant during a pause. If there is a request, the

@@ -128,6 +128,32 @@ func TestStopAndStartKeepThePrimary(t *testing.T) {
 	}
 }
 
+func TestStartAfterTheStoreWasRestoredOrLost(t *testing.T) {
+	for _, fault := range []string{"restore-store", "wipe-store"} {
+		for seed := range uint64(12) {
+			l := newStopLab(t, seed)
+			timeline := l.Records().Reign.Timeline
+			if err := l.Do("back-up-store"); err != nil {
+				t.Fatal(err)
+			}
+			l.request(ha.OrderStop)
+			l.wantStopped()
+			l.inAnyOrder(l.Close)
+			if err := l.Do(fault); err != nil {
+				t.Fatal(err)
+			}
+			l.inAnyOrder(l.Restart)
+			l.wantStopped()
+			l.request(ha.OrderStart)
+			l.Cluster.Run(time.Minute)
+			if r := l.Records(); l.Primary() != l.primary || r.Paused() || r.Reign.Timeline != timeline || l.Broken() != nil {
+				l.fail("%s, seed %d: the primary is %q on timeline %d, want %s on timeline %d; paused: %v; broken: %v",
+					fault, seed, l.Primary(), r.Reign.Timeline, l.primary, timeline, r.Paused(), l.Broken())
+			}
+		}
+	}
+}
+
 func TestFailoverWhenThePrimaryDoesNotReturnAfterAStop(t *testing.T) {
 	for seed := range uint64(6) {
 		l := newStopLab(t, seed)
