@@ -75,6 +75,7 @@ type inventory struct {
 	encoding, collate, ctype string
 	settings                 map[string]string // from the configuration files
 	otherSlots               string
+	changedTemplate          bool     // template0 has files that initdb did not create
 	databases                []string // those that accept connections
 	origins                  int      // replication origins; each subscription has one
 	icuVersion               string   // of the ICU collation rules; empty if the server has no ICU
@@ -91,7 +92,8 @@ const inventoryQuery = `SELECT pg_is_in_recovery(), current_setting('archive_mod
 		WHERE name IS NOT NULL AND NOT (name = 'wal_keep_segments' AND sourcefile LIKE '%/` + pgdata.ManagedFile + `')),
 	(SELECT coalesce(string_agg(slot_name, ', '), '') FROM pg_replication_slots WHERE slot_name NOT LIKE 'gausskit\_%' AND NOT temporary),
 	(SELECT count(*) FROM pg_replication_origin), ` + icuVersionQuery + `,
-	ARRAY(SELECT datname::text FROM pg_database WHERE datallowconn AND datconnlimit <> -2 ORDER BY 1)
+	ARRAY(SELECT datname::text FROM pg_database WHERE datallowconn AND datconnlimit <> -2 ORDER BY 1),
+	EXISTS (SELECT FROM pg_ls_dir('base/' || oid, true, false) f WHERE substring(f FROM '^[0-9]+')::bigint >= 16384)
 FROM pg_database WHERE datname = 'template0'`
 
 const icuVersionQuery = `coalesce((SELECT pg_collation_actual_version(oid) FROM pg_collation WHERE collname = 'und-x-icu' LIMIT 1), '')`
@@ -108,7 +110,7 @@ func (s *localServer) takeInventory(ctx context.Context) (*inventory, error) {
 	v := new(inventory)
 	err := s.withSession(ctx, func(conn *pgx.Conn) error {
 		return conn.QueryRow(ctx, inventoryQuery).Scan(&v.standby, &v.archives, &v.encoding, &v.collate, &v.ctype, &v.settings,
-			&v.otherSlots, &v.origins, &v.icuVersion, &v.databases)
+			&v.otherSlots, &v.origins, &v.icuVersion, &v.databases, &v.changedTemplate)
 	})
 	if err != nil {
 		return nil, err
@@ -235,6 +237,9 @@ func checkObstacles(ctx context.Context, conn *pgx.Conn) (err error) {
 }
 
 func (v *inventory) notes() (notes []string) {
+	if v.changedTemplate {
+		notes = append(notes, "The database template0 was changed, and the upgrade discards its contents. If it has tables that you need, dump them first.")
+	}
 	if v.otherSlots != "" {
 		notes = append(notes, "Afterwards, create these physical replication slots again, unless they are configured as permanent: "+v.otherSlots+".")
 	}

@@ -250,6 +250,25 @@ func TestUpgradeWithAnUnreadableSequence(t *testing.T) {
 	}
 }
 
+func TestUpgradeWarnsOfTablesInTemplate0(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	p := newUpgradePair(t)
+	warns := func() bool {
+		notes, err := p.primary.engine.PrepareUpgrade(p.ctx, newMajor)
+		must(t, err)
+		return strings.Contains(fmt.Sprint(notes), "template0")
+	}
+	if warns() {
+		t.Error("the notes mention template0, although it is unchanged")
+	}
+	p.primary.exec(p.ctx, t, "ALTER DATABASE template0 ALLOW_CONNECTIONS true")
+	p.primary.execIn(p.ctx, t, "template0", "CREATE TABLE mine AS SELECT 1")
+	p.primary.exec(p.ctx, t, "ALTER DATABASE template0 ALLOW_CONNECTIONS false")
+	if !warns() {
+		t.Error("the notes do not mention template0, although it has a table")
+	}
+}
+
 func TestUpgradeRefusesTablesInSystemSchemas(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	p := newUpgradePair(t)
