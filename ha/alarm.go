@@ -9,6 +9,7 @@ import (
 	"github.com/gausskit/gausskit/ha/internal/alarms"
 	"github.com/gausskit/gausskit/ha/internal/chart"
 	"github.com/gausskit/gausskit/ha/internal/enums"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // Severity is the urgency of an alarm. A greater value is more urgent.
@@ -125,7 +126,7 @@ func (r *MemberReport) summary() alarms.Member {
 		HasData: s.Data == DataPresent, NoData: s.Data == DataNone, BrokenData: s.Data == DataBroken,
 		Running: s.Running, Writable: s.Writable, Streaming: s.Streaming, Restarting: s.Restarting,
 		LostWAL: s.Short != 0, HoldsRejoin: s.holdsRejoin(), Cascade: s.Tags.Cascade, NeverSync: s.Tags.NeverSync, NeverPromote: s.Tags.NeverPromote,
-		Upstream: string(s.Upstream), ParentWhy: s.ParentWhy.description(), Suspect: uint64(s.Suspect),
+		Upstream: string(s.Upstream), ParentWhy: s.ParentWhy.description(), Suspect: uint64(s.Suspect), NameInUse: s.ProblemCode == cause.DuplicateName,
 		Problem: s.Problem, ProblemCode: s.problemCode(), ProbeFailure: s.Health.Unfit, Warnings: s.Warnings.set,
 	}
 	if r.Against != 0 {

@@ -7,8 +7,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-
-	"github.com/gausskit/gausskit/ha/internal/compare"
 )
 
 // tree indexes a snapshot, so that each rule takes constant time per member and link.
@@ -96,7 +94,7 @@ func (t *tree) findTops() {
 				m.ring = true
 			}
 			top = slices.MaxFunc(ring, func(a, b *node) int {
-				return cmp.Or(compare.Bools(a.Writable, b.Writable), strings.Compare(b.Address, a.Address))
+				return cmp.Or(compareBool(a.Writable, b.Writable), strings.Compare(b.Address, a.Address))
 			})
 		}
 		for _, m := range path {
@@ -132,11 +130,11 @@ func (t *tree) findPrimaries() {
 	serves := func(n *node) bool { return n.Up() && n.Writable && n.generation() >= newest }
 	t.main = slices.MaxFunc(t.primaries, func(a, b *node) int {
 		return cmp.Or(
-			compare.Bools(serves(a), serves(b)),
+			compareBool(serves(a), serves(b)),
 			cmp.Compare(a.up, b.up),
 			cmp.Compare(a.generation(), b.generation()),
-			compare.Bools(a.Writable, b.Writable),
-			compare.Bools(a.Up(), b.Up()),
+			compareBool(a.Writable, b.Writable),
+			compareBool(a.Up(), b.Up()),
 			a.FailedSince.Compare(b.FailedSince),
 			b.Started.Compare(a.Started), // a returning former primary has the later start time
 		)
@@ -146,6 +144,16 @@ func (t *tree) findPrimaries() {
 // generation returns a number that increases with each promotion, for databases that have a term or
 // a timeline.
 func (n *node) generation() uint64 { return n.Term + uint64(n.Received.Timeline) }
+
+func compareBool(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	}
+	return -1
+}
 
 // Primary returns the primary that the cluster follows, or nil. If there are several primaries, it
 // prefers one that accepts writes, then the one with the most replicas, then the one that was

@@ -53,6 +53,7 @@ type Member struct {
 	HasData, NoData, BrokenData              bool
 	Running, Writable, Streaming, Restarting bool
 	LostWAL, HoldsRejoin                     bool
+	NameInUse                                bool // by another server or manager
 	Cascade, NeverSync, NeverPromote         bool
 	Upstream, ParentWhy                      string
 	Suspect                                  uint64

@@ -12,7 +12,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha/internal/chart"
 	"github.com/gausskit/gausskit/ha/internal/display"
-	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // Blocked begins the text of each alarm that means that clients cannot commit.
@@ -178,7 +177,7 @@ func (s *Cluster) lostWAL() string {
 	for i := range s.Members {
 		switch m := &s.Members[i]; {
 		case !m.Alive || !m.LostWAL:
-		case m.ProblemCode == cause.DuplicateName:
+		case m.NameInUse:
 			return fmt.Sprintf("; the old server of %s may have the latest commits, so start the last primary, or stop the new manager of %[1]s and start the one on its old host", m.Name)
 		default:
 			names = append(names, m.Name)

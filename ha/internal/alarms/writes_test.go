@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/internal/chart"
-	"github.com/gausskit/gausskit/internal/cause"
 )
 
 func TestStandbysThatRebuildAreNotElecting(t *testing.T) {
@@ -21,7 +20,7 @@ func TestStandbysThatRebuildAreNotElecting(t *testing.T) {
 }
 
 func TestReplacedHostIsPreferredToAFailover(t *testing.T) {
-	s := Cluster{Members: []Member{{Name: "m2", Alive: true, LostWAL: true, ProblemCode: cause.DuplicateName}}}
+	s := Cluster{Members: []Member{{Name: "m2", Alive: true, LostWAL: true, NameInUse: true}}}
 	if text := s.lostWAL(); !strings.Contains(text, "old host") || strings.Contains(text, "failover") {
 		t.Errorf("the advice is %q, want the old host and no failover", text)
 	}
