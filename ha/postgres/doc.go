@@ -136,7 +136,8 @@
 // is down.
 //
 // The engine does not manage fsync or full_page_writes. If they are off, a machine crash can lose
-// acknowledged writes. synchronous_commit is at least on whenever there is a synchronous set.
+// acknowledged writes. When fsync is on again, the engine flushes the data directory.
+// synchronous_commit is at least on whenever there is a synchronous set.
 //
 // A standby is started with max_connections, max_worker_processes, max_wal_senders,
 // max_prepared_transactions and max_locks_per_transaction at least as high as on the primary that

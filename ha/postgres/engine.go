@@ -74,6 +74,7 @@ type Engine struct {
 	confirmations savedwal.Confirmations
 	gate          streamGate
 	rivals        rivalWatch
+	flusher       flusher
 	walWatch      walWatch
 	vital         vitalProcesses
 	relations     tablespace.Relations // see listRelations; guarded by ops

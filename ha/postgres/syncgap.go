@@ -143,10 +143,14 @@ func receiversOf(senders []receiver) (list []ha.Receiver) {
 // warnOfSettings reports settings that contradict synchronous replication. Outside quorum mode, a
 // standby cannot tell whether replication is synchronous.
 func (e *Engine) warnOfSettings(srv server, a *observationRow, o *ha.Observation) {
+	var found []string
+	if e.watchFsync(a.noFsync) {
+		found = append(found, unflushedWarning)
+		o.Warnings = o.Warnings.With(ha.AlarmUnsafeSetting, unflushedWarning)
+	}
 	if o.Sync.K == 0 && a.wantedTimeout == "" {
 		return
 	}
-	var found []string
 	if a.noFsync {
 		found = append(found, engine.FsyncOff)
 	}

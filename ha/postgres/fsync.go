@@ -1,0 +1,80 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/wait"
+)
+
+// A server never flushes the files that it has checkpointed while fsync was off, not even at a restart. A power
+// loss could destroy them after fsync is on again, so the engine flushes the whole data directory then.
+
+// unflushedMarker is a file in the run directory from when fsync is seen off until the data has been flushed.
+const unflushedMarker = "unflushed"
+
+// unflushedWarning is the warning while that flush is due.
+const unflushedWarning = "fsync was off, and the data is not on disk yet: a power loss can destroy it"
+
+// flusher is the state of that flush.
+type flusher struct {
+	sync.Mutex
+	loaded, due, running bool
+	timesOff             int // observations with fsync off
+}
+
+// watchFsync handles the observed setting, and reports whether a flush is due although fsync is on.
+func (e *Engine) watchFsync(off bool) bool {
+	f := &e.flusher
+	f.Lock()
+	defer f.Unlock()
+	if !e.gate.isActive() { // the engine only observes this server
+		return false
+	}
+	marker := e.dir.RunPath(unflushedMarker)
+	if !f.loaded {
+		f.due, _ = engine.Exists(marker)
+		f.loaded = true
+	}
+	switch {
+	case off:
+		if !f.due {
+			e.tasks.run(func(context.Context) { _ = e.dir.WritePath(marker, "") }) // only a restarted manager needs it
+		}
+		f.due, f.timesOff = true, f.timesOff+1
+	case f.due && !f.running:
+		f.running = true
+		timesOff := f.timesOff
+		e.tasks.run(func(ctx context.Context) { e.flush(ctx, timesOff) })
+	}
+	return f.due && !off
+}
+
+// flush writes the data directory to disk. The flush stays due if it fails, or if fsync was seen off meanwhile.
+func (e *Engine) flush(ctx context.Context, timesOff int) {
+	const retryDelay = 5 * time.Second
+	err := e.local.checkpoint(ctx) // a checkpoint in progress may still have the old setting
+	if err == nil {
+		_, err = e.programs.run(ctx, "initdb", nil, "--sync-only", "-D", e.cfg.DataDir)
+	}
+	if err != nil && ctx.Err() == nil {
+		e.log.Warn("cannot flush the data that was written while fsync was off", zap.Error(err))
+		wait.For(ctx, retryDelay)
+	}
+	f := &e.flusher
+	f.Lock()
+	defer f.Unlock()
+	if f.running = false; err == nil && f.timesOff == timesOff {
+		f.due = false
+		e.log.Info("flushed the data that was written while fsync was off")
+		_ = atomicfile.Remove(e.dir.RunPath(unflushedMarker)) // if it stays, the next manager flushes again
+	}
+}

@@ -1,0 +1,45 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+)
+
+// The manager is replaced while fsync is off, so only the run directory shows that a flush is due.
+func TestDataIsFlushedWhenFsyncIsOnAgain(t *testing.T) {
+	longtest.Skip(t, "starts a real server")
+	needPostgres(t)
+	ctx := testContext(t)
+	m := newCopy(t, tempDir(t), "m1")
+	marked := func() bool {
+		_, err := os.Stat(m.cfg.DataDir + ".run/unflushed")
+		return err == nil
+	}
+	startWith := func(fsync string) {
+		m.cfg.Parameters["fsync"] = fsync
+		m.replaceEngine()
+		_, err := m.engine.Claim(ctx)
+		must(t, err)
+		m.start(ctx, t)
+	}
+	startWith("off")
+	eventually(ctx, t, func() bool { return m.observe(ctx, t).Answers && marked() })
+	must(t, m.engine.Stop(ctx, ha.StopFast))
+
+	startWith("on")
+	warns := func() bool {
+		w, _ := m.observe(ctx, t).Warnings.Get(ha.AlarmUnsafeSetting)
+		return strings.Contains(w.Text, "not on disk yet")
+	}
+	if !warns() && marked() {
+		t.Error("there is no warning, although the flush is due")
+	}
+	eventually(ctx, t, func() bool { return !warns() && !marked() })
+}
