@@ -49,7 +49,10 @@ func SegmentAt(timeline uint32, at, size ha.LSN) string {
 
 // ListDirectories returns the paths of the segments, by name, in the local directories that an
 // archive_command or restore_command mentions, as in "cp /wal/%f %p" or "gunzip < /wal/%f.gz > %p".
-func ListDirectories(shellCommand string) map[string]string {
+func ListDirectories(shellCommand string) map[string]string { return listWith(shellCommand) }
+
+// listWith is like ListDirectories, and also accepts the given suffixes in place of the command's.
+func listWith(shellCommand string, suffixes ...string) map[string]string {
 	found, unquote := map[string]string{}, strings.NewReplacer(`"`, "", "'", "", `\ `, " ")
 	for _, word := range shellWord.FindAllString(shellCommand, -1) {
 		word = strings.TrimRight(strings.TrimLeft(word, "<>("), ";)")
@@ -62,8 +65,10 @@ func ListDirectories(shellCommand string) map[string]string {
 		entries, _ := os.ReadDir(dir) // the directory may be on another host, or readable only by the command
 		for _, entry := range entries {
 			name, starts := strings.CutPrefix(entry.Name(), before)
-			if name, ends := strings.CutSuffix(name, after); starts && ends && IsSegment(name) {
-				found[name] = dir + entry.Name()
+			for _, suffix := range append([]string{after}, suffixes...) {
+				if name, ends := strings.CutSuffix(name, suffix); starts && ends && IsSegment(name) {
+					found[name] = dir + entry.Name()
+				}
 			}
 		}
 	}
@@ -96,7 +101,8 @@ func (j *Job) surveyArchive(ctx context.Context) (s survey) {
 		}
 		s.exact = len(s.segments) > 0
 	}
-	for name := range ListDirectories(j.walCommand) {
+	// An archive goes on even if its compression has changed, and the command cannot fetch the later files.
+	for name := range listWith(j.walCommand, "", ".gz", ".bz2", ".xz", ".lz4", ".zst") {
 		s.segments = append(s.segments, name)
 	}
 	slices.Sort(s.segments)
