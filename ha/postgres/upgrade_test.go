@@ -333,9 +333,9 @@ type failingUpstream struct {
 
 func (f failingUpstream) CheckUpstream(context.Context) error { return f.fail() }
 
-// The standby needs a full copy, and its old database is the last one if the upgrade is abandoned.
-func TestUpgradeKeepsTheOldDatabaseIfACopyCannotBegin(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
+// newPairThatNeedsACopy returns an upgraded primary, and a standby with the row "a" whose files cannot be reused.
+func newPairThatNeedsACopy(t *testing.T) (*upgradePair, *ha.Conversion) {
+	t.Helper()
 	p := newUpgradePair(t)
 	p.standby.disableChecksums(p.ctx, t)
 	p.standby.follow(p.ctx, t, p.primary)
@@ -345,6 +345,13 @@ func TestUpgradeKeepsTheOldDatabaseIfACopyCannotBegin(t *testing.T) {
 	v, err := p.primary.engine.Conversion()
 	must(t, errors.Join(err, p.primary.engine.FinishUpgrade(p.ctx)))
 	p.primary.start(p.ctx, t)
+	return p, v
+}
+
+// The standby needs a full copy, and its old database is the last one if the upgrade is abandoned.
+func TestUpgradeKeepsTheOldDatabaseIfACopyCannotBegin(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	p, v := newPairThatNeedsACopy(t)
 	reviewer := failingUpstream{refusing{}, func() error { return p.primary.engine.Stop(p.ctx, ha.StopKill) }}
 	if err := p.standby.engine.Rejoin(p.ctx, ha.RejoinSpec{Upstream: p.primary.Upstream(), GivenUp: v.From, Reviewer: reviewer}); err == nil {
 		t.Fatal("Rejoin succeeded without an upstream, want an error")
@@ -359,15 +366,7 @@ func TestUpgradeKeepsTheOldDatabaseIfACopyCannotBegin(t *testing.T) {
 // The copy records what a manager would find in the run directory after a crash.
 func TestUpgradeKeepsTheOldDatabaseDuringACopy(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
-	p := newUpgradePair(t)
-	p.standby.disableChecksums(p.ctx, t)
-	p.standby.follow(p.ctx, t, p.primary)
-	must(t, p.primary.Write(p.ctx, "a"))
-	p.standby.has(p.ctx, t, "a")
-	must(t, p.convert())
-	v, err := p.primary.engine.Conversion()
-	must(t, errors.Join(err, p.primary.engine.FinishUpgrade(p.ctx)))
-	p.primary.start(p.ctx, t)
+	p, v := newPairThatNeedsACopy(t)
 	run, program := p.standby.cfg.DataDir+".run", filepath.Join(p.standby.cfg.UpgradeBinDir, "pg_basebackup")
 	script := fmt.Sprintf("#!/bin/sh\nls %[1]s >%[1]s/listing\nexit 1\n", run)
 	must(t, errors.Join(os.Remove(program), os.WriteFile(program, []byte(script), 0o755)))
