@@ -9,13 +9,15 @@ import (
 )
 
 // advise chooses the fix for each piece of damage, now that all members have been checked. It advises
-// discarding a member's data only if the copy that replaces it has passed the full check.
-func advise(r *Result, quick bool) {
+// discarding a member's data only if the copy that replaces it has passed the full check, of all tables.
+func advise(r *Result, partial bool) {
 	for i, f := range r.Findings {
 		switch {
 		case f.Kind == OutdatedPage: // its fix names the member that has the newer page
+		case f.Damaged() && !f.Rebuildable && f.Unlogged:
+			r.Findings[i].Fix = "No standby has the rows of this unlogged table, and a switchover would empty all such tables. Export the rows that can be read, and then truncate the table."
 		case f.Damaged() && !f.Rebuildable:
-			r.Findings[i].Fix = fixFor(r, f, quick)
+			r.Findings[i].Fix = fixFor(r, f, partial)
 		case f.Rebuildable && slices.ContainsFunc(r.Findings, f.hasDamagedTable):
 			r.Findings[i].Fix = "Do not rebuild this index yet, because its table is damaged too. Resolve that finding first."
 		}
@@ -31,7 +33,7 @@ func (f Finding) hasDamagedTable(g Finding) bool {
 // explainedBy reports whether g is damage of f's table that the member shows without a comparison.
 func (f Finding) explainedBy(g Finding) bool { return f.hasDamagedTable(g) && g.Kind != RowsDiffer }
 
-func fixFor(r *Result, f Finding, quick bool) string {
+func fixFor(r *Result, f Finding, partial bool) string {
 	primary := r.Members[0]
 	sameTable := func(member string, rebuildable bool) bool {
 		return slices.ContainsFunc(r.Findings, func(g Finding) bool {
@@ -54,8 +56,8 @@ func fixFor(r *Result, f Finding, quick bool) string {
 			"If %[1]s is right, run gausskit reinit %[2]s. Otherwise, copy the right values from %[2]s.", primary.Name, f.Member)
 	case spared < 0:
 		return "No member has an intact copy of this table. Keep a copy of the data directories, and restore the table from a backup."
-	case quick:
-		return "Run gausskit verify without --quick to find a member whose data is intact."
+	case partial:
+		return "Run gausskit verify without --quick, --database and --table to find a member whose data is intact."
 	case f.Member != primary.Name && passed(primary) && f.Kind == RowsDiffer:
 		return fmt.Sprintf("The other members agree with %[1]s, but a member that was copied from %[1]s repeats its damage, so %[2]s may have the only right copy. "+
 			"Compare the rows on %[1]s and %[2]s first. If %[1]s is right, run gausskit reinit %[2]s. Otherwise, copy the right values from %[2]s.", primary.Name, f.Member)

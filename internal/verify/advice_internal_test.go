@@ -26,3 +26,16 @@ func TestAdviceProtectsAnOutvotedMember(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceDiscardsNoMemberWithoutAProvenCopy(t *testing.T) {
+	for name, c := range map[string]struct{ partial, unlogged, discards bool }{
+		"full check": {discards: true}, "some tables": {partial: true}, "unlogged table": {unlogged: true},
+	} {
+		r := Result{Members: []Member{{Name: "m1", Complete: true, Damaged: true}, {Name: "m2", Complete: true}}}
+		r.Findings = []Finding{{Kind: InvalidPage, Member: "m1", Relation: "doc", Unlogged: c.unlogged}}
+		advise(&r, c.partial)
+		if fix := r.Findings[0].Fix; strings.Contains(fix, "reinit") != c.discards {
+			t.Errorf("%s: the fix is %q; want reinit advised: %v", name, fix, c.discards)
+		}
+	}
+}

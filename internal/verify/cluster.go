@@ -111,7 +111,7 @@ func Cluster(ctx context.Context, o Options) (Result, error) {
 		m.Complete = m.Complete && err == nil
 		r.result.Members = append(r.result.Members, m.Member)
 	}
-	advise(&r.result, o.Quick)
+	advise(&r.result, o.Quick || len(o.Databases)+len(o.Tables) > 0)
 	return r.result, err
 }
 

@@ -43,6 +43,8 @@ type Finding struct {
 	Fix      string `json:"fix"`
 	// Rebuildable is true if the damage is in an index, which can be rebuilt from its table.
 	Rebuildable bool `json:"rebuildable,omitempty"`
+	// Unlogged is true if only the primary has the relation's contents.
+	Unlogged bool `json:"unlogged,omitempty"`
 	// Undecided is true if Member differs from the primary, and no third member shows which is right.
 	Undecided bool `json:"undecided,omitempty"`
 }
