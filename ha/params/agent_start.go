@@ -49,7 +49,7 @@ func (a *Agent) recordStart(ctx context.Context, start func() error) error {
 func (a *Agent) fallBack(ctx context.Context, start func() error, failure error) error {
 	failed := a.state.Applied
 	started, tried := *a.started.Load(), []map[string]string{failed.Parameters}
-	for i, parameters := range []map[string]string{a.state.Proven, revertMentioned(failed.Parameters, started, failure.Error()), started} {
+	for i, parameters := range []map[string]string{a.state.Proven, revertMentioned(failed.Parameters, started, failure.Error()), keepProtective(started, failed.Parameters)} {
 		earlier := Set{Parameters: parameters, Access: failed.Access}
 		names := changedNames(earlier.Under(a.cfg.Own), failed.Under(a.cfg.Own))
 		if len(names) == 0 || slices.ContainsFunc(tried, func(t map[string]string) bool { return maps.Equal(t, parameters) }) {
@@ -81,6 +81,21 @@ func (a *Agent) fallBack(ctx context.Context, start func() error, failure error)
 		return failure
 	}
 	return errors.Join(failure, a.configure(ctx, failed))
+}
+
+// keepProtective returns the earlier parameters with the current value of each one that protects data, and cannot
+// make a start fail. Even a brief return to an earlier value could drop a slot, or leave a gap in the archive.
+func keepProtective(earlier, current map[string]string) map[string]string {
+	s := Set{Parameters: earlier}.clone()
+	for _, name := range []string{"archive_command", "archive_library", "archive_dest", "restore_command", "fsync", "full_page_writes",
+		permanentSlots, "max_slot_wal_keep_size", "sync_replication_slots", "synchronized_standby_slots", "hot_standby_feedback"} {
+		if value, set := current[name]; set {
+			s.Parameters[name] = value
+		} else {
+			delete(s.Parameters, name)
+		}
+	}
+	return s.Parameters
 }
 
 // revertMentioned returns the failed parameters with the earlier value of each one that the server's

@@ -256,18 +256,42 @@ func (p *Plan) addRisks(r *Record, s *ha.ClusterStatus) {
 	}
 	for _, name := range changedNames(r.Current, p.After) {
 		on, isBool := guc.Bool(p.After.Parameters[name])
-		risk(isBool && !on && (name == "fsync" || name == "full_page_writes"), "without %s, a power loss can corrupt the database", name)
+		protects, wasOff := name == "fsync" || name == "full_page_writes", isOff(r.Current.Parameters[name])
+		risk(protects && isBool && !on, "without %s, a power loss can corrupt the database; run gausskit reinit for a member whose host crashes meanwhile", name)
+		risk(protects && wasOff && (on || !isBool), "%s was off, so a power loss can corrupt the database until the data is on disk: "+
+			"wait until gausskit status shows no unsafe-setting or, on openGauss, run CHECKPOINT and then sync on every host", name)
 		risk(on && (name == "zero_damaged_pages" || name == "ignore_checksum_failure" || name == "ignore_invalid_pages"), "%s hides damage, and can destroy the rows in a damaged page", name)
-		risk(name == "archive_mode" && archives(r.Current) && !archives(p.After), "no WAL is archived unless the member files set archive_mode, so a restore cannot reach later changes")
+		endsArchiving := isOff(p.After.Parameters[name]) || (archives(r.Current) && !archives(p.After))
+		risk(name == "archive_mode" && endsArchiving, "no WAL is archived unless the member files set archive_mode, so a restore cannot reach later changes")
 		removed := r.Current.Parameters[name] != "" && p.After.Parameters[name] == ""
 		risk(removed && slices.Contains([]string{"archive_command", "archive_library", "archive_dest"}, name) && !hasArchiver(p.After),
 			"without %s, no WAL is archived unless the member files set it: a restore cannot reach later changes, and WAL fills the disk while archive_mode is on", name)
 		risk(removed && name == "restore_command", "without restore_command, a standby cannot fetch WAL from the archive, and a new primary cannot check the archive for gaps, unless the member files set it")
+		dropped := droppedSlots(r.Current.Parameters[name], p.After.Parameters[name])
+		risk(name == permanentSlots && dropped != "", "the members drop the slots %s, and with them the WAL that their programs have not received", dropped)
+		risk(name == "max_slot_wal_keep_size" && r.Current.Parameters[name] != "", "a slot that is further behind than the new %s loses its WAL, and its subscriber must be set up again", name)
+		wasOn, _ := guc.Bool(r.Current.Parameters[name])
+		risk(name == "sync_replication_slots" && wasOn && !on, "without %s, subscribers no longer wait for the standbys, and must be set up again after a change of primary", name)
 		risk(on && name == "data_sync_retry", "with %s, a failed write to the disk can corrupt the database", name)
 		weak := (isBool && !on) || slices.Contains([]string{"local", "remote_write"}, strings.ToLower(p.After.Parameters[name]))
 		risk(weak && name == "synchronous_commit" && s.Settings.Durability.K > 0, "synchronous_commit stays on, because the cluster replicates synchronously")
 		risk(on && name == "default_transaction_read_only", "applications cannot write while %s is on", name)
 	}
+}
+
+// permanentSlots lists the physical slots of other programs that every PostgreSQL member keeps.
+const permanentSlots = "gausskit.permanent_slots"
+
+// droppedSlots returns the names that only the first of two values of permanentSlots has.
+func droppedSlots(before, after string) string {
+	names := func(list string) []string { return strings.Fields(strings.ReplaceAll(list, ",", " ")) }
+	kept := names(after)
+	return strings.Join(slices.DeleteFunc(names(before), func(name string) bool { return slices.Contains(kept, name) }), ", ")
+}
+
+func isOff(value string) bool {
+	on, isBool := guc.Bool(value)
+	return isBool && !on
 }
 
 func archives(s Set) bool {

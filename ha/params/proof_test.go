@@ -27,13 +27,14 @@ func (c *cluster) planAll(restart bool, parameters map[string]string, rules ...s
 func TestFallbackToTheLastStart(t *testing.T) {
 	withCluster(t, func(c *cluster) {
 		c.apply(c.planAll(true, map[string]string{"memory": "1", "ciphers": "good"}), nil, "")
-		c.apply(c.plan("ciphers", "bad", false), nil, "")
+		c.apply(c.planAll(false, map[string]string{"memory": "1", "ciphers": "bad", "gausskit.permanent_slots": "barman"}), nil, "")
 		m2 := c.servers[1]
 		m2.stopAgent()
 		c.startAgent(m2)
 		c.must(m2.Start(c.Context(), ha.StartSpec{Mode: ha.StartStandby, Upstream: ha.Upstream{Member: "m1", Address: c.servers[0].Address()}}))
 		m2.Kill()
 		c.expect("ciphers", "bad", "good!", "bad")
+		c.expect("gausskit.permanent_slots", "barman", "barman", "barman")
 		if o, err := m2.Observe(c.Context()); err != nil || !o.Running {
 			c.Errorf("m2 is not running after the fallback: %v", err)
 		}
@@ -106,6 +107,44 @@ func TestPlanWarnsWhenArchivingEnds(t *testing.T) {
 			}
 		}
 	})
+}
+
+// postgresql.conf or a restored backup may have turned archiving on.
+func TestPlanWarnsOfArchiveModeOffWithoutAnEarlierValue(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		if risks := fmt.Sprint(c.plan("archive_mode", "off", false).Risks); !strings.Contains(risks, "no WAL is archived") {
+			c.Errorf("the risks are %s, want a warning about the archive", risks)
+		}
+	})
+}
+
+func TestUndoWarnsWhenSlotsLoseTheirProtection(t *testing.T) {
+	for _, u := range []struct{ name, value, want string }{
+		{"gausskit.permanent_slots", "barman, spare", "drop the slots barman, spare"},
+		{"max_slot_wal_keep_size", "100GB", "loses its WAL"},
+		{"sync_replication_slots", "on", "subscribers no longer wait"},
+	} {
+		withCluster(t, func(c *cluster) {
+			set := c.plan(u.name, u.value, false)
+			c.apply(set, nil, "")
+			undo, err := c.Plan(c.Context(), params.Request{Undo: 1})
+			if c.must(err); len(set.Risks) > 0 || !strings.Contains(fmt.Sprint(undo.Risks), u.want) {
+				c.Errorf("the risks of setting and undoing %s are %q and %q, want only %q for the undo", u.name, set.Risks, undo.Risks, u.want)
+			}
+		})
+	}
+}
+
+func TestUndoWarnsThatUnflushedDataRemains(t *testing.T) {
+	for _, name := range []string{"fsync", "full_page_writes"} {
+		withCluster(t, func(c *cluster) {
+			c.apply(c.plan(name, "off", false), nil, "")
+			undo, err := c.Plan(c.Context(), params.Request{Undo: 1})
+			if c.must(err); !strings.Contains(fmt.Sprint(undo.Risks), "until the data is on disk") {
+				c.Errorf("the undo of %s = off has the risks %q, want a warning about a power loss", name, undo.Risks)
+			}
+		})
+	}
 }
 
 func TestUndoWarnsWhenArchivingEnds(t *testing.T) {
