@@ -421,6 +421,7 @@ func TestPlansOfMaintenanceRequests(t *testing.T) {
 		{"switchover to the best, not in downtime", led(3, inDowntime("m2", 0)), ha.Order{Kind: ha.OrderSwitchover}, "", "m3 acquires", ""},
 
 		{"remove", led(3, gone("m2")), remove, "", "delete the status and the downtime of m2", ""},
+		{"remove one whose server may run", led(3, gone("m2")), remove, "", "its server is not stopped", ""},
 		{"remove one that lives", led(3), remove, "m2: its manager is running", "", ""},
 		{"remove nobody", led(3), ha.Order{Kind: ha.OrderRemove, Member: "m9"}, "there is no member", "", ""},
 		{"remove no name", led(3), ha.Order{Kind: ha.OrderRemove}, "the request specifies no member", "", ""},

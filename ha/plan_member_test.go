@@ -41,6 +41,9 @@ func TestPlansForMembers(t *testing.T) {
 	}{
 		{name: "reinit", records: led(3), order: reinit("m2"), step: "m2 stops its server and deletes its data"},
 		{name: "reinit of a synchronous one", records: led(3, k(1), rule("m1", 1, "m2", "m3")), order: reinit("m2"), step: "m1 removes m2 from the synchronous set"},
+		{name: "reinit of the last asynchronous standby", records: led(2), order: reinit("m2"), step: "m2 stops its server", risk: "the whole database can be lost"},
+		{name: "reinit of a held one", records: led(3, of("m2", func(s *ha.MemberStatus) { s.Warnings = s.Warnings.With(ha.AlarmRejoinHeld, "held") })), order: reinit("m2"),
+			step: "m2 stops its server", risk: "the only copy of acknowledged commits"},
 		{name: "reinit of the primary", records: led(3), order: reinit("m1"), refused: "m1 is the primary"},
 		{name: "reinit of nobody", records: led(3), order: reinit(""), refused: "the request specifies no member"},
 		{name: "reinit of a stranger", records: led(3), order: reinit("m9"), refused: "there is no member m9"},

@@ -100,7 +100,7 @@ func (m *Member) forPlan(c *Cluster) planner.Member {
 		Down: m.Down(), DowntimeBy: m.Downtime.By, DowntimeReason: m.Downtime.Reason,
 		State: chart.State(s.State), Running: s.Running, Streaming: s.Streaming, IsPrimary: s.Role == RolePrimary, NeverPromote: s.Tags.NeverPromote,
 		CanHalt: s.CanHalt, CanFollow: s.CanFollow, Halted: s.Halted == c.Pause.stopID(),
-		HasData: s.Data == DataPresent, Damaged: s.DataCheck.State == DataCheckFailed, Outvoted: s.DataCheck.Outvoted,
+		HasData: s.Data == DataPresent, Damaged: s.DataCheck.State == DataCheckFailed, Outvoted: s.DataCheck.Outvoted, HoldsRejoin: s.holdsRejoin(),
 		PendingRestart: s.PendingRestart, HasNewLimits: s.Configured.known(), RestartObstacle: capacity.BeforeRestart(capacityOf(m.Name, s), primary, standbys),
 		CouldLead: m.couldLead(c), MayConfirm: syncMembers{c: c, me: c.Grant.Holder}.has(m), InRules: namedInRules(c.Rules, m.Name),
 		Counted: counted(c.Rules, m.Name), OthersConfirm: confirmed(c, m.Name), Spared: spared(c, m.Name), AwaitsCopy: !mayRun(c, m.Name, ""),

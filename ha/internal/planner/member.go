@@ -6,6 +6,7 @@ package planner
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/gausskit/gausskit/ha/internal/chart"
 )
@@ -61,12 +62,24 @@ func (p *Plan) planReinit(c *Cluster, m *Member, primary bool) {
 	if p.planReinitWithoutVolume(m); p.Refused != "" {
 		return
 	}
+	p.noteOwnCommits(m)
+	otherCopy := slices.ContainsFunc(c.Members, func(o Member) bool { return o.Name != m.Name && o.Alive && o.Streaming })
+	if lastCopy := m.HasData && m.State != chart.StateFenced && !otherCopy; lastCopy && c.K == 0 {
+		p.risk("no other standby is streaming; if %s is lost before the copy finishes, the whole database can be lost", holder)
+	}
 	if m.State == chart.StateFenced {
 		p.step("%s moves the contents of its data directory to its run directory, and deletes nothing", o.Member)
 	} else {
 		p.step("%s stops its server and deletes its data", o.Member)
 	}
 	p.step("%s copies the data of %s and follows it", o.Member, holder)
+}
+
+// noteOwnCommits states the risk of giving up a member that may have commits that the primary lacks.
+func (p *Plan) noteOwnCommits(m *Member) {
+	if m.HoldsRejoin {
+		p.risk("%s has raised rejoin-held, so it may have the only copy of acknowledged commits; export them first, as gausskit explain rejoin-held describes", m.Name)
+	}
 }
 
 func (p *Plan) planRestart(c *Cluster, m *Member, primary bool) {

@@ -149,6 +149,9 @@ func (p *Plan) Remove(c *Cluster) {
 		return
 	}
 	p.Steps = []string{fmt.Sprintf("delete the status and the downtime of %s; if its manager is started again, it rejoins as an ordinary member", m.Name)}
+	if m.Running { // as its manager last reported
+		p.step("its server is not stopped: stop it yourself before another host takes the name, or a failover can lose the commits that it confirms")
+	}
 	need, risk := "", ""
 	switch {
 	case c.Holder == m.Name && !c.Locked:
@@ -170,9 +173,11 @@ func (p *Plan) Remove(c *Cluster) {
 	switch {
 	case need != "" && !o.Force:
 		p.refuse("%s: %s", m.Name, need)
+		return
 	case need != "":
 		p.Risk = risk
 	}
+	p.noteOwnCommits(m)
 }
 
 // SwitchoverSteps describes how the leader lock passes to the next primary, which begins the given term. An

@@ -106,8 +106,8 @@ type Member struct {
 	CanHalt, CanFollow                          bool
 	Halted                                      bool // it has confirmed the current request to stop the cluster
 
-	HasData, FilesMissing bool
-	Damaged, Outvoted     bool // the results of the data check
+	HasData, FilesMissing, HoldsRejoin bool
+	Damaged, Outvoted                  bool // the results of the data check
 
 	PendingRestart  bool
 	HasNewLimits    bool   // a restart would change its limits; see ha.Capacity
