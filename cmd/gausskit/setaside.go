@@ -78,7 +78,10 @@ func setAsideResult(cfg *member.Config, done member.SetAsidePlan, undo string) s
 		text += fmt.Sprintf("  - run gausskit forget %s once\n", cfg.Cluster)
 	}
 	if len(cfg.Setup.Restore.Run) == 0 && !cfg.Witness {
-		text += "  - add setup.restore to every member file; without it, the members create an empty database\n"
+		text += "  - add setup.restore to every member file\n"
+	}
+	if cfg.Setup.Create {
+		text += "  - remove setup.create; a member that has it and lacks setup.restore creates an empty database\n"
 	}
 	return text
 }

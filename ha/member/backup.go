@@ -143,6 +143,9 @@ func (c *Config) RunBackup(ctx context.Context, out io.Writer, args ...string) e
 	host, port := splitAddress(dsn.Addresses[0])
 	env := c.about("PGHOST="+host, fmt.Sprint("PGPORT=", port), "PGUSER="+dsn.User, "PGDATABASE="+dsn.Database, "PGDATA="+c.DataDir, "PATH="+local.bin+":/usr/local/bin:/usr/bin:/bin")
 	cmd := command.Cmd{Path: run[0], Args: slices.Concat(run[1:], args), Env: slices.Concat(env, local.env, c.home()), User: local.account.User, Output: out}
+	if restore.NamesIDFile(strings.Join(run, " ")) {
+		cmd.Dir = c.DataDir // as for archive_command
+	}
 	if _, err := cmd.Run(running); err != nil {
 		return fmt.Errorf("member: backup: %w", err)
 	}

@@ -85,6 +85,12 @@ func (c *Config) VerifyBackup(ctx context.Context, out io.Writer) (ha.VerifiedBa
 	if err != nil {
 		return ha.VerifiedBackup{}, err
 	}
+	if id, _ := restore.ReadID(c.DataDir); id != "" { // the scratch directory has no ID yet
+		r.Run, r.WALCommand = slices.Clone(r.Run), id.Expand(r.WALCommand)
+		for i, word := range r.Run {
+			r.Run[i] = id.Expand(word)
+		}
+	}
 	r.Env = slices.Concat(c.home(), local.env, []string{"GAUSSKIT_CLUSTER=" + c.Cluster, "GAUSSKIT_MEMBER=" + string(c.Name)})
 	format, archived := walfile.PostgreSQL, ""
 	if c.Engine == OpenGauss {

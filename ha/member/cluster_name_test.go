@@ -110,6 +110,11 @@ func TestSetAsideRefusesToEndSynchronousReplication(t *testing.T) {
 	if plan, err := c.SetAside(t.Context(), "", confirmed); err != nil || len(plan.Steps) == 0 {
 		t.Errorf("SetAside() with the same settings = %v, %v, want the records to be moved", plan, err)
 	}
+	for _, c.Setup.Create = range []bool{false, true} {
+		if waits := NodeConfig(c, nil, nil, nil).NoInit; waits == c.Setup.Create {
+			t.Errorf("after SetAside and with setup.create %t, NoInit = %t", c.Setup.Create, waits)
+		}
+	}
 }
 
 func TestHostWarningsNameTheClusterOfTheData(t *testing.T) {

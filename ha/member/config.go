@@ -327,8 +327,8 @@ type Setup struct {
 	// Restore creates the database from a backup; see docs/operate/backup.md. The other keys in setup are then
 	// ignored, except for those that reconcile applies.
 	Restore Restore `json:"restore,omitzero" yaml:"restore,omitempty"`
-	// Create lets a member with server.copy create an empty database when the cluster has none.
-	// Otherwise, such a member waits for the data, because a backup may exist. Default false.
+	// Create lets a member create an empty database although it has server.copy, or gausskit
+	// set-aside has run on its host. Otherwise, such a member waits for the data, because a backup may exist. Default false.
 	Create bool `json:"create,omitempty" yaml:"create,omitempty"`
 	// Existing states that the cluster already has its database. The member then never creates or restores
 	// one, and waits if every copy is gone. It is read when the manager starts. Default false.

@@ -16,6 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/ha/watchdog"
+	"github.com/gausskit/gausskit/internal/setaside"
 )
 
 // NodeConfig converts a configuration to an [ha.Config]. The hooks run the configured programs. The
@@ -25,7 +26,8 @@ func NodeConfig(c *Config, e Engine, store dcs.Store, log *zap.Logger) ha.Config
 		Cluster: c.Cluster, Name: c.Name, Address: c.Address, Engine: e, Store: store, Tags: c.Tags, Settings: c.Settings, Source: c.StandbyOf,
 		Shadow: c.Shadow, KeepServer: c.Server.KeepStandby, WatchdogMode: c.Watchdog.Mode, Logger: log,
 	}
-	cfg.NoInit = len(c.Server.Copy.Run) > 0 && !c.Setup.Create && len(c.Setup.Restore.Run) == 0
+	backupLikely := len(c.Server.Copy.Run) > 0 || setaside.HasRun(c.journalDir())
+	cfg.NoInit = backupLikely && !c.Setup.Create && len(c.Setup.Restore.Run) == 0
 	cfg.NoInit = cfg.NoInit || c.Setup.Existing
 	cfg.EmbeddedStore = c.UsesEmbeddedStore()
 	cfg.Hook = hook(func() *Config { return c })

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/setaside"
@@ -91,10 +92,19 @@ func describeSetAside(p *setaside.Plan) SetAsidePlan {
 	for _, m := range p.Moves {
 		out.Steps = append(out.Steps, fmt.Sprintf("move %s from %s to %s", m.What, m.From, m.To))
 	}
-	if out.Risk = archiveRisk(p); p.Subscribes { // an undo has no risk for the archive
-		out.Risk = "a publisher does not send changes twice, so the old database's subscriptions will skip whatever the restored database has received. " +
-			"If you have enabled a subscription since the restore, truncate its tables and create it again after the undo"
+	var risks []string
+	risk := func(applies bool, text string) {
+		if applies {
+			risks = append(risks, text)
+		}
 	}
+	archive := archiveRisk(p)
+	risk(archive != "", archive)
+	risk(p.Backlog != "", "this member has WAL from its time as primary that it has not archived; copy the files in "+p.Backlog+" to the archive before the restore")
+	risk(p.Database.Held, "the rejoin of this member is held, so it may have commits that no backup has; export them before you delete its files")
+	risk(p.Subscribes, "a publisher does not send changes twice, so the old database's subscriptions will skip whatever the restored database has received. "+
+		"If you have enabled a subscription since the restore, truncate its tables and create it again after the undo")
+	out.Risk = strings.Join(risks, ". Also, ")
 	return out
 }
 

@@ -418,8 +418,9 @@ var alarmAdvice = []advice{ // read-only
 	{
 		code:     "no-database",
 		messages: []string{},
-		do: "Start a member that has the data. To begin from a backup, stop the manager, restore the backup into the data directory, let the " +
-			"server finish its recovery, and start the manager. For a new, empty database, set `setup.create: true` and restart the manager.",
+		do: "Start a member that has the data. To begin from a backup, add `setup.restore` to the member file and restart the manager. " +
+			"For a new, empty database, set `setup.create: true` instead, and give it an empty WAL archive and its own place for backups. " +
+			"Otherwise its first backup would become the newest one.",
 	},
 	{
 		code:     "records-not-saved",

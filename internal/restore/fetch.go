@@ -60,7 +60,7 @@ var errNewTablespace = errors.New("a tablespace was created after the backup")
 func (j *Job) Plan(found func(name string) string) Recovery {
 	plan := Plan(j.Restore, found)
 	if j.sourceID != "" { // the file already has the new ID, but the WAL is in the source's archive
-		plan["restore_command"] = strings.ReplaceAll(plan["restore_command"], "$(cat "+IDFile+")", string(j.sourceID))
+		plan["restore_command"] = j.sourceID.Expand(plan["restore_command"])
 	}
 	if j.walCommand = plan["restore_command"]; j.walCommand != noArchive && j.Format == walfile.PostgreSQL {
 		plan["restore_command"] = "/bin/sh -c " + shellQuote(j.walCommand) + "; /bin/sh " + workDir + "/fetched $? %f %p"

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/savedwal"
 	"github.com/gausskit/gausskit/internal/walfile"
 )
 
@@ -28,6 +29,8 @@ type Former struct {
 	// its last commit. Such a primary writes its shutdown checkpoint to a new segment (ShutdownXLOG in
 	// xlog.c), and sends it to the standbys.
 	OpenEnded bool `json:"openEnded,omitempty"`
+	// Held is true if the member's rejoin was held. Its commits are then missing from the cluster's history.
+	Held bool `json:"held,omitempty"`
 }
 
 // ReadFormer describes the database in a data directory. The result is zero if there is no WAL.
@@ -43,7 +46,8 @@ func ReadFormer(ctx context.Context, dataDir string) (Former, error) {
 	log := dir.Log(dir.Timeline(), history)
 	tail, err := log.Tail(ctx, 0)
 	inLastSegment := tail.LastCommit.Start != 0 && len(log.From(tail.LastCommit.Start)) == 1
-	return Former{SystemID: dir.SystemID, LastCommit: tail.LastCommit, OpenEnded: !tail.Shutdown || inLastSegment}, err
+	_, noHold := os.Lstat(filepath.Join(dataDir, savedwal.HeldMarker))
+	return Former{SystemID: dir.SystemID, LastCommit: tail.LastCommit, OpenEnded: !tail.Shutdown || inLastSegment, Held: noHold == nil}, err
 }
 
 // formers returns the databases that were set aside, and were neither deleted nor brought back.
@@ -79,18 +83,22 @@ func (f Former) exceeds(end savedEnd) bool {
 }
 
 // leftBehind returns a warning if a database that was set aside on this host has commits that the
-// restored one lacks, or "".
+// restored one lacks, or "". A backup of none of these databases lacks their commits, however recent it is.
 func (r Records) leftBehind() string {
 	end := r.readEnd()
 	if end.Source == 0 {
 		return ""
 	}
-	for _, f := range slices.Backward(r.formers()) {
-		if !f.exceeds(end) {
+	formers := r.formers()
+	unrelated := !slices.ContainsFunc(formers, func(f Former) bool { return f.SystemID == end.Source })
+	for _, f := range slices.Backward(formers) {
+		if !f.Held && !unrelated && !f.exceeds(end) {
 			continue
 		}
 		hint := ""
-		if f.SystemID != end.Source {
+		if f.Held {
+			hint = "Its rejoin was held. "
+		} else if f.SystemID != end.Source {
 			hint = "The backup is not of that database, so check that setup.restore reads its repository, and not an older one. "
 		}
 		return fmt.Sprintf("the restore lacks commits that are in %s: it ended at %s, but that database has a commit at %s. %s"+

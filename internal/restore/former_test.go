@@ -55,12 +55,15 @@ func TestRestoreIsComparedWithWhatWasSetAside(t *testing.T) {
 		"a target":                            {7, "point", at(90, 4), false},
 		"an older repository":                 {8, "", at(200, 4), true},
 		"an older repository without commits": {8, "", ha.RestoreEnd{LSN: 200}, true},
-		"a later database":                    {8, "", at(90, 6), false},
+		"an unrelated, later database":        {8, "", at(90, 6), true},
+		"a later database of this host":       {9, "", at(90, 6), false},
+		"a held member":                       {7, "", at(200, 6), true},
 	} {
 		j, aside := newJob(t, "true"), t.TempDir()
 		j.Name = c.target
 		wants(t, os.Mkdir(aside+"/global", 0o700), "")
-		wants(t, restore.Records{RunDir: j.RunDir}.AddFormer(restore.Former{Dir: aside, SystemID: 7, LastCommit: walfile.Commit{Start: 100, Time: second(5)}}), "")
+		wants(t, restore.Records{RunDir: j.RunDir}.AddFormer(restore.Former{Dir: aside, SystemID: 7, LastCommit: walfile.Commit{Start: 100, Time: second(5)}, Held: name == "a held member"}), "")
+		wants(t, restore.Records{RunDir: j.RunDir}.AddFormer(restore.Former{Dir: aside, SystemID: 9, LastCommit: walfile.Commit{Start: 10, Time: second(0)}}), "")
 		wants(t, j.SaveEnd(c.systemID, second(1), c.end), "")
 		warns := func() bool {
 			o := ha.Observation{Answers: true, Data: ha.DataPresent}

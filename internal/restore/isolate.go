@@ -49,13 +49,18 @@ func ReadID(dataDir string) (ID, error) {
 // Permits reports whether a command or path may be used with this database. A command that names
 // [IDFile] derives its destination from the ID, so it can be written before the restore.
 func (id ID) Permits(value string) bool {
-	return strings.Contains(value, string(id)) || namesIDFile(value)
+	return strings.Contains(value, string(id)) || NamesIDFile(value)
 }
 
-// namesIDFile does not accept the file's name as a directory, or inside a longer name.
-func namesIDFile(value string) bool {
+// NamesIDFile reports whether a command reads [IDFile]. It does not accept the file's name as a directory, or inside a longer name.
+func NamesIDFile(value string) bool {
 	isSeparator := func(r rune) bool { return strings.ContainsRune(" \t=<()`'\";", r) }
 	return slices.ContainsFunc(strings.FieldsFunc(value, isSeparator), func(word string) bool { return word == IDFile || strings.HasSuffix(word, "/"+IDFile) })
+}
+
+// Expand replaces "$(cat gausskit.restored)" with the ID, for a command that does not run in the database's directory.
+func (id ID) Expand(command string) string {
+	return strings.ReplaceAll(command, "$(cat "+IDFile+")", string(id))
 }
 
 // Parameters that say where WAL is archived, and parameters that read or clean up an archive.

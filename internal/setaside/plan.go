@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/restore"
+	"github.com/gausskit/gausskit/internal/walfile"
 )
 
 // Host describes the directories of a member.
@@ -58,6 +59,8 @@ type Plan struct {
 	Tablespaces []string `json:"tablespaces,omitempty"`
 	// Unarchived is the number of WAL files that the server had yet to archive.
 	Unarchived int `json:"unarchived,omitempty"`
+	// Backlog is the directory to which the WAL files that a former primary had yet to archive are moved, if there are any.
+	Backlog string `json:"backlog,omitempty"`
 	// Subscribes is set for an undo if the database that it replaces has replication origins.
 	Subscribes bool `json:"subscribes,omitempty"`
 	// Database describes the WAL in the data directory.
@@ -140,7 +143,7 @@ func (h Host) addDatabase(p *Plan) error {
 			dir = old // the directory was lost, and the next database may create it again
 		}
 		name, _ := filepath.Rel(h.DataDir, path) // path is below DataDir
-		what, selects := "the WAL", everything
+		what, selects := "the WAL", walfile.IsServerEntry
 		if filepath.Dir(name) == "pg_tblspc" {
 			what, selects = "a tablespace", startsWith(prefix)
 		}
@@ -194,6 +197,14 @@ func (h Host) countUnarchived() (n int) {
 		}
 	}
 	return n
+}
+
+// backlogAfter returns the value of [Plan.Backlog].
+func (h Host) backlogAfter(p *Plan) string {
+	if entries, _ := os.ReadDir(filepath.Join(h.RunDir, restore.BacklogDir)); len(entries) == 0 { // most members have none
+		return ""
+	}
+	return filepath.Join(h.RunDir, asidePrefix+p.ID, restore.BacklogDir)
 }
 
 // undo appends the moves that bring back the files of an earlier plan.

@@ -4,6 +4,7 @@
 package setaside
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -48,6 +49,9 @@ func CheckFinished(runDir string) error {
 	return nil
 }
 
+// HasRun reports whether files were ever set aside on the host.
+func HasRun(runDir string) bool { return len(Host{RunDir: runDir}.ids()) > 0 }
+
 // Run sets the host's files aside. If undo is the ID of an earlier plan, it then brings back the files
 // of that plan. It calls confirm before it changes anything, and stops if that returns an error. An
 // interrupted plan is finished instead of starting a new one.
@@ -91,14 +95,14 @@ func (h Host) newPlan(ctx context.Context, undo string) (*Plan, error) {
 	}
 	if undo == "" {
 		if h.DataDir != "" {
-			p.Unarchived = h.countUnarchived()
+			p.Unarchived, p.Backlog = h.countUnarchived(), h.backlogAfter(p)
 			p.Database, err = restore.ReadFormer(ctx, h.DataDir)
 		}
 		return p, errors.Join(err, h.checkUnused(p))
 	}
 	earlier, err := readPlan(h.finished(filepath.Base(undo)))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("nothing was set aside with the ID %q; this host has: %s", undo, h.ids())
+		return nil, fmt.Errorf("nothing was set aside with the ID %q; this host has: %s", undo, cmp.Or(strings.Join(h.ids(), ", "), "none"))
 	} else if err != nil {
 		return nil, err
 	}
@@ -115,18 +119,14 @@ func (h Host) hasOrigins() bool {
 }
 
 // ids lists the plans that can be undone.
-func (h Host) ids() string {
-	var ids []string
-	entries, _ := os.ReadDir(h.RunDir) // only for a message
+func (h Host) ids() (ids []string) {
+	entries, _ := os.ReadDir(h.RunDir) // a new host has no run directory
 	for _, entry := range entries {
 		if id, ok := strings.CutPrefix(entry.Name(), "set-aside-"); ok {
 			ids = append(ids, strings.TrimSuffix(id, ".json"))
 		}
 	}
-	if ids == nil {
-		return "none"
-	}
-	return strings.Join(ids, ", ")
+	return ids
 }
 
 func isThere(path string) bool {

@@ -173,3 +173,22 @@ func TestUndoNotesSubscriptions(t *testing.T) {
 		}
 	}
 }
+
+func TestArchiveOnTheWALVolumeStays(t *testing.T) {
+	root, h := newHost(t)
+	for _, dir := range []string{"/wal/archive", "/data.run/unarchived"} {
+		must(t, errors.Join(os.Mkdir(root+dir, 0o700), os.WriteFile(root+dir+"/000000010000000000000001", []byte("wal"), 0o600)))
+	}
+	if setaside.HasRun(h.RunDir) {
+		t.Error("HasRun is true on a new host")
+	}
+	p, err := h.Run(t.Context(), "", accept)
+	must(t, err)
+	for _, dir := range []string{root + "/wal/archive", p.Backlog} {
+		_, err := os.Stat(dir + "/000000010000000000000001")
+		must(t, err)
+	}
+	if !setaside.HasRun(h.RunDir) {
+		t.Error("HasRun is false after a run")
+	}
+}

@@ -140,8 +140,8 @@ func OtherDatabase(own, named string) string {
 }
 
 // CannotCreate describes a member without data that may not create the cluster's database.
-const CannotCreate = "the cluster has no database, and this member is configured not to create one. Start a member that has the data, " +
-	"or restore a backup into the data directory. For a new, empty database set setup.create in the member file"
+const CannotCreate = "the cluster has no database, and this member does not create one, because a backup may exist. Start a member that has the data, " +
+	"or add setup.restore to the member file and restart the member. For a new, empty database, set setup.create and an empty WAL archive instead"
 
 // LostWAL returns the message that tells operators about a member's missing WAL.
 func LostWAL(had wal.LSN) string {
