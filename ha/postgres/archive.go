@@ -6,6 +6,7 @@ package postgres
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"go.uber.org/zap"
@@ -70,6 +71,22 @@ func (e *Engine) archiveRemaining(ctx context.Context, timeout time.Duration) er
 		e.archive.FlushBacklog()
 	}
 	return atomicfile.Remove(e.dir.RunPath(archivingMark))
+}
+
+// stopAndArchive stops a primary whose WAL is about to be deleted, and fails unless the archive has all of it.
+func (e *Engine) stopAndArchive(ctx context.Context) error {
+	a, err := e.archiver.Settings(ctx)
+	if err != nil {
+		return err
+	}
+	if err := e.stopWithArchiver(ctx, ha.StopFast, archiveTimeout); err != nil || !a.On || a.Command+a.Library == "" {
+		return err
+	}
+	names, err := e.dir.Unarchived()
+	if err != nil || len(names) == 0 {
+		return err
+	}
+	return fmt.Errorf("WAL file %s was not archived during the shutdown, and a restore of the old version would need it; check archive_command", names[0])
 }
 
 // archiveBeforeCopy is archiveRemaining for data that a copy of the given database will replace. It skips another

@@ -199,6 +199,37 @@ func TestCopyFailsIfItLacksALinkedDatabase(t *testing.T) {
 	standby.execIn(ctx, t, "moved", "SELECT 1 / (sum(n) = 125250)::int FROM kept")
 }
 
+func TestArchiveBesideTheWALSurvivesARejoin(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	ctx, old, next := newPair(t)
+	must(t, old.Write(ctx, "shared"))
+	next.has(ctx, t, "shared")
+	must(t, next.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+	must(t, errors.Join(old.Write(ctx, "diverged"), next.Write(ctx, "new"), old.engine.Stop(ctx, ha.StopFast)))
+	wal, volume := filepath.Join(old.cfg.DataDir, "pg_wal"), old.cfg.DataDir+".wal"
+	archived := filepath.Join(volume, "archive", "000000010000000000000001")
+	must(t, errors.Join(os.Rename(wal, volume), os.Symlink(volume, wal), os.Mkdir(filepath.Dir(archived), 0o755), os.WriteFile(archived, nil, 0o644)))
+
+	must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream()}))
+	old.has(ctx, t, "new")
+	_, err := os.Stat(archived)
+	must(t, err)
+}
+
+func TestCopyKeepsADatabaseOfAnotherVersion(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	ctx, primary := newPrimary(t)
+	m := newCopy(t, tempDir(t), "m2")
+	control := strings.Repeat("another database", 512)
+	must(t, errors.Join(os.WriteFile(m.cfg.DataDir+"/PG_VERSION", []byte("9.6\n"), 0o600), os.WriteFile(m.cfg.DataDir+"/global/pg_control", []byte(control), 0o600)))
+	m.replaceEngine()
+	must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Copy: true}))
+	m.streams(ctx, t)
+	if kept, _ := filepath.Glob(m.cfg.DataDir + ".run/replaced-*/global/pg_control"); len(kept) != 1 {
+		t.Errorf("the run directory has the control files %v, want that of the other database", kept)
+	}
+}
+
 func TestSecondManagerWithAnotherRunDirectory(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	ctx, first := newPrimary(t)

@@ -17,21 +17,22 @@ import (
 
 // A server never flushes the files that it has checkpointed while fsync was off, not even at a restart. A power
 // loss could destroy them after fsync is on again, so the engine flushes the whole data directory then.
+// Likewise, a page that was changed without full_page_writes can be torn until a checkpoint has written it.
 
-// unflushedMarker is a file in the run directory from when fsync is seen off until the data has been flushed.
+// unflushedMarker is a file in the run directory from when one of these settings is seen off until the data has been flushed.
 const unflushedMarker = "unflushed"
 
 // unflushedWarning is the warning while that flush is due.
-const unflushedWarning = "fsync was off, and the data is not on disk yet: a power loss can destroy it"
+const unflushedWarning = "fsync or full_page_writes was off, and the data is not on disk yet: a power loss can destroy it"
 
 // flusher is the state of that flush.
 type flusher struct {
 	sync.Mutex
 	loaded, due, running bool
-	timesOff             int // observations with fsync off
+	timesOff             int // observations with a setting off
 }
 
-// watchFsync handles the observed setting, and reports whether a flush is due although fsync is on.
+// watchFsync handles the observed settings, and reports whether a flush is due although both are on.
 func (e *Engine) watchFsync(off bool) bool {
 	f := &e.flusher
 	f.Lock()
@@ -58,7 +59,7 @@ func (e *Engine) watchFsync(off bool) bool {
 	return f.due && !off
 }
 
-// flush writes the data directory to disk. The flush stays due if it fails, or if fsync was seen off meanwhile.
+// flush writes the data directory to disk. The flush stays due if it fails, or if a setting was seen off meanwhile.
 func (e *Engine) flush(ctx context.Context, timesOff int) {
 	const retryDelay = 5 * time.Second
 	err := e.local.checkpoint(ctx) // a checkpoint in progress may still have the old setting
@@ -66,7 +67,7 @@ func (e *Engine) flush(ctx context.Context, timesOff int) {
 		_, err = e.programs.run(ctx, "initdb", nil, "--sync-only", "-D", e.cfg.DataDir)
 	}
 	if err != nil && ctx.Err() == nil {
-		e.log.Warn("cannot flush the data that was written while fsync was off", zap.Error(err))
+		e.log.Warn("cannot flush the data that was written while fsync or full_page_writes was off", zap.Error(err))
 		wait.For(ctx, retryDelay)
 	}
 	f := &e.flusher
@@ -74,7 +75,7 @@ func (e *Engine) flush(ctx context.Context, timesOff int) {
 	defer f.Unlock()
 	if f.running = false; err == nil && f.timesOff == timesOff {
 		f.due = false
-		e.log.Info("flushed the data that was written while fsync was off")
+		e.log.Info("flushed the data that was written while fsync or full_page_writes was off")
 		_ = atomicfile.Remove(e.dir.RunPath(unflushedMarker)) // if it stays, the next manager flushes again
 	}
 }

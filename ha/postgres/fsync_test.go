@@ -12,18 +12,25 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// The manager is replaced while fsync is off, so only the run directory shows that a flush is due.
+// The manager is replaced while the setting is off, so only the run directory shows that a flush is due.
 func TestDataIsFlushedWhenFsyncIsOnAgain(t *testing.T) {
 	longtest.Skip(t, "starts a real server")
 	needPostgres(t)
+	for _, setting := range []string{"fsync", "full_page_writes"} {
+		t.Run(setting, func(t *testing.T) { testFlushAfter(t, setting) })
+	}
+}
+
+func testFlushAfter(t *testing.T, setting string) {
 	ctx := testContext(t)
 	m := newCopy(t, tempDir(t), "m1")
 	marked := func() bool {
 		_, err := os.Stat(m.cfg.DataDir + ".run/unflushed")
 		return err == nil
 	}
-	startWith := func(fsync string) {
-		m.cfg.Parameters["fsync"] = fsync
+	startWith := func(value string) {
+		m.cfg.Parameters["fsync"] = "on"
+		m.cfg.Parameters[setting] = value
 		m.replaceEngine()
 		_, err := m.engine.Claim(ctx)
 		must(t, err)

@@ -206,7 +206,7 @@ SELECT r.standby,
     WHERE w.flush_lsn IS NOT NULL OR w.state = 'streaming')::text, '[]'),
   coalesce((SELECT json_object_agg(slot_name, coalesce(active_pid, 0)) FROM pg_get_replication_slots())::text, '{}'),
   pg_conf_load_time()::text,
-  NOT current_setting('fsync')::bool, current_setting('wal_receiver_timeout')::interval,
+  NOT current_setting('fsync')::bool, NOT current_setting('full_page_writes')::bool, current_setting('wal_receiver_timeout')::interval,
   ARRAY(SELECT DISTINCT application_name FROM pg_stat_get_activity(NULL) WHERE ` + othermanager.Sessions + `),
   CASE WHEN r.standby THEN '0/0' ELSE (SELECT redo_lsn::text FROM pg_control_checkpoint()) END,
   pg_size_bytes(current_setting('shared_buffers')), pg_size_bytes(current_setting('wal_segment_size')),
@@ -244,7 +244,7 @@ type observationRow struct {
 	slots             map[string]int // the sender that holds each slot, or 0
 	loaded            string         // time of the last reload
 	receiverTimeout   time.Duration
-	noFsync           bool
+	noFsync, noImages bool          // fsync and full_page_writes are off
 	redo              string        // where a primary's crash recovery would begin
 	buffers, segment  int64         // shared_buffers and wal_segment_size in bytes
 	syncfs            bool          // recovery_init_sync_method
@@ -344,7 +344,7 @@ func (e *Engine) queryServer(ctx context.Context, srv server) (observationRow, e
 		var slots string
 		err = conn.QueryRow(ctx, observationQuery).Scan(&a.standby, &a.systemID, &a.timeline, &a.lsn, &a.applied,
 			&a.receiver, &a.streaming, &a.recovering, &a.silent, &a.upstream, &a.address, &a.wantedTimeout, &a.conninfo, &a.cluster, &a.sync, &a.pendingRestart, &a.limitsChanged,
-			&a.paused, &a.delay, &a.limits, &a.receivers, &slots, &a.loaded, &a.noFsync, &a.receiverTimeout, &a.managers,
+			&a.paused, &a.delay, &a.limits, &a.receivers, &slots, &a.loaded, &a.noFsync, &a.noImages, &a.receiverTimeout, &a.managers,
 			&a.redo, &a.buffers, &a.segment, &a.syncfs)
 		if err == nil {
 			err = json.Unmarshal([]byte(slots), &a.slots)

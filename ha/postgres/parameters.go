@@ -109,8 +109,11 @@ func (e *Engine) writeParameters(next map[string]string) error {
 	if err != nil {
 		return err
 	}
-	if !managed || pgconf.WithInclude(string(main)) != string(main) {
+	if !managed {
 		return fmt.Errorf("%w: a manager must first start the server or take it over", ErrNotManaged)
+	}
+	if pgconf.WithInclude(string(main)) != string(main) {
+		return fmt.Errorf("%w: postgresql.conf does not end with the line %s; move that line to the end, or restart the server", ErrNotManaged, pgconf.IncludeLine)
 	}
 	d, err := e.conf.ReadRole()
 	if err != nil {

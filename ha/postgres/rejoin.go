@@ -65,6 +65,8 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	}
 	c, err := e.control.Read(ctx)
 	switch {
+	case errors.Is(err, ErrVersion) && spec.Copy && !e.dir.HoldsOneOf(log.SystemID, spec.GivenUp):
+		return e.copyOverUnreadable(ctx, spec, err)
 	case err != nil && spec.Copy && ctx.Err() == nil:
 		// The data can be neither identified nor started, and the caller has chosen to discard it.
 		e.log.Warn("cannot read the control file; making a full copy as requested", zap.Error(err))
@@ -83,6 +85,11 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	if spec.Copy {
 		return e.copyAll(ctx, spec, errors.New("a copy was requested"))
 	}
+	return e.rejoinSameDatabase(ctx, spec, log)
+}
+
+// rejoinSameDatabase follows the upstream with as much of the member's data as it can keep.
+func (e *Engine) rejoinSameDatabase(ctx context.Context, spec ha.RejoinSpec, log pgdata.UpstreamWAL) error {
 	if err := e.holdIfOverwritten(ctx); err != nil {
 		return err
 	}
@@ -251,6 +258,9 @@ func (e *Engine) rewind(ctx context.Context, up ha.Upstream, log pgdata.Upstream
 	}
 	defer target.Close()
 	if err := e.holdTablespaces(ctx, target); err != nil {
+		return err
+	}
+	if err := target.CheckOnlyWAL(); err != nil {
 		return err
 	}
 	if err := e.stop(ctx, ha.StopFast); err != nil {

@@ -30,6 +30,11 @@ func (e *Engine) Stop(ctx context.Context, how ha.StopMode) error {
 }
 
 func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
+	return e.stopWithArchiver(ctx, how, clientTimeout)
+}
+
+// stopWithArchiver is like stop, with a timeout for the archiver.
+func (e *Engine) stopWithArchiver(ctx context.Context, how ha.StopMode, archiverTimeout time.Duration) error {
 	sig, err := engine.StopSignal(how)
 	if err != nil {
 		return err
@@ -66,7 +71,9 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 		if how == ha.StopFast && srv.pid != 0 {
 			hung := standbys.find(e.procs.senders())
 			if time.Since(since) > clientTimeout && e.control.HasShutDown(ctx) {
-				e.procs.terminateArchiver()
+				if time.Since(since) > archiverTimeout {
+					e.procs.terminateArchiver()
+				}
 				e.procs.terminateClients(ctx, hung)
 			}
 		}

@@ -144,7 +144,7 @@ func receiversOf(senders []receiver) (list []ha.Receiver) {
 // standby cannot tell whether replication is synchronous.
 func (e *Engine) warnOfSettings(srv server, a *observationRow, o *ha.Observation) {
 	var found []string
-	if e.watchFsync(a.noFsync) {
+	if e.watchFsync(a.noFsync || a.noImages) {
 		found = append(found, unflushedWarning)
 		o.Warnings = o.Warnings.With(ha.AlarmUnsafeSetting, unflushedWarning)
 	}

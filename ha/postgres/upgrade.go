@@ -90,7 +90,7 @@ func (e *Engine) Convert(ctx context.Context, major int) error {
 	err = e.do(ctx, "stop", func(ctx context.Context) error {
 		e.listRelations(ctx)
 		e.slots.stop()
-		if err := e.stop(ctx, ha.StopFast); err != nil {
+		if err := e.stopAndArchive(ctx); err != nil {
 			return err
 		}
 		c, err := e.control.Read(ctx)

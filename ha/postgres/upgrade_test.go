@@ -163,6 +163,27 @@ func TestWriteAfterShutdownFailsTheUpgrade(t *testing.T) {
 	}
 }
 
+// The upgrade deletes the old version's WAL, which a restore of the last backup needs.
+func TestUpgradeWaitsForTheLastWALToBeArchived(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	script := filepath.Join(tempDir(t), "archive")
+	archiveWith := func(text string) { must(t, os.WriteFile(script, []byte(text), 0o644)) }
+	archiveWith("true")
+	p := newUpgradePair(t, "archive_mode", "on", "archive_command", "sh "+script+" %f")
+	for _, c := range []struct{ script, want string }{{"false", "was not archived during the shutdown"}, {"sleep 4", "<nil>"}} {
+		must(t, p.primary.Write(p.ctx, c.script))
+		_, err := p.primary.engine.PrepareUpgrade(p.ctx, newMajor)
+		must(t, err)
+		archiveWith(c.script)
+		if err := p.primary.engine.Convert(p.ctx, newMajor); !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Fatalf("conversion with the archive command %q: got %v, want %s", c.script, err, c.want)
+		}
+		archiveWith("true")
+		must(t, p.primary.engine.DiscardUpgrade(p.ctx))
+		p.primary.start(p.ctx, t)
+	}
+}
+
 // The worker of pg_prewarm writes autoprewarm.blocks whenever it exits.
 func TestUpgradeStartsNoBackgroundWorkers(t *testing.T) {
 	longtest.Skip(t, "starts real servers")

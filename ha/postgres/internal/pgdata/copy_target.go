@@ -15,6 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/tablespace"
+	"github.com/gausskit/gausskit/internal/walfile"
 )
 
 // pg_basebackup opens each file by its path, so it would write into a volume that is mounted while it
@@ -150,15 +151,40 @@ func (t *CopyTarget) Clear(major int, own tablespace.Relations) error {
 	if err := t.ClearTablespaces(major, own); err != nil {
 		return err
 	}
-	for _, dir := range append(t.wal[:len(t.wal):len(t.wal)], t.data) {
-		if err := dir.Clear(); err != nil {
-			return err
+	for _, dir := range t.wal {
+		entries, err := fs.ReadDir(dir.FS(), ".")
+		for _, entry := range entries {
+			if walfile.IsServerEntry(entry) {
+				err = errors.Join(err, dir.RemoveAll(entry.Name()))
+			}
 		}
+		if err != nil {
+			return fmt.Errorf("cannot remove the WAL in %s: %w", dir.Name(), err)
+		}
+	}
+	if err := t.data.Clear(); err != nil {
+		return err
 	}
 	if err := t.Check(); err != nil {
 		return err
 	}
 	return t.d.MakePrivate(t.d.DataDir)
+}
+
+// CheckOnlyWAL returns an error if the linked WAL directory has other files, which pg_rewind would delete.
+func (t *CopyTarget) CheckOnlyWAL() error {
+	for _, dir := range t.wal {
+		entries, err := fs.ReadDir(dir.FS(), ".")
+		if err != nil {
+			return err
+		}
+		for _, entry := range entries {
+			if entry.Name() != lostFound && !walfile.IsServerEntry(entry) {
+				return fmt.Errorf("a rewind would delete %s, which is not WAL", filepath.Join(dir.Name(), entry.Name()))
+			}
+		}
+	}
+	return nil
 }
 
 // Args returns the arguments for a pg_basebackup whose working directory receives the copy.
