@@ -5,8 +5,11 @@ package postgres
 
 import (
 	"context"
+	"slices"
+	"strings"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/internal/wait"
@@ -21,10 +24,35 @@ import (
 const collationQuery = `SELECT coalesce(string_agg(quote_ident(datname) || ' (version ' || datcollversion || ', here ' || pg_database_collation_actual_version(oid) || ')', ', ' ORDER BY datname), '')
 	FROM pg_database WHERE datcollversion <> pg_database_collation_actual_version(oid)`
 
+// indexCollationQuery is like collationQuery for the other collations that the indexes of one database use.
+const indexCollationQuery = `SELECT coalesce(string_agg(format('%I (collation %I, version %s, here %s)', current_database(), collname, collversion, pg_collation_actual_version(oid)), ', ' ORDER BY collname), '')
+	FROM pg_collation WHERE CASE WHEN collversion IS NOT NULL AND oid IN (SELECT unnest(indcollation::oid[]) FROM pg_index) THEN collversion <> pg_collation_actual_version(oid) END`
+
+// findOtherCollations lists the collations whose version on this machine is not the recorded one.
+func (e *Engine) findOtherCollations(ctx context.Context) (string, error) {
+	var databases []string
+	found := make([]string, 1)
+	err := e.local.withSession(ctx, func(conn *pgx.Conn) error {
+		// A session in a template would make CREATE DATABASE wait.
+		err := conn.QueryRow(ctx, "SELECT ARRAY(SELECT datname::text FROM pg_database WHERE datallowconn AND NOT datistemplate ORDER BY 1)").Scan(&databases)
+		if err != nil || !e.programs.caps().collations {
+			return err
+		}
+		return conn.QueryRow(ctx, collationQuery).Scan(&found[0])
+	})
+	for _, name := range databases {
+		var text string
+		// A database that was dropped, or is locked, must not hide the results of the others.
+		_ = e.local.sessions(ctx)(name, func(conn *pgx.Conn) error { return conn.QueryRow(ctx, indexCollationQuery).Scan(&text) })
+		found = append(found, text)
+	}
+	return strings.Join(slices.DeleteFunc(found, func(text string) bool { return text == "" }), ", "), err
+}
+
 // checkCollations compares the collation versions once, shortly after each server start. The member
 // reports a mismatch as a problem until its indexes are rebuilt.
 func (e *Engine) checkCollations(srv server) {
-	if !e.programs.caps().collations || e.collationChecked.Swap(int64(srv.pid)) == int64(srv.pid) {
+	if e.collationChecked.Swap(int64(srv.pid)) == int64(srv.pid) {
 		return
 	}
 	e.tasks.run(func(ctx context.Context) {
@@ -34,7 +62,7 @@ func (e *Engine) checkCollations(srv server) {
 		if !wait.For(ctx, delay) {
 			return
 		}
-		found, err := e.local.value(ctx, collationQuery)
+		found, err := e.findOtherCollations(ctx)
 		if err != nil {
 			e.collationChecked.Store(0)
 			return
@@ -42,7 +70,7 @@ func (e *Engine) checkCollations(srv server) {
 		problem := ""
 		if found != "" {
 			problem = "this machine's collation version differs from the one used to build the indexes of " + found +
-				": as primary, this member could return wrong results and violate unique constraints. Install the same collation libraries on all members, or run REINDEX and ALTER DATABASE ... REFRESH COLLATION VERSION on the primary"
+				": as primary, this member could return wrong results and violate unique constraints. Install the same collation libraries on all members, or run REINDEX and then ALTER DATABASE ... REFRESH COLLATION VERSION or ALTER COLLATION ... REFRESH VERSION on the primary"
 			e.log.Warn(problem, zap.String("data", e.cfg.DataDir))
 		}
 		e.collationProblem.Store(&problem)

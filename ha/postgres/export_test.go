@@ -13,15 +13,16 @@ import (
 // Exports for the tests of pure functions.
 
 var (
-	HearRefusal   = detectForkFailure
-	ParseVersion  = parseVersion
-	SlotName      = slotName
-	KernelFrom    = kernelFrom
-	Unsound       = knownDefect
-	UnitOf        = unitOf
-	EndsTheServer = killsServer
-	OtherStarter  = otherStarter
-	ReceiverOf    = receiverOf
+	HearRefusal     = detectForkFailure
+	ParseVersion    = parseVersion
+	SlotName        = slotName
+	KernelFrom      = kernelFrom
+	Unsound         = knownDefect
+	UnitOf          = unitOf
+	EndsTheServer   = killsServer
+	OtherStarter    = otherStarter
+	ReceiverOf      = receiverOf
+	UpgradeWarnings = upgradeWarnings
 )
 
 // ReloadsConninfo returns the capability table's entry for a major version.

@@ -374,11 +374,13 @@ func TestCollationVersionMismatch(t *testing.T) {
 		t.Skip("collation versions of databases need PostgreSQL 15 or later")
 	}
 	m.start(ctx, t)
-	m.exec(ctx, t, "CREATE DATABASE shop TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE 'en'", "UPDATE pg_database SET datcollversion = '1.1' WHERE datname = 'shop'")
+	m.exec(ctx, t, "CREATE DATABASE shop TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE 'en'", "UPDATE pg_database SET datcollversion = '1.1' WHERE datname = 'shop'",
+		`CREATE TABLE names (name text COLLATE "de-x-icu" UNIQUE)`, "UPDATE pg_collation SET collversion = '1.2' WHERE collname IN ('de-x-icu', 'da-x-icu')")
 	m.replaceEngine()
 	eventually(ctx, t, func() bool {
 		o := m.observe(ctx, t)
-		return o.Writable && strings.Contains(o.Problem, "shop (version 1.1, here ")
+		indexed := strings.Contains(o.Problem, `postgres (collation "de-x-icu", version 1.2, here `) && !strings.Contains(o.Problem, "da-x-icu")
+		return o.Writable && indexed && strings.Contains(o.Problem, "shop (version 1.1, here ")
 	})
 }
 

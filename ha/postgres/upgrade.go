@@ -130,7 +130,7 @@ func (e *Engine) buildNewDatabase(ctx context.Context, next *programs, v ha.Conv
 	if err != nil {
 		return "", err
 	}
-	if err := e.runPgUpgrade(ctx, next, "--old-port="+strconv.Itoa(e.upgradePort())); err != nil {
+	if _, err := e.runPgUpgrade(ctx, next, "--old-port="+strconv.Itoa(e.upgradePort())); err != nil {
 		return "", err
 	}
 	if !subscriber.empty() {
@@ -162,7 +162,8 @@ func (p *programs) continueTimeline(ctx context.Context, timeline uint32) (strin
 	return c.SystemID, err
 }
 
-func (e *Engine) runPgUpgrade(ctx context.Context, next *programs, args ...string) error {
+// runPgUpgrade returns the warnings of a successful run.
+func (e *Engine) runPgUpgrade(ctx context.Context, next *programs, args ...string) (warnings []string, err error) {
 	const maxJobs = 8
 	dir := e.dir.Path(pgdata.UpgradeDir)
 	args = append(args, "--link", "--username="+e.cfg.Superuser, "--socketdir="+e.cfg.RunDir, "--jobs="+strconv.Itoa(min(runtime.NumCPU(), maxJobs)),
@@ -172,9 +173,9 @@ func (e *Engine) runPgUpgrade(ctx context.Context, next *programs, args ...strin
 	out, err := command.Cmd{Path: filepath.Join(next.bin().Dir, "pg_upgrade"), Args: args, Dir: dir, Env: environment(), User: e.dir.User}.Run(ctx)
 	exit, failed := errors.AsType[*command.ExitError](err)
 	if !failed {
-		return err
+		return upgradeWarnings(string(out.Stdout)), err
 	}
-	return e.upgradeFailure(exit.Code, out)
+	return nil, e.upgradeFailure(exit.Code, out)
 }
 
 // Conversion returns the conversion that is waiting to be finished or discarded, or nil.

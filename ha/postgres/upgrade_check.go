@@ -59,9 +59,11 @@ func (e *Engine) PrepareUpgrade(ctx context.Context, major int) (notes []string,
 		return nil, err
 	}
 	if !old.standby {
-		if err := e.runPgUpgrade(ctx, next, "--check", "--old-port="+strconv.Itoa(e.cfg.Port)); err != nil {
+		warnings, err := e.runPgUpgrade(ctx, next, "--check", "--old-port="+strconv.Itoa(e.cfg.Port))
+		if err != nil {
 			return nil, err
 		}
+		notes = slices.Concat(notes, warnings, old.textSearchNotes(e.programs.dataMajor(), major))
 		if err := e.awaitArchive(ctx, old.archives); err != nil {
 			return nil, err
 		}
@@ -80,6 +82,7 @@ type inventory struct {
 	origins                  int      // replication origins; each subscription has one
 	icuVersion               string   // of the ICU collation rules; empty if the server has no ICU
 	icuDatabases             []string // databases with indexes that depend on those rules
+	searchDatabases          []string // databases with text search indexes, and a collation provider other than libc
 	extensions               []extension
 	libraries                []string
 }
@@ -99,12 +102,14 @@ FROM pg_database WHERE datname = 'template0'`
 const icuVersionQuery = `coalesce((SELECT pg_collation_actual_version(oid) FROM pg_collation WHERE collname = 'und-x-icu' LIMIT 1), '')`
 
 // extensionsQuery lists one database's extensions and the libraries of its C functions, and finds out
-// whether an index uses ICU. Objects that initdb created have OIDs below 16384.
+// whether an index uses ICU, and whether it belongs in searchDatabases. Objects that initdb created have OIDs below 16384.
 const extensionsQuery = `SELECT
 	(SELECT jsonb_agg(jsonb_build_object('database', current_database(), 'name', extname, 'version', extversion)) FROM pg_extension),
 	ARRAY(SELECT DISTINCT probin FROM pg_proc WHERE probin IS NOT NULL AND oid >= 16384),
 	EXISTS (SELECT FROM pg_index JOIN pg_collation c ON c.oid = ANY (indcollation::oid[]) WHERE indexrelid >= 16384 AND 'i' = CASE collprovider
-		WHEN 'd' THEN (SELECT to_jsonb(d) ->> 'datlocprovider' FROM pg_database d WHERE datname = current_database()) ELSE collprovider::text END)`
+		WHEN 'd' THEN (SELECT to_jsonb(d) ->> 'datlocprovider' FROM pg_database d WHERE datname = current_database()) ELSE collprovider::text END),
+	EXISTS (SELECT FROM pg_index JOIN pg_opclass c ON c.oid = ANY (indclass::oid[]), pg_database d WHERE datname = current_database()
+		AND to_jsonb(d) ->> 'datlocprovider' <> 'c' AND opcname IN ('tsvector_ops', 'gin_trgm_ops', 'gist_trgm_ops'))`
 
 func (s *localServer) takeInventory(ctx context.Context) (*inventory, error) {
 	v := new(inventory)
@@ -118,12 +123,15 @@ func (s *localServer) takeInventory(ctx context.Context) (*inventory, error) {
 	for _, name := range v.databases {
 		var extensions []extension
 		var libraries []string
-		var icu bool
+		var icu, search bool
 		err := s.sessions(ctx)(name, func(conn *pgx.Conn) error {
-			return conn.QueryRow(ctx, extensionsQuery).Scan(&extensions, &libraries, &icu)
+			return conn.QueryRow(ctx, extensionsQuery).Scan(&extensions, &libraries, &icu, &search)
 		})
 		if err != nil {
 			return nil, err
+		}
+		if search {
+			v.searchDatabases = append(v.searchDatabases, name)
 		}
 		if icu {
 			v.icuDatabases = append(v.icuDatabases, name)
@@ -247,6 +255,16 @@ func (v *inventory) notes() (notes []string) {
 		notes = append(notes, "Afterwards, take a full backup, because older backups cannot be recovered past the upgrade. With pgBackRest, run stanza-upgrade first.")
 	}
 	return notes
+}
+
+// textSearchNotes warns of the indexes whose entries version 18 computes with the database's collation provider,
+// instead of libc.
+func (v *inventory) textSearchNotes(from, to int) []string {
+	const usesProvider = 18
+	if len(v.searchDatabases) == 0 || from >= usesProvider || to < usesProvider {
+		return nil
+	}
+	return []string{"Full-text and pg_trgm indexes can miss rows in the new version. Afterwards, rebuild them in these databases: " + strings.Join(v.searchDatabases, ", ") + "."}
 }
 
 // checkTablespacesFree ensures that the upgrade will not mistake another server's files for its own.

@@ -27,6 +27,18 @@ var (
 	logReference = regexp.MustCompile(`Consult the last few lines of .* for\s+the probable cause of the failure\.`) // read-only
 )
 
+// upgradeWarnings returns the checks that pg_upgrade has passed with a warning, each with the first line of its
+// explanation. The later lines name a report that pg_upgrade has already deleted.
+func upgradeWarnings(output string) (notes []string) {
+	lines := slices.DeleteFunc(strings.Split(output, "\n"), func(line string) bool { return strings.TrimSpace(line) == "" })
+	for i, line := range lines {
+		if check, warns := strings.CutSuffix(line, " warning"); warns && i+1 < len(lines) {
+			notes = append(notes, fmt.Sprintf("pg_upgrade warns (%s): %s Read the release notes, and rebuild the affected indexes afterwards.", strings.TrimSpace(check), lines[i+1]))
+		}
+	}
+	return notes
+}
+
 // upgradeFailure saves the logs of a failed pg_upgrade, and returns an error that quotes the cause.
 func (e *Engine) upgradeFailure(code int, out command.Output) error {
 	const logEnd, maxWords = 256 << 10, 300

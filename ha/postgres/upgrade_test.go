@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
@@ -287,6 +288,26 @@ func TestUpgradeWarnsOfTablesInTemplate0(t *testing.T) {
 	p.primary.exec(p.ctx, t, "ALTER DATABASE template0 ALLOW_CONNECTIONS false")
 	if !warns() {
 		t.Error("the notes do not mention template0, although it has a table")
+	}
+}
+
+func TestUpgradeWarnsOfTextSearchIndexes(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	p := newUpgradePair(t)
+	p.primary.exec(p.ctx, t, "CREATE DATABASE shop TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE 'en'")
+	for _, database := range []string{"postgres", "shop"} {
+		p.primary.execIn(p.ctx, t, database, "CREATE TABLE docs (words tsvector); CREATE INDEX ON docs USING gin (words)")
+	}
+	notes, err := p.primary.engine.PrepareUpgrade(p.ctx, newMajor)
+	if must(t, err); !strings.Contains(strings.Join(notes, " "), "rebuild them in these databases: shop.") {
+		t.Errorf("the notes are %q, want one about the indexes in shop", notes)
+	}
+}
+
+func TestWarningsOfPgUpgradeBecomeNotes(t *testing.T) {
+	const output = "Checking one thing      ok\nChecking the rules      warning\n\nSome relations may be affected.\nSee the file.\nChecking more      ok\n"
+	if notes := postgres.UpgradeWarnings(output); len(notes) != 1 || !strings.Contains(notes[0], "(Checking the rules): Some relations may be affected.") {
+		t.Errorf("the notes are %q, want one with the warning", notes)
 	}
 }
 
