@@ -31,9 +31,26 @@ func (e *Engine) noteReview(result error) error {
 		if fork, forked := errors.AsType[*forkError](result); forked {
 			text = heldForFork + fork.at.String()
 		}
+		if !e.isHeld() {
+			e.beganHold.Store(true)
+		}
 		return joinCleanup(result, e.dir.Write(heldMarker, text))
 	}
 	return result
+}
+
+func (e *Engine) isHeld() bool {
+	held, _ := engine.Exists(e.dir.Path(heldMarker)) // checkMayStream reports an error
+	return held
+}
+
+// reportHold raises the alarm of a hold that an earlier manager has begun. A paused cluster or a downtime prevents
+// the next review, which would raise it again.
+func (e *Engine) reportHold(o *ha.Observation) {
+	detached := o.Data == ha.DataPresent && !o.Streaming && !o.Writable
+	if detached && !e.beganHold.Load() && e.isHeld() {
+		o.Warnings = o.Warnings.With(ha.AlarmRejoinHeld, "its rejoin was held before its manager restarted, so it may have acknowledged commits that the primary lacks")
+	}
 }
 
 // heldForFork begins the text of heldMarker after a forkError. The position follows.

@@ -56,6 +56,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	defer e.reportRival(e.rivals.last(), &o)
 	defer e.reportLostWAL(&o)
 	defer e.reportFork(&o)
+	defer e.reportHold(&o)
 	defer e.restore.Report(&o, e.conf.Parameters())
 	defer func() {
 		e.local.streaming.Store(o.Streaming)

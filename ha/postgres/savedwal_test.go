@@ -71,7 +71,18 @@ func TestRewindSavesWAL(t *testing.T) {
 			t.Fatalf("the data of a refused rejoin has changed: %v, %v", has, err)
 		}
 	}
+	old.replaceEngine()
+	reportsHold := func() bool {
+		_, held := old.observe(ctx, t).Warnings.Get(ha.AlarmRejoinHeld)
+		return held
+	}
+	if !reportsHold() {
+		t.Error("a restarted manager does not report the hold")
+	}
 	must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream(), NoCopy: true}))
+	if reportsHold() {
+		t.Error("the hold is reported after the rewind")
+	}
 	s := old.onlySavedWAL(ctx, t)
 	if s.Commits != 25 || s.Problem != "" || s.Fork != next.observe(ctx, t).TimelineStart {
 		t.Errorf("saved %+v, want 25 commits from the start of the new timeline", s)
