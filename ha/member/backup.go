@@ -6,6 +6,7 @@ package member
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -124,9 +125,11 @@ func (c *Config) RunBackup(ctx context.Context, out io.Writer, args ...string) e
 	if _, err := os.Stat(c.DataDir); err != nil {
 		return fmt.Errorf("member: backup: %w", err)
 	}
-	if id, err := restore.ReadID(c.DataDir); err != nil {
+	id, err := restore.ReadID(c.DataDir)
+	if err != nil {
 		return fmt.Errorf("member: backup: %w", err)
-	} else if !id.Permits(strings.Join(run, " ")) {
+	}
+	if !id.Permits(strings.Join(run, " ")) {
 		return c.origin.problem("backup.run", "this cluster was restored from a backup, and the command might write to the source cluster's backups; "+
 			"choose a new destination, and include the restore ID %s in the command", id)
 	}
@@ -142,12 +145,16 @@ func (c *Config) RunBackup(ctx context.Context, out io.Writer, args ...string) e
 	dsn := local.dsn
 	host, port := splitAddress(dsn.Addresses[0])
 	env := c.about("PGHOST="+host, fmt.Sprint("PGPORT=", port), "PGUSER="+dsn.User, "PGDATABASE="+dsn.Database, "PGDATA="+c.DataDir, "PATH="+local.bin+":/usr/local/bin:/usr/bin:/bin")
-	cmd := command.Cmd{Path: run[0], Args: slices.Concat(run[1:], args), Env: slices.Concat(env, local.env, c.home()), User: local.account.User, Output: out}
+	cmd := command.Cmd{Path: run[0], Args: slices.Concat(id.ExpandAll(run[1:]), args), Env: slices.Concat(env, local.env, c.home()), User: local.account.User, Output: out}
 	if restore.NamesIDFile(strings.Join(run, " ")) {
 		cmd.Dir = c.DataDir // as for archive_command
 	}
+	database := c.backupRecords(local).SystemID()
 	if _, err := cmd.Run(running); err != nil {
 		return fmt.Errorf("member: backup: %w", err)
+	}
+	if c.backupRecords(local).SystemID() != database {
+		return failure{errors.New("member: backup: the database was upgraded or replaced during the backup; take another one")}
 	}
 	if primary {
 		if err := c.confirmPrimary(ctx, out); err != nil {

@@ -50,7 +50,7 @@ const verifyRunMissing = "missing: set it to a command that copies the newest ba
 func (k *checker) backupVerify() {
 	v, r := &k.c.BackupVerify, k.c.scratchRestore()
 	k.add(v.Dir != "" && !filepath.IsAbs(v.Dir), "backupVerify.dir", "%q: want an absolute path", v.Dir)
-	k.add(v.Dir != "" && engine.Within(k.c.DataDir, v.Dir), "backupVerify.dir", "must be outside dataDir")
+	k.add(v.Dir != "" && engine.ResolvesWithin(k.c.DataDir, v.Dir), "backupVerify.dir", "must be outside dataDir")
 	if len(v.Run) == 0 && v.WALCommand == "" && v.Limit == 0 {
 		return
 	}
@@ -85,11 +85,8 @@ func (c *Config) VerifyBackup(ctx context.Context, out io.Writer) (ha.VerifiedBa
 	if err != nil {
 		return ha.VerifiedBackup{}, err
 	}
-	if id, _ := restore.ReadID(c.DataDir); id != "" { // the scratch directory has no ID yet
-		r.Run, r.WALCommand = slices.Clone(r.Run), id.Expand(r.WALCommand)
-		for i, word := range r.Run {
-			r.Run[i] = id.Expand(word)
-		}
+	if id, err := restore.ReadID(c.DataDir); err == nil { // the scratch directory has no ID yet
+		r.Run, r.WALCommand = id.ExpandAll(r.Run), id.Expand(r.WALCommand)
 	}
 	r.Env = slices.Concat(c.home(), local.env, []string{"GAUSSKIT_CLUSTER=" + c.Cluster, "GAUSSKIT_MEMBER=" + string(c.Name)})
 	format, archived := walfile.PostgreSQL, ""

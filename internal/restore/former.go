@@ -22,7 +22,8 @@ const FormerList = "restore.former"
 
 // Former describes a stopped database that is set aside for a restore in place.
 type Former struct {
-	Dir        string         `json:"dir"` // its data directory after the move
+	Dir        string         `json:"dir"`          // its data directory after the move
+	ID         string         `json:"id,omitempty"` // of the plan; it sorts like a restore [ID]
 	SystemID   uint64         `json:"systemId,string"`
 	LastCommit walfile.Commit `json:"lastCommit,omitzero"`
 	// OpenEnded is true unless the WAL ends as that of a primary that has shut down cleanly and archived
@@ -89,10 +90,12 @@ func (r Records) leftBehind() string {
 	if end.Source == 0 {
 		return ""
 	}
+	restored, _ := ReadID(r.DataDir) // its reader reports a damaged file
 	formers := r.formers()
 	unrelated := !slices.ContainsFunc(formers, func(f Former) bool { return f.SystemID == end.Source })
 	for _, f := range slices.Backward(formers) {
-		if !f.Held && !unrelated && !f.exceeds(end) {
+		replaced := restored == "" || f.ID <= string(restored)
+		if lacking := replaced && (f.Held || unrelated); !lacking && !f.exceeds(end) {
 			continue
 		}
 		hint := ""

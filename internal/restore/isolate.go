@@ -63,6 +63,14 @@ func (id ID) Expand(command string) string {
 	return strings.ReplaceAll(command, "$(cat "+IDFile+")", string(id))
 }
 
+// ExpandAll applies [ID.Expand] to the arguments of a program.
+func (id ID) ExpandAll(args []string) (expanded []string) {
+	for _, arg := range args {
+		expanded = append(expanded, id.Expand(arg))
+	}
+	return expanded
+}
+
 // Parameters that say where WAL is archived, and parameters that read or clean up an archive.
 var (
 	writers = [...]string{"archive_command", "archive_dest", "archive_library"}                 // read-only

@@ -139,6 +139,12 @@ func (r Records) current() record {
 	return saved
 }
 
+// SystemID returns the system identifier of the member's database, or 0 if it cannot be read.
+func (r Records) SystemID() uint64 {
+	db, _ := readControl(r.DataDir) // zero after an error
+	return db.systemID
+}
+
 // Read returns what this host knows about the backups of its database, and about its restore.
 func (r Records) Read() ha.Backups {
 	b := r.current().Backups

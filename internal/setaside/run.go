@@ -252,7 +252,7 @@ func (h Host) execute(p *Plan) error {
 		return err
 	}
 	if former := p.Database; former.LastCommit.Start != 0 {
-		former.Dir = p.Moves[0].To // the data directory is moved first
+		former.ID, former.Dir = p.ID, p.Moves[0].To // the data directory is moved first
 		if err := (restore.Records{RunDir: h.RunDir, Owner: h.Owner}).AddFormer(former); err != nil {
 			return err
 		}
