@@ -251,7 +251,7 @@ func (p *Plan) addRisks(r *Record, s *ha.ClusterStatus) {
 	}
 	p.Risks = append(p.Risks, hiddenInCluster(r.Current.Access, p.After.Access)...)
 	if p.Restart && len(p.Order) > 0 {
-		risk(slices.Contains(p.Order, s.Primary), "writes are blocked while the primary, %s, restarts", s.Primary)
+		risk(slices.Contains(p.Order, s.Primary), "writes are blocked while the primary, %s, restarts; if that takes too long, a failover empties unlogged tables", s.Primary)
 		risk(streaming > 0 && streaming <= s.Settings.Durability.K, "writes are blocked while a standby restarts, because too few other standbys can confirm them")
 	}
 	for _, name := range changedNames(r.Current, p.After) {
