@@ -267,7 +267,8 @@ type Server struct {
 	UpgradePrograms string `json:"upgradePrograms,omitempty" yaml:"upgradePrograms,omitempty"`
 	// RunDir is the directory for files that must survive a replacement of the data directory: the
 	// server's log, its Unix socket, copies in progress and the manager's saved state. The directory
-	// must also survive a reboot. Default: dataDir with the suffix ".run".
+	// must also survive a reboot, and is for this member alone: a copy deletes its subdirectories
+	// "copy" and "old". Default: dataDir with the suffix ".run".
 	RunDir string `json:"runDir,omitempty" yaml:"runDir,omitempty"`
 	// Superuser is the name of the database's superuser. PostgreSQL only. Default postgres.
 	Superuser string `json:"superuser,omitempty" yaml:"superuser,omitempty"`
@@ -313,7 +314,8 @@ type Storage struct {
 // SavedWAL configures the saving of WAL that this member has but a new primary lacks: where it is
 // stored, and how much is kept.
 type SavedWAL struct {
-	// Dir is the directory for saved WAL, outside dataDir. Default: saved-wal in server.runDir.
+	// Dir is the directory for saved WAL, outside dataDir. Two clusters must not share it.
+	// Default: saved-wal in server.runDir.
 	Dir string `json:"dir,omitempty" yaml:"dir,omitempty"`
 	// MaxSize is the maximum amount of WAL that is saved before one rewind or copy. Default 1 GiB.
 	MaxSize ha.Bytes `json:"maxSize,omitempty" yaml:"maxSize,omitempty"`

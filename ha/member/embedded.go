@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
+	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // hasNoStore reports whether the configuration does not mention a store. The member then
@@ -160,7 +161,7 @@ func (k *checker) embedded(s *Store, key string) {
 	k.add(timeout < control.MinElectionTimeout || timeout > control.MaxElectionTimeout, key+".electionTimeout",
 		"%v: want %v to %v", timeout, control.MinElectionTimeout, control.MaxElectionTimeout)
 	k.add(e.Dir != "" && !filepath.IsAbs(e.Dir), key+".dir", "%q: want an absolute path", e.Dir)
-	inside := strings.HasPrefix(k.c.storeDir()+"/", filepath.Clean(k.c.DataDir)+"/")
+	inside := engine.ResolvesWithin(k.c.DataDir, k.c.storeDir())
 	k.add(inside && !k.c.Witness, key+".dir", "must be outside dataDir, which a new copy of the database replaces")
 }
 

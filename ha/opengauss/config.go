@@ -219,7 +219,7 @@ func (c Config) Validate() error {
 	v.path("RunDir", c.RunDir)
 	if c.DataDir == "/" {
 		v.add("DataDir", "\"/\" cannot be a data directory")
-	} else if engine.Within(c.DataDir, c.RunDir) {
+	} else if engine.ResolvesWithin(c.DataDir, c.RunDir) {
 		v.add("RunDir", "%q is inside the data directory, where a full copy would remove it", c.RunDir)
 	}
 	if _, err := c.Release.MarshalText(); err != nil {

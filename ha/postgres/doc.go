@@ -136,7 +136,7 @@
 // is down.
 //
 // The engine does not manage fsync or full_page_writes. If they are off, a machine crash can lose
-// acknowledged writes. When fsync is on again, the engine flushes the data directory.
+// acknowledged writes. When they are on again, the engine flushes the data directory.
 // synchronous_commit is at least on whenever there is a synchronous set.
 //
 // A standby is started with max_connections, max_worker_processes, max_wal_senders,

@@ -199,17 +199,30 @@ func TestCopyFailsIfItLacksALinkedDatabase(t *testing.T) {
 	standby.execIn(ctx, t, "moved", "SELECT 1 / (sum(n) = 125250)::int FROM kept")
 }
 
+// divergedWithLinkedWAL is like divergedBy, and also returns the directory to which the former primary's pg_wal links.
+func divergedWithLinkedWAL(ctx context.Context, t *testing.T) (old, next *member, volume string) {
+	old, next = divergedBy(ctx, t, 2)
+	wal, volume := filepath.Join(old.cfg.DataDir, "pg_wal"), old.cfg.DataDir+".wal"
+	must(t, errors.Join(os.Rename(wal, volume), os.Symlink(volume, wal), next.Write(ctx, "new")))
+	old.cfg.Parameters["restore_command"] = "false" // the engine then keeps a file of its own in pg_wal
+	old.replaceEngine()
+	return old, next, volume
+}
+
+func TestLinkedWALIsRewound(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	ctx := testContext(t)
+	old, next, _ := divergedWithLinkedWAL(ctx, t)
+	must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream(), NoCopy: true}))
+	old.has(ctx, t, "new")
+}
+
 func TestArchiveBesideTheWALSurvivesARejoin(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
-	ctx, old, next := newPair(t)
-	must(t, old.Write(ctx, "shared"))
-	next.has(ctx, t, "shared")
-	must(t, next.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
-	must(t, errors.Join(old.Write(ctx, "diverged"), next.Write(ctx, "new"), old.engine.Stop(ctx, ha.StopFast)))
-	wal, volume := filepath.Join(old.cfg.DataDir, "pg_wal"), old.cfg.DataDir+".wal"
+	ctx := testContext(t)
+	old, next, volume := divergedWithLinkedWAL(ctx, t)
 	archived := filepath.Join(volume, "archive", "000000010000000000000001")
-	must(t, errors.Join(os.Rename(wal, volume), os.Symlink(volume, wal), os.Mkdir(filepath.Dir(archived), 0o755), os.WriteFile(archived, nil, 0o644)))
-
+	must(t, errors.Join(os.Mkdir(filepath.Dir(archived), 0o755), os.WriteFile(archived, nil, 0o644)))
 	must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream()}))
 	old.has(ctx, t, "new")
 	_, err := os.Stat(archived)

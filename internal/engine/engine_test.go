@@ -76,6 +76,18 @@ func TestEntries(t *testing.T) {
 	want(file, true, ha.DataForeign, 0)
 }
 
+func TestResolvesWithin(t *testing.T) {
+	volume, data := t.TempDir(), filepath.Join(t.TempDir(), "data")
+	if err := os.Symlink(volume, data); err != nil {
+		t.Fatal(err)
+	}
+	for path, want := range map[string]bool{volume + "/not/yet": true, data + "/x": true, volume + ".run": false, data + ".run": false} {
+		if got := engine.ResolvesWithin(data, path); got != want {
+			t.Errorf("ResolvesWithin(%s, %s) = %t, want %t", data, path, got, want)
+		}
+	}
+}
+
 // TestMarkersOfEarlierReleases verifies that marker files written by earlier releases can still be
 // read, for both engines.
 func TestMarkersOfEarlierReleases(t *testing.T) {

@@ -68,6 +68,21 @@ func Within(dir, path string) bool {
 	return err == nil && rel != ".." && !strings.HasPrefix(rel, "../")
 }
 
+// ResolvesWithin is like [Within], but also follows the symbolic links in the parts of both paths that exist.
+func ResolvesWithin(dir, path string) bool {
+	return Within(dir, path) || Within(resolveExisting(dir), resolveExisting(path))
+}
+
+func resolveExisting(path string) string {
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		return target
+	}
+	if parent := filepath.Dir(path); parent != path {
+		return filepath.Join(resolveExisting(parent), filepath.Base(path))
+	}
+	return path
+}
+
 // MakeDir creates a directory that only the server's user can access. Missing parents are created
 // with mode 0755.
 func MakeDir(dir string, owner atomicfile.Owner) error {

@@ -71,15 +71,16 @@ func (i Incomplete) MarkReplaced() error {
 }
 
 // Check is called while the marker exists, and returns an error if the marker describes other data than the
-// data directory holds. Unless an operation has seen the replacement, only data with a control file counts.
-// The second argument is true if the files themselves show that they are other data.
-func (i Incomplete) Check(control, other bool) error {
+// data directory holds. Unless an operation has seen the replacement, that requires the first argument, which is
+// true if the files cannot be the remains of a copy: they have a control file, or are no database at all. The second
+// is true if the files themselves show that they are other data.
+func (i Incomplete) Check(valuable, other bool) error {
 	bound, _ := os.ReadFile(filepath.Join(i.RunDir, boundDirectory)) // absent if the marker is not bound
 	info, err := os.Stat(i.DataDir)
 	other = other || err != nil || string(bound) != inode(info)
-	if string(bound) == replacedMark || (control && len(bound) > 0 && other) {
+	if string(bound) == replacedMark || (valuable && len(bound) > 0 && other) {
 		return fmt.Errorf("%s was replaced during an interrupted copy or initialization; if it now holds a complete database, "+
-			"remove %s; otherwise empty it", i.DataDir, filepath.Join(i.RunDir, IncompleteMarker))
+			"remove %s; otherwise empty it, or set dataDir to an empty directory", i.DataDir, filepath.Join(i.RunDir, IncompleteMarker))
 	}
 	return nil
 }

@@ -234,7 +234,7 @@ var alarmAdvice = []advice{ // read-only
 		messages: []string{},
 		do: "Stop the restored copy, or restart it with `archive_mode = off`. Then run `gausskit switchover`, which moves the cluster to a " +
 			"higher timeline, or clean up the archive: remove the history file that the alarm names, and the WAL segments whose names begin " +
-			"with the same eight digits.",
+			"with the same eight digits. If that timeline has the number of the primary's, remove nothing: switch over, and take a new backup.",
 	},
 	{
 		code:     "logical-slots-at-risk",

@@ -57,7 +57,7 @@ func Validate(cfg ha.WALSaving, dataDir string, report func(field, format string
 	case cfg.Dir == "":
 	case !filepath.IsAbs(cfg.Dir):
 		report("SavedWAL.Dir", "%q: want an absolute path", cfg.Dir)
-	case dataDir != "" && engine.Within(dataDir, filepath.Clean(cfg.Dir)):
+	case dataDir != "" && engine.ResolvesWithin(dataDir, filepath.Clean(cfg.Dir)):
 		report("SavedWAL.Dir", "%q is inside the data directory, where a rewind or a copy would remove it", cfg.Dir)
 	}
 	if cfg.Keep < 0 {

@@ -150,12 +150,13 @@ func foreignWarning(own uint32, foreign []uint32) string {
 	if len(foreign) > limit {
 		names = append(names, fmt.Sprintf("and %d more", len(foreign)-limit))
 	}
-	effect := "Members ignore it, but a restore would follow it."
+	effect, fix := "Members ignore it, but a restore would follow it.", "switch over or remove that timeline's files from the archive"
 	if foreign[0] == own {
 		effect = "It has the number of the primary's timeline, so new WAL cannot be archived or restored reliably."
+		fix = "switch over and take a new backup. Remove no files, because the cluster's own WAL has the same names"
 	}
 	return fmt.Sprintf("the WAL archive has a timeline that does not belong to this cluster: %s. %s "+
-		"Set archive_mode = off on the restored copy that wrote it, then switch over or remove that timeline's files from the archive", strings.Join(names, ", "), effect)
+		"Set archive_mode = off on the restored copy that wrote it, then %s", strings.Join(names, ", "), effect, fix)
 }
 
 // foreignTimelines returns the archived timelines that this cluster did not create. It considers

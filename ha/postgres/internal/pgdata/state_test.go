@@ -32,6 +32,14 @@ func TestMarkerDoesNotDescribeADirectoryThatWasMovedInPlace(t *testing.T) {
 	step(ha.DataUnknown, os.RemoveAll(d.DataDir), os.Rename(old, d.DataDir))
 	step(ha.DataPresent, os.Remove(d.RunPath(IncompleteMarker)))
 
+	// A new dataDir with unrelated files is not the remains of the copy.
+	marked := d.DataDir
+	step(ha.DataBroken, d.MarkIncomplete(CopyMark), d.BindMarker())
+	d.DataDir = filepath.Join(base, "volume")
+	step(ha.DataUnknown, os.MkdirAll(d.Path("backups"), 0o700))
+	d.DataDir = marked
+	step(ha.DataPresent, os.Remove(d.RunPath(IncompleteMarker)))
+
 	// The same with files that are moved into the marked directory.
 	d.TagIfComplete()
 	step(ha.DataNone, os.Rename(d.DataDir, old), d.MarkIncomplete(InitMark), d.BindMarker())
