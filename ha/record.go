@@ -194,8 +194,8 @@ type SyncRule struct {
 	K       int        `json:"k"`
 	Members []MemberID `json:"members"`
 	// Timeline and LSN are set in an asynchronous rule (K is 0) when the settings have turned
-	// synchronous replication off. All writes that standbys confirmed precede this position, so only
-	// a member that has reached it can be elected.
+	// synchronous replication off, and in the first primary's rule until its standbys have caught up.
+	// Earlier acknowledged writes precede this position, so only a member that has reached it is elected.
 	Timeline uint32 `json:"timeline,omitempty"`
 	LSN      LSN    `json:"lsn,omitempty"`
 	// Degraded is set in an asynchronous rule if the primary committed alone because of

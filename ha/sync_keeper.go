@@ -112,7 +112,7 @@ func (sk *syncKeeper) dropRules() {
 		sk.recordUnconfirmed()
 		return
 	}
-	if len(sk.c.Rules) == 1 && sk.c.Rules[0].equal(ruleOf(sk.in.Self.Name, o.Sync)) {
+	if len(sk.c.Rules) == 1 && sk.c.Rules[0].equal(ruleOf(sk.in.Self.Name, o.Sync)) && sk.c.Rules[0].LSN == 0 {
 		sk.changeLSN = 0 // nothing left to wait for
 		return
 	}
