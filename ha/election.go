@@ -115,7 +115,7 @@ func (e elector) elect(me MemberID) *Election {
 		if s := &e.c.Member(out.Chosen).Status; s.Short != 0 && confirming(e.c.Rules) {
 			out.Loss = Loss{Bytes: max(out.Loss.Bytes, s.Applied.Behind(s.Short))} // only a forced failover chooses a member that lost WAL in a restart
 		}
-		if m := e.c.Member(out.Chosen); e.c.lossUnproven(m) || e.onlyArchiveHad(m) {
+		if m := e.c.Member(out.Chosen); e.c.lossUnproven(m) || e.onlyArchiveHad(m) || m.position().compare(confirmedEnd(e.c.Rules)) < 0 {
 			out.Loss.Kind = LossUnknown
 		}
 		if s := &e.c.Member(out.Chosen).Status; e.c.unknownTimeline(s.SystemID, s.Timeline) {
@@ -410,7 +410,9 @@ func lastKnown(c *Cluster) LSN {
 	switch m := c.Member(r.Holder); {
 	case m == nil:
 	case r.Promoted && m.Status.Timeline >= r.Timeline:
-		last = max(last, m.Status.LSN)
+		last = max(last, m.Status.LSN, m.Status.LastLed)
+	case r.Promoted:
+		last = max(last, m.Status.LastLed)
 	case !r.Promoted && r.leftBehind(m):
 		return last // ignore this member's position: the last primary never had that WAL
 	}

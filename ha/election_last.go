@@ -48,7 +48,7 @@ func (m *Member) keptWAL() bool {
 func (c *Cluster) failoverObstacle() string {
 	last, votes := c.Member(c.Reign.Holder), func(m *Member) bool { return m.Alive() && m.keptWAL() }
 	switch {
-	case c.GrantRev != 0, c.recovering(), last == nil, votes(last):
+	case c.GrantRev != 0, c.recovering(), last != nil && votes(last):
 		return ""
 	case !rulesHold(c.Rules, c.Members, votes):
 		return "too few synchronous standbys are running with all their WAL to show that a failover loses no writes"

@@ -422,6 +422,10 @@ func TestPlansOfMaintenanceRequests(t *testing.T) {
 
 		{"remove", led(3, gone("m2")), remove, "", "delete the status and the downtime of m2", ""},
 		{"remove one whose server may run", led(3, gone("m2")), remove, "", "its server is not stopped", ""},
+		{"forced failover after the removal of the last primary", records(3, gone("m2"), rule("m1", 1, "m2", "m3"), func(c *ha.Cluster) { c.Members = c.Members[1:] }),
+			forced(ha.Order{Kind: ha.OrderFailover, To: "m3"}), "", "m3 acquires", "acknowledged writes may be lost"},
+		{"forced failover behind another standby", records(3, rule("m1", 1, "m2", "m3"), of("m2", func(s *ha.MemberStatus) { s.LSN, s.Applied = 0x6000, 0x6000 })),
+			forced(ha.Order{Kind: ha.OrderFailover, To: "m3"}), "", "m3 acquires", "may be lost, at least"},
 		{"remove one that lives", led(3), remove, "m2: its manager is running", "", ""},
 		{"remove nobody", led(3), ha.Order{Kind: ha.OrderRemove, Member: "m9"}, "there is no member", "", ""},
 		{"remove no name", led(3), ha.Order{Kind: ha.OrderRemove}, "the request specifies no member", "", ""},

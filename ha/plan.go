@@ -8,7 +8,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/internal/alarms"
@@ -216,25 +215,13 @@ func (p *Plan) planFailover(c *Cluster, policy Policy) {
 	}
 	p.step("%s acquires the leader lock for term %d and is promoted", target, c.nextTerm(q.Force))
 	p.step("the other members follow it; those that have diverged are rewound or copied")
-	if m := c.Member(target); m != nil && (asynchronous(c.Rules) || p.Order.Force) {
-		if lost := shared(&c.Reign, m).Behind(lastKnown(c)); lost > 0 || asynchronous(c.Rules) {
-			p.Risk = fmt.Sprintf("acknowledged writes after %s may be lost, at least %s of WAL", shared(&c.Reign, m), lost)
-		}
-	}
-	if obstacle != "" && p.Risk == "" {
-		p.risk("acknowledged writes may be lost: %s", obstacle)
-	}
-	if obstacle != "" && c.Reign.Quorum && !c.Reign.Released {
-		p.risk("make sure that the server of %s is stopped: if it is only cut off with its standbys, both primaries acknowledge writes", c.Reign.Holder)
+	if m := c.Member(target); m != nil {
+		at := shared(&c.Reign, m)
+		p.Risk = planner.Failover{Target: string(target), Holder: string(c.Reign.Holder), Obstacle: obstacle, Forced: p.Order.Force, Asynchronous: asynchronous(c.Rules),
+			Shared: at, Lost: at.Behind(max(lastKnown(c), c.confirmed())), HolderMayRun: c.Reign.Quorum && !c.Reign.Released,
+			Unlisted: !c.listed(m.Name, m.Session.Claim), Cascade: m.Status.Tags.Cascade}.Risk()
 	}
 	p.planSuccessor(c, target)
-	if m := c.Member(target); m != nil && !c.listed(m.Name, m.Session.Claim) {
-		p.risk("%s has not named %s as a successor, and may still be accepting writes: make sure that its server is not running", c.Reign.Holder, target)
-	}
-	if m := c.Member(target); m != nil && m.Status.Tags.Cascade && p.Order.Force {
-		const what = "is a cascade standby, which never confirms writes: it may lack writes that other members have"
-		p.Risk = strings.TrimSuffix(fmt.Sprintf("%s %s; %s", target, what, p.Risk), "; ")
-	}
 }
 
 // planSuccessor warns if the next primary lacks slots, parameters or rules, or would archive differently.

@@ -57,6 +57,7 @@ func TestPlansForMembers(t *testing.T) {
 		{name: "reinit while the one that the rules count on is gone", records: led(3, k(1), rule("m1", 1, "m3"), member("m3", dead)), order: reinit("m2"), refused: "only copy"},
 		{name: "reinit before others have what a former primary had", records: led(3, k(1), rule("m2", 1, "m1"), of("m3", func(s *ha.MemberStatus) { s.Streaming = false })), order: reinit("m2"), refused: "only copy"},
 		{name: "reinit of the last copy, forced", records: led(2, k(1), rule("m1", 1, "m2")), order: with(reinit("m2"), force), risk: "if m1 is lost before the copy finishes, acknowledged writes are lost", step: "m2 stops its server"},
+		{name: "reinit of a synchronous one, forced", records: led(3, k(1), rule("m1", 1, "m2", "m3")), order: with(reinit("m2"), force), risk: "does not wait", step: "m2 stops its server"},
 		{name: "reinit of the primary, forced", records: led(3), order: with(reinit("m1"), force), refused: "is the primary"},
 		{name: "reinit into the mount point of a tablespace", records: led(3, of("m2", func(s *ha.MemberStatus) {
 			s.Running, s.Warnings = false, s.Warnings.With(ha.AlarmFilesMissing, "the tablespace in /mnt/cold is missing")

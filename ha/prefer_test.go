@@ -71,6 +71,20 @@ func TestSpreadRecordsRulesBeforeChangingTheSet(t *testing.T) {
 	}
 }
 
+// The status of a replaced host overwrites the only record of the lost primary's position.
+func TestEmptyReplacementOfThePrimaryKeepsTheLagLimit(t *testing.T) {
+	const far = 1 << 40
+	for _, known := range []bool{false, true} {
+		in := quiet("m1", ha.StateStarting, records(2, of("m1", at(far)), member("m1", func(m *ha.Member) { m.SessionRev, m.Session.Instance = 20, "run1" })))
+		in.View.Obs, in.View.ObsKnown = ha.Observation{Data: ha.DataNone}, known
+		published := ha.Decide(in).Machine.Publishing
+		c := records(2, of("m1", func(s *ha.MemberStatus) { *s = published }))
+		if e := ha.Elect(c, ha.Settings{}, nil, time.Minute, ha.Request{}, "m2"); published.LastLed != far || e.Chosen != "" {
+			t.Errorf("m1 publishes LastLed %v, and %q is chosen; want %v and no member", published.LastLed, e.Chosen, ha.LSN(far))
+		}
+	}
+}
+
 func TestMaxLagTime(t *testing.T) {
 	set := ha.Settings{MaxLagTime: 5 * time.Second}
 	late := func(d time.Duration) func(*ha.MemberStatus) {

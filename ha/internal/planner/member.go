@@ -56,6 +56,8 @@ func (p *Plan) planReinit(c *Cluster, m *Member, primary bool) {
 	case !m.Spared:
 		p.Risk = fmt.Sprintf("if %s is lost before the copy finishes, acknowledged writes are lost; until then writes may be blocked. "+
 			"If gausskit verify has reported an undecided difference, compare the rows first, because the copy that is deleted may be the right one", holder)
+	case m.Counted && o.Force:
+		p.Risk = fmt.Sprintf("a forced reinit does not wait until other standbys have the writes that %s has confirmed; they are lost if %s fails before that", o.Member, holder)
 	case m.Counted:
 		p.step("%s removes %s from the synchronous set; other standbys confirm all the WAL that it has", holder, o.Member)
 	}

@@ -156,7 +156,7 @@ func (p *Plan) Remove(c *Cluster) {
 	switch {
 	case c.Holder == m.Name && !c.Locked:
 		need = "it was the last primary, and no other member has taken over"
-		risk = "the amount that a failover loses can no longer be determined"
+		risk = "the amount that a failover loses can no longer be determined, so with asynchronous replication a standby is promoted however far behind it is"
 	case m.InRules:
 		need = "the synchronous set relies on it"
 	case m.AwaitsCopy:
@@ -168,7 +168,8 @@ func (p *Plan) Remove(c *Cluster) {
 		p.step("until a new primary has replaced them, a failover may lose writes, within the lag limits (MaxLag, MaxLagTime)")
 		risk = joinRisk(risk, fmt.Sprintf("writes that only %s and %s have are lost", w.Primary, m.Name))
 	} else if need != "" && risk == "" {
-		risk = "until the primary has replaced the synchronous set, writes may be blocked, and a failover may need force"
+		risk = fmt.Sprintf("until a primary has replaced the synchronous set, writes may be blocked, and a failover may need force and lose the writes that only %s has confirmed. "+
+			"Until then, do not give its name to a host with older data, because a failover would lose them without force", m.Name)
 	}
 	switch {
 	case need != "" && !o.Force:
