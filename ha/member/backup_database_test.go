@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/setaside"
 )
 
 // backsUpWith returns the configuration of a restored member without a server, whose backup runs a program.
@@ -43,5 +44,14 @@ func TestBackupFailsIfTheDatabaseIsReplaced(t *testing.T) {
 	c := backsUpWith(t, "/bin/sh", "-c", "yes 20260314-101500 | head -c 8192 > $PGDATA/global/pg_control")
 	if err := c.RunBackup(t.Context(), new(strings.Builder)); !errors.Is(err, ha.ErrFailed) {
 		t.Errorf("RunBackup = %v, want %v", err, ha.ErrFailed)
+	}
+}
+
+func TestUndoOfARestoreWarnsOfItsArchive(t *testing.T) {
+	for destination, want := range map[string]bool{"/backup/20260314-101500": true, "/backup/orders": false} {
+		c := backsUpWith(t, "/bin/echo", destination)
+		if risk := describeSetAside(&setaside.Plan{Undoes: "1"}, c.restoreIDInUse()).Risk; strings.Contains(risk, "change it back") != want {
+			t.Errorf("with backups in %s, the risk is %q", destination, risk)
+		}
 	}
 }

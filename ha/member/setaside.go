@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/restore"
 	"github.com/gausskit/gausskit/internal/setaside"
 )
 
@@ -46,20 +47,21 @@ func (c *Config) SetAside(ctx context.Context, undo string, confirm func(SetAsid
 		}
 		host.DataDir, host.Owner = c.DataDir, account.Owner
 	}
+	staleID := c.restoreIDInUse()
 	p, err := host.Run(ctx, undo, func(p *setaside.Plan) error {
 		if p.Undoes == "" && !c.Witness {
 			if err := c.checkDurabilityIsKept(ctx); err != nil {
 				return refusal{err}
 			}
 		}
-		return confirm(describeSetAside(p))
+		return confirm(describeSetAside(p, staleID))
 	})
 	if errors.Is(err, setaside.ErrRefused) {
 		return SetAsidePlan{}, refusal{err}
 	} else if err != nil {
 		return SetAsidePlan{}, err
 	}
-	return describeSetAside(p), nil
+	return describeSetAside(p, staleID), nil
 }
 
 // refusal is an error that matches [ha.ErrRefused] without including its text.
@@ -87,7 +89,17 @@ func (c *Config) checkDurabilityIsKept(ctx context.Context) error {
 		"Add settings: {durability: {k: %d, quorum: %t}} to every member file; gausskit edit-config can lower it afterwards", c.Name, c.Settings.Durability.K, had.K, had.Quorum)
 }
 
-func describeSetAside(p *setaside.Plan) SetAsidePlan {
+// restoreIDInUse returns the restore ID of the member's database if its archive or its backups are named after it.
+func (c *Config) restoreIDInUse() restore.ID {
+	id, _ := restore.ReadID(c.DataDir) // a damaged file has its own alarm
+	values := slices.Concat(c.Backup.Run, slices.Collect(maps.Values(c.ServerValues().Parameters)))
+	if !strings.Contains(strings.Join(values, " "), string(id)) {
+		return ""
+	}
+	return id
+}
+
+func describeSetAside(p *setaside.Plan, id restore.ID) SetAsidePlan {
 	out := SetAsidePlan{ID: p.ID, Steps: []string{}}
 	for _, m := range p.Moves {
 		out.Steps = append(out.Steps, fmt.Sprintf("move %s from %s to %s", m.What, m.From, m.To))
@@ -102,6 +114,8 @@ func describeSetAside(p *setaside.Plan) SetAsidePlan {
 	risk(archive != "", archive)
 	risk(p.Backlog != "", "this member has WAL from its time as primary that it has not archived; copy the files in "+p.Backlog+" to the archive before the restore")
 	risk(p.Database.Held, "the rejoin of this member is held, so it may have commits that no backup has; export them before you delete its files")
+	risk(p.Undoes != "" && id != "", "the member file names the archive or the backups of the restored database ("+string(id)+"); "+
+		"change it back before you start the member, or a restore of the old database's backups will lack all later commits")
 	risk(p.Subscribes, "a publisher does not send changes twice, so the old database's subscriptions will skip whatever the restored database has received. "+
 		"If you have enabled a subscription since the restore, truncate its tables and create it again after the undo")
 	out.Risk = strings.Join(risks, ". Also, ")

@@ -94,8 +94,8 @@ func (r Records) leftBehind() string {
 	formers := r.formers()
 	unrelated := !slices.ContainsFunc(formers, func(f Former) bool { return f.SystemID == end.Source })
 	for _, f := range slices.Backward(formers) {
-		replaced := restored == "" || f.ID <= string(restored)
-		if lacking := replaced && (f.Held || unrelated); !lacking && !f.exceeds(end) {
+		replaced := restored == "" || f.ID <= string(restored) // a host can also set its data aside later, to copy the primary's
+		if lacking := f.Held || (replaced && unrelated); !lacking && !f.exceeds(end) {
 			continue
 		}
 		hint := ""

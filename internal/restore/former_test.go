@@ -79,3 +79,17 @@ func TestRestoreIsComparedWithWhatWasSetAside(t *testing.T) {
 		}
 	}
 }
+
+func TestMemberWithAnotherTargetReportsIt(t *testing.T) {
+	j := newJob(t, "true")
+	j.Name = "stale"
+	wants(t, j.SaveEnd(7, second(1), ha.RestoreEnd{LSN: 100}), "")
+	wants(t, os.WriteFile(j.DataDir+"/"+restore.IDFile, []byte("20260314-101500"), 0o600), "")
+	for _, j.Name = range []string{"stale", "other", ""} {
+		o := ha.Observation{Answers: true, Data: ha.DataPresent}
+		j.Report(&o, nil)
+		if w, found := o.Warnings.Get(ha.AlarmRestoreSkipped); found == (j.Name == "stale") {
+			t.Errorf("with the target %q, the warning is %q", j.Name, w.Text)
+		}
+	}
+}

@@ -250,6 +250,9 @@ func (j *Job) Report(o *ha.Observation, parameters map[string]string) {
 		o.Warnings = o.Warnings.With(ha.AlarmMemberProblem, text)
 	}
 	id, err := ReadID(j.DataDir)
+	if id != "" && j.Wanted() {
+		o.Warnings = o.Warnings.With(ha.AlarmRestoreSkipped, j.otherTarget())
+	}
 	switch ignored := id.Ignored(parameters); {
 	case err != nil:
 		o.Warnings = o.Warnings.With(ha.AlarmArchiveDisabled, err.Error())

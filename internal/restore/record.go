@@ -4,6 +4,7 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -75,6 +76,8 @@ type savedEnd struct {
 	// Source is the system identifier of the backup. It is set only if the restore had no target, and so
 	// was meant to have all commits of that database.
 	Source uint64 `json:"source,string,omitempty"`
+	// Requested describes the target in the configuration of the member that restored the backup.
+	Requested string `json:"requested,omitempty"`
 	// Taken is when the backup was taken. It stands for the last commit if none was replayed.
 	Taken time.Time `json:"taken,omitzero"`
 }
@@ -101,8 +104,24 @@ func (j *Job) DescribeInvalid(names string) string {
 	return text
 }
 
+// requested describes the target in this member's configuration.
+func (j *Job) requested() string {
+	return cmp.Or(Recovery(Target(j.Restore)).target(), "the end of the archive")
+}
+
+// otherTarget returns a warning if the database was restored with another target than this member has, or "". Any
+// member can run the restore, so a file that was not updated can decide the target.
+func (j *Job) otherTarget() string {
+	used := Records{DataDir: j.DataDir}.readEnd().Requested
+	if used == "" || used == j.requested() {
+		return ""
+	}
+	return fmt.Sprintf("setup.restore of this member asks for %s, but the database was restored to %s; "+
+		"restore again with the same setup.restore on all hosts, or remove that key to keep this database", j.requested(), used)
+}
+
 func (j *Job) saveEnd(plan Recovery) error {
-	end := savedEnd{RestoreEnd: j.end, Taken: j.backup.taken}
+	end := savedEnd{RestoreEnd: j.end, Taken: j.backup.taken, Requested: j.requested()}
 	if plan.target() == "" {
 		end.Source = j.backup.systemID
 	}
