@@ -192,6 +192,7 @@ func TestSiteTasks(t *testing.T) {
 	}
 
 	// The first site is destroyed while clients write and the link to the other site is stalled.
+	a.reaches(a) // a member that is still rejoining has no server to kill
 	a.until("all has arrived", func() bool { return monitor.Look(a.ctx).RPO.Bytes == 0 })
 	thaw := b.members[b.follows("")].stallReceiver(b.ctx, t)
 	w = startClient(t.Context(), a)
