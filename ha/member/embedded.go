@@ -161,7 +161,7 @@ func (k *checker) embedded(s *Store, key string) {
 	k.add(timeout < control.MinElectionTimeout || timeout > control.MaxElectionTimeout, key+".electionTimeout",
 		"%v: want %v to %v", timeout, control.MinElectionTimeout, control.MaxElectionTimeout)
 	k.add(e.Dir != "" && !filepath.IsAbs(e.Dir), key+".dir", "%q: want an absolute path", e.Dir)
-	inside := engine.ResolvesWithin(k.c.DataDir, k.c.storeDir())
+	inside := k.c.DataDir != "" && engine.ResolvesWithin(k.c.DataDir, k.c.storeDir())
 	k.add(inside && !k.c.Witness, key+".dir", "must be outside dataDir, which a new copy of the database replaces")
 }
 

@@ -87,8 +87,12 @@ func (a *Agent) fallBack(ctx context.Context, start func() error, failure error)
 // make a start fail. Even a brief return to an earlier value could drop a slot, or leave a gap in the archive.
 func keepProtective(earlier, current map[string]string) map[string]string {
 	s := Set{Parameters: earlier}.clone()
-	for _, name := range []string{"archive_command", "archive_library", "archive_dest", "fsync", "full_page_writes",
-		permanentSlots, "max_slot_wal_keep_size", "synchronized_standby_slots", "hot_standby_feedback"} {
+	names := []string{"archive_command", "archive_library", "archive_dest", "fsync", "full_page_writes",
+		permanentSlots, "max_slot_wal_keep_size", "synchronized_standby_slots", "hot_standby_feedback"}
+	if earlier["wal_level"] == current["wal_level"] { // a start can fail with a lower one
+		names = append(names, "sync_replication_slots")
+	}
+	for _, name := range names {
 		if value, set := current[name]; set {
 			s.Parameters[name] = value
 		} else {

@@ -40,13 +40,19 @@ func (e *Engine) findOtherCollations(ctx context.Context) (string, error) {
 		}
 		return conn.QueryRow(ctx, collationQuery).Scan(&found[0])
 	})
+	if err != nil {
+		return "", err
+	}
 	for _, name := range databases {
+		const timeout = 5 * time.Second
+		ctx, cancel := context.WithTimeout(ctx, timeout)
 		var text string
 		// A database that was dropped, or is locked, must not hide the results of the others.
 		_ = e.local.sessions(ctx)(name, func(conn *pgx.Conn) error { return conn.QueryRow(ctx, indexCollationQuery).Scan(&text) })
+		cancel()
 		found = append(found, text)
 	}
-	return strings.Join(slices.DeleteFunc(found, func(text string) bool { return text == "" }), ", "), err
+	return strings.Join(slices.DeleteFunc(found, func(text string) bool { return text == "" }), ", "), nil
 }
 
 // checkCollations compares the collation versions once, shortly after each server start. The member

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"github.com/gausskit/gausskit/internal/atomicfile"
@@ -83,6 +84,13 @@ func (i Incomplete) Check(valuable, other bool) error {
 			"remove %s; otherwise empty it, or set dataDir to an empty directory", i.DataDir, filepath.Join(i.RunDir, IncompleteMarker))
 	}
 	return nil
+}
+
+// IsPartialDatabase reports whether the entries of a data directory can be the remains of a copy.
+func IsPartialDatabase(names []string) bool {
+	return slices.ContainsFunc(names, func(name string) bool {
+		return slices.Contains([]string{"base", "global", "pg_wal", "pg_xlog", "PG_VERSION", "backup_label", "postgresql.conf"}, name)
+	})
 }
 
 // Protect calls fill, which writes the data by its paths, under a [MountWatch]. If a volume is mounted

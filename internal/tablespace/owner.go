@@ -104,7 +104,7 @@ func SetAside(space *os.Root, files []string, owner atomicfile.Owner, log *zap.L
 		return nil
 	}
 	aside := AsidePrefix + time.Now().UTC().Format("20060102T150405Z-") + rand.Text()[:4]
-	log.Warn("moving tablespace files aside that are not known to belong to this member; delete them unless another instance needs them",
+	log.Warn("moving tablespace files aside that are not known to belong to this member; delete them unless another instance or a kept copy of the data directory needs them",
 		zap.Int("files", len(files)), zap.String("to", filepath.Join(space.Name(), aside)))
 	var made []string
 	for _, name := range files {

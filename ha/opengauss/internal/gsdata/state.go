@@ -38,7 +38,7 @@ func (d *Dir) State() (ha.DataState, error) {
 	}
 	control, err := engine.Exists(d.Path(ControlFile))
 	if err == nil && broken {
-		err = d.Incomplete().Check(control, false)
+		err = d.Incomplete().Check(control || !engine.IsPartialDatabase(names), false)
 	}
 	switch why, _ := d.IsMarked(BrokenMarker); {
 	case err != nil:

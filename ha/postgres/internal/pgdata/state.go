@@ -54,10 +54,7 @@ func (d *Dir) State() (ha.DataState, error) {
 		tagged, _ := engine.Exists(d.Path(completeTag))
 		mark, _ := os.ReadFile(d.RunPath(IncompleteMarker))
 		rewound := strings.HasPrefix(string(mark), rewindMark) // pg_rewind copies the upstream's tag
-		partial := slices.ContainsFunc(names, func(name string) bool {
-			return slices.Contains([]string{"base", "global", "pg_wal", "PG_VERSION", BackupLabel}, name)
-		})
-		if err := d.Incomplete().Check(control || !partial, tagged && !rewound); err != nil {
+		if err := d.Incomplete().Check(control || !engine.IsPartialDatabase(names), tagged && !rewound); err != nil {
 			return ha.DataUnknown, err
 		}
 	}
