@@ -35,3 +35,17 @@ func TestFirstRuleProtectsEarlierWrites(t *testing.T) {
 		t.Errorf("after m2 has caught up, %q is chosen with the loss %v, want m2 and no loss", e.Chosen, e.Loss)
 	}
 }
+
+// A forced removal deletes the record of what a member has confirmed, while the rules still rely on it.
+func TestRemovedMemberMustCatchUpBeforeItVotes(t *testing.T) {
+	for _, counted := range []ha.MemberID{"m2", "m3"} {
+		in := quiet("m2", ha.StateStarting, records(3, rule("m1", 1, counted), of("m1", at(0x9000))))
+		in.Self.CanSave, in.View.Obs.Applied = true, 0x5000
+		me := in.View.Cluster.Member("m2")
+		me.Known, me.Status = false, ha.MemberStatus{}
+		in.View.Cluster.Identity.Timeline = 1
+		if got := ha.Decide(in).Machine.Publishing.Short; (got == 0x9000) != (counted == "m2") {
+			t.Errorf("with a rule for %s, m2 reports Short = %v", counted, got)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/failovers"
 	"github.com/gausskit/gausskit/ha/internal/outage"
 )
 
@@ -33,7 +34,7 @@ func (d grantArbiter) dutyStarting() {
 	writableWithoutGrant := o.Writable && d.c.GrantRev == 0 && id.SystemID != ""
 	switch {
 	case d.ownFormerGrant(), writableWithoutGrant && !d.candidacy.pausedOut() && !d.dataNewerThanRecords():
-		d.acquire(restartCause(o), 0)
+		d.acquire(failovers.RestartCause(o.Running), 0)
 	case d.in.Self.Source != nil && id.SystemID == "":
 		d.createStandbyCluster()
 	case id.SystemID != "":
@@ -44,14 +45,6 @@ func (d grantArbiter) dutyStarting() {
 	case o.Data == DataNone && d.in.Self.CanInit && !d.in.Self.Tags.NeverPromote && !d.in.Self.Tags.Cascade: // create a database only if this member can be its primary
 		d.createDatabase()
 	}
-}
-
-// restartCause describes a term in which a new manager process continues with the same primary.
-func restartCause(o *Observation) string {
-	if !o.Running {
-		return "server was down" // as after a power loss
-	}
-	return "manager restarted"
 }
 
 // createDatabase creates a database once this member has claimed the right to do so. It first

@@ -124,6 +124,9 @@ func (wp *walPosition) publishedReached() Reached {
 	if wp.state != StateStarting || me == nil || !wp.c.numbered() {
 		return Reached{}
 	}
+	if !me.Known && counted(wp.c.Rules, me.Name) && !wp.c.recovering() { // after a forced removal, it may have confirmed anything
+		return Reached{Timeline: wp.c.Reign.Timeline, LSN: lastKnown(wp.c)}
+	}
 	if s := &me.Status; s.State == StateRebuilding || s.Reinit || s.Instance == wp.in.Self.Instance {
 		return Reached{}
 	}

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package failovers evaluates the list of a cluster's recent failovers: how many count towards the failover
-// limit, and which entry a full list drops.
+// limit, and which entry a full list drops. It also names the cause of a term without a failover.
 package failovers
 
 import (
