@@ -83,6 +83,12 @@ func (f formerDurability) isLostIn(name string, now *ha.Cluster) bool {
 	return (replaced || restored) && now.Settings.Durability.K < f.K
 }
 
+// isUnconfirmedRise reports whether the store shows a higher durability than the member has saved. The store may be
+// an old snapshot, and its recovery then only brings back an operator's change.
+func isUnconfirmedRise(saved, now *ha.Cluster) bool {
+	return saved.SettingsRev != 0 && saved.Settings.Durability.K < now.Settings.Durability.K
+}
+
 const durabilityInterval = 2 * time.Second
 
 // watchDurability keeps the alarm until the cluster is as durable as before, or an operator deletes the file. Without
@@ -120,7 +126,9 @@ func (m *Member) checkDurability(store dcs.Store, last *formerDurability) bool {
 		return false
 	}
 	former := cmp.Or(inFile, *last)
-	*last = durabilityOf(c.Cluster, now)
+	if _, saved := c.savedRecords(ctx); !isUnconfirmedRise(&saved, now) {
+		*last = durabilityOf(c.Cluster, now)
+	}
 	if !former.isLostIn(c.Cluster, now) {
 		if inFile.K != 0 {
 			_ = atomicfile.Remove(c.durabilityFile()) // the next check tries again

@@ -27,3 +27,15 @@ func TestLowerDurabilityCountsOnlyWithoutAnOperatorsChange(t *testing.T) {
 		}
 	}
 }
+
+func TestDurabilityOfAnOldSnapshotIsNotRemembered(t *testing.T) {
+	with := func(k int) *ha.Cluster {
+		return &ha.Cluster{SettingsRev: 1, Settings: ha.Settings{Durability: ha.Durability{K: k}}}
+	}
+	if !isUnconfirmedRise(with(0), with(1)) {
+		t.Error("a higher value than in the saved records is remembered")
+	}
+	if isUnconfirmedRise(with(1), with(1)) || isUnconfirmedRise(with(1), with(0)) || isUnconfirmedRise(&ha.Cluster{}, with(1)) {
+		t.Error("a value is ignored although the saved records do not contradict it")
+	}
+}
