@@ -88,7 +88,7 @@ func (c Client) majorPlan(r Record) plan.Plan {
 	p := plan.Plan{
 		Name: fmt.Sprintf("upgrade of %s from PostgreSQL %d to %d", c.Cluster, r.From, r.To),
 		Notes: append([]string{
-			"Writes are blocked during steps 2 and 3. No acknowledged write is lost.",
+			"Writes are blocked during steps 2 and 3. No acknowledged write is lost, but a crash of the server, as on a full disk, empties unlogged tables.",
 			"The upgrade can be undone until step 2 ends. Once a standby has the new version, only a backup can bring the old one back.",
 		}, r.Notes...),
 		Steps: []plan.Step{
