@@ -28,7 +28,8 @@ func (d *decider) status() MemberStatus {
 	st.CanHalt, st.DataCheck = s.CanHalt, d.in.View.Obs.DataCheck
 	st.Reached = d.wal.unshownReached()
 	st.Saves, st.Forked = s.CanSave, d.c.onFork(d.savedRecords())
-	if r := &d.c.Reign; r.Holder == s.Name && r.Promoted && (!d.in.View.ObsKnown || d.in.View.Obs.Data != DataPresent) {
+	showsItsEnd := d.in.View.ObsKnown && d.in.View.Obs.knowsEndOfWAL() && d.wal.shortAsPrimary() == 0
+	if r := &d.c.Reign; r.Holder == s.Name && r.Promoted && d.c.elects() && !showsItsEnd {
 		st.LastLed = lastKnown(d.c)
 	}
 	if !d.in.View.ObsKnown {

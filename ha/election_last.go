@@ -52,6 +52,8 @@ func (c *Cluster) failoverObstacle() string {
 		return ""
 	case !rulesHold(c.Rules, c.Members, votes):
 		return "too few synchronous standbys are running with all their WAL to show that a failover loses no writes"
+	case confirming(c.Rules) && !c.has(func(m *Member) bool { return votes(m) && m.position().compare(confirmedEnd(c.Rules)) >= 0 }):
+		return "no running member has all the WAL that the first primary began with"
 	case markedDegraded(c.Rules) && !c.Reign.Exact:
 		return "the last primary was degraded, and may have the only copy of acknowledged writes"
 	}

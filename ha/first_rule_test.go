@@ -5,6 +5,7 @@ package ha_test
 
 import (
 	"encoding/json"
+	"strings"
 	"testing"
 	"time"
 
@@ -30,6 +31,10 @@ func TestFirstRuleProtectsEarlierWrites(t *testing.T) {
 	}
 	if e := elect(0x5000, ha.Request{Kind: ha.RequestFailover, Force: true}); e.Chosen == "" || e.Loss.Kind == ha.LossSafe {
 		t.Errorf("a forced failover chooses %q with the loss %v, want a member and a loss", e.Chosen, e.Loss)
+	}
+	behind := records(3, func(c *ha.Cluster) { c.Rules = rules })
+	if p := ha.MakePlan("c1", behind, ha.Order{Kind: ha.OrderFailover}, nil); !strings.Contains(p.Refused, "first primary") {
+		t.Errorf("the plan of a failover is refused with %q, want the missing WAL as the cause", p.Refused)
 	}
 	if e := elect(0x6000, ha.Request{}); e.Chosen != "m2" || e.Loss.Kind != ha.LossSafe {
 		t.Errorf("after m2 has caught up, %q is chosen with the loss %v, want m2 and no loss", e.Chosen, e.Loss)

@@ -218,7 +218,7 @@ func (p *Plan) planFailover(c *Cluster, policy Policy) {
 	if m := c.Member(target); m != nil {
 		at := shared(&c.Reign, m)
 		p.Risk = planner.Failover{Target: string(target), Holder: string(c.Reign.Holder), Obstacle: obstacle, Forced: p.Order.Force, Asynchronous: asynchronous(c.Rules),
-			Shared: at, Lost: at.Behind(max(lastKnown(c), c.confirmed())), HolderMayRun: c.Reign.Quorum && !c.Reign.Released,
+			Shared: at, Lost: at.Behind(max(lastKnown(c), c.confirmed(), confirmedEnd(c.Rules).lsn)), HolderMayRun: c.Reign.Quorum && !c.Reign.Released,
 			Unlisted: !c.listed(m.Name, m.Session.Claim), Cascade: m.Status.Tags.Cascade}.Risk()
 	}
 	p.planSuccessor(c, target)

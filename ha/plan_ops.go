@@ -145,7 +145,7 @@ func rulesWithout(c *Cluster, name MemberID) (rules []SyncRule, lost []MemberID)
 			lost = append(lost, r.Primary)
 		}
 		if len(rest) > 0 {
-			rules = append(rules, SyncRule{Primary: r.Primary, K: max(r.K-1, 1), Members: rest})
+			rules = append(rules, SyncRule{Primary: r.Primary, K: max(r.K-1, 1), Members: rest, Timeline: r.Timeline, LSN: r.LSN})
 		}
 	}
 	for _, primary := range lost {

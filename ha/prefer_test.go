@@ -74,9 +74,10 @@ func TestSpreadRecordsRulesBeforeChangingTheSet(t *testing.T) {
 // The status of a replaced host overwrites the only record of the lost primary's position.
 func TestEmptyReplacementOfThePrimaryKeepsTheLagLimit(t *testing.T) {
 	const far = 1 << 40
-	for _, known := range []bool{false, true} {
+	crashed := ha.Observation{Data: ha.DataPresent, SystemID: "db", Role: ha.RolePrimary, Timeline: 4, LSN: 0x2000}
+	for _, o := range []ha.Observation{{}, {Data: ha.DataNone}, crashed} {
 		in := quiet("m1", ha.StateStarting, records(2, of("m1", at(far)), member("m1", func(m *ha.Member) { m.SessionRev, m.Session.Instance = 20, "run1" })))
-		in.View.Obs, in.View.ObsKnown = ha.Observation{Data: ha.DataNone}, known
+		in.View.Obs, in.View.ObsKnown = o, o.Data != ha.DataUnknown
 		published := ha.Decide(in).Machine.Publishing
 		c := records(2, of("m1", func(s *ha.MemberStatus) { *s = published }))
 		if e := ha.Elect(c, ha.Settings{}, nil, time.Minute, ha.Request{}, "m2"); published.LastLed != far || e.Chosen != "" {

@@ -72,8 +72,8 @@ type MemberStatus struct {
 	// Reached is the furthest position that the member has replayed as a standby. It is set only
 	// while Applied does not show that position, as during a restart or after a replay from an archive.
 	Reached Reached `json:"reached,omitzero"`
-	// LastLed is the member's last known position as the latest primary. It is set only while the member
-	// reports no data, as on a replaced host, so that elections can still measure the standbys' lag.
+	// LastLed is the member's last known position as the latest primary. It is set only while LSN may
+	// be lower, as after a crash or on a replaced host, so that elections can still measure the standbys' lag.
 	LastLed LSN `json:"lastLed,omitempty"`
 	// ShortVotes is true if the member won an election with the position in Short but could not
 	// replay its WAL that far. The member then reports that position as LSN and votes with it, but

@@ -169,7 +169,7 @@ func (p *Plan) Remove(c *Cluster) {
 		risk = joinRisk(risk, fmt.Sprintf("writes that only %s and %s have are lost", w.Primary, m.Name))
 	} else if need != "" && risk == "" {
 		risk = fmt.Sprintf("until a primary has replaced the synchronous set, writes may be blocked, and a failover may need force and lose the writes that only %s has confirmed. "+
-			"A member that returns under its name does not vote until it has caught up with the primary", m.Name)
+			"Until then, give its name to no host with older data", m.Name)
 	}
 	switch {
 	case need != "" && !o.Force:
