@@ -65,7 +65,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	}
 	c, err := e.control.Read(ctx)
 	switch {
-	case errors.Is(err, ErrVersion) && spec.Copy && !e.dir.HoldsOneOf(log.SystemID, spec.GivenUp):
+	case errors.Is(err, ErrVersion) && spec.Copy && !e.holdsOneOf(log.SystemID, spec.GivenUp):
 		return e.copyOverUnreadable(ctx, spec, err)
 	case err != nil && spec.Copy && ctx.Err() == nil:
 		// The data can be neither identified nor started, and the caller has chosen to discard it.

@@ -6,8 +6,11 @@ package postgres
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strconv"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/restore"
 	"github.com/gausskit/gausskit/internal/setaside"
 )
 
@@ -28,6 +31,11 @@ func (e *Engine) moveAside() error {
 		return fmt.Errorf("%w: a server is running on the data; stop it first", ha.ErrCannotCopy)
 	}
 	return setaside.Foreign(e.cfg.DataDir, e.cfg.RunDir, e.dir.Owner, e.log)
+}
+
+// holdsOneOf reports whether the data has one of the given system identifiers. It needs no programs.
+func (e *Engine) holdsOneOf(systemIDs ...string) bool {
+	return slices.Contains(systemIDs, strconv.FormatUint(restore.Records{DataDir: e.cfg.DataDir}.SystemID(), 10))
 }
 
 // copyOverUnreadable replaces another database of a major version that is not installed. The member was not fenced,

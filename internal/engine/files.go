@@ -70,17 +70,7 @@ func Within(dir, path string) bool {
 
 // ResolvesWithin is like [Within], but also follows the symbolic links in the parts of both paths that exist.
 func ResolvesWithin(dir, path string) bool {
-	return Within(dir, path) || Within(resolveExisting(dir), resolveExisting(path))
-}
-
-func resolveExisting(path string) string {
-	if target, err := filepath.EvalSymlinks(path); err == nil {
-		return target
-	}
-	if parent := filepath.Dir(path); parent != path {
-		return filepath.Join(resolveExisting(parent), filepath.Base(path))
-	}
-	return path
+	return Within(dir, path) || Within(resolve(dir), resolve(path))
 }
 
 // MakeDir creates a directory that only the server's user can access. Missing parents are created

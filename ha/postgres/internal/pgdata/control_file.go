@@ -10,8 +10,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"slices"
-	"strconv"
 	"sync"
 	"time"
 
@@ -137,11 +135,4 @@ func (d *Dir) CleanEnd(c Control) (ha.LSN, error) {
 		return 0, fmt.Errorf("last checkpoint record at %v: invalid length %d", c.Checkpoint, n)
 	}
 	return c.RecordEnd(c.Checkpoint, n), nil
-}
-
-// HoldsOneOf reports whether the data has one of the given system identifiers. It needs no programs, because the
-// control file of every version begins with the identifier.
-func (d *Dir) HoldsOneOf(systemIDs ...string) bool {
-	data, err := os.ReadFile(d.Path("global/pg_control"))
-	return err == nil && len(data) >= 8 && slices.Contains(systemIDs, strconv.FormatUint(binary.NativeEndian.Uint64(data), 10))
 }
