@@ -281,7 +281,7 @@ func (d *decider) follow(a Action) {
 
 // orderRejoin rewinds or replaces the data.
 func (d *decider) orderRejoin(a Action) {
-	if o := &d.in.View.Obs; d.server.hasGivenUpData() || (a.Copy && o.Data == DataPresent && o.SystemID == "") { // the engine may know better
+	if o := &d.in.View.Obs; d.server.hasGivenUpData() || (a.Copy && o.Data == DataPresent && o.SystemID == "") { // only the engine can identify such data
 		a.GivenUp = d.c.Identity.GivenUp
 	}
 	a.SetAside = d.server.otherDatabase() && d.jobStatus.replacesForeign()

@@ -421,7 +421,7 @@ func TestPlansOfMaintenanceRequests(t *testing.T) {
 		{"switchover to the best, not in downtime", led(3, inDowntime("m2", 0)), ha.Order{Kind: ha.OrderSwitchover}, "", "m3 acquires", ""},
 
 		{"remove", led(3, gone("m2")), remove, "", "delete the status and the downtime of m2", ""},
-		{"remove one whose server may run", led(3, gone("m2")), remove, "", "its server is not stopped", ""},
+		{"remove one whose server may run", led(3, gone("m2")), remove, "", "leave its database server as it is", ""},
 		{"forced failover after the removal of the last primary", records(3, gone("m2"), rule("m1", 1, "m2", "m3"), func(c *ha.Cluster) { c.Members = c.Members[1:] }),
 			forced(ha.Order{Kind: ha.OrderFailover, To: "m3"}), "", "m3 acquires", "acknowledged writes may be lost"},
 		{"forced failover behind another standby", records(3, rule("m1", 1, "m2", "m3"), of("m2", func(s *ha.MemberStatus) { s.LSN, s.Applied = 0x6000, 0x6000 })),

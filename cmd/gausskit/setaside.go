@@ -83,7 +83,7 @@ func setAsideResult(cfg *member.Config, done member.SetAsidePlan, undo string) s
 	if cfg.Setup.Create {
 		text += "  - remove setup.create; a member that has it and lacks setup.restore creates an empty database\n"
 	} else if !cfg.Witness {
-		text += "For a new, empty database instead, set setup.create: true and an empty WAL archive.\n"
+		text += "For a new, empty database instead, set setup.create: true and use an empty WAL archive.\n"
 	}
 	return text
 }

@@ -259,7 +259,7 @@ func (p *Plan) addRisks(r *Record, s *ha.ClusterStatus) {
 		protects, wasOff := name == "fsync" || name == "full_page_writes", isOff(r.Current.Parameters[name])
 		risk(protects && isBool && !on, "without %s, a power loss can corrupt the database; run gausskit reinit for a member whose host crashes meanwhile", name)
 		risk(protects && wasOff && (on || !isBool), "%s was off, so a power loss can corrupt the database until the data is on disk: "+
-			"wait until gausskit status shows no unsafe-setting or, on openGauss, run CHECKPOINT and then sync on every host", name)
+			"wait until the alarm unsafe-setting has cleared or, on openGauss, run CHECKPOINT and then sync on every host", name)
 		risk(on && (name == "zero_damaged_pages" || name == "ignore_checksum_failure" || name == "ignore_invalid_pages"), "%s hides damage, and can destroy the rows in a damaged page", name)
 		endsArchiving := isOff(p.After.Parameters[name]) || (archives(r.Current) && !archives(p.After))
 		risk(name == "archive_mode" && endsArchiving, "no WAL is archived unless the member files set archive_mode, so a restore cannot reach later changes")

@@ -116,7 +116,7 @@ func (j *Job) otherTarget() string {
 	if used == "" || used == j.requested() {
 		return ""
 	}
-	return fmt.Sprintf("setup.restore of this member asks for %s, but the database was restored to %s; "+
+	return fmt.Sprintf("setup.restore in a member file asks for %s, but the database was restored to %s; "+
 		"restore again with the same setup.restore on all hosts, or remove that key to keep this database", j.requested(), used)
 }
 

@@ -141,7 +141,7 @@ func OtherDatabase(own, named string) string {
 
 // CannotCreate describes a member without data that may not create the cluster's database.
 const CannotCreate = "the cluster has no database, and this member does not create one, because a backup may exist. Start a member that has the data, " +
-	"or add setup.restore to the member file and restart the member. For a new, empty database, set setup.create and an empty WAL archive instead"
+	"or add setup.restore to the member file and restart the member. For a new, empty database, set setup.create instead, and use an empty WAL archive"
 
 // LostWAL returns the message that tells operators about a member's missing WAL.
 func LostWAL(had wal.LSN) string {

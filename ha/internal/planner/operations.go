@@ -150,7 +150,7 @@ func (p *Plan) Remove(c *Cluster) {
 	}
 	p.Steps = []string{fmt.Sprintf("delete the status and the downtime of %s; if its manager is started again, it rejoins as an ordinary member", m.Name)}
 	if m.Running { // as its manager last reported
-		p.step("its server is not stopped: stop it yourself before another host takes the name, or a failover can lose the commits that it confirms")
+		p.step("leave its database server as it is: stop that server yourself before another host uses the name, or a failover can lose commits")
 	}
 	need, risk := "", ""
 	switch {
@@ -169,7 +169,7 @@ func (p *Plan) Remove(c *Cluster) {
 		risk = joinRisk(risk, fmt.Sprintf("writes that only %s and %s have are lost", w.Primary, m.Name))
 	} else if need != "" && risk == "" {
 		risk = fmt.Sprintf("until a primary has replaced the synchronous set, writes may be blocked, and a failover may need force and lose the writes that only %s has confirmed. "+
-			"Until then, give its name to no host with older data", m.Name)
+			"Until then, do not reuse its name for a host with older data", m.Name)
 	}
 	switch {
 	case need != "" && !o.Force:
