@@ -27,7 +27,7 @@ func TestRestoreBesideAForeignTimeline(t *testing.T) {
 		return m, m.engine.Init(p.ctx)
 	}
 	beforeCopy := time.Now()
-	copyDir := p.restoreElsewhere("copy", "00000002.history")
+	copied := p.restoreElsewhere("copy", "00000002.history")
 	// So far, the archive is that of a deliberate restore.
 	_, err := run("r0")
 	must(t, err)
@@ -40,6 +40,15 @@ func TestRestoreBesideAForeignTimeline(t *testing.T) {
 	if _, err := run("r1"); !strings.Contains(fmt.Sprint(err), "set timeline: 1 in setup.restore") {
 		t.Fatalf("got %v, want an error that names timeline 1", err)
 	}
+	// A later commit of the copy does not make its timeline the cluster's.
+	copied.byHand(p.ctx, t, "-c", "archive_mode=on")
+	eventually(p.ctx, t, func() bool { return copied.Write(p.ctx, "later") == nil })
+	copied.fill(p.ctx, t, "later copy", 1)
+	eventually(p.ctx, t, func() bool { return len(copied.waiting(t)) == 0 })
+	must(t, copied.engine.Stop(p.ctx, ha.StopImmediate))
+	if _, err := run("r4"); !strings.Contains(fmt.Sprint(err), "set timeline: 1 in setup.restore") {
+		t.Fatalf("after a later commit of the copy: got %v, want an error that names timeline 1", err)
+	}
 	runUntil := func(name ha.MemberID, target time.Time) error {
 		m := newMember(t, p.base, name)
 		m.cfg.Restore = ha.Restore{Run: []string{"/bin/cp", "-a", p.backup + "/.", "."}, Time: target}
@@ -47,7 +56,7 @@ func TestRestoreBesideAForeignTimeline(t *testing.T) {
 		return m.engine.Init(p.ctx)
 	}
 	must(t, runUntil("r2", beforeCopy))
-	promotion, err := os.Stat(filepath.Join(copyDir, "pg_wal/00000002.history"))
+	promotion, err := os.Stat(filepath.Join(copied.cfg.DataDir, "pg_wal/00000002.history"))
 	must(t, err)
 	if err := runUntil("r3", promotion.ModTime()); !strings.Contains(fmt.Sprint(err), "set timeline: 1 in setup.restore") {
 		t.Fatalf("a restore to a time on the copy's timeline got %v, want an error that names timeline 1", err)

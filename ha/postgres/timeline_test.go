@@ -45,7 +45,7 @@ func newArchivingPair(t *testing.T, file string) *archivingPair {
 
 // restoreElsewhere restores the backup outside the cluster, but keeps the cluster's settings. It then
 // writes the row "foreign", and archives the new timeline.
-func (p *archivingPair) restoreElsewhere(name ha.MemberID, history string) (dataDir string) {
+func (p *archivingPair) restoreElsewhere(name ha.MemberID, history string) *member {
 	p.Helper()
 	p.primary.fill(p.ctx, p, "before "+string(name), 2)
 	eventually(p.ctx, p, func() bool { return len(p.primary.waiting(p)) == 0 })
@@ -57,7 +57,7 @@ func (p *archivingPair) restoreElsewhere(name ha.MemberID, history string) (data
 	r.fill(p.ctx, p, string(name), 2)
 	eventually(p.ctx, p, func() bool { return p.archive.has(history) && len(r.waiting(p)) == 0 })
 	must(p, r.engine.Stop(p.ctx, ha.StopImmediate))
-	return r.cfg.DataDir
+	return r
 }
 
 // fetched copies a file from the archive into a member's pg_wal. Earlier releases allowed the

@@ -48,19 +48,26 @@ func (e *ending) checkTimeline(ctx context.Context, plan Recovery, end ha.Restor
 		return e.checkOwnRecords(ctx, end)
 	}
 	left, last, err := e.latestLeft(ctx, dir, followed)
-	if err != nil || left == 0 || !last.After(time.Unix(0, end.LastCommit)) {
+	if err != nil || left == 0 {
 		return err
 	}
-	// A failed primary can have commits that its successor never received, but they precede the promotion.
-	if began, err := e.beginning(ctx, followed); err != nil || !last.After(began) {
+	if began, err := e.beginning(ctx, followed); err != nil || !wasLive(last, began, end) {
 		return err
 	}
 	advice := fmt.Sprintf("set timeline: %d in setup.restore to restore those commits, or timeline: %d to accept their loss", left, e.timeline)
 	if j.scratch != "" {
 		advice = "follow gausskit explain foreign-timeline"
 	}
-	return fmt.Errorf("the restore followed timeline %d to %s, but timeline %d has later commits, up to %s; %s",
+	return fmt.Errorf("the restore followed timeline %d to %s, but timeline %d has commits that were not restored, up to %s; %s",
 		e.timeline, end, left, last.Format(time.DateTime+"-07"), advice)
+}
+
+// wasLive reports whether a timeline that was not replayed, and whose last commit has the given time, may be the
+// cluster's. A failed primary can have commits that its successor never received, but they precede the promotion.
+// An isolated one writes commits that it cannot acknowledge, but its successor outlasts it. A restored copy
+// replaces no primary, so its commits prove nothing.
+func wasLive(last time.Time, followed walfile.Beginning, end ha.RestoreEnd) bool {
+	return last.After(followed.Time) && (followed.Restored || last.After(time.Unix(0, end.LastCommit)))
 }
 
 // checkOwnRecords compares the end of the replay with the member's WAL, if the member still has it. A
@@ -167,13 +174,13 @@ func (e *ending) lastSegment(ctx context.Context, timeline uint32, from ha.LSN) 
 	}
 }
 
-// beginning returns the time at which the last timeline of a lineage began, or zero.
-func (e *ending) beginning(ctx context.Context, l lineage) (time.Time, error) {
+// beginning returns how the last timeline of a lineage began.
+func (e *ending) beginning(ctx context.Context, l lineage) (walfile.Beginning, error) {
 	log, err := e.fetchLog(ctx, l.timeline(), l.start())
 	if err != nil {
-		return time.Time{}, err
+		return walfile.Beginning{}, err
 	}
-	return log.FirstTime(ctx, l.start())
+	return log.Beginning(ctx, l.start())
 }
 
 // fetchLog fetches the segment that contains a position, and the next one for its last record. The log

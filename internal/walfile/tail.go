@@ -57,13 +57,21 @@ func (l *Log) Tail(ctx context.Context, from wal.LSN) (tail Tail, err error) {
 	return tail, nil
 }
 
-// FirstTime returns the time in the first record after a position that has one, or zero. At the
-// start of a timeline, that is the time of the promotion. It returns an error only if ctx is done.
-func (l *Log) FirstTime(ctx context.Context, from wal.LSN) (first time.Time, err error) {
-	err = l.each(ctx, from, func(rec record, _ wal.LSN) {
-		if first.IsZero() {
-			first = rec.time
+// Beginning describes how a PostgreSQL timeline began.
+type Beginning struct {
+	Time time.Time // zero if unknown
+	// Restored is true if a recovery ended by itself, which writes a shutdown checkpoint. The promotion of a
+	// standby writes an end-of-recovery record instead (PerformRecoveryXLogAction in xlog.c).
+	Restored bool
+}
+
+// Beginning reads the first record with a time after the start of a timeline. It returns an error only if
+// ctx is done.
+func (l *Log) Beginning(ctx context.Context, start wal.LSN) (b Beginning, err error) {
+	err = l.each(ctx, start, func(rec record, _ wal.LSN) {
+		if b.Time.IsZero() && !rec.time.IsZero() {
+			b = Beginning{Time: rec.time, Restored: rec.shutdown}
 		}
 	})
-	return first, err
+	return b, err
 }
