@@ -39,6 +39,8 @@ type Member struct {
 
 	password atomic.Pointer[string] // the configured replication password, once the HTTP server accepts its keys
 
+	pageDamage atomic.Pointer[pageDamage] // found before the current rejoin
+
 	tookOver atomic.Bool             // the node has left shadow mode
 	observer atomic.Pointer[ha.Node] // answers health checks after a hand-back; nil until then
 
@@ -105,7 +107,9 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	if serr == nil {
 		m.store = store
 	}
-	engine, eerr := newEngine(&cfg, m.log.Logger, m.parameters.engineOptions())
+	opts := m.parameters.engineOptions()
+	opts.rejoinHook = m.beforeRejoin(store, opts.rejoinHook)
+	engine, eerr := newEngine(&cfg, m.log.Logger, opts)
 	if eerr == nil {
 		m.engine = engine
 	}
@@ -144,7 +148,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	m.address = node.ManagerAddress
 	node.Hook = hook(m.Config) // picks up reloads
 	checker := m.newDataChecker(store)
-	node.CheckData, node.CheckSource = checker.State, checker.CheckSource
+	node.CheckData, node.CheckSource = checker.State, m.checkSource(store, checker)
 	m.copyServerLog()
 	if m.node, err = m.startNode(ctx, node); err != nil {
 		return nil, err

@@ -37,6 +37,8 @@ type Finding struct {
 	// Outvoted is true if the only evidence is that the other members have different rows. They may have been
 	// copied from one damaged member.
 	Outvoted bool `json:"outvoted,omitempty"`
+	// Outdated is true if a standby has a newer page, which reading the relation here could overwrite.
+	Outdated bool `json:"outdated,omitempty"`
 }
 
 // Methods are the parts of a full check that do not always run.
@@ -86,8 +88,10 @@ func (v Verdict) applyTo(known []Finding) []Finding {
 			}
 			known[i].Needs = known[i].Needs.union(f.Needs)
 			known[i].Outvoted = known[i].Outvoted && f.Outvoted
+			known[i].Outdated = known[i].Outdated || f.Outdated
 		} else if len(known) < maxFindings {
-			known = append(known, Finding{f.Object, excerpt.Shorten(f.Cause, maxCause), f.Needs, f.Rebuildable, f.Outvoted})
+			f.Cause = excerpt.Shorten(f.Cause, maxCause)
+			known = append(known, f)
 		}
 	}
 	return known

@@ -153,6 +153,9 @@ func (a *Agent) answerInquiries(ctx context.Context, s dcs.Snapshot) (again bool
 // inspect runs the quick check, and returns the answer to an inquiry. It includes earlier findings,
 // which a sample can miss.
 func (a *Agent) inspect(ctx context.Context) inquiry {
+	if known := a.damagedTables(); slices.ContainsFunc(known, func(f Finding) bool { return f.Outdated }) {
+		return inquiry{Source: a.cfg.Member, Answered: true, Damage: known}
+	}
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	m := readMark(a.cfg.RunDir)

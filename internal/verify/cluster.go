@@ -36,6 +36,8 @@ type Options struct {
 	Tables    []string // as in a [Finding], or without "public."; all if empty
 	// Quick runs [Quick] on each member, and compares no rows.
 	Quick bool
+	// PagesOnly compares the sampled pages of the members on disk, and checks nothing else.
+	PagesOnly bool
 	// AllIndexed makes amcheck also check that every row has its B-tree entries.
 	AllIndexed bool
 	// Rate limits the bytes per second that each member checks. 0 means no limit.
@@ -94,6 +96,7 @@ type run struct {
 	result   Result
 	members  []*member // the primary comes first
 	progress Progress
+	short    []Finding // see [run.noteShortFiles]
 }
 
 // Cluster checks the members and compares them. An error means that the check did not reach its end;
@@ -107,11 +110,12 @@ func Cluster(ctx context.Context, o Options) (Result, error) {
 		}
 		return r.check(ctx)
 	})
+	r.reportShortFiles()
 	for _, m := range r.members {
 		m.Complete = m.Complete && err == nil
 		r.result.Members = append(r.result.Members, m.Member)
 	}
-	advise(&r.result, o.Quick || len(o.Databases)+len(o.Tables) > 0)
+	advise(&r.result, o.Quick || o.PagesOnly || len(o.Databases)+len(o.Tables) > 0)
 	return r.result, err
 }
 
@@ -151,6 +155,9 @@ func (r *run) check(ctx context.Context) error {
 		return err
 	} else if outdated {
 		r.stopAtOutdated()
+		return nil
+	}
+	if r.PagesOnly {
 		return nil
 	}
 	if r.Quick {

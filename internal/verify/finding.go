@@ -47,6 +47,8 @@ type Finding struct {
 	Unlogged bool `json:"unlogged,omitempty"`
 	// Undecided is true if Member differs from the primary, and no third member shows which is right.
 	Undecided bool `json:"undecided,omitempty"`
+
+	compared bool // only a comparison of the members shows this damage
 }
 
 // Damaged reports whether the finding is damage.

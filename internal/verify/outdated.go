@@ -15,6 +15,9 @@ import (
 //
 // A checkpoint has written every change before its redo position. If a standby's page has such a change and the
 // primary's page does not, the primary's page is outdated, whatever the workload and the standby's lag.
+//
+// The same sample shows a file that has lost its end. That needs two standbys with the same page, because a single
+// one may itself have an older file, from before a VACUUM.
 
 // findOutdated reports the outdated pages of the primary, and whether there are any.
 func (r *run) findOutdated(ctx context.Context, databases []string, hellos map[*member]*reply) (bool, error) {
@@ -54,10 +57,14 @@ func (r *run) compareSamples(ctx context.Context, database string, sample *pageS
 	if err != nil {
 		return err
 	}
+	witnesses := map[string]string{} // of each page that the primary lacks
 	for _, m := range standbys {
 		a := replies[m]
 		if a == nil || a.Sample == nil || len(a.Sample.Files) == 0 {
 			continue
+		}
+		if err := r.noteShortFiles(ctx, database, m.Name, a.Sample, witnesses); err != nil {
+			return err
 		}
 		older, err := r.askPrimary(ctx, request{Op: opOlder, Sample: a.Sample})
 		if err != nil {
@@ -66,10 +73,8 @@ func (r *run) compareSamples(ctx context.Context, database string, sample *pageS
 		if older.Sample == nil || len(older.Sample.Files) == 0 {
 			continue
 		}
-		if r.Unchanged != nil {
-			if err := r.Unchanged(ctx); err != nil {
-				return err
-			}
+		if err := r.checkUnchanged(ctx); err != nil {
+			return err
 		}
 		for _, f := range older.Sample.Files {
 			r.report(r.primary(), Finding{Database: database, Relation: f.Table, Kind: OutdatedPage,
@@ -79,6 +84,39 @@ func (r *run) compareSamples(ctx context.Context, database string, sample *pageS
 		}
 	}
 	return nil
+}
+
+// noteShortFiles collects the files in which a standby is the second to have a page that the primary lacks.
+func (r *run) noteShortFiles(ctx context.Context, database, standby string, sample *pageSample, witnesses map[string]string) error {
+	for _, f := range sample.Files {
+		page := fmt.Sprint(f.Path, f.Beyond)
+		if first := witnesses[page]; first == "" {
+			witnesses[page] = standby
+		} else if len(f.Beyond) > 0 && len(r.short) < maxFindings {
+			if err := r.checkUnchanged(ctx); err != nil {
+				return err
+			}
+			r.short = append(r.short, Finding{Database: database, Relation: f.Table, Kind: TruncatedFile, compared: true,
+				Detail: fmt.Sprintf("file %s has %d blocks, but %s and %s have rows in block %d", f.Path, f.Blocks, first, standby, f.Beyond.at(0))})
+		}
+	}
+	return nil
+}
+
+func (r *run) checkUnchanged(ctx context.Context) error {
+	if r.Unchanged == nil {
+		return nil
+	}
+	return r.Unchanged(ctx)
+}
+
+// reportShortFiles reports the short files of tables in which the check has found no other damage.
+func (r *run) reportShortFiles() {
+	for _, f := range r.short {
+		if f.Member = r.Primary; !slices.ContainsFunc(r.result.Findings, f.hasDamagedTable) {
+			r.report(r.primary(), f)
+		}
+	}
 }
 
 // stopAtOutdated ends a check before it has read any rows.

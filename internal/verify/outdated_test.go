@@ -51,3 +51,46 @@ func TestOutdatedFileIsNotSentToTheStandbys(t *testing.T) {
 		t.Errorf("check of another table: findings %v and members %v, want a complete check without findings", result.Findings, result.Members)
 	}
 }
+
+// TestShortFileIsFoundByTwoStandbys cuts tables between pages. They have no index and no visibility map, so the
+// primary cannot notice that by itself.
+func TestShortFileIsFoundByTwoStandbys(t *testing.T) {
+	longtest.Skip(t, "restarts real servers")
+	c := pgtest.New(t, "autovacuum = off")
+	p := c.Primary
+	a, b := c.Standby("a", p), c.Standby("b", p)
+	for _, table := range []string{"cut", "emptied", "vacuumed"} {
+		p.SQL("CREATE TABLE " + table + " AS SELECT generate_series(1, 20000) n")
+	}
+	p.SQL("CHECKPOINT")
+	o := serve(t, c)
+	settle(c)
+	cutTo := func(blocks int64) func(testing.TB, string) {
+		return func(t testing.TB, path string) { must(t, os.Truncate(path, blocks*8192)) }
+	}
+	all := []damage{{"cut", "", verify.TruncatedFile, cutTo(50)}, {"emptied", "", verify.TruncatedFile, cutTo(0)}}
+	plant(t, p, all)
+	settle(c)
+	for _, o.Quick = range []bool{true, false} {
+		o.PagesOnly = !o.Quick
+		result := check(t, o)
+		wantDamage(t, result.Findings, "p", all)
+		if v := result.Verdict(o, result.Members[0], nil); len(v.Findings) != 2 || !v.Findings[0].Needs.Comparison {
+			t.Errorf("verdict %+v, want two findings that only a comparison clears", v)
+		}
+	}
+
+	alone := o
+	alone.Standbys = []string{"a"}
+	if found := check(t, alone).Damage(); len(found) > 0 {
+		t.Errorf("with one standby: found %v, want nothing", found)
+	}
+
+	a.SQL("SELECT pg_wal_replay_pause()")
+	b.SQL("SELECT pg_wal_replay_pause()")
+	p.SQL("DELETE FROM vacuumed WHERE n > 100", "VACUUM vacuumed")
+	o.Databases, o.Tables = []string{"postgres"}, []string{"vacuumed"}
+	if found := check(t, o).Damage(); len(found) > 0 {
+		t.Errorf("with a VACUUM that the standbys have not replayed: found %v, want nothing", found)
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"hash/fnv"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/wal"
@@ -17,7 +18,7 @@ import (
 // pageSample describes sampled pages of some tables; see [run.findOutdated].
 type pageSample struct {
 	Redo     wal.LSN       `json:"redo,omitempty"`     // of the primary's last checkpoint
-	Position wal.LSN       `json:"position,omitempty"` // the end of its flushed WAL
+	Position wal.LSN       `json:"position,omitempty"` // the end of its WAL after the files were measured
 	Timeline int64         `json:"timeline,omitempty"`
 	Started  int64         `json:"started,omitempty"` // when the primary's server started, in Unix seconds
 	Files    []sampledFile `json:"files,omitempty"`
@@ -30,6 +31,7 @@ type sampledFile struct {
 	Blocks int64   `json:"blocks,omitempty"` // on the primary; selects the sample
 	Digest uint64  `json:"digest,omitempty"` // of the primary's stamps
 	Stamps numbers `json:"stamps,omitempty"` // block, WAL position and rows of each stamp
+	Beyond numbers `json:"beyond,omitempty"` // the stamp of a standby's page past the end of the primary's file
 }
 
 // stamp identifies the version of a table's page.
@@ -68,14 +70,18 @@ func digestOf(stamps []stamp) uint64 {
 
 // readStamps reads the sample of a file from disk. It omits invalid and missing pages, which other checks report.
 func (s *session) readStamps(ctx context.Context, f sampledFile) []stamp {
+	return s.stampsOf(ctx, f.Path, sampleOf(f.Blocks))
+}
+
+func (s *session) stampsOf(ctx context.Context, file string, spans []span) []stamp {
 	var stamps []stamp
-	if !filepath.IsLocal(f.Path) {
+	if !filepath.IsLocal(file) {
 		return nil
 	}
 	buffer := make([]byte, s.blockSize)
-	for _, sp := range sampleOf(f.Blocks) {
+	for _, sp := range spans {
 		for block := sp.From; block < sp.To; block++ {
-			path, offset := s.locate(&relation{path: f.Path}, block)
+			path, offset := s.locate(&relation{path: file}, block)
 			data, err := s.readInto(ctx, path, offset, buffer)
 			if err != nil || len(data) < len(buffer) {
 				return stamps
@@ -121,13 +127,13 @@ func (w *worker) sampleTables(ctx context.Context, q request, a *reply) {
 	if err != nil || len(entries) == 0 || s.standby {
 		return
 	}
-	v, err := s.queryRow(ctx, `SELECT redo_lsn - '0/0', l - '0/0', ('x' || left(pg_walfile_name(l), 8))::bit(32)::bigint,
-  ceil(extract(epoch FROM pg_postmaster_start_time())) FROM pg_control_checkpoint(), pg_current_wal_flush_lsn() l`)
+	v, err := s.queryRow(ctx, `SELECT redo_lsn - '0/0', ('x' || left(pg_walfile_name(pg_current_wal_flush_lsn()), 8))::bit(32)::bigint,
+  ceil(extract(epoch FROM pg_postmaster_start_time())) FROM pg_control_checkpoint()`)
 	if err != nil {
 		return
 	}
 	s.findDataDir(ctx)
-	a.Sample = &pageSample{Redo: wal.LSN(v.int(0)), Position: wal.LSN(v.int(1)), Timeline: v.int(2), Started: v.int(3)}
+	sample := &pageSample{Redo: wal.LSN(v.int(0)), Timeline: v.int(1), Started: v.int(2)}
 	for _, e := range entries {
 		if a.LastOID = e.OID; e.Kind == kindIndex || e.isSequence() || !e.isSelected(q.Tables) {
 			continue
@@ -137,13 +143,13 @@ func (w *worker) sampleTables(ctx context.Context, q request, a *reply) {
 			continue
 		}
 		f := sampledFile{Table: e.Table, Path: r.path, Blocks: r.blocks}
-		if stamps := s.readStamps(ctx, f); len(stamps) > 0 {
-			f.Digest = digestOf(stamps)
-			a.Sample.Files = append(a.Sample.Files, f)
+		f.Digest = digestOf(s.readStamps(ctx, f))
+		if sample.Files = append(sample.Files, f); len(sample.Files) == batchItems {
+			break
 		}
-		if len(a.Sample.Files) == batchItems {
-			return
-		}
+	}
+	if sample.Position, err = s.position(ctx); err == nil {
+		a.Sample = sample
 	}
 }
 
@@ -178,21 +184,37 @@ func (s *session) flushSinceStart(ctx context.Context, primary *pageSample) {
 // differingStamps returns a standby's stamps that the primary must have on disk, for the files that differ.
 func (s *session) differingStamps(ctx context.Context, primary *pageSample) *pageSample {
 	own := &pageSample{}
+	replayed := sync.OnceValue(func() bool {
+		return s.await(ctx, request{After: primary.Position, WaitMillis: sampleWait.Milliseconds()}) == nil && s.standby
+	})
 	for _, f := range primary.Files {
-		stamps := s.readStamps(ctx, f)
-		if digestOf(stamps) == f.Digest {
-			continue
-		}
-		for _, st := range stamps {
-			if st.lsn <= uint64(primary.Redo) {
-				f.Stamps = append(f.Stamps, st.block, st.lsn, st.rows)
+		if stamps := s.readStamps(ctx, f); digestOf(stamps) != f.Digest {
+			for _, st := range stamps {
+				if st.lsn <= uint64(primary.Redo) {
+					f.Stamps = append(f.Stamps, st.block, st.lsn, st.rows)
+				}
 			}
 		}
-		if len(f.Stamps) > 0 {
+		// VACUUM or TRUNCATE may have shortened the primary's file, so only a result after the replay counts.
+		if s.stampBeyond(ctx, f, primary.Redo) != nil && replayed() {
+			f.Beyond = s.stampBeyond(ctx, f, primary.Redo)
+		}
+		if len(f.Stamps)+len(f.Beyond) > 0 {
 			own.Files = append(own.Files, f)
 		}
 	}
 	return own
+}
+
+// stampBeyond returns the stamp of a page past the end of the primary's file that had rows before a checkpoint,
+// or nil.
+func (s *session) stampBeyond(ctx context.Context, f sampledFile, redo wal.LSN) numbers {
+	for _, st := range s.stampsOf(ctx, f.Path, []span{{f.Blocks, f.Blocks + sampleBlocks}}) {
+		if st.rows != 0 && st.lsn <= uint64(redo) {
+			return numbers{st.block, st.lsn, st.rows}
+		}
+	}
+	return nil
 }
 
 // olderPages returns the files in which a page with rows precedes a standby's, each with the first such stamp.

@@ -12,7 +12,7 @@ import (
 // Record returns the finding as a manager keeps it. allIndexed is the option of the check.
 func (f Finding) Record(allIndexed bool) datacheck.Finding {
 	r := datacheck.Finding{Object: datacheck.Object{Database: f.Database, Relation: f.Relation}, Cause: f.Detail, Rebuildable: f.Rebuildable}
-	r.Outvoted = f.Kind == RowsDiffer
+	r.Outvoted, r.Outdated, r.Needs.Comparison = f.Kind == RowsDiffer, f.Kind == OutdatedPage, f.compared
 	if f.Part != "" {
 		r.Cause = f.Part + ": " + r.Cause
 	}
@@ -33,7 +33,7 @@ func (r Result) Verdict(o Options, m Member, known []datacheck.Object) (v datach
 			v.Findings = append(v.Findings, f.Record(o.AllIndexed))
 		}
 	}
-	if o.Quick || !m.Complete || r.Omitted > 0 {
+	if o.Quick || o.PagesOnly || !m.Complete || r.Omitted > 0 {
 		return v
 	}
 	allCompared := !o.Partial && !slices.ContainsFunc(r.Members, func(m Member) bool { return !m.Complete })
