@@ -54,7 +54,7 @@ func (d *decider) addServerStatus(st *MemberStatus) {
 	st.Capacity, st.Configured = o.Capacity, o.Configured
 	st.LogicalSlots, st.Admits, st.ForeignTimeline = o.LogicalSlots, o.Admits, o.ForeignTimeline
 	st.Timeline, st.LSN, st.Applied, st.Unfit = o.Timeline, o.LSN, o.Applied, o.Unfit
-	st.Untaken, st.RecoveryTime = o.Untaken, o.RecoveryTime
+	st.Untaken, st.RecoveryTime, st.Origin = o.Untaken, o.RecoveryTime, o.origin()
 	if d.c.numbered() && d.recovery.hasSaved() && d.c.unknownTimeline(o.SystemID, o.Timeline) {
 		st.Forked = true
 	}

@@ -29,7 +29,7 @@ var reasonDescriptions = map[Reason]string{ // read-only
 	ReasonUnfit:       "one of its probes has failed",
 	ReasonObjected:    "a probe of another member forbids it",
 	ReasonCascadeLast: "it is a cascade standby, and other members take precedence",
-	ReasonStrayed:     "it is not known to have the WAL of the primary that was taken over",
+	ReasonStrayed:     "its timeline is not known to be the cluster's",
 	ReasonMinority:    "its group is in minority mode",
 	ReasonNotRunning:  "its server is not running",
 	ReasonNotJoined:   "its server has not joined the other members yet",

@@ -248,7 +248,7 @@ func onForeignTimeline(c *Cluster, m *Member) bool {
 		return true // the member followed a primary that was promoted without applying all its WAL
 	}
 	offAdoptedTimeline := r.Adopted && at != c.adopted() && (r.Promoted || at <= c.Identity.Timeline)
-	return offAdoptedTimeline || c.partners(at) || c.forked(m)
+	return offAdoptedTimeline || c.partners(at) || c.forked(m) || c.onNamesake(m)
 }
 
 // partners reports whether a timeline was created by the partner cluster since its promotion. It

@@ -180,7 +180,7 @@ const (
 	ReasonObjected                       // another member's probe vetoes the promotion
 	ReasonCascade                        // cascade standby that may not be promoted
 	ReasonCascadeLast                    // cascade standby that is promoted only when no other member can be
-	ReasonStrayed                        // the primary was adopted from another HA tool, and the member is not known to have replicated from it
+	ReasonStrayed                        // the member's timeline may not be the cluster's, as after a take-over or a promotion by hand
 	ReasonNoVote                         // the member's DCF node is a logger, is passive, or has no vote, so it cannot be elected
 	ReasonMinority                       // a member of its DCF group runs in minority mode
 	ReasonNotRunning                     // its server is not running

@@ -59,7 +59,7 @@ func (d grantArbiter) mayAcquire() bool {
 func (d grantArbiter) successorReign(cause string, behind Bytes, resumed bool) Reign {
 	s, r := d.in.Self, &d.c.Reign
 	next := d.lock.nextReign(cause)
-	next.Timeline, next.Parent, next.Start, next.Adopted = r.Timeline, r.Parent, r.Start, r.Adopted
+	next.Timeline, next.Parent, next.Start, next.Adopted, next.Origin = r.Timeline, r.Parent, r.Start, r.Adopted, r.Origin
 	next.Received, next.Void, next.Lineage = r.Received, r.Void, r.Lineage
 	if r.Lineage != "" {
 		next.Confirmed = d.c.confirmed()
@@ -188,7 +188,7 @@ func (d grantArbiter) recordReign(rely bool) {
 		d.promotion.noteFence(&r)
 	}
 	d.recovery.extendLineage(&r)
-	r.Promoted, r.Chosen = true, false
+	r.Promoted, r.Chosen, r.Origin = true, false, o.origin()
 	r.Hush = max(d.writes.holdOffUntil.Sub(d.now), 0)
 	d.pledges.putList(&r)
 	r.Quorum = d.syncSet.wantsQuorumMode() && (rely || r.Quorum)

@@ -68,7 +68,7 @@ type Observation struct {
 	// RecoveryTime estimates how long a standby needs to replay the WAL that it has received, or a
 	// primary to restart after a crash. It is 0 if unknown, and must not change on an idle server.
 	RecoveryTime time.Duration `json:"recoveryTime,omitempty"`
-	// TimelineStart is where a primary's timeline begins, or 0 if unknown.
+	// TimelineStart is where the server's timeline begins, or 0 if unknown.
 	TimelineStart LSN `json:"timelineStart,omitempty"`
 	// Recovering is true until a started server has read its own WAL to the end. Until then, LSN is
 	// too low: the server really has more WAL, and may already have confirmed that WAL to its

@@ -36,6 +36,8 @@ type Reign struct {
 	// Parent is the timeline from which this term's timeline branched, at position Start; 0 if
 	// unknown.
 	Parent uint32 `json:"parent,omitempty"`
+	// Origin identifies the timeline by its number and its start in the primary's history file, if known.
+	Origin string `json:"origin,omitempty"`
 	// Received is set if the parent timeline had an incomplete record after position Start, and marks
 	// where that record ends. A member whose WAL ends at or before this position has not diverged.
 	Received LSN `json:"received,omitempty"`

@@ -63,6 +63,8 @@ type MemberStatus struct {
 	Timeline  uint32    `json:"timeline"`
 	LSN       LSN       `json:"lsn"`
 	Applied   LSN       `json:"applied"`
+	// Origin identifies the member's timeline in the same way as [Reign].Origin.
+	Origin string `json:"origin,omitempty"`
 	// RecoveryTime estimates a standby's replay of its backlog, or a primary's restart after a crash; 0 if unknown.
 	RecoveryTime time.Duration `json:"recoveryTime,omitempty"`
 	// Short is nonzero if the server lost WAL in a restart, and holds the position that it had applied

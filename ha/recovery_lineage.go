@@ -102,3 +102,11 @@ func (c *Cluster) conflictWith(saved *Cluster) lineage.Conflict {
 	}
 	return lineage.Compare(c.lineageCopy(), saved.lineageCopy())
 }
+
+func (o *Observation) origin() string { return lineage.Origin(o.Timeline, o.TimelineStart) }
+
+// onNamesake reports whether a member is on another timeline with the number of the last primary's. A store
+// recovery and a standby cluster judge such timelines by their own records.
+func (c *Cluster) onNamesake(m *Member) bool {
+	return lineage.Namesakes(m.Status.Timeline, m.Status.Origin, c.Reign.Origin) && !c.recovering() && c.FollowingRev == 0
+}

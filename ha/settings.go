@@ -335,16 +335,7 @@ func checkFailoverLimit(n int) []string {
 	return f
 }
 
-func (d Durability) check() []string {
-	var f fields.Faults
-	f.Report(d.K < 0, "Durability.K %d: negative", d.K)
-	f.Report(d.Quorum && d.K == 0, "Durability.Quorum: needs Durability.K of 1 or more, so that standbys know every acknowledged write")
-	f.Report(d.Spread && d.K == 0, "Durability.Spread: needs Durability.K of 1 or more")
-	f = append(f, fields.CheckDuration("Durability.Degrade", d.Degrade, MaxLimit)...)
-	f.Report(d.Degrade > 0 && d.Degrade < 100*time.Millisecond, "Durability.Degrade %v: below 100ms", d.Degrade)
-	f.Report(d.Degrade != 0 && d.K == 0, "Durability.Degrade %v: needs Durability.K of 1 or more", d.Degrade)
-	return f
-}
+func (d Durability) check() []string { return fields.Durability(d).Check(MaxLimit) }
 
 func (b FailBack) check() []string {
 	var f fields.Faults

@@ -4,8 +4,9 @@
 package ha
 
 import (
-	"fmt"
 	"time"
+
+	"github.com/gausskit/gausskit/ha/internal/display"
 )
 
 // This file has the statistics that a member publishes for operators. No decision depends on them.
@@ -39,11 +40,7 @@ type CopyProgress struct {
 
 // String returns a text such as "25% (256 of 1024 MiB), about 1m30s left".
 func (p CopyProgress) String() string {
-	text := fmt.Sprintf("%d%% (%d of %d MiB)", 100*p.Done/max(p.Total, 1), p.Done/MiB, p.Total/MiB)
-	if p.Remaining > 0 {
-		text += fmt.Sprintf(", about %s left", time.Duration(p.Remaining))
-	}
-	return text
+	return display.Progress(p.Done, p.Total, time.Duration(p.Remaining))
 }
 
 // statisticsInterval is the minimum time between status writes when only the statistics have

@@ -60,6 +60,9 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	defer e.restore.Report(&o, e.conf.Parameters())
 	defer func() {
 		e.local.streaming.Store(o.Streaming)
+		if state == ha.DataPresent && !srv.displaced {
+			o.TimelineStart = pgdata.TimelineStart(e.dir.Path("pg_wal"), o.Timeline)
+		}
 		if o.Answers {
 			e.reportOwnEnd(&o)
 		}
@@ -277,7 +280,6 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 	defer e.warnOfSettings(srv, &a, o)
 	if !a.standby {
 		o.Role, o.Writable = ha.RolePrimary, true
-		o.TimelineStart = pgdata.TimelineStart(e.dir.Path("pg_wal"), o.Timeline)
 		if o.Sync, err = pgconf.ParseSync(a.sync); err != nil {
 			o.Problem = err.Error()
 		}

@@ -140,10 +140,10 @@ var reasons = []advice{ // read-only
 		reasons: []ha.Reason{ha.ReasonStrayed},
 		messages: []string{
 			"not known to have the log of the primary that was taken over",
-			"it is not known to have the WAL of the primary that was taken over",
+			"its timeline is not known to be the cluster's",
 		},
-		do: "This occurs after a [take-over](../deploy/migrate.md), or if the member followed the [other site](../operate/second-site.md). Wait " +
-			"until it streams from the primary",
+		do: "This occurs after a [take-over](../deploy/migrate.md), if the member followed the [other site](../operate/second-site.md), " +
+			"or if its server was promoted by hand. Wait until it streams from the primary",
 	},
 	{
 		reasons: []ha.Reason{ha.ReasonNoVote, ha.ReasonMinority},

@@ -1,0 +1,26 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package fields
+
+import "time"
+
+// Durability has the fields of ha.Durability.
+type Durability struct {
+	K       int
+	Quorum  bool
+	Degrade time.Duration
+	Spread  bool
+}
+
+// Check returns the faults of the settings.
+func (d Durability) Check(longest time.Duration) []string {
+	var f Faults
+	f.Report(d.K < 0, "Durability.K %d: negative", d.K)
+	f.Report(d.Quorum && d.K == 0, "Durability.Quorum: needs Durability.K of 1 or more, so that standbys know every acknowledged write")
+	f.Report(d.Spread && d.K == 0, "Durability.Spread: needs Durability.K of 1 or more")
+	f = append(f, CheckDuration("Durability.Degrade", d.Degrade, longest)...)
+	f.Report(d.Degrade > 0 && d.Degrade < 100*time.Millisecond, "Durability.Degrade %v: below 100ms", d.Degrade)
+	f.Report(d.Degrade != 0 && d.K == 0, "Durability.Degrade %v: needs Durability.K of 1 or more", d.Degrade)
+	return f
+}
