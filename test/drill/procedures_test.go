@@ -11,10 +11,12 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
 
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 )
 
@@ -114,7 +116,12 @@ func replaceHost(c *cluster) {
 	c.powerOff(old)
 	c.survive(old)
 	old.member = false
-	c.operate(step{span: quick}, func(s status) bool { return s.member(old).Name != "" }, "remove", old.Name)
+	c.operate(step{span: quick}, func(s status) bool {
+		if awaitsLostHost(s) { // the fault has erased the store; see loseStoreAndMember
+			c.insist(awaitsLostHost, "failover", "--force", c.furthest(c.members()).Name)
+		}
+		return s.member(old).Name != ""
+	}, "remove", old.Name)
 	c.awaitWrites()
 	fresh.member = true
 	c.store.publish()
@@ -125,6 +132,10 @@ func replaceHost(c *cluster) {
 	for _, h := range c.others(fresh) {
 		c.configure(h)
 	}
+}
+
+func awaitsLostHost(s status) bool {
+	return s.Primary == "" && slices.Contains(s.ActiveAlarms, struct{ Code string }{string(ha.AlarmStoreRecovery)})
 }
 
 // changePassword changes the replication password by hand, as earlier releases require.

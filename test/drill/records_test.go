@@ -43,7 +43,15 @@ func loseStoreAndMember(c *cluster) {
 		c.boot(h)
 	}
 	c.awaitAlarm(lost.Name + "[^!]*store-recovery")
-	var best *host
+	best := c.furthest(survivors)
+	c.observe("store-recovery")
+	c.insist(func(s status) bool { return s.Primary == "" }, "failover", "--force", best.Name)
+	c.awaitWrites()
+	c.boot(lost)
+}
+
+// furthest waits for the WAL positions of the given members, and returns the one with the highest.
+func (c *cluster) furthest(survivors []*host) (best *host) {
 	c.Await("the WAL positions of the survivors", func() error {
 		s, _ := c.status()
 		var most ha.LSN
@@ -57,10 +65,7 @@ func loseStoreAndMember(c *cluster) {
 		}
 		return nil
 	})
-	c.observe("store-recovery")
-	c.insist(func(s status) bool { return s.Primary == "" }, "failover", "--force", best.Name)
-	c.awaitWrites()
-	c.boot(lost)
+	return best
 }
 
 // createEmptyDatabase follows docs/troubleshoot/store-recovery.md#a-new-host-created-an-empty-database.
