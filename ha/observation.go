@@ -63,7 +63,7 @@ type Observation struct {
 	// writes the standby had confirmed, because it may have been restored from a snapshot.
 	OwnEnd LSN `json:"ownEnd,omitempty"`
 	// ConfirmedByOther is a position that another server has confirmed under this member's name, and that
-	// this server lacks. The member then counts as one that has lost WAL.
+	// this server lacks, or cannot tell from WAL that it has written itself. The member then counts as one that has lost WAL.
 	ConfirmedByOther LSN `json:"confirmedByOther,omitempty"`
 	// RecoveryTime estimates how long a standby needs to replay the WAL that it has received, or a
 	// primary to restart after a crash. It is 0 if unknown, and must not change on an idle server.

@@ -58,8 +58,9 @@ const heldForFork = "fork "
 
 // heldFork returns the position of the forkError for which this member is held, or 0.
 func (e *Engine) heldFork() ha.LSN {
-	text, _ := os.ReadFile(e.dir.Path(heldMarker))                      // normally absent
-	at, _ := ha.ParseLSN(strings.TrimPrefix(string(text), heldForFork)) // 0 for any other hold
+	text, _ := os.ReadFile(e.dir.Path(heldMarker)) // normally absent
+	position := strings.TrimPrefix(strings.TrimPrefix(string(text), heldForFork), heldForOpened)
+	at, _ := ha.ParseLSN(position) // 0 for any other hold
 	return at
 }
 

@@ -276,6 +276,9 @@ func (e *Engine) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.Star
 	if err := e.checkMayReplay(); err != nil {
 		return err
 	}
+	if err := e.holdIfOpened(ctx, d, mode); err != nil {
+		return err
+	}
 	if err := os.Remove(e.dir.Path(pgdata.PromoteSignal)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}

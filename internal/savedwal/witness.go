@@ -115,6 +115,12 @@ func (w *Witness) CheckStopped() (ha.LSN, error) {
 	return 0, w.Forget()
 }
 
+// LastRecord returns the last record that the data is known to have had as a standby, or the zero value.
+func (w *Witness) LastRecord() walfile.Mark {
+	_, noted, _ := w.inspect(ha.Observation{})
+	return noted
+}
+
 // Forget discards the noted record.
 func (w *Witness) Forget() error {
 	w.mu.Lock()

@@ -30,6 +30,7 @@ type Control struct {
 
 // The control file states that the engine distinguishes (src/bin/pg_controldata).
 const (
+	StateInProduction   = "in production"
 	StateShutDown       = "shut down"
 	stateShutInRecovery = "shut down in recovery"
 	StateCrashRecovery  = "in crash recovery"

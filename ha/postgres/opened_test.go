@@ -1,0 +1,53 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+)
+
+func TestStandbyThatWasOpenedByHandIsNotPromoted(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	needPostgres(t)
+	ctx, base := testContext(t), tempDir(t)
+	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
+	primary.start(ctx, t)
+	standby.follow(ctx, t, primary)
+	eventually(ctx, t, func() bool {
+		primary.exec(ctx, t, "SELECT pg_logical_emit_message(true, 'x', 'before')")
+		standby.observe(ctx, t)
+		_, err := os.Stat(filepath.Join(standby.cfg.DataDir+".run", "last-record.json"))
+		return err == nil
+	})
+	unfitAfterRestart := func(m *member) string {
+		t.Helper()
+		must(t, m.engine.Stop(ctx, ha.StopFast))
+		must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
+		return m.observe(ctx, t).Unfit
+	}
+	for _, m := range []*member{primary, standby} {
+		if why := unfitAfterRestart(m); why != "" {
+			t.Fatalf("%s is unfit after a normal restart: %s", m.cfg.Member, why)
+		}
+	}
+
+	shared := standby.observe(ctx, t).LSN
+	must(t, standby.engine.Stop(ctx, ha.StopFast))
+	must(t, os.Remove(filepath.Join(standby.cfg.DataDir, "standby.signal")))
+	standby.byHand(ctx, t)
+	eventually(ctx, t, func() bool { return standby.observe(ctx, t).Writable })
+	for range 2 {
+		if unfitAfterRestart(standby) == "" {
+			t.Fatal("the standby can be promoted after it has written its own WAL")
+		}
+		if o := standby.observe(ctx, t); o.LSN > shared || o.ConfirmedByOther <= shared {
+			t.Fatalf("the standby reports %v and withholds its vote up to %v, but the cluster's WAL ends at %v", o.LSN, o.ConfirmedByOther, shared)
+		}
+	}
+}
