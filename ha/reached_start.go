@@ -40,7 +40,7 @@ func (c *Cluster) received() LSN {
 		m := &c.Members[i]
 		s := &m.Status
 		follows := m.Name != c.Reign.Holder && s.Role == RoleStandby && s.State != StateRebuilding && !s.Forked
-		if follows && c.hasDatabase(m) && s.Timeline == c.Reign.Timeline {
+		if follows && c.hasDatabase(m) && s.Timeline == c.Reign.Timeline && !c.onNamesake(m) {
 			end = max(end, s.LSN, s.Reached.Received)
 		}
 	}

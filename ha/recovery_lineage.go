@@ -68,7 +68,7 @@ func (c *Cluster) replayedUnder(r *SyncRule) LSN {
 	for i := range c.Members {
 		m := &c.Members[i]
 		counts := m.Name != r.Primary && (r.K == 0 || slices.Contains(r.Members, m.Name))
-		if at := c.replayed(m); counts && at.timeline == c.Reign.Timeline {
+		if at := c.replayed(m); counts && at.timeline == c.Reign.Timeline && !c.onNamesake(m) {
 			positions = append(positions, at.lsn)
 		}
 	}
