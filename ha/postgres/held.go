@@ -4,6 +4,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,10 +59,9 @@ const heldForFork = "fork "
 
 // heldFork returns the position of the forkError for which this member is held, or 0.
 func (e *Engine) heldFork() ha.LSN {
-	text, _ := os.ReadFile(e.dir.Path(heldMarker)) // normally absent
-	position := strings.TrimPrefix(strings.TrimPrefix(string(text), heldForFork), heldForOpened)
-	at, _ := ha.ParseLSN(position) // 0 for any other hold
-	return at
+	text, _ := os.ReadFile(e.dir.Path(heldMarker))                      // normally absent
+	at, _ := ha.ParseLSN(strings.TrimPrefix(string(text), heldForFork)) // 0 for any other hold
+	return cmp.Or(at, e.openedAt())
 }
 
 // isForked reports whether this member is known to be one side of an unrecorded fork.
@@ -76,6 +76,14 @@ func (e *Engine) reportFork(o *ha.Observation) {
 }
 
 func (e *Engine) releaseHold() error { return atomicfile.Remove(e.dir.Path(heldMarker)) }
+
+// releaseFork is called when a comparison has shown that the upstream has all of this member's WAL.
+func (e *Engine) releaseFork() error {
+	if e.openedAt() == 0 {
+		return e.releaseHold()
+	}
+	return errors.Join(e.forgetOpened(), e.releaseHold())
+}
 
 // standbyOf returns the settings of a standby that may stream from an upstream.
 func standbyOf(up ha.Upstream) pgconf.RoleSettings {
@@ -92,6 +100,8 @@ func (e *Engine) checkMayStream(ctx context.Context, up ha.Upstream) (d pgconf.R
 		return d, err
 	case held:
 		return d, fmt.Errorf("%w: an earlier rejoin was held", ha.ErrNeedsRejoin)
+	case e.wasOpenedAt(ctx) != 0:
+		return d, fmt.Errorf("%w: the server was started by hand as a primary", ha.ErrNeedsRejoin)
 	}
 	if err := e.checkNoLostWAL(up); err != nil {
 		return d, err

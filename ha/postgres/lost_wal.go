@@ -78,5 +78,5 @@ func (e *Engine) reportLostWAL(o *ha.Observation) {
 
 // forgetLostWAL is called when the server has become a primary, so that its WAL defines the history.
 func (e *Engine) forgetLostWAL() error {
-	return errors.Join(atomicfile.Remove(e.dir.Path(lostWALMarker)), e.releaseHold())
+	return errors.Join(atomicfile.Remove(e.dir.Path(lostWALMarker)), e.forgetOpened(), e.releaseHold())
 }

@@ -53,7 +53,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	e.noteExit()
 	e.passFile.Refresh()
 	defer e.crashes.Report(&o)
-	defer e.reportOpened(&o)
+	defer e.reportOpened(ctx, &o)
 	defer e.reportRival(e.rivals.last(), &o)
 	defer e.reportLostWAL(&o)
 	defer e.reportFork(&o)

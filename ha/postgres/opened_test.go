@@ -42,6 +42,10 @@ func TestStandbyThatWasOpenedByHandIsNotPromoted(t *testing.T) {
 	must(t, os.Remove(filepath.Join(standby.cfg.DataDir, "standby.signal")))
 	standby.byHand(ctx, t)
 	eventually(ctx, t, func() bool { return standby.observe(ctx, t).Writable })
+	must(t, standby.engine.Stop(ctx, ha.StopFast))
+	if o := standby.observe(ctx, t); o.Unfit == "" || o.LSN > shared {
+		t.Fatalf("the stopped standby reports %v and unfit %q, want at most %v and a reason", o.LSN, o.Unfit, shared)
+	}
 	for range 2 {
 		if unfitAfterRestart(standby) == "" {
 			t.Fatal("the standby can be promoted after it has written its own WAL")
@@ -49,5 +53,10 @@ func TestStandbyThatWasOpenedByHandIsNotPromoted(t *testing.T) {
 		if o := standby.observe(ctx, t); o.LSN > shared || o.ConfirmedByOther <= shared {
 			t.Fatalf("the standby reports %v and withholds its vote up to %v, but the cluster's WAL ends at %v", o.LSN, o.ConfirmedByOther, shared)
 		}
+	}
+
+	must(t, standby.engine.Promote(ctx, ha.PromoteSpec{}))
+	if why := unfitAfterRestart(standby); why != "" {
+		t.Errorf("the standby is still unfit after a forced promotion: %s", why)
 	}
 }

@@ -104,6 +104,9 @@ func (e *Engine) rejoinSameDatabase(ctx context.Context, spec ha.RejoinSpec, log
 		e.log.Warn("cannot recover the data directory; falling back to a full copy", zap.Error(err))
 		return e.copyAll(ctx, spec, err)
 	}
+	if err := e.noteOpened(ctx); err != nil {
+		return err
+	}
 	if log, err = e.peers.readWAL(ctx, spec.Upstream); err != nil {
 		return err
 	}
@@ -125,7 +128,7 @@ func (e *Engine) rejoinSameDatabase(ctx context.Context, spec ha.RejoinSpec, log
 			return e.copyAll(ctx, spec, err)
 		}
 		e.log.Info("this member's WAL has not diverged; following the upstream without a rewind", zap.Stringer("lsn", mine.LSN), zap.Uint32("timeline", mine.TLI))
-		if err := e.releaseHold(); err != nil {
+		if err := e.releaseFork(); err != nil {
 			return err
 		}
 		return e.startBehind(ctx, spec.Upstream)

@@ -273,10 +273,10 @@ func (e *Engine) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.Star
 	if err := e.stop(ctx, ha.StopKill); err != nil {
 		return err
 	}
-	if err := e.checkMayReplay(); err != nil {
+	if err := e.noteOpened(ctx); err != nil { // the next check can discard the evidence
 		return err
 	}
-	if err := e.holdIfOpened(ctx, d, mode); err != nil {
+	if err := e.checkMayReplay(); err != nil {
 		return err
 	}
 	if err := os.Remove(e.dir.Path(pgdata.PromoteSignal)); err != nil && !errors.Is(err, os.ErrNotExist) {

@@ -46,6 +46,9 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 		return ha.ErrWrongMode
 	}
 	e.finishFirstCheckpoint(srv) // an earlier manager may have promoted the server
+	if err := e.forgetOpened(); err != nil {
+		e.log.Warn("cannot remove the notes of this server's time as a standby", zap.Error(err))
+	}
 	if set.K > 0 && e.IsUnmanaged() {
 		if err := e.admitStandbys(ctx, srv, set); err != nil {
 			return err

@@ -130,7 +130,7 @@ func (e *Engine) holdAt(at ha.LSN) error {
 
 // forgetOverwritten is called when the data has been rewound or replaced.
 func (e *Engine) forgetOverwritten() error {
-	return errors.Join(e.walWatch.Forget(), e.forgetOwnEnd(), atomicfile.Remove(e.dir.Path(overwrittenMarker)))
+	return errors.Join(e.forgetOpened(), e.forgetOwnEnd(), atomicfile.Remove(e.dir.Path(overwrittenMarker)))
 }
 
 // overwrittenError holds back a standby whose WAL was overwritten.
