@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/internal/lineage"
+	"github.com/gausskit/gausskit/ha/wal"
 )
 
 func TestStoredFormIsRead(t *testing.T) {
@@ -30,4 +31,27 @@ func FuzzLineage(f *testing.F) {
 			t.Errorf("%q was read as %v, and as %v after it was written", text, l, again)
 		}
 	})
+}
+
+func TestSharedWALEndsAtTheFirstLaterTimeline(t *testing.T) {
+	l := lineage.List{{Timeline: 2, Start: 100}, {Timeline: 4, Start: 200}, {Timeline: 5, Start: 900}}
+	for _, c := range []struct {
+		timeline uint32
+		at, want wal.LSN
+	}{{2, 150, 150}, {2, 5000, 200}, {4, 5000, 900}, {5, 5000, 5000}} {
+		if got := l.Shared(c.timeline, c.at); got != c.want {
+			t.Errorf("Shared(%d, %d) = %d, want %d", c.timeline, c.at, got, c.want)
+		}
+	}
+}
+
+func TestNamesakesNeedTwoKnownStarts(t *testing.T) {
+	own := lineage.Origin(3, 0x100)
+	for other, want := range map[string]bool{
+		"3 0/80": true, own: false, lineage.Origin(3, 0): false, lineage.Origin(2, 0x80): false, lineage.Origin(31, 0x80): false,
+	} {
+		if got := lineage.Namesakes(3, own, other); got != want {
+			t.Errorf("Namesakes(3, %q, %q) = %t, want %t", own, other, got, want)
+		}
+	}
 }
