@@ -34,7 +34,9 @@ func (e *Engine) recoverBackup(ctx context.Context) error {
 		return err
 	}
 	// One parse worker turns extreme RTO off, so that the ordinary recovery loop checks the target.
-	args := []string{"-D", e.cfg.DataDir, "-c", "hba_file=" + e.dir.RunPath(rules), "-c", "recovery_parse_workers=1", "-c", "recovery_min_apply_delay=0"}
+	// An included file can still name the source's data_directory.
+	args := []string{"-D", e.cfg.DataDir, "-c", "data_directory=" + e.cfg.DataDir, "-c", "hba_file=" + e.dir.RunPath(rules),
+		"-c", "recovery_parse_workers=1", "-c", "recovery_min_apply_delay=0"}
 	if err := e.restore.Recover(ctx, e.in.cmd(Program{Name: gsproc.Program, Args: args}), plan); err != nil {
 		return err
 	}
@@ -55,7 +57,7 @@ func (e *Engine) writeRecovery() (restore.Recovery, error) {
 // adoptRestored gives the engines' user this cluster's password, and disables subscriptions,
 // which would consume the changes that their publishers keep for the source cluster.
 func (e *Engine) adoptRestored(ctx context.Context) error {
-	cmd := e.in.cmd(Program{Name: gsproc.Program, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "synchronous_commit=local",
+	cmd := e.in.cmd(Program{Name: gsproc.Program, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "data_directory=" + e.cfg.DataDir, "-c", "synchronous_commit=local",
 		"-c", "password_reuse_time=0", "-c", "password_reuse_max=0", "postgres"}})
 	cmd.Stdin = []byte("UPDATE pg_catalog.pg_subscription SET subenabled = false;\n")
 	if e.user() != e.dir.UserName {

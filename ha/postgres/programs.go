@@ -183,6 +183,12 @@ func (p *programs) execute(ctx context.Context, name string, cmd command.Cmd) (c
 	return command.Output{}, fmt.Errorf("%s: %w", name, err)
 }
 
+// serverArgs returns the arguments of a server for the data directory. With -D alone, the server would open the
+// data_directory of its configuration, which in a copy or a backup can be another server's.
+func (p *programs) serverArgs(args ...string) []string {
+	return append([]string{"-D", p.cfg.DataDir, "-c", "data_directory=" + p.cfg.DataDir}, args...)
+}
+
 // controlData runs pg_controldata and parses its output.
 func (p *programs) controlData(ctx context.Context) (pgdata.Control, error) {
 	c, err := p.runControlData(ctx)

@@ -64,13 +64,16 @@ func (e *Engine) recoverBackup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	for _, name := range pgconf.TargetNames { // an included file may set a target; resets must precede the plan's
+		text = name + " = ''\n" + text
+	}
 	if err := errors.Join(e.conf.DropSourceSettings(), e.writeFiles(pgconf.RoleSettings{Sync: pgconf.GuardNames}),
 		e.conf.EditFile(pgconf.AutoFile, func(old string) string { return old + "\n" + text }),
 		atomicfile.Remove(e.dir.Path(pgdata.StandbySignal)), e.dir.Write(pgdata.RecoverySignal, "")); err != nil {
 		return err
 	}
-	args := append([]string{"-D", e.cfg.DataDir, "-c", "listen_addresses=", "-c", "hot_standby=off", "-c", "recovery_target_action=promote",
-		"-c", "recovery_min_apply_delay=0", "-c", "max_logical_replication_workers=0"}, e.limitArgs(ctx, ha.StartStandby)...)
+	args := append(e.programs.serverArgs("-c", "listen_addresses=", "-c", "hot_standby=off", "-c", "recovery_target_action=promote",
+		"-c", "recovery_min_apply_delay=0", "-c", "max_logical_replication_workers=0"), e.limitArgs(ctx, ha.StartStandby)...)
 	args = append(args, "-c", "max_worker_processes=0") // the workers of extensions must not act for the source
 	if err := e.restore.Recover(ctx, command.Cmd{Path: filepath.Join(e.programs.bin().Dir, "postgres"), Args: args, Env: environment()}, plan); err != nil {
 		return err
@@ -114,8 +117,9 @@ func (p *programs) adoptRestored(ctx context.Context, password string, endedEarl
 	if endedEarly {
 		statements += "UPDATE pg_catalog.pg_subscription SET subslotname = NULL;\n"
 	}
-	_, err = p.run(ctx, "postgres", []byte(statements), "--single", "-D", p.cfg.DataDir, "-c", "exit_on_error=on",
-		"-c", "synchronous_standby_names=", "-c", "default_transaction_read_only=off", "-c", "search_path=pg_catalog", fallbackDatabase)
+	args := p.serverArgs("-c", "exit_on_error=on", "-c", "synchronous_standby_names=", "-c", "default_transaction_read_only=off",
+		"-c", "search_path=pg_catalog", fallbackDatabase)
+	_, err = p.run(ctx, "postgres", []byte(statements), append([]string{"--single"}, args...)...)
 	return err
 }
 

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 
@@ -28,7 +29,8 @@ func (p *programs) quietOptions() string {
 	if p.bin().Major >= loginTriggers {
 		options += " -c event_triggers=off"
 	}
-	return options
+	// See serverArgs. A shell reads these options.
+	return options + " -c data_directory='" + strings.ReplaceAll(p.cfg.DataDir, "'", `'\''`) + "'"
 }
 
 // inDatabase calls f with a new session in the named database.

@@ -1,0 +1,36 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+)
+
+// TestRestoreIgnoresIncludedSettings restores a backup whose configuration names the source's data directory and a target.
+func TestRestoreIgnoresIncludedSettings(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	p := newArchivingPair(t, "")
+	p.primary.fill(p.ctx, t, "own", 1)
+	eventually(p.ctx, t, func() bool { return len(p.primary.waiting(t)) == 0 })
+	main := filepath.Join(p.backup, "postgresql.conf")
+	text, err := os.ReadFile(main)
+	must(t, err)
+	must(t, os.WriteFile(main, append([]byte("include 'paths.conf'\n"), text...), 0o600))
+	must(t, os.WriteFile(filepath.Join(p.backup, "paths.conf"), []byte("recovery_target = 'immediate'\ndata_directory = '"+p.primary.cfg.DataDir+"'\n"), 0o644))
+
+	m := newMember(t, p.base, "r1")
+	m.cfg.Restore = ha.Restore{Run: []string{"/bin/cp", "-a", p.backup + "/.", "."}}
+	p.archive.use(m, true)
+	must(t, m.engine.Init(p.ctx))
+	m.start(p.ctx, t)
+	m.has(p.ctx, t, "own0")
+	if got := m.ask(p.ctx, t, "SHOW data_directory"); got != m.cfg.DataDir {
+		t.Errorf("the restored server uses %s, want %s", got, m.cfg.DataDir)
+	}
+}
