@@ -24,7 +24,7 @@ func TestPrimaryThatCannotEndItsDegradationReportsIt(t *testing.T) {
 	primary.manageWith(ctx, t, store, set)
 	eventually(ctx, t, func() bool {
 		s := statusOf(t, admin)
-		return s.Writable && s.Degraded != nil && primary.observe(ctx, t).Sync.K == 0
+		return s.Writable && s.Members[0].Status.Degraded && primary.observe(ctx, t).Sync.K == 0 // not only adopted without a set
 	})
 	file := filepath.Join(primary.cfg.DataDir, "gausskit.conf")
 	mountOver(t, file, file) // a mount point cannot be replaced
