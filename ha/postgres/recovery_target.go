@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 )
 
@@ -34,4 +35,20 @@ func (e *Engine) targetReached(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// targetArgs returns the arguments that override a recovery target which an earlier restore has left in
+// postgresql.conf. A standby would stop its replay there while it keeps confirming commits, or promote itself.
+func (e *Engine) targetArgs(mode ha.StartMode, up ha.Upstream) (args []string) {
+	signal, _ := e.dir.RestoreSignal() // the server reports an unreadable directory
+	if restoring := signal != "" && up.Address == ""; mode != ha.StartStandby || restoring {
+		return nil
+	}
+	set := e.conf.Effective(nil)
+	for _, name := range pgconf.TargetNames {
+		if set[name] != "" {
+			args = append(args, "-c", name+"=")
+		}
+	}
+	return args
 }

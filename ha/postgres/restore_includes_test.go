@@ -34,3 +34,16 @@ func TestRestoreIgnoresIncludedSettings(t *testing.T) {
 		t.Errorf("the restored server uses %s, want %s", got, m.cfg.DataDir)
 	}
 }
+
+func TestStandbyIgnoresALeftoverRecoveryTarget(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	ctx, primary, standby := newPair(t)
+	must(t, standby.engine.Stop(ctx, ha.StopFast))
+	main := filepath.Join(standby.cfg.DataDir, "postgresql.conf")
+	text, err := os.ReadFile(main)
+	must(t, err)
+	must(t, os.WriteFile(main, append([]byte("recovery_target_time = '2020-01-01 00:00+00'\n"), text...), 0o600))
+	must(t, standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: primary.Upstream()}))
+	must(t, primary.Write(ctx, "after the target"))
+	standby.has(ctx, t, "after the target")
+}

@@ -330,7 +330,7 @@ func (e *Engine) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.Star
 	defer log.Close()
 	defer e.recordLaunch()()
 	pid, err := command.Cmd{
-		Path: filepath.Join(e.programs.bin().Dir, "postgres"), Args: slices.Concat(e.programs.serverArgs(), e.nameArgs(mode), e.limitArgs(ctx, mode), args),
+		Path: filepath.Join(e.programs.bin().Dir, "postgres"), Args: slices.Concat(e.programs.serverArgs(), e.nameArgs(mode), e.targetArgs(mode, d.Upstream), e.limitArgs(ctx, mode), args),
 		Dir: e.cfg.DataDir, Env: environment(), User: e.dir.User,
 	}.Detach(log)
 	if err != nil {
