@@ -59,24 +59,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	defer e.reportFork(&o)
 	defer e.reportHold(&o)
 	defer e.restore.Report(&o, e.conf.Parameters())
-	defer func() {
-		e.local.streaming.Store(o.Streaming)
-		if state == ha.DataPresent && !srv.displaced {
-			o.TimelineStart = pgdata.TimelineStart(e.dir.Path("pg_wal"), o.Timeline)
-		}
-		if o.Answers {
-			e.reportOwnEnd(&o)
-		}
-		if o.Answers && !o.Writable && state == ha.DataPresent {
-			e.watchWAL(o)
-		}
-		if !o.Streaming && !o.Writable {
-			o.Silent = e.stream.Silence()
-			if o.Running && state == ha.DataPresent {
-				e.watchGate()
-			}
-		}
-	}()
+	defer func() { e.finishObservation(&o, state, srv.displaced) }()
 	if srv.displaced {
 		e.observeDisplaced(ctx, srv, &o)
 		return o, nil
@@ -136,6 +119,26 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	}
 	o.Problem = strings.Join(problems, "; ")
 	return o, nil
+}
+
+// finishObservation adds what depends on the rest of an observation, and starts the checks that a standby needs.
+func (e *Engine) finishObservation(o *ha.Observation, state ha.DataState, displaced bool) {
+	e.local.streaming.Store(o.Streaming)
+	if state == ha.DataPresent && !displaced {
+		o.TimelineStart = pgdata.TimelineStart(e.dir.Path("pg_wal"), o.Timeline)
+	}
+	if o.Answers {
+		e.reportOwnEnd(o)
+	}
+	if o.Answers && !o.Writable && state == ha.DataPresent {
+		e.watchWAL(*o)
+	}
+	if !o.Streaming && !o.Writable {
+		o.Silent = e.stream.Silence()
+		if o.Running && state == ha.DataPresent {
+			e.watchGate()
+		}
+	}
 }
 
 // markShuttingDown updates o for a server that serves existing sessions but accepts no new ones.

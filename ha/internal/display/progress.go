@@ -6,13 +6,12 @@ package display
 import (
 	"fmt"
 	"time"
-
-	"github.com/gausskit/gausskit/ha/wal"
 )
 
 // Progress describes how far a copy has come. The remaining time is 0 if it is unknown.
-func Progress(done, total wal.Bytes, remaining time.Duration) string {
-	text := fmt.Sprintf("%d%% (%d of %d MiB)", 100*done/max(total, 1), done/wal.MiB, total/wal.MiB)
+func Progress[Bytes ~uint64](done, total Bytes, remaining time.Duration) string {
+	const mib = 1 << 20
+	text := fmt.Sprintf("%d%% (%d of %d MiB)", 100*done/max(total, 1), done/mib, total/mib)
 	if remaining > 0 {
 		text += fmt.Sprintf(", about %s left", remaining)
 	}
