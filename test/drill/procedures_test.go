@@ -40,6 +40,7 @@ func moveStore(c *cluster) {
 	c.restartManagers()
 	c.insist(nil, "resume")
 	c.awaitHealthy()
+	c.insist(isPaused, "resume") // a member with newer saved records can have restored the pause
 	if old.embedded {
 		for _, h := range c.members() {
 			c.Await("the removal of the store directory", func() error { return os.RemoveAll(h.storeDir()) }) // the node may still write
