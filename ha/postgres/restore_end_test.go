@@ -44,6 +44,7 @@ func TestRestoreFailsAtAGapInTheArchive(t *testing.T) {
 		{"unreadable", "chmod 0 " + segments[3], false},
 		{"missing", "rm " + segments[1] + " " + segments[2], false},
 		{"missing and hidden", "rm " + segments[1] + " " + segments[2], true},
+		{"partial", "mv " + segments[3] + " " + segments[3] + ".partial; printf '1\\t0/7F000000\\tx\\n' > 00000002.history", true},
 		{"damaged", "dd if=/dev/zero of=" + segments[3] + " bs=1 seek=60 count=8 conv=notrunc", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {

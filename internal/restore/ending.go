@@ -69,12 +69,30 @@ func (e *ending) goesOn(ctx context.Context, before survey) (string, error) {
 	if why, err := e.damage(ctx); why != "" || err != nil {
 		return why, err
 	}
+	if why, err := e.partial(ctx); why != "" || err != nil {
+		return why, err
+	}
 	// The backup tool lists only the newest segment, which says nothing about an earlier timeline.
 	hidden := before.exact && timelineOf(slices.Max(before.segments)) > e.lastTimeline
 	if before.covers(e.replay) && !hidden {
 		return e.listed(before), nil
 	}
 	return e.search(ctx)
+}
+
+// partial looks for the incomplete segment that a promotion archives. The server never asks for it, because the
+// first segment of the new timeline has the same WAL, but that one is archived only when it is full. A verification
+// skips this, because its cluster is about to archive that segment.
+func (e *ending) partial(ctx context.Context) (string, error) {
+	promoted := slices.ContainsFunc(e.replay.histories, func(name string) bool { return name > walfile.HistoryName(e.timeline) })
+	if !promoted || e.job.scratch != "" || e.lastTimeline <= e.timeline {
+		return "", nil
+	}
+	name := e.nextName() + ".partial"
+	if found, err := e.has(ctx, name); !found || err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("it has %s, but the server could not fetch the segment that continues it on a later timeline; if that is lost, copy the file to %s", name, e.nextName()), nil
 }
 
 // listed looks for a later segment in a list.
