@@ -174,8 +174,8 @@ func TestClusterFindsEachKindOfDamage(t *testing.T) {
 	toast := fileOf(a, a.SQL("SELECT reltoastrelid::regclass FROM pg_class WHERE relname = 'toasted'"))
 	all = append(all, damage{"toasted", "", verify.RowsDiffer, func(t testing.TB, _ string) { changeValue(t, toast) }})
 	plant(t, a, all)
+	result := check(t, o) // only a check of all databases can advise a reinit
 	o.Databases = []string{"postgres"}
-	result := check(t, o)
 	wantDamage(t, result.Findings, "a", all)
 	for _, f := range result.Findings {
 		if f.Kind == verify.RowsDiffer && (f.Undecided || !strings.Contains(f.Fix, "reinit a")) {
