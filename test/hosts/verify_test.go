@@ -39,7 +39,7 @@ func TestVerifyCommand(t *testing.T) {
 	l.Expect(intact, 2, "has no member", "verify", "--member", "m9")
 
 	l.emptyTable(damaged, file)
-	out, code := l.Gausskit(intact, "verify", "--database", "orders", "-o", "json")
+	out, code := l.Gausskit(intact, "verify", "-o", "json")
 	var result verify.Result
 	l.Must(json.NewDecoder(strings.NewReader(out[max(strings.Index(out, "{"), 0):])).Decode(&result))
 	if code != 7 || len(result.Findings) != 1 {
