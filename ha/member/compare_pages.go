@@ -21,7 +21,7 @@ import (
 
 // The primary's own check cannot find a file that is outdated or has lost whole pages. Before a reinit stops this
 // member's server, the members therefore compare a sample of their pages. The result takes effect only in the
-// check before the copy, because a forced reinit accepts all damage that is on record by then.
+// check before the copy, because a forced reinit accepts all damage that has been reported by then.
 
 // pageDamage is what a comparison has found on the primary.
 type pageDamage struct {
