@@ -98,8 +98,8 @@ func (cd *candidacy) pausedOut() bool {
 	return cd.c.Pause.Stopped || (cd.c.Paused() && !needsVotes && cd.c.Reign.Holder != cd.in.Self.Name)
 }
 
-// mayLead reports whether this member may take the grant during a pause. If there is a request, the
-// member must be its target. Otherwise the member must be the last holder.
+// mayLead reports whether this member may take the grant during a pause. The target of a request
+// may, and so may the last holder unless a request is pending.
 func (cd *candidacy) mayLead() bool {
 	me, r, q := cd.in.Self.Name, &cd.c.Reign, &cd.c.Request
 	switch {
@@ -107,10 +107,10 @@ func (cd *candidacy) mayLead() bool {
 		return true
 	case cd.c.RequestRev != 0 && (q.To == "" || q.To == me):
 		return true
-	case cd.changeRequested():
-		return r.Released && r.To == me
+	case r.Released && r.To == me:
+		return true
 	}
-	return r.Holder == me
+	return r.Holder == me && cd.c.RequestRev == 0
 }
 
 func (cd *candidacy) elector() elector {

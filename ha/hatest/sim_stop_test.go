@@ -199,3 +199,26 @@ func newStopLab(t *testing.T, seed uint64) *stopLab {
 	}
 	return l
 }
+
+// During a pause, only the target of a request may replace the primary. If the target fails after the
+// primary has stepped down, the primary must return, also across a stop and a start.
+func TestPrimaryReturnsAfterAFailedRequestDuringAPause(t *testing.T) {
+	for seed := range uint64(12) {
+		l := newStopLab(t, seed)
+		l.Pause()
+		if refused := l.Order(ha.Order{Kind: ha.OrderFailover, To: l.standby}); refused != "" {
+			l.fail("the failover is refused: %s", refused)
+		}
+		l.Crash(l.standby)
+		l.Cluster.Run(time.Minute)
+		if seed >= 6 {
+			l.request(ha.OrderStop)
+			l.wantStopped()
+			l.request(ha.OrderStart)
+			l.Cluster.Run(time.Minute)
+		}
+		if l.Primary() != l.primary || l.Lost() != 0 || l.Broken() != nil {
+			l.fail("seed %d: the primary is %q, want %s; %d commits are lost; broken: %v", seed, l.Primary(), l.primary, l.Lost(), l.Broken())
+		}
+	}
+}
