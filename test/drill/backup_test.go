@@ -53,6 +53,8 @@ func backUpAndVerify(c *cluster) {
 
 // restoreInPlace returns the cluster to a restore point on the same hosts, as docs/operate/backup.md describes.
 func restoreInPlace(c *cluster) {
+	c.plantLeftovers()
+	planted := time.Now()
 	c.backUp()
 	c.awaitWrites()
 	resume := c.app.pause()
@@ -72,12 +74,13 @@ func restoreInPlace(c *cluster) {
 	}
 	for _, h := range c.members() {
 		c.setAside(h)
-		if !c.engine.simulated { // as left by an earlier copy
-			dir := filepath.Join(h.disk(), "tablespace", "cold", "replaced-"+name)
-			c.createDir(dir)
-			c.Must(os.WriteFile(filepath.Join(dir, "16400"), []byte("pages"), 0o644))
-		}
 	}
+	c.Await("the leftovers to be older than the restore's tolerance for clocks", func() error {
+		if age := time.Since(planted); age < 6*time.Second {
+			return fmt.Errorf("they are %v old", age)
+		}
+		return nil
+	})
 	if !c.store.embedded {
 		c.request("forget", "orders")
 	}
@@ -94,6 +97,18 @@ func restoreInPlace(c *cluster) {
 	c.store.snapshot()
 	for _, h := range c.members() {
 		c.removeWhatWasSetAside(h)
+	}
+}
+
+// plantLeftovers puts a directory into a tablespace of every member, as an earlier copy does.
+func (c *cluster) plantLeftovers() {
+	if c.engine.simulated {
+		return
+	}
+	for _, h := range c.members() {
+		dir := filepath.Join(h.disk(), "tablespace", "cold", fmt.Sprint("replaced-drill-", c.played))
+		c.createDir(dir)
+		c.Must(os.WriteFile(filepath.Join(dir, "16400"), []byte("pages"), 0o644))
 	}
 }
 
