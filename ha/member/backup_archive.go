@@ -4,6 +4,7 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -87,14 +88,15 @@ func warnOfArchiveAlarms(out io.Writer, alarms []ha.Alarm) {
 	}
 }
 
-// watchUnarchived keeps the alarm about WAL that this member could not archive as a primary, until the
-// member closes. The next primary archives normally, so nothing else shows the gap.
+// watchUnarchived keeps the alarm about WAL that a former primary has not archived, until the member
+// closes. The next primary archives normally, so nothing else shows the gap.
 func (m *Member) watchUnarchived() {
 	const interval = 5 * time.Second
-	dir := filepath.Join(m.Config().runDir(), restore.BacklogDir)
+	dir := m.Config().runDir()
 	for before := ""; ; {
 		status, _ := m.node.Cluster()
-		text := gapWarning(dir, status.Backups.Last)
+		last := status.Backups.Last
+		text := cmp.Or(gapWarning(filepath.Join(dir, restore.BacklogDir), last), inheritedGapWarning(filepath.Join(dir, restore.GapFile), last))
 		if text == "" || before != "" { // a working archive takes the files within one interval
 			m.node.Warn(ha.AlarmArchiveFailing, text)
 		}
@@ -119,4 +121,23 @@ func gapWarning(dir string, lastBackup int64) string {
 	}
 	return fmt.Sprintf("the WAL archive has a gap from %s to %s, which this member could not archive as the primary, so no backup can be restored past it; "+
 		"repair the archive, or run gausskit backup. The segments are in %s", needed[0], needed[len(needed)-1], dir)
+}
+
+// inheritedGapWarning describes the gap in a [restore.GapFile] if it follows the last backup, or returns "".
+// It removes the file if a later backup exists. Without a backup, archiving may have begun after the segment.
+func inheritedGapWarning(file string, lastBackup int64) string {
+	info, err := os.Stat(file)
+	if err != nil || lastBackup == 0 {
+		return ""
+	}
+	if info.ModTime().UnixNano() <= lastBackup {
+		_ = os.Remove(file) // the next call tries again
+		return ""
+	}
+	name, err := os.ReadFile(file)
+	if err != nil || !restore.IsSegment(string(name)) {
+		return ""
+	}
+	return fmt.Sprintf("the WAL archive has a gap up to %s, which the former primary has not archived, so no backup can be restored past it; "+
+		"start that member with its data, or run gausskit backup. The gap is recorded in %s", name, file)
 }

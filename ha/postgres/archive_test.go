@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/restore"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
@@ -157,6 +158,43 @@ func TestWALOfADestroyedPrimaryIsArchived(t *testing.T) {
 	eventually(ctx, t, func() bool {
 		return a.has(waits...) && a.has("00000002.history", "00000003.history", "00000004.history")
 	})
+}
+
+// TestSuccessorRecordsAGapThatItCannotFill covers a successor that has already removed some of the
+// segments that the former primary had not archived.
+func TestSuccessorRecordsAGapThatItCannotFill(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	ctx := testContext(t)
+	needPostgres(t)
+	base := tempDir(t)
+	a, first, old, heir := newArchive(t, base), newCopy(t, base, "m1"), newCopy(t, base, "m2"), newCopy(t, base, "m3")
+	for _, m := range []*member{first, old, heir} {
+		a.use(m, true)
+	}
+	first.start(ctx, t)
+	old.follow(ctx, t, first)
+	must(t, first.engine.Stop(ctx, ha.StopFast))
+	must(t, old.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+	heir.follow(ctx, t, old)
+	old.fill(ctx, t, "archived", 1)
+	eventually(ctx, t, func() bool { return len(old.waiting(t)) == 0 })
+	back := a.away(t)
+	old.fill(ctx, t, "not archived", 3)
+	must(t, old.Write(ctx, "last"))
+	waits, end := old.waiting(t), old.observe(ctx, t).LSN
+	eventually(ctx, t, func() bool { return heir.observe(ctx, t).LSN >= end })
+	must(t, old.engine.Stop(ctx, ha.StopKill))
+	must(t, heir.engine.Promote(ctx, ha.PromoteSpec{Term: 3}))
+	must(t, os.RemoveAll(filepath.Join(heir.cfg.DataDir, "pg_wal", waits[0]))) // as a checkpoint does
+	back()
+
+	record := filepath.Join(heir.cfg.DataDir+".run", restore.GapFile)
+	eventually(ctx, t, func() bool { name, _ := os.ReadFile(record); return slices.Contains(waits, string(name)) })
+	must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: heir.Upstream(), Term: 3, Copy: true}))
+	eventually(ctx, t, func() bool { _, err := os.Stat(record); return err != nil })
+	if !a.has(waits...) {
+		t.Errorf("the record of the gap is gone, but the archive lacks some of %v", waits)
+	}
 }
 
 // TestArchiverThatTakesOnlyReadyFiles covers an archive command that behaves like pgBackRest with

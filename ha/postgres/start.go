@@ -340,6 +340,7 @@ func (e *Engine) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.Star
 	e.procs.child.Started(pid)
 	e.recordServer(pid)
 	e.archive.FlushBacklog()
+	e.archive.WatchGap()
 	e.checkSupervisor()
 	e.log.Debug("launched the server process", zap.Int("pid", pid))
 	if err := e.awaitUp(ctx, pid, begin, mode); err != nil {

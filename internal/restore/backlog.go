@@ -23,6 +23,10 @@ import (
 // archive.
 const BacklogDir = "unarchived"
 
+// GapFile is the file in the run directory that names a segment from before this member's promotion that
+// neither the archive nor this member has. Its modification time is the time of the promotion.
+const GapFile = "archive-gap"
+
 // foreignPrefix and a system identifier make the name of a directory that [MoveForeignWAL] creates.
 const foreignPrefix = "foreign-wal-"
 

@@ -18,7 +18,6 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/pgformat"
 	"github.com/gausskit/gausskit/internal/wait"
 )
 
@@ -31,20 +30,22 @@ func (ar *Archive) Complete() {
 	}
 	ar.run(func(ctx context.Context) {
 		defer ar.completing.Store(false)
-		const delay, limit, rounds = 500 * time.Millisecond, 5 * time.Minute, 12
-		pause := delay // delay the work, because clients are reconnecting now
-		for range rounds {
+		const delay, limit, attempts = 500 * time.Millisecond, 5 * time.Minute, 12
+		began, pause := time.Now(), delay // delay the work, because clients are reconnecting now
+		// Waiting for the server's archiver is not a failure: an archive can be down for hours.
+		for failures := 0; failures < attempts; {
 			if !wait.For(ctx, pause) {
 				return
 			}
 			if left, err := ar.dir.LastRole(); err != nil || left != ha.RolePrimary {
 				return
 			}
-			done, err := ar.fill(ctx)
+			done, err := ar.fill(ctx, began)
 			if done {
 				return
 			}
 			if err != nil && ctx.Err() == nil {
+				failures++
 				ar.log.Warn("cannot add the missing files to the WAL archive after the promotion; a restore may stop at the last change of primary", zap.Error(err))
 			}
 			pause = min(2*pause, limit)
@@ -55,7 +56,7 @@ func (ar *Archive) Complete() {
 // fill archives the missing files, newest first. The order matters because skipped timelines have
 // placeholder history files. If a placeholder were the newest history file in the archive, a
 // restore would choose that timeline as its target.
-func (ar *Archive) fill(ctx context.Context) (done bool, err error) {
+func (ar *Archive) fill(ctx context.Context, began time.Time) (done bool, err error) {
 	all, empty, err := ar.dir.Histories()
 	if err != nil {
 		return false, err
@@ -84,7 +85,7 @@ func (ar *Archive) fill(ctx context.Context) (done bool, err error) {
 	if waits, err := engine.Exists(ar.dir.StatusFile(pgdata.HistoryName(own), ".ready")); err != nil || waits {
 		return false, err // let the server's archiver finish first
 	}
-	if err := ar.fillSegments(ctx, a, own); err != nil {
+	if err := ar.fillSegments(ctx, a, own, began); err != nil {
 		return false, err
 	}
 	var failures []error
@@ -154,49 +155,6 @@ func (ar *Archive) fillHistory(ctx context.Context, a Settings, name string) err
 	}
 	ar.log.Info("archived a timeline history file", zap.String("file", name))
 	return ar.dir.WriteStatus(name, ".done")
-}
-
-// fillSegments archives the last segments before the start of the timeline. It stops at the first
-// one that the archive already has, because segments are archived in order.
-func (ar *Archive) fillSegments(ctx context.Context, a Settings, own uint32) error {
-	if a.Restore == "" || a.Library != "" {
-		return nil
-	}
-	text, err := os.ReadFile(ar.dir.Path(filepath.Join("pg_wal", pgdata.HistoryName(own))))
-	if err != nil {
-		return err
-	}
-	branches, err := pgformat.ParseHistory(string(text))
-	if err != nil || len(branches) == 0 {
-		return err
-	}
-	c, err := ar.control.Sizes(ctx)
-	if err != nil {
-		return err
-	}
-	parent := branches[len(branches)-1]
-	var missing []string
-	for end := uint64(parent.End) / c.SegSize * c.SegSize; end >= c.SegSize; end -= c.SegSize {
-		name := c.WALName(parent.TLI, ha.LSN(end-c.SegSize))
-		path := filepath.Join("pg_wal", name)
-		if there, err := engine.Exists(ar.dir.Path(path)); err != nil || !there {
-			if err != nil {
-				return err
-			}
-			break
-		}
-		if ar.contains(ctx, a, name, path) {
-			break
-		}
-		missing = append(missing, name)
-	}
-	for _, name := range slices.Backward(missing) {
-		if err := ar.store(ctx, a, name, filepath.Join("pg_wal", name)); err != nil {
-			return err
-		}
-		ar.log.Info("archived a WAL segment that the former primary had not archived", zap.String("file", name))
-	}
-	return nil
 }
 
 // storeByServer archives a file through the server's archiver, the only process that can load an
