@@ -6,7 +6,7 @@ package ha
 import "github.com/gausskit/gausskit/ha/internal/display"
 
 // Backups describes the backups of a cluster's database; see docs/operate/backup.md. A member reports the
-// commands that ran on its own host, and [ClusterStatus] has the latest values of all members. No
+// results that its host has saved, and [ClusterStatus] has the latest values of all members. No
 // decision depends on them. Times are in Unix nanoseconds.
 type Backups struct {
 	// Last is when "gausskit backup" last succeeded.

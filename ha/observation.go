@@ -167,7 +167,7 @@ type Observation struct {
 	Backlog WALBacklog `json:"backlog,omitzero"`
 	// Usage describes the server's WAL archiving, replication slots and connections.
 	Usage ServerUsage `json:"usage,omitzero"`
-	// Backups describes the backups that were taken on this host.
+	// Backups describes the backups that this host has a record of.
 	Backups Backups `json:"backups,omitzero"`
 	// Copy is set while the data directory is being copied from another member.
 	Copy CopyProgress `json:"copy,omitzero"`

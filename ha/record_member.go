@@ -105,7 +105,7 @@ type MemberStatus struct {
 	Backlog WALBacklog `json:"backlog,omitzero"`
 	// Usage describes the server's WAL archiving, replication slots and connections.
 	Usage ServerUsage `json:"usage,omitzero"`
-	// Backups describes the backups that were taken on this member's host.
+	// Backups describes the backups that this member's host has a record of.
 	Backups Backups `json:"backups,omitzero"`
 	// EmbeddedStore is true if the members run the store themselves. Older releases do not report it.
 	EmbeddedStore bool `json:"embeddedStore,omitempty"`

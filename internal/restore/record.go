@@ -26,7 +26,7 @@ const (
 	// endFile is the file in the data directory that says where the restore ended. Standbys receive it
 	// with their copy of the database.
 	endFile = "gausskit.restored.json"
-	// recordFile is the file in the run directory with the results of the backup commands on this host.
+	// recordFile is the file in the run directory with the latest results of the backup commands.
 	// It is not in the store, because a backup must also work while the store is unavailable.
 	recordFile = "backups.json"
 )

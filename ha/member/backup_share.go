@@ -1,0 +1,65 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/wait"
+)
+
+// copyBackupRecords saves the results of the backup commands that ran on other hosts, until the member
+// closes. The results and the alarms that depend on them then outlast the loss of those hosts.
+func (m *Member) copyBackupRecords() {
+	const interval = 5 * time.Second
+	for failed := false; wait.For(m.life, interval); {
+		c := m.Config()
+		status, _ := m.node.Cluster()
+		i := slices.IndexFunc(status.Members, func(r ha.MemberReport) bool { return r.Name == c.Name })
+		if i < 0 || status.SystemID == "" {
+			continue
+		}
+		own := &status.Members[i].Status
+		if own.Data != ha.DataPresent || own.SystemID != status.SystemID || newerBackups(own.Backups, status.Backups, time.Now()) == own.Backups {
+			continue
+		}
+		account, err := c.account()
+		if err == nil {
+			records := c.backupRecords(localServer{account: account})
+			err = records.Update(m.life, func(b *ha.Backups, now time.Time) {
+				if strconv.FormatUint(records.SystemID(), 10) == status.SystemID { // an upgrade may have replaced the database
+					*b = newerBackups(*b, status.Backups, now)
+				}
+			})
+		}
+		if err != nil && !failed && m.life.Err() == nil {
+			m.log.Warn("cannot save the results of the backups on other hosts", zap.Error(err))
+		}
+		failed = err != nil
+	}
+}
+
+// newerBackups returns own with the later results of others. It ignores results from the future, so that
+// a host with a wrong clock cannot hide later backups.
+func newerBackups(own, others ha.Backups, now time.Time) ha.Backups {
+	newer := func(theirs, ours int64) bool { return theirs > ours && theirs <= now.UnixNano() }
+	if newer(others.Last, own.Last) {
+		own.Last = others.Last
+	}
+	if newer(others.Verified.At, own.Verified.At) {
+		own.Verified = others.Verified
+	}
+	if newer(others.Failed.At, own.Failed.At) {
+		own.Failed = others.Failed
+	}
+	if own.Failed.At < own.Verified.At {
+		own.Failed = ha.BackupFailure{}
+	}
+	return own
+}
