@@ -25,6 +25,14 @@ func (e *Engine) restoreDatabase(ctx context.Context, password string) error {
 		return err
 	}
 	return e.restore.Do(ctx, func(ctx context.Context) error {
+		major, err := pgdata.MajorOf(e.cfg.DataDir)
+		if err != nil {
+			return err
+		}
+		// The programs of another major version would report an intact manifest as damaged.
+		if err := e.programs.matchData(ctx, major); err != nil {
+			return err
+		}
 		if err := e.restore.CheckManifest(ctx, e.programs.bin().Dir); err != nil {
 			return err
 		}
@@ -43,13 +51,6 @@ func (e *Engine) restoreDatabase(ctx context.Context, password string) error {
 
 // recoverBackup replays the archive up to the target, and leaves the server shut down cleanly.
 func (e *Engine) recoverBackup(ctx context.Context) error {
-	major, err := pgdata.MajorOf(e.cfg.DataDir)
-	if err != nil {
-		return err
-	}
-	if err := e.programs.matchData(ctx, major); err != nil {
-		return err
-	}
 	signal, err := e.dir.RestoreSignal()
 	if err != nil {
 		return err

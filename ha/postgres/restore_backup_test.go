@@ -4,6 +4,7 @@
 package postgres_test
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
@@ -117,11 +119,15 @@ func TestRestoreComparesTheFilesWithTheManifest(t *testing.T) {
 	near, far := source.ask(ctx, t, "SELECT pg_relation_filepath('near')"), source.ask(ctx, t, "SELECT pg_relation_filepath('far')")
 	source.backup(ctx, t, backup, "--format=tar")
 	const zero = "dd if=/dev/zero bs=8k seek=7 count=1 conv=notrunc of="
-	for i, c := range []struct{ then, failure string }{
+	for i, c := range []struct {
+		then, failure string
+		is            error
+	}{
 		{},
 		{then: zero + near, failure: near},
 		{then: zero + "$space" + strings.TrimPrefix(far, "pg_tblspc/"+id), failure: far},
 		{then: "rm " + near, failure: near},
+		{then: "echo 99 >PG_VERSION", is: postgres.ErrVersion}, // not damage
 	} {
 		m, moved := newMember(t, base, ha.MemberID(fmt.Sprint("r", i))), fmt.Sprint(space, i)
 		source.makeSpace(t, moved)
@@ -130,6 +136,12 @@ func TestRestoreComparesTheFilesWithTheManifest(t *testing.T) {
 		m.cfg.Restore.Run = []string{"/bin/sh", "-ec", script}
 		a.use(m, true)
 		err := m.engine.Init(ctx)
+		if c.is != nil {
+			if !errors.Is(err, c.is) {
+				t.Errorf("Init() after %q = %v, want %v", c.then, err, c.is)
+			}
+			continue
+		}
 		if c.failure != "" {
 			if !strings.Contains(fmt.Sprint(err), `"`+c.failure+`"`) {
 				t.Errorf("Init() after %q = %v, want an error that names %s", c.then, err, c.failure)
