@@ -186,7 +186,7 @@ func (s *Cluster) lostWAL() string {
 	if names == nil {
 		return ""
 	}
-	return fmt.Sprintf("; WAL was lost on %s, as after a restore from a snapshot; run gausskit failover with the member that has the most WAL, "+
+	return fmt.Sprintf("; WAL was lost on %s, as after a restore from a snapshot or a start by hand; run gausskit failover with the member that has the most WAL, "+
 		"and add --force only if that is refused while all members are running", strings.Join(names, ", "))
 }
 
