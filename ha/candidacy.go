@@ -99,7 +99,7 @@ func (cd *candidacy) pausedOut() bool {
 }
 
 // mayLead reports whether this member may take the grant during a pause. The target of a request
-// may, and so may the last holder unless a request is pending.
+// may, and so may the last holder, which the election chooses only if the target fails.
 func (cd *candidacy) mayLead() bool {
 	me, r, q := cd.in.Self.Name, &cd.c.Reign, &cd.c.Request
 	switch {
@@ -110,7 +110,7 @@ func (cd *candidacy) mayLead() bool {
 	case r.Released && r.To == me:
 		return true
 	}
-	return r.Holder == me && cd.c.RequestRev == 0
+	return r.Holder == me
 }
 
 func (cd *candidacy) elector() elector {

@@ -203,15 +203,22 @@ func newStopLab(t *testing.T, seed uint64) *stopLab {
 // During a pause, only the target of a request may replace the primary. If the target fails after the
 // primary has stepped down, the primary must return, also across a stop and a start.
 func TestPrimaryReturnsAfterAFailedRequestDuringAPause(t *testing.T) {
-	for seed := range uint64(12) {
+	for seed := range uint64(24) {
 		l := newStopLab(t, seed)
 		l.Pause()
-		if refused := l.Order(ha.Order{Kind: ha.OrderFailover, To: l.standby}); refused != "" {
-			l.fail("the failover is refused: %s", refused)
+		kind := []ha.OrderKind{ha.OrderFailover, ha.OrderSwitchover}[seed%2]
+		l.Cluster.Run(5 * time.Second)
+		if refused := l.Order(ha.Order{Kind: kind, To: l.standby}); refused != "" {
+			l.fail("the %s is refused: %s", kind, refused)
+		}
+		for steps := 0; !l.Records().Reign.Released; steps++ {
+			if l.Cluster.Run(time.Millisecond / 4); steps > 20_000 {
+				l.fail("seed %d: the primary does not step down", seed)
+			}
 		}
 		l.Crash(l.standby)
 		l.Cluster.Run(time.Minute)
-		if seed >= 6 {
+		if seed >= 12 {
 			l.request(ha.OrderStop)
 			l.wantStopped()
 			l.request(ha.OrderStart)
