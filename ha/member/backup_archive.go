@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -96,7 +95,7 @@ func (m *Member) watchUnarchived() {
 	for before := ""; ; {
 		status, _ := m.node.Cluster()
 		last := status.Backups.Last
-		text := cmp.Or(gapWarning(filepath.Join(dir, restore.BacklogDir), last), inheritedGapWarning(filepath.Join(dir, restore.GapFile), last))
+		text := cmp.Or(gapWarning(filepath.Join(dir, restore.BacklogDir), last), inheritedGapWarning(filepath.Join(dir, restore.GapDir), last))
 		if text == "" || before != "" { // a working archive takes the files within one interval
 			m.node.Warn(ha.AlarmArchiveFailing, text)
 		}
@@ -109,13 +108,7 @@ func (m *Member) watchUnarchived() {
 
 // gapWarning describes the segments in dir that are newer than the last backup, or returns "".
 func gapWarning(dir string, lastBackup int64) string {
-	entries, _ := os.ReadDir(dir) // it exists only after archiving has failed
-	var needed []string
-	for _, entry := range entries {
-		if info, err := entry.Info(); err == nil && restore.IsSegment(entry.Name()) && info.ModTime().UnixNano() > lastBackup {
-			needed = append(needed, entry.Name())
-		}
-	}
+	needed := restore.SegmentsAfter(dir, lastBackup)
 	if len(needed) == 0 {
 		return ""
 	}
@@ -123,21 +116,12 @@ func gapWarning(dir string, lastBackup int64) string {
 		"repair the archive, or run gausskit backup. The segments are in %s", needed[0], needed[len(needed)-1], dir)
 }
 
-// inheritedGapWarning describes the gap in a [restore.GapFile] if it follows the last backup, or returns "".
-// It removes the file if a later backup exists. Without a backup, archiving may have begun after the segment.
-func inheritedGapWarning(file string, lastBackup int64) string {
-	info, err := os.Stat(file)
-	if err != nil || lastBackup == 0 {
+// inheritedGapWarning describes the first gap in a [restore.GapDir] that is newer than the last backup, or returns "".
+func inheritedGapWarning(dir string, lastBackup int64) string {
+	gaps := restore.SegmentsAfter(dir, lastBackup)
+	if len(gaps) == 0 {
 		return ""
 	}
-	if info.ModTime().UnixNano() <= lastBackup {
-		_ = os.Remove(file) // the next call tries again
-		return ""
-	}
-	name, err := os.ReadFile(file)
-	if err != nil || !restore.IsSegment(string(name)) {
-		return ""
-	}
-	return fmt.Sprintf("the WAL archive has a gap up to %s, which the former primary has not archived, so no backup can be restored past it; "+
-		"start that member with its data, or run gausskit backup. The gap is recorded in %s", name, file)
+	return fmt.Sprintf("the WAL archive has a gap up to %s, which a former primary has not archived, so no backup can be restored past it; "+
+		"start that member with its data, or run gausskit backup. The gap is recorded in %s", gaps[0], dir)
 }

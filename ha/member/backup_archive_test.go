@@ -4,7 +4,6 @@
 package member
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -28,23 +27,8 @@ func TestGapIsReportedUntilABackupCoversIt(t *testing.T) {
 		if got := gapWarning(dir, began.Add(backup).UnixNano()); (got == "") != (want == "") || !strings.Contains(got, want) {
 			t.Errorf("with a backup at %v the warning is %q, want %q", backup, got, want)
 		}
-	}
-}
-
-func TestGapOfAFormerPrimaryIsReportedUntilALaterBackup(t *testing.T) {
-	const segment = "000000020000000000000010"
-	file, promoted := filepath.Join(t.TempDir(), "gap"), time.Unix(1_800_000_000, 0)
-	if err := errors.Join(os.WriteFile(file, []byte(segment), 0o600), os.Chtimes(file, promoted, promoted)); err != nil {
-		t.Fatal(err)
-	}
-	if got := inheritedGapWarning(file, 0); got != "" {
-		t.Errorf("without a backup the warning is %q, want none", got)
-	}
-	if got := inheritedGapWarning(file, promoted.Add(-time.Hour).UnixNano()); !strings.Contains(got, segment) {
-		t.Errorf("with an earlier backup the warning is %q, want one that names %s", got, segment)
-	}
-	got := inheritedGapWarning(file, promoted.Add(time.Hour).UnixNano())
-	if _, err := os.Stat(file); got != "" || err == nil {
-		t.Errorf("with a later backup the warning is %q and the file's status is %v, want no warning and no file", got, err)
+		if got, first := inheritedGapWarning(dir, began.Add(backup).UnixNano()), strings.Split(want, " ")[0]; (got == "") != (want == "") || !strings.Contains(got, first) {
+			t.Errorf("with a backup at %v the successor's warning is %q, want %q", backup, got, first)
+		}
 	}
 }

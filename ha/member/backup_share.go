@@ -26,7 +26,13 @@ func (m *Member) copyBackupRecords() {
 			continue
 		}
 		own := &status.Members[i].Status
-		if own.Data != ha.DataPresent || own.SystemID != status.SystemID || newerBackups(own.Backups, status.Backups, time.Now()) == own.Backups {
+		latest := own.Backups
+		for i := range status.Members {
+			if other := &status.Members[i].Status; other.SystemID == status.SystemID {
+				latest = newerBackups(latest, other.Backups, time.Now())
+			}
+		}
+		if own.Data != ha.DataPresent || own.SystemID != status.SystemID || latest == own.Backups {
 			continue
 		}
 		account, err := c.account()
@@ -34,7 +40,7 @@ func (m *Member) copyBackupRecords() {
 			records := c.backupRecords(localServer{account: account})
 			err = records.Update(m.life, func(b *ha.Backups, now time.Time) {
 				if strconv.FormatUint(records.SystemID(), 10) == status.SystemID { // an upgrade may have replaced the database
-					*b = newerBackups(*b, status.Backups, now)
+					*b = newerBackups(*b, latest, now)
 				}
 			})
 		}

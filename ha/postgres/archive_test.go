@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
@@ -167,15 +168,13 @@ func TestSuccessorRecordsAGapThatItCannotFill(t *testing.T) {
 	ctx := testContext(t)
 	needPostgres(t)
 	base := tempDir(t)
-	a, first, old, heir := newArchive(t, base), newCopy(t, base, "m1"), newCopy(t, base, "m2"), newCopy(t, base, "m3")
-	for _, m := range []*member{first, old, heir} {
-		a.use(m, true)
-	}
-	first.start(ctx, t)
-	old.follow(ctx, t, first)
-	must(t, first.engine.Stop(ctx, ha.StopFast))
-	must(t, old.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+	a, old, heir := newArchive(t, base), newCopy(t, base, "m1"), newCopy(t, base, "m2")
+	a.use(old, true)
+	a.use(heir, true)
+	old.start(ctx, t)
 	heir.follow(ctx, t, old)
+	records := restore.Records{DataDir: heir.cfg.DataDir, RunDir: heir.cfg.DataDir + ".run"}
+	must(t, records.Update(ctx, func(b *ha.Backups, now time.Time) { b.Last = now.UnixNano() }))
 	old.fill(ctx, t, "archived", 1)
 	eventually(ctx, t, func() bool { return len(old.waiting(t)) == 0 })
 	back := a.away(t)
@@ -188,10 +187,14 @@ func TestSuccessorRecordsAGapThatItCannotFill(t *testing.T) {
 	must(t, os.RemoveAll(filepath.Join(heir.cfg.DataDir, "pg_wal", waits[0]))) // as a checkpoint does
 	back()
 
-	record := filepath.Join(heir.cfg.DataDir+".run", restore.GapFile)
-	eventually(ctx, t, func() bool { name, _ := os.ReadFile(record); return slices.Contains(waits, string(name)) })
+	gaps := func() []string { return restore.SegmentsAfter(filepath.Join(records.RunDir, restore.GapDir), 0) }
+	eventually(ctx, t, func() bool {
+		return slices.ContainsFunc(gaps(), func(name string) bool { return slices.Contains(waits, name) })
+	})
+	heir.replaceEngine() // a restart of the manager
+	must(t, heir.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 3}))
 	must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: heir.Upstream(), Term: 3, Copy: true}))
-	eventually(ctx, t, func() bool { _, err := os.Stat(record); return err != nil })
+	eventually(ctx, t, func() bool { return len(gaps()) == 0 })
 	if !a.has(waits...) {
 		t.Errorf("the record of the gap is gone, but the archive lacks some of %v", waits)
 	}

@@ -133,6 +133,8 @@ func (e *Engine) takeOver(ctx context.Context, spec ha.StartSpec) error {
 		}
 		return uncertain(err)
 	}
+	e.archive.FlushBacklog()
+	e.archive.WatchGaps()
 	switch {
 	case standby != (spec.Mode == ha.StartStandby):
 		return ha.ErrWrongMode
@@ -340,7 +342,7 @@ func (e *Engine) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.Star
 	e.procs.child.Started(pid)
 	e.recordServer(pid)
 	e.archive.FlushBacklog()
-	e.archive.WatchGap()
+	e.archive.WatchGaps()
 	e.checkSupervisor()
 	e.log.Debug("launched the server process", zap.Int("pid", pid))
 	if err := e.awaitUp(ctx, pid, begin, mode); err != nil {

@@ -262,11 +262,11 @@ var alarmAdvice = []advice{ // read-only
 			"WAL archiving makes no progress at …",
 			"the WAL archive may have a gap from a change of primary: …",
 			"the WAL archive has a gap from … to …, which this member could not archive as the primary, …",
-			"the WAL archive has a gap up to …, which the former primary has not archived, …",
+			"the WAL archive has a gap up to …, which a former primary has not archived, …",
 		},
 		do: "Read the error of `archive_command` in the server's log on MEMBER, and repair the archive. The server retries by itself. Never " +
 			"delete WAL files by hand. If a gap cannot be filled, run `gausskit backup`. After a backup by " +
-			"other means, delete the file or directory that the alarm names.",
+			"other means, delete the directory that the alarm names.",
 	},
 	{
 		code:     "backup-unusable",

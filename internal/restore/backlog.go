@@ -23,9 +23,21 @@ import (
 // archive.
 const BacklogDir = "unarchived"
 
-// GapFile is the file in the run directory that names a segment from before this member's promotion that
-// neither the archive nor this member has. Its modification time is the time of the promotion.
-const GapFile = "archive-gap"
+// GapDir is the subdirectory of the run directory that records gaps in the archive which this member found
+// after a promotion and cannot fill. Each file has the name of a gap's last segment, and the promotion's time.
+const GapDir = "archive-gaps"
+
+// SegmentsAfter returns the sorted names of the segments in [BacklogDir] or [GapDir] that were modified after a
+// time in Unix nanoseconds.
+func SegmentsAfter(dir string, wall int64) (names []string) {
+	entries, _ := os.ReadDir(dir) // it exists only after archiving has failed
+	for _, entry := range entries {
+		if info, err := entry.Info(); err == nil && IsSegment(entry.Name()) && info.ModTime().UnixNano() > wall {
+			names = append(names, entry.Name())
+		}
+	}
+	return names
+}
 
 // foreignPrefix and a system identifier make the name of a directory that [MoveForeignWAL] creates.
 const foreignPrefix = "foreign-wal-"

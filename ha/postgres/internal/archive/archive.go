@@ -44,7 +44,7 @@ type Archive struct {
 	log      *zap.Logger
 
 	flushing, completing atomic.Bool   // set while FlushBacklog or Complete, respectively, is running
-	watchingGap          atomic.Bool   // set while WatchGap is running
+	watchingGaps         atomic.Bool   // set while WatchGaps is running
 	fetches              atomic.Uint32 // counter for naming the files that fetchHistory creates
 	watch                foreignWatch
 }

@@ -31,7 +31,7 @@ func (ar *Archive) Complete() {
 	ar.run(func(ctx context.Context) {
 		defer ar.completing.Store(false)
 		const delay, limit, attempts = 500 * time.Millisecond, 5 * time.Minute, 12
-		began, pause := time.Now(), delay // delay the work, because clients are reconnecting now
+		waited, pause := false, delay // delay the work, because clients are reconnecting now
 		// Waiting for the server's archiver is not a failure: an archive can be down for hours.
 		for failures := 0; failures < attempts; {
 			if !wait.For(ctx, pause) {
@@ -40,7 +40,7 @@ func (ar *Archive) Complete() {
 			if left, err := ar.dir.LastRole(); err != nil || left != ha.RolePrimary {
 				return
 			}
-			done, err := ar.fill(ctx, began)
+			done, err := ar.fill(ctx, waited)
 			if done {
 				return
 			}
@@ -48,15 +48,16 @@ func (ar *Archive) Complete() {
 				failures++
 				ar.log.Warn("cannot add the missing files to the WAL archive after the promotion; a restore may stop at the last change of primary", zap.Error(err))
 			}
-			pause = min(2*pause, limit)
+			waited, pause = waited || err == nil, min(2*pause, limit)
 		}
 	})
 }
 
 // fill archives the missing files, newest first. The order matters because skipped timelines have
 // placeholder history files. If a placeholder were the newest history file in the archive, a
-// restore would choose that timeline as its target.
-func (ar *Archive) fill(ctx context.Context, began time.Time) (done bool, err error) {
+// restore would choose that timeline as its target. The argument waited is true if an earlier call had to
+// wait for the server's archiver.
+func (ar *Archive) fill(ctx context.Context, waited bool) (done bool, err error) {
 	all, empty, err := ar.dir.Histories()
 	if err != nil {
 		return false, err
@@ -85,7 +86,7 @@ func (ar *Archive) fill(ctx context.Context, began time.Time) (done bool, err er
 	if waits, err := engine.Exists(ar.dir.StatusFile(pgdata.HistoryName(own), ".ready")); err != nil || waits {
 		return false, err // let the server's archiver finish first
 	}
-	if err := ar.fillSegments(ctx, a, own, began); err != nil {
+	if err := ar.fillSegments(ctx, a, own, waited); err != nil {
 		return false, err
 	}
 	var failures []error

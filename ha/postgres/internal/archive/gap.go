@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -24,8 +23,8 @@ import (
 
 // fillSegments archives the last segments before the start of the timeline. It stops at the first
 // one that the archive already has, because segments are archived in order. If the server has
-// removed a segment that the archive lacks, it records a gap. The work for this timeline began at began.
-func (ar *Archive) fillSegments(ctx context.Context, a Settings, own uint32, began time.Time) error {
+// removed a segment that the archive lacks, it records a gap.
+func (ar *Archive) fillSegments(ctx context.Context, a Settings, own uint32, waited bool) error {
 	if a.Restore == "" || a.Library != "" {
 		return nil
 	}
@@ -41,20 +40,17 @@ func (ar *Archive) fillSegments(ctx context.Context, a Settings, own uint32, beg
 	if err != nil {
 		return err
 	}
-	parent := branches[len(branches)-1]
 	var missing []string
-	for end := uint64(parent.End) / c.SegSize * c.SegSize; end >= c.SegSize; end -= c.SegSize {
-		name := c.WALName(parent.TLI, ha.LSN(end-c.SegSize))
+	for end := uint64(branches[len(branches)-1].End) / c.SegSize * c.SegSize; end >= c.SegSize; end -= c.SegSize {
+		on := slices.IndexFunc(branches, func(b pgformat.Branch) bool { return uint64(b.End) >= end })
+		name := c.WALName(branches[on].TLI, ha.LSN(end-c.SegSize))
 		path := filepath.Join("pg_wal", name)
 		there, err := engine.Exists(ar.dir.Path(path))
+		if err == nil && !there {
+			err = ar.noteGap(ctx, a, name, own, waited)
+		}
 		if err != nil {
 			return err
-		}
-		// The start of the first timeline is unknown: initdb and pg_upgrade choose it.
-		if existed := len(branches) > 1 && end > uint64(branches[len(branches)-2].End); !there && existed {
-			if err := ar.noteGap(ctx, a, name, own, began); err != nil {
-				return err
-			}
 		}
 		if !there || ar.contains(ctx, a, name, path) {
 			break
@@ -70,44 +66,52 @@ func (ar *Archive) fillSegments(ctx context.Context, a Settings, own uint32, beg
 	return nil
 }
 
-// noteGap writes [restore.GapFile] if the archive lacks a segment from before the timeline own.
-func (ar *Archive) noteGap(ctx context.Context, a Settings, name string, own uint32, began time.Time) error {
-	const recent = time.Hour // after an older promotion, the archive's retention may have removed the segment
+// noteGap records a gap in [restore.GapDir] if the archive lacks a segment from before the timeline own. A gap
+// matters only after a backup. Without one, the segment may predate the archive or the database.
+func (ar *Archive) noteGap(ctx context.Context, a Settings, name string, own uint32, waited bool) error {
 	history, err := os.Stat(ar.dir.HistoryPath(own))
-	if err != nil || began.Sub(history.ModTime()) > recent || ar.returns(ctx, a.Restore, name) {
+	if err != nil {
 		return err
 	}
-	if err := ctx.Err(); err != nil {
+	promoted, backup := history.ModTime(), ar.lastBackup()
+	mayBeExpired := !waited && time.Since(promoted) > time.Hour // by the archive's retention, when an old primary restarts
+	if backup == 0 || backup >= promoted.UnixNano() || mayBeExpired || ar.returns(ctx, a.Restore, name) {
+		return nil
+	}
+	if err := errors.Join(ctx.Err(), ar.dir.MakeDir(ar.dir.RunPath(restore.GapDir))); err != nil {
 		return err
 	}
-	ar.log.Warn("the WAL archive lacks a segment of the former primary that this member no longer has", zap.String("file", name))
-	file := ar.dir.RunPath(restore.GapFile)
-	if err := ar.dir.WritePath(file, name); err != nil {
-		return err
-	}
-	ar.WatchGap()
-	return os.Chtimes(file, time.Time{}, history.ModTime())
+	ar.log.Warn("the WAL archive lacks a segment of a former primary that this member no longer has", zap.String("file", name))
+	defer ar.WatchGaps()
+	file := filepath.Join(ar.dir.RunPath(restore.GapDir), name)
+	return errors.Join(ar.dir.WritePath(file, ""), os.Chtimes(file, promoted, promoted))
 }
 
-// WatchGap removes [restore.GapFile] when the archive has its segment, retrying in the background. A
-// former primary archives in order, so the earlier segments are then in the archive too.
-func (ar *Archive) WatchGap() {
-	file := ar.dir.RunPath(restore.GapFile)
-	if there, _ := engine.Exists(file); !there || !ar.watchingGap.CompareAndSwap(false, true) {
+// lastBackup returns the time of the database's last backup in Unix nanoseconds, or 0.
+func (ar *Archive) lastBackup() int64 {
+	return restore.Records{DataDir: ar.dir.DataDir, RunDir: ar.dir.RunDir}.Read().Last
+}
+
+// WatchGaps removes the record of each gap when the archive has its last segment or a later backup exists,
+// retrying in the background. A former primary archives in order, so the earlier segments need no check.
+func (ar *Archive) WatchGaps() {
+	dir := ar.dir.RunPath(restore.GapDir)
+	if len(restore.SegmentsAfter(dir, 0)) == 0 || !ar.watchingGaps.CompareAndSwap(false, true) {
 		return
 	}
 	ar.run(func(ctx context.Context) {
-		defer ar.watchingGap.Store(false)
+		defer ar.watchingGaps.Store(false)
 		const first, limit = time.Second, time.Minute
 		for delay := first; wait.For(ctx, delay); delay = min(2*delay, limit) {
-			name, err := ar.dir.ReadFile(file)
-			if errors.Is(err, fs.ErrNotExist) {
+			gaps, open := restore.SegmentsAfter(dir, 0), restore.SegmentsAfter(dir, ar.lastBackup())
+			if len(gaps) == 0 {
 				return
 			}
 			command, _ := ar.conf.RestoreCommand()
-			if restore.IsSegment(string(name)) && ar.returns(ctx, command, string(name)) && os.Remove(file) == nil {
-				ar.log.Info("the gap in the WAL archive is closed", zap.ByteString("file", name))
-				return
+			for _, name := range gaps {
+				if !slices.Contains(open, name) || ar.returns(ctx, command, name) {
+					_ = os.Remove(filepath.Join(dir, name)) // the next round tries again
+				}
 			}
 		}
 	})
