@@ -126,11 +126,14 @@ func (e *Engine) buildNewDatabase(ctx context.Context, next *programs, v ha.Conv
 	if err != nil {
 		return "", err
 	}
-	subscriber, err := e.readFinalState(ctx)
+	subscriber, tables, err := e.readFinalState(ctx)
 	if err != nil {
 		return "", err
 	}
 	if _, err := e.runPgUpgrade(ctx, next, "--old-port="+strconv.Itoa(e.upgradePort())); err != nil {
+		return "", err
+	}
+	if err := e.dir.CheckAllLinked(tables, v.ToMajor); err != nil {
 		return "", err
 	}
 	if !subscriber.empty() {

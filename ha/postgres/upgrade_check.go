@@ -209,11 +209,12 @@ func checkSequences(ctx context.Context, conn *pgx.Conn) (unreadable error) {
 }
 
 // systemSchemaTablesQuery lists the tables and sequences that users have created in the schemas that
-// pg_dump skips. The tables of the SQL standard get new OIDs if information_schema is created again.
+// pg_dump or pg_upgrade skips. The tables of the SQL standard get new OIDs if information_schema is created again.
 const systemSchemaTablesQuery = `SELECT coalesce(string_agg(format('%I.%I', nspname, relname), ', ' ORDER BY nspname, relname), '')
 	FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
 	WHERE c.oid >= 16384 AND relkind IN ('r', 'p', 'm', 'S') AND relpersistence <> 't'
-		AND (nspname ~ '^pg_' OR nspname = 'information_schema' AND relname !~ '^sql_(features|implementation_info|languages|packages|parts|sizing|sizing_profiles)$')
+		AND (nspname ~ '^pg_' OR nspname = 'binary_upgrade' AND relkind IN ('r', 'm')
+			OR nspname = 'information_schema' AND relname !~ '` + standardTables + `')
 		AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype IN ('e', 'i'))`
 
 // checkSystemSchemas returns an error for the tables that pg_upgrade would leave out without a message.
@@ -222,7 +223,7 @@ func checkSystemSchemas(ctx context.Context, conn *pgx.Conn) error {
 	if err := conn.QueryRow(ctx, systemSchemaTablesQuery).Scan(&names); err != nil || names == "" {
 		return err
 	}
-	return fmt.Errorf("pg_upgrade does not copy tables in system schemas, and database %s has these: %s; copy them to another schema, and drop them", conn.Config().Database, names)
+	return fmt.Errorf("pg_upgrade does not copy tables in system schemas or in binary_upgrade, and database %s has these: %s; copy them to another schema, and drop them", conn.Config().Database, names)
 }
 
 const obstaclesQuery = `SELECT

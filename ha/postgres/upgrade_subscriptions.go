@@ -104,16 +104,19 @@ func (s subscriberState) restore(ctx context.Context, in inDatabase) error {
 	return err
 }
 
-// readFinalState reads the subscriber state of the stopped old database. It also repeats the checks
+// readFinalState reads the subscriber state and the tables of the stopped old database. It also repeats the checks
 // whose result clients may have changed between the preparation and the shutdown.
-func (e *Engine) readFinalState(ctx context.Context) (s subscriberState, err error) {
+func (e *Engine) readFinalState(ctx context.Context) (s subscriberState, tables map[string]string, err error) {
 	// A small buffer pool makes the server start and stop quickly.
 	err = e.withTemporaryServer(ctx, e.programs, "-c shared_buffers=16MB -c huge_pages=off", func(in inDatabase) error {
 		err := in(fallbackDatabase, func(conn *pgx.Conn) error { return checkObstacles(ctx, conn) })
 		if err == nil {
 			s, err = readSubscriberState(ctx, in)
 		}
+		if err == nil {
+			tables, err = readTableFiles(ctx, in)
+		}
 		return err
 	})
-	return s, err
+	return s, tables, err
 }

@@ -315,13 +315,19 @@ func TestUpgradeRefusesTablesInSystemSchemas(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	p := newUpgradePair(t)
 	p.primary.exec(p.ctx, t, "CREATE TABLE information_schema.mine AS SELECT 1", "SET allow_system_table_mods = on; CREATE TABLE pg_catalog.mine AS SELECT 1")
-	const want = "information_schema.mine, pg_catalog.mine;"
+	p.primary.exec(p.ctx, t, "CREATE SCHEMA binary_upgrade", "CREATE TABLE binary_upgrade.mine AS SELECT 1")
+	const want = "binary_upgrade.mine, information_schema.mine, pg_catalog.mine;"
 	if _, err := p.primary.engine.PrepareUpgrade(p.ctx, newMajor); !strings.Contains(fmt.Sprint(err), want) {
 		t.Errorf("PrepareUpgrade() = %v, want a refusal with %q", err, want)
 	}
-	p.primary.exec(p.ctx, t, "DROP TABLE information_schema.mine, pg_catalog.mine")
+	p.primary.exec(p.ctx, t, "DROP TABLE binary_upgrade.mine, information_schema.mine, pg_catalog.mine")
 	if _, err := p.primary.engine.PrepareUpgrade(p.ctx, newMajor); err != nil {
-		t.Errorf("PrepareUpgrade() without those tables = %v, want success", err)
+		t.Fatalf("PrepareUpgrade() without those tables = %v, want success", err)
+	}
+	// The conversion checks its result, whatever the preparation has missed.
+	p.primary.exec(p.ctx, t, "CREATE TABLE binary_upgrade.late AS SELECT 1")
+	if err := p.primary.engine.Convert(p.ctx, newMajor); !strings.Contains(fmt.Sprint(err), "binary_upgrade.late in database postgres;") {
+		t.Errorf("Convert() = %v, want an error that names the table that pg_upgrade has left out", err)
 	}
 }
 

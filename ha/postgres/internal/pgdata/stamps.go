@@ -4,8 +4,11 @@
 package pgdata
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
+	"os"
+	"slices"
 	"strings"
 )
 
@@ -56,6 +59,34 @@ func (d *Dir) CheckLinkedTables(stamps Stamps, fromMajor, toMajor int) error {
 		}
 		return nil
 	})
+}
+
+// CheckAllLinked returns an error if pg_upgrade has not linked a table with data into the database in NewDir,
+// which it does not report itself. The argument maps the old database's paths to the names of their tables.
+func (d *Dir) CheckAllLinked(tables map[string]string, toMajor int) error {
+	linked := map[fileID]bool{}
+	err := walkDatabase(d.Path(NewDir), "", toMajor, func(_ string, _ bool, info fs.FileInfo) error {
+		linked[idOf(info)] = true
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	var missing []string
+	for file, table := range tables {
+		info, err := os.Stat(d.Path(file))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		if err == nil && info.Size() > 0 && !linked[idOf(info)] {
+			missing = append(missing, table)
+		}
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+	slices.Sort(missing)
+	return fmt.Errorf("pg_upgrade has left out the rows of these tables: %.1000s; move them to another schema, and upgrade again", strings.Join(missing, ", "))
 }
 
 // ControlFields splits the output of pg_controldata into labels and values.
