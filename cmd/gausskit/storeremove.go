@@ -30,7 +30,19 @@ func (p *program) alsoRemovesVote(cmd *cobra.Command) *cobra.Command {
 		}
 		f := orderFlags{yes: cmd.Flag("yes").Value.String() == "true", dryRun: cmd.Flag("dry-run").Value.String() == "true"}
 		return p.withNodes(cmd, func(ctx context.Context, client *control.Client, r *control.Report) error {
-			if r.Member(string(name)) == nil || r.Leader == "" {
+			if r.Leader == "" {
+				if _, err := p.hasRecords(ctx, name); err != nil { // waits for an election
+					return err
+				}
+				*r = client.Inspect(ctx)
+			}
+			if r.Leader == "" {
+				if err := removeRecords(cmd, args); err != nil || f.dryRun {
+					return err
+				}
+				return &codedError{exitFailed, fmt.Errorf("%s may still be a voting member of the store, whose nodes report no leader; run the command again", name)}
+			}
+			if r.Member(string(name)) == nil {
 				return removeRecords(cmd, args)
 			}
 			if n := r.Node(string(name)); n.Role != control.RoleUnreachable && !n.Leaving {

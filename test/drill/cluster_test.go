@@ -35,6 +35,7 @@ const (
 type cluster struct {
 	*fixture.Lab
 	session     *run
+	needsBackup bool // the archive was emptied
 	rand        *rand.Rand
 	engine      engine
 	hosts       []*host       // the hosts that can run a member

@@ -7,6 +7,7 @@ package drill
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -121,7 +122,7 @@ func replaceHost(c *cluster) {
 		if awaitsLostHost(s) { // the fault has erased the store; see loseStoreAndMember
 			c.insist(awaitsLostHost, "failover", "--force", c.furthest(c.members()).Name)
 		}
-		return s.member(old).Name != ""
+		return s.member(old).Name != "" || c.hasVote(old)
 	}, "remove", old.Name)
 	c.awaitWrites()
 	fresh.member = true
@@ -133,6 +134,17 @@ func replaceHost(c *cluster) {
 	for _, h := range c.others(fresh) {
 		c.configure(h)
 	}
+}
+
+// hasVote reports whether the embedded store lists a host as a member.
+func (c *cluster) hasVote(h *host) bool {
+	if !c.store.embedded {
+		return false
+	}
+	var report struct{ Members []struct{ Name string } }
+	out, _ := c.gausskit("store", "status", "-o", "json") // the exit code reports an unreachable node
+	err := json.NewDecoder(strings.NewReader(out)).Decode(&report)
+	return err == nil && slices.Contains(report.Members, struct{ Name string }{h.Name})
 }
 
 func awaitsLostHost(s status) bool {

@@ -100,6 +100,10 @@ func restoreHosts(c *cluster, failOver bool) {
 	c.awaitWrites()
 	c.checkRows()
 	c.resubscribe()
+	if c.needsBackup {
+		c.backUp()
+		c.needsBackup = false
+	}
 }
 
 // followAdvice runs "store recover" when the store asks for it. It returns true when an alarm asks the operator to
@@ -135,6 +139,9 @@ func (c *cluster) followAdvice(current *host, wasPrimary bool) (mustChoose bool)
 		if c.app.blockedFor() > time.Second { // a store that was just recovered still shows the members as they were
 			return errors.New("writes are blocked")
 		}
+		if c.needsBackup {
+			return c.healthyExcept("archive-failing")
+		}
 		return c.healthy()
 	})
 	return mustChoose
@@ -156,6 +163,7 @@ func (c *cluster) keepRestoredSide(current *host, restored []*host) {
 // emptyArchive removes the WAL of both histories, as docs/troubleshoot/store-recovery.md advises after a divergence.
 func (c *cluster) emptyArchive() {
 	c.logf("empty the archive")
+	c.needsBackup = true
 	files, err := filepath.Glob(c.archive + "/*")
 	for _, file := range files {
 		err = errors.Join(err, os.RemoveAll(file))
