@@ -328,13 +328,6 @@ func (s Settings) outOfProportion() []string {
 	}.OutOfProportion(MaxTTL, MaxDrift)
 }
 
-func checkFailoverLimit(n int) []string {
-	var f fields.Faults
-	f.Report(n < -1, "FailoverLimit %d: below -1, which means no limit", n)
-	f.Report(n > KeptFailovers, "FailoverLimit %d: above %d, the number of failovers that the store keeps", n, KeptFailovers)
-	return f
-}
-
 func (d Durability) check() []string { return fields.Durability(d).Check(MaxLimit) }
 
 func (b FailBack) check() []string {

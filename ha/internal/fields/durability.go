@@ -24,3 +24,13 @@ func (d Durability) Check(longest time.Duration) []string {
 	f.Report(d.Degrade != 0 && d.K == 0, "Durability.Degrade %v: needs Durability.K of 1 or more", d.Degrade)
 	return f
 }
+
+// FailoverLimit returns the check of that setting for a store that keeps the given number of failovers.
+func FailoverLimit(kept int) func(int) []string {
+	return func(n int) []string {
+		var f Faults
+		f.Report(n < -1, "FailoverLimit %d: below -1, which means no limit", n)
+		f.Report(n > kept, "FailoverLimit %d: above %d, the number of failovers that the store keeps", n, kept)
+		return f
+	}
+}

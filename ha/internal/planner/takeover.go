@@ -128,3 +128,8 @@ func (p *Plan) takeOverSteps(c *Cluster, t TakeOver, lead *Member) {
 		p.risk("%d standbys of %s have no manager and are left unchanged", n, lead.Name)
 	}
 }
+
+// StillManaged returns the refusal of a take-over while another HA tool is connected to a member's server.
+func StillManaged(member, tool string) string {
+	return tool + " is still connected to the server of " + member + "; stop it on every host, and repeat the request"
+}
