@@ -45,6 +45,9 @@ func (p *Plan) Resume(c *Cluster) {
 	if c.HasFailovers {
 		p.step("forget recent failovers: FailoverLimit counts from now, and cool-downs end")
 	}
+	if c.Pause.Upgrade {
+		p.risk("a major upgrade is in progress, and is undone unless it has been committed")
+	}
 	switch {
 	case !c.Paused && len(c.Members) == 0:
 		p.refuse("the store has no cluster %q; if the store was emptied, repeat the command when the members have refilled it", c.Name)
