@@ -172,6 +172,9 @@ func (cd *candidacy) holdProblem(h Hold) (code, text string) {
 	if h == HoldNoCandidate && markedDegraded(cd.c.Rules) {
 		return cause.NoCandidate, h.problem() + `; a degraded primary acknowledged writes alone, so start that member, or accept their loss with "gausskit failover --force MEMBER"`
 	}
+	if h == HoldNoCandidate && cd.c.awaitsAllWAL() {
+		return cause.NoCandidate, h.problem() + `; start the last primary, or accept the loss of the commits that the standbys lack with "gausskit failover"`
+	}
 	if name := cd.c.promotedByHand(); h == HoldOutdated && name != "" {
 		return cause.Election, noElection + string(name) + " is on a timeline that no manager began, as after pg_ctl promote or a restore by hand; " +
 			`run "gausskit failover --force MEMBER" with the member whose data you keep`

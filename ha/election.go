@@ -222,7 +222,7 @@ func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 	case confirming(e.c.Rules) && m.position().compare(e.floor) < 0:
 		return ReasonBehindSeen // the member was restored from a snapshot
 	case behind == 0 && r.Released && r.Exact && r.Promoted: // the member has all WAL, whatever its earlier lag
-	case e.c.degraded(e.set) && behind > 0, e.mayLackDegradedWrites(m):
+	case (e.c.degraded(e.set) || e.c.awaitsAllWAL()) && behind > 0, e.mayLackDegradedWrites(m):
 		return ReasonLag
 	case asynchronous(e.c.Rules) && (behind > e.set.MaxLag || (e.set.MaxLagTime > 0 && s.LagTime > e.set.MaxLagTime)):
 		return ReasonLag
@@ -230,6 +230,13 @@ func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 		return ReasonLag // a switchover must lose no data, so wait for the remaining WAL
 	}
 	return ReasonEligible
+}
+
+// awaitsAllWAL reports whether an asynchronous primary has stopped as planned. Only a failure or an
+// operator's request justifies the loss of its commits.
+func (c *Cluster) awaitsAllWAL() bool {
+	planned := c.Reign.Released && c.Reign.Failure == FailureNone && !c.Reign.Failed && c.RequestRev == 0
+	return planned && c.Reign.Exact && c.Reign.Promoted && asynchronous(c.Rules)
 }
 
 // onForeignTimeline reports whether a member's timeline may not belong to this cluster's history.

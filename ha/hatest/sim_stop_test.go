@@ -6,6 +6,7 @@ package hatest_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -226,6 +227,35 @@ func TestPrimaryReturnsAfterAFailedRequestDuringAPause(t *testing.T) {
 		}
 		if l.Primary() != l.primary || l.Lost() != 0 || l.Broken() != nil {
 			l.fail("seed %d: the primary is %q, want %s; %d commits are lost; broken: %v", seed, l.Primary(), l.primary, l.Lost(), l.Broken())
+		}
+	}
+}
+
+// Without synchronous replication, the standbys can lack commits when the primary's manager is stopped.
+func TestPlannedStopOfAnAsynchronousPrimaryLosesNothing(t *testing.T) {
+	for seed := range uint64(8) {
+		l := newStopLab(t, 3*seed)
+		standbys := slices.DeleteFunc(l.Members(), func(m ha.MemberID) bool { return m == l.primary })
+		for _, m := range standbys {
+			l.Close(m)
+		}
+		l.Cluster.Run(5 * time.Second)
+		l.Close(l.primary)
+		l.Cluster.Run(5 * time.Second)
+		for _, m := range standbys {
+			l.Restart(m)
+		}
+		if l.Cluster.Run(time.Minute); l.Primary() != "" {
+			l.fail("seed %d: %s became the primary without a request, and %d commits are lost", seed, l.Primary(), l.Lost())
+		}
+		returns := seed%2 == 0
+		if returns {
+			l.Restart(l.primary)
+		} else {
+			l.request(ha.OrderFailover)
+		}
+		if l.Cluster.Run(time.Minute); l.Primary() == "" || (l.Lost() == 0) != returns {
+			l.fail("seed %d: the primary is %q, and %d commits are lost", seed, l.Primary(), l.Lost())
 		}
 	}
 }
