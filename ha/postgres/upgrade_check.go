@@ -215,7 +215,8 @@ const systemSchemaTablesQuery = `SELECT coalesce(string_agg(format('%I.%I', nspn
 	WHERE c.oid >= 16384 AND relkind IN ('r', 'p', 'm', 'S') AND relpersistence <> 't'
 		AND (nspname ~ '^pg_' OR nspname = 'binary_upgrade' AND relkind IN ('r', 'm')
 			OR nspname = 'information_schema' AND relname !~ '` + standardTables + `')
-		AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype IN ('e', 'i'))`
+		AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype IN ('e', 'i')
+			AND (relkind = 'S' OR pg_relation_size(c.oid) = 0))`
 
 // checkSystemSchemas returns an error for the tables that pg_upgrade would leave out without a message.
 func checkSystemSchemas(ctx context.Context, conn *pgx.Conn) error {
