@@ -37,10 +37,7 @@ func (p *program) alsoRemovesVote(cmd *cobra.Command) *cobra.Command {
 				*r = client.Inspect(ctx)
 			}
 			if r.Leader == "" {
-				if err := removeRecords(cmd, args); err != nil || f.dryRun {
-					return err
-				}
-				return &codedError{exitFailed, fmt.Errorf("%s may still be a voting member of the store, whose nodes report no leader; run the command again", name)}
+				return fmt.Errorf("cannot find out whether %s has a vote, because the store's nodes report no leader; run the command again: %w", name, dcs.ErrUnavailable)
 			}
 			if r.Member(string(name)) == nil {
 				return removeRecords(cmd, args)
