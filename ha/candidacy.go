@@ -105,9 +105,7 @@ func (cd *candidacy) mayLead() bool {
 	switch {
 	case !cd.c.Paused():
 		return true
-	case cd.c.RequestRev != 0 && (q.To == "" || q.To == me):
-		return true
-	case r.Released && r.To == me:
+	case cd.c.RequestRev != 0 && (q.To == "" || q.To == me), r.Released && r.To == me:
 		return true
 	}
 	return r.Holder == me
@@ -173,7 +171,7 @@ func (cd *candidacy) holdProblem(h Hold) (code, text string) {
 		return cause.NoCandidate, h.problem() + `; a degraded primary acknowledged writes alone, so start that member, or accept their loss with "gausskit failover --force MEMBER"`
 	}
 	if h == HoldNoCandidate && cd.c.awaitsAllWAL() {
-		return cause.NoCandidate, h.problem() + `; start the last primary, or accept the loss of the commits that the standbys lack with "gausskit failover"`
+		return cause.NoCandidate, h.problem() + `; start the last primary. If the standbys lack its commits, "gausskit failover" accepts their loss, and needs --force beyond maxLag`
 	}
 	if name := cd.c.promotedByHand(); h == HoldOutdated && name != "" {
 		return cause.Election, noElection + string(name) + " is on a timeline that no manager began, as after pg_ctl promote or a restore by hand; " +
@@ -182,7 +180,7 @@ func (cd *candidacy) holdProblem(h Hold) (code, text string) {
 	return h.problemCode(), h.problem()
 }
 
-// giveUpRequest rejects a failover request that cannot be executed: its target is still not
+// giveUpRequest rejects a request that cannot be executed: its target is still not
 // eligible after the waiting period.
 func (cd *candidacy) giveUpRequest(e elector) {
 	if e.free < e.reserveFor() {

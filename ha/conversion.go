@@ -67,11 +67,12 @@ func (k Keys) CommitConversion(c *Cluster, primary MemberID, v Conversion, wall 
 // the cluster's database again. Members with the new database then keep their data and stay out of the
 // cluster. The transaction fails if the identity or the primary has changed since c was read.
 func (k Keys) RevertConversion(c *Cluster) dcs.Txn {
-	id := c.Identity
+	id, r := c.Identity, c.Reign
+	r.Exact = false                          // the recorded end is in the WAL of the new database
 	id.SystemID, id.GivenUp = id.GivenUp, "" // Upgraded stays, so that no member restores the upgrade from its saved records
 	return dcs.Txn{
 		If:   []dcs.Cond{{Key: k.identity(), Modified: c.IdentityRev}, {Key: k.reign(), Modified: c.ReignRev}},
-		Then: []dcs.Op{{Key: k.identity(), Value: encode(id)}, {Key: k.reign(), Value: encode(c.Reign)}},
+		Then: []dcs.Op{{Key: k.identity(), Value: encode(id)}, {Key: k.reign(), Value: encode(r)}},
 	}
 }
 

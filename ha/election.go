@@ -232,11 +232,11 @@ func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 	return ReasonEligible
 }
 
-// awaitsAllWAL reports whether an asynchronous primary has stopped as planned. Only a failure or an
-// operator's request justifies the loss of its commits.
+// awaitsAllWAL reports whether an asynchronous primary has stopped as planned. Only a failure, a
+// requested failover or the member's removal justifies the loss of its commits.
 func (c *Cluster) awaitsAllWAL() bool {
-	planned := c.Reign.Released && c.Reign.Failure == FailureNone && !c.Reign.Failed && c.RequestRev == 0
-	return planned && c.Reign.Exact && c.Reign.Promoted && asynchronous(c.Rules)
+	planned := c.Reign.Released && c.Reign.Failure == FailureNone && c.Reign.Exact && c.Reign.Promoted
+	return planned && asynchronous(c.Rules) && !c.requested(RequestFailover) && c.Member(c.Reign.Holder) != nil
 }
 
 // onForeignTimeline reports whether a member's timeline may not belong to this cluster's history.

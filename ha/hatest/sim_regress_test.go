@@ -174,13 +174,13 @@ func TestHandOverThatFails(t *testing.T) {
 			break
 		}
 	}
-	do("crash "+string(old), "settle 40s", "run 20s")
-	r := c.Records()
-	if r.Reign.Holder != heir || r.Reign.Cause != "failover" || r.Reign.Behind == 0 {
-		t.Errorf("term = %+v, want a failover to %s with lost WAL", r.Reign, heir)
+	do("crash "+string(old), "run 60s")
+	if r := c.Records(); c.Primary() != "" || len(r.Answers) != 1 || r.Answers[0].Code != ha.AnswerFailed {
+		t.Errorf("primary %q and answers %+v, want no primary and one failure, because a switchover accepts no loss", c.Primary(), r.Answers)
 	}
-	if len(r.Answers) != 1 || r.Answers[0].Code != ha.AnswerFailed || !strings.Contains(r.Answers[0].Why, "last WAL of "+string(old)) {
-		t.Errorf("answers = %+v, want one failure that names the last WAL of %s", r.Answers, old)
+	do("failover "+string(heir), "settle 40s", "run 20s")
+	if r := c.Records(); r.Reign.Holder != heir || r.Reign.Cause != "failover" || r.Reign.Behind == 0 {
+		t.Errorf("term = %+v, want a failover to %s with lost WAL", r.Reign, heir)
 	}
 	if err := c.Broken(); err != nil || c.Lost() == 0 {
 		t.Errorf("broken rule %v and %d rows lost, want no broken rule and some loss", err, c.Lost())

@@ -33,7 +33,7 @@ var memberProblems = []advice{ // read-only
 		causes:   []string{cause.NoCandidate},
 		messages: []string{"no election: no member may be promoted"},
 		do: "`gausskit failover --dry-run` shows the [reason](#reasons) for each member. If the standbys lack writes of the last primary, as " +
-			"after it has [degraded](#degraded), start that primary, or accept the loss with `gausskit failover --force MEMBER`",
+			"after it has [degraded](#degraded) or was stopped while they lagged, start that primary, or accept the loss with `gausskit failover --force MEMBER`",
 	},
 	{
 		causes:   []string{cause.NeedsApproval},
