@@ -34,21 +34,22 @@ const (
 // cluster is the system under test, with the application that writes to it.
 type cluster struct {
 	*fixture.Lab
-	session     *run
-	needsBackup bool // the archive was emptied
-	rand        *rand.Rand
-	engine      engine
-	hosts       []*host       // the hosts that can run a member
-	spare       *host         // runs servers that gausskit does not manage
-	operator    *fixture.Host // the workstation, whose file names only the cluster and its store
-	store       *store
-	app         *application
-	tls         untidy.TLS
-	archive     string // directory of the WAL archive
-	setup       string // further keys of the setup section
-	replication string // further keys of the replication section
-	target      *host  // the host that the pending fault will strike, once that is decided
-	pending     *fault // the fault that awaits the next command of the current operation
+	session       *run
+	beforeAttempt func() // if set, runs before each attempt of a command
+	needsBackup   bool   // the archive was emptied
+	rand          *rand.Rand
+	engine        engine
+	hosts         []*host       // the hosts that can run a member
+	spare         *host         // runs servers that gausskit does not manage
+	operator      *fixture.Host // the workstation, whose file names only the cluster and its store
+	store         *store
+	app           *application
+	tls           untidy.TLS
+	archive       string // directory of the WAL archive
+	setup         string // further keys of the setup section
+	replication   string // further keys of the replication section
+	target        *host  // the host that the pending fault will strike, once that is decided
+	pending       *fault // the fault that awaits the next command of the current operation
 
 	playing       string // the name of the current scenario
 	played        int

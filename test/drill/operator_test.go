@@ -65,6 +65,9 @@ func (c *cluster) insist(needed func(status) bool, args ...string) {
 	c.Helper()
 	last := ""
 	c.Await("gausskit "+args[0], func() error {
+		if c.beforeAttempt != nil {
+			c.beforeAttempt()
+		}
 		if needed != nil {
 			if s, _ := c.status(); len(s.Members) == 0 {
 				return errors.New("there is no status, or the store has not been refilled")
@@ -149,6 +152,9 @@ func (c *cluster) awaitStatus() (s status) {
 	c.Await("the status", func() error {
 		var code int
 		if s, code = c.status(); s.Cluster == "" {
+			if c.beforeAttempt != nil {
+				c.beforeAttempt()
+			}
 			return fmt.Errorf("exit code %d", code)
 		}
 		return nil

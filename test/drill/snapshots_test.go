@@ -87,6 +87,9 @@ func restoreHosts(c *cluster, failOver bool) {
 		// The operator stops the application, and chooses a side.
 		resume = c.app.pause()
 		defer resume()
+		// The restored nodes can have formed a majority, and find out only now that their directories are old.
+		c.beforeAttempt = c.storeRecoverer()
+		defer func() { c.beforeAttempt = nil }()
 		if c.rand.IntN(3) > 0 {
 			c.app.giveUp(outage, c.app.mark(), true)
 			c.insist(func(s status) bool { return s.Primary != current.Name }, "failover", "--force", current.Name)
@@ -109,7 +112,7 @@ func restoreHosts(c *cluster, failOver bool) {
 // followAdvice runs "store recover" when the store asks for it. It returns true when an alarm asks the operator to
 // choose between two histories, and false if the cluster has become healthy without asking.
 func (c *cluster) followAdvice(current *host, wasPrimary bool) (mustChoose bool) {
-	advised, held := 0, 0
+	held, recoverStore := 0, c.storeRecoverer()
 	c.Await("a healthy cluster, or the request to choose a side", func() error {
 		out, code := c.gausskit("status", "--check")
 		alarms := alarmsOf(out)
@@ -117,15 +120,8 @@ func (c *cluster) followAdvice(current *host, wasPrimary bool) (mustChoose bool)
 			c.logf("alarm: %s", alarms)
 			return nil
 		}
-		if c.store.embedded && code != 0 {
-			// An election or a restart of a node takes a few seconds, so the advice has to persist.
-			if report, _ := c.gausskit("store", "status"); !strings.Contains(report, "store recover") {
-				advised = 0
-			} else if advised++; advised >= 3 {
-				c.store.mayElect()
-				report, code = c.gausskit("store", "recover", "--yes")
-				c.logf("gausskit store recover exits with %d: %s", code, lastLine(report))
-			}
+		if code != 0 {
+			recoverStore()
 		}
 		// The store shows that the restored members have lost WAL, and one standby cannot prove that it has every write.
 		if !regexp.MustCompile("too few members of the synchronous set|less WAL|has lost WAL").MatchString(alarms) {
@@ -145,6 +141,24 @@ func (c *cluster) followAdvice(current *host, wasPrimary bool) (mustChoose bool)
 		return c.healthy()
 	})
 	return mustChoose
+}
+
+// storeRecoverer returns a function for a polling loop that runs "store recover" when the embedded store asks for it.
+func (c *cluster) storeRecoverer() func() {
+	advised := 0
+	return func() {
+		if !c.store.embedded {
+			return
+		}
+		// An election or a restart of a node takes a few seconds, so the advice has to persist.
+		if report, _ := c.gausskit("store", "status"); !strings.Contains(report, "store recover") {
+			advised = 0
+		} else if advised++; advised >= 3 {
+			c.store.mayElect()
+			report, code := c.gausskit("store", "recover", "--yes")
+			c.logf("gausskit store recover exits with %d: %s", code, lastLine(report))
+		}
+	}
 }
 
 // keepRestoredSide discards the data of the host that was not restored.
