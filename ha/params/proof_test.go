@@ -176,3 +176,15 @@ func TestStandbyThatDoesNotStreamIsNotFirst(t *testing.T) {
 		}
 	})
 }
+
+func TestPlanWarnsThatATimeoutEndsTheWaitOfAProcedure(t *testing.T) {
+	for value, warns := range map[string]bool{"500ms": true, "0": false} {
+		withCluster(t, func(c *cluster) {
+			c.rest()
+			c.must(c.admin.SetConfig(c.Context(), func(s *ha.Settings) { s.Durability.K = 1 }))
+			if risks := c.plan("statement_timeout", value, false).Risks; strings.Contains(fmt.Sprint(risks), "inside a procedure") != warns {
+				c.Errorf("the risks of statement_timeout = %s are %q, want a warning about procedures: %t", value, risks, warns)
+			}
+		})
+	}
+}
