@@ -277,7 +277,7 @@ func (p *Plan) addRisks(r *Record, s *ha.ClusterStatus) {
 		risk(weak && name == "synchronous_commit" && s.Settings.Durability.K > 0, "synchronous_commit stays on, because the cluster replicates synchronously")
 		timesOut := strings.ContainsAny(p.After.Parameters[name], "123456789")
 		risk(name == "statement_timeout" && timesOut && s.Settings.Durability.K > 0,
-			"%s ends the wait of a COMMIT inside a procedure or DO block, which then succeeds with a warning, although a failover can lose it", name)
+			"%s can end the wait for the standbys inside a procedure, or just as a statement commits; the commit then succeeds with a warning, and a failover can lose it", name)
 		risk(on && name == "default_transaction_read_only", "applications cannot write while %s is on", name)
 	}
 }
