@@ -44,10 +44,11 @@ func (d grantArbiter) dutyElecting() {
 	if !d.reached(d.promotion.retryAt) {
 		return
 	}
+	walIsMissing := d.c.awaitsAllWAL() && !d.c.has(func(m *Member) bool { return m.Name == d.c.Reign.Holder && m.Alive() && m.Status.Data == DataPresent })
 	switch r := &d.c.Reign; {
 	case r.Chosen && d.c.GrantRev == 0 && d.c.RequestRev != 0 && d.c.Request.Term < r.Term:
 		d.store.answer(AnswerFailed, string(r.Holder)+" did not complete its promotion; see the alarm "+string(AlarmStoreRecovery))
-	case d.election.Hold == HoldNoCandidate && (d.c.requested(RequestFailover) || (d.c.requested(RequestSwitchover) && d.c.awaitsAllWAL())):
+	case d.election.Hold == HoldNoCandidate && (d.c.requested(RequestFailover) || (d.c.requested(RequestSwitchover) && walIsMissing)):
 		d.candidacy.giveUpRequest(e)
 	case !d.candidacy.won() || !d.candidacy.mayLead() || d.promotion.vetoedLocally():
 		// The election has not chosen a member yet, or has chosen a different one.
