@@ -34,7 +34,7 @@ var reasons = []advice{ // read-only
 	{
 		reasons:  []ha.Reason{ha.ReasonLag},
 		messages: []string{"too far behind"},
-		do: "Wait, start the last primary, or raise `maxLag` if that primary has failed and `durability.k` is 0. " +
+		do: "Wait, or raise `maxLag` if `durability.k` is 0. After a planned stop of the primary, start it again instead, and end its downtime. " +
 			"You can also promote the lagging member with `gausskit failover --force`, but the WAL that it has not " +
 			"received is then lost",
 	},
