@@ -171,7 +171,7 @@ func (cd *candidacy) holdProblem(h Hold) (code, text string) {
 		return cause.NoCandidate, h.problem() + `; a degraded primary acknowledged writes alone, so start that member, or accept their loss with "gausskit failover --force MEMBER"`
 	}
 	if h == HoldNoCandidate && cd.c.awaitsAllWAL() {
-		return cause.NoCandidate, h.problem() + `; start the last primary. If the standbys lack its commits, "gausskit failover" accepts their loss, and needs --force beyond maxLag`
+		return cause.NoCandidate, h.problem() + `; start the last primary, or end its downtime. To give up the commits that the standbys lack, run "gausskit failover", and add --force if they are more than maxLag behind`
 	}
 	if name := cd.c.promotedByHand(); h == HoldOutdated && name != "" {
 		return cause.Election, noElection + string(name) + " is on a timeline that no manager began, as after pg_ctl promote or a restore by hand; " +

@@ -45,7 +45,7 @@ func (m *Member) copyBackupRecords() {
 			})
 		}
 		if err != nil && !failed && m.life.Err() == nil {
-			m.log.Warn("cannot save the results of the backups on other hosts", zap.Error(err))
+			m.log.Warn("cannot save the backup results that other members have reported", zap.Error(err))
 		}
 		failed = err != nil
 	}

@@ -46,7 +46,7 @@ func (p *Plan) Resume(c *Cluster) {
 		p.step("forget recent failovers: FailoverLimit counts from now, and cool-downs end")
 	}
 	if c.Pause.Upgrade {
-		p.risk("a major upgrade is in progress, and is undone unless it has been committed")
+		p.risk("a major upgrade is in progress; resuming undoes it, unless it has already been committed")
 	}
 	switch {
 	case !c.Paused && len(c.Members) == 0:
