@@ -12,10 +12,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"golang.org/x/sys/unix"
-
-	"github.com/gausskit/gausskit/internal/tablespace"
 )
 
 // tablespaceMap is the file from which the server creates the links in pg_tblspc.
@@ -140,27 +136,6 @@ func (j *Job) checkLinks(began time.Time) error {
 		}
 	}
 	return nil
-}
-
-// fileChangedBefore returns a file below dir that was last changed before t, or "". It compares the
-// inode's change time, because copying tools preserve the modification time.
-func fileChangedBefore(dir string, t time.Time) (file string) {
-	const clockError = 5 * time.Second                                                // of a network file system
-	dir, _ = filepath.EvalSymlinks(dir)                                               // the server reports a missing directory
-	_ = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error { // the callback never fails
-		setAside := filepath.Dir(path) == dir && strings.HasPrefix(filepath.Base(path), tablespace.AsidePrefix)
-		if setAside && err == nil && entry.IsDir() { // left by an earlier copy; the server does not use it
-			return fs.SkipDir
-		}
-		var st unix.Stat_t
-		regular := err == nil && entry.Type().IsRegular() && unix.Lstat(path, &st) == nil
-		if regular && t.Sub(time.Unix(st.Ctim.Unix())) > clockError {
-			file = path
-			return fs.SkipAll
-		}
-		return nil
-	})
-	return file
 }
 
 func sameFile(a, b string) bool {

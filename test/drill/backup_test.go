@@ -54,7 +54,6 @@ func backUpAndVerify(c *cluster) {
 // restoreInPlace returns the cluster to a restore point on the same hosts, as docs/operate/backup.md describes.
 func restoreInPlace(c *cluster) {
 	c.plantLeftovers()
-	planted := time.Now()
 	c.backUp()
 	c.awaitWrites()
 	resume := c.app.pause()
@@ -75,12 +74,6 @@ func restoreInPlace(c *cluster) {
 	for _, h := range c.members() {
 		c.setAside(h)
 	}
-	c.Await("the leftovers to be older than the restore's tolerance for clocks", func() error {
-		if age := time.Since(planted); age < 6*time.Second {
-			return fmt.Errorf("they are %v old", age)
-		}
-		return nil
-	})
 	if !c.store.embedded {
 		c.request("forget", "orders")
 	}
