@@ -228,6 +228,10 @@ func (t *transition) standby() (zapcore.Level, string) {
 	r := &t.Records
 	switch t.Trigger {
 	case chart.TriggerReleased:
+		if t.EndLSN != 0 && t.StoreProblem != "" {
+			return zapcore.WarnLevel, fmt.Sprintf("stepped down without the store: the server is stopped, and its WAL ends at %s; "+
+				"the other members treat this as a failure, which can lose commits if durability.k is 0", t.EndLSN)
+		}
 		if t.EndLSN != 0 {
 			return info, fmt.Sprintf("stepped down: the server is stopped, and its WAL ends at %s", t.EndLSN)
 		}
