@@ -95,7 +95,7 @@ const inventoryQuery = `SELECT pg_is_in_recovery(), current_setting('archive_mod
 		WHERE name IS NOT NULL AND NOT (name = 'wal_keep_segments' AND sourcefile LIKE '%/` + pgdata.ManagedFile + `')),
 	(SELECT coalesce(string_agg(slot_name, ', '), '') FROM pg_replication_slots WHERE slot_name NOT LIKE 'gausskit\_%' AND NOT temporary),
 	(SELECT count(*) FROM pg_replication_origin), ` + icuVersionQuery + `,
-	ARRAY(SELECT datname::text FROM pg_database WHERE datallowconn AND datconnlimit <> -2 ORDER BY 1),
+	(` + databasesQuery + `),
 	EXISTS (SELECT FROM pg_ls_dir('base/' || oid, true, false) f WHERE substring(f FROM '^[0-9]+')::bigint >= 16384)
 FROM pg_database WHERE datname = 'template0'`
 

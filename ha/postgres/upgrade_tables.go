@@ -10,7 +10,8 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-const databasesQuery = `SELECT ARRAY(SELECT datname::text FROM pg_database WHERE datallowconn AND datconnlimit <> -2)`
+// databasesQuery lists the databases that accept connections. The limit -2 marks an interrupted DROP DATABASE.
+const databasesQuery = `SELECT ARRAY(SELECT datname::text FROM pg_database WHERE datallowconn AND datconnlimit <> -2 ORDER BY 1)`
 
 // tableFilesQuery lists the first file of each table that a user or an extension has created. It omits
 // the tables of the SQL standard, which the new database has its own copies of.

@@ -66,16 +66,27 @@ func firstDifferent(segment io.ReaderAt, start ha.LSN, records ...walfile.Header
 }
 
 // fetchSegment opens the archive's copy of a segment, or returns nil if there is no complete one.
-func (ar *Archive) fetchSegment(ctx context.Context, command string, s walfile.Segment) *os.File {
-	got := ar.dir.RunPath(fmt.Sprintf("segment.%d", ar.fetches.Add(1)))
-	_ = os.Remove(got) // left by a manager that crashed
-	defer os.Remove(got)
-	if ar.shell(ctx, command, s.Name, got) != nil {
-		return nil
-	}
-	if info, err := os.Stat(got); err != nil || info.Size() != s.Size {
-		return nil
-	}
-	f, _ := os.Open(got) // nil after an error
+func (ar *Archive) fetchSegment(ctx context.Context, command string, s walfile.Segment) (f *os.File) {
+	ar.withFetched(ctx, command, s.Name, func(path string) {
+		if info, err := os.Stat(path); err == nil && info.Size() == s.Size {
+			f, _ = os.Open(path) // nil after an error
+		}
+	})
 	return f
+}
+
+// withFetched fetches the named file with a restore command, and passes its temporary path to use. It
+// reports whether the command delivered a file.
+func (ar *Archive) withFetched(ctx context.Context, command, name string, use func(path string)) bool {
+	path := ar.dir.RunPath(fmt.Sprintf("segment.%d", ar.fetches.Add(1)))
+	_ = os.Remove(path)   // left by a manager that crashed
+	defer os.Remove(path) // a failed command can leave a part of the file
+	if ar.shell(ctx, command, name, path) != nil {
+		return false
+	}
+	if _, err := os.Lstat(path); err != nil {
+		return false
+	}
+	use(path)
+	return true
 }

@@ -6,7 +6,6 @@ package archive
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -122,11 +121,5 @@ func (ar *Archive) returns(ctx context.Context, command, name string) bool {
 	const timeout = time.Minute
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	got := ar.dir.RunPath(fmt.Sprintf("segment.%d", ar.fetches.Add(1)))
-	_ = os.Remove(got) // left by a manager that crashed
-	if command == "" || ar.shell(ctx, command, name, got) != nil {
-		_ = os.Remove(got) // a failed command can leave a part of the file
-		return false
-	}
-	return os.Remove(got) == nil
+	return command != "" && ar.withFetched(ctx, command, name, func(string) {})
 }

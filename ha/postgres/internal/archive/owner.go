@@ -6,7 +6,6 @@ package archive
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
@@ -39,13 +38,9 @@ func (ar *Archive) CheckOwner(ctx context.Context, c pgdata.Control) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
-	name, got := c.WALName(c.Timeline, c.Checkpoint), ar.dir.RunPath(fmt.Sprintf("segment.%d", ar.fetches.Add(1)))
-	_ = os.Remove(got) // left by a manager that crashed
-	defer os.Remove(got)
-	if ar.shell(ctx, command, name, got) != nil {
-		return nil
-	}
-	if owner, _ := walfile.SystemIDOf(got); owner != "" && owner != c.SystemID { // "" after an error
+	name, owner := c.WALName(c.Timeline, c.Checkpoint), ""
+	ar.withFetched(ctx, command, name, func(path string) { owner, _ = walfile.SystemIDOf(path) }) // "" after an error
+	if owner != "" && owner != c.SystemID {
 		return fmt.Errorf("the WAL archive belongs to another database (%s has the system identifier %s); "+
 			"restore that database, or set archive_command and restore_command to an empty archive", name, owner)
 	}
