@@ -5,6 +5,7 @@ package ha
 
 import (
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/alarms"
 	"github.com/gausskit/gausskit/internal/cause"
 )
 
@@ -167,17 +168,24 @@ func (cd *candidacy) holdProblem(h Hold) (code, text string) {
 	if h == HoldOutdated && cd.c.unproven() && len(cd.c.awaited()) == 0 && cd.c.mayMissPrimary() {
 		return cause.OutdatedStore, noElection + "too many members have no data; see the alarm " + string(AlarmStoreRecovery)
 	}
-	if h == HoldNoCandidate && markedDegraded(cd.c.Rules) {
-		return cause.NoCandidate, h.problem() + `; a degraded primary acknowledged writes alone, so start that member, or accept their loss with "gausskit failover --force MEMBER"`
-	}
-	if h == HoldNoCandidate && cd.c.awaitsAllWAL() {
-		return cause.NoCandidate, h.problem() + `; start the last primary, or end its downtime. To give up the commits that the standbys lack, run "gausskit failover", and add --force if they are more than maxLag behind`
+	if h == HoldNoCandidate {
+		return cause.NoCandidate, h.problem() + cd.stalled().Advice()
 	}
 	if name := cd.c.promotedByHand(); h == HoldOutdated && name != "" {
 		return cause.Election, noElection + string(name) + " is on a timeline that no manager began, as after pg_ctl promote or a restore by hand; " +
 			`run "gausskit failover --force MEMBER" with the member whose data you keep`
 	}
 	return h.problemCode(), h.problem()
+}
+
+func (cd *candidacy) stalled() alarms.StalledElection {
+	members := convert(cd.election.Verdicts, func(v Verdict) alarms.Excluded {
+		return alarms.Excluded{
+			Name: string(v.Member), Reason: v.Reason.Description(), Timeline: v.Timeline, LSN: v.LSN,
+			Lags: oneOf(v.Reason, ReasonLag, ReasonBehindSeen), InDowntime: v.Reason == ReasonDowntime,
+		}
+	})
+	return alarms.StalledElection{Members: members, Requested: string(cd.c.Request.To), Degraded: markedDegraded(cd.c.Rules), PlannedStop: cd.c.awaitsAllWAL()}
 }
 
 // giveUpRequest rejects a request that cannot be executed: its target is still not
@@ -187,17 +195,7 @@ func (cd *candidacy) giveUpRequest(e elector) {
 		cd.wakeAt(cd.openSince.Add(e.reserveFor()))
 		return
 	}
-	why := "no member may be promoted"
-	for _, v := range cd.election.Verdicts {
-		if v.Member == cd.c.Request.To {
-			why = string(v.Member) + ": " + v.Reason.Description()
-			break
-		}
-		if v.Reason == ReasonLag || v.Reason == ReasonBehindSeen {
-			why = string(v.Member) + ": " + v.Reason.Description() + "; a forced failover accepts the loss"
-		}
-	}
-	code := AnswerRefused
+	code, why := AnswerRefused, cd.stalled().Refusal()
 	if r := &cd.c.Reign; r.Released && cd.c.ReignRev > cd.c.RequestRev {
 		code, why = AnswerFailed, why+"; "+string(r.Holder)+" had already stepped down"
 	}

@@ -84,7 +84,7 @@ const forceAny = `"gausskit failover --force MEMBER"`
 // NoPrimaryData describes a recovery that a standby without saved records began.
 func NoPrimaryData(standby string) string {
 	return fmt.Sprintf("the store has no records of this cluster, and %s has a standby's data and no saved records: "+
-		"start the manager of the former primary. If that member is lost, run %s, which can lose writes", standby, forceAny)
+		"start the manager of the former primary. If that member is lost or already runs as a standby, compare the members' rows and run %s, which can lose writes", standby, forceAny)
 }
 
 // MissingData describes a recovery in which the members that have another database, or none, may have had a
@@ -135,7 +135,7 @@ func PromotedData(member, cluster, source string) string {
 
 // OtherDatabase describes a member whose database the store no longer names.
 func OtherDatabase(own, named string) string {
-	return fmt.Sprintf("has this cluster's database %s, but the store was empty or restored, and now names database %s. "+
+	return fmt.Sprintf("has this cluster's database %s, but the store names database %s, as after a lost store or an upgrade that was undone by force. "+
 		`No data is overwritten. Run "gausskit explain database-replaced" to see how to keep either database`, own, named)
 }
 
