@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -88,7 +89,7 @@ const restartFaultsQuery = `SELECT
 
 // missingLibraries returns the preload libraries that are not installed.
 func missingLibraries(setting, dir, list string) (missing []string) {
-	for name := range strings.SplitSeq(strings.TrimSpace(list), ",") {
+	for _, name := range regexp.MustCompile(`(?:"[^"]*"|[^,])+`).FindAllString(list, -1) { // a quoted name can contain commas
 		name = strings.Trim(strings.TrimSpace(name), `"`)
 		if name == "" {
 			continue

@@ -26,6 +26,7 @@ func TestCheckRestart(t *testing.T) {
 		{"postgresql.conf", "max_conections = 300", ""},       // the engine disables this line at startup
 		{"postgresql.conf", "autovacuum_max_workers = -5", "autovacuum_max_workers = '-5'"},
 		{"postgresql.conf", "shared_preload_libraries = 'not_there'", "not_there is not installed"},
+		{"postgresql.conf", `shared_preload_libraries = 'plpgsql, "dict_int,auto_explain"'`, "dict_int,auto_explain is not installed"},
 		{"pg_hba.conf", "host all all 300.0.0.1/32 trust", "pg_hba.conf, line "},
 		{"postgresql.conf", "shared_preload_libraries = 'auto_explain, $libdir/pgoutput'", ""},
 		{"postgresql.conf", "max_locks_per_transaction = 80 # needs a restart", ""},
