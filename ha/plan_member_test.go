@@ -74,6 +74,7 @@ func TestPlansForMembers(t *testing.T) {
 		{name: "restart of the primary", records: led(3, pending("m1")), order: restart("m1"), refused: "only if the request allows that"},
 		{name: "restart of the primary, forced", records: led(3), order: with(restart("m1"), force), refused: "only if the request allows that"},
 		{name: "restart of the primary in place", records: led(3, pending("m1")), order: with(restart("m1"), func(o *ha.Order) { o.Primary = true }), risk: "writes stop", step: "m1 writes a checkpoint"},
+		{name: "restart of an asynchronous primary", records: led(3, pending("m1"), k(0)), order: with(restart("m1"), func(o *ha.Order) { o.Primary = true }), risk: "a failover loses those that the standbys lack", step: "m1 writes a checkpoint"},
 		{name: "restart of the only one that confirms", records: led(2, pending("m2"), k(1), rule("m1", 1, "m2")), order: restart("m2"), risk: "writes are blocked", step: "m2 shuts its server down"},
 		{name: "restart of one that rebuilds", records: led(3, pending("m2"), of("m2", func(s *ha.MemberStatus) { s.State = ha.StateRebuilding })), order: restart("m2"), refused: "m2 cannot be restarted in state rebuilding"},
 	} {

@@ -59,8 +59,9 @@ func (c *Cluster) forPlan(name string) *planner.Cluster {
 		Arbitration:   set.Arbitration.String(), DatabaseElects: set.Arbitration.databaseElects(), HasGroup: set.Arbitration.hasGroup(), SharesData: set.Arbitration.sharesData(),
 		K: set.Durability.K, SwitchoverLimit: set.SwitchoverLimit, RestartLimit: max(set.RestartLimit, DefaultRestartLimit),
 		RestartTimeout: DefaultRestartOrder, MaxLimit: MaxLimit, Paused: c.Paused(),
-		Pause:   planner.Pause{By: p.By, Reason: p.Reason, Upgrade: p.Upgrade, Stopped: p.Stopped, Starting: p.Starting, Kept: p.Kept, OutlastsStop: keepsPause(c)},
-		Request: c.Request.forPlan(c.RequestRev), Scheduled: c.Scheduled.forPlan(c.ScheduledRev),
+		MayCommitAlone: set.Arbitration.managersElect() && (asynchronous(c.Rules) || set.Durability.K == 0 || set.Durability.Degrade != 0),
+		Pause:          planner.Pause{By: p.By, Reason: p.Reason, Upgrade: p.Upgrade, Stopped: p.Stopped, Starting: p.Starting, Kept: p.Kept, OutlastsStop: keepsPause(c)},
+		Request:        c.Request.forPlan(c.RequestRev), Scheduled: c.Scheduled.forPlan(c.ScheduledRev),
 		CannotFollow: string(c.cannotFollow()), Outside: display.Strings(c.Regroup.Outside),
 	}
 	if s := sourceReport(c); s != nil {

@@ -22,8 +22,9 @@ func (p *program) switchoverCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "switchover [MEMBER]",
 		Short: "Make another member the primary, without data loss",
-		Long: "Make the named member the primary, or by default the best candidate. No data is lost; writes are unavailable\n" +
-			"for a moment. With --at, the switchover starts at that time, or is dropped if it cannot start within 15 minutes.",
+		Long: "Make the named member the primary, or by default the best candidate. Writes are unavailable for a moment.\n" +
+			"No data is lost, unless an asynchronous primary fails meanwhile.\n" +
+			"With --at, the switchover starts at that time, or is dropped if it cannot start within 15 minutes.",
 		Example: "  gausskit switchover m2\n  gausskit switchover --zone west\n  gausskit switchover --at 03:00",
 		Args:    count(0, 1, "at most one member"),
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gausskit/gausskit/ha/internal/planner"
 	"github.com/gausskit/gausskit/plan"
 )
 
@@ -69,6 +70,9 @@ func (c Client) Major(ctx context.Context, to int) (plan.Plan, error) {
 	for _, m := range absent {
 		r.Notes = append(r.Notes, fmt.Sprintf("%s is down or in downtime, and was not checked. When it returns, it needs PostgreSQL %d, and replaces its data with a full copy.", m, to))
 	}
+	if d := s.cluster.Settings.Durability; d.K == 0 || d.Degrade != 0 {
+		r.Notes = append(r.Notes, "Risk: "+planner.UnreplicatedCommits+".")
+	}
 	slices.Sort(r.Notes)
 	r.Notes = slices.Compact(r.Notes)
 	return c.majorPlan(r), nil
@@ -88,7 +92,7 @@ func (c Client) majorPlan(r Record) plan.Plan {
 	p := plan.Plan{
 		Name: fmt.Sprintf("upgrade of %s from PostgreSQL %d to %d", c.Cluster, r.From, r.To),
 		Notes: append([]string{
-			"Writes are blocked during steps 2 and 3. No acknowledged write is lost, but a crash of the server, as on a full disk, empties unlogged tables.",
+			"Writes are blocked during steps 2 and 3. A crash of the server, as on a full disk, empties unlogged tables.",
 			"The upgrade can be undone until step 2 ends. Once a standby has the new version, only a backup can bring the old one back.",
 		}, r.Notes...),
 		Steps: []plan.Step{

@@ -166,3 +166,15 @@ func TestMinorPlanSaysThatUnloggedTablesAreEmptied(t *testing.T) {
 		}
 	})
 }
+
+func TestPlanStatesTheRiskOfAsynchronousReplication(t *testing.T) {
+	for d, warns := range map[ha.Durability]bool{{}: true, {K: 1, Degrade: time.Second}: true, {K: 1}: false} {
+		inWorld(t, "PostgreSQL 15.1", "PostgreSQL 15.1", func(w *world) {
+			w.put("config", ha.Settings{Durability: d}.WithDefaults())
+			p, err := w.Major(w.Context(), 18)
+			if err != nil || strings.Contains(strings.Join(p.Notes, " "), "a failover loses") != warns {
+				w.Errorf("with %+v: got %v and the notes %q, want a warning: %t", d, err, p.Notes, warns)
+			}
+		})
+	}
+}

@@ -99,6 +99,9 @@ func (p *Plan) planRestart(c *Cluster, m *Member, primary bool) {
 		p.Refused = o.Member + ": no changed setting requires a restart"
 	case primary:
 		p.Risk = fmt.Sprintf("writes stop until the server is up again; if it is not up %v after its stop, another member takes over, which empties unlogged tables", c.RestartLimit)
+		if c.MayCommitAlone {
+			p.risk("%s", UnreplicatedCommits)
+		}
 	case m.Counted && !m.OthersConfirm:
 		p.Risk = "writes are blocked while the server is down, because too few other standbys can confirm them"
 	}

@@ -59,6 +59,7 @@ type Cluster struct {
 	Arbitration                          string
 	DatabaseElects, HasGroup, SharesData bool
 	K                                    int
+	MayCommitAlone                       bool // the primary can acknowledge a write that no standby has
 	SwitchoverLimit                      time.Duration
 	RestartLimit                         time.Duration // how long a primary's requested restart may take
 	RestartTimeout                       time.Duration // the default timeout of a request to restart
