@@ -172,7 +172,7 @@ func (cd *candidacy) holdProblem(h Hold) (code, text string) {
 		return cause.NoCandidate, h.problem() + cd.stalled().Advice()
 	}
 	if name := cd.c.promotedByHand(); h == HoldOutdated && name != "" {
-		return cause.Election, noElection + string(name) + " is on a timeline that no manager began, as after pg_ctl promote or a restore by hand; " +
+		return cause.Election, noElection + string(name) + " is on a timeline that the records lack, as after pg_ctl promote, a restore by hand or lost records; " +
 			`run "gausskit failover --force MEMBER" with the member whose data you keep`
 	}
 	return h.problemCode(), h.problem()

@@ -29,7 +29,8 @@ func (c Client) Abandon(ctx context.Context) (plan.Plan, error) {
 	risk := "No standby has the new version. If one was restored from a snapshot or replaced since the upgrade, all writes to that version are lost. " +
 		"Otherwise, only writes that did not wait for a standby are lost, " +
 		"such as those of a subscription that has synchronous_commit = off, or whose worker has restarted."
-	if d := s.cluster.Settings.Durability; d.K == 0 || d.Degrade != 0 {
+	alone := mayCommitAlone(s.cluster)
+	if alone {
 		risk = fmt.Sprintf("Commits do not always wait for a standby, so all writes that %s accepted on the new version are lost.", r.Primary)
 	}
 	if unseen := unseenStandbys(r, s.cluster); len(unseen) > 0 {
@@ -39,6 +40,9 @@ func (c Client) Abandon(ctx context.Context) (plan.Plan, error) {
 		}
 		risk = fmt.Sprintf("The data of %s cannot be seen, and may have the new version. All writes to the new version are lost, even if a standby has confirmed them. "+
 			"If too few standbys remain for an election, run gausskit failover --force with one of them.", strings.Join(names, ", "))
+	}
+	if alone {
+		risk += " Commits from before the upgrade that the standbys had not received are lost too."
 	}
 	return plan.Plan{
 		Name: fmt.Sprintf("return of %s from PostgreSQL %d to %d", c.Cluster, r.To, r.From),

@@ -152,6 +152,11 @@ func unsettled(c *ha.Cluster) string {
 	return ""
 }
 
+// mayCommitAlone reports whether the primary can acknowledge a write that no standby has.
+func mayCommitAlone(c *ha.Cluster) bool {
+	return c.Settings.Durability.K == 0 || c.Settings.Durability.Degrade != 0
+}
+
 // heldMember returns a member whose last status shows a held rejoin, even if it is down now, or "".
 func heldMember(c *ha.Cluster) ha.MemberID {
 	for i := range c.Members {

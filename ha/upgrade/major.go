@@ -70,7 +70,7 @@ func (c Client) Major(ctx context.Context, to int) (plan.Plan, error) {
 	for _, m := range absent {
 		r.Notes = append(r.Notes, fmt.Sprintf("%s is down or in downtime, and was not checked. When it returns, it needs PostgreSQL %d, and replaces its data with a full copy.", m, to))
 	}
-	if d := s.cluster.Settings.Durability; d.K == 0 || d.Degrade != 0 {
+	if mayCommitAlone(s.cluster) {
 		r.Notes = append(r.Notes, "Risk: "+planner.UnreplicatedCommits+".")
 	}
 	slices.Sort(r.Notes)
