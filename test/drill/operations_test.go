@@ -134,7 +134,18 @@ func changeParameters(c *cluster) {
 	}
 	apply := func(want string, args ...string) {
 		disturbed := c.pending != nil
-		c.operate(step{span: 8 * time.Second}, nil, append([]string{"edit-config", "--restart"}, args...)...)
+		// A fault that restarts the servers can complete the change, and the command then refuses to repeat it.
+		needed := func(status) bool {
+			return slices.ContainsFunc(c.members(), func(h *host) bool {
+				var got string
+				err := c.WithTimeout(func(ctx context.Context) (err error) {
+					got, err = h.server().Query(ctx, state)
+					return err
+				})
+				return err != nil || got != want
+			})
+		}
+		c.operate(step{span: 8 * time.Second}, needed, append([]string{"edit-config", "--restart"}, args...)...)
 		c.awaitHealthy()
 		for _, h := range c.members() {
 			// A member that returns with older WAL needs the former limit to replay it.
