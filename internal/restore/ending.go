@@ -109,7 +109,7 @@ func (e *ending) gapBefore(segment string) string {
 	if t := timelineOf(segment); t != e.timeline {
 		return fmt.Sprintf("it has %s on the later timeline %d, which the server did not reach; a history file or the segment %s is missing, or a major upgrade began that timeline and needs a later backup", segment, t, e.nextName())
 	}
-	return fmt.Sprintf("it has %s, but the server could not fetch %s", segment, e.nextName())
+	return fmt.Sprintf("it has %s, but the server could not fetch %s (a major upgrade also leaves such a gap, and needs a later backup)", segment, e.nextName())
 }
 
 // damage fetches the last segments again, and checks that the replay reached their end. An archived
