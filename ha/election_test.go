@@ -228,6 +228,8 @@ func TestElectionVerdicts(t *testing.T) {
 		{name: "in an emptied store, a last primary that may have degraded has no data", hold: ha.HoldOutdated,
 			records: records(3, back, refilled(false), of("m1", func(s *ha.MemberStatus) { s.Data = ha.DataNone }), rule("m1", 1, "m2", "m3"),
 				func(c *ha.Cluster) { c.Settings.Durability = ha.Durability{K: 1, Degrade: 5 * time.Second} })},
+		{name: "in an emptied store, a last primary that may have added a member has no data", hold: ha.HoldOutdated,
+			records: records(3, back, refilled(false), of("m1", func(s *ha.MemberStatus) { s.Data = ha.DataNone }), rule("m1", 1, "m2", "m3"))},
 		{name: "one was promoted by hand to the timeline of a term that resumed", hold: ha.HoldOutdated,
 			records: records(3, back, rule("m1", 1, "m2", "m3"), func(c *ha.Cluster) { c.Identity.Timeline = 1 },
 				of("m2", func(s *ha.MemberStatus) { s.Timeline, s.Forked = 5, true }))},

@@ -183,7 +183,7 @@ func (c *Cluster) lossUnproven(chosen *Member) bool {
 	last := c.Member(c.Reign.Holder)
 	lastLostWAL := c.Recovery.Restored && last != nil && (elector{c: c}).final(last) && last.position().compare(chosen.position()) < 0
 	doubtful := c.shortOfSaved(chosen) || c.forked(chosen) || lastLostWAL
-	return c.unproven() || doubtful || c.halfLackData()
+	return c.unproven() || doubtful || c.halfLackData() || c.has(c.isBlank) // a blank host may have led unseen
 }
 
 // halfLackData reports whether at least half of the members have no copy of the database. If they
@@ -192,11 +192,11 @@ func (c *Cluster) halfLackData() bool { return 2*c.count(c.hasDatabase) <= len(c
 
 // mayMissPrimary reports whether the members without data could have had a later primary. A host that
 // starts without its volume reports just as a blank replacement does, and neither knows what it had.
-// The last primary may also have degraded, which the records of absent standbys do not show.
+// The records of absent standbys also lack what the last primary did: new members, or lower durability.
 func (c *Cluster) mayMissPrimary() bool {
 	last := c.Member(c.Reign.Holder)
-	mayHaveWrittenAlone := c.Settings.Durability.Degrade > 0 && last != nil && c.isBlank(last)
-	doubtful := 2*len(c.withoutData()) >= len(c.Members) || mayHaveWrittenAlone || len(c.withOtherDatabase()) > 0
+	lastIsBlank := last != nil && c.isBlank(last)
+	doubtful := 2*len(c.withoutData()) >= len(c.Members) || lastIsBlank || len(c.withOtherDatabase()) > 0
 	return c.elects() && c.Reign.Term != 0 && doubtful
 }
 

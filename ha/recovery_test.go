@@ -208,3 +208,14 @@ func TestMemberThatMayNotCreateADatabaseReportsIt(t *testing.T) {
 		}
 	})
 }
+
+// The lost host may have been a later primary, whose standby the recovered records do not list. That standby
+// keeps its data only if the election does not claim to be lossless.
+func TestElectionBesideAnEmptyHostProvesNothing(t *testing.T) {
+	for data, want := range map[ha.DataState]ha.LossKind{ha.DataPresent: ha.LossSafe, ha.DataNone: ha.LossUnknown} {
+		c := records(3, back, refilled(false), rule("m1", 1, "m2", "m3"), of("m3", func(s *ha.MemberStatus) { s.Data = data }))
+		if e := ha.Elect(c, c.Settings, nil, time.Hour, ha.Request{}, "m2"); e.Chosen == "" || e.Loss.Kind != want {
+			t.Errorf("with the data of m3 %v: chose %q with the loss %v, want %v", data, e.Chosen, e.Loss.Kind, want)
+		}
+	}
+}

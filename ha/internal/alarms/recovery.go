@@ -95,7 +95,7 @@ func MissingData(database, withOther, withNone string) string {
 			`To keep that one, see "gausskit explain database-replaced". Otherwise run %s`, database, withOther, forceAny)
 	}
 	return fmt.Sprintf("the store was recovered, and the data of %s is missing, so the other members may lack later writes: "+
-		"mount the volumes or start the original hosts. If that data is lost, run %s, which can lose writes", withNone, forceAny)
+		"mount the volumes, and start every host that has data, including recently added members. If that data is lost, run %s with the member that has the most WAL, which can lose writes", withNone, forceAny)
 }
 
 // Side is the member with the most WAL on one side of a fork. It is zero if no member of that side has reported.
