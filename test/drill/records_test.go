@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/gausskit/gausskit/ha"
@@ -153,6 +154,15 @@ func createEmptyDatabaseInNewStore(c *cluster) {
 		c.awaitManager(h)
 	}
 	c.boot(fresh)
+	var s status
+	c.Until("a primary, or the alarm about the missing data", func() bool {
+		out, _ := c.gausskit("status")
+		s, _ = c.status()
+		return s.Primary != "" || strings.Contains(out, "the data of "+fresh.Name+" is missing")
+	})
+	if s.Primary == "" { // the new host replaces the last primary
+		c.insist(awaitsLostHost, "failover", "--force", c.furthest(originals).Name)
+	}
 	c.awaitHealthy()
 	c.removeWhatWasSetAside(fresh)
 }
