@@ -118,6 +118,9 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 	if err != nil {
 		return err
 	}
+	if err := e.checkCopyIsReplayable(ctx); err != nil {
+		return err
+	}
 	if err := errors.Join(e.dir.ReleaseTablespaces(), e.markUnchecked(datacheck.Copy)); err != nil {
 		return err
 	}

@@ -50,6 +50,7 @@ type Engine struct {
 	// Synchronous replication.
 	syncConfirmed atomic.Int64                 // postmaster whose backends are known to wait for synchronous standbys
 	beganHold     atomic.Bool                  // this engine has created heldMarker, so its manager raises the alarm
+	repeatedCopy  atomic.Bool                  // see checkCopyIsReplayable
 	written       atomic.Pointer[string]       // synchronous_standby_names as last written
 	inForce       atomic.Pointer[appliedNames] // the value in effect; nil during a change and on a standby
 	gap           syncGap

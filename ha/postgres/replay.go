@@ -231,6 +231,9 @@ func (e *Engine) checkRewoundWAL(ctx context.Context, up ha.Upstream, log pgdata
 	if err != nil {
 		return err
 	}
+	if err := e.checkNoFileCopy(ctx, log.TLI, begin.LSN); err != nil {
+		return err
+	}
 	c, err := e.control.Sizes(ctx)
 	if err != nil {
 		return err

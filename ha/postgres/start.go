@@ -290,7 +290,7 @@ func (e *Engine) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.Star
 		return err
 	}
 	if mode == ha.StartStandby {
-		if err := e.repairSwitchSegments(ctx); err != nil {
+		if err := errors.Join(e.repairSwitchSegments(ctx), e.noteRepeatedFileCopy(ctx)); err != nil {
 			return err
 		}
 	}

@@ -28,10 +28,11 @@ type Operation string
 
 // The operations. A copy and a restore replace all data, and with it any earlier damage.
 const (
-	Copy    Operation = "copy"
-	Restore Operation = "restore"
-	Rewind  Operation = "rewind"
-	upgrade Operation = "upgrade" // detected by the agent
+	Copy     Operation = "copy"
+	Restore  Operation = "restore"
+	Rewind   Operation = "rewind"
+	Recovery Operation = "crash recovery"
+	upgrade  Operation = "upgrade" // detected by the agent
 )
 
 // mark is the content of markFile.
@@ -54,7 +55,7 @@ type result struct {
 // directory must stay marked as incomplete until Mark has returned.
 func Mark(runDir string, owner atomicfile.Owner, op Operation) error {
 	next := mark{ID: rand.Text(), Operation: op}
-	if next.Origin = next.ID; op == Rewind {
+	if next.Origin = next.ID; op == Rewind || op == Recovery {
 		next.Origin = readMark(runDir).Origin
 	}
 	if err := write(runDir, markFile, owner, next); err != nil {

@@ -28,6 +28,7 @@ const (
 
 	managerXLog       = 0
 	managerXact       = 1
+	managerDatabase   = 4
 	managerTablespace = 5
 
 	infoCreateTablespace = 0x00 // openGauss has another code for a relative location
@@ -70,6 +71,7 @@ type record struct {
 	// previous is the start of the record before this one.
 	previous wal.LSN
 	checksum uint32
+	fileCopy bool      // see [Log.FirstFileCopy]
 	shutdown bool      // the record is a shutdown checkpoint
 	time     time.Time // see [Format.timeOf]
 	// tablespace is the body of a record that creates a tablespace in an absolute location.
@@ -207,5 +209,5 @@ func (r *reader) verify(header []byte, sum uint32, end wal.LSN) (record, status)
 	if manager == managerXLog && info&0xF0 == infoSwitch {
 		return record{end: alignUp(end, r.segmentSize())}, complete
 	}
-	return record{end: alignUp(end, alignment), commit: r.log.dir.format.isCommit(manager, info)}, complete
+	return record{end: alignUp(end, alignment), commit: r.log.dir.format.isCommit(manager, info), fileCopy: copiesDatabase(manager, info)}, complete
 }

@@ -37,6 +37,9 @@ const (
 	stateArchRecovery   = "in archive recovery"
 )
 
+// CrashedAsStandby reports whether a stopped server was in archive recovery, and did not shut down cleanly.
+func (c Control) CrashedAsStandby() bool { return c.State == stateArchRecovery }
+
 // ParseControl reads the output of pg_controldata in the C locale.
 func ParseControl(out string) (Control, error) {
 	if damaged(out) {
