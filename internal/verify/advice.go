@@ -55,7 +55,8 @@ func fixFor(r *Result, f Finding, partial bool) string {
 		return fmt.Sprintf("No third member shows which copy is right. Compare the data on %[1]s and %[2]s before you change anything. "+
 			"If %[1]s is right, run gausskit reinit %[2]s. Otherwise, copy the right values from %[2]s.", primary.Name, f.Member)
 	case spared < 0:
-		return "No member has an intact copy of this table. Keep a copy of the data directories, and restore the table from a backup."
+		return "No checked member has an intact copy of this table. A member that is down may have one, so do not discard its data. " +
+			"Otherwise, keep a copy of the data directories, and restore the table from a backup."
 	case partial:
 		return "Run gausskit verify without --quick, --database and --table to find a member whose data is intact."
 	case f.Member != primary.Name && passed(primary) && f.Kind == RowsDiffer:
