@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/internal/planner"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/guc"
 )
 
@@ -255,7 +255,7 @@ func (p *Plan) addRisks(r *Record, s *ha.ClusterStatus) {
 	if p.Restart && len(p.Order) > 0 {
 		risk(slices.Contains(p.Order, s.Primary), "writes are blocked while the primary, %s, restarts; if that takes too long, a failover empties unlogged tables", s.Primary)
 		d, replicates := s.Settings.Durability, s.Settings.Arbitration == ha.ArbitrationGrant
-		risk(slices.Contains(p.Order, s.Primary) && replicates && (d.K == 0 || d.Degrade != 0), "%s", planner.UnreplicatedCommits)
+		risk(slices.Contains(p.Order, s.Primary) && replicates && (d.K == 0 || d.Degrade != 0), "%s", cause.UnreplicatedCommits)
 		risk(streaming > 0 && streaming <= s.Settings.Durability.K, "writes are blocked while a standby restarts, because too few other standbys can confirm them")
 	}
 	for _, name := range changedNames(r.Current, p.After) {

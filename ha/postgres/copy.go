@@ -118,6 +118,11 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 	if err != nil {
 		return err
 	}
+	return e.finishCopy(ctx, up)
+}
+
+// finishCopy checks a complete copy, and starts the server on it.
+func (e *Engine) finishCopy(ctx context.Context, up ha.Upstream) error {
 	if err := e.checkCopyIsReplayable(ctx); err != nil {
 		return err
 	}

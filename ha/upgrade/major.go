@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gausskit/gausskit/ha/internal/planner"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/plan"
 )
 
@@ -71,7 +71,7 @@ func (c Client) Major(ctx context.Context, to int) (plan.Plan, error) {
 		r.Notes = append(r.Notes, fmt.Sprintf("%s is down or in downtime, and was not checked. When it returns, it needs PostgreSQL %d, and replaces its data with a full copy.", m, to))
 	}
 	if mayCommitAlone(s.cluster) {
-		r.Notes = append(r.Notes, "Risk: "+planner.UnreplicatedCommits+".")
+		r.Notes = append(r.Notes, "Risk: "+cause.UnreplicatedCommits+".")
 	}
 	slices.Sort(r.Notes)
 	r.Notes = slices.Compact(r.Notes)

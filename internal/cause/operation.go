@@ -23,3 +23,7 @@ var operations = map[string]string{ // read-only
 	"forget":          "deletion of the records",
 	"set partner":     "partner change",
 }
+
+// UnreplicatedCommits is the risk of an operation that stops a primary which can commit without a standby.
+const UnreplicatedCommits = "commits can be acknowledged without a standby (durability.k is 0, or durability.degrade is set): if the primary does not come back, " +
+	"a failover loses those that the standbys lack, so check first that a standby is streaming without lag"

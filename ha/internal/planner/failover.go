@@ -5,10 +5,6 @@ package planner
 
 import "github.com/gausskit/gausskit/ha/wal"
 
-// UnreplicatedCommits is the risk of an operation that stops a primary which can commit without a standby.
-const UnreplicatedCommits = "commits can be acknowledged without a standby (durability.k is 0, or durability.degrade is set): if the primary does not come back, " +
-	"a failover loses those that the standbys lack, so check first that a standby is streaming without lag"
-
 // Failover is what the risk of a requested failover depends on.
 type Failover struct {
 	Target, Holder       string // the next and the last primary

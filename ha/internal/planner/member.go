@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/gausskit/gausskit/ha/internal/chart"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // Member plans the restart or reinit of one member.
@@ -100,7 +101,7 @@ func (p *Plan) planRestart(c *Cluster, m *Member, primary bool) {
 	case primary:
 		p.Risk = fmt.Sprintf("writes stop until the server is up again; if it is not up %v after its stop, another member takes over, which empties unlogged tables", c.RestartLimit)
 		if c.MayCommitAlone {
-			p.risk("%s", UnreplicatedCommits)
+			p.risk("%s", cause.UnreplicatedCommits)
 		}
 	case m.Counted && !m.OthersConfirm:
 		p.Risk = "writes are blocked while the server is down, because too few other standbys can confirm them"

@@ -83,7 +83,7 @@ func arrows() []layout.Arrow {
 		{Package: "ha/internal/outage", May: []string{"ha/wal"}},
 		{Package: "ha/internal/periodic"},
 		{Package: "ha/internal/compare"},
-		{Package: "ha/internal/planner", May: []string{"ha/wal", chart, display, enums}},
+		{Package: "ha/internal/planner", May: []string{"ha/wal", "internal/cause", chart, display, enums}},
 		{Package: "ha/internal/probes", May: []string{"ha/internal/periodic", "internal/excerpt", enums}},
 		{Package: "ha/internal/purge", May: []string{"ha/dcs"}},
 		{Package: "ha/internal/replay"},
