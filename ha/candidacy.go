@@ -166,7 +166,7 @@ func (cd *candidacy) holdProblem(h Hold) (code, text string) {
 		return cause.Election, noElection + "an operator must choose which data to keep; see the alarm " + string(AlarmStoreRecovery)
 	}
 	if h == HoldOutdated && cd.c.unproven() && len(cd.c.awaited()) == 0 && cd.c.mayMissPrimary() {
-		return cause.OutdatedStore, noElection + "members that may have had later writes have no data; see the alarm " + string(AlarmStoreRecovery)
+		return cause.OutdatedStore, noElection + "a member that may have the latest writes is missing its data; see the alarm " + string(AlarmStoreRecovery)
 	}
 	if h == HoldNoCandidate {
 		return cause.NoCandidate, h.problem() + cd.stalled().Advice()

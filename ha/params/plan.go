@@ -234,7 +234,7 @@ func (p *Plan) addRisks(r *Record, s *ha.ClusterStatus) {
 			p.Risks = append(p.Risks, fmt.Sprintf(format, args...))
 		}
 	}
-	risk(s.Pause != nil && s.Pause.Stopped, "the cluster is stopped, so the command can wait until gausskit start has run")
+	risk(s.Pause != nil && s.Pause.Stopped, "the cluster is stopped, so this command may not finish until you run gausskit start")
 	streaming, hiddenOn := 0, map[string][]ha.MemberID{}
 	for i := range s.Members {
 		m := &s.Members[i]

@@ -47,10 +47,10 @@ func (e *Engine) checkCopyIsReplayable(ctx context.Context) error {
 	switch repeated := e.repeatedCopy.Swap(false); {
 	case at == 0:
 	case repeated:
-		e.log.Warn("a database was copied or moved during the copy again, and can be incomplete on this member; run gausskit verify", zap.Stringer("lsn", at))
+		e.log.Warn("CREATE DATABASE or ALTER DATABASE SET TABLESPACE also ran during the second copy, so that database may be incomplete on this member; run gausskit verify", zap.Stringer("lsn", at))
 	default:
 		e.repeatedCopy.Store(true)
-		return fmt.Errorf("a database was copied or moved at %v, during the copy, so the copy must be repeated", at)
+		return fmt.Errorf("CREATE DATABASE or ALTER DATABASE SET TABLESPACE ran during the copy (at %v), so the copy must be repeated", at)
 	}
 	return ctx.Err()
 }
