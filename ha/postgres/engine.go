@@ -50,7 +50,6 @@ type Engine struct {
 	// Synchronous replication.
 	syncConfirmed atomic.Int64                 // postmaster whose backends are known to wait for synchronous standbys
 	beganHold     atomic.Bool                  // this engine has created heldMarker, so its manager raises the alarm
-	repeatedCopy  atomic.Bool                  // see checkCopyIsReplayable
 	written       atomic.Pointer[string]       // synchronous_standby_names as last written
 	inForce       atomic.Pointer[appliedNames] // the value in effect; nil during a change and on a standby
 	gap           syncGap
@@ -73,6 +72,7 @@ type Engine struct {
 
 	crashes       engine.CrashLoop
 	marker        volumeMarker
+	databases     databaseWatch
 	confirmations savedwal.Confirmations
 	gate          streamGate
 	rivals        rivalWatch

@@ -6,7 +6,10 @@ package postgres
 import (
 	"context"
 	"fmt"
+	"strings"
+	"sync"
 
+	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
@@ -15,9 +18,8 @@ import (
 	"github.com/gausskit/gausskit/internal/walfile"
 )
 
-// ALTER DATABASE SET TABLESPACE and CREATE DATABASE with the strategy FILE_COPY log only the names of two
-// directories. Their replay deletes one and copies the other (dbase_redo in dbcommands.c). The result is wrong
-// if the source is already in a later state, as after a rewind or when a crashed standby repeats its replay.
+// The replay of a [walfile.FileCopy] is wrong if its source is already in a later state: after a rewind, in a
+// copy that was running meanwhile, or when a crashed standby repeats its replay.
 
 // firstFileCopy returns the end of the first such record after a position in the local WAL, or 0.
 func (e *Engine) firstFileCopy(ctx context.Context, timeline uint32, from ha.LSN) (ha.LSN, error) {
@@ -37,22 +39,51 @@ func (e *Engine) checkNoFileCopy(ctx context.Context, timeline uint32, begin ha.
 	return err
 }
 
-// checkCopyIsReplayable returns an error if such a record was written during the copy that has just ended, so that
-// the copy is repeated. It accepts the second copy, because a busy cluster might never have one without such a record.
+// checkCopyIsReplayable returns an error if such a record was written during the copy that has just ended, and its
+// source changed before that end.
 func (e *Engine) checkCopyIsReplayable(ctx context.Context) error {
-	var at ha.LSN
-	if begin, err := e.dir.BackupStart(); err == nil && begin.LSN != 0 {
-		at, _ = e.firstFileCopy(ctx, begin.TLI, begin.LSN) // the server reports unreadable WAL
+	begin, err := e.dir.BackupStart()
+	if err != nil || begin.LSN == 0 {
+		return nil // the server reports an unreadable label
 	}
-	switch repeated := e.repeatedCopy.Swap(false); {
-	case at == 0:
-	case repeated:
-		e.log.Warn("CREATE DATABASE or ALTER DATABASE SET TABLESPACE also ran during the second copy, so that database may be incomplete on this member; run gausskit verify", zap.Stringer("lsn", at))
-	default:
-		e.repeatedCopy.Store(true)
-		return fmt.Errorf("CREATE DATABASE or ALTER DATABASE SET TABLESPACE ran during the copy (at %v), so the copy must be repeated", at)
+	dir, err := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
+	if err != nil {
+		return nil // the server reports unreadable WAL
 	}
-	return ctx.Err()
+	scan := walfile.CopyScan{End: begin.LSN}
+	if err := scan.Read(ctx, pgdata.LogIn(dir, begin.TLI)); err != nil || scan.Unsafe.End == 0 {
+		return err
+	}
+	return fmt.Errorf("the database with OID %d was moved, or created from a template that then changed, during the copy (at %v), so the copy must be repeated", scan.Unsafe.Database, scan.Unsafe.End)
+}
+
+// databaseWatch remembers which databases a standby has.
+type databaseWatch struct {
+	sync.Mutex        // held during a check
+	digest     string // of the databases at the first check, or before the last restartpoint
+}
+
+const databaseDigestQuery = `SET LOCAL lock_timeout = '50ms';
+SELECT count(*), sum(hashtext(oid || '/' || dattablespace)) FROM pg_database`
+
+// secureFileCopies writes a restartpoint once a standby has replayed the creation or move of a database. The
+// primary logs a checkpoint between a file copy and its commit, so a crash then no longer repeats the copy.
+func (e *Engine) secureFileCopies(ctx context.Context, srv server) {
+	w := &e.databases
+	if !w.TryLock() {
+		return
+	}
+	defer w.Unlock()
+	digest, err := inquire(ctx, e.local, srv, func(ctx context.Context, conn *pgx.Conn) (string, error) {
+		row, err := runCommand(ctx, conn.PgConn(), databaseDigestQuery)
+		return strings.Join(row, " "), err
+	})
+	if err == nil && w.digest != "" && w.digest != digest {
+		err = e.local.checkpoint(ctx)
+	}
+	if err == nil { // otherwise the next call retries
+		w.digest = digest
+	}
 }
 
 // noteRepeatedFileCopy schedules the data check if a crashed standby is about to replay such a record again.

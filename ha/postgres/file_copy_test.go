@@ -4,10 +4,16 @@
 package postgres_test
 
 import (
+	"errors"
+	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
@@ -51,11 +57,89 @@ func TestStandbyThatRepeatsAFileCopyChecksItsData(t *testing.T) {
 		// Dropping a table advances the standby's minimum recovery point.
 		primary.exec(ctx, t, command, "CREATE TABLE gone ()", "DROP TABLE gone")
 		end := primary.observe(ctx, t).LSN
-		eventually(ctx, t, func() bool { return standby.observe(ctx, t).Applied >= end })
+		// An observation of the standby could cause a restartpoint.
+		eventually(ctx, t, func() bool {
+			return standby.ask(ctx, t, fmt.Sprintf("SELECT (pg_last_wal_replay_lsn() >= '%v')::text", end)) == "true"
+		})
 		must(t, standby.engine.Stop(ctx, ha.StopKill))
 		must(t, standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: primary.Upstream()}))
 		if due := strings.Contains(standby.dueCheck(), "crash recovery"); due != (i == 1) {
 			t.Errorf("after %s and a crash, the standby recorded %q", command, standby.dueCheck())
 		}
+	}
+}
+
+func TestStandbyWritesARestartpointAfterAFileCopy(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	p := newArchivingPair(t, "")
+	// The first check only records the databases, so a later copy may be needed.
+	for i := 0; ; i++ {
+		p.primary.exec(p.ctx, t, strings.Replace(cloneByFiles(), "clone", fmt.Sprint("clone", i), 1))
+		const redo = "SELECT redo_lsn::text FROM pg_control_checkpoint()"
+		want, retry := p.primary.ask(p.ctx, t, redo), time.Now().Add(10*time.Second)
+		written := false
+		eventually(p.ctx, t, func() bool {
+			p.standby.observe(p.ctx, t)
+			written = p.standby.ask(p.ctx, t, redo) == want
+			return written || time.Now().After(retry)
+		})
+		if written {
+			break
+		} else if i > 0 {
+			t.Fatal("the standby wrote no restartpoint")
+		}
+	}
+	must(t, p.standby.engine.Stop(p.ctx, ha.StopKill))
+	must(t, p.standby.engine.Start(p.ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: p.primary.Upstream()}))
+	if due := p.standby.dueCheck(); strings.Contains(due, "crash recovery") {
+		t.Errorf("the standby repeated the copy: %s", due)
+	}
+}
+
+func TestRestoreReportsAFileCopyDuringTheBackup(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	p := newArchivingPair(t, "")
+	if release() < 15 {
+		t.Skip("needs pg_backup_start")
+	}
+	p.primary.exec(p.ctx, t, "CREATE DATABASE original")
+	const switchWAL = "SELECT pg_switch_wal()"
+	for i, c := range []struct {
+		during, after []string
+		suspect       bool
+	}{
+		{[]string{"CREATE DATABASE a TEMPLATE original STRATEGY FILE_COPY"}, []string{"DROP DATABASE original"}, false},
+		{[]string{"CREATE DATABASE b TEMPLATE a STRATEGY FILE_COPY", switchWAL, "DROP DATABASE a"}, nil, true},
+	} {
+		backup := filepath.Join(p.base, fmt.Sprint("backup", i))
+		conn, err := pgx.Connect(p.ctx, p.primary.engine.ConnString("postgres"))
+		must(t, err)
+		_, err = conn.Exec(p.ctx, "SELECT pg_backup_start('test', true)")
+		must(t, err)
+		p.primary.exec(p.ctx, t, c.during...)
+		must(t, exec.Command("cp", "-a", p.primary.cfg.DataDir, backup).Run())
+		var label string
+		must(t, conn.QueryRow(p.ctx, "SELECT labelfile FROM pg_backup_stop(false)").Scan(&label))
+		must(t, errors.Join(conn.Close(p.ctx), os.WriteFile(filepath.Join(backup, "backup_label"), []byte(label), 0o644)))
+		p.primary.exec(p.ctx, t, append(c.after, switchWAL)...)
+		eventually(p.ctx, t, func() bool { return len(p.primary.waiting(t)) == 0 })
+
+		m := newMember(t, p.base, ha.MemberID(fmt.Sprint("r", i)))
+		m.cfg.Restore = ha.Restore{Run: []string{"/bin/sh", "-ec", "cp -a " + backup + "/. .; rm pg_wal/0*"}}
+		p.archive.use(m, true)
+		must(t, m.engine.Init(p.ctx))
+		m.start(p.ctx, t)
+		raised := func() bool {
+			o, err := m.engine.Observe(p.ctx)
+			must(t, err)
+			return strings.Contains(fmt.Sprint(o.Warnings.List()), "during the backup")
+		}
+		if raised() != c.suspect {
+			t.Errorf("after %q: alarm raised = %v, want %v", c.during, !c.suspect, c.suspect)
+		}
+		if must(t, os.RemoveAll(m.cfg.DataDir+".run/restore-suspect.txt")); raised() {
+			t.Error("the alarm outlasts its file")
+		}
+		must(t, m.engine.Stop(p.ctx, ha.StopImmediate))
 	}
 }

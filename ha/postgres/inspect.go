@@ -62,6 +62,9 @@ func (e *Engine) addInspection(srv server, o *ha.Observation) {
 	primary := o.Writable
 	e.inspector.Apply(srv.pid, o, e.tasks.run, func(ctx context.Context) (engine.Inspection, error) {
 		e.markVolumes()
+		if !primary {
+			defer e.tasks.run(func(ctx context.Context) { e.secureFileCopies(ctx, srv) })
+		}
 		found, err := inquire(ctx, e.local, srv, func(ctx context.Context, conn *pgx.Conn) (engine.Inspection, error) {
 			found, err := e.readActivity(ctx, conn)
 			if err == nil && primary {

@@ -246,10 +246,8 @@ func (j *Job) Report(o *ha.Observation, parameters map[string]string) {
 	if !o.Answers {
 		return
 	}
-	if text := (Records{DataDir: j.DataDir, RunDir: j.RunDir}).leftBehind(); text != "" {
-		o.Warnings = o.Warnings.With(ha.AlarmMemberProblem, text)
-	}
 	id, err := ReadID(j.DataDir)
+	o.Warnings = o.Warnings.With(ha.AlarmMemberProblem, cmp.Or(Records{DataDir: j.DataDir, RunDir: j.RunDir}.leftBehind(), j.suspicion(id)))
 	if id != "" && j.Wanted() {
 		o.Warnings = o.Warnings.With(ha.AlarmRestoreSkipped, j.otherTarget())
 	}

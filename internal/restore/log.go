@@ -24,9 +24,10 @@ type Replay struct {
 	LastCommit string // the time of the last transaction that was replayed
 	End        ha.LSN // the position of the last record that was replayed
 
-	first     string   // the first segment that was fetched
-	recent    []string // the last segments that were fetched
-	histories []string // the history files that were fetched
+	consistent ha.LSN   // where the backup ended
+	first      string   // the first segment that was fetched
+	recent     []string // the last segments that were fetched
+	histories  []string // the history files that were fetched
 	// unreadable is the last file for which restore_command reported an error other than its absence,
 	// and readError is that line.
 	unreadable, readError string
@@ -46,6 +47,7 @@ func (r *Replay) Scan(line string) {
 	_, file, _ := strings.Cut(line, `restored log file "`)
 	_, commit, _ := strings.Cut(line, "last completed transaction was at log time ")
 	_, end, _ := strings.Cut(line, "redo done at ")
+	_, consistent, _ := strings.Cut(line, "consistent recovery state reached at ")
 	file, _, _ = strings.Cut(file, `"`)
 	if slices.ContainsFunc([]string{"Permission denied", "Input/output error", "Stale file handle"}, has) && walName.MatchString(line) {
 		r.unreadable, r.readError = walName.FindString(line), line
@@ -56,6 +58,8 @@ func (r *Replay) Scan(line string) {
 	case end != "":
 		position, _, _ := strings.Cut(end, " ")
 		r.End, _ = ha.ParseLSN(strings.TrimSuffix(position, ",")) // 0 stands for the start of the backup
+	case consistent != "":
+		r.consistent, _ = ha.ParseLSN(strings.TrimRight(strings.Fields(consistent)[0], ",;")) // 0 skips the check for file copies
 	case commit != "":
 		r.LastCommit = commit
 	case has("recovery stopping "):

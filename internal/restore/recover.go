@@ -44,6 +44,10 @@ func (j *Job) Recover(ctx context.Context, server command.Cmd, plan Recovery) er
 	if err := j.prepareFetch(ctx, filepath.Dir(server.Path)); err != nil {
 		return err
 	}
+	copies := walfile.CopyScan{End: j.backup.redo}
+	if err := j.scanCopies(ctx, &copies, j.walDir()); err != nil {
+		return err
+	}
 	before := j.surveyArchive(ctx)
 	stop, err := j.serveWAL(ctx)
 	if err != nil {
@@ -57,6 +61,9 @@ func (j *Job) Recover(ctx context.Context, server command.Cmd, plan Recovery) er
 		return j.explainFailure(err, plan, &replay, before)
 	}
 	if j.end, err = j.checkEnd(ctx, plan, &replay, before); err != nil {
+		return err
+	}
+	if err := j.checkFileCopies(ctx, &copies, replay.consistent); err != nil {
 		return err
 	}
 	j.early = plan.target() != "" || j.end.Incomplete || plan["restore_command"] == noArchive

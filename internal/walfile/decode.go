@@ -30,8 +30,8 @@ func (f Format) mainData(body []byte) []byte {
 	return nil
 }
 
-// describe completes a record from its header and the beginning of its body.
-func (f Format) describe(rec *record, header, body []byte) {
+// describe completes a record from its header, the beginning of its body and the magic number of its page.
+func (f Format) describe(rec *record, header, body []byte, magic uint16) {
 	previousAt := 8
 	if f == OpenGauss {
 		previousAt = 16
@@ -40,6 +40,9 @@ func (f Format) describe(rec *record, header, body []byte) {
 	rec.previous = wal.LSN(binary.NativeEndian.Uint64(header[previousAt:]))
 	rec.checksum = binary.NativeEndian.Uint32(header[len(header)-4:])
 	rec.shutdown = manager == managerXLog && info == infoShutdown
+	if f == PostgreSQL {
+		rec.database, rec.copiedFrom = databasesOf(manager, info, body, magic)
+	}
 	data := f.mainData(body)
 	if f == OpenGauss && manager == managerXact && info&0x70 == infoCommitPrepared {
 		data = data[min(8, len(data)):] // xl_xact_commit_prepared begins with the transaction ID

@@ -71,9 +71,10 @@ type record struct {
 	// previous is the start of the record before this one.
 	previous wal.LSN
 	checksum uint32
-	fileCopy bool      // see [Log.FirstFileCopy]
 	shutdown bool      // the record is a shutdown checkpoint
 	time     time.Time // see [Format.timeOf]
+	// database and copiedFrom are set for PostgreSQL; see databasesOf.
+	database, copiedFrom uint32
 	// tablespace is the body of a record that creates a tablespace in an absolute location.
 	tablespace []byte
 }
@@ -183,7 +184,7 @@ func (r *reader) read(at, limit wal.LSN) (record, status) {
 		if left == 0 {
 			rec, st := r.verify(header, sum, at)
 			rec.start, rec.tablespace = start, tablespace
-			r.log.dir.format.describe(&rec, header, body)
+			r.log.dir.format.describe(&rec, header, body, binary.NativeEndian.Uint16(page))
 			return rec, st
 		}
 		switch page = r.page(at); {
@@ -209,5 +210,5 @@ func (r *reader) verify(header []byte, sum uint32, end wal.LSN) (record, status)
 	if manager == managerXLog && info&0xF0 == infoSwitch {
 		return record{end: alignUp(end, r.segmentSize())}, complete
 	}
-	return record{end: alignUp(end, alignment), commit: r.log.dir.format.isCommit(manager, info), fileCopy: copiesDatabase(manager, info)}, complete
+	return record{end: alignUp(end, alignment), commit: r.log.dir.format.isCommit(manager, info)}, complete
 }

@@ -112,6 +112,24 @@ func (b *Builder) CreateTablespace(location string) wal.LSN {
 	return b.add(5, info, append([]byte{255, byte(len(data))}, data...))
 }
 
+// CopyDatabase appends PostgreSQL's record of a file copy, and returns its end position.
+func (b *Builder) CopyDatabase(to, from uint32) wal.LSN {
+	return b.add(4, 0x00, oids([]byte{255, 16}, to, 1663, from, 1663))
+}
+
+// ChangeIn appends a PostgreSQL record for one block of a database, and returns its end position. header has
+// the bytes that precede the block's address.
+func (b *Builder) ChangeIn(database uint32, header ...byte) wal.LSN {
+	return b.add(10, 0x00, oids(header, 1663, database, 1259, 0))
+}
+
+func oids(data []byte, values ...uint32) []byte {
+	for _, v := range values {
+		data = binary.NativeEndian.AppendUint32(data, v)
+	}
+	return data
+}
+
 func (b *Builder) record(manager, info byte, size int) wal.LSN {
 	body := make([]byte, size)
 	for i := range body {
