@@ -69,3 +69,30 @@ func TestRestoreBesideAForeignTimeline(t *testing.T) {
 		must(t, m.engine.Stop(p.ctx, ha.StopImmediate))
 	}
 }
+
+// TestRestoreToJustBeforeAFailover ends in a segment that the archive has only on the next timeline.
+func TestRestoreToJustBeforeAFailover(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	p := newArchivingPair(t, "")
+	for _, m := range []*member{p.standby, p.primary} {
+		m.exec(p.ctx, t, "ALTER SYSTEM SET max_prepared_transactions = 2")
+		must(t, m.engine.Stop(p.ctx, ha.StopFast))
+	}
+	p.primary.start(p.ctx, t)
+	must(t, p.standby.engine.Start(p.ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: p.primary.Upstream()}))
+	p.backup = p.primary.backup(p.ctx, t, filepath.Join(p.base, "later"))
+	p.primary.exec(p.ctx, t, "BEGIN; CREATE TABLE pending (); PREPARE TRANSACTION 'open'", "SELECT pg_create_restore_point('before')", "CREATE TABLE later ()")
+	p.primary.lose(p.ctx, t, p.standby)
+	must(t, p.standby.engine.Promote(p.ctx, ha.PromoteSpec{}))
+	p.standby.fill(p.ctx, t, "next", 1)
+	eventually(p.ctx, t, func() bool { return len(p.standby.waiting(t)) == 0 })
+
+	m := newMember(t, p.base, "r")
+	m.cfg.Restore = ha.Restore{Run: []string{"/bin/cp", "-a", p.backup + "/.", "."}, Name: "before"}
+	p.archive.use(m, true)
+	must(t, m.engine.Init(p.ctx))
+	m.start(p.ctx, t)
+	if got := m.ask(p.ctx, t, "SELECT gid || (to_regclass('later') IS NULL) FROM pg_prepared_xacts"); got != "opentrue" {
+		t.Errorf("got %q, want the prepared transaction and no later table", got)
+	}
+}

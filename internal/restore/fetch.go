@@ -25,6 +25,9 @@ const workDir = "gausskit.restoring"
 // CREATE TABLESPACE that matches a line of the file "forbidden". That record contains an absolute
 // path, so the server would write to the files of whichever server uses that directory.
 //
+// The server fetches a segment with a timeline switch under the new timeline's name, but reads the prepared
+// transactions before the switch under the old one (XlogReadTwoPhaseData in twophase.c). The script provides both.
+//
 // An exit code above 125 is fatal to the server. Lower codes mean that the archive has ended.
 const afterFetch = `code=$1 name=$2 path=$3 dir=` + workDir + `
 if [ $code != 0 ]; then
@@ -33,10 +36,16 @@ if [ $code != 0 ]; then
 	exit $code
 fi
 case $name in *.history) exit 0; esac
-[ -s $dir/forbidden ] || exit 0
 
 size=$(wc -c <$path) timeline=${name%????????????????} rest=${name#????????}
 start=$(((0x${rest%????????} << 32) + 0x${rest#????????} * size))
+[ ! -f pg_wal/$timeline.history ] || while read parent end reason; do
+	case $parent/$end in [0-9]*/*/*) ;; *) continue; esac
+	end=$(((0x${end%/*} << 32) + 0x${end#*/}))
+	[ $end -le $start ] || [ $end -ge $((start + size)) ] || cp $path pg_wal/$(printf %08X $parent)$rest || exit 255
+done <pg_wal/$timeline.history
+[ -s $dir/forbidden ] || exit 0
+
 lsn() { printf %X/%X $(($1 >> 32)) $(($1 & 0xFFFFFFFF)); }
 scan() {
 	[ $2 -le $redo ] || "$waldump" -p $dir/wal -t $((0x$timeline)) -r Tablespace -s $(lsn $(($1 > redo ? $1 : redo))) -e $(lsn $2) 2>/dev/null
