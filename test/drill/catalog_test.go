@@ -83,6 +83,7 @@ func scenarios() []scenario {
 		{name: "renew-certificates", min: 1, max: 4, postgres: true, run: renewCertificates},
 		{name: "damage-page", min: 3, max: 4, postgres: true, command: "verify", run: damagePage},
 		{name: "reinit-from-damage", min: 3, max: 4, postgres: true, command: "verify", run: reinitFromDamagedPrimary},
+		{name: "move-database", min: 3, max: 4, postgres: true, command: "verify", run: moveDatabase},
 		{name: "unmount-tablespace", min: 3, max: 4, postgres: true, command: "stop", run: unmountTablespace},
 		{name: "lose-store-and-member", min: 3, max: 4, store: externalStore, postgres: true, run: loseStoreAndMember},
 		{name: "empty-database", min: 3, max: 4, store: externalStore, postgres: true, run: createEmptyDatabase},

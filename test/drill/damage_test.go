@@ -6,6 +6,7 @@
 package drill
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -95,4 +96,27 @@ func damagePage(c *cluster) {
 		c.awaitWrites()
 	}
 	c.request("reinit", h.Name)
+}
+
+// moveDatabase moves a database to another tablespace, which writes no rows to the WAL, and then crashes a
+// standby. That standby must not replay the move again, because its source is gone.
+func moveDatabase(c *cluster) {
+	primary, standby := c.primary(), c.candidate()
+	for _, sql := range []string{"CREATE DATABASE moved", "ALTER DATABASE moved SET TABLESPACE untidy"} {
+		c.query(primary, sql)
+	}
+	moved := c.query(primary, "SELECT redo_lsn::text FROM pg_control_checkpoint()")
+	c.Await("a restartpoint after the move on "+standby.Name, func() error {
+		if c.query(standby, "SELECT (redo_lsn >= '"+moved+"')::text FROM pg_control_checkpoint()") != "true" {
+			return errors.New("its last restartpoint is older")
+		}
+		return nil
+	})
+	c.powerOff(standby)
+	c.boot(standby)
+	c.verify()
+	if out, code := c.runVerify(); code != 0 {
+		c.Fatalf("gausskit verify exits with %d after the move of a database:\n%s", code, out)
+	}
+	c.Await("the drop of the database", func() error { return execute(c.Context(), c.primary(), "DROP DATABASE IF EXISTS moved") })
 }
