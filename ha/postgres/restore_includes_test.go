@@ -5,6 +5,7 @@ package postgres_test
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"testing"
 
@@ -46,4 +47,21 @@ func TestStandbyIgnoresALeftoverRecoveryTarget(t *testing.T) {
 	must(t, standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: primary.Upstream()}))
 	must(t, primary.Write(ctx, "after the target"))
 	standby.has(ctx, t, "after the target")
+}
+
+func TestRestoreWithHardLinksKeepsTheBackup(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	p := newArchivingPair(t, "")
+	p.primary.fill(p.ctx, t, "row", 1)
+	eventually(p.ctx, t, func() bool { return len(p.primary.waiting(t)) == 0 })
+	must(t, exec.Command("cp", "-a", p.backup, p.backup+".before").Run())
+	m := newMember(t, p.base, "r")
+	m.cfg.Restore = ha.Restore{Run: []string{"/bin/cp", "-al", p.backup + "/.", "."}}
+	p.archive.use(m, true)
+	must(t, m.engine.Init(p.ctx))
+	m.start(p.ctx, t)
+	m.has(p.ctx, t, "row0")
+	if out, err := exec.Command("diff", "-rq", p.backup, p.backup+".before").CombinedOutput(); err != nil {
+		t.Errorf("the restore has changed the backup: %v\n%s", err, out)
+	}
 }

@@ -169,6 +169,9 @@ func (j *Job) fetch(ctx context.Context) (err error) {
 	if err := errors.Join(j.noteLinkedTablespaces(), j.checkBackup(), os.Chmod(j.DataDir, 0o700)); err != nil {
 		return err
 	}
+	if err := j.copyHardLinks(ctx); err != nil {
+		return err
+	}
 	j.sourceID, _ = ReadID(j.DataDir) // without it, a command that needs it fetches no WAL, and the restore fails
 	// The slots belong to the source cluster's standbys and subscribers. In openGauss, a slot can also
 	// archive WAL to object storage.

@@ -101,7 +101,7 @@ func (j *Job) confine() error {
 		if entry.Type()&fs.ModeSymlink != 0 {
 			return j.confineLink(path)
 		}
-		if st, ok := info.Sys().(*syscall.Stat_t); ok && st.Nlink > 1 {
+		if isHardLink(info) {
 			return fmt.Errorf("%s is a hard link, so the recovery would modify the backup; copy the files instead", path)
 		}
 		return nil

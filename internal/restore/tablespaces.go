@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -111,19 +112,20 @@ func linkedByAnother(link, dataDir string) bool {
 	})
 }
 
+// linkedPaths returns the paths through which the restored database reaches files outside its data directory.
+func (j *Job) linkedPaths() ([]string, error) {
+	mapped, err := j.mappedTablespaces()
+	return slices.Concat(linksIn(j.DataDir), slices.Collect(maps.Values(mapped)), otherLinks(j.DataDir)), err
+}
+
 // checkLinks rejects a backup whose tablespace, WAL directory or other linked file is used by a running server, which
 // happens when the backup is restored on a host of the source cluster. It also rejects a directory
 // that the tool has not filled, such as one inside the backup, because recovery would modify it.
 func (j *Job) checkLinks(began time.Time) error {
-	ours := linksIn(j.DataDir)
-	mapped, err := j.mappedTablespaces()
+	ours, err := j.linkedPaths()
 	if err != nil {
 		return err
 	}
-	for _, dir := range mapped {
-		ours = append(ours, dir)
-	}
-	ours = append(ours, otherLinks(j.DataDir)...)
 	for _, link := range ours {
 		if InUse(link, j.DataDir) || linkedByAnother(link, j.DataDir) {
 			dir, _ := filepath.EvalSymlinks(link) // only for the message
