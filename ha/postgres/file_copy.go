@@ -18,7 +18,7 @@ import (
 	"github.com/gausskit/gausskit/internal/walfile"
 )
 
-// The replay of a [walfile.FileCopy] is wrong if its source is already in a later state: after a rewind, in a
+// The replay of a database's file copy (see package walfile) is wrong if its source is already in a later state: after a rewind, in a
 // copy that was running meanwhile, or when a crashed standby repeats its replay.
 
 // firstFileCopy returns the end of the first such record after a position in the local WAL, or 0.
@@ -51,16 +51,19 @@ func (e *Engine) checkCopyIsReplayable(ctx context.Context) error {
 		return nil // the server reports unreadable WAL
 	}
 	scan := walfile.CopyScan{End: begin.LSN}
-	if err := scan.Read(ctx, pgdata.LogIn(dir, begin.TLI)); err != nil || scan.Unsafe.End == 0 {
+	if err := scan.Read(ctx, pgdata.LogIn(dir, begin.TLI)); err != nil {
 		return err
 	}
-	return fmt.Errorf("the database with OID %d was moved, or created from a template that then changed, during the copy (at %v), so the copy must be repeated", scan.Unsafe.Database, scan.Unsafe.End)
+	if unsafe := scan.Unsafe(scan.End); len(unsafe) > 0 {
+		return fmt.Errorf("the copy must be repeated, because databases were moved, or created from a template that then changed, while it ran (OIDs %v)", unsafe)
+	}
+	return nil
 }
 
 // databaseWatch remembers which databases a standby has.
 type databaseWatch struct {
 	sync.Mutex        // held during a check
-	digest     string // of the databases at the first check, or before the last restartpoint
+	digest     string // of the databases at the last complete check
 }
 
 const databaseDigestQuery = `SET LOCAL lock_timeout = '50ms';
@@ -76,14 +79,33 @@ func (e *Engine) secureFileCopies(ctx context.Context, srv server) {
 	defer w.Unlock()
 	digest, err := inquire(ctx, e.local, srv, func(ctx context.Context, conn *pgx.Conn) (string, error) {
 		row, err := runCommand(ctx, conn.PgConn(), databaseDigestQuery)
+		if hasCode(err, lockNotAvailable) {
+			return "", nil // an error would close the session, and a new one needs the same lock
+		}
 		return strings.Join(row, " "), err
 	})
-	if err == nil && w.digest != "" && w.digest != digest {
+	if err != nil || digest == "" || digest == w.digest {
+		return
+	}
+	needed := true
+	if w.digest == "" {
+		needed, err = e.hasFileCopySinceRedo(ctx)
+	}
+	if err == nil && needed {
 		err = e.local.checkpoint(ctx)
 	}
 	if err == nil { // otherwise the next call retries
 		w.digest = digest
 	}
+}
+
+func (e *Engine) hasFileCopySinceRedo(ctx context.Context) (bool, error) {
+	c, err := e.control.Read(ctx)
+	if err != nil {
+		return false, err
+	}
+	at, err := e.firstFileCopy(ctx, c.CurrentTimeline(), c.Redo)
+	return at != 0, err
 }
 
 // noteRepeatedFileCopy schedules the data check if a crashed standby is about to replay such a record again.

@@ -72,22 +72,14 @@ func TestStandbyThatRepeatsAFileCopyChecksItsData(t *testing.T) {
 func TestStandbyWritesARestartpointAfterAFileCopy(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	p := newArchivingPair(t, "")
-	// The first check only records the databases, so a later copy may be needed.
-	for i := 0; ; i++ {
+	for i := range 2 { // before and after the first check
 		p.primary.exec(p.ctx, t, strings.Replace(cloneByFiles(), "clone", fmt.Sprint("clone", i), 1))
 		const redo = "SELECT redo_lsn::text FROM pg_control_checkpoint()"
-		want, retry := p.primary.ask(p.ctx, t, redo), time.Now().Add(10*time.Second)
-		written := false
+		want := p.primary.ask(p.ctx, t, redo)
 		eventually(p.ctx, t, func() bool {
 			p.standby.observe(p.ctx, t)
-			written = p.standby.ask(p.ctx, t, redo) == want
-			return written || time.Now().After(retry)
+			return p.standby.ask(p.ctx, t, redo) == want
 		})
-		if written {
-			break
-		} else if i > 0 {
-			t.Fatal("the standby wrote no restartpoint")
-		}
 	}
 	must(t, p.standby.engine.Stop(p.ctx, ha.StopKill))
 	must(t, p.standby.engine.Start(p.ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: p.primary.Upstream()}))
@@ -110,6 +102,7 @@ func TestRestoreReportsAFileCopyDuringTheBackup(t *testing.T) {
 	}{
 		{[]string{"CREATE DATABASE a TEMPLATE original STRATEGY FILE_COPY"}, []string{"DROP DATABASE original"}, false},
 		{[]string{"CREATE DATABASE b TEMPLATE a STRATEGY FILE_COPY", switchWAL, "DROP DATABASE a"}, nil, true},
+		{[]string{"CREATE DATABASE c TEMPLATE b STRATEGY FILE_COPY", "DROP DATABASE b", "DROP DATABASE c"}, nil, false},
 	} {
 		backup := filepath.Join(p.base, fmt.Sprint("backup", i))
 		conn, err := pgx.Connect(p.ctx, p.primary.engine.ConnString("postgres"))
@@ -125,7 +118,7 @@ func TestRestoreReportsAFileCopyDuringTheBackup(t *testing.T) {
 		eventually(p.ctx, t, func() bool { return len(p.primary.waiting(t)) == 0 })
 
 		m := newMember(t, p.base, ha.MemberID(fmt.Sprint("r", i)))
-		m.cfg.Restore = ha.Restore{Run: []string{"/bin/sh", "-ec", "cp -a " + backup + "/. .; rm pg_wal/0*"}}
+		m.cfg.Restore = ha.Restore{Run: []string{"/bin/sh", "-ec", "cp -a " + backup + "/. .; rm pg_wal/$(sed -n 's/^START WAL.*file \\(.*\\))/\\1/p' backup_label)"}} // as if it had been recycled
 		p.archive.use(m, true)
 		must(t, m.engine.Init(p.ctx))
 		m.start(p.ctx, t)
@@ -142,4 +135,20 @@ func TestRestoreReportsAFileCopyDuringTheBackup(t *testing.T) {
 		}
 		must(t, m.engine.Stop(p.ctx, ha.StopImmediate))
 	}
+}
+
+func TestStandbyKeepsItsSessionWhileTheDatabasesAreLocked(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	p := newArchivingPair(t, "")
+	p.standby.observe(p.ctx, t)
+	conn := p.primary.lock(p.ctx, t, "pg_catalog.pg_database")
+	_, err := conn.Exec(p.ctx, "SELECT pg_switch_wal()") // sends the lock to the standby
+	must(t, err)
+	end := time.Now().Add(5 * time.Second) // several inspections
+	eventually(p.ctx, t, func() bool {
+		if o := p.standby.observe(p.ctx, t); !o.Answers {
+			t.Fatalf("the standby does not respond: %s", o.Problem)
+		}
+		return time.Now().After(end)
+	})
 }

@@ -50,6 +50,8 @@ SELECT (SELECT coalesce(bool_and(coalesce(
   (SELECT coalesce(string_agg(quote_ident(datname), ', ' ORDER BY datname), '') FROM pg_database p WHERE CASE WHEN datconnlimit = -2
     THEN NOT EXISTS (SELECT FROM pg_locks WHERE classid = 'pg_database'::regclass AND objid = p.oid AND mode = 'AccessExclusiveLock') END)`
 
+const lockNotAvailable = "55P03"
+
 // allowWrites makes a new session read-write. A startup parameter would do the same, but
 // would hide the server's default from refusalQuery.
 func allowWrites(ctx context.Context, conn *pgconn.PgConn) error {
@@ -59,10 +61,10 @@ func allowWrites(ctx context.Context, conn *pgconn.PgConn) error {
 // addInspection extends an observation with the conditions that block commits or prevent WAL
 // removal.
 func (e *Engine) addInspection(srv server, o *ha.Observation) {
-	primary := o.Writable
+	primary, follows := o.Writable, o.Upstream != "" // another manager's standby has no upstream that this engine has set
 	e.inspector.Apply(srv.pid, o, e.tasks.run, func(ctx context.Context) (engine.Inspection, error) {
 		e.markVolumes()
-		if !primary {
+		if follows {
 			defer e.tasks.run(func(ctx context.Context) { e.secureFileCopies(ctx, srv) })
 		}
 		found, err := inquire(ctx, e.local, srv, func(ctx context.Context, conn *pgx.Conn) (engine.Inspection, error) {
@@ -137,7 +139,6 @@ func (e *Engine) readActivity(ctx context.Context, conn *pgx.Conn) (found engine
 // readCatalogs returns why a primary rejects writes, and the names of its invalid databases. Each is ""
 // if there is nothing to report, or if the catalogs are locked.
 func readCatalogs(ctx context.Context, conn *pgx.Conn) (refusal, invalid string, err error) {
-	const lockNotAvailable = "55P03"
 	row, err := runCommand(ctx, conn.PgConn(), refusalQuery)
 	switch {
 	case err != nil && !hasCode(err, lockNotAvailable):

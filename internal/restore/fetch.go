@@ -42,7 +42,7 @@ start=$(((0x${rest%????????} << 32) + 0x${rest#????????} * size))
 [ ! -f pg_wal/$timeline.history ] || while read parent end reason; do
 	case $parent/$end in [0-9]*/*/*) ;; *) continue; esac
 	end=$(((0x${end%/*} << 32) + 0x${end#*/}))
-	[ $end -le $start ] || [ $end -ge $((start + size)) ] || cp $path pg_wal/$(printf %08X $parent)$rest || exit 255
+	[ $end -le $start ] || [ $end -ge $((start + size)) ] || { cp $path $dir/switch && mv -f $dir/switch pg_wal/$(printf %08X $parent)$rest; } || exit 255
 done <pg_wal/$timeline.history
 [ -s $dir/forbidden ] || exit 0
 

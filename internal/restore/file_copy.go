@@ -9,7 +9,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+
+	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/atomicfile"
@@ -17,7 +20,7 @@ import (
 	"github.com/gausskit/gausskit/internal/walfile"
 )
 
-// A backup can have any state of a file between its start and its end. If the source of a [walfile.FileCopy]
+// A backup can have any state of a file between its start and its end. If the source of a database's file copy
 // changes within that time, the replay can give the destination the wrong rows, in valid pages.
 
 // suspectFile is the file in the run directory that reports such a backup. Its first line is the restore ID.
@@ -44,10 +47,12 @@ func (j *Job) scanArchivedCopies(ctx context.Context, scan *walfile.CopyScan, to
 		return err
 	}
 	oldest := scan.End - scan.End%size
-	for at := oldest; at < to && scan.End < to && scan.Unsafe.End == 0; at += size {
-		// The archive need not have the segments that are inside the backup, or that follow a timeline switch.
-		if code, err := j.fetchFile(ctx, SegmentAt(j.backup.timeline, at, size), name); err != nil || code != 0 {
+	for at := oldest; at < to && scan.End < to; at += size {
+		segment := SegmentAt(j.backup.timeline, at, size)
+		if code, err := j.fetchFile(ctx, segment, name); err != nil {
 			return err
+		} else if code != 0 {
+			return fmt.Errorf("cannot fetch %s again (exit code %d)", segment, code)
 		}
 		if err := j.scanCopies(ctx, scan, path); err != nil {
 			return err
@@ -61,27 +66,30 @@ func (j *Job) scanArchivedCopies(ctx context.Context, scan *walfile.CopyScan, to
 	return nil
 }
 
-// checkFileCopies completes a scan of the WAL inside the backup, and reports an unsafe copy before the backup's
-// end. That fails a verification. A restore only raises an alarm, because there may be no other backup.
-func (j *Job) checkFileCopies(ctx context.Context, scan *walfile.CopyScan, end ha.LSN) error {
+// checkFileCopies completes a scan of the WAL inside the backup, and reports the unsafe copies before the backup's
+// end. They fail a verification. A restore only raises an alarm, because there may be no other backup.
+func (j *Job) checkFileCopies(ctx context.Context, scan *walfile.CopyScan, r *Replay) error {
 	if j.Format != walfile.PostgreSQL || j.backup.timeline == 0 {
 		return nil
 	}
-	if scan.End < end {
+	if scan.End < r.consistent {
 		j.begin("checking the WAL that was written during the backup")
-		if err := j.scanArchivedCopies(ctx, scan, end); err != nil {
-			return err
+		// The backup of a standby can span a timeline switch, where the scan ends.
+		oneTimeline := r.Segment != "" && timelineOf(slices.Max(r.recent)) == j.backup.timeline
+		switch err := j.scanArchivedCopies(ctx, scan, r.consistent); {
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
+		case err != nil && j.scratch != "" && oneTimeline:
+			return fmt.Errorf("%w: %w", errInconclusive, err)
+		case err != nil:
+			j.Log.Warn("cannot check whether a database was copied or moved during the backup", zap.Error(err))
 		}
 	}
-	found := scan.Unsafe
-	if found.End == 0 || found.Changed > end {
+	unsafe := scan.Unsafe(r.consistent)
+	if len(unsafe) == 0 {
 		return nil
 	}
-	cause := "created from a template that then changed"
-	if found.Database == found.Source {
-		cause = "moved to another tablespace"
-	}
-	text := fmt.Sprintf("the database with OID %d was %s during the backup (at %s), so its restored rows may be wrong", found.Database, cause, found.End)
+	text := fmt.Sprintf("the databases with the OIDs %v may have the wrong rows, because they were moved, or created from a template that then changed, during the backup", unsafe)
 	if j.scratch != "" {
 		return errors.New(text + "; take a new backup")
 	}
@@ -101,5 +109,5 @@ func (j *Job) suspicion(id ID) string {
 	if !found || id == "" {
 		return ""
 	}
-	return strings.TrimSpace(text) + ". Restore another backup, or check that database and then delete " + path
+	return strings.TrimSpace(text) + ". Restore another backup, or check those databases and then delete " + path
 }

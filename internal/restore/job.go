@@ -108,6 +108,9 @@ func (j *Job) Do(ctx context.Context, finish func(context.Context) error) error 
 	defer j.step.Store(nil)
 	err := j.fetch(ctx)
 	if err == nil {
+		err = j.copyHardLinks(ctx)
+	}
+	if err == nil {
 		err = finish(ctx)
 	}
 	if err == nil {
@@ -167,9 +170,6 @@ func (j *Job) fetch(ctx context.Context) (err error) {
 		return err
 	}
 	if err := errors.Join(j.noteLinkedTablespaces(), j.checkBackup(), os.Chmod(j.DataDir, 0o700)); err != nil {
-		return err
-	}
-	if err := j.copyHardLinks(ctx); err != nil {
 		return err
 	}
 	j.sourceID, _ = ReadID(j.DataDir) // without it, a command that needs it fetches no WAL, and the restore fails
@@ -250,7 +250,11 @@ func (j *Job) Report(o *ha.Observation, parameters map[string]string) {
 		return
 	}
 	id, err := ReadID(j.DataDir)
-	o.Warnings = o.Warnings.With(ha.AlarmMemberProblem, cmp.Or(Records{DataDir: j.DataDir, RunDir: j.RunDir}.leftBehind(), j.suspicion(id)))
+	other, _ := o.Warnings.Get(ha.AlarmMemberProblem)
+	problems := []string{Records{DataDir: j.DataDir, RunDir: j.RunDir}.leftBehind(), j.suspicion(id), other.Text}
+	if text := strings.Join(slices.DeleteFunc(problems, func(text string) bool { return text == "" }), ". Also, "); text != other.Text {
+		o.Warnings = o.Warnings.With(ha.AlarmMemberProblem, text)
+	}
 	if id != "" && j.Wanted() {
 		o.Warnings = o.Warnings.With(ha.AlarmRestoreSkipped, j.otherTarget())
 	}

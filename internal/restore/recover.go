@@ -63,7 +63,7 @@ func (j *Job) Recover(ctx context.Context, server command.Cmd, plan Recovery) er
 	if j.end, err = j.checkEnd(ctx, plan, &replay, before); err != nil {
 		return err
 	}
-	if err := j.checkFileCopies(ctx, &copies, replay.consistent); err != nil {
+	if err := j.checkFileCopies(ctx, &copies, &replay); err != nil {
 		return err
 	}
 	j.early = plan.target() != "" || j.end.Incomplete || plan["restore_command"] == noArchive

@@ -42,6 +42,7 @@ func (f Format) describe(rec *record, header, body []byte, magic uint16) {
 	rec.shutdown = manager == managerXLog && info == infoShutdown
 	if f == PostgreSQL {
 		rec.database, rec.copiedFrom = databasesOf(manager, info, body, magic)
+		rec.dropsDatabase = dropsDatabase(manager, info, magic)
 	}
 	data := f.mainData(body)
 	if f == OpenGauss && manager == managerXact && info&0x70 == infoCommitPrepared {

@@ -6,6 +6,7 @@ package walfile
 import (
 	"context"
 	"encoding/binary"
+	"slices"
 
 	"github.com/gausskit/gausskit/ha/wal"
 )
@@ -14,18 +15,13 @@ import (
 // of two directories. The replay replaces one with a copy of the other (dbase_redo in dbcommands.c), so its
 // result is wrong if the source is already in a later state.
 
-// FileCopy describes such a record.
-type FileCopy struct {
-	End              wal.LSN
-	Database, Source uint32 // OIDs, which are equal for a move
-	// Changed is the end of the first record that changes or removes the source, or 0.
-	Changed wal.LSN
-}
-
-// FirstFileCopy returns the end of the first file copy after a position, or 0. It returns an error only if
+// FirstFileCopy returns the end of the first such record after a position, or 0. It returns an error only if
 // ctx is done.
 func (l *Log) FirstFileCopy(ctx context.Context, from wal.LSN) (end wal.LSN, err error) {
-	err = l.eachPresent(ctx, from, func(rec record) {
+	if len(l.Segments) > 0 {
+		from = max(from, l.Segments[0].Start)
+	}
+	err = l.each(ctx, from, func(rec record, _ wal.LSN) {
 		if rec.copiedFrom != 0 && end == 0 {
 			end = rec.end
 		}
@@ -33,36 +29,85 @@ func (l *Log) FirstFileCopy(ctx context.Context, from wal.LSN) (end wal.LSN, err
 	return end, err
 }
 
-// CopyScan finds the first file copy whose source changes afterwards, in WAL that it reads in parts.
+// CopyScan finds the databases that a backup cannot restore because of a file copy. It reads the WAL in parts.
 type CopyScan struct {
-	End    wal.LSN  // the position after which the next Read begins
-	Unsafe FileCopy // zero until one is found
+	// End is the position after which the next Read begins; at first, the start of the backup.
+	End wal.LSN
 
-	bySource map[uint32]FileCopy
+	copies  map[uint32]*copiedDatabase
+	origins map[uint32]*origin // those that have not changed since they were copied
 }
 
-// Read continues the scan to the end of a log. It returns an error only if ctx is done.
+// copiedDatabase is a database whose files the replay replaces.
+type copiedDatabase struct {
+	origin  *origin
+	moving  bool // the next drop only removes the old tablespace's directory
+	dropped wal.LSN
+}
+
+// origin is the state in which a copy needs the backup's files of its source.
+type origin struct{ changed wal.LSN }
+
+// Read continues the scan up to the end of a log, or its first gap. It returns an error only if ctx is done.
 func (s *CopyScan) Read(ctx context.Context, l *Log) error {
-	if s.bySource == nil {
-		s.bySource = map[uint32]FileCopy{}
+	if s.copies == nil {
+		s.copies, s.origins = map[uint32]*copiedDatabase{}, map[uint32]*origin{}
 	}
-	return l.eachPresent(ctx, s.End, func(rec record) {
-		s.End = rec.end
-		if _, known := s.bySource[rec.copiedFrom]; rec.copiedFrom != 0 && !known {
-			s.bySource[rec.copiedFrom] = FileCopy{End: rec.end, Database: rec.database, Source: rec.copiedFrom}
-		}
-		if copied, found := s.bySource[rec.database]; found && s.Unsafe.End == 0 {
-			s.Unsafe, s.Unsafe.Changed = copied, rec.end
+	return l.each(ctx, s.End, func(rec record, gap wal.LSN) {
+		if gap == 0 {
+			s.add(rec)
 		}
 	})
 }
 
-// eachPresent is like each, but accepts a position before the first segment.
-func (l *Log) eachPresent(ctx context.Context, from wal.LSN, visit func(record)) error {
-	if len(l.Segments) > 0 {
-		from = max(from, l.Segments[0].Start)
+func (s *CopyScan) add(rec record) {
+	s.End = rec.end
+	if rec.copiedFrom != 0 {
+		s.copies[rec.database] = &copiedDatabase{origin: s.originOf(rec.copiedFrom), moving: rec.database == rec.copiedFrom}
+	} else if c := s.copies[rec.database]; c != nil && rec.dropsDatabase {
+		if !c.moving {
+			c.dropped = rec.end
+		}
+		c.moving = false
 	}
-	return l.each(ctx, from, func(rec record, _ wal.LSN) { visit(rec) })
+	if o := s.origins[rec.database]; o != nil {
+		o.changed = rec.end
+		delete(s.origins, rec.database)
+	}
+}
+
+// originOf returns the origin of a new copy. A source that the replay has itself created is as good as its own origin.
+func (s *CopyScan) originOf(source uint32) *origin {
+	if c := s.copies[source]; c != nil && c.dropped == 0 {
+		return c.origin
+	}
+	if s.origins[source] == nil {
+		s.origins[source] = &origin{}
+	}
+	return s.origins[source]
+}
+
+// Unsafe returns the OIDs of the databases that were copied from files which changed before the given end of the backup.
+func (s *CopyScan) Unsafe(end wal.LSN) (databases []uint32) {
+	inside := func(at wal.LSN) bool { return at != 0 && at <= end }
+	for oid, c := range s.copies {
+		if inside(c.origin.changed) && !inside(c.dropped) {
+			databases = append(databases, oid)
+		}
+	}
+	slices.Sort(databases)
+	return databases
+}
+
+// magic15 is the magic number of the pages of PostgreSQL 15, which changed several records.
+const magic15 = 0xD110
+
+// dropsDatabase recognizes XLOG_DBASE_DROP.
+func dropsDatabase(manager, info byte, magic uint16) bool {
+	if magic < magic15 {
+		return manager == managerDatabase && info == 0x10
+	}
+	return manager == managerDatabase && info == 0x20
 }
 
 // databasesOf returns the database whose files a PostgreSQL record changes, and the database from which it
@@ -90,7 +135,7 @@ func databasesOf(manager, info byte, body []byte, magic uint16) (changed, copied
 // locatorAt returns the offset of the tablespace, database and file of a record's first block (xlogrecord.h).
 func locatorAt(body []byte, magic uint16) int {
 	const blockHeader, imageHeader, holeLength = 4, 5, 2
-	const hasImage, hasHole, magic15 = 0x10, 0x01, 0xD110
+	const hasImage, hasHole = 0x10, 0x01
 	if len(body) < blockHeader+imageHeader || body[1]&hasImage == 0 {
 		return blockHeader
 	}

@@ -75,6 +75,7 @@ type record struct {
 	time     time.Time // see [Format.timeOf]
 	// database and copiedFrom are set for PostgreSQL; see databasesOf.
 	database, copiedFrom uint32
+	dropsDatabase        bool
 	// tablespace is the body of a record that creates a tablespace in an absolute location.
 	tablespace []byte
 }

@@ -117,6 +117,11 @@ func (b *Builder) CopyDatabase(to, from uint32) wal.LSN {
 	return b.add(4, 0x00, oids([]byte{255, 16}, to, 1663, from, 1663))
 }
 
+// DropDatabase appends the record with which PostgreSQL 14 removes a database's directory, and returns its end position.
+func (b *Builder) DropDatabase(database uint32) wal.LSN {
+	return b.add(4, 0x10, oids([]byte{255, 12}, database, 1, 1663))
+}
+
 // ChangeIn appends a PostgreSQL record for one block of a database, and returns its end position. header has
 // the bytes that precede the block's address.
 func (b *Builder) ChangeIn(database uint32, header ...byte) wal.LSN {
