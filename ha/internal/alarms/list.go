@@ -44,7 +44,7 @@ func (l *list) addMember(code Code, member string, format string, args ...any) *
 
 // addProblem appends the alarm about a member's problem.
 func (l *list) addProblem(m *Member) {
-	l.addMember(MemberProblem, m.Name, "%s", display.OneLine(m.Problem, maxProblemText)).ProblemCode = m.ProblemCode
+	l.addMember(MemberProblem, m.Name, "%s", display.Problem(m.Problem, maxProblemText)).ProblemCode = m.ProblemCode
 }
 
 func (l *list) has(code Code) bool {

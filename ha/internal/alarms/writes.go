@@ -206,7 +206,7 @@ func (s *Cluster) electionProgress() string {
 // returns "" if there is none.
 func (s *Cluster) electionProblem() string {
 	if problem := s.stuckVoter().Problem; problem != "" {
-		return "; " + display.OneLine(problem, 300)
+		return "; " + display.Problem(problem, 300)
 	}
 	return ""
 }
@@ -241,7 +241,7 @@ func ServerCause(running, restarting, unresponsive bool, problem string) string 
 	case problem == "", unresponsive:
 		return "its server does not answer (it is starting, recovering or hung); check the server's log"
 	}
-	return display.OneLine(problem, 300)
+	return display.Problem(problem, 300)
 }
 
 // startingCause explains why a starting cluster has no primary yet.

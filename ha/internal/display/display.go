@@ -5,6 +5,7 @@
 package display
 
 import (
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -21,6 +22,16 @@ func OneLine(text string, limit int) string {
 		text = strings.ToValidUTF8(text[:limit-len(ellipsis)], "") + ellipsis
 	}
 	return text
+}
+
+// Problem is like [OneLine], but omits the middle of a long text, because a problem ends with its fix.
+func Problem(text string, limit int) string {
+	text = OneLine(text, math.MaxInt)
+	if len(text) <= limit {
+		return text
+	}
+	end := strings.ToValidUTF8(text[len(text)-limit/3:], "")
+	return OneLine(text, limit-len(end)) + end
 }
 
 // Time converts Unix nanoseconds. Zero stands for an unknown time.

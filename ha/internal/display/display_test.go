@@ -27,3 +27,11 @@ func TestTreeDrawsEachNodeOnce(t *testing.T) {
 		t.Errorf("Tree() = %q, want %q", got, want)
 	}
 }
+
+func TestProblemKeepsItsEnd(t *testing.T) {
+	for text, want := range map[string]string{"short\ntext": "short text", "the cause is long; fix": "the cau...; fix", "ééééééééé": "éééé...éé"} {
+		if got := display.Problem(text, 15); got != want {
+			t.Errorf("Problem(%q, 15) = %q, want %q", text, got, want)
+		}
+	}
+}
