@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/archivesetup"
 	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/pgformat"
 	"github.com/gausskit/gausskit/internal/restore"
@@ -22,11 +23,14 @@ import (
 )
 
 // lastArchivedQuery returns no row on a standby. The name of a backup history file begins with a segment
-// that precedes it in the archive. A partial segment and a timeline history file imply no segment.
-const lastArchivedQuery = `SELECT 'last:' || coalesce(substring(last_archived_wal FROM '^([0-9A-F]{24})(?:$|[.].*backup$)'), '')
+// that precedes it in the archive. A promotion archives its timeline's history file, and then a partial segment,
+// which not every tool can fetch.
+const lastArchivedQuery = `SELECT 'last:' || coalesce(substring(last_archived_wal FROM '^([0-9A-F]{24})(?:$|[.].*backup$)'), CASE
+		WHEN last_archived_wal LIKE '%.history' THEN last_archived_wal
+		WHEN last_archived_wal LIKE '%.partial' THEN left(pg_catalog.pg_walfile_name(pg_catalog.pg_current_wal_lsn()), 8) || '.history' END, '')
 	FROM pg_catalog.pg_stat_get_archiver() WHERE NOT pg_catalog.pg_is_in_recovery()`
 
-// lastArchived returns the segment that the PostgreSQL primary has archived last, or "" if it reports none.
+// lastArchived returns the segment or timeline history file that the PostgreSQL primary has archived last, or "" if it reports none.
 func (c *Config) lastArchived(ctx context.Context, local localServer) (string, error) {
 	answer, err := c.localQuery(ctx, lastArchivedQuery)
 	if err != nil {
@@ -78,10 +82,10 @@ func (c *Config) primaryQuery(ctx context.Context, local localServer, statement 
 }
 
 // warnOfArchiveAlarms repeats the alarms about faults that a verification cannot find: a gap at the end of the
-// archive, and a foreign timeline that has no segment yet.
+// archive, a member that does not archive, and a foreign timeline that has no segment yet.
 func warnOfArchiveAlarms(out io.Writer, alarms []ha.Alarm) {
 	for _, a := range alarms {
-		if a.Code == ha.AlarmArchiveFailing || a.Code == ha.AlarmForeignTimeline {
+		if a.Code == ha.AlarmArchiveFailing || a.Code == archivesetup.Alarm || a.Code == ha.AlarmForeignTimeline {
 			fmt.Fprintf(out, "warning: a restore may lack commits: %s [%s]\n", a.Text, a.Code)
 		}
 	}

@@ -94,6 +94,8 @@ func (c *Config) VerifyBackup(ctx context.Context, out io.Writer) (ha.VerifiedBa
 		format = walfile.OpenGauss
 	} else if archived, err = c.lastArchived(ctx, local); err != nil {
 		fmt.Fprintf(out, "warning: cannot ask the primary what it has archived, so WAL that is missing at the end of the archive is not detected: %v\n", err)
+	} else if archived == "" {
+		fmt.Fprintln(out, "warning: the primary reports no archived WAL, so this verification cannot show that it archives to this backup's archive")
 	}
 	result, err := restore.Verification{Restore: r, Records: c.backupRecords(local), Account: local.account, Dir: cmp.Or(c.BackupVerify.Dir, c.runDir()),
 		Format: format, Programs: local.bin, Superuser: local.dsn.User, Parameters: c.ServerValues().Parameters, Progress: out, Archived: archived}.Run(ctx)

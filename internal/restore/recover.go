@@ -133,14 +133,16 @@ func (j *Job) checkEnd(ctx context.Context, plan Recovery, r *Replay, before sur
 // that the primary had archived last before a verification began. An archive_command can report success and
 // store the file elsewhere, and the search for later WAL misses a long gap.
 func (j *Job) checkArchived(ctx context.Context, end ha.RestoreEnd, last string) error {
-	if !IsSegment(j.archived) || j.walCommand == noArchive {
+	// After a promotion, the new timeline's history file is the only evidence until a segment is complete.
+	isHistory := strings.HasSuffix(j.archived, ".history")
+	if (!IsSegment(j.archived) && !isHistory) || j.walCommand == noArchive {
 		return nil
 	}
-	if size := j.segmentSize(); startOf(j.archived, size)+size <= end.LSN {
+	if size := j.segmentSize(); !isHistory && startOf(j.archived, size)+size <= end.LSN {
 		return nil // the backup does not need the segment, so it may have expired
 	}
 	switch code, err := j.fetchFile(ctx, j.archived, workDir); {
-	case err != nil, code == 0 && last >= j.archived:
+	case err != nil, code == 0 && (isHistory || last >= j.archived):
 		return err
 	case code == 0:
 		return fmt.Errorf("the restore ended at %s, but the archive goes on: it has %s, which the server did not reach; %s", end, j.archived, j.advice(end.LSN))

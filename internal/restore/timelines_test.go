@@ -148,4 +148,9 @@ func TestVerificationNeedsWhatThePrimaryHasArchived(t *testing.T) {
 	wants(t, os.WriteFile(filepath.Join(archive, segment), []byte("WAL"), 0o644), "")
 	wants(t, j.CheckArchived(t.Context(), segment, 0x3000100), "")
 	wants(t, j.CheckArchived(t.Context(), segment, 0x1000100), "did not reach")
+
+	const history = "00000002.history"
+	wants(t, j.CheckArchived(t.Context(), history, 0x4000100), "the archive lacks "+history)
+	wants(t, os.WriteFile(filepath.Join(archive, history), []byte("1\t0/4000200\tx\n"), 0o644), "")
+	wants(t, j.CheckArchived(t.Context(), history, 0x4000100), "")
 }

@@ -48,7 +48,7 @@ type Verification struct {
 	Programs, Superuser string
 	Parameters          map[string]string // of the member's server
 	Progress            io.Writer
-	// Archived is the segment that the primary has archived last, or "" if that is unknown.
+	// Archived is the segment or timeline history file that the primary has archived last, or "" if that is unknown.
 	Archived string
 }
 
