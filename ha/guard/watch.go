@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/gausskit/gausskit/internal/monotime"
@@ -113,7 +112,7 @@ func (w *watch) kill() (int, error) {
 		pids, err := w.find()
 		for _, pid := range pids {
 			killed[pid] = true
-			err = errors.Join(err, postmaster.Signal(pid, syscall.SIGKILL))
+			err = errors.Join(err, postmaster.Kill(pid))
 		}
 		if len(pids) == 0 || time.Since(began) > timeout {
 			return len(killed), err

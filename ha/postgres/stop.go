@@ -59,7 +59,12 @@ func (e *Engine) stopWithArchiver(ctx context.Context, how ha.StopMode, archiver
 				defer e.hurryHandover(ctx, srv)()
 				e.lowerSessions(ctx, srv)
 			}
-			if err := postmaster.Signal(srv.pid, sig); err != nil {
+			if how == ha.StopKill {
+				err = postmaster.Kill(srv.pid)
+			} else {
+				err = postmaster.Signal(srv.pid, sig)
+			}
+			if err != nil {
 				return err
 			}
 			since = time.Now()

@@ -59,6 +59,17 @@ func programName(pid int) (string, error) {
 
 func procPath(pid int, name string) string { return "/proc/" + strconv.Itoa(pid) + "/" + name }
 
+// childrenOf returns the children of a process's main thread, if the kernel lists them.
+func childrenOf(pid int) (children []int) {
+	text, _ := os.ReadFile(procPath(pid, "task/"+strconv.Itoa(pid)+"/children")) // callers also search for orphans
+	for field := range strings.FieldsSeq(string(text)) {
+		if child, err := strconv.Atoi(field); err == nil {
+			children = append(children, child)
+		}
+	}
+	return children
+}
+
 // hidden reports whether err means that the information is unavailable, because access was denied
 // or the disk is unresponsive, rather than that the process has exited.
 func hidden(err error) bool {

@@ -31,6 +31,8 @@ func Alive(pid int) bool {
 }
 
 // startTime returns 0 on this platform, relying on PIDs not being reused quickly.
+func childrenOf(int) []int { return nil }
+
 func startTime(int) (uint64, error) { return 0, nil }
 
 // uptime returns 0, to match startTime.

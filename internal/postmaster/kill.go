@@ -1,0 +1,20 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postmaster
+
+import (
+	"errors"
+	"syscall"
+)
+
+// Kill kills a process after its children. A PostgreSQL process that outlives its postmaster stops waiting for
+// the synchronous standbys (SyncRepWaitForLSN in syncrep.c). A subscription's worker then confirms changes that
+// no standby has, and the publisher never sends them again.
+func Kill(pid int) error {
+	err := Signal(pid, syscall.SIGSTOP) // the process can then neither start a child nor free a child's PID
+	for _, child := range childrenOf(pid) {
+		_ = Signal(child, syscall.SIGKILL) // a child that runs sudo is not a process of the server
+	}
+	return errors.Join(err, Signal(pid, syscall.SIGKILL))
+}
