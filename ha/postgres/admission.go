@@ -28,7 +28,7 @@ type loginInfo struct {
 	source    string // where the clients' synchronous_commit value was set
 	overrides string // roles and databases whose synchronous_commit does not wait for standbys
 
-	subscriptions string // warning about subscriptions that do not wait for standbys
+	subscriptions subscriptionInfo
 }
 
 const loginQuery = `
@@ -81,7 +81,7 @@ func (e *Engine) tryLogin(ctx context.Context, srv server, second bool) error {
 		return nil
 	}
 	// This is a separate query, because DROP SUBSCRIPTION locks the catalog while it waits for the publisher.
-	if f.subscriptions, err = unsafeSubscriptions(ctx, conn); err != nil {
+	if f.subscriptions, err = readSubscriptions(ctx, conn); err != nil {
 		f.subscriptions = e.loginInfoOf(srv).subscriptions
 	}
 	e.login.Store(&f)

@@ -65,3 +65,6 @@ func (e *Engine) DropPartialSegments(ctx context.Context, tail bool) (hidden ha.
 	}
 	return e.dir.DropPartial(c, pgdata.TailOnly(tail))
 }
+
+// LoggedIn reports whether a test login has collected its information.
+func (e *Engine) LoggedIn() bool { return e.login.Load() != nil }

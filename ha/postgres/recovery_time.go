@@ -82,8 +82,12 @@ func (r *recoveryMeter) report(srv server, a *observationRow, o *ha.Observation)
 
 // recallRecoveryTime gives a crashed primary the estimate from its last response. A primary that may have
 // acknowledged unconfirmed commits gets none, so that it is restarted even if the store does not show that yet.
+// That includes every subscriber, for the reason that postmaster.Kill gives.
 func (e *Engine) recallRecoveryTime(o *ha.Observation) {
 	last := e.local.seen.Load()
+	if login := e.login.Load(); login != nil && login.subscriptions.exist {
+		return
+	}
 	crashed := o.Role == ha.RolePrimary && !o.Clean
 	if crashed && last != nil && last.wrote(o.SystemID, last.o.Timeline) && !last.o.Unconfirmed {
 		o.RecoveryTime = last.o.RecoveryTime

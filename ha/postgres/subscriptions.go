@@ -18,20 +18,27 @@ import (
 // publisher once it is flushed locally (get_flush_position in worker.c). The publisher never sends it
 // again, so a failover loses it.
 
-// unsafeSubscriptionsQuery returns, for each such subscription, the statement that makes it wait.
+// unsafeSubscriptionsQuery returns, for each such subscription, the statement that makes it wait. It also reports
+// whether any subscription is enabled.
 const unsafeSubscriptionsQuery = `SELECT ARRAY(SELECT format('ALTER SUBSCRIPTION %I SET (synchronous_commit = on) in database %I', subname, datname)
-	FROM pg_subscription JOIN pg_database d ON d.oid = subdbid WHERE subenabled AND lower(subsynccommit) <> ALL ($1) ORDER BY datname, subname)`
+	FROM pg_subscription JOIN pg_database d ON d.oid = subdbid WHERE subenabled AND lower(subsynccommit) <> ALL ($1) ORDER BY datname, subname),
+	EXISTS (SELECT FROM pg_subscription WHERE subenabled)`
 
-// unsafeSubscriptions returns a warning about the enabled subscriptions that do not wait for standbys,
-// or "" if there are none.
-func unsafeSubscriptions(ctx context.Context, conn *pgx.Conn) (string, error) {
+// subscriptionInfo describes the enabled subscriptions of a server.
+type subscriptionInfo struct {
+	exist   bool
+	warning string // about those that do not wait for standbys
+}
+
+func readSubscriptions(ctx context.Context, conn *pgx.Conn) (info subscriptionInfo, err error) {
 	const maxNamed = 3
 	var fixes []string
-	if err := conn.QueryRow(ctx, unsafeSubscriptionsQuery, pgconf.WaitingLevels()).Scan(&fixes); err != nil || len(fixes) == 0 {
-		return "", err
+	if err := conn.QueryRow(ctx, unsafeSubscriptionsQuery, pgconf.WaitingLevels()).Scan(&fixes, &info.exist); err != nil || len(fixes) == 0 {
+		return info, err
 	}
 	if len(fixes) > maxNamed {
 		fixes = append(fixes[:maxNamed:maxNamed], fmt.Sprintf("and likewise for %d more", len(fixes)-maxNamed))
 	}
-	return "a failover can lose changes that subscriptions have received, because they do not wait for synchronous standbys; run " + strings.Join(fixes, ", "), nil
+	info.warning = "a failover can lose changes that subscriptions have received, because they do not wait for synchronous standbys; run " + strings.Join(fixes, ", ")
+	return info, nil
 }

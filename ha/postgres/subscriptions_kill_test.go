@@ -32,3 +32,20 @@ func TestKilledSubscriberConfirmsNothing(t *testing.T) {
 		t.Error("the subscription has confirmed a row that no standby has")
 	}
 }
+
+// TestCrashedSubscriberHasNoRecoveryTime checks the condition under which the manager tries a restart first.
+func TestCrashedSubscriberHasNoRecoveryTime(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	for _, subscribes := range []bool{false, true} {
+		ctx, m := newPrimary(t)
+		m.exec(ctx, t, "CREATE SUBSCRIPTION s CONNECTION 'host="+m.cfg.DataDir+"' PUBLICATION p WITH (connect = false)")
+		if subscribes {
+			m.exec(ctx, t, "ALTER SUBSCRIPTION s ENABLE")
+		}
+		eventually(ctx, t, func() bool { return m.observe(ctx, t).RecoveryTime != 0 && m.engine.LoggedIn() })
+		must(t, m.engine.Stop(ctx, ha.StopKill))
+		if got := m.observe(ctx, t).RecoveryTime; (got == 0) != subscribes {
+			t.Errorf("with an enabled subscription = %v: got the recovery time %v", subscribes, got)
+		}
+	}
+}

@@ -160,7 +160,7 @@ func (e *Engine) warnOfSettings(srv server, a *observationRow, o *ha.Observation
 	if level := e.conf.Parameters()[pgconf.SyncCommit]; pgconf.WeakLevel(level) && !a.standby {
 		found = append(found, "parameter synchronous_commit = "+level+" is overridden with on, because replication is synchronous")
 	}
-	if warning := e.loginInfoOf(srv).subscriptions; warning != "" && o.Sync.K > 0 {
+	if warning := e.loginInfoOf(srv).subscriptions.warning; warning != "" && o.Sync.K > 0 {
 		found = append(found, warning)
 	}
 	o.Warnings = o.Warnings.With(ha.AlarmUnsafeSetting, strings.Join(found, "; "))
