@@ -26,8 +26,7 @@ import (
 // that precedes it in the archive. A promotion archives its timeline's history file, and then a partial segment,
 // which not every tool can fetch.
 const lastArchivedQuery = `SELECT 'last:' || coalesce(substring(last_archived_wal FROM '^([0-9A-F]{24})(?:$|[.].*backup$)'), CASE
-		WHEN last_archived_wal LIKE '%.history' THEN last_archived_wal
-		WHEN last_archived_wal LIKE '%.partial' THEN left(pg_catalog.pg_walfile_name(pg_catalog.pg_current_wal_lsn()), 8) || '.history' END, '')
+		WHEN last_archived_wal ~ '[.](history|partial)$' THEN nullif(left(pg_catalog.pg_walfile_name(pg_catalog.pg_current_wal_lsn()), 8), '00000001') || '.history' END, '')
 	FROM pg_catalog.pg_stat_get_archiver() WHERE NOT pg_catalog.pg_is_in_recovery()`
 
 // lastArchived returns the segment or timeline history file that the PostgreSQL primary has archived last, or "" if it reports none.

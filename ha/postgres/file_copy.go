@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
@@ -64,6 +65,8 @@ func (e *Engine) checkCopyIsReplayable(ctx context.Context) error {
 type databaseWatch struct {
 	sync.Mutex        // held during a check
 	digest     string // of the databases at the last complete check
+	// managed is true if this engine has set the standby's upstream, unlike in shadow mode.
+	managed atomic.Bool
 }
 
 const databaseDigestQuery = `SET LOCAL lock_timeout = '50ms';

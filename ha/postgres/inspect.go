@@ -61,7 +61,7 @@ func allowWrites(ctx context.Context, conn *pgconn.PgConn) error {
 // addInspection extends an observation with the conditions that block commits or prevent WAL
 // removal.
 func (e *Engine) addInspection(srv server, o *ha.Observation) {
-	primary, follows := o.Writable, o.Upstream != "" // another manager's standby has no upstream that this engine has set
+	primary, follows := o.Writable, o.Role == ha.RoleStandby && e.databases.managed.Load()
 	e.inspector.Apply(srv.pid, o, e.tasks.run, func(ctx context.Context) (engine.Inspection, error) {
 		e.markVolumes()
 		if follows {

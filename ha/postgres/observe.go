@@ -295,6 +295,7 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 	}
 	o.Receivers = receiversOf(validMembers(receivers))
 	o.Role, o.Recovering = ha.RoleStandby, a.recovering
+	e.databases.managed.Store(a.address != "")
 	e.checkReplay(ctx, a, o)
 	if o.Applied, err = ha.ParseLSN(a.applied); err != nil {
 		return err

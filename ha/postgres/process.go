@@ -249,7 +249,7 @@ func (ps *processes) awaitExit(ctx context.Context, srv server) error {
 		timeout = pollInterval
 	}
 	for _, pid := range srv.others {
-		if err := postmaster.Signal(pid, syscall.SIGKILL); err != nil {
+		if err := postmaster.Kill(pid); err != nil { // one can be a postmaster without its lock file
 			return err
 		}
 	}

@@ -85,7 +85,7 @@ func (r *recoveryMeter) report(srv server, a *observationRow, o *ha.Observation)
 // That includes every subscriber, for the reason that postmaster.Kill gives.
 func (e *Engine) recallRecoveryTime(o *ha.Observation) {
 	last := e.local.seen.Load()
-	if login := e.login.Load(); login != nil && login.subscriptions.exist {
+	if login := e.login.Load(); login == nil || login.subscriptions.exist {
 		return
 	}
 	crashed := o.Role == ha.RolePrimary && !o.Clean

@@ -59,12 +59,24 @@ func programName(pid int) (string, error) {
 
 func procPath(pid int, name string) string { return "/proc/" + strconv.Itoa(pid) + "/" + name }
 
-// childrenOf returns the children of a process's main thread, if the kernel lists them.
+// childrenOf returns the children of a process's main thread.
 func childrenOf(pid int) (children []int) {
-	text, _ := os.ReadFile(procPath(pid, "task/"+strconv.Itoa(pid)+"/children")) // callers also search for orphans
+	parent := strconv.Itoa(pid)
+	text, err := os.ReadFile(procPath(pid, "task/"+parent+"/children"))
 	for field := range strings.FieldsSeq(string(text)) {
 		if child, err := strconv.Atoi(field); err == nil {
 			children = append(children, child)
+		}
+	}
+	if err == nil || !Alive(pid) {
+		return children
+	}
+	entries, _ := os.ReadDir("/proc") // not every kernel has the file; callers also search for orphans
+	for _, entry := range entries {
+		if child, err := strconv.Atoi(entry.Name()); err == nil {
+			if _, rest, err := readStat(child); err == nil && rest[0] == parent {
+				children = append(children, child)
+			}
 		}
 	}
 	return children

@@ -31,8 +31,6 @@ func Alive(pid int) bool {
 }
 
 // startTime returns 0 on this platform, relying on PIDs not being reused quickly.
-func childrenOf(int) []int { return nil }
-
 func startTime(int) (uint64, error) { return 0, nil }
 
 // uptime returns 0, to match startTime.
@@ -60,3 +58,6 @@ func WaitThreadGone(context.Context, int, int) error { return nil }
 
 // SignalThread is supported only on Linux.
 func SignalThread(int, int, syscall.Signal) error { return errors.ErrUnsupported }
+
+// childrenOf returns nothing, because this platform cannot list processes.
+func childrenOf(int) []int { return nil }

@@ -82,7 +82,10 @@ func (j *Job) checkFileCopies(ctx context.Context, scan *walfile.CopyScan, r *Re
 		case err != nil && j.scratch != "" && oneTimeline:
 			return fmt.Errorf("%w: %w", errInconclusive, err)
 		case err != nil:
-			j.Log.Warn("cannot check whether a database was copied or moved during the backup", zap.Error(err))
+			const warning = "cannot check whether a database was copied or moved during the backup"
+			if j.Log.Warn(warning, zap.Error(err)); j.progress != nil {
+				fmt.Fprintf(j.progress, "warning: %s: %v\n", warning, err)
+			}
 		}
 	}
 	unsafe := scan.Unsafe(r.consistent)
