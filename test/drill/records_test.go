@@ -101,9 +101,23 @@ func createEmptyDatabase(c *cluster) {
 		}
 		return nil
 	})
-	c.boot(fresh)
-	c.awaitHealthy()
+	c.addEmptyHost(fresh)
 	c.store.snapshot()
+}
+
+// addEmptyHost is the last step of the procedure for an empty database.
+func (c *cluster) addEmptyHost(fresh *host) {
+	c.boot(fresh)
+	var s status
+	c.Until("a primary, or the alarm about the missing data", func() bool {
+		out, _ := c.gausskit("status")
+		s, _ = c.status()
+		return s.Primary != "" || strings.Contains(out, "the data of "+fresh.Name+" is missing")
+	})
+	if s.Primary == "" { // the new host replaces the last primary
+		c.insist(awaitsLostHost, "failover", "--force", c.furthest(c.others(fresh)).Name)
+	}
+	c.awaitHealthy()
 }
 
 // createEmptyDatabaseInNewStore is createEmptyDatabase with the embedded store. That store is created
@@ -153,17 +167,7 @@ func createEmptyDatabaseInNewStore(c *cluster) {
 		c.boot(h)
 		c.awaitManager(h)
 	}
-	c.boot(fresh)
-	var s status
-	c.Until("a primary, or the alarm about the missing data", func() bool {
-		out, _ := c.gausskit("status")
-		s, _ = c.status()
-		return s.Primary != "" || strings.Contains(out, "the data of "+fresh.Name+" is missing")
-	})
-	if s.Primary == "" { // the new host replaces the last primary
-		c.insist(awaitsLostHost, "failover", "--force", c.furthest(originals).Name)
-	}
-	c.awaitHealthy()
+	c.addEmptyHost(fresh)
 	c.removeWhatWasSetAside(fresh)
 }
 
