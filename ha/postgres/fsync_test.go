@@ -50,3 +50,18 @@ func testFlushAfter(t *testing.T, setting string) {
 	}
 	eventually(ctx, t, func() bool { return !warns() && !marked() })
 }
+
+func TestStandbyWithoutFsyncRaisesAnAlarm(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	needPostgres(t)
+	ctx, base := testContext(t), tempDir(t)
+	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
+	primary.cfg.Parameters["fsync"], standby.cfg.Parameters["fsync"] = "on", "off"
+	primary.replaceEngine()
+	primary.start(ctx, t)
+	standby.follow(ctx, t, primary)
+	eventually(ctx, t, func() bool {
+		w, _ := standby.observe(ctx, t).Warnings.Get(ha.AlarmUnsafeSetting)
+		return strings.Contains(w.Text, "fsync is off")
+	})
+}

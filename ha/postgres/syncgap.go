@@ -141,14 +141,15 @@ func receiversOf(senders []receiver) (list []ha.Receiver) {
 }
 
 // warnOfSettings reports settings that contradict synchronous replication. Outside quorum mode, a
-// standby cannot tell whether replication is synchronous.
+// standby knows only from its upstream whether replication is synchronous.
 func (e *Engine) warnOfSettings(srv server, a *observationRow, o *ha.Observation) {
 	var found []string
 	if e.watchFsync(a.noFsync || a.noImages) {
 		found = append(found, unflushedWarning)
 		o.Warnings = o.Warnings.With(ha.AlarmUnsafeSetting, unflushedWarning)
 	}
-	if o.Sync.K == 0 && a.wantedTimeout == "" {
+	unsafeStandby := a.standby && a.noFsync && e.traits.upstreamIsDurable()
+	if o.Sync.K == 0 && a.wantedTimeout == "" && !unsafeStandby {
 		return
 	}
 	if a.noFsync {

@@ -21,6 +21,7 @@ import (
 // on a later promotion or rewind.
 type traits struct {
 	checksums bool
+	durable   bool // fsync is on, or commits wait for standbys
 	archiving archivesetup.Setup
 }
 
@@ -30,9 +31,10 @@ func (t *traits) read(ctx context.Context, conn *pgx.Conn) error {
 	// The engine itself removes restore_command on the command line; see noArchive.
 	const query = `SELECT current_setting('data_checksums')::bool, current_setting('archive_mode'), current_setting('archive_command'),
 		coalesce(current_setting('archive_library', true), ''), current_setting('restore_command'),
-		EXISTS (SELECT FROM pg_settings WHERE name = 'restore_command' AND source = 'command line')`
+		EXISTS (SELECT FROM pg_settings WHERE name = 'restore_command' AND source = 'command line'),
+		current_setting('fsync')::bool OR current_setting('synchronous_standby_names') <> ''`
 	a := &t.archiving
-	return conn.QueryRow(ctx, query).Scan(&t.checksums, &a.Mode, &a.Command, &a.Library, &a.Restore, &a.RestoreSuspended)
+	return conn.QueryRow(ctx, query).Scan(&t.checksums, &a.Mode, &a.Command, &a.Library, &a.Restore, &a.RestoreSuspended, &t.durable)
 }
 
 // traits reads the traits of another member's server.
@@ -69,6 +71,13 @@ type traitsWatch struct {
 type traitsResult struct {
 	receiver             int
 	checksums, archiving string // the texts of the warnings
+	durable              bool   // of the upstream
+}
+
+// upstreamIsDurable reports whether the last upstream that was compared is meant to survive a power loss.
+func (w *traitsWatch) upstreamIsDurable() bool {
+	r := w.result.Load()
+	return r != nil && r.durable
 }
 
 // warnOfTraits adds warnings to a streaming standby's observation if it differs from its upstream.
@@ -90,7 +99,7 @@ func (e *Engine) warnOfTraits(receiver int, conninfo string, o *ha.Observation) 
 			}
 			ours, ownErr := e.ownTraits(ctx)
 			if theirs, err := e.peers.traits(ctx, up); err == nil && ownErr == nil {
-				r := &traitsResult{receiver: receiver, checksums: checksumWarning(e.cfg.Member, up.Member, ours.checksums, theirs.checksums)}
+				r := &traitsResult{receiver: receiver, durable: theirs.durable, checksums: checksumWarning(e.cfg.Member, up.Member, ours.checksums, theirs.checksums)}
 				if !followsAnotherCluster(conninfo) {
 					r.archiving = archivesetup.Difference(string(e.cfg.Member), string(up.Member), ours.archiving, theirs.archiving)
 				}
