@@ -236,6 +236,7 @@ func TestStandbyReplaysAPreparedTransactionBeforeASwitch(t *testing.T) {
 			must(t, late.engine.Stop(ctx, ha.StopFast))
 			old.fill(ctx, t, "missed", segments)
 			old.exec(ctx, t, "BEGIN; CREATE TABLE prepared (); PREPARE TRANSACTION 'order'")
+			eventually(ctx, t, func() bool { return len(old.waiting(t)) == 0 }) // the archive command cannot repeat a segment
 			must(t, old.engine.Stop(ctx, ha.StopKill))
 			old.start(ctx, t) // crash recovery ends with a shutdown checkpoint
 			must(t, old.Write(ctx, "recovered"))
