@@ -142,7 +142,7 @@ http: {listen: "off"}
 replication: {password: {file: /etc/gausskit/secrets/replication-password}}
 server: {programs: %s, parameters: {%s}}
 `, cluster, h.Addr, n.query("SELECT setting FROM pg_config WHERE name = 'BINDIR'"), untidy.Parameters)
-	file += strings.Replace(n.example(backupManual, "walCommand"), "name: before-migration", "time: "+target, 1)
+	file += strings.Replace(n.example(backupManual, "walCommand"), "name: before-migration-42", "time: "+target, 1)
 	n.WriteFile(h.File, n.localize(h, file), 0o644)
 	n.Boot(h)
 	n.AwaitOutput(h, 0, `"writable": true`, "status", "-o", "json")

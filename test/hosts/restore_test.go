@@ -213,7 +213,7 @@ func TestRestoreInPlaceAfterAFailedAttempt(t *testing.T) {
 	n.AwaitOutput(first, 0, "run gausskit set-aside on every host", "status", "-o", "json")
 	n.Stop(syscall.SIGTERM, n.Hosts...)
 	n.setAside(n.Hosts...)
-	n.addKeys(fmt.Sprintf(keys, "before-migration"))
+	n.addKeys(fmt.Sprintf(keys, "before-migration-42"))
 	n.Boot(n.Hosts...)
 	n.isRestored(point)
 }
