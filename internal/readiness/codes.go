@@ -1,0 +1,22 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package readiness
+
+// The codes are untyped, because both package ha and its internal packages use them.
+const (
+	// DetachBlocked means that the member could not leave its upstream. It would report no final WAL position in
+	// an election, could not be promoted, and could not follow the new primary.
+	DetachBlocked = "detach-blocked"
+	// PromotionBlocked means that the member could take part in an election, but could not become the primary.
+	PromotionBlocked = "promotion-blocked"
+	// RejoinBlocked means that the member could not be restarted, rewound or copied, or could not stream from
+	// one of the other members. It can still be promoted.
+	RejoinBlocked = "rejoin-blocked"
+	// ArchiveUnreachable means that restore_command does not return, and is skipped. It blocks no step.
+	ArchiveUnreachable = "archive-unreachable"
+	// HookUnusable means that a hook's program cannot be run. It blocks no step.
+	HookUnusable = "hook-unusable"
+	// UntestedVersion means that the server is newer than any version that this release knows. It blocks no step.
+	UntestedVersion = "untested-version"
+)
