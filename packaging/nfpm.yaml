@@ -1,11 +1,12 @@
 # Copyright 2026 The gausskit Authors
 # SPDX-License-Identifier: Apache-2.0
 #
-# The contents of the Debian and RPM packages, which "make packages" builds.
+# The contents of the Debian and RPM packages, which "make packages" builds. Paths are relative to
+# the staging directory of packaging/build.
 name: gausskit
 arch: ${ARCH}
 version: ${VERSION}
-maintainer: The gausskit Authors <gausskit@users.noreply.github.com>
+maintainer: The gausskit Authors
 homepage: https://github.com/gausskit/gausskit
 license: Apache-2.0
 section: database
@@ -14,7 +15,7 @@ description: |
   Runs a member of a cluster next to each database server, and monitors
   and controls clusters from the command line.
 contents:
-  - {src: dist/root/gausskit, dst: /usr/bin/gausskit, file_info: {mode: 0755}}
+  - {src: gausskit, dst: /usr/bin/gausskit, file_info: {mode: 0755}}
   - {src: packaging/systemd/gausskit-member.service, dst: /usr/lib/systemd/system/gausskit-member.service}
   - {src: packaging/systemd/gausskit-monitor.service, dst: /usr/lib/systemd/system/gausskit-monitor.service}
   - {src: packaging/systemd/gausskit-proxy.service, dst: /usr/lib/systemd/system/gausskit-proxy.service}
@@ -23,9 +24,9 @@ contents:
   # The member's user must be able to read the secrets here, and this package does not create that
   # user.
   - {dst: /etc/gausskit, type: dir, file_info: {mode: 0755}}
-  - {src: dist/root/man/*.1, dst: /usr/share/man/man1/}
-  - {src: dist/root/completion, dst: /usr/share/bash-completion/completions/gausskit}
-  - {src: dist/root/doc, dst: /usr/share/doc/gausskit, type: tree}
+  - {src: man/*.1, dst: /usr/share/man/man1/}
+  - {src: completion, dst: /usr/share/bash-completion/completions/gausskit}
+  - {src: doc, dst: /usr/share/doc/gausskit, type: tree}
 scripts:
   postinstall: packaging/postinstall
   postremove: packaging/postremove
