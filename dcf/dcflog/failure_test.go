@@ -106,7 +106,7 @@ func leader(t testing.TB, list []*process) *process {
 	case p := <-found:
 		return p
 	case <-time.After(patience):
-		t.Fatal("timed out waiting for a leader")
+		longtest.TimedOut(t, "timed out waiting for a leader")
 		return nil
 	}
 }
@@ -125,7 +125,7 @@ func without(list []*process, p *process) []*process {
 func (l *ledger) awaitCount(t testing.TB, n int) {
 	t.Helper()
 	if !testkit.Poll(patience, func() bool { return l.count() >= n }) {
-		t.Fatalf("%d writes are acknowledged, want %d", l.count(), n)
+		longtest.TimedOut(t, "%d writes are acknowledged, want %d", l.count(), n)
 	}
 }
 
@@ -191,7 +191,7 @@ func writeSomewhere(t testing.TB, list []*process, text string) *process {
 			return p
 		}
 		if o.Kind != "not leader" && o.Kind != "lost" || time.Now().After(end) {
-			t.Fatalf("write of %q = %+v, want a leader to accept it before the deadline", text, o)
+			longtest.TimedOut(t, "write of %q = %+v, want a leader to accept it before the deadline", text, o)
 		}
 	}
 }

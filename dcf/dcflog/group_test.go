@@ -17,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/dcf/dcflog"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // patience is the timeout for operations that take seconds with the real library.
@@ -73,7 +74,7 @@ func (m *machine) await(t testing.TB, what string, is func(m *machine) bool) {
 		case <-ctx.Done():
 			m.mu.Lock()
 			defer m.mu.Unlock()
-			t.Fatalf("timed out waiting for %s; %d entries, notices %q", what, len(m.entries), m.notices)
+			longtest.TimedOut(t, "timed out waiting for %s; %d entries, notices %q", what, len(m.entries), m.notices)
 		}
 	}
 }

@@ -8,17 +8,15 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/hatest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestExplore tries each possible deviation, one at a time, at the first events of each scenario.
 // "make explore" covers more events and also tries pairs of deviations.
 func TestExplore(t *testing.T) {
-	window := 10
-	switch {
-	case testing.Short():
-		window = 1
-	case raceEnabled:
-		window = 3
+	window := longtest.Size(t, 1, 10)
+	if raceEnabled {
+		window = min(window, 3)
 	}
 	runs, states := 0, 0
 	for _, x := range hatest.Explorations(window, false) {

@@ -12,16 +12,14 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/hatest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestLeavingBreaksNoRule makes managers exit and leave their servers running, during all kinds of
 // faults. Some managers never return. Such a deliberate exit must never result in two writable
 // servers, although that may be tolerated when a manager is killed.
 func TestLeavingBreaksNoRule(t *testing.T) {
-	seeds := uint64(150)
-	if testing.Short() {
-		seeds = 30
-	}
+	seeds := longtest.Size[uint64](t, 30, 150)
 	left := 0
 	for seed := range seeds {
 		theme := hatest.ThemeOf(seed)

@@ -138,7 +138,7 @@ func eachSnapshotCase(t *testing.T, f func(t *testing.T, seed uint64, quorum boo
 	for _, survivor := range []string{"standby", "primary", "successor"} {
 		for seed := range uint64(4) {
 			quorum := seed < 2
-			if testing.Short() && seed%3 != 0 {
+			if seed%longtest.Size[uint64](t, 3, 1) != 0 {
 				continue
 			}
 			t.Run(fmt.Sprintf("%s/quorum=%v/seed=%d", survivor, quorum, seed), func(t *testing.T) { f(t, seed, quorum, survivor) })

@@ -17,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/hatest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 var update = flag.Bool("update", false, "write the transcripts anew") // read-only
@@ -64,11 +65,11 @@ func difference(want, got string) string {
 
 // TestSeeds runs random faults. To run more seeds, use go run ./internal/testinfra/cmd/hasim.
 func TestSeeds(t *testing.T) {
-	seeds := uint64(400)
-	// The race detector adds little here, because each seed is single-threaded. TestSeeds in hasim
+	seeds := longtest.Size[uint64](t, 20, 400)
+	// The race detector adds little here, because each seed is single-threaded. "make sim"
 	// runs more seeds without it.
-	if testing.Short() || raceEnabled {
-		seeds = 60
+	if raceEnabled {
+		seeds = min(seeds, 60)
 	}
 	const parts = 4
 	for part := range uint64(parts) {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/hatest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestThemeSeeds runs random faults and requests on the kinds of clusters that TestSeeds rarely
@@ -23,8 +24,9 @@ func TestThemeSeeds(t *testing.T) {
 		{"StandbyCluster", hatest.ThemeSource, 200},
 		{"FailSafe", hatest.ThemeFailSafe, 200},
 	} {
-		if testing.Short() || raceEnabled { // see TestSeeds
-			test.seeds = 40
+		test.seeds = longtest.Size(t, 8, test.seeds)
+		if raceEnabled { // see TestSeeds
+			test.seeds = min(test.seeds, 40)
 		}
 		const parts = 4
 		for part := range uint64(parts) {

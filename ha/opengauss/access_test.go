@@ -19,7 +19,7 @@ import (
 // can be changed while the server runs, and keep their order. Rules that are removed from the
 // configuration are deleted, even if the manager was restarted in between.
 func TestAccessRulesFollowTheConfig(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 1)[0]
 	ctx := t.Context()
 	must := func(err error) {

@@ -58,7 +58,7 @@ func watchedHome(t *testing.T, real string) (home, log string) {
 // TestNoPasswordInAnArgumentList verifies that no operation of the engine passes a password to a
 // program in its arguments or its environment.
 func TestNoPasswordInAnArgumentList(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	home, log := watchedHome(t, shared.home)
 	const secret = "Gauss_123" // the password that newMembers sets

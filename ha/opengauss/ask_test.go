@@ -63,7 +63,7 @@ func (m *member) exec(t testing.TB, sql string) {
 
 // TestAskPeer verifies that AskPeer succeeds only for a primary that responds.
 func TestAskPeer(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	m, s := c[0], c[1]
 	ctx := t.Context()
@@ -112,7 +112,7 @@ func TestAskPeer(t *testing.T) {
 // password both count as responses. A rejected password must not be sent again, because that would
 // lock the account.
 func TestAskPeerThatRefuses(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	c.pair(t)
 	c[0].exec(t, "CREATE USER keeper SYSADMIN PASSWORD 'Keeper_12'")
@@ -159,7 +159,7 @@ func TestAskPeerThatRefuses(t *testing.T) {
 // TestAskPeerThatNeverResponds verifies that a server that accepts connections but never responds
 // ties up only one connection at a time, and only until the timeout.
 func TestAskPeerThatNeverResponds(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 1)[0]
 	mute := testkit.NewMute(t)
 	up := ha.Upstream{Member: "m-9", Address: mute.Address}

@@ -42,7 +42,7 @@ func (m *member) observeUntil(t *testing.T, what string, ok func(ha.Observation)
 // TestForeignSetIsReplaced verifies that the engine replaces the synchronous set '*', which
 // gs_initdb writes, on an adopted primary.
 func TestForeignSetIsReplaced(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	m, ctx := newMembers(t, 2)[0], t.Context()
 	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
 		t.Fatal(err)
@@ -63,7 +63,7 @@ func TestForeignSetIsReplaced(t *testing.T) {
 // TestGapIsReportedUntilAStandbyHasItsCommits verifies that restoring the synchronous set does not
 // by itself confirm commits that were acknowledged without it.
 func TestGapIsReportedUntilAStandbyHasItsCommits(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c, ctx := newMembers(t, 2), t.Context()
 	m, set := c[0], ha.SyncSet{K: 1, Members: []ha.MemberID{"m-2"}}
 	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Sync: set}); err != nil {

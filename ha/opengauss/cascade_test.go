@@ -17,7 +17,7 @@ import (
 // standby is promoted. The member must become an ordinary standby of the new primary without a
 // restart.
 func TestFollowersOfTheSwitchoverTarget(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 3)
 	c.pair(t)
 	ctx := t.Context()
@@ -41,7 +41,7 @@ func TestFollowersOfTheSwitchoverTarget(t *testing.T) {
 // of the standby. The observation must show an empty address, so that the manager calls Follow
 // again.
 func TestWrongKindOfStandbyIsObserved(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 3)
 	ctx := t.Context()
 	parent, child := c[1].engine, c[2].engine
@@ -85,7 +85,7 @@ func TestWrongKindOfStandbyIsObserved(t *testing.T) {
 // cluster. When asked to build from a standby, gs_ctl would use the other cluster if it found that
 // one first.
 func TestCascadeIsCopiedFromItsOwnCluster(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 4)
 	ctx := t.Context()
 	abroad, child := c[3], c[2]
@@ -112,7 +112,7 @@ func TestCascadeIsCopiedFromItsOwnCluster(t *testing.T) {
 // primary. It must not be mistaken for a promotion candidate. Its follower remains a cascade
 // standby and is not restarted.
 func TestSourceIsUnreachable(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 3)
 	ctx := t.Context()
 	abroad := c[2]

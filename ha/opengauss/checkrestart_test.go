@@ -17,7 +17,7 @@ import (
 // location while the server runs. Settings that the engine rewrites at every start are not
 // reported.
 func TestCheckRestart(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 1)[0]
 	ctx := t.Context()
 	start := ha.StartSpec{Mode: ha.StartPrimary}

@@ -399,7 +399,7 @@ func TestEngineKeepsTheContract(t *testing.T) {
 		switch filepath.Base(t.Name()) {
 		case "StandbyFollowsItsUpstream", "PromotionBringsTheSyncSet", "AcknowledgedSurvivesKill":
 		default:
-			longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+			longtest.Skip(t, "starts servers")
 		}
 		return newCluster(t)
 	})

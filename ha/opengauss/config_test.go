@@ -78,7 +78,7 @@ func TestConfigNamesEveryProblem(t *testing.T) {
 // TestParametersFollowTheRelease verifies that a parameter unknown to the release is
 // rejected before anything is written, because the server would not start with it.
 func TestParametersFollowTheRelease(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	shared.prepare(t)
 	c := config("m-1", filepath.Join(shared.base, "nowhere"), 28000, nil)
 	c.Parameters = map[string]string{"no_such_parameter": "1", "shared_buffers": "1GB", "pg_stat_statements.max": "10", "cluster_run_mode": "cluster_primary"}

@@ -18,7 +18,7 @@ import (
 // DCF group and a single database, without manual steps. A client starts writing as soon as the
 // table exists.
 func TestEmptyMembersCreateOneGroup(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := configureGroup(t, 3)
 	for _, m := range c {
 		if err := os.RemoveAll(m.cfg.DataDir); err != nil {

@@ -23,7 +23,7 @@ import (
 // fourth node joins and receives a copy of the data. It becomes a voter, becomes a non-voter again,
 // and leaves. Then a follower stops accepting log entries and is rebuilt automatically.
 func TestGroupChanges(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 4)
 	c.list(3)
 	if err := os.RemoveAll(c[3].cfg.DataDir); err != nil {

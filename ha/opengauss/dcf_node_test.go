@@ -91,7 +91,7 @@ func (g *managed) status(what string, is func(ha.ClusterStatus) bool) ha.Cluster
 	for _, m := range last.Members {
 		g.t.Logf("%s: alive %v, %s, running %v, writable %v, %+v, %s", m.Name, m.Alive, m.Status.State, m.Status.Running, m.Status.Writable, m.Status.Group, m.Status.Problem)
 	}
-	g.t.Fatalf("timed out waiting for %s: primary %q, writable %v, group %+v", what, last.Primary, last.Writable, last.Group)
+	longtest.TimedOut(g.t, "timed out waiting for %s: primary %q, writable %v, group %+v", what, last.Primary, last.Writable, last.Group)
 	return last
 }
 
@@ -159,7 +159,7 @@ func (w *writer) more(t *testing.T, what string) {
 // mode and normal mode. A client writes throughout, and every acknowledged row must exist at the
 // end.
 func TestDCFGroupManagedByNodes(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	g := manage(t, newGroup(t, 3))
 	ctx := t.Context()
 	stop, cancel := context.WithCancel(ctx)

@@ -111,7 +111,7 @@ func (c cluster) elected(t *testing.T, among ...int) int {
 // TestDCFGroup verifies that the engine reports the leader that the database elects, that a failed
 // leader is replaced, and that leadership can be transferred on request.
 func TestDCFGroup(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newGroup(t, 3)
 	ctx := t.Context()
 	first := c.elected(t, 0, 1, 2)
@@ -158,7 +158,7 @@ func TestDCFGroup(t *testing.T) {
 // TestDCFMinority verifies that a survivor without a majority accepts no writes until it is set to
 // minority mode, and that it then continues the group's log.
 func TestDCFMinority(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newGroup(t, 3)
 	ctx := t.Context()
 	first := c.elected(t, 0, 1, 2)
@@ -209,7 +209,7 @@ func TestDCFMinority(t *testing.T) {
 // TestDCFMembers verifies that only the leader can add and remove nodes, and that the leader's own
 // role cannot be changed.
 func TestDCFMembers(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newGroup(t, 3)
 	ctx := t.Context()
 	first := c.elected(t, 0, 1, 2)
@@ -242,7 +242,7 @@ func TestDCFMembers(t *testing.T) {
 }
 
 func TestDCFOperationsNeedDCFConfig(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	e := newMembers(t, 1)[0].engine
 	if _, err := e.Group(context.Background()); err == nil {
 		t.Error("a group without DCF")
@@ -255,7 +255,7 @@ func TestDCFOperationsNeedDCFConfig(t *testing.T) {
 // TestSingleNodeGroupIsRejected verifies that the engine rejects a single-node group, both before
 // and after a database is created. openGauss never promotes the only node of a group.
 func TestSingleNodeGroupIsRejected(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	m := newGroup(t, 1)[0]
 	const why = "its DCF group has only one node"
 	awaitGroup(t, "the library to run", func() bool {

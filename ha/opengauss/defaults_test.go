@@ -70,7 +70,7 @@ func TestMainStandbyNameFitsTemporarySchemas(t *testing.T) {
 // TestMainStandbyKeepsItsEarlierName verifies that an existing main standby keeps its application
 // name, because it is also the name of the standby's slot on the source.
 func TestMainStandbyKeepsItsEarlierName(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 1)[0]
 	for before, want := range map[string]string{"m-1": "standby.south.m-1", "south.m-1": "south.m-1"} {
 		if err := conf.Edit(t.Context(), m.path("postgresql.conf"), func(f *conf.File) error { return f.Set("application_name", before) }); err != nil {
@@ -85,7 +85,7 @@ func TestMainStandbyKeepsItsEarlierName(t *testing.T) {
 // TestSuccessorRemovesParameters verifies that a new manager removes parameters that were deleted
 // from the configuration since its predecessor ran, both on a running server and at startup.
 func TestSuccessorRemovesParameters(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	m, ctx := newMembers(t, 1)[0], t.Context()
 	without, with := m.cfg.Parameters, map[string]string{"wal_sender_timeout": "7s"}
 	maps.Copy(with, without)
@@ -117,7 +117,7 @@ func TestSuccessorRemovesParameters(t *testing.T) {
 // TestFailedBuildSaysWhy verifies that the error gives the reason when the dynamic loader cannot
 // start gs_ctl. The loader prints that reason on standard error.
 func TestFailedBuildSaysWhy(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c, ctx := newMembers(t, 2), t.Context()
 	if err := errors.Join(c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}), c[1].Wipe()); err != nil {
 		t.Fatal(err)
@@ -143,7 +143,7 @@ func TestFailedBuildSaysWhy(t *testing.T) {
 // TestRejectedLoginAtTheSourceIsLogged verifies that the rejection is logged once, with the
 // server's reason.
 func TestRejectedLoginAtTheSourceIsLogged(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	if err := c[0].engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
 		t.Fatal(err)

@@ -41,7 +41,7 @@ func TestMainStandbyMayNotBeChanged(t *testing.T) {
 // is neither started nor promoted. A member of the primary cluster keeps its channels to the other
 // cluster, even across a build.
 func TestForeignStandbyClusterIsRejected(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	channels := make([]string, len(c)) // each server listens on the port of its own channel
 	for i := range c {
@@ -120,7 +120,7 @@ func TestForeignStandbyClusterIsRejected(t *testing.T) {
 // TestMainStandbyIsTakenOver verifies that a running gs_sdr main standby becomes an ordinary
 // standby of the same primary, provided that the primary has a channel to it.
 func TestMainStandbyIsTakenOver(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 3)
 	if !shared.simulated {
 		t.Skip("needs the simulator: a real main standby needs a key and a user, which test/sites covers")
@@ -172,7 +172,7 @@ func TestMainStandbyIsTakenOver(t *testing.T) {
 // standby cluster, even on request, while their cluster has no recorded source. A request to follow
 // the other cluster resolves this state.
 func TestManagersWithoutASource(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	a, b := newSites(t, [2]string{"north", "south"}, [2]int{2, 2})
 	a.start("m-1")
 	a.primary()

@@ -21,7 +21,7 @@ import (
 // TestTheGuardHoldsWrites verifies that a standby that is promoted without the manager acknowledges
 // no writes.
 func TestTheGuardHoldsWrites(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	c.pair(t)
 	if err := c[0].Kill(); err != nil {
@@ -80,7 +80,7 @@ func TestPromotionCarriesTheTimeline(t *testing.T) {
 
 // TestRejoinPreservesForeignData verifies that the data of another database system is not replaced.
 func TestRejoinPreservesForeignData(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	ctx := t.Context()
 	if err := errors.Join(c[1].Wipe(), c[1].engine.Init(ctx),

@@ -17,7 +17,7 @@ import (
 // not consider empty. An empty lost+found is removed, but files recovered by a file system repair
 // are kept.
 func TestDirectoryThatIsAFileSystem(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 1)[0]
 	rescued := m.path("lost+found/#12")
 	if err := errors.Join(m.Wipe(), os.MkdirAll(rescued, 0o755)); err != nil {
@@ -37,7 +37,7 @@ func TestDirectoryThatIsAFileSystem(t *testing.T) {
 // TestEnvironmentIsIgnored verifies that environment variables intended for gsql or psql do not
 // break the engine's connections.
 func TestEnvironmentIsIgnored(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 1)[0]
 	if err := errors.Join(m.engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}), m.engine.Close()); err != nil {
 		t.Fatal(err)

@@ -18,7 +18,7 @@ import (
 
 // TestLocksKeepToolsOut verifies that gs_guc and gs_ctl respect the engine's locks.
 func TestLocksKeepToolsOut(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 1)[0]
 	ctx, tool := t.Context(), m.engine.Tool()
 	path := filepath.Join(m.cfg.DataDir, "postgresql.conf")
@@ -46,7 +46,7 @@ func TestLocksKeepToolsOut(t *testing.T) {
 // TestChangesBesideGsGuc verifies that no change is lost when the engine and gs_guc edit the file
 // concurrently.
 func TestChangesBesideGsGuc(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 1)[0]
 	ctx, tool := t.Context(), m.engine.Tool()
 	path := filepath.Join(m.cfg.DataDir, "postgresql.conf")

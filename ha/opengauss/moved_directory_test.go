@@ -17,7 +17,7 @@ import (
 // stopped, even after a manager restart. The same applies if the directory cannot be read, as on a
 // failed disk.
 func TestServerOfAMovedDirectoryIsStopped(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Run("nothing is there", func(t *testing.T) { stopsMovedServer(t, false) })
 	t.Run("nobody can look there", func(t *testing.T) { stopsMovedServer(t, true) })
 }

@@ -75,7 +75,7 @@ func (m *member) requests() (left []string) {
 }
 
 func TestNativeFailover(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	c.pair(t)
 	ctx := t.Context()
@@ -110,7 +110,7 @@ func TestNativeFailover(t *testing.T) {
 }
 
 func TestNativeSwitchover(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	c.pair(t)
 	ctx := t.Context()
@@ -133,7 +133,7 @@ func TestNativeSwitchover(t *testing.T) {
 // TestNativeSwitchoverNeedsAnUpstream verifies that Native rejects a switchover on a standby
 // without an upstream. The server itself would silently ignore the request.
 func TestNativeSwitchoverNeedsAnUpstream(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 1)
 	ctx := t.Context()
 	n, _ := c[0].native()
@@ -187,7 +187,7 @@ func TestNativeSwitchoverNeedsAnUpstream(t *testing.T) {
 
 // TestToolOnAServer runs the real command lines against a server.
 func TestToolOnAServer(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	c.pair(t)
 	ctx := t.Context()
@@ -270,7 +270,7 @@ func BenchmarkObserve(b *testing.B) {
 // TestNotifyOfAPendingServer covers a pending server. Such a server accepts no sessions, so its
 // role cannot be queried.
 func TestNotifyOfAPendingServer(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 1)[0]
 	ctx := t.Context()
 	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}); err != nil { // writes the configuration

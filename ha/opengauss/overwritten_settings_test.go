@@ -21,7 +21,7 @@ import (
 // configuration files of its standbys. The standbys must keep their own synchronous_standby_names,
 // replication channels and ports. Their upstream settings must be restored.
 func TestConfigurationSync(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 3)
 	ctx := t.Context()
 	edit := func(m *member, change func(f *conf.File) error) {

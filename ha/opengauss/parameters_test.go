@@ -20,7 +20,7 @@ import (
 // those that need a restart. A value that would prevent the server from starting must be rejected
 // without changing anything.
 func TestSetParameters(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 1)[0]
 	ctx := t.Context()
 	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
@@ -88,7 +88,7 @@ func TestSetParameters(t *testing.T) {
 // below the primary's. The standby would not start with that value, so it must not report a pending
 // restart until the primary has been restarted.
 func TestLocksOfAStandbyFollowThePrimary(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	ms := newMembers(t, 2)
 	ctx := t.Context()
 	if err := ms[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {

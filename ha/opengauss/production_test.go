@@ -75,7 +75,7 @@ func hasWarning(code ha.AlarmCode) func(ha.Observation) bool {
 // TestTablespacesWithDifferentNodeNames runs every kind of rejoin between members as earlier
 // releases created them, with different node names.
 func TestTablespacesWithDifferentNodeNames(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	ctx, c := t.Context(), realMembers(t, 3, nil)
 	for i, m := range c {
 		noError(t, conf.Edit(ctx, filepath.Join(m.cfg.DataDir, "postgresql.conf"), func(f *conf.File) error {
@@ -132,7 +132,7 @@ func TestTablespacesWithDifferentNodeNames(t *testing.T) {
 // TestFailoverInEachRedoMode detaches and promotes a standby in three situations: its primary is
 // running, its primary is down, and it was started without a primary.
 func TestFailoverInEachRedoMode(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	for name, parameters := range map[string]map[string]string{
 		"parallel": {"recovery_max_workers": "4"},
 		"extreme":  {"recovery_parse_workers": "2", "recovery_redo_workers": "2"},
@@ -179,7 +179,7 @@ func TestFailoverInEachRedoMode(t *testing.T) {
 
 // TestObserveWithBusyThreadPool occupies every thread of the pool with a client statement.
 func TestObserveWithBusyThreadPool(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	const threads = 2
 	m := realMembers(t, 2, map[string]string{"enable_thread_pool": "on", "thread_pool_attr": "2, 1, (nobind)"})[0]
 	noError(t, m.engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}))
@@ -202,7 +202,7 @@ func TestObserveWithBusyThreadPool(t *testing.T) {
 
 // TestChangedChannelsKeepTheStream replaces the primary's engine with one that has other peers.
 func TestChangedChannelsKeepTheStream(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	ctx, c := t.Context(), newMembers(t, 3)
 	set := ha.SyncSet{K: 1, Members: []ha.MemberID{"m-3"}}
 	noError(t, c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Sync: set}),
@@ -240,7 +240,7 @@ func TestChangedChannelsKeepTheStream(t *testing.T) {
 // TestWALRetention verifies that WAL is retained for a member that is down, but not for a cascade
 // standby.
 func TestWALRetention(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	ctx := t.Context()
 	m := realMembers(t, 2, map[string]string{"wal_keep_segments": "2", "checkpoint_segments": "1"})[0]
 	recycle := func() {
@@ -266,7 +266,7 @@ func TestWALRetention(t *testing.T) {
 // TestUnresponsiveStandbyKeepsItsTimeline verifies that the stale term in the state file does not
 // make a slow standby look diverged.
 func TestUnresponsiveStandbyKeepsItsTimeline(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	ctx, c := t.Context(), newMembers(t, 2)
 	m := c[1]
 	noError(t, c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}), c[0].engine.Promote(ctx, ha.PromoteSpec{Term: 5, Timeline: 5}),

@@ -25,7 +25,7 @@ func TestPatienceSetsTheReceiverTimeout(t *testing.T) {
 // TestMinimumTimeoutKeepsAnIdleStream verifies that a standby with the minimum timeout stays
 // connected to an idle, healthy upstream.
 func TestMinimumTimeoutKeepsAnIdleStream(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	c.pair(t)
 	up := c[0].Upstream()

@@ -57,7 +57,7 @@ func (m *member) streams(t testing.TB) {
 // receiver is starting, whether the upstream is running or down. If the lock terminates a starting
 // receiver, the standby cannot connect to any upstream for several seconds.
 func TestDetachWaitsForAStartingReceiver(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	const rounds = 10
 	c := newMembers(t, 2)
 	c.pair(t)
@@ -93,7 +93,7 @@ func TestDetachWaitsForAStartingReceiver(t *testing.T) {
 // TestNewUpstreamClearsNeedForBuild verifies that a standby that needs a build to follow one
 // upstream stops reporting that need after it switches to another upstream.
 func TestNewUpstreamClearsNeedForBuild(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 3)
 	c.pair(t)
 	ctx := t.Context()
@@ -122,7 +122,7 @@ func TestNewUpstreamClearsNeedForBuild(t *testing.T) {
 // TestHigherTermIsRewound verifies that a member whose promotion was abandoned can rejoin, although
 // its term is higher than the primary's.
 func TestHigherTermIsRewound(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	c.pair(t)
 	ctx := t.Context()
@@ -148,7 +148,7 @@ func TestHigherTermIsRewound(t *testing.T) {
 // TestFailedPromotionIsForgotten verifies that a server whose promotion timed out can follow a
 // primary with a lower term again.
 func TestFailedPromotionIsForgotten(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	c.pair(t)
 	if !shared.simulated {
@@ -172,7 +172,7 @@ func TestFailedPromotionIsForgotten(t *testing.T) {
 // TestEndOfTheStreamIsReported verifies that a listener is notified when the stream ends. The
 // standby must then report that its upstream was alive until just before the stream ended.
 func TestEndOfTheStreamIsReported(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	c.pair(t)
 	standby := c[1].engine
@@ -202,7 +202,7 @@ func TestEndOfTheStreamIsReported(t *testing.T) {
 	case <-poke:
 		t.Logf("told after %v", time.Since(began))
 	case <-time.After(limit):
-		t.Fatal("no notification after the receiver exited")
+		longtest.TimedOut(t, "no notification after the receiver exited")
 	}
 	await(t, "the end of the stream", func() bool { return !observe().Streaming })
 	if o := observe(); o.Silent == 0 || o.Silent > time.Since(began) {
@@ -213,7 +213,7 @@ func TestEndOfTheStreamIsReported(t *testing.T) {
 // TestRejoinReturnsIfTheServerDies verifies that Rejoin returns if the standby dies or hangs while it
 // waits for its upstream. The server cannot be restarted while Rejoin is blocked.
 func TestRejoinReturnsIfTheServerDies(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	for name, harm := range map[string]func(*member) error{"killed": (*member).Kill, "hung": (*member).Freeze} {
 		t.Run(name, func(t *testing.T) {
 			if name == "hung" {

@@ -91,7 +91,7 @@ func TestReadFollower(t *testing.T) {
 // TestRecoveryQueriesAndSlotRemoval queries running servers, and drops the slot of a standby that
 // no longer exists.
 func TestRecoveryQueriesAndSlotRemoval(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	c.pair(t)
 	ctx := t.Context()

@@ -16,7 +16,7 @@ import (
 // TestRejectedLoginCountsAsResponse makes a server reject its manager's connections. The server
 // must still be reported as responsive, with its previous role.
 func TestRejectedLoginCountsAsResponse(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	c.pair(t)
 	// Values from before the rejection must not be reported as current. This applies to a standby's

@@ -24,7 +24,7 @@ import (
 // server requires no password from its own machine or from the addresses in its channels. Other
 // addresses need a replication rule.
 func TestCopySecureFiles(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	from, to := c[0], c[1]
 	from.cfg.Host, from.cfg.Peers = "127.0.0.21", nil

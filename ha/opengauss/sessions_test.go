@@ -13,7 +13,7 @@ import (
 // TestUserSettingsDoNotAffectTheEngine verifies that settings intended for user sessions do not break
 // the engine's SQL statements or change their meaning.
 func TestUserSettingsDoNotAffectTheEngine(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	ctx := t.Context()
 	ms := newMembers(t, 2)
 	for _, m := range ms {

@@ -18,7 +18,7 @@ import (
 // other member takes over automatically, the failed member returns, and a switchover moves the
 // primary role.
 func TestSharedHostDies(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := share(t, 2)
 	lead := c.status("a primary and a standby", whole).Primary
 	c.hosts[lead].writes("first")

@@ -141,7 +141,7 @@ func endpoint(h *host) replconn.Endpoint {
 // Rows committed on one side must appear on the other. When the host of the main standby fails,
 // another member must replace it.
 func TestSharedSites(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	s := makeSites(t, 2)
 	lead := s.north.status("a primary of north", whole).Primary
 	s.north.hosts[lead].writes("first")
@@ -164,7 +164,7 @@ func TestSharedSites(t *testing.T) {
 // TestSharedCommitsWait verifies that the simulated servers behave like real ones under the default
 // synchronous_standby_names: if WAL is streamed to another cluster, commits wait for that cluster.
 func TestSharedCommitsWait(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	if realPrograms() {
 		t.Skip("applies only to simulated servers")
 	}

@@ -35,7 +35,7 @@ func (c *sharers) status(what string, is func(ha.ClusterStatus) bool) ha.Cluster
 	for _, m := range last.Members {
 		c.t.Logf("%s: alive %v, %s, running %v, writable %v, %+v, %s", m.Name, m.Alive, m.Status.State, m.Status.Running, m.Status.Writable, m.Status.Storage, m.Status.Problem)
 	}
-	c.t.Fatalf("timed out waiting for %s: primary %q, writable %v", what, last.Primary, last.Writable)
+	longtest.TimedOut(c.t, "timed out waiting for %s: primary %q, writable %v", what, last.Primary, last.Writable)
 	return last
 }
 
@@ -59,7 +59,7 @@ func whole(s ha.ClusterStatus) bool {
 // from two members must never interleave. With real servers, the volumes are plain files that
 // cannot fence a host, so the disconnected primary keeps running instead.
 func TestSharedStorage(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	members := 3
 	if realPrograms() {
 		members = 2

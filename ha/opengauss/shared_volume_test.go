@@ -107,7 +107,7 @@ func TestSharedInstance(t *testing.T) {
 // TestSharedObserveReadsTheDatabase verifies that the engine finds the database in the volume group
 // that postgresql.conf names, regardless of the group's position in the list.
 func TestSharedObserveReadsTheDatabase(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	shared.prepare(t)
 	home := t.TempDir()
 	cfg := config("m1", filepath.Join(t.TempDir(), "data"), freePort(t), nil)
@@ -171,7 +171,7 @@ func dualInstance(t *testing.T, mode string) (*opengauss.SharedEngine, string) {
 // storage even if the end of its WAL cannot be read. Otherwise it would be mistaken for the storage
 // of a primary cluster.
 func TestStandbyStorageWithUnreadableWAL(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	e, _ := dualInstance(t, "ss_disaster_mode = stream\n")
 	e.OfStandbyClusterWithoutLog()
 	o, err := e.Observe(t.Context())
@@ -184,7 +184,7 @@ func TestStandbyStorageWithUnreadableWAL(t *testing.T) {
 // another cluster. Starting a server in primary-cluster mode would make the storage writable, so
 // the engine refuses until the managers have adopted and promoted the cluster.
 func TestSharedStandbySiteIsNotStarted(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	for _, mode := range []string{"", "ss_disaster_mode = dorado\n", "SS_Disaster_Mode = 'Dorado'\r\n"} {
 		e, inst := dualInstance(t, mode)
 		if _, err := e.SetRunMode(false); err == nil || !strings.Contains(err.Error(), "CLUSTER_RUN_MODE cluster_standby") {

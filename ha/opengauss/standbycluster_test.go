@@ -147,7 +147,7 @@ func (s *site) until(what string, is func(ha.ClusterStatus) bool) {
 	for _, m := range last.Members {
 		s.Logf("%s: alive %v, %v, %+v", m.Name, m.Alive, m.Role, m.Status)
 	}
-	s.Fatalf("%s: timed out waiting for %s: %+v", s.name, what, last.Source)
+	longtest.TimedOut(s, "%s: timed out waiting for %s: %+v", s.name, what, last.Source)
 }
 
 // follows waits until the site is a complete standby cluster whose main standby is not the given
@@ -240,7 +240,7 @@ func TestNameForAnotherCluster(t *testing.T) {
 // standby, a switchover within the source, and a planned switchover between the clusters in both
 // directions.
 func TestStandbyCluster(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	a, b := newSites(t, [2]string{"north", "south"}, [2]int{2, 3})
 	a.start("m-1")
 	a.primary()
@@ -336,7 +336,7 @@ func move(t *testing.T, from, to *site) {
 // makes the source follow it. Builds from the other cluster must discard the source's diverged
 // writes and preserve its client authentication rules.
 func TestFormerSourceFollows(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	a, b := newSites(t, [2]string{"east", "west"}, [2]int{2, 2})
 	a.start("m-1")
 	a.primary()
@@ -377,7 +377,7 @@ func TestFormerSourceFollows(t *testing.T) {
 // standby of the source has the last acknowledged rows. The main standby must fetch them before it
 // is promoted, which requires it to run as a cascade standby.
 func TestLastWALIsFetchedFromASourceStandby(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	a, b := newSites(t, [2]string{"up", "down"}, [2]int{2, 2})
 	a.start("m-1")
 	a.primary()

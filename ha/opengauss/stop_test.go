@@ -31,7 +31,7 @@ func (m *member) deafen(t *testing.T) {
 // TestOwnSessionsDoNotBlockShutdown verifies that a clean shutdown completes even if the server
 // waits for the sessions that the engine keeps open.
 func TestOwnSessionsDoNotBlockShutdown(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 2)[0]
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
@@ -49,7 +49,7 @@ func TestOwnSessionsDoNotBlockShutdown(t *testing.T) {
 // TestSessionDoesNotBlockStandbyRestart verifies that an application's session does not block
 // a required restart of a standby.
 func TestSessionDoesNotBlockStandbyRestart(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*limit)
 	defer cancel()

@@ -18,7 +18,7 @@ import (
 // engine discard a database that clients could have used. The marker can reappear if the machine
 // crashes before its removal is durable, or remain if the server is started manually.
 func TestNewDataMarkerIsNotTrustedAlone(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	for name, how := range map[string]ha.StopMode{"stopped in order": ha.StopFast, "killed": ha.StopKill} {
 		t.Run(name, func(t *testing.T) {
 			ctx := t.Context()
@@ -73,7 +73,7 @@ func TestNewDataMarkerIsNotTrustedAlone(t *testing.T) {
 // TestInterruptedInit verifies that Init and Rejoin treat a partially created database, left by a
 // killed manager, like an empty directory.
 func TestInterruptedInit(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	ctx := t.Context()
 	c := newMembers(t, 2)
 	if err := c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
@@ -116,7 +116,7 @@ func replaceByFile(dir string) error {
 // compare system identifiers with the upstream. The engine may replace the data only if the
 // identifiers were found to match earlier.
 func TestCopyOverDataThatDoesNotStart(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	ctx := t.Context()
 	c := newMembers(t, 2)
 	c.pair(t)

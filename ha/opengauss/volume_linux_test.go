@@ -19,7 +19,7 @@ import (
 // TestVolumeThatIsNotMounted covers a data directory that is empty after a reboot because its
 // volume is not mounted.
 func TestVolumeThatIsNotMounted(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 1)
 	m, ctx := c[0], t.Context()
 	dir := m.cfg.DataDir

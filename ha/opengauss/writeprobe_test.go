@@ -33,7 +33,7 @@ func (m *member) path(name string) string { return filepath.Join(m.cfg.DataDir, 
 
 // TestWriteProbe runs the probe in each state of a server's lifecycle.
 func TestWriteProbe(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	m, s := c[0], c[1]
 	ctx := t.Context()
@@ -87,7 +87,7 @@ func TestWriteProbe(t *testing.T) {
 // TestWriteProbeOfAFrozenServer verifies that the probe fails within its timeout, uses only one
 // connection however often it runs, and succeeds as soon as the server resumes.
 func TestWriteProbeOfAFrozenServer(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 1)[0]
 	if err := m.engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
 		t.Fatal(err)
@@ -126,7 +126,7 @@ func TestWriteProbeOfAFrozenServer(t *testing.T) {
 // TestWriteProbeOfAFullDisk simulates a full file system with a directory in which no file can be
 // created. The server answers read-only queries throughout.
 func TestWriteProbeOfAFullDisk(t *testing.T) {
-	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 1)[0]
 	if err := m.engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
 		t.Fatal(err)

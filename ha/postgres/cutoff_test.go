@@ -146,7 +146,7 @@ func TestOneMemberAcceptsWrites(t *testing.T) {
 	both := 0
 	for began := time.Now(); heir == nil || time.Since(began) < 10*time.Second; {
 		if ctx.Err() != nil {
-			t.Fatal("timed out waiting for another member to take over")
+			longtest.TimedOut(t, "timed out waiting for another member to take over")
 		}
 		for id, h := range hosts {
 			if h == old {

@@ -71,7 +71,7 @@ func eventually(ctx context.Context, t testing.TB, ok func() bool) {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			t.Fatal("timed out waiting for the condition")
+			longtest.TimedOut(t, "timed out waiting for the condition")
 		}
 	}
 }

@@ -292,6 +292,7 @@ func TestMaxConnectionsIsRaisedAndLowered(t *testing.T) {
 // hasAll waits until a member has all the given rows.
 func (m *member) hasAll(ctx context.Context, t testing.TB, keys []string) {
 	t.Helper()
+	defer longtest.DataCheck(t)
 	eventually(ctx, t, func() bool {
 		conn, err := m.connect(ctx)
 		must(t, err)

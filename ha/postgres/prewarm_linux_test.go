@@ -38,7 +38,7 @@ func TestStandbyCachesWhatThePrimaryReads(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
-	base, err := os.MkdirTemp("", "gk") // tempDir prefers a file system in memory
+	base, err := os.MkdirTemp("/var/tmp", "gk") // the usual directory may be in memory
 	must(t, err)
 	t.Cleanup(func() { must(t, os.RemoveAll(base)) })
 	must(t, os.Chmod(base, 0o755))

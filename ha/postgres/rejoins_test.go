@@ -62,6 +62,7 @@ func TestStandbyLimitsAreRaisedForItsWAL(t *testing.T) {
 // has waits until a row has arrived.
 func (m *member) has(ctx context.Context, t testing.TB, key string) {
 	t.Helper()
+	defer longtest.DataCheck(t)
 	eventually(ctx, t, func() bool {
 		found, err := m.Has(ctx, key)
 		return err == nil && found
@@ -311,7 +312,7 @@ func TestCrashedBackendStopsAPromotedServer(t *testing.T) {
 func TestSlotThatWasIdleForTooLong(t *testing.T) {
 	needPostgres(t)
 	if release() < 18 {
-		t.Skip("idle_replication_slot_timeout needs PostgreSQL 18 or later")
+		longtest.NeedsNewer(t, "idle_replication_slot_timeout needs PostgreSQL 18 or later")
 	}
 	ctx := testContext(t)
 	base := tempDir(t)

@@ -176,7 +176,7 @@ func (f *family) consume(ctx context.Context, primary ha.MemberID, slot string) 
 func TestFailoverSlotsSurviveThereAndBack(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	if needPostgres(t); release() < 17 {
-		t.Skip("standbys synchronize logical slots from PostgreSQL 17 on")
+		longtest.NeedsNewer(t, "standbys synchronize logical slots from PostgreSQL 17 on")
 	}
 	f := logicalFamily(t, "sync_replication_slots", "hot_standby_feedback")
 	create := func(on ha.MemberID, slot string) {

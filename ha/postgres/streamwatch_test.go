@@ -46,7 +46,7 @@ func TestEndOfTheStreamIsReported(t *testing.T) {
 		case <-poke:
 			t.Logf("told after %v", time.Since(began))
 		case <-ctx.Done():
-			t.Fatal("no notification after the receiver exited")
+			longtest.TimedOut(t, "no notification after the receiver exited")
 		}
 	}
 	stop()
@@ -90,7 +90,7 @@ func TestSilentStreamIsReported(t *testing.T) {
 	select {
 	case <-poke:
 	case <-ctx.Done():
-		t.Fatal("no notification after the upstream became silent")
+		longtest.TimedOut(t, "no notification after the upstream became silent")
 	}
 	if o := standby.observe(ctx, t); o.Silent < patience || o.Alarm != 0 {
 		t.Errorf("%v after the upstream was frozen: %+v", time.Since(began), o)

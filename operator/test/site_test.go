@@ -130,7 +130,7 @@ func (s *site) await(timeout time.Duration, check func() error) {
 		interval, timeout = time.Second, 2*timeout
 	}
 	if err := testkit.Retry(timeout, interval, check); err != nil {
-		s.Fatalf("timed out after %v: %v", timeout, err)
+		longtest.TimedOut(s, "timed out after %v: %v", timeout, err)
 	}
 }
 

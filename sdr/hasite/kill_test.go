@@ -108,12 +108,7 @@ func (l *lab) tryOne(at int, task sdr.Task, err error) bool {
 // Another program then resumes or undoes the task. The two sites must never accept writes at the
 // same time, and a switchover must lose nothing.
 func TestKilledTasksAreResumedOrUndone(t *testing.T) {
-	step, most := 1, 100
-	if testing.Short() {
-		step, most = 9, 12 // test only two crash points
-	} else {
-		longtest.Skip(t, "interrupts each task at each point")
-	}
+	step, most := longtest.Size(t, 9, 1), longtest.Size(t, 12, 100) // two crash points, or all
 	t.Run("switchover", func(t *testing.T) {
 		t.Parallel()
 		l := newLab(t)

@@ -16,6 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/hatest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/hasite"
@@ -185,6 +186,7 @@ func (w *writer) end() []string {
 // has checks that rows exist on a cluster's primary.
 func (l *lab) has(c *cluster, rows []string) {
 	l.Helper()
+	defer longtest.DataCheck(l)
 	st, err := c.admin.AwaitPrimary(l.Context())
 	if err != nil {
 		l.Fatal(err)

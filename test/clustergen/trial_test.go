@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/monitor"
 	"github.com/gausskit/gausskit/ha/topology/recovery"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/monitortest"
 )
 
@@ -187,7 +188,7 @@ func (r *trial) await(what string, holds func(monitor.Cluster) bool) monitor.Clu
 		select {
 		case <-changed:
 		case <-timeout:
-			r.t.Fatalf("timeout waiting for %s: %+v\nproblems: %+v\nrunning: %+v", what, v.Summary, v.Problems, v.Running)
+			longtest.TimedOut(r.t, "timeout waiting for %s: %+v\nproblems: %+v\nrunning: %+v", what, v.Summary, v.Problems, v.Running)
 		}
 	}
 }

@@ -20,6 +20,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/cmagent"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/test/etcdtest"
 )
@@ -254,7 +255,7 @@ func (m *member) list() list {
 func (m *member) until(what string, want func(list) bool) (l list) {
 	m.t.Helper()
 	if !testkit.Poll(patience, func() bool { l = m.list(); return want(l) }) {
-		m.t.Fatalf("timed out waiting for %s; the list is %+v", what, l)
+		longtest.TimedOut(m.t, "timed out waiting for %s; the list is %+v", what, l)
 	}
 	return l
 }

@@ -17,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 )
 
@@ -244,6 +245,7 @@ func (c *cluster) checkRows() {
 
 func (c *cluster) checkTables() {
 	c.Helper()
+	defer longtest.DataCheck(c)
 	primary := c.primary()
 	for _, table := range c.engine.tables {
 		c.Await("equal checksums of table "+table, func() error {

@@ -149,7 +149,7 @@ func until(t testing.TB, updates <-chan dcs.Update, what string, done func(dcs.U
 				return u
 			}
 		case <-ctx.Done():
-			t.Fatalf("gave up waiting for %s", what)
+			longtest.TimedOut(t, "gave up waiting for %s", what)
 		}
 	}
 }

@@ -77,7 +77,7 @@ func fillAndRecover(t *testing.T, endpoint string) {
 				return
 			}
 			if idle(t, 100*time.Millisecond); ctx.Err() != nil {
-				t.Fatalf("timed out waiting for: %s: %v, %q", what, err, status.Alarms())
+				longtest.TimedOut(t, "timed out waiting for: %s: %v, %q", what, err, status.Alarms())
 			}
 		}
 	}

@@ -20,6 +20,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -69,6 +70,7 @@ func (l *lab) startSubscriber() *pgx.ConnConfig {
 // compareSubscriber checks that the subscriber receives all rows of the primary, and no others.
 func (l *lab) compareSubscriber(subscriber *pgx.ConnConfig, after string) {
 	l.Helper()
+	defer longtest.DataCheck(l)
 	l.verify(after)
 	before := l.rows(l.conn)
 	l.awaitTrue(subscriber, fmt.Sprintf("max(n) > %d FROM %s", slices.Max(before), table))
@@ -103,7 +105,7 @@ func (l *lab) failWithUnreplicatedRow(primary *host) {
 // TestLogicalSubscriber follows docs/operate/replication.md through three failovers and two switchovers.
 func TestLogicalSubscriber(t *testing.T) {
 	if bin, err := postgres.FindBinaries(t.Context()); err != nil || bin.Major < 17 {
-		t.Skip("standbys synchronize logical slots from PostgreSQL 17 on; see make newest")
+		longtest.NeedsNewer(t, "standbys synchronize logical slots from PostgreSQL 17 on; see make newest")
 	}
 	l := newLab(t)
 	if l == nil {

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -150,6 +151,7 @@ func TestStoreRecoveredOnAnOutdatedMember(t *testing.T) {
 // awaitRowsEverywhere waits until every host has exactly the given rows.
 func (l *lab) awaitRowsEverywhere(want []int64) {
 	l.Helper()
+	defer longtest.DataCheck(l)
 	for _, h := range l.Hosts {
 		own := l.connTo(h)
 		own.ValidateConnect = nil

@@ -185,6 +185,7 @@ func (s *site) write(primary ha.MemberID, row string) {
 // has waits until all running servers of the site have exactly these rows.
 func (s *site) has(rows ...string) {
 	s.Helper()
+	defer longtest.DataCheck(s)
 	want := fmt.Sprint(len(rows))
 	for name, m := range s.machines {
 		if m.node == nil {

@@ -124,7 +124,7 @@ func (c *cluster) await(what string, holds func(r *control.Report) bool) *contro
 	c.Helper()
 	var r control.Report
 	if testkit.Retry(patience, 100*time.Millisecond, testkit.Check(func() bool { r = c.client.Inspect(c.Context()); return holds(&r) })) != nil {
-		c.Fatalf("timed out waiting for: %s\n%+v", what, r)
+		longtest.TimedOut(c, "timed out waiting for: %s\n%+v", what, r)
 	}
 	return &r
 }

@@ -17,7 +17,7 @@ import (
 
 // TestCaptureOfAnIncrementalBuild makes a server diverge and rewinds it.
 func TestCaptureOfAnIncrementalBuild(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nodes := cluster(t, 2, "synchronous_commit = local")
 	a, b := nodes[0], nodes[1]
@@ -141,7 +141,7 @@ func each(t *testing.T, nodes []*node, captures ...capture) {
 }
 
 func TestCapturesOfAStoppedServer(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nodes := newNodes(t, 2)
 	absent := *nodes[0]
@@ -224,7 +224,7 @@ func TestCapturesOfInitdb(t *testing.T) {
 }
 
 func TestCapturesOfAPrimary(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nodes := newNodes(t, 4)
 	each(t, nodes,
@@ -254,7 +254,7 @@ func TestCapturesOfAPrimary(t *testing.T) {
 }
 
 func TestCapturesOfACluster(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nodes := newNodes(t, 4)
 	nodes[0].start("primary")

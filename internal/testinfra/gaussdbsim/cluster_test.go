@@ -24,6 +24,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/internal/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -43,7 +44,7 @@ func withInstallation(m *testing.M) int {
 		return 1
 	}
 	home = dir
-	// The tests mostly wait for gs_ctl, which polls once per second.
+	// The tests mostly wait for servers.
 	if err := flag.Set("test.parallel", "4"); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
@@ -259,7 +260,7 @@ func (n *node) query() opengauss.Query {
 func (n *node) eventually(what string, cond func() bool) {
 	n.t.Helper()
 	if !testkit.Poll(90*time.Second, cond) {
-		n.t.Fatalf("%s: timed out waiting until %s\n%s", n.name, what, n.ctl("query").text)
+		longtest.TimedOut(n.t, "%s: timed out waiting until %s\n%s", n.name, what, n.ctl("query").text)
 	}
 }
 

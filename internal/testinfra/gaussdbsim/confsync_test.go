@@ -50,7 +50,7 @@ func (n *node) reload() {
 // member-specific parameters. The behavior depends on the strategy that each server was started
 // with.
 func TestConfigurationSync(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	for _, c := range []struct {
 		primary, standby string

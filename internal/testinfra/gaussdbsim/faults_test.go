@@ -24,7 +24,7 @@ import (
 
 // TestServerDoesNotStartFromAPartialCopy verifies that a server does not start from a partial copy.
 func TestServerDoesNotStartFromAPartialCopy(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	n := newNodes(t, 2)[0]
 	if err := os.WriteFile(n.path("build_completed.start"), nil, 0o600); err != nil {
@@ -40,7 +40,7 @@ func TestServerDoesNotStartFromAPartialCopy(t *testing.T) {
 }
 
 func TestBadConfiguration(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nodes := newNodes(t, 1)
 	n := nodes[0]
@@ -53,7 +53,7 @@ func TestBadConfiguration(t *testing.T) {
 
 // TestToolsShareOneLogLock verifies that all gs_ctl processes of a user share one lock if GAUSSLOG is set.
 func TestToolsShareOneLogLock(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	n := newNodes(t, 1)[0]
 	n.start("normal")
@@ -85,7 +85,7 @@ func TestToolsShareOneLogLock(t *testing.T) {
 }
 
 func TestStopImmediateAndRestart(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nodes := cluster(t, 2)
 	a, b := nodes[0], nodes[1]
@@ -107,7 +107,7 @@ func TestStopImmediateAndRestart(t *testing.T) {
 }
 
 func TestTLS(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	n := newNodes(t, 1, "ssl = on", "ssl_cert_file = 'server.crt'", "ssl_key_file = 'server.key'")[0]
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

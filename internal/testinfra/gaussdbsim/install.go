@@ -12,6 +12,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+
+	"github.com/gausskit/gausskit/internal/testinfra/reuse"
 )
 
 // command is the package to build.
@@ -76,7 +78,7 @@ func build(ctx context.Context, to string, flags ...string) error {
 	var stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"build", "-o", to}, flags, []string{command})...)
 	cmd.Stderr = &stderr
-	if err := cmd.Run(); err != nil {
+	if err := reuse.Create(ctx, fmt.Sprint(command, flags), to, cmd.Run); err != nil {
 		return fmt.Errorf("gaussdbsim: build: %w: %s", err, stderr.Bytes())
 	}
 	return nil

@@ -16,7 +16,7 @@ import (
 // TestMainStandby verifies that the cross-region standby reports its role, streams over its own
 // channel, serves cascade standbys, rejects writes, and cannot be promoted.
 func TestMainStandby(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nodes := cluster(t, 3, "synchronous_commit = local")
 	a, b, c := nodes[0], nodes[1], nodes[2]

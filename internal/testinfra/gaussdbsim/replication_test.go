@@ -96,7 +96,7 @@ func TestFastShutdownEndsTheWALWithItsCheckpoint(t *testing.T) {
 // TestCommitsSurviveACrash kills the primary between commits and verifies that all acknowledged
 // rows survive.
 func TestCommitsSurviveACrash(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	a := newNodes(t, 1)[0]
 	a.start("normal")
@@ -124,7 +124,7 @@ func TestCommitsSurviveACrash(t *testing.T) {
 }
 
 func TestCascadeStandbyFollowsAStandby(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nodes := cluster(t, 3)
 	a, b, c := nodes[0], nodes[1], nodes[2]
@@ -176,7 +176,7 @@ func TestFailover(t *testing.T) {
 }
 
 func TestDivergedIsRebuilt(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	for _, kind := range []string{"incremental", "auto", "full"} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
@@ -205,7 +205,7 @@ func TestDivergedIsRebuilt(t *testing.T) {
 }
 
 func TestSwitchover(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nodes := cluster(t, 3)
 	a, b, c := nodes[0], nodes[1], nodes[2]
@@ -238,7 +238,7 @@ func TestSwitchover(t *testing.T) {
 // TestSwitchoverWithoutPrimary reproduces a pitfall: gs_ctl exits with status 0 although the
 // switchover fails.
 func TestSwitchoverWithoutPrimary(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nodes := cluster(t, 2)
 	a, b := nodes[0], nodes[1]
@@ -257,7 +257,7 @@ func TestSwitchoverWithoutPrimary(t *testing.T) {
 // TestQueryOfAFrozenPrimaryReadsTheStateFile verifies that gs_ctl falls back to the state file when it queries a frozen
 // primary.
 func TestQueryOfAFrozenPrimaryReadsTheStateFile(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nodes := cluster(t, 2)
 	a, b := nodes[0], nodes[1]
@@ -277,7 +277,7 @@ func TestQueryOfAFrozenPrimaryReadsTheStateFile(t *testing.T) {
 // TestBuildFromStandby tests two ways to build a standby: from another standby, and over an
 // explicitly specified replication channel.
 func TestBuildFromStandby(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nodes := cluster(t, 3)
 	a, b, c := nodes[0], nodes[1], nodes[2]
@@ -302,7 +302,7 @@ func TestBuildFromStandby(t *testing.T) {
 }
 
 func TestNotifyEndsThePendingState(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nodes := cluster(t, 2)
 	b := nodes[1]
@@ -334,7 +334,7 @@ func commitWithin(t *testing.T, n *node, d time.Duration, statement string) erro
 }
 
 func TestSynchronousCommit(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nodes := cluster(t, 3, "synchronous_standby_names = 'ANY 1 (dn2, dn3)'")
 	a, b, c := nodes[0], nodes[1], nodes[2]
@@ -370,7 +370,7 @@ func TestSynchronousCommit(t *testing.T) {
 // standby rejects the call while it is streaming. The test therefore first forces a disconnect by
 // specifying an upstream that matches no replication channel.
 func TestDisableConn(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nodes := cluster(t, 2)
 	a, b := nodes[0], nodes[1]

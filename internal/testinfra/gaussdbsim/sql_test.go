@@ -193,7 +193,7 @@ func TestTransactions(t *testing.T) {
 }
 
 func TestCancelAndTimeout(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	n := alone(t)
 	conn := n.open()
@@ -219,7 +219,7 @@ func TestCancelAndTimeout(t *testing.T) {
 }
 
 func TestConnectionPoolRunsQueries(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	n := alone(t)
 	pool, err := gausspgx.NewPool(t.Context(), n.dsn()+" pool_max_conns=4")
@@ -260,7 +260,7 @@ func TestConnectionPoolRunsQueries(t *testing.T) {
 }
 
 func TestAlterSystem(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	n := alone(t)
 	n.exec("alter system set synchronous_commit to 'remote_write'")
@@ -277,7 +277,7 @@ func TestAlterSystem(t *testing.T) {
 // TestInitialUserCannotLogInRemotely verifies that the initial user cannot log in remotely with a password, and needs
 // a password for local TCP connections even though pg_hba.conf specifies trust.
 func TestInitialUserCannotLogInRemotely(t *testing.T) {
-	longtest.Skip(t, "gs_ctl polls once per second")
+	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	n := alone(t)
 	dsn := strings.Replace(n.dsn(), "user="+user, "user="+owner, 1)

@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"syscall"
@@ -72,7 +73,7 @@ func again(t *testing.T) {
 	if os.Geteuid() != 0 {
 		longtest.Missing(t, "test hosts need root")
 	}
-	args := []string{"-test.run=^" + strings.ReplaceAll(t.Name(), "/", "$/^") + "$", "-test.v"}
+	args := []string{"-test.run=^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^") + "$", longtest.Framed}
 	if end, ok := t.Deadline(); ok {
 		args = append(args, "-test.timeout="+time.Until(end).String())
 	}
@@ -84,13 +85,23 @@ func again(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), os.Args[0], args...)
 	cmd.Env = append(os.Environ(), inside+"=1")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
-	cmd.Stdout, cmd.Stderr = t.Output(), t.Output()
+	transcript := &longtest.Transcript{OnLine: func(line string) { fmt.Fprintln(t.Output(), line) }}
+	cmd.Stdout, cmd.Stderr = transcript, transcript
 	err := cmd.Run()
 	if errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.ENOSYS) || errors.Is(err, syscall.EINVAL) {
 		longtest.Missing(t, "cannot create a network namespace: %v", err)
 	}
-	if err != nil {
+	switch result := transcript.Tests[t.Name()]; {
+	case result == nil:
+		t.Fatalf("the test did not start in a network of its own: %v", err)
+	case result.OnlyTimedOut():
+		longtest.TimedOut(t, "timed out in a network of its own")
+	case err != nil:
 		t.Fatalf("in a network of its own: %v", err)
+	case result.NeedsNewer():
+		longtest.NeedsNewer(t, "needs a later version of PostgreSQL")
+	case result.State == longtest.Skipped:
+		t.Skip(strings.TrimSpace(result.Last))
 	}
 }
 

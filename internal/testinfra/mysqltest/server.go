@@ -20,6 +20,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/gausskit/gausskit/internal/freeport"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -257,6 +258,6 @@ func (f Flavor) Dialect(statement string) string {
 func Eventually(t testing.TB, what string, check func() error) {
 	t.Helper()
 	if err := testkit.Retry(patience, 20*time.Millisecond, check); err != nil {
-		t.Fatalf("timeout waiting for %s: %v", what, err)
+		longtest.TimedOut(t, "timeout waiting for %s: %v", what, err)
 	}
 }

@@ -29,6 +29,7 @@ import (
 	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/reuse"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/plan"
 )
@@ -70,24 +71,45 @@ func New(t testing.TB, settings ...string) *Cluster {
 	t.Helper()
 	c := &Cluster{t: t, BinDir: binDir(t)}
 	var err error
-	c.dir, err = os.MkdirTemp("", "pgtest")
+	c.dir, err = os.MkdirTemp("", dirPattern())
 	c.must(err)
 	t.Cleanup(c.remove)
 	passwordFile := filepath.Join(c.dir, "password")
 	c.must(os.WriteFile(passwordFile, []byte(Password), 0o644))
 	if os.Getuid() == 0 {
 		account, err := user.Lookup("postgres")
+		if err != nil {
+			account, err = user.Lookup("nobody")
+		}
 		c.must(err)
 		c.user, err = command.AsUser(account)
 		c.must(err)
 		c.must(os.Chown(c.dir, int(c.user.UID), int(c.user.GID)))
 	}
 	c.Primary = c.add("p")
-	c.Run("initdb", "-D", c.Primary.DataDir, "-U", User, "-A", "scram-sha-256", "--pwfile", passwordFile, "-N", "-k", "--wal-segsize=1", "--no-locale")
+	c.initdb(passwordFile)
 	c.Primary.Configure("listen_addresses = '127.0.0.1'", "unix_socket_directories = ''", "fsync = off", "shared_buffers = 8MB",
 		"max_connections = 40", "wal_keep_size = 32MB", "wal_retrieve_retry_interval = 200ms")
 	c.Primary.launch(settings)
 	return c
+}
+
+// dirPattern matches the directories of this process's clusters.
+func dirPattern() string { return fmt.Sprintf("pg%d-*", os.Getpid()) }
+
+// initdb creates the primary's data directory. Copies of a template have the same system identifier,
+// so it uses the template only while this process has no other cluster.
+func (c *Cluster) initdb(passwordFile string) {
+	c.t.Helper()
+	create := func() error {
+		c.Run("initdb", "-D", c.Primary.DataDir, "-U", User, "-A", "scram-sha-256", "--pwfile", passwordFile, "-N", "-k", "--wal-segsize=1", "--no-locale")
+		return nil
+	}
+	if clusters, err := filepath.Glob(filepath.Join(os.TempDir(), dirPattern())); err != nil || len(clusters) != 1 {
+		c.must(create())
+		return
+	}
+	c.must(reuse.Create(c.t.Context(), "initdb in "+c.BinDir, c.Primary.DataDir, create))
 }
 
 func binDir(t testing.TB) string {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/recovery"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -106,7 +107,7 @@ func (l *Lab) losePrimaryAndMonitor(random *rand.Rand) time.Duration {
 			select {
 			case <-changed:
 			case <-timeout:
-				l.t.Fatalf("no failover began: %+v", v.Summary)
+				longtest.TimedOut(l.t, "no failover began: %+v", v.Summary)
 			}
 		}
 		i := slices.IndexFunc(l.monitors, func(m *instance) bool { return m.Monitor == active })

@@ -143,7 +143,7 @@ func (c cluster) awaitStarts(what string, want int) {
 func TestCluster(t *testing.T) {
 	longtest.Skip(t, "starts a Kubernetes cluster")
 	if err := kubelab.Missing(kubelab.Options{}); err != nil {
-		longtest.Missing(t, "%v", err)
+		t.Skipf("needs the prerequisites of a Kubernetes cluster: %v", err)
 	}
 	t.Setenv(kubelab.EnvDir, "")
 	ctx, before := t.Context(), hostState(t)

@@ -24,7 +24,7 @@ import (
 
 	"github.com/gausskit/gausskit/internal/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
-	simulated "github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/tools"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -275,7 +275,7 @@ func (c *Cluster) Start() {
 func (m Member) Env() []string {
 	return []string{"LC_ALL=C", "GAUSSHOME=" + m.Home, "PGHOST=" + m.Run, "PATH=" + filepath.Join(m.Home, "bin") + ":/usr/local/bin:/usr/bin:/bin",
 		"LD_LIBRARY_PATH=" + filepath.Join(m.Home, "lib"),
-		"HOME=" + m.Run, simulated.Pause + "=20ms"}
+		"HOME=" + m.Run}
 }
 
 // Output holds a program's output and exit status.
@@ -356,7 +356,7 @@ func (c *Cluster) Eventually(what string, holds func() bool) {
 		for _, m := range c.Members {
 			all = append(all, m.Name+": "+c.Role(m))
 		}
-		c.t.Fatalf("%s: timed out waiting for %s\n%s", c.Name, what, strings.Join(all, "\n"))
+		longtest.TimedOut(c.t, "%s: timed out waiting for %s\n%s", c.Name, what, strings.Join(all, "\n"))
 	}
 }
 

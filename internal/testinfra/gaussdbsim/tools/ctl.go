@@ -33,13 +33,13 @@ type ctl struct {
 // withValue lists the options of gs_ctl that take a value.
 const withValue = "DMmtTbrClopZUPxvuieORLaInQ"
 
-// Pause is the environment variable that sets gs_ctl's polling interval, such as "20ms". Tests that
-// do not depend on the interval can shorten it. The real gs_ctl waits one second.
+// Pause is the environment variable that sets gs_ctl's polling interval. The default is 20ms, so that
+// tests do not wait. With "1s", gs_ctl is as slow as the real one.
 const Pause = "SIMULATED_PAUSE"
 
 // gsCtl is the program gs_ctl.
 func gsCtl(argv []string, stdout io.Writer) int {
-	c := &ctl{out: stdout, flags: map[string]string{}, wait: 60 * time.Second, program: "gs_ctl", pause: time.Second}
+	c := &ctl{out: stdout, flags: map[string]string{}, wait: 60 * time.Second, program: "gs_ctl", pause: 20 * time.Millisecond}
 	if d, err := time.ParseDuration(os.Getenv(Pause)); err == nil && d > 0 {
 		c.pause = d
 	}

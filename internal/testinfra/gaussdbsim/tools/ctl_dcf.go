@@ -32,14 +32,14 @@ func (c *ctl) dcfServer(refusal string) (int, bool) {
 // awaitStatus waits for a result file: 0 is success, 1 a timeout, and anything else a failure. It
 // returns 1 if no file appears in time.
 func (c *ctl) awaitStatus(name string) int32 {
-	for n := 0; time.Duration(n)*time.Second < c.wait; n++ {
+	for n := 0; time.Duration(n)*c.pause < c.wait; n++ {
 		if c.dir.Exists(name) {
-			time.Sleep(time.Second)
+			time.Sleep(c.pause)
 			b, _ := c.dir.Take(name)
 			return datadir.ReadInt32(b)
 		}
 		c.print(".")
-		time.Sleep(time.Second)
+		time.Sleep(c.pause)
 	}
 	return 1
 }

@@ -1,0 +1,165 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package longtest
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// Framed is the flag with which a test program prints what a [Transcript] reads.
+const Framed = "-test.v=test2json"
+
+// frame begins each status line of package testing, and distinguishes it from a test's own output.
+const frame = "\x16"
+
+const (
+	timeoutAttribute = "timeout"
+	dataAttribute    = "data"
+	newerAttribute   = "newer"
+)
+
+// State is the progress or the result of a test.
+type State string
+
+// The states, named as in the status lines.
+const (
+	Running State = "RUN"
+	Paused  State = "PAUSE"
+	Passed  State = "PASS"
+	Failed  State = "FAIL"
+	Skipped State = "SKIP"
+)
+
+// Test is a test or subtest in a transcript.
+type Test struct {
+	State State
+	Began time.Time // when it started, or continued after t.Parallel
+	Log   []string  // of a top-level test; includes its subtests
+	Last  string    // the last line that the test itself has logged
+
+	attributes []string
+	subtests   []*Test
+}
+
+// OnlyTimedOut reports whether every failure in the test came from [TimedOut]. A test's errors look
+// like its other messages, so a parent that has logged anything counts as having failed itself.
+func (t *Test) OnlyTimedOut() bool {
+	if t.State != Failed || t.contains(dataAttribute) {
+		return false
+	}
+	inherited := false
+	for _, sub := range t.subtests {
+		if sub.State == Failed {
+			if !sub.OnlyTimedOut() {
+				return false
+			}
+			inherited = true
+		}
+	}
+	return slices.Contains(t.attributes, timeoutAttribute) || inherited && t.Last == ""
+}
+
+// HasFailure reports whether the test or a subtest has ended with a failure.
+func (t *Test) HasFailure() bool {
+	return t.State == Failed || slices.ContainsFunc(t.subtests, (*Test).HasFailure)
+}
+
+// NeedsNewer reports whether the test or a subtest has called [NeedsNewer].
+func (t *Test) NeedsNewer() bool { return t.contains(newerAttribute) }
+
+func (t *Test) contains(attribute string) bool {
+	return slices.Contains(t.attributes, attribute) || slices.ContainsFunc(t.subtests, func(sub *Test) bool { return sub.contains(attribute) })
+}
+
+// Transcript is a writer that follows the output of a test program. The zero value is ready for use.
+type Transcript struct {
+	OnLine func(line string)          // if not nil, receives each line that is meant for people
+	OnEnd  func(name string, t *Test) // if not nil, receives each top-level test when it ends
+
+	Tests map[string]*Test // by full name
+	Other []string         // output that belongs to no test
+
+	current string
+	partial string
+}
+
+// Write implements io.Writer. It never fails.
+func (r *Transcript) Write(p []byte) (int, error) {
+	lines := strings.Split(r.partial+string(p), "\n")
+	r.partial = lines[len(lines)-1]
+	for _, line := range lines[:len(lines)-1] {
+		text, status, framed := strings.Cut(line, frame)
+		if !framed || strings.TrimSpace(text) != "" {
+			r.log(text)
+			if t := r.Tests[r.current]; t != nil && text != "" {
+				t.Last = text
+			}
+		}
+		if framed {
+			r.status(status)
+		}
+	}
+	return len(p), nil
+}
+
+func (r *Transcript) log(line string) {
+	top, _, _ := strings.Cut(r.current, "/")
+	if t := r.Tests[top]; t != nil {
+		t.Log = append(t.Log, line)
+	} else {
+		r.Other = append(r.Other, line)
+	}
+	if r.OnLine != nil {
+		r.OnLine(line)
+	}
+}
+
+// status handles a line such as "=== ATTR TestX key value" or "--- PASS: TestX (0.10s)".
+func (r *Transcript) status(line string) {
+	words := strings.Fields(line)
+	if len(words) < 3 {
+		r.current = ""
+		return
+	}
+	verb, name := State(strings.TrimSuffix(words[1], ":")), words[2]
+	r.current = name
+	t := r.test(name)
+	switch verb {
+	case Running, "CONT":
+		t.State, t.Began = Running, time.Now()
+		r.log(line)
+	case Paused:
+		t.State = Paused
+	case "ATTR":
+		t.attributes = append(t.attributes, words[3:min(4, len(words))]...)
+	case Passed, Failed, Skipped:
+		t.State = verb
+		r.log(line)
+		r.current = ""
+		if r.OnEnd != nil && !strings.Contains(name, "/") {
+			r.OnEnd(name, t)
+		}
+	}
+}
+
+// test finds or adds a test. The name of a subtest may itself contain slashes.
+func (r *Transcript) test(name string) *Test {
+	if t := r.Tests[name]; t != nil {
+		return t
+	}
+	if r.Tests == nil {
+		r.Tests = map[string]*Test{}
+	}
+	t := &Test{}
+	r.Tests[name] = t
+	for i := strings.LastIndex(name, "/"); i >= 0; i = strings.LastIndex(name[:i], "/") {
+		if parent := r.Tests[name[:i]]; parent != nil && parent.State == Running {
+			parent.subtests = append(parent.subtests, t)
+			break
+		}
+	}
+	return t
+}
