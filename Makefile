@@ -22,11 +22,29 @@ ASAN := GAUSSKIT_STUB_CFLAGS="-fsanitize=address -fno-omit-frame-pointer" $(GO) 
 # Tests that expect no alarm must not depend on the free space of this machine.
 export GAUSSKIT_DISK_ALARMS = off
 
+# These targets share a build cache. Building is much faster without debug information, and with
+# fewer garbage collections in the compiler and the linker. Without directory names in the build,
+# the trees of the releases and every clone also share the cache.
+EVERYDAY := demo dashboard quick test long ci
+$(EVERYDAY): export GOFLAGS := -trimpath -gcflags=all=-dwarf=false -ldflags=-w $(shell $(GO) env GOFLAGS)
+$(EVERYDAY): export GOGC ?= 400
+
 .DEFAULT_GOAL := help
-.PHONY: help quick test check ci rolling shortdrill clusters api shortrace drill newest compat lint cross packages race mutants fuzz sim holes explore torture calm outages cmcompare operator generate kubernetes journey transfers faults upgrades failbench bench clibbench cover asan
+.PHONY: help demo dashboard release quick test long check ci rolling shortdrill clusters api shortrace drill newest compat lint cross packages race mutants fuzz sim holes explore torture calm outages cmcompare operator generate kubernetes journey transfers faults upgrades failbench bench clibbench cover asan
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+
+demo: ## build bin/gausskit, and show a failover of three members; unpacks PostgreSQL into a cache if it is missing
+	$(GO) build -o bin/ ./cmd/gausskit
+	@tools/with-postgres bin/gausskit demo --failover
+
+dashboard: ## run the cluster of "make demo" and its dashboard until Ctrl-C
+	$(GO) build -o bin/ ./cmd/gausskit
+	@tools/with-postgres bin/gausskit demo
+
+release: ## build the next release in dist/release: archives and packages for amd64 and arm64, licences and checksums
+	@packaging/release
 
 # Packages whose tests start no server.
 QUICK := ./ha ./ha/internal/... ./ha/wal ./ha/params ./ha/patroni ./ha/topology ./ha/topology/recovery ./plan ./replconn ./dcf ./dms ./dss ./respool ./sdr ./sdr/gssdr
@@ -36,11 +54,17 @@ quick: ## test the decisions, plans and file formats, and simulate 300 fault sch
 	$(GO) run ./internal/testinfra/cmd/hasim -seeds 300
 
 # Many short tests wait for a server or a lease, so two more packages run than there are processors.
-test: ## run the short tests of all packages but the operator's, some with real servers (under 6 minutes on two cores); lists the long tests that it skips
-	@$(GO) run ./internal/testinfra/cmd/testall $(if $(LONG_LIST),-list-long $(LONG_LIST)) -short -vet=off -shuffle=on -timeout 10m \
+test: ## run the short tests, some with real servers (under 6 minutes on two cores); lists the long tests that it skips
+	@mkdir -p dist
+	@tools/with-postgres $(GO) run ./internal/testinfra/cmd/testall -passed dist/passed.txt -short -vet=off -ldflags='-s -w' -shuffle=on -timeout 10m \
 		-p $$(($$(getconf _NPROCESSORS_ONLN) + 2))
 
-ci: ## run the stages of CI (at most 30 minutes), or only STAGES; see .ci/stages
+long: ## run all tests that have not passed since the last "make test" began; RUN selects packages or tests, and FLAGS=-h lists more options
+	@mkdir -p dist
+	@tools/with-postgres $(GO) run ./internal/testinfra/cmd/longtests -passed dist/passed.txt -run '$(value RUN)' \
+		-skip '^operator/test |^operator/internal/kubelab TestCluster$$$(if $(value SKIP),|$(value SKIP))'$(if $(SEED), -seed $(SEED)) $(FLAGS)
+
+ci: ## run the stages of CI (at most 80 minutes), or only STAGES; see .ci/stages
 	@.ci/stages $(STAGES)
 
 rolling: ## upgrade and downgrade a cluster's managers, starting from the newest release
@@ -59,14 +83,17 @@ api: ## update .ci/api.txt, the list of exported names that "make compat" checks
 # Parsers, source checks, property tests and the simulator compute in one goroutine. The race
 # detector slows them tenfold, so only "make check" applies it to them.
 SERIAL_PACKAGES := gausskit|replconn|dcf|dms|dss/volume|respool|ha/opengauss/(conf|release)|ha/hatest|internal/(walfile|testinfra/(layout|mutation|cmd/.*))
+# Nearly all tests of the end-to-end suites are long.
+END_TO_END := test/(clustergen|cmlab|drill|failovercompare|healing|hosts|install|members|pagetest|sites|upgrade)
 SERIAL_TESTS := TestDecideKeepsItsRules|TestLossOneRule|TestLossTwoRules|TestQuorumPrimarySurvivesEveryStoreError|TestSyncIsAgrees
 
 shortrace: ## run the concurrent tests of "make test" with the race detector; HALF=0 or HALF=1 selects every second package
 	@status=0; for m in $(filter-out ./operator,$(MODULES)); do (cd $$m && GORACE=atexit_sleep_ms=50 $(GO) test -race -short -vet=off -shuffle=on -timeout 15m \
-		-skip '^($(SERIAL_TESTS))$$' $$($(GO) list ./... | grep -Ev '/gausskit/($(SERIAL_PACKAGES))$$'$(if $(HALF), | awk 'NR % 2 == $(HALF)'))) || status=1; done; exit $$status
+		-skip '^($(SERIAL_TESTS))$$' $$($(GO) list ./... | grep -Ev '/gausskit/($(SERIAL_PACKAGES)|$(END_TO_END))$$'$(if $(HALF), | awk 'NR % 2 == $(HALF)'))) || status=1; done; exit $$status
 
 check: lint cross compat $(if $(PGBIN),newest) ## run everything (about two hours on two cores): lint, cross, compat, all tests of all modules with the race detector, including planted bugs, a short torture and a short drill
 	@$(RACE) -shuffle=on -timeout 2h
+	@$(MAKE) sim SEEDS=3000
 
 newest: ## run the tests that need PostgreSQL 18 or later, with its binaries in PGBIN
 	@"$(PGBIN)/postgres" --version | awk '{ print } $$3 + 0 >= 18 { ok = 1 } END { exit !ok }' || { echo "newest: PGBIN does not contain postgres version 18 or later" >&2; exit 1; }

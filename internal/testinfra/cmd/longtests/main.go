@@ -1,35 +1,44 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Command longtests runs as many long tests as fit into a time budget. Most of the time goes to the
-// packages that changed, beginning with the tests on the subjects of the changed files. The other
-// tests take turns, so that successive runs cover all of them.
+// Command longtests runs the tests of all modules without -short, as fast as the machine allows.
 //
 // Usage, in the root of the repository:
 //
-//	go run ./internal/testinfra/cmd/longtests -list FILE -base COMMIT -turn N -budget 8m
+//	go run ./internal/testinfra/cmd/longtests [flags]
 //
-// FILE comes from "testall -list-long". The same list, base and turn give the same sequence of
-// tests. The exit status is 0 if all tests that finished passed, 1 if one failed, and 2 if the
-// tests could not be selected.
+// It builds each test program once, and runs the tests in batches, longest first. It starts more
+// batches while the processors are idle. A test that failed only through longtest.TimedOut runs once
+// more, alone, and is reported even if it passes then.
+//
+// The tests in the file of -passed do not run, and each test that passes is added to it. With the
+// file from "testall -passed", only the long tests remain, and a second run resumes the first.
+//
+// The exit status is 1 if a test failed or the run was interrupted, and 2 if the run could not begin.
+// Tests that are left when the time has expired are listed, and count as skipped.
 package main
 
 import (
 	"context"
+	"crypto/rand"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"os/signal"
+	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
-	"strings"
+	"syscall"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/testinfra/reuse"
 )
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	code, err := run(ctx, ".", os.Args[1:], os.Stdout)
 	stop()
 	if err != nil {
@@ -38,67 +47,97 @@ func main() {
 	os.Exit(code)
 }
 
-func run(ctx context.Context, root string, args []string, out io.Writer) (int, error) {
+type options struct {
+	run, skip           regexp.Regexp
+	passed, logs        string
+	seed                uint64
+	budget, limit       time.Duration
+	minWorkers, workers int
+	soak, retry, update bool
+}
+
+func parseOptions(args []string) (*options, error) {
+	var o options
 	flags := flag.NewFlagSet("longtests", flag.ContinueOnError)
-	list := flags.String("list", "", "`file` with the long tests, from testall -list-long")
-	base := flags.String("base", "HEAD", "packages that differ from this `commit` count as changed")
-	turn := flags.Uint("turn", 0, "selects the tests that run first")
-	budget := flags.Duration("budget", 8*time.Minute, "start no test after this time")
-	limit := flags.Duration("limit", time.Hour, "interrupt the tests that are still running after this time, and report them as unfinished")
-	workers := flags.Int("workers", 2, "number of tests that run at the same time")
-	skip := flags.String("skip", "^$", "skip the tests whose names match this `regexp`")
+	flags.TextVar(&o.run, "run", regexp.MustCompile(""), "run the tests that match this `regexp`; it is applied to texts such as \"ha/postgres TestStart\"")
+	flags.TextVar(&o.skip, "skip", regexp.MustCompile("^$"), "omit the tests that match this `regexp`")
+	flags.StringVar(&o.passed, "passed", os.DevNull, "omit the tests in this `file`, and add those that pass")
+	flags.StringVar(&o.logs, "logs", "dist/failed", "`directory` for the logs of failed tests")
+	flags.Uint64Var(&o.seed, "seed", 1, "seed of the random tests; also selects half of the soak tests")
+	flags.DurationVar(&o.budget, "budget", 24*time.Hour, "start no test after this time")
+	flags.DurationVar(&o.limit, "limit", 24*time.Hour, "stop the tests that are still running after this time")
+	flags.IntVar(&o.minWorkers, "min-workers", runtime.NumCPU()+1, "number of batches that run together even if the processors are busy")
+	flags.IntVar(&o.workers, "workers", 4*runtime.NumCPU(), "largest number of batches that run together")
+	flags.BoolVar(&o.soak, "soak", false, "run all soak tests")
+	flags.BoolVar(&o.retry, "retry", true, "run a test that timed out once more, alone")
+	flags.BoolVar(&o.update, "update", false, "save the measured durations in "+durationsFile)
 	if err := flags.Parse(args); err != nil {
-		return 2, err
+		return nil, err
 	}
-	skipped, err := regexp.Compile(*skip)
-	if err != nil {
-		return 2, fmt.Errorf("-skip: %w", err)
+	if flags.NArg() > 0 {
+		return nil, fmt.Errorf("unexpected argument %q; select tests with -run", flags.Arg(0))
 	}
-	text, err := os.ReadFile(*list)
-	if err != nil {
-		return 2, err
-	}
-	tests, err := parseList(string(text))
-	if err != nil {
-		return 2, fmt.Errorf("read %s: %w", *list, err)
-	}
-	tests = slices.DeleteFunc(tests, func(t test) bool { return skipped.MatchString(t.name) })
+	return &o, nil
+}
 
-	diff := exec.CommandContext(ctx, "git", "diff", "-z", "--name-only", *base, "--")
-	diff.Dir, diff.Stderr = root, out
-	files, err := diff.Output()
+func run(ctx context.Context, root string, args []string, out io.Writer) (int, error) {
+	o, err := parseOptions(args)
 	if err != nil {
-		return 2, fmt.Errorf("list the files changed since %s: %w", *base, err)
-	}
-	if err := locate(root, tests); err != nil {
 		return 2, err
 	}
-	relevant := relevance(tests, strings.Split(string(files), "\x00"))
-
-	scratch, err := os.MkdirTemp("", "longtests")
+	all, err := findTests(root)
+	if err != nil {
+		return 2, err
+	}
+	tests := slices.DeleteFunc(slices.Clone(all), func(t test) bool { return !o.run.MatchString(t.String()) || o.skip.MatchString(t.String()) })
+	if len(tests) == 0 {
+		return 2, errors.New("no test matches -run and -skip")
+	}
+	known, err := readDurations(filepath.Join(root, durationsFile))
+	if err != nil {
+		return 2, err
+	}
+	rep, tests, err := newReport(out, o, tests)
+	if err != nil {
+		return 2, err
+	}
+	defer rep.passedFile.Close()
+	scratch, err := publicDir(reuse.TempDir())
 	if err != nil {
 		return 2, err
 	}
 	defer os.RemoveAll(scratch)
-	// Test programs start themselves as the database's user.
-	if err := os.Chmod(scratch, 0o755); err != nil {
-		return 2, err
-	}
-	fmt.Fprintf(out, "long tests: turn %d, changes since %s, budget %s\n", *turn, *base, *budget)
-	queue := sequence(tests, relevant, uint32(*turn))
-	r := runner{root: root, scratch: scratch, out: out}
-	ctx, cancel := context.WithTimeout(ctx, *limit)
+
+	r := runner{options: o, root: root, scratch: scratch, report: rep, lastStart: time.Now().Add(o.budget)}
+	limited, cancel := context.WithTimeout(ctx, o.limit)
 	defer cancel()
-	started, failed := r.runAll(ctx, queue, *workers, *budget)
-	left := 0
-	for _, t := range queue[started:] {
-		if relevant[t] > 0 {
-			left++
+	var due []test
+	for _, t := range tests {
+		if o.soak || hasTurn(t, o.seed) {
+			due = append(due, t)
+		} else {
+			rep.skip(t, "soak tests take turns")
 		}
 	}
-	fmt.Fprintf(out, "long tests: %d of %d ran, %d failed; related to the changes but not run: %d; unfinished: %d\n", started, len(queue), failed, left, r.unfinished)
-	if failed > 0 {
-		return 1, nil
+	r.runAll(limited, batches(r.build(limited, due), known))
+	if o.update {
+		err = known.update(filepath.Join(root, durationsFile), all, rep.measured)
+	}
+	if failed := rep.summary(); failed > 0 || err != nil || ctx.Err() != nil {
+		return 1, errors.Join(err, ctx.Err())
 	}
 	return 0, nil
+}
+
+// publicDir creates a directory that the servers' user can use like /tmp. Its name is short, because
+// the path of a Unix socket is limited to about 100 bytes.
+func publicDir(parent string) (string, error) {
+	for {
+		dir := filepath.Join(parent, "gk"+rand.Text()[:4])
+		if err := os.Mkdir(dir, 0o700); err == nil {
+			return dir, os.Chmod(dir, 0o777|os.ModeSticky)
+		} else if !errors.Is(err, os.ErrExist) {
+			return "", err
+		}
+	}
 }

@@ -5,86 +5,73 @@ package main
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"io"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"strings"
-	"sync"
+	"slices"
 	"time"
 )
 
-// runner runs each test in a process of its own, and builds each package's test program once.
-type runner struct {
-	root, scratch string
+// loadInterval is the time that a new batch gets to show its load before the next one is added.
+const loadInterval = 3 * time.Second
 
-	mu         sync.Mutex
-	out        io.Writer
-	unfinished int
+// runner decides when each batch runs.
+type runner struct {
+	*options
+	root, scratch string
+	lastStart     time.Time
+	programs      map[*suite]string
+	report        *report
 }
 
-// runAll starts the tests in sequence until the budget is used up, and waits for them.
-func (r *runner) runAll(ctx context.Context, queue []test, workers int, budget time.Duration) (started, failed int) {
-	deadline := time.Now().Add(budget)
-	programs := map[string]func() (string, error){}
-	slots := make(chan struct{}, max(workers, 1))
-	var running sync.WaitGroup
-	for _, t := range queue {
-		slots <- struct{}{}
-		if ctx.Err() != nil || !time.Now().Before(deadline) {
+func (r *runner) mayStart(ctx context.Context) bool {
+	return ctx.Err() == nil && time.Now().Before(r.lastStart)
+}
+
+// runAll runs the batches side by side, and then the tests that timed out, one at a time.
+func (r *runner) runAll(ctx context.Context, queue []batch) {
+	type ended struct {
+		kind kind
+		next []batch
+	}
+	done := make(chan ended)
+	running, total := map[kind]int{}, 0
+	start := func(k kind) bool {
+		i := slices.IndexFunc(queue, func(b batch) bool { return !b.isRetry && b.kind() == k })
+		blocked := total >= max(r.workers, 1) || k != computing && running[timed] > 0
+		if i < 0 || blocked || !r.mayStart(ctx) {
+			return false
+		}
+		b := queue[i]
+		queue = slices.Delete(queue, i, i+1)
+		running[k]++
+		total++
+		go func() { done <- ended{k, r.runBatch(ctx, b)} }()
+		return true
+	}
+	ticker := time.NewTicker(loadInterval)
+	defer ticker.Stop()
+	var processors load
+	for {
+		start(timed)
+		if running[computing] == 0 {
+			start(computing)
+		}
+		if running[ordinary] < max(r.minWorkers, 1) && start(ordinary) {
+			continue
+		}
+		if total == 0 {
 			break
 		}
-		if programs[t.dir] == nil {
-			programs[t.dir] = sync.OnceValues(func() (string, error) { return r.build(ctx, t.dir) })
-		}
-		program := programs[t.dir]
-		started++
-		running.Go(func() {
-			defer func() { <-slots }()
-			began := time.Now()
-			output, err := r.runOne(ctx, program, t)
-			r.mu.Lock()
-			defer r.mu.Unlock()
-			switch {
-			case err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) && !strings.Contains(output, "--- FAIL"):
-				r.unfinished++
-				fmt.Fprintf(r.out, "unfinished %s %s after %.1fs\n", t.dir, t.name, time.Since(began).Seconds())
-			case err != nil:
-				failed++
-				fmt.Fprintf(r.out, "%s\nFAIL %s %s: %v\n", output, t.dir, t.name, err)
-			case strings.Contains(output, "\n--- SKIP: "+t.name+" "):
-				fmt.Fprintf(r.out, "skip %s %s\n", t.dir, t.name)
-			default:
-				fmt.Fprintf(r.out, "ok   %s %s %.1fs\n", t.dir, t.name, time.Since(began).Seconds())
+		select {
+		case e := <-done:
+			running[e.kind]--
+			total--
+			queue = append(e.next, queue...)
+		case <-ticker.C:
+			if processors.hasRoom() {
+				start(ordinary)
 			}
-		})
+		}
 	}
-	running.Wait()
-	return started, failed
-}
-
-func (r *runner) build(ctx context.Context, dir string) (string, error) {
-	program := filepath.Join(r.scratch, strings.ReplaceAll(dir, "/", "-")+".test")
-	cmd := exec.CommandContext(ctx, "go", "test", "-c", "-vet=off", "-ldflags=-w", "-o", program, ".")
-	cmd.Dir = filepath.Join(r.root, dir)
-	if output, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build the tests: %w: %s", err, output)
+	for len(queue) > 0 && r.mayStart(ctx) {
+		queue = append(r.runBatch(ctx, queue[0]), queue[1:]...)
 	}
-	return program, nil
-}
-
-func (r *runner) runOne(ctx context.Context, build func() (string, error), t test) (string, error) {
-	program, err := build()
-	if err != nil {
-		return "", err
-	}
-	cmd := exec.CommandContext(ctx, program, "-test.v", "-test.timeout=10m", "-test.run=^"+t.name+"$")
-	cmd.Dir = filepath.Join(r.root, t.dir)
-	// An interrupt lets the test stop the servers that it started.
-	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
-	cmd.WaitDelay = 20 * time.Second
-	output, err := cmd.CombinedOutput()
-	return string(output), err
 }

@@ -7,14 +7,15 @@
 //
 // Usage, in the root of the repository:
 //
-//	go run ./internal/testinfra/cmd/testall [-list-long FILE] [flags for go test]
+//	go run ./internal/testinfra/cmd/testall [-passed FILE] [flags for go test]
 //
-// With -list-long, it writes the long tests that -short has skipped to FILE, for the command
-// longtests. Each line has a module directory, a package and a test.
+// With -passed, it writes the tests that have passed in full to FILE, so that the command longtests
+// can run all others. Each line has an import path and a test.
 //
-// The module in tools is skipped, because it only pins the linter. So is the operator with -short,
-// because compiling Kubernetes' libraries takes minutes; see "make operator". The exit status is 0 if
-// everything passed, 1 if a test or build failed, and 2 if go could not be run.
+// The module in tools is skipped, because it only pins the linter. With -short, so are the operator
+// and the end-to-end suites of the module test, which take minutes to build and have few short tests.
+// The command longtests runs those. The exit status is 0 if everything passed, 1 if a test or build
+// failed, and 2 if go could not be run.
 package main
 
 import (
@@ -31,6 +32,8 @@ import (
 	"sort"
 	"strings"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/testinfra/reuse"
 )
 
 func main() {
@@ -54,10 +57,15 @@ func run(ctx context.Context, root string, flags []string, stdout, stderr io.Wri
 		modules = slices.DeleteFunc(modules, func(dir string) bool { return dir == "operator" })
 	}
 	var listFile string
-	if len(flags) >= 2 && flags[0] == "-list-long" {
+	if len(flags) >= 2 && flags[0] == "-passed" {
 		listFile, flags = flags[1], flags[2:]
 	}
-	var list []byte
+	shared, err := os.MkdirTemp(reuse.TempDir(), "gk")
+	if err != nil {
+		return 2, err
+	}
+	defer os.RemoveAll(shared)
+	env := []string{reuse.Variable + "=" + shared, "TMPDIR=" + reuse.TempDir()}
 	start := time.Now()
 	rep := newReport(stdout)
 	failed := 0
@@ -65,22 +73,22 @@ func run(ctx context.Context, root string, flags []string, stdout, stderr io.Wri
 		if len(modules) > 1 {
 			fmt.Fprintf(stdout, "== module %s\n", dir)
 		}
-		if err := testModule(ctx, filepath.Join(root, dir), flags, rep, stderr); err != nil {
+		packages := []string{"./..."}
+		if dir == "test" && slices.Contains(flags, "-short") {
+			packages = []string{"./cmhosts", "./etcdtest", "./testbed"}
+		}
+		if err := testModule(ctx, filepath.Join(root, dir), slices.Concat(flags, packages), append(env, reuse.Workspace(root, dir)), rep, stderr); err != nil {
 			var exit *exec.ExitError
 			if !errors.As(err, &exit) {
 				return 2, fmt.Errorf("module %s: %w", dir, err)
 			}
 			failed++
 		}
-		for _, id := range rep.long {
-			list = fmt.Appendln(list, dir, id.pkg, id.test)
-		}
-		rep.long = nil
 	}
 	rep.summary(time.Since(start))
 	if listFile != "" {
-		if err := os.WriteFile(listFile, list, 0o644); err != nil {
-			return 2, fmt.Errorf("list the long tests: %w", err)
+		if err := os.WriteFile(listFile, rep.complete, 0o644); err != nil {
+			return 2, fmt.Errorf("list the passed tests: %w", err)
 		}
 	}
 	if failed > 0 || rep.failed() {
@@ -124,11 +132,12 @@ func findModules(root string) ([]string, error) {
 
 // testModule runs go test in dir and passes its output to rep. It returns an *exec.ExitError if a
 // test or build failed.
-func testModule(ctx context.Context, dir string, flags []string, rep *report, stderr io.Writer) error {
-	args := append([]string{"test", "-json"}, flags...)
-	args = append(args, "./...")
+func testModule(ctx context.Context, dir string, flags, env []string, rep *report, stderr io.Writer) error {
+	// The tests themselves build modules that are outside the workspace.
+	args := append([]string{"test", "-json", "-exec=env GOWORK=off"}, flags...)
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = dir
+	cmd.Env = append(cmd.Environ(), env...)
 	cmd.Stderr = stderr
 	// An interrupt lets the tests stop the servers that they started.
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }

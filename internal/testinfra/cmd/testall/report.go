@@ -32,15 +32,16 @@ type testID struct{ pkg, test string }
 
 // report converts the event stream to text as it arrives.
 type report struct {
-	out     io.Writer
-	output  map[testID][]string // what running tests have printed so far
-	build   map[string][]string // compiler output by import path
-	skips   map[skip][]string   // names of the skipped tests
-	slow    []slow
-	long    []testID // top-level tests that were skipped as long, wholly or in part
-	fails   []string
-	passed  int
-	skipped int
+	out      io.Writer
+	output   map[testID][]string // what running tests have printed so far
+	build    map[string][]string // compiler output by import path
+	skips    map[skip][]string   // names of the skipped tests
+	slow     []slow
+	long     []testID // top-level tests that were skipped as long, wholly or in part
+	complete []byte   // a line for each top-level test that has passed and is not long
+	fails    []string
+	passed   int
+	skipped  int
 }
 
 // skip identifies a package and a reason for skipping tests in it.
@@ -117,6 +118,9 @@ func (r *report) finish(action string, id testID) {
 	switch action {
 	case "pass":
 		r.passed++
+		if !strings.Contains(id.test, "/") && !slices.Contains(r.long, id) {
+			r.complete = fmt.Appendln(r.complete, id.pkg, id.test)
+		}
 	case "skip":
 		r.skipped++
 		why := skip{id.pkg, reason(lines)}
@@ -195,8 +199,8 @@ func (r *report) summary(took time.Duration) {
 			fmt.Fprintf(r.out, "  %6.1f s  %s %s\n", s.took.Seconds(), s.pkg, s.test)
 		}
 	}
-	fmt.Fprintf(r.out, "\n%d tests passed, %d skipped, %d failures, %s\n",
-		r.passed, r.skipped, len(r.fails), took.Round(100*time.Millisecond))
+	fmt.Fprintf(r.out, "\nfinished in %s\n%d passed, %d failed, %d skipped\n",
+		took.Round(100*time.Millisecond), r.passed, len(r.fails), r.skipped)
 }
 
 // isPackageLine reports whether line is go's result for a whole package, which is always shown.

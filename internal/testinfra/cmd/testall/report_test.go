@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // writeTree writes files into a new directory and returns its path.
@@ -35,7 +37,7 @@ func writeTree(t *testing.T, files map[string]string) string {
 func testTree(t *testing.T, files map[string]string) (int, string) {
 	t.Helper()
 	var out, stderr bytes.Buffer
-	code, err := run(context.Background(), writeTree(t, files), nil, &out, &stderr)
+	code, err := run(context.Background(), writeTree(t, files), []string{"-vet=off"}, &out, &stderr)
 	if err != nil {
 		t.Fatalf("run: %v\n%s%s", err, &out, &stderr)
 	}
@@ -59,7 +61,7 @@ func TestPassingModulesExitZeroAndListSkips(t *testing.T) {
 	}
 	for _, want := range []string{
 		"ok  \texample.org/m/a", "ok  \texample.org/nested", "?   \texample.org/m/empty", "== module nested",
-		"skipped:\n  example.org/m/a TestSkip: no server here\n", "2 tests passed, 1 skipped, 0 failures",
+		"skipped:\n  example.org/m/a TestSkip: no server here\n", "2 passed, 0 failed, 1 skipped",
 	} {
 		if !strings.Contains(out, want) {
 			t.Errorf("report lacks %q:\n%s", want, out)
@@ -100,6 +102,7 @@ func TestSummary(t *testing.T) {
 }
 
 func TestFailuresExitOneAndShowTheirOutput(t *testing.T) {
+	longtest.Skip(t, "builds five test programs")
 	tests := []struct {
 		name, source string
 		want         []string
@@ -158,7 +161,7 @@ func TestFindModulesPutsTheRootFirst(t *testing.T) {
 	}
 }
 
-func TestLongTestsAreListed(t *testing.T) {
+func TestOnlyCompleteTestsAreListed(t *testing.T) {
 	root := writeTree(t, map[string]string{
 		"go.mod": "module example.org/m\n\ngo 1.25\n",
 		"m_test.go": `package m
@@ -171,11 +174,11 @@ func TestPartly(t *testing.T) { t.Run("a", long); t.Run("b", long) }`,
 	})
 	file := filepath.Join(t.TempDir(), "long")
 	var out, errOut bytes.Buffer
-	if code, err := run(t.Context(), root, []string{"-list-long", file, "-vet=off"}, &out, &errOut); code != 0 || err != nil {
+	if code, err := run(t.Context(), root, []string{"-passed", file, "-vet=off"}, &out, &errOut); code != 0 || err != nil {
 		t.Fatalf("run = %d, %v, want 0, nil; output:\n%s%s", code, err, &out, &errOut)
 	}
 	got, err := os.ReadFile(file)
-	if want := ". example.org/m TestLong\n. example.org/m TestPartly\n"; string(got) != want {
+	if want := "example.org/m TestShort\n"; string(got) != want {
 		t.Errorf("list = %q, %v, want %q", got, err, want)
 	}
 }

@@ -1,0 +1,77 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// batchDuration is long enough to outweigh the set-up of a test program, and short enough for the
+// number of batches to follow the load.
+const batchDuration = 45 * time.Second
+
+// soakTests inject random faults for a fixed time. Each run has every second one.
+func soakTests() []string {
+	return []string{
+		"test/drill TestDrill", "test/torture TestTorture",
+		"test/torture TestTortureOnEmbeddedStore", "test/hosts TestTransfers",
+	}
+}
+
+func hasTurn(t test, seed uint64) bool {
+	i := slices.Index(soakTests(), t.String())
+	return i < 0 || uint64(i)%2 == seed%2
+}
+
+// kind says how a suite shares the machine.
+type kind int
+
+const (
+	ordinary  kind = iota
+	computing      // runs in virtual time, and so at low priority, one batch at a time
+	timed          // checks time bounds, and so runs first, with only a computing batch beside it
+)
+
+func (s *suite) kind() kind {
+	switch s.dir {
+	case "ha/hatest", "internal/testinfra/mutation", "internal/testinfra/cmd/haexplore":
+		return computing
+	case "test/healing":
+		return timed
+	}
+	return ordinary
+}
+
+// batch is the tests that one process runs.
+type batch struct {
+	*suite
+	tests    []test
+	expected time.Duration
+	newer    bool // runs with PostgreSQL from PGBIN
+	isRetry  bool
+}
+
+// with returns a batch like b with other tests.
+func (b batch) with(tests ...test) batch {
+	b.tests = tests
+	return b
+}
+
+// batches groups the tests by package, and sorts the groups by their longest test.
+func batches(tests []test, known durations) (all []batch) {
+	open := map[*suite]int{}
+	longestFirst := func(a, b test) int { return cmp.Compare(known.of(b), known.of(a)) }
+	for _, t := range slices.SortedStableFunc(slices.Values(tests), longestFirst) {
+		i, ok := open[t.suite]
+		if !ok || all[i].expected+known.of(t) > batchDuration {
+			i, open[t.suite] = len(all), len(all)
+			all = append(all, batch{suite: t.suite})
+		}
+		all[i].tests = append(all[i].tests, t)
+		all[i].expected += known.of(t)
+	}
+	return all
+}
