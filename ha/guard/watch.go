@@ -128,7 +128,7 @@ func (w *watch) find() ([]int, error) {
 	}
 	var pids []int
 	if dir != nil {
-		pids, err = postmaster.ProcessesIn(dir, programs()...)
+		pids, err = postmaster.ProcessesAt(w.dataDir, dir, programs()...)
 	}
 	lost, lerr := w.last.Astray(dir, programs()...)
 	return append(pids, lost...), errors.Join(err, lerr)

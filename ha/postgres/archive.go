@@ -12,6 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/archive"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/atomicfile"
@@ -68,7 +69,6 @@ func (e *Engine) archiveRemaining(ctx context.Context, timeout time.Duration) er
 		if err := e.archive.Drain(ctx, a, names, end); err != nil {
 			return err
 		}
-		e.archive.FlushBacklog()
 	}
 	return atomicfile.Remove(e.dir.RunPath(archivingMark))
 }
@@ -98,6 +98,7 @@ func (e *Engine) archiveBeforeCopy(ctx context.Context, systemID string) error {
 	if c, err := e.control.Read(ctx); err == nil && c.SystemID != systemID {
 		return nil
 	}
+	defer e.archive.FlushBacklog() // otherwise the next start does that, which is after the copy
 	return e.archiveRemaining(ctx, archiveTimeout)
 }
 
@@ -118,9 +119,12 @@ func (e *Engine) archiveByServer(ctx context.Context, names []string, end time.T
 		e.log.Warn("cannot start the server to archive its WAL", zap.Error(err))
 		return names, e.stop(ctx, ha.StopKill)
 	}
+	left, progressed := len(names), time.Now()
 	err := pollEach(ctx, every, "the archive", func() (done bool, err error) {
-		names, err = e.dir.Unarchived()
-		return len(names) == 0 || time.Now().After(end), err
+		if names, err = e.dir.Unarchived(); len(names) < left {
+			left, progressed = len(names), time.Now()
+		}
+		return len(names) == 0 || time.Now().After(end) || time.Since(progressed) > archive.StoreTimeout, err
 	})
 	return names, errors.Join(err, e.stop(ctx, ha.StopFast))
 }

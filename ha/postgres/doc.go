@@ -163,8 +163,9 @@
 //
 // # Archiving and restores
 //
-// A hung archive blocks neither a promotion nor a planned stop. A standby waits ten seconds for
-// restore_command and then continues without it. A stop waits two seconds for archive_command and
+// A hung archive blocks neither replication nor a change of role. A standby waits two to five
+// seconds for restore_command, and then skips the archive until it responds again.
+// A stop waits two seconds for archive_command and
 // leaves the remaining files to be archived later.
 //
 // With archive_mode on, one base backup and the archive can restore the database to any later point

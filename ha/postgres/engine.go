@@ -84,6 +84,7 @@ type Engine struct {
 	storedTimeline  atomic.Uint32 // ha.StartSpec.Timeline of the last start
 	firstCheckpoint atomic.Int64  // postmaster for which finishFirstCheckpoint has run
 	warming         sync.Once     // starts keepWarm
+	archiveWatch    sync.Once     // starts watchArchive
 	logs            sync.Once     // starts limitLogSize
 	supervisor      sync.Once     // runs checkSupervisor
 	claim           postmaster.Claim

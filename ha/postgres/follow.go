@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"syscall"
 	"time"
 
@@ -218,11 +217,7 @@ func (e *Engine) repoint(ctx context.Context, srv server, d pgconf.RoleSettings,
 // (see the top of src/backend/replication/walreceiver.c). A change to primary_conninfo does not
 // always terminate such a receiver, which would then keep receiving from the old upstream.
 func (e *Engine) endIdleReceiver(ctx context.Context) error {
-	dir, err := os.Stat(e.cfg.DataDir)
-	if err != nil {
-		return err
-	}
-	pid, idle, err := e.receiver(ctx, dir, false)
+	pid, idle, err := e.receiver(ctx, false)
 	if err != nil {
 		return uncertain(err)
 	}
@@ -244,15 +239,11 @@ func (e *Engine) detached(ctx context.Context, srv server, refusing bool) error 
 	} else if err := e.reload(ctx, srv, "primary_conninfo", ""); err != nil {
 		return err
 	}
-	dir, err := os.Stat(e.cfg.DataDir)
-	if err != nil {
-		return err
-	}
 	const enough = 3
 	const timeout = time.Second // for a receiver that does not report its state
 	gone, began := 0, time.Now()
 	return poll(ctx, "the WAL receiver to exit", func() (bool, error) {
-		pid, idle, err := e.receiver(ctx, dir, refusing)
+		pid, idle, err := e.receiver(ctx, refusing)
 		if err != nil && ctx.Err() == nil {
 			return false, uncertain(err)
 		}
@@ -274,9 +265,9 @@ func (e *Engine) detached(ctx context.Context, srv server, refusing bool) error 
 
 // receiver returns the process ID of the WAL receiver, or 0 if there is none. It scans the
 // processes where that is supported, and queries the server otherwise.
-func (e *Engine) receiver(ctx context.Context, dir os.FileInfo, refusing bool) (pid int, idle bool, err error) {
+func (e *Engine) receiver(ctx context.Context, refusing bool) (pid int, idle bool, err error) {
 	if postmaster.CanScan {
-		return receiverIn(dir)
+		return e.procs.receiver()
 	}
 	if refusing {
 		return 0, false, fmt.Errorf("the server is not yet consistent and does not accept queries")

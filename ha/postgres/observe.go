@@ -124,6 +124,10 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 // finishObservation adds what depends on the rest of an observation, and starts the checks that a standby needs.
 func (e *Engine) finishObservation(o *ha.Observation, state ha.DataState, displaced bool) {
 	e.local.streaming.Store(o.Streaming)
+	if e.gate.isActive() {
+		e.watchArchive()
+	}
+	e.archive.ReportOutage(o)
 	if state == ha.DataPresent && !displaced {
 		o.TimelineStart = pgdata.TimelineStart(e.dir.Path("pg_wal"), o.Timeline)
 	}

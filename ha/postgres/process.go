@@ -96,7 +96,7 @@ func (ps *processes) findIn(dir os.FileInfo) (server, error) {
 	case postmaster.Unseen:
 		return server{}, fmt.Errorf("process %d of %s: %w", file.PID, pgdata.PidFileName, postmaster.ErrUnseen)
 	}
-	others, err := postmaster.ProcessesIn(dir, serverPrograms()...)
+	others, err := postmaster.ProcessesAt(ps.cfg.DataDir, dir, serverPrograms()...)
 	return server{others: others}, err
 }
 
@@ -120,6 +120,7 @@ func (e *Engine) recordServer(pid int) {
 	}()
 	e.limitLogSize()
 	e.keepWarm()
+	e.watchArchive()
 	err = e.procs.seen.Remember(dir, pid, func(path, text string) error { return errors.Join(e.dir.MakeRunDir(), e.dir.WritePath(path, text)) })
 	if err != nil {
 		e.log.Warn("cannot record which server is running", zap.Error(err))
@@ -156,10 +157,44 @@ func (e *Engine) observeDisplaced(ctx context.Context, srv server, o *ha.Observa
 	}
 }
 
-// receiverIn returns the process ID of the server's WAL receiver, or 0 if there is none. It also
+// children returns the server's processes other than the postmaster. While that is running, the result does not
+// depend on any other server on the host.
+func (ps *processes) children() ([]int, error) {
+	srv, err := ps.find()
+	if err != nil || srv.pid == 0 {
+		return srv.others, err
+	}
+	return postmaster.ScanChildren(srv.pid, serverPrograms()...)
+}
+
+// auxiliary returns the ID of the server's process of a kind such as "startup", or 0.
+func (ps *processes) auxiliary(kind string) int {
+	if ps.postmaster() == 0 { // avoids a scan of all processes
+		return 0
+	}
+	srv, err := ps.running()
+	if err != nil {
+		return 0
+	}
+	for _, pid := range postmaster.Children(srv.pid) {
+		if hasTitle(pid, kind) {
+			return pid
+		}
+	}
+	return 0
+}
+
+// hasTitle reports whether a process is a server's process of the given kind.
+func hasTitle(pid int, kind string) bool {
+	title, err := processTitle(pid)
+	title = append(bytes.TrimRight(title, "\x00"), ' ')
+	return err == nil && bytes.HasPrefix(title, []byte("postgres:")) && bytes.Contains(title, []byte(": "+kind+" "))
+}
+
+// receiver returns the process ID of the server's WAL receiver, or 0 if there is none. It also
 // reports whether the process title shows the receiver as idle.
-func receiverIn(dir os.FileInfo) (pid int, idle bool, err error) {
-	pids, err := postmaster.ProcessesIn(dir, serverPrograms()...)
+func (ps *processes) receiver() (pid int, idle bool, err error) {
+	pids, err := ps.children()
 	if err != nil {
 		return 0, false, err
 	}

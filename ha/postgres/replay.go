@@ -127,7 +127,7 @@ func replayMark(data string) string {
 	if err != nil {
 		return ""
 	}
-	pids, err := postmaster.ProcessesIn(dir, serverPrograms()...)
+	pids, err := postmaster.ProcessesAt(data, dir, serverPrograms()...)
 	if err != nil {
 		return ""
 	}

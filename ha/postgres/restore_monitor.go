@@ -20,7 +20,8 @@ import (
 // With restore_command set, recovery does not end until it has asked the archive for more WAL and
 // for the history files of newer timelines, one call at a time. The server waits indefinitely for
 // each call, and exits if the command is killed. A hung archive, which often fails together with
-// the primary, would therefore block all writes.
+// the primary, would therefore block all writes. A restart is the last resort for a call that
+// limitRestore cannot cancel, and for a hanging recovery_end_command.
 
 // errRestoreHangs means that the archive is not responding to a standby that is being promoted.
 var errRestoreHangs = errors.New("restore_command is hanging")
@@ -66,6 +67,6 @@ func (e *Engine) restartWithoutArchive(ctx context.Context, restore *restoreMoni
 		return err
 	}
 	return e.retryWithLimits(ctx, func() error {
-		return e.launch(ctx, pgconf.RoleSettings{Sync: pgconf.GuardNames}, ha.StartStandby, "-c", noArchive)
+		return e.launch(ctx, pgconf.RoleSettings{Sync: pgconf.GuardNames}, ha.StartStandby, "-c", noArchive, "-c", "recovery_end_command=")
 	})
 }

@@ -4,7 +4,6 @@
 package postgres
 
 import (
-	"bytes"
 	"context"
 	"os"
 	"strconv"
@@ -93,11 +92,7 @@ func (h hungSenders) find(senders map[int]string) (hung []client) {
 
 // senders returns the titles of the server's sender processes.
 func (ps *processes) senders() map[int]string {
-	dir, err := os.Stat(ps.cfg.DataDir)
-	if err != nil {
-		return nil
-	}
-	pids, err := postmaster.ProcessesIn(dir, serverPrograms()...)
+	pids, err := ps.children()
 	if err != nil {
 		return nil
 	}
@@ -158,25 +153,21 @@ func (ps *processes) terminateClients(ctx context.Context, clients []client) {
 // shutdown. In a clean shutdown the archiver processes every pending file, so a hung archive blocks
 // the shutdown forever while clients cannot write. The remaining files are archived later, at the
 // next start as primary or by archiveRemaining.
-func (ps *processes) terminateArchiver() {
-	dir, err := os.Stat(ps.cfg.DataDir)
-	if err != nil {
-		return
+//
+// With force, it also kills a command that ignores SIGTERM. It reports whether an archiver was running.
+func (ps *processes) terminateArchiver(force bool) bool {
+	pid := ps.auxiliary("archiver")
+	if pid == 0 {
+		return false
 	}
-	pids, err := postmaster.ProcessesIn(dir, serverPrograms()...)
-	if err != nil {
-		return
+	ps.log.Warn("terminating the archiver, which is delaying the shutdown; the remaining WAL will be archived later", zap.Int("pid", pid))
+	// Signal the process group to include the archive command: every server process is a group
+	// leader.
+	if err := postmaster.Signal(-pid, syscall.SIGTERM); err != nil {
+		ps.log.Warn("cannot terminate the archiver", zap.Error(err))
 	}
-	for _, pid := range pids {
-		title, err := processTitle(pid)
-		if err != nil || !bytes.HasPrefix(title, []byte("postgres:")) || !bytes.Contains(title, []byte("archiver")) {
-			continue
-		}
-		ps.log.Warn("terminating the archiver, which is delaying the shutdown; the remaining WAL will be archived later", zap.Int("pid", pid))
-		// Signal the process group to include the archive command: every server process is a group
-		// leader.
-		if err := postmaster.Signal(-pid, syscall.SIGTERM); err != nil {
-			ps.log.Warn("cannot terminate the archiver", zap.Error(err))
-		}
+	if force {
+		postmaster.KillDescendants(pid)
 	}
+	return true
 }

@@ -88,7 +88,7 @@ func (e *Engine) awaitLogWriters(ctx context.Context) {
 		if err != nil {
 			return false, err
 		}
-		pids, err := postmaster.ProcessesIn(dir, serverPrograms()...)
+		pids, err := postmaster.ProcessesAt(e.cfg.DataDir, dir, serverPrograms()...)
 		return len(pids) == 0, err
 	})
 	if err != nil {

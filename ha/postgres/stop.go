@@ -40,7 +40,7 @@ func (e *Engine) stopWithArchiver(ctx context.Context, how ha.StopMode, archiver
 		return err
 	}
 	var others []client
-	stopped := false
+	stopped, archiverSignaled := false, false
 	var since time.Time
 	standbys := hungSenders{}
 	for sent := 0; ; {
@@ -74,10 +74,14 @@ func (e *Engine) stopWithArchiver(ctx context.Context, how ha.StopMode, archiver
 			others = nil
 		}
 		if how == ha.StopFast && srv.pid != 0 {
+			if time.Since(since) > clientTimeout {
+				e.procs.cancelArchiveCleanup()
+			}
 			hung := standbys.find(e.procs.senders())
 			if time.Since(since) > clientTimeout && e.control.HasShutDown(ctx) {
-				if time.Since(since) > archiverTimeout {
-					e.procs.terminateArchiver()
+				if time.Since(since) > archiverTimeout && e.procs.terminateArchiver(archiverSignaled) {
+					archiverSignaled = true
+					e.archive.Skip()
 				}
 				e.procs.terminateClients(ctx, hung)
 			}

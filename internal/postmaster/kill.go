@@ -13,8 +13,17 @@ import (
 // no standby has, and the publisher never sends them again.
 func Kill(pid int) error {
 	err := Signal(pid, syscall.SIGSTOP) // the process can then neither start a child nor free a child's PID
-	for _, child := range childrenOf(pid) {
+	for _, child := range Children(pid) {
 		_ = Signal(child, syscall.SIGKILL) // a child that runs sudo is not a process of the server
 	}
 	return errors.Join(err, Signal(pid, syscall.SIGKILL))
+}
+
+// KillDescendants kills the children of a process, and all of their descendants.
+func KillDescendants(pid int) {
+	for _, child := range Children(pid) {
+		_ = Signal(child, syscall.SIGSTOP) // as in Kill
+		KillDescendants(child)
+		_ = Signal(child, syscall.SIGKILL)
+	}
 }

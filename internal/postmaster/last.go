@@ -111,7 +111,7 @@ func (s sighting) children(lives bool, programs []string) ([]int, error) {
 	if s.dir == nil {
 		return nil, nil
 	}
-	pids, err := ProcessesIn(s.dir, programs...)
+	pids, err := processesOf(s.pid, s.dir, programs)
 	return slices.DeleteFunc(pids, func(pid int) bool {
 		began, err := startTime(pid)
 		return pid == s.pid || err != nil || !lives && began > s.until

@@ -59,8 +59,8 @@ func programName(pid int) (string, error) {
 
 func procPath(pid int, name string) string { return "/proc/" + strconv.Itoa(pid) + "/" + name }
 
-// childrenOf returns the children of a process's main thread.
-func childrenOf(pid int) (children []int) {
+// Children returns the children of a process's main thread.
+func Children(pid int) (children []int) {
 	parent := strconv.Itoa(pid)
 	text, err := os.ReadFile(procPath(pid, "task/"+parent+"/children"))
 	for field := range strings.FieldsSeq(string(text)) {
@@ -178,6 +178,11 @@ func uptime() uint64 {
 // ProcessesIn returns the processes that run one of the given programs and have dir as their
 // working directory. It returns ErrUnseen if a process might match but cannot be inspected.
 func ProcessesIn(dir os.FileInfo, programs ...string) ([]int, error) {
+	return scan(dir, programs, func(int) bool { return false })
+}
+
+// scan is like ProcessesIn, but ignores a process that cannot be inspected if it is known to be unrelated.
+func scan(dir os.FileInfo, programs []string, unrelated func(pid int) bool) ([]int, error) {
 	entries, err := os.ReadDir("/proc")
 	if err != nil {
 		return nil, err
@@ -193,7 +198,9 @@ func ProcessesIn(dir os.FileInfo, programs ...string) ([]int, error) {
 		case Here:
 			pids = append(pids, pid)
 		case Unseen:
-			doubt = fmt.Errorf("process %d: %w", pid, ErrUnseen)
+			if !unrelated(pid) && Alive(pid) {
+				doubt = fmt.Errorf("process %d: %w", pid, ErrUnseen)
+			}
 		}
 	}
 	return pids, doubt

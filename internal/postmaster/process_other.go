@@ -59,5 +59,16 @@ func WaitThreadGone(context.Context, int, int) error { return nil }
 // SignalThread is supported only on Linux.
 func SignalThread(int, int, syscall.Signal) error { return errors.ErrUnsupported }
 
-// childrenOf returns nothing, because this platform cannot list processes.
-func childrenOf(int) []int { return nil }
+// Children returns nothing, because this platform cannot list processes.
+func Children(int) []int { return nil }
+
+// ScanChildren returns nothing, like Children.
+func ScanChildren(int, ...string) ([]int, error) { return nil, nil }
+
+// ProcessesAt finds no processes on this platform.
+func ProcessesAt(string, os.FileInfo, ...string) ([]int, error) { return nil, nil }
+
+func processesOf(int, os.FileInfo, []string) ([]int, error) { return nil, nil }
+
+// Catches returns false, because this platform does not show signal handlers.
+func Catches(int, syscall.Signal) bool { return false }

@@ -4,7 +4,6 @@
 package postmaster
 
 import (
-	"bytes"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -114,26 +113,11 @@ func workingDir(pid int) (os.FileInfo, error) {
 // if the lock file in that directory contains the server's PID. For a child process, the parent's
 // directory is used.
 func byLockFile(pid int, dir os.FileInfo, programs []string) Place {
-	for {
-		_, rest, err := readStat(pid)
-		if err != nil {
-			return Unseen
-		}
-		parent, err := strconv.Atoi(rest[0])
-		if err != nil {
-			return Unseen
-		}
-		comm, err := os.ReadFile(procPath(parent, "comm"))
-		if err != nil || !slices.Contains(programs, strings.TrimSpace(string(comm))) {
-			break
-		}
-		pid = parent
-	}
-	args, err := os.ReadFile(procPath(pid, "cmdline"))
+	pid, args, err := topProcess(pid, programs)
 	if err != nil {
 		return Unseen
 	}
-	reported := dataDirOf(strings.Split(string(bytes.TrimRight(args, "\x00")), "\x00"))
+	reported := dataDirOf(args)
 	if !filepath.IsAbs(reported) {
 		return Unseen
 	}

@@ -205,7 +205,7 @@ func (h Host) checkNoServer() error {
 	if dir == nil {
 		return nil
 	}
-	switch pids, err := postmaster.ProcessesIn(dir, "postgres", "postmaster", "gaussdb"); {
+	switch pids, err := postmaster.ProcessesAt(h.DataDir, dir, "postgres", "postmaster", "gaussdb"); {
 	case len(pids) > 0:
 		return refuse("a server is running in %s (process %d); stop it first", h.DataDir, pids[0])
 	case err != nil:

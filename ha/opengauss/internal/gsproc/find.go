@@ -55,6 +55,6 @@ func Find(dataDir string) (Server, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, gsdata.ErrFormat) { // the file may be partly written
 		return Server{}, err
 	}
-	others, err := postmaster.ProcessesIn(dir, Program)
+	others, err := postmaster.ProcessesAt(dataDir, dir, Program)
 	return Server{Others: others}, err
 }

@@ -47,6 +47,7 @@ type Archive struct {
 	watchingGaps         atomic.Bool   // set while WatchGaps is running
 	fetches              atomic.Uint32 // counter for naming the files that fetchHistory creates
 	watch                foreignWatch
+	outage               outage
 }
 
 // New returns the archive of a server. It starts no work.

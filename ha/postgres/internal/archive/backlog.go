@@ -37,7 +37,7 @@ func (ar *Archive) Drain(ctx context.Context, a Settings, names []string, end ti
 	}
 	for _, name := range names {
 		if works {
-			if err := ar.storeWithRetries(ctx, a, name, filepath.Join("pg_wal", name), end); err != nil {
+			if err := ar.storeNow(ctx, a, name, filepath.Join("pg_wal", name), end); err != nil {
 				if ctx.Err() != nil {
 					return engine.Ended(ctx, "the archive")
 				}
@@ -123,12 +123,14 @@ func (ar *Archive) FlushBacklog() {
 	}
 	ar.run(func(ctx context.Context) {
 		defer ar.flushing.Store(false)
-		const first, limit = 2 * time.Second, 5 * time.Minute
+		const first, limit, logInterval = 2 * time.Second, 10 * time.Second, 5 * time.Minute
+		var logged time.Time
 		for delay := first; ctx.Err() == nil; delay = min(2*delay, limit) {
 			if len(ar.backlog()) == 0 {
 				return
 			}
-			if err := ar.storeBacklog(ctx); err != nil && ctx.Err() == nil {
+			if err := ar.storeBacklog(ctx); err != nil && ctx.Err() == nil && time.Since(logged) > logInterval {
+				logged = time.Now()
 				ar.log.Warn("WAL files are still waiting to be archived", zap.Int("files", len(ar.backlog())), zap.String("directory", ar.dir.RunPath(backlogDir)), zap.Error(err))
 			}
 			wait.For(ctx, delay)

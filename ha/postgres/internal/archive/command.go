@@ -15,10 +15,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // Settings holds a server's WAL archiving settings.
@@ -98,7 +98,7 @@ func sameFiles(a, b string) (bool, error) {
 // store archives one file. It is not an error if the archive rejects a file that it already has.
 func (ar *Archive) store(ctx context.Context, a Settings, name, path string) error {
 	err := ar.storeFrom(ctx, a, name, path)
-	if err == nil || ctx.Err() != nil {
+	if err == nil || ctx.Err() != nil || ar.Unreachable() {
 		return err
 	}
 	if ready, _ := engine.Exists(ar.dir.StatusFile(name, ".ready")); ready && !filepath.IsAbs(path) {
@@ -116,6 +116,9 @@ func (ar *Archive) store(ctx context.Context, a Settings, name, path string) err
 func (ar *Archive) storeStaged(ctx context.Context, a Settings, name, path string) error {
 	if _, err := os.Stat(ar.dir.Path("pg_wal")); err != nil {
 		return err // the data is being replaced
+	}
+	if state, _ := ar.dir.State(); state != ha.DataPresent { // pg_rewind fails if a file disappears
+		return errors.New("the data is being rewound or replaced")
 	}
 	dir := ar.dir.Path(filepath.Join("pg_wal", "pgsql_tmp.archive-"+name))
 	defer os.RemoveAll(dir)
@@ -156,26 +159,18 @@ func (ar *Archive) storeFrom(ctx context.Context, a Settings, name, path string)
 	return err
 }
 
-// storeWithRetries archives one file. It retries as many times as the server's archiver does, but
-// not past the deadline.
-func (ar *Archive) storeWithRetries(ctx context.Context, a Settings, name, path string, end time.Time) error {
-	const tries, between = 3, time.Second
-	ctx, cancel := context.WithDeadline(ctx, end)
-	defer cancel()
-	for n := 1; ; n++ {
-		err := ar.store(ctx, a, name, path)
-		if err == nil || n == tries || errors.Is(err, context.DeadlineExceeded) {
-			return err
-		}
-		if !wait.For(ctx, between) {
-			return err
-		}
+// storeNow archives one file while a change of role is waiting, unless the deadline has passed. A command that has
+// begun may outlast the deadline, because an interrupted one can leave a partial file in the archive.
+func (ar *Archive) storeNow(ctx context.Context, a Settings, name, path string, end time.Time) error {
+	if time.Now().After(end) {
+		return context.DeadlineExceeded
 	}
+	ctx, cancel := context.WithTimeout(ctx, StoreTimeout)
+	defer cancel()
+	return ar.unlessSkipped(ctx, func() error { return ar.store(ctx, a, name, path) })
 }
 
 // Restores reports whether a restore command can fetch the named file.
 func (ar *Archive) Restores(ctx context.Context, template, name string) bool {
-	got := ar.dir.RunPath("restored")
-	defer os.Remove(got)
-	return ar.shell(ctx, template, name, got) == nil
+	return !ar.Unreachable() && ar.returns(ctx, template, name)
 }

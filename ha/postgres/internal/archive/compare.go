@@ -30,8 +30,12 @@ func (ar *Archive) Compare(ctx context.Context, local *walfile.Log, segments []w
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	for _, s := range slices.Backward(segments) {
-		theirs := ar.fetchSegment(ctx, command, s)
-		if theirs == nil {
+		var theirs *os.File
+		skipped := ar.unlessSkipped(ctx, func() error {
+			theirs = ar.fetchSegment(ctx, command, s)
+			return nil
+		})
+		if skipped != nil || theirs == nil {
 			c.Unconfirmed = append(c.Unconfirmed, s.Name)
 			continue
 		}

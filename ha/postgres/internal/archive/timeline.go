@@ -21,6 +21,8 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
+var errNoResponse = errors.New("restore_command did not return")
+
 // fetchHistory fetches a history file from the archive.
 func (ar *Archive) fetchHistory(ctx context.Context, tli uint32, timeout time.Duration) (text string, found bool, err error) {
 	command, _ := ar.conf.RestoreCommand()
@@ -34,7 +36,7 @@ func (ar *Archive) fetchHistory(ctx context.Context, tli uint32, timeout time.Du
 	defer os.Remove(got)
 	if err := ar.shell(ctx, command, pgdata.HistoryName(tli), got); err != nil {
 		if ctx.Err() != nil {
-			return "", false, fmt.Errorf("restore_command did not return %s within %v", pgdata.HistoryName(tli), timeout)
+			return "", false, fmt.Errorf("%w %s within %v", errNoResponse, pgdata.HistoryName(tli), timeout)
 		}
 		return "", false, nil
 	}
@@ -49,6 +51,17 @@ func (ar *Archive) fetchHistory(ctx context.Context, tli uint32, timeout time.Du
 // for it.
 const fetchTimeout = 3 * time.Second
 
+// fetchHistoryNow is fetchHistory for a start or a promotion.
+func (ar *Archive) fetchHistoryNow(ctx context.Context, tli uint32) (text string, found bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
+	defer cancel()
+	err = ar.unlessSkipped(ctx, func() (err error) {
+		text, found, err = ar.fetchHistory(ctx, tli, fetchTimeout)
+		return err
+	})
+	return text, found, err
+}
+
 // AddHistory writes the history file of the cluster's timeline, if the file is missing and the data
 // can follow that timeline. If the text argument is empty, the file is fetched from the archive.
 func (ar *Archive) AddHistory(ctx context.Context, c pgdata.Control, tli uint32, text string) error {
@@ -58,7 +71,7 @@ func (ar *Archive) AddHistory(ctx context.Context, c pgdata.Control, tli uint32,
 	if text == "" {
 		var found bool
 		var err error
-		if text, found, err = ar.fetchHistory(ctx, tli, fetchTimeout); err != nil {
+		if text, found, err = ar.fetchHistoryNow(ctx, tli); err != nil {
 			ar.log.Warn("cannot fetch the history of the cluster's timeline", zap.Error(err))
 		}
 		if !found || pgdata.IsPlaceholder(text) {
@@ -91,7 +104,7 @@ func (ar *Archive) FreeTimeline(ctx context.Context, tli uint32) (uint32, error)
 			return 0, err
 		}
 		if !taken {
-			if _, taken, err = ar.fetchHistory(ctx, next, fetchTimeout); err != nil {
+			if _, taken, err = ar.fetchHistoryNow(ctx, next); err != nil {
 				ar.log.Warn("cannot check that the new timeline is unused in the archive", zap.Error(err))
 			}
 		}

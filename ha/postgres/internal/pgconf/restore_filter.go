@@ -41,13 +41,33 @@ const BarredFile, BarredAll = "pgsql_tmp.barred-segments", "all"
 // barFilter follows forkFilter, and applies BarredFile.
 const barFilter = `case "%p" in *RECOVERYXLOG) case "$(read -r s 2>/dev/null <` + BarredFile + ` && echo "$s")" in ` + BarredAll + `|*%f*) exit 1;; esac;; esac; `
 
-// unfiltered undoes Filtered, also that of earlier releases, which had only historyFilter.
+// SkipFile is a file in the data directory. While it exists, the server restores no segments.
+const SkipFile = "pgsql_tmp.skip-archive"
+
+// skipFilter follows barFilter, and applies SkipFile. A restore of a backup would end early without the archive.
+const skipFilter = `case "%p" in *RECOVERYXLOG) test -e ` + SkipFile + ` && test ! -e ` + pgdata.RecoverySignal + ` && exit 1;; esac; `
+
+// CancelTrap follows skipFilter. The server exits if its restore_command is killed. After SIGUSR2, the shell
+// reports a missing file instead, as soon as its children have exited.
+const CancelTrap = `trap "exit 1" USR2; `
+
+// The user's command runs in a subshell, which can be killed even if a built-in command or a redirection hangs.
+const subshellBegin, subshellEnd = "( ", " ); exit"
+
+// unfiltered undoes Filtered, also that of earlier releases, which had fewer filters.
 func unfiltered(command string) string {
-	for _, filter := range []string{historyFilter, forkFilter, barFilter} {
+	for _, filter := range []string{historyFilter, forkFilter, barFilter, skipFilter} {
 		command = strings.TrimPrefix(command, filter)
+	}
+	command, trapped := strings.CutPrefix(command, CancelTrap)
+	if inner, ends := strings.CutSuffix(command, subshellEnd); trapped && ends && fitsSubshell(inner) {
+		return strings.TrimPrefix(inner, subshellBegin)
 	}
 	return command
 }
+
+// fitsSubshell reports whether text can follow a command, which is not so after a comment.
+func fitsSubshell(command string) bool { return !strings.Contains(command, "#") }
 
 // RestoreSetting is the setting with the command that fetches WAL from the archive.
 const RestoreSetting = "restore_command"
@@ -57,7 +77,10 @@ func Filtered(command string) string {
 	if command == "" {
 		return command
 	}
-	return historyFilter + forkFilter + barFilter + unfiltered(command)
+	if command = unfiltered(command); fitsSubshell(command) {
+		command = subshellBegin + command + subshellEnd
+	}
+	return historyFilter + forkFilter + barFilter + skipFilter + CancelTrap + command
 }
 
 // withFilter returns the text of a configuration file with its restore_command changed to skip
@@ -108,4 +131,14 @@ func (cf *Files) MarkMember(follows bool) error {
 		return err
 	}
 	return nil // if pg_wal is missing, the server itself reports that
+}
+
+// MaySkipArchive reports whether the data is a member's standby with an archive. Unlike a backup that is being
+// restored, it can get its WAL from an upstream.
+func (cf *Files) MaySkipArchive() bool {
+	has := func(name string) bool {
+		_, err := os.Lstat(cf.dir.Path(name))
+		return err == nil
+	}
+	return has(memberMarker) && has(pgdata.StandbySignal) && !has(pgdata.RecoverySignal)
 }

@@ -1,0 +1,111 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"bytes"
+	"context"
+	"os"
+	"strconv"
+	"syscall"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/wait"
+)
+
+// A standby asks the archive before it reads pg_wal or connects to its upstream, and waits indefinitely for the
+// result. The engine cancels a call that takes too long. To the server, the archive then lacks the file.
+
+// watchArchive starts the goroutines that keep an unreachable archive from blocking the server.
+func (e *Engine) watchArchive() {
+	e.archiveWatch.Do(func() {
+		e.tasks.run(e.archive.Probe)
+		e.tasks.run(func(ctx context.Context) {
+			var calls restoreCalls
+			for wait.For(ctx, 200*time.Millisecond) {
+				e.limitRestore(&calls)
+			}
+			if e.archive.Skipped() {
+				e.setSkipFile(false) // no manager may follow that would remove it
+			}
+		})
+	})
+}
+
+// restoreCalls tracks the server's calls of restore_command.
+type restoreCalls struct {
+	startup, shell int       // process IDs; 0 if there is none
+	since          time.Time // when the shell was first seen
+	// timeouts counts the calls that timed out since the standby last streamed. Each doubles the timeout, because
+	// a slow archive may be the only source of the WAL.
+	timeouts int
+}
+
+// limitRestore cancels the current call of restore_command if it has timed out, or if the archive is skipped.
+func (e *Engine) limitRestore(c *restoreCalls) {
+	const maxDoublings = 10
+	if !e.conf.MaySkipArchive() {
+		*c = restoreCalls{}
+		return
+	}
+	if !hasTitle(c.startup, "startup") {
+		if c.startup = e.procs.auxiliary("startup"); c.startup == 0 {
+			return
+		}
+	}
+	if shell := cancelableShell(c.startup); shell != c.shell {
+		c.shell, c.since = shell, time.Now()
+	}
+	if e.local.streaming.Load() || e.archive.Unreachable() {
+		c.timeouts = 0
+	}
+	if timeout := e.archive.CallTimeout() << c.timeouts; c.shell != 0 && time.Since(c.since) > timeout && !e.archive.Skipped() {
+		e.log.Warn("restore_command timed out; continuing without the WAL archive until it responds", zap.Duration("timeout", timeout))
+		c.timeouts = min(c.timeouts+1, maxDoublings)
+		e.archive.Skip()
+	}
+	skipped := e.archive.Skipped()
+	e.setSkipFile(skipped)
+	if skipped && c.shell != 0 && postmaster.Signal(c.shell, syscall.SIGUSR2) == nil {
+		postmaster.KillDescendants(c.shell)
+	}
+	if e.archive.Unreachable() {
+		e.procs.cancelArchiveCleanup()
+	}
+}
+
+// setSkipFile creates or removes pgconf.SkipFile. Errors are ignored, because limitRestore tries again, and
+// cancels each call in the meantime.
+func (e *Engine) setSkipFile(skip bool) {
+	switch exists, _ := engine.Exists(e.dir.Path(pgconf.SkipFile)); {
+	case skip && !exists:
+		_ = e.dir.Write(pgconf.SkipFile, "")
+	case !skip && exists:
+		_ = os.Remove(e.dir.Path(pgconf.SkipFile))
+	}
+}
+
+// cancelableShell returns the child of the startup process that has set pgconf.CancelTrap, or 0.
+func cancelableShell(startup int) int {
+	for _, pid := range postmaster.Children(startup) {
+		args, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cmdline")
+		if err == nil && bytes.Contains(args, []byte(pgconf.CancelTrap)) && postmaster.Catches(pid, syscall.SIGUSR2) {
+			return pid
+		}
+	}
+	return 0
+}
+
+// cancelArchiveCleanup kills a running archive_cleanup_command, which blocks checkpoints and a shutdown. The
+// server only logs that, and runs the command again after the next restartpoint.
+func (ps *processes) cancelArchiveCleanup() {
+	if pid := ps.auxiliary("checkpointer"); pid != 0 {
+		postmaster.KillDescendants(pid)
+	}
+}
