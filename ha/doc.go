@@ -101,9 +101,10 @@
 // # Assumptions
 //
 //   - The store is linearizable and never expires a lease early.
-//   - The clock rates of the members and the store differ by at most one percent. Offsets
-//     and jumps do not matter. Wall clocks determine when pauses, downtimes and schedules
-//     begin and end, and do not affect safety.
+//   - The clock rates of the members and the store differ by at most one percent. Wall clocks
+//     do not decide which member may write. They time pauses, downtimes and schedules. They also
+//     decide whether a rejoin may discard commits that no shared record orders, as after a forced
+//     failover; writes within the offset between the hosts' clocks can then be discarded.
 //   - A server stops within Margin, or the operating system kills it within Margin.
 //   - The manager runs as long as its server is writable. A killed or frozen manager cannot stop its
 //     server when the lease expires; only a watchdog closes that gap ([Config].Watchdog, package

@@ -137,7 +137,7 @@ const (
 )
 
 // WALSaving configures where a [WALSaver] saves WAL, and how much. The disk space used is at most
-// MaxSize multiplied by the Keep field.
+// MaxSize multiplied by Keep + 2: one more set is being written, and one holds WAL that could not be compared.
 type WALSaving struct {
 	// Dir is an absolute path outside the data directory. Default: saved-wal in the run directory.
 	Dir string
