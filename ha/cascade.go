@@ -16,7 +16,7 @@ import (
 
 // Cascade standbys (Tags.Cascade) receive WAL from another standby, which relieves the primary.
 // They confirm no writes, have no vote in elections, and are promoted only if that is explicitly
-// allowed. Rules C1 to C6 in docs/internals/safety.md#safeguards apply. This file determines which members are
+// allowed. Rules C1 to C6 in docs/internals/safeguards.md apply. This file determines which members are
 // cascade standbys and chooses their parents; cascade_parent.go applies the choice.
 
 // countsOn reports whether the cluster may still need the member's data. This is true for the last

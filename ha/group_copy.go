@@ -15,7 +15,7 @@ import (
 )
 
 // This file replaces a member's complete database with a copy while the group is in normal mode
-// (docs/internals/safety.md#copying-a-follower-that-has-data-g8). Discarding the data is risky: the
+// (docs/internals/dcf-proof.md#copying-a-follower-that-has-data-g8). Discarding the data is risky: the
 // member may hold one of only two copies of a write, from a leader whose election is not yet
 // recorded in the store. The member therefore polls the others twice, and each answers with an
 // observation that began after the poll. During the first poll its server is still running, and a

@@ -10,7 +10,7 @@ import (
 	"github.com/gausskit/gausskit/internal/cause"
 )
 
-// With DCF, the database elects its leader (docs/internals/safety.md#the-guarantee). A manager never makes
+// With DCF, the database elects its leader (docs/internals/dcf-proof.md#the-guarantee). A manager never makes
 // its server writable or read-only, except when an operator lets one survivor of a lost majority run
 // alone; see group_minority.go.
 

@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/internal/cause"
 )
 
-// Recovery from a lost majority (docs/internals/safety.md#the-guarantee). The database has no safeguard
+// Recovery from a lost majority (docs/internals/dcf-proof.md#the-guarantee). The database has no safeguard
 // for this recovery, so the Minority record enforces these rules:
 //
 //   - G1: there is one record, and it names one survivor.

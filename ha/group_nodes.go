@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha/internal/planner"
 )
 
-// Membership changes of a group (docs/internals/safety.md#the-guarantee). The leader's manager adds and removes
+// Membership changes of a group (docs/internals/dcf-proof.md#the-guarantee). The leader's manager adds and removes
 // nodes, a member's own manager requests its role change, and the leader's manager reports the
 // result. Each compares the current state with the goal, so restarted managers resume where the
 // last ones left off. Before a manager sends a request to the group, it records the attempt in the

@@ -21,9 +21,9 @@ import (
 	"github.com/gausskit/gausskit/internal/remedy"
 )
 
-// TestManualDescribesEachAdminMethod checks that docs/sdk/manager.md describes each method of Admin.
+// TestManualDescribesEachAdminMethod checks that docs/sdk/admin.md describes each method of Admin.
 func TestManualDescribesEachAdminMethod(t *testing.T) {
-	text, err := os.ReadFile("../docs/sdk/manager.md")
+	text, err := os.ReadFile("../docs/sdk/admin.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +31,7 @@ func TestManualDescribesEachAdminMethod(t *testing.T) {
 	orders := reflect.TypeFor[*ha.Admin]()
 	for i := range orders.NumMethod() {
 		if name := orders.Method(i).Name; !regexp.MustCompile(`\b`+name+`\(`).MatchString(page) && !strings.Contains(page, "`"+name+"`") {
-			t.Errorf("docs/sdk/manager.md does not have Admin.%s: add a row, and describe its effect, refusals and risk in docs/operate/operations.md", name)
+			t.Errorf("docs/sdk/admin.md does not have Admin.%s: add a row, and describe its effect, refusals and risk on the page of its task", name)
 		}
 	}
 }

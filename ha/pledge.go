@@ -10,7 +10,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Fail-safe mode (Settings.FailSafe, docs/internals/safety.md#pledges): in lease mode, a primary that cannot
+// Fail-safe mode (Settings.FailSafe, docs/internals/lease-proof.md#pledges): in lease mode, a primary that cannot
 // renew its lease keeps running as long as every electable member pledges not to become primary.
 //
 // E1: the primary measures a pledge's duration from the moment that it sent the request. It needs a

@@ -14,14 +14,14 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// TestManualListsEachRecord checks that the list of records in docs/internals/architecture.md matches the records that
+// TestManualListsEachRecord checks that the list of records in docs/internals/records.md matches the records that
 // a cluster keeps in the store.
 func TestManualListsEachRecord(t *testing.T) {
-	page, err := os.ReadFile("../docs/internals/architecture.md")
+	page, err := os.ReadFile("../docs/internals/records.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, text, _ := strings.Cut(string(page), "\n## Records in the store\n")
+	_, text, _ := strings.Cut(string(page), "# Records in the store\n")
 	text, _, _ = strings.Cut(text, "\n## ")
 	keys := ha.KeysOf("orders")
 	var all dcs.Snapshot

@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha/internal/enums"
 )
 
-// Shadow mode (docs/internals/safety.md#shadow-mode-and-take-over): managers run alongside another HA
+// Shadow mode (docs/internals/safeguards.md#shadow-mode-and-take-over): managers run alongside another HA
 // tool, observe, and report what they would do, but do not act until Admin.TakeOver.
 
 // WouldKind is a kind of action that a manager in shadow mode would take.

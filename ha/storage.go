@@ -91,7 +91,7 @@ type StorageMemory struct {
 	Barren bool `json:"barren,omitempty"`
 }
 
-// On shared storage (docs/opengauss/shared-storage.md#why-it-is-safe), the member that owns the database's
+// On shared storage (docs/internals/storage-proof.md), the member that owns the database's
 // lock becomes the primary. A manager registers and deregisters its member, and reassigns the lock
 // when the lock's owner is stopped or fenced; see storage_lists.go.
 

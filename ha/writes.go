@@ -12,7 +12,7 @@ import (
 )
 
 // This file decides which member reports that it takes writes (W3,
-// docs/internals/safety.md#one-member-takes-writes).
+// docs/internals/routing-proof.md).
 
 // WritesUntil returns the deadline until which a member may advertise that it accepts writes, based
 // on what its node knows now. If the deadline is in the past, the member must not do so. At any

@@ -43,7 +43,7 @@ func (p *program) proxyCommand() *cobra.Command {
 		Long: "Forward TCP connections on the write port to the current primary, and those on the read port to the standbys.\n" +
 			"The proxy closes connections to a former primary, and holds new ones until there is a primary.\n\n" +
 			"List every member as HOST[:PORT][=MANAGER]. PORT is the database's port (default 5432), and MANAGER is the HTTP\n" +
-			"address of the member's manager (default HOST:8008). docs/deploy/applications.md#the-proxy is the manual.",
+			"address of the member's manager (default HOST:8008). docs/deploy/proxy.md is the manual.",
 		Example: "  gausskit proxy db1 db2 db3\n  gausskit proxy --write :5000 --read :5001 --max-lag 16MB db1:5433=db1:8009 db2 db3",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := o.complete(args); err != nil {

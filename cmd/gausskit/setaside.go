@@ -67,7 +67,7 @@ func (p *program) setAsideCommand() *cobra.Command {
 // setAsideResult says what was done, and what remains to be done before the member is started.
 func setAsideResult(cfg *member.Config, done member.SetAsidePlan, undo string) string {
 	if undo != "" {
-		return fmt.Sprintf("brought back the files of %s\nDo the same on every host, remove setup.restore from the member files, and start the members; see docs/operate/backup.md#undo-a-restore-in-place.\n", cfg.Name)
+		return fmt.Sprintf("brought back the files of %s\nDo the same on every host, remove setup.restore from the member files, and start the members; see docs/operate/point-in-time-recovery.md#undo-a-restore-in-place.\n", cfg.Name)
 	}
 	text := fmt.Sprintf("set aside the files of %s; gausskit set-aside --undo %s brings them back\n", cfg.Name, done.ID)
 	if len(done.Steps) == 0 {

@@ -302,7 +302,7 @@ func checkAcquire(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 	}
 	if (c.Reign.Promoted || c.Reign.Loss.Kind == ha.LossSafe) && promised[c.Reign.Holder] {
 		// The old primary's own promise is enough, because only its synchronous set can be active, even
-		// if its promotion was interrupted. See docs/internals/safety.md#no-acknowledged-write-is-lost.
+		// if its promotion was interrupted. See docs/internals/durability-proof.md#no-acknowledged-write-is-lost.
 		return nil
 	}
 	for _, r := range c.Rules {

@@ -39,7 +39,7 @@ func RuleOf(err error) (Rule, bool) {
 	return rules[i], true
 }
 
-// rules lists all rules, and is used to generate the table in docs/internals/safety.md#the-rules. Numbered
+// rules lists all rules, and is used to generate the table in docs/reference/rules.md. Numbered
 // rules such as R1 come first, grouped by topic, followed by named rules such as "tags".
 var rules = [...]Rule{ // read-only
 	// Rules that ensure a single writable server.
@@ -104,7 +104,7 @@ var rules = [...]Rule{ // read-only
 	{"G4", "until a majority has all WAL, every acknowledged write must reach the member in minority mode, and the group does not return to normal mode"},
 	{"G5", "the minority record is deleted only when no server has to be kept stopped any longer"},
 	{"G6", "only the member that claimed the creation of the database creates the group, and only while it has the sole copy of the data; no other existing copy of that database is overwritten"},
-	{"G7", "a change to the group's nodes is first recorded and then requested by the responsible member; it leaves a majority connected to the leader, and its result is reported correctly; a server runs only while its node is in the group"},
+	{"G7", "a change of nodes is recorded, then requested by the responsible member; it leaves a majority connected to the leader, and is reported correctly; a server runs only while its node is in the group"},
 	{"G8", "a member's intact data is replaced only after its server has stopped and other members that form a majority have then confirmed that they follow the leader"},
 	{"G9", "a former leader of the group never acknowledges a write that is missing on a later leader"},
 	{"G10", "everything that a server has applied is in the WAL of every later leader"},
@@ -121,7 +121,7 @@ var rules = [...]Rule{ // read-only
 
 	// Standby clusters.
 	{"F1", "no server of a standby cluster is made writable, or left writable"},
-	{"F2", "a cluster starts or stops following another cluster only on request; the change is made in the transaction that records the end of its WAL or gives the main standby the next term (on shared storage, the transaction that empties the member list); unless forced, the cluster keeps following while a source server accepts writes"},
+	{"F2", "following starts or stops only on request, in the transaction that records the WAL's end, gives the main standby the next term, or empties the shared storage's member list; unless forced, it continues while a source server accepts writes"},
 	{"F3", "a cluster stops following another only when it has all required WAL, unless the request is forced"},
 	{"F4", "only the main standby replicates directly from the other cluster"},
 	{"F5", "intact data is rewound or replaced only while the source cluster has a primary"},

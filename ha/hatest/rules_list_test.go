@@ -204,16 +204,20 @@ func TestRulesOfTheSafetyProofsAreListed(t *testing.T) {
 	for _, r := range hatest.Rules() {
 		codes[r.Code] = true
 	}
-	pages, named := []string{"internals/safety", "opengauss/dcf", "opengauss/shared-storage", "operate/second-site"}, 0
-	for _, page := range pages {
-		text, err := os.ReadFile("../../docs/" + page + ".md")
+	pages, err := filepath.Glob("../../docs/internals/*-proof.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	named := 0
+	for _, page := range append(pages, "../../docs/internals/safety.md", "../../docs/internals/safeguards.md", "../../docs/reference/rules.md") {
+		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, code := range regexp.MustCompile(`\b[B-Z][0-9]+\b`).FindAllString(string(text), -1) { // skip codes that start with A, which denote assumptions
 			named++
 			if !codes[code] {
-				t.Errorf("docs/%s.md names %s, which is no rule", page, code)
+				t.Errorf("%s names %s, which is no rule", page, code)
 			}
 		}
 	}

@@ -58,11 +58,11 @@ func decidedIn(t *testing.T) map[string][]string {
 	return where
 }
 
-// TestManualListsEachRule checks that the table in docs/internals/safety.md matches [hatest.Rules]. The -update flag
+// TestManualListsEachRule checks that the table in docs/reference/rules.md matches [hatest.Rules]. The -update flag
 // rewrites the table. The table lists at most three files per rule, and adding a planted bug does
 // not require an update.
 func TestManualListsEachRule(t *testing.T) {
-	const page, begin, end, most = "../../docs/internals/safety.md", "<!-- rules:begin -->\n", "<!-- rules:end -->", 3
+	const page, begin, end, most = "../../docs/reference/rules.md", "<!-- rules:begin -->\n", "<!-- rules:end -->", 3
 	text, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)

@@ -38,9 +38,9 @@ func checkGauss(t *testing.T, dataDir, password, more string) (c Config, refusal
 }
 
 // TestOpenGaussParameters checks the validation of openGauss parameters. It also checks that
-// docs/opengauss/setup.md names each parameter.
+// docs/opengauss/opengauss-parameters.md names each parameter.
 func TestOpenGaussParameters(t *testing.T) {
-	page, err := os.ReadFile("../../docs/opengauss/setup.md")
+	page, err := os.ReadFile("../../docs/opengauss/opengauss-parameters.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -102,8 +102,8 @@ const (
 	runPage  = "../../docs/deploy/run-a-member.md"
 )
 
-// TestManualMatchesTheMemberFile verifies that the table of keys, the complete file and the unit
-// file in the manual match the code.
+// TestManualMatchesTheMemberFile verifies that the table of keys and the complete file
+// in the manual match the code.
 func TestManualMatchesTheMemberFile(t *testing.T) {
 	comments := map[string]string{}
 	for _, pattern := range []string{"config.go", "disk.go", "backup.go", "backup_verify.go", "../record_member.go", "../follow_source.go"} {
@@ -128,20 +128,14 @@ func TestManualMatchesTheMemberFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	unit, err := os.ReadFile("../../packaging/systemd/gausskit-member.service")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, unitText, _ := strings.Cut(string(unit), "\n\n")
 	block(t, filePage, "keys", table.String())
 	block(t, filePage, "complete", "```yaml\n"+string(complete)+"```\n")
-	block(t, runPage, "unit", "```ini\n"+unitText+"```\n")
 }
 
 // TestExamplesOnPage verifies that every YAML example parses. An example may omit required keys.
 func TestExamplesOnPage(t *testing.T) {
 	var text []byte
-	for _, page := range []string{filePage, runPage} {
+	for _, page := range []string{filePage, runPage, "../../docs/deploy/security.md"} {
 		content, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)

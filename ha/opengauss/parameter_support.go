@@ -15,7 +15,7 @@ import (
 )
 
 // This file validates the parameters that affect replication, redo, connections and WAL retention.
-// The table in docs/opengauss/setup.md lists them.
+// The table in docs/opengauss/opengauss-parameters.md lists them.
 
 // givenParameters reads the values of Config.Parameters as the server does.
 type givenParameters map[string]string

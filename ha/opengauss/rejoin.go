@@ -98,7 +98,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 // entries that no majority had, so without a copy the server is simply started. If a copy is
 // requested, the server is not started first, because it could vote in elections with its old log.
 // The caller must have checked the database's identity (ha never requests a copy over another
-// database's data, docs/internals/safety.md#whose-data-it-is).
+// database's data, docs/internals/safeguards.md#whose-data-it-is).
 func (e *Engine) rejoinGroup(ctx context.Context, spec ha.RejoinSpec) error {
 	if spec.Copy {
 		return e.copy(ctx, spec, errors.New("a copy was requested"))

@@ -16,7 +16,7 @@ var advice = [...][2]string{ // read-only
 	{"postgresql.create_replica_methods postgresql.create_replica_method postgresql.basebackup", "new members use pg_basebackup with gausskit's options, unless you set server.copy"},
 	{"postgresql.pg_ident", "the maps stay in pg_ident.conf and keep working; from now on, change them in that file"},
 	{"postgresql.custom_conf", "postgresql.conf keeps including this file"},
-	{"slots", "existing slots stay; list the physical ones in the parameter gausskit.permanent_slots, and see docs/operate/replication.md#logical-replication-and-permanent-slots for logical ones"},
+	{"slots", "existing slots stay; list the physical ones in the parameter gausskit.permanent_slots, and see docs/operate/logical-replication.md for logical ones"},
 	{"maximum_lag_on_syncnode", "settings.maxLag also limits the lag of synchronous standbys"},
 	{"primary_stop_timeout master_stop_timeout", "settings.stopLimit limits the shutdown of a primary"},
 	{"restapi.authentication restapi.auth restapi.allowlist restapi.allowlist_include_members", "operations over HTTP are disabled until you add a token or a certificate to http.clients"},

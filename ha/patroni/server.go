@@ -33,7 +33,7 @@ func (c *converter) server() {
 	for _, place := range [][2]string{{"postgresql.config_dir", ""}, {parameters + "hba_file", "pg_hba.conf"}, {parameters + "ident_file", "pg_ident.conf"}} {
 		path := c.text(place[0])
 		if path != "" && path != place[1] && filepath.Clean(path) != filepath.Join(cfg.DataDir, place[1]) {
-			c.fail(place[0], "gausskit needs the server's configuration files in the data directory; see docs/deploy/migrate.md#before-you-start")
+			c.fail(place[0], "gausskit needs the server's configuration files in the data directory; see docs/deploy/migrate-patroni.md#before-you-start")
 		}
 	}
 	s.Superuser = c.text("postgresql.authentication.superuser.username")

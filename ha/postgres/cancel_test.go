@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestInterruptedWaitForStandbys verifies two claims in docs/start/modes.md about a commit that waits for
+// TestInterruptedWaitForStandbys verifies two claims in docs/start/data-loss.md about a commit that waits for
 // standbys. statement_timeout does not end the wait, and a canceled commit returns as if a standby
 // had confirmed it.
 func TestInterruptedWaitForStandbys(t *testing.T) {

@@ -173,13 +173,13 @@ func TestWaitLimit(t *testing.T) {
 
 func TestPageListsTheMetrics(t *testing.T) {
 	l := newLab(t, proxy.Config{})
-	page, err := os.ReadFile("../../docs/deploy/applications.md")
+	page, err := os.ReadFile("../../docs/deploy/proxy.md")
 	l.must(err)
 	families, err := l.registry.Gather()
 	l.must(err)
 	for _, f := range families {
 		if !bytes.Contains(page, []byte("`"+f.GetName()+"`")) {
-			t.Errorf("docs/deploy/applications.md lacks %s", f.GetName())
+			t.Errorf("docs/deploy/proxy.md lacks %s", f.GetName())
 		}
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
-var update = flag.Bool("update", false, "rewrite the tables of docs/monitor/discover.md")
+var update = flag.Bool("update", false, "rewrite the tables of docs/reference/problems.md")
 
 // edit changes members of a snapshot.
 type edit func(Snapshot)
@@ -225,7 +225,7 @@ func TestEvidenceUnderCM(t *testing.T) {
 }
 
 func TestManualListsEachProblem(t *testing.T) {
-	const path, start, end = "../../docs/monitor/discover.md", "## Codes\n", "\nThese codes have no counterpart"
+	const path, start, end = "../../docs/reference/problems.md", "## Codes\n", "\nThese codes have no counterpart"
 	var b strings.Builder
 	for _, severity := range []Severity{Critical, Warning, Notice} {
 		fmt.Fprintf(&b, "\n### %s\n\n| code | condition | advice |\n|---|---|---|\n", strings.ToUpper(string(severity[:1]))+string(severity[1:]))

@@ -58,7 +58,7 @@ func compareMembers(r *Record, c *ha.Cluster, answers []check) error {
 	}
 	if len(r.Copies) > 0 && caughtUp(c, *r, 0) < c.Settings.Durability.K {
 		return refuse("writes would be blocked during a full copy, because the primary has data checksums and these standbys have none: %s; "+
-			"enable checksums there first, or switch over to one of them (see docs/operate/upgrade-database.md#members-that-differ)", strings.Join(names, ", "))
+			"enable checksums there first, or switch over to one of them (see docs/troubleshoot/upgrade-failures.md#members-that-differ)", strings.Join(names, ", "))
 	}
 	return nil
 }

@@ -98,7 +98,7 @@ func (l *lab) sameServers(before string) {
 	}
 }
 
-const migration = "deploy/migrate.md"
+const migration = "deploy/migrate-cm.md"
 
 // block returns the indented code block of a manual page that starts with begin, with the lab's addresses.
 func (l *lab) block(page, begin string) string {
@@ -115,7 +115,7 @@ func (l *lab) step(begin string, hosts ...*host) {
 // startShadows writes the member files as the manual says, and starts the managers in shadow mode.
 func (l *lab) startShadows() {
 	l.Helper()
-	example := l.block("opengauss/setup.md", "cluster: orders\n   name: dn_6001")
+	example := l.block("opengauss/opengauss-adopt.md", "cluster: orders\n   name: dn_6001")
 	example = regexp.MustCompile(`listen: \S+`).ReplaceAllString(example, `listen: "*"`)
 	store := regexp.MustCompile(`store: .*`)
 	for _, h := range l.hosts {

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// restoreKeys returns the keys that fetch the newest backup and its WAL; see docs/operate/backup.md#other-tools.
+// restoreKeys returns the keys that fetch the newest backup and its WAL; see docs/operate/backup-tools.md.
 func (c *cluster) restoreKeys() string {
 	return fmt.Sprintf(`run: [/bin/cp, -a, %s/base/., .], walCommand: 'cp %[1]s/%%f %%p'`, c.archive)
 }
@@ -126,7 +126,7 @@ func (c *cluster) removeWhatWasSetAside(h *host) {
 	}
 }
 
-// giveOwnArchive follows docs/operate/backup.md#give-the-new-cluster-its-own-archive.
+// giveOwnArchive follows docs/operate/restore.md#give-the-new-cluster-its-own-archive.
 func (c *cluster) giveOwnArchive() {
 	id, err := os.ReadFile(filepath.Join(c.primary().Data, "gausskit.restored"))
 	c.Must(err)

@@ -34,7 +34,7 @@ func rollingUpgrade(c *cluster) {
 	}
 }
 
-// changeAddress moves a standby with its disk to another address; see docs/deploy/store.md#add-and-remove-members.
+// changeAddress moves a standby with its disk to another address; see docs/operate/members.md.
 func changeAddress(c *cluster) {
 	c.primaryStaysInQuorumMode()
 	old, moved := c.others(c.primary())[0], c.freeHost()
@@ -54,14 +54,14 @@ func changeAddress(c *cluster) {
 	c.awaitStoreNodes()
 }
 
-// changeStoreSecret follows docs/deploy/store.md#security.
+// changeStoreSecret follows docs/deploy/security.md#the-embedded-stores-certificates.
 func changeStoreSecret(c *cluster) {
 	c.primaryStaysInQuorumMode()
 	c.WriteFile(c.Path("store-secret"), fmt.Sprint("the secret of the store, number ", c.played), 0o600)
 	c.restartManagers()
 }
 
-// requireCertificates follows docs/deploy/run-a-member.md#require-tls-between-members. The members have their certificates already.
+// requireCertificates follows docs/deploy/security.md#require-tls-between-members. The members have their certificates already.
 // The switchover makes all of them connect under the new rule.
 func requireCertificates(c *cluster) {
 	c.primaryStaysInQuorumMode()
@@ -71,7 +71,7 @@ func requireCertificates(c *cluster) {
 	switchover(c)
 }
 
-// renewCertificates follows docs/deploy/run-a-member.md#renew-certificates-and-secrets.
+// renewCertificates follows docs/deploy/rotate-secrets.md.
 func renewCertificates(c *cluster) {
 	c.primaryStays()
 	serial := c.tls.Renew(c)

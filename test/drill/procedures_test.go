@@ -31,7 +31,7 @@ func isStoreNode(pid int) bool {
 // primaryLast returns the standbys in random order, followed by the primary.
 func (c *cluster) primaryLast() []*host { return append(c.others(c.primary()), c.primary()) }
 
-// moveStore follows docs/deploy/store.md#move-from-or-to-an-external-etcd.
+// moveStore follows docs/operate/move-store.md#move-to-or-from-the-embedded-store.
 func moveStore(c *cluster) {
 	c.request("pause", "--reason", "moving to another etcd")
 	c.primaryStaysInQuorumMode()
@@ -65,7 +65,7 @@ func (c *cluster) awaitManager(h *host) {
 	})
 }
 
-// recoverStore loses both standbys for good, and follows docs/deploy/store.md#the-majority-is-lost.
+// recoverStore loses both standbys for good, and follows docs/troubleshoot/store-majority.md.
 func recoverStore(c *cluster) {
 	survivor, lost := c.primary(), c.others(c.primary())
 	args := []string{"store", "recover"}
@@ -112,7 +112,7 @@ func recoverStore(c *cluster) {
 }
 
 // replaceHost loses a host for good, removes its member, and adds a member with another name and address. See
-// docs/deploy/store.md#add-and-remove-members.
+// docs/operate/members.md.
 func replaceHost(c *cluster) {
 	old, fresh := c.others(nil)[0], c.freeHost()
 	c.powerOff(old)

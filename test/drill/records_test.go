@@ -171,7 +171,7 @@ func createEmptyDatabaseInNewStore(c *cluster) {
 	c.removeWhatWasSetAside(fresh)
 }
 
-// startOver follows docs/troubleshoot/store-recovery.md#start-over, and keeps the primary's data.
+// startOver follows docs/operate/start-over.md#start-over, and keeps the primary's data.
 func startOver(c *cluster) {
 	primary := c.primary()
 	for _, h := range c.primaryLast() {

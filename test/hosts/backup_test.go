@@ -21,7 +21,8 @@ import (
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
-const backupManual = "operate/backup.md"
+// backupManual lists the pages about backups, in the order in which examples are looked up.
+const backupManual = "operate/backup.md operate/restore.md operate/point-in-time-recovery.md operate/backup-tools.md opengauss/opengauss-backup.md"
 
 // addKeys merges the sections of a YAML example into the member files.
 func (n *newcomer) addKeys(example string) {

@@ -42,15 +42,18 @@ func newNewcomer(t *testing.T, account string) *newcomer {
 	return &newcomer{lab: l}
 }
 
-// example returns the first code block of a page that contains the given text.
-func (n *newcomer) example(page, with string) string {
+// example returns the first block of commands or configuration that contains the given text. Several
+// pages are separated by spaces.
+func (n *newcomer) example(pages, with string) string {
 	n.Helper()
-	for _, block := range regexp.MustCompile("(?s)```\\w+\n(.*?)```").FindAllStringSubmatch(fixture.Page(n, page), -1) {
-		if strings.Contains(block[1], with) {
-			return block[1]
+	for page := range strings.FieldsSeq(pages) {
+		for _, block := range regexp.MustCompile("(?s)```(?:sh|yaml|ini)\n(.*?)```").FindAllStringSubmatch(fixture.Page(n, page), -1) {
+			if strings.Contains(block[1], with) {
+				return block[1]
+			}
 		}
 	}
-	n.Fatalf("docs/%s has no block with %q", page, with)
+	n.Fatalf("no block in %s has %q", pages, with)
 	return ""
 }
 

@@ -24,7 +24,7 @@ import (
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
-const logicalPage = "operate/replication.md"
+const logicalPage = "operate/logical-replication.md"
 
 func (l *lab) logicalSQL(begin string) string {
 	return strings.TrimSuffix(l.block(logicalPage, begin), ";\n")
@@ -102,7 +102,7 @@ func (l *lab) failWithUnreplicatedRow(primary *host) {
 	}
 }
 
-// TestLogicalSubscriber follows docs/operate/replication.md through three failovers and two switchovers.
+// TestLogicalSubscriber follows docs/operate/logical-replication.md through three failovers and two switchovers.
 func TestLogicalSubscriber(t *testing.T) {
 	if bin, err := postgres.FindBinaries(t.Context()); err != nil || bin.Major < 17 {
 		longtest.NeedsNewer(t, "standbys synchronize logical slots from PostgreSQL 17 on; see make newest")
@@ -114,7 +114,7 @@ func TestLogicalSubscriber(t *testing.T) {
 	l.create("{name: app, ", "{name: app, options: [login, superuser], ")
 	l.Expect(l.Hosts[0], 3, "requires wal_level = logical", "edit-config", "--yes", "-p", "sync_replication_slots=on")
 	l.runBlock(logicalPage, "gausskit edit-config -p wal_level")
-	l.runBlock(logicalPage, "gausskit edit-config -p gausskit.permanent_slots")
+	l.runBlock("operate/replication.md", "gausskit edit-config -p gausskit.permanent_slots")
 	subscriber := l.startSubscriber()
 	l.execOnce(l.conn, l.logicalSQL("CREATE ROLE"))
 	l.execOnce(subscriber, "CREATE TABLE "+table+" (n bigint PRIMARY KEY)")
@@ -162,7 +162,7 @@ func TestLogicalSubscriber(t *testing.T) {
 	l.AwaitOutput(former, 7, "plain (missing on", "status", "--check")
 }
 
-// TestLogicalSlotOfOpenGauss follows the section of docs/operate/replication.md about openGauss.
+// TestLogicalSlotOfOpenGauss follows the section of docs/operate/logical-replication.md about openGauss.
 func TestLogicalSlotOfOpenGauss(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(os.Getenv("GAUSSHOME"), "lib/postgresql/mppdb_decoding.so")); err != nil {
 		t.Skip("GAUSSHOME has no server with the mppdb_decoding plugin")

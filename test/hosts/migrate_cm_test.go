@@ -18,7 +18,7 @@ import (
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
-// TestMigrationFromCM follows docs/deploy/migrate.md on real openGauss servers. The test takes the place of
+// TestMigrationFromCM follows docs/deploy/migrate-cm.md on real openGauss servers. The test takes the place of
 // OM and CM: it starts the servers with gs_ctl, and locks each standby to the primary as CM does.
 // One standby keeps its application_name, and the other is named after its host.
 func TestMigrationFromCM(t *testing.T) {
@@ -57,7 +57,7 @@ func TestMigrationFromCM(t *testing.T) {
 	}
 
 	app.Gaps.Mark()
-	m.execute(m.step("gausskit take-over cm"), primary)
+	m.execute(fixture.Step(m, "deploy/migrate-cm.md", "gausskit take-over cm"), primary)
 	m.holds("count(*) = 1 FROM pg_stat_replication WHERE application_name LIKE '%[_member_db3.example.com]' AND sync_state = 'Quorum'")
 	m.AwaitOutput(primary, 0, "", "switchover", renamed.Name, "--dry-run")
 	app.Verify("the take-over")
@@ -100,7 +100,7 @@ func (m *migration) configureAsOM(i int, h *host, home string) {
 		"data/pg_hba.conf":     "\nhost all omm 10.77.0.0/30 trust\nhost orders app 10.77.0.254/32 sha256\n",
 		"member.yaml": fmt.Sprintf("cluster: orders\nname: %s\nengine: opengauss\naddress: %s:5432\ndataDir: %s/data\nstore: {endpoints: [10.77.0.1:2379]}\n"+
 			"server: {programs: %s}\nhttp: {listen: %q}\nreplication: {password: Between-members-1, peers: %s}\n%s\n",
-			h.Name, h.Addr, h.Dir, home, managerPort, fixture.Peers(m.Others(h)), m.step("shadow: true")),
+			h.Name, h.Addr, h.Dir, home, managerPort, fixture.Peers(m.Others(h)), fixture.Step(m, "deploy/migrate-cm.md", "shadow: true")),
 	} {
 		path := filepath.Join(h.Dir, name)
 		old, _ := os.ReadFile(path) // the member file does not exist yet

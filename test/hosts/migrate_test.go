@@ -32,7 +32,7 @@ const patroniPort, managerPort = ":8008", ":8009"
 
 const exitRefusedCode = 3
 
-// migration runs the commands of docs/deploy/migrate.md. host.Dir takes the place of the directories in /etc.
+// migration runs the commands of docs/deploy/migrate-patroni.md. host.Dir takes the place of the directories in /etc.
 type migration struct {
 	*lab
 	osUser     string
@@ -40,7 +40,9 @@ type migration struct {
 	daemons    map[*host]*fixture.Process // Patroni
 }
 
-func (m *migration) step(begin string) string { return fixture.Step(m, "deploy/migrate.md", begin) }
+func (m *migration) step(begin string) string {
+	return fixture.Step(m, "deploy/migrate-patroni.md", begin)
+}
 
 // shell returns a command that runs on a host as the database's user.
 func (m *migration) shell(h *host, line string) *exec.Cmd {
@@ -231,7 +233,7 @@ func (m *migration) startPatroni(options string, edits ...string) {
 	m.startWriter(m.Hosts...)
 }
 
-// TestMigrationFromPatroni follows docs/deploy/migrate.md from Patroni to gausskit, back, and to gausskit again. Each tool
+// TestMigrationFromPatroni follows docs/deploy/migrate-patroni.md from Patroni to gausskit, back, and to gausskit again. Each tool
 // changes the primary while it is in charge.
 func TestMigrationFromPatroni(t *testing.T) {
 	fixture.Programs(t, "patroni")
@@ -269,7 +271,7 @@ func TestMigrationFromPatroni(t *testing.T) {
 }
 
 // TestMigrationFromConfigDir starts with the configuration files outside the data directory, as on
-// Debian, and moves them as docs/deploy/migrate.md says.
+// Debian, and moves them as docs/deploy/migrate-patroni.md says.
 func TestMigrationFromConfigDir(t *testing.T) {
 	fixture.Programs(t, "patroni")
 	m := newMigration(t, "postgres")

@@ -48,7 +48,7 @@ func (l *lab) background(name string, args ...string) {
 
 // startProxy starts the proxy with the command line shown in the manual.
 func (l *lab) startProxy() {
-	l.background(l.Program, strings.Fields(fixture.Example(l, "deploy/applications.md", "gausskit proxy "))[1:]...)
+	l.background(l.Program, strings.Fields(fixture.Example(l, "deploy/proxy.md", "gausskit proxy "))[1:]...)
 	l.Await("the proxy to listen", func() error {
 		conn, err := net.Dial("tcp", proxyAddress)
 		if err != nil {

@@ -106,7 +106,7 @@ func TestVerifyPgBackRest(t *testing.T) {
 		t.Errorf("the scratch server has archived %s", last)
 	}
 	exported := n.metrics(h)
-	for _, name := range regexp.MustCompile(`gausskit_backup_\w+`).FindAllString(fixture.Page(t, backupManual), -1) {
+	for _, name := range regexp.MustCompile(`gausskit_backup_\w+`).FindAllString(fixture.Page(t, "operate/backup.md"), -1) {
 		if !strings.Contains(exported, "\n"+name+"{") {
 			t.Errorf("the member does not export %s", name)
 		}
@@ -248,7 +248,7 @@ func TestRestoreInPlaceAndUndo(t *testing.T) {
 	n.Stop(syscall.SIGTERM, n.Hosts...)
 	n.Expect(first, 3, ids[0], "set-aside", "--yes", "--undo", "20200101-000000")
 	for i, h := range n.Hosts {
-		n.enter(h, strings.Replace(strings.TrimSpace(n.example(backupManual, "--undo")), "20260314-094500", ids[i], 1)+" --yes")
+		n.enter(h, strings.Replace(strings.TrimSpace(n.example(backupManual, "--undo")), "20261231-141050", ids[i], 1)+" --yes")
 	}
 	n.Boot(n.Hosts...)
 	n.AwaitOutput(first, 0, "", "start", "--yes")

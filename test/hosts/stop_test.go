@@ -48,7 +48,7 @@ func (l *lab) wantNoServer(hosts ...*host) {
 	}
 }
 
-// TestStopAndStartACluster follows docs/operate/operations.md#stop-and-start-a-cluster with the embedded store.
+// TestStopAndStartACluster follows docs/operate/stop-start.md with the embedded store.
 func TestStopAndStartACluster(t *testing.T) {
 	for name, durability := range map[string]string{"quorum": "{k: 1, quorum: true}", "lease": "{k: 1}"} {
 		t.Run(name, func(t *testing.T) {

@@ -13,5 +13,5 @@
 //
 // Authentication, limits and the error format are the same as in package httpapi. Each monitor
 // instance serves read requests from its own polling results, and forwards changes to the active
-// instance. docs/monitor/monitor.md#page-api-and-metrics lists the paths and the metrics.
+// instance. docs/reference/monitor-api.md lists the paths and the metrics.
 package monitorapi

@@ -113,7 +113,7 @@ func New(cfg Config) (*Handler, error) {
 			writeLegacyError(w, httpkit.NoRoute(w, r, h.mux, "docs/monitor/orchestrator.md lists the supported paths"))
 			return
 		}
-		writeError(w, httpkit.NoRoute(w, r, h.mux, "docs/monitor/monitor.md#page-api-and-metrics lists the paths"))
+		writeError(w, httpkit.NoRoute(w, r, h.mux, "docs/reference/monitor-api.md lists the paths"))
 	})
 	return h, nil
 }

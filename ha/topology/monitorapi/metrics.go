@@ -36,7 +36,7 @@ func metricsHandler(m *monitor.Monitor) (http.Handler, error) {
 
 type family struct{ name, labels, help string }
 
-// families lists all metrics. docs/monitor/monitor.md#page-api-and-metrics contains the same list.
+// families lists all metrics. docs/reference/monitor-api.md contains the same list.
 func families() []family {
 	const cluster, member = "cluster", "cluster member"
 	return []family{

@@ -62,11 +62,11 @@ func TestAlertRules(t *testing.T) {
 }
 
 func TestManualListsPathsAndMetrics(t *testing.T) {
-	manual, migration := read(t, root+"docs/monitor/monitor.md"), read(t, root+"docs/monitor/orchestrator.md")
+	manual, migration := read(t, root+"docs/reference/monitor-api.md"), read(t, root+"docs/monitor/orchestrator.md")
 	h := &Handler{}
 	for _, r := range h.routes() {
 		if !strings.Contains(manual, "`"+strings.Replace(r.pattern, "/api/v1", "", 1)+"`") {
-			t.Errorf("docs/monitor/monitor.md lacks %s", r.pattern)
+			t.Errorf("docs/reference/monitor-api.md lacks %s", r.pattern)
 		}
 	}
 	for _, r := range h.legacyRoutes() {
@@ -76,7 +76,7 @@ func TestManualListsPathsAndMetrics(t *testing.T) {
 	}
 	for _, f := range families() {
 		if row := "| `gausskit_monitor_" + f.name + "` | " + strings.TrimSuffix(f.help, ".") + " |"; !strings.Contains(manual, row) {
-			t.Errorf("docs/monitor/monitor.md lacks the row\n%s", row)
+			t.Errorf("docs/reference/monitor-api.md lacks the row\n%s", row)
 		}
 	}
 	for _, m := range regexp.MustCompile(`gausskit_monitor_(\w+)`).FindAllStringSubmatch(manual+read(t, rules+".yml"), -1) {

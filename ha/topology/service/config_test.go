@@ -61,7 +61,7 @@ func TestConfigErrorsNameTheMistake(t *testing.T) {
 
 func TestSamplesAreValid(t *testing.T) {
 	samples := []string{read(t, "packaging/monitor.yaml")}
-	for _, block := range regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(read(t, "docs/monitor/monitor.md")+read(t, "docs/reference/monitor-file.md"), -1) {
+	for _, block := range regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(read(t, "docs/monitor/monitor.md")+read(t, "docs/monitor/monitor-failover.md")+read(t, "docs/reference/monitor-file.md"), -1) {
 		samples = append(samples, block[1])
 	}
 	for _, sample := range samples {

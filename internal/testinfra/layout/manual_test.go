@@ -14,7 +14,7 @@ import (
 
 // The limits that keep the manual easy to survey.
 const (
-	maxPages       = 40 // including the index
+	maxPageWords   = 2200 // except in references
 	maxReadmeBytes = 5000
 )
 
@@ -60,14 +60,15 @@ func linked(name string, src []byte) map[string]bool {
 func TestManualStaysSmallAndIndexed(t *testing.T) {
 	const index = "docs/README.md"
 	m := loadManual(t)
-	if len(m.pages) > maxPages {
-		t.Errorf("the manual has %d pages, want at most %d: add a section to an existing page", len(m.pages), maxPages)
-	}
 	if size := len(m.sources["README.md"]); size == 0 || size > maxReadmeBytes {
 		t.Errorf("README.md has %d bytes, want 1 to %d", size, maxReadmeBytes)
 	}
 	listed := linked(index, m.pages[index])
-	for name := range m.pages {
+	for name, src := range m.pages {
+		isReference := path.Dir(name) == "docs/reference" || name == "docs/troubleshoot/alarms.md"
+		if words := len(bytes.Fields(src)); words > maxPageWords && !isReference {
+			t.Errorf("%s has %d words, want at most %d: give each task or topic its own page", name, words, maxPageWords)
+		}
 		if name != index && !listed[name] {
 			t.Errorf("%s does not link to %s, want every page in the index", index, name)
 		}

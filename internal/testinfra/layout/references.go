@@ -93,6 +93,7 @@ var (
 	link     = regexp.MustCompile(`\]\(([^)#\s]*)(?:#([^)]*))?\)`)                       // read-only
 	page     = regexp.MustCompile(`\b(docs/[a-z/-]+\.md)(?:#([a-z0-9_-]+))?`)            // read-only, in comments
 	title    = regexp.MustCompile(`(?m)^#+ +(.+)$`)                                      // read-only
+	anchorID = regexp.MustCompile(`<a id="([^"]+)"></a>`)                                // read-only
 	fenced   = regexp.MustCompile("(?ms)^ *```.*?^ *```")                                // read-only
 )
 
@@ -109,8 +110,12 @@ func hasFile(files []*File, dir, name string) bool {
 }
 
 // headingsOf returns the anchors of a page's headings: "## What is it?" becomes "what-is-it".
+// It includes the explicit anchors that moved sections have left.
 func headingsOf(src []byte) map[string]bool {
 	out := map[string]bool{}
+	for _, m := range anchorID.FindAllSubmatch(src, -1) {
+		out[string(m[1])] = true
+	}
 	for _, m := range title.FindAllSubmatch(fenced.ReplaceAll(src, nil), -1) {
 		out[strings.Map(func(r rune) rune {
 			switch {
