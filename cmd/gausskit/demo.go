@@ -30,29 +30,42 @@ import (
 
 const demoMembers = 3
 
-const noDatabase = `the demo needs a database server, and none is installed. Install PostgreSQL 12 or later:
-  Debian, Ubuntu: apt install postgresql
-  Fedora, RHEL, openEuler: dnf install postgresql-server
-or set GAUSSHOME to an installation of openGauss`
-
 func (p *program) demoCommand() *cobra.Command {
-	return &cobra.Command{
+	var failover, simulated bool
+	cmd := &cobra.Command{
 		Use:   "demo",
 		Short: "Run a cluster of three members in a temporary directory, until Ctrl-C",
 		Long: "Run three members with the embedded store in a temporary directory, on loopback. They use openGauss if GAUSSHOME is\n" +
 			"set, and PostgreSQL otherwise. A manager that exits is restarted, as systemd would do. Ctrl-C stops the cluster\n" +
-			"and deletes the directory.",
+			"and deletes the directory. If no database is installed, the servers are simulated. Nothing is downloaded.",
 		Args: noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 			defer stop()
-			d, err := newDemo(ctx, p.env("GAUSSHOME"))
-			if err != nil {
+			if simulated {
+				return unlessInterrupted(ctx, p.runSimulatedDemo(ctx, failover))
+			}
+			d, err := newDemo(ctx, p.env("GAUSSHOME"), failover)
+			if errors.Is(err, postgres.ErrNoPostgres) {
+				fmt.Fprintln(p.out, "Neither PostgreSQL nor openGauss was found.")
+				return unlessInterrupted(ctx, p.runSimulatedDemo(ctx, failover))
+			} else if err != nil {
 				return err
 			}
-			return errors.Join(p.runDemo(ctx, d), d.remove())
+			return errors.Join(unlessInterrupted(ctx, p.runDemo(ctx, d)), d.remove())
 		},
 	}
+	cmd.Flags().BoolVar(&failover, "failover", false, "kill the primary's server, check that the failover loses no row, and exit")
+	cmd.Flags().BoolVar(&simulated, "simulated", false, "simulate the servers even if a database is installed")
+	return cmd
+}
+
+// unlessInterrupted drops the error after Ctrl-C, which is the normal way to stop a demo.
+func unlessInterrupted(ctx context.Context, err error) error {
+	if ctx.Err() != nil {
+		return nil
+	}
+	return err
 }
 
 // demo is a cluster in a temporary directory.
@@ -61,18 +74,17 @@ type demo struct {
 	engine          member.EngineKind
 	programs        string // where the database software is installed
 	password, token string // the demo role's password, and the status page's token
+	failover        bool   // show a failover and exit
 	// The ports of each member:
 	database, store, http []int
 }
 
-func newDemo(ctx context.Context, gaussHome string) (_ *demo, err error) {
+func newDemo(ctx context.Context, gaussHome string, failover bool) (_ *demo, err error) {
 	// openGauss requires three kinds of characters in a password.
-	d := &demo{engine: member.OpenGauss, programs: gaussHome, password: "Demo_1" + rand.Text()[:10], token: rand.Text()}
+	d := &demo{engine: member.OpenGauss, programs: gaussHome, password: "Demo_1" + rand.Text()[:10], token: rand.Text(), failover: failover}
 	if gaussHome == "" {
 		bin, err := postgres.FindBinaries(ctx)
-		if errors.Is(err, postgres.ErrNoPostgres) {
-			return nil, errors.New(noDatabase)
-		} else if err != nil {
+		if err != nil {
 			return nil, err
 		}
 		d.engine, d.programs = member.PostgreSQL, bin.Dir
@@ -106,7 +118,7 @@ engine: %s
 store: {embedded: {peers: [%s]}}
 replication: {password: {file: %q}, peers: [%s]}
 server: {programs: %q, access: [host demo demo 127.0.0.1/32 %s]}
-settings: {durability: {k: 1, quorum: true}, failoverLimit: -1}
+settings: {durability: {k: 1, quorum: true}, failoverLimit: -1%s}
 setup:
   roles: [{name: demo, password: {file: %q}}]
   databases: [{name: demo, owner: demo}]
@@ -121,6 +133,10 @@ func (d *demo) writeFiles() error {
 	}
 	replication := write(filepath.Join(d.dir, "replication-password"), "Demo_1"+rand.Text()[:20])
 	password, token := write(filepath.Join(d.dir, "password"), d.password), write(filepath.Join(d.dir, "token"), d.token)
+	settings := ""
+	if d.failover { // by default, so small a database would be restarted in place
+		settings = ", restartLimit: -1ns"
+	}
 	for i := range demoMembers {
 		var nodes, servers []string
 		method := "scram-sha-256"
@@ -131,14 +147,14 @@ func (d *demo) writeFiles() error {
 			}
 		}
 		write(d.path(i, ".yaml"), fmt.Sprintf(demoFile, i+1, d.database[i], d.path(i, ""), d.engine, strings.Join(nodes, ", "),
-			replication, strings.Join(servers, ", "), d.programs, method, password, d.http[i], token))
+			replication, strings.Join(servers, ", "), d.programs, method, settings, password, d.http[i], token))
 	}
 	return errors.Join(errs...)
 }
 
-func (p *program) runDemo(interrupt context.Context, d *demo) error {
+func (p *program) runDemo(ctx context.Context, d *demo) error {
 	fmt.Fprintf(p.out, "Starting three members with %s in %s ...\n", d.engine, plain(d.dir))
-	ctx, fail := context.WithCancelCause(interrupt)
+	ctx, fail := context.WithCancelCause(ctx)
 	var managers sync.WaitGroup
 	defer managers.Wait()
 	defer fail(nil)
@@ -154,30 +170,20 @@ func (p *program) runDemo(interrupt context.Context, d *demo) error {
 		return err
 	}
 	defer store.Close()
-	const startTimeout = 5 * time.Minute
-	timeout := time.AfterFunc(startTimeout, func() {
-		fail(fmt.Errorf("the cluster did not start within %v; the log of m1 ends with:\n%s", startTimeout, d.logTail(0)))
-	})
-	defer timeout.Stop()
-	primary := ha.MemberID("")
-	for s := range ha.NewAdmin(store, cfg.Cluster, "demo").Watch(ctx) {
-		ready := len(s.Members) == demoMembers && len(s.Alarms()) == 0
-		switch {
-		case !s.Writable || s.Primary == primary:
-		case primary != "":
-			primary = s.Primary
-			fmt.Fprintf(p.out, "%s  %s is primary now (term %d)\n", time.Now().Format(time.TimeOnly), primary, s.Term)
-		case ready:
-			primary = s.Primary
-			timeout.Stop()
-			fmt.Fprint(p.out, d.instructions(primary))
-		}
+	defer fmt.Fprintln(p.out, "\nStopping the cluster and deleting its directory ...")
+	admin := ha.NewAdmin(store, cfg.Cluster, "demo")
+	primary, err := awaitDemo(ctx, admin, "the cluster to start", demoReady)
+	if errors.Is(err, context.DeadlineExceeded) {
+		return fmt.Errorf("%w; the log of m1 ends with:\n%s", err, d.logTail(0))
+	} else if err != nil {
+		return err
 	}
-	if interrupt.Err() == nil {
-		return context.Cause(ctx)
+	if d.failover {
+		_, err := p.showFailover(ctx, admin, d, primary)
+		return err
 	}
-	fmt.Fprintln(p.out, "\nStopping the cluster and deleting its directory ...")
-	return nil
+	fmt.Fprint(p.out, d.instructions(primary))
+	return p.showPrimaries(ctx, admin, primary)
 }
 
 const demoInstructions = `
@@ -258,16 +264,7 @@ func (d *demo) remove() error {
 		if pid, _ := embedded.ProcessID(d.path(i, ".store")); pid != 0 {
 			_ = syscall.Kill(pid, syscall.SIGKILL) // the process may already have exited
 		}
-		text, _ := os.ReadFile(d.path(i, "/postmaster.pid")) // a stopped server has no PID file
-		first, _, _ := strings.Cut(string(text), "\n")
-		pid, err := strconv.Atoi(first)
-		// The PID file may be stale, so check that the process is this server: its working
-		// directory must be the data directory.
-		cwd, cwdErr := os.Stat("/proc/" + first + "/cwd")
-		data, dataErr := os.Stat(d.path(i, ""))
-		if errors.Join(err, cwdErr, dataErr) == nil && os.SameFile(cwd, data) {
-			_ = syscall.Kill(pid, syscall.SIGQUIT) // the server may already have exited
-		}
+		_ = d.signalServer(demoName(i), syscall.SIGQUIT) // normally the server has stopped
 	}
 	err := os.RemoveAll(d.dir)
 	for try := 0; err != nil && try < 20; try++ { // an exiting server still creates files

@@ -1,0 +1,58 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func TestSimulatedDemoShowsAFailoverAndServesThePage(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	r, w := io.Pipe()
+	done := make(chan error, 1)
+	go func() {
+		defer w.Close()
+		cmd := (&program{out: w}).demoCommand()
+		cmd.SetArgs([]string{"--simulated"})
+		done <- cmd.ExecuteContext(ctx)
+	}()
+	defer func() {
+		r.Close()
+		interrupt()
+		if err := <-done; err != nil {
+			t.Errorf("the demo failed: %v", err)
+		}
+	}()
+	text := ""
+	for lines := bufio.NewScanner(r); !strings.Contains(text, "Ctrl-C") && lines.Scan(); {
+		text += lines.Text() + "\n"
+	}
+	want := regexp.MustCompile(`(?s)SIMULATED.*apt install.*killing the server of (m\d).*failover: (m\d) .* all 10 rows.*rejoined.*(http://\S+)`)
+	found := want.FindStringSubmatch(text)
+	if found == nil || found[1] == found[2] {
+		t.Fatalf("the demo printed the following, want a failover that matches %s:\n%s", want, text)
+	}
+	for path, want := range map[string]string{"": "<html", "history": found[2]} {
+		request, err := http.NewRequestWithContext(ctx, http.MethodGet, found[3]+path, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		request.Header.Set("Accept", "text/html")
+		response, err := http.DefaultClient.Do(request)
+		if err != nil {
+			t.Fatal(err)
+		}
+		body, err := io.ReadAll(response.Body)
+		response.Body.Close()
+		if err != nil || !strings.Contains(string(body), want) {
+			t.Errorf("GET /%s = %.300s, %v, want it to contain %q", path, body, err, want)
+		}
+	}
+}
