@@ -137,7 +137,7 @@ func (m *member) byInitdb(ctx context.Context, t testing.TB, sql string) {
 	must(t, err)
 	must(t, os.Mkdir(m.cfg.DataDir, 0o700))
 	if os.Getuid() == 0 {
-		must(t, exec.Command("chown", "postgres", m.cfg.DataDir).Run())
+		must(t, exec.Command("sh", "-c", `chown postgres "$0" || chown nobody "$0"`, m.cfg.DataDir).Run())
 	}
 	run := func(input, program string, args ...string) {
 		args = append([]string{filepath.Join(bin.Dir, program)}, args...)

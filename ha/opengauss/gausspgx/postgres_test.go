@@ -140,6 +140,9 @@ func serverUser(t *testing.T, base string) *syscall.Credential {
 	}
 	u, err := user.Lookup("postgres")
 	if err != nil {
+		u, err = user.Lookup("nobody")
+	}
+	if err != nil {
 		longtest.Missing(t, "PostgreSQL as root: %v", err)
 	}
 	uid, err1 := strconv.ParseUint(u.Uid, 10, 32)

@@ -82,6 +82,9 @@ func (c TLS) issue(t testing.TB, name string, template, parent *x509.Certificate
 		must(os.WriteFile(path, pem.EncodeToMemory(block), 0o600))
 		if os.Geteuid() == 0 {
 			owner, err := user.Lookup("postgres")
+			if err != nil {
+				owner, err = user.Lookup("nobody")
+			}
 			must(err)
 			uid, err := strconv.Atoi(owner.Uid)
 			must(err)
