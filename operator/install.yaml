@@ -1935,9 +1935,9 @@ spec:
         - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
       containers:
         - name: operator
-          image: "gausskit-operator:0.1.0"
+          image: "gausskit-operator:0.5.0"
           args:
-            - "-image=gausskit-operator:0.1.0"
+            - "-image=gausskit-operator:0.5.0"
             - "-namespace="
             - "-log-level=info"
           ports:

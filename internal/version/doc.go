@@ -5,5 +5,6 @@
 //
 //	go build -ldflags "-X github.com/gausskit/gausskit/internal/version.linked=1.2.3"
 //
-// Otherwise it is the module version that the go command recorded in the program.
+// Otherwise it is the module version that the go command recorded in the program. An untagged build
+// is named after the next version in releases.txt, which lists all releases.
 package version

@@ -21,3 +21,18 @@ func TestRecorded(t *testing.T) {
 		}
 	}
 }
+
+func TestNumbered(t *testing.T) {
+	for recorded, want := range map[string]string{
+		"":                                   "v0.5.0-dev",
+		"(devel)":                            "v0.5.0-dev",
+		"v0.5.0":                             "v0.5.0",
+		"v0.5.0-rc.1":                        "v0.5.0-rc.1",
+		"v0.0.0-20270102030405-0123456789ab": "v0.5.0-dev.20270102030405-0123456789ab",
+		"v0.4.1-0.20270102030405-0123456789ab+dirty": "v0.5.0-dev.20270102030405-0123456789ab+dirty",
+	} {
+		if got := numbered(recorded, "0.5.0"); got != want {
+			t.Errorf("numbered(%q) = %q, want %q", recorded, got, want)
+		}
+	}
+}

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # The image built from operator/Containerfile. Changing it replaces every member's Pod, one at a time.
-image: gausskit-operator:0.1.0
+image: gausskit-operator:0.5.0
 imagePullSecrets: []
 
 # The only namespace to manage. The operator then has no rights outside it. Empty means all.

@@ -23,7 +23,7 @@ import (
 
 // The images of the tests. Without OLDPGBIN, PGBIN or GAUSSHOME, the tests that need one are skipped.
 const (
-	operatorImage  = "gausskit-operator:0.1.0" // the chart's default
+	operatorImage  = "gausskit-operator:0.5.0" // the chart's default
 	nextImage      = "gausskit-operator:next"
 	postgresImage  = "postgres:installed"
 	olderImage     = "postgres:older-minor"

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/version"
 	"github.com/gausskit/gausskit/test/fixture"
 	"github.com/gausskit/gausskit/test/testbed"
 )
@@ -46,7 +47,7 @@ func (s *site) witnesses() (between func(from, to time.Duration) []testbed.Ack) 
 func TestFailSafeWithReleasedManagers(t *testing.T) {
 	longtest.Skip(t, "builds the first release, and stops etcd for two leases")
 	bin := fixture.Postgres(t)
-	old := buildReleased(t, firstRelease)
+	old := buildReleased(t, version.Releases()[0])
 	s := newSite(t, bin, ha.Settings{Durability: ha.Durability{K: 1}, FailoverLimit: -1}, true)
 	m3, admin := s.cluster.Member("m3").(*testbed.Real), s.cluster.Admin
 	failSafe := func() error { return admin.SetConfig(s.Context(), func(c *ha.Settings) { c.FailSafe = true }) }

@@ -15,16 +15,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/version"
 	"github.com/gausskit/gausskit/test/fixture"
 	"github.com/gausskit/gausskit/test/testbed"
-)
-
-// These are the released commits. Every later version must work with their programs, records and
-// data directories.
-const (
-	firstRelease  = "e896375"
-	secondRelease = "c33d067b"
-	thirdRelease  = "762e55ce"
 )
 
 func TestMain(m *testing.M) {
@@ -35,12 +28,16 @@ func TestMain(m *testing.M) {
 }
 
 // buildReleased builds the manager from a released commit in the local Git history.
-func buildReleased(t *testing.T, released string) string {
+func buildReleased(t *testing.T, release version.Release) string {
 	t.Helper()
-	if released == firstRelease || released == secondRelease {
-		return fixture.Released(t, released, "internal/etcdtest/torture")
+	dir := "test/torture"
+	switch release.Version {
+	case "0.1.0", "0.2.0":
+		dir = "internal/etcdtest/torture"
+	case "0.3.0":
+		dir = "internal/testinfra/etcdtest/torture"
 	}
-	return fixture.Released(t, released, "internal/testinfra/etcdtest/torture")
+	return fixture.Released(t, release.Commit, dir)
 }
 
 // TestRollingUpgrade upgrades the managers of a cluster to the current version one at a time, and
@@ -49,8 +46,13 @@ func buildReleased(t *testing.T, released string) string {
 func TestRollingUpgrade(t *testing.T) {
 	longtest.Skip(t, "builds each release, and upgrades and downgrades a cluster")
 	bin := fixture.Postgres(t)
-	for name, released := range map[string]string{"first": firstRelease, "second": secondRelease, "newest": thirdRelease} {
-		t.Run(name, func(t *testing.T) { upgradeAndDowngrade(t, bin, buildReleased(t, released)) })
+	releases := version.Releases()
+	for i, release := range releases {
+		name := release.Version
+		if i == len(releases)-1 {
+			name = "newest"
+		}
+		t.Run(name, func(t *testing.T) { upgradeAndDowngrade(t, bin, buildReleased(t, release)) })
 	}
 }
 

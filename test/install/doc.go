@@ -1,0 +1,5 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+// Package install tests the ways to install the command, and runs it outside the source tree.
+package install
