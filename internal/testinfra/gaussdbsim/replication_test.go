@@ -387,11 +387,12 @@ func TestDisableConn(t *testing.T) {
 	conn.Close(context.Background())
 	b.kill()
 	b.start("standby") // the disable_conn restriction survives the restart
-	var mode, redo string
-	if err := b.admin().QueryRow(t.Context(), "select disconn_mode, redo_finished from read_disable_conn_file()").Scan(&mode, &redo); err != nil ||
-		mode != "prohibit_connection" || redo != "true" {
-		t.Errorf("lock after restart: %s, redo %s, %v", mode, redo, err)
-	}
+	conn = b.admin()
+	b.eventually("the first receiver has read the lock", func() bool {
+		var mode, redo string
+		err := conn.QueryRow(t.Context(), "select disconn_mode, redo_finished from read_disable_conn_file()").Scan(&mode, &redo)
+		return err == nil && mode == "prohibit_connection" && redo == "true"
+	})
 	b.exec(fmt.Sprintf("select disable_conn('specify_connection', '127.0.0.1', %d)", a.port+1))
 	b.follows()
 	b.exec("select disable_conn('polling_connection', '', 0)")

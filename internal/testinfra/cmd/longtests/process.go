@@ -103,15 +103,22 @@ func (r *runner) execute(ctx context.Context, b batch, transcript *longtest.Tran
 		cmd.Env = append(cmd.Env, "PATH="+os.Getenv("PGBIN")+":"+os.Getenv("PATH"))
 	}
 	cmd.Stdout, cmd.Stderr = transcript, transcript
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	// Linux divides the processors among sessions first. In a common session, the managers of one
+	// batch, which raise their priority, would starve the other batches.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = 2 * time.Second
-	if err = cmd.Run(); errors.Is(err, exec.ErrWaitDelay) {
+	if err := cmd.Start(); err != nil {
+		return errors.Join(err, os.Remove(temp))
+	}
+	if b.kind() == computing {
+		// Lower the priority of the session too. The file is missing if the kernel does not group by session.
+		_ = os.WriteFile(fmt.Sprintf("/proc/%d/autogroup", cmd.Process.Pid), []byte("10"), 0)
+	}
+	if err = cmd.Wait(); errors.Is(err, exec.ErrWaitDelay) {
 		err = nil // the tests have passed, and a server still holds their output open
 	}
-	if cmd.Process != nil {
-		_ = cmd.Cancel() // the group is usually empty
-	}
+	_ = cmd.Cancel() // the process group is usually empty
 	killServers(temp)
 	if err != nil && ctx.Err() == nil {
 		_ = os.Remove(temp) // fails if a failed test has kept its files
