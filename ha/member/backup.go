@@ -63,7 +63,7 @@ func (c *Config) restore() (out ha.Restore, err error) {
 	r := &c.Setup.Restore
 	out = ha.Restore{Run: r.Run, Limit: time.Duration(r.Limit), WALCommand: r.WALCommand, Name: r.Name}
 	if len(r.Run) > 0 {
-		out.Limit, out.Env = cmp.Or(out.Limit, DefaultCopyLimit), c.about(c.home()...)
+		out.Limit, out.Env = cmp.Or(out.Limit, DefaultCopyLimit), c.about()
 	}
 	if r.Timeline != 0 {
 		out.Env = append(out.Env, fmt.Sprint(restore.TimelineVariable, "=", r.Timeline))
@@ -118,7 +118,7 @@ func (c *Config) RunBackup(ctx context.Context, out io.Writer, args ...string) e
 		return refusal{fmt.Errorf("member: backup: the rejoin of %s is held, so its data may have left the cluster's history; "+
 			"take the backup on the primary's host, and use pg_dump or gs_dump to keep this member's rows", c.Name)}
 	}
-	local, err := c.localServer(ctx)
+	local, err := c.backupServer(ctx)
 	if err != nil {
 		return err
 	}
@@ -144,8 +144,8 @@ func (c *Config) RunBackup(ctx context.Context, out io.Writer, args ...string) e
 	defer cancel()
 	dsn := local.dsn
 	host, port := splitAddress(dsn.Addresses[0])
-	env := c.about("PGHOST="+host, fmt.Sprint("PGPORT=", port), "PGUSER="+dsn.User, "PGDATABASE="+dsn.Database, "PGDATA="+c.DataDir, "PATH="+local.bin+":/usr/local/bin:/usr/bin:/bin")
-	cmd := command.Cmd{Path: run[0], Args: slices.Concat(id.ExpandAll(run[1:]), args), Env: slices.Concat(env, local.env, c.home()), User: local.account.User, Output: out}
+	env := c.about("PGHOST="+host, fmt.Sprint("PGPORT=", port), "PGUSER="+dsn.User, "PGDATABASE="+dsn.Database, "PGDATA="+c.DataDir)
+	cmd := command.Cmd{Path: run[0], Args: slices.Concat(id.ExpandAll(run[1:]), args), Env: slices.Concat(local.env, env), User: local.account.User, Output: out}
 	if restore.NamesIDFile(strings.Join(run, " ")) {
 		cmd.Dir = c.DataDir // as for archive_command
 	}

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -65,7 +66,7 @@ func (c *Config) primaryQuery(ctx context.Context, local localServer, statement 
 			delete(login, "hostaddr")
 		}
 	}
-	env := append(c.home(), "PGPASSWORD="+login["password"])
+	env := slices.Concat(local.env, []string{"PGPASSWORD=" + login["password"]})
 	delete(login, "password")
 	login["dbname"], login["application_name"] = "postgres", "gausskit backup verify"
 

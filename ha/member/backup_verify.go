@@ -81,14 +81,14 @@ func (c *Config) VerifyBackup(ctx context.Context, out io.Writer) (ha.VerifiedBa
 	if err := restore.CheckScratchCommand(r.Run, c.DataDir); err != nil {
 		return ha.VerifiedBackup{}, c.origin.problem("backupVerify.run", "%v", err)
 	}
-	local, err := c.localServer(ctx)
+	local, err := c.backupServer(ctx)
 	if err != nil {
 		return ha.VerifiedBackup{}, err
 	}
 	if id, err := restore.ReadID(c.DataDir); err == nil { // the scratch directory has no ID yet
 		r.Run, r.WALCommand = id.ExpandAll(r.Run), id.Expand(r.WALCommand)
 	}
-	r.Env = slices.Concat(c.home(), local.env, []string{"GAUSSKIT_CLUSTER=" + c.Cluster, "GAUSSKIT_MEMBER=" + string(c.Name)})
+	r.Env = slices.Concat(local.env, []string{"GAUSSKIT_CLUSTER=" + c.Cluster, "GAUSSKIT_MEMBER=" + string(c.Name)})
 	format, archived := walfile.PostgreSQL, ""
 	if c.Engine == OpenGauss {
 		format = walfile.OpenGauss

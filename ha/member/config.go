@@ -258,6 +258,10 @@ type Server struct {
 	// OSUser is the operating system user that runs the server when the manager runs as root.
 	// Default postgres; omm with openGauss.
 	OSUser string `json:"osUser,omitempty" yaml:"osUser,omitempty"`
+	// Env is a set of environment variables for the server, its archive commands, and the programs that take, verify
+	// or restore backups. A value is a text, {file: PATH}, or {env: NAME} for a variable of the manager. A change
+	// needs a restart of the manager, and then of the server. Default: only HOME, PATH and LC_ALL are set.
+	Env map[string]Secret `json:"env,omitempty" yaml:"env,omitempty"`
 	// Programs is the directory with the PostgreSQL binaries, or the openGauss installation
 	// directory. Default: detected automatically, or $GAUSSHOME.
 	Programs string `json:"programs,omitempty" yaml:"programs,omitempty"`

@@ -11,7 +11,6 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
-	"os/user"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -114,18 +113,6 @@ func (c *Config) provideUser() error {
 	return nil
 }
 
-// home returns the HOME variable of the server's user, where backup tools look for their credentials.
-func (c *Config) home() []string {
-	as, _ := c.account() // the lookup below fails too
-	if as.Unlisted {
-		return []string{"HOME=" + c.runDir()}
-	}
-	if u, err := user.Lookup(as.Name); err == nil {
-		return []string{"HOME=" + u.HomeDir}
-	}
-	return nil
-}
-
 // localServer describes how to run the database's client programs on this host.
 type localServer struct {
 	dsn     DSN
@@ -147,7 +134,8 @@ func (c *Config) localServer(ctx context.Context) (s localServer, err error) {
 		in, err = opengauss.FindInstallation(c.Server.Programs)
 		s.bin, s.env = filepath.Join(in.Home, "bin"), []string{"GAUSSHOME=" + in.Home, "LD_LIBRARY_PATH=" + filepath.Join(in.Home, "lib")}
 	} else {
-		s.bin, err = postgres.BinDirFor(ctx, postgres.Config{DataDir: c.DataDir, BinDir: c.Server.Programs, UpgradeBinDir: c.Server.UpgradePrograms})
+		env, _ := readEnv[postgres.Secret](c) // a client may be unable to read the secrets, and does not need them
+		s.bin, err = postgres.BinDirFor(ctx, postgres.Config{Env: env, DataDir: c.DataDir, BinDir: c.Server.Programs, UpgradeBinDir: c.Server.UpgradePrograms})
 	}
 	if err != nil {
 		return s, c.origin.problem("server.programs", "%v", err)
@@ -174,7 +162,7 @@ func (c *Config) SQLClient(ctx context.Context, to DSN, args ...string) (*exec.C
 			}
 		}
 		cmd.Args = append(cmd.Args, args...)
-		cmd.Env = slices.Concat(os.Environ(), local.env, c.home())
+		cmd.Env = slices.Concat(os.Environ(), local.env, []string{"HOME=" + local.account.HomeOr(c.runDir())})
 		if as := local.account.User; as != nil { // the initial user needs no password only if the client runs as the server's user
 			cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: as.UID, Gid: as.GID, Groups: as.Groups}}
 		}

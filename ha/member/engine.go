@@ -50,6 +50,9 @@ func newEngine(c *Config, log *zap.Logger, opts engineOptions) (Engine, error) {
 	}
 	if c.Engine == OpenGauss {
 		cfg := c.opengauss()
+		if cfg.Env, err = readEnv[opengauss.Secret](c); err != nil {
+			return nil, err
+		}
 		cfg.Password, cfg.Logger, cfg.Restore = opengauss.Secret(password), log, restore
 		cfg.Parameters, cfg.Access, cfg.StartHook, cfg.RejoinHook = values.Parameters, values.Access, opts.startHook, opts.rejoinHook
 		if ring := c.ring; ring != nil {
@@ -73,6 +76,9 @@ func newEngine(c *Config, log *zap.Logger, opts engineOptions) (Engine, error) {
 		return e, nil
 	}
 	cfg := c.postgres()
+	if cfg.Env, err = readEnv[postgres.Secret](c); err != nil {
+		return nil, err
+	}
 	cfg.Replication.Password, cfg.Logger, cfg.Restore = postgres.Secret(password), log, restore
 	cfg.Parameters, cfg.Access, cfg.StartHook, cfg.RejoinHook = values.Parameters, values.Access, opts.startHook, opts.rejoinHook
 	if ring := c.ring; ring != nil {

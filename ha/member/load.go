@@ -85,7 +85,7 @@ func Parse(name string, text []byte) (Config, error) {
 		JSON:        []reflect.Type{reflect.TypeFor[Secret](), reflect.TypeFor[ha.FailBack]()},
 		Durations:   []reflect.Type{reflect.TypeFor[ha.Duration]()},
 		LowerCase:   []reflect.Type{reflect.TypeFor[ha.MemberID]()},
-		KeepsCase:   func(key string) bool { return key == "http.tags" }, // server and libpq parameter names are case-insensitive
+		KeepsCase:   func(key string) bool { return key == "http.tags" || key == "server.env" }, // server and libpq parameter names are case-insensitive
 		KeepsSpaces: keepsSpaces,
 		JoinsList:   func(key string) bool { return strings.HasPrefix(key, serverParameter) },
 	}

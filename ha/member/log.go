@@ -9,11 +9,14 @@ import (
 	"fmt"
 	"os"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"syscall"
+	"time"
 
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
+
+	"github.com/gausskit/gausskit/internal/logqueue"
 )
 
 // Logger is a logger whose level and file can be changed.
@@ -21,9 +24,11 @@ type Logger struct {
 	*zap.Logger
 	level zap.AtomicLevel
 	out   *output
+	queue *logqueue.Writer
 }
 
-// NewLogger creates the logger for a configuration. Close it when done.
+// NewLogger creates the logger for a configuration. Close it when done. A destination that fails or hangs
+// does not block the caller: up to 1 MiB of lines is queued, and further lines are dropped and counted.
 func NewLogger(l Log) (*Logger, error) {
 	text := zap.NewProductionEncoderConfig()
 	text.EncodeTime = zapcore.ISO8601TimeEncoder
@@ -33,10 +38,18 @@ func NewLogger(l Log) (*Logger, error) {
 		encoder = zapcore.NewJSONEncoder(text)
 	}
 	out := &Logger{level: zap.NewAtomicLevel(), out: &output{}}
+	out.queue = &logqueue.Writer{Out: out.out, Notice: func(dropped int) []byte {
+		entry := zapcore.Entry{Level: zap.WarnLevel, Time: time.Now(), Message: "dropped log lines, because the log's destination did not accept them"}
+		line, err := encoder.EncodeEntry(entry, []zap.Field{zap.Int("lines", dropped)})
+		if err != nil {
+			return nil
+		}
+		return line.Bytes()
+	}}
 	if err := out.Set(l); err != nil {
 		return nil, err
 	}
-	out.Logger = zap.New(zapcore.NewCore(encoder, out.out, out.level))
+	out.Logger = zap.New(zapcore.NewCore(encoder, out.queue, out.level))
 	return out, nil
 }
 
@@ -54,12 +67,11 @@ func (l *Logger) Set(to Log) error {
 }
 
 // Close closes the file. Later log lines are discarded.
-func (l *Logger) Close() error { return l.out.open(os.DevNull) }
+func (l *Logger) Close() error { return errors.Join(l.queue.Sync(), l.out.open(os.DevNull)) }
 
 // output is the log's destination: standard error or a file.
 type output struct {
-	mu   sync.Mutex
-	file *os.File // nil for standard error
+	file atomic.Pointer[os.File] // nil for standard error
 }
 
 func (o *output) open(path string) error {
@@ -72,30 +84,22 @@ func (o *output) open(path string) error {
 			return err
 		}
 	}
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	old := o.file
-	o.file = next
+	old := o.file.Swap(next)
 	if old == nil {
 		return nil
 	}
 	return old.Close()
 }
 
-// Write writes a line.
+// Write writes a line. It holds no lock, so that a destination that hangs can be replaced.
 func (o *output) Write(line []byte) (int, error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.file == nil {
-		return os.Stderr.Write(line)
+	file := o.file.Load()
+	n, err := cmp.Or(file, os.Stderr).Write(line)
+	if errors.Is(err, os.ErrClosed) && o.file.Load() != file {
+		return o.Write(line)
 	}
-	return o.file.Write(line)
+	return n, err
 }
-
-// Sync does nothing, because lines are not buffered.
-func (o *output) Sync() error { return nil }
-
-var _ zapcore.WriteSyncer = (*output)(nil)
 
 // logProblems logs each joined error on its own line.
 func logProblems(log *zap.Logger, level zapcore.Level, what string, err error) {

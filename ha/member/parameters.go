@@ -161,6 +161,7 @@ func (k *checker) postgresParameters() {
 	cfg := k.c.postgres()
 	values := k.c.ServerValues()
 	cfg.Parameters, cfg.Access = values.Parameters, values.Access
+	cfg.Env, _ = readEnv[postgres.Secret](k.c) // the secrets need not exist on the host that checks the file
 	if err := cfg.CheckParameters(ctx); cfg.BinDir != "" || !errors.Is(err, postgres.ErrNoPostgres) {
 		k.take(err, engineKeys)
 	}

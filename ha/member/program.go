@@ -18,6 +18,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // run runs a configured program. It passes only PATH, HOME, LANG and the given variables, because
@@ -29,7 +30,7 @@ func (p *Program) run(ctx context.Context, usual time.Duration, user *command.Us
 	defer cancel()
 	for _, name := range []string{"PATH", "HOME", "LANG", "TZ"} {
 		if value := os.Getenv(name); value != "" {
-			variables = append(variables, name+"="+value)
+			variables = append([]string{name + "=" + value}, variables...) // the given ones take precedence
 		}
 	}
 	out, err := command.Cmd{Path: filepath.Clean(p.Run[0]), Args: p.Run[1:], Env: variables, User: user}.Run(ctx)
@@ -58,7 +59,12 @@ func (c *Config) firstCopy(ctx context.Context, up ha.Upstream) error {
 	if err != nil {
 		return err
 	}
-	return c.Server.Copy.run(ctx, DefaultCopyLimit, as.User, c.about("GAUSSKIT_UPSTREAM="+up.Address)...)
+	env, err := readEnv[string](c)
+	if err != nil {
+		return err
+	}
+	variables := append([]string{"HOME=" + as.HomeOr(c.runDir()), "GAUSSKIT_UPSTREAM=" + up.Address}, engine.Variables(env)...)
+	return c.Server.Copy.run(ctx, DefaultCopyLimit, as.User, c.about(variables...)...)
 }
 
 // hook runs the programs that can veto a role change.

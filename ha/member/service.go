@@ -48,6 +48,10 @@ func RunFileWith(ctx context.Context, path string, helpers Helpers) error {
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGTERM, os.Interrupt, syscall.SIGUSR1, syscall.SIGHUP)
 	defer signal.Stop(signals)
+	// Otherwise a write to standard error ends the process once the reader of that pipe has exited.
+	brokenPipes := make(chan os.Signal, 1)
+	signal.Notify(brokenPipes, syscall.SIGPIPE)
+	defer signal.Stop(brokenPipes)
 	adoptCtx, release := signal.NotifyContext(ctx, syscall.SIGTERM, os.Interrupt, syscall.SIGUSR1)
 	defer release()
 	file := &memberFile{path: path, helpers: helpers, supervisor: supervise.Attach()}

@@ -121,6 +121,7 @@ func (k *checker) databaseMember() {
 	k.backupVerify()
 	k.backupSchedule()
 	k.programs()
+	k.environment()
 	k.rest()
 }
 
@@ -333,7 +334,7 @@ var (
 	}
 	engineKeys = map[string]string{ // read-only
 		"Member": "name", "Host": "address", "Port": "address", "DataDir": "dataDir", "RunDir": "server.runDir", "BinDir": "server.programs", "Home": "server.programs",
-		"Listen": "server.listen", "Superuser": "server.superuser", "Parameters": "server.parameters", "Access": "server.access", "InitOptions": "setup.initOptions",
+		"Listen": "server.listen", "Env": "server.env", "Superuser": "server.superuser", "Parameters": "server.parameters", "Access": "server.access", "InitOptions": "setup.initOptions",
 		"SavedWAL.Dir": "server.savedWal.dir", "SavedWAL.Keep": "server.savedWal.keep", "UpgradeBinDir": "server.upgradePrograms", "PrewarmRate": "server.prewarmRate",
 		"Replication": "replication", "User": "replication.user", "Password": "replication.password", "Peers": "replication.peers", "OtherCluster": "replication.otherCluster",
 	}

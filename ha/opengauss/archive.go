@@ -5,12 +5,16 @@ package opengauss
 
 import (
 	"context"
+	"slices"
+	"syscall"
+	"time"
 
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/archive"
 	"github.com/gausskit/gausskit/internal/archivesetup"
+	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
 // archiveSetup queries the archive parameters.
@@ -48,5 +52,32 @@ func (e *Engine) keepUnarchived(ctx context.Context) {
 	}
 	if err := e.archive.Demoted(unneeded); err != nil {
 		e.log.Warn("cannot save the WAL that this member has not archived; take a new backup", zap.Error(err))
+	}
+}
+
+// archiveCommands holds the child processes that a stopping server had at the last check.
+type archiveCommands struct {
+	pids    []int
+	checked time.Duration // since the stop began
+}
+
+// limitArchiving kills an archive_command that has delayed a clean shutdown for a whole interval. The server would
+// wait for it indefinitely. Its segment remains marked for keepUnarchived, or for the next start as a primary.
+func (e *Engine) limitArchiving(server int, c *archiveCommands, now time.Duration) {
+	const interval = 2 * time.Second
+	if c.checked != 0 && now-c.checked < interval {
+		return
+	}
+	earlier := c.pids
+	if c.pids, c.checked = nil, now; e.archive.HasUnarchived() {
+		c.pids, _ = postmaster.ScanChildren(server) // the stop has its own timeout
+	}
+	for _, pid := range c.pids {
+		if slices.Contains(earlier, pid) {
+			_ = postmaster.Signal(pid, syscall.SIGSTOP) // a script must not continue, and report success
+			postmaster.KillDescendants(pid)
+			err := postmaster.Kill(pid)
+			e.log.Warn("killed archive_command, which was delaying the shutdown; the remaining WAL will be archived later", zap.Int("pid", pid), zap.Error(err))
+		}
 	}
 }

@@ -62,6 +62,10 @@ type Config struct {
 	// it must be empty or the current user.
 	OSUser string
 
+	// Env holds additional environment variables for the server, its programs, and its archive and restore
+	// commands. They also get HOME and PATH, but do not inherit the environment of this process.
+	Env map[string]Secret
+
 	// RunDir is a directory next to the data directory for files that must outlive it: the claim,
 	// the startup log and the Unix socket. Default DataDir + ".run".
 	RunDir string
@@ -187,7 +191,7 @@ func (c Config) withDefaults() Config {
 	c.Peers = slices.Clone(c.Peers)
 	c.OtherCluster = slices.Sorted(slices.Values(c.OtherCluster))
 	slices.SortFunc(c.Peers, func(a, b Peer) int { return strings.Compare(string(a.Member), string(b.Member)) })
-	c.Parameters = maps.Clone(c.Parameters)
+	c.Parameters, c.Env = maps.Clone(c.Parameters), maps.Clone(c.Env)
 	if c.ReadRecord == nil {
 		c.ReadRecord = ReadRecord
 	}
@@ -211,6 +215,7 @@ func (c Config) Validate() error {
 	v := &problems{}
 	v.peer("Member, Host, Port", c.self())
 	v.path("DataDir", c.DataDir)
+	engine.ValidateVariables(c.Env, v.add)
 	savedwal.Validate(c.SavedWAL, c.DataDir, v.add)
 	restore.Validate(c.Restore, v.add)
 	if c.DCF && len(c.Restore.Run) > 0 {

@@ -154,7 +154,7 @@ func (e *Engine) install() error {
 		v.add("Home", "%w", err)
 		return errors.Join(v.list...)
 	}
-	in.User = e.in.User
+	in.User, in.Env = e.in.User, append(in.Env, e.in.Env...)
 	e.in, e.restore.Environment = in, in.environment()
 	e.archive.Environment = in.environment()
 	const limit = time.Minute // the program is large, and may not be in memory yet
@@ -185,6 +185,7 @@ func (e *Engine) connectTools() error {
 func (e *Engine) findUser() error {
 	a, err := engine.FindAccount(e.cfg.OSUser, "openGauss", "omm", "nobody")
 	e.dir.UserName, e.in.User, e.dir.Owner = a.Name, a.User, a.Owner
+	e.in.Env = append([]string{"HOME=" + a.HomeOr(e.cfg.RunDir)}, engine.Variables(e.cfg.Env)...)
 	e.restore = restore.Job{Restore: e.cfg.Restore, DataDir: e.cfg.DataDir, RunDir: e.cfg.RunDir, Account: a, Log: e.log, Format: walfile.OpenGauss}
 	e.archive = archive.Keeper{DataDir: e.cfg.DataDir, RunDir: e.cfg.RunDir, Account: a, Log: e.log, Settings: e.archiveSettings}
 	e.archive.SystemID = func(ctx context.Context) (string, error) { return e.control.systemID(ctx) } // e.control is set later

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // Program is one invocation of an openGauss program: its name in $GAUSSHOME/bin and its arguments.
@@ -64,10 +65,7 @@ type Installation struct {
 // installation's own libraries, and nothing from the caller. GAUSSLOG is not set, because every
 // gs_ctl would then take a per-user lock and fail if another run held it.
 func (in Installation) environment() []string {
-	return slices.Concat([]string{
-		"LC_ALL=C", "GAUSSHOME=" + in.Home, "LD_LIBRARY_PATH=" + filepath.Join(in.Home, "lib"),
-		"PATH=" + filepath.Join(in.Home, "bin") + ":/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin",
-	}, in.Env)
+	return slices.Concat(engine.GaussEnvironment(in.Home), in.Env)
 }
 
 // cmd builds the command for a program.

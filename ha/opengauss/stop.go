@@ -63,6 +63,7 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 	}
 	sent, began := 0, monotime.Start()
 	defer e.seen.setStopping(0)
+	var commands archiveCommands
 	err = poll(ctx, "the server to stop", func() (bool, error) {
 		e.procs.Reap()
 		srv, err := e.procs.Find()
@@ -81,6 +82,9 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 		e.watch.hangUp()
 		if how == ha.StopFast && srv.PID != 0 && began.Since() < hurryStopFor {
 			hurryStop(srv.PID)
+		}
+		if how == ha.StopFast && srv.PID != 0 {
+			e.limitArchiving(srv.PID, &commands, began.Since())
 		}
 		for _, pid := range srv.Others {
 			// Processes without a pid file are either starting or exiting. Kill them instead of waiting

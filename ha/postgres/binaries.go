@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // Binaries is an installation of PostgreSQL's server programs.
@@ -56,10 +57,10 @@ func dirsInPath() []string {
 
 // findBinaries prefers the given major version unless it is 0, because a server can only start on
 // data of its own major version.
-func findBinaries(ctx context.Context, major int) (Binaries, error) {
+func findBinaries(ctx context.Context, major int, env ...string) (Binaries, error) {
 	var best Binaries
 	for _, dir := range dirsInPath() {
-		b, err := binariesIn(ctx, dir)
+		b, err := binariesIn(ctx, dir, env...)
 		if err == nil && (major == 0 || b.Major == major) {
 			return b, nil
 		}
@@ -74,7 +75,7 @@ func findBinaries(ctx context.Context, major int) (Binaries, error) {
 			return Binaries{}, err
 		}
 		for _, dir := range dirs {
-			b, err := binariesIn(ctx, dir)
+			b, err := binariesIn(ctx, dir, env...)
 			switch {
 			case err != nil && ctx.Err() != nil: // do not report a cancellation as ErrNoPostgres
 				return Binaries{}, fmt.Errorf("the programs in %s do not respond: %w", dir, err)
@@ -93,7 +94,7 @@ func findBinaries(ctx context.Context, major int) (Binaries, error) {
 }
 
 // binariesIn checks that dir contains all required programs and determines their version.
-func binariesIn(ctx context.Context, dir string) (Binaries, error) {
+func binariesIn(ctx context.Context, dir string, env ...string) (Binaries, error) {
 	if !filepath.IsAbs(dir) {
 		return Binaries{}, fmt.Errorf("%q: want an absolute path", dir)
 	}
@@ -107,7 +108,7 @@ func binariesIn(ctx context.Context, dir string) (Binaries, error) {
 	if len(missing) > 0 {
 		return Binaries{}, fmt.Errorf("%w: %s lacks %v", ErrNoPostgres, dir, missing)
 	}
-	out, err := command.Cmd{Path: filepath.Join(dir, "postgres"), Args: []string{"--version"}, Env: environment()}.Run(ctx)
+	out, err := command.Cmd{Path: filepath.Join(dir, "postgres"), Args: []string{"--version"}, Env: engine.Environment(dir, "", env...)}.Run(ctx)
 	if err != nil {
 		return Binaries{}, fmt.Errorf("%s/postgres --version: %w", dir, err)
 	}

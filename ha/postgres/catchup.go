@@ -5,7 +5,6 @@ package postgres
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -33,13 +32,13 @@ FROM (SELECT) one LEFT JOIN pg_stat_get_activity(NULL) s ON s.backend_type = 'st
 // drained reports whether all local WAL has been replayed: recovery has tried all its sources and
 // is waiting for more.
 func (r replay) drained() bool {
-	return !r.Standby || slices.Contains([]string{"RecoveryRetrieveRetryInterval", "RecoveryWalStream", "RecoveryWalAll"}, r.Event)
+	return !r.Standby || replayWaitOf(r.Kind, r.Event) == waitsForWAL
 }
 
 // waitsForPromotion reports whether WAL replay is in a wait that will not end until the server is
 // promoted.
 func (r replay) waitsForPromotion() bool {
-	return r.Event == "RecoveryApplyDelay" || r.Paused && r.Target
+	return replayWaitOf(r.Kind, r.Event) == waitsForDelay || r.Paused && r.Target
 }
 
 // blocked reports whether a session is blocking replay (src/backend/storage/ipc/standby.c).
@@ -47,8 +46,7 @@ func (r replay) waitsForPromotion() bool {
 // replay has been stalled (the argument "still").
 func (r replay) blocked(still time.Duration) bool {
 	const silent = 500 * time.Millisecond
-	return r.Kind == "Lock" || r.Kind == "BufferPin" || slices.Contains([]string{"RecoveryConflictSnapshot", "RecoveryConflictTablespace"}, r.Event) ||
-		r.Event == "" && !r.Paused && still > silent
+	return replayWaitOf(r.Kind, r.Event) == waitsForSession || r.Event == "" && !r.Paused && still > silent
 }
 
 // catchUp waits until a standby has replayed all its WAL. It runs before the promotion is

@@ -55,6 +55,10 @@ type Config struct {
 	// process is not root, OSUser must be empty or the current user.
 	OSUser string
 
+	// Env holds additional environment variables for the server, its programs, and its archive and restore
+	// commands. They also get HOME and PATH, but do not inherit the environment of this process.
+	Env map[string]Secret
+
 	// Superuser is the name of the database's superuser. Default postgres.
 	Superuser string
 
@@ -189,7 +193,7 @@ func (c Config) withDefaults() Config {
 	if c.Replication.Params["sslmode"] == "" {
 		c.Replication.Params["sslmode"] = "prefer"
 	}
-	c.Parameters = maps.Clone(c.Parameters)
+	c.Parameters, c.Env = maps.Clone(c.Parameters), maps.Clone(c.Env)
 	if c.Logger == nil {
 		c.Logger = zap.NewNop()
 	}
@@ -219,6 +223,7 @@ func (c Config) Validate() error {
 		v.add("Member", "%w", err)
 	}
 	v.path("DataDir", c.DataDir)
+	engine.ValidateVariables(c.Env, v.add)
 	if c.DataDir == "/" {
 		v.add("DataDir", "\"/\" cannot be a data directory")
 	}

@@ -99,7 +99,7 @@ func (s *localServer) config(d route, application string) (*pgx.ConnConfig, erro
 	cfg.Password, cfg.Fallbacks, cfg.ConnectTimeout = "", nil, 0
 	cfg.RuntimeParams = sessionSettings(application, s.programs.dataMajor(), true)
 	delete(cfg.RuntimeParams, "default_transaction_read_only")
-	cfg.AfterConnect = allowWrites
+	cfg.AfterConnect, cfg.DialFunc = allowWrites, s.socket.Dial
 	if d.sender {
 		cfg.RuntimeParams["replication"] = "database"
 		cfg.DefaultQueryExecMode = pgx.QueryExecModeSimpleProtocol // WAL senders support no other protocol

@@ -18,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/hostcache"
 	"github.com/gausskit/gausskit/internal/monotime"
 	"github.com/gausskit/gausskit/internal/postmaster"
 	"github.com/gausskit/gausskit/internal/restore"
@@ -152,10 +153,10 @@ func assemble(cfg Config) *Engine {
 	e.procs.seen.Record = e.dir.RunPath(serverRecord)
 
 	e.local = &localServer{cfg: &e.cfg, dir: e.dir, programs: e.programs, procs: e.procs, tasks: &e.tasks, sem: make(chan struct{}, 1)}
-	e.peers = &peerClient{cfg: &e.cfg, passFile: e.passFile, programs: e.programs}
+	e.peers = &peerClient{cfg: &e.cfg, passFile: e.passFile, programs: e.programs, hosts: &hostcache.Cache{Go: e.tasks.run}}
 	e.slots = &slotKeeper{cfg: &e.cfg, log: log, procs: e.procs, local: e.local, peers: e.peers, tasks: &e.tasks}
 	e.archiver = &localArchiver{cfg: &e.cfg, programs: e.programs, procs: e.procs, local: e.local}
-	e.archive = archive.New(archive.Config{Dir: e.dir, Control: e.control, Files: e.conf, Archiver: e.archiver, Env: environment(), Go: e.tasks.run})
+	e.archive = archive.New(archive.Config{Dir: e.dir, Control: e.control, Files: e.conf, Archiver: e.archiver, Env: e.programs.environment, Go: e.tasks.run})
 	return e
 }
 
@@ -163,7 +164,8 @@ func assemble(cfg Config) *Engine {
 func (e *Engine) findUser() error {
 	a, err := engine.FindAccount(e.cfg.OSUser, "PostgreSQL", "postgres", "nobody")
 	e.dir.UserName, e.dir.User, e.dir.Owner = a.Name, a.User, a.Owner
-	e.restore = restore.Job{Restore: e.cfg.Restore, DataDir: e.cfg.DataDir, RunDir: e.cfg.RunDir, Account: a, Environment: environment(), Log: e.log}
+	e.programs.home = a.HomeOr(e.cfg.RunDir)
+	e.restore = restore.Job{Restore: e.cfg.Restore, DataDir: e.cfg.DataDir, RunDir: e.cfg.RunDir, Account: a, Log: e.log}
 	return err
 }
 
@@ -191,6 +193,7 @@ func (e *Engine) Close() error {
 	e.tasks.cancel()
 	e.tasks.workers.Wait()
 	e.local.close()
+	e.local.socket.Release()
 	e.asker.Close()
 	return e.Release()
 }

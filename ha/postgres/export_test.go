@@ -68,3 +68,20 @@ func (e *Engine) DropPartialSegments(ctx context.Context, tail bool) (hidden ha.
 
 // LoggedIn reports whether a test login has collected its information.
 func (e *Engine) LoggedIn() bool { return e.login.Load() != nil }
+
+// ResolveWith replaces the name service.
+func (e *Engine) ResolveWith(resolve func(context.Context, string) ([]string, error)) {
+	e.peers.hosts.Resolve = resolve
+}
+
+// UntestedVersion returns the warning about a major version.
+func UntestedVersion(major int) string { return untestedVersion(major) }
+
+// WaitNames maps each known wait event or type to whether a major version should have it.
+func WaitNames(major int) map[string]bool {
+	names := map[string]bool{}
+	for _, w := range replayWaits {
+		names[w.kind+w.event] = w.since <= major && (w.until == 0 || major <= w.until)
+	}
+	return names
+}

@@ -202,7 +202,7 @@ func (e *Engine) repoint(ctx context.Context, srv server, d pgconf.RoleSettings,
 	if refusing { // the server accepts no sessions, so the reload cannot be verified
 		return postmaster.Signal(srv.pid, sigReload)
 	}
-	info, err := e.receiverInfo(d)
+	info, err := e.conf.ReadManaged("primary_conninfo") // a new value could differ in hostaddr
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"os"
 
+	"go.uber.org/zap"
+
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/atomicfile"
@@ -78,5 +80,8 @@ func (e *Engine) reportLostWAL(o *ha.Observation) {
 
 // forgetLostWAL is called when the server has become a primary, so that its WAL defines the history.
 func (e *Engine) forgetLostWAL() error {
-	return errors.Join(atomicfile.Remove(e.dir.Path(lostWALMarker)), e.forgetOpened(), e.releaseHold())
+	if err := e.walWatch.Forget(); err != nil { // an outdated note can at worst hold a later rejoin, and setSync tries again
+		e.log.Warn("cannot remove the note of this server's last WAL record as a standby", zap.Error(err))
+	}
+	return errors.Join(atomicfile.Remove(e.dir.Path(lostWALMarker)), atomicfile.Remove(e.dir.Path(openedMarker)), e.releaseHold())
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/othermanager"
 	"github.com/gausskit/gausskit/internal/pgformat"
+	"github.com/gausskit/gausskit/internal/readiness"
 )
 
 // observeTimeout is the timeout for an observation whose context has no earlier deadline.
@@ -96,6 +97,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 				o.Problem = *sorting
 			}
 			e.checkAddress(srv, &o)
+			e.restartForSocket(srv, &o)
 			e.addInspection(srv, &o)
 			e.checkAdmission(srv, &o)
 			if srv.file.Status == pgdata.StatusStopping {
@@ -128,6 +130,10 @@ func (e *Engine) finishObservation(o *ha.Observation, state ha.DataState, displa
 		e.watchArchive()
 	}
 	e.archive.ReportOutage(o)
+	o.Warnings = o.Warnings.With(readiness.UntestedVersion, untestedVersion(e.programs.bin().Major))
+	if !o.Running {
+		e.local.socket.Release()
+	}
 	if state == ha.DataPresent && !displaced {
 		o.TimelineStart = pgdata.TimelineStart(e.dir.Path("pg_wal"), o.Timeline)
 	}

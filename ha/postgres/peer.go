@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/hostcache"
 	"github.com/gausskit/gausskit/internal/pgformat"
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
@@ -29,6 +30,7 @@ type peerClient struct {
 	cfg      *Config
 	passFile *pgconf.PassFile
 	programs *programs
+	hosts    *hostcache.Cache
 }
 
 // connectTimeout is the timeout for connecting to another member's server.
@@ -53,6 +55,7 @@ func (pc *peerClient) config(up ha.Upstream, database, application string) (*pgx
 	if err != nil {
 		return nil, fmt.Errorf("upstream %s: %w", up.Member, err)
 	}
+	cfg.LookupFunc = pc.hosts.Lookup
 	cfg.Password, cfg.ConnectTimeout = pgconf.Normalize(password), connectTimeout    // pgx would normalize it differently
 	cfg.RuntimeParams = sessionSettings(application, pc.programs.bin().Major, false) // replication requires equal major versions
 	return cfg, nil
@@ -165,8 +168,11 @@ func (pc *peerClient) conninfo(up ha.Upstream, application string) (string, erro
 	if err != nil {
 		return "", fmt.Errorf("upstream %s: %w", up.Member, err)
 	}
+	// libpq needs the name too, once for each address, to verify the server's certificate.
+	known := pc.hosts.Fallback(context.Background(), host) // has its own timeout
+	host = strings.Join(slices.Repeat([]string{host}, max(len(known), 1)), ",")
 	params := []param{
-		{"host", host}, {"port", strconv.Itoa(int(port))}, {"user", pc.cfg.Replication.User},
+		{"host", host}, {"hostaddr", strings.Join(known, ",")}, {"port", strconv.Itoa(int(port))}, {"user", pc.cfg.Replication.User},
 		{"passfile", pc.cfg.Replication.PassFile}, {"application_name", application},
 		{"connect_timeout", "2"}, // the minimum that libpq honors
 	}

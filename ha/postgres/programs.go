@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -19,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // programs runs the PostgreSQL programs that match the data, as the server's user.
@@ -26,6 +26,7 @@ type programs struct {
 	cfg       *Config
 	dir       *pgdata.Dir
 	log       *zap.Logger
+	home      string // of the server's user
 	installed atomic.Pointer[installation]
 	syncfs    atomic.Pointer[syncfsSupport]
 }
@@ -85,8 +86,8 @@ func (p *programs) find(ctx context.Context) error {
 	}
 	var found Binaries
 	if p.cfg.BinDir == "" {
-		found, err = findBinaries(ctx, major)
-	} else if found, err = binariesIn(ctx, p.cfg.BinDir); !filepath.IsAbs(p.cfg.BinDir) {
+		found, err = findBinaries(ctx, major, p.cfg.variables()...)
+	} else if found, err = binariesIn(ctx, p.cfg.BinDir, p.cfg.variables()...); !filepath.IsAbs(p.cfg.BinDir) {
 		return nil // Validate reports this
 	}
 	if err != nil {
@@ -105,7 +106,7 @@ func (p *programs) matchData(ctx context.Context, major int) error {
 		return p.install(b)
 	}
 	if p.cfg.BinDir == "" {
-		b, err := findBinaries(ctx, major)
+		b, err := findBinaries(ctx, major, p.cfg.variables()...)
 		if err != nil {
 			return err
 		}
@@ -113,7 +114,7 @@ func (p *programs) matchData(ctx context.Context, major int) error {
 			p.log.Info("using the binaries that match the data directory's major version", zap.String("programs", b.Dir), zap.Int("release", major))
 			return p.install(b)
 		}
-	} else if b, err := binariesIn(ctx, p.cfg.BinDir); err == nil && b.Major == major { // an upgrade was reverted
+	} else if b, err := binariesIn(ctx, p.cfg.BinDir, p.cfg.variables()...); err == nil && b.Major == major { // an upgrade was reverted
 		return p.install(b)
 	}
 	return p.versionError("the data", major)
@@ -145,11 +146,13 @@ func (p *programs) dataMajor() int {
 	return p.bin().Major
 }
 
-// environment returns the environment for the server and its tools. It selects English messages,
-// which the engine parses, and omits the caller's PG* variables.
-func environment(more ...string) []string {
-	return slices.Concat([]string{"LC_ALL=C", "PATH=/usr/local/bin:/usr/bin:/bin"}, more)
+// environment returns the environment of the server, its programs and its archive commands.
+func (p *programs) environment() []string {
+	return engine.Environment(p.bin().Dir, p.home, p.cfg.variables()...)
 }
+
+// variables returns Config.Env as name=value.
+func (c *Config) variables() []string { return engine.Variables(c.Env) }
 
 // run runs a PostgreSQL program as the server's user. On failure it returns a *CommandError with
 // the relevant lines of the output.
@@ -165,7 +168,7 @@ func (p *programs) output(ctx context.Context, name string, stdin []byte, args .
 
 // execute completes cmd with the program's path, environment and user, and runs it.
 func (p *programs) execute(ctx context.Context, name string, cmd command.Cmd) (command.Output, error) {
-	cmd.Path, cmd.Env, cmd.User = filepath.Join(p.bin().Dir, name), environment(), p.dir.User
+	cmd.Path, cmd.Env, cmd.User = filepath.Join(p.bin().Dir, name), p.environment(), p.dir.User
 	out, err := cmd.Run(ctx)
 	if err == nil {
 		return out, nil

@@ -94,32 +94,35 @@ func (e *Engine) recallRecoveryTime(o *ha.Observation) {
 	}
 }
 
-// unblockReplay terminates the sessions that block replay, until the standby has a WAL receiver. The server
-// starts one only after it has replayed its own WAL, and the new primary's commits wait for that. Replay that
-// an operator has paused stays paused.
+// unblockReplay terminates the sessions that block replay, until the standby streams steadily. The server requests
+// the new timeline only after it has replayed all WAL of the old one, and the new primary's commits wait for that.
+// Replay that an operator has paused stays paused.
 func (e *Engine) unblockReplay(ctx context.Context) {
-	const every, limit = 50 * time.Millisecond, 10 * time.Minute
+	const every, steady, limit = 50 * time.Millisecond, 10 * time.Second, 10 * time.Minute
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	srv, err := e.procs.running()
 	if err != nil {
 		return
 	}
-	last, moved := "", time.Now()
+	last, moved, replaying := "", time.Now(), time.Now()
 	err = pollEach(ctx, every, "the standby to replay its WAL", func() (bool, error) {
 		var r replay
 		var receives bool
 		err := e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
-			return conn.QueryRow(ctx, "SELECT *, EXISTS (SELECT FROM pg_stat_wal_receiver) FROM ("+replayQuery+") r").
+			return conn.QueryRow(ctx, "SELECT *, EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming') FROM ("+replayQuery+") r").
 				Scan(&r.PID, &r.Standby, &r.Applied, &r.Kind, &r.Event, &r.Paused, &r.Target, &receives)
 		})
 		if r.Applied != last {
 			last, moved = r.Applied, time.Now()
 		}
 		switch {
-		case err != nil, receives, r.drained(), r.Paused, r.waitsForPromotion():
+		case err != nil, !r.Standby, r.Paused, r.waitsForPromotion():
 			return true, err
-		case r.blocked(time.Since(moved)):
+		case receives, r.drained(): // the upstream may not have been promoted yet
+			return time.Since(replaying) > steady, nil
+		}
+		if replaying = time.Now(); r.blocked(time.Since(moved)) && cancelableShell(r.PID) == 0 { // not in restore_command
 			return false, e.terminateBlockers(ctx, srv)
 		}
 		return false, nil

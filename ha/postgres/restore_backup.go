@@ -24,6 +24,7 @@ func (e *Engine) restoreDatabase(ctx context.Context, password string) error {
 	if err := e.dir.MakePrivate(e.cfg.DataDir); err != nil {
 		return err
 	}
+	e.restore.Environment = e.programs.environment()
 	return e.restore.Do(ctx, func(ctx context.Context) error {
 		major, err := pgdata.MajorOf(e.cfg.DataDir)
 		if err != nil {
@@ -33,6 +34,7 @@ func (e *Engine) restoreDatabase(ctx context.Context, password string) error {
 		if err := e.programs.matchData(ctx, major); err != nil {
 			return err
 		}
+		e.restore.Environment = e.programs.environment() // with the programs of that version
 		if err := e.restore.CheckManifest(ctx, e.programs.bin().Dir); err != nil {
 			return err
 		}
@@ -76,7 +78,7 @@ func (e *Engine) recoverBackup(ctx context.Context) error {
 	args := append(e.programs.serverArgs("-c", "listen_addresses=", "-c", "hot_standby=off", "-c", "recovery_target_action=promote",
 		"-c", "recovery_min_apply_delay=0", "-c", "max_logical_replication_workers=0"), e.limitArgs(ctx, ha.StartStandby)...)
 	args = append(args, "-c", "max_worker_processes=0") // the workers of extensions must not act for the source
-	if err := e.restore.Recover(ctx, command.Cmd{Path: filepath.Join(e.programs.bin().Dir, "postgres"), Args: args, Env: environment()}, plan); err != nil {
+	if err := e.restore.Recover(ctx, command.Cmd{Path: filepath.Join(e.programs.bin().Dir, "postgres"), Args: args, Env: e.programs.environment()}, plan); err != nil {
 		return err
 	}
 	return e.conf.DropSourceSettings()

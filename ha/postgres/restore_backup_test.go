@@ -51,12 +51,13 @@ func TestInitRestoresABackup(t *testing.T) {
 	}{
 		{restore: ha.Restore{Name: "it's here"}, then: `printf "archive_library = 'basic_archive'\nbasic_archive.archive_directory = '/source'\n" >> postgresql.auto.conf`},
 		{then: "rm postgresql.conf pg_hba.conf; echo \"recovery_target = 'immediate'\" >> postgresql.auto.conf", late: true},
+		{restore: ha.Restore{WALCommand: `test -n "$HOME" && cp "$WAL_DIR/%f" %p`}, late: true},
 		{restore: ha.Restore{Name: "misspelled"}, failure: "before the target"},
 		{restore: ha.Restore{Time: early}, failure: "after the target time"},
 		{restore: ha.Restore{WALCommand: "cp /misspelled/%f %p"}, failure: "cannot restore the backup"},
 	} {
 		m := newMember(t, base, ha.MemberID(fmt.Sprint("r", i)))
-		m.cfg.Restore = c.restore
+		m.cfg.Restore, m.cfg.Env = c.restore, map[string]postgres.Secret{"WAL_DIR": postgres.Secret(a.dir)}
 		m.cfg.Restore.Run = []string{"/bin/sh", "-ec", "cp -a " + backup + "/. .; " + c.then}
 		a.use(m, true)
 		err := m.engine.Init(ctx)

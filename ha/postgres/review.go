@@ -82,7 +82,7 @@ func (p *programs) parse(ctx context.Context, parameters map[string]string) (fou
 		return nil, err
 	}
 	out, err := command.Cmd{
-		Path: filepath.Join(p.bin().Dir, "postgres"), Args: []string{"-C", "max_connections", "-D", dir}, Dir: dir, Env: environment(), User: p.dir.User,
+		Path: filepath.Join(p.bin().Dir, "postgres"), Args: []string{"-C", "max_connections", "-D", dir}, Dir: dir, Env: p.environment(), User: p.dir.User,
 	}.Run(ctx)
 	if err == nil || ctx.Err() != nil {
 		return nil, err

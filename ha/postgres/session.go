@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
 // closeSession closes a session and ignores any error.
@@ -43,6 +44,7 @@ type localServer struct {
 	programs *programs
 	procs    *processes
 	tasks    *tasks
+	socket   postmaster.Socket
 
 	sem          chan struct{} // held while conn is in use
 	conn         *pgx.Conn

@@ -332,8 +332,8 @@ func (e *Engine) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.Star
 	defer log.Close()
 	defer e.recordLaunch()()
 	pid, err := command.Cmd{
-		Path: filepath.Join(e.programs.bin().Dir, "postgres"), Args: slices.Concat(e.programs.serverArgs(), e.nameArgs(mode), e.targetArgs(mode, d.Upstream), e.limitArgs(ctx, mode), args),
-		Dir: e.cfg.DataDir, Env: environment(), User: e.dir.User,
+		Path: filepath.Join(e.programs.bin().Dir, "postgres"), Args: slices.Concat(e.programs.serverArgs(), e.nameArgs(mode), e.targetArgs(mode, d.Upstream), e.limitArgs(ctx, mode), e.listenArgs(ctx), args),
+		Dir: e.cfg.DataDir, Env: e.programs.environment(), User: e.dir.User,
 	}.Detach(log)
 	if err != nil {
 		return fmt.Errorf("postgres: %w", err)
@@ -469,11 +469,7 @@ func (e *Engine) portFree(ctx context.Context) error {
 }
 
 func (e *Engine) portTaken(ctx context.Context) (bool, error) {
-	for _, host := range strings.Split(e.cfg.Listen, ",") {
-		host = strings.TrimSpace(host)
-		if host == "" {
-			continue
-		}
+	for _, host := range e.listenAddresses(ctx) {
 		if host == "*" {
 			host = ""
 		}

@@ -93,5 +93,6 @@ func (e *Engine) stopWithArchiver(ctx context.Context, how ha.StopMode, archiver
 	if stopped && how == ha.StopFast {
 		e.markAfterShutdown(ctx)
 	}
+	e.local.socket.Release()
 	return e.procs.removeLockFiles()
 }

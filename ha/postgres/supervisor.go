@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // checkSupervisor warns if systemd will terminate the server together with this process. The server
@@ -32,9 +33,9 @@ func (e *Engine) checkSupervisor() {
 			const limit = 5 * time.Second
 			ctx, cancel := context.WithTimeout(ctx, limit)
 			defer cancel()
-			env := environment()
+			env := engine.Environment("", "")
 			if dir, ok := os.LookupEnv("XDG_RUNTIME_DIR"); ok { // needed to find a user's systemd instance
-				env = environment("XDG_RUNTIME_DIR=" + dir)
+				env = append(env, "XDG_RUNTIME_DIR="+dir)
 			}
 			out, err := command.Cmd{Path: "/usr/bin/systemctl", Args: args, Env: env}.Run(ctx)
 			if err == nil && killsServer(string(out.Stdout)) {

@@ -207,7 +207,7 @@ func (e *Engine) runTrial(ctx context.Context, files serverFiles) (log string, e
 	if err := e.fillTrialDir(dir, files); err != nil {
 		return "", err
 	}
-	out, err := command.Cmd{Path: filepath.Join(e.programs.bin().Dir, "postgres"), Args: []string{"-D", dir}, Dir: dir, Env: environment(), User: e.dir.User}.Run(ctx)
+	out, err := command.Cmd{Path: filepath.Join(e.programs.bin().Dir, "postgres"), Args: []string{"-D", dir}, Dir: dir, Env: e.programs.environment(), User: e.dir.User}.Run(ctx)
 	log = string(out.Stderr)
 	current, _ := e.dir.ReadFile(filepath.Join(dir, "current_logfiles")) // exists only if the collector has started
 	if _, path, _ := strings.Cut(strings.TrimSpace(string(current)), " "); strings.HasSuffix(path, suffix) {

@@ -59,6 +59,7 @@ func failOverBeside(t *testing.T, unrelated string) {
 	m1, m2 := newCopy(t, base, "m1"), newCopy(t, base, "m2")
 	m1.start(ctx, t)
 	m2.follow(ctx, t, m1)
+	m2.awaitRehearsal(ctx, t, m1.Upstream(), "", "")
 	must(t, m1.engine.Stop(ctx, ha.StopImmediate))
 	must(t, m2.engine.Detach(ctx))
 	must(t, m2.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))

@@ -30,7 +30,7 @@ import (
 
 // upgradeBinaries returns the programs in Config.UpgradeBinDir if they have the given major version.
 func (p *programs) upgradeBinaries(ctx context.Context, major int) (Binaries, error) {
-	b, err := binariesIn(ctx, p.cfg.UpgradeBinDir)
+	b, err := binariesIn(ctx, p.cfg.UpgradeBinDir, p.cfg.variables()...)
 	if err == nil && b.Major != major {
 		err = fmt.Errorf("%s contains PostgreSQL %d", b.Dir, b.Major)
 	}
@@ -49,7 +49,7 @@ func BinDirFor(ctx context.Context, cfg Config) (string, error) {
 	if cfg.BinDir != "" {
 		return cfg.BinDir, nil
 	}
-	b, err := findBinaries(ctx, major)
+	b, err := findBinaries(ctx, major, cfg.variables()...)
 	return b.Dir, err
 }
 
@@ -61,7 +61,7 @@ func (p *programs) newer(ctx context.Context, major int) (*programs, error) {
 	}
 	cfg := *p.cfg
 	cfg.DataDir = p.dir.Path(pgdata.NewDir)
-	next := &programs{cfg: &cfg, dir: p.dir.At(cfg.DataDir), log: zap.NewNop()}
+	next := &programs{cfg: &cfg, dir: p.dir.At(cfg.DataDir), log: zap.NewNop(), home: p.home}
 	next.installed.Store(p.installed.Load())
 	err := next.matchData(ctx, major)
 	switch {
@@ -173,7 +173,7 @@ func (e *Engine) runPgUpgrade(ctx context.Context, next *programs, args ...strin
 		"--old-options="+e.programs.quietOptions(), "--new-options="+next.quietOptions(),
 		"--old-bindir="+e.programs.bin().Dir, "--old-datadir="+e.cfg.DataDir,
 		"--new-bindir="+next.bin().Dir, "--new-datadir="+next.cfg.DataDir, "--new-port="+strconv.Itoa(e.upgradePort()))
-	out, err := command.Cmd{Path: filepath.Join(next.bin().Dir, "pg_upgrade"), Args: args, Dir: dir, Env: environment(), User: e.dir.User}.Run(ctx)
+	out, err := command.Cmd{Path: filepath.Join(next.bin().Dir, "pg_upgrade"), Args: args, Dir: dir, Env: next.environment(), User: e.dir.User}.Run(ctx)
 	exit, failed := errors.AsType[*command.ExitError](err)
 	if !failed {
 		return upgradeWarnings(string(out.Stdout)), err
@@ -289,7 +289,7 @@ func (e *Engine) Analyze(ctx context.Context) error {
 		args = append(args, "--missing-stats-only")
 	}
 	options := "PGOPTIONS=" + formatOptions(sessionSettings(applicationName, major, true))
-	out, err := command.Cmd{Path: filepath.Join(e.programs.bin().Dir, "vacuumdb"), Args: args, Env: environment(options), User: e.dir.User}.Run(ctx)
+	out, err := command.Cmd{Path: filepath.Join(e.programs.bin().Dir, "vacuumdb"), Args: args, Env: append(e.programs.environment(), options), User: e.dir.User}.Run(ctx)
 	if err != nil {
 		return fmt.Errorf("%w: %s", err, pgdata.FailureLines(string(out.Stderr)))
 	}

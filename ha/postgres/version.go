@@ -37,6 +37,54 @@ type capabilities struct {
 // oldestMajor is the oldest supported version, the first with standby.signal.
 const oldestMajor = 12
 
+// newestMajor is the newest version that the tests run against.
+const newestMajor = 18
+
+// untestedVersion returns the warning about a major version that is newer than newestMajor, or "".
+func untestedVersion(major int) string {
+	if major <= newestMajor {
+		return ""
+	}
+	return fmt.Sprintf("this release of gausskit was tested up to PostgreSQL %d, but the server has version %d; upgrade gausskit, or test a failover and a restore", newestMajor, major)
+}
+
+// replayWait is the meaning of a wait of the startup process.
+type replayWait uint8
+
+const (
+	waitsForWAL replayWait = iota + 1
+	waitsForDelay
+	waitsForSession
+)
+
+// replayWaits lists the wait event types and wait events that the engine recognizes, and the major versions that
+// have them. An until of 0 means all later versions.
+var replayWaits = [...]struct { // read-only
+	kind, event  string // one is empty
+	since, until int
+	means        replayWait
+}{
+	{"", "RecoveryWalAll", 12, 12, waitsForWAL},
+	{"", "RecoveryWalStream", 12, 0, waitsForWAL},
+	{"", "RecoveryRetrieveRetryInterval", 13, 0, waitsForWAL},
+	{"", "RecoveryApplyDelay", 12, 0, waitsForDelay},
+	{"", "RecoveryConflictSnapshot", 13, 0, waitsForSession},
+	{"", "RecoveryConflictTablespace", 13, 0, waitsForSession},
+	{"Lock", "", 12, 0, waitsForSession},
+	{"BufferPin", "", 12, 18, waitsForSession},
+	{"", "BufferCleanup", 19, 0, waitsForSession}, // its type, Buffer, also covers brief content locks
+}
+
+// replayWaitOf returns the meaning of a wait, or 0. No name has had two meanings, so the version is not needed.
+func replayWaitOf(kind, event string) replayWait {
+	for _, w := range replayWaits {
+		if event != "" && (w.kind == kind || w.event == event) {
+			return w.means
+		}
+	}
+	return 0
+}
+
 var releases = [...]struct { // read-only, oldest first
 	major int
 	capabilities

@@ -52,7 +52,11 @@ func fill(f *os.File, data []byte, perm fs.FileMode, owner Owner) error {
 
 // Remove removes the file at path and syncs its directory. A missing file is not an error.
 func Remove(path string) error {
-	err := os.Remove(path)
+	// On a read-only or frozen file system, removing a missing file would fail or hang.
+	_, err := os.Lstat(path)
+	if err == nil {
+		err = os.Remove(path)
+	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

@@ -13,6 +13,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -161,9 +163,16 @@ func (c Cmd) dir() string {
 	return c.Dir
 }
 
-// env returns a copy of c.Env. The copy is never nil, because a nil environment would make the
+// env returns a copy of c.Env with the last value of each variable. The copy is never nil, because a nil environment would make the
 // program inherit the environment of this process.
-func (c Cmd) env() []string { return withUserDatabase(append([]string{}, c.Env...)) }
+func (c Cmd) env() []string {
+	env := []string{}
+	for _, variable := range c.Env {
+		name, _, _ := strings.Cut(variable, "=")
+		env = append(slices.DeleteFunc(env, func(v string) bool { return strings.HasPrefix(v, name+"=") }), variable)
+	}
+	return withUserDatabase(env)
+}
 
 func (c Cmd) attributes() *syscall.SysProcAttr {
 	attr := &syscall.SysProcAttr{}

@@ -19,11 +19,15 @@ import (
 // Account is the operating system user that a server runs as.
 type Account struct {
 	Name  string
+	home  string
 	User  *command.User    // account that runs the programs; nil for the current user
 	Owner atomicfile.Owner // owner of created files
 	// Unlisted means that the user ID has no passwd entry; see [command.ProvideUser].
 	Unlisted bool
 }
+
+// HomeOr returns the home directory, where backup tools look for their credentials, or dir if there is none.
+func (a Account) HomeOr(dir string) string { return cmp.Or(a.home, dir) }
 
 // FindAccount selects the operating system account that runs the server. The default is the current
 // user or, when running as root, the first existing account in the "usual" list. The product
@@ -40,7 +44,7 @@ func FindAccount(wanted, product string, usual ...string) (Account, error) {
 		if wanted != "" && wanted != u.Username {
 			return Account{}, fmt.Errorf("%q: this process runs as %s, and only root can run the server as another user", wanted, u.Username)
 		}
-		return Account{Name: u.Username, Owner: atomicfile.Owner{UID: me, GID: os.Getgid()}}, nil
+		return Account{Name: u.Username, home: u.HomeDir, Owner: atomicfile.Owner{UID: me, GID: os.Getgid()}}, nil
 	}
 	if wanted != "" {
 		usual = []string{wanted}
@@ -59,7 +63,7 @@ func FindAccount(wanted, product string, usual ...string) (Account, error) {
 	if err != nil {
 		return Account{}, err
 	}
-	return Account{Name: u.Username, User: as, Owner: atomicfile.Owner{UID: int(as.UID), GID: int(as.GID), Set: true}}, nil
+	return Account{Name: u.Username, home: u.HomeDir, User: as, Owner: atomicfile.Owner{UID: int(as.UID), GID: int(as.GID), Set: true}}, nil
 }
 
 func runAs(u *user.User, product string) (*command.User, error) {

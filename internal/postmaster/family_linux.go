@@ -17,7 +17,7 @@ import (
 // A host can run other servers under the same user ID, typically in containers, whose working directories are not
 // readable. The functions in this file rule them out by their ancestry, which is always readable.
 
-// ScanChildren returns the children of a process that run one of the given programs. It is slower than
+// ScanChildren returns the children of a process that run one of the given programs, if any are given. It is slower than
 // [Children], which can miss a child while another one exits (proc_tid_children(5)).
 func ScanChildren(parent int, programs ...string) (children []int, err error) {
 	if _, _, err := readStat(parent); err != nil && Alive(parent) {
@@ -29,7 +29,7 @@ func ScanChildren(parent int, programs ...string) (children []int, err error) {
 		if err != nil {
 			continue
 		}
-		if name, err := programName(pid); err != nil || !slices.Contains(programs, name) {
+		if name, err := programName(pid); err != nil || (len(programs) > 0 && !slices.Contains(programs, name)) {
 			continue
 		}
 		if _, rest, err := readStat(pid); err == nil && rest[0] == strconv.Itoa(parent) {

@@ -280,3 +280,9 @@ func waitGone(ctx context.Context, id int, flags uintptr, every time.Duration, a
 	}
 	return pollGone(ctx, time.Millisecond, alive)
 }
+
+// openPath opens a file of any type, only to refer to it.
+func openPath(path string) (*os.File, error) {
+	const pathOnly = 0x200000 // O_PATH
+	return os.OpenFile(path, pathOnly, 0)
+}

@@ -72,3 +72,5 @@ func processesOf(int, os.FileInfo, []string) ([]int, error) { return nil, nil }
 
 // Catches returns false, because this platform does not show signal handlers.
 func Catches(int, syscall.Signal) bool { return false }
+
+func openPath(string) (*os.File, error) { return nil, errors.ErrUnsupported }

@@ -74,7 +74,7 @@ func (v Verification) Run(ctx context.Context) (result ha.VerifiedBackup, err er
 		return result, err
 	}
 	j.DataDir = j.scratch.data()
-	j.Environment = slices.Concat([]string{"LC_ALL=C", "PATH=" + v.Programs + ":/usr/local/bin:/usr/bin:/bin"}, v.Restore.Env, j.scratch.environment())
+	j.Environment = slices.Concat(engine.Environment(v.Programs, v.Account.HomeOr(j.RunDir), v.Restore.Env...), j.scratch.environment())
 	j.Env = nil
 
 	running, stop := context.WithCancelCause(ctx)

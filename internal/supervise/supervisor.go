@@ -14,6 +14,8 @@ import (
 	"strconv"
 	"syscall"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/logqueue"
 )
 
 const (
@@ -81,6 +83,12 @@ func (s Supervisor) Run() (int, error) {
 	defer signal.Stop(r.signals)
 	signal.Notify(r.exits, syscall.SIGCHLD)
 	defer signal.Stop(r.exits)
+	// Otherwise a write to standard error ends the process once the reader of that pipe has exited.
+	brokenPipes := make(chan os.Signal, 1)
+	signal.Notify(brokenPipes, syscall.SIGPIPE)
+	defer signal.Stop(brokenPipes)
+	log := &logqueue.Writer{Out: s.Log}
+	defer func() { _ = log.Sync() }() // never fails
 	for delay := time.Duration(0); ; r.pause(delay) {
 		began := time.Now()
 		o, err := r.manage()
@@ -101,7 +109,7 @@ func (s Supervisor) Run() (int, error) {
 		}
 		if !o.again {
 			delay = min(max(2*delay, minDelay), maxDelay)
-			fmt.Fprintf(s.Log, "gausskit: supervisor: %s; starting it again in %v\n", how, delay)
+			fmt.Fprintf(log, "gausskit: supervisor: %s; starting it again in %v\n", how, delay)
 		}
 	}
 }

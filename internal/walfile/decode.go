@@ -54,7 +54,11 @@ func (f Format) describe(rec *record, header, body []byte, magic uint16) {
 // timeOf returns the time of a commit, or of a record with which a PostgreSQL timeline can begin
 // (xl_xact_commit, xl_end_of_recovery and CheckPoint). It is zero for other records.
 func (f Format) timeOf(rec *record, endsRecovery bool, data []byte) time.Time {
-	const epoch, checkpointTimeAt = 946684800, 64 // 2000-01-01 in Unix seconds
+	const epoch = 946684800 // 2000-01-01 in Unix seconds
+	checkpointTimeAt := 64
+	if len(data) > 88 { // the size of CheckPoint up to PostgreSQL 18; version 19 widens a field before the time
+		checkpointTimeAt = 72
+	}
 	switch {
 	case (rec.commit || endsRecovery) && len(data) >= 8:
 		return time.UnixMicro(epoch*1e6 + int64(binary.NativeEndian.Uint64(data))).UTC()

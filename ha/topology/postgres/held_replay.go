@@ -17,7 +17,7 @@ import (
 
 // replayBlocked is an SQL condition that is true while replay waits for a query on the standby.
 const replayBlocked = `EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'startup'
-	AND (wait_event_type IN ('Lock', 'BufferPin') OR wait_event LIKE 'RecoveryConflict%'))`
+	AND (wait_event_type IN ('Lock', 'BufferPin') OR wait_event = 'BufferCleanup' OR wait_event LIKE 'RecoveryConflict%'))`
 
 // replayHeld is an SQL condition that is true while replay is blocked, is paused, or waits for
 // recovery_min_apply_delay.

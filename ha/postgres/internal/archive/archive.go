@@ -29,7 +29,7 @@ type Config struct {
 	Control  *pgdata.ControlFile
 	Files    *pgconf.Files
 	Archiver Archiver
-	Env      []string                    // environment of the archive and restore commands
+	Env      func() []string             // environment of the archive and restore commands
 	Go       func(func(context.Context)) // runs a function in the background
 }
 
@@ -39,7 +39,7 @@ type Archive struct {
 	control  *pgdata.ControlFile
 	conf     *pgconf.Files
 	archiver Archiver
-	env      []string
+	env      func() []string
 	run      func(func(context.Context))
 	log      *zap.Logger
 

@@ -38,7 +38,7 @@ func expand(template, name, path string) string {
 // shell runs an archive or restore command as the server does.
 func (ar *Archive) shell(ctx context.Context, template, name, path string) error {
 	out, err := command.Cmd{
-		Path: "/bin/sh", Args: []string{"-c", expand(template, name, path)}, Dir: ar.dir.DataDir, Env: ar.env, User: ar.dir.User,
+		Path: "/bin/sh", Args: []string{"-c", expand(template, name, path)}, Dir: ar.dir.DataDir, Env: ar.env(), User: ar.dir.User,
 	}.Run(ctx)
 	if err != nil {
 		return fmt.Errorf("%w: %s", err, pgdata.FailureLines(string(out.Stderr)+string(out.Stdout)))

@@ -91,6 +91,16 @@ func (cf *Files) ReadRole() (RoleSettings, error) {
 	}, nil
 }
 
+// ReadManaged reads one setting of the managed file.
+func (cf *Files) ReadManaged(name string) (string, error) {
+	text, err := os.ReadFile(cf.dir.Path(pgdata.ManagedFile))
+	if err != nil {
+		return "", err
+	}
+	s, err := Parse(string(text))
+	return s[name], err
+}
+
 // ReadReceiverTimeout reads the timeout that was configured for the WAL receiver. For files written
 // by earlier gausskit releases, it falls back to wal_receiver_timeout, unless that value comes from
 // Parameters.

@@ -4,6 +4,7 @@
 package server
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -124,6 +125,12 @@ func (s *Server) archiveSegment(n uint64) error {
 	line = strings.NewReplacer("%%", "%", "%f", segmentName(n), "%p", "pg_xlog/"+segmentName(n)).Replace(line)
 	cmd := exec.CommandContext(s.ctx, "/usr/bin/env", strings.Fields(line)...) // the real server uses no shell
 	cmd.Dir = s.dir.Path("")
+	cmd.Cancel = func() error {
+		if errors.Is(context.Cause(s.ctx), errImmediate) {
+			return cmd.Process.Kill()
+		}
+		return os.ErrProcessDone // a clean shutdown waits for the archiver
+	}
 	if err := cmd.Run(); err != nil {
 		return err
 	}

@@ -1,0 +1,96 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"context"
+	"fmt"
+	"syscall"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/readiness"
+	"github.com/gausskit/gausskit/internal/wait"
+)
+
+// The pauses between rehearsals. The shorter one follows a failure.
+const rehearsalInterval, rehearsalRetry = 10 * time.Second, 5 * time.Second
+
+// rehearser is an engine that can try the steps of a failover.
+type rehearser interface {
+	Rehearse(ctx context.Context, peers []ha.Upstream) ha.Warnings
+}
+
+// rehearseFailovers raises a warning for each step of a failover that has failed in two consecutive rehearsals.
+// A single failure is normal while a peer restarts.
+func (m *Member) rehearseFailovers() {
+	var previous ha.Warnings
+	for pause := rehearsalRetry; wait.For(m.life, pause); {
+		found := m.rehearse()
+		for _, w := range previous.List() {
+			again, _ := found.Get(w.Code) // an empty text clears the warning
+			m.node.Warn(w.Code, again.Text)
+		}
+		if previous, pause = found, rehearsalRetry; found.IsZero() {
+			pause = rehearsalInterval
+		}
+	}
+}
+
+func (m *Member) rehearse() (found ha.Warnings) {
+	c, role := m.Config(), roleOf(m.node.Status().State)
+	if !m.inCharge() {
+		return found
+	}
+	if e, ok := m.engine.(rehearser); ok && (role == "primary" || role == "standby") {
+		status, _ := m.node.Cluster() // without it, only this host is checked
+		found = e.Rehearse(m.life, possibleUpstreams(c.Name, status.Members))
+	}
+	found = engine.AddFailures(found, readiness.HookUnusable,
+		c.Hooks.Switchover.check("hooks.switchover"), c.Hooks.Changed.check("hooks.changed"), c.Hooks.Writes.check("hooks.writes"))
+	if c.Tags.NeverPromote {
+		return found
+	}
+	return engine.AddFailures(found, readiness.PromotionBlocked, c.Hooks.Promote.check("hooks.promote"), c.Storage.Fence.check("storage.fence"), c.checkWatchdog())
+}
+
+// possibleUpstreams returns the healthy members that a member may have to follow after a failover.
+func possibleUpstreams(self ha.MemberID, members []ha.MemberReport) (peers []ha.Upstream) {
+	for i := range members {
+		m, s := &members[i], &members[i].Status
+		promotable := !s.Tags.NeverPromote && (!s.Tags.Cascade || s.Tags.Promotable) && s.Unfit == ""
+		managed := m.Alive && !s.Untaken && s.State != ha.StateShadow
+		if serves := s.Writable || (s.Streaming && promotable); m.Name != self && managed && serves {
+			peers = append(peers, ha.Upstream{Member: m.Name, Address: s.Address})
+		}
+	}
+	return peers
+}
+
+// check returns an error if the program with the given key is configured, but cannot be run.
+func (p *Program) check(key string) error {
+	if len(p.Run) == 0 {
+		return nil
+	}
+	if err := engine.CheckProgram(p.Run[0]); err != nil {
+		return fmt.Errorf("%s: %w", key, err)
+	}
+	return nil
+}
+
+// checkWatchdog returns an error if a watchdog is required, but could not be armed.
+func (c *Config) checkWatchdog() error {
+	if c.Watchdog.Mode != ha.WatchdogRequired {
+		return nil
+	}
+	const writable = 2 // W_OK; opening the device would arm it
+	if err := syscall.Access(c.Watchdog.Device, writable); c.Watchdog.Device != "" && err != nil {
+		return fmt.Errorf("the required watchdog %s is not writable: %w", c.Watchdog.Device, err)
+	}
+	if err := syscall.Access(c.runDir(), writable); err != nil {
+		return fmt.Errorf("the required guard cannot create its socket in %s: %w", c.runDir(), err)
+	}
+	return nil
+}

@@ -1,0 +1,61 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/engine"
+)
+
+// listenHosts returns the entries of Config.Listen.
+func (c *Config) listenHosts() []string {
+	return strings.Fields(strings.ReplaceAll(c.Listen, ",", " "))
+}
+
+// listenAddresses is like listenHosts. While the name service fails, it replaces names with their last addresses.
+func (e *Engine) listenAddresses(ctx context.Context) (list []string) {
+	for _, host := range e.cfg.listenHosts() {
+		known := e.peers.hosts.Fallback(ctx, host)
+		if known == nil {
+			known = []string{host}
+		}
+		list = append(list, known...)
+	}
+	return list
+}
+
+// listenArgs returns the arguments that let the server start while the name service fails.
+func (e *Engine) listenArgs(ctx context.Context) []string {
+	if list := e.listenAddresses(ctx); !slices.Equal(list, e.cfg.listenHosts()) {
+		return []string{"-c", "listen_addresses=" + strings.Join(list, ",")}
+	}
+	return nil
+}
+
+// checkSocket returns an error if the server's socket was deleted from the run directory.
+func (e *Engine) checkSocket(srv server) error {
+	if srv.file.Socket != e.cfg.RunDir || srv.file.Port != e.cfg.Port || srv.file.Status != pgdata.StatusReady {
+		return nil
+	}
+	if _, err := os.Lstat(e.cfg.socketPath()); errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("the server's socket %s was deleted, so local clients and the next manager cannot connect; run gausskit restart %s", e.cfg.socketPath(), e.cfg.Member)
+	}
+	return nil
+}
+
+// restartForSocket requests the restart of a streaming standby whose socket was deleted, if it can create a new one.
+func (e *Engine) restartForSocket(srv server, o *ha.Observation) {
+	if o.Streaming && e.checkSocket(srv) != nil && engine.CheckRunDir(e.cfg.RunDir, e.dir.Owner) == nil {
+		o.NeedsRestart = true
+	}
+}
