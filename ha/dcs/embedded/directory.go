@@ -54,6 +54,11 @@ type identity struct {
 	Tentative bool `json:"tentative,omitempty"`
 	// Failures counts the starts since the node last ran stably or stopped on request.
 	Failures int `json:"failures,omitempty"`
+	// Answered is the node's own address, if a request from the node has ever been answered there.
+	// Behind some NAT devices that never happens, so silence there does not indicate a clone.
+	Answered string `json:"answered,omitempty"`
+	// CloneOf is an address at which the original store ran while this directory was in use elsewhere.
+	CloneOf string `json:"cloneOf,omitempty"`
 }
 
 // readIdentity returns the node's identity, and reports whether there is data to start from. If the

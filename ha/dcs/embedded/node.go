@@ -48,6 +48,8 @@ type node struct {
 	asked  chan struct{}                  // wakes leaveOnRequest
 	joined chan struct{}                  // wakes node.maintain
 
+	instance string // see control.Node
+
 	changes    sync.Mutex   // serializes membership changes, starts and recoveries
 	admitted   control.Peer // the node that joined last; guarded by the changes mutex
 	admittedAt time.Time
@@ -79,7 +81,7 @@ func newNode(cfg control.Config, log *zap.Logger) (*node, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &node{cfg: cfg, dir: directory(cfg.Dir), log: log, peers: cfg.Peers, problem: "starting"}
+	n := &node{cfg: cfg, dir: directory(cfg.Dir), log: log, peers: cfg.Peers, problem: "starting", instance: rand.Text()}
 	n.client.Store(client)
 	n.asked, n.joined = make(chan struct{}, 1), make(chan struct{}, 1)
 	n.self, _ = cfg.Self()
@@ -159,7 +161,14 @@ func (n *node) start(ctx context.Context) (*embed.Etcd, error) {
 	for ; ctx.Err() == nil; wait.For(ctx, retryInterval) {
 		report := n.inspect(ctx)
 		self, failures := n.status(), n.identity().Failures
+		if problem := n.checkClone(ctx, &self, &report); problem != "" {
+			n.setProblem(problem)
+			continue
+		}
 		next, reason := nextStep(self, failures, &report)
+		if next == stepRun && n.identity().CloneOf != "" && report.Leader != "" && report.Newest().StoreID == self.StoreID {
+			next, reason = stepJoin, "the original of this clone has used its ID since the copy"
+		}
 		if next == stepRun && failures >= maxFailures && time.Since(began) < requestTimeout {
 			// Delay the next start, so that a recovery request has time to reach the control port.
 			next, reason = stepWait, "etcd failed repeatedly; see "+n.dir.log()
@@ -201,7 +210,7 @@ func (n *node) startEtcd(ctx context.Context, how step, leader *control.Node) (*
 	}
 	cfg, id := n.etcdConfig(), n.identity()
 	if how != stepRun {
-		id = identity{Cluster: id.Cluster, Name: id.Name, Epoch: leader.Epoch, Members: leader.Members, Tentative: true}
+		id = identity{Cluster: id.Cluster, Name: id.Name, Epoch: leader.Epoch, Members: leader.Members, Tentative: true, Answered: id.Answered}
 		if err := errors.Join(n.dir.setAside(), os.MkdirAll(n.dir.data(), 0o700)); err != nil {
 			return nil, err
 		}
@@ -217,6 +226,7 @@ func (n *node) startEtcd(ctx context.Context, how step, leader *control.Node) (*
 		cfg.ClusterState, cfg.InitialCluster = embed.ClusterStateFlagExisting, strings.Join(members, ",")
 	}
 	id.Failures++
+	id.CloneOf = ""
 	id.advance(time.Now(), true)
 	if err := n.save(func(stored *identity) { *stored = id }); err != nil {
 		return nil, err
@@ -323,7 +333,10 @@ func (n *node) status() control.Node {
 		Peer: n.self, Cluster: n.cfg.Cluster, Peers: n.peers, Role: control.RoleWaiting, Problem: n.problem, Warnings: n.warnings,
 		HasData: n.hasData, StoreID: n.id.StoreID, ID: n.id.ID, Epoch: n.id.Epoch, Generation: n.id.Generation, Members: n.id.Members,
 		Leaving: n.requested == signalLeave, Stopping: n.stopping, LastSnapshot: n.lastSnapshot,
-		Skipped: n.id.Skipped, Obsolete: n.obsolete, DiskFull: n.diskFull,
+		Skipped: n.id.Skipped, Obsolete: n.obsolete, DiskFull: n.diskFull, Instance: n.instance,
+	}
+	if n.id.CloneOf != "" {
+		st.Members = atConfiguredAddresses(st.Members, n.peers)
 	}
 	s, lastRead, leaderless := n.server, n.lastRead, n.leaderless
 	n.mu.Unlock()

@@ -38,6 +38,9 @@ type Node struct {
 	Cluster string `json:"cluster,omitempty"`
 	Peers   []Peer `json:"peers,omitempty"` // as configured on the node
 	Role    Role   `json:"role"`
+	// Instance is a random ID of the node's process, which distinguishes a node from its clone. Releases
+	// up to 0.4.0 do not report it.
+	Instance string `json:"instance,omitempty"`
 	// Healthy means that the node completed a linearizable read within the last few seconds.
 	Healthy bool `json:"healthy"`
 	// Problem says why the node is not healthy.
