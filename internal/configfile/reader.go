@@ -269,6 +269,7 @@ func (r *reader) unknown(name *yaml.Node, key string, known []string) {
 		r.meant = append(r.meant, Below(key, near))
 		text += fmt.Sprintf("; did you mean %s?", near)
 	} else if place := r.placeOf(name.Value); place != "" {
+		r.meant = append(r.meant, place)
 		text += " here; did you mean " + place + "?"
 	} else {
 		text += "; valid keys: " + strings.Join(known, ", ")
@@ -299,6 +300,9 @@ func (r *reader) placeOf(name string) string {
 		}
 	}
 	walk(r.root, "")
+	if len(found) > 1 { // a key that lacks its indentation belongs to a section that was already read
+		found = slices.DeleteFunc(found, func(place string) bool { return !r.origin.Has(place[:max(0, strings.LastIndex(place, "."))]) })
+	}
 	if len(found) != 1 {
 		return ""
 	}

@@ -161,6 +161,9 @@ func parseLayout(l *layout) (*yaml.Node, error) {
 	}
 	var at *yaml.LoadError
 	if errors.As(err, &at) {
+		if open := at.ContextMark; strings.Contains(at.ContextMsg, "quoted scalar") && strings.Contains(at.Message, "end of stream") {
+			return nil, &Problem{Line: open.Line, Column: l.back(open.Line, open.Column), Text: "the quote is not closed: add a quote at the end of the value"}
+		}
 		return nil, &Problem{Line: at.Mark.Line, Column: l.back(at.Mark.Line, at.Mark.Column), Text: at.Message + l.hint(at)}
 	}
 	return nil, &Problem{Text: fmt.Sprint("invalid YAML: ", err)}
