@@ -39,7 +39,7 @@ func TestLintReportsProblems(t *testing.T) {
 
 	l.run("lint", m1).wants(t, exitDone, "no problems found")
 	l.run("lint", m1, filepath.Join(dir, "m2")).wants(t, exitDone, "no problems found")
-	l.run("lint", m1, m3).wants(t, exitFound, "wal_sender_timeout: value", `wal_level: equal: must be equal: m1 has "logical", m3 has "minimal"`, "no member listens there")
+	l.run("lint", m1, m3).wants(t, exitFound, "wal_sender_timeout: value", `wal_level: must be equal: m1 has "logical", m3 has "minimal"`, "set remotehost=10.0.0.3")
 	l.run("lint", postgres).wants(t, exitError, "belongs to PostgreSQL 15")
 	l.run("lint", "--release", "5.0.0", "--value", "dcf_config=[{}]").wants(t, exitFound, "stream_id: required key is missing")
 	l.run("lint", "--release", "11").wants(t, exitUsage)

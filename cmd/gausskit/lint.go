@@ -9,15 +9,14 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/lint"
 )
 
 func (p *program) lintCommand() *cobra.Command {
@@ -30,7 +29,7 @@ func (p *program) lintCommand() *cobra.Command {
 			"gausskit member files. A directory must be a data directory or a DSS_HOME. Given the files of several members,\n" +
 			"lint also checks that they are consistent: replconninfo, dcf_config, shared storage and parameters. For\n" +
 			"shared storage, pass every DSS_HOME and every data directory to check DSS, DMS and the databases as one\n" +
-			"cluster.",
+			"cluster. Each finding has the file and line, the effect and the likely fix. No file is changed.",
 		Example: "  gausskit lint /data/m1/postgresql.conf\n  gausskit lint m1.conf m2.conf m3.conf   # also checks consistency\n" +
 			"  gausskit lint /srv/dss0 /srv/dn0 /srv/dss1 /srv/dn1   # shared storage\n" +
 			"  gausskit lint --value \"replconninfo1=localhost=10.0.0.1 localport=5433 remotehost=10.0.0.2 remoteport=5433\"",
@@ -41,20 +40,16 @@ func (p *program) lintCommand() *cobra.Command {
 			if len(paths) == 0 && len(values) == 0 {
 				return usage(errors.New("lint needs files or directories, or --value"))
 			}
-			l := linter{release: release.Latest()}
+			r := release.Latest()
 			if version != "" {
 				var err error
-				if l.release, err = release.Parse(version); err != nil {
+				if r, err = release.Parse(version); err != nil {
 					return usage(err)
 				}
 			}
-			for i, name := range separately(paths) {
-				l.path(paths[i], name)
-			}
-			l.values(values)
-			l.pool()
-			l.together()
-			return errors.Join(p.writeFindings(l.found, l.uncheckedNames(), strict), errors.Join(l.unread...))
+			l := lint.New(r)
+			found, unread := lintAll(l, paths, values)
+			return p.writeLint(found, l.Unchecked(), unread, strict)
 		},
 	}
 	cmd.Flags().StringVar(&version, "release", "", "the `version` of openGauss, such as 6.0.0 (default: the newest known)")
@@ -74,71 +69,85 @@ const (
 	severityWarning = "warning"
 )
 
-func (p *program) writeFindings(found []finding, unchecked []string, strict bool) error {
-	bad := 0
+// writeFindings prints findings that have only a text.
+func (p *program) writeFindings(found []finding) error {
+	var all []lint.Finding
 	for _, f := range found {
-		if strict || f.Severity == severityError {
-			bad++
-		}
+		all = append(all, lint.Finding{Warning: f.Severity == severityWarning, Problem: f.Text})
 	}
-	if p.options.output == outputJSON {
-		if err := p.writeJSON(append([]finding{}, found...)); err != nil {
-			return err
+	return p.writeLint(all, nil, nil, false)
+}
+
+// writeLint prints the findings, and returns the result of the command. unread is the error for the
+// files that could not be checked.
+func (p *program) writeLint(found []lint.Finding, unchecked []string, unread error, strict bool) error {
+	list := []finding{}
+	for _, f := range found {
+		severity, color := severityError, red
+		if f.Warning {
+			severity, color = severityWarning, yellow
 		}
-	} else {
-		for _, f := range found {
-			color := yellow
-			if f.Severity == severityError {
-				color = red
+		list = append(list, finding{severity, f.String()})
+		if p.options.output != outputJSON {
+			fmt.Fprintf(p.out, "%s: %s\n", p.paint(color, severity), plain(f.Summary()))
+			for _, d := range f.Details() {
+				fmt.Fprintf(p.out, "  %-7s %s\n", d[0]+":", plain(d[1]))
 			}
-			fmt.Fprintf(p.out, "%s: %s\n", p.paint(color, f.Severity), plain(f.Text))
 		}
 	}
 	notes := p.out
 	switch {
 	case p.options.output == outputJSON:
+		if err := p.writeJSON(list); err != nil {
+			return err
+		}
 		notes = p.errOut // the JSON array holds only problems
-	case len(found) == 0 && len(unchecked) == 0:
+	case len(found) > 0 || unread != nil:
+	case len(unchecked) == 0:
 		fmt.Fprintln(p.out, "no problems found")
-	case len(found) == 0:
+	default:
 		fmt.Fprintln(p.out, "no problems found in the checked values")
 	}
 	if len(unchecked) > 0 {
 		p.wrapped(notes, "values not checked: ", plain(strings.Join(unchecked, ", ")), plainStyle)
 	}
-	if bad > 0 {
-		return &codedError{exitFound, fmt.Errorf("%d problems", bad)}
+	return errors.Join(lintResult(found, strict), unread)
+}
+
+// lintResult returns the error that sets the exit code. A postgresql.conf that cannot be parsed has
+// the code of a file that cannot be read.
+func lintResult(found []lint.Finding, strict bool) error {
+	bad := slices.DeleteFunc(slices.Clone(found), func(f lint.Finding) bool { return f.Warning && !strict })
+	if len(bad) == 0 {
+		return nil
 	}
-	return nil
-}
-
-// linter collects the problems in the files of one or more members.
-type linter struct {
-	release   release.Release
-	members   []conf.Member
-	homes     []dss.Member
-	databases []database
-	pooled    []string // databases whose shared storage is checked
-	places    []place  // locations of the problems found in single files
-	found     []finding
-	unchecked []string // parameters that conf.Lint cannot validate
-	unread    []error
-}
-
-// uncheckedNames returns the parameters that were not checked. It omits those that the cross-member
-// checks parse, because parsing validates them.
-func (l *linter) uncheckedNames() []string {
-	names := slices.DeleteFunc(slices.Clone(l.unchecked), func(name string) bool { return strings.Contains(name, "replconninfo") || name == "dcf_config" })
-	slices.Sort(names)
-	return slices.Compact(names)
-}
-
-func (l *linter) add(fatal bool, text string) {
-	severity := severityWarning
-	if fatal {
-		severity = severityError
+	err := fmt.Errorf("%d problems", len(bad))
+	if len(bad) == 1 {
+		err = errors.New("1 problem")
 	}
-	l.found = append(l.found, finding{severity, text})
+	if slices.ContainsFunc(bad, func(f lint.Finding) bool { return !f.Unparsed }) {
+		return &codedError{exitFound, err}
+	}
+	return err
+}
+
+// lintAll checks the arguments of the command. The error names those that could not be checked.
+func lintAll(l *lint.Linter, paths, values []string) ([]lint.Finding, error) {
+	var found []lint.Finding
+	var unread []error
+	for i, name := range separately(paths) {
+		if isMemberFile(paths[i]) {
+			more, err := lintMemberFile(paths[i])
+			found, unread = append(found, more...), append(unread, err)
+		} else {
+			unread = append(unread, l.Path(paths[i], name))
+		}
+	}
+	if len(values) > 0 {
+		unread = append(unread, lintValues(l, values))
+	}
+	more, err := l.Finish()
+	return append(found, more...), errors.Join(append(unread, err)...)
 }
 
 // separately returns a member name for each path. It derives the member names from the part of each
@@ -172,147 +181,40 @@ func separately(paths []string) []string {
 	return out
 }
 
-// path checks a file, or the files of a directory.
-func (l *linter) path(path, member string) {
+func isMemberFile(path string) bool {
 	info, err := os.Stat(path)
-	switch {
-	case err != nil:
-		l.unread = append(l.unread, err)
-	case info.IsDir():
-		l.directory(path, member)
-	default:
-		l.file(path, member)
-	}
+	return err == nil && !info.IsDir() && slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(path)))
 }
 
-func (l *linter) directory(dir, member string) {
-	if _, err := os.Stat(dss.InstPath(dir)); err == nil {
-		home, err := dss.OpenHome(dir)
-		if err != nil {
-			l.unread = append(l.unread, err)
-			return
-		}
-		l.homes = append(l.homes, dss.Member{Name: member, Home: home})
-		return
-	}
-	main := filepath.Join(dir, "postgresql.conf")
-	if _, err := os.Stat(main); err != nil {
-		l.unread = append(l.unread, fmt.Errorf("%s contains neither postgresql.conf nor cfg/dss_inst.ini", dir))
-		return
-	}
-	l.file(main, member)
-	if hba := filepath.Join(dir, "pg_hba.conf"); exists(hba) {
-		l.file(hba, member)
-	}
-}
-
-func exists(path string) bool {
-	_, err := os.Stat(path)
-	return err == nil
-}
-
-// file checks one file. The file name determines which checks apply.
-func (l *linter) file(path, member string) {
-	name := strings.ToLower(filepath.Base(path))
-	var err error
-	switch {
-	case strings.Contains(name, "pg_hba"):
-		var h *conf.HBA
-		if h, err = conf.OpenHBA(path); err == nil {
-			l.problems(conf.LintHBA(h))
-		}
-	case strings.Contains(name, "dss_inst"):
-		var inst *dss.Inst
-		if inst, err = dss.OpenInst(path); err == nil {
-			l.homes = append(l.homes, dss.Member{Name: member, Home: dss.Home{Inst: inst}})
-		}
-	case strings.Contains(name, "dss_vg"):
-		var vgs *dss.VGs
-		if vgs, err = dss.OpenVGs(path); err == nil {
-			l.dss(vgs.Lint())
-		}
-	case strings.HasSuffix(name, ".yaml") || strings.HasSuffix(name, ".yml") || strings.HasSuffix(name, ".json"):
-		l.manager(path)
-	default:
-		err = l.server(path, member)
-	}
-	if err != nil {
-		l.unread = append(l.unread, err)
-	}
-}
-
-// manager checks a gausskit member file.
-func (l *linter) manager(path string) {
+// lintMemberFile checks a gausskit member file. Its problems already quote the value and the fix.
+func lintMemberFile(path string) ([]lint.Finding, error) {
+	var found []lint.Finding
 	cfg, err := member.Load(path)
-	if err == nil {
+	switch {
+	case err == nil:
 		for _, w := range cfg.Warnings() {
-			l.add(false, w.Error())
+			found = append(found, lint.Finding{Warning: true, Problem: w.Error(), Effect: "the manager starts, and logs this warning"})
 		}
-	}
-	if err != nil && !errors.Is(err, member.ErrConfig) {
-		l.unread = append(l.unread, err)
-		return
-	}
-	if err != nil {
+	case errors.Is(err, member.ErrConfig):
 		for _, one := range parts(err) {
-			l.add(true, one.Error())
+			found = append(found, lint.Finding{Problem: one.Error(), Effect: "the manager does not start with this file"})
 		}
+	default:
+		return nil, err
 	}
+	return found, nil
 }
 
-// server checks a postgresql.conf and the files that it includes.
-func (l *linter) server(path, member string) error {
-	if version, err := os.ReadFile(filepath.Join(filepath.Dir(path), "PG_VERSION")); err == nil {
-		// openGauss always writes 9.2 to PG_VERSION.
-		if n, err := strconv.Atoi(strings.TrimSpace(string(version))); err == nil && n >= 10 {
-			return fmt.Errorf("%s belongs to PostgreSQL %d, but lint checks only openGauss files; on that server, run SELECT * FROM pg_file_settings", path, n)
-		}
-	}
-	c, err := conf.Load(path)
-	if err != nil {
-		return err
-	}
-	l.problems(conf.Lint(c, l.release))
-	l.unchecked = append(l.unchecked, conf.Unchecked(c)...)
-	l.members = append(l.members, conf.Member{Name: member, Settings: c.Effective()})
-	l.databases = append(l.databases, database{member, path, c.Effective()})
-	return nil
-}
-
-// values checks name=value pairs as if they were in a postgresql.conf.
-func (l *linter) values(values []string) {
-	if len(values) == 0 {
-		return
-	}
+// lintValues checks name=value pairs as if they were in a postgresql.conf.
+func lintValues(l *lint.Linter, values []string) error {
 	var text strings.Builder
 	for _, v := range values {
 		name, value, ok := strings.Cut(v, "=")
 		quoted, err := conf.Quote(value)
 		if !ok || err != nil {
-			l.unread = append(l.unread, usage(errors.Join(fmt.Errorf("--value %q: want name=value", v), err)))
-			return
+			return usage(errors.Join(fmt.Errorf("--value %q: want name=value", v), err))
 		}
 		fmt.Fprintf(&text, "%s = %s\n", strings.TrimSpace(name), quoted)
 	}
-	c, err := conf.LoadFunc("--value", func(string) ([]byte, error) { return []byte(text.String()), nil })
-	if err != nil {
-		l.unread = append(l.unread, err)
-		return
-	}
-	l.problems(conf.Lint(c, l.release))
-	l.unchecked = append(l.unchecked, conf.Unchecked(c)...)
-	l.members = append(l.members, conf.Member{Name: "--value", Settings: c.Effective()})
-}
-
-func (l *linter) problems(found []conf.Problem) {
-	for _, f := range found {
-		l.add(f.Reason.IsFatal(), f.String())
-		l.places = append(l.places, place{f.File, f.Line})
-	}
-}
-
-func (l *linter) dss(found dss.Problems) {
-	for _, f := range found {
-		l.add(!f.Reason.IsWarning(), f.Error())
-	}
+	return l.Values(text.String())
 }

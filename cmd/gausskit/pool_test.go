@@ -57,11 +57,13 @@ func TestLintOfSharedStorage(t *testing.T) {
 	change("dn1/postgresql.conf", "ss_dss_data_vg_name = '+data'", "ss_dss_data_vg_name = '+date'")
 	change("dn0/postgresql.conf", "port = 12000", "port = 12020\nnosuch = 1")
 	got := lint()
-	got.wants(t, exitFound, "INST_ID: is 0, but ss_instance_id is 1: the wrong host would be fenced",
-		`"+date" is not a group in `, "DMS listens on 12020, as does the database of dn0")
+	got.wants(t, exitFound, "INST_ID: is 0, but ss_instance_id is 1", "the wrong host would be fenced", `"+date" is not a group in `)
 	if n := strings.Count(got.out, "nosuch: "); n != 1 {
 		t.Errorf("one mistake is reported %d times, want once:\n%s", n, got.out)
 	}
+	// An instance's ports are known only when its id is.
+	change("dss1/cfg/dss_inst.ini", "INST_ID=0", "INST_ID=1")
+	lint().wants(t, exitFound, "DMS listens on 12020, as does the database of dn0")
 }
 
 // TestLintOfFilesCopiedFromTwoHosts checks files that were copied from two machines that use the

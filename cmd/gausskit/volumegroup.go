@@ -106,7 +106,7 @@ func (f *volumeFlags) checkCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				err = f.p.writeFindings(found, nil, false)
+				err = f.p.writeFindings(found)
 				if f.p.options.output != outputJSON {
 					fmt.Fprintf(f.p.out, "%d directories, %d files and %d links were checked\n", done.Directories, done.Files, done.Links)
 				}

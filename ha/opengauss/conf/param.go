@@ -183,6 +183,19 @@ func Known(name string) release.Set {
 	return releasesByName()[strings.ToLower(name)]
 }
 
+// Names returns the sorted, lower-case names of all parameters of a release, for example to complete
+// or correct a name. [Params] describes those that are related to high availability.
+func Names(r release.Release) []string {
+	var names []string
+	for name, in := range releasesByName() {
+		if in.Has(r) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
 // releasesByName maps each lower-case parameter name to the releases that support it. It is built
 // from knownNames.
 var releasesByName = sync.OnceValue(func() map[string]release.Set {
