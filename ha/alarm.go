@@ -56,23 +56,33 @@ func (s ClusterStatus) Alarms() []string {
 }
 
 // ActiveAlarms returns the alarms of the cluster, worst first. A healthy cluster has none.
-// Alarms about a member in downtime are left out.
-func (s ClusterStatus) ActiveAlarms() []Alarm {
-	var list []Alarm
-	for _, a := range s.summary().Alarms() {
-		code := AlarmCode(a.Code)
-		list = append(list, Alarm{Code: code, Severity: code.Severity(), Member: MemberID(a.Member), Text: a.Text, Since: a.Since, ProblemCode: a.ProblemCode})
+// Alarms about a member in downtime are left out, and so are [ClusterStatus.AcceptedAlarms].
+func (s ClusterStatus) ActiveAlarms() []Alarm { return s.alarmsWhere(false) }
+
+// AcceptedAlarms returns the alarms whose condition holds, and which an operator has accepted; see [Admin.AcceptAlarm].
+func (s ClusterStatus) AcceptedAlarms() []Alarm { return s.alarmsWhere(true) }
+
+func (s *ClusterStatus) alarmsWhere(accepted bool) (list []Alarm) {
+	c := s.summary()
+	for _, a := range c.Alarms() {
+		if c.IsAccepted(a) == accepted {
+			list = append(list, alarmOf(a))
+		}
 	}
 	return list
+}
+
+func alarmOf(a alarms.Alarm) Alarm {
+	return Alarm{Code: AlarmCode(a.Code), Severity: Severity(a.Severity()), Member: MemberID(a.Member), Text: a.Text, Since: a.Since, ProblemCode: a.ProblemCode}
 }
 
 // WritesBlocked returns the most severe of the alarms which indicate that clients cannot commit.
 // Such an alarm can be active while Writable is true: a server that waits for a synchronous standby
 // accepts writes but acknowledges none. A standby cluster never reports such an alarm.
 func (s ClusterStatus) WritesBlocked() (Alarm, bool) {
-	for _, a := range s.ActiveAlarms() {
-		if alarms.Code(a.Code).Blocks() {
-			return a, true
+	for _, a := range s.summary().Alarms() {
+		if a.Code.Blocks() {
+			return alarmOf(a), true
 		}
 	}
 	return Alarm{}, false
@@ -88,6 +98,7 @@ func (s *ClusterStatus) summary() *alarms.Cluster {
 		Promoted: r.Promoted, Released: r.Released, Quorum: r.Quorum, FailSafe: r.FailSafe != nil,
 		Degraded: (*alarms.Degradation)(s.Degraded), BackupFailure: alarms.BackupFailure(s.Backups.Failed), Warnings: s.Warnings.set,
 	}
+	c.HandsOver, c.QuorumMode, c.Accepted = r.handsOver(), s.Settings.Durability.Quorum, convert(s.Accepted, Acceptance.subject)
 	if s.Request != nil {
 		c.Request = s.Request.Kind.String()
 	}
@@ -129,8 +140,16 @@ func (r *MemberReport) summary() alarms.Member {
 		Upstream: string(s.Upstream), ParentWhy: s.ParentWhy.description(), Suspect: uint64(s.Suspect), NameInUse: s.ProblemCode == cause.DuplicateName,
 		Problem: s.Problem, ProblemCode: s.problemCode(), ProbeFailure: s.Health.Unfit, Warnings: s.Warnings.set,
 	}
+	m.Instance, m.Timeline, m.GetsData = s.Instance, s.Timeline, s.getsData()
 	if r.Against != 0 {
 		m.Against = r.Against.Description()
 	}
 	return m
+}
+
+// getsData reports whether the member's data is being copied or rewound. Both need a stopped server, so a
+// standby that is running in StateRebuilding is only trying to reach its upstream.
+func (s *MemberStatus) getsData() bool {
+	reconnects := s.Running && s.Data == DataPresent && s.Role != RolePrimary && !s.Reinit
+	return (s.State == StateRebuilding && !reconnects) || (s.Data == DataNone && !s.Running)
 }

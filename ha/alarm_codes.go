@@ -128,5 +128,6 @@ const (
 func AlarmCodes() []AlarmCode { return alarms.Codes[AlarmCode]() }
 
 // Severity returns the severity of alarms with this code. An unknown code, such as one
-// defined by your program or by a newer release, has [SeverityWarning].
+// defined by your program or by a newer release, has [SeverityWarning]. In the first seconds of a planned
+// interruption of writes, [Alarm].Severity is lower.
 func (c AlarmCode) Severity() Severity { return Severity(alarms.Code(c).Severity()) }

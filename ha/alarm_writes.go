@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/internal/alarms"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // This file implements how a manager detects that clients cannot commit. Nothing here influences a
@@ -19,6 +20,8 @@ const (
 	// blockedAfter is how long commits must be blocked before the alarm is raised. A switchover or
 	// a standby's reconnect normally finishes sooner.
 	blockedAfter = 3 * time.Second
+	// plannedGrace is how long a planned interruption of writes may last before its alarm is critical.
+	plannedGrace = 15 * time.Second
 	// maxObserveInterval is the longest interval between two observations of a primary,
 	// so that a long heartbeat does not delay the alarm.
 	maxObserveInterval = 5 * time.Second
@@ -76,18 +79,48 @@ type commitMonitor struct {
 
 // check raises and clears the warnings that clients cannot commit.
 func (cm *commitMonitor) check() {
-	var blocked, noPrimary string
+	blocked, noPrimary := Warning{Code: AlarmWritesBlocked}, Warning{Code: AlarmNoPrimary}
 	if cm.state == StatePrimary || cm.state == StateLeading {
-		blocked = cm.checkCommits()
+		if cm.commitsBlocked() {
+			blocked = cm.blockedWarning()
+		}
 	} else {
 		*cm.CommitMemory = CommitMemory{FailingSince: cm.FailingSince, Replicated: cm.Replicated || cm.in.View.Obs.Streaming}
-		track(&cm.FailingSince, cm.lacksPrimary(), cm.primaryLostAt())
-		if cm.FailingSince != 0 && cm.now.Sub(cm.FailingSince) >= blockedAfter {
-			noPrimary = fmt.Sprintf("%s: there is no primary; the last one was %s", alarms.Blocked, cm.c.Reign.lastPrimary())
+		stepsDown := cm.state == StateDemoting && cm.c.Grant.Holder == cm.in.Self.Name && cm.c.FollowingRev == 0 && !cm.c.Pause.Stopped
+		track(&cm.FailingSince, stepsDown || cm.lacksPrimary(), cm.primaryLostAt())
+		switch {
+		case cm.FailingSince == 0 || cm.now.Sub(cm.FailingSince) < blockedAfter:
+		case stepsDown:
+			blocked.Text, blocked.Transient = alarms.SteppingDown(string(cm.in.Self.Name)), cm.FailingSince >= cm.since
+		default:
+			noPrimary.Text = fmt.Sprintf("%s: there is no primary; the last one was %s", alarms.Blocked, cm.c.Reign.lastPrimary())
+			// A manager that has just started cannot know how long ago the handover began.
+			noPrimary.Transient = cm.Replicated && cm.c.Reign.handsOver() && (cm.c.Reign.Released || !cm.c.Reign.Promoted)
 		}
 	}
-	cm.warnings.warnSince(AlarmWritesBlocked, blocked, cm.blockedSince())
-	cm.warnings.warnSince(AlarmNoPrimary, noPrimary, cm.blockedSince())
+	for _, w := range [...]Warning{blocked, noPrimary} {
+		w.Transient = w.Transient && !cm.reached(cm.blockedSince().Add(plannedGrace))
+		cm.warnings.warnSince(w, cm.blockedSince())
+	}
+}
+
+// handsOver reports whether the term has ended as planned, or has begun that way and is not over.
+func (r *Reign) handsOver() bool {
+	if r.Released {
+		return r.Promoted && !r.Failed && !r.Lost && r.Failure == FailureNone
+	}
+	return oneOf(r.Cause, "switchover", "fail-back", "handed over") // stored values, which never change
+}
+
+// blockedWarning returns the warning of a primary that cannot commit.
+func (cm *commitMonitor) blockedWarning() Warning {
+	p := cm.blockedPrimary()
+	w := Warning{Code: AlarmWritesBlocked, Text: fmt.Sprintf("%s on %s: %s", alarms.Blocked, cm.in.Self.Name, p.Cause()), Transient: cm.jobStatus.restarting()}
+	if p.AwaitsStandbys() {
+		tookOver := cm.c.Reign.handsOver() && cm.now.Sub(cm.since) < plannedGrace
+		w.ProblemCode, w.Transient = cause.AwaitsStandbys, w.Transient || tookOver || p.Degrades
+	}
+	return w
 }
 
 // primaryLostAt estimates when the primary was lost, given that the loss was detected just now. If
@@ -112,13 +145,13 @@ func (cm *commitMonitor) lacksPrimary() bool {
 	return (c.GrantRev == 0 && cm.lock.leader() == nil) || !c.Reign.Promoted
 }
 
-// checkCommits returns the text of the warning for this primary, or "" if it can commit.
-func (cm *commitMonitor) checkCommits() string {
+// commitsBlocked reports whether this primary has been unable to commit for long enough to raise the alarm.
+func (cm *commitMonitor) commitsBlocked() bool {
 	v := &cm.in.View
 	o := &v.Obs
 	serving := v.ObsKnown && o.Writable
 	if !serving && v.ObsBegan < cm.since {
-		return "" // the observation is from before the promotion
+		return false // the observation is from before the promotion
 	}
 	confirmed := o.Closed || o.WritesRefused != "" || v.Health.Unwritable != "" // the engine or a probe has confirmed the failure
 	track(&cm.FailingSince, !serving || confirmed || streamingStandbys(o) < o.Sync.K, v.ObsBegan)
@@ -144,10 +177,7 @@ func (cm *commitMonitor) checkCommits() string {
 	// standbys have been missing. It therefore gives them no grace period to reconnect.
 	cm.Replicated = cm.Replicated || (serving && streamingStandbys(o) >= o.Sync.K)
 	immediate := serving && (confirmed || !cm.Replicated)
-	if !lasted && !immediate {
-		return ""
-	}
-	return fmt.Sprintf("%s on %s: %s", alarms.Blocked, cm.in.Self.Name, cm.blockedCause())
+	return lasted || immediate
 }
 
 // observeInterval shortens the interval between observations of a primary, so that blocked commits
@@ -177,8 +207,8 @@ func streams(o *Observation, name MemberID) bool {
 	return slices.ContainsFunc(o.Receivers, func(r Receiver) bool { return r.Member == name && r.Streaming })
 }
 
-// blockedCause says why this primary cannot commit, and how to fix the problem.
-func (cm *commitMonitor) blockedCause() string {
+// blockedPrimary collects the facts that explain why this primary cannot commit.
+func (cm *commitMonitor) blockedPrimary() alarms.BlockedPrimary {
 	v, o := &cm.in.View, &cm.in.View.Obs
 	p := alarms.BlockedPrimary{
 		Known: v.ObsKnown, Writable: o.Writable, Closed: o.Closed, Refused: o.WritesRefused, Unwritable: v.Health.Unwritable,
@@ -199,9 +229,9 @@ func (cm *commitMonitor) blockedCause() string {
 		if m, s := &cm.c.Members[i], &cm.c.Members[i].Status; m.Name != cm.in.Self.Name && (!streams(o, m.Name) || s.DataCheck.NoSync) {
 			p.Missing = append(p.Missing, alarms.MissingStandby{
 				Name: string(m.Name), Alive: m.Alive(), HoldsRejoin: s.holdsRejoin(), Damaged: s.DataCheck.NoSync, Running: s.Running,
-				GettingData: s.State == StateRebuilding || s.Data == DataNone,
+				GettingData: s.getsData(),
 			})
 		}
 	}
-	return p.Cause()
+	return p
 }

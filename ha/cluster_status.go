@@ -61,6 +61,8 @@ type ClusterStatus struct {
 	Partner *PartnerReport `json:"partner,omitempty"`
 	// Revoked lists the servers of a former partner; see [Admin.RevokeAccess].
 	Revoked []string `json:"revoked,omitempty"`
+	// Accepted lists the acceptances of alarms, including those whose alarm is not raised now.
+	Accepted []Acceptance `json:"accepted,omitempty"`
 	// Warnings holds problems that the program reading the status has detected itself, such as a
 	// full store. They do not come from a member, but are listed among the alarms.
 	Warnings Warnings `json:"warnings,omitzero"`
@@ -116,7 +118,7 @@ func StatusOf(name string, c *Cluster) ClusterStatus {
 	s := ClusterStatus{
 		Cluster: name, Revision: c.Revision, Primary: c.Grant.Holder, Term: c.Reign.Term,
 		Reign: c.Reign, Rules: c.Rules, Settings: c.Settings.WithDefaults(), Bound: c.Settings.Bound(),
-		SystemID: c.Identity.SystemID, Missing: missingData(c), Backups: latestBackups(c),
+		SystemID: c.Identity.SystemID, Missing: missingData(c), Backups: latestBackups(c), Accepted: c.Accepted,
 	}
 	if s.Reign.Barrier = ""; c.GrantRev != 0 && c.Reign.Promoted && c.Reign.FailSafe == nil {
 		_, s.NotFailSafe = c.successors()

@@ -72,7 +72,7 @@ func (d *decider) addServerStatus(st *MemberStatus) {
 	}
 	st.addProblem(o.problemCode(), serverProblem(&d.flights[LaneEngine], o))
 	st.addProblem(cause.ServerNotTaken, s.problem(o))
-	if st.Unfit != "" {
+	if st.Unfit != "" && o.ProblemCode != cause.ReplayDelayed {
 		st.addProblem(cause.ServerUnfit, cannotLead+st.Unfit)
 	}
 	st.Unfit = cmp.Or(st.Unfit, o.DataCheck.Unfit) // not a Problem, because the check has its own alarms
@@ -177,6 +177,7 @@ func (d *decider) syncRecords() {
 func (d *decider) checkAlarms() {
 	if d.in.Self.Monitors {
 		d.commits.check()
+		d.expireProblem()
 		d.warnings.checkForgotten()
 		d.warnings.checkOtherManager()
 	}

@@ -160,6 +160,8 @@ type Outcome struct {
 	Result Result     `json:"result"`
 	Fault  Fault      `json:"fault,omitempty"`
 	Detail string     `json:"detail,omitempty"`
+	// ProblemCode identifies the cause of FaultDataAtRisk, if it is known.
+	ProblemCode string `json:"problemCode,omitempty"`
 
 	Lease    dcs.LeaseID  `json:"lease,omitempty"`    // result of ActLease
 	Revision dcs.Revision `json:"revision,omitempty"` // revision at which a transaction committed, or that ActConfirm read

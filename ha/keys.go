@@ -48,6 +48,7 @@ func (k Keys) following() string             { return k.State() + "following" }
 func (k Keys) recovery() string              { return k.State() + "recovery" }
 func (k Keys) forgotten() string             { return k.State() + "forgotten" }
 func (k Keys) partner() string               { return k.State() + "partner" }
+func (k Keys) accepted() string              { return k.State() + "accepted" }
 func (k Keys) revoked() string               { return k.State() + "revoked" }
 
 // Resource returns the key of the record for one program that shares the storage.
@@ -124,6 +125,9 @@ func (c *Cluster) decode(name string, e dcs.Entry, prev *Cluster) error {
 		return read(e, &c.Recovery, &c.RecoveryRev, &prev.Recovery, prev.RecoveryRev)
 	case "forgotten":
 		return read(e, &c.Forgotten, &c.ForgottenRev, &prev.Forgotten, prev.ForgottenRev)
+	case "accepted":
+		c.readAccepted(e, prev)
+		return nil
 	case "revoked":
 		return read(e, &c.Revoked, &c.RevokedRev, &prev.Revoked, prev.RevokedRev)
 	case "partner":

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/internal/notebook"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // errNoAbility means that a decision requested something that the engine does not support. It
@@ -211,6 +212,7 @@ func judge(o *Outcome, err error) {
 		o.Result, o.Fault = ResultRefused, FaultShortPromotion
 	case errors.Is(err, ErrDataAtRisk):
 		o.Result, o.Fault, o.Detail = ResultRefused, FaultDataAtRisk, holdText(err)
+		o.ProblemCode = cause.Of(err)
 	case errors.Is(err, dcs.ErrConflict):
 		o.Fault = FaultConflict
 	case errors.Is(err, dcs.ErrLeaseNotFound):

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/internal/walreview"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // keptSaves is how many sets of saved WAL the history lists for each member.
@@ -157,6 +158,13 @@ type holdError struct {
 func (e *holdError) Error() string {
 	// The commands come before the path, because the text of an alarm is cut off when it is long.
 	return fmt.Sprintf("does not rejoin until an operator %s: %s, and the primary lacks %s", walreview.Choices(string(e.saved.Member), e.promotable), e.why, e.saved)
+}
+
+func (e *holdError) ProblemCode() string {
+	if e.promotable {
+		return cause.HeldCommits
+	}
+	return cause.HeldForExport
 }
 
 func (e *holdError) Unwrap() error { return ErrDataAtRisk }

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // sourceCheckTimeout is how long an automatic or forced rejoin waits for the check of its upstream.
@@ -70,6 +72,8 @@ func (e *sourceError) Error() string {
 	return fmt.Sprintf("the data of %[1]s was not replaced, because the data of %[2]s is damaged and %[1]s may have the only intact copy; "+
 		"switch over to an intact member, or accept the damage with \"gausskit reinit --force %[1]s\": %[3]s", e.member, e.source, e.damage)
 }
+
+func (e *sourceError) ProblemCode() string { return cause.HeldSourceDamaged }
 
 func (e *sourceError) Unwrap() error {
 	if e.requested {

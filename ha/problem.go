@@ -5,6 +5,7 @@ package ha
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/gausskit/gausskit/internal/cause"
 )
@@ -38,6 +39,8 @@ func (rd *round) reportFailure(o *Outcome) {
 	code := cause.ActionFailed
 	if oneOf(o.Kind, ActStart, ActFollow, ActRejoin, ActDetach) {
 		code = cause.UpstreamFailed
+	} else if o.Kind == ActStop {
+		code = cause.StopFailed
 	}
 	rd.setProblem(code, o.Kind.String()+": "+o.Detail)
 }
@@ -48,6 +51,23 @@ func (rd *round) reportFailure(o *Outcome) {
 func (rd *round) clearLateSuccess() {
 	if o := &rd.in.View.Obs; o.Answers && o.Streaming {
 		rd.clearProblemOf(cause.UpstreamFailed)
+	}
+}
+
+// failureShown is how long a failed action or a veto stays in the status of a server that works.
+const failureShown = 15 * time.Second
+
+// expireProblem clears a problem that describes a past event. Otherwise it would last until the next
+// successful action, and a healthy member may need none for months.
+func (d *decider) expireProblem() {
+	o, since := &d.in.View.Obs, &d.warnings.RecoveredSince
+	works := (d.state == StatePrimary && o.Writable) || (d.state == StateStandby && o.Streaming)
+	retries := !d.idle(LaneEngine) || !d.idle(LaneStop) || d.now < d.engine.retryAt
+	past := oneOf(d.problemCode, cause.ActionFailed, cause.UpstreamFailed, cause.StopFailed, cause.Hook, cause.Checkpointing)
+	track(since, past && works && !retries, d.now)
+	stopped := d.stopper.stopped || (d.server.fresh() && !o.Running)
+	if (d.problemCode == cause.StopFailed && stopped) || (*since != 0 && d.reached(since.Add(failureShown))) {
+		d.clearProblem()
 	}
 }
 
@@ -70,9 +90,10 @@ func (o *Observation) problemCode() string {
 	return cmp.Or(o.ProblemCode, cause.Other)
 }
 
-// addProblem sets the member's problem, unless it already has one.
+// addProblem sets the member's problem, unless it already has one. A collation mismatch can last
+// for months, so it yields to any other problem.
 func (s *MemberStatus) addProblem(code, text string) {
-	if s.Problem == "" && text != "" {
+	if (s.Problem == "" || s.ProblemCode == cause.Collation) && text != "" {
 		s.Problem, s.ProblemCode = text, code
 	}
 }

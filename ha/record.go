@@ -259,6 +259,9 @@ type Cluster struct {
 	// Revoked lists the servers of a former partner; see [Admin.RevokeAccess].
 	Revoked    []string     `json:"revoked,omitempty"`
 	RevokedRev dcs.Revision `json:"revokedRev,omitempty"`
+	// Accepted lists the accepted alarms; see [Admin.AcceptAlarm].
+	Accepted    []Acceptance `json:"accepted,omitempty"`
+	AcceptedRev dcs.Revision `json:"acceptedRev,omitempty"`
 	// Forgotten lists the system identifiers of earlier clusters with the same name that
 	// [Admin.Forget] has deleted. Records that members saved before the deletion are ignored.
 	Forgotten    []string     `json:"forgotten,omitempty"`

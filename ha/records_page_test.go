@@ -28,7 +28,8 @@ func TestManualListsEachRecord(t *testing.T) {
 	for _, row := range regexp.MustCompile(`(?m)^\| (.*?) \|`).FindAllStringSubmatch(text, -1) {
 		for _, name := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(row[1], -1) {
 			key := keys.State() + strings.ReplaceAll(name[1], "<name>", "m1")
-			if _, err := keys.Decode(dcs.Snapshot{Entries: []dcs.Entry{{Key: key, Value: []byte("no record"), Modified: 1}}}); err == nil {
+			c, err := keys.Decode(dcs.Snapshot{Entries: []dcs.Entry{{Key: key, Value: []byte("no record"), Modified: 1}}})
+			if err == nil && c.AcceptedRev == 0 { // unreadable acceptances are no error
 				t.Errorf("%s: no record is called so", name[1])
 			}
 			all.Entries = append(all.Entries, dcs.Entry{Key: key, Value: []byte("null"), Modified: 1})

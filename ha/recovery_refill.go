@@ -87,7 +87,7 @@ func (sr *storeRecovery) joined() bool {
 // restore.
 func (c *Cluster) mark() int64 {
 	revs := [...]dcs.Revision{
-		c.IdentityRev, c.SettingsRev, c.ReignRev, c.RulesRev, c.PauseRev, c.FollowingRev, c.PartnerRev,
+		c.AcceptedRev, c.IdentityRev, c.SettingsRev, c.ReignRev, c.RulesRev, c.PauseRev, c.FollowingRev, c.PartnerRev,
 		c.MinorityRev, c.RegroupRev, c.DSSRev, c.DMSRev, c.FailoversRev, c.RevokedRev,
 	}
 	var mark int64
@@ -253,6 +253,9 @@ func (sr *storeRecovery) refill() {
 	restore(k.following(), c.FollowingRev, s.FollowingRev != 0, s.Following)
 	restore(k.partner(), c.PartnerRev, s.PartnerRev != 0, s.Partner)
 	restore(k.revoked(), c.RevokedRev, s.RevokedRev != 0, s.Revoked)
+	if s.AcceptedRev != 0 && !c.orderedSince(s, c.AcceptedRev) {
+		restore(k.accepted(), c.AcceptedRev, true, s.Accepted)
+	}
 	restore(k.takeOver(), c.TakeOverRev, s.TakeOverRev != 0, s.TakeOver)
 	restore(k.minority(), c.MinorityRev, s.MinorityRev != 0, s.Minority)
 	restore(k.regroup(), c.RegroupRev, s.RegroupRev != 0, s.Regroup)

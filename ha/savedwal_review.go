@@ -3,7 +3,10 @@
 
 package ha
 
-import "github.com/gausskit/gausskit/ha/internal/walreview"
+import (
+	"github.com/gausskit/gausskit/ha/internal/walreview"
+	"github.com/gausskit/gausskit/internal/cause"
+)
 
 // This file holds a rejoin that would discard acknowledged commits. Package walreview finds them.
 
@@ -45,7 +48,12 @@ func (rj *rejoiner) absorbHold(o *Outcome) {
 	if h.Held = o.Fault == FaultDataAtRisk; h.Held {
 		h.RetryAt, h.Refusals = rj.now.Add(rj.set.RejoinAfter<<min(h.Refusals, 8)), h.Refusals+1
 		rj.clearProblem() // the alarm already reports the problem
-		rj.warnings.warn(AlarmRejoinHeld, o.Detail)
+		rj.warnings.warnSince(Warning{Code: AlarmRejoinHeld, Text: o.Detail, ProblemCode: o.ProblemCode}, rj.now)
+		if o.ProblemCode == cause.HeldSourceDamaged {
+			// A repair of the upstream changes no record. Only the cost of checking it limits the retries.
+			const pauseFactor = 5
+			h.RetryAt = rj.now.Add(max(rj.set.RejoinAfter, pauseFactor*o.Ended.Sub(o.Began)))
+		}
 	}
 }
 

@@ -20,13 +20,19 @@ type Warning struct {
 	// Since is when the condition began. If it is zero, the manager sets it to the time at which it
 	// first saw the warning.
 	Since time.Time `json:"since,omitzero"`
+	// ProblemCode optionally identifies the cause, if the code has several; see [Alarm].ProblemCode.
+	ProblemCode string `json:"problemCode,omitempty"`
+	// Transient marks a condition that is expected, and should end within seconds. Its alarm is not critical.
+	Transient bool `json:"transient,omitempty"`
 }
 
 func (w Warning) stored() alarms.Warning {
-	return alarms.Warning{Code: alarms.Code(w.Code), Text: w.Text, Since: w.Since}
+	return alarms.Warning{Code: alarms.Code(w.Code), Text: w.Text, Since: w.Since, ProblemCode: w.ProblemCode, Transient: w.Transient}
 }
 
-func warningOf(w alarms.Warning) Warning { return Warning{AlarmCode(w.Code), w.Text, w.Since} }
+func warningOf(w alarms.Warning) Warning {
+	return Warning{AlarmCode(w.Code), w.Text, w.Since, w.ProblemCode, w.Transient}
+}
 
 // Warnings is an immutable set of warnings with at most one for each code. The zero
 // value is empty, sets can be compared with ==, and the JSON form is an array.
@@ -78,6 +84,8 @@ type WarningMemory struct {
 	Active Warnings `json:"active,omitzero"` // all current warnings, each with its start time
 
 	Commits CommitMemory `json:"commits,omitzero"`
+	// RecoveredSince is when the server began to work again while the problem of a failed action is still reported.
+	RecoveredSince Instant `json:"recoveredSince,omitempty"`
 }
 
 // warner raises and clears the warnings of this member.
@@ -94,9 +102,8 @@ func (wr *warner) warn(code AlarmCode, text string) {
 }
 
 // warnSince is like warn for a condition that began at a known instant.
-func (wr *warner) warnSince(code AlarmCode, text string, since Instant) {
-	w := Warning{Code: code, Text: text}
-	if text != "" {
+func (wr *warner) warnSince(w Warning, since Instant) {
+	if w.Text != "" {
 		w.Since = time.Unix(0, wr.in.View.Wall).Add(since.Sub(wr.now))
 	}
 	wr.Own = wr.Own.Put(w)

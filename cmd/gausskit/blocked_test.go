@@ -29,6 +29,6 @@ func TestStatusOfBlockedWrites(t *testing.T) {
 	const cause = "0 of 1 required synchronous standbys are streaming"
 	l.run("status", "--check").wants(t, exitFound, "orders: primary "+string(primary)+", writes are blocked since ", cause, "[writes-blocked, since ", "no member could take over")
 	l.run("status", "-o", "json").wants(t, exitDone, `"writesBlocked": true`, `"code": "writes-blocked"`, cause)
-	l.run("explain").wants(t, exitDone, cause, "gausskit edit-config --set durability.degrade=5s", "alarms.md#writes-blocked")
+	l.run("explain").wants(t, exitDone, cause, "gausskit edit-config --set durability.degrade=5s", "alarms.md#writes-blocked", "Probably a consequence of manager-down")
 	l.run("explain", "archive-failing").wants(t, exitDone, "archive_command")
 }

@@ -20,7 +20,9 @@ import (
 type alarmExplanation struct {
 	Alarm    string       `json:"alarm"`
 	Code     ha.AlarmCode `json:"code,omitempty"`
-	Remedies []string     `json:"remedies"` // what to do, best match first
+	Severity ha.Severity  `json:"severity,omitempty"`
+	CausedBy []string     `json:"causedBy,omitempty"` // the probable root causes, such as "manager-down on m2"
+	Remedies []string     `json:"remedies"`           // what to do, best match first
 	Pages    []string     `json:"pages,omitempty"`
 }
 
@@ -29,7 +31,7 @@ func (p *program) explainCommand() *cobra.Command {
 		Use:   "explain [ALARM]",
 		Short: "Show what to do about an alarm, or about all current alarms",
 		Long: "Show what to do about an alarm. Pass its code, or the text of an alarm, problem or reason copied from\n" +
-			"gausskit status or the log. Without an argument, explain the current alarms of the cluster.",
+			"gausskit status or the log. Without an argument, explain the current alarms of the cluster, root cause first.",
 		Example: "  gausskit explain\n  gausskit explain writes-blocked\n  gausskit explain \"m2: its server is not running\"",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
@@ -57,9 +59,12 @@ func (p *program) explainCommand() *cobra.Command {
 // clearing.
 func explanations(s *ha.ClusterStatus) []alarmExplanation {
 	all, pauseExplained := []alarmExplanation{}, false
-	for _, a := range s.ActiveAlarms() {
-		e := explanation(a.Text, remedy.ForAlarm(a, s))
-		e.Code = a.Code
+	for _, a := range remedy.Diagnose(s.ActiveAlarms(), s.Reign.Holder) {
+		e := explanation(a.Text, remedy.ForAlarm(a.Alarm, s))
+		e.Code, e.Severity = a.Code, a.Severity
+		for _, root := range a.Roots {
+			e.CausedBy = append(e.CausedBy, alarmName(root.Code, root.Member))
+		}
 		all = append(all, e)
 		pauseExplained = pauseExplained || a.Code == ha.AlarmAutoPaused || a.Code == ha.AlarmLongPause
 	}
@@ -95,6 +100,10 @@ func (p *program) explain(all []alarmExplanation) error {
 	}
 	for _, e := range all {
 		p.wrapped(p.out, "", words(e.Alarm), bold)
+		if len(e.CausedBy) > 0 { // its own advice would lead away from the cause
+			e.Remedies = []string{"Probably a consequence of " + plain(strings.Join(e.CausedBy, " and ")) + "; fix that first."}
+			e.Pages = e.Pages[:min(len(e.Pages), 1)]
+		}
 		for _, do := range e.Remedies {
 			p.wrapped(p.out, "  ", do, plainStyle)
 		}

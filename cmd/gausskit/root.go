@@ -41,7 +41,7 @@ func (p *program) root() *cobra.Command {
 	}{
 		{"look", "Inspect:", []*cobra.Command{p.discoverCommand(), p.listCommand(), p.statusCommand(), p.watchCommand(), p.explainCommand(), p.historyCommand(), p.showConfigCommand(), p.versionCommand()}},
 		{"primary", "Change the primary:", []*cobra.Command{p.switchoverCommand(), p.cancelCommand(), p.failoverCommand(), p.approveCommand()}},
-		{"cluster", "Manage the cluster:", []*cobra.Command{p.pauseCommand(), p.resumeCommand(), p.stopCommand(), p.startCommand(), p.editConfigCommand(), p.upgradeCommand(), p.verifyCommand(), p.forgetCommand()}},
+		{"cluster", "Manage the cluster:", []*cobra.Command{p.pauseCommand(), p.resumeCommand(), p.stopCommand(), p.startCommand(), p.editConfigCommand(), p.upgradeCommand(), p.verifyCommand(), p.acceptCommand(), p.forgetCommand()}},
 		{"store", "Manage the embedded store:", []*cobra.Command{p.storeCommand()}},
 		{"sites", "Disaster recovery:", []*cobra.Command{p.sdrCommand()}},
 		{"member", "Manage a member:", []*cobra.Command{p.restartCommand(), p.reinitCommand(), p.downtimeCommand(), p.removeCommand()}},

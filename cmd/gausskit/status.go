@@ -4,9 +4,9 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -15,12 +15,15 @@ import (
 )
 
 func (p *program) statusCommand() *cobra.Command {
-	check := false
+	var check alarmCheck
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show the primary, the members, alarms and operations in progress",
 		Args:  noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := check.parse(cmd); err != nil {
+				return err
+			}
 			if err := p.find(cmd); err != nil {
 				return err
 			}
@@ -41,30 +44,26 @@ func (p *program) statusCommand() *cobra.Command {
 				if len(alarms) > 0 && p.screen.out && err == nil {
 					fmt.Fprintln(p.errOut, p.paint(faint, "Run gausskit explain for advice."))
 				}
-				// Ignore the alarms that put no data at risk and do not clear by themselves soon.
-				alarms = slices.DeleteFunc(alarms, func(a ha.Alarm) bool { return a.Code == ha.AlarmSyncRestored || a.Code == ha.AlarmChecksumsDiffer })
-				if check && len(alarms) > 0 && err == nil {
-					err = &codedError{exitFound, fmt.Errorf("%s: alarms: %d, worst: %s", status.Cluster, len(alarms), alarms[0].Code)}
-				}
-				return err
+				return cmp.Or(err, check.result(status.Cluster, alarms))
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&check, "check", false, "exit with code 7 if there are alarms")
+	check.addFlags(cmd)
 	return cmd
 }
 
 // statusJSON is a cluster's status with its alarms, under the same names as in the HTTP API.
 type statusJSON struct {
 	ha.ClusterStatus
-	WritesBlocked bool       `json:"writesBlocked"`
-	Alarms        []string   `json:"alarms"`
-	ActiveAlarms  []ha.Alarm `json:"activeAlarms"`
+	WritesBlocked  bool       `json:"writesBlocked"`
+	Alarms         []string   `json:"alarms"`
+	ActiveAlarms   []ha.Alarm `json:"activeAlarms"`
+	AcceptedAlarms []ha.Alarm `json:"acceptedAlarms,omitempty"`
 }
 
 func withAlarms(s ha.ClusterStatus) statusJSON {
 	_, blocked := s.WritesBlocked()
-	return statusJSON{s, blocked, append([]string{}, s.Alarms()...), append([]ha.Alarm{}, s.ActiveAlarms()...)}
+	return statusJSON{s, blocked, append([]string{}, s.Alarms()...), append([]ha.Alarm{}, s.ActiveAlarms()...), s.AcceptedAlarms()}
 }
 
 func (p *program) readStatus(ctx context.Context, store dcs.Store) (ha.ClusterStatus, error) {

@@ -76,9 +76,9 @@ func since(a ha.Alarm, separator string) string {
 	return separator + "since " + a.Since.Local().Format(layout)
 }
 
-// alarmLine is an alarm's text with its code and start time.
+// alarmLine is an alarm's text with its code, start time and severity.
 func alarmLine(a ha.Alarm) string {
-	return words(fmt.Sprintf("%s [%s%s]", a.Text, a.Code, since(a, ", ")))
+	return words(fmt.Sprintf("%s [%s%s] (%s)", a.Text, a.Code, since(a, ", "), a.Severity))
 }
 
 // shownEntries is how many entries the status command prints from the shadow mode journal.
@@ -266,7 +266,7 @@ func notes(s *ha.ClusterStatus, m *ha.MemberReport) []string {
 	return out
 }
 
-// writeAlarms prints the active alarms.
+// writeAlarms prints the active alarms and the acceptances.
 func (p *program) writeAlarms(w io.Writer, s *ha.ClusterStatus) {
 	for _, a := range s.ActiveAlarms() {
 		color := yellow
@@ -275,6 +275,7 @@ func (p *program) writeAlarms(w io.Writer, s *ha.ClusterStatus) {
 		}
 		p.wrapped(w, "! ", alarmLine(a), color)
 	}
+	p.writeAcceptances(w, "accepted: ", s.Accepted)
 }
 
 // writeClusters prints one line per cluster.

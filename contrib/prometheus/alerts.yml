@@ -11,6 +11,7 @@ groups:
         # A primary knows about its own commits even without the store.
         expr: |
           max by (cluster) (gausskit_writes_blocked and on (cluster, member) (gausskit_store_up == 1 or gausskit_state{state="primary"} == 1)) == 1
+          unless on (cluster) gausskit_alarm_accepted{code="cluster-stopped"}
         for: 15s
         labels:
           severity: critical
@@ -35,7 +36,7 @@ groups:
       - alert: GausskitMaintenanceNeeded
         expr: |
           max by (cluster, code, subject) (
-            gausskit_alarm{code=~"disk-low|data-unchecked|archive-failing|archiving-differs|backup-unusable|backup-failed|setup-failed|password-pending|durability-lowered|tablespace-shared|slot-retention|wal-retention|certificate-expiring|connections-full|replay-backlog|store-nearly-full|store-degraded"}
+            gausskit_alarm{code=~"disk-low|data-unchecked|archive-failing|archive-unreachable|detach-blocked|promotion-blocked|rejoin-blocked|hook-unusable|archiving-differs|backup-unusable|backup-failed|setup-failed|password-pending|durability-lowered|tablespace-shared|slot-retention|wal-retention|certificate-expiring|connections-full|replay-backlog|store-nearly-full|store-degraded"}
             and on (cluster, member) gausskit_store_up == 1
           )
         for: 5m
@@ -49,6 +50,7 @@ groups:
         expr: |
           max by (cluster) (gausskit_takes_writes) == 0
           unless on (cluster) max by (cluster) (gausskit_role{role="main standby"}) == 1
+          unless on (cluster) gausskit_alarm_accepted{code="cluster-stopped"}
         for: 30s
         labels:
           severity: critical
@@ -69,6 +71,7 @@ groups:
         expr: |
           max by (cluster) (gausskit_successors and on (cluster, member) gausskit_store_up == 1) == 0
           and on (cluster) max by (cluster) (gausskit_members) > 1
+          unless on (cluster) gausskit_alarm_accepted{code="no-failover-candidate"}
         for: 2m
         labels:
           severity: warning
@@ -133,7 +136,7 @@ groups:
           description: Check network and disks of the member. With asynchronous replication it is not promoted beyond maxLag.
 
       - alert: GausskitDegraded
-        expr: gausskit_degraded == 1
+        expr: gausskit_degraded == 1 unless on (cluster) gausskit_alarm_accepted{code="degraded"}
         for: 5m
         labels:
           severity: warning

@@ -181,3 +181,20 @@ tests:
             exp_annotations:
               summary: The members of cluster a have run different versions for an hour
               description: Finish the upgrade. gausskit status shows the versions of each member.
+
+  - name: an accepted stop of the cluster pages no operator
+    interval: 15s
+    input_series:
+      - series: gausskit_store_up{cluster="orders", member="m1"}
+        values: 1x20
+      - series: gausskit_writes_blocked{cluster="orders", member="m1"}
+        values: 1x20
+      - series: gausskit_takes_writes{cluster="orders", member="m1"}
+        values: 0x20
+      - series: gausskit_alarm_accepted{cluster="orders", member="m1", code="cluster-stopped"}
+        values: 1x20
+    alert_rule_test:
+      - alertname: GausskitWritesBlocked
+        eval_time: 4m
+      - alertname: GausskitNoPrimary
+        eval_time: 4m

@@ -23,6 +23,8 @@ type Status struct {
 	Alarms []string `json:"alarms"`
 	// ActiveAlarms are the same alarms in the same order, with code, severity and start time.
 	ActiveAlarms []ha.Alarm `json:"activeAlarms"`
+	// AcceptedAlarms are the alarms whose condition holds, and which an operator has accepted.
+	AcceptedAlarms []ha.Alarm `json:"acceptedAlarms,omitempty"`
 	// WritesBlocked says that clients cannot commit, even if Writable is true.
 	WritesBlocked bool `json:"writesBlocked"`
 	// Remedies has advice for each alarm, at the same index. An entry is empty if the manual has no
@@ -41,7 +43,7 @@ type SettingsAnswer struct {
 }
 
 func statusOfCluster(s ha.ClusterStatus, stale string) Status {
-	out := Status{ClusterStatus: s, Alarms: s.Alarms(), ActiveAlarms: append([]ha.Alarm{}, s.ActiveAlarms()...), Stale: stale}
+	out := Status{ClusterStatus: s, Alarms: s.Alarms(), ActiveAlarms: append([]ha.Alarm{}, s.ActiveAlarms()...), AcceptedAlarms: s.AcceptedAlarms(), Stale: stale}
 	if out.Alarms == nil {
 		out.Alarms = []string{}
 	}

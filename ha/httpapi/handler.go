@@ -69,6 +69,7 @@ func (h *Handler) routes() []route {
 		{pattern: "GET " + cluster + "/activity", serve: h.getActivity},
 		{pattern: "GET " + cluster + "/settings", serve: h.getSettings},
 		{pattern: "PATCH " + cluster + "/settings", serve: h.patchSettings, orders: true, changes: true, params: []string{httpkit.ParamDryRun, paramReason}},
+		{pattern: "POST " + cluster + "/acceptances", serve: h.postAcceptance, orders: true, changes: true},
 		{pattern: "POST " + cluster + "/plans", serve: h.postPlan},
 		{pattern: "POST " + cluster + "/orders", serve: h.postOrder, orders: true, changes: true, params: []string{httpkit.ParamDryRun}},
 		{pattern: "GET " + cluster + "/orders/{id}", serve: h.getOrder, waits: true},

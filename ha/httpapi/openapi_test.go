@@ -136,6 +136,8 @@ func TestResponsesMatchTheDescription(t *testing.T) {
 					body = `{"kind": "switchover"}`
 				case strings.HasSuffix(path, "/orders"):
 					body = `{"kind": "pause", "reason": "test"}`
+				case strings.HasSuffix(path, "/acceptances"):
+					body = `{"code": "disk-low", "reason": "test"}`
 				case method == http.MethodPatch:
 					body = `{"maxLag": "1 MiB"}`
 				}

@@ -171,7 +171,9 @@ func (s *snapshot) changesSince(old *snapshot) (events []ActivityEvent) {
 		add(m.Status.Streaming && !was.Status.Streaming, "%s is streaming", m.Name)
 	}
 	for _, a := range alarmsNotIn(old.alarms, s.alarms) {
-		add(true, "alarm cleared: %s", a.Text)
+		accepted := len(alarmsNotIn([]ha.Alarm{a}, s.AcceptedAlarms())) == 0
+		add(accepted, "alarm accepted: %s", a.Text)
+		add(!accepted, "alarm cleared: %s", a.Text)
 	}
 	for _, a := range alarmsNotIn(s.alarms, old.alarms) {
 		events = append(events, ActivityEvent{At: s.at, Text: "alarm: " + a.Text, Severity: a.Severity.String()})

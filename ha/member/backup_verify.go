@@ -104,7 +104,7 @@ func (c *Config) VerifyBackup(ctx context.Context, out io.Writer) (ha.VerifiedBa
 	}
 	if err == nil {
 		status, _ := c.statusInStore(ctx) // the verification does not need the store
-		warnOfArchiveAlarms(out, status.ActiveAlarms())
+		warnOfArchiveAlarms(out, append(status.ActiveAlarms(), status.AcceptedAlarms()...))
 	}
 	return result, err
 }

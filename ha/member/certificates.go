@@ -21,6 +21,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 const (
@@ -37,18 +38,19 @@ type certificate struct {
 }
 
 // watchCertificates keeps the alarms about certificates current until the member closes.
-// It checks every minute, after a reload, and when the server has started.
+// It checks every minute, more often during an alarm, after a reload, and when the server has started.
 func (m *Member) watchCertificates() {
 	var (
 		checked   *Config
 		checkedAt time.Time
 		wasUp     bool
+		interval  time.Duration
 	)
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {
 		c, up := m.Config(), m.node.Status().Answers
-		if c != checked || up != wasUp || time.Since(checkedAt) >= certificateInterval {
+		if c != checked || up != wasUp || time.Since(checkedAt) >= interval {
 			checked, checkedAt, wasUp = c, time.Now(), up
 			found := c.certificateFiles()
 			if up {
@@ -57,6 +59,9 @@ func (m *Member) watchCertificates() {
 			expiring, expired := expiryWarnings(found, checkedAt, cmp.Or(time.Duration(c.CertificateWarning), defaultCertificateWarning))
 			m.node.Warn(ha.AlarmCertificateExpiring, expiring)
 			m.node.Warn(ha.AlarmCertificateExpired, expired)
+			if interval = certificateInterval; expiring != "" || expired != "" {
+				interval = cause.Recheck
+			}
 		}
 		select {
 		case <-tick.C:

@@ -12,6 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/roles"
 	"github.com/gausskit/gausskit/internal/wait"
 )
@@ -19,7 +20,7 @@ import (
 const (
 	alarmSetupFailed ha.AlarmCode = "setup-failed"
 	// A failed reconciliation is repeated after a delay that doubles between these limits.
-	minReconcileDelay, maxReconcileDelay = time.Second, time.Minute
+	minReconcileDelay, maxReconcileDelay = time.Second, cause.Recheck
 )
 
 // server returns the access to the local server's roles. It is false if the engine offers no sessions.

@@ -71,7 +71,11 @@ func families() []family {
 		ofCluster(gauge("alarms", "Number of active alarms in the cluster, as seen by this member.", func(s *sample) float64 { return float64(len(s.cluster.Alarms())) })),
 		ofCluster(family{
 			name: "alarm", help: "Active alarms of the cluster, by code, severity and subject. The subject is the member that an alarm is about, or empty.",
-			kind: prometheus.GaugeValue, labels: []string{"code", "severity", "subject"}, collect: collectAlarms,
+			kind: prometheus.GaugeValue, labels: []string{"code", "severity", "subject"}, collect: func(s *sample, add adder) { collectAlarms(s.cluster.ActiveAlarms(), add) },
+		}),
+		ofCluster(family{
+			name: "alarm_accepted", help: "Alarms that an operator has accepted, by code, severity and subject. They do not count as active.",
+			kind: prometheus.GaugeValue, labels: []string{"code", "severity", "subject"}, collect: func(s *sample, add adder) { collectAlarms(s.cluster.AcceptedAlarms(), add) },
 		}),
 		ofCluster(flag("writes_blocked", "Whether clients cannot commit, as seen by this member. The first alarm has the cause.", func(s *sample) bool {
 			_, blocked := s.cluster.WritesBlocked()
@@ -158,9 +162,9 @@ func number(is bool) float64 {
 }
 
 // collectAlarms adds one series for each code and subject.
-func collectAlarms(s *sample, add adder) {
+func collectAlarms(alarms []ha.Alarm, add adder) {
 	seen := map[[2]string]bool{}
-	for _, a := range s.cluster.ActiveAlarms() {
+	for _, a := range alarms {
 		if key := [2]string{string(a.Code), string(a.Member)}; !seen[key] {
 			seen[key] = true
 			add(1, string(a.Code), a.Severity.String(), string(a.Member))

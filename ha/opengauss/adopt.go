@@ -14,6 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
@@ -79,21 +80,21 @@ func (e *Engine) dialSocket(ctx context.Context, network, path string) (net.Conn
 	return d.DialContext(ctx, network, path)
 }
 
-// loginProblem explains why a running server could not be queried. It returns "" while the server
+// loginProblem explains why a running server could not be queried. It returns no problem while the server
 // is expected to drop sessions, because it is starting or the engine is stopping it.
-func (e *Engine) loginProblem(srv gsproc.Server, err error) string {
+func (e *Engine) loginProblem(srv gsproc.Server, err error) cause.Problem {
 	const startup = 20 * time.Second
 	answered, stopping := e.seen.phase(srv.PID)
 	starting := !answered && time.Since(time.Unix(srv.File.Started, 0)) < startup
 	switch port := srv.File.Port; {
 	case port != 0 && port != e.cfg.Port:
-		return fmt.Sprintf("the server runs on port %d, but the member's address has port %d", port, e.cfg.Port)
+		return cause.New(cause.WrongAddress, fmt.Sprintf("the server runs on port %d, but the member's address has port %d", port, e.cfg.Port))
 	case refusesUser(err):
-		return fmt.Sprintf("the server rejects the manager's login; it needs the rule \"local all %s trust\" in pg_hba.conf: %v", e.dir.UserName, err)
+		return cause.New(cause.ManagerRejected, fmt.Sprintf("the server rejects the manager's login; it needs the rule \"local all %s trust\" in pg_hba.conf: %v", e.dir.UserName, err))
 	case starting, stopping:
-		return ""
+		return cause.Problem{}
 	}
-	return "the server does not respond: " + err.Error()
+	return cause.New(cause.Unresponsive, "the server does not respond: "+err.Error())
 }
 
 // ensureUser creates the database user that the engines log in as, if an adopted primary lacks that

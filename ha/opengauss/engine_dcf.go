@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // Group is one member's view of its DCF group: the leader, the nodes and the log position.
@@ -157,7 +158,7 @@ func (e *Engine) observeLeader(ctx context.Context, o *ha.Observation) error {
 	case err != nil:
 		return err
 	case p.Info == nil: // started manually as a primary, so its writes hang
-		o.Problem, o.Writable = "DCF is not running in the server", false
+		o.ProblemCode, o.Problem, o.Writable = cause.DCFUnusable, "DCF is not running in the server", false
 		return nil
 	}
 	o.Group = e.group(p.Info)
@@ -254,12 +255,12 @@ func (e *Engine) observeFollower(ctx context.Context, o *ha.Observation) error {
 	}
 	o.LSN, o.Applied = max(o.LSN, p.LocalFlush), max(o.Applied, p.LocalReplay)
 	if p.Info == nil {
-		o.Problem = "DCF is not running in the server"
+		o.ProblemCode, o.Problem = cause.DCFUnusable, "DCF is not running in the server"
 		return nil
 	}
 	o.Group = e.group(p.Info)
 	if len(p.Info.Nodes) == 1 && p.Info.Role == dcf.RoleLeader {
-		o.Problem = single
+		o.ProblemCode, o.Problem = cause.DCFUnusable, single
 		return nil
 	}
 	o.Upstream = e.leader(*p.Info)

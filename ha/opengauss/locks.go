@@ -11,6 +11,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // locksParam is the only parameter that must be at least as high on a standby as on the primary
@@ -47,7 +48,7 @@ func locksOf(file conf.Settings, rows []Row) (l locks) {
 func (e *Engine) observeRestart(ctx context.Context, pid int, standby bool, o *ha.Observation) {
 	names, l, err := e.afterRestart(ctx, pid)
 	if err != nil {
-		o.Problem = "cannot check for settings that require a restart: " + err.Error()
+		o.ProblemCode, o.Problem = cause.SettingUnreadable, "cannot check for settings that require a restart: "+err.Error()
 	}
 	o.PendingRestart = len(names) > 0
 	o.Capacity.Locks = l.has

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
@@ -44,7 +45,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 		return o, nil
 	}
 	if srv.Blind != nil {
-		o.Problem = unseenDir(srv.Blind)
+		o.ProblemCode, o.Problem = cause.DataUnreadable, unseenDir(srv.Blind)
 		return o, nil
 	}
 	if state == ha.DataNone && e.cfg.DCF {
@@ -68,11 +69,11 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 		}
 		if answers := refusesSession(err) || hasCode(err, noDatabase); answers && e.seen.recall(srv.PID, &seen) {
 			seen.Streaming = seen.Streaming && stillReceives(srv.PID)
-			seen.Problem = "the server is running but rejects the manager's login: " + err.Error()
+			seen.ProblemCode, seen.Problem = cause.ManagerRejected, "the server is running but rejects the manager's login: "+err.Error()
 			return seen, nil
 		}
-		if why := e.loginProblem(srv, err); why != "" {
-			problems = append(problems, why)
+		if p := e.loginProblem(srv, err); p.Text != "" {
+			problems, o.ProblemCode = append(problems, p.Text), p.Code
 		}
 	}
 	if err := e.observeFiles(ctx, &o); err != nil {
@@ -144,7 +145,7 @@ func (e *Engine) observePrimary(ctx context.Context, o *ha.Observation) (err err
 	}
 	o.Sync, err = syncInForce(values[0], values[1], values[2], values[3])
 	if err != nil {
-		o.Problem, o.NeedsSetUp = err.Error(), true
+		o.ProblemCode, o.Problem, o.NeedsSetUp = cause.SettingUnreadable, err.Error(), true
 	}
 	if clash := nameClash(senders, o.Sync); clash != "" {
 		e.assumed.gap.Suspect(clash)
@@ -219,7 +220,7 @@ func receiversOf(senders []Downstream) []ha.Receiver {
 func (e *Engine) observeStandby(ctx context.Context, s HAState, p Position, o *ha.Observation) error {
 	o.LSN, o.Applied = max(p.Received, p.Applied), p.Applied
 	if s.NeedsBuild() {
-		o.Problem = "needs a build: " + string(s.Detail)
+		o.ProblemCode, o.Problem = cause.NeedsBuild, "needs a build: "+string(s.Detail)
 	}
 	if o.Untaken = s.Role == ha.RoleMainStandby || e.restart.ofOtherTool(); o.Untaken {
 		o.Unfit = "another tool set it up as a member of a disaster recovery standby cluster"

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // errAstray means that the server is running, but its directory has moved.
@@ -23,9 +24,9 @@ func (e *Engine) observeAstray(ctx context.Context, srv gsproc.Server, o *ha.Obs
 	if s, err := e.watch.State(ctx); err == nil && !e.leads(s.Role) {
 		o.Role = s.Role
 	}
-	o.Problem = fmt.Sprintf("%s: %v (process %d)", e.cfg.DataDir, errAstray, srv.PID)
+	o.ProblemCode, o.Problem = cause.Displaced, fmt.Sprintf("%s: %v (process %d)", e.cfg.DataDir, errAstray, srv.PID)
 	if srv.Blind != nil {
-		o.Problem = fmt.Sprintf("%s (process %d)", unseenDir(srv.Blind), srv.PID)
+		o.ProblemCode, o.Problem = cause.DataUnreadable, fmt.Sprintf("%s (process %d)", unseenDir(srv.Blind), srv.PID)
 	}
 }
 

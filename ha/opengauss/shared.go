@@ -24,6 +24,7 @@ import (
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
@@ -179,7 +180,9 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 			note("cannot determine the WAL position", e.observeLog(ctx, &o))
 		}
 	}
-	o.Problem = strings.Join(problems, "; ")
+	if o.Problem = strings.Join(problems, "; "); o.Problem != "" {
+		o.ProblemCode = cause.StorageServices
+	}
 	return o, nil
 }
 

@@ -5,6 +5,7 @@ package postgres
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -12,7 +13,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
 
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // Collation rules come from an operating system library. If its version differs from the one that
@@ -28,57 +30,70 @@ const collationQuery = `SELECT coalesce(string_agg(quote_ident(datname) || ' (ve
 const indexCollationQuery = `SELECT coalesce(string_agg(format('%I (collation %I, version %s, here %s)', current_database(), collname, collversion, pg_collation_actual_version(oid)), ', ' ORDER BY collname), '')
 	FROM pg_collation WHERE CASE WHEN collversion IS NOT NULL AND oid IN (SELECT unnest(indcollation::oid[]) FROM pg_index) THEN collversion <> pg_collation_actual_version(oid) END`
 
-// findOtherCollations lists the collations whose version on this machine is not the recorded one.
-func (e *Engine) findOtherCollations(ctx context.Context) (string, error) {
+// collationMismatch describes the collations whose version on this machine is not the recorded one.
+type collationMismatch struct {
+	defaults string            // the result of collationQuery
+	indexed  map[string]string // the non-empty results of indexCollationQuery, by database
+	scanned  time.Time         // when all databases were last queried
+}
+
+func (m collationMismatch) String() string {
+	return strings.Trim(m.defaults+", "+strings.Join(slices.Sorted(maps.Values(m.indexed)), ", "), ", ")
+}
+
+// collationScanInterval is the time between two scans, each of which opens a session in every database.
+const collationScanInterval = 5 * time.Minute
+
+// findOtherCollations compares the versions again. Between two scans it queries only the databases that had a mismatch.
+func (e *Engine) findOtherCollations(ctx context.Context, last collationMismatch) (collationMismatch, error) {
+	scan := time.Since(last.scanned) >= collationScanInterval
+	if !scan && last.String() == "" {
+		return last, nil
+	}
 	var databases []string
-	found := make([]string, 1)
+	found := collationMismatch{indexed: map[string]string{}, scanned: last.scanned}
 	err := e.local.withSession(ctx, func(conn *pgx.Conn) error {
 		// A session in a template would make CREATE DATABASE wait.
 		err := conn.QueryRow(ctx, "SELECT ARRAY(SELECT datname::text FROM pg_database WHERE datallowconn AND NOT datistemplate ORDER BY 1)").Scan(&databases)
 		if err != nil || !e.programs.caps().collations {
 			return err
 		}
-		return conn.QueryRow(ctx, collationQuery).Scan(&found[0])
+		return conn.QueryRow(ctx, collationQuery).Scan(&found.defaults)
 	})
 	if err != nil {
-		return "", err
+		return last, err
 	}
 	for _, name := range databases {
+		text := last.indexed[name]
+		if !scan && text == "" {
+			continue
+		}
 		const timeout = 5 * time.Second
 		ctx, cancel := context.WithTimeout(ctx, timeout)
-		var text string
-		// A database that was dropped, or is locked, must not hide the results of the others.
+		// A database that is locked keeps its last result, and must not hide the results of the others.
 		_ = e.local.sessions(ctx)(name, func(conn *pgx.Conn) error { return conn.QueryRow(ctx, indexCollationQuery).Scan(&text) })
-		cancel()
-		found = append(found, text)
+		if cancel(); text != "" {
+			found.indexed[name] = text
+		}
 	}
-	return strings.Join(slices.DeleteFunc(found, func(text string) bool { return text == "" }), ", "), nil
+	if scan {
+		found.scanned = time.Now()
+	}
+	if text := found.String(); text != "" && text != last.String() {
+		e.log.Warn(collationProblem(text), zap.String("data", e.cfg.DataDir))
+	}
+	return found, nil
 }
 
-// checkCollations compares the collation versions once, shortly after each server start. The member
-// reports a mismatch as a problem until its indexes are rebuilt.
-func (e *Engine) checkCollations(srv server) {
-	if e.collationChecked.Swap(int64(srv.pid)) == int64(srv.pid) {
-		return
+// reportCollations reports a mismatch as the member's problem, unless the member has another one.
+func (e *Engine) reportCollations(srv server, o *ha.Observation) {
+	if found := e.collations.Latest(srv.pid, e.tasks.run, e.findOtherCollations).String(); found != "" && o.Problem == "" {
+		o.Problem, o.ProblemCode = collationProblem(found), cause.Collation
 	}
-	e.tasks.run(func(ctx context.Context) {
-		const delay, limit = time.Second, time.Minute
-		ctx, cancel := context.WithTimeout(ctx, limit)
-		defer cancel()
-		if !wait.For(ctx, delay) {
-			return
-		}
-		found, err := e.findOtherCollations(ctx)
-		if err != nil {
-			e.collationChecked.Store(0)
-			return
-		}
-		problem := ""
-		if found != "" {
-			problem = "this machine's collation version differs from the one used to build the indexes of " + found +
-				": as primary, this member could return wrong results and violate unique constraints. Install the same collation libraries on all members, or run REINDEX and then ALTER DATABASE ... REFRESH COLLATION VERSION or ALTER COLLATION ... REFRESH VERSION on the primary"
-			e.log.Warn(problem, zap.String("data", e.cfg.DataDir))
-		}
-		e.collationProblem.Store(&problem)
-	})
+}
+
+func collationProblem(mismatch string) string {
+	return "this machine's collation version differs from the one used to build the indexes of " + mismatch +
+		": as primary, this member could return wrong results and violate unique constraints. Install the same collation libraries on all members, " +
+		"or run REINDEX and then ALTER DATABASE ... REFRESH COLLATION VERSION or ALTER COLLATION ... REFRESH VERSION on the primary"
 }

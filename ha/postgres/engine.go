@@ -57,19 +57,18 @@ type Engine struct {
 	files         fileKeeper
 
 	// Checks that contribute to observations.
-	roleCheck        roleCheck
-	collationChecked atomic.Int64           // postmaster whose collation versions were checked
-	collationProblem atomic.Pointer[string] // the mismatch found by checkCollations
-	traits           traitsWatch
-	login            atomic.Pointer[loginInfo]
-	admission        engine.Admission
-	inspector        engine.Inspector
-	sharing          tablespace.Watch
-	copied           engine.CopyMeter
-	stream           *postmaster.Stream
-	asker            *asker
-	replies          replies
-	recoveryTime     recoveryMeter
+	roleCheck    roleCheck
+	collations   engine.Recheck[collationMismatch]
+	traits       traitsWatch
+	login        atomic.Pointer[loginInfo]
+	admission    engine.Admission
+	inspector    engine.Inspector
+	sharing      tablespace.Watch
+	copied       engine.CopyMeter
+	stream       *postmaster.Stream
+	asker        *asker
+	replies      replies
+	recoveryTime recoveryMeter
 
 	crashes       engine.CrashLoop
 	marker        volumeMarker

@@ -14,6 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/savedwal"
 )
@@ -50,7 +51,11 @@ func (e *Engine) isHeld() bool {
 func (e *Engine) reportHold(o *ha.Observation) {
 	detached := o.Data == ha.DataPresent && !o.Streaming && !o.Writable
 	if detached && !e.beganHold.Load() && e.isHeld() {
-		o.Warnings = o.Warnings.With(ha.AlarmRejoinHeld, savedwal.HeldEarlier)
+		w := ha.Warning{Code: ha.AlarmRejoinHeld, Text: savedwal.HeldEarlier}
+		if e.overwrittenAt() != 0 {
+			w.ProblemCode = cause.HeldOverwritten
+		}
+		o.Warnings = o.Warnings.Put(w)
 	}
 }
 

@@ -66,11 +66,11 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 		return o, nil
 	}
 	if srv.dirErr != nil {
-		o.Problem = "cannot inspect the data directory: " + srv.dirErr.Error()
+		o.ProblemCode, o.Problem = cause.DataUnreadable, "cannot inspect the data directory: "+srv.dirErr.Error()
 		return o, nil
 	}
 	if state == ha.DataForeign {
-		o.Problem = e.dir.ForeignError().Error()
+		o.ProblemCode, o.Problem = cause.ForeignFiles, e.dir.ForeignError().Error()
 	}
 	if state == ha.DataNone || state == ha.DataForeign {
 		return o, nil
@@ -88,14 +88,11 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 			e.confirmations.Note(&o, e.cfg.RunDir, e.dir.Owner, func(write func()) { e.tasks.run(func(context.Context) { write() }) })
 			e.slots.report(&o)
 			e.archive.Report(&o)
-			e.checkCollations(srv)
 			e.recheckRole(srv, &o)
-			if entry := e.local.loginProblem.Load(); o.Problem == "" && o.Role == ha.RoleStandby && o.Address != "" && entry != nil {
-				o.Problem, o.ProblemCode = *entry, cause.ReplicationRejected
+			if why := e.slots.loginProblem(); o.Problem == "" && o.Role == ha.RoleStandby && o.Address != "" && why != "" {
+				o.Problem, o.ProblemCode = why, cause.ReplicationRejected
 			}
-			if sorting := e.collationProblem.Load(); o.Problem == "" && sorting != nil {
-				o.Problem = *sorting
-			}
+			e.reportCollations(srv, &o)
 			e.checkAddress(srv, &o)
 			e.restartForSocket(srv, &o)
 			e.addInspection(srv, &o)
@@ -118,6 +115,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	e.recallRecoveryTime(&o)
 	if responded {
 		e.reuseLastObservation(srv, &o)
+		o.ProblemCode = cause.ManagerRejected
 	}
 	o.Problem = strings.Join(problems, "; ")
 	return o, nil
@@ -156,7 +154,7 @@ func (e *Engine) finishObservation(o *ha.Observation, state ha.DataState, displa
 // own session is such a client. The server is unusable until it is restarted.
 func markShuttingDown(o *ha.Observation) {
 	const why = "the server is in a smart shutdown (SIGTERM): it rejects new connections and stops when its last client disconnects"
-	o.Problem, o.ProblemCode = why, ""
+	o.Problem, o.ProblemCode = why, cause.SmartShutdown
 	if o.Role == ha.RoleStandby {
 		o.Unfit, o.NeedsRestart = why, true
 		return
@@ -179,7 +177,7 @@ func (e *Engine) checkAddress(srv server, o *ha.Observation) {
 	default:
 		return
 	}
-	if o.Problem, o.ProblemCode = why, ""; o.Role == ha.RoleStandby {
+	if o.Problem, o.ProblemCode = why, cause.WrongAddress; o.Role == ha.RoleStandby {
 		o.Unfit, o.NeedsRestart = why, true
 	} else {
 		o.Problem += ", so clients cannot reach it; restart it"
@@ -281,7 +279,7 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 	o.PendingRestart, o.OtherManager = a.pendingRestart, othermanager.Of(a.managers...)
 	e.reportLimits(ctx, srv, a, o)
 	if a.routeErr != nil {
-		o.Problem = "using a fallback connection to the server, because the normal one failed: " + a.routeErr.Error()
+		o.ProblemCode, o.Problem = cause.ManagerRejected, "using a fallback connection to the server, because the normal one failed: "+a.routeErr.Error()
 	}
 	if o.LSN, err = ha.ParseLSN(a.lsn); err != nil {
 		return err
@@ -295,7 +293,7 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 	if !a.standby {
 		o.Role, o.Writable = ha.RolePrimary, true
 		if o.Sync, err = pgconf.ParseSync(a.sync); err != nil {
-			o.Problem = err.Error()
+			o.ProblemCode, o.Problem = cause.SettingUnreadable, err.Error()
 		}
 		receivers = e.checkSync(srv, &a, receivers, o)
 		o.Hears = e.replies.update(a.began, receivers)
@@ -316,7 +314,7 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 		if tli, err := e.control.TimelineAt(ctx, o.LSN); err == nil {
 			o.Timeline = max(o.Timeline, tli)
 		} else {
-			o.Problem = err.Error()
+			o.ProblemCode, o.Problem = cause.DataUnreadable, err.Error()
 		}
 	}
 	if a.conninfo != "" {
@@ -330,7 +328,9 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 			o.Silent -= a.unprobed(o.Silent)
 		}
 		if o.Address == "" { // another program wrote primary_conninfo
-			o.Address, o.Alias, o.Problem = e.foreignUpstream(a.conninfo, a.cluster)
+			if o.Address, o.Alias, o.Problem = e.foreignUpstream(a.conninfo, a.cluster); o.Problem != "" {
+				o.ProblemCode = cause.SettingUnreadable
+			}
 		}
 	}
 	checkBacklog(ctx, e.dir.Path("pg_wal"), o)

@@ -380,8 +380,10 @@ func TestCollationVersionMismatch(t *testing.T) {
 	eventually(ctx, t, func() bool {
 		o := m.observe(ctx, t)
 		indexed := strings.Contains(o.Problem, `postgres (collation "de-x-icu", version 1.2, here `) && !strings.Contains(o.Problem, "da-x-icu")
-		return o.Writable && indexed && strings.Contains(o.Problem, "shop (version 1.1, here ")
+		return o.Writable && indexed && strings.Contains(o.Problem, "shop (version 1.1, here ") && o.ProblemCode == cause.Collation
 	})
+	m.exec(ctx, t, "REINDEX TABLE names", `ALTER COLLATION "de-x-icu" REFRESH VERSION`, "ALTER DATABASE shop REFRESH COLLATION VERSION")
+	eventually(ctx, t, func() bool { return m.observe(ctx, t).Problem == "" })
 }
 
 // TestStandbyThatCouldNotReconnect covers the case in which the replication password was changed on

@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
@@ -151,9 +152,9 @@ func (e *Engine) observeDisplaced(ctx context.Context, srv server, o *ha.Observa
 	if err := e.observeServer(ctx, srv, &seen); err == nil {
 		o.Role, o.SystemID, o.Timeline, o.LSN = seen.Role, seen.SystemID, seen.Timeline, seen.LSN
 	}
-	o.Problem = fmt.Sprintf("%s: %v (process %d)", e.cfg.DataDir, errDisplaced, srv.pid)
+	o.ProblemCode, o.Problem = cause.Displaced, fmt.Sprintf("%s: %v (process %d)", e.cfg.DataDir, errDisplaced, srv.pid)
 	if srv.dirErr != nil {
-		o.Problem = fmt.Sprintf("cannot inspect the data directory: %v (process %d)", srv.dirErr, srv.pid)
+		o.ProblemCode, o.Problem = cause.DataUnreadable, fmt.Sprintf("cannot inspect the data directory: %v (process %d)", srv.dirErr, srv.pid)
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // pg_resetwal discards the changes since the last checkpoint, and keeps the system identifier and the
@@ -101,5 +102,7 @@ func (e *resetError) Error() string {
 	return fmt.Sprintf("%[1]s keeps its data, because pg_resetwal was run on %[2]s, which can lose and corrupt data. "+
 		`To continue with the standbys' data, stop the manager of %[2]s, and force a failover if none follows. To accept the loss, run "gausskit reinit --force %[1]s"`, e.member, e.upstream)
 }
+
+func (e *resetError) ProblemCode() string { return cause.HeldSourceReset }
 
 func (e *resetError) Unwrap() error { return ha.ErrDataAtRisk }

@@ -121,6 +121,14 @@ func (k *slotKeeper) recordLogin(up ha.Upstream, err error) {
 	}
 }
 
+// loginProblem returns the text that recordLogin has stored, or "".
+func (k *slotKeeper) loginProblem() string {
+	if problem := k.local.loginProblem.Load(); problem != nil {
+		return *problem
+	}
+	return ""
+}
+
 // reserve creates the slots for the synchronous standbys. Members create their own slots when they
 // follow this server, but a receiver that connects before its slot exists is rejected, and the
 // first write would wait for its retry. Receivers connect as soon as the grant is taken, so this is
@@ -240,6 +248,7 @@ func (k *slotKeeper) watch(up ha.Upstream, missing bool) {
 				return
 			case <-tick.C:
 			}
+			missing = missing || (n%interval == 0 && k.loginProblem() != "") // only a new login shows that the problem has ended
 			// A streaming receiver has a slot, but the slot may have been invalidated.
 			if !missing && (n%interval != 0 || k.local.streaming.Load() && n%whileStreaming != 0) {
 				continue

@@ -4,6 +4,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // configuredLimitsQuery queries the values of pgdata.LimitSettings in the configuration files. A
@@ -86,7 +88,7 @@ func (e *Engine) checkReplay(ctx context.Context, a observationRow, o *ha.Observ
 		if alone < pausedReplayGrace {
 			o.Unfit = why
 		} else if o.Problem == "" {
-			o.Problem = why + "; a promotion would resume it"
+			o.ProblemCode, o.Problem = cause.ReplayPaused, why+"; a promotion would resume it"
 		}
 		has, err := pgdata.ParseLimits(a.limits)
 		c, cerr := e.control.Read(ctx)
@@ -98,6 +100,7 @@ func (e *Engine) checkReplay(ctx context.Context, a observationRow, o *ha.Observ
 		}
 	case a.delay != "0":
 		o.Unfit = "recovery_min_apply_delay is " + a.delay
+		o.ProblemCode = cmp.Or(o.ProblemCode, cause.ReplayDelayed)
 	}
 }
 

@@ -118,10 +118,10 @@ func (e *Engine) checkSync(srv server, a *observationRow, all []receiver, o *ha.
 		cause = ""
 	case a.sync != names.value:
 		cause = fmt.Sprintf("%s was changed to %q", pgconf.SyncNames, a.sync)
-	case login.overrides != "":
-		cause = "synchronous_commit does not wait for standbys for " + login.overrides
-	case weak:
+	case weak && (login.overrides == "" || login.source == "configuration file" || login.source == "command line"):
 		cause = fmt.Sprintf("synchronous_commit is %s (source: %s)", login.commit, login.source)
+	case cause == "" && login.overrides != "": // last, because it is often accepted and must not hide the others
+		cause = "synchronous_commit does not wait for standbys for " + login.overrides
 	}
 	e.keepFiles(srv, a.loaded, a.sync != names.value || (weak && login.source == "configuration file"))
 	o.Receivers = receiversOf(members)

@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/postmaster"
@@ -187,7 +188,7 @@ func (e *Engine) Conversion() (*ha.Conversion, error) { return e.dir.Conversion(
 // observeConversion describes a member whose data is being converted. It reports no usable data, so
 // the member is neither started nor elected.
 func (e *Engine) observeConversion() ha.Observation {
-	o := ha.Observation{Problem: pgdata.ErrConverting.Error()}
+	o := ha.Observation{Problem: pgdata.ErrConverting.Error(), ProblemCode: cause.Converting}
 	if v, _ := e.dir.Conversion(); v != nil {
 		o.Timeline, o.LSN = v.Timeline, v.Checkpoint
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/walfile"
 )
 
@@ -179,5 +180,7 @@ func (e *forkError) Error() string {
 	return fmt.Sprintf("%[1]s keeps its data, because %[2]s has different WAL on the same timeline after %[3]v, as when restored data is started by hand. "+
 		`To discard this member's side, run "gausskit reinit %[1]s". To keep it, stop the manager of %[2]s, and run "gausskit failover --force %[1]s"`, e.member, e.upstream, e.at)
 }
+
+func (e *forkError) ProblemCode() string { return cause.HeldFork }
 
 func (e *forkError) Unwrap() error { return ha.ErrDataAtRisk }

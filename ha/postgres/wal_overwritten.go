@@ -15,6 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/savedwal"
 )
 
@@ -143,5 +144,7 @@ func (e *overwrittenError) Error() string {
 	return fmt.Sprintf("%[1]s keeps its data, because its WAL at %[2]v was overwritten with different WAL of the same timeline, as when restored data is started by hand. "+
 		`Its tables may have rows that the primary lacks. Export them without restarting its server, and then run "gausskit reinit %[1]s"`, e.member, e.at)
 }
+
+func (e *overwrittenError) ProblemCode() string { return cause.HeldOverwritten }
 
 func (e *overwrittenError) Unwrap() error { return ha.ErrDataAtRisk }

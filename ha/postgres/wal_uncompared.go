@@ -15,6 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/savedwal"
 	"github.com/gausskit/gausskit/internal/walfile"
 )
@@ -128,5 +129,7 @@ func (e *uncomparedError) Error() string {
 		`If the data of %[2]s was restored before that start, export the missing rows from %[1]s first. To continue, run "gausskit reinit %[1]s"`,
 		e.member, e.upstream, e.started.Format(time.RFC3339))
 }
+
+func (e *uncomparedError) ProblemCode() string { return cause.HeldForExport }
 
 func (e *uncomparedError) Unwrap() error { return ha.ErrDataAtRisk }

@@ -7,7 +7,15 @@
 // also names operations for messages.
 package cause
 
-import "strings"
+import (
+	"errors"
+	"strings"
+	"time"
+)
+
+// Recheck is the longest pause between two evaluations of a raised alarm. It leaves time to evaluate and
+// publish the result, so that an alarm ends within 30 seconds of its cause.
+const Recheck = 10 * time.Second
 
 // Problem is a message for operators and its code. The zero value means that there is no problem.
 type Problem struct{ Code, Text string }
@@ -24,6 +32,15 @@ func New(code, text string) Problem {
 func Kind(code string) string {
 	kind, _, _ := strings.Cut(code, "/")
 	return kind
+}
+
+// Of returns the code of the first error in err's tree that has a ProblemCode method, or "".
+func Of(err error) string {
+	var coded interface{ ProblemCode() string }
+	if errors.As(err, &coded) {
+		return coded.ProblemCode()
+	}
+	return ""
 }
 
 // Problems of an election that cannot proceed. [Kind] returns Election for all of them.
@@ -60,6 +77,40 @@ const (
 	ControlFile         = "control-file"
 	OtherRelease        = "other-release"
 	Unresponsive        = "unresponsive"
+)
+
+// Problems that an engine observes.
+const (
+	Collation         = "server/collation"
+	DataUnreadable    = "server/data-unreadable"
+	ForeignFiles      = "server/foreign-files"
+	Displaced         = "server/displaced"
+	SmartShutdown     = "server/smart-shutdown"
+	WrongAddress      = "server/wrong-address"
+	ManagerRejected   = "server/manager-rejected"
+	SettingUnreadable = "server/setting-unreadable"
+	ReplayPaused      = "server/replay-paused"
+	ReplayDelayed     = "server/replay-delayed" // the code of Observation.Unfit for a delayed standby, which raises no alarm
+	Converting        = "server/converting"
+	NeedsBuild        = "server/needs-build"
+	DCFUnusable       = "server/dcf"
+	StorageServices   = "server/storage-services"
+)
+
+// StopFailed is like ActionFailed, for an attempt to stop the server.
+const StopFailed = "action/stop"
+
+// AwaitsStandbys is the cause of blocked writes on a primary that has too few confirmations.
+const AwaitsStandbys = "writes/standbys"
+
+// Causes of a held rejoin.
+const (
+	HeldCommits       = "held/commits" // the member has commits that the primary lacks, and can be promoted by force
+	HeldForExport     = "held/export"  // it may have such commits, and cannot be promoted
+	HeldFork          = "held/fork"
+	HeldOverwritten   = "held/overwritten"
+	HeldSourceDamaged = "held/source-damaged"
+	HeldSourceReset   = "held/source-reset"
 )
 
 // Problems of a member of a DCF group.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/wait"
 )
@@ -96,7 +97,9 @@ func (c *CrashLoop) Report(o *ha.Observation) {
 	case time.Since(c.seenUp) > stableAfter:
 		c.crashes = 0
 	}
-	if c.crashes >= loopAfter {
+	// The count outlasts the alarm, so that the next start is still delayed if the server crashes again.
+	recovered := o.Running && time.Since(c.seenUp) > 2*cause.Recheck
+	if c.crashes >= loopAfter && !recovered {
 		o.Warnings = o.Warnings.With(ha.AlarmCrashLoop, c.describe())
 	}
 }

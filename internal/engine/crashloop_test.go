@@ -76,9 +76,9 @@ func TestCrashLoopEndsWithoutASuccessfulStart(t *testing.T) {
 			o := ha.Observation{Running: step.running}
 			c.Report(&o)
 			if _, raised := o.Warnings.Get(ha.AlarmCrashLoop); raised != step.want {
-				t.Errorf("after %d s the alarm is raised = %v, want %v", 40*i, raised, step.want)
+				t.Errorf("after %d s the alarm is raised = %v, want %v", 14*i, raised, step.want)
 			}
-			<-time.After(40 * time.Second)
+			<-time.After(14 * time.Second)
 		}
 	})
 }

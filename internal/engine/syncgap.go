@@ -12,6 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // FsyncOff is the warning for a server that takes part in synchronous replication while fsync is
@@ -39,7 +40,7 @@ const (
 	// gapSettle is the time allowed for the server's processes to reload a corrected setting.
 	gapSettle = 500 * time.Millisecond
 	// gapShown is how long a closed gap stays in the status.
-	gapShown = 10 * time.Minute
+	gapShown = 2 * cause.Recheck
 )
 
 // Suspect makes the next observation record a gap in synchronous replication, with the given cause.

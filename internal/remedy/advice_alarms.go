@@ -7,7 +7,7 @@ package remedy
 // about.
 //
 // long: a table
-var alarmAdvice = []advice{ // read-only
+var alarmAdvice = append([]advice{ // read-only
 	{
 		code: "writes-blocked",
 		messages: []string{
@@ -179,7 +179,7 @@ var alarmAdvice = []advice{ // read-only
 		do: "If a configuration file or `ALTER SYSTEM` changed the setting, the manager restores it; use `gausskit edit-config` to change " +
 			"durability. If `synchronous_commit` is set for a role or database, run `ALTER ROLE ... RESET synchronous_commit` or `ALTER " +
 			"DATABASE ... RESET synchronous_commit` and reconnect its sessions. If a replication client uses a member's name, stop the client " +
-			"or give it another `application_name`.",
+			"or give it another `application_name`. If the setting is intended, run `gausskit accept unconfirmed-commits --reason TEXT`.",
 	},
 	{
 		code:     "sync-restored",
@@ -241,7 +241,7 @@ var alarmAdvice = []advice{ // read-only
 		messages: []string{},
 		do: "Turn on the [copying of slots](../operate/replication.md#logical-replication-and-permanent-slots), and check that the slot was " +
 			"created with `failover = true` and that its subscriber is running. Drop slots that are no longer used. PostgreSQL 16 and earlier " +
-			"cannot copy slots, so the alarm remains as long as the slot exists.",
+			"cannot copy slots, so accept the alarm there.",
 	},
 	{
 		code:     "leftover-logical-slots",
@@ -352,7 +352,7 @@ var alarmAdvice = []advice{ // read-only
 			"the tablespace in … is older than the data directory; …", "the WAL lacks the last checkpoint at …"},
 		do: "If the file system of the tablespace or of the WAL is not mounted, mount it; a stopped server stays stopped until then. Otherwise, on a standby, run `gausskit reinit MEMBER`. If it is the only " +
 			"synchronous standby, add `--force`; writes then wait for the copy. If the alarm is on the primary, first switch over to a healthy " +
-			"standby, or run `gausskit failover` if the primary's server is stopped. Do the same for an outdated volume whose current copy is lost. **Do not reinitialize the healthy standby**, because a copy from the damaged primary would lack the same files. If every " +
+			"standby, or run `gausskit failover` if the primary's server is stopped. Do the same for an outdated volume whose current copy is lost. Do not reinitialize the healthy standby, because a copy from the damaged primary would lack the same files. If every " +
 			"member lacks the files, restore the tables from a backup or drop them. See [Tablespaces](../opengauss/setup.md#tablespaces).",
 	},
 	{
@@ -371,13 +371,7 @@ var alarmAdvice = []advice{ // read-only
 	{
 		code:     "rejoin-held",
 		messages: []string{},
-		do: "`gausskit history` shows how many transactions are affected and where their WAL is saved. [Inspect " +
-			"them](saved-wal.md#inspect-saved-wal) first. If the member has the data that you " +
-			"need, as after [other hosts were restored from snapshots](store-recovery.md#hosts-are-restored-from-snapshots), run `gausskit " +
-			"failover --force MEMBER`. That discards what the primary wrote since the two diverged. Otherwise, reapply the transactions that you " +
-			"need on the primary, and run `gausskit reinit MEMBER`, which discards the member's data and copies the primary's. Add `--force` if " +
-			"no other standby is streaming. If the alarm says that the primary is " +
-			"damaged or that `pg_resetwal` was run, see [The check before a copy](../operate/verify.md#the-check-before-a-copy).",
+		do:       "Do not restart or reinitialize MEMBER before you have saved the rows that only it has. The next step depends on the cause in the alarm's text. `gausskit reinit` needs `--force` if no other standby is streaming.",
 	},
 	{
 		code:     "no-cluster",
@@ -394,9 +388,7 @@ var alarmAdvice = []advice{ // read-only
 	{
 		code:     "store-degraded",
 		messages: []string{},
-		do: "Run `gausskit store status`. Start the member or witness that it names, free space if it reports a full disk, complete the `peers` of a file that it names, or read `store.log` " +
-			"in its store directory. If the host is permanently gone, start a replacement host with the same configuration file, or run " +
-			"`gausskit remove MEMBER`.",
+		do:       "If a host is restarting, wait. Otherwise run `gausskit store status`, and start the member or witness that it names, or read `store.log` in its store directory. For a host that is permanently lost, see [the embedded store](../deploy/store.md#the-embedded-store).",
 	},
 	{
 		code:     "store-recovery",
@@ -509,4 +501,4 @@ var alarmAdvice = []advice{ // read-only
 		messages: []string{"no server of south has answered since …, so this cluster would not notice its promotion"},
 		do:       "Check the network between the sites. If the partner will not return, remove it with `gausskit partner`.",
 	},
-}
+}, readinessAdvice...)

@@ -9,7 +9,7 @@ import (
 
 // tables returns the advice for messages that have no alarm code, in the order of the manual.
 func tables() [][]advice {
-	return [][]advice{siteAlarms, memberProblems, dcfProblems, sharedStorageProblems, secondSiteProblems, reasons}
+	return [][]advice{holdCauses, siteAlarms, memberProblems, serverProblems, dcfProblems, sharedStorageProblems, secondSiteProblems, reasons}
 }
 
 // memberProblems has the advice for the problems that a member reports.
@@ -32,8 +32,7 @@ var memberProblems = []advice{ // read-only
 	{
 		causes:   []string{cause.NoCandidate},
 		messages: []string{"no election: no member may be promoted"},
-		do: "`gausskit failover --dry-run` shows the [reason](#reasons) for each member. If the standbys lack writes of the last primary, as " +
-			"after it has [degraded](#degraded) or was stopped while they lagged, start that primary, or accept the loss with `gausskit failover --force MEMBER`",
+		do:       "`gausskit failover --dry-run` shows the [reason](#reasons) for each member. If the standbys lack writes of the last primary, start that primary, or accept the loss with `gausskit failover --force MEMBER`",
 	},
 	{
 		causes:   []string{cause.NeedsApproval},
@@ -65,14 +64,12 @@ var memberProblems = []advice{ // read-only
 	},
 	{
 		messages: []string{"the server of m3 accepts writes on a later timeline: writes that this server still acknowledges may be lost"},
-		do: "This manager cannot reach etcd, so the problem appears only in its own status and log. After a forced failover, stop this member's " +
-			"server: clients that know its address can still write to it. If m3 was promoted by hand, stop m3 and restore etcd",
+		do:       "Shown only in this member's own status and log. After a forced failover, stop its server, which clients can still reach. If m3 was promoted by hand, stop m3 and restore etcd",
 	},
 	{
 		causes:   []string{cause.DuplicateName},
 		messages: []string{"another manager is running under this member's name", "another server, at 10.0.0.13, has streamed from m1 under this member's name; …"},
-		do: "Two hosts have the same `name`. Stop one of them. On a host that was replaced, also stop the server with `pg_ctl stop`. " +
-			"If the primary is lost meanwhile, that server may have the latest commits: stop the replacement, and start the old host's manager",
+		do:       "Two hosts have the same `name`. Stop one, including its server (`pg_ctl stop`). If the primary is lost meanwhile, a replaced host may have the latest commits: stop the replacement, and start the old host's manager",
 	},
 	{
 		causes:   []string{cause.ServerUnfit},
@@ -120,8 +117,7 @@ var memberProblems = []advice{ // read-only
 			"the control file is damaged: …",
 			"global/pg_control: no such file or directory",
 		},
-		do: "This is normal while the member receives its first copy of the data. At any other time, the data is damaged. Check the member's " +
-			"disk, then run `gausskit reinit MEMBER`. If no other member has the data, restore a backup instead",
+		do: "This is normal during the first copy. Otherwise the data is damaged: check the disk, then run `gausskit reinit MEMBER`. If no other member has the data, restore a backup instead",
 	},
 	{
 		causes:   []string{cause.OtherRelease},
@@ -136,11 +132,15 @@ var memberProblems = []advice{ // read-only
 			"log",
 	},
 	{
+		causes:   []string{cause.StopFailed},
+		messages: []string{"stop: …"},
+		do:       "The server has not stopped in time, and the manager tries again. If this lasts, check the host for a hung disk",
+	},
+	{
 		causes: []string{cause.ActionFailed, cause.UpstreamFailed},
 		messages: []string{
 			"init: …",
 			"start: …",
-			"stop: …",
 			"promote: …",
 			"follow: …",
 			"detach: …",

@@ -34,9 +34,7 @@ var reasons = []advice{ // read-only
 	{
 		reasons:  []ha.Reason{ha.ReasonLag},
 		messages: []string{"too far behind"},
-		do: "Wait, or raise `maxLag` if `durability.k` is 0. After a planned stop of the primary, start it again instead, and end its downtime. " +
-			"You can also promote the lagging member with `gausskit failover --force`, but the WAL that it has not " +
-			"received is then lost",
+		do:       "Wait, or raise `maxLag` if `durability.k` is 0. After a planned stop of the primary, start it again instead, and end its downtime. `gausskit failover --force` loses the WAL that the member lacks",
 	},
 	{
 		reasons: []ha.Reason{ha.ReasonBehindSeen},
@@ -166,8 +164,6 @@ var reasons = []advice{ // read-only
 	{
 		reasons:  []ha.Reason{ha.ReasonUnlisted},
 		messages: []string{"the last primary has not named it as a successor"},
-		do: "The member joined after the primary last recorded its possible successors for [fail-safe mode](../start/modes.md#fail-safe-mode), " +
-			"or the primary's manager exited during a take-over. Start either the primary's manager or a member that joined earlier. " +
-			"Alternatively, make sure that the last primary's server is stopped, and run `gausskit failover --force`",
+		do:       "In [fail-safe mode](../start/modes.md#fail-safe-mode) or after an interrupted take-over, start the primary's manager or a member that joined earlier. Or make sure that the last primary's server is stopped, and run `gausskit failover --force`",
 	},
 }

@@ -111,18 +111,23 @@ var secondSiteProblems = []advice{ // read-only
 	{
 		causes:   []string{cause.StorageNotTaken},
 		messages: []string{"another tool has made the storage follow another cluster: promote it with that tool, or forget this cluster and start its managers as a standby cluster"},
-		do: "On shared storage: the managers start no server, because this cluster would then accept writes at the same time as the other " +
-			"cluster. Promote the storage with that tool, or run `gausskit forget` and start the managers as a standby cluster",
+		do:       "On shared storage: no server is started, because both clusters would accept writes. Promote the storage with that tool, or run `gausskit forget` and start the managers as a standby cluster",
 	},
 	{
 		causes: []string{cause.CannotFollow},
 		messages: []string{
 			"the cluster follows another one, and this member's engine cannot start its server in standby cluster mode",
 			"this member's engine cannot start its server in standby cluster mode, or the server is not configured for that mode",
+		},
+		do: "On shared storage: use an engine that supports standby clusters, and set `ss_disaster_mode`",
+	},
+	{
+		causes: []string{cause.CannotFollow},
+		messages: []string{
 			"the storage holds a different database than orders: copy it from that cluster first",
 			"another member has already registered on the storage",
 		},
-		do: "On shared storage: use an engine that supports standby clusters, set `ss_disaster_mode`, copy the storage, and remove the records " +
+		do: "On shared storage: copy the storage, and remove the records " +
 			"of an earlier cluster with `gausskit forget`",
 	},
 }

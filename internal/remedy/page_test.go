@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/gausskit/gausskit/ha"
 )
 
 var update = flag.Bool("update", false, "write the advice into the manual")
@@ -35,11 +37,12 @@ func TestPageHasTheAdvice(t *testing.T) {
 	}
 }
 
-// withAdvice replaces the generated paragraphs of the page: the examples and the advice in each
+// withAdvice replaces the generated paragraphs of the page: the severity and the advice in each
 // alarm's section, and the tables with the column "what to do".
 func withAdvice(page string) (string, error) {
-	const label = "**What to do.**"
+	const label, severity = "**What to do.**", "Severity: "
 	paragraphs := strings.Split(strings.TrimSuffix(page, "\n"), "\n\n")
+	paragraphs = slices.DeleteFunc(paragraphs, func(text string) bool { return strings.HasPrefix(text, severity) })
 	remaining := tables()
 	var alarm advice
 	advised := 0
@@ -52,8 +55,7 @@ func withAdvice(page string) (string, error) {
 				return "", fmt.Errorf("the section %q has no entry in alarmAdvice", text)
 			}
 			alarm = alarmAdvice[at]
-		case strings.HasPrefix(text, "> "):
-			paragraphs[i] = "> `" + strings.Join(alarm.messages, "`\\\n> `") + "`"
+			paragraphs[i] += fmt.Sprintf("\n\n%s%s.", severity, ha.AlarmCode(alarm.code).Severity())
 		case strings.HasPrefix(text, label):
 			paragraphs[i] = label + " " + alarm.do
 			advised++

@@ -30,7 +30,7 @@ type advice struct {
 	causes  []string // codes of package cause
 	reasons []ha.Reason
 
-	messages []string // examples for the manual, and for [Search]
+	messages []string // examples for [Search], and for the manual's tables
 	do       string   // Markdown, with links relative to alarmsPage; empty if nothing is wrong
 }
 

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
@@ -85,5 +86,7 @@ func (e *earlierClusterError) Error() string {
 	return fmt.Sprintf("%[1]s keeps its data, because it has commits from before %[2]s became the first primary, on a timeline whose number %[2]s has used again. "+
 		`Export the missing rows from %[1]s. To continue, run "gausskit reinit %[1]s"`, e.member, e.first)
 }
+
+func (e *earlierClusterError) ProblemCode() string { return cause.HeldForExport }
 
 func (e *earlierClusterError) Unwrap() error { return ha.ErrDataAtRisk }

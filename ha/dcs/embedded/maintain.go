@@ -22,9 +22,10 @@ import (
 )
 
 const (
-	healthInterval  = 3 * time.Second
-	inspectInterval = 10 * time.Second
-	saveInterval    = 10 * time.Second
+	healthInterval   = 3 * time.Second
+	inspectInterval  = 10 * time.Second
+	degradedInterval = time.Second
+	saveInterval     = 10 * time.Second
 	// forceInterval is the minimum time between defragmentations of a store that stays full.
 	forceInterval = 30 * time.Second
 	// followTimeout is how long a voter may fail to follow a leader before it copies the store again.
@@ -99,6 +100,8 @@ func (n *node) maintain(ctx context.Context, s *etcdserver.EtcdServer) {
 		}
 		if !self.Healthy || awaitsPromotion(&self) {
 			wait.For(ctx, 2*retryInterval)
+		} else if report.Healthy < report.Voters { // the alarm must end as soon as the node is back
+			pauseUnless(ctx, degradedInterval, n.joined)
 		} else {
 			pauseUnless(ctx, inspectInterval, n.joined)
 		}

@@ -28,7 +28,7 @@ import (
 const (
 	spaceTTL     = 2 * time.Second  // how long a result is reused
 	sizeTTL      = 30 * time.Second // how long the size reported by an etcd member stays valid
-	quotaTTL     = time.Minute      // the quota changes only when etcd restarts
+	quotaTTL     = 15 * time.Second // a higher quota, which needs a restart of etcd, ends an alarm
 	quotaTimeout = time.Second
 )
 

@@ -16,6 +16,7 @@ import (
 type Cluster struct {
 	Name, Primary                      string
 	Writable, NeedsApproval, ByPledges bool
+	QuorumMode                         bool // according to the settings
 	NotFailSafe                        string
 	K                                  int // confirmations that the settings require
 
@@ -25,6 +26,8 @@ type Cluster struct {
 	Holder, LastPrimary        string
 	Promoted, Released, Quorum bool
 	FailSafe                   bool // the primary may continue on pledges
+
+	HandsOver bool // the term has ended as planned, or has begun that way and is not over
 
 	Request                    string // the kind of the pending request, if any
 	Missing                    string // why no running member has the database, if so
@@ -38,6 +41,7 @@ type Cluster struct {
 	BackupFailure BackupFailure
 	Warnings      Set
 	Members       []Member
+	Accepted      []Subject
 }
 
 // Member is what the alarms need to know about a member. Fields with the name of a field of
@@ -45,6 +49,9 @@ type Cluster struct {
 type Member struct {
 	Name                           string
 	Alive, Stale, Former, Downtime bool
+	Instance                       string
+	Timeline                       uint32
+	GetsData                       bool // a copy or a rewind is under way
 	SilentSince                    time.Time
 	Against                        string // why it could not replace the primary, if so
 

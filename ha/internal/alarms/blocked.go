@@ -58,6 +58,12 @@ func (p *BlockedPrimary) Cause() string {
 		strings.Join(p.Stalled, ", "))
 }
 
+// AwaitsStandbys reports whether the primary itself works, so that the cause lies with its standbys.
+func (p *BlockedPrimary) AwaitsStandbys() bool {
+	rejects := p.Closed || p.Refused != "" || p.Unwritable != ""
+	return p.Known && p.Writable && !rejects
+}
+
 // missingStandbys describes a synchronous set in which too few standbys stream.
 func (p *BlockedPrimary) missingStandbys() string {
 	var states []string

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gausskit/gausskit/ha/internal/chart"
 	"github.com/gausskit/gausskit/ha/internal/display"
 )
 
@@ -73,7 +74,11 @@ func (s *Cluster) candidateAlarm(l *list) {
 		default:
 			why = append(why, fmt.Sprintf("%s: %s", m.Name, m.Against))
 		}
-		waiting = waiting && slices.ContainsFunc(*l, func(a Alarm) bool { return (a.Code == Rejoining || a.Code == DataChecking) && a.Member == m.Name })
+		joins := func(a Alarm) bool {
+			connects := a.Code == NotStreaming && m.State == chart.StateRebuilding
+			return (a.Code == Rejoining || a.Code == DataChecking || connects) && a.Member == m.Name
+		}
+		waiting = waiting && slices.ContainsFunc(*l, joins)
 	}
 	if len(why) > 0 && (!waiting || s.Term > 1) { // waiting for the first data copy is normal in a new cluster
 		l.add(NoCandidate, "no member could take over from %s: %s", s.Primary, strings.Join(why, "; "))

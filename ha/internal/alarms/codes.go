@@ -6,6 +6,8 @@ package alarms
 import (
 	"cmp"
 	"slices"
+
+	"github.com/gausskit/gausskit/internal/readiness"
 )
 
 // Code identifies a kind of alarm; see ha.AlarmCode.
@@ -120,12 +122,17 @@ var kinds = [...]kind{ // read-only
 	{code: "duplicate-name", severity: SeverityWarning},
 	{code: ManagerSilent, severity: SeverityWarning},
 	{code: ManagerDown, severity: SeverityWarning},
+	{code: readiness.ArchiveUnreachable, severity: SeverityWarning},
 	{code: MemberProblem, severity: SeverityWarning},
 	{code: ProbeFailed, severity: SeverityWarning},
 	{code: "crash-loop", severity: SeverityWarning},
 	{code: ServerDown, severity: SeverityWarning},
 	{code: NotStreaming, severity: SeverityWarning},
 	{code: NoCandidate, severity: SeverityWarning},
+	{code: readiness.DetachBlocked, severity: SeverityWarning},
+	{code: readiness.PromotionBlocked, severity: SeverityWarning},
+	{code: readiness.RejoinBlocked, severity: SeverityWarning},
+	{code: readiness.HookUnusable, severity: SeverityWarning},
 	{code: ReplayBacklog, severity: SeverityWarning},
 	{code: "disk-low", severity: SeverityWarning},
 	{code: "data-unchecked", severity: SeverityWarning},
@@ -155,6 +162,7 @@ var kinds = [...]kind{ // read-only
 
 	{code: "sync-restored", severity: SeverityInfo},
 	{code: "checksums-differ", severity: SeverityInfo},
+	{code: readiness.UntestedVersion, severity: SeverityInfo},
 	{code: GroupCopying, severity: SeverityInfo},
 	{code: Starting, severity: SeverityInfo, blocks: true},
 	{code: Rejoining, severity: SeverityInfo},
@@ -190,6 +198,13 @@ func Codes[C ~string]() []C {
 func (c Code) Severity() Severity {
 	k, _ := c.kind()
 	return k.severity
+}
+
+func (c Code) severityWhen(transient bool) Severity {
+	if transient {
+		return min(c.Severity(), SeverityWarning)
+	}
+	return c.Severity()
 }
 
 // Blocks reports whether the code means that clients cannot commit.

@@ -4,6 +4,7 @@
 package alarms
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -18,6 +19,15 @@ type Alarm struct {
 	Text        string
 	Since       time.Time
 	ProblemCode string
+	Transient   bool // see ha.Warning
+}
+
+// Severity returns the alarm's severity.
+func (a Alarm) Severity() Severity { return a.Code.severityWhen(a.Transient) }
+
+// inherit copies the details of the warning behind the alarm.
+func (a *Alarm) inherit(w Warning) {
+	a.Since, a.ProblemCode, a.Transient = w.Since, w.ProblemCode, w.Transient
 }
 
 // list collects alarms.
@@ -25,7 +35,7 @@ type list []Alarm
 
 // sorted sorts the alarms, worst first, and returns them.
 func (l *list) sorted() []Alarm {
-	slices.SortStableFunc(*l, func(a, b Alarm) int { return a.Code.compare(b.Code) })
+	slices.SortStableFunc(*l, func(a, b Alarm) int { return cmp.Or(cmp.Compare(b.Severity(), a.Severity()), a.Code.compare(b.Code)) })
 	return *l
 }
 
@@ -42,9 +52,11 @@ func (l *list) addMember(code Code, member string, format string, args ...any) *
 	return a
 }
 
-// addProblem appends the alarm about a member's problem.
-func (l *list) addProblem(m *Member) {
-	l.addMember(MemberProblem, m.Name, "%s", display.Problem(m.Problem, maxProblemText)).ProblemCode = m.ProblemCode
+// addProblem appends the alarm about a member's problem, and returns it.
+func (l *list) addProblem(m *Member) Alarm {
+	a := l.addMember(MemberProblem, m.Name, "%s", display.Problem(m.Problem, maxProblemText))
+	a.ProblemCode = m.ProblemCode
+	return *a
 }
 
 func (l *list) has(code Code) bool {
@@ -57,9 +69,9 @@ func (l *list) addWarnings(member string, warnings Set) {
 		switch kind, _ := w.Code.kind(); {
 		case kind.derived:
 		case member != "" && !kind.shared:
-			l.addMember(w.Code, member, "%s", w.Text).Since = w.Since
+			l.addMember(w.Code, member, "%s", w.Text).inherit(w)
 		case !l.has(w.Code):
-			l.add(w.Code, "%s", w.Text).Since = w.Since
+			l.add(w.Code, "%s", w.Text).inherit(w)
 		}
 	}
 }

@@ -37,17 +37,22 @@ func (m *Member) alarms(l *list, s *Cluster) {
 		warnings = warnings.Put(Warning{Code: ReplayBacklog})
 	}
 	l.addWarnings(m.Name, warnings)
-	if m.secondWriter(s) {
+	switch {
+	case !m.secondWriter(s):
+	case m.outvoted(s):
+		l.addMember(FormerPrimary, m.Name, "former primary; it was replaced and cannot commit")
+	default:
 		l.addMember(SplitBrain, m.Name, "its server accepts writes although %s is the primary; stop it immediately", s.Primary)
 	}
 	if why := m.ProbeFailure; why != "" {
 		l.addMember(ProbeFailed, m.Name, "%s", display.OneLine(why, MaxText))
 	}
+	if m.Problem != "" && !s.IsAccepted(l.addProblem(m)) {
+		return // the problem explains the state of the server
+	}
 	switch {
-	case m.Problem != "":
-		l.addProblem(m)
 	case l.has(Starting), !m.Running && s.Missing != "", m.HoldsRejoin:
-	case s.Writable && (m.State == chart.StateRebuilding || (m.NoData && !m.Running)):
+	case s.Writable && m.GetsData:
 		l.addMember(Rejoining, m.Name, "its data is being copied or rewound from %s", s.Primary)
 	case !m.Running && m.State == chart.StateFenced && s.Writable && !l.has(DatabaseReplaced):
 		l.addMember(ServerDown, m.Name, "its server is not running, because its data is not the cluster's; gausskit reinit --force %s moves that data aside and copies the primary's", m.Name)
@@ -73,6 +78,14 @@ const maxProblemText = 700
 func (m *Member) secondWriter(s *Cluster) bool {
 	idle := m.State == chart.StateStandby || m.State == chart.StateElecting || m.State == chart.StateRebuilding
 	return idle && m.Writable && s.Writable && m.Name != s.Primary
+}
+
+// outvoted reports whether the member is on an earlier timeline in quorum mode. The standbys have promised to
+// confirm none of its commits. During a pause, the server may have been started with other settings.
+func (m *Member) outvoted(s *Cluster) bool {
+	primary := s.member(s.Primary)
+	earlier := primary != nil && m.Timeline != 0 && m.Timeline < primary.Timeline
+	return earlier && s.QuorumMode && s.Pause == nil
 }
 
 // SuccessorRisks returns the risks of promoting a member that has these warnings.

@@ -15,10 +15,15 @@ import (
 
 // Warning has the fields of ha.Warning.
 type Warning struct {
-	Code  Code
-	Text  string
-	Since time.Time
+	Code        Code
+	Text        string
+	Since       time.Time
+	ProblemCode string
+	Transient   bool
 }
+
+// Severity returns the severity of the warning's alarm.
+func (w Warning) Severity() Severity { return w.Code.severityWhen(w.Transient) }
 
 // Limits that keep a member's status record small.
 const (
@@ -27,7 +32,7 @@ const (
 	MaxText     = 600 // bytes
 )
 
-// Set is an immutable set of warnings that can be compared with ==. It holds "code\tsince\ttext\n" for
+// Set is an immutable set of warnings that can be compared with ==. It holds "code\tsince\tproblem\ttransient\ttext\n" for
 // each warning, sorted by code. Two sets without a common code can be joined with +.
 type Set string
 
@@ -52,7 +57,8 @@ func SetOf(list []Warning) Set {
 		if !w.Since.IsZero() {
 			since = strconv.FormatInt(w.Since.UnixMilli(), 10)
 		}
-		lines = append(lines, string(w.Code)+"\t"+since+"\t"+w.Text+"\n")
+		fields := []string{string(w.Code), since, display.OneLine(w.ProblemCode, maxCode), strconv.FormatBool(w.Transient), w.Text}
+		lines = append(lines, strings.Join(fields, "\t")+"\n")
 	}
 	return Set(strings.Join(lines, ""))
 }
@@ -62,8 +68,10 @@ func (s Set) List() []Warning {
 	var list []Warning
 	for line := range strings.Lines(string(s)) {
 		code, rest, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
-		since, text, _ := strings.Cut(rest, "\t")
-		warning := Warning{Code: Code(code), Text: text}
+		since, rest, _ := strings.Cut(rest, "\t")
+		problem, rest, _ := strings.Cut(rest, "\t")
+		transient, text, _ := strings.Cut(rest, "\t")
+		warning := Warning{Code: Code(code), Text: text, ProblemCode: problem, Transient: transient == "true"}
 		if millis, err := strconv.ParseInt(since, 10, 64); err == nil {
 			warning.Since = time.UnixMilli(millis).UTC()
 		}
@@ -90,9 +98,11 @@ func (s Set) Get(code Code) (Warning, bool) {
 	return Warning{}, false
 }
 
-// SameCodes reports whether both sets have the same codes, whatever their texts.
+// SameCodes reports whether both sets have the same codes and severities, whatever their texts.
 func (s Set) SameCodes(other Set) bool {
-	return s == other || slices.EqualFunc(s.List(), other.List(), func(a, b Warning) bool { return a.Code == b.Code })
+	return s == other || slices.EqualFunc(s.List(), other.List(), func(a, b Warning) bool {
+		return a.Code == b.Code && a.ProblemCode == b.ProblemCode && a.Transient == b.Transient
+	})
 }
 
 // Dated returns the set with a start time for each warning. A warning that was already in the previous

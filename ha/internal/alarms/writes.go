@@ -12,6 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/internal/chart"
 	"github.com/gausskit/gausskit/ha/internal/display"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // Blocked begins the text of each alarm that means that clients cannot commit.
@@ -38,6 +39,7 @@ func (s *Cluster) writeAlarms(l *list) {
 	case s.Primary == "" && !s.servedByStandbys():
 		a := l.add(NoPrimary, "%s%s: there is no primary%s", Blocked, s.unlessCutOff(), s.noPrimaryCause())
 		a.Since, a.ProblemCode = s.noPrimarySince(), s.stuckVoter().ProblemCode
+		a.Transient = s.HandsOver && s.Released && s.withinGrace()
 	case holder != nil:
 		s.primaryAlarms(l, holder)
 	case !s.Writable:
@@ -48,13 +50,13 @@ func (s *Cluster) writeAlarms(l *list) {
 // primaryAlarms adds the alarm about a primary that cannot commit.
 func (s *Cluster) primaryAlarms(l *list, m *Member) {
 	own, raised := m.Warnings.Get(WritesBlocked)
-	text, since, problem := "", own.Since, ""
+	text, since, problem, planned := "", own.Since, "", false
 	switch {
 	case m.Stale && m.SilentSince.IsZero() && m.State == chart.StatePrimary:
 		text, since = fmt.Sprintf("%s: the standbys have lost contact with primary %s %s", Blocked, m.Name, s.electionProgress()), s.noPrimarySince()
 		problem = s.stuckVoter().ProblemCode
 	case raised:
-		text = own.Text
+		text, problem, planned = own.Text, own.ProblemCode, own.Transient && !m.Stale
 		if !m.Writable {
 			problem = m.ProblemCode
 		}
@@ -69,19 +71,47 @@ func (s *Cluster) primaryAlarms(l *list, m *Member) {
 	case m.State == chart.StatePromoting, m.State == chart.StatePrimary && m.IsStandby,
 		!s.Promoted && m.State != chart.StatePrimary:
 		text, since = fmt.Sprintf("%s: %s is being promoted", Blocked, m.Name), s.noPrimarySince()
+		planned = s.HandsOver
 	case m.State == chart.StateDemoting:
-		text = fmt.Sprintf("%s: %s is stepping down as primary", Blocked, m.Name)
+		text, planned = SteppingDown(m.Name), m.ProblemCode != cause.ActionFailed // earlier releases report a failed stop only this way
 	case s.Pause != nil && s.Pause.Upgrade:
 		text = fmt.Sprintf("%s on %s: %s", Blocked, m.Name, UpgradeStopsServer)
 	default:
 		unresponsive := m.RoleUnknown // the member's problem has its own alarm
 		text = fmt.Sprintf("%s on %s: %s", Blocked, m.Name, ServerCause(m.Running, m.Restarting, unresponsive, m.Problem))
-		problem = m.ProblemCode
+		problem, planned = m.ProblemCode, m.Restarting
 	}
 	if text != "" {
 		a := l.add(WritesBlocked, "%s", text)
 		a.Member, a.Since, a.ProblemCode = m.Name, since, problem
+		a.Transient = planned && s.withinGrace()
 	}
+}
+
+// SteppingDown returns the text of the alarm about a primary that is stopping its server.
+func SteppingDown(name string) string {
+	return fmt.Sprintf("%s: %s is stepping down as primary", Blocked, name)
+}
+
+// withinGrace reports whether a planned interruption of writes is still short. The managers time it, so
+// this is false if none of them could report that it has lasted too long.
+func (s *Cluster) withinGrace() bool {
+	for _, code := range [...]Code{StoreFull, "store-unreachable"} {
+		if _, raised := s.Warnings.Get(code); raised {
+			return false
+		}
+	}
+	overdue := func(w Warning) bool { return w.Code.Blocks() && !w.Transient }
+	timed := false
+	for i := range s.Members {
+		if m := &s.Members[i]; m.Alive && !m.Stale {
+			if slices.ContainsFunc(m.Warnings.List(), overdue) {
+				return false
+			}
+			timed = true
+		}
+	}
+	return timed
 }
 
 // starting reports whether a new cluster is still setting up its first primary, and no member has

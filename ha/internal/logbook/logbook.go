@@ -124,8 +124,8 @@ func Warnings(log *zap.Logger, logged, active alarms.Set) {
 		return
 	}
 	for _, w := range active.List() {
-		if _, ok := logged.Get(w.Code); !ok {
-			log.Log(levelOf(w.Code), "alarm raised", zap.String("code", string(w.Code)), zap.String("alarm", w.Text))
+		if old, ok := logged.Get(w.Code); !ok || w.Severity() > old.Severity() {
+			log.Log(levelOf(w), "alarm raised", zap.String("code", string(w.Code)), zap.String("alarm", w.Text))
 		}
 	}
 	for _, w := range logged.List() {
@@ -135,8 +135,8 @@ func Warnings(log *zap.Logger, logged, active alarms.Set) {
 	}
 }
 
-func levelOf(code alarms.Code) zapcore.Level {
-	switch code.Severity() {
+func levelOf(w alarms.Warning) zapcore.Level {
+	switch w.Severity() {
 	case alarms.SeverityCritical:
 		return zapcore.ErrorLevel
 	case alarms.SeverityInfo:

@@ -66,7 +66,7 @@ func arrows() []layout.Arrow {
 		{Package: "ha/dcs/embedded/control", May: []string{"ha/dcs", "ha/dcs/etcd", internal, zap}},
 		{Package: "ha/wal"},
 		{Package: "ha", May: []string{"ha/dcs", "ha/wal", "ha/internal/...", internal, zap, backoff, xsync}},
-		{Package: "ha/internal/alarms", May: []string{"ha/dcs", "ha/wal", chart, display}},
+		{Package: "ha/internal/alarms", May: []string{"ha/dcs", "ha/wal", "internal/cause", "internal/readiness", chart, display}},
 		{Package: "ha/internal/capacity"},
 		{Package: chart, May: []string{enums}},
 		{Package: display},

@@ -177,7 +177,7 @@ func (p *pass) lacksSpace(id ha.MemberID) bool {
 	if node := p.nodes.Node(string(id)); node != nil && node.DiskFull {
 		return true
 	}
-	return p.store != nil && slices.ContainsFunc(p.store.Status.ActiveAlarms(), func(a ha.Alarm) bool {
+	return p.store != nil && slices.ContainsFunc(slices.Concat(p.store.Status.ActiveAlarms(), p.store.Status.AcceptedAlarms()), func(a ha.Alarm) bool {
 		return a.Member == id && (a.Code == ha.AlarmDiskLow || a.Code == ha.AlarmDiskFull)
 	})
 }

@@ -156,7 +156,7 @@ func Assess(nodes []Node) Report {
 		switch {
 		case works:
 		case n == nil || n.Role == RoleUnreachable:
-			add("store node %s is unreachable: start its member and check its disk space, or run gausskit remove %[1]s if it is permanently lost", m.Name)
+			add("store node %s is unreachable: start its member and check its disk space", m.Name)
 		case !n.HasData && n.Host != m.Host && r.Leader == "" && newest.Healthy:
 			add("the store has its node %s at %s, but the peers of this host list it at %s: two hosts may have the same name", m.Name, m.Host, n.Host)
 		case r.Leader != "" || n.DiskFull:

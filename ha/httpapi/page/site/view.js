@@ -28,14 +28,22 @@ function showNow(s, local, sites) {
     s.scheduled && el("p", { class: "note warn" }, `A switchover${s.scheduled.to ? ` to ${s.scheduled.to}` : ""} is scheduled for `, when(s.scheduled.notBefore), el("span", { class: "do" }, button("Cancel it…", { kind: "cancel" }))));
 }
 
+function showAccepted(s) {
+  return s.accepted?.length > 0 && el("div", {}, el("h2", {}, count(s.accepted.length, "accepted alarm")),
+    el("ul", { class: "alarms" }, s.accepted.map((a) => el("li", { class: "note plain" },
+      el("strong", {}, a.text),
+      el("p", { class: "quiet" }, `${a.code}, accepted by ${a.by}, `, when(a.wall), `: ${a.reason}`)))));
+}
+
 function showAlarms(s) {
-  if (s.alarms.length === 0) return el("section", {});
+  if (s.alarms.length === 0) return el("section", {}, showAccepted(s));
   return el("section", {}, el("h2", {}, count(s.alarms.length, "alarm")),
     el("ul", { class: "alarms" }, s.activeAlarms.map((alarm, i) => el("li", { class: `note ${alarm.severity === "critical" ? "bad" : "warn"}` },
       el("strong", {}, alarm.text),
       el("p", { class: "quiet" }, `${alarm.severity}, ${alarm.code}`, alarm.since && el("span", {}, ", since ", when(alarm.since))),
       s.remedies?.[i] && el("p", {}, s.remedies[i]),
-      alarm.code === "approval-needed" && el("span", { class: "do" }, button("Approve the failover…", { kind: "approve" }))))));
+      alarm.code === "approval-needed" && el("span", { class: "do" }, button("Approve the failover…", { kind: "approve" }))))),
+    showAccepted(s));
 }
 
 // showSites renders the monitor's latest view of both sites: which accepts writes, what a failover

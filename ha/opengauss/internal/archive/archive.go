@@ -19,6 +19,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/restore"
 )
@@ -85,7 +86,7 @@ func endsBy(name string, position ha.LSN) bool {
 // Observe adds the alarm about unarchived segments to an observation of a running server. If work is
 // due, it passes that work to the run function, which must execute it in the background.
 func (k *Keeper) Observe(o *ha.Observation, run func(func(context.Context))) {
-	const interval, longestPause = time.Second, time.Minute
+	const interval, longestPause = time.Second, cause.Recheck
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.warning.Text != "" {

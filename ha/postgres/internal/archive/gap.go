@@ -14,6 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/pgformat"
 	"github.com/gausskit/gausskit/internal/restore"
@@ -100,7 +101,7 @@ func (ar *Archive) WatchGaps() {
 	}
 	ar.run(func(ctx context.Context) {
 		defer ar.watchingGaps.Store(false)
-		const first, limit = time.Second, time.Minute
+		const first, limit = time.Second, cause.Recheck
 		for delay := first; wait.For(ctx, delay); delay = min(2*delay, limit) {
 			gaps, open := restore.SegmentsAfter(dir, 0), restore.SegmentsAfter(dir, ar.lastBackup())
 			if len(gaps) == 0 {

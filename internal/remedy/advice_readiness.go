@@ -1,0 +1,14 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package remedy
+
+// readinessAdvice has the advice for the alarms of package readiness.
+var readinessAdvice = []advice{ // read-only
+	{code: "detach-blocked", do: "Fix the cause that the alarm names, such as a configuration file that the manager cannot write."},
+	{code: "promotion-blocked", do: "Fix the cause that the alarm names, such as a fencing program that is not executable."},
+	{code: "rejoin-blocked", do: "Fix the directory, program, setting or login that the alarm names."},
+	{code: "hook-unusable", do: "Install the program on MEMBER, or correct the member file and reload the manager."},
+	{code: "untested-version", do: "Upgrade gausskit, or test a failover and accept the alarm."},
+	{code: "archive-unreachable", do: "Restore the backup repository, or the connection to it from MEMBER."},
+}
