@@ -17,6 +17,8 @@ STATICCHECK := $(GO) tool -modfile=$(CURDIR)/tools/go.mod staticcheck
 # With the race detector, a program sleeps for a second before it exits, and the tests run hundreds
 # of managers, guards and helpers.
 RACE := GORACE=atexit_sleep_ms=50 $(GO) run ./internal/testinfra/cmd/testall -race
+# See .ci/go.work.
+WORKSPACE_TEST := GOWORK=$(CURDIR)/.ci/go.work $(GO) test -exec 'env GOWORK=off'
 ASAN := GAUSSKIT_STUB_CFLAGS="-fsanitize=address -fno-omit-frame-pointer" $(GO) test -asan -count=1 -timeout 10m
 
 # Tests that expect no alarm must not depend on the free space of this machine.
@@ -30,7 +32,7 @@ $(EVERYDAY): export GOFLAGS := -trimpath -gcflags=all=-dwarf=false -ldflags=-w $
 $(EVERYDAY): export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: help demo dashboard release quick test long check ci rolling shortdrill clusters api shortrace drill newest compat lint cross packages race mutants fuzz sim holes explore torture calm outages cmcompare operator generate kubernetes journey transfers faults upgrades failbench bench clibbench cover asan
+.PHONY: help demo dashboard release quick test long check ci rolling shortdrill clusters api shortrace drill healing newest compat lint cross packages race mutants fuzz sim holes explore torture calm outages cmcompare operator generate kubernetes journey transfers faults upgrades failbench bench clibbench cover asan
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -71,7 +73,7 @@ rolling: ## upgrade and downgrade a cluster's managers, starting from the newest
 	$(GO) test -C test -count=1 -vet=off ./upgrade -run '^TestRollingUpgrade$$/^newest$$'
 
 shortdrill: ## play five scenarios of the drill in both modes, in about two minutes; SEED=n repeats the same faults; needs root
-	$(GO) test -C test -count=1 -vet=off -timeout 15m ./drill -run '^TestDrill$$' -mode quorum,lease$(if $(SEED), -seed $(SEED)) \
+	$(WORKSPACE_TEST) -count=1 -vet=off -timeout 15m ./test/drill -run '^TestDrill$$' -mode quorum,lease$(if $(SEED), -seed $(SEED)) \
 		-play switchover+kill-manager,failover+lose-host,reinit+wipe-store,stop-start+cut-off,kill-server
 
 clusters: ## compare the monitor's prediction with the outcome on two random clusters each of MariaDB, MySQL and PostgreSQL; SEED=n sets the first seed
@@ -88,7 +90,7 @@ END_TO_END := test/(clustergen|cmlab|drill|failovercompare|healing|hosts|install
 SERIAL_TESTS := TestDecideKeepsItsRules|TestLossOneRule|TestLossTwoRules|TestQuorumPrimarySurvivesEveryStoreError|TestSyncIsAgrees
 
 shortrace: ## run the concurrent tests of "make test" with the race detector; HALF=0 or HALF=1 selects every second package
-	@status=0; for m in $(filter-out ./operator,$(MODULES)); do (cd $$m && GORACE=atexit_sleep_ms=50 $(GO) test -race -short -vet=off -shuffle=on -timeout 15m \
+	@status=0; for m in $(filter-out ./operator,$(MODULES)); do (cd $$m && GORACE=atexit_sleep_ms=50 $(WORKSPACE_TEST) -race -short -vet=off -shuffle=on -timeout 15m \
 		-skip '^($(SERIAL_TESTS))$$' $$($(GO) list ./... | grep -Ev '/gausskit/($(SERIAL_PACKAGES)|$(END_TO_END))$$'$(if $(HALF), | awk 'NR % 2 == $(HALF)'))) || status=1; done; exit $$status
 
 check: lint cross compat $(if $(PGBIN),newest) ## run everything (about two hours on two cores): lint, cross, compat, all tests of all modules with the race detector, including planted bugs, a short torture and a short drill
@@ -135,6 +137,9 @@ torture: ## inject faults into three real PostgreSQL servers (ENGINE=opengauss: 
 
 drill: ## test the command against operator mistakes and machine faults, on real servers of ENGINE, for DURATION, with each MODE side by side; SEED=n repeats the same scenarios; needs root
 	$(GO) test -C test -count=1 -v -timeout 0 ./drill -engine $(ENGINE) -mode "$(MODE)" -duration $(DURATION)$(if $(SEED), -seed $(SEED))
+
+healing: ## check that EVENTS ordinary events (default 20) on each of three clusters need no operator; PGBIN selects PostgreSQL; SEED=n repeats the same events; needs root
+	$(GO) test -C test -count=1 -v -timeout 0 ./healing -events $(or $(EVENTS),20)$(if $(PGBIN), -pgbin $(PGBIN))$(if $(SEED), -seed $(SEED))
 
 calm: ## check that stalls cause no failover on three real servers of ENGINE, for DURATION in each MODE: 0.4 s with the default settings, and 1.5 s and 20% packet loss with the balanced profile
 	@set -ex; for mode in $(MODE); do for defaults in true false; do $(GO) run -C test ./torture -engine $(ENGINE) -calm -defaults=$$defaults -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done; done

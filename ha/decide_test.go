@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/hatest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // randomInput returns an arbitrary input, including combinations that no node ever sees. Decide
@@ -148,7 +149,7 @@ func TestDecideKeepsItsRules(t *testing.T) {
 	seen := map[ha.ActionKind]int{}
 	rows := map[[2]uint8]bool{}
 	typical := []*ha.Input{idlePrimary(), idleStandby(), election(), deadline(), switchover(), foreign(), preparing(), founding(), promoting(), flapping(), expired(), due(), shadowing(), stoppingCluster()}
-	for i := range 80_000 {
+	for i := range longtest.Size(t, 8_000, 80_000) {
 		in := randomInput(r)
 		if i%3 == 0 {
 			inQuorum(r, in)
@@ -186,6 +187,9 @@ func TestDecideKeepsItsRules(t *testing.T) {
 		for _, a := range d.Actions {
 			seen[a.Kind]++
 		}
+	}
+	if testing.Short() {
+		return // the rare actions and transitions need all inputs
 	}
 	for k := ha.ActLease; k <= ha.ActPledge; k++ {
 		if seen[k] == 0 {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // ends assigns WAL end positions to the model's members. Some positions are equal, and no standby
@@ -68,7 +69,7 @@ func (c *lossChecker) check(m *lossModel) ha.Loss {
 // 0 to one more than the set's size, every set of standbys, and every set of reporting members.
 func TestLossOneRule(t *testing.T) {
 	c := &lossChecker{t: t}
-	for n := 2; n <= lossSize(); n++ {
+	for n, most := 2, longtest.Size(t, 5, lossSize()); n <= most; n++ {
 		for members := set(0); members < 1<<n; members += 2 { // without m0, the primary
 			for k := 0; k <= members.size()+1; k++ {
 				for seen := set(0); seen < 1<<n; seen++ {
@@ -178,7 +179,7 @@ func share(kinds *[8]int, first, n int, yield func()) {
 func TestLossTwoRules(t *testing.T) {
 	for _, former := range []bool{false, true} {
 		c := &lossChecker{t: t}
-		for n := 2; n <= lossSize(); n++ {
+		for n, most := 2, longtest.Size(t, 5, lossSize()); n <= most; n++ {
 			orbits(n, former, func(o *orbit) { c.check(o.model()) })
 		}
 		t.Logf("former primary %v: %d configurations up to the names of standbys, %d of them safe", former, c.configs, c.safe)
@@ -189,6 +190,7 @@ func TestLossTwoRules(t *testing.T) {
 // gets the same verdict as its orbit (the cases that differ from it only in member names). That
 // shows that the orbits are complete, and that verdicts do not depend on names.
 func TestSymmetricRulesGetTheSameLossVerdict(t *testing.T) {
+	longtest.Skip(t, "enumerates all pairs of rules")
 	for n := 2; n <= 5; n++ {
 		verdicts, used := map[orbit]ha.Loss{}, map[orbit]bool{}
 		few, all := &lossChecker{t: t}, &lossChecker{t: t}

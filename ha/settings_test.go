@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/hatest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 func TestDefaultsAreConsistent(t *testing.T) {
@@ -206,7 +207,7 @@ func randomSettings(r *rand.Rand) ha.Settings {
 // settings, and that a longer timeout never shortens a bound.
 func TestBoundCoversItsParts(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	for range 5_000 {
+	for range longtest.Size(t, 500, 5_000) {
 		s := randomSettings(r).WithDefaults()
 		b := s.Bound()
 		if b.NodeCrash.Total() < s.TTL+s.ElectionWait+s.StoreLimit+s.PromoteLimit {

@@ -17,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/respool"
 )
 
@@ -126,6 +127,7 @@ func TestGeneratedFilesHaveNoFinding(t *testing.T) {
 }
 
 func TestGeneratedPairsHaveNoFinding(t *testing.T) {
+	longtest.Skip(t, "checks the files of 120 pairs of clusters")
 	made := map[string]int{}
 	all := releases()
 	for seed := range uint64(120) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/hatest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // profiles returns the recommended settings for both lease mode and quorum mode, plus a quorum mode
@@ -40,6 +41,7 @@ func gap(c *hatest.Cluster, limit time.Duration) time.Duration {
 // between two acknowledged rows in three cases: loss of the primary's machine, a crash of its
 // server, and a switchover.
 func TestProfilesKeepTheirBounds(t *testing.T) {
+	longtest.Skip(t, "simulates many seeds")
 	const seeds = 8
 	for name, set := range profiles() {
 		t.Run(name, func(t *testing.T) {

@@ -135,12 +135,9 @@ func loseTwoHostsWith(t *testing.T, seed uint64, durability ha.Durability, survi
 }
 
 func eachSnapshotCase(t *testing.T, f func(t *testing.T, seed uint64, quorum bool, survivor string)) {
-	for _, survivor := range []string{"standby", "primary", "successor"} {
-		for seed := range uint64(4) {
+	for i, survivor := range []string{"standby", "primary", "successor"} {
+		for _, seed := range longtest.Size(t, []uint64{uint64(i)}, []uint64{0, 1, 2, 3}) {
 			quorum := seed < 2
-			if seed%longtest.Size[uint64](t, 3, 1) != 0 {
-				continue
-			}
 			t.Run(fmt.Sprintf("%s/quorum=%v/seed=%d", survivor, quorum, seed), func(t *testing.T) { f(t, seed, quorum, survivor) })
 		}
 	}
@@ -152,7 +149,7 @@ func TestRestoredHostsNeedAnOperator(t *testing.T) {
 	for _, store := range []string{"restored", "recovered", "recovered before the conflict", "marked", "marked before the conflict", "empty"} {
 		for _, keep := range []string{"current", "restored"} {
 			t.Run(store+"/keep "+keep, func(t *testing.T) {
-				if store != "restored" && store != "recovered" {
+				if store != "restored" {
 					longtest.Skip(t, "simulates many restores")
 				}
 				eachSnapshotCase(t, func(t *testing.T, seed uint64, quorum bool, survivor string) {

@@ -12,6 +12,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/hatest"
 	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestLostHostIsReplacedSoon checks that another member has the database's lock one second after
@@ -19,6 +20,7 @@ import (
 // two seconds on a real server. Runs in which fencing fails are excluded, because each failed
 // attempt adds a second.
 func TestLostHostIsReplacedSoon(t *testing.T) {
+	longtest.Skip(t, "simulates many seeds")
 	set := ha.Settings{Arbitration: ha.ArbitrationStorage}.WithDefaults()
 	const sweep = 500 * time.Millisecond
 	var longest time.Duration

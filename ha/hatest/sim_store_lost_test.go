@@ -12,6 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/hatest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // lostStoreScript returns a script in which members fall behind at different times and all machines
@@ -37,6 +38,7 @@ func lostStoreScript(r *rand.Rand, members int, command string) []string {
 // TestLostStoreLosesNoData checks that no confirmed row is lost and that the cluster recovers
 // without an operator once all members are back.
 func TestLostStoreLosesNoData(t *testing.T) {
+	longtest.Skip(t, "simulates many seeds")
 	for seed := range uint64(lostStoreSeeds) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		o := hatest.Options{Seed: seed, Members: 1 + r.IntN(4), ClockDrift: true, Settings: ha.Settings{FailoverLimit: -1}}

@@ -10,11 +10,13 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/hatest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestClusterWithoutAlarmsFailsOver injects faults into the standbys. If the status shows no alarm,
 // the cluster must survive the loss of the primary.
 func TestClusterWithoutAlarmsFailsOver(t *testing.T) {
+	longtest.Skip(t, "simulates many seeds")
 	well, ill := 0, 0
 	for seed := range uint64(120) {
 		r := rand.New(rand.NewPCG(seed, 0))

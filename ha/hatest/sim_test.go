@@ -85,7 +85,7 @@ func TestSeeds(t *testing.T) {
 }
 
 func TestSameSeedSameTrace(t *testing.T) {
-	for seed := range uint64(12) {
+	for seed := range longtest.Size[uint64](t, 4, 12) {
 		o := hatest.RandomOptions(seed, 0)
 		s := hatest.RandomSchedule(seed, o, hatest.ThemeOf(seed))
 		plain := hatest.RunSchedule(o, s)

@@ -11,9 +11,12 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 )
 
-var hostName = regexp.MustCompile(`^[a-z0-9_]([a-z0-9_.-]{0,252})$`) // read-only
+var hostName = sync.OnceValue(func() *regexp.Regexp { // read-only; too slow to compile at every start
+	return regexp.MustCompile(`^[a-z0-9_]([a-z0-9_.-]{0,252})$`)
+})
 
 // ParseAddress returns the canonical form host:port of an address. If the address has no port,
 // defaultPort is used; if defaultPort is 0, the port is required. Errors never quote input that may
@@ -27,9 +30,9 @@ func ParseAddress(text string, defaultPort uint16) (string, error) {
 	if err != nil {
 		host, portText = strings.TrimSuffix(strings.TrimPrefix(text, "["), "]"), strconv.Itoa(int(defaultPort))
 	}
-	if ip, err := netip.ParseAddr(host); err == nil && (ip.Zone() == "" || hostName.MatchString(ip.Zone())) {
+	if ip, err := netip.ParseAddr(host); err == nil && (ip.Zone() == "" || hostName().MatchString(ip.Zone())) {
 		host = ip.Unmap().String()
-	} else if host = strings.ToLower(host); !hostName.MatchString(host) {
+	} else if host = strings.ToLower(host); !hostName().MatchString(host) {
 		return "", errors.New("invalid address: want host:port, or [host]:port for IPv6")
 	}
 	port, err := strconv.ParseUint(portText, 10, 16)

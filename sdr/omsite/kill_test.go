@@ -243,7 +243,7 @@ func TestKilledTasksResume(t *testing.T) {
 	}
 	for _, x := range all {
 		t.Run(x.name, func(t *testing.T) {
-			if !slices.Contains([]string{"start", "switchover", "failover", "stop"}, x.name) {
+			if x.name != "failover" {
 				longtest.Skip(t, "repeats the task for each point of failure")
 			}
 			x.from.simulate(t, func(t *testing.T, from *fake) {
@@ -328,7 +328,7 @@ func TestFailedTasksAreUndone(t *testing.T) {
 	}
 	for _, x := range all {
 		t.Run(x.name, func(t *testing.T) {
-			if x.name != "switchover" && x.name != "failover" {
+			if x.name != "switchover" {
 				longtest.Skip(t, "repeats the task for each point of failure")
 			}
 			x.from.simulate(t, func(t *testing.T, from *fake) {

@@ -113,6 +113,9 @@ func newHosts(t *testing.T, with system, programs ...string) *lab {
 		return nil
 	}
 	t.Setenv("PATH", os.Getenv("PATH")+":"+bin.Dir)
+	if measures := *rounds > 1 || *debianPackage != ""; !measures {
+		network.Backoff = 250 * time.Millisecond // each attempt starts a server process on every host
+	}
 	return &lab{Lab: network, system: with, etcds: map[*host]*fixture.Process{}}
 }
 

@@ -131,7 +131,7 @@ func (m *Monitor) discover(ctx context.Context, t *term, cmd command) (string, e
 		}
 	}
 	name := cmp.Or(cmd.Cluster, recovery.State{}.Track(s).Primary, address)
-	if !validName.MatchString(name) {
+	if !validName().MatchString(name) {
 		return "", fmt.Errorf("%w: name %.120q: want up to 100 letters, digits, dots, dashes and underscores", ErrInvalid, name)
 	}
 	if _, err := m.find(name); err == nil {

@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"go.uber.org/zap"
@@ -196,7 +197,9 @@ type SettingError struct {
 func (e *SettingError) Error() string { return e.Key + ": " + e.Text }
 
 // validName matches a cluster's name, which is part of store keys and may be an address.
-var validName = regexp.MustCompile(`^[\pL\pN\[][\pL\pN_.:%\[\]-]{0,99}$`) // read-only
+var validName = sync.OnceValue(func() *regexp.Regexp { // read-only; too slow to compile at every start
+	return regexp.MustCompile(`^[\pL\pN\[][\pL\pN_.:%\[\]-]{0,99}$`)
+})
 
 type checker struct{ errs []error }
 
@@ -214,7 +217,7 @@ func (s *Settings) Validate() error {
 	for i, c := range s.Clusters {
 		key := fmt.Sprintf("clusters[%d]", i)
 		k.add(c.Name == "", key+".name", "missing")
-		k.add(c.Name != "" && !validName.MatchString(c.Name), key+".name", "%.120q: want up to 100 letters, digits, dots, dashes and underscores", c.Name)
+		k.add(c.Name != "" && !validName().MatchString(c.Name), key+".name", "%.120q: want up to 100 letters, digits, dots, dashes and underscores", c.Name)
 		k.add(c.Name != "" && names[c.Name], key+".name", "%q: duplicate name", c.Name)
 		k.add(c.Alias != "" && names[c.Alias], key+".alias", "%q: duplicate name", c.Alias)
 		names[c.Name], names[c.Alias] = true, true

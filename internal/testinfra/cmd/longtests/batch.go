@@ -31,7 +31,7 @@ type kind int
 
 const (
 	ordinary  kind = iota
-	computing      // runs in virtual time, and so at low priority, one batch at a time
+	computing      // runs in virtual time, and so at low priority beside the others
 	timed          // checks time bounds, and so runs first, with only a computing batch beside it
 )
 

@@ -57,6 +57,9 @@ func (r *runner) runAll(ctx context.Context, queue []batch) {
 		if running[ordinary] < max(r.minWorkers, 1) && start(ordinary) {
 			continue
 		}
+		if total < r.minWorkers && running[ordinary]+running[timed] == 0 && start(computing) {
+			continue
+		}
 		if total == 0 {
 			break
 		}
