@@ -290,6 +290,7 @@ func TestSwitchoverCountsTheShutdown(t *testing.T) {
 // TestChosenMemberFailsBeforeItsPromotion cuts the power of the member that an operator has chosen, as
 // soon as it holds the leader lock. The other side must not take over, and the choice can be repeated.
 func TestChosenMemberFailsBeforeItsPromotion(t *testing.T) {
+	longtest.Skip(t, "simulates twelve restores in small steps")
 	for name, durability := range map[string]ha.Durability{"asynchronous": {}, "lease": {K: 1}, "quorum": {K: 1, Quorum: true}} {
 		for _, second := range []string{"same", "other", "same, in an empty store", "other, in an empty store"} {
 			t.Run(name+"/then "+second, func(t *testing.T) {

@@ -302,6 +302,7 @@ func TestKilledTasksResume(t *testing.T) {
 // restore both clusters. If a site has already taken over, the undo is rejected and resuming
 // succeeds.
 func TestFailedTasksAreUndone(t *testing.T) {
+	longtest.Skip(t, "repeats each task for each point of failure")
 	t.Parallel()
 	begin := newFake(t)
 	related := begin.copy(t)
@@ -328,16 +329,10 @@ func TestFailedTasksAreUndone(t *testing.T) {
 	}
 	for _, x := range all {
 		t.Run(x.name, func(t *testing.T) {
-			if x.name != "switchover" {
-				longtest.Skip(t, "repeats the task for each point of failure")
-			}
 			x.from.simulate(t, func(t *testing.T, from *fake) {
 				was, whole := from.ends(), from.copy(t)
 				whole.run(x.do)
 				back, on, through := 0, 0, 0
-				if testing.Short() {
-					x.every = x.every*2 + 1 // commands come in pairs, so an odd stride covers both nodes
-				}
 				if *everyCommand {
 					x.every = 1
 				}

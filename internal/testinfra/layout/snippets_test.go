@@ -22,6 +22,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // known declares the variables that the documentation's examples use but do not declare.
@@ -47,6 +49,7 @@ var harmless = regexp.MustCompile(`^(undefined: [a-z]\w*$|declared and not used|
 // TestExamplesOnPagesCompile type-checks all Go examples in the documentation, including their
 // parameters, fields and results.
 func TestExamplesOnPagesCompile(t *testing.T) {
+	longtest.Skip(t, "compiles all public packages")
 	packages, err := exportedPackages()
 	if err != nil {
 		t.Fatal(err)

@@ -59,7 +59,7 @@ func (t *Test) OnlyTimedOut() bool {
 			inherited = true
 		}
 	}
-	return slices.Contains(t.attributes, timeoutAttribute) || inherited && t.Last == ""
+	return slices.Contains(t.attributes, timeoutAttribute) || (inherited && t.Last == "")
 }
 
 // HasFailure reports whether the test or a subtest has ended with a failure.

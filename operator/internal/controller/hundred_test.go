@@ -39,6 +39,7 @@ func TestHundredClusters(t *testing.T) {
 	s.must(err)
 	address := fmt.Sprint("127.0.0.1:", ports[0])
 	operator := exec.Command(program, "-image=operator:1", "-health=0", "-metrics="+address, "-kubeconfig="+s.lab.Kubeconfig())
+	operator.Env = append(operator.Environ(), "GOGC=100") // make raises it for the compiler
 	s.must(operator.Start())
 	defer func() { _, _ = operator.Process.Kill(), operator.Wait() }() // it has no result
 	for i := range clusters {

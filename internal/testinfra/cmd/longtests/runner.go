@@ -35,7 +35,7 @@ func (r *runner) runAll(ctx context.Context, queue []batch) {
 	running, total := map[kind]int{}, 0
 	start := func(k kind) bool {
 		i := slices.IndexFunc(queue, func(b batch) bool { return !b.isRetry && b.kind() == k })
-		blocked := total >= max(r.workers, 1) || k != computing && running[timed] > 0
+		blocked := total >= max(r.workers, 1) || (k != computing && running[timed] > 0)
 		if i < 0 || blocked || !r.mayStart(ctx) {
 			return false
 		}
