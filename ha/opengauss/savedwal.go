@@ -36,11 +36,14 @@ func (e *Engine) haltAndSave(ctx context.Context, spec ha.RejoinSpec) error {
 	if err != nil {
 		return err
 	}
+	if o.Streaming && o.Address == spec.Upstream.Address { // its WAL has not diverged
+		if err := savedwal.CheckSource(ctx, spec.Reviewer); err != nil {
+			return err
+		}
+		return e.halt(ctx)
+	}
 	if err := e.halt(ctx); err != nil {
 		return err
-	}
-	if o.Streaming && o.Address == spec.Upstream.Address {
-		return nil // the server was streaming from this upstream, so its WAL has not diverged
 	}
 	var t savedwal.Tail
 	if o.Clean || (o.Answers && !o.Recovering) {

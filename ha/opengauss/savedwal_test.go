@@ -144,3 +144,25 @@ func TestDamagedWALPreventsAPromotion(t *testing.T) {
 		t.Errorf("damage in WAL that was applied: %v", err)
 	}
 }
+
+// damagedSource is a reviewer that refuses the upstream's data.
+type damagedSource struct{ reviewer }
+
+func (*damagedSource) CheckUpstream(context.Context) error { return ha.ErrCannotCopy }
+
+func TestCopyChecksItsSource(t *testing.T) {
+	longtest.Skip(t, "starts two servers")
+	ctx, c := t.Context(), newMembers(t, 2)
+	primary, standby := c[0], c[1]
+	noError(t, primary.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1}))
+	noError(t, standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: primary.Upstream()}))
+	standby.streams(t)
+	spec := ha.RejoinSpec{Upstream: primary.Upstream(), Term: 1, Copy: true, Reviewer: &damagedSource{}}
+	for _, state := range []string{"streaming", "stopped"} {
+		if err := standby.engine.Rejoin(ctx, spec); !errors.Is(err, ha.ErrCannotCopy) {
+			t.Fatalf("copy of a damaged source to a %s standby = %v, want ErrCannotCopy", state, err)
+		}
+		standby.streams(t)
+		noError(t, standby.engine.Stop(ctx, ha.StopKill))
+	}
+}

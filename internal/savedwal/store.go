@@ -71,6 +71,12 @@ func (s Store) Preserve(ctx context.Context, t Tail, reviewer ha.WALReviewer) er
 	if err := s.saveAndSubmit(ctx, t, reviewer); err != nil {
 		return err
 	}
+	return CheckSource(ctx, reviewer)
+}
+
+// CheckSource returns nil if the reviewer, which may be nil, accepts the upstream's data in place of the
+// member's. [Store.Preserve] includes it, so an engine calls it only if there is no WAL to save.
+func CheckSource(ctx context.Context, reviewer ha.WALReviewer) error {
 	if checker, ok := reviewer.(upstreamChecker); ok {
 		return checker.CheckUpstream(ctx)
 	}
