@@ -30,7 +30,7 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 		return fmt.Errorf("%w: %w", ha.ErrNeedsRejoin, because)
 	}
 	up := spec.Upstream
-	if err := e.dir.CheckAccess(filepath.Dir(e.cfg.DataDir)); err != nil {
+	if err := errors.Join(e.spoiled.admit(spec.Copy, time.Now()), e.dir.CheckAccess(filepath.Dir(e.cfg.DataDir))); err != nil {
 		return err
 	}
 	if _, err := e.passFile.Password(false); err != nil {

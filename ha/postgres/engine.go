@@ -73,6 +73,7 @@ type Engine struct {
 	crashes       engine.CrashLoop
 	marker        volumeMarker
 	databases     databaseWatch
+	spoiled       spoiledCopies
 	confirmations savedwal.Confirmations
 	gate          streamGate
 	rivals        rivalWatch

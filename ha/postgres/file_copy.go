@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
@@ -55,8 +56,37 @@ func (e *Engine) checkCopyIsReplayable(ctx context.Context) error {
 	if err := scan.Read(ctx, pgdata.LogIn(dir, begin.TLI)); err != nil {
 		return err
 	}
-	if unsafe := scan.Unsafe(scan.End); len(unsafe) > 0 {
-		return fmt.Errorf("the copy must be repeated, because databases were moved, or created from a template that then changed, while it ran (OIDs %v)", unsafe)
+	return e.spoiled.note(scan.Unsafe(scan.End), time.Now())
+}
+
+// spoiledCopies limits the copies that are repeated because of such records. Each one reads all of the upstream's data.
+type spoiledCopies struct {
+	count   int       // in a row
+	until   time.Time // no automatic copy begins earlier
+	refusal error
+}
+
+// note records the end of a copy, and returns an error if it has unsafe databases.
+func (s *spoiledCopies) note(unsafe []uint32, now time.Time) error {
+	const attempts, firstPause, doublings = 3, time.Hour, 4
+	if len(unsafe) == 0 {
+		*s = spoiledCopies{}
+		return nil
+	}
+	const cause = "databases were moved, or created from a template that then changed"
+	if s.count++; s.count < attempts {
+		return fmt.Errorf("the copy must be repeated, because %s, while it ran (OIDs %v)", cause, unsafe)
+	}
+	s.until = now.Add(firstPause << min(s.count-attempts, doublings))
+	s.refusal = fmt.Errorf("%w: during %d copies in a row, %s (OIDs %v); suspend those commands and run gausskit reinit, or wait for the next attempt at %s",
+		ha.ErrCannotCopy, s.count, cause, unsafe, s.until.UTC().Format(time.RFC3339))
+	return s.refusal
+}
+
+// admit returns an error while automatic copies are suspended.
+func (s *spoiledCopies) admit(requested bool, now time.Time) error {
+	if !requested && now.Before(s.until) {
+		return s.refusal
 	}
 	return nil
 }

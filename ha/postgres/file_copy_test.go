@@ -4,6 +4,7 @@
 package postgres_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -16,6 +17,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
@@ -151,4 +153,43 @@ func TestStandbyKeepsItsSessionWhileTheDatabasesAreLocked(t *testing.T) {
 		}
 		return time.Now().After(end)
 	})
+}
+
+func TestSpoiledCopiesAreSuspended(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	if needPostgres(t); release() < 15 {
+		t.Skip("needs pg_backup_start")
+	}
+	ctx, base := testContext(t), tempDir(t)
+	primary, m, backup := newCopy(t, base, "m1"), newMember(t, base, "m2"), filepath.Join(base, "backup")
+	primary.start(ctx, t)
+	primary.exec(ctx, t, "CREATE DATABASE a", "SELECT pg_create_physical_replication_slot('keep', true)")
+	conn, err := pgx.Connect(ctx, primary.engine.ConnString("postgres"))
+	must(t, err)
+	_, err = conn.Exec(ctx, "SELECT pg_backup_start('test', true)")
+	must(t, err)
+	primary.exec(ctx, t, "CREATE DATABASE b TEMPLATE a STRATEGY FILE_COPY", "DROP DATABASE a")
+	var label string
+	must(t, conn.QueryRow(ctx, "SELECT labelfile FROM pg_backup_stop(false)").Scan(&label))
+	must(t, errors.Join(conn.Close(ctx), exec.Command("cp", "-a", primary.cfg.DataDir, backup).Run()))
+	must(t, errors.Join(os.WriteFile(filepath.Join(backup, "backup_label"), []byte(label), 0o644), exec.Command("sh", "-c", `rm -r "$0"/postmaster.pid "$0"/pgsql_tmp*`, backup).Run()))
+	copies := 0
+	m.cfg.FirstCopy = func(context.Context, ha.Upstream) error {
+		copies++
+		return exec.Command("cp", "-a", backup+"/.", m.cfg.DataDir).Run()
+	}
+	must(t, m.engine.Close())
+	m.replaceEngine()
+	spec := ha.RejoinSpec{Upstream: primary.Upstream()}
+	for attempt := 1; attempt <= 4; attempt++ {
+		if attempt <= 3 { // only a member without data restores the backup
+			must(t, errors.Join(os.RemoveAll(m.cfg.DataDir), os.RemoveAll(filepath.Join(m.cfg.DataDir+".run", pgdata.IncompleteMarker))))
+		}
+		if err := m.engine.Rejoin(ctx, spec); err == nil || errors.Is(err, ha.ErrCannotCopy) != (attempt >= 3) || copies != min(attempt, 3) {
+			t.Fatalf("attempt %d = %v after %d copies, want three copies and then ErrCannotCopy", attempt, err, copies)
+		}
+	}
+	spec.Copy = true
+	must(t, m.engine.Rejoin(ctx, spec))
+	m.streams(ctx, t)
 }
