@@ -121,7 +121,7 @@ func (e *Engine) promoteOnce(ctx context.Context, spec ha.PromoteSpec, restore *
 	if err != nil {
 		return err
 	}
-	if err := e.dropStaleSlots(ctx); err != nil {
+	if err := errors.Join(e.dropStaleSlots(ctx), e.dropOvertakenSlots(ctx, end.required)); err != nil {
 		return errors.Join(err, e.dir.DropPlaceholders())
 	}
 	if err := e.signalPromotion(ctx, srv, spec.Timeline); err != nil {

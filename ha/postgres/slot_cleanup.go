@@ -98,6 +98,7 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 	care.Unlock()
 	return e.failed("keep slots", errors.Join(
 		e.noteStaleSlots(&v),
+		e.noteLeftoverSlots(&v, spec.Start),
 		e.holdSubscribers(ctx, &v, spec),
 		e.slots.hastenCopies(ctx, &v, spec),
 		e.slots.dropNamed(ctx, &v, drop, "no member streams from this server through it"),

@@ -136,6 +136,7 @@ func TestSlotSkipsNoChangeAfterASwitchBack(t *testing.T) {
 			old.exec(f.ctx, t, "CREATE TABLE feed (id int PRIMARY KEY)", "CREATE PUBLICATION feed FOR TABLE feed", "SELECT pg_create_logical_replication_slot('cdc', 'pgoutput')")
 			f.switchOver("m-2")
 			f.streams("m-1", "m-2")
+			f.until("the alarm names the slot", func() bool { return strings.Contains(f.alarm("leftover-logical-slots"), "cdc") })
 			f.until("the slot is protected, or known to be unprotected", func() bool {
 				_, err := os.Stat(filepath.Join(old.cfg.DataDir, "gausskit.stale_slots"))
 				protected := next.ask(f.ctx, t, "SELECT count(catalog_xmin)::text FROM pg_replication_slots") == "1"
@@ -155,6 +156,28 @@ func TestSlotSkipsNoChangeAfterASwitchBack(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// A subscriber that has continued on the other primary may be ahead of the WAL that survives a failover.
+func TestFailoverDropsALeftoverSlot(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	f := logicalFamily(t, "hot_standby_feedback")
+	old := f.members["m-1"]
+	old.exec(f.ctx, t, "SELECT pg_create_logical_replication_slot('cdc', 'pgoutput')")
+	f.switchOver("m-2")
+	f.streams("m-1", "m-2")
+	f.streams("m-3", "m-2")
+	f.until("the alarm names the slot", func() bool { return strings.Contains(f.alarm("leftover-logical-slots"), "cdc") })
+	must(t, f.members["m-2"].Kill())
+	f.kill("m-2")
+	f.until("another member is promoted", func() bool { s := f.status(); return s.Primary != "" && s.Primary != "m-2" && s.Reign.Promoted })
+	if f.status().Primary == "m-3" { // a later switchover does not make the slot safe again
+		f.streams("m-1", "m-3")
+		f.switchOver("m-1")
+	}
+	if got := old.ask(f.ctx, t, "SELECT count(*)::text FROM pg_replication_slots WHERE slot_name = 'cdc'"); got != "0" {
+		t.Errorf("the promoted member has %s leftover slots, want none", got)
 	}
 }
 
