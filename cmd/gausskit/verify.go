@@ -120,7 +120,7 @@ func (p *program) verify(ctx context.Context, o verify.Options, only []string) e
 	elapsed := time.Since(began)
 	result.Notes = append(result.Notes, submitVerdicts(ctx, o, result, known)...)
 	if status.Settings.Arbitration == ha.ArbitrationStorage {
-		result.Notes = append(result.Notes, "all members read the same files on the shared storage, so only the primary was checked; its server stops if it reads a damaged page")
+		result.Notes = append(result.Notes, "all members read the same files on the shared storage, so only "+o.Reader+" has read them; its server stops if it reads a damaged page")
 	}
 	for _, f := range absent {
 		result.Findings, result.Members = append(result.Findings, f), append(result.Members, verify.Member{Name: f.Member})
@@ -142,7 +142,8 @@ func chooseMembers(o *verify.Options, status ha.ClusterStatus, only []string) (a
 		return nil, &codedError{exitRefused, errors.New("cannot verify: the cluster has no primary; gausskit status shows why")}
 	}
 	if status.Settings.Arbitration == ha.ArbitrationStorage {
-		return nil, nil // all members read the same files
+		o.Reader, err = chooseReader(status, only)
+		return nil, err
 	}
 	for _, m := range status.Members {
 		name := string(m.Name)
@@ -166,6 +167,22 @@ func chooseMembers(o *verify.Options, status ha.ClusterStatus, only []string) (a
 	return absent, nil
 }
 
+// chooseReader returns the member that checks a shared storage. A server there stops when it reads a damaged page, so
+// the primary does that only if it is the one member that was asked for.
+func chooseReader(status ha.ClusterStatus, only []string) (string, error) {
+	if slices.Equal(only, []string{string(status.Primary)}) {
+		return only[0], nil
+	}
+	for _, m := range status.Members {
+		isStandby := m.Name != status.Primary && m.Alive && m.Status.Running && !m.Status.Writable
+		if isStandby && (len(only) == 0 || slices.Contains(only, string(m.Name))) {
+			return string(m.Name), nil
+		}
+	}
+	return "", &codedError{exitRefused, fmt.Errorf("cannot verify: no standby is available to read the shared storage, "+
+		"and the primary would stop if it read a damaged page; start a standby, or accept that with --member %s", status.Primary)}
+}
+
 // knownDamage returns the relations for which each member has the alarm data-damaged.
 func knownDamage(ctx context.Context, o verify.Options) (map[ha.MemberID][]datacheck.Object, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
@@ -180,7 +197,7 @@ func submitVerdicts(ctx context.Context, o verify.Options, result verify.Result,
 	for _, m := range result.Members {
 		var err error
 		name := ha.MemberID(m.Name)
-		if v := result.Verdict(o, m, known[name]); len(v.Findings)+len(v.Intact) > 0 {
+		if v := result.Verdict(o, m, known[name]); len(v.Findings)+len(v.Intact)+len(v.Pending) > 0 {
 			ctx, cancel := context.WithTimeout(ctx, readTimeout)
 			err = datacheck.Submit(ctx, o.Store, o.Cluster, name, v)
 			cancel()

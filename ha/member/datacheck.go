@@ -23,7 +23,12 @@ type databaseConnector interface {
 // newDataChecker returns the agent that checks the data after a copy, a rewind, a restore or an upgrade.
 func (m *Member) newDataChecker(store dcs.Store) *datacheck.Agent {
 	c := m.Config()
-	return datacheck.New(datacheck.Config{Cluster: c.Cluster, Member: c.Name, RunDir: c.runDir(), Store: store, Check: m.checkData, Logger: m.log.Logger})
+	cfg := datacheck.Config{Cluster: c.Cluster, Member: c.Name, RunDir: c.runDir(), Store: store, Check: m.checkData, Logger: m.log.Logger}
+	cfg.Leaderless = func() bool { return m.node.Status().Primary == "" }
+	if engine, ok := m.engine.(databaseConnector); ok {
+		cfg.Repeater = verify.Repeater{Connect: engine.ConnectDatabase}
+	}
+	return datacheck.New(cfg)
 }
 
 func (m *Member) lastPrimary() ha.MemberID { return m.node.Status().Latest.Holder }
@@ -35,6 +40,10 @@ func (m *Member) checkData(ctx context.Context, only []datacheck.Object) (datach
 		return datacheck.Report{}, errors.New("the engine cannot open a session")
 	}
 	if len(only) == 0 {
+		if _, shared := m.engine.(*sharedEngine); shared && m.node.Status().Primary == m.Config().Name {
+			m.log.Logger.Info("leaving the check of the shared storage to the standbys, because a server stops when it reads a damaged page")
+			return datacheck.Report{}, nil
+		}
 		return checkReport(verify.Quick(ctx, engine.ConnectDatabase))
 	}
 	tables := make([]verify.Table, len(only))
@@ -52,6 +61,8 @@ func checkReport(found verify.Report, err error) (datacheck.Report, error) {
 		switch {
 		case f.Damaged():
 			report.Findings = append(report.Findings, finding)
+		case f.Pending():
+			report.Pending = append(report.Pending, finding)
 		case f.Relation != "":
 			report.Skipped = append(report.Skipped, finding)
 		case err == nil:

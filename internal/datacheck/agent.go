@@ -36,13 +36,15 @@ type Report struct {
 	Findings []Finding
 	// Skipped lists the relations that could not be read, for example because of a lock.
 	Skipped []Finding
+	// Pending lists the tests that have no result yet and must be repeated, such as the loading of a missing library.
+	Pending []Finding
 }
 
 // Check checks the given relations of the local server, or samples all if there are none. An error
 // means that the check could not run; findings that are returned with it still count.
 type Check func(ctx context.Context, only []Object) (Report, error)
 
-// Config configures an [Agent]. All fields are required.
+// Config configures an [Agent]. All fields but the last two are required.
 type Config struct {
 	Cluster string
 	Member  ha.MemberID
@@ -50,6 +52,10 @@ type Config struct {
 	Store   dcs.Store
 	Check   Check
 	Logger  *zap.Logger
+
+	Repeater Repeater
+	// Leaderless reports whether the cluster has no primary.
+	Leaderless func() bool
 }
 
 // Agent runs the checks of one member.
@@ -65,6 +71,7 @@ type Agent struct {
 	result   result
 	server   server
 	standing standing
+	needed   bool      // no intact member has been elected; see lastResortDelay
 	since    time.Time // when the server first answered with a check pending
 	failure  string    // why the check is inconclusive
 	failedAt string    // the mark.ID to which failure applies
@@ -116,7 +123,10 @@ func (a *Agent) State(o ha.Observation) ha.DataCheck {
 	case o.Data == ha.DataNone, o.Data == ha.DataBroken, o.Data == ha.DataForeign:
 		return ha.DataCheck{}
 	case len(findings) > 0:
-		return a.standing.failed(a.cfg.Member, findings)
+		return a.standing.failed(a.cfg.Member, findings, a.needed)
+	case op == "" && len(a.result.libraries()) > 0:
+		return ha.DataCheck{State: ha.DataCheckInconclusive, Detail: fmt.Sprintf(
+			"it cannot read all of its data: %s; install the extension's package on its host", a.result.libraries()[0])}
 	case op == "":
 		return ha.DataCheck{State: ha.DataCheckPassed}
 	case a.failure != "" && a.failedAt == m.ID:
@@ -136,6 +146,7 @@ func (a *Agent) Run(ctx context.Context, primary func() ha.MemberID) {
 	var workers sync.WaitGroup
 	defer workers.Wait()
 	workers.Go(func() { a.runChecks(ctx) })
+	workers.Go(func() { a.runRepeats(ctx) })
 	workers.Go(func() { a.watch(ctx, nil, a.reviewer(primary)) })
 	workers.Go(func() { a.watch(ctx, nil, a.answerInquiries) })
 	a.watch(ctx, a.changed, a.publisher(primary))
@@ -202,12 +213,12 @@ func (a *Agent) check(ctx context.Context, m mark, op Operation, version string,
 	if err != nil && len(report.Findings) == 0 {
 		return err
 	}
-	a.record(m, Verdict{Findings: report.Findings}, func(r *result) { r.Checked, r.Version = m.ID, version })
+	a.record(m, Verdict{Findings: report.Findings, Pending: report.Pending}, func(r *result) { r.Checked, r.Version = m.ID, version })
 	a.setFailure(m, "")
 	for _, f := range report.Skipped {
 		a.cfg.Logger.Warn("the data check skipped a relation; run gausskit verify later", zap.Stringer("relation", f))
 	}
-	if len(report.Findings) == 0 {
+	if len(report.Findings)+len(report.Pending) == 0 {
 		a.cfg.Logger.Info("the data check passed", zap.String("after", string(op)), zap.Duration("took", time.Since(began).Round(time.Millisecond)))
 	}
 	return nil
@@ -223,6 +234,7 @@ func (a *Agent) record(m mark, v Verdict, also func(*result)) {
 		if r.Findings = v.applyTo(r.findingsFor(m)); m.ID != unreadable {
 			r.Origin = m.Origin
 		}
+		r.addPending(v.Pending)
 		if also != nil {
 			also(r)
 		}

@@ -30,20 +30,22 @@ type cluster struct {
 	store      dcs.Store
 	m1, m2, m3 *member
 
-	mu      sync.Mutex // also guards the members
-	primary ha.MemberID
+	mu         sync.Mutex // also guards the members
+	primary    ha.MemberID
+	leaderless bool
 }
 
 type member struct {
 	*cluster
-	name    ha.MemberID
-	dir     string
-	agent   *datacheck.Agent
-	stop    func()
-	obs     ha.Observation
-	state   ha.DataCheck
-	damaged []string // relations
-	report  func() (datacheck.Report, error)
+	name     ha.MemberID
+	dir      string
+	agent    *datacheck.Agent
+	stop     func()
+	obs      ha.Observation
+	state    ha.DataCheck
+	damaged  []string // relations
+	repaired bool     // a repeated test passes
+	report   func() (datacheck.Report, error)
 }
 
 func run(t *testing.T, test func(*cluster)) {
@@ -95,7 +97,8 @@ func (m *member) check(_ context.Context, only []datacheck.Object) (r datacheck.
 
 // start runs an agent, and observes the server as a manager would.
 func (m *member) start() {
-	agent := datacheck.New(datacheck.Config{Cluster: "c", Member: m.name, RunDir: m.dir, Store: m.store, Check: m.check, Logger: zap.NewNop()})
+	agent := datacheck.New(datacheck.Config{Cluster: "c", Member: m.name, RunDir: m.dir, Store: m.store, Check: m.check, Logger: zap.NewNop(),
+		Repeater: m, Leaderless: m.isLeaderless})
 	m.agent = agent
 	ctx, cancel := context.WithCancel(m.Context())
 	var workers sync.WaitGroup
@@ -183,7 +186,7 @@ func TestNewVersionIsChecked(t *testing.T) {
 	})
 }
 
-func TestOnlyACopyOrAFullCheckClearsDamage(t *testing.T) {
+func TestASampleDoesNotClearDamage(t *testing.T) {
 	run(t, func(c *cluster) {
 		c.m2.after(datacheck.Copy, "t")
 		c.m2.want("failed unfit nosync", "gausskit reinit m2")

@@ -7,7 +7,7 @@
 // [Agent] runs a check once the server accepts queries, and also when the server has a new version.
 // The mark and the result are files in the run directory, so a crash neither skips a check nor
 // forgets damage. Damage is forgotten when the data is replaced, or after a check that could
-// have found it again; see [Proof].
+// have found it again; see [Proof]. The agent repeats each failed test by itself; see [Repeater].
 //
 // A damaged member is not promoted and does not confirm commits. That helps only if other members are
 // intact, and a standby inherits the damage of the primary that it was copied from. Members therefore

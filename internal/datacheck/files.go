@@ -49,6 +49,7 @@ type result struct {
 	Version  string    `json:"version,omitempty"` // version of the server that was last checked or seen
 	Origin   string    `json:"origin,omitempty"`  // the mark.Origin to which the findings apply
 	Findings []Finding `json:"findings,omitempty"`
+	Pending  []Finding `json:"pending,omitempty"` // see Report.Pending
 }
 
 // Mark records durably that an operation needs a check. The server must be stopped, and the data

@@ -39,6 +39,11 @@ type Finding struct {
 	Outvoted bool `json:"outvoted,omitempty"`
 	// Outdated is true if a standby has a newer page, which reading the relation here could overwrite.
 	Outdated bool `json:"outdated,omitempty"`
+	// Files lists the damaged files, separated by spaces. It is empty if they are not known yet.
+	Files    string   `json:"files,omitempty"`
+	Evidence Evidence `json:"evidence,omitempty"`
+	// Library is set if the finding is no damage, but a library that the server cannot load.
+	Library string `json:"library,omitempty"`
 }
 
 // Methods are the parts of a full check that do not always run.
@@ -68,6 +73,7 @@ func (f Finding) String() string { return f.Name() + ": " + f.Cause }
 type Verdict struct {
 	Findings []Finding `json:"findings,omitempty"`
 	Intact   []Proof   `json:"intact,omitempty"`
+	Pending  []Finding `json:"pending,omitempty"` // see Report.Pending
 }
 
 // Limits that keep the records in the store small.
@@ -83,6 +89,7 @@ func (v Verdict) applyTo(known []Finding) []Finding {
 	})
 	for _, f := range v.Findings {
 		if i := slices.Index(objectsOf(known), f.Object); i >= 0 {
+			known[i].Files, known[i].Evidence = known[i].filesWith(f), max(known[i].evidence(), f.evidence())
 			if known[i].Rebuildable && !f.Rebuildable {
 				known[i].Cause, known[i].Rebuildable = excerpt.Shorten(f.Cause, maxCause), false
 			}

@@ -24,6 +24,8 @@ const (
 	storeTimeout = 10 * time.Second
 	// reviewPause is how long the primary waits before it checks the same relations again.
 	reviewPause = time.Minute
+	// lastResortDelay is how long intact members have to win an election, before one with damaged indexes takes part.
+	lastResortDelay = 5 * time.Second
 )
 
 // keys names a cluster's records in the store.
@@ -148,6 +150,7 @@ func (a *Agent) replace(ctx context.Context, s dcs.Snapshot, key string, value *
 // standing. It retries after errors of the store, which the manager reports.
 func (a *Agent) publisher(primary func() ha.MemberID) step {
 	var accepted dcs.Revision
+	var leaderless time.Time // since when this member has been damaged in a cluster without a primary
 	me := a.cfg.Member
 	return func(ctx context.Context, s dcs.Snapshot) bool {
 		verdict, submitted := s.Get(a.keys.verdict(me))
@@ -166,8 +169,14 @@ func (a *Agent) publisher(primary func() ha.MemberID) step {
 			records[me] = damage{Objects: objects}
 			err = a.replace(ctx, s, a.keys.damage(me), &damage{Objects: objects})
 		}
+		if objects == nil || a.cfg.Leaderless == nil || !a.cfg.Leaderless() {
+			leaderless = time.Time{}
+		} else if leaderless.IsZero() {
+			leaderless = time.Now()
+		}
 		if leader := primary(); leader != "" { // empty until the manager has read the store
-			a.setStanding(judge(me, leader, records))
+			needed := !leaderless.IsZero() && time.Since(leaderless) >= lastResortDelay
+			a.setStanding(judge(me, leader, records), needed)
 		}
 		if submitted {
 			a.awaitReport(ctx)
@@ -177,10 +186,10 @@ func (a *Agent) publisher(primary func() ha.MemberID) step {
 	}
 }
 
-func (a *Agent) setStanding(s standing) {
+func (a *Agent) setStanding(s standing, needed bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.standing = s
+	a.standing, a.needed = s, needed
 }
 
 func (a *Agent) accept(text []byte) {
@@ -246,8 +255,8 @@ func (a *Agent) review(ctx context.Context, other ha.MemberID, objects []Object)
 		a.record(m, Verdict{Findings: report.Findings}, nil)
 		return false
 	}
-	if err == nil && len(report.Skipped) > 0 {
-		err = errors.New(report.Skipped[0].String())
+	if skipped := slices.Concat(report.Skipped, report.Pending); err == nil && len(skipped) > 0 {
+		err = errors.New(skipped[0].String())
 	}
 	if err != nil && ctx.Err() == nil {
 		a.cfg.Logger.Warn("cannot check whether this member has another member's damage", zap.String("other", string(other)), zap.Error(err))

@@ -160,8 +160,8 @@ func (a *Agent) inspect(ctx context.Context) inquiry {
 	defer cancel()
 	m := readMark(a.cfg.RunDir)
 	report, err := a.cfg.Check(ctx, nil)
-	if len(report.Findings) > 0 {
-		a.record(m, Verdict{Findings: report.Findings}, nil)
+	if len(report.Findings)+len(report.Pending) > 0 {
+		a.record(m, Verdict{Findings: report.Findings, Pending: report.Pending}, nil)
 	}
 	answer := inquiry{Source: a.cfg.Member, Answered: true, Damage: a.damagedTables()}
 	if err != nil {

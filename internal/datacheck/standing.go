@@ -6,6 +6,7 @@ package datacheck
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/excerpt"
@@ -56,8 +57,8 @@ func judge(me, primary ha.MemberID, records map[ha.MemberID]damage) standing {
 	return alone
 }
 
-// failed returns the state of a member with the given findings.
-func (s standing) failed(me ha.MemberID, findings []Finding) ha.DataCheck {
+// failed returns the state of a member with the given findings. needed is true if the cluster has found no other primary.
+func (s standing) failed(me ha.MemberID, findings []Finding, needed bool) ha.DataCheck {
 	const unfit = "its data is damaged"
 	command := "gausskit verify"
 	if slices.ContainsFunc(findings, func(f Finding) bool { return f.Needs.AllIndexed }) {
@@ -76,6 +77,16 @@ func (s standing) failed(me ha.MemberID, findings []Finding) ha.DataCheck {
 		advice = "the primary has the same damage, so a new copy would not help; switch over to an intact member if there is one, or " + repair
 	case leading:
 		advice = fmt.Sprintf("switch over to an intact member and run gausskit reinit %s; if there is none, %s", me, repair)
+	}
+	// Damaged indexes lose no rows, and cannot spread to the tables of other members.
+	if !slices.ContainsFunc(findings, func(f Finding) bool { return !f.Rebuildable }) {
+		index, _, _ := strings.Cut(findings[0].Cause, ": ")
+		check.NoSync, advice = false, fmt.Sprintf("run REINDEX INDEX %s on the primary; the alarm then ends by itself", index)
+		if needed {
+			check.Unfit = ""
+		} else if check.Unfit != "" {
+			advice += "; until then, it is promoted only if no other member is"
+		}
 	}
 	if check.Outvoted = slices.ContainsFunc(findings, func(f Finding) bool { return f.Outvoted }); check.Outvoted {
 		advice = fmt.Sprintf("%s may have the only right rows, because copies repeat the damage of their source; compare the rows before you run gausskit reinit on any member", me)

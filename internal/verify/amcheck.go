@@ -5,19 +5,19 @@ package verify
 
 import (
 	"context"
-	"fmt"
+	"io"
+	"slices"
 	"strings"
 )
 
-// amcheck holds the qualified names of amcheck's functions. A name is empty if the function is not
-// available.
-type amcheck struct{ heap, btree string }
+// amcheck holds the functions of that extension.
+type amcheck struct{ heap, btree function }
 
 // findAmcheck looks for amcheck's functions in the session's temporary schema and in an installed
 // extension. Only a superuser can define a function of a C library, so a user
 // cannot substitute other code.
 func (s *session) findAmcheck(ctx context.Context) error {
-	rows, err := s.send(ctx, `SELECT proname, quote_ident(nspname) || '.' || proname FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace
+	rows, err := s.send(ctx, `SELECT proname, `+functionColumns+` FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace
 WHERE (proname = 'verify_heapam' OR proname = 'bt_index_check' AND pronargs = 2) AND prosrc = proname
 AND prolang = (SELECT oid FROM pg_language WHERE lanname = 'c') AND probin IN ('$libdir/amcheck', 'amcheck')
 AND (nspname = `+literal(s.temporary)+` OR nspname !~ '^pg_temp_') ORDER BY nspname ~ '^pg_temp_'`)
@@ -30,39 +30,17 @@ AND (nspname = `+literal(s.temporary)+` OR nspname !~ '^pg_temp_') ORDER BY nspn
 	}
 	for _, r := range rows {
 		if r[0] == "verify_heapam" {
-			s.tools.heap = r[1]
+			s.tools.heap = function{r[1], r[2], r[3]}
 		} else {
-			s.tools.btree = r[1]
+			s.tools.btree = function{r[1], r[2], r[3]}
 		}
 	}
 	return err
 }
 
-// defineAmcheck defines amcheck's functions in the session's temporary schema on a primary. The
-// definitions are replicated, so sessions on the standbys can call them too. Dumps omit them, and the
-// server drops them when the session ends.
-func (s *session) defineAmcheck(ctx context.Context) error {
-	const firstWithHeapCheck = 140000
-	definitions := `CREATE FUNCTION pg_temp.bt_index_check(regclass, boolean) RETURNS void
-  AS '$libdir/amcheck', 'bt_index_check' LANGUAGE c STRICT;`
-	if s.version >= firstWithHeapCheck {
-		definitions += `CREATE FUNCTION pg_temp.verify_heapam(regclass, boolean, boolean, text, int8, int8,
-  OUT blkno int8, OUT offnum int4, OUT attnum int4, OUT msg text) RETURNS SETOF record
-  AS '$libdir/amcheck', 'verify_heapam' LANGUAGE c;`
-	}
-	// The replica role keeps the user's event triggers from firing.
-	v, err := s.queryRow(ctx, `SET TRANSACTION READ WRITE; SET LOCAL session_replication_role = replica; %s
-SELECT nspname FROM pg_namespace WHERE oid = pg_my_temp_schema()`, definitions)
-	if err != nil {
-		return err
-	}
-	s.temporary = v[0]
-	return s.findAmcheck(ctx)
-}
-
 // checkHeap runs verify_heapam, which also follows the pointers into the TOAST table.
 func (s *session) checkHeap(ctx context.Context, r *relation, spans []span) error {
-	if s.tools.heap == "" || r.isSequence() {
+	if s.tools.heap.name == "" || r.isSequence() {
 		return nil
 	}
 	// Each call reads through a ring of this many buffers (freelist.c). If it does not reuse them, the
@@ -75,28 +53,43 @@ func (s *session) checkHeap(ctx context.Context, r *relation, spans []span) erro
 			first, last = append(first, from), append(last, min(from+ringBlocks, end)-1)
 		}
 	}
-	const query = `SELECT v.blkno, v.offnum, v.msg FROM unnest(%s, %s) b(lo, hi),
-%s('%d'::oid::regclass, %t, true, 'none'::text, b.lo, b.hi) v WHERE %s LIMIT 1`
-	rows, err := s.query(ctx, query, arrayOf(first), arrayOf(last), s.tools.heap, r.OID, true, "true")
 	// After a change of primary, a standby regards the interrupted transactions as running for a while.
 	// amcheck then expects the TOAST values of deleted rows, which the primary has already removed.
-	const aboutToast = "toast value "
-	if err == nil && len(rows) > 0 && strings.HasPrefix(rows[0][2], aboutToast) {
-		matters := fmt.Sprintf(`CASE WHEN starts_with(v.msg, '%s') THEN EXISTS (SELECT FROM ONLY %s t WHERE t.ctid = format('(%%s,%%s)', v.blkno, v.offnum)::tid) ELSE true END`, aboutToast, r.sqlName)
-		rows, err = s.query(ctx, query, arrayOf(first), arrayOf(last), s.tools.heap, r.OID, false, matters)
+	rows, err := s.query(ctx, `%s SELECT format('(%%s,%%s)', v.blkno, v.offnum), v.msg, starts_with(v.msg, 'toast value ')
+FROM unnest(%s, %s) b(lo, hi), %s('%d'::oid::regclass, false, true, 'none'::text, b.lo, b.hi) v ORDER BY 3, v.blkno, v.offnum LIMIT 10000`,
+		s.tools.heap.unchanged(), arrayOf(first), arrayOf(last), s.tools.heap.name, r.OID)
+	if err == nil && len(rows) > 0 && rows[0].bool(2) {
+		rows, err = s.firstVisible(ctx, r, rows)
 	}
 	if err != nil || len(rows) == 0 {
 		return err
 	}
-	return faultf(CorruptHeap, "row (%s,%s): %s", rows[0][0], rows[0][1], rows[0][2])
+	return faultf(CorruptHeap, "row %s: %s", rows[0][0], rows[0][1])
+}
+
+// firstVisible returns amcheck's reports about the first row that is visible. If the session cannot select single
+// rows, it reads all values instead, which fails if one is missing.
+func (s *session) firstVisible(ctx context.Context, r *relation, reports []row) ([]row, error) {
+	if err := s.chooseAccess(ctx, r); err != nil {
+		return nil, err
+	}
+	if r.access != byQuery {
+		return nil, s.copyRows(ctx, r, io.Discard)
+	}
+	positions := make([]string, len(reports))
+	for i, v := range reports {
+		positions[i] = literal(v[0])
+	}
+	visible, err := s.selectRows(ctx, r, 1, "SELECT t.ctid FROM ONLY %s t WHERE t.ctid = ANY (ARRAY[%s]::tid[]) LIMIT 1", r.sqlName, strings.Join(positions, ","))
+	return slices.DeleteFunc(reports, func(v row) bool { return len(visible) == 0 || v[0] != visible[0][0] }), err
 }
 
 // checkBtree runs bt_index_check, which takes the same lock as a SELECT.
 func (s *session) checkBtree(ctx context.Context, r *relation, allIndexed bool) error {
-	if s.tools.btree == "" || r.method != "btree" {
+	if s.tools.btree.name == "" || r.method != "btree" {
 		return nil
 	}
-	_, err := s.query(ctx, "SELECT %s('%d'::oid::regclass, %t)", s.tools.btree, r.OID, allIndexed)
+	_, err := s.query(ctx, "%s SELECT %s('%d'::oid::regclass, %t)", s.tools.btree.unchanged(), s.tools.btree.name, r.OID, allIndexed)
 	if s.kindOf(err) == Unreadable {
 		return faultf(CorruptIndex, "%s", describe(err))
 	}

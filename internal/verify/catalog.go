@@ -12,6 +12,8 @@ import (
 
 // Values of pg_class.relkind.
 const (
+	kindTable         = "r"
+	kindView          = "m" // materialized
 	kindIndex         = "i"
 	kindSequence      = "S"
 	kindLargeSequence = "L" // openGauss
@@ -40,6 +42,14 @@ type relation struct {
 	path      string // of the first segment, relative to the data directory
 	bytes     int64
 	blocks    int64
+	// related is the file of an index's table, or of a table's TOAST table.
+	related       string
+	tableEstimate int64 // pg_class.relpages of an index's table
+	distributed   bool  // Citus sends queries on this table to other servers
+
+	// Set by [session.chooseAccess].
+	access access
+	reader function
 }
 
 // hasRows reports whether the relation consists of heap pages.
@@ -69,10 +79,11 @@ func databases(ctx context.Context, connect Connect) ([]string, error) {
 const listLimit = 250
 
 // listQuery finds the table of an index in pg_index, and the owner of a TOAST table in pg_depend.
-const listQuery = `SELECT c.oid, c.relkind, c.oid::regclass, coalesce(d.refobjid, i.indrelid, c.oid)::regclass, c.relpersistence = 'u', c.relpages
-FROM pg_class c LEFT JOIN pg_index i ON i.indexrelid = c.oid
-LEFT JOIN pg_class t ON t.oid = coalesce(i.indrelid, c.oid) AND t.relkind = 't'
-LEFT JOIN pg_depend d ON d.classid = 'pg_class'::regclass AND d.objid = t.oid AND d.deptype = 'i'
+// Subqueries keep the cost of a listing independent of the catalogs' statistics.
+const listQuery = `SELECT c.oid, c.relkind, c.oid::regclass, coalesce(CASE WHEN c.relnamespace = 'pg_toast'::regnamespace THEN
+  (SELECT refobjid FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = t.oid AND deptype = 'i' LIMIT 1) END, t.oid)::regclass,
+  c.relpersistence = 'u', c.relpages
+FROM pg_class c, LATERAL (SELECT coalesce((SELECT indrelid FROM pg_index WHERE indexrelid = c.oid), c.oid) AS oid OFFSET 0) t
 WHERE c.oid > '%d'::oid AND c.relkind IN ('r', 'm', 't', 'S', 'i') AND c.relpersistence <> 't' AND (%t OR NOT c.relisshared)
 ORDER BY c.oid LIMIT %d`
 
@@ -99,13 +110,21 @@ func (s *session) list(ctx context.Context, after int64, shared bool) ([]entry, 
 	return entries, err
 }
 
-// lookupQuery skips indexes that are still being built, or whose build has failed.
-const lookupQuery = `SELECT c.oid::regclass, c.relpersistence = 'u', pg_relation_size(c.oid), pg_relation_filepath(c.oid),
-  coalesce(a.amname, 'heap'), coalesce(t.relam, c.relam) IN (0, 2), c.relispopulated, c.relpages
-FROM pg_class c LEFT JOIN pg_am a ON a.oid = c.relam LEFT JOIN pg_index i ON i.indexrelid = c.oid LEFT JOIN pg_class t ON t.oid = i.indrelid
-WHERE c.oid = $1 AND i.indisvalid IS NOT FALSE AND (c.relpersistence = 'p' OR NOT pg_is_in_recovery())`
+// lookupQuery describes the relations that meet a condition, with an expression for their size. It skips indexes that
+// are still being built, or whose build has failed.
+func (s *session) lookupQuery(size, condition string) string {
+	distributed := "false"
+	if s.citus {
+		distributed = "EXISTS (SELECT FROM pg_dist_partition WHERE logicalrelid = c.oid)"
+	}
+	return `SELECT c.oid::regclass, c.relpersistence = 'u', ` + size + `, pg_relation_filepath(c.oid),
+  coalesce((SELECT amname FROM pg_am WHERE oid = c.relam), 'heap'), coalesce(t.relam, c.relam) IN (0, 2), c.relispopulated, c.relpages,
+  pg_relation_filepath(coalesce(t.oid, c.reltoastrelid)), t.relpages, ` + distributed + `, c.oid
+FROM pg_class c LEFT JOIN LATERAL (SELECT t.oid, relam, relpages, indisvalid FROM pg_index JOIN pg_class t ON t.oid = indrelid WHERE indexrelid = c.oid OFFSET 0) t ON true
+WHERE ` + condition + ` AND t.indisvalid IS NOT FALSE AND (c.relpersistence = 'p' OR NOT pg_is_in_recovery())`
+}
 
-const gaussLookupQuery = `SELECT oid::regclass, relpersistence = 'u', pg_relation_size(oid), relfilenode, 'unknown', false, true, relpages
+const gaussLookupQuery = `SELECT oid::regclass, relpersistence = 'u', pg_relation_size(oid), relfilenode, 'unknown', false, true, relpages, 0, 0, false
 FROM pg_class WHERE oid = $1 AND (relpersistence = 'p' OR NOT pg_is_in_recovery())`
 
 // lookup returns nil if the relation does not exist, or is unlogged and the server is a standby.
@@ -113,24 +132,47 @@ func (s *session) lookup(ctx context.Context, e entry) (*relation, error) {
 	if err := s.open(ctx); err != nil {
 		return nil, err
 	}
-	query := lookupQuery
-	if s.gauss {
-		query = gaussLookupQuery
+	query := gaussLookupQuery
+	if !s.gauss {
+		query = s.lookupQuery("pg_relation_size(c.oid)", "c.oid = $1")
 	}
 	rows, err := s.queryCatalog(ctx, "lookup", query, e.OID)
 	if err != nil || len(rows) == 0 {
 		return nil, err
 	}
-	v := rows[0]
-	if v[2] == "" || v[3] == "" { // dropped while the query waited for its lock
-		return nil, nil
+	return s.relationOf(e, rows[0]), nil
+}
+
+// lookupAll is like lookup for a listing on PostgreSQL. It takes no locks, and leaves out what it cannot measure.
+func (s *session) lookupAll(ctx context.Context, entries []entry) ([]*relation, error) {
+	listed := map[int64]entry{}
+	for _, e := range entries {
+		listed[e.OID] = e
+	}
+	rows, err := s.query(ctx, s.lookupQuery("0", "c.oid BETWEEN '%d'::oid AND '%d'::oid")+" ORDER BY c.oid", entries[0].OID, entries[len(entries)-1].OID)
+	var all []*relation
+	for _, v := range rows {
+		if r := s.relationOf(listed[v.int(11)], v); r != nil && r.OID != 0 {
+			if size, err := s.measure(ctx, r.path); err == nil {
+				r.bytes, r.blocks = size, size/s.blockSize
+				all = append(all, r)
+			}
+		}
+	}
+	return all, err
+}
+
+func (s *session) relationOf(e entry, v row) *relation {
+	if v[2] == "" || v[3] == "" { // dropped during the query
+		return nil
 	}
 	e.Unlogged, e.Estimate = v.bool(1), v.int(7)
-	r := &relation{entry: e, sqlName: v[0], bytes: v.int(2), path: v[3], method: v[4], populated: v.bool(6)}
+	r := &relation{entry: e, sqlName: v[0], bytes: v.int(2), path: v[3], method: v[4], populated: v.bool(6),
+		related: v[8], tableEstimate: v.int(9), distributed: v.bool(10)}
 	r.blocks = r.bytes / s.blockSize
 	switch r.method {
 	case "heap", "btree", "hash", "gist", "gin", "spgist", "brin":
 		r.plain = v.bool(5)
 	}
-	return r, nil
+	return r
 }

@@ -29,6 +29,8 @@ type Options struct {
 	// standby.
 	Primary  string
 	Standbys []string
+	// Reader, if set, is the member that reads the primary's files in its place, on shared storage.
+	Reader string
 	// Partial is true if the cluster has further members with their own copy of the data.
 	Partial bool
 
@@ -93,10 +95,11 @@ type member struct {
 // run is one check of a cluster.
 type run struct {
 	Options
-	result   Result
-	members  []*member // the primary comes first
-	progress Progress
-	short    []Finding // see [run.noteShortFiles]
+	result    Result
+	members   []*member // the primary comes first
+	progress  Progress
+	temporary string    // the schema of the primary's current session
+	short     []Finding // see [run.noteShortFiles]
 }
 
 // Cluster checks the members and compares them. An error means that the check did not reach its end;
@@ -106,7 +109,11 @@ func Cluster(ctx context.Context, o Options) (Result, error) {
 	r.Wait = cmp.Or(r.Wait, DefaultWait)
 	err := withExchange(ctx, o.Store, o.Cluster, func(ctx context.Context, x *exchange) error {
 		for _, name := range append([]string{o.Primary}, o.Standbys...) {
-			r.members = append(r.members, &member{Member: Member{Name: name, Complete: true}, link: x.linkTo(ctx, name)})
+			agent := name
+			if name == o.Primary {
+				agent = cmp.Or(o.Reader, name)
+			}
+			r.members = append(r.members, &member{Member: Member{Name: name, Complete: true}, link: x.linkTo(ctx, agent)})
 		}
 		return r.check(ctx)
 	})
@@ -199,6 +206,7 @@ var errSkipped = errors.New("the database was skipped")
 // records what keeps the others from taking part, and fails if the primary is among them.
 func (r *run) ask(ctx context.Context, members []*member, q request) (map[*member]*reply, error) {
 	q.WaitMillis, q.Rate, q.AllIndexed = r.Wait.Milliseconds(), r.Rate, r.AllIndexed
+	q.AnyAccess, q.Temporary = true, r.temporary
 	replies, failures := make([]reply, len(members)), make([]error, len(members))
 	var calls sync.WaitGroup
 	for i, m := range members {
@@ -242,9 +250,12 @@ func (r *run) absorb(m *member, q request, a *reply, failure error) (usable bool
 	}
 	m.noChecker = m.noChecker || a.Refused
 	isPrimary := m == r.primary()
+	if isPrimary && (a.Temporary != "" || q.Op == opOpen) {
+		r.temporary = a.Temporary
+	}
 	switch {
 	case failure != nil && isPrimary:
-		return false, fmt.Errorf("cannot check %s: %w", m.Name, failure)
+		return false, fmt.Errorf("cannot check %s: %w", m.link.member, failure)
 	case failure != nil:
 		m.failed = true
 		r.report(m, Finding{Kind: Unchecked, Detail: "cannot check the member: " + describe(failure), Fix: "Run the check again when gausskit status shows the member as a running standby."})

@@ -147,6 +147,9 @@ func TestClusterFindsEachKindOfDamage(t *testing.T) {
 	c := pgtest.New(t, "max_prepared_transactions = 2", "autovacuum = off")
 	p := c.Primary
 	all := append(physicalDamage(), silentDamage()...)
+	if p.SQL("SELECT current_setting('server_version_num')::int < 140000") == "t" { // amcheck checks no tables
+		all = slices.DeleteFunc(all, func(d damage) bool { return d.want == verify.CorruptHeap })
+	}
 	for _, d := range all {
 		p.SQL(filledTable(d.table))
 	}
@@ -199,7 +202,8 @@ func TestClusterFindsEachKindOfDamage(t *testing.T) {
 	})
 	t.Run("a standby that does not replay is not compared", func(t *testing.T) {
 		b.SQL("SELECT pg_wal_replay_pause()")
-		b.Await("SELECT pg_get_wal_replay_pause_state()", "paused")
+		p.SQL("CHECKPOINT") // PostgreSQL 13 pauses at the next record
+		b.Await("SELECT wait_event FROM pg_stat_activity WHERE backend_type = 'startup'", "RecoveryPause")
 		p.SQL("DELETE FROM part1 WHERE id > 500 AND id < 600")
 		o := o
 		o.Standbys, o.Tables, o.Wait = []string{b.Name}, []string{"part1"}, time.Second

@@ -239,7 +239,7 @@ func (c *comparison) compareWhole(ctx context.Context, results map[*member]resul
 			c.decide(m, judge(results[c.primary()].Values, results[m].Values))
 		case !c.isSequence(): // the WAL of a sequence in use keeps replacing its whole state
 			c.report(m, Finding{Database: c.progress.Database, Relation: c.Table, Kind: Unchecked,
-				Detail: "not compared with the primary, because the table changed during each attempt", Fix: fixConflict})
+				Detail: "the rows differed from the primary's in each attempt, but concurrent writes may explain that", Fix: fixConflict})
 		}
 	}
 	return nil

@@ -11,6 +11,9 @@
 // through the store to each member's [Agent], which runs them on the local server. No request contains
 // SQL. See docs/operate/verify.md#how-members-are-compared for the method.
 //
+// The planner runs the functions in a table's indexes, so the quick check plans no query on a user's table,
+// and the full check plans its queries with the rights of the table's owner; see [session.chooseAccess].
+//
 // A [Finding] is either damage or a relation that could not be checked. Damage is reported only after
 // it has been seen twice in the same file, so concurrent DDL and writes cause no false report.
 package verify

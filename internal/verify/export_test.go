@@ -3,6 +3,8 @@
 
 package verify
 
+import "context"
+
 // Checksum computes the checksum of a page.
 func Checksum(data []byte, block int) uint16 { return uint16(page(data).checksum(int64(block))) }
 
@@ -16,10 +18,21 @@ func ParsePage(data []byte, heap bool) {
 		p.newestXID(firstNormalXID)
 	} else {
 		p.lastLink()
+		p.leftLink()
+		p.indexedBlocks()
 	}
 }
 
 // SequencesDiffer compares two results of session.sequenceValues.
 func SequencesDiffer(primary, standby []uint64) bool {
 	return judgeSequence(primary, standby) != difference{}
+}
+
+// ScanForOlderCommand scans a table as the command of a release that knows only one access would request it.
+func ScanForOlderCommand(ctx context.Context, connect Connect, oid int64) ([]uint64, *Finding) {
+	w := &worker{connect: connect}
+	defer w.close()
+	w.handle(ctx, request{Version: 1, Op: opOpen, Databases: []string{"postgres"}})
+	res := w.handle(ctx, request{Version: 1, Op: opScan, Compare: true, Items: []item{{entry: entry{OID: oid, Kind: kindTable}}}}).Results[0]
+	return res.Values, res.Finding
 }

@@ -44,7 +44,15 @@ const (
 	fixConflict = "Run the check again when there are fewer writes and no DDL on this table."
 	fixLock     = "Run the check again after the transaction that holds the lock has ended."
 	fixRoom     = "Check the member's free disk space, quota and memory, and run the check again."
+	fixLibrary  = "Install the extension's package on this member's host, or drop the extension."
+	fixAccess   = "Repair any damaged index of this table, and install the same gausskit on all hosts; see docs/operate/verify.md#limits."
+	fixPath     = "If a function of this index depends on search_path, give it one with ALTER FUNCTION ... SET search_path. Then run the check again."
 	fixTable    = "Keep a copy of the data directory. Then copy the data from a member that passes the check, or restore a backup."
+)
+
+var (
+	errNoAccess  = errors.New("the rows were not compared, because not every member can query them as their owner")
+	errUnflushed = errors.New("WAL replay may have repaired it in the cache; run CHECKPOINT on the primary and check again")
 )
 
 // fault is a result of this package's own checks.
@@ -64,21 +72,27 @@ func hasCode(err error, codes ...string) bool {
 	return ok && slices.Contains(codes, e.Code)
 }
 
-// kindOf classifies the error of a check.
+// kindOf classifies the error of a check. Only an error that proves damage is not [Unchecked].
 func (s *session) kindOf(err error) Kind {
 	if f, ok := errors.AsType[*fault](err); ok {
 		return f.kind
 	}
-	switch {
-	case lacksResources(err):
+	e, ok := errors.AsType[*pgconn.PgError](err)
+	if !ok || lacksResources(err) || lacksLibrary(err) {
 		return Unchecked
-	case hasCode(err, codeNoFile):
-		return MissingFile
-	case hasCode(err, codeIndexCorrupted):
+	}
+	// These modules of the server read data files. Elsewhere, the general codes say nothing about the data.
+	inStorage := s.gauss || slices.Contains([]string{"md.c", "slru.c", "relmapper.c", "genfile.c"}, e.File)
+	switch {
+	case strings.HasPrefix(e.File, "pl"): // a function in a procedural language can raise any code
+		return Unchecked
+	case e.Code == codeIndexCorrupted:
 		return CorruptIndex
-	case hasCode(err, codeDataCorrupted, codeIO):
+	case e.Code == codeNoFile && inStorage:
+		return MissingFile
+	case e.Code == codeDataCorrupted, e.Code == codeIO && inStorage:
 		return Unreadable
-	case hasCode(err, codeInternal) && !s.gauss: // openGauss also uses this code for harmless errors
+	case e.Code == codeInternal && slices.Contains([]string{"slru.c", "verify_nbtree.c"}, e.File): // a short file in pg_xact, or a broken tree
 		return Unreadable
 	}
 	return Unchecked
@@ -118,15 +132,21 @@ func describe(err error) string {
 
 // finding describes the error of a check of a relation, or of the database if e is zero.
 func (s *session) finding(e entry, kind Kind, err error) *Finding {
-	if tableFileExists := e.OID != 0 && e.Kind != kindIndex && !s.gauss; tableFileExists && hasCode(err, codeNoFile) {
+	if tableFileExists := e.OID != 0 && e.Kind != kindIndex && !s.gauss; tableFileExists && kind == MissingFile && hasCode(err, codeNoFile) {
 		kind = Unreadable // checkFiles has passed, so the query lacks the file of an index or a TOAST table
 	}
-	f := &Finding{Database: s.database, Relation: e.Table, Kind: kind, Detail: describe(err), Fix: fixTable, Unlogged: e.Unlogged}
+	f := &Finding{Database: s.database, Relation: e.Table, Kind: kind, Detail: describe(err), Fix: fixTable, Unlogged: e.Unlogged, unflushed: errors.Is(err, errUnflushed)}
 	if e.Name != e.Table {
 		f.Part = e.Name
 	}
 	_, throughIndex := errors.AsType[*tableFault](err)
 	switch {
+	case lacksLibrary(err):
+		f.Fix = fixLibrary
+	case errors.Is(err, errNoAccess):
+		f.Fix = fixAccess
+	case e.Kind == kindIndex && hasCode(err, codeNoFunction):
+		f.Fix = fixPath
 	case kind == Unchecked && lacksResources(err):
 		f.Fix = fixRoom
 	case kind == Unchecked && hasCode(err, codeLocked):
@@ -167,7 +187,11 @@ func (s *session) attempt(ctx context.Context, e entry, check func(*relation) er
 			path, seen = r.path, 0
 		}
 		if seen >= confirmations && (err == nil || s.kindOf(err) != Unchecked) {
-			return s.finding(e, s.kindOf(failure), failure)
+			f := s.finding(e, s.kindOf(failure), failure)
+			if f.File = path; r != nil && e.Kind == kindIndex && !f.Rebuildable {
+				f.File = r.related
+			}
+			return f
 		}
 		if err == nil {
 			err = check(r)

@@ -7,10 +7,13 @@ import (
 	"bytes"
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/wal"
@@ -19,24 +22,23 @@ import (
 // checkFiles checks that every segment of a relation exists and has a possible size.
 func (s *session) checkFiles(ctx context.Context, r *relation) error {
 	// The last segments are examined first, because a segment is complete before the next one is used.
-	rows, err := s.query(ctx, `SELECT n, (pg_stat_file(%s || CASE WHEN n > 0 THEN '.' || n ELSE '' END, true)).size FROM generate_series(%d, 0, -1) n`,
-		literal(r.path), r.blocks/s.segmentBlocks+2)
-	if err != nil {
-		return err
-	}
 	continues := false
-	for _, v := range rows {
-		segment, size := v.int(0), v.int(1)
+	for segment := r.blocks/s.segmentBlocks + 2; segment >= 0; segment-- {
 		path, _ := s.locate(r, segment*s.segmentBlocks)
+		size, exists, err := s.fileSize(ctx, path)
 		switch {
-		case v[1] == "" && (segment == 0 || continues):
+		case err != nil:
+			return err
+		case !exists && (segment == 0 || continues):
 			return faultf(MissingFile, "file %s does not exist", path)
 		case continues && size < s.segmentBlocks*s.blockSize:
 			return faultf(TruncatedFile, "file %s has only %d bytes, although another segment follows it", path, size)
-		case size%s.blockSize != 0:
-			return faultf(TruncatedFile, "file %s ends within a page, after %d bytes", path, size)
+		case size%s.blockSize != 0 && r.method != "hash": // a hash index is extended with an initialized page
+			if err := s.checkPartialPage(ctx, path, size); err != nil {
+				return err
+			}
 		}
-		continues = continues || size > 0
+		continues = continues || size >= s.blockSize
 	}
 	if !continues && (r.Kind == kindIndex || r.isSequence()) {
 		return faultf(TruncatedFile, "file %s is empty", r.path)
@@ -47,14 +49,41 @@ func (s *session) checkFiles(ctx context.Context, r *relation) error {
 	return nil
 }
 
-// checkVisibilityMap examines a table that is shorter than its statistics say. Statistics can be
-// outdated or imported, so the visibility map must confirm that the missing blocks had rows.
-func (s *session) checkVisibilityMap(ctx context.Context, r *relation) error {
-	vm, err := s.readVisibility(ctx, r, r.blocks)
-	if vm.flagsFrom(r.blocks) != 0 {
-		return faultf(TruncatedFile, "file %s has %d blocks, but the statistics and the visibility map record about %d", r.path, r.blocks, r.Estimate)
+func (s *session) fileSize(ctx context.Context, path string) (size int64, exists bool, err error) {
+	if s.dataDir != "" {
+		if info, err := os.Stat(filepath.Join(s.dataDir, path)); err == nil {
+			return info.Size(), true, nil
+		} else if errors.Is(err, fs.ErrNotExist) && s.seesDirectory(filepath.Dir(path)) {
+			return 0, false, nil
+		}
 	}
-	return err
+	v, err := s.queryRow(ctx, "SELECT (pg_stat_file(%s, true)).size", literal(path))
+	if err != nil {
+		return 0, false, err
+	}
+	return v.int(0), v[0] != "", nil
+}
+
+// seesDirectory reports whether this process can read a database's directory. The server may have other mounts.
+func (s *session) seesDirectory(dir string) bool {
+	if !strings.HasPrefix(dir, "pg_tblspc") {
+		return true
+	}
+	_, err := os.Stat(filepath.Join(s.dataDir, dir))
+	return err == nil
+}
+
+// measure returns the size of a relation from the path of its first segment, or 0 if the path is empty.
+func (s *session) measure(ctx context.Context, first string) (total int64, err error) {
+	for full := first != ""; full; {
+		path, _ := s.locate(&relation{path: first}, total/s.blockSize)
+		size, _, err := s.fileSize(ctx, path)
+		if err != nil {
+			return 0, err
+		}
+		total, full = total+size, size == s.segmentBlocks*s.blockSize
+	}
+	return total, nil
 }
 
 // locate returns the file and the offset of a block.
@@ -69,6 +98,9 @@ func (s *session) locate(r *relation, block int64) (path string, offset int64) {
 // findDataDir lets the session read files directly, which is faster, if the server's data directory
 // is visible to this process.
 func (s *session) findDataDir(ctx context.Context) {
+	if s.open(ctx) != nil || s.gauss {
+		return
+	}
 	v, err := s.queryRow(ctx, "SELECT current_setting('data_directory'), encode(pg_read_binary_file('postmaster.pid'), 'hex')")
 	if err != nil {
 		return
@@ -137,19 +169,21 @@ func (p *peak) raise(value, block int64) {
 type pageScan struct {
 	baseXID        uint32
 	xid, lsn, link peak
+	row            peak    // the number of blocks that a B-tree expects in its table
 	doubtful       []int64 // invalid blocks that WAL replay may still overwrite
 	zeroed         []int64
-	last           int64 // the last block that has contents
 }
 
 // checkPages checks pages as they are on disk, even if the server has them in its cache. It returns
 // the blocks that are invalid but may be harmless; see [session.isFlushed].
 func (s *session) checkPages(ctx context.Context, r *relation, spans []span) (doubtful []int64, err error) {
 	const blocksPerRead = 32 // few enough to stay in the processor's cache
-	before, err := s.limits(ctx, r)
-	if err != nil {
-		return nil, err
+	if s.reached.lsn == 0 {
+		if s.reached, err = s.limits(ctx, r); err != nil {
+			return nil, err
+		}
 	}
+	before := limits{s.reached.nextXID, s.reached.lsn, r.blocks}
 	if s.buffer == nil {
 		s.buffer = make([]byte, blocksPerRead*s.blockSize)
 	}
@@ -168,7 +202,10 @@ func (s *session) checkPages(ctx context.Context, r *relation, spans []span) (do
 			block += count
 		}
 	}
-	if err := s.checkZeroed(ctx, r, scan.zeroed, scan.last); err != nil {
+	if err := s.checkZeroed(ctx, r, scan.zeroed); err != nil {
+		return nil, err
+	}
+	if err := s.checkIndexedBlocks(ctx, r, scan.row); err != nil {
 		return nil, err
 	}
 	if scan.exceeds(r, before) == nil {
@@ -178,6 +215,7 @@ func (s *session) checkPages(ctx context.Context, r *relation, spans []span) (do
 	if err != nil {
 		return nil, err
 	}
+	s.reached = after
 	return scan.doubtful, scan.exceeds(r, after)
 }
 
@@ -189,12 +227,12 @@ func (s *session) scanPage(ctx context.Context, r *relation, block int64, p page
 		scan.zeroed = append(scan.zeroed, block)
 		return nil
 	}
-	scan.last = block
 	scan.lsn.raise(int64(p.lsn()>>1), block) // halved to fit; WAL positions are even
 	if r.hasRows() {
 		scan.xid.raise(p.newestXID(scan.baseXID), block)
 	} else if r.method == "btree" {
 		scan.link.raise(p.lastLink(), block)
+		scan.row.raise(p.indexedBlocks(), block)
 	}
 	return nil
 }

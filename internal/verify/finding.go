@@ -47,12 +47,20 @@ type Finding struct {
 	Unlogged bool `json:"unlogged,omitempty"`
 	// Undecided is true if Member differs from the primary, and no third member shows which is right.
 	Undecided bool `json:"undecided,omitempty"`
+	// File identifies the storage of the damaged relation, if it is known.
+	File string `json:"file,omitempty"`
+	// Library is set if the finding is a library that the server cannot load.
+	Library string `json:"library,omitempty"`
 
-	compared bool // only a comparison of the members shows this damage
+	unflushed bool // a restartpoint will show whether the relation is damaged
+	compared  bool // only a comparison of the members shows this damage
 }
 
 // Damaged reports whether the finding is damage.
 func (f Finding) Damaged() bool { return f.Kind != Unchecked }
+
+// Pending reports whether an unchecked object needs another check once its obstacle is gone.
+func (f Finding) Pending() bool { return f.Library != "" || f.unflushed }
 
 // String names the object and describes the finding.
 func (f Finding) String() string {

@@ -19,7 +19,7 @@ const blockingQuery = `SELECT 'clear', pg_stat_clear_snapshot();
 SELECT 'blocking', query_start FROM pg_stat_activity WHERE pid = %[1]d AND state = 'active' AND wait_event_type IS DISTINCT FROM 'Lock' AND (
   EXISTS (SELECT FROM pg_locks l WHERE NOT granted AND locktype = 'relation' AND %[1]d = ANY (pg_blocking_pids(l.pid)))
   OR EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'startup'
-    AND (wait_event_type IN ('Lock', 'BufferPin') OR wait_event LIKE 'RecoveryConflict%%')))`
+    AND (wait_event_type IN ('Lock', 'BufferPin') OR wait_event = 'BufferCleanup' OR wait_event LIKE 'RecoveryConflict%%')))`
 
 // guard runs work while it watches the work session from the side. It cancels a statement that blocks
 // other processes in two consecutive looks, and stops the work if the server does not respond.

@@ -34,16 +34,14 @@ func (s *session) inspect(ctx context.Context, r *relation, sp span, allIndexed 
 	}
 	switch {
 	case r.isSequence():
-		return s.readRows(ctx, r, nil)
+		_, err := s.query(ctx, "%s", visitStatement(r, nil))
+		return err
 	case r.hasRows():
 		return s.checkHeap(ctx, r, []span{sp})
 	case sp.From > 0:
 		return nil
 	}
-	if err := s.checkBtree(ctx, r, allIndexed); err != nil {
-		return err
-	}
-	return s.probeIndex(ctx, r, probeRows)
+	return s.checkBtree(ctx, r, allIndexed)
 }
 
 // inBlocks returns a condition that selects the rows of table t in the blocks from lo up to hi, which
@@ -69,10 +67,12 @@ func (s *session) digests(ctx context.Context, r *relation, starts []int64, widt
 	if err != nil {
 		return nil, err
 	}
-	rows, err := s.query(ctx, `SELECT b.i, (SELECT mod(abs(sum(%s)), 18446744073709551616) FROM ONLY %s t WHERE %s)
+	rows, err := s.selectRows(ctx, r, 2, `SELECT b.i, (SELECT mod(abs(sum(%s)), 18446744073709551616) FROM ONLY %s t WHERE %s)
 FROM unnest(%s) WITH ORDINALITY b(lo, i)`, hash, r.sqlName, s.inBlocks("b.lo", fmt.Sprintf("b.lo + %d", width)), arrayOf(starts))
 	for _, v := range rows {
-		result[v.int(0)-1], _ = strconv.ParseUint(v[1], 10, 64) // NULL is 0
+		if i := v.int(0) - 1; i >= 0 && i < int64(len(result)) {
+			result[i], _ = strconv.ParseUint(v[1], 10, 64) // NULL is 0
+		}
 	}
 	return result, err
 }

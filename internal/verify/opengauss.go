@@ -5,6 +5,7 @@ package verify
 
 import (
 	"context"
+	"io"
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -14,23 +15,48 @@ import (
 // gaussRowText is the text form of row t. openGauss has no seeded hash functions.
 const gaussRowText = "textin(record_out(t.*))"
 
+// configureGauss applies the settings that not every release has.
+func (s *session) configureGauss(ctx context.Context) {
+	_, _ = s.send(ctx, quietSettings) // the next statement reports a lost connection
+	rows, _ := s.send(ctx, "SELECT setting FROM pg_settings WHERE name = 'ss_enable_dms'")
+	s.shared = len(rows) == 1 && rows[0][0] == "on"
+}
+
+// gaussUserCodeQuery finds the users' functions, operators and types in a table's indexes and constraints.
+const gaussUserCodeQuery = `SELECT 1 FROM pg_depend a JOIN pg_depend b ON b.classid = a.classid AND b.objid = a.objid
+WHERE a.refclassid = 'pg_class'::regclass::oid AND a.refobjid = $1 AND a.classid IN ('pg_class'::regclass::oid, 'pg_constraint'::regclass::oid)
+AND b.refclassid IN ('pg_proc'::regclass::oid, 'pg_operator'::regclass::oid, 'pg_type'::regclass::oid) AND b.refobjid >= '16384'::oid LIMIT 1`
+
+// chooseGaussAccess allows queries on a table only if planning them calls no user's code. openGauss has no readers.
+func (s *session) chooseGaussAccess(ctx context.Context, r *relation) error {
+	rows, err := s.queryCatalog(ctx, "code", gaussUserCodeQuery, r.OID)
+	if err == nil && len(rows) == 0 {
+		r.access = byQuery
+	}
+	return err
+}
+
 // sampleGauss is the quick check on openGauss, whose pages have other formats than PostgreSQL's.
 func (s *session) sampleGauss(ctx context.Context, r *relation) error {
+	const firstRows = 20
 	if r.isSequence() {
-		return s.readRows(ctx, r, nil)
-	}
-	if _, err := s.query(ctx, "SELECT hashtext(%s) FROM %s t LIMIT %d", gaussRowText, r.sqlName, probeRows); err != nil {
+		_, err := s.query(ctx, "SELECT last_value FROM %s", r.sqlName)
 		return err
 	}
 	// On a standby, reading the catalogs of every database in full would take most of the time.
-	const firstUserOID = 16384
-	if r.bytes > smallBytes || (s.standby && r.OID < firstUserOID) {
-		return nil
+	whole := r.bytes <= smallBytes && (!s.standby || r.OID >= firstUserOID)
+	err := s.chooseAccess(ctx, r)
+	switch {
+	case err != nil:
+	case r.access == byQuery && whole && (s.standby || s.shared): // a standby has no checker that would read the pages
+		_, err = s.query(ctx, "SELECT count(hashtext(%s)) FROM %s t", gaussRowText, r.sqlName)
+	case r.access == byQuery:
+		_, err = s.query(ctx, "SELECT hashtext(%s) FROM %s t LIMIT %d", gaussRowText, r.sqlName, firstRows)
+	case whole:
+		err = s.copyRows(ctx, r, io.Discard)
 	}
-	if s.standby { // it has no checker that would read the pages
-		if _, err := s.query(ctx, "SELECT count(hashtext(%s)) FROM %s t", gaussRowText, r.sqlName); err != nil {
-			return err
-		}
+	if err != nil || !whole {
+		return err
 	}
 	return s.analyzeVerify(ctx, r, "FAST")
 }
@@ -38,11 +64,11 @@ func (s *session) sampleGauss(ctx context.Context, r *relation) error {
 // analyzeVerify runs openGauss's checker on a table with its partitions, indexes and TOAST data. The
 // checker rejects unlogged tables, and reports damage as warnings (verify.cpp: VerifyRowRelFast).
 func (s *session) analyzeVerify(ctx context.Context, r *relation, mode string) error {
-	if r.Unlogged || r.Kind != "r" {
+	if r.Unlogged || r.Kind != kindTable {
 		return nil
 	}
 	err := s.execWithWarnings(ctx, "ANALYZE VERIFY "+mode+" "+r.sqlName+" CASCADE")
-	if s.standby && hasCode(err, codeReadOnly) {
+	if (s.standby || s.shared) && hasCode(err, codeReadOnly) { // a standby on shared storage is not in recovery
 		s.refused = true
 		return s.scanIndexes(ctx, r)
 	}
@@ -56,6 +82,9 @@ WHERE indrelid = $1 AND indisvalid AND indisusable AND indpred IS NULL AND attnu
 
 // scanIndexes makes a standby read the leaves of a table's B-trees, and so verify their checksums.
 func (s *session) scanIndexes(ctx context.Context, r *relation) error {
+	if err := s.chooseAccess(ctx, r); err != nil || r.access != byQuery {
+		return err
+	}
 	indexes, err := s.queryCatalog(ctx, "indexes", gaussIndexQuery, r.OID)
 	if err != nil {
 		return err

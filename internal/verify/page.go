@@ -182,3 +182,36 @@ func (p page) lastLink() int64 {
 	}
 	return int64(last)
 }
+
+// leftLink returns the left sibling of a valid B-tree page that is in use, or 0.
+func (p page) leftLink() int64 {
+	special := p.special()
+	if special+btreeSpecialSize != len(p) || p.u16(special+12)&(btreeMeta|btreeDeleted|btreeHalfDead) != 0 {
+		return 0
+	}
+	return int64(p.u32(special))
+}
+
+// indexedBlocks returns the least size of a table that has all rows of a valid B-tree leaf, or 0 for other pages.
+func (p page) indexedBlocks() (blocks int64) {
+	const headerSize, tidSize, hasList, listLength = 8, 6, 0x2000, 0x0fff
+	special := p.special()
+	if special+btreeSpecialSize != len(p) || p.u16(special+12)&(btreeLeaf|btreeMeta|btreeDeleted|btreeHalfDead) != btreeLeaf {
+		return 0
+	}
+	blockAt := func(at int) int64 { return int64(p.u16(at))<<16 | int64(p.u16(at+2)) }
+	for i := int(min(p.u32(special+4), 1)); i < p.items(); i++ { // a page with a right sibling begins with its high key
+		offset, length, normal := p.item(i)
+		if !normal || !p.holds(offset, length, headerSize) {
+			continue
+		}
+		var last int64
+		if p.u16(offset+tidSize)&hasList != 0 { // the header locates a sorted list of rows
+			last = blockAt(offset) + int64(p.u16(offset+4)&listLength-1)*tidSize
+		}
+		if last >= 0 && last+tidSize <= int64(length) {
+			blocks = max(blocks, blockAt(offset+int(last))+1)
+		}
+	}
+	return blocks
+}

@@ -45,7 +45,7 @@ type request struct {
 	WaitMillis int64   `json:"waitMillis,omitempty"`
 
 	Databases []string `json:"databases,omitempty"`
-	Temporary string   `json:"temporary,omitempty"` // the primary's schema with amcheck's functions
+	Temporary string   `json:"temporary,omitempty"` // the primary's schema with the temporary functions
 	AfterOID  int64    `json:"afterOid,omitempty"`
 	Shared    bool     `json:"shared,omitempty"`
 	Tables    []string `json:"tables,omitempty"`
@@ -54,6 +54,7 @@ type request struct {
 
 	Items      []item `json:"items,omitempty"`
 	Compare    bool   `json:"compare,omitempty"`
+	AnyAccess  bool   `json:"anyAccess,omitempty"` // the command reads result.Access
 	AllIndexed bool   `json:"allIndexed,omitempty"`
 	Rate       int64  `json:"rate,omitempty"` // bytes per second
 }
@@ -100,6 +101,7 @@ type result struct {
 	Blocks  int64    `json:"blocks,omitempty"` // of the whole relation
 	Bytes   int64    `json:"bytes,omitempty"`  // that were checked
 	Whole   bool     `json:"whole,omitempty"`  // Values describes the whole relation, not blocks
+	Access  access   `json:"access,omitempty"`
 	Values  numbers  `json:"values,omitempty"`
 }
 

@@ -20,7 +20,7 @@ func quick(ctx context.Context, connect Connect, only []string) (Report, error) 
 	var report Report
 	names, err := databases(ctx, connect)
 	if err != nil {
-		if s := (&session{database: "postgres"}); hasCode(err, codeDataCorrupted, codeIndexCorrupted, codeNoFile) {
+		if s := (&session{database: "postgres"}); s.kindOf(err) != Unchecked {
 			report.add(*s.finding(entry{}, s.kindOf(err), err))
 			return report, nil
 		}
@@ -31,21 +31,37 @@ func quick(ctx context.Context, connect Connect, only []string) (Report, error) 
 	}
 	for i, name := range names {
 		s := &session{connect: connect, database: name, timeout: sampleTimeout}
-		err := s.walk(ctx, i == 0, &report, func(e entry) *Finding {
-			report.Relations++
-			return s.attempt(ctx, e, func(r *relation) error { return s.sample(ctx, r) })
-		})
-		if err != nil {
+		if err := s.sampleDatabase(ctx, i == 0, &report); err != nil {
 			return report, err
 		}
 	}
 	return report, context.Cause(ctx)
 }
 
-// walk checks the relations of the session's database, adds the findings to the report, and closes the
+// sampleDatabase is the quick check of the session's database; see [session.walk].
+func (s *session) sampleDatabase(ctx context.Context, shared bool, report *Report) error {
+	const listingsPerConnection = 20      // a backend never releases what it has cached about a relation
+	missing, _ := s.missingLibraries(ctx) // the walk reports a database that cannot be read
+	for _, f := range missing {
+		report.add(f)
+	}
+	listings := 0
+	return s.walk(ctx, shared, report, func(entries []entry) []entry {
+		if listings++; listings%listingsPerConnection == 0 {
+			s.close()
+		}
+		report.Relations += len(entries)
+		return s.screen(ctx, entries)
+	}, func(e entry) *Finding {
+		return s.attempt(ctx, e, func(r *relation) error { return s.sample(ctx, r) })
+	})
+}
+
+// walk checks the relations that pick selects from each listing, adds the findings to the report, and closes the
 // session. It returns an error only if the server is unreachable or ctx is done.
-func (s *session) walk(ctx context.Context, shared bool, report *Report, check func(entry) *Finding) error {
-	err := s.each(ctx, shared, func(e entry) error {
+func (s *session) walk(ctx context.Context, shared bool, report *Report, pick func([]entry) []entry, check func(entry) *Finding) error {
+	s.findDataDir(ctx)
+	err := s.each(ctx, shared, pick, func(e entry) error {
 		f := check(e)
 		if f == nil {
 			return nil
@@ -68,17 +84,17 @@ func (s *session) walk(ctx context.Context, shared bool, report *Report, check f
 	return err
 }
 
-func (s *session) each(ctx context.Context, shared bool, visit func(entry) error) error {
+func (s *session) each(ctx context.Context, shared bool, pick func([]entry) []entry, visit func(entry) error) error {
 	for after := int64(0); ; {
 		entries, err := s.listAgain(ctx, after, shared)
 		if err != nil || len(entries) == 0 {
 			return err
 		}
-		for _, e := range entries {
+		after = entries[len(entries)-1].OID
+		for _, e := range pick(entries) {
 			if err := visit(e); err != nil {
 				return err
 			}
-			after = e.OID
 		}
 	}
 }

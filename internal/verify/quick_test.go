@@ -137,7 +137,7 @@ func physicalDamage() []damage {
 		{"no_file", "", verify.MissingFile, func(t testing.TB, path string) { must(t, os.Remove(path)) }},
 		{"no_index_file", "_pkey", verify.MissingFile, func(t testing.TB, path string) { must(t, os.Remove(path)) }},
 		{"half_page", "", verify.TruncatedFile, func(t testing.TB, path string) { must(t, os.Truncate(path, 20*blockSize+100)) }},
-		{"short_table", "", verify.Unreadable, func(t testing.TB, path string) { must(t, os.Truncate(path, 20*blockSize)) }},
+		{"short_table", "", verify.TruncatedFile, func(t testing.TB, path string) { must(t, os.Truncate(path, 20*blockSize)) }},
 		{"short_index", "_pkey", verify.TruncatedFile, func(t testing.TB, path string) { must(t, os.Truncate(path, 10*blockSize)) }},
 		{"bad_header", "", verify.InvalidPage, func(t testing.TB, path string) {
 			edit(t, path, func(data []byte) []byte { copy(data, "this is not the header of a page"); return data })
@@ -225,6 +225,12 @@ func TestQuickFindsDamageAndNothingElse(t *testing.T) {
 
 	settle(c)
 	plant(t, standby, physicalDamage())
+	// Without amcheck, only a restartpoint shows that an index page with a wrong checksum is not a torn one.
+	if open := quick(t, standby).Unchecked(); len(open) != 1 || open[0].Relation != "public.flipped_index_bit" || !open[0].Pending() {
+		t.Errorf("unchecked before a restartpoint: %v, want only public.flipped_index_bit, pending", open)
+	}
+	standby.Await("SELECT date_trunc('second', now() - interval '20ms') > pg_postmaster_start_time()", "t")
+	settle(c)
 	wantDamage(t, quick(t, standby).Findings, "", physicalDamage())
 
 	p.SQL("CREATE EXTENSION amcheck")

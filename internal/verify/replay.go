@@ -46,6 +46,8 @@ func (s *session) replayed(ctx context.Context) (wal.LSN, error) {
 // be flushed yet, so a primary with unflushed WAL commits an empty transaction.
 func (s *session) position(ctx context.Context) (wal.LSN, error) {
 	switch {
+	case s.shared: // nothing is compared
+		return 0, nil
 	case s.standby:
 		return s.replayed(ctx)
 	case s.gauss:

@@ -23,7 +23,7 @@ func (r *run) checkDatabase(ctx context.Context, name string, shared bool, exist
 	if err != nil {
 		return err
 	}
-	if open.After, open.Temporary = exists, opened.Temporary; opened.Temporary != "" && len(r.active()) > 1 {
+	if open.After = exists; opened.Temporary != "" && len(r.active()) > 1 {
 		defined, err := r.askPrimary(ctx, request{Op: opPosition})
 		if err != nil {
 			return err
@@ -120,7 +120,7 @@ func (r *run) scan(ctx context.Context, items []item) ([]int64, error) {
 				sizes[i] = max(sizes[i], a.Results[i].Blocks)
 			}
 		}
-		if err := c.compare(ctx, it.From, r.resultsOf(replies, i)); err != nil {
+		if err := c.compare(ctx, it.From, c.resultsOf(replies, i)); err != nil {
 			return nil, err
 		}
 	}
@@ -134,9 +134,10 @@ func (r *run) scan(ctx context.Context, items []item) ([]int64, error) {
 }
 
 // resultsOf records the members' findings for one item, and returns the results that can be compared.
-func (r *run) resultsOf(replies map[*member]*reply, i int) map[*member]result {
-	results := map[*member]result{}
+func (c *comparison) resultsOf(replies map[*member]*reply, i int) map[*member]result {
+	r, results := c.run, map[*member]result{}
 	for _, m := range r.members {
+		base, hasBase := results[r.primary()]
 		switch a := replies[m]; {
 		case a == nil || i >= len(a.Results):
 		case a.Results[i].Finding != nil:
@@ -147,7 +148,10 @@ func (r *run) resultsOf(replies map[*member]*reply, i int) map[*member]result {
 					standby.Complete = false // it has nothing to be compared with
 				}
 			}
-		case !m.late:
+		case m.late:
+		case hasBase && a.Results[i].Access != base.Access:
+			r.report(m, Finding{Database: r.progress.Database, Relation: c.Table, Kind: Unchecked, Detail: errNoAccess.Error(), Fix: fixAccess})
+		default:
 			results[m] = a.Results[i]
 		}
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgtype"
 )
 
 // Connect opens a new superuser session in a database. The check sets the session's parameters and
@@ -41,7 +42,10 @@ const postgresSettings = `SET default_transaction_read_only = on; SET lock_timeo
 SET ignore_checksum_failure = off; SET row_security = off; SET quote_all_identifiers = off; SET jit = off;
 SET max_parallel_workers_per_gather = 0; SET enable_seqscan = off; SET enable_bitmapscan = off;
 SET idle_in_transaction_session_timeout = 0; SET enable_tidscan = on; SET enable_indexscan = on;
-SET plan_cache_mode = force_generic_plan;`
+SET plan_cache_mode = force_generic_plan; SET pg_stat_statements.track = 'none';` + quietSettings
+
+// quietSettings keep the check out of the usage statistics, and keep the planner from evaluating constraints.
+const quietSettings = "SET track_counts = off; SET constraint_exclusion = off;"
 
 // session is a connection to one database. It reconnects after the connection is lost, and is not
 // safe for concurrent use.
@@ -50,7 +54,10 @@ type session struct {
 	database string
 	timeout  time.Duration // for one statement; 0 for none
 	yields   bool          // statements are canceled if they block other processes; see [worker.guard]
-	// temporary is the schema with temporary amcheck functions, and dataDir is the data directory if this
+	plans    bool          // the session may plan queries on users' tables; see [session.chooseAccess]
+	defines  bool          // on a primary, each connection defines the temporary functions
+	doubt    doubt
+	// temporary is the schema with the temporary functions, and dataDir is the data directory if this
 	// process can read it. Both may be empty.
 	temporary, dataDir string
 
@@ -60,10 +67,14 @@ type session struct {
 	prepared  map[string]bool // names of the connection's prepared statements
 	buffer    []byte          // for the pages of a scan
 	refused   bool            // the server has refused to run its checker
+	notes     []string        // why temporary functions could not be defined
+	reached   limits          // as last read on this connection
 
 	// Properties of the server, read when the connection is opened.
 	gauss         bool
 	standby       bool
+	shared        bool // openGauss on shared storage
+	citus         bool // the database has the catalogs of Citus
 	checksums     bool
 	version       int64 // server_version_num
 	blockSize     int64
@@ -82,7 +93,7 @@ func (s *session) open(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.conn, s.lockWaits, s.prepared = conn.PgConn(), 0, map[string]bool{}
+	s.conn, s.lockWaits, s.prepared, s.reached = conn.PgConn(), 0, map[string]bool{}, limits{}
 	s.pid.Store(s.conn.PID())
 	if err = s.configure(ctx); err != nil {
 		s.close()
@@ -111,14 +122,19 @@ SELECT pg_is_in_recovery(), current_setting('server_version_num'), current_setti
 	}
 	s.standby, s.version, s.blockSize = rows[0].bool(0), rows[0].int(1), rows[0].int(2)
 	if s.gauss {
+		s.configureGauss(ctx)
 		return nil
 	}
-	rows, err = s.send(ctx, `SELECT current_setting('data_checksums') = 'on', setting FROM pg_settings WHERE name = 'segment_size'`)
+	rows, err = s.send(ctx, `SELECT current_setting('data_checksums') = 'on', setting, to_regclass('pg_catalog.pg_dist_partition') IS NOT NULL
+FROM pg_settings WHERE name = 'segment_size'`)
 	if err != nil {
 		return err
 	}
-	s.checksums, s.segmentBlocks = rows[0].bool(0), rows[0].int(1)
-	return s.findAmcheck(ctx)
+	s.checksums, s.segmentBlocks, s.citus = rows[0].bool(0), rows[0].int(1), rows[0].bool(2)
+	if err := s.findAmcheck(ctx); err != nil || !s.defines || s.standby {
+		return err
+	}
+	return s.defineFunctions(ctx)
 }
 
 func (s *session) close() {
@@ -149,8 +165,8 @@ func (s *session) query(ctx context.Context, format string, args ...any) ([]row,
 	ctx, cancel := s.bounded(ctx)
 	defer cancel()
 	rows, err := s.send(ctx, fmt.Sprintf(format, args...))
-	if hasCode(err, codeNoFunction, codeNoSchema) {
-		s.close() // amcheck's functions may be gone; the next session looks for them again
+	if hasCode(err, codeNoFunction, codeNoSchema) && !s.gauss && s.conn.TxStatus() == 'I' {
+		_ = s.findAmcheck(ctx) // its functions may be gone; after a failure, the session has none
 	}
 	if hasCode(err, codeLocked) && !s.gauss {
 		if s.lockWaits++; s.lockWaits == patientLocks {
@@ -170,7 +186,9 @@ func (s *session) queryCatalog(ctx context.Context, name, sql string, oid int64)
 		return s.query(ctx, "%s", strings.ReplaceAll(sql, "$1", fmt.Sprintf("'%d'::oid", oid)))
 	}
 	if !s.prepared[name] {
-		if _, err := s.query(ctx, "PREPARE %s (oid) AS %s", name, sql); err != nil {
+		ctx, cancel := s.bounded(ctx)
+		defer cancel()
+		if _, err := s.conn.Prepare(ctx, name, sql, []uint32{pgtype.OIDOID}); err != nil {
 			return nil, err
 		}
 		s.prepared[name] = true

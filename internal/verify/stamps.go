@@ -134,17 +134,19 @@ func (w *worker) sampleTables(ctx context.Context, q request, a *reply) {
 	}
 	s.findDataDir(ctx)
 	sample := &pageSample{Redo: wal.LSN(v.int(0)), Timeline: v.int(1), Started: v.int(2)}
-	for _, e := range entries {
-		if a.LastOID = e.OID; e.Kind == kindIndex || e.isSequence() || !e.isSelected(q.Tables) {
+	relations, err := s.lookupAll(ctx, entries)
+	if err != nil {
+		return
+	}
+	a.LastOID = entries[len(entries)-1].OID
+	for _, r := range relations {
+		if !r.hasRows() || r.isSequence() || r.Unlogged || !r.isSelected(q.Tables) {
 			continue
 		}
-		r, err := s.lookup(ctx, e)
-		if err != nil || r == nil || r.Unlogged || !r.plain {
-			continue
-		}
-		f := sampledFile{Table: e.Table, Path: r.path, Blocks: r.blocks}
+		f := sampledFile{Table: r.Table, Path: r.path, Blocks: r.blocks}
 		f.Digest = digestOf(s.readStamps(ctx, f))
 		if sample.Files = append(sample.Files, f); len(sample.Files) == batchItems {
+			a.LastOID = r.OID
 			break
 		}
 	}

@@ -5,6 +5,7 @@ package verify
 
 import (
 	"context"
+	"io"
 	"maps"
 	"slices"
 )
@@ -22,17 +23,18 @@ func Tables(ctx context.Context, connect Connect, tables []Table) (Report, error
 	}
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		s := &session{connect: connect, database: name}
-		err := s.walk(ctx, true, &report, func(e entry) *Finding {
-			switch {
-			case wanted[Table{name, e.Table}]:
+		var err error
+		if wanted[Table{name, ""}] {
+			err = s.sampleDatabase(ctx, true, &report)
+		}
+		if err == nil {
+			err = s.walk(ctx, true, &report, func(entries []entry) []entry {
+				return slices.DeleteFunc(entries, func(e entry) bool { return !wanted[Table{name, e.Table}] })
+			}, func(e entry) *Finding {
 				report.Relations++
-				return s.inspectAll(ctx, e)
-			case wanted[Table{name, ""}]:
-				report.Relations++
-				return s.attempt(ctx, e, func(r *relation) error { return s.sample(ctx, r) })
-			}
-			return nil
-		})
+				return s.inspectAll(ctx, e, false)
+			})
+		}
 		if err != nil {
 			return report, err
 		}
@@ -41,13 +43,13 @@ func Tables(ctx context.Context, connect Connect, tables []Table) (Report, error
 }
 
 // inspectAll checks a whole relation, and stops at the first finding.
-func (s *session) inspectAll(ctx context.Context, e entry) *Finding {
+func (s *session) inspectAll(ctx context.Context, e entry, allIndexed bool) *Finding {
 	for from, blocks := int64(0), int64(1); from < blocks; from += stepBlocks {
 		f := s.attempt(ctx, e, func(r *relation) error {
 			blocks = r.blocks
-			err := s.inspect(ctx, r, span{from, from + stepBlocks}, false)
-			if err == nil && r.hasRows() && !r.isSequence() {
-				_, err = s.digests(ctx, r, []int64{from}, max(min(stepBlocks, blocks-from), 1))
+			err := s.inspect(ctx, r, span{from, from + stepBlocks}, allIndexed)
+			if isLast := from+stepBlocks >= blocks; err == nil && isLast {
+				err = s.readAll(ctx, r)
 			}
 			return err
 		})
@@ -56,4 +58,21 @@ func (s *session) inspectAll(ctx context.Context, e entry) *Finding {
 		}
 	}
 	return nil
+}
+
+// readAll makes the server read every value of a table. Other relations are only sampled.
+func (s *session) readAll(ctx context.Context, r *relation) error {
+	switch {
+	case s.gauss && r.isCompared() && s.refused: // otherwise the checker has read the rows
+		err := s.chooseAccess(ctx, r)
+		if err == nil {
+			_, err = s.values(ctx, opValue, r, item{})
+		}
+		return err
+	case s.gauss, r.Kind == kindIndex:
+		return nil
+	case s.canCopy(r):
+		return s.copyRows(ctx, r, io.Discard)
+	}
+	return s.sample(ctx, r)
 }

@@ -13,13 +13,17 @@ import (
 // are compared as part of the values that they hold.
 func (e entry) isCompared() bool { return !e.Unlogged && e.Kind != kindIndex && e.Kind != kindToast }
 
-// values reads what the members compare.
+// values reads what the members compare, with the access that [session.chooseAccess] has chosen.
 func (s *session) values(ctx context.Context, op operation, r *relation, it item) (numbers, error) {
 	switch {
-	case !r.isCompared() || !r.populated:
+	case !r.isCompared() || !r.populated || r.access == remote:
 		return nil, nil
 	case r.isSequence():
 		return s.sequenceValues(ctx, r)
+	case r.access == byCopy && op == opValue:
+		return s.copyDigest(ctx, r)
+	case r.access == byCopy:
+		return nil, errNoAccess
 	case op == opValue:
 		return s.tableDigest(ctx, r)
 	case len(it.Starts) == 0:
@@ -47,7 +51,7 @@ func (s *session) rowVersions(ctx context.Context, r *relation, blocks []int64) 
 	if err != nil {
 		return nil, err
 	}
-	rows, err := s.query(ctx, `SELECT v.* FROM unnest(%s) b(lo),
+	rows, err := s.selectRows(ctx, r, 2, `SELECT v.* FROM unnest(%s) b(lo),
 LATERAL (SELECT t.ctid, hashtextextended(t.xmin::text COLLATE "C", %s) FROM ONLY %s t WHERE %s OFFSET 0) v`,
 		arrayOf(blocks), hash, r.sqlName, s.inBlocks("b.lo", "b.lo + 1"))
 	for _, v := range rows {
@@ -65,7 +69,11 @@ func (s *session) sequenceValues(ctx context.Context, r *relation) (numbers, err
 	if s.gauss {
 		return numbersOf(s.query(ctx, "SELECT last_value, is_called::int4, increment_by, cache_value, log_cnt FROM %s", r.sqlName))
 	}
-	return numbersOf(s.query(ctx, "SELECT last_value, is_called::int4, seqincrement, seqcache, log_cnt FROM %s t, pg_sequence WHERE seqrelid = '%d'::oid", r.sqlName, r.OID))
+	if r.access == byCopy { // the function hides how many values are logged, so this assumes the maximum
+		return numbersOf(s.query(ctx, `SELECT coalesce(v, seqstart), (v IS NOT NULL)::int4, seqincrement, seqcache, 32
+FROM pg_sequence, pg_sequence_last_value(seqrelid) v WHERE seqrelid = '%d'::oid`, r.OID))
+	}
+	return numbersOf(s.selectRows(ctx, r, 5, "SELECT last_value, is_called::int4, seqincrement, seqcache, log_cnt FROM %s t, pg_sequence WHERE seqrelid = '%d'::oid", r.sqlName, r.OID))
 }
 
 // tableDigest returns the row count and a digest of a table that cannot be read by block. Where the
@@ -80,9 +88,9 @@ func (s *session) tableDigest(ctx context.Context, r *relation) (numbers, error)
 		only = "ONLY"
 	}
 	const query = "SELECT count(*), mod(sum((%s)::numeric), 9223372036854775807)%s FROM %s %s t"
-	values, err := numbersOf(s.query(ctx, query, hash, ", sum(hashtext(textin(xidout(t.xmin)))::int8)", only, r.sqlName))
+	values, err := numbersOf(s.selectRows(ctx, r, 3, query, hash, ", sum(hashtext(textin(xidout(t.xmin)))::int8)", only, r.sqlName))
 	if hasCode(err, codeNoColumn, codeUnsupported) {
-		return numbersOf(s.query(ctx, query, hash, "", only, r.sqlName))
+		return numbersOf(s.selectRows(ctx, r, 2, query, hash, "", only, r.sqlName))
 	}
 	return values, err
 }

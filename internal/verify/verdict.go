@@ -13,6 +13,14 @@ import (
 func (f Finding) Record(allIndexed bool) datacheck.Finding {
 	r := datacheck.Finding{Object: datacheck.Object{Database: f.Database, Relation: f.Relation}, Cause: f.Detail, Rebuildable: f.Rebuildable}
 	r.Outvoted, r.Outdated, r.Needs.Comparison = f.Kind == RowsDiffer, f.Kind == OutdatedPage, f.compared
+	r.Files, r.Library, r.Evidence = f.File, f.Library, datacheck.Stable
+	switch {
+	case f.Rebuildable:
+	case f.Kind == MissingFile:
+		r.Evidence = datacheck.Absent
+	case f.Kind == TruncatedFile, f.Kind == FutureTransaction, f.Kind == FutureWAL:
+		r.Evidence = datacheck.Fading
+	}
 	if f.Part != "" {
 		r.Cause = f.Part + ": " + r.Cause
 	}
@@ -31,6 +39,11 @@ func (r Result) Verdict(o Options, m Member, known []datacheck.Object) (v datach
 	for _, f := range r.Damage() {
 		if f.Member == m.Name && !f.Undecided {
 			v.Findings = append(v.Findings, f.Record(o.AllIndexed))
+		}
+	}
+	for _, f := range r.Findings {
+		if f.Member == m.Name && f.Pending() {
+			v.Pending = append(v.Pending, f.Record(false))
 		}
 	}
 	if o.Quick || o.PagesOnly || !m.Complete || r.Omitted > 0 {

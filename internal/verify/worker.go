@@ -78,11 +78,15 @@ func (w *worker) dispatch(ctx context.Context, q request, a *reply) error {
 		return err
 	}
 	err := w.work.await(ctx, q)
+	if s := w.work; err == nil && s.standby && q.Temporary != "" && q.Op == opScan {
+		s.temporary = q.Temporary // the primary defines its functions again if it has to reconnect
+		err = s.findAmcheck(ctx)
+	}
 	if err == nil {
 		err = w.operate(ctx, q, a)
 	}
-	a.Standby, a.NoAmcheck = w.work.standby, !w.work.gauss && w.work.tools.btree == ""
-	a.Refused = w.work.refused
+	a.Standby, a.NoAmcheck = w.work.standby, !w.work.gauss && w.work.tools.btree.name == ""
+	a.Refused, a.Temporary = w.work.refused, w.work.temporary
 	return err
 }
 
@@ -155,7 +159,7 @@ func (w *worker) open(ctx context.Context, q request, a *reply) error {
 		late = s.await(ctx, q)
 		s.close()
 	}
-	s := &session{connect: w.connect, database: q.Databases[0], temporary: q.Temporary, yields: true}
+	s := &session{connect: w.connect, database: q.Databases[0], temporary: q.Temporary, yields: true, plans: true, defines: true}
 	w.work, w.side = s, &session{connect: w.connect, database: s.database, timeout: sampleTimeout}
 	if err := s.open(ctx); err != nil {
 		return err
@@ -164,14 +168,10 @@ func (w *worker) open(ctx context.Context, q request, a *reply) error {
 		return late
 	}
 	s.findDataDir(ctx)
-	if !s.standby && s.tools.heap == "" {
-		if err := s.defineAmcheck(ctx); err != nil {
-			a.Notes = append(a.Notes, "cannot define amcheck's functions: "+describe(err))
-		} else if s.tools.heap == "" {
-			a.Notes = append(a.Notes, "amcheck checks only indexes before PostgreSQL 14")
-		}
+	if missing, _ := s.missingLibraries(ctx); len(missing) > 0 { // the scan reports catalogs that cannot be read
+		a.Report = &Report{Findings: missing}
 	}
-	a.Temporary = s.temporary
+	a.Notes, a.Temporary = s.notes, s.temporary
 	return late
 }
 
@@ -184,7 +184,9 @@ func (w *worker) read(ctx context.Context, q request, a *reply) error {
 			w.scan(ctx, q, it, res)
 		} else {
 			res.Finding = w.work.attempt(ctx, it.entry, func(r *relation) (err error) {
-				res.Values, err = w.work.values(ctx, q.Op, r, it)
+				if err = w.chooseAccess(ctx, q, r, res); err == nil {
+					res.Values, err = w.work.values(ctx, q.Op, r, it)
+				}
 				return err
 			})
 			w.pace(ctx, q.Rate, int64(len(it.Starts))*it.Width*w.work.blockSize)
@@ -196,6 +198,19 @@ func (w *worker) read(ctx context.Context, q request, a *reply) error {
 		}
 	}
 	return context.Cause(ctx)
+}
+
+// chooseAccess decides how a relation is read, and notes that in the result. The command of an older release would
+// take the results of different kinds of access for different rows.
+func (w *worker) chooseAccess(ctx context.Context, q request, r *relation, res *result) error {
+	if err := w.work.chooseAccess(ctx, r); err != nil {
+		return err
+	}
+	if changed := len(res.Values) > 0 && res.Access != r.access; changed || (r.access != byQuery && !q.AnyAccess) {
+		return errNoAccess
+	}
+	res.Access = r.access
+	return nil
 }
 
 // scan checks one chunk of a relation in steps, and stops at the first finding.
@@ -213,9 +228,16 @@ func (w *worker) scan(ctx context.Context, q request, it item, res *result) {
 			if err = s.inspect(ctx, r, span{from, from + stepBlocks}, q.AllIndexed); err != nil || !r.isCompared() {
 				return err
 			}
+			if err = w.chooseAccess(ctx, q, r, res); err != nil {
+				return err
+			}
 			switch {
-			case res.Whole && q.Compare:
+			case res.Whole && (q.Compare || s.refused):
 				values, err = s.values(ctx, opValue, r, it)
+			case r.access == byCopy && !res.Whole:
+				if res.Whole = it.From == 0; res.Whole && from+stepBlocks >= min(r.blocks, chunkBlocks) { // once, with the first chunk
+					values, err = s.values(ctx, opValue, r, it)
+				}
 			case !res.Whole: // also without a comparison, because this reads every value
 				slices := item{Width: sliceBlocks}
 				for start := from; start < min(from+stepBlocks, r.blocks); start += sliceBlocks {

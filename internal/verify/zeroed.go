@@ -14,15 +14,17 @@ import (
 // zeroSuspects limits the pages of zeros that are examined in one step of a table.
 const zeroSuspects = 4
 
-// checkZeroed examines pages of zeros. last is the last block that was read with them and has contents.
-func (s *session) checkZeroed(ctx context.Context, r *relation, zeroed []int64, last int64) error {
+// checkZeroed examines pages of zeros.
+func (s *session) checkZeroed(ctx context.Context, r *relation, zeroed []int64) error {
 	switch {
 	case len(zeroed) == 0, r.Unlogged:
 		return nil
-	case r.Kind == kindIndex && zeroed[0] < last && r.bytes <= smallBytes:
-		return s.probeIndex(ctx, r, searchRows) // the server rejects a zeroed page that is linked into a B-tree
+	case r.method == "btree":
+		return s.checkZeroedBtree(ctx, r, zeroed)
 	case r.Kind == kindIndex, r.isSequence(), !r.populated:
 		return nil
+	case s.doubt == doubtGaps:
+		return faultf(Unchecked, "block %d of %s contains only zeros", zeroed[0], r.path)
 	}
 	var (
 		vm       visibilityPage
@@ -48,13 +50,41 @@ func (s *session) checkZeroed(ctx context.Context, r *relation, zeroed []int64, 
 	return nil
 }
 
+// checkZeroedBtree reports a page of zeros that is the metapage, or the left sibling of a later page from before the
+// last checkpoint. The server writes the left page first, so that checkpoint has included it.
+func (s *session) checkZeroedBtree(ctx context.Context, r *relation, zeroed []int64) error {
+	confirm := func(block int64) error {
+		if p, err := s.readPage(ctx, r, block); p == nil || !p.isNew() {
+			return err
+		}
+		return faultf(CorruptIndex, "block %d of %s contains only zeros, but is part of the tree", block, r.path)
+	}
+	if zeroed[0] == 0 {
+		if current, err := s.flush(ctx, r.path, restartpointTime); !current {
+			return err
+		}
+		return confirm(0)
+	}
+	redo, err := s.queryLSN(ctx, "SELECT redo_lsn FROM pg_control_checkpoint()")
+	if err != nil {
+		return err
+	}
+	isZero := map[int64]bool{}
+	for block := zeroed[0]; block < min(r.blocks, zeroed[0]+smallBytes/s.blockSize); block++ {
+		p, err := s.readPage(ctx, r, block)
+		if p == nil {
+			return err
+		}
+		if isZero[block] = p.isNew(); p.hasValidHeader() && isZero[p.leftLink()] && p.lsn() <= uint64(redo) {
+			return confirm(p.leftLink())
+		}
+	}
+	return nil
+}
+
 // confirmZeroed examines a page of zeros that the visibility map marks, although VACUUM marks only
 // initialized pages. Either file may be older than the server's cache, so only a checkpoint decides.
 func (s *session) confirmZeroed(ctx context.Context, r *relation, block int64) error {
-	v, err := s.queryRow(ctx, "SELECT EXISTS (SELECT FROM ONLY %s t WHERE %s)", r.sqlName, s.inBlocks(itoa(block), itoa(block+1)))
-	if err != nil || v.bool(0) {
-		return err
-	}
 	lost, err := s.wasFlushed(ctx, r, block, false)
 	if err == nil && !lost && !s.standby {
 		if _, err = s.query(ctx, "CHECKPOINT"); err == nil {

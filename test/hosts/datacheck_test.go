@@ -88,6 +88,34 @@ func TestOperationsCheckTheirResult(t *testing.T) {
 	}
 }
 
+func TestDamagedIndexesDoNotPreventAFailover(t *testing.T) {
+	l := newLab(t)
+	if l == nil {
+		return
+	}
+	l.create()
+	old := l.whole()
+	l.onSocket(old, "CREATE TABLE items AS SELECT generate_series(1, 1000) n; CREATE INDEX items_n ON items (n)")
+	file := l.onSocket(old, "CHECKPOINT; SELECT pg_relation_filepath('items_n')")
+	l.Expect(old, 0, "passed", "verify", "--table", "items") // waits for the replay
+	standbys := l.Others(old)
+	for _, h := range standbys {
+		l.onSocket(h, "CHECKPOINT")
+		l.damagePage(h, file)
+	}
+	l.Expect(old, 7, "REINDEX INDEX public.items_n", "verify", "--quick")
+	l.AwaitOutput(old, 7, "promoted only if no other member is", "status", "--check")
+	l.PowerOff(old)
+	l.verify("a failover to a member with a damaged index")
+	for _, h := range standbys {
+		if l.onSocket(h, "SELECT pg_is_in_recovery()::int") == "0" {
+			l.onSocket(h, "REINDEX INDEX items_n")
+		}
+	}
+	l.Boot(old)
+	l.AwaitOutput(standbys[0], 0, "", "status", "--check")
+}
+
 // TestUpgradeAndRestoreAreChecked damages a stopped database. The damage must be found when the
 // database starts with a newer minor release, and when a copy of it is restored.
 func TestUpgradeAndRestoreAreChecked(t *testing.T) {

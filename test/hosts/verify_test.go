@@ -73,13 +73,13 @@ func TestVerifyCommand(t *testing.T) {
 		t.Errorf("%s does not have the 1000 rows", l.Hosts[i].Name)
 	}
 
-	// An index that lacks rows is found, and cleared, only with --heapallindexed.
+	// An index that lacks rows is found only with --heapallindexed, and REINDEX ends the alarm.
 	l.onSocket(intact, "CREATE INDEX partial ON "+name+" (n) WHERE n < 10")
 	l.onSocket(intact, "UPDATE pg_index SET indpred = NULL WHERE indexrelid = 'partial'::regclass")
 	l.Expect(intact, 7, "REINDEX INDEX public.partial", "verify", "--table", name, "--heapallindexed")
 	l.Expect(intact, 0, "keeps the alarm", "verify", "--table", name)
-	l.AwaitOutput(intact, 7, "gausskit verify --heapallindexed", "status", "--check")
+	l.AwaitOutput(intact, 7, "run REINDEX INDEX public.partial", "status", "--check")
 	l.onSocket(intact, "REINDEX INDEX public.partial")
-	l.Expect(intact, 0, "passed", "verify", "--heapallindexed")
+	l.AwaitOutput(intact, 0, "", "status", "--check")
 	l.replicating(l.Hosts...)
 }

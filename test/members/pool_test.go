@@ -144,7 +144,7 @@ func (p *pool) checkDiscovery(primary *host) {
 }
 
 // findDamage stops the cluster and changes a row on the volume. After the next start, which must keep
-// all other data, "gausskit verify" must not pass. With DMS, the server panics when it reads the
+// all other data, "gausskit verify" must not pass. With DMS, the standby panics when it reads the
 // page (bufmgr.cpp: ReadBuffer_common_ReadBlock), so the check is incomplete.
 func (p *pool) findDamage(primary *host) {
 	const marker = "this row is going to be damaged"

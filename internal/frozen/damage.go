@@ -1,0 +1,10 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package frozen
+
+// Parts of the causes in data-checked.json, from the releases that stored no kind of evidence.
+const (
+	DamageFromFuture  = ", but the server"
+	DamageMissingFile = " does not exist"
+)
