@@ -102,10 +102,7 @@ func (e *Engine) promoteOnce(ctx context.Context, spec ha.PromoteSpec, restore *
 	if err := e.catchUp(ctx, srv, restore); err != nil {
 		return err
 	}
-	if _, err := e.recheckBar(ctx); err != nil { // only an archive with different WAL stays barred
-		return err
-	}
-	if err := e.liftBar(ctx); err != nil { // recovery asks the archive once more before it ends
+	if err := e.liftBarForPromotion(ctx); err != nil {
 		return err
 	}
 	if err := e.removePartialSegments(ctx, srv); err != nil {

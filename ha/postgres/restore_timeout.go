@@ -51,6 +51,9 @@ type restoreCalls struct {
 func (e *Engine) limitRestore(c *restoreCalls) {
 	const maxDoublings = 10
 	if !e.conf.MaySkipArchive() {
+		if c.startup != 0 && e.procs.postmaster() != 0 { // promoted
+			e.setSkipFile(false)
+		}
 		*c = restoreCalls{}
 		return
 	}

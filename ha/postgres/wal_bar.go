@@ -160,3 +160,15 @@ func (e *Engine) liftBar(ctx context.Context) error {
 	}
 	return atomicfile.Remove(e.dir.Path(pgconf.BarredFile))
 }
+
+// liftBarForPromotion lets recovery ask the archive once more before it ends, unless the archive has different WAL.
+// A skipped archive stays barred, because it was not compared and may return at any moment.
+func (e *Engine) liftBarForPromotion(ctx context.Context) error {
+	if e.archive.Skipped() {
+		return nil
+	}
+	if _, err := e.recheckBar(ctx); err != nil || e.archive.Skipped() {
+		return err
+	}
+	return e.liftBar(ctx)
+}

@@ -52,7 +52,9 @@ func withCommand(words []string, from string, to ...string) []string {
 // infoCommand returns the shell command that describes the repository of a pgBackRest
 // restore_command, or "" for other tools.
 func infoCommand(restoreCommand string) string {
-	return strings.Join(withCommand(shellWord.FindAllString(restoreCommand, -1), "archive-get", "--output=json", "info"), " ")
+	// A member's server runs the command in a subshell, whose end withCommand would drop.
+	words := slices.DeleteFunc(shellWord.FindAllString(restoreCommand, -1), func(word string) bool { return word == "(" || word == ");" })
+	return strings.Join(withCommand(words, "archive-get", "--output=json", "info"), " ")
 }
 
 // newestArchived returns the newest segment of a database in each repository, according to the

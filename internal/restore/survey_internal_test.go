@@ -23,3 +23,10 @@ func TestSurveyCountsSegmentsWithAnotherCompression(t *testing.T) {
 		}
 	}
 }
+
+func TestInfoCommandOfAMembersRestoreCommand(t *testing.T) {
+	got := infoCommand(`trap "exit 1" USR2; ( pgbackrest --stanza=a archive-get %f "%p" ); exit`)
+	if want := `trap "exit 1" USR2; pgbackrest --stanza=a --output=json info`; got != want {
+		t.Errorf("infoCommand = %q, want %q", got, want)
+	}
+}

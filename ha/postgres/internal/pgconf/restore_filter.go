@@ -45,7 +45,7 @@ const barFilter = `case "%p" in *RECOVERYXLOG) case "$(read -r s 2>/dev/null <` 
 const SkipFile = "pgsql_tmp.skip-archive"
 
 // skipFilter follows barFilter, and applies SkipFile. A restore of a backup would end early without the archive.
-const skipFilter = `case "%p" in *RECOVERYXLOG) test -e ` + SkipFile + ` && test ! -e ` + pgdata.RecoverySignal + ` && exit 1;; esac; `
+const skipFilter = `case "%p" in *RECOVERYXLOG) test -e ` + SkipFile + ` && test -e ` + memberMarker + ` && test ! -e ` + pgdata.RecoverySignal + ` && exit 1;; esac; `
 
 // CancelTrap follows skipFilter. The server exits if its restore_command is killed. After SIGUSR2, the shell
 // reports a missing file instead, as soon as its children have exited.
