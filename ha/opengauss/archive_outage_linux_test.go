@@ -16,6 +16,7 @@ import (
 func TestCleanStopWithAHangingArchive(t *testing.T) {
 	p := newArchivingPair(t, `test -n "$HOME" && touch $DIR/wal/called && sleep 120; true`, "DIR/wal/%f")
 	p.must(os.WriteFile(p.dir+"/open", nil, 0o644))
+	p.fill(p.cluster[0], "first") // the simulated server does not archive its first segment
 	segment := p.fill(p.cluster[0], "row")
 	await(t, "the archive command", func() bool {
 		_, err := os.Stat(p.dir + "/wal/called")
