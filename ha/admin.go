@@ -109,7 +109,7 @@ func (a *Admin) Status(ctx context.Context) (ClusterStatus, error) {
 		return ClusterStatus{}, err
 	}
 	space, _ := storewatch.Space(ctx, a.store)
-	return StatusOf(a.cluster, c).withSilent(a.silentMembers(ctx, c)).withWarnings(spaceWarnings(space)), nil
+	return StatusAt(a.cluster, c, time.Now()).withSilent(a.silentMembers(ctx, c)).withWarnings(spaceWarnings(space)), nil
 }
 
 // Settings returns the cluster's settings as stored, without defaults. [ClusterStatus].Settings has
@@ -134,7 +134,7 @@ func (a *Admin) Watch(ctx context.Context) <-chan ClusterStatus {
 			if err != nil {
 				continue // the managers report the error
 			}
-			latest.Send(out, StatusOf(a.cluster, c))
+			latest.Send(out, StatusAt(a.cluster, c, time.Now()))
 		}
 	}()
 	return a.withStoreWarnings(ctx, a.watchSilence(ctx, out))

@@ -99,6 +99,7 @@ func (s *ClusterStatus) summary() *alarms.Cluster {
 		Degraded: (*alarms.Degradation)(s.Degraded), BackupFailure: alarms.BackupFailure(s.Backups.Failed), Warnings: s.Warnings.set,
 	}
 	c.HandsOver, c.QuorumMode, c.Accepted = r.handsOver(), s.Settings.Durability.Quorum, convert(s.Accepted, Acceptance.subject)
+	c.Forecast = s.Failover.summary()
 	if s.Request != nil {
 		c.Request = s.Request.Kind.String()
 	}

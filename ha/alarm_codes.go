@@ -25,6 +25,7 @@ const (
 	AlarmDegraded       AlarmCode = "degraded"
 	AlarmLongPause      AlarmCode = "long-pause"
 	AlarmLongDowntime   AlarmCode = "long-downtime"
+	AlarmFailoverLimit  AlarmCode = "failover-limit"
 	AlarmAutoPaused     AlarmCode = "auto-paused"
 	AlarmClusterStopped AlarmCode = "cluster-stopped"
 )

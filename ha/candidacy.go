@@ -4,8 +4,11 @@
 package ha
 
 import (
+	"fmt"
+
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/internal/alarms"
+	"github.com/gausskit/gausskit/ha/internal/display"
 	"github.com/gausskit/gausskit/internal/cause"
 )
 
@@ -114,7 +117,7 @@ func (cd *candidacy) mayLead() bool {
 
 func (cd *candidacy) elector() elector {
 	e := elector{c: cd.c, set: cd.set, policy: cd.in.Policy, freeFrom: cd.openSince, free: cd.now.Sub(cd.openSince), wall: cd.in.View.Wall}
-	if e.policy == nil {
+	if e.delay = cd.electionDelay(); e.policy == nil {
 		e.policy = DefaultPolicy
 	}
 	if cd.c.RequestRev != 0 && cd.c.Request.Kind == RequestFailover {
@@ -168,6 +171,10 @@ func (cd *candidacy) holdProblem(h Hold) (code, text string) {
 	if h == HoldOutdated && cd.c.unproven() && len(cd.c.awaited()) == 0 && cd.c.mayMissPrimary() {
 		return cause.OutdatedStore, noElection + "a member that may have the latest writes is missing its data; see the alarm " + string(AlarmStoreRecovery)
 	}
+	if h == HoldStarting && cd.reached(cd.openSince.Add(blockedAfter)) {
+		return cause.Election, fmt.Sprintf(`%swaiting up to %v for the server of %s, which may have more WAL; "gausskit failover MEMBER" promotes another member without that WAL`,
+			noElection, cd.set.PromoteLimit, display.Names(cd.c.namesOf(cd.elector().mayHaveMoreWAL)))
+	}
 	if h == HoldNoCandidate {
 		return cause.NoCandidate, h.problem() + cd.stalled().Advice()
 	}
@@ -219,6 +226,10 @@ func (cd *candidacy) cause() string {
 		return cd.c.Request.Cause
 	case cd.c.RequestRev != 0 && (r.To == cd.in.Self.Name || cd.c.Request.Kind == RequestFailover):
 		return cd.c.Request.Kind.String()
+	case cd.c.RequestRev == 0 && r.Holder == cd.in.Self.Name && r.Promoted:
+		return causeReelected
+	case cd.c.RequestRev == 0 && r.Failure != FailureNone: // even if the former primary stopped cleanly
+		return causeFailover
 	case r.To == cd.in.Self.Name, r.Released && r.Exact && !r.Failed:
 		return "handed over"
 	}
@@ -228,6 +239,9 @@ func (cd *candidacy) cause() string {
 // causeFailover is the cause of a term that began without a prepared handover, after a failure or
 // on request.
 const causeFailover = "failover"
+
+// causeReelected is the cause of a term in which an election gave the last primary its role back.
+const causeReelected = "re-elected"
 
 // requireSameVotes makes a transaction fail if a member's status has changed since the election.
 func (cd *candidacy) requireSameVotes(txn *dcs.Txn) {
@@ -273,14 +287,13 @@ func (cd *candidacy) changesPrimary() bool {
 func (cd *candidacy) automatic() bool { return cd.changesPrimary() && !cd.c.Approved() }
 
 // mayFailOver reports whether this member, the best candidate, may take the grant now. An automatic
-// failover may need approval. If the failover would exceed the failover limit, the member pauses
+// failover may need approval. If the failover limit refuses the failover, the member pauses
 // the cluster instead.
 func (cd *candidacy) mayFailOver() bool {
 	if !cd.automatic() {
 		return true
 	}
-	n, _ := logOf(cd.c.Failovers).Recent(cd.in.View.Wall, cd.set.FailoverWindow)
-	return !cd.set.Approve && (cd.set.FailoverLimit < 0 || n < cd.set.FailoverLimit || cd.c.Paused())
+	return !cd.set.Approve && (!cd.failoverLimit().refuses(cd.election.Loss) || cd.c.Paused())
 }
 
 // holdBack handles a failover that may not proceed. It reports that approval is needed or, if the

@@ -34,6 +34,9 @@ type ClusterStatus struct {
 	Members       []MemberReport `json:"members"`
 	// ExpectedOutage is omitted if there is no estimate.
 	ExpectedOutage *ExpectedOutage `json:"expectedOutage,omitempty"`
+	// Failover says what would happen if the primary failed now. It is omitted if there is no writable
+	// primary, or if the database elects its own.
+	Failover *FailoverForecast `json:"failover,omitempty"`
 	// SystemID identifies the cluster's database. It is empty until one exists.
 	SystemID string `json:"systemId,omitempty"`
 	// Backups describes the latest backups of that database.
@@ -113,8 +116,12 @@ type MemberReport struct {
 	SilentSince time.Time `json:"silentSince,omitzero"`
 }
 
-// StatusOf derives a cluster's status from its records. It is pure.
-func StatusOf(name string, c *Cluster) ClusterStatus {
+// StatusOf derives a cluster's status from its records. It is pure. Its forecast ignores the failover limit
+// and cool-downs, which depend on the time; see [StatusAt].
+func StatusOf(name string, c *Cluster) ClusterStatus { return StatusAt(name, c, time.Unix(0, 0)) }
+
+// StatusAt is like [StatusOf], and also considers the failovers that are recent at the given time.
+func StatusAt(name string, c *Cluster, now time.Time) ClusterStatus {
 	s := ClusterStatus{
 		Cluster: name, Revision: c.Revision, Primary: c.Grant.Holder, Term: c.Reign.Term,
 		Reign: c.Reign, Rules: c.Rules, Settings: c.Settings.WithDefaults(), Bound: c.Settings.Bound(),
@@ -140,6 +147,8 @@ func StatusOf(name string, c *Cluster) ClusterStatus {
 		if m.Name == s.Primary {
 			s.Writable = m.Alive() && m.Status.Writable
 			s.Degraded, s.ExpectedOutage = degradationOf(m, s.Settings.Durability), c.expectedOutage(m)
+			s.Failover = c.forecast(m, now.UnixNano())
+			s.ExpectedOutage = s.ExpectedOutage.given(s.Failover)
 		}
 		s.Members = append(s.Members, m.report(c, &view, last))
 	}

@@ -29,7 +29,7 @@ type Election struct {
 // Hold is the reason why an election is still waiting and has not chosen a member.
 type Hold uint8
 
-// The reasons why an election may wait, in the order in which they are checked.
+// The reasons why an election may wait.
 const (
 	HoldNone        Hold = iota
 	HoldOldPrimary       // the former primary's manager is running and has not yet reported that its server is stopped
@@ -39,12 +39,15 @@ const (
 	HoldTurn             // another member is better and gets its chance first
 	HoldApproval         // an operator has to approve the failover
 	HoldOutdated         // the store's records are older than the databases, and not all members have reported
+	HoldStarting         // a member whose server is starting may have writes that the candidates lack
+	HoldDelayed          // the default failover limit delays the failover
 )
 
 var holdTexts = [...]string{ // read-only
 	"none", "the former primary may still accept writes", "waiting for members to fix their position",
 	"too few members of the synchronous set were seen", "no member may be promoted", "a better member goes first",
 	"waiting for an operator's approval", "the store has older records than the databases, and not all members are there",
+	"waiting for a starting member that may have more WAL", "delayed after repeated failovers",
 }
 
 // String returns a short description of why the election is on hold.
@@ -77,8 +80,9 @@ type elector struct {
 	last     LSN      // last known position of the former primary
 	floor    position // how far the records confirm writes
 	wall     int64
-	force    bool // a forced failover
-	again    bool // the last holder may be re-elected despite its tags, because no other member is eligible
+	delay    time.Duration // see failoverLimit
+	force    bool          // a forced failover
+	again    bool          // the last holder may be re-elected despite its tags, because no other member is eligible
 	to       MemberID
 }
 
@@ -110,18 +114,7 @@ func (e elector) elect(me MemberID) *Election {
 	})
 	e.hold(out, able, me)
 	if out.Chosen != "" {
-		if out.Loss = JudgeLoss(e.lossInput(out.Chosen)); onForeignTimeline(e.c, e.c.Member(out.Chosen)) {
-			out.Loss.Kind = LossUnknown // the member's WAL may have diverged, even if it is long enough
-		}
-		if s := &e.c.Member(out.Chosen).Status; s.Short != 0 && confirming(e.c.Rules) {
-			out.Loss = Loss{Bytes: max(out.Loss.Bytes, s.Applied.Behind(s.Short))} // only a forced failover chooses a member that lost WAL in a restart
-		}
-		if m := e.c.Member(out.Chosen); e.c.lossUnproven(m) || e.onlyArchiveHad(m) || m.position().compare(confirmedEnd(e.c.Rules)) < 0 {
-			out.Loss.Kind = LossUnknown
-		}
-		if s := &e.c.Member(out.Chosen).Status; e.c.unknownTimeline(s.SystemID, s.Timeline) {
-			out.Loss.Kind = LossUnknown // no record shows where that timeline began; a backup may have been restored by hand
-		}
+		out.Loss, _ = e.lossOf(e.c.Member(out.Chosen))
 	}
 	for i := range out.Verdicts {
 		switch v := &out.Verdicts[i]; {
@@ -318,11 +311,15 @@ func (e elector) hold(out *Election, able []Candidate, me MemberID) {
 		out.Hold = HoldOutdated
 	case !e.force && !e.lastHasAll() && !rulesHold(e.c.Rules, e.c.Members, e.final):
 		out.Hold = HoldSeen
+	case e.awaitsStart(able):
+		out.Hold, out.Until = HoldStarting, e.freeFrom.Add(e.set.PromoteLimit)
 	case len(able) == 0:
 		out.Hold = HoldNoCandidate
 		if e.free < e.reserveFor() {
 			out.Until = e.freeFrom.Add(e.reserveFor())
 		}
+	case e.delays(able[0].Member):
+		out.Hold, out.Until = HoldDelayed, e.freeFrom.Add(e.delay)
 	default:
 		out.Chosen = able[0].Member
 		if t := e.c.Member(r.To); t != nil && t.Alive() && e.free < e.reserveFor() && e.to == "" {

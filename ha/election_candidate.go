@@ -74,13 +74,8 @@ func (m *Member) candidate(c *Cluster) Candidate {
 		Cascade:   s.Tags.Cascade && c.Reign.lastPrimary() != m.Name, // includes a cascade standby that still has a vote
 		Preferred: s.Tags.Preferred && c.Settings.FailBack.Mode != FailBackNever,
 
-		LogicalSlots: len(strings.Fields(s.LogicalSlots)), LacksParameters: m.lacksParameters(),
+		LogicalSlots: len(strings.Fields(s.LogicalSlots)), LacksParameters: m.warns(AlarmParametersNotApplied),
 	}
-}
-
-func (m *Member) lacksParameters() bool {
-	_, raised := m.Status.Warnings.Get(AlarmParametersNotApplied)
-	return raised
 }
 
 // candidate describes a member as a candidate, including its past failures as primary.

@@ -26,7 +26,7 @@ func Elect(c *Cluster, set Settings, policy Policy, free time.Duration, q Reques
 var (
 	RulesHold    = rulesHold
 	WantedSync   = wantedSync
-	SyncIs       = syncIs
+	SyncIs       = func(s SyncSet, c *Cluster, me MemberID, k int) bool { return syncIs(s, syncMembersOf(c, me, k), k) }
 	Covered      = covered
 	LastKnown    = lastKnown
 	SwitchTarget = switchTarget
@@ -86,3 +86,6 @@ func (c *Cluster) Renumbered(term Term, own uint32) Identity { return c.renumber
 
 // SlotSpecOf works out which slots a member's server needs.
 var SlotSpecOf = slotSpec
+
+// Settled reports whether the former primary has proven a term lossless.
+func (e *TermEntry) Settled() bool { return e.settled() }

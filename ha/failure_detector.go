@@ -162,6 +162,7 @@ func (fd *failureDetector) suspects() bool {
 	} else if fd.awaitsFirstStream() {
 		limit += fd.set.TTL // its login may be queued behind those of all clients
 	}
+	limit += fd.failoverLimit().delay
 	return (fd.engineNotifies() || fd.reached(last.Add(limit))) && fd.in.View.ObsBegan.Sub(last) >= limit
 }
 

@@ -120,11 +120,11 @@ func (d grantArbiter) dutyStandby() {
 	}
 }
 
-// awaited reports whether commits after a failover have to wait for this standby's replay backlog.
+// awaited reports whether commits have to wait until this standby streams.
 func (d grantArbiter) awaited() bool {
-	o, r := &d.in.View.Obs, &d.c.Reign
+	r := &d.c.Reign
 	confirms := func(m *Member) bool { return m.Name != r.Holder && !m.Status.Tags.NeverSync && !m.Status.Tags.Cascade }
-	if r.Cause != causeFailover || o.RecoveryTime == 0 || o.Applied >= o.LSN || !confirms(d.myself()) {
+	if !confirms(d.myself()) {
 		return false
 	}
 	ready := d.c.namesOf(func(m *Member) bool {
@@ -190,7 +190,7 @@ func (d grantArbiter) dutyPrimary() {
 		return
 	}
 	d.writes.maintain()
-	d.syncSet.maintain()
+	d.syncSet.maintain(d.commits.lacksConfirmations())
 	d.handover.failBack()
 	d.considerRequest()
 	d.handover.considerScheduled()
@@ -198,16 +198,14 @@ func (d grantArbiter) dutyPrimary() {
 }
 
 // failsOverAtOnce reports whether this primary's server has crashed, and a failover ends the outage sooner
-// than a restart. A failover beyond the limit would pause the cluster instead.
+// than a restart. A failover beyond the limit would be delayed or refused.
 func (d grantArbiter) failsOverAtOnce() bool {
 	o := &d.in.View.Obs
 	if !d.server.fresh() || o.Running || !outage.Slow(o.RecoveryTime) || d.jobStatus.restarting() {
 		return false
 	}
-	n, _ := logOf(d.c.Failovers).Recent(d.in.View.Wall, d.set.FailoverWindow)
-	allowed := d.set.FailoverLimit < 0 || n < d.set.FailoverLimit
 	recordsCurrent := d.in.View.StoreProblem == "" && !d.lock.lapsed() && d.syncSet.rulesSure()
-	return allowed && recordsCurrent && d.c.outlook(o.RecoveryTime).FailsOverAtOnce()
+	return !d.failoverLimit().reached && recordsCurrent && d.c.outlook(o.RecoveryTime).FailsOverAtOnce()
 }
 
 // restartInPlace restarts a primary's server with a recorded synchronous set. In quorum mode, a
@@ -268,7 +266,7 @@ func (d grantArbiter) dutyRebuilding() {
 	d.rejoin.noteBasis()
 	d.job.beginRejoin()
 	// An unused database is always replaced by a copy, without a request. Copy applies only to the
-	// cluster's own database (5.11, D1).
+	// cluster's own database.
 	whole := d.job.Copying && !d.data.replaceable()
 	d.orderRejoin(Action{Upstream: d.upstreamOf(lead), Term: d.c.Reign.Term, Copy: whole || d.recovery.copiesAfterFork(), Protect: d.rejoin.protectsCommits(), Limit: longLimit})
 }

@@ -69,13 +69,16 @@ func (d grantArbiter) successorReign(cause string, behind Bytes, resumed bool) R
 	switch {
 	case d.election != nil:
 		next.Term, next.Loss = d.election.Term, d.election.Loss
+		if me := d.c.Member(s.Name); me != nil && s.Monitors {
+			_, next.LossReason = d.candidacy.elector().lossOf(me)
+		}
 		if r.Term == 0 && !d.in.View.Obs.Unserved {
 			next.Loss.Kind = LossUnknown // the store has no record of the database's earlier history
 		}
 	case r.Holder == s.Name && r.Promoted:
 		next.Loss = Loss{Kind: LossSafe} // the member continues with its own WAL
 	case r.Holder == s.Name:
-		next.Loss = r.Loss
+		next.Loss, next.LossReason = r.Loss, r.LossReason
 	}
 	runsInQuorumMode := next.Quorum && (d.lock.lapsed() || d.server.writable())
 	next.Promoted = resumed && (runsInQuorumMode || d.pledges.Unleased)
@@ -95,8 +98,12 @@ func (d grantArbiter) attribute(next *Reign) {
 	if next.Why == "" && r.Released && r.Problem != "" {
 		next.Why = fmt.Sprintf("%s: %s", r.Holder, r.Problem)
 	}
-	if replaces := next.Cause == causeFailover && r.Holder != s.Name; replaces && s.Monitors && next.Why == "" {
-		if failure := d.c.holderFailure(); failure != "" {
+	if oneOf(next.Cause, causeFailover, causeReelected) && s.Monitors && next.Why == "" {
+		failure := d.c.holderFailure()
+		if restarted := r.Holder == s.Name && r.Instance != s.Instance; restarted && r.Failure == FailureNone {
+			failure = "its host or manager was restarted"
+		}
+		if failure != "" {
 			next.Why = fmt.Sprintf("%s: %s", r.Holder, failure)
 		}
 	}

@@ -82,8 +82,14 @@ func (a *Admin) History(ctx context.Context) ([]TermEntry, error) {
 	for _, e := range terms {
 		for _, s := range e.SavedWAL {
 			if replaced, _ := walreview.Replacing(history, s.forReview()); walreview.Refutation(history, s.forReview()) != "" {
-				terms[slices.IndexFunc(terms, func(t TermEntry) bool { return t.Term == Term(replaced[0].Term) })].Loss.Kind = LossUnknown
+				refuted := &terms[slices.IndexFunc(terms, func(t TermEntry) bool { return t.Term == Term(replaced[0].Term) })]
+				refuted.Loss.Kind, refuted.LossReason = LossUnknown, lossRefuted
 			}
+		}
+	}
+	for i := range terms {
+		if e := &terms[i]; e.settled() {
+			e.Loss = Loss{Kind: LossSafe}
 		}
 	}
 	return terms, nil

@@ -218,7 +218,8 @@ func (lk *leaderLock) noteTaking() {
 	t := Taking{LSN: lk.in.View.Obs.LSN, Stopped: lk.in.Self.CanSave && !lk.in.View.Obs.Running}
 	if lk.election != nil && lk.candidacy.openSince != 0 {
 		t.Free, t.Table, t.Forced = lk.candidacy.openSince, recorded(lk.election.Verdicts), lk.election.Forced
-		if lk.stream.upstreamAliveAt != 0 && lk.c.Reign.Term != 0 {
+		hadUpstream := lk.c.Reign.Term != 0 && lk.c.lastPrimary() != lk.in.Self.Name
+		if lk.stream.upstreamAliveAt != 0 && hadUpstream {
 			t.Phases.Detected = max(t.Free.Sub(lk.stream.upstreamAliveAt), 0)
 		}
 		// A server that is shutting down still responds to its standbys, but not to clients.

@@ -38,6 +38,8 @@ type Job struct {
 	// replaced.
 	Checked bool   `json:"checked,omitempty"`
 	Why     string `json:"why,omitempty"`
+	// UpSince is when a restarted standby was first ready to stream.
+	UpSince Instant `json:"upSince,omitempty"`
 }
 
 // memberJob executes a request to restart or reinitialize this member.
@@ -120,7 +122,8 @@ func (jb *memberJob) restart(me *Member) {
 	case jb.Step == JobBegun:
 		jb.Step = JobDone
 	case jb.Step == JobDone:
-		if jb.server.responds() && (jb.state == StateStandby || o.Writable) && jb.publisher.showsRestart() {
+		up := jb.server.responds() && (jb.state == StateStandby || o.Writable)
+		if up && jb.publisher.showsRestart() && !jb.awaitsConfirming(me) {
 			jb.reply(me, AnswerDone, "")
 		}
 	case jb.state == StatePrimary && !q.Primary:
@@ -128,6 +131,8 @@ func (jb *memberJob) restart(me *Member) {
 	case !q.Force && jb.server.fresh() && jb.awaitsLowerSettings():
 	case jb.server.responds() && !q.Force && !o.PendingRestart:
 		jb.reply(me, AnswerRefused, "no changed setting requires a restart")
+	case jb.isLeftStopped():
+		jb.Step, jb.As = JobDone, jb.state // a job that has begun may start the server
 	case !jb.engine.ready() || !o.Running || !jb.primaryIsSteady():
 	case jb.needsCheckpoint(q):
 		jb.checkpoint(q)
@@ -140,6 +145,30 @@ func (jb *memberJob) restart(me *Member) {
 		jb.stopper.reset()
 		jb.stopper.stopForRestart(q)
 	}
+}
+
+// isLeftStopped reports whether the server is stopped, and a pause or a downtime keeps it stopped.
+func (jb *memberJob) isLeftStopped() bool {
+	suspended := jb.engine.mustNotStartServer() || (jb.state == StatePrimary && jb.c.Paused())
+	return suspended && jb.engine.ready() && !jb.in.View.Obs.Running && jb.c.RequestRev == 0
+}
+
+// awaitsConfirming reports whether a restarted standby has yet to confirm commits again. The requester may
+// restart the next standby as soon as it has the answer. The wait is bounded, because the restart has succeeded.
+func (jb *memberJob) awaitsConfirming(me *Member) bool {
+	o, k, primary := &jb.in.View.Obs, jb.set.Durability.K, jb.c.Reign.Holder
+	mayConfirm := syncMembers{c: jb.c, me: primary, all: true}.has(me) && o.Unfit == ""
+	if k == 0 || !mayConfirm || !jb.holderServes() {
+		return false
+	}
+	keepsUp := o.Streaming && me.Status.Streaming && !me.Status.Lags && !me.Status.Dry
+	if keepsUp && (counted(jb.c.Rules, me.Name) || !syncMembersOf(jb.c, primary, k).has(me)) {
+		return false
+	}
+	if catchesUp := o.Recovering || (o.Streaming && me.Status.Lags); jb.UpSince == 0 || catchesUp {
+		jb.UpSince = jb.now
+	}
+	return !jb.reached(min(jb.UpSince.Add(jb.set.RejoinAfter/2), jb.Since.Add(me.Order.limit()/2)))
 }
 
 // reinit starts a reinit by getting the member out of the synchronous set. Once the job reaches

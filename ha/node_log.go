@@ -64,7 +64,7 @@ func (c *Cluster) forLog() logbook.Records {
 	return logbook.Records{
 		Term: uint64(r.Term), Holder: string(r.Holder), Former: string(r.Former), Cause: r.Cause, Why: r.Why,
 		Promoted: r.Promoted, Main: r.Main, Quorum: r.Quorum, Released: r.Released, Exact: r.Exact,
-		Timeline: r.Timeline, Start: r.Start, Received: r.Received, Last: r.Last, End: r.End,
+		Timeline: r.Timeline, Start: r.Start, Received: r.Received, Last: r.Last, End: r.End, Reported: lastKnown(c),
 		Predecessor: string(r.predecessor()), LastPrimary: string(c.lastPrimary()), Failure: c.holderFailure(),
 		Lossless: r.Loss.Kind == LossSafe, LossBounded: r.Loss.Kind == LossUpTo, Lost: r.Loss.Bytes,
 		Locked: c.GrantRev != 0, NeedsVotes: needsPromises(c), Paused: c.Paused(), Recovered: c.RecoveryRev != 0, Minority: c.MinorityRev != 0,

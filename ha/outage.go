@@ -51,6 +51,17 @@ func (c *Cluster) expectedOutage(primary *Member) *ExpectedOutage {
 	return nil
 }
 
+// given corrects the estimate for a lost host if the failover would be delayed or would not happen.
+func (e *ExpectedOutage) given(f *FailoverForecast) *ExpectedOutage {
+	switch {
+	case e == nil || f == nil || e.HostLostSeconds == 0:
+		return e
+	case f.Successor == "":
+		return &ExpectedOutage{ServerKilledSeconds: e.ServerKilledSeconds}
+	}
+	return &ExpectedOutage{e.HostLostSeconds + f.DelaySeconds, e.ServerKilledSeconds}
+}
+
 // sitsOut reports whether a member is the primary that has just crashed, and needs a long recovery to
 // learn its position. An election does not wait for it, unless a synchronous rule requires its report.
 func (c *Cluster) sitsOut(name MemberID, recovery time.Duration) bool {

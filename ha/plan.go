@@ -208,6 +208,11 @@ func (p *Plan) planFailover(c *Cluster, policy Policy) {
 		p.refuse(`%s. Start the missing members, or accept the loss with "gausskit failover --force %s"`, obstacle, target)
 		return
 	}
+	election := p.planElection(c, policy)
+	if p.Refused != "" {
+		return
+	}
+	target = p.Target
 	p.choose(target)
 	defer p.planRecovery(c)
 	if c.GrantRev != 0 {
@@ -221,6 +226,7 @@ func (p *Plan) planFailover(c *Cluster, policy Policy) {
 			Shared: at, Lost: at.Behind(max(lastKnown(c), c.confirmed(), confirmedEnd(c.Rules).lsn)), HolderMayRun: c.Reign.Quorum && !c.Reign.Released,
 			Unlisted: !c.listed(m.Name, m.Session.Claim), Cascade: m.Status.Tags.Cascade}.Risk()
 	}
+	p.planElectionRisks(c, &election)
 	p.planSuccessor(c, target)
 }
 

@@ -94,12 +94,9 @@ func (p *Plan) planApprove(c *Cluster, policy Policy) {
 		p.Refused = "no automatic failover is waiting for approval"
 		return
 	}
-	e := elector{c: c, set: c.Settings.WithDefaults(), policy: policy, free: MaxLimit}
+	e := elector{c: c, set: c.Settings.WithDefaults(), policy: policy, free: MaxLimit, wall: c.lastFailoverWall()}
 	if policy == nil {
 		e.policy = DefaultPolicy
-	}
-	if n := len(c.Failovers); n > 0 {
-		e.wall = c.Failovers[n-1].Wall
 	}
 	out := e.elect("")
 	p.Verdicts, p.Target = out.Verdicts, out.Chosen
@@ -124,7 +121,7 @@ func namedInRules(rules []SyncRule, name MemberID) bool {
 // rulesWithout returns the synchronous rules, adjusted so that an election does not wait for a
 // removed member. It also returns the primaries whose rules were weakened. It changes nothing while
 // a primary holds the grant or may still be running without it, because that primary replaces the
-// rules itself, in two phases (5.3).
+// rules itself, in two phases.
 //
 // If K members of a set S confirmed a write, at least K-1 of the remaining members have it. The new
 // rule therefore requires K-1 members of the reduced set. If K is 1, the write may exist only on

@@ -143,12 +143,14 @@ func (s syncMembers) has(m *Member) bool {
 }
 
 // wantedSync returns the synchronous set that a primary should have.
-func wantedSync(c *Cluster, me MemberID, k int) SyncSet {
+func wantedSync(c *Cluster, me MemberID, k int) SyncSet { return syncMembersOf(c, me, k).set(k) }
+
+// set returns the synchronous set of these members.
+func (s syncMembers) set(k int) SyncSet {
 	if k == 0 {
 		return SyncSet{}
 	}
-	names := c.namesOf(syncMembersOf(c, me, k).has)
-	return c.qualify(me, SyncSet{K: k, Members: names})
+	return s.c.qualify(s.me, SyncSet{K: k, Members: s.c.namesOf(s.has)})
 }
 
 // ruleOf returns the rule for a set under the given primary.
@@ -176,16 +178,16 @@ func covered(s SyncSet, receivers []Receiver, lsn LSN) bool {
 	return n >= s.K
 }
 
-// syncIs reports whether s is the wanted set. It avoids building that set, because a primary calls
+// syncIs reports whether s is the set of the wanted members. It avoids building that set, because a primary calls
 // it in every decision.
-func syncIs(s SyncSet, c *Cluster, me MemberID, k int) bool {
+func syncIs(s SyncSet, want syncMembers, k int) bool {
 	if s.K != k {
 		return false
 	}
 	if k == 0 {
 		return true
 	}
-	want, n := syncMembersOf(c, me, k), 0
+	c, n := want.c, 0
 	for i := range c.Members {
 		if !want.has(&c.Members[i]) {
 			continue

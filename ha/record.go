@@ -61,6 +61,9 @@ type Reign struct {
 	Chosen bool `json:"chosen,omitempty"`
 	// Loss is the election's assessment of the data that the promotion loses.
 	Loss Loss `json:"loss,omitzero"`
+	// LossReason says why the election could not rule out a loss. Older releases leave it empty. In
+	// [Admin.History] it remains when the former primary has since proven the promotion safe.
+	LossReason LossReason `json:"lossReason,omitempty"`
 	// Quorum is true if the holder keeps running when its lease expires. An expired session then
 	// does not prove that the holder has stopped. The term ends only when enough synchronous
 	// standbys have promised to accept no more WAL from the holder. The flag is stored before the

@@ -89,7 +89,7 @@ func (f *Fork) correct(terms []TermEntry) []TermEntry {
 	for _, s := range doubted {
 		i := slices.IndexFunc(terms, func(e TermEntry) bool { return e.Term == Term(s.Term) && e.Wall == s.Wall })
 		if i >= 0 {
-			terms[i].Loss.Kind = LossUnknown
+			terms[i].Loss.Kind, terms[i].LossReason = LossUnknown, lossRecovery
 			continue
 		}
 		r := Reign{Term: Term(s.Term), Holder: MemberID(s.Holder), Promoted: true, Timeline: s.Timeline, Start: s.Start, Wall: s.Wall}

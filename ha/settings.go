@@ -32,7 +32,8 @@ type Settings struct {
 	// When it expires, the server is stopped immediately. Default Margin/3.
 	StopLimit time.Duration
 	// ElectionWait is how long an election waits for running members that have not yet reported
-	// their WAL position. Default 500 ms.
+	// their WAL position. If the failover could lose writes that such a member has, the election waits
+	// up to PromoteLimit. Default 500 ms.
 	ElectionWait time.Duration
 	// PromoteLimit is how long a promotion may make no progress before another member is promoted
 	// instead. Replaying received WAL counts as progress. Default 60 s or StoreLimit, whichever is
@@ -115,7 +116,8 @@ type Settings struct {
 	// FailoverLimit is the maximum number of automatic failovers within FailoverWindow. If another
 	// failover would exceed the limit, the cluster pauses until the oldest failover leaves the
 	// window or an operator resumes the cluster. Role changes that an operator requested or
-	// approved do not count. -1 means no limit. Default 3.
+	// approved do not count. Unless a value is set, a failover that provably loses nothing is only
+	// delayed: the first beyond the limit by 4 s, and later ones by 8 s. -1 means no limit. Default 3.
 	FailoverLimit int
 	// FailoverWindow is the period over which failovers, and repeated failures of one member, are
 	// counted. Default 1 h.

@@ -50,7 +50,7 @@ func (sk *syncKeeper) lastRecorded() SyncSet {
 // maintain changes the synchronous set in two phases. A set is recorded before it takes effect, and
 // the old set stays recorded until enough members of the new set have all writes that were
 // acknowledged under the old set.
-func (sk *syncKeeper) maintain() {
+func (sk *syncKeeper) maintain(blocked bool) {
 	o, k := &sk.in.View.Obs, sk.copies()
 	if !sk.in.Self.CanSetSync || (k == 0 && sk.c.Reign.Quorum) {
 		return
@@ -59,12 +59,13 @@ func (sk *syncKeeper) maintain() {
 	if sk.setUncertain && asynchronous && sk.adoptedAt == 0 {
 		sk.setUncertain = false // no rule depends on the set
 	}
-	if !sk.setUncertain && syncIs(o.Sync, sk.c, sk.in.Self.Name, k) && sk.configured() {
+	members := sk.withSpares(syncMembersOf(sk.c, sk.in.Self.Name, k), k, blocked)
+	if !sk.setUncertain && syncIs(o.Sync, members, k) && sk.configured() {
 		sk.dropRules()
 		return
 	}
 	sk.changeLSN = 0
-	want, loose := wantedSync(sk.c, sk.in.Self.Name, k), MemberID("")
+	want, loose := members.set(k), MemberID("")
 	if o.Sync.K == 0 || sk.bypassed() {
 		loose = sk.in.Self.Name // some of this primary's WAL has not reached the new synchronous set
 	}

@@ -106,7 +106,8 @@ func TestEnumTextsRoundTrip(t *testing.T) {
 		"takes part in an election", "does not stream from the primary", "not on the primary's timeline", "too far behind")
 	roundTrip(t, ha.HoldNone, "none", "the former primary may still accept writes",
 		"waiting for members to fix their position", "too few members of the synchronous set were seen",
-		"no member may be promoted", "a better member goes first", "waiting for an operator's approval", "the store has older records than the databases, and not all members are there")
+		"no member may be promoted", "a better member goes first", "waiting for an operator's approval", "the store has older records than the databases, and not all members are there",
+		"waiting for a starting member that may have more WAL", "delayed after repeated failovers")
 	roundTrip(t, ha.OrderSwitchover, "switchover", "failover", "pause", "resume", "config", "reinit", "restart", "cancel", "approve", "remove",
 		"downtime", "end downtime", "take over", "run mode", "change of the group", "follow cluster", "promote cluster", "forget", "set partner", "stop", "start")
 	roundTrip(t, ha.WouldNothing, "nothing", "sync", "follow", "start", "rejoin", "stop", "wait", "promote")

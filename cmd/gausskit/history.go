@@ -77,7 +77,7 @@ func (p *program) writeTerms(terms []ha.TermEntry) error {
 		if total := e.Phases.Total(); total > 0 {
 			took = total.Round(10 * time.Millisecond).String()
 		}
-		if e.Behind > 0 {
+		if e.Behind > 0 && e.Loss.Kind != ha.LossSafe {
 			lost = cell{"at least " + e.Behind.String(), red}
 		} else if e.Cause == "failover" && e.Loss.Kind != ha.LossSafe {
 			lost = cell{"unknown", yellow}
@@ -87,11 +87,25 @@ func (p *program) writeTerms(terms []ha.TermEntry) error {
 	}
 	t.write(p, p.out)
 	for i := range terms {
+		if note := lossNote(&terms[i].Reign); note != "" {
+			fmt.Fprintf(p.out, "\n%s\n", plain(note))
+		}
 		for _, s := range terms[i].SavedWAL {
 			fmt.Fprintf(p.out, "\n%s\n", plain(fmt.Sprintf("Term %d lacks WAL of %s (%s): %s", terms[i].Term, s.Member, moment(s.Wall), s)))
 		}
 	}
 	return nil
+}
+
+// lossNote explains a term that its election could not prove lossless, or returns "".
+func lossNote(r *ha.Reign) string {
+	switch {
+	case r.LossReason == "":
+		return ""
+	case r.Loss.Kind == ha.LossSafe:
+		return fmt.Sprintf("Term %d lacks no commit, as the WAL of %s showed later. The election could not prove that: %s", r.Term, r.Former, r.LossReason.Description())
+	}
+	return fmt.Sprintf("Term %d may lack acknowledged commits: %s", r.Term, r.LossReason.Description())
 }
 
 // termCause describes why a term began. It includes the operator's name and the reason or failure,

@@ -25,7 +25,10 @@ func (p *program) initCommand() *cobra.Command {
 		Short: "Write this host's member file, and generate the cluster's secrets",
 		Long: "Write this host's member file. List all members of the new cluster, or none for a single member on 127.0.0.1.\n\n" +
 			"Run the command on the first member's host, where it also generates passwords and an API token in the directory\n" +
-			"\"secrets\" next to the file. Copy that directory to the other hosts, and run the same command there.",
+			"\"secrets\" next to the file. Copy that directory to the other hosts, and run the same command there.\n\n" +
+			"--timing sets how long a primary may be silent before it is replaced. With three or more members, that is 0.4 s\n" +
+			"(fast), 1 s (default), 3 s (balanced) or 10 s (careful). Choose balanced for virtual machines and shared networks,\n" +
+			"and careful if the machines are live-migrated.",
 		Example: "  gausskit init --cluster orders m1=10.0.0.11 m2=10.0.0.12 m3=10.0.0.13\n  gausskit init --cluster test -c member.yaml --data-dir data",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := p.options.complete(cmd, p.env); err != nil {
@@ -45,6 +48,7 @@ func (p *program) initCommand() *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&o.Name, "name", "", "this host's `member` (default: the one with an address of this host)")
 	f.TextVar(&o.Engine, "engine", member.PostgreSQL, "`type` of database server: postgresql or opengauss")
+	f.StringVar(&o.Timing, "timing", "default", "timing `profile`: fast, default, balanced or careful")
 	f.IntVar(&o.Port, "port", 5432, "`port` of the database servers")
 	f.StringVar(&o.DataDir, "data-dir", member.DefaultDataDir, "the server's data `directory`")
 	f.StringVar(&o.Programs, "programs", "", "`directory` of the PostgreSQL binaries or the openGauss installation (default: detected)")

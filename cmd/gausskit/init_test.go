@@ -13,6 +13,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/member"
 )
 
@@ -54,6 +55,13 @@ func TestInitWritesAValidMemberFile(t *testing.T) {
 		c, err := member.Load(file)
 		if got, _ := c.Replication.Password.Read(); err != nil || got != password || len(c.Warnings()) > 0 || c.Settings.Durability.Quorum != quorum {
 			t.Errorf("%s: error %v, warnings %v, configuration %+v", file, err, c.Warnings(), c)
+		}
+	}
+	withoutStore(t, create+"slow.yaml --timing slow", exitUsage, "want fast, default, balanced or careful")
+	for profile, want := range map[string]ha.Settings{"fast": ha.Fast(), "default": {}, "balanced": ha.Balanced(), "careful": ha.Careful()} {
+		withoutStore(t, create+profile+".yaml --timing "+profile, exitDone, "member m1")
+		if c, err := member.Load(profile + ".yaml"); err != nil || c.Settings != want {
+			t.Errorf("settings with --timing %s = %+v, %v; want %+v", profile, c.Settings, err, want)
 		}
 	}
 	withoutStore(t, "dsn --local -c m1.yaml", exitDone, "host="+dir+"/lib/data.run port=5432 dbname=postgres user=postgres")

@@ -22,3 +22,18 @@ func TestStatusShowsExpectedOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestForecastText(t *testing.T) {
+	for want, f := range map[string]ha.FailoverForecast{
+		"no member would be promoted: the cluster is paused": {Obstacle: "the cluster is paused"},
+		"after a delay of 4 s for repeated failovers, and lose no acknowledged write; writes would stop for at most 90 s": {
+			Successor: "m2", Lossless: true, DelaySeconds: 4, HostLostSeconds: 80, ServerKilledSeconds: 90,
+		},
+		"could lose the latest writes (asynchronous, 1 KiB behind)": {Successor: "m2", LossReason: "asynchronous", Behind: ha.KiB, HostLostSeconds: 80},
+		"commits would then wait for another standby":               {Successor: "m2", Lossless: true},
+	} {
+		if got := forecastText(&f); !strings.Contains(got, want) {
+			t.Errorf("forecastText(%+v) = %q, want %q in it", f, got, want)
+		}
+	}
+}

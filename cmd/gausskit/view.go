@@ -95,6 +95,9 @@ func (p *program) writeDetails(w io.Writer, s *ha.ClusterStatus) {
 	if s.Term != 0 && s.Settings.Arbitration != ha.ArbitrationStorage && s.Source == nil {
 		say("writes", "%s", durability(s))
 	}
+	if f := s.Failover; f != nil {
+		say("failover", "%s", forecastText(f))
+	}
 	if o := s.ExpectedOutage; o != nil {
 		say("outage", "%s", outageText(o))
 	}
@@ -133,6 +136,26 @@ func (p *program) writeDetails(w io.Writer, s *ha.ClusterStatus) {
 			say("copying", "to %s: %s", m.Name, c)
 		}
 	}
+}
+
+// forecastText describes what would happen if the primary failed now.
+func forecastText(f *ha.FailoverForecast) string {
+	if f.Successor == "" {
+		return "no member would be promoted: " + f.Obstacle
+	}
+	text := string(f.Successor) + " would be promoted"
+	if f.DelaySeconds > 0 {
+		text += fmt.Sprintf(" after a delay of %.0f s for repeated failovers", f.DelaySeconds)
+	}
+	if f.Lossless {
+		text += ", and lose no acknowledged write"
+	} else {
+		text += fmt.Sprintf(", and could lose the latest writes (%s, %s behind)", f.LossReason, f.Behind)
+	}
+	if f.HostLostSeconds == 0 {
+		return text + "; commits would then wait for another standby"
+	}
+	return text + fmt.Sprintf("; writes would stop for at most %.0f s", max(f.HostLostSeconds, f.ServerKilledSeconds))
 }
 
 // outageText describes how long writes would stop if the primary failed now.

@@ -136,7 +136,7 @@ func (p *program) learn(l *live, keys ha.Keys, u dcs.Update) error {
 			l.events = append(l.events, event{now, "the store is available again"})
 		}
 		l.problem = nil
-		next := ha.StatusOf(p.options.cluster, c)
+		next := ha.StatusAt(p.options.cluster, c, time.Now())
 		next.Warnings = l.store
 		for _, text := range append(changes(l.status, &next), alarmChanges(l.status, &next)...) {
 			l.events = append(l.events, event{now, text})

@@ -90,7 +90,7 @@ func TestWatchMarksStaleData(t *testing.T) {
 	if shown := strings.Join(p.screenLines(&view, 100, 30), "\n"); !strings.Contains(shown, "so this view may be outdated: no leader") || !strings.Contains(shown, "primary m1") {
 		t.Errorf("screen without the store lacks the warning or the last known primary:\n%s", shown)
 	}
-	if n := len(view.events); n != 2 { // one event for the alarm and one for the store
+	if n := len(view.events); n != 3 { // two events for alarms and one for the store
 		t.Errorf("%d events: %v", n, view.events)
 	}
 	if err := p.learn(&view, ha.KeysOf("orders"), dcs.Update{Snapshot: records}); err != nil || view.problem != nil {

@@ -28,7 +28,7 @@ func checkSuspicion(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		return nil
 	}
 	set := c.Settings.WithDefaults()
-	silent, most := in.View.ObsBegan.Sub(m.Heard), set.SuspectAfter
+	silent, most := in.View.ObsBegan.Sub(m.Heard), set.SuspectAfter+allowedDelay(c, in.View.Wall)
 	if set.AskPrimary {
 		most += set.HangLimit
 	}
@@ -73,6 +73,23 @@ func checkSuspicion(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		return fmt.Errorf("V2: the standby still does not suspect that %s has failed after %v without a response", r.Holder, silent)
 	}
 	return nil
+}
+
+// allowedDelay returns how long the default failover limit may delay a suspicion.
+func allowedDelay(c *ha.Cluster, wall int64) time.Duration {
+	recent := 0
+	for _, f := range c.Failovers {
+		if f.Automatic && time.Duration(wall-f.Wall).Abs() < c.Settings.WithDefaults().FailoverWindow {
+			recent++
+		}
+	}
+	switch {
+	case c.Settings.FailoverLimit != 0, recent < ha.DefaultFailoverLimit:
+		return 0
+	case recent == ha.DefaultFailoverLimit:
+		return 4 * time.Second
+	}
+	return 8 * time.Second
 }
 
 // refusedFor returns how long ago the primary last rejected this standby, as of the standby's

@@ -110,7 +110,9 @@ func (o Options) withDefaults() Options {
 	if o.estimates && o.Settings.RestartLimit != ha.AtOnce {
 		o.Settings.RestartLimit = 0
 	}
+	limit := o.Settings.FailoverLimit
 	o.Settings = o.Settings.WithDefaults()
+	o.Settings.FailoverLimit = limit // a limit that is set is stricter than the default
 	return o
 }
 

@@ -175,13 +175,14 @@ type opsCircumstances struct {
 	automatic bool        // the previous term ended in a failure, and no operator requested or approved a successor
 	approve   bool
 	limit     int
+	strict    bool // the limit also applies to lossless failovers
 	window    time.Duration
 	down      []ha.MemberID
 }
 
 func opsOf(r *ha.Cluster) opsCircumstances {
 	old, set := &r.Reign, r.Settings.WithDefaults()
-	out := opsCircumstances{holder: old.Holder, approve: set.Approve, limit: set.FailoverLimit, window: set.FailoverWindow}
+	out := opsCircumstances{holder: old.Holder, approve: set.Approve, limit: set.FailoverLimit, strict: r.Settings.FailoverLimit != 0, window: set.FailoverWindow}
 	failed := !old.Released || old.Failed || old.Failure != ha.FailureNone
 	ordered := r.RequestRev != 0 || (old.Released && old.To != "")
 	out.automatic = old.Term != 0 && failed && !ordered && !(r.ApprovalRev != 0 && r.Approval.Term == old.Term+1)
@@ -224,7 +225,7 @@ func (j *judge) granted(r *ha.Cluster) {
 			n++
 		}
 	}
-	if g.limit > 0 && n >= g.limit && !j.ops.skewed {
+	if applies := g.strict || r.Reign.Loss.Kind != ha.LossSafe; applies && g.limit > 0 && n >= g.limit && !j.ops.skewed {
 		j.fail("flapping: %d automatic failovers within %v exceed the limit", n+1, g.window)
 	}
 	j.ops.failovers, j.ops.newest = append(j.ops.failovers, r.Reign.Wall), r.Grant.Term

@@ -119,6 +119,9 @@ func RandomOptions(seed uint64, members int) Options {
 	if d.oneIn(4) {
 		s.FailoverLimit, s.FailoverWindow = 1+d.below(3), d.between(2*time.Second, 40*time.Second)
 	}
+	if s.FailoverLimit == ha.DefaultFailoverLimit {
+		s.FailoverLimit = 0 // delays lossless failovers instead of refusing them
+	}
 	s.Approve = d.oneIn(12)
 	if !o.NoWatchdog && d.oneIn(3) {
 		o.Device, o.DeviceRequired = true, d.oneIn(2)

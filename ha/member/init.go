@@ -6,6 +6,7 @@ package member
 import (
 	"cmp"
 	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -17,6 +18,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/engine"
@@ -40,6 +42,9 @@ type InitOptions struct {
 	Programs string   // the value of server.programs; optional
 	Etcd     []string // the addresses of an external etcd; by default the members run the store
 	Prefix   string   // the value of store.prefix; optional
+	// Timing selects the timeouts: "fast", "balanced" or "careful"; see [ha.Fast], [ha.Balanced] and
+	// [ha.Careful]. With "" or "default", the file sets none.
+	Timing string
 }
 
 // Init writes a new member file, and returns its configuration. The secrets are in the directory
@@ -59,8 +64,12 @@ func Init(path string, o InitOptions) (Config, error) {
 	if err != nil {
 		return Config{}, &Problem{Text: err.Error()}
 	}
+	timing, err := timingLines(o.Timing)
+	if err != nil {
+		return Config{}, &Problem{Text: err.Error()}
+	}
 	secrets := filepath.Join(filepath.Dir(path), "secrets")
-	text := []byte(o.text(peers, self, secrets))
+	text := []byte(o.text(peers, self, secrets, timing))
 	c, err := Parse(path, text)
 	if err != nil {
 		for _, part := range parts(err) {
@@ -87,6 +96,24 @@ func Init(path string, o InitOptions) (Config, error) {
 		return Config{}, fmt.Errorf("member: init: %w", err)
 	}
 	return c, nil
+}
+
+// timingLines returns the settings of a timing profile as lines of YAML.
+func timingLines(name string) (lines []string, err error) {
+	profile, ok := map[string]ha.Settings{"": {}, "default": {}, "fast": ha.Fast(), "balanced": ha.Balanced(), "careful": ha.Careful()}[name]
+	if !ok {
+		return nil, fmt.Errorf("timing %q: want fast, default, balanced or careful", name)
+	}
+	var values map[string]string
+	text, err := json.Marshal(profile)
+	if err == nil {
+		err = json.Unmarshal(text, &values)
+	}
+	for key, value := range values {
+		lines = append(lines, key+": "+value)
+	}
+	slices.Sort(lines)
+	return lines, err
 }
 
 // members parses the list of members, and finds this host's member in it.
@@ -143,7 +170,7 @@ func scalars(values ...string) string {
 }
 
 // text returns the content of the member file.
-func (o *InitOptions) text(peers []control.Peer, self control.Peer, secrets string) string {
+func (o *InitOptions) text(peers []control.Peer, self control.Peer, secrets string, timing []string) string {
 	var b strings.Builder
 	add := func(wanted bool, format string, args ...any) {
 		if wanted {
@@ -178,8 +205,10 @@ func (o *InitOptions) text(peers []control.Peer, self control.Peer, secrets stri
 	add(o.Programs != "", "  programs: %s", scalars(o.Programs))
 	add(true, "http:\n  clients:    # the status page and the API ask for this token\n    - {name: admin, token: %s}", secret("admin-token"))
 	add(len(o.Members) == 0, "  listen: 127.0.0.1:8008")
+	add(len(peers) >= 3 || len(timing) > 0, "settings:    # once the cluster exists, change these with gausskit edit-config")
 	// With fewer than three members, commits would wait whenever one member is missing.
-	add(len(peers) >= 3, "settings:    # once the cluster exists, change these with gausskit edit-config\n  durability: {k: 1, quorum: true}")
+	add(len(peers) >= 3, "  durability: {k: 1, quorum: true}")
+	add(len(timing) > 0, "  # the timing profile %s\n  %s", o.Timing, strings.Join(timing, "\n  "))
 	add(true, "setup:    # applies only when the database is created\n  roles: [{name: app, password: %s}]", secret("app-password"))
 	add(!slices.Contains([]string{"", "postgres", "template0", "template1"}, database), "  databases: [{name: %s, owner: app}]", scalars(database))
 	return b.String()

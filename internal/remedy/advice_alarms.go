@@ -86,6 +86,11 @@ var alarmAdvice = append([]advice{ // read-only
 		do:       "Start or repair the standbys. Full durability returns when they have caught up.",
 	},
 	{
+		code:     "failover-limit",
+		messages: []string{"the next automatic failover would be refused: …"},
+		do:       "Find the cause of the failovers with `gausskit history`. Then run `gausskit resume`, which resets the count, or raise `failoverLimit`.",
+	},
+	{
 		code:     "auto-paused",
 		messages: []string{"automatic failover has paused itself: …"},
 		do:       "Find the cause of the failovers with `gausskit history`, then run `gausskit resume`.",

@@ -33,6 +33,7 @@ type Cluster struct {
 	Missing                    string // why no running member has the database, if so
 	ShadowPrimary, ShadowSplit string // the writable members under another HA tool
 
+	Forecast      Forecast
 	Degraded      *Degradation
 	Pause         *Pause
 	Group         *Group

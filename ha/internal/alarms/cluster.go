@@ -36,7 +36,7 @@ func (s *Cluster) Alarms() []Alarm {
 			m.alarms(&l, s)
 		}
 	}
-	s.candidateAlarm(&l)
+	s.forecastAlarms(&l)
 	return l.sorted()
 }
 

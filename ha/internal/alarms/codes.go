@@ -33,6 +33,7 @@ const (
 	ManagerSilent        Code = "manager-silent"
 	MemberProblem        Code = "member-problem"
 	MinorityMode         Code = "minority-mode"
+	FailoverLimit        Code = "failover-limit"
 	NoCandidate          Code = "no-failover-candidate"
 	NoCluster            Code = "no-cluster"
 	NoFailSafe           Code = "fail-safe-unavailable"
@@ -128,6 +129,7 @@ var kinds = [...]kind{ // read-only
 	{code: "crash-loop", severity: SeverityWarning},
 	{code: ServerDown, severity: SeverityWarning},
 	{code: NotStreaming, severity: SeverityWarning},
+	{code: FailoverLimit, severity: SeverityWarning},
 	{code: NoCandidate, severity: SeverityWarning},
 	{code: readiness.DetachBlocked, severity: SeverityWarning},
 	{code: readiness.PromotionBlocked, severity: SeverityWarning},

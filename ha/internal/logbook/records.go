@@ -20,6 +20,7 @@ type Records struct {
 	Promoted, Main, Quorum, Released, Exact bool
 	Timeline                                uint32
 	Start, Received, Last, End              wal.LSN
+	Reported                                wal.LSN // the holder's furthest known position
 
 	Predecessor string // the last primary before this term
 	LastPrimary string // the last primary, which may be the holder

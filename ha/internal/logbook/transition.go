@@ -116,9 +116,9 @@ func (t *transition) observers() string {
 
 func (t *transition) promotion() string {
 	me, r := t.member, &t.Records
-	former := r.Predecessor
+	former, reported := r.Predecessor, r.Last
 	if r.Term < t.Term { // the cached records are older than this member's term
-		former = r.LastPrimary
+		former, reported = r.LastPrimary, r.Reported
 	}
 	switch {
 	case t.From == chart.StateMainStandby:
@@ -130,7 +130,7 @@ func (t *transition) promotion() string {
 	case former == "":
 		return fmt.Sprintf("promoting %s as the first primary (term %d)", me, t.Term)
 	}
-	return fmt.Sprintf("promoting %s at %s to replace %s, %s behind its last reported position (term %d)", me, t.ElectedAt, former, t.ElectedAt.Behind(max(r.Last, r.End)), t.Term)
+	return fmt.Sprintf("promoting %s at %s to replace %s, %s behind its last reported position (term %d)", me, t.ElectedAt, former, t.ElectedAt.Behind(reported), t.Term)
 }
 
 // demotion explains why the manager is stopping a server that may be writable.

@@ -51,7 +51,7 @@ func (p *Plan) Resume(c *Cluster) {
 	switch {
 	case !c.Paused && len(c.Members) == 0:
 		p.refuse("the store has no cluster %q; if the store was emptied, repeat the command when the members have refilled it", c.Name)
-	case !c.Paused:
+	case !c.Paused && !c.AtFailoverLimit:
 		p.Refused = "the cluster is not paused"
 	}
 }

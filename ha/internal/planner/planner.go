@@ -43,6 +43,8 @@ type Order struct {
 
 // Cluster is what plans need to know about a cluster.
 type Cluster struct {
+	AtFailoverLimit bool // the latest failover reached the limit
+
 	Name, SystemID                     string
 	Restored                           bool   // the database was created from a backup
 	Locked                             bool   // a member holds the leader lock

@@ -328,9 +328,9 @@ func roleBugs() []Mutation { // long: a table
 		},
 		{
 			Name: "one automatic failover too many", Theme: ops, Breaks: []string{"flapping"},
-			Edits: []Edit{{"ha/candidacy.go",
-				"return !cd.set.Approve && (cd.set.FailoverLimit < 0 || n < cd.set.FailoverLimit || cd.c.Paused())",
-				"return !cd.set.Approve && (cd.set.FailoverLimit < 0 || n <= cd.set.FailoverLimit || cd.c.Paused())"}},
+			Edits: []Edit{{"ha/failover_limit.go",
+				"l.recent >= set.FailoverLimit;",
+				"l.recent > set.FailoverLimit;"}},
 		},
 		{
 			Name: "failovers not recorded", Theme: ops, Breaks: []string{"flapping"},
@@ -347,8 +347,8 @@ func roleBugs() []Mutation { // long: a table
 		{
 			Name: "failover without the required approval", Theme: ops, Breaks: []string{"approval"},
 			Edits: []Edit{{"ha/candidacy.go",
-				"return !cd.set.Approve && (cd.set.FailoverLimit < 0 || n < cd.set.FailoverLimit || cd.c.Paused())",
-				"return !(cd.set.Approve && cd.c.ApprovalRev != 0) && (cd.set.FailoverLimit < 0 || n < cd.set.FailoverLimit || cd.c.Paused())"}},
+				"return !cd.set.Approve && (!cd.failoverLimit().refuses(cd.election.Loss) || cd.c.Paused())",
+				"return !(cd.set.Approve && cd.c.ApprovalRev != 0) && (!cd.failoverLimit().refuses(cd.election.Loss) || cd.c.Paused())"}},
 		},
 		{
 			Name: "pause ended early", Theme: ops, Breaks: []string{"expiry"},
