@@ -311,6 +311,25 @@ func TestFailoverAfterUnconfirmedCommitsIsNotSafe(t *testing.T) {
 	}
 }
 
+// TestAsynchronousRoleCountsWhileItHasASession covers a role for bulk loads.
+func TestAsynchronousRoleCountsWhileItHasASession(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	c := newQuorumCluster(t, nil)
+	forecasts := func(reason ha.LossReason) func() bool {
+		return func() bool { f := c.status().Failover; return f != nil && f.Successor != "" && f.LossReason == reason }
+	}
+	c.primary.exec(c.ctx, t, "CREATE ROLE loader LOGIN", "ALTER ROLE loader SET synchronous_commit = off",
+		"ALTER ROLE gausskit SET synchronous_commit = off") // the standbys' sessions have this role
+	testkit.Await(t, 30*time.Second, "a forecast of unconfirmed commits", forecasts("unconfirmed-commits"))
+	c.primary.exec(c.ctx, t, "ALTER ROLE gausskit RESET synchronous_commit")
+	testkit.Await(t, 30*time.Second, "a lossless forecast", forecasts(""))
+	c.alarm("for role loader")
+	c.primary.cutOff()
+	if r := c.failedOver().Reign; r.Loss.Kind != ha.LossSafe {
+		t.Errorf("the failover is recorded as %v (%s), want safe", r.Loss, r.LossReason)
+	}
+}
+
 // TestWeakCommitParameterIsOverridden sets synchronous_commit to a level that does not wait for
 // standbys to flush. The engine must override it only while replication is synchronous.
 func TestWeakCommitParameterIsOverridden(t *testing.T) {

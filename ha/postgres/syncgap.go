@@ -104,7 +104,7 @@ func (e *Engine) checkSync(srv server, a *observationRow, all []receiver, o *ha.
 	var others []string
 	for _, r := range e.gap.persistent(a.asked, foreign) {
 		who := fmt.Sprintf("replication client %q (process %d, from %s)", r.name, r.connection, cmp.Or(r.address, "a Unix socket"))
-		if pgconf.IndexIn(o.Sync, r.name) >= 0 {
+		if r.mayConfirm(o.Sync) {
 			cause = who + " counts as a synchronous standby but is not that member"
 		} else {
 			others = append(others, who)
@@ -122,11 +122,20 @@ func (e *Engine) checkSync(srv server, a *observationRow, all []receiver, o *ha.
 		cause = fmt.Sprintf("synchronous_commit is %s (source: %s)", login.commit, login.source)
 	case cause == "" && login.overrides != "": // last, because it is often accepted and must not hide the others
 		cause = "synchronous_commit does not wait for standbys for " + login.overrides
+		if !login.inUse { // a role without a session is only a risk, and opens no gap
+			o.Warnings, cause = o.Warnings.With(ha.AlarmUnconfirmedCommits, engine.Unconfirmed+cause), ""
+		}
 	}
 	e.keepFiles(srv, a.loaded, a.sync != names.value || (weak && login.source == "configuration file"))
 	o.Receivers = receiversOf(members)
 	e.gap.Observe(a.asked, srv.pid, cause, o, e.log)
 	return members
+}
+
+// mayConfirm reports whether a sender can release commits. One that has not begun to stream cannot, such as the
+// sender that a member leaves behind if its host or network fails while it connects.
+func (r receiver) mayConfirm(set ha.SyncSet) bool {
+	return pgconf.IndexIn(set, r.name) >= 0 && (r.Streaming || r.Flushed != 0)
 }
 
 func validMembers(all []receiver) []receiver {

@@ -27,3 +27,12 @@ func TestSenderBetweenTimelinesIsNotForeign(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyASenderThatStreamedMayConfirm(t *testing.T) {
+	set := ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}
+	for state, want := range map[ha.Receiver]bool{{}: false, {Streaming: true}: true, {Flushed: 8}: true} {
+		if got := (receiver{Receiver: state, name: "m2"}).mayConfirm(set); got != want {
+			t.Errorf("mayConfirm of %+v = %t, want %t", state, got, want)
+		}
+	}
+}
