@@ -43,10 +43,11 @@ type forecast struct {
 	HostLostSeconds, ServerKilledSeconds, SwitchoverSeconds float64
 }
 
-// forecast returns the prediction. For a release that has none, it is the worst case in that release's manual.
+// forecast returns the prediction without its allowance for a stuck promotion, which no event causes and which
+// would hide other waits. For a release that predicts nothing, it is the worst case in that release's manual.
 func (s status) forecast() forecast {
-	if s.Failover != nil {
-		return *s.Failover
+	if f, stuck := s.Failover, s.Settings.PromoteLimit.Seconds(); f != nil {
+		return forecast{f.Successor, f.Lossless, f.HostLostSeconds - stuck, f.ServerKilledSeconds - stuck, f.SwitchoverSeconds - stuck}
 	}
 	bound, durability := s.Settings.Bound(), s.Settings.Durability
 	seconds := func(p ha.Phases) float64 { return (p.Detect + p.Decide + durability.Degrade).Seconds() }
