@@ -22,7 +22,7 @@ func knownLongConditions() map[string]int {
 		"ha/opengauss":                         11,
 		"ha/opengauss/conf":                    3,
 		"ha/opengauss/gausspgx":                3,
-		"ha/postgres":                          4,
+		"ha/postgres":                          3,
 		"ha/postgres/internal/pgconf":          2,
 		"ha/postgres/internal/pgdata":          1,
 		"internal/dsscall":                     1,
