@@ -100,3 +100,17 @@ func TestUnreadableAcceptancesStopNoManager(t *testing.T) {
 		t.Errorf("Decode() = %+v, %v, want no acceptance and no error", c, err)
 	}
 }
+
+func TestAcceptanceSurvivesTheLossOfTheStore(t *testing.T) {
+	inLab(t, func(l *lab) {
+		l.nodes[l.healthy(3, newSavedDisk().mount)].Warn(ha.AlarmDiskLow, "low")
+		l.accept(ha.AlarmDiskLow, "")
+		l.pass(time.Second)
+		l.deleteAllKeys()
+		l.pass(time.Second)
+		l.settled(3)
+		if s := l.status(); len(s.AcceptedAlarms()) != 1 {
+			t.Errorf("acceptances = %+v with the alarms %q, want disk-low still accepted", s.Accepted, s.Alarms())
+		}
+	})
+}

@@ -87,6 +87,9 @@ func (e *Engine) findOtherCollations(ctx context.Context, last collationMismatch
 
 // reportCollations reports a mismatch as the member's problem, unless the member has another one.
 func (e *Engine) reportCollations(srv server, o *ha.Observation) {
+	if o.ProblemCode == cause.ReplayDelayed {
+		return // such a standby is not promoted, and replays a repair only after its delay
+	}
 	if found := e.collations.Latest(srv.pid, e.tasks.run, e.findOtherCollations).String(); found != "" && o.Problem == "" {
 		o.Problem, o.ProblemCode = collationProblem(found), cause.Collation
 	}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
@@ -91,7 +92,7 @@ func TestBlockedReplay(t *testing.T) {
 	if o := standby.observe(ctx, t); o.Unfit != "" {
 		t.Errorf("resumed: %+v", o)
 	}
-	if o := late.observe(ctx, t); o.Unfit != "recovery_min_apply_delay is 1h" || !o.Streaming {
+	if o := late.observe(ctx, t); o.Unfit != "recovery_min_apply_delay is 1h" || o.ProblemCode != cause.ReplayDelayed || !o.Streaming {
 		t.Errorf("delayed: %+v", o)
 	}
 	// After a restart, the delayed standby first replays the WAL that it has received. The engine
