@@ -81,9 +81,7 @@ type commitMonitor struct {
 func (cm *commitMonitor) check() {
 	blocked, noPrimary := Warning{Code: AlarmWritesBlocked}, Warning{Code: AlarmNoPrimary}
 	if cm.state == StatePrimary || cm.state == StateLeading {
-		if cm.commitsBlocked() {
-			blocked = cm.blockedWarning()
-		}
+		blocked = cm.checkCommits()
 	} else {
 		*cm.CommitMemory = CommitMemory{FailingSince: cm.FailingSince, Replicated: cm.Replicated || cm.in.View.Obs.Streaming}
 		stepsDown := cm.state == StateDemoting && cm.c.Grant.Holder == cm.in.Self.Name && cm.c.FollowingRev == 0 && !cm.c.Pause.Stopped
@@ -145,13 +143,13 @@ func (cm *commitMonitor) lacksPrimary() bool {
 	return (c.GrantRev == 0 && cm.lock.leader() == nil) || !c.Reign.Promoted
 }
 
-// commitsBlocked reports whether this primary has been unable to commit for long enough to raise the alarm.
-func (cm *commitMonitor) commitsBlocked() bool {
+// checkCommits returns the warning for this primary. It has no text if the primary can commit.
+func (cm *commitMonitor) checkCommits() Warning {
 	v := &cm.in.View
 	o := &v.Obs
 	serving := v.ObsKnown && o.Writable
 	if !serving && v.ObsBegan < cm.since {
-		return false // the observation is from before the promotion
+		return Warning{Code: AlarmWritesBlocked} // the observation is from before the promotion
 	}
 	confirmed := o.Closed || o.WritesRefused != "" || v.Health.Unwritable != "" // the engine or a probe has confirmed the failure
 	track(&cm.FailingSince, !serving || confirmed || streamingStandbys(o) < o.Sync.K, v.ObsBegan)
@@ -177,7 +175,10 @@ func (cm *commitMonitor) commitsBlocked() bool {
 	// standbys have been missing. It therefore gives them no grace period to reconnect.
 	cm.Replicated = cm.Replicated || (serving && streamingStandbys(o) >= o.Sync.K)
 	immediate := serving && (confirmed || !cm.Replicated)
-	return lasted || immediate
+	if !lasted && !immediate {
+		return Warning{Code: AlarmWritesBlocked}
+	}
+	return cm.blockedWarning()
 }
 
 // observeInterval shortens the interval between observations of a primary, so that blocked commits

@@ -60,13 +60,14 @@ const failureShown = 15 * time.Second
 // expireProblem clears a problem that describes a past event. Otherwise it would last until the next
 // successful action, and a healthy member may need none for months.
 func (d *decider) expireProblem() {
-	o, since := &d.in.View.Obs, &d.warnings.RecoveredSince
+	o := &d.in.View.Obs
 	works := (d.state == StatePrimary && o.Writable) || (d.state == StateStandby && o.Streaming)
 	retries := !d.idle(LaneEngine) || !d.idle(LaneStop) || d.now < d.engine.retryAt
 	past := oneOf(d.problemCode, cause.ActionFailed, cause.UpstreamFailed, cause.StopFailed, cause.Hook, cause.Checkpointing)
-	track(since, past && works && !retries, d.now)
+	d.warnings.noteRecovered(past && works && !retries)
+	since := d.warnings.RecoveredSince
 	stopped := d.stopper.stopped || (d.server.fresh() && !o.Running)
-	if (d.problemCode == cause.StopFailed && stopped) || (*since != 0 && d.reached(since.Add(failureShown))) {
+	if (d.problemCode == cause.StopFailed && stopped) || (since != 0 && d.reached(since.Add(failureShown))) {
 		d.clearProblem()
 	}
 }

@@ -109,6 +109,9 @@ func (wr *warner) warnSince(w Warning, since Instant) {
 	wr.Own = wr.Own.Put(w)
 }
 
+// noteRecovered starts or clears the timer RecoveredSince.
+func (wr *warner) noteRecovered(recovered bool) { track(&wr.RecoveredSince, recovered, wr.now) }
+
 // merge combines the warnings raised by the engine, by the embedding program and by the
 // manager's own decisions.
 func (wr *warner) merge() {

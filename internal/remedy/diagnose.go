@@ -67,7 +67,7 @@ var causation = []struct { // read-only
 	{hostLost, sameMember, codes{"primary-without-lease"}},
 	{hostLost, anyMember, codes{"store-degraded", "fail-safe-unavailable", "majority-lost"}},
 	{outOfService, aStandby, codes{cause.AwaitsStandbys, "degraded", "no-failover-candidate", "wal-retention"}},
-	{codes{"probe-failed", "data-checking", cause.ServerUnfit, readiness.DetachBlocked, readiness.PromotionBlocked}, aStandby, codes{"no-failover-candidate"}},
+	{codes{"degraded", "failover-limit", "probe-failed", "data-checking", cause.ServerUnfit, readiness.DetachBlocked, readiness.PromotionBlocked}, aStandby, codes{"no-failover-candidate"}},
 	{slices.Concat(serverFails, codes{"disk-full", "no-new-connections", "probe-failed"}), thePrimary, codes{"writes-blocked"}},
 	{codes{"auto-paused", "long-pause", "store-recovery", "no-database", "majority-lost"}, anyMember, codes{"no-primary"}},
 	{codes{cause.OldPrimaryWrites, cause.TooFewPositions, cause.OutdatedStore, cause.NoCandidate, cause.OnlyCascade,

@@ -168,8 +168,8 @@ func decisions() []string { return []string{"Decide", "MakePlan"} }
 // asked lists the methods that are exempt from the rule that predicates have no side effects.
 func asked() []string {
 	return []string{
-		"round.reached",              // checking a deadline schedules a wake-up for it
-		"ClusterStatus.ActiveAlarms", // its helpers modify only a local list
+		"round.reached",               // checking a deadline schedules a wake-up for it
+		"ClusterStatus.WritesBlocked", // its helpers modify only a local list
 		// These are actions, as their names show, and are part of the API.
 		"Resource.Free", "Resource.Give", "Resource.Seal", "Resource.Transfer",
 	}
