@@ -40,8 +40,9 @@ func (e elector) mayHaveMoreWAL(m *Member) bool {
 		return true // its manager has not observed the server yet
 	}
 	deposedEarlier := s.Role == RolePrimary && m.Name != r.Holder && r.leftBehind(m)
-	failing := oneOf(s.ProblemCode, cause.ActionFailed, cause.UpstreamFailed) || m.warns(readiness.DetachBlocked)
-	return m.couldLead(e.c) && m.keptWAL() && !deposedEarlier && !failing
+	failing := (!s.Running && s.ProblemCode == cause.UpstreamFailed) || m.warns(readiness.DetachBlocked)
+	votes := m.mayVote(e.c) && m.keptWAL() && s.State != StateRebuilding // its probes may fail until the server has started
+	return votes && !deposedEarlier && !failing
 }
 
 // replacesHolder reports whether the last holder has stepped down in order to be replaced. Its server has

@@ -33,7 +33,9 @@ func TestElectionWaitsForStartingMember(t *testing.T) {
 		{name: "proven by a clean shutdown", records: records(3, m3, reign(func(r *ha.Reign) { r.Released, r.Exact, r.End = true, true, 0x5000 }))},
 		{name: "manager down", records: records(3, m3, member("m3", dead))},
 		{name: "never promoted", records: records(3, m3, of("m3", tagged))},
-		{name: "start has failed", records: records(3, m3, of("m3", func(s *ha.MemberStatus) { s.ProblemCode = cause.ActionFailed }))},
+		{name: "start has failed", records: records(3, m3, of("m3", func(s *ha.MemberStatus) { s.Running, s.ProblemCode = false, cause.UpstreamFailed }))},
+		{name: "second start", records: records(3, m3, of("m3", func(s *ha.MemberStatus) { s.ProblemCode = cause.UpstreamFailed })), waits: true},
+		{name: "a probe needs the server", records: records(3, m3, of("m3", func(s *ha.MemberStatus) { s.Health.Unfit = "refused" })), waits: true},
 		{name: "another member is requested", records: records(3, m3), request: ha.Request{Kind: ha.RequestFailover, To: "m2"}},
 	} {
 		e := ha.Elect(c.records, ha.Settings{}, nil, 30*time.Second, c.request, "m2")

@@ -5,7 +5,12 @@ package ha_test
 
 import (
 	"encoding/json"
+	"sync/atomic"
 	"testing"
+	"time"
+
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
 
 	"github.com/gausskit/gausskit/ha"
 )
@@ -56,4 +61,21 @@ func TestFormerPrimarySettlesAnUnknownLoss(t *testing.T) {
 			t.Errorf("%s: settled = %t, want %t", name, got, want)
 		}
 	}
+}
+
+func TestPromotionLogShowsTheMissingWAL(t *testing.T) {
+	inLab(t, func(l *lab) {
+		core, logs := observer.New(zap.InfoLevel)
+		var alter atomic.Pointer[func(*ha.Observation)]
+		old := l.healthy(3, func(c *ha.Config) { c.Engine, c.Logger = alteredEngine{l.engines[c.Name], &alter}, zap.New(core) })
+		ahead := func(o *ha.Observation) { o.LSN += 1024 }
+		alter.Store(&ahead)
+		l.pass(4 * time.Second)
+		l.crash(old)
+		alter.Store(nil)
+		l.newPrimary(old)
+		if logs.FilterMessageSnippet("1 KiB behind its last reported position").Len() != 1 {
+			l.Errorf("logged %v, want a promotion that is 1 KiB behind", logs.FilterMessageSnippet("promoting").All())
+		}
+	})
 }
