@@ -142,7 +142,7 @@ func checkSet(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	if !onRecord && !restart && (a.Sync.K > 0 || len(c.Rules) > 0) {
 		return fmt.Errorf("Q7: the synchronous set %v takes effect before it is recorded: %v", a.Sync, c.Rules)
 	}
-	if why := needless(c, a.Sync); a.Kind == ha.ActSetSync && why != "" {
+	if why := needless(c, a.Sync, &in.View.Obs); a.Kind == ha.ActSetSync && why != "" {
 		return fmt.Errorf("Q8: the synchronous set %v needlessly includes a member that %s", a.Sync, why)
 	}
 	loose := slices.ContainsFunc(c.Rules, func(r ha.SyncRule) bool { return r.K == 0 && r.Primary == in.Self.Name })
@@ -161,9 +161,11 @@ func observationIsCurrent(in *ha.Input, d *ha.Decision) bool {
 
 // needless checks whether a synchronous set includes an unsuitable member although enough other
 // members are running. It returns the reason (the member receives no WAL, lags, or cannot become
-// primary), or "" if there is no such member.
-func needless(c *ha.Cluster, set ha.SyncSet) string {
+// primary), or "" if there is no such member. A member that streams is needed until enough suitable members
+// have the WAL that it has reported, because commits would otherwise wait for them.
+func needless(c *ha.Cluster, set ha.SyncSet, o *ha.Observation) string {
 	dry, useless, able, why := 0, 0, 0, ""
+	var suitable []ha.MemberID
 	for _, name := range set.Members {
 		m := c.Member(name)
 		if m == nil || m.SessionRev == 0 {
@@ -180,7 +182,7 @@ func needless(c *ha.Cluster, set ha.SyncSet) string {
 			!succeeds(c, ha.Successor{Member: name, Claim: m.Session.Claim}):
 			useless, why = useless+1, "could not be the next primary"
 		default:
-			able++
+			able, suitable = able+1, append(suitable, name)
 		}
 	}
 	switch {
@@ -188,10 +190,27 @@ func needless(c *ha.Cluster, set ha.SyncSet) string {
 		return ""
 	case dry > 0 && useless+able >= set.K:
 		return "takes no log"
-	case useless > 0 && able >= set.K:
+	case useless > 0 && able >= set.K && !reliesOnUnsuitable(c, set, suitable, o):
 		return why
 	}
 	return ""
+}
+
+// reliesOnUnsuitable reports whether another streaming member of the set has reported WAL that fewer than K of
+// the suitable members have flushed.
+func reliesOnUnsuitable(c *ha.Cluster, set ha.SyncSet, suitable []ha.MemberID, o *ha.Observation) bool {
+	return slices.ContainsFunc(o.Receivers, func(other ha.Receiver) bool {
+		m, copies := c.Member(other.Member), 0
+		if m == nil || !other.Streaming || !set.Has(m.Name) || slices.Contains(suitable, m.Name) {
+			return false
+		}
+		for _, r := range o.Receivers {
+			if slices.Contains(suitable, r.Member) && r.Flushed >= min(m.Status.LSN, o.LSN) {
+				copies++
+			}
+		}
+		return copies < set.K
+	})
 }
 
 // busy reports whether a member's data is being replaced, or its node is shutting down.

@@ -61,7 +61,7 @@ var rules = [...]Rule{ // read-only
 	{"Q5", "in quorum mode, a candidate takes the leader lock from the primary only with enough votes from every synchronous set that may be in effect; the attempt fails if a vote is withdrawn"},
 	{"Q6", "while a manager relies on quorum mode, it does not disable that mode in the term record or weaken the synchronous set that it relies on"},
 	{"Q7", "a synchronous set is recorded in the store before it takes effect"},
-	{"Q8", "a synchronous set excludes members that are not streaming, lag, or could not become primary, as long as enough other members are available"},
+	{"Q8", "a synchronous set excludes members that are not streaming, lag, or could not become primary, as long as enough other members are available and have caught up"},
 
 	// Watchdog, probes, pings of the primary, and fencing.
 	{"W1", "a watchdog is armed or reset only if its timeout would end before the lease can expire"},
