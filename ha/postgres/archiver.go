@@ -7,7 +7,9 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync/atomic"
 	"syscall"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -21,6 +23,7 @@ type localArchiver struct {
 	programs *programs
 	procs    *processes
 	local    *localServer
+	retried  atomic.Pointer[time.Time] // when retry last woke the archiver
 }
 
 // Settings reads the archiving settings of the data directory. The server need not be running.
@@ -61,6 +64,18 @@ func (la *localArchiver) Wake(ctx context.Context) error {
 		return err
 	}
 	return postmaster.Signal(pid, syscall.SIGUSR1)
+}
+
+// retry wakes a failing archiver at intervals, so that it notices a repaired archive well before its next minute.
+func (la *localArchiver) retry() {
+	const interval = 10 * time.Second
+	if last := la.retried.Load(); last != nil && time.Since(*last) < interval {
+		return
+	}
+	la.retried.Store(new(time.Now()))
+	if pid := la.procs.auxiliary("archiver"); pid != 0 {
+		_ = postmaster.Signal(pid, syscall.SIGUSR1) // it may have exited
+	}
 }
 
 // LastFailed returns the name of the last file that the archiver could not archive.

@@ -128,6 +128,9 @@ func (e *Engine) readActivity(ctx context.Context, conn *pgx.Conn) (found engine
 	if found.NormalWAL = ha.Bytes(normal); archives {
 		found.ArchiveStatus = e.dir.Path("pg_wal/archive_status")
 	}
+	if archives && found.ArchiveFailing {
+		e.archiver.retry()
+	}
 	found.Connections, found.MaxConnections = clients, allowed
 	if clients >= allowed {
 		found.Warnings = found.Warnings.With(ha.AlarmConnectionsFull,

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -148,7 +149,13 @@ func (p *programs) dataMajor() int {
 
 // environment returns the environment of the server, its programs and its archive commands.
 func (p *programs) environment() []string {
-	return engine.Environment(p.bin().Dir, p.home, p.cfg.variables()...)
+	variables := p.cfg.variables()
+	if _, err := netip.ParseAddr(p.cfg.Host); err != nil {
+		// The members use host names. A WAL receiver ignores signals while it resolves one, and an election
+		// waits for its exit. By default that takes 10 seconds for each name server that does not respond.
+		variables = append([]string{"RES_OPTIONS=timeout:1"}, variables...)
+	}
+	return engine.Environment(p.bin().Dir, p.home, variables...)
 }
 
 // variables returns Config.Env as name=value.
