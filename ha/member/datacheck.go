@@ -24,7 +24,10 @@ type databaseConnector interface {
 func (m *Member) newDataChecker(store dcs.Store) *datacheck.Agent {
 	c := m.Config()
 	cfg := datacheck.Config{Cluster: c.Cluster, Member: c.Name, RunDir: c.runDir(), Store: store, Check: m.checkData, Logger: m.log.Logger}
-	cfg.Leaderless = func() bool { return m.node.Status().Primary == "" }
+	cfg.Leaderless = func() bool {
+		s := m.node.Status()
+		return s.Primary == "" || s.State == ha.StateElecting // in quorum mode, a term lasts until an election succeeds
+	}
 	if engine, ok := m.engine.(databaseConnector); ok {
 		cfg.Repeater = verify.Repeater{Connect: engine.ConnectDatabase}
 	}

@@ -150,7 +150,7 @@ func (a *Agent) replace(ctx context.Context, s dcs.Snapshot, key string, value *
 // standing. It retries after errors of the store, which the manager reports.
 func (a *Agent) publisher(primary func() ha.MemberID) step {
 	var accepted dcs.Revision
-	var leaderless time.Time // since when this member has been damaged in a cluster without a primary
+	var vacant vacancy
 	me := a.cfg.Member
 	return func(ctx context.Context, s dcs.Snapshot) bool {
 		verdict, submitted := s.Get(a.keys.verdict(me))
@@ -169,13 +169,8 @@ func (a *Agent) publisher(primary func() ha.MemberID) step {
 			records[me] = damage{Objects: objects}
 			err = a.replace(ctx, s, a.keys.damage(me), &damage{Objects: objects})
 		}
-		if objects == nil || a.cfg.Leaderless == nil || !a.cfg.Leaderless() {
-			leaderless = time.Time{}
-		} else if leaderless.IsZero() {
-			leaderless = time.Now()
-		}
 		if leader := primary(); leader != "" { // empty until the manager has read the store
-			needed := !leaderless.IsZero() && time.Since(leaderless) >= lastResortDelay
+			needed := vacant.observe(time.Now(), leader, a.cfg.Leaderless != nil && a.cfg.Leaderless()) >= lastResortDelay
 			a.setStanding(judge(me, leader, records), needed)
 		}
 		if submitted {

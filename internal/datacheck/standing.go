@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/excerpt"
@@ -55,6 +56,26 @@ func judge(me, primary ha.MemberID, records map[ha.MemberID]damage) standing {
 		}
 	}
 	return alone
+}
+
+// vacancy is a period in which the cluster has failed to replace a primary.
+type vacancy struct {
+	primary     ha.MemberID
+	first, last time.Time
+}
+
+// observe returns how long the period has lasted. It continues across the pause between two elections.
+func (v *vacancy) observe(now time.Time, primary ha.MemberID, leaderless bool) time.Duration {
+	const longestPause = 10 * time.Second
+	if primary != v.primary || now.Sub(v.last) > longestPause {
+		*v = vacancy{primary: primary}
+	}
+	if leaderless {
+		if v.last = now; v.first.IsZero() {
+			v.first = now
+		}
+	}
+	return v.last.Sub(v.first)
 }
 
 // failed returns the state of a member with the given findings. needed is true if the cluster has found no other primary.
