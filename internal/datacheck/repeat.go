@@ -43,11 +43,14 @@ const (
 
 // evidence also classifies the findings of older releases.
 func (f Finding) evidence() Evidence {
+	namesDataFile := strings.Contains(f.Cause, "base/") || strings.Contains(f.Cause, "pg_tblspc/") // and not a library
 	switch {
 	case f.Evidence != 0:
 		return f.Evidence
 	case f.Rebuildable:
 	case strings.Contains(f.Cause, frozen.DamageFromFuture):
+		return Fading
+	case strings.Contains(f.Cause, frozen.DamageThroughIndex) && namesDataFile: // REINDEX removes the trace of the lost rows
 		return Fading
 	case strings.HasSuffix(f.Cause, frozen.DamageMissingFile):
 		return Absent

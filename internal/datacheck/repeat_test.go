@@ -64,8 +64,10 @@ func TestMissingLibraryRaisesAnAlarmUntilItIsInstalled(t *testing.T) {
 
 func TestFindingsOfOlderReleasesAreTestedAgain(t *testing.T) {
 	for cause, want := range map[string]string{
-		"file base/5/16384 ends within a page, after 12288 bytes":                  "passed",
-		"a row in block 0 has transaction ID 900, but the server's next ID is 800": "failed unfit nosync",
+		"file base/5/16384 ends within a page, after 12288 bytes":                             "passed",
+		"i: cannot fetch rows through the index: could not read block 9 in file base/5/16384": "failed unfit nosync",
+		"i: cannot fetch rows through the index: could not access file $libdir/vector":        "passed",
+		"a row in block 0 has transaction ID 900, but the server's next ID is 800":            "failed unfit nosync",
 	} {
 		run(t, func(c *cluster) {
 			c.m2.stop()

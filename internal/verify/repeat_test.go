@@ -51,7 +51,9 @@ func TestRepeatedTestPassesOnlyAfterARepair(t *testing.T) {
 	wantDamage(t, found, "a", all)
 	for _, f := range found {
 		older := f.Record(false)
-		older.Files, older.Evidence = "", datacheck.Stable
+		if older.Files = ""; f.Part == "" { // the agent recognizes lost rows that an index has shown
+			older.Evidence = datacheck.Stable
+		}
 		records = append(records, f.Record(false), older)
 	}
 	want := func(when string, repaired func(datacheck.Finding) bool) {
