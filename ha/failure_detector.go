@@ -6,7 +6,7 @@ package ha
 import "time"
 
 // In quorum mode, the synchronous standbys, rather than the primary's lease, determine which member
-// is primary (docs/internals/safety.md#promise-election).
+// is primary (docs/internals/quorum-proof.md#promise-election).
 //
 // A standby that receives nothing from the primary reports that it suspects a failure (Suspect). An
 // election starts once the suspecting standbys could block commits under every synchronous set that

@@ -34,7 +34,7 @@ type Tags struct {
 
 	// Cascade makes the member a cascade standby: it streams from another standby, never
 	// confirms commits and does not vote in elections. It is promoted only if it is tagged
-	// promotable, or by a forced failover that names it. If its upstream fails, it chooses another.
+	// promotable, or by a forced failover that names it.
 	//
 	// See [ChooseParent].
 	Cascade bool `json:"cascade,omitempty"`

@@ -23,24 +23,23 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestManualListsEachSetting keeps the tables of docs/reference/cluster-settings.md in step with the code. Names and defaults
+// TestManualListsEachSetting keeps docs/reference/cluster-settings.md in step with the code. Names and defaults
 // come from the Settings type. Ranges and rules are found by calling Validate. The descriptions
 // come from the field comments.
 func TestManualListsEachSetting(t *testing.T) {
 	const page = "../docs/reference/cluster-settings.md"
 	comments := fieldComments(t)
 	fields := settingLeaves(reflect.TypeFor[ha.Settings](), "", nil)
-	var table strings.Builder
-	table.WriteString("| setting | default | allowed | meaning |\n|---|---|---|---|\n")
+	var list strings.Builder
 	for _, f := range fields {
 		said := comments[f.comment]
 		if said == "" {
 			t.Errorf("%s has no comment", f.name)
 		}
-		fmt.Fprintf(&table, "| `%s` | %s | %s | %s |\n", f.name, f.defaultText(), f.allowed(), said)
+		fmt.Fprintf(&list, "- `%s` (default %s; %s). %s\n", f.name, f.defaultText(), f.allowed(), said)
 	}
 	keys := yamlKeys(fields)
-	goldenBlock(t, page, "settings", keys(table.String()))
+	goldenBlock(t, page, "settings", keys(list.String()))
 	goldenBlock(t, page, "rules", keys("- "+strings.Join(settingRules(fields), "\n- ")+"\n"))
 	goldenBlock(t, page, "profiles", keys(profileTable()))
 

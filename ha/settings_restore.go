@@ -6,7 +6,7 @@ package ha
 import "time"
 
 // Restore makes an engine create the database of a new cluster from a backup, instead of creating
-// an empty one. It has no effect once the cluster has a database. See docs/operate/backup.md.
+// an empty one. It has no effect once the cluster has a database. See docs/operate/restore.md.
 //
 // If neither Time nor Name is set, recovery stops at the target that the program has written to the
 // restored configuration, or else at the end of the WAL archive.

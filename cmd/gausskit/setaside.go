@@ -20,7 +20,7 @@ func (p *program) setAsideCommand() *cobra.Command {
 		Short: "Move this stopped member's database and state aside, to restore a backup or start over",
 		Long: "Move this host's data directory, tablespaces, embedded store and saved state to new directories beside the old ones.\n" +
 			"The member then starts as on a new host. Nothing is deleted, and --undo brings the files back. The command refuses\n" +
-			"while the member runs. docs/operate/backup.md describes the restore in place.",
+			"while the member runs. docs/operate/point-in-time-recovery.md describes the restore in place.",
 		Example: "  gausskit set-aside --dry-run\n  gausskit set-aside\n  gausskit set-aside --undo 20260314-101500",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {

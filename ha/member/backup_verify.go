@@ -45,7 +45,7 @@ func (c *Config) scratchRestore() ha.Restore {
 	return r
 }
 
-const verifyRunMissing = "missing: set it to a command that copies the newest backup into its working directory, as shown in docs/operate/backup.md"
+const verifyRunMissing = "missing: set it to a command that copies the newest backup into its working directory, as shown in docs/operate/backup-tools.md"
 
 func (k *checker) backupVerify() {
 	v, r := &k.c.BackupVerify, k.c.scratchRestore()

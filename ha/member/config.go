@@ -258,9 +258,9 @@ type Server struct {
 	// OSUser is the operating system user that runs the server when the manager runs as root.
 	// Default postgres; omm with openGauss.
 	OSUser string `json:"osUser,omitempty" yaml:"osUser,omitempty"`
-	// Env is a set of environment variables for the server, its archive commands, and the programs that take, verify
-	// or restore backups. A value is a text, {file: PATH}, or {env: NAME} for a variable of the manager. A change
-	// needs a restart of the manager, and then of the server. Default: only HOME, PATH and LC_ALL are set.
+	// Env is a set of environment variables for the server, its archive commands, and the backup and
+	// restore programs. A value is a text, {file: PATH} or {env: NAME}. A change needs a restart of the
+	// manager, then of the server. Default: only HOME, PATH and LC_ALL are set.
 	Env map[string]Secret `json:"env,omitempty" yaml:"env,omitempty"`
 	// Programs is the directory with the PostgreSQL binaries, or the openGauss installation
 	// directory. Default: detected automatically, or $GAUSSHOME.
@@ -269,10 +269,9 @@ type Server struct {
 	// upgrade --to`. It replaces programs once the data has that version. PostgreSQL only. Default:
 	// detected automatically, unless programs is set.
 	UpgradePrograms string `json:"upgradePrograms,omitempty" yaml:"upgradePrograms,omitempty"`
-	// RunDir is the directory for files that must survive a replacement of the data directory: the
-	// server's log, its Unix socket, copies in progress and the manager's saved state. The directory
-	// must also survive a reboot, and is for this member alone: a copy deletes its subdirectories
-	// "copy" and "old". Default: dataDir with the suffix ".run".
+	// RunDir is the directory for the server's log, its Unix socket, copies in progress and the manager's
+	// saved state. It must survive a reboot, and is for this member alone: a copy deletes its
+	// subdirectories "copy" and "old". Default: dataDir with the suffix ".run".
 	RunDir string `json:"runDir,omitempty" yaml:"runDir,omitempty"`
 	// Superuser is the name of the database's superuser. PostgreSQL only. Default postgres.
 	Superuser string `json:"superuser,omitempty" yaml:"superuser,omitempty"`
@@ -283,22 +282,18 @@ type Server struct {
 	// cache, at most this much per second. Every member needs pg_prewarm in shared_preload_libraries.
 	// PostgreSQL only. Default: nothing is loaded.
 	PrewarmRate ha.Bytes `json:"prewarmRate,omitempty" yaml:"prewarmRate,omitempty"`
-	// Copy is the program that creates the data directory of a new member instead of pg_basebackup,
-	// such as [pgbackrest, restore]. It runs as the server's user. WAL newer than the backup is
-	// streamed from the primary or fetched by restore_command. If the program fails, pg_basebackup
-	// is used. A member that has this setting does not create a new database; see setup.create.
-	// PostgreSQL only. The program times out after 24 h by default.
+	// Copy is the program that fills a new member's data directory, such as [pgbackrest, restore]. If it
+	// fails, pg_basebackup is used. Such a member creates no new database; see setup.create. PostgreSQL
+	// only. It times out after 24 h by default.
 	Copy Program `json:"copy,omitzero" yaml:"copy,omitempty"`
 	// SavedWAL configures how a member saves WAL that a rewind or a new copy of the database would
 	// discard.
 	SavedWAL SavedWAL `json:"savedWal,omitzero" yaml:"savedWal,omitempty"`
 	// KeepStandby leaves a standby's server running when its manager exits. Default false.
 	KeepStandby bool `json:"keepStandby,omitempty" yaml:"keepStandby,omitempty"`
-	// WriteProbe is the action to take when a small test write, made every 5 s, keeps failing. The
-	// probe detects a full or hung disk, which read-only checks miss. If set to "handOver", a primary
-	// that cannot write for 10 s switches over, provided that another member can take its place. If
-	// set to "tell", the failure is only reported. A member that cannot write is not promoted. The
-	// probe does not apply to DCF or shared storage. Default handOver.
+	// WriteProbe is the action when a test write, made every 5 s, keeps failing. With "handOver", a
+	// primary switches over after 10 s if it can; "tell" only reports. Such a member is not promoted. Not
+	// for DCF or shared storage. Default handOver.
 	WriteProbe WriteProbe `json:"writeProbe,omitzero" yaml:"writeProbe,omitempty"`
 }
 
@@ -330,7 +325,7 @@ type SavedWAL struct {
 // Setup lists what to create in a new database before clients can connect. It has no effect on an
 // existing database, unless Reconcile is set.
 type Setup struct {
-	// Restore creates the database from a backup; see docs/operate/backup.md. The other keys in setup are then
+	// Restore creates the database from a backup; see docs/operate/restore.md. The other keys in setup are then
 	// ignored, except for those that reconcile applies.
 	Restore Restore `json:"restore,omitzero" yaml:"restore,omitempty"`
 	// Create lets a member create an empty database although it has server.copy, or gausskit

@@ -30,7 +30,7 @@ func (e *Engine) targetReached(ctx context.Context) error {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 		if value = strings.TrimSpace(value); value != "" && (name != otherTimeline || value != newestTimeline) {
-			return fmt.Errorf("%w: %s has %s = '%s' and %s: empty the directory and let gausskit restore the backup (setup.restore in docs/operate/backup.md), or start the server by hand with archiving and subscriptions off (pg_ctl start -o '-c archive_mode=off -c max_logical_replication_workers=0'), so that it affects neither the archive nor the subscriptions of the cluster that was backed up; wait until its recovery has ended (recovery_target_action = promote ends it), stop it, and try again",
+			return fmt.Errorf("%w: %s has %s = '%s' and %s: empty the directory and let gausskit restore the backup (setup.restore in docs/operate/restore.md), or start the server by hand with archiving and subscriptions off (pg_ctl start -o '-c archive_mode=off -c max_logical_replication_workers=0'), so that it affects neither the archive nor the subscriptions of the cluster that was backed up; wait until its recovery has ended (recovery_target_action = promote ends it), stop it, and try again",
 				ErrUnfinishedRestore, e.cfg.DataDir, name, value, signal)
 		}
 	}

@@ -44,8 +44,8 @@ var alarmAdvice = append([]advice{ // read-only
 		do: "Start the members that the alarm names, and check that the data volumes are mounted. If the primary was lost during a major " +
 			"upgrade, the standbys still have the old database: see [recover from a " +
 			"failure](../operate/upgrade-database.md#undo-an-upgrade-or-recover-from-a-failure). If no member has the data, or you are " +
-			"[restoring a backup in place](../operate/backup.md#restore-in-place), stop the managers and [delete the old cluster's " +
-			"records](store-recovery.md#start-over): with the embedded store, run `gausskit set-aside` on every host; with an external etcd, " +
+			"[restoring a backup in place](../operate/point-in-time-recovery.md), stop the managers and [delete the old cluster's " +
+			"records](../operate/start-over.md#start-over): with the embedded store, run `gausskit set-aside` on every host; with an external etcd, " +
 			"run `gausskit forget`.",
 	},
 	{
@@ -160,7 +160,7 @@ var alarmAdvice = append([]advice{ // read-only
 			"m5: this cascade standby does not stream from any member: …",
 		},
 		do: "Check the network, `replication.password` and `pg_hba.conf`. If the standby receives no WAL for longer than the setting " +
-			"`rejoinAfter`, its manager rewinds or copies the data by itself. A [cascade standby](../operate/replication.md#cascade-standbys) " +
+			"`rejoinAfter`, its manager rewinds or copies the data by itself. A [cascade standby](../operate/cascade.md) " +
 			"needs a healthy standby to stream from.",
 	},
 	{
@@ -244,7 +244,7 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code:     "logical-slots-at-risk",
 		messages: []string{},
-		do: "Turn on the [copying of slots](../operate/replication.md#logical-replication-and-permanent-slots), and check that the slot was " +
+		do: "Turn on the [copying of slots](../operate/logical-replication.md), and check that the slot was " +
 			"created with `failover = true` and that its subscriber is running. Drop slots that are no longer used. PostgreSQL 16 and earlier " +
 			"cannot copy slots, so accept the alarm there.",
 	},
@@ -252,7 +252,7 @@ var alarmAdvice = append([]advice{ // read-only
 		code:     "leftover-logical-slots",
 		messages: []string{},
 		do: "Set the subscribers up again on the primary, then run `SELECT pg_drop_replication_slot('NAME')` on the standby for each slot. " +
-			"Switching back to that member keeps the slots only [under some conditions](../operate/replication.md#postgresql-16-and-earlier).",
+			"Switching back to that member keeps the slots only [under some conditions](../operate/logical-replication.md#postgresql-16-and-earlier).",
 	},
 	{
 		code:     "parameters-not-applied",
@@ -303,7 +303,7 @@ var alarmAdvice = append([]advice{ // read-only
 		code:     "restore-skipped",
 		messages: []string{},
 		do: "To keep the cluster's current database, remove `setup.restore` and restart the managers. Otherwise, [restore into a new " +
-			"cluster](../operate/backup.md#restore-into-a-new-cluster).",
+			"cluster](../operate/restore.md).",
 	},
 	{
 		code: "archiving-differs",
@@ -320,7 +320,7 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code:     "archive-disabled",
 		messages: []string{},
-		do: "[Give the cluster its own archive](../operate/backup.md#give-the-new-cluster-its-own-archive). If the cluster is only a temporary " +
+		do: "[Give the cluster its own archive](../operate/restore.md#give-the-new-cluster-its-own-archive). If the cluster is only a temporary " +
 			"copy, remove the parameters that the alarm lists instead.",
 	},
 	{
@@ -402,7 +402,7 @@ var alarmAdvice = append([]advice{ // read-only
 			"Start the managers that the alarm names, with the same `store.endpoints`. If one is permanently lost, make sure that its server is " +
 			"not running and run `gausskit failover --force MEMBER`, which can lose writes. In a DCF group or on shared storage, run `gausskit " +
 			"remove MEMBER` instead. If the alarm names two histories, [compare them and export the rows that you " +
-			"need](store-recovery.md#hosts-are-restored-from-snapshots) before you choose. If the chosen member failed before its " +
+			"need](snapshots.md) before you choose. If the chosen member failed before its " +
 			"promotion, start it and repeat the command.",
 	},
 	{
@@ -431,13 +431,13 @@ var alarmAdvice = append([]advice{ // read-only
 		messages: []string{},
 		do: "Run `etcdctl compact REVISION` with the revision from `etcdctl endpoint status -w fields`, then `etcdctl defrag --cluster` and " +
 			"`etcdctl alarm disarm`. The managers recover without a restart. Then [turn on automatic " +
-			"compaction](../deploy/store.md#compaction-and-quota).",
+			"compaction](../deploy/etcd.md#compaction-and-quota).",
 	},
 	{
 		code:     "store-nearly-full",
 		messages: []string{},
 		do: "Run `etcdctl compact REVISION` with the revision from `etcdctl endpoint status -w fields`, then `etcdctl defrag --cluster`. [Turn " +
-			"on automatic compaction](../deploy/store.md#compaction-and-quota), or raise `--quota-backend-bytes`.",
+			"on automatic compaction](../deploy/etcd.md#compaction-and-quota), or raise `--quota-backend-bytes`.",
 	},
 	{
 		code:     "certificate-expiring",
@@ -484,7 +484,7 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code:     "superseded",
 		messages: []string{"superseded: south at … was promoted to replace this cluster"},
-		do: "Decide [which site's writes to keep](../operate/second-site.md#the-first-site-is-lost). `gausskit follow-cluster --force` makes " +
+		do: "Decide [which site's writes to keep](../operate/site-failover.md). `gausskit follow-cluster --force` makes " +
 			"this site a standby of the other site; `gausskit promote-cluster --force` keeps this site's writes and supersedes the other site.",
 	},
 	{

@@ -60,7 +60,7 @@ var memberProblems = []advice{ // read-only
 	},
 	{
 		messages: []string{"stops when its lease expires, because not all members have confirmed fail-safe mode: m3: …"},
-		do:       "Restore etcd or the named member; see [fail-safe mode](../start/modes.md#fail-safe-mode)",
+		do:       "Restore etcd or the named member; see [fail-safe mode](../start/fail-safe.md)",
 	},
 	{
 		messages: []string{"the server of m3 accepts writes on a later timeline: writes that this server still acknowledges may be lost"},

@@ -84,7 +84,7 @@ var reasons = []advice{ // read-only
 	{
 		reasons:  []ha.Reason{ha.ReasonChecking},
 		messages: []string{"its data is being checked"},
-		do:       "Wait for [the check](../operate/verify.md#the-check-after-an-operation), at most 30 seconds. A switchover waits by itself",
+		do:       "Wait for [the check](../operate/data-checks.md#the-check-after-an-operation), at most 30 seconds. A switchover waits by itself",
 	},
 	{
 		reasons:  []ha.Reason{ha.ReasonDowntime},
@@ -164,6 +164,6 @@ var reasons = []advice{ // read-only
 	{
 		reasons:  []ha.Reason{ha.ReasonUnlisted},
 		messages: []string{"the last primary has not named it as a successor"},
-		do:       "In [fail-safe mode](../start/modes.md#fail-safe-mode) or after an interrupted take-over, start the primary's manager or a member that joined earlier. Or make sure that the last primary's server is stopped, and run `gausskit failover --force`",
+		do:       "In [fail-safe mode](../start/fail-safe.md) or after an interrupted take-over, start the primary's manager or a member that joined earlier. Or make sure that the last primary's server is stopped, and run `gausskit failover --force`",
 	},
 }

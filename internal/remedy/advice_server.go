@@ -94,7 +94,7 @@ var holdCauses = []advice{ // read-only
 	{
 		causes:   []string{cause.HeldSourceDamaged},
 		messages: []string{"may have the only intact copy; …"},
-		do:       "Repair the primary, or switch over to an intact member. `gausskit reinit --force MEMBER` copies the damage; see [the check before a copy](../operate/verify.md#the-check-before-a-copy)",
+		do:       "Repair the primary, or switch over to an intact member. `gausskit reinit --force MEMBER` copies the damage; see [the check before a copy](../operate/data-checks.md#the-check-before-a-copy)",
 	},
 	{
 		causes:   []string{cause.HeldSourceReset},

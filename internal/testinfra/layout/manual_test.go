@@ -15,6 +15,7 @@ import (
 // The limits that keep the manual easy to survey.
 const (
 	maxPageWords   = 2200 // except in references
+	maxCellWords   = 40
 	maxReadmeBytes = 5000
 )
 
@@ -71,6 +72,19 @@ func TestManualStaysSmallAndIndexed(t *testing.T) {
 		}
 		if name != index && !listed[name] {
 			t.Errorf("%s does not link to %s, want every page in the index", index, name)
+		}
+	}
+}
+
+func TestManualTablesHoldShortFacts(t *testing.T) {
+	row := regexp.MustCompile(`(?m)^ *\|.*`)
+	for name, src := range loadManual(t).pages {
+		for _, line := range row.FindAllString(string(src), -1) {
+			for cell := range strings.SplitSeq(line, "|") {
+				if words := len(strings.Fields(cell)); words > maxCellWords {
+					t.Errorf("%s has a cell of %d words, want at most %d: move it out of the table:%s", name, words, maxCellWords, cell)
+				}
+			}
 		}
 	}
 }
