@@ -42,6 +42,8 @@ server:
     - hostssl orders app 10.0.0.0/8 scram-sha-256
     - hostssl all admins 10.1.0.0/16 scram-sha-256
   allowFromCluster: [archive_command]
+  env:
+    AWS_SECRET_ACCESS_KEY: {file: /etc/gausskit/s3-key}
   osUser: postgres
   programs: /usr/lib/postgresql/17/bin
   upgradePrograms: /usr/lib/postgresql/18/bin
