@@ -30,6 +30,8 @@ func (e elector) mayHaveMoreWAL(m *Member) bool {
 	switch {
 	case !m.Alive(), e.final(m), m.Down(), m.staysOut(e.c):
 		return false
+	case e.c.Paused() && e.c.RequestRev == 0: // only the last holder reports a position; see candidacy.pausedOut
+		return false
 	case s.Tags.NeverPromote, e.to != "" && e.to != m.Name:
 		return false
 	case m.Name == r.Holder && e.replacesHolder():
@@ -42,7 +44,7 @@ func (e elector) mayHaveMoreWAL(m *Member) bool {
 	deposedEarlier := s.Role == RolePrimary && m.Name != r.Holder && r.leftBehind(m)
 	failing := (!s.Running && s.ProblemCode == cause.UpstreamFailed) || m.warns(readiness.DetachBlocked)
 	votes := m.mayVote(e.c) && m.keptWAL() && s.State != StateRebuilding // its probes may fail until the server has started
-	return votes && !deposedEarlier && !failing
+	return votes && s.Data == DataPresent && !deposedEarlier && !failing
 }
 
 // replacesHolder reports whether the last holder has stepped down in order to be replaced. Its server has
