@@ -92,10 +92,7 @@ func (c *cluster) awaitReplication() {
 	c.Helper()
 	const receivers = `SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming' AND reply_time > $1 AND NOT pg_is_in_recovery()`
 	since := time.Now()
-	c.awaitStatus("all standbys to stream", c.Timeout, func(s status) error {
-		if err := c.replicates(s); err != nil {
-			return err
-		}
+	c.retry("all standbys to stream", c.Timeout, time.Second, func() error {
 		ctx, cancel := context.WithTimeout(c.Context(), 2*time.Second)
 		defer cancel()
 		session, err := testbed.Connect(ctx, c.login(c.primary()), nil)

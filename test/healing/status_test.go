@@ -18,8 +18,6 @@ import (
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
-const statusInterval = 700 * time.Millisecond
-
 // status holds the fields of "gausskit status -o json" that the oracle reads.
 type status struct {
 	Primary      string
@@ -65,16 +63,20 @@ func (c *cluster) status() (s status, err error) {
 
 func (c *cluster) awaitStatus(what string, timeout time.Duration, check func(status) error) (s status) {
 	c.Helper()
-	err := testkit.Retry(timeout, statusInterval, func() (err error) {
+	c.retry(what, timeout, 2*time.Second, func() (err error) {
 		if s, err = c.status(); err != nil {
 			return err
 		}
 		return check(s)
 	})
-	if err != nil {
+	return s
+}
+
+func (c *cluster) retry(what string, timeout, interval time.Duration, check func() error) {
+	c.Helper()
+	if err := testkit.Retry(timeout, interval, check); err != nil {
 		c.late("timed out after %v waiting for %s: %v", timeout, what, err)
 	}
-	return s
 }
 
 // late fails the test because something took too long.
@@ -112,7 +114,7 @@ func (c *cluster) healthy(s status) error {
 // forbidCriticalAlarms reports the first critical alarm until stop is called.
 func (c *cluster) forbidCriticalAlarms() (stop func()) {
 	return c.Go(func(ctx context.Context) {
-		for ; ctx.Err() == nil; testbed.Wait(ctx, statusInterval) {
+		for ; ctx.Err() == nil; testbed.Wait(ctx, 500*time.Millisecond) {
 			s, _ := c.status() // the store may be electing its leader
 			for _, a := range s.ActiveAlarms {
 				if a.Severity == "critical" {
