@@ -24,6 +24,7 @@ import (
 	"github.com/gausskit/gausskit/ha/client"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/ha/route"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
 	"github.com/gausskit/gausskit/internal/testinfra/routetest"
 )
@@ -303,6 +304,7 @@ func TestPoolsFollowTheRoles(t *testing.T) {
 }
 
 func TestPoolWaitsOutADeadPrimary(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	l := newLab(t)
 	l.primary.Kill()
 	db, name := l.open(client.Options{}), ""

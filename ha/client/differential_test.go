@@ -287,9 +287,10 @@ func allScenarios() (all []scenario) {
 // TestSameAsPlainTransaction runs each scenario with pgx.BeginTxFunc and with InTxOptions, and
 // compares what the function saw, the error, the rows and the session's settings.
 func TestSameAsPlainTransaction(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	l := newLab(t)
 	l.primary.SQL(differentialSchema)
-	for i, v := range []struct {
+	for _, v := range []struct {
 		level pgx.TxIsoLevel
 		mode  pgx.QueryExecMode
 	}{
@@ -301,9 +302,6 @@ func TestSameAsPlainTransaction(t *testing.T) {
 		{pgx.ReadCommitted, pgx.QueryExecModeCacheDescribe},
 	} {
 		t.Run(fmt.Sprint(v.level, ",", v.mode), func(t *testing.T) {
-			if i > 0 {
-				longtest.Skip(t, "repeats the scenarios with other options")
-			}
 			l := &lab{T: t, primary: l.primary, standby: l.standby, managers: l.managers, commits: l.commits}
 			for _, c := range allScenarios() {
 				c.opts.IsoLevel = v.level
@@ -348,6 +346,7 @@ func TestScenariosWithALostCommitResponse(t *testing.T) {
 
 // TestTableLockProtectsReads checks that InTx takes no snapshot before the function's LOCK TABLE.
 func TestTableLockProtectsReads(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	l, ctx := newLab(t), t.Context()
 	db := l.open(client.Options{MaxAttempts: 1})
 	holder, err := l.primary.Connect(ctx)
@@ -378,6 +377,7 @@ func TestTableLockProtectsReads(t *testing.T) {
 // TestTokenTableCreatedDuringLookup covers the first start of an application with several
 // instances: another session creates the table after the lookup has taken its snapshot.
 func TestTokenTableCreatedDuringLookup(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	l, ctx := newLab(t, "default_transaction_isolation = 'repeatable read'"), t.Context()
 	db := l.open(client.Options{MaxAttempts: 1}, func(cfg *pgxpool.Config) {
 		cfg.MaxConns, cfg.ConnConfig.DefaultQueryExecMode = 1, pgx.QueryExecModeExec

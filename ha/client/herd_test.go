@@ -80,6 +80,7 @@ func TestSwitchoverWithALargePool(t *testing.T) {
 }
 
 func TestFewConnectionsProbeADeadPrimary(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	const size, probes = 100, 120
 	l := newLab(t)
 	l.primary.Stop()

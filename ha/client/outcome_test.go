@@ -26,6 +26,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/client"
 	"github.com/gausskit/gausskit/ha/route"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
 	"github.com/gausskit/gausskit/internal/testinfra/routetest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
@@ -105,6 +106,7 @@ func TestFunctionThatCommitsIsNotRepeated(t *testing.T) {
 }
 
 func TestCopySourceIsNotReadTwice(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	l, ctx := newLab(t), t.Context()
 	db, rows := l.open(client.Options{}), [][]any{{1}, {2}, {3}}
 	outside, nested := pgx.CopyFromRows(rows), pgx.CopyFromRows(rows)
@@ -138,6 +140,7 @@ func TestCopySourceIsNotReadTwice(t *testing.T) {
 }
 
 func TestAttemptsAreLimitedAndReported(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	l, ctx := newLab(t), t.Context()
 	var retries []string
 	db := l.open(client.Options{MaxAttempts: 3, OnRetry: func(_ context.Context, attempt int, cause error) {
@@ -151,6 +154,7 @@ func TestAttemptsAreLimitedAndReported(t *testing.T) {
 }
 
 func TestReplacedTokenTable(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	l, ctx := newLab(t), t.Context()
 	db := l.open(client.Options{}, func(cfg *pgxpool.Config) { cfg.MaxConns = 1 })
 	const create = "CREATE TABLE gausskit_commits (token varchar(64) PRIMARY KEY, applied boolean NOT NULL, created timestamptz NOT NULL DEFAULT now())"
@@ -166,6 +170,7 @@ func TestReplacedTokenTable(t *testing.T) {
 }
 
 func TestMissingPrivilegeSuggestsAGrant(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	l, ctx := newLab(t), t.Context()
 	l.primary.SQL(`CREATE ROLE "second role" LOGIN PASSWORD 'x'`, "GRANT ALL ON t TO PUBLIC")
 	l.must(<-l.insert(ctx, l.open(client.Options{}), 1))
@@ -181,6 +186,7 @@ func TestMissingPrivilegeSuggestsAGrant(t *testing.T) {
 }
 
 func TestMisorderedManagersAreReported(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	l := newLab(t)
 	db := l.open(client.Options{Wait: time.Second, Managers: []string{l.managers[1].URL, l.managers[0].URL}})
 	testkit.Eventually(t, func() error {
@@ -195,6 +201,7 @@ func TestMisorderedManagersAreReported(t *testing.T) {
 }
 
 func TestStatementNamesTheChangeOfPrimary(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	l := newLab(t)
 	utf8 := func(cfg *pgxpool.Config) { cfg.ConnConfig.RuntimeParams["client_encoding"] = "UTF8" } // for simple queries
 	plainPgx := func(cfg *pgxpool.Config) {
@@ -311,6 +318,7 @@ func (c countingConn) Write(b []byte) (int, error) {
 }
 
 func TestTokenCostsNoRoundTripOrTransactionID(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	l, ctx := newLab(t, "autovacuum = off"), t.Context()
 	var writes atomic.Int32
 	db := l.open(client.Options{}, func(cfg *pgxpool.Config) {

@@ -115,6 +115,7 @@ func pausing(t *testing.T, o hatest.Options, pause time.Duration) ha.Term {
 // every fifth packet without a failover. As a control, it checks that the same pauses cause a
 // failover with the fast settings.
 func TestBalancedProfileToleratesStalls(t *testing.T) {
+	longtest.Skip(t, "simulates many seeds")
 	for _, quorum := range []bool{false, true} {
 		set := ha.Balanced()
 		set.Durability = ha.Durability{K: 1, Quorum: quorum}

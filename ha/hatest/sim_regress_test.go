@@ -10,6 +10,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/hatest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // brokenSeed is a random seed that exposed a rule violation in the past.
@@ -132,6 +133,7 @@ func brokenSeeds() []brokenSeed { // long: a table
 
 // TestSeedsThatBrokeARule reruns the seeds that once violated a rule.
 func TestSeedsThatBrokeARule(t *testing.T) {
+	longtest.Skip(t, "simulates many seeds")
 	for _, test := range brokenSeeds() {
 		o := hatest.RandomOptions(test.seed, 0)
 		if test.theme == hatest.ThemeOf(test.seed) || test.theme >= hatest.ThemeCascade || test.theme == hatest.ThemeTail || test.seed > 8e9 {

@@ -22,12 +22,14 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/member"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestReloadInterruptsNothing reloads the configuration repeatedly while all kinds of clients send
 // requests. Every request must get its response.
 func TestReloadInterruptsNothing(t *testing.T) {
+	longtest.Skip(t, "reloads 100 times beside eight busy clients")
 	cfg := newConfig(t)
 	cfg.HTTP.OpenRead = true
 	m, err := member.Start(t.Context(), cfg)

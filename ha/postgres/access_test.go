@@ -262,6 +262,7 @@ func TestPasswordsWithAnyCharacters(t *testing.T) {
 // TestGroupReadsAllFiles verifies that a database created with group access keeps that access on all
 // members.
 func TestGroupReadsAllFiles(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)

@@ -12,6 +12,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestFailedStartReportsTheCause verifies that a startup error includes the cause, regardless of
@@ -50,6 +51,7 @@ func TestFailedStartReportsTheCause(t *testing.T) {
 // TestFailedStartWaitsForTheLoggingCollector suspends the collector until the postmaster has exited,
 // as a busy machine can. The restore_command does that, and then fails in a way that ends recovery.
 func TestFailedStartWaitsForTheLoggingCollector(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -162,6 +164,7 @@ func TestReleasesWithKnownBugs(t *testing.T) {
 // TestArchiveIsNotPolledContinuously verifies that a waiting standby runs restore_command once per
 // interval.
 func TestArchiveIsNotPolledContinuously(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	for name, set := range map[string]func(*testing.T, *member){
 		"parameter": func(_ *testing.T, m *member) { m.cfg.Parameters["restore_command"] = "/bin/false" },

@@ -18,6 +18,7 @@ import (
 // accepting writes. The engine must report the server as running until its process exits. This must
 // hold after a manager restart, and whatever is now at the old path.
 func TestServerWhoseDirectoryMoved(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	for name, place := range map[string]func(*testing.T, string){
 		"nothing":   func(*testing.T, string) {},

@@ -296,6 +296,7 @@ func TestCopyKeepsASharedFileIfThereIsASecondInstance(t *testing.T) {
 }
 
 func TestUpgradeKeepsAnotherInstancesTablespaceFiles(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	for _, name := range []string{"same manager", "restarted manager"} {
 		t.Run(name, func(t *testing.T) {
 			p := newUpgradePair(t)

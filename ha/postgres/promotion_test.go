@@ -45,6 +45,7 @@ func heirOf(ctx context.Context, t testing.TB, parameters map[string]string) (ol
 // has started its new timeline. The placeholders for skipped timelines must not keep the server
 // from reading its own WAL, regardless of which manager wrote the placeholders.
 func TestInterruptedPromotionLeavesStartableData(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx := testContext(t)
 	old, heir := heirOf(ctx, t, nil)
 	must(t, heir.engine.Close())

@@ -95,6 +95,7 @@ func TestPrimaryThatRejectsItsManagerIsKept(t *testing.T) {
 // earlier observation does not prove that the standbys still follow it. They may have elected
 // another primary, and the old one would report itself as writable forever.
 func TestStandbysOfAnUnqueriedPrimaryAreSilent(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, primary, _ := newPair(t)
 	var before ha.Observation
 	eventually(ctx, t, func() bool {

@@ -29,6 +29,7 @@ func (m *member) restart(ctx context.Context, t testing.TB) {
 // TestStandbyLimitsAreRaisedForItsWAL covers the case in which an operator raises max_connections
 // on the primary but not in the standbys' files.
 func TestStandbyLimitsAreRaisedForItsWAL(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, primary, standby := newPair(t)
 	if o := standby.observe(ctx, t); o.Unfit != "" {
 		t.Errorf("a standby that is well: %q", o.Unfit)
@@ -72,6 +73,7 @@ func (m *member) has(ctx context.Context, t testing.TB, key string) {
 
 // TestBlockedReplay verifies that blocked replay is reported, whatever the cause.
 func TestBlockedReplay(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	if release() < 13 {
 		t.Skip("PostgreSQL 12 completes a replay delay even after the setting is removed")
@@ -148,6 +150,7 @@ func TestRejoinWaitsForTheReplay(t *testing.T) {
 // TestRemovedWALCausesACopy covers the case in which the upstream has removed the WAL that a
 // standby needs next.
 func TestRemovedWALCausesACopy(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	if release() < 13 {
 		t.Skip("max_slot_wal_keep_size needs PostgreSQL 13 or later")
@@ -368,6 +371,7 @@ func TestRemovedWALAfterARewind(t *testing.T) {
 // TestCopySurvivesAStalledDisk verifies that a base backup survives a stall. The upstream must
 // allow a longer timeout for the backup's WAL connection than for a standby.
 func TestCopySurvivesAStalledDisk(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -393,6 +397,7 @@ func TestCopySurvivesAStalledDisk(t *testing.T) {
 // TestDataDirectoryIsAMountPoint verifies that a database can be created next to an empty
 // lost+found, and that a non-empty lost+found is reported immediately.
 func TestDataDirectoryIsAMountPoint(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -442,6 +447,7 @@ func TestDirectoryWithOtherFiles(t *testing.T) {
 // TestIdleSlotsAreBounded covers servers without a setting that limits the WAL retained by a slot,
 // such as PostgreSQL 12.
 func TestIdleSlotsAreBounded(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -470,6 +476,7 @@ func TestIdleSlotsAreBounded(t *testing.T) {
 // TestStandbyCanCopyLogicalSlots checks that a standby can log in to a database, which it must do
 // in PostgreSQL 17 and later to synchronize logical slots.
 func TestStandbyCanCopyLogicalSlots(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	if release() < 14 {
 		t.Skip("servers before PostgreSQL 14 do not know all settings of release 17")

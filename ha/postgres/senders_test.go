@@ -21,6 +21,7 @@ import (
 // timeout, its WAL sender would wait forever. The standby receives all WAL, and the client's slot
 // keeps its position.
 func TestStopDoesNotWaitForAClientThatHangs(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)

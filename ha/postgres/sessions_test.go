@@ -106,6 +106,7 @@ func TestUserSettingsDoNotAffectTheEngine(t *testing.T) {
 // TestFullServerCountsAsResponsive covers the case in which superuser clients have taken all
 // connection slots.
 func TestFullServerCountsAsResponsive(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, primary, standby := newPair(t)
 	primary.replaceEngine() // a restarted manager has no session yet
 	for {

@@ -25,6 +25,7 @@ const elsewhereVar = "GAUSSKIT_TEST_ELSEWHERE"
 // volume at the path of the primary's tablespace, and an interrupted copy has left files there. The
 // test simulates that machine with a separate mount namespace.
 func TestInterruptedCopyWithATablespace(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	if part := os.Getenv(elsewhereVar); part != "" {
 		copyElsewhere(t, strings.Split(part, "\n"))
@@ -172,6 +173,7 @@ func TestServerDoesNotStartWithoutItsTablespace(t *testing.T) {
 }
 
 func TestServerDoesNotStartWithAnOutdatedTablespace(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	m, space := stoppedWithTablespace(ctx, t)
@@ -192,6 +194,7 @@ func TestServerDoesNotStartWithAnOutdatedTablespace(t *testing.T) {
 }
 
 func TestOutdatedWALDirectoryIsReported(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	m, _ := stoppedWithTablespace(ctx, t)
@@ -209,6 +212,7 @@ func TestOutdatedWALDirectoryIsReported(t *testing.T) {
 }
 
 func TestDataThatIsSetAsideKeepsItsTablespace(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	m, space := stoppedWithTablespace(ctx, t)
@@ -235,6 +239,7 @@ func TestTablespaceThatDisappearsUnderARunningServerIsReported(t *testing.T) {
 }
 
 func TestDataIsKeptWhileItsWALVolumeIsMissing(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)
 	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
