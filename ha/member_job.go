@@ -123,6 +123,9 @@ func (jb *memberJob) restart(me *Member) {
 		jb.Step = JobDone
 	case jb.Step == JobDone:
 		up := jb.server.responds() && (jb.state == StateStandby || o.Writable)
+		if catchesUp := o.Recovering || (o.Streaming && me.Status.Lags); up && (jb.UpSince == 0 || catchesUp) {
+			jb.UpSince = jb.now
+		}
 		if up && jb.publisher.showsRestart() && !jb.awaitsConfirming(me) {
 			jb.reply(me, AnswerDone, "")
 		}
@@ -164,9 +167,6 @@ func (jb *memberJob) awaitsConfirming(me *Member) bool {
 	keepsUp := o.Streaming && me.Status.Streaming && !me.Status.Lags && !me.Status.Dry
 	if keepsUp && (counted(jb.c.Rules, me.Name) || !syncMembersOf(jb.c, primary, k).has(me)) {
 		return false
-	}
-	if catchesUp := o.Recovering || (o.Streaming && me.Status.Lags); jb.UpSince == 0 || catchesUp {
-		jb.UpSince = jb.now
 	}
 	return !jb.reached(min(jb.UpSince.Add(jb.set.RejoinAfter/2), jb.Since.Add(me.Order.limit()/2)))
 }
