@@ -163,7 +163,7 @@
 //
 // # Archiving and restores
 //
-// A hung archive blocks neither replication nor a change of role. A standby waits two to five
+// A hung archive blocks neither replication nor a change of role. A standby waits three to eight
 // seconds for restore_command, and then skips the archive until it responds again.
 // A stop waits two seconds for archive_command and
 // leaves the remaining files to be archived later.

@@ -29,7 +29,7 @@ func (e *Engine) watchArchive() {
 		e.tasks.run(func(ctx context.Context) {
 			var calls restoreCalls
 			for wait.For(ctx, 200*time.Millisecond) {
-				e.limitRestore(&calls)
+				e.limitRestore(ctx, &calls)
 			}
 			if e.archive.Skipped() {
 				e.setSkipFile(false) // no manager may follow that would remove it
@@ -42,14 +42,16 @@ func (e *Engine) watchArchive() {
 type restoreCalls struct {
 	startup, shell int       // process IDs; 0 if there is none
 	since          time.Time // when the shell was first seen
+	probed         int       // the last shell during which the archive was probed
 	// timeouts counts the calls that timed out since the standby last streamed. Each doubles the timeout, because
 	// a slow archive may be the only source of the WAL.
 	timeouts int
 }
 
 // limitRestore cancels the current call of restore_command if it has timed out, or if the archive is skipped.
-func (e *Engine) limitRestore(c *restoreCalls) {
-	const maxDoublings = 10
+func (e *Engine) limitRestore(ctx context.Context, c *restoreCalls) {
+	// transferTimeout applies to an archive that responds. It expires before restoreMonitor restarts the server.
+	const probeAfter, transferTimeout, maxDoublings = time.Second, 8 * time.Second, 10
 	if !e.conf.MaySkipArchive() {
 		if c.startup != 0 && e.procs.postmaster() != 0 { // promoted
 			e.setSkipFile(false)
@@ -68,10 +70,17 @@ func (e *Engine) limitRestore(c *restoreCalls) {
 	if e.local.streaming.Load() || e.archive.Unreachable() {
 		c.timeouts = 0
 	}
-	if timeout := e.archive.CallTimeout() << c.timeouts; c.shell != 0 && time.Since(c.since) > timeout && !e.archive.Skipped() {
+	if timeout := transferTimeout << c.timeouts; c.shell != 0 && time.Since(c.since) > timeout && !e.archive.Skipped() {
 		e.log.Warn("restore_command timed out; continuing without the WAL archive until it responds", zap.Duration("timeout", timeout))
 		c.timeouts = min(c.timeouts+1, maxDoublings)
 		e.archive.Skip()
+	}
+	if c.shell != 0 && c.shell != c.probed && time.Since(c.since) > probeAfter<<c.timeouts && !e.archive.Skipped() {
+		c.probed = c.shell
+		if e.archive.SkipUnlessResponding(ctx); e.archive.Skipped() {
+			c.timeouts = min(c.timeouts+1, maxDoublings)
+		}
+		return // the shell may have exited meanwhile
 	}
 	skipped := e.archive.Skipped()
 	e.setSkipFile(skipped)

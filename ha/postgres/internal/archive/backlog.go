@@ -35,6 +35,9 @@ func (ar *Archive) Drain(ctx context.Context, a Settings, names []string, end ti
 			return err
 		}
 	}
+	if works && len(names) > 0 {
+		ar.SkipUnlessResponding(ctx)
+	}
 	for _, name := range names {
 		if works {
 			if err := ar.storeNow(ctx, a, name, filepath.Join("pg_wal", name), end); err != nil {

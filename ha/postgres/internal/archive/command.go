@@ -165,7 +165,7 @@ func (ar *Archive) storeNow(ctx context.Context, a Settings, name, path string, 
 	if time.Now().After(end) {
 		return context.DeadlineExceeded
 	}
-	ctx, cancel := context.WithTimeout(ctx, StoreTimeout)
+	ctx, cancel := context.WithTimeout(ctx, max(StoreTimeout, time.Until(end)))
 	defer cancel()
 	return ar.unlessSkipped(ctx, func() error { return ar.store(ctx, a, name, path) })
 }

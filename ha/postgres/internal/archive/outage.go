@@ -10,6 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"go.uber.org/zap"
+
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/readiness"
 	"github.com/gausskit/gausskit/internal/wait"
@@ -23,11 +25,14 @@ const (
 	probeTimeout  = 10 * time.Second
 	// minSkip lets a change of role finish even if the archive responds to probes, but not to other requests.
 	minSkip = 5 * time.Second
-	// The bounds of [Archive.CallTimeout].
+	// The bounds of callTimeout.
 	minCallTimeout, maxCallTimeout = 2 * time.Second, 5 * time.Second
-	// StoreTimeout is how long a change of role waits for one file to be archived.
+	// StoreTimeout is the least time that a change of role waits for one file to be archived.
 	StoreTimeout = 5 * time.Second
 )
+
+// unusedTimeline names a history file that no archive has.
+const unusedTimeline = 1<<31 - 1
 
 var errSkipped = errors.New("the WAL archive is skipped until it responds again")
 
@@ -60,8 +65,8 @@ func (ar *Archive) Unreachable() bool {
 	return ar.outage.unreachable
 }
 
-// CallTimeout returns how long a standby waits for restore_command. It is longer for a tool that is always slow.
-func (ar *Archive) CallTimeout() time.Duration {
+// callTimeout returns how long restore_command may take to report a missing file. It is longer for a tool that is always slow.
+func (ar *Archive) callTimeout() time.Duration {
 	ar.outage.Lock()
 	defer ar.outage.Unlock()
 	return min(minCallTimeout+2*ar.outage.fastest, maxCallTimeout)
@@ -80,10 +85,20 @@ func (ar *Archive) unlessSkipped(ctx context.Context, call func() error) error {
 	return err
 }
 
+// SkipUnlessResponding distinguishes an unreachable archive from a slow transfer, by asking for a file that does not exist.
+func (ar *Archive) SkipUnlessResponding(ctx context.Context) {
+	if ar.Skipped() {
+		return
+	}
+	if _, _, err := ar.fetchHistory(ctx, unusedTimeline, ar.callTimeout()); errors.Is(err, errNoResponse) && ctx.Err() == nil {
+		ar.log.Warn("continuing without the WAL archive until it responds", zap.Error(err))
+		ar.Skip()
+	}
+}
+
 // Probe checks periodically that restore_command returns, until ctx is done. The exit status is ignored, because
 // it does not distinguish a missing file from a failure.
 func (ar *Archive) Probe(ctx context.Context) {
-	const unusedTimeline = 1<<31 - 1
 	for began := (time.Time{}); wait.For(ctx, time.Second); {
 		if !ar.Skipped() && time.Since(began) < probeInterval {
 			continue

@@ -77,10 +77,24 @@ func Filtered(command string) string {
 	if command == "" {
 		return command
 	}
-	if command = unfiltered(command); fitsSubshell(command) {
-		command = subshellBegin + command + subshellEnd
+	const required = historyFilter + forkFilter + barFilter
+	command = unfiltered(command)
+	cancelable := CancelTrap + command
+	if fitsSubshell(command) {
+		cancelable = CancelTrap + subshellBegin + command + subshellEnd
 	}
-	return historyFilter + forkFilter + barFilter + skipFilter + CancelTrap + command
+	for _, wrapped := range []string{required + skipFilter + cancelable, required + cancelable} {
+		if fitsServer(wrapped) || !fitsServer(required+command) { // then the server is one without a limit
+			return wrapped
+		}
+	}
+	return required + command
+}
+
+// fitsServer reports whether older servers, which cut the expanded command at MAXPGPATH, would run all of it.
+func fitsServer(command string) bool {
+	const maxPath, longestValue = 1024, 24 // the name of a segment
+	return len(command)+strings.Count(command, "%")*(longestValue-len("%f")) < maxPath
 }
 
 // withFilter returns the text of a configuration file with its restore_command changed to skip
