@@ -4,6 +4,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -24,13 +25,14 @@ import (
 // primary. If that primary fails, a subscriber can be ahead of the WAL that survives. The old slot would accept its
 // position, and skip the changes of the next timeline up to there.
 
-// leftoverMarker is a file in the data directory of a standby with such slots.
-const leftoverMarker = "gausskit.leftover_slots"
+// leftoverMarker is a file in the data directory that lists the logical slots of a primary, and stays when the
+// server becomes a standby. Copies and rewinds skip it because of its prefix.
+const leftoverMarker = "pgsql_tmp.logical-slots.json"
 
 // leftovers is the content of leftoverMarker.
 type leftovers struct {
 	Names []string `json:"names"`
-	Since ha.LSN   `json:"since"` // where the timeline of the first other primary begins
+	Since ha.LSN   `json:"since"` // where the timeline of the first other primary begins; 0 until there is one
 }
 
 func (e *Engine) readLeftovers() (l leftovers, err error) {
@@ -41,20 +43,32 @@ func (e *Engine) readLeftovers() (l leftovers, err error) {
 	return l, err
 }
 
-// noteLeftoverSlots keeps leftoverMarker current. start is where the primary's timeline begins.
-func (e *Engine) noteLeftoverSlots(v *slotView, start ha.LSN) error {
-	names := v.leftoverSlots(e.programs.dataMajor(), start)
-	known, err := e.readLeftovers()
-	absent := errors.Is(err, fs.ErrNotExist)
-	switch {
-	case len(names) == 0 && !absent:
-		return atomicfile.Remove(e.dir.Path(leftoverMarker))
-	case slices.Equal(names, known.Names):
-		return nil
-	case absent:
-		known.Since = start
+// updated returns the record after a look at the slots. start is where the primary's timeline begins. A standby adds no
+// slot, and forgets those that have advanced, because a consumer or an extension then maintains them.
+func (l leftovers) updated(v *slotView, start ha.LSN) leftovers {
+	if !v.standby {
+		return leftovers{Names: v.names(func(s slot) bool { return s.Logical })}
 	}
-	text, err := json.Marshal(leftovers{names, known.Since})
+	since := cmp.Or(l.Since, start)
+	return leftovers{Since: since, Names: v.names(func(s slot) bool {
+		maintained := (s.Synced && v.syncs) || s.Confirmed > since
+		return s.Logical && slices.Contains(l.Names, s.Name) && !maintained
+	})}
+}
+
+// noteLeftoverSlots keeps leftoverMarker current.
+func (e *Engine) noteLeftoverSlots(v *slotView, start ha.LSN) error {
+	known, err := e.readLeftovers()
+	next := known.updated(v, start)
+	switch {
+	case len(next.Names) == 0 && errors.Is(err, fs.ErrNotExist):
+		return nil
+	case len(next.Names) == 0:
+		return atomicfile.Remove(e.dir.Path(leftoverMarker))
+	case slices.Equal(next.Names, known.Names) && next.Since == known.Since:
+		return nil
+	}
+	text, err := json.Marshal(next)
 	if err != nil {
 		return err
 	}
@@ -64,13 +78,13 @@ func (e *Engine) noteLeftoverSlots(v *slotView, start ha.LSN) error {
 // dropOvertakenSlots drops the leftover slots of a standby that is about to be promoted at a position, unless every
 // primary since has shut down cleanly. Their subscribers then report an error.
 func (e *Engine) dropOvertakenSlots(ctx context.Context, end ha.LSN) error {
-	known, err := e.readLeftovers() // an unreadable file covers all slots that are not synchronized
-	if errors.Is(err, fs.ErrNotExist) || e.onlyHandovers(ctx, known.Since, end) {
+	known, _ := e.readLeftovers() // without the record, no slot is known to be left over
+	if known.Since == 0 || e.onlyHandovers(ctx, known.Since, end) {
 		return nil
 	}
 	names, err := e.local.value(ctx, `SELECT coalesce(string_agg(slot_name || pg_drop_replication_slot(slot_name)::text, ', '), '')
 		FROM pg_get_replication_slots() s WHERE slot_type = 'logical' AND NOT active AND pg_is_in_recovery()
-		AND coalesce(slot_name = ANY ($1::text[]), to_jsonb(s)->>'synced' IS DISTINCT FROM 'true')`, known.Names)
+		AND slot_name = ANY ($1::text[]) AND confirmed_flush_lsn <= $2::text::pg_lsn`, known.Names, known.Since.String())
 	if err != nil {
 		return fmt.Errorf("cannot drop the leftover logical slots: %w", err)
 	}

@@ -134,6 +134,7 @@ func TestSlotSkipsNoChangeAfterASwitchBack(t *testing.T) {
 			f := logicalFamily(t, parameters...)
 			old, next := f.members["m-1"], f.members["m-2"]
 			old.exec(f.ctx, t, "CREATE TABLE feed (id int PRIMARY KEY)", "CREATE PUBLICATION feed FOR TABLE feed", "SELECT pg_create_logical_replication_slot('cdc', 'pgoutput')")
+			f.until("the plan names the slot", func() bool { return strings.Contains(f.switchoverRisk("m-2"), "cdc") })
 			f.switchOver("m-2")
 			f.streams("m-1", "m-2")
 			f.until("the alarm names the slot", func() bool { return strings.Contains(f.alarm("leftover-logical-slots"), "cdc") })
@@ -165,6 +166,7 @@ func TestFailoverDropsALeftoverSlot(t *testing.T) {
 	f := logicalFamily(t, "hot_standby_feedback")
 	old := f.members["m-1"]
 	old.exec(f.ctx, t, "SELECT pg_create_logical_replication_slot('cdc', 'pgoutput')")
+	f.until("the plan names the slot", func() bool { return strings.Contains(f.switchoverRisk("m-2"), "cdc") })
 	f.switchOver("m-2")
 	f.streams("m-1", "m-2")
 	f.streams("m-3", "m-2")
