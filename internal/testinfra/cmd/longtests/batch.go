@@ -31,8 +31,8 @@ type kind int
 
 const (
 	ordinary  kind = iota
-	computing      // runs in virtual time, and so at low priority beside the others
-	timed          // checks time bounds, and so runs first, with only a computing batch beside it
+	computing      // never waits, and so gets one worker from the start, beside the suites that do
+	timed          // checks time bounds, and so runs first and alone
 )
 
 func (s *suite) kind() kind {

@@ -35,6 +35,18 @@ func TestBatchesBeginWithTheLongestTest(t *testing.T) {
 	}
 }
 
+func TestRetriesAreDueBeforeTheTimeExpires(t *testing.T) {
+	queue := []batch{{expected: time.Hour}, {expected: 2 * time.Minute, isRetry: true}}
+	for left, want := range map[time.Duration]bool{drainTime + time.Minute: true, drainTime + 3*time.Minute: false} {
+		if got := retriesAreDue(queue, left); got != want {
+			t.Errorf("retriesAreDue with %v left = %v, want %v", left, got, want)
+		}
+	}
+	if retriesAreDue(queue[:1], 0) {
+		t.Error("retriesAreDue without a retry = true, want false")
+	}
+}
+
 func TestOnlySoakTestsTakeTurns(t *testing.T) {
 	all, err := findTests("../../../..")
 	if err != nil {

@@ -111,10 +111,6 @@ func (r *runner) execute(ctx context.Context, b batch, transcript *longtest.Tran
 	if err := cmd.Start(); err != nil {
 		return errors.Join(err, os.Remove(temp))
 	}
-	if b.kind() == computing {
-		// Lower the priority of the session too. The file is missing if the kernel does not group by session.
-		_ = os.WriteFile(fmt.Sprintf("/proc/%d/autogroup", cmd.Process.Pid), []byte("10"), 0)
-	}
 	if err = cmd.Wait(); errors.Is(err, exec.ErrWaitDelay) {
 		err = nil // the tests have passed, and a server still holds their output open
 	}
@@ -138,7 +134,7 @@ func (r *runner) arguments(b batch) []string {
 		args = append(args, fmt.Sprint("-seed=", r.seed))
 	}
 	if b.kind() == computing {
-		return append([]string{"nice"}, append(args, "-test.timeout=1h")...)
+		return append(args, "-test.timeout=0") // its duration depends on the load; -limit still applies
 	}
 	return append(args, fmt.Sprint("-test.timeout=", 10*time.Minute+3*b.expected))
 }

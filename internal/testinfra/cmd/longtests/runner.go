@@ -12,6 +12,9 @@ import (
 // loadInterval is the time that a new batch gets to show its load before the next one is added.
 const loadInterval = 3 * time.Second
 
+// drainTime is the time allowed for the running batches to end before a test runs alone.
+const drainTime = 5 * time.Minute
+
 // runner decides when each batch runs.
 type runner struct {
 	*options
@@ -25,8 +28,31 @@ func (r *runner) mayStart(ctx context.Context) bool {
 	return ctx.Err() == nil && time.Now().Before(r.lastStart)
 }
 
-// runAll runs the batches side by side, and then the tests that timed out, one at a time.
+// retriesAreDue reports whether the tests that timed out need the time that is left.
+func retriesAreDue(queue []batch, left time.Duration) bool {
+	pending, needed := false, drainTime
+	for _, b := range queue {
+		if b.isRetry {
+			pending, needed = true, needed+b.expected
+		}
+	}
+	return pending && left < needed
+}
+
+// runAll runs the batches side by side, and the tests that timed out one at a time.
 func (r *runner) runAll(ctx context.Context, queue []batch) {
+	for len(queue) > 0 && r.mayStart(ctx) {
+		if i := slices.IndexFunc(queue, func(b batch) bool { return b.isRetry }); i >= 0 {
+			next := r.runBatch(ctx, queue[i])
+			queue = slices.Replace(queue, i, i+1, next...)
+		} else {
+			queue = r.runTogether(ctx, queue)
+		}
+	}
+}
+
+// runTogether runs batches until only retries remain, or those are due. It returns the rest of the queue.
+func (r *runner) runTogether(ctx context.Context, queue []batch) []batch {
 	type ended struct {
 		kind kind
 		next []batch
@@ -35,7 +61,7 @@ func (r *runner) runAll(ctx context.Context, queue []batch) {
 	running, total := map[kind]int{}, 0
 	start := func(k kind) bool {
 		i := slices.IndexFunc(queue, func(b batch) bool { return !b.isRetry && b.kind() == k })
-		blocked := total >= max(r.workers, 1) || (k != computing && running[timed] > 0)
+		blocked := total >= max(r.workers, 1) || running[timed] > 0 || retriesAreDue(queue, time.Until(r.lastStart))
 		if i < 0 || blocked || !r.mayStart(ctx) {
 			return false
 		}
@@ -54,14 +80,11 @@ func (r *runner) runAll(ctx context.Context, queue []batch) {
 		if running[computing] == 0 {
 			start(computing)
 		}
-		if running[ordinary] < max(r.minWorkers, 1) && start(ordinary) {
-			continue
-		}
-		if total < r.minWorkers && running[ordinary]+running[timed] == 0 && start(computing) {
+		if total < max(r.minWorkers, 1) && (start(ordinary) || start(computing)) {
 			continue
 		}
 		if total == 0 {
-			break
+			return queue
 		}
 		select {
 		case e := <-done:
@@ -73,8 +96,5 @@ func (r *runner) runAll(ctx context.Context, queue []batch) {
 				start(ordinary)
 			}
 		}
-	}
-	for len(queue) > 0 && r.mayStart(ctx) {
-		queue = append(r.runBatch(ctx, queue[0]), queue[1:]...)
 	}
 }
