@@ -13,28 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// m5 streams from m2, but the manager of m2 is gone. m3 becomes the new parent, because it is in
-// the same zone as m5.
-func ExampleChooseParent() {
-	c := &ha.Cluster{
-		GrantRev: 1, Grant: ha.Grant{Holder: "m1", Term: 4}, Reign: ha.Reign{Holder: "m1", Term: 4, Promoted: true, Timeline: 5},
-	}
-	for i, name := range []ha.MemberID{"m1", "m2", "m3", "m4"} {
-		c.Members = append(c.Members, ha.Member{Name: name, Known: true, SessionRev: 2, Status: ha.MemberStatus{
-			State: ha.StateStandby, Data: ha.DataPresent, Running: true, Streaming: true, Upstream: "m1", Timeline: 5,
-			Tags: ha.Tags{Zone: []string{"a", "b", "b", "a"}[i]},
-		}})
-	}
-	c.Members[1].SessionRev = 0
-	choice := ha.ChooseParent(&ha.ParentInput{
-		Cluster: c, Settings: ha.Settings{}.WithDefaults(), Member: "m5", Tags: ha.Tags{Cascade: true, Zone: "b"}, Current: "m2",
-	})
-	fmt.Println(choice)
-	// Output: m3, best standby; m2: its manager is not running, or cannot reach the store
-}
-
 // Three members in one program. In production each runs in a program of its
-// own, with an engine from postgres.New and a store from etcd.Open.
+// own, with an engine from postgres.New and a store from etcd.Dial.
 func Example() {
 	ctx := context.Background()
 	store, servers := memory.New(), hatest.NewServers()
@@ -58,4 +38,24 @@ func Example() {
 	answer, err := admin.Switchover(ctx, "") // to the best standby
 	fmt.Println(answer.Code, err, "in term", answer.Term, answer.Primary != before.Primary)
 	// Output: done <nil> in term 2 true
+}
+
+// m5 streams from m2, but the manager of m2 is gone. m3 becomes the new parent, because it is in
+// the same zone as m5.
+func ExampleChooseParent() {
+	c := &ha.Cluster{
+		GrantRev: 1, Grant: ha.Grant{Holder: "m1", Term: 4}, Reign: ha.Reign{Holder: "m1", Term: 4, Promoted: true, Timeline: 5},
+	}
+	for i, name := range []ha.MemberID{"m1", "m2", "m3", "m4"} {
+		c.Members = append(c.Members, ha.Member{Name: name, Known: true, SessionRev: 2, Status: ha.MemberStatus{
+			State: ha.StateStandby, Data: ha.DataPresent, Running: true, Streaming: true, Upstream: "m1", Timeline: 5,
+			Tags: ha.Tags{Zone: []string{"a", "b", "b", "a"}[i]},
+		}})
+	}
+	c.Members[1].SessionRev = 0
+	choice := ha.ChooseParent(&ha.ParentInput{
+		Cluster: c, Settings: ha.Settings{}.WithDefaults(), Member: "m5", Tags: ha.Tags{Cascade: true, Zone: "b"}, Current: "m2",
+	})
+	fmt.Println(choice)
+	// Output: m3, best standby; m2: its manager is not running, or cannot reach the store
 }
