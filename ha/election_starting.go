@@ -40,6 +40,8 @@ func (e elector) mayHaveMoreWAL(m *Member) bool {
 		return false
 	case !m.statusIsCurrent(), s.State == StateStarting && s.Data == DataUnknown:
 		return true // its manager has not observed the server yet
+	case s.Unfit != "":
+		return false
 	}
 	deposedEarlier := s.Role == RolePrimary && m.Name != r.Holder && r.leftBehind(m)
 	failing := (!s.Running && s.ProblemCode == cause.UpstreamFailed) || m.warns(readiness.DetachBlocked)

@@ -33,6 +33,7 @@ func TestElectionWaitsForStartingMember(t *testing.T) {
 		{name: "proven by a clean shutdown", records: records(3, m3, reign(func(r *ha.Reign) { r.Released, r.Exact, r.End = true, true, 0x5000 }))},
 		{name: "paused", records: records(3, m3, paused)},
 		{name: "cannot be observed", records: records(3, m3, of("m3", func(s *ha.MemberStatus) { s.Data = ha.DataUnknown }))},
+		{name: "cannot win", records: records(3, m3, of("m3", func(s *ha.MemberStatus) { s.Unfit = "its data is damaged" }))},
 		{name: "manager down", records: records(3, m3, member("m3", dead))},
 		{name: "never promoted", records: records(3, m3, of("m3", tagged))},
 		{name: "start has failed", records: records(3, m3, of("m3", func(s *ha.MemberStatus) { s.Running, s.ProblemCode = false, cause.UpstreamFailed }))},

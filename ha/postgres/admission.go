@@ -27,7 +27,6 @@ type loginInfo struct {
 	pinned    bool   // replication was already synchronous, so synchronous_commit should wait for standbys
 	source    string // where the clients' synchronous_commit value was set
 	overrides string // roles and databases whose synchronous_commit does not wait for standbys
-	inUse     bool   // one of the overrides is for all roles, or for a role that has a session
 
 	subscriptions subscriptionInfo
 }
@@ -38,10 +37,7 @@ SELECT coalesce((SELECT oid FROM pg_roles WHERE rolname = $1), 0), setting, sour
       CASE WHEN s.setrole = 0 AND s.setdatabase = 0 THEN 'all roles' END), ', ' ORDER BY r.rolname, d.datname), '')
     FROM pg_db_role_setting s CROSS JOIN unnest(s.setconfig) c
       LEFT JOIN pg_roles r ON r.oid = s.setrole LEFT JOIN pg_database d ON d.oid = s.setdatabase
-    WHERE lower(split_part(c, '=', 1)) = 'synchronous_commit' AND lower(split_part(c, '=', 2)) <> ALL ($2)),
-  EXISTS (SELECT FROM pg_db_role_setting s CROSS JOIN unnest(s.setconfig) c
-    WHERE lower(split_part(c, '=', 1)) = 'synchronous_commit' AND lower(split_part(c, '=', 2)) <> ALL ($2)
-      AND (s.setrole = 0 OR EXISTS (SELECT FROM pg_stat_get_activity(NULL) a WHERE a.usesysid = s.setrole AND s.setdatabase IN (0, a.datid))))
+    WHERE lower(split_part(c, '=', 1)) = 'synchronous_commit' AND lower(split_part(c, '=', 2)) <> ALL ($2))
 FROM pg_settings WHERE name = 'synchronous_commit'`
 
 // checkAdmission detects a server that still answers on the engine's open session but accepts no
@@ -81,7 +77,7 @@ func (e *Engine) tryLogin(ctx context.Context, srv server, second bool) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	f := loginInfo{server: srv.pid, pinned: names != nil && names.value != ""}
-	if conn.QueryRow(ctx, loginQuery, e.cfg.Replication.User, pgconf.WaitingLevels()).Scan(&f.role, &f.commit, &f.source, &f.overrides, &f.inUse) != nil {
+	if conn.QueryRow(ctx, loginQuery, e.cfg.Replication.User, pgconf.WaitingLevels()).Scan(&f.role, &f.commit, &f.source, &f.overrides) != nil {
 		return nil
 	}
 	// This is a separate query, because DROP SUBSCRIPTION locks the catalog while it waits for the publisher.

@@ -311,22 +311,19 @@ func TestFailoverAfterUnconfirmedCommitsIsNotSafe(t *testing.T) {
 	}
 }
 
-// TestAsynchronousRoleCountsWhileItHasASession covers a role for bulk loads.
-func TestAsynchronousRoleCountsWhileItHasASession(t *testing.T) {
+// TestAsynchronousRoleIsTheReasonOfALoss covers a role for bulk loads, whose sessions may be too short to be seen.
+func TestAsynchronousRoleIsTheReasonOfALoss(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	c := newQuorumCluster(t, nil)
 	forecasts := func(reason ha.LossReason) func() bool {
 		return func() bool { f := c.status().Failover; return f != nil && f.Successor != "" && f.LossReason == reason }
 	}
-	c.primary.exec(c.ctx, t, "CREATE ROLE loader LOGIN", "ALTER ROLE loader SET synchronous_commit = off",
-		"ALTER ROLE gausskit SET synchronous_commit = off") // the standbys' sessions have this role
+	c.primary.exec(c.ctx, t, "CREATE ROLE loader LOGIN", "ALTER ROLE loader SET synchronous_commit = off")
 	testkit.Await(t, 30*time.Second, "a forecast of unconfirmed commits", forecasts("unconfirmed-commits"))
-	c.primary.exec(c.ctx, t, "ALTER ROLE gausskit RESET synchronous_commit")
-	testkit.Await(t, 30*time.Second, "a lossless forecast", forecasts(""))
 	c.alarm("for role loader")
 	c.primary.cutOff()
-	if r := c.failedOver().Reign; r.Loss.Kind != ha.LossSafe {
-		t.Errorf("the failover is recorded as %v (%s), want safe", r.Loss, r.LossReason)
+	if r := c.failedOver().Reign; r.LossReason != "unconfirmed-commits" {
+		t.Errorf("the failover is recorded as %v (%s), want the reason unconfirmed-commits", r.Loss, r.LossReason)
 	}
 }
 

@@ -122,9 +122,6 @@ func (e *Engine) checkSync(srv server, a *observationRow, all []receiver, o *ha.
 		cause = fmt.Sprintf("synchronous_commit is %s (source: %s)", login.commit, login.source)
 	case cause == "" && login.overrides != "": // last, because it is often accepted and must not hide the others
 		cause = "synchronous_commit does not wait for standbys for " + login.overrides
-		if !login.inUse { // a role without a session is only a risk, and opens no gap
-			o.Warnings, cause = o.Warnings.With(ha.AlarmUnconfirmedCommits, engine.Unconfirmed+cause), ""
-		}
 	}
 	e.keepFiles(srv, a.loaded, a.sync != names.value || (weak && login.source == "configuration file"))
 	o.Receivers = receiversOf(members)

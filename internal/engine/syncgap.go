@@ -19,9 +19,6 @@ import (
 // off.
 const FsyncOff = "fsync is off: a power loss can destroy commits that this server has confirmed"
 
-// Unconfirmed precedes the cause in the text of ha.AlarmUnconfirmedCommits.
-const Unconfirmed = "acknowledged commits may be missing on the synchronous standbys: "
-
 // SyncGap tracks a gap in synchronous replication: a period in which the primary acknowledged
 // commits without waiting for its synchronous standbys. The gap stays open until the standbys have
 // flushed those commits.
@@ -84,7 +81,7 @@ func (g *SyncGap) Observe(now time.Time, server int, cause string, o *ha.Observa
 	if g.cause != "" {
 		o.Unconfirmed = true
 		o.Warnings = o.Warnings.Put(ha.Warning{Code: ha.AlarmUnconfirmedCommits, Since: g.from,
-			Text: Unconfirmed + g.cause})
+			Text: "acknowledged commits may be missing on the synchronous standbys: " + g.cause})
 	} else if g.summary != "" && now.Sub(g.closed) < gapShown {
 		o.Warnings = o.Warnings.With(ha.AlarmSyncRestored, g.summary)
 	}
