@@ -6,6 +6,7 @@ package member
 import (
 	"context"
 	"fmt"
+	"slices"
 	"syscall"
 	"time"
 
@@ -18,6 +19,9 @@ import (
 // The pauses between rehearsals. The shorter one follows a failure.
 const rehearsalInterval, rehearsalRetry = 10 * time.Second, 5 * time.Second
 
+// peerPoll is the interval at which the cached records are checked for a new peer.
+const peerPoll = 500 * time.Millisecond
+
 // rehearser is an engine that can try the steps of a failover.
 type rehearser interface {
 	Rehearse(ctx context.Context, peers []ha.Upstream) ha.Warnings
@@ -27,26 +31,41 @@ type rehearser interface {
 // A single failure is normal while a peer restarts.
 func (m *Member) rehearseFailovers() {
 	var previous ha.Warnings
-	for pause := rehearsalRetry; wait.For(m.life, pause); {
-		found := m.rehearse()
+	var tried []ha.Upstream
+	for due := time.Now().Add(rehearsalRetry); wait.For(m.life, peerPoll); {
+		peers := m.rehearsalPeers()
+		// A new peer is tried at once, so that its address is known if the name service fails.
+		hasNew := slices.ContainsFunc(peers, func(p ha.Upstream) bool { return !slices.Contains(tried, p) })
+		if early := hasNew && previous.IsZero(); !early && time.Now().Before(due) {
+			continue
+		}
+		found := m.rehearse(peers)
 		for _, w := range previous.List() {
 			again, _ := found.Get(w.Code) // an empty text clears the warning
 			m.node.Warn(w.Code, again.Text)
 		}
-		if previous, pause = found, rehearsalRetry; found.IsZero() {
-			pause = rehearsalInterval
+		if previous, tried, due = found, peers, time.Now().Add(rehearsalRetry); found.IsZero() {
+			due = time.Now().Add(rehearsalInterval)
 		}
 	}
 }
 
-func (m *Member) rehearse() (found ha.Warnings) {
+// rehearsalPeers returns nil until this member is a primary or a standby.
+func (m *Member) rehearsalPeers() []ha.Upstream {
+	if role := roleOf(m.node.Status().State); role != "primary" && role != "standby" {
+		return nil
+	}
+	status, _ := m.node.Cluster() // without it, only this host is checked
+	return possibleUpstreams(m.Config().Name, status.Members)
+}
+
+func (m *Member) rehearse(peers []ha.Upstream) (found ha.Warnings) {
 	c, role := m.Config(), roleOf(m.node.Status().State)
 	if !m.inCharge() {
 		return found
 	}
 	if e, ok := m.engine.(rehearser); ok && (role == "primary" || role == "standby") {
-		status, _ := m.node.Cluster() // without it, only this host is checked
-		found = e.Rehearse(m.life, possibleUpstreams(c.Name, status.Members))
+		found = e.Rehearse(m.life, peers)
 	}
 	found = engine.AddFailures(found, readiness.HookUnusable,
 		c.Hooks.Switchover.check("hooks.switchover"), c.Hooks.Changed.check("hooks.changed"), c.Hooks.Writes.check("hooks.writes"))

@@ -34,18 +34,25 @@ import (
 func (e *Engine) Rehearse(ctx context.Context, peers []ha.Upstream) (found ha.Warnings) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
+	var remote sync.WaitGroup
+	defer remote.Wait()
+	hosts := slices.DeleteFunc(e.cfg.listenHosts(), func(host string) bool { return host == "*" })
+	for _, peer := range peers {
+		if host, _, err := splitAddress(peer.Address); err == nil {
+			hosts = append(hosts, host)
+		}
+	}
+	for _, host := range hosts {
+		remote.Go(func() { _, _ = e.peers.hosts.Lookup(ctx, host) }) // only fills the cache; the logins report a failure
+	}
 	srv, err := e.procs.running()
 	if err != nil || srv.file.Status != pgdata.StatusReady || e.IsUnmanaged() {
 		return found
 	}
 	runDir := engine.CheckRunDir(e.cfg.RunDir, e.dir.Owner)
-	var remote sync.WaitGroup
 	logins := make([]error, len(peers))
 	for i, peer := range peers {
 		remote.Go(func() { logins[i] = e.peers.rehearse(ctx, peer) })
-	}
-	for _, host := range slices.DeleteFunc(e.cfg.listenHosts(), func(host string) bool { return host == "*" }) {
-		remote.Go(func() { _, _ = e.peers.hosts.Lookup(ctx, host) }) // for listenAddresses; the peers report a failure
 	}
 	blocked := ha.AlarmCode(readiness.DetachBlocked)
 	if role, err := e.dir.LastRole(); err == nil && role == ha.RolePrimary {
