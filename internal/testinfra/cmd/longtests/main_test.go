@@ -47,6 +47,16 @@ func TestRetriesAreDueBeforeTheTimeExpires(t *testing.T) {
 	}
 }
 
+func TestShortTestsGoFirstIfTimeIsShort(t *testing.T) {
+	s := &suite{dir: "a"}
+	queue := []batch{{suite: s, expected: 5 * time.Minute}, {suite: s, expected: time.Minute}, {suite: s, isRetry: true}}
+	for capacity, want := range map[time.Duration]int{6 * time.Minute: 0, 5 * time.Minute: 1} {
+		if got := nextBatch(queue, ordinary, capacity); got != want {
+			t.Errorf("nextBatch with a capacity of %v = %d, want %d", capacity, got, want)
+		}
+	}
+}
+
 func TestOnlySoakTestsTakeTurns(t *testing.T) {
 	all, err := findTests("../../../..")
 	if err != nil {
