@@ -371,6 +371,11 @@ func (c *session) putRole(st sql.PutRole) (string, []table.Op, error) {
 	if st.Replication != nil {
 		role.Replicates = *st.Replication
 	}
+	if st.OldPassword != nil {
+		if v, err := parseVerifier(role.Password); err != nil || !v.isOf(*st.OldPassword) {
+			return "", nil, sql.Errorf("28P01", "The old password is invalid.")
+		}
+	}
 	if st.Password != nil {
 		if len(*st.Password) < 8 {
 			return "", nil, sql.Errorf("28P01", "Password must contain at least 8 characters.")

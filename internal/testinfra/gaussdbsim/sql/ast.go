@@ -158,6 +158,7 @@ type (
 		Alter       bool
 		Options     map[string]bool // LOGIN, INHERIT, CREATEDB and CREATEROLE, in lower case
 		Grant       string          // a role that this one becomes a member of
+		OldPassword *string         // from REPLACE
 	}
 	// CreateDatabase creates a database.
 	CreateDatabase struct{ Name, Owner string }

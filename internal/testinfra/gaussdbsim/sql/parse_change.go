@@ -357,6 +357,13 @@ func (p *parser) role(alter bool) (Stmt, error) {
 			}
 			v := p.next().text
 			s.Password = &v
+			if p.kw("replace") {
+				if p.peek().kind != text {
+					return nil, p.syntax()
+				}
+				old := p.next().text
+				s.OldPassword = &old
+			}
 		case p.kw("sysadmin"):
 			s.SysAdmin = &yes
 		case p.kw("nosysadmin"):
