@@ -26,6 +26,7 @@ import (
 	"github.com/gausskit/gausskit/internal/monotime"
 	"github.com/gausskit/gausskit/internal/postmaster"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 var _ ha.Watchdog = (*guard.Guard)(nil)
@@ -239,9 +240,7 @@ func TestDelayedGuardStillStopsTheServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	pid := guardOf(t, s.dir)
-	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
-		t.Fatal(err)
-	}
+	testkit.Freeze(t, pid)
 	fed := make(chan error, 1)
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 10*span)
