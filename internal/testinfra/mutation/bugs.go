@@ -94,7 +94,7 @@ func roleBugs() []Mutation { // long: a table
 				"observedSinceVacancy := true"}},
 		},
 		{
-			Name: "former synchronous set forgotten too early", Play: "Q4-promise-does-not-outlive-degraded-mode", Breaks: []string{"durability"},
+			Name: "former synchronous set forgotten too early", First: 17, Theme: int(hatest.ThemeCascade), Mode: "quorum", Breaks: []string{"durability", "verdict"},
 			Edits: []Edit{{"ha/sync_keeper.go",
 				"if covered(o.Sync, o.Receivers, sk.changeLSN) {",
 				"if true {"}},
@@ -106,7 +106,7 @@ func roleBugs() []Mutation { // long: a table
 				"pr.syncSet.commitRules(wide[len(wide)-1:])"}},
 		},
 		{
-			Name: "lag limit ignored", First: 161, Theme: hand, Breaks: []string{"asynchronous loss"},
+			Name: "lag limit ignored", First: 474, Theme: hand, Breaks: []string{"asynchronous loss"},
 			Edits: []Edit{{"ha/election.go",
 				"asynchronous(e.c.Rules) && (behind > e.set.MaxLag || ",
 				"asynchronous(e.c.Rules) && ("}},

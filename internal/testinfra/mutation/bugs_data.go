@@ -45,7 +45,7 @@ func dataBugs() []Mutation {
 			Edits: []Edit{{"ha/election.go", "last == nil || !e.final(last)", "last == nil"}},
 		},
 		{
-			Name: "switchover recorded without the end of the WAL", First: 485, Theme: hand, Mode: "lease", Breaks: []string{"switchover"},
+			Name: "switchover recorded without the end of the WAL", First: 797, Theme: hand, Mode: "lease", Breaks: []string{"switchover"},
 			Edits: []Edit{{"ha/candidacy.go",
 				"	case cd.election.Loss.Kind != LossSafe:\n		return causeFailover\n",
 				""}},

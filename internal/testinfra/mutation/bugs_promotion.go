@@ -25,7 +25,7 @@ func promotionBugs() []Mutation {
 				"pr.since"}},
 		},
 		{
-			Name: "grant taken for a request that was already answered", First: 1503, Theme: int(hatest.ThemeOps), Breaks: []string{"approval"},
+			Name: "grant taken for a request that was already answered", Play: "refused-request-is-no-approval", Breaks: []string{"approval"},
 			Edits: []Edit{{"ha/grant_take.go",
 				"if d.c.RequestRev != 0 { // a requested change",
 				"if d.c.RequestRev < 0 { // a requested change"}},

@@ -62,7 +62,7 @@ func storageBugs() []Mutation { // long: a table
 				"{Key: k.Resource(ResourceDSS), Modified: d.c.DSSRev}, {Key: k.settings(), Modified: d.c.SettingsRev},"}},
 		},
 		{
-			Name: "database primary keeps its term without its lock", First: 3482, Theme: theme, Breaks: []string{"M4"},
+			Name: "database primary keeps its term without its lock", First: 5827, Theme: theme, Breaks: []string{"M4"},
 			Edits: []Edit{{own,
 				"return d.server.responds() && o.Writable && d.chosen()",
 				"return d.server.responds() && o.Writable"}},
