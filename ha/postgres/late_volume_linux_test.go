@@ -260,7 +260,7 @@ func TestConfinedProgramCannotChangeALateVolume(t *testing.T) {
 	}
 	defaults := environmentOfThePackage(t)
 	manager := func(t *testing.T, more ...string) (base string, done chan error) {
-		base, err := os.MkdirTemp("", "gk")
+		base, err := os.MkdirTemp("/var/tmp", "gk") // below /dev/shm, the confinement would deny the server its shared memory
 		must(t, errors.Join(err, os.Chmod(base, 0o755)))
 		t.Cleanup(func() { must(t, os.RemoveAll(base)) })
 		for _, dir := range []string{"host", "signals", "disk", "disk/volume", "disk/volume/m2"} {

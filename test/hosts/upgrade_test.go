@@ -96,8 +96,10 @@ func (l *lab) compare(after string, hosts ...*host) {
 }
 
 // documented returns the arguments of the page's command that starts with begin.
-func (l *lab) documented(begin string) []string {
-	line := fixture.Example(l, upgradePage, begin)
+func (l *lab) documented(begin string) []string { return l.documentedOn(upgradePage, begin) }
+
+func (l *lab) documentedOn(page, begin string) []string {
+	line := fixture.Example(l, page, begin)
 	return append(strings.Split(l.shell(`printf '%s\n' `+line), "\n")[1:], "--yes")
 }
 
@@ -332,7 +334,7 @@ func TestUpgradeLosesItsPrimary(t *testing.T) {
 			}
 			l.create("server: {", untidySection+"programs: "+l.installed+", upgradePrograms: "+l.Dir+"/bin, ", "k: 1, quorum: true", durability)
 			lost, rest := l.losePrimaryAfterCommit()
-			l.Expect(rest[0], 0, ": undone", append(l.documented(undoCommand+" --force"), "--timeout=1m")...)
+			l.Expect(rest[0], 0, ": undone", append(l.documentedOn("troubleshoot/upgrade-failures.md", undoCommand+" --force"), "--timeout=1m")...)
 			l.compare("the return to the old version", rest...)
 			l.runsRelease(l.installed, rest...)
 
