@@ -3,7 +3,11 @@
 
 package mutation
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/gausskit/gausskit/ha/hatest"
+)
 
 // Short names for the fault schedule themes of package hatest.
 const (
