@@ -13,8 +13,19 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
+func excludesAllStandbys(c *ha.Cluster, primary ha.MemberID) bool {
+	for i := range c.Members {
+		m := &c.Members[i]
+		tagged := m.Status.Tags.NeverPromote || (m.Status.Tags.Cascade && !m.Status.Tags.Promotable)
+		if m.Name != primary && !tagged && !m.Down() {
+			return false
+		}
+	}
+	return true
+}
+
 // TestClusterWithoutAlarmsFailsOver injects faults into the standbys. If the status shows no alarm,
-// the cluster must survive the loss of the primary.
+// the cluster must survive the loss of the primary, unless tags or downtimes exclude every standby and the forecast says so.
 func TestClusterWithoutAlarmsFailsOver(t *testing.T) {
 	longtest.Skip(t, "simulates many seeds")
 	well, ill := 0, 0
@@ -40,6 +51,12 @@ func TestClusterWithoutAlarmsFailsOver(t *testing.T) {
 		s, old := ha.StatusOf("sim", c.Records()), c.Primary()
 		if len(s.Alarms()) > 0 || old == "" {
 			ill++
+			continue
+		}
+		if excludesAllStandbys(c.Records(), old) {
+			if f := s.Failover; f == nil || f.Successor != "" || !f.Intended {
+				t.Errorf("seed %d: the forecast is %+v, want no successor on purpose", seed, f)
+			}
 			continue
 		}
 		well++
