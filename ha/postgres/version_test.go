@@ -14,7 +14,7 @@ import (
 func TestWaitEventNamesMatchTheServer(t *testing.T) {
 	longtest.Skip(t, "starts a real server")
 	if release() < 17 {
-		t.Skip("pg_wait_events needs PostgreSQL 17")
+		longtest.NeedsNewer(t, "pg_wait_events needs PostgreSQL 17")
 	}
 	ctx, m := newPrimary(t)
 	for name, want := range postgres.WaitNames(release()) {
