@@ -56,7 +56,7 @@ quick: ## test the decisions, plans and file formats, and simulate 300 fault sch
 	$(GO) run ./internal/testinfra/cmd/hasim -seeds 300
 
 # Many short tests wait for a server or a lease, so two more packages run than there are processors.
-test: ## run the short tests, some with real servers (under 6 minutes on two cores); lists the long tests that it skips
+test: ## run the short tests, some with real servers; lists the long tests that it skips
 	@mkdir -p dist
 	@tools/with-postgres $(GO) run ./internal/testinfra/cmd/testall -passed dist/passed.txt -short -vet=off -ldflags='-s -w' -shuffle=on -timeout 10m \
 		-p $$(($$(getconf _NPROCESSORS_ONLN) + 2))
