@@ -70,7 +70,7 @@ ci: ## run the stages of CI (at most 80 minutes), or only STAGES; see .ci/stages
 	@.ci/stages $(STAGES)
 
 rolling: ## upgrade and downgrade a cluster's managers, starting from the newest release
-	$(GO) test -C test -count=1 -vet=off ./upgrade -run '^TestRollingUpgrade$$/^newest$$'
+	$(WORKSPACE_TEST) -count=1 -vet=off ./test/upgrade -run '^TestRollingUpgrade$$/^newest$$'
 
 shortdrill: ## play five scenarios of the drill in both modes, in about two minutes; SEED=n repeats the same faults; needs root
 	$(WORKSPACE_TEST) -count=1 -vet=off -timeout 15m ./test/drill -run '^TestDrill$$' -mode quorum,lease$(if $(SEED), -seed $(SEED)) \
