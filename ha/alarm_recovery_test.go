@@ -26,6 +26,7 @@ func TestAlarmOfARecoveringMember(t *testing.T) {
 		"replaced, asynchronous":   {ha.MemberStatus{State: ha.StateStandby, Running: true, Writable: true, Timeline: 1}, false, ha.AlarmSplitBrain},
 		"promoted by hand":         {ha.MemberStatus{State: ha.StateStandby, Running: true, Writable: true, Timeline: 3}, true, ha.AlarmSplitBrain},
 		"cannot reach the primary": {ha.MemberStatus{State: ha.StateRebuilding, Role: ha.RoleStandby, Data: ha.DataPresent, Running: true}, true, ha.AlarmNotStreaming},
+		"stalled and disconnected": {ha.MemberStatus{State: ha.StateStandby, Running: true, Warnings: ha.Warnings{}.With(ha.AlarmNotStreaming, "stalled")}, true, ha.AlarmNotStreaming},
 		"stopped for a rewind":     {ha.MemberStatus{State: ha.StateRebuilding, Role: ha.RolePrimary, Data: ha.DataPresent}, true, ha.AlarmRejoining},
 	} {
 		s := ha.ClusterStatus{Term: 2, Primary: "m1", Writable: true, Members: []ha.MemberReport{

@@ -6,6 +6,7 @@ package ha
 import (
 	"github.com/gausskit/gausskit/ha/internal/alarms"
 	"github.com/gausskit/gausskit/ha/internal/display"
+	"github.com/gausskit/gausskit/internal/cause"
 )
 
 // DataCheckState is the result of the latest check of a member's data.
@@ -34,6 +35,8 @@ type DataCheck struct {
 	NoSync bool `json:"noSync,omitempty"`
 	// Outvoted is true if the only evidence against some rows is that the other members have different ones.
 	Outvoted bool `json:"outvoted,omitempty"`
+	// IndexesOnly is true if all damage is in indexes. The check then withdraws Unfit when no other member has been elected for some seconds.
+	IndexesOnly bool `json:"indexesOnly,omitempty"`
 }
 
 // setDataCheck adds the state of the data check, and its alarm, to an observation.
@@ -46,13 +49,23 @@ func (o *Observation) setDataCheck(check DataCheck) {
 	case DataCheckInconclusive:
 		o.Warnings = o.Warnings.With(AlarmDataUnchecked, check.Detail)
 	case DataCheckFailed:
-		o.Warnings = o.Warnings.With(AlarmDataDamaged, check.Detail)
+		w := Warning{Code: AlarmDataDamaged, Text: check.Detail}
+		if check.IndexesOnly {
+			w.ProblemCode = cause.DamagedIndex
+		}
+		o.Warnings = o.Warnings.Put(w)
 	}
 }
 
 // awaitsDataCheck reports whether only a pending check keeps the member from being promoted.
 func (s *MemberStatus) awaitsDataCheck() bool {
 	return s.DataCheck.State == DataCheckPending && s.Unfit != "" && s.Unfit == s.DataCheck.Unfit
+}
+
+// isLastResort reports whether only damaged indexes keep the member from being promoted.
+func (m *Member) isLastResort() bool {
+	s := &m.Status
+	return s.DataCheck.IndexesOnly && s.Unfit != "" && s.Unfit == s.DataCheck.Unfit
 }
 
 // hasDoubtfulData reports whether the data check ranks a member below others with the same WAL. The

@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/tablespace"
 )
@@ -72,7 +73,7 @@ func (e *Engine) addInspection(srv server, o *ha.Observation) {
 			if err == nil && primary {
 				var invalid string
 				found.WritesRefused, invalid, err = readCatalogs(ctx, conn)
-				found.Warnings = found.Warnings.With(ha.AlarmMemberProblem, e.restore.DescribeInvalid(invalid))
+				found.Warnings = found.Warnings.Put(ha.Warning{Code: ha.AlarmMemberProblem, ProblemCode: cause.UnfinishedDrop, Text: e.restore.DescribeInvalid(invalid)})
 			}
 			return found, err
 		})

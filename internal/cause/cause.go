@@ -97,6 +97,14 @@ const (
 	StorageServices   = "server/storage-services"
 )
 
+// Problems of the data.
+const (
+	RestoreLacksCommits = "data/restore-lacks-commits"
+	RestoreUnsafeCopy   = "data/restore-unsafe-copy"
+	UnfinishedDrop      = "data/unfinished-drop"
+	DamagedIndex        = "data/damaged-index" // the cause of the alarm data-damaged if all tables are intact
+)
+
 // StopFailed is like ActionFailed, for an attempt to stop the server.
 const StopFailed = "action/stop"
 

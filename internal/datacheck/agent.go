@@ -71,7 +71,7 @@ type Agent struct {
 	result   result
 	server   server
 	standing standing
-	needed   bool      // no intact member has been elected; see lastResortDelay
+	needed   bool      // no intact member has been elected; see readiness.LastResortDelay
 	since    time.Time // when the server first answered with a check pending
 	failure  string    // why the check is inconclusive
 	failedAt string    // the mark.ID to which failure applies

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/readiness"
 )
 
 const (
@@ -24,8 +25,6 @@ const (
 	storeTimeout = 10 * time.Second
 	// reviewPause is how long the primary waits before it checks the same relations again.
 	reviewPause = time.Minute
-	// lastResortDelay is how long intact members have to win an election, before one with damaged indexes takes part.
-	lastResortDelay = 5 * time.Second
 )
 
 // keys names a cluster's records in the store.
@@ -170,7 +169,7 @@ func (a *Agent) publisher(primary func() ha.MemberID) step {
 			err = a.replace(ctx, s, a.keys.damage(me), &damage{Objects: objects})
 		}
 		if leader := primary(); leader != "" { // empty until the manager has read the store
-			needed := vacant.observe(time.Now(), leader, a.cfg.Leaderless != nil && a.cfg.Leaderless()) >= lastResortDelay
+			needed := vacant.observe(time.Now(), leader, a.cfg.Leaderless != nil && a.cfg.Leaderless()) >= readiness.LastResortDelay
 			a.setStanding(judge(me, leader, records), needed)
 		}
 		if submitted {

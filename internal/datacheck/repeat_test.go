@@ -42,7 +42,12 @@ func TestDamagedIndexIsALastResortUntilItIsRebuilt(t *testing.T) {
 		c.m3.after(datacheck.Copy, "u")
 		c.pass(time.Hour)
 		c.m2.want("failed unfit", "run REINDEX INDEX public.t_key on the primary")
-		c.with(func() { c.leaderless = true })
+		c.with(func() {
+			if !c.m2.state.IndexesOnly || c.m3.state.IndexesOnly {
+				t.Errorf("states = %+v and %+v, want IndexesOnly in the first only", c.m2.state, c.m3.state)
+			}
+			c.leaderless = true
+		})
 		c.m2.want("failed unfit", "")
 		c.m2.want("failed", "REINDEX")
 		c.m3.want("failed unfit nosync", "")

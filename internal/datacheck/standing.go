@@ -100,7 +100,7 @@ func (s standing) failed(me ha.MemberID, findings []Finding, needed bool) ha.Dat
 		advice = fmt.Sprintf("switch over to an intact member and run gausskit reinit %s; if there is none, %s", me, repair)
 	}
 	// Damaged indexes lose no rows, and cannot spread to the tables of other members.
-	if !slices.ContainsFunc(findings, func(f Finding) bool { return !f.Rebuildable }) {
+	if check.IndexesOnly = !slices.ContainsFunc(findings, func(f Finding) bool { return !f.Rebuildable }); check.IndexesOnly {
 		index, _, _ := strings.Cut(findings[0].Cause, ": ")
 		check.NoSync, advice = false, fmt.Sprintf("run REINDEX INDEX %s on the primary; the alarm then ends by itself", index)
 		if needed {

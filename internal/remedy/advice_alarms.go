@@ -275,7 +275,7 @@ var alarmAdvice = append([]advice{ // read-only
 	},
 	{
 		code:     "backup-unusable",
-		messages: []string{"the newest backup failed its verification: …; correct this, and run gausskit backup verify again"},
+		messages: []string{"the last verification of a backup failed: …; correct this, and run gausskit backup verify again"},
 		do: "Read `backup-verify.log` in the run directory of the host that ran the command. Correct the command or the archive, or take a new " +
 			"backup. The alarm ends when `gausskit backup verify` succeeds on any host.",
 	},
@@ -326,7 +326,7 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code:     "data-damaged",
 		messages: []string{"its data is damaged: database \"orders\", public.items: …"},
-		do: "Check the disk of MEMBER, then follow the alarm's text. For a standby of an intact primary, run `gausskit reinit MEMBER`. If rows " +
+		do: "For a damaged index, run `REINDEX INDEX` on the primary. Otherwise check the disk of MEMBER, then follow the alarm's text. For a standby of an intact primary, run `gausskit reinit MEMBER`. If rows " +
 			"differ, compare them first, because MEMBER may have the only right copy. For the other cases, see [Clear the alarm](../operate/verify.md#clear-the-alarm).",
 	},
 	{

@@ -9,7 +9,7 @@ import (
 
 // tables returns the advice for messages that have no alarm code, in the order of the manual.
 func tables() [][]advice {
-	return [][]advice{holdCauses, siteAlarms, memberProblems, serverProblems, dcfProblems, sharedStorageProblems, secondSiteProblems, reasons}
+	return [][]advice{damageCauses, holdCauses, siteAlarms, memberProblems, serverProblems, dcfProblems, sharedStorageProblems, secondSiteProblems, reasons}
 }
 
 // memberProblems has the advice for the problems that a member reports.

@@ -67,6 +67,30 @@ var serverProblems = []advice{ // read-only
 		messages: []string{"the database does not respond: …"},
 		do:       "On shared storage, read the logs of DSS and of the server",
 	},
+	{
+		causes:   []string{cause.RestoreLacksCommits},
+		messages: []string{"the restore lacks commits that are in …"},
+		do:       "To keep the commits, [undo the restore](../operate/point-in-time-recovery.md) with `gausskit set-aside --undo`. To accept their loss, delete the named directory on MEMBER",
+	},
+	{
+		causes:   []string{cause.RestoreUnsafeCopy},
+		messages: []string{"the databases with the OIDs … may have the wrong rows, …"},
+		do:       "Restore a backup that was taken after the named databases were copied or moved. If you find their data correct, delete the named file on MEMBER instead",
+	},
+	{
+		causes:   []string{cause.UnfinishedDrop},
+		messages: []string{"DROP DATABASE did not finish for …"},
+		do:       "Run `DROP DATABASE` again. If a restore was meant to undo the drop, restore to an earlier time instead",
+	},
+}
+
+// damageCauses has the advice that replaces the general advice for the alarm data-damaged.
+var damageCauses = []advice{ // read-only
+	{
+		causes:   []string{cause.DamagedIndex},
+		messages: []string{"run REINDEX INDEX … on the primary; …"},
+		do:       "Run `REINDEX INDEX` on the primary for the named index. Replication replaces it on every member, and the alarm ends by itself. Then check the disk of MEMBER",
+	},
 }
 
 // holdCauses has the advice for each cause of the alarm rejoin-held.

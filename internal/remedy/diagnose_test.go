@@ -59,6 +59,10 @@ func TestAdviceFitsTheCause(t *testing.T) {
 		{ha.AlarmRejoinHeld, cause.HeldOverwritten, "Do not restart the server of db-2", "failover --force"},
 		{ha.AlarmRejoinHeld, cause.HeldCommits, "failover --force db-2", "started again"},
 		{ha.AlarmMemberProblem, cause.Collation, "REINDEX", "password"},
+		{ha.AlarmMemberProblem, cause.RestoreLacksCommits, "set-aside --undo", "DROP"},
+		{ha.AlarmMemberProblem, cause.RestoreUnsafeCopy, "Restore a backup", "DROP"},
+		{ha.AlarmMemberProblem, cause.UnfinishedDrop, "DROP DATABASE", "set-aside"},
+		{ha.AlarmDataDamaged, cause.DamagedIndex, "Run `REINDEX INDEX`", "reinit"},
 		{ha.AlarmStoreDegraded, "", "store status", "gausskit remove"},
 	} {
 		got := fmt.Sprint(ForAlarm(ha.Alarm{Code: c.code, Member: "db-2", ProblemCode: c.problem}, nil))

@@ -66,6 +66,9 @@ var (
 // the reasons that the alarm quotes. It does not read the alarm's text.
 func ForAlarm(a ha.Alarm, s *ha.ClusterStatus) []Remedy {
 	found := slices.Concat(ForCode(string(a.Code)), ForCode(a.ProblemCode))
+	if a.Code == ha.AlarmDataDamaged && len(found) > 1 { // the general advice would discard intact tables
+		found[0].Do, found = found[1].Do, found[:1]
+	}
 	for i := range found {
 		// In the advice for an election, MEMBER is the operator's choice, not the member that reports it.
 		if found[i].Code != "" || cause.Kind(a.ProblemCode) != cause.Election {

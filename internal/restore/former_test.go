@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/restore"
 	"github.com/gausskit/gausskit/internal/walfile"
 	"github.com/gausskit/gausskit/internal/walfile/waltest"
@@ -68,7 +69,10 @@ func TestRestoreIsComparedWithWhatWasSetAside(t *testing.T) {
 		warns := func() bool {
 			o := ha.Observation{Answers: true, Data: ha.DataPresent}
 			j.Report(&o, nil)
-			_, found := o.Warnings.Get(ha.AlarmMemberProblem)
+			w, found := o.Warnings.Get(ha.AlarmMemberProblem)
+			if found && w.ProblemCode != cause.RestoreLacksCommits {
+				t.Errorf("%s: problem code = %q, want %q", name, w.ProblemCode, cause.RestoreLacksCommits)
+			}
 			return found
 		}
 		if warns() != c.warns {

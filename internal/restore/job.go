@@ -23,6 +23,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/filelock"
@@ -238,6 +239,17 @@ func (j *Job) follow(ctx context.Context, cmd command.Cmd, progress func(*Replay
 	}
 }
 
+// prependProblem adds a text, unless it is empty, to the alarm member-problem. The alarm has the code of its first problem.
+func prependProblem(o *ha.Observation, code, text string) {
+	if text == "" {
+		return
+	}
+	if other, found := o.Warnings.Get(ha.AlarmMemberProblem); found {
+		text += ". Also, " + other.Text
+	}
+	o.Warnings = o.Warnings.Put(ha.Warning{Code: ha.AlarmMemberProblem, ProblemCode: code, Text: text})
+}
+
 // Report adds the backups and the alarms about a restore to an observation. It takes the configured parameters.
 func (j *Job) Report(o *ha.Observation, parameters map[string]string) {
 	if step := j.step.Load(); step != nil {
@@ -250,11 +262,8 @@ func (j *Job) Report(o *ha.Observation, parameters map[string]string) {
 		return
 	}
 	id, err := ReadID(j.DataDir)
-	other, _ := o.Warnings.Get(ha.AlarmMemberProblem)
-	problems := []string{Records{DataDir: j.DataDir, RunDir: j.RunDir}.leftBehind(), j.suspicion(id), other.Text}
-	if text := strings.Join(slices.DeleteFunc(problems, func(text string) bool { return text == "" }), ". Also, "); text != other.Text {
-		o.Warnings = o.Warnings.With(ha.AlarmMemberProblem, text)
-	}
+	prependProblem(o, cause.RestoreUnsafeCopy, j.suspicion(id))
+	prependProblem(o, cause.RestoreLacksCommits, Records{DataDir: j.DataDir, RunDir: j.RunDir}.leftBehind())
 	if id != "" && j.Wanted() {
 		o.Warnings = o.Warnings.With(ha.AlarmRestoreSkipped, j.otherTarget())
 	}

@@ -156,6 +156,6 @@ func (r *Partner) alarms(l *list) {
 
 func (f BackupFailure) alarms(l *list) {
 	if f.At != 0 {
-		l.add(BackupUnusable, "the newest backup failed its verification: %s; correct this, and run gausskit backup verify again", display.OneLine(f.Cause, maxProblemText)).Since = display.Time(f.At)
+		l.add(BackupUnusable, "the last verification of a backup failed: %s; correct this, and run gausskit backup verify again", display.OneLine(f.Cause, maxProblemText)).Since = display.Time(f.At)
 	}
 }

@@ -50,6 +50,7 @@ func (m *Member) alarms(l *list, s *Cluster) {
 	if m.Problem != "" && !s.IsAccepted(l.addProblem(m)) {
 		return // the problem explains the state of the server
 	}
+	_, stalled := warnings.Get(NotStreaming) // already listed
 	switch {
 	case l.has(Starting), !m.Running && s.Missing != "", m.HoldsRejoin:
 	case s.Writable && m.GetsData:
@@ -58,7 +59,7 @@ func (m *Member) alarms(l *list, s *Cluster) {
 		l.addMember(ServerDown, m.Name, "its server is not running, because its data is not the cluster's; gausskit reinit --force %s moves that data aside and copies the primary's", m.Name)
 	case !m.Running:
 		l.addMember(ServerDown, m.Name, "its server is not running")
-	case m.Streaming, m.Writable && m.State != chart.StateShadow:
+	case stalled, m.Streaming, m.Writable && m.State != chart.StateShadow:
 	case m.State == chart.StateShadow && !m.IsPrimary:
 		l.addMember(NotStreaming, m.Name, "does not stream from the primary")
 	case m.Name == s.Primary || !s.Writable || s.primaryStale():
