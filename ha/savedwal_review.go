@@ -19,6 +19,8 @@ type HoldMemory struct {
 	// because the missing history may have been restored in the meantime.
 	Refusals int     `json:"refusals,omitempty"`
 	RetryAt  Instant `json:"retryAt,omitempty"`
+	// Joined is the revision of the newest session that the member has seen during a hold in a recovered store.
+	Joined int64 `json:"joined,omitempty"`
 }
 
 // protectsCommits reports whether a rejoin must preserve acknowledged transactions. That is the
@@ -65,6 +67,22 @@ func (rj *rejoiner) learnHold() {
 	if resolved || rj.job.Copying || rj.done {
 		rj.hold = HoldMemory{Basis: rj.hold.Basis}
 		rj.warnings.warn(AlarmRejoinHeld, "")
+	}
+	if rj.in.Self.Monitors {
+		rj.hold.noteReturns(rj.c, rj.now.Add(rj.set.RejoinAfter))
+	}
+}
+
+// noteReturns advances the next review to the given instant if a manager has joined a recovered store. That manager
+// writes back its saved history, which may show that the held commits were never acknowledged.
+func (h *HoldMemory) noteReturns(c *Cluster, soon Instant) {
+	if !h.Held || c.RecoveryRev == 0 {
+		return
+	}
+	for i := range c.Members {
+		if joined := int64(c.Members[i].SessionRev); joined > h.Joined {
+			h.Joined, h.RetryAt, h.Refusals = joined, min(h.RetryAt, soon), min(h.Refusals, 1)
+		}
 	}
 }
 

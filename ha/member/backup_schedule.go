@@ -5,6 +5,7 @@ package member
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"io"
 	"strings"
@@ -33,49 +34,90 @@ func (k *checker) backupSchedule() {
 
 // scheduleBackups takes the backups of backupSchedule while this member is the primary.
 func (m *Member) scheduleBackups() {
+	s := backupScheduler{observe: m.observeBackups, take: m.takeBackup, log: m.log.Logger, warn: func(text string) { m.node.Warn(alarmBackupFailed, text) }}
+	s.run(m.life)
+}
+
+// backupState is the input of a backupScheduler.
+type backupState struct {
+	config      *Config
+	responsible bool // the member is the primary, and has a schedule
+	takesWrites bool
+	system      string    // the cluster's database; empty if it is not known
+	last        time.Time // its last backup on any member
+}
+
+func (m *Member) observeBackups() backupState {
+	b, local := backupState{config: m.Config()}, m.node.Status()
+	if b.responsible = b.config.BackupSchedule != "" && roleOf(local.State) == "primary"; b.responsible {
+		s, _ := m.node.Cluster() // empty until the store has been read
+		if b.system, b.takesWrites = s.SystemID, local.TakesWrites; s.Backups.Last != 0 {
+			b.last = time.Unix(0, s.Backups.Last)
+		}
+	}
+	return b
+}
+
+func (b backupState) due() bool {
+	if !b.responsible {
+		return false
+	}
+	times, err := schedule.Parse(b.config.BackupSchedule)
+	return err == nil && times.Due(b.last, time.Now())
+}
+
+// backupScheduler takes a backup when one is due. After a failure, it keeps an alarm raised until none is due.
+type backupScheduler struct {
+	observe func() backupState
+	take    func(*Config) error
+	warn    func(text string)
+	log     *zap.Logger
+}
+
+func (s backupScheduler) run(ctx context.Context) {
 	var (
 		failed  *Config // the configuration with which the last backup failed
 		retryAt time.Time
-		taken   struct { // the last success, which the cluster's status shows only later
-			system string
-			at     time.Time
-		}
+		taken   backupState // the last success, which the cluster's status shows only later
 	)
-	for wait.For(m.life, time.Second) {
-		c := m.Config()
-		if c.BackupSchedule == "" || roleOf(m.node.Status().State) != "primary" {
+	for wait.For(ctx, time.Second) {
+		b := s.observe()
+		if taken.system == b.system && taken.last.After(b.last) {
+			b.last = taken.last
+		}
+		if !b.due() {
 			failed = nil
-			m.node.Warn(alarmBackupFailed, "")
+			s.warn("")
 			continue
 		}
-		s, known := m.node.Cluster()
-		times, err := schedule.Parse(c.BackupSchedule)
-		if err != nil || !known || s.SystemID == "" || !m.node.Status().TakesWrites {
-			continue
-		}
-		var last time.Time
-		if s.Backups.Last != 0 {
-			last = time.Unix(0, s.Backups.Last)
-		}
-		if taken.system == s.SystemID && taken.at.After(last) {
-			last = taken.at
-		}
-		if !times.Due(last, time.Now()) {
-			m.node.Warn(alarmBackupFailed, "")
-			continue
-		}
-		if c == failed && time.Now().Before(retryAt) {
+		if b.system == "" || !b.takesWrites || (b.config == failed && time.Now().Before(retryAt)) {
 			continue
 		}
 		text := ""
-		if err := m.takeBackup(c); err == nil {
-			failed, taken.system, taken.at = nil, s.SystemID, time.Now()
-		} else if m.life.Err() == nil {
-			failed, retryAt, text = c, time.Now().Add(backupRetryDelay), "the scheduled backup failed: "+alarmText(err)
-			m.log.Error("the scheduled backup failed", zap.Error(err), zap.Duration("retryIn", backupRetryDelay))
+		if err := s.attempt(ctx, b.config); err == nil {
+			failed, taken.system, taken.last = nil, b.system, time.Now()
+		} else if ctx.Err() == nil {
+			failed, retryAt, text = b.config, time.Now().Add(backupRetryDelay), "the scheduled backup failed: "+alarmText(err)
+			s.log.Error("the scheduled backup failed", zap.Error(err), zap.Duration("retryIn", backupRetryDelay))
 		}
-		m.node.Warn(alarmBackupFailed, text)
+		s.warn(text)
 	}
+}
+
+// attempt takes a backup. That can last for hours, so it keeps evaluating the alarm of an earlier failure.
+func (s backupScheduler) attempt(ctx context.Context, c *Config) error {
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	watcher.Go(func() {
+		for wait.For(ctx, time.Second) {
+			if !s.observe().due() {
+				s.warn("")
+			}
+		}
+	})
+	return s.take(c)
 }
 
 // takeBackup runs the backup program, and logs its output. An error includes the last line.
