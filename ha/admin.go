@@ -126,7 +126,7 @@ func (a *Admin) Settings(ctx context.Context) (Settings, error) {
 // when ctx is done. A slow receiver misses intermediate statuses, but never the latest. Nothing is
 // sent while the store is unreachable.
 func (a *Admin) Watch(ctx context.Context) <-chan ClusterStatus {
-	out := make(chan ClusterStatus, 1)
+	out := make(chan *Cluster, 1)
 	go func() {
 		defer close(out)
 		for s := range storewatch.Snapshots(ctx, a.store, a.keys.State()) {
@@ -134,10 +134,10 @@ func (a *Admin) Watch(ctx context.Context) <-chan ClusterStatus {
 			if err != nil {
 				continue // the managers report the error
 			}
-			latest.Send(out, StatusAt(a.cluster, c, time.Now()))
+			latest.Send(out, c)
 		}
 	}()
-	return a.withStoreWarnings(ctx, a.watchSilence(ctx, out))
+	return a.withStoreWarnings(ctx, a.watchSilence(ctx, a.statuses(ctx, out)))
 }
 
 // AwaitPrimary waits until the cluster has a primary that reports itself writable. If ctx is done

@@ -125,7 +125,11 @@ func (s *ClusterStatus) summary() *alarms.Cluster {
 		c.Partner = &alarms.Partner{Cluster: p.Cluster, Address: p.Status.Address, Newer: p.Newer, Writable: p.Status.Writable, Lost: p.Status.Lost}
 	}
 	for i := range s.Members {
-		c.Members = append(c.Members, s.Members[i].summary())
+		m := s.Members[i].summary()
+		if f := s.Failover; f != nil && f.LastResort && f.Successor == s.Members[i].Name && m.Streaming {
+			m.Against = ""
+		}
+		c.Members = append(c.Members, m)
 	}
 	return c
 }

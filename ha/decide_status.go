@@ -23,7 +23,7 @@ func (d *decider) status() MemberStatus {
 		ShortSign: d.writes.publishedShortSign(),
 		Warnings:  d.warnings.Active,
 	}
-	st.QualifiedNames = s.CanQualify
+	st.QualifiedNames, st.CustomPolicy = s.CanQualify, s.CustomPolicy
 	st.ManagerVersion, st.EmbeddedStore = s.Version, s.EmbeddedStore
 	st.CanHalt, st.DataCheck = s.CanHalt, d.in.View.Obs.DataCheck
 	st.Reached = d.wal.unshownReached()

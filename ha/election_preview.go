@@ -24,11 +24,13 @@ type previewOptions struct {
 	request Request // a failover request; zero if the primary's host is lost
 	policy  Policy
 	wall    int64
+
+	lastResort bool // members with damaged indexes take part
 }
 
 func (c *Cluster) previewElection(o previewOptions) preview {
 	p := preview{elector: elector{
-		c: c.afterPrimaryStops(o.request), set: c.Settings.WithDefaults(), policy: o.policy, wall: o.wall,
+		c: c.afterPrimaryStops(o), set: c.Settings.WithDefaults(), policy: o.policy, wall: o.wall,
 		free: 8 * MaxLimit, to: o.request.To, force: o.request.Force, // all timeouts have expired
 	}}
 	if p.policy == nil {
@@ -42,8 +44,8 @@ func (c *Cluster) previewElection(o previewOptions) preview {
 }
 
 // afterPrimaryStops returns the records on which the next election would run.
-func (c *Cluster) afterPrimaryStops(q Request) *Cluster {
-	next := *c
+func (c *Cluster) afterPrimaryStops(o previewOptions) *Cluster {
+	next, q := *c, o.request
 	next.Members, next.Grant, next.GrantRev = slices.Clone(c.Members), Grant{}, 0
 	if next.Request, next.RequestRev = q, 0; q.Kind == RequestFailover {
 		next.RequestRev = c.Revision + 1
@@ -56,9 +58,21 @@ func (c *Cluster) afterPrimaryStops(q Request) *Cluster {
 		case holder && m.Alive():
 			next.Reign.Released = true
 		}
+		if o.lastResort && m.isLastResort() {
+			m.Status.Unfit = ""
+		}
+	}
+	for i := range next.Members { // whether a cascade standby takes part depends on all other members
+		m := &next.Members[i]
+		if q.Kind != RequestFailover && m.serverResponds() {
+			m.Status.Suspect = c.Reign.Term
+		}
 		if m.wouldReport(&next) && !(m.Name == c.Grant.Holder && suspected(c)) {
 			m.Status.Final = c.Reign.Term + 1
 		}
+	}
+	for i := range next.Members { // a promotion fails only after the election
+		m := &next.Members[i]
 		if w, blocked := m.Status.Warnings.Get(readiness.PromotionBlocked); blocked && q.Kind != RequestFailover {
 			m.Status.Unfit = cmp.Or(m.Status.Unfit, w.Text)
 		}
@@ -69,9 +83,12 @@ func (c *Cluster) afterPrimaryStops(q Request) *Cluster {
 // wouldReport reports whether a member's status shows that it could report its final position now; see
 // grantArbiter.positionIsFinal.
 func (m *Member) wouldReport(c *Cluster) bool {
+	return m.mayVote(c) && m.statusIsCurrent() && m.serverResponds() && !m.warns(readiness.DetachBlocked)
+}
+
+func (m *Member) serverResponds() bool {
 	s := &m.Status
-	responds := s.Streaming || (s.Running && s.Data == DataPresent && s.ProblemCode != cause.Unresponsive)
-	return m.mayVote(c) && m.statusIsCurrent() && responds && !m.warns(readiness.DetachBlocked)
+	return s.Streaming || (s.Running && s.Data == DataPresent && s.ProblemCode != cause.Unresponsive)
 }
 
 // mayVote reports whether a member takes part in an election once its server responds.

@@ -12,11 +12,19 @@ import (
 	"github.com/gausskit/gausskit/internal/readiness"
 )
 
-// FailoverForecast says what would happen if the primary failed now. It is the result of an election with
-// [DefaultPolicy] on the members' latest reports. Under load, another standby may be ahead when the primary fails.
+// FailoverForecast says what would happen if the primary failed now. It is the result of an election
+// on the members' latest reports. Under load, another standby may be ahead when the primary fails.
 type FailoverForecast struct {
 	// Successor is the member that would be promoted without an operator. It is empty if there is none.
 	Successor MemberID `json:"successor,omitempty"`
+	// Candidates is set if a custom [Policy] that the reader does not know would choose among several members.
+	// Successor is then only the choice of [DefaultPolicy]. [Node.Cluster] knows the policy.
+	Candidates []MemberID `json:"candidates,omitempty"`
+	// LastResort is true if the successor has damaged indexes, and would be promoted because no other member can be.
+	LastResort bool `json:"lastResort,omitempty"`
+	// Blockers lists the members that confirm commits, but cannot be promoted. If one of them has more WAL than
+	// all candidates when the primary fails, the failover needs an operator.
+	Blockers []MemberID `json:"blockers,omitempty"`
 	// Lossless is true if the successor would have every acknowledged write. Otherwise LossReason says why
 	// not, and Behind is the WAL that it lacked at its last report.
 	Lossless   bool       `json:"lossless"`
@@ -42,12 +50,16 @@ type FailoverForecast struct {
 }
 
 // forecast returns nil unless the cluster has a writable primary that the managers would have to replace.
-func (c *Cluster) forecast(primary *Member, wall int64) *FailoverForecast {
+func (c *Cluster) forecast(primary *Member, o previewOptions) *FailoverForecast {
 	serves := primary.Alive() && primary.Status.Writable && c.Reign.Promoted
 	if !serves || !c.elects() || suspected(c) {
 		return nil
 	}
-	p, limit := c.previewElection(previewOptions{wall: wall}), c.failoverLimit(c.Settings, wall)
+	p, limit := c.previewElection(o), c.failoverLimit(c.Settings, o.wall)
+	if p.Chosen == "" && c.has((*Member).isLastResort) {
+		o.lastResort = true
+		p = c.previewElection(o)
+	}
 	switch {
 	case len(c.Members) == 1:
 		return &FailoverForecast{Obstacle: "the cluster has no other member", Intended: true}
@@ -59,13 +71,44 @@ func (c *Cluster) forecast(primary *Member, wall int64) *FailoverForecast {
 		return &FailoverForecast{Obstacle: "the promotion of " + string(p.Chosen) + " would need an operator's approval", Intended: true}
 	case p.set.Fencing == FenceStopped:
 		return &FailoverForecast{Obstacle: "the fencing level allows only planned changes", Intended: true}
+	case needsPromises(p.c) && !suspected(p.c):
+		return &FailoverForecast{Obstacle: "a second standby must confirm the primary's failure, and its server does not respond"}
 	case limit.refuses(p.Loss):
 		return &FailoverForecast{Obstacle: fmt.Sprintf("failoverLimit is reached (automatic failovers within %v: %d)", p.set.FailoverWindow, limit.recent), Limited: true}
 	}
 	f := &FailoverForecast{Successor: p.Chosen, Lossless: p.Loss.Kind == LossSafe, Behind: p.Behind, DelaySeconds: limit.delay.Seconds()}
 	_, f.LossReason = p.lossOf(p.c.Member(p.Chosen))
+	f.LastResort, f.Blockers = c.Member(p.Chosen).isLastResort(), p.c.namesOf(p.mayBlock)
 	f.setBounds(&p, limit.delay)
+	if o.policy == nil && p.c.has(func(m *Member) bool { return m.Alive() && m.Status.CustomPolicy }) {
+		f.setCandidates(&p)
+	}
 	return f
+}
+
+// mayBlock reports whether a member that cannot be promoted could report the furthest position, which
+// would exclude all others; see ReasonBehindSeen.
+func (p *preview) mayBlock(m *Member) bool {
+	counts := confirming(p.c.Rules) && p.final(m) && m.Status.Streaming && !m.cascades(p.c)
+	return counts && m.Name != p.Chosen && !m.couldLead(p.c) && !m.isLastResort()
+}
+
+// setCandidates lists the members that an unknown policy could choose, and assumes the largest of their
+// losses. It changes the positions in the preview.
+func (f *FailoverForecast) setCandidates(p *preview) {
+	p.catchUp()
+	for i, v := range p.elect("").Verdicts {
+		outranked := v.Reason == ReasonCoolDown && !p.cooling(p.Chosen) // by any policy
+		if outranked || !oneOf(v.Reason, ReasonChosen, ReasonEligible, ReasonCoolDown) {
+			continue
+		}
+		if f.Candidates = append(f.Candidates, v.Member); asynchronous(p.c.Rules) {
+			f.Behind = max(f.Behind, p.Verdicts[i].Behind)
+		}
+	}
+	if len(f.Candidates) < 2 {
+		f.Candidates = nil
+	}
 }
 
 // allExcludedOnPurpose reports whether tags and downtimes exclude every standby.
@@ -113,6 +156,9 @@ func (f *FailoverForecast) setBounds(p *preview, delay time.Duration) {
 	}
 	if !f.Lossless && c.has(p.mayHaveMoreWAL) {
 		delay += set.PromoteLimit
+	}
+	if f.LastResort {
+		delay += readiness.LastResortDelay + bound.NodeCrash.Decide // the first election fails
 	}
 	if c.Reign.FailSafe != nil {
 		delay += set.TTL // the members' pledges must expire

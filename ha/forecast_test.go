@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/readiness"
 )
 
@@ -26,6 +27,15 @@ func rehearsalFails(name ha.MemberID, code ha.AlarmCode) func(*ha.Cluster) {
 
 func TestForecast(t *testing.T) {
 	thrice := failedOver(randomWall, 3)
+	promotable := func(s *ha.MemberStatus) { s.Tags.Cascade, s.Tags.Promotable = true, true }
+	hangs := func(s *ha.MemberStatus) { s.Streaming, s.ProblemCode = false, cause.Unresponsive }
+	damagedIndex := func(s *ha.MemberStatus) {
+		s.Unfit, s.DataCheck = "damaged", ha.DataCheck{State: ha.DataCheckFailed, Unfit: "damaged", IndexesOnly: true}
+	}
+	bothMustConfirm := func(c *ha.Cluster) {
+		c.Settings.Durability, c.Reign.Quorum = ha.Durability{K: 2, Quorum: true}, true
+		rule("m1", 2, "m2", "m3")(c)
+	}
 	for _, c := range []struct {
 		name      string
 		records   *ha.Cluster
@@ -48,6 +58,17 @@ func TestForecast(t *testing.T) {
 		{name: "default limit, asynchronous", records: led(3, thrice), alarm: ha.AlarmFailoverLimit},
 		{name: "explicit limit", records: led(3, confirmedByBoth, thrice, setting(func(s *ha.Settings) { s.FailoverLimit = 3 })), alarm: ha.AlarmFailoverLimit},
 		{name: "expired failovers", records: led(3, failedOver(randomWall-int64(time.Hour), 3)), successor: "m2", reason: "asynchronous"},
+		{name: "damaged index", records: led(3, confirmedByBoth, of("m2", damagedIndex)), successor: "m3"},
+		{name: "last resort", records: led(3, confirmedByBoth, of("m2", damagedIndex), of("m3", damagedIndex)), successor: "m2"},
+		{name: "last resort that is unfit too", records: led(2, of("m2", damagedIndex), of("m2", func(s *ha.MemberStatus) { s.Unfit = "paused" })), alarm: ha.AlarmNoCandidate},
+		{name: "promotable cascade standby", records: led(2, of("m2", promotable)), successor: "m2", reason: "asynchronous"},
+		{name: "cascade standby that sorts first", records: led(2, of("m2", promotable), func(c *ha.Cluster) {
+			c.Members[1].Name = "m0"
+			slices.Reverse(c.Members)
+		}), successor: "m0", reason: "asynchronous"},
+		{name: "k is 2", records: led(3, bothMustConfirm), successor: "m2"},
+		{name: "k is 2, and a standby is down", records: led(3, bothMustConfirm, member("m3", dead)), successor: "m2"},
+		{name: "k is 2, and a standby hangs", records: led(3, bothMustConfirm, of("m3", hangs)), alarm: ha.AlarmNoCandidate},
 		{name: "single member", records: led(1)},
 		{name: "paused", records: led(3, paused)},
 		{name: "approval", records: led(3, setting(func(s *ha.Settings) { s.Approve = true }))},
@@ -59,7 +80,8 @@ func TestForecast(t *testing.T) {
 		if f.Successor != c.successor || f.LossReason != c.reason || f.DelaySeconds != c.delay {
 			t.Errorf("%s: forecast = %+v, want the successor %q, the reason %q and a delay of %v s", c.name, f, c.successor, c.reason, c.delay)
 		}
-		if f.Lossless != (promotes && c.reason == "") || (f.Obstacle == "") != promotes || (f.HostLostSeconds > 0) != promotes {
+		resumes := promotes && c.records.Settings.Durability.K < 2
+		if f.Lossless != (promotes && c.reason == "") || (f.Obstacle == "") != promotes || (f.HostLostSeconds > 0) != resumes {
 			t.Errorf("%s: the forecast contradicts itself: %+v", c.name, f)
 		}
 		for _, code := range []ha.AlarmCode{ha.AlarmNoCandidate, ha.AlarmFailoverLimit} {
@@ -105,4 +127,60 @@ func TestFailoverPlanJudgesAsTheElection(t *testing.T) {
 			t.Errorf("%s: refusal %q and risk %q, want %q and %q", c.name, p.Refused, p.Risk, c.refused, c.risk)
 		}
 	}
+}
+
+func TestForecastWithACustomPolicy(t *testing.T) {
+	inLab(t, func(l *lab) {
+		old := l.healthy(3, func(c *ha.Config) {
+			c.Policy = func(a, b ha.Candidate) int { return strings.Compare(string(b.Member), string(a.Member)) }
+		})
+		l.pass(5 * time.Second)
+		own, _ := l.nodes[old].Cluster()
+		outside := l.status().Failover
+		l.crash(old)
+		next := l.newPrimary(old).Holder
+		if f := own.Failover; f.Successor != next || f.Candidates != nil {
+			t.Errorf("a manager's forecast = %+v, want only %s", f, next)
+		}
+		if len(outside.Candidates) != 2 || !slices.Contains(outside.Candidates, next) {
+			t.Errorf("a reader's forecast = %+v, want both standbys as candidates", outside)
+		}
+	})
+}
+
+func TestForecastNamesTheLastResort(t *testing.T) {
+	inLab(t, func(l *lab) {
+		standby := l.other(l.healthy(2))
+		l.closeInOrder(standby)
+		cfg := l.config(standby)
+		cfg.CheckData = func(ha.Observation) ha.DataCheck {
+			return ha.DataCheck{State: ha.DataCheckFailed, Detail: "damaged", Unfit: "damaged", IndexesOnly: true}
+		}
+		l.start(cfg)
+		l.pass(10 * time.Second)
+		s := l.status()
+		if got := s.ActiveAlarms(); len(got) != 1 || got[0].ProblemCode != cause.DamagedIndex || !s.Failover.LastResort {
+			t.Errorf("alarms = %+v, forecast = %+v; want only the damaged index, and a last resort", got, s.Failover)
+		}
+	})
+}
+
+func TestWatchEndsTheFailoverLimitWithoutAChange(t *testing.T) {
+	inLab(t, func(l *lab) {
+		old := l.healthy(3, func(c *ha.Config) { c.Settings.FailoverLimit, c.Settings.FailoverWindow = 1, 2*time.Minute })
+		l.crash(old)
+		l.newPrimary(old)
+		statuses := l.admin.Watch(l.Context())
+		l.pass(100 * time.Second)
+		before := <-statuses
+		if !slices.Contains(alarmCodes(before), ha.AlarmFailoverLimit) {
+			t.Fatalf("alarms = %q, want failover-limit", before.Alarms())
+		}
+		if l.pass(45 * time.Second); len(statuses) == 0 {
+			t.Fatal("Watch sent no status after the window had passed")
+		}
+		if s := <-statuses; s.Revision != before.Revision || slices.Contains(alarmCodes(s), ha.AlarmFailoverLimit) {
+			t.Errorf("alarms at revision %d = %q, want no failover-limit at revision %d", s.Revision, s.Alarms(), before.Revision)
+		}
+	})
 }

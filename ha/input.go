@@ -72,6 +72,8 @@ type Self struct {
 	// sets it. It is false in records from earlier releases, so they replay unchanged.
 	Monitors bool `json:"monitors,omitempty"`
 
+	CustomPolicy bool `json:"customPolicy,omitempty"` // Config.Policy is set
+
 	CanHalt bool `json:"canHalt,omitempty"` // the manager supports OrderStop; false in records from earlier releases
 
 	CanSave   bool     `json:"canSave,omitempty"`   // engine is a RecordSaver

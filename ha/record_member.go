@@ -187,6 +187,8 @@ type MemberStatus struct {
 	Halted    string `json:"halted,omitempty"`
 	// CanHalt is true if the manager supports [OrderStop]. It confirms that request in Halted.
 	CanHalt bool `json:"canHalt,omitempty"`
+	// CustomPolicy is true if the manager ranks candidates with its own [Policy]. Older releases do not report it.
+	CustomPolicy bool `json:"customPolicy,omitempty"`
 	// DataCheck is the result of the latest check of the member's data.
 	DataCheck DataCheck `json:"dataCheck,omitzero"`
 	// Group is the member's status in its DCF group (ArbitrationDCF).
