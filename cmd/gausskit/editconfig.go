@@ -112,7 +112,7 @@ func (p *program) editConfigCommand() *cobra.Command {
 	}
 	cmd.Flags().StringArrayVar(&sets, "set", nil, "change a setting, given as `name=value`, without opening an editor; can be repeated")
 	cmd.Flags().StringVar(&file, "file", "", "`file` with all settings, in the format of show-config; - reads standard input")
-	cmd.Flags().IntVar(&undo, "undo", 0, "undo the `change` with this number and all later changes; see gausskit history --settings for the numbers")
+	cmd.Flags().IntVar(&undo, "undo", 0, "undo the `change` with this number and all later changes; for the numbers, see gausskit history --settings, or gausskit history --server if you use --server")
 	server.add(cmd)
 	f.add(cmd, readTimeout)
 	return cmd

@@ -98,8 +98,8 @@ func (p *program) writeDetails(w io.Writer, s *ha.ClusterStatus) {
 	if f := s.Failover; f != nil {
 		say("failover", "%s", forecastText(f))
 	}
-	if o := s.ExpectedOutage; o != nil {
-		say("outage", "%s", outageText(o))
+	if text := outageText(s); text != "" {
+		say("outage", "%s", text)
 	}
 	backupLines(s.Backups, time.Now(), say)
 	if q := s.Pause; q != nil && !q.Stopped {
@@ -136,37 +136,6 @@ func (p *program) writeDetails(w io.Writer, s *ha.ClusterStatus) {
 			say("copying", "to %s: %s", m.Name, c)
 		}
 	}
-}
-
-// forecastText describes what would happen if the primary failed now.
-func forecastText(f *ha.FailoverForecast) string {
-	if f.Successor == "" {
-		return "no member would be promoted: " + f.Obstacle
-	}
-	text := string(f.Successor) + " would be promoted"
-	if f.DelaySeconds > 0 {
-		text += fmt.Sprintf(" after a delay of %.0f s for repeated failovers", f.DelaySeconds)
-	}
-	if f.Lossless {
-		text += ", and lose no acknowledged write"
-	} else {
-		text += fmt.Sprintf(", and could lose the latest writes (%s, %s behind)", f.LossReason, f.Behind)
-	}
-	if f.HostLostSeconds == 0 {
-		return text + "; commits would then wait for another standby"
-	}
-	return text + fmt.Sprintf("; writes would stop for at most %.0f s", max(f.HostLostSeconds, f.ServerKilledSeconds))
-}
-
-// outageText describes how long writes would stop if the primary failed now.
-func outageText(o *ha.ExpectedOutage) string {
-	about := func(seconds float64) string {
-		if seconds == 0 {
-			return "no estimate"
-		}
-		return fmt.Sprintf("about %.1f s", seconds)
-	}
-	return about(o.HostLostSeconds) + " if the primary's host is lost, " + about(o.ServerKilledSeconds) + " if its server crashes"
 }
 
 func pauseText(q *ha.Pause) string {

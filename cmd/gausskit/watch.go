@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -47,10 +48,16 @@ func (p *program) watchCommand() *cobra.Command {
 // live is the state of the watch command.
 type live struct {
 	status  *ha.ClusterStatus // nil until the first status arrives
+	records *ha.Cluster       // the source of status
 	problem error             // why the status is not being updated
 	since   time.Time         // when the problem started
 	events  []event
 	store   ha.Warnings // warnings about the store itself
+}
+
+// forecastExpired reports whether a failover limit or a cool-down has ended, which changes no record.
+func (l *live) forecastExpired() bool {
+	return l.records != nil && l.problem == nil && !reflect.DeepEqual(l.status.Failover, ha.StatusAt("", l.records, time.Now()).Failover)
 }
 
 // event is a change that watch has seen.
@@ -84,8 +91,10 @@ func (p *program) watch(ctx context.Context, store dcs.Store) error {
 		case <-ctx.Done():
 			return nil // the normal way to exit
 		case <-tick.C:
-			if !p.onScreen() {
-				continue
+			if l.forecastExpired() {
+				if err := p.learn(&l, keys, *last); err != nil {
+					return err
+				}
 			}
 		case w, ok := <-warnings:
 			if !ok {
@@ -141,7 +150,7 @@ func (p *program) learn(l *live, keys ha.Keys, u dcs.Update) error {
 		for _, text := range append(changes(l.status, &next), alarmChanges(l.status, &next)...) {
 			l.events = append(l.events, event{now, text})
 		}
-		l.status = &next
+		l.status, l.records = &next, c
 	}
 	fresh := l.events[seen:]
 	l.events = l.events[max(0, len(l.events)-maxEvents):]

@@ -97,3 +97,21 @@ func TestWatchMarksStaleData(t *testing.T) {
 		t.Errorf("learn after the store returned = %v with problem %v, want neither", err, view.problem)
 	}
 }
+
+func TestWatchNoticesTheEndOfTheFailoverLimit(t *testing.T) {
+	then := time.Now().Add(-2 * time.Hour)
+	c := &ha.Cluster{
+		GrantRev: 1, Grant: ha.Grant{Holder: "m1", Term: 2}, Reign: ha.Reign{Holder: "m1", Term: 2, Promoted: true},
+		Settings: ha.Settings{FailoverLimit: 1}, Failovers: []ha.Failover{{Automatic: true, Wall: then.UnixNano()}},
+		Members: []ha.Member{
+			{Name: "m1", Known: true, SessionRev: 1, Status: ha.MemberStatus{State: ha.StatePrimary, Data: ha.DataPresent, Running: true, Writable: true}},
+			{Name: "m2", Known: true, SessionRev: 2, Status: ha.MemberStatus{State: ha.StateStandby, Data: ha.DataPresent, Running: true, Streaming: true}},
+		},
+	}
+	for shown, want := range map[time.Time]bool{then: true, time.Now(): false} {
+		l := live{records: c, status: new(ha.StatusAt("orders", c, shown))}
+		if got := l.forecastExpired(); got != want {
+			t.Errorf("forecastExpired() = %t for %+v, want %t", got, l.status.Failover, want)
+		}
+	}
+}
