@@ -45,6 +45,17 @@ func IsIn(dir string) bool {
 	return err == nil
 }
 
+// Imitate creates or replaces an installation in dir that shares the programs of the simulated installation in home.
+// The release is a product, a version and a catalog version, as in "openGauss-lite 5.0.3 92862".
+func Imitate(dir, home, release string) error {
+	bin := filepath.Join(dir, "bin")
+	err := errors.Join(os.RemoveAll(bin), os.MkdirAll(bin, 0o755), os.WriteFile(filepath.Join(dir, mark), []byte(release), 0o644))
+	for _, name := range Programs() {
+		err = errors.Join(err, os.Symlink(filepath.Join(home, "bin", name), filepath.Join(bin, name)))
+	}
+	return err
+}
+
 func install(ctx context.Context, dir string, race bool) error {
 	bin := filepath.Join(dir, "bin")
 	if err := os.MkdirAll(bin, 0o755); err != nil {

@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
-	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/replconn"
 )
 
@@ -40,15 +39,16 @@ var defaults = map[string]string{
 // config holds the settings from postgresql.conf. Settings that need a restart keep the value that
 // they had when the server started.
 type config struct {
-	path string
+	path    string
+	release Release
 
 	mu      sync.RWMutex
 	now     conf.Settings
 	atStart conf.Settings
 }
 
-func loadConfig(path string) (*config, error) {
-	c := &config{path: path}
+func loadConfig(path string, r Release) (*config, error) {
+	c := &config{path: path, release: r}
 	s, err := c.read(true)
 	if err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ func (c *config) read(starting bool) (conf.Settings, error) {
 		return nil, fmt.Errorf("%w: %w", errConfig, err)
 	}
 	s := f.Effective()
-	for _, p := range conf.Lint(f, release.Latest()) {
+	for _, p := range conf.Lint(f, c.release.Parameters()) {
 		switch {
 		case !p.Reason.IsFatal():
 		case p.Reason == conf.ReasonValue && !starting:
@@ -103,7 +103,7 @@ func isTimeZone(name string) bool {
 
 // Show is "gaussdb -C name". It reads the configuration as a start does, and prints one value.
 func Show(o Options, name string, stdout, stderr io.Writer) int {
-	c, err := loadConfig(filepath.Join(o.Dir, "postgresql.conf"))
+	c, err := loadConfig(filepath.Join(o.Dir, "postgresql.conf"), o.Release)
 	if err != nil {
 		fmt.Fprintf(stderr, " 0 [BACKEND] FATAL:  %v\n", err)
 		return 1

@@ -17,12 +17,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/table"
 )
 
-// The version that the simulated server reports.
-const (
-	versionNumber = "7.0.0-RC2"
-	versionText   = "(openGauss 7.0.0-RC2 build 7e1fc94a) compiled at 2026-11-21 10:45:26 commit 299 last mr 8179 release " +
-		"on x86_64-linux-gnu, compiled by g++ (Debian 12.2.0-14+deb12u1) 12.2.0, 64-bit"
-)
+// platform ends the result of version().
+const platform = " on x86_64-linux-gnu, compiled by g++ (Debian 12.2.0-14+deb12u1) 12.2.0, 64-bit"
 
 // functions returns the functions of the server by name.
 // long: a table
@@ -31,8 +27,8 @@ func functions() map[string]view {
 		return view{nil, 0, one(func(s *Server) []any { return []any{value(s)} })}
 	}
 	all := map[string]view{
-		"version":           text(func(*Server) any { return versionText }),
-		"opengauss_version": text(func(*Server) any { return versionNumber }),
+		"version":           text(func(s *Server) any { return s.cfg.release.Banner() + platform }),
+		"opengauss_version": text(func(s *Server) any { return s.cfg.release.Version }),
 		"gs_deployment":     text(func(*Server) any { return "OpenSourceCentralized" }),
 		"current_database":  text(func(*Server) any { return "postgres" }),
 		"current_schema":    text(func(*Server) any { return "public" }),
@@ -55,7 +51,7 @@ func functions() map[string]view {
 	add := func(name, fields string, args int, rows func(*env, []any) ([][]any, error)) {
 		all[name] = view{fieldsOf(fields), args, rows}
 	}
-	add("working_version_num", "working_version_num:int4", 0, one(func(*Server) []any { return []any{int64(93060)} }))
+	add("working_version_num", "working_version_num:int4", 0, one(func(s *Server) []any { return []any{s.cfg.release.Catalog} }))
 	add("pg_stat_get_stream_replications", "local_role static_connections:int4 db_state detail_information", 0, streamReplications)
 	add("pg_stat_get_wal_senders", "pid:int8 sender_pid:int4 local_role peer_role peer_state state catchup_start:timestamptz "+
 		"catchup_end:timestamptz "+fourSent+" "+fourReceived+" sync_percent sync_state sync_priority:int4 sync_most_available channel", 0, walSenders)

@@ -121,6 +121,9 @@ const SlowStart = "simulated_slow_start"
 
 // start opens the ports and assumes the role from the command line.
 func (s *Server) start(o Options) error {
+	if err := s.cfg.checkCombinations(); err != nil {
+		return err
+	}
 	if text, ok := s.dir.Take(SlowStart); ok {
 		pause, err := time.ParseDuration(strings.TrimSpace(string(text)))
 		if err != nil {

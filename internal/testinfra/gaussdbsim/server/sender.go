@@ -117,7 +117,7 @@ func (s *Server) identity() Identity {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return Identity{HBA: string(hba), Secure: secure, SystemID: s.systemID, Name: s.cfg.text("pgxc_node_name"), Role: s.mu.mode.String(), Term: s.mu.term,
-		Version: versionNumber, Flush: s.log.Flushed(), DCF: s.dcf != nil, Control: s.control.String()}
+		Version: s.cfg.release.Version, Flush: s.log.Flushed(), DCF: s.dcf != nil, Control: s.control.String()}
 }
 
 // answer serves the requests of gs_ctl build.

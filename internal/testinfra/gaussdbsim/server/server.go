@@ -107,6 +107,8 @@ type Server struct {
 
 // Options holds the command line of gaussdb.
 type Options struct {
+	Release Release
+
 	Dir  string
 	Mode opengauss.ServerMode // ModeNormal without -M; ModeMainStandby means that it was started as a main standby
 	Argv []string
@@ -145,7 +147,7 @@ func open(o Options, stderr io.Writer) (*Server, error) {
 	}
 	s.maintained = s.dir.Exists(maintenanceFile)
 	var err error
-	if s.cfg, err = loadConfig(s.dir.Path(datadir.ConfFile)); err != nil {
+	if s.cfg, err = loadConfig(s.dir.Path(datadir.ConfFile), o.Release); err != nil {
 		s.out.raw(" 0 [BACKEND] FATAL:  configuration file %q contains errors\n", s.dir.Path(datadir.ConfFile))
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/opengauss"
@@ -19,13 +20,19 @@ import (
 // Main runs the program that argv[0] names, and returns its exit code.
 func Main(argv []string, stdout, stderr io.Writer) int {
 	name := filepath.Base(argv[0])
+	program, _ := absolute(argv[0]) // without it, the default release applies
+	release, err := server.ReleaseOf(program)
+	if err != nil {
+		fmt.Fprintln(stderr, err)
+		return 1
+	}
 	if slices.Contains(argv[1:], "--version") || slices.Contains(argv[1:], "-V") {
-		fmt.Fprintf(stdout, "%s (openGauss 7.0.0-RC2 build 7e1fc94a) compiled at 2026-11-21 10:45:26 commit 299 last mr 8179 release\n", name)
+		fmt.Fprintln(stdout, name, release.Banner())
 		return 0
 	}
 	switch name {
 	case "gaussdb":
-		return gaussdb(argv, stdout, stderr)
+		return gaussdb(release, argv, stdout, stderr)
 	case "dssserver":
 		return dssServer(argv, stdout, stderr)
 	case "dsscmd":
@@ -49,12 +56,12 @@ func Main(argv []string, stdout, stderr io.Writer) int {
 
 // gaussdb runs the server: -D directory [-M mode] [-z cluster mode] [-p port] [-c name=value]. With
 // --single it runs the statements on its standard input in a database instead.
-func gaussdb(argv []string, stdout, stderr io.Writer) int {
+func gaussdb(release server.Release, argv []string, stdout, stderr io.Writer) int {
 	fatal := func(format string, args ...any) int {
 		fmt.Fprintf(stderr, " 0 [BACKEND] FATAL:  "+format+"\n", args...)
 		return 1
 	}
-	o := server.Options{Dir: os.Getenv("PGDATA"), Mode: opengauss.ModeNormal, Argv: slices.Clone(argv), Set: map[string]string{}}
+	o := server.Options{Release: release, Dir: os.Getenv("PGDATA"), Mode: opengauss.ModeNormal, Argv: slices.Clone(argv), Set: map[string]string{}}
 	if exe, err := absolute(argv[0]); err == nil {
 		o.Argv[0] = exe
 	}
@@ -87,6 +94,12 @@ func gaussdb(argv []string, stdout, stderr io.Writer) int {
 			if _, err := fmt.Sscan(argv[i], &o.Port); err != nil {
 				return fatal("invalid argument for option -p: %q", argv[i])
 			}
+		case "-u":
+			if n, err := strconv.ParseInt(argv[i], 10, 64); err != nil || n <= release.Catalog {
+				return fatal("an older working version is not simulated")
+			}
+			fmt.Fprintf(stderr, "gaussdb: invalid argument for option -u: %q, GRAND_VERSION_NUM is %d\n", argv[i], release.Catalog)
+			return 1
 		case "-C":
 			show = argv[i]
 		case "-c":
