@@ -74,6 +74,7 @@ type Engine struct {
 	kind      kindCheck
 	refused   refusals
 	restart   restartCheck
+	catalog   installedCatalog
 	keep      keeper
 	assumed   assumptions
 	stream    *postmaster.Stream

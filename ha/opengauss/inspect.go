@@ -60,6 +60,7 @@ func (e *Engine) inspect(ctx context.Context, primary bool, end ha.LSN) (found e
 	if e.other.managed.Load() {
 		e.findOtherManager(ctx)
 	}
+	e.recordCatalog(ctx)
 	// The installed programs may be newer than the running server, so ask the server.
 	rows, err := e.watch.look(ctx, "SELECT opengauss_version()")
 	if err != nil {

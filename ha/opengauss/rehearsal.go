@@ -22,7 +22,7 @@ import (
 // repeated failures would lock the account.
 //
 // Package member calls it periodically. Other programs can pass the result to [ha.Node.Warn].
-func (e *Engine) Rehearse(_ context.Context, _ []ha.Upstream) (found ha.Warnings) {
+func (e *Engine) Rehearse(ctx context.Context, _ []ha.Upstream) (found ha.Warnings) {
 	srv, err := gsproc.Find(e.cfg.DataDir)
 	if err != nil || srv.PID == 0 {
 		return found
@@ -35,6 +35,6 @@ func (e *Engine) Rehearse(_ context.Context, _ []ha.Upstream) (found ha.Warnings
 		err = fmt.Errorf("a stop of the server could not be confirmed: %w", err)
 	}
 	found = engine.AddFailures(found, readiness.DetachBlocked, postmaster.Signal(srv.PID, 0), engine.CheckWritable("the data directory", e.cfg.DataDir, "\n", e.dir.Owner))
-	return engine.AddFailures(found, readiness.RejoinBlocked, err, engine.CheckRunDir(e.cfg.RunDir, e.dir.Owner),
+	return engine.AddFailures(found, readiness.RejoinBlocked, err, e.checkCatalog(ctx), engine.CheckRunDir(e.cfg.RunDir, e.dir.Owner),
 		engine.CheckProgram(filepath.Join(e.in.Home, "bin", gsproc.Program)), engine.CheckProgram(filepath.Join(e.in.Home, "bin", "gs_ctl")))
 }

@@ -4,6 +4,7 @@
 package opengauss
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -232,7 +233,9 @@ func (mc *managedConfig) lint() error {
 // but skips the settings that Start rewrites. The gaussdb program then parses the file. Problems that
 // appear only later in a start, such as insufficient memory, are not found.
 func (e *Engine) CheckRestart(ctx context.Context) error {
-	return e.do(ctx, "check restart", e.managed.checkRestart)
+	return e.do(ctx, "check restart", func(ctx context.Context) error {
+		return cmp.Or(e.checkCatalog(ctx), e.managed.checkRestart(ctx))
+	})
 }
 
 func (mc *managedConfig) checkRestart(ctx context.Context) error {

@@ -29,6 +29,10 @@ type check struct {
 	Notes     []string `json:"notes,omitempty"`
 	Problem   string   `json:"problem,omitempty"`
 
+	// The results of a cataloger; 0 if unknown.
+	RunningCatalog   int `json:"runningCatalog,omitempty"`
+	InstalledCatalog int `json:"installedCatalog,omitempty"`
+
 	Properties *properties `json:"properties,omitempty"` // nil unless the engine is a describer
 }
 
@@ -118,7 +122,7 @@ func (a *agent) answer(ctx context.Context, e dcs.Entry, q check) (err error) {
 	err = a.whileUnchanged(ctx, e.Key, e.Modified, func(ctx context.Context) (err error) {
 		switch {
 		case q.Major == 0:
-			q.Running, q.Installed, err = a.Engine.Versions(ctx)
+			err = a.readVersions(ctx, &q)
 		case a.converter == nil:
 			err = errors.New("major upgrades are supported only for PostgreSQL")
 		default:

@@ -72,12 +72,12 @@ func outdated(answers []check) (members []ha.MemberID, notes []string, err error
 		case slices.Compare(installed.numbers, running.numbers) < 0:
 			notes = append(notes, fmt.Sprintf("This is a downgrade for %s, which runs %s.", q.Member, q.Running))
 		}
+		if err := q.checkCatalogs(); err != nil {
+			return nil, nil, refuse("%s: %v", q.Member, err)
+		}
 		if q.Running != q.Installed {
 			members = append(members, q.Member)
 		}
-	}
-	if len(members) > 0 && first.product != postgreSQL {
-		notes = append(notes, "Only the programs are replaced. A release that changes the system catalogs needs gs_upgradectl instead.")
 	}
 	return members, notes, nil
 }

@@ -278,7 +278,7 @@ func TestPlansOfMinorUpgrades(t *testing.T) {
 		{newer, newer, "[]", nil},
 		{newer, older, "is a downgrade", nil},
 		{older, "PostgreSQL 18beta1", "another major version", nil},
-		{"openGauss 6.0.1 build a", "openGauss 6.0.1 build b", "switch over] Only the programs", nil},
+		{"openGauss 6.0.1 build a", "openGauss 6.0.1 build b", "switch over]", nil},
 		{"openGauss 5.0.1 build a", "openGauss 5.1.0-RC1 build b", "another major version", nil},
 		{older, newer, "[restart m3, switch over]", func(w *world) { w.engines["m2"].running = newer }},
 		{older, newer, "[restart m2, restart m3]", func(w *world) { w.engines["m1"].running = newer }},

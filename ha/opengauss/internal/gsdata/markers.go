@@ -6,6 +6,7 @@ package gsdata
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"strings"
@@ -109,4 +110,22 @@ func (d *Dir) RememberSystem(id string) error {
 		return nil
 	}
 	return d.Write(d.RunPath(SystemMarker), []byte(id+"\n"))
+}
+
+// CatalogMarker is a file in the run directory with the system identifier and the catalog version of the server that last ran.
+const CatalogMarker = "catalog-version"
+
+// Catalog reads CatalogMarker. The version is 0 if there is no valid record.
+func (d *Dir) Catalog() (id string, version int) {
+	text, _ := d.IsMarked(CatalogMarker)
+	_, _ = fmt.Sscan(text, &id, &version)
+	return id, version
+}
+
+// RememberCatalog writes CatalogMarker, unless it has these values already.
+func (d *Dir) RememberCatalog(id string, version int) error {
+	if oldID, old := d.Catalog(); oldID == id && old == version {
+		return nil
+	}
+	return d.Write(d.RunPath(CatalogMarker), fmt.Appendln(nil, id, version))
 }

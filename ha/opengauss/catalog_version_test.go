@@ -1,0 +1,88 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package opengauss_test
+
+import (
+	"errors"
+	"os"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
+	"github.com/gausskit/gausskit/internal/readiness"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+)
+
+// primaryOf starts a primary of a simulated release.
+func primaryOf(t *testing.T, release string) *member {
+	t.Helper()
+	longtest.Skip(t, "starts servers")
+	m := newMembers(t, 1)[0]
+	if !shared.simulated {
+		t.Skip("needs the simulated server")
+	}
+	m.cfg.Home = testDir(t)
+	m.install(release)
+	m = newMember(t, m.cfg)
+	if err := m.engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
+		t.Fatal(err)
+	}
+	return m
+}
+
+func (m *member) install(release string) {
+	m.t.Helper()
+	if err := gaussdbsim.Imitate(m.cfg.Home, shared.home, release); err != nil {
+		m.t.Fatal(err)
+	}
+}
+
+func TestProgramsReportTheirCatalogVersion(t *testing.T) {
+	longtest.Skip(t, "starts servers")
+	e := newMembers(t, 1)[0].engine
+	if err := e.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
+		t.Fatal(err)
+	}
+	if running, installed, err := e.CatalogVersions(t.Context()); err != nil || running == 0 || running != installed {
+		t.Errorf("CatalogVersions = %d, %d, %v; want one version twice", running, installed, err)
+	}
+}
+
+func TestProgramsWithOtherCatalogsDoNotStart(t *testing.T) {
+	m, ctx, start := primaryOf(t, "openGauss 5.0.0 92848"), t.Context(), ha.StartSpec{Mode: ha.StartPrimary}
+	marker := m.cfg.DataDir + ".run/" + gsdata.CatalogMarker
+	await(t, "the record of the catalog version", func() bool {
+		_, err := m.engine.Observe(ctx)
+		_, missing := os.Stat(marker)
+		return err == nil && missing == nil
+	})
+	if err := m.engine.CheckRestart(ctx); err != nil {
+		t.Fatal(err)
+	}
+	m.install("openGauss 5.0.3 92862")
+	if running, installed, err := m.engine.CatalogVersions(ctx); running != 92848 || installed != 92862 {
+		t.Errorf("CatalogVersions = %d, %d, %v; want 92848, 92862", running, installed, err)
+	}
+	if _, raised := m.engine.Rehearse(ctx, nil).Get(readiness.RejoinBlocked); !raised {
+		t.Error("the rehearsal does not report the installed programs")
+	}
+	if err := m.engine.CheckRestart(ctx); !errors.Is(err, ha.ErrWouldNotStart) {
+		t.Errorf("CheckRestart = %v, want ErrWouldNotStart", err)
+	}
+	if err := errors.Join(m.engine.Start(ctx, start), m.engine.Stop(ctx, ha.StopFast)); err != nil {
+		t.Fatalf("cannot adopt and stop the running server: %v", err)
+	}
+	if err := m.newEngine().Start(ctx, start); !errors.Is(err, ha.ErrWouldNotStart) {
+		t.Errorf("Start by a new manager = %v, want ErrWouldNotStart", err)
+	}
+	m.install("openGauss 5.0.0 92848")
+	if err := errors.Join(m.engine.Start(ctx, start), m.engine.Stop(ctx, ha.StopFast)); err != nil {
+		t.Errorf("with the previous release: %v", err)
+	}
+	m.install("openGauss 5.0.3 92862")
+	if err := errors.Join(os.Remove(marker), m.engine.Start(ctx, start)); err != nil {
+		t.Errorf("without the record: %v", err)
+	}
+}
