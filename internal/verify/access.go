@@ -22,6 +22,7 @@ const (
 	byQuery access = ""       // planned queries, which can select blocks; the only access of older releases
 	byCopy  access = "copy"   // COPY, which is not planned, but reads the whole table
 	remote  access = "remote" // the rows are on other servers, and are not read
+	unread  access = "unread" // the rows are on this server, but it has no safe way to read them
 )
 
 // accessQuery returns whether only superusers control a relation and its name, whether its indexes or statistics call
@@ -124,7 +125,7 @@ func (s *session) canCopy(r *relation) bool {
 // copyStatement reads every value of a table. It calls only the output functions of types, which are written in C.
 func (s *session) copyStatement(r *relation) string {
 	if s.gauss {
-		return "COPY " + r.sqlName + " TO STDOUT;"
+		return "COPY " + r.sqlName + " TO STDOUT WITH (ENCODING " + literal(s.conn.ParameterStatus("server_encoding")) + ");"
 	}
 	return "COPY " + r.sqlName + " TO STDOUT (ENCODING 'SQL_ASCII');" // a conversion can reject valid text
 }

@@ -70,6 +70,8 @@ type Result struct {
 	Tables []Table `json:"-"`
 	// Closed lists the databases that accept no connections.
 	Closed []string `json:"-"`
+
+	unread []unreadTable
 }
 
 // Member is the outcome for one member.

@@ -36,3 +36,30 @@ func ScanForOlderCommand(ctx context.Context, connect Connect, oid int64) ([]uin
 	res := w.handle(ctx, request{Version: 1, Op: opScan, Compare: true, Items: []item{{entry: entry{OID: oid, Kind: kindTable}}}}).Results[0]
 	return res.Values, res.Finding
 }
+
+// CheckAsGauss runs the steps of an openGauss standby on a relation of a PostgreSQL server. It returns the chosen
+// access, and the first finding. The function between runs after the access is chosen.
+func CheckAsGauss(ctx context.Context, connect Connect, oid int64, kind string, between func()) (chosen string, f *Finding) {
+	s := &session{connect: connect, database: "postgres"}
+	defer s.close()
+	s.gauss = s.open(ctx) == nil
+	f = s.attempt(ctx, entry{OID: oid, Kind: kind}, func(r *relation) error {
+		if err := s.chooseAccess(ctx, r); err != nil {
+			return err
+		}
+		chosen = string(r.access)
+		between()
+		if _, err := s.values(ctx, opValue, r, item{}); err != nil {
+			return err
+		}
+		return s.scanIndexes(ctx, r)
+	})
+	return chosen, f
+}
+
+// OldCatalogs returns the notes about an openGauss server's catalogs.
+func OldCatalogs(ctx context.Context, connect Connect) []string {
+	s := &session{connect: connect, database: "postgres"}
+	defer s.close()
+	return s.oldCatalogs(ctx)
+}

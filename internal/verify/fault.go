@@ -46,6 +46,7 @@ const (
 	fixRoom     = "Check the member's free disk space, quota and memory, and run the check again."
 	fixLibrary  = "Install the extension's package on this member's host, or drop the extension."
 	fixAccess   = "Repair any damaged index of this table, and install the same gausskit on all hosts; see docs/operate/verify.md#limits."
+	fixPrimary  = "This release of openGauss can check a segment table only on the primary."
 	fixPath     = "If a function of this index depends on search_path, give it one with ALTER FUNCTION ... SET search_path. Then run the check again."
 	fixTable    = "Keep a copy of the data directory. Then copy the data from a member that passes the check, or restore a backup."
 )
@@ -143,6 +144,8 @@ func (s *session) finding(e entry, kind Kind, err error) *Finding {
 	switch {
 	case lacksLibrary(err):
 		f.Fix = fixLibrary
+	case needsPrimary(err):
+		f.Fix, f.needsPrimary = fixPrimary, true
 	case errors.Is(err, errNoAccess):
 		f.Fix = fixAccess
 	case e.Kind == kindIndex && hasCode(err, codeNoFunction):

@@ -52,8 +52,9 @@ type Finding struct {
 	// Library is set if the finding is a library that the server cannot load.
 	Library string `json:"library,omitempty"`
 
-	unflushed bool // a restartpoint will show whether the relation is damaged
-	compared  bool // only a comparison of the members shows this damage
+	needsPrimary bool // a standby of this release cannot read the relation
+	unflushed    bool // a restartpoint will show whether the relation is damaged
+	compared     bool // only a comparison of the members shows this damage
 }
 
 // Damaged reports whether the finding is damage.

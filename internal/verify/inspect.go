@@ -19,6 +19,8 @@ func (s *session) inspect(ctx context.Context, r *relation, sp span, allIndexed 
 	switch {
 	case !r.plain && sp.From > 0:
 		return nil
+	case s.gauss && r.Kind == kindView:
+		return s.checkGaussFiles(ctx, r, ownFiles, true)
 	case s.gauss && !r.isSequence():
 		return s.analyzeVerify(ctx, r, "COMPLETE")
 	case !r.plain:

@@ -22,38 +22,24 @@ func (s *session) configureGauss(ctx context.Context) {
 	s.shared = len(rows) == 1 && rows[0][0] == "on"
 }
 
-// gaussUserCodeQuery finds the users' functions, operators and types in a table's indexes and constraints.
-const gaussUserCodeQuery = `SELECT 1 FROM pg_depend a JOIN pg_depend b ON b.classid = a.classid AND b.objid = a.objid
-WHERE a.refclassid = 'pg_class'::regclass::oid AND a.refobjid = $1 AND a.classid IN ('pg_class'::regclass::oid, 'pg_constraint'::regclass::oid)
-AND b.refclassid IN ('pg_proc'::regclass::oid, 'pg_operator'::regclass::oid, 'pg_type'::regclass::oid) AND b.refobjid >= '16384'::oid LIMIT 1`
-
-// chooseGaussAccess allows queries on a table only if planning them calls no user's code. openGauss has no readers.
-func (s *session) chooseGaussAccess(ctx context.Context, r *relation) error {
-	rows, err := s.queryCatalog(ctx, "code", gaussUserCodeQuery, r.OID)
-	if err == nil && len(rows) == 0 {
-		r.access = byQuery
-	}
-	return err
-}
-
 // sampleGauss is the quick check on openGauss, whose pages have other formats than PostgreSQL's.
 func (s *session) sampleGauss(ctx context.Context, r *relation) error {
 	const firstRows = 20
-	if r.isSequence() {
-		_, err := s.query(ctx, "SELECT last_value FROM %s", r.sqlName)
-		return err
-	}
 	// On a standby, reading the catalogs of every database in full would take most of the time.
 	whole := r.bytes <= smallBytes && (!s.standby || r.OID >= firstUserOID)
 	err := s.chooseAccess(ctx, r)
 	switch {
 	case err != nil:
+	case r.isSequence():
+		_, err = s.gaussSequence(ctx, r)
 	case r.access == byQuery && whole && (s.standby || s.shared): // a standby has no checker that would read the pages
 		_, err = s.query(ctx, "SELECT count(hashtext(%s)) FROM %s t", gaussRowText, r.sqlName)
 	case r.access == byQuery:
 		_, err = s.query(ctx, "SELECT hashtext(%s) FROM %s t LIMIT %d", gaussRowText, r.sqlName, firstRows)
-	case whole:
+	case r.access == byCopy && whole:
 		err = s.copyRows(ctx, r, io.Discard)
+	default:
+		err = s.checkGaussFiles(ctx, r, ownFiles, false)
 	}
 	if err != nil || !whole {
 		return err
@@ -80,10 +66,14 @@ const gaussIndexQuery = `SELECT quote_ident(c.relname), quote_ident(attname) FRO
 JOIN pg_am m ON m.oid = c.relam JOIN pg_attribute ON attrelid = indrelid AND attnum = indkey[0]
 WHERE indrelid = $1 AND indisvalid AND indisusable AND indpred IS NULL AND attnum > 0 AND amname IN ('btree', 'ubtree')`
 
-// scanIndexes makes a standby read the leaves of a table's B-trees, and so verify their checksums.
+// scanIndexes makes a standby read the leaves of a table's B-trees, and so verify their checksums. If the table
+// must not be queried, it reads the files instead.
 func (s *session) scanIndexes(ctx context.Context, r *relation) error {
-	if err := s.chooseAccess(ctx, r); err != nil || r.access != byQuery {
+	if err := s.chooseAccess(ctx, r); err != nil {
 		return err
+	}
+	if r.access != byQuery {
+		return s.checkGaussFiles(ctx, r, indexFiles, true)
 	}
 	indexes, err := s.queryCatalog(ctx, "indexes", gaussIndexQuery, r.OID)
 	if err != nil {

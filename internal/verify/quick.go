@@ -53,7 +53,10 @@ func (s *session) sampleDatabase(ctx context.Context, shared bool, report *Repor
 		report.Relations += len(entries)
 		return s.screen(ctx, entries)
 	}, func(e entry) *Finding {
-		return s.attempt(ctx, e, func(r *relation) error { return s.sample(ctx, r) })
+		if f := s.attempt(ctx, e, func(r *relation) error { return s.sample(ctx, r) }); f != nil && !f.needsPrimary {
+			return f
+		}
+		return nil
 	})
 }
 

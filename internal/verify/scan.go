@@ -148,6 +148,8 @@ func (c *comparison) resultsOf(replies map[*member]*reply, i int) map[*member]re
 					standby.Complete = false // it has nothing to be compared with
 				}
 			}
+		case a.Results[i].Access == unread:
+			c.noteUnread(m)
 		case m.late:
 		case hasBase && a.Results[i].Access != base.Access:
 			r.report(m, Finding{Database: r.progress.Database, Relation: c.Table, Kind: Unchecked, Detail: errNoAccess.Error(), Fix: fixAccess})
@@ -156,4 +158,20 @@ func (c *comparison) resultsOf(replies map[*member]*reply, i int) map[*member]re
 		}
 	}
 	return results
+}
+
+// noteUnread records that a member has not read the rows of the relation. Repeating the check would not change that.
+func (c *comparison) noteUnread(m *member) {
+	text := m.Name + ": segment tables were not checked, because a standby of this release cannot read them"
+	if c.Kind == kindView {
+		text = "the rows of applications' materialized views were not compared; see docs/operate/verify.md#privileges"
+	}
+	c.note(text)
+	c.result.unread = append(c.result.unread, unreadTable{m.Name, Table{c.progress.Database, c.Table}})
+}
+
+// unreadTable is a table about which the check has proven nothing on a member.
+type unreadTable struct {
+	member string
+	table  Table
 }

@@ -16,7 +16,7 @@ func (e entry) isCompared() bool { return !e.Unlogged && e.Kind != kindIndex && 
 // values reads what the members compare, with the access that [session.chooseAccess] has chosen.
 func (s *session) values(ctx context.Context, op operation, r *relation, it item) (numbers, error) {
 	switch {
-	case !r.isCompared() || !r.populated || r.access == remote:
+	case !r.isCompared() || !r.populated || r.access == remote || r.access == unread:
 		return nil, nil
 	case r.isSequence():
 		return s.sequenceValues(ctx, r)
@@ -67,7 +67,7 @@ LATERAL (SELECT t.ctid, hashtextextended(t.xmin::text COLLATE "C", %s) FROM ONLY
 // sequenceValues returns the fields of a [sequence].
 func (s *session) sequenceValues(ctx context.Context, r *relation) (numbers, error) {
 	if s.gauss {
-		return numbersOf(s.query(ctx, "SELECT last_value, is_called::int4, increment_by, cache_value, log_cnt FROM %s", r.sqlName))
+		return s.gaussSequence(ctx, r)
 	}
 	if r.access == byCopy { // the function hides how many values are logged, so this assumes the maximum
 		return numbersOf(s.query(ctx, `SELECT coalesce(v, seqstart), (v IS NOT NULL)::int4, seqincrement, seqcache, 32

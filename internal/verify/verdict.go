@@ -58,6 +58,11 @@ func (r Result) Verdict(o Options, m Member, known []datacheck.Object) (v datach
 				doubted, damaged = true, damaged || f.Member == m.Name
 			}
 		}
+		for _, u := range r.unread {
+			if u.table == Table(object) {
+				doubted, damaged = true, damaged || u.member == m.Name
+			}
+		}
 		if !damaged && r.covers(o, object) {
 			with := datacheck.Methods{Checker: !m.noChecker, AllIndexed: o.AllIndexed, Comparison: allCompared && !doubted}
 			v.Intact = append(v.Intact, datacheck.Proof{Object: object, With: with})

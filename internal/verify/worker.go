@@ -130,6 +130,9 @@ func (w *worker) hello(ctx context.Context, a *reply) error {
 	if a.Standby, a.Samples = s.standby, s.takesSamples(ctx); !s.gauss && !s.checksums {
 		a.Notes = append(a.Notes, "data checksums are off, so only the comparison between members can find a changed value")
 	}
+	if s.gauss && !s.standby {
+		a.Notes = append(a.Notes, s.oldCatalogs(ctx)...)
+	}
 	closed, err := s.query(ctx, "SELECT datname FROM pg_database WHERE (NOT datallowconn OR datconnlimit = -2) AND datname <> 'template0'")
 	for _, v := range closed {
 		a.Closed = append(a.Closed, v[0])
@@ -190,6 +193,9 @@ func (w *worker) read(ctx context.Context, q request, a *reply) error {
 				return err
 			})
 			w.pace(ctx, q.Rate, int64(len(it.Starts))*it.Width*w.work.blockSize)
+		}
+		if res.Finding != nil && res.Finding.needsPrimary && q.AnyAccess {
+			*res = result{Access: unread}
 		}
 		if res.Finding != nil {
 			if err := w.work.usable(ctx); err != nil {
