@@ -74,6 +74,7 @@ type Engine struct {
 	kind      kindCheck
 	refused   refusals
 	restart   restartCheck
+	rehearsed peerRehearsals
 	catalog   installedCatalog
 	keep      keeper
 	assumed   assumptions
@@ -199,7 +200,7 @@ func (e *Engine) Upstream() ha.Upstream {
 }
 
 // ServerRelease returns the release of the installed openGauss programs. If that release is
-// unknown, it returns Config.Release.
+// unknown, it returns the assumed one; see Config.Release.
 func (e *Engine) ServerRelease() release.Release { return e.dialect.Release }
 
 // LogFile is the path of the file that the server writes its output to before it

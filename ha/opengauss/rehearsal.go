@@ -5,9 +5,13 @@ package opengauss
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
+	"sync"
+	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
@@ -16,13 +20,13 @@ import (
 	"github.com/gausskit/gausskit/internal/readiness"
 )
 
-// Rehearse checks what a failover and the following rejoin need on this host, without changing the server. It returns
+// Rehearse checks what a failover and the following rejoin need, without changing the server. It returns
 // the warning "detach-blocked" if the server's configuration cannot be written, and "rejoin-blocked" if the member could
-// not restart or be rebuilt. It checks nothing unless the server is running. It does not log in to the peers, because
-// repeated failures would lock the account.
+// not restart or be rebuilt. It checks nothing unless the server is running. It connects to the peers,
+// but sends no password, because repeated failures would lock the account.
 //
 // Package member calls it periodically. Other programs can pass the result to [ha.Node.Warn].
-func (e *Engine) Rehearse(ctx context.Context, _ []ha.Upstream) (found ha.Warnings) {
+func (e *Engine) Rehearse(ctx context.Context, peers []ha.Upstream) (found ha.Warnings) {
 	srv, err := gsproc.Find(e.cfg.DataDir)
 	if err != nil || srv.PID == 0 {
 		return found
@@ -35,6 +39,63 @@ func (e *Engine) Rehearse(ctx context.Context, _ []ha.Upstream) (found ha.Warnin
 		err = fmt.Errorf("a stop of the server could not be confirmed: %w", err)
 	}
 	found = engine.AddFailures(found, readiness.DetachBlocked, postmaster.Signal(srv.PID, 0), engine.CheckWritable("the data directory", e.cfg.DataDir, "\n", e.dir.Owner))
-	return engine.AddFailures(found, readiness.RejoinBlocked, err, e.checkCatalog(ctx), engine.CheckRunDir(e.cfg.RunDir, e.dir.Owner),
+	found = engine.AddFailures(found, readiness.RejoinBlocked, err, e.checkCatalog(ctx), engine.CheckRunDir(e.cfg.RunDir, e.dir.Owner),
 		engine.CheckProgram(filepath.Join(e.in.Home, "bin", gsproc.Program)), engine.CheckProgram(filepath.Join(e.in.Home, "bin", "gs_ctl")))
+	return engine.AddFailures(found, readiness.RejoinBlocked, e.rehearsePeers(ctx, peers)...)
+}
+
+// peerRehearsals records when each peer last passed.
+type peerRehearsals struct {
+	mu     sync.Mutex
+	passed map[ha.Upstream]time.Time
+}
+
+// rehearsePeers returns one result for each peer.
+func (e *Engine) rehearsePeers(ctx context.Context, peers []ha.Upstream) []error {
+	const timeout, valid = 5 * time.Second, time.Minute // a peer logs each connection to its replication port
+	if e.cfg.DCF || e.IsUnmanaged() {
+		return nil
+	}
+	r := &e.rehearsed
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	var attempts sync.WaitGroup
+	failures, passed := make([]error, len(peers)), map[ha.Upstream]time.Time{}
+	for i, peer := range peers {
+		if passed[peer] = r.passed[peer]; time.Since(passed[peer]) > valid {
+			passed[peer] = time.Now()
+			attempts.Go(func() { failures[i] = e.rehearsePeer(ctx, peer) })
+		}
+	}
+	attempts.Wait()
+	for i, peer := range peers {
+		if failures[i] != nil {
+			delete(passed, peer)
+		}
+	}
+	r.passed = passed
+	return failures
+}
+
+// rehearsePeer connects to a peer's replication port, and logs in until the peer requests the password. The server
+// counts only a wrong password as a failed login (auth.cpp: ClientAuthentication).
+func (e *Engine) rehearsePeer(ctx context.Context, peer ha.Upstream) error {
+	if err := e.reach(ctx, peer); err != nil {
+		return fmt.Errorf("cannot replicate from %s if it becomes the primary: %w", peer.Member, err)
+	}
+	cfg, err := e.peerConfig(peer)
+	if err != nil || e.cfg.Password == "" {
+		return err
+	}
+	cfg.Password, cfg.RuntimeParams["application_name"] = "", askerName
+	conn, err := connectOnce(ctx, cfg)
+	if err == nil {
+		_ = conn.Close(ctx) // the login has succeeded
+	}
+	if network, ok := errors.AsType[*net.OpError](err); (ok && network.Op == "dial") || hasCode(err, "28000") {
+		return fmt.Errorf("cannot log in to %s, as a copy from it requires: %w", peer.Member, err)
+	}
+	return nil // the peer reports its other problems itself
 }
