@@ -16,6 +16,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/gausskit/gausskit/internal/commitmode"
 )
 
 const (
@@ -125,13 +127,16 @@ func (t *tokens) sweep(ctx context.Context) {
 	t.mu.Unlock()
 	// A lost deletion is harmless, so commit asynchronously instead of tying up a connection to wait
 	// for standbys.
-	opts := pgx.TxOptions{BeginQuery: "START TRANSACTION ISOLATION LEVEL READ COMMITTED READ WRITE; SET LOCAL synchronous_commit = off"}
+	opts := pgx.TxOptions{BeginQuery: "START TRANSACTION ISOLATION LEVEL READ COMMITTED READ WRITE"}
 	for in, batch := range batches {
 		condition, expired := "token = ANY($1)", t.expired[in.name]
 		if time.Since(expired) > expiryPeriod {
 			condition, expired = condition+" OR created < now() - interval '"+retention+"'", time.Now()
 		}
 		err := pgx.BeginTxFunc(ctx, t.pool, opts, func(tx pgx.Tx) error {
+			if err := commitmode.Lower(ctx, tx.Conn().PgConn(), "SET LOCAL synchronous_commit = off"); err != nil {
+				return err
+			}
 			if err := in.assume(ctx, tx.Conn()); err != nil {
 				return err
 			}

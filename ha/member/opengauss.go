@@ -16,6 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
 var compatibilities = []string{"A", "B", "C", "D", "PG"} // read-only
@@ -70,20 +71,27 @@ func (c *Config) Check() error {
 	return joined(k.list)
 }
 
-// knownParameters checks that the installed release has the configured parameters. If the release is
-// unknown, it checks the names against all releases.
+// knownParameters checks that the installed release has the configured parameters. If openGauss is
+// not installed, it checks the names against all releases.
 func (k *checker) knownParameters() {
-	e, err := NewEngine(k.c, nil)
+	c := *k.c
+	if _, err := c.Replication.Password.Read(); err != nil { // a check does not require the secrets
+		c.Replication.Password = Secret{}
+	}
+	e, err := NewEngine(&c, nil)
 	if err == nil {
 		if gauss, ok := e.(*opengauss.Engine); ok {
 			_, err = gauss.Review(context.Background(), k.c.Server.Parameters, nil, nil)
 			k.take(err, engineKeys)
+			k.nextStart(gauss)
 		}
 		_ = e.Close() // the engine has not opened anything yet
 		return
 	}
+	_, absent := opengauss.FindInstallation(c.Server.Programs)
 	for _, part := range parts(err) {
-		if p := (*Problem)(nil); errors.As(part, &p) && strings.HasPrefix(p.Key, "server.parameters") {
+		p, ok := errors.AsType[*Problem](part)
+		if ok && (strings.HasPrefix(p.Key, "server.parameters") || (p.Key == "server.programs" && absent == nil)) {
 			k.list = append(k.list, p)
 		}
 	}
@@ -92,6 +100,18 @@ func (k *checker) knownParameters() {
 	}
 	for _, name := range k.c.opengauss().UnknownParameters() {
 		k.add(true, "server.parameters."+name, "not a parameter of any known release")
+	}
+}
+
+// nextStart checks that the installed release can create the databases, or start on the existing data.
+func (k *checker) nextStart(e *opengauss.Engine) {
+	if _, err := os.Stat(filepath.Join(k.c.DataDir, "PG_VERSION")); err == nil {
+		err := e.CheckRestart(context.Background())
+		k.add(errors.Is(err, ha.ErrWouldNotStart), "dataDir", "%v", err)
+	}
+	for i, d := range k.c.Setup.Databases {
+		k.add(strings.EqualFold(d.Compatibility, "D") && !e.ServerRelease().Can(release.CompatibilityD),
+			fmt.Sprintf("setup.databases[%d].compatibility", i), "D requires openGauss 7.0 or later")
 	}
 }
 

@@ -4,6 +4,7 @@
 package member
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -144,5 +145,41 @@ func TestFenceProgram(t *testing.T) {
 		if err := fencer.Fence(t.Context(), ha.FenceInfo{Member: "m1", Old: target}); (err == nil) != fenced {
 			t.Errorf("Fence of %s = %v, want success: %v", target, err, fenced)
 		}
+	}
+}
+
+func TestCheckOfInstalledRelease(t *testing.T) {
+	home, err := os.MkdirTemp("", "gausskit-home") // the server's user cannot enter t.TempDir
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer os.RemoveAll(home)
+	empty, existing := "/nonexistent/data", filepath.Join(home, "data")
+	if err := errors.Join(os.Chmod(home, 0o755), os.Mkdir(home+"/bin", 0o755), os.Mkdir(existing, 0o755), os.WriteFile(existing+"/PG_VERSION", nil, 0o644),
+		os.WriteFile(existing+"/postgresql.conf", []byte("recovery_parse_workers = 2\n"), 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	for _, tt := range []struct{ release, dir, parameters, compatibility, want string }{
+		{"openGauss 6.0.5", existing, "", "A", ""},
+		{"openGauss-lite 5.0.3", empty, "", "PG", ""},
+		{"openGauss 9.0.0", empty, "", "A", "server.programs"},
+		{"openGauss 6.0.2", empty, "", "d", "D requires openGauss 7.0"},
+		{"openGauss 7.0.1", empty, "", "D", ""},
+		{"openGauss 5.0.3", empty, "recovery_parse_workers: 2", "A", "extreme RTO"},
+		{"openGauss 5.0.3", existing, "", "A", "extreme RTO"},
+		{"openGauss 5.0.3", existing, "recovery_parse_workers: 1", "A", ""},
+	} {
+		for _, name := range []string{"gaussdb", "gs_ctl", "gs_guc", "gs_initdb", "pg_controldata"} {
+			if err := os.WriteFile(filepath.Join(home, "bin", name), []byte("#!/bin/sh\necho 'gaussdb ("+tt.release+" build 1)'\n"), 0o755); err != nil {
+				t.Fatal(err)
+			}
+		}
+		more := "server: {programs: " + home + ", parameters: {" + tt.parameters + "}}\nsetup: {databases: [{name: shop, compatibility: " + tt.compatibility + "}]}"
+		if _, got, _ := checkGauss(t, tt.dir, "Gauss_123", more); !strings.Contains(got, tt.want) || (got == "") != (tt.want == "") {
+			t.Errorf("case %+v: problems = %q, want %q", tt, got, tt.want)
+		}
+	}
+	if _, err := os.Stat(existing + ".run"); err == nil {
+		t.Error("the check has created the run directory")
 	}
 }

@@ -31,6 +31,9 @@ func (e *Engine) AdoptionConflict() string {
 		return ""
 	}
 	theirs, given := givenParameters(c.Effective()), e.managed.parameters()
+	if err := e.dialect.CheckRedo(theirs); err != nil { // the standbys would accept no sessions
+		return err.Error() + " and hot_standby to on in postgresql.conf, restart the server"
+	}
 	ours := givenParameters(ownValues(given))
 	for _, name := range []string{"wal_level", "max_wal_senders", "max_replication_slots"} {
 		has, _ := theirs.number(name)
@@ -112,7 +115,11 @@ func (e *Engine) ensureUser(ctx context.Context) {
 	if err == nil {
 		defer conn.Close(context.WithoutCancel(ctx))
 		// The commit must not wait for standbys, which may need this user to connect.
-		_, err = ask(ctx, conn, "SET synchronous_commit = local; SET standard_conforming_strings = on")
+		settings := "SET standard_conforming_strings = on"
+		if !e.sharesCommitMode() {
+			settings += "; SET synchronous_commit = local"
+		}
+		_, err = ask(ctx, conn, settings)
 	}
 	if err == nil {
 		_, err = ask(ctx, conn, fmt.Sprintf("CREATE USER %s SYSADMIN PASSWORD '%s'", name, strings.ReplaceAll(string(e.cfg.password()), "'", "''")))

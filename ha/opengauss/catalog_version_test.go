@@ -19,7 +19,7 @@ import (
 func primaryOf(t *testing.T, release string) *member {
 	t.Helper()
 	longtest.Skip(t, "starts servers")
-	m := newMembers(t, 1)[0]
+	m := newMembers(t, 2)[0]
 	if !shared.simulated {
 		t.Skip("needs the simulated server")
 	}

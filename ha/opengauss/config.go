@@ -119,8 +119,8 @@ type Config struct {
 
 	// Release is the release to assume for a server that is unknown to the release package, such as a
 	// vendor's build or a newer release. It has no effect on known releases. On such a server,
-	// unrecognized parameters are passed through without validation. Default: an unknown server is
-	// rejected.
+	// unrecognized parameters are passed through without validation. Default: the closest earlier
+	// patch release of the same series. Without one, the server is rejected.
 	Release release.Release
 
 	// ReadRecord reads the WAL of a stopped server. Default ReadRecord, which reads pg_xlog. Set

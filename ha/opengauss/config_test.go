@@ -107,7 +107,9 @@ func TestUnknownReleases(t *testing.T) {
 	}{
 		{"gaussdb (openGauss 7.0.0 build 2397a86f) compiled at 2026-09-23", release.Unknown, release.V700, ""},
 		{"gaussdb (openGauss 6.0.2 build 12345678)", release.V503, release.V602, "new_parameter: not a parameter of any known release"},
-		{"gaussdb (openGauss 9.9.9 build 12345678)", release.Unknown, release.Unknown, "set Release to the most similar known release"},
+		{"gaussdb (openGauss 9.9.9 build 12345678)", release.Unknown, release.Unknown, "upgrade gausskit"},
+		{"gaussdb (openGauss 6.0.5 build 12345678)", release.Unknown, release.V603, ""},
+		{"gaussdb (openGauss 6.0.5 build 12345678)", release.V601, release.V601, ""},
 		{"gaussdb (openGauss 9.9.9 build 12345678)", release.V700, release.V700, ""},
 		{"gaussdb (MogDB 5.0.7 build c4707384)", release.V503, release.V503, ""},
 		{"gaussdb (MogDB 5.0.7 build c4707384)", release.Release(99), release.Unknown, "Release(99)"},

@@ -149,7 +149,7 @@ func (e *Engine) settingsOf(ctx context.Context, up ha.Upstream) ([]Guc, error) 
 // server of this release from starting.
 func (mc *managedConfig) adopt(f *conf.File, theirs []Guc) error {
 	for _, s := range theirs {
-		if belongsToMember(s) || isManaged(s.Name) || !mc.dialect.Knows(s.Name) || strings.HasPrefix(s.Name, gsconf.OriginalPrefix) {
+		if belongsToMember(s) || isManaged(s.Name) || !mc.dialect.Accepts(s.Name) || strings.HasPrefix(s.Name, gsconf.OriginalPrefix) {
 			continue
 		}
 		if err := f.Set(s.Name, s.Value); err != nil {

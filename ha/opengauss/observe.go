@@ -150,6 +150,9 @@ func (e *Engine) observePrimary(ctx context.Context, o *ha.Observation) (err err
 	if clash := nameClash(senders, o.Sync); clash != "" {
 		e.assumed.gap.Suspect(clash)
 	}
+	if o.Sync.K > 0 && e.sharesCommitMode() {
+		o.Warnings = o.Warnings.With(ha.AlarmUnsafeSetting, sharedCommitWarning)
+	}
 	if o.Sync.K > 0 && values[4] == "off" {
 		o.Warnings = o.Warnings.With(ha.AlarmUnsafeSetting, engine.FsyncOff)
 	}

@@ -159,5 +159,5 @@ func (mc *managedConfig) editParameters(f *conf.File, next map[string]string, wr
 	if err != nil {
 		return err
 	}
-	return mc.dialect.Judge(c)
+	return mc.dialect.Judge(c, nil)
 }

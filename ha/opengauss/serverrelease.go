@@ -5,7 +5,6 @@ package opengauss
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -17,21 +16,25 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// findRelease asks the installed programs for their release. If the release is not recognized, the
-// engine uses Config.Release instead, and also accepts parameters that package conf does not list.
+// findRelease asks the installed programs for their release; see [gsconf.DialectOf].
 func (e *Engine) findRelease(ctx context.Context) error {
-	r, err := ReadRelease(ctx, e.in.Run)
-	if errors.Is(err, release.ErrUnknown) {
-		if e.cfg.Release == release.Unknown {
-			return fmt.Errorf("%w; set Release to the most similar known release", err)
-		}
-		e.log.Warn("unknown server release; using the configured release instead", zap.Stringer("release", e.cfg.Release), zap.Error(err))
-		e.dialect = gsconf.Dialect{Release: e.cfg.Release, MayKnow: true}
-		return nil
+	banner, err := readBanner(ctx, e.in.Run)
+	if err != nil {
+		return err
 	}
-	e.dialect = gsconf.Dialect{Release: r, MayKnow: r != r.Like()}
-	return err
+	if e.dialect, err = gsconf.DialectOf(banner, e.cfg.Release); err != nil {
+		return fmt.Errorf("%w, or a later patch release; install one of these, or upgrade gausskit", err)
+	}
+	if e.dialect.Unlisted {
+		e.log.Warn("unknown server release; assuming the features of a similar one", zap.String("installed", buildOf(banner)), zap.Stringer("release", e.dialect.Release))
+	}
+	return nil
 }
+
+// sharesCommitMode reports whether a session's synchronous_commit applies to all sessions (syncrep.cpp: SyncRepWaitMode).
+func (e *Engine) sharesCommitMode() bool { return e.dialect.Release == release.V210 }
+
+const sharedCommitWarning = "in openGauss 2.1, a session that lowers synchronous_commit lowers it for all sessions, so a failover can lose acknowledged writes; upgrade openGauss"
 
 // checkKnown reports parameters that the release does not support, which would prevent the server
 // from starting.
@@ -43,9 +46,12 @@ func (e *Engine) checkKnown(v *problems) {
 }
 
 func (e *Engine) checkParameters(v *problems, parameters map[string]string) {
+	if err := e.dialect.CheckRedo(parameters); err != nil {
+		v.add("Parameters", "%w", err)
+	}
 	for _, name := range slices.Sorted(maps.Keys(parameters)) {
 		switch in := conf.Known(name); {
-		case e.dialect.Knows(name):
+		case e.dialect.Accepts(name):
 		case in == 0:
 			v.add("Parameters", "%s: not a parameter of any known release", name)
 		default:

@@ -226,7 +226,7 @@ func (mc *managedConfig) lint() error {
 	if c == nil || err != nil {
 		return err
 	}
-	return mc.dialect.Judge(c)
+	return mc.dialect.Judge(c, nil)
 }
 
 // CheckRestart implements ha.RestartChecker. It runs the same checks on postgresql.conf as Start,
@@ -252,7 +252,7 @@ func (mc *managedConfig) checkRestart(ctx context.Context) error {
 			f.Unset(name)
 		}
 	}
-	if err := mc.dialect.Judge(c); err != nil {
+	if err := mc.dialect.Judge(c, fresh); err != nil {
 		return fmt.Errorf("%w: %w", ha.ErrWouldNotStart, err)
 	}
 	return mc.checkNextStart(ctx)

@@ -67,14 +67,19 @@ func NewTool(cfg ToolConfig) (*Tool, error) {
 
 // ReadRelease asks the server program for its release.
 func ReadRelease(ctx context.Context, run Runner) (release.Release, error) {
-	out, err := run(ctx, Program{Name: "gaussdb", Args: []string{"--version"}})
+	banner, err := readBanner(ctx, run)
 	if err != nil {
 		return release.Unknown, err
 	}
-	if out.Exit != 0 {
-		return release.Unknown, fmt.Errorf("opengauss: gaussdb --version: exit code %d: %s", out.Exit, excerpt.LastLine(out.Stdout+out.Stderr))
+	return release.Parse(banner)
+}
+
+func readBanner(ctx context.Context, run Runner) (string, error) {
+	out, err := run(ctx, Program{Name: "gaussdb", Args: []string{"--version"}})
+	if err == nil && out.Exit != 0 {
+		err = fmt.Errorf("opengauss: gaussdb --version: exit code %d: %s", out.Exit, excerpt.LastLine(out.Stdout+out.Stderr))
 	}
-	return release.Parse(out.Stdout)
+	return out.Stdout, err
 }
 
 // DefaultLimit is gs_ctl's default timeout.

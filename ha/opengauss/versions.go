@@ -5,10 +5,7 @@ package opengauss
 
 import (
 	"context"
-	"fmt"
 	"strings"
-
-	"github.com/gausskit/gausskit/internal/excerpt"
 )
 
 // Versions returns the version of the running server, and the version that a restart would run. Both
@@ -19,11 +16,8 @@ func (e *Engine) Versions(ctx context.Context) (running, installed string, err e
 	if err != nil {
 		return "", "", e.failed(op, err)
 	}
-	out, err := e.in.Run(ctx, Program{Name: "gaussdb", Args: []string{"--version"}})
-	if err == nil && out.Exit != 0 {
-		err = fmt.Errorf("gaussdb --version: exit code %d: %s", out.Exit, excerpt.LastLine(out.Stdout+out.Stderr))
-	}
-	return buildOf(row.Field("version")), buildOf(out.Stdout), e.failed(op, err)
+	banner, err := readBanner(ctx, e.in.Run)
+	return buildOf(row.Field("version")), buildOf(banner), e.failed(op, err)
 }
 
 // Versions is like [Engine.Versions]. It describes the database server, not dssserver.

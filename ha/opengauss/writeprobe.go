@@ -89,7 +89,10 @@ func (e *Engine) tryWrite(ctx context.Context, conn *pgconn.PgConn) (detail stri
 func (e *Engine) connectProbe(ctx context.Context) (*pgconn.PgConn, error) {
 	return e.own.connect(ctx, func(ctx context.Context, cfg *pgconn.Config) (*pgconn.PgConn, error) {
 		cfg.RuntimeParams = sessionParams(proberName)
-		maps.Copy(cfg.RuntimeParams, map[string]string{"synchronous_commit": "local", "work_mem": "64kB", "temp_tablespaces": ""})
+		maps.Copy(cfg.RuntimeParams, map[string]string{"work_mem": "64kB", "temp_tablespaces": ""})
+		if !e.sharesCommitMode() {
+			cfg.RuntimeParams["synchronous_commit"] = "local"
+		}
 		return connectOnce(ctx, cfg)
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/commitmode"
 )
 
 // Server is the local database server.
@@ -81,14 +82,17 @@ type statement struct {
 // String returns the text.
 func (st statement) String() string { return st.text }
 
-// prepare keeps statements out of the server's log. Commits do not wait for standbys, which may
-// need the change in order to connect.
-const prepare = "SET synchronous_commit = local; SET standard_conforming_strings = on; SET default_transaction_read_only = off; " +
+// prepare keeps statements out of the server's log.
+const prepare = "SET standard_conforming_strings = on; SET default_transaction_read_only = off; " +
 	"SET log_statement = 'none'; SET log_min_error_statement = 'panic'; SET log_min_duration_statement = -1"
 
 func (s *session) execute(ctx context.Context, st statement) error {
 	if !s.prepared {
 		if _, err := s.rows(ctx, prepare); err != nil {
+			return err
+		}
+		// The standbys may need the change in order to connect.
+		if err := commitmode.Lower(ctx, s.PgConn(), commitmode.Local); err != nil {
 			return err
 		}
 		s.prepared = true

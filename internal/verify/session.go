@@ -15,6 +15,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgtype"
+
+	"github.com/gausskit/gausskit/internal/commitmode"
 )
 
 // Connect opens a new superuser session in a database. The check sets the session's parameters and
@@ -33,7 +35,7 @@ const (
 // the text form of a value.
 const commonSettings = `SET search_path = pg_catalog, pg_temp; SET application_name = 'gausskit:verify';
 SET standard_conforming_strings = on; SET zero_damaged_pages = off; SET client_min_messages = warning;
-SET default_transaction_isolation = 'read committed'; SET synchronous_commit = local;
+SET default_transaction_isolation = 'read committed';
 SET DateStyle = ISO; SET IntervalStyle = postgres; SET TimeZone = 'UTC'; SET extra_float_digits = 3;
 SET bytea_output = hex; SET lc_monetary = 'C';`
 
@@ -115,6 +117,9 @@ func (s *session) configure(ctx context.Context) error {
 	rows, err := s.send(ctx, settings+fmt.Sprintf(`SET client_encoding = '%s'; SET statement_timeout = %d;
 SELECT pg_is_in_recovery(), current_setting('server_version_num'), current_setting('block_size')`, encoding, s.timeout.Milliseconds()))
 	if err != nil {
+		return err
+	}
+	if err := commitmode.Lower(ctx, s.conn, commitmode.Local); err != nil {
 		return err
 	}
 	if len(rows) != 1 || rows[0].int(2) <= 0 {

@@ -78,6 +78,8 @@ const (
 	// change request has the form "role_group_priority". Earlier releases use the two letters "fo"
 	// or "pa" (changeRole in postmaster.cpp).
 	DCFElection
+	// CompatibilityD means that CREATE DATABASE accepts DBCOMPATIBILITY 'D', the dialect of SQL Server.
+	CompatibilityD
 	numCapabilities
 )
 
@@ -114,6 +116,7 @@ var capabilities = [numCapabilities]struct {
 	DSSMaintain:         {"dss-maintain", all &^ to311},
 	DSSMaintainShown:    {"dss-maintain-shown", from510 &^ (1<<V510 | 1<<V600RC1)},
 	DSSOwnHost:          {"dss-own-host", all &^ to311},
+	CompatibilityD:      {"compatibility-d", 1<<V700RC1 | 1<<V700RC2},
 	CrossClusterStorage: {"cross-cluster-storage", all &^ (to311 | 1<<V500)},
 }
 

@@ -107,7 +107,8 @@ func (r *Release) UnmarshalText(text []byte) error {
 // version is not in the table; the nearest release is not substituted.
 func Parse(text string) (Release, error) {
 	version := strings.TrimSpace(text)
-	if _, after, ok := strings.Cut(text, "openGauss "); ok {
+	if _, after, ok := strings.Cut(text, "openGauss"); ok {
+		_, after, _ = strings.Cut(after, " ") // skips an edition, as in openGauss-lite
 		version, _, _ = strings.Cut(after, " ")
 		version = strings.TrimRight(version, ")")
 	}

@@ -126,6 +126,7 @@ func TestCapabilities(t *testing.T) {
 		release.ReformInfo:         "-------------YYYYYYY",
 		release.GucBackupName:      "----YYY-YYYYYYYYYYYY",
 		release.RunModeFlag:        "-------------YYYYYYY",
+		release.CompatibilityD:     "------------------YY",
 		release.DCFElection:        "-YYYYYYYYYYYYYYYYYYY",
 		release.DSSStatus:          "---------YYYYYYYYYYY",
 		release.DSSCallStats:       "----------YYYYYYYYYY",

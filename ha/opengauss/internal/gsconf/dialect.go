@@ -5,6 +5,10 @@ package gsconf
 
 import (
 	"errors"
+	"fmt"
+	"maps"
+	"strconv"
+	"strings"
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
@@ -12,8 +16,10 @@ import (
 
 // Dialect says which settings a server accepts.
 type Dialect struct {
-	Release release.Release
-	MayKnow bool // the server may know parameters that package conf does not list
+	Release  release.Release
+	MayKnow  bool // the server may know parameters that package conf does not list
+	Unlisted bool // Release is only the most similar release
+	Lite     bool // the lite edition
 }
 
 // Knows reports whether the server supports a parameter, as far as can be determined.
@@ -22,11 +28,32 @@ func (d Dialect) Knows(name string) bool {
 	return in.Has(d.Release) || (in == 0 && d.MayKnow)
 }
 
-// Judge returns the problems that would prevent a server from starting.
-func (d Dialect) Judge(c *conf.Config) error {
-	var errs []error
+// Accepts reports whether a parameter may be passed to the server. Patch releases get parameters from newer series, so
+// a server that the tables do not describe has to decide itself.
+func (d Dialect) Accepts(name string) bool {
+	return d.Unlisted || d.Release != d.Release.Like() || d.Knows(name)
+}
+
+// CheckRedo rejects extreme RTO on a server that does not start with both that and hot_standby. "gaussdb -C" exits
+// before that test (postmaster.cpp: CheckExtremeRtoGUCConflicts).
+func (d Dialect) CheckRedo(settings map[string]string) error {
+	const name = "recovery_parse_workers"
+	limited := release.Of(release.V210, release.V300, release.V301, release.V302, release.V303, release.V305, release.V306,
+		release.V310, release.V311, release.V500, release.V501, release.V502, release.V503)
+	if workers, _ := strconv.ParseInt(strings.TrimSpace(settings[name]), 0, 64); workers > 1 && (d.Lite || limited.Has(d.Release)) {
+		return fmt.Errorf("%s = %d: before 5.1 and in the lite edition, the server does not start with both extreme RTO and hot_standby, which the manager needs; set it to 1", name, workers)
+	}
+	return nil
+}
+
+// Judge returns the problems that would prevent a server from starting, after the start has rewritten some values.
+func (d Dialect) Judge(c *conf.Config, rewritten map[string]string) error {
+	next := map[string]string{}
+	maps.Copy(next, c.Effective())
+	maps.Copy(next, rewritten)
+	errs := []error{d.CheckRedo(next)}
 	for _, p := range conf.Lint(c, d.Release) {
-		if p.Reason.IsFatal() && !(p.Reason == conf.ReasonUnknown && d.Knows(p.Name)) {
+		if p.Reason.IsFatal() && !(p.Reason == conf.ReasonUnknown && d.Accepts(p.Name)) {
 			errs = append(errs, errors.New(p.String()))
 		}
 	}
