@@ -129,3 +129,40 @@ func TestHoldEndsSoonAfterThePrimaryIsRepaired(t *testing.T) {
 		l.eventually(30*time.Second, "the end of the hold", func() bool { return !l.raised(ha.AlarmRejoinHeld) })
 	})
 }
+
+// hungDisk is an engine whose observations time out while hung is set.
+type hungDisk struct {
+	*engine
+	hung *atomic.Bool
+}
+
+func (e hungDisk) Observe(ctx context.Context) (ha.Observation, error) {
+	if e.hung.Load() {
+		<-ctx.Done()
+		return ha.Observation{}, ctx.Err()
+	}
+	return e.engine.Observe(ctx)
+}
+
+func TestHungDiskIsReportedWithTheKnownDamage(t *testing.T) {
+	inLab(t, func(l *lab) {
+		var hung atomic.Bool
+		standby := l.other(l.healthy(3))
+		l.closeInOrder(standby)
+		cfg := l.config(standby)
+		cfg.Engine = hungDisk{l.engines[standby], &hung}
+		cfg.CheckData = func(o ha.Observation) ha.DataCheck {
+			if hung.Load() && !o.Running {
+				t.Error("CheckData was called after a timeout, want no call")
+			}
+			return ha.DataCheck{State: ha.DataCheckFailed, Detail: "damaged", NoSync: true}
+		}
+		l.start(cfg)
+		l.pass(10 * time.Second)
+		hung.Store(true)
+		defer hung.Store(false)
+		if l.pass(10 * time.Second); !l.raised(ha.AlarmDataDamaged) || len(l.status().Alarms()) < 2 {
+			t.Errorf("alarms = %q, want data-damaged and one about the server", l.status().Alarms())
+		}
+	})
+}

@@ -80,7 +80,9 @@ type Node struct {
 		warnings    Warnings // raised by Warn
 		space       dcs.Space
 		ofStore     Warnings // warnings about the store's space
-		endErr      error
+
+		dataCheck DataCheck // the last result of Config.CheckData
+		endErr    error
 	}
 }
 

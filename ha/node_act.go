@@ -19,6 +19,20 @@ import (
 // should not occur, because Self lists the engine's capabilities.
 var errNoAbility = errors.New("ha: the engine does not support this operation")
 
+// checkData calls Config.CheckData. After an observation has timed out, it repeats the last result instead: the
+// call could block on the same disk, and known damage must stay reported.
+func (n *Node) checkData(o Observation, timedOut bool) (check DataCheck) {
+	if !timedOut {
+		check = n.cfg.CheckData(o)
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if !timedOut {
+		n.mu.dataCheck = check
+	}
+	return n.mu.dataCheck
+}
+
 // act executes one action and returns its outcome. Every call that a decision requests from the
 // engine, the store or a hook goes through it. The known argument holds the records as last read.
 func (n *Node) act(ctx context.Context, a Action, began Instant, known *Cluster, with runResources) message {
@@ -31,7 +45,7 @@ func (n *Node) act(ctx context.Context, a Action, began Instant, known *Cluster,
 		msg.obs, err = with.eyes.Observe(ctx)
 		msg.observed, msg.obsKnown = true, err == nil
 		if n.cfg.CheckData != nil {
-			msg.obs.setDataCheck(n.cfg.CheckData(msg.obs))
+			msg.obs.setDataCheck(n.checkData(msg.obs, err != nil && ctx.Err() != nil))
 		}
 	case LaneEngine, LaneStop:
 		err = n.drive(ctx, a, with)
