@@ -21,6 +21,7 @@ require (
 	go.uber.org/zap v1.28.0 // loggers that are passed in
 	go.yaml.in/yaml/v4 v4.0.0 // ha/member, cmd/gausskit: configuration files
 	golang.org/x/crypto v0.58.0 // plan/sshexec
+	golang.org/x/net v0.61.0 // ha/dcs/embedded: DNS messages
 	golang.org/x/sync v0.24.0 // internal/testinfra/cmd/hasim: worker groups
 	golang.org/x/term v0.47.0 // cmd/gausskit: terminal detection and width
 	google.golang.org/grpc v1.83.2 // ha/dcs/etcd: codes of the etcd client's errors
@@ -72,7 +73,6 @@ require (
 	go.uber.org/multierr v1.11.0 // indirect
 	go.yaml.in/yaml/v2 v2.4.4 // indirect
 	go.yaml.in/yaml/v3 v3.0.5 // indirect
-	golang.org/x/net v0.61.0 // indirect
 	golang.org/x/sys v0.49.0
 	golang.org/x/text v0.43.0 // indirect
 	golang.org/x/time v0.15.0 // indirect

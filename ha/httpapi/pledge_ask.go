@@ -12,11 +12,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/hostcache"
 	"github.com/gausskit/gausskit/internal/httpkit"
 )
 
@@ -31,18 +33,19 @@ import (
 type Members struct {
 	token, key Secret
 	secure     *tls.Config
+	dial       func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // AskMembers returns a Members that authenticates with token, which may be empty. The secure
 // argument configures TLS. If it is nil, the system's CAs are used and no client certificate is
 // sent.
 func AskMembers(token Secret, secure *tls.Config) *Members {
-	return &Members{token: token, key: token, secure: secure}
+	return &Members{token: token, key: token, secure: secure, dial: new(hostcache.Cache).Dial}
 }
 
 // SignedWith returns a copy that signs with key instead of the token; see [Client].PledgeKey.
 func (m *Members) SignedWith(key Secret) *Members {
-	return &Members{token: m.token, key: key, secure: m.secure}
+	return &Members{token: m.token, key: key, secure: m.secure, dial: m.dial}
 }
 
 var _ ha.PledgeAsker = (*Members)(nil)
@@ -51,7 +54,7 @@ var _ ha.PledgeAsker = (*Members)(nil)
 func (m *Members) AskPledge(ctx context.Context, q ha.PledgeRequest) (ha.PledgeAnswer, error) {
 	// An idle connection may be dead, and detecting that would take too long, so each call opens a new
 	// one.
-	transport := &http.Transport{TLSClientConfig: m.secure, TLSHandshakeTimeout: 5 * time.Second}
+	transport := &http.Transport{DialContext: m.dial, TLSClientConfig: m.secure, TLSHandshakeTimeout: 5 * time.Second}
 	defer transport.CloseIdleConnections()
 	call := pledgeCall{transport, q.Address}
 	if m.key != "" {

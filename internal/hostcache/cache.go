@@ -22,7 +22,7 @@ const (
 // Cache remembers the addresses of hosts. It queries the name service for every lookup, so that a changed address
 // applies immediately. It is safe for concurrent use.
 type Cache struct {
-	// Go runs a function in the background.
+	// Go runs a function in the background. By default, a query has a goroutine that ends with its timeout.
 	Go func(func(context.Context))
 	// Resolve queries the name service. The default is that of [net.DefaultResolver].
 	Resolve func(ctx context.Context, host string) ([]string, error)
@@ -33,6 +33,7 @@ type Cache struct {
 
 type entry struct {
 	addresses []string      // of the last successful query
+	absent    error         // set if the last response was that the name does not exist
 	err       error         // of the last query
 	pending   chan struct{} // closed when the running query ends; nil if there is none
 	began     time.Time     // of the running query
@@ -71,14 +72,14 @@ func (c *Cache) entry(host string) entry {
 func (c *Cache) lookup(ctx context.Context, host string) (addresses []string, current bool, err error) {
 	e := c.query(host)
 	var expired <-chan time.Time
-	if e.addresses != nil {
+	if e.addresses != nil || e.absent != nil {
 		expired = time.After(fallbackAfter - time.Since(e.began))
 	}
 	select {
 	case <-ctx.Done():
 		return nil, false, ctx.Err()
 	case <-expired:
-		return slices.Clone(e.addresses), false, nil
+		return slices.Clone(e.addresses), false, e.absent
 	case <-e.pending:
 	}
 	if e = c.entry(host); e.addresses == nil {
@@ -104,17 +105,22 @@ func (c *Cache) query(host string) entry {
 	if resolve == nil {
 		resolve = net.DefaultResolver.LookupHost
 	}
-	c.Go(func(ctx context.Context) {
+	background := c.Go
+	if background == nil {
+		background = func(f func(context.Context)) { go f(context.Background()) }
+	}
+	background(func(ctx context.Context) {
 		defer close(e.pending)
 		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 		defer cancel()
 		addresses, err := resolve(ctx, host)
+		absent := err
 		if err != nil && !isRemoved(err) {
-			addresses = e.addresses
+			addresses, absent = e.addresses, e.absent
 		}
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		c.hosts[host] = entry{addresses: addresses, err: err}
+		c.hosts[host] = entry{addresses: addresses, absent: absent, err: err}
 	})
 	return e
 }

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"os/signal"
 	"runtime"
@@ -20,6 +21,7 @@ import (
 	"go.uber.org/zap/zapcore"
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/internal/hostcache"
 	"github.com/gausskit/gausskit/internal/priority"
 )
 
@@ -95,6 +97,7 @@ func runProcess(text string) error {
 	runtime.GOMAXPROCS(1) // avoids waking a second thread on every heartbeat
 	defer priority.Raise()()
 
+	net.DefaultResolver = cachingResolver(&hostcache.Cache{Resolve: net.DefaultResolver.LookupHost})
 	n, err := newNode(l.Config, newLogger())
 	if err != nil {
 		return err

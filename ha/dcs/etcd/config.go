@@ -24,6 +24,8 @@ import (
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
+
+	"github.com/gausskit/gausskit/internal/hostcache"
 )
 
 // DefaultDialTimeout is used when [Config].DialTimeout is zero.
@@ -73,7 +75,8 @@ type Config struct {
 	// DialTimeout bounds Open and each attempt to connect; zero means
 	// DefaultDialTimeout.
 	DialTimeout time.Duration
-	// Dialer opens the connections to the endpoints; nil uses TCP.
+	// Dialer opens the connections to the endpoints; nil uses TCP, and the last known addresses of a
+	// host while the name service fails.
 	Dialer func(ctx context.Context, address string) (net.Conn, error) `json:"-"`
 	// Prefix is prepended to every key, so that several stores can share one etcd. A trailing slash
 	// is added if it is missing, so that "/c1" and "/c10" do not overlap. If it is empty, keys are
@@ -163,7 +166,7 @@ func checkEndpoint(endpoint string) (string, error) {
 // unreachable, so a manager that restarted during an outage would never reach ha.Start, and its
 // server would go unmonitored.
 func Open(ctx context.Context, cfg Config) (*Store, error) {
-	s, err := cfg.connect()
+	s, err := cfg.connect(new(hostcache.Cache))
 	if err != nil {
 		return nil, err
 	}

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/hostcache"
 )
 
 // Dial returns a store that connects in the background. Database managers need this, because a
@@ -27,7 +28,7 @@ import (
 // dcs.ErrUnavailable until there is a connection, and with dcs.ErrDenied if etcd rejects the user.
 // The store owns the connection, and Close closes it.
 func Dial(cfg Config) (*Store, error) {
-	s, err := cfg.connect()
+	s, err := cfg.connect(new(hostcache.Cache))
 	if err != nil {
 		return nil, err
 	}
@@ -36,7 +37,7 @@ func Dial(cfg Config) (*Store, error) {
 }
 
 // connect creates a store that owns its connection. It sends no request.
-func (c Config) connect() (*Store, error) {
+func (c Config) connect(hosts *hostcache.Cache) (*Store, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
@@ -51,22 +52,29 @@ func (c Config) connect() (*Store, error) {
 		}
 		return err
 	}
-	settings := c.client(life, secure)
+	var background sync.WaitGroup
+	common := c.client(life, secure)
 	for _, endpoint := range c.Endpoints {
+		settings := common
+		if c.Dialer == nil && needsLookup(endpoint) {
+			dial := func(ctx context.Context, address string) (net.Conn, error) { return hosts.Dial(ctx, "tcp", address) }
+			settings.DialOptions = append(slices.Clone(common.DialOptions), grpc.WithContextDialer(dial))
+			background.Go(func() { keepResolved(life, hosts, endpoint) })
+		}
 		settings.Endpoints = []string{endpoint}
 		client, err := clientv3.New(settings)
 		if err != nil {
 			end()
+			background.Wait()
 			_ = disconnect() // can only return a cancellation error
 			return nil, &configError{fmt.Errorf("etcd: dial %s: %w", endpoint, err)}
 		}
 		clients, conns = append(clients, client), append(conns, client.ActiveConnection())
 	}
 	conn, endpoints := conns[0], slices.Clone(c.Endpoints)
-	var selecting sync.WaitGroup
 	if len(conns) > 1 {
 		selector := newSelector(conns, path.Join(c.Prefix, c.Scope, "probe"))
-		selecting.Go(func() { selector.run(life, endpoints) })
+		background.Go(func() { selector.run(life, endpoints) })
 		conn = selector
 	}
 	login := newLoginConn(life, conn, c.User, latest(c.Password, c.ReloadPassword))
@@ -79,7 +87,7 @@ func (c Config) connect() (*Store, error) {
 	s.owned = closerFunc(func() error {
 		end()
 		login.wait()
-		selecting.Wait()
+		background.Wait()
 		return disconnect()
 	})
 	return s, nil

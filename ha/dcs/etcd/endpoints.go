@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"net/url"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -138,15 +137,12 @@ func (s *selector) watchLocal(ctx context.Context, endpoints []string, recovered
 
 // isLocal reports whether an endpoint has an address of this host.
 func isLocal(ctx context.Context, endpoint string) bool {
-	if u, err := url.Parse(endpoint); err == nil && u.Host != "" {
-		endpoint = u.Host
-	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	host, _, splitErr := net.SplitHostPort(endpoint)
+	host, _ := hostOf(endpoint)
 	theirs, lookupErr := net.DefaultResolver.LookupIP(ctx, "ip", host)
 	ours, err := net.InterfaceAddrs()
-	return errors.Join(splitErr, lookupErr, err) == nil && slices.ContainsFunc(ours, func(a net.Addr) bool {
+	return errors.Join(lookupErr, err) == nil && slices.ContainsFunc(ours, func(a net.Addr) bool {
 		own, ok := a.(*net.IPNet)
 		return ok && slices.ContainsFunc(theirs, own.IP.Equal)
 	})

@@ -21,6 +21,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/internal/frozen"
+	"github.com/gausskit/gausskit/internal/hostcache"
 )
 
 // The URL paths that the control port serves.
@@ -47,9 +48,10 @@ var ErrRefused = errors.New("refused")
 
 // Client talks to the control ports of a store's nodes. It is safe for concurrent use.
 type Client struct {
-	cfg  Config
-	tls  *tls.Config
-	http *http.Client
+	cfg   Config
+	tls   *tls.Config
+	http  *http.Client
+	hosts *hostcache.Cache
 
 	mu    sync.Mutex
 	local Node // most recent status of the local node that had HasData set
@@ -64,8 +66,9 @@ func NewClient(cfg Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	transport := &http.Transport{TLSClientConfig: config, TLSHandshakeTimeout: 2 * statusTimeout, IdleConnTimeout: 30 * time.Second}
-	return &Client{cfg: cfg, tls: config, http: &http.Client{Transport: transport}}, nil
+	hosts := new(hostcache.Cache)
+	transport := &http.Transport{DialContext: hosts.Dial, TLSClientConfig: config, TLSHandshakeTimeout: 2 * statusTimeout, IdleConnTimeout: 30 * time.Second}
+	return &Client{cfg: cfg, tls: config, http: &http.Client{Transport: transport}, hosts: hosts}, nil
 }
 
 // Close closes idle connections. The client remains usable.

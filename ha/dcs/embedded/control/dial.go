@@ -4,6 +4,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -49,8 +50,14 @@ func (c *Client) dial(ctx context.Context, _ string) (net.Conn, error) {
 	}
 	config := c.tls.Clone()
 	config.NextProtos = []string{"h2"}
-	conn, err := (&tls.Dialer{Config: config}).DialContext(ctx, "tcp", node.ClientAddress())
+	config.ServerName = cmp.Or(config.ServerName, node.Host)
+	plain, err := c.hosts.Dial(ctx, "tcp", node.ClientAddress())
 	if err != nil {
+		return nil, err
+	}
+	conn := tls.Client(plain, config)
+	if err := conn.HandshakeContext(ctx); err != nil {
+		_ = plain.Close() // the handshake's error is the cause
 		return nil, err
 	}
 	life, end := context.WithCancel(context.WithoutCancel(ctx))
