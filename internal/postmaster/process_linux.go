@@ -91,6 +91,9 @@ func hidden(err error) bool {
 // isCwd reports whether dir is the working directory of a process. If its main thread has exited,
 // the other threads are checked.
 func isCwd(pid int, dir os.FileInfo) (bool, error) {
+	if onOtherDevice(procPath(pid, "cwd"), dir) {
+		return false, nil
+	}
 	cwd, err := os.Stat(procPath(pid, "cwd"))
 	if err == nil {
 		return os.SameFile(cwd, dir), nil
