@@ -27,22 +27,50 @@ type rehearser interface {
 	Rehearse(ctx context.Context, peers []ha.Upstream) ha.Warnings
 }
 
-// rehearseFailovers raises a warning for each step of a failover that has failed in two consecutive rehearsals.
-// A single failure is normal while a peer restarts.
+// rehearsalTimeout is far longer than the timeouts within a rehearsal, so only a blocked system call exceeds it.
+const rehearsalTimeout = 30 * time.Second
+
+// rehearsals schedules the rehearsals of a member.
+type rehearsals struct {
+	peers func() []ha.Upstream
+	try   func([]ha.Upstream) ha.Warnings
+	warn  func(ha.AlarmCode, string)
+}
+
 func (m *Member) rehearseFailovers() {
+	rehearsals{m.rehearsalPeers, m.rehearse, m.node.Warn}.run(m.life)
+}
+
+// once runs a rehearsal, and raises a warning for as long as it hangs.
+func (r rehearsals) once(peers []ha.Upstream) ha.Warnings {
+	done := make(chan ha.Warnings)
+	go func() { done <- r.try(peers) }()
+	select {
+	case found := <-done:
+		return found
+	case <-time.After(rehearsalTimeout):
+	}
+	r.warn(readiness.RejoinBlocked, "the check of this member's directories, programs and processes hangs; look for an unresponsive disk or network mount on its host")
+	defer r.warn(readiness.RejoinBlocked, "")
+	return <-done
+}
+
+// run raises a warning for each step of a failover that has failed in two consecutive rehearsals.
+// A single failure is normal while a peer restarts.
+func (r rehearsals) run(ctx context.Context) {
 	var previous ha.Warnings
 	var tried []ha.Upstream
-	for due := time.Now().Add(rehearsalRetry); wait.For(m.life, peerPoll); {
-		peers := m.rehearsalPeers()
+	for due := time.Now().Add(rehearsalRetry); wait.For(ctx, peerPoll); {
+		peers := r.peers()
 		// A new peer is tried at once, so that its address is known if the name service fails.
 		hasNew := slices.ContainsFunc(peers, func(p ha.Upstream) bool { return !slices.Contains(tried, p) })
 		if early := hasNew && previous.IsZero(); !early && time.Now().Before(due) {
 			continue
 		}
-		found := m.rehearse(peers)
+		found := r.once(peers)
 		for _, w := range previous.List() {
 			again, _ := found.Get(w.Code) // an empty text clears the warning
-			m.node.Warn(w.Code, again.Text)
+			r.warn(w.Code, again.Text)
 		}
 		if previous, tried, due = found, peers, time.Now().Add(rehearsalRetry); found.IsZero() {
 			due = time.Now().Add(rehearsalInterval)

@@ -179,6 +179,7 @@ func (m *Member) startWorkers(cfg *Config, store *etcd.Store, hasData bool) {
 	m.workers.Go(m.watchCertificates)
 	m.workers.Go(m.watchDisks)
 	m.workers.Go(m.rehearseFailovers)
+	m.workers.Go(m.watchStream)
 	m.workers.Go(m.watchUnarchived)
 	m.workers.Go(m.copyBackupRecords)
 	m.workers.Go(func() { m.watchDurability(store) })
