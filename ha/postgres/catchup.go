@@ -85,7 +85,7 @@ func (e *Engine) catchUp(ctx context.Context, srv server, restore *restoreMonito
 				_, err := conn.Exec(ctx, "SELECT pg_wal_replay_resume()")
 				return err
 			})
-		case restore.command == "" && r.blocked(now.Sub(moved)) && now.Sub(cleared) > between:
+		case restore.command == nil && r.blocked(now.Sub(moved)) && now.Sub(cleared) > between:
 			cleared = now
 			return false, e.terminateBlockers(ctx, srv)
 		}

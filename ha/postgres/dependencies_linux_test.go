@@ -9,15 +9,18 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/readiness"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // awaitRehearsal waits until a rehearsal has only the given warning, or none if the code is empty.
@@ -248,4 +251,41 @@ func TestReaderDoesNotKeepAnAwaitedStandbyOnTheOldTimeline(t *testing.T) {
 	must(t, m3.engine.Follow(ctx, up))
 	must(t, m2.engine.Promote(ctx, ha.PromoteSpec{Term: 2, Sync: ha.SyncSet{K: 1, Members: []ha.MemberID{"m3"}}}))
 	must(t, m2.Write(ctx, "confirmed"))
+}
+
+// hangRunDir puts a FIFO in place of a file in the run directory that every observation reads.
+func (m *member) hangRunDir(t *testing.T) (release func()) {
+	t.Helper()
+	path := filepath.Join(m.cfg.DataDir+".run", "backups.json")
+	must(t, syscall.Mkfifo(path, 0o600))
+	return func() {
+		if f, err := os.OpenFile(path, os.O_RDWR, 0); err == nil { // absent at the second call
+			must(t, errors.Join(os.Remove(path), f.Close()))
+		}
+	}
+}
+
+func TestHangingRunDirectory(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	t.Parallel()
+	c := newQuorumCluster(t, func(cfg *ha.Config) { cfg.Settings.HangLimit = 3 * time.Second })
+	reported := func(h *host) bool {
+		return slices.ContainsFunc(c.status().ActiveAlarms(), func(a ha.Alarm) bool {
+			return a.Member == h.cfg.Member && a.Code != ha.AlarmUnsafeSetting
+		})
+	}
+	release := c.standbys[0].hangRunDir(t)
+	defer release()
+	testkit.Await(t, 45*time.Second, "an alarm about the standby", func() bool { return reported(c.standbys[0]) })
+	must(t, c.primary.Write(c.ctx, "before"))
+	release()
+	eventually(c.ctx, t, func() bool { return !reported(c.standbys[0]) })
+
+	release = c.primary.hangRunDir(t)
+	defer release()
+	next := c.hosts[c.failedOver().Primary]
+	next.receives(c.ctx, t, "before")
+	must(t, next.Write(c.ctx, "after"))
+	release()
+	c.primary.receives(c.ctx, t, "after")
 }

@@ -57,6 +57,7 @@ type Engine struct {
 	files         fileKeeper
 
 	// Checks that contribute to observations.
+	observer     engine.Observer
 	roleCheck    roleCheck
 	collations   engine.Recheck[collationMismatch]
 	traits       traitsWatch

@@ -85,3 +85,10 @@ func WaitNames(major int) map[string]bool {
 	}
 	return names
 }
+
+// EnvironmentOf returns the environment of a server with the given configuration.
+func EnvironmentOf(cfg Config) []string {
+	p := programs{cfg: &cfg}
+	p.installed.Store(&installation{})
+	return p.environment()
+}

@@ -30,7 +30,8 @@ const observeTimeout = 5 * time.Second
 
 // Observe runs one query over a persistent connection. It reads the data directory only if the
 // server is stopped or unresponsive, and then runs pg_controldata if the control file has changed.
-// A server counts as unresponsive if it does not reply within 5 s or before ctx is done.
+// A server counts as unresponsive if it does not reply within 5 s or before ctx is done. If a file
+// system hangs, Observe fails 5 s after that.
 //
 // A primary that rejects the connection (no free connection slot, database postgres dropped,
 // pg_hba.conf broken) counts as responsive. Observe tries other ways to connect and, if all fail,
@@ -38,6 +39,11 @@ const observeTimeout = 5 * time.Second
 func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	ctx, cancel := context.WithTimeout(ctx, observeTimeout)
 	defer cancel()
+	o, err = e.observer.Observe(ctx, e.observe)
+	return o, e.failed("observe", err)
+}
+
+func (e *Engine) observe(ctx context.Context) (o ha.Observation, err error) {
 	state, derr := e.dir.State()
 	if errors.Is(derr, pgdata.ErrConverting) {
 		return e.observeConversion(), nil
@@ -45,7 +51,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	o.Data, o.Copy = state, e.copied.Progress()
 	srv, err := e.procs.find()
 	if err != nil {
-		return ha.Observation{}, e.failed("observe", err)
+		return ha.Observation{}, err
 	}
 	if derr != nil && srv.dirErr == nil { // a reply served from memory does not prove that the server can write
 		srv.dirErr, srv.displaced = derr, srv.pid != 0

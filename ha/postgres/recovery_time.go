@@ -4,12 +4,9 @@
 package postgres
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"os"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -19,6 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/internal/alarms"
 	"github.com/gausskit/gausskit/ha/internal/outage"
+	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
 // recoveryMeter estimates [ha.Observation].RecoveryTime.
@@ -47,11 +45,9 @@ func (r *recoveryMeter) replayTime(srv server, applied ha.LSN) time.Duration {
 }
 
 // startupOf returns the ID of a postmaster's startup process, or 0.
-func startupOf(postmaster int) int {
-	children, _ := os.ReadFile(fmt.Sprintf("/proc/%[1]d/task/%[1]d/children", postmaster)) // not every kernel has the file
-	for child := range strings.FieldsSeq(string(children)) {
-		pid, _ := strconv.Atoi(child) // 0 has no title
-		if title, err := processTitle(pid); err == nil && bytes.HasPrefix(title, []byte("postgres: startup")) {
+func startupOf(parent int) int {
+	for _, pid := range postmaster.Children(parent) {
+		if hasTitle(pid, "startup") {
 			return pid
 		}
 	}

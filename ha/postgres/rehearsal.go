@@ -60,7 +60,7 @@ func (e *Engine) Rehearse(ctx context.Context, peers []ha.Upstream) (found ha.Wa
 	}
 	facts, err := e.readRejoinFacts(ctx)
 	found = engine.AddFailures(found, blocked, e.rehearseConfiguration(srv), e.rehearseReceiver(ctx, facts.receiver), err)
-	found = engine.AddFailures(found, readiness.RejoinBlocked, runDir, e.checkSocket(srv), e.rehearseStop(), e.programs.checkInstalled(), facts.check())
+	found = engine.AddFailures(found, readiness.RejoinBlocked, runDir, e.checkSocket(srv), e.rehearseStop(), e.programs.checkInstalled(), facts.check(), e.conf.CheckRestoreLength())
 	remote.Wait()
 	return engine.AddFailures(found, readiness.RejoinBlocked, logins...)
 }

@@ -6,9 +6,7 @@ package postgres
 import (
 	"context"
 	"errors"
-	"os"
-	"strconv"
-	"strings"
+	"slices"
 	"syscall"
 	"time"
 
@@ -28,8 +26,8 @@ var errRestoreHangs = errors.New("restore_command is hanging")
 
 // restoreMonitor monitors the restore command that the startup process runs.
 type restoreMonitor struct {
-	startup int    // process ID of the startup process; 0 if unknown
-	command string // process IDs of the startup process's children
+	startup int   // process ID of the startup process; 0 if unknown
+	command []int // process IDs of the startup process's children
 	since   time.Time
 }
 
@@ -38,14 +36,12 @@ type restoreMonitor struct {
 // restart is costly too: it replays all WAL since the last checkpoint.
 func (r *restoreMonitor) hangs() bool {
 	const long = 10 * time.Second
-	pid := strconv.Itoa(r.startup)
-	children, err := os.ReadFile("/proc/" + pid + "/task/" + pid + "/children")
-	now := strings.TrimSpace(string(children))
-	if r.startup == 0 || err != nil || now == "" {
-		r.command = ""
+	now := postmaster.Children(r.startup)
+	if len(now) == 0 {
+		r.command = nil
 		return false
 	}
-	if now != r.command {
+	if !slices.Equal(now, r.command) {
 		r.command, r.since = now, time.Now()
 	}
 	return time.Since(r.since) > long

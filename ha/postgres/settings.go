@@ -93,7 +93,7 @@ func (e *Engine) settingsWith(parameters map[string]string, d pgconf.RoleSetting
 		}
 	}
 	if command, auto := e.conf.RestoreCommand(); command != "" && !auto {
-		s[pgconf.RestoreSetting] = pgconf.Filtered(command)
+		s[pgconf.RestoreSetting] = e.conf.Filtered(command)
 	}
 	if slots := e.waitingSlots(d); slots != "" {
 		s[waitSetting] = slots

@@ -6,6 +6,7 @@ package postgres
 import (
 	"cmp"
 	"context"
+	"strings"
 	"sync"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/internal/pgformat"
 	"github.com/gausskit/gausskit/internal/wait"
 )
 
@@ -89,7 +91,7 @@ func (e *Engine) keepGate(ctx context.Context) {
 		limit = nextTimeout(try, limit)
 		cancel()
 		gated := unknown != nil || match == walDiffers || match == walAhead
-		if gated != d.Gated || match == walDiffers {
+		if gated != d.Gated || match == walDiffers || (!gated && e.hasOutdatedAddress(ctx, up)) {
 			err = e.ops.Do(ctx, func(ctx context.Context) error { return e.setGate(ctx, up, gated, match == walDiffers) })
 		}
 		pause := again
@@ -108,6 +110,15 @@ func (e *Engine) keepGate(ctx context.Context) {
 	}
 }
 
+// hasOutdatedAddress reports whether primary_conninfo needs another hostaddr, because the name service has failed,
+// recovered or returned a new address since the setting was written.
+func (e *Engine) hasOutdatedAddress(ctx context.Context, up ha.Upstream) bool {
+	host, _, splitErr := splitAddress(up.Address)
+	info, readErr := e.conf.ReadManaged("primary_conninfo")
+	params, err := pgformat.ParseConninfo(info)
+	return cmp.Or(splitErr, readErr, err) == nil && params["hostaddr"] != strings.Join(e.peers.hosts.Fallback(ctx, host), ",")
+}
+
 // setGate gates a running standby of the given upstream, or lets it stream. If the last argument is true, it
 // also holds the member if its WAL has forked.
 func (e *Engine) setGate(ctx context.Context, up ha.Upstream, gated, forked bool) error {
@@ -116,12 +127,14 @@ func (e *Engine) setGate(ctx context.Context, up ha.Upstream, gated, forked bool
 	if cmp.Or(err, stopped, ctx.Err()) != nil || d.Upstream != up || srv.displaced {
 		return err
 	}
-	if gated = gated || e.overwrittenAt() != 0; d.Gated != gated {
+	if gated = gated || e.overwrittenAt() != 0; d.Gated != gated || e.hasOutdatedAddress(ctx, up) {
 		if d.Upstream.Patience, err = e.conf.ReadReceiverTimeout(); err != nil {
 			return err
 		}
+		if d.Gated != gated {
+			e.log.Info("changing whether this standby waits for a comparison of its WAL before it streams", zap.String("upstream", string(up.Member)), zap.Bool("waits", gated))
+		}
 		d.Gated = gated
-		e.log.Info("changing whether this standby waits for a comparison of its WAL before it streams", zap.String("upstream", string(up.Member)), zap.Bool("waits", gated))
 		if err := e.writeRole(d); err != nil {
 			return err
 		}

@@ -142,6 +142,6 @@ func (cf *Files) ClearAuto(d RoleSettings) error {
 		if len(gone) > 0 {
 			cf.log.Warn("removed settings from the server's configuration, because gausskit manages them", zap.String("file", cf.dir.Path(AutoFile)), zap.Strings("settings", gone))
 		}
-		return withFilter(t)
+		return cf.withFilter(t)
 	})
 }

@@ -73,7 +73,24 @@ func fitsSubshell(command string) bool { return !strings.Contains(command, "#") 
 const RestoreSetting = "restore_command"
 
 // Filtered wraps a restore command in the filters for a member's server.
-func Filtered(command string) string {
+func (cf *Files) Filtered(command string) string { return filtered(command, cf.cutsCommands()) }
+
+// cutsCommands reports whether the server limits the length of restore_command, which only PostgreSQL 12 does.
+func (cf *Files) cutsCommands() bool {
+	major, err := pgdata.MajorOf(cf.dir.DataDir)
+	return err == nil && major < 13
+}
+
+// CheckRestoreLength returns an error if restore_command leaves no room for its cancellation.
+func (cf *Files) CheckRestoreLength() error {
+	if command, _ := cf.RestoreCommand(); command != "" && !strings.Contains(cf.Filtered(command), CancelTrap) {
+		return errors.New("restore_command is too long for PostgreSQL 12, so an unreachable archive would block this member; move the command into a script")
+	}
+	return nil
+}
+
+// filtered implements Filtered. If the length is limited, it omits the optional filters that do not fit.
+func filtered(command string, limited bool) string {
 	if command == "" {
 		return command
 	}
@@ -84,14 +101,14 @@ func Filtered(command string) string {
 		cancelable = CancelTrap + subshellBegin + command + subshellEnd
 	}
 	for _, wrapped := range []string{required + skipFilter + cancelable, required + cancelable} {
-		if fitsServer(wrapped) || !fitsServer(required+command) { // then the server is one without a limit
+		if !limited || fitsServer(wrapped) {
 			return wrapped
 		}
 	}
 	return required + command
 }
 
-// fitsServer reports whether older servers, which cut the expanded command at MAXPGPATH, would run all of it.
+// fitsServer reports whether PostgreSQL 12, which cuts the expanded command at MAXPGPATH, would run all of it.
 func fitsServer(command string) bool {
 	const maxPath, longestValue = 1024, 24 // the name of a segment
 	return len(command)+strings.Count(command, "%")*(longestValue-len("%f")) < maxPath
@@ -99,14 +116,14 @@ func fitsServer(command string) bool {
 
 // withFilter returns the text of a configuration file with its restore_command changed to skip
 // history files.
-func withFilter(text string) string {
+func (cf *Files) withFilter(text string) string {
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
 		name, value, err := parseLine(line)
-		if err != nil || name != RestoreSetting || Filtered(value) == value {
+		if err != nil || name != RestoreSetting || cf.Filtered(value) == value {
 			continue
 		}
-		if quoted, err := Quote(Filtered(value)); err == nil {
+		if quoted, err := Quote(cf.Filtered(value)); err == nil {
 			lines[i] = RestoreSetting + " = " + quoted
 		}
 	}

@@ -13,12 +13,12 @@ func FuzzFilteredKeepsTheCommand(f *testing.F) {
 		if command == "" || unfiltered(command) != command {
 			t.Skip("not a user's command")
 		}
-		want := Filtered(command)
+		want := filtered(command, true)
 		if got := unfiltered(want); got != command {
 			t.Errorf("unfiltered(%q) = %q, want %q", want, got, command)
 		}
 		for _, stored := range []string{want, historyFilter + command, historyFilter + forkFilter + barFilter + command} {
-			if got := Filtered(stored); got != want {
+			if got := filtered(stored, true); got != want {
 				t.Errorf("Filtered(%q) = %q, want %q", stored, got, want)
 			}
 		}
