@@ -364,7 +364,8 @@ func (e *Engine) tryNewServer(ctx context.Context, next *programs, old *inventor
 		return nil, fmt.Errorf("indexes in these databases use ICU collations, but PostgreSQL %d was built without ICU: %s", major, databases)
 	case icu != old.icuVersion:
 		notes = append(notes, fmt.Sprintf("The new programs use other ICU collation rules (version %s), so indexes can return wrong results. "+
-			"Afterwards, run REINDEX DATABASE CONCURRENTLY in these databases at once: %s.", icu, databases))
+			"Afterwards, run REINDEX DATABASE CONCURRENTLY in these databases at once: %s. "+
+			"Then refresh the collation versions that gausskit status names; see docs/operate/upgrade-database.md#changed-collation-rules.", icu, databases))
 	}
 	return notes, e.recordBuild(ctx, next, icu)
 }

@@ -88,6 +88,12 @@ func (l *lab) finishPrepared() {
 	l.Must(err)
 }
 
+// rebuildIndexes follows the manual for programs with other collation rules, as version 18 usually has.
+func (l *lab) rebuildIndexes(primary *host) {
+	l.Helper()
+	l.psql(primary, l.Replace(fixture.Example(l, upgradePage, "REINDEX DATABASE"), "phonebook", "untidy.phonebook"))
+}
+
 // compare checks the application's rows, and the untidy database on each of the hosts.
 func (l *lab) compare(after string, hosts ...*host) {
 	l.Helper()
@@ -188,6 +194,7 @@ func TestUpgrade(t *testing.T) {
 		t.Errorf("the former standby answers %q", got)
 	}
 	l.shell(`"$0"/pg_amcheck -h "$1" -U postgres --heapallindexed orders`, l.newest, standby.Dir+"/data.run")
+	l.rebuildIndexes(standby)
 
 	l.refillFromOldMember(lost)
 	l.runsRelease(l.newest, l.Hosts...)
@@ -319,6 +326,7 @@ func TestUpgradeSurvivesPowerLoss(t *testing.T) {
 	l.verify("the primary's host returned")
 	l.Expect(primary, 0, "PostgreSQL", l.documented(majorCommand)...)
 	l.Expect(primary, 0, odd.Name+" has no data checksums", "upgrade", "--status")
+	l.rebuildIndexes(primary)
 	l.replicating(l.Hosts...)
 	l.runsRelease(l.newest, l.Hosts...)
 	l.compare("the upgrade continued", l.Hosts...)
