@@ -197,7 +197,8 @@ func TestYieldedSiteKeepsItsWrites(t *testing.T) {
 	})
 	for _, name := range l.south.names { // south's servers respond, but receive no WAL
 		l.abandon(l.south, name)
-		if err := l.servers.Server(name).Detach(t.Context()); err != nil {
+		server := l.servers.Server(name) // its manager may have had time to stop it
+		if err := errors.Join(server.Start(t.Context(), ha.StartSpec{Mode: ha.StartStandby}), server.Detach(t.Context())); err != nil {
 			t.Fatal(err)
 		}
 	}
