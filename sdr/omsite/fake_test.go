@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/plan"
 )
 
@@ -64,6 +65,9 @@ type fakeHost struct {
 	gucs  int            // number of gs_guc calls; used to make some calls coincide with a reload
 	dss   fakeDSS        // DSS state; used only for clusters on shared storage
 	fakeServer
+
+	hba     *conf.HBA // see accessRules
+	hbaText string
 }
 
 var errKilled = errors.New("the process was killed")

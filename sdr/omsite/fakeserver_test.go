@@ -70,7 +70,7 @@ func (w *fake) replicate() {
 			case !hasPrefix(up.wal, h.wal):
 				h.upstream, h.detail = nil, "WAL segment removed"
 			default:
-				h.wal, h.term, h.detail = slices.Clone(up.wal), max(h.term, up.term), stateNormal
+				h.wal, h.term, h.detail = slices.Clip(up.wal), max(h.term, up.term), stateNormal
 				if slot := h.node.Name + "_hadr"; h.role == roleMain && !slices.Contains(up.slots, slot) {
 					up.slots = append(up.slots, slot)
 				}
@@ -90,8 +90,16 @@ func (h *fakeHost) feeds(to *fakeHost) bool {
 		strings.Contains(to.files[to.node.Dir+"/"+confFile], "remotehost="+h.node.Address+" ")
 }
 
+// accessRules returns the server's pg_hba.conf. Every command needs it, so it is parsed only after a change.
+func (h *fakeHost) accessRules() *conf.HBA {
+	if text := h.files[h.node.Dir+"/"+hbaFile]; h.hba == nil || text != h.hbaText {
+		h.hba, h.hbaText = conf.ParseHBA(hbaFile, text), text
+	}
+	return h.hba
+}
+
 func (h *fakeHost) admits() bool {
-	rule, _ := gssdr.Decides(conf.ParseHBA(hbaFile, h.files[h.node.Dir+"/"+hbaFile]))
+	rule, _ := gssdr.Decides(h.accessRules())
 	return rule.Method != "reject"
 }
 

@@ -73,7 +73,7 @@ func (w *fake) at(site string) (all []*fakeHost) {
 // share makes a server's writes visible to the other servers of its site.
 func (w *fake) share(from *fakeHost) {
 	for _, h := range w.at(from.site) {
-		h.wal, h.system, h.slots, h.dss.control = slices.Clone(from.wal), from.system, slices.Clone(from.slots), from.dss.control
+		h.wal, h.system, h.slots, h.dss.control = slices.Clip(from.wal), from.system, slices.Clone(from.slots), from.dss.control
 	}
 }
 
@@ -101,7 +101,7 @@ func (w *fake) replicateDual() {
 	for _, names := range [][2]string{{"north", "south"}, {"south", "north"}} {
 		from, to := w.at(names[0]), w.at(names[1])
 		if w.array.copies && w.array.from == names[0] && from[0].system == to[0].system {
-			to[0].wal = slices.Clone(from[0].wal)
+			to[0].wal = slices.Clip(from[0].wal)
 			w.share(to[0])
 		}
 		for _, up := range from {
@@ -119,7 +119,7 @@ func (w *fake) replicateDual() {
 				case !hasPrefix(up.wal, main.wal):
 					main.detail = "WAL segment removed"
 				default:
-					main.upstream, main.wal = up, slices.Clone(up.wal)
+					main.upstream, main.wal = up, slices.Clip(up.wal)
 					w.share(main)
 					if name := *settingIn(main.files["/data/"+confFile], "application_name"); !slices.Contains(up.slots, name) {
 						up.slots = append(up.slots, name)
@@ -134,7 +134,7 @@ func (w *fake) replicateDual() {
 // hears reports whether a server accepts connections from an address. Any rule for that address is
 // sufficient, except a reject rule.
 func (h *fakeHost) hears(from *fakeHost) bool {
-	return slices.ContainsFunc(conf.ParseHBA(hbaFile, h.files["/data/"+hbaFile]).Rules(), func(r conf.HBARule) bool {
+	return slices.ContainsFunc(h.accessRules().Rules(), func(r conf.HBARule) bool {
 		return r.Method != "reject" && r.Address.Text == from.node.Address+"/32"
 	})
 }

@@ -93,7 +93,7 @@ func (l *lab) replicating(members ...*host) {
 // itself.
 func (l *lab) startWriter(members ...*host) {
 	l.conn = l.connTo(members...)
-	l.app = l.StartWriter("the application", l.Table(l.conn, table), 20*time.Millisecond, 4*time.Second)
+	l.app = l.StartWriter("the application", l.Table(l.conn, table), pace(20*time.Millisecond), 4*time.Second)
 	l.verify("the application started")
 }
 

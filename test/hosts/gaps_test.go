@@ -127,7 +127,7 @@ func TestFaultsBehindHAProxyLoseNoRow(t *testing.T) {
 	cfg, err := pgx.ParseConfig(l.connString(l.balance()))
 	l.Must(err)
 	l.whole()
-	app := l.StartWriter("the application", l.Table(cfg, table), 5*time.Millisecond, 2*time.Second)
+	app := l.StartWriter("the application", l.Table(cfg, table), pace(5*time.Millisecond), 2*time.Second)
 
 	gaps := map[string][]time.Duration{}
 	for range *rounds {

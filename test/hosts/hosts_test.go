@@ -113,10 +113,22 @@ func newHosts(t *testing.T, with system, programs ...string) *lab {
 		return nil
 	}
 	t.Setenv("PATH", os.Getenv("PATH")+":"+bin.Dir)
-	if measures := *rounds > 1 || *debianPackage != ""; !measures {
-		network.Backoff = 250 * time.Millisecond // each attempt starts a server process on every host
+	if !measures() {
+		network.Backoff = 500 * time.Millisecond // each attempt starts a server process on every host
+		network.Pause = 150 * time.Millisecond
 	}
 	return &lab{Lab: network, system: with, etcds: map[*host]*fixture.Process{}}
+}
+
+// measures reports whether the run prints figures for the manual. Other runs share the processors with more tests.
+func measures() bool { return *rounds > 1 || *debianPackage != "" }
+
+// pace returns a writer's pause between two rows. Only a measurement needs a fine resolution.
+func pace(resolution time.Duration) time.Duration {
+	if measures() {
+		return resolution
+	}
+	return 50 * time.Millisecond
 }
 
 // startWithEtcd starts etcd and a manager on each host. Like newHosts, it may return nil.

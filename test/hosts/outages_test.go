@@ -94,7 +94,7 @@ func (l *lab) startApplication(name, address string, db *client.Cluster) *fixtur
 	if db != nil {
 		to = l.InTx(db, "by_"+name, to)
 	}
-	app := l.StartWriter(name, to, 10*time.Millisecond, time.Minute)
+	app := l.StartWriter(name, to, pace(10*time.Millisecond), time.Minute)
 	app.CheckRows("the start")
 	return app
 }

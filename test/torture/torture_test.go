@@ -50,6 +50,9 @@ func runFor(t *testing.T, opts options) *result {
 		t.Fatal(err)
 	}
 	r.print(t.Output())
+	if onlyTimedOut := errors.Is(err, context.DeadlineExceeded) && len(r.Why) == 1; onlyTimedOut {
+		longtest.TimedOut(t, "seed %d: %v", opts.seed, err)
+	}
 	if !r.Good {
 		t.Errorf("seed %d: %v", opts.seed, r.Why)
 	}

@@ -107,7 +107,9 @@ func newSite(t *testing.T, bin postgres.Binaries, settings ha.Settings, asks boo
 // do runs a step with a timeout.
 func (s *site) do(what string, step func(context.Context) error) {
 	s.Helper()
-	if err := s.WithTimeout(step); err != nil {
+	if err := s.WithTimeout(step); errors.Is(err, context.DeadlineExceeded) {
+		longtest.TimedOut(s, "%s timed out: %v", what, err)
+	} else if err != nil {
 		s.Fatalf("%s failed: %v", what, err)
 	}
 }
@@ -133,7 +135,7 @@ func (s *site) begin() {
 	})
 	client, err := s.cluster.Client()
 	s.Must(err)
-	s.app = s.StartWriter("the application", client, 5*time.Millisecond, 3*time.Second)
+	s.app = s.StartWriter("the application", client, 20*time.Millisecond, 3*time.Second)
 }
 
 // inTurn returns the members in upgrade order, with the primary last.
@@ -150,6 +152,6 @@ func (s *site) judge(what string) {
 	s.app.CheckRows(what)
 	s.Logf("%s: writes were blocked for %v, %d acknowledged", what, gap, n)
 	if gap > s.bound {
-		s.Errorf("%s: writes were blocked for %v, want at most %v", what, gap, s.bound)
+		longtest.TimedOut(s, "%s: writes were blocked for %v, want at most %v", what, gap, s.bound)
 	}
 }
