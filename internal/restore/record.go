@@ -38,20 +38,26 @@ type backupInfo struct {
 	redo     ha.LSN    // where the replay of a backup begins; 0 if there is no backup label
 	label    string    // redo as the label spells it
 	timeline uint32    // of redo; 0 if there is no backup label
+
+	checkpoint ha.LSN // the last record of a database that was copied after a clean shutdown
 }
 
 // readControl reads the start of ControlFileData (pg_control.h), which is the same in PostgreSQL and
 // openGauss.
 func readControl(dataDir string) (backupInfo, error) {
-	const timeOffset = 24
+	const timeOffset, checkpointOffset = 24, 32
 	control, err := os.ReadFile(filepath.Join(dataDir, "global", "pg_control"))
 	if err != nil {
 		return backupInfo{}, err
 	}
-	if len(control) < timeOffset+8 {
+	if len(control) < checkpointOffset+8 {
 		return backupInfo{}, io.ErrUnexpectedEOF
 	}
-	return backupInfo{systemID: binary.NativeEndian.Uint64(control), taken: time.Unix(int64(binary.NativeEndian.Uint64(control[timeOffset:]))+1, 0).UTC()}, nil
+	return backupInfo{
+		systemID:   binary.NativeEndian.Uint64(control),
+		taken:      time.Unix(int64(binary.NativeEndian.Uint64(control[timeOffset:]))+1, 0).UTC(),
+		checkpoint: ha.LSN(binary.NativeEndian.Uint64(control[checkpointOffset:])),
+	}, nil
 }
 
 var labelStart = regexp.MustCompile(`START WAL LOCATION: (\S+)(?: \(file ([0-9A-F]{24}))?`) // read-only

@@ -98,7 +98,7 @@ func (j *Job) advice(end ha.LSN) string {
 
 // checkEnd returns the point that the replay has reached.
 func (j *Job) checkEnd(ctx context.Context, plan Recovery, r *Replay, before survey) (ha.RestoreEnd, error) {
-	end := ha.RestoreEnd{LSN: cmp.Or(r.End, j.backup.redo), LastCommit: r.commitTime()}
+	end := ha.RestoreEnd{LSN: cmp.Or(r.End, j.backup.redo, j.backup.checkpoint), LastCommit: r.commitTime()}
 	if end.LSN < j.AcceptEnd {
 		return end, fmt.Errorf("the restore ended at %s, which is before acceptEnd %s", end, j.AcceptEnd)
 	}

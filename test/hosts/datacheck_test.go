@@ -151,10 +151,11 @@ func TestUpgradeAndRestoreAreChecked(t *testing.T) {
 
 	l.PowerOff(h)
 	l.replaceDisk(h)
-	configure("setup:\n", "setup:\n  restore: {run: [/bin/cp, -a, "+backup+"/., .], walCommand: 'cp "+backup+"/pg_wal/%f %p'}\n",
+	configure("setup:\n", "setup:\n  restore: {run: [/bin/cp, -a, "+backup+"/., .], walCommand: none}\n",
 		"  roles: [", "  #roles: [", "  databases: [", "  #databases: [")
 	l.Boot(h)
 	l.AwaitOutput(h, 7, "public.items", "status", "--check")
+	l.Until("the end of a restore that replayed no record", func() bool { return l.clusterStatus(h).Backups.Restored.LSN != 0 })
 }
 
 // TestReinitFromAShortFile cuts a table of the primary between two pages, which only a comparison shows.
