@@ -29,7 +29,8 @@ func (p *program) lintCommand() *cobra.Command {
 			"gausskit member files. A directory must be a data directory or a DSS_HOME. Given the files of several members,\n" +
 			"lint also checks that they are consistent: replconninfo, dcf_config, shared storage and parameters. For\n" +
 			"shared storage, pass every DSS_HOME and every data directory to check DSS, DMS and the databases as one\n" +
-			"cluster. Each finding has the file and line, the effect and the likely fix. No file is changed.",
+			"cluster. Each finding has the file and line, the effect and the likely fix. No file is changed.\n\n" +
+			"The exit code is 7 for an error, or 1 if a file cannot be read or a postgresql.conf has a syntax error.",
 		Example: "  gausskit lint /data/m1/postgresql.conf\n  gausskit lint m1.conf m2.conf m3.conf   # also checks consistency\n" +
 			"  gausskit lint /srv/dss0 /srv/dn0 /srv/dss1 /srv/dn1   # shared storage\n" +
 			"  gausskit lint --value \"replconninfo1=localhost=10.0.0.1 localport=5433 remotehost=10.0.0.2 remoteport=5433\"",

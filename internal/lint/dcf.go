@@ -147,7 +147,11 @@ func (l *Linter) reportDCF(s *server, p dcf.Problem) {
 		subject, p.Detail = "", "the list has "+p.Text
 	}
 	rule := description(dcf.Problem{Reason: p.Reason, Index: -1, Offset: -1, Detail: p.Detail}, p.Reason)
-	l.add(l.setting(s, name).saying(join(": ", subject, rule), cmp.Or(a, advice{"DCF rejects or misreads the value", "use one of the allowed values"})))
+	at := name
+	if _, isSet := s.settings[name]; !isSet && dcf.Settings(s.settings).Enabled() {
+		at, subject = dcf.ParamEnable, join(" ", name, subject) // the line that requires the parameter
+	}
+	l.add(l.setting(s, at).saying(join(": ", subject, rule), cmp.Or(a, advice{"DCF rejects or misreads the value", "use one of the allowed values"})))
 	s.flawed[name] = true
 }
 
