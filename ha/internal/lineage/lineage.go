@@ -10,8 +10,10 @@
 package lineage
 
 import (
+	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/wal"
@@ -40,13 +42,30 @@ type List []Span
 func Parse(text string) List {
 	var l List
 	for item := range strings.SplitSeq(text, ";") {
-		var s Span
-		if _, err := fmt.Sscanf(item, spanFormat, &s.Term, &s.Holder, &s.Wall, &s.Timeline, &s.Start, &s.Lossless, &s.Previous); err != nil {
+		s, ok := parseSpan(item)
+		if !ok {
 			return nil
 		}
 		l = append(l, s)
 	}
 	return l
+}
+
+// parseSpan reads spanFormat, and ignores further fields. Each election calls it for every span of
+// every member, so it avoids fmt.Sscanf.
+func parseSpan(text string) (Span, bool) {
+	f := strings.Fields(text)
+	if len(f) < 7 {
+		return Span{}, false
+	}
+	term, termErr := strconv.ParseUint(f[0], 10, 64)
+	wall, wallErr := strconv.ParseInt(f[2], 16, 64)
+	timeline, timelineErr := strconv.ParseUint(f[3], 10, 32)
+	start, startErr := strconv.ParseUint(f[4], 16, 64)
+	lossless, losslessErr := strconv.ParseBool(f[5])
+	previous, previousErr := strconv.ParseUint(f[6], 16, 64)
+	s := Span{Term: term, Holder: f[1], Wall: wall, Timeline: uint32(timeline), Start: wal.LSN(start), Lossless: lossless, Previous: wal.LSN(previous)}
+	return s, errors.Join(termErr, wallErr, timelineErr, startErr, losslessErr, previousErr) == nil
 }
 
 // String returns the text that [Parse] reads.
