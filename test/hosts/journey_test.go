@@ -72,7 +72,10 @@ func TestJourney(t *testing.T) {
 		n.reconfigure(n.example(upgradePage, "upgradePrograms"))
 		n.sees(first, n.example(upgradePage, checkCommand), "take a full backup")
 	})
-	n.timeStep("major upgrade", func() { n.sees(first, n.example(upgradePage, majorCommand), ": done") })
+	n.timeStep("major upgrade", func() {
+		n.sees(first, n.example(upgradePage, majorCommand), ": done")
+		n.rebuildIndexes(n.whole())
+	})
 	resume()
 	n.timeStep("back up, switch over and restore on version 18", func() {
 		n.enter(n.whole(), "rm -r /mnt/backup/base-*; gausskit backup; gausskit switchover")
