@@ -114,8 +114,13 @@ func (e *Engine) limitArgs(ctx context.Context, mode ha.StartMode) []string {
 	if err != nil {
 		return nil // the server will report the problem
 	}
+	written, unreadable := e.conf.Written()
 	var options []string
 	for i, r := range pgdata.LimitSettings {
+		// Each question to the server starts a process, so it gets none about a value that is plainly sufficient.
+		if has, err := strconv.ParseInt(cmp.Or(written[r.Name], r.Default), 0, 32); cmp.Or(unreadable, err) == nil && int(has) >= c.Limits[i] {
+			continue
+		}
 		out, err := e.programs.run(ctx, "postgres", nil, "-D", e.cfg.DataDir, "-C", r.Name)
 		if err != nil {
 			return options

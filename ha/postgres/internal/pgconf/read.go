@@ -61,6 +61,16 @@ func (cf *Files) Effective(managed map[string]string) map[string]string {
 	return all
 }
 
+// Written returns the settings that a server would read now.
+func (cf *Files) Written() (map[string]string, error) {
+	text, err := os.ReadFile(cf.dir.Path(pgdata.ManagedFile))
+	if err != nil {
+		return nil, err
+	}
+	managed, err := Parse(string(text))
+	return cf.Effective(managed), err
+}
+
 // eachSetting visits the settings and directives of the user's files, in the order in which the server
 // reads them.
 func (cf *Files) eachSetting(files []string, visit func(name, value string)) {

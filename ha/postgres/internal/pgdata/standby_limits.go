@@ -20,13 +20,16 @@ import (
 // Limits holds the values of LimitSettings.
 type Limits [len(LimitSettings)]int
 
-// LimitSettings lists the five settings and their labels in pg_controldata's output.
-var LimitSettings = [...]struct{ Name, label string }{ // read-only
-	{"max_connections", "max_connections setting"},
-	{"max_worker_processes", "max_worker_processes setting"},
-	{"max_wal_senders", "max_wal_senders setting"},
-	{"max_prepared_transactions", "max_prepared_xacts setting"},
-	{"max_locks_per_transaction", "max_locks_per_xact setting"},
+// LimitSettings lists the five settings with their labels in pg_controldata's output, and the lowest
+// default of any supported version.
+//
+// read-only
+var LimitSettings = [...]struct{ Name, label, Default string }{
+	{"max_connections", "max_connections setting", "100"},
+	{"max_worker_processes", "max_worker_processes setting", "8"},
+	{"max_wal_senders", "max_wal_senders setting", "10"},
+	{"max_prepared_transactions", "max_prepared_xacts setting", "0"},
+	{"max_locks_per_transaction", "max_locks_per_xact setting", "64"},
 }
 
 // ParseLimits parses the values returned by the observation query.
