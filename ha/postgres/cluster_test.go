@@ -59,18 +59,21 @@ func TestMain(m *testing.M) {
 
 const testPassword = postgres.Secret(`p:a\ss'wo rd`)
 
+// installedBinaries runs "postgres --version" once for all tests.
+var installedBinaries = sync.OnceValues(func() (postgres.Binaries, error) { return postgres.FindBinaries(context.Background()) })
+
 // needPostgres requires an installed server. Tests with servers are long, except for routine
 // operations, a failover, a new user's first steps, and known faults that take a few seconds.
 func needPostgres(t testing.TB) {
 	t.Helper()
-	if _, err := postgres.FindBinaries(t.Context()); err != nil {
+	if _, err := installedBinaries(); err != nil {
 		longtest.Missing(t, "PostgreSQL: %v", err)
 	}
 }
 
 // release returns the major version of the servers under test: those in $PATH, or else the newest.
 func release() int {
-	b, err := postgres.FindBinaries(context.Background())
+	b, err := installedBinaries()
 	if err != nil {
 		return 0
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func testContext(t testing.TB) context.Context {
@@ -65,11 +66,9 @@ func (m *member) observe(ctx context.Context, t testing.TB) ha.Observation {
 
 func eventually(ctx context.Context, t testing.TB, ok func() bool) {
 	t.Helper()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
+	for began := time.Now(); !ok(); {
 		select {
-		case <-tick.C:
+		case <-time.After(testkit.Backoff(began, 5*time.Millisecond)):
 		case <-ctx.Done():
 			longtest.TimedOut(t, "timed out waiting for the condition")
 		}

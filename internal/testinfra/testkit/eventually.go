@@ -20,7 +20,7 @@ func Await(t testing.TB, timeout time.Duration, what string, holds func() bool) 
 	}
 }
 
-// Poll checks a condition every 10 ms, and reports whether it held before the timeout expired. Use
+// Poll checks a condition repeatedly, and reports whether it held before the timeout expired. Use
 // it instead of Await to add details to the failure.
 func Poll(timeout time.Duration, holds func() bool) bool {
 	return Retry(timeout, 10*time.Millisecond, Check(holds)) == nil
@@ -34,14 +34,20 @@ func Eventually(t testing.TB, check func() error) {
 	}
 }
 
-// Retry calls check until it returns nil, with a pause between the calls. When the timeout has
-// expired, it returns the last error.
+// Retry calls check until it returns nil, with at least the given pause between the calls. When the
+// timeout has expired, it returns the last error.
 func Retry(timeout, pause time.Duration, check func() error) error {
-	for deadline := time.Now().Add(timeout); ; time.Sleep(pause) {
-		if err := check(); err == nil || time.Now().After(deadline) {
+	for began := time.Now(); ; time.Sleep(Backoff(began, pause)) {
+		if err := check(); err == nil || time.Since(began) > timeout {
 			return err
 		}
 	}
+}
+
+// Backoff returns the pause before the next check of a wait. It grows with the wait, because the checks
+// would otherwise use more processor time than the servers.
+func Backoff(began time.Time, least time.Duration) time.Duration {
+	return max(least, min(time.Since(began)/10, 100*time.Millisecond))
 }
 
 // Check turns a condition into a check for Retry.
