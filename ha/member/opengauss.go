@@ -105,7 +105,9 @@ func (k *checker) knownParameters() {
 
 // nextStart checks that the installed release can create the databases, or start on the existing data.
 func (k *checker) nextStart(e *opengauss.Engine) {
-	if _, err := os.Stat(filepath.Join(k.c.DataDir, "PG_VERSION")); err == nil {
+	// systemd sets this variable for the check before a reload, which does not restart the server.
+	reloads := os.Getenv("MAINPID") != ""
+	if _, err := os.Stat(filepath.Join(k.c.DataDir, "PG_VERSION")); err == nil && !reloads {
 		err := e.CheckRestart(context.Background())
 		k.add(errors.Is(err, ha.ErrWouldNotStart), "dataDir", "%v", err)
 	}

@@ -74,6 +74,7 @@ func (mc *managedConfig) checkNextStart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	gsconf.EndOverrides(f, fresh, nil)
 	for name, value := range fresh {
 		if err := f.Set(name, value); err != nil {
 			return err

@@ -248,6 +248,7 @@ func (mc *managedConfig) checkRestart(ctx context.Context) error {
 		return err
 	}
 	for f := range c.Files() {
+		gsconf.EndOverrides(f, fresh, nil)
 		for name := range fresh {
 			f.Unset(name)
 		}
