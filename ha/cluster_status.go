@@ -121,10 +121,7 @@ type MemberReport struct {
 func StatusOf(name string, c *Cluster) ClusterStatus { return StatusAt(name, c, time.Unix(0, 0)) }
 
 // StatusAt is like [StatusOf], and also considers the failovers that are recent at the given time.
-func StatusAt(name string, c *Cluster, now time.Time) ClusterStatus { return c.status(name, now, nil) }
-
-// status takes the managers' policy, or nil if the caller does not know it.
-func (c *Cluster) status(name string, now time.Time, policy Policy) ClusterStatus {
+func StatusAt(name string, c *Cluster, now time.Time) ClusterStatus {
 	s := ClusterStatus{
 		Cluster: name, Revision: c.Revision, Primary: c.Grant.Holder, Term: c.Reign.Term,
 		Reign: c.Reign, Rules: c.Rules, Settings: c.Settings.WithDefaults(), Bound: c.Settings.Bound(),
@@ -150,7 +147,7 @@ func (c *Cluster) status(name string, now time.Time, policy Policy) ClusterStatu
 		if m.Name == s.Primary {
 			s.Writable = m.Alive() && m.Status.Writable
 			s.Degraded, s.ExpectedOutage = degradationOf(m, s.Settings.Durability), c.expectedOutage(m)
-			s.Failover = c.forecast(m, previewOptions{wall: now.UnixNano(), policy: policy})
+			s.Failover = c.forecast(m, now.UnixNano())
 			s.ExpectedOutage = s.ExpectedOutage.given(s.Failover)
 		}
 		s.Members = append(s.Members, m.report(c, &view, last))

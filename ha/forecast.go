@@ -17,8 +17,8 @@ import (
 type FailoverForecast struct {
 	// Successor is the member that would be promoted without an operator. It is empty if there is none.
 	Successor MemberID `json:"successor,omitempty"`
-	// Candidates is set if a custom [Policy] that the reader does not know would choose among several members.
-	// Successor is then only the choice of [DefaultPolicy]. [Node.Cluster] knows the policy.
+	// Candidates is set if a custom [Policy] would choose among several members.
+	// Successor is then only the choice of [DefaultPolicy].
 	Candidates []MemberID `json:"candidates,omitempty"`
 	// LastResort is true if the successor has damaged indexes, and would be promoted because no other member can be.
 	LastResort bool `json:"lastResort,omitempty"`
@@ -50,12 +50,13 @@ type FailoverForecast struct {
 }
 
 // forecast returns nil unless the cluster has a writable primary that the managers would have to replace.
-func (c *Cluster) forecast(primary *Member, o previewOptions) *FailoverForecast {
+func (c *Cluster) forecast(primary *Member, wall int64) *FailoverForecast {
 	serves := primary.Alive() && primary.Status.Writable && c.Reign.Promoted
 	if !serves || !c.elects() || suspected(c) {
 		return nil
 	}
-	p, limit := c.previewElection(o), c.failoverLimit(c.Settings, o.wall)
+	o := previewOptions{wall: wall}
+	p, limit := c.previewElection(o), c.failoverLimit(c.Settings, wall)
 	if p.Chosen == "" && c.has((*Member).isLastResort) {
 		o.lastResort = true
 		p = c.previewElection(o)
@@ -80,7 +81,7 @@ func (c *Cluster) forecast(primary *Member, o previewOptions) *FailoverForecast 
 	_, f.LossReason = p.lossOf(p.c.Member(p.Chosen))
 	f.LastResort, f.Blockers = c.Member(p.Chosen).isLastResort(), p.c.namesOf(p.mayBlock)
 	f.setBounds(&p, limit.delay)
-	if o.policy == nil && p.c.has(func(m *Member) bool { return m.Alive() && m.Status.CustomPolicy }) {
+	if p.c.has(func(m *Member) bool { return m.Alive() && m.Status.CustomPolicy }) {
 		f.setCandidates(&p)
 	}
 	return f

@@ -135,13 +135,9 @@ func TestForecastWithACustomPolicy(t *testing.T) {
 			c.Policy = func(a, b ha.Candidate) int { return strings.Compare(string(b.Member), string(a.Member)) }
 		})
 		l.pass(5 * time.Second)
-		own, _ := l.nodes[old].Cluster()
 		outside := l.status().Failover
 		l.crash(old)
 		next := l.newPrimary(old).Holder
-		if f := own.Failover; f.Successor != next || f.Candidates != nil {
-			t.Errorf("a manager's forecast = %+v, want only %s", f, next)
-		}
 		if len(outside.Candidates) != 2 || !slices.Contains(outside.Candidates, next) {
 			t.Errorf("a reader's forecast = %+v, want both standbys as candidates", outside)
 		}

@@ -127,7 +127,7 @@ func (n *Node) Cluster() (ClusterStatus, bool) {
 	if c == nil {
 		return ClusterStatus{Cluster: n.cfg.Cluster}, false
 	}
-	s := c.status(n.cfg.Cluster, time.Now(), n.cfg.Policy).withWarnings(ofStore)
+	s := StatusAt(n.cfg.Cluster, c, time.Now()).withWarnings(ofStore)
 	if by.ByPledges {
 		s.ByPledges, s.Primary, s.Writable = true, by.Primary, true
 	}

@@ -12,7 +12,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"strings"
 	"time"
@@ -33,19 +32,19 @@ import (
 type Members struct {
 	token, key Secret
 	secure     *tls.Config
-	dial       func(ctx context.Context, network, address string) (net.Conn, error)
+	hosts      *hostcache.Cache
 }
 
 // AskMembers returns a Members that authenticates with token, which may be empty. The secure
 // argument configures TLS. If it is nil, the system's CAs are used and no client certificate is
 // sent.
 func AskMembers(token Secret, secure *tls.Config) *Members {
-	return &Members{token: token, key: token, secure: secure, dial: new(hostcache.Cache).Dial}
+	return &Members{token: token, key: token, secure: secure, hosts: new(hostcache.Cache)}
 }
 
 // SignedWith returns a copy that signs with key instead of the token; see [Client].PledgeKey.
 func (m *Members) SignedWith(key Secret) *Members {
-	return &Members{token: m.token, key: key, secure: m.secure, dial: m.dial}
+	return &Members{token: m.token, key: key, secure: m.secure, hosts: m.hosts}
 }
 
 var _ ha.PledgeAsker = (*Members)(nil)
@@ -54,7 +53,10 @@ var _ ha.PledgeAsker = (*Members)(nil)
 func (m *Members) AskPledge(ctx context.Context, q ha.PledgeRequest) (ha.PledgeAnswer, error) {
 	// An idle connection may be dead, and detecting that would take too long, so each call opens a new
 	// one.
-	transport := &http.Transport{DialContext: m.dial, TLSClientConfig: m.secure, TLSHandshakeTimeout: 5 * time.Second}
+	transport := &http.Transport{TLSClientConfig: m.secure, TLSHandshakeTimeout: 5 * time.Second}
+	if m.hosts != nil {
+		transport.DialContext = m.hosts.Dial
+	}
 	defer transport.CloseIdleConnections()
 	call := pledgeCall{transport, q.Address}
 	if m.key != "" {
