@@ -67,6 +67,7 @@ type Engine struct {
 	archiving archivingWatch
 	seen      lastSeen
 	replies   replies
+	observer  engine.Observer
 	inspector engine.Inspector
 	sharing   tablespace.Watch
 	other     otherManager

@@ -26,6 +26,10 @@ const observeLimit = 5 * time.Second
 func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	ctx, cancel := context.WithTimeout(ctx, observeLimit)
 	defer cancel()
+	return e.observer.Observe(ctx, e.observe)
+}
+
+func (e *Engine) observe(ctx context.Context) (o ha.Observation, err error) {
 	defer e.restore.Report(&o, e.managed.parameters())
 	state, derr := e.dir.State()
 	o.Data, o.Admits, o.Copy = state, e.managed.admits(), e.copied.Progress()
