@@ -371,6 +371,7 @@ func TestUpgradeOfAdoptedDatabase(t *testing.T) {
 		printf '%s\n' "CREATE USER app PASSWORD '$1'" "CREATE DATABASE orders OWNER app" | runuser -u postgres -- "$0"/postgres --single -D m1/data`, l.older, appPassword)
 	configure := func(programs string) {
 		l.write(h, l.memberFile(), l.storeLine(), "store: {embedded: {}}", "k: 1, quorum: true", "k: 0",
+			"settings:\n", "settings:\n  ttl: 20s\n", // the manager's restart must fit into the lease on a busy machine
 			"server: {", "server: {parameters: {wal_level: logical}, programs: "+programs+", upgradePrograms: "+l.newest+", ")
 	}
 	configure(l.older)
