@@ -81,6 +81,8 @@ func TestInstall(t *testing.T) {
 		run(t, dir, "mkdir", "-p", root+"/var/lib/dpkg", root+"/var/lib/gausskit")
 		run(t, dir, "dpkg", "--root="+root, "--log="+dir+"/dpkg.log", "--force-not-root", "--force-script-chrootless", "--path-include=*", "--install", packages[0])
 		expect(t, run(t, root, "cat", "usr/share/doc/gausskit/THIRD-PARTY-LICENSES"), "go.etcd.io/etcd/server/v3", "github.com/jackc/pgx/v5", "The Go Authors")
+		expect(t, run(t, root, "grep", "-E", "^(After|RequiresMountsFor|ExecReload|OOMScoreAdjust|Environment)=", "usr/lib/systemd/system/gausskit-member.service"),
+			"remote-fs.target", "/var/lib/gausskit", "member --check", "OOMScoreAdjust=-900", "PG_OOM_ADJUST_VALUE=0")
 		expect(t, run(t, dir, root+"/usr/bin/gausskit", "demo", "--failover"), "Starting three members", "has all 10 rows", "has rejoined")
 	})
 }
