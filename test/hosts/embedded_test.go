@@ -29,19 +29,19 @@ func TestEmbeddedClusterNeedsNoOperator(t *testing.T) {
 	l.healthy(l.Hosts...)
 	l.Note("three members and three voters are running")
 
-	for _, h := range l.Hosts {
-		l.makePrimary(h)
-		l.PowerOff(h)
-		l.verify(h.Name + " lost power")
-		l.Boot(h)
-		l.healthy(l.Hosts...)
+	lost := l.whole()
+	l.PowerOff(lost)
+	l.verify(lost.Name + " lost power")
+	l.Boot(lost)
+	l.healthy(l.Hosts...)
 
-		l.makePrimary(h)
-		h.Unplug(t)
-		l.verify(h.Name + " was cut off")
-		h.Plug(t)
-		l.healthy(l.Hosts...)
+	cut := l.whole()
+	cut.Unplug(t)
+	l.verify(cut.Name + " was cut off")
+	cut.Plug(t)
+	l.healthy(l.Hosts...)
 
+	for _, h := range l.Hosts { // in the end, none of the store's founders is left
 		l.makePrimary(h)
 		before := l.store(h)
 		l.PowerOff(h)

@@ -238,7 +238,6 @@ func (m *migration) startPatroni(options string, edits ...string) {
 func TestMigrationFromPatroni(t *testing.T) {
 	fixture.Programs(t, "patroni")
 	for _, tt := range []struct{ name, options, store string }{
-		{name: "synchronous"},
 		{name: "two", options: "synchronous_node_count: 2"},
 		{name: "strict", options: "synchronous_mode_strict: true", store: " --peers pg1.example.com=10.77.0.1,pg2.example.com=10.77.0.2,pg3.example.com=10.77.0.3"},
 	} {

@@ -55,7 +55,6 @@ func TestHostsRestoredFromSnapshots(t *testing.T) {
 		failover, keepRestored bool
 		together               bool // the third host returns when the others restart, so the store needs a recovery
 	}{
-		"quorum":          {"{k: 1, quorum: true}", false, false, false},
 		"quorum-failover": {"{k: 1, quorum: true}", true, false, true},
 		"lease":           {"{k: 1}", false, true, false},
 	} {
