@@ -128,6 +128,9 @@ func (e *Engine) runInitdb(ctx context.Context, password string) error {
 	if stop(); err != nil {
 		return err
 	}
+	if err := e.conf.AdmitLocalBackups(); err != nil {
+		return err
+	}
 	if err := e.writeFiles(pgconf.RoleSettings{Sync: pgconf.GuardNames}); err != nil {
 		return err
 	}

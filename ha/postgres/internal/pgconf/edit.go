@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -104,6 +105,22 @@ func (cf *Files) EditFile(name string, edit func(string) string) error {
 // WriteRules writes the current rules to pg_hba.conf.
 func (cf *Files) WriteRules() error {
 	return cf.EditFile("pg_hba.conf", func(t string) string { return WithBlock(t, cf.hbaLines()) })
+}
+
+var localReplicationRule = regexp.MustCompile(`(?m)^local +replication +all +peer$`) // read-only
+
+// AdmitLocalBackups lets the server's user run pg_basebackup on a new database. The rule that initdb writes
+// does so only if that user has the superuser's name. The new rule stays outside the engine's block, where
+// it would override the administrator's rules.
+func (cf *Files) AdmitLocalBackups() error {
+	if cf.dir.UserName == cf.superuser {
+		return nil
+	}
+	return cf.EditFile("pg_hba.conf", func(text string) string {
+		return localReplicationRule.ReplaceAllStringFunc(text, func(rule string) string {
+			return fmt.Sprintf("local replication %s peer map=gausskit\n%s", cf.superuser, rule)
+		})
+	})
 }
 
 // hbaLines returns the pg_hba.conf rules for the manager, the members and clients.
