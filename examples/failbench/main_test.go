@@ -131,10 +131,15 @@ func TestInterruptLeavesNothing(t *testing.T) {
 }
 
 func TestMissingPatroniIsSkipped(t *testing.T) {
-	if _, err := postgres.FindBinaries(t.Context()); err != nil {
+	bin, err := postgres.FindBinaries(t.Context())
+	if err != nil {
 		longtest.Missing(t, "PostgreSQL: %v", err)
 	}
-	t.Setenv("PATH", t.TempDir())
+	path := t.TempDir()
+	if err := os.Symlink(filepath.Join(bin.Dir, "postgres"), filepath.Join(path, "postgres")); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", path)
 	r := runJSON(t, "-n=1", "-modes=patroni")
 	if len(r.Results) != 0 || len(r.LeftOut) != 1 || r.LeftOut[0] != "patroni: patroni is not installed" {
 		t.Errorf("report %+v", r)

@@ -65,19 +65,21 @@ func TestDeadServerIsDetected(t *testing.T) {
 				fill(t, client, time.Second)
 			}
 			// This filter makes the server's socket drop every packet, like a host without power.
+			var filterErr error
 			raw, err := server.SyscallConn()
 			if err == nil {
 				err = errors.Join(server.SetKeepAlive(false), raw.Control(func(fd uintptr) {
 					//lint:ignore SA1019 the replacement is not in the standard library
-					if err := syscall.AttachLsf(int(fd), []syscall.SockFilter{{Code: syscall.BPF_RET | syscall.BPF_K}}); err != nil {
-						t.Error(err)
-					}
+					filterErr = syscall.AttachLsf(int(fd), []syscall.SockFilter{{Code: syscall.BPF_RET | syscall.BPF_K}})
 				}))
+			}
+			if errors.Is(filterErr, syscall.EPERM) {
+				longtest.Missing(t, "this kernel lets only root filter a TCP socket")
 			}
 			if err == nil && state == "sending" {
 				_, err = client.Write([]byte("query"))
 			}
-			if err := errors.Join(err, client.SetReadDeadline(time.Now().Add(time.Minute))); err != nil {
+			if err := errors.Join(err, filterErr, client.SetReadDeadline(time.Now().Add(time.Minute))); err != nil {
 				t.Fatal(err)
 			}
 			if _, err := client.Read(make([]byte, 1)); client.(*conn).Cause() == nil && !errors.Is(err, syscall.ETIMEDOUT) {
