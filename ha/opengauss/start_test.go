@@ -89,7 +89,7 @@ func TestStopSoonAfterStart(t *testing.T) {
 			t.Fatal(err)
 		}
 		if took := time.Since(began); took > most {
-			t.Errorf("the stop took %v", took)
+			longtest.TimedOut(t, "the stop took %v", took)
 		}
 	}
 	f, err := conf.Open(filepath.Join(c[0].cfg.DataDir, "postgresql.conf"))

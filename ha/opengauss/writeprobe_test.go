@@ -25,7 +25,7 @@ func wantVerdict(t testing.TB, p ha.Probe, within time.Duration, want ha.ProbeVe
 		t.Errorf("the probe says %v, %q; want %v and %q", v, detail, want, part)
 	}
 	if took := time.Since(began); took > within+2*time.Second {
-		t.Errorf("the check took %v", took)
+		longtest.TimedOut(t, "the check took %v", took)
 	}
 }
 

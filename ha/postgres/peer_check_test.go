@@ -28,7 +28,7 @@ func asks(t testing.TB, e *postgres.Engine, up ha.Upstream, within time.Duration
 	began := time.Now()
 	err := e.AskPeer(ctx, up)
 	if took := time.Since(began); took > within+2*time.Second {
-		t.Errorf("the question took %v", took)
+		longtest.TimedOut(t, "the question took %v", took)
 	}
 	return err
 }

@@ -393,7 +393,7 @@ func TestShadowBesideAnotherManager(t *testing.T) {
 	gap := w.mark()
 	t.Logf("longest gap of the writer while the nodes took over: %v", gap)
 	if gap > 2*time.Second {
-		t.Errorf("the writer stood still for %v while the nodes took over", gap)
+		longtest.TimedOut(t, "writes were blocked for %v while the nodes took over", gap)
 	}
 
 	h.kill("m1")

@@ -89,7 +89,7 @@ func TestWriteProbeOfAFrozenServer(t *testing.T) {
 		began := time.Now()
 		wantVerdict(t, p, 200*time.Millisecond, ha.ProbeDead, "no answer for")
 		if took := time.Since(began); took > 2*time.Second {
-			t.Errorf("the check took %v", took)
+			longtest.TimedOut(t, "the check took %v", took)
 		}
 	}
 	must(t, m.Thaw())

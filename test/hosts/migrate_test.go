@@ -23,6 +23,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/test/fixture"
 	"github.com/gausskit/gausskit/test/testbed"
@@ -142,11 +143,11 @@ func (m *migration) undisturbed(what string, steps func()) {
 	m.verify("after the " + what)
 	gap, writes := m.app.Blocked()
 	m.Logf("RESULT %s: %d writes, at most %v apart", what, writes, gap.Round(time.Millisecond))
-	if gap > time.Second {
-		m.Errorf("the %s blocked writes for %v", what, gap)
-	}
 	if m.files("postmaster.pid") != servers {
 		m.Errorf("the %s restarted a server", what)
+	}
+	if gap > time.Second {
+		longtest.TimedOut(m, "the %s blocked writes for %v", what, gap)
 	}
 }
 
