@@ -5,8 +5,6 @@ package verify
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/binary"
 	"fmt"
 	"io"
 	"strings"
@@ -145,33 +143,4 @@ func (s *session) copyRows(ctx context.Context, r *relation, w io.Writer) error 
 	defer cancel()
 	_, err := s.conn.CopyTo(ctx, w, s.copyStatement(r))
 	return err
-}
-
-// rowSum is a digest of rows that does not depend on their order.
-type rowSum struct{ count, sum uint64 }
-
-// Write adds one row.
-func (d *rowSum) Write(row []byte) (int, error) {
-	hash := sha256.Sum256(row)
-	d.count, d.sum = d.count+1, d.sum+binary.BigEndian.Uint64(hash[:])
-	return len(row), nil
-}
-
-// copyDigest is like [session.tableDigest]. COPY does not show which transaction wrote a row, so the third
-// number changes whenever any transaction ends.
-func (s *session) copyDigest(ctx context.Context, r *relation) (numbers, error) {
-	var rows, snapshots rowSum
-	note := func() error {
-		v, err := s.queryRow(ctx, "SELECT txid_current_snapshot()")
-		fmt.Fprint(&snapshots, v)
-		return err
-	}
-	if err := note(); err != nil {
-		return nil, err
-	}
-	if err := s.copyRows(ctx, r, &rows); err != nil {
-		return nil, err
-	}
-	err := note()
-	return numbers{rows.count, rows.sum, snapshots.sum}, err
 }

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"sync"
 	"testing"
 
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
@@ -98,6 +99,30 @@ func TestUsersCodeHasOnlyItsOwnersRights(t *testing.T) {
 		plant(t, a, changed)
 		o.Tables = []string{"plain", "secured"}
 		wantDamage(t, check(t, o).Findings, "a", changed)
+
+		o.Tables = []string{"secured"}
+		keepRunning(t, p, "SELECT txid_current()")
+		wantDamage(t, check(t, o).Findings, "a", changed[1:])
+
+		keepRunning(t, p, "UPDATE secured SET v = v WHERE id = 1") // COPY does not show these writes
+		wantDamage(t, check(t, o).Findings, "a", []damage{{table: "secured", want: verify.Unchecked}})
+	})
+}
+
+// keepRunning repeats a statement until the test ends.
+func keepRunning(t *testing.T, s *pgtest.Server, sql string) {
+	t.Helper()
+	conn, err := connector(s)(t.Context(), "postgres")
+	must(t, err)
+	var writer sync.WaitGroup
+	t.Cleanup(writer.Wait)
+	writer.Go(func() {
+		for err == nil {
+			_, err = conn.Exec(t.Context(), sql+"; SELECT pg_sleep(0.005)")
+		}
+		if _ = conn.Close(t.Context()); t.Context().Err() == nil {
+			t.Errorf("%s: %v", sql, err)
+		}
 	})
 }
 

@@ -212,7 +212,7 @@ func (c *comparison) compareRows(ctx context.Context, blocks []int64) error {
 }
 
 // compareWhole compares a sequence, or a table that cannot be read by block. A difference counts only
-// if neither side changes in any round.
+// if neither side changes in any round. If only the statistics can show that, the rounds continue until these are current.
 func (c *comparison) compareWhole(ctx context.Context, results map[*member]result) error {
 	judge := judgeTable
 	if c.isSequence() {
@@ -220,22 +220,29 @@ func (c *comparison) compareWhole(ctx context.Context, results map[*member]resul
 	}
 	agrees := func(m *member) bool { return judge(results[c.primary()].Values, results[m].Values) == difference{} }
 	open := slices.DeleteFunc(slices.Clone(c.standbys), agrees)
-	changed := map[*member]bool{}
-	for number := 0; number < rounds && len(open) > 0; number++ {
+	changes := map[*member]change{}
+	var current time.Time // from then on, the statistics include the writes during the first two rounds
+	for number, waits := 0, false; (number < rounds || waits) && len(open) > 0; number++ {
+		if number < rounds {
+			current = time.Now().Add(statisticsDelay)
+		}
+		early := time.Now().Before(current)
 		before := maps.Clone(results)
 		var err error
 		if results, err = c.round(ctx, number, opValue, item{entry: c.entry}); err != nil {
 			return err
 		}
-		same := func(m *member) bool { return number == 0 || slices.Equal(before[m].Values, results[m].Values) }
 		open = slices.DeleteFunc(open, func(m *member) bool { return !slices.Contains(c.standbys, m) || agrees(m) })
 		for _, m := range open {
-			changed[m] = changed[m] || !same(m) || !same(c.primary())
+			if number > 0 {
+				changes[m] = max(changes[m], changeBetween(before, results, c.primary(), m))
+			}
 		}
+		waits = early && slices.ContainsFunc(open, func(m *member) bool { return changes[m] == changedElsewhere })
 	}
 	for _, m := range open {
 		switch {
-		case !changed[m]:
+		case changes[m] != changed:
 			c.decide(m, judge(results[c.primary()].Values, results[m].Values))
 		case !c.isSequence(): // the WAL of a sequence in use keeps replacing its whole state
 			c.report(m, Finding{Database: c.progress.Database, Relation: c.Table, Kind: Unchecked,

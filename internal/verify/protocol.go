@@ -97,6 +97,7 @@ type reply struct {
 
 // result is the outcome for one item.
 type result struct {
+	Writes  uint64   `json:"writes,omitempty"` // see [session.writes]
 	Finding *Finding `json:"finding,omitempty"`
 	Blocks  int64    `json:"blocks,omitempty"` // of the whole relation
 	Bytes   int64    `json:"bytes,omitempty"`  // that were checked

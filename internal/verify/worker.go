@@ -190,6 +190,9 @@ func (w *worker) read(ctx context.Context, q request, a *reply) error {
 				if err = w.chooseAccess(ctx, q, r, res); err == nil {
 					res.Values, err = w.work.values(ctx, q.Op, r, it)
 				}
+				if err == nil {
+					res.Writes, err = w.work.writes(ctx, r)
+				}
 				return err
 			})
 			w.pace(ctx, q.Rate, int64(len(it.Starts))*it.Width*w.work.blockSize)
