@@ -21,9 +21,10 @@ import (
 
 // Nearly every release changes the system catalogs, but a data directory does not record their version. Any release
 // starts on it, and writes views in a format that older ones cannot read. The engine therefore keeps its own record.
+// The record does not show whether another tool has upgraded the catalogs, so it never blocks a start or a failover.
 
 // CatalogVersions returns the catalog version (working_version_num) of the running server, and that of the installed
-// programs. The latter is 0 if the programs do not report it. [Engine.Start] and [Engine.CheckRestart] refuse programs
+// programs. The latter is 0 if the programs do not report it. [Engine.CheckRestart] refuses programs
 // whose version differs from the one with which the database last ran.
 func (e *Engine) CatalogVersions(ctx context.Context) (running, installed int, err error) {
 	running, err = e.client.catalogVersion(ctx)
@@ -76,31 +77,40 @@ func (c *installedCatalog) version(ctx context.Context, in Installation) int {
 	return now.version
 }
 
-// recordCatalog saves the catalog version of the running server. After a failure, the next inspection tries again.
-func (e *Engine) recordCatalog(ctx context.Context) {
+// recordCatalog saves the catalog version of the running server, and returns a warning if the database first ran with
+// another one. After a failure, the next inspection tries again.
+func (e *Engine) recordCatalog(ctx context.Context) (warning string) {
 	version, err := e.watch.catalogVersion(ctx)
 	id, iderr := e.control.systemID(ctx)
 	if err != nil || iderr != nil {
-		return
+		return ""
 	}
-	if err := e.dir.RememberCatalog(id, version); err != nil {
+	c, err := e.dir.RememberCatalog(id, version)
+	if err != nil {
 		e.log.Debug("cannot record the catalog version", zap.Error(err))
 	}
+	if c.First == c.Latest {
+		return ""
+	}
+	return fmt.Sprintf("the catalog version of the programs has changed from %d to %d; if gs_upgradectl has upgraded the catalogs, delete %s; "+
+		"otherwise see docs/operate/upgrade-database.md#opengauss", c.First, c.Latest, e.dir.RunPath(gsdata.CatalogMarker))
 }
 
-// checkCatalog returns [ha.ErrWouldNotStart] if the installed programs are known to expect other catalogs than the database has.
+// checkCatalog returns [ha.ErrWouldNotStart] if the next start would run programs with a catalog version that is new to the database.
 func (e *Engine) checkCatalog(ctx context.Context) error {
-	id, has := e.dir.Catalog()
-	if has == 0 {
+	if _, recorded := e.dir.IsMarked(gsdata.CatalogMarker); !recorded {
+		return nil
+	}
+	id, _ := e.control.systemID(ctx) // after an error, the identifier matches no record
+	c := e.dir.Catalog(id)
+	if c.First == 0 {
 		return nil
 	}
 	needs := e.catalog.version(ctx, e.in)
-	if needs == 0 || needs == has {
+	if needs == 0 || needs == c.First || needs == c.Latest {
 		return nil
 	}
-	if now, _ := e.control.systemID(ctx); now != id { // the data was replaced or removed
-		return nil
-	}
-	return fmt.Errorf("%w: the database has catalog version %d, but the programs in %s have %d; install the previous release again, "+
-		"or delete %s if another tool has upgraded the catalogs", ha.ErrWouldNotStart, has, e.in.Home, needs, e.dir.RunPath(gsdata.CatalogMarker))
+	return fmt.Errorf("%w safely: it last ran with catalog version %d, but the programs in %s have %d; install the previous release again, "+
+		"or, if gs_upgradectl has upgraded the catalogs, stop the manager and its server and delete %s",
+		ha.ErrWouldNotStart, c.Latest, e.in.Home, needs, e.dir.RunPath(gsdata.CatalogMarker))
 }

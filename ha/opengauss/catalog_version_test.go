@@ -7,6 +7,7 @@ import (
 	"errors"
 	"os"
 	"testing"
+	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
@@ -50,7 +51,7 @@ func TestProgramsReportTheirCatalogVersion(t *testing.T) {
 	}
 }
 
-func TestProgramsWithOtherCatalogsDoNotStart(t *testing.T) {
+func TestOtherCatalogsBlockOnlyAPlannedRestart(t *testing.T) {
 	m, ctx, start := primaryOf(t, "openGauss 5.0.0 92848"), t.Context(), ha.StartSpec{Mode: ha.StartPrimary}
 	marker := m.cfg.DataDir + ".run/" + gsdata.CatalogMarker
 	await(t, "the record of the catalog version", func() bool {
@@ -74,15 +75,35 @@ func TestProgramsWithOtherCatalogsDoNotStart(t *testing.T) {
 	if err := errors.Join(m.engine.Start(ctx, start), m.engine.Stop(ctx, ha.StopFast)); err != nil {
 		t.Fatalf("cannot adopt and stop the running server: %v", err)
 	}
-	if err := m.newEngine().Start(ctx, start); !errors.Is(err, ha.ErrWouldNotStart) {
-		t.Errorf("Start by a new manager = %v, want ErrWouldNotStart", err)
+	if err := m.engine.Start(ctx, start); err != nil {
+		t.Fatalf("the record blocks a start: %v", err)
 	}
+	awaitWarning := func(what string, want bool) {
+		t.Helper()
+		await(t, what, func() bool {
+			o, err := m.engine.Observe(ctx)
+			_, raised := o.Warnings.Get(readiness.UntestedVersion)
+			_, missing := os.Stat(marker)
+			return err == nil && missing == nil && raised == want
+		})
+	}
+	awaitWarning("the warning about the catalogs", true)
+	for _, release := range []string{"openGauss 5.0.0 92848", "openGauss 5.0.3 92862"} {
+		m.install(release)
+		if err := m.engine.CheckRestart(ctx); err != nil {
+			t.Errorf("CheckRestart with %s, which has run before: %v", release, err)
+		}
+	}
+	succeed(t, os.Remove(marker))
+	awaitWarning("the end of the warning", false)
+
+	succeed(t, m.engine.Stop(ctx, ha.StopFast))
 	m.install("openGauss 5.0.0 92848")
-	if err := errors.Join(m.engine.Start(ctx, start), m.engine.Stop(ctx, ha.StopFast)); err != nil {
-		t.Errorf("with the previous release: %v", err)
+	if err := m.newEngine().CheckRestart(ctx); !errors.Is(err, ha.ErrWouldNotStart) {
+		t.Errorf("CheckRestart before a downgrade = %v, want ErrWouldNotStart", err)
 	}
-	m.install("openGauss 5.0.3 92862")
-	if err := errors.Join(os.Remove(marker), m.engine.Start(ctx, start)); err != nil {
-		t.Errorf("without the record: %v", err)
+	succeed(t, os.Chtimes(m.cfg.DataDir+"/PG_VERSION", time.Time{}, time.Now().Add(time.Hour)))
+	if err := m.newEngine().CheckRestart(ctx); err != nil {
+		t.Errorf("CheckRestart after a restore: %v", err)
 	}
 }

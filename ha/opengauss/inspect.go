@@ -11,6 +11,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/readiness"
 	"github.com/gausskit/gausskit/internal/tablespace"
 )
 
@@ -60,7 +61,7 @@ func (e *Engine) inspect(ctx context.Context, primary bool, end ha.LSN) (found e
 	if e.other.managed.Load() {
 		e.findOtherManager(ctx)
 	}
-	e.recordCatalog(ctx)
+	found.Warnings = found.Warnings.With(readiness.UntestedVersion, e.recordCatalog(ctx))
 	// The installed programs may be newer than the running server, so ask the server.
 	rows, err := e.watch.look(ctx, "SELECT opengauss_version()")
 	if err != nil {

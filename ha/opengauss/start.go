@@ -164,9 +164,6 @@ const logName = "server.log"
 
 // launch configures and starts the server, and waits until it responds.
 func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode) error {
-	if err := e.checkCatalog(ctx); err != nil {
-		return err
-	}
 	// Leftovers of a killed server would block this start or change the server's role.
 	if err := e.stop(ctx, ha.StopKill); err != nil {
 		return err

@@ -17,6 +17,7 @@ const (
 	ArchiveUnreachable = "archive-unreachable"
 	// HookUnusable means that a hook's program cannot be run. It blocks no step.
 	HookUnusable = "hook-unusable"
-	// UntestedVersion means that the server is newer than any version that this release knows. It blocks no step.
+	// UntestedVersion means that the server is newer than any version that this release knows, or that it may
+	// not match its catalogs. It blocks no step.
 	UntestedVersion = "untested-version"
 )

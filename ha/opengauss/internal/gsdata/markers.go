@@ -112,20 +112,37 @@ func (d *Dir) RememberSystem(id string) error {
 	return d.Write(d.RunPath(SystemMarker), []byte(id+"\n"))
 }
 
-// CatalogMarker is a file in the run directory with the system identifier and the catalog version of the server that last ran.
+// CatalogMarker is a file in the run directory that stores a [Catalog].
 const CatalogMarker = "catalog-version"
 
-// Catalog reads CatalogMarker. The version is 0 if there is no valid record.
-func (d *Dir) Catalog() (id string, version int) {
-	text, _ := d.IsMarked(CatalogMarker)
-	_, _ = fmt.Sscan(text, &id, &version)
-	return id, version
+// Catalog has the catalog versions of the first and the latest server that ran on one copy of a database.
+type Catalog struct{ First, Latest int }
+
+// copyID identifies this copy of the database with the given system identifier. A full copy or a restore creates PG_VERSION again.
+func (d *Dir) copyID(system string) string {
+	info, err := os.Stat(d.Path("PG_VERSION"))
+	if err != nil {
+		return system
+	}
+	return fmt.Sprintf("%s/%d", system, info.ModTime().Unix())
 }
 
-// RememberCatalog writes CatalogMarker, unless it has these values already.
-func (d *Dir) RememberCatalog(id string, version int) error {
-	if oldID, old := d.Catalog(); oldID == id && old == version {
-		return nil
+// Catalog reads CatalogMarker. The result is zero if there is no valid record, or if the data was replaced.
+func (d *Dir) Catalog(system string) (c Catalog) {
+	var id string
+	text, _ := d.IsMarked(CatalogMarker)
+	if _, err := fmt.Sscan(text, &id, &c.First, &c.Latest); err != nil || id != d.copyID(system) {
+		return Catalog{}
 	}
-	return d.Write(d.RunPath(CatalogMarker), fmt.Appendln(nil, id, version))
+	return c
+}
+
+// RememberCatalog adds the version of the running server to CatalogMarker, and returns the new record.
+func (d *Dir) RememberCatalog(system string, running int) (Catalog, error) {
+	c := d.Catalog(system)
+	if c.Latest == running {
+		return c, nil
+	}
+	c = Catalog{First: cmp.Or(c.First, running), Latest: running}
+	return c, d.Write(d.RunPath(CatalogMarker), fmt.Appendln(nil, d.copyID(system), c.First, c.Latest))
 }
