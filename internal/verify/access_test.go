@@ -121,7 +121,7 @@ func keepRunning(t *testing.T, s *pgtest.Server, sql string) {
 			_, err = conn.Exec(t.Context(), sql+"; SELECT pg_sleep(0.005)")
 		}
 		if _ = conn.Close(t.Context()); t.Context().Err() == nil {
-			t.Errorf("%s: %v", sql, err)
+			t.Errorf("cannot repeat %s: %v", sql, err)
 		}
 	})
 }
