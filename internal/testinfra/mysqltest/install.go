@@ -95,7 +95,8 @@ func (f Flavor) storage() []string {
 	if f == MariaDB {
 		return append(options, "--innodb-log-file-size=8M")
 	}
-	return append(options, "--innodb-redo-log-capacity=8M", "--innodb-doublewrite=OFF")
+	// The doublewrite buffer stays on, because a killed server can leave part of a page.
+	return append(options, "--innodb-redo-log-capacity=8M", "--innodb-doublewrite-pages=16")
 }
 
 // template returns an initialized data directory. It is kept in the user's cache, because
