@@ -5,6 +5,7 @@ package main
 
 import (
 	"cmp"
+	"math/rand/v2"
 	"slices"
 	"time"
 )
@@ -72,6 +73,16 @@ func batches(tests []test, known durations) (all []batch) {
 		}
 		all[i].tests = append(all[i].tests, t)
 		all[i].expected += known.of(t)
+	}
+	return all
+}
+
+// shuffleShort shuffles the batches that follow the long tests. If a machine is too slow for all of
+// them, each run then leaves out other ones.
+func shuffleShort(all []batch, seed uint64) []batch {
+	if first := slices.IndexFunc(all, func(b batch) bool { return b.expected <= batchDuration }); first >= 0 {
+		short := all[first:]
+		rand.New(rand.NewPCG(seed, 0)).Shuffle(len(short), func(i, j int) { short[i], short[j] = short[j], short[i] })
 	}
 	return all
 }

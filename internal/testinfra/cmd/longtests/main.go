@@ -119,7 +119,7 @@ func run(ctx context.Context, root string, args []string, out io.Writer) (int, e
 			rep.skip(t, "soak tests take turns")
 		}
 	}
-	r.runAll(limited, batches(r.build(limited, due), known))
+	r.runAll(limited, shuffleShort(batches(r.build(limited, due), known), o.seed))
 	if o.update {
 		err = known.update(filepath.Join(root, durationsFile), all, rep.measured)
 	}

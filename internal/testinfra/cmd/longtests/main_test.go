@@ -47,13 +47,17 @@ func TestRetriesAreDueBeforeTheTimeExpires(t *testing.T) {
 	}
 }
 
-func TestShortTestsGoFirstIfTimeIsShort(t *testing.T) {
-	s := &suite{dir: "a"}
-	queue := []batch{{suite: s, expected: 5 * time.Minute}, {suite: s, expected: time.Minute}, {suite: s, isRetry: true}}
-	for capacity, want := range map[time.Duration]int{6 * time.Minute: 0, 5 * time.Minute: 1} {
-		if got := nextBatch(queue, ordinary, capacity); got != want {
-			t.Errorf("nextBatch with a capacity of %v = %d, want %d", capacity, got, want)
+func TestEachShortBatchIsSometimesLast(t *testing.T) {
+	last := map[time.Duration]bool{}
+	for seed := range uint64(30) {
+		queue := shuffleShort([]batch{{expected: time.Hour}, {expected: 3 * time.Second}, {expected: 2 * time.Second}, {expected: time.Second}}, seed)
+		if queue[0].expected != time.Hour {
+			t.Errorf("seed %d: the first batch takes %v, want the longest", seed, queue[0].expected)
 		}
+		last[queue[3].expected] = true
+	}
+	if len(last) != 3 {
+		t.Errorf("last batches = %v, want all three short ones", last)
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 const loadInterval = 3 * time.Second
 
 // drainTime is the time allowed for the running batches to end before a test runs alone.
-const drainTime = 5 * time.Minute
+const drainTime = 3 * time.Minute
 
 // runner decides when each batch runs.
 type runner struct {
@@ -39,24 +39,6 @@ func retriesAreDue(queue []batch, left time.Duration) bool {
 	return pending && left < needed
 }
 
-// nextBatch returns the index of the batch of a kind to start next, or -1. That is the one with the longest test. If the
-// queue exceeds the workers' remaining time, it is the one with the shortest tests, so that few tests are left.
-func nextBatch(queue []batch, k kind, capacity time.Duration) int {
-	first, last := -1, -1
-	for i, b := range queue {
-		if capacity -= b.expected; b.isRetry || b.kind() != k {
-			continue
-		}
-		if last = i; first < 0 {
-			first = i
-		}
-	}
-	if capacity < 0 {
-		return last
-	}
-	return first
-}
-
 // runAll runs the batches side by side, and the tests that timed out one at a time.
 func (r *runner) runAll(ctx context.Context, queue []batch) {
 	for len(queue) > 0 && r.mayStart(ctx) {
@@ -78,7 +60,7 @@ func (r *runner) runTogether(ctx context.Context, queue []batch) []batch {
 	done := make(chan ended)
 	running, total := map[kind]int{}, 0
 	start := func(k kind) bool {
-		i := nextBatch(queue, k, time.Until(r.lastStart)*time.Duration(max(r.minWorkers, 1)))
+		i := slices.IndexFunc(queue, func(b batch) bool { return !b.isRetry && b.kind() == k })
 		blocked := total >= max(r.workers, 1) || running[timed] > 0 || retriesAreDue(queue, time.Until(r.lastStart))
 		if i < 0 || blocked || !r.mayStart(ctx) {
 			return false
