@@ -25,8 +25,10 @@ const (
 	startJob = `job=$1; shift; mkdir -p -- "$(dirname -- "$job")"; rm -f -- "$job.exit"
 setsid sh -c 'job=$1; shift; s=0; "$@" >"$job.log" 2>&1 </dev/null || s=$?; echo $s >"$job.new"; mv -f -- "$job.new" "$job.exit"' sh "$job" "$@" >/dev/null 2>&1 </dev/null &
 echo $! >"$job.pid"`
-	// Prints the exit status, "running", or nothing if the job has disappeared.
-	askJob = `if [ -e "$1.exit" ]; then cat -- "$1.exit"; elif [ -e "$1.pid" ] && kill -0 "$(cat -- "$1.pid")" 2>/dev/null; then echo running; fi`
+	// Prints the exit status, "running", or nothing if the job has disappeared. It looks for the process
+	// first, because the job can finish between the two tests.
+	askJob = `state=; if [ -e "$1.pid" ] && kill -0 "$(cat -- "$1.pid")" 2>/dev/null; then state=running; fi
+if [ -e "$1.exit" ]; then cat -- "$1.exit"; else echo $state; fi`
 	endJob = `tail -n 1 -- "$1.log" 2>/dev/null || true; rm -f -- "$1.exit" "$1.pid"`
 )
 
