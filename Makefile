@@ -84,7 +84,7 @@ api: ## update .ci/api.txt, the list of exported names that "make compat" checks
 
 # Parsers, source checks, property tests and the simulator compute in one goroutine. The race
 # detector slows them tenfold, so only "make check" applies it to them.
-SERIAL_PACKAGES := gausskit|replconn|dcf|dms|dss/volume|respool|ha/opengauss/(conf|release)|ha/hatest|internal/(walfile|testinfra/(layout|mutation|cmd/.*))
+SERIAL_PACKAGES := gausskit|replconn|dcf|dms|dss/volume|respool|ha/opengauss/(conf|release)|ha/hatest|internal/(format/walfile|testinfra/(layout|mutation|cmd/.*))
 # Nearly all tests of the end-to-end suites are long.
 END_TO_END := test/(clustergen|cmlab|drill|failovercompare|healing|hosts|install|members|pagetest|sites|upgrade)
 SERIAL_TESTS := TestDecideKeepsItsRules|TestLossOneRule|TestLossTwoRules|TestQuorumPrimarySurvivesEveryStoreError|TestSyncIsAgrees

@@ -6,7 +6,7 @@ package dcf
 import (
 	"fmt"
 
-	"github.com/gausskit/gausskit/internal/enum"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // RunMode determines how many votes a decision needs: a majority, or a number that an operator sets

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/enum"
-	"github.com/gausskit/gausskit/internal/guc"
+	"github.com/gausskit/gausskit/internal/format/guc"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // ParamKind is the type of a parameter.

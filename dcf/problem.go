@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/gausskit/gausskit/internal/problem"
+	"github.com/gausskit/gausskit/internal/message/problem"
 )
 
 // ErrInvalid indicates an invalid value. Every [Problem] and every non-empty list of [Problems]

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/enum"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // Role is the role of a node in a DCF group. The numbers are those of the library (dcf_role_t in

@@ -3,7 +3,7 @@
 
 package dcf
 
-import "github.com/gausskit/gausskit/internal/enum"
+import "github.com/gausskit/gausskit/internal/message/enum"
 
 // Outcome is the result of parsing a dcf_config in the library.
 type Outcome uint8

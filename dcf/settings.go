@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/guc"
+	"github.com/gausskit/gausskit/internal/format/guc"
 )
 
 // Settings holds the parameters of one node by name, as in postgresql.conf or pg_settings: names

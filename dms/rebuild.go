@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/gausskit/gausskit/internal/problem"
+	"github.com/gausskit/gausskit/internal/message/problem"
 )
 
 // Rebuild is the inverse of [Mesh.Settings]. It reconstructs the cluster from the settings of all

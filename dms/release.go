@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/enum"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // Release is an openGauss release that supports shared storage. The zero Release means the newest

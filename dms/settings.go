@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/guc"
+	"github.com/gausskit/gausskit/internal/format/guc"
 )
 
 // Settings holds the parameters of one node by name, as in postgresql.conf or pg_settings: names

@@ -6,7 +6,7 @@ package dms
 import (
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/excerpt"
+	"github.com/gausskit/gausskit/internal/message/excerpt"
 )
 
 // maxName is how many bytes of a name the server keeps (NAMEDATALEN - 1).

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/guc"
+	"github.com/gausskit/gausskit/internal/format/guc"
 )
 
 // maxSocketPath is the maximum length of a Unix socket path in bytes, excluding the NUL.

@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/dsscall"
+	"github.com/gausskit/gausskit/internal/clib/dsscall"
 )
 
 // Client is a connection to a DSS server through its library, libdssapi. Create one with [Open] or

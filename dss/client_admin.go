@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/dsscall"
+	"github.com/gausskit/gausskit/internal/clib/dsscall"
 )
 
 // Sizes of the structures in dss_api.h, in bytes.

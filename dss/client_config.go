@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/dsscall"
-	"github.com/gausskit/gausskit/internal/enum"
+	"github.com/gausskit/gausskit/internal/clib/dsscall"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // Defaults of a [ClientConfig].

@@ -8,7 +8,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/dsscall"
+	"github.com/gausskit/gausskit/internal/clib/dsscall"
 )
 
 // logReader receives the library's log lines from a socket, whether the library runs in this

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/dsscall"
+	"github.com/gausskit/gausskit/internal/clib/dsscall"
 )
 
 // Mkdir creates a directory. Its parent must exist. A name has at most 63 bytes and consists of

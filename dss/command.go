@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/opengauss/release"
-	"github.com/gausskit/gausskit/internal/command"
-	"github.com/gausskit/gausskit/internal/excerpt"
+	"github.com/gausskit/gausskit/internal/host/command"
+	"github.com/gausskit/gausskit/internal/message/excerpt"
 )
 
 // These errors are returned by [Cmd] methods and can be tested with errors.Is. See [*Error] for the

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // ErrNotFenced is matched by every [FenceError]. It means that the instance may still be able to

@@ -14,7 +14,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/gausskit/gausskit/internal/dsscall"
+	"github.com/gausskit/gausskit/internal/clib/dsscall"
 )
 
 // maxFile is the maximum file size in bytes (DSS_MAX_FILE_SIZE).

@@ -8,7 +8,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/gausskit/gausskit/internal/dsscall"
+	"github.com/gausskit/gausskit/internal/clib/dsscall"
 )
 
 // ReadAt reads len(p) bytes starting at offset. At the end of the file it returns fewer bytes and

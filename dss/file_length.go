@@ -9,7 +9,7 @@ import (
 	"os"
 	"syscall"
 
-	"github.com/gausskit/gausskit/internal/dsscall"
+	"github.com/gausskit/gausskit/internal/clib/dsscall"
 )
 
 // SetRawGaps controls whether unwritten ranges of the file are left uninitialized. Reading such a

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // lockGrace is how long a command that locks the volume groups may run after its context is done. One

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/opengauss/release"
-	"github.com/gausskit/gausskit/internal/plaintext"
+	"github.com/gausskit/gausskit/internal/format/plaintext"
 )
 
 // Target describes the DSS release and build that a configuration file is checked against.

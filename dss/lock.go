@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/gausskit/gausskit/internal/filelock"
+	"github.com/gausskit/gausskit/internal/host/filelock"
 )
 
 // lockDir prevents other processes that use this package from changing the files of a directory.

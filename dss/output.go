@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/enum"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // ErrOutput is matched by every [OutputError].

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/opengauss/release"
-	"github.com/gausskit/gausskit/internal/enum"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // Kind is the type of a parameter.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/gausskit/gausskit/internal/problem"
+	"github.com/gausskit/gausskit/internal/message/problem"
 )
 
 // ErrInvalid indicates an invalid configuration. Every [Problem], and every error that contains a

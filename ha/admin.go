@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/internal/latest"
 	"github.com/gausskit/gausskit/ha/internal/storewatch"
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // Admin reports the status of a cluster and submits operator requests (orders). It needs only the

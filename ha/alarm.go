@@ -9,7 +9,7 @@ import (
 	"github.com/gausskit/gausskit/ha/internal/alarms"
 	"github.com/gausskit/gausskit/ha/internal/chart"
 	"github.com/gausskit/gausskit/ha/internal/enums"
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // Severity is the urgency of an alarm. A greater value is more urgent.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/internal/alarms"
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // This file implements how a manager detects that clients cannot commit. Nothing here influences a

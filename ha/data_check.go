@@ -6,7 +6,7 @@ package ha
 import (
 	"github.com/gausskit/gausskit/ha/internal/alarms"
 	"github.com/gausskit/gausskit/ha/internal/display"
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // DataCheckState is the result of the latest check of a member's data.

@@ -5,7 +5,7 @@ package ha
 
 import (
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // This file implements the first step of a decision, which updates the node's in-memory state from

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/internal/alarms"
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // This file builds the status that a node publishes for its member. The decider fills in the fields

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/cause"
-	"github.com/gausskit/gausskit/internal/readiness"
+	"github.com/gausskit/gausskit/internal/message/cause"
+	"github.com/gausskit/gausskit/internal/message/readiness"
 )
 
 // preview runs the election ahead of time, on a copy of the records in which the primary has stopped and

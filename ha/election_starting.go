@@ -4,8 +4,8 @@
 package ha
 
 import (
-	"github.com/gausskit/gausskit/internal/cause"
-	"github.com/gausskit/gausskit/internal/readiness"
+	"github.com/gausskit/gausskit/internal/message/cause"
+	"github.com/gausskit/gausskit/internal/message/readiness"
 )
 
 // A server shows the end of its WAL only after it has started, which takes much longer than

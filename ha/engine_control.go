@@ -6,7 +6,7 @@ package ha
 import (
 	"time"
 
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // engineControl starts the server and changes its upstream, and delays retries after a failure.

@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/gausskit/gausskit/ha/internal/enums"
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // FenceLevel describes how a member knows, before its promotion, that the former primary can no

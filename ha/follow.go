@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/internal/compare"
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // Standby clusters. While this cluster follows another, the holder of the grant (the leader lock) is

@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/internal/lineage"
 	"github.com/gausskit/gausskit/ha/internal/planner"
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // This file makes a cluster follow another, on request or when it is created, and promotes it again.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/internal/alarms"
-	"github.com/gausskit/gausskit/internal/readiness"
+	"github.com/gausskit/gausskit/internal/message/readiness"
 )
 
 // FailoverForecast says what would happen if the primary failed now. It is the result of an election

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/cause"
-	"github.com/gausskit/gausskit/internal/readiness"
+	"github.com/gausskit/gausskit/internal/message/cause"
+	"github.com/gausskit/gausskit/internal/message/readiness"
 )
 
 // confirmedByBoth lets either m2 or m3 confirm the commits of m1.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/internal/latest"
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // statuses sends the status for each version of the records, until their channel is closed. It sends another

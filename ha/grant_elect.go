@@ -3,7 +3,7 @@
 
 package ha
 
-import "github.com/gausskit/gausskit/internal/cause"
+import "github.com/gausskit/gausskit/internal/message/cause"
 
 // This file implements how a member becomes primary when no member holds the grant (the leader
 // lock). It covers the election; promotion.go has the steps that follow.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/cause"
-	"github.com/gausskit/gausskit/internal/frozen"
+	"github.com/gausskit/gausskit/internal/message/cause"
+	"github.com/gausskit/gausskit/internal/message/frozen"
 )
 
 // This file replaces a member's complete database with a copy while the group is in normal mode

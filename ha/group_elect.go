@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // With DCF, the database elects its leader (docs/internals/dcf-proof.md#the-guarantee). A manager never makes

@@ -10,7 +10,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/internal/display"
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // Recovery from a lost majority (docs/internals/dcf-proof.md#the-guarantee). The database has no safeguard

@@ -5,7 +5,7 @@ package ha
 
 import (
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // This file tracks the progress of the operator's current request: when this node first saw it,

@@ -3,7 +3,7 @@
 
 package ha
 
-import "github.com/gausskit/gausskit/internal/cause"
+import "github.com/gausskit/gausskit/internal/message/cause"
 
 // hookCaller remembers what the user's Hook has approved and vetoed.
 type hookCaller struct {

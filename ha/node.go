@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/internal/notebook"
 	"github.com/gausskit/gausskit/ha/internal/probes"
 	"github.com/gausskit/gausskit/ha/internal/tenure"
-	"github.com/gausskit/gausskit/internal/monotime"
+	"github.com/gausskit/gausskit/internal/host/monotime"
 )
 
 // ErrClosed means that the node has been closed.

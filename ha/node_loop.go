@@ -12,7 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/internal/successor"
+	"github.com/gausskit/gausskit/internal/engine/successor"
 )
 
 // loopEnd is the reason why the loop exited.

@@ -10,7 +10,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/internal/logbook"
-	"github.com/gausskit/gausskit/internal/monotime"
+	"github.com/gausskit/gausskit/internal/host/monotime"
 )
 
 // A store restored from a backup has lost all later changes: the primary, the term and the leases.

@@ -10,7 +10,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // sourceCheckTimeout is how long an automatic or forced rejoin waits for the check of its upstream.

@@ -8,7 +8,7 @@ import (
 	"crypto/rand"
 	"errors"
 
-	"github.com/gausskit/gausskit/internal/monotime"
+	"github.com/gausskit/gausskit/internal/host/monotime"
 	"github.com/gausskit/gausskit/internal/version"
 )
 

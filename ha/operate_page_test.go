@@ -18,7 +18,7 @@ import (
 
 	"github.com/gausskit/gausskit/docs"
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/remedy"
+	"github.com/gausskit/gausskit/internal/message/remedy"
 )
 
 // TestManualDescribesEachAdminMethod checks that docs/sdk/admin.md describes each method of Admin.

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/gausskit/gausskit/ha/internal/display"
-	"github.com/gausskit/gausskit/internal/readiness"
+	"github.com/gausskit/gausskit/internal/message/readiness"
 )
 
 // planElection previews the election that a failover request starts. It refuses the plan if the managers would

@@ -7,7 +7,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // This file maintains Machine.Problem, the text that tells operators why a member makes

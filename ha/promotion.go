@@ -5,7 +5,7 @@ package ha
 
 import (
 	"github.com/gausskit/gausskit/ha/internal/alarms"
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // promotion makes the server writable after this member has taken the grant.

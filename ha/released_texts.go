@@ -6,8 +6,8 @@ package ha
 import (
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/cause"
-	"github.com/gausskit/gausskit/internal/frozen"
+	"github.com/gausskit/gausskit/internal/message/cause"
+	"github.com/gausskit/gausskit/internal/message/frozen"
 )
 
 // Earlier releases stored some facts only as text. Package frozen has those texts.

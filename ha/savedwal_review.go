@@ -5,7 +5,7 @@ package ha
 
 import (
 	"github.com/gausskit/gausskit/ha/internal/walreview"
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // This file holds a rejoin that would discard acknowledged commits. Package walreview finds them.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // session maintains this node's lease, and binds the member's name to it.

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // stopper stops the server, more forcefully with each attempt.

@@ -8,7 +8,7 @@ import (
 	"fmt"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // StorageMember is an engine whose database is on storage that all members share.

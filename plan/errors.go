@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/excerpt"
+	"github.com/gausskit/gausskit/internal/message/excerpt"
 )
 
 // Errors that callers can test for with errors.Is.

@@ -14,7 +14,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/host/command"
 )
 
 // defaultPath is the search path for programs when Env has no PATH.

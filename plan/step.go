@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/enum"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // Plan is a list of steps that run in order.

@@ -13,8 +13,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/atomicfile"
-	"github.com/gausskit/gausskit/internal/filelock"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/filelock"
 )
 
 // State is the recorded state of a step.

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/problem"
+	"github.com/gausskit/gausskit/internal/message/problem"
 )
 
 // ConflictKind classifies a [Conflict]. Its text form, such as "one-sided", is stable and intended

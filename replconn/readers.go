@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/gausskit/gausskit/internal/excerpt"
+	"github.com/gausskit/gausskit/internal/message/excerpt"
 )
 
 // Reader identifies a program or component that has its own way of parsing values.

@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/dms"
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
-	"github.com/gausskit/gausskit/internal/problem"
+	"github.com/gausskit/gausskit/internal/message/problem"
 )
 
 // linter is one run of all rules.

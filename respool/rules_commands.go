@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/opengauss/release"
-	"github.com/gausskit/gausskit/internal/spell"
+	"github.com/gausskit/gausskit/internal/message/spell"
 )
 
 // programs lists the programs that a runbook may call.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/wal"
-	"github.com/gausskit/gausskit/internal/remedy"
+	"github.com/gausskit/gausskit/internal/message/remedy"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
 )

@@ -24,8 +24,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/embedded"
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/freeport"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/host/freeport"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 const demoMembers = 3

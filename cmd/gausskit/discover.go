@@ -23,7 +23,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/postgres"
 	"github.com/gausskit/gausskit/ha/topology/recovery"
 	"github.com/gausskit/gausskit/ha/topology/render"
-	"github.com/gausskit/gausskit/internal/plaintext"
+	"github.com/gausskit/gausskit/internal/format/plaintext"
 )
 
 const (

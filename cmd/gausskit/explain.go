@@ -13,7 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/internal/remedy"
+	"github.com/gausskit/gausskit/internal/message/remedy"
 )
 
 // alarmExplanation is the JSON output of explain.

@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
-	"github.com/gausskit/gausskit/internal/lint"
+	"github.com/gausskit/gausskit/internal/format/lint"
 )
 
 func (p *program) lintCommand() *cobra.Command {

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gausskit/gausskit/ha/member"
-	"github.com/gausskit/gausskit/internal/priority"
-	"github.com/gausskit/gausskit/internal/supervise"
+	"github.com/gausskit/gausskit/internal/host/priority"
+	"github.com/gausskit/gausskit/internal/host/supervise"
 )
 
 // memberCommand runs one server's manager in the foreground, as systemd expects.

@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/gausskit/gausskit/internal/remedy"
+	"github.com/gausskit/gausskit/internal/message/remedy"
 )
 
 // The output formats.

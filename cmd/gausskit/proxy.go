@@ -25,7 +25,7 @@ import (
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/ha/proxy"
 	"github.com/gausskit/gausskit/ha/route"
-	"github.com/gausskit/gausskit/internal/httpkit"
+	"github.com/gausskit/gausskit/internal/network/httpkit"
 )
 
 // proxyOptions holds the flags of gausskit proxy.

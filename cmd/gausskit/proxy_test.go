@@ -16,7 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/proxy"
 	"github.com/gausskit/gausskit/ha/route"
-	"github.com/gausskit/gausskit/internal/httpkit"
+	"github.com/gausskit/gausskit/internal/network/httpkit"
 )
 
 func TestProxyTrustsTheManagerCA(t *testing.T) {

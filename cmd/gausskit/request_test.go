@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/remedy"
+	"github.com/gausskit/gausskit/internal/message/remedy"
 )
 
 func (l *lab) status() ha.ClusterStatus {

@@ -19,8 +19,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
-	"github.com/gausskit/gausskit/internal/atomicfile"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // storeCommand groups the commands for the embedded store. They talk to the nodes' control

@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/wal"
-	"github.com/gausskit/gausskit/internal/datacheck"
-	"github.com/gausskit/gausskit/internal/verify"
+	"github.com/gausskit/gausskit/internal/data/datacheck"
+	"github.com/gausskit/gausskit/internal/data/verify"
 )
 
 func (p *program) verifyCommand() *cobra.Command {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/verify"
+	"github.com/gausskit/gausskit/internal/data/verify"
 )
 
 func TestVerifySparesThePrimaryOnSharedStorage(t *testing.T) {

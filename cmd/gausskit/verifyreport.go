@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/verify"
+	"github.com/gausskit/gausskit/internal/data/verify"
 )
 
 // verifyProgress returns a function that prints a line of progress every few seconds.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/remedy"
+	"github.com/gausskit/gausskit/internal/message/remedy"
 )
 
 // The human-readable views of a cluster, shared by list, status and watch.

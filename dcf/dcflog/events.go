@@ -8,7 +8,7 @@ import (
 
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/internal/clib/libdcf"
-	"github.com/gausskit/gausskit/internal/enum"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // Events holds the callbacks of a [Node]. Any of them may be nil. Entry runs on its own goroutine,

@@ -8,8 +8,8 @@ import (
 	"os"
 
 	"github.com/gausskit/gausskit/dss"
+	"github.com/gausskit/gausskit/internal/clib/dsscall"
 	"github.com/gausskit/gausskit/internal/clib/libdss"
-	"github.com/gausskit/gausskit/internal/dsscall"
 )
 
 // Helper returns the command that dss.Open uses to start a copy of this program as a helper

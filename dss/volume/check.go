@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // Checked holds the statistics of a [Group.Check].

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/enum"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // RedoType is the kind of a change in the redo log (dss_redo_type_t in

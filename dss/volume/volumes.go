@@ -6,7 +6,7 @@ package volume
 import (
 	"fmt"
 
-	"github.com/gausskit/gausskit/internal/enum"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // VolumeState is the state of a volume in its group (volume_slot_e in

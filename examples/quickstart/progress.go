@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/growth"
+	"github.com/gausskit/gausskit/internal/engine/growth"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 

@@ -20,8 +20,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/gausskit/gausskit/ha/route"
-	"github.com/gausskit/gausskit/internal/pgxread"
-	"github.com/gausskit/gausskit/internal/slowstart"
+	"github.com/gausskit/gausskit/internal/network/pgxread"
+	"github.com/gausskit/gausskit/internal/network/slowstart"
 )
 
 // session is the state of one pooled connection.

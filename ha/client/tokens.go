@@ -17,7 +17,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/gausskit/gausskit/internal/commitmode"
+	"github.com/gausskit/gausskit/internal/engine/commitmode"
 )
 
 const (

@@ -17,7 +17,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gausskit/gausskit/internal/filelock"
+	"github.com/gausskit/gausskit/internal/host/filelock"
 )
 
 const (

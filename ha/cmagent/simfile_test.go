@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/cmagent"
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 func simFile(t *testing.T, text string) cmagent.SimFile {

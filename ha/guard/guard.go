@@ -16,9 +16,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/command"
-	"github.com/gausskit/gausskit/internal/monotime"
-	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/host/command"
+	"github.com/gausskit/gausskit/internal/host/monotime"
 )
 
 var (

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/monotime"
-	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/host/monotime"
 )
 
 // watch is the state of a guard. One goroutine owns it.

@@ -6,7 +6,7 @@ package httpapi
 import (
 	"fmt"
 
-	"github.com/gausskit/gausskit/internal/httpkit"
+	"github.com/gausskit/gausskit/internal/network/httpkit"
 )
 
 // Patterns returns the patterns of all registered routes.

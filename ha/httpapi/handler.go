@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/httpkit"
+	"github.com/gausskit/gausskit/internal/network/httpkit"
 	"go.uber.org/zap"
 )
 

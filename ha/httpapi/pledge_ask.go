@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/hostcache"
-	"github.com/gausskit/gausskit/internal/httpkit"
+	"github.com/gausskit/gausskit/internal/network/hostcache"
+	"github.com/gausskit/gausskit/internal/network/httpkit"
 )
 
 // Members sends fail-safe requests to the other managers over HTTP. Use it as a node's

@@ -11,7 +11,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	routing "github.com/gausskit/gausskit/ha/route"
-	"github.com/gausskit/gausskit/internal/httpkit"
+	"github.com/gausskit/gausskit/internal/network/httpkit"
 )
 
 // serveRoute reports where clients should connect. If the caller already has the current report, the

@@ -8,7 +8,7 @@ import (
 	"crypto/tls"
 	"net"
 
-	"github.com/gausskit/gausskit/internal/httpkit"
+	"github.com/gausskit/gausskit/internal/network/httpkit"
 )
 
 // Serve serves HTTP on l until ctx is canceled or the listener fails, and then closes the listener.

@@ -6,7 +6,7 @@ package httpapi
 import (
 	"net/http"
 
-	"github.com/gausskit/gausskit/internal/remedy"
+	"github.com/gausskit/gausskit/internal/message/remedy"
 	"github.com/gausskit/gausskit/sdr"
 )
 

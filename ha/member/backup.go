@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/command"
-	"github.com/gausskit/gausskit/internal/restore"
+	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/host/command"
 )
 
 // Restore describes the backup from which a new cluster starts.

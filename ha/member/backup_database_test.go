@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/setaside"
+	"github.com/gausskit/gausskit/internal/data/setaside"
 )
 
 // backsUpWith returns the configuration of a restored member without a server, whose backup runs a program.

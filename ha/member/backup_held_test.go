@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/savedwal"
+	"github.com/gausskit/gausskit/internal/data/savedwal"
 )
 
 func TestHeldMemberIsNotBackedUp(t *testing.T) {

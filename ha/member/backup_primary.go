@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/savedwal"
+	"github.com/gausskit/gausskit/internal/data/savedwal"
 )
 
 // A primary that was replaced can keep running, because it cannot commit without its standbys. Its

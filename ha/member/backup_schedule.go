@@ -15,8 +15,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/schedule"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/ha/member/internal/schedule"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 const (

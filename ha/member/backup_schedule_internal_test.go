@@ -12,7 +12,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 func TestBackupAlarmEndsWhileARetryHangs(t *testing.T) {

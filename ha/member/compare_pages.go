@@ -13,10 +13,10 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/internal/datacheck"
-	"github.com/gausskit/gausskit/internal/excerpt"
-	"github.com/gausskit/gausskit/internal/verify"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/data/datacheck"
+	"github.com/gausskit/gausskit/internal/data/verify"
+	"github.com/gausskit/gausskit/internal/host/wait"
+	"github.com/gausskit/gausskit/internal/message/excerpt"
 )
 
 // The primary's own check cannot find a file that is outdated or has lost whole pages. Before a reinit stops this

@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/guard"
+	"github.com/gausskit/gausskit/ha/member/internal/rotation"
 	"github.com/gausskit/gausskit/ha/opengauss"
-	"github.com/gausskit/gausskit/internal/rotation"
 )
 
 // Config is the complete configuration of a member. [Load] reads it from a file. The key table in

@@ -12,7 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/diskspace"
+	"github.com/gausskit/gausskit/internal/host/diskspace"
 )
 
 // Disk holds the thresholds of the alarms about free space.

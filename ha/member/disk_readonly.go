@@ -11,7 +11,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gausskit/gausskit/internal/diskspace"
+	"github.com/gausskit/gausskit/internal/host/diskspace"
 )
 
 const readOnlyParameter = "default_transaction_read_only"

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/configfile"
+	"github.com/gausskit/gausskit/internal/format/configfile"
 )
 
 // ErrConfig matches the error for a configuration that is unparsable or invalid. That error has one

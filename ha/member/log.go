@@ -16,7 +16,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
-	"github.com/gausskit/gausskit/internal/logqueue"
+	"github.com/gausskit/gausskit/internal/host/logqueue"
 )
 
 // Logger is a logger whose level and file can be changed.

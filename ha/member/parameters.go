@@ -21,7 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/params"
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/hba"
+	"github.com/gausskit/gausskit/internal/format/hba"
 )
 
 // parametersFile returns the file in which the member saves the cluster's parameters and rules.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/internal/rotation"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/ha/member/internal/rotation"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 const (

@@ -18,8 +18,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/httpapi"
-	"github.com/gausskit/gausskit/internal/rotation"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/ha/member/internal/rotation"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // In fail-safe mode, managers contact each other over HTTP during a store outage. They authenticate

@@ -17,8 +17,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/host/command"
 )
 
 // run runs a configured program. It passes only PATH, HOME, LANG and the given variables, because

@@ -19,8 +19,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/diskspace"
-	"github.com/gausskit/gausskit/internal/setaside"
+	"github.com/gausskit/gausskit/internal/data/setaside"
+	"github.com/gausskit/gausskit/internal/host/diskspace"
 )
 
 // Member is a running member.

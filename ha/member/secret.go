@@ -11,7 +11,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/configfile"
+	"github.com/gausskit/gausskit/internal/format/configfile"
 )
 
 // Secret refers to a secret in a file or an environment variable, written as {file:

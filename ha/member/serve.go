@@ -22,8 +22,8 @@ import (
 	"github.com/gausskit/gausskit/ha/httpapi"
 	"github.com/gausskit/gausskit/ha/httpapi/page"
 	"github.com/gausskit/gausskit/ha/metrics"
-	"github.com/gausskit/gausskit/internal/diskspace"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/host/diskspace"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // Serve serves a node's health checks, metrics and API until ctx is done. It logs failures and

@@ -10,8 +10,8 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
-	"github.com/gausskit/gausskit/internal/serverlog"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/ha/member/internal/serverlog"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // copyServerLog starts the worker for log.server. Call it before the server can start, so that its

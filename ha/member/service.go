@@ -18,7 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/guard"
-	"github.com/gausskit/gausskit/internal/supervise"
+	"github.com/gausskit/gausskit/internal/host/supervise"
 )
 
 // RunFile runs the member described by a configuration file as a service. It handles these signals:

@@ -5,8 +5,8 @@ package member
 
 import (
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/wait"
-	"github.com/gausskit/gausskit/internal/walstall"
+	"github.com/gausskit/gausskit/internal/engine/walstall"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // watchStream raises a warning while this member is connected to its upstream, but receives no WAL.

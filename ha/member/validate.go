@@ -20,7 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/configfile"
+	"github.com/gausskit/gausskit/internal/format/configfile"
 )
 
 // Validate checks everything that does not depend on the host. It returns an error that joins one

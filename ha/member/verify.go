@@ -5,7 +5,7 @@ package member
 
 import (
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/internal/verify"
+	"github.com/gausskit/gausskit/internal/data/verify"
 )
 
 // serveVerify does this member's part of "gausskit verify" until the member shuts down.

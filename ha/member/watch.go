@@ -13,8 +13,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/filewatch"
-	"github.com/gausskit/gausskit/internal/supervise"
+	"github.com/gausskit/gausskit/ha/member/internal/filewatch"
+	"github.com/gausskit/gausskit/internal/host/supervise"
 )
 
 const (

@@ -16,7 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/metrics"
-	"github.com/gausskit/gausskit/internal/diskspace"
+	"github.com/gausskit/gausskit/internal/host/diskspace"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"

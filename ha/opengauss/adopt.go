@@ -14,8 +14,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
-	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // IsUnmanaged reports whether the data directory's configuration shows that no engine has ever run

@@ -13,8 +13,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/archive"
-	"github.com/gausskit/gausskit/internal/archivesetup"
-	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/engine/archivesetup"
+	"github.com/gausskit/gausskit/internal/engine/postmaster"
 )
 
 // archiveSetup queries the archive parameters.

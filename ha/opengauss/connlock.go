@@ -17,8 +17,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
-	"github.com/gausskit/gausskit/internal/enum"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/host/wait"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // ConnMode restricts the upstreams from which a standby may stream.

@@ -19,9 +19,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
-	"github.com/gausskit/gausskit/internal/datacheck"
+	"github.com/gausskit/gausskit/internal/data/datacheck"
 	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/growth"
+	"github.com/gausskit/gausskit/internal/engine/growth"
 )
 
 const (

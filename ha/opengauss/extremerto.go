@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // usesExtremeRTO reports whether the server replays WAL with extreme RTO. It returns false if the

@@ -10,9 +10,9 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/data/savedwal"
 	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/savedwal"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // noteReview writes or removes the marker of a held rejoin according to the result of a review, which it returns.

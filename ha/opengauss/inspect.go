@@ -10,9 +10,9 @@ import (
 	"strconv"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/tablespace"
 	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/readiness"
-	"github.com/gausskit/gausskit/internal/tablespace"
+	"github.com/gausskit/gausskit/internal/message/readiness"
 )
 
 // addInspection adds two kinds of finding to an observation: missing files, and conditions that

@@ -8,7 +8,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/monotime"
+	"github.com/gausskit/gausskit/internal/host/monotime"
 )
 
 // noDatabase is the SQLSTATE for a missing database. It occurs if "postgres", which the server

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/cause"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // observeLimit bounds an observation whose context has no earlier deadline.

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/othermanager"
+	"github.com/gausskit/gausskit/internal/engine/othermanager"
 )
 
 // otherManager remembers which other HA tool has a session on the server.

@@ -9,7 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/gausskit/gausskit/internal/plaintext"
+	"github.com/gausskit/gausskit/internal/format/plaintext"
 )
 
 // colour matches a terminal color code, or a stray escape character.

@@ -13,8 +13,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/host/command"
 )
 
 // Program is one invocation of an openGauss program: its name in $GAUSSHOME/bin and its arguments.

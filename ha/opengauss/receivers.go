@@ -14,8 +14,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
-	"github.com/gausskit/gausskit/internal/postmaster"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // receiverThread is the name of the thread that receives WAL, in all releases

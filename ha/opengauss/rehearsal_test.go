@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/readiness"
+	"github.com/gausskit/gausskit/internal/message/readiness"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 

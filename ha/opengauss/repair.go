@@ -9,7 +9,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
-	"github.com/gausskit/gausskit/internal/setaside"
+	"github.com/gausskit/gausskit/internal/data/setaside"
 )
 
 var _ ha.DataMover = (*Engine)(nil)

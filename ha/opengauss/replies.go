@@ -13,7 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/monotime"
+	"github.com/gausskit/gausskit/internal/host/monotime"
 )
 
 // replies tracks how long each standby has been silent. No view of openGauss shows that, but the kernel counts

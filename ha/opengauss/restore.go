@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
-	"github.com/gausskit/gausskit/internal/restore"
+	"github.com/gausskit/gausskit/internal/data/restore"
 )
 
 // recoverBackup replays the archive into a backup that Config.Restore has put in the data directory.

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/enum"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // Command is a command of gs_ctl.

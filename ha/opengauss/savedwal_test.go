@@ -14,9 +14,9 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/internal/format/walfile"
+	"github.com/gausskit/gausskit/internal/format/walfile/waltest"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
-	"github.com/gausskit/gausskit/internal/walfile"
-	"github.com/gausskit/gausskit/internal/walfile/waltest"
 )
 
 // reviewer stands in for the manager, and reports a fixed point of WAL divergence.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
-	"github.com/gausskit/gausskit/internal/commitmode"
+	"github.com/gausskit/gausskit/internal/engine/commitmode"
 )
 
 func TestExtremeRTOByRelease(t *testing.T) {

@@ -21,7 +21,7 @@ import (
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
-	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/host/command"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/respool"
 )

@@ -13,9 +13,9 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/monotime"
-	"github.com/gausskit/gausskit/internal/postmaster"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/host/monotime"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // Checkpoint flushes the data that a shutdown would otherwise have to write.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
-	"github.com/gausskit/gausskit/internal/excerpt"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/host/wait"
+	"github.com/gausskit/gausskit/internal/message/excerpt"
 )
 
 // Tool runs openGauss's programs for one data directory: gs_ctl, gs_guc, gs_initdb and

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/dcf"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // DCFMember is a node to add to a DCF group. gs_ctl supports only stream 1, and adds every node as

@@ -10,8 +10,8 @@ import (
 	"os"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/atomicfile"
-	"github.com/gausskit/gausskit/internal/excerpt"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
+	"github.com/gausskit/gausskit/internal/message/excerpt"
 )
 
 // InitOptions controls how a new database is created.

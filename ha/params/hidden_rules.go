@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/gausskit/gausskit/internal/hba"
+	"github.com/gausskit/gausskit/internal/format/hba"
 )
 
 // hiddenByOwn describes how a member's own rules, which come first, limit a change of the cluster's

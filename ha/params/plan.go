@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/cause"
-	"github.com/gausskit/gausskit/internal/guc"
+	"github.com/gausskit/gausskit/internal/format/guc"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // Request describes a change of the cluster's values.

@@ -13,7 +13,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/gausskit/gausskit/internal/configfile"
+	"github.com/gausskit/gausskit/internal/format/configfile"
 )
 
 // Set holds server parameters and pg_hba.conf rules.

@@ -15,8 +15,8 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"github.com/gausskit/gausskit/internal/atomicfile"
-	"github.com/gausskit/gausskit/internal/configfile"
+	"github.com/gausskit/gausskit/internal/format/configfile"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // File is the content of a file. The name appears in errors.

@@ -13,7 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"github.com/gausskit/gausskit/internal/configfile"
+	"github.com/gausskit/gausskit/internal/format/configfile"
 )
 
 // tree is a YAML mapping. Its values are trees, lists and strings; null values are left out. Scalars

@@ -18,7 +18,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
-	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/engine/postmaster"
 )
 
 // setUp runs Config.Setup on a database that Init has created. The server listens only on the

@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/archive"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
-	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // Limits on how long WAL archiving may delay a member's role change.

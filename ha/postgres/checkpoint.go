@@ -10,8 +10,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
 
-	"github.com/gausskit/gausskit/internal/successor"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/engine/successor"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // Checkpoint makes the server flush the data that a shutdown would otherwise have to write. Clients

@@ -14,7 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // Collation rules come from an operating system library. If its version differs from the one that

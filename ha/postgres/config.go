@@ -20,9 +20,9 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/data/savedwal"
 	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/restore"
-	"github.com/gausskit/gausskit/internal/savedwal"
 )
 
 // Config specifies the location of a member's database and how to run it. An optional field left at

@@ -16,11 +16,11 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
-	"github.com/gausskit/gausskit/internal/command"
-	"github.com/gausskit/gausskit/internal/datacheck"
+	"github.com/gausskit/gausskit/internal/data/datacheck"
+	"github.com/gausskit/gausskit/internal/data/tablespace"
 	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/growth"
-	"github.com/gausskit/gausskit/internal/tablespace"
+	"github.com/gausskit/gausskit/internal/engine/growth"
+	"github.com/gausskit/gausskit/internal/host/command"
 )
 
 // copyAll replaces the data with a copy of the upstream and starts the server. The because argument

@@ -17,13 +17,13 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/archive"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/data/savedwal"
+	"github.com/gausskit/gausskit/internal/data/tablespace"
 	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/hostcache"
-	"github.com/gausskit/gausskit/internal/monotime"
-	"github.com/gausskit/gausskit/internal/postmaster"
-	"github.com/gausskit/gausskit/internal/restore"
-	"github.com/gausskit/gausskit/internal/savedwal"
-	"github.com/gausskit/gausskit/internal/tablespace"
+	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/host/monotime"
+	"github.com/gausskit/gausskit/internal/network/hostcache"
 )
 
 // Engine runs the PostgreSQL server of one member. Create it with New. All methods are safe for

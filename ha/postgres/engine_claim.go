@@ -7,7 +7,7 @@ import (
 	"context"
 
 	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/engine/postmaster"
 )
 
 const claimName = "claim"

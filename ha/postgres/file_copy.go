@@ -16,8 +16,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
-	"github.com/gausskit/gausskit/internal/datacheck"
-	"github.com/gausskit/gausskit/internal/walfile"
+	"github.com/gausskit/gausskit/internal/data/datacheck"
+	"github.com/gausskit/gausskit/internal/format/walfile"
 )
 
 // The replay of a database's file copy (see package walfile) is wrong if its source is already in a later state: after a rewind, in a

@@ -15,9 +15,9 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
-	"github.com/gausskit/gausskit/internal/postmaster"
-	"github.com/gausskit/gausskit/internal/successor"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/engine/successor"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // memberSender is a WAL sender of a primary that streams to a standby.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/successor"
+	"github.com/gausskit/gausskit/internal/engine/successor"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 

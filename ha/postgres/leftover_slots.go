@@ -17,8 +17,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
-	"github.com/gausskit/gausskit/internal/atomicfile"
-	"github.com/gausskit/gausskit/internal/walfile"
+	"github.com/gausskit/gausskit/internal/format/walfile"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // A former primary keeps its logical slots, while their subscribers may continue on slots of the same names on the new

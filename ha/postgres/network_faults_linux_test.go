@@ -16,9 +16,9 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/engine/walstall"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
-	"github.com/gausskit/gausskit/internal/walstall"
 )
 
 // narrowPath forwards connections until it is closed. On those of the member in victim, it delivers nothing from

@@ -15,7 +15,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/prewarm"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // keepWarm starts the task behind Config.PrewarmRate. It works only while the server streams from an upstream.

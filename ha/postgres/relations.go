@@ -12,7 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
 
-	"github.com/gausskit/gausskit/internal/tablespace"
+	"github.com/gausskit/gausskit/internal/data/tablespace"
 )
 
 // relationsQuery returns the arguments of tablespace.Relations.Add for the current database.

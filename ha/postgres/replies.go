@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/monotime"
+	"github.com/gausskit/gausskit/internal/host/monotime"
 )
 
 // replies tracks how long each standby has been silent. The primary does not report this directly:

@@ -18,7 +18,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // pg_resetwal discards the changes since the last checkpoint, and keeps the system identifier and the

@@ -15,8 +15,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/postmaster"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // A standby asks the archive before it reads pg_wal or connects to its upstream, and waits indefinitely for the

@@ -10,8 +10,8 @@ import (
 	"strconv"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/restore"
-	"github.com/gausskit/gausskit/internal/setaside"
+	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/data/setaside"
 )
 
 var _ ha.DataMover = (*Engine)(nil)

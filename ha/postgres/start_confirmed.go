@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/walfile"
+	"github.com/gausskit/gausskit/internal/format/walfile"
 )
 
 // checkHasConfirmed returns an error if a stopped server's WAL ends before a position that it had

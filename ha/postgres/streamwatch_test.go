@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 

@@ -12,8 +12,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
-	"github.com/gausskit/gausskit/internal/postmaster"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // fileKeeper is the state of keepFiles.

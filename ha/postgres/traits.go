@@ -12,9 +12,9 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/archivesetup"
-	"github.com/gausskit/gausskit/internal/pgformat"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/engine/archivesetup"
+	"github.com/gausskit/gausskit/internal/format/pgformat"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // traits are the properties in which servers can differ without an effect on replication, but with one

@@ -18,9 +18,9 @@ import (
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
-	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/guc"
+	"github.com/gausskit/gausskit/internal/format/guc"
+	"github.com/gausskit/gausskit/internal/host/command"
 )
 
 // A reload logs many errors that are fatal at startup: in the TLS settings and files, the log

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
-	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/host/command"
 )
 
 // upgradeLog is the file in the run directory that keeps the output and the logs of a failed pg_upgrade.

@@ -15,9 +15,9 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
-	"github.com/gausskit/gausskit/internal/cause"
-	"github.com/gausskit/gausskit/internal/savedwal"
-	"github.com/gausskit/gausskit/internal/walfile"
+	"github.com/gausskit/gausskit/internal/data/savedwal"
+	"github.com/gausskit/gausskit/internal/format/walfile"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // Once the upstream has removed a standby's last segment, the WAL cannot tell an outdated standby from one

@@ -17,7 +17,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/route"
-	"github.com/gausskit/gausskit/internal/slowstart"
+	"github.com/gausskit/gausskit/internal/network/slowstart"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/slowstart"
+	"github.com/gausskit/gausskit/internal/network/slowstart"
 )
 
 const (

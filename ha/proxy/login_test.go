@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/slowstart"
+	"github.com/gausskit/gausskit/internal/network/slowstart"
 )
 
 func TestEndOfLogin(t *testing.T) {

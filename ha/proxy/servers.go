@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/route"
-	"github.com/gausskit/gausskit/internal/slowstart"
+	"github.com/gausskit/gausskit/internal/network/slowstart"
 )
 
 // placement records where the sessions of one port are. It is safe for concurrent use.

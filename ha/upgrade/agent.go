@@ -16,7 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // Engine is what a minor upgrade needs from a member's engine.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 	"github.com/gausskit/gausskit/plan"
 )
 

@@ -12,8 +12,8 @@ import (
 	"os/user"
 	"strconv"
 
-	"github.com/gausskit/gausskit/internal/atomicfile"
-	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/command"
 )
 
 // Account is the operating system user that a server runs as.

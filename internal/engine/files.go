@@ -14,7 +14,7 @@ import (
 	"syscall"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // Exists reports whether path exists. It returns an error if that cannot be determined.

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // IncompleteMarker is a file in the run directory while the data directory is being created, rewound or

@@ -12,8 +12,8 @@ import (
 	"syscall"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/atomicfile"
-	"github.com/gausskit/gausskit/internal/filelock"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/filelock"
 )
 
 // managerNote is a file in the data directory. Backup tools skip its name.

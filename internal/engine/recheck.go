@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // Recheck repeats a slow check of a server in the background, so that a problem ends soon after its

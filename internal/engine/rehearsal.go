@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // AddFailures appends the errors that are not nil to the warning with the given code.

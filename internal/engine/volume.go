@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // ErrNotMounted means that the volume that holds the data is not mounted.

@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/plaintext"
+	"github.com/gausskit/gausskit/internal/format/plaintext"
 )
 
 // PARAM names in a cluster's XML file. The tools read them from the DEVICE of the primary's node.

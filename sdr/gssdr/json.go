@@ -10,8 +10,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/plaintext"
-	"github.com/gausskit/gausskit/internal/spell"
+	"github.com/gausskit/gausskit/internal/format/plaintext"
+	"github.com/gausskit/gausskit/internal/message/spell"
 )
 
 type jsonKind uint8

@@ -9,7 +9,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/problem"
+	"github.com/gausskit/gausskit/internal/message/problem"
 )
 
 // Login is the account that the standby cluster uses for streaming. It must exist on the primary

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/plaintext"
-	"github.com/gausskit/gausskit/internal/problem"
+	"github.com/gausskit/gausskit/internal/format/plaintext"
+	"github.com/gausskit/gausskit/internal/message/problem"
 )
 
 // ErrInvalid is matched by the errors of all functions that parse or validate input.

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/spell"
+	"github.com/gausskit/gausskit/internal/message/spell"
 )
 
 // Status is the cluster status that a tool records in the file [Names].Status. It does not prove

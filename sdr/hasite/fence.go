@@ -9,7 +9,7 @@ import (
 	"fmt"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/frozen"
+	"github.com/gausskit/gausskit/internal/message/frozen"
 	"github.com/gausskit/gausskit/plan"
 )
 

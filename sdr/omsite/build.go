@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/host/wait"
 	"github.com/gausskit/gausskit/plan"
 )
 

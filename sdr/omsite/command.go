@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/excerpt"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/host/wait"
+	"github.com/gausskit/gausskit/internal/message/excerpt"
 	"github.com/gausskit/gausskit/plan"
 )
 

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/plaintext"
+	"github.com/gausskit/gausskit/internal/format/plaintext"
 	"github.com/gausskit/gausskit/plan"
 )
 

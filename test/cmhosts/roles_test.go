@@ -23,7 +23,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 	"github.com/gausskit/gausskit/internal/clib"
 	"github.com/gausskit/gausskit/internal/clib/libcm"
-	"github.com/gausskit/gausskit/internal/filelock"
+	"github.com/gausskit/gausskit/internal/host/filelock"
 	"github.com/gausskit/gausskit/internal/testinfra/cc"
 	"github.com/gausskit/gausskit/internal/testinfra/cmstub"
 	"github.com/gausskit/gausskit/test/etcdtest"

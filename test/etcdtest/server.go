@@ -16,7 +16,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/crypto/bcrypt"
 
-	"github.com/gausskit/gausskit/internal/freeport"
+	"github.com/gausskit/gausskit/internal/host/freeport"
 )
 
 // Option changes the configuration of a server before it starts.

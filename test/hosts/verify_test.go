@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gausskit/gausskit/internal/verify"
+	"github.com/gausskit/gausskit/internal/data/verify"
 )
 
 // emptyTable truncates a table's file on one host. Without an index or statistics, only the comparison

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/datacheck"
+	"github.com/gausskit/gausskit/internal/data/datacheck"
 )
 
 func (s *site) apply(o ha.Order) ha.Answer {

@@ -15,7 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/member"
-	"github.com/gausskit/gausskit/internal/roles"
+	"github.com/gausskit/gausskit/internal/engine/roles"
 )
 
 // query runs a query on a member's server as its superuser.

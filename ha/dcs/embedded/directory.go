@@ -17,8 +17,8 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal"
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
-	"github.com/gausskit/gausskit/internal/atomicfile"
-	"github.com/gausskit/gausskit/internal/filelock"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/filelock"
 )
 
 // directory is the path under which a store node keeps its files.

@@ -21,8 +21,8 @@ import (
 	"go.uber.org/zap/zapcore"
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
-	"github.com/gausskit/gausskit/internal/hostcache"
-	"github.com/gausskit/gausskit/internal/priority"
+	"github.com/gausskit/gausskit/internal/host/priority"
+	"github.com/gausskit/gausskit/internal/network/hostcache"
 )
 
 // variable is the environment variable that makes this program a store node. It holds a [launch] as

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/net/dns/dnsmessage"
 
-	"github.com/gausskit/gausskit/internal/hostcache"
+	"github.com/gausskit/gausskit/internal/network/hostcache"
 )
 
 // etcd has no option for the dialer of the connections between its nodes. A node's process therefore replaces the

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/gausskit/gausskit/internal/hostcache"
+	"github.com/gausskit/gausskit/internal/network/hostcache"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 

@@ -11,8 +11,8 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/hostcache"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/host/wait"
+	"github.com/gausskit/gausskit/internal/network/hostcache"
 )
 
 // refreshInterval is how often the names of the endpoints are resolved.

@@ -16,7 +16,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 
-	"github.com/gausskit/gausskit/internal/hostcache"
+	"github.com/gausskit/gausskit/internal/network/hostcache"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 

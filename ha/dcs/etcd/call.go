@@ -19,7 +19,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // repeatable states whether a request may be resent even though an earlier attempt may have been

@@ -25,7 +25,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 
-	"github.com/gausskit/gausskit/internal/hostcache"
+	"github.com/gausskit/gausskit/internal/network/hostcache"
 )
 
 // DefaultDialTimeout is used when [Config].DialTimeout is zero.

@@ -19,7 +19,7 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/internal/hostcache"
+	"github.com/gausskit/gausskit/internal/network/hostcache"
 )
 
 // Dial returns a store that connects in the background. Database managers need this, because a

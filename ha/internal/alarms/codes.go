@@ -7,7 +7,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/gausskit/gausskit/internal/readiness"
+	"github.com/gausskit/gausskit/internal/message/readiness"
 )
 
 // Code identifies a kind of alarm; see ha.AlarmCode.

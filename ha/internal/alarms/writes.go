@@ -12,7 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/internal/chart"
 	"github.com/gausskit/gausskit/ha/internal/display"
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // Blocked begins the text of each alarm that means that clients cannot commit.

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/gausskit/gausskit/ha/internal/chart"
-	"github.com/gausskit/gausskit/internal/cause"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // Member plans the restart or reinit of one member.

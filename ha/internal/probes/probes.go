@@ -14,7 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/internal/enums"
 	"github.com/gausskit/gausskit/ha/internal/periodic"
-	"github.com/gausskit/gausskit/internal/excerpt"
+	"github.com/gausskit/gausskit/internal/message/excerpt"
 )
 
 // Verdict is the result of a probe.

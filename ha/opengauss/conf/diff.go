@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/dcf"
-	"github.com/gausskit/gausskit/internal/enum"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // Member is one member of a cluster with its settings.

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // Open reads the file at path. A symbolic link is followed.

@@ -17,7 +17,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
-	"github.com/gausskit/gausskit/internal/filelock"
+	"github.com/gausskit/gausskit/internal/host/filelock"
 )
 
 func put(t *testing.T, dir, name, text string) string {

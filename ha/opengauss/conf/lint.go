@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/opengauss/release"
-	"github.com/gausskit/gausskit/internal/plaintext"
+	"github.com/gausskit/gausskit/internal/format/plaintext"
 )
 
 // Lint checks a configuration against the given openGauss release and returns the problems in line

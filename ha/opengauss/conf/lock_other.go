@@ -9,7 +9,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // openGauss runs only on Linux. On other systems, files can be read but not changed.

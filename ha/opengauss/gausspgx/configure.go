@@ -17,7 +17,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"github.com/gausskit/gausskit/internal/pgxread"
+	"github.com/gausskit/gausskit/internal/network/pgxread"
 )
 
 // Configure enables cfg to log in to openGauss servers as well as PostgreSQL. cfg must come from

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/enum"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // ErrUnknown is the error for a version that is not in the table.

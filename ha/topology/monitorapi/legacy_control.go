@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/monitor"
 	"github.com/gausskit/gausskit/ha/topology/recovery"
-	"github.com/gausskit/gausskit/internal/httpkit"
+	"github.com/gausskit/gausskit/internal/network/httpkit"
 )
 
 // This file serves the legacy paths that control recovery as a whole, or a single server.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/topology/monitor"
-	"github.com/gausskit/gausskit/internal/httpkit"
+	"github.com/gausskit/gausskit/internal/network/httpkit"
 )
 
 // valueless is stored for a tag that is set without a value, because an empty value would remove it.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/topology"
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // Supports reports whether an operation is available for m. Rebuild needs MySQL 8.0.17 or later

@@ -13,7 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/internal/pgsql"
-	"github.com/gausskit/gausskit/internal/pgformat"
+	"github.com/gausskit/gausskit/internal/format/pgformat"
 )
 
 // detachSuffix is appended to primary_conninfo to detach a standby. It overrides the host with a socket

@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/internal/pgsql"
 	"github.com/gausskit/gausskit/ha/wal"
-	"github.com/gausskit/gausskit/internal/pgformat"
+	"github.com/gausskit/gausskit/internal/format/pgformat"
 )
 
 const (

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/topology"
-	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/host/command"
 )
 
 // DefaultHookTimeout applies to a [Hook] without a timeout.

@@ -27,7 +27,7 @@ import (
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/ha/topology/monitor"
 	"github.com/gausskit/gausskit/ha/topology/mysql"
-	"github.com/gausskit/gausskit/internal/configfile"
+	"github.com/gausskit/gausskit/internal/format/configfile"
 )
 
 // Defaults.

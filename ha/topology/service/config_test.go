@@ -14,7 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/ha/topology/service"
-	"github.com/gausskit/gausskit/internal/configfile"
+	"github.com/gausskit/gausskit/internal/format/configfile"
 )
 
 func read(t testing.TB, path string) string {

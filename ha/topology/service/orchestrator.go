@@ -15,9 +15,9 @@ import (
 
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/ha/topology"
-	"github.com/gausskit/gausskit/internal/configfile"
-	"github.com/gausskit/gausskit/internal/httpkit"
-	"github.com/gausskit/gausskit/internal/plaintext"
+	"github.com/gausskit/gausskit/internal/format/configfile"
+	"github.com/gausskit/gausskit/internal/format/plaintext"
+	"github.com/gausskit/gausskit/internal/network/httpkit"
 )
 
 // This file reads the configuration file of Orchestrator and Ham4DB. docs/monitor/orchestrator.md lists its keys.

@@ -29,7 +29,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/mysql"
 	"github.com/gausskit/gausskit/ha/topology/opengauss"
 	"github.com/gausskit/gausskit/ha/topology/postgres"
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/plan"
 )
 

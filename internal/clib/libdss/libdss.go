@@ -18,7 +18,7 @@ import (
 	"unsafe"
 
 	"github.com/gausskit/gausskit/internal/clib"
-	"github.com/gausskit/gausskit/internal/dsscall"
+	"github.com/gausskit/gausskit/internal/clib/dsscall"
 )
 
 // The Go and C constants must be equal.

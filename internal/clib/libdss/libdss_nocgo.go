@@ -7,7 +7,7 @@ package libdss
 
 import (
 	"github.com/gausskit/gausskit/internal/clib"
-	"github.com/gausskit/gausskit/internal/dsscall"
+	"github.com/gausskit/gausskit/internal/clib/dsscall"
 )
 
 // Load always fails in this build: the DSS library requires cgo and Linux.

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/freeport"
+	"github.com/gausskit/gausskit/internal/host/freeport"
 )
 
 // Real specifies the dssserver and dsscmd programs for tests with a real server.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/cmagent"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
-	"github.com/gausskit/gausskit/internal/freeport"
+	"github.com/gausskit/gausskit/internal/host/freeport"
 )
 
 // StartStandby is like [Real.Start], but creates two instances on one volume and returns the

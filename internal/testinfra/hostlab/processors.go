@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/wait"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // ShareProcessors puts the commands that later start on the host into their own control group. Busy

@@ -9,7 +9,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/host/command"
 	"github.com/gausskit/gausskit/plan"
 )
 

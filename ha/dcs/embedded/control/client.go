@@ -20,8 +20,8 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/internal/frozen"
-	"github.com/gausskit/gausskit/internal/hostcache"
+	"github.com/gausskit/gausskit/internal/message/frozen"
+	"github.com/gausskit/gausskit/internal/network/hostcache"
 )
 
 // The URL paths that the control port serves.

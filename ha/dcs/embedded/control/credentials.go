@@ -22,7 +22,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/gausskit/gausskit/internal/plaintext"
+	"github.com/gausskit/gausskit/internal/format/plaintext"
 )
 
 // kdfIterations is the PBKDF2 iteration count. Anyone who can connect to a node sees its

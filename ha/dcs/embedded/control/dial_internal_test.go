@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gausskit/gausskit/internal/freeport"
+	"github.com/gausskit/gausskit/internal/host/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 

@@ -16,9 +16,9 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/data/restore"
 	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/restore"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // HasUnarchived reports whether the server has segments that wait for its archiver.

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // parametersRecord is a file in the run directory. It lists the parameters that the engine has

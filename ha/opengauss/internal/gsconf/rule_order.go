@@ -9,7 +9,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
-	"github.com/gausskit/gausskit/internal/hba"
+	"github.com/gausskit/gausskit/internal/format/hba"
 )
 
 func setLines(h *conf.HBA, lines []string) {

@@ -4,8 +4,8 @@
 package gsdata
 
 import (
-	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // paxosFiles hold the index of a DCF group. gs_initdb creates them. gs_ctl writes to them at the

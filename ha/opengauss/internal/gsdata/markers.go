@@ -11,8 +11,8 @@ import (
 	"os"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // BrokenMarker is a file in the run directory that exists while the data directory is being

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/gausskit/gausskit/internal/data/tablespace"
 	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/tablespace"
 )
 
 // A full build deletes a node's directory in each of the member's tablespaces (pg_build.cpp: delete_datadir)

@@ -10,7 +10,7 @@ import (
 	"os"
 
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
-	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/engine/postmaster"
 )
 
 // Program is the name of the server's process.

@@ -12,7 +12,7 @@ import (
 	"slices"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/walfile"
+	"github.com/gausskit/gausskit/internal/format/walfile"
 )
 
 // Comparison is the result of [Archive.Compare].

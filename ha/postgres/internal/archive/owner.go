@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
-	"github.com/gausskit/gausskit/internal/walfile"
+	"github.com/gausskit/gausskit/internal/format/walfile"
 )
 
 // checkOwn returns an error if a file is a segment of another database than the local one.

@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
-	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // A full copy and pg_rewind both fetch all the upstream's files, including a certificate issued for

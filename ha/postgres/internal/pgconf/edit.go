@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
-	"github.com/gausskit/gausskit/internal/guc"
+	"github.com/gausskit/gausskit/internal/format/guc"
 )
 
 // IncludeLine makes postgresql.conf include the managed file.

@@ -13,7 +13,7 @@ import (
 	"sync"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
-	"github.com/gausskit/gausskit/internal/pgformat"
+	"github.com/gausskit/gausskit/internal/format/pgformat"
 )
 
 // PassFile is the libpq password file with the password of the replication role.

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/data/savedwal"
 	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/savedwal"
 )
 
 // Other servers may write to the archive. For example, a restored backup that still has the

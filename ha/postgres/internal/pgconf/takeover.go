@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // WriteAccess writes the engine's lines to pg_ident.conf and pg_hba.conf, and changes no setting.

@@ -15,8 +15,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/atomicfile"
-	"github.com/gausskit/gausskit/internal/tablespace"
+	"github.com/gausskit/gausskit/internal/data/tablespace"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // The paths that a major upgrade uses in the data directory. The new database is built there because

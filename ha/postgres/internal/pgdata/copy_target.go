@@ -13,9 +13,9 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/atomicfile"
-	"github.com/gausskit/gausskit/internal/tablespace"
-	"github.com/gausskit/gausskit/internal/walfile"
+	"github.com/gausskit/gausskit/internal/data/tablespace"
+	"github.com/gausskit/gausskit/internal/format/walfile"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // pg_basebackup opens each file by its path, so it would write into a volume that is mounted while it

@@ -13,8 +13,8 @@ import (
 	"slices"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/pgformat"
-	"github.com/gausskit/gausskit/internal/walfile"
+	"github.com/gausskit/gausskit/internal/format/pgformat"
+	"github.com/gausskit/gausskit/internal/format/walfile"
 )
 
 // Branch is one line of a timeline history file.

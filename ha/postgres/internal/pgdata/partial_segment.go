@@ -17,7 +17,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/pgformat"
+	"github.com/gausskit/gausskit/internal/format/pgformat"
 )
 
 // A timeline starts in the middle of a segment. A standby that switches to it receives that segment

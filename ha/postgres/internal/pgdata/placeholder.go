@@ -17,7 +17,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gausskit/gausskit/internal/pgformat"
+	"github.com/gausskit/gausskit/internal/format/pgformat"
 )
 
 // A placeholder is the history file of a timeline that was never started. Timeline IDs follow term

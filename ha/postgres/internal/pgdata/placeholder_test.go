@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
-	"github.com/gausskit/gausskit/internal/pgformat"
+	"github.com/gausskit/gausskit/internal/format/pgformat"
 )
 
 // TestHistoryOfAnAncestor verifies that an ancestor's history file can be derived from the first

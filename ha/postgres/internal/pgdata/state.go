@@ -12,8 +12,8 @@ import (
 	"syscall"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // Files whose presence signals a state to the server or to the engine.

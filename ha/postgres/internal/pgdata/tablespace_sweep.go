@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/tablespace"
+	"github.com/gausskit/gausskit/internal/data/tablespace"
 )
 
 // versionPrefix begins the name of a major version's directory in a tablespace.

@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gausskit/gausskit/internal/atomicfile"
-	"github.com/gausskit/gausskit/internal/tablespace"
+	"github.com/gausskit/gausskit/internal/data/tablespace"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // pg_basebackup writes tablespaces to the same paths as on the upstream, and requires those

@@ -6,8 +6,8 @@ package pgdata
 import (
 	"context"
 
-	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // UnservedMarker is a file in the run directory that marks a database as never used. Init creates

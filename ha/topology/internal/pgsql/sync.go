@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/topology"
-	"github.com/gausskit/gausskit/internal/othermanager"
+	"github.com/gausskit/gausskit/internal/engine/othermanager"
 )
 
 var syncToken = regexp.MustCompile(`"(?:[^"]|"")*"|[(),]|[^\s(),"]+`) // read-only

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/opengauss"
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // Dir is the path of a data directory.

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/datadir"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
 )

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // Configuration sync: an upstream sends its postgresql.conf, and the standby replaces its own file

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/opengauss"
-	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/cm"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/disk"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/sql"

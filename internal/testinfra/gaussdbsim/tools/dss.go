@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/cm"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/disk"
 )

@@ -17,7 +17,7 @@ import (
 	"sort"
 	"sync"
 
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // Base is the position at which a new database's log starts. It equals the WAL end position after a

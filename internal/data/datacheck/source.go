@@ -1,0 +1,177 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package datacheck
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/host/wait"
+	"github.com/gausskit/gausskit/internal/message/excerpt"
+)
+
+// A copy or a rewind gives a member the damage of its source, and destroys what may be the only
+// intact copy. The member therefore asks the source's agent for a check first.
+
+// inquiry is a member's request for a check of its source, and then the answer.
+type inquiry struct {
+	Source   ha.MemberID `json:"source"`
+	Answered bool        `json:"answered,omitempty"`
+	Damage   []Finding   `json:"damage,omitempty"`  // tables only; an index can be rebuilt
+	Failure  string      `json:"failure,omitempty"` // why the check could not run
+}
+
+func (k keys) inquiry(m ha.MemberID) string { return k.all() + "inquiries/" + string(m) }
+
+// CheckSource has another member check its data, and waits for the result until ctx is done. It
+// describes a damaged table of that member that is not known to be damaged here too, and returns ""
+// if there is none. It implements ha.Config.CheckSource.
+func (a *Agent) CheckSource(ctx context.Context, source ha.MemberID) (damage string, err error) {
+	answer, err := a.inquire(ctx, source)
+	if err != nil {
+		answer = inquiry{Damage: a.publishedDamage(ctx, source), Failure: err.Error()}
+	}
+	own := objectsOf(a.damagedTables())
+	for _, f := range answer.Damage {
+		if !slices.Contains(own, f.Object) {
+			return excerpt.Shorten(f.String(), 200), nil
+		}
+	}
+	if answer.Failure != "" {
+		return "", errors.New(answer.Failure)
+	}
+	return "", nil
+}
+
+// publishedDamage returns the damage that a member has reported earlier, which still counts if the
+// member does not answer in time. The record does not tell damaged tables from damaged indexes.
+func (a *Agent) publishedDamage(ctx context.Context, member ha.MemberID) (found []Finding) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
+	defer cancel()
+	known, _ := Known(ctx, a.cfg.Store, a.cfg.Cluster) // without the store, the result stays unknown
+	for _, object := range known[member] {
+		found = append(found, Finding{Object: object, Cause: "an earlier check found damage"})
+	}
+	return found
+}
+
+// inquire writes an inquiry and waits for its answer. The record expires if this manager crashes.
+func (a *Agent) inquire(ctx context.Context, source ha.MemberID) (inquiry, error) {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	key, store := a.keys.inquiry(a.cfg.Member), a.cfg.Store
+	value, err := json.Marshal(inquiry{Source: source})
+	if err != nil {
+		return inquiry{}, err
+	}
+	lease, err := store.Grant(ctx, checkTimeout)
+	if err != nil {
+		return inquiry{}, err
+	}
+	defer func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+		defer cancel()
+		_ = store.Revoke(ctx, lease) // otherwise the lease expires
+	}()
+	written, err := store.Commit(ctx, dcs.Txn{Then: []dcs.Op{{Key: key, Value: value, Lease: lease}}})
+	if err != nil {
+		return inquiry{}, err
+	}
+	ctx, giveUp := context.WithCancelCause(ctx)
+	var watcher sync.WaitGroup
+	watcher.Go(func() { giveUp(a.awaitLoss(ctx, source)) })
+	defer watcher.Wait()
+	defer giveUp(nil)
+	for u := range store.Watch(ctx, key) {
+		if errors.Is(u.Err, dcs.ErrWentBack) {
+			return inquiry{}, u.Err
+		}
+		if u.Err != nil || u.Snapshot.Revision < written {
+			continue
+		}
+		var answer inquiry
+		if e, _ := u.Snapshot.Get(key); json.Unmarshal(e.Value, &answer) != nil {
+			return inquiry{}, errors.New("the request is no longer in the store")
+		}
+		if answer.Answered {
+			return answer, nil
+		}
+	}
+	if ctx.Err() == nil {
+		return inquiry{}, dcs.ErrClosed
+	}
+	return inquiry{}, fmt.Errorf("its manager did not answer: %w", context.Cause(ctx))
+}
+
+// awaitLoss returns an error once the records show that a member's manager is gone, and nil when ctx is done. A
+// member that waits for an answer cannot take part in the election that follows.
+func (a *Agent) awaitLoss(ctx context.Context, member ha.MemberID) error {
+	keys := ha.KeysOf(a.cfg.Cluster)
+	for wait.For(ctx, time.Second) {
+		snapshot, err := a.cfg.Store.Load(ctx, keys.State())
+		if err != nil {
+			continue // the inquiry has its own timeout
+		}
+		if c, err := keys.Decode(snapshot); err == nil && c.Member(member) != nil && !c.Member(member).Alive() {
+			return errors.New("it is no longer running")
+		}
+	}
+	return nil
+}
+
+// answerInquiries is the step that checks this member's data for the members that want to copy it.
+func (a *Agent) answerInquiries(ctx context.Context, s dcs.Snapshot) (again bool) {
+	var answer []byte
+	for _, e := range s.Entries {
+		var q inquiry
+		if !strings.HasPrefix(e.Key, a.keys.inquiry("")) || json.Unmarshal(e.Value, &q) != nil {
+			continue
+		}
+		if q.Source != a.cfg.Member || q.Answered {
+			continue
+		}
+		if answer == nil {
+			answer, _ = json.Marshal(a.inspect(ctx)) // strings and booleans always encode
+		}
+		write, cancel := context.WithTimeout(ctx, storeTimeout)
+		_, err := a.cfg.Store.Commit(write, dcs.Txn{If: []dcs.Cond{{Key: e.Key, Modified: e.Modified}}, Then: []dcs.Op{{Key: e.Key, Value: answer, Lease: e.Lease}}})
+		cancel()
+		again = again || (err != nil && !errors.Is(err, dcs.ErrConflict))
+	}
+	return again
+}
+
+// inspect runs the quick check, and returns the answer to an inquiry. It includes earlier findings,
+// which a sample can miss.
+func (a *Agent) inspect(ctx context.Context) inquiry {
+	if known := a.damagedTables(); slices.ContainsFunc(known, func(f Finding) bool { return f.Outdated }) {
+		return inquiry{Source: a.cfg.Member, Answered: true, Damage: known}
+	}
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	m := readMark(a.cfg.RunDir)
+	report, err := a.cfg.Check(ctx, nil)
+	if len(report.Findings)+len(report.Pending) > 0 {
+		a.record(m, Verdict{Findings: report.Findings, Pending: report.Pending}, nil)
+	}
+	answer := inquiry{Source: a.cfg.Member, Answered: true, Damage: a.damagedTables()}
+	if err != nil {
+		answer.Failure = excerpt.Shorten(err.Error(), maxCause)
+	}
+	return answer
+}
+
+// damagedTables returns the known damage, except that which is confined to indexes.
+func (a *Agent) damagedTables() []Finding {
+	r, _ := a.snapshot()
+	return slices.DeleteFunc(slices.Clone(r.findingsFor(readMark(a.cfg.RunDir))), func(f Finding) bool { return f.Rebuildable })
+}

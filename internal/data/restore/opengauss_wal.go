@@ -1,0 +1,233 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package restore
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/format/walfile"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
+)
+
+// openGauss runs restore_command without a shell, and an installation need not have a program that decodes
+// WAL. The server therefore only requests each file, through a named pipe. This process runs the configured
+// command, and reads the segment before the server does: to replay a CREATE TABLESPACE, the server deletes
+// its subdirectory of that location (tablespace.cpp: create_tablespace_directories).
+
+// requestScript passes its arguments to serveWAL, and exits with the reply. It opens the pipes in a way
+// that does not block, and fails if this process has exited.
+const requestScript = `cd ` + workDir + ` || exit 255
+exec 3<>reply 4<reply 3>&-
+echo "$1 $2" 1<>request
+read code <&4 || exit 255
+exit $code
+`
+
+// recoveryFile makes openGauss replay archived WAL at its next start.
+const recoveryFile = "recovery.conf"
+
+// RecoverySettings returns the settings in the recovery.conf that a tool such as gs_probackup has written.
+func (j *Job) RecoverySettings() (map[string]string, error) {
+	c, err := conf.LoadFunc(filepath.Join(j.DataDir, recoveryFile), func(path string) ([]byte, error) {
+		text, err := os.ReadFile(path)
+		return closeRestoreCommand(text), err
+	})
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	return c.Effective(), nil
+}
+
+// closeRestoreCommand repairs a file of gs_probackup, which omits the closing quote of restore_command, and does
+// not escape the quotes inside it (restore.cpp: construct_restore_cmd). It changes no line that is valid.
+func closeRestoreCommand(text []byte) (repaired []byte) {
+	const prefix = "restore_command = '"
+	for line := range strings.Lines(string(text)) {
+		if command, found := strings.CutPrefix(line, prefix); found && conf.Parse(recoveryFile, line).Err() != nil {
+			line = prefix + strings.NewReplacer(`'`, `''`, `\`, `\\`, "\r\n", "", "\n", "").Replace(command) + "'\n"
+		}
+		repaired = append(repaired, line...)
+	}
+	return repaired
+}
+
+// WriteRecoveryFile writes the result of [Job.Plan] to the recovery.conf of openGauss.
+func (j *Job) WriteRecoveryFile(plan Recovery) error {
+	settings := maps.Clone(plan)
+	settings["pause_at_recovery_target"], settings["restore_command"] = "false", "/bin/sh "+workDir+"/fetch %f %p"
+	return j.writeSettings(filepath.Join(j.DataDir, recoveryFile), settings)
+}
+
+// walService answers the requests of one server.
+type walService struct {
+	*Job
+	used []string // the tablespace directories of other servers
+}
+
+// serveWAL checks the WAL inside an openGauss backup, and then answers the server's requests until stop is
+// called. That function returns the error for which a request was refused.
+func (j *Job) serveWAL(ctx context.Context) (stop func() error, err error) {
+	if j.Format != walfile.OpenGauss {
+		return func() error { return nil }, nil
+	}
+	s := &walService{Job: j, used: usedTablespaces(j.DataDir)}
+	if err := s.checkTablespaces(ctx, j.walDir(), j.backup.redo); err != nil {
+		return nil, err
+	}
+	if err := atomicfile.Write(s.path("fetch"), []byte(requestScript), 0o600, j.Account.Owner); err != nil {
+		return nil, err
+	}
+	requests, err := s.openPipe("request")
+	if err != nil {
+		return nil, err
+	}
+	replies, err := s.openPipe("reply")
+	if err != nil {
+		return nil, errors.Join(err, requests.Close())
+	}
+	log, _, err := engine.OpenLog(s.logFile(), s.Account.Owner)
+	if err != nil {
+		return nil, errors.Join(err, requests.Close(), replies.Close())
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var serving sync.WaitGroup
+	var failure error
+	serving.Go(func() {
+		defer replies.Close() // makes the pending request and all later ones fail
+		defer log.Close()
+		failure = s.serve(ctx, requests, replies, log)
+	})
+	return func() error {
+		cancel()
+		_ = requests.Close() // nothing was written
+		serving.Wait()
+		return failure
+	}, nil
+}
+
+func (s *walService) path(name string) string { return filepath.Join(s.DataDir, workDir, name) }
+
+// openPipe creates a named pipe, and opens both its ends.
+func (s *walService) openPipe(name string) (*os.File, error) {
+	path, owner := s.path(name), s.Account.Owner
+	if err := syscall.Mkfifo(path, 0o600); err != nil {
+		return nil, fmt.Errorf("cannot create the pipe %s: %w", path, err)
+	}
+	if owner.Set {
+		if err := os.Lchown(path, owner.UID, owner.GID); err != nil {
+			return nil, err
+		}
+	}
+	return os.OpenFile(path, os.O_RDWR|syscall.O_NOFOLLOW, 0)
+}
+
+func (s *walService) serve(ctx context.Context, requests, replies, log *os.File) error {
+	failures, _, err := engine.OpenLog(s.path("failures"), s.Account.Owner) // for exitCodeFor
+	if err != nil {
+		return err
+	}
+	defer failures.Close()
+	for lines := bufio.NewScanner(requests); lines.Scan(); {
+		name, path, _ := strings.Cut(lines.Text(), " ")
+		path = filepath.Join("pg_xlog", filepath.Base(path))
+		code, err := s.fetchTo(ctx, name, path, log)
+		switch {
+		case err != nil:
+		case code != 0:
+			_, err = fmt.Fprintln(failures, name, code)
+		case IsSegment(name):
+			err = s.checkSegment(ctx, name, path)
+		}
+		if ctx.Err() != nil {
+			return nil // the server has exited, or is being stopped
+		} else if err != nil {
+			return err
+		}
+		if _, err := fmt.Fprintln(replies, code); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkSegment calls checkTablespaces for a fetched segment. A record can begin in the previous one, which
+// the server has kept.
+func (s *walService) checkSegment(ctx context.Context, name, path string) error {
+	const longestRecord = 16 << 10
+	info, err := os.Stat(filepath.Join(s.DataDir, path))
+	if err != nil {
+		return err
+	}
+	dir, size := s.path("wal"), ha.LSN(info.Size()) // the server rejects a segment of the wrong size
+	start := startOf(name, size)
+	if err := errors.Join(os.RemoveAll(dir), engine.MakeDir(dir, s.Account.Owner)); err != nil {
+		return err
+	}
+	if err := place(filepath.Join(s.DataDir, path), filepath.Join(dir, name)); err != nil {
+		return err
+	}
+	previous := SegmentAt(timelineOf(name), start-size, size)
+	if kept, _ := fs.Glob(os.DirFS(s.walDir()), "????????"+previous[8:]); len(kept) > 0 { // the pattern is valid
+		if err := place(filepath.Join(s.walDir(), slices.Max(kept)), filepath.Join(dir, previous)); err != nil {
+			return err
+		}
+	}
+	return s.checkTablespaces(ctx, dir, max(start-min(start, longestRecord), s.backup.redo))
+}
+
+// place makes a segment available under another path, which can be on another volume.
+func place(from, to string) error {
+	if info, err := os.Lstat(from); err == nil && info.Mode().IsRegular() && os.Link(from, to) == nil {
+		return nil
+	}
+	content, err := os.ReadFile(from)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(to, content, 0o600)
+}
+
+// checkTablespaces returns errNewTablespace if the WAL in dir creates a tablespace, after the given position, in
+// a location that the server must not write to.
+func (s *walService) checkTablespaces(ctx context.Context, dir string, from ha.LSN) error {
+	files, err := walfile.Open(dir, s.Format)
+	if err != nil {
+		return err
+	}
+	var timelines []uint32
+	for _, segment := range files.Segments {
+		timelines = append(timelines, segment.Timeline)
+	}
+	slices.Sort(timelines)
+	for _, timeline := range slices.Compact(timelines) {
+		locations, err := files.Log(timeline, nil).NewTablespaces(ctx, from)
+		if err != nil {
+			return err
+		}
+		if i := slices.IndexFunc(locations, s.forbids); i >= 0 {
+			return newTablespaceError(locations[i])
+		}
+	}
+	return nil
+}
+
+func (s *walService) forbids(location string) bool {
+	return s.scratch != "" || slices.ContainsFunc(s.used, func(dir string) bool { return location == "" || sameFile(dir, location) })
+}
