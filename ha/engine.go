@@ -329,4 +329,8 @@ type RejoinSpec struct {
 	// Reviewer is consulted before a [WALSaver] discards WAL. If Reviewer is nil, the engine saves the
 	// WAL and continues.
 	Reviewer WALReviewer `json:"-"`
+
+	// Evidence provides the manager's other checks, so they stay in force if Reviewer is wrapped or replaced.
+	// It is ignored if Reviewer is nil. Default: Reviewer, if that implements RejoinEvidence.
+	Evidence RejoinEvidence `json:"-"`
 }

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/ha/internal/walreview"
 )
 
 // TermEntry is the history entry for one term. It holds the last [Reign] record that the term's
@@ -78,11 +77,10 @@ func (a *Admin) History(ctx context.Context) ([]TermEntry, error) {
 	if terms, err = a.keys.withSavedWAL(ctx, a.store, c.Recovery.Fork.correct(terms)); err != nil {
 		return nil, err
 	}
-	history := convert(terms, TermEntry.forReview)
 	for _, e := range terms {
 		for _, s := range e.SavedWAL {
-			if replaced, _ := walreview.Replacing(history, s.forReview()); walreview.Refutation(history, s.forReview()) != "" {
-				refuted := &terms[slices.IndexFunc(terms, func(t TermEntry) bool { return t.Term == Term(replaced[0].Term) })]
+			if replaced, _ := replacingTerms(terms, &s); refutation(terms, &s) != "" {
+				refuted := &terms[slices.IndexFunc(terms, func(t TermEntry) bool { return t.Term == replaced[0].Term })]
 				refuted.Loss.Kind, refuted.LossReason = LossUnknown, lossRefuted
 			}
 		}

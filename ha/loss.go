@@ -3,11 +3,7 @@
 
 package ha
 
-import (
-	"github.com/gausskit/gausskit/ha/internal/display"
-	"github.com/gausskit/gausskit/ha/internal/enums"
-	"github.com/gausskit/gausskit/ha/internal/walloss"
-)
+import "github.com/gausskit/gausskit/ha/internal/enums"
 
 // LossKind classifies the effect of a promotion on acknowledged writes.
 type LossKind uint8
@@ -132,21 +128,16 @@ type LossInput struct {
 // Writes of sessions that did not request a synchronous commit were never guaranteed and do not
 // count.
 func JudgeLoss(in LossInput) Loss {
-	end := func(e MemberEnd) walloss.End {
-		return walloss.End{Member: string(e.Member), Timeline: e.Timeline, LSN: e.LSN}
+	chosen := in.end(in.Chosen)
+	if chosen == endless {
+		return Loss{Kind: LossUnknown}
 	}
-	rule := func(r SyncRule) walloss.Rule {
-		return walloss.Rule{Primary: string(r.Primary), K: r.K, Members: display.Strings(r.Members)}
-	}
-	plain := walloss.Input{
-		Rules: convert(in.Rules, rule), Degrades: in.Degrades, Seen: convert(in.Seen, end), Chosen: string(in.Chosen), Old: end(in.Old), OldExact: in.OldExact,
-		Branches: convert(in.Branches, func(b Branch) walloss.Branch { return walloss.Branch(b) }),
-	}
-	switch missing, bounded := plain.Missing(); {
-	case !bounded:
-		return Loss{Kind: LossUnknown, Bytes: missing}
-	case missing > 0:
+	bound := in.acknowledged()
+	switch missing, counted := in.missing(chosen, bound); {
+	case bound.compare(chosen) <= 0, counted && missing == 0:
+		return Loss{Kind: LossSafe}
+	case counted && bound != endless:
 		return Loss{Kind: LossUpTo, Bytes: missing}
 	}
-	return Loss{Kind: LossSafe}
+	return Loss{Kind: LossUnknown, Bytes: in.atLeast(chosen)}
 }

@@ -15,7 +15,6 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/ha/internal/walreview"
 	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
@@ -29,7 +28,7 @@ const reviewTimeout = 30 * time.Second
 // the History prefix, because earlier releases expect only term records there.
 func (k Keys) savedWAL() string { return k.cluster + "/saved-wal/" }
 
-// reviewer is the [WALReviewer] of one rejoin.
+// reviewer is the [WALReviewer] and the [RejoinEvidence] of one rejoin.
 type reviewer struct {
 	keys    Keys
 	member  MemberID
@@ -46,9 +45,19 @@ type reviewer struct {
 }
 
 func (n *Node) rejoin(ctx context.Context, a Action, with runResources) error {
-	r := &reviewer{keys: n.keys, member: n.cfg.Name, store: with.store, engine: with.hands, term: a.Term, protect: a.Protect, copy: a.Copy}
-	r.givenUp, r.upstream, r.checkSource, r.log = a.GivenUp != "", a.Upstream, n.cfg.CheckSource, n.log
-	return with.hands.Rejoin(ctx, RejoinSpec{Upstream: a.Upstream, Term: a.Term, Copy: a.Copy, GivenUp: a.GivenUp, Reviewer: r})
+	r := &reviewer{keys: n.keys, member: n.cfg.Name, store: with.store, engine: with.hands, checkSource: n.cfg.CheckSource, log: n.log}
+	return with.hands.Rejoin(ctx, r.specFor(a))
+}
+
+// RejoinSpec returns the parameters with which a [Node] performs a member's rejoin, for programs that execute the
+// actions of [Decide] themselves. The last argument is like Config.CheckSource, and may be nil.
+func (k Keys) RejoinSpec(a Action, member MemberID, store dcs.Store, checkSource func(context.Context, MemberID) (string, error)) RejoinSpec {
+	return (&reviewer{keys: k, member: member, store: store, checkSource: checkSource, log: zap.NewNop()}).specFor(a)
+}
+
+func (r *reviewer) specFor(a Action) RejoinSpec {
+	r.term, r.protect, r.copy, r.givenUp, r.upstream = a.Term, a.Protect, a.Copy, a.GivenUp != "", a.Upstream
+	return RejoinSpec{Upstream: a.Upstream, Term: a.Term, Copy: a.Copy, GivenUp: a.GivenUp, Reviewer: r, Evidence: r}
 }
 
 // ForkPoint implements WALReviewer.
@@ -63,11 +72,10 @@ func (r *reviewer) ForkPoint(ctx context.Context, timeline uint32) (LSN, error) 
 		return primary.Status.LSN, nil
 	}
 	history, err := r.keys.loadTerms(ctx, r.store)
-	return walreview.ForkPoint(convert(history, TermEntry.forReview), timeline), err
+	return forkPoint(history, timeline), err
 }
 
-// HiddenFork returns where two primaries began the same timeline at the same position, or 0. Timeline
-// histories do not show such a fork; see [Fork].
+// HiddenFork implements RejoinEvidence.
 func (r *reviewer) HiddenFork(ctx context.Context, timeline uint32) (LSN, error) {
 	ctx, cancel := context.WithTimeout(ctx, reviewTimeout)
 	defer cancel()
@@ -78,8 +86,10 @@ func (r *reviewer) HiddenFork(ctx context.Context, timeline uint32) (LSN, error)
 	return c.Recovery.Fork.Start, nil
 }
 
-// FirstTerm returns the cluster's first term, or the zero value if the history no longer has it.
+// FirstTerm implements RejoinEvidence.
 func (r *reviewer) FirstTerm(ctx context.Context) (Reign, error) {
+	ctx, cancel := context.WithTimeout(ctx, reviewTimeout)
+	defer cancel()
 	history, err := r.keys.loadTerms(ctx, r.store)
 	if err != nil || len(history) == 0 || history[0].Term != 1 {
 		return Reign{}, err
@@ -95,11 +105,10 @@ func (r *reviewer) Review(ctx context.Context, saved SavedWAL) error {
 	if err != nil {
 		return err
 	}
-	heldIn := uint64(saved.Term)
+	heldIn := saved.Term
 	saved.Member, saved.Term = r.member, r.term
-	history, lost := convert(entries, TermEntry.forReview), saved.forReview()
-	if terms, complete := walreview.Replacing(history, lost); complete && saved.Timeline != 0 {
-		saved.Term = Term(terms[len(terms)-1].Term)
+	if terms, complete := replacingTerms(entries, &saved); complete && saved.Timeline != 0 {
+		saved.Term = terms[len(terms)-1].Term
 	}
 	if err := r.record(ctx, saved); err != nil {
 		return fmt.Errorf("cannot record the saved WAL in the history: %w", err)
@@ -110,10 +119,10 @@ func (r *reviewer) Review(ctx context.Context, saved SavedWAL) error {
 	}
 	why := ""
 	if c.elects() && !r.copy {
-		why = cmp.Or(walreview.Refutation(history, lost), walreview.Overlooked(history, lost), walreview.StillHeld(history, heldIn, lost))
+		why = cmp.Or(refutation(entries, &saved), overlooked(entries, &saved), stillHeld(entries, heldIn, &saved))
 	}
 	if r.protect {
-		why = cmp.Or(why, walreview.HoldReason(history, lost))
+		why = cmp.Or(why, holdReason(entries, &saved))
 	}
 	if why == "" || c.choseSide(saved.Timeline) {
 		return nil
@@ -156,8 +165,12 @@ type holdError struct {
 }
 
 func (e *holdError) Error() string {
+	keep := "saves the rows that are needed, and"
+	if e.promotable {
+		keep = fmt.Sprintf(`keeps its data instead of the primary's with "gausskit failover --force %s", or`, e.saved.Member)
+	}
 	// The commands come before the path, because the text of an alarm is cut off when it is long.
-	return fmt.Sprintf("does not rejoin until an operator %s: %s, and the primary lacks %s", walreview.Choices(string(e.saved.Member), e.promotable), e.why, e.saved)
+	return fmt.Sprintf(`does not rejoin until an operator %s discards its data with "gausskit reinit %s": %s, and the primary lacks %s`, keep, e.saved.Member, e.why, e.saved)
 }
 
 func (e *holdError) ProblemCode() string {

@@ -17,8 +17,7 @@ import (
 // After that, a standby from an unchecked source is better than none.
 const sourceCheckTimeout = 30 * time.Second
 
-// CheckUpstream returns nil if the member's data may be rewound to the upstream's or replaced by it.
-// The engines of this module call it before they change existing data.
+// CheckUpstream implements RejoinEvidence.
 func (r *reviewer) CheckUpstream(ctx context.Context) error {
 	if r.checkSource == nil || r.upstream.As != "" { // another cluster has its own store
 		return nil

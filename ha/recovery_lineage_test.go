@@ -25,7 +25,7 @@ func TestStandbyWithWALBeyondItsPrimaryRefutesTheElection(t *testing.T) {
 	} {
 		second := promotionEntry(2, 2, 3, 100, LossSafe)
 		second.Former, second.Forced, second.Candidates = "m3", c.forced, append(second.Candidates, c.primary)
-		if got := refutationOf([]TermEntry{promotionEntry(1, 0, 2, 10, LossSafe), second}, &saved); (got != "") != c.want {
+		if got := refutation([]TermEntry{promotionEntry(1, 0, 2, 10, LossSafe), second}, &saved); (got != "") != c.want {
 			t.Errorf("%s: refutation %q, want one: %v", name, got, c.want)
 		}
 	}
@@ -36,7 +36,7 @@ func TestStandbyWithWALBeyondAResumedPrimaryKeepsIt(t *testing.T) {
 	resumed.Former, resumed.Candidates = resumed.Holder, nil
 	history := []TermEntry{promotionEntry(1, 0, 2, 10, LossSafe), resumed}
 	saved := SavedWAL{Member: "standby", Commits: 20, FirstCommit: 120, Timeline: 2, End: 900, ForkTimeline: 2, Fork: 100, NextTimeline: 3}
-	if refutationOf(history, &saved) == "" {
+	if refutation(history, &saved) == "" {
 		t.Error("refutation is empty, want a reason to keep the standby's commits")
 	}
 }
@@ -80,7 +80,7 @@ func TestCommitsThatStandbysConfirmedAreKept(t *testing.T) {
 	for _, c := range []struct{ confirmed, forced, held bool }{{}, {confirmed: true, held: true}, {confirmed: true, forced: true}} {
 		second := promotionEntry(2, 2, 3, 100, LossSafe)
 		second.Former, second.Forced, saved.Confirmed = "m3", c.forced, c.confirmed
-		if got := refutationOf([]TermEntry{promotionEntry(1, 0, 2, 10, LossSafe), second}, &saved); (got != "") != c.held {
+		if got := refutation([]TermEntry{promotionEntry(1, 0, 2, 10, LossSafe), second}, &saved); (got != "") != c.held {
 			t.Errorf("%+v: refutation %q, want one: %v", c, got, c.held)
 		}
 	}
@@ -91,7 +91,7 @@ func TestForcedFailoverToAHeldMemberReleasesTheOthers(t *testing.T) {
 	back.Forced = true
 	history := []TermEntry{promotionEntry(1, 0, 2, 10, LossSafe), promotionEntry(2, 2, 3, 100, LossUnknown), back}
 	saved := SavedWAL{Member: "m1", Commits: 20, FirstCommit: 120, Timeline: 3, End: 500, ForkTimeline: 2, Fork: 100, NextTimeline: 4}
-	if got := holdReasonOf(history, &saved); got != "" {
+	if got := holdReason(history, &saved); got != "" {
 		t.Errorf("holdReason = %q, want none", got)
 	}
 }

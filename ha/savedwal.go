@@ -33,6 +33,20 @@ type WALReviewer interface {
 	Review(ctx context.Context, saved SavedWAL) error
 }
 
+// RejoinEvidence is what a manager knows about a rejoin, and its engine cannot find out.
+type RejoinEvidence interface {
+	// CheckUpstream returns nil if the upstream's data may take the place of the member's. An engine calls it
+	// before it rewinds or replaces existing data, and returns its error.
+	CheckUpstream(ctx context.Context) error
+
+	// HiddenFork returns where two primaries began the given timeline at the same position, or 0. Timeline
+	// histories do not show such a fork; see [Fork].
+	HiddenFork(ctx context.Context, timeline uint32) (LSN, error)
+
+	// FirstTerm returns the cluster's first term, or the zero value if the history no longer has it.
+	FirstTerm(ctx context.Context) (Reign, error)
+}
+
 // ErrDataAtRisk is returned by a rejoin that would discard transactions which may have been
 // acknowledged. The data is unchanged.
 var ErrDataAtRisk = errors.New("ha: rejoin would discard committed transactions")

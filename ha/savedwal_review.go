@@ -3,12 +3,9 @@
 
 package ha
 
-import (
-	"github.com/gausskit/gausskit/ha/internal/walreview"
-	"github.com/gausskit/gausskit/internal/message/cause"
-)
+import "github.com/gausskit/gausskit/internal/message/cause"
 
-// This file holds a rejoin that would discard acknowledged commits. Package walreview finds them.
+// This file holds a rejoin that would discard acknowledged commits. See savedwal_verdict.go for how they are found.
 
 // HoldMemory is the state that a manager keeps while a rejoin is waiting for an operator.
 type HoldMemory struct {
@@ -95,23 +92,4 @@ func (m *Member) heldBack(c *Cluster) bool {
 func (s *MemberStatus) holdsRejoin() bool {
 	_, held := s.Warnings.Get(AlarmRejoinHeld)
 	return held
-}
-
-func (e TermEntry) forReview() walreview.Term {
-	return walreview.Term{
-		Term: uint64(e.Term), Holder: string(e.Holder), Predecessor: string(e.predecessor()), Timeline: e.Timeline, Parent: e.Parent, Start: e.Start, Wall: e.Wall,
-		Lossless: e.Loss.Kind == LossSafe, LossAccepted: e.Forced || e.Cause == causeClusterPromoted, Candidates: convert(e.Candidates, Verdict.forReview),
-	}
-}
-
-func (v Verdict) forReview() walreview.Candidate {
-	final := oneOf(v.Reason, ReasonChosen, ReasonEligible, ReasonLag, ReasonBehindSeen, ReasonReserved, ReasonFailedBefore, ReasonCoolDown)
-	return walreview.Candidate{Member: string(v.Member), Timeline: v.Timeline, LSN: v.LSN, Final: final}
-}
-
-func (s *SavedWAL) forReview() *walreview.Saved {
-	return &walreview.Saved{
-		Member: string(s.Member), Commits: int(s.Commits), Confirmed: s.Confirmed, FirstCommit: s.FirstCommit, End: s.End, Fork: s.Fork,
-		Timeline: s.Timeline, ForkTimeline: s.ForkTimeline, NextTimeline: s.NextTimeline, LastConfirmed: s.LastConfirmed,
-	}
 }

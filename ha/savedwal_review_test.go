@@ -6,8 +6,6 @@ package ha
 import (
 	"strings"
 	"testing"
-
-	"github.com/gausskit/gausskit/ha/internal/walreview"
 )
 
 // promotionEntry returns the history entry of a term whose elected primary started a new timeline.
@@ -16,14 +14,6 @@ func promotionEntry(term Term, parent, timeline uint32, start LSN, loss LossKind
 		Reign:      Reign{Term: term, Holder: "m2", Parent: parent, Timeline: timeline, Start: start, Loss: Loss{Kind: loss}},
 		Candidates: []Verdict{{Member: "m2", Timeline: parent, LSN: start}},
 	}
-}
-
-func holdReasonOf(history []TermEntry, s *SavedWAL) string {
-	return walreview.HoldReason(convert(history, TermEntry.forReview), s.forReview())
-}
-
-func refutationOf(history []TermEntry, s *SavedWAL) string {
-	return walreview.Refutation(convert(history, TermEntry.forReview), s.forReview())
 }
 
 func TestWhenSavedWALHoldsARejoin(t *testing.T) {
@@ -63,7 +53,7 @@ func TestWhenSavedWALHoldsARejoin(t *testing.T) {
 		"ahead on the current timeline":    {[]TermEntry{first}, with(func(s *SavedWAL) { s.NextTimeline = 0 }), "no failover"},
 		"timeline that the store forgot":   {[]TermEntry{first, safe}, with(func(s *SavedWAL) { s.Timeline = 7 }), "no failover"},
 	} {
-		if got := holdReasonOf(c.history, &c.saved); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+		if got := holdReason(c.history, &c.saved); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%s: reason %q, want %q", name, got, c.want)
 		}
 	}
@@ -86,7 +76,7 @@ func TestCommitsThatNoElectionConsideredHoldARejoinWithAnySettings(t *testing.T)
 		"no commits":                       {[]TermEntry{first}, SavedWAL{Timeline: 3, ForkTimeline: 2}, false},
 		"ahead on the primary's timeline":  {[]TermEntry{first}, SavedWAL{Commits: 3, Timeline: 3, ForkTimeline: 3}, true},
 	} {
-		if got := walreview.Overlooked(convert(c.history, TermEntry.forReview), c.saved.forReview()); (got != "") != c.held {
+		if got := overlooked(c.history, &c.saved); (got != "") != c.held {
 			t.Errorf("%s: the reason to hold is %q, want held = %t", name, got, c.held)
 		}
 	}
@@ -114,7 +104,7 @@ func TestForcedFailoverCoversOnlyEarlierWrites(t *testing.T) {
 		"confirmed within the tolerance":  {[]TermEntry{first, forced}, confirmedAt(51), false},
 		"confirmed later":                 {[]TermEntry{first, forced, next}, confirmedAt(52), true},
 	} {
-		if got := walreview.Overlooked(convert(c.history, TermEntry.forReview), c.saved.forReview()); (got != "") != c.held {
+		if got := overlooked(c.history, &c.saved); (got != "") != c.held {
 			t.Errorf("%s: the reason to hold is %q, want held = %t", name, got, c.held)
 		}
 	}
@@ -159,11 +149,11 @@ func TestHeldRejoinOffersReinitLast(t *testing.T) {
 func TestForkPointFromHistory(t *testing.T) {
 	history := []TermEntry{promotionEntry(1, 0, 2, 10, LossSafe), promotionEntry(2, 2, 3, 100, LossSafe), promotionEntry(4, 3, 5, 900, LossSafe)}
 	for timeline, want := range map[uint32]LSN{2: 100, 3: 900, 4: 0, 5: 0, 1: 0} {
-		if got := walreview.ForkPoint(convert(history, TermEntry.forReview), timeline); got != want {
+		if got := forkPoint(history, timeline); got != want {
 			t.Errorf("timeline %d: %v, want %v", timeline, got, want)
 		}
 	}
-	if got := walreview.ForkPoint(convert(append(history, promotionEntry(5, 5, 6, 50, LossUnknown)), TermEntry.forReview), 3); got != 50 {
+	if got := forkPoint(append(history, promotionEntry(5, 5, 6, 50, LossUnknown)), 3); got != 50 {
 		t.Errorf("after a failover to stale data: %v", got)
 	}
 }
@@ -174,7 +164,7 @@ func TestOrdinaryFailoverDoesNotEndAHold(t *testing.T) {
 	resumed.Term, forced.Forced = 3, true
 	for name, c := range map[string]struct {
 		next   TermEntry
-		heldIn uint64
+		heldIn Term
 		held   bool
 	}{
 		"failover":                  {later, 2, true},
@@ -183,9 +173,31 @@ func TestOrdinaryFailoverDoesNotEndAHold(t *testing.T) {
 		"the WAL was never held":    {later, 0, false},
 		"held after that promotion": {later, 3, false},
 	} {
-		history := convert([]TermEntry{first, c.next}, TermEntry.forReview)
-		if why := walreview.StillHeld(history, c.heldIn, &walreview.Saved{Commits: 3}); (why != "") != c.held {
+		history := []TermEntry{first, c.next}
+		if why := stillHeld(history, c.heldIn, &SavedWAL{Commits: 3}); (why != "") != c.held {
 			t.Errorf("%s: reason %q, want a hold: %t", name, why, c.held)
+		}
+	}
+}
+
+func TestCommitsAfterTheFormerPrimarysReportRefuteTheElection(t *testing.T) {
+	for name, c := range map[string]struct {
+		report  Verdict
+		refuted bool
+	}{
+		"the end of its WAL":  {Verdict{Timeline: 4, LSN: 0x9000, Reason: ReasonEligible}, false},
+		"its last known WAL":  {Verdict{Timeline: 4, LSN: 0x5000, Reason: ReasonNotFinal}, false},
+		"a clone of its host": {Verdict{Timeline: 4, LSN: 0x5000, Reason: ReasonEligible}, true},
+		"a host it replaced":  {Verdict{Timeline: 2, LSN: 0xA000, Reason: ReasonEligible}, true},
+	} {
+		c.report.Member = "m2"
+		history := []TermEntry{
+			{Reign: Reign{Term: 3, Holder: "m2", Timeline: 4, Parent: 3}},
+			{Reign: Reign{Term: 4, Holder: "m1", Predecessor: "m2", Timeline: 5, Parent: 4, Loss: Loss{Kind: LossSafe}}, Candidates: []Verdict{c.report}},
+		}
+		saved := &SavedWAL{Member: "m2", Commits: 160, FirstCommit: 0x6000, Timeline: 4, ForkTimeline: 4, NextTimeline: 5}
+		if why := refutation(history, saved); (why != "") != c.refuted {
+			t.Errorf("the former primary reported %s: Refutation = %q, want refuted = %t", name, why, c.refuted)
 		}
 	}
 }

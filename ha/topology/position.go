@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/gausskit/gausskit/ha/wal"
+	"github.com/gausskit/gausskit/internal/data/history"
 )
 
 // Position is a point in a cluster's history: an LSN for PostgreSQL and openGauss, or a set of
@@ -72,11 +73,11 @@ func (p Position) Compare(q Position) Order {
 	case p.GTIDs != nil:
 		return orderOf(p.GTIDs.Contains(*q.GTIDs), q.GTIDs.Contains(*p.GTIDs))
 	}
-	shared, known := sharedWAL(p, q)
-	if !known {
+	shared := p.common(q)
+	if shared.Relation == history.Unknown {
 		return Unknown
 	}
-	return orderOf(q.LSN <= min(p.LSN, shared), p.LSN <= min(q.LSN, shared))
+	return orderOf(q.LSN <= min(p.LSN, shared.End), p.LSN <= min(q.LSN, shared.End))
 }
 
 func orderOf(hasAll, otherHasAll bool) Order {
@@ -91,38 +92,20 @@ func orderOf(hasAll, otherHasAll bool) Order {
 	return Diverged
 }
 
-// sharedWAL returns the position up to which the histories of p and q are the same.
-func sharedWAL(p, q Position) (end wal.LSN, known bool) {
-	const endless = ^wal.LSN(0)
-	if p.Timeline > q.Timeline {
+// common compares the histories of p and q, regardless of where their WAL ends.
+func (p Position) common(q Position) history.Result {
+	if len(p.History) > len(q.History) { // only the first may lack its ancestors
 		p, q = q, p
 	}
-	// Two promotions can choose the same timeline number, so compare the fork positions even if the
-	// numbers are equal.
-	for i := range min(len(p.History), len(q.History)) {
-		a, b := p.History[i], q.History[i]
-		if a.Timeline != b.Timeline {
-			if i == 0 {
-				return 0, false
-			}
-			return p.History[i-1].End, true
-		}
-		if a.End != b.End {
-			return min(a.End, b.End), true
-		}
+	return history.Compare(p.spans(), q.spans())
+}
+
+func (p Position) spans() history.History {
+	h := make(history.History, 0, len(p.History)+1)
+	for _, fork := range p.History {
+		h = append(h, history.Span(fork))
 	}
-	if p.Timeline == q.Timeline {
-		return endless, true
-	}
-	for _, fork := range q.History {
-		if fork.Timeline == p.Timeline {
-			return fork.End, true
-		}
-	}
-	if n := min(len(p.History), len(q.History)); n > 0 {
-		return p.History[n-1].End, true
-	}
-	return 0, false
+	return append(h, history.Span{Timeline: p.Timeline, End: history.Open})
 }
 
 // Distance is the gap between two positions, in bytes of WAL or in transactions.
@@ -140,8 +123,8 @@ func (p Position) Lacks(q Position) Distance {
 		return Distance{}
 	}
 	from := p.LSN
-	if shared, known := sharedWAL(p, q); known {
-		from = min(from, shared)
+	if shared := p.common(q); shared.Relation != history.Unknown {
+		from = min(from, shared.End)
 	}
 	return Distance{Bytes: uint64(from.Behind(q.LSN))}
 }

@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/wal"
+	"github.com/gausskit/gausskit/internal/data/history"
 )
 
 // kept is the length of a lineage. Records that are further apart cannot be compared.
@@ -83,12 +84,13 @@ func (l List) Append(next Span) List { return append(l[max(0, len(l)-kept+1):], 
 // Shared limits a position to the point at which the lineage has left its timeline. The WAL beyond that
 // point is not part of any later timeline.
 func (l List) Shared(timeline uint32, at wal.LSN) wal.LSN {
+	later := history.At(timeline, history.Open)
 	for _, s := range l {
 		if s.Timeline > timeline && s.Start != 0 {
-			at = min(at, s.Start)
+			later = later.Branch(s.Timeline, s.Start)
 		}
 	}
-	return at
+	return history.Compare(history.At(timeline, at), later).End
 }
 
 // Since returns the spans of both lineages from the last one that they share, or nil if they share

@@ -5,25 +5,22 @@ package restore
 
 import (
 	"fmt"
-	"math"
 	"path/filepath"
 	"slices"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/history"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 )
 
 // lineage lists a PostgreSQL timeline after its ancestors, each with the position at which it ends.
 type lineage []walfile.Branch
 
-// open is the end of the last timeline in a lineage.
-const open = ha.LSN(math.MaxUint64)
-
 // readLineage returns the lineage of a timeline. If it cannot read the history file, the lineage has
 // no ancestors.
 func readLineage(dir *walfile.Dir, timeline uint32) (lineage, error) {
-	history, err := dir.History(timeline)
-	return append(history, walfile.Branch{Timeline: timeline, End: open}), err
+	ancestors, err := dir.History(timeline)
+	return append(ancestors, walfile.Branch{Timeline: timeline, End: history.Open}), err
 }
 
 // ownLineage returns the lineage of the WAL in a member's data directory, or nil if it has none.
@@ -46,23 +43,13 @@ func (l lineage) start() ha.LSN {
 	return l[len(l)-2].End
 }
 
-// fork returns the position up to which two lineages have the same WAL.
-func (l lineage) fork(other lineage) (at ha.LSN) {
-	for i := 0; i < min(len(l), len(other)) && l[i].Timeline == other[i].Timeline; i++ {
-		if at = min(l[i].End, other[i].End); l[i].End != other[i].End {
-			break
-		}
-	}
-	return at
-}
-
 // contains reports whether the record at a position of another lineage is also part of this one. The
 // number of a timeline does not identify it, because two servers can choose the same.
 func (l lineage) contains(other lineage, at ha.LSN) bool {
-	if len(l) == 1 || len(other) == 1 {
-		return slices.ContainsFunc(l, func(b walfile.Branch) bool { return b.Timeline == other.timeline() && at < b.End })
+	if len(l) == 1 { // without ancestors, only the numbers can be compared
+		other = other[len(other)-1:]
 	}
-	return at < l.fork(other)
+	return at < history.Compare(other, l).End
 }
 
 // checkOwn returns an error unless a replay has ended in the WAL of the member whose backup is

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/history"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 )
@@ -39,7 +40,7 @@ func (e *ending) checkTimeline(ctx context.Context, plan Recovery, end ha.Restor
 	// A replay can reach its target before the timeline of its last segment begins.
 	for len(followed) > 1 && end.LSN < followed.start() && plan.target() != "" {
 		followed = followed[:len(followed)-1]
-		followed[len(followed)-1].End, e.timeline = open, followed.timeline()
+		followed[len(followed)-1].End, e.timeline = history.Open, followed.timeline()
 	}
 	if own := j.ownLineages(); len(own) > 0 {
 		if err := checkOwn(own, followed, end); err != nil {
@@ -110,12 +111,12 @@ func (e *ending) latestLeft(ctx context.Context, dir *walfile.Dir, followed line
 	for t := max(e.job.backup.timeline, 1); t < e.timeline; t++ {
 		other, err := readLineage(dir, t)
 		if i := slices.IndexFunc(followed, func(b walfile.Branch) bool { return b.Timeline == t }); i >= 0 {
-			other, err = append(slices.Clone(followed[:i]), walfile.Branch{Timeline: t, End: open}), nil
+			other, err = append(slices.Clone(followed[:i]), walfile.Branch{Timeline: t, End: history.Open}), nil
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return 0, latest, err
 		}
-		fork := followed.fork(other)
+		fork := history.Compare(followed, other).End
 		if fork < max(e.job.backup.redo, e.size) { // includes the numbers that a promotion has skipped
 			continue
 		}

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/wal"
+	"github.com/gausskit/gausskit/internal/data/history"
 	"github.com/gausskit/gausskit/internal/format/pgformat"
 )
 
@@ -46,10 +47,7 @@ type Segment struct {
 }
 
 // Branch records a timeline switch. End is the position at which the old timeline ended.
-type Branch struct {
-	Timeline uint32
-	End      wal.LSN
-}
+type Branch = history.Span
 
 // Dir is a directory of WAL segments as it was when [Open] listed it.
 type Dir struct {

@@ -13,6 +13,7 @@ import (
 	"slices"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/history"
 	"github.com/gausskit/gausskit/internal/format/pgformat"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 )
@@ -35,18 +36,24 @@ type UpstreamWAL struct {
 	Text    string // contents of the history file
 }
 
-// Has reports whether position p lies within the upstream's WAL history. If so, a standby at p can
-// follow the upstream without losing data.
-func (l UpstreamWAL) Has(p Position) bool {
-	if p.TLI == l.TLI {
-		return p.LSN <= l.LSN
+// Compare compares the WAL that ends at p with the upstream's. Without the ancestors of its timeline, the
+// number alone identifies that timeline.
+func (l UpstreamWAL) Compare(p Position, ancestors ...Branch) history.Result {
+	return history.Compare(p.after(ancestors), l.after(l.History))
+}
+
+// Has reports whether a standby at p can follow the upstream without losing data.
+func (l UpstreamWAL) Has(p Position) bool { return l.Compare(p).Relation == history.Contained }
+
+func (p Position) after(ancestors []Branch) history.History {
+	return append(spans(ancestors), history.Span{Timeline: p.TLI, End: p.LSN})
+}
+
+func spans(branches []Branch) (h history.History) {
+	for _, b := range branches {
+		h = append(h, history.Span{Timeline: b.TLI, End: b.End})
 	}
-	for _, b := range l.History {
-		if b.TLI == p.TLI {
-			return p.LSN <= b.End
-		}
-	}
-	return false
+	return h
 }
 
 // TimelineAt returns the timeline that contains the byte at lsn.
@@ -114,11 +121,7 @@ func HistoryIn(dir *walfile.Dir, timeline uint32) []Branch {
 
 // LogIn returns the WAL of a timeline and its ancestors.
 func LogIn(dir *walfile.Dir, timeline uint32) *walfile.Log {
-	var branches []walfile.Branch
-	for _, b := range HistoryIn(dir, timeline) {
-		branches = append(branches, walfile.Branch{Timeline: b.TLI, End: b.End})
-	}
-	return dir.Log(timeline, branches)
+	return dir.Log(timeline, spans(HistoryIn(dir, timeline)))
 }
 
 // TimelineStart returns where a timeline begins according to its history file, or 0.
