@@ -113,12 +113,16 @@ const AwaitsStandbys = "writes/standbys"
 
 // Causes of a held rejoin.
 const (
-	HeldCommits       = "held/commits" // the member has commits that the primary lacks, and can be promoted by force
-	HeldForExport     = "held/export"  // it may have such commits, and cannot be promoted
-	HeldFork          = "held/fork"
-	HeldOverwritten   = "held/overwritten"
-	HeldSourceDamaged = "held/source-damaged"
-	HeldSourceReset   = "held/source-reset"
+	HeldCommits        = "held/commits" // the member has commits that the primary lacks, and can be promoted by force
+	HeldForExport      = "held/export"  // it may have such commits, and cannot be promoted
+	HeldFork           = "held/fork"
+	HeldOverwritten    = "held/overwritten"
+	HeldSourceDamaged  = "held/source-damaged"
+	HeldSourceReset    = "held/source-reset"
+	HeldEarlierCluster = "held/earlier-cluster"
+	HeldOutsideStart   = "held/outside-start"
+	HeldUnreadable     = "held/unreadable"
+	HeldEarlier        = "held/earlier" // an earlier manager has begun the hold, and its cause is not stored
 )
 
 // Problems of a member of a DCF group.

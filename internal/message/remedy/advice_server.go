@@ -102,8 +102,28 @@ var holdCauses = []advice{ // read-only
 	},
 	{
 		causes:   []string{cause.HeldForExport},
-		messages: []string{"keeps its data, because it has commits from before …", "was started outside gausskit at …"},
+		messages: []string{"saves the rows that are needed, and …"},
 		do:       "Export the rows that the primary lacks, from MEMBER or its [saved WAL](saved-wal.md#inspect-saved-wal). Then run `gausskit reinit MEMBER`",
+	},
+	{
+		causes:   []string{cause.HeldEarlierCluster},
+		messages: []string{"keeps its data, because it has commits from before …"},
+		do:       "The cluster was renamed or started over without the newest data. Export the rows that the primary lacks from MEMBER, then run `gausskit reinit MEMBER`",
+	},
+	{
+		causes:   []string{cause.HeldOutsideStart},
+		messages: []string{"was started outside gausskit at …"},
+		do:       "If the primary's data was restored before that start, export the rows that it lacks from MEMBER. Otherwise MEMBER is only outdated. Then run `gausskit reinit MEMBER`",
+	},
+	{
+		causes:   []string{cause.HeldUnreadable},
+		messages: []string{"a file that describes its WAL cannot be read: …"},
+		do:       "Check the disk of MEMBER, and the owner and mode of the named file. Do not delete it. If it is damaged, export any rows that the primary lacks, then run `gausskit reinit MEMBER`",
+	},
+	{
+		causes:   []string{cause.HeldEarlier},
+		messages: []string{"its rejoin was held before its manager restarted, …"},
+		do:       "The log of MEMBER has the cause, and its next attempt to rejoin reports it again. That attempt needs a primary, and waits for the end of a pause or downtime",
 	},
 	{
 		causes:   []string{cause.HeldFork},
