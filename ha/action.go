@@ -3,7 +3,7 @@
 
 package ha
 
-import "github.com/gausskit/gausskit/ha/internal/enums"
+import "github.com/gausskit/gausskit/internal/message/enum"
 
 // ActionKind is the kind of an [Action].
 type ActionKind uint8
@@ -66,14 +66,14 @@ var actionNames = [numActions]string{ // read-only
 }
 
 // String returns the kind in lower case.
-func (k ActionKind) String() string { return enums.Name(k, actionNames[:]) }
+func (k ActionKind) String() string { return enum.StoredName(k, actionNames[:]) }
 
 // MarshalText returns the same text as String.
-func (k ActionKind) MarshalText() ([]byte, error) { return enums.Marshal(k, actionNames[:]) }
+func (k ActionKind) MarshalText() ([]byte, error) { return enum.Marshal(k, actionNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (k *ActionKind) UnmarshalText(text []byte) error {
-	return enums.Unmarshal(k, actionNames[:], text)
+	return enum.Unmarshal(k, actionNames[:], text)
 }
 
 // Lane is one of a manager's workers. Each executes one action at a time.
@@ -124,10 +124,10 @@ const (
 var hookNames = [...]string{"none", "promote", "switchover"} // read-only
 
 // String returns the phase in lower case.
-func (h HookPhase) String() string { return enums.Name(h, hookNames[:]) }
+func (h HookPhase) String() string { return enum.StoredName(h, hookNames[:]) }
 
 // MarshalText returns the same text as String.
-func (h HookPhase) MarshalText() ([]byte, error) { return enums.Marshal(h, hookNames[:]) }
+func (h HookPhase) MarshalText() ([]byte, error) { return enum.Marshal(h, hookNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (h *HookPhase) UnmarshalText(text []byte) error { return enums.Unmarshal(h, hookNames[:], text) }
+func (h *HookPhase) UnmarshalText(text []byte) error { return enum.Unmarshal(h, hookNames[:], text) }

@@ -4,12 +4,13 @@
 package ha
 
 import (
+	"cmp"
+	"fmt"
+	"slices"
 	"time"
 
-	"github.com/gausskit/gausskit/ha/internal/alarms"
-	"github.com/gausskit/gausskit/ha/internal/chart"
-	"github.com/gausskit/gausskit/ha/internal/enums"
-	"github.com/gausskit/gausskit/internal/message/cause"
+	"github.com/gausskit/gausskit/ha/internal/display"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // Severity is the urgency of an alarm. A greater value is more urgent.
@@ -25,14 +26,14 @@ const (
 var severityNames = [...]string{"", "info", "warning", "critical"} // read-only
 
 // String returns the severity in lower case.
-func (s Severity) String() string { return enums.Name(s, severityNames[:]) }
+func (s Severity) String() string { return enum.StoredName(s, severityNames[:]) }
 
 // MarshalText returns the same text as String.
-func (s Severity) MarshalText() ([]byte, error) { return enums.Marshal(s, severityNames[:]) }
+func (s Severity) MarshalText() ([]byte, error) { return enum.Marshal(s, severityNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (s *Severity) UnmarshalText(text []byte) error {
-	return enums.Unmarshal(s, severityNames[:], text)
+	return enum.Unmarshal(s, severityNames[:], text)
 }
 
 // Alarm is a condition of a cluster that an operator should look at.
@@ -63,93 +64,24 @@ func (s ClusterStatus) ActiveAlarms() []Alarm { return s.alarmsWhere(false) }
 func (s ClusterStatus) AcceptedAlarms() []Alarm { return s.alarmsWhere(true) }
 
 func (s *ClusterStatus) alarmsWhere(accepted bool) (list []Alarm) {
-	c := s.summary()
-	for _, a := range c.Alarms() {
-		if c.IsAccepted(a) == accepted {
-			list = append(list, alarmOf(a))
+	for _, a := range s.allAlarms() {
+		if s.isAccepted(a) == accepted {
+			list = append(list, a)
 		}
 	}
 	return list
-}
-
-func alarmOf(a alarms.Alarm) Alarm {
-	return Alarm{Code: AlarmCode(a.Code), Severity: Severity(a.Severity()), Member: MemberID(a.Member), Text: a.Text, Since: a.Since, ProblemCode: a.ProblemCode}
 }
 
 // WritesBlocked returns the most severe of the alarms which indicate that clients cannot commit.
 // Such an alarm can be active while Writable is true: a server that waits for a synchronous standby
 // accepts writes but acknowledges none. A standby cluster never reports such an alarm.
 func (s ClusterStatus) WritesBlocked() (Alarm, bool) {
-	for _, a := range s.summary().Alarms() {
-		if a.Code.Blocks() {
-			return alarmOf(a), true
+	for _, a := range s.allAlarms() {
+		if a.Code.blocks() {
+			return a, true
 		}
 	}
 	return Alarm{}, false
-}
-
-// summary returns the facts from which the alarms are derived.
-func (s *ClusterStatus) summary() *alarms.Cluster {
-	r := &s.Reign
-	c := &alarms.Cluster{
-		Name: s.Cluster, Primary: string(s.Primary), Writable: s.Writable, NeedsApproval: s.NeedsApproval,
-		ByPledges: s.ByPledges, NotFailSafe: s.NotFailSafe, K: s.Settings.Durability.K,
-		Term: uint64(s.Term), TermBegan: r.Wall, Holder: string(r.Holder), LastPrimary: string(r.lastPrimary()),
-		Promoted: r.Promoted, Released: r.Released, Quorum: r.Quorum, FailSafe: r.FailSafe != nil,
-		Degraded: (*alarms.Degradation)(s.Degraded), BackupFailure: alarms.BackupFailure(s.Backups.Failed), Warnings: s.Warnings.set,
-	}
-	c.HandsOver, c.QuorumMode, c.Accepted = r.handsOver(), s.Settings.Durability.Quorum, convert(s.Accepted, Acceptance.subject)
-	c.Forecast = s.Failover.summary()
-	if s.Request != nil {
-		c.Request = s.Request.Kind.String()
-	}
-	if s.Missing != nil {
-		c.Missing = s.Missing.String()
-	}
-	if s.Shadow != nil {
-		c.ShadowPrimary, c.ShadowSplit = string(s.Shadow.Primary), string(s.Shadow.Split)
-	}
-	if p := s.Pause; p != nil {
-		c.Pause = &alarms.Pause{Reason: p.Reason, By: p.By, Wall: p.Wall, Automatic: p.Automatic, Upgrade: p.Upgrade, Stopped: p.Stopped, Starting: p.Starting}
-	}
-	if g := s.Group; g != nil {
-		c.Group = &alarms.Group{Majority: g.Majority}
-		if m := g.Minority; m != nil {
-			c.Group.Minority = &alarms.Minority{Survivor: string(m.Survivor), Step: m.Step.String(), By: m.By, Founding: m.Founding, Done: m.Step == MinorityDone}
-		}
-	}
-	if f := s.Source; f != nil {
-		c.Source = &alarms.Source{Cluster: f.Cluster, Main: string(f.Main), Rival: f.Rival.Address, Held: f.held(), Streams: f.Streams, Lost: f.Status.Lost}
-	}
-	if p := s.Partner; p != nil {
-		c.Partner = &alarms.Partner{Cluster: p.Cluster, Address: p.Status.Address, Newer: p.Newer, Writable: p.Status.Writable, Lost: p.Status.Lost}
-	}
-	for i := range s.Members {
-		m := s.Members[i].summary()
-		if f := s.Failover; f != nil && f.LastResort && f.Successor == s.Members[i].Name && m.Streaming {
-			m.Against = ""
-		}
-		c.Members = append(c.Members, m)
-	}
-	return c
-}
-
-func (r *MemberReport) summary() alarms.Member {
-	s := &r.Status
-	m := alarms.Member{
-		Name: string(r.Name), Alive: r.Alive, Stale: r.Stale, Former: r.Former, Downtime: r.Downtime != nil, SilentSince: r.SilentSince,
-		State: chart.State(s.State), IsPrimary: s.Role == RolePrimary, IsStandby: s.Role == RoleStandby, RoleUnknown: s.Role == RoleUnknown,
-		HasData: s.Data == DataPresent, NoData: s.Data == DataNone, BrokenData: s.Data == DataBroken,
-		Running: s.Running, Writable: s.Writable, Streaming: s.Streaming, Restarting: s.Restarting,
-		LostWAL: s.Short != 0, HoldsRejoin: s.holdsRejoin(), Cascade: s.Tags.Cascade, NeverSync: s.Tags.NeverSync, NeverPromote: s.Tags.NeverPromote,
-		Upstream: string(s.Upstream), ParentWhy: s.ParentWhy.description(), Suspect: uint64(s.Suspect), NameInUse: s.ProblemCode == cause.DuplicateName,
-		Problem: s.Problem, ProblemCode: s.problemCode(), ProbeFailure: s.Health.Unfit, Warnings: s.Warnings.set,
-	}
-	m.Instance, m.Timeline, m.GetsData = s.Instance, s.Timeline, s.getsData()
-	if r.Against != 0 {
-		m.Against = r.Against.Description()
-	}
-	return m
 }
 
 // getsData reports whether the member's data is being copied or rewound. Both need a stopped server, so a
@@ -157,4 +89,55 @@ func (r *MemberReport) summary() alarms.Member {
 func (s *MemberStatus) getsData() bool {
 	reconnects := s.Running && s.Data == DataPresent && s.Role != RolePrimary && !s.Reinit
 	return (s.State == StateRebuilding && !reconnects) || (s.Data == DataNone && !s.Running)
+}
+
+// inherit copies the details of the warning behind the alarm.
+func (a *Alarm) inherit(w Warning) {
+	a.Since, a.ProblemCode, a.Severity = w.Since, w.ProblemCode, w.severity()
+}
+
+// alarmList collects alarms.
+type alarmList []Alarm
+
+// sorted sorts the alarms, worst first, and returns them.
+func (l *alarmList) sorted() []Alarm {
+	slices.SortStableFunc(*l, func(a, b Alarm) int { return cmp.Or(cmp.Compare(b.Severity, a.Severity), a.Code.compare(b.Code)) })
+	return *l
+}
+
+// add appends an alarm about the cluster and returns it.
+func (l *alarmList) add(code AlarmCode, format string, args ...any) *Alarm {
+	*l = append(*l, Alarm{Code: code, Severity: code.Severity(), Text: fmt.Sprintf(format, args...)})
+	return &(*l)[len(*l)-1]
+}
+
+// addMember appends an alarm about a member and returns it.
+func (l *alarmList) addMember(code AlarmCode, member MemberID, format string, args ...any) *Alarm {
+	a := l.add(code, "%s: %s", member, fmt.Sprintf(format, args...))
+	a.Member = member
+	return a
+}
+
+// addProblem appends the alarm about a member's problem, and returns it.
+func (l *alarmList) addProblem(m *MemberReport) Alarm {
+	a := l.addMember(AlarmMemberProblem, m.Name, "%s", display.Problem(m.Status.Problem, maxProblemText))
+	a.ProblemCode = m.Status.problemCode()
+	return *a
+}
+
+func (l *alarmList) has(code AlarmCode) bool {
+	return slices.ContainsFunc(*l, func(a Alarm) bool { return a.Code == code })
+}
+
+// addWarnings appends the warnings of a member, or of the cluster if member is empty.
+func (l *alarmList) addWarnings(member MemberID, warnings Warnings) {
+	for _, w := range warnings.List() {
+		switch kind, _ := w.Code.kind(); {
+		case kind.derived:
+		case member != "" && !kind.shared:
+			l.addMember(w.Code, member, "%s", w.Text).inherit(w)
+		case !l.has(w.Code):
+			l.add(w.Code, "%s", w.Text).inherit(w)
+		}
+	}
 }

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/ha/internal/alarms"
 	"github.com/gausskit/gausskit/ha/internal/display"
 )
 
@@ -27,8 +26,8 @@ type Acceptance struct {
 	Wall   int64    `json:"wall"` // when it was accepted, in Unix nanoseconds
 }
 
-func (a Acceptance) subject() alarms.Subject {
-	return alarms.Subject{Code: alarms.Code(a.Code), Member: string(a.Member), Cause: a.Cause}
+func (a Acceptance) subject() alarmSubject {
+	return alarmSubject{Code: a.Code, Member: a.Member, Cause: a.Cause}
 }
 
 // maxAcceptances limits the size of the record, which every manager watches.
@@ -54,22 +53,21 @@ func (a *Admin) AcceptAlarm(ctx context.Context, code AlarmCode, member MemberID
 	refuse := func(why string) error {
 		return acceptanceError(fmt.Sprintf("cannot accept %s: %s", alarmName(code, member), why))
 	}
-	switch reason = display.OneLine(reason, alarms.MaxText); {
+	switch reason = display.OneLine(reason, maxWarningText); {
 	case reason == "":
 		return nil, refuse("a reason is required")
-	case !alarms.Code(code).Acceptable():
+	case !code.acceptable():
 		return nil, refuse("it never describes an intended state")
 	}
 	status, err := a.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
-	summary := status.summary()
-	for _, alarm := range summary.Alarms() {
-		if AlarmCode(alarm.Code) == code && oneOf(member, "", MemberID(alarm.Member)) {
-			s := summary.SubjectOf(alarm)
+	for _, alarm := range status.allAlarms() {
+		if alarm.Code == code && oneOf(member, "", alarm.Member) {
+			s := status.subjectOf(alarm)
 			added = append(added, Acceptance{
-				Code: code, Member: MemberID(s.Member), Cause: s.Cause, Text: alarm.Text, By: a.actor, Reason: reason, Wall: time.Now().UnixNano(),
+				Code: code, Member: s.Member, Cause: s.Cause, Text: alarm.Text, By: a.actor, Reason: reason, Wall: time.Now().UnixNano(),
 			})
 		}
 	}

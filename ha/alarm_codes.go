@@ -3,8 +3,6 @@
 
 package ha
 
-import "github.com/gausskit/gausskit/ha/internal/alarms"
-
 // AlarmCode identifies a kind of alarm. Codes are stable across releases, so programs and
 // alert rules can match them. The text of an alarm may change. docs/troubleshoot/alarms.md has a section
 // for each code.
@@ -125,10 +123,5 @@ const (
 	AlarmPartnerUnreachable AlarmCode = "partner-unreachable"
 )
 
-// AlarmCodes returns all codes that this release knows.
-func AlarmCodes() []AlarmCode { return alarms.Codes[AlarmCode]() }
-
-// Severity returns the severity of alarms with this code. An unknown code, such as one
-// defined by your program or by a newer release, has [SeverityWarning]. In the first seconds of a planned
-// interruption of writes, [Alarm].Severity is lower.
-func (c AlarmCode) Severity() Severity { return Severity(alarms.Code(c).Severity()) }
+// alarmArchivingDiffers is raised by the PostgreSQL engine.
+const alarmArchivingDiffers AlarmCode = "archiving-differs"

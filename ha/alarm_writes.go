@@ -7,9 +7,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/ha/internal/alarms"
+	"github.com/gausskit/gausskit/ha/internal/display"
 	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
@@ -89,9 +90,9 @@ func (cm *commitMonitor) check() {
 		switch {
 		case cm.FailingSince == 0 || cm.now.Sub(cm.FailingSince) < blockedAfter:
 		case stepsDown:
-			blocked.Text, blocked.Transient = alarms.SteppingDown(string(cm.in.Self.Name)), cm.FailingSince >= cm.since
+			blocked.Text, blocked.Transient = steppingDownText(cm.in.Self.Name), cm.FailingSince >= cm.since
 		default:
-			noPrimary.Text = fmt.Sprintf("%s: there is no primary; the last one was %s", alarms.Blocked, cm.c.Reign.lastPrimary())
+			noPrimary.Text = fmt.Sprintf("%s: there is no primary; the last one was %s", blockedText, cm.c.Reign.lastPrimary())
 			// A manager that has just started cannot know how long ago the handover began.
 			noPrimary.Transient = cm.Replicated && cm.c.Reign.handsOver() && (cm.c.Reign.Released || !cm.c.Reign.Promoted)
 		}
@@ -112,11 +113,10 @@ func (r *Reign) handsOver() bool {
 
 // blockedWarning returns the warning of a primary that cannot commit.
 func (cm *commitMonitor) blockedWarning() Warning {
-	p := cm.blockedPrimary()
-	w := Warning{Code: AlarmWritesBlocked, Text: fmt.Sprintf("%s on %s: %s", alarms.Blocked, cm.in.Self.Name, p.Cause()), Transient: cm.jobStatus.restarting()}
-	if p.AwaitsStandbys() {
+	w := Warning{Code: AlarmWritesBlocked, Text: fmt.Sprintf("%s on %s: %s", blockedText, cm.in.Self.Name, cm.blockedCause()), Transient: cm.jobStatus.restarting()}
+	if cm.awaitsStandbys() {
 		tookOver := cm.c.Reign.handsOver() && cm.now.Sub(cm.since) < plannedGrace
-		w.ProblemCode, w.Transient = cause.AwaitsStandbys, w.Transient || tookOver || p.Degrades
+		w.ProblemCode, w.Transient = cause.AwaitsStandbys, w.Transient || tookOver || cm.set.Durability.Degrade != 0
 	}
 	return w
 }
@@ -208,31 +208,85 @@ func streams(o *Observation, name MemberID) bool {
 	return slices.ContainsFunc(o.Receivers, func(r Receiver) bool { return r.Member == name && r.Streaming })
 }
 
-// blockedPrimary collects the facts that explain why this primary cannot commit.
-func (cm *commitMonitor) blockedPrimary() alarms.BlockedPrimary {
+// blockedCause says why the primary cannot commit, and how to fix the problem.
+func (cm *commitMonitor) blockedCause() string {
 	v, o := &cm.in.View, &cm.in.View.Obs
-	p := alarms.BlockedPrimary{
-		Known: v.ObsKnown, Writable: o.Writable, Closed: o.Closed, Refused: o.WritesRefused, Unwritable: v.Health.Unwritable,
-		ServerCause: alarms.ServerCause(o.Running, cm.jobStatus.restarting(), o.Unresponsive && cm.problem == "", cmp.Or(cm.problem, o.Problem)),
-		Upgrading:   cm.c.Pause.Upgrade, K: o.Sync.K, Streaming: streamingStandbys(o), Degrades: cm.set.Durability.Degrade != 0,
-		Unconfirmed: cm.UnconfirmedSince != 0 && v.ObsBegan.Sub(cm.UnconfirmedSince) >= blockedAfter,
-		RejoinHeld:  cm.c.has(func(m *Member) bool { return m.Alive() && m.Status.holdsRejoin() }),
+	tooFew := streamingStandbys(o) < o.Sync.K
+	switch {
+	case !v.ObsKnown:
+		return "the state of its server cannot be read; check its host"
+	case !o.Writable && cm.c.Pause.Upgrade:
+		return upgradeStopsServer
+	case !o.Writable:
+		return serverCause(o.Running, cm.jobStatus.restarting(), o.Unresponsive && cm.problem == "", cmp.Or(cm.problem, o.Problem))
+	case o.Closed:
+		return "its server admits no new connections; check its host and the server's log"
+	case o.WritesRefused != "":
+		return o.WritesRefused
+	case v.Health.Unwritable != "":
+		return "its server cannot write (" + v.Health.Unwritable + "); check for a full or failed disk, or run gausskit switchover"
+	case tooFew && cm.c.standbysConvert():
+		return upgradeAwaitsStandby
+	case tooFew:
+		return cm.missingStandbys()
+	case cm.UnconfirmedSince == 0 || v.ObsBegan.Sub(cm.UnconfirmedSince) < blockedAfter:
+		return "commits wait for a synchronous standby to apply them (synchronous_commit = remote_apply); check the standbys for paused or delayed replay"
 	}
-	if cm.c.standbysConvert() {
-		p.Converting = upgradeAwaitsStandby
-	}
+	var stalled []MemberID
 	for _, name := range o.Sync.Members {
 		if streams(o, name) && !covered(SyncSet{K: 1, Members: []MemberID{name}}, o.Receivers, cm.Unconfirmed) {
-			p.Stalled = append(p.Stalled, string(name))
+			stalled = append(stalled, name)
 		}
 	}
+	return fmt.Sprintf("synchronous standbys are connected but do not confirm commits (%s); check their hosts, disks and network, or restart them with gausskit restart",
+		display.Names(stalled))
+}
+
+// awaitsStandbys reports whether the primary itself works, so that the cause lies with its standbys.
+func (cm *commitMonitor) awaitsStandbys() bool {
+	v, o := &cm.in.View, &cm.in.View.Obs
+	rejects := o.Closed || o.WritesRefused != "" || v.Health.Unwritable != ""
+	return v.ObsKnown && o.Writable && !rejects
+}
+
+// missingStandbys describes a synchronous set in which too few standbys stream.
+func (cm *commitMonitor) missingStandbys() string {
+	var states []string
+	o, fix := &cm.in.View.Obs, "start or repair a standby"
 	for i := range cm.c.Members {
-		if m, s := &cm.c.Members[i], &cm.c.Members[i].Status; m.Name != cm.in.Self.Name && (!streams(o, m.Name) || s.DataCheck.NoSync) {
-			p.Missing = append(p.Missing, alarms.MissingStandby{
-				Name: string(m.Name), Alive: m.Alive(), HoldsRejoin: s.holdsRejoin(), Damaged: s.DataCheck.NoSync, Running: s.Running,
-				GettingData: s.getsData(),
-			})
+		m := &cm.c.Members[i]
+		if m.Name == cm.in.Self.Name || (streams(o, m.Name) && !m.Status.DataCheck.NoSync) {
+			continue
+		}
+		states = append(states, string(m.Name)+" "+m.whyNotStreaming())
+		if m.Alive() && !m.Status.holdsRejoin() && m.Status.getsData() {
+			fix = "wait for the copy"
 		}
 	}
-	return p
+	if len(states) == 0 {
+		states, fix = []string{"the cluster has too few members that can confirm commits"}, "add a member"
+	}
+	if cm.c.has(func(m *Member) bool { return m.Alive() && m.Status.holdsRejoin() }) {
+		fix = "resolve the alarm rejoin-held first, because this primary may lack data"
+	} else if cm.set.Durability.Degrade == 0 {
+		fix += ", or allow commits without a standby: gausskit edit-config --set durability.degrade=5s"
+	}
+	return fmt.Sprintf("%d of %d required synchronous standbys are streaming (%s); %s", streamingStandbys(o), o.Sync.K, display.OneLine(strings.Join(states, ", "), 300), fix)
+}
+
+// whyNotStreaming says in a few words why a member does not stream.
+func (m *Member) whyNotStreaming() string {
+	switch {
+	case !m.Alive():
+		return "is down"
+	case m.Status.holdsRejoin():
+		return "keeps its own data"
+	case m.Status.getsData():
+		return "is still getting its data"
+	case m.Status.DataCheck.NoSync:
+		return "has damaged data"
+	case !m.Status.Running:
+		return "is stopped"
+	}
+	return "is not connected or is catching up"
 }

@@ -6,8 +6,8 @@ package ha
 import (
 	"fmt"
 
-	"github.com/gausskit/gausskit/ha/internal/enums"
 	"github.com/gausskit/gausskit/ha/internal/fields"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // This file defines the arbitrations, and lists what each supports and forbids, so that validation and
@@ -37,14 +37,14 @@ const (
 var arbitrationNames = [...]string{"grant", "dcf", "shared storage"} // read-only
 
 // String returns the name of the arbitration mode in lower case.
-func (a Arbitration) String() string { return enums.Name(a, arbitrationNames[:]) }
+func (a Arbitration) String() string { return enum.StoredName(a, arbitrationNames[:]) }
 
 // MarshalText returns the same text as String.
-func (a Arbitration) MarshalText() ([]byte, error) { return enums.Marshal(a, arbitrationNames[:]) }
+func (a Arbitration) MarshalText() ([]byte, error) { return enum.Marshal(a, arbitrationNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (a *Arbitration) UnmarshalText(text []byte) error {
-	return enums.Unmarshal(a, arbitrationNames[:], text)
+	return enum.Unmarshal(a, arbitrationNames[:], text)
 }
 
 // sharesData reports whether all members use one copy of the data.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/ha/internal/alarms"
 	"github.com/gausskit/gausskit/ha/internal/display"
 	"github.com/gausskit/gausskit/internal/message/cause"
 )
@@ -176,23 +175,13 @@ func (cd *candidacy) holdProblem(h Hold) (code, text string) {
 			noElection, cd.set.PromoteLimit, display.Names(cd.c.namesOf(cd.elector().mayHaveMoreWAL)))
 	}
 	if h == HoldNoCandidate {
-		return cause.NoCandidate, h.problem() + cd.stalled().Advice()
+		return cause.NoCandidate, h.problem() + cd.election.advice(cd.c)
 	}
 	if name := cd.c.promotedByHand(); h == HoldOutdated && name != "" {
 		return cause.Election, noElection + string(name) + " is on a timeline that the records lack, as after pg_ctl promote, a restore by hand or lost records; " +
 			`run "gausskit failover --force MEMBER" with the member whose data you keep`
 	}
 	return h.problemCode(), h.problem()
-}
-
-func (cd *candidacy) stalled() alarms.StalledElection {
-	members := convert(cd.election.Verdicts, func(v Verdict) alarms.Excluded {
-		return alarms.Excluded{
-			Name: string(v.Member), Reason: v.Reason.Description(), Timeline: v.Timeline, LSN: v.LSN,
-			Lags: oneOf(v.Reason, ReasonLag, ReasonBehindSeen), InDowntime: v.Reason == ReasonDowntime,
-		}
-	})
-	return alarms.StalledElection{Members: members, Requested: string(cd.c.Request.To), Degraded: markedDegraded(cd.c.Rules), PlannedStop: cd.c.awaitsAllWAL()}
 }
 
 // giveUpRequest rejects a request that cannot be executed: its target is still not
@@ -202,7 +191,7 @@ func (cd *candidacy) giveUpRequest(e elector) {
 		cd.wakeAt(cd.openSince.Add(e.reserveFor()))
 		return
 	}
-	code, why := AnswerRefused, cd.stalled().Refusal()
+	code, why := AnswerRefused, cd.election.refusal(cd.c.Request.To)
 	if r := &cd.c.Reign; r.Released && cd.c.ReignRev > cd.c.RequestRev {
 		code, why = AnswerFailed, why+"; "+string(r.Holder)+" had already stepped down"
 	}
@@ -300,7 +289,7 @@ func (cd *candidacy) mayFailOver() bool {
 // failover limit has been reached, pauses the cluster.
 func (cd *candidacy) holdBack() {
 	if !cd.set.Approve {
-		_, oldest := logOf(cd.c.Failovers).Recent(cd.in.View.Wall, cd.set.FailoverWindow)
+		_, oldest := failoverLog(cd.c.Failovers).recent(cd.in.View.Wall, cd.set.FailoverWindow)
 		cd.pauseCluster(oldest)
 		return
 	}
@@ -323,7 +312,7 @@ func (cd *candidacy) pauseCluster(oldest int64) {
 			{Key: k.failovers(), Modified: cd.c.FailoversRev}, {Key: k.request(), Modified: cd.c.RequestRev},
 		},
 		Then: []dcs.Op{{Key: k.pause(), Value: encode(Pause{
-			Reason: logOf(cd.c.Failovers).PauseReason(cd.in.View.Wall, cd.set.FailoverWindow), By: string(cd.in.Self.Name), Wall: cd.in.View.Wall,
+			Reason: failoverLog(cd.c.Failovers).pauseReason(cd.in.View.Wall, cd.set.FailoverWindow), By: string(cd.in.Self.Name), Wall: cd.in.View.Wall,
 			Until: oldest + int64(cd.set.FailoverWindow), Automatic: true,
 		})}},
 	})

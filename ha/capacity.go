@@ -5,8 +5,8 @@ package ha
 
 import (
 	"cmp"
-
-	"github.com/gausskit/gausskit/ha/internal/capacity"
+	"fmt"
+	"strings"
 )
 
 // Capacity holds the limits that a server reads only at startup. Each must be at least as high on a
@@ -23,14 +23,46 @@ type Capacity struct {
 
 func (c Capacity) known() bool { return c != Capacity{} }
 
-// lacks lists the limits in c that are lower than the required limits, or returns "".
-func (c Capacity) lacks(need Capacity) string { return capacity.Limits(c).Lacks(capacity.Limits(need)) }
+// lacks lists the limits in c that are lower than the required limits. It returns "" if there are
+// none, or if either value is unknown.
+func (c Capacity) lacks(need Capacity) string {
+	if !c.known() || !need.known() {
+		return ""
+	}
+	var list []string
+	for _, s := range [...]struct {
+		name      string
+		has, need int
+	}{
+		{"max_connections", c.Connections, need.Connections}, {"max_worker_processes", c.Workers, need.Workers},
+		{"max_wal_senders", c.Senders, need.Senders}, {"max_prepared_transactions", c.Prepared, need.Prepared},
+		{"max_locks_per_transaction", c.Locks, need.Locks},
+	} {
+		if s.has < s.need {
+			list = append(list, fmt.Sprintf("%s %d instead of %d", s.name, s.has, s.need))
+		}
+	}
+	return strings.Join(list, ", ")
+}
 
-type memberCapacity = capacity.Server[MemberID]
+// memberCapacity holds one server's limits, now and after a restart.
+type memberCapacity struct {
+	Member    MemberID
+	Now, Next Capacity
+	Pending   bool // a restart now would change something
+}
+
+// raises reports whether this standby must be restarted before the primary, because the primary's
+// new limits exceed the standby's current ones.
+func (r memberCapacity) raises(primary memberCapacity) bool { return r.Now.lacks(primary.Next) != "" }
+
+// lowers reports whether this standby is configured with lower limits than its primary currently
+// uses. Restarting the standby now would not apply the lower limits.
+func (r memberCapacity) lowers(primary memberCapacity) bool { return r.Next.lacks(primary.Now) != "" }
 
 func capacityOf(name MemberID, s *MemberStatus) memberCapacity {
 	next := cmp.Or(s.Configured, s.Capacity)
-	return memberCapacity{Member: name, Now: capacity.Limits(s.Capacity), Next: capacity.Limits(next), Pending: s.PendingRestart}
+	return memberCapacity{Member: name, Now: s.Capacity, Next: next, Pending: s.PendingRestart}
 }
 
 // capacities returns the limits of the primary and of all other running members.
@@ -62,5 +94,51 @@ func (s *ClusterStatus) RestartOrder() []MemberID {
 			standbys = append(standbys, capacityOf(m.Name, &m.Status))
 		}
 	}
-	return capacity.RestartOrder(primary, standbys)
+	return restartOrder(primary, standbys)
+}
+
+// restartOrder orders the pending restarts, keeping the standbys in their given order. A standby is
+// restarted twice if one of its limits is being raised and another lowered.
+func restartOrder(primary memberCapacity, standbys []memberCapacity) []MemberID {
+	var order, last []MemberID
+	for _, s := range standbys {
+		after := primary.Pending && s.lowers(primary) && s.Next.lacks(primary.Next) == ""
+		if s.Pending && (!after || s.raises(primary)) {
+			order = append(order, s.Member)
+		}
+		if after {
+			last = append(last, s.Member)
+		}
+	}
+	if primary.Pending {
+		order = append(order, primary.Member)
+	}
+	return append(order, last...)
+}
+
+// beforeRestart describes what must happen before the member can be restarted safely and with the
+// intended effect. It returns "" if the member can be restarted now.
+func beforeRestart(r, primary memberCapacity, standbys []memberCapacity) string {
+	const rising, falling = "higher values go to the standbys first", "lower values go to the primary first"
+	if r.Member != primary.Member {
+		switch {
+		case r.Pending || !r.lowers(primary):
+			return ""
+		case r.Next.lacks(primary.Next) == "":
+			return fmt.Sprintf("it would have %s, as %s has; %s: restart %s first", r.Next.lacks(primary.Now), primary.Member, falling, primary.Member)
+		}
+		return fmt.Sprintf("it would have %s, as %s has; %s: change the parameters of %s, and restart it first",
+			r.Next.lacks(primary.Now), primary.Member, falling, primary.Member)
+	}
+	for _, s := range standbys {
+		switch {
+		case !s.raises(primary):
+		case s.Next.lacks(primary.Next) == "":
+			return fmt.Sprintf("%s has %s, as %s would have after its restart; %s: restart %s first", s.Member, s.Now.lacks(primary.Next), r.Member, rising, s.Member)
+		default:
+			return fmt.Sprintf("%s would have %s, as %s would have after its restart; %s: change the parameters of %s, and restart it first",
+				s.Member, s.Next.lacks(primary.Next), r.Member, rising, s.Member)
+		}
+	}
+	return ""
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/internal/compare"
 	"github.com/gausskit/gausskit/ha/internal/display"
-	"github.com/gausskit/gausskit/ha/internal/enums"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // Cascade standbys (Tags.Cascade) receive WAL from another standby, which relieves the primary.
@@ -85,14 +85,14 @@ var parentReasons = [...]string{ // read-only
 }
 
 // String returns a short description of the reason.
-func (r ParentReason) String() string { return enums.Name(r, parentReasons[:]) }
+func (r ParentReason) String() string { return enum.StoredName(r, parentReasons[:]) }
 
 // MarshalText returns the same text as String.
-func (r ParentReason) MarshalText() ([]byte, error) { return enums.Marshal(r, parentReasons[:]) }
+func (r ParentReason) MarshalText() ([]byte, error) { return enum.Marshal(r, parentReasons[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (r *ParentReason) UnmarshalText(text []byte) error {
-	return enums.Unmarshal(r, parentReasons[:], text)
+	return enum.Unmarshal(r, parentReasons[:], text)
 }
 
 // ParentFault is the reason why a member cannot be a cascade standby's parent.
@@ -123,14 +123,14 @@ var parentFaults = [...]string{ // read-only
 }
 
 // String returns a short description of the fault.
-func (f ParentFault) String() string { return enums.Name(f, parentFaults[:]) }
+func (f ParentFault) String() string { return enum.StoredName(f, parentFaults[:]) }
 
 // MarshalText returns the same text as String.
-func (f ParentFault) MarshalText() ([]byte, error) { return enums.Marshal(f, parentFaults[:]) }
+func (f ParentFault) MarshalText() ([]byte, error) { return enum.Marshal(f, parentFaults[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (f *ParentFault) UnmarshalText(text []byte) error {
-	return enums.Unmarshal(f, parentFaults[:], text)
+	return enum.Unmarshal(f, parentFaults[:], text)
 }
 
 // passes reports whether the fault usually clears by itself. Such faults appear in every failover,

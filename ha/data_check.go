@@ -4,7 +4,6 @@
 package ha
 
 import (
-	"github.com/gausskit/gausskit/ha/internal/alarms"
 	"github.com/gausskit/gausskit/ha/internal/display"
 	"github.com/gausskit/gausskit/internal/message/cause"
 )
@@ -41,7 +40,7 @@ type DataCheck struct {
 
 // setDataCheck adds the state of the data check, and its alarm, to an observation.
 func (o *Observation) setDataCheck(check DataCheck) {
-	check.Detail = display.OneLine(check.Detail, alarms.MaxText)
+	check.Detail = display.OneLine(check.Detail, maxWarningText)
 	o.DataCheck = check
 	switch check.State {
 	case DataCheckPending:

@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/gausskit/gausskit/ha/internal/alarms"
 	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
@@ -65,7 +64,7 @@ func (d *decider) addServerStatus(st *MemberStatus) {
 	if st.Short = d.wal.short(); o.ConfirmedByOther != 0 {
 		st.Problem, st.ProblemCode = o.Problem, o.ProblemCode // it is also the cause of a blocked election
 	} else if st.Short != 0 && confirming(d.c.Rules) && !st.ShortVotes {
-		st.addProblem(cause.LostWAL, alarms.LostWAL(st.Short))
+		st.addProblem(cause.LostWAL, lostWALText(st.Short))
 	}
 	if st.ProblemCode == cause.UpstreamFailed && oneOf(o.ProblemCode, cause.ControlFile, cause.OtherRelease) {
 		st.ProblemCode = o.ProblemCode // the reason why the action keeps failing

@@ -3,11 +3,7 @@
 
 package ha
 
-import (
-	"cmp"
-
-	"github.com/gausskit/gausskit/ha/internal/planner"
-)
+import "cmp"
 
 // The results of these types' String methods are saved in the store, so they must never change.
 // User-facing messages use the descriptions in this file, or String if a value has no description.
@@ -16,12 +12,14 @@ import (
 // form, its wording may change between releases.
 func (r Reason) Description() string { return cmp.Or(reasonDescriptions[r], r.String()) }
 
+const managerDownText = "its manager is not running, or cannot reach the store"
+
 var reasonDescriptions = map[Reason]string{ // read-only
 	ReasonEligible:    "eligible, but another member ranks higher",
-	ReasonDead:        planner.ManagerDown,
+	ReasonDead:        managerDownText,
 	ReasonNotFinal:    "it has not reported its final WAL position yet",
 	ReasonNoData:      "it has no complete database",
-	ReasonForeign:     planner.OtherDatabase,
+	ReasonForeign:     "its data directory holds a different database",
 	ReasonBehindSeen:  "it lacks WAL that another member has",
 	ReasonReserved:    "the leader lock is reserved for another member",
 	ReasonLeaving:     "it is shutting down or rebuilding its data",
@@ -54,7 +52,7 @@ var parentReasonDescriptions = map[ParentReason]string{ // read-only
 func (f ParentFault) description() string { return cmp.Or(parentFaultDescriptions[f], f.String()) }
 
 var parentFaultDescriptions = map[ParentFault]string{ // read-only
-	ParentDead:        planner.ManagerDown,
+	ParentDead:        managerDownText,
 	ParentLeaving:     "it is shutting down or rebuilding its data",
 	ParentUnreachable: "no WAL arrives from it",
 }

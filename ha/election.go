@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/internal/compare"
-	"github.com/gausskit/gausskit/ha/internal/enums"
 	"github.com/gausskit/gausskit/ha/internal/lineage"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // Election is the result of one evaluation of the candidates.
@@ -51,13 +51,13 @@ var holdTexts = [...]string{ // read-only
 }
 
 // String returns a short description of why the election is on hold.
-func (h Hold) String() string { return enums.Name(h, holdTexts[:]) }
+func (h Hold) String() string { return enum.StoredName(h, holdTexts[:]) }
 
 // MarshalText returns the same text as String.
-func (h Hold) MarshalText() ([]byte, error) { return enums.Marshal(h, holdTexts[:]) }
+func (h Hold) MarshalText() ([]byte, error) { return enum.Marshal(h, holdTexts[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (h *Hold) UnmarshalText(text []byte) error { return enums.Unmarshal(h, holdTexts[:], text) }
+func (h *Hold) UnmarshalText(text []byte) error { return enum.Unmarshal(h, holdTexts[:], text) }
 
 // problem returns the message for operators while the election is on hold. It is empty if the hold
 // will end without intervention.

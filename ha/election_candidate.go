@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/internal/compare"
-	"github.com/gausskit/gausskit/ha/internal/failovers"
 )
 
 // Candidate is a member as a [Policy] sees it.
@@ -116,9 +115,9 @@ func (e elector) cools(name MemberID, kind Failure, least int, coolDown time.Dur
 	window := max(e.set.FailoverWindow, coolDown)
 	for i := range e.c.Failovers {
 		f := &e.c.Failovers[i]
-		if f.From == name && f.Failure == kind && failovers.Within(e.wall, f.Wall, window) {
+		if f.From == name && f.Failure == kind && wallWithin(e.wall, f.Wall, window) {
 			n++
-			last = last || failovers.Within(e.wall, f.Wall, coolDown)
+			last = last || wallWithin(e.wall, f.Wall, coolDown)
 		}
 	}
 	return last && n >= least

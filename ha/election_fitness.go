@@ -6,7 +6,7 @@ package ha
 import (
 	"slices"
 
-	"github.com/gausskit/gausskit/ha/internal/enums"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // This file is the only place that decides whether a member could be primary now. The requirements
@@ -210,13 +210,13 @@ var reasonTexts = [...]string{ // read-only
 }
 
 // String returns a short description of the reason.
-func (r Reason) String() string { return enums.Name(r, reasonTexts[:]) }
+func (r Reason) String() string { return enum.StoredName(r, reasonTexts[:]) }
 
 // MarshalText returns the same text as String.
-func (r Reason) MarshalText() ([]byte, error) { return enums.Marshal(r, reasonTexts[:]) }
+func (r Reason) MarshalText() ([]byte, error) { return enum.Marshal(r, reasonTexts[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (r *Reason) UnmarshalText(text []byte) error { return enums.Unmarshal(r, reasonTexts[:], text) }
+func (r *Reason) UnmarshalText(text []byte) error { return enum.Unmarshal(r, reasonTexts[:], text) }
 
 // Verdict is an election's assessment of one member.
 type Verdict struct {

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/internal/display"
-	"github.com/gausskit/gausskit/ha/internal/enums"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // Engine is the interface through which a manager controls its member's database server. An engine
@@ -249,14 +249,14 @@ const (
 var startModeNames = [...]string{"standby", "primary"} // read-only
 
 // String returns the mode in lower case.
-func (m StartMode) String() string { return enums.Name(m, startModeNames[:]) }
+func (m StartMode) String() string { return enum.StoredName(m, startModeNames[:]) }
 
 // MarshalText returns the same text as String.
-func (m StartMode) MarshalText() ([]byte, error) { return enums.Marshal(m, startModeNames[:]) }
+func (m StartMode) MarshalText() ([]byte, error) { return enum.Marshal(m, startModeNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (m *StartMode) UnmarshalText(text []byte) error {
-	return enums.Unmarshal(m, startModeNames[:], text)
+	return enum.Unmarshal(m, startModeNames[:], text)
 }
 
 // StartSpec holds the parameters of Engine.Start.
@@ -290,14 +290,14 @@ const (
 var stopModeNames = [...]string{"fast", "immediate", "kill"} // read-only
 
 // String returns the mode in lower case.
-func (m StopMode) String() string { return enums.Name(m, stopModeNames[:]) }
+func (m StopMode) String() string { return enum.StoredName(m, stopModeNames[:]) }
 
 // MarshalText returns the same text as String.
-func (m StopMode) MarshalText() ([]byte, error) { return enums.Marshal(m, stopModeNames[:]) }
+func (m StopMode) MarshalText() ([]byte, error) { return enum.Marshal(m, stopModeNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (m *StopMode) UnmarshalText(text []byte) error {
-	return enums.Unmarshal(m, stopModeNames[:], text)
+	return enum.Unmarshal(m, stopModeNames[:], text)
 }
 
 // PromoteSpec holds the parameters of Engine.Promote.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/ha/internal/enums"
 	"github.com/gausskit/gausskit/ha/internal/fields"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // FailBackMode selects the effect of a member's Preferred tag.
@@ -27,14 +27,14 @@ const (
 var failBackNames = [...]string{"never", "needed", "preferred"} // read-only
 
 // String returns the mode in lower case.
-func (m FailBackMode) String() string { return enums.Name(m, failBackNames[:]) }
+func (m FailBackMode) String() string { return enum.StoredName(m, failBackNames[:]) }
 
 // MarshalText returns the same text as String.
-func (m FailBackMode) MarshalText() ([]byte, error) { return enums.Marshal(m, failBackNames[:]) }
+func (m FailBackMode) MarshalText() ([]byte, error) { return enum.Marshal(m, failBackNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (m *FailBackMode) UnmarshalText(text []byte) error {
-	return enums.Unmarshal(m, failBackNames[:], text)
+	return enum.Unmarshal(m, failBackNames[:], text)
 }
 
 // DefaultFailBackAfter is how long a preferred member must be eligible for promotion before the

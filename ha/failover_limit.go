@@ -22,7 +22,7 @@ func (c *Cluster) failoverLimit(given Settings, wall int64) (l failoverLimit) {
 		return l
 	}
 	set := given.WithDefaults()
-	l.recent, _ = logOf(c.Failovers).Recent(wall, set.FailoverWindow)
+	l.recent, _ = failoverLog(c.Failovers).recent(wall, set.FailoverWindow)
 	if l.reached = l.recent >= set.FailoverLimit; l.reached && given.FailoverLimit == 0 {
 		l.delay = failoverDelay << min(l.recent-set.FailoverLimit, 1)
 	}

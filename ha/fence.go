@@ -9,8 +9,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/gausskit/gausskit/ha/internal/enums"
 	"github.com/gausskit/gausskit/internal/message/cause"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // FenceLevel describes how a member knows, before its promotion, that the former primary can no
@@ -44,13 +44,13 @@ const (
 var fenceNames = [...]string{"none", "lease", "locked out", "storage", "watchdog", "device", "stopped"} // read-only
 
 // String returns the level in lower case.
-func (f FenceLevel) String() string { return enums.Name(f, fenceNames[:]) }
+func (f FenceLevel) String() string { return enum.StoredName(f, fenceNames[:]) }
 
 // MarshalText returns the same text as String.
-func (f FenceLevel) MarshalText() ([]byte, error) { return enums.Marshal(f, fenceNames[:]) }
+func (f FenceLevel) MarshalText() ([]byte, error) { return enum.Marshal(f, fenceNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (f *FenceLevel) UnmarshalText(text []byte) error { return enums.Unmarshal(f, fenceNames[:], text) }
+func (f *FenceLevel) UnmarshalText(text []byte) error { return enum.Unmarshal(f, fenceNames[:], text) }
 
 // Fencer is a user-supplied device that fences a former primary, such as a power switch (IPMI), a
 // cloud API, or the storage's reservations.

@@ -5,29 +5,220 @@ package ha
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/ha/internal/planner"
 )
 
 // Plans for the requests to follow another cluster and to stop following it.
 
+// planFollow builds the plan for a request to follow another cluster.
+func (p *Plan) planFollow(c *Cluster) {
+	o, lead := &p.Order, c.Grant.Holder
+	if o.Source == nil {
+		p.Refused = "no source cluster was specified"
+		return
+	}
+	if err := o.Source.Validate(); err != nil && !(o.Hold && len(o.Source.Addresses) == 0 && ValidateClusterName(o.Source.Cluster) == nil) {
+		p.Refused = err.Error()
+		return
+	}
+	if p.Refused = c.ownAddress(o.Source); p.Refused != "" {
+		return
+	}
+	name := o.Source.Cluster
+	switch {
+	case c.Settings.Arbitration.hasGroup():
+		p.Refused = "a DCF cluster elects its own leader and cannot follow another cluster"
+	case c.Settings.Arbitration.sharesData() && c.againstTurn(o) != "":
+		p.Refused = c.againstTurn(o)
+	case c.Settings.Arbitration.sharesData() && c.FollowingRev == 0:
+		p.Steps = []string{
+			fmt.Sprintf("%s checks the servers of %s: they must hold this database, and none may accept writes", lead, name),
+			"all other members stop their servers",
+			fmt.Sprintf("%s shuts its server down cleanly; this cluster accepts no writes from then on", lead),
+			"all servers are restarted as a standby cluster",
+		}
+		p.Risk = "neither cluster can accept writes until " + name + " is promoted"
+	case o.Hold:
+		p.planHold(c)
+	case c.FollowingRev != 0 && c.Following.Rival.Address != "" && !o.Force:
+		p.refuse("this cluster has been superseded; following %s would discard the writes that exist only here; use force to accept that", name)
+	case c.FollowingRev != 0 && c.Following.held():
+		p.Steps = []string{fmt.Sprintf("the main standby connects to %v, which is cluster %s", o.Source.Addresses, name)}
+		p.Risk = "WAL of this cluster that " + name + " lacks is discarded"
+	case c.FollowingRev != 0:
+		p.Steps = []string{fmt.Sprintf("the main standby connects to %v, which is cluster %s, instead of %v", o.Source.Addresses, name, c.Following.Addresses)}
+		p.Risk = "members with WAL that " + name + " lacks are rewound or copied"
+	case c.GrantRev == 0 && !o.Force:
+		p.Refused = "there is no primary to stop"
+	case c.GrantRev == 0:
+		p.Steps = []string{noElections, "the member with the most WAL becomes main standby and streams from " + name}
+		p.Risk = "WAL of this cluster that " + name + " lacks is lost" + mayStillWrite(c)
+	default:
+		p.Steps = []string{
+			fmt.Sprintf("%s checks the servers of %s: they must hold this database, and almost all of its WAL", lead, name),
+			fmt.Sprintf("%s writes a checkpoint while writes continue", lead),
+			fmt.Sprintf("%s shuts its server down cleanly; this cluster accepts no writes from then on", lead),
+			fmt.Sprintf("%s becomes main standby and streams from the primary of %s as soon as there is one; the others stream from %s", lead, name, lead),
+		}
+		if o.Replace {
+			p.Steps[0] = fmt.Sprintf("%s checks the servers of %s: one of them must accept writes", lead, name)
+			p.Steps = append(p.Steps, "all members copy the data of "+name+" if it holds a different database")
+			p.Risk = "if " + name + " holds a different database, all data of this cluster is lost"
+			return
+		}
+		if p.Risk = "neither cluster can accept writes until " + name + " is promoted"; o.Force {
+			p.Risk += "; WAL of this cluster that " + name + " lacks is lost"
+		}
+	}
+}
+
+const noElections = "no more elections are held; a server that accepts writes is stopped as soon as its manager is running"
+
+// mayStillWrite returns a warning if the last primary may accept writes although the grant is free. In
+// quorum mode, or with pledges, the primary keeps accepting writes until its manager learns of the
+// change.
+func mayStillWrite(c *Cluster) string {
+	if !c.outlastsLease() {
+		return ""
+	}
+	return fmt.Sprintf("; %s may accept writes until its manager sees this change", c.Reign.Holder)
+}
+
+// planHold builds the plan for a request that stops all writes but names no cluster to follow.
+func (p *Plan) planHold(c *Cluster) {
+	switch lead := c.Grant.Holder; {
+	case c.FollowingRev != 0 && c.Following.held():
+		p.Refused = "this cluster already follows no other cluster and accepts no writes"
+	case c.FollowingRev != 0:
+		p.Steps = []string{"the main standby detaches from " + c.Following.Cluster + "; no server accepts writes"}
+	case c.GrantRev == 0 && mayStillWrite(c) != "" && !p.Order.Force:
+		p.Refused = "there is no primary to stop" + mayStillWrite(c)
+	case c.GrantRev == 0:
+		p.Steps = []string{noElections}
+		p.Risk = strings.TrimPrefix(mayStillWrite(c), "; ")
+	default:
+		p.Steps = []string{
+			fmt.Sprintf("%s writes a checkpoint while writes continue", lead),
+			fmt.Sprintf("%s shuts its server down cleanly; this cluster accepts no writes from then on, and keeps its data", lead),
+		}
+		p.Risk = "neither cluster can accept writes until " + p.Order.Source.Cluster + " or this cluster is promoted"
+	}
+}
+
 // planPromoteCluster plans the promotion of a standby cluster.
 func (p *Plan) planPromoteCluster(c *Cluster) {
-	o, w, loss := &p.Order, planner.Promotion{}, Loss{}
-	if r := sourceReport(c); r != nil && r.Main != "" {
-		timeline := c.Member(r.Main).Status.Timeline
-		w = planner.Promotion{Rejected: r.refusesHandOver(o), Has: r.Has, Need: max(o.UpTo, r.needs(timeline)), GaveUp: r.gaveUp(timeline)}
-		loss.Bytes = r.Has.Behind(max(w.Need, r.Status.LSN))
-		reachesEnd := o.UpTo != 0 && (loss.Bytes == 0 || !o.Force) // without force, the promotion waits for the WAL
-		if w.Lossless = reachesEnd && !w.GaveUp && !r.forked(o.UpTo, timeline); w.Lossless {
-			loss = Loss{Kind: LossSafe}
-		}
-		w.Loss = loss.String()
+	o := &p.Order
+	r := sourceReport(c)
+	switch {
+	case r == nil:
+		p.Refused = "this is not a standby cluster"
+		return
+	case !o.SourceStopped && !o.Force:
+		p.refuse("if %s still accepts writes, the two clusters will diverge: confirm that it is stopped (SourceStopped), or use force", r.Cluster)
+		return
+	case r.Main == "":
+		p.Refused = "there is no main standby"
+		return
+	case r.refusesHandOver(o) != "":
+		p.Refused = r.refusesHandOver(o)
+		return
 	}
-	if p.draft(c, func(d *planner.Plan, c *planner.Cluster) { d.PromoteCluster(c, w) }); p.Refused == "" {
-		p.Loss = loss
+	timeline := c.Member(r.Main).Status.Timeline
+	need, gaveUp := max(o.UpTo, r.needs(timeline)), r.gaveUp(timeline)
+	p.Target, p.Loss = r.Main, Loss{Bytes: r.Has.Behind(max(need, r.Status.LSN))}
+	reachesEnd := o.UpTo != 0 && (p.Loss.Bytes == 0 || !o.Force) // without force, the promotion waits for the WAL
+	if reachesEnd && !gaveUp && !r.forked(o.UpTo, timeline) {
+		p.Loss = Loss{Kind: LossSafe}
 	}
+	if need > r.Has && !o.Force {
+		p.Steps = append(p.Steps, fmt.Sprintf("%s waits until it has all WAL up to %s, for at most %v", r.Main, need, c.Settings.WithDefaults().SwitchoverLimit))
+	}
+	if c.Settings.Arbitration.sharesData() {
+		p.Steps = append(p.Steps,
+			fmt.Sprintf("%s checks the servers of %s once more", r.Main, r.Cluster),
+			"all servers are stopped, and this cluster stops following the other",
+			"the servers are restarted as a primary cluster; if a storage array replicates the WAL, the local volume must be writable by then")
+	} else {
+		p.Steps = append(p.Steps,
+			fmt.Sprintf("%s checks the servers of %s once more, and fetches any missing WAL from a standby there", r.Main, r.Cluster),
+			fmt.Sprintf("%s acquires the leader lock for term %d, and in the same step this cluster stops following the other", r.Main, c.Reign.Term+1),
+			fmt.Sprintf("%s is promoted; the other members follow it", r.Main))
+	}
+	switch {
+	case gaveUp:
+		p.Risk = fmt.Sprintf("%s has the WAL of %s: writes that this cluster acknowledged after the other was promoted are lost", r.Main, r.Cluster)
+	case p.Loss.Kind != LossSafe:
+		p.Risk = fmt.Sprintf("writes that %s acknowledged and %s has not received are lost: %s", r.Cluster, r.Main, p.Loss)
+	}
+	if r.Rival.Address != "" && !gaveUp {
+		p.risk("%s was promoted to replace this cluster: its writes since then are lost, and it stops when it detects this promotion", r.Cluster)
+	}
+	if o.Force && !o.SourceStopped {
+		p.risk("if a server of %s accepts writes, the two clusters will diverge, and the writes of one of them will be lost", r.Cluster)
+	}
+}
+
+// planPartner plans setting or removing the partner.
+func (p *Plan) planPartner(c *Cluster) {
+	src := p.Order.Source
+	switch {
+	case src == nil && c.PartnerRev == 0:
+		p.Refused = "the cluster has no partner"
+	case src == nil:
+		p.Steps = []string{fmt.Sprintf("stop checking whether %s has been promoted", c.Partner.Cluster)}
+		p.Risk = "if " + c.Partner.Cluster + " is promoted while this cluster is running, the two clusters will diverge without an alarm"
+	case src.Validate() != nil:
+		p.Refused = src.Validate().Error()
+	case c.ownAddress(src) != "":
+		p.Refused = c.ownAddress(src)
+	case c.Settings.Arbitration.hasGroup():
+		p.Refused = "a DCF cluster elects its own primary, regardless of any partner"
+	case c.FollowingRev != 0:
+		p.refuse("this is the standby cluster of %s, which is its partner", c.Following.Cluster)
+	case c.Settings.Arbitration.sharesData():
+		p.Steps = []string{fmt.Sprintf("once all servers of this cluster are stopped, none is started while a server of %s accepts writes", src.Cluster)}
+	default:
+		p.Steps = []string{fmt.Sprintf("the primary and each election winner check whether a server of %s was promoted to replace this cluster; if so, no server here accepts writes", src.Cluster)}
+	}
+}
+
+// againstTurn checks the cluster's stored records and returns the reason, if any, why a cluster on
+// shared storage cannot become a standby cluster.
+func (c *Cluster) againstTurn(o *Order) string {
+	switch {
+	case !c.has(func(m *Member) bool { return m.Status.CanFollow }):
+		return "the members of this cluster use shared storage, which has its own replication; they cannot follow another cluster"
+	case o.Hold:
+		return "servers on shared storage read WAL from the source in their configuration files, so they cannot run without a source"
+	case o.Replace:
+		return "the managers do not copy shared storage: copy it first, and start them with Config.Source"
+	case c.FollowingRev != 0:
+		return ""
+	case c.GrantRev == 0:
+		return "there is no primary to stop"
+	case c.cannotFollow() != "":
+		return cannotHalt(c.cannotFollow())
+	}
+	return ""
+}
+
+// cannotHalt explains why a member keeps a cluster on shared storage from following another.
+func cannotHalt(name MemberID) string {
+	return fmt.Sprintf("the manager of %s is not running, is an older release, or has a server that is not configured for a second cluster, so it could turn this back into a primary cluster", name)
+}
+
+// notObserved returns the message for a request that is rejected because the other cluster or the
+// local server could not be queried in time.
+func notObserved(cluster string) string {
+	return "this member's server does not respond, or no server of " + cluster + " responds"
+}
+
+// sourceAcceptsWrites returns the message for a promotion that is rejected because the source
+// cluster is still writable.
+func sourceAcceptsWrites(cluster, address string) string {
+	return fmt.Sprintf("%s at %s accepts writes: stop that cluster, or make it follow this one", cluster, address)
 }
 
 // sourceTxn adds to txn the writes for a request to follow another cluster or to stop following it.

@@ -10,7 +10,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/internal/lineage"
-	"github.com/gausskit/gausskit/ha/internal/planner"
 	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
@@ -139,7 +138,7 @@ func (d sourceArbiter) considerPromote(q *Request, progress requestProgress, nex
 	why := ""
 	switch {
 	case !progress.bothObserved():
-		progress.refuseIfExpired(planner.NotObserved(d.c.Following.Cluster))
+		progress.refuseIfExpired(notObserved(d.c.Following.Cluster))
 		d.feedMain()
 		return
 	case o.Data != DataPresent || !o.Running || !o.Answers || o.Recovering:
@@ -153,7 +152,7 @@ func (d sourceArbiter) considerPromote(q *Request, progress requestProgress, nex
 		return
 	case q.Force:
 	case s.Best.Writable:
-		d.store.refuseForWrites(planner.SourceAcceptsWrites(d.c.Following.Cluster, s.Best.Address))
+		d.store.refuseForWrites(sourceAcceptsWrites(d.c.Following.Cluster, s.Best.Address))
 		return
 	default:
 		why = d.remote.lacks(q)

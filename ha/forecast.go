@@ -8,7 +8,6 @@ import (
 	"math"
 	"time"
 
-	"github.com/gausskit/gausskit/ha/internal/alarms"
 	"github.com/gausskit/gausskit/internal/message/readiness"
 )
 
@@ -169,11 +168,4 @@ func (f *FailoverForecast) setBounds(p *preview, delay time.Duration) {
 	}
 	bound.NodeCrash.Detect += storeElection
 	f.HostLostSeconds, f.ServerKilledSeconds = seconds(bound.NodeCrash.Total()+delay), seconds(bound.ServerCrash.Total()+delay)
-}
-
-func (f *FailoverForecast) summary() alarms.Forecast {
-	if f == nil {
-		return alarms.Forecast{}
-	}
-	return alarms.Forecast{Obstacle: f.Obstacle, Intended: f.Intended, Limited: f.Limited}
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/ha/internal/failovers"
 	"github.com/gausskit/gausskit/ha/internal/outage"
 )
 
@@ -34,7 +33,7 @@ func (d grantArbiter) dutyStarting() {
 	writableWithoutGrant := o.Writable && d.c.GrantRev == 0 && id.SystemID != ""
 	switch {
 	case d.ownFormerGrant(), writableWithoutGrant && !d.candidacy.pausedOut() && !d.dataNewerThanRecords():
-		d.acquire(failovers.RestartCause(o.Running), 0)
+		d.acquire(restartCause(o.Running), 0)
 	case d.in.Self.Source != nil && id.SystemID == "":
 		d.createStandbyCluster()
 	case id.SystemID != "":

@@ -309,3 +309,11 @@ func (d grantArbiter) standDown(r Reign) {
 	txn.Then = append(txn.Then, dcs.Op{Key: k.following(), Value: encode(f)})
 	d.store.commit(ActRelease, txn)
 }
+
+// restartCause describes a term in which a new manager process continues with the same primary.
+func restartCause(serverRuns bool) string {
+	if !serverRuns {
+		return "server was down" // as after a power loss
+	}
+	return "manager restarted"
+}

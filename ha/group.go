@@ -6,8 +6,7 @@ package ha
 import (
 	"context"
 
-	"github.com/gausskit/gausskit/ha/internal/enums"
-	"github.com/gausskit/gausskit/ha/internal/planner"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // RunMode selects whether a DCF group needs a majority or runs on a single surviving member. An
@@ -23,13 +22,13 @@ const (
 var runModeNames = [...]string{"normal", "minority"} // read-only
 
 // String returns the mode in lower case.
-func (m RunMode) String() string { return enums.Name(m, runModeNames[:]) }
+func (m RunMode) String() string { return enum.StoredName(m, runModeNames[:]) }
 
 // MarshalText returns the same text as String.
-func (m RunMode) MarshalText() ([]byte, error) { return enums.Marshal(m, runModeNames[:]) }
+func (m RunMode) MarshalText() ([]byte, error) { return enum.Marshal(m, runModeNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (m *RunMode) UnmarshalText(text []byte) error { return enums.Unmarshal(m, runModeNames[:], text) }
+func (m *RunMode) UnmarshalText(text []byte) error { return enum.Unmarshal(m, runModeNames[:], text) }
 
 // GroupRole is the role of a node in a DCF group.
 type GroupRole uint8
@@ -44,15 +43,18 @@ const (
 	GroupPassive                    // has WAL and data, and no vote
 )
 
+// groupRoleNames are the stored names of the roles.
+var groupRoleNames = [...]string{"unknown", "leader", "follower", "candidate", "logger", "passive"} // read-only
+
 // String returns the role in lower case.
-func (r GroupRole) String() string { return enums.Name(r, planner.GroupRoleNames[:]) }
+func (r GroupRole) String() string { return enum.StoredName(r, groupRoleNames[:]) }
 
 // MarshalText returns the same text as String.
-func (r GroupRole) MarshalText() ([]byte, error) { return enums.Marshal(r, planner.GroupRoleNames[:]) }
+func (r GroupRole) MarshalText() ([]byte, error) { return enum.Marshal(r, groupRoleNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (r *GroupRole) UnmarshalText(text []byte) error {
-	return enums.Unmarshal(r, planner.GroupRoleNames[:], text)
+	return enum.Unmarshal(r, groupRoleNames[:], text)
 }
 
 // GroupMember is an engine whose database elects its own leader. [ArbitrationDCF] requires it. In
@@ -175,14 +177,14 @@ const (
 var minorityStepNames = [...]string{"", "hold", "alone", "rebuild", "return", "done"} // read-only
 
 // String returns the step in lower case.
-func (s MinorityStep) String() string { return enums.Name(s, minorityStepNames[:]) }
+func (s MinorityStep) String() string { return enum.StoredName(s, minorityStepNames[:]) }
 
 // MarshalText returns the same text as String.
-func (s MinorityStep) MarshalText() ([]byte, error) { return enums.Marshal(s, minorityStepNames[:]) }
+func (s MinorityStep) MarshalText() ([]byte, error) { return enum.Marshal(s, minorityStepNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (s *MinorityStep) UnmarshalText(text []byte) error {
-	return enums.Unmarshal(s, minorityStepNames[:], text)
+	return enum.Unmarshal(s, minorityStepNames[:], text)
 }
 
 // Minority records which member of a DCF group (the survivor) runs without a majority, and the
@@ -292,17 +294,20 @@ const (
 	NodeRole                         // a follower becomes passive, or a passive node becomes a follower
 )
 
+// changeKindNames are the stored names of the kinds.
+var changeKindNames = [...]string{"", "joins", "leaves", "role"} // read-only
+
 // String returns the kind in lower case.
-func (k ChangeKind) String() string { return enums.Name(k, planner.ChangeKindNames[:]) }
+func (k ChangeKind) String() string { return enum.StoredName(k, changeKindNames[:]) }
 
 // MarshalText returns the same text as String.
 func (k ChangeKind) MarshalText() ([]byte, error) {
-	return enums.Marshal(k, planner.ChangeKindNames[:])
+	return enum.Marshal(k, changeKindNames[:])
 }
 
 // UnmarshalText parses the text that String returns.
 func (k *ChangeKind) UnmarshalText(text []byte) error {
-	return enums.Unmarshal(k, planner.ChangeKindNames[:], text)
+	return enum.Unmarshal(k, changeKindNames[:], text)
 }
 
 // GroupChange is one change of one node of a DCF group.

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/ha/internal/planner"
 )
 
 // Membership changes of a group (docs/internals/dcf-proof.md#the-guarantee). The leader's manager adds and removes
@@ -173,9 +172,9 @@ func (d groupArbiter) executeRegroup(r Regroup) {
 func (d groupArbiter) agree(r Regroup) {
 	m := d.groupMemory
 	d.noteFrom(&r.Change)
-	why := planner.ChangeObstacles(d.forPlan(), r.Change.forPlan(), r.question())
+	why := changeObstacles(d.c, &r.Change, r.question())
 	if !d.changeConfirmed(&r.Change) {
-		why = append(why, planner.Obstacle{Why: fewConfirm})
+		why = append(why, Obstacle{Why: fewConfirm})
 	}
 	wait := m.ChangeAsked.Add(d.set.HangLimit)
 	switch {
@@ -209,14 +208,14 @@ func (d groupArbiter) changeConfirmed(ch *GroupChange) bool {
 	if ch.Kind != NodeRole {
 		return d.in.View.Obs.Group.has(from, ch)
 	}
-	return from != 0 && planner.MajorityHas(d.forPlan(), ch.forPlan(), d.c.Regroup.question(), from)
+	return from != 0 && majorityHas(d.c, ch, d.c.Regroup.question(), from)
 }
 
 // noteFrom reads the leader's answer to learn which WAL position the remaining voters must reach. It
 // runs on a member whose role is changing.
 func (d groupArbiter) noteFrom(ch *GroupChange) {
 	if ch.Kind == NodeRole && d.groupMemory.ChangeFrom == 0 {
-		d.groupMemory.ChangeFrom = planner.LeaderIndex(d.forPlan(), d.c.Regroup.question())
+		d.groupMemory.ChangeFrom = leaderIndex(d.c, d.c.Regroup.question())
 	}
 }
 
@@ -427,5 +426,3 @@ func (g *GroupMemory) absorbCheckpoint(o *Outcome) {
 		g.ChangeUnwritten = cmp.Or(o.Detail, o.Result.String())
 	}
 }
-
-func (d groupArbiter) forPlan() *planner.Cluster { return d.c.forPlan(d.in.Self.Cluster) }

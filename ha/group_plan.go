@@ -9,10 +9,9 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/internal/display"
-	"github.com/gausskit/gausskit/ha/internal/planner"
 )
 
-// Plans for the run mode and the membership of a DCF group.
+// Plans for the run mode of a DCF group.
 
 // addsConfirmation reports whether the plan only declares more servers stopped for a request that
 // is already in progress.
@@ -22,23 +21,163 @@ func (p *Plan) addsConfirmation(c *Cluster) bool {
 
 // planRunMode plans the switch to minority mode, or the return to normal mode.
 func (p *Plan) planRunMode(c *Cluster) {
-	var loss Loss
-	choose := func() planner.Survivor {
-		s := p.survivor(c)
-		if s == nil {
-			return planner.Survivor{Obstacle: p.noSurvivor()}
-		}
-		chosen := planner.Survivor{
-			Name: string(s.Name), Further: string(furtherThan(c, s.Name, s.Status.Timeline, s.Status.Group.Index)),
-			Unproven: display.Strings(unproven(c, &Minority{Survivor: s.Name, Stopped: p.Order.Stopped})),
-		}
-		if loss = p.survivorLoss(c, s); loss.Kind != LossSafe {
-			chosen.Loss = loss.String()
-		}
-		return chosen
+	r := &c.Minority
+	running := c.MinorityRev != 0 && r.Step != MinorityDone
+	switch {
+	case !c.Settings.Arbitration.hasGroup():
+		p.block(ObstacleMode, "", "only a DCF group has run modes, and this cluster has none")
+	case p.Order.Mode > RunMinority:
+		p.block(ObstacleMode, "", "run mode %v: want normal or minority", p.Order.Mode)
+	case p.Order.Mode == RunNormal && !running:
+		p.block(ObstacleMode, "", "the group is already in normal mode")
+	case running && r.Founding && r.Step == MinorityHold:
+		p.block(ObstacleUnderWay, r.Survivor, "%s is creating the first database of the group", r.Survivor)
+	case p.Order.Mode == RunNormal && r.Step == MinorityHold:
+		p.Steps = []string{fmt.Sprintf("cancel the request of %s, which %s has not started; all servers are restarted", r.By, r.Survivor)}
+	case p.Order.Mode == RunNormal:
+		p.planReturn(c)
+	case running && (p.Order.To == "" || p.Order.To == r.Survivor):
+		p.planConfirmation(c)
+	default:
+		p.planMinority(c, running)
 	}
-	if p.draft(c, func(d *planner.Plan, c *planner.Cluster) { d.RunMode(c, choose) }); p.Refused == "" {
-		p.Loss = loss
+	p.refuseObstacles()
+}
+
+// planReturn lists the conditions that a DCF group must still meet to leave minority mode. No
+// request has to be stored, because the member that runs alone returns to normal mode
+// automatically.
+func (p *Plan) planReturn(c *Cluster) {
+	r := &c.Minority
+	p.Target = r.Survivor
+	p.Steps = []string{"no request is needed: the managers return to normal mode automatically, and this command waits for that"}
+	for i := range c.Members {
+		m := &c.Members[i]
+		switch {
+		case m.Name == r.Survivor:
+			p.step("%s runs in minority mode, with %d votes", m.Name, r.Votes)
+		case slices.Contains(r.Rebuilt, m.Name):
+			p.step("%s has been copied from it", m.Name)
+		case !m.Alive():
+			p.step("%s; its data is copied when it runs again", refusal(m.Name, ReasonDead))
+		default:
+			p.step("%s is kept stopped until its data is copied", m.Name)
+		}
+	}
+	p.step("normal mode is set as soon as a majority has all WAL")
+	if c.Paused() {
+		p.step("these steps wait until the pause by %s ends", c.Pause.By)
+	}
+}
+
+// planConfirmation plans an update of a pending request for minority mode. The update adds the
+// members that the operator has now declared stopped.
+func (p *Plan) planConfirmation(c *Cluster) {
+	r, o := &c.Minority, &p.Order
+	p.Target = r.Survivor
+	var added []MemberID
+	for _, name := range o.Stopped {
+		if name == r.Survivor {
+			p.block(ObstacleHolder, name, "%s is declared stopped, but it runs in minority mode, or is about to", name)
+		} else if !slices.Contains(r.Stopped, name) {
+			added = append(added, name)
+		}
+	}
+	if len(added) == 0 {
+		p.block(ObstacleUnderWay, r.Survivor, "%s runs in minority mode, or is about to (%s), as requested by %s", r.Survivor, r.Step, r.By)
+		return
+	}
+	p.Steps = []string{fmt.Sprintf("record your confirmation that these servers are stopped: %s", display.Names(added))}
+	p.Risk = confirmationRisk(added)
+}
+
+func confirmationRisk(list []MemberID) string {
+	return fmt.Sprintf("if the server of %s is in fact running and clients reach it, two servers acknowledge writes, and the writes of one of them are lost", display.Names(list))
+}
+
+// planMinority chooses the member that will run alone in minority mode, and lists the evidence that
+// the other members are stopped.
+func (p *Plan) planMinority(c *Cluster, running bool) {
+	o, r := &p.Order, &c.Minority
+	if running {
+		p.planReplace(c)
+	}
+	for i := range c.Members {
+		m := &c.Members[i]
+		inMinority := running && (m.Name == r.Survivor || slices.Contains(r.Rebuilt, m.Name))
+		if m.Alive() && m.Status.Group.Majority && m.Status.Running && !inMinority {
+			p.block(ObstacleLeader, m.Name, "%s is connected to a leader that a majority has elected, so minority mode is not needed", m.Name)
+			break
+		}
+	}
+	s := p.survivor(c)
+	if s == nil {
+		p.Obstacles = append(p.Obstacles, p.noSurvivor())
+		return
+	}
+	p.Target = s.Name
+	if further := furtherThan(c, s.Name, s.Status.Timeline, s.Status.Group.Index); further != "" && !o.Force {
+		p.block(ObstacleBehind, further, "%s has more WAL than %s", further, s.Name)
+	}
+	p.planProofs(c, s)
+	if len(p.Obstacles) > 0 {
+		return
+	}
+	p.step("%s is recorded as the only member that may run without a majority, then set to minority mode with %d votes", s.Name, s.Status.Group.Alone)
+	p.step("writes resume, with a single copy")
+	p.step("the other members are copied from it one at a time, as soon as their managers run")
+	p.step("when a majority has all WAL, normal mode is set; the remaining members are copied after that")
+	lossRisk := ""
+	if p.Loss = p.survivorLoss(c, s); p.Loss.Kind != LossSafe {
+		lossRisk = fmt.Sprintf("acknowledged writes that %s does not have are lost: %s, because members that may have them are unreachable", s.Name, p.Loss)
+	}
+	p.Risk = joinRisk(p.Risk, lossRisk)
+}
+
+// planReplace plans a request for minority mode that replaces the member that an earlier request
+// chose to run alone.
+func (p *Plan) planReplace(c *Cluster) {
+	o, r := &p.Order, &c.Minority
+	old := c.Member(r.Survivor)
+	switch {
+	case !o.Force:
+		p.block(ObstacleHolder, r.Survivor, "%s runs in minority mode, or is about to (%s), as requested by %s; only one member can, so use force to replace it", r.Survivor, r.Step, r.By)
+	case old != nil && old.Alive():
+		p.step("%s, which runs in minority mode, stops its server", r.Survivor)
+	case !slices.Contains(o.Stopped, r.Survivor):
+		p.block(ObstacleHolder, r.Survivor, "%s runs in minority mode, and its manager is not running: declare it stopped (--stopped) if you know that its server is stopped", r.Survivor)
+	}
+	if o.Force {
+		p.Risk = fmt.Sprintf("writes that only %s has acknowledged are lost", r.Survivor)
+	}
+}
+
+// planProofs adds to the plan the evidence that each member other than s is stopped.
+func (p *Plan) planProofs(c *Cluster, s *Member) {
+	o := &p.Order
+	var word []MemberID
+	for _, name := range unproven(c, &Minority{Survivor: s.Name, Stopped: o.Stopped}) {
+		m := c.Member(name)
+		switch {
+		case m != nil && m.Alive():
+			p.step("%s stops its server and confirms the stop", name)
+		case m != nil && s.Status.Group.Fencer >= FenceStorage:
+			p.step("%s is fenced by the Fencer of %s (%s)", name, s.Name, s.Status.Group.Fencer)
+		default:
+			p.block(ObstacleUnproven, name, "%s: its manager is not running and cannot confirm that the server is stopped: declare it stopped (--stopped) if you know that it is", name)
+		}
+	}
+	for _, name := range o.Stopped {
+		m := c.Member(name)
+		if name == s.Name {
+			p.block(ObstacleUnproven, name, "%s is declared stopped, but it is the member that would run in minority mode", name)
+		} else if m == nil || !m.Alive() {
+			word = append(word, name)
+		}
+	}
+	if len(word) > 0 {
+		p.step("%s: stopped, according to your confirmation", display.Names(word))
+		p.Risk = joinRisk(p.Risk, confirmationRisk(word))
 	}
 }
 
@@ -69,7 +208,7 @@ func (p *Plan) survivor(c *Cluster) *Member {
 }
 
 // noSurvivor explains from the verdicts why no member can run alone.
-func (p *Plan) noSurvivor() planner.Obstacle {
+func (p *Plan) noSurvivor() Obstacle {
 	name, why := p.Order.To, "no running member can run in minority mode"
 	if name != "" {
 		why = refusal(name, ReasonNotThere)
@@ -82,7 +221,7 @@ func (p *Plan) noSurvivor() planner.Obstacle {
 			break
 		}
 	}
-	return planner.Obstacle{Kind: planner.ObstacleRole, Member: string(name), Why: why}
+	return Obstacle{Kind: ObstacleRole, Member: name, Why: why}
 }
 
 func furtherStatus(a, b *MemberStatus) bool {
@@ -166,26 +305,4 @@ func groupSpared(c *Cluster, name MemberID) bool {
 		}
 	}
 	return sum >= quorum
-}
-
-// planRegroup plans adding a node, removing one, or changing its role.
-func (p *Plan) planRegroup(c *Cluster) {
-	if d := p.draft(c, (*planner.Plan).Regroup); p.Refused == "" {
-		change := *p.Order.Change
-		change.Node, p.Order.Change = d.Order.Change.Node, &change
-	}
-}
-
-func (ch *GroupChange) forPlan() *planner.Change {
-	return &planner.Change{Kind: planner.ChangeKind(ch.Kind), Member: string(ch.Member), Node: ch.Node, Address: ch.Address, Role: planner.GroupRole(ch.Role)}
-}
-
-// regroupTxn returns the transaction that submits the request.
-func (p *Plan) regroupTxn(k Keys, c *Cluster, by Issue, guard []dcs.Cond) dcs.Txn {
-	return dcs.Txn{
-		If: append(guard, dcs.Cond{Key: k.regroup(), Modified: c.RegroupRev}, dcs.Cond{Key: k.minority(), Modified: c.MinorityRev}),
-		Then: []dcs.Op{{Key: k.regroup(), Value: encode(Regroup{
-			ID: by.ID, Change: *p.Order.Change, By: by.Actor, Why: p.Order.Reason, Wall: by.Wall, Outside: c.Regroup.Outside,
-		})}},
-	}
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/ha/internal/enums"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // Instant is a moment on a node's monotonic clock, counted from the node's
@@ -116,13 +116,13 @@ const (
 var resultNames = [...]string{"", "done", "refused", "failed", "uncertain"} // read-only
 
 // String returns the result in lower case.
-func (r Result) String() string { return enums.Name(r, resultNames[:]) }
+func (r Result) String() string { return enum.StoredName(r, resultNames[:]) }
 
 // MarshalText returns the same text as String.
-func (r Result) MarshalText() ([]byte, error) { return enums.Marshal(r, resultNames[:]) }
+func (r Result) MarshalText() ([]byte, error) { return enum.Marshal(r, resultNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (r *Result) UnmarshalText(text []byte) error { return enums.Unmarshal(r, resultNames[:], text) }
+func (r *Result) UnmarshalText(text []byte) error { return enum.Unmarshal(r, resultNames[:], text) }
 
 // Fault classifies the error of an action for use in decisions.
 type Fault uint8
@@ -145,13 +145,13 @@ const (
 var faultNames = [...]string{"none", "conflict", "lease gone", "unavailable", "needs rejoin", "veto", "other", "note", "short promotion", "data at risk"} // read-only
 
 // String returns the fault in lower case.
-func (f Fault) String() string { return enums.Name(f, faultNames[:]) }
+func (f Fault) String() string { return enum.StoredName(f, faultNames[:]) }
 
 // MarshalText returns the same text as String.
-func (f Fault) MarshalText() ([]byte, error) { return enums.Marshal(f, faultNames[:]) }
+func (f Fault) MarshalText() ([]byte, error) { return enum.Marshal(f, faultNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (f *Fault) UnmarshalText(text []byte) error { return enums.Unmarshal(f, faultNames[:], text) }
+func (f *Fault) UnmarshalText(text []byte) error { return enum.Unmarshal(f, faultNames[:], text) }
 
 // Outcome describes a finished action.
 type Outcome struct {

@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"github.com/gausskit/gausskit/ha/internal/enums"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 var (
@@ -144,13 +144,13 @@ const (
 var leavingNames = [...]string{"not", "now", "unguarded"} // read-only
 
 // String returns the answer in lower case.
-func (l Leaving) String() string { return enums.Name(l, leavingNames[:]) }
+func (l Leaving) String() string { return enum.StoredName(l, leavingNames[:]) }
 
 // MarshalText returns the same text as String.
-func (l Leaving) MarshalText() ([]byte, error) { return enums.Marshal(l, leavingNames[:]) }
+func (l Leaving) MarshalText() ([]byte, error) { return enum.Marshal(l, leavingNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (l *Leaving) UnmarshalText(text []byte) error { return enums.Unmarshal(l, leavingNames[:], text) }
+func (l *Leaving) UnmarshalText(text []byte) error { return enum.Unmarshal(l, leavingNames[:], text) }
 
 // leaving decides whether the node may exit. A primary is safe without its manager if it is in
 // quorum mode (Q1), if its watchdog is armed (W1), or if the cluster has no other member that could

@@ -3,7 +3,7 @@
 
 package ha
 
-import "github.com/gausskit/gausskit/ha/internal/enums"
+import "github.com/gausskit/gausskit/internal/message/enum"
 
 // LossKind classifies the effect of a promotion on acknowledged writes.
 type LossKind uint8
@@ -18,14 +18,14 @@ const (
 var lossKindNames = [...]string{"unknown", "safe", "loses up to"} // read-only
 
 // String returns the kind in lower case.
-func (k LossKind) String() string { return enums.Name(k, lossKindNames[:]) }
+func (k LossKind) String() string { return enum.StoredName(k, lossKindNames[:]) }
 
 // MarshalText returns the same text as String.
-func (k LossKind) MarshalText() ([]byte, error) { return enums.Marshal(k, lossKindNames[:]) }
+func (k LossKind) MarshalText() ([]byte, error) { return enum.Marshal(k, lossKindNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (k *LossKind) UnmarshalText(text []byte) error {
-	return enums.Unmarshal(k, lossKindNames[:], text)
+	return enum.Unmarshal(k, lossKindNames[:], text)
 }
 
 // Loss describes how much data the promotion of a member would lose: Safe, LosesUpTo(n) or Unknown.

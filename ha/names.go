@@ -6,8 +6,8 @@ package ha
 import (
 	"strconv"
 
-	"github.com/gausskit/gausskit/ha/internal/enums"
 	"github.com/gausskit/gausskit/ha/internal/names"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // Role is a server's role in its cluster, in openGauss's terminology.
@@ -31,13 +31,13 @@ var roleNames = [numRoles]string{ // read-only
 }
 
 // String returns the role in lower case, such as "cascade standby".
-func (r Role) String() string { return enums.Name(r, roleNames[:]) }
+func (r Role) String() string { return enum.StoredName(r, roleNames[:]) }
 
 // MarshalText returns the same text as String.
-func (r Role) MarshalText() ([]byte, error) { return enums.Marshal(r, roleNames[:]) }
+func (r Role) MarshalText() ([]byte, error) { return enum.Marshal(r, roleNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (r *Role) UnmarshalText(text []byte) error { return enums.Unmarshal(r, roleNames[:], text) }
+func (r *Role) UnmarshalText(text []byte) error { return enum.Unmarshal(r, roleNames[:], text) }
 
 // ParseRole parses the text that String returns.
 func ParseRole(s string) (Role, error) {

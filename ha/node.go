@@ -14,8 +14,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/internal/logbook"
-	"github.com/gausskit/gausskit/ha/internal/notebook"
-	"github.com/gausskit/gausskit/ha/internal/probes"
 	"github.com/gausskit/gausskit/ha/internal/tenure"
 	"github.com/gausskit/gausskit/internal/host/monotime"
 )
@@ -44,15 +42,16 @@ type Node struct {
 	once    sync.Once
 	forced  sync.Once
 
-	workers sync.WaitGroup
-	cancels [numLanes]context.CancelFunc
-	events  *eventQueue
-	probes  *probes.Runner
-	tenure  tenure.Tenure
-	book    logbook.Book
-	counter counter
-	notes   notebook.Book
-	records recordWriter
+	workers  sync.WaitGroup
+	cancels  [numLanes]context.CancelFunc
+	events   *eventQueue
+	probes   *probeRunner
+	tenure   tenure.Tenure
+	book     logbook.Book
+	incident incidentLog
+	counter  counter
+	notes    notebook
+	records  recordWriter
 
 	// Owned by the loop.
 	view       View
@@ -118,12 +117,12 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 		n.log = zap.NewNop()
 	}
 	n.log = n.log.With(zap.String("cluster", cfg.Cluster), zap.String("member", string(cfg.Name)))
-	n.self, n.book = selfOf(&cfg), logbook.New(n.log, string(cfg.Name))
+	n.self, n.book = selfOf(&cfg), logbook.New(n.log)
 	if err := n.takeData(ctx); err != nil {
 		return nil, fmt.Errorf("ha: cannot start %s of %s: %w", cfg.Name, cfg.Cluster, err)
 	}
-	n.probes = probes.New(convert(cfg.Probes, Probe.forRunner))
-	n.view.Health = Health(n.probes.Health())
+	n.probes = newProbeRunner(convert(cfg.Probes, Probe.withDefaults))
+	n.view.Health = n.probes.health()
 	n.events = newEventQueue(cfg.Events)
 	n.mu.watchers = map[chan LocalStatus]struct{}{}
 	n.mu.status, n.mu.hangTimeout = LocalStatus{Member: cfg.Name, State: StateStarting}, 2*cfg.Settings.WithDefaults().TTL
@@ -203,7 +202,7 @@ func (n *Node) run() {
 		poke = p.Notify(ctx)
 	}
 	var background sync.WaitGroup
-	n.probes.Start(ctx)
+	n.probes.start(ctx)
 	if keeper, ok := n.cfg.Engine.(SlotKeeper); ok {
 		background.Go(func() { n.keepSlots(ctx, keeper) })
 	}
@@ -216,7 +215,7 @@ func (n *Node) run() {
 	cancel()
 	n.tenure.Set(false)
 	n.workers.Wait()
-	n.probes.Wait()
+	n.probes.wait()
 	background.Wait()
 	spaceWatch.Wait()
 	var err error

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/ha/internal/notebook"
 	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
@@ -68,7 +67,7 @@ func (n *Node) act(ctx context.Context, a Action, began Instant, known *Cluster,
 
 func (n *Node) askStore(ctx context.Context, a Action, known *Cluster, store dcs.Store, msg *message) error {
 	if a.Note != nil {
-		if err := n.notes.Keep(ctx, notebook.Note(*a.Note)); err != nil {
+		if err := n.notes.keep(ctx, *a.Note); err != nil {
 			return err
 		}
 	}
@@ -219,7 +218,7 @@ func judge(o *Outcome, err error) {
 	switch {
 	case errors.As(err, new(vetoError)):
 		o.Result, o.Fault = ResultRefused, FaultVeto
-	case errors.Is(err, notebook.ErrNotSaved):
+	case errors.Is(err, errNoteNotSaved):
 		o.Fault = FaultNote
 		return // the transaction was not sent, although the marker file may have been written
 	case errors.Is(err, ErrShortPromotion), errors.Is(err, ErrLostWAL):

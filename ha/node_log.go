@@ -4,82 +4,20 @@
 package ha
 
 import (
-	"cmp"
 	"fmt"
-	"strings"
 	"time"
 
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
-	"github.com/gausskit/gausskit/ha/internal/chart"
-	"github.com/gausskit/gausskit/ha/internal/display"
 	"github.com/gausskit/gausskit/ha/internal/logbook"
 )
-
-// This file passes the facts of each decision to package logbook, which words the log.
-
-// logDecision logs what a decision means for an operator. Without a logger, collecting the facts would
-// only grow the loop's stack, so the caller checks that first.
-func (n *Node) logDecision(in *Input, d *Decision) {
-	m, was, o, set := &d.Machine, &in.Machine, &in.View.Obs, n.settings()
-	c := cmp.Or(in.View.Cluster, &noCluster)
-	facts := logbook.Decision{
-		Now: time.Duration(in.Now), From: chart.State(d.From), To: chart.State(d.To), Trigger: chart.Trigger(d.Trigger), Why: d.Why,
-		Records: c.forLog(), HasRecords: in.View.Cluster != nil, StoreProblem: in.View.StoreProblem,
-		SuspectAfter: set.SuspectAfter, PromoteLimit: set.PromoteLimit,
-		Server: logbook.Server{
-			Known: in.View.ObsKnown, Running: o.Running, IsPrimary: o.Role == RolePrimary, Commits: o.Writable && enoughStream(o),
-			NoData: o.Data == DataNone, BrokenData: o.Data == DataBroken, SystemID: o.SystemID, Problem: o.Problem, Timeline: o.Timeline, LSN: o.LSN,
-		},
-
-		PrimaryAliveAt: time.Duration(m.Sign), DrySince: time.Duration(was.DrySince),
-		Suspect: uint64(m.Publishing.Suspect), ElectionTerm: uint64(was.Doubt), NeedsRejoin: m.NeedsRejoin,
-
-		Term: uint64(m.Term), Resumed: m.Resumed, Adopted: m.Adopted != 0, ElectedAt: m.Took.LSN,
-		ElectionOpenedAt: time.Duration(m.Took.Free), DetectionTook: m.Took.Phases.Detected, PromotionTook: m.Took.Phases.Promoted,
-		PromotionStalled: !m.PromoFail && !m.NeedsRejoin && in.Now >= max(was.Since, m.AppliedAt).Add(set.PromoteLimit),
-		PromotionProblem: cmp.Or(m.Veto, m.Problem),
-
-		ExitedBefore: time.Duration(was.FellAt), ExitedAt: time.Duration(m.FellAt),
-		SilentSince: time.Duration(m.SilentSince), DownSince: time.Duration(m.DownSince),
-		HasJob: m.Job.ID != "", HandTo: string(m.HandTo), FailWhy: m.FailWhy, EndLSN: m.EndLSN,
-	}
-	if me := c.Member(in.Self.Name); me != nil && me.OrderRev != 0 {
-		facts.Reinit = me.Status.Reinit || m.Publishing.Reinit || me.Order.Force
-	}
-	if d.From != d.To {
-		facts.Candidates = convert(m.Took.Table, Verdict.forLog)
-		facts.Suspecting = display.Strings(c.namesOf(func(x *Member) bool { return x.suspects(c) && x.Name != c.Reign.Holder }))
-	}
-	n.book.Decision(&facts)
-}
-
-func (v Verdict) forLog() string {
-	return strings.TrimSuffix(fmt.Sprintf("%s at %s: %s: %s", v.Member, v.LSN, v.Reason.Description(), v.Why), ": ")
-}
-
-func (c *Cluster) forLog() logbook.Records {
-	r := &c.Reign
-	return logbook.Records{
-		Term: uint64(r.Term), Holder: string(r.Holder), Former: string(r.Former), Cause: r.Cause, Why: r.Why,
-		Promoted: r.Promoted, Main: r.Main, Quorum: r.Quorum, Released: r.Released, Exact: r.Exact,
-		Timeline: r.Timeline, Start: r.Start, Received: r.Received, Last: r.Last, End: r.End, Reported: lastKnown(c),
-		Predecessor: string(r.predecessor()), LastPrimary: string(c.lastPrimary()), Failure: c.holderFailure(),
-		Lossless: r.Loss.Kind == LossSafe, LossBounded: r.Loss.Kind == LossUpTo, Lost: r.Loss.Bytes,
-		Locked: c.GrantRev != 0, NeedsVotes: needsPromises(c), Paused: c.Paused(), Recovered: c.RecoveryRev != 0, Minority: c.MinorityRev != 0,
-		SystemID: c.Identity.SystemID, Source: c.Following.Cluster,
-	}
-}
 
 // logRecords logs what an operator should know from the records: requests, new terms, pauses, and
 // configuration that the cluster overrides.
 func (n *Node) logRecords(c *Cluster) {
-	q, p, records := &c.Request, &c.Pause, c.forLog()
-	if c.RequestRev != 0 {
-		n.book.Request(logbook.Request{Revision: int64(c.RequestRev), Kind: cmp.Or(q.Cause, q.Kind.String()), To: string(q.To), By: q.By, Why: q.Why, Force: q.Force})
-	}
-	n.book.Term(&records, c.Reign.Instance == n.self.Instance)
+	n.logRequest(c)
+	n.logNewTerm(c)
 	if !n.configChecked && c.SettingsRev != 0 && c.Reign.Term != 0 {
 		n.configChecked = true
 		if diff := ignoredSettings(n.cfg.Settings, c.Settings); len(diff) > 0 {
@@ -89,7 +27,7 @@ func (n *Node) logRecords(c *Cluster) {
 			n.log.Warn("parts of the configuration have no effect", zap.Strings("parts", idle))
 		}
 	}
-	n.book.Pause(logbook.Pause{Revision: int64(c.PauseRev), By: p.By, Reason: p.Reason, Automatic: p.Automatic})
+	n.logPause(c)
 }
 
 // logOutcome logs an action that did not succeed. Store outages are logged separately, and a race
@@ -164,4 +102,32 @@ var actionGoals = [...]string{ // read-only
 	ActRunMode: "set the DCF run mode", ActResources: "record the members of the shared storage", ActKick: "fence a host at the shared storage",
 	ActNodes: "record a change of the DCF group", ActRegroup: "change the DCF group", ActSeek: "query the other cluster's servers",
 	ActPledge: "get fail-safe acknowledgements from all members", ActCheck: "confirm that the server would restart",
+}
+
+// logWarnings logs the warnings that were raised or cleared between two sets. It is safe for concurrent
+// use.
+func logWarnings(log *zap.Logger, logged, active Warnings) {
+	if logged.sameCodes(active) {
+		return
+	}
+	for _, w := range active.List() {
+		if old, ok := logged.Get(w.Code); !ok || w.severity() > old.severity() {
+			log.Log(warningLevel(w), "alarm raised", zap.String("code", string(w.Code)), zap.String("alarm", w.Text))
+		}
+	}
+	for _, w := range logged.List() {
+		if _, ok := active.Get(w.Code); !ok {
+			log.Info("alarm cleared", zap.String("code", string(w.Code)), zap.Duration("after", time.Since(w.Since).Round(time.Millisecond)))
+		}
+	}
+}
+
+func warningLevel(w Warning) zapcore.Level {
+	switch w.severity() {
+	case SeverityCritical:
+		return zapcore.ErrorLevel
+	case SeverityInfo:
+		return zapcore.InfoLevel
+	}
+	return zapcore.WarnLevel
 }

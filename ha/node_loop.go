@@ -84,8 +84,8 @@ func (n *Node) loop(ctx context.Context, watch <-chan dcs.Update, poke <-chan st
 				poke = nil
 			}
 			in.Poked = ok
-		case <-n.probes.Changed():
-			n.view.Health = Health(n.probes.Health())
+		case <-n.probes.changed():
+			n.view.Health = n.probes.health()
 		case <-n.warned:
 			n.view.Warnings = n.programWarnings()
 		case <-closing:

@@ -48,12 +48,12 @@ func (n *Node) startNewRun() {
 		<-n.inbox
 	}
 	old := n.decision.Machine
-	n.self.Instance, n.self.Note = rand.Text(), Note(n.notes.Read())
+	n.self.Instance, n.self.Note = rand.Text(), n.notes.read()
 	n.self.Saved, n.self.Continues = n.records.Get(), old.State == StatePrimary || (old.State == StateStarting && n.self.Continues)
-	n.view, n.input, n.decision = View{Health: Health(n.probes.Health()), Warnings: n.programWarnings(), Leaving: n.leaver != nil}, Input{}, Decision{}
+	n.view, n.input, n.decision = View{Health: n.probes.health(), Warnings: n.programWarnings(), Leaving: n.leaver != nil}, Input{}, Decision{}
 	n.decision.Machine.Reached = old.Reached
 	n.wentBack, n.unreadable, n.storeErr, n.until = false, "", nil, 0
-	n.book, n.configChecked = logbook.New(n.log, string(n.cfg.Name)), false
+	n.book, n.incident, n.configChecked = logbook.New(n.log), incidentLog{}, false
 	n.tenure.Set(false)
 	n.mu.Lock()
 	defer n.mu.Unlock()

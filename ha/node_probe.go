@@ -10,8 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/ha/internal/enums"
-	"github.com/gausskit/gausskit/ha/internal/probes"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // ProbeVerdict is the result of a probe.
@@ -25,15 +24,18 @@ const (
 	ProbeDead    // the checked resource does not work
 )
 
+// probeVerdictNames are the stored names of the verdicts.
+var probeVerdictNames = [...]string{"unknown", "healthy", "suspect", "dead"} // read-only
+
 // String returns the verdict in lower case.
-func (v ProbeVerdict) String() string { return enums.Name(v, probes.VerdictNames[:]) }
+func (v ProbeVerdict) String() string { return enum.StoredName(v, probeVerdictNames[:]) }
 
 // MarshalText returns the same text as String.
-func (v ProbeVerdict) MarshalText() ([]byte, error) { return enums.Marshal(v, probes.VerdictNames[:]) }
+func (v ProbeVerdict) MarshalText() ([]byte, error) { return enum.Marshal(v, probeVerdictNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (v *ProbeVerdict) UnmarshalText(text []byte) error {
-	return enums.Unmarshal(v, probes.VerdictNames[:], text)
+	return enum.Unmarshal(v, probeVerdictNames[:], text)
 }
 
 // ProbeUse is a set of flags that select the effects of a dead verdict. If no flag is set, a dead
@@ -140,22 +142,4 @@ func validateProbes(list []Probe) []error {
 }
 
 // Probes returns the latest verdict of each probe, in the order of Config.Probes.
-func (n *Node) Probes() []ProbeStatus {
-	out := []ProbeStatus{}
-	for _, s := range n.probes.Statuses() {
-		out = append(out, ProbeStatus{s.Name, ProbeVerdict(s.Verdict), s.Detail, s.Age})
-	}
-	return out
-}
-
-func (p Probe) forRunner() probes.Probe {
-	p = p.withDefaults()
-	return probes.Probe{
-		Name: p.Name, Every: p.Every, Limit: p.Limit, Patience: p.Patience,
-		Vetoes: p.Uses&ProbeVetoes != 0, Triggers: p.Uses&ProbeTriggers != 0, Objects: p.Uses&ProbeObjects != 0, Writes: p.Writes,
-		Check: func(ctx context.Context) (probes.Verdict, string) {
-			verdict, detail := p.Check(ctx)
-			return probes.Verdict(verdict), detail
-		},
-	}
-}
+func (n *Node) Probes() []ProbeStatus { return n.probes.statuses() }

@@ -58,10 +58,10 @@ func (n *Node) takeData(ctx context.Context) (err error) {
 		}
 		n.clock = monotime.Start() // E2: any pledge of an earlier run was given before this moment
 	}
-	if err = n.notes.Open(ctx, n.cfg.Engine, n.cfg.Cluster); err != nil && claims {
+	if err = n.notes.open(ctx, n.cfg.Engine, n.cfg.Cluster); err != nil && claims {
 		err = errors.Join(err, c.Release())
 	}
-	n.self.Note = Note(n.notes.Read())
+	n.self.Note = n.notes.read()
 	if err == nil {
 		n.loadSaved(ctx)
 	}

@@ -8,7 +8,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/gausskit/gausskit/ha/internal/enums"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // Watchdog is a device that resets the machine unless it is fed in time. It covers the case that a
@@ -52,14 +52,14 @@ const (
 var watchdogNames = [...]string{"automatic", "required", "off"} // read-only
 
 // String returns the mode in lower case.
-func (w WatchdogMode) String() string { return enums.Name(w, watchdogNames[:]) }
+func (w WatchdogMode) String() string { return enum.StoredName(w, watchdogNames[:]) }
 
 // MarshalText returns the same text as String.
-func (w WatchdogMode) MarshalText() ([]byte, error) { return enums.Marshal(w, watchdogNames[:]) }
+func (w WatchdogMode) MarshalText() ([]byte, error) { return enum.Marshal(w, watchdogNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (w *WatchdogMode) UnmarshalText(text []byte) error {
-	return enums.Unmarshal(w, watchdogNames[:], text)
+	return enum.Unmarshal(w, watchdogNames[:], text)
 }
 
 // GuardState is the state of a node's watchdog, as far as the node knows.
@@ -75,13 +75,13 @@ const (
 var guardNames = [...]string{"unknown", "off", "armed"} // read-only
 
 // String returns the state in lower case.
-func (g GuardState) String() string { return enums.Name(g, guardNames[:]) }
+func (g GuardState) String() string { return enum.StoredName(g, guardNames[:]) }
 
 // MarshalText returns the same text as String.
-func (g GuardState) MarshalText() ([]byte, error) { return enums.Marshal(g, guardNames[:]) }
+func (g GuardState) MarshalText() ([]byte, error) { return enum.Marshal(g, guardNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (g *GuardState) UnmarshalText(text []byte) error { return enums.Unmarshal(g, guardNames[:], text) }
+func (g *GuardState) UnmarshalText(text []byte) error { return enum.Unmarshal(g, guardNames[:], text) }
 
 // errFeedLate means that the deadline for arming or feeding has passed. Doing it now could let the
 // device fire after the lease has expired.

@@ -6,7 +6,7 @@ package ha
 import (
 	"time"
 
-	"github.com/gausskit/gausskit/ha/internal/enums"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // DataState describes the contents of a data directory.
@@ -25,14 +25,14 @@ const (
 var dataStateNames = [numDataStates]string{"unknown", "none", "present", "broken", "foreign"} // read-only
 
 // String returns the state in lower case.
-func (d DataState) String() string { return enums.Name(d, dataStateNames[:]) }
+func (d DataState) String() string { return enum.StoredName(d, dataStateNames[:]) }
 
 // MarshalText returns the same text as String.
-func (d DataState) MarshalText() ([]byte, error) { return enums.Marshal(d, dataStateNames[:]) }
+func (d DataState) MarshalText() ([]byte, error) { return enum.Marshal(d, dataStateNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (d *DataState) UnmarshalText(text []byte) error {
-	return enums.Unmarshal(d, dataStateNames[:], text)
+	return enum.Unmarshal(d, dataStateNames[:], text)
 }
 
 // Observation is the state of an engine's server at one moment.

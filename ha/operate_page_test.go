@@ -118,7 +118,7 @@ func alarmTexts(t *testing.T) []string {
 	}
 	maker := regexp.MustCompile(`^([aA]larms?|problem|(set|add|fencing|group|source|successor)Problem|fail|reportFailure|vetoRequest)$`)
 	for _, path := range paths {
-		if strings.HasSuffix(path, "_test.go") || path == "alarm.go" {
+		if strings.HasSuffix(path, "_test.go") || slices.Contains([]string{"alarm.go", "alarm_cluster.go", "alarm_member.go"}, path) { // these alarms have codes
 			continue
 		}
 		f, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)

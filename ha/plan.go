@@ -10,9 +10,7 @@ import (
 	"fmt"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/ha/internal/alarms"
 	"github.com/gausskit/gausskit/ha/internal/display"
-	"github.com/gausskit/gausskit/ha/internal/planner"
 )
 
 // Plan describes what a request would do to the cluster in its current state. It can be printed,
@@ -67,21 +65,21 @@ func MakePlan(name string, c *Cluster, o Order, policy Policy) Plan {
 	case OrderFailover:
 		p.planFailover(c, policy)
 	case OrderPause:
-		p.draft(c, (*planner.Plan).Pause)
+		p.planPause(c)
 	case OrderResume:
-		p.draft(c, (*planner.Plan).Resume)
+		p.planResume(c)
 	case OrderConfig:
 		p.planConfig(c)
 	case OrderReinit, OrderRestart:
-		p.draft(c, (*planner.Plan).Member)
+		p.planMember(c)
 	case OrderCancel:
-		p.draft(c, (*planner.Plan).Cancel)
+		p.planCancel(c)
 	case OrderApprove:
 		p.planApprove(c, policy)
 	case OrderRemove:
-		p.draft(c, (*planner.Plan).Remove)
+		p.planRemove(c)
 	case OrderDowntime, OrderEndDowntime:
-		p.draft(c, (*planner.Plan).Downtime)
+		p.planDowntime(c)
 	case OrderTakeOver:
 		p.planTakeOver(c)
 	case OrderRunMode:
@@ -89,17 +87,17 @@ func MakePlan(name string, c *Cluster, o Order, policy Policy) Plan {
 	case OrderGroup:
 		p.planRegroup(c)
 	case OrderFollowCluster:
-		p.draft(c, (*planner.Plan).Follow)
+		p.planFollow(c)
 	case OrderPromoteCluster:
 		p.planPromoteCluster(c)
 	case OrderForget:
-		p.draft(c, (*planner.Plan).Forget)
+		p.planForget(c)
 	case OrderPartner:
-		p.draft(c, (*planner.Plan).Partner)
+		p.planPartner(c)
 	case OrderStop:
-		p.draft(c, (*planner.Plan).Stop)
+		p.planStop(c)
 	case OrderStart:
-		p.draft(c, (*planner.Plan).Start)
+		p.planStart(c)
 	default:
 		p.refuse("%v is not a valid request", o.Kind)
 	}
@@ -130,15 +128,28 @@ func (p *Plan) refuseMember(name MemberID, r Reason) {
 	}
 }
 
+// refuseMissing refuses a request whose Order.Member is empty or unknown.
+func (p *Plan) refuseMissing() {
+	if p.Order.Member == "" {
+		p.Refused = "the request specifies no member"
+		return
+	}
+	p.Refused, p.Code = refusal(p.Order.Member, ReasonNotThere), RefusalNoMember
+}
+
 func (p *Plan) step(format string, args ...any) {
 	p.Steps = append(p.Steps, fmt.Sprintf(format, args...))
 }
 
 func (p *Plan) risk(format string, args ...any) {
-	if p.Risk != "" {
-		p.Risk += "; "
+	p.Risk = joinRisk(p.Risk, fmt.Sprintf(format, args...))
+}
+
+func joinRisk(a, b string) string {
+	if a == "" {
+		return b
 	}
-	p.Risk += fmt.Sprintf(format, args...)
+	return a + "; " + b
 }
 
 func (p *Plan) planSwitchover(c *Cluster, policy Policy) {
@@ -177,7 +188,20 @@ func (p *Plan) planSwitchover(c *Cluster, policy Policy) {
 		p.Target, target = p.Order.To, p.Order.To // without a named target, choose at the scheduled time
 	}
 	p.planSuccessor(c, target)
-	p.Steps = append(p.Steps, planner.SwitchoverSteps(string(c.Grant.Holder), string(target), uint64(c.Reign.Term+1))...)
+	p.switchoverSteps(c.Grant.Holder, target, c.Reign.Term+1)
+}
+
+// switchoverSteps describes how the leader lock passes to the next primary, which begins the given term. An
+// empty target is chosen later.
+func (p *Plan) switchoverSteps(primary, target MemberID, term Term) {
+	if target == "" {
+		target = "the best standby"
+	}
+	p.step("%s writes a checkpoint while writes continue", primary)
+	p.step("%s shuts its server down, and writes stop", primary)
+	p.step("%s releases the leader lock and records the end of its WAL", primary)
+	p.step("%s acquires the leader lock for term %d once it has all WAL, and is promoted; writes resume", target, term)
+	p.step("%s and the other members follow %s", primary, target)
 }
 
 func (p *Plan) planFailover(c *Cluster, policy Policy) {
@@ -221,21 +245,42 @@ func (p *Plan) planFailover(c *Cluster, policy Policy) {
 	p.step("%s acquires the leader lock for term %d and is promoted", target, c.nextTerm(q.Force))
 	p.step("the other members follow it; those that have diverged are rewound or copied")
 	if m := c.Member(target); m != nil {
-		at := shared(&c.Reign, m)
-		p.Risk = planner.Failover{Target: string(target), Holder: string(c.Reign.Holder), Obstacle: obstacle, Forced: p.Order.Force, Asynchronous: asynchronous(c.Rules),
-			Shared: at, Lost: at.Behind(max(lastKnown(c), c.confirmed(), confirmedEnd(c.Rules).lsn)), HolderMayRun: c.Reign.Quorum && !c.Reign.Released,
-			Unlisted: !c.listed(m.Name, m.Session.Claim), Cascade: m.Status.Tags.Cascade}.Risk()
+		p.failoverRisks(c, m, obstacle)
 	}
 	p.planElectionRisks(c, &election)
 	p.planSuccessor(c, target)
+}
+
+// failoverRisks adds what a failover to m can lose. The obstacle says why an election cannot show that no
+// writes are lost, if so.
+func (p *Plan) failoverRisks(c *Cluster, m *Member, obstacle string) {
+	at := shared(&c.Reign, m)
+	lost := at.Behind(max(lastKnown(c), c.confirmed(), confirmedEnd(c.Rules).lsn))
+	if m.Status.Tags.Cascade && p.Order.Force {
+		p.risk("%s is a cascade standby, which never confirms writes: it may lack writes that other members have", m.Name)
+	}
+	if asynchronous(c.Rules) || (p.Order.Force && lost > 0) {
+		p.risk("acknowledged writes after %s may be lost, at least %s of WAL", at, lost)
+	} else if obstacle != "" {
+		p.risk("acknowledged writes may be lost: %s", obstacle)
+	}
+	if obstacle != "" && c.Reign.Quorum && !c.Reign.Released {
+		p.risk("make sure that the server of %s is stopped: if it is only cut off with its standbys, both primaries acknowledge writes", c.Reign.Holder)
+	}
+	if !c.listed(m.Name, m.Session.Claim) {
+		p.risk("%s has not named %s as a successor, and may still be accepting writes: make sure that its server is not running", c.Reign.Holder, m.Name)
+	}
 }
 
 // planSuccessor warns if the next primary lacks slots, parameters or rules, or would archive differently.
 func (p *Plan) planSuccessor(c *Cluster, target MemberID) {
 	p.planLogicalSlots(c, target)
 	if m := c.Member(target); m != nil {
-		for _, risk := range alarms.SuccessorRisks(string(target), m.Status.Warnings.set) {
-			p.risk("%s", risk)
+		if _, raised := m.Status.Warnings.Get(AlarmParametersNotApplied); raised {
+			p.risk("%s has not applied all of the cluster's parameters and access rules; see the alarm %s", target, AlarmParametersNotApplied)
+		}
+		if w, raised := m.Status.Warnings.Get(alarmArchivingDiffers); raised {
+			p.risk("%s", w.Text)
 		}
 	}
 }
@@ -245,9 +290,11 @@ func (p *Plan) planSuccessor(c *Cluster, target MemberID) {
 func refusal(target MemberID, r Reason) string {
 	switch {
 	case target != "" && r == ReasonIsPrimary:
-		return planner.IsPrimary(string(target))
+		return string(target) + " is the primary"
+	case target == "" && r == ReasonNotThere:
+		return "there is no other member"
 	case r == ReasonNotThere:
-		return planner.NoMember(string(target))
+		return "there is no member " + string(target)
 	case target != "":
 		return string(target) + ": " + r.Description()
 	}

@@ -3,7 +3,12 @@
 
 package ha
 
-import "github.com/gausskit/gausskit/ha/internal/enums"
+import (
+	"fmt"
+	"strings"
+
+	"github.com/gausskit/gausskit/internal/message/enum"
+)
 
 // ObstacleKind is a kind of [Obstacle].
 type ObstacleKind uint8
@@ -38,14 +43,14 @@ var obstacleNames = [...]string{ // read-only
 }
 
 // String returns a short description of the kind.
-func (k ObstacleKind) String() string { return enums.Name(k, obstacleNames[:]) }
+func (k ObstacleKind) String() string { return enum.StoredName(k, obstacleNames[:]) }
 
 // MarshalText returns the same text as String.
-func (k ObstacleKind) MarshalText() ([]byte, error) { return enums.Marshal(k, obstacleNames[:]) }
+func (k ObstacleKind) MarshalText() ([]byte, error) { return enum.Marshal(k, obstacleNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (k *ObstacleKind) UnmarshalText(text []byte) error {
-	return enums.Unmarshal(k, obstacleNames[:], text)
+	return enum.Unmarshal(k, obstacleNames[:], text)
 }
 
 // Obstacle is one reason for rejecting a take-over, a change of run mode or a membership change.
@@ -54,4 +59,18 @@ type Obstacle struct {
 	Kind   ObstacleKind `json:"kind"`
 	Member MemberID     `json:"member,omitempty"`
 	Why    string       `json:"why"`
+}
+
+// block adds an obstacle.
+func (p *Plan) block(k ObstacleKind, m MemberID, format string, args ...any) {
+	p.Obstacles = append(p.Obstacles, Obstacle{Kind: k, Member: m, Why: fmt.Sprintf(format, args...)})
+}
+
+// refuseObstacles rejects the request if there are obstacles, and lists them all.
+func (p *Plan) refuseObstacles() {
+	var why []string
+	for _, o := range p.Obstacles {
+		why = append(why, o.Why)
+	}
+	p.Refused = strings.Join(why, "; ")
 }

@@ -4,14 +4,12 @@
 package ha
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/internal/display"
-	"github.com/gausskit/gausskit/ha/internal/planner"
 )
 
 // checkFields rejects fields that do not apply to the kind of request. Ignoring them would mislead
@@ -51,10 +49,21 @@ func (p *Plan) checkFields() {
 	}
 }
 
+// maxAhead is how far in the future an operation may be scheduled.
+const maxAhead = 366 * 24 * time.Hour
+
 // checkTime rejects times that have passed or are implausibly far ahead. It is separate because
 // MakePlan cannot read a clock.
 func (p *Plan) checkTime(now time.Time) {
-	p.Refused = cmp.Or(p.Refused, planner.CheckTimes(now, p.Order.At, p.Order.Until))
+	for _, t := range [...]time.Time{p.Order.At, p.Order.Until} {
+		switch {
+		case t.IsZero() || p.Refused != "":
+		case !t.After(now):
+			p.refuse("the time %s has already passed", t.UTC().Format(time.RFC3339))
+		case t.Sub(now) > maxAhead:
+			p.refuse("%s is more than a year ahead", t.UTC().Format(time.RFC3339))
+		}
+	}
 }
 
 // planSchedule plans a scheduled switchover.

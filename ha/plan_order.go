@@ -6,7 +6,7 @@ package ha
 import (
 	"time"
 
-	"github.com/gausskit/gausskit/ha/internal/enums"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // OrderKind is the kind of an operator request.
@@ -45,13 +45,13 @@ var orderNames = [...]string{ // read-only
 }
 
 // String returns the kind in lower case.
-func (k OrderKind) String() string { return enums.Name(k, orderNames[:]) }
+func (k OrderKind) String() string { return enum.StoredName(k, orderNames[:]) }
 
 // MarshalText returns the same text as String.
-func (k OrderKind) MarshalText() ([]byte, error) { return enums.Marshal(k, orderNames[:]) }
+func (k OrderKind) MarshalText() ([]byte, error) { return enum.Marshal(k, orderNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (k *OrderKind) UnmarshalText(text []byte) error { return enums.Unmarshal(k, orderNames[:], text) }
+func (k *OrderKind) UnmarshalText(text []byte) error { return enum.Unmarshal(k, orderNames[:], text) }
 
 // Order is an operator request, for [Admin.Plan] and [MakePlan].
 type Order struct {

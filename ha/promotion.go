@@ -3,10 +3,7 @@
 
 package ha
 
-import (
-	"github.com/gausskit/gausskit/ha/internal/alarms"
-	"github.com/gausskit/gausskit/internal/message/cause"
-)
+import "github.com/gausskit/gausskit/internal/message/cause"
 
 // promotion makes the server writable after this member has taken the grant.
 type promotion struct {
@@ -110,7 +107,7 @@ func (pr *promotion) makeWritable(sync SyncSet) {
 		pr.server.observeBy(pr.now.Add(pr.set.Heartbeat / 10)) // the server restarted, and must read its own WAL before its position is known
 		pr.wakeAt(pr.server.dueAt)
 	case o.Answers && pr.wal.lacksWhatItHad():
-		pr.fail(cause.LostWAL, alarms.LostWAL(pr.wal.short()))
+		pr.fail(cause.LostWAL, lostWALText(pr.wal.short()))
 	case o.Answers:
 		pr.startLSN = max(pr.startLSN, o.LSN)
 		pr.attempts++

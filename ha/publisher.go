@@ -43,7 +43,7 @@ func (pb *publisher) publish(st MemberStatus, urgent bool) {
 	}
 	moved.LSN, moved.Applied, moved.Group.Index = pb.published.LSN, pb.published.Applied, pb.published.Group.Index
 	moved.Source.LSN, moved.Source.LagTime, moved.RecoveryTime = pb.published.Source.LSN, pb.published.Source.LagTime, pb.published.RecoveryTime
-	if st.Warnings.set.SameCodes(pb.published.Warnings.set) {
+	if st.Warnings.sameCodes(pb.published.Warnings) {
 		moved.Warnings = pb.published.Warnings // a changed warning text can wait for the next heartbeat
 	}
 	if next := pb.publishedAt.Add(pb.set.Heartbeat); moved == pb.published && pb.now < next && pb.state != StateElecting && !urgent {

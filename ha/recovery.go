@@ -3,10 +3,7 @@
 
 package ha
 
-import (
-	"github.com/gausskit/gausskit/ha/internal/alarms"
-	"github.com/gausskit/gausskit/ha/internal/display"
-)
+import "github.com/gausskit/gausskit/ha/internal/display"
 
 // A store that is empty, new or restored from a snapshot does not show which member last
 // acknowledged writes. Members refill it from their saved copies of the records
@@ -282,29 +279,22 @@ func (c *Cluster) awaitsMembers() bool {
 func (c *Cluster) recoveryAlarm() string {
 	switch {
 	case c.Reign.Chosen && c.GrantRev == 0:
-		return alarms.ChoiceFailed(string(c.Reign.Holder))
+		return choiceFailedText(c.Reign.Holder)
 	case !c.recovering():
 		return ""
 	case c.awaitsPrimaryData():
-		return alarms.NoPrimaryData(string(c.Recovery.By))
+		return noPrimaryDataText(c.Recovery.By)
 	case c.contested():
 		return c.conflictAlarm()
 	}
 	awaited := c.awaited()
 	switch {
 	case len(awaited) == 0 && c.mayMissPrimary():
-		return alarms.MissingData(c.Identity.SystemID, display.Names(c.withOtherDatabase()), display.Names(c.withoutData()))
+		return missingDataText(c.Identity.SystemID, display.Names(c.withOtherDatabase()), display.Names(c.withoutData()))
 	case len(awaited) == 0:
 		return ""
 	}
-	return alarms.RecoveryWait{
-		Restored: c.Recovery.Restored, By: string(c.Recovery.By), Term: uint64(c.Reign.Term), Primary: string(c.Reign.Holder),
-		Paused: c.Paused(), Stopped: c.Pause.Stopped, DatabaseElects: c.Settings.Arbitration.databaseElects(),
-		Members: convert(awaited, func(name MemberID) alarms.Awaited {
-			m := c.Member(name)
-			return alarms.Awaited{Name: string(name), Reported: c.reported(m), Writable: c.rivalsHolder(m), Down: m.Down(), LostWAL: m.Status.Short != 0}
-		}),
-	}.String()
+	return c.recoveryWaitText(awaited)
 }
 
 // planRecovery adds to the plan the consequences of a failover during a store recovery.

@@ -10,7 +10,6 @@ import (
 	"slices"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/ha/internal/alarms"
 	"github.com/gausskit/gausskit/ha/internal/lineage"
 )
 
@@ -55,16 +54,7 @@ func (c *Cluster) conflictAlarm() string {
 			others = append(others, m)
 		}
 	}
-	return alarms.TwoHistories(bestOfSide(others), bestOfSide(forked))
-}
-
-// bestOfSide returns the member with the most WAL, or the zero value if there are no members.
-func bestOfSide(members []*Member) alarms.Side {
-	if len(members) == 0 {
-		return alarms.Side{}
-	}
-	best := slices.MaxFunc(members, func(a, b *Member) int { return a.position().compare(b.position()) })
-	return alarms.Side{Member: string(best.Name), Timeline: best.position().timeline, End: best.position().lsn}
+	return twoHistoriesText(others, forked)
 }
 
 // choseSide reports whether an operator has resolved a fork that WAL on the given timeline may belong

@@ -3,8 +3,6 @@
 
 package ha
 
-import "github.com/gausskit/gausskit/ha/internal/alarms"
-
 // The configuration of a promoted standby cluster often still names its source. When the store is
 // empty and no saved records refill it, that configuration would turn the cluster into a standby
 // cluster again, and the rewind would discard everything written since the promotion. So a member
@@ -73,5 +71,5 @@ func (sr *storeRecovery) promotedDataAlarm() string {
 	if sr.c.FollowingRev == 0 {
 		source = sr.in.Self.Source
 	}
-	return alarms.PromotedData(string(sr.in.Self.Name), sr.in.Self.Cluster, source.Cluster)
+	return promotedDataText(sr.in.Self.Name, sr.in.Self.Cluster, source.Cluster)
 }

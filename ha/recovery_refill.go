@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/ha/internal/alarms"
 )
 
 // At startup, a manager first compares the store with the records that it saved on disk
@@ -455,7 +454,7 @@ func (sr *storeRecovery) learnRecovery() {
 	}
 	text := ""
 	if sr.state == StateFenced && o.SystemID == s.Identity.SystemID && c.Identity.SystemID != o.SystemID {
-		text = alarms.OtherDatabase(o.SystemID, c.Identity.SystemID)
+		text = otherDatabaseText(o.SystemID, c.Identity.SystemID)
 	}
 	sr.warnings.warn(AlarmDatabaseReplaced, text)
 }
@@ -469,5 +468,5 @@ func (sr *storeRecovery) noDatabaseAlarm() string {
 	if sr.in.View.Obs.Data != DataNone || !sr.reached(sr.since.Add(2*sr.set.ElectionWait)) {
 		return ""
 	}
-	return alarms.CannotCreate
+	return cannotCreateText
 }

@@ -8,8 +8,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/ha/internal/enums"
-	"github.com/gausskit/gausskit/ha/internal/failovers"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // RequestKind is the kind of a cluster-wide operator request.
@@ -32,14 +31,14 @@ const (
 var requestNames = [...]string{"", "switchover", "failover", "follow cluster", "promote cluster"} // read-only
 
 // String returns the kind in lower case.
-func (k RequestKind) String() string { return enums.Name(k, requestNames[:]) }
+func (k RequestKind) String() string { return enum.StoredName(k, requestNames[:]) }
 
 // MarshalText returns the same text as String.
-func (k RequestKind) MarshalText() ([]byte, error) { return enums.Marshal(k, requestNames[:]) }
+func (k RequestKind) MarshalText() ([]byte, error) { return enum.Marshal(k, requestNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (k *RequestKind) UnmarshalText(text []byte) error {
-	return enums.Unmarshal(k, requestNames[:], text)
+	return enum.Unmarshal(k, requestNames[:], text)
 }
 
 // Request is a cluster-wide operator request. It stays in the store until it is answered. A cluster
@@ -102,14 +101,14 @@ const (
 var answerNames = [...]string{"", "done", "refused", "failed", "scheduled", "cancelled", "uncertain"} // read-only
 
 // String returns the answer in lower case.
-func (c AnswerCode) String() string { return enums.Name(c, answerNames[:]) }
+func (c AnswerCode) String() string { return enum.StoredName(c, answerNames[:]) }
 
 // MarshalText returns the same text as String.
-func (c AnswerCode) MarshalText() ([]byte, error) { return enums.Marshal(c, answerNames[:]) }
+func (c AnswerCode) MarshalText() ([]byte, error) { return enum.Marshal(c, answerNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (c *AnswerCode) UnmarshalText(text []byte) error {
-	return enums.Unmarshal(c, answerNames[:], text)
+	return enum.Unmarshal(c, answerNames[:], text)
 }
 
 // Answer is the response to a request.
@@ -174,13 +173,13 @@ var failureNames = [...]string{ // read-only
 }
 
 // String returns a short description of the failure.
-func (f Failure) String() string { return enums.Name(f, failureNames[:]) }
+func (f Failure) String() string { return enum.StoredName(f, failureNames[:]) }
 
 // MarshalText returns the same text as String.
-func (f Failure) MarshalText() ([]byte, error) { return enums.Marshal(f, failureNames[:]) }
+func (f Failure) MarshalText() ([]byte, error) { return enum.Marshal(f, failureNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (f *Failure) UnmarshalText(text []byte) error { return enums.Unmarshal(f, failureNames[:], text) }
+func (f *Failure) UnmarshalText(text []byte) error { return enum.Unmarshal(f, failureNames[:], text) }
 
 // Failover records a change of primary caused by a failure.
 type Failover struct {
@@ -197,22 +196,6 @@ type Failover struct {
 // KeptFailovers is the number of automatic failovers that the store keeps, and therefore the
 // maximum Settings.FailoverLimit. The store keeps the same number of other failovers.
 const KeptFailovers = 16
-
-func logOf(list []Failover) failovers.Log {
-	return convert(list, func(f Failover) failovers.Entry {
-		return failovers.Entry{Term: uint64(f.Term), From: string(f.From), To: string(f.To), Failure: f.Failure.String(), Automatic: f.Automatic, Wall: f.Wall}
-	})
-}
-
-// remember adds operations to txn that append a failover to the stored list.
-func (c *Cluster) remember(k Keys, txn *dcs.Txn, f Failover) {
-	list := append(slices.Clone(c.Failovers), f)
-	if i := logOf(list).Surplus(KeptFailovers, repeated); i >= 0 {
-		list = slices.Delete(list, i, i+1)
-	}
-	txn.If = append(txn.If, dcs.Cond{Key: k.failovers(), Modified: c.FailoversRev})
-	txn.Then = append(txn.Then, dcs.Op{Key: k.failovers(), Value: encode(list)})
-}
 
 // Downtime marks a member as under maintenance. The member is not promoted, its server is not
 // started, it is left out of the synchronous set, and its problems raise no alarms.

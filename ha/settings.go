@@ -321,16 +321,46 @@ func (s Settings) contradictions() []string {
 	return f
 }
 
-// outOfProportion reports timeouts that do not fit each other. Defaults must be filled in.
+// outOfProportion reports timeouts that are too short or too long relative to each other. Each message
+// includes the values of all timeouts that it depends on. Defaults must be filled in.
 func (s Settings) outOfProportion() []string {
-	return fields.Timeouts{
-		TTL: s.TTL, Margin: s.Margin, StopLimit: s.StopLimit, Heartbeat: s.Heartbeat, StoreLimit: s.StoreLimit, ElectionWait: s.ElectionWait,
-		MaxLagTime: s.MaxLagTime, SuspectAfter: s.SuspectAfter, ParentSettle: s.ParentSettle, PromoteLimit: s.PromoteLimit,
-		FailoverWindow: s.FailoverWindow, SwitchoverLimit: s.SwitchoverLimit,
-	}.OutOfProportion(MaxTTL, MaxDrift)
+	var f fields.Faults
+	f.Report(s.TTL < 500*time.Millisecond, "TTL %v: below 500ms", s.TTL)
+	f.Report(s.TTL > MaxTTL, "TTL %v: above 1h", s.TTL)
+	f.Report(s.Margin < s.TTL*2*MaxDrift/1000, "Margin %v: below 2%% of TTL %v, the allowance for clock drift", s.Margin, s.TTL)
+	f.Report(s.Margin < 3*s.StopLimit, "Margin %v: below 3 x StopLimit %v, so a fast stop, an immediate stop and a kill together could outlast the lease", s.Margin, s.StopLimit)
+	f.Report(s.Heartbeat+2*s.StoreLimit > s.TTL-s.Margin,
+		"Heartbeat %v + 2 x StoreLimit %v: above TTL %v - Margin %v, so one lost renewal would demote a primary",
+		s.Heartbeat, s.StoreLimit, s.TTL, s.Margin)
+	f.Report(s.Heartbeat < 10*time.Millisecond, "Heartbeat %v: below 10ms", s.Heartbeat)
+	f.Report(s.StoreLimit < 10*time.Millisecond, "StoreLimit %v: below 10ms", s.StoreLimit)
+	f.Report(s.ElectionWait > s.TTL, "ElectionWait %v: above TTL %v", s.ElectionWait, s.TTL)
+	f.Report(s.MaxLagTime > 0 && s.MaxLagTime < 2*s.Heartbeat, "MaxLagTime %v: below 2 x Heartbeat %v, the interval between the primary's position reports", s.MaxLagTime, s.Heartbeat)
+	f.Report(s.SuspectAfter < 100*time.Millisecond, "SuspectAfter %v: below 100ms", s.SuspectAfter)
+	f.Report(s.ParentSettle < 100*time.Millisecond, "ParentSettle %v: below 100ms", s.ParentSettle)
+	f.Report(s.PromoteLimit < s.StoreLimit, "PromoteLimit %v: below StoreLimit %v", s.PromoteLimit, s.StoreLimit)
+	f.Report(s.FailoverWindow < time.Second, "FailoverWindow %v: below 1s", s.FailoverWindow)
+	f.Report(s.SwitchoverLimit < s.StoreLimit, "SwitchoverLimit %v: below StoreLimit %v", s.SwitchoverLimit, s.StoreLimit)
+	return f
 }
 
-func (d Durability) check() []string { return fields.Durability(d).Check(MaxLimit) }
+func (d Durability) check() []string {
+	var f fields.Faults
+	f.Report(d.K < 0, "Durability.K %d: negative", d.K)
+	f.Report(d.Quorum && d.K == 0, "Durability.Quorum: needs Durability.K of 1 or more, so that standbys know every acknowledged write")
+	f.Report(d.Spread && d.K == 0, "Durability.Spread: needs Durability.K of 1 or more")
+	f = append(f, fields.CheckDuration("Durability.Degrade", d.Degrade, MaxLimit)...)
+	f.Report(d.Degrade > 0 && d.Degrade < 100*time.Millisecond, "Durability.Degrade %v: below 100ms", d.Degrade)
+	f.Report(d.Degrade != 0 && d.K == 0, "Durability.Degrade %v: needs Durability.K of 1 or more", d.Degrade)
+	return f
+}
+
+func checkFailoverLimit(n int) []string {
+	var f fields.Faults
+	f.Report(n < -1, "FailoverLimit %d: below -1, which means no limit", n)
+	f.Report(n > KeptFailovers, "FailoverLimit %d: above %d, the number of failovers that the store keeps", n, KeptFailovers)
+	return f
+}
 
 func (b FailBack) check() []string {
 	var f fields.Faults

@@ -36,7 +36,7 @@ var settingFields = fields.Table[Settings]{
 	durationSetting("HangCoolDown", func(s *Settings) *time.Duration { return &s.HangCoolDown }),
 	fields.Of("Durability", func(s *Settings) *Durability { return &s.Durability }, Durability.check, Durability.differ),
 	fields.Of("FailBack", func(s *Settings) *FailBack { return &s.FailBack }, FailBack.check, FailBack.differ),
-	fields.Of("FailoverLimit", func(s *Settings) *int { return &s.FailoverLimit }, fields.FailoverLimit(KeptFailovers), nil),
+	fields.Of("FailoverLimit", func(s *Settings) *int { return &s.FailoverLimit }, checkFailoverLimit, nil),
 	fields.Of("Approve", func(s *Settings) *bool { return &s.Approve }, nil, nil),
 	fields.Of("CascadeWaits", func(s *Settings) *bool { return &s.CascadeWaits }, nil, nil),
 	fields.Of("Fencing", func(s *Settings) *FenceLevel { return &s.Fencing }, FenceLevel.check, nil),

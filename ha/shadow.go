@@ -13,7 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/ha/internal/enums"
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // Shadow mode (docs/internals/safeguards.md#shadow-mode-and-take-over): managers run alongside another HA
@@ -37,13 +37,13 @@ const (
 var wouldNames = [...]string{"nothing", "sync", "follow", "start", "rejoin", "stop", "wait", "promote"} // read-only
 
 // String returns the kind in lower case.
-func (k WouldKind) String() string { return enums.Name(k, wouldNames[:]) }
+func (k WouldKind) String() string { return enum.StoredName(k, wouldNames[:]) }
 
 // MarshalText returns the same text as String.
-func (k WouldKind) MarshalText() ([]byte, error) { return enums.Marshal(k, wouldNames[:]) }
+func (k WouldKind) MarshalText() ([]byte, error) { return enum.Marshal(k, wouldNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (k *WouldKind) UnmarshalText(text []byte) error { return enums.Unmarshal(k, wouldNames[:], text) }
+func (k *WouldKind) UnmarshalText(text []byte) error { return enum.Unmarshal(k, wouldNames[:], text) }
 
 // Would describes the action that a manager in shadow mode would take now if it controlled the
 // server.
@@ -90,14 +90,14 @@ const (
 var shadowKindNames = [...]string{"", "would", "changed", "back", "split"} // read-only
 
 // String returns the kind in lower case.
-func (k ShadowKind) String() string { return enums.Name(k, shadowKindNames[:]) }
+func (k ShadowKind) String() string { return enum.StoredName(k, shadowKindNames[:]) }
 
 // MarshalText returns the same text as String.
-func (k ShadowKind) MarshalText() ([]byte, error) { return enums.Marshal(k, shadowKindNames[:]) }
+func (k ShadowKind) MarshalText() ([]byte, error) { return enum.Marshal(k, shadowKindNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (k *ShadowKind) UnmarshalText(text []byte) error {
-	return enums.Unmarshal(k, shadowKindNames[:], text)
+	return enum.Unmarshal(k, shadowKindNames[:], text)
 }
 
 // ShadowEntry is one entry in the journal of a manager in shadow mode.

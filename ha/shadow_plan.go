@@ -7,27 +7,118 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/ha/internal/failovers"
-	"github.com/gausskit/gausskit/ha/internal/planner"
 )
 
-// planTakeOver plans the end of shadow mode.
+// planTakeOver adds each manager's first step to the plan. If the take-over is not possible, it
+// lists all obstacles instead.
 func (p *Plan) planTakeOver(c *Cluster) {
-	t, set := planner.TakeOver{Shadowed: c.Shadowed()}, p.Order.Settings
-	if set != nil {
-		t.Invalid, t.K = set.Validate(), set.Durability.K
+	if !c.Shadowed() {
+		p.block(ObstacleNotShadowed, "", "no manager of the cluster is in shadow mode, or the cluster has already been taken over")
+		p.refuseObstacles()
+		return
 	}
-	if lead := primaryOf(c); lead != nil && leads(lead) {
-		t.Primary, t.Sync, t.Asynchronous = string(lead.Name), wantedSync(c, lead.Name, t.K).String(), p.takesOverAsynchronous(c, lead)
+	if p.Order.Manager == "" {
+		p.block(ObstacleManager, "", "name the other HA tool that you have permanently stopped (Manager); gausskit can detect only the sessions of Patroni and CM")
 	}
-	if two := splitOf(c); two != nil {
-		t.Second = string(two.Name)
+	if set := p.Order.Settings; set != nil && set.Validate() != nil {
+		p.block(ObstacleSettings, "", "%v", set.Validate())
 	}
-	p.draft(c, func(d *planner.Plan, c *planner.Cluster) { d.TakeOver(c, t) })
+	lead := primaryOf(c)
+	if lead == nil || !leads(lead) {
+		lead = nil
+		p.block(ObstacleNoPrimary, "", "no server accepts writes, as far as the managers can see")
+	} else {
+		p.Primary, p.Target = lead.Name, lead.Name
+	}
+	if second := splitOf(c); second != nil {
+		p.block(ObstacleSplit, second.Name, "split brain: %s and %s both accept writes", lead.Name, second.Name)
+	}
+	for i := range c.Members {
+		m := &c.Members[i]
+		switch {
+		case slices.Contains(p.Order.Without, m.Name):
+		case !m.Alive():
+			p.block(ObstacleMissing, m.Name, "%s; name it in Without to continue anyway", refusal(m.Name, ReasonDead))
+		case !m.Known || m.Status.State != StateShadow || m.ShadowRev == 0 || m.Shadow.Instance != m.Session.Instance:
+			p.block(ObstacleNotReady, m.Name, "%s: its manager has not started observing yet", m.Name)
+		case m == lead && m.Down(): // set while no manager was running to show the shadow mode
+			p.block(ObstacleNotReady, m.Name, "%s is the primary, but is in downtime; end the downtime first", m.Name)
+		case m != lead && !leads(m) && m.Status.Running && m.Status.Role == RolePrimary:
+			p.block(ObstacleSplit, m.Name, "%s: its server is hung, and would accept writes as soon as it resumes", m.Name)
+		case lead != nil && m.Status.SystemID != "" && m.Status.SystemID != lead.Status.SystemID:
+			p.block(ObstacleForeign, m.Name, "%s", refusal(m.Name, ReasonForeign))
+		}
+	}
+	for _, name := range p.Order.Without {
+		if m := c.Member(name); m == nil || m.Alive() {
+			p.block(ObstacleMissing, name, "%s is named in Without, but its manager is running, or there is no such member", name)
+		}
+	}
+	if p.refuseObstacles(); p.Refused == "" {
+		p.takeOverSteps(c, lead)
+	}
+}
+
+// takeOverSteps lists each manager's first step.
+func (p *Plan) takeOverSteps(c *Cluster, lead *Member) {
+	p.step("%s acquires the leader lock for term 1 and keeps its running server: nothing is stopped, started or promoted", lead.Name)
+	switch {
+	case lead.Shadow.Alien:
+		p.step("the synchronous set of %s names standbys that are not members, so it counts as asynchronous until it is replaced", lead.Name)
+	case lead.Shadow.Sync.K > 0:
+		p.step("the active synchronous set is recorded: %s", lead.Shadow.Sync)
+	}
+	for i := range c.Members {
+		m := &c.Members[i]
+		switch {
+		case m == lead:
+		case !m.Alive():
+			p.step("%s: no action, because %s", m.Name, managerDownText)
+		case m.Status.Data != DataPresent:
+			p.step("%s: its data is copied from %s", m.Name, lead.Name)
+		case !m.Status.Running && m.Status.Role == RolePrimary:
+			p.step("%s: its server was a primary and becomes a standby of %s: it is started, rewound or copied", m.Name, lead.Name)
+		case !m.Status.Running:
+			p.step("%s: its server is started as a standby of %s", m.Name, lead.Name)
+		case m.Status.Streaming && m.Shadow.Alias != "" && !m.Status.QualifiedNames:
+			p.step("%s: reconnects to %s under its member name instead of %s; an openGauss server is restarted for that", m.Name, lead.Name, m.Shadow.Alias)
+		case m.Status.Streaming:
+			p.step("%s: reconnects to %s under its member name; its server keeps running", m.Name, lead.Name)
+		default:
+			p.step("%s: follows %s, and is rewound or copied if it cannot", m.Name, lead.Name)
+		}
+	}
+	if set := p.Order.Settings; set != nil && set.Durability.K > 0 {
+		p.step("once %d standbys stream under their member names, the synchronous set becomes %s", set.Durability.K, wantedSync(c, lead.Name, set.Durability.K))
+	}
+	if len(p.Order.Without) > 0 {
+		p.Risk = fmt.Sprintf("make sure that the servers of %v do not accept writes: the managers cannot verify that", p.Order.Without)
+	}
+	if lead.Shadow.Sync.K > 0 && p.takesOverAsynchronous(c, lead) {
+		p.risk("replication becomes asynchronous: a failover may lose writes from then on; set Durability.K to keep it synchronous")
+	}
+	// The records can be older than the tool's exit. The managers look again, and refuse if it remains.
+	for i := range c.Members {
+		if m := &c.Members[i]; m.Alive() && m.Shadow.OtherManager != "" {
+			p.risk("%s was connected to the server of %s at the last check; the take-over is refused while it is", m.Shadow.OtherManager, m.Name)
+		}
+	}
+	if lead.Status.Tags.NeverPromote {
+		p.risk("%s is tagged never to be promoted, but stays primary", lead.Name)
+	}
+	if n := lead.Shadow.Strangers; n > 0 {
+		p.risk("%d standbys of %s have no manager and are left unchanged", n, lead.Name)
+	}
+}
+
+// stillManaged returns the refusal of a take-over while another HA tool is connected to a member's server.
+func stillManaged(member MemberID, tool string) string {
+	return tool + " is still connected to the server of " + string(member) + "; stop it on every host, and repeat the request"
 }
 
 // takesOverAsynchronous reports whether replication will be asynchronous after the take-over. If
@@ -149,7 +240,7 @@ func shadowReport(c *Cluster) *ShadowReport {
 // sameEvent reports whether two managers' entries describe the same change.
 func (e ShadowEntry) sameEvent(o ShadowEntry) bool {
 	sameChange := e.Kind != ShadowWould && e.Kind == o.Kind && e.To == o.To && e.Timeline == o.Timeline
-	return sameChange && e.By != o.By && failovers.Within(e.Wall, o.Wall, sameEventWithin)
+	return sameChange && e.By != o.By && wallWithin(e.Wall, o.Wall, sameEventWithin)
 }
 
 // sameEventWithin is the maximum time between two managers' reports of one change, including clock

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/ha/internal/planner"
 )
 
 // This file implements the take-over of a cluster in shadow mode. The manager named in the request
@@ -87,7 +86,7 @@ func (d grantArbiter) takeOverObstacle() string {
 	case !o.Writable:
 		return fmt.Sprintf("%s does not accept writes", d.in.Self.Name)
 	case o.OtherManager != "":
-		return planner.StillManaged(string(d.in.Self.Name), o.OtherManager)
+		return stillManaged(d.in.Self.Name, o.OtherManager)
 	case set.Validate() != nil:
 		return set.Validate().Error()
 	case set.Durability.K > 0 && !d.in.Self.CanSetSync:
@@ -104,7 +103,7 @@ func (d grantArbiter) takeOverObstacle() string {
 		case leads(m), m.Alive() && m.Shadow.Saw == t.ID && m.Shadow.Writes:
 			return fmt.Sprintf("split brain: %s accepts writes, too, or is hung and would accept them when it resumes", m.Name)
 		case m.Alive() && m.Shadow.Saw == t.ID && m.Shadow.OtherManager != "":
-			return planner.StillManaged(string(m.Name), m.Shadow.OtherManager)
+			return stillManaged(m.Name, m.Shadow.OtherManager)
 		case !m.Alive() && !slices.Contains(t.Without, m.Name):
 			return refusal(m.Name, ReasonDead)
 		}

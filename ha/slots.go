@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"go.uber.org/zap"
-
-	"github.com/gausskit/gausskit/ha/internal/alarms"
 )
 
 // SlotKeeper is an optional interface for an [Engine] whose server has replication slots.
@@ -111,7 +109,7 @@ func (n *Node) keepSlots(ctx context.Context, keeper SlotKeeper) {
 		cluster, status := n.mu.cluster, n.mu.status
 		n.mu.Unlock()
 		spec, ok := slotSpec(cluster, n.cfg.Name, status.State)
-		atRisk, uncopiedSince = alarms.SlotsAtRisk(spec.Uncopied, uncopiedSince, time.Now())
+		atRisk, uncopiedSince = slotsAtRisk(spec.Uncopied, uncopiedSince, time.Now())
 		n.Warn(AlarmSlotsAtRisk, atRisk)
 		if !ok || status.StoreProblem != "" {
 			continue

@@ -4,8 +4,12 @@
 package ha
 
 import (
+	"fmt"
 	"slices"
 	"strings"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/internal/display"
 )
 
 // missingSlots returns the logical slots of one member that another member lacks.
@@ -43,4 +47,29 @@ func uncopiedSlots(c *Cluster, primary MemberID, successors []MemberID) (lacking
 		}
 	}
 	return lacking
+}
+
+// slotCopyGrace is how long the standbys have to copy a slot before an alarm is raised. PostgreSQL's
+// slot sync worker sleeps for up to half of this time.
+const slotCopyGrace = time.Minute
+
+// slotsAtRisk returns the text of AlarmSlotsAtRisk, or "". The "since" map records when each slot
+// was first found missing on a standby. The second result is the updated map, for use in the next
+// call.
+func slotsAtRisk(uncopied map[string][]MemberID, since map[string]time.Time, now time.Time) (string, map[string]time.Time) {
+	var overdue []string
+	next := map[string]time.Time{}
+	for slot, members := range uncopied {
+		if next[slot] = since[slot]; next[slot].IsZero() {
+			next[slot] = now
+		}
+		if now.Sub(next[slot]) < slotCopyGrace {
+			continue
+		}
+		overdue = append(overdue, fmt.Sprintf("%s (missing on %s)", slot, display.Names(members)))
+	}
+	if slices.Sort(overdue); len(overdue) == 0 {
+		return "", next
+	}
+	return "a change of primary could lose these logical replication slots: " + strings.Join(overdue, "; "), next
 }

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/gausskit/gausskit/ha/internal/alarms"
 )
 
 func TestLogicalSlotsAtRisk(t *testing.T) {
@@ -22,12 +20,12 @@ func TestLogicalSlotsAtRisk(t *testing.T) {
 		c.Members[i].SessionRev, c.Members[i].Known = 1, true
 	}
 	uncopied, start := uncopiedSlots(c, "m1", []MemberID{"m2", "m3", "m4"}), time.Unix(1, 0)
-	early, since := alarms.SlotsAtRisk(uncopied, nil, start)
-	late, since := alarms.SlotsAtRisk(uncopied, since, start.Add(alarms.SlotCopyGrace))
+	early, since := slotsAtRisk(uncopied, nil, start)
+	late, since := slotsAtRisk(uncopied, since, start.Add(slotCopyGrace))
 	if early != "" || !strings.HasSuffix(late, ": audit (missing on m2, m3); cdc (missing on m2)") {
 		t.Errorf("the alarm is %q at first, and %q later", early, late)
 	}
-	if text, since := alarms.SlotsAtRisk[MemberID](nil, since, start.Add(time.Hour)); text != "" || len(since) > 0 {
+	if text, since := slotsAtRisk(nil, since, start.Add(time.Hour)); text != "" || len(since) > 0 {
 		t.Errorf("after the slots were copied: %q, %v", text, since)
 	}
 	without, with := c.Member("m2").candidate(c), c.Member("m3").candidate(c)

@@ -3,10 +3,7 @@
 
 package ha
 
-import (
-	"github.com/gausskit/gausskit/ha/internal/chart"
-	"github.com/gausskit/gausskit/ha/internal/enums"
-)
+import "github.com/gausskit/gausskit/internal/message/enum"
 
 // State is the state of the node that manages a member. It is distinct from the database server's
 // [Role].
@@ -67,15 +64,21 @@ const (
 	numStates
 )
 
+// stateNames are the stored names of the states.
+var stateNames = [numStates]string{ // read-only
+	"starting", "standby", "electing", "promoting", "primary", "demoting", "rebuilding", "fenced", "stopping", "stopped", "shadow",
+	"leading", "minority", "held", "joining", "main",
+}
+
 // String returns the state in lower case.
-func (s State) String() string { return enums.Name(s, chart.StateNames[:]) }
+func (s State) String() string { return enum.StoredName(s, stateNames[:]) }
 
 // MarshalText returns the same text as String.
-func (s State) MarshalText() ([]byte, error) { return enums.Marshal(s, chart.StateNames[:]) }
+func (s State) MarshalText() ([]byte, error) { return enum.Marshal(s, stateNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (s *State) UnmarshalText(text []byte) error {
-	return enums.Unmarshal(s, chart.StateNames[:], text)
+	return enum.Unmarshal(s, stateNames[:], text)
 }
 
 // States returns all states, in order.
@@ -163,15 +166,23 @@ const (
 	numTriggers
 )
 
+// triggerNames are the stored names of the triggers.
+var triggerNames = [numTriggers]string{ // read-only
+	"steady", "ready", "outside", "grant free", "grant mine", "grant elsewhere", "grant lost", "deadline", "writable without right",
+	"promoted", "promotion failed", "server lost", "unfit", "hand over", "released", "diverged", "rejoined", "foreign data",
+	"closing", "closed", "shadow", "take over",
+	"elected", "deposed", "alone", "majority", "held", "main standby", "superseded",
+}
+
 // String returns the trigger in lower case.
-func (t Trigger) String() string { return enums.Name(t, chart.TriggerNames[:]) }
+func (t Trigger) String() string { return enum.StoredName(t, triggerNames[:]) }
 
 // MarshalText returns the same text as String.
-func (t Trigger) MarshalText() ([]byte, error) { return enums.Marshal(t, chart.TriggerNames[:]) }
+func (t Trigger) MarshalText() ([]byte, error) { return enum.Marshal(t, triggerNames[:]) }
 
 // UnmarshalText parses the text that String returns.
 func (t *Trigger) UnmarshalText(text []byte) error {
-	return enums.Unmarshal(t, chart.TriggerNames[:], text)
+	return enum.Unmarshal(t, triggerNames[:], text)
 }
 
 // Triggers returns all triggers, in order.

@@ -14,7 +14,6 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/internal/display"
 	"github.com/gausskit/gausskit/ha/internal/latest"
-	"github.com/gausskit/gausskit/ha/internal/logbook"
 )
 
 // LocalStatus is the status of one manager and of its server.
@@ -226,7 +225,7 @@ func (n *Node) publishStatus(now Instant) {
 	n.book.Store(time.Duration(now), n.view.StoreProblem, delay)
 	n.book.Problem(time.Duration(now), s.Problem, delay)
 	s.Warnings = n.decision.Machine.Warnings.Active
-	logbook.Warnings(n.log, n.loggedWarnings.set, s.Warnings.set)
+	logWarnings(n.log, n.loggedWarnings, s.Warnings)
 	n.loggedWarnings = s.Warnings
 	until := n.until
 	if !s.Writable {

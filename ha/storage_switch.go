@@ -9,7 +9,6 @@ import (
 	"fmt"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/ha/internal/planner"
 )
 
 // Standby clusters on their own shared storage (docs/operate/second-site.md). At startup, a database
@@ -193,11 +192,11 @@ func (d storageArbiter) againstTurn(q *Request, progress requestProgress, src *S
 		return "no source cluster was specified", true
 	}
 	if name := d.c.cannotFollow(); name != "" && q.Kind == RequestFollow {
-		return planner.CannotHalt(string(name)), true
+		return cannotHalt(name), true
 	}
 	switch {
 	case !progress.bothObserved():
-		return planner.NotObserved(src.Cluster), false
+		return notObserved(src.Cluster), false
 	case s.Alien:
 		return "the servers of " + src.Cluster + " hold a different database", true
 	case s.Best.Writable && q.Kind == RequestFollow:
@@ -205,7 +204,7 @@ func (d storageArbiter) againstTurn(q *Request, progress requestProgress, src *S
 	case q.Force:
 		return "", false
 	case s.Best.Writable:
-		return planner.SourceAcceptsWrites(src.Cluster, s.Best.Address), true
+		return sourceAcceptsWrites(src.Cluster, s.Best.Address), true
 	case q.Kind == RequestPromote:
 		return d.remote.lacks(q), false
 	case s.Far.Address == "":

@@ -5,21 +5,34 @@ package ha
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/ha/internal/alarms"
 	"github.com/gausskit/gausskit/ha/internal/latest"
-	"github.com/gausskit/gausskit/ha/internal/logbook"
 	"github.com/gausskit/gausskit/ha/internal/storewatch"
+	"github.com/gausskit/gausskit/ha/wal"
 )
 
 // A full store still renews leases and serves reads, but rejects writes, so managers cannot record
 // the condition there. Each reader therefore queries the store's usage directly.
 
 // spaceWarnings returns the warnings about a store's use of its quota.
-func spaceWarnings(s dcs.Space) Warnings { return Warnings{alarms.OfStoreSpace(s)} }
+func spaceWarnings(s dcs.Space) Warnings {
+	usage := ""
+	if s.Quota > 0 {
+		usage = fmt.Sprintf(" (%d%% of its %.0f MiB quota)", 100*s.Size/s.Quota, float64(s.Quota)/float64(wal.MiB))
+	}
+	switch {
+	case s.Full:
+		return warningsOf([]Warning{{Code: AlarmStoreFull, Text: "etcd is full" + usage + " and rejects writes: no failover or switchover is possible, and member status is out of date; " +
+			"run etcdctl compact, etcdctl defrag and etcdctl alarm disarm"}})
+	case s.NearlyFull():
+		return warningsOf([]Warning{{Code: AlarmStoreNearlyFull, Text: "etcd is nearly full" + usage + ": once it is full, no failover is possible; run etcdctl compact and etcdctl defrag"}})
+	}
+	return Warnings{}
+}
 
 // WatchStore delivers the warnings about the store itself, such as [AlarmStoreFull], each
 // time they change. It is for programs that call [StatusOf] and fill in
@@ -86,9 +99,9 @@ func (n *Node) watchSpace(ctx context.Context) {
 		n.mu.Lock()
 		n.mu.space, n.mu.ofStore = space, active
 		n.mu.Unlock()
-		if !active.set.SameCodes(logged.set) {
-			active.set = active.set.Dated("", time.Now())
-			logbook.Warnings(n.log, logged.set, active.set)
+		if !active.sameCodes(logged) {
+			active = active.dated(Warnings{}, time.Now())
+			logWarnings(n.log, logged, active)
 			logged = active
 		}
 	})

@@ -4,8 +4,10 @@
 package ha
 
 import (
-	"github.com/gausskit/gausskit/ha/internal/chart"
-	"github.com/gausskit/gausskit/ha/internal/enums"
+	"fmt"
+	"strings"
+
+	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
 // RowKind says whether a trigger is allowed, ignored or refused in a given state.
@@ -21,13 +23,13 @@ const (
 var rowKindNames = [...]string{"missing", "allowed", "ignored", "refused"} // read-only
 
 // String returns the kind in lower case, or "missing" for the zero value.
-func (k RowKind) String() string { return enums.Name(k, rowKindNames[:]) }
+func (k RowKind) String() string { return enum.StoredName(k, rowKindNames[:]) }
 
 // MarshalText returns the same text as String.
-func (k RowKind) MarshalText() ([]byte, error) { return enums.Marshal(k, rowKindNames[:]) }
+func (k RowKind) MarshalText() ([]byte, error) { return enum.Marshal(k, rowKindNames[:]) }
 
 // UnmarshalText parses the text that String returns.
-func (k *RowKind) UnmarshalText(text []byte) error { return enums.Unmarshal(k, rowKindNames[:], text) }
+func (k *RowKind) UnmarshalText(text []byte) error { return enum.Unmarshal(k, rowKindNames[:], text) }
 
 // Row is one entry of the transition table.
 type Row struct {
@@ -42,15 +44,23 @@ type Row struct {
 // transitions are listed explicitly, and the ignored and refused rows are derived from them. A test
 // rejects dead ends and unreachable states.
 func Transition(from State, t Trigger) Row {
-	to, why, possible := chart.Next(chart.State(from), chart.Trigger(t))
-	row := Row{From: from, Trigger: t, Kind: RowAllowed, To: State(to), Why: why}
-	switch {
-	case !possible:
-		row.Kind = RowRefused
-	case row.To == from:
-		row.Kind = RowIgnored
+	if from >= numStates || t >= numTriggers {
+		return Row{From: from, Trigger: t, Kind: RowRefused, To: from, Why: "no such state or trigger"}
 	}
-	return row
+	at := &transitions[from]
+	if t == TriggerSteady {
+		return Row{From: from, Trigger: t, Kind: RowIgnored, To: from, Why: at.steady}
+	}
+	for i := range at.ways {
+		switch w := &at.ways[i]; {
+		case w.when != t:
+		case w.to == from:
+			return Row{From: from, Trigger: t, Kind: RowIgnored, To: from, Why: w.why}
+		default:
+			return Row{From: from, Trigger: t, Kind: RowAllowed, To: w.to, Why: w.why}
+		}
+	}
+	return Row{From: from, Trigger: t, Kind: RowRefused, To: from, Why: at.otherwise}
 }
 
 // housekeeping is what a node may do in any state except the final one: maintain its session,
@@ -111,7 +121,25 @@ func Duties(s State) []ActionKind {
 }
 
 // Mermaid draws the allowed transitions as a Mermaid state diagram.
-func Mermaid() string { return chart.Mermaid() }
+func Mermaid() string {
+	return "stateDiagram-v2\n    [*] --> starting\n" + edges("    %[1]s --> %[2]s: %[3]s\n") + "    stopped --> [*]\n"
+}
 
 // DOT draws the allowed transitions for Graphviz.
-func DOT() string { return chart.DOT() }
+func DOT() string {
+	return "digraph ha {\n\trankdir=LR;\n" + edges("\t%s -> %s [label=%q, tooltip=%q];\n") + "}\n"
+}
+
+// edges draws each change of state with the given format. Its operands are the two states, the
+// trigger and the reason.
+func edges(format string) string {
+	var b strings.Builder
+	for from := range numStates {
+		for t := range numTriggers {
+			if row := Transition(from, t); row.Kind == RowAllowed {
+				fmt.Fprintf(&b, format, from, row.To, t, row.Why)
+			}
+		}
+	}
+	return b.String()
+}

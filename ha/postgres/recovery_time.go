@@ -14,9 +14,9 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/internal/alarms"
 	"github.com/gausskit/gausskit/ha/internal/outage"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/message/readiness"
 )
 
 // recoveryMeter estimates [ha.Observation].RecoveryTime.
@@ -72,7 +72,7 @@ func (r *recoveryMeter) report(srv server, a *observationRow, o *ha.Observation)
 	r.meter = r.meter.Sampled(s)
 	o.RecoveryTime = r.meter.Time()
 	if text := r.meter.Warning(); text != "" {
-		o.Warnings = o.Warnings.With(ha.AlarmCode(alarms.ReplayBacklog), text)
+		o.Warnings = o.Warnings.With(readiness.ReplayBacklog, text)
 	}
 }
 

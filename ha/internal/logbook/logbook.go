@@ -1,11 +1,9 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package logbook writes a manager's log. It describes an incident in one sentence per event, and logs
-// each change once and each failure when it starts and when it ends. Each line has an "event" field,
+// Package logbook writes a manager's log. It logs each problem and each failure when it starts and when it
+// ends, and suppresses repetitions. Each line has an "event" field,
 // which stays the same when the sentence is reworded.
-//
-// The package receives copies of the facts, so it cannot affect a decision.
 package logbook
 
 import (
@@ -14,7 +12,6 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
-	"github.com/gausskit/gausskit/ha/internal/alarms"
 	"github.com/gausskit/gausskit/ha/internal/display"
 	"github.com/gausskit/gausskit/ha/internal/logfilter"
 )
@@ -25,21 +22,16 @@ const maxText = 2000
 // Book is the log of one run of a manager. It is not safe for concurrent use. All times are readings of
 // the manager's clock.
 type Book struct {
-	log    *zap.Logger
-	member string
+	log *zap.Logger
 
 	store, trouble logfilter.Condition
 	problem        string // the problem that was logged last
 	problems       logfilter.Limiter
 	failures       map[string]*logfilter.Limiter // for each kind of action that has failed
-
-	term           uint64 // the newest term whose primary was logged
-	request, pause int64  // the revisions that were logged last
-	incident       incident
 }
 
-// New returns a book for the manager of the given member.
-func New(log *zap.Logger, member string) Book { return Book{log: log, member: member} }
+// New returns a book that writes to the given logger.
+func New(log *zap.Logger) Book { return Book{log: log} }
 
 // Enabled reports whether the logger writes anything.
 func (b *Book) Enabled() bool { return b.log.Core().Enabled(zapcore.ErrorLevel) }
@@ -115,32 +107,4 @@ func (b *Book) Succeeded(now time.Duration, action string) {
 	if l := b.failures[action]; l != nil {
 		l.Recovered(now)
 	}
-}
-
-// Warnings logs the warnings that were raised or cleared between two sets. It is safe for concurrent
-// use, because it needs no [Book].
-func Warnings(log *zap.Logger, logged, active alarms.Set) {
-	if logged.SameCodes(active) {
-		return
-	}
-	for _, w := range active.List() {
-		if old, ok := logged.Get(w.Code); !ok || w.Severity() > old.Severity() {
-			log.Log(levelOf(w), "alarm raised", zap.String("code", string(w.Code)), zap.String("alarm", w.Text))
-		}
-	}
-	for _, w := range logged.List() {
-		if _, ok := active.Get(w.Code); !ok {
-			log.Info("alarm cleared", zap.String("code", string(w.Code)), zap.Duration("after", time.Since(w.Since).Round(time.Millisecond)))
-		}
-	}
-}
-
-func levelOf(w alarms.Warning) zapcore.Level {
-	switch w.Severity() {
-	case alarms.SeverityCritical:
-		return zapcore.ErrorLevel
-	case alarms.SeverityInfo:
-		return zapcore.InfoLevel
-	}
-	return zapcore.WarnLevel
 }

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package enum formats the values of small enumerations.
+// Package enum formats and parses the values of small enumerations.
 package enum
 
 import (

@@ -28,3 +28,23 @@ func TestName(t *testing.T) {
 		}
 	}
 }
+
+func TestStoredNames(t *testing.T) {
+	names := []string{"", "one", ""}
+	for v, want := range []string{"small(0)", "one", "small(2)", "small(3)"} {
+		if got := enum.StoredName(small(v), names); got != want {
+			t.Errorf("StoredName(%d) = %q, want %q", v, got, want)
+		}
+		text, err := enum.Marshal(small(v), names)
+		if (err == nil) != (v < 2) {
+			t.Errorf("Marshal(%d) = %v, want an error only for 2 and 3", v, err)
+		}
+		if back := small(9); err == nil && (enum.Unmarshal(&back, names, text) != nil || back != small(v)) {
+			t.Errorf("Unmarshal(%q) = %d, want %d", text, back, v)
+		}
+	}
+	const want = `enum_test: parse small "two": not one of ["one"]`
+	if err := enum.Unmarshal(new(small), names, []byte("two")); err == nil || err.Error() != want {
+		t.Errorf("Unmarshal(two) = %v, want %s", err, want)
+	}
+}

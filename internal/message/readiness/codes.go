@@ -3,7 +3,7 @@
 
 package readiness
 
-// The codes are untyped, because both package ha and its internal packages use them.
+// The codes are untyped, because package ha imports this package.
 const (
 	// DetachBlocked means that the member could not leave its upstream. It would report no final WAL position in
 	// an election, could not be promoted, and could not follow the new primary.
@@ -17,6 +17,8 @@ const (
 	ArchiveUnreachable = "archive-unreachable"
 	// HookUnusable means that a hook's program cannot be run. It blocks no step.
 	HookUnusable = "hook-unusable"
+	// ReplayBacklog means that the member has much WAL to replay, which would delay a failover. It blocks no step.
+	ReplayBacklog = "replay-backlog"
 	// UntestedVersion means that the server is newer than any version that this release knows, or that it may
 	// not match its catalogs. It blocks no step.
 	UntestedVersion = "untested-version"

@@ -8,6 +8,7 @@ package layout_test
 
 import (
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -35,9 +36,7 @@ func arrows() []layout.Arrow {
 		yaml    = "go.yaml.in/yaml/v4"
 
 		internal = "internal/..."
-		chart    = "ha/internal/chart"
 		display  = "ha/internal/display"
-		enums    = "ha/internal/enums"
 	)
 	leaves := leaves()
 	return []layout.Arrow{
@@ -66,25 +65,17 @@ func arrows() []layout.Arrow {
 		{Package: "ha/dcs/embedded/control", May: []string{"ha/dcs", "ha/dcs/etcd", internal, zap}},
 		{Package: "ha/wal"},
 		{Package: "ha", May: []string{"ha/dcs", "ha/wal", "ha/internal/...", internal, zap, backoff, xsync}},
-		{Package: "ha/internal/alarms", May: []string{"ha/dcs", "ha/wal", "internal/message/cause", "internal/message/readiness", chart, display}},
-		{Package: "ha/internal/capacity"},
-		{Package: chart, May: []string{enums}},
 		{Package: display},
-		{Package: enums},
 		{Package: "ha/internal/eventqueue"},
-		{Package: "ha/internal/failovers"},
 		{Package: "ha/internal/fields"},
 		{Package: "ha/internal/latest"},
 		{Package: "ha/internal/lineage", May: []string{"ha/wal", "internal/data/history"}},
-		{Package: "ha/internal/logbook", May: []string{"ha/wal", "ha/internal/alarms", "ha/internal/logfilter", chart, display, zap}},
+		{Package: "ha/internal/logbook", May: []string{"ha/internal/logfilter", display, zap}},
 		{Package: "ha/internal/logfilter"},
 		{Package: "ha/internal/names"},
-		{Package: "ha/internal/notebook"},
 		{Package: "ha/internal/outage", May: []string{"ha/wal"}},
 		{Package: "ha/internal/periodic"},
 		{Package: "ha/internal/compare"},
-		{Package: "ha/internal/planner", May: []string{"ha/wal", "internal/message/cause", chart, display, enums}},
-		{Package: "ha/internal/probes", May: []string{"ha/internal/periodic", "internal/message/excerpt", enums}},
 		{Package: "ha/internal/purge", May: []string{"ha/dcs"}},
 		{Package: "ha/internal/replay"},
 		{Package: "ha/internal/storewatch", May: []string{"ha/dcs"}},
@@ -102,7 +93,7 @@ func arrows() []layout.Arrow {
 		{Package: "ha/httpapi", May: []string{"ha", "ha/dcs", "ha/route", "sdr", internal, zap}},
 		{Package: "ha/httpapi/page"},
 		{Package: "ha/metrics", May: []string{"ha", "sdr", "github.com/prometheus/client_golang/..."}},
-		{Package: "ha/postgres", May: []string{"ha", "ha/postgres/internal/...", "ha/internal/alarms", "ha/internal/outage", internal, pgx, zap}},
+		{Package: "ha/postgres", May: []string{"ha", "ha/postgres/internal/...", "ha/internal/outage", internal, pgx, zap}},
 		{Package: "ha/postgres/internal/pgdata", May: []string{"ha", internal, zap}},
 		{Package: "ha/postgres/internal/prewarm", May: []string{"internal/engine", "golang.org/x/sys/unix"}},
 		{Package: "ha/postgres/internal/pgconf", May: []string{"ha", "ha/postgres/internal/pgdata", internal, zap, "github.com/xdg-go/stringprep"}},
@@ -391,6 +382,27 @@ func TestLinkedModules(t *testing.T) {
 		slices.Sort(want)
 		if !slices.Equal(has, want) {
 			t.Errorf("%s links\n%q, the table has\n%q", dir, has, want)
+		}
+	}
+}
+
+// TestAlarmCodesHaveRows checks the table of alarm codes. Without a row, an alarm would silently get the
+// default severity.
+func TestAlarmCodesHaveRows(t *testing.T) {
+	files, _ := tree(t)
+	var source strings.Builder
+	for _, f := range packages(files)["ha"] {
+		if !f.IsTest() {
+			source.Write(f.Src)
+		}
+	}
+	codes := regexp.MustCompile(`(\w+) +AlarmCode = "`).FindAllStringSubmatch(source.String(), -1)
+	if len(codes) == 0 {
+		t.Fatal("no alarm codes found")
+	}
+	for _, code := range codes {
+		if !strings.Contains(source.String(), "{code: "+code[1]+",") {
+			t.Errorf("%s has no row in alarmKinds", code[1])
 		}
 	}
 }

@@ -62,7 +62,7 @@ func TestNoCodeDependsOnWording(t *testing.T) {
 		Module: module, Frozen: "internal/message/frozen",
 		Fields: []string{"Why", "Refused", "Risk", "Problem", "StoreProblem", "Unfit", "Detail", "Reason", "Error"},
 		Closed: []string{"cmd/gausskit", "ha", "ha/httpapi", "ha/params", "ha/upgrade", "ha/topology/monitor", "ha/topology/recovery", "plan", "sdr", "sdr/hasite",
-			"ha/internal/alarms", "ha/internal/failovers", "ha/internal/logbook", "ha/internal/planner"},
+			"ha/internal/logbook"},
 	}
 	report(t, layout.WordingAsData(rule, shipped))
 }

@@ -39,9 +39,9 @@ func dcfBugs() []Mutation { // long: a table
 				{order,
 					"case further != \"\" && !r.Force:",
 					"case false:"},
-				{"ha/internal/planner/run_mode.go",
-					"if further := chosen.Further; further != \"\" && !o.Force {",
-					"if further := chosen.Further; false && further != \"\" && !o.Force {"},
+				{"ha/group_plan.go",
+					"Index); further != \"\" && !o.Force {",
+					"Index); false && further != \"\" && !o.Force {"},
 			},
 		},
 		{
@@ -142,7 +142,7 @@ func dcfBugs() []Mutation { // long: a table
 		},
 		{
 			Name: "change of the group removes its majority", Theme: theme, Breaks: []string{"G7"},
-			Edits: []Edit{{"ha/internal/planner/membership.go", "live < total/2+1 {\n		block", "live < 0 {\n		block"}},
+			Edits: []Edit{{"ha/group_plan_nodes.go", "live < total/2+1 {\n		block", "live < 0 {\n		block"}},
 		},
 		{
 			Name: "uncertain change of the group reported as failed", Play: "G7-uncertain-change-is-no-failure", Breaks: []string{"G7"},
