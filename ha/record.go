@@ -5,7 +5,6 @@ package ha
 
 import (
 	"cmp"
-	"sort"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
@@ -293,12 +292,13 @@ type Cluster struct {
 
 // Member returns the member with the given name, or nil.
 func (c *Cluster) Member(name MemberID) *Member {
-	// Avoid slices.BinarySearchFunc, which copies a member for each comparison.
-	i := sort.Search(len(c.Members), func(i int) bool { return c.Members[i].Name >= name })
-	if i == len(c.Members) || c.Members[i].Name != name {
-		return nil
+	// A cluster has so few members that this is faster than a binary search.
+	for i := range c.Members {
+		if m := &c.Members[i]; m.Name == name {
+			return m
+		}
 	}
-	return &c.Members[i]
+	return nil
 }
 
 // namesOf lists the members that satisfy f.
