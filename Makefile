@@ -27,12 +27,12 @@ export GAUSSKIT_DISK_ALARMS = off
 # These targets share a build cache. Building is much faster without debug information, and with
 # fewer garbage collections in the compiler and the linker. Without directory names in the build,
 # the trees of the releases and every clone also share the cache.
-EVERYDAY := demo dashboard quick test long ci
+EVERYDAY := demo dashboard quick test long ci mutate
 $(EVERYDAY): export GOFLAGS := -trimpath -gcflags=all=-dwarf=false -ldflags=-w $(shell $(GO) env GOFLAGS)
 $(EVERYDAY): export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: help demo dashboard release quick test long check ci rolling shortdrill clusters api shortrace drill healing newest compat lint cross packages race mutants fuzz sim holes explore torture calm outages cmcompare operator generate kubernetes journey transfers faults upgrades failbench bench clibbench cover asan
+.PHONY: help demo dashboard release quick test long check ci rolling shortdrill clusters api shortrace drill healing newest compat lint cross packages race mutants mutate fuzz sim holes explore torture calm outages cmcompare operator generate kubernetes journey transfers faults upgrades failbench bench clibbench cover asan
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -125,6 +125,9 @@ sim: ## simulate SEEDS fault schedules (default 200000) in lease and quorum mode
 
 mutants: ## check that the simulator catches every planted bug, and report how quickly ("make check" also runs this)
 	$(GO) test -count=1 -timeout 20m -parallel 2 -v -run TestPlantedBugsAreCaught ./internal/testinfra/mutation
+
+mutate: ## check that the short tests catch a sample of MUTANTS generated faults (default 200; 0 is all); SEED=n repeats the sample, and FLAGS=-h lists more options
+	$(GO) run ./internal/testinfra/cmd/mutate -n $(or $(MUTANTS),200)$(if $(SEED), -seed $(SEED)) $(FLAGS)
 
 holes: ## list the known defects of other HA managers, with the planted bugs, reasons and tests that cover each
 	@$(GO) test -count=1 -run TestHolesAreAccountedFor -v ./internal/testinfra/mutation
