@@ -84,6 +84,7 @@ func TestEngine(t *testing.T, newCluster func(testing.TB) EngineCluster) {
 		{"AcknowledgedSurvivesKill", acknowledgedSurvivesKill},
 		{"CleanPrimaryMayFollow", cleanPrimaryMayFollow},
 		{"RejoinLosesOnlyTheDivergedTail", rejoinLosesOnlyTheTail},
+		{"RefusedRejoinKeepsTheData", refusedRejoinKeepsData},
 		{"RejoinCopiesIntoAnEmptyDirectory", rejoinCopies},
 		{"InterruptedRejoinShows", interruptedRejoinShows},
 		{"EndedContextIsUncertain", endedContextIsUncertain},

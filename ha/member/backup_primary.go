@@ -10,13 +10,12 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/data/savedwal"
+	"github.com/gausskit/gausskit/internal/data/custody"
 )
 
 // A primary that was replaced can keep running, because it cannot commit without its standbys. Its
@@ -47,8 +46,8 @@ func (c *Config) runsAsPrimary(ctx context.Context) bool {
 // become the cluster's newest, and a restore from it would miss all later writes.
 func (c *Config) rejoinIsHeld(ctx context.Context) bool {
 	if c.Engine != OpenGauss {
-		_, err := os.Lstat(filepath.Join(c.DataDir, savedwal.HeldMarker))
-		return err == nil
+		_, err := os.Stat(c.DataDir + "/.") // the backup program reports a directory that it cannot enter
+		return err == nil && !custody.MarksIn(c.DataDir).Allow(custody.Backup)
 	}
 	status, _ := c.statusInStore(ctx) // an unreachable store must not prevent backups
 	return slices.ContainsFunc(status.Members, func(m ha.MemberReport) bool {

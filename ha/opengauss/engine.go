@@ -22,7 +22,6 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/data/restore"
-	"github.com/gausskit/gausskit/internal/data/savedwal"
 	"github.com/gausskit/gausskit/internal/data/tablespace"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
@@ -63,7 +62,7 @@ type Engine struct {
 	note      engine.Note
 	records   engine.Note
 	crashes   engine.CrashLoop
-	confirmed savedwal.Confirmations
+	custodian *custodian
 	archiving archivingWatch
 	seen      lastSeen
 	replies   replies
@@ -80,7 +79,6 @@ type Engine struct {
 	keep      keeper
 	assumed   assumptions
 	stream    *postmaster.Stream
-	beganHold atomic.Bool   // this manager has held a rejoin, and raises the alarm itself
 	syncSure  atomic.Int64  // PID of the server whose commits are known to wait for standbys
 	known     atomic.Int64  // PID of the server whose database is recorded as matching an upstream's; see knowSystem
 	patience  time.Duration // timeout for a clean shutdown before a restart; see halt
@@ -141,6 +139,7 @@ func New(cfg Config) (*Engine, error) {
 	e.managed.params.Store(&cfg.Parameters)
 	e.managed.access.Store(&cfg.Access)
 	e.control = &controlFile{dir: e.dir, tool: e.tool}
+	e.custodian = newCustodian(&e.cfg, e.dir)
 	e.files = &fileCheck{dir: e.dir, own: e.own, log: e.log, background: e.background, workers: &e.workers}
 	return e, nil
 }

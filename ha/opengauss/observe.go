@@ -42,7 +42,7 @@ func (e *Engine) observe(ctx context.Context) (o ha.Observation, err error) {
 	}
 	e.noteExit()
 	defer e.crashes.Report(&o)
-	defer e.reportHold(&o)
+	defer e.custodian.reportDoubts(&o)
 	o.Running = srv.Runs()
 	if srv.Astray {
 		e.observeAstray(ctx, srv, &o)
@@ -67,7 +67,7 @@ func (e *Engine) observe(ctx context.Context) (o ha.Observation, err error) {
 			e.checkAssumptions(srv.PID, written, &seen)
 			e.addInspection(srv.PID, &seen)
 			e.observeOtherManager(ctx, &seen)
-			e.confirmed.Note(&seen, e.cfg.RunDir, e.dir.Owner, func(write func()) { e.inBackground(func(context.Context) { write() }) })
+			e.custodian.noteConfirmed(&seen, e.inBackground)
 			e.seen.keep(srv.PID, seen)
 			return seen, nil
 		}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
@@ -140,11 +141,12 @@ func (e *Engine) rejoinServed(ctx context.Context, spec ha.RejoinSpec) error {
 	if err := cmp.Or(e.checkRewindable(ctx, up), e.dir.CheckOnlyOwn(spaces), e.dir.CheckOnlyWAL()); err != nil {
 		return e.copyUnless(ctx, spec, fmt.Errorf("%s; %w", s.Detail, err))
 	}
-	if err := e.haltAndSave(ctx, spec); err != nil {
+	permit, err := e.haltAndSave(ctx, spec, custody.Rewind)
+	if err != nil {
 		return err
 	}
 	e.log.Info("rejoining with an incremental build", zap.String("upstream", string(up.Member)), zap.String("reason", string(s.Detail)))
-	failure := e.build(ctx, up, BuildIncremental, spaces)
+	failure := e.build(ctx, permit, up, BuildIncremental, spaces)
 	switch {
 	case failure == nil:
 		return nil

@@ -13,6 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/data/datacheck"
 	"github.com/gausskit/gausskit/internal/data/tablespace"
 	"github.com/gausskit/gausskit/internal/engine"
@@ -37,10 +38,11 @@ func (e *Engine) copy(ctx context.Context, spec ha.RejoinSpec, why error) error 
 	} else if err != nil {
 		return err
 	}
-	if err := e.haltAndSave(ctx, spec); err != nil {
+	permit, err := e.haltAndSave(ctx, spec, custody.Copy)
+	if err != nil {
 		return err
 	}
-	if err := e.build(ctx, spec.Upstream, BuildFull, spaces); err != nil {
+	if err := e.build(ctx, permit, spec.Upstream, BuildFull, spaces); err != nil {
 		return errors.Join(tablespace.AddSpaceAdvice(err, spaces.Dirs), why)
 	}
 	return nil
@@ -71,13 +73,13 @@ func (e *Engine) buildMode(ctx context.Context, up ha.Upstream, mode BuildMode) 
 }
 
 // build rebuilds the data of a stopped server and starts it.
-func (e *Engine) build(ctx context.Context, up ha.Upstream, mode BuildMode, spaces gsdata.Spaces) error {
+func (e *Engine) build(ctx context.Context, permit custody.Permit, up ha.Upstream, mode BuildMode, spaces gsdata.Spaces) error {
 	err := e.dir.Incomplete().Protect(ctx, func(ctx context.Context, mounts *engine.MountWatch) error {
 		mounts.Add(spaces.Dirs...)
 		if err := e.mounts.Check(); err != nil {
 			return err
 		}
-		return e.replaceData(ctx, up, mode, spaces)
+		return e.replaceData(ctx, permit, up, mode, spaces)
 	})
 	if err != nil {
 		return err
@@ -87,11 +89,17 @@ func (e *Engine) build(ctx context.Context, up ha.Upstream, mode BuildMode, spac
 }
 
 // replaceData runs gs_ctl build, and marks the data as incomplete meanwhile.
-func (e *Engine) replaceData(ctx context.Context, up ha.Upstream, mode BuildMode, spaces gsdata.Spaces) error {
+func (e *Engine) replaceData(ctx context.Context, permit custody.Permit, up ha.Upstream, mode BuildMode, spaces gsdata.Spaces) error {
+	full, act := mode == BuildFull, custody.Rewind
+	if full {
+		act = custody.Copy
+	}
+	if err := permit.Check(act); err != nil {
+		return err
+	}
 	if err := e.dir.MakeDir(e.cfg.DataDir); err != nil {
 		return err
 	}
-	full := mode == BuildFull
 	mode, err := e.buildMode(ctx, up, mode)
 	if err != nil {
 		return err
@@ -137,7 +145,7 @@ func (e *Engine) replaceData(ctx context.Context, up ha.Upstream, mode BuildMode
 	if err := datacheck.Mark(e.cfg.RunDir, e.dir.Owner, op); err != nil {
 		return uncertain(err)
 	}
-	return uncertain(errors.Join(e.control.rememberSystem(ctx), e.dir.Mark(gsdata.BuiltMarker, mode.String()), e.dir.MarkComplete()))
+	return uncertain(errors.Join(e.custodian.gate.Clear(custody.Replaced), e.control.rememberSystem(ctx), e.dir.Mark(gsdata.BuiltMarker, mode.String()), e.dir.MarkComplete()))
 }
 
 // buildLog is a file in the run directory that holds the output of the last build. If GAUSSLOG is

@@ -9,6 +9,9 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/custody"
+	"github.com/gausskit/gausskit/internal/data/gate"
+	"github.com/gausskit/gausskit/internal/data/history"
 	"github.com/gausskit/gausskit/internal/data/savedwal"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 )
@@ -17,70 +20,67 @@ var _ ha.WALSaver = (*Engine)(nil)
 
 // SavedWAL lists the WAL that Rejoin has saved; see Config.SavedWAL.
 func (e *Engine) SavedWAL(context.Context) ([]ha.SavedWAL, error) {
-	sets, err := e.savedWAL().List()
+	sets, err := e.custodian.saved.List()
 	return sets, e.failed("list saved WAL of", err)
 }
 
-func (e *Engine) savedWAL() savedwal.Store {
-	return savedwal.New(e.cfg.SavedWAL, e.cfg.Member, e.cfg.RunDir, e.dir.Owner, e.log)
+// haltAndSave stops the server, saves the WAL that the upstream lacks, and requests the permit for a build.
+func (e *Engine) haltAndSave(ctx context.Context, spec ha.RejoinSpec, act custody.Act) (none custody.Permit, err error) {
+	q := e.custodian.gate.Inquire(spec)
+	if err := e.addEvidence(ctx, spec, q); err != nil {
+		return none, err
+	}
+	permit, err := q.Permit(ctx, act)
+	if err != nil {
+		return none, err
+	}
+	return permit, e.halt(ctx)
 }
 
-// haltAndSave stops the server and saves the WAL that the upstream lacks. It returns nil if a
-// build may then replace the data.
-func (e *Engine) haltAndSave(ctx context.Context, spec ha.RejoinSpec) error {
-	// If a build was interrupted, the WAL was already saved before that build changed the data.
-	if state, err := e.dir.State(); err != nil || state != ha.DataPresent || e.control.unserved(ctx) {
-		return e.halt(ctx)
+// addEvidence completes an inquiry. It stops the server only if there may be WAL to save.
+func (e *Engine) addEvidence(ctx context.Context, spec ha.RejoinSpec, q *gate.Inquiry) error {
+	state, err := e.dir.State()
+	if err != nil {
+		return err
+	}
+	if state == ha.DataNone || state == ha.DataBroken || e.control.unserved(ctx) {
+		q.Expendable()
+		return nil
 	}
 	o, err := e.Observe(ctx)
 	if err != nil {
 		return err
 	}
-	if o.Streaming && o.Address == spec.Upstream.Address { // its WAL has not diverged
-		if err := savedwal.CheckSource(ctx, spec.Reviewer); err != nil {
-			return err
-		}
-		return e.halt(ctx)
+	if o.Streaming && o.Address == spec.Upstream.Address { // the servers have compared their WAL
+		q.Compared(gate.Comparison{History: history.Contained, Records: custody.Same})
+		q.NothingToSave()
+		return nil
 	}
 	if err := e.halt(ctx); err != nil {
 		return err
 	}
-	var t savedwal.Tail
+	fork, err := e.forkPoint(ctx, spec, &o)
+	if err != nil {
+		return err
+	}
+	return e.custodian.preserve(ctx, q, tailAfter(e.dir.WALPath(), &o, fork))
+}
+
+// tailAfter returns the WAL of an observed server beyond a fork, which is 0 if it is unknown.
+func tailAfter(path string, o *ha.Observation, fork ha.LSN) savedwal.Tail {
+	t := savedwal.Tail{Known: ha.SavedWAL{Timeline: o.Timeline, Fork: fork}}
 	if o.Clean || (o.Answers && !o.Recovering) {
 		t.Reported = o.LSN
 	}
-	t.Known.Timeline = o.Timeline
-	if t.Known.Fork, err = e.forkPoint(ctx, spec, &o); err != nil {
-		return err
-	}
-	if t.Known.Fork != 0 {
+	if fork != 0 {
 		t.Known.ForkTimeline = o.Timeline
 	}
-	if t.Dir, err = walfile.Open(e.dir.WALPath(), walfile.OpenGauss); err != nil {
+	if dir, err := walfile.Open(path, walfile.OpenGauss); err != nil {
 		t.Known.Problem = err.Error()
 	} else {
-		t.Log = t.Dir.Log(1, nil)
+		t.Dir, t.Log = dir, dir.Log(1, nil)
 	}
-	t.Term = spec.Term
-	return e.noteReview(e.preserve(ctx, spec, t))
-}
-
-// preserve saves the WAL after the fork and has it reviewed. The server cannot tell a member that is too far
-// behind from one side of a fork in the same term, so the WAL before the assumed fork is checked too.
-func (e *Engine) preserve(ctx context.Context, spec ha.RejoinSpec, t savedwal.Tail) error {
-	store := e.savedWAL()
-	t, err := store.WithHeldFork(ctx, t)
-	if err == nil {
-		err = store.Preserve(ctx, t, spec.Reviewer)
-	}
-	if unreadable := t.Dir == nil || len(t.Log.Segments) == 0; err != nil || unreadable || spec.Copy {
-		return err
-	}
-	if err := store.CheckNotOlderThanCluster(ctx, spec, t); err != nil || t.Reported == 0 || t.Reported > t.Known.Fork {
-		return err
-	}
-	t.Known.Fork, t.Known.ForkTimeline = 0, 0
-	return store.KeepUncompared(ctx, t)
+	return t
 }
 
 // forkPoint returns the position up to which the upstream has this member's WAL, or 0 if that is

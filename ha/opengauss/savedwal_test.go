@@ -145,8 +145,8 @@ func TestDamagedWALPreventsAPromotion(t *testing.T) {
 	}
 }
 
-// damagedSource is a reviewer that refuses the upstream's data.
-type damagedSource struct{ reviewer }
+// damagedSource refuses the upstream's data.
+type damagedSource struct{ ha.RejoinEvidence }
 
 func (*damagedSource) CheckUpstream(context.Context) error { return ha.ErrCannotCopy }
 
@@ -157,7 +157,7 @@ func TestCopyChecksItsSource(t *testing.T) {
 	noError(t, primary.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1}))
 	noError(t, standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: primary.Upstream()}))
 	standby.streams(t)
-	spec := ha.RejoinSpec{Upstream: primary.Upstream(), Term: 1, Copy: true, Reviewer: &damagedSource{}}
+	spec := ha.RejoinSpec{Upstream: primary.Upstream(), Term: 1, Copy: true, Reviewer: &reviewer{}, Evidence: &damagedSource{}}
 	for _, state := range []string{"streaming", "stopped"} {
 		if err := standby.engine.Rejoin(ctx, spec); !errors.Is(err, ha.ErrCannotCopy) {
 			t.Fatalf("copy of a damaged source to a %s standby = %v, want ErrCannotCopy", state, err)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/data/datacheck"
 	"github.com/gausskit/gausskit/internal/data/tablespace"
 	"github.com/gausskit/gausskit/internal/engine"
@@ -71,19 +72,9 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 	if err := target.HoldOuter(spaces); err != nil {
 		return err
 	}
-	if state == ha.DataPresent && !spec.Copy { // while the server still runs, so that its rows can be exported
-		if err := e.keepUncompared(ctx, spec); err != nil {
-			return e.noteReview(err)
-		}
-	}
-	e.listRelations(ctx)
-	if err := e.discard(ctx); err != nil {
+	permit, err := e.permitCopy(ctx, spec, state, e.discard)
+	if err != nil {
 		return err
-	}
-	if state != ha.DataNone {
-		if err := e.saveWAL(ctx, spec, pgdata.Position{}); err != nil {
-			return err
-		}
 	}
 	if err := e.archiveBeforeCopy(ctx, log.SystemID); err != nil {
 		return err
@@ -102,14 +93,14 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 		return err
 	}
 	switch {
-	case state == ha.DataNone && e.cfg.FirstCopy != nil && e.runFirstCopy(ctx, target, up, spaces, log.SystemID):
+	case state == ha.DataNone && e.cfg.FirstCopy != nil && e.runFirstCopy(ctx, permit, target, up, spaces, log.SystemID):
 	case inPlace || e.cfg.CopyInPlace:
-		err = e.copyInPlace(ctx, target, up, spaces)
+		err = e.copyInPlace(ctx, permit, target, up, spaces)
 	default:
-		err = e.copyBeside(ctx, target, up, spaces)
+		err = e.copyBeside(ctx, permit, target, up, spaces)
 		if noSpace(err) && ctx.Err() == nil {
 			e.log.Warn("not enough space to keep the old data during the copy; deleting it first", zap.Error(err))
-			err = e.copyInPlace(ctx, target, up, spaces)
+			err = e.copyInPlace(ctx, permit, target, up, spaces)
 		}
 	}
 	if noSpace(err) {
@@ -140,7 +131,7 @@ func (e *Engine) markUnchecked(op datacheck.Operation) error {
 // startCopied starts the server on data and configuration copied from an upstream.
 func (e *Engine) startCopied(ctx context.Context, up ha.Upstream) error {
 	e.relations = nil
-	if err := errors.Join(e.forgetOverwritten(), e.dir.Write(pgdata.StandbySignal, "")); err != nil {
+	if err := errors.Join(e.gate.Clear(custody.Replaced), e.dir.Write(pgdata.StandbySignal, "")); err != nil {
 		return err
 	}
 	if err := errors.Join(e.conf.RestoreCertificate(), e.writeFiles(standbyOf(up))); err != nil {
@@ -212,6 +203,7 @@ func (pc *peerClient) tryCopy(ctx context.Context, up ha.Upstream) error {
 // discard stops a server whose data is no longer needed. It uses an immediate shutdown, which still
 // frees shared memory, and kills the server if that fails.
 func (e *Engine) discard(ctx context.Context) error {
+	e.listRelations(ctx)
 	const timeout = 5 * time.Second
 	gentle, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -222,8 +214,8 @@ func (e *Engine) discard(ctx context.Context) error {
 }
 
 // copyInPlace removes the data and copies into the data directory.
-func (e *Engine) copyInPlace(ctx context.Context, target *pgdata.CopyTarget, up ha.Upstream, spaces []string) error {
-	if err := target.Begin(up.Address); err != nil {
+func (e *Engine) copyInPlace(ctx context.Context, permit custody.Permit, target *pgdata.CopyTarget, up ha.Upstream, spaces []string) error {
+	if err := target.Begin(permit, up.Address); err != nil {
 		return err
 	}
 	if err := target.Clear(e.programs.dataMajor(), e.relations); err != nil {
@@ -234,7 +226,7 @@ func (e *Engine) copyInPlace(ctx context.Context, target *pgdata.CopyTarget, up 
 
 // copyBeside copies into the run directory and then swaps the directories. The old data is
 // untouched until the copy is complete.
-func (e *Engine) copyBeside(ctx context.Context, target *pgdata.CopyTarget, up ha.Upstream, spaces []string) error {
+func (e *Engine) copyBeside(ctx context.Context, permit custody.Permit, target *pgdata.CopyTarget, up ha.Upstream, spaces []string) error {
 	staging, err := e.dir.PrepareStaging()
 	if err != nil {
 		return err
@@ -245,7 +237,7 @@ func (e *Engine) copyBeside(ctx context.Context, target *pgdata.CopyTarget, up h
 	if err := e.baseBackup(ctx, target, up, staging, spaces); err != nil {
 		return joinCleanup(err, errors.Join(os.RemoveAll(staging), target.ClearIncoming()))
 	}
-	return e.dir.SwapInStaging(up.Address)
+	return e.dir.SwapInStaging(permit, up.Address)
 }
 
 // reserveTablespaces returns the directories to empty before a copy.

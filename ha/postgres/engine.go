@@ -17,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/archive"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/data/gate"
 	"github.com/gausskit/gausskit/internal/data/restore"
 	"github.com/gausskit/gausskit/internal/data/savedwal"
 	"github.com/gausskit/gausskit/internal/data/tablespace"
@@ -50,7 +51,6 @@ type Engine struct {
 
 	// Synchronous replication.
 	syncConfirmed atomic.Int64                 // postmaster whose backends are known to wait for synchronous standbys
-	beganHold     atomic.Bool                  // this engine has created heldMarker, so its manager raises the alarm
 	written       atomic.Pointer[string]       // synchronous_standby_names as last written
 	inForce       atomic.Pointer[appliedNames] // the value in effect; nil during a change and on a standby
 	gap           syncGap
@@ -76,7 +76,8 @@ type Engine struct {
 	databases     databaseWatch
 	spoiled       spoiledCopies
 	confirmations savedwal.Confirmations
-	gate          streamGate
+	gate          *gate.Gate
+	streamGate    streamGate
 	rivals        rivalWatch
 	flusher       flusher
 	walWatch      walWatch
@@ -142,7 +143,8 @@ func assemble(cfg Config) *Engine {
 	e.stream = postmaster.NewStream(e.tasks.ctx, &e.tasks.workers)
 
 	e.dir = &pgdata.Dir{DataDir: cfg.DataDir, RunDir: cfg.RunDir, Log: log}
-	e.walWatch.DataDir, e.walWatch.RunDir = cfg.DataDir, cfg.RunDir
+	e.gate = gate.OnDisk(cfg.Member, cfg.DataDir, cfg.RunDir, e.dir.WritePath)
+	e.walWatch.Witness = savedwal.Witness{DataDir: cfg.DataDir, Ledger: &e.gate.Ledger}
 	e.conf = pgconf.New(e.dir, pgconf.Options{Superuser: cfg.Superuser, MemberRules: cfg.memberRules, Access: cfg.Access, Parameters: cfg.Parameters})
 	e.passFile = pgconf.NewPassFile(e.dir, cfg.Replication.PassFile, cfg.Replication.User, string(cfg.Replication.Password))
 	if choose := cfg.Replication.ChoosePassword; choose != nil {

@@ -24,7 +24,7 @@ func (e *Engine) Claim(ctx context.Context) (string, error) {
 	if err := e.managerNote().Take(); err != nil {
 		return "", e.failed("claim", joinCleanup(err, e.claim.Release()))
 	}
-	e.gate.reset(true)
+	e.streamGate.reset(true)
 	return id, nil
 }
 
@@ -34,7 +34,7 @@ func (e *Engine) managerNote() engine.ManagerNote {
 
 // Release releases the lock taken by Claim. It does nothing if the lock is not held.
 func (e *Engine) Release() error {
-	e.gate.reset(false)
+	e.streamGate.reset(false)
 	return e.failed("release", e.claim.Release())
 }
 

@@ -12,13 +12,14 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // runFirstCopy runs Config.FirstCopy on the empty data directory. It reports whether the directory
 // now holds a copy of the upstream's database.
-func (e *Engine) runFirstCopy(ctx context.Context, target *pgdata.CopyTarget, up ha.Upstream, spaces []string, systemID string) bool {
-	err := target.Begin(up.Address)
+func (e *Engine) runFirstCopy(ctx context.Context, permit custody.Permit, target *pgdata.CopyTarget, up ha.Upstream, spaces []string, systemID string) bool {
+	err := target.Begin(permit, up.Address)
 	if err == nil {
 		err = e.dir.MakePrivate(e.cfg.DataDir)
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 )
 
@@ -110,7 +111,7 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 		}
 		return err
 	}
-	if up.Address == "" && e.overwrittenAt() == 0 {
+	if up.Address == "" && e.gate.Marks().Allow(custody.Start) {
 		err := e.removePartialSegments(ctx, srv)
 		if errors.Is(err, errHiddenWAL) {
 			err = e.restartToReadWAL(ctx)

@@ -10,17 +10,12 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // A server never flushes the files that it has checkpointed while fsync was off, not even at a restart. A power
 // loss could destroy them after fsync is on again, so the engine flushes the whole data directory then.
 // Likewise, a page that was changed without full_page_writes can be torn until a checkpoint has written it.
-
-// unflushedMarker is a file in the run directory from when one of these settings is seen off until the data has been flushed.
-const unflushedMarker = "unflushed"
 
 // unflushedWarning is the warning while that flush is due.
 const unflushedWarning = "fsync or full_page_writes was off, and the data is not on disk yet: a power loss can destroy it"
@@ -37,18 +32,16 @@ func (e *Engine) watchFsync(off bool) bool {
 	f := &e.flusher
 	f.Lock()
 	defer f.Unlock()
-	if !e.gate.isActive() { // the engine only observes this server
+	if !e.streamGate.isActive() { // the engine only observes this server
 		return false
 	}
-	marker := e.dir.RunPath(unflushedMarker)
 	if !f.loaded {
-		f.due, _ = engine.Exists(marker)
-		f.loaded = true
+		f.due, f.loaded = e.gate.Unflushed(), true
 	}
 	switch {
 	case off:
 		if !f.due {
-			e.tasks.run(func(context.Context) { _ = e.dir.WritePath(marker, "") }) // only a restarted manager needs it
+			e.tasks.run(func(context.Context) { _ = e.gate.SetUnflushed(true) }) // only a restarted manager needs it
 		}
 		f.due, f.timesOff = true, f.timesOff+1
 	case f.due && !f.running:
@@ -76,6 +69,6 @@ func (e *Engine) flush(ctx context.Context, timesOff int) {
 	if f.running = false; err == nil && f.timesOff == timesOff {
 		f.due = false
 		e.log.Info("flushed the data that was written while fsync or full_page_writes was off")
-		_ = atomicfile.Remove(e.dir.RunPath(unflushedMarker)) // if it stays, the next manager flushes again
+		_ = e.gate.SetUnflushed(false) // if it stays, the next manager flushes again
 	}
 }

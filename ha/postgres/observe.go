@@ -60,11 +60,8 @@ func (e *Engine) observe(ctx context.Context) (o ha.Observation, err error) {
 	e.noteExit()
 	e.passFile.Refresh()
 	defer e.crashes.Report(&o)
-	defer e.reportOpened(ctx, &o)
+	defer e.reportDoubts(ctx, &o)
 	defer e.reportRival(e.rivals.last(), &o)
-	defer e.reportLostWAL(&o)
-	defer e.reportFork(&o)
-	defer e.reportHold(&o)
 	defer e.restore.Report(&o, e.conf.Parameters())
 	defer func() { e.finishObservation(&o, state, srv.displaced) }()
 	if srv.displaced {
@@ -91,7 +88,7 @@ func (e *Engine) observe(ctx context.Context) (o ha.Observation, err error) {
 		err := e.observeServer(ctx, srv, &o)
 		if err == nil {
 			e.local.seen.Store(&lastObservation{srv.pid, o, asked})
-			e.confirmations.Note(&o, e.cfg.RunDir, e.dir.Owner, func(write func()) { e.tasks.run(func(context.Context) { write() }) })
+			e.confirmations.Note(&o, &e.gate.Ledger, e.tasks.run)
 			e.slots.report(&o)
 			e.archive.Report(&o)
 			e.recheckRole(srv, &o)
@@ -130,7 +127,7 @@ func (e *Engine) observe(ctx context.Context) (o ha.Observation, err error) {
 // finishObservation adds what depends on the rest of an observation, and starts the checks that a standby needs.
 func (e *Engine) finishObservation(o *ha.Observation, state ha.DataState, displaced bool) {
 	e.local.streaming.Store(o.Streaming)
-	if e.gate.isActive() {
+	if e.streamGate.isActive() {
 		e.watchArchive()
 	}
 	e.archive.ReportOutage(o)
@@ -140,9 +137,6 @@ func (e *Engine) finishObservation(o *ha.Observation, state ha.DataState, displa
 	}
 	if state == ha.DataPresent && !displaced {
 		o.TimelineStart = pgdata.TimelineStart(e.dir.Path("pg_wal"), o.Timeline)
-	}
-	if o.Answers {
-		e.reportOwnEnd(o)
 	}
 	if o.Answers && !o.Writable && state == ha.DataPresent {
 		e.watchWAL(*o)

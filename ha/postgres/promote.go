@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 )
 
@@ -44,7 +45,7 @@ func (e *Engine) Promote(ctx context.Context, spec ha.PromoteSpec) error {
 }
 
 func (e *Engine) promote(ctx context.Context, spec ha.PromoteSpec) error {
-	if err := e.holdAt(0); err != nil {
+	if err := e.gate.CheckPromotion(); err != nil {
 		return err
 	}
 	for {
@@ -56,7 +57,7 @@ func (e *Engine) promote(ctx context.Context, spec ha.PromoteSpec) error {
 		case errors.Is(err, errHiddenWAL):
 			err = e.restartToReadWAL(ctx)
 		case err == nil:
-			return e.forgetLostWAL()
+			return e.gate.Clear(custody.Promoted)
 		default:
 			return err
 		}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/data/datacheck"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/host/command"
@@ -107,38 +108,31 @@ func (e *Engine) rejoinSameDatabase(ctx context.Context, spec ha.RejoinSpec, log
 	if err := e.noteOpened(ctx); err != nil {
 		return err
 	}
-	if log, err = e.peers.readWAL(ctx, spec.Upstream); err != nil {
+	q := &inquiry{Inquiry: e.gate.Inquire(spec), spec: spec, end: mine}
+	if err := e.addComparison(ctx, q); err != nil {
 		return err
 	}
-	if err := cmp.Or(e.checkNoLostWAL(spec.Upstream), e.dir.CheckSameTimeline(log, mine.TLI)); err != nil {
-		return e.copyAll(ctx, spec, err)
-	}
-	fork, err := e.findUnrecordedFork(ctx, spec.Upstream)
-	if err != nil {
-		return err
-	}
-	if fork != 0 { // pg_rewind cannot undo it
-		return cmp.Or(e.saveWAL(ctx, spec, mine), error(&forkError{member: e.cfg.Member, upstream: spec.Upstream.Member, at: fork}))
-	}
-	if log.Has(mine) {
+	log = q.upstream
+	switch act, why := q.Route(); act {
+	case custody.Copy:
+		return e.copyAll(ctx, spec, why)
+	case custody.Resume:
 		if err := e.checkWALAvailable(ctx, spec.Upstream, log, mine); err != nil {
-			if reset := e.checkNotReset(ctx, spec.Upstream, mine.LSN); reset != nil {
-				return reset
-			}
 			return e.copyAll(ctx, spec, err)
 		}
 		e.log.Info("this member's WAL has not diverged; following the upstream without a rewind", zap.Stringer("lsn", mine.LSN), zap.Uint32("timeline", mine.TLI))
-		if err := e.releaseFork(); err != nil {
+		if _, err := q.Permit(ctx, custody.Resume); err != nil {
 			return err
 		}
 		return e.startBehind(ctx, spec.Upstream)
 	}
-	if err := e.saveWAL(ctx, spec, mine); err != nil {
+	permit, err := e.permit(ctx, q, custody.Rewind)
+	if err != nil {
 		return err
 	}
 	e.log.Info("this member's WAL has diverged from the upstream's; running pg_rewind", zap.Stringer("lsn", mine.LSN), zap.Uint32("timeline", mine.TLI),
 		zap.String("upstream", string(spec.Upstream.Member)), zap.Stringer("upstreamLsn", log.LSN), zap.Uint32("upstreamTimeline", log.TLI))
-	failure := e.rewind(ctx, spec.Upstream, log, mine.TLI)
+	failure := e.rewind(ctx, permit, spec.Upstream, log, mine.TLI)
 	if failure == nil || errors.Is(failure, errRewindRejected) || errors.Is(failure, errRewindEarly) || errors.Is(failure, pgdata.ErrReplaced) {
 		return failure
 	}
@@ -247,7 +241,7 @@ var errRewindRejected = errors.New("the upstream has no free connection for pg_r
 var errRewindEarly = errors.New("the upstream is not ready for pg_rewind yet")
 
 // rewind runs pg_rewind and starts the server. It is called after measure, which found the given timeline.
-func (e *Engine) rewind(ctx context.Context, up ha.Upstream, log pgdata.UpstreamWAL, timeline uint32) error {
+func (e *Engine) rewind(ctx context.Context, permit custody.Permit, up ha.Upstream, log pgdata.UpstreamWAL, timeline uint32) error {
 	database, err := e.peers.awaitRewindable(ctx, up, log.TLI)
 	if err != nil {
 		return err
@@ -280,7 +274,7 @@ func (e *Engine) rewind(ctx context.Context, up ha.Upstream, log pgdata.Upstream
 		return err
 	}
 	major := e.programs.dataMajor()
-	moved, err := target.BeginRewind(up.Address, major, e.relations)
+	moved, err := target.BeginRewind(permit, up.Address, major, e.relations)
 	if err != nil {
 		return err
 	}

@@ -223,6 +223,10 @@ func TestResetUpstreamIsNotCopied(t *testing.T) {
 		t.Fatalf("Rejoin = %v, want ErrDataAtRisk", err)
 	}
 	standby.has(ctx, t, "acknowledged")
+	standby.replaceEngine()
+	if _, held := standby.observe(ctx, t).Warnings.Get(ha.AlarmRejoinHeld); !held {
+		t.Error("a restarted manager does not report the hold")
+	}
 	spec.Copy = true
 	must(t, standby.engine.Rejoin(ctx, spec))
 	standby.streams(ctx, t)

@@ -5,20 +5,14 @@ package postgres
 
 import (
 	"bytes"
-	"context"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"strings"
 
-	"github.com/jackc/pgx/v5"
-	"go.uber.org/zap"
-
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // pg_resetwal discards the changes since the last checkpoint, and keeps the system identifier and the
@@ -75,34 +69,3 @@ func (e *Engine) checkOwnNotReset() error {
 	}
 	return nil
 }
-
-// checkNotReset returns a resetError if the upstream's WAL was reset after the given position.
-func (e *Engine) checkNotReset(ctx context.Context, up ha.Upstream, mine ha.LSN) error {
-	conn, err := e.peers.open(ctx, up, applicationName, pgx.ConnectConfig)
-	var start []byte
-	if err == nil {
-		defer closeSession(conn)
-		err = conn.QueryRow(ctx, oldestSegmentStart).Scan(&start)
-	}
-	switch {
-	case unresponsive(err):
-		return fmt.Errorf("cannot read the oldest WAL of %s: %w", up.Member, err)
-	case err != nil: // a login that may only replicate must still be able to copy
-		e.log.Warn("cannot check whether the upstream's WAL was reset", zap.Error(err))
-	case resetPosition(start) > mine:
-		return &resetError{member: e.cfg.Member, upstream: up.Member}
-	}
-	return nil
-}
-
-// resetError holds back the copy of an upstream on which pg_resetwal was run.
-type resetError struct{ member, upstream ha.MemberID }
-
-func (e *resetError) Error() string {
-	return fmt.Sprintf("%[1]s keeps its data, because pg_resetwal was run on %[2]s, which can lose and corrupt data. "+
-		`To continue with the standbys' data, stop the manager of %[2]s, and force a failover if none follows. To accept the loss, run "gausskit reinit --force %[1]s"`, e.member, e.upstream)
-}
-
-func (e *resetError) ProblemCode() string { return cause.HeldSourceReset }
-
-func (e *resetError) Unwrap() error { return ha.ErrDataAtRisk }

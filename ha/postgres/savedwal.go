@@ -6,12 +6,15 @@ package postgres
 import (
 	"cmp"
 	"context"
-	"errors"
-	"math"
 	"strconv"
+
+	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/data/custody"
+	"github.com/gausskit/gausskit/internal/data/gate"
+	"github.com/gausskit/gausskit/internal/data/history"
 	"github.com/gausskit/gausskit/internal/data/savedwal"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/format/walfile"
@@ -21,103 +24,122 @@ var _ ha.WALSaver = (*Engine)(nil)
 
 // SavedWAL lists the WAL that Rejoin has saved; see Config.SavedWAL.
 func (e *Engine) SavedWAL(context.Context) ([]ha.SavedWAL, error) {
-	sets, err := savedwal.New(e.cfg.SavedWAL, e.cfg.Member, e.cfg.RunDir, e.dir.Owner, e.log).List()
+	sets, err := e.savedWAL().List()
 	return sets, e.failed("list saved WAL of", err)
 }
 
-// saveWAL saves the WAL that the upstream lacks, and returns nil if the data may then be rewound or
-// replaced. The server must be stopped or detached. The last argument is the end of the WAL as
-// reported by the server, or zero if the server could not report it. saveWAL only reads files, so
-// it works even if the data is damaged.
-func (e *Engine) saveWAL(ctx context.Context, spec ha.RejoinSpec, measured pgdata.Position) error {
-	// If a rejoin was interrupted, the WAL was already saved before that rejoin changed the data.
-	begun, err := engine.Exists(e.dir.RunPath(pgdata.IncompleteMarker))
-	if saved := begun || e.dir.Superseded.Load(); saved || err != nil || e.control.Unserved(ctx) {
-		return err
-	}
-	if !spec.Copy { // the server may have received WAL since the rejoin began
+func (e *Engine) savedWAL() savedwal.Store {
+	return savedwal.New(e.cfg.SavedWAL, e.cfg.Member, e.cfg.RunDir, e.dir.Owner, e.log)
+}
+
+// inquiry is the evidence for one request to the gate.
+type inquiry struct {
+	*gate.Inquiry
+	spec ha.RejoinSpec
+	end  pgdata.Position // of the WAL according to the server, or zero
+
+	// These are the results of the last comparison.
+	upstream pgdata.UpstreamWAL
+	records  custody.Records
+}
+
+// addComparison compares the member's WAL with the upstream's.
+func (e *Engine) addComparison(ctx context.Context, q *inquiry) (err error) {
+	if !q.spec.Copy { // the server may have received WAL since the last check
 		if err := e.holdIfOverwritten(ctx); err != nil {
 			return err
 		}
 	}
-	upstream, err := e.peers.readWAL(ctx, spec.Upstream)
+	if q.upstream, err = e.peers.readWAL(ctx, q.spec.Upstream); err != nil {
+		return err
+	}
+	c, err := e.findUnrecordedFork(ctx, q.spec.Upstream)
 	if err != nil {
 		return err
 	}
-	c, _ := e.control.Read(ctx) // c is zero if the control file is damaged
-	unrecorded, err := e.findUnrecordedFork(ctx, spec.Upstream)
-	if err != nil {
-		return err
+	if err := e.dir.CheckSameTimeline(q.upstream, q.end.TLI); err != nil {
+		e.log.Info("cannot identify this member's timeline by its number", zap.Error(err))
+		c.Reused = true
 	}
-	if c.SystemID != "" && c.SystemID == spec.GivenUp && upstream.Major > e.programs.dataMajor() {
-		upstream.SystemID = c.SystemID // an upgrade continues the timelines and positions of the old database
-	}
-	tail := divergentTail(e.dir.Path("pg_wal"), measured, c, upstream)
-	tail.Term = spec.Term
-	if finder, ok := spec.Reviewer.(hiddenForkFinder); ok && spec.Copy {
-		fork, err := finder.HiddenFork(ctx, tail.Known.Timeline)
-		if err != nil {
-			return err
-		}
-		if fork != 0 && fork < tail.Known.Fork {
-			tail.Known.Fork, tail.Known.Problem = fork, "both sides of a fork used this timeline, so the primary may have these transactions"
-		}
-	}
-	if unrecorded != 0 && (tail.Known.Fork == 0 || unrecorded < tail.Known.Fork) {
-		tail.Known.Fork = unrecorded
-	}
-	err = savedwal.New(e.cfg.SavedWAL, e.cfg.Member, e.cfg.RunDir, e.dir.Owner, e.log).Preserve(ctx, tail, spec.Reviewer)
-	if reviewed := err == nil || errors.Is(err, ha.ErrDataAtRisk); reviewed && unrecorded != 0 && !spec.Copy {
-		err = &forkError{member: e.cfg.Member, upstream: spec.Upstream.Member, at: unrecorded} // no election has judged this fork
-	}
-	return e.noteReview(err)
+	c.History, q.records = q.upstream.Compare(q.end).Relation, c.Records
+	q.Compared(c)
+	return nil
 }
 
-// hiddenForkFinder is a reviewer that knows of forks that timeline histories do not show. The reviewer of
-// an [ha.Node] is one.
-type hiddenForkFinder interface {
-	HiddenFork(ctx context.Context, timeline uint32) (ha.LSN, error)
+// permitCopy requests the permit to replace data in the given state. It calls halt, which must stop the server, as
+// late as possible, so that the rows of a held member can be exported.
+func (e *Engine) permitCopy(ctx context.Context, spec ha.RejoinSpec, state ha.DataState, halt func(context.Context) error) (none custody.Permit, err error) {
+	q := &inquiry{Inquiry: e.gate.Inquire(spec), spec: spec}
+	begun, err := engine.Exists(e.dir.RunPath(pgdata.IncompleteMarker))
+	if err != nil {
+		return none, err
+	}
+	replaced := state == ha.DataNone || begun || e.dir.Superseded.Load()
+	if !replaced && !spec.Copy {
+		if err := e.addComparison(ctx, q); err != nil {
+			return none, err
+		}
+		if err := e.addTraces(ctx, q); err != nil {
+			return none, err
+		}
+	}
+	if err := halt(ctx); err != nil {
+		return none, err
+	}
+	if replaced || e.control.Unserved(ctx) {
+		q.Expendable()
+		return q.Permit(ctx, custody.Copy)
+	}
+	if err := e.addComparison(ctx, q); err != nil {
+		return none, err
+	}
+	return e.permit(ctx, q, custody.Copy)
+}
+
+// permit completes an inquiry after a comparison, and requests a permit. The server must be stopped or detached.
+// Saving the WAL only reads files, so it works even if the data is damaged.
+func (e *Engine) permit(ctx context.Context, q *inquiry, act custody.Act) (none custody.Permit, err error) {
+	if err := e.addTraces(ctx, q); err != nil {
+		return none, err
+	}
+	c, _ := e.control.Read(ctx) // c is zero if the control file is damaged
+	upstream := q.upstream
+	if c.SystemID != "" && c.SystemID == q.spec.GivenUp && upstream.Major > e.programs.dataMajor() {
+		upstream.SystemID = c.SystemID // an upgrade continues the timelines and positions of the old database
+	}
+	tail := divergentTail(e.dir.Path("pg_wal"), q.end, c, upstream)
+	if err := q.LowerFork(ctx, &tail.Known); err != nil {
+		return none, err
+	}
+	if err := e.savedWAL().Preserve(ctx, tail, q.Inquiry); err != nil {
+		return none, err
+	}
+	return q.Permit(ctx, act)
 }
 
 // divergentTail finds the part of the WAL in a directory that an upstream does not have.
 func divergentTail(path string, measured pgdata.Position, c pgdata.Control, upstream pgdata.UpstreamWAL) savedwal.Tail {
-	t := savedwal.Tail{Reported: measured.LSN}
-	t.Known.Timeline = cmp.Or(measured.TLI, c.CurrentTimeline())
 	dir, err := walfile.Open(path, walfile.PostgreSQL)
 	if err != nil {
-		t.Known.Problem = err.Error()
-		return t
+		return savedwal.Tail{Reported: measured.LSN, Known: ha.SavedWAL{Timeline: cmp.Or(measured.TLI, c.CurrentTimeline()), Problem: err.Error()}}
 	}
-	if len(dir.Segments) == 0 { // a restored backup has no segments, so only the control file can be used
+	t := tailIn(dir, cmp.Or(measured.TLI, dir.Timeline(), c.CurrentTimeline()))
+	if t.Reported = measured.LSN; len(dir.Segments) == 0 { // a restored backup has no segments, so only the control file can be used
 		t.Reported = max(t.Reported, c.KnownEnd())
 	}
-	timeline := cmp.Or(measured.TLI, dir.Timeline(), c.CurrentTimeline())
-	history := pgdata.HistoryIn(dir, timeline)
-	t.Dir, t.Log, t.Extra = dir, pgdata.LogIn(dir, timeline), []string{walfile.HistoryName(timeline)}
 	if dir.SystemID == 0 || strconv.FormatUint(dir.SystemID, 10) == upstream.SystemID {
-		t.Known = divergence(timeline, history, upstream)
+		shared := sharedHistory(dir, t.Known.Timeline, upstream)
+		t.Known.ForkTimeline, t.Known.Fork, t.Known.NextTimeline = shared.Timeline, shared.End, shared.Next
 	}
-	t.Known.Timeline = timeline
 	return t
 }
 
-// divergence compares two timeline histories. The fork position is 0 if they have nothing in
-// common.
-func divergence(timeline uint32, history []pgdata.Branch, upstream pgdata.UpstreamWAL) ha.SavedWAL {
-	mine := append(history[:len(history):len(history)], pgdata.Branch{TLI: timeline, End: math.MaxUint64})
-	theirs := append(upstream.History[:len(upstream.History):len(upstream.History)], pgdata.Branch{TLI: upstream.TLI, End: upstream.LSN})
-	for len(history) == 0 && len(theirs) > 0 && theirs[0].TLI != timeline {
-		theirs = theirs[1:] // without a history file, only timeline IDs can be compared
-	}
-	var s ha.SavedWAL
-	for i := 0; i < min(len(mine), len(theirs)) && mine[i].TLI == theirs[i].TLI; i++ {
-		s = ha.SavedWAL{ForkTimeline: mine[i].TLI, Fork: min(mine[i].End, theirs[i].End)}
-		if i+1 < len(theirs) {
-			s.NextTimeline = theirs[i+1].TLI
-		}
-		if mine[i].End != theirs[i].End {
-			break
-		}
-	}
-	return s
+// tailIn returns the WAL of a timeline, with an unknown fork.
+func tailIn(dir *walfile.Dir, timeline uint32) savedwal.Tail {
+	return savedwal.Tail{Dir: dir, Log: pgdata.LogIn(dir, timeline), Known: ha.SavedWAL{Timeline: timeline}, Extra: []string{walfile.HistoryName(timeline)}}
+}
+
+// sharedHistory compares a local timeline with the upstream's WAL, regardless of where that timeline ends.
+func sharedHistory(dir *walfile.Dir, timeline uint32, upstream pgdata.UpstreamWAL) history.Result {
+	return upstream.Compare(pgdata.Position{TLI: timeline, LSN: history.Open}, pgdata.HistoryIn(dir, timeline)...)
 }

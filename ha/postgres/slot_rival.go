@@ -64,7 +64,7 @@ func (e *Engine) reportRival(r rival, o *ha.Observation) {
 		w.found = rival{}
 	}
 	detached := o.Answers && o.Role == ha.RoleStandby && !o.Streaming
-	if !detached || w.pending || time.Since(w.began) < rivalInterval || !e.gate.isActive() {
+	if !detached || w.pending || time.Since(w.began) < rivalInterval || !e.streamGate.isActive() {
 		return
 	}
 	w.pending, w.began = true, time.Now()

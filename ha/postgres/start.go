@@ -22,6 +22,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/host/command"
 )
@@ -85,7 +86,7 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 		if err := e.checkHasConfirmed(ctx, spec.Confirmed); err != nil {
 			return err
 		}
-		if err := e.noteWALGap(ctx); err != nil {
+		if err := errors.Join(e.noteWALGap(ctx), e.noteOpened(ctx)); err != nil {
 			return err
 		}
 		d, err := e.checkMayStream(ctx, spec.Upstream)
@@ -117,7 +118,7 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 	}
 	e.archive.Complete()
 	e.preparePrimary()
-	return e.forgetLostWAL()
+	return e.gate.Clear(custody.Promoted)
 }
 
 // takeOver checks that the running server has the requested mode, and applies the requested

@@ -44,7 +44,7 @@ func (e *Engine) checkHasConfirmed(ctx context.Context, confirmed ha.LSN) error 
 		return err
 	}
 	if role, _ := e.dir.LastRole(); role == ha.RolePrimary && c.State != pgdata.StateShutDown {
-		err = e.dir.Write(lostWALMarker, walIsShort)
+		err = e.gate.NoteShortWAL()
 	}
 	return errors.Join(engine.LacksConfirmed(end, confirmed), err)
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/format/pgformat"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
@@ -50,20 +51,20 @@ func (g *streamGate) isActive() bool {
 
 // restartGate is called when the server was given new settings.
 func (e *Engine) restartGate(d pgconf.RoleSettings) {
-	if e.gate.reset(true); d.Gated {
+	if e.streamGate.reset(true); d.Gated {
 		e.watchGate()
 	}
 }
 
 // watchGate runs keepGate in the background, unless it is already running.
 func (e *Engine) watchGate() {
-	e.gate.Lock()
-	defer e.gate.Unlock()
-	if running := e.gate.task != nil && e.gate.task.Err() == nil; running || !e.gate.active || !e.programs.caps().conninfoReload {
+	e.streamGate.Lock()
+	defer e.streamGate.Unlock()
+	if running := e.streamGate.task != nil && e.streamGate.task.Err() == nil; running || !e.streamGate.active || !e.programs.caps().conninfoReload {
 		return
 	}
 	ctx, cancel := context.WithCancel(e.tasks.ctx)
-	e.gate.task, e.gate.cancel = ctx, cancel
+	e.streamGate.task, e.streamGate.cancel = ctx, cancel
 	e.tasks.run(func(context.Context) {
 		defer cancel()
 		e.keepGate(ctx)
@@ -80,19 +81,19 @@ func (e *Engine) keepGate(ctx context.Context) {
 	up, limit := d.Upstream, time.Second
 	for {
 		d, err := e.conf.ReadRole()
-		if _, stopped := e.procs.running(); cmp.Or(err, stopped) != nil || d.Upstream != up || e.isForked() {
+		if _, stopped := e.procs.running(); cmp.Or(err, stopped) != nil || d.Upstream != up {
 			return
 		}
-		if !d.Gated && e.local.streaming.Load() {
+		if (!d.Gated && e.local.streaming.Load()) || (d.Gated && !e.gate.Marks().Allow(custody.Stream)) {
 			return
 		}
 		try, cancel := context.WithTimeout(ctx, limit)
 		match, unknown := e.compareWAL(try, up, nil)
 		limit = nextTimeout(try, limit)
 		cancel()
-		gated := unknown != nil || match == walDiffers || match == walAhead
-		if gated != d.Gated || match == walDiffers || (!gated && e.hasOutdatedAddress(ctx, up)) {
-			err = e.ops.Do(ctx, func(ctx context.Context) error { return e.setGate(ctx, up, gated, match == walDiffers) })
+		gated, _ := e.gate.CheckStream(match) // the next rejoin reports a refusal
+		if gated != d.Gated || match == custody.Different || (!gated && e.hasOutdatedAddress(ctx, up)) {
+			err = e.ops.Do(ctx, func(ctx context.Context) error { return e.setGate(ctx, up, gated, match == custody.Different) })
 		}
 		pause := again
 		switch {
@@ -101,7 +102,7 @@ func (e *Engine) keepGate(ctx context.Context) {
 		case err != nil && ctx.Err() == nil:
 			e.log.Warn("cannot change whether this standby may stream", zap.Error(err))
 			pause = gateDelay
-		case isServerResponse(unknown), match == walAhead: // neither ends soon
+		case isServerResponse(unknown), match == custody.Ahead: // neither ends soon
 			pause = time.Second
 		}
 		if !wait.For(ctx, pause) {
@@ -127,7 +128,7 @@ func (e *Engine) setGate(ctx context.Context, up ha.Upstream, gated, forked bool
 	if cmp.Or(err, stopped, ctx.Err()) != nil || d.Upstream != up || srv.displaced {
 		return err
 	}
-	if gated = gated || e.overwrittenAt() != 0; d.Gated != gated || e.hasOutdatedAddress(ctx, up) {
+	if gated = gated || !e.gate.Marks().Allow(custody.Stream); d.Gated != gated || e.hasOutdatedAddress(ctx, up) {
 		if d.Upstream.Patience, err = e.conf.ReadReceiverTimeout(); err != nil {
 			return err
 		}
@@ -143,12 +144,12 @@ func (e *Engine) setGate(ctx context.Context, up ha.Upstream, gated, forked bool
 	if !forked {
 		return nil
 	}
-	fork, err := e.findUnrecordedFork(ctx, up)
-	if err != nil || fork == 0 {
+	c, err := e.findUnrecordedFork(ctx, up)
+	if err != nil || c.Fork == 0 {
 		return err
 	}
-	held := e.noteReview(&forkError{member: e.cfg.Member, upstream: up.Member, at: fork})
-	if e.heldFork() == 0 {
+	held := e.gate.HoldFork(up.Member, c.Fork)
+	if e.gate.Marks().Allow(custody.Stream) { // the hold was not recorded
 		return held
 	}
 	e.log.Error("this standby does not stream", zap.Error(held))

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/internal/data/custody"
 )
 
 const sigReload = syscall.SIGHUP
@@ -46,7 +47,7 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 		return ha.ErrWrongMode
 	}
 	e.finishFirstCheckpoint(srv) // an earlier manager may have promoted the server
-	if err := e.forgetOpened(); err != nil {
+	if err := e.gate.Clear(custody.Serving); err != nil {
 		e.log.Warn("cannot remove the notes of this server's time as a standby", zap.Error(err))
 	}
 	if set.K > 0 && e.IsUnmanaged() {

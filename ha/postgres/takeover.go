@@ -90,7 +90,7 @@ func (e *Engine) HandBack(ctx context.Context, slots []string) error {
 			return nil
 		}
 		e.slots.stop()
-		e.gate.reset(false)
+		e.streamGate.reset(false)
 		e.inForce.Store(nil) // stop repairing the configuration files
 		e.roleCheck.Lock()
 		e.roleCheck.pid = 0 // stop repairing the replication role

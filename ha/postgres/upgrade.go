@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
@@ -203,18 +204,18 @@ func (e *Engine) FinishUpgrade(ctx context.Context) error {
 		if v == nil {
 			return err
 		}
-		return e.finishConversion(ctx, *v)
+		return e.finishConversion(ctx, e.gate.JudgeUpgrade(false, true).Permit, *v) // the caller has committed the upgrade
 	})
 }
 
-func (e *Engine) finishConversion(ctx context.Context, v ha.Conversion) error {
+func (e *Engine) finishConversion(ctx context.Context, permit custody.Permit, v ha.Conversion) error {
 	if v.To == "" {
 		return errors.New("the new database is incomplete")
 	}
 	if err := e.programs.matchData(ctx, v.ToMajor); err != nil {
 		return err
 	}
-	if err := e.dir.FinishConversion(v, e.relations); err != nil {
+	if err := e.dir.FinishConversion(permit, v, e.relations); err != nil {
 		return err
 	}
 	e.relations = nil

@@ -41,7 +41,7 @@ func (e *Engine) rejoinUpgraded(ctx context.Context, spec ha.RejoinSpec, upstrea
 	v, failure := e.unpackBundle(ctx, next, conn, upstream.SystemID)
 	disconnected := conn.IsClosed()
 	if closeSession(conn); failure == nil {
-		if err := e.finishConversion(ctx, v); err != nil {
+		if err := e.finishConversion(ctx, e.gate.JudgeUpgrade(true, false).Permit, v); err != nil {
 			return err
 		}
 		e.log.Info("upgraded this standby without copying its tables", zap.Int("version", v.ToMajor))
@@ -61,10 +61,7 @@ func (e *Engine) rejoinUpgraded(ctx context.Context, spec ha.RejoinSpec, upstrea
 	if err := e.startAndListRelations(ctx); err != nil {
 		e.log.Info("cannot start the old version to list its relations", zap.Error(err)) // the copy moves their files aside
 	}
-	if err := e.discard(ctx); err != nil {
-		return err
-	}
-	if err := e.saveWAL(ctx, spec, pgdata.Position{}); err != nil {
+	if _, err := e.permitCopy(ctx, spec, ha.DataPresent, e.discard); err != nil { // while the old programs are in use
 		return err
 	}
 	if err := errors.Join(e.dir.RemoveMajor(next.bin().Major), e.conf.SaveCertificate(), e.peers.checkCopyCapacity(ctx, spec.Upstream)); err != nil {
@@ -90,6 +87,9 @@ func (e *Engine) copyOverOldVersion(ctx context.Context, spec ha.RejoinSpec, bec
 // unpackBundle stops the standby, and builds the new database from the bundle of the server that conn
 // is connected to.
 func (e *Engine) unpackBundle(ctx context.Context, next *programs, conn *pgx.Conn, systemID string) (none ha.Conversion, err error) {
+	if err := e.gate.JudgeUpgrade(true, false).Err(); err != nil { // even if Unpack finds that the data matches
+		return none, err
+	}
 	const chunk = 4 << 20
 	b, err := pgdata.OpenBundle(bufio.NewReaderSize(&remoteFile{ctx: ctx, conn: conn, name: pgdata.BundleFile}, chunk))
 	if err != nil {

@@ -373,9 +373,9 @@ func TestUpgradeDoesNotHoldAMemberThatIsOnlyBehind(t *testing.T) {
 	p.standby.has(p.ctx, t, "a")
 }
 
-// failingUpstream is a reviewer that loses the upstream while it checks that upstream's data.
+// failingUpstream loses the upstream while it checks that upstream's data.
 type failingUpstream struct {
-	ha.WALReviewer
+	ha.RejoinEvidence
 	fail func() error
 }
 
@@ -400,8 +400,8 @@ func newPairThatNeedsACopy(t *testing.T) (*upgradePair, *ha.Conversion) {
 func TestUpgradeKeepsTheOldDatabaseIfACopyCannotBegin(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	p, v := newPairThatNeedsACopy(t)
-	reviewer := failingUpstream{refusing{}, func() error { return p.primary.engine.Stop(p.ctx, ha.StopKill) }}
-	if err := p.standby.engine.Rejoin(p.ctx, ha.RejoinSpec{Upstream: p.primary.Upstream(), GivenUp: v.From, Reviewer: reviewer}); err == nil {
+	evidence := failingUpstream{fail: func() error { return p.primary.engine.Stop(p.ctx, ha.StopKill) }}
+	if err := p.standby.engine.Rejoin(p.ctx, ha.RejoinSpec{Upstream: p.primary.Upstream(), GivenUp: v.From, Reviewer: refusing{}, Evidence: evidence}); err == nil {
 		t.Fatal("Rejoin succeeded without an upstream, want an error")
 	}
 	if o := p.standby.observe(p.ctx, t); o.Data != ha.DataPresent || o.SystemID != v.From {

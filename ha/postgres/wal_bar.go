@@ -8,36 +8,36 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/format/walfile"
-	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // A starting standby prefers the archive to pg_wal. After a fork on one timeline, it would replace its own WAL with
 // the other side, and replay that over its tables. The engine therefore compares the WAL that is to be replayed with
 // the archive's, and bars the server from restoring the segments that are not known to match. The second line of
-// pgconf.BarredFile is the position of the last local record. Once the server has replayed that record, the bar
+// custody.BarredFile is the position of the last local record. Once the server has replayed that record, the bar
 // is lifted when the server streams, or when the archive has the same WAL. The other side may archive its copy of
 // the last segment at any time before that. After the bar, savedwal.Witness takes over. A running standby is barred in
 // the same way once its stream has been interrupted for gateDelay.
 
-// barArchive writes pgconf.BarredFile for a standby that is about to start with the given arguments.
+// barArchive writes custody.BarredFile for a standby that is about to start with the given arguments.
 func (e *Engine) barArchive(ctx context.Context, up ha.Upstream, args []string) error {
-	if err := atomicfile.Remove(e.dir.Path(pgconf.BarredFile)); err != nil {
+	if err := e.gate.LiftBar(); err != nil {
 		return err
 	}
-	if command, _ := e.conf.RestoreCommand(); command == "" || slices.Contains(args, noArchive) || e.isForked() {
+	if command, _ := e.conf.RestoreCommand(); command == "" || slices.Contains(args, noArchive) {
 		return nil
+	}
+	if !e.gate.Marks().Allow(custody.ReadArchive) {
+		return e.gate.BarAll()
 	}
 	if copied, err := engine.Exists(e.dir.Path(pgdata.BackupLabel)); copied || err != nil { // the WAL is not its own
 		return cmp.Or(err, e.noteCopyStart())
@@ -52,7 +52,7 @@ func (e *Engine) barArchive(ctx context.Context, up ha.Upstream, args []string) 
 	if err != nil || last.Start == 0 {
 		return err
 	}
-	if err := e.noteOwnEnd(last.End); err != nil {
+	if err := e.gate.NoteOwnEnd(last.End); err != nil {
 		return err
 	}
 	found := e.archive.Compare(ctx, local, local.From(c.Redo), ha.LSN(dir.SegmentSize))
@@ -62,19 +62,15 @@ func (e *Engine) barArchive(ctx context.Context, up ha.Upstream, args []string) 
 	case len(found.Unconfirmed) == 0, last.End < c.KnownEnd(): // in the second case, only the archive can make the data consistent
 		return nil
 	}
-	return e.writeBar(found.Unconfirmed, last.Start)
-}
-
-func (e *Engine) writeBar(segments []string, until ha.LSN) error {
-	return e.dir.Write(pgconf.BarredFile, strings.Join(segments, " ")+"\n"+until.String())
+	return e.gate.Bar(found.Unconfirmed, last.Start)
 }
 
 // barInterrupted bars the segments that a running standby has not replayed completely, after its stream has ended.
 // It does not wait for the archive; recheckBar compares them.
 func (e *Engine) barInterrupted(ctx context.Context) error {
-	barred, err := engine.Exists(e.dir.Path(pgconf.BarredFile))
-	if command, _ := e.conf.RestoreCommand(); command == "" || barred || err != nil {
-		return err
+	_, barred := e.gate.Barred()
+	if command, _ := e.conf.RestoreCommand(); command == "" || barred {
+		return nil
 	}
 	o, err := e.Observe(ctx)
 	switch {
@@ -98,43 +94,35 @@ func (e *Engine) barInterrupted(ctx context.Context) error {
 			names = append(names, s.Name)
 		}
 	}
-	return e.writeBar(names, last.Start)
+	return e.gate.Bar(names, last.Start)
 }
 
 // barForkedArchive keeps the server from an archive that has other WAL, until its next start. The comparison with the
 // upstream decides which side is the cluster's. If the upstream has removed that WAL, the member is held.
 func (e *Engine) barForkedArchive(ctx context.Context, up ha.Upstream, at ha.LSN) error {
 	e.log.Error("the archive has different WAL on the same timeline, so this standby restores no WAL from it", zap.Stringer("lsn", at))
-	if err := e.dir.Write(pgconf.BarredFile, pgconf.BarredAll+"\n"); err != nil || up.Address == "" {
+	if err := e.gate.BarAll(); err != nil || up.Address == "" {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	if match, err := e.compareWAL(ctx, up, nil); err != nil || match != walRemoved {
-		return nil // see checkSameWAL and keepGate
+	if match, err := e.compareWAL(ctx, up, nil); err != nil || match != custody.Removed {
+		return nil // see checkMayStream and keepGate
 	}
-	held := e.noteReview(&forkError{member: e.cfg.Member, upstream: up.Member, at: at})
+	held := e.gate.HoldFork(up.Member, at)
 	return fmt.Errorf("%w: %v", ha.ErrNeedsRejoin, held) // the rejoin raises the alarm
-}
-
-// barredUntil returns the position of the record after which the bar is lifted, or 0.
-func (e *Engine) barredUntil() ha.LSN {
-	text, _ := os.ReadFile(e.dir.Path(pgconf.BarredFile)) // normally absent
-	_, second, _ := strings.Cut(string(text), "\n")
-	at, _ := ha.ParseLSN(second) // 0 if there is none
-	return at
 }
 
 // mayLiftBar reports whether a standby has replayed all WAL that it had at its start, while a bar is in place.
 func (e *Engine) mayLiftBar(o ha.Observation) bool {
-	until := e.barredUntil()
+	until, _ := e.gate.Barred()
 	return until != 0 && o.Applied > until
 }
 
 // recheckBar compares the last barred segment with the archive again, and reports whether they match. If they differ,
 // it bars the whole archive.
 func (e *Engine) recheckBar(ctx context.Context) (matches bool, err error) {
-	until := e.barredUntil()
+	until, _ := e.gate.Barred()
 	if until == 0 {
 		return false, nil
 	}
@@ -147,18 +135,19 @@ func (e *Engine) recheckBar(ctx context.Context) (matches bool, err error) {
 	if found.Differs != 0 {
 		return false, e.barForkedArchive(ctx, ha.Upstream{}, found.Differs)
 	}
-	return len(found.Unconfirmed) == 0 && e.barredUntil() == until, nil
+	now, _ := e.gate.Barred()
+	return len(found.Unconfirmed) == 0 && now == until, nil
 }
 
 // liftBar lets a standby use the whole archive if mayLiftBar agrees.
 func (e *Engine) liftBar(ctx context.Context) error {
-	if e.barredUntil() == 0 {
+	if until, _ := e.gate.Barred(); until == 0 {
 		return nil
 	}
 	if o, err := e.Observe(ctx); err != nil || !e.mayLiftBar(o) {
 		return err
 	}
-	return atomicfile.Remove(e.dir.Path(pgconf.BarredFile))
+	return e.gate.LiftBar()
 }
 
 // liftBarForPromotion lets recovery ask the archive once more before it ends, unless the archive has different WAL.
@@ -171,4 +160,17 @@ func (e *Engine) liftBarForPromotion(ctx context.Context) error {
 		return err
 	}
 	return e.liftBar(ctx)
+}
+
+// noteCopyStart records that a copy or a backup has no WAL of its own; see ha.Observation.OwnEnd. A restore is
+// expected to end in the archive.
+func (e *Engine) noteCopyStart() error {
+	if restores, err := engine.Exists(e.dir.Path(pgdata.RecoverySignal)); restores || err != nil {
+		return err
+	}
+	begin, _ := e.dir.BackupStart() // the server reports an unreadable label
+	if begin.LSN == 0 {
+		return nil
+	}
+	return e.gate.NoteOwnEnd(begin.LSN)
 }

@@ -12,8 +12,9 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/data/custody"
+	"github.com/gausskit/gausskit/internal/data/gate"
 	"github.com/gausskit/gausskit/internal/format/walfile"
-	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // Data that is restored from a snapshot and started by hand writes new WAL at positions that its timeline
@@ -28,50 +29,39 @@ type walComparison struct {
 	shared   ha.LSN // the histories agree up to this position
 }
 
-// walMatch is the result of a comparison.
-type walMatch int
-
-const (
-	walAbsent  walMatch = iota // there is no local WAL to compare
-	walRemoved                 // the upstream has removed the WAL
-	walSame
-	walDiffers
-	walAhead // the upstream is a primary that lacks the end of the local WAL, so its next records will differ
-)
-
 // compare compares the last local record that ends at or before a position, and the last commit shortly before it.
-func (w *walComparison) compare(ctx context.Context, before ha.LSN) (walMatch, error) {
+func (w *walComparison) compare(ctx context.Context, before ha.LSN) (custody.Records, error) {
 	mine, err := w.local.LastHeader(ctx, before)
 	if err != nil || mine.Start == 0 {
-		return walAbsent, err
+		return custody.Absent, err
 	}
-	if match, err := w.compareRecord(ctx, mine); match != walSame {
+	if match, err := w.compareRecord(ctx, mine); match != custody.Same {
 		return match, err
 	}
 	const reach = 64 << 20 // limits the time that the search takes during a long transaction
 	commit, err := w.local.LastCommitHeader(ctx, mine.Start-min(mine.Start, reach), mine.End)
 	if err != nil {
-		return walAbsent, err
+		return custody.NotCompared, err
 	}
 	if commit.Start == 0 || commit.Start == mine.Start {
-		return walSame, nil
+		return custody.Same, nil
 	}
-	if match, err := w.compareRecord(ctx, commit); match != walRemoved {
+	if match, err := w.compareRecord(ctx, commit); match != custody.Removed {
 		return match, err
 	}
-	return walSame, nil
+	return custody.Same, nil
 }
 
-func (w *walComparison) compareRecord(ctx context.Context, mine walfile.Header) (walMatch, error) {
+func (w *walComparison) compareRecord(ctx context.Context, mine walfile.Header) (custody.Records, error) {
 	switch theirs, err := w.fetcher.fetch(ctx, w.upstream.TimelineAt(mine.Start), mine.Start, len(mine.Bytes)); {
 	case err != nil:
-		return walAbsent, err
+		return custody.NotCompared, err
 	case theirs == nil:
-		return walRemoved, nil
+		return custody.Removed, nil
 	case slices.Equal(theirs, mine.Bytes):
-		return walSame, nil
+		return custody.Same, nil
 	}
-	return walDiffers, nil
+	return custody.Different, nil
 }
 
 // isAhead reports whether the upstream, which is on the same timeline, is a primary whose WAL ends before the
@@ -99,7 +89,7 @@ func (w *walComparison) fork(ctx context.Context) (ha.LSN, error) {
 		switch match, err := w.compare(ctx, middle); {
 		case err != nil:
 			return 0, err
-		case match == walDiffers:
+		case match == custody.Different:
 			different = middle
 		default:
 			same = middle
@@ -111,76 +101,45 @@ func (w *walComparison) fork(ctx context.Context) (ha.LSN, error) {
 
 // compareWAL compares the local WAL with the upstream's where their histories agree. If they differ, it calls
 // found, unless that is nil.
-func (e *Engine) compareWAL(ctx context.Context, up ha.Upstream, found func(*walComparison) error) (match walMatch, err error) {
+func (e *Engine) compareWAL(ctx context.Context, up ha.Upstream, found func(*walComparison) error) (match custody.Records, err error) {
 	conn, err := e.peers.replicate(ctx, up, 0)
 	if err != nil {
-		return walAbsent, err
+		return custody.NotCompared, err
 	}
 	defer conn.Close(context.WithoutCancel(ctx))
 	log, err := identify(ctx, conn, up)
 	if err != nil {
-		return walAbsent, err
+		return custody.NotCompared, err
 	}
 	dir, err := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
 	if err != nil || strconv.FormatUint(dir.SystemID, 10) != log.SystemID {
-		return walAbsent, nil
+		return custody.Absent, nil
 	}
 	timeline := dir.Timeline()
 	w := &walComparison{local: pgdata.LogIn(dir, timeline), upstream: log, fetcher: walFetcher{conn: conn}}
-	w.shared = divergence(timeline, pgdata.HistoryIn(dir, timeline), log).Fork
-	if match, err = w.compare(ctx, w.shared); match == walDiffers && found != nil {
+	w.shared = sharedHistory(dir, timeline, log).End
+	if match, err = w.compare(ctx, w.shared); match == custody.Different && found != nil {
 		err = found(w)
 	}
-	if err == nil && match != walDiffers && timeline == log.TLI {
+	if err == nil && match != custody.Different && timeline == log.TLI {
 		var ahead bool
 		if ahead, err = w.isAhead(ctx, up, ha.LSN(dir.SegmentSize)); ahead {
-			match = walAhead
+			match = custody.Ahead
 		}
 	}
 	if err != nil {
-		err = fmt.Errorf("cannot compare the local WAL with that of %s: %w", up.Member, err)
+		return custody.NotCompared, fmt.Errorf("cannot compare the local WAL with that of %s: %w", up.Member, err)
 	}
-	return match, err
+	return match, nil
 }
 
-// findUnrecordedFork returns where the local WAL differs from the upstream's although their histories agree,
-// or 0. A fork that was found earlier stands after the upstream has removed the WAL that shows it.
-func (e *Engine) findUnrecordedFork(ctx context.Context, up ha.Upstream) (fork ha.LSN, err error) {
+// findUnrecordedFork compares the records, and finds where they begin to differ although the histories agree.
+func (e *Engine) findUnrecordedFork(ctx context.Context, up ha.Upstream) (c gate.Comparison, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	match, err := e.compareWAL(ctx, up, func(w *walComparison) (err error) {
-		fork, err = w.fork(ctx)
+	c.Records, err = e.compareWAL(ctx, up, func(w *walComparison) (err error) {
+		c.Fork, err = w.fork(ctx)
 		return err
 	})
-	if match != walSame && match != walDiffers {
-		fork = e.heldFork()
-	}
-	return fork, err
+	return c, err
 }
-
-// checkSameWAL returns ErrNeedsRejoin if the local WAL is known to differ from the upstream's. It does not wait
-// for an upstream that does not respond quickly; the server must then be gated until the comparison succeeds.
-func (e *Engine) checkSameWAL(ctx context.Context, up ha.Upstream) (gated bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	match, err := e.compareWAL(ctx, up, nil)
-	if match == walDiffers {
-		return false, fmt.Errorf("%w: the local WAL differs from that of %s on the same timeline", ha.ErrNeedsRejoin, up.Member)
-	}
-	return (err != nil || match == walAhead) && e.programs.caps().conninfoReload, nil
-}
-
-// forkError holds back a rejoin after an unrecorded fork.
-type forkError struct {
-	member, upstream ha.MemberID
-	at               ha.LSN
-}
-
-func (e *forkError) Error() string {
-	return fmt.Sprintf("%[1]s keeps its data, because %[2]s has different WAL on the same timeline after %[3]v, as when restored data is started by hand. "+
-		`To discard this member's side, run "gausskit reinit %[1]s". To keep it, stop the manager of %[2]s, and run "gausskit failover --force %[1]s"`, e.member, e.upstream, e.at)
-}
-
-func (e *forkError) ProblemCode() string { return cause.HeldFork }
-
-func (e *forkError) Unwrap() error { return ha.ErrDataAtRisk }

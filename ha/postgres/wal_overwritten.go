@@ -7,24 +7,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"sync"
 	"time"
 
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/data/savedwal"
-	"github.com/gausskit/gausskit/internal/host/atomicfile"
-	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // A standby whose WAL was overwritten by the other side of a fork (see savedwal.Witness) has its own side only
 // in its tables. A restart would replay the other side over them, and a promotion would read the overwritten
 // records again. The engine therefore does neither, and leaves the server running for the operator.
-
-// overwrittenMarker is a file in the data directory that holds the position of an overwrittenError.
-const overwrittenMarker = "pgsql_tmp.wal-overwritten"
 
 // walWatch runs the witness in the background.
 type walWatch struct {
@@ -38,13 +33,6 @@ type walWatch struct {
 	streamed time.Time
 }
 
-// overwrittenAt returns the position in overwrittenMarker, or 0.
-func (e *Engine) overwrittenAt() ha.LSN {
-	text, _ := os.ReadFile(e.dir.Path(overwrittenMarker)) // normally absent
-	at, _ := ha.ParseLSN(string(text))
-	return at
-}
-
 // watchWAL handles the observation of a running standby. It checks the WAL at most once a second, and not while
 // an idle standby is streaming.
 func (e *Engine) watchWAL(o ha.Observation) {
@@ -56,20 +44,20 @@ func (e *Engine) watchWAL(o ha.Observation) {
 		w.streamed = time.Now()
 	}
 	idle := o.Streaming && positions == w.checked && !lift
-	if w.busy || idle || time.Since(w.began) < time.Second || !e.gate.isActive() {
+	if w.busy || idle || time.Since(w.began) < time.Second || !e.streamGate.isActive() {
 		return
 	}
 	w.busy, w.began = true, time.Now()
 	streamed := w.streamed
 	bar := !streamed.IsZero() && time.Since(streamed) >= gateDelay
 	e.tasks.run(func(ctx context.Context) {
-		at, err := w.Advance(ctx, o, e.dir.Owner)
+		at, err := w.Advance(ctx, o)
 		if lift && !e.receivesWAL(&o) {
 			var cerr error
 			lift, cerr = e.recheckBar(ctx)
 			err = errors.Join(err, cerr)
 		}
-		if at != 0 && (o.Streaming || e.overwrittenAt() == 0) {
+		if at != 0 && (o.Streaming || e.gate.Marks().Allow(custody.Start)) {
 			err = e.ops.Do(ctx, e.holdIfOverwritten) // an operation may have replaced the data meanwhile
 		} else if at == 0 && lift {
 			err = errors.Join(err, e.ops.Do(ctx, e.liftBar))
@@ -90,7 +78,7 @@ func (e *Engine) watchWAL(o ha.Observation) {
 	})
 }
 
-// holdIfOverwritten returns an overwrittenError if the WAL was overwritten. It then also ends the stream.
+// holdIfOverwritten returns a hold if the WAL was overwritten. It then also ends the stream.
 func (e *Engine) holdIfOverwritten(ctx context.Context) error {
 	o, err := e.Observe(ctx)
 	if err != nil || !o.Answers || o.Writable {
@@ -116,35 +104,10 @@ func (e *Engine) checkMayReplay() error {
 	return err
 }
 
-// holdAt records the result of a check. It returns an overwrittenError if this check or an earlier one has failed.
+// holdAt passes the result of a check to the gate, and returns its verdict on a start.
 func (e *Engine) holdAt(at ha.LSN) error {
-	if known := e.overwrittenAt(); known != 0 {
-		return &overwrittenError{member: e.cfg.Member, at: known}
+	if at != 0 && e.gate.Marks().Overwritten == 0 {
+		e.log.Error("this standby's WAL was overwritten; do not restart its server", zap.Stringer("lsn", at))
 	}
-	if at == 0 {
-		return nil
-	}
-	held := &overwrittenError{member: e.cfg.Member, at: at}
-	e.log.Error("this standby's WAL was overwritten", zap.Error(held))
-	return joinCleanup(held, errors.Join(e.dir.Write(overwrittenMarker, at.String()), e.dir.Write(heldMarker, "overwritten")))
+	return e.gate.CheckStart(at)
 }
-
-// forgetOverwritten is called when the data has been rewound or replaced.
-func (e *Engine) forgetOverwritten() error {
-	return errors.Join(e.forgetOpened(), e.forgetOwnEnd(), atomicfile.Remove(e.dir.Path(overwrittenMarker)))
-}
-
-// overwrittenError holds back a standby whose WAL was overwritten.
-type overwrittenError struct {
-	member ha.MemberID
-	at     ha.LSN
-}
-
-func (e *overwrittenError) Error() string {
-	return fmt.Sprintf("%[1]s keeps its data, because its WAL at %[2]v was overwritten with different WAL of the same timeline, as when restored data is started by hand. "+
-		`Its tables may have rows that the primary lacks. Export them without restarting its server, and then run "gausskit reinit %[1]s"`, e.member, e.at)
-}
-
-func (e *overwrittenError) ProblemCode() string { return cause.HeldOverwritten }
-
-func (e *overwrittenError) Unwrap() error { return ha.ErrDataAtRisk }

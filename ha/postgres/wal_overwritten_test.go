@@ -205,12 +205,12 @@ func TestStandbyWhoseWALCannotBeCompared(t *testing.T) {
 		must(t, standby.engine.Detach(ctx))
 		primary.removeWAL(ctx, t, standby)
 		first := ha.Reign{Term: 1, Holder: "m1", Timeline: standby.observe(ctx, t).Timeline, Wall: time.Now().Add(time.Minute).UnixNano()}
-		err := standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Reviewer: foundedIn{refusing{}, first}})
+		err := standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Reviewer: refusing{}, Evidence: foundedIn{first: first}})
 		if !errors.Is(err, ha.ErrDataAtRisk) || !strings.Contains(err.Error(), "became the first primary") {
 			t.Fatalf("Rejoin: %v, want a hold that names the first primary", err)
 		}
 		first.Wall = time.Now().Add(-time.Hour).UnixNano()
-		must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Reviewer: foundedIn{refusing{}, first}}))
+		must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Reviewer: refusing{}, Evidence: foundedIn{first: first}}))
 	})
 	t.Run("is copied if it is only outdated", func(t *testing.T) {
 		ctx, primary, standby := newPair(t)
@@ -234,11 +234,13 @@ func TestStandbyWhoseWALCannotBeCompared(t *testing.T) {
 	})
 }
 
-// foundedIn is a reviewer that knows the cluster's first term.
+// foundedIn knows the cluster's first term.
 type foundedIn struct {
-	ha.WALReviewer
+	ha.RejoinEvidence
 	first ha.Reign
 }
+
+func (foundedIn) CheckUpstream(context.Context) error { return nil }
 
 func (f foundedIn) FirstTerm(context.Context) (ha.Reign, error) { return f.first, nil }
 

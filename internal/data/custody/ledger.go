@@ -99,6 +99,9 @@ func (l *Ledger) Marks() (m Marks) {
 	return m
 }
 
+// MarksIn reads the markers of a data directory, for programs other than its manager.
+func MarksIn(dataDir string) Marks { return (&Ledger{Data: Disk{Path: dataDir}}).Marks() }
+
 // load passes the text of a file, if it exists, to a function that reports whether the text is valid.
 func load(dir Dir, name string, parse func(string) bool) (found bool, err error) {
 	text, found, err := dir.Read(name)
@@ -186,6 +189,9 @@ func (l *Ledger) Clear(event Event) (err error) {
 		_ = l.ForgetLastRecord() // an outdated note can at worst hold a later rejoin, and must not fail a promotion
 	case Replaced:
 		names, err = []string{lostMarker, openedMarker, ownEndMarker, overwrittenMarker, HeldMarker}, l.ForgetLastRecord()
+		if _, unreadable := l.HeldWAL(); unreadable != nil {
+			err = errors.Join(err, l.ForgetHeldWAL())
+		}
 		if _, unreadable := l.Confirmed(); unreadable != nil {
 			err = errors.Join(err, l.Run.Remove(confirmedNote))
 		}

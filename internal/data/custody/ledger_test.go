@@ -125,3 +125,10 @@ func FuzzMarkerIsNeverIgnored(f *testing.F) {
 		}
 	})
 }
+
+func TestCopyRemovesUnreadableNotes(t *testing.T) {
+	files := custody.Memory{"confirmed.json": "?", "held-wal.json": "?", "last-record.json": "?"}
+	if must(t, inMemory(files).Clear(custody.Replaced)); len(files) != 0 {
+		t.Errorf("%v remain, and would hold the next rejoin", files)
+	}
+}

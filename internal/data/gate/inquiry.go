@@ -28,7 +28,9 @@ func (g *Gate) Inquire(spec ha.RejoinSpec) *Inquiry {
 		spec.Evidence, _ = spec.Reviewer.(ha.RejoinEvidence)
 	}
 	q := &Inquiry{gate: g, spec: spec, facts: custody.Facts{Consent: spec.Copy}, details: details{member: g.Member, upstream: spec.Upstream.Member}}
-	_, q.unreadableNote = g.LastRecord()
+	_, lastErr := g.LastRecord()
+	_, heldErr := g.HeldWAL()
+	q.unreadableNote = cmp.Or(lastErr, heldErr)
 	return q
 }
 

@@ -69,7 +69,7 @@ func (q *Inquiry) Review(ctx context.Context, saved ha.SavedWAL) error {
 	switch {
 	case q.review != nil && !errors.Is(q.review, ha.ErrDataAtRisk):
 		return q.review
-	case heldErr != nil && !q.spec.Copy: // replacing the note would end that doubt
+	case heldErr != nil: // replacing the note would end that doubt
 	case q.review == nil:
 		return q.gate.ForgetHeldWAL()
 	case saved.Term == 0:

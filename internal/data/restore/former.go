@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/data/savedwal"
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
@@ -47,8 +47,8 @@ func ReadFormer(ctx context.Context, dataDir string) (Former, error) {
 	log := dir.Log(dir.Timeline(), history)
 	tail, err := log.Tail(ctx, 0)
 	inLastSegment := tail.LastCommit.Start != 0 && len(log.From(tail.LastCommit.Start)) == 1
-	_, noHold := os.Lstat(filepath.Join(dataDir, savedwal.HeldMarker))
-	return Former{SystemID: dir.SystemID, LastCommit: tail.LastCommit, OpenEnded: !tail.Shutdown || inLastSegment, Held: noHold == nil}, err
+	held := custody.MarksIn(dataDir).Doubts.Has(custody.Held)
+	return Former{SystemID: dir.SystemID, LastCommit: tail.LastCommit, OpenEnded: !tail.Shutdown || inLastSegment, Held: held}, err
 }
 
 // formers returns the databases that were set aside, and were neither deleted nor brought back.

@@ -21,6 +21,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/gate"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
@@ -39,7 +40,6 @@ var setName = regexp.MustCompile(`^(.+)-\d{8}T\d{6}Z-[0-9a-f]{8}$`) // read-only
 type Store struct {
 	cfg    ha.WALSaving
 	member ha.MemberID
-	runDir string
 	owner  atomicfile.Owner
 	log    *zap.Logger
 }
@@ -48,7 +48,7 @@ type Store struct {
 func New(cfg ha.WALSaving, member ha.MemberID, runDir string, owner atomicfile.Owner, log *zap.Logger) Store {
 	cfg.Dir = cmp.Or(cfg.Dir, filepath.Join(runDir, "saved-wal"))
 	cfg.MaxSize, cfg.Keep = cmp.Or(cfg.MaxSize, ha.DefaultSavedWALSize), cmp.Or(cfg.Keep, ha.DefaultSavedWALKeep)
-	return Store{cfg: cfg, member: member, runDir: runDir, owner: owner, log: log}
+	return Store{cfg: cfg, member: member, owner: owner, log: log}
 }
 
 // Validate reports each invalid field of a configuration.
@@ -65,37 +65,18 @@ func Validate(cfg ha.WALSaving, dataDir string, report func(field, format string
 	}
 }
 
-// Preserve saves the WAL that the upstream lacks, logs the result and submits it to the reviewer,
-// which may be nil. If Preserve returns nil, the data may be rewound or replaced.
-func (s Store) Preserve(ctx context.Context, t Tail, reviewer ha.WALReviewer) error {
-	if err := s.saveAndSubmit(ctx, t, reviewer); err != nil {
-		return err
-	}
-	return CheckSource(ctx, reviewer)
-}
-
-// CheckSource returns nil if the reviewer, which may be nil, accepts the upstream's data in place of the
-// member's. [Store.Preserve] includes it, so an engine calls it only if there is no WAL to save.
-func CheckSource(ctx context.Context, reviewer ha.WALReviewer) error {
-	if checker, ok := reviewer.(upstreamChecker); ok {
-		return checker.CheckUpstream(ctx)
-	}
-	return nil
-}
-
-// upstreamChecker is a reviewer that also refuses to replace data by that of a damaged upstream.
-// The reviewer of an [ha.Node] is one.
-type upstreamChecker interface {
-	CheckUpstream(ctx context.Context) error
-}
-
-func (s Store) saveAndSubmit(ctx context.Context, t Tail, reviewer ha.WALReviewer) error {
+// Preserve saves the WAL that the upstream lacks, logs the result and adds it to an inquiry.
+func (s Store) Preserve(ctx context.Context, t Tail, q *gate.Inquiry) error {
 	saved, segments, found, err := t.examine(ctx)
-	if err != nil || !found {
+	if err != nil {
 		return err
+	}
+	if !found {
+		q.NothingToSave()
+		return nil
 	}
 	names := s.describe(ctx, t, &saved, segments)
-	if err := s.markConfirmed(ctx, t, &saved); err != nil {
+	if err := t.markConfirmed(ctx, q, &saved); err != nil {
 		return err
 	}
 	sets, _ := s.sets() // if the directory is unusable, s.save reports the error
@@ -104,10 +85,7 @@ func (s Store) saveAndSubmit(ctx context.Context, t Tail, reviewer ha.WALReviewe
 	} else if saved, err = s.save(ctx, t, saved, names); err != nil {
 		return err
 	}
-	if reviewer == nil {
-		return nil
-	}
-	return s.submit(ctx, saved, t.Term, reviewer)
+	return q.Review(ctx, saved)
 }
 
 // describe completes the description of a set, and returns the names of the segments that fit in it.

@@ -10,14 +10,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
-	"time"
 
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/custody"
+	"github.com/gausskit/gausskit/internal/data/gate"
 	"github.com/gausskit/gausskit/internal/data/savedwal"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 	"github.com/gausskit/gausskit/internal/format/walfile/waltest"
@@ -51,10 +51,17 @@ type recorder struct {
 
 func (r *recorder) Review(_ context.Context, s ha.SavedWAL) error { r.last = s; return nil }
 
-func preserve(t *testing.T, s savedwal.Store, tail savedwal.Tail) ha.SavedWAL {
+func preserve(t *testing.T, s savedwal.Store, tail savedwal.Tail, observed ...ha.Observation) ha.SavedWAL {
 	t.Helper()
+	g := gate.Gate{Ledger: custody.Ledger{Data: custody.Memory{}, Run: custody.Memory{}}}
+	for _, o := range observed {
+		var write func(context.Context)
+		if new(savedwal.Confirmations).Note(&o, &g.Ledger, func(f func(context.Context)) { write = f }); write != nil {
+			write(t.Context())
+		}
+	}
 	var r recorder
-	if err := s.Preserve(t.Context(), tail, &r); err != nil {
+	if err := s.Preserve(t.Context(), tail, g.Inquire(ha.RejoinSpec{Reviewer: &r})); err != nil {
 		t.Fatal(err)
 	}
 	return r.last
@@ -131,33 +138,20 @@ func TestCommitThatStandbysFlushedIsConfirmed(t *testing.T) {
 			Sync:      ha.SyncSet{K: c.k, Members: []ha.MemberID{"m2", "m3"}},
 			Receivers: []ha.Receiver{{Member: "m2", Streaming: true, Flushed: first.FirstCommit}, {Member: "m3", Streaming: true, Flushed: first.FirstCommit - 8}},
 		}
-		var writers sync.WaitGroup
-		new(savedwal.Confirmations).Note(&o, runDir, atomicfile.Owner{}, writers.Go)
-		writers.Wait()
-		if got := preserve(t, savedwal.New(ha.WALSaving{}, "m1", runDir, atomicfile.Owner{}, zap.NewNop()), wal).Confirmed; got != c.want {
+		if got := preserve(t, savedwal.New(ha.WALSaving{}, "m1", runDir, atomicfile.Owner{}, zap.NewNop()), wal, o).Confirmed; got != c.want {
 			t.Errorf("%s: Confirmed = %v, want %v", name, got, c.want)
 		}
 	}
 }
 
-func TestUnreadableWALCountsAsConfirmedWhenItWasNoted(t *testing.T) {
-	const fork = 0x4000
-	for name, c := range map[string]struct {
-		timeline uint32
-		flushed  ha.LSN
-		want     bool
-	}{"beyond the fork": {1, fork + 8, true}, "up to the fork": {1, fork, false}, "on another timeline": {2, fork + 8, false}} {
-		runDir, before := t.TempDir(), time.Now().UnixNano()
-		o := ha.Observation{
-			Writable: true, SystemID: "7", Timeline: c.timeline, Sync: ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}},
-			Receivers: []ha.Receiver{{Member: "m2", Streaming: true, Flushed: c.flushed}},
-		}
-		var writers sync.WaitGroup
-		new(savedwal.Confirmations).Note(&o, runDir, atomicfile.Owner{}, writers.Go)
-		writers.Wait()
-		got := preserve(t, savedwal.New(ha.WALSaving{}, "m1", runDir, atomicfile.Owner{}, zap.NewNop()), savedwal.Tail{Known: ha.SavedWAL{Timeline: 1, Fork: fork}})
-		if (got.LastConfirmed >= before) != c.want || got.Confirmed {
-			t.Errorf("%s: LastConfirmed = %d and Confirmed = %v; want a time: %v, and false", name, got.LastConfirmed, got.Confirmed, c.want)
+func TestHoldKeepsItsFork(t *testing.T) {
+	held := preserve(t, store(ha.WALSaving{Dir: t.TempDir()}, "m1"), tail(t, 2))
+	const later = 1 << 40
+	for commits, want := range map[int]ha.LSN{2: held.Fork, 3: later} {
+		again := tail(t, commits)
+		again.Known.Fork = later
+		if got, err := again.WithHeldFork(t.Context(), custody.HeldWAL{Timeline: 1, Fork: held.Fork, End: held.End}); err != nil || got.Known.Fork != want {
+			t.Errorf("with %d commits, the fork is %v (%v), want %v", commits, got.Known.Fork, err, want)
 		}
 	}
 }

@@ -9,17 +9,18 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/custody"
+	"github.com/gausskit/gausskit/internal/data/gate"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 )
 
 // Tail is the part of a member's WAL that its upstream lacks.
 type Tail struct {
-	// Term is the term in which the rejoin began.
-	Term ha.Term
-	Dir  *walfile.Dir // the WAL directory; nil if it could not be listed
-	Log  *walfile.Log // WAL of the member's timeline; nil if Dir is nil
+	Dir *walfile.Dir // the WAL directory; nil if it could not be listed
+	Log *walfile.Log // WAL of the member's timeline; nil if Dir is nil
 	// Known holds the timelines and the position at which they diverge, if the engine knows them.
 	Known ha.SavedWAL
 	// Reported is the end of the WAL according to the server, or 0.
@@ -85,4 +86,35 @@ func (t Tail) identify(ctx context.Context, s ha.SavedWAL, names []string) strin
 		}
 	}
 	return fmt.Sprintf("%x", h.Sum(nil)[:4])
+}
+
+// WithHeldFork returns t with the fork of an earlier hold of the same WAL, if that fork is earlier. An engine that
+// cannot compare WAL takes the position of a primary in the same term for the fork, and that position advances.
+func (t Tail) WithHeldFork(ctx context.Context, held custody.HeldWAL) (Tail, error) {
+	if held.Timeline != t.Known.Timeline || held.Fork == 0 || held.Fork >= t.Known.Fork {
+		return t, nil
+	}
+	earlier := t
+	earlier.Known.Fork = held.Fork
+	if saved, _, _, err := earlier.examine(ctx); err != nil || saved.End != held.End {
+		return t, err
+	}
+	return earlier, nil
+}
+
+// markConfirmed records in saved which of its commits standbys have confirmed. It returns an error only if ctx is done.
+func (t Tail) markConfirmed(ctx context.Context, q *gate.Inquiry, saved *ha.SavedWAL) error {
+	systemID := ""
+	if t.Dir != nil && t.Dir.SystemID != 0 {
+		systemID = strconv.FormatUint(t.Dir.SystemID, 10)
+	}
+	confirmed := q.MarkConfirmed(saved, systemID)
+	if confirmed == 0 {
+		return nil
+	}
+	last, err := t.Log.LastCommitTime(ctx, saved.Fork, confirmed)
+	if !last.IsZero() {
+		saved.LastConfirmed = max(saved.LastConfirmed, last.UnixNano())
+	}
+	return err
 }

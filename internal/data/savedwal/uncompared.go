@@ -5,7 +5,6 @@ package savedwal
 
 import (
 	"context"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"time"
@@ -14,7 +13,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // uncomparedDir is the subdirectory for [Store.KeepUncompared]. Its set neither replaces one with known commits,
@@ -55,38 +53,11 @@ func (t Tail) LastWritten(ctx context.Context) (time.Time, error) {
 	return end.LastCommit.Time, err
 }
 
-// firstTermFinder is a reviewer that knows the cluster's first term. The reviewer of an [ha.Node] is one.
-type firstTermFinder interface {
-	FirstTerm(ctx context.Context) (ha.Reign, error)
-}
-
-// CheckNotOlderThanCluster returns an error if the WAL has a commit on the timeline of the cluster's first term, from
-// before that term began. The first primary knew nothing of earlier timelines, so it may have reused a number.
-func (s Store) CheckNotOlderThanCluster(ctx context.Context, spec ha.RejoinSpec, tail Tail) error {
-	finder, ok := spec.Reviewer.(firstTermFinder)
-	if !ok || spec.Upstream.As != "" { // the history does not describe another cluster's timelines
-		return nil
+// LastCommit returns the time of the last commit after a position, or the zero time.
+func (t Tail) LastCommit(ctx context.Context, after ha.LSN) (time.Time, error) {
+	end, err := t.Log.Tail(ctx, after)
+	if end.LastCommit.Start < after {
+		return time.Time{}, err
 	}
-	first, err := finder.FirstTerm(ctx)
-	if err != nil || first.Adopted || first.Timeline != tail.Known.Timeline {
-		return err
-	}
-	end, err := tail.Log.Tail(ctx, first.Start)
-	last, began := end.LastCommit, time.Unix(0, first.Wall)
-	if err != nil || last.Time.IsZero() || last.Start < first.Start || !last.Time.Before(began.Add(-time.Second)) {
-		return err
-	}
-	return &earlierClusterError{member: s.member, first: first.Holder}
+	return end.LastCommit.Time, err
 }
-
-// earlierClusterError holds back the copy of a member whose timeline is from a cluster that was renamed or started over.
-type earlierClusterError struct{ member, first ha.MemberID }
-
-func (e *earlierClusterError) Error() string {
-	return fmt.Sprintf("%[1]s keeps its data, because it has commits from before %[2]s became the first primary, on a timeline whose number %[2]s has used again. "+
-		`Export the missing rows from %[1]s. To continue, run "gausskit reinit %[1]s"`, e.member, e.first)
-}
-
-func (e *earlierClusterError) ProblemCode() string { return cause.HeldForExport }
-
-func (e *earlierClusterError) Unwrap() error { return ha.ErrDataAtRisk }

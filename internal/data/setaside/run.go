@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/data/restore"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
@@ -78,10 +79,14 @@ func (h Host) Run(ctx context.Context, undo string, confirm func(*Plan) error) (
 	}
 	// The operator may have taken a long time to answer, and the locks do not keep a server from being
 	// started by hand.
-	if err := h.checkUnused(p); err != nil {
-		return nil, err
+	inUse := h.checkUnused(p)
+	facts := custody.Facts{Found: custody.Unmatched, Consent: true}
+	facts.Set(custody.InUse, inUse != nil)
+	verdict := custody.Judge(custody.Restore, facts)
+	if err := verdict.Err(); err != nil {
+		return nil, cmp.Or(inUse, err)
 	}
-	return p, h.execute(p)
+	return p, h.execute(verdict.Permit, p)
 }
 
 func (h Host) newPlan(ctx context.Context, undo string) (*Plan, error) {
@@ -227,7 +232,10 @@ func (h Host) checkUnused(p *Plan) error {
 	return nil
 }
 
-func (h Host) execute(p *Plan) error {
+func (h Host) execute(permit custody.Permit, p *Plan) error {
+	if err := permit.Check(custody.Restore); err != nil {
+		return err
+	}
 	journal := filepath.Join(h.RunDir, journalName)
 	for ; ; p.Done++ {
 		text, err := json.MarshalIndent(p, "", " ")

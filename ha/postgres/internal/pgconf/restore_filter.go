@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
-	"github.com/gausskit/gausskit/internal/data/savedwal"
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
@@ -32,14 +32,10 @@ const historyFilter = `case "%p" in *RECOVERYHISTORY) test -e ` + memberMarker +
 
 // forkFilter follows historyFilter, and rejects the server's requests for segments while the member is held as one
 // side of a fork on the same timeline. The archive may have the other side under the same names.
-const forkFilter = `case "%p" in *RECOVERYXLOG) test -s ` + savedwal.HeldMarker + ` && exit 1;; esac; `
+const forkFilter = `case "%p" in *RECOVERYXLOG) test -s ` + custody.HeldMarker + ` && exit 1;; esac; `
 
-// BarredFile is a file in the data directory. Its first line lists the segments that the server must not restore,
-// or is BarredAll. Base backups and pg_rewind skip the file because of its prefix.
-const BarredFile, BarredAll = "pgsql_tmp.barred-segments", "all"
-
-// barFilter follows forkFilter, and applies BarredFile.
-const barFilter = `case "%p" in *RECOVERYXLOG) case "$(read -r s 2>/dev/null <` + BarredFile + ` && echo "$s")" in ` + BarredAll + `|*%f*) exit 1;; esac;; esac; `
+// barFilter follows forkFilter, and applies custody.BarredFile.
+const barFilter = `case "%p" in *RECOVERYXLOG) case "$(read -r s 2>/dev/null <` + custody.BarredFile + ` && echo "$s")" in ` + custody.BarredAll + `|*%f*) exit 1;; esac;; esac; `
 
 // SkipFile is a file in the data directory. While it exists, the server restores no segments.
 const SkipFile = "pgsql_tmp.skip-archive"

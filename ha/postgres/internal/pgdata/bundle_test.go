@@ -17,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/data/custody"
 )
 
 type files = map[string]string
@@ -114,9 +115,10 @@ func TestStandbyRepeatsTheConversion(t *testing.T) {
 		}
 		succeed(t, unpack(standby, linkTables(t, oldDatabase(t, "primary", tables...), tables...), caughtUp()))
 
+		permit := custody.Judge(custody.Upgrade, custody.Facts{Consent: true}).Permit
 		obstacle := standby.Path(pgdata.UpgradeDir + "/old/" + []string{"base", "global", "pg_wal"}[seed%3])
 		writeTree(t, obstacle, files{"file": ""})
-		if standby.FinishConversion(conversion(), nil) == nil {
+		if standby.FinishConversion(permit, conversion(), nil) == nil {
 			t.Fatal("the obstacle did not interrupt the conversion")
 		}
 		succeed(t, os.RemoveAll(standby.RunDir)) // as after a reboot with the run directory on tmpfs
@@ -125,7 +127,7 @@ func TestStandbyRepeatsTheConversion(t *testing.T) {
 		if _, err := standby.State(); !errors.Is(err, pgdata.ErrConverting) || standby.DiscardConversion(*v) == nil {
 			t.Fatalf("seed %d: half-replaced data can be used or discarded: %v", seed, err)
 		}
-		succeed(t, os.RemoveAll(obstacle), standby.FinishConversion(*v, nil))
+		succeed(t, os.RemoveAll(obstacle), standby.FinishConversion(permit, *v, nil))
 		if got := readTree(t, standby.DataDir); !maps.Equal(got, want) || standby.Converting() {
 			t.Errorf("seed %d: got %v, want %v", seed, got, want)
 		}
@@ -169,4 +171,16 @@ func FuzzUnpack(f *testing.F) {
 			t.Errorf("the old database has changed to %v (%v)", got, err)
 		}
 	})
+}
+
+func TestDataIsNotReplacedWithoutAPermit(t *testing.T) {
+	d := oldDatabase(t, "standby")
+	target, err := d.HoldForCopy()
+	succeed(t, err)
+	defer target.Close()
+	var none custody.Permit
+	_, rewind := target.BeginRewind(none, "m1", 15, nil)
+	for _, err := range []error{rewind, target.Begin(none, "m1"), d.SwapInStaging(none, "m1"), d.FinishConversion(none, conversion(), nil)} {
+		wantError(t, err, "has no permit")
+	}
 }

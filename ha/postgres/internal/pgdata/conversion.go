@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/data/tablespace"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
@@ -124,7 +125,10 @@ func (d *Dir) CheckReplaceable() error {
 // FinishConversion replaces the old database's files with those in NewDir. Everything that NewDir
 // does not contain stays in place, such as configuration files, certificates and logs. An interrupted
 // call can be repeated. The last argument lists the old database's relations, as far as they are known.
-func (d *Dir) FinishConversion(v ha.Conversion, own tablespace.Relations) error {
+func (d *Dir) FinishConversion(permit custody.Permit, v ha.Conversion, own tablespace.Relations) error {
+	if err := permit.Check(custody.Upgrade); err != nil {
+		return err
+	}
 	v.Committed = true
 	entries, err := os.ReadDir(d.Path(NewDir))
 	if err != nil {

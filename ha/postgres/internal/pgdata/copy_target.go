@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/data/tablespace"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
@@ -130,7 +131,12 @@ func (t *CopyTarget) CheckAfterProgram() error {
 }
 
 // Begin marks the data as incomplete, for a copy into the data directory from the server at an address.
-func (t *CopyTarget) Begin(source string) error { return t.begin(CopyMark + source) }
+func (t *CopyTarget) Begin(permit custody.Permit, source string) error {
+	if err := permit.Check(custody.Copy); err != nil {
+		return err
+	}
+	return t.begin(CopyMark + source)
+}
 
 func (t *CopyTarget) begin(why string) error {
 	if err := t.Check(); err != nil {

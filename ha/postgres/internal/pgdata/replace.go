@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
@@ -76,7 +77,10 @@ func (d *Dir) PrepareStaging() (string, error) {
 
 // SwapInStaging marks the data as incomplete and replaces it with the finished copy in the staging
 // directory. The source argument is the address of the server that was copied.
-func (d *Dir) SwapInStaging(source string) error {
+func (d *Dir) SwapInStaging(permit custody.Permit, source string) error {
+	if err := permit.Check(custody.Copy); err != nil {
+		return err
+	}
 	if err := d.MarkIncomplete("swap for a copy of " + source); err != nil {
 		return err
 	}

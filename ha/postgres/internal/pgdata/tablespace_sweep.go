@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/data/tablespace"
 )
 
@@ -33,7 +34,10 @@ func (t *CopyTarget) ClearTablespaces(major int, own tablespace.Relations) error
 // everything in a tablespace's directory that the upstream lacks, so the given relations move to a
 // subdirectory, and the link with them, until MoveIntoPlace. It reports whether other files were moved aside.
 // Those may belong to a transaction in progress, in which case pg_rewind copies them again.
-func (t *CopyTarget) BeginRewind(source string, major int, own tablespace.Relations) (moved bool, err error) {
+func (t *CopyTarget) BeginRewind(permit custody.Permit, source string, major int, own tablespace.Relations) (moved bool, err error) {
+	if err := permit.Check(custody.Rewind); err != nil {
+		return false, err
+	}
 	if err := errors.Join(t.begin(rewindMark+source), t.ClearIncoming()); err != nil {
 		return false, err
 	}

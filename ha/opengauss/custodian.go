@@ -1,0 +1,70 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package opengauss
+
+import (
+	"context"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
+	"github.com/gausskit/gausskit/internal/data/custody"
+	"github.com/gausskit/gausskit/internal/data/gate"
+	"github.com/gausskit/gausskit/internal/data/savedwal"
+)
+
+// custodian collects the evidence about the member's WAL for the gate, and reports its verdicts.
+type custodian struct {
+	gate          *gate.Gate
+	saved         savedwal.Store
+	confirmations savedwal.Confirmations
+	log           *zap.Logger
+}
+
+func newCustodian(cfg *Config, dir *gsdata.Dir) *custodian {
+	g := gate.OnDisk(cfg.Member, cfg.DataDir, cfg.RunDir, func(path, text string) error { return dir.Write(path, []byte(text)) })
+	g.ServerCompares = true
+	return &custodian{gate: g, saved: savedwal.New(cfg.SavedWAL, cfg.Member, cfg.RunDir, dir.Owner, dir.Log), log: dir.Log}
+}
+
+// noteConfirmed records in the background what a primary's standbys have confirmed.
+func (cu *custodian) noteConfirmed(o *ha.Observation, background func(func(context.Context))) {
+	cu.confirmations.Note(o, &cu.gate.Ledger, background)
+}
+
+// reportDoubts adds the gate's verdicts to an observation.
+func (cu *custodian) reportDoubts(o *ha.Observation) {
+	switch {
+	case o.Data != ha.DataPresent:
+	case o.Streaming || o.Writable: // the cluster has continued from this member's WAL
+		if err := cu.gate.Clear(custody.Contained); err != nil {
+			cu.log.Warn("cannot remove the marker of a held rejoin", zap.Error(err))
+		}
+	default:
+		cu.gate.Report(cu.gate.Marks(), o)
+	}
+}
+
+// preserve saves the WAL of a stopped server, and adds it to an inquiry. The server cannot tell a member that is too
+// far behind from one side of a fork in the same term, so the WAL before the assumed fork is checked too.
+func (cu *custodian) preserve(ctx context.Context, q *gate.Inquiry, t savedwal.Tail) error {
+	q.Compared(gate.Comparison{Records: custody.Absent})
+	held, _ := cu.gate.HeldWAL() // the inquiry reports an unreadable note
+	t, err := t.WithHeldFork(ctx, held)
+	if err != nil {
+		return err
+	}
+	if err := cu.saved.Preserve(ctx, t, q); err != nil || !q.NeedsTraces() {
+		return err
+	}
+	if t.Dir == nil || len(t.Log.Segments) == 0 {
+		return q.Traced(ctx, gate.Traces{})
+	}
+	if err := q.Traced(ctx, gate.Traces{Timeline: t.Known.Timeline, LastCommit: t.LastCommit}); err != nil || t.Reported == 0 || t.Reported > t.Known.Fork {
+		return err
+	}
+	t.Known.Fork, t.Known.ForkTimeline = 0, 0
+	return cu.saved.KeepUncompared(ctx, t)
+}
