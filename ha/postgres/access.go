@@ -23,15 +23,15 @@ import (
 
 // setUp runs Config.Setup on a database that Init has created. The server listens only on the
 // private Unix socket and exits with this process.
-func (e *Engine) setUp(ctx context.Context) error {
-	if e.cfg.Setup == nil {
+func (iz *initializer) setUp(ctx context.Context) error {
+	if iz.cfg.Setup == nil {
 		return nil
 	}
 	run, kill := context.WithCancel(ctx)
 	defer kill()
 	ended := make(chan error, 1)
 	go func() {
-		_, err := e.programs.run(run, "postgres", nil, "-D", e.cfg.DataDir, "-c", "listen_addresses=", "-c", "synchronous_standby_names=", "-c", "logging_collector=off")
+		_, err := iz.programs.run(run, "postgres", nil, "-D", iz.cfg.DataDir, "-c", "listen_addresses=", "-c", "synchronous_standby_names=", "-c", "logging_collector=off")
 		ended <- err
 	}()
 	err := poll(ctx, "the temporary server for the initial setup", func() (bool, error) {
@@ -41,7 +41,7 @@ func (e *Engine) setUp(ctx context.Context) error {
 			return false, errors.Join(errors.New("the temporary server for the initial setup has exited"), err)
 		default:
 		}
-		conn, err := e.local.connect(ctx)
+		conn, err := iz.local.connect(ctx)
 		if err != nil {
 			return false, nil
 		}
@@ -49,11 +49,11 @@ func (e *Engine) setUp(ctx context.Context) error {
 		return true, nil
 	})
 	if err == nil {
-		if err = e.cfg.Setup(ctx, e.ConnString(defaultDatabase)); err != nil {
+		if err = iz.cfg.Setup(ctx, iz.connString(defaultDatabase)); err != nil {
 			err = fmt.Errorf("Config.Setup: %w", err)
 		}
 	}
-	file, ferr := e.dir.ReadPidFile()
+	file, ferr := iz.dir.ReadPidFile()
 	if err != nil || ferr != nil {
 		kill()
 		<-ended
@@ -123,30 +123,30 @@ func (w *roleCheck) serves(pid int) bool {
 
 // ensureRole creates the replication role if it is missing, as in an adopted database, and grants
 // any missing privileges. It runs once per server, in the background.
-func (e *Engine) ensureRole(srv server) { e.ensureRoleEvery(srv, 0) }
+func (lg *logins) ensureRole(srv server) { lg.ensureRoleEvery(srv, 0) }
 
-func (e *Engine) ensureRoleEvery(srv server, every time.Duration) {
-	first, due := e.roleCheck.due(srv.pid, every)
+func (lg *logins) ensureRoleEvery(srv server, every time.Duration) {
+	first, due := lg.roleCheck.due(srv.pid, every)
 	if !due {
 		return
 	}
-	e.tasks.run(func(ctx context.Context) {
+	lg.tasks.run(func(ctx context.Context) {
 		const limit = time.Minute
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
-		err := e.createOrRepairRole(ctx, first)
+		err := lg.createOrRepairRole(ctx, first)
 		if err != nil {
-			e.log.Warn("cannot check the replication role", zap.String("role", e.cfg.Replication.User), zap.Error(err))
+			lg.log.Warn("cannot check the replication role", zap.String("role", lg.cfg.Replication.User), zap.Error(err))
 		}
-		e.roleCheck.done(srv.pid, err == nil)
+		lg.roleCheck.done(srv.pid, err == nil)
 	})
 }
 
 // recheckRole rechecks the replication role while the server is primary. If the role is locked, has
 // expired or lacks a privilege, no standby can reconnect.
-func (e *Engine) recheckRole(srv server, o *ha.Observation) {
+func (lg *logins) recheckRole(srv server, o *ha.Observation) {
 	const interval, missing = time.Minute, 5 * time.Second
-	if !o.Writable || !e.roleCheck.serves(srv.pid) {
+	if !o.Writable || !lg.roleCheck.serves(srv.pid) {
 		return // another manager is responsible for this server
 	}
 	every := interval
@@ -155,17 +155,17 @@ func (e *Engine) recheckRole(srv server, o *ha.Observation) {
 			every = missing
 		}
 	}
-	e.ensureRoleEvery(srv, every)
+	lg.ensureRoleEvery(srv, every)
 }
 
 // preparePrimary prepares a new primary to serve the other members.
-func (e *Engine) preparePrimary() {
-	if srv, err := e.procs.running(); err == nil {
-		e.applied(srv)
-		e.ensureRole(srv)
+func (pr *promoter) preparePrimary() {
+	if srv, err := pr.procs.running(); err == nil {
+		pr.managed.applied(srv)
+		pr.logins.ensureRole(srv)
 	}
-	if !e.programs.caps().keepSize {
-		e.slots.limitRetention()
+	if !pr.programs.caps().keepSize {
+		pr.slots.limitRetention()
 	}
 }
 
@@ -176,18 +176,18 @@ const memberRoleQuery = `SELECT rolcanlogin AND (rolreplication OR rolsuper) AND
 
 // createOrRepairRole creates or repairs the replication role. Problems that it cannot repair are
 // logged only if the argument named first is true.
-func (e *Engine) createOrRepairRole(ctx context.Context, first bool) error {
-	password, err := e.passFile.Password(true)
+func (lg *logins) createOrRepairRole(ctx context.Context, first bool) error {
+	password, err := lg.passFile.Password(true)
 	if err != nil {
 		return err
 	}
-	user := e.cfg.Replication.User
-	err = e.local.withSession(ctx, func(conn *pgx.Conn) error {
+	user := lg.cfg.Replication.User
+	err = lg.local.withSession(ctx, func(conn *pgx.Conn) error {
 		if standby, err := inRecovery(ctx, conn); standby || err != nil {
 			return err
 		}
 		if why := knownDefect(conn.PgConn().ParameterStatus("server_version")); first && why != "" {
-			e.log.Warn(why)
+			lg.log.Warn(why)
 		}
 		var replicates, reads bool
 		var stored string
@@ -218,8 +218,8 @@ func (e *Engine) createOrRepairRole(ctx context.Context, first bool) error {
 					return err
 				}
 				statements = append(statements, fmt.Sprintf("ALTER ROLE %s PASSWORD '%s'", user, verifier))
-			case first && e.cfg.Replication.ChoosePassword == nil && !pgconf.Verifies(stored, password):
-				e.log.Warn("the replication role's password in the database differs from the configured one; run ALTER ROLE "+user+" PASSWORD '...', or correct replication.password", zap.String("role", user))
+			case first && lg.cfg.Replication.ChoosePassword == nil && !pgconf.Verifies(stored, password):
+				lg.log.Warn("the replication role's password in the database differs from the configured one; run ALTER ROLE "+user+" PASSWORD '...', or correct replication.password", zap.String("role", user))
 			}
 		}
 		for _, s := range statements {
@@ -228,21 +228,21 @@ func (e *Engine) createOrRepairRole(ctx context.Context, first bool) error {
 			}
 		}
 		if len(statements) > 0 {
-			e.log.Info("granted the required privileges to the replication role", zap.String("role", user))
+			lg.log.Info("granted the required privileges to the replication role", zap.String("role", user))
 		}
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	return e.grantElsewhere(ctx)
+	return lg.grantElsewhere(ctx)
 }
 
 // grantElsewhere grants the replication role its privileges in template1, which pg_rewind uses when
 // the postgres database has been dropped. A separate grant is needed because function privileges
 // apply to one database only.
-func (e *Engine) grantElsewhere(ctx context.Context) error {
-	cfg, err := e.local.config(route{database: fallbackDatabase}, applicationName)
+func (lg *logins) grantElsewhere(ctx context.Context) error {
+	cfg, err := lg.local.config(route{database: fallbackDatabase}, applicationName)
 	if err != nil {
 		return err
 	}
@@ -256,7 +256,7 @@ func (e *Engine) grantElsewhere(ctx context.Context) error {
 	if standby, err = inRecovery(ctx, conn); standby || err != nil {
 		return err
 	}
-	user := e.cfg.Replication.User
+	user := lg.cfg.Replication.User
 	if err = conn.QueryRow(ctx, memberRoleQuery, user, rewindFunctions[:]).Scan(&replicates, &stored, &reads); err != nil {
 		return err
 	}
@@ -266,7 +266,7 @@ func (e *Engine) grantElsewhere(ctx context.Context) error {
 	}
 	var temporary bool // before version 14, pg_rewind created tables on its source
 	err = conn.QueryRow(ctx, "SELECT has_database_privilege($1, current_database(), 'TEMPORARY')", user).Scan(&temporary)
-	if err == nil && !temporary && !e.programs.caps().rewindStandby {
+	if err == nil && !temporary && !lg.programs.caps().rewindStandby {
 		missing = append(missing, fmt.Sprintf("GRANT TEMPORARY ON DATABASE %s TO %s;", fallbackDatabase, user))
 	}
 	if len(missing) > 0 && err == nil {
@@ -316,7 +316,7 @@ func (e *Engine) setAccess(ctx context.Context, next []string) error {
 		return fmt.Errorf("configuration: %w", err)
 	}
 	if srv.pid == 0 { // a running server checks the rules itself, below
-		if err := e.checkStart(ctx, e.conf.Parameters(), next); err != nil {
+		if err := e.trial.checkStart(ctx, e.conf.Parameters(), next); err != nil {
 			return err
 		}
 	}
@@ -344,4 +344,11 @@ func (e *Engine) setAccess(ctx context.Context, next []string) error {
 	}
 	e.log.Info("changed pg_hba.conf", zap.Int("rules", len(next)))
 	return e.local.reloadAll(ctx, srv)
+}
+
+// stopRoleRepairs leaves the replication role alone until the next call of ensureRole.
+func (lg *logins) stopRoleRepairs() {
+	lg.roleCheck.Lock()
+	defer lg.roleCheck.Unlock()
+	lg.roleCheck.pid = 0
 }

@@ -42,26 +42,26 @@ FROM pg_settings WHERE name = 'synchronous_commit'`
 
 // checkAdmission detects a server that still answers on the engine's open session but accepts no
 // new sessions, and records that in o.
-func (e *Engine) checkAdmission(srv server, o *ha.Observation) {
-	engine.MarkClosed(o, e.admission.Check(time.Now(), srv.pid, e.tasks.run, func(ctx context.Context, second bool) error {
-		return e.tryLogin(ctx, srv, second)
+func (lg *logins) checkAdmission(srv server, o *ha.Observation) {
+	engine.MarkClosed(o, lg.admission.Check(time.Now(), srv.pid, lg.tasks.run, func(ctx context.Context, second bool) error {
+		return lg.tryLogin(ctx, srv, second)
 	}))
 }
 
 // tryLogin opens a session as a client would. A second attempt connects to a different database, in
 // case a lock is blocking logins to the first one.
-func (e *Engine) tryLogin(ctx context.Context, srv server, second bool) error {
-	database, names := defaultDatabase, e.inForce.Load()
+func (lg *logins) tryLogin(ctx context.Context, srv server, second bool) error {
+	database, names := defaultDatabase, lg.managed.inForce.Load()
 	if second {
 		database = fallbackDatabase
 	}
-	conn, err := e.local.loginTo(ctx, database)
+	conn, err := lg.local.loginTo(ctx, database)
 	if hasCode(err, codeNoDatabase, codeNotInState) && !second {
-		conn, err = e.local.loginTo(ctx, fallbackDatabase)
+		conn, err = lg.local.loginTo(ctx, fallbackDatabase)
 	}
 	if transient(err) {
 		// The Unix socket may have been deleted while clients still connect over TCP.
-		remote, err := e.peers.replicate(ctx, e.Upstream(), 0)
+		remote, err := lg.peers.replicate(ctx, lg.cfg.upstream(), 0)
 		if err == nil {
 			return remote.Close(ctx)
 		}
@@ -77,14 +77,14 @@ func (e *Engine) tryLogin(ctx context.Context, srv server, second bool) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	f := loginInfo{server: srv.pid, pinned: names != nil && names.value != ""}
-	if conn.QueryRow(ctx, loginQuery, e.cfg.Replication.User, pgconf.WaitingLevels()).Scan(&f.role, &f.commit, &f.source, &f.overrides) != nil {
+	if conn.QueryRow(ctx, loginQuery, lg.cfg.Replication.User, pgconf.WaitingLevels()).Scan(&f.role, &f.commit, &f.source, &f.overrides) != nil {
 		return nil
 	}
 	// This is a separate query, because DROP SUBSCRIPTION locks the catalog while it waits for the publisher.
 	if f.subscriptions, err = readSubscriptions(ctx, conn); err != nil {
-		f.subscriptions = e.loginInfoOf(srv).subscriptions
+		f.subscriptions = lg.loginInfoOf(srv).subscriptions
 	}
-	e.login.Store(&f)
+	lg.login.Store(&f)
 	return nil
 }
 
@@ -100,8 +100,8 @@ func (s *localServer) loginTo(ctx context.Context, database string) (*pgx.Conn, 
 
 // loginInfoOf returns what the last login to this server found, or the zero value before the first
 // login.
-func (e *Engine) loginInfoOf(srv server) loginInfo {
-	if f := e.login.Load(); f != nil && f.server == srv.pid {
+func (lg *logins) loginInfoOf(srv server) loginInfo {
+	if f := lg.login.Load(); f != nil && f.server == srv.pid {
 		return *f
 	}
 	return loginInfo{}

@@ -52,14 +52,14 @@ func (r replay) blocked(still time.Duration) bool {
 // catchUp waits until a standby has replayed all its WAL. It runs before the promotion is
 // requested, because this wait can be canceled and a promotion cannot. It terminates sessions that
 // block replay, since the cluster accepts no writes until replay has finished.
-func (e *Engine) catchUp(ctx context.Context, srv server, restore *restoreMonitor) error {
+func (fo *follower) catchUp(ctx context.Context, srv server, restore *restoreMonitor) error {
 	const between = 50 * time.Millisecond // terminated sessions take a moment to exit
 	var last string
 	var moved, cleared time.Time
 	resumed := false
 	return poll(ctx, "the standby to replay its WAL", func() (bool, error) {
 		var r replay
-		err := e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
+		err := fo.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
 			return conn.QueryRow(ctx, replayQuery).Scan(&r.PID, &r.Standby, &r.Applied, &r.Kind, &r.Event, &r.Paused, &r.Target)
 		})
 		if err != nil {
@@ -79,15 +79,15 @@ func (e *Engine) catchUp(ctx context.Context, srv server, restore *restoreMonito
 		case restore.hangs():
 			return false, errRestoreHangs
 		case r.Paused && !resumed:
-			e.log.Info("resuming WAL replay, which was paused manually")
+			fo.log.Info("resuming WAL replay, which was paused manually")
 			resumed = true
-			return false, e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
+			return false, fo.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
 				_, err := conn.Exec(ctx, "SELECT pg_wal_replay_resume()")
 				return err
 			})
 		case restore.command == nil && r.blocked(now.Sub(moved)) && now.Sub(cleared) > between:
 			cleared = now
-			return false, e.terminateBlockers(ctx, srv)
+			return false, fo.terminateBlockers(ctx, srv)
 		}
 		return false, nil
 	})
@@ -105,8 +105,8 @@ WITH blockers AS (SELECT g.pid FROM pg_stat_activity s JOIN pg_locks w ON w.pid 
 SELECT pid, coalesce(usename, ''), coalesce(application_name, ''), pg_terminate_backend(pid) FROM c
 WHERE CASE WHEN EXISTS (SELECT FROM blockers) THEN pid IN (SELECT pid FROM blockers) ELSE age = (SELECT max(age) FROM c) END`
 
-func (e *Engine) terminateBlockers(ctx context.Context, srv server) error {
-	return e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
+func (fo *follower) terminateBlockers(ctx context.Context, srv server) error {
+	return fo.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
 		rows, err := conn.Query(ctx, blockersQuery)
 		if err != nil {
 			return err
@@ -115,7 +115,7 @@ func (e *Engine) terminateBlockers(ctx context.Context, srv server) error {
 		var user, application string
 		var done bool
 		_, err = pgx.ForEachRow(rows, []any{&pid, &user, &application, &done}, func() error {
-			e.log.Warn("terminated a session that was delaying the promotion", zap.Int("pid", pid), zap.String("user", user), zap.String("application", application))
+			fo.log.Warn("terminated a session that was delaying the promotion", zap.Int("pid", pid), zap.String("user", user), zap.String("application", application))
 			return nil
 		})
 		return err

@@ -136,18 +136,18 @@ FROM pg_control_checkpoint()`
 // finishFirstCheckpoint completes, in the background, the first checkpoint after a promotion. pg_rewind cannot
 // see the new timeline before that. The server spreads this checkpoint over minutes. Writing it at once
 // competes with commits for the disk, so a large one is hurried only when a member waits to rewind.
-func (e *Engine) finishFirstCheckpoint(srv server) {
+func (hk *housekeeper) finishFirstCheckpoint(srv server) {
 	const every = 500 * time.Millisecond // also lets the standbys connect first, because commits are waiting for them
 	const small = 64 << 20
-	if e.firstCheckpoint.Swap(int64(srv.pid)) == int64(srv.pid) {
+	if hk.firstCheckpoint.Swap(int64(srv.pid)) == int64(srv.pid) {
 		return
 	}
-	e.tasks.run(func(ctx context.Context) {
-		for wait.For(ctx, every) && e.procs.postmaster() == srv.pid {
+	hk.tasks.run(func(ctx context.Context) {
+		for wait.For(ctx, every) && hk.procs.postmaster() == srv.pid {
 			var pending, awaited bool
 			var size int64
 			ask, cancel := context.WithTimeout(ctx, queryTimeout)
-			err := e.local.onSession(ask, srv, func(conn *pgx.Conn) error {
+			err := hk.local.onSession(ask, srv, func(conn *pgx.Conn) error {
 				return conn.QueryRow(ask, firstCheckpointQuery, applicationName, rewindQuery).Scan(&pending, &size, &awaited)
 			})
 			cancel()
@@ -155,10 +155,10 @@ func (e *Engine) finishFirstCheckpoint(srv server) {
 			case err == nil && !pending:
 				return
 			case err == nil && (awaited || size <= small):
-				err = e.local.checkpoint(ctx)
+				err = hk.local.checkpoint(ctx)
 			}
 			if err != nil && ctx.Err() == nil {
-				e.log.Debug("cannot complete the checkpoint after the promotion", zap.Error(err))
+				hk.log.Debug("cannot complete the checkpoint after the promotion", zap.Error(err))
 			}
 		}
 	})

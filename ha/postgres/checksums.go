@@ -19,12 +19,12 @@ var errNoChecksums = errors.New("the upstream has data checksums but this member
 
 // checkRewindChecksums returns errNoChecksums if pg_rewind would leave this member unreadable.
 // pg_rewind does not check that itself.
-func (e *Engine) checkRewindChecksums(ctx context.Context, up ha.Upstream) error {
-	c, err := e.control.Read(ctx)
+func (rj *rejoiner) checkRewindChecksums(ctx context.Context, up ha.Upstream) error {
+	c, err := rj.control.Read(ctx)
 	if err != nil || c.Checksums {
 		return err
 	}
-	theirs, err := e.peers.traits(ctx, up)
+	theirs, err := rj.peers.traits(ctx, up)
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w: upstream %s at %s: %w", errRewindRejected, up.Member, up.Address, err)

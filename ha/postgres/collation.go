@@ -45,17 +45,17 @@ func (m collationMismatch) String() string {
 const collationScanInterval = 5 * time.Minute
 
 // findOtherCollations compares the versions again. Between two scans it queries only the databases that had a mismatch.
-func (e *Engine) findOtherCollations(ctx context.Context, last collationMismatch) (collationMismatch, error) {
+func (mo *monitor) findOtherCollations(ctx context.Context, last collationMismatch) (collationMismatch, error) {
 	scan := time.Since(last.scanned) >= collationScanInterval
 	if !scan && last.String() == "" {
 		return last, nil
 	}
 	var databases []string
 	found := collationMismatch{indexed: map[string]string{}, scanned: last.scanned}
-	err := e.local.withSession(ctx, func(conn *pgx.Conn) error {
+	err := mo.local.withSession(ctx, func(conn *pgx.Conn) error {
 		// A session in a template would make CREATE DATABASE wait.
 		err := conn.QueryRow(ctx, "SELECT ARRAY(SELECT datname::text FROM pg_database WHERE datallowconn AND NOT datistemplate ORDER BY 1)").Scan(&databases)
-		if err != nil || !e.programs.caps().collations {
+		if err != nil || !mo.programs.caps().collations {
 			return err
 		}
 		return conn.QueryRow(ctx, collationQuery).Scan(&found.defaults)
@@ -71,7 +71,7 @@ func (e *Engine) findOtherCollations(ctx context.Context, last collationMismatch
 		const timeout = 5 * time.Second
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		// A database that is locked keeps its last result, and must not hide the results of the others.
-		_ = e.local.sessions(ctx)(name, func(conn *pgx.Conn) error { return conn.QueryRow(ctx, indexCollationQuery).Scan(&text) })
+		_ = mo.local.sessions(ctx)(name, func(conn *pgx.Conn) error { return conn.QueryRow(ctx, indexCollationQuery).Scan(&text) })
 		if cancel(); text != "" {
 			found.indexed[name] = text
 		}
@@ -80,17 +80,17 @@ func (e *Engine) findOtherCollations(ctx context.Context, last collationMismatch
 		found.scanned = time.Now()
 	}
 	if text := found.String(); text != "" && text != last.String() {
-		e.log.Warn(collationProblem(text), zap.String("data", e.cfg.DataDir))
+		mo.log.Warn(collationProblem(text), zap.String("data", mo.cfg.DataDir))
 	}
 	return found, nil
 }
 
 // reportCollations reports a mismatch as the member's problem, unless the member has another one.
-func (e *Engine) reportCollations(srv server, o *ha.Observation) {
+func (mo *monitor) reportCollations(srv server, o *ha.Observation) {
 	if o.ProblemCode == cause.ReplayDelayed {
 		return // such a standby is not promoted, and replays a repair only after its delay
 	}
-	if found := e.collations.Latest(srv.pid, e.tasks.run, e.findOtherCollations).String(); found != "" && o.Problem == "" {
+	if found := mo.collations.Latest(srv.pid, mo.tasks.run, mo.findOtherCollations).String(); found != "" && o.Problem == "" {
 		o.Problem, o.ProblemCode = collationProblem(found), cause.Collation
 	}
 }

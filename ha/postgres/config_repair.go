@@ -18,9 +18,9 @@ const badLinesQuery = `SELECT coalesce(sourcefile, ''), coalesce(sourceline, 0),
 
 // repairRunning comments out the lines that prevent a running server from reloading. It reports
 // whether it fixed the problem; the error names any line that an operator must fix.
-func (e *Engine) repairRunning(ctx context.Context, srv server) (repaired bool, err error) {
+func (mc *managedConfig) repairRunning(ctx context.Context, srv server) (repaired bool, err error) {
 	var lines []pgconf.BadLine
-	err = e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
+	err = mc.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
 		rows, err := conn.Query(ctx, badLinesQuery)
 		if err != nil {
 			return err
@@ -31,5 +31,5 @@ func (e *Engine) repairRunning(ctx context.Context, srv server) (repaired bool, 
 	if err != nil {
 		return false, err
 	}
-	return e.conf.DisableLines(lines, true)
+	return mc.conf.DisableLines(lines, true)
 }

@@ -26,43 +26,43 @@ import (
 
 // copyAll replaces the data with a copy of the upstream and starts the server. The because argument
 // explains why a cheaper method failed; it is nil if there is no data.
-func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error) error {
+func (co *copier) copyAll(ctx context.Context, spec ha.RejoinSpec, because error) error {
 	if because != nil && spec.NoCopy {
 		return fmt.Errorf("%w: %w", ha.ErrNeedsRejoin, because)
 	}
 	up := spec.Upstream
-	if err := errors.Join(e.spoiled.admit(spec.Copy, time.Now()), e.dir.CheckAccess(filepath.Dir(e.cfg.DataDir))); err != nil {
+	if err := errors.Join(co.spoiled.admit(spec.Copy, time.Now()), co.dir.CheckAccess(filepath.Dir(co.cfg.DataDir))); err != nil {
 		return err
 	}
-	if _, err := e.passFile.Password(false); err != nil {
+	if _, err := co.passFile.Password(false); err != nil {
 		return err
 	}
-	log, err := e.peers.readWAL(ctx, up)
+	log, err := co.peers.readWAL(ctx, up)
 	if err != nil { // check reachability before discarding anything
 		return err
 	}
-	if err := e.programs.matchUpstream(ctx, log.Major); err != nil {
+	if err := co.programs.matchUpstream(ctx, log.Major); err != nil {
 		return err
 	}
-	if !pgdata.MayClear(e.cfg.DataDir) {
-		return engine.ClearMount(e.cfg.DataDir) // ClearMount's error explains the cause
+	if !pgdata.MayClear(co.cfg.DataDir) {
+		return engine.ClearMount(co.cfg.DataDir) // ClearMount's error explains the cause
 	}
-	if err := e.discardInterruptedInit(ctx); err != nil {
+	if err := co.initializer.discardInterruptedInit(ctx); err != nil {
 		return err
 	}
-	target, err := e.dir.HoldForCopy()
+	target, err := co.dir.HoldForCopy()
 	if err != nil {
 		return err
 	}
 	defer target.Close()
-	state, err := e.dir.State()
+	state, err := co.dir.State()
 	if err != nil {
 		return err
 	}
 	if state == ha.DataForeign || (because == nil && state != ha.DataNone) {
-		return fmt.Errorf("%s is no longer empty: %w", e.cfg.DataDir, pgdata.ErrReplaced)
+		return fmt.Errorf("%s is no longer empty: %w", co.cfg.DataDir, pgdata.ErrReplaced)
 	}
-	spaces, err := e.reserveTablespaces(ctx, up)
+	spaces, err := co.reserveTablespaces(ctx, up)
 	if spec.Copy && (errors.Is(err, ErrForeignData) || errors.Is(err, pgdata.ErrUnfitTablespace)) {
 		return fmt.Errorf("%w: %w", ha.ErrCannotCopy, err)
 	}
@@ -72,35 +72,35 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 	if err := target.HoldOuter(spaces); err != nil {
 		return err
 	}
-	permit, err := e.permitCopy(ctx, spec, state, e.discard)
+	permit, err := co.custodian.permitCopy(ctx, spec, state, co.discard)
 	if err != nil {
 		return err
 	}
-	if err := e.archiveBeforeCopy(ctx, log.SystemID); err != nil {
+	if err := co.launcher.archiveBeforeCopy(ctx, log.SystemID); err != nil {
 		return err
 	}
-	if err := e.peers.checkCanCopy(ctx, up); err != nil {
+	if err := co.peers.checkCanCopy(ctx, up); err != nil {
 		return err
 	}
 	if because != nil && state == ha.DataPresent {
-		if err := e.conf.SaveCertificate(); err != nil {
+		if err := co.conf.SaveCertificate(); err != nil {
 			return err
 		}
 	}
-	e.log.Info("copying the data directory from the upstream", zap.String("upstream", string(up.Member)), zap.NamedError("reason", because))
-	inPlace, err := e.dir.MustCopyInPlace(because != nil)
+	co.log.Info("copying the data directory from the upstream", zap.String("upstream", string(up.Member)), zap.NamedError("reason", because))
+	inPlace, err := co.dir.MustCopyInPlace(because != nil)
 	if err != nil {
 		return err
 	}
 	switch {
-	case state == ha.DataNone && e.cfg.FirstCopy != nil && e.runFirstCopy(ctx, permit, target, up, spaces, log.SystemID):
-	case inPlace || e.cfg.CopyInPlace:
-		err = e.copyInPlace(ctx, permit, target, up, spaces)
+	case state == ha.DataNone && co.cfg.FirstCopy != nil && co.runFirstCopy(ctx, permit, target, up, spaces, log.SystemID):
+	case inPlace || co.cfg.CopyInPlace:
+		err = co.copyInPlace(ctx, permit, target, up, spaces)
 	default:
-		err = e.copyBeside(ctx, permit, target, up, spaces)
+		err = co.copyBeside(ctx, permit, target, up, spaces)
 		if noSpace(err) && ctx.Err() == nil {
-			e.log.Warn("not enough space to keep the old data during the copy; deleting it first", zap.Error(err))
-			err = e.copyInPlace(ctx, permit, target, up, spaces)
+			co.log.Warn("not enough space to keep the old data during the copy; deleting it first", zap.Error(err))
+			err = co.copyInPlace(ctx, permit, target, up, spaces)
 		}
 	}
 	if noSpace(err) {
@@ -109,38 +109,38 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 	if err != nil {
 		return err
 	}
-	return e.finishCopy(ctx, up)
+	return co.finishCopy(ctx, up)
 }
 
 // finishCopy checks a complete copy, and starts the server on it.
-func (e *Engine) finishCopy(ctx context.Context, up ha.Upstream) error {
-	if err := e.checkCopyIsReplayable(ctx); err != nil {
+func (co *copier) finishCopy(ctx context.Context, up ha.Upstream) error {
+	if err := co.checkCopyIsReplayable(ctx); err != nil {
 		return err
 	}
-	if err := errors.Join(e.dir.ReleaseTablespaces(), e.markUnchecked(datacheck.Copy)); err != nil {
+	if err := errors.Join(co.dir.ReleaseTablespaces(), co.markUnchecked(datacheck.Copy)); err != nil {
 		return err
 	}
-	return e.startCopied(ctx, up)
+	return co.startCopied(ctx, up)
 }
 
 // markUnchecked records that the data must be checked when the server runs again.
-func (e *Engine) markUnchecked(op datacheck.Operation) error {
-	return datacheck.Mark(e.cfg.RunDir, e.dir.Owner, op)
+func (in *instance) markUnchecked(op datacheck.Operation) error {
+	return datacheck.Mark(in.cfg.RunDir, in.dir.Owner, op)
 }
 
 // startCopied starts the server on data and configuration copied from an upstream.
-func (e *Engine) startCopied(ctx context.Context, up ha.Upstream) error {
-	e.relations = nil
-	if err := errors.Join(e.gate.Clear(custody.Replaced), e.dir.Write(pgdata.StandbySignal, "")); err != nil {
+func (co *copier) startCopied(ctx context.Context, up ha.Upstream) error {
+	co.relations.forget()
+	if err := errors.Join(co.gate.Clear(custody.Replaced), co.dir.Write(pgdata.StandbySignal, "")); err != nil {
 		return err
 	}
-	if err := errors.Join(e.conf.RestoreCertificate(), e.writeFiles(standbyOf(up))); err != nil {
+	if err := errors.Join(co.conf.RestoreCertificate(), co.managed.writeFiles(standbyOf(up))); err != nil {
 		return err
 	}
-	if err := e.dir.MarkComplete(); err != nil {
+	if err := co.dir.MarkComplete(); err != nil {
 		return err
 	}
-	return e.startStandby(ctx, standbyOf(up))
+	return co.launcher.startStandby(ctx, standbyOf(up))
 }
 
 // noSpace reports whether a program failed because the disk is full.
@@ -202,54 +202,54 @@ func (pc *peerClient) tryCopy(ctx context.Context, up ha.Upstream) error {
 
 // discard stops a server whose data is no longer needed. It uses an immediate shutdown, which still
 // frees shared memory, and kills the server if that fails.
-func (e *Engine) discard(ctx context.Context) error {
-	e.listRelations(ctx)
+func (co *copier) discard(ctx context.Context) error {
+	co.relations.listRelations(ctx)
 	const timeout = 5 * time.Second
 	gentle, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	if err := e.stop(gentle, ha.StopImmediate); err == nil || ctx.Err() != nil {
+	if err := co.launcher.stop(gentle, ha.StopImmediate); err == nil || ctx.Err() != nil {
 		return err
 	}
-	return e.stop(ctx, ha.StopKill)
+	return co.launcher.stop(ctx, ha.StopKill)
 }
 
 // copyInPlace removes the data and copies into the data directory.
-func (e *Engine) copyInPlace(ctx context.Context, permit custody.Permit, target *pgdata.CopyTarget, up ha.Upstream, spaces []string) error {
+func (co *copier) copyInPlace(ctx context.Context, permit custody.Permit, target *pgdata.CopyTarget, up ha.Upstream, spaces []string) error {
 	if err := target.Begin(permit, up.Address); err != nil {
 		return err
 	}
-	if err := target.Clear(e.programs.dataMajor(), e.relations); err != nil {
+	if err := target.Clear(co.programs.dataMajor(), co.relations.own); err != nil {
 		return err
 	}
-	return e.baseBackup(ctx, target, up, e.cfg.DataDir, spaces)
+	return co.baseBackup(ctx, target, up, co.cfg.DataDir, spaces)
 }
 
 // copyBeside copies into the run directory and then swaps the directories. The old data is
 // untouched until the copy is complete.
-func (e *Engine) copyBeside(ctx context.Context, permit custody.Permit, target *pgdata.CopyTarget, up ha.Upstream, spaces []string) error {
-	staging, err := e.dir.PrepareStaging()
+func (co *copier) copyBeside(ctx context.Context, permit custody.Permit, target *pgdata.CopyTarget, up ha.Upstream, spaces []string) error {
+	staging, err := co.dir.PrepareStaging()
 	if err != nil {
 		return err
 	}
-	if err := target.ClearTablespaces(e.programs.bin().Major, nil); err != nil { // the old data has none
+	if err := target.ClearTablespaces(co.programs.bin().Major, nil); err != nil { // the old data has none
 		return err
 	}
-	if err := e.baseBackup(ctx, target, up, staging, spaces); err != nil {
+	if err := co.baseBackup(ctx, target, up, staging, spaces); err != nil {
 		return joinCleanup(err, errors.Join(os.RemoveAll(staging), target.ClearIncoming()))
 	}
-	return e.dir.SwapInStaging(permit, up.Address)
+	return co.dir.SwapInStaging(permit, up.Address)
 }
 
 // reserveTablespaces returns the directories to empty before a copy.
-func (e *Engine) reserveTablespaces(ctx context.Context, up ha.Upstream) ([]string, error) {
-	wanted, err := e.peers.tablespaces(ctx, up)
+func (co *copier) reserveTablespaces(ctx context.Context, up ha.Upstream) ([]string, error) {
+	wanted, err := co.peers.tablespaces(ctx, up)
 	if err != nil {
-		e.log.Info("cannot list the upstream's tablespaces", zap.Error(err)) // pg_basebackup will report any conflict
+		co.log.Info("cannot list the upstream's tablespaces", zap.Error(err)) // pg_basebackup will report any conflict
 	}
-	if err := e.dir.CheckOwnTablespaces(wanted, e.programs.dataMajor()); err != nil {
+	if err := co.dir.CheckOwnTablespaces(wanted, co.programs.dataMajor()); err != nil {
 		return nil, err
 	}
-	return e.dir.ReserveTablespaces(wanted)
+	return co.dir.ReserveTablespaces(wanted)
 }
 
 // copySenderTimeout is the wal_sender_timeout for a copy. A timeout can waste hours of copying,
@@ -257,13 +257,13 @@ func (e *Engine) reserveTablespaces(ctx context.Context, up ha.Upstream) ([]stri
 const copySenderTimeout = "10min"
 
 // baseBackup runs pg_basebackup into an empty directory.
-func (e *Engine) baseBackup(ctx context.Context, target *pgdata.CopyTarget, up ha.Upstream, dir string, spaces []string) error {
+func (co *copier) baseBackup(ctx context.Context, target *pgdata.CopyTarget, up ha.Upstream, dir string, spaces []string) error {
 	// pg_basebackup streams WAL over a second connection, which must survive a stalled disk.
-	info, err := e.peers.toolConninfo(up, map[string]string{"wal_sender_timeout": copySenderTimeout, "client_min_messages": "warning"})
+	info, err := co.peers.toolConninfo(up, map[string]string{"wal_sender_timeout": copySenderTimeout, "client_min_messages": "warning"})
 	if err != nil {
 		return err
 	}
-	held, err := e.dir.Hold(dir)
+	held, err := co.dir.Hold(dir)
 	if err != nil {
 		return err
 	}
@@ -271,23 +271,23 @@ func (e *Engine) baseBackup(ctx context.Context, target *pgdata.CopyTarget, up h
 	if err := target.Check(); err != nil {
 		return err
 	}
-	cmd := command.Cmd{Dir: dir, Progress: e.readCopyProgress}
+	cmd := command.Cmd{Dir: dir, Progress: co.readCopyProgress}
 	cmd.Args = append(target.Args(), "-d", info, "-X", "stream", "-c", "fast", "--no-password", "--progress")
 	// The duration depends on the data size, so there is no overall timeout. The copy fails by
 	// itself if the server goes away; any other hang is detected after an hour without progress.
 	ctx, stop := growth.WatchAll(ctx, append([]string{dir}, spaces...), time.Hour, nil)
 	defer stop()
-	defer e.copied.Reset()
-	out, err := e.programs.execute(ctx, "pg_basebackup", cmd)
+	defer co.copied.Reset()
+	out, err := co.programs.execute(ctx, "pg_basebackup", cmd)
 	if failure := (*CommandError)(nil); errors.As(err, &failure) && strings.Contains(failure.Line, checksumFailure) && ctx.Err() == nil {
 		// A standby can run with the damaged page, just as the upstream does. That is safer than
 		// having no standby, because losing the upstream would then lose all data.
-		e.log.Error("the upstream has damaged pages (see its server log); copying them unchanged", zap.Error(err))
+		co.log.Error("the upstream has damaged pages (see its server log); copying them unchanged", zap.Error(err))
 		if err := errors.Join(held.Clear(), target.ClearIncoming(), target.Check()); err != nil {
 			return err
 		}
 		cmd.Args = append(cmd.Args, "--no-verify-checksums")
-		out, err = e.programs.execute(ctx, "pg_basebackup", cmd)
+		out, err = co.programs.execute(ctx, "pg_basebackup", cmd)
 	}
 	if replaced := target.Check(); errors.Is(replaced, pgdata.ErrReplaced) {
 		return joinCleanup(replaced, errors.Join(held.Clear(), target.ClearIncoming())) // the hidden copy would only fill its disk
@@ -298,7 +298,7 @@ func (e *Engine) baseBackup(ctx context.Context, target *pgdata.CopyTarget, up h
 	if err := pgdata.CheckNothingSkipped(dir, string(out.Stderr)); err != nil {
 		return fmt.Errorf("%w: %w", ha.ErrCannotCopy, err)
 	}
-	if err := target.MoveIntoPlace(dir, e.programs.bin().Major); err != nil {
+	if err := target.MoveIntoPlace(dir, co.programs.bin().Major); err != nil {
 		return err
 	}
 	return pgdata.AllowGroup(dir)
@@ -306,12 +306,12 @@ func (e *Engine) baseBackup(ctx context.Context, target *pgdata.CopyTarget, up h
 
 // readCopyProgress records a progress line of pg_basebackup, such as "512/2048 kB (25%), 0/1
 // tablespace". It returns false for warnings and errors.
-func (e *Engine) readCopyProgress(line string) bool {
+func (co *copier) readCopyProgress(line string) bool {
 	var done, total uint64
 	if _, err := fmt.Sscanf(line, "%d/%d kB", &done, &total); err != nil {
 		return line == "waiting for checkpoint"
 	}
-	e.copied.Report(e.log, ha.Bytes(done)*ha.KiB, ha.Bytes(total)*ha.KiB)
+	co.copied.Report(co.log, ha.Bytes(done)*ha.KiB, ha.Bytes(total)*ha.KiB)
 	return true
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 func TestCopyProgressIsSeparatedFromErrors(t *testing.T) {
-	e := &Engine{log: zap.NewNop()}
+	e := &copier{instance: &instance{log: zap.NewNop()}}
 	for line, progress := range map[string]bool{
 		"waiting for checkpoint":                        true,
 		"  512/23552 kB (2%), 0/1 tablespace":           true,

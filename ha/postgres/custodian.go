@@ -15,32 +15,32 @@ import (
 )
 
 // reportDoubts adds the gate's verdicts to an observation.
-func (e *Engine) reportDoubts(ctx context.Context, o *ha.Observation) {
+func (cu *custodian) reportDoubts(ctx context.Context, o *ha.Observation) {
 	if o.Data != ha.DataPresent {
 		return
 	}
-	m := e.gate.Marks()
-	if m.OwnEnd != 0 && (o.Writable || e.receivesWAL(o)) {
+	m := cu.gate.Marks()
+	if m.OwnEnd != 0 && (o.Writable || cu.receivesWAL(o)) {
 		m.OwnEnd = 0
-		if err := e.gate.Clear(custody.Streamed); err != nil {
-			e.log.Debug("cannot remove the note of where this server's own WAL ended", zap.Error(err))
+		if err := cu.gate.Clear(custody.Streamed); err != nil {
+			cu.log.Debug("cannot remove the note of where this server's own WAL ended", zap.Error(err))
 		}
 	}
 	if !o.Running && m.Opened == 0 { // the next start writes the marker
-		if m.Opened = e.openedAfter(ctx); m.Opened != 0 {
+		if m.Opened = cu.openedAfter(ctx); m.Opened != 0 {
 			m.Doubts |= custody.Opened
 		}
 	}
-	e.gate.Report(m, o)
+	cu.gate.Report(m, o)
 }
 
 // receivesWAL is like o.Streaming, but false for a gated standby, whose receiver appears to stream until the
 // upstream has rejected its slot.
-func (e *Engine) receivesWAL(o *ha.Observation) bool {
+func (cu *custodian) receivesWAL(o *ha.Observation) bool {
 	if !o.Streaming {
 		return false
 	}
-	d, err := e.conf.ReadRole()
+	d, err := cu.conf.ReadRole()
 	return err == nil && !d.Gated
 }
 
@@ -51,15 +51,23 @@ func standbyOf(up ha.Upstream) pgconf.RoleSettings {
 
 // checkMayStream returns the settings with which the server follows an upstream, or an error if only a rejoin
 // may give it that upstream. It does not wait for an upstream that responds slowly; keepGate repeats the comparison.
-func (e *Engine) checkMayStream(ctx context.Context, up ha.Upstream) (pgconf.RoleSettings, error) {
+func (cu *custodian) checkMayStream(ctx context.Context, up ha.Upstream) (pgconf.RoleSettings, error) {
 	d := standbyOf(up)
 	if up.Address == "" {
 		return d, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	records, _ := e.compareWAL(ctx, up, nil) // NotCompared after an error
-	waits, err := e.gate.CheckStream(records)
-	d.Gated = waits && e.programs.caps().conninfoReload
+	records, _ := cu.compareWAL(ctx, up, nil) // NotCompared after an error
+	waits, err := cu.gate.CheckStream(records)
+	d.Gated = waits && cu.programs.caps().conninfoReload
 	return d, err
+}
+
+// manage sets whether the engine manages the server, or only observes it.
+func (cu *custodian) manage(active bool) { cu.streamGate.reset(active) }
+
+// noteConfirmed records in the background what a primary's standbys have confirmed.
+func (cu *custodian) noteConfirmed(o *ha.Observation) {
+	cu.confirmations.Note(o, &cu.gate.Ledger, cu.tasks.run)
 }

@@ -15,8 +15,8 @@ import (
 
 // usable checks that the data directory can be started: it must contain a database, match the major
 // version of the binaries and belong to the server's user.
-func (e *Engine) usable() error {
-	state, err := e.dir.State()
+func (in *instance) usable() error {
+	state, err := in.dir.State()
 	if err != nil {
 		return err
 	}
@@ -26,26 +26,26 @@ func (e *Engine) usable() error {
 	case ha.DataBroken:
 		return fmt.Errorf("%w: a rejoin was interrupted", ha.ErrNeedsRejoin)
 	case ha.DataForeign:
-		return e.dir.ForeignError()
+		return in.dir.ForeignError()
 	}
-	major, err := pgdata.MajorOf(e.cfg.DataDir)
+	major, err := pgdata.MajorOf(in.cfg.DataDir)
 	if err != nil {
 		return err
 	}
-	if err := e.programs.matchData(e.tasks.ctx, major); err != nil {
+	if err := in.programs.matchData(in.tasks.ctx, major); err != nil {
 		return err
 	}
-	info, err := os.Stat(e.cfg.DataDir)
+	info, err := os.Stat(in.cfg.DataDir)
 	if err != nil {
 		return err
 	}
-	if err := e.dir.CheckOwner(e.cfg.DataDir, info); err != nil {
+	if err := in.dir.CheckOwner(in.cfg.DataDir, info); err != nil {
 		return err
 	}
-	if err := e.dir.RepairPermissions(cmp.Or(e.conf.Setting("ssl_key_file"), "server.key"), e.cfg.Replication.Params["sslkey"]); err != nil {
+	if err := in.dir.RepairPermissions(cmp.Or(in.conf.Setting("ssl_key_file"), "server.key"), in.cfg.Replication.Params["sslkey"]); err != nil {
 		return err
 	}
-	return e.dir.CheckAccess(e.cfg.DataDir)
+	return in.dir.CheckAccess(in.cfg.DataDir)
 }
 
 // socketPath returns the path of the server's Unix socket.

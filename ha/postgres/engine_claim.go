@@ -24,17 +24,17 @@ func (e *Engine) Claim(ctx context.Context) (string, error) {
 	if err := e.managerNote().Take(); err != nil {
 		return "", e.failed("claim", joinCleanup(err, e.claim.Release()))
 	}
-	e.streamGate.reset(true)
+	e.custodian.manage(true)
 	return id, nil
 }
 
-func (e *Engine) managerNote() engine.ManagerNote {
-	return engine.ManagerNote{DataDir: e.cfg.DataDir, Lock: e.dir.RunPath(claimName), Owner: e.dir.Owner}
+func (in *instance) managerNote() engine.ManagerNote {
+	return engine.ManagerNote{DataDir: in.cfg.DataDir, Lock: in.dir.RunPath(claimName), Owner: in.dir.Owner}
 }
 
 // Release releases the lock taken by Claim. It does nothing if the lock is not held.
 func (e *Engine) Release() error {
-	e.streamGate.reset(false)
+	e.custodian.manage(false)
 	return e.failed("release", e.claim.Release())
 }
 

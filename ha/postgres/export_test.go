@@ -67,7 +67,7 @@ func (e *Engine) DropPartialSegments(ctx context.Context, tail bool) (hidden ha.
 }
 
 // LoggedIn reports whether a test login has collected its information.
-func (e *Engine) LoggedIn() bool { return e.login.Load() != nil }
+func (e *Engine) LoggedIn() bool { return e.logins.login.Load() != nil }
 
 // ResolveWith replaces the name service.
 func (e *Engine) ResolveWith(resolve func(context.Context, string) ([]string, error)) {

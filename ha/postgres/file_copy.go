@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -24,8 +23,8 @@ import (
 // copy that was running meanwhile, or when a crashed standby repeats its replay.
 
 // firstFileCopy returns the end of the first such record after a position in the local WAL, or 0.
-func (e *Engine) firstFileCopy(ctx context.Context, timeline uint32, from ha.LSN) (ha.LSN, error) {
-	dir, err := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
+func (in *instance) firstFileCopy(ctx context.Context, timeline uint32, from ha.LSN) (ha.LSN, error) {
+	dir, err := walfile.Open(in.dir.Path("pg_wal"), walfile.PostgreSQL)
 	if err != nil {
 		return 0, err
 	}
@@ -33,8 +32,8 @@ func (e *Engine) firstFileCopy(ctx context.Context, timeline uint32, from ha.LSN
 }
 
 // checkNoFileCopy returns an error if data that was rewound to the given position would replay such a record.
-func (e *Engine) checkNoFileCopy(ctx context.Context, timeline uint32, begin ha.LSN) error {
-	at, err := e.firstFileCopy(ctx, timeline, begin)
+func (rj *rejoiner) checkNoFileCopy(ctx context.Context, timeline uint32, begin ha.LSN) error {
+	at, err := rj.firstFileCopy(ctx, timeline, begin)
 	if at != 0 {
 		return fmt.Errorf("a database was copied or moved at %v, which cannot be replayed correctly after a rewind", at)
 	}
@@ -43,12 +42,12 @@ func (e *Engine) checkNoFileCopy(ctx context.Context, timeline uint32, begin ha.
 
 // checkCopyIsReplayable returns an error if such a record was written during the copy that has just ended, and its
 // source changed before that end.
-func (e *Engine) checkCopyIsReplayable(ctx context.Context) error {
-	begin, err := e.dir.BackupStart()
+func (co *copier) checkCopyIsReplayable(ctx context.Context) error {
+	begin, err := co.dir.BackupStart()
 	if err != nil || begin.LSN == 0 {
 		return nil // the server reports an unreadable label
 	}
-	dir, err := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
+	dir, err := walfile.Open(co.dir.Path("pg_wal"), walfile.PostgreSQL)
 	if err != nil {
 		return nil // the server reports unreadable WAL
 	}
@@ -56,7 +55,7 @@ func (e *Engine) checkCopyIsReplayable(ctx context.Context) error {
 	if err := scan.Read(ctx, pgdata.LogIn(dir, begin.TLI)); err != nil {
 		return err
 	}
-	return e.spoiled.note(scan.Unsafe(scan.End), time.Now())
+	return co.spoiled.note(scan.Unsafe(scan.End), time.Now())
 }
 
 // spoiledCopies limits the copies that are repeated because of such records. Each one reads all of the upstream's data.
@@ -95,8 +94,6 @@ func (s *spoiledCopies) admit(requested bool, now time.Time) error {
 type databaseWatch struct {
 	sync.Mutex        // held during a check
 	digest     string // of the databases at the last complete check
-	// managed is true if this engine has set the standby's upstream, unlike in shadow mode.
-	managed atomic.Bool
 }
 
 const databaseDigestQuery = `SET LOCAL lock_timeout = '50ms';
@@ -104,13 +101,13 @@ SELECT count(*), sum(hashtext(oid || '/' || dattablespace)) FROM pg_database`
 
 // secureFileCopies writes a restartpoint once a standby has replayed the creation or move of a database. The
 // primary logs a checkpoint between a file copy and its commit, so a crash then no longer repeats the copy.
-func (e *Engine) secureFileCopies(ctx context.Context, srv server) {
-	w := &e.databases
+func (hk *housekeeper) secureFileCopies(ctx context.Context, srv server) {
+	w := &hk.databases
 	if !w.TryLock() {
 		return
 	}
 	defer w.Unlock()
-	digest, err := inquire(ctx, e.local, srv, func(ctx context.Context, conn *pgx.Conn) (string, error) {
+	digest, err := inquire(ctx, hk.local, srv, func(ctx context.Context, conn *pgx.Conn) (string, error) {
 		row, err := runCommand(ctx, conn.PgConn(), databaseDigestQuery)
 		if hasCode(err, lockNotAvailable) {
 			return "", nil // an error would close the session, and a new one needs the same lock
@@ -122,35 +119,35 @@ func (e *Engine) secureFileCopies(ctx context.Context, srv server) {
 	}
 	needed := true
 	if w.digest == "" {
-		needed, err = e.hasFileCopySinceRedo(ctx)
+		needed, err = hk.hasFileCopySinceRedo(ctx)
 	}
 	if err == nil && needed {
-		err = e.local.checkpoint(ctx)
+		err = hk.local.checkpoint(ctx)
 	}
 	if err == nil { // otherwise the next call retries
 		w.digest = digest
 	}
 }
 
-func (e *Engine) hasFileCopySinceRedo(ctx context.Context) (bool, error) {
-	c, err := e.control.Read(ctx)
+func (hk *housekeeper) hasFileCopySinceRedo(ctx context.Context) (bool, error) {
+	c, err := hk.control.Read(ctx)
 	if err != nil {
 		return false, err
 	}
-	at, err := e.firstFileCopy(ctx, c.CurrentTimeline(), c.Redo)
+	at, err := hk.firstFileCopy(ctx, c.CurrentTimeline(), c.Redo)
 	return at != 0, err
 }
 
 // noteRepeatedFileCopy schedules the data check if a crashed standby is about to replay such a record again.
-func (e *Engine) noteRepeatedFileCopy(ctx context.Context) error {
-	c, err := e.control.Read(ctx)
+func (la *launcher) noteRepeatedFileCopy(ctx context.Context) error {
+	c, err := la.control.Read(ctx)
 	if err != nil || !c.CrashedAsStandby() {
 		return nil // the server reports an unreadable control file
 	}
 	// A change of the source reaches the disk only after the control file's minimum recovery point has passed it.
-	if at, _ := e.firstFileCopy(ctx, c.CurrentTimeline(), c.Redo); at == 0 || at > c.MinEnd { // the server reports unreadable WAL
+	if at, _ := la.firstFileCopy(ctx, c.CurrentTimeline(), c.Redo); at == 0 || at > c.MinEnd { // the server reports unreadable WAL
 		return ctx.Err()
 	}
-	e.log.Warn("recovery repeats the copy or move of a database, which can damage that database on this member; run gausskit verify", zap.Stringer("after", c.Redo))
-	return e.markUnchecked(datacheck.Recovery)
+	la.log.Warn("recovery repeats the copy or move of a database, which can damage that database on this member; run gausskit verify", zap.Stringer("after", c.Redo))
+	return la.markUnchecked(datacheck.Recovery)
 }

@@ -18,31 +18,31 @@ import (
 
 // runFirstCopy runs Config.FirstCopy on the empty data directory. It reports whether the directory
 // now holds a copy of the upstream's database.
-func (e *Engine) runFirstCopy(ctx context.Context, permit custody.Permit, target *pgdata.CopyTarget, up ha.Upstream, spaces []string, systemID string) bool {
+func (co *copier) runFirstCopy(ctx context.Context, permit custody.Permit, target *pgdata.CopyTarget, up ha.Upstream, spaces []string, systemID string) bool {
 	err := target.Begin(permit, up.Address)
 	if err == nil {
-		err = e.dir.MakePrivate(e.cfg.DataDir)
+		err = co.dir.MakePrivate(co.cfg.DataDir)
 	}
 	if err == nil {
-		e.log.Info("running the copy program to create the data directory")
-		err = e.dir.Incomplete().Protect(ctx, func(ctx context.Context, mounts *engine.MountWatch) error {
+		co.log.Info("running the copy program to create the data directory")
+		err = co.dir.Incomplete().Protect(ctx, func(ctx context.Context, mounts *engine.MountWatch) error {
 			mounts.Add(spaces...)
 			if err := target.Check(); err != nil {
 				return err
 			}
-			return e.cfg.FirstCopy(engine.HideLateMounts(ctx), up)
+			return co.cfg.FirstCopy(engine.HideLateMounts(ctx), up)
 		})
 		err = errors.Join(err, target.CheckAfterProgram())
 	}
 	if err == nil {
 		var c pgdata.Control
-		if c, err = e.control.Read(ctx); err == nil && c.SystemID != systemID {
+		if c, err = co.control.Read(ctx); err == nil && c.SystemID != systemID {
 			err = fmt.Errorf("the copy has system identifier %s, but the upstream has %s", c.SystemID, systemID)
 		}
 	}
 	if err == nil {
 		return true
 	}
-	e.log.Warn("the copy program failed; falling back to pg_basebackup", zap.Error(err))
+	co.log.Warn("the copy program failed; falling back to pg_basebackup", zap.Error(err))
 	return false // copyInPlace clears the directory
 }

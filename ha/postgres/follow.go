@@ -33,15 +33,15 @@ func (e *Engine) Follow(ctx context.Context, up ha.Upstream) error {
 	}
 	awaited := up.Awaited
 	up.Awaited = false // not a setting of the server
-	if err = e.follow(ctx, up); err == nil && awaited {
-		e.tasks.run(e.unblockReplay)
+	if err = e.follower.follow(ctx, up); err == nil && awaited {
+		e.tasks.run(e.follower.unblockReplay)
 	}
 	return e.failed("follow", err)
 }
 
 // checkUpstream rejects an invalid upstream.
-func (e *Engine) checkUpstream(up ha.Upstream) error {
-	if up.Member == e.cfg.Member || up.Address == e.cfg.address() {
+func (in *instance) checkUpstream(up ha.Upstream) error {
+	if up.Member == in.cfg.Member || up.Address == in.cfg.address() {
 		return fmt.Errorf("upstream %s at %s is this member itself", up.Member, up.Address)
 	}
 	_, _, err := splitAddress(up.Address)
@@ -57,95 +57,95 @@ func (e *Engine) Detach(ctx context.Context) error {
 		return e.failed("detach", err)
 	}
 	defer leave()
-	return e.failed("detach", e.follow(ctx, ha.Upstream{}))
+	return e.failed("detach", e.follower.follow(ctx, ha.Upstream{}))
 }
 
 // follow points a running standby at an upstream, or detaches it if up is zero.
-func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
-	srv, err := e.procs.running()
+func (fo *follower) follow(ctx context.Context, up ha.Upstream) error {
+	srv, err := fo.procs.running()
 	if err != nil {
 		return err
 	}
-	standby, refusing, err := e.local.isStandby(ctx)
+	standby, refusing, err := fo.local.isStandby(ctx)
 	if err != nil {
 		return uncertain(err)
 	}
 	if !standby {
 		return ha.ErrWrongMode
 	}
-	d, err := e.checkMayStream(ctx, up)
+	d, err := fo.custodian.checkMayStream(ctx, up)
 	if err != nil {
 		return err
 	}
 	if up.Address == "" {
-		e.log.Info("disconnecting from the upstream")
+		fo.log.Info("disconnecting from the upstream")
 	} else {
-		e.log.Info("setting the upstream", zap.String("upstream", string(up.Member)), zap.String("address", up.Address))
-		if _, err := e.passFile.Password(false); err != nil {
+		fo.log.Info("setting the upstream", zap.String("upstream", string(up.Member)), zap.String("address", up.Address))
+		if _, err := fo.passFile.Password(false); err != nil {
 			return err
 		}
 	}
-	old, err := e.conf.ReadRole()
+	old, err := fo.conf.ReadRole()
 	if err != nil {
 		return err
 	}
 	if up.Address != "" && (old.Upstream.Address == "" || old.Upstream.Address == up.Address) {
-		if err := e.awaitAdmission(ctx, srv, up); err != nil {
+		if err := fo.logins.awaitAdmission(ctx, srv, up); err != nil {
 			return err
 		}
-		if d.Gated && e.IsUnmanaged() { // the comparison may have failed only because it came before the admission
-			if d, err = e.checkMayStream(ctx, up); err != nil {
+		if d.Gated && fo.unmanaged() { // the comparison may have failed only because it came before the admission
+			if d, err = fo.custodian.checkMayStream(ctx, up); err != nil {
 				return err
 			}
 		}
 	}
-	if old.Upstream.Address == up.Address && !old.Gated && e.local.streaming.Load() {
+	if old.Upstream.Address == up.Address && !old.Gated && fo.local.streaming.Load() {
 		d.Gated = false // a slow login must not end a working stream
 	}
-	defer e.restartGate(d)
-	e.slots.stop()
-	e.slots.stay(up.Address)
-	if err := e.repoint(ctx, srv, d, refusing); err != nil {
+	defer fo.custodian.restartGate(d)
+	fo.slots.stop()
+	fo.slots.stay(up.Address)
+	if err := fo.repoint(ctx, srv, d, refusing); err != nil {
 		if up.Address != "" {
-			e.slots.watch(up, true) // the server may have read the change
+			fo.slots.watch(up, true) // the server may have read the change
 		}
 		return err
 	}
-	if up.Address == "" && e.gate.Marks().Allow(custody.Start) {
-		err := e.removePartialSegments(ctx, srv)
+	if up.Address == "" && fo.gate.Marks().Allow(custody.Start) {
+		err := fo.removePartialSegments(ctx, srv)
 		if errors.Is(err, errHiddenWAL) {
-			err = e.restartToReadWAL(ctx)
+			err = fo.launcher.restartToReadWAL(ctx)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	if e.local.attached(ctx, srv, up) {
-		e.slots.watch(up, false)
+	if fo.local.attached(ctx, srv, up) {
+		fo.slots.watch(up, false)
 	} else {
-		e.slots.maintain(ctx, up)
+		fo.slots.maintain(ctx, up)
 		if up.Address != "" {
-			e.procs.wakeReceiver() // the receiver's first attempt may have been made before the slot existed
+			fo.procs.wakeReceiver() // the receiver's first attempt may have been made before the slot existed
 		}
 	}
-	e.slots.dropOnFormer(old.Upstream, up)
+	fo.slots.dropOnFormer(old.Upstream, up)
 	return nil
 }
 
 // checkReconnect returns an error if the standby is streaming but the upstream would reject its next
 // connection. A working connection does not rule this out, because it may use another manager's
 // role or may have been opened long ago.
-func (e *Engine) checkReconnect(ctx context.Context, srv server, up ha.Upstream) error {
+func (lg *logins) checkReconnect(ctx context.Context, srv server, up ha.Upstream) error {
 	streams := false
-	if e.local.streaming.Load() {
-		_ = e.local.onSession(ctx, srv, func(conn *pgx.Conn) error { // an error counts as not streaming
+	if lg.local.streaming.Load() {
+		_ = lg.local.onSession(ctx, srv, func(conn *pgx.Conn) error { // an error counts as not streaming
 			return conn.QueryRow(ctx, "SELECT EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming')").Scan(&streams)
 		})
 	}
 	if !streams {
 		return nil
 	}
-	conn, err := e.peers.replicate(ctx, up, 0)
+	conn, err := lg.peers.replicate(ctx, up, 0)
 	switch {
 	case err == nil:
 		return conn.Close(ctx)
@@ -177,48 +177,48 @@ func (s *localServer) attached(ctx context.Context, srv server, up ha.Upstream) 
 }
 
 // repoint switches the server to another upstream.
-func (e *Engine) repoint(ctx context.Context, srv server, d pgconf.RoleSettings, refusing bool) error {
+func (fo *follower) repoint(ctx context.Context, srv server, d pgconf.RoleSettings, refusing bool) error {
 	up := d.Upstream
-	if !e.programs.caps().conninfoReload || e.followsWrongTimeline(ctx, up) {
-		if err := e.stop(ctx, ha.StopFast); err != nil {
+	if !fo.programs.caps().conninfoReload || fo.followsWrongTimeline(ctx, up) {
+		if err := fo.launcher.stop(ctx, ha.StopFast); err != nil {
 			return err
 		}
 		var args []string
 		if up.Address == "" { // the upstream may have announced a timeline that the data has diverged from
 			args = []string{"-c", "recovery_target_timeline=current"} // leave the archive enabled: a promotion checks it for used timeline IDs
 		}
-		return e.retryWithLimits(ctx, func() error { return e.launch(ctx, d, ha.StartStandby, args...) })
+		return fo.managed.retryWithLimits(ctx, func() error { return fo.launcher.launch(ctx, d, ha.StartStandby, args...) })
 	}
 	if up.Address != "" {
-		if err := e.dir.MarkInUse(); err != nil {
+		if err := fo.dir.MarkInUse(); err != nil {
 			return err
 		}
 	}
-	if err := errors.Join(e.applyRole(d), e.conf.ClearAuto(d)); err != nil {
+	if err := errors.Join(fo.managed.applyRole(d), fo.conf.ClearAuto(d)); err != nil {
 		return err
 	}
 	if up.Address == "" {
-		return e.detached(ctx, srv, refusing)
+		return fo.detached(ctx, srv, refusing)
 	}
 	if refusing { // the server accepts no sessions, so the reload cannot be verified
 		return postmaster.Signal(srv.pid, sigReload)
 	}
-	info, err := e.conf.ReadManaged("primary_conninfo") // a new value could differ in hostaddr
+	info, err := fo.conf.ReadManaged("primary_conninfo") // a new value could differ in hostaddr
 	if err != nil {
 		return err
 	}
-	if err := e.reread(ctx, srv, "primary_conninfo", info); err != nil {
+	if err := fo.managed.reread(ctx, srv, "primary_conninfo", info); err != nil {
 		return err
 	}
-	return e.endIdleReceiver(ctx)
+	return fo.endIdleReceiver(ctx)
 }
 
 // endIdleReceiver terminates an idle WAL receiver. A receiver that has reached the end of its
 // upstream's timeline keeps its connection, and recovery reuses it instead of starting a new one
 // (see the top of src/backend/replication/walreceiver.c). A change to primary_conninfo does not
 // always terminate such a receiver, which would then keep receiving from the old upstream.
-func (e *Engine) endIdleReceiver(ctx context.Context) error {
-	pid, idle, err := e.receiver(ctx, false)
+func (fo *follower) endIdleReceiver(ctx context.Context) error {
+	pid, idle, err := fo.receiver(ctx, false)
 	if err != nil {
 		return uncertain(err)
 	}
@@ -232,19 +232,19 @@ func (e *Engine) endIdleReceiver(ctx context.Context) error {
 // WAL receiver. Recovery may start a receiver with the old settings, and stops that receiver after
 // reading the change. An idle receiver would never exit, so it is terminated here; see
 // endIdleReceiver.
-func (e *Engine) detached(ctx context.Context, srv server, refusing bool) error {
+func (fo *follower) detached(ctx context.Context, srv server, refusing bool) error {
 	if refusing {
 		if err := postmaster.Signal(srv.pid, sigReload); err != nil {
 			return err
 		}
-	} else if err := e.reload(ctx, srv, "primary_conninfo", ""); err != nil {
+	} else if err := fo.managed.reload(ctx, srv, "primary_conninfo", ""); err != nil {
 		return err
 	}
 	const enough = 3
 	const timeout = time.Second // for a receiver that does not report its state
 	gone, began := 0, time.Now()
 	return poll(ctx, "the WAL receiver to exit", func() (bool, error) {
-		pid, idle, err := e.receiver(ctx, refusing)
+		pid, idle, err := fo.receiver(ctx, refusing)
 		if err != nil && ctx.Err() == nil {
 			return false, uncertain(err)
 		}
@@ -266,14 +266,14 @@ func (e *Engine) detached(ctx context.Context, srv server, refusing bool) error 
 
 // receiver returns the process ID of the WAL receiver, or 0 if there is none. It scans the
 // processes where that is supported, and queries the server otherwise.
-func (e *Engine) receiver(ctx context.Context, refusing bool) (pid int, idle bool, err error) {
+func (in *instance) receiver(ctx context.Context, refusing bool) (pid int, idle bool, err error) {
 	if postmaster.CanScan {
-		return e.procs.receiver()
+		return in.procs.receiver()
 	}
 	if refusing {
 		return 0, false, fmt.Errorf("the server is not yet consistent and does not accept queries")
 	}
-	err = e.local.withSession(ctx, func(conn *pgx.Conn) error {
+	err = in.local.withSession(ctx, func(conn *pgx.Conn) error {
 		return conn.QueryRow(ctx, "SELECT coalesce(max(pid), 0), coalesce(bool_or(status = 'waiting'), false) FROM pg_stat_wal_receiver").Scan(&pid, &idle)
 	})
 	return pid, idle, err

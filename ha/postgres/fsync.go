@@ -28,47 +28,47 @@ type flusher struct {
 }
 
 // watchFsync handles the observed settings, and reports whether a flush is due although both are on.
-func (e *Engine) watchFsync(off bool) bool {
-	f := &e.flusher
+func (cu *custodian) watchFsync(off bool) bool {
+	f := &cu.flusher
 	f.Lock()
 	defer f.Unlock()
-	if !e.streamGate.isActive() { // the engine only observes this server
+	if !cu.streamGate.isActive() { // the engine only observes this server
 		return false
 	}
 	if !f.loaded {
-		f.due, f.loaded = e.gate.Unflushed(), true
+		f.due, f.loaded = cu.gate.Unflushed(), true
 	}
 	switch {
 	case off:
 		if !f.due {
-			e.tasks.run(func(context.Context) { _ = e.gate.SetUnflushed(true) }) // only a restarted manager needs it
+			cu.tasks.run(func(context.Context) { _ = cu.gate.SetUnflushed(true) }) // only a restarted manager needs it
 		}
 		f.due, f.timesOff = true, f.timesOff+1
 	case f.due && !f.running:
 		f.running = true
 		timesOff := f.timesOff
-		e.tasks.run(func(ctx context.Context) { e.flush(ctx, timesOff) })
+		cu.tasks.run(func(ctx context.Context) { cu.flush(ctx, timesOff) })
 	}
 	return f.due && !off
 }
 
 // flush writes the data directory to disk. The flush stays due if it fails, or if a setting was seen off meanwhile.
-func (e *Engine) flush(ctx context.Context, timesOff int) {
+func (cu *custodian) flush(ctx context.Context, timesOff int) {
 	const retryDelay = 5 * time.Second
-	err := e.local.checkpoint(ctx) // a checkpoint in progress may still have the old setting
+	err := cu.local.checkpoint(ctx) // a checkpoint in progress may still have the old setting
 	if err == nil {
-		_, err = e.programs.run(ctx, "initdb", nil, "--sync-only", "-D", e.cfg.DataDir)
+		_, err = cu.programs.run(ctx, "initdb", nil, "--sync-only", "-D", cu.cfg.DataDir)
 	}
 	if err != nil && ctx.Err() == nil {
-		e.log.Warn("cannot flush the data that was written while fsync or full_page_writes was off", zap.Error(err))
+		cu.log.Warn("cannot flush the data that was written while fsync or full_page_writes was off", zap.Error(err))
 		wait.For(ctx, retryDelay)
 	}
-	f := &e.flusher
+	f := &cu.flusher
 	f.Lock()
 	defer f.Unlock()
 	if f.running = false; err == nil && f.timesOff == timesOff {
 		f.due = false
-		e.log.Info("flushed the data that was written while fsync or full_page_writes was off")
-		_ = e.gate.SetUnflushed(false) // if it stays, the next manager flushes again
+		cu.log.Info("flushed the data that was written while fsync or full_page_writes was off")
+		_ = cu.gate.SetUnflushed(false) // if it stays, the next manager flushes again
 	}
 }

@@ -50,7 +50,7 @@ func (s memberSender) serves(member string) bool {
 
 // hurryHandover keeps the clean shutdown of a primary from waiting for anything that its successor does not
 // need. Call it before the shutdown begins, and call the result when the shutdown has ended.
-func (e *Engine) hurryHandover(ctx context.Context, srv server) (end func()) {
+func (la *launcher) hurryHandover(ctx context.Context, srv server) (end func()) {
 	const timeout = 250 * time.Millisecond
 	next := successor.From(ctx)
 	if next.Member == "" {
@@ -60,7 +60,7 @@ func (e *Engine) hurryHandover(ctx context.Context, srv server) (end func()) {
 	var archiver int
 	ask, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	err := e.local.onSession(ask, srv, func(conn *pgx.Conn) (err error) {
+	err := la.local.onSession(ask, srv, func(conn *pgx.Conn) (err error) {
 		if senders, err = memberSenders(ask, conn); err != nil {
 			return err
 		}
@@ -74,12 +74,12 @@ func (e *Engine) hurryHandover(ctx context.Context, srv server) (end func()) {
 	// completes its current file (pgarch.c). archiveRemaining archives the others before the next start.
 	if archiver != 0 && !next.Leaving {
 		if err := postmaster.Signal(archiver, syscall.SIGTERM); err != nil {
-			e.log.Warn("cannot stop the archiver", zap.Error(err))
+			la.log.Warn("cannot stop the archiver", zap.Error(err))
 		}
 	}
 	ctx, stop := context.WithCancel(ctx)
 	var worker sync.WaitGroup
-	worker.Go(func() { e.releaseStandbys(ctx, senders[i].PID, senders) })
+	worker.Go(func() { la.releaseStandbys(ctx, senders[i].PID, senders) })
 	return func() {
 		stop()
 		worker.Wait()
@@ -89,12 +89,12 @@ func (e *Engine) hurryHandover(ctx context.Context, srv server) (end func()) {
 // releaseStandbys disconnects the standbys that still delay a shutdown when the successor's sender has
 // exited, which it does once the successor has confirmed all WAL. They get the rest from the successor. A
 // standby that is too far behind for that is left alone.
-func (e *Engine) releaseStandbys(ctx context.Context, successorPID int, senders []memberSender) {
+func (la *launcher) releaseStandbys(ctx context.Context, successorPID int, senders []memberSender) {
 	const grace = 100 * time.Millisecond
 	if postmaster.WaitGone(ctx, successorPID) != nil || !wait.For(ctx, grace) {
 		return
 	}
-	if !e.control.HasShutDown(ctx) {
+	if !la.control.HasShutDown(ctx) {
 		return // the successor disconnected early, so another standby may have to take over
 	}
 	var slow []client
@@ -103,5 +103,5 @@ func (e *Engine) releaseStandbys(ctx context.Context, successorPID int, senders 
 			slow = append(slow, client{PID: s.PID, Application: s.Name})
 		}
 	}
-	e.procs.terminateClients(ctx, slow)
+	la.procs.terminateClients(ctx, slow)
 }

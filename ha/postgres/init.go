@@ -25,7 +25,7 @@ import (
 // superuser has no password and uses peer authentication on the Unix socket. An interrupted
 // initialization starts over. With [Config].Restore, Init restores a backup instead.
 func (e *Engine) Init(ctx context.Context) error {
-	return e.do(ctx, "init", func(ctx context.Context) error { return e.dir.Incomplete().Protect(ctx, e.init) })
+	return e.do(ctx, "init", func(ctx context.Context) error { return e.dir.Incomplete().Protect(ctx, e.initializer.init) })
 }
 
 // initIdleTimeout is how long initdb may run without writing to disk before it is considered hung.
@@ -34,76 +34,76 @@ const initIdleTimeout = 10 * time.Minute
 // createDatabase creates the database and marks it as unused with pgdata.UnservedMarker. The caller
 // must not remove pgdata.IncompleteMarker before this returns, because a directory with neither
 // marker is treated as user data.
-func (e *Engine) createDatabase(ctx context.Context, password string) error {
-	if e.restore.Wanted() {
-		if err := e.markUnchecked(datacheck.Restore); err != nil {
+func (iz *initializer) createDatabase(ctx context.Context, password string) error {
+	if iz.restore.Wanted() {
+		if err := iz.markUnchecked(datacheck.Restore); err != nil {
 			return err
 		}
-		return e.restoreDatabase(ctx, password)
+		return iz.restoreDatabase(ctx, password)
 	}
-	if err := e.runInitdb(ctx, password); err != nil {
+	if err := iz.runInitdb(ctx, password); err != nil {
 		return err
 	}
-	if err := e.setUp(ctx); err != nil {
+	if err := iz.setUp(ctx); err != nil {
 		return err
 	}
-	return e.control.MarkUnserved(ctx)
+	return iz.control.MarkUnserved(ctx)
 }
 
-func (e *Engine) init(ctx context.Context, mounts *engine.MountWatch) error {
-	state, err := e.dir.State()
+func (iz *initializer) init(ctx context.Context, mounts *engine.MountWatch) error {
+	state, err := iz.dir.State()
 	if err != nil {
 		return err
 	}
 	if state != ha.DataNone {
 		return fmt.Errorf("%w (%v)", ha.ErrDataExists, state)
 	}
-	if err := e.restore.Prepare(ctx); err != nil {
+	if err := iz.restore.Prepare(ctx); err != nil {
 		return err
 	}
 	if err := mounts.Check(); err != nil {
 		return err
 	}
-	if err := e.discardInterruptedInit(ctx); err != nil {
+	if err := iz.discardInterruptedInit(ctx); err != nil {
 		return err
 	}
-	if err := e.dir.MakeDir(e.cfg.DataDir); err != nil {
+	if err := iz.dir.MakeDir(iz.cfg.DataDir); err != nil {
 		return err
 	}
-	if err := e.dir.CheckAccess(filepath.Dir(e.cfg.DataDir)); err != nil { // the directory itself is chowned to the server's user
+	if err := iz.dir.CheckAccess(filepath.Dir(iz.cfg.DataDir)); err != nil { // the directory itself is chowned to the server's user
 		return err
 	}
-	if err := engine.ClearMount(e.cfg.DataDir); err != nil {
+	if err := engine.ClearMount(iz.cfg.DataDir); err != nil {
 		return err
 	}
-	password, err := e.passFile.Password(true)
+	password, err := iz.passFile.Password(true)
 	if err != nil {
 		return err
 	}
-	if err := e.dir.MarkIncomplete(pgdata.InitMark); err != nil {
+	if err := iz.dir.MarkIncomplete(pgdata.InitMark); err != nil {
 		return err
 	}
-	if err := e.dir.BindMarker(); err != nil {
+	if err := iz.dir.BindMarker(); err != nil {
 		return err
 	}
-	target, err := e.dir.HoldForCopy()
+	target, err := iz.dir.HoldForCopy()
 	if err != nil {
 		return err
 	}
 	defer target.Close()
-	e.log.Info("initializing a new database", zap.String("data", e.cfg.DataDir)) // this can take a minute without other output
-	if err := e.createDatabase(ctx, password); err != nil {
+	iz.log.Info("initializing a new database", zap.String("data", iz.cfg.DataDir)) // this can take a minute without other output
+	if err := iz.createDatabase(ctx, password); err != nil {
 		cerr := target.CheckAfterProgram()
 		if cerr == nil {
-			cerr = pgdata.Clear(e.cfg.DataDir)
+			cerr = pgdata.Clear(iz.cfg.DataDir)
 		}
 		if cerr != nil {
 			return fmt.Errorf("%w (cleanup also failed: %w)", err, cerr)
 		}
-		return fmt.Errorf("%w", joinCleanup(err, e.dir.MarkComplete()))
+		return fmt.Errorf("%w", joinCleanup(err, iz.dir.MarkComplete()))
 	}
-	e.log.Info("initialized a new database", zap.String("data", e.cfg.DataDir))
-	return e.dir.MarkComplete()
+	iz.log.Info("initialized a new database", zap.String("data", iz.cfg.DataDir))
+	return iz.dir.MarkComplete()
 }
 
 func joinCleanup(err, mark error) error {
@@ -114,24 +114,24 @@ func joinCleanup(err, mark error) error {
 }
 
 // runInitdb creates the database in the empty data directory.
-func (e *Engine) runInitdb(ctx context.Context, password string) error {
-	if err := e.dir.MakePrivate(e.cfg.DataDir); err != nil {
+func (iz *initializer) runInitdb(ctx context.Context, password string) error {
+	if err := iz.dir.MakePrivate(iz.cfg.DataDir); err != nil {
 		return err
 	}
 	args := append([]string{
-		"-D", e.cfg.DataDir, "-U", e.cfg.Superuser, "--encoding=UTF8", "--locale=C", "--data-checksums",
+		"-D", iz.cfg.DataDir, "-U", iz.cfg.Superuser, "--encoding=UTF8", "--locale=C", "--data-checksums",
 		"--auth-local=peer", "--auth-host=scram-sha-256",
-	}, e.cfg.InitOptions...)
+	}, iz.cfg.InitOptions...)
 	// initdb may take minutes on a busy machine, but it writes continuously.
-	made, stop := growth.Watch(ctx, e.cfg.DataDir, initIdleTimeout, nil)
-	_, err := e.programs.run(made, "initdb", nil, args...)
+	made, stop := growth.Watch(ctx, iz.cfg.DataDir, initIdleTimeout, nil)
+	_, err := iz.programs.run(made, "initdb", nil, args...)
 	if stop(); err != nil {
 		return err
 	}
-	if err := e.conf.AdmitLocalBackups(); err != nil {
+	if err := iz.conf.AdmitLocalBackups(); err != nil {
 		return err
 	}
-	if err := e.writeFiles(pgconf.RoleSettings{Sync: pgconf.GuardNames}); err != nil {
+	if err := iz.managed.writeFiles(pgconf.RoleSettings{Sync: pgconf.GuardNames}); err != nil {
 		return err
 	}
 	verifier, err := pgconf.NewVerifier(password)
@@ -140,8 +140,8 @@ func (e *Engine) runInitdb(ctx context.Context, password string) error {
 	}
 	// In single-user mode no client can connect, and synchronous commits have no standby to wait
 	// for.
-	_, err = e.programs.run(ctx, "postgres", []byte(roleStatements(e.cfg.Replication.User, verifier)),
-		"--single", "-D", e.cfg.DataDir, "-c", "exit_on_error=on", "-c", "synchronous_standby_names=", "postgres")
+	_, err = iz.programs.run(ctx, "postgres", []byte(roleStatements(iz.cfg.Replication.User, verifier)),
+		"--single", "-D", iz.cfg.DataDir, "-c", "exit_on_error=on", "-c", "synchronous_standby_names=", "postgres")
 	return err
 }
 

@@ -61,29 +61,29 @@ func allowWrites(ctx context.Context, conn *pgconn.PgConn) error {
 
 // addInspection extends an observation with the conditions that block commits or prevent WAL
 // removal.
-func (e *Engine) addInspection(srv server, o *ha.Observation) {
-	primary, follows := o.Writable, o.Role == ha.RoleStandby && e.databases.managed.Load()
-	e.inspector.Apply(srv.pid, o, e.tasks.run, func(ctx context.Context) (engine.Inspection, error) {
-		e.markVolumes()
+func (mo *monitor) addInspection(srv server, o *ha.Observation) {
+	primary, follows := o.Writable, o.Role == ha.RoleStandby && mo.follows.Load()
+	mo.inspector.Apply(srv.pid, o, mo.tasks.run, func(ctx context.Context) (engine.Inspection, error) {
+		mo.chores.markVolumes()
 		if follows {
-			defer e.tasks.run(func(ctx context.Context) { e.secureFileCopies(ctx, srv) })
+			defer mo.tasks.run(func(ctx context.Context) { mo.chores.secureFileCopies(ctx, srv) })
 		}
-		found, err := inquire(ctx, e.local, srv, func(ctx context.Context, conn *pgx.Conn) (engine.Inspection, error) {
-			found, err := e.readActivity(ctx, conn)
+		found, err := inquire(ctx, mo.local, srv, func(ctx context.Context, conn *pgx.Conn) (engine.Inspection, error) {
+			found, err := mo.readActivity(ctx, conn)
 			if err == nil && primary {
 				var invalid string
 				found.WritesRefused, invalid, err = readCatalogs(ctx, conn)
-				found.Warnings = found.Warnings.Put(ha.Warning{Code: ha.AlarmMemberProblem, ProblemCode: cause.UnfinishedDrop, Text: e.restore.DescribeInvalid(invalid)})
+				found.Warnings = found.Warnings.Put(ha.Warning{Code: ha.AlarmMemberProblem, ProblemCode: cause.UnfinishedDrop, Text: mo.restore.DescribeInvalid(invalid)})
 			}
 			return found, err
 		})
 		if err == nil && found.WritesRefused == engine.ReadOnlyDefault {
-			e.local.confirmReadOnly(ctx, &found)
+			mo.local.confirmReadOnly(ctx, &found)
 		}
-		if missing := e.dir.CheckVolumes(); missing != nil {
+		if missing := mo.dir.CheckVolumes(); missing != nil {
 			found.Warnings = found.Warnings.With(ha.AlarmFilesMissing, missing.Error())
 		}
-		found.Warnings = found.Warnings.With(tablespace.AlarmShared, e.dir.SharedTablespace(&e.sharing))
+		found.Warnings = found.Warnings.With(tablespace.AlarmShared, mo.dir.SharedTablespace(&mo.sharing))
 		return found, err
 	})
 	if _, missing := o.Warnings.Get(ha.AlarmFilesMissing); missing && !primary && o.Unfit == "" {
@@ -105,7 +105,7 @@ func (s *localServer) confirmReadOnly(ctx context.Context, found *engine.Inspect
 	}
 }
 
-func (e *Engine) readActivity(ctx context.Context, conn *pgx.Conn) (found engine.Inspection, err error) {
+func (mo *monitor) readActivity(ctx context.Context, conn *pgx.Conn) (found engine.Inspection, err error) {
 	var (
 		archives         bool
 		normal           int64
@@ -127,10 +127,10 @@ func (e *Engine) readActivity(ctx context.Context, conn *pgx.Conn) (found engine
 		found.Slots = append(found.Slots, engine.SlotUse{Name: s.Name, Active: s.Active, Held: ha.Bytes(s.Held)})
 	}
 	if found.NormalWAL = ha.Bytes(normal); archives {
-		found.ArchiveStatus = e.dir.Path("pg_wal/archive_status")
+		found.ArchiveStatus = mo.dir.Path("pg_wal/archive_status")
 	}
 	if archives && found.ArchiveFailing {
-		e.archiver.retry()
+		mo.archiver.retry()
 	}
 	found.Connections, found.MaxConnections = clients, allowed
 	if clients >= allowed {

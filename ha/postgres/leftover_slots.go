@@ -35,8 +35,8 @@ type leftovers struct {
 	Since ha.LSN   `json:"since"` // where the timeline of the first other primary begins; 0 until there is one
 }
 
-func (e *Engine) readLeftovers() (l leftovers, err error) {
-	text, err := os.ReadFile(e.dir.Path(leftoverMarker))
+func (ss *slotSync) readLeftovers() (l leftovers, err error) {
+	text, err := os.ReadFile(ss.dir.Path(leftoverMarker))
 	if err == nil {
 		err = json.Unmarshal(text, &l)
 	}
@@ -57,14 +57,14 @@ func (l leftovers) updated(v *slotView, start ha.LSN) leftovers {
 }
 
 // noteLeftoverSlots keeps leftoverMarker current.
-func (e *Engine) noteLeftoverSlots(v *slotView, start ha.LSN) error {
-	known, err := e.readLeftovers()
+func (ss *slotSync) noteLeftoverSlots(v *slotView, start ha.LSN) error {
+	known, err := ss.readLeftovers()
 	next := known.updated(v, start)
 	switch {
 	case len(next.Names) == 0 && errors.Is(err, fs.ErrNotExist):
 		return nil
 	case len(next.Names) == 0:
-		return atomicfile.Remove(e.dir.Path(leftoverMarker))
+		return atomicfile.Remove(ss.dir.Path(leftoverMarker))
 	case slices.Equal(next.Names, known.Names) && next.Since == known.Since:
 		return nil
 	}
@@ -72,31 +72,31 @@ func (e *Engine) noteLeftoverSlots(v *slotView, start ha.LSN) error {
 	if err != nil {
 		return err
 	}
-	return e.dir.Write(leftoverMarker, string(text))
+	return ss.dir.Write(leftoverMarker, string(text))
 }
 
 // dropOvertakenSlots drops the leftover slots of a standby that is about to be promoted at a position, unless every
 // primary since has shut down cleanly. Their subscribers then report an error.
-func (e *Engine) dropOvertakenSlots(ctx context.Context, end ha.LSN) error {
-	known, _ := e.readLeftovers() // without the record, no slot is known to be left over
-	if known.Since == 0 || e.onlyHandovers(ctx, known.Since, end) {
+func (ss *slotSync) dropOvertakenSlots(ctx context.Context, end ha.LSN) error {
+	known, _ := ss.readLeftovers() // without the record, no slot is known to be left over
+	if known.Since == 0 || ss.onlyHandovers(ctx, known.Since, end) {
 		return nil
 	}
-	names, err := e.local.value(ctx, `SELECT coalesce(string_agg(slot_name || pg_drop_replication_slot(slot_name)::text, ', '), '')
+	names, err := ss.local.value(ctx, `SELECT coalesce(string_agg(slot_name || pg_drop_replication_slot(slot_name)::text, ', '), '')
 		FROM pg_get_replication_slots() s WHERE slot_type = 'logical' AND NOT active AND pg_is_in_recovery()
 		AND slot_name = ANY ($1::text[]) AND confirmed_flush_lsn <= $2::text::pg_lsn`, known.Names, known.Since.String())
 	if err != nil {
 		return fmt.Errorf("cannot drop the leftover logical slots: %w", err)
 	}
 	if names != "" {
-		e.log.Warn("dropped logical slots that could skip changes, because their subscribers may have received WAL that a failover has lost; set the subscribers up again", zap.String("slots", names))
+		ss.log.Warn("dropped logical slots that could skip changes, because their subscribers may have received WAL that a failover has lost; set the subscribers up again", zap.String("slots", names))
 	}
 	return nil
 }
 
 // onlyHandovers reports whether each timeline that ends after since, including the current one, ends with a shutdown.
-func (e *Engine) onlyHandovers(ctx context.Context, since, end ha.LSN) bool {
-	dir, err := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
+func (ss *slotSync) onlyHandovers(ctx context.Context, since, end ha.LSN) bool {
+	dir, err := walfile.Open(ss.dir.Path("pg_wal"), walfile.PostgreSQL)
 	if err != nil {
 		return false
 	}

@@ -23,9 +23,9 @@ func (c *Config) listenHosts() []string {
 }
 
 // listenAddresses is like listenHosts. While the name service fails, it replaces names with their last addresses.
-func (e *Engine) listenAddresses(ctx context.Context) (list []string) {
-	for _, host := range e.cfg.listenHosts() {
-		known := e.peers.hosts.Fallback(ctx, host)
+func (mc *managedConfig) listenAddresses(ctx context.Context) (list []string) {
+	for _, host := range mc.cfg.listenHosts() {
+		known := mc.peers.hosts.Fallback(ctx, host)
 		if known == nil {
 			known = []string{host}
 		}
@@ -35,27 +35,27 @@ func (e *Engine) listenAddresses(ctx context.Context) (list []string) {
 }
 
 // listenArgs returns the arguments that let the server start while the name service fails.
-func (e *Engine) listenArgs(ctx context.Context) []string {
-	if list := e.listenAddresses(ctx); !slices.Equal(list, e.cfg.listenHosts()) {
+func (mc *managedConfig) listenArgs(ctx context.Context) []string {
+	if list := mc.listenAddresses(ctx); !slices.Equal(list, mc.cfg.listenHosts()) {
 		return []string{"-c", "listen_addresses=" + strings.Join(list, ",")}
 	}
 	return nil
 }
 
 // checkSocket returns an error if the server's socket was deleted from the run directory.
-func (e *Engine) checkSocket(srv server) error {
-	if srv.file.Socket != e.cfg.RunDir || srv.file.Port != e.cfg.Port || srv.file.Status != pgdata.StatusReady {
+func (mc *managedConfig) checkSocket(srv server) error {
+	if srv.file.Socket != mc.cfg.RunDir || srv.file.Port != mc.cfg.Port || srv.file.Status != pgdata.StatusReady {
 		return nil
 	}
-	if _, err := os.Lstat(e.cfg.socketPath()); errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("the server's socket %s was deleted, so local clients and the next manager cannot connect; run gausskit restart %s", e.cfg.socketPath(), e.cfg.Member)
+	if _, err := os.Lstat(mc.cfg.socketPath()); errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("the server's socket %s was deleted, so local clients and the next manager cannot connect; run gausskit restart %s", mc.cfg.socketPath(), mc.cfg.Member)
 	}
 	return nil
 }
 
 // restartForSocket requests the restart of a streaming standby whose socket was deleted, if it can create a new one.
-func (e *Engine) restartForSocket(srv server, o *ha.Observation) {
-	if o.Streaming && e.checkSocket(srv) != nil && engine.CheckRunDir(e.cfg.RunDir, e.dir.Owner) == nil {
+func (mo *monitor) restartForSocket(srv server, o *ha.Observation) {
+	if o.Streaming && mo.managed.checkSocket(srv) != nil && engine.CheckRunDir(mo.cfg.RunDir, mo.dir.Owner) == nil {
 		o.NeedsRestart = true
 	}
 }

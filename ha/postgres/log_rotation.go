@@ -17,9 +17,9 @@ import (
 const maxLogSize = 64 << 20
 
 // limitLogSize limits the size of the log until the engine is closed.
-func (e *Engine) limitLogSize() {
-	e.logs.Do(func() {
-		e.tasks.run(func(ctx context.Context) {
+func (hk *housekeeper) limitLogSize() {
+	hk.logs.Do(func() {
+		hk.tasks.run(func(ctx context.Context) {
 			tick := time.NewTicker(time.Minute)
 			defer tick.Stop()
 			for {
@@ -28,8 +28,8 @@ func (e *Engine) limitLogSize() {
 					return
 				case <-tick.C:
 				}
-				if err := e.dir.RotateLog(maxLogSize); err != nil {
-					e.log.Warn("cannot rotate the server's log", zap.String("file", e.LogFile()), zap.Error(err))
+				if err := hk.dir.RotateLog(maxLogSize); err != nil {
+					hk.log.Warn("cannot rotate the server's log", zap.String("file", hk.logFile()), zap.Error(err))
 				}
 			}
 		})

@@ -97,20 +97,20 @@ func (k *slotKeeper) hastenCopies(ctx context.Context, v *slotView, spec ha.Slot
 
 // managesWaiting reports whether the engine sets waitSetting. It does so if the user has turned
 // slot synchronization on and has left waitSetting unset.
-func (e *Engine) managesWaiting() bool {
+func (mc *managedConfig) managesWaiting() bool {
 	on := []string{"on", "true", "yes", "1"}
-	_, given := e.conf.Parameters()[waitSetting]
-	return e.programs.caps().slotSync && !given && e.conf.Setting(waitSetting) == "" &&
-		slices.Contains(on, strings.ToLower(e.conf.Setting("sync_replication_slots")))
+	_, given := mc.conf.Parameters()[waitSetting]
+	return mc.programs.caps().slotSync && !given && mc.conf.Setting(waitSetting) == "" &&
+		slices.Contains(on, strings.ToLower(mc.conf.Setting("sync_replication_slots")))
 }
 
 // waitingSlots returns the value of waitSetting for the managed file. A new primary starts
 // with the slots of its synchronous set.
-func (e *Engine) waitingSlots(d pgconf.RoleSettings) string {
-	if !e.managesWaiting() {
+func (mc *managedConfig) waitingSlots(d pgconf.RoleSettings) string {
+	if !mc.managesWaiting() {
 		return ""
 	}
-	care := &e.slots.state
+	care := &mc.slots.state
 	care.Lock()
 	defer care.Unlock()
 	if d.Sync == pgconf.GuardNames {
@@ -126,30 +126,30 @@ func (e *Engine) waitingSlots(d pgconf.RoleSettings) string {
 
 // holdSubscribers prevents the subscribers of failover slots from getting ahead of the members that
 // could be promoted.
-func (e *Engine) holdSubscribers(ctx context.Context, v *slotView, spec ha.SlotSpec) error {
-	if v.standby || v.sync == pgconf.GuardNames || !v.syncs || !e.managesWaiting() {
+func (mc *managedConfig) holdSubscribers(ctx context.Context, v *slotView, spec ha.SlotSpec) error {
+	if v.standby || v.sync == pgconf.GuardNames || !v.syncs || !mc.managesWaiting() {
 		return nil
 	}
-	e.slots.state.Lock()
-	e.slots.state.standbys = standbySlots{streaming: v.names(func(s slot) bool { return s.Streaming }), successors: slotNames(spec.Successors)}
-	e.slots.state.Unlock()
-	want := e.waitingSlots(pgconf.RoleSettings{Sync: v.sync})
+	mc.slots.state.Lock()
+	mc.slots.state.standbys = standbySlots{streaming: v.names(func(s slot) bool { return s.Streaming }), successors: slotNames(spec.Successors)}
+	mc.slots.state.Unlock()
+	want := mc.waitingSlots(pgconf.RoleSettings{Sync: v.sync})
 	if want == v.waitsFor {
 		return nil
 	}
-	return e.ops.Do(ctx, func(ctx context.Context) error {
-		srv, standby, err := e.local.queryRole(ctx)
+	return mc.ops.Do(ctx, func(ctx context.Context) error {
+		srv, standby, err := mc.local.queryRole(ctx)
 		if err != nil || standby {
 			return err
 		}
-		d, err := e.conf.ReadRole()
+		d, err := mc.conf.ReadRole()
 		if err != nil || d.Sync != v.sync {
 			return err // the synchronous set is changing; the next call tries again
 		}
-		if err := e.writeRole(d); err != nil {
+		if err := mc.writeRole(d); err != nil {
 			return err
 		}
-		e.log.Info("changed the list of standbys that logical subscribers wait for", zap.String("from", v.waitsFor), zap.String("to", want))
+		mc.log.Info("changed the list of standbys that logical subscribers wait for", zap.String("from", v.waitsFor), zap.String("to", want))
 		return postmaster.Signal(srv.pid, sigReload)
 	})
 }

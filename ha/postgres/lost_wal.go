@@ -17,19 +17,19 @@ import (
 // would replay once streaming has filled the gap. Only a copy can make such a member a standby.
 
 // noteWALGap records a doubt if the data is a crashed primary's, and its WAL continues after damage.
-func (e *Engine) noteWALGap(ctx context.Context) error {
-	role, err := e.dir.LastRole()
-	if err != nil || role != ha.RolePrimary || e.gate.Marks().Doubts.Has(custody.WALGap) {
+func (cu *custodian) noteWALGap(ctx context.Context) error {
+	role, err := cu.dir.LastRole()
+	if err != nil || role != ha.RolePrimary || cu.gate.Marks().Doubts.Has(custody.WALGap) {
 		return err
 	}
-	c, err := e.control.Read(ctx)
+	c, err := cu.control.Read(ctx)
 	if err != nil || c.State == pgdata.StateShutDown {
 		return err
 	}
-	if begin, err := e.dir.BackupStart(); err != nil || begin.LSN != 0 {
+	if begin, err := cu.dir.BackupStart(); err != nil || begin.LSN != 0 {
 		return err
 	}
-	dir, err := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
+	dir, err := walfile.Open(cu.dir.Path("pg_wal"), walfile.PostgreSQL)
 	if err != nil {
 		return nil // the server reports unreadable WAL
 	}
@@ -39,5 +39,5 @@ func (e *Engine) noteWALGap(ctx context.Context) error {
 	if err != nil || found.Gap <= c.Redo {
 		return err
 	}
-	return e.gate.NoteWALGap()
+	return cu.gate.NoteWALGap()
 }

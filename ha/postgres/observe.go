@@ -37,19 +37,23 @@ const observeTimeout = 5 * time.Second
 // pg_hba.conf broken) counts as responsive. Observe tries other ways to connect and, if all fail,
 // reports the last observed state with the reason in Problem.
 func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
-	ctx, cancel := context.WithTimeout(ctx, observeTimeout)
-	defer cancel()
-	o, err = e.observer.Observe(ctx, e.observe)
-	return o, e.failed("observe", err)
+	return e.monitor.observeNow(ctx)
 }
 
-func (e *Engine) observe(ctx context.Context) (o ha.Observation, err error) {
-	state, derr := e.dir.State()
+func (mo *monitor) observeNow(ctx context.Context) (o ha.Observation, err error) {
+	ctx, cancel := context.WithTimeout(ctx, observeTimeout)
+	defer cancel()
+	o, err = mo.observer.Observe(ctx, mo.observe)
+	return o, mo.failed("observe", err)
+}
+
+func (mo *monitor) observe(ctx context.Context) (o ha.Observation, err error) {
+	state, derr := mo.dir.State()
 	if errors.Is(derr, pgdata.ErrConverting) {
-		return e.observeConversion(), nil
+		return mo.observeConversion(), nil
 	}
-	o.Data, o.Copy = state, e.copied.Progress()
-	srv, err := e.procs.find()
+	o.Data, o.Copy = state, mo.copied.Progress()
+	srv, err := mo.procs.find()
 	if err != nil {
 		return ha.Observation{}, err
 	}
@@ -57,15 +61,15 @@ func (e *Engine) observe(ctx context.Context) (o ha.Observation, err error) {
 		srv.dirErr, srv.displaced = derr, srv.pid != 0
 	}
 	o.Running = srv.runs()
-	e.noteExit()
-	e.passFile.Refresh()
-	defer e.crashes.Report(&o)
-	defer e.reportDoubts(ctx, &o)
-	defer e.reportRival(e.rivals.last(), &o)
-	defer e.restore.Report(&o, e.conf.Parameters())
-	defer func() { e.finishObservation(&o, state, srv.displaced) }()
+	mo.noteExit()
+	mo.passFile.Refresh()
+	defer mo.crashes.Report(&o)
+	defer mo.custodian.reportDoubts(ctx, &o)
+	defer mo.custodian.reportRival(mo.custodian.rivals.last(), &o)
+	defer mo.restore.Report(&o, mo.conf.Parameters())
+	defer func() { mo.finishObservation(&o, state, srv.displaced) }()
 	if srv.displaced {
-		e.observeDisplaced(ctx, srv, &o)
+		mo.observeDisplaced(ctx, srv, &o)
 		return o, nil
 	}
 	if srv.dirErr != nil {
@@ -73,33 +77,33 @@ func (e *Engine) observe(ctx context.Context) (o ha.Observation, err error) {
 		return o, nil
 	}
 	if state == ha.DataForeign {
-		o.ProblemCode, o.Problem = cause.ForeignFiles, e.dir.ForeignError().Error()
+		o.ProblemCode, o.Problem = cause.ForeignFiles, mo.dir.ForeignError().Error()
 	}
 	if state == ha.DataNone || state == ha.DataForeign {
 		return o, nil
 	}
 	if state == ha.DataPresent {
-		defer func() { o.Unserved = !o.Writable && e.control.Unserved(ctx) }()
+		defer func() { o.Unserved = !o.Writable && mo.control.Unserved(ctx) }()
 	}
 	var problems []string
 	responded := false
 	if srv.pid != 0 {
-		asked := e.replies.clock.Since()
-		err := e.observeServer(ctx, srv, &o)
+		asked := mo.replies.clock.Since()
+		err := mo.observeServer(ctx, srv, &o)
 		if err == nil {
-			e.local.seen.Store(&lastObservation{srv.pid, o, asked})
-			e.confirmations.Note(&o, &e.gate.Ledger, e.tasks.run)
-			e.slots.report(&o)
-			e.archive.Report(&o)
-			e.recheckRole(srv, &o)
-			if why := e.slots.loginProblem(); o.Problem == "" && o.Role == ha.RoleStandby && o.Address != "" && why != "" {
+			mo.local.seen.Store(&lastObservation{srv.pid, o, asked})
+			mo.custodian.noteConfirmed(&o)
+			mo.slots.report(&o)
+			mo.archive.Report(&o)
+			mo.logins.recheckRole(srv, &o)
+			if why := mo.slots.loginProblem(); o.Problem == "" && o.Role == ha.RoleStandby && o.Address != "" && why != "" {
 				o.Problem, o.ProblemCode = why, cause.ReplicationRejected
 			}
-			e.reportCollations(srv, &o)
-			e.checkAddress(srv, &o)
-			e.restartForSocket(srv, &o)
-			e.addInspection(srv, &o)
-			e.checkAdmission(srv, &o)
+			mo.reportCollations(srv, &o)
+			mo.checkAddress(srv, &o)
+			mo.restartForSocket(srv, &o)
+			mo.addInspection(srv, &o)
+			mo.logins.checkAdmission(srv, &o)
 			if srv.file.Status == pgdata.StatusStopping {
 				markShuttingDown(&o)
 			}
@@ -112,12 +116,12 @@ func (e *Engine) observe(ctx context.Context) (o ha.Observation, err error) {
 		}
 		problems = append(problems, what+err.Error())
 	}
-	if err := e.observeFiles(ctx, &o); err != nil {
+	if err := mo.observeFiles(ctx, &o); err != nil {
 		problems = append(problems, err.Error())
 	}
-	e.recallRecoveryTime(&o)
+	mo.recallRecoveryTime(&o)
 	if responded {
-		e.reuseLastObservation(srv, &o)
+		mo.reuseLastObservation(srv, &o)
 		o.ProblemCode = cause.ManagerRejected
 	}
 	o.Problem = strings.Join(problems, "; ")
@@ -125,26 +129,26 @@ func (e *Engine) observe(ctx context.Context) (o ha.Observation, err error) {
 }
 
 // finishObservation adds what depends on the rest of an observation, and starts the checks that a standby needs.
-func (e *Engine) finishObservation(o *ha.Observation, state ha.DataState, displaced bool) {
-	e.local.streaming.Store(o.Streaming)
-	if e.streamGate.isActive() {
-		e.watchArchive()
+func (mo *monitor) finishObservation(o *ha.Observation, state ha.DataState, displaced bool) {
+	mo.local.streaming.Store(o.Streaming)
+	if mo.custodian.streamGate.isActive() {
+		mo.chores.watchArchive()
 	}
-	e.archive.ReportOutage(o)
-	o.Warnings = o.Warnings.With(readiness.UntestedVersion, untestedVersion(e.programs.bin().Major))
+	mo.archive.ReportOutage(o)
+	o.Warnings = o.Warnings.With(readiness.UntestedVersion, untestedVersion(mo.programs.bin().Major))
 	if !o.Running {
-		e.local.socket.Release()
+		mo.local.socket.Release()
 	}
 	if state == ha.DataPresent && !displaced {
-		o.TimelineStart = pgdata.TimelineStart(e.dir.Path("pg_wal"), o.Timeline)
+		o.TimelineStart = pgdata.TimelineStart(mo.dir.Path("pg_wal"), o.Timeline)
 	}
 	if o.Answers && !o.Writable && state == ha.DataPresent {
-		e.watchWAL(*o)
+		mo.custodian.watchWAL(*o)
 	}
 	if !o.Streaming && !o.Writable {
-		o.Silent = e.stream.Silence()
+		o.Silent = mo.stream.Silence()
 		if o.Running && state == ha.DataPresent {
-			e.watchGate()
+			mo.custodian.watchGate()
 		}
 	}
 }
@@ -165,14 +169,14 @@ func markShuttingDown(o *ha.Observation) {
 // checkAddress detects a server that is unreachable at its configured address, typically because it
 // was started manually for maintenance on another port or only on its socket. Such a standby must
 // be restarted; if promoted, it would be a primary without clients or standbys.
-func (e *Engine) checkAddress(srv server, o *ha.Observation) {
+func (mo *monitor) checkAddress(srv server, o *ha.Observation) {
 	var why string
 	switch {
 	case srv.file.Status != pgdata.StatusReady: // the pid file is written line by line, with the status last
 		return
-	case srv.file.Port != e.cfg.Port:
-		why = fmt.Sprintf("the server was started on port %d instead of %d", srv.file.Port, e.cfg.Port)
-	case !srv.file.Listens && e.cfg.Listen != "":
+	case srv.file.Port != mo.cfg.Port:
+		why = fmt.Sprintf("the server was started on port %d instead of %d", srv.file.Port, mo.cfg.Port)
+	case !srv.file.Listens && mo.cfg.Listen != "":
 		why = "the server was started without listen_addresses"
 	default:
 		return
@@ -245,7 +249,7 @@ type observationRow struct {
 	streaming         bool
 	recovering        bool // local WAL is still being replayed: nothing was received since the start, and recovery is not waiting
 	asked             time.Time
-	began             time.Duration // when the query was sent, on the clock of Engine.replies
+	began             time.Duration // when the query was sent, on the clock of monitor.replies
 	silent            int64         // microseconds
 	upstream, address string
 	wantedTimeout     string // the receiver's timeout for a silent upstream, as set by its manager
@@ -269,15 +273,15 @@ type observationRow struct {
 	routeErr          error         // why the usual connection failed
 }
 
-func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observation) error {
-	a, err := e.queryServer(ctx, srv)
+func (mo *monitor) observeServer(ctx context.Context, srv server, o *ha.Observation) error {
+	a, err := mo.queryServer(ctx, srv)
 	if err != nil {
 		return err
 	}
 	o.Answers, o.SystemID, o.Timeline = true, a.systemID, uint32(a.timeline)
 	o.ServerProduct, o.ServerVersion = "PostgreSQL", a.version
 	o.PendingRestart, o.OtherManager = a.pendingRestart, othermanager.Of(a.managers...)
-	e.reportLimits(ctx, srv, a, o)
+	mo.reportLimits(ctx, srv, a, o)
 	if a.routeErr != nil {
 		o.ProblemCode, o.Problem = cause.ManagerRejected, "using a fallback connection to the server, because the normal one failed: "+a.routeErr.Error()
 	}
@@ -288,30 +292,30 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 	if err != nil {
 		return err
 	}
-	e.raiseVital(&a, receivers)
-	defer e.warnOfSettings(srv, &a, o)
+	mo.chores.raiseVital(&a, receivers)
+	defer mo.warnOfSettings(srv, &a, o)
 	if !a.standby {
 		o.Role, o.Writable = ha.RolePrimary, true
 		if o.Sync, err = pgconf.ParseSync(a.sync); err != nil {
 			o.ProblemCode, o.Problem = cause.SettingUnreadable, err.Error()
 		}
-		receivers = e.checkSync(srv, &a, receivers, o)
-		o.Hears = e.replies.update(a.began, receivers)
+		receivers = mo.managed.checkSync(srv, mo.logins.loginInfoOf(srv), &a, receivers, o)
+		o.Hears = mo.replies.update(a.began, receivers)
 		o.Receivers = receiversOf(receivers)
-		e.recoveryTime.report(srv, &a, o)
+		mo.recoveryTime.report(srv, &a, o)
 		return nil
 	}
 	o.Receivers = receiversOf(validMembers(receivers))
 	o.Role, o.Recovering = ha.RoleStandby, a.recovering
-	e.databases.managed.Store(a.address != "")
-	e.checkReplay(ctx, a, o)
+	mo.follows.Store(a.address != "")
+	mo.checkReplay(ctx, a, o)
 	if o.Applied, err = ha.ParseLSN(a.applied); err != nil {
 		return err
 	}
-	e.recoveryTime.report(srv, &a, o)
+	mo.recoveryTime.report(srv, &a, o)
 	if a.receiver == 0 {
 		// The server does not report the timeline of received WAL, so derive it from the WAL files.
-		if tli, err := e.control.TimelineAt(ctx, o.LSN); err == nil {
+		if tli, err := mo.control.TimelineAt(ctx, o.LSN); err == nil {
 			o.Timeline = max(o.Timeline, tli)
 		} else {
 			o.ProblemCode, o.Problem = cause.DataUnreadable, err.Error()
@@ -319,21 +323,21 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 	}
 	if a.conninfo != "" {
 		o.Upstream, _ = pgconf.SplitName(a.upstream)
-		o.Address, o.Streaming, o.Qualified = a.address, a.streaming, e.usesQualifiedName(a.conninfo, a.cluster)
+		o.Address, o.Streaming, o.Qualified = a.address, a.streaming, mo.managed.usesQualifiedName(a.conninfo, a.cluster)
 		o.Patience, _ = time.ParseDuration(cmp.Or(a.wantedTimeout, memberTimeout)) // 0 if it was changed by hand
 		if o.Streaming {
 			o.Silent = max(0, time.Duration(a.silent)*time.Microsecond)
-			e.watchStream(srv, &a, o)
-			e.warnOfTraits(a.receiver, a.conninfo, o)
+			mo.watchStream(srv, &a, o)
+			mo.warnOfTraits(a.receiver, a.conninfo, o)
 			o.Silent -= a.unprobed(o.Silent)
 		}
 		if o.Address == "" { // another program wrote primary_conninfo
-			if o.Address, o.Alias, o.Problem = e.foreignUpstream(a.conninfo, a.cluster); o.Problem != "" {
+			if o.Address, o.Alias, o.Problem = mo.foreignUpstream(a.conninfo, a.cluster); o.Problem != "" {
 				o.ProblemCode = cause.SettingUnreadable
 			}
 		}
 	}
-	checkBacklog(ctx, e.dir.Path("pg_wal"), o)
+	checkBacklog(ctx, mo.dir.Path("pg_wal"), o)
 	return nil
 }
 
@@ -341,23 +345,23 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 // write. It also returns the name that this server reports to the upstream, if that differs from
 // the member name. The name is application_name if set, otherwise cluster_name if set, otherwise
 // "walreceiver" (libpqrcv_connect in libpqwalreceiver.c).
-func (e *Engine) foreignUpstream(conninfo, cluster string) (address string, alias ha.MemberID, problem string) {
+func (mo *monitor) foreignUpstream(conninfo, cluster string) (address string, alias ha.MemberID, problem string) {
 	params, err := pgformat.ParseConninfo(conninfo)
 	if err != nil {
 		return "", "", "cannot read primary_conninfo: " + err.Error()
 	}
 	name := ha.MemberID(strings.ToLower(cmp.Or(params["application_name"], cluster, "walreceiver")))
-	if name != e.cfg.Member && name.Validate() == nil {
+	if name != mo.cfg.Member && name.Validate() == nil {
 		alias = name
 	}
 	return params["host"] + ":" + cmp.Or(params["port"], "5432"), alias, ""
 }
 
 // queryServer runs the observation query on the persistent connection.
-func (e *Engine) queryServer(ctx context.Context, srv server) (observationRow, error) {
+func (mo *monitor) queryServer(ctx context.Context, srv server) (observationRow, error) {
 	ask := func(ctx context.Context, conn *pgx.Conn) (a observationRow, err error) {
-		a.routeErr, a.asked, a.began = e.local.route.defaultErr, time.Now(), e.replies.clock.Since()
-		a.inForce, a.session = e.inForce.Load(), int(conn.PgConn().PID())
+		a.routeErr, a.asked, a.began = mo.local.route.defaultErr, time.Now(), mo.replies.clock.Since()
+		a.inForce, a.session = mo.managed.inForce.Load(), int(conn.PgConn().PID())
 		a.version, _, _ = strings.Cut(conn.PgConn().ParameterStatus("server_version"), " ")
 		var slots string
 		err = conn.QueryRow(ctx, observationQuery).Scan(&a.standby, &a.systemID, &a.timeline, &a.lsn, &a.applied,
@@ -369,9 +373,9 @@ func (e *Engine) queryServer(ctx context.Context, srv server) (observationRow, e
 		}
 		return a, err
 	}
-	a, err := inquire(ctx, e.local, srv, ask)
+	a, err := inquire(ctx, mo.local, srv, ask)
 	if hasCode(err, codeNotInState) { // recovery ended during the query
-		a, err = inquire(ctx, e.local, srv, ask)
+		a, err = inquire(ctx, mo.local, srv, ask)
 	}
 	return a, err
 }
@@ -429,41 +433,41 @@ func parseReceivers(text string) ([]receiver, error) {
 }
 
 // observeFiles fills in o from the files of a server that does not respond.
-func (e *Engine) observeFiles(ctx context.Context, o *ha.Observation) error {
+func (mo *monitor) observeFiles(ctx context.Context, o *ha.Observation) error {
 	var errs []error
 	if o.Data == ha.DataPresent {
-		role, err := e.dir.LastRole()
+		role, err := mo.dir.LastRole()
 		o.Role = role
 		errs = append(errs, err)
 	}
 	if o.Data == ha.DataPresent && !o.Running {
-		if err := e.dir.CheckVolumes(); err != nil {
+		if err := mo.dir.CheckVolumes(); err != nil {
 			o.Unfit, o.Warnings = volumeFault, o.Warnings.With(ha.AlarmFilesMissing, err.Error())
-		} else if err := e.checkOwnNotReset(); err != nil {
+		} else if err := mo.custodian.checkOwnNotReset(); err != nil {
 			o.Unfit = err.Error()
 		}
 	}
-	d, err := e.conf.ReadRole()
+	d, err := mo.conf.ReadRole()
 	errs = append(errs, err)
 	if o.Role == ha.RoleStandby {
 		o.Upstream, o.Address = d.Upstream.Member, d.Upstream.Address
 	}
-	c, err := e.control.Read(ctx)
+	c, err := mo.control.Read(ctx)
 	if err != nil {
 		o.ProblemCode = controlProblemCode(err)
 		return errors.Join(append(errs, err)...)
 	}
 	o.SystemID, o.Timeline, o.LSN = c.SystemID, c.CurrentTimeline(), c.KnownEnd()
 	if c.State == pgdata.StateShutDown && o.Data == ha.DataPresent {
-		errs = append(errs, e.observeShutdown(c, o))
+		errs = append(errs, mo.observeShutdown(c, o))
 	}
 	return errors.Join(errs...)
 }
 
 // observeShutdown fills in o for data that was last shut down as a primary. A server that was started on it
 // has not read its first WAL record yet.
-func (e *Engine) observeShutdown(c pgdata.Control, o *ha.Observation) error {
-	end, err := e.dir.CleanEnd(c)
+func (mo *monitor) observeShutdown(c pgdata.Control, o *ha.Observation) error {
+	end, err := mo.dir.CleanEnd(c)
 	if _, raised := o.Warnings.Get(ha.AlarmFilesMissing); err != nil && !raised {
 		o.Warnings = o.Warnings.With(ha.AlarmFilesMissing, fmt.Sprintf("the WAL lacks the last checkpoint at %v, as when the WAL directory is older than the data directory, "+
 			"so the server cannot start; mount the matching volume, or replace this member's data as gausskit explain files-missing describes", c.Checkpoint))
@@ -471,7 +475,7 @@ func (e *Engine) observeShutdown(c pgdata.Control, o *ha.Observation) error {
 	if o.Running {
 		return nil
 	}
-	unarchived, _ := e.dir.Unarchived() // only for the report of a stop
+	unarchived, _ := mo.dir.Unarchived() // only for the report of a stop
 	if o.Backlog.ArchiveFiles = len(unarchived); err == nil {
 		o.Clean, o.LSN = true, end
 	}

@@ -20,26 +20,26 @@ import (
 // shows what happened, and only until the server is started as a standby again.
 
 // noteOpened records a doubt if a stopped server was opened by hand.
-func (e *Engine) noteOpened(ctx context.Context) error {
-	at := e.openedAfter(ctx)
-	if at == 0 || e.gate.Marks().Doubts.Has(custody.Opened) {
+func (cu *custodian) noteOpened(ctx context.Context) error {
+	at := cu.openedAfter(ctx)
+	if at == 0 || cu.gate.Marks().Doubts.Has(custody.Opened) {
 		return nil
 	}
-	e.log.Error("this standby's server has run as a primary without a promotion; it is not promoted without force", zap.Stringer("after", at))
-	return e.gate.NoteOpened(at)
+	cu.log.Error("this standby's server has run as a primary without a promotion; it is not promoted without force", zap.Stringer("after", at))
+	return cu.gate.NoteOpened(at)
 }
 
 // openedAfter returns the last known position of a stopped server as a standby, if it has since been a primary on
 // the same timeline. Otherwise it returns 0. The server reports the files that cannot be read.
-func (e *Engine) openedAfter(ctx context.Context) ha.LSN {
-	if role, err := e.conf.ReadRole(); err != nil || role.Sync != pgconf.GuardNames { // a manager has made it a primary
+func (cu *custodian) openedAfter(ctx context.Context) ha.LSN {
+	if role, err := cu.conf.ReadRole(); err != nil || role.Sync != pgconf.GuardNames { // a manager has made it a primary
 		return 0
 	}
-	c, err := e.control.Read(ctx)
+	c, err := cu.control.Read(ctx)
 	if err != nil || (c.State != pgdata.StateInProduction && c.State != pgdata.StateShutDown) {
 		return 0
 	}
-	last, walDir := e.walWatch.LastRecord(), e.dir.Path("pg_wal")
+	last, walDir := cu.walWatch.LastRecord(), cu.dir.Path("pg_wal")
 	if last.Start == 0 || last.Start < pgdata.TimelineStart(walDir, last.Timeline) { // noted during a promotion
 		return 0
 	}

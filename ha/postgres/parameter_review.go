@@ -48,9 +48,9 @@ func (c Config) CheckParameters(ctx context.Context) error {
 	if err != nil {
 		return e.failed("check parameters", err)
 	}
-	found = slices.Concat(found, contradictions(e.conf.Parameters(), e.conf.Setting), e.missingFiles())
+	found = slices.Concat(found, contradictions(e.conf.Parameters(), e.conf.Setting), e.trial.missingFiles())
 	if len(found) == 0 {
-		if found, err = e.startProblems(ctx, c.Parameters, c.Access); err != nil {
+		if found, err = e.trial.startProblems(ctx, c.Parameters, c.Access); err != nil {
 			return e.failed("check parameters", err)
 		}
 	}
@@ -166,11 +166,11 @@ func contradictions(parameters map[string]string, setting func(string) string) (
 
 // missingFiles reports the libraries and certificates that Parameters requires and this host lacks. A
 // reload accepts such values, but new sessions or the next start then fail.
-func (e *Engine) missingFiles() (found []string) {
-	given := e.conf.Parameters()
+func (st *startTrial) missingFiles() (found []string) {
+	given := st.conf.Parameters()
 	for _, dir := range []string{"../lib/postgresql", "../lib", "../lib64/pgsql"} {
-		dir = filepath.Join(e.programs.bin().Dir, dir)
-		if _, err := os.Stat(filepath.Join(dir, "plpgsql.so")); err != nil || e.conf.Setting("dynamic_library_path") != "" {
+		dir = filepath.Join(st.programs.bin().Dir, dir)
+		if _, err := os.Stat(filepath.Join(dir, "plpgsql.so")); err != nil || st.conf.Setting("dynamic_library_path") != "" {
 			continue
 		}
 		for _, name := range []string{"shared_preload_libraries", "session_preload_libraries", "archive_library"} {
@@ -179,17 +179,17 @@ func (e *Engine) missingFiles() (found []string) {
 		found = append(found, missingLibraries("local_preload_libraries", filepath.Join(dir, "plugins"), strings.ReplaceAll(given["local_preload_libraries"], "$libdir/plugins/", ""))...)
 		break
 	}
-	if on, _ := guc.Bool(e.conf.Setting("ssl")); !on {
+	if on, _ := guc.Bool(st.conf.Setting("ssl")); !on {
 		return found
 	}
-	_, noData := pgdata.MajorOf(e.cfg.DataDir)
+	_, noData := pgdata.MajorOf(st.cfg.DataDir)
 	for _, f := range [][2]string{{"ssl_cert_file", "server.crt"}, {"ssl_key_file", "server.key"}, {"ssl_ca_file"}, {"ssl_crl_file"}} {
-		path := cmp.Or(e.conf.Setting(f[0]), f[1])
+		path := cmp.Or(st.conf.Setting(f[0]), f[1])
 		if !filepath.IsAbs(path) {
 			if path == "" || noData != nil {
 				continue // the file may arrive when the database is copied
 			}
-			path = e.dir.Path(path)
+			path = st.dir.Path(path)
 		}
 		const others = 0o007
 		if info, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {
@@ -236,11 +236,11 @@ func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules
 		}
 	}
 	if answers && slices.Contains(restart, maxPrepared) {
-		err = e.checkPrepared(ctx, v, parameters)
+		err = e.trial.checkPrepared(ctx, v, parameters)
 	}
 	if answers && !slices.Equal(rules, e.conf.Access()) {
 		ssl, _ := guc.Bool(parameters["ssl"])
-		err = errors.Join(err, e.do(ctx, "check rules", func(ctx context.Context) error { return e.checkRules(ctx, v, rules, ssl) }))
+		err = errors.Join(err, e.do(ctx, "check rules", func(ctx context.Context) error { return e.trial.checkRules(ctx, v, rules, ssl) }))
 	}
 	return restart, overridden, errors.Join(append(v.list, err)...)
 }
@@ -257,21 +257,21 @@ func serverMessage(err error) string {
 // so the rules are appended to that file for a moment, behind rules that reject every connection.
 // The appended rules therefore cannot match even if the server reloads meanwhile. After a crash, the
 // next start removes them.
-func (e *Engine) checkRules(ctx context.Context, v *problems, rules []string, enablesSSL bool) (err error) {
+func (st *startTrial) checkRules(ctx context.Context, v *problems, rules []string, enablesSSL bool) (err error) {
 	const file = "pg_hba.conf"
 	barrier := []string{"local all,replication all reject", "host all,replication all all reject"}
 	block, offset := "\n"+pgconf.WithBlock("", append(barrier, rules...)), 0
 	defer func() {
-		err = errors.Join(err, e.conf.EditFile(file, func(text string) string { return strings.TrimSuffix(text, block) }))
+		err = errors.Join(err, st.conf.EditFile(file, func(text string) string { return strings.TrimSuffix(text, block) }))
 	}()
-	if err := e.conf.EditFile(file, func(text string) string {
+	if err := st.conf.EditFile(file, func(text string) string {
 		offset = strings.Count(text+block, "\n") - len(rules)
 		return text + block
 	}); err != nil {
 		return err
 	}
 	var faults map[int]string
-	err = e.local.withSession(ctx, func(conn *pgx.Conn) error {
+	err = st.local.withSession(ctx, func(conn *pgx.Conn) error {
 		return conn.QueryRow(ctx, `SELECT json_object_agg(line_number, coalesce(error, 'the rule is invalid; the server log has the reason'))
 			FROM pg_hba_file_rules WHERE error IS NOT NULL OR type IS NULL`).Scan(&faults)
 	})

@@ -74,20 +74,20 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 	if err := e.programs.checkParameters(ctx, next); err != nil {
 		return nil, err
 	}
-	if err := e.checkStart(ctx, next, e.conf.Access()); err != nil {
+	if err := e.trial.checkStart(ctx, next, e.conf.Access()); err != nil {
 		return nil, err
 	}
 	if !maps.Equal(next, e.conf.Parameters()) {
 		e.crashes.Reconfigured()
 	}
 	if srv.pid == 0 {
-		return nil, e.writeParameters(next)
+		return nil, e.managed.writeParameters(next)
 	}
 	if !e.local.admitsSession(ctx) { // the server may be crashing, and these values may be the remedy
 		if ctx.Err() != nil {
 			return nil, ended(ctx, "the server to answer")
 		}
-		if err := e.writeParameters(next); err != nil {
+		if err := e.managed.writeParameters(next); err != nil {
 			return nil, err
 		}
 		return nil, postmaster.Signal(srv.pid, sigReload)
@@ -100,12 +100,12 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 
 // writeParameters rewrites the managed configuration file with the new parameters, and preserves
 // the role settings in it. If the write fails, the old parameters stay in effect.
-func (e *Engine) writeParameters(next map[string]string) error {
-	main, err := os.ReadFile(e.dir.Path("postgresql.conf"))
+func (mc *managedConfig) writeParameters(next map[string]string) error {
+	main, err := os.ReadFile(mc.dir.Path("postgresql.conf"))
 	if err != nil {
 		return fmt.Errorf("configuration: %w", err)
 	}
-	managed, err := engine.Exists(e.dir.Path(pgdata.ManagedFile))
+	managed, err := engine.Exists(mc.dir.Path(pgdata.ManagedFile))
 	if err != nil {
 		return err
 	}
@@ -115,26 +115,26 @@ func (e *Engine) writeParameters(next map[string]string) error {
 	if pgconf.WithInclude(string(main)) != string(main) {
 		return fmt.Errorf("%w: postgresql.conf does not end with the line %s; move that line to the end, or restart the server", ErrNotManaged, pgconf.IncludeLine)
 	}
-	d, err := e.conf.ReadRole()
+	d, err := mc.conf.ReadRole()
 	if err != nil {
 		return err
 	}
-	if d.Upstream.Patience, err = e.conf.ReadReceiverTimeout(); err != nil {
+	if d.Upstream.Patience, err = mc.conf.ReadReceiverTimeout(); err != nil {
 		return err
 	}
-	if names := e.inForce.Load(); names != nil {
+	if names := mc.inForce.Load(); names != nil {
 		d.Sync = names.value // the files may have been overwritten
 	}
-	old := e.conf.SwapParameters(next)
-	if err := e.writeRole(d); err != nil {
-		e.conf.SwapParameters(old)
+	old := mc.conf.SwapParameters(next)
+	if err := mc.writeRole(d); err != nil {
+		mc.conf.SwapParameters(old)
 		return err
 	}
-	if err := e.conf.WriteRules(); err != nil { // the members' rules depend on ssl
-		e.conf.SwapParameters(old)
-		return errors.Join(err, e.writeRole(d))
+	if err := mc.conf.WriteRules(); err != nil { // the members' rules depend on ssl
+		mc.conf.SwapParameters(old)
+		return errors.Join(err, mc.writeRole(d))
 	}
-	e.log.Info("changed the server's parameters", zap.Strings("settings", differing(old, next)))
+	mc.log.Info("changed the server's parameters", zap.Strings("settings", differing(old, next)))
 	return nil
 }
 

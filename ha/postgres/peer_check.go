@@ -74,7 +74,7 @@ func (e *Engine) AskRefusal(ctx context.Context, peer ha.Upstream) (shared bool,
 		return false, e.failed("ask", err)
 	}
 	e.slots.recordLogin(peer, err)
-	return e.rejectsLocally(ctx, err), nil
+	return e.logins.rejectsLocally(ctx, err), nil
 }
 
 // roleQuery queries the role attributes that a server checks when a WAL receiver logs in.
@@ -83,18 +83,18 @@ const roleQuery = `SELECT rolcanlogin AND (rolreplication OR rolsuper) AND rolco
 
 // rejectsLocally reports whether the local server would reject the replication role for the same
 // reason as the peer did. The role and its password are replicated, but pg_hba.conf is not.
-func (e *Engine) rejectsLocally(ctx context.Context, refusal error) bool {
-	password, err := e.passFile.Password(false)
+func (lg *logins) rejectsLocally(ctx context.Context, refusal error) bool {
+	password, err := lg.passFile.Password(false)
 	if err != nil {
 		return false
 	}
-	srv, err := e.procs.find()
+	srv, err := lg.procs.find()
 	if err != nil || srv.pid == 0 {
 		return false
 	}
 	var enters bool
-	stored, err := inquire(ctx, e.local, srv, func(ctx context.Context, conn *pgx.Conn) (stored string, err error) {
-		err = conn.QueryRow(ctx, roleQuery, e.cfg.Replication.User).Scan(&enters, &stored)
+	stored, err := inquire(ctx, lg.local, srv, func(ctx context.Context, conn *pgx.Conn) (stored string, err error) {
+		err = conn.QueryRow(ctx, roleQuery, lg.cfg.Replication.User).Scan(&enters, &stored)
 		return stored, err
 	})
 	switch {

@@ -19,26 +19,26 @@ import (
 )
 
 // keepWarm starts the task behind Config.PrewarmRate. It works only while the server streams from an upstream.
-func (e *Engine) keepWarm() {
-	if e.cfg.PrewarmRate == 0 {
+func (hk *housekeeper) keepWarm() {
+	if hk.cfg.PrewarmRate == 0 {
 		return
 	}
-	e.warming.Do(func() {
-		e.tasks.run(func(ctx context.Context) {
+	hk.warming.Do(func() {
+		hk.tasks.run(func(ctx context.Context) {
 			const first, every = 5 * time.Second, time.Minute
 			var loaded, reported string
 			for pause := first; wait.For(ctx, pause); {
-				if !e.local.streaming.Load() {
+				if !hk.local.streaming.Load() {
 					pause = first
 					continue
 				}
 				pause = every
-				switch err := e.prewarm(ctx, &loaded); {
-				case err == nil, ctx.Err() != nil, !e.local.streaming.Load():
+				switch err := hk.prewarm(ctx, &loaded); {
+				case err == nil, ctx.Err() != nil, !hk.local.streaming.Load():
 					reported = ""
 				case err.Error() != reported:
 					reported = err.Error()
-					e.log.Warn("cannot load the upstream's buffers into the page cache", zap.Error(err))
+					hk.log.Warn("cannot load the upstream's buffers into the page cache", zap.Error(err))
 				}
 			}
 		})
@@ -52,25 +52,25 @@ const blockListQuery = `SELECT coalesce(extract(epoch FROM modification) || ' ' 
 var errNoBlockList = errors.New("it has not written " + prewarm.ListFile + "; that needs pg_prewarm in shared_preload_libraries, and takes up to pg_prewarm.autoprewarm_interval")
 
 // prewarm loads the blocks that the upstream lists, unless the list still has the version in loaded.
-func (e *Engine) prewarm(ctx context.Context, loaded *string) error {
-	d, err := e.conf.ReadRole()
+func (hk *housekeeper) prewarm(ctx context.Context, loaded *string) error {
+	d, err := hk.conf.ReadRole()
 	if err != nil || d.Upstream.Address == "" {
 		return err
 	}
 	const timeout = 10 * time.Minute
 	fetch, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	conn, err := e.peers.open(fetch, d.Upstream, applicationName, pgx.ConnectConfig)
+	conn, err := hk.peers.open(fetch, d.Upstream, applicationName, pgx.ConnectConfig)
 	if err != nil {
 		return fmt.Errorf("upstream %s: %w", d.Upstream.Member, err)
 	}
-	p := &pacer{rate: float64(e.cfg.PrewarmRate), goOn: e.local.streaming.Load}
+	p := &pacer{rate: float64(hk.cfg.PrewarmRate), goOn: hk.local.streaming.Load}
 	list, version, err := fetchBlockList(fetch, conn, *loaded, p)
 	closeSession(conn)
 	if err != nil {
 		return fmt.Errorf("upstream %s: %w", d.Upstream.Member, err)
 	}
-	err = list.Load(e.cfg.DataDir, func(n int64) error { return p.take(ctx, n) })
+	err = list.Load(hk.cfg.DataDir, func(n int64) error { return p.take(ctx, n) })
 	if !errors.Is(err, errNotStreaming) {
 		*loaded = version
 	}

@@ -28,31 +28,31 @@ type vitalProcesses struct {
 
 // raiseVital raises the priority of the processes on which failure detection depends, where that is
 // permitted: the manager's session, the WAL receiver, and the senders to standbys.
-func (e *Engine) raiseVital(a *observationRow, receivers []receiver) {
+func (hk *housekeeper) raiseVital(a *observationRow, receivers []receiver) {
 	pids := []int{a.session, a.receiver}
 	for _, r := range receivers {
 		if !r.logical && !r.storesOnly {
 			pids = append(pids, r.connection)
 		}
 	}
-	v := &e.vital
+	v := &hk.vital
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	e.procs.each(slices.DeleteFunc(slices.Clone(pids), func(pid int) bool { return slices.Contains(v.pids, pid) }), priority.RaiseProcess)
+	hk.procs.each(slices.DeleteFunc(slices.Clone(pids), func(pid int) bool { return slices.Contains(v.pids, pid) }), priority.RaiseProcess)
 	v.pids = pids
 }
 
 // lowerSessions lowers the priority of the sessions that a shutdown is about to terminate. Unlike
 // raiseVital it needs no permission.
-func (e *Engine) lowerSessions(ctx context.Context, srv server) {
+func (hk *housekeeper) lowerSessions(ctx context.Context, srv server) {
 	const timeout = 250 * time.Millisecond
 	const query = `SELECT ARRAY(SELECT pid FROM pg_stat_get_activity(NULL) WHERE backend_type = 'client backend' AND pid <> pg_backend_pid())`
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var pids []int
-	err := e.local.onSession(ctx, srv, func(conn *pgx.Conn) error { return conn.QueryRow(ctx, query).Scan(&pids) })
+	err := hk.local.onSession(ctx, srv, func(conn *pgx.Conn) error { return conn.QueryRow(ctx, query).Scan(&pids) })
 	if err == nil { // the shutdown works without it
-		e.procs.each(pids, priority.LowerProcess)
+		hk.procs.each(pids, priority.LowerProcess)
 	}
 }
 

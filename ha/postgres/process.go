@@ -109,22 +109,22 @@ var errDisplaced = errors.New("its server is still running in a directory that h
 const serverRecord = "server"
 
 // recordServer records which server is running.
-func (e *Engine) recordServer(pid int) {
-	dir, err := os.Stat(e.cfg.DataDir)
+func (hk *housekeeper) recordServer(pid int) {
+	dir, err := os.Stat(hk.cfg.DataDir)
 	if err != nil {
 		return // find reports this error
 	}
 	defer func() {
-		if err := e.dir.Volume().Remember(); err != nil {
-			e.log.Warn("cannot record where the data directory is", zap.Error(err))
+		if err := hk.dir.Volume().Remember(); err != nil {
+			hk.log.Warn("cannot record where the data directory is", zap.Error(err))
 		}
 	}()
-	e.limitLogSize()
-	e.keepWarm()
-	e.watchArchive()
-	err = e.procs.seen.Remember(dir, pid, func(path, text string) error { return errors.Join(e.dir.MakeRunDir(), e.dir.WritePath(path, text)) })
+	hk.limitLogSize()
+	hk.keepWarm()
+	hk.watchArchive()
+	err = hk.procs.seen.Remember(dir, pid, func(path, text string) error { return errors.Join(hk.dir.MakeRunDir(), hk.dir.WritePath(path, text)) })
 	if err != nil {
-		e.log.Warn("cannot record which server is running", zap.Error(err))
+		hk.log.Warn("cannot record which server is running", zap.Error(err))
 	}
 }
 
@@ -146,13 +146,13 @@ func place(dir os.FileInfo, file pgdata.PidFile) postmaster.Place {
 // observeDisplaced fills in o for a server that has lost its data directory. Such a server cannot be
 // configured or restarted, so it counts as unresponsive. Its role is still reported, because it may
 // accept writes.
-func (e *Engine) observeDisplaced(ctx context.Context, srv server, o *ha.Observation) {
+func (mo *monitor) observeDisplaced(ctx context.Context, srv server, o *ha.Observation) {
 	var seen ha.Observation
 	o.Role = ha.RolePrimary
-	if err := e.observeServer(ctx, srv, &seen); err == nil {
+	if err := mo.observeServer(ctx, srv, &seen); err == nil {
 		o.Role, o.SystemID, o.Timeline, o.LSN = seen.Role, seen.SystemID, seen.Timeline, seen.LSN
 	}
-	o.ProblemCode, o.Problem = cause.Displaced, fmt.Sprintf("%s: %v (process %d)", e.cfg.DataDir, errDisplaced, srv.pid)
+	o.ProblemCode, o.Problem = cause.Displaced, fmt.Sprintf("%s: %v (process %d)", mo.cfg.DataDir, errDisplaced, srv.pid)
 	if srv.dirErr != nil {
 		o.ProblemCode, o.Problem = cause.DataUnreadable, fmt.Sprintf("cannot inspect the data directory: %v (process %d)", srv.dirErr, srv.pid)
 	}

@@ -41,23 +41,23 @@ func (e *Engine) Promote(ctx context.Context, spec ha.PromoteSpec) error {
 		return e.failed("promote", err)
 	}
 	defer leave()
-	return e.failed("promote", e.promote(ctx, spec))
+	return e.failed("promote", e.promoter.promote(ctx, spec))
 }
 
-func (e *Engine) promote(ctx context.Context, spec ha.PromoteSpec) error {
-	if err := e.gate.CheckPromotion(); err != nil {
+func (pr *promoter) promote(ctx context.Context, spec ha.PromoteSpec) error {
+	if err := pr.gate.CheckPromotion(); err != nil {
 		return err
 	}
 	for {
 		var restore restoreMonitor
-		err := e.promoteOnce(ctx, spec, &restore)
+		err := pr.promoteOnce(ctx, spec, &restore)
 		switch {
 		case errors.Is(err, errRestoreHangs):
-			err = e.restartWithoutArchive(ctx, &restore)
+			err = pr.launcher.restartWithoutArchive(ctx, &restore)
 		case errors.Is(err, errHiddenWAL):
-			err = e.restartToReadWAL(ctx)
+			err = pr.launcher.restartToReadWAL(ctx)
 		case err == nil:
-			return e.gate.Clear(custody.Promoted)
+			return pr.gate.Clear(custody.Promoted)
 		default:
 			return err
 		}
@@ -67,76 +67,76 @@ func (e *Engine) promote(ctx context.Context, spec ha.PromoteSpec) error {
 	}
 }
 
-func (e *Engine) promoteOnce(ctx context.Context, spec ha.PromoteSpec, restore *restoreMonitor) error {
+func (pr *promoter) promoteOnce(ctx context.Context, spec ha.PromoteSpec, restore *restoreMonitor) error {
 	set := spec.Sync
 	names, err := pgconf.FormatSync(set)
 	if err != nil {
 		return err
 	}
-	srv, standby, err := e.local.queryRole(ctx)
+	srv, standby, err := pr.local.queryRole(ctx)
 	if err != nil {
 		return err
 	}
 	if !standby {
-		return e.setSync(ctx, set)
+		return pr.setSync(ctx, set)
 	}
-	if err := e.dir.MarkInUse(); err != nil {
+	if err := pr.dir.MarkInUse(); err != nil {
 		return err
 	}
-	e.slots.reserve(ctx, srv, set.Members)
+	pr.slots.reserve(ctx, srv, set.Members)
 	told := false
 	defer func() {
 		if !told {
-			e.slots.dropReserved(ctx)
+			pr.slots.dropReserved(ctx)
 		}
 	}()
 	// Remove the upstream from the configuration. Otherwise recovery could start a new WAL receiver,
 	// and the promotion would have to wait for it.
-	if err := errors.Join(e.applyRole(pgconf.RoleSettings{Sync: names}), e.conf.ClearAuto(pgconf.RoleSettings{})); err != nil {
+	if err := errors.Join(pr.managed.applyRole(pgconf.RoleSettings{Sync: names}), pr.conf.ClearAuto(pgconf.RoleSettings{})); err != nil {
 		return err
 	}
 	// Processes that have not reloaded yet still use the guard value of synchronous_standby_names.
 	// That is safe, because the guard blocks all commits.
-	if err := e.reread(ctx, srv, "synchronous_standby_names", names); err != nil {
+	if err := pr.managed.reread(ctx, srv, "synchronous_standby_names", names); err != nil {
 		return err
 	}
-	if err := e.catchUp(ctx, srv, restore); err != nil {
+	if err := pr.follower.catchUp(ctx, srv, restore); err != nil {
 		return err
 	}
-	if err := e.liftBarForPromotion(ctx); err != nil {
+	if err := pr.custodian.liftBarForPromotion(ctx); err != nil {
 		return err
 	}
-	if err := e.removePartialSegments(ctx, srv); err != nil {
+	if err := pr.follower.removePartialSegments(ctx, srv); err != nil {
 		return err
 	}
-	if err := e.dir.SkipSuperseded(); err != nil {
-		e.log.Warn("cannot exclude the superseded WAL segments from archiving", zap.Error(err))
+	if err := pr.dir.SkipSuperseded(); err != nil {
+		pr.log.Warn("cannot exclude the superseded WAL segments from archiving", zap.Error(err))
 	}
-	end, err := e.replayable(ctx, srv, spec.LSN)
+	end, err := pr.replayable(ctx, srv, spec.LSN)
 	if err == nil && end.pending() { // no commit may return before the result is verified
-		err = cmp.Or(e.applyRole(pgconf.RoleSettings{Sync: pgconf.GuardNames}), e.reread(ctx, srv, "synchronous_standby_names", pgconf.GuardNames))
+		err = cmp.Or(pr.managed.applyRole(pgconf.RoleSettings{Sync: pgconf.GuardNames}), pr.managed.reread(ctx, srv, "synchronous_standby_names", pgconf.GuardNames))
 	}
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(e.dropStaleSlots(ctx), e.dropOvertakenSlots(ctx, end.required)); err != nil {
-		return errors.Join(err, e.dir.DropPlaceholders())
+	if err := errors.Join(pr.slotSync.dropStaleSlots(ctx), pr.slotSync.dropOvertakenSlots(ctx, end.required)); err != nil {
+		return errors.Join(err, pr.dir.DropPlaceholders())
 	}
-	if err := e.signalPromotion(ctx, srv, spec.Timeline); err != nil {
-		return errors.Join(err, e.dir.DropPlaceholders())
+	if err := pr.signalPromotion(ctx, srv, spec.Timeline); err != nil {
+		return errors.Join(err, pr.dir.DropPlaceholders())
 	}
 	told = true
-	e.log.Info("promoting the server", zap.String("synchronous_standby_names", names))
-	e.slots.stop()
-	if err = e.local.awaitPromotion(ctx, srv, end, restore); err == nil && end.pending() {
-		err = e.setSync(ctx, set)
+	pr.log.Info("promoting the server", zap.String("synchronous_standby_names", names))
+	pr.slots.stop()
+	if err = pr.local.awaitPromotion(ctx, srv, end, restore); err == nil && end.pending() {
+		err = pr.setSync(ctx, set)
 	}
 	if err != nil {
 		return err
 	}
-	e.archive.Complete()
-	e.preparePrimary()
-	e.finishFirstCheckpoint(srv)
+	pr.archive.Complete()
+	pr.preparePrimary()
+	pr.chores.finishFirstCheckpoint(srv)
 	return nil
 }
 
@@ -160,40 +160,40 @@ func (s *localServer) awaitPromotion(ctx context.Context, srv server, end replay
 
 // signalPromotion signals the server to promote onto the given timeline. If it fails, the server has
 // not been signaled.
-func (e *Engine) signalPromotion(ctx context.Context, srv server, timeline uint32) error {
-	if err := e.skipTimelines(ctx, srv, timeline); err != nil {
+func (pr *promoter) signalPromotion(ctx context.Context, srv server, timeline uint32) error {
+	if err := pr.skipTimelines(ctx, srv, timeline); err != nil {
 		return err
 	}
-	if err := e.dir.Write(pgdata.PromoteSignal, ""); err != nil {
+	if err := pr.dir.Write(pgdata.PromoteSignal, ""); err != nil {
 		return err
 	}
 	if err := ctx.Err(); err != nil { // last check before the promotion becomes irrevocable
-		return errors.Join(ended(ctx, "the promotion"), os.Remove(e.dir.Path(pgdata.PromoteSignal)))
+		return errors.Join(ended(ctx, "the promotion"), os.Remove(pr.dir.Path(pgdata.PromoteSignal)))
 	}
 	return postmaster.Signal(srv.pid, syscall.SIGUSR1)
 }
 
 // reload reloads the configuration and waits until all server processes have been signaled. The
 // postmaster forks a new session only after it has signaled them.
-func (e *Engine) reload(ctx context.Context, srv server, name, want string) error {
-	if err := e.reread(ctx, srv, name, want); err != nil {
+func (mc *managedConfig) reload(ctx context.Context, srv server, name, want string) error {
+	if err := mc.reread(ctx, srv, name, want); err != nil {
 		return err
 	}
-	return e.awaitSetting(ctx, name, want, func(f func(*pgx.Conn) error) error { return e.local.withSession(ctx, f) })
+	return mc.awaitSetting(ctx, name, want, func(f func(*pgx.Conn) error) error { return mc.local.withSession(ctx, f) })
 }
 
 // reread reloads the configuration and waits until a setting has the given value. Some server
 // processes may be signaled slightly later.
-func (e *Engine) reread(ctx context.Context, srv server, name, want string) error {
+func (mc *managedConfig) reread(ctx context.Context, srv server, name, want string) error {
 	if err := postmaster.Signal(srv.pid, sigReload); err != nil {
 		return err
 	}
-	return e.awaitSetting(ctx, name, want, func(f func(*pgx.Conn) error) error { return e.local.onSession(ctx, srv, f) })
+	return mc.awaitSetting(ctx, name, want, func(f func(*pgx.Conn) error) error { return mc.local.onSession(ctx, srv, f) })
 }
 
 // awaitSetting waits until a setting has the given value. The last argument is a function that
 // provides the session for each check.
-func (e *Engine) awaitSetting(ctx context.Context, name, want string, with func(func(*pgx.Conn) error) error) error {
+func (mc *managedConfig) awaitSetting(ctx context.Context, name, want string, with func(func(*pgx.Conn) error) error) error {
 	// A value that comes from another file overrides the managed one, so waiting longer does not
 	// help.
 	const settled = 200 * time.Millisecond
@@ -212,16 +212,16 @@ func (e *Engine) awaitSetting(ctx context.Context, name, want string, with func(
 		case err != nil:
 			return false, uncertain(err)
 		case got != want && !checked && time.Since(began) > settled:
-			repaired, err := e.repairAndReload(ctx)
+			repaired, err := mc.repairAndReload(ctx)
 			if checked = !repaired; repaired { // the server reports one kind of error at a time
 				began = time.Now()
 			}
 			return false, uncertain(err)
-		case name == pgconf.SyncNames && filepath.Base(file) == pgconf.AutoFile && e.conf.AutoSetting(name) == want: // see PinSync
+		case name == pgconf.SyncNames && filepath.Base(file) == pgconf.AutoFile && mc.conf.AutoSetting(name) == want: // see PinSync
 		case got != want && filepath.Base(file) != pgdata.ManagedFile && time.Since(began) > settled:
 			err := fmt.Errorf("setting %s is %q (set in %s), but should be %q", name, got, file, want)
 			if filepath.Base(file) == pgconf.AutoFile { // remove the override so that the next attempt succeeds
-				err = errors.Join(err, e.conf.ClearAuto(pgconf.RoleSettings{}))
+				err = errors.Join(err, mc.conf.ClearAuto(pgconf.RoleSettings{}))
 			}
 			return false, uncertain(err)
 		}
@@ -230,12 +230,12 @@ func (e *Engine) awaitSetting(ctx context.Context, name, want string, with func(
 }
 
 // repairAndReload fixes the lines that prevent a reload and then reloads the server.
-func (e *Engine) repairAndReload(ctx context.Context) (repaired bool, err error) {
-	srv, err := e.procs.running()
+func (mc *managedConfig) repairAndReload(ctx context.Context) (repaired bool, err error) {
+	srv, err := mc.procs.running()
 	if err != nil {
 		return false, err
 	}
-	if repaired, err = e.repairRunning(ctx, srv); err != nil || !repaired {
+	if repaired, err = mc.repairRunning(ctx, srv); err != nil || !repaired {
 		return false, err
 	}
 	return true, postmaster.Signal(srv.pid, sigReload)

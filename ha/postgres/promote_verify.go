@@ -26,9 +26,9 @@ type replayEnd struct{ applied, required ha.LSN }
 // replayable checks that a standby can replay every complete WAL record that it has received, and
 // that it can reach the position it reported in the election. It reads the WAL files only if replay
 // has not got that far yet.
-func (e *Engine) replayable(ctx context.Context, srv server, elected ha.LSN) (replayEnd, error) {
+func (pr *promoter) replayable(ctx context.Context, srv server, elected ha.LSN) (replayEnd, error) {
 	var received, applied string
-	err := e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
+	err := pr.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
 		return conn.QueryRow(ctx, `SELECT coalesce(pg_last_wal_receive_lsn(), '0/0')::text, coalesce(pg_last_wal_replay_lsn(), '0/0')::text`).Scan(&received, &applied)
 	})
 	if err != nil {
@@ -40,10 +40,10 @@ func (e *Engine) replayable(ctx context.Context, srv server, elected ha.LSN) (re
 		return replayEnd{from, from}, errors.Join(rerr, aerr)
 	}
 	var o ha.Observation
-	if err := e.observeServer(ctx, srv, &o); err != nil {
+	if err := pr.monitor.observeServer(ctx, srv, &o); err != nil {
 		return replayEnd{}, err
 	}
-	dir, err := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
+	dir, err := walfile.Open(pr.dir.Path("pg_wal"), walfile.PostgreSQL)
 	if err != nil {
 		return replayEnd{}, err
 	}

@@ -18,49 +18,51 @@ var _ ha.NameQualifier = (*Engine)(nil)
 
 // QualifiesNames implements ha.NameQualifier. It is false for a member name of more than
 // 54 bytes, because the server truncates application names.
-func (e *Engine) QualifiesNames() bool {
+func (e *Engine) QualifiesNames() bool { return e.managed.qualifiesNames() }
+
+func (mc *managedConfig) qualifiesNames() bool {
 	const limit = 63 // NAMEDATALEN
-	return len(pgconf.QualifiedName(e.cfg.Member, true)) <= limit
+	return len(pgconf.QualifiedName(mc.cfg.Member, true)) <= limit
 }
 
-func (e *Engine) nameOption() string {
-	return "cluster_name=" + pgconf.QualifiedName(e.cfg.Member, true)
+func (mc *managedConfig) nameOption() string {
+	return "cluster_name=" + pgconf.QualifiedName(mc.cfg.Member, true)
 }
 
 // nameArgs returns the arguments that make a standby's server use its qualified name.
-func (e *Engine) nameArgs(mode ha.StartMode) []string {
-	if mode != ha.StartStandby || !e.QualifiesNames() || e.conf.Setting("cluster_name") != "" {
+func (mc *managedConfig) nameArgs(mode ha.StartMode) []string {
+	if mode != ha.StartStandby || !mc.qualifiesNames() || mc.conf.Setting("cluster_name") != "" {
 		return nil
 	}
-	return []string{"-c", e.nameOption()}
+	return []string{"-c", mc.nameOption()}
 }
 
 // namedByArgs reports whether the server gets its qualified name from its command line (see
 // nameArgs). This refers to the server process that will read the settings in d.
-func (e *Engine) namedByArgs(d pgconf.RoleSettings) bool {
+func (mc *managedConfig) namedByArgs(d pgconf.RoleSettings) bool {
 	if d.Stopped {
-		return e.nameArgs(ha.StartStandby) != nil
+		return mc.nameArgs(ha.StartStandby) != nil
 	}
-	args, err := os.ReadFile(e.dir.Path("postmaster.opts")) // written at each start
-	return err == nil && bytes.Contains(args, []byte(strconv.Quote(e.nameOption())))
+	args, err := os.ReadFile(mc.dir.Path("postmaster.opts")) // written at each start
+	return err == nil && bytes.Contains(args, []byte(strconv.Quote(mc.nameOption())))
 }
 
 // receiverName returns the application_name to put in primary_conninfo, or "" to omit it.
-func (e *Engine) receiverName(d pgconf.RoleSettings) string {
+func (mc *managedConfig) receiverName(d pgconf.RoleSettings) string {
 	switch {
 	case !d.Upstream.Qualified:
-		return e.peers.knownAs(d.Upstream)
-	case e.namedByArgs(d):
+		return mc.peers.knownAs(d.Upstream)
+	case mc.namedByArgs(d):
 		return ""
 	}
-	return pgconf.QualifiedName(e.cfg.Member, true)
+	return pgconf.QualifiedName(mc.cfg.Member, true)
 }
 
 // usesQualifiedName reports whether a standby with these settings connects under its
 // qualified name.
-func (e *Engine) usesQualifiedName(conninfo, cluster string) bool {
+func (mc *managedConfig) usesQualifiedName(conninfo, cluster string) bool {
 	params, err := pgformat.ParseConninfo(conninfo)
-	return err == nil && cmp.Or(params["application_name"], cluster) == pgconf.QualifiedName(e.cfg.Member, true)
+	return err == nil && cmp.Or(params["application_name"], cluster) == pgconf.QualifiedName(mc.cfg.Member, true)
 }
 
 // processTitle returns the title of a server process with the member's qualified name removed.

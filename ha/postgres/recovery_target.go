@@ -19,19 +19,19 @@ const otherTimeline, newestTimeline = "recovery_target_timeline", "latest"
 // targetReached returns an error if the data is still being restored to a past point in time (for
 // example, just before a table was dropped) or to an abandoned timeline. A server started as a
 // member would ignore that target and replay the newest timeline to the end of the archive.
-func (e *Engine) targetReached(ctx context.Context) error {
-	signal, err := e.dir.RestoreSignal()
+func (la *launcher) targetReached(ctx context.Context) error {
+	signal, err := la.dir.RestoreSignal()
 	if err != nil || signal == "" {
 		return err
 	}
 	for _, name := range append(pgconf.TargetNames[:], otherTimeline) {
-		value, err := e.programs.run(ctx, "postgres", nil, "-C", name, "-D", e.cfg.DataDir)
+		value, err := la.programs.run(ctx, "postgres", nil, "-C", name, "-D", la.cfg.DataDir)
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 		if value = strings.TrimSpace(value); value != "" && (name != otherTimeline || value != newestTimeline) {
 			return fmt.Errorf("%w: %s has %s = '%s' and %s: empty the directory and let gausskit restore the backup (setup.restore in docs/operate/restore.md), or start the server by hand with archiving and subscriptions off (pg_ctl start -o '-c archive_mode=off -c max_logical_replication_workers=0'), so that it affects neither the archive nor the subscriptions of the cluster that was backed up; wait until its recovery has ended (recovery_target_action = promote ends it), stop it, and try again",
-				ErrUnfinishedRestore, e.cfg.DataDir, name, value, signal)
+				ErrUnfinishedRestore, la.cfg.DataDir, name, value, signal)
 		}
 	}
 	return nil
@@ -39,12 +39,12 @@ func (e *Engine) targetReached(ctx context.Context) error {
 
 // targetArgs returns the arguments that override a recovery target which an earlier restore has left in
 // postgresql.conf. A standby would stop its replay there while it keeps confirming commits, or promote itself.
-func (e *Engine) targetArgs(mode ha.StartMode, up ha.Upstream) (args []string) {
-	signal, _ := e.dir.RestoreSignal() // the server reports an unreadable directory
+func (mc *managedConfig) targetArgs(mode ha.StartMode, up ha.Upstream) (args []string) {
+	signal, _ := mc.dir.RestoreSignal() // the server reports an unreadable directory
 	if restoring := signal != "" && up.Address == ""; mode != ha.StartStandby || restoring {
 		return nil
 	}
-	set := e.conf.Effective(nil)
+	set := mc.conf.Effective(nil)
 	for _, name := range pgconf.TargetNames {
 		if set[name] != "" {
 			args = append(args, "-c", name+"=")

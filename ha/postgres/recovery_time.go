@@ -79,9 +79,9 @@ func (r *recoveryMeter) report(srv server, a *observationRow, o *ha.Observation)
 // recallRecoveryTime gives a crashed primary the estimate from its last response. A primary that may have
 // acknowledged unconfirmed commits gets none, so that it is restarted even if the store does not show that yet.
 // That includes every subscriber, for the reason that postmaster.Kill gives.
-func (e *Engine) recallRecoveryTime(o *ha.Observation) {
-	last := e.local.seen.Load()
-	if login := e.login.Load(); login == nil || login.subscriptions.exist {
+func (mo *monitor) recallRecoveryTime(o *ha.Observation) {
+	last := mo.local.seen.Load()
+	if login := mo.logins.login.Load(); login == nil || login.subscriptions.exist {
 		return
 	}
 	crashed := o.Role == ha.RolePrimary && !o.Clean
@@ -93,11 +93,11 @@ func (e *Engine) recallRecoveryTime(o *ha.Observation) {
 // unblockReplay terminates the sessions that block replay, until the standby streams steadily. The server requests
 // the new timeline only after it has replayed all WAL of the old one, and the new primary's commits wait for that.
 // Replay that an operator has paused stays paused.
-func (e *Engine) unblockReplay(ctx context.Context) {
+func (fo *follower) unblockReplay(ctx context.Context) {
 	const every, steady, limit = 50 * time.Millisecond, 10 * time.Second, 10 * time.Minute
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	srv, err := e.procs.running()
+	srv, err := fo.procs.running()
 	if err != nil {
 		return
 	}
@@ -105,7 +105,7 @@ func (e *Engine) unblockReplay(ctx context.Context) {
 	err = pollEach(ctx, every, "the standby to replay its WAL", func() (bool, error) {
 		var r replay
 		var receives bool
-		err := e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
+		err := fo.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
 			return conn.QueryRow(ctx, "SELECT *, EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming') FROM ("+replayQuery+") r").
 				Scan(&r.PID, &r.Standby, &r.Applied, &r.Kind, &r.Event, &r.Paused, &r.Target, &receives)
 		})
@@ -119,11 +119,11 @@ func (e *Engine) unblockReplay(ctx context.Context) {
 			return time.Since(replaying) > steady, nil
 		}
 		if replaying = time.Now(); r.blocked(time.Since(moved)) && cancelableShell(r.PID) == 0 { // not in restore_command
-			return false, e.terminateBlockers(ctx, srv)
+			return false, fo.terminateBlockers(ctx, srv)
 		}
 		return false, nil
 	})
 	if err != nil && ctx.Err() == nil {
-		e.log.Info("cannot check whether sessions block replay", zap.Error(err))
+		fo.log.Info("cannot check whether sessions block replay", zap.Error(err))
 	}
 }

@@ -46,7 +46,7 @@ func (e *Engine) Rehearse(ctx context.Context, peers []ha.Upstream) (found ha.Wa
 		remote.Go(func() { _, _ = e.peers.hosts.Lookup(ctx, host) }) // only fills the cache; the logins report a failure
 	}
 	srv, err := e.procs.running()
-	if err != nil || srv.file.Status != pgdata.StatusReady || e.IsUnmanaged() {
+	if err != nil || srv.file.Status != pgdata.StatusReady || e.unmanaged() {
 		return found
 	}
 	runDir := engine.CheckRunDir(e.cfg.RunDir, e.dir.Owner)
@@ -60,7 +60,7 @@ func (e *Engine) Rehearse(ctx context.Context, peers []ha.Upstream) (found ha.Wa
 	}
 	facts, err := e.readRejoinFacts(ctx)
 	found = engine.AddFailures(found, blocked, e.rehearseConfiguration(srv), e.rehearseReceiver(ctx, facts.receiver), err)
-	found = engine.AddFailures(found, readiness.RejoinBlocked, runDir, e.checkSocket(srv), e.rehearseStop(), e.programs.checkInstalled(), facts.check(), e.conf.CheckRestoreLength())
+	found = engine.AddFailures(found, readiness.RejoinBlocked, runDir, e.managed.checkSocket(srv), e.rehearseStop(), e.programs.checkInstalled(), facts.check(), e.conf.CheckRestoreLength())
 	remote.Wait()
 	return engine.AddFailures(found, readiness.RejoinBlocked, logins...)
 }
@@ -69,7 +69,7 @@ func (e *Engine) Rehearse(ctx context.Context, peers []ha.Upstream) (found ha.Wa
 func (e *Engine) rehearseConfiguration(srv server) error {
 	_, roleErr := e.conf.ReadRole()
 	_, mainErr := os.ReadFile(e.dir.Path(pgconf.MainFile))
-	text, err := e.managedText(standbyOf(ha.Upstream{}))
+	text, err := e.managed.managedText(standbyOf(ha.Upstream{}))
 	if err := cmp.Or(roleErr, mainErr, err, postmaster.Signal(srv.pid, 0)); err != nil {
 		return fmt.Errorf("cannot change the server's configuration: %w", err)
 	}

@@ -37,199 +37,199 @@ func (e *Engine) Rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	if e.cfg.RejoinHook != nil {
 		e.cfg.RejoinHook(ctx)
 	}
-	return e.do(ctx, "rejoin", func(ctx context.Context) error { return e.rejoin(ctx, spec) })
+	return e.do(ctx, "rejoin", func(ctx context.Context) error { return e.rejoiner.rejoin(ctx, spec) })
 }
 
-func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
-	if err := e.checkUpstream(spec.Upstream); err != nil {
+func (rj *rejoiner) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
+	if err := rj.checkUpstream(spec.Upstream); err != nil {
 		return err
 	}
-	state, err := e.dir.State()
+	state, err := rj.dir.State()
 	if err != nil {
 		return fmt.Errorf("%w: %w", ha.ErrCannotCopy, err)
 	}
 	switch state {
 	case ha.DataForeign:
-		return e.dir.ForeignError()
+		return rj.dir.ForeignError()
 	case ha.DataNone:
-		return e.copyAll(ctx, spec, nil)
+		return rj.copier.copyAll(ctx, spec, nil)
 	case ha.DataBroken:
-		return e.copyAll(ctx, spec, errors.New("an earlier rejoin was interrupted"))
+		return rj.copier.copyAll(ctx, spec, errors.New("an earlier rejoin was interrupted"))
 	}
-	if err := cmp.Or(e.usable(), e.dir.CheckVolumes()); err != nil && !spec.Copy { // a copy needs nothing from the old data
+	if err := cmp.Or(rj.usable(), rj.dir.CheckVolumes()); err != nil && !spec.Copy { // a copy needs nothing from the old data
 		return err
 	}
 	// Detect an unreachable upstream before changing anything.
-	log, err := e.peers.readWAL(ctx, spec.Upstream)
+	log, err := rj.peers.readWAL(ctx, spec.Upstream)
 	if err != nil {
 		return err
 	}
-	c, err := e.control.Read(ctx)
+	c, err := rj.control.Read(ctx)
 	switch {
-	case errors.Is(err, ErrVersion) && spec.Copy && !e.holdsOneOf(log.SystemID, spec.GivenUp):
-		return e.copyOverUnreadable(ctx, spec, err)
+	case errors.Is(err, ErrVersion) && spec.Copy && !rj.copier.holdsOneOf(log.SystemID, spec.GivenUp):
+		return rj.copier.copyOverUnreadable(ctx, spec, err)
 	case err != nil && spec.Copy && ctx.Err() == nil:
 		// The data can be neither identified nor started, and the caller has chosen to discard it.
-		e.log.Warn("cannot read the control file; making a full copy as requested", zap.Error(err))
+		rj.log.Warn("cannot read the control file; making a full copy as requested", zap.Error(err))
 	case err != nil:
 		return err
 	case c.SystemID == log.SystemID:
-	case c.SystemID == spec.GivenUp && log.Major > e.programs.dataMajor():
-		return e.rejoinUpgraded(ctx, spec, log)
+	case c.SystemID == spec.GivenUp && log.Major > rj.programs.dataMajor():
+		return rj.rejoinUpgraded(ctx, spec, log)
 	case c.SystemID == spec.GivenUp:
-		return e.copyAll(ctx, spec, fmt.Errorf("an operator chose to replace the local database %s with database %s", c.SystemID, log.SystemID))
-	case e.control.Unserved(ctx):
-		return e.copyAll(ctx, spec, fmt.Errorf("the data directory holds a different, newly created database (%s) that no client has written to", c.SystemID))
+		return rj.copier.copyAll(ctx, spec, fmt.Errorf("an operator chose to replace the local database %s with database %s", c.SystemID, log.SystemID))
+	case rj.control.Unserved(ctx):
+		return rj.copier.copyAll(ctx, spec, fmt.Errorf("the data directory holds a different, newly created database (%s) that no client has written to", c.SystemID))
 	default:
 		return fmt.Errorf("%w: the local system identifier is %s, but upstream %s has %s", ErrForeignData, c.SystemID, spec.Upstream.Member, log.SystemID)
 	}
 	if spec.Copy {
-		return e.copyAll(ctx, spec, errors.New("a copy was requested"))
+		return rj.copier.copyAll(ctx, spec, errors.New("a copy was requested"))
 	}
-	return e.rejoinSameDatabase(ctx, spec, log)
+	return rj.rejoinSameDatabase(ctx, spec, log)
 }
 
 // rejoinSameDatabase follows the upstream with as much of the member's data as it can keep.
-func (e *Engine) rejoinSameDatabase(ctx context.Context, spec ha.RejoinSpec, log pgdata.UpstreamWAL) error {
-	if err := e.holdIfOverwritten(ctx); err != nil {
+func (rj *rejoiner) rejoinSameDatabase(ctx context.Context, spec ha.RejoinSpec, log pgdata.UpstreamWAL) error {
+	if err := rj.custodian.holdIfOverwritten(ctx); err != nil {
 		return err
 	}
-	if e.streamsFrom(ctx, spec.Upstream, log.TLI) {
+	if rj.streamsFrom(ctx, spec.Upstream, log.TLI) {
 		return nil // already in the requested state
 	}
-	mine, err := e.measure(ctx)
+	mine, err := rj.measure(ctx)
 	if err != nil {
 		if ctx.Err() != nil || ha.Uncertain(err) || !copyMayHelp(err) {
 			return err
 		}
-		e.log.Warn("cannot recover the data directory; falling back to a full copy", zap.Error(err))
-		return e.copyAll(ctx, spec, err)
+		rj.log.Warn("cannot recover the data directory; falling back to a full copy", zap.Error(err))
+		return rj.copier.copyAll(ctx, spec, err)
 	}
-	if err := e.noteOpened(ctx); err != nil {
+	if err := rj.custodian.noteOpened(ctx); err != nil {
 		return err
 	}
-	q := &inquiry{Inquiry: e.gate.Inquire(spec), spec: spec, end: mine}
-	if err := e.addComparison(ctx, q); err != nil {
+	q := &inquiry{Inquiry: rj.gate.Inquire(spec), spec: spec, end: mine}
+	if err := rj.custodian.addComparison(ctx, q); err != nil {
 		return err
 	}
 	log = q.upstream
 	switch act, why := q.Route(); act {
 	case custody.Copy:
-		return e.copyAll(ctx, spec, why)
+		return rj.copier.copyAll(ctx, spec, why)
 	case custody.Resume:
-		if err := e.checkWALAvailable(ctx, spec.Upstream, log, mine); err != nil {
-			return e.copyAll(ctx, spec, err)
+		if err := rj.checkWALAvailable(ctx, spec.Upstream, log, mine); err != nil {
+			return rj.copier.copyAll(ctx, spec, err)
 		}
-		e.log.Info("this member's WAL has not diverged; following the upstream without a rewind", zap.Stringer("lsn", mine.LSN), zap.Uint32("timeline", mine.TLI))
+		rj.log.Info("this member's WAL has not diverged; following the upstream without a rewind", zap.Stringer("lsn", mine.LSN), zap.Uint32("timeline", mine.TLI))
 		if _, err := q.Permit(ctx, custody.Resume); err != nil {
 			return err
 		}
-		return e.startBehind(ctx, spec.Upstream)
+		return rj.startBehind(ctx, spec.Upstream)
 	}
-	permit, err := e.permit(ctx, q, custody.Rewind)
+	permit, err := rj.custodian.permit(ctx, q, custody.Rewind)
 	if err != nil {
 		return err
 	}
-	e.log.Info("this member's WAL has diverged from the upstream's; running pg_rewind", zap.Stringer("lsn", mine.LSN), zap.Uint32("timeline", mine.TLI),
+	rj.log.Info("this member's WAL has diverged from the upstream's; running pg_rewind", zap.Stringer("lsn", mine.LSN), zap.Uint32("timeline", mine.TLI),
 		zap.String("upstream", string(spec.Upstream.Member)), zap.Stringer("upstreamLsn", log.LSN), zap.Uint32("upstreamTimeline", log.TLI))
-	failure := e.rewind(ctx, permit, spec.Upstream, log, mine.TLI)
+	failure := rj.rewind(ctx, permit, spec.Upstream, log, mine.TLI)
 	if failure == nil || errors.Is(failure, errRewindRejected) || errors.Is(failure, errRewindEarly) || errors.Is(failure, pgdata.ErrReplaced) {
 		return failure
 	}
 	if ctx.Err() != nil {
 		return uncertain(failure)
 	}
-	e.log.Warn("pg_rewind failed; falling back to a full copy", zap.Error(failure))
-	return e.copyAll(ctx, spec, failure)
+	rj.log.Warn("pg_rewind failed; falling back to a full copy", zap.Error(failure))
+	return rj.copier.copyAll(ctx, spec, failure)
 }
 
 // streamsFrom reports whether the server streams a timeline from an upstream, and needs no restart.
-func (e *Engine) streamsFrom(ctx context.Context, up ha.Upstream, timeline uint32) bool {
-	o, err := e.Observe(ctx)
+func (rj *rejoiner) streamsFrom(ctx context.Context, up ha.Upstream, timeline uint32) bool {
+	o, err := rj.monitor.observeNow(ctx)
 	if err != nil || !o.Streaming || o.NeedsRestart {
 		return false
 	}
 	if o.Upstream != up.Member || o.Address != up.Address || o.Timeline != timeline {
 		return false
 	}
-	srv, err := e.procs.running()
-	return err == nil && e.local.attached(ctx, srv, up)
+	srv, err := rj.procs.running()
+	return err == nil && rj.local.attached(ctx, srv, up)
 }
 
 // measure returns the end of this member's WAL. Afterwards the server is either cleanly stopped or
 // running as a standby without an upstream.
-func (e *Engine) measure(ctx context.Context) (pgdata.Position, error) {
-	srv, err := e.procs.find()
+func (rj *rejoiner) measure(ctx context.Context) (pgdata.Position, error) {
+	srv, err := rj.procs.find()
 	if err != nil {
 		return pgdata.Position{}, err
 	}
 	if srv.pid != 0 {
-		if err := e.stopOrDetach(ctx); err != nil {
+		if err := rj.stopOrDetach(ctx); err != nil {
 			return pgdata.Position{}, err
 		}
 	}
-	if srv, err = e.procs.find(); err != nil {
+	if srv, err = rj.procs.find(); err != nil {
 		return pgdata.Position{}, err
 	}
 	if srv.pid == 0 {
-		c, err := e.control.Read(ctx)
+		c, err := rj.control.Read(ctx)
 		if err != nil {
 			return pgdata.Position{}, err
 		}
 		if c.State == pgdata.StateShutDown {
-			end, err := e.dir.CleanEnd(c)
+			end, err := rj.dir.CleanEnd(c)
 			return pgdata.Position{TLI: c.Timeline, LSN: end}, err
 		}
-		if begin, err := e.dir.BackupStart(); err != nil || begin.LSN != 0 {
+		if begin, err := rj.dir.BackupStart(); err != nil || begin.LSN != 0 {
 			return begin, err
 		}
-		if err := e.noteWALGap(ctx); err != nil {
+		if err := rj.custodian.noteWALGap(ctx); err != nil {
 			return pgdata.Position{}, err
 		}
-		if err := e.retryWithLimits(ctx, func() error { return e.startDetached(ctx) }); err != nil {
+		if err := rj.managed.retryWithLimits(ctx, func() error { return rj.launcher.startDetached(ctx) }); err != nil {
 			return pgdata.Position{}, err
 		}
 	}
-	return e.endOfWAL(ctx)
+	return rj.follower.endOfWAL(ctx)
 }
 
-// stopOrDetach prepares a running server for Engine.measure by stopping a primary or detaching a
+// stopOrDetach prepares a running server for measure by stopping a primary or detaching a
 // standby. An unresponsive server is killed. That is safe, because the server recovers as it would
 // from any crash.
-func (e *Engine) stopOrDetach(ctx context.Context) error {
+func (rj *rejoiner) stopOrDetach(ctx context.Context) error {
 	const timeout = 2 * time.Second
 	ask, cancel := context.WithTimeout(ctx, timeout)
-	srv, standby, err := e.local.queryRole(ask)
+	srv, standby, err := rj.local.queryRole(ask)
 	cancel()
 	switch {
 	case srv.file.Status == pgdata.StatusStopping:
-		return e.stop(ctx, ha.StopFast) // the server is only waiting for its last client
+		return rj.launcher.stop(ctx, ha.StopFast) // the server is only waiting for its last client
 	case ctx.Err() != nil:
 		return ended(ctx, "the server to answer")
 	case notAcceptingConnections(err):
-		return e.follow(ctx, ha.Upstream{})
-	case err != nil, e.local.loginHangs(ctx):
-		return e.stop(ctx, ha.StopKill)
+		return rj.follower.follow(ctx, ha.Upstream{})
+	case err != nil, rj.local.loginHangs(ctx):
+		return rj.launcher.stop(ctx, ha.StopKill)
 	case !standby:
-		return e.stop(ctx, ha.StopFast)
+		return rj.launcher.stop(ctx, ha.StopFast)
 	}
-	return e.follow(ctx, ha.Upstream{})
+	return rj.follower.follow(ctx, ha.Upstream{})
 }
 
-// startBehind makes the server follow the upstream after Engine.measure has found the end of the
+// startBehind makes the server follow the upstream after measure has found the end of the
 // server's WAL. A running server is restarted, because it may have learned of a promotion whose WAL
 // never arrived, and would keep targeting that timeline (rescanLatestTimeLine in xlogrecovery.c).
 // The upstream would then reject it forever, even though its WAL is a prefix of the upstream's. The
 // server chooses the timeline again only at startup.
-func (e *Engine) startBehind(ctx context.Context, up ha.Upstream) error {
-	if err := e.stop(ctx, ha.StopFast); err != nil {
+func (rj *rejoiner) startBehind(ctx context.Context, up ha.Upstream) error {
+	if err := rj.launcher.stop(ctx, ha.StopFast); err != nil {
 		return err
 	}
-	left, err := e.dir.LastRole()
+	left, err := rj.dir.LastRole()
 	if err != nil {
 		return err
 	}
-	return e.demote(ctx, left, standbyOf(up))
+	return rj.launcher.demote(ctx, left, standbyOf(up))
 }
 
 // errRewindRejected means that the upstream is currently rejecting pg_rewind's connection. All
@@ -241,75 +241,75 @@ var errRewindRejected = errors.New("the upstream has no free connection for pg_r
 var errRewindEarly = errors.New("the upstream is not ready for pg_rewind yet")
 
 // rewind runs pg_rewind and starts the server. It is called after measure, which found the given timeline.
-func (e *Engine) rewind(ctx context.Context, permit custody.Permit, up ha.Upstream, log pgdata.UpstreamWAL, timeline uint32) error {
-	database, err := e.peers.awaitRewindable(ctx, up, log.TLI)
+func (rj *rejoiner) rewind(ctx context.Context, permit custody.Permit, up ha.Upstream, log pgdata.UpstreamWAL, timeline uint32) error {
+	database, err := rj.peers.awaitRewindable(ctx, up, log.TLI)
 	if err != nil {
 		return err
 	}
-	if err := e.checkRewindChecksums(ctx, up); err != nil {
+	if err := rj.checkRewindChecksums(ctx, up); err != nil {
 		return err
 	}
-	target, err := e.dir.HoldForCopy()
+	target, err := rj.dir.HoldForCopy()
 	if err != nil {
 		return err
 	}
 	defer target.Close()
-	if err := e.holdTablespaces(ctx, target); err != nil {
+	if err := rj.holdTablespaces(ctx, target); err != nil {
 		return err
 	}
 	if err := target.CheckOnlyWAL(); err != nil {
 		return err
 	}
-	if err := e.stop(ctx, ha.StopFast); err != nil {
+	if err := rj.launcher.stop(ctx, ha.StopFast); err != nil {
 		return err
 	}
-	if err := e.archiveRemaining(ctx, archiveTimeout); err != nil {
+	if err := rj.launcher.archiveRemaining(ctx, archiveTimeout); err != nil {
 		return err
 	}
-	info, err := e.peers.toolConninfo(up, nil)
+	info, err := rj.peers.toolConninfo(up, nil)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(e.dir.ChownAll(), e.conf.SaveCertificate(), e.markUnchecked(datacheck.Rewind)); err != nil {
+	if err := errors.Join(rj.dir.ChownAll(), rj.conf.SaveCertificate(), rj.markUnchecked(datacheck.Rewind)); err != nil {
 		return err
 	}
-	major := e.programs.dataMajor()
-	moved, err := target.BeginRewind(permit, up.Address, major, e.relations)
+	major := rj.programs.dataMajor()
+	moved, err := target.BeginRewind(permit, up.Address, major, rj.relations.own)
 	if err != nil {
 		return err
 	}
 	args := []string{"-D", ".", "--source-server=" + info + " " + formatConninfo([]param{{"dbname", database}})}
-	if e.programs.caps().rewindEnsures {
+	if rj.programs.caps().rewindEnsures {
 		args = append(args, "--no-ensure-shutdown") // the stop above was clean
 	}
-	if err = e.runRewind(ctx, args); err != nil && (moved || !errors.Is(err, errRewindRejected)) {
+	if err = rj.runRewind(ctx, args); err != nil && (moved || !errors.Is(err, errRewindRejected)) {
 		return joinCleanup(err, target.Check())
 	}
-	if err := target.MoveIntoPlace(e.cfg.DataDir, major); err != nil {
+	if err := target.MoveIntoPlace(rj.cfg.DataDir, major); err != nil {
 		return err
 	}
 	if err != nil { // the data is unchanged
-		return errors.Join(err, e.conf.RestoreCertificate(), e.dir.MarkComplete())
+		return errors.Join(err, rj.conf.RestoreCertificate(), rj.dir.MarkComplete())
 	}
-	if err := errors.Join(e.dropRewoundTimelines(log.TLI, timeline), e.dir.MarkAllArchived(), e.checkRewoundWAL(ctx, up, log)); err != nil {
+	if err := errors.Join(rj.dropRewoundTimelines(log.TLI, timeline), rj.dir.MarkAllArchived(), rj.checkRewoundWAL(ctx, up, log)); err != nil {
 		return err
 	}
-	if err := e.startCopied(ctx, up); err != nil {
+	if err := rj.copier.startCopied(ctx, up); err != nil {
 		return err
 	}
-	return e.verify(ctx, up)
+	return rj.verify(ctx, up)
 }
 
 // dropRewoundTimelines removes this member's timelines that are higher than the upstream's. pg_rewind keeps the
 // segments that it has read, so the member would still appear to be on its former timeline.
-func (e *Engine) dropRewoundTimelines(upstream, former uint32) error {
-	if rewound, err := engine.Exists(e.dir.Path(pgdata.BackupLabel)); !rewound {
+func (rj *rejoiner) dropRewoundTimelines(upstream, former uint32) error {
+	if rewound, err := engine.Exists(rj.dir.Path(pgdata.BackupLabel)); !rewound {
 		return err
 	}
 	for timeline := former; timeline > upstream; timeline-- {
-		segments, err := e.dir.SegmentsOf(timeline)
+		segments, err := rj.dir.SegmentsOf(timeline)
 		if err == nil && len(segments) > 0 {
-			err = e.dir.RemoveTimeline(timeline, segments)
+			err = rj.dir.RemoveTimeline(timeline, segments)
 		}
 		if err != nil {
 			return err
@@ -319,15 +319,15 @@ func (e *Engine) dropRewoundTimelines(upstream, former uint32) error {
 }
 
 // holdTablespaces prepares the tablespaces for a rewind, while the data is as measure has left it.
-func (e *Engine) holdTablespaces(ctx context.Context, target *pgdata.CopyTarget) error {
-	spaces, err := e.dir.Tablespaces()
+func (rj *rejoiner) holdTablespaces(ctx context.Context, target *pgdata.CopyTarget) error {
+	spaces, err := rj.dir.Tablespaces()
 	if err == nil {
-		err = e.dir.CheckUnshared(spaces)
+		err = rj.dir.CheckUnshared(spaces)
 	}
 	if err != nil {
 		return err
 	}
-	if err := e.startAndListRelations(ctx); err != nil {
+	if err := rj.relations.startAndListRelations(ctx); err != nil {
 		return err
 	}
 	return target.HoldOuter(spaces)
@@ -335,10 +335,10 @@ func (e *Engine) holdTablespaces(ctx context.Context, target *pgdata.CopyTarget)
 
 // runRewind runs pg_rewind. The program connects before it writes anything, so a failed connection
 // can be retried.
-func (e *Engine) runRewind(ctx context.Context, args []string) error {
+func (rj *rejoiner) runRewind(ctx context.Context, args []string) error {
 	const tries, between = 10, time.Second
 	for n := 1; ; n++ {
-		_, err := e.programs.execute(ctx, "pg_rewind", command.Cmd{Dir: e.cfg.DataDir, Args: args})
+		_, err := rj.programs.execute(ctx, "pg_rewind", command.Cmd{Dir: rj.cfg.DataDir, Args: args})
 		switch {
 		case err == nil, ctx.Err() != nil, !rewindRejected(err):
 			return err
@@ -389,20 +389,20 @@ func (pc *peerClient) awaitRewindable(ctx context.Context, up ha.Upstream, tli u
 
 // verify checks that the rewound data is part of the upstream's WAL history. pg_rewind wrongly
 // concludes that no rewind is needed if a standby's last records modified no pages.
-func (e *Engine) verify(ctx context.Context, up ha.Upstream) error {
+func (rj *rejoiner) verify(ctx context.Context, up ha.Upstream) error {
 	var o ha.Observation
-	srv, err := e.procs.find()
+	srv, err := rj.procs.find()
 	if err != nil {
 		return err
 	}
-	err = e.observeServer(ctx, srv, &o)
+	err = rj.monitor.observeServer(ctx, srv, &o)
 	if notAcceptingConnections(err) {
 		return nil // the server needs the upstream's WAL to become consistent
 	}
 	if err != nil {
 		return err
 	}
-	log, err := e.peers.readWAL(ctx, up)
+	log, err := rj.peers.readWAL(ctx, up)
 	if err != nil {
 		return err
 	}

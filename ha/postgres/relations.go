@@ -24,50 +24,50 @@ const relationsQuery = `SELECT coalesce(nullif(reltablespace, 0), dattablespace)
 // listRelations records which files in the tablespaces belong to this member, before its server is stopped for a
 // copy, a rewind or an upgrade. If the server cannot be queried, the list of an earlier attempt remains. Files that are not
 // listed are moved aside instead of deleted.
-func (e *Engine) listRelations(ctx context.Context) {
-	if spaces, _ := e.dir.Tablespaces(); len(spaces) == 0 { // the caller reports an error
+func (rl *relationList) listRelations(ctx context.Context) {
+	if spaces, _ := rl.dir.Tablespaces(); len(spaces) == 0 { // the caller reports an error
 		return
 	}
 	var databases []string
-	err := e.queryIn(ctx, defaultDatabase, "SELECT datname FROM pg_database WHERE datallowconn", func(row []string) { databases = append(databases, row[0]) })
+	err := rl.queryIn(ctx, defaultDatabase, "SELECT datname FROM pg_database WHERE datallowconn", func(row []string) { databases = append(databases, row[0]) })
 	if err == nil {
-		e.relations = tablespace.Relations{}
+		rl.own = tablespace.Relations{}
 	}
 	for _, database := range databases {
-		err = errors.Join(err, e.queryIn(ctx, database, relationsQuery, func(row []string) { e.relations.Add(row[0], row[1], row[2]) }))
+		err = errors.Join(err, rl.queryIn(ctx, database, relationsQuery, func(row []string) { rl.own.Add(row[0], row[1], row[2]) }))
 	}
 	if err != nil {
-		e.log.Info("cannot list all relations of this member", zap.Error(err))
+		rl.log.Info("cannot list all relations of this member", zap.Error(err))
 	}
 }
 
 // startAndListRelations is like listRelations, but first starts a stopped server as a standby without an upstream.
-func (e *Engine) startAndListRelations(ctx context.Context) error {
-	if spaces, err := e.dir.Tablespaces(); len(spaces) == 0 {
+func (rl *relationList) startAndListRelations(ctx context.Context) error {
+	if spaces, err := rl.dir.Tablespaces(); len(spaces) == 0 {
 		return err
 	}
-	if _, stopped := e.procs.running(); stopped != nil {
-		if err := cmp.Or(e.usable(), e.dir.CheckVolumes()); err != nil {
+	if _, stopped := rl.procs.running(); stopped != nil {
+		if err := cmp.Or(rl.usable(), rl.dir.CheckVolumes()); err != nil {
 			return err
 		}
-		if err := e.retryWithLimits(ctx, func() error { return e.startDetached(ctx) }); err != nil {
+		if err := rl.managed.retryWithLimits(ctx, func() error { return rl.launcher.startDetached(ctx) }); err != nil {
 			return err
 		}
-		if _, err := e.endOfWAL(ctx); err != nil {
+		if _, err := rl.follower.endOfWAL(ctx); err != nil {
 			return err
 		}
 	}
-	e.listRelations(ctx)
+	rl.listRelations(ctx)
 	return nil
 }
 
 // queryIn runs a query in a new session with one database, and visits its rows.
-func (e *Engine) queryIn(ctx context.Context, database, query string, visit func(row []string)) error {
+func (rl *relationList) queryIn(ctx context.Context, database, query string, visit func(row []string)) error {
 	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()
-	conn, err := e.local.loginTo(ctx, database)
+	conn, err := rl.local.loginTo(ctx, database)
 	if hasCode(err, codeNoDatabase, codeNotInState) && database == defaultDatabase {
-		conn, err = e.local.loginTo(ctx, fallbackDatabase)
+		conn, err = rl.local.loginTo(ctx, fallbackDatabase)
 	}
 	if err != nil {
 		return err
@@ -87,3 +87,6 @@ func (e *Engine) queryIn(ctx context.Context, database, query string, visit func
 	}
 	return rows.Err()
 }
+
+// forget is called when the data has been replaced.
+func (rl *relationList) forget() { rl.own = nil }

@@ -25,20 +25,20 @@ func (e *Engine) applyParameters(ctx context.Context, srv server, next map[strin
 	old := e.conf.Parameters()
 	changed := differing(old, next)
 	changesTLS := slices.ContainsFunc(changed, func(name string) bool { return strings.HasPrefix(name, "ssl") })
-	admitted := changesTLS && e.loginAsMember(ctx) == nil
-	if err := e.writeParameters(next); err != nil {
+	admitted := changesTLS && e.logins.loginAsMember(ctx) == nil
+	if err := e.managed.writeParameters(next); err != nil {
 		return err
 	}
 	err := e.reloadAndCheck(ctx, srv, changed)
 	if err == nil && admitted {
-		if err = e.loginAsMember(ctx); err != nil {
+		if err = e.logins.loginAsMember(ctx); err != nil {
 			err = fmt.Errorf("the members could not connect with the new TLS settings: %w", err)
 		}
 	}
 	if err == nil || len(changed) == 0 {
 		return err
 	}
-	if undo := errors.Join(e.writeParameters(old), postmaster.Signal(srv.pid, sigReload)); undo != nil {
+	if undo := errors.Join(e.managed.writeParameters(old), postmaster.Signal(srv.pid, sigReload)); undo != nil {
 		return uncertain(fmt.Errorf("%w; restoring the earlier values also failed: %w", err, undo))
 	}
 	return err
@@ -52,7 +52,7 @@ const rejectedQuery = `SELECT coalesce(string_agg(s.name, ', ' ORDER BY s.name),
 func (e *Engine) reloadAndCheck(ctx context.Context, srv server, changed []string) error {
 	if len(changed) > 0 {
 		// One unreadable line anywhere makes the server ignore the whole reload.
-		if _, err := e.repairRunning(ctx, srv); err != nil {
+		if _, err := e.managed.repairRunning(ctx, srv); err != nil {
 			return err
 		}
 	}
@@ -74,11 +74,11 @@ func (s *localServer) admitsSession(ctx context.Context) bool {
 }
 
 // loginAsMember connects to this member's own server in the same way as the other members.
-func (e *Engine) loginAsMember(ctx context.Context) error {
+func (lg *logins) loginAsMember(ctx context.Context) error {
 	const timeout = 5 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	conn, err := e.peers.open(ctx, e.Upstream(), applicationName, pgx.ConnectConfig)
+	conn, err := lg.peers.open(ctx, lg.cfg.upstream(), applicationName, pgx.ConnectConfig)
 	if err == nil {
 		closeSession(conn)
 	}

@@ -28,21 +28,21 @@ import (
 // errWALRemoved means that the upstream no longer has the WAL that a standby needs.
 var errWALRemoved = errors.New("the upstream has removed WAL that this standby needs")
 
-// endOfWAL waits for replay to finish and returns the end position. Unlike Engine.replayed, it
+// endOfWAL waits for replay to finish and returns the end position. Unlike replayed, it
 // handles a server that exits because a setting such as max_connections is too low for the WAL. The
 // control file then holds the required values, and the next start uses them.
-func (e *Engine) endOfWAL(ctx context.Context) (pgdata.Position, error) {
+func (fo *follower) endOfWAL(ctx context.Context) (pgdata.Position, error) {
 	for before := (pgdata.Limits{}); ; {
-		end, err := e.replayed(ctx)
+		end, err := fo.replayed(ctx)
 		if !errors.Is(err, errNotRunning) {
 			return end, err
 		}
-		c, cerr := e.control.Read(ctx)
+		c, cerr := fo.control.Read(ctx)
 		if cerr != nil || c.Limits == before {
 			return end, fmt.Errorf("the server exited during WAL replay: %w", errors.Join(err, cerr))
 		}
 		before = c.Limits
-		if err := e.retryWithLimits(ctx, func() error { return e.startDetached(ctx) }); err != nil {
+		if err := fo.managed.retryWithLimits(ctx, func() error { return fo.launcher.startDetached(ctx) }); err != nil {
 			return end, err
 		}
 	}
@@ -50,23 +50,23 @@ func (e *Engine) endOfWAL(ctx context.Context) (pgdata.Position, error) {
 
 // replayed waits, however long it takes, until a standby without an upstream has replayed all its
 // local WAL, and returns the end position. Until then the standby's position is meaningless.
-func (e *Engine) replayed(ctx context.Context) (pgdata.Position, error) {
+func (fo *follower) replayed(ctx context.Context) (pgdata.Position, error) {
 	var end pgdata.Position
 	var still stallDetector
 	resumed := false
 	err := pollEach(ctx, 20*time.Millisecond, "the end of the replay", func() (bool, error) {
-		srv, err := e.procs.running()
+		srv, err := fo.procs.running()
 		if err != nil {
 			return false, err
 		}
 		var o ha.Observation
-		err = e.observeServer(ctx, srv, &o)
+		err = fo.monitor.observeServer(ctx, srv, &o)
 		switch {
 		case notAcceptingConnections(err):
-			if !still.stalled(replayMark(e.cfg.DataDir)) {
+			if !still.stalled(replayMark(fo.cfg.DataDir)) {
 				return false, nil
 			}
-			c, err := e.control.Read(ctx)
+			c, err := fo.control.Read(ctx)
 			if err != nil || c.State == pgdata.StateCrashRecovery {
 				return false, err // crash recovery needs only the local WAL
 			}
@@ -78,7 +78,7 @@ func (e *Engine) replayed(ctx context.Context) (pgdata.Position, error) {
 			return false, err
 		case o.Recovering && o.Unfit != "" && !resumed:
 			resumed = true
-			return false, e.resumeReplay(ctx, srv)
+			return false, fo.resumeReplay(ctx, srv)
 		}
 		end = pgdata.Position{TLI: o.Timeline, LSN: o.LSN}
 		return !o.Recovering, nil
@@ -88,15 +88,15 @@ func (e *Engine) replayed(ctx context.Context) (pgdata.Position, error) {
 
 // resumeReplay resumes paused replay and disables the apply delay until the server follows an
 // upstream.
-func (e *Engine) resumeReplay(ctx context.Context, srv server) error {
-	e.log.Warn("resuming paused or delayed WAL replay, which must finish before this member can rejoin")
-	if err := e.applyRole(pgconf.RoleSettings{Sync: pgconf.GuardNames, NoDelay: true}); err != nil {
+func (fo *follower) resumeReplay(ctx context.Context, srv server) error {
+	fo.log.Warn("resuming paused or delayed WAL replay, which must finish before this member can rejoin")
+	if err := fo.managed.applyRole(pgconf.RoleSettings{Sync: pgconf.GuardNames, NoDelay: true}); err != nil {
 		return err
 	}
 	if err := postmaster.Signal(srv.pid, sigReload); err != nil {
 		return err
 	}
-	return e.local.withSession(ctx, func(conn *pgx.Conn) error {
+	return fo.local.withSession(ctx, func(conn *pgx.Conn) error {
 		_, err := conn.Exec(ctx, "SELECT pg_wal_replay_resume()")
 		return err
 	})
@@ -161,15 +161,15 @@ func replayMark(data string) string {
 
 // checkWALAvailable requests the WAL after a position from an upstream. It returns errWALRemoved if
 // the upstream has removed that WAL. Other failures are left for the WAL receiver to detect.
-func (e *Engine) checkWALAvailable(ctx context.Context, up ha.Upstream, log pgdata.UpstreamWAL, mine pgdata.Position) error {
-	c, err := e.control.Sizes(ctx)
+func (rj *rejoiner) checkWALAvailable(ctx context.Context, up ha.Upstream, log pgdata.UpstreamWAL, mine pgdata.Position) error {
+	c, err := rj.control.Sizes(ctx)
 	if err != nil {
 		return err
 	}
 	const timeout = 2 * time.Second // an upstream with nothing to send stays silent
 	ask, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	conn, err := e.peers.replicate(ask, up, connectTimeout)
+	conn, err := rj.peers.replicate(ask, up, connectTimeout)
 	if err != nil {
 		return nil
 	}
@@ -180,19 +180,19 @@ func (e *Engine) checkWALAvailable(ctx context.Context, up ha.Upstream, log pgda
 	tli := log.TimelineAt(mine.LSN)
 	err = firstResponse(ask, conn, fmt.Sprintf("START_REPLICATION PHYSICAL %v TIMELINE %d", begin, tli))
 	switch {
-	case hasCode(err, codeUndefinedFile) && !e.archiveHas(ctx, c.WALName(tli, begin)):
+	case hasCode(err, codeUndefinedFile) && !rj.archiveHas(ctx, c.WALName(tli, begin)):
 		return fmt.Errorf("%w: %w", errWALRemoved, err)
 	case err != nil:
-		e.log.Info("cannot check which WAL the upstream still has", zap.Error(err))
+		rj.log.Info("cannot check which WAL the upstream still has", zap.Error(err))
 	}
 	return nil
 }
 
 // archiveHas reports whether a segment can be restored from the archive.
-func (e *Engine) archiveHas(ctx context.Context, name string) bool {
-	out, err := e.programs.run(ctx, "postgres", nil, "-C", "restore_command", "-D", e.cfg.DataDir)
+func (rj *rejoiner) archiveHas(ctx context.Context, name string) bool {
+	out, err := rj.programs.run(ctx, "postgres", nil, "-C", "restore_command", "-D", rj.cfg.DataDir)
 	template := strings.TrimSuffix(out, "\n")
-	return err == nil && template != "" && e.archive.Restores(ctx, template, name)
+	return err == nil && template != "" && rj.archive.Restores(ctx, template, name)
 }
 
 // firstResponse starts replication and returns the error, if any, that the server sends instead of
@@ -219,8 +219,8 @@ func firstResponse(ctx context.Context, conn *pgconn.PgConn, command string) err
 // checkRewoundWAL checks that the upstream has the WAL that rewound data needs but lacks. Without
 // it the server would start, wait forever and accept no connections. The error is errWALRemoved if
 // the WAL is not available anywhere.
-func (e *Engine) checkRewoundWAL(ctx context.Context, up ha.Upstream, log pgdata.UpstreamWAL) error {
-	text, err := os.ReadFile(e.dir.Path(pgdata.BackupLabel))
+func (rj *rejoiner) checkRewoundWAL(ctx context.Context, up ha.Upstream, log pgdata.UpstreamWAL) error {
+	text, err := os.ReadFile(rj.dir.Path(pgdata.BackupLabel))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // there was nothing to rewind
 	}
@@ -231,18 +231,18 @@ func (e *Engine) checkRewoundWAL(ctx context.Context, up ha.Upstream, log pgdata
 	if err != nil {
 		return err
 	}
-	if err := e.checkNoFileCopy(ctx, log.TLI, begin.LSN); err != nil {
+	if err := rj.checkNoFileCopy(ctx, log.TLI, begin.LSN); err != nil {
 		return err
 	}
-	c, err := e.control.Sizes(ctx)
+	c, err := rj.control.Sizes(ctx)
 	if err != nil {
 		return err
 	}
 	size := ha.LSN(c.SegSize)
 	for at := begin.LSN - begin.LSN%size; at <= log.LSN; at += size {
 		last := at + size - 1 // a segment that contains a timeline switch must come from the newest timeline
-		if _, err := os.Stat(e.dir.Path("pg_wal/" + c.WALName(log.TimelineAt(last), at))); errors.Is(err, fs.ErrNotExist) {
-			return e.checkWALAvailable(ctx, up, log, pgdata.Position{LSN: last}) // if this segment is available, so are the later ones
+		if _, err := os.Stat(rj.dir.Path("pg_wal/" + c.WALName(log.TimelineAt(last), at))); errors.Is(err, fs.ErrNotExist) {
+			return rj.checkWALAvailable(ctx, up, log, pgdata.Position{LSN: last}) // if this segment is available, so are the later ones
 		}
 	}
 	return nil

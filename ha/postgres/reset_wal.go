@@ -47,13 +47,13 @@ var errReset = errors.New("pg_resetwal was run on its data, which can lose and c
 
 // checkOwnNotReset returns errReset if the stopped server had standbys, and its WAL consists of the one
 // record that pg_resetwal writes.
-func (e *Engine) checkOwnNotReset() error {
-	segments, _ := fs.Glob(os.DirFS(e.cfg.DataDir), "pg_wal/"+strings.Repeat("[0-9A-F]", 24)) // the patterns are valid
-	slots, _ := fs.Glob(os.DirFS(e.cfg.DataDir), "pg_replslot/"+slotPrefix+"*")
+func (cu *custodian) checkOwnNotReset() error {
+	segments, _ := fs.Glob(os.DirFS(cu.cfg.DataDir), "pg_wal/"+strings.Repeat("[0-9A-F]", 24)) // the patterns are valid
+	slots, _ := fs.Glob(os.DirFS(cu.cfg.DataDir), "pg_replslot/"+slotPrefix+"*")
 	if len(segments) != 1 || len(slots) == 0 {
 		return nil
 	}
-	f, err := os.Open(e.dir.Path(segments[0]))
+	f, err := os.Open(cu.dir.Path(segments[0]))
 	if err != nil {
 		return nil // the server reports unreadable WAL
 	}

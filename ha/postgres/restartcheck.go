@@ -27,29 +27,29 @@ import (
 // A trial start then finds errors in the TLS files, the log directory and pg_ident.conf. Insufficient
 // memory and a library that fails to load are not detected.
 func (e *Engine) CheckRestart(ctx context.Context) error {
-	return e.do(ctx, "check restart", e.checkRestart)
+	return e.do(ctx, "check restart", e.trial.checkRestart)
 }
 
-func (e *Engine) checkRestart(ctx context.Context) error {
-	srv, err := e.procs.find()
+func (st *startTrial) checkRestart(ctx context.Context) error {
+	srv, err := st.procs.find()
 	if err != nil || srv.pid == 0 {
 		return errors.Join(errNotUp, err)
 	}
 	// Problems that a start repairs automatically do not count.
-	if err := e.conf.EditFile("postgresql.conf", pgconf.WithInclude); err != nil {
+	if err := st.conf.EditFile("postgresql.conf", pgconf.WithInclude); err != nil {
 		return err
 	}
 	var wrong []string
-	if _, err := e.repairRunning(ctx, srv); err != nil {
-		e.log.Info("cannot repair the configuration before a restart", zap.Error(err)) // the following query reports the problem
+	if _, err := st.managed.repairRunning(ctx, srv); err != nil {
+		st.log.Info("cannot repair the configuration before a restart", zap.Error(err)) // the following query reports the problem
 	}
-	libraries, err := e.programs.run(ctx, "postgres", nil, "-D", e.cfg.DataDir, "-C", "shared_preload_libraries")
+	libraries, err := st.programs.run(ctx, "postgres", nil, "-D", st.cfg.DataDir, "-C", "shared_preload_libraries")
 	if failure := (*CommandError)(nil); errors.As(err, &failure) {
 		wrong = []string{failure.Line}
 	} else if err != nil {
 		return err
 	}
-	told, err := inquire(ctx, e.local, srv, func(ctx context.Context, conn *pgx.Conn) (told restartFaults, err error) {
+	told, err := inquire(ctx, st.local, srv, func(ctx context.Context, conn *pgx.Conn) (told restartFaults, err error) {
 		err = conn.QueryRow(ctx, restartFaultsQuery).Scan(&told.settings, &told.rules, &told.libDir, &told.libPath)
 		return told, err
 	})
@@ -66,7 +66,7 @@ func (e *Engine) checkRestart(ctx context.Context) error {
 		wrong = append(wrong, missingLibraries("shared_preload_libraries", told.libDir, libraries)...)
 	}
 	if len(wrong) == 0 {
-		fault := e.nextStartFault(ctx)
+		fault := st.nextStartFault(ctx)
 		if fault == "" {
 			return nil
 		}

@@ -20,48 +20,48 @@ import (
 )
 
 // restoreDatabase is the counterpart of createDatabase for Config.Restore.
-func (e *Engine) restoreDatabase(ctx context.Context, password string) error {
-	if err := e.dir.MakePrivate(e.cfg.DataDir); err != nil {
+func (iz *initializer) restoreDatabase(ctx context.Context, password string) error {
+	if err := iz.dir.MakePrivate(iz.cfg.DataDir); err != nil {
 		return err
 	}
-	e.restore.Environment = e.programs.environment()
-	return e.restore.Do(ctx, func(ctx context.Context) error {
-		major, err := pgdata.MajorOf(e.cfg.DataDir)
+	iz.restore.Environment = iz.programs.environment()
+	return iz.restore.Do(ctx, func(ctx context.Context) error {
+		major, err := pgdata.MajorOf(iz.cfg.DataDir)
 		if err != nil {
 			return err
 		}
 		// The programs of another major version would report an intact manifest as damaged.
-		if err := e.programs.matchData(ctx, major); err != nil {
+		if err := iz.programs.matchData(ctx, major); err != nil {
 			return err
 		}
-		e.restore.Environment = e.programs.environment() // with the programs of that version
-		if err := e.restore.CheckManifest(ctx, e.programs.bin().Dir); err != nil {
+		iz.restore.Environment = iz.programs.environment() // with the programs of that version
+		if err := iz.restore.CheckManifest(ctx, iz.programs.bin().Dir); err != nil {
 			return err
 		}
-		if err := e.recoverBackup(ctx); err != nil {
+		if err := iz.recoverBackup(ctx); err != nil {
 			return err
 		}
-		if err := e.programs.renewSystemID(ctx); err != nil {
+		if err := iz.programs.renewSystemID(ctx); err != nil {
 			return err
 		}
-		if err := e.programs.adoptRestored(ctx, password, e.restore.EndedEarly()); err != nil {
+		if err := iz.programs.adoptRestored(ctx, password, iz.restore.EndedEarly()); err != nil {
 			return err
 		}
-		return e.control.MarkUnserved(ctx)
+		return iz.control.MarkUnserved(ctx)
 	})
 }
 
 // recoverBackup replays the archive up to the target, and leaves the server shut down cleanly.
-func (e *Engine) recoverBackup(ctx context.Context) error {
-	signal, err := e.dir.RestoreSignal()
+func (iz *initializer) recoverBackup(ctx context.Context) error {
+	signal, err := iz.dir.RestoreSignal()
 	if err != nil {
 		return err
 	}
-	plan := e.restore.Plan(func(name string) string {
+	plan := iz.restore.Plan(func(name string) string {
 		if signal == "" && name != pgconf.RestoreSetting {
 			return "" // the tool has not set up recovery, so any target is left over from an earlier restore
 		}
-		return e.conf.BackupSetting(name)
+		return iz.conf.BackupSetting(name)
 	})
 	text, err := pgconf.Format(plan)
 	if err != nil {
@@ -70,18 +70,18 @@ func (e *Engine) recoverBackup(ctx context.Context) error {
 	for _, name := range pgconf.TargetNames { // an included file may set a target; resets must precede the plan's
 		text = name + " = ''\n" + text
 	}
-	if err := errors.Join(e.conf.DropSourceSettings(), e.writeFiles(pgconf.RoleSettings{Sync: pgconf.GuardNames}),
-		e.conf.EditFile(pgconf.AutoFile, func(old string) string { return old + "\n" + text }),
-		atomicfile.Remove(e.dir.Path(pgdata.StandbySignal)), e.dir.Write(pgdata.RecoverySignal, "")); err != nil {
+	if err := errors.Join(iz.conf.DropSourceSettings(), iz.managed.writeFiles(pgconf.RoleSettings{Sync: pgconf.GuardNames}),
+		iz.conf.EditFile(pgconf.AutoFile, func(old string) string { return old + "\n" + text }),
+		atomicfile.Remove(iz.dir.Path(pgdata.StandbySignal)), iz.dir.Write(pgdata.RecoverySignal, "")); err != nil {
 		return err
 	}
-	args := append(e.programs.serverArgs("-c", "listen_addresses=", "-c", "hot_standby=off", "-c", "recovery_target_action=promote",
-		"-c", "recovery_min_apply_delay=0", "-c", "max_logical_replication_workers=0"), e.limitArgs(ctx, ha.StartStandby)...)
+	args := append(iz.programs.serverArgs("-c", "listen_addresses=", "-c", "hot_standby=off", "-c", "recovery_target_action=promote",
+		"-c", "recovery_min_apply_delay=0", "-c", "max_logical_replication_workers=0"), iz.managed.limitArgs(ctx, ha.StartStandby)...)
 	args = append(args, "-c", "max_worker_processes=0") // the workers of extensions must not act for the source
-	if err := e.restore.Recover(ctx, command.Cmd{Path: filepath.Join(e.programs.bin().Dir, "postgres"), Args: args, Env: e.programs.environment()}, plan); err != nil {
+	if err := iz.restore.Recover(ctx, command.Cmd{Path: filepath.Join(iz.programs.bin().Dir, "postgres"), Args: args, Env: iz.programs.environment()}, plan); err != nil {
 		return err
 	}
-	return e.conf.DropSourceSettings()
+	return iz.conf.DropSourceSettings()
 }
 
 // renewSystemID gives the restored database its own system identifier, as pg_createsubscriber does.
@@ -128,20 +128,20 @@ func (p *programs) adoptRestored(ctx context.Context, password string, endedEarl
 
 // discardInterruptedInit empties the data directory after an interrupted Init. It does not follow
 // tablespace links, because the links in a backup may point to the source cluster's directories.
-func (e *Engine) discardInterruptedInit(ctx context.Context) error {
-	if !e.dir.InitInterrupted() {
+func (iz *initializer) discardInterruptedInit(ctx context.Context) error {
+	if !iz.dir.InitInterrupted() {
 		return nil
 	}
-	if err := e.restore.AwaitOrphans(ctx); err != nil {
+	if err := iz.restore.AwaitOrphans(ctx); err != nil {
 		return err
 	}
-	dir, err := e.dir.Hold(e.cfg.DataDir)
+	dir, err := iz.dir.Hold(iz.cfg.DataDir)
 	if err != nil {
 		return err
 	}
 	defer dir.Close()
-	if state, err := e.dir.State(); err != nil || state != ha.DataNone { // a volume may have been mounted during the wait
-		return cmp.Or(err, fmt.Errorf("%s is no longer empty: %w", e.cfg.DataDir, pgdata.ErrReplaced))
+	if state, err := iz.dir.State(); err != nil || state != ha.DataNone { // a volume may have been mounted during the wait
+		return cmp.Or(err, fmt.Errorf("%s is no longer empty: %w", iz.cfg.DataDir, pgdata.ErrReplaced))
 	}
 	return dir.Clear()
 }

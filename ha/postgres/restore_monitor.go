@@ -51,18 +51,18 @@ func (r *restoreMonitor) hangs() bool {
 // local WAL. The standby may already have been told to promote, and must not be killed once it can
 // acknowledge commits. It cannot become primary while it waits for the archive, so the startup
 // process is suspended first to keep it in that state.
-func (e *Engine) restartWithoutArchive(ctx context.Context, restore *restoreMonitor) error {
+func (la *launcher) restartWithoutArchive(ctx context.Context, restore *restoreMonitor) error {
 	if err := postmaster.Signal(restore.startup, syscall.SIGSTOP); err != nil {
 		return err
 	}
 	if !restore.hangs() { // the command has just returned
 		return postmaster.Signal(restore.startup, syscall.SIGCONT)
 	}
-	e.log.Warn("restore_command is blocking the promotion; restarting the standby without it")
-	if err := e.stop(ctx, ha.StopKill); err != nil {
+	la.log.Warn("restore_command is blocking the promotion; restarting the standby without it")
+	if err := la.stop(ctx, ha.StopKill); err != nil {
 		return err
 	}
-	return e.retryWithLimits(ctx, func() error {
-		return e.launch(ctx, pgconf.RoleSettings{Sync: pgconf.GuardNames}, ha.StartStandby, "-c", noArchive, "-c", "recovery_end_command=")
+	return la.managed.retryWithLimits(ctx, func() error {
+		return la.launch(ctx, pgconf.RoleSettings{Sync: pgconf.GuardNames}, ha.StartStandby, "-c", noArchive, "-c", "recovery_end_command=")
 	})
 }

@@ -23,16 +23,16 @@ import (
 // result. The engine cancels a call that takes too long. To the server, the archive then lacks the file.
 
 // watchArchive starts the goroutines that keep an unreachable archive from blocking the server.
-func (e *Engine) watchArchive() {
-	e.archiveWatch.Do(func() {
-		e.tasks.run(e.archive.Probe)
-		e.tasks.run(func(ctx context.Context) {
+func (hk *housekeeper) watchArchive() {
+	hk.archiveWatch.Do(func() {
+		hk.tasks.run(hk.archive.Probe)
+		hk.tasks.run(func(ctx context.Context) {
 			var calls restoreCalls
 			for wait.For(ctx, 200*time.Millisecond) {
-				e.limitRestore(ctx, &calls)
+				hk.limitRestore(ctx, &calls)
 			}
-			if e.archive.Skipped() {
-				e.setSkipFile(false) // no manager may follow that would remove it
+			if hk.archive.Skipped() {
+				hk.setSkipFile(false) // no manager may follow that would remove it
 			}
 		})
 	})
@@ -49,57 +49,57 @@ type restoreCalls struct {
 }
 
 // limitRestore cancels the current call of restore_command if it has timed out, or if the archive is skipped.
-func (e *Engine) limitRestore(ctx context.Context, c *restoreCalls) {
+func (hk *housekeeper) limitRestore(ctx context.Context, c *restoreCalls) {
 	// transferTimeout applies to an archive that responds. It expires before restoreMonitor restarts the server.
 	const probeAfter, transferTimeout, maxDoublings = time.Second, 8 * time.Second, 10
-	if !e.conf.MaySkipArchive() {
-		if c.startup != 0 && e.procs.postmaster() != 0 { // promoted
-			e.setSkipFile(false)
+	if !hk.conf.MaySkipArchive() {
+		if c.startup != 0 && hk.procs.postmaster() != 0 { // promoted
+			hk.setSkipFile(false)
 		}
 		*c = restoreCalls{}
 		return
 	}
 	if !hasTitle(c.startup, "startup") {
-		if c.startup = e.procs.auxiliary("startup"); c.startup == 0 {
+		if c.startup = hk.procs.auxiliary("startup"); c.startup == 0 {
 			return
 		}
 	}
 	if shell := cancelableShell(c.startup); shell != c.shell {
 		c.shell, c.since = shell, time.Now()
 	}
-	if e.local.streaming.Load() || e.archive.Unreachable() {
+	if hk.local.streaming.Load() || hk.archive.Unreachable() {
 		c.timeouts = 0
 	}
-	if timeout := transferTimeout << c.timeouts; c.shell != 0 && time.Since(c.since) > timeout && !e.archive.Skipped() {
-		e.log.Warn("restore_command timed out; continuing without the WAL archive until it responds", zap.Duration("timeout", timeout))
+	if timeout := transferTimeout << c.timeouts; c.shell != 0 && time.Since(c.since) > timeout && !hk.archive.Skipped() {
+		hk.log.Warn("restore_command timed out; continuing without the WAL archive until it responds", zap.Duration("timeout", timeout))
 		c.timeouts = min(c.timeouts+1, maxDoublings)
-		e.archive.Skip()
+		hk.archive.Skip()
 	}
-	if c.shell != 0 && c.shell != c.probed && time.Since(c.since) > probeAfter<<c.timeouts && !e.archive.Skipped() {
+	if c.shell != 0 && c.shell != c.probed && time.Since(c.since) > probeAfter<<c.timeouts && !hk.archive.Skipped() {
 		c.probed = c.shell
-		if e.archive.SkipUnlessResponding(ctx); e.archive.Skipped() {
+		if hk.archive.SkipUnlessResponding(ctx); hk.archive.Skipped() {
 			c.timeouts = min(c.timeouts+1, maxDoublings)
 		}
 		return // the shell may have exited meanwhile
 	}
-	skipped := e.archive.Skipped()
-	e.setSkipFile(skipped)
+	skipped := hk.archive.Skipped()
+	hk.setSkipFile(skipped)
 	if skipped && c.shell != 0 && postmaster.Signal(c.shell, syscall.SIGUSR2) == nil {
 		postmaster.KillDescendants(c.shell)
 	}
-	if e.archive.Unreachable() {
-		e.procs.cancelArchiveCleanup()
+	if hk.archive.Unreachable() {
+		hk.procs.cancelArchiveCleanup()
 	}
 }
 
 // setSkipFile creates or removes pgconf.SkipFile. Errors are ignored, because limitRestore tries again, and
 // cancels each call in the meantime.
-func (e *Engine) setSkipFile(skip bool) {
-	switch exists, _ := engine.Exists(e.dir.Path(pgconf.SkipFile)); {
+func (hk *housekeeper) setSkipFile(skip bool) {
+	switch exists, _ := engine.Exists(hk.dir.Path(pgconf.SkipFile)); {
 	case skip && !exists:
-		_ = e.dir.Write(pgconf.SkipFile, "")
+		_ = hk.dir.Write(pgconf.SkipFile, "")
 	case !skip && exists:
-		_ = os.Remove(e.dir.Path(pgconf.SkipFile))
+		_ = os.Remove(hk.dir.Path(pgconf.SkipFile))
 	}
 }
 

@@ -24,12 +24,12 @@ var _ ha.WALSaver = (*Engine)(nil)
 
 // SavedWAL lists the WAL that Rejoin has saved; see Config.SavedWAL.
 func (e *Engine) SavedWAL(context.Context) ([]ha.SavedWAL, error) {
-	sets, err := e.savedWAL().List()
+	sets, err := e.custodian.savedWAL().List()
 	return sets, e.failed("list saved WAL of", err)
 }
 
-func (e *Engine) savedWAL() savedwal.Store {
-	return savedwal.New(e.cfg.SavedWAL, e.cfg.Member, e.cfg.RunDir, e.dir.Owner, e.log)
+func (cu *custodian) savedWAL() savedwal.Store {
+	return savedwal.New(cu.cfg.SavedWAL, cu.cfg.Member, cu.cfg.RunDir, cu.dir.Owner, cu.log)
 }
 
 // inquiry is the evidence for one request to the gate.
@@ -44,21 +44,21 @@ type inquiry struct {
 }
 
 // addComparison compares the member's WAL with the upstream's.
-func (e *Engine) addComparison(ctx context.Context, q *inquiry) (err error) {
+func (cu *custodian) addComparison(ctx context.Context, q *inquiry) (err error) {
 	if !q.spec.Copy { // the server may have received WAL since the last check
-		if err := e.holdIfOverwritten(ctx); err != nil {
+		if err := cu.holdIfOverwritten(ctx); err != nil {
 			return err
 		}
 	}
-	if q.upstream, err = e.peers.readWAL(ctx, q.spec.Upstream); err != nil {
+	if q.upstream, err = cu.peers.readWAL(ctx, q.spec.Upstream); err != nil {
 		return err
 	}
-	c, err := e.findUnrecordedFork(ctx, q.spec.Upstream)
+	c, err := cu.findUnrecordedFork(ctx, q.spec.Upstream)
 	if err != nil {
 		return err
 	}
-	if err := e.dir.CheckSameTimeline(q.upstream, q.end.TLI); err != nil {
-		e.log.Info("cannot identify this member's timeline by its number", zap.Error(err))
+	if err := cu.dir.CheckSameTimeline(q.upstream, q.end.TLI); err != nil {
+		cu.log.Info("cannot identify this member's timeline by its number", zap.Error(err))
 		c.Reused = true
 	}
 	c.History, q.records = q.upstream.Compare(q.end).Relation, c.Records
@@ -68,50 +68,50 @@ func (e *Engine) addComparison(ctx context.Context, q *inquiry) (err error) {
 
 // permitCopy requests the permit to replace data in the given state. It calls halt, which must stop the server, as
 // late as possible, so that the rows of a held member can be exported.
-func (e *Engine) permitCopy(ctx context.Context, spec ha.RejoinSpec, state ha.DataState, halt func(context.Context) error) (none custody.Permit, err error) {
-	q := &inquiry{Inquiry: e.gate.Inquire(spec), spec: spec}
-	begun, err := engine.Exists(e.dir.RunPath(pgdata.IncompleteMarker))
+func (cu *custodian) permitCopy(ctx context.Context, spec ha.RejoinSpec, state ha.DataState, halt func(context.Context) error) (none custody.Permit, err error) {
+	q := &inquiry{Inquiry: cu.gate.Inquire(spec), spec: spec}
+	begun, err := engine.Exists(cu.dir.RunPath(pgdata.IncompleteMarker))
 	if err != nil {
 		return none, err
 	}
-	replaced := state == ha.DataNone || begun || e.dir.Superseded.Load()
+	replaced := state == ha.DataNone || begun || cu.dir.Superseded.Load()
 	if !replaced && !spec.Copy {
-		if err := e.addComparison(ctx, q); err != nil {
+		if err := cu.addComparison(ctx, q); err != nil {
 			return none, err
 		}
-		if err := e.addTraces(ctx, q); err != nil {
+		if err := cu.addTraces(ctx, q); err != nil {
 			return none, err
 		}
 	}
 	if err := halt(ctx); err != nil {
 		return none, err
 	}
-	if replaced || e.control.Unserved(ctx) {
+	if replaced || cu.control.Unserved(ctx) {
 		q.Expendable()
 		return q.Permit(ctx, custody.Copy)
 	}
-	if err := e.addComparison(ctx, q); err != nil {
+	if err := cu.addComparison(ctx, q); err != nil {
 		return none, err
 	}
-	return e.permit(ctx, q, custody.Copy)
+	return cu.permit(ctx, q, custody.Copy)
 }
 
 // permit completes an inquiry after a comparison, and requests a permit. The server must be stopped or detached.
 // Saving the WAL only reads files, so it works even if the data is damaged.
-func (e *Engine) permit(ctx context.Context, q *inquiry, act custody.Act) (none custody.Permit, err error) {
-	if err := e.addTraces(ctx, q); err != nil {
+func (cu *custodian) permit(ctx context.Context, q *inquiry, act custody.Act) (none custody.Permit, err error) {
+	if err := cu.addTraces(ctx, q); err != nil {
 		return none, err
 	}
-	c, _ := e.control.Read(ctx) // c is zero if the control file is damaged
+	c, _ := cu.control.Read(ctx) // c is zero if the control file is damaged
 	upstream := q.upstream
-	if c.SystemID != "" && c.SystemID == q.spec.GivenUp && upstream.Major > e.programs.dataMajor() {
+	if c.SystemID != "" && c.SystemID == q.spec.GivenUp && upstream.Major > cu.programs.dataMajor() {
 		upstream.SystemID = c.SystemID // an upgrade continues the timelines and positions of the old database
 	}
-	tail := divergentTail(e.dir.Path("pg_wal"), q.end, c, upstream)
+	tail := divergentTail(cu.dir.Path("pg_wal"), q.end, c, upstream)
 	if err := q.LowerFork(ctx, &tail.Known); err != nil {
 		return none, err
 	}
-	if err := e.savedWAL().Preserve(ctx, tail, q.Inquiry); err != nil {
+	if err := cu.savedWAL().Preserve(ctx, tail, q.Inquiry); err != nil {
 		return none, err
 	}
 	return q.Permit(ctx, act)

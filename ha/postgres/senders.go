@@ -33,12 +33,12 @@ WHERE s.slot_type = 'logical' OR r.replay_lsn IS NULL AND r.state <> 'startup'`
 
 // clients returns the WAL senders that a clean shutdown need not wait for. If the server is too
 // busy to answer quickly, the senders are identified by their user name instead.
-func (e *Engine) clients(ctx context.Context, srv server) []client {
+func (in *instance) clients(ctx context.Context, srv server) []client {
 	const timeout = 500 * time.Millisecond
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var found []client
-	err := e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
+	err := in.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
 		found = nil
 		rows, err := conn.Query(ctx, clientsQuery)
 		if err != nil {
@@ -48,8 +48,8 @@ func (e *Engine) clients(ctx context.Context, srv server) []client {
 		return err
 	})
 	if err != nil {
-		e.log.Info("cannot determine which standbys receive WAL", zap.Error(err))
-		return e.procs.nonMembers()
+		in.log.Info("cannot determine which standbys receive WAL", zap.Error(err))
+		return in.procs.nonMembers()
 	}
 	return found
 }

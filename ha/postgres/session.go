@@ -51,7 +51,7 @@ type localServer struct {
 	route        usedRoute                     // how conn was opened
 	pid          int                           // process ID of the postmaster that conn belongs to
 	streaming    atomic.Bool                   // whether the last observation found the standby streaming
-	detachedAt   atomic.Pointer[time.Duration] // when the standby stopped streaming, on the clock of Engine.replies
+	detachedAt   atomic.Pointer[time.Duration] // when the standby stopped streaming, on the clock of monitor.replies
 	seen         atomic.Pointer[lastObservation]
 	loginProblem atomic.Pointer[string] // why a new connection to the upstream fails; see recordLogin
 }

@@ -19,30 +19,30 @@ var _ ha.DataMover = (*Engine)(nil)
 // SetAside implements [ha.DataMover]. The data goes to a directory named replaced-*
 // in Config.RunDir, and each tablespace to such a directory beside its own.
 func (e *Engine) SetAside(ctx context.Context) error {
-	return e.do(ctx, "set aside", func(context.Context) error { return e.moveAside() })
+	return e.do(ctx, "set aside", func(context.Context) error { return e.copier.moveAside() })
 }
 
-func (e *Engine) moveAside() error {
-	srv, err := e.procs.find()
+func (co *copier) moveAside() error {
+	srv, err := co.procs.find()
 	if err != nil {
 		return err
 	}
 	if srv.runs() {
 		return fmt.Errorf("%w: a server is running on the data; stop it first", ha.ErrCannotCopy)
 	}
-	return setaside.Foreign(e.cfg.DataDir, e.cfg.RunDir, e.dir.Owner, e.log)
+	return setaside.Foreign(co.cfg.DataDir, co.cfg.RunDir, co.dir.Owner, co.log)
 }
 
 // holdsOneOf reports whether the data has one of the given system identifiers. It needs no programs.
-func (e *Engine) holdsOneOf(systemIDs ...string) bool {
-	return slices.Contains(systemIDs, strconv.FormatUint(restore.Records{DataDir: e.cfg.DataDir}.SystemID(), 10))
+func (co *copier) holdsOneOf(systemIDs ...string) bool {
+	return slices.Contains(systemIDs, strconv.FormatUint(restore.Records{DataDir: co.cfg.DataDir}.SystemID(), 10))
 }
 
 // copyOverUnreadable replaces another database of a major version that is not installed. The member was not fenced,
 // because it cannot read the control file, so the request for a copy did not need force.
-func (e *Engine) copyOverUnreadable(ctx context.Context, spec ha.RejoinSpec, why error) error {
-	if err := e.moveAside(); err != nil {
+func (co *copier) copyOverUnreadable(ctx context.Context, spec ha.RejoinSpec, why error) error {
+	if err := co.moveAside(); err != nil {
 		return err
 	}
-	return e.copyAll(ctx, spec, why)
+	return co.copyAll(ctx, spec, why)
 }

@@ -20,12 +20,12 @@ import (
 
 // settings returns the content of the managed file. The user's Parameters override the engine's
 // defaults; New has already rejected those that may not be overridden.
-func (e *Engine) settings(d pgconf.RoleSettings) (map[string]string, error) {
-	return e.settingsWith(e.conf.Parameters(), d)
+func (mc *managedConfig) settings(d pgconf.RoleSettings) (map[string]string, error) {
+	return mc.settingsWith(mc.conf.Parameters(), d)
 }
 
 // settingsWith is like settings for other Parameters.
-func (e *Engine) settingsWith(parameters map[string]string, d pgconf.RoleSettings) (map[string]string, error) {
+func (mc *managedConfig) settingsWith(parameters map[string]string, d pgconf.RoleSettings) (map[string]string, error) {
 	s := map[string]string{
 		"wal_level":             "replica",
 		"max_wal_senders":       "10",
@@ -43,19 +43,19 @@ func (e *Engine) settingsWith(parameters map[string]string, d pgconf.RoleSetting
 	if d.Upstream.Address == "" && d.Sync != pgconf.GuardNames {
 		s["restart_after_crash"] = "off" // see the package comment
 	}
-	if e.programs.hasSyncfs(e.tasks.ctx) {
+	if mc.programs.hasSyncfs(mc.tasks.ctx) {
 		// Otherwise a crashed server opens and syncs every file before recovery, which dominates
 		// the restart time if there are many files.
 		s["recovery_init_sync_method"] = "syncfs"
 	}
-	if e.conf.Restores() {
+	if mc.conf.Restores() {
 		// Every retry also queries the archive, which has a cost.
 		s["wal_retrieve_retry_interval"] = "5s"
 		if p := d.Upstream.Patience; p > 0 { // a standby that has not streamed for this long suspects that its primary has failed
 			s["wal_retrieve_retry_interval"] = milliseconds(min(max(p/4, 250*time.Millisecond), 5*time.Second))
 		}
 	}
-	if e.programs.caps().keepSize {
+	if mc.programs.caps().keepSize {
 		s["wal_keep_size"] = "256MB"
 		// The slot of a member that never returns must not fill the disk.
 		s["max_slot_wal_keep_size"] = "8GB"
@@ -64,9 +64,9 @@ func (e *Engine) settingsWith(parameters map[string]string, d pgconf.RoleSetting
 	}
 	maps.Copy(s, parameters)
 	maps.Copy(s, map[string]string{
-		"port":                      strconv.Itoa(e.cfg.Port),
-		"listen_addresses":          e.cfg.Listen,
-		"unix_socket_directories":   e.cfg.RunDir,
+		"port":                      strconv.Itoa(mc.cfg.Port),
+		"listen_addresses":          mc.cfg.Listen,
+		"unix_socket_directories":   mc.cfg.RunDir,
 		"lc_messages":               "C",
 		"hot_standby":               "on",
 		"wal_log_hints":             "on",
@@ -81,21 +81,21 @@ func (e *Engine) settingsWith(parameters map[string]string, d pgconf.RoleSetting
 		pgconf.AddressSetting:  d.Upstream.Address,
 	})
 	if d.Upstream.Address != "" {
-		info, err := e.receiverInfo(d)
+		info, err := mc.receiverInfo(d)
 		if err != nil {
 			return nil, err
 		}
 		s["primary_conninfo"] = info
 		if d.Gated {
 			s["primary_slot_name"] = pgconf.GateSlot
-		} else if !e.slots.full(d.Upstream.Address) {
-			s["primary_slot_name"] = e.slots.nameAt(d.Upstream)
+		} else if !mc.slots.full(d.Upstream.Address) {
+			s["primary_slot_name"] = mc.slots.nameAt(d.Upstream)
 		}
 	}
-	if command, auto := e.conf.RestoreCommand(); command != "" && !auto {
-		s[pgconf.RestoreSetting] = e.conf.Filtered(command)
+	if command, auto := mc.conf.RestoreCommand(); command != "" && !auto {
+		s[pgconf.RestoreSetting] = mc.conf.Filtered(command)
 	}
-	if slots := e.waitingSlots(d); slots != "" {
+	if slots := mc.waitingSlots(d); slots != "" {
 		s[waitSetting] = slots
 	}
 	if d.NoDelay {
@@ -107,7 +107,7 @@ func (e *Engine) settingsWith(parameters map[string]string, d pgconf.RoleSetting
 	if p := d.Upstream.Patience; p > 0 {
 		s[pgconf.TimeoutSetting] = milliseconds(p)
 	}
-	return e.conf.Isolate(s)
+	return mc.conf.Isolate(s)
 }
 
 // milliseconds formats a WAL receiver interval as a setting value of at least 100ms.
@@ -136,76 +136,76 @@ func kernelFrom(release string, major, minor int) bool {
 const senderTimeout, memberTimeout = "wal_sender_timeout", "5s"
 
 // receiverInfo returns the primary_conninfo for an upstream.
-func (e *Engine) receiverInfo(d pgconf.RoleSettings) (string, error) {
-	info, err := e.peers.conninfo(d.Upstream, e.receiverName(d))
-	if _, given := e.conf.Parameters()[senderTimeout]; err == nil && !given {
+func (mc *managedConfig) receiverInfo(d pgconf.RoleSettings) (string, error) {
+	info, err := mc.peers.conninfo(d.Upstream, mc.receiverName(d))
+	if _, given := mc.conf.Parameters()[senderTimeout]; err == nil && !given {
 		info += " " + formatConninfo([]param{{"options", formatOptions(map[string]string{senderTimeout: memberTimeout})}})
 	}
-	if err == nil && e.programs.caps().slotSync {
+	if err == nil && mc.programs.caps().slotSync {
 		info += " " + formatConninfo([]param{{"dbname", defaultDatabase}})
 	}
 	return info, err
 }
 
 // managedText returns the text of the managed file.
-func (e *Engine) managedText(d pgconf.RoleSettings) (string, error) {
-	s, err := e.settings(d)
+func (mc *managedConfig) managedText(d pgconf.RoleSettings) (string, error) {
+	s, err := mc.settings(d)
 	if err != nil {
 		return "", err
 	}
 	text, err := pgconf.Format(s)
-	return "# Written by the manager of member " + string(e.cfg.Member) + "; changes are lost.\n" + text, err
+	return "# Written by the manager of member " + string(mc.cfg.Member) + "; changes are lost.\n" + text, err
 }
 
 // writeRole writes the managed file, and copies the synchronous set to postgresql.auto.conf.
-func (e *Engine) writeRole(d pgconf.RoleSettings) error {
-	if err := e.conf.MarkMember(false); err != nil {
+func (mc *managedConfig) writeRole(d pgconf.RoleSettings) error {
+	if err := mc.conf.MarkMember(false); err != nil {
 		return err
 	}
-	text, err := e.managedText(d)
+	text, err := mc.managedText(d)
 	if err != nil {
 		return err
 	}
-	e.wrote(d.Sync)
-	if err := e.dir.Write(pgdata.ManagedFile, text); err != nil {
+	mc.wrote(d.Sync)
+	if err := mc.dir.Write(pgdata.ManagedFile, text); err != nil {
 		return err
 	}
-	return e.conf.PinSync(d.Sync)
+	return mc.conf.PinSync(d.Sync)
 }
 
 // applyRole is like writeRole for a running server that another program may have set up. In that
 // case it writes all the engine's files, and only reloadable settings take effect before the next
 // start.
-func (e *Engine) applyRole(d pgconf.RoleSettings) error {
-	text, err := os.ReadFile(e.dir.Path(pgconf.MainFile))
+func (mc *managedConfig) applyRole(d pgconf.RoleSettings) error {
+	text, err := os.ReadFile(mc.dir.Path(pgconf.MainFile))
 	if err != nil {
 		return fmt.Errorf("configuration: %w", err)
 	}
 	if pgconf.WithInclude(string(text)) == string(text) {
 		// Config.Access may have changed since the last manager ran. A failure must not block a
 		// role change.
-		if err := e.conf.EditFiles(); err != nil {
-			e.log.Warn("cannot write pg_hba.conf", zap.Error(err))
+		if err := mc.conf.EditFiles(); err != nil {
+			mc.log.Warn("cannot write pg_hba.conf", zap.Error(err))
 		}
-		return e.writeRole(d)
+		return mc.writeRole(d)
 	}
-	e.log.Info("taking over the configuration of a server that another program configured")
-	return e.writeFiles(d)
+	mc.log.Info("taking over the configuration of a server that another program configured")
+	return mc.writeFiles(d)
 }
 
 // writeFiles takes over the configuration of the data directory. It writes the managed file, its
 // include line and the access rules for members and the manager, and removes overriding settings
 // left by ALTER SYSTEM or another manager. This is also needed after a copy or rewind, which leaves
 // the upstream's files.
-func (e *Engine) writeFiles(d pgconf.RoleSettings) error {
-	if err := e.writeRole(d); err != nil {
+func (mc *managedConfig) writeFiles(d pgconf.RoleSettings) error {
+	if err := mc.writeRole(d); err != nil {
 		return err
 	}
-	if err := e.conf.DropDefaultPaths(); err != nil {
+	if err := mc.conf.DropDefaultPaths(); err != nil {
 		return err
 	}
-	if err := e.conf.EditFiles(); err != nil {
+	if err := mc.conf.EditFiles(); err != nil {
 		return err
 	}
-	return e.conf.ClearAuto(d)
+	return mc.conf.ClearAuto(d)
 }

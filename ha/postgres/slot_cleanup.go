@@ -97,13 +97,13 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 	care.primary = !v.standby
 	care.Unlock()
 	return e.failed("keep slots", errors.Join(
-		e.noteStaleSlots(&v),
-		e.noteLeftoverSlots(&v, spec.Start),
-		e.holdSubscribers(ctx, &v, spec),
+		e.slotSync.noteStaleSlots(&v),
+		e.slotSync.noteLeftoverSlots(&v, spec.Start),
+		e.managed.holdSubscribers(ctx, &v, spec),
 		e.slots.hastenCopies(ctx, &v, spec),
 		e.slots.dropNamed(ctx, &v, drop, "no member streams from this server through it"),
 		e.slots.dropNamed(ctx, &v, v.blockingSlots(), "it keeps this standby from synchronizing the primary's failover slots"),
-		e.keepPermanent(ctx, &v),
+		e.slotSync.keepPermanent(ctx, &v),
 	))
 }
 

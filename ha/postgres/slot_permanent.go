@@ -38,8 +38,8 @@ func isBadSlotName(name string) bool {
 }
 
 // keepPermanent creates, advances and drops the permanent slots.
-func (e *Engine) keepPermanent(ctx context.Context, v *slotView) error {
-	want, file := slotList(e.conf.Parameters()[PermanentSlots]), e.dir.RunPath(permanentFile)
+func (ss *slotSync) keepPermanent(ctx context.Context, v *slotView) error {
+	want, file := slotList(ss.conf.Parameters()[PermanentSlots]), ss.dir.RunPath(permanentFile)
 	recorded, err := engine.ReadNote(ctx, file)
 	if err != nil || !v.settled() {
 		return err
@@ -48,16 +48,16 @@ func (e *Engine) keepPermanent(ctx context.Context, v *slotView) error {
 		return !s.Logical && slices.Contains(slotList(recorded), s.Name) && !slices.Contains(want, s.Name)
 	})
 	if text := strings.Join(slices.Concat(want, obsolete), "\n"); text != recorded {
-		if err := e.dir.WritePath(file, text); err != nil {
+		if err := ss.dir.WritePath(file, text); err != nil {
 			return err
 		}
 	}
-	errs := []error{e.slots.dropNamed(ctx, v, obsolete, "it was removed from "+PermanentSlots)}
+	errs := []error{ss.slots.dropNamed(ctx, v, obsolete, "it was removed from "+PermanentSlots)}
 	if v.standby {
-		return errors.Join(errs[0], e.copyPermanent(ctx, v, want))
+		return errors.Join(errs[0], ss.copyPermanent(ctx, v, want))
 	}
 	for _, name := range want {
-		errs = append(errs, e.slots.createPermanent(ctx, v, name))
+		errs = append(errs, ss.slots.createPermanent(ctx, v, name))
 	}
 	return errors.Join(errs...)
 }
@@ -73,8 +73,8 @@ func (k *slotKeeper) createPermanent(ctx context.Context, v *slotView, name stri
 }
 
 // copyPermanent advances a standby's permanent slots to the positions that they have on its upstream.
-func (e *Engine) copyPermanent(ctx context.Context, v *slotView, names []string) error {
-	state := &e.slots.state
+func (ss *slotSync) copyPermanent(ctx context.Context, v *slotView, names []string) error {
+	state := &ss.slots.state
 	state.Lock()
 	due := len(names) > 0 && time.Since(state.copied) >= copyInterval
 	if due {
@@ -84,32 +84,32 @@ func (e *Engine) copyPermanent(ctx context.Context, v *slotView, names []string)
 	if !due {
 		return nil
 	}
-	positions, err := e.upstreamPositions(ctx, names)
+	positions, err := ss.upstreamPositions(ctx, names)
 	if err != nil {
 		return fmt.Errorf("cannot read the upstream's permanent slots: %w", err)
 	}
 	var errs []error
 	for name, position := range positions {
-		created := e.slots.createPermanent(ctx, v, name)
-		_, err := e.local.value(ctx, `SELECT count(pg_replication_slot_advance(slot_name, $2::text::pg_lsn))::text FROM pg_get_replication_slots()
+		created := ss.slots.createPermanent(ctx, v, name)
+		_, err := ss.local.value(ctx, `SELECT count(pg_replication_slot_advance(slot_name, $2::text::pg_lsn))::text FROM pg_get_replication_slots()
 			WHERE slot_name = $1 AND slot_type = 'physical' AND NOT active AND pg_is_in_recovery()
 			AND restart_lsn < least($2::text::pg_lsn, pg_last_wal_replay_lsn())`, name, position)
 		errs = append(errs, created, err)
 	}
 	// A former primary's slot may keep its consumer's xmin, which would hold back VACUUM on the primary.
 	unusable := v.names(func(s slot) bool { return !s.Logical && slices.Contains(names, s.Name) && (s.Invalid || s.HoldsRows) })
-	return errors.Join(append(errs, e.slots.dropNamed(ctx, v, unusable, "this copy of a permanent slot is out of date, and will be created again"))...)
+	return errors.Join(append(errs, ss.slots.dropNamed(ctx, v, unusable, "this copy of a permanent slot is out of date, and will be created again"))...)
 }
 
 // upstreamPositions returns the restart_lsn of the named physical slots on this standby's upstream.
-func (e *Engine) upstreamPositions(ctx context.Context, names []string) (positions map[string]string, err error) {
+func (ss *slotSync) upstreamPositions(ctx context.Context, names []string) (positions map[string]string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, copyInterval)
 	defer cancel()
-	d, err := e.conf.ReadRole()
+	d, err := ss.conf.ReadRole()
 	if err != nil || d.Upstream.Address == "" {
 		return nil, err
 	}
-	conn, err := e.peers.open(ctx, d.Upstream, applicationName, pgx.ConnectConfig)
+	conn, err := ss.peers.open(ctx, d.Upstream, applicationName, pgx.ConnectConfig)
 	if err != nil {
 		return nil, err
 	}

@@ -50,8 +50,8 @@ func (w *rivalWatch) last() rival {
 
 // reportRival adds to an observation a rival that was found before the observation began. A later result could
 // show this server's own progress.
-func (e *Engine) reportRival(r rival, o *ha.Observation) {
-	w := &e.rivals
+func (cu *custodian) reportRival(r rival, o *ha.Observation) {
+	w := &cu.rivals
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	caughtUp := o.Answers && (o.LSN >= r.confirmed || o.Timeline > r.timeline)
@@ -64,14 +64,14 @@ func (e *Engine) reportRival(r rival, o *ha.Observation) {
 		w.found = rival{}
 	}
 	detached := o.Answers && o.Role == ha.RoleStandby && !o.Streaming
-	if !detached || w.pending || time.Since(w.began) < rivalInterval || !e.streamGate.isActive() {
+	if !detached || w.pending || time.Since(w.began) < rivalInterval || !cu.streamGate.isActive() {
 		return
 	}
 	w.pending, w.began = true, time.Now()
 	timeline, own := o.Timeline, o.LSN
-	e.tasks.run(func(ctx context.Context) {
-		d, _ := e.conf.ReadRole() // after a failure, there is no upstream to ask
-		found, err := e.peers.findRival(ctx, d.Upstream)
+	cu.tasks.run(func(ctx context.Context) {
+		d, _ := cu.conf.ReadRole() // after a failure, there is no upstream to ask
+		found, err := cu.peers.findRival(ctx, d.Upstream)
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		if w.pending, found.timeline = false, timeline; err == nil && found.confirmed > max(own, w.found.confirmed) {

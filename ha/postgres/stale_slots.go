@@ -24,32 +24,32 @@ import (
 const staleSlotsMarker = "gausskit.stale_slots"
 
 // noteStaleSlots keeps staleSlotsMarker current.
-func (e *Engine) noteStaleSlots(v *slotView) error {
-	_, err := os.Stat(e.dir.Path(staleSlotsMarker))
+func (ss *slotSync) noteStaleSlots(v *slotView) error {
+	_, err := os.Stat(ss.dir.Path(staleSlotsMarker))
 	marked, hasSlots := err == nil, slices.ContainsFunc(v.slots, func(s slot) bool { return s.Logical })
-	unprotected := v.receives && !v.feedback && e.programs.dataMajor() < decodesOnStandby
+	unprotected := v.receives && !v.feedback && ss.programs.dataMajor() < decodesOnStandby
 	switch {
 	case marked && (!v.standby || !hasSlots):
-		return atomicfile.Remove(e.dir.Path(staleSlotsMarker))
+		return atomicfile.Remove(ss.dir.Path(staleSlotsMarker))
 	case !marked && hasSlots && unprotected:
-		return e.dir.Write(staleSlotsMarker, "The logical slots of this standby are dropped when it is promoted.\n")
+		return ss.dir.Write(staleSlotsMarker, "The logical slots of this standby are dropped when it is promoted.\n")
 	}
 	return nil
 }
 
 // dropStaleSlots drops the logical slots of a standby that has staleSlotsMarker. Their subscribers then
 // report an error.
-func (e *Engine) dropStaleSlots(ctx context.Context) error {
-	if _, err := os.Stat(e.dir.Path(staleSlotsMarker)); errors.Is(err, fs.ErrNotExist) {
+func (ss *slotSync) dropStaleSlots(ctx context.Context) error {
+	if _, err := os.Stat(ss.dir.Path(staleSlotsMarker)); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	names, err := e.local.value(ctx, `SELECT coalesce(string_agg(slot_name || pg_drop_replication_slot(slot_name)::text, ', '), '')
+	names, err := ss.local.value(ctx, `SELECT coalesce(string_agg(slot_name || pg_drop_replication_slot(slot_name)::text, ', '), '')
 		FROM pg_get_replication_slots() WHERE slot_type = 'logical' AND pg_is_in_recovery()`)
 	if err != nil {
 		return fmt.Errorf("cannot drop the logical slots from this server's earlier time as the primary: %w", err)
 	}
 	if names != "" {
-		e.log.Warn("dropped logical slots that could skip changes, because the other primary did not keep their catalog rows; set their subscribers up again", zap.String("slots", names))
+		ss.log.Warn("dropped logical slots that could skip changes, because the other primary did not keep their catalog rows; set their subscribers up again", zap.String("slots", names))
 	}
-	return atomicfile.Remove(e.dir.Path(staleSlotsMarker))
+	return atomicfile.Remove(ss.dir.Path(staleSlotsMarker))
 }

@@ -30,7 +30,7 @@ FROM pg_settings s WHERE s.name = ANY ($1)`
 // reportLimits reports the server's current capacity and its capacity after a restart. A standby
 // never starts below the values that its WAL requires (see limitArgs), so a reduction below that
 // minimum does not count as pending yet.
-func (e *Engine) reportLimits(ctx context.Context, srv server, a observationRow, o *ha.Observation) {
+func (mo *monitor) reportLimits(ctx context.Context, srv server, a observationRow, o *ha.Observation) {
 	has, err := pgdata.ParseLimits(a.limits)
 	if err != nil {
 		return
@@ -44,7 +44,7 @@ func (e *Engine) reportLimits(ctx context.Context, srv server, a observationRow,
 		names[i] = r.Name
 	}
 	var text string
-	err = e.local.onSession(ctx, srv, func(conn *pgx.Conn) error { return conn.QueryRow(ctx, configuredLimitsQuery, names).Scan(&text) })
+	err = mo.local.onSession(ctx, srv, func(conn *pgx.Conn) error { return conn.QueryRow(ctx, configuredLimitsQuery, names).Scan(&text) })
 	var next pgdata.Limits
 	if err == nil {
 		next, err = pgdata.ParseLimits(text)
@@ -59,7 +59,7 @@ func (e *Engine) reportLimits(ctx context.Context, srv server, a observationRow,
 	o.Configured = next.Capacity()
 	var log pgdata.Limits // zero for a primary, which has no minimum
 	if a.standby {
-		c, err := e.control.Read(ctx)
+		c, err := mo.control.Read(ctx)
 		if err != nil { // the file was being written; the next observation retries
 			o.KeepsRoom = true
 			return
@@ -80,8 +80,8 @@ const pausedReplayGrace = 15 * time.Second
 
 // checkReplay reports why a standby cannot be promoted now. If the standby's settings are too low
 // for its WAL, it must be restarted so that the engine can raise them.
-func (e *Engine) checkReplay(ctx context.Context, a observationRow, o *ha.Observation) {
-	alone := e.local.detachedFor(a)
+func (mo *monitor) checkReplay(ctx context.Context, a observationRow, o *ha.Observation) {
+	alone := mo.local.detachedFor(a)
 	switch {
 	case a.paused:
 		const why = "replay is paused manually"
@@ -91,7 +91,7 @@ func (e *Engine) checkReplay(ctx context.Context, a observationRow, o *ha.Observ
 			o.ProblemCode, o.Problem = cause.ReplayPaused, why+"; a promotion would resume it"
 		}
 		has, err := pgdata.ParseLimits(a.limits)
-		c, cerr := e.control.Read(ctx)
+		c, cerr := mo.control.Read(ctx)
 		if err != nil || cerr != nil {
 			return
 		}
@@ -106,27 +106,27 @@ func (e *Engine) checkReplay(ctx context.Context, a observationRow, o *ha.Observ
 
 // limitArgs returns command-line options that raise settings such as max_connections to the values
 // that a standby needs to replay its WAL. They override the configuration files.
-func (e *Engine) limitArgs(ctx context.Context, mode ha.StartMode) []string {
+func (mc *managedConfig) limitArgs(ctx context.Context, mode ha.StartMode) []string {
 	if mode != ha.StartStandby {
 		return nil
 	}
-	c, err := e.control.Read(ctx)
+	c, err := mc.control.Read(ctx)
 	if err != nil {
 		return nil // the server will report the problem
 	}
-	written, unreadable := e.conf.Written()
+	written, unreadable := mc.conf.Written()
 	var options []string
 	for i, r := range pgdata.LimitSettings {
 		// Each question to the server starts a process, so it gets none about a value that is plainly sufficient.
 		if has, err := strconv.ParseInt(cmp.Or(written[r.Name], r.Default), 0, 32); cmp.Or(unreadable, err) == nil && int(has) >= c.Limits[i] {
 			continue
 		}
-		out, err := e.programs.run(ctx, "postgres", nil, "-D", e.cfg.DataDir, "-C", r.Name)
+		out, err := mc.programs.run(ctx, "postgres", nil, "-D", mc.cfg.DataDir, "-C", r.Name)
 		if err != nil {
 			return options
 		}
 		if has, err := strconv.Atoi(strings.TrimSpace(out)); err == nil && has < c.Limits[i] {
-			e.log.Warn("raising a setting to match the primary, because recovery requires at least the primary's value",
+			mc.log.Warn("raising a setting to match the primary, because recovery requires at least the primary's value",
 				zap.String("setting", r.Name), zap.Int("from", has), zap.Int("to", c.Limits[i]))
 			options = append(options, "-c", fmt.Sprintf("%s=%d", r.Name, c.Limits[i]))
 		}
@@ -136,14 +136,14 @@ func (e *Engine) limitArgs(ctx context.Context, mode ha.StartMode) []string {
 
 // retryWithLimits calls the start function again if the standby exited because its WAL requires
 // higher settings. The control file holds the required values by then.
-func (e *Engine) retryWithLimits(ctx context.Context, start func() error) error {
+func (mc *managedConfig) retryWithLimits(ctx context.Context, start func() error) error {
 	for before := (pgdata.Limits{}); ; {
 		err := start()
 		if failure := (*CommandError)(nil); !errors.As(err, &failure) || !strings.Contains(failure.Line, "insufficient parameter settings") &&
 			!strings.Contains(failure.Line, "hot standby is not possible because max_") { // before PostgreSQL 14
 			return err
 		}
-		c, cerr := e.control.Read(ctx)
+		c, cerr := mc.control.Read(ctx)
 		if cerr != nil || c.Limits == before {
 			return err
 		}

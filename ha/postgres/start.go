@@ -48,7 +48,7 @@ func (e *Engine) Start(ctx context.Context, spec ha.StartSpec) error {
 }
 
 func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
-	e.storedTimeline.Store(spec.Timeline)
+	e.launcher.expectTimeline(spec.Timeline)
 	if err := e.usable(); err != nil {
 		return err
 	}
@@ -60,8 +60,8 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 		return errDisplaced // the directory now at this path may lack commits that the server has acknowledged
 	}
 	if srv.pid != 0 {
-		e.recordServer(srv.pid)
-		e.checkStarter(srv.pid)
+		e.chores.recordServer(srv.pid)
+		e.chores.checkStarter(srv.pid)
 		e.managerNote().Write()
 		err := e.takeOver(ctx, spec)
 		if !errors.Is(err, errExited) {
@@ -69,11 +69,11 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 		}
 		e.log.Info("the server exited while the manager was adopting it", zap.Error(err))
 	}
-	if err := cmp.Or(e.dir.CheckVolumes(), e.checkOwnNotReset()); err != nil {
+	if err := cmp.Or(e.dir.CheckVolumes(), e.custodian.checkOwnNotReset()); err != nil {
 		return err
 	}
 	if spec.Mode == ha.StartPrimary || spec.Upstream.Address == "" {
-		if err := e.targetReached(ctx); err != nil {
+		if err := e.launcher.targetReached(ctx); err != nil {
 			return err
 		}
 	}
@@ -83,48 +83,51 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 	}
 	switch {
 	case spec.Mode == ha.StartStandby:
-		if err := e.checkHasConfirmed(ctx, spec.Confirmed); err != nil {
+		if err := e.custodian.checkHasConfirmed(ctx, spec.Confirmed); err != nil {
 			return err
 		}
-		if err := errors.Join(e.noteWALGap(ctx), e.noteOpened(ctx)); err != nil {
+		if err := errors.Join(e.custodian.noteWALGap(ctx), e.custodian.noteOpened(ctx)); err != nil {
 			return err
 		}
-		d, err := e.checkMayStream(ctx, spec.Upstream)
+		d, err := e.custodian.checkMayStream(ctx, spec.Upstream)
 		if err != nil {
 			return err
 		}
-		if err := e.mayFollow(ctx, left, spec.Upstream); err != nil {
+		if err := e.follower.mayFollow(ctx, left, spec.Upstream); err != nil {
 			return err
 		}
-		return e.demote(ctx, left, d)
+		return e.launcher.demote(ctx, left, d)
 	case left == ha.RoleStandby:
-		if err := e.startStandby(ctx, standbyOf(ha.Upstream{})); err != nil {
+		if err := e.launcher.startStandby(ctx, standbyOf(ha.Upstream{})); err != nil {
 			return err
 		}
-		if err := e.checkReplaysConfirmed(ctx, spec.Confirmed); err != nil {
+		if err := e.follower.checkReplaysConfirmed(ctx, spec.Confirmed); err != nil {
 			return err
 		}
-		return e.promote(ctx, ha.PromoteSpec{Sync: spec.Sync})
+		return e.promoter.promote(ctx, ha.PromoteSpec{Sync: spec.Sync})
 	}
 	names, err := pgconf.FormatSync(spec.Sync)
 	if err != nil {
 		return err
 	}
-	if err := e.checkHasConfirmed(ctx, spec.Confirmed); err != nil {
+	if err := e.custodian.checkHasConfirmed(ctx, spec.Confirmed); err != nil {
 		return err
 	}
-	if err := e.launch(ctx, pgconf.RoleSettings{Sync: names}, ha.StartPrimary); err != nil {
+	if err := e.launcher.launch(ctx, pgconf.RoleSettings{Sync: names}, ha.StartPrimary); err != nil {
 		return err
 	}
 	e.archive.Complete()
-	e.preparePrimary()
+	e.promoter.preparePrimary()
 	return e.gate.Clear(custody.Promoted)
 }
+
+// expectTimeline records the cluster's timeline according to the store, for alignTimelines.
+func (la *launcher) expectTimeline(timeline uint32) { la.storedTimeline.Store(timeline) }
 
 // takeOver checks that the running server has the requested mode, and applies the requested
 // upstream or synchronous set.
 func (e *Engine) takeOver(ctx context.Context, spec ha.StartSpec) error {
-	if err := e.awaitConnection(ctx, ha.StartStandby); err != nil {
+	if err := e.launcher.awaitConnection(ctx, ha.StartStandby); err != nil {
 		return err
 	}
 	standby, _, err := e.local.isStandby(ctx)
@@ -141,7 +144,7 @@ func (e *Engine) takeOver(ctx context.Context, spec ha.StartSpec) error {
 		return ha.ErrWrongMode
 	case !standby:
 		e.archive.Complete()
-		return e.setSync(ctx, spec.Sync)
+		return e.promoter.setSync(ctx, spec.Sync)
 	}
 	d, err := e.conf.ReadRole()
 	if err != nil {
@@ -149,19 +152,19 @@ func (e *Engine) takeOver(ctx context.Context, spec ha.StartSpec) error {
 	}
 	if d.Upstream == spec.Upstream {
 		e.slots.maintain(ctx, spec.Upstream)
-		e.restartGate(d)
+		e.custodian.restartGate(d)
 		return nil
 	}
-	return e.follow(ctx, spec.Upstream)
+	return e.follower.follow(ctx, spec.Upstream)
 }
 
 // mayFollow returns ErrNeedsRejoin if the data is known to contain WAL that the upstream lacks. If
 // the upstream does not respond, the data is not assumed to have diverged.
-func (e *Engine) mayFollow(ctx context.Context, left ha.Role, up ha.Upstream) error {
+func (fo *follower) mayFollow(ctx context.Context, left ha.Role, up ha.Upstream) error {
 	if up.Address == "" {
 		return nil
 	}
-	c, err := e.control.Read(ctx)
+	c, err := fo.control.Read(ctx)
 	if err != nil {
 		return err
 	}
@@ -171,16 +174,16 @@ func (e *Engine) mayFollow(ctx context.Context, left ha.Role, up ha.Upstream) er
 	mine := pgdata.Position{TLI: c.CurrentTimeline(), LSN: c.KnownEnd()}
 	clean := c.State == pgdata.StateShutDown
 	if clean {
-		if mine.LSN, err = e.dir.CleanEnd(c); err != nil {
+		if mine.LSN, err = fo.dir.CleanEnd(c); err != nil {
 			return err
 		}
 	}
-	log, err := e.peers.readWAL(ask, up)
+	log, err := fo.peers.readWAL(ask, up)
 	if err != nil {
 		if ctx.Err() != nil {
 			return ended(ctx, "the upstream")
 		}
-		e.log.Info("cannot compare the local WAL with the upstream's WAL before starting the server", zap.Error(err))
+		fo.log.Info("cannot compare the local WAL with the upstream's WAL before starting the server", zap.Error(err))
 		return nil
 	}
 	switch {
@@ -197,54 +200,54 @@ func (e *Engine) mayFollow(ctx context.Context, left ha.Role, up ha.Upstream) er
 }
 
 // startStandby starts a stopped server as a standby.
-func (e *Engine) startStandby(ctx context.Context, d pgconf.RoleSettings) error {
+func (la *launcher) startStandby(ctx context.Context, d pgconf.RoleSettings) error {
 	up := d.Upstream
 	if up.Address != "" {
-		if _, err := e.passFile.Password(false); err != nil {
+		if _, err := la.passFile.Password(false); err != nil {
 			return err
 		}
 	}
-	if err := e.checkNewArchive(ctx); err != nil {
+	if err := la.checkNewArchive(ctx); err != nil {
 		return err
 	}
 	timeout := archiveTimeout
 	if up.Address == "" {
 		timeout = electionArchiveTimeout
 	}
-	if err := e.archiveRemaining(ctx, timeout); err != nil {
+	if err := la.archiveRemaining(ctx, timeout); err != nil {
 		return err
 	}
-	if err := e.dir.Write(pgdata.StandbySignal, ""); err != nil {
+	if err := la.dir.Write(pgdata.StandbySignal, ""); err != nil {
 		return err
 	}
-	e.slots.maintain(ctx, up)
-	defer e.restartGate(d)
-	return e.retryWithLimits(ctx, func() error { return e.launch(ctx, d, ha.StartStandby) })
+	la.slots.maintain(ctx, up)
+	defer la.custodian.restartGate(d)
+	return la.managed.retryWithLimits(ctx, func() error { return la.launch(ctx, d, ha.StartStandby) })
 }
 
 // checkNewArchive prevents a database that has never been used from starting with another database's WAL archive.
-func (e *Engine) checkNewArchive(ctx context.Context) error {
-	if !e.control.Unserved(ctx) {
+func (la *launcher) checkNewArchive(ctx context.Context) error {
+	if !la.control.Unserved(ctx) {
 		return nil
 	}
-	c, err := e.control.Read(ctx)
+	c, err := la.control.Read(ctx)
 	if err != nil {
 		return err
 	}
-	return e.archive.CheckOwner(ctx, c)
+	return la.archive.CheckOwner(ctx, c)
 }
 
 // startDetached starts a stopped server as a standby that replays only its local WAL. With access
 // to the archive, the server would find newer timelines there and detect that its data does not
 // belong to them. The server is restarted before it follows an upstream.
-func (e *Engine) startDetached(ctx context.Context) error {
-	if err := e.archiveRemaining(ctx, archiveTimeout); err != nil {
+func (la *launcher) startDetached(ctx context.Context) error {
+	if err := la.archiveRemaining(ctx, archiveTimeout); err != nil {
 		return err
 	}
-	if err := e.dir.Write(pgdata.StandbySignal, ""); err != nil {
+	if err := la.dir.Write(pgdata.StandbySignal, ""); err != nil {
 		return err
 	}
-	return e.launch(ctx, pgconf.RoleSettings{Sync: pgconf.GuardNames}, ha.StartStandby, detachedArgs()...)
+	return la.launch(ctx, pgconf.RoleSettings{Sync: pgconf.GuardNames}, ha.StartStandby, detachedArgs()...)
 }
 
 // detachedArgs returns the server arguments for startDetached.
@@ -257,111 +260,111 @@ const noArchive = "restore_command="
 
 // demote starts a stopped server as a standby and drops the slots that a former primary held for
 // other members.
-func (e *Engine) demote(ctx context.Context, left ha.Role, d pgconf.RoleSettings) error {
-	if err := e.startStandby(ctx, d); err != nil {
+func (la *launcher) demote(ctx context.Context, left ha.Role, d pgconf.RoleSettings) error {
+	if err := la.startStandby(ctx, d); err != nil {
 		return err
 	}
 	if left == ha.RoleStandby || d.Upstream.Address == "" {
 		return nil
 	}
-	if err := e.slots.dropIdle(ctx); err != nil {
-		e.log.Info("cannot drop idle slots", zap.Error(err)) // not fatal: the slots retain only a limited amount of WAL
+	if err := la.slots.dropIdle(ctx); err != nil {
+		la.log.Info("cannot drop idle slots", zap.Error(err)) // not fatal: the slots retain only a limited amount of WAL
 	}
 	return nil
 }
 
 // launch starts the postmaster with any additional arguments and waits until it responds.
-func (e *Engine) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.StartMode, args ...string) error {
+func (la *launcher) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.StartMode, args ...string) error {
 	// Children that outlive a killed postmaster would prevent the start.
-	if err := e.stop(ctx, ha.StopKill); err != nil {
+	if err := la.stop(ctx, ha.StopKill); err != nil {
 		return err
 	}
-	if err := e.noteOpened(ctx); err != nil { // the next check can discard the evidence
+	if err := la.custodian.noteOpened(ctx); err != nil { // the next check can discard the evidence
 		return err
 	}
-	if err := e.checkMayReplay(); err != nil {
+	if err := la.custodian.checkMayReplay(); err != nil {
 		return err
 	}
-	if err := os.Remove(e.dir.Path(pgdata.PromoteSignal)); err != nil && !errors.Is(err, os.ErrNotExist) {
+	if err := os.Remove(la.dir.Path(pgdata.PromoteSignal)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	e.dir.TagIfComplete()
-	e.managerNote().Write()
-	if err := errors.Join(e.alignTimelines(ctx, d.Upstream), e.dir.DropPlaceholders(), e.dir.FillHistoryGaps()); err != nil {
+	la.dir.TagIfComplete()
+	la.managerNote().Write()
+	if err := errors.Join(la.alignTimelines(ctx, d.Upstream), la.dir.DropPlaceholders(), la.dir.FillHistoryGaps()); err != nil {
 		return err
 	}
 	if mode == ha.StartStandby {
-		if err := errors.Join(e.repairSwitchSegments(ctx), e.noteRepeatedFileCopy(ctx)); err != nil {
+		if err := errors.Join(la.repairSwitchSegments(ctx), la.noteRepeatedFileCopy(ctx)); err != nil {
 			return err
 		}
 	}
-	if err := e.dir.MakeRunDir(); err != nil {
+	if err := la.dir.MakeRunDir(); err != nil {
 		return err
 	}
-	if err := e.dir.CheckAccess(e.cfg.RunDir); err != nil {
+	if err := la.dir.CheckAccess(la.cfg.RunDir); err != nil {
 		return err
 	}
-	info, err := os.Stat(e.cfg.RunDir)
+	info, err := os.Stat(la.cfg.RunDir)
 	if err != nil {
 		return err
 	}
-	if err := e.dir.CheckOwner(e.cfg.RunDir, info); err != nil {
+	if err := la.dir.CheckOwner(la.cfg.RunDir, info); err != nil {
 		return err
 	}
-	if err := e.markInUseBeforeStart(ctx, d, mode); err != nil {
+	if err := la.markInUseBeforeStart(ctx, d, mode); err != nil {
 		return err
 	}
 	d.Stopped = true
-	if err := e.writeFiles(d); err != nil {
+	if err := la.managed.writeFiles(d); err != nil {
 		return err
 	}
 	if mode == ha.StartStandby {
-		if err := e.barArchive(ctx, d.Upstream, args); err != nil {
+		if err := la.custodian.barArchive(ctx, d.Upstream, args); err != nil {
 			return err
 		}
 	}
-	if err := e.portFree(ctx); err != nil {
+	if err := la.portFree(ctx); err != nil {
 		return err
 	}
 	if ctx.Err() != nil {
 		return ended(ctx, "the start")
 	}
-	log, begin, err := engine.OpenLog(e.LogFile(), e.dir.Owner)
+	log, begin, err := engine.OpenLog(la.logFile(), la.dir.Owner)
 	if err != nil {
 		return err
 	}
 	defer log.Close()
-	defer e.recordLaunch()()
+	defer la.custodian.recordLaunch()()
 	pid, err := command.Cmd{
-		Path: filepath.Join(e.programs.bin().Dir, "postgres"), Args: slices.Concat(e.programs.serverArgs(), e.nameArgs(mode), e.targetArgs(mode, d.Upstream), e.limitArgs(ctx, mode), e.listenArgs(ctx), args),
-		Dir: e.cfg.DataDir, Env: e.programs.environment(), User: e.dir.User,
+		Path: filepath.Join(la.programs.bin().Dir, "postgres"), Args: slices.Concat(la.programs.serverArgs(), la.managed.nameArgs(mode), la.managed.targetArgs(mode, d.Upstream), la.managed.limitArgs(ctx, mode), la.managed.listenArgs(ctx), args),
+		Dir: la.cfg.DataDir, Env: la.programs.environment(), User: la.dir.User,
 	}.Detach(log)
 	if err != nil {
 		return fmt.Errorf("postgres: %w", err)
 	}
-	e.noteExit()
-	e.procs.child.Started(pid)
-	e.recordServer(pid)
-	e.archive.FlushBacklog()
-	e.archive.WatchGaps()
-	e.checkSupervisor()
-	e.log.Debug("launched the server process", zap.Int("pid", pid))
-	if err := e.awaitUp(ctx, pid, begin, mode); err != nil {
+	la.noteExit()
+	la.procs.child.Started(pid)
+	la.chores.recordServer(pid)
+	la.archive.FlushBacklog()
+	la.archive.WatchGaps()
+	la.chores.checkSupervisor()
+	la.log.Debug("launched the server process", zap.Int("pid", pid))
+	if err := la.awaitUp(ctx, pid, begin, mode); err != nil {
 		if errors.Is(err, errNotDataRelated) {
-			if repaired, merr := e.conf.RepairFromLog(e.dir.ReadServerLog(begin)); repaired && merr == nil {
-				return e.launch(ctx, d, mode, args...)
+			if repaired, merr := la.conf.RepairFromLog(la.dir.ReadServerLog(begin)); repaired && merr == nil {
+				return la.launch(ctx, d, mode, args...)
 			}
 		}
 		return err
 	}
-	if err := e.explainExit(ctx, e.awaitConnection(ctx, mode), begin); err != nil {
+	if err := la.explainExit(ctx, la.awaitConnection(ctx, mode), begin); err != nil {
 		return err
 	}
 	if mode == ha.StartStandby && d.Sync != "" { // its checkpointer starts with this value, so a promotion needs no checkpoint to enforce one
-		e.syncConfirmed.Store(int64(pid))
+		la.managed.confirmSync(pid)
 	}
-	e.crashes.Started(begin)
-	e.log.Info("started the server", zap.Int("pid", pid), zap.Bool("standby", mode == ha.StartStandby), zap.String("upstream", string(d.Upstream.Member)))
+	la.crashes.Started(begin)
+	la.log.Info("started the server", zap.Int("pid", pid), zap.Bool("standby", mode == ha.StartStandby), zap.String("upstream", string(d.Upstream.Member)))
 	return nil
 }
 
@@ -370,13 +373,13 @@ func (e *Engine) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.Star
 const recoveryGrace = time.Second
 
 // awaitUp waits until the child's pid file shows that it is ready.
-func (e *Engine) awaitUp(ctx context.Context, pid int, logBegin int64, mode ha.StartMode) error {
+func (la *launcher) awaitUp(ctx context.Context, pid int, logBegin int64, mode ha.StartMode) error {
 	began := time.Now()
 	err := poll(ctx, "the server to come up", func() (bool, error) {
-		if ended, err := e.procs.child.Reap(serverPrograms()[0]); ended {
-			return false, e.startFailure(ctx, err, logBegin)
+		if ended, err := la.procs.child.Reap(serverPrograms()[0]); ended {
+			return false, la.startFailure(ctx, err, logBegin)
 		}
-		file, err := e.dir.ReadPidFile()
+		file, err := la.dir.ReadPidFile()
 		if err != nil || file.PID != pid {
 			return false, nil
 		}
@@ -384,7 +387,7 @@ func (e *Engine) awaitUp(ctx context.Context, pid int, logBegin int64, mode ha.S
 			return true, nil
 		}
 		if mode == ha.StartStandby && time.Since(began) > recoveryGrace {
-			return e.control.Recovering(ctx)
+			return la.control.Recovering(ctx)
 		}
 		return false, nil
 	})
@@ -392,21 +395,21 @@ func (e *Engine) awaitUp(ctx context.Context, pid int, logBegin int64, mode ha.S
 }
 
 // startFailure returns an error that explains the server's exit, quoting its log.
-func (e *Engine) startFailure(ctx context.Context, exit error, logBegin int64) error {
-	e.awaitLogWriters(ctx)
-	text := e.dir.ReadServerLog(logBegin)
+func (la *launcher) startFailure(ctx context.Context, exit error, logBegin int64) error {
+	la.awaitLogWriters(ctx)
+	text := la.dir.ReadServerLog(logBegin)
 	failure := &CommandError{Command: "postgres", ExitCode: -1, Line: pgdata.FailureLines(text)}
 	if x := (*command.ExitError)(nil); errors.As(exit, &x) {
 		failure.ExitCode = x.Code
 	}
 	if strings.Contains(text, "Address already in use") {
-		return fmt.Errorf("%w: %s: %w", ErrPortInUse, e.cfg.address(), failure)
+		return fmt.Errorf("%w: %s: %w", ErrPortInUse, la.cfg.address(), failure)
 	}
 	if !indicatesDamagedData(text) {
 		return fmt.Errorf("%w: %w", failure, errNotDataRelated)
 	}
 	if strings.Contains(text, "could not locate a valid checkpoint record") {
-		return fmt.Errorf("%w; this data cannot be started again, so once another member is the primary and has the rows that you need, run gausskit reinit %s", failure, e.cfg.Member)
+		return fmt.Errorf("%w; this data cannot be started again, so once another member is the primary and has the rows that you need, run gausskit reinit %s", failure, la.cfg.Member)
 	}
 	return failure
 }
@@ -418,10 +421,10 @@ var errExited = errors.New("the server has exited")
 // because it briefly outlives a killed postmaster. If a standby keeps rejecting connections because
 // it is in recovery, the wait succeeds after a while anyway. A server that is being killed refuses
 // connections briefly before it exits.
-func (e *Engine) awaitConnection(ctx context.Context, mode ha.StartMode) error {
+func (la *launcher) awaitConnection(ctx context.Context, mode ha.StartMode) error {
 	began := time.Now()
 	return poll(ctx, "the server to answer", func() (bool, error) {
-		conn, err := e.local.connect(ctx)
+		conn, err := la.local.connect(ctx)
 		switch {
 		case err == nil:
 			closeSession(conn)
@@ -430,13 +433,13 @@ func (e *Engine) awaitConnection(ctx context.Context, mode ha.StartMode) error {
 			return false, nil
 		case notAcceptingConnections(err):
 			if mode == ha.StartStandby && time.Since(began) > recoveryGrace {
-				return e.control.Recovering(ctx)
+				return la.control.Recovering(ctx)
 			}
 			return false, nil
 		case !transient(err):
 			return false, uncertain(err)
 		}
-		srv, ferr := e.procs.find()
+		srv, ferr := la.procs.find()
 		if ferr == nil && srv.pid == 0 {
 			return false, uncertain(fmt.Errorf("%w: %w", errExited, err))
 		}
@@ -457,24 +460,24 @@ func transient(err error) bool {
 // portFree checks that the port is free before the server tries to bind it. Host names that do not
 // resolve are left to the server. If the port is in use, portFree waits briefly, because a killed
 // server disappears slightly before the kernel closes its sockets.
-func (e *Engine) portFree(ctx context.Context) error {
+func (la *launcher) portFree(ctx context.Context) error {
 	const timeout = 250 * time.Millisecond
 	began := time.Now()
 	return poll(ctx, "the port", func() (bool, error) {
-		taken, err := e.portTaken(ctx)
+		taken, err := la.portTaken(ctx)
 		if taken && time.Since(began) > timeout {
-			return false, fmt.Errorf("%w: another program listens on port %d of %s", ErrPortInUse, e.cfg.Port, e.cfg.Listen)
+			return false, fmt.Errorf("%w: another program listens on port %d of %s", ErrPortInUse, la.cfg.Port, la.cfg.Listen)
 		}
 		return !taken, err
 	})
 }
 
-func (e *Engine) portTaken(ctx context.Context) (bool, error) {
-	for _, host := range e.listenAddresses(ctx) {
+func (la *launcher) portTaken(ctx context.Context) (bool, error) {
+	for _, host := range la.managed.listenAddresses(ctx) {
 		if host == "*" {
 			host = ""
 		}
-		if taken, err := engine.PortTaken(ctx, host, e.cfg.Port); taken || err != nil {
+		if taken, err := engine.PortTaken(ctx, host, la.cfg.Port); taken || err != nil {
 			return taken, err
 		}
 	}
@@ -484,13 +487,13 @@ func (e *Engine) portTaken(ctx context.Context) (bool, error) {
 // markInUseBeforeStart removes pgdata.UnservedMarker before the server starts. The marker is kept
 // only if unchanged data starts as a standby without an upstream. Otherwise, data that another
 // program has run as a primary could look unchanged again after recovery.
-func (e *Engine) markInUseBeforeStart(ctx context.Context, d pgconf.RoleSettings, mode ha.StartMode) error {
-	if _, err := os.Lstat(e.dir.RunPath(pgdata.UnservedMarker)); errors.Is(err, fs.ErrNotExist) {
+func (la *launcher) markInUseBeforeStart(ctx context.Context, d pgconf.RoleSettings, mode ha.StartMode) error {
+	if _, err := os.Lstat(la.dir.RunPath(pgdata.UnservedMarker)); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if mode == ha.StartStandby && d.Upstream.Address == "" && e.control.Unserved(ctx) {
+	if mode == ha.StartStandby && d.Upstream.Address == "" && la.control.Unserved(ctx) {
 		return nil
 	}
-	e.log.Info("marking the new database as in use", zap.String("data", e.cfg.DataDir))
-	return e.dir.MarkInUse()
+	la.log.Info("marking the new database as in use", zap.String("data", la.cfg.DataDir))
+	return la.dir.MarkInUse()
 }

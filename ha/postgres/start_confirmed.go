@@ -18,21 +18,21 @@ import (
 // flushed. Such a primary would write different WAL at the same positions, and the standbys would apply
 // it on top of the changes that it has lost. Such a standby would win an election without commits that
 // it had confirmed.
-func (e *Engine) checkHasConfirmed(ctx context.Context, confirmed ha.LSN) error {
+func (cu *custodian) checkHasConfirmed(ctx context.Context, confirmed ha.LSN) error {
 	if confirmed == 0 {
 		return nil
 	}
-	c, err := e.control.Read(ctx)
+	c, err := cu.control.Read(ctx)
 	if err != nil {
 		return err
 	}
-	if last := e.local.seen.Load(); last != nil && last.wrote(c.SystemID, c.Timeline) {
+	if last := cu.local.seen.Load(); last != nil && last.wrote(c.SystemID, c.Timeline) {
 		confirmed = max(confirmed, last.o.LSN) // a standby without a manager reports no position
 	}
 	if c.Redo >= confirmed {
 		return nil
 	}
-	dir, err := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
+	dir, err := walfile.Open(cu.dir.Path("pg_wal"), walfile.PostgreSQL)
 	if err != nil {
 		return err
 	}
@@ -43,23 +43,23 @@ func (e *Engine) checkHasConfirmed(ctx context.Context, confirmed ha.LSN) error 
 	if err != nil || intact {
 		return err
 	}
-	if role, _ := e.dir.LastRole(); role == ha.RolePrimary && c.State != pgdata.StateShutDown {
-		err = e.gate.NoteShortWAL()
+	if role, _ := cu.dir.LastRole(); role == ha.RolePrimary && c.State != pgdata.StateShutDown {
+		err = cu.gate.NoteShortWAL()
 	}
 	return errors.Join(engine.LacksConfirmed(end, confirmed), err)
 }
 
 // checkReplaysConfirmed is like checkHasConfirmed for a server that was started in recovery, as after
 // a backup was unpacked into its data directory. It stops the server if the check fails.
-func (e *Engine) checkReplaysConfirmed(ctx context.Context, confirmed ha.LSN) error {
+func (fo *follower) checkReplaysConfirmed(ctx context.Context, confirmed ha.LSN) error {
 	if confirmed == 0 {
 		return nil
 	}
-	end, err := e.endOfWAL(ctx)
+	end, err := fo.endOfWAL(ctx)
 	if err != nil || end.LSN >= confirmed {
 		return err
 	}
-	return errors.Join(engine.LacksConfirmed(end.LSN, confirmed), e.stop(ctx, ha.StopFast))
+	return errors.Join(engine.LacksConfirmed(end.LSN, confirmed), fo.launcher.stop(ctx, ha.StopFast))
 }
 
 // wrote reports whether the observation shows a primary of this database and timeline.

@@ -70,39 +70,39 @@ func copyMayHelp(err error) bool {
 }
 
 // explainExit extends err with the exit reason found in the server's log.
-func (e *Engine) explainExit(ctx context.Context, err error, begin int64) error {
+func (la *launcher) explainExit(ctx context.Context, err error, begin int64) error {
 	if !errors.Is(err, errExited) {
 		return err
 	}
-	return fmt.Errorf("%w: %w", errExited, e.startFailure(ctx, nil, begin))
+	return fmt.Errorf("%w: %w", errExited, la.startFailure(ctx, nil, begin))
 }
 
 // awaitLogWriters waits briefly for the remaining processes of a server that has exited. The logging
 // collector outlives the postmaster, and may not have written the cause of the exit yet.
-func (e *Engine) awaitLogWriters(ctx context.Context) {
+func (la *launcher) awaitLogWriters(ctx context.Context) {
 	const timeout = 3 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	err := poll(ctx, "the processes of the server to exit", func() (bool, error) {
-		dir, err := os.Stat(e.cfg.DataDir)
+		dir, err := os.Stat(la.cfg.DataDir)
 		if err != nil {
 			return false, err
 		}
-		pids, err := postmaster.ProcessesAt(e.cfg.DataDir, dir, serverPrograms()...)
+		pids, err := postmaster.ProcessesAt(la.cfg.DataDir, dir, serverPrograms()...)
 		return len(pids) == 0, err
 	})
 	if err != nil {
-		e.log.Debug("the server's log may be incomplete", zap.Error(err))
+		la.log.Debug("the server's log may be incomplete", zap.Error(err))
 	}
 }
 
 // noteExit records whether the server that this engine started has crashed.
-func (e *Engine) noteExit() {
-	ended, exit := e.procs.child.Reap(serverPrograms()[0])
-	e.crashes.Update(ended, exit, func(from int64) string {
-		if log := e.dir.ReadServerLog(from); strings.Contains(log, "redirecting log output") {
+func (in *instance) noteExit() {
+	ended, exit := in.procs.child.Reap(serverPrograms()[0])
+	in.crashes.Update(ended, exit, func(from int64) string {
+		if log := in.dir.ReadServerLog(from); strings.Contains(log, "redirecting log output") {
 			return log // includes the end of the collector's file
 		}
-		return engine.ReadLogEnd(e.LogFile(), from)
+		return engine.ReadLogEnd(in.logFile(), from)
 	})
 }

@@ -26,15 +26,15 @@ func (e *Engine) Stop(ctx context.Context, how ha.StopMode) error {
 	}
 	defer leave()
 	e.slots.stop()
-	return e.failed("stop", e.stop(ctx, how))
+	return e.failed("stop", e.launcher.stop(ctx, how))
 }
 
-func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
-	return e.stopWithArchiver(ctx, how, clientTimeout)
+func (la *launcher) stop(ctx context.Context, how ha.StopMode) error {
+	return la.stopWithArchiver(ctx, how, clientTimeout)
 }
 
 // stopWithArchiver is like stop, with a timeout for the archiver.
-func (e *Engine) stopWithArchiver(ctx context.Context, how ha.StopMode, archiverTimeout time.Duration) error {
+func (la *launcher) stopWithArchiver(ctx context.Context, how ha.StopMode, archiverTimeout time.Duration) error {
 	sig, err := engine.StopSignal(how)
 	if err != nil {
 		return err
@@ -44,7 +44,7 @@ func (e *Engine) stopWithArchiver(ctx context.Context, how ha.StopMode, archiver
 	var since time.Time
 	standbys := hungSenders{}
 	for sent := 0; ; {
-		srv, err := e.procs.findCertain(ctx)
+		srv, err := la.procs.findCertain(ctx)
 		if err != nil {
 			return err
 		}
@@ -52,12 +52,12 @@ func (e *Engine) stopWithArchiver(ctx context.Context, how ha.StopMode, archiver
 			break
 		}
 		if srv.pid != 0 && srv.pid != sent {
-			e.log.Info("stopping the server", zap.Stringer("mode", how), zap.Int("pid", srv.pid))
+			la.log.Info("stopping the server", zap.Stringer("mode", how), zap.Int("pid", srv.pid))
 			sent, stopped = srv.pid, true
 			if how == ha.StopFast {
-				others = e.clients(ctx, srv)
-				defer e.hurryHandover(ctx, srv)()
-				e.lowerSessions(ctx, srv)
+				others = la.clients(ctx, srv)
+				defer la.hurryHandover(ctx, srv)()
+				la.chores.lowerSessions(ctx, srv)
 			}
 			if how == ha.StopKill {
 				err = postmaster.Kill(srv.pid)
@@ -70,29 +70,29 @@ func (e *Engine) stopWithArchiver(ctx context.Context, how ha.StopMode, archiver
 			since = time.Now()
 		}
 		if len(others) > 0 && time.Since(since) > clientTimeout {
-			e.procs.terminateClients(ctx, others)
+			la.procs.terminateClients(ctx, others)
 			others = nil
 		}
 		if how == ha.StopFast && srv.pid != 0 {
 			if time.Since(since) > clientTimeout {
-				e.procs.cancelArchiveCleanup()
+				la.procs.cancelArchiveCleanup()
 			}
-			hung := standbys.find(e.procs.senders())
-			if time.Since(since) > clientTimeout && e.control.HasShutDown(ctx) {
-				if time.Since(since) > archiverTimeout && e.procs.terminateArchiver(archiverSignaled) {
+			hung := standbys.find(la.procs.senders())
+			if time.Since(since) > clientTimeout && la.control.HasShutDown(ctx) {
+				if time.Since(since) > archiverTimeout && la.procs.terminateArchiver(archiverSignaled) {
 					archiverSignaled = true
-					e.archive.Skip()
+					la.archive.Skip()
 				}
-				e.procs.terminateClients(ctx, hung)
+				la.procs.terminateClients(ctx, hung)
 			}
 		}
-		if err := e.procs.awaitExit(ctx, srv); err != nil {
+		if err := la.procs.awaitExit(ctx, srv); err != nil {
 			return err
 		}
 	}
 	if stopped && how == ha.StopFast {
-		e.markAfterShutdown(ctx)
+		la.chores.markAfterShutdown(ctx)
 	}
-	e.local.socket.Release()
-	return e.procs.removeLockFiles()
+	la.local.socket.Release()
+	return la.procs.removeLockFiles()
 }

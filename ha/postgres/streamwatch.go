@@ -16,8 +16,8 @@ import (
 // watchStream monitors a WAL receiver that was observed streaming. It records in o whether the
 // receiver's exit will be reported, and how long the stream may be silent before an alarm is
 // raised.
-func (e *Engine) watchStream(srv server, a *observationRow, o *ha.Observation) {
-	if id, heard := e.stream.Watched(); !heard || id != a.receiver && !postmaster.EndsAreTold() {
+func (mo *monitor) watchStream(srv server, a *observationRow, o *ha.Observation) {
+	if id, heard := mo.stream.Watched(); !heard || id != a.receiver && !postmaster.EndsAreTold() {
 		return
 	}
 	var alarm time.Duration
@@ -27,9 +27,9 @@ func (e *Engine) watchStream(srv server, a *observationRow, o *ha.Observation) {
 	r := postmaster.Receiver{
 		ID:      a.receiver,
 		Gone:    func(ctx context.Context) error { return postmaster.WaitGone(ctx, a.receiver) },
-		Silence: func() (time.Duration, bool) { return e.silenceOf(srv, a.receiver) },
+		Silence: func() (time.Duration, bool) { return mo.silenceOf(srv, a.receiver) },
 	}
-	watched, alarmed := e.stream.Watch(r, a.asked.Add(-o.Silent), alarm)
+	watched, alarmed := mo.stream.Watch(r, a.asked.Add(-o.Silent), alarm)
 	if o.Watched = watched; alarmed {
 		o.Alarm = alarm
 	}
@@ -38,10 +38,10 @@ func (e *Engine) watchStream(srv server, a *observationRow, o *ha.Observation) {
 // silenceOf returns the time since a WAL receiver's last message, and whether the receiver is known
 // to be streaming. The query is not canceled if the receiver exits, because canceling would close
 // the session.
-func (e *Engine) silenceOf(srv server, receiver int) (silent time.Duration, streams bool) {
-	ctx, cancel := context.WithTimeout(e.tasks.ctx, time.Second)
+func (mo *monitor) silenceOf(srv server, receiver int) (silent time.Duration, streams bool) {
+	ctx, cancel := context.WithTimeout(mo.tasks.ctx, time.Second)
 	defer cancel()
-	micros, err := inquire(ctx, e.local, srv, func(ctx context.Context, conn *pgx.Conn) (micros int64, err error) {
+	micros, err := inquire(ctx, mo.local, srv, func(ctx context.Context, conn *pgx.Conn) (micros int64, err error) {
 		err = conn.QueryRow(ctx, silenceQuery, receiver).Scan(&micros)
 		return micros, err
 	})

@@ -19,7 +19,7 @@ import (
 // checkSupervisor warns if systemd will terminate the server together with this process. The server
 // stays in the unit's control group even though it has its own process session, and systemd
 // terminates the whole group unless the unit sets KillMode=process (systemd.kill(5)).
-func (e *Engine) checkSupervisor() {
+func (hk *housekeeper) checkSupervisor() {
 	groups, err := os.ReadFile("/proc/self/cgroup")
 	if err != nil {
 		return
@@ -28,8 +28,8 @@ func (e *Engine) checkSupervisor() {
 	if unit == "" {
 		return
 	}
-	e.supervisor.Do(func() {
-		e.tasks.run(func(ctx context.Context) {
+	hk.supervisor.Do(func() {
+		hk.tasks.run(func(ctx context.Context) {
 			const limit = 5 * time.Second
 			ctx, cancel := context.WithTimeout(ctx, limit)
 			defer cancel()
@@ -39,7 +39,7 @@ func (e *Engine) checkSupervisor() {
 			}
 			out, err := command.Cmd{Path: "/usr/bin/systemctl", Args: args, Env: env}.Run(ctx)
 			if err == nil && killsServer(string(out.Stdout)) {
-				e.log.Warn("systemd will kill the server whenever it stops or restarts the manager; set KillMode=process in the unit",
+				hk.log.Warn("systemd will kill the server whenever it stops or restarts the manager; set KillMode=process in the unit",
 					zap.String("unit", unit), zap.String("killMode", strings.TrimSpace(string(out.Stdout))))
 			}
 		})
@@ -57,14 +57,14 @@ func otherStarter(server, manager string) string {
 }
 
 // checkStarter warns if the server was started by a systemd unit other than the manager's.
-func (e *Engine) checkStarter(pid int) {
+func (hk *housekeeper) checkStarter(pid int) {
 	server, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cgroup")
 	own, oerr := os.ReadFile("/proc/self/cgroup")
 	if err != nil || oerr != nil {
 		return
 	}
 	if unit := otherStarter(string(server), string(own)); unit != "" {
-		e.log.Warn("another systemd unit started this server, and could start it as a second primary after a reboot; run systemctl disable "+unit, zap.String("unit", unit))
+		hk.log.Warn("another systemd unit started this server, and could start it as a second primary after a reboot; run systemctl disable "+unit, zap.String("unit", unit))
 	}
 }
 

@@ -31,32 +31,32 @@ const sigReload = syscall.SIGHUP
 //   - A change from asynchronous to synchronous runs a checkpoint, because the
 //     checkpointer reloads the configuration before it starts one.
 func (e *Engine) SetSync(ctx context.Context, set ha.SyncSet) error {
-	return e.do(ctx, "set sync", func(ctx context.Context) error { return e.setSync(ctx, set) })
+	return e.do(ctx, "set sync", func(ctx context.Context) error { return e.promoter.setSync(ctx, set) })
 }
 
-func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
+func (pr *promoter) setSync(ctx context.Context, set ha.SyncSet) error {
 	names, err := pgconf.FormatSync(set)
 	if err != nil {
 		return err
 	}
-	srv, standby, err := e.local.queryRole(ctx)
+	srv, standby, err := pr.local.queryRole(ctx)
 	if err != nil {
 		return err
 	}
 	if standby {
 		return ha.ErrWrongMode
 	}
-	e.finishFirstCheckpoint(srv) // an earlier manager may have promoted the server
-	if err := e.gate.Clear(custody.Serving); err != nil {
-		e.log.Warn("cannot remove the notes of this server's time as a standby", zap.Error(err))
+	pr.chores.finishFirstCheckpoint(srv) // an earlier manager may have promoted the server
+	if err := pr.gate.Clear(custody.Serving); err != nil {
+		pr.log.Warn("cannot remove the notes of this server's time as a standby", zap.Error(err))
 	}
-	if set.K > 0 && e.IsUnmanaged() {
-		if err := e.admitStandbys(ctx, srv, set); err != nil {
+	if set.K > 0 && pr.unmanaged() {
+		if err := pr.logins.admitStandbys(ctx, srv, set); err != nil {
 			return err
 		}
 	}
 	var old string
-	err = e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
+	err = pr.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
 		return conn.QueryRow(ctx, "SELECT current_setting('synchronous_standby_names')").Scan(&old)
 	})
 	if err != nil {
@@ -65,12 +65,12 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	before, err := pgconf.ParseSync(old)
 	unknown := err != nil // the engine did not write this value
 	if names != old || unknown {
-		e.log.Info("changing synchronous_standby_names", zap.String("from", old), zap.String("to", names))
+		pr.log.Info("changing synchronous_standby_names", zap.String("from", old), zap.String("to", names))
 	}
 	if set.K > 0 && before.K > 0 && before.K != set.K {
 		list := append([]string{`"` + pgconf.GuardName + `"`}, pgconf.ListedNames(set)...)
 		between := fmt.Sprintf("FIRST %d (%s)", set.K, strings.Join(list, ","))
-		if err := e.applySync(ctx, srv, between, func(name string) int {
+		if err := pr.managed.applySync(ctx, srv, between, func(name string) int {
 			if i := pgconf.IndexIn(set, name); i >= 0 {
 				return i + 2 // the guard name is first in the list and has priority 1
 			}
@@ -79,7 +79,7 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 			return err
 		}
 	}
-	if err := e.applySync(ctx, srv, names, func(name string) int {
+	if err := pr.managed.applySync(ctx, srv, names, func(name string) int {
 		if pgconf.IndexIn(set, name) >= 0 {
 			return 1
 		}
@@ -89,30 +89,30 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	}
 	// The value that a session shows says nothing about the shared memory flag that commits check:
 	// an earlier change may have been interrupted before its checkpoint.
-	if set.K > 0 && (before.K == 0 || unknown || e.syncConfirmed.Load() != int64(srv.pid)) {
-		if err := e.local.checkpoint(ctx); err != nil { // this uses a new session; see reload
+	if set.K > 0 && (before.K == 0 || unknown || pr.managed.syncConfirmed.Load() != int64(srv.pid)) {
+		if err := pr.local.checkpoint(ctx); err != nil { // this uses a new session; see reload
 			return uncertain(err)
 		}
 	}
-	e.applied(srv)
-	e.ensureRole(srv)
-	e.syncConfirmed.Store(int64(srv.pid))
+	pr.managed.applied(srv)
+	pr.logins.ensureRole(srv)
+	pr.managed.confirmSync(srv.pid)
 	if set.K == 0 {
-		e.syncConfirmed.Store(0)
+		pr.managed.confirmSync(0)
 	}
 	return nil
 }
 
 // applySync writes a value and waits until every WAL sender that could release a commit shows the
 // resulting priority.
-func (e *Engine) applySync(ctx context.Context, srv server, names string, priority func(name string) int) error {
-	if err := e.applyRole(pgconf.RoleSettings{Sync: names}); err != nil {
+func (mc *managedConfig) applySync(ctx context.Context, srv server, names string, priority func(name string) int) error {
+	if err := mc.applyRole(pgconf.RoleSettings{Sync: names}); err != nil {
 		return err
 	}
-	if err := e.reload(ctx, srv, "synchronous_standby_names", names); err != nil {
+	if err := mc.reload(ctx, srv, "synchronous_standby_names", names); err != nil {
 		return err
 	}
-	return e.local.withSession(ctx, func(conn *pgx.Conn) error {
+	return mc.local.withSession(ctx, func(conn *pgx.Conn) error {
 		return poll(ctx, "the WAL senders to reload synchronous_standby_names", func() (bool, error) {
 			// A sender without a flush position cannot release commits.
 			rows, err := conn.Query(ctx, "SELECT lower(s.application_name), w.sync_priority FROM pg_stat_get_activity(NULL) s JOIN pg_stat_get_wal_senders() w ON w.pid = s.pid WHERE w.flush_lsn IS NOT NULL")

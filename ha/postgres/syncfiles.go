@@ -31,14 +31,14 @@ type fileKeeper struct {
 //
 // The server is told to reload only if it may have read the damaged files. Otherwise an
 // edit that the user has not reloaded yet would take effect early.
-func (e *Engine) keepFiles(srv server, loaded string, wrong bool) {
-	k := &e.files
+func (mc *managedConfig) keepFiles(srv server, loaded string, wrong bool) {
+	k := &mc.files
 	if !k.busy.CompareAndSwap(false, true) {
 		return
 	}
-	e.tasks.run(func(ctx context.Context) {
+	mc.tasks.run(func(ctx context.Context) {
 		defer k.busy.Store(false)
-		stamp := e.conf.Stamp()
+		stamp := mc.conf.Stamp()
 		mayHaveRead := loaded == "" || loaded != k.loaded
 		if stamp == k.stamp && !mayHaveRead && !wrong {
 			return
@@ -47,27 +47,27 @@ func (e *Engine) keepFiles(srv server, loaded string, wrong bool) {
 		if !wait.For(ctx, quiet) {
 			return
 		}
-		if e.conf.Stamp() != stamp {
+		if mc.conf.Stamp() != stamp {
 			return // another program is still writing the files
 		}
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
-		_, leave, err := e.ops.Enter(ctx)
+		_, leave, err := mc.ops.Enter(ctx)
 		if err != nil {
 			return
 		}
 		defer leave()
-		names := e.inForce.Load()
-		if names == nil || names.server != srv.pid || e.procs.postmaster() != srv.pid {
+		names := mc.inForce.Load()
+		if names == nil || names.server != srv.pid || mc.procs.postmaster() != srv.pid {
 			return
 		}
-		repaired, err := e.repairFiles(pgconf.RoleSettings{Sync: names.value})
+		repaired, err := mc.repairFiles(pgconf.RoleSettings{Sync: names.value})
 		k.repaired = k.repaired || repaired
 		if wrong || (k.repaired && mayHaveRead) {
 			k.repaired, err = false, errors.Join(err, postmaster.Signal(srv.pid, sigReload))
 		}
 		if err != nil && stamp != k.stamp {
-			e.log.Warn("cannot restore the server's configuration files", zap.Error(err))
+			mc.log.Warn("cannot restore the server's configuration files", zap.Error(err))
 		}
 		k.stamp, k.loaded = stamp, loaded
 	})
@@ -75,18 +75,24 @@ func (e *Engine) keepFiles(srv server, loaded string, wrong bool) {
 
 // repairFiles rewrites the configuration files if one of them no longer contains the engine's
 // settings.
-func (e *Engine) repairFiles(d pgconf.RoleSettings) (repaired bool, err error) {
-	managed, err := e.managedText(d)
+func (mc *managedConfig) repairFiles(d pgconf.RoleSettings) (repaired bool, err error) {
+	managed, err := mc.managedText(d)
 	if err != nil {
 		return false, err
 	}
-	damaged := e.conf.Damaged(managed, d.Sync)
+	damaged := mc.conf.Damaged(managed, d.Sync)
 	if len(damaged) == 0 {
 		return false, nil
 	}
-	if level := e.conf.CommitLevel(); d.Sync != "" && pgconf.WeakLevel(level) {
-		e.gap.Suspect("the configuration files had synchronous_commit = " + level)
+	if level := mc.conf.CommitLevel(); d.Sync != "" && pgconf.WeakLevel(level) {
+		mc.gap.Suspect("the configuration files had synchronous_commit = " + level)
 	}
-	e.log.Warn("configuration files were modified; restoring the manager's settings in them", zap.Strings("files", damaged))
-	return true, e.writeFiles(d)
+	mc.log.Warn("configuration files were modified; restoring the manager's settings in them", zap.Strings("files", damaged))
+	return true, mc.writeFiles(d)
 }
+
+// stopFileRepairs leaves the configuration files alone until the engine next sets the synchronous set.
+func (mc *managedConfig) stopFileRepairs() { mc.inForce.Store(nil) }
+
+// confirmSync records the postmaster whose backends are known to wait for synchronous standbys, or 0.
+func (mc *managedConfig) confirmSync(pid int) { mc.syncConfirmed.Store(int64(pid)) }

@@ -25,22 +25,22 @@ type appliedNames struct {
 
 // applied records that the primary has loaded the value of synchronous_standby_names that the
 // engine wrote last.
-func (e *Engine) applied(srv server) {
-	if names := e.written.Load(); names != nil {
-		e.inForce.Store(&appliedNames{srv.pid, *names})
+func (mc *managedConfig) applied(srv server) {
+	if names := mc.written.Load(); names != nil {
+		mc.inForce.Store(&appliedNames{srv.pid, *names})
 	}
 }
 
 // wrote records a value of synchronous_standby_names that was written to the configuration files
 // but may not be in effect yet.
-func (e *Engine) wrote(names string) {
-	if was := e.inForce.Load(); was != nil && was.value != names {
-		e.inForce.Store(nil)
+func (mc *managedConfig) wrote(names string) {
+	if was := mc.inForce.Load(); was != nil && was.value != names {
+		mc.inForce.Store(nil)
 	}
 	if names == "" {
-		e.syncConfirmed.Store(0)
+		mc.syncConfirmed.Store(0)
 	}
-	e.written.Store(&names)
+	mc.written.Store(&names)
 }
 
 // syncGap tracks a period in which the primary may acknowledge commits that its synchronous
@@ -93,16 +93,16 @@ func sortSenders(all []receiver, set ha.SyncSet, slots map[string]int, role uint
 
 // checkSync checks that a primary acknowledges a commit only after its synchronous standbys have
 // flushed it. It returns the senders that count as members.
-func (e *Engine) checkSync(srv server, a *observationRow, all []receiver, o *ha.Observation) []receiver {
-	names := e.inForce.Load()
+func (mc *managedConfig) checkSync(srv server, login loginInfo, a *observationRow, all []receiver, o *ha.Observation) []receiver {
+	names := mc.inForce.Load()
 	if o.NeedsSetUp = names == nil || names.server != srv.pid; o.NeedsSetUp || names != a.inForce {
 		return validMembers(all) // not this engine's server, or the set is being changed
 	}
-	login, cause := e.loginInfoOf(srv), ""
+	cause := ""
 	weak := login.pinned && pgconf.WeakLevel(login.commit)
 	members, foreign := sortSenders(all, o.Sync, a.slots, login.role)
 	var others []string
-	for _, r := range e.gap.persistent(a.asked, foreign) {
+	for _, r := range mc.gap.persistent(a.asked, foreign) {
 		who := fmt.Sprintf("replication client %q (process %d, from %s)", r.name, r.connection, cmp.Or(r.address, "a Unix socket"))
 		if r.mayConfirm(o.Sync) {
 			cause = who + " counts as a synchronous standby but is not that member"
@@ -123,9 +123,9 @@ func (e *Engine) checkSync(srv server, a *observationRow, all []receiver, o *ha.
 	case cause == "" && login.overrides != "": // last, because it is often accepted and must not hide the others
 		cause = "synchronous_commit does not wait for standbys for " + login.overrides
 	}
-	e.keepFiles(srv, a.loaded, a.sync != names.value || (weak && login.source == "configuration file"))
+	mc.keepFiles(srv, a.loaded, a.sync != names.value || (weak && login.source == "configuration file"))
 	o.Receivers = receiversOf(members)
-	e.gap.Observe(a.asked, srv.pid, cause, o, e.log)
+	mc.gap.Observe(a.asked, srv.pid, cause, o, mc.log)
 	return members
 }
 
@@ -148,13 +148,13 @@ func receiversOf(senders []receiver) (list []ha.Receiver) {
 
 // warnOfSettings reports settings that contradict synchronous replication. Outside quorum mode, a
 // standby knows only from its upstream whether replication is synchronous.
-func (e *Engine) warnOfSettings(srv server, a *observationRow, o *ha.Observation) {
+func (mo *monitor) warnOfSettings(srv server, a *observationRow, o *ha.Observation) {
 	var found []string
-	if e.watchFsync(a.noFsync || a.noImages) {
+	if mo.custodian.watchFsync(a.noFsync || a.noImages) {
 		found = append(found, unflushedWarning)
 		o.Warnings = o.Warnings.With(ha.AlarmUnsafeSetting, unflushedWarning)
 	}
-	unsafeStandby := a.standby && a.noFsync && e.traits.upstreamIsDurable()
+	unsafeStandby := a.standby && a.noFsync && mo.traits.upstreamIsDurable()
 	if o.Sync.K == 0 && a.wantedTimeout == "" && !unsafeStandby {
 		return
 	}
@@ -164,10 +164,10 @@ func (e *Engine) warnOfSettings(srv server, a *observationRow, o *ha.Observation
 	if want, slow := a.slowReceiver(); slow {
 		found = append(found, fmt.Sprintf("wal_receiver_timeout is %v instead of %v: a primary that falls silent is noticed late or not at all", a.receiverTimeout, want))
 	}
-	if level := e.conf.Parameters()[pgconf.SyncCommit]; pgconf.WeakLevel(level) && !a.standby {
+	if level := mo.conf.Parameters()[pgconf.SyncCommit]; pgconf.WeakLevel(level) && !a.standby {
 		found = append(found, "parameter synchronous_commit = "+level+" is overridden with on, because replication is synchronous")
 	}
-	if warning := e.loginInfoOf(srv).subscriptions.warning; warning != "" && o.Sync.K > 0 {
+	if warning := mo.logins.loginInfoOf(srv).subscriptions.warning; warning != "" && o.Sync.K > 0 {
 		found = append(found, warning)
 	}
 	o.Warnings = o.Warnings.With(ha.AlarmUnsafeSetting, strings.Join(found, "; "))

@@ -28,22 +28,22 @@ const takeOverWait = 3 * time.Second
 
 // admitStandbys prepares a primary that another tool has configured, and returns when its
 // synchronous set can be replaced with the given one.
-func (e *Engine) admitStandbys(ctx context.Context, srv server, set ha.SyncSet) error {
-	e.slots.reserve(ctx, srv, set.Members)
-	if err := e.createOrRepairRole(ctx, false); err != nil {
+func (lg *logins) admitStandbys(ctx context.Context, srv server, set ha.SyncSet) error {
+	lg.slots.reserve(ctx, srv, set.Members)
+	if err := lg.createOrRepairRole(ctx, false); err != nil {
 		return fmt.Errorf("cannot create the replication role: %w", err)
 	}
-	if err := e.conf.WriteAccess(); err != nil {
+	if err := lg.conf.WriteAccess(); err != nil {
 		return err
 	}
-	if err := e.local.reloadAll(ctx, srv); err != nil {
+	if err := lg.local.reloadAll(ctx, srv); err != nil {
 		return err
 	}
 	const interval = 10 * time.Millisecond
 	began := time.Now()
 	return pollEach(ctx, interval, "the standbys to reconnect under their member names", func() (bool, error) {
 		var renamed, streaming, confirming int
-		err := e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
+		err := lg.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
 			return conn.QueryRow(ctx, `SELECT count(*) FILTER (WHERE '"' || lower(application_name) || '"' = ANY ($1)), count(*),
 				count(*) FILTER (WHERE sync_state IN ('sync', 'quorum')) FROM pg_stat_replication WHERE state = 'streaming'`,
 				pgconf.ListedNames(set)).Scan(&renamed, &streaming, &confirming)
@@ -64,11 +64,11 @@ func (e *Engine) admitStandbys(ctx context.Context, srv server, set ha.SyncSet) 
 
 // awaitAdmission is like checkReconnect. If another tool has configured this standby, it also gives
 // the primary's manager time to admit the members.
-func (e *Engine) awaitAdmission(ctx context.Context, srv server, up ha.Upstream) error {
+func (lg *logins) awaitAdmission(ctx context.Context, srv server, up ha.Upstream) error {
 	const interval = 100 * time.Millisecond
 	for began := time.Now(); ; {
-		err := e.checkReconnect(ctx, srv, up)
-		if err == nil || time.Since(began) > takeOverWait || !e.IsUnmanaged() {
+		err := lg.checkReconnect(ctx, srv, up)
+		if err == nil || time.Since(began) > takeOverWait || !lg.unmanaged() {
 			return err
 		}
 		if !wait.For(ctx, interval) {
@@ -86,15 +86,13 @@ func (e *Engine) awaitAdmission(ctx context.Context, srv server, up ha.Upstream)
 // standbys will ask for; a primary creates them. HandBack can be repeated after an error.
 func (e *Engine) HandBack(ctx context.Context, slots []string) error {
 	return e.do(ctx, "hand back", func(ctx context.Context) error {
-		if e.IsUnmanaged() {
+		if e.unmanaged() {
 			return nil
 		}
 		e.slots.stop()
-		e.streamGate.reset(false)
-		e.inForce.Store(nil) // stop repairing the configuration files
-		e.roleCheck.Lock()
-		e.roleCheck.pid = 0 // stop repairing the replication role
-		e.roleCheck.Unlock()
+		e.custodian.manage(false)
+		e.managed.stopFileRepairs()
+		e.logins.stopRoleRepairs()
 		srv, err := e.procs.find()
 		if err != nil {
 			return err

@@ -23,32 +23,32 @@ import (
 // would lead the server away from the cluster's timeline. If the server restores WAL from an
 // archive, alignTimelines also adds the cluster's history file. Without that file, the server would
 // replay what a former primary has archived beyond the switch point.
-func (e *Engine) alignTimelines(ctx context.Context, up ha.Upstream) error {
+func (la *launcher) alignTimelines(ctx context.Context, up ha.Upstream) error {
 	if up.Address != "" {
-		if err := errors.Join(e.conf.MarkMember(true), atomicfile.Remove(e.dir.Path(pgdata.RecoverySignal))); err != nil {
+		if err := errors.Join(la.conf.MarkMember(true), atomicfile.Remove(la.dir.Path(pgdata.RecoverySignal))); err != nil {
 			return err
 		}
-	} else if signal, err := e.dir.RestoreSignal(); err != nil || signal == pgdata.RecoverySignal {
+	} else if signal, err := la.dir.RestoreSignal(); err != nil || signal == pgdata.RecoverySignal {
 		return err // a backup is being restored to the end of the archive
 	}
-	c, err := e.control.Read(ctx)
+	c, err := la.control.Read(ctx)
 	if err != nil {
 		return nil // the server reports what is wrong
 	}
-	newer, err := e.dir.NewerHistories(c.CurrentTimeline())
-	if err != nil || (len(newer) == 0 && !e.conf.Restores()) {
+	newer, err := la.dir.NewerHistories(c.CurrentTimeline())
+	if err != nil || (len(newer) == 0 && !la.conf.Restores()) {
 		return err
 	}
-	cluster, history := e.storedTimeline.Load(), ""
-	if log, ok := e.peers.tryReadWAL(ctx, up); ok && log.SystemID == c.SystemID {
+	cluster, history := la.storedTimeline.Load(), ""
+	if log, ok := la.peers.tryReadWAL(ctx, up); ok && log.SystemID == c.SystemID {
 		cluster, history = log.TLI, log.Text
 	}
 	for _, tli := range newer {
-		text, err := os.ReadFile(e.dir.HistoryPath(tli))
+		text, err := os.ReadFile(la.dir.HistoryPath(tli))
 		if err != nil {
 			return err
 		}
-		segments, err := e.dir.SegmentsOf(tli)
+		segments, err := la.dir.SegmentsOf(tli)
 		if err != nil {
 			return err
 		}
@@ -58,31 +58,31 @@ func (e *Engine) alignTimelines(ctx context.Context, up ha.Upstream) error {
 		if c.LeadsTo(string(text)) && (ours || len(segments) > 0) {
 			break
 		}
-		if err := e.dir.RemoveTimeline(tli, segments); err != nil {
+		if err := la.dir.RemoveTimeline(tli, segments); err != nil {
 			return err
 		}
 	}
-	if !e.conf.Restores() {
+	if !la.conf.Restores() {
 		return nil
 	}
 	if cluster < c.CurrentTimeline() {
 		cluster, history = c.CurrentTimeline(), "" // a restored backup lacks even the history file of its own timeline
 	}
-	if err := e.archive.AddHistory(ctx, c, cluster, history); err != nil || up.Address != "" {
+	if err := la.archive.AddHistory(ctx, c, cluster, history); err != nil || up.Address != "" {
 		return err
 	}
-	return e.keepOwnCommits(ctx, c.CurrentTimeline())
+	return la.keepOwnCommits(ctx, c.CurrentTimeline())
 }
 
 // keepOwnCommits removes the history files of later timelines that branch off before commits in this
 // member's WAL. Recovery would otherwise take such a timeline from the archive, and no rejoin could tell
 // that the member had diverged.
-func (e *Engine) keepOwnCommits(ctx context.Context, own uint32) error {
-	newer, err := e.dir.NewerHistories(own)
+func (la *launcher) keepOwnCommits(ctx context.Context, own uint32) error {
+	newer, err := la.dir.NewerHistories(own)
 	if err != nil || len(newer) == 0 {
 		return err
 	}
-	dir, err := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
+	dir, err := walfile.Open(la.dir.Path("pg_wal"), walfile.PostgreSQL)
 	if err != nil || dir.Timeline() != own {
 		return nil // the member has WAL of a later timeline, or the server reports what is wrong
 	}
@@ -94,7 +94,7 @@ func (e *Engine) keepOwnCommits(ctx context.Context, own uint32) error {
 		}
 		after, err := pgdata.LogIn(dir, own).Scan(ctx, history[i].End)
 		if err == nil && after.Commits > 0 {
-			err = e.dir.RemoveTimeline(tli, nil)
+			err = la.dir.RemoveTimeline(tli, nil)
 		}
 		if err != nil {
 			return err
@@ -106,37 +106,37 @@ func (e *Engine) keepOwnCommits(ctx context.Context, own uint32) error {
 // followsWrongTimeline reports whether a running standby targets a higher timeline than its new
 // upstream is on. This is the case if the standby has that timeline's history file but none of its
 // WAL. Only a restart makes the server choose another timeline.
-func (e *Engine) followsWrongTimeline(ctx context.Context, up ha.Upstream) bool {
-	newer, err := e.dir.NewerHistories(0)
+func (fo *follower) followsWrongTimeline(ctx context.Context, up ha.Upstream) bool {
+	newer, err := fo.dir.NewerHistories(0)
 	if err != nil || len(newer) == 0 {
 		return false
 	}
-	if segments, err := e.dir.SegmentsOf(newer[0]); err != nil || len(segments) > 0 {
+	if segments, err := fo.dir.SegmentsOf(newer[0]); err != nil || len(segments) > 0 {
 		return false
 	}
 	const timeout = time.Second // writes may be waiting for this standby
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	log, ok := e.peers.tryReadWAL(ctx, up)
+	log, ok := fo.peers.tryReadWAL(ctx, up)
 	return ok && log.TLI < newer[0]
 }
 
 // skipTimelines makes the next promotion start the given timeline, or the next free one. The server
 // picks the ID that follows the last consecutive history file.
-func (e *Engine) skipTimelines(ctx context.Context, srv server, timeline uint32) error {
-	if timeline == 0 && !e.conf.Restores() {
+func (pr *promoter) skipTimelines(ctx context.Context, srv server, timeline uint32) error {
+	if timeline == 0 && !pr.conf.Restores() {
 		return nil
 	}
 	var o ha.Observation
-	if err := e.observeServer(ctx, srv, &o); err != nil {
+	if err := pr.monitor.observeServer(ctx, srv, &o); err != nil {
 		return err
 	}
-	timeline, err := e.archive.FreeTimeline(ctx, max(timeline, o.Timeline+1))
+	timeline, err := pr.archive.FreeTimeline(ctx, max(timeline, o.Timeline+1))
 	if err != nil {
 		return err
 	}
 	for tli := o.Timeline + 1; tli < timeline; tli++ {
-		if _, err := e.dir.PutHistory(tli, pgdata.Placeholder); err != nil {
+		if _, err := pr.dir.PutHistory(tli, pgdata.Placeholder); err != nil {
 			return err
 		}
 	}

@@ -51,14 +51,14 @@ func (pc *peerClient) traits(ctx context.Context, up ha.Upstream) (t traits, err
 }
 
 // ownTraits reads the traits of the local server.
-func (e *Engine) ownTraits(ctx context.Context) (t traits, err error) {
+func (mo *monitor) ownTraits(ctx context.Context) (t traits, err error) {
 	ctx, cancel := context.WithTimeout(ctx, traitsTimeout)
 	defer cancel()
-	srv, err := e.procs.running()
+	srv, err := mo.procs.running()
 	if err != nil {
 		return t, err
 	}
-	err = e.local.onSession(ctx, srv, func(conn *pgx.Conn) error { return t.read(ctx, conn) })
+	err = mo.local.onSession(ctx, srv, func(conn *pgx.Conn) error { return t.read(ctx, conn) })
 	return t, err
 }
 
@@ -81,27 +81,27 @@ func (w *traitsWatch) upstreamIsDurable() bool {
 }
 
 // warnOfTraits adds warnings to a streaming standby's observation if it differs from its upstream.
-func (e *Engine) warnOfTraits(receiver int, conninfo string, o *ha.Observation) {
-	w, up := &e.traits, ha.Upstream{Member: o.Upstream, Address: o.Address}
+func (mo *monitor) warnOfTraits(receiver int, conninfo string, o *ha.Observation) {
+	w, up := &mo.traits, ha.Upstream{Member: o.Upstream, Address: o.Address}
 	if r := w.result.Load(); r != nil && r.receiver == receiver {
 		o.Warnings = o.Warnings.With(ha.AlarmChecksumsDiffer, r.checksums).With(archivesetup.Alarm, r.archiving)
 	}
 	if up.Address == "" || w.receiver.Swap(int64(receiver)) == int64(receiver) {
 		return
 	}
-	e.tasks.run(func(ctx context.Context) {
+	mo.tasks.run(func(ctx context.Context) {
 		// The first attempt is delayed too, because a new primary is busy with reconnecting clients.
 		for delay := archivesetup.Soon; wait.For(ctx, delay); {
 			delay = archivesetup.Interval
-			if w.receiver.Load() != int64(receiver) || !e.local.streaming.Load() {
+			if w.receiver.Load() != int64(receiver) || !mo.local.streaming.Load() {
 				w.receiver.CompareAndSwap(int64(receiver), 0)
 				return
 			}
-			ours, ownErr := e.ownTraits(ctx)
-			if theirs, err := e.peers.traits(ctx, up); err == nil && ownErr == nil {
-				r := &traitsResult{receiver: receiver, durable: theirs.durable, checksums: checksumWarning(e.cfg.Member, up.Member, ours.checksums, theirs.checksums)}
+			ours, ownErr := mo.ownTraits(ctx)
+			if theirs, err := mo.peers.traits(ctx, up); err == nil && ownErr == nil {
+				r := &traitsResult{receiver: receiver, durable: theirs.durable, checksums: checksumWarning(mo.cfg.Member, up.Member, ours.checksums, theirs.checksums)}
 				if !followsAnotherCluster(conninfo) {
-					r.archiving = archivesetup.Difference(string(e.cfg.Member), string(up.Member), ours.archiving, theirs.archiving)
+					r.archiving = archivesetup.Difference(string(mo.cfg.Member), string(up.Member), ours.archiving, theirs.archiving)
 				}
 				if w.result.Store(r); r.archiving != "" {
 					delay = archivesetup.Soon

@@ -23,15 +23,15 @@ import (
 // dataFault returns why the server would reject settings because of the slots and prepared transactions
 // in its data directory, or "". A trial start has neither. A prepared transaction has a file only after
 // a checkpoint.
-func (e *Engine) dataFault(settings map[string]string) string {
+func (st *startTrial) dataFault(settings map[string]string) string {
 	// The offsets are in ReplicationSlotOnDisk (slot.c). The server discards slots that are not persistent.
 	const database, persistency = 80, 84
-	data := os.DirFS(e.cfg.DataDir)
+	data := os.DirFS(st.cfg.DataDir)
 	states, _ := fs.Glob(data, "pg_replslot/*/state") // the patterns are valid
 	prepared, _ := fs.Glob(data, "pg_twophase/*")
 	slots := 0
 	for _, name := range states {
-		state, err := e.dir.ReadFile(e.dir.Path(name))
+		state, err := st.dir.ReadFile(st.dir.Path(name))
 		if err != nil || len(state) < persistency+4 || binary.NativeEndian.Uint32(state[persistency:]) != 0 {
 			continue
 		}
@@ -62,15 +62,15 @@ func preparedFault(settings map[string]string, prepared int) string {
 
 // checkPrepared asks the running server for its prepared transactions, including those that have no file
 // yet, and reports a problem if the parameters leave no room for them.
-func (e *Engine) checkPrepared(ctx context.Context, v *problems, parameters map[string]string) error {
+func (st *startTrial) checkPrepared(ctx context.Context, v *problems, parameters map[string]string) error {
 	var prepared int
-	if err := e.local.withSession(ctx, func(conn *pgx.Conn) error {
+	if err := st.local.withSession(ctx, func(conn *pgx.Conn) error {
 		return conn.QueryRow(ctx, "SELECT count(*) FROM pg_catalog.pg_prepared_xacts").Scan(&prepared)
 	}); err != nil {
 		return fmt.Errorf("cannot count the prepared transactions: %w", err)
 	}
-	managed, err := e.settingsWith(parameters, pgconf.RoleSettings{})
-	if fault := preparedFault(e.conf.Effective(managed), prepared); err == nil && fault != "" {
+	managed, err := st.managed.settingsWith(parameters, pgconf.RoleSettings{})
+	if fault := preparedFault(st.conf.Effective(managed), prepared); err == nil && fault != "" {
 		v.add("Parameters", "the server would not start: %s", fault)
 	}
 	return err

@@ -43,46 +43,46 @@ const (
 func isOn(text string) bool { on, _ := guc.Bool(text); return on }
 
 // currentFiles reads the configuration that is in the data directory.
-func (e *Engine) currentFiles() (serverFiles, error) {
-	hba, err := e.dir.ReadFile(e.dir.Path(hbaFile))
+func (st *startTrial) currentFiles() (serverFiles, error) {
+	hba, err := st.dir.ReadFile(st.dir.Path(hbaFile))
 	if err != nil {
 		return serverFiles{}, err
 	}
 	// The server starts without either of these files, and the engine rewrites a damaged managed file.
-	ident, _ := e.dir.ReadFile(e.dir.Path(identFile))
-	text, _ := e.dir.ReadFile(e.dir.Path(pgdata.ManagedFile))
+	ident, _ := st.dir.ReadFile(st.dir.Path(identFile))
+	text, _ := st.dir.ReadFile(st.dir.Path(pgdata.ManagedFile))
 	managed, _ := pgconf.Parse(string(text))
-	return serverFiles{settings: e.conf.Effective(managed), hba: string(hba), ident: string(ident)}, nil
+	return serverFiles{settings: st.conf.Effective(managed), hba: string(hba), ident: string(ident)}, nil
 }
 
 // filesWith returns the configuration that the engine would write for the parameters and rules.
-func (e *Engine) filesWith(current serverFiles, parameters map[string]string, rules []string) (serverFiles, error) {
-	managed, err := e.settingsWith(parameters, pgconf.RoleSettings{})
-	next := serverFiles{settings: e.conf.Effective(managed), ident: current.ident}
-	next.hba = pgconf.WithBlock(current.hba, slices.Concat(e.cfg.memberRules(isOn(next.settings["ssl"])), rules))
+func (st *startTrial) filesWith(current serverFiles, parameters map[string]string, rules []string) (serverFiles, error) {
+	managed, err := st.managed.settingsWith(parameters, pgconf.RoleSettings{})
+	next := serverFiles{settings: st.conf.Effective(managed), ident: current.ident}
+	next.hba = pgconf.WithBlock(current.hba, slices.Concat(st.cfg.memberRules(isOn(next.settings["ssl"])), rules))
 	return next, err
 }
 
 // startProblems returns the reasons why the server would not start, or not admit the members, with
 // the given parameters and rules. A fault that the current files already have is not reported, so
 // that it cannot block an unrelated change. Without readable data there is nothing to report.
-func (e *Engine) startProblems(ctx context.Context, parameters map[string]string, rules []string) ([]string, error) {
-	current, err := e.currentFiles()
+func (st *startTrial) startProblems(ctx context.Context, parameters map[string]string, rules []string) ([]string, error) {
+	current, err := st.currentFiles()
 	if err != nil {
 		return nil, nil
 	}
-	next, err := e.filesWith(current, parameters, rules)
+	next, err := st.filesWith(current, parameters, rules)
 	if err != nil {
 		return nil, err
 	}
-	known := e.cfg.Replication.lockouts(current.settings, current.settings)
-	found := slices.DeleteFunc(e.cfg.Replication.lockouts(current.settings, next.settings), func(p string) bool { return slices.Contains(known, p) })
-	if next.hba == current.hba && maps.Equal(e.trialSettings(next), e.trialSettings(current)) {
+	known := st.cfg.Replication.lockouts(current.settings, current.settings)
+	found := slices.DeleteFunc(st.cfg.Replication.lockouts(current.settings, next.settings), func(p string) bool { return slices.Contains(known, p) })
+	if next.hba == current.hba && maps.Equal(st.trialSettings(next), st.trialSettings(current)) {
 		return found, nil
 	}
-	fault := e.dataFault(next.settings)
-	if fault == "" || fault == e.dataFault(current.settings) {
-		if fault = e.trialWithoutData(ctx, next); fault != "" && fault == e.trialWithoutData(ctx, current) {
+	fault := st.dataFault(next.settings)
+	if fault == "" || fault == st.dataFault(current.settings) {
+		if fault = st.trialWithoutData(ctx, next); fault != "" && fault == st.trialWithoutData(ctx, current) {
 			fault = ""
 		}
 	}
@@ -93,8 +93,8 @@ func (e *Engine) startProblems(ctx context.Context, parameters map[string]string
 }
 
 // checkStart is like startProblems, but returns one error.
-func (e *Engine) checkStart(ctx context.Context, parameters map[string]string, rules []string) error {
-	found, err := e.startProblems(ctx, parameters, rules)
+func (st *startTrial) checkStart(ctx context.Context, parameters map[string]string, rules []string) error {
+	found, err := st.startProblems(ctx, parameters, rules)
 	if err == nil && len(found) > 0 {
 		err = errors.New(strings.Join(found, "; "))
 	}
@@ -102,15 +102,15 @@ func (e *Engine) checkStart(ctx context.Context, parameters map[string]string, r
 }
 
 // nextStartFault returns the error with which the next start would fail, or "" if none is known.
-func (e *Engine) nextStartFault(ctx context.Context) string {
-	current, err := e.currentFiles()
+func (st *startTrial) nextStartFault(ctx context.Context) string {
+	current, err := st.currentFiles()
 	if err != nil {
 		return ""
 	}
-	fault := e.trialStart(ctx, current)
+	fault := st.trialStart(ctx, current)
 	// If a trial fails with default settings too, the configuration is not the cause.
 	plain := serverFiles{settings: map[string]string{"min_wal_size": "2GB", "max_wal_size": "2GB"}, hba: "local all all reject\n"}
-	if fault == "" || e.trialWithoutData(ctx, plain) != "" {
+	if fault == "" || st.trialWithoutData(ctx, plain) != "" {
 		return ""
 	}
 	return fault
@@ -119,7 +119,7 @@ func (e *Engine) nextStartFault(ctx context.Context) string {
 // trialSettings returns the settings for a trial start. It omits whatever would reach outside the
 // scratch directory or compete with the running server for memory. Those settings take effect only
 // at a restart, which tests them.
-func (e *Engine) trialSettings(files serverFiles) map[string]string {
+func (st *startTrial) trialSettings(files serverFiles) map[string]string {
 	s := maps.Clone(files.settings)
 	maps.DeleteFunc(s, func(name, _ string) bool {
 		ofRole := slices.Contains([]string{pgconf.ReceiverTimeout, "wal_retrieve_retry_interval", pgconf.RestoreSetting, waitSetting}, name)
@@ -138,7 +138,7 @@ func (e *Engine) trialSettings(files serverFiles) map[string]string {
 			path = standard
 		}
 		if path != "" && !filepath.IsAbs(path) {
-			s[name] = e.dir.Path(path)
+			s[name] = st.dir.Path(path)
 		}
 	}
 	return s
@@ -146,29 +146,29 @@ func (e *Engine) trialSettings(files serverFiles) map[string]string {
 
 // trialStart returns the error that keeps a server from starting with the configuration. It returns
 // "" if there is none, or if the trial could not be run.
-func (e *Engine) trialStart(ctx context.Context, files serverFiles) string {
-	if fault := e.dataFault(files.settings); fault != "" {
+func (st *startTrial) trialStart(ctx context.Context, files serverFiles) string {
+	if fault := st.dataFault(files.settings); fault != "" {
 		return fault
 	}
-	return e.trialWithoutData(ctx, files)
+	return st.trialWithoutData(ctx, files)
 }
 
 // trialWithoutData is like trialStart, but ignores the slots and prepared transactions.
-func (e *Engine) trialWithoutData(ctx context.Context, files serverFiles) string {
+func (st *startTrial) trialWithoutData(ctx context.Context, files serverFiles) string {
 	const timeout = 10 * time.Second // ssl_passphrase_command may wait for input
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	files.settings = e.trialSettings(files)
-	log, err := e.runTrial(ctx, files)
+	files.settings = st.trialSettings(files)
+	log, err := st.runTrial(ctx, files)
 	// The engine disables unknown names in the user's files when it starts the server.
 	if unknown := unknownParameter.FindAllStringSubmatch(log, -1); len(unknown) > 0 {
 		for _, m := range unknown {
 			delete(files.settings, m[1])
 		}
-		log, err = e.runTrial(ctx, files)
+		log, err = st.runTrial(ctx, files)
 	}
 	if err != nil {
-		e.log.Warn("cannot test whether the server would start: " + err.Error())
+		st.log.Warn("cannot test whether the server would start: " + err.Error())
 		return ""
 	}
 	return trialFault(log)
@@ -189,8 +189,8 @@ func trialFault(log string) string {
 }
 
 // runTrial runs a postmaster in a scratch directory, and returns its log.
-func (e *Engine) runTrial(ctx context.Context, files serverFiles) (log string, err error) {
-	dir, err := engine.ScratchDir(e.cfg.RunDir, "gausskit-trial")
+func (st *startTrial) runTrial(ctx context.Context, files serverFiles) (log string, err error) {
+	dir, err := engine.ScratchDir(st.cfg.RunDir, "gausskit-trial")
 	if err != nil {
 		return "", err
 	}
@@ -204,14 +204,14 @@ func (e *Engine) runTrial(ctx context.Context, files serverFiles) (log string, e
 			defer os.Remove(logs) // fails if the server has begun to use the directory
 		}
 	}
-	if err := e.fillTrialDir(dir, files); err != nil {
+	if err := st.fillTrialDir(dir, files); err != nil {
 		return "", err
 	}
-	out, err := command.Cmd{Path: filepath.Join(e.programs.bin().Dir, "postgres"), Args: []string{"-D", dir}, Dir: dir, Env: e.programs.environment(), User: e.dir.User}.Run(ctx)
+	out, err := command.Cmd{Path: filepath.Join(st.programs.bin().Dir, "postgres"), Args: []string{"-D", dir}, Dir: dir, Env: st.programs.environment(), User: st.dir.User}.Run(ctx)
 	log = string(out.Stderr)
-	current, _ := e.dir.ReadFile(filepath.Join(dir, "current_logfiles")) // exists only if the collector has started
+	current, _ := st.dir.ReadFile(filepath.Join(dir, "current_logfiles")) // exists only if the collector has started
 	if _, path, _ := strings.Cut(strings.TrimSpace(string(current)), " "); strings.HasSuffix(path, suffix) {
-		more, rerr := e.dir.ReadFile(path)
+		more, rerr := st.dir.ReadFile(path)
 		if rerr = errors.Join(rerr, os.Remove(path)); rerr != nil {
 			return "", rerr
 		}
@@ -222,51 +222,51 @@ func (e *Engine) runTrial(ctx context.Context, files serverFiles) (log string, e
 	if exit := (*command.ExitError)(nil); !errors.As(err, &exit) || exit.Signal != "" {
 		return "", cmp.Or(err, errors.New("the trial server was stopped"))
 	}
-	return strings.NewReplacer(dir, e.cfg.DataDir, suffix, "").Replace(log), nil
+	return strings.NewReplacer(dir, st.cfg.DataDir, suffix, "").Replace(log), nil
 }
 
 // fillTrialDir prepares the scratch directory of a trial start.
-func (e *Engine) fillTrialDir(dir string, files serverFiles) error {
+func (st *startTrial) fillTrialDir(dir string, files serverFiles) error {
 	text, err := pgconf.Format(files.settings)
 	if err != nil {
 		return err
 	}
 	for _, name := range []string{"base", "global", "pg_dynshmem", "pg_notify", "pg_stat_tmp", "pg_tblspc"} {
-		if err := e.dir.MakeDir(filepath.Join(dir, name)); err != nil {
+		if err := st.dir.MakeDir(filepath.Join(dir, name)); err != nil {
 			return err
 		}
 	}
 	content := map[string]string{pgconf.MainFile: text, hbaFile: files.hba, identFile: files.ident}
 	for _, name := range []string{"PG_VERSION", "global/pg_control"} {
-		data, err := e.readStable(name)
+		data, err := st.readStable(name)
 		if err != nil {
 			return err
 		}
 		content[name] = data
 	}
 	for name, data := range content {
-		if err := e.dir.WritePath(filepath.Join(dir, name), data); err != nil {
+		if err := st.dir.WritePath(filepath.Join(dir, name), data); err != nil {
 			return err
 		}
 	}
-	entries, err := os.ReadDir(e.cfg.DataDir)
+	entries, err := os.ReadDir(st.cfg.DataDir)
 	if err != nil {
 		return err
 	}
 	for _, entry := range entries { // rules and commands can refer to the user's files by relative paths
 		if name := entry.Name(); content[name] == "" && isUsersEntry(name) {
-			if err := os.Symlink(e.dir.Path(name), filepath.Join(dir, name)); err != nil && !errors.Is(err, os.ErrExist) {
+			if err := os.Symlink(st.dir.Path(name), filepath.Join(dir, name)); err != nil && !errors.Is(err, os.ErrExist) {
 				return err
 			}
 		}
 	}
-	return e.dir.MakePrivate(dir)
+	return st.dir.MakePrivate(dir)
 }
 
 // readStable reads a small file that the running server may be overwriting in place.
-func (e *Engine) readStable(name string) (string, error) {
+func (st *startTrial) readStable(name string) (string, error) {
 	for last := ""; ; {
-		data, err := e.dir.ReadFile(e.dir.Path(name))
+		data, err := st.dir.ReadFile(st.dir.Path(name))
 		if err != nil {
 			return "", fmt.Errorf("cannot copy %s: %w", name, err)
 		}

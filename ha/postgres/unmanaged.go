@@ -13,11 +13,13 @@ import (
 
 // IsUnmanaged reports whether the data directory has never been managed by an Engine, judging by
 // its configuration files. It returns false if that cannot be determined.
-func (e *Engine) IsUnmanaged() bool {
-	main, err := os.ReadFile(e.dir.Path("postgresql.conf"))
+func (e *Engine) IsUnmanaged() bool { return e.unmanaged() }
+
+func (in *instance) unmanaged() bool {
+	main, err := os.ReadFile(in.dir.Path("postgresql.conf"))
 	if err != nil || pgconf.WithInclude(string(main)) == string(main) {
 		return false
 	}
-	managed, err := engine.Exists(e.dir.Path(pgdata.ManagedFile))
+	managed, err := engine.Exists(in.dir.Path(pgdata.ManagedFile))
 	return err == nil && !managed
 }

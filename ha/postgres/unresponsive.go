@@ -37,25 +37,25 @@ func unresponsive(err error) bool {
 type lastObservation struct {
 	pid   int
 	o     ha.Observation
-	asked time.Duration // when the query was sent, on the clock of Engine.replies
+	asked time.Duration // when the query was sent, on the clock of monitor.replies
 }
 
 // reuseLastObservation fills in o for a running server that could not be queried, using its last
 // observation and its files. It applies only to primaries, because a standby's position must never
 // be guessed.
-func (e *Engine) reuseLastObservation(srv server, o *ha.Observation) {
+func (mo *monitor) reuseLastObservation(srv server, o *ha.Observation) {
 	if o.Data != ha.DataPresent || o.Role != ha.RolePrimary {
 		return
 	}
 	o.Answers, o.Writable, o.Repeated = true, true, true
-	e.keepFiles(srv, "", false) // the query may have failed because pg_hba.conf was changed
-	e.checkAdmission(srv, o)
-	if d, err := e.conf.ReadRole(); err == nil {
+	mo.managed.keepFiles(srv, "", false) // the query may have failed because pg_hba.conf was changed
+	mo.logins.checkAdmission(srv, o)
+	if d, err := mo.conf.ReadRole(); err == nil {
 		if set, err := pgconf.ParseSync(d.Sync); err == nil {
 			o.Sync = set
 		}
 	}
-	if last := e.local.seen.Load(); last != nil && last.pid == srv.pid && last.o.Role == ha.RolePrimary {
+	if last := mo.local.seen.Load(); last != nil && last.pid == srv.pid && last.o.Role == ha.RolePrimary {
 		o.LSN, o.Timeline = max(o.LSN, last.o.LSN), max(o.Timeline, last.o.Timeline)
 		o.Sync, o.Hears, o.PendingRestart = last.o.Sync, last.o.Hears, last.o.PendingRestart
 		o.Unconfirmed = last.o.Unconfirmed
@@ -64,6 +64,6 @@ func (e *Engine) reuseLastObservation(srv server, o *ha.Observation) {
 				o.Warnings = o.Warnings.Put(warning)
 			}
 		}
-		o.Receivers = engine.Aged(last.o.Receivers, e.replies.clock.Since()-last.asked)
+		o.Receivers = engine.Aged(last.o.Receivers, mo.replies.clock.Since()-last.asked)
 	}
 }

@@ -90,9 +90,9 @@ func (e *Engine) Convert(ctx context.Context, major int) error {
 	}
 	v := ha.Conversion{FromMajor: e.programs.dataMajor(), ToMajor: major}
 	err = e.do(ctx, "stop", func(ctx context.Context) error {
-		e.listRelations(ctx)
+		e.relations.listRelations(ctx)
 		e.slots.stop()
-		if err := e.stopAndArchive(ctx); err != nil {
+		if err := e.launcher.stopAndArchive(ctx); err != nil {
 			return err
 		}
 		c, err := e.control.Read(ctx)
@@ -108,7 +108,7 @@ func (e *Engine) Convert(ctx context.Context, major int) error {
 	if err != nil {
 		return err
 	}
-	if v.To, err = e.buildNewDatabase(ctx, next, v); err != nil {
+	if v.To, err = e.upgrader.buildNewDatabase(ctx, next, v); err != nil {
 		return err
 	}
 	for _, name := range []string{pgconf.MainFile, pgconf.AutoFile, "pg_hba.conf", "pg_ident.conf", "postmaster.opts", "pg_upgrade_output.d"} {
@@ -123,23 +123,23 @@ func (e *Engine) Convert(ctx context.Context, major int) error {
 }
 
 // buildNewDatabase converts the stopped database, and returns the new system identifier.
-func (e *Engine) buildNewDatabase(ctx context.Context, next *programs, v ha.Conversion) (string, error) {
-	stopped, err := e.recordStopped(ctx, v)
+func (ug *upgrader) buildNewDatabase(ctx context.Context, next *programs, v ha.Conversion) (string, error) {
+	stopped, err := ug.recordStopped(ctx, v)
 	if err != nil {
 		return "", err
 	}
-	subscriber, tables, err := e.readFinalState(ctx)
+	subscriber, tables, err := ug.readFinalState(ctx)
 	if err != nil {
 		return "", err
 	}
-	if _, err := e.runPgUpgrade(ctx, next, "--old-port="+strconv.Itoa(e.upgradePort())); err != nil {
+	if _, err := ug.runPgUpgrade(ctx, next, "--old-port="+strconv.Itoa(ug.upgradePort())); err != nil {
 		return "", err
 	}
-	if err := e.dir.CheckAllLinked(tables, v.ToMajor); err != nil {
+	if err := ug.dir.CheckAllLinked(tables, v.ToMajor); err != nil {
 		return "", err
 	}
 	if !subscriber.empty() {
-		if err := e.withTemporaryServer(ctx, next, "", func(in inDatabase) error { return subscriber.restore(ctx, in) }); err != nil {
+		if err := ug.withTemporaryServer(ctx, next, "", func(in inDatabase) error { return subscriber.restore(ctx, in) }); err != nil {
 			return "", err
 		}
 	}
@@ -147,7 +147,7 @@ func (e *Engine) buildNewDatabase(ctx context.Context, next *programs, v ha.Conv
 	if err != nil {
 		return "", err
 	}
-	return systemID, e.checkUnchanged(ctx, v, stopped)
+	return systemID, ug.checkUnchanged(ctx, v, stopped)
 }
 
 // continueTimeline moves a database that pg_upgrade has left on timeline 1 to the old database's
@@ -168,19 +168,19 @@ func (p *programs) continueTimeline(ctx context.Context, timeline uint32) (strin
 }
 
 // runPgUpgrade returns the warnings of a successful run.
-func (e *Engine) runPgUpgrade(ctx context.Context, next *programs, args ...string) (warnings []string, err error) {
+func (ug *upgrader) runPgUpgrade(ctx context.Context, next *programs, args ...string) (warnings []string, err error) {
 	const maxJobs = 8
-	dir := e.dir.Path(pgdata.UpgradeDir)
-	args = append(args, "--link", "--username="+e.cfg.Superuser, "--socketdir="+e.cfg.RunDir, "--jobs="+strconv.Itoa(min(runtime.NumCPU(), maxJobs)),
-		"--old-options="+e.programs.quietOptions(), "--new-options="+next.quietOptions(),
-		"--old-bindir="+e.programs.bin().Dir, "--old-datadir="+e.cfg.DataDir,
-		"--new-bindir="+next.bin().Dir, "--new-datadir="+next.cfg.DataDir, "--new-port="+strconv.Itoa(e.upgradePort()))
-	out, err := command.Cmd{Path: filepath.Join(next.bin().Dir, "pg_upgrade"), Args: args, Dir: dir, Env: next.environment(), User: e.dir.User}.Run(ctx)
+	dir := ug.dir.Path(pgdata.UpgradeDir)
+	args = append(args, "--link", "--username="+ug.cfg.Superuser, "--socketdir="+ug.cfg.RunDir, "--jobs="+strconv.Itoa(min(runtime.NumCPU(), maxJobs)),
+		"--old-options="+ug.programs.quietOptions(), "--new-options="+next.quietOptions(),
+		"--old-bindir="+ug.programs.bin().Dir, "--old-datadir="+ug.cfg.DataDir,
+		"--new-bindir="+next.bin().Dir, "--new-datadir="+next.cfg.DataDir, "--new-port="+strconv.Itoa(ug.upgradePort()))
+	out, err := command.Cmd{Path: filepath.Join(next.bin().Dir, "pg_upgrade"), Args: args, Dir: dir, Env: next.environment(), User: ug.dir.User}.Run(ctx)
 	exit, failed := errors.AsType[*command.ExitError](err)
 	if !failed {
 		return upgradeWarnings(string(out.Stdout)), err
 	}
-	return nil, e.upgradeFailure(exit.Code, out)
+	return nil, ug.upgradeFailure(exit.Code, out)
 }
 
 // Conversion returns the conversion that is waiting to be finished or discarded, or nil.
@@ -188,9 +188,9 @@ func (e *Engine) Conversion() (*ha.Conversion, error) { return e.dir.Conversion(
 
 // observeConversion describes a member whose data is being converted. It reports no usable data, so
 // the member is neither started nor elected.
-func (e *Engine) observeConversion() ha.Observation {
+func (mo *monitor) observeConversion() ha.Observation {
 	o := ha.Observation{Problem: pgdata.ErrConverting.Error(), ProblemCode: cause.Converting}
-	if v, _ := e.dir.Conversion(); v != nil {
+	if v, _ := mo.dir.Conversion(); v != nil {
 		o.Timeline, o.LSN = v.Timeline, v.Checkpoint
 	}
 	return o
@@ -204,21 +204,21 @@ func (e *Engine) FinishUpgrade(ctx context.Context) error {
 		if v == nil {
 			return err
 		}
-		return e.finishConversion(ctx, e.gate.JudgeUpgrade(false, true).Permit, *v) // the caller has committed the upgrade
+		return e.upgrader.finishConversion(ctx, e.gate.JudgeUpgrade(false, true).Permit, *v) // the caller has committed the upgrade
 	})
 }
 
-func (e *Engine) finishConversion(ctx context.Context, permit custody.Permit, v ha.Conversion) error {
+func (ug *upgrader) finishConversion(ctx context.Context, permit custody.Permit, v ha.Conversion) error {
 	if v.To == "" {
 		return errors.New("the new database is incomplete")
 	}
-	if err := e.programs.matchData(ctx, v.ToMajor); err != nil {
+	if err := ug.programs.matchData(ctx, v.ToMajor); err != nil {
 		return err
 	}
-	if err := e.dir.FinishConversion(permit, v, e.relations); err != nil {
+	if err := ug.dir.FinishConversion(permit, v, ug.relations.own); err != nil {
 		return err
 	}
-	e.relations = nil
+	ug.relations.forget()
 	return nil
 }
 

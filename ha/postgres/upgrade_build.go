@@ -17,7 +17,7 @@ const buildFile = pgdata.UpgradeDir + "/build"
 // recordBuild saves the properties of the new programs that must be the same on all members, because
 // the standbys run on catalogs that the primary's programs create. The icu argument is the version of
 // the ICU collation rules, or "" if no index depends on them.
-func (e *Engine) recordBuild(ctx context.Context, next *programs, icu string) error {
+func (ug *upgrader) recordBuild(ctx context.Context, next *programs, icu string) error {
 	out, err := next.run(ctx, "pg_controldata", nil, "-D", next.cfg.DataDir)
 	if err != nil {
 		return err
@@ -36,7 +36,7 @@ func (e *Engine) recordBuild(ctx context.Context, next *programs, icu string) er
 	if err != nil {
 		return err
 	}
-	return e.dir.Write(buildFile, string(text))
+	return ug.dir.Write(buildFile, string(text))
 }
 
 // UpgradeProperties returns what package ha/upgrade compares between the members. Call it after

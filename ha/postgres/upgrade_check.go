@@ -46,25 +46,25 @@ func (e *Engine) PrepareUpgrade(ctx context.Context, major int) (notes []string,
 	if err != nil {
 		return nil, fmt.Errorf("cannot inspect the databases: %w", err)
 	}
-	if err := errors.Join(e.checkRunningObstacles(ctx, old), e.checkTablespacesFree(major), e.DiscardUpgrade(ctx)); err != nil {
+	if err := errors.Join(e.upgrader.checkRunningObstacles(ctx, old), e.upgrader.checkTablespacesFree(major), e.DiscardUpgrade(ctx)); err != nil {
 		return nil, err
 	}
-	if err := e.createNewDatabase(ctx, next, old); err != nil {
+	if err := e.upgrader.createNewDatabase(ctx, next, old); err != nil {
 		return nil, err
 	}
 	if err := e.dir.CheckReplaceable(); err != nil {
 		return nil, err
 	}
-	if notes, err = e.tryNewServer(ctx, next, old); err != nil {
+	if notes, err = e.upgrader.tryNewServer(ctx, next, old); err != nil {
 		return nil, err
 	}
 	if !old.standby {
-		warnings, err := e.runPgUpgrade(ctx, next, "--check", "--old-port="+strconv.Itoa(e.cfg.Port))
+		warnings, err := e.upgrader.runPgUpgrade(ctx, next, "--check", "--old-port="+strconv.Itoa(e.cfg.Port))
 		if err != nil {
 			return nil, err
 		}
 		notes = slices.Concat(notes, warnings, old.textSearchNotes(e.programs.dataMajor(), major))
-		if err := e.awaitArchive(ctx, old.archives); err != nil {
+		if err := e.upgrader.awaitArchive(ctx, old.archives); err != nil {
 			return nil, err
 		}
 	}
@@ -150,17 +150,17 @@ func (s *localServer) sessions(ctx context.Context) inDatabase {
 }
 
 // checkRunningObstacles returns an error if the running server has state that an upgrade cannot keep.
-func (e *Engine) checkRunningObstacles(ctx context.Context, old *inventory) error {
-	err := e.local.withSession(ctx, func(conn *pgx.Conn) error { return checkObstacles(ctx, conn) })
+func (ug *upgrader) checkRunningObstacles(ctx context.Context, old *inventory) error {
+	err := ug.local.withSession(ctx, func(conn *pgx.Conn) error { return checkObstacles(ctx, conn) })
 	if old.standby {
-		return errors.Join(err, e.local.withSession(ctx, func(conn *pgx.Conn) error { return checkReplays(ctx, conn) }))
+		return errors.Join(err, ug.local.withSession(ctx, func(conn *pgx.Conn) error { return checkReplays(ctx, conn) }))
 	}
 	for _, name := range old.databases {
-		err = errors.Join(err, e.local.sessions(ctx)(name, func(conn *pgx.Conn) error {
+		err = errors.Join(err, ug.local.sessions(ctx)(name, func(conn *pgx.Conn) error {
 			return errors.Join(checkSequences(ctx, conn), checkSystemSchemas(ctx, conn))
 		}))
 	}
-	_, unfinished := readSubscriberState(ctx, e.local.sessions(ctx))
+	_, unfinished := readSubscriberState(ctx, ug.local.sessions(ctx))
 	return errors.Join(err, unfinished)
 }
 
@@ -270,8 +270,8 @@ func (v *inventory) textSearchNotes(from, to int) []string {
 }
 
 // checkTablespacesFree ensures that the upgrade will not mistake another server's files for its own.
-func (e *Engine) checkTablespacesFree(major int) error {
-	if found := e.dir.VersionDirs(major); len(found) > 0 {
+func (ug *upgrader) checkTablespacesFree(major int) error {
+	if found := ug.dir.VersionDirs(major); len(found) > 0 {
 		return fmt.Errorf("the upgrade must create the tablespace directory %s, which already exists; move it away", found[0])
 	}
 	return nil
@@ -279,14 +279,14 @@ func (e *Engine) checkTablespacesFree(major int) error {
 
 // awaitArchive waits until the archive has the WAL files that are waiting for it now. The upgrade
 // deletes the old version's WAL.
-func (e *Engine) awaitArchive(ctx context.Context, archives bool) error {
-	waiting, err := e.dir.Unarchived()
+func (ug *upgrader) awaitArchive(ctx context.Context, archives bool) error {
+	waiting, err := ug.dir.Unarchived()
 	if !archives || err != nil {
 		return err
 	}
 	began := time.Now()
 	return pollEach(ctx, 200*time.Millisecond, "the archive", func() (bool, error) {
-		now, err := e.dir.Unarchived()
+		now, err := ug.dir.Unarchived()
 		if waiting = slices.DeleteFunc(waiting, func(name string) bool { return !slices.Contains(now, name) }); len(waiting) > 0 && time.Since(began) > archiveTimeout {
 			err = fmt.Errorf("WAL file %s has not been archived for %v, and the upgrade would delete it; check archive_command", waiting[0], archiveTimeout)
 		}
@@ -295,18 +295,18 @@ func (e *Engine) awaitArchive(ctx context.Context, archives bool) error {
 }
 
 // upgradePort is the port of an upgrade's temporary servers. It only names their Unix socket.
-func (e *Engine) upgradePort() int { return e.cfg.Port%9999 + 1 }
+func (ug *upgrader) upgradePort() int { return ug.cfg.Port%9999 + 1 }
 
 // createNewDatabase runs the new version's initdb with the options that pg_upgrade requires to match,
 // and configures the result like this member's server.
-func (e *Engine) createNewDatabase(ctx context.Context, next *programs, old *inventory) error {
-	c, cerr := e.control.Read(ctx)
-	info, serr := os.Stat(e.cfg.DataDir)
-	if err := errors.Join(cerr, serr, e.dir.MakeDir(e.dir.Path(pgdata.UpgradeDir))); err != nil {
+func (ug *upgrader) createNewDatabase(ctx context.Context, next *programs, old *inventory) error {
+	c, cerr := ug.control.Read(ctx)
+	info, serr := os.Stat(ug.cfg.DataDir)
+	if err := errors.Join(cerr, serr, ug.dir.MakeDir(ug.dir.Path(pgdata.UpgradeDir))); err != nil {
 		return err
 	}
 	args := []string{
-		"-D", next.cfg.DataDir, "-U", e.cfg.Superuser, "--no-sync", "--auth=reject", "--encoding=" + old.encoding,
+		"-D", next.cfg.DataDir, "-U", ug.cfg.Superuser, "--no-sync", "--auth=reject", "--encoding=" + old.encoding,
 		"--lc-collate=" + old.collate, "--lc-ctype=" + old.ctype, fmt.Sprintf("--wal-segsize=%d", c.SegSize>>20),
 	}
 	const checksumsByDefault = 18
@@ -321,7 +321,7 @@ func (e *Engine) createNewDatabase(ctx context.Context, next *programs, old *inv
 	if _, err := next.run(ctx, "initdb", nil, args...); err != nil {
 		return err
 	}
-	settings := map[string]string{"hba_file": e.dir.Path("pg_hba.conf"), "ident_file": e.dir.Path("pg_ident.conf")}
+	settings := map[string]string{"hba_file": ug.dir.Path("pg_hba.conf"), "ident_file": ug.dir.Path("pg_ident.conf")}
 	maps.Copy(settings, old.settings)
 	for _, s := range engineSettings {
 		delete(settings, s.name)
@@ -330,7 +330,7 @@ func (e *Engine) createNewDatabase(ctx context.Context, next *programs, old *inv
 		"logging_collector", "log_destination", pgconf.SyncNames, "synchronized_standby_slots"} {
 		delete(settings, name) // the temporary servers must not disturb the real one, or depend on its files
 	}
-	settings["listen_addresses"], settings["port"] = "", strconv.Itoa(e.upgradePort())
+	settings["listen_addresses"], settings["port"] = "", strconv.Itoa(ug.upgradePort())
 	text, err := pgconf.Format(settings)
 	if err != nil {
 		return err
@@ -339,9 +339,9 @@ func (e *Engine) createNewDatabase(ctx context.Context, next *programs, old *inv
 }
 
 // tryNewServer starts the empty database, and checks that it has what the old databases use.
-func (e *Engine) tryNewServer(ctx context.Context, next *programs, old *inventory) (notes []string, err error) {
+func (ug *upgrader) tryNewServer(ctx context.Context, next *programs, old *inventory) (notes []string, err error) {
 	major, icu := next.bin().Major, ""
-	err = e.withTemporaryServer(ctx, next, "-F", func(in inDatabase) error {
+	err = ug.withTemporaryServer(ctx, next, "-F", func(in inDatabase) error {
 		return in(fallbackDatabase, func(conn *pgx.Conn) (err error) {
 			var origins int
 			if err := conn.QueryRow(ctx, newServerQuery).Scan(&icu, &origins); err != nil {
@@ -367,7 +367,7 @@ func (e *Engine) tryNewServer(ctx context.Context, next *programs, old *inventor
 			"Afterwards, run REINDEX DATABASE CONCURRENTLY in these databases at once: %s. "+
 			"Then refresh the collation versions that gausskit status names; see docs/operate/upgrade-database.md#changed-collation-rules.", icu, databases))
 	}
-	return notes, e.recordBuild(ctx, next, icu)
+	return notes, ug.recordBuild(ctx, next, icu)
 }
 
 // newServerQuery also returns how many replication origins the server can track. That has its own

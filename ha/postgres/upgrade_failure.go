@@ -40,7 +40,7 @@ func upgradeWarnings(output string) (notes []string) {
 }
 
 // upgradeFailure saves the logs of a failed pg_upgrade, and returns an error that quotes the cause.
-func (e *Engine) upgradeFailure(code int, out command.Output) error {
+func (ug *upgrader) upgradeFailure(code int, out command.Output) error {
 	const logEnd, maxWords = 256 << 10, 300
 	text := string(out.Stdout)
 	saved := text + string(out.Stderr)
@@ -50,9 +50,9 @@ func (e *Engine) upgradeFailure(code int, out command.Output) error {
 	text = logReference.ReplaceAllString(text, "") + string(out.Stderr)
 	var causes, others []string
 	for _, pattern := range []string{"*.txt", "*.log", "new/pg_upgrade_output.d/*/*.txt", "new/pg_upgrade_output.d/*/log/*.log"} {
-		files, _ := filepath.Glob(filepath.Join(e.dir.Path(pgdata.UpgradeDir), pattern)) // the patterns are valid
+		files, _ := filepath.Glob(filepath.Join(ug.dir.Path(pgdata.UpgradeDir), pattern)) // the patterns are valid
 		for _, file := range files {
-			data, err := e.dir.ReadFile(file)
+			data, err := ug.dir.ReadFile(file)
 			if err != nil {
 				continue
 			}
@@ -78,8 +78,8 @@ func (e *Engine) upgradeFailure(code int, out command.Output) error {
 	}
 	words := strings.Fields(text + " " + strings.Join(slices.Compact(causes), " "))
 	failure := &CommandError{Command: "pg_upgrade", ExitCode: code, Line: strings.Join(words[:min(len(words), maxWords)], " ")}
-	if err := e.dir.WritePath(e.dir.RunPath(upgradeLog), saved); err != nil {
+	if err := ug.dir.WritePath(ug.dir.RunPath(upgradeLog), saved); err != nil {
 		return fmt.Errorf("%w (cannot save its logs: %w)", failure, err)
 	}
-	return fmt.Errorf("%w (see %s)", failure, e.dir.RunPath(upgradeLog))
+	return fmt.Errorf("%w (see %s)", failure, ug.dir.RunPath(upgradeLog))
 }

@@ -24,31 +24,31 @@ type stoppedState struct {
 	tables  pgdata.Stamps
 }
 
-func (e *Engine) recordStopped(ctx context.Context, v ha.Conversion) (s stoppedState, err error) {
-	if s.nextXID, err = e.programs.nextXID(ctx, e.cfg.DataDir); err != nil {
+func (ug *upgrader) recordStopped(ctx context.Context, v ha.Conversion) (s stoppedState, err error) {
+	if s.nextXID, err = ug.programs.nextXID(ctx, ug.cfg.DataDir); err != nil {
 		return s, err
 	}
-	s.tables, err = e.dir.StampTables(v.FromMajor)
+	s.tables, err = ug.dir.StampTables(v.FromMajor)
 	return s, err
 }
 
 // checkUnchanged returns an error if the old database or a linked table was written to since its
 // shutdown. Call it after the last temporary server has stopped.
-func (e *Engine) checkUnchanged(ctx context.Context, v ha.Conversion, stopped stoppedState) error {
+func (ug *upgrader) checkUnchanged(ctx context.Context, v ha.Conversion, stopped stoppedState) error {
 	// pg_upgrade has renamed the control file, and pg_controldata reads it only under its usual name.
-	dir := e.dir.Path(pgdata.UpgradeDir + "/stopped")
+	dir := ug.dir.Path(pgdata.UpgradeDir + "/stopped")
 	global := filepath.Join(dir, "global")
-	if err := errors.Join(e.dir.MakeDir(dir), e.dir.MakeDir(global), e.dir.CopyFile(e.dir.Path("global/pg_control.old"), global, "pg_control")); err != nil {
+	if err := errors.Join(ug.dir.MakeDir(dir), ug.dir.MakeDir(global), ug.dir.CopyFile(ug.dir.Path("global/pg_control.old"), global, "pg_control")); err != nil {
 		return err
 	}
-	xid, err := e.programs.nextXID(ctx, dir)
+	xid, err := ug.programs.nextXID(ctx, dir)
 	if err != nil {
 		return err
 	}
 	if xid != stopped.nextXID {
 		err = fmt.Errorf("the next transaction ID has moved from %s to %s", stopped.nextXID, xid)
 	} else {
-		err = e.dir.CheckLinkedTables(stopped.tables, v.FromMajor, v.ToMajor)
+		err = ug.dir.CheckLinkedTables(stopped.tables, v.FromMajor, v.ToMajor)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot confirm that the standbys have the same data as the primary: %w; "+

@@ -54,19 +54,19 @@ func sessionsOf(ctx context.Context, config func(database string) (*pgx.ConnConf
 
 // withTemporaryServer runs the server of p's database, which clients cannot reach, while work runs. The
 // server is shut down cleanly afterwards.
-func (e *Engine) withTemporaryServer(ctx context.Context, p *programs, options string, work func(inDatabase) error) (err error) {
+func (ug *upgrader) withTemporaryServer(ctx context.Context, p *programs, options string, work func(inDatabase) error) (err error) {
 	major := p.bin().Major
-	log := e.dir.Path(pgdata.UpgradeDir + "/server" + strconv.Itoa(major))
-	options = fmt.Sprintf("-b -p %d -c listen_addresses= -c logging_collector=off -c log_destination=stderr %s %s", e.upgradePort(), p.quietOptions(), options)
+	log := ug.dir.Path(pgdata.UpgradeDir + "/server" + strconv.Itoa(major))
+	options = fmt.Sprintf("-b -p %d -c listen_addresses= -c logging_collector=off -c log_destination=stderr %s %s", ug.upgradePort(), p.quietOptions(), options)
 	defer func() { err = errors.Join(err, stopTemporaryServer(ctx, p.dir)) }()
 	if _, err := p.run(ctx, "pg_ctl", nil, "start", "-D", p.cfg.DataDir, "-l", log, "-o", options); err != nil {
-		if text, _ := e.dir.ReadFile(log); len(text) > 0 {
+		if text, _ := ug.dir.ReadFile(log); len(text) > 0 {
 			err = errors.New(startProblems(string(text)))
 		}
 		return fmt.Errorf("the server of PostgreSQL %d does not start with this member's configuration: %w", major, err)
 	}
 	return work(sessionsOf(ctx, func(database string) (*pgx.ConnConfig, error) {
-		cfg, err := parseConfig(e.local.socketParams(e.cfg.RunDir, e.upgradePort(), database))
+		cfg, err := parseConfig(ug.local.socketParams(ug.cfg.RunDir, ug.upgradePort(), database))
 		if err == nil {
 			cfg.RuntimeParams = sessionSettings(applicationName, major, true)
 		}

@@ -24,70 +24,70 @@ import (
 // rejoinUpgraded makes a member with data of an older major version a standby of the upgraded primary.
 // A standby that has replayed all of the old primary's WAL keeps its table files and fetches only the
 // new catalogs, unless it lacks the primary's data checksums. Any other member makes a full copy.
-func (e *Engine) rejoinUpgraded(ctx context.Context, spec ha.RejoinSpec, upstream pgdata.UpstreamWAL) error {
-	next, err := e.programs.newer(ctx, upstream.Major)
+func (rj *rejoiner) rejoinUpgraded(ctx context.Context, spec ha.RejoinSpec, upstream pgdata.UpstreamWAL) error {
+	next, err := rj.programs.newer(ctx, upstream.Major)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ha.ErrCannotCopy, err)
 	}
-	if begun, _ := engine.Exists(e.dir.Path(pgdata.UpgradeDir)); !begun { // otherwise an earlier attempt has checked
-		if err := e.checkTablespacesFree(upstream.Major); err != nil {
+	if begun, _ := engine.Exists(rj.dir.Path(pgdata.UpgradeDir)); !begun { // otherwise an earlier attempt has checked
+		if err := rj.upgrader.checkTablespacesFree(upstream.Major); err != nil {
 			return fmt.Errorf("%w: %w", ha.ErrCannotCopy, err)
 		}
 	}
-	conn, err := e.peers.open(ctx, spec.Upstream, applicationName, pgx.ConnectConfig)
+	conn, err := rj.peers.open(ctx, spec.Upstream, applicationName, pgx.ConnectConfig)
 	if err != nil {
 		return err
 	}
-	v, failure := e.unpackBundle(ctx, next, conn, upstream.SystemID)
+	v, failure := rj.unpackBundle(ctx, next, conn, upstream.SystemID)
 	disconnected := conn.IsClosed()
 	if closeSession(conn); failure == nil {
-		if err := e.finishConversion(ctx, e.gate.JudgeUpgrade(true, false).Permit, v); err != nil {
+		if err := rj.upgrader.finishConversion(ctx, rj.gate.JudgeUpgrade(true, false).Permit, v); err != nil {
 			return err
 		}
-		e.log.Info("upgraded this standby without copying its tables", zap.Int("version", v.ToMajor))
-		return errors.Join(e.startCopied(ctx, spec.Upstream), os.RemoveAll(e.dir.Path(pgdata.UpgradeDir)))
+		rj.log.Info("upgraded this standby without copying its tables", zap.Int("version", v.ToMajor))
+		return errors.Join(rj.copier.startCopied(ctx, spec.Upstream), os.RemoveAll(rj.dir.Path(pgdata.UpgradeDir)))
 	}
 	full := noSpace(failure) || errors.Is(failure, syscall.ENOSPC) || errors.Is(failure, syscall.EDQUOT)
 	if disconnected || full { // the next attempt can still reuse the table files
 		return fmt.Errorf("cannot fetch the new system catalogs: %w", failure)
 	}
 	// If the upstream has failed, the old data may be the last copy of the database.
-	if _, err := e.peers.readWAL(ctx, spec.Upstream); err != nil {
+	if _, err := rj.peers.readWAL(ctx, spec.Upstream); err != nil {
 		return err
 	}
 	if spec.NoCopy {
 		return fmt.Errorf("%w: %w", ha.ErrNeedsRejoin, failure)
 	}
-	if err := e.startAndListRelations(ctx); err != nil {
-		e.log.Info("cannot start the old version to list its relations", zap.Error(err)) // the copy moves their files aside
+	if err := rj.relations.startAndListRelations(ctx); err != nil {
+		rj.log.Info("cannot start the old version to list its relations", zap.Error(err)) // the copy moves their files aside
 	}
-	if _, err := e.permitCopy(ctx, spec, ha.DataPresent, e.discard); err != nil { // while the old programs are in use
+	if _, err := rj.custodian.permitCopy(ctx, spec, ha.DataPresent, rj.copier.discard); err != nil { // while the old programs are in use
 		return err
 	}
-	if err := errors.Join(e.dir.RemoveMajor(next.bin().Major), e.conf.SaveCertificate(), e.peers.checkCopyCapacity(ctx, spec.Upstream)); err != nil {
+	if err := errors.Join(rj.dir.RemoveMajor(next.bin().Major), rj.conf.SaveCertificate(), rj.peers.checkCopyCapacity(ctx, spec.Upstream)); err != nil {
 		return err
 	}
-	return e.copyOverOldVersion(ctx, spec, fmt.Errorf("cannot reuse the table files of the old major version: %w", failure))
+	return rj.copier.copyOverOldVersion(ctx, spec, fmt.Errorf("cannot reuse the table files of the old major version: %w", failure))
 }
 
 // copyOverOldVersion is like copyAll for data that the upstream's programs cannot read. That data stays usable until
 // the copy changes it, also after a crash, because the upgrade may yet be abandoned.
-func (e *Engine) copyOverOldVersion(ctx context.Context, spec ha.RejoinSpec, because error) error {
-	e.dir.Superseded.Store(true)
-	failure := e.copyAll(ctx, spec, because)
-	e.dir.Superseded.Store(false)
-	if state, _ := e.dir.State(); failure == nil || state != ha.DataPresent {
+func (co *copier) copyOverOldVersion(ctx context.Context, spec ha.RejoinSpec, because error) error {
+	co.dir.Superseded.Store(true)
+	failure := co.copyAll(ctx, spec, because)
+	co.dir.Superseded.Store(false)
+	if state, _ := co.dir.State(); failure == nil || state != ha.DataPresent {
 		return failure
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
-	return joinCleanup(failure, e.programs.matchData(ctx, e.programs.dataMajor()))
+	return joinCleanup(failure, co.programs.matchData(ctx, co.programs.dataMajor()))
 }
 
 // unpackBundle stops the standby, and builds the new database from the bundle of the server that conn
 // is connected to.
-func (e *Engine) unpackBundle(ctx context.Context, next *programs, conn *pgx.Conn, systemID string) (none ha.Conversion, err error) {
-	if err := e.gate.JudgeUpgrade(true, false).Err(); err != nil { // even if Unpack finds that the data matches
+func (rj *rejoiner) unpackBundle(ctx context.Context, next *programs, conn *pgx.Conn, systemID string) (none ha.Conversion, err error) {
+	if err := rj.gate.JudgeUpgrade(true, false).Err(); err != nil { // even if Unpack finds that the data matches
 		return none, err
 	}
 	const chunk = 4 << 20
@@ -98,19 +98,19 @@ func (e *Engine) unpackBundle(ctx context.Context, next *programs, conn *pgx.Con
 	if b.To != systemID {
 		return none, fmt.Errorf("the upstream has database %s, but offers the catalogs of database %s", systemID, b.To)
 	}
-	if err := e.awaitReplayOf(ctx, b.Checkpoint); err != nil {
+	if err := rj.awaitReplayOf(ctx, b.Checkpoint); err != nil {
 		return none, err
 	}
-	e.listRelations(ctx)
-	if err := e.stop(ctx, ha.StopFast); err != nil {
+	rj.relations.listRelations(ctx)
+	if err := rj.launcher.stop(ctx, ha.StopFast); err != nil {
 		return none, err
 	}
-	c, err := e.control.Read(ctx)
+	c, err := rj.control.Read(ctx)
 	// Remove what an interrupted attempt has left.
-	if err = errors.Join(err, e.dir.RemoveMajor(next.bin().Major), os.RemoveAll(e.dir.Path(pgdata.UpgradeDir))); err != nil {
+	if err = errors.Join(err, rj.dir.RemoveMajor(next.bin().Major), os.RemoveAll(rj.dir.Path(pgdata.UpgradeDir))); err != nil {
 		return none, err
 	}
-	if err := e.dir.Unpack(b, c); err != nil {
+	if err := rj.dir.Unpack(b, c); err != nil {
 		return none, err
 	}
 	upgraded, err := next.controlData(ctx)
@@ -118,7 +118,7 @@ func (e *Engine) unpackBundle(ctx context.Context, next *programs, conn *pgx.Con
 		return none, err
 	}
 	if upgraded.Checksums && !c.Checksums {
-		return none, errors.Join(errNoChecksums, e.dir.RemoveMajor(b.ToMajor), os.RemoveAll(e.dir.Path(pgdata.UpgradeDir)))
+		return none, errors.Join(errNoChecksums, rj.dir.RemoveMajor(b.ToMajor), os.RemoveAll(rj.dir.Path(pgdata.UpgradeDir)))
 	}
 	_, err = next.run(ctx, "initdb", nil, "--sync-only", "-D", next.cfg.DataDir)
 	return b.Conversion, err
@@ -126,11 +126,11 @@ func (e *Engine) unpackBundle(ctx context.Context, next *programs, conn *pgx.Con
 
 // awaitReplayOf waits until a running standby has replayed a checkpoint that it has received. It stops
 // waiting when replay makes no progress, as on a delayed standby.
-func (e *Engine) awaitReplayOf(ctx context.Context, checkpoint ha.LSN) error {
+func (rj *rejoiner) awaitReplayOf(ctx context.Context, checkpoint ha.LSN) error {
 	const stalled = time.Minute // longer than the default of max_standby_streaming_delay
 	applied, since := ha.LSN(0), time.Now()
 	return pollEach(ctx, 50*time.Millisecond, "the replay of the old primary's WAL", func() (bool, error) {
-		o, err := e.Observe(ctx)
+		o, err := rj.monitor.observeNow(ctx)
 		if o.Applied != applied {
 			applied, since = o.Applied, time.Now()
 		}

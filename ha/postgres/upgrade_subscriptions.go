@@ -106,9 +106,9 @@ func (s subscriberState) restore(ctx context.Context, in inDatabase) error {
 
 // readFinalState reads the subscriber state and the tables of the stopped old database. It also repeats the checks
 // whose result clients may have changed between the preparation and the shutdown.
-func (e *Engine) readFinalState(ctx context.Context) (s subscriberState, tables map[string]string, err error) {
+func (ug *upgrader) readFinalState(ctx context.Context) (s subscriberState, tables map[string]string, err error) {
 	// A small buffer pool makes the server start and stop quickly.
-	err = e.withTemporaryServer(ctx, e.programs, "-c shared_buffers=16MB -c huge_pages=off", func(in inDatabase) error {
+	err = ug.withTemporaryServer(ctx, ug.programs, "-c shared_buffers=16MB -c huge_pages=off", func(in inDatabase) error {
 		err := in(fallbackDatabase, func(conn *pgx.Conn) error { return checkObstacles(ctx, conn) })
 		if err == nil {
 			s, err = readSubscriberState(ctx, in)

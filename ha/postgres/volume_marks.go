@@ -23,33 +23,33 @@ type volumeMarker struct {
 }
 
 // markVolumes records that the tablespaces belong to the last checkpoint. A failure only delays that.
-func (e *Engine) markVolumes() {
-	e.marker.Lock()
-	defer e.marker.Unlock()
-	if !e.dir.HasTablespaces() {
+func (hk *housekeeper) markVolumes() {
+	hk.marker.Lock()
+	defer hk.marker.Unlock()
+	if !hk.dir.HasTablespaces() {
 		return
 	}
-	if state, err := e.dir.State(); err != nil || state != ha.DataPresent {
+	if state, err := hk.dir.State(); err != nil || state != ha.DataPresent {
 		return
 	}
-	err := e.dir.AdvanceMarks()
-	if err != nil && !e.marker.failing {
-		e.log.Warn("cannot mark the tablespaces, so an outdated copy of one may not be detected", zap.Error(err))
+	err := hk.dir.AdvanceMarks()
+	if err != nil && !hk.marker.failing {
+		hk.log.Warn("cannot mark the tablespaces, so an outdated copy of one may not be detected", zap.Error(err))
 	}
-	e.marker.failing = err != nil
+	hk.marker.failing = err != nil
 }
 
 // markAfterShutdown calls markVolumes, but does not let a hung volume delay a role change.
-func (e *Engine) markAfterShutdown(ctx context.Context) {
+func (hk *housekeeper) markAfterShutdown(ctx context.Context) {
 	const timeout = 2 * time.Second
 	ctx, done := context.WithTimeout(ctx, timeout)
 	defer done()
-	e.tasks.run(func(context.Context) {
+	hk.tasks.run(func(context.Context) {
 		defer done()
-		e.markVolumes()
+		hk.markVolumes()
 	})
 	select {
 	case <-ctx.Done():
-	case <-e.tasks.ctx.Done():
+	case <-hk.tasks.ctx.Done():
 	}
 }

@@ -29,21 +29,21 @@ import (
 // the same way once its stream has been interrupted for gateDelay.
 
 // barArchive writes custody.BarredFile for a standby that is about to start with the given arguments.
-func (e *Engine) barArchive(ctx context.Context, up ha.Upstream, args []string) error {
-	if err := e.gate.LiftBar(); err != nil {
+func (cu *custodian) barArchive(ctx context.Context, up ha.Upstream, args []string) error {
+	if err := cu.gate.LiftBar(); err != nil {
 		return err
 	}
-	if command, _ := e.conf.RestoreCommand(); command == "" || slices.Contains(args, noArchive) {
+	if command, _ := cu.conf.RestoreCommand(); command == "" || slices.Contains(args, noArchive) {
 		return nil
 	}
-	if !e.gate.Marks().Allow(custody.ReadArchive) {
-		return e.gate.BarAll()
+	if !cu.gate.Marks().Allow(custody.ReadArchive) {
+		return cu.gate.BarAll()
 	}
-	if copied, err := engine.Exists(e.dir.Path(pgdata.BackupLabel)); copied || err != nil { // the WAL is not its own
-		return cmp.Or(err, e.noteCopyStart())
+	if copied, err := engine.Exists(cu.dir.Path(pgdata.BackupLabel)); copied || err != nil { // the WAL is not its own
+		return cmp.Or(err, cu.noteCopyStart())
 	}
-	c, cerr := e.control.Read(ctx)
-	dir, derr := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
+	c, cerr := cu.control.Read(ctx)
+	dir, derr := walfile.Open(cu.dir.Path("pg_wal"), walfile.PostgreSQL)
 	if cmp.Or(cerr, derr) != nil {
 		return nil // the server cannot start either, and reports why
 	}
@@ -52,34 +52,34 @@ func (e *Engine) barArchive(ctx context.Context, up ha.Upstream, args []string) 
 	if err != nil || last.Start == 0 {
 		return err
 	}
-	if err := e.gate.NoteOwnEnd(last.End); err != nil {
+	if err := cu.gate.NoteOwnEnd(last.End); err != nil {
 		return err
 	}
-	found := e.archive.Compare(ctx, local, local.From(c.Redo), ha.LSN(dir.SegmentSize))
+	found := cu.archive.Compare(ctx, local, local.From(c.Redo), ha.LSN(dir.SegmentSize))
 	switch {
 	case found.Differs != 0:
-		return e.barForkedArchive(ctx, up, found.Differs)
+		return cu.barForkedArchive(ctx, up, found.Differs)
 	case len(found.Unconfirmed) == 0, last.End < c.KnownEnd(): // in the second case, only the archive can make the data consistent
 		return nil
 	}
-	return e.gate.Bar(found.Unconfirmed, last.Start)
+	return cu.gate.Bar(found.Unconfirmed, last.Start)
 }
 
 // barInterrupted bars the segments that a running standby has not replayed completely, after its stream has ended.
 // It does not wait for the archive; recheckBar compares them.
-func (e *Engine) barInterrupted(ctx context.Context) error {
-	_, barred := e.gate.Barred()
-	if command, _ := e.conf.RestoreCommand(); command == "" || barred {
+func (cu *custodian) barInterrupted(ctx context.Context) error {
+	_, barred := cu.gate.Barred()
+	if command, _ := cu.conf.RestoreCommand(); command == "" || barred {
 		return nil
 	}
-	o, err := e.Observe(ctx)
+	o, err := cu.observe(ctx)
 	switch {
 	case err != nil, o.Writable, o.Streaming, !o.Running:
 		return err
 	case !o.Answers:
 		return errors.New("cannot bar the last WAL segment from the archive: the server does not respond")
 	}
-	dir, err := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
+	dir, err := walfile.Open(cu.dir.Path("pg_wal"), walfile.PostgreSQL)
 	if err != nil {
 		return err
 	}
@@ -94,83 +94,83 @@ func (e *Engine) barInterrupted(ctx context.Context) error {
 			names = append(names, s.Name)
 		}
 	}
-	return e.gate.Bar(names, last.Start)
+	return cu.gate.Bar(names, last.Start)
 }
 
 // barForkedArchive keeps the server from an archive that has other WAL, until its next start. The comparison with the
 // upstream decides which side is the cluster's. If the upstream has removed that WAL, the member is held.
-func (e *Engine) barForkedArchive(ctx context.Context, up ha.Upstream, at ha.LSN) error {
-	e.log.Error("the archive has different WAL on the same timeline, so this standby restores no WAL from it", zap.Stringer("lsn", at))
-	if err := e.gate.BarAll(); err != nil || up.Address == "" {
+func (cu *custodian) barForkedArchive(ctx context.Context, up ha.Upstream, at ha.LSN) error {
+	cu.log.Error("the archive has different WAL on the same timeline, so this standby restores no WAL from it", zap.Stringer("lsn", at))
+	if err := cu.gate.BarAll(); err != nil || up.Address == "" {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	if match, err := e.compareWAL(ctx, up, nil); err != nil || match != custody.Removed {
+	if match, err := cu.compareWAL(ctx, up, nil); err != nil || match != custody.Removed {
 		return nil // see checkMayStream and keepGate
 	}
-	held := e.gate.HoldFork(up.Member, at)
+	held := cu.gate.HoldFork(up.Member, at)
 	return fmt.Errorf("%w: %v", ha.ErrNeedsRejoin, held) // the rejoin raises the alarm
 }
 
 // mayLiftBar reports whether a standby has replayed all WAL that it had at its start, while a bar is in place.
-func (e *Engine) mayLiftBar(o ha.Observation) bool {
-	until, _ := e.gate.Barred()
+func (cu *custodian) mayLiftBar(o ha.Observation) bool {
+	until, _ := cu.gate.Barred()
 	return until != 0 && o.Applied > until
 }
 
 // recheckBar compares the last barred segment with the archive again, and reports whether they match. If they differ,
 // it bars the whole archive.
-func (e *Engine) recheckBar(ctx context.Context) (matches bool, err error) {
-	until, _ := e.gate.Barred()
+func (cu *custodian) recheckBar(ctx context.Context) (matches bool, err error) {
+	until, _ := cu.gate.Barred()
 	if until == 0 {
 		return false, nil
 	}
-	dir, err := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
+	dir, err := walfile.Open(cu.dir.Path("pg_wal"), walfile.PostgreSQL)
 	if err != nil {
 		return false, err
 	}
 	local := pgdata.LogIn(dir, dir.Timeline())
-	found := e.archive.Compare(ctx, local, local.From(until), ha.LSN(dir.SegmentSize))
+	found := cu.archive.Compare(ctx, local, local.From(until), ha.LSN(dir.SegmentSize))
 	if found.Differs != 0 {
-		return false, e.barForkedArchive(ctx, ha.Upstream{}, found.Differs)
+		return false, cu.barForkedArchive(ctx, ha.Upstream{}, found.Differs)
 	}
-	now, _ := e.gate.Barred()
+	now, _ := cu.gate.Barred()
 	return len(found.Unconfirmed) == 0 && now == until, nil
 }
 
 // liftBar lets a standby use the whole archive if mayLiftBar agrees.
-func (e *Engine) liftBar(ctx context.Context) error {
-	if until, _ := e.gate.Barred(); until == 0 {
+func (cu *custodian) liftBar(ctx context.Context) error {
+	if until, _ := cu.gate.Barred(); until == 0 {
 		return nil
 	}
-	if o, err := e.Observe(ctx); err != nil || !e.mayLiftBar(o) {
+	if o, err := cu.observe(ctx); err != nil || !cu.mayLiftBar(o) {
 		return err
 	}
-	return e.gate.LiftBar()
+	return cu.gate.LiftBar()
 }
 
 // liftBarForPromotion lets recovery ask the archive once more before it ends, unless the archive has different WAL.
 // A skipped archive stays barred, because it was not compared and may return at any moment.
-func (e *Engine) liftBarForPromotion(ctx context.Context) error {
-	if e.archive.Skipped() {
+func (cu *custodian) liftBarForPromotion(ctx context.Context) error {
+	if cu.archive.Skipped() {
 		return nil
 	}
-	if _, err := e.recheckBar(ctx); err != nil || e.archive.Skipped() {
+	if _, err := cu.recheckBar(ctx); err != nil || cu.archive.Skipped() {
 		return err
 	}
-	return e.liftBar(ctx)
+	return cu.liftBar(ctx)
 }
 
 // noteCopyStart records that a copy or a backup has no WAL of its own; see ha.Observation.OwnEnd. A restore is
 // expected to end in the archive.
-func (e *Engine) noteCopyStart() error {
-	if restores, err := engine.Exists(e.dir.Path(pgdata.RecoverySignal)); restores || err != nil {
+func (cu *custodian) noteCopyStart() error {
+	if restores, err := engine.Exists(cu.dir.Path(pgdata.RecoverySignal)); restores || err != nil {
 		return err
 	}
-	begin, _ := e.dir.BackupStart() // the server reports an unreadable label
+	begin, _ := cu.dir.BackupStart() // the server reports an unreadable label
 	if begin.LSN == 0 {
 		return nil
 	}
-	return e.gate.NoteOwnEnd(begin.LSN)
+	return cu.gate.NoteOwnEnd(begin.LSN)
 }

@@ -101,8 +101,8 @@ func (w *walComparison) fork(ctx context.Context) (ha.LSN, error) {
 
 // compareWAL compares the local WAL with the upstream's where their histories agree. If they differ, it calls
 // found, unless that is nil.
-func (e *Engine) compareWAL(ctx context.Context, up ha.Upstream, found func(*walComparison) error) (match custody.Records, err error) {
-	conn, err := e.peers.replicate(ctx, up, 0)
+func (cu *custodian) compareWAL(ctx context.Context, up ha.Upstream, found func(*walComparison) error) (match custody.Records, err error) {
+	conn, err := cu.peers.replicate(ctx, up, 0)
 	if err != nil {
 		return custody.NotCompared, err
 	}
@@ -111,7 +111,7 @@ func (e *Engine) compareWAL(ctx context.Context, up ha.Upstream, found func(*wal
 	if err != nil {
 		return custody.NotCompared, err
 	}
-	dir, err := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
+	dir, err := walfile.Open(cu.dir.Path("pg_wal"), walfile.PostgreSQL)
 	if err != nil || strconv.FormatUint(dir.SystemID, 10) != log.SystemID {
 		return custody.Absent, nil
 	}
@@ -134,10 +134,10 @@ func (e *Engine) compareWAL(ctx context.Context, up ha.Upstream, found func(*wal
 }
 
 // findUnrecordedFork compares the records, and finds where they begin to differ although the histories agree.
-func (e *Engine) findUnrecordedFork(ctx context.Context, up ha.Upstream) (c gate.Comparison, err error) {
+func (cu *custodian) findUnrecordedFork(ctx context.Context, up ha.Upstream) (c gate.Comparison, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	c.Records, err = e.compareWAL(ctx, up, func(w *walComparison) (err error) {
+	c.Records, err = cu.compareWAL(ctx, up, func(w *walComparison) (err error) {
 		c.Fork, err = w.fork(ctx)
 		return err
 	})

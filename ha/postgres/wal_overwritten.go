@@ -35,37 +35,37 @@ type walWatch struct {
 
 // watchWAL handles the observation of a running standby. It checks the WAL at most once a second, and not while
 // an idle standby is streaming.
-func (e *Engine) watchWAL(o ha.Observation) {
-	w, positions := &e.walWatch, [2]ha.LSN{o.LSN, o.Applied}
-	lift := e.mayLiftBar(o)
+func (cu *custodian) watchWAL(o ha.Observation) {
+	w, positions := &cu.walWatch, [2]ha.LSN{o.LSN, o.Applied}
+	lift := cu.mayLiftBar(o)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if first := w.began.IsZero() && w.streamed.IsZero(); o.Streaming || first { // the stream may have ended before this manager started
 		w.streamed = time.Now()
 	}
 	idle := o.Streaming && positions == w.checked && !lift
-	if w.busy || idle || time.Since(w.began) < time.Second || !e.streamGate.isActive() {
+	if w.busy || idle || time.Since(w.began) < time.Second || !cu.streamGate.isActive() {
 		return
 	}
 	w.busy, w.began = true, time.Now()
 	streamed := w.streamed
 	bar := !streamed.IsZero() && time.Since(streamed) >= gateDelay
-	e.tasks.run(func(ctx context.Context) {
+	cu.tasks.run(func(ctx context.Context) {
 		at, err := w.Advance(ctx, o)
-		if lift && !e.receivesWAL(&o) {
+		if lift && !cu.receivesWAL(&o) {
 			var cerr error
-			lift, cerr = e.recheckBar(ctx)
+			lift, cerr = cu.recheckBar(ctx)
 			err = errors.Join(err, cerr)
 		}
-		if at != 0 && (o.Streaming || e.gate.Marks().Allow(custody.Start)) {
-			err = e.ops.Do(ctx, e.holdIfOverwritten) // an operation may have replaced the data meanwhile
+		if at != 0 && (o.Streaming || cu.gate.Marks().Allow(custody.Start)) {
+			err = cu.ops.Do(ctx, cu.holdIfOverwritten) // an operation may have replaced the data meanwhile
 		} else if at == 0 && lift {
-			err = errors.Join(err, e.ops.Do(ctx, e.liftBar))
+			err = errors.Join(err, cu.ops.Do(ctx, cu.liftBar))
 		} else if at == 0 && bar {
-			err = errors.Join(err, e.ops.Do(ctx, e.barInterrupted))
+			err = errors.Join(err, cu.ops.Do(ctx, cu.barInterrupted))
 		}
 		if err != nil && !errors.Is(err, ha.ErrDataAtRisk) {
-			e.log.Debug("cannot note the last WAL record of this standby", zap.Error(err))
+			cu.log.Debug("cannot note the last WAL record of this standby", zap.Error(err))
 		}
 		w.mu.Lock()
 		defer w.mu.Unlock()
@@ -79,35 +79,35 @@ func (e *Engine) watchWAL(o ha.Observation) {
 }
 
 // holdIfOverwritten returns a hold if the WAL was overwritten. It then also ends the stream.
-func (e *Engine) holdIfOverwritten(ctx context.Context) error {
-	o, err := e.Observe(ctx)
+func (cu *custodian) holdIfOverwritten(ctx context.Context) error {
+	o, err := cu.observe(ctx)
 	if err != nil || !o.Answers || o.Writable {
 		o = ha.Observation{}
 	}
-	held := e.holdAt(e.walWatch.Check(o))
-	if held == nil || !e.programs.caps().conninfoReload {
+	held := cu.holdAt(cu.walWatch.Check(o))
+	if held == nil || !cu.programs.caps().conninfoReload {
 		return held
 	}
-	d, err := e.conf.ReadRole()
+	d, err := cu.conf.ReadRole()
 	if err == nil && d.Upstream.Address != "" {
-		err = e.setGate(ctx, d.Upstream, true, false)
+		err = cu.setGate(ctx, d.Upstream, true, false)
 	}
 	return joinCleanup(held, err)
 }
 
 // checkMayReplay returns an error if a stopped server must not start, because its WAL was overwritten.
-func (e *Engine) checkMayReplay() error {
-	at, err := e.walWatch.CheckStopped()
-	if held := e.holdAt(at); held != nil {
+func (cu *custodian) checkMayReplay() error {
+	at, err := cu.walWatch.CheckStopped()
+	if held := cu.holdAt(at); held != nil {
 		return fmt.Errorf("%w: %v", ha.ErrNeedsRejoin, held) // the rejoin raises the alarm
 	}
 	return err
 }
 
 // holdAt passes the result of a check to the gate, and returns its verdict on a start.
-func (e *Engine) holdAt(at ha.LSN) error {
-	if at != 0 && e.gate.Marks().Overwritten == 0 {
-		e.log.Error("this standby's WAL was overwritten; do not restart its server", zap.Stringer("lsn", at))
+func (cu *custodian) holdAt(at ha.LSN) error {
+	if at != 0 && cu.gate.Marks().Overwritten == 0 {
+		cu.log.Error("this standby's WAL was overwritten; do not restart its server", zap.Stringer("lsn", at))
 	}
-	return e.gate.CheckStart(at)
+	return cu.gate.CheckStart(at)
 }

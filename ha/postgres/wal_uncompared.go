@@ -27,17 +27,17 @@ import (
 const optionsFile = "postmaster.opts"
 
 // recordLaunch is called before the engine starts the server, and its result afterwards.
-func (e *Engine) recordLaunch() (done func()) {
+func (cu *custodian) recordLaunch() (done func()) {
 	started := func() int64 { // in whole seconds, like the result of pg_stat_file
-		if info, err := os.Stat(e.dir.Path(optionsFile)); err == nil {
+		if info, err := os.Stat(cu.dir.Path(optionsFile)); err == nil {
 			return info.ModTime().Unix()
 		}
 		return 0
 	}
-	outside := e.gate.LastOutsideStart(started())
+	outside := cu.gate.LastOutsideStart(started())
 	return func() {
-		if err := e.gate.NoteLaunch(started(), outside); err != nil {
-			e.log.Warn("cannot record the start of the server", zap.Error(err))
+		if err := cu.gate.NoteLaunch(started(), outside); err != nil {
+			cu.log.Warn("cannot record the start of the server", zap.Error(err))
 		}
 	}
 }
@@ -66,29 +66,29 @@ func (pc *peerClient) readTraces(ctx context.Context, up ha.Upstream, after ha.L
 
 // addTraces adds the remaining signs of a fork to an inquiry that could compare no records. Unless the gate then
 // holds the member, it saves the newest of the segments that the upstream has removed.
-func (e *Engine) addTraces(ctx context.Context, q *inquiry) error {
+func (cu *custodian) addTraces(ctx context.Context, q *inquiry) error {
 	if !q.NeedsTraces() {
 		return nil
 	}
-	c, err := e.control.Read(ctx)
-	if state, _ := e.dir.State(); err != nil && state != ha.DataBroken {
+	c, err := cu.control.Read(ctx)
+	if state, _ := cu.dir.State(); err != nil && state != ha.DataBroken {
 		return err
 	}
 	if c.SystemID != q.upstream.SystemID { // the upstream's past says nothing about another database
 		return q.Traced(ctx, gate.Traces{})
 	}
-	t, err := e.peers.readTraces(ctx, q.spec.Upstream, max(q.end.LSN, c.KnownEnd()))
+	t, err := cu.peers.readTraces(ctx, q.spec.Upstream, max(q.end.LSN, c.KnownEnd()))
 	switch {
 	case hasCode(err, codeNoPrivilege, codeNotAuthorized, codeWrongPassword, codeNoDatabase, codeNotInState):
 		// A login that may only replicate must still be able to copy.
-		e.log.Warn("cannot check whether the upstream was reset or started outside gausskit", zap.Error(err))
+		cu.log.Warn("cannot check whether the upstream was reset or started outside gausskit", zap.Error(err))
 	case err != nil:
 		return fmt.Errorf("cannot check how %s was started: %w", q.spec.Upstream.Member, err)
 	}
 	if q.records == custody.Absent {
 		return q.Traced(ctx, gate.Traces{SourceReset: t.SourceReset})
 	}
-	dir, err := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
+	dir, err := walfile.Open(cu.dir.Path("pg_wal"), walfile.PostgreSQL)
 	if err != nil {
 		return err
 	}
@@ -102,5 +102,5 @@ func (e *Engine) addTraces(ctx context.Context, q *inquiry) error {
 	if err := q.Traced(ctx, t); err != nil {
 		return err
 	}
-	return e.savedWAL().KeepUncompared(ctx, tail)
+	return cu.savedWAL().KeepUncompared(ctx, tail)
 }
