@@ -6,6 +6,7 @@ package postgres
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"time"
@@ -71,7 +72,7 @@ func (cu *custodian) addTraces(ctx context.Context, q *inquiry) error {
 		return nil
 	}
 	c, err := cu.control.Read(ctx)
-	if state, _ := cu.dir.State(); err != nil && state != ha.DataBroken {
+	if state, _ := cu.dir.State(); err != nil && state != ha.DataBroken && !errors.Is(err, ErrVersion) {
 		return err
 	}
 	if c.SystemID != q.upstream.SystemID { // the upstream's past says nothing about another database
