@@ -20,12 +20,13 @@ type History []Span
 // At returns the history of a position whose ancestors are unknown.
 func At(timeline uint32, end wal.LSN) History { return History{{timeline, end}} }
 
-// Branch adds a timeline, and abandons all earlier WAL beyond its start. Like append, it may modify h.
+// Branch returns the history of a new timeline, which abandons all earlier WAL beyond its start.
 func (h History) Branch(timeline uint32, start wal.LSN) History {
-	for i := range h {
-		h[i].End = min(h[i].End, start)
+	next := make(History, 0, len(h)+1)
+	for _, s := range h {
+		next = append(next, Span{s.Timeline, min(s.End, start)})
 	}
-	return append(h, Span{timeline, Open})
+	return append(next, Span{timeline, Open})
 }
 
 // Relation describes one history relative to another.
