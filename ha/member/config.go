@@ -265,9 +265,9 @@ type Server struct {
 	// Programs is the directory with the PostgreSQL binaries, or the openGauss installation
 	// directory. Default: detected automatically, or $GAUSSHOME.
 	Programs string `json:"programs,omitempty" yaml:"programs,omitempty"`
-	// UpgradePrograms is the directory with the binaries of the next major version, for `gausskit
-	// upgrade --to`. It replaces programs once the data has that version. PostgreSQL only. Default:
-	// detected automatically, unless programs is set.
+	// UpgradePrograms is like programs, for the next major version of PostgreSQL or the next release
+	// of openGauss. It replaces programs once `gausskit upgrade` has given the data that version. Default:
+	// $GAUSSKIT_UPGRADE_PROGRAMS, or for PostgreSQL detected automatically unless programs is set.
 	UpgradePrograms string `json:"upgradePrograms,omitempty" yaml:"upgradePrograms,omitempty"`
 	// RunDir is the directory for the server's log, its Unix socket, copies in progress and the manager's
 	// saved state. It must survive a reboot, and is for this member alone: a copy deletes its

@@ -131,7 +131,7 @@ func (c *Config) localServer(ctx context.Context) (s localServer, err error) {
 	}
 	if c.Engine == OpenGauss {
 		var in opengauss.Installation
-		in, err = opengauss.FindInstallation(c.Server.Programs)
+		in, err = c.gaussInstallation(ctx, s.account)
 		s.bin, s.env = filepath.Join(in.Home, "bin"), []string{"GAUSSHOME=" + in.Home, "LD_LIBRARY_PATH=" + filepath.Join(in.Home, "lib")}
 	} else {
 		env, _ := readEnv[postgres.Secret](c) // a client may be unable to read the secrets, and does not need them

@@ -121,7 +121,7 @@ func (c *Config) opengauss() opengauss.Config {
 	host, port := splitAddress(c.Address)
 	s := &c.Server
 	cfg := opengauss.Config{
-		Member: c.Name, DataDir: c.DataDir, Host: host, Port: port, Listen: s.Listen, RunDir: s.RunDir, Home: s.Programs, OSUser: s.OSUser,
+		Member: c.Name, DataDir: c.DataDir, Host: host, Port: port, Listen: s.Listen, RunDir: s.RunDir, Home: s.Programs, UpgradeHome: s.UpgradePrograms, OSUser: s.OSUser,
 		User: c.Replication.User, Parameters: s.Parameters, Access: s.Access, InitOptions: c.Setup.InitOptions,
 		DCF: c.Settings.Arbitration == ha.ArbitrationDCF, SavedWAL: ha.WALSaving(s.SavedWAL),
 	}

@@ -98,6 +98,7 @@ func Parse(name string, text []byte) (Config, error) {
 	c.Name = cmp.Or(c.Name, ha.MemberID(strings.ToLower(os.Getenv("GAUSSKIT_NAME"))))
 	if !c.Witness {
 		c.Address = cmp.Or(c.Address, os.Getenv("GAUSSKIT_ADDRESS"))
+		c.Server.UpgradePrograms = cmp.Or(c.Server.UpgradePrograms, os.Getenv("GAUSSKIT_UPGRADE_PROGRAMS"))
 	}
 	return c, joined(exported(doc.Problems(func() (list []*configfile.Problem) {
 		for _, p := range c.problems() {

@@ -91,7 +91,8 @@ func (k *checker) knownParameters() {
 	_, absent := opengauss.FindInstallation(c.Server.Programs)
 	for _, part := range parts(err) {
 		p, ok := errors.AsType[*Problem](part)
-		if ok && (strings.HasPrefix(p.Key, "server.parameters") || (p.Key == "server.programs" && absent == nil)) {
+		aboutPrograms := ok && (p.Key == "server.programs" || p.Key == "server.upgradePrograms")
+		if (aboutPrograms && absent == nil) || (ok && strings.HasPrefix(p.Key, "server.parameters")) {
 			k.list = append(k.list, p)
 		}
 	}

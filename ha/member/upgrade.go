@@ -4,10 +4,16 @@
 package member
 
 import (
+	"context"
+	"path/filepath"
+
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/ha/upgrade"
+	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/engine/gausscatalog"
+	"github.com/gausskit/gausskit/internal/host/command"
 )
 
 var (
@@ -23,4 +29,20 @@ func (m *Member) serveUpgrades(store dcs.Store) {
 		c := m.Config()
 		upgrade.Agent{Store: store, Cluster: c.Cluster, Member: c.Name, Engine: engine, Status: m.node.Cluster, Logger: m.log.Logger}.Run(m.life)
 	}
+}
+
+// gaussInstallation returns the programs that run this member's database, so that backups use them too.
+func (c *Config) gaussInstallation(ctx context.Context, as engine.Account) (opengauss.Installation, error) {
+	in, err := opengauss.FindInstallation(c.Server.Programs)
+	if err != nil || c.Server.UpgradePrograms == "" {
+		return in, err
+	}
+	version := func(home string) int {
+		return new(gausscatalog.VersionCache).Of(ctx, command.Cmd{Path: filepath.Join(home, "bin", "gaussdb"), Env: engine.GaussEnvironment(home), User: as.User})
+	}
+	pin, _ := gausscatalog.ReadPin(c.DataDir) // a client may have no access, and can use either release
+	if pin.PrefersSecond(version(in.Home), version(c.Server.UpgradePrograms)) {
+		return opengauss.FindInstallation(c.Server.UpgradePrograms)
+	}
+	return in, nil
 }

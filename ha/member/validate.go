@@ -194,9 +194,10 @@ func (k *checker) engine() {
 		cfg := c.postgres()
 		k.take(cfg.Validate(), engineKeys)
 	case OpenGauss:
+		k.add(c.Server.UpgradePrograms != "" && c.Settings.Arbitration == ha.ArbitrationStorage, "server.upgradePrograms", "not supported with shared storage")
 		for key, is := range map[string]bool{
 			"replication.networks": len(c.Replication.Networks) > 0, "replication.params": len(c.Replication.Params) > 0,
-			"server.superuser": c.Server.Superuser != "", "server.upgradePrograms": c.Server.UpgradePrograms != "", "server.copyInPlace": c.Server.CopyInPlace, "server.copy": len(c.Server.Copy.Run) > 0,
+			"server.superuser": c.Server.Superuser != "", "server.copyInPlace": c.Server.CopyInPlace, "server.copy": len(c.Server.Copy.Run) > 0,
 			"setup.program": len(c.Setup.Program.Run) > 0, "replication.clientCert": c.Replication.ClientCert != "", "server.prewarmRate": c.Server.PrewarmRate != 0,
 		} {
 			k.add(is, key, "has no effect with openGauss")
@@ -335,7 +336,7 @@ var (
 	engineKeys = map[string]string{ // read-only
 		"Member": "name", "Host": "address", "Port": "address", "DataDir": "dataDir", "RunDir": "server.runDir", "BinDir": "server.programs", "Home": "server.programs",
 		"Listen": "server.listen", "Env": "server.env", "Superuser": "server.superuser", "Parameters": "server.parameters", "Access": "server.access", "InitOptions": "setup.initOptions",
-		"SavedWAL.Dir": "server.savedWal.dir", "SavedWAL.Keep": "server.savedWal.keep", "UpgradeBinDir": "server.upgradePrograms", "PrewarmRate": "server.prewarmRate",
+		"SavedWAL.Dir": "server.savedWal.dir", "SavedWAL.Keep": "server.savedWal.keep", "UpgradeHome": "server.upgradePrograms", "UpgradeBinDir": "server.upgradePrograms", "PrewarmRate": "server.prewarmRate",
 		"Replication": "replication", "User": "replication.user", "Password": "replication.password", "Peers": "replication.peers", "OtherCluster": "replication.otherCluster",
 	}
 )

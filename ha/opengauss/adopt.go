@@ -31,7 +31,7 @@ func (e *Engine) AdoptionConflict() string {
 		return ""
 	}
 	theirs, given := givenParameters(c.Effective()), e.managed.parameters()
-	if err := e.dialect.CheckRedo(theirs); err != nil { // the standbys would accept no sessions
+	if err := e.programs.current().CheckRedo(theirs); err != nil { // the standbys would accept no sessions
 		return err.Error() + " and hot_standby to on in postgresql.conf, restart the server"
 	}
 	ours := givenParameters(ownValues(given))

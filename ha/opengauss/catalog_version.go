@@ -6,29 +6,28 @@ package opengauss
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
-	"strings"
-	"sync/atomic"
-	"time"
 
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
-	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
+	"github.com/gausskit/gausskit/internal/engine/gausscatalog"
+	"github.com/gausskit/gausskit/internal/message/readiness"
 )
 
 // Nearly every release changes the system catalogs, but a data directory does not record their version. Any release
 // starts on it, and writes views in a format that older ones cannot read. The engine therefore keeps its own record.
 // The record does not show whether another tool has upgraded the catalogs, so it never blocks a start or a failover.
+// From the first upgrade on, a [gausscatalog.Pin] replaces the record.
 
 // CatalogVersions returns the catalog version (working_version_num) of the running server, and that of the installed
 // programs. The latter is 0 if the programs do not report it. [Engine.CheckRestart] refuses programs
 // whose version differs from the one with which the database last ran.
 func (e *Engine) CatalogVersions(ctx context.Context) (running, installed int, err error) {
-	running, err = e.client.catalogVersion(ctx)
-	return running, e.catalog.version(ctx, e.in), e.failed("read the catalog versions of", err)
+	fresh := newClient(e.own) // a session keeps the version with which it began
+	defer fresh.Close()
+	running, err = fresh.catalogVersion(ctx)
+	return running, e.programs.current().catalog(ctx), e.failed("read the catalog versions of", err)
 }
 
 // CatalogVersions returns the same versions as [Engine.CatalogVersions].
@@ -44,37 +43,18 @@ func (c *Client) catalogVersion(ctx context.Context) (version int, err error) {
 	return version, err
 }
 
-// installedCatalog caches the catalog version of the gaussdb program until the file is replaced.
-type installedCatalog struct {
-	last atomic.Pointer[programCatalog]
-}
-
-type programCatalog struct {
-	link, file os.FileInfo
-	version    int
-}
-
-// version returns 0 if the program does not report a version. The program names its version when it rejects a greater
-// one, before it looks for a data directory (postmaster.cpp: PostmasterMain).
-func (c *installedCatalog) version(ctx context.Context, in Installation) int {
-	const timeout = 10 * time.Second
-	var now programCatalog
-	path := filepath.Join(in.Home, "bin", gsproc.Program)
-	now.link, _ = os.Lstat(path) // nil matches no file
-	now.file, _ = os.Stat(path)
-	same := func(a, b os.FileInfo) bool { return os.SameFile(a, b) && a.ModTime().Equal(b.ModTime()) }
-	if last := c.last.Load(); last != nil && same(last.link, now.link) && same(last.file, now.file) {
-		return last.version
+// catalogWarnings reports an unfinished upgrade, and programs that do not match the catalogs.
+func (e *Engine) catalogWarnings(ctx context.Context, found ha.Warnings) ha.Warnings {
+	pin, err := gausscatalog.ReadPin(e.cfg.DataDir)
+	switch {
+	case err != nil:
+		return found // the rehearsal reports it
+	case pin == gausscatalog.Pin{}:
+		return found.With(readiness.CatalogMismatch, e.recordCatalog(ctx))
+	case pin.Upgrading:
+		return found.With(readiness.UpgradeUnfinished, "the upgrade of the system catalogs is neither committed nor undone")
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	// With -C, a program that accepts the number still starts no server.
-	out, _ := in.Run(ctx, Program{Name: gsproc.Program, Args: []string{"-u", "2147483647", "-C", "port"}})
-	_, number, _ := strings.Cut(out.Stderr, "GRAND_VERSION_NUM is ")
-	if _, err := fmt.Sscan(number, &now.version); err == nil {
-		c.last.Store(&now)
-	}
-	return now.version
+	return found
 }
 
 // recordCatalog saves the catalog version of the running server, and returns a warning if the database first ran with
@@ -93,11 +73,23 @@ func (e *Engine) recordCatalog(ctx context.Context) (warning string) {
 		return ""
 	}
 	return fmt.Sprintf("the catalog version of the programs has changed from %d to %d; if gs_upgradectl has upgraded the catalogs, delete %s; "+
-		"otherwise see docs/operate/upgrade-database.md#opengauss", c.First, c.Latest, e.dir.RunPath(gsdata.CatalogMarker))
+		"otherwise run gausskit upgrade", c.First, c.Latest, e.dir.RunPath(gsdata.CatalogMarker))
 }
 
 // checkCatalog returns [ha.ErrWouldNotStart] if the next start would run programs with a catalog version that is new to the database.
 func (e *Engine) checkCatalog(ctx context.Context) error {
+	pin, err := gausscatalog.ReadPin(e.cfg.DataDir)
+	if err != nil {
+		return fmt.Errorf("%w: %w", ha.ErrWouldNotStart, err)
+	}
+	in := e.programs.pinned(pin)
+	if pin != (gausscatalog.Pin{}) {
+		if has := in.catalog(ctx); has != 0 && has != pin.Programs {
+			return fmt.Errorf("%w safely: it needs catalog version %d, but the programs in %s have %d; correct server.programs, or run gausskit upgrade",
+				ha.ErrWouldNotStart, pin.Programs, in.Home, has)
+		}
+		return nil
+	}
 	if _, recorded := e.dir.IsMarked(gsdata.CatalogMarker); !recorded {
 		return nil
 	}
@@ -106,11 +98,12 @@ func (e *Engine) checkCatalog(ctx context.Context) error {
 	if c.First == 0 {
 		return nil
 	}
-	needs := e.catalog.version(ctx, e.in)
+	needs := in.catalog(ctx)
 	if needs == 0 || needs == c.First || needs == c.Latest {
 		return nil
 	}
-	return fmt.Errorf("%w safely: it last ran with catalog version %d, but the programs in %s have %d; install the previous release again, "+
+	return fmt.Errorf("%w safely: it last ran with catalog version %d, but the programs in %s have %d; keep the previous release in server.programs, "+
+		"name the new one in server.upgradePrograms and run gausskit upgrade; "+
 		"or, if gs_upgradectl has upgraded the catalogs, stop the manager and its server and delete %s",
-		ha.ErrWouldNotStart, c.Latest, e.in.Home, needs, e.dir.RunPath(gsdata.CatalogMarker))
+		ha.ErrWouldNotStart, c.Latest, in.Home, needs, e.dir.RunPath(gsdata.CatalogMarker))
 }

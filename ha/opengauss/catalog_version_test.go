@@ -82,7 +82,7 @@ func TestOtherCatalogsBlockOnlyAPlannedRestart(t *testing.T) {
 		t.Helper()
 		await(t, what, func() bool {
 			o, err := m.engine.Observe(ctx)
-			_, raised := o.Warnings.Get(readiness.UntestedVersion)
+			_, raised := o.Warnings.Get(readiness.CatalogMismatch)
 			_, missing := os.Stat(marker)
 			return err == nil && missing == nil && raised == want
 		})

@@ -57,6 +57,9 @@ type Config struct {
 
 	// Home is the installation directory. Default: the value of $GAUSSHOME.
 	Home string
+	// UpgradeHome is a second installation, for package ha/upgrade. The engine uses it instead of Home
+	// while the data needs its catalog version. A [SharedEngine] does not use it.
+	UpgradeHome string
 	// OSUser is the user that runs the server if this process is root, because openGauss refuses to
 	// run as root. Default omm, or nobody if that user does not exist. If this process is not root,
 	// it must be empty or the current user.
@@ -186,6 +189,7 @@ func (c Config) withDefaults() Config {
 	set(&c.RunDir, c.DataDir+".run")
 	clean(&c.RunDir)
 	clean(&c.Home)
+	clean(&c.UpgradeHome)
 	set(&c.Host, "127.0.0.1")
 	set(&c.Listen, c.Host)
 	c.Peers = slices.Clone(c.Peers)
@@ -229,6 +233,9 @@ func (c Config) Validate() error {
 	}
 	if _, err := c.Release.MarshalText(); err != nil {
 		v.add("Release", "%w", err)
+	}
+	if c.UpgradeHome != "" {
+		v.path("UpgradeHome", c.UpgradeHome)
 	}
 	if c.Home != "" {
 		v.path("Home", c.Home)

@@ -34,17 +34,16 @@ import (
 // What package ha calls a timeline is openGauss's term. The server does not use timelines, and
 // writes its term into every WAL record.
 type Engine struct {
-	cfg     Config
-	logical atomic.Pointer[logicalSlots]
-	in      Installation
-	dialect gsconf.Dialect // see findRelease
-	dir     *gsdata.Dir
-	conf    *gsconf.Files
-	managed *managedConfig
-	control *controlFile
-	procs   *gsproc.Tracker
-	files   *fileCheck
-	log     *zap.Logger
+	cfg      Config
+	logical  atomic.Pointer[logicalSlots]
+	programs *programs
+	dir      *gsdata.Dir
+	conf     *gsconf.Files
+	managed  *managedConfig
+	control  *controlFile
+	procs    *gsproc.Tracker
+	files    *fileCheck
+	log      *zap.Logger
 
 	tool   *Tool
 	native *Native
@@ -75,7 +74,6 @@ type Engine struct {
 	refused   refusals
 	restart   restartCheck
 	rehearsed peerRehearsals
-	catalog   installedCatalog
 	keep      keeper
 	assumed   assumptions
 	stream    *postmaster.Stream
@@ -135,7 +133,7 @@ func New(cfg Config) (*Engine, error) {
 		e.end()
 		return nil, err
 	}
-	e.managed = &managedConfig{cfg: cfg, user: e.user(), in: e.in, dialect: e.dialect, dir: e.dir, conf: e.conf, assumed: &e.assumed, keep: &e.keep}
+	e.managed = &managedConfig{cfg: cfg, user: e.user(), programs: e.programs, dir: e.dir, conf: e.conf, assumed: &e.assumed, keep: &e.keep}
 	e.managed.params.Store(&cfg.Parameters)
 	e.managed.access.Store(&cfg.Access)
 	e.control = &controlFile{dir: e.dir, tool: e.tool}
@@ -147,24 +145,25 @@ func New(cfg Config) (*Engine, error) {
 // install finds the programs, their release, and the user that runs them.
 func (e *Engine) install() error {
 	v := &problems{}
-	if err := e.findUser(); err != nil {
+	as, err := e.findUser()
+	if err != nil {
 		v.add("OSUser", "%w", err)
 		return errors.Join(v.list...)
 	}
-	in, err := FindInstallation(e.cfg.Home)
-	if err != nil {
-		v.add("Home", "%w", err)
-		return errors.Join(v.list...)
+	e.programs = &programs{dataDir: e.cfg.DataDir, life: e.background}
+	add := func(field, home string) {
+		in, err := findInstalled(e.background, home, as, e.cfg.Release, e.log)
+		if e.programs.all = append(e.programs.all, in); err != nil {
+			v.add(field, "%w", err)
+		}
 	}
-	in.User, in.Env = e.in.User, append(in.Env, e.in.Env...)
-	e.in, e.restore.Environment = in, in.environment()
-	e.archive.Environment = in.environment()
-	const limit = time.Minute // the program is large, and may not be in memory yet
-	ctx, cancel := context.WithTimeout(e.background, limit)
-	defer cancel()
-	if err := e.findRelease(ctx); err != nil {
-		v.add("Home", "%w", err)
-	} else {
+	add("Home", e.cfg.Home)
+	if e.cfg.UpgradeHome != "" {
+		add("UpgradeHome", e.cfg.UpgradeHome)
+	}
+	if len(v.list) == 0 {
+		in := e.programs.current()
+		e.restore.Environment, e.archive.Environment = in.environment(), in.environment()
 		e.checkKnown(v)
 	}
 	return errors.Join(v.list...)
@@ -176,22 +175,22 @@ func (e *Engine) connectTools() error {
 		return err
 	}
 	e.own, e.client, e.watch = own, newClient(own), newClient(own)
-	if e.tool, err = NewTool(ToolConfig{DataDir: e.cfg.DataDir, Run: e.in.Run, Release: e.dialect.Release}); err != nil {
+	if e.tool, err = NewTool(ToolConfig{DataDir: e.cfg.DataDir, Run: e.programs.run, Release: e.programs.current().Release}); err != nil {
 		return err
 	}
-	e.native, err = NewNative(e.cfg.DataDir, e.client, e.dialect.Release, e.dir.Owner)
+	e.native, err = NewNative(e.cfg.DataDir, e.client, e.programs.current().Release, e.dir.Owner)
 	return err
 }
 
-// findUser determines the user that runs the server.
-func (e *Engine) findUser() error {
+// findUser determines the user that runs the server, and its variables.
+func (e *Engine) findUser() (as Installation, err error) {
 	a, err := engine.FindAccount(e.cfg.OSUser, "openGauss", "omm", "nobody")
-	e.dir.UserName, e.in.User, e.dir.Owner = a.Name, a.User, a.Owner
-	e.in.Env = append([]string{"HOME=" + a.HomeOr(e.cfg.RunDir)}, engine.Variables(e.cfg.Env)...)
+	e.dir.UserName, as.User, e.dir.Owner = a.Name, a.User, a.Owner
+	as.Env = append([]string{"HOME=" + a.HomeOr(e.cfg.RunDir)}, engine.Variables(e.cfg.Env)...)
 	e.restore = restore.Job{Restore: e.cfg.Restore, DataDir: e.cfg.DataDir, RunDir: e.cfg.RunDir, Account: a, Log: e.log, Format: walfile.OpenGauss}
 	e.archive = archive.Keeper{DataDir: e.cfg.DataDir, RunDir: e.cfg.RunDir, Account: a, Log: e.log, Settings: e.archiveSettings}
 	e.archive.SystemID = func(ctx context.Context) (string, error) { return e.control.systemID(ctx) } // e.control is set later
-	return err
+	return as, err
 }
 
 // Upstream returns the connection details that standbys use to replicate from this member.
@@ -201,7 +200,7 @@ func (e *Engine) Upstream() ha.Upstream {
 
 // ServerRelease returns the release of the installed openGauss programs. If that release is
 // unknown, it returns the assumed one; see Config.Release.
-func (e *Engine) ServerRelease() release.Release { return e.dialect.Release }
+func (e *Engine) ServerRelease() release.Release { return e.programs.current().Release }
 
 // LogFile is the path of the file that the server writes its output to before it
 // opens its own log.

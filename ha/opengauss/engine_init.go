@@ -90,6 +90,9 @@ func (e *Engine) init(ctx context.Context, mounts *engine.MountWatch) error {
 // fill creates the database in the empty data directory.
 func (e *Engine) fill(ctx context.Context) error {
 	if e.restore.Wanted() {
+		if err := e.programs.checkRestore(ctx); err != nil {
+			return err
+		}
 		if err := datacheck.Mark(e.cfg.RunDir, e.dir.Owner, datacheck.Restore); err != nil {
 			return err
 		}
@@ -129,7 +132,7 @@ func (e *Engine) fill(ctx context.Context) error {
 // the user exists.
 func (e *Engine) createUser(ctx context.Context) error {
 	name, quote := e.user(), strings.NewReplacer("'", "''")
-	cmd := e.in.cmd(Program{Name: gsproc.Program, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "enable_dcf=off", "postgres"}})
+	cmd := e.programs.current().cmd(Program{Name: gsproc.Program, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "enable_dcf=off", "postgres"}})
 	cmd.Stdin = fmt.Appendf(nil, "CREATE USER %s SYSADMIN PASSWORD '%s';\nSELECT rolname FROM pg_authid WHERE rolname = '%[1]s';\n",
 		name, quote.Replace(string(e.cfg.password())))
 	out, err := cmd.Run(ctx)
@@ -152,7 +155,7 @@ func (e *Engine) setUp(ctx context.Context) error {
 	}
 	for _, s := range scripts {
 		database := cmp.Or(s.Database, "postgres")
-		cmd := e.in.cmd(Program{Name: gsproc.Program, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "enable_dcf=off", database}})
+		cmd := e.programs.current().cmd(Program{Name: gsproc.Program, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "enable_dcf=off", database}})
 		for _, text := range s.Statements {
 			if strings.ContainsAny(string(text), "\r\n\x00") { // each line is one statement
 				return errors.New("a statement contains a newline or NUL byte")

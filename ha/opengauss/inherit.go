@@ -37,7 +37,7 @@ func (e *Engine) inherit(ctx context.Context, up ha.Upstream) error {
 	if !missing && !e.managed.isBare(conf.Parse(gsdata.ConfFile, string(text))) {
 		return nil
 	}
-	f, sampled := gsconf.Sample(e.in.Home)
+	f, sampled := gsconf.Sample(e.programs.current().Home)
 	theirs, err := e.settingsOf(ctx, up)
 	if err == nil {
 		err = errors.Join(e.managed.adopt(f, theirs), e.adoptOriginals(ctx, up, f))
@@ -149,7 +149,7 @@ func (e *Engine) settingsOf(ctx context.Context, up ha.Upstream) ([]Guc, error) 
 // server of this release from starting.
 func (mc *managedConfig) adopt(f *conf.File, theirs []Guc) error {
 	for _, s := range theirs {
-		if belongsToMember(s) || isManaged(s.Name) || !mc.dialect.Accepts(s.Name) || strings.HasPrefix(s.Name, gsconf.OriginalPrefix) {
+		if belongsToMember(s) || isManaged(s.Name) || !mc.programs.current().Accepts(s.Name) || strings.HasPrefix(s.Name, gsconf.OriginalPrefix) {
 			continue
 		}
 		if err := f.Set(s.Name, s.Value); err != nil {

@@ -12,7 +12,6 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/data/tablespace"
 	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/message/readiness"
 )
 
 // addInspection adds two kinds of finding to an observation: missing files, and conditions that
@@ -61,7 +60,7 @@ func (e *Engine) inspect(ctx context.Context, primary bool, end ha.LSN) (found e
 	if e.other.managed.Load() {
 		e.findOtherManager(ctx)
 	}
-	found.Warnings = found.Warnings.With(readiness.UntestedVersion, e.recordCatalog(ctx))
+	found.Warnings = e.catalogWarnings(ctx, found.Warnings)
 	// The installed programs may be newer than the running server, so ask the server.
 	rows, err := e.watch.look(ctx, "SELECT opengauss_version()")
 	if err != nil {

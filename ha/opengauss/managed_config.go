@@ -14,12 +14,11 @@ import (
 // of postgresql.conf and pg_hba.conf, and the connection lock. It opens no session, so its callers
 // reload the server.
 type managedConfig struct {
-	cfg     Config
-	user    string // see Engine.user
-	in      Installation
-	dialect gsconf.Dialect
-	dir     *gsdata.Dir
-	conf    *gsconf.Files
+	cfg      Config
+	user     string // see Engine.user
+	programs *programs
+	dir      *gsdata.Dir
+	conf     *gsconf.Files
 
 	params atomic.Pointer[map[string]string] // see parameters
 	access atomic.Pointer[[]string]          // see accessRules

@@ -42,7 +42,7 @@ func (e *Engine) SetParameters(ctx context.Context, parameters map[string]string
 		next.Parameters = map[string]string{}
 	}
 	next.validateParameters(v)
-	e.checkParameters(v, next.Parameters)
+	e.programs.current().checkParameters(v, next.Parameters)
 	if err := errors.Join(v.list...); err != nil {
 		return nil, err
 	}
@@ -159,5 +159,5 @@ func (mc *managedConfig) editParameters(f *conf.File, next map[string]string, wr
 	if err != nil {
 		return err
 	}
-	return mc.dialect.Judge(c, nil)
+	return mc.programs.current().Judge(c, nil)
 }

@@ -40,7 +40,7 @@ func (e *Engine) Rehearse(ctx context.Context, peers []ha.Upstream) (found ha.Wa
 	}
 	found = engine.AddFailures(found, readiness.DetachBlocked, postmaster.Signal(srv.PID, 0), engine.CheckWritable("the data directory", e.cfg.DataDir, "\n", e.dir.Owner))
 	found = engine.AddFailures(found, readiness.RejoinBlocked, err, e.checkCatalog(ctx), engine.CheckRunDir(e.cfg.RunDir, e.dir.Owner),
-		engine.CheckProgram(filepath.Join(e.in.Home, "bin", gsproc.Program)), engine.CheckProgram(filepath.Join(e.in.Home, "bin", "gs_ctl")))
+		engine.CheckProgram(filepath.Join(e.programs.current().Home, "bin", gsproc.Program)), engine.CheckProgram(filepath.Join(e.programs.current().Home, "bin", "gs_ctl")))
 	return engine.AddFailures(found, readiness.RejoinBlocked, e.rehearsePeers(ctx, peers)...)
 }
 

@@ -56,7 +56,7 @@ func (e *Engine) buildMode(ctx context.Context, up ha.Upstream, mode BuildMode) 
 	if err != nil {
 		return mode, err
 	}
-	cross := isAbroad(up) && ours && e.dialect.Release.Can(release.CrossClusterBuild)
+	cross := isAbroad(up) && ours && e.programs.current().Release.Can(release.CrossClusterBuild)
 	switch {
 	case mode == BuildIncremental && cross:
 		return BuildCrossClusterIncremental, nil

@@ -52,12 +52,12 @@ func (mc *managedConfig) planParameters(ctx context.Context, next map[string]str
 	if c.values = gsconf.ChangedValues(old, f); len(c.values) == 0 {
 		return c, nil
 	}
-	fault, err := mc.parseFault(ctx, f)
+	fault, err := mc.parseFault(ctx, mc.programs.current(), f)
 	if c.parsed = err == nil && fault == ""; fault == "" {
 		return c, ctx.Err()
 	}
 	// A fault that the file already has must not block an unrelated change.
-	if known, err := mc.parseFault(ctx, old); err == nil && digits.ReplaceAllString(known, "") != digits.ReplaceAllString(fault, "") {
+	if known, err := mc.parseFault(ctx, mc.programs.current(), old); err == nil && digits.ReplaceAllString(known, "") != digits.ReplaceAllString(fault, "") {
 		return c, fmt.Errorf("the server would not start: %s", fault)
 	}
 	return c, ctx.Err()
@@ -65,7 +65,7 @@ func (mc *managedConfig) planParameters(ctx context.Context, next map[string]str
 
 // checkNextStart returns [ha.ErrWouldNotStart] if the gaussdb program rejects the file that Start would
 // write.
-func (mc *managedConfig) checkNextStart(ctx context.Context) error {
+func (mc *managedConfig) checkNextStart(ctx context.Context, in *installed) error {
 	f, err := mc.conf.Open()
 	if err != nil {
 		return err
@@ -80,11 +80,11 @@ func (mc *managedConfig) checkNextStart(ctx context.Context) error {
 			return err
 		}
 	}
-	fault, _ := mc.parseFault(ctx, f) // an inconclusive check does not block a restart
+	fault, _ := mc.parseFault(ctx, in, f) // an inconclusive check does not block a restart
 	if fault == "" {
 		return nil
 	}
-	if plain, err := mc.parseFault(ctx, conf.Parse(gsdata.ConfFile, "")); err != nil || plain != "" {
+	if plain, err := mc.parseFault(ctx, in, conf.Parse(gsdata.ConfFile, "")); err != nil || plain != "" {
 		return nil // the file is not the cause
 	}
 	return fmt.Errorf("%w: %s", ha.ErrWouldNotStart, fault)
@@ -98,12 +98,12 @@ var (
 // parseFault has the gaussdb program read a copy of the file as it does at startup, and returns the
 // error that it reports, or "". With -C it exits before it uses the data directory (postmaster.cpp:
 // PostmasterMain).
-func (mc *managedConfig) parseFault(ctx context.Context, f *conf.File) (fault string, err error) {
+func (mc *managedConfig) parseFault(ctx context.Context, in *installed, f *conf.File) (fault string, err error) {
 	const timeout = 10 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	err = mc.conf.WithTrialCopy(f, func(dir string) error {
-		cmd := mc.in.cmd(Program{Name: gsproc.Program, Args: []string{"-D", dir, "-C", "port"}})
+		cmd := in.cmd(Program{Name: gsproc.Program, Args: []string{"-D", dir, "-C", "port"}})
 		cmd.Dir = dir
 		out, err := cmd.Run(ctx)
 		if exit, ok := errors.AsType[*command.ExitError](err); !ok || exit.Signal != "" {

@@ -14,10 +14,14 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/engine/gausscatalog"
 )
 
 // recoverBackup replays the archive into a backup that Config.Restore has put in the data directory.
 func (e *Engine) recoverBackup(ctx context.Context) error {
+	if err := e.programs.pinRestored(ctx, e.dir.Owner); err != nil {
+		return err
+	}
 	plan, err := e.writeRecovery()
 	if err != nil {
 		return err
@@ -35,9 +39,12 @@ func (e *Engine) recoverBackup(ctx context.Context) error {
 	}
 	// One parse worker turns extreme RTO off, so that the ordinary recovery loop checks the target.
 	// An included file can still name the source's data_directory.
-	args := []string{"-D", e.cfg.DataDir, "-c", "data_directory=" + e.cfg.DataDir, "-c", "hba_file=" + e.dir.RunPath(rules),
-		"-c", "recovery_parse_workers=1", "-c", "recovery_min_apply_delay=0"}
-	if err := e.restore.Recover(ctx, e.in.cmd(Program{Name: gsproc.Program, Args: args}), plan); err != nil {
+	server, err := e.programs.server(ctx, "-D", e.cfg.DataDir, "-c", "data_directory="+e.cfg.DataDir, "-c", "hba_file="+e.dir.RunPath(rules),
+		"-c", "recovery_parse_workers=1", "-c", "recovery_min_apply_delay=0")
+	if err != nil {
+		return err
+	}
+	if err := e.restore.Recover(ctx, server, plan); err != nil {
 		return err
 	}
 	return errors.Join(e.dir.Remove("recovery.done"), e.dir.Unmark(rules), e.adoptRestored(ctx))
@@ -57,7 +64,7 @@ func (e *Engine) writeRecovery() (restore.Recovery, error) {
 // adoptRestored gives the engines' user this cluster's password, and disables subscriptions,
 // which would consume the changes that their publishers keep for the source cluster.
 func (e *Engine) adoptRestored(ctx context.Context) error {
-	cmd := e.in.cmd(Program{Name: gsproc.Program, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "data_directory=" + e.cfg.DataDir, "-c", "synchronous_commit=local",
+	cmd := e.programs.current().cmd(Program{Name: gsproc.Program, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "data_directory=" + e.cfg.DataDir, "-c", "synchronous_commit=local",
 		"-c", "password_reuse_time=0", "-c", "password_reuse_max=0", "postgres"}})
 	cmd.Stdin = []byte("UPDATE pg_catalog.pg_subscription SET subenabled = false;\n")
 	if e.user() != e.dir.UserName {
@@ -92,8 +99,12 @@ func (e *Engine) discardInterruptedInit(ctx context.Context) error {
 }
 
 // isolatedValues is like ownValues, but omits the archive settings that a restored database must
-// not use.
+// not use. An upgraded database decides upgrade_mode itself, because a reload of 0 would commit an upgrade.
 func (mc *managedConfig) isolatedValues(parameters map[string]string) (map[string]string, error) {
 	id, err := restore.ReadID(mc.cfg.DataDir)
-	return ownValues(id.Isolate(parameters)), err
+	values := ownValues(id.Isolate(parameters))
+	if pin, _ := gausscatalog.ReadPin(mc.cfg.DataDir); pin != (gausscatalog.Pin{}) { // an error blocks only a start
+		values[gausscatalog.ModeParameter] = pin.Mode()
+	}
+	return values, err
 }

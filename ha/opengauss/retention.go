@@ -37,7 +37,7 @@ const (
 func (mc *managedConfig) defaultPrune(f *conf.File, want map[string]string) {
 	_, inFile := f.Get(pruneParameter)
 	_, wanted := want[pruneParameter]
-	if inFile || wanted || mc.cfg.DCF || !mc.dialect.Knows(pruneParameter) {
+	if inFile || wanted || mc.cfg.DCF || !mc.programs.current().Knows(pruneParameter) {
 		return
 	}
 	const least, most = 8 << 10, 2<<20 - 1 // MiB

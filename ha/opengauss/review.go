@@ -25,7 +25,7 @@ func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules
 	v, next := &problems{}, e.cfg
 	next.Parameters = parameters
 	next.validateParameters(v)
-	e.checkParameters(v, parameters)
+	e.programs.current().checkParameters(v, parameters)
 	e.managed.reviewRules(v, rules)
 	if len(v.list) > 0 {
 		return nil, errors.Join(v.list...)
@@ -77,7 +77,7 @@ func (mc *managedConfig) lintParameters(parameters map[string]string) error {
 		return err
 	}
 	v := &problems{}
-	for _, p := range conf.Lint(c, mc.dialect.Release) {
+	for _, p := range conf.Lint(c, mc.programs.current().Release) {
 		if p.Reason == conf.ReasonValue {
 			v.add("Parameters", "%s: %s", p.Name, p.Detail)
 		}

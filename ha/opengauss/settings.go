@@ -77,7 +77,7 @@ func (mc *managedConfig) settings(d duty) (map[string]string, error) {
 		s["enable_stream_replication"] = "on" // if this is off, commits never wait for standbys
 	}
 	// Each member has its own settings, which configuration sync from the primary would overwrite.
-	if conf.Known("sync_config_strategy").Has(mc.dialect.Release) {
+	if conf.Known("sync_config_strategy").Has(mc.programs.current().Release) {
 		s["sync_config_strategy"] = "none_node"
 	}
 	if mc.cfg.DCF {
@@ -226,7 +226,7 @@ func (mc *managedConfig) lint() error {
 	if c == nil || err != nil {
 		return err
 	}
-	return mc.dialect.Judge(c, nil)
+	return mc.programs.current().Judge(c, nil)
 }
 
 // CheckRestart implements ha.RestartChecker. It runs the same checks on postgresql.conf as Start,
@@ -234,11 +234,11 @@ func (mc *managedConfig) lint() error {
 // appear only later in a start, such as insufficient memory, are not found.
 func (e *Engine) CheckRestart(ctx context.Context) error {
 	return e.do(ctx, "check restart", func(ctx context.Context) error {
-		return cmp.Or(e.checkCatalog(ctx), e.managed.checkRestart(ctx))
+		return cmp.Or(e.checkCatalog(ctx), e.managed.checkRestart(ctx, e.programs.current()))
 	})
 }
 
-func (mc *managedConfig) checkRestart(ctx context.Context) error {
+func (mc *managedConfig) checkRestart(ctx context.Context, in *installed) error {
 	c, err := mc.conf.Load()
 	if c == nil || err != nil {
 		return err
@@ -253,10 +253,10 @@ func (mc *managedConfig) checkRestart(ctx context.Context) error {
 			f.Unset(name)
 		}
 	}
-	if err := mc.dialect.Judge(c, fresh); err != nil {
+	if err := in.Judge(c, fresh); err != nil {
 		return fmt.Errorf("%w: %w", ha.ErrWouldNotStart, err)
 	}
-	return mc.checkNextStart(ctx)
+	return mc.checkNextStart(ctx, in)
 }
 
 // lockFor returns the connection lock for following an upstream.

@@ -147,7 +147,7 @@ func (e *SharedEngine) startDatabase(ctx context.Context, mode runMode) error {
 	if mode != runAlone {
 		args = append(args, "-z", string(mode))
 	}
-	cmd := e.command(filepath.Join(e.db.in.Home, "bin", gsproc.Program), args...)
+	cmd := e.command(filepath.Join(e.db.programs.current().Home, "bin", gsproc.Program), args...)
 	cmd.Dir = e.db.cfg.DataDir
 	pid, err := cmd.Detach(log)
 	if err != nil {
@@ -167,12 +167,12 @@ func (e *SharedEngine) startDatabase(ctx context.Context, mode runMode) error {
 // environment returns the servers' environment. It tells them where to find dssserver, the socket,
 // and the agent and log that CM's library uses.
 func (e *SharedEngine) environment() []string {
-	env := append(e.db.in.environment(), "DSS_HOME="+e.cfg.DSS.Home, "GAUSSLOG="+e.db.dir.RunPath("log"), "PGHOST="+e.db.cfg.RunDir)
+	env := append(e.db.programs.current().environment(), "DSS_HOME="+e.cfg.DSS.Home, "GAUSSLOG="+e.db.dir.RunPath("log"), "PGHOST="+e.db.cfg.RunDir)
 	return append(env, e.cfg.DSS.Env...)
 }
 
 func (e *SharedEngine) command(path string, args ...string) command.Cmd {
-	return command.Cmd{Path: path, Args: args, Env: e.environment(), User: e.db.in.User}
+	return command.Cmd{Path: path, Args: args, Env: e.environment(), User: e.db.programs.current().User}
 }
 
 func (e *SharedEngine) logFile(name string) (*os.File, error) {

@@ -90,7 +90,7 @@ func (mc *managedConfig) otherCluster() []Peer {
 // admitted server of the other cluster. If no server of another cluster is configured or followed,
 // the channels may belong to another tool; see closeCrossChannels.
 func (mc *managedConfig) crossChannels(d duty) (map[string]string, error) {
-	if !mc.dialect.Knows(crossPrefix+"1") || (len(mc.cfg.OtherCluster) == 0 && !isAbroad(d.upstream)) {
+	if !mc.programs.current().Knows(crossPrefix+"1") || (len(mc.cfg.OtherCluster) == 0 && !isAbroad(d.upstream)) {
 		return nil, nil
 	}
 	peers := mc.admittedServers()

@@ -203,7 +203,10 @@ func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode) error {
 	if ctx.Err() != nil {
 		return ended(ctx, "the start")
 	}
-	cmd := e.in.cmd(Program{Name: gsproc.Program, Args: []string{"-D", e.cfg.DataDir, "-M", startModes[role]}})
+	cmd, err := e.programs.server(ctx, "-D", e.cfg.DataDir, "-M", startModes[role])
+	if err != nil {
+		return err
+	}
 	cmd.Dir = e.cfg.DataDir
 	pid, err := cmd.Detach(log)
 	if err != nil {
@@ -265,7 +268,7 @@ func (mc *managedConfig) prepare(ctx context.Context, d duty, mode ha.StartMode)
 	if _, err := mc.configure(ctx, d); err != nil {
 		return err
 	}
-	if mc.dialect.Knows(gsconf.NapParameter) {
+	if mc.programs.current().Knows(gsconf.NapParameter) {
 		err = mc.conf.ShortenNap(ctx)
 	}
 	if err := errors.Join(err, mc.admit(ctx)); err != nil {

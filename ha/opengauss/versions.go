@@ -16,7 +16,7 @@ func (e *Engine) Versions(ctx context.Context) (running, installed string, err e
 	if err != nil {
 		return "", "", e.failed(op, err)
 	}
-	banner, err := readBanner(ctx, e.in.Run)
+	banner, err := readBanner(ctx, e.programs.current().Run)
 	return buildOf(row.Field("version")), buildOf(banner), e.failed(op, err)
 }
 

@@ -73,7 +73,7 @@ func (e *Engine) tryWrite(ctx context.Context, conn *pgconn.PgConn) (detail stri
 	}
 	detail = "temporary file"
 	primary := s.Role == ha.RolePrimary || s.Role == ha.RoleNormal
-	if primary && e.dialect.Release.Can(release.TermLog) {
+	if primary && e.programs.current().Release.Can(release.TermLog) {
 		detail = "log and temporary file"
 		if _, err := ask(ctx, conn, "SELECT gs_write_term_log()"); err != nil {
 			return "", err

@@ -19,7 +19,10 @@ const (
 	HookUnusable = "hook-unusable"
 	// ReplayBacklog means that the member has much WAL to replay, which would delay a failover. It blocks no step.
 	ReplayBacklog = "replay-backlog"
-	// UntestedVersion means that the server is newer than any version that this release knows, or that it may
-	// not match its catalogs. It blocks no step.
+	// UntestedVersion means that the server is newer than any version that this release knows. It blocks no step.
 	UntestedVersion = "untested-version"
+	// CatalogMismatch means that an openGauss server may not match its system catalogs. It blocks no step.
+	CatalogMismatch = "catalog-mismatch"
+	// UpgradeUnfinished means that an upgrade of openGauss is neither committed nor undone. It blocks no step.
+	UpgradeUnfinished = "upgrade-unfinished"
 )

@@ -9,6 +9,8 @@ var readinessAdvice = []advice{ // read-only
 	{code: "promotion-blocked", do: "Fix the cause that the alarm names, such as a fencing program that is not executable."},
 	{code: "rejoin-blocked", do: "Fix the directory, program, setting or login that the alarm names."},
 	{code: "hook-unusable", do: "Install the program on MEMBER, or correct the member file and reload the manager."},
-	{code: "untested-version", do: "Upgrade gausskit, or test a failover and accept the alarm. On openGauss, follow the alarm's text."},
+	{code: "untested-version", do: "Upgrade gausskit, or test a failover and accept the alarm."},
+	{code: "catalog-mismatch", do: "Run `gausskit upgrade`; see [old catalogs](../opengauss/upgrade.md#repair-old-catalogs)."},
+	{code: "upgrade-unfinished", do: "Run `gausskit upgrade --status`, and then [commit or undo the upgrade](../opengauss/upgrade.md)."},
 	{code: "archive-unreachable", do: "Restore the backup repository, or the connection to it from MEMBER."},
 }

@@ -32,7 +32,7 @@ var defaults = map[string]string{
 	"bytea_output": "hex", "password_encryption_type": "2", "auth_iteration_count": "10000", "unix_socket_directory": "",
 	"listen_addresses": "localhost", "port": "5432", "max_connections": "200", "log_directory": "pg_log", "ssl": "off",
 	"ssl_cert_file": "server.crt", "ssl_key_file": "server.key", "pgxc_node_name": "", "dcf_config": "", "idle_in_transaction_session_timeout": "0",
-	"session_timeout": "600", "work_mem": "64MB", "temp_tablespaces": "", "failed_login_attempts": "10", "working_version_num": "93060", "wal_level": "hot_standby", "fsync": "on",
+	"upgrade_mode": "0", "session_timeout": "600", "work_mem": "64MB", "temp_tablespaces": "", "failed_login_attempts": "10", "working_version_num": "93060", "wal_level": "hot_standby", "fsync": "on",
 	"archive_mode": "off", "archive_command": "%p %f", "archive_dest": "", "checkpoint_segments": "64", "block_size": "8192", "lc_monetary": "C", "zero_damaged_pages": "off", "lockwait_timeout": "20min",
 }
 

@@ -95,8 +95,9 @@ func gaussdb(release server.Release, argv []string, stdout, stderr io.Writer) in
 				return fatal("invalid argument for option -p: %q", argv[i])
 			}
 		case "-u":
-			if n, err := strconv.ParseInt(argv[i], 10, 64); err != nil || n <= release.Catalog {
-				return fatal("an older working version is not simulated")
+			if n, err := strconv.ParseInt(argv[i], 10, 64); err == nil && n <= release.Catalog {
+				o.Release.Catalog = n
+				continue
 			}
 			fmt.Fprintf(stderr, "gaussdb: invalid argument for option -u: %q, GRAND_VERSION_NUM is %d\n", argv[i], release.Catalog)
 			return 1
