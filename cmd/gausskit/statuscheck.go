@@ -22,7 +22,7 @@ type alarmCheck struct {
 }
 
 // notices are the alarms that put no data at risk and report no work in progress. They never fail the check.
-var notices = []ha.AlarmCode{ha.AlarmSyncRestored, ha.AlarmChecksumsDiffer, readiness.UntestedVersion} // read-only
+var notices = []ha.AlarmCode{ha.AlarmSyncRestored, ha.AlarmChecksumsDiffer, readiness.UntestedVersion, readiness.UpgradeUnfinished} // read-only
 
 func (c *alarmCheck) addFlags(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&c.on, "check", false, "exit with code 7 if there are alarms")

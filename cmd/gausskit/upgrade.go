@@ -18,13 +18,15 @@ import (
 )
 
 func (p *program) upgradeCommand() *cobra.Command {
-	to, undo, force, status := 0, false, false, false
+	var to int
+	var undo, force, status, commit bool
 	var f orderFlags
 	cmd := &cobra.Command{
 		Use:   "upgrade",
 		Short: "Upgrade the database servers to a new minor or major release",
 		Long: "Without --to, move all servers to the minor release that is installed on their hosts: restart the standbys one at\n" +
 			"a time, and then switch over. With --to, check all members and upgrade PostgreSQL to that major version with pg_upgrade.\n" +
+			"On openGauss, move to the release in server.upgradePrograms with its catalog scripts, and then use --commit or --undo.\n" +
 			"If the command is interrupted, run it again. See docs/operate/upgrade-database.md.",
 		Example: "  gausskit upgrade\n  gausskit upgrade --to 18 --dry-run\n  gausskit upgrade --to 18",
 		Args:    count(0, 0, "no arguments (use --to for a major version)"),
@@ -36,6 +38,8 @@ func (p *program) upgradeCommand() *cobra.Command {
 				return usage(errors.New("--force needs --undo"))
 			case undo && (major || status):
 				return usage(errors.New("--undo cannot be combined with --to or --status"))
+			case commit && (major || status || undo):
+				return usage(errors.New("--commit cannot be combined with --to, --status or --undo"))
 			case undo && f.dryRun && !force:
 				return usage(errors.New("--undo cannot be combined with --dry-run, except with --force"))
 			}
@@ -51,8 +55,16 @@ func (p *program) upgradeCommand() *cobra.Command {
 					return err
 				}
 				client := upgrade.Client{Store: store, Cluster: admin.Cluster(), Actor: p.actor(), Reason: f.reason}
-				if !undo && !status {
-					return p.upgrade(ctx, client, to, f)
+				latest, err := client.Status(ctx)
+				switch {
+				case err != nil:
+					return err
+				case commit:
+					return p.upgrade(ctx, client, "commit the upgrade", client.Commit, 0, f)
+				case undo && latest.ToRelease != "":
+					return p.upgrade(ctx, client, "undo the upgrade", client.Revert, 0, f)
+				case !undo && !status:
+					return p.upgrade(ctx, client, "upgrade", client.Minor, to, f)
 				}
 				if force {
 					return p.abandonUpgrade(ctx, client, f)
@@ -67,19 +79,20 @@ func (p *program) upgradeCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().IntVar(&to, "to", 0, "upgrade PostgreSQL to this major `version`, such as 18")
-	cmd.Flags().BoolVar(&undo, "undo", false, "cancel a major upgrade at once, if pg_upgrade has not finished yet")
+	cmd.Flags().BoolVar(&undo, "undo", false, "cancel a major upgrade of PostgreSQL if pg_upgrade has not finished yet, or an uncommitted upgrade of openGauss")
+	cmd.Flags().BoolVar(&commit, "commit", false, "complete an upgrade of openGauss, which can then no longer be undone")
 	cmd.Flags().BoolVar(&force, "force", false, "with --undo: return to the old version after the commit, if the primary was lost before any standby had the new one")
-	cmd.Flags().BoolVar(&status, "status", false, "show the latest major upgrade, and whether it can be undone")
+	cmd.Flags().BoolVar(&status, "status", false, "show the latest upgrade that changes the system catalogs, and whether it can be undone")
 	f.add(cmd, 0)
 	return cmd
 }
 
-// upgrade plans, confirms and runs an upgrade to a major version, or a minor upgrade if to is 0.
-func (p *program) upgrade(ctx context.Context, client upgrade.Client, to int, f orderFlags) error {
+// upgrade plans, confirms and runs an upgrade to a major version, or the plan from rolling if to is 0.
+func (p *program) upgrade(ctx context.Context, client upgrade.Client, what string, rolling func(context.Context) (plan.Plan, error), to int, f orderFlags) error {
 	var todo plan.Plan
 	err := awaitUpgrade(ctx, f.limit, fixedAdvice("the checks did not finish, and nothing was changed"), func(ctx context.Context) (err error) {
 		if to == 0 {
-			todo, err = client.Minor(ctx)
+			todo, err = rolling(ctx)
 			return err
 		}
 		fmt.Fprintln(p.errOut, "Checking the members. The cluster keeps serving.")
@@ -87,9 +100,10 @@ func (p *program) upgrade(ctx context.Context, client upgrade.Client, to int, f 
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("cannot upgrade: %w", err)
+		return fmt.Errorf("cannot %s: %w", what, err)
 	}
 	runs := !f.dryRun && len(todo.Steps) > 0
+	before := phaseAfterWait(ctx, client)
 	if runs {
 		advice := fixedAdvice("run the command again to upgrade the remaining servers")
 		if to != 0 {
@@ -102,7 +116,7 @@ func (p *program) upgrade(ctx context.Context, client upgrade.Client, to int, f 
 	switch {
 	case p.options.output == outputJSON:
 		return p.writeJSON(map[string]any{"name": todo.Name, "steps": stepTexts(todo), "notes": append([]string{}, todo.Notes...), "done": runs || len(todo.Steps) == 0})
-	case runs && to != 0:
+	case runs && (to != 0 || phaseAfterWait(ctx, client) != before):
 		return p.showUpgrade(ctx, client)
 	case runs:
 		fmt.Fprintln(p.out, p.paint(green, "done"))
@@ -208,7 +222,18 @@ func (p *program) writeUpgradePlan(w io.Writer, todo plan.Plan) {
 	}
 }
 
-// showUpgrade prints the latest major upgrade.
+// catalogAdvice says how to go on with an unfinished upgrade of openGauss.
+func catalogAdvice(phase upgrade.Phase) string {
+	switch phase {
+	case upgrade.Uncommitted:
+		return "Test the applications. Then run gausskit upgrade --commit, or gausskit upgrade --undo."
+	case upgrade.Committed:
+		return "If the command is no longer running, run gausskit upgrade --commit again."
+	}
+	return "If the command is no longer running, run gausskit upgrade to go forward, or gausskit upgrade --undo to go back."
+}
+
+// showUpgrade prints the latest upgrade that changes the system catalogs.
 func (p *program) showUpgrade(ctx context.Context, client upgrade.Client) error {
 	r, err := client.Status(ctx)
 	if err != nil {
@@ -221,6 +246,11 @@ func (p *program) showUpgrade(ctx context.Context, client upgrade.Client) error 
 	switch {
 	case r.Phase == "":
 		title = "no major upgrade is recorded"
+	case r.ToRelease != "":
+		title = fmt.Sprintf("upgrade from %s to %s, started by %s at %s: %s", r.FromRelease, r.ToRelease, r.By, r.Began.Local().Format(time.DateTime), r.Phase)
+		if r.Phase.Active() {
+			r.Notes = []string{catalogAdvice(r.Phase)}
+		}
 	case r.Phase == upgrade.Undone:
 		r.Notes = []string{"Reason: " + r.Problem}
 	case r.Phase.Undoable():

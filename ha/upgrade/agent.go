@@ -147,7 +147,7 @@ func (a *agent) idle(ctx context.Context, s state) error {
 		}
 	}
 	if e, q, ok := a.nextCheck(s.entries); ok {
-		return a.answer(ctx, e, q)
+		return a.answer(ctx, s, e, q)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -22,6 +22,10 @@ type check struct {
 	Member ha.MemberID `json:"member"`
 	Major  int         `json:"major,omitempty"` // the major version to check; 0 asks only for the versions
 
+	Request json.RawMessage `json:"request,omitempty"` // for a catalogUpgrader
+	Phase   Phase           `json:"phase,omitempty"`   // in which Request is valid
+	Answer  json.RawMessage `json:"answer,omitempty"`
+
 	Begun     bool     `json:"begun,omitempty"`
 	Answered  bool     `json:"answered,omitempty"`
 	Running   string   `json:"running,omitempty"`
@@ -43,6 +47,10 @@ const (
 
 // ask sends a check to each member and returns the answers. It fails if any member reports a problem.
 func (r records) ask(ctx context.Context, members []ha.MemberID, major int) ([]check, error) {
+	return r.send(ctx, members, check{Major: major})
+}
+
+func (r records) send(ctx context.Context, members []ha.MemberID, question check) ([]check, error) {
 	lease, err := r.store.Grant(ctx, checkTTL)
 	if err != nil {
 		return nil, err
@@ -54,7 +62,8 @@ func (r records) ask(ctx context.Context, members []ha.MemberID, major int) ([]c
 	}()
 	id, began, answers := rand.Text(), time.Now(), make([]check, len(members))
 	for _, m := range members {
-		if _, err := r.replace(ctx, dcs.Entry{Key: r.checks(m) + id, Lease: lease}, check{Member: m, Major: major}); err != nil {
+		question.Member = m
+		if _, err := r.replace(ctx, dcs.Entry{Key: r.checks(m) + id, Lease: lease}, question); err != nil {
 			return nil, err
 		}
 	}
@@ -114,17 +123,19 @@ func (a *agent) nextCheck(s dcs.Snapshot) (dcs.Entry, check, bool) {
 	return dcs.Entry{}, check{}, false
 }
 
-func (a *agent) answer(ctx context.Context, e dcs.Entry, q check) (err error) {
+func (a *agent) answer(ctx context.Context, s state, e dcs.Entry, q check) (err error) {
 	q.Begun = true
 	if e.Modified, err = a.replace(ctx, e, q); err != nil {
 		return err
 	}
 	err = a.whileUnchanged(ctx, e.Key, e.Modified, func(ctx context.Context) (err error) {
 		switch {
+		case q.Request != nil:
+			err = a.serveCatalogs(ctx, s, &q)
 		case q.Major == 0:
 			err = a.readVersions(ctx, &q)
 		case a.converter == nil:
-			err = errors.New("major upgrades are supported only for PostgreSQL")
+			err = errors.New("--to is only for PostgreSQL; for openGauss, set server.upgradePrograms and omit it")
 		default:
 			q.Notes, err = a.converter.PrepareUpgrade(ctx, q.Major)
 			if d, ok := a.Engine.(describer); ok && err == nil {

@@ -42,7 +42,7 @@ func fail(format string, args ...any) error {
 	return &outcome{ha.ErrFailed, fmt.Sprintf(format, args...)}
 }
 
-// Run executes a plan from [Client.Minor] or [Client.Major], and passes its progress to report, which
+// Run executes a plan from a [Client], and passes its progress to report, which
 // may be nil. If ctx is done first, a minor upgrade stops after the current restart, and the members
 // continue a major upgrade by themselves.
 func Run(ctx context.Context, p plan.Plan, report func(plan.Event)) error {

@@ -12,5 +12,8 @@
 // is tracked in a [Record] in the store. The agents act on that record, so a client that exits does
 // not prolong the outage. To resume either kind of upgrade, request the plan again.
 //
+// Nearly every release of openGauss changes the system catalogs. [Client.Minor] then plans an upgrade
+// that [Client.Commit] completes, or [Client.Revert] undoes.
+//
 // docs/operate/upgrade-database.md#why-no-write-is-lost explains why a major upgrade is safe.
 package upgrade

@@ -13,9 +13,12 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// Status returns the cluster's latest major upgrade.
+// Status returns the cluster's latest upgrade that changes the system catalogs.
 func (c Client) Status(ctx context.Context) (Record, error) {
 	s, err := c.records().load(ctx)
+	if s.catalogs.Phase != "" {
+		return s.catalogs.Record, err
+	}
 	if err == nil && s.Phase == Analyzed {
 		if _, failed := dataChecks(s.cluster); failed != nil {
 			s.Problem = failed.Error()
@@ -161,7 +164,7 @@ func (c Client) follow(ctx context.Context, r Record, say func(string), done fun
 }
 
 // Undo cancels a major upgrade that is not committed yet, and waits until the cluster has a writable
-// primary of the old version.
+// primary of the old version. For openGauss, use [Client.Revert].
 func (c Client) Undo(ctx context.Context) error {
 	return c.records().await(ctx, func(s state) (bool, error) {
 		switch {

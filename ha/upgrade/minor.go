@@ -85,6 +85,9 @@ func outdated(answers []check) (members []ha.MemberID, notes []string, err error
 // Minor returns the plan that moves every running server to the release that is installed on its host.
 // The standbys restart one at a time, and then the primary hands over to one of them. The plan has no
 // steps if all servers already run that release.
+//
+// If a release of openGauss has another catalog version, the plan also runs its scripts, and leaves the
+// upgrade [Uncommitted]. That release may belong to a newer series. See docs/opengauss/upgrade.md.
 func (c Client) Minor(ctx context.Context) (plan.Plan, error) {
 	s, err := c.records().load(ctx)
 	switch {
@@ -96,6 +99,9 @@ func (c Client) Minor(ctx context.Context) (plan.Plan, error) {
 		return plan.Plan{}, refuse("%s", unsettled(s.cluster))
 	case knownDamage(s.cluster) != nil:
 		return plan.Plan{}, refuse("%v", knownDamage(s.cluster))
+	}
+	if p, err := c.planCatalogs(ctx, s); err != nil || p.Name != "" {
+		return p, err
 	}
 	members, absent := participants(s.cluster)
 	answers, err := c.records().ask(ctx, members, 0)
@@ -135,20 +141,27 @@ func (c Client) addRestarts(p *plan.Plan, cluster *ha.Cluster, members []ha.Memb
 			add(m, "restart "+string(m), "the standby restarts with the new release and catches up", restart(m))
 		}
 	}
-	switch o := (ha.Order{Kind: ha.OrderSwitchover}); {
+	switch o := c.restartOrder(cluster, primary); {
 	case !slices.Contains(members, primary):
-	case ha.MakePlan(c.Cluster, cluster, o, nil).Refused == "":
+	case o.Kind == ha.OrderSwitchover:
 		why := fmt.Sprintf("a standby takes over, which blocks writes briefly, and %s restarts with the new release", primary)
 		if cluster.Settings.Arbitration != ha.ArbitrationStorage {
 			why += "; unlogged tables are emptied, because standbys do not have their rows"
 		}
 		add(primary, "switch over", why, o)
 	default:
-		o = restart(primary)
-		o.Primary = true
 		add(primary, "restart "+string(primary), "the primary restarts in place, because no standby can take over", o)
 	}
 	return errors.Join(refusals...)
+}
+
+// restartOrder returns the request that restarts a member. For the primary, that is a switchover if possible.
+func (c Client) restartOrder(cluster *ha.Cluster, m ha.MemberID) ha.Order {
+	o, switchover := restart(m), ha.Order{Kind: ha.OrderSwitchover}
+	if o.Primary = m == cluster.Grant.Holder; o.Primary && ha.MakePlan(c.Cluster, cluster, switchover, nil).Refused == "" {
+		return switchover
+	}
+	return o
 }
 
 func restart(m ha.MemberID) ha.Order { return ha.Order{Kind: ha.OrderRestart, Member: m, Force: true} }
@@ -172,20 +185,24 @@ func (c Client) upgradeMember(ctx context.Context, m ha.MemberID, o ha.Order, sa
 		case orders[0].Kind == ha.OrderSwitchover && primary != m:
 			continue // the primary has changed since the plan was made
 		}
-		err = c.records().await(ctx, func(s state) (bool, error) {
-			_, err := ha.NewAdmin(c.Store, c.Cluster, c.Actor).Apply(ctx, ha.MakePlan(c.Cluster, s.cluster, orders[0], nil))
-			switch {
-			case errors.Is(err, ha.ErrPlanStale):
-				return false, nil
-			case dcs.Uncertain(err) && ctx.Err() == nil: // a retry could switch over twice
-				return false, fail("%v; run the upgrade again", err)
-			}
-			return true, err
-		})
-		if err != nil {
+		if err := c.submit(ctx, orders[0]); err != nil {
 			return err
 		}
 	}
+}
+
+// submit plans and applies a request, and waits for its result.
+func (c Client) submit(ctx context.Context, o ha.Order) error {
+	return c.records().await(ctx, func(s state) (bool, error) {
+		_, err := ha.NewAdmin(c.Store, c.Cluster, c.Actor).Apply(ctx, ha.MakePlan(c.Cluster, s.cluster, o, nil))
+		switch {
+		case errors.Is(err, ha.ErrPlanStale):
+			return false, nil
+		case dcs.Uncertain(err) && ctx.Err() == nil: // a retry could switch over twice
+			return false, fail("%v; run the upgrade again", err)
+		}
+		return true, err
+	})
 }
 
 // settleTimeout is how long a minor upgrade waits for a restarted standby to catch up.

@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
-// Phase is how far a major upgrade has progressed.
+// Phase is how far a major upgrade of PostgreSQL, or an upgrade of openGauss's catalogs, has progressed.
 type Phase string
 
 // The phases, in order. An upgrade can move to Undone from the first two.
@@ -28,16 +28,23 @@ const (
 	Undone     Phase = "undone" // the cluster stays on the old version
 )
 
+// An upgrade of openGauss passes through [Preparing] (the first scripts and the restarts), [Converting] (the
+// remaining scripts), Uncommitted, [Committed] and [Done].
+const (
+	Uncommitted Phase = "uncommitted" // the cluster runs the new release, and waits for [Client.Commit] or [Client.Revert]
+	Undoing     Phase = "undoing"     // the plan of [Client.Revert] has begun
+)
+
 // Undoable reports whether an upgrade in this phase can still be undone.
-func (p Phase) Undoable() bool { return p == Preparing || p == Converting }
+func (p Phase) Undoable() bool { return p == Preparing || p == Converting || p == Uncommitted }
 
 // Active reports whether an upgrade in this phase is still in progress.
-func (p Phase) Active() bool { return p.Undoable() || p == Committed || p == Analyzed }
+func (p Phase) Active() bool { return p.Undoable() || p == Committed || p == Analyzed || p == Undoing }
 
-// Record describes a cluster's latest major upgrade. It is zero if there has been none.
+// Record describes a cluster's latest upgrade that changes the system catalogs. It is zero if there has been none.
 type Record struct {
 	Phase   Phase         `json:"phase,omitempty"`
-	From    int           `json:"from,omitempty"` // major version
+	From    int           `json:"from,omitempty"` // major version of PostgreSQL, or catalog version of openGauss
 	To      int           `json:"to,omitempty"`
 	Primary ha.MemberID   `json:"primary,omitempty"` // the member that runs pg_upgrade
 	By      string        `json:"by,omitempty"`
@@ -46,6 +53,16 @@ type Record struct {
 	Copies  []ha.MemberID `json:"copies,omitempty"`  // standbys that cannot keep their table files
 	Notes   []string      `json:"notes,omitempty"`   // work that is left to the operator
 	Problem string        `json:"problem,omitempty"` // why the upgrade was undone, or why statistics are missing
+
+	// FromRelease and ToRelease are set only for openGauss, as in "openGauss 6.0.1 build 84c20a90".
+	FromRelease string `json:"fromRelease,omitempty"`
+	ToRelease   string `json:"toRelease,omitempty"`
+}
+
+// catalogRecord is the record of an upgrade of openGauss. It has its own key, which earlier releases ignore.
+type catalogRecord struct {
+	Record
+	Converted bool `json:"converted,omitempty"` // the new programs may have run scripts
 }
 
 const (
@@ -63,8 +80,9 @@ type records struct {
 	cluster string
 }
 
-func (r records) prefix() string { return r.cluster + "/upgrade/" }
-func (r records) key() string    { return r.prefix() + "major" }
+func (r records) prefix() string     { return r.cluster + "/upgrade/" }
+func (r records) key() string        { return r.prefix() + "major" }
+func (r records) catalogKey() string { return r.prefix() + "catalogs" }
 
 // checks returns the prefix of the checks that are addressed to a member.
 func (r records) checks(m ha.MemberID) string { return r.prefix() + "checks/" + string(m) + "/" }
@@ -74,6 +92,7 @@ type state struct {
 	Record
 	revision dcs.Revision // of the Record
 	entries  dcs.Snapshot // all keys of the upgrade
+	catalogs catalogRecord
 	cluster  *ha.Cluster
 }
 
@@ -86,6 +105,11 @@ func (r records) load(ctx context.Context) (s state, err error) {
 	if e, ok := s.entries.Get(r.key()); ok {
 		s.revision = e.Modified
 		if err := json.Unmarshal(e.Value, &s.Record); err != nil {
+			return s, fmt.Errorf("record %s: %w", e.Key, err)
+		}
+	}
+	if e, ok := s.entries.Get(r.catalogKey()); ok {
+		if err := json.Unmarshal(e.Value, &s.catalogs); err != nil {
 			return s, fmt.Errorf("record %s: %w", e.Key, err)
 		}
 	}

@@ -3,18 +3,11 @@
 
 package verify
 
-import "context"
+import (
+	"context"
 
-// landmarks are objects that both gs_initdb and the upgrade scripts create, in a range of catalog versions.
-// A database does not record its own version, and built-in functions come from the programs.
-var landmarks = [...]struct { // read-only
-	from, to       int64
-	release, query string
-}{
-	{92854, 92899, "5.0.1", "SELECT 1 FROM pg_proc WHERE proname = 'to_interval' AND pronargs = 2"},
-	{92861, 92899, "5.0.2", "SELECT 1 FROM pg_collation WHERE collname = 'gbk_bin'"},
-	{92974, 92999, "6.0.2", "SELECT 1 FROM pg_type WHERE typname = 'vector'"},
-}
+	"github.com/gausskit/gausskit/internal/engine/gausscatalog"
+)
 
 // oldCatalogs returns a note if an openGauss server runs on the catalogs of an earlier release.
 func (s *session) oldCatalogs(ctx context.Context) []string {
@@ -22,12 +15,9 @@ func (s *session) oldCatalogs(ctx context.Context) []string {
 	if err != nil {
 		return nil // the check itself reports a failing server
 	}
-	for _, l := range landmarks {
-		if v.int(0) < l.from || v.int(0) > l.to {
-			continue
-		}
-		if rows, err := s.query(ctx, "%s", l.query); err == nil && len(rows) == 0 {
-			return []string{"the programs were upgraded, but the system catalogs are older than " + l.release + "; see docs/operate/upgrade-database.md#opengauss"}
+	for _, l := range gausscatalog.Landmarks(int(v.int(0))) {
+		if rows, err := s.query(ctx, "%s", l.Query); err == nil && len(rows) == 0 {
+			return []string{"the programs were upgraded, but the system catalogs are older than " + l.Release + "; run gausskit upgrade to repair them"}
 		}
 	}
 	return nil

@@ -98,8 +98,9 @@ RESET ROLE; CREATE TABLE borrowed (id int); CREATE INDEX ON borrowed (id) WHERE 
 
 	for _, step := range []struct{ sql, want string }{
 		{nothing, "older than 5.0.1"},
-		{"CREATE FUNCTION to_interval(text, int) RETURNS int LANGUAGE sql AS 'SELECT 1'", "older than 5.0.2"},
-		{`CREATE COLLATION gbk_bin FROM "C"`, "[]"},
+		{"CREATE FUNCTION pg_catalog.to_interval(text, int) RETURNS int LANGUAGE sql AS 'SELECT 1'", "older than 5.0.2"},
+		{`CREATE COLLATION pg_catalog.gbk_bin FROM "C"`, "older than 5.0.3"},
+		{"CREATE FUNCTION pg_catalog.float8_to_interval() RETURNS int STRICT LANGUAGE sql AS 'SELECT 1'", "[]"},
 	} {
 		p.SQL(step.sql)
 		if got := fmt.Sprint(verify.OldCatalogs(t.Context(), connect)); !strings.Contains(got, step.want) {
