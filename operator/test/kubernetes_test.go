@@ -64,12 +64,49 @@ func TestOpenGauss(t *testing.T) {
 	if os.Getenv("GAUSSHOME") == "" {
 		t.Skip("GAUSSHOME is not set")
 	}
+	newOpenGauss(t, gaussImage).playAll(slices.Concat(faults(), changes()))
+}
+
+func newOpenGauss(t *testing.T, image string) *database {
 	s := newSite(t)
 	s.slow = true
 	s.prepare()
-	d := s.start(fmt.Sprintf("engine: opengauss, image: '%s', storage: {size: 2560Mi}, application: {compatibility: PG},"+
-		"parameters: {wal_keep_segments: 8, checkpoint_segments: 8, shared_buffers: 128MB, cstore_buffers: 16MB}", gaussImage))
-	d.playAll(slices.Concat(faults(), changes()))
+	return s.start(fmt.Sprintf("engine: opengauss, image: '%s', storage: {size: 2560Mi}, application: {compatibility: PG},"+
+		"parameters: {wal_keep_segments: 8, checkpoint_segments: 8, shared_buffers: 128MB, cstore_buffers: 16MB}", image))
+}
+
+// TestOpenGaussImages upgrades a cluster from the first release in GAUSSHOMES to the second, after an undo.
+func TestOpenGaussImages(t *testing.T) {
+	if !strings.Contains(os.Getenv("GAUSSHOMES"), ":") {
+		t.Skip("GAUSSHOMES does not list two releases")
+	}
+	const old, next, annotation = "opengauss:0", "opengauss:1", "gausskit.github.io/commit-upgrade"
+	arrives := func(d *database, image, phase string) {
+		d.await(4*time.Minute, func() error {
+			if db := d.resource().Status.Database; db.Next != nil || db.Image.Name != image {
+				return fmt.Errorf("the database is %+v, want the image %s", db, image)
+			}
+			return nil
+		})
+		d.settle()
+		if out := d.gausskit(d.primary().Name, "upgrade", "--status"); !strings.Contains(out, phase) {
+			d.Errorf("the upgrade's status is %q, want %q", out, phase)
+		}
+	}
+	newOpenGauss(t, old).playAll([]scenario{
+		{"Undo", func(d *database) {
+			d.rolls(func() { d.edit("image: '%s'", next) })
+			d.refuses("Waiting", annotation)
+			d.edit("image: '%s'", old)
+			arrives(d, old, ": undone")
+		}},
+		{"Commit", func(d *database) {
+			d.kubectl("annotate", "gk", d.name, annotation+"="+next)
+			d.rolls(func() { d.edit("image: '%s'", next) })
+			arrives(d, next, ": done")
+		}},
+		{"AllPodsDeleted", deleteAllPods},
+	})
 }
 
 // TestRandom plays every scenario in a random order, again and again.

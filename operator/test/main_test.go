@@ -116,6 +116,13 @@ func buildImages(ctx context.Context, bin string) ([]kubelab.Image, error) {
 			images = append(images, image)
 		}
 	}
+	for i, home := range filepath.SplitList(os.Getenv("GAUSSHOMES")) {
+		image, err := kubelab.OpenGaussImage(ctx, fmt.Sprint("opengauss:", i), home)
+		if err != nil {
+			return nil, err
+		}
+		images = append(images, image)
+	}
 	more, err := competitorImages(ctx, installed)
 	return append(images, more...), err
 }

@@ -62,9 +62,15 @@ func listPeers(path string, peers []podfs.Peer) error {
 	return errors.Join(err, file.Truncate(int64(len(text))), file.Close())
 }
 
-// keepPrograms runs in the old image before a major upgrade. PostgreSQL finds its files relative to
+// keepPrograms runs in the old image before an upgrade. PostgreSQL finds its files relative to
 // its programs, so the copy keeps the directories' paths.
-func keepPrograms(ctx context.Context, _ options) error {
+func keepPrograms(ctx context.Context, o options) error {
+	if err := os.RemoveAll(podfs.Previous); err != nil { // the init container may run again
+		return err
+	}
+	if o.isOpenGauss() {
+		return copyTree(os.Getenv("GAUSSHOME"), podfs.Previous)
+	}
 	bin, err := postgresDir()
 	if err != nil {
 		return err
@@ -72,9 +78,6 @@ func keepPrograms(ctx context.Context, _ options) error {
 	out, err := exec.CommandContext(ctx, filepath.Join(bin, "pg_config"), "--sharedir", "--pkglibdir").Output()
 	if err != nil {
 		return fmt.Errorf("the old image needs %s/pg_config: %w", bin, err)
-	}
-	if err := os.RemoveAll(podfs.Previous); err != nil { // the init container may run again
-		return err
 	}
 	for _, dir := range append(strings.Split(strings.TrimSpace(string(out)), "\n"), bin) {
 		if err := copyTree(dir, filepath.Join(podfs.Previous, "root", dir)); err != nil {
@@ -108,7 +111,11 @@ func runMember(ctx context.Context, o options) error {
 		}
 	}
 	previous := filepath.Join(podfs.Previous, "bin")
-	if _, err := os.Stat(previous); err == nil {
+	if _, err := os.Stat(previous); err == nil && o.isOpenGauss() {
+		if err := errors.Join(os.Setenv("GAUSSKIT_UPGRADE_PROGRAMS", os.Getenv("GAUSSHOME")), os.Setenv("GAUSSHOME", podfs.Previous)); err != nil {
+			return err
+		}
+	} else if err == nil {
 		if out, err := exec.CommandContext(ctx, filepath.Join(previous, "postgres"), "--version").CombinedOutput(); err != nil {
 			return fmt.Errorf("the old programs do not run in the new image; choose one of the same distribution: %w: %s", err, out)
 		}

@@ -23,6 +23,7 @@ import (
 	"github.com/gausskit/gausskit/operator/internal/api"
 	"github.com/gausskit/gausskit/operator/internal/decide"
 	"github.com/gausskit/gausskit/operator/internal/objects"
+	"github.com/gausskit/gausskit/plan"
 )
 
 // act takes the first action that has not failed recently. A parameter that the members reject
@@ -125,7 +126,24 @@ func (p *pass) operation(step decide.Step) func(context.Context, *connection) er
 		})
 	case decide.SetParameters:
 		return bounded(3*time.Minute, func(ctx context.Context, c *connection) error { return c.setParameters(ctx, view.Parameters) })
-	case decide.Upgrade: // if the timeout expires, the members continue by themselves
+	case decide.CommitUpgrade:
+		return bounded(time.Hour, func(ctx context.Context, c *connection) error { return runUpgrade(ctx, c.upgrades.Commit) })
+	case decide.UndoUpgrade:
+		return bounded(time.Hour, func(ctx context.Context, c *connection) error { return runUpgrade(ctx, c.upgrades.Revert) })
+	case decide.Upgrade: // if the timeout expires, the members or the next attempt continue
+		if session := p.session; view.Database.Engine == api.OpenGauss {
+			return bounded(time.Hour, func(ctx context.Context, c *connection) error {
+				todo, err := c.upgrades.Minor(ctx)
+				if err != nil {
+					return err
+				}
+				if len(todo.Steps) > 0 {
+					return upgrade.Run(ctx, todo, nil)
+				}
+				session.verified.Store(view.Database.Next)
+				return nil
+			})
+		}
 		return bounded(time.Hour, func(ctx context.Context, c *connection) error { return c.upgrade(ctx, view.Database.Next.Major) })
 	case decide.Remove:
 		if p.nodes.Leader == "" || slices.Contains(p.numbersInStore(), step.Member.Number) {
@@ -160,11 +178,15 @@ func (c *connection) upgrade(ctx context.Context, major string) error {
 	if err != nil {
 		return fmt.Errorf("upgrade to version %q: %w", major, err)
 	}
-	plan, err := c.upgrades.Major(ctx, to)
-	if err != nil {
+	return runUpgrade(ctx, func(ctx context.Context) (plan.Plan, error) { return c.upgrades.Major(ctx, to) })
+}
+
+func runUpgrade(ctx context.Context, planner func(context.Context) (plan.Plan, error)) error {
+	todo, err := planner(ctx)
+	if err != nil || len(todo.Steps) == 0 {
 		return err
 	}
-	return upgrade.Run(ctx, plan, nil)
+	return upgrade.Run(ctx, todo, nil)
 }
 
 // remove deletes a member's records and then its vote. The store refuses while the member runs, or may

@@ -44,7 +44,7 @@ func (p *pass) checkImage(ctx context.Context) error {
 		database = *c.Status.Database
 	}
 	switch next := database.Next; {
-	case next != nil && next.Name != c.Spec.Image && decide.CanCancelUpgrade(database, p.store):
+	case next != nil && next.Name != c.Spec.Image && p.canCancel(database):
 		database.Next, database.Upgrading = nil, false
 		return p.record(database, "UpgradeCancelled", "the database stays at version %s", database.Image.Major)
 	case next != nil || p.isChecked():
@@ -82,6 +82,12 @@ func (p *pass) checkImage(ctx context.Context) error {
 		return nil
 	}
 	return p.record(database, "ImageAccepted", "the image %s has version %s", image.Name, image.Major)
+}
+
+// canCancel is false while an upgrade that has no record yet may be starting.
+func (p *pass) canCancel(database api.Installation) bool {
+	starting := database.Engine == api.OpenGauss && p.running != nil
+	return !starting && decide.CanCancelUpgrade(database, p.store)
 }
 
 func (p *pass) checkShared(ctx context.Context, name string) error {

@@ -133,6 +133,10 @@ func (p *pass) observeStore(ctx context.Context) error {
 	view := &decide.View{
 		Instances: int(c.Spec.Instances), ReplaceAfter: c.Spec.ReplaceAfter.Or(10 * time.Minute),
 		Parameters: objects.Parameters(c), Database: *c.Status.Database, Store: p.store,
+		Release: decide.Release{Image: c.Spec.Image, Commit: c.Annotations[decide.CommitAnnotation]},
+	}
+	if next, verified := view.Database.Next, p.session.verified.Load(); next != nil && verified != nil {
+		view.Release.Verified = next.Name == verified.Name && next.Since.Equal(&verified.Since)
 	}
 	if view.Instances == 1 && len(p.members) > 1 { // a recreated resource is not compared with the deleted one
 		view.Instances = 3

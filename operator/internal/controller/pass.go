@@ -27,9 +27,10 @@ type pass struct {
 	files    string   // a hash of the members' Secret
 	routed   []string // the addresses in the write Service
 
-	store *decide.Store // nil if it did not answer
-	nodes control.Report
-	view  *decide.View // nil if the pass ended early
+	running *decide.Step  // the operation that was running before the store was read
+	store   *decide.Store // nil if it did not answer
+	nodes   control.Report
+	view    *decide.View // nil if the pass ended early
 
 	seen      map[string]time.Time // the next value of session.seen
 	unsettled bool                 // something is too recent to report
@@ -45,7 +46,7 @@ func (p *pass) run(ctx context.Context) error {
 		return p.checkImage(ctx)
 	}
 	// An operation changes the store, so what is read while one runs is not a basis for the next step.
-	running := p.session.running()
+	p.running = p.session.running()
 	for _, part := range []func(context.Context) error{
 		p.ensureClaims, p.ensureMemberServices, p.ensureShared, p.ensureSecrets, p.ensurePods, p.observeStore, p.checkImage, p.growClaims,
 	} {
@@ -53,8 +54,8 @@ func (p *pass) run(ctx context.Context) error {
 			return err
 		}
 	}
-	if running != nil {
-		p.pending = append(p.pending, noteOf(*running))
+	if p.running != nil {
+		p.pending = append(p.pending, noteOf(*p.running))
 		return nil
 	}
 	if p.awaitsCheck() {

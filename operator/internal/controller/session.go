@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"reflect"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -19,6 +20,7 @@ import (
 	memberfile "github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/ha/params"
 	"github.com/gausskit/gausskit/ha/upgrade"
+	"github.com/gausskit/gausskit/operator/internal/api"
 	"github.com/gausskit/gausskit/operator/internal/decide"
 )
 
@@ -82,6 +84,8 @@ type session struct {
 	active time.Time
 	// seen holds since when each alarm and each level of lag has been present without a break.
 	seen map[string]time.Time
+	// verified is the openGauss image for which an upgrade last found nothing left to do.
+	verified atomic.Pointer[api.Image]
 
 	mu       sync.Mutex // guards what the connection's goroutines write
 	current  *decide.Step

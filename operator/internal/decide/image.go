@@ -23,6 +23,9 @@ func CanCancelUpgrade(database api.Installation, store *Store) bool {
 	if store.Upgrade.Phase.Active() {
 		return false
 	}
+	if database.Engine == api.OpenGauss {
+		return keepsOldRelease(database.Next, store)
+	}
 	return !database.Upgrading || slices.ContainsFunc(store.Status.Members, func(m ha.MemberReport) bool {
 		return m.Name == store.Status.Primary && m.Status.Writable && runs(m, database.Image.Major)
 	})
@@ -32,17 +35,15 @@ func CanCancelUpgrade(database api.Installation, store *Store) bool {
 // that image. allowedLibc is a C library that the user has accepted.
 func Accept(database api.Installation, image api.Image, allowedLibc string) (api.Installation, error) {
 	old := database.Image
-	from, _ := strconv.Atoi(old.Major) // only PostgreSQL's versions are compared
-	to, _ := strconv.Atoi(image.Major)
+	from, _ := strconv.ParseFloat(old.Major, 64)
+	to, _ := strconv.ParseFloat(image.Major, 64)
 	switch {
 	case !database.Created:
 		database.Image = image
 	case image.Libc != old.Libc && image.Libc != allowedLibc:
 		return database, fmt.Errorf("%w: it has %q instead of %q, which can sort text differently and so corrupt indexes", ErrLibc, image.Libc, old.Libc)
-	case image.Major == old.Major:
+	case image.Major == old.Major && (database.Engine != api.OpenGauss || image.Name == old.Name): // openGauss's patch releases change the catalogs
 		database.Image = image
-	case database.Engine == api.OpenGauss:
-		return database, fmt.Errorf("it has version %s, and openGauss %s can be upgraded only within that version", image.Major, old.Major)
 	case to < from:
 		return database, fmt.Errorf("it has version %s, which cannot read the data of version %s", image.Major, old.Major)
 	default:

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/upgrade"
+	"github.com/gausskit/gausskit/operator/internal/api"
 )
 
 // unstarted replaces outdated Pods that run no member. That needs no budget, and is how a corrected
@@ -95,6 +96,9 @@ func (v View) upgrade() []Step {
 	next := v.Database.Next
 	if next == nil {
 		return nil
+	}
+	if v.Database.Engine == api.OpenGauss {
+		return v.upgradeOpenGauss(next)
 	}
 	if waiting := v.where(func(m Member) bool { return m.Outdated || m.Problem != "" }); len(waiting) > 0 {
 		return step(Wait, waiting[0], "the upgrade to version %s waits for %s", next.Major, waiting[0].Name)

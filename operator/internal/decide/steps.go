@@ -20,6 +20,7 @@ type View struct {
 	ReplaceAfter time.Duration
 	Parameters   params.Set // from the spec
 	Database     api.Installation
+	Release      Release
 	Members      []Member // in the order of their numbers
 	Store        *Store   // nil if the store did not answer
 }
@@ -70,6 +71,8 @@ const (
 	Synchronize   Kind = "EnablingQuorumMode"
 	SetParameters Kind = "ChangingParameters"
 	Upgrade       Kind = "Upgrading"
+	CommitUpgrade Kind = "CommittingUpgrade"
+	UndoUpgrade   Kind = "UndoingUpgrade"
 	FinishUpgrade Kind = "FinishingUpgrade"
 )
 
@@ -112,7 +115,7 @@ func Steps(v View) []Step {
 		return step(VolumesMissing, Member{}, "all volume claims are gone; restore them, or delete and create this resource to start again")
 	case v.Store == nil:
 		return append(steps, step(Wait, Member{}, "the store is unreachable or has no majority")...)
-	case v.Store.Upgrade.Phase.Active(): // which pauses the cluster and stops its servers
+	case v.Store.Upgrade.Phase.Active() && v.Database.Engine != api.OpenGauss: // which pauses the cluster and stops its servers
 		return append(steps, step(Wait, Member{}, "the upgrade to version %d is in the phase %q", v.Store.Upgrade.To, v.Store.Upgrade.Phase)...)
 	case v.Store.Status.Pause != nil:
 		return append(steps, step(Paused, Member{}, "the cluster is paused or stopped, so no change is applied")...)

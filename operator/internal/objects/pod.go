@@ -61,7 +61,7 @@ func (t Template) Pod(number int) *corev1.Pod {
 		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, extrasAnnotation, Hash(r))
 	}
 	if database.Next != nil {
-		keep := t.container("keep-programs", database.Image.Name, podfs.Helper, "keep-programs")
+		keep := t.container("keep-programs", database.Image.Name, podfs.Helper, "keep-programs", "-engine="+c.Spec.Engine)
 		spec.InitContainers = slices.Insert(spec.InitContainers, 1, keep)
 		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, extrasAnnotation, Hash(database.Image.Name))
 	}
