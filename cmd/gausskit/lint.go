@@ -44,7 +44,7 @@ func (p *program) lintCommand() *cobra.Command {
 			r := release.Latest()
 			if version != "" {
 				var err error
-				if r, err = release.Parse(version); err != nil {
+				if r, err = lint.ReleaseOf(version); err != nil {
 					return usage(err)
 				}
 			}

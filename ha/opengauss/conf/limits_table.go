@@ -143,7 +143,7 @@ const enumWords = "" +
 	"bytea_output:escape|hex, client_min_messages:debug|debug1|debug2|debug3|debug4|debug5|error|fatal|info|log|notice|panic|warning, " +
 	"codegen_strategy:partial|pure, comm_sctp_type:hccs|origin|tcp, constraint_exclusion:0|1|false|no|off|on|partition|true|yes, " +
 	"cstore_insert_mode:auto|delta|main, default_transaction_isolation:read committed|read uncommitted|repeatable read|serializable, " +
-	"explain_perf_mode:normal|pretty|run|summary, instr_unique_sql_track_type:all|top, intervalstyle:iso_8601|postgres|postgres_verbose|sql_standard, " +
+	"explain_perf_mode:normal|pretty|run|summary, instr_unique_sql_track_type:all|top, intervalstyle:a|iso_8601|postgres|postgres_verbose|sql_standard, " +
 	"io_priority:high|low|medium|none, log_error_verbosity:default|terse|verbose, " +
 	"log_min_error_statement:debug|debug1|debug2|debug3|debug4|debug5|error|fatal|info|log|notice|panic|warning, " +
 	"log_min_messages:debug|debug1|debug2|debug3|debug4|debug5|error|fatal|info|log|notice|panic|warning, log_statement:all|ddl|mod|none, " +
@@ -154,7 +154,7 @@ const enumWords = "" +
 	"rewrite_rule:disable_pullup_expr_sublink|disablerep|enable_sublink_pullup_enhanced|intargetlist|lazyagg|magicset|none|partialpush|predpush|predpushforce|predpushnormal|remove_redundant_distinct_group_by|uniquecheck, " +
 	"session_replication_role:local|origin|replica, skew_option:lazy|normal|off, " +
 	"sql_beta_feature:a_style_coerce|canonical_pathkey|disable_bitmap_cost_with_lossy_pages|extract_pushdown_or_clause|index_cost_with_leaf_pages_only|join_sel_with_cast_func|no_unique_index_first|none|page_est_opt|param_path_gen|param_path_opt|partition_fdw_on|partition_opfusion|plpgsql_stream_fetchall|predpush_same_level|rand_cost_opt|sel_expr_instr|sel_semi_poisson, " +
-	"sql_compatibility:, subscription_conflict_resolution:apply_remote|error|keep_local, " +
-	"syslog_facility:local0|local1|local2|local3|local4|local5|local6|local7|none, " +
+	"subscription_conflict_resolution:apply_remote|error|keep_local, " +
+	"syslog_facility:local0|local1|local2|local3|local4|local5|local6|local7, " +
 	"trace_recovery_messages:debug|debug1|debug2|debug3|debug4|debug5|error|fatal|info|log|notice|panic|warning, track_functions:all|none|pl, " +
 	"try_vector_engine_strategy:force|off|optimal, xmlbinary:base64|hex, xmloption:content|document"

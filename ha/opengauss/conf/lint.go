@@ -86,11 +86,7 @@ func (l *linter) setting(s Setting, ln *line) {
 }
 
 func (l *linter) value(s Setting, ln *line) {
-	p, ok := ruleFor(s.Name)
-	if !ok {
-		return
-	}
-	err := p.Check(s.Value)
+	err := checkValue(s.Name, s.Value, l.release)
 	if err == nil {
 		return
 	}

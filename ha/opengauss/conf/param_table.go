@@ -10,7 +10,7 @@ const maxInt = 1<<31 - 1
 //
 // Source: guc.cpp and guc_*.cpp of openGauss-server, from release 7.0.0-RC2 or the last release
 // that has the parameter. The defaults are the compiled-in ones; the file that gs_initdb writes
-// overrides some of them.
+// overrides some of them. Where releases differ, the widest range is listed; see limits_release.go.
 var table = [...]Param{
 	{Name: "application_name", Kind: KindText, Apply: ApplySession},
 	{Name: "archive_command", Kind: KindText, Default: "%p %f", Apply: ApplyReload},
@@ -172,9 +172,9 @@ var table = [...]Param{
 	{Name: "ss_ondemand_recovery_mem_size", Kind: KindInt, Unit: UnitKB, Default: "4194304", Min: 1048576, Max: 104857600, Apply: ApplyRestart},
 	{Name: "ss_parallel_thread_count", Kind: KindInt, Default: "16", Min: 0, Max: 64, Apply: ApplyRestart},
 	{Name: "ss_rdma_work_config", Kind: KindText, Apply: ApplyRestart},
-	{Name: "ss_recv_msg_pool_size", Kind: KindInt, Unit: UnitKB, Default: "65536", Min: 32768, Max: 1048576, Apply: ApplyRestart},
+	{Name: "ss_recv_msg_pool_size", Kind: KindInt, Unit: UnitKB, Default: "65536", Min: 1024, Max: 1048576, Apply: ApplyRestart},
 	{Name: "ss_scrlock_server_bind_core", Kind: KindText, Apply: ApplyRestart},
-	{Name: "ss_scrlock_server_port", Kind: KindInt, Default: "8000", Min: 1024, Max: 65535, Apply: ApplyRestart},
+	{Name: "ss_scrlock_server_port", Kind: KindInt, Default: "8000", Min: 0, Max: 65535, Apply: ApplyRestart},
 	{Name: "ss_scrlock_worker_bind_core", Kind: KindText, Apply: ApplyRestart},
 	{Name: "ss_scrlock_worker_count", Kind: KindInt, Default: "2", Min: 2, Max: 16, Apply: ApplyRestart},
 	{Name: "ss_stream_cluster", Kind: KindBool, Default: "off", Apply: ApplyRestart},

@@ -80,6 +80,9 @@ const (
 	DCFElection
 	// CompatibilityD means that CREATE DATABASE accepts DBCOMPATIBILITY 'D', the dialect of SQL Server.
 	CompatibilityD
+	// ExtremeRTOReads means that the server starts with both extreme RTO (recovery_parse_workers above 1) and
+	// hot_standby. The lite edition never does (CheckExtremeRtoGUCConflicts in postmaster.cpp).
+	ExtremeRTOReads
 	numCapabilities
 )
 
@@ -117,6 +120,7 @@ var capabilities = [numCapabilities]struct {
 	DSSMaintainShown:    {"dss-maintain-shown", from510 &^ (1<<V510 | 1<<V600RC1)},
 	DSSOwnHost:          {"dss-own-host", all &^ to311},
 	CompatibilityD:      {"compatibility-d", 1<<V700RC1 | 1<<V700RC2},
+	ExtremeRTOReads:     {"extreme-rto-reads", from510},
 	CrossClusterStorage: {"cross-cluster-storage", all &^ (to311 | 1<<V500)},
 }
 

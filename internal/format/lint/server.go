@@ -88,6 +88,7 @@ func (l *Linter) server(path, member string, read func(string) ([]byte, error)) 
 	l.unchecked = append(l.unchecked, conf.Unchecked(config)...)
 	l.checkChannels(s)
 	if !s.incomplete {
+		l.checkRedo(s)
 		l.checkDCF(s)
 		l.checkDMS(s)
 	}

@@ -38,9 +38,7 @@ func (d Dialect) Accepts(name string) bool {
 // before that test (postmaster.cpp: CheckExtremeRtoGUCConflicts).
 func (d Dialect) CheckRedo(settings map[string]string) error {
 	const name = "recovery_parse_workers"
-	limited := release.Of(release.V210, release.V300, release.V301, release.V302, release.V303, release.V305, release.V306,
-		release.V310, release.V311, release.V500, release.V501, release.V502, release.V503)
-	if workers, _ := strconv.ParseInt(strings.TrimSpace(settings[name]), 0, 64); workers > 1 && (d.Lite || limited.Has(d.Release)) {
+	if workers, _ := strconv.ParseInt(strings.TrimSpace(settings[name]), 0, 64); workers > 1 && (d.Lite || !d.Release.Can(release.ExtremeRTOReads)) {
 		return fmt.Errorf("%s = %d: before 5.1 and in the lite edition, the server does not start with both extreme RTO and hot_standby, which the manager needs; set it to 1", name, workers)
 	}
 	return nil

@@ -1,0 +1,42 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package lint
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"strconv"
+
+	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/release"
+)
+
+var patchRelease = regexp.MustCompile(`^(\d+\.\d+)\.(\d{1,3})$`) // read-only
+
+// ReleaseOf parses a version. An unlisted patch release counts as the closest earlier one of its series.
+func ReleaseOf(version string) (release.Release, error) {
+	if m := patchRelease.FindStringSubmatch(version); m != nil {
+		for patch, _ := strconv.Atoi(m[2]); patch >= 0; patch-- {
+			if r, err := release.Parse(fmt.Sprintf("%s.%d", m[1], patch)); err == nil {
+				return r, nil
+			}
+		}
+	}
+	return release.Parse(version)
+}
+
+// checkRedo reports extreme RTO on a release that does not start with both that and hot_standby.
+func (l *Linter) checkRedo(s *server) {
+	const workers = "recovery_parse_workers"
+	value := func(name string) conf.Value {
+		p, _ := conf.ParamByName(name)
+		v, _ := p.Parse(cmp.Or(s.settings[name], p.Default)) // an invalid value has its own finding
+		return v
+	}
+	if !l.release.Can(release.ExtremeRTOReads) && value(workers).Int() > 1 && value("hot_standby").Bool() {
+		l.addOnce(l.setting(s, workers).saying(fmt.Sprintf("release %s does not support extreme RTO with hot_standby", l.release),
+			advice{"the server does not start", "set " + workers + " = 1"}))
+	}
+}
