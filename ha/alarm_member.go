@@ -53,13 +53,14 @@ func (m *MemberReport) alarms(l *alarmList, s *ClusterStatus) {
 	_, stalled := warnings.Get(AlarmNotStreaming) // already listed
 	switch {
 	case l.has(AlarmStarting), !m.Status.Running && s.Missing != nil, m.Status.holdsRejoin():
+	case stalled && m.Status.Running: // a rejoin only reconnects it
 	case s.Writable && m.Status.getsData():
 		l.addMember(AlarmRejoining, m.Name, "its data is being copied or rewound from %s", s.Primary)
 	case !m.Status.Running && m.Status.State == StateFenced && s.Writable && !l.has(AlarmDatabaseReplaced):
 		l.addMember(AlarmServerDown, m.Name, "its server is not running, because its data is not the cluster's; gausskit reinit --force %s moves that data aside and copies the primary's", m.Name)
 	case !m.Status.Running:
 		l.addMember(AlarmServerDown, m.Name, "its server is not running")
-	case stalled, m.Status.Streaming, m.Status.Writable && m.Status.State != StateShadow:
+	case m.Status.Streaming, m.Status.Writable && m.Status.State != StateShadow:
 	case m.Status.State == StateShadow && m.Status.Role != RolePrimary:
 		l.addMember(AlarmNotStreaming, m.Name, "does not stream from the primary")
 	case m.Name == s.Primary || !s.Writable || s.primaryStale():

@@ -24,7 +24,7 @@ func (d grantArbiter) status(st *MemberStatus) {
 func (d grantArbiter) addReplicationStatus(st *MemberStatus) {
 	o := &d.in.View.Obs
 	st.WaitFor, st.Dry = d.worthWaiting(), d.stream.interruptedTooLong()
-	st.Streaming = st.Streaming && !d.aheadOfRecords()
+	st.Streaming = st.Streaming && !d.aheadOfRecords() && !st.Warnings.streamStalled()
 	if d.state == StatePrimary && o.Writable {
 		st.Narrow = d.set.Durability.Spread && syncMembersOf(d.c, d.in.Self.Name, d.syncSet.copies()).away == ""
 		st.SyncK, st.Degraded, st.DegradedSince = o.Sync.K, d.syncSet.degraded, d.syncSet.degradedWall

@@ -31,6 +31,9 @@ type incidentLog struct {
 	silentAt   Instant // when the unresponsive primary was logged
 
 	resuming bool // this member was promoted and has not accepted commits yet
+
+	rejoining bool // this member has received no WAL since its rejoin
+	rejoinLSN LSN  // its position when it first connected after the rejoin
 }
 
 // silence returns how long the current primary has been unresponsive. A response from an earlier
@@ -52,6 +55,7 @@ func (n *Node) logDecision(in *Input, d *Decision) {
 	case c == nil:
 	case d.To == StateStandby:
 		n.logSilence(in.Now, c, &d.Machine)
+		n.logRejoined(c, &in.View.Obs)
 	case d.To == StatePrimary:
 		n.logPrimaryServer(in, d)
 	}
@@ -70,6 +74,19 @@ func (n *Node) logTransition(in *Input, d *Decision) {
 	}
 	n.book.Event(level, d.To.String(), text, fields...)
 	n.incident.resuming = d.To == StatePrimary && !d.Machine.Resumed && t.c.Reign.Former != ""
+	n.incident.rejoining, n.incident.rejoinLSN = d.Trigger == TriggerRejoined, 0
+}
+
+// logRejoined logs the end of a rejoin once WAL has arrived, or none is missing. A connection alone proves nothing.
+func (n *Node) logRejoined(c *Cluster, o *Observation) {
+	l := &n.incident
+	if !l.rejoining || !o.Streaming {
+		return
+	}
+	if l.rejoinLSN = cmp.Or(l.rejoinLSN, o.LSN); o.LSN > l.rejoinLSN || o.LSN >= lastKnown(c) {
+		n.book.Event(zapcore.InfoLevel, "rejoined", "rejoined the cluster as a standby")
+		l.rejoining = false
+	}
 }
 
 func describeCandidates(table []Verdict) []string {

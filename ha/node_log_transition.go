@@ -245,7 +245,7 @@ func (t *transitionText) standby() (zapcore.Level, string) {
 		}
 		return info, "stepped down: this member does not accept writes"
 	case TriggerRejoined:
-		return info, "rejoined the cluster as a standby"
+		return info, "continuing as a standby; waiting for WAL"
 	case TriggerDeposed:
 		return zapcore.WarnLevel, "this member is no longer the database's leader"
 	case TriggerMajority:

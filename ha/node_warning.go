@@ -5,7 +5,8 @@ package ha
 
 // Warn raises a warning for this member, or clears it if text is empty. The warning
 // appears in the member's status, the cluster's alarms and the metrics, and is logged once
-// when it is raised and once when it is cleared. It does not affect elections.
+// when it is raised and once when it is cleared. It does not affect elections. A member that has
+// raised [AlarmNotStreaming] is reported as not streaming, even if it is connected.
 //
 // Warn never blocks, and repeating a call has no effect, so a periodic check can call it
 // with each result. The code may be one of your own, such as "backup-overdue".
@@ -26,4 +27,10 @@ func (n *Node) programWarnings() Warnings {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.mu.warnings
+}
+
+// streamStalled reports whether a standby receives no WAL although it is connected.
+func (w Warnings) streamStalled() bool {
+	_, raised := w.Get(AlarmNotStreaming)
+	return raised
 }

@@ -262,7 +262,7 @@ func serverProblem(engine *Flight, o *Observation) string {
 // replication fills in the WAL and replication fields of the status.
 func (n *Node) replication(s *LocalStatus) {
 	o, m := &n.view.Obs, &n.decision.Machine
-	s.Upstream, s.Streaming, s.Applied = o.Upstream, o.Streaming && n.view.ObsKnown, o.Applied
+	s.Upstream, s.Streaming, s.Applied = o.Upstream, o.Streaming && n.view.ObsKnown && !s.Warnings.streamStalled(), o.Applied
 	s.Backlog, s.Usage, s.Copy = o.Backlog, o.Usage, o.Copy
 	s.Answers = o.Running && o.Answers && n.view.ObsKnown
 	if s.Term != 0 {

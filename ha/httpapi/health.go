@@ -217,6 +217,7 @@ func evaluate(c check, s *member, l *limits, tags map[string]string) string {
 // evaluateReplica returns why a member cannot serve reads as a standby, or "".
 func evaluateReplica(s *member, l *limits, tags map[string]string) string {
 	standbys := []ha.Role{ha.RoleStandby, ha.RoleCascade}
+	stall, stalled := s.Warnings.Get(ha.AlarmNotStreaming)
 	switch {
 	case s.hangs:
 		return fmt.Sprintf("its manager has been unresponsive for %v", s.ago)
@@ -224,6 +225,8 @@ func evaluateReplica(s *member, l *limits, tags map[string]string) string {
 		return "its server does not answer"
 	case !slices.Contains(standbys, s.Role):
 		return "is not a standby"
+	case stalled:
+		return stall.Text
 	case s.Downtime:
 		return "is in downtime"
 	case tags["noloadbalance"] == "true":

@@ -51,6 +51,19 @@ func TestHealthChecks(t *testing.T) {
 	})
 }
 
+func TestStalledStandbyServesNoReads(t *testing.T) {
+	inLab(t, 3, func(*httpapi.Config) {}, func(l *lab) {
+		standby := l.standby()
+		l.nodes[standby].Warn(ha.AlarmNotStreaming, "receives no WAL")
+		l.eventually("the warning", func() bool { return !l.nodes[standby].Status().Streaming })
+		for path, want := range map[string]int{"/replica": 503, "/read-only": 503, "/sync": 503, "/async": 503, "/readiness": 503, "/liveness": 200} {
+			if got := l.ask(standby, "", http.MethodGet, path, "", nil); got != want {
+				l.Errorf("GET %s of a stalled standby: %d, want %d", path, got, want)
+			}
+		}
+	})
+}
+
 // TestOnePrimaryAtATime polls all members continuously during a switchover and during the loss of
 // the old primary.
 func TestOnePrimaryAtATime(t *testing.T) {

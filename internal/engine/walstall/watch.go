@@ -28,7 +28,9 @@ type Watch struct {
 // Replay is ignored, so a delayed or paused standby gets none.
 func (w *Watch) Sample(self ha.MemberID, c *ha.ClusterStatus) string {
 	s := statusOf(self, c)
-	if s.Streaming && (s.Upstream != w.upstream || s.Timeline != w.timeline || s.LSN > w.position) {
+	// While the warning is raised, the manager reports the member as not streaming.
+	connected := s.Streaming || (w.stalled >= samples && s.Upstream != "" && s.Timeline != 0)
+	if connected && (s.Upstream != w.upstream || s.Timeline != w.timeline || s.LSN > w.position) {
 		*w = Watch{upstream: s.Upstream, timeline: s.Timeline, position: s.LSN}
 	}
 	streamsWAL := c.Settings.Arbitration == ha.ArbitrationGrant && s.Data == ha.DataPresent && !s.Writable

@@ -16,17 +16,18 @@ func TestOnlyAStalledStandbyGetsAWarning(t *testing.T) {
 		change func(second ha.LSN, up, s *status)
 		want   int // samples with the warning, of 100
 	}{
-		"stalled":                  {func(ha.LSN, *status, *status) {}, 81},
-		"stalled and reconnecting": {func(n ha.LSN, _, s *status) { s.Streaming = n%2 == 0 }, 62},
-		"repaired":                 {func(n ha.LSN, _, s *status) { s.LSN += n / 90 }, 71},
-		"idle":                     {func(_ ha.LSN, up, s *status) { s.LSN = up.LSN }, 0},
-		"first write after idling": {func(n ha.LSN, up, s *status) { up.LSN = s.LSN + n/95 }, 0},
-		"delayed or paused":        {func(n ha.LSN, _, s *status) { s.LSN, s.Applied = s.LSN+n, 1 }, 0},
-		"slow":                     {func(n ha.LSN, _, s *status) { s.LSN += n / 15 }, 0},
-		"long recovery":            {func(n ha.LSN, _, s *status) { s.Streaming = n == 0 || n > 90 }, 0},
-		"stopped upstream":         {func(_ ha.LSN, up, _ *status) { up.Running = false }, 0},
-		"below a delayed standby":  {func(_ ha.LSN, up, s *status) { up.Role, up.Applied = ha.RoleStandby, s.LSN }, 0},
-		"stalled below a standby":  {func(_ ha.LSN, up, _ *status) { up.Role, up.Applied = ha.RoleStandby, up.LSN }, 81},
+		"stalled":                    {func(ha.LSN, *status, *status) {}, 81},
+		"stalled and reconnecting":   {func(n ha.LSN, _, s *status) { s.Streaming = n%2 == 0 }, 62},
+		"repaired":                   {func(n ha.LSN, _, s *status) { s.LSN += n / 90 }, 71},
+		"repaired under the warning": {func(n ha.LSN, _, s *status) { s.LSN, s.Streaming = s.LSN+n/90, n < 20 }, 71},
+		"idle":                       {func(_ ha.LSN, up, s *status) { s.LSN = up.LSN }, 0},
+		"first write after idling":   {func(n ha.LSN, up, s *status) { up.LSN = s.LSN + n/95 }, 0},
+		"delayed or paused":          {func(n ha.LSN, _, s *status) { s.LSN, s.Applied = s.LSN+n, 1 }, 0},
+		"slow":                       {func(n ha.LSN, _, s *status) { s.LSN += n / 15 }, 0},
+		"long recovery":              {func(n ha.LSN, _, s *status) { s.Streaming = n == 0 || n > 90 }, 0},
+		"stopped upstream":           {func(_ ha.LSN, up, _ *status) { up.Running = false }, 0},
+		"below a delayed standby":    {func(_ ha.LSN, up, s *status) { up.Role, up.Applied = ha.RoleStandby, s.LSN }, 0},
+		"stalled below a standby":    {func(_ ha.LSN, up, _ *status) { up.Role, up.Applied = ha.RoleStandby, up.LSN }, 81},
 	} {
 		var watch walstall.Watch
 		got := 0
