@@ -136,7 +136,9 @@ func TestFenceOfARealServerThatRefusesLogins(t *testing.T) {
 // TestRelationLifecycle runs through the lifecycle of a relation while a client writes.
 func TestRelationLifecycle(t *testing.T) {
 	longtest.Skip(t, "runs openGauss's tools several thousand times")
-	t.Parallel()
+	if !isReal { // hostlab sets an environment variable
+		t.Parallel()
+	}
 	w := newWorld(t)
 	if w == nil {
 		return // the test has already run in a separate network namespace

@@ -6,6 +6,7 @@
 package drill
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -147,4 +148,34 @@ func (c *cluster) giveOwnArchive() {
 	c.request("restart", "--pending", "--primary")
 	c.awaitWrites()
 	c.backUp()
+}
+
+// checkArchive waits until openGauss's archive has every segment before the current one. It has only one timeline.
+func (c *cluster) checkArchive() {
+	if c.engine.isPostgres() || c.engine.simulated {
+		return
+	}
+	var current string
+	c.Await("the current WAL segment", func() error {
+		return c.WithTimeout(func(ctx context.Context) error {
+			conn, err := connect(ctx, c.primary(), "read-write")
+			if err != nil {
+				return err
+			}
+			defer conn.Close(ctx)
+			return conn.QueryRow(ctx, "SELECT pg_xlogfile_name(pg_current_xlog_location())").Scan(&current)
+		})
+	})
+	c.Await("an archive without gaps up to "+current, func() error {
+		const first, perLog = 3, 256 // gs_initdb does not archive its own WAL
+		for n := first; ; n++ {
+			name := fmt.Sprintf("%08X%08X%08X", 1, n/perLog, n%perLog)
+			if name >= current {
+				return nil
+			}
+			if _, err := os.Stat(filepath.Join(c.archive, name)); err != nil {
+				return err
+			}
+		}
+	})
 }

@@ -19,6 +19,7 @@ type scenario struct {
 	resizes  bool   // changes the members
 	mixes    bool   // is an operation, during which a fault can be injected
 	fragile  bool   // has lost a copy of the data, and would not survive a fault that destroys another
+	named    bool   // is played only by -play, because it needs optional parts of the kernel
 	run      func(*cluster)
 }
 
@@ -37,6 +38,7 @@ func scenarios() []scenario {
 		{name: "lose-host", min: 1, max: 4, run: loseHost},
 		{name: "lose-standbys", min: 2, max: 4, run: loseStandbys},
 		{name: "cut-off-primary", min: 2, max: 4, run: cutOffPrimary},
+		{name: "drop-large-packets", min: 3, max: 4, named: true, run: dropLargePackets},
 		{name: "replace-disk", min: 2, max: 4, run: replaceDisk},
 		{name: "blackout", min: 1, max: 4, run: func(c *cluster) { blackout(c, func() {}) }},
 		{name: "restore-hosts", min: 3, max: 3, postgres: true, run: func(c *cluster) { restoreHosts(c, false) }},

@@ -7,6 +7,7 @@ package drill
 
 import (
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -75,6 +76,11 @@ func needPrograms(t *testing.T) {
 
 func (c *cluster) chooseEngine(lan *hostlab.LAN) engine {
 	e := engine{tables: []string{"acked", "large", "rebuilt"}}
+	var addresses []string
+	for _, h := range lan.Hosts {
+		addresses = append(addresses, h.Addr)
+	}
+	c.tls = untidy.NewTLS(c, c.Dir, addresses, "dba", "gausskit")
 	switch *engineFlag {
 	case "postgres":
 		if e.programs = *pgbinFlag; e.programs == "" {
@@ -82,11 +88,6 @@ func (c *cluster) chooseEngine(lan *hostlab.LAN) engine {
 			c.Must(err)
 			e.programs = found.Dir
 		}
-		var addresses []string
-		for _, h := range lan.Hosts {
-			addresses = append(addresses, h.Addr)
-		}
-		c.tls = untidy.NewTLS(c, c.Dir, addresses, "dba", "gausskit")
 		e.name, e.walDir, e.maxWAL, e.nextMajor = "postgresql", "pg_wal", 64<<20, *nextMajorFlag
 		e.access, e.ssl = c.tls.Rule("all", "dba")+", "+c.tls.Rule("replication", "dba"), c.tls.DSN("dba")
 		e.initOptions = "--wal-segsize=1, --data-checksums, --no-sync, --encoding=UTF8"
@@ -105,7 +106,11 @@ func (c *cluster) chooseEngine(lan *hostlab.LAN) engine {
 			e.programs, e.simulated, e.parameters = c.Path("opengauss"), true, ""
 			e.schema, e.tables, e.churn, e.recycle = []string{rowsTable}, []string{"acked"}, nil, nil
 			c.Must(gaussdbsim.InstallPlain(c.Context(), e.programs))
+			break
 		}
+		c.MustRun(exec.Command("chown", "omm:", c.Path("ca.crt"), c.Path("server.crt"), c.Path("server.key")))
+		e.access, e.ssl = strings.ReplaceAll(e.access, "host ", "hostssl "), c.tls.DSN("dba")
+		e.parameters += ", archive_mode: on, archive_command: 'cp %p " + c.Path("archive") + "/%f', " + c.tls.Parameters()
 	default:
 		c.Fatalf("unknown engine %q", *engineFlag)
 	}

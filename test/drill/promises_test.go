@@ -200,6 +200,7 @@ func (c *cluster) verify() {
 	c.awaitWrites()
 	c.checkPrimaryStayed()
 	c.checkWAL()
+	c.checkArchive()
 	c.checkData()
 }
 

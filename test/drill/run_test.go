@@ -120,7 +120,7 @@ func (r *run) draw(c *cluster) (d card, ok bool) {
 func (c *cluster) allCards() (deck []card) {
 	for _, s := range scenarios() {
 		switch {
-		case s.name == "major-upgrade" || !s.isPossible(c):
+		case s.name == "major-upgrade" || s.named || !s.isPossible(c):
 		case !*pairsFlag:
 			deck = append(deck, card{scenario: s})
 		case s.mixes:

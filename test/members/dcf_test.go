@@ -100,6 +100,37 @@ func TestRealDCFMemberFile(t *testing.T) {
 	s.Expect(leader, 0, "", "verify")
 }
 
+// TestRealDCFMinority follows the manual's runbook for a lost majority.
+func TestRealDCFMinority(t *testing.T) {
+	s := newGroup(t)
+	if s == nil {
+		return
+	}
+	survivor := s.Others(s.wholeGroup())[0]
+	lost := s.Others(survivor)
+	var err error
+	s.app, err = gausspgx.ParseConfig(fixture.AppURL("Of_the_app1", 1, s.Hosts...))
+	s.Must(err)
+	w := s.StartWriter("the application", s.Table(s.app, "t"), 100*time.Millisecond, 2*time.Second)
+
+	// The other follower fails first, so that the survivor has every acknowledged row.
+	leader := s.wholeGroup()
+	s.PowerOff(fixture.Without(lost, leader)...)
+	w.Verify("the loss of a follower")
+	s.PowerOff(leader)
+	s.AwaitOutput(survivor, 0, "", "store", "recover", "-y") // the lost hosts also ran most of the store
+	s.AwaitOutput(survivor, 7, "majority-lost", "status", "--check")
+	s.AwaitOutput(survivor, 0, survivor.Name, "run-mode", "minority", "--stopped", lost[0].Name+","+lost[1].Name, "--dry-run")
+	s.Expect(survivor, 0, "", "run-mode", "minority", "--stopped", lost[0].Name+","+lost[1].Name, "--reason", "rack 4 is lost", "-y")
+	w.Verify("the switch to minority mode")
+
+	s.Boot(lost...)
+	leader = s.wholeGroup()
+	w.Verify("the return to normal mode")
+	s.Expect(leader, 0, "", "switchover", s.Others(leader)[0].Name, "-y")
+	w.Verify("a switchover to a rebuilt member")
+}
+
 // wholeGroup waits until "gausskit status --check" passes with a leader and two followers, and returns
 // the leader.
 func (s *site) wholeGroup() *host {
