@@ -99,7 +99,10 @@ func caseQuestions() map[string]caseQuestion { // long: a table
 		"stillShort":           func(d *decider, s *situation) any { return d.wal.stillShort(&s.Obs) },
 		"requiredAtStart":      func(d *decider, s *situation) any { return d.requiredAtStart(s.Action.Mode, d.wal.Reached) },
 		"noteRechecked":        duty(func(d *decider, _ *situation) { d.wal.noteRechecked() }),
-		"voteAsElected":        duty(func(d *decider, s *situation) { d.wal.voteAsElected(&s.me().Status) }),
+		"voteAsElected": func(d *decider, s *situation) any {
+			d.wal.voteAsElected(&s.me().Status)
+			return fitness{}.judge(d.c, s.me())
+		},
 		"recordShortPromotion": duty(func(d *decider, s *situation) { d.wal.recordShortPromotion(&s.Reign) }),
 		"recordTimelineStart":  duty(func(d *decider, s *situation) { d.promotion.recordTimelineStart(&s.Reign) }),
 
@@ -113,6 +116,7 @@ func caseQuestions() map[string]caseQuestion { // long: a table
 		"rejoinAfterFork": func(d *decider, s *situation) any { return d.recovery.rejoinAfterFork(s.Trigger) },
 		"endedBeforeFork": func(d *decider, _ *situation) any { return d.rejoin.endedBeforeFork() },
 		"replaceable":     func(d *decider, _ *situation) any { return d.data.replaceable() },
+		"vouched":         func(d *decider, s *situation) any { return vouched(d.c, s.Self.Name) },
 		"reinitDue":       func(d *decider, _ *situation) any { return d.job.reinitDue() },
 
 		// Saved WAL.

@@ -19,6 +19,7 @@ import (
 	"os/signal"
 	"regexp"
 	"slices"
+	"syscall"
 	"time"
 )
 
@@ -45,7 +46,7 @@ func main() {
 	flag.DurationVar(&o.slowest, "slowest", time.Second, "omit the tests that take longer")
 	flag.BoolVar(&o.verbose, "v", false, "also print the test that catches each mutant")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := measure(ctx, os.Stdout, &o)
 	stop()
 	if err != nil {

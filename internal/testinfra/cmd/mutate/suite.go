@@ -21,7 +21,7 @@ import (
 // suite is the test binary of one package.
 type suite struct {
 	dir, binary string
-	tests       []test // fastest first
+	tests       []test // those that have caught a mutant, the latest first; then the fastest first
 }
 
 type test struct {
@@ -72,12 +72,13 @@ func newSuite(ctx context.Context, out io.Writer, o *options, work, dir string) 
 
 // catch returns the first test that fails or hangs with the mutant, or "".
 func (s *suite) catch(ctx context.Context, m mutant) (string, error) {
-	for _, t := range s.tests {
+	for i, t := range s.tests {
 		if !t.reaches[m.id] {
 			continue
 		}
 		_, err := s.execute(ctx, m.id, 10*(t.took+time.Second), "-test.run=^"+t.name+"$")
 		if _, failed := errors.AsType[*exec.ExitError](err); failed {
+			s.tests = slices.Insert(slices.Delete(s.tests, i, i+1), 0, t) // it probably catches the next mutant too
 			return t.name, ctx.Err()
 		}
 		if err != nil {
