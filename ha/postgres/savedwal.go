@@ -79,7 +79,7 @@ func (cu *custodian) permitCopy(ctx context.Context, spec ha.RejoinSpec, state h
 		if err := cu.addComparison(ctx, q); err != nil {
 			return none, err
 		}
-		if err := cu.addTraces(ctx, q); err != nil {
+		if err := cu.addTraces(ctx, q, custody.Copy); err != nil {
 			return none, err
 		}
 	}
@@ -99,7 +99,7 @@ func (cu *custodian) permitCopy(ctx context.Context, spec ha.RejoinSpec, state h
 // permit completes an inquiry after a comparison, and requests a permit. The server must be stopped or detached.
 // Saving the WAL only reads files, so it works even if the data is damaged.
 func (cu *custodian) permit(ctx context.Context, q *inquiry, act custody.Act) (none custody.Permit, err error) {
-	if err := cu.addTraces(ctx, q); err != nil {
+	if err := cu.addTraces(ctx, q, act); err != nil {
 		return none, err
 	}
 	c, _ := cu.control.Read(ctx) // c is zero if the control file is damaged

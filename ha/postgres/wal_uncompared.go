@@ -66,8 +66,9 @@ func (pc *peerClient) readTraces(ctx context.Context, up ha.Upstream, after ha.L
 }
 
 // addTraces adds the remaining signs of a fork to an inquiry that could compare no records. Unless the gate then
-// holds the member, it saves the newest of the segments that the upstream has removed.
-func (cu *custodian) addTraces(ctx context.Context, q *inquiry) error {
+// holds the member, it saves the newest of the segments that the upstream has removed before a copy. A rewind
+// needs that space for the WAL after its fork.
+func (cu *custodian) addTraces(ctx context.Context, q *inquiry, act custody.Act) error {
 	if !q.NeedsTraces() {
 		return nil
 	}
@@ -80,8 +81,9 @@ func (cu *custodian) addTraces(ctx context.Context, q *inquiry) error {
 	}
 	t, err := cu.peers.readTraces(ctx, q.spec.Upstream, max(q.end.LSN, c.KnownEnd()))
 	switch {
-	case hasCode(err, codeNoPrivilege, codeNotAuthorized, codeWrongPassword, codeNoDatabase, codeNotInState):
-		// A login that may only replicate must still be able to copy.
+	case hasCode(err, codeNoPrivilege, codeNotAuthorized, codeWrongPassword, codeNoDatabase, codeNotInState, codeTooMany):
+		// A login that may only replicate must still be able to copy. Clients that wait for this standby can
+		// occupy all connections until the copy has finished.
 		cu.log.Warn("cannot check whether the upstream was reset or started outside gausskit", zap.Error(err))
 	case err != nil:
 		return fmt.Errorf("cannot check how %s was started: %w", q.spec.Upstream.Member, err)
@@ -100,7 +102,7 @@ func (cu *custodian) addTraces(ctx context.Context, q *inquiry) error {
 			return err
 		}
 	}
-	if err := q.Traced(ctx, t); err != nil {
+	if err := q.Traced(ctx, t); err != nil || act != custody.Copy {
 		return err
 	}
 	return cu.savedWAL().KeepUncompared(ctx, tail)
