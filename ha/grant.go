@@ -203,6 +203,9 @@ func (d grantArbiter) serverLost() bool {
 	if d.server.responds() && !o.Writable && d.promotion.done && o.Role == RoleStandby {
 		return true // the server was turned into a standby externally
 	}
+	if d.server.fresh() && d.predatesPromotion() {
+		return true
+	}
 	if d.rejoin.needed || d.failsOverAtOnce() {
 		return true
 	}

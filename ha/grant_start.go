@@ -77,7 +77,7 @@ func (d grantArbiter) ownFormerGrant() bool {
 	g, s := &d.c.Grant, d.in.Self
 	heldByEarlierRun := d.c.GrantRev != 0 && g.Holder == s.Name && g.Instance != s.Instance
 	sameData := d.in.View.Obs.Data == DataPresent && s.Claim != "" && g.Claim == s.Claim
-	return heldByEarlierRun && sameData && !d.dataNewerThanRecords()
+	return heldByEarlierRun && sameData && !d.dataNewerThanRecords() && !d.predatesPromotion()
 }
 
 // dataNewerThanRecords reports whether the databases show a change of primary that is missing from

@@ -28,8 +28,20 @@ func (rd *round) requiredAtStart(mode StartMode, had *Reached) LSN {
 // resumesOwnTimeline reports whether a member's server would continue the timeline whose WAL the
 // standbys' statuses describe. An operator that forces this member has accepted any loss.
 func (c *Cluster) resumesOwnTimeline(me MemberID, o *Observation) bool {
-	own := c.Reign.Holder == me && o.Timeline == c.Reign.Timeline
+	r := &c.Reign
+	own := r.Holder == me && (o.Timeline == r.Timeline || (r.Promoted && o.Timeline < r.Timeline))
 	return own && c.numbered() && !c.recovering() && !c.forcedOn(me)
+}
+
+// predatesPromotion reports whether the data of the last primary is from before its promotion, as after a restore
+// from a snapshot. It must not resume, so an election measures its WAL. An engine without timeline histories may
+// report an earlier timeline for a crashed primary; the check at its start covers that case.
+func (rd *round) predatesPromotion() bool {
+	o, r := &rd.in.View.Obs, &rd.c.Reign
+	earlier := o.Timeline != 0 && o.Timeline < r.Timeline && (o.Clean || o.TimelineStart != 0)
+	promoted := r.Promoted || rd.state == StatePrimary
+	restored := !o.Running && (earlier || (o.Role == RoleStandby && o.Timeline < r.Timeline))
+	return promoted && restored && rd.c.numbered()
 }
 
 // received returns the furthest position of the latest timeline that a standby has reported. A primary

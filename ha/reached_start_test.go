@@ -39,6 +39,35 @@ func TestCrashedPrimaryMustHaveWhatAStandbyReceived(t *testing.T) {
 	}
 }
 
+// TestPrimaryDoesNotRestartOnDataFromBeforeItsPromotion restores the data directory under a running manager.
+func TestPrimaryDoesNotRestartOnDataFromBeforeItsPromotion(t *testing.T) {
+	const received = 0x9000
+	for name, c := range map[string]struct {
+		change    func(*ha.Observation)
+		stepsDown bool
+	}{
+		"a standby's data":                  {func(o *ha.Observation) { o.Role = ha.RoleStandby }, true},
+		"stopped cleanly":                   {func(o *ha.Observation) { o.Clean = true }, true},
+		"crashed":                           {func(o *ha.Observation) { o.TimelineStart = 0x100 }, true},
+		"the timeline may be out of date":   {func(*ha.Observation) {}, false},
+		"stopped cleanly, timeline unknown": {func(o *ha.Observation) { o.Timeline, o.Clean = 0, true }, false},
+		"current data":                      {func(o *ha.Observation) { o.Timeline, o.TimelineStart = 3, 0x100 }, false},
+	} {
+		in := idlePrimary()
+		records, o := in.View.Cluster, &in.View.Obs
+		records.Identity.Timeline, records.Reign.Timeline = 1, 3
+		of("m2", func(s *ha.MemberStatus) { s.Timeline, s.LSN = 3, received })(records)
+		o.Running, o.Answers, o.Writable, o.Receivers, o.Timeline = false, false, false, nil, 2
+		in.Machine.Confirmed, in.Machine.ConfirmAt = true, in.Now
+		c.change(o)
+		d := ha.Decide(in)
+		checked := slices.ContainsFunc(d.Actions, func(a ha.Action) bool { return a.Kind == ha.ActStart && a.LSN == received })
+		if (d.To == ha.StateDemoting) != c.stepsDown || checked == c.stepsDown {
+			t.Errorf("%s: state %v, start with a check of the WAL: %t; want to step down instead of that start: %t", name, d.To, checked, c.stepsDown)
+		}
+	}
+}
+
 // TestStoppedStandbyMustHaveWhatItReceived covers WAL that was flushed and not replayed. After a refusal,
 // the standby counts as having lost WAL, and starts without the check.
 func TestStoppedStandbyMustHaveWhatItReceived(t *testing.T) {
