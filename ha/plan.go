@@ -111,11 +111,14 @@ func MakePlan(name string, c *Cluster, o Order, policy Policy) Plan {
 	return p
 }
 
-// replacesRequest reports whether the plan is a forced failover that replaces a pending one. That
-// request may wait for members that never return. It stays if it has already begun a new term.
+// replacesRequest reports whether the plan is a forced failover that replaces a pending request, which may
+// wait for members that never return. While a member holds the leader lock, only a failover that has not
+// begun its term is replaced.
 func (p *Plan) replacesRequest(c *Cluster) bool {
+	forced := p.Order.Kind == OrderFailover && p.Order.Force
 	pending := c.RequestRev != 0 && c.Request.Kind == RequestFailover && c.Request.Term == c.Reign.Term
-	return pending && c.elects() && p.Order.Kind == OrderFailover && p.Order.Force
+	stranded := c.GrantRev == 0 && (c.requested(RequestFailover) || c.requested(RequestSwitchover))
+	return (pending || stranded) && c.elects() && forced
 }
 
 func (p *Plan) refuse(format string, args ...any) { p.Refused = fmt.Sprintf(format, args...) }

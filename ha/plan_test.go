@@ -83,6 +83,8 @@ func TestMakePlanForEachRequest(t *testing.T) {
 		{name: "switchover twice", records: led(3, asked), order: ha.Order{Kind: ha.OrderSwitchover}, target: "m2", refused: "a switchover requested by ann is already in progress"},
 
 		{name: "failover twice", records: led(3, failoverPending), order: ha.Order{Kind: ha.OrderFailover}, target: "m2", refused: "a failover requested by ann is already in progress", risk: "may be lost"},
+		{name: "forced failover after a switchover that lost its primary", records: records(3, failoverPending, func(c *ha.Cluster) { c.Request.Kind = ha.RequestSwitchover }),
+			order: ha.Order{Kind: ha.OrderFailover, To: "m2", Force: true}, target: "m2", risk: "may be lost"},
 		{name: "forced failover after one that waits", records: led(3, failoverPending), order: ha.Order{Kind: ha.OrderFailover, Force: true}, target: "m2", risk: "may be lost"},
 		{name: "forced failover after one that has begun a term", records: led(3, failoverPending, func(c *ha.Cluster) { c.Request.Term-- }),
 			order: ha.Order{Kind: ha.OrderFailover, Force: true}, target: "m2", refused: "already in progress", risk: "may be lost"},
