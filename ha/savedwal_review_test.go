@@ -27,18 +27,22 @@ func TestWhenSavedWALHoldsARejoin(t *testing.T) {
 	laterForced.Forced = true
 
 	tail := SavedWAL{Commits: 3, FirstCommit: 120, Timeline: 2, End: 200, ForkTimeline: 2, Fork: 100, NextTimeline: 3}
+	sibling, shorterSibling := promotionEntry(3, 2, 4, 150, LossSafe), promotionEntry(3, 2, 4, 100, LossSafe)
+	own := SavedWAL{Commits: 3, FirstCommit: 120, Timeline: 3, End: 200, ForkTimeline: 2, Fork: 100, NextTimeline: 4}
 	with := func(change func(*SavedWAL)) SavedWAL { s := tail; change(&s); return s }
 	for name, c := range map[string]struct {
 		history []TermEntry
 		saved   SavedWAL
 		want    string // substring of the expected reason; empty if the rejoin may proceed
 	}{
-		"safe failover":                      {[]TermEntry{first, safe}, tail, ""},
-		"safe failover, count unknown":       {[]TermEntry{first, safe}, with(func(s *SavedWAL) { s.Commits = CommitsUnknown }), ""},
-		"later loss concerns other WAL":      {[]TermEntry{first, safe, laterUnknown}, tail, ""},
-		"forced failover":                    {[]TermEntry{first, forced, later}, tail, ""},
-		"no commits":                         {[]TermEntry{first, unknown}, with(func(s *SavedWAL) { s.Commits = 0 }), ""},
-		"unreadable WAL of the current term": {[]TermEntry{first}, SavedWAL{Commits: CommitsUnknown, Timeline: 2}, ""},
+		"safe failover":                 {[]TermEntry{first, safe}, tail, ""},
+		"safe failover, count unknown":  {[]TermEntry{first, safe}, with(func(s *SavedWAL) { s.Commits = CommitsUnknown }), ""},
+		"later loss concerns other WAL": {[]TermEntry{first, safe, laterUnknown}, tail, ""},
+		"forced failover":               {[]TermEntry{first, forced, later}, tail, ""},
+		"no commits":                    {[]TermEntry{first, unknown}, with(func(s *SavedWAL) { s.Commits = 0 }), ""},
+		"a later primary had more of the shared timeline": {[]TermEntry{first, safe, sibling}, own, ""},
+		"its own term had more of the shared timeline":    {[]TermEntry{first, short, shorterSibling}, own, ""},
+		"unreadable WAL of the current term":              {[]TermEntry{first}, SavedWAL{Commits: CommitsUnknown, Timeline: 2}, ""},
 
 		"unproven failover":                {[]TermEntry{first, unknown}, tail, "term 2 is not proven"},
 		"unproven, count unknown":          {[]TermEntry{first, unknown}, SavedWAL{Commits: CommitsUnknown, Timeline: 2}, "term 2 is not proven"},

@@ -178,6 +178,11 @@ func (e *TermEntry) judged(entries []TermEntry, s *SavedWAL) bool {
 // electedWith reports whether this term's primary is missing a saved commit even though the WAL
 // position it reported in the election included that commit.
 func (e *TermEntry) electedWith(s *SavedWAL) bool {
+	otherBranch := s.NextTimeline != 0 && e.Timeline != s.NextTimeline // the upstream does not descend from this term
+	leftEarlier := s.Timeline != s.ForkTimeline && s.Fork < e.Start    // the commit is on the member's own timeline
+	if otherBranch || leftEarlier {
+		return false
+	}
 	return s.FirstCommit != 0 && slices.ContainsFunc(e.Candidates, func(v Verdict) bool {
 		return v.Member == e.Holder && v.Timeline == s.ForkTimeline && s.FirstCommit <= v.LSN
 	})
