@@ -138,6 +138,9 @@ func (cd *candidacy) elect(e elector) *Election {
 		cd.ableSince = cd.now
 	}
 	cd.able, e.ableFrom = able, cd.ableSince
+	if first.Chosen == "" {
+		return first // without a winner, there are no turns
+	}
 	return e.elect(cd.in.Self.Name)
 }
 

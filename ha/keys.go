@@ -70,8 +70,9 @@ func (k Keys) DecodeAfter(prev *Cluster, s dcs.Snapshot) (*Cluster, error) {
 		prev = &Cluster{}
 	}
 	c := &Cluster{Revision: s.Revision, Members: make([]Member, 0, len(prev.Members))}
+	prefix := k.State()
 	for _, e := range s.Entries {
-		name, ok := strings.CutPrefix(e.Key, k.State())
+		name, ok := strings.CutPrefix(e.Key, prefix)
 		if !ok {
 			continue
 		}

@@ -29,6 +29,9 @@ import (
 //
 // WritesUntil is pure. [LocalStatus].TakesWrites and [Node.PrimaryContext] are based on it.
 func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
+	if m.State == StateStandby { // the most frequent case needs no settings
+		return 0
+	}
 	c := v.Cluster
 	if c == nil {
 		c = &noCluster

@@ -12,12 +12,26 @@ import (
 	"unicode"
 )
 
+// isPlainLine reports whether text consists of printable ASCII words with single spaces between them.
+func isPlainLine(text string) bool {
+	last := byte(' ')
+	for _, c := range []byte(text) {
+		if c < ' ' || c > '~' || (c == ' ' && last == ' ') {
+			return false
+		}
+		last = c
+	}
+	return last != ' '
+}
+
 // OneLine replaces each run of spaces and control characters by one space, and shortens
 // the result to limit bytes.
 func OneLine(text string, limit int) string {
 	const ellipsis = "..."
 	blank := func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }
-	text = strings.Join(strings.FieldsFunc(strings.ToValidUTF8(text, "?"), blank), " ")
+	if !isPlainLine(text) {
+		text = strings.Join(strings.FieldsFunc(strings.ToValidUTF8(text, "?"), blank), " ")
+	}
 	if len(text) > limit {
 		text = strings.ToValidUTF8(text[:limit-len(ellipsis)], "") + ellipsis
 	}
