@@ -84,3 +84,12 @@ func TestMarkersWithoutAFreeDescriptor(t *testing.T) {
 		t.Errorf("the other marker is unreadable because of %v, want the system's error", m.Unreadable)
 	}
 }
+
+// A snapshot of the data directory can bring the held WAL back.
+func TestCopyKeepsAReadableNoteOfHeldWAL(t *testing.T) {
+	l := inMemory(custody.Memory{})
+	must(t, l.NoteHeldWAL(custody.HeldWAL{Term: 3}), l.Clear(custody.Replaced))
+	if h, err := l.HeldWAL(); h.Term != 3 {
+		t.Errorf("HeldWAL = %+v, %v after a copy; want term 3", h, err)
+	}
+}
