@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
@@ -178,4 +179,36 @@ func TestStandbyThatWouldNotArchiveIsReported(t *testing.T) {
 	standby.awaitObservation(t, "the end of the warning", func(o ha.Observation) bool {
 		return o.Streaming && !hasWarning("archiving-differs")(o)
 	})
+}
+
+func TestOnlyAPlannedStopSuspendsArchiving(t *testing.T) {
+	p, ctx := newArchivingPair(t, "cp $1 $2", "DIR/wal/%f"), t.Context()
+	m := p.cluster[0]
+	file := filepath.Join(m.cfg.DataDir, "postgresql.conf")
+	suspends := func(planned bool) bool {
+		if planned {
+			p.must(m.engine.Checkpoint(ctx))
+		}
+		before, err := os.ReadFile(file)
+		p.must(err, os.Chtimes(file, time.Time{}, time.Unix(1, 0)), m.engine.Stop(ctx, ha.StopFast))
+		if after, err := os.ReadFile(file); err != nil || !bytes.Equal(after, before) {
+			t.Errorf("postgresql.conf after the stop: %v\n%s\nwant\n%s", err, after, before)
+		}
+		info, err := os.Stat(file)
+		p.must(err, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
+		return info.ModTime().Unix() != 1
+	}
+	p.fill(m, "first")
+	waiting := p.fill(m, "second")
+	p.awaitStatus(m, waiting, ".ready")
+	if suspends(true) {
+		t.Error("archiving was suspended although a segment was waiting")
+	}
+	p.must(os.WriteFile(p.dir+"/open", nil, 0o644))
+	p.awaitStatus(m, p.fill(m, "third"), ".done")
+	await(t, "a planned stop that suspends archiving", func() bool { return !p.alarmed(m) && suspends(true) })
+	if suspends(false) {
+		t.Error("archiving was suspended for a stop that no primary may follow")
+	}
+	p.awaitArchived(m, m, waiting, p.fill(m, "last"))
 }

@@ -57,6 +57,8 @@ type Engine struct {
 	restore restore.Job
 	archive archive.Keeper
 
+	checkpointed atomic.Pointer[time.Time] // see skipSegmentSwitch
+
 	claim     postmaster.Claim
 	note      engine.Note
 	records   engine.Note

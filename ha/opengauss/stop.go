@@ -18,12 +18,14 @@ import (
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
-// Checkpoint flushes the data that a shutdown would otherwise have to write.
+// Checkpoint flushes the data that a shutdown would otherwise have to write. A fast stop right after it counts
+// as part of a switchover or restart, and leaves the archiving of the current WAL segment to the next primary.
 func (e *Engine) Checkpoint(ctx context.Context) error {
 	if err := e.client.Checkpoint(ctx); err != nil {
 		return e.failed("checkpoint", err)
 	}
 	e.leaveTransactionOpen(ctx)
+	e.checkpointed.Store(new(time.Now()))
 	return nil
 }
 
@@ -53,6 +55,9 @@ func (e *Engine) Stop(ctx context.Context, how ha.StopMode) error {
 		return e.failed("stop", uncertain(err))
 	}
 	defer leave()
+	if how == ha.StopFast {
+		defer e.skipSegmentSwitch(ctx)()
+	}
 	return e.failed("stop", e.stop(ctx, how))
 }
 

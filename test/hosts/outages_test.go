@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -120,7 +121,11 @@ func TestOutages(t *testing.T) {
 			l.startMembers(setup.name == "opengauss", "settings:\n", "settings:\n"+setup.settings)
 			l.startProxy()
 			pool := l.startApplication("pool", proxyAddress, l.openPool())
-			l.measure(setup.name, setup.events, pool, l.startApplication("proxy", proxyAddress, nil), l.startApplication("haproxy", l.balance(), nil))
+			apps := []*fixture.Writer{pool, l.startApplication("proxy", proxyAddress, nil), l.startApplication("haproxy", l.balance(), nil)}
+			l.measure(setup.name, setup.events, apps...)
+			if setup.name == "opengauss" {
+				l.measureWithArchive(apps)
+			}
 			if n := pool.Outages.Load(); n != 0 {
 				t.Errorf("InTx failed %d times, want never", n)
 			}
@@ -135,6 +140,26 @@ func TestOutages(t *testing.T) {
 			l.measure("patroni", "host server switchover", l.startApplication("haproxy", l.balance(), nil))
 		}
 	})
+}
+
+// measureWithArchive measures openGauss's switchover with the manual's archive_command. The manager can avoid
+// the server's segment switch only if archive_mode is one of its parameters.
+func (l *lab) measureWithArchive(apps []*fixture.Writer) {
+	archive := l.Path("archive")
+	l.MustRun(exec.Command("install", "-d", "-o", "omm", archive))
+	for _, h := range l.Hosts {
+		file := h.Data + "/postgresql.conf"
+		l.Must(os.WriteFile(file, []byte(l.ReadFile(file)+"archive_mode = on\n"), 0o600))
+		l.Configure(h, l.Replace(l.ReadFile(h.File), "server: {", "server: {parameters: {archive_command: 'cp %p "+archive+"/%f'}, "))
+		l.Signal(syscall.SIGHUP, h)
+		l.AwaitOutput(h, 0, archive, "sql", "SHOW archive_command")
+	}
+	l.measure("opengauss, archive_mode in postgresql.conf", "switchover", apps...)
+	for _, h := range l.Hosts {
+		l.Configure(h, l.Replace(l.ReadFile(h.File), "parameters: {", "parameters: {archive_mode: on, "))
+		l.Signal(syscall.SIGHUP, h)
+	}
+	l.measure("opengauss, archive_mode in the member file", "switchover", apps...)
 }
 
 // startMembers starts the cluster described in the documentation. The string replacements in oldNew

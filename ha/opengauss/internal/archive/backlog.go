@@ -21,6 +21,13 @@ import (
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
+// IsIdle reports whether the member is a primary with no segment that waits for the server's archiver or for the Keeper.
+func (k *Keeper) IsIdle() bool {
+	marked, err := engine.Exists(k.runPath(standbyMarker))
+	kept := len(segments(k.runPath(backlogDir), "")) + len(segments(k.runPath(unconfirmedDir), ""))
+	return err == nil && !marked && kept == 0 && !k.HasUnarchived()
+}
+
 // HasUnarchived reports whether the server has segments that wait for its archiver.
 func (k *Keeper) HasUnarchived() bool {
 	return len(segments(filepath.Join(k.walDir(), "archive_status"), ".ready")) > 0
