@@ -13,7 +13,7 @@ import (
 )
 
 // TestRestoreWithProbackup runs the examples for gs_probackup in docs/operate/backup.md. The full backup and the
-// incremental one are taken on different members, and the restore also needs the archive.
+// incremental one are taken on different members, and the restore also needs the archive and a tablespace.
 func TestRestoreWithProbackup(t *testing.T) {
 	home := os.Getenv("GAUSSHOME")
 	if _, err := os.Stat(home + "/bin/gs_probackup"); err != nil || home == "" {
@@ -30,7 +30,12 @@ func TestRestoreWithProbackup(t *testing.T) {
 	n.healthy(n.Hosts...)
 	n.enter(first, "install -d -o omm /mnt/backup")
 	n.enter(first, n.example(backupManual, "add-instance"))
-	n.addKeys(n.example(backupManual, "enable_cbm_tracking"))
+	script := n.Path("restore.sh")
+	n.WriteFile(script, n.localize(first, n.example(backupManual, "tablespace_map")), 0o644)
+	withScript := func(keys string) string {
+		return n.Replace(keys, "-c, 'gs_probackup restore -B /mnt/backup/catalog --instance=orders -D $PGDATA'", script)
+	}
+	n.addKeys(withScript(n.example(backupManual, "enable_cbm_tracking")))
 	n.Signal(syscall.SIGHUP, n.Hosts...)
 	for _, h := range n.Hosts {
 		n.AwaitOutput(h, 0, " on", "sql", "SHOW enable_cbm_tracking")
@@ -43,7 +48,8 @@ func TestRestoreWithProbackup(t *testing.T) {
 		return rows()
 	}
 
-	n.query("CREATE TABLE items AS SELECT n, md5(n::text) AS body FROM generate_series(1, 20000) n")
+	n.query("CREATE TABLESPACE near RELATIVE LOCATION 'near'")
+	n.query("CREATE TABLE items TABLESPACE near AS SELECT n, md5(n::text) AS body FROM generate_series(1, 20000) n")
 	full, incremental, _ := strings.Cut(n.example(backupManual, "-b FULL"), "\n")
 	n.sees(n.whole(), full, "backed up")
 	change("1")
@@ -57,7 +63,10 @@ func TestRestoreWithProbackup(t *testing.T) {
 	n.enter(n.standby(), "gausskit backup verify")
 
 	restore := n.example(backupManual, "restore:\n    run: [/bin/sh, -c, 'gs_probackup")
-	byTool := n.Replace(restore, "$PGDATA']\n    walCommand: ", `$PGDATA --restore-command="`, "%p\n", "%p\"']\n    name: third\n")
+	restore, walCommand, _ := strings.Cut(withScript(restore), "    walCommand: ")
+	n.WriteFile(script+".wal", strings.TrimSpace(n.ReadFile(script))+" --restore-command='"+n.localize(first, strings.TrimSpace(walCommand))+"'\n", 0o644)
+	byTool := n.Replace(restore, script, script+".wal") + "    name: third\n"
+	restore += "    walCommand: " + walCommand
 	for _, c := range []struct{ keys, want string }{{byTool, atPoint}, {restore, atEnd}} {
 		n.loseEverything()
 		n.addKeys(c.keys)
