@@ -34,7 +34,8 @@
 // # Assumed
 //
 // The reproduced parsers are those of openGauss-server 7.0.0-RC2 (commit 7e1fc94a, single-node
-// build) and openGauss-OM (gs_sdr's pattern). Other releases have different keys and fewer slots.
+// build) and openGauss-OM (gs_sdr's pattern). The server of 6.0.2 has the same parser, and that of
+// 5.0.3 only lacks remotenodeid and the UWAL keys. Older releases may have other keys and fewer slots.
 // The server runs in a locale in which isalpha matches only ASCII letters, such as C or a UTF-8
 // locale. [Reload] assumes that the settings appear in the configuration file in the order of their
 // names.
