@@ -233,8 +233,9 @@ type rejoiner struct {
 
 // assemble creates an engine and connects its components.
 func assemble(cfg Config) *Engine {
-	in := newInstance(cfg)
-	e := &Engine{instance: in, asker: newAsker()}
+	e := &Engine{asker: newAsker()}
+	in := &e.instance
+	in.setUp(cfg)
 	e.managed = &managedConfig{instance: in}
 	e.trial = &startTrial{instance: in, managed: e.managed}
 	e.logins = &logins{instance: in, managed: e.managed}
@@ -262,10 +263,10 @@ func assemble(cfg Config) *Engine {
 	return e
 }
 
-// newInstance creates the shared parts without accessing the machine.
-func newInstance(cfg Config) *instance {
+// setUp creates the shared parts without accessing the machine.
+func (in *instance) setUp(cfg Config) {
 	log := cfg.Logger.With(zap.String("member", string(cfg.Member)))
-	in := &instance{cfg: cfg, log: log, ops: postmaster.NewGate()}
+	in.cfg, in.log, in.ops = cfg, log, postmaster.NewGate()
 	in.tasks.ctx, in.tasks.cancel = context.WithCancel(context.Background())
 	in.stream = postmaster.NewStream(in.tasks.ctx, &in.tasks.workers)
 
@@ -286,5 +287,4 @@ func newInstance(cfg Config) *instance {
 	in.slots = &slotKeeper{cfg: &in.cfg, log: log, procs: in.procs, local: in.local, peers: in.peers, tasks: &in.tasks}
 	in.archiver = &localArchiver{cfg: &in.cfg, programs: in.programs, procs: in.procs, local: in.local}
 	in.archive = archive.New(archive.Config{Dir: in.dir, Control: in.control, Files: in.conf, Archiver: in.archiver, Env: in.programs.environment, Go: in.tasks.run})
-	return in
 }

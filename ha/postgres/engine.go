@@ -19,7 +19,7 @@ import (
 // Engine runs the PostgreSQL server of one member. Create it with New. All methods are safe for
 // concurrent use.
 type Engine struct {
-	*instance
+	instance
 
 	managed     *managedConfig
 	trial       *startTrial
