@@ -14,5 +14,5 @@ UNION ALL SELECT concat('conversion ', conname, ' ', conproc) FROM pg_conversion
 UNION ALL SELECT concat('class ', amname, '.', opcname, ' ', opcintype::regtype) FROM pg_opclass JOIN pg_am a ON a.oid = opcmethod
 UNION ALL SELECT concat('member ', opfname, ' ', amopstrategy, amopopr::regoperator) FROM pg_amop JOIN pg_opfamily f ON f.oid = amopfamily
 UNION ALL SELECT concat('support ', opfname, ' ', amprocnum, amproc) FROM pg_amproc JOIN pg_opfamily f ON f.oid = amprocfamily
-UNION ALL SELECT concat('schema ', nspname) FROM pg_namespace WHERE oid < 16384
+UNION ALL SELECT concat('schema ', nspname) FROM pg_namespace WHERE oid < 16384 AND nspname <> 'gausskit' -- the default schema of the managers' user
 UNION ALL SELECT concat('extension ', extname, ' ', extversion) FROM pg_extension
