@@ -184,6 +184,9 @@ func TestStandbyThatWouldNotArchiveIsReported(t *testing.T) {
 func TestOnlyAPlannedStopSuspendsArchiving(t *testing.T) {
 	p, ctx := newArchivingPair(t, "cp $1 $2", "DIR/wal/%f"), t.Context()
 	m := p.cluster[0]
+	if o, _ := m.engine.Observe(ctx); o.ServerVersion != "" && o.ServerVersion < "6" {
+		t.Skip("archiving is suspended only since 6.0.0")
+	}
 	file := filepath.Join(m.cfg.DataDir, "postgresql.conf")
 	suspends := func(planned bool) bool {
 		if planned {

@@ -11,6 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 )
 
@@ -26,6 +27,8 @@ func (e *Engine) skipSegmentSwitch(ctx context.Context) (restore func()) {
 	case checkpointed == nil || time.Since(*checkpointed) > planned: // no primary may follow, so all WAL must be archived now
 		return func() {}
 	case !givenParameters(parameters).is(archiveMode, true): // a restarted manager would not restore the value
+		return func() {}
+	case hangsAfterReload(e.programs.current().Release):
 		return func() {}
 	case e.cfg.DCF || !e.archive.IsIdle(): // without archive_mode, the checkpoint could remove unarchived WAL
 		return func() {}
@@ -52,4 +55,10 @@ func (e *Engine) skipSegmentSwitch(ctx context.Context) (restore func()) {
 			_ = postmaster.Signal(srv.PID, syscall.SIGHUP) // it may have exited since
 		}
 	}
+}
+
+// hangsAfterReload reports whether a shutdown right after a reload takes 30 seconds. The reload wakes a thread that
+// then waits for a worker, and before 6.0.0 it ignores the shutdown (snapcapturer.cpp: TxnSnapCapProcInterrupts).
+func hangsAfterReload(r release.Release) bool {
+	return !release.Of(release.V600, release.V601, release.V602, release.V700RC1, release.V700RC2).Has(r)
 }
