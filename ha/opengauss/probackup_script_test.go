@@ -28,9 +28,10 @@ func TestProbackupScript(t *testing.T) {
 	}
 	script, _, _ := strings.Cut(string(page)[strings.Index(string(page), "set -eu"):], "```")
 	script = strings.NewReplacer("/mnt/backup/catalog", dir, "exec gs_probackup", "echo").Replace(script)
+	const external = " --external-mapping=/none=/none --skip-external-dirs"
 	for _, c := range []struct{ id, scratch, want string }{
-		{"", "/spaces", "-i SB -T /old/pg_location/ts1=/new/pg_location/ts1 -T /mnt/ts2=/spaces/16386"},
-		{"", "", "-i SB -T /old/pg_location/ts1=/new/pg_location/ts1"},
+		{"", "/spaces", "-i SB -T /old/pg_location/ts1=/new/pg_location/ts1 -T /mnt/ts2=/spaces/16386" + external},
+		{"", "", "-i SB -T /old/pg_location/ts1=/new/pg_location/ts1" + external},
 		{"SA", "", "-i SA"},
 	} {
 		cmd := exec.CommandContext(t.Context(), "/bin/sh", "-c", script, "restore.sh", c.id)
