@@ -247,7 +247,11 @@ func (p *program) showUpgrade(ctx context.Context, client upgrade.Client) error 
 	case r.Phase == "":
 		title = "no major upgrade is recorded"
 	case r.ToRelease != "":
-		title = fmt.Sprintf("upgrade from %s to %s, started by %s at %s: %s", r.FromRelease, r.ToRelease, r.By, r.Began.Local().Format(time.DateTime), r.Phase)
+		what := fmt.Sprintf("upgrade from %s to %s", r.FromRelease, r.ToRelease)
+		if r.From == r.To {
+			what = "repair of the catalogs for " + r.ToRelease
+		}
+		title = fmt.Sprintf("%s, started by %s at %s: %s", what, r.By, r.Began.Local().Format(time.DateTime), r.Phase)
 		if r.Phase.Active() {
 			r.Notes = []string{catalogAdvice(r.Phase)}
 		}
