@@ -67,6 +67,9 @@ func TestRestoreWithProbackup(t *testing.T) {
 	n.WriteFile(script+".wal", strings.TrimSpace(n.ReadFile(script))+" --restore-command='"+n.localize(first, strings.TrimSpace(walCommand))+"'\n", 0o644)
 	byTool := n.Replace(restore, script, script+".wal") + "    name: third\n"
 	restore += "    walCommand: " + walCommand
+	if strings.HasPrefix(n.query("SELECT opengauss_version()"), "5.") { // its tool ignores --restore-command
+		byTool = strings.TrimRight(restore, "\n") + "\n    name: third\n"
+	}
 	for _, c := range []struct{ keys, want string }{{byTool, atPoint}, {restore, atEnd}} {
 		n.loseEverything()
 		n.addKeys(c.keys)
