@@ -259,7 +259,7 @@ func (u *catalogUpgrade) runScripts(ctx context.Context, actions ...gausscatalog
 	}
 }
 
-// roll gives all members a pin, and restarts the servers until all follow it. It chooses each member anew, so a failover
+// roll gives all members a pin, and restarts the servers until all follow it. It reads the roles before each restart, so a failover
 // does not disturb it.
 func (u *catalogUpgrade) roll(ctx context.Context, pin gausscatalog.Pin) error {
 	if _, err := u.pin(ctx, pin); err != nil { // a server that is down may need the pin in order to start
