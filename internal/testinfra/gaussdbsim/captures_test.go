@@ -99,11 +99,14 @@ func maskSim(nodes []*node, text string) string {
 	text = strings.ReplaceAll(text, home, "HOME")
 	for _, n := range nodes {
 		text = strings.ReplaceAll(text, filepath.Dir(n.dir), "DATA")
+	}
+	text = mask(text) // before the ports, because a PID can have the same number
+	for _, n := range nodes {
 		for i := range 6 {
 			text = regexp.MustCompile(`\b`+fmt.Sprint(n.port+i)+`\b`).ReplaceAllString(text, "PORT")
 		}
 	}
-	return mask(text)
+	return text
 }
 
 func compare(t *testing.T, nodes []*node, c capture) {

@@ -75,7 +75,7 @@ func New(t testing.TB, installation, name string, addresses ...string) *Cluster 
 }
 
 // On is like New, but places the members on separate hosts. If the caller is root, their programs
-// run as the user "nobody", because real servers refuse to run as root.
+// run as the engine's default user, "omm" or else "nobody", because real servers refuse to run as root.
 func On(t testing.TB, installation, name string, hosts ...Host) *Cluster {
 	t.Helper()
 	base, err := os.MkdirTemp(place(), "gk") // short, because of the length limit for socket paths
@@ -248,7 +248,9 @@ func account(t testing.TB, at Host) *user.User {
 	t.Helper()
 	u, err := user.Current()
 	if err == nil && at.Enter != "" {
-		u, err = user.Lookup("nobody")
+		if u, err = user.Lookup("omm"); err != nil {
+			u, err = user.Lookup("nobody")
+		}
 	}
 	if err != nil {
 		t.Fatal(err)
