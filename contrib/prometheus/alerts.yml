@@ -10,8 +10,8 @@ groups:
       - alert: GausskitWritesBlocked
         # A primary knows about its own commits even without the store.
         expr: |
-          max by (cluster) (gausskit_writes_blocked and on (cluster, member) (gausskit_store_up == 1 or gausskit_state{state="primary"} == 1)) == 1
-          unless on (cluster) gausskit_alarm_accepted{code="cluster-stopped"}
+          max by (namespace, cluster) (gausskit_writes_blocked and on (namespace, cluster, member) (gausskit_store_up == 1 or gausskit_state{state="primary"} == 1)) == 1
+          unless on (namespace, cluster) gausskit_alarm_accepted{code="cluster-stopped"}
         for: 15s
         labels:
           severity: critical
@@ -22,8 +22,8 @@ groups:
       - alert: GausskitCriticalAlarm
         # Critical alarms without a rule of their own. A full store may count as unusable.
         expr: |
-          max by (cluster, code, subject) (
-            (gausskit_alarm{severity="critical"} and on (cluster, member) gausskit_store_up == 1 unless on (cluster, member) gausskit_writes_blocked == 1)
+          max by (namespace, cluster, code, subject) (
+            (gausskit_alarm{severity="critical"} and on (namespace, cluster, member) gausskit_store_up == 1 unless on (namespace, cluster, member) gausskit_writes_blocked == 1)
             or gausskit_alarm{code="store-full"}
           )
         for: 1m
@@ -35,9 +35,9 @@ groups:
 
       - alert: GausskitMaintenanceNeeded
         expr: |
-          max by (cluster, code, subject) (
+          max by (namespace, cluster, code, subject) (
             gausskit_alarm{code=~"disk-low|data-unchecked|archive-failing|archive-unreachable|detach-blocked|promotion-blocked|rejoin-blocked|hook-unusable|catalog-mismatch|archiving-differs|backup-unusable|backup-failed|setup-failed|password-pending|durability-lowered|tablespace-shared|slot-retention|wal-retention|certificate-expiring|connections-full|replay-backlog|store-nearly-full|store-degraded"}
-            and on (cluster, member) gausskit_store_up == 1
+            and on (namespace, cluster, member) gausskit_store_up == 1
           )
         for: 5m
         labels:
@@ -48,9 +48,9 @@ groups:
 
       - alert: GausskitNoPrimary
         expr: |
-          max by (cluster) (gausskit_takes_writes) == 0
-          unless on (cluster) max by (cluster) (gausskit_role{role="main standby"}) == 1
-          unless on (cluster) gausskit_alarm_accepted{code="cluster-stopped"}
+          max by (namespace, cluster) (gausskit_takes_writes) == 0
+          unless on (namespace, cluster) max by (namespace, cluster) (gausskit_role{role="main standby"}) == 1
+          unless on (namespace, cluster) gausskit_alarm_accepted{code="cluster-stopped"}
         for: 30s
         labels:
           severity: critical
@@ -59,7 +59,7 @@ groups:
           description: Run gausskit status to see what the election waits for.
 
       - alert: GausskitTwoPrimaries
-        expr: sum by (cluster) (gausskit_takes_writes) > 1
+        expr: sum by (namespace, cluster) (gausskit_takes_writes) > 1
         for: 2m
         labels:
           severity: critical
@@ -69,9 +69,9 @@ groups:
 
       - alert: GausskitNoSuccessor
         expr: |
-          max by (cluster) (gausskit_successors and on (cluster, member) gausskit_store_up == 1) == 0
-          and on (cluster) max by (cluster) (gausskit_members) > 1
-          unless on (cluster) gausskit_alarm_accepted{code="no-failover-candidate"}
+          max by (namespace, cluster) (gausskit_successors and on (namespace, cluster, member) gausskit_store_up == 1) == 0
+          and on (namespace, cluster) max by (namespace, cluster) (gausskit_members) > 1
+          unless on (namespace, cluster) gausskit_alarm_accepted{code="no-failover-candidate"}
         for: 2m
         labels:
           severity: warning
@@ -81,7 +81,7 @@ groups:
 
       - alert: GausskitMemberGone
         expr: |
-          max by (cluster) (gausskit_members - gausskit_members_alive and on (cluster, member) gausskit_store_up == 1) > 0
+          max by (namespace, cluster) (gausskit_members - gausskit_members_alive and on (namespace, cluster, member) gausskit_store_up == 1) > 0
         for: 2m
         labels:
           severity: warning
@@ -90,7 +90,7 @@ groups:
           description: Start them. If a member will not return, run gausskit remove.
 
       - alert: GausskitServerDown
-        expr: gausskit_server_up == 0 and on (cluster, member) gausskit_downtime == 0
+        expr: gausskit_server_up == 0 and on (namespace, cluster, member) gausskit_downtime == 0
         for: 2m
         labels:
           severity: warning
@@ -118,7 +118,7 @@ groups:
 
       - alert: GausskitStoreSlow
         expr: |
-          histogram_quantile(0.99, sum by (cluster, member, le) (rate(gausskit_store_request_duration_seconds_bucket[5m]))) > 0.5
+          histogram_quantile(0.99, sum by (namespace, cluster, member, le) (rate(gausskit_store_request_duration_seconds_bucket[5m]))) > 0.5
         for: 5m
         labels:
           severity: warning
@@ -136,7 +136,7 @@ groups:
           description: Check network and disks of the member. With asynchronous replication it is not promoted beyond maxLag.
 
       - alert: GausskitDegraded
-        expr: gausskit_degraded == 1 unless on (cluster) gausskit_alarm_accepted{code="degraded"}
+        expr: gausskit_degraded == 1 unless on (namespace, cluster) gausskit_alarm_accepted{code="degraded"}
         for: 5m
         labels:
           severity: warning
@@ -145,7 +145,7 @@ groups:
           description: A failover now can lose writes. Bring the missing standbys back.
 
       - alert: GausskitWithoutLease
-        expr: max by (cluster) (gausskit_by_pledges) == 1
+        expr: max by (namespace, cluster) (gausskit_by_pledges) == 1
         for: 1m
         labels:
           severity: critical
@@ -154,7 +154,7 @@ groups:
           description: The store is unreachable, and the primary runs in fail-safe mode. Losing one more member stops writes. Restore the store, and keep the managers running.
 
       - alert: GausskitRolesMove
-        expr: changes(max by (cluster) (gausskit_term)[1h:1m]) > 2
+        expr: changes(max by (namespace, cluster) (gausskit_term)[1h:1m]) > 2
         labels:
           severity: warning
         annotations:
@@ -162,7 +162,7 @@ groups:
           description: Run gausskit history for the causes.
 
       - alert: GausskitPaused
-        expr: max by (cluster) (gausskit_paused and on (cluster, member) gausskit_store_up == 1) == 1
+        expr: max by (namespace, cluster) (gausskit_paused and on (namespace, cluster, member) gausskit_store_up == 1) == 1
         for: 1h
         labels:
           severity: info
@@ -172,7 +172,7 @@ groups:
 
       - alert: GausskitMixedVersions
         expr: |
-          count by (cluster) (count by (cluster, version, server_version) (gausskit_version_info{server_version!=""})) > 1
+          count by (namespace, cluster) (count by (namespace, cluster, version, server_version) (gausskit_version_info{server_version!=""})) > 1
         for: 1h
         labels:
           severity: warning
@@ -181,7 +181,7 @@ groups:
           description: Finish the upgrade. gausskit status shows the versions of each member.
 
       - alert: GausskitAlarms
-        expr: max by (cluster) (gausskit_alarms and on (cluster, member) gausskit_store_up == 1) > 0
+        expr: max by (namespace, cluster) (gausskit_alarms and on (namespace, cluster, member) gausskit_store_up == 1) > 0
         for: 10m
         labels:
           severity: warning

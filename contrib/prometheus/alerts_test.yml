@@ -198,3 +198,18 @@ tests:
         eval_time: 4m
       - alertname: GausskitNoPrimary
         eval_time: 4m
+
+  - name: clusters of one name in different Kubernetes namespaces are separate
+    interval: 15s
+    input_series:
+      - series: gausskit_takes_writes{namespace="prod", cluster="orders", member="orders-1"}
+        values: 1x40
+      - series: gausskit_takes_writes{namespace="stage", cluster="orders", member="orders-1"}
+        values: 1x40
+      - series: gausskit_takes_writes{namespace="test", cluster="orders", member="orders-1"}
+        values: 0x40
+    promql_expr_test:
+      - expr: count by (namespace) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{namespace="test"}', value: 1}
