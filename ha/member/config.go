@@ -361,6 +361,8 @@ type Role struct {
 	Options []string `json:"options,omitempty" yaml:"options,omitempty"`
 	// MemberOf is the list of roles to grant to this role.
 	MemberOf []string `json:"memberOf,omitempty" yaml:"memberOf,omitempty"`
+	// NotMemberOf is the list of roles that setup.reconcile revokes from this role.
+	NotMemberOf []string `json:"notMemberOf,omitempty" yaml:"notMemberOf,omitempty"`
 }
 
 // Database is a database to create on a new server.

@@ -80,7 +80,7 @@ func (m *Member) reconcile(c *Config, server roles.Server) error {
 		if err != nil {
 			errs = append(errs, fmt.Errorf("setup.roles[%d].password: %w", i, err))
 		}
-		users = append(users, roles.Role{Name: r.Name, Password: password, Options: r.Options, MemberOf: r.MemberOf})
+		users = append(users, roles.Role{Name: r.Name, Password: password, Options: r.Options, MemberOf: r.MemberOf, NotMemberOf: r.NotMemberOf})
 	}
 	for _, d := range c.Setup.Databases {
 		databases = append(databases, roles.Database{Name: d.Name, Owner: d.Owner, Create: d.create(), Extensions: d.Extensions})

@@ -265,6 +265,7 @@ func (k *checker) setup() {
 		}
 		for j, m := range r.MemberOf {
 			name(fmt.Sprintf("%s.memberOf[%d]", key, j), m)
+			k.add(slices.Contains(r.NotMemberOf, m), key+".notMemberOf", "%q is also in memberOf", m)
 		}
 	}
 	seen = map[string]bool{}

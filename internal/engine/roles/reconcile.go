@@ -17,6 +17,8 @@ type Role struct {
 	Password string   // empty leaves the password alone
 	Options  []string // such as "createdb" and "nologin"; none means login
 	MemberOf []string
+	// NotMemberOf lists the memberships to revoke.
+	NotMemberOf []string
 }
 
 // Database is a database that must exist.
@@ -125,6 +127,11 @@ func (c *catalog) changes(roles []Role) (list []statement) {
 		list = append(list, c.roleChanges(r)...)
 	}
 	for _, r := range roles {
+		for _, group := range r.NotMemberOf {
+			if stored := c.roles[r.Name]; stored != nil && slices.Contains(stored.memberOf, group) {
+				list = append(list, statement{text: "REVOKE " + quoted(group) + " FROM " + quoted(r.Name)})
+			}
+		}
 		for _, group := range r.MemberOf {
 			if stored := c.roles[r.Name]; stored == nil || !slices.Contains(stored.memberOf, group) {
 				list = append(list, statement{text: "GRANT " + quoted(group) + " TO " + quoted(r.Name)})
@@ -145,9 +152,9 @@ func (c *catalog) databaseChange(d Database) string {
 	return ""
 }
 
-// Reconcile creates and corrects the given roles and databases. It drops and revokes no object or
-// membership, and writes nothing if all match. One failure does not keep it from the other objects.
-// It passes each change that succeeded to report, without the password.
+// Reconcile creates and corrects the given roles and databases. It drops no object, revokes only the
+// memberships in NotMemberOf, and writes nothing if all match. One failure does not keep it from the
+// other objects. It passes each change that succeeded to report, without the password.
 func (s Server) Reconcile(ctx context.Context, roles []Role, databases []Database, report func(change string)) error {
 	var errs []error
 	apply := func(in *session, st statement) bool {
