@@ -18,7 +18,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
-	"github.com/gausskit/gausskit/operator/internal/certificate"
+	"github.com/gausskit/gausskit/internal/network/certificate"
 	"github.com/gausskit/gausskit/operator/internal/objects"
 	"github.com/gausskit/gausskit/operator/internal/podfs"
 )

@@ -57,17 +57,21 @@ func (p Pair) Validate(authorities []byte, now time.Time) error {
 }
 
 // isDue reports whether two thirds of a certificate's lifetime have passed.
-func isDue(c *x509.Certificate, now time.Time) bool {
-	return c.NotAfter.Sub(now) < (c.NotAfter.Sub(c.NotBefore)-backdate)/3
+func isDue(c *x509.Certificate, backdated time.Duration, now time.Time) bool {
+	return c.NotAfter.Sub(now) < (c.NotAfter.Sub(c.NotBefore)-backdated)/3
+}
+
+func authorityTemplate(name string, now time.Time) *x509.Certificate {
+	return &x509.Certificate{
+		Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-backdate), NotAfter: now.Add(authorityLifetime),
+		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
+	}
 }
 
 // Authority returns the current authority if it is still good, and otherwise a new or renewed one. A
 // renewal keeps the key and the name, so clients that have the old certificate continue to work.
 func Authority(current Pair, name string, now time.Time) (Pair, error) {
-	template := &x509.Certificate{
-		Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-backdate), NotAfter: now.Add(authorityLifetime),
-		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
-	}
+	template := authorityTemplate(name, now)
 	if len(current.Cert)+len(current.Key) == 0 {
 		return issue(template, template, nil, nil)
 	}
@@ -75,7 +79,7 @@ func Authority(current Pair, name string, now time.Time) (Pair, error) {
 	if err != nil {
 		return current, fmt.Errorf("read the certificate authority: %w", err)
 	}
-	if !isDue(cert, now) {
+	if !isDue(cert, backdate, now) {
 		return current, nil
 	}
 	template.RawSubject, template.SubjectKeyId = cert.RawSubject, cert.SubjectKeyId
@@ -85,10 +89,10 @@ func Authority(current Pair, name string, now time.Time) (Pair, error) {
 // Server returns the current certificate if it has the given authority, names and lifetime, and is
 // not due for renewal. Otherwise it issues one.
 func Server(current, authority Pair, names []string, lifetime time.Duration, now time.Time) (Pair, error) {
-	parent, signer, err := authority.parse()
-	if err != nil {
-		return current, fmt.Errorf("read the certificate authority: %w", err)
-	}
+	return renew(current, authority, serverTemplate(names, lifetime, now), now)
+}
+
+func serverTemplate(names []string, lifetime time.Duration, now time.Time) *x509.Certificate {
 	template := &x509.Certificate{
 		Subject: pkix.Name{CommonName: names[0]}, NotBefore: now.Add(-backdate), NotAfter: now.Add(lifetime),
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
@@ -100,9 +104,19 @@ func Server(current, authority Pair, names []string, lifetime time.Duration, now
 			template.DNSNames = append(template.DNSNames, name)
 		}
 	}
+	return template
+}
+
+// renew issues a certificate from a template, unless the current one is equivalent and not yet due.
+func renew(current, authority Pair, template *x509.Certificate, now time.Time) (Pair, error) {
+	parent, signer, err := authority.parse()
+	if err != nil {
+		return current, fmt.Errorf("read the certificate authority: %w", err)
+	}
 	if cert, _, err := current.parse(); err == nil && cert.CheckSignatureFrom(parent) == nil {
 		sameNames := slices.Equal(cert.DNSNames, template.DNSNames) && slices.EqualFunc(cert.IPAddresses, template.IPAddresses, net.IP.Equal)
-		if sameNames && cert.NotAfter.Sub(cert.NotBefore) == lifetime+backdate && !isDue(cert, now) {
+		sameLifetime := cert.NotAfter.Sub(cert.NotBefore) == template.NotAfter.Sub(template.NotBefore)
+		if sameNames && sameLifetime && !now.Before(cert.NotBefore) && !isDue(cert, now.Sub(template.NotBefore), now) {
 			return current, nil
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gausskit/gausskit/operator/internal/certificate"
+	"github.com/gausskit/gausskit/internal/network/certificate"
 )
 
 const day = 24 * time.Hour
