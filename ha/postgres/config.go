@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"go.uber.org/zap"
@@ -143,6 +144,9 @@ type Replication struct {
 	// Params holds additional libpq parameters for these connections: sslmode, sslrootcert, sslcert
 	// and sslkey. Default sslmode=prefer. If sslmode is require or stricter and the server has ssl on,
 	// the members' pg_hba.conf rule matches only TLS connections.
+	//
+	// Unless sslmode verifies the server, the default of require_auth is !password, so a server cannot request the
+	// password in clear text. The server and its tools enforce require_auth from PostgreSQL 16 on.
 	Params map[string]string
 	// ClientCert is verify-ca or verify-full to require a client certificate from User, in addition to
 	// the password. It needs sslcert and sslkey in Params, and the server setting ssl_ca_file. With
@@ -303,8 +307,12 @@ func (r Replication) validate(v *problems, superuser string) {
 	}
 	for _, k := range slices.Sorted(maps.Keys(r.Params)) {
 		switch {
-		case !strings.HasPrefix(k, "ssl") && k != "gssencmode" && k != "channel_binding":
-			v.add("Replication.Params", "%q: want parameters of libpq that begin with ssl, gssencmode or channel_binding", k)
+		case !strings.HasPrefix(k, "ssl") && k != "gssencmode" && k != "channel_binding" && k != requireAuth:
+			v.add("Replication.Params", "%q: want parameters of libpq that begin with ssl, gssencmode, channel_binding or require_auth", k)
+		case k == requireAuth:
+			if _, err := parseConfig([]param{{"sslmode", "disable"}, {k, r.Params[k]}}); err != nil || strings.ContainsFunc(r.Params[k], unicode.IsSpace) {
+				v.add("Replication.Params", "%s: %q: want authentication methods without spaces, such as scram-sha-256,md5", k, r.Params[k])
+			}
 		case k == "sslpassword":
 			v.add("Replication.Params", "sslpassword would be readable in primary_conninfo: use a key without a password")
 		case strings.ContainsAny(r.Params[k], "\x00\n\r"):

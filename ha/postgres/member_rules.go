@@ -5,13 +5,31 @@ package postgres
 
 import (
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 )
 
 // requiresTLS reports whether the members connect to each other only with TLS. GSSAPI encryption
 // takes the place of TLS if it is required.
 func (r Replication) requiresTLS() bool {
 	return slices.Contains([]string{"require", "verify-ca", "verify-full"}, r.Params["sslmode"]) && r.Params["gssencmode"] != "require"
+}
+
+const (
+	requireAuth = "require_auth"
+	// requireAuthSince is the first major version whose libpq has that parameter.
+	requireAuthSince = 16
+)
+
+// loginParams returns Params with the default of require_auth.
+func (r Replication) loginParams() map[string]string {
+	params := map[string]string{}
+	if !strings.HasPrefix(r.Params["sslmode"], "verify-") {
+		params[requireAuth] = "!password"
+	}
+	maps.Copy(params, r.Params)
+	return params
 }
 
 // memberRules returns the pg_hba.conf rules for the manager and the members. A server without TLS

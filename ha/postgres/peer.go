@@ -48,7 +48,7 @@ func (pc *peerClient) config(up ha.Upstream, database, application string) (*pgx
 		return nil, fmt.Errorf("upstream %s: %w", up.Member, err)
 	}
 	params := []param{{"host", host}, {"port", strconv.Itoa(int(port))}, {"user", pc.cfg.Replication.User}, {"dbname", database}}
-	for k, v := range pc.cfg.Replication.Params {
+	for k, v := range pc.cfg.Replication.loginParams() {
 		params = append(params, param{k, v})
 	}
 	cfg, err := parseConfig(params)
@@ -177,8 +177,12 @@ func (pc *peerClient) conninfo(up ha.Upstream, application string) (string, erro
 		{"connect_timeout", "2"}, // the minimum that libpq honors
 	}
 	params = slices.DeleteFunc(params, func(p param) bool { return p.value == "" })
-	for _, k := range slices.Sorted(maps.Keys(pc.cfg.Replication.Params)) {
-		params = append(params, param{k, pc.cfg.Replication.Params[k]})
+	login := pc.cfg.Replication.loginParams()
+	if pc.programs.bin().Major < requireAuthSince {
+		delete(login, requireAuth)
+	}
+	for _, k := range slices.Sorted(maps.Keys(login)) {
+		params = append(params, param{k, login[k]})
 	}
 	return formatConninfo(params), nil
 }
