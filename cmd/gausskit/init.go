@@ -20,19 +20,27 @@ import (
 
 func (p *program) initCommand() *cobra.Command {
 	var o member.InitOptions
+	secretsOnly := false
 	cmd := &cobra.Command{
 		Use:   "init [NAME=HOST...]",
 		Short: "Write this host's member file, and generate the cluster's secrets",
 		Long: "Write this host's member file. List all members of the new cluster, or none for a single member on 127.0.0.1.\n\n" +
 			"Run the command on the first member's host, where it also generates passwords and an API token in the directory\n" +
 			"\"secrets\" next to the file. Copy that directory to the other hosts, and run the same command there.\n\n" +
+			"--tls encrypts client connections, replication and the API, and is recommended. To turn it on in an existing cluster,\n" +
+			"begin with --secrets-only; see docs/deploy/security.md.\n\n" +
 			"--timing sets how long a primary may be silent before it is replaced. With three or more members, that is 0.4 s\n" +
 			"(fast), 1 s (default), 3 s (balanced) or 10 s (careful). Choose balanced for virtual machines and shared networks,\n" +
 			"and careful if the machines are live-migrated.",
-		Example: "  gausskit init --cluster orders m1=10.0.0.11 m2=10.0.0.12 m3=10.0.0.13\n  gausskit init --cluster test -c member.yaml --data-dir data",
+		Example: "  gausskit init --tls --cluster orders m1=10.0.0.11 m2=10.0.0.12 m3=10.0.0.13\n  gausskit init --cluster test -c member.yaml --data-dir data",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := p.options.complete(cmd, p.env); err != nil {
 				return err
+			}
+			if secretsOnly && len(args) > 0 {
+				return usage(errors.New("--secrets-only takes no members, because it uses the existing member file"))
+			} else if secretsOnly {
+				return p.initSecrets(cmp.Or(p.options.config, defaultConfig))
 			}
 			if p.options.cluster == "" {
 				return usage(errors.New("name the new cluster with --cluster"))
@@ -49,6 +57,8 @@ func (p *program) initCommand() *cobra.Command {
 	f.StringVar(&o.Name, "name", "", "this host's `member` (default: the one with an address of this host)")
 	f.TextVar(&o.Engine, "engine", member.PostgreSQL, "`type` of database server: postgresql or opengauss")
 	f.StringVar(&o.Timing, "timing", "default", "timing `profile`: fast, default, balanced or careful")
+	f.BoolVar(&o.TLS, "tls", false, "encrypt all connections with the cluster's own certificate authority, and generate a secret for each purpose")
+	f.BoolVar(&secretsOnly, "secrets-only", false, "add the authority and the secrets of --tls beside an existing member file, which stays unchanged")
 	f.IntVar(&o.Port, "port", 5432, "`port` of the database servers")
 	f.StringVar(&o.DataDir, "data-dir", member.DefaultDataDir, "the server's data `directory`")
 	f.StringVar(&o.Programs, "programs", "", "`directory` of the PostgreSQL binaries or the openGauss installation (default: detected)")
@@ -61,6 +71,8 @@ func (p *program) initMember(path string, o member.InitOptions) (err error) {
 	}
 	cfg, err := member.Init(path, o)
 	switch {
+	case errors.Is(err, fs.ErrExist) && o.TLS:
+		return &codedError{exitRefused, fmt.Errorf("%w. To add TLS to an existing cluster, see docs/deploy/security.md", err)}
 	case errors.Is(err, fs.ErrExist):
 		return &codedError{exitRefused, err}
 	case errors.Is(err, fs.ErrPermission):
@@ -82,11 +94,30 @@ func (p *program) initMember(path string, o member.InitOptions) (err error) {
 	if len(o.Members) > 1 && strings.HasPrefix(strings.ToLower(o.Members[0]), string(cfg.Name)+"=") {
 		fmt.Fprintln(p.out, "Copy that directory to the other hosts, and run the same command there.")
 	}
+	if o.TLS {
+		fmt.Fprintf(p.out, "Clients verify the servers with %s.\n", cfg.TLS.CA)
+	}
 	start := "gausskit member -c " + path
 	if path == defaultConfig && cfg.Engine == member.PostgreSQL {
 		start = "systemctl enable --now gausskit-member"
 	}
 	_, err = fmt.Fprintln(p.out, "To start this member, run:", start)
+	return err
+}
+
+func (p *program) initSecrets(path string) error {
+	created, err := member.InitSecrets(path)
+	switch {
+	case err != nil:
+		return configUsage(err)
+	case p.options.output == outputJSON:
+		return p.writeJSON(map[string][]string{"created": append([]string{}, created...)})
+	case len(created) > 0:
+		fmt.Fprintf(p.out, "Created %s.\nCopy that directory to the other hosts before you run the same command there.\n", strings.Join(created, ", "))
+	default:
+		fmt.Fprintln(p.out, "This host has the authority and all secrets.")
+	}
+	_, err = fmt.Fprintln(p.out, "The next steps are in docs/deploy/security.md#turn-on-tls-in-a-running-cluster.")
 	return err
 }
 

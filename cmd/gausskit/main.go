@@ -59,6 +59,7 @@ type program struct {
 	lines   *bufio.Reader // the user's input, buffered from the program's standard input
 
 	embedded *member.Config // set by program.find if the member file configures an embedded store
+	rootCert string         // set by program.find to tls.ca if the member file belongs to the selected cluster
 }
 
 // run executes a command line and returns the exit code.

@@ -5,9 +5,11 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -38,7 +40,7 @@ func (p *program) memberCommand() *cobra.Command {
 			var err error
 			switch {
 			case check:
-				err = p.checkMember(path)
+				err = p.checkMember(cmd.Context(), path)
 			case (supervised || os.Getpid() == 1) && !supervise.Supervised():
 				return p.supervise()
 			default:
@@ -51,7 +53,7 @@ func (p *program) memberCommand() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().BoolVar(&check, "check", false, "validate the configuration and exit; with -o json, also print it")
+	cmd.Flags().BoolVar(&check, "check", false, "validate the configuration, note what it exposes, and exit; with -o json, print it instead of the notes")
 	cmd.Flags().BoolVar(&supervised, "supervise", false, "run the manager as a child process, and restart it while the server keeps running; implied for process 1")
 	return cmd
 }
@@ -73,7 +75,7 @@ func (p *program) supervise() error {
 	return &codedError{code, fmt.Errorf("the manager exited with status %d", status)}
 }
 
-func (p *program) checkMember(path string) error {
+func (p *program) checkMember(ctx context.Context, path string) error {
 	cfg, err := member.Load(path)
 	if err == nil {
 		err = cfg.Check()
@@ -81,11 +83,18 @@ func (p *program) checkMember(path string) error {
 	if err != nil {
 		return err
 	}
-	for _, w := range append(cfg.Warnings(), cfg.HostWarnings()...) {
+	for _, w := range slices.Concat(cfg.Warnings(), cfg.HostWarnings(), cfg.TLSWarnings(ctx)) {
 		fmt.Fprintln(p.errOut, "warning:", w)
 	}
 	if p.options.output == outputJSON {
 		return p.writeJSON(cfg)
+	}
+	exposed := cfg.Exposures()
+	for _, e := range exposed {
+		fmt.Fprintf(p.errOut, "note: %s: %s\n", e.Key, e.Text)
+	}
+	if len(exposed) > 0 {
+		fmt.Fprintln(p.errOut, "note: docs/deploy/security.md describes how to secure a running cluster")
 	}
 	fmt.Fprintf(p.out, "%s: member %s of cluster %s\n", path, cfg.Name, cfg.Cluster)
 	return nil

@@ -79,7 +79,9 @@ func (p *program) find(cmd *cobra.Command) error {
 		if p.etcd, err = file.StoreConfig(); err != nil {
 			return usage(err)
 		}
-		o.cluster = cmp.Or(o.cluster, file.Cluster)
+		if o.cluster = cmp.Or(o.cluster, file.Cluster); o.cluster == file.Cluster {
+			p.rootCert = file.TLS.CA
+		}
 		if file.UsesEmbeddedStore() && o.etcd == "" {
 			p.embedded = &file
 		}

@@ -79,7 +79,7 @@ func (p *program) dsnCommand() *cobra.Command {
 		Use:   "dsn [MEMBER]",
 		Short: "Print a connection string for the cluster or for one member",
 		Long: "Print a connection string without a password. By default it lists all members and makes the client choose the\n" +
-			"primary, so it stays valid after a failover.",
+			"primary, so it stays valid after a failover. If the member file has tls, the string also makes the client verify the server.",
 		Example: "  gausskit dsn -d orders -U app\n  gausskit dsn m2 --uri\n  pg_dump \"$(gausskit dsn --local -d orders)\"",
 		Args:    count(0, 1, "at most one member"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -102,7 +102,7 @@ func (p *program) dsnCommand() *cobra.Command {
 				if dsn.Addresses, err = addressesOf(&status, name); err != nil {
 					return err
 				}
-				dsn.Writable = name == ""
+				dsn.Writable, dsn.RootCert = name == "", cmp.Or(dsn.RootCert, p.rootCert)
 			}
 			text := dsn.String()
 			if p.options.output == outputJSON {
@@ -117,6 +117,7 @@ func (p *program) dsnCommand() *cobra.Command {
 	f := cmd.Flags()
 	f.StringVarP(&dsn.Database, "dbname", "d", "", "`name` of the database")
 	f.StringVarP(&dsn.User, "user", "U", "", "`name` of the database user")
+	f.StringVar(&dsn.RootCert, "ca", "", "`path` of the CA certificate on the client's host (default: tls.ca of the member file)")
 	f.BoolVar(&local, "local", false, "print the superuser's connection to the Unix socket of this host's server")
 	f.BoolVar(&uri, "uri", false, "print a postgresql:// URI instead of keywords and values")
 	return cmd

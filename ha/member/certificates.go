@@ -9,6 +9,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -44,20 +45,23 @@ func (m *Member) watchCertificates() {
 		checked   *Config
 		checkedAt time.Time
 		wasUp     bool
+		reported  string
 		interval  time.Duration
 	)
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {
 		c, up := m.Config(), m.node.Status().Answers
-		if c != checked || up != wasUp || time.Since(checkedAt) >= interval {
-			checked, checkedAt, wasUp = c, time.Now(), up
+		failure, _ := m.renewalFailure.Load().(string)
+		if c != checked || up != wasUp || failure != reported || time.Since(checkedAt) >= interval {
+			checked, checkedAt, wasUp, reported = c, time.Now(), up, failure
 			found := c.certificateFiles()
 			if up {
 				found = append(found, servedCertificate(m.life, c.Address)...)
 			}
-			expiring, expired := expiryWarnings(found, checkedAt, cmp.Or(time.Duration(c.CertificateWarning), defaultCertificateWarning))
-			m.node.Warn(ha.AlarmCertificateExpiring, expiring)
+			notice := min(defaultCertificateWarning, c.TLS.lifetime()/6) // halfway from the renewal to the expiry
+			expiring, expired := expiryWarnings(found, checkedAt, cmp.Or(time.Duration(c.CertificateWarning), notice))
+			m.node.Warn(ha.AlarmCertificateExpiring, cmp.Or(failure, expiring))
 			m.node.Warn(ha.AlarmCertificateExpired, expired)
 			if interval = certificateInterval; expiring != "" || expired != "" {
 				interval = cause.Recheck
@@ -108,6 +112,7 @@ func (c *Config) certificateFiles() []certificate {
 		}
 		return filepath.Join(c.DataDir, path)
 	}
+	add("tls.authority", c.TLS.Authority, false)
 	add("http.cert", c.HTTP.Cert, false)
 	add("http.ca", c.HTTP.CA, true)
 	add("http.clientCA", c.HTTP.ClientCA, true)
@@ -159,33 +164,43 @@ func expiry(certs []*x509.Certificate, authorities bool) (time.Time, bool) {
 // any. This can differ from the certificate file if that file was renewed without a reload. The
 // certificate may also be configured outside the member file.
 func servedCertificate(ctx context.Context, address string) []certificate {
+	chain, _ := serverChain(ctx, address) // other alarms report an unreachable server
+	if expires, ok := expiry(chain, false); ok {
+		return []certificate{{"the database server's certificate", expires}}
+	}
+	return nil
+}
+
+var errNoTLS = errors.New("the server does not offer TLS")
+
+// serverChain returns the certificates that a database server presents, without verifying them.
+func serverChain(ctx context.Context, address string) ([]*x509.Certificate, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
-		return nil
+		return nil, err
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	request, err := new(pgproto3.SSLRequest).Encode(nil)
 	if err != nil {
-		return nil
+		return nil, err
 	}
 	var answer [1]byte
 	if _, err := conn.Write(request); err != nil {
-		return nil
+		return nil, err
 	}
-	if _, err := io.ReadFull(conn, answer[:]); err != nil || answer[0] != 'S' {
-		return nil
+	if _, err := io.ReadFull(conn, answer[:]); err != nil {
+		return nil, err
+	} else if answer[0] == 'N' {
+		return nil, errNoTLS
 	}
-	// Only the dates are read, and nothing is sent, so the chain need not be trusted.
+	// Nothing is sent, so the chain need not be trusted.
 	secure := tls.Client(conn, &tls.Config{InsecureSkipVerify: true})
 	defer secure.Close()
 	if err := secure.HandshakeContext(ctx); err != nil {
-		return nil
+		return nil, err
 	}
-	if expires, ok := expiry(secure.ConnectionState().PeerCertificates, false); ok {
-		return []certificate{{"the database server's certificate", expires}}
-	}
-	return nil
+	return secure.ConnectionState().PeerCertificates, nil
 }

@@ -45,6 +45,9 @@ type Config struct {
 	Store Store `json:"store,omitzero" yaml:"store,omitempty"`
 	// Replication configures the connections between the members' servers.
 	Replication Replication `json:"replication,omitzero" yaml:"replication,omitempty"`
+	// TLS encrypts client connections, replication and the API with certificates from the cluster's own
+	// authority; see docs/deploy/security.md. Default: off.
+	TLS ClusterTLS `json:"tls,omitzero" yaml:"tls,omitempty"`
 	// Server configures the database server.
 	Server Server `json:"server,omitzero" yaml:"server,omitempty"`
 	// Storage describes the shared storage of an openGauss resource pool; see docs/opengauss/shared-storage.md.
@@ -219,8 +222,8 @@ type Replication struct {
 	// samenet. PostgreSQL only. Default samehost and samenet.
 	Networks []string `json:"networks,omitempty" yaml:"networks,omitempty"`
 	// Params are additional libpq parameters for replication connections, such as sslmode,
-	// sslrootcert, sslcert and sslkey. If sslmode is require or stricter, the members' pg_hba.conf rule
-	// matches only TLS connections. PostgreSQL only. Default sslmode: prefer.
+	// sslrootcert, sslcert, sslkey and require_auth. If sslmode is require or stricter, the members' pg_hba.conf rule
+	// matches only TLS connections. PostgreSQL only. Default sslmode: prefer, or verify-full with tls.
 	Params map[string]string `json:"params,omitempty" yaml:"params,omitempty"`
 	// ClientCert is verify-ca or verify-full to require a client certificate from the replication user,
 	// in addition to its password. The member presents sslcert and sslkey from params. PostgreSQL only.
@@ -425,7 +428,7 @@ type HTTP struct {
 	// Key is the file with the certificate's private key.
 	Key string `json:"key,omitempty" yaml:"key,omitempty"`
 	// CA is the file with the CA certificates that verify other members' HTTP servers in fail-safe
-	// mode. Default: the system's CAs.
+	// mode. Default: the system's CAs, or tls.ca if cert is not set.
 	CA string `json:"ca,omitempty" yaml:"ca,omitempty"`
 	// ClientCA is the file with the CA certificates that verify client certificates.
 	ClientCA string `json:"clientCA,omitempty" yaml:"clientCA,omitempty"`

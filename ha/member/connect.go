@@ -32,6 +32,8 @@ type DSN struct {
 	User      string   `json:"user,omitempty"`
 	// Writable makes the client skip the servers that do not accept writes.
 	Writable bool `json:"writable"`
+	// RootCert is the file with the CA certificates. If it is set, the client requires TLS and verifies the server.
+	RootCert string `json:"rootCert,omitempty"`
 }
 
 // String returns the connection string in libpq's keyword/value format.
@@ -41,7 +43,7 @@ func (d DSN) String() string {
 		host, port := splitAddress(address)
 		hosts, ports = append(hosts, host), append(ports, strconv.Itoa(port))
 	}
-	for _, pair := range [][2]string{{"host", strings.Join(hosts, ",")}, {"port", strings.Join(ports, ",")}, {"dbname", d.Database}, {"user", d.User}} {
+	for _, pair := range append([][2]string{{"host", strings.Join(hosts, ",")}, {"port", strings.Join(ports, ",")}, {"dbname", d.Database}, {"user", d.User}}, d.options()...) {
 		if strings.ContainsAny(pair[1], " \t\n\v\f\r'\\") {
 			pair[1] = "'" + strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(pair[1]) + "'"
 		}
@@ -49,23 +51,30 @@ func (d DSN) String() string {
 			words = append(words, pair[0]+"="+pair[1])
 		}
 	}
-	return strings.Join(append(words, d.options()...), " ")
+	return strings.Join(words, " ")
 }
 
 // URI returns the connection string as a postgresql:// URI.
 func (d DSN) URI() string {
-	u := url.URL{Scheme: "postgresql", Host: strings.Join(d.Addresses, ","), Path: "/" + d.Database, RawQuery: strings.Join(d.options(), "&")}
+	var query []string
+	for _, pair := range d.options() { // libpq does not read a plus sign as a space
+		query = append(query, pair[0]+"="+strings.NewReplacer("+", "%20", "%2F", "/").Replace(url.QueryEscape(pair[1])))
+	}
+	u := url.URL{Scheme: "postgresql", Host: strings.Join(d.Addresses, ","), Path: "/" + d.Database, RawQuery: strings.Join(query, "&")}
 	if d.User != "" {
 		u.User = url.User(d.User)
 	}
 	return u.String()
 }
 
-func (d DSN) options() []string {
-	if !d.Writable {
-		return nil
+func (d DSN) options() (pairs [][2]string) {
+	if d.Writable { // without a timeout, a lost host blocks the client for minutes
+		pairs = [][2]string{{"target_session_attrs", "read-write"}, {"connect_timeout", "2"}}
 	}
-	return []string{"target_session_attrs=read-write", "connect_timeout=2"} // without a timeout, a lost host blocks the client for minutes
+	if d.RootCert != "" {
+		pairs = append(pairs, [2]string{"sslmode", "verify-full"}, [2]string{"sslrootcert", d.RootCert})
+	}
+	return pairs
 }
 
 // LocalDSN returns the superuser's connection to this member's server on its Unix socket. It needs no
@@ -152,6 +161,11 @@ func (c *Config) SQLClient(ctx context.Context, to DSN, args ...string) (*exec.C
 	if err != nil {
 		return nil, err
 	}
+	if c.TLS.required() && to.RootCert == "" && !filepath.IsAbs(first(to.Addresses)) {
+		if to.RootCert = c.TLS.CA; c.Engine == OpenGauss {
+			to.RootCert = c.trustedFile()
+		}
+	}
 	if c.Engine == OpenGauss {
 		host, port := splitAddress(first(to.Addresses))
 		cmd := exec.CommandContext(ctx, filepath.Join(local.bin, "gsql"), "-h", host, "-p", strconv.Itoa(port), "-d", to.Database, "-U", to.User)
@@ -163,6 +177,9 @@ func (c *Config) SQLClient(ctx context.Context, to DSN, args ...string) (*exec.C
 		}
 		cmd.Args = append(cmd.Args, args...)
 		cmd.Env = slices.Concat(os.Environ(), local.env, []string{"HOME=" + local.account.HomeOr(c.runDir())})
+		if to.RootCert != "" {
+			cmd.Env = append(cmd.Env, "PGSSLMODE=verify-full", "PGSSLROOTCERT="+to.RootCert)
+		}
 		if as := local.account.User; as != nil { // the initial user needs no password only if the client runs as the server's user
 			cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: as.UID, Gid: as.GID, Groups: as.Groups}}
 		}

@@ -64,7 +64,7 @@ func (g *readOnlyGuard) apply() bool {
 	}
 	ctx, cancel := context.WithTimeout(m.life, timeout)
 	defer cancel()
-	_, err := m.parameters.SetParameters(ctx, m.Config().Server.Parameters)
+	_, err := m.parameters.SetParameters(ctx, m.Config().ownParameters())
 	if err != nil && m.life.Err() == nil {
 		m.log.Warn("cannot apply disk.readOnly; retrying", zap.Error(err))
 	}

@@ -36,7 +36,14 @@ var (
 
 // NewEngine creates the engine for a configuration. It inspects the host, but does not touch the
 // data or the server. The engine uses [Config.ServerValues]. The logger may be nil.
-func NewEngine(c *Config, log *zap.Logger) (Engine, error) { return newEngine(c, log, engineOptions{}) }
+//
+// With [Config].TLS, NewEngine issues the server's certificate. Only a [Member] renews it while the server runs.
+func NewEngine(c *Config, log *zap.Logger) (Engine, error) {
+	if err := c.provideCertificate(); err != nil {
+		return nil, err
+	}
+	return newEngine(c, log, engineOptions{})
+}
 
 func newEngine(c *Config, log *zap.Logger, opts engineOptions) (Engine, error) {
 	values := c.ServerValues()
@@ -111,7 +118,7 @@ func (c *Config) postgres() postgres.Config {
 	s := &c.Server
 	return postgres.Config{
 		Member: c.Name, DataDir: c.DataDir, Host: host, Port: port, Listen: s.Listen, RunDir: s.RunDir, BinDir: s.Programs, UpgradeBinDir: s.UpgradePrograms, OSUser: s.OSUser, Superuser: s.Superuser,
-		Replication: postgres.Replication{User: c.Replication.User, Networks: c.Replication.Networks, Params: c.Replication.Params, ClientCert: c.Replication.ClientCert},
+		Replication: postgres.Replication{User: c.Replication.User, Networks: c.Replication.Networks, Params: c.replicationParams(), ClientCert: c.Replication.ClientCert},
 		Parameters:  s.Parameters, Access: s.Access, InitOptions: c.Setup.InitOptions, CopyInPlace: s.CopyInPlace,
 		SavedWAL: ha.WALSaving(s.SavedWAL), PrewarmRate: s.PrewarmRate,
 	}
@@ -124,6 +131,9 @@ func (c *Config) opengauss() opengauss.Config {
 		Member: c.Name, DataDir: c.DataDir, Host: host, Port: port, Listen: s.Listen, RunDir: s.RunDir, Home: s.Programs, UpgradeHome: s.UpgradePrograms, OSUser: s.OSUser,
 		User: c.Replication.User, Parameters: s.Parameters, Access: s.Access, InitOptions: c.Setup.InitOptions,
 		DCF: c.Settings.Arbitration == ha.ArbitrationDCF, SavedWAL: ha.WALSaving(s.SavedWAL),
+	}
+	if c.TLS.required() {
+		cfg.RootCert = c.trustedFile()
 	}
 	for _, p := range c.Replication.Peers {
 		host, port := splitAddress(p.Address)

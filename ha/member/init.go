@@ -5,7 +5,6 @@ package member
 
 import (
 	"cmp"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -45,6 +44,9 @@ type InitOptions struct {
 	// Timing selects the timeouts: "fast", "balanced" or "careful"; see [ha.Fast], [ha.Balanced] and
 	// [ha.Careful]. With "" or "default", the file sets none.
 	Timing string
+	// TLS encrypts all connections with certificates from a new authority; see [ClusterTLS]. It also gives the
+	// embedded store its own secret, and adds a read-only token.
+	TLS bool
 }
 
 // Init writes a new member file, and returns its configuration. The secrets are in the directory
@@ -68,7 +70,10 @@ func Init(path string, o InitOptions) (Config, error) {
 	if err != nil {
 		return Config{}, &Problem{Text: err.Error()}
 	}
-	secrets := filepath.Join(filepath.Dir(path), "secrets")
+	secrets := secretsBeside(path)
+	if self != peers[0] {
+		secrets.source = peers[0].Host
+	}
 	text := []byte(o.text(peers, self, secrets, timing))
 	c, err := Parse(path, text)
 	if err != nil {
@@ -83,8 +88,8 @@ func Init(path string, o InitOptions) (Config, error) {
 	if err == nil && as.User != nil && as.Name == "nobody" {
 		err = errors.New("the server's operating system user (postgres, or omm for openGauss) does not exist; install the database first")
 	}
-	if err == nil {
-		err = c.writeSecrets(secrets, as.Owner, peers[0])
+	if secrets.owner = as.Owner; err == nil {
+		err = secrets.provideAll(&c)
 	}
 	if err == nil {
 		err = makeStateDir(filepath.Dir(filepath.Clean(c.DataDir)), as.Owner)
@@ -170,14 +175,14 @@ func scalars(values ...string) string {
 }
 
 // text returns the content of the member file.
-func (o *InitOptions) text(peers []control.Peer, self control.Peer, secrets string, timing []string) string {
+func (o *InitOptions) text(peers []control.Peer, self control.Peer, secrets *secretsDir, timing []string) string {
 	var b strings.Builder
 	add := func(wanted bool, format string, args ...any) {
 		if wanted {
 			fmt.Fprintf(&b, format+"\n", args...)
 		}
 	}
-	secret := func(name string) string { return "{file: " + scalars(filepath.Join(secrets, name)) + "}" }
+	secret := func(name string) string { return "{file: " + scalars(secrets.file(name)) + "}" }
 	address := func(p control.Peer) string {
 		return scalars(net.JoinHostPort(p.Host, strconv.Itoa(cmp.Or(o.Port, 5432))))
 	}
@@ -191,19 +196,26 @@ func (o *InitOptions) text(peers []control.Peer, self control.Peer, secrets stri
 	if gauss {
 		method = "sha256"
 	}
+	kind := "host"
+	if o.TLS {
+		kind = "hostssl"
+	}
 	database := strings.NewReplacer("-", "_", ".", "_").Replace(strings.ToLower(o.Cluster))
 	add(true, "# docs/reference/member-file.md describes all keys. After a change, run: gausskit member --check")
 	add(true, "cluster: %s\nname: %s\nengine: %v\naddress: %s", scalars(o.Cluster), scalars(self.Name), o.Engine, address(self))
 	add(true, "dataDir: %s\nstore:", scalars(cmp.Or(o.DataDir, DefaultDataDir)))
-	add(len(o.Etcd) == 0, "  embedded: {peers: [%s]}", scalars(o.Members...))
+	add(len(o.Etcd) == 0 && !o.TLS, "  embedded: {peers: [%s]}", scalars(o.Members...))
+	add(len(o.Etcd) == 0 && o.TLS, "  embedded:\n    peers: [%s]\n    secret: %s", scalars(o.Members...), secret(storeSecretName))
 	add(len(o.Etcd) > 0, "  endpoints: [%s]", scalars(o.Etcd...))
 	add(o.Prefix != "", "  prefix: %s", scalars(o.Prefix))
+	add(o.TLS, "tls:    # the member issues and renews its certificate\n  authority: %s\n  ca: %s", scalars(secrets.file(authorityName)), scalars(secrets.caFile()))
 	add(true, "replication:\n  password: %s", secret("replication-password"))
 	add(!gauss, "  networks: [samehost, samenet]    # add the subnets of any members outside this host's subnets")
 	add(gauss, "  peers: [%s]", strings.Join(others, ", "))
-	add(true, "server:\n  access:    # pg_hba.conf rules for clients\n    - host all app samenet %s", method)
+	add(true, "server:\n  access:    # pg_hba.conf rules for clients\n    - %s all app samenet %s", kind, method)
 	add(o.Programs != "", "  programs: %s", scalars(o.Programs))
 	add(true, "http:\n  clients:    # the status page and the API ask for this token\n    - {name: admin, token: %s}", secret("admin-token"))
+	add(o.TLS, "    - {name: monitor, token: %s, readOnly: true}", secret(monitorTokenName))
 	add(len(o.Members) == 0, "  listen: 127.0.0.1:8008")
 	add(len(peers) >= 3 || len(timing) > 0, "settings:    # once the cluster exists, change these with gausskit edit-config")
 	// With fewer than three members, commits would wait whenever one member is missing.
@@ -212,41 +224,6 @@ func (o *InitOptions) text(peers []control.Peer, self control.Peer, secrets stri
 	add(true, "setup:    # applies only when the database is created\n  roles: [{name: app, password: %s}]", secret("app-password"))
 	add(!slices.Contains([]string{"", "postgres", "template0", "template1"}, database), "  databases: [{name: %s, owner: app}]", scalars(database))
 	return b.String()
-}
-
-// writeSecrets generates the missing secrets if this is the first member, and makes all secrets
-// private to the server's user.
-func (c *Config) writeSecrets(dir string, owner atomicfile.Owner, first control.Peer) error {
-	for _, s := range []Secret{c.Replication.Password, c.Setup.Roles[0].Password, c.HTTP.Clients[0].Token} {
-		_, err := s.Read()
-		if errors.Is(err, fs.ErrNotExist) {
-			if first.Name != string(c.Name) {
-				return fmt.Errorf("%s is missing; all members need the same secrets, so run gausskit init on %s first, and copy the directory %s from there to this host", s.File, first.Host, dir)
-			}
-			if err = engine.MakeDir(dir, owner); err == nil {
-				err = atomicfile.Write(s.File, []byte("Gk_"+rand.Text()+"\n"), 0o600, owner) // the prefix satisfies openGauss's password policy
-			}
-		}
-		if err != nil {
-			return err
-		}
-		if err := makePrivate(s.File, 0o600, owner); err != nil {
-			return err
-		}
-	}
-	return makePrivate(dir, 0o700, owner)
-}
-
-// makePrivate sets the owner and mode of a file or directory. It leaves a symbolic link and its
-// target unchanged.
-func makePrivate(path string, mode fs.FileMode, owner atomicfile.Owner) error {
-	if info, err := os.Lstat(path); err != nil || info.Mode()&fs.ModeSymlink != 0 {
-		return err
-	}
-	if err := os.Chmod(path, mode); err != nil || !owner.Set {
-		return err
-	}
-	return os.Lchown(path, owner.UID, owner.GID)
 }
 
 // makeStateDir creates the directory in which a member creates its data, run and store directories.

@@ -78,10 +78,13 @@ func (k *checker) knownParameters() {
 	if _, err := c.Replication.Password.Read(); err != nil { // a check does not require the secrets
 		c.Replication.Password = Secret{}
 	}
-	e, err := NewEngine(&c, nil)
+	if _, err := os.Stat(c.issuedFile()); err != nil { // the manager creates it before the server needs it
+		c.TLS = ClusterTLS{}
+	}
+	e, err := newEngine(&c, nil, engineOptions{})
 	if err == nil {
 		if gauss, ok := e.(*opengauss.Engine); ok {
-			_, err = gauss.Review(context.Background(), k.c.Server.Parameters, nil, nil)
+			_, err = gauss.Review(context.Background(), c.ownParameters(), nil, nil)
 			k.take(err, engineKeys)
 			k.nextStart(gauss)
 		}

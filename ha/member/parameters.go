@@ -29,8 +29,11 @@ func (c *Config) parametersFile() string {
 	return filepath.Join(c.runDir(), "cluster-parameters.json")
 }
 
+// ownParameters returns server.parameters together with the parameters that other keys imply.
+func (c *Config) ownParameters() map[string]string { return c.withTLSParameters(c.Server.Parameters) }
+
 func (c *Config) ownValues() params.Set {
-	return params.Set{Parameters: c.Server.Parameters, Access: c.Server.Access}
+	return params.Set{Parameters: c.ownParameters(), Access: c.Server.Access}
 }
 
 // ServerValues returns the parameters and pg_hba.conf rules of the member's server: the cluster's
@@ -146,6 +149,9 @@ func (k *checker) contradictions() {
 	host, _ := splitAddress(k.c.Address)
 	addr, err := netip.ParseAddr(host)
 	k.add(err == nil && addr.IsUnspecified(), "address", "other members cannot connect to %s; use this host's address, and set server.listen to listen on all addresses", host)
+	if p := k.c.skippedOptional(context.Background()); p != nil {
+		k.list = append(k.list, p)
+	}
 	if k.c.Settings.Durability.Quorum {
 		for _, p := range k.c.durabilityWarnings() {
 			k.add(p.Key == serverParameter+"synchronous_commit", p.Key, "%s", p.Text)
@@ -158,8 +164,11 @@ func (k *checker) contradictions() {
 func (k *checker) postgresParameters() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	cfg := k.c.postgres()
-	values := k.c.ServerValues()
+	c := *k.c
+	if _, err := os.Stat(c.issuedFile()); err != nil && c.TLS.enabled() { // the manager creates it before the server needs it
+		c.TLS, c.Replication.Params, c.Replication.ClientCert = ClusterTLS{}, nil, ""
+	}
+	cfg, values := c.postgres(), c.ServerValues()
 	cfg.Parameters, cfg.Access = values.Parameters, values.Access
 	cfg.Env, _ = readEnv[postgres.Secret](k.c) // the secrets need not exist on the host that checks the file
 	if err := cfg.CheckParameters(ctx); cfg.BinDir != "" || !errors.Is(err, postgres.ErrNoPostgres) {

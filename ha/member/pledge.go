@@ -62,7 +62,7 @@ func (c *Config) managerAddress() string {
 		host, _ = splitAddress(c.Address)
 	}
 	scheme := "http://"
-	if c.HTTP.Cert != "" {
+	if c.requiresHTTPS() {
 		scheme = "https://"
 	}
 	return scheme + net.JoinHostPort(host, port)
@@ -87,8 +87,8 @@ func (a *asker) load(c *Config) error {
 		return c.origin.problem("replication.password", "%v", err)
 	}
 	secure := &tls.Config{MinVersion: tls.VersionTLS12}
-	if c.HTTP.CA != "" {
-		if secure.RootCAs, err = readCAs(c.HTTP.CA); err != nil {
+	if ca := c.servedHTTP().CA; ca != "" {
+		if secure.RootCAs, err = readCAs(ca); err != nil {
 			return c.origin.problem("http.ca", "%v", err)
 		}
 	}

@@ -49,6 +49,9 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 	m.logWarnings(next.Warnings())
 	var done Reloaded
 	var errs []error
+	if next.TLS.enabled() != now.TLS.enabled() || next.TLS.Optional != now.TLS.Optional { // the engine depends on these
+		done.Restart, next.TLS = []string{"tls"}, now.TLS
+	}
 	// A reload also reopens the log file, which may have been rotated.
 	if err := m.log.Set(next.Log); err != nil {
 		errs = append(errs, next.origin.problem("log", "%v", err))
@@ -67,7 +70,7 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 			done.Restart = append(done.Restart, key)
 			continue
 		case key == "server.parameters":
-			waiting, err := m.parameters.SetParameters(ctx, next.Server.Parameters)
+			waiting, err := m.parameters.SetParameters(ctx, next.ownParameters())
 			if err != nil {
 				errs = append(errs, next.machineProblems(err))
 				continue
@@ -120,6 +123,8 @@ func (c *Config) take(key string, next *Config) bool {
 		c.Log.Level, c.Log.File, c.Log.Server = next.Log.Level, next.Log.File, next.Log.Server
 	case section == "http":
 		c.HTTP = next.HTTP
+	case section == "tls":
+		c.TLS = next.TLS
 	case section == "disk":
 		c.Disk = next.Disk
 	case key == "setup.existing":

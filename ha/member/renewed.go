@@ -189,7 +189,7 @@ func (m *Member) reloadServer(ctx context.Context, c *Config, done *Reloaded) er
 	const timeout = 10 * time.Second // the engine may be busy with a copy for hours
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	waiting, err := m.parameters.SetParameters(ctx, c.Server.Parameters)
+	waiting, err := m.parameters.SetParameters(ctx, c.ownParameters())
 	if err == nil {
 		done.Waiting = waiting
 		m.checkNextStart(ctx)

@@ -39,6 +39,8 @@ type Member struct {
 
 	password atomic.Pointer[string] // the configured replication password, once the HTTP server accepts its keys
 
+	renewalFailure atomic.Value // a string: why the certificate cannot be renewed, or ""
+
 	pageDamage atomic.Pointer[pageDamage] // found before the current rejoin
 
 	tookOver atomic.Bool             // the node has left shadow mode
@@ -97,6 +99,12 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	m.logWarnings(append(cfg.Warnings(), cfg.HostWarnings()...))
 	if err := cfg.provideUser(); err != nil {
 		return nil, cfg.origin.problem("server.osUser", "%v", err)
+	}
+	if p := cfg.skippedOptional(ctx); p != nil {
+		return nil, p
+	}
+	if err := cfg.provideCertificate(); err != nil {
+		return nil, err
 	}
 	m.files = cfg.fileStates()
 	if err := cfg.openRing(); err != nil {
@@ -177,6 +185,7 @@ func (m *Member) startWorkers(cfg *Config, store *etcd.Store, hasData bool) {
 	m.announceWrites(store)
 	m.workers.Go(func() { m.awaitHandBack(store) })
 	m.workers.Go(m.watchCertificates)
+	m.workers.Go(m.keepCertificate)
 	m.workers.Go(m.watchDisks)
 	m.workers.Go(m.rehearseFailovers)
 	m.workers.Go(m.watchStream)
@@ -345,11 +354,11 @@ func (m *Member) adopt() {
 }
 
 func (m *Member) applySettings() (waiting []string, err error) {
-	s := &m.Config().Server
-	if waiting, err = m.parameters.SetParameters(m.life, s.Parameters); err != nil {
+	c := m.Config()
+	if waiting, err = m.parameters.SetParameters(m.life, c.ownParameters()); err != nil {
 		return nil, err
 	}
-	return waiting, m.parameters.SetAccess(m.life, s.Access)
+	return waiting, m.parameters.SetAccess(m.life, c.Server.Access)
 }
 
 func (m *Member) logPendingRestart(names []string) {

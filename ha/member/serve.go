@@ -99,6 +99,9 @@ func (s *site) serveOnce(ctx context.Context) error {
 			return s.secure, nil
 		}
 	}
+	if s.config().issuesForHTTP() {
+		return s.serveBoth(ctx, handler, l, secure)
+	}
 	return handler.Serve(ctx, l, secure)
 }
 
@@ -146,7 +149,7 @@ func (h *HTTP) address() string { return cmp.Or(h.Listen, DefaultHTTP) }
 
 // handler builds the HTTP handler and its TLS configuration.
 func (c *Config) handler(node *ha.Node, partner *sites, disks *diskspace.Monitor, store control.Process, log *zap.Logger) (*httpapi.Handler, *tls.Config, error) {
-	secure, err := c.HTTP.TLSConfig()
+	secure, err := c.servedHTTP().TLSConfig()
 	if err != nil {
 		return nil, nil, c.origin.problem("http", "%v", err)
 	}

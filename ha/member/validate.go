@@ -50,6 +50,9 @@ func (c *Config) Warnings() []*Problem {
 			list = append(list, c.origin.problem(key, "%s is world-readable: chmod o= %[1]s", s.File))
 		}
 	}
+	if info, err := os.Stat(c.TLS.Authority); err == nil && info.Mode().Perm()&0o007 != 0 {
+		list = append(list, c.origin.problem("tls.authority", "%s is world-readable: chmod o= %[1]s", c.TLS.Authority))
+	}
 	slices.SortFunc(list, func(a, b *Problem) int { return strings.Compare(a.Key, b.Key) })
 	return list
 }
@@ -115,6 +118,7 @@ func (k *checker) databaseMember() {
 	k.partner()
 	k.node()
 	k.engine()
+	k.clusterTLS()
 	k.storage()
 	k.setup()
 	k.restore()
@@ -312,7 +316,7 @@ func (k *checker) rest() {
 		k.add(err != nil || perr != nil || n < 0 || n > 65535, "http.listen", "%q: want host:port, :port or off", h.Listen)
 	}
 	k.add((c.HTTP.Cert == "") != (c.HTTP.Key == ""), "http", "want cert and key, or neither")
-	k.add(c.HTTP.ClientCA != "" && c.HTTP.Cert == "", "http.clientCA", "needs http.cert and http.key: client certificates require TLS")
+	k.add(c.HTTP.ClientCA != "" && c.servedHTTP().Cert == "", "http.clientCA", "needs http.cert and http.key: client certificates require TLS")
 	names := map[string]bool{}
 	for i, r := range c.HTTP.Clients {
 		key := fmt.Sprintf("http.clients[%d]", i)

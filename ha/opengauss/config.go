@@ -92,6 +92,10 @@ type Config struct {
 	// It must not block.
 	ChoosePassword func(rejected Secret) Secret
 
+	// RootCert is the file, of mode 0600, with the CA certificates that verify the other members' servers. If it
+	// is set, the engine, the server and its tools connect to them only with TLS. A running server needs a restart for that.
+	RootCert string
+
 	// DCF states that the database elects its primary itself. Every member starts as a standby, and
 	// the engine only requests elections.
 	DCF bool

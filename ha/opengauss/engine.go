@@ -188,7 +188,7 @@ func (e *Engine) connectTools() error {
 func (e *Engine) findUser() (as Installation, err error) {
 	a, err := engine.FindAccount(e.cfg.OSUser, "openGauss", "omm", "nobody")
 	e.dir.UserName, as.User, e.dir.Owner = a.Name, a.User, a.Owner
-	as.Env = append([]string{"HOME=" + a.HomeOr(e.cfg.RunDir)}, engine.Variables(e.cfg.Env)...)
+	as.Env = append([]string{"HOME=" + a.HomeOr(e.cfg.RunDir)}, append(e.cfg.tlsVariables(), engine.Variables(e.cfg.Env)...)...)
 	e.restore = restore.Job{Restore: e.cfg.Restore, DataDir: e.cfg.DataDir, RunDir: e.cfg.RunDir, Account: a, Log: e.log, Format: walfile.OpenGauss}
 	e.archive = archive.Keeper{DataDir: e.cfg.DataDir, RunDir: e.cfg.RunDir, Account: a, Log: e.log, Settings: e.archiveSettings}
 	e.archive.SystemID = func(ctx context.Context) (string, error) { return e.control.systemID(ctx) } // e.control is set later

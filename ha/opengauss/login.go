@@ -17,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/format/pgformat"
 )
 
 // openGauss's login rules (auth.cpp, hba.cpp, postinit.cpp): The initial user can connect only over
@@ -68,9 +69,22 @@ func connString(host string, port int, user, database string) string {
 	return fmt.Sprintf("host='%s' port=%d user='%s' dbname='%s' sslmode=prefer", quote.Replace(host), port, quote.Replace(user), quote.Replace(database))
 }
 
+// tlsVariables returns the environment with which the WAL receiver and the tools verify a server. They compare
+// a host only with the common name of a certificate, and some connect to localhost, so the name is not checked.
+func (c *Config) tlsVariables() []string {
+	if c.RootCert == "" {
+		return nil
+	}
+	return []string{"PGSSLMODE=verify-ca", "PGSSLROOTCERT=" + c.RootCert}
+}
+
 // loginConfig returns the configuration for a login with Config.Password.
 func (e *Engine) loginConfig(host string, port int, user string) (*pgconn.Config, error) {
-	cfg, err := engine.ParseConfig(connString(host, port, user, "postgres"), false)
+	text := connString(host, port, user, "postgres")
+	if e.cfg.RootCert != "" && host != e.cfg.RunDir {
+		text += " " + pgformat.Conninfo{"sslmode": "verify-full", "sslrootcert": e.cfg.RootCert}.String()
+	}
+	cfg, err := engine.ParseConfig(text, false)
 	if err != nil {
 		return nil, fmt.Errorf("opengauss: %w", err)
 	}

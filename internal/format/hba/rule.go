@@ -68,6 +68,18 @@ func isOpen(name string) bool {
 // String returns the rule without its options, which may contain a password.
 func (r Rule) String() string { return r.head }
 
+// Method returns the authentication method.
+func (r Rule) Method() string { return r.method }
+
+// AdmitsRemote reports whether the rule may admit a client on another host.
+func (r Rule) AdmitsRemote() bool {
+	local := r.kind == "local" || r.address == "samehost" || r.address == "localhost" || r.network.Masked().Addr().IsLoopback()
+	return !local && r.method != "reject"
+}
+
+// RequiresEncryption reports whether the rule matches only encrypted connections.
+func (r Rule) RequiresEncryption() bool { return r.kind == "hostssl" || r.kind == "hostgssenc" }
+
 // IsInitdbDefault reports whether this is a rule that gs_initdb writes for a loopback address.
 func (r Rule) IsInitdbDefault() bool {
 	return r.head == "host all all 127.0.0.1/32 trust" || r.head == "host all all ::1/128 trust"

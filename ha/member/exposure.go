@@ -1,0 +1,134 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/gausskit/gausskit/internal/format/guc"
+	"github.com/gausskit/gausskit/internal/format/hba"
+)
+
+// Exposures reports what the configuration lets others on the network read or imitate, and secrets that
+// serve several purposes. It does not read the server's own configuration files.
+func (c *Config) Exposures() []*Problem {
+	if c.Witness {
+		return nil
+	}
+	k := &checker{c: c}
+	host, _ := splitAddress(c.Address)
+	if !isLoopback(host) || (c.Server.Listen != "" && !isLoopback(c.Server.Listen)) {
+		k.exposedDatabase()
+	}
+	if host, _ := splitAddress(c.HTTP.address()); c.HTTP.Listen != off && !isLoopback(host) {
+		clients := c.HTTP.Clients
+		hasToken := slices.ContainsFunc(clients, func(c Client) bool { return !c.Token.IsZero() })
+		hasReader := c.HTTP.OpenRead || slices.ContainsFunc(clients, func(c Client) bool { return c.ReadOnly })
+		k.add(hasToken && !c.requiresHTTPS(), "http", "the API accepts tokens without TLS")
+		k.add(hasToken && !hasReader, "http.clients", "every token allows all operations; give monitoring a client with readOnly: true")
+		k.add(c.HTTP.OpenRead, "http.openRead", "the status and the metrics are readable without a token")
+	}
+	k.exposedStore()
+	return k.list
+}
+
+func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
+
+func (k *checker) exposedDatabase() {
+	c, values := k.c, k.c.ServerValues()
+	encrypts, _ := guc.Bool(values.Parameters["ssl"]) // the default is off
+	switch {
+	case !encrypts:
+		k.add(true, "tls", "not set, so queries and replicated rows are sent in clear text, unless the server's own files turn ssl on")
+	case c.TLS.Optional:
+		k.add(true, "tls.optional", "members neither require TLS nor verify each other; remove the key once all members have tls")
+	default:
+		k.add(!strings.HasPrefix(c.replicationParams()["sslmode"], "verify-"), "replication", "members do not verify each other's certificates")
+	}
+	for _, line := range values.Access {
+		if rule, ok := hba.Parse(line); ok && rule.AdmitsRemote() {
+			k.add(rule.Method() == "trust", "server.access", "%q admits clients without a password", rule)
+			k.add(encrypts && !rule.RequiresEncryption(), "server.access", "%q admits clients without TLS; use hostssl", rule)
+		}
+	}
+}
+
+func (k *checker) exposedStore() {
+	s := &k.c.Store
+	if s.TLS != (TLS{}) {
+		return
+	}
+	k.add(slices.ContainsFunc(s.Endpoints, func(endpoint string) bool {
+		host, _ := splitAddress(strings.TrimPrefix(endpoint, "http://"))
+		return !strings.HasPrefix(endpoint, "https://") && !isLoopback(host)
+	}), "store.endpoints", "the connections to etcd are not encrypted")
+	if s.Embedded != nil && len(s.Embedded.Peers) > 1 {
+		secret, _ := k.c.storeSecret(s, "store")
+		k.add(sameSecret(secret, k.c.Replication.Password), "store.embedded.secret", "the replication password also gives full access to the store")
+	}
+}
+
+func sameSecret(a, b Secret) bool {
+	first, _ := readRegularFile(a.File, maxFile) // a check does not require the secrets
+	second, _ := readRegularFile(b.File, maxFile)
+	return a == b || (len(first) > 0 && strings.TrimSpace(string(first)) == strings.TrimSpace(string(second)))
+}
+
+// TLSWarnings reports why the tls section would not work: the member cannot issue a certificate, or could not
+// verify the server of another member. It contacts the store and those servers if this member's server is running.
+func (c *Config) TLSWarnings(ctx context.Context) []*Problem {
+	if !c.TLS.enabled() || c.Witness {
+		return nil
+	}
+	_, trusted, problem := c.nextCertificate(time.Now())
+	if problem != nil {
+		return []*Problem{problem}
+	}
+	if !c.mayRunServer() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	status, _ := c.statusInStore(ctx) // a check does not require the store
+	found := make([]*Problem, len(status.Members))
+	var probes sync.WaitGroup
+	for i, m := range status.Members {
+		probes.Go(func() {
+			switch err := verifyServer(ctx, m.Status.Address, trusted); {
+			case err == nil || m.Name == c.Name:
+			case !errors.Is(err, errNoTLS):
+				found[i] = c.origin.problem("tls.ca", "cannot verify the server of %s; all members need the same authority: %v", m.Name, err)
+			case c.TLS.required():
+				found[i] = c.origin.problem("tls", "the server of %s has no TLS, so this member cannot replicate from it; keep tls.optional until it has", m.Name)
+			}
+		})
+	}
+	probes.Wait()
+	return slices.DeleteFunc(found, func(p *Problem) bool { return p == nil })
+}
+
+// verifyServer checks the certificate of a database server. An unreachable server is no error.
+func verifyServer(ctx context.Context, address string, trusted []byte) error {
+	chain, err := serverChain(ctx, address)
+	if errors.Is(err, errNoTLS) {
+		return err
+	} else if len(chain) == 0 {
+		return nil
+	}
+	opts := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool()}
+	opts.DNSName, _ = splitAddress(address)
+	opts.Roots.AppendCertsFromPEM(trusted)
+	for _, cert := range chain[1:] {
+		opts.Intermediates.AddCert(cert)
+	}
+	_, err = chain[0].Verify(opts)
+	return err
+}

@@ -1,0 +1,194 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/format/configfile"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/wait"
+	certs "github.com/gausskit/gausskit/internal/network/certificate"
+)
+
+const renewalInterval = 5 * time.Second
+
+// readPEM reads the certificates and the key in a file, in any encoding that an editor may have saved.
+func readPEM(path string) (certs.Pair, error) {
+	raw, err := readFile(path, maxPEM)
+	if err != nil {
+		return certs.Pair{}, err
+	}
+	text, err := configfile.Decode(raw)
+	if err != nil {
+		return certs.Pair{}, fmt.Errorf("%s: %w", path, err)
+	}
+	return certs.Split([]byte(text)), nil
+}
+
+func readAuthority(path string) (certs.Pair, error) {
+	authority, err := readPEM(path)
+	if errors.Is(err, fs.ErrPermission) {
+		return authority, fmt.Errorf("%w; after copying the file, run gausskit init --secrets-only as root", err)
+	} else if err != nil {
+		return authority, err
+	}
+	if err := authority.CanIssue(); err != nil {
+		return authority, fmt.Errorf("%s: %w", path, err)
+	}
+	return authority, nil
+}
+
+// certificateNames returns the names under which clients reach this member. Those that use a proxy on
+// their own host connect to the loopback address.
+func (c *Config) certificateNames() (names []string) {
+	host, _ := splitAddress(c.Address)
+	manager, _ := splitAddress(c.HTTP.Listen)
+	for _, name := range append([]string{host, manager, "localhost", "127.0.0.1"}, c.TLS.Names...) {
+		if name != "" && !net.ParseIP(name).IsUnspecified() && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// nextCertificate returns the certificate that the member should have, and the authorities that it should trust.
+func (c *Config) nextCertificate(now time.Time) (issued certs.Pair, trusted []byte, _ *Problem) {
+	authority, err := readAuthority(c.TLS.Authority)
+	if err == nil {
+		current, _ := readPEM(c.issuedFile()) // a missing or damaged certificate is replaced
+		issued, err = certs.Host(current, authority, c.certificateNames(), c.TLS.lifetime(), now)
+	}
+	if err != nil {
+		return issued, nil, c.origin.problem("tls.authority", "%v", err)
+	}
+	ca, err := readPEM(c.TLS.CA)
+	switch {
+	case err != nil:
+		return issued, nil, c.origin.problem("tls.ca", "%v", err)
+	case len(ca.Cert) == 0:
+		return issued, nil, c.origin.problem("tls.ca", "%s contains no PEM certificate", c.TLS.CA)
+	}
+	if err := issued.Validate(ca.Cert, now); err != nil {
+		return issued, nil, c.origin.problem("tls.ca", "%s does not verify the certificates of tls.authority: %v", c.TLS.CA, errors.Unwrap(err))
+	}
+	return issued, ca.Cert, nil
+}
+
+// issueCertificate updates the member's certificate and its copy of tls.ca, and reports whether either has changed.
+func (c *Config) issueCertificate(now time.Time) (changed bool, err error) {
+	if !c.TLS.enabled() {
+		return false, nil
+	}
+	issued, trusted, problem := c.nextCertificate(now)
+	if problem != nil {
+		return false, problem
+	}
+	as, _ := c.account() // the engine reports the error
+	write := func(path string, text []byte) error {
+		if old, err := readFile(path, maxPEM); err == nil && bytes.Equal(old, text) {
+			return makePrivate(path, 0o600, as.Owner) // the server rejects any other mode
+		}
+		err := atomicfile.Write(path, text, 0o600, as.Owner)
+		changed = changed || err == nil
+		return err
+	}
+	if err := errors.Join(write(c.trustedFile(), trusted), write(c.issuedFile(), issued.PEM())); err != nil {
+		return changed, fmt.Errorf("member: cannot save the certificate: %w", err)
+	}
+	return changed, nil
+}
+
+// provideCertificate gives a member that starts a certificate. If it cannot issue one, as on a full disk, an earlier
+// one suffices while it is valid.
+func (c *Config) provideCertificate() error {
+	if !c.TLS.enabled() {
+		return nil
+	}
+	as, _ := c.account() // the engine reports the error
+	if err := engine.MakeDir(c.runDir(), as.Owner); err != nil {
+		return fmt.Errorf("member: cannot save the certificate: %w", err)
+	}
+	_, err := c.issueCertificate(time.Now())
+	issued, _ := readPEM(c.issuedFile()) // Validate rejects an empty pair
+	trusted, _ := readPEM(c.trustedFile())
+	if issued.Validate(trusted.Cert, time.Now()) == nil {
+		return nil // keepCertificate reports the error
+	}
+	return err
+}
+
+// mayRunServer reports whether the data directory has the lock file of a server.
+func (c *Config) mayRunServer() bool {
+	_, err := os.Stat(filepath.Join(c.DataDir, "postmaster.pid"))
+	return err == nil
+}
+
+// skippedOptional returns a problem if the member would require TLS although its running server has none.
+// The other members then have none either, so replication would stop.
+func (c *Config) skippedOptional(ctx context.Context) *Problem {
+	if !c.TLS.required() || !c.mayRunServer() {
+		return nil
+	}
+	if _, err := serverChain(ctx, c.Address); !errors.Is(err, errNoTLS) {
+		return nil
+	}
+	return c.origin.problem("tls", "the running server has no TLS yet, so requiring it would stop replication; "+
+		"first set tls.optional on all members, as in docs/deploy/security.md#turn-on-tls-in-a-running-cluster")
+}
+
+// keepCertificate renews the member's certificate until the member closes.
+func (m *Member) keepCertificate() {
+	unloaded := false
+	for m.Config().TLS.enabled() && wait.For(m.life, renewalInterval) {
+		changed, err := m.Config().issueCertificate(time.Now())
+		if changed {
+			m.log.Info("updated this member's certificate or its trusted authorities")
+		}
+		text := ""
+		if err != nil {
+			text = "cannot renew this member's certificate: " + alarmText(err)
+		}
+		m.renewalFailure.Store(text)
+		if unloaded = unloaded || changed; unloaded {
+			unloaded = !m.loadCertificate()
+		}
+	}
+}
+
+// loadCertificate applies the files of issueCertificate, and reports whether that succeeded. The HTTP
+// server and openGauss read the certificate for each connection.
+func (m *Member) loadCertificate() bool {
+	if !m.reloads.TryLock() {
+		return false
+	}
+	defer m.reloads.Unlock()
+	ctx, cancel := context.WithTimeout(m.life, 10*time.Second) // the engine may be busy with a copy for hours
+	defer cancel()
+	var err error
+	c := m.Config()
+	if m.asker != nil {
+		err = m.asker.load(c)
+	}
+	if c.Engine == PostgreSQL && m.inCharge() {
+		_, reloaded := m.parameters.SetParameters(ctx, c.ownParameters())
+		err = errors.Join(err, reloaded)
+	}
+	if err != nil && ctx.Err() == nil {
+		m.log.Warn("cannot load the renewed certificate; retrying", zap.Error(err))
+	}
+	return err == nil
+}
