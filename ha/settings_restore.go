@@ -3,7 +3,10 @@
 
 package ha
 
-import "time"
+import (
+	"context"
+	"time"
+)
 
 // Restore makes an engine create the database of a new cluster from a backup, instead of creating
 // an empty one. It has no effect once the cluster has a database. See docs/operate/restore.md.
@@ -28,6 +31,9 @@ type Restore struct {
 	// AcceptEnd accepts a restore that ends at or after this position although the archive has later
 	// WAL, which is missing, unreadable or damaged. By default, such a restore fails.
 	AcceptEnd LSN
+	// Choose, if set, selects the backup just before the restore. Its results replace Run and WALCommand,
+	// and both commands get the variables in env. After an error, it is called again for the next attempt.
+	Choose func(ctx context.Context) (run []string, walCommand string, env []string, err error)
 }
 
 // Alarms about a cluster that starts from a backup.

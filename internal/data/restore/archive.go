@@ -114,7 +114,7 @@ func (j *Job) shell(ctx context.Context, line string) (command.Output, error) {
 	const timeout = 10 * time.Minute
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("timed out after %v", timeout))
 	defer cancel()
-	return command.Cmd{Path: "/bin/sh", Args: []string{"-c", line}, Dir: j.DataDir, Env: j.Environment, User: j.Account.User}.Run(ctx)
+	return command.Cmd{Path: "/bin/sh", Args: []string{"-c", line}, Dir: j.DataDir, Env: j.withChosen(j.Environment), User: j.Account.User}.Run(ctx)
 }
 
 // fetchFile copies a file from the archive to a directory inside the data directory. It returns the

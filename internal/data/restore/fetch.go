@@ -67,7 +67,7 @@ var errNewTablespace = errors.New("a tablespace was created after the backup")
 
 // Plan is like the function [Plan]. For PostgreSQL, it also makes the server run afterFetch.
 func (j *Job) Plan(found func(name string) string) Recovery {
-	plan := Plan(j.Restore, found)
+	plan := Plan(j.effective(), found)
 	if j.sourceID != "" { // the file already has the new ID, but the WAL is in the source's archive
 		plan["restore_command"] = j.sourceID.Expand(plan["restore_command"])
 	}

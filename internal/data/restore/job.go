@@ -44,6 +44,7 @@ type Job struct {
 
 	step   atomic.Pointer[string] // what the restore is doing; nil if it is not running
 	failed error
+	chosen *choice // the result of Choose; nil without that function
 
 	// These fields are set only by a Verification.
 	scratch  scratch
@@ -62,6 +63,30 @@ type Job struct {
 	early      bool          // set by Recover
 }
 
+// choice holds the results of [ha.Restore].Choose.
+type choice struct {
+	run        []string
+	walCommand string
+	env        []string
+}
+
+// effective returns the restore with the chosen commands. The job's own fields stay, because Report reads them.
+func (j *Job) effective() ha.Restore {
+	r := j.Restore
+	if j.chosen != nil {
+		r.Run, r.WALCommand = j.chosen.run, j.chosen.walCommand
+	}
+	return r
+}
+
+// withChosen adds the variables that the chosen commands need to an environment.
+func (j *Job) withChosen(env []string) []string {
+	if j.chosen == nil {
+		return env
+	}
+	return slices.Concat(env, j.chosen.env)
+}
+
 // Wanted reports whether a restore is configured.
 func (j *Job) Wanted() bool { return len(j.Run) > 0 }
 
@@ -72,6 +97,13 @@ func (j *Job) logFile() string { return filepath.Join(j.RunDir, cmp.Or(j.logName
 func (j *Job) Prepare(ctx context.Context) error {
 	if j.failed != nil {
 		return j.failed
+	}
+	if j.Choose != nil {
+		run, walCommand, env, err := j.Choose(ctx)
+		if err != nil || len(run) == 0 {
+			return fmt.Errorf("cannot choose a backup to restore: %w", cmp.Or(err, errors.New("there is no command")))
+		}
+		j.chosen = &choice{run, walCommand, env}
 	}
 	return j.AwaitOrphans(ctx)
 }
@@ -148,9 +180,10 @@ func (j *Job) fetch(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, unmark()) }() // after a failure, the caller empties the data directory
+	r := j.effective()
 	j.begin("running " + j.Run[0])
 	output, err := j.follow(ctx, command.Cmd{
-		Path: j.Run[0], Args: j.scratchArguments(Arguments(j.Restore, j.DataDir)),
+		Path: r.Run[0], Args: j.scratchArguments(Arguments(r, j.DataDir)),
 		Env: slices.Concat(j.Environment, j.Env, []string{"PGDATA=" + j.DataDir, "GAUSSKIT_TARGET_TIME=" + target[timeTarget], "GAUSSKIT_TARGET_NAME=" + j.Name}),
 	}, func(*Replay) {})
 	if err != nil {
@@ -209,7 +242,7 @@ func (j *Job) follow(ctx context.Context, cmd command.Cmd, progress func(*Replay
 	if err := filelock.Wait(ctx, log); err != nil {
 		return r, err
 	}
-	cmd.Dir, cmd.User, cmd.Output = j.DataDir, j.Account.User, log
+	cmd.Dir, cmd.User, cmd.Output, cmd.Env = j.DataDir, j.Account.User, log, j.withChosen(cmd.Env)
 	exited := make(chan error, 1)
 	go func() {
 		_, err := cmd.Run(engine.HideLateMounts(ctx))

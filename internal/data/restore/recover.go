@@ -31,7 +31,7 @@ const pidFile = "postmaster.pid"
 // result of [Job.Plan] to the server's configuration, for openGauss with [Job.WriteRecoveryFile]. The server
 // exits with this process.
 func (j *Job) Recover(ctx context.Context, server command.Cmd, plan Recovery) error {
-	if plan["restore_command"] == noArchive && plan.target() == "" && j.WALCommand != backupOnly {
+	if plan["restore_command"] == noArchive && plan.target() == "" && j.effective().WALCommand != backupOnly {
 		return errors.New("the backup has no restore_command, so all changes after the backup would be missing; set walCommand to a command that reads the WAL archive, or to none")
 	}
 	step := "replaying WAL up to " + cmp.Or(plan.target(), "the end of the archive")
