@@ -13,25 +13,25 @@ import (
 	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
-// sourceCheckTimeout is how long an automatic or forced rejoin waits for the check of its upstream.
-// After that, a standby from an unchecked source is better than none.
-const sourceCheckTimeout = 30 * time.Second
+// How long a rejoin waits for the check of its upstream. Only a forced reinit continues without a result.
+const sourceCheckTimeout, forcedCheckTimeout = 30 * time.Minute, 30 * time.Second
 
 // CheckUpstream implements RejoinEvidence.
 func (r *reviewer) CheckUpstream(ctx context.Context) error {
 	if r.checkSource == nil || r.upstream.As != "" { // another cluster has its own store
 		return nil
 	}
-	limited, cancel := context.WithTimeout(ctx, sourceCheckTimeout)
+	limited, cancel := context.WithTimeout(ctx, forcedCheckTimeout)
 	defer cancel()
 	source, damage := r.upstream.Member, ""
-	needed, awaited := true, r.copy
+	needed, awaited := true, true
 	c, err := r.keys.loadState(limited, r.store)
 	if err == nil {
 		needed, awaited = planSourceCheck(c, r.member, source, r.copy)
 	}
 	if awaited {
-		limited = ctx
+		limited, cancel = context.WithTimeout(ctx, sourceCheckTimeout)
+		defer cancel()
 	}
 	if needed && err == nil {
 		damage, err = r.checkSource(limited, source)
@@ -40,9 +40,9 @@ func (r *reviewer) CheckUpstream(ctx context.Context) error {
 	case damage != "":
 		return &sourceError{member: r.member, source: source, damage: damage, requested: r.copy}
 	case err != nil && (awaited || ctx.Err() != nil):
-		return fmt.Errorf("cannot check the data of %s before copying it: %w", source, err)
+		return fmt.Errorf(`cannot check the data of %s before copying it ("gausskit reinit --force %s" copies it unchecked): %w`, source, r.member, err)
 	case err != nil:
-		r.log.Warn("cannot check the upstream's data; rejoining anyway", zap.String("upstream", string(source)), zap.Error(err))
+		r.log.Warn("cannot check the upstream's data; copying it because the reinit is forced", zap.String("upstream", string(source)), zap.Error(err))
 	}
 	return nil
 }
@@ -56,7 +56,7 @@ func planSourceCheck(c *Cluster, member, source MemberID, requested bool) (neede
 		return false, false
 	}
 	forced := requested && me != nil && me.Order.Force
-	return !forced || other.Status.DataCheck.State != DataCheckFailed, requested && !forced
+	return !forced || other.Status.DataCheck.State != DataCheckFailed, !forced
 }
 
 // sourceError refuses a rejoin from a damaged upstream. A reinit fails with it, and an automatic

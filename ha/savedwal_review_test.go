@@ -4,8 +4,12 @@
 package ha
 
 import (
+	"context"
+	"errors"
 	"strings"
 	"testing"
+
+	"github.com/gausskit/gausskit/ha/dcs"
 )
 
 // promotionEntry returns the history entry of a term whose elected primary started a new timeline.
@@ -129,7 +133,7 @@ func TestForceAcceptsOnlyKnownDamageOfTheSource(t *testing.T) {
 		source                            DataCheckState
 		requested, force, needed, awaited bool
 	}{
-		"automatic rejoin":          {source: DataCheckPassed, needed: true},
+		"automatic rejoin":          {source: DataCheckPassed, needed: true, awaited: true},
 		"reinit":                    {source: DataCheckPassed, requested: true, needed: true, awaited: true},
 		"forced reinit":             {source: DataCheckPassed, requested: true, force: true, needed: true},
 		"forced, with known damage": {source: DataCheckFailed, requested: true, force: true},
@@ -140,6 +144,24 @@ func TestForceAcceptsOnlyKnownDamageOfTheSource(t *testing.T) {
 		if needed, awaited := planSourceCheck(cluster, "m2", "m1", c.requested); needed != c.needed || awaited != c.awaited {
 			t.Errorf("%s: the check is needed: %t, awaited: %t; want %t and %t", name, needed, awaited, c.needed, c.awaited)
 		}
+	}
+}
+
+// unreachableStore fails every read.
+type unreachableStore struct{ dcs.Store }
+
+func (unreachableStore) Load(context.Context, string) (dcs.Snapshot, error) {
+	return dcs.Snapshot{}, dcs.ErrUnavailable
+}
+
+func TestAutomaticRejoinNeedsTheResultOfItsSourceCheck(t *testing.T) {
+	intact := func(context.Context, MemberID) (string, error) { return "", nil }
+	err := KeysOf("c").RejoinSpec(Action{}, "m2", unreachableStore{}, intact).Evidence.CheckUpstream(t.Context())
+	if err == nil || errors.Is(err, ErrDataAtRisk) {
+		t.Errorf("CheckUpstream without a result = %v, want an error that is no hold", err)
+	}
+	if err := KeysOf("c").RejoinSpec(Action{}, "m2", unreachableStore{}, nil).Evidence.CheckUpstream(t.Context()); err != nil {
+		t.Errorf("CheckUpstream without a configured check = %v, want nil", err)
 	}
 }
 

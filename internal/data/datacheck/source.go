@@ -112,17 +112,27 @@ func (a *Agent) inquire(ctx context.Context, source ha.MemberID) (inquiry, error
 	return inquiry{}, fmt.Errorf("its manager did not answer: %w", context.Cause(ctx))
 }
 
-// awaitLoss returns an error once the records show that a member's manager is gone, and nil when ctx is done. A
-// member that waits for an answer cannot take part in the election that follows.
+// awaitLoss returns an error once the records show that a member's manager is gone, or that it has ceased to be the
+// primary. It returns nil when ctx is done. A member that waits for an answer cannot take part in the election that follows.
 func (a *Agent) awaitLoss(ctx context.Context, member ha.MemberID) error {
-	keys := ha.KeysOf(a.cfg.Cluster)
+	keys, wasPrimary := ha.KeysOf(a.cfg.Cluster), false
 	for wait.For(ctx, time.Second) {
 		snapshot, err := a.cfg.Store.Load(ctx, keys.State())
 		if err != nil {
 			continue // the inquiry has its own timeout
 		}
-		if c, err := keys.Decode(snapshot); err == nil && c.Member(member) != nil && !c.Member(member).Alive() {
+		c, err := keys.Decode(snapshot)
+		if err != nil {
+			continue
+		}
+		switch m := c.Member(member); {
+		case m == nil:
+		case !m.Alive():
 			return errors.New("it is no longer running")
+		case m.Status.State == ha.StatePrimary:
+			wasPrimary = true
+		case wasPrimary:
+			return errors.New("it is no longer the primary")
 		}
 	}
 	return nil

@@ -46,6 +46,17 @@ func TestSourceIsCheckedOnRequest(t *testing.T) {
 		}},
 		"the check fails": {arrange: func(c *cluster) { c.with(func() { c.m1.report = reports(errors.New("too many clients")) }) }, failure: "too many clients"},
 		"no manager":      {arrange: func(c *cluster) { c.m1.stop() }, failure: "did not answer"},
+		"the primary is demoted meanwhile": {arrange: func(c *cluster) {
+			c.m1.stop()
+			put := func(key, value string) {
+				if _, err := c.store.Commit(c.Context(), dcs.Txn{Then: []dcs.Op{{Key: ha.KeysOf("c").State() + key, Value: []byte(value)}}}); err != nil {
+					c.Error(err)
+				}
+			}
+			put("sessions/m1", "{}")
+			put("members/m1", `{"state":"primary"}`)
+			time.AfterFunc(5*time.Second, func() { put("members/m1", `{"state":"demoting"}`) })
+		}, failure: "no longer the primary"},
 		"the manager's lease has expired": {arrange: func(c *cluster) {
 			c.m1.stop()
 			status := dcs.Op{Key: ha.KeysOf("c").State() + "members/m1", Value: []byte("{}")}
