@@ -56,6 +56,9 @@ func (e *Engine) addEvidence(ctx context.Context, spec ha.RejoinSpec, q *gate.In
 		q.NothingToSave()
 		return nil
 	}
+	if err := q.CheckReadable(); err != nil {
+		return err
+	}
 	if err := e.halt(ctx); err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@
 package opengauss
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -95,7 +96,8 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 	if err != nil {
 		return err
 	}
-	if err := e.control.checkHasConfirmed(ctx, spec.Confirmed); err != nil {
+	found, err := e.control.readOwnWAL(ctx, spec.Confirmed)
+	if err := cmp.Or(err, e.custodian.gate.CheckOwnWAL(found)); err != nil {
 		return err
 	}
 	return e.launch(ctx, duty{sync: names}, ha.StartPrimary)

@@ -5,28 +5,31 @@ package opengauss
 
 import (
 	"context"
-	"errors"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/gate"
+	"github.com/gausskit/gausskit/internal/format/walfile"
 )
 
-// errReset keeps a server from starting on reset WAL while other members may have the lost changes.
-var errReset = errors.New("pg_resetxlog was run on its data, which can lose and corrupt data. To continue with a standby's data, " +
-	"force a failover to that standby. To accept the loss, force a failover to this member")
-
-// checkHasConfirmed returns an error if a stopped primary has lost WAL that its standbys have received.
-func (cf *controlFile) checkHasConfirmed(ctx context.Context, confirmed ha.LSN) error {
+// readOwnWAL finds out whether a stopped primary has lost WAL that its standbys have received.
+func (cf *controlFile) readOwnWAL(ctx context.Context, confirmed ha.LSN) (w gate.OwnWAL, err error) {
 	if confirmed == 0 {
-		return nil
+		return w, nil
 	}
 	c, err := cf.read(ctx)
-	switch {
-	case err != nil:
-		return err
-	case c.PriorCheckpoint == 0 && c.Checkpoint > confirmed: // every checkpoint but a reset records its predecessor
-		return errReset
-	case c.Redo >= confirmed:
-		return nil
+	if err != nil {
+		return w, err
 	}
-	return cf.dir.CheckWALReaches(ctx, c.Redo, confirmed)
+	if c.PriorCheckpoint == 0 && c.Checkpoint > confirmed { // every checkpoint but a reset records its predecessor
+		return gate.OwnWAL{ResetBy: "pg_resetxlog", ToAccept: "force a failover to this member"}, nil
+	}
+	dir, err := walfile.Open(cf.dir.WALPath(), walfile.OpenGauss)
+	if err != nil {
+		return w, nil // the server reports unreadable WAL
+	}
+	end, intact, err := dir.Log(1, nil).Reach(ctx, c.Redo, confirmed)
+	if err != nil || intact || end == c.Redo { // an unknown WAL format must not prevent a start
+		return w, err
+	}
+	return gate.OwnWAL{Confirmed: confirmed, End: end}, nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
+	"github.com/gausskit/gausskit/internal/data/gate"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/gausscatalog"
 	"github.com/gausskit/gausskit/internal/host/command"
@@ -26,7 +27,7 @@ func (e *Engine) ServeUpgrade(ctx context.Context, request []byte) (answer []byt
 		return nil, fmt.Errorf("opengauss: read the upgrade request: %w", err)
 	}
 	var s gausscatalog.State
-	u := catalogUpgrade{managed: e.managed, programs: e.programs, own: e.own, client: newClient(e.own)}
+	u := catalogUpgrade{gate: e.custodian.gate, managed: e.managed, programs: e.programs, own: e.own, client: newClient(e.own)}
 	defer u.client.Close()
 	u.server = gausscatalog.Server{Query: u.query, Gsql: u.gsql, Log: e.log}
 	switch r.Action {
@@ -76,6 +77,7 @@ func (e *Engine) setPin(ctx context.Context, pin gausscatalog.Pin) error {
 
 // catalogUpgrade serves one request on its own sessions.
 type catalogUpgrade struct {
+	gate     *gate.Gate
 	managed  *managedConfig
 	programs *programs
 	own      *logins
@@ -148,11 +150,16 @@ func (u *catalogUpgrade) check(ctx context.Context, span gausscatalog.Span, s *g
 }
 
 func (u *catalogUpgrade) runScripts(ctx context.Context, r gausscatalog.Request, s *gausscatalog.State) error {
+	// Scripts run on the primary, whose data is the reference. No doubt may block their undo.
+	v := u.gate.JudgeUpgrade(true, r.Action == gausscatalog.Unconvert || r.Action == gausscatalog.Unprepare)
+	if err := v.Err(); err != nil {
+		return fmt.Errorf("the system catalogs of %s were not changed: %w", u.gate.Member, err)
+	}
 	home := u.with(r.To).Home
 	if r.Action == gausscatalog.Repair {
 		home = u.with(r.From).Home
 	}
-	if err := u.server.Run(ctx, r, home); err != nil {
+	if err := u.server.Run(ctx, v.Permit, r, home); err != nil {
 		return err
 	}
 	end, err := u.client.WritePosition(ctx)

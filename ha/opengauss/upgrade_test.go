@@ -7,10 +7,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/engine/gausscatalog"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
 )
@@ -44,6 +47,13 @@ func TestPinSelectsProgramsAndWorkingVersion(t *testing.T) {
 		}
 	}
 	succeed(t, e.Stop(ctx, ha.StopFast))
+	succeed(t, os.WriteFile(filepath.Join(m.cfg.DataDir, custody.HeldMarker), nil, 0o600))
+	for action, refused := range map[gausscatalog.Action]bool{gausscatalog.Repair: true, gausscatalog.Convert: true, gausscatalog.Unconvert: false} {
+		request, _ := json.Marshal(gausscatalog.Request{Action: action})
+		if _, err := e.ServeUpgrade(ctx, request); strings.Contains(fmt.Sprint(err), custody.HeldUncompared.String()) != refused {
+			t.Errorf("%s on a held member = %v, want it refused because of the hold: %t", action, err, refused)
+		}
+	}
 	if err := onlyOld.CheckRestart(ctx); !errors.Is(err, ha.ErrWouldNotStart) {
 		t.Errorf("CheckRestart with the old programs = %v, want ErrWouldNotStart", err)
 	}

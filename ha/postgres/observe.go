@@ -443,7 +443,7 @@ func (mo *monitor) observeFiles(ctx context.Context, o *ha.Observation) error {
 	if o.Data == ha.DataPresent && !o.Running {
 		if err := mo.dir.CheckVolumes(); err != nil {
 			o.Unfit, o.Warnings = volumeFault, o.Warnings.With(ha.AlarmFilesMissing, err.Error())
-		} else if err := mo.custodian.checkOwnNotReset(); err != nil {
+		} else if err := mo.gate.CheckOwnWAL(mo.custodian.findReset()); err != nil {
 			o.Unfit = err.Error()
 		}
 	}

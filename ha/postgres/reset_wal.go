@@ -6,13 +6,13 @@ package postgres
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"io"
 	"io/fs"
 	"os"
 	"strings"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/gate"
 )
 
 // pg_resetwal discards the changes since the last checkpoint, and keeps the system identifier and the
@@ -41,31 +41,27 @@ func resetPosition(start []byte) ha.LSN {
 	return ha.LSN(order.Uint64(start[pageAddress:]))
 }
 
-// errReset keeps a server from starting on reset WAL while other members may have the lost changes.
-var errReset = errors.New("pg_resetwal was run on its data, which can lose and corrupt data. To continue with a standby's data, " +
-	"force a failover to that standby. To accept the loss, start and stop this server once with pg_ctl")
-
-// checkOwnNotReset returns errReset if the stopped server had standbys, and its WAL consists of the one
-// record that pg_resetwal writes.
-func (cu *custodian) checkOwnNotReset() error {
+// findReset reports a reset if the stopped server had standbys, and its WAL consists of the one record that
+// pg_resetwal writes.
+func (cu *custodian) findReset() (none gate.OwnWAL) {
 	segments, _ := fs.Glob(os.DirFS(cu.cfg.DataDir), "pg_wal/"+strings.Repeat("[0-9A-F]", 24)) // the patterns are valid
 	slots, _ := fs.Glob(os.DirFS(cu.cfg.DataDir), "pg_replslot/"+slotPrefix+"*")
 	if len(segments) != 1 || len(slots) == 0 {
-		return nil
+		return none
 	}
 	f, err := os.Open(cu.dir.Path(segments[0]))
 	if err != nil {
-		return nil // the server reports unreadable WAL
+		return none // the server reports unreadable WAL
 	}
 	defer f.Close()
 	const afterCheckpoint = 256
 	start := make([]byte, afterCheckpoint)
 	if _, err := io.ReadFull(f, start); err != nil || resetPosition(start) == 0 {
-		return nil
+		return none
 	}
 	end := recordLength + int(binary.NativeEndian.Uint32(start[recordLength:]))
 	if end < len(start) && len(bytes.Trim(start[end:], "\x00")) == 0 {
-		return errReset
+		return gate.OwnWAL{ResetBy: "pg_resetwal", ToAccept: "start and stop this server once with pg_ctl"}
 	}
-	return nil
+	return none
 }

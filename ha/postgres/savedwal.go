@@ -82,6 +82,11 @@ func (cu *custodian) permitCopy(ctx context.Context, spec ha.RejoinSpec, state h
 		if err := cu.addTraces(ctx, q, custody.Copy); err != nil {
 			return none, err
 		}
+		if !cu.control.Unserved(ctx) {
+			if err := q.CheckReadable(); err != nil {
+				return none, err
+			}
+		}
 	}
 	if err := halt(ctx); err != nil {
 		return none, err

@@ -69,7 +69,7 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 		}
 		e.log.Info("the server exited while the manager was adopting it", zap.Error(err))
 	}
-	if err := cmp.Or(e.dir.CheckVolumes(), e.custodian.checkOwnNotReset()); err != nil {
+	if err := cmp.Or(e.dir.CheckVolumes(), e.gate.CheckOwnWAL(e.custodian.findReset())); err != nil {
 		return err
 	}
 	if spec.Mode == ha.StartPrimary || spec.Upstream.Address == "" {

@@ -10,14 +10,11 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
-	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/data/gate"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 )
 
-// checkHasConfirmed returns an error if a stopped server's WAL ends before a position that it had
-// flushed. Such a primary would write different WAL at the same positions, and the standbys would apply
-// it on top of the changes that it has lost. Such a standby would win an election without commits that
-// it had confirmed.
+// checkHasConfirmed returns the gate's verdict on a stopped server that had flushed its WAL up to a position.
 func (cu *custodian) checkHasConfirmed(ctx context.Context, confirmed ha.LSN) error {
 	if confirmed == 0 {
 		return nil
@@ -43,10 +40,8 @@ func (cu *custodian) checkHasConfirmed(ctx context.Context, confirmed ha.LSN) er
 	if err != nil || intact {
 		return err
 	}
-	if role, _ := cu.dir.LastRole(); role == ha.RolePrimary && c.State != pgdata.StateShutDown {
-		err = cu.gate.NoteShortWAL()
-	}
-	return errors.Join(engine.LacksConfirmed(end, confirmed), err)
+	role, _ := cu.dir.LastRole()
+	return cu.gate.CheckOwnWAL(gate.OwnWAL{Confirmed: confirmed, End: end, CrashedPrimary: role == ha.RolePrimary && c.State != pgdata.StateShutDown})
 }
 
 // checkReplaysConfirmed is like checkHasConfirmed for a server that was started in recovery, as after
@@ -56,10 +51,13 @@ func (fo *follower) checkReplaysConfirmed(ctx context.Context, confirmed ha.LSN)
 		return nil
 	}
 	end, err := fo.endOfWAL(ctx)
-	if err != nil || end.LSN >= confirmed {
+	if err != nil {
 		return err
 	}
-	return errors.Join(engine.LacksConfirmed(end.LSN, confirmed), fo.launcher.stop(ctx, ha.StopFast))
+	if err := fo.gate.CheckOwnWAL(gate.OwnWAL{Confirmed: confirmed, End: end.LSN}); err != nil {
+		return errors.Join(err, fo.launcher.stop(ctx, ha.StopFast))
+	}
+	return nil
 }
 
 // wrote reports whether the observation shows a primary of this database and timeline.

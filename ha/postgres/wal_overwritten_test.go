@@ -12,7 +12,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5"
+
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/message/cause"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
@@ -195,6 +198,25 @@ func TestStandbyWhoseWALCannotBeCompared(t *testing.T) {
 		standby.wantKept(ctx, t, primary.Upstream(), "m1 was started outside gausskit")
 		must(t, primary.engine.Stop(ctx, ha.StopFast))
 		primary.start(ctx, t)
+		primary.exec(ctx, t, "ALTER DATABASE postgres CONNECTION LIMIT 0")
+		if err := standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}); err == nil {
+			t.Fatal("the standby was copied while its upstream refused sessions")
+		}
+		primary.exec(ctx, t, "ALTER DATABASE postgres CONNECTION LIMIT -1")
+		var clients []*pgx.Conn
+		for {
+			conn, err := pgx.Connect(ctx, primary.engine.ConnString("postgres"))
+			if err != nil {
+				break
+			}
+			clients = append(clients, conn)
+		}
+		if err := standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}); cause.Of(err) != cause.HeldOutsideStart {
+			t.Fatalf("Rejoin while clients occupy all connections = %v, want the same hold", err)
+		}
+		for _, conn := range clients {
+			must(t, conn.Close(ctx))
+		}
 		standby.wantKept(ctx, t, primary.Upstream(), "m1 was started outside gausskit")
 		standby.wantReinit(ctx, t, primary.Upstream())
 	})
@@ -223,6 +245,12 @@ func TestStandbyWhoseWALCannotBeCompared(t *testing.T) {
 		primary.start(ctx, t)
 		must(t, primary.Write(ctx, "new"))
 		segment := primary.removeWAL(ctx, t, standby)
+		note := standby.cfg.DataDir + ".run/held-wal.json"
+		must(t, os.WriteFile(note, []byte("{"), 0o600))
+		if err := standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}); cause.Of(err) != cause.HeldUnreadable || !standby.observe(ctx, t).Running {
+			t.Fatalf("Rejoin with an unreadable note = %v, want a hold and a running server", err)
+		}
+		must(t, os.Remove(note))
 		must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
 		standby.has(ctx, t, "new")
 		if kept := glob(t, standby.cfg.DataDir+".run/saved-wal/uncompared/*", segment); len(kept) != 1 {

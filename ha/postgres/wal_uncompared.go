@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"time"
 
@@ -48,6 +47,9 @@ func (pc *peerClient) readTraces(ctx context.Context, up ha.Upstream, after ha.L
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	conn, err := pc.open(ctx, up, applicationName, pgx.ConnectConfig)
+	if hasCode(err, codeTooMany) { // clients that wait for this standby can occupy all connections until it has rejoined
+		conn, err = pc.open(ctx, up, applicationName, connectAsSender)
+	}
 	if err != nil {
 		return t, err
 	}
@@ -65,6 +67,12 @@ func (pc *peerClient) readTraces(ctx context.Context, up ha.Upstream, after ha.L
 	return t, err
 }
 
+// connectAsSender opens a session in one of the connection slots for replication; see route.
+func connectAsSender(ctx context.Context, cfg *pgx.ConnConfig) (*pgx.Conn, error) {
+	cfg.RuntimeParams["replication"], cfg.DefaultQueryExecMode = "database", pgx.QueryExecModeSimpleProtocol
+	return pgx.ConnectConfig(ctx, cfg)
+}
+
 // addTraces adds the remaining signs of a fork to an inquiry that could compare no records. Unless the gate then
 // holds the member, it saves the newest of the segments that the upstream has removed before a copy. A rewind
 // needs that space for the WAL after its fork.
@@ -80,16 +88,13 @@ func (cu *custodian) addTraces(ctx context.Context, q *inquiry, act custody.Act)
 		return q.Traced(ctx, gate.Traces{})
 	}
 	t, err := cu.peers.readTraces(ctx, q.spec.Upstream, max(q.end.LSN, c.KnownEnd()))
-	switch {
-	case hasCode(err, codeNoPrivilege, codeNotAuthorized, codeWrongPassword, codeNoDatabase, codeNotInState, codeTooMany):
-		// A login that may only replicate must still be able to copy. Clients that wait for this standby can
-		// occupy all connections until the copy has finished.
+	t.Failure, t.Denied = err, hasCode(err, codeNoPrivilege, codeNotAuthorized, codeWrongPassword, codeNoDatabase, codeNotInState)
+	if t.Denied {
 		cu.log.Warn("cannot check whether the upstream was reset or started outside gausskit", zap.Error(err))
-	case err != nil:
-		return fmt.Errorf("cannot check how %s was started: %w", q.spec.Upstream.Member, err)
 	}
 	if q.records == custody.Absent {
-		return q.Traced(ctx, gate.Traces{SourceReset: t.SourceReset})
+		t.OutsideStart = time.Time{} // the member has no WAL that such a start could have forked
+		return q.Traced(ctx, t)
 	}
 	dir, err := walfile.Open(cu.dir.Path("pg_wal"), walfile.PostgreSQL)
 	if err != nil {

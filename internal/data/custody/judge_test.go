@@ -32,6 +32,8 @@ type harm struct {
 func harms() []harm {
 	return []harm{
 		{custody.Start, custody.Overwritten, false, "recovery replays the other side of a fork over the only copy of this side"},
+		{custody.Start, custody.Reset, false, "the cluster continues without the changes since the last checkpoint, which a standby has"},
+		{custody.Start, custody.LacksConfirmed, false, "a primary writes other WAL at confirmed positions, or a standby votes without commits that it has confirmed"},
 		{custody.Stream, ownSide | custody.Opened | custody.Uncompared, false, "the first message overwrites the segment that shows a fork"},
 		{custody.Stream, custody.Held, false, "the stream overwrites the held commits, which no later rejoin can find"},
 		{custody.Stream, lostWAL, false, "the upstream's records are applied to pages that are newer than the WAL"},

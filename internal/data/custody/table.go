@@ -53,6 +53,8 @@ const (
 	Diverged
 	Uncompared
 	Unmatched
+	Reset
+	LacksConfirmed
 	InUse
 )
 
@@ -107,5 +109,7 @@ var table = [...]struct { // read-only
 	{Diverged, rules{yes, yes, yes, yes, yes, yes, no, yes, yes, yes, yes}, "it has WAL that the upstream lacks"},
 	{Uncompared, rules{yes, later, yes, yes, yes, yes, yes, yes, yes, yes, yes}, "its WAL is not known to match the upstream's"},
 	{Unmatched, rules{yes, yes, yes, yes, yes, yes, yes, yes, yes, ask, ask}, "no upstream is known to have the same data"},
+	{Reset, rules{no, yes, yes, yes, yes, yes, yes, yes, yes, yes, yes}, "its WAL was reset"},
+	{LacksConfirmed, rules{no, yes, yes, yes, yes, yes, yes, yes, yes, yes, yes}, "it lacks WAL that it had flushed"},
 	{InUse, rules{yes, yes, yes, yes, yes, yes, yes, yes, yes, yes, no}, "a server is running on the data"},
 }

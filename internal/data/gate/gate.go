@@ -78,8 +78,8 @@ func (g *Gate) record(d details, v custody.Verdict) error {
 
 const anyHold = custody.Held | custody.HeldUncompared
 
-// JudgeUpgrade decides whether the data's system catalogs may be replaced. The first argument is true if the data ends
-// exactly where the upgraded primary's did.
+// JudgeUpgrade decides whether the data's system catalogs may be replaced. The first argument is true if the data is
+// known to equal the primary's before the upgrade.
 func (g *Gate) JudgeUpgrade(matched, consent bool) custody.Verdict {
 	f := g.Marks().Facts()
 	f.Checked |= custody.Forked // the WAL of two major versions cannot be compared, so only the marker counts

@@ -121,3 +121,19 @@ func TestConfirmedPositionCountsEachSynchronousStandbyOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestServerThatLostWALDoesNotStart(t *testing.T) {
+	for found, want := range map[gate.OwnWAL]struct{ refused, lost, recorded bool }{
+		{Confirmed: 9}: {},
+		{Confirmed: 9, End: 9, CrashedPrimary: true}: {},
+		{Confirmed: 9, End: 8}:                       {true, true, false},
+		{Confirmed: 9, End: 8, CrashedPrimary: true}: {true, true, true},
+		{ResetBy: "pg_resetwal"}:                     {true, false, false},
+	} {
+		g := gateOf(custody.Memory{})
+		err := g.CheckOwnWAL(found)
+		if recorded := g.Marks().Doubts.Has(custody.ShortWAL); (err != nil) != want.refused || errors.Is(err, ha.ErrLostWAL) != want.lost || recorded != want.recorded {
+			t.Errorf("CheckOwnWAL(%+v) = %v (recorded: %t), want %+v", found, err, recorded, want)
+		}
+	}
+}

@@ -118,3 +118,46 @@ func TestMessagesNameTheRecordedPosition(t *testing.T) {
 		t.Errorf("CheckStart = %v, want the first position, 0/7", err)
 	}
 }
+
+func TestFailedQueryGivesNoPermit(t *testing.T) {
+	r := afterFailover()
+	r.Records = custody.Removed
+	q := r.compared()
+	failure := q.Traced(t.Context(), gate.Traces{Failure: io.EOF})
+	if _, err := q.Permit(t.Context(), custody.Copy); !errors.Is(failure, io.EOF) || err == nil {
+		t.Errorf("Traced = %v, and Permit = %v; want the failure, and no permit", failure, err)
+	}
+}
+
+func TestUnreadableFileHoldsBeforeAnyComparison(t *testing.T) {
+	for name, holds := range map[string]bool{"last-record.json": true, "pgsql_tmp.opened": true, "other": false} {
+		for _, requested := range []bool{false, true} {
+			g := gateOf(custody.Memory{name: "?"})
+			err := g.Inquire(ha.RejoinSpec{Copy: requested}).CheckReadable()
+			if want := holds && !requested; (err != nil) != want || g.Marks().Doubts.Has(custody.Held) != want {
+				t.Errorf("CheckReadable with a damaged %s (requested: %t) = %v, want a recorded hold: %t", name, requested, err, want)
+			}
+		}
+	}
+}
+
+// ownCheck is a reviewer with only one method of ha.RejoinEvidence. Its values cannot be compared.
+type ownCheck struct {
+	ha.WALReviewer
+	check func() error
+}
+
+func (c ownCheck) CheckUpstream(context.Context) error { return c.check() }
+
+func TestReviewerAddsItsOwnCheckOfTheUpstream(t *testing.T) {
+	r := afterFailover()
+	if got := r.run(t); r.checks != 1 {
+		t.Errorf("the upstream was checked %d times before the %s, want once", r.checks, got)
+	}
+	r.spec.Reviewer = ownCheck{r.spec.Reviewer, func() error { return ha.ErrDataAtRisk }}
+	for _, r.spec.Evidence = range []ha.RejoinEvidence{&r.manager, nil} {
+		if got := r.run(t); got != "refused" {
+			t.Errorf("with the evidence %T, the rejoin ends with %q, want a refusal", r.spec.Evidence, got)
+		}
+	}
+}

@@ -6,6 +6,8 @@ package gate
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"reflect"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
@@ -36,6 +38,15 @@ func (g *Gate) Inquire(spec ha.RejoinSpec) *Inquiry {
 
 // Expendable records that the data needs no further evidence; see [custody.Facts].
 func (q *Inquiry) Expendable() { q.facts.Expendable = true }
+
+// CheckReadable returns a hold if an unreadable file already rules out a rewind and a copy. An engine calls it before
+// it stops the server, which can then keep running for an export.
+func (q *Inquiry) CheckReadable() error {
+	if v := q.judge(custody.Copy); v.Cause.Has(custody.UnreadableMarker | custody.UnreadableNote) {
+		return q.gate.record(q.details, v)
+	}
+	return nil
+}
 
 // Comparison describes the member's WAL relative to the upstream's.
 type Comparison struct {
@@ -94,6 +105,10 @@ func (q *Inquiry) Route() (custody.Act, error) {
 // Traces are the signs of a fork that remain when no records can be compared. Without them, a member on one side of a
 // fork looks like one that is merely outdated. A field is zero if the engine has no such sign.
 type Traces struct {
+	// Failure is why the upstream could not be queried. Denied is true if the cause is a login that may only replicate.
+	Failure error
+	Denied  bool
+
 	SourceReset bool // the upstream's WAL was reset after the member's position
 	// OutsideStart is when another program last started the upstream's server, which is how a fork without an election
 	// begins. LastWritten is when the member's WAL was last written.
@@ -122,7 +137,12 @@ func (q *Inquiry) Traced(ctx context.Context, t Traces) error {
 	if v := q.judge(custody.Copy); v.Ruling == custody.Refuse {
 		return q.gate.record(q.details, v)
 	}
-	return nil
+	// A manager repairs the login in its own cluster. The owner of another cluster may have restricted it on purpose.
+	if unsupported := t.Denied && q.spec.Upstream.As != ""; t.Failure == nil || unsupported {
+		return nil
+	}
+	q.facts.Checked &^= custody.SourceReset | custody.OutsideStart
+	return fmt.Errorf(`cannot check how %s was started; the rejoin is retried, and "gausskit reinit %s" skips this check: %w`, q.upstream, q.member, t.Failure)
 }
 
 // predatesCluster reports whether the WAL has a commit on the timeline of the cluster's first term, from before that
@@ -145,9 +165,7 @@ func (q *Inquiry) predatesCluster(ctx context.Context, t Traces) (bool, error) {
 func (q *Inquiry) Permit(ctx context.Context, act custody.Act) (custody.Permit, error) {
 	v := q.judge(act)
 	if v.Cause == custody.SourceDamaged {
-		if q.spec.Evidence != nil {
-			q.source = q.spec.Evidence.CheckUpstream(ctx)
-		}
+		q.source = q.checkUpstream(ctx)
 		q.facts.Set(custody.SourceDamaged, q.source != nil)
 		v = q.judge(act)
 	}
@@ -164,4 +182,18 @@ func (q *Inquiry) Permit(ctx context.Context, act custody.Act) (custody.Permit, 
 		return custody.Permit{}, err
 	}
 	return v.Permit, nil
+}
+
+// checkUpstream runs the manager's check, and that of a reviewer which has its own.
+func (q *Inquiry) checkUpstream(ctx context.Context) error {
+	if q.spec.Evidence != nil {
+		if err := q.spec.Evidence.CheckUpstream(ctx); err != nil {
+			return err
+		}
+	}
+	own, checks := q.spec.Reviewer.(interface{ CheckUpstream(context.Context) error })
+	if !checks || (reflect.ValueOf(own).Comparable() && own == q.spec.Evidence) {
+		return nil
+	}
+	return own.CheckUpstream(ctx)
 }

@@ -24,11 +24,12 @@ type manager struct {
 	review, source, store error
 	first                 ha.Reign
 	hidden                ha.LSN
+	checks                int
 	reviewed              ha.SavedWAL
 }
 
 func (m *manager) Review(_ context.Context, s ha.SavedWAL) error      { m.reviewed = s; return m.review }
-func (m *manager) CheckUpstream(context.Context) error                { return m.source }
+func (m *manager) CheckUpstream(context.Context) error                { m.checks++; return m.source }
 func (m *manager) FirstTerm(context.Context) (ha.Reign, error)        { return m.first, m.store }
 func (m *manager) HiddenFork(context.Context, uint32) (ha.LSN, error) { return m.hidden, m.store }
 
@@ -100,6 +101,9 @@ func TestRejoin(t *testing.T) {
 	differs := func(r *rejoin) { r.Records, r.Fork = custody.Different, 80 }
 	damaged := func(r *rejoin) { r.source = ha.ErrDataAtRisk }
 	reset := func(r *rejoin) { r.SourceReset = true }
+	unanswered := func(r *rejoin) { r.Failure = io.EOF }
+	denied := func(r *rejoin) { r.Failure, r.Denied = io.EOF, true }
+	abroad := func(r *rejoin) { r.spec.Upstream.As = "c/m1" }
 	forked, opened, gap := file(custody.HeldMarker, "fork 0/50"), file("pgsql_tmp.opened", "0/50"), file("pgsql_tmp.lost-wal", "gap")
 	for name, c := range map[string]struct {
 		steps           steps
@@ -134,12 +138,17 @@ func TestRejoin(t *testing.T) {
 		"missed outside start":     {steps{removed, outside(50)}, cause.HeldOutsideStart, "copy"},
 		"earlier outside start":    {steps{removed, outside(49)}, "rewind", "copy"},
 		"outside start, same WAL":  {steps{outside(60)}, "rewind", "copy"},
+		"no answer about traces":   {steps{removed, unanswered}, "failed", "copy"},
+		"reset, then no answer":    {steps{removed, reset, unanswered}, cause.HeldSourceReset, "copy"},
+		"traces denied":            {steps{removed, denied}, "failed", "copy"},
+		"other cluster is silent":  {steps{removed, abroad, unanswered}, "failed", "copy"},
+		"other cluster denies":     {steps{removed, abroad, denied}, "rewind", "copy"},
 		"no traces":                {steps{removed, func(r *rejoin) { r.Traces = gate.Traces{} }}, "rewind", "copy"},
 		"earlier cluster":          {steps{removed, founded(52)}, cause.HeldEarlierCluster, "copy"},
 		"clocks differ":            {steps{removed, founded(51)}, "rewind", "copy"},
 		"adopted cluster":          {steps{removed, founded(52), func(r *rejoin) { r.first.Adopted = true }}, "rewind", "copy"},
 		"later timeline":           {steps{removed, founded(52), func(r *rejoin) { r.Timeline = 3 }}, "rewind", "copy"},
-		"other cluster's upstream": {steps{removed, founded(52), func(r *rejoin) { r.spec.Upstream.As = "c/m1" }}, "rewind", "copy"},
+		"other cluster's upstream": {steps{removed, founded(52), abroad}, "rewind", "copy"},
 		"unknown first term":       {steps{removed, func(r *rejoin) { r.store = io.EOF }}, "failed", "copy"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/host/command"
 )
 
@@ -69,7 +70,10 @@ func (v Server) olderVersion(ctx context.Context, database string, version int) 
 }
 
 // Run performs an action with scripts in every database that still needs it. home is the installation that has the scripts.
-func (v Server) Run(ctx context.Context, r Request, home string) error {
+func (v Server) Run(ctx context.Context, permit custody.Permit, r Request, home string) error {
+	if err := permit.Check(custody.Upgrade); err != nil {
+		return err
+	}
 	// The session of a manager that was killed can outlive it.
 	if _, err := v.Query(ctx, mainDatabase, "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = '"+SessionName+"'"); err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"regexp"
 	"strings"
 	"testing"
@@ -14,6 +15,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/host/command"
 )
 
@@ -65,7 +67,7 @@ func TestEachDatabaseRunsItsScriptsOnce(t *testing.T) {
 	run := func(a Action, span Span, want string) {
 		t.Helper()
 		c.ran = nil
-		err := v.Run(t.Context(), Request{Action: a, Span: span}, home)
+		err := v.Run(t.Context(), permit(), Request{Action: a, Span: span}, home)
 		if got := fmt.Sprint(c.ran, err); got != want {
 			t.Errorf("%s gives %s, want %s", a, got, want)
 		}
@@ -91,7 +93,7 @@ func TestEachDatabaseRunsItsScriptsOnce(t *testing.T) {
 func TestSuccessOfGsqlIsNotTrusted(t *testing.T) {
 	_, v := newCatalogs()
 	v.Gsql = func(context.Context, string, int, []byte) (command.Output, error) { return command.Output{}, nil }
-	if err := v.Run(t.Context(), Request{Action: Prepare, Span: patchSpan()}, install(t, release(852, 856, 862))); err == nil {
+	if err := v.Run(t.Context(), permit(), Request{Action: Prepare, Span: patchSpan()}, install(t, release(852, 856, 862))); err == nil {
 		t.Error("Run succeeded although no transaction was committed")
 	}
 }
@@ -110,5 +112,19 @@ func TestPreflight(t *testing.T) {
 	const want = "lacks bin/subscription.key.rand, lib/postgresql/postgis.so;"
 	if err := v.CheckFiles(t.Context(), old, next); !strings.Contains(fmt.Sprint(err), want) {
 		t.Errorf("CheckFiles = %v, want an error with %q", err, want)
+	}
+}
+
+func permit() custody.Permit {
+	return custody.Judge(custody.Upgrade, custody.Facts{Consent: true}).Permit
+}
+
+func TestScriptsNeedAPermit(t *testing.T) {
+	v := Server{Query: func(_ context.Context, _, sql string) ([][]string, error) {
+		t.Errorf("%q was run without a permit", sql)
+		return nil, io.EOF
+	}}
+	if v.Run(t.Context(), custody.Permit{}, Request{Action: Convert}, "") == nil {
+		t.Error("Run succeeded without a permit")
 	}
 }

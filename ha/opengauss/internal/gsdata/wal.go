@@ -4,14 +4,11 @@
 package gsdata
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/format/walfile"
 )
 
 // walDir holds the segments. They are always on timeline 1; terms take the place of timelines.
@@ -45,17 +42,4 @@ func (d *Dir) WALIdleFor(limit time.Duration) time.Duration {
 		}
 	}
 	return limit
-}
-
-// CheckWALReaches returns an error if the WAL from redo on is known to end before confirmed.
-func (d *Dir) CheckWALReaches(ctx context.Context, redo, confirmed ha.LSN) error {
-	dir, err := walfile.Open(d.WALPath(), walfile.OpenGauss)
-	if err != nil {
-		return nil // the server reports unreadable WAL
-	}
-	end, intact, err := dir.Log(1, nil).Reach(ctx, redo, confirmed)
-	if err != nil || intact || end == redo { // an unknown WAL format must not prevent a start
-		return err
-	}
-	return engine.LacksConfirmed(end, confirmed)
 }
