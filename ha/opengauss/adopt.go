@@ -74,10 +74,10 @@ func droppedAddress(theirs, ours, host string) string {
 }
 
 // dialSocket connects to the server's Unix socket as the operating system user.
-func (e *Engine) dialSocket(ctx context.Context, network, path string) (net.Conn, error) {
-	path = e.procs.Socket(path)
-	if e.dir.Owner.Set {
-		return engine.DialAs(ctx, e.dir.Owner.UID, path)
+func (in *instance) dialSocket(ctx context.Context, network, path string) (net.Conn, error) {
+	path = in.procs.Socket(path)
+	if in.dir.Owner.Set {
+		return engine.DialAs(ctx, in.dir.Owner.UID, path)
 	}
 	var d net.Dialer
 	return d.DialContext(ctx, network, path)
@@ -85,15 +85,15 @@ func (e *Engine) dialSocket(ctx context.Context, network, path string) (net.Conn
 
 // loginProblem explains why a running server could not be queried. It returns no problem while the server
 // is expected to drop sessions, because it is starting or the engine is stopping it.
-func (e *Engine) loginProblem(srv gsproc.Server, err error) cause.Problem {
+func (mo *monitor) loginProblem(srv gsproc.Server, err error) cause.Problem {
 	const startup = 20 * time.Second
-	answered, stopping := e.seen.phase(srv.PID)
+	answered, stopping := mo.seen.phase(srv.PID)
 	starting := !answered && time.Since(time.Unix(srv.File.Started, 0)) < startup
 	switch port := srv.File.Port; {
-	case port != 0 && port != e.cfg.Port:
-		return cause.New(cause.WrongAddress, fmt.Sprintf("the server runs on port %d, but the member's address has port %d", port, e.cfg.Port))
+	case port != 0 && port != mo.cfg.Port:
+		return cause.New(cause.WrongAddress, fmt.Sprintf("the server runs on port %d, but the member's address has port %d", port, mo.cfg.Port))
 	case refusesUser(err):
-		return cause.New(cause.ManagerRejected, fmt.Sprintf("the server rejects the manager's login; it needs the rule \"local all %s trust\" in pg_hba.conf: %v", e.dir.UserName, err))
+		return cause.New(cause.ManagerRejected, fmt.Sprintf("the server rejects the manager's login; it needs the rule \"local all %s trust\" in pg_hba.conf: %v", mo.dir.UserName, err))
 	case starting, stopping:
 		return cause.Problem{}
 	}
@@ -102,32 +102,32 @@ func (e *Engine) loginProblem(srv gsproc.Server, err error) cause.Problem {
 
 // ensureUser creates the database user that the engines log in as, if an adopted primary lacks that
 // user. A failure is only logged, because members replicate without that user.
-func (e *Engine) ensureUser(ctx context.Context) {
-	name := e.user()
-	if name == e.dir.UserName {
+func (pr *promoter) ensureUser(ctx context.Context) {
+	name := pr.user()
+	if name == pr.dir.UserName {
 		return
 	}
-	found, err := e.client.rows(ctx, "SELECT rolname FROM pg_roles WHERE rolname = '"+name+"'")
+	found, err := pr.client.rows(ctx, "SELECT rolname FROM pg_roles WHERE rolname = '"+name+"'")
 	if err != nil || len(found) != 1 || len(found[0]) > 0 {
 		return // Observe reports a server that does not answer
 	}
-	conn, err := e.own.connect(ctx, connectOnce)
+	conn, err := pr.own.connect(ctx, connectOnce)
 	if err == nil {
 		defer conn.Close(context.WithoutCancel(ctx))
 		// The commit must not wait for standbys, which may need this user to connect.
 		settings := "SET standard_conforming_strings = on"
-		if !e.sharesCommitMode() {
+		if !pr.sharesCommitMode() {
 			settings += "; SET synchronous_commit = local"
 		}
 		_, err = ask(ctx, conn, settings)
 	}
 	if err == nil {
-		_, err = ask(ctx, conn, fmt.Sprintf("CREATE USER %s SYSADMIN PASSWORD '%s'", name, strings.ReplaceAll(string(e.cfg.password()), "'", "''")))
+		_, err = ask(ctx, conn, fmt.Sprintf("CREATE USER %s SYSADMIN PASSWORD '%s'", name, strings.ReplaceAll(string(pr.cfg.password()), "'", "''")))
 	}
 	if err != nil {
-		e.log.Warn("cannot create the replication user; create it as a SYSADMIN with the replication password",
+		pr.log.Warn("cannot create the replication user; create it as a SYSADMIN with the replication password",
 			zap.String("user", name), zap.String("error", withoutPasswords(err.Error())))
 		return
 	}
-	e.log.Info("created the replication user", zap.String("user", name))
+	pr.log.Info("created the replication user", zap.String("user", name))
 }

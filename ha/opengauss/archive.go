@@ -31,8 +31,8 @@ func (c *Client) archiveSetup(ctx context.Context) (archivesetup.Setup, error) {
 }
 
 // archiveSettings asks the running server where it archives.
-func (e *Engine) archiveSettings(ctx context.Context) (archive.Settings, error) {
-	s, err := e.watch.archiveSetup(ctx)
+func (in *instance) archiveSettings(ctx context.Context) (archive.Settings, error) {
+	s, err := in.watch.archiveSetup(ctx)
 	if err != nil || s.Mode != "on" {
 		return archive.Settings{}, err
 	}
@@ -41,17 +41,17 @@ func (e *Engine) archiveSettings(ctx context.Context) (archive.Settings, error) 
 
 // keepUnarchived saves the WAL that a stopped server has yet to archive, before it runs as a standby or
 // is rebuilt. A failure does not hold up the member, which the cluster may need to accept writes.
-func (e *Engine) keepUnarchived(ctx context.Context) {
+func (la *launcher) keepUnarchived(ctx context.Context) {
 	// The server and a rewind may still read the WAL of the last checkpoints.
 	const margin = ha.LSN(1024 * ha.MiB)
 	var unneeded ha.LSN
-	if e.archive.HasUnarchived() {
-		if d, err := e.control.read(ctx); err == nil {
+	if la.archive.HasUnarchived() {
+		if d, err := la.control.read(ctx); err == nil {
 			unneeded = d.Redo - min(d.Redo, margin)
 		}
 	}
-	if err := e.archive.Demoted(unneeded); err != nil {
-		e.log.Warn("cannot save the WAL that this member has not archived; take a new backup", zap.Error(err))
+	if err := la.archive.Demoted(unneeded); err != nil {
+		la.log.Warn("cannot save the WAL that this member has not archived; take a new backup", zap.Error(err))
 	}
 }
 
@@ -63,13 +63,13 @@ type archiveCommands struct {
 
 // limitArchiving kills an archive_command that has delayed a clean shutdown for a whole interval. The server would
 // wait for it indefinitely. Its segment remains marked for keepUnarchived, or for the next start as a primary.
-func (e *Engine) limitArchiving(server int, c *archiveCommands, now time.Duration) {
+func (la *launcher) limitArchiving(server int, c *archiveCommands, now time.Duration) {
 	const interval = 2 * time.Second
 	if c.checked != 0 && now-c.checked < interval {
 		return
 	}
 	earlier := c.pids
-	if c.pids, c.checked = nil, now; e.archive.HasUnarchived() {
+	if c.pids, c.checked = nil, now; la.archive.HasUnarchived() {
 		c.pids, _ = postmaster.ScanChildren(server) // the stop has its own timeout
 	}
 	for _, pid := range c.pids {
@@ -77,7 +77,7 @@ func (e *Engine) limitArchiving(server int, c *archiveCommands, now time.Duratio
 			_ = postmaster.Signal(pid, syscall.SIGSTOP) // a script must not continue, and report success
 			postmaster.KillDescendants(pid)
 			err := postmaster.Kill(pid)
-			e.log.Warn("killed archive_command, which was delaying the shutdown; the remaining WAL will be archived later", zap.Int("pid", pid), zap.Error(err))
+			la.log.Warn("killed archive_command, which was delaying the shutdown; the remaining WAL will be archived later", zap.Int("pid", pid), zap.Error(err))
 		}
 	}
 }

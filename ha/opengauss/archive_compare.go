@@ -57,28 +57,28 @@ func (w *archivingWatch) observe(o *ha.Observation, run func(func(context.Contex
 }
 
 // compareArchiving describes how the local server and another member's would archive differently, or returns "".
-func (e *Engine) compareArchiving(ctx context.Context, up ha.Upstream) (string, error) {
+func (pc *peerClient) compareArchiving(ctx context.Context, up ha.Upstream) (string, error) {
 	const timeout = 30 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	cfg, err := e.peerConfig(up)
+	cfg, err := pc.peerConfig(up)
 	if err != nil {
 		return "", err
 	}
 	// Even one failed login every ten minutes would eventually lock the account.
-	if cfg.Password == "" || e.refused.ever(attempt{up.Address, Secret(cfg.Password)}) {
+	if cfg.Password == "" || pc.refused.ever(attempt{up.Address, Secret(cfg.Password)}) {
 		return "", errors.New("the engine has no password that the member accepts")
 	}
 	cfg.RuntimeParams["application_name"] = askerName
 	peer := NewClient(cfg)
 	defer peer.Close()
 	theirs, err := peer.archiveSetup(ctx)
-	if e.noteRefusal(up, cfg, err); err != nil {
+	if pc.noteRefusal(up, cfg, err); err != nil {
 		return "", err
 	}
-	ours, err := e.watch.archiveSetup(ctx)
+	ours, err := pc.watch.archiveSetup(ctx)
 	if err != nil {
 		return "", err
 	}
-	return archivesetup.Difference(string(e.cfg.Member), string(up.Member), ours, theirs), nil
+	return archivesetup.Difference(string(pc.cfg.Member), string(up.Member), ours, theirs), nil
 }

@@ -51,7 +51,7 @@ func (e notPrimaryError) Error() string {
 // minutes, because openGauss locks accounts. During that time, the server's request for a password
 // counts as a response.
 func (e *Engine) AskPeer(ctx context.Context, peer ha.Upstream) error {
-	err := e.askPrimary(ctx, peer)
+	err := e.peers.askPrimary(ctx, peer)
 	if err == nil || refusesSession(err) {
 		return nil
 	}
@@ -63,7 +63,7 @@ func (e *Engine) AskPeer(ctx context.Context, peer ha.Upstream) error {
 // After a start or a disconnection, a standby needs more than a second to start a receiver. During
 // that time, the query shows that the primary is running.
 func (e *Engine) AskRefusal(ctx context.Context, peer ha.Upstream) (shared bool, err error) {
-	switch err = e.askPrimary(ctx, peer); {
+	switch err = e.peers.askPrimary(ctx, peer); {
 	case refusesSession(err):
 		return false, nil
 	case err == nil:
@@ -73,9 +73,9 @@ func (e *Engine) AskRefusal(ctx context.Context, peer ha.Upstream) (shared bool,
 }
 
 // askPrimary returns nil if another member's server responds as a primary.
-func (e *Engine) askPrimary(ctx context.Context, peer ha.Upstream) error {
-	connect := func(ctx context.Context) (*pgconn.PgConn, error) { return e.connectPeer(ctx, peer) }
-	return e.asker.Ask(ctx, string(peer.Member)+" at "+peer.Address, connect, func(ctx context.Context, conn *pgconn.PgConn) (wrong, err error) {
+func (pc *peerClient) askPrimary(ctx context.Context, peer ha.Upstream) error {
+	connect := func(ctx context.Context) (*pgconn.PgConn, error) { return pc.connectPeer(ctx, peer) }
+	return pc.asker.Ask(ctx, string(peer.Member)+" at "+peer.Address, connect, func(ctx context.Context, conn *pgconn.PgConn) (wrong, err error) {
 		s, err := stateOver(ctx, conn)
 		if err == nil && (s.Role != ha.RolePrimary && s.Role != ha.RoleNormal || s.State == StateDemoting) {
 			wrong = notPrimaryError{s}
@@ -97,36 +97,36 @@ func stateOver(ctx context.Context, conn *pgconn.PgConn) (HAState, error) {
 }
 
 // connectPeer opens a session with another member.
-func (e *Engine) connectPeer(ctx context.Context, up ha.Upstream) (*pgconn.PgConn, error) {
-	cfg, err := e.peerConfig(up)
+func (pc *peerClient) connectPeer(ctx context.Context, up ha.Upstream) (*pgconn.PgConn, error) {
+	cfg, err := pc.peerConfig(up)
 	if err != nil {
 		return nil, err
 	}
 	cfg.RuntimeParams["application_name"] = askerName
 	conn, err := connectOnce(ctx, cfg)
-	e.noteRefusal(up, cfg, err)
+	pc.noteRefusal(up, cfg, err)
 	return conn, err
 }
 
 // peerConfig returns the login configuration for another member. It omits the password if that
 // server rejected it recently.
-func (e *Engine) peerConfig(up ha.Upstream) (*pgconn.Config, error) {
-	p, err := e.cfg.peerAt(up)
+func (pc *peerClient) peerConfig(up ha.Upstream) (*pgconn.Config, error) {
+	p, err := pc.cfg.peerAt(up)
 	if err != nil {
 		return nil, err
 	}
-	cfg, err := e.peerLogin(p)
-	if err == nil && e.refused.lately(attempt{up.Address, Secret(cfg.Password)}) {
+	cfg, err := pc.peerLogin(p)
+	if err == nil && pc.refused.lately(attempt{up.Address, Secret(cfg.Password)}) {
 		cfg.Password = ""
 	}
 	return cfg, err
 }
 
 // noteRefusal records that a server rejected the password.
-func (e *Engine) noteRefusal(up ha.Upstream, cfg *pgconn.Config, err error) {
+func (pc *peerClient) noteRefusal(up ha.Upstream, cfg *pgconn.Config, err error) {
 	if cfg.Password != "" && errors.Is(err, gausspgx.ErrWrongPassword) {
-		e.refused.note(attempt{up.Address, Secret(cfg.Password)})
-		if choose := e.cfg.ChoosePassword; choose != nil {
+		pc.refused.note(attempt{up.Address, Secret(cfg.Password)})
+		if choose := pc.cfg.ChoosePassword; choose != nil {
 			choose(Secret(cfg.Password))
 		}
 	}
@@ -134,10 +134,12 @@ func (e *Engine) noteRefusal(up ha.Upstream, cfg *pgconn.Config, err error) {
 
 // RetryPasswords ends the ten minutes for which the engine withholds a rejected password; see [Engine.AskPeer].
 // Call it when the password of Config.User has changed in the database.
-func (e *Engine) RetryPasswords() {
-	e.refused.mu.Lock()
-	defer e.refused.mu.Unlock()
-	clear(e.refused.at)
+func (e *Engine) RetryPasswords() { e.peers.forgetRefusals() }
+
+func (pc *peerClient) forgetRefusals() {
+	pc.refused.mu.Lock()
+	defer pc.refused.mu.Unlock()
+	clear(pc.refused.at)
 }
 
 // attempt is a login at a server.

@@ -34,19 +34,19 @@ func (a *assumptions) wrote(names string) {
 
 // checkAssumptions completes the observation of a server that answers. The before argument is the
 // value that assumptions.written had before the server was queried.
-func (e *Engine) checkAssumptions(pid int, before *string, o *ha.Observation) {
-	if e.cfg.DCF {
+func (mc *managedConfig) checkAssumptions(pid int, before *string, o *ha.Observation) {
+	if mc.cfg.DCF {
 		return // the DCF group handles commit confirmation and failover itself
 	}
-	a, now := &e.assumed, time.Now()
-	engine.MarkClosed(o, a.admission.Check(now, pid, e.inBackground, func(ctx context.Context, _ bool) error {
-		conn, err := e.own.connect(ctx, pgconn.ConnectConfig)
+	a, now := &mc.assumed, time.Now()
+	engine.MarkClosed(o, a.admission.Check(now, pid, mc.inBackground, func(ctx context.Context, _ bool) error {
+		conn, err := mc.own.connect(ctx, pgconn.ConnectConfig)
 		if err != nil {
 			return err
 		}
 		return conn.Close(ctx)
 	}))
-	o.Patience = e.keep.patience()
+	o.Patience = mc.keep.patience()
 	written := a.written.Load()
 	if o.Role != ha.RolePrimary || written != before {
 		return
@@ -62,7 +62,7 @@ func (e *Engine) checkAssumptions(pid int, before *string, o *ha.Observation) {
 	case want.K > 0 && a.effective.Load() == written:
 		cause = cmp.Or(o.Problem, "synchronous_standby_names was changed to "+o.Sync.String())
 	}
-	a.gap.Observe(now, pid, cause, o, e.log)
+	a.gap.Observe(now, pid, cause, o, mc.log)
 }
 
 // nameClash returns a message if two different hosts confirm commits under the same synchronous

@@ -21,22 +21,22 @@ import (
 // roleBehind returns the role (standby or cascade standby) in which this server must run to
 // replicate from the given upstream. If the upstream cannot be queried, it returns the previous
 // role, or standby if there is none.
-func (e *Engine) roleBehind(ctx context.Context, up ha.Upstream) ha.Role {
-	return e.askRoleBehind(ctx, up, e.dir.LastRoleBehind(up))
+func (rf *roleFinder) roleBehind(ctx context.Context, up ha.Upstream) ha.Role {
+	return rf.askRoleBehind(ctx, up, rf.dir.LastRoleBehind(up))
 }
 
 // askRoleBehind is like roleBehind, but the caller supplies the previous role.
-func (e *Engine) askRoleBehind(ctx context.Context, up ha.Upstream, last ha.Role) ha.Role {
-	if up.Address == "" || e.cfg.DCF {
+func (rf *roleFinder) askRoleBehind(ctx context.Context, up ha.Upstream, last ha.Role) ha.Role {
+	if up.Address == "" || rf.cfg.DCF {
 		return ha.RoleStandby
 	}
-	switch feeds, err := e.askWhether(ctx, up); {
+	switch feeds, err := rf.askWhether(ctx, up); {
 	case err == nil && feeds:
 		return ha.RoleCascade
 	case err == nil:
 		return ha.RoleStandby
 	default:
-		e.log.Debug("cannot query the upstream's role", zap.String("upstream", string(up.Member)), zap.Error(err))
+		rf.log.Debug("cannot query the upstream's role", zap.String("upstream", string(up.Member)), zap.Error(err))
 	}
 	return last
 }
@@ -47,21 +47,21 @@ func (e *Engine) askRoleBehind(ctx context.Context, up ha.Upstream, last ha.Role
 // cluster's next primary. A standby that belongs to another cluster is used as a source of WAL
 // immediately, without waiting for its promotion. The query needs a password, as all remote logins
 // do.
-func (e *Engine) askWhether(ctx context.Context, up ha.Upstream) (bool, error) {
-	if e.cfg.Password == "" {
+func (rf *roleFinder) askWhether(ctx context.Context, up ha.Upstream) (bool, error) {
+	if rf.cfg.Password == "" {
 		return false, errNoPassword
 	}
 	const limit = 3 * time.Second // if the role is guessed wrongly, the server must be restarted
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	cfg, err := e.peerConfig(up)
+	cfg, err := rf.peers.peerConfig(up)
 	if err != nil {
 		return false, err
 	}
 	c := NewClient(cfg)
 	defer c.Close()
 	s, err := c.State(ctx)
-	e.noteRefusal(up, cfg, err)
+	rf.peers.noteRefusal(up, cfg, err)
 	if err != nil || s.Role != ha.RoleStandby && s.Role != ha.RoleCascade && s.Role != ha.RoleMainStandby {
 		return false, err
 	}
@@ -72,14 +72,14 @@ func (e *Engine) askWhether(ctx context.Context, up ha.Upstream) (bool, error) {
 		return r != nil, err
 	}
 	lock, err := c.ConnLock(ctx)
-	return err == nil && e.isMain(lock.ConnLock), nil // a server without channels does not report its lock
+	return err == nil && rf.isMain(lock.ConnLock), nil // a server without channels does not report its lock
 }
 
 // isMain reports whether the connection lock l points to a server of the other cluster, which
 // identifies a main standby.
-func (e *Engine) isMain(l ConnLock) bool {
-	_, address := e.managed.upstreamOf(l)
-	return slices.ContainsFunc(e.managed.otherCluster(), func(p Peer) bool { return p.address() == address })
+func (rf *roleFinder) isMain(l ConnLock) bool {
+	_, address := rf.managed.upstreamOf(l)
+	return slices.ContainsFunc(rf.managed.otherCluster(), func(p Peer) bool { return p.address() == address })
 }
 
 // kindCheck holds the result of checking whether a server that is not streaming should run as a
@@ -96,20 +96,20 @@ type kindCheck struct {
 // standby, or vice versa. The upstream then rejects the standby, which reports this as
 // "Disconnected" like any other rejection. The upstream is queried in the background, at most once
 // per second. Until the upstream has responded, the result is false.
-func (e *Engine) isWrongKind(up ha.Upstream, role ha.Role) bool {
+func (rf *roleFinder) isWrongKind(up ha.Upstream, role ha.Role) bool {
 	const pause = time.Second
-	k := &e.kind
+	k := &rf.kind
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.address != up.Address {
 		k.address, k.asked, k.wrong = up.Address, time.Time{}, false
 	}
-	if k.asking || time.Since(k.asked) < pause || e.background.Err() != nil {
+	if k.asking || time.Since(k.asked) < pause || rf.background.Err() != nil {
 		return k.wrong
 	}
 	k.asking = true
-	e.workers.Go(func() {
-		feeds, err := e.askWhether(e.background, up)
+	rf.workers.Go(func() {
+		feeds, err := rf.askWhether(rf.background, up)
 		k.mu.Lock()
 		defer k.mu.Unlock()
 		k.asking, k.asked = false, time.Now()
@@ -126,3 +126,6 @@ func (k *kindCheck) forget() {
 	defer k.mu.Unlock()
 	k.address, k.wrong = "", false
 }
+
+// forgetKind is called when a new server has been started.
+func (rf *roleFinder) forgetKind() { rf.kind.forget() }

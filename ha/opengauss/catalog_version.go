@@ -44,13 +44,13 @@ func (c *Client) catalogVersion(ctx context.Context) (version int, err error) {
 }
 
 // catalogWarnings reports an unfinished upgrade, and programs that do not match the catalogs.
-func (e *Engine) catalogWarnings(ctx context.Context, found ha.Warnings) ha.Warnings {
-	pin, err := gausscatalog.ReadPin(e.cfg.DataDir)
+func (ug *upgrader) catalogWarnings(ctx context.Context, found ha.Warnings) ha.Warnings {
+	pin, err := gausscatalog.ReadPin(ug.cfg.DataDir)
 	switch {
 	case err != nil:
 		return found // the rehearsal reports it
 	case pin == gausscatalog.Pin{}:
-		return found.With(readiness.CatalogMismatch, e.recordCatalog(ctx))
+		return found.With(readiness.CatalogMismatch, ug.recordCatalog(ctx))
 	case pin.Upgrading:
 		return found.With(readiness.UpgradeUnfinished, "the upgrade of the system catalogs is neither committed nor undone")
 	}
@@ -59,30 +59,30 @@ func (e *Engine) catalogWarnings(ctx context.Context, found ha.Warnings) ha.Warn
 
 // recordCatalog saves the catalog version of the running server, and returns a warning if the database first ran with
 // another one. After a failure, the next inspection tries again.
-func (e *Engine) recordCatalog(ctx context.Context) (warning string) {
-	version, err := e.watch.catalogVersion(ctx)
-	id, iderr := e.control.systemID(ctx)
+func (ug *upgrader) recordCatalog(ctx context.Context) (warning string) {
+	version, err := ug.watch.catalogVersion(ctx)
+	id, iderr := ug.control.systemID(ctx)
 	if err != nil || iderr != nil {
 		return ""
 	}
-	c, err := e.dir.RememberCatalog(id, version)
+	c, err := ug.dir.RememberCatalog(id, version)
 	if err != nil {
-		e.log.Debug("cannot record the catalog version", zap.Error(err))
+		ug.log.Debug("cannot record the catalog version", zap.Error(err))
 	}
 	if c.First == c.Latest {
 		return ""
 	}
 	return fmt.Sprintf("the catalog version of the programs has changed from %d to %d; if gs_upgradectl has upgraded the catalogs, delete %s; "+
-		"otherwise run gausskit upgrade", c.First, c.Latest, e.dir.RunPath(gsdata.CatalogMarker))
+		"otherwise run gausskit upgrade", c.First, c.Latest, ug.dir.RunPath(gsdata.CatalogMarker))
 }
 
 // checkCatalog returns [ha.ErrWouldNotStart] if the next start would run programs with a catalog version that is new to the database.
-func (e *Engine) checkCatalog(ctx context.Context) error {
-	pin, err := gausscatalog.ReadPin(e.cfg.DataDir)
+func (ug *upgrader) checkCatalog(ctx context.Context) error {
+	pin, err := gausscatalog.ReadPin(ug.cfg.DataDir)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ha.ErrWouldNotStart, err)
 	}
-	in := e.programs.pinned(pin)
+	in := ug.programs.pinned(pin)
 	if pin != (gausscatalog.Pin{}) {
 		if has := in.catalog(ctx); has != 0 && has != pin.Programs {
 			return fmt.Errorf("%w safely: it needs catalog version %d, but the programs in %s have %d; correct server.programs, or run gausskit upgrade",
@@ -90,11 +90,11 @@ func (e *Engine) checkCatalog(ctx context.Context) error {
 		}
 		return nil
 	}
-	if _, recorded := e.dir.IsMarked(gsdata.CatalogMarker); !recorded {
+	if _, recorded := ug.dir.IsMarked(gsdata.CatalogMarker); !recorded {
 		return nil
 	}
-	id, _ := e.control.systemID(ctx) // after an error, the identifier matches no record
-	c := e.dir.Catalog(id)
+	id, _ := ug.control.systemID(ctx) // after an error, the identifier matches no record
+	c := ug.dir.Catalog(id)
 	if c.First == 0 {
 		return nil
 	}
@@ -105,5 +105,5 @@ func (e *Engine) checkCatalog(ctx context.Context) error {
 	return fmt.Errorf("%w safely: it last ran with catalog version %d, but the programs in %s have %d; keep the previous release in server.programs, "+
 		"name the new one in server.upgradePrograms and run gausskit upgrade; "+
 		"or, if gs_upgradectl has upgraded the catalogs, stop the manager and its server and delete %s",
-		ha.ErrWouldNotStart, c.Latest, in.Home, needs, e.dir.RunPath(gsdata.CatalogMarker))
+		ha.ErrWouldNotStart, c.Latest, in.Home, needs, ug.dir.RunPath(gsdata.CatalogMarker))
 }

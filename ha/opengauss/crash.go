@@ -9,9 +9,9 @@ import (
 )
 
 // noteExit reaps the server that this engine started, and records whether it has crashed.
-func (e *Engine) noteExit() {
-	ended, exit := e.procs.Child.Reap(gsproc.Program)
-	e.crashes.Update(ended, exit, func(from int64) string {
-		return engine.ReadLogEnd(e.conf.CollectorFile(), 0) + "\n" + engine.ReadLogEnd(e.LogFile(), from)
+func (in *instance) noteExit() {
+	ended, exit := in.procs.Child.Reap(gsproc.Program)
+	in.crashes.Update(ended, exit, func(from int64) string {
+		return engine.ReadLogEnd(in.conf.CollectorFile(), 0) + "\n" + engine.ReadLogEnd(in.dir.RunPath(logName), from)
 	})
 }

@@ -9,29 +9,14 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/data/gate"
 	"github.com/gausskit/gausskit/internal/data/savedwal"
 )
 
-// custodian collects the evidence about the member's WAL for the gate, and reports its verdicts.
-type custodian struct {
-	gate          *gate.Gate
-	saved         savedwal.Store
-	confirmations savedwal.Confirmations
-	log           *zap.Logger
-}
-
-func newCustodian(cfg *Config, dir *gsdata.Dir) *custodian {
-	g := gate.OnDisk(cfg.Member, cfg.DataDir, cfg.RunDir, func(path, text string) error { return dir.Write(path, []byte(text)) })
-	g.ServerCompares = true
-	return &custodian{gate: g, saved: savedwal.New(cfg.SavedWAL, cfg.Member, cfg.RunDir, dir.Owner, dir.Log), log: dir.Log}
-}
-
 // noteConfirmed records in the background what a primary's standbys have confirmed.
-func (cu *custodian) noteConfirmed(o *ha.Observation, background func(func(context.Context))) {
-	cu.confirmations.Note(o, &cu.gate.Ledger, background)
+func (cu *custodian) noteConfirmed(o *ha.Observation) {
+	cu.confirmations.Note(o, &cu.gate.Ledger, cu.inBackground)
 }
 
 // reportDoubts adds the gate's verdicts to an observation.

@@ -28,15 +28,15 @@ var ErrStandbyCluster = errors.New("opengauss: the server belongs to a disaster 
 // refuseStandbyCluster returns ErrStandbyCluster if the member's configuration assigns it to a
 // standby cluster, unless the member may be adopted. Channels to the other cluster do not count,
 // because members of the primary cluster have them too.
-func (e *Engine) refuseStandbyCluster(up ha.Upstream) error {
-	c, err := e.conf.Load()
+func (in *instance) refuseStandbyCluster(up ha.Upstream) error {
+	c, err := in.conf.Load()
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && c == nil:
 		return nil
 	case c == nil:
 		return err
 	}
-	if name, s := gsconf.StandbyMode(c); name != "" && !(up.TakeOver && name == gsconf.StreamMode && s.File == e.conf.Path()) {
+	if name, s := gsconf.StandbyMode(c); name != "" && !(up.TakeOver && name == gsconf.StreamMode && s.File == in.conf.Path()) {
 		return fmt.Errorf("%w: %s:%d sets %s = %s. Such a cluster is operated with \"gausskit sdr\". To use a manager, stop disaster recovery and remove that line, "+
 			"or configure the managed cluster to follow the other one (ha.Config.Source, ha.Admin.FollowCluster)", ErrStandbyCluster, s.File, s.Line, name, s.Value)
 	}
@@ -45,11 +45,11 @@ func (e *Engine) refuseStandbyCluster(up ha.Upstream) error {
 
 // ofOtherTool reports whether the role or configuration of a running server shows that it belongs
 // to a disaster recovery standby cluster.
-func (e *Engine) ofOtherTool(s HAState) (bool, error) {
+func (in *instance) ofOtherTool(s HAState) (bool, error) {
 	if s.Role == ha.RoleMainStandby {
 		return true, nil
 	}
-	c, err := e.conf.Load()
+	c, err := in.conf.Load()
 	if c == nil {
 		return false, err
 	}
@@ -65,48 +65,48 @@ func (e *Engine) TakesOver() bool { return true }
 // engine's channels and the given upstream, and its run mode setting is removed. This requires a
 // restart, and nothing is changed before that restart. The WAL that the server has received is
 // kept, because the previous upstream wrote the same WAL.
-func (e *Engine) takeIn(ctx context.Context, up ha.Upstream, s HAState) error {
-	if err := e.refuseStandbyCluster(up); err != nil {
+func (fo *follower) takeIn(ctx context.Context, up ha.Upstream, s HAState) error {
+	if err := fo.refuseStandbyCluster(up); err != nil {
 		return err
 	}
 	if isAbroad(up) {
-		if err := e.isExpected(ctx, up); err != nil {
+		if err := fo.peers.isExpected(ctx, up); err != nil {
 			return err
 		}
 	}
-	role := e.roleBehind(ctx, up)
-	e.log.Info("adopting a disaster recovery server that another tool set up", zap.Stringer("from", s.Role), zap.Stringer("as", role),
+	role := fo.roles.roleBehind(ctx, up)
+	fo.log.Info("adopting a disaster recovery server that another tool set up", zap.Stringer("from", s.Role), zap.Stringer("as", role),
 		zap.String("upstream", string(up.Member)), zap.String("address", up.Address))
-	if err := e.halt(ctx); err != nil {
+	if err := fo.launcher.halt(ctx); err != nil {
 		return err
 	}
-	return e.launch(ctx, duty{upstream: up, sync: guardNames, as: role}, ha.StartStandby)
+	return fo.launcher.launch(ctx, duty{upstream: up, sync: guardNames, as: role}, ha.StartStandby)
 }
 
 // isExpected checks that a server of the other cluster will accept this member's connection, which
 // requires the member's address to be in that server's replication channels (hba.cpp:
 // is_node_internal_connection). A gs_sdr main standby is admitted differently, so adoption could
 // disconnect it from its upstream.
-func (e *Engine) isExpected(ctx context.Context, up ha.Upstream) error {
-	cfg, err := e.peerConfig(up)
+func (pc *peerClient) isExpected(ctx context.Context, up ha.Upstream) error {
+	cfg, err := pc.peerConfig(up)
 	if err != nil {
 		return err
 	}
 	c := NewClient(cfg)
 	defer c.Close()
 	all, err := c.rows(ctx, "SELECT setting FROM pg_settings WHERE name LIKE '%replconninfo%'")
-	e.noteRefusal(up, cfg, err)
+	pc.noteRefusal(up, cfg, err)
 	if err != nil {
 		return fmt.Errorf("cannot check whether %s accepts connections from this member: %w", up.Address, err)
 	}
 	for _, rows := range all {
 		for _, row := range rows {
-			if slices.Contains(strings.Fields(row.Field("setting")), "remotehost="+e.cfg.Host) {
+			if slices.Contains(strings.Fields(row.Field("setting")), "remotehost="+pc.cfg.Host) {
 				return nil
 			}
 		}
 	}
-	return fmt.Errorf("%s has no replication channel to %s: start the managers of that cluster first, with this member listed in Config.OtherCluster", up.Address, e.cfg.Host)
+	return fmt.Errorf("%s has no replication channel to %s: start the managers of that cluster first, with this member listed in Config.OtherCluster", up.Address, pc.cfg.Host)
 }
 
 // mayChange returns nil if the engine may promote a running server or change its upstream. A main

@@ -9,9 +9,6 @@ import (
 	"fmt"
 	"net"
 	"strconv"
-	"sync"
-	"sync/atomic"
-	"time"
 
 	"go.uber.org/zap"
 
@@ -21,8 +18,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/data/gate"
 	"github.com/gausskit/gausskit/internal/data/restore"
-	"github.com/gausskit/gausskit/internal/data/tablespace"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/format/walfile"
@@ -34,63 +31,28 @@ import (
 // What package ha calls a timeline is openGauss's term. The server does not use timelines, and
 // writes its term into every WAL record.
 type Engine struct {
-	cfg      Config
-	logical  atomic.Pointer[logicalSlots]
-	programs *programs
-	dir      *gsdata.Dir
-	conf     *gsconf.Files
-	managed  *managedConfig
-	control  *controlFile
-	procs    *gsproc.Tracker
-	files    *fileCheck
-	log      *zap.Logger
+	instance
 
-	tool   *Tool
-	native *Native
-	own    *logins // logins to this member's server
-	client *Client // kept open for the operations
-	watch  *Client // kept open for Observe
-	asker  *asker  // runs the queries of AskPeer
-
-	ops *postmaster.Gate
-
-	restore restore.Job
-	archive archive.Keeper
-
-	checkpointed atomic.Pointer[time.Time] // see skipSegmentSwitch
+	peers       *peerClient
+	managed     *managedConfig
+	roles       *roleFinder
+	slots       *slotKeeper
+	custodian   *custodian
+	upgrader    *upgrader
+	monitor     *monitor
+	launcher    *launcher
+	follower    *follower
+	promoter    *promoter
+	starter     *starter
+	initializer *initializer
+	relations   *relationList
+	copier      *copier
+	rejoiner    *rejoiner
 
 	claim     postmaster.Claim
 	note      engine.Note
 	records   engine.Note
-	crashes   engine.CrashLoop
-	custodian *custodian
-	archiving archivingWatch
-	seen      lastSeen
-	replies   replies
-	observer  engine.Observer
-	inspector engine.Inspector
-	sharing   tablespace.Watch
-	other     otherManager
-	copied    engine.CopyMeter
-	kind      kindCheck
-	refused   refusals
-	restart   restartCheck
 	rehearsed peerRehearsals
-	keep      keeper
-	assumed   assumptions
-	stream    *postmaster.Stream
-	syncSure  atomic.Int64  // PID of the server whose commits are known to wait for standbys
-	known     atomic.Int64  // PID of the server whose database is recorded as matching an upstream's; see knowSystem
-	patience  time.Duration // timeout for a clean shutdown before a restart; see halt
-
-	// These fields are used only by a rejoin.
-	mounts    *engine.MountWatch   // since the rejoin inspected the data
-	relations tablespace.Relations // see listRelations
-
-	// background is canceled by Close, which waits for the work that uses it.
-	background context.Context
-	end        context.CancelFunc
-	workers    sync.WaitGroup
 }
 
 var (
@@ -117,7 +79,7 @@ const applicationName = "gausskit:manager"
 func New(cfg Config) (*Engine, error) {
 	list := []error{cfg.Validate()}
 	cfg = cfg.withDefaults()
-	e := &Engine{cfg: cfg, ops: postmaster.NewGate(), asker: newAsker(), patience: sessionsEnd}
+	e := &Engine{instance: instance{cfg: cfg, ops: postmaster.NewGate()}}
 	e.log = cfg.Logger.With(zap.String("member", string(cfg.Member)))
 	e.dir = &gsdata.Dir{DataDir: cfg.DataDir, RunDir: cfg.RunDir, Log: e.log}
 	e.conf = &gsconf.Files{Dir: e.dir}
@@ -135,69 +97,69 @@ func New(cfg Config) (*Engine, error) {
 		e.end()
 		return nil, err
 	}
-	e.managed = &managedConfig{cfg: cfg, user: e.user(), programs: e.programs, dir: e.dir, conf: e.conf, assumed: &e.assumed, keep: &e.keep}
-	e.managed.params.Store(&cfg.Parameters)
-	e.managed.access.Store(&cfg.Access)
 	e.control = &controlFile{dir: e.dir, tool: e.tool}
-	e.custodian = newCustodian(&e.cfg, e.dir)
-	e.files = &fileCheck{dir: e.dir, own: e.own, log: e.log, background: e.background, workers: &e.workers}
+	e.gate = gate.OnDisk(cfg.Member, cfg.DataDir, cfg.RunDir, func(path, text string) error { return e.dir.Write(path, []byte(text)) })
+	e.gate.ServerCompares = true
+	connectComponents(e)
 	return e, nil
 }
 
 // install finds the programs, their release, and the user that runs them.
-func (e *Engine) install() error {
+func (in *instance) install() error {
 	v := &problems{}
-	as, err := e.findUser()
+	as, err := in.findUser()
 	if err != nil {
 		v.add("OSUser", "%w", err)
 		return errors.Join(v.list...)
 	}
-	e.programs = &programs{dataDir: e.cfg.DataDir, life: e.background}
+	in.programs = &programs{dataDir: in.cfg.DataDir, life: in.background}
 	add := func(field, home string) {
-		in, err := findInstalled(e.background, home, as, e.cfg.Release, e.log)
-		if e.programs.all = append(e.programs.all, in); err != nil {
+		found, err := findInstalled(in.background, home, as, in.cfg.Release, in.log)
+		if in.programs.all = append(in.programs.all, found); err != nil {
 			v.add(field, "%w", err)
 		}
 	}
-	add("Home", e.cfg.Home)
-	if e.cfg.UpgradeHome != "" {
-		add("UpgradeHome", e.cfg.UpgradeHome)
+	add("Home", in.cfg.Home)
+	if in.cfg.UpgradeHome != "" {
+		add("UpgradeHome", in.cfg.UpgradeHome)
 	}
 	if len(v.list) == 0 {
-		in := e.programs.current()
-		e.restore.Environment, e.archive.Environment = in.environment(), in.environment()
-		e.checkKnown(v)
+		found := in.programs.current()
+		in.restore.Environment, in.archive.Environment = found.environment(), found.environment()
+		in.checkKnown(v)
 	}
 	return errors.Join(v.list...)
 }
 
-func (e *Engine) connectTools() error {
-	own, err := e.ownLogins()
+func (in *instance) connectTools() error {
+	own, err := in.ownLogins()
 	if err != nil {
 		return err
 	}
-	e.own, e.client, e.watch = own, newClient(own), newClient(own)
-	if e.tool, err = NewTool(ToolConfig{DataDir: e.cfg.DataDir, Run: e.programs.run, Release: e.programs.current().Release}); err != nil {
+	in.own, in.client, in.watch = own, newClient(own), newClient(own)
+	if in.tool, err = NewTool(ToolConfig{DataDir: in.cfg.DataDir, Run: in.programs.run, Release: in.programs.current().Release}); err != nil {
 		return err
 	}
-	e.native, err = NewNative(e.cfg.DataDir, e.client, e.programs.current().Release, e.dir.Owner)
+	in.native, err = NewNative(in.cfg.DataDir, in.client, in.programs.current().Release, in.dir.Owner)
 	return err
 }
 
 // findUser determines the user that runs the server, and its variables.
-func (e *Engine) findUser() (as Installation, err error) {
-	a, err := engine.FindAccount(e.cfg.OSUser, "openGauss", "omm", "nobody")
-	e.dir.UserName, as.User, e.dir.Owner = a.Name, a.User, a.Owner
-	as.Env = append([]string{"HOME=" + a.HomeOr(e.cfg.RunDir)}, append(e.cfg.tlsVariables(), engine.Variables(e.cfg.Env)...)...)
-	e.restore = restore.Job{Restore: e.cfg.Restore, DataDir: e.cfg.DataDir, RunDir: e.cfg.RunDir, Account: a, Log: e.log, Format: walfile.OpenGauss}
-	e.archive = archive.Keeper{DataDir: e.cfg.DataDir, RunDir: e.cfg.RunDir, Account: a, Log: e.log, Settings: e.archiveSettings}
-	e.archive.SystemID = func(ctx context.Context) (string, error) { return e.control.systemID(ctx) } // e.control is set later
+func (in *instance) findUser() (as Installation, err error) {
+	a, err := engine.FindAccount(in.cfg.OSUser, "openGauss", "omm", "nobody")
+	in.dir.UserName, as.User, in.dir.Owner = a.Name, a.User, a.Owner
+	as.Env = append([]string{"HOME=" + a.HomeOr(in.cfg.RunDir)}, append(in.cfg.tlsVariables(), engine.Variables(in.cfg.Env)...)...)
+	in.restore = restore.Job{Restore: in.cfg.Restore, DataDir: in.cfg.DataDir, RunDir: in.cfg.RunDir, Account: a, Log: in.log, Format: walfile.OpenGauss}
+	in.archive = archive.Keeper{DataDir: in.cfg.DataDir, RunDir: in.cfg.RunDir, Account: a, Log: in.log, Settings: in.archiveSettings}
+	in.archive.SystemID = func(ctx context.Context) (string, error) { return in.control.systemID(ctx) } // in.control is set later
 	return as, err
 }
 
 // Upstream returns the connection details that standbys use to replicate from this member.
-func (e *Engine) Upstream() ha.Upstream {
-	return ha.Upstream{Member: e.cfg.Member, Address: net.JoinHostPort(e.cfg.Host, strconv.Itoa(e.cfg.Port))}
+func (e *Engine) Upstream() ha.Upstream { return e.upstream() }
+
+func (in *instance) upstream() ha.Upstream {
+	return ha.Upstream{Member: in.cfg.Member, Address: net.JoinHostPort(in.cfg.Host, strconv.Itoa(in.cfg.Port))}
 }
 
 // ServerRelease returns the release of the installed openGauss programs. If that release is
@@ -223,28 +185,28 @@ func (e *Engine) Close() error {
 	e.workers.Wait()
 	e.client.Close()
 	e.watch.Close()
-	e.asker.Close()
+	e.peers.asker.Close()
 	return e.Release()
 }
 
 // inBackground runs f in a goroutine that Close waits for, unless the engine is closed.
-func (e *Engine) inBackground(f func(context.Context)) {
-	if e.background.Err() == nil {
-		e.workers.Go(func() { f(e.background) })
+func (in *instance) inBackground(f func(context.Context)) {
+	if in.background.Err() == nil {
+		in.workers.Go(func() { f(in.background) })
 	}
 }
 
 // failed adds the operation and the data directory to an error.
-func (e *Engine) failed(op string, err error) error {
+func (in *instance) failed(op string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("opengauss: %s %s: %w", op, e.cfg.DataDir, err)
+	return fmt.Errorf("opengauss: %s %s: %w", op, in.cfg.DataDir, err)
 }
 
 // do runs one operation, serialized with the others, and names it in any error.
-func (e *Engine) do(ctx context.Context, op string, f func(context.Context) error) error {
-	return e.failed(op, e.ops.Do(ctx, f))
+func (in *instance) do(ctx context.Context, op string, f func(context.Context) error) error {
+	return in.failed(op, in.ops.Do(ctx, f))
 }
 
 // poll calls the done function every few milliseconds until it returns true or an error, or ctx is

@@ -67,21 +67,21 @@ func (e *Engine) Group(ctx context.Context) (Group, error) {
 	if g.Paxos.Info == nil {
 		return Group{}, e.failed("group", fmt.Errorf("%w: DCF is not running in the server", ErrFormat))
 	}
-	g.Leader = e.leader(*g.Paxos.Info)
+	g.Leader = e.monitor.leader(*g.Paxos.Info)
 	return g, nil
 }
 
 // leader returns the member that is the leader. Members use one address for clients and DCF. If
 // several share an address, this member can only tell whether it is the leader itself.
-func (e *Engine) leader(info dcf.StreamInfo) ha.MemberID {
+func (mo *monitor) leader(info dcf.StreamInfo) ha.MemberID {
 	if info.Leader == nil {
 		return ""
 	}
 	if info.Leader.ID == info.LocalNodeID {
-		return e.cfg.Member
+		return mo.cfg.Member
 	}
 	var found ha.MemberID
-	for _, p := range e.cfg.Peers {
+	for _, p := range mo.cfg.Peers {
 		if p.Host == info.Leader.IP {
 			if found != "" {
 				return "" // several members run on one machine
@@ -152,8 +152,8 @@ func (e *Engine) ChangeGroup(ctx context.Context, change ha.GroupChange) error {
 const single = "its DCF group has only one node, which openGauss never makes primary: add a second node to " + dcf.ParamConfig
 
 // observeLeader adds the DCF group's state to the observation of a primary.
-func (e *Engine) observeLeader(ctx context.Context, o *ha.Observation) error {
-	p, err := e.watch.Paxos(ctx)
+func (mo *monitor) observeLeader(ctx context.Context, o *ha.Observation) error {
+	p, err := mo.watch.Paxos(ctx)
 	switch {
 	case err != nil:
 		return err
@@ -161,7 +161,7 @@ func (e *Engine) observeLeader(ctx context.Context, o *ha.Observation) error {
 		o.ProblemCode, o.Problem, o.Writable = cause.DCFUnusable, "DCF is not running in the server", false
 		return nil
 	}
-	o.Group = e.group(p.Info)
+	o.Group = mo.managed.group(p.Info)
 	o.Writable = o.Group.Role == ha.GroupLeader
 	return nil
 }
@@ -175,7 +175,7 @@ var groupRoles = map[dcf.Role]ha.GroupRole{ // read-only
 // group converts the server's report on the group. The report has no weights, so they come from
 // dcf_config in Config.Parameters. A node that is not listed there has weight 1, like one that was
 // added later.
-func (e *Engine) group(info *dcf.StreamInfo) *ha.Group {
+func (mc *managedConfig) group(info *dcf.StreamInfo) *ha.Group {
 	// The library always reports that a passive node is not part of a majority.
 	g := &ha.Group{
 		Node: info.LocalNodeID, Role: groupRoles[info.Role], Term: ha.Term(info.Term), Index: info.Last,
@@ -187,7 +187,7 @@ func (e *Engine) group(info *dcf.StreamInfo) *ha.Group {
 	if info.Leader != nil {
 		g.Leader = info.Leader.ID
 	}
-	listed, err := dcf.Parse(e.managed.parameters()[dcf.ParamConfig])
+	listed, err := dcf.Parse(mc.parameters()[dcf.ParamConfig])
 	if err != nil {
 		listed = dcf.Config{}
 	}
@@ -216,15 +216,15 @@ func (e *Engine) group(info *dcf.StreamInfo) *ha.Group {
 
 // configuredGroup returns the DCF group as configured, for a member that has no data yet. After the
 // first start, the membership that DCF has stored is used instead.
-func (e *Engine) configuredGroup() (*ha.Group, error) {
-	listed, err := dcf.Parse(e.managed.parameters()[dcf.ParamConfig])
+func (mc *managedConfig) configuredGroup() (*ha.Group, error) {
+	listed, err := dcf.Parse(mc.parameters()[dcf.ParamConfig])
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", dcf.ParamConfig, err)
 	}
-	id, err := strconv.Atoi(e.managed.parameters()[dcf.ParamNodeID])
+	id, err := strconv.Atoi(mc.parameters()[dcf.ParamNodeID])
 	me, ok := listed.Node(id)
 	if err != nil || !ok {
-		return nil, fmt.Errorf("%s %q: want the node_id of one of the nodes in %s", dcf.ParamNodeID, e.managed.parameters()[dcf.ParamNodeID], dcf.ParamConfig)
+		return nil, fmt.Errorf("%s %q: want the node_id of one of the nodes in %s", dcf.ParamNodeID, mc.parameters()[dcf.ParamNodeID], dcf.ParamConfig)
 	}
 	if len(listed.Nodes) == 1 {
 		return nil, errors.New(single)
@@ -248,8 +248,8 @@ func (e *Engine) configuredGroup() (*ha.Group, error) {
 }
 
 // observeFollower adds the DCF group's state to the observation of a member that is not the leader.
-func (e *Engine) observeFollower(ctx context.Context, o *ha.Observation) error {
-	p, err := e.watch.Paxos(ctx)
+func (mo *monitor) observeFollower(ctx context.Context, o *ha.Observation) error {
+	p, err := mo.watch.Paxos(ctx)
 	if err != nil {
 		return err
 	}
@@ -258,14 +258,14 @@ func (e *Engine) observeFollower(ctx context.Context, o *ha.Observation) error {
 		o.ProblemCode, o.Problem = cause.DCFUnusable, "DCF is not running in the server"
 		return nil
 	}
-	o.Group = e.group(p.Info)
+	o.Group = mo.managed.group(p.Info)
 	if len(p.Info.Nodes) == 1 && p.Info.Role == dcf.RoleLeader {
 		o.ProblemCode, o.Problem = cause.DCFUnusable, single
 		return nil
 	}
-	o.Upstream = e.leader(*p.Info)
+	o.Upstream = mo.leader(*p.Info)
 	o.Streaming = o.Group.Majority
-	for _, peer := range e.cfg.Peers {
+	for _, peer := range mo.cfg.Peers {
 		if peer.Member == o.Upstream {
 			o.Address = peer.address()
 		}

@@ -69,7 +69,7 @@ func MayChange(s HAState) error { return mayChange(s) }
 func KnownAs(m ha.MemberID, up ha.Upstream) string { return knownAs(m, up) }
 
 // SetPatience sets the timeout for a clean shutdown before a restart.
-func (e *Engine) SetPatience(d time.Duration) { e.patience = d }
+func (e *Engine) SetPatience(d time.Duration) { e.launcher.patience = d }
 
 // ApplicationName returns the name that the engine would configure for an upstream.
 func (e *Engine) ApplicationName(up ha.Upstream) string { return e.managed.applicationName(up) }

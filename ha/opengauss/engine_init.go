@@ -38,91 +38,91 @@ const (
 // Config.User with the same password and with system administrator rights, which openGauss's views
 // require. An interrupted initialization is started over.
 func (e *Engine) Init(ctx context.Context) error {
-	return e.do(ctx, "init", func(ctx context.Context) error { return e.dir.Incomplete().Protect(ctx, e.init) })
+	return e.do(ctx, "init", func(ctx context.Context) error { return e.dir.Incomplete().Protect(ctx, e.initializer.init) })
 }
 
-func (e *Engine) init(ctx context.Context, mounts *engine.MountWatch) error {
-	state, err := e.dir.State()
+func (iz *initializer) init(ctx context.Context, mounts *engine.MountWatch) error {
+	state, err := iz.dir.State()
 	if err != nil {
 		return err
 	}
 	if state != ha.DataNone {
 		return fmt.Errorf("%w (%v)", ha.ErrDataExists, state)
 	}
-	if err := e.restore.Prepare(ctx); err != nil {
+	if err := iz.restore.Prepare(ctx); err != nil {
 		return err
 	}
 	if err := mounts.Check(); err != nil {
 		return err
 	}
-	if err := e.discardInterruptedInit(ctx); err != nil {
+	if err := iz.discardInterruptedInit(ctx); err != nil {
 		return err
 	}
-	if err := engine.ClearMount(e.cfg.DataDir); err != nil {
+	if err := engine.ClearMount(iz.cfg.DataDir); err != nil {
 		return err
 	}
-	if err := e.dir.MakeDir(e.cfg.DataDir); err != nil {
+	if err := iz.dir.MakeDir(iz.cfg.DataDir); err != nil {
 		return err
 	}
-	if err := e.dir.MakePrivate(); err != nil {
+	if err := iz.dir.MakePrivate(); err != nil {
 		return err
 	}
-	if err := errors.Join(e.dir.MarkIncomplete(gsdata.InitMark), e.dir.AboutToServe(), e.conf.RecordParameters(nil)); err != nil {
+	if err := errors.Join(iz.dir.MarkIncomplete(gsdata.InitMark), iz.dir.AboutToServe(), iz.conf.RecordParameters(nil)); err != nil {
 		return err
 	}
-	e.log.Info("initializing a new database", zap.String("data", e.cfg.DataDir)) // it can take minutes, with no other log output
-	if err := e.fill(ctx); err != nil {
+	iz.log.Info("initializing a new database", zap.String("data", iz.cfg.DataDir)) // it can take minutes, with no other log output
+	if err := iz.fill(ctx); err != nil {
 		if mounts.Check() != nil {
 			return err // the path leads to other data now
 		}
-		if cerr := e.dir.Empty(); cerr != nil {
+		if cerr := iz.dir.Empty(); cerr != nil {
 			return fmt.Errorf("%w (cleanup also failed: %w)", err, cerr)
 		}
-		return errors.Join(err, e.dir.MarkComplete())
+		return errors.Join(err, iz.dir.MarkComplete())
 	}
-	if err := e.control.markUnserved(ctx); err != nil {
+	if err := iz.control.markUnserved(ctx); err != nil {
 		return err
 	}
-	e.log.Info("initialized a new database", zap.String("data", e.cfg.DataDir))
-	return errors.Join(e.dir.Unmark(gsdata.BuiltMarker), e.dir.MarkComplete())
+	iz.log.Info("initialized a new database", zap.String("data", iz.cfg.DataDir))
+	return errors.Join(iz.dir.Unmark(gsdata.BuiltMarker), iz.dir.MarkComplete())
 }
 
 // fill creates the database in the empty data directory.
-func (e *Engine) fill(ctx context.Context) error {
-	if e.restore.Wanted() {
-		if err := e.programs.checkRestore(ctx); err != nil {
+func (iz *initializer) fill(ctx context.Context) error {
+	if iz.restore.Wanted() {
+		if err := iz.programs.checkRestore(ctx); err != nil {
 			return err
 		}
-		if err := datacheck.Mark(e.cfg.RunDir, e.dir.Owner, datacheck.Restore); err != nil {
+		if err := datacheck.Mark(iz.cfg.RunDir, iz.dir.Owner, datacheck.Restore); err != nil {
 			return err
 		}
-		return e.restore.Do(ctx, e.recoverBackup)
+		return iz.restore.Do(ctx, iz.recoverBackup)
 	}
-	password := e.cfg.password()
+	password := iz.cfg.password()
 	if password == "" {
 		// gs_initdb requires a password with three kinds of characters.
 		password = Secret("Gk_" + rand.Text())
-		if err := e.dir.Write(e.dir.RunPath(passName), []byte(string(password)+"\n")); err != nil {
+		if err := iz.dir.Write(iz.dir.RunPath(passName), []byte(string(password)+"\n")); err != nil {
 			return err
 		}
 	}
 	// gs_initdb may take minutes on a busy machine, but it writes continuously.
-	made, stop := growth.Watch(ctx, e.cfg.DataDir, initQuiet, nil)
-	err := e.tool.Init(made, InitOptions{
-		Node: nodeName, User: e.dir.UserName, Password: password, DCF: e.cfg.DCF, Options: withEncoding(e.cfg.InitOptions), owner: e.dir.Owner, runDir: e.cfg.RunDir,
+	made, stop := growth.Watch(ctx, iz.cfg.DataDir, initQuiet, nil)
+	err := iz.tool.Init(made, InitOptions{
+		Node: nodeName, User: iz.dir.UserName, Password: password, DCF: iz.cfg.DCF, Options: withEncoding(iz.cfg.InitOptions), owner: iz.dir.Owner, runDir: iz.cfg.RunDir,
 	})
-	if err == nil && e.user() != e.dir.UserName {
-		err = e.createUser(made)
+	if err == nil && iz.user() != iz.dir.UserName {
+		err = iz.createUser(made)
 	}
-	if err == nil && e.cfg.Setup != nil {
-		if err = e.setUp(made); err != nil {
+	if err == nil && iz.cfg.Setup != nil {
+		if err = iz.setUp(made); err != nil {
 			err = fmt.Errorf("Config.Setup: %w", err)
 		}
 	}
 	if stop(); err != nil {
 		return err
 	}
-	_, err = e.managed.configure(ctx, duty{sync: guardNames})
+	_, err = iz.managed.configure(ctx, duty{sync: guardNames})
 	return err
 }
 
@@ -130,11 +130,11 @@ func (e *Engine) fill(ctx context.Context) error {
 // "gaussdb --single". In that mode the server reads statements from its input, opens no port and
 // needs no DCF majority. That command succeeds even if a statement fails, so createUser checks that
 // the user exists.
-func (e *Engine) createUser(ctx context.Context) error {
-	name, quote := e.user(), strings.NewReplacer("'", "''")
-	cmd := e.programs.current().cmd(Program{Name: gsproc.Program, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "enable_dcf=off", "postgres"}})
+func (iz *initializer) createUser(ctx context.Context) error {
+	name, quote := iz.user(), strings.NewReplacer("'", "''")
+	cmd := iz.programs.current().cmd(Program{Name: gsproc.Program, Args: []string{"--single", "-D", iz.cfg.DataDir, "-c", "enable_dcf=off", "postgres"}})
 	cmd.Stdin = fmt.Appendf(nil, "CREATE USER %s SYSADMIN PASSWORD '%s';\nSELECT rolname FROM pg_authid WHERE rolname = '%[1]s';\n",
-		name, quote.Replace(string(e.cfg.password())))
+		name, quote.Replace(string(iz.cfg.password())))
 	out, err := cmd.Run(ctx)
 	if err == nil && strings.Contains(string(out.Stdout), `= "`+name+`"`) {
 		return nil
@@ -143,19 +143,19 @@ func (e *Engine) createUser(ctx context.Context) error {
 		err = errors.New("the user still does not exist after the command to create it")
 	}
 	// The server may echo the statement, including the password.
-	why := strings.ReplaceAll(whyFailed(string(out.Stderr)+string(out.Stdout)), string(e.cfg.password()), "***")
+	why := strings.ReplaceAll(whyFailed(string(out.Stderr)+string(out.Stdout)), string(iz.cfg.password()), "***")
 	return fmt.Errorf("opengauss: cannot create user %s: %w: %s", name, err, why)
 }
 
 // setUp runs the scripts of Config.Setup in the same way as createUser.
-func (e *Engine) setUp(ctx context.Context) error {
-	scripts, err := e.cfg.Setup(ctx)
+func (iz *initializer) setUp(ctx context.Context) error {
+	scripts, err := iz.cfg.Setup(ctx)
 	if err != nil {
 		return err
 	}
 	for _, s := range scripts {
 		database := cmp.Or(s.Database, "postgres")
-		cmd := e.programs.current().cmd(Program{Name: gsproc.Program, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "enable_dcf=off", database}})
+		cmd := iz.programs.current().cmd(Program{Name: gsproc.Program, Args: []string{"--single", "-D", iz.cfg.DataDir, "-c", "enable_dcf=off", database}})
 		for _, text := range s.Statements {
 			if strings.ContainsAny(string(text), "\r\n\x00") { // each line is one statement
 				return errors.New("a statement contains a newline or NUL byte")

@@ -24,8 +24,8 @@ func (c *Client) usesExtremeRTO(ctx context.Context) bool {
 // attempt to connect can reset the received position, and the connection lock does not always show
 // that redo is done: not with extreme RTO (extreme_rto/page_redo.cpp: StartRequestXLogFromStream),
 // and not on a server without channels. The redo statistics report both facts in every case.
-func (e *Engine) observeRedo(ctx context.Context, o *ha.Observation) error {
-	redo, err := e.watch.Redo(ctx)
+func (mo *monitor) observeRedo(ctx context.Context, o *ha.Observation) error {
+	redo, err := mo.watch.Redo(ctx)
 	if err == nil && !redo.CaughtAt.IsZero() {
 		o.Recovering, o.LSN = false, max(o.LSN, redo.Received)
 	}

@@ -26,79 +26,79 @@ func (e *Engine) Follow(ctx context.Context, up ha.Upstream) error {
 		return e.failed("follow", err)
 	}
 	defer leave()
-	return e.failed("follow", e.follow(ctx, up))
+	return e.failed("follow", e.follower.follow(ctx, up))
 }
 
-func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
-	if up.Address == e.Upstream().Address || up.Member == e.cfg.Member {
+func (fo *follower) follow(ctx context.Context, up ha.Upstream) error {
+	if up.Address == fo.upstream().Address || up.Member == fo.cfg.Member {
 		return fmt.Errorf("upstream %s at %s is this member itself", up.Member, up.Address)
 	}
-	lock, err := e.managed.lockFor(up)
+	lock, err := fo.managed.lockFor(up)
 	if err != nil {
 		return err
 	}
-	s, err := e.running(ctx)
+	s, err := fo.running(ctx)
 	if err != nil {
 		return err
 	}
 	if err := mayChange(s); err != nil && !(s.Role == ha.RoleMainStandby && up.TakeOver) {
 		return err
 	}
-	theirs, err := e.ofOtherTool(s)
+	theirs, err := fo.ofOtherTool(s)
 	switch {
 	case err != nil:
 		return err
 	case theirs:
-		return e.takeIn(ctx, up, s)
+		return fo.takeIn(ctx, up, s)
 	}
-	if e.cfg.DCF {
+	if fo.cfg.DCF {
 		return nil // the group determines the replication topology
 	}
 	if up.Address == "" { // detaching needs no channel
-		if err := e.dir.RememberUpstream(up); err != nil {
+		if err := fo.dir.RememberUpstream(up); err != nil {
 			return err
 		}
-		return e.detach(ctx)
+		return fo.detach(ctx)
 	}
-	e.log.Info("following", zap.String("upstream", string(up.Member)), zap.String("address", up.Address))
+	fo.log.Info("following", zap.String("upstream", string(up.Member)), zap.String("address", up.Address))
 	// A server that has just been promoted may reject logins for a second. Point the standby at that
 	// server immediately, and check in the meantime whether it must run as an ordinary or a cascade
 	// standby.
-	last, why := e.dir.LastRoleBehind(up), e.mustForget(ctx, s, lock, up)
+	last, why := fo.dir.LastRoleBehind(up), fo.mustForget(ctx, s, lock, up)
 	if why == "" {
-		if err := e.turnTo(ctx, up, lock); err != nil {
+		if err := fo.turnTo(ctx, up, lock); err != nil {
 			return err
 		}
 	}
-	role := e.askRoleBehind(ctx, up, last)
+	role := fo.roles.askRoleBehind(ctx, up, last)
 	if why == "" {
 		if role == s.Role {
 			return nil
 		}
 		why = "it is running as the wrong kind of standby"
 	}
-	e.log.Info("restarting the standby", zap.String("because", why), zap.Stringer("from", s.Role), zap.Stringer("as", role))
-	if err := e.halt(ctx); err != nil {
+	fo.log.Info("restarting the standby", zap.String("because", why), zap.Stringer("from", s.Role), zap.Stringer("as", role))
+	if err := fo.launcher.halt(ctx); err != nil {
 		return err
 	}
-	return e.launch(ctx, duty{upstream: up, sync: guardNames, as: role}, ha.StartStandby)
+	return fo.launcher.launch(ctx, duty{upstream: up, sync: guardNames, as: role}, ha.StartStandby)
 }
 
 // turnTo points a running standby at an upstream.
-func (e *Engine) turnTo(ctx context.Context, up ha.Upstream, lock ConnLock) error {
-	if err := errors.Join(e.dir.RememberUpstream(up), e.dir.AboutToServe()); err != nil {
+func (fo *follower) turnTo(ctx context.Context, up ha.Upstream, lock ConnLock) error {
+	if err := errors.Join(fo.dir.RememberUpstream(up), fo.dir.AboutToServe()); err != nil {
 		return err
 	}
-	if err := e.reconfigure(ctx, duty{upstream: up, sync: guardNames}); err != nil {
+	if err := fo.managed.reconfigure(ctx, duty{upstream: up, sync: guardNames}); err != nil {
 		return err
 	}
-	if err := e.client.Lock(ctx, lock); err != nil {
+	if err := fo.client.Lock(ctx, lock); err != nil {
 		return err
 	}
-	if err := e.wake(); err != nil {
+	if err := fo.wake(); err != nil {
 		return err
 	}
-	e.hurry(ctx)
+	fo.hurry(ctx)
 	return nil
 }
 
@@ -114,14 +114,14 @@ func (e *Engine) turnTo(ctx context.Context, up ha.Upstream, lock ConnLock) erro
 //   - The server has the wrong application name. The upstream identifies synchronous standbys by
 //     that name, and a reload does not change it (guc.cpp: set_config_option). This happens if
 //     another program started the standby.
-func (e *Engine) mustForget(ctx context.Context, s HAState, want ConnLock, up ha.Upstream) string {
-	if name, known := e.conf.ApplicationName(); known && name != e.managed.applicationName(up) {
+func (fo *follower) mustForget(ctx context.Context, s HAState, want ConnLock, up ha.Upstream) string {
+	if name, known := fo.conf.ApplicationName(); known && name != fo.managed.applicationName(up) {
 		return "it connects to its upstream under the name " + name
 	}
-	if _, ok := e.dir.IsMarked(promotionMarker); ok {
+	if _, ok := fo.dir.IsMarked(promotionMarker); ok {
 		return "a promotion was requested"
 	}
-	if got, err := e.client.ConnLock(ctx); s.NeedsBuild() && (err != nil || got.ConnLock != want) {
+	if got, err := fo.client.ConnLock(ctx); s.NeedsBuild() && (err != nil || got.ConnLock != want) {
 		return "its status refers to another upstream: " + string(s.Detail)
 	}
 	return ""
@@ -129,8 +129,8 @@ func (e *Engine) mustForget(ctx context.Context, s HAState, want ConnLock, up ha
 
 // wake wakes the server's recovery thread. Without an upstream, that thread checks for one only
 // every half second (walreceiverfuncs.cpp: RequestXLogStreaming). Any signal will do.
-func (e *Engine) wake() error {
-	srv, err := gsproc.Find(e.cfg.DataDir)
+func (fo *follower) wake() error {
+	srv, err := gsproc.Find(fo.cfg.DataDir)
 	if err != nil || srv.PID == 0 {
 		return err
 	}
@@ -138,21 +138,21 @@ func (e *Engine) wake() error {
 }
 
 // wakeOnce is the wake function for [Client.forbid].
-func (e *Engine) wakeOnce() bool {
-	srv, err := gsproc.Find(e.cfg.DataDir)
+func (fo *follower) wakeOnce() bool {
+	srv, err := gsproc.Find(fo.cfg.DataDir)
 	return err == nil && srv.PID != 0 && wakeRecovery(srv.PID)
 }
 
 // detach stops the standby from streaming, and waits until its receiver has exited.
-func (e *Engine) detach(ctx context.Context) error {
-	e.log.Info("detaching the standby from its upstream")
-	if err := e.client.forbid(ctx, e.betweenReceivers, e.wakeOnce); err != nil {
+func (fo *follower) detach(ctx context.Context) error {
+	fo.log.Info("detaching the standby from its upstream")
+	if err := fo.client.forbid(ctx, fo.betweenReceivers, fo.wakeOnce); err != nil {
 		return err
 	}
 	return poll(ctx, "the WAL receiver to exit", func() (bool, error) {
-		r, err := e.client.Receiver(ctx)
+		r, err := fo.client.Receiver(ctx)
 		if err != nil && ctx.Err() == nil {
-			return false, e.lost(err)
+			return false, fo.lost(err)
 		}
 		return err == nil && r == nil, nil
 	})
@@ -167,5 +167,5 @@ func (e *Engine) Detach(ctx context.Context) error {
 		return e.failed("detach", err)
 	}
 	defer leave()
-	return e.failed("detach", e.follow(ctx, ha.Upstream{}))
+	return e.failed("detach", e.follower.follow(ctx, ha.Upstream{}))
 }

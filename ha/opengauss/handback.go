@@ -29,10 +29,9 @@ var handedBackNames = [...]string{ // read-only
 // be repeated after an error.
 func (e *Engine) HandBack(ctx context.Context, set ha.SyncSet) error {
 	return e.do(ctx, "hand back", func(ctx context.Context) error {
-		e.keep.configured(duty{}, "") // stop restoring the managed settings
-		e.assumed.written.Store(nil)
+		e.managed.stopFileRepairs()
 		original, err := e.conf.Original()
-		if err == nil && !e.IsUnmanaged() {
+		if err == nil && !e.conf.IsUnmanaged() {
 			err = e.conf.Edit(ctx, func(f *conf.File) error { return restoreOriginal(f, original, set) })
 		}
 		if err != nil {
@@ -45,7 +44,7 @@ func (e *Engine) HandBack(ctx context.Context, set ha.SyncSet) error {
 		if err != nil {
 			return err
 		}
-		return e.reload(ctx, c.Effective(), []string{"synchronous_standby_names"})
+		return e.managed.reload(ctx, c.Effective(), []string{"synchronous_standby_names"})
 	})
 }
 

@@ -28,20 +28,20 @@ import (
 
 // inherit creates the configuration of a member that has none, or whose file contains only what the
 // engine writes. If the upstream does not report its settings, the member is still created.
-func (e *Engine) inherit(ctx context.Context, up ha.Upstream) error {
-	text, err := e.dir.Read(gsdata.ConfFile)
+func (co *copier) inherit(ctx context.Context, up ha.Upstream) error {
+	text, err := co.dir.Read(gsdata.ConfFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	missing := err != nil
-	if !missing && !e.managed.isBare(conf.Parse(gsdata.ConfFile, string(text))) {
+	if !missing && !co.managed.isBare(conf.Parse(gsdata.ConfFile, string(text))) {
 		return nil
 	}
-	f, sampled := gsconf.Sample(e.programs.current().Home)
-	theirs, err := e.settingsOf(ctx, up)
+	f, sampled := gsconf.Sample(co.programs.current().Home)
+	theirs, err := co.peers.settingsOf(ctx, up)
 	if err == nil {
-		err = errors.Join(e.managed.adopt(f, theirs), e.adoptOriginals(ctx, up, f))
-		e.adoptExtensionSettings(ctx, up, f, sampled)
+		err = errors.Join(co.managed.adopt(f, theirs), co.adoptOriginals(ctx, up, f))
+		co.adoptExtensionSettings(ctx, up, f, sampled)
 	}
 	switch {
 	case ctx.Err() != nil:
@@ -49,14 +49,14 @@ func (e *Engine) inherit(ctx context.Context, up ha.Upstream) error {
 	case err != nil && !missing:
 		return nil
 	case err != nil:
-		e.log.Warn("cannot read the upstream's configuration; using the server's defaults and the configured parameters",
+		co.log.Warn("cannot read the upstream's configuration; using the server's defaults and the configured parameters",
 			zap.String("upstream", string(up.Member)), zap.Error(err))
 		f = conf.Parse(gsdata.ConfFile, "pgxc_node_name = '"+nodeName+"'\n")
 	}
-	if err := e.conf.RecordParameters(nil); err != nil { // the record describes the former file
+	if err := co.conf.RecordParameters(nil); err != nil { // the record describes the former file
 		return err
 	}
-	return e.dir.Write(e.conf.Path(), []byte(f.String()))
+	return co.dir.Write(co.conf.Path(), []byte(f.String()))
 }
 
 // isBare reports whether a file has nothing but what the engine writes.
@@ -80,29 +80,29 @@ func (mc *managedConfig) isBare(f *conf.File) bool {
 // adoptExtensionSettings copies the named parameters that belong to extensions, which pg_settings
 // omits unless the extension is loaded. gs_initdb sets dolphin.nulls_minimal_policy, which
 // determines how NULL sorts in a database with compatibility B.
-func (e *Engine) adoptExtensionSettings(ctx context.Context, up ha.Upstream, f *conf.File, names []string) {
+func (co *copier) adoptExtensionSettings(ctx context.Context, up ha.Upstream, f *conf.File, names []string) {
 	const undefined = "42704" // the upstream does not set the parameter
 	for _, name := range names {
 		if !strings.Contains(name, ".") {
 			continue
 		}
-		rows, err := e.queryUpstream(ctx, up, "SHOW "+name)
+		rows, err := co.peers.queryUpstream(ctx, up, "SHOW "+name)
 		if err == nil {
 			err = f.Set(name, rows[0][0].Value)
 		}
 		if err != nil && !hasCode(err, undefined) {
-			e.log.Warn("cannot copy a parameter from the upstream; add it to server.parameters", zap.String("parameter", name), zap.Error(err))
+			co.log.Warn("cannot copy a parameter from the upstream; add it to server.parameters", zap.String("parameter", name), zap.Error(err))
 		}
 	}
 }
 
 // queryUpstream runs a statement that returns at least one row. It retries, because a server that
 // has just started drops sessions for a while.
-func (e *Engine) queryUpstream(ctx context.Context, up ha.Upstream, sql string) ([]Row, error) {
-	if e.cfg.Password == "" {
+func (pc *peerClient) queryUpstream(ctx context.Context, up ha.Upstream, sql string) ([]Row, error) {
+	if pc.cfg.Password == "" {
 		return nil, errNoPassword
 	}
-	cfg, err := e.peerConfig(up)
+	cfg, err := pc.peerConfig(up)
 	if err != nil {
 		return nil, err
 	}
@@ -114,7 +114,7 @@ func (e *Engine) queryUpstream(ctx context.Context, up ha.Upstream, sql string) 
 	var all [][]Row
 	for {
 		all, err = c.rows(ctx, sql)
-		e.noteRefusal(up, cfg, err)
+		pc.noteRefusal(up, cfg, err)
 		if err == nil {
 			break
 		}
@@ -129,8 +129,8 @@ func (e *Engine) queryUpstream(ctx context.Context, up ha.Upstream, sql string) 
 }
 
 // settingsOf queries an upstream for the settings that its configuration files contain.
-func (e *Engine) settingsOf(ctx context.Context, up ha.Upstream) ([]Guc, error) {
-	rows, err := e.queryUpstream(ctx, up, "SELECT name, setting, unit FROM pg_settings WHERE source = 'configuration file'")
+func (pc *peerClient) settingsOf(ctx context.Context, up ha.Upstream) ([]Guc, error) {
+	rows, err := pc.queryUpstream(ctx, up, "SELECT name, setting, unit FROM pg_settings WHERE source = 'configuration file'")
 	if err != nil {
 		return nil, err
 	}
@@ -170,14 +170,14 @@ func belongsToMember(s Guc) bool {
 
 // adoptOriginals replaces the inherited values of the configured parameters with those that the
 // upstream had before they were configured. All members then return to the same value.
-func (e *Engine) adoptOriginals(ctx context.Context, up ha.Upstream, f *conf.File) error {
-	for name, value := range e.managed.parameters() {
+func (co *copier) adoptOriginals(ctx context.Context, up ha.Upstream, f *conf.File) error {
+	for name, value := range co.managed.parameters() {
 		inherited, ok := f.Get(name)
 		if !ok || name == gsconf.NodeParameter || strings.Contains(name, ".") {
 			continue
 		}
 		original := ""
-		if rows, err := e.queryUpstream(ctx, up, "SHOW "+gsconf.OriginalPrefix+name); err == nil { // fails if the upstream has no such line
+		if rows, err := co.peers.queryUpstream(ctx, up, "SHOW "+gsconf.OriginalPrefix+name); err == nil { // fails if the upstream has no such line
 			original = rows[0][0].Value
 		}
 		switch {

@@ -16,60 +16,60 @@ import (
 
 // addInspection adds two kinds of finding to an observation: missing files, and conditions that
 // block commits or prevent WAL removal.
-func (e *Engine) addInspection(pid int, o *ha.Observation) {
+func (mo *monitor) addInspection(pid int, o *ha.Observation) {
 	primary, end := o.Writable, o.LSN
-	e.inspector.Apply(pid, o, e.inBackground, func(ctx context.Context) (engine.Inspection, error) { return e.inspect(ctx, primary, end) })
+	mo.inspector.Apply(pid, o, mo.inBackground, func(ctx context.Context) (engine.Inspection, error) { return mo.inspect(ctx, primary, end) })
 	if _, missing := o.Warnings.Get(ha.AlarmFilesMissing); missing && !primary && o.Unfit == "" {
 		o.Unfit = engine.VolumeMissing
 	}
-	e.archive.Observe(o, e.inBackground)
-	e.archiving.observe(o, e.inBackground, e.compareArchiving)
+	mo.archive.Observe(o, mo.inBackground)
+	mo.archiving.observe(o, mo.inBackground, mo.peers.compareArchiving)
 	o.ServerProduct = "openGauss"
-	e.files.observe(pid, o)
-	e.logical.Load().report(o)
+	mo.files.observe(pid, o)
+	mo.slots.logical.Load().report(o)
 }
 
 // inspect reads the settings and the slots of a server whose WAL ends at the given position.
 // openGauss has no statistics of its archiver, so a failing archive shows only as a queue that
 // stalls.
-func (e *Engine) inspect(ctx context.Context, primary bool, end ha.LSN) (found engine.Inspection, err error) {
-	values, err := e.watch.settings(ctx, "default_transaction_read_only", "archive_mode", "checkpoint_segments")
+func (mo *monitor) inspect(ctx context.Context, primary bool, end ha.LSN) (found engine.Inspection, err error) {
+	values, err := mo.watch.settings(ctx, "default_transaction_read_only", "archive_mode", "checkpoint_segments")
 	if err != nil {
 		return found, err
 	}
-	if missing := e.dir.CheckVolumes(); missing != nil {
+	if missing := mo.dir.CheckVolumes(); missing != nil {
 		found.Warnings = found.Warnings.With(ha.AlarmFilesMissing, missing.Error())
 	}
-	found.Warnings = found.Warnings.With(tablespace.AlarmShared, e.sharedTablespace())
+	found.Warnings = found.Warnings.With(tablespace.AlarmShared, mo.sharedTablespace())
 	if primary && values[0] == "on" {
 		found.WritesRefused = engine.ReadOnlyDefault
 	}
 	if primary && values[1] == "on" {
-		found.ArchiveStatus = filepath.Join(e.dir.WALPath(), "archive_status")
+		found.ArchiveStatus = filepath.Join(mo.dir.WALPath(), "archive_status")
 	}
 	if segments, err := strconv.Atoi(values[2]); err == nil {
 		found.NormalWAL = ha.Bytes(2*segments+1) * segmentSize // two checkpoint cycles
 	}
-	if primary && !e.cfg.DCF {
-		text, err := e.retentionWarning(ctx, end, found.NormalWAL)
+	if primary && !mo.cfg.DCF {
+		text, err := mo.slots.retentionWarning(ctx, end, found.NormalWAL)
 		if err != nil {
 			return found, err
 		}
 		found.Warnings = found.Warnings.With(ha.AlarmWALRetention, text)
 	}
-	if e.other.managed.Load() {
-		e.findOtherManager(ctx)
+	if mo.other.managed.Load() {
+		mo.findOtherManager(ctx)
 	}
-	found.Warnings = e.catalogWarnings(ctx, found.Warnings)
+	found.Warnings = mo.upgrader.catalogWarnings(ctx, found.Warnings)
 	// The installed programs may be newer than the running server, so ask the server.
-	rows, err := e.watch.look(ctx, "SELECT opengauss_version()")
+	rows, err := mo.watch.look(ctx, "SELECT opengauss_version()")
 	if err != nil {
 		return found, err
 	}
 	for _, row := range slices.Concat(rows...) {
 		found.Version = row.Field("opengauss_version")
 	}
-	rows, err = e.watch.look(ctx, "SELECT * FROM pg_get_replication_slots()")
+	rows, err = mo.watch.look(ctx, "SELECT * FROM pg_get_replication_slots()")
 	if err != nil {
 		return found, err
 	}

@@ -45,8 +45,8 @@ func locksOf(file conf.Settings, rows []Row) (l locks) {
 // observeRestart records in o whether any setting is waiting for a restart. On a standby, no
 // restart is reported as pending if the configured max_locks_per_transaction is too low to replay
 // the WAL, because the server would fail to start.
-func (e *Engine) observeRestart(ctx context.Context, pid int, standby bool, o *ha.Observation) {
-	names, l, err := e.afterRestart(ctx, pid)
+func (mc *managedConfig) observeRestart(ctx context.Context, pid int, standby bool, o *ha.Observation) {
+	names, l, err := mc.afterRestart(ctx, pid)
 	if err != nil {
 		o.ProblemCode, o.Problem = cause.SettingUnreadable, "cannot check for settings that require a restart: "+err.Error()
 	}
@@ -56,15 +56,15 @@ func (e *Engine) observeRestart(ctx context.Context, pid int, standby bool, o *h
 		return
 	}
 	o.Configured.Locks = l.next
-	if c, err := e.control.read(ctx); err == nil && standby && uint64(l.next) < c.MaxLocksPerXact {
+	if c, err := mc.control.read(ctx); err == nil && standby && uint64(l.next) < c.MaxLocksPerXact {
 		o.KeepsRoom, o.PendingRestart = true, false
 	}
 }
 
 // afterRestart is like pendingRestart, and also returns the values of locksParam.
-func (e *Engine) afterRestart(ctx context.Context, pid int) ([]string, locks, error) {
-	names, err := e.pendingRestart(ctx, pid)
-	e.restart.mu.Lock()
-	defer e.restart.mu.Unlock()
-	return slices.Clone(names), e.restart.locks, err
+func (mc *managedConfig) afterRestart(ctx context.Context, pid int) ([]string, locks, error) {
+	names, err := mc.pendingRestart(ctx, pid)
+	mc.restart.mu.Lock()
+	defer mc.restart.mu.Unlock()
+	return slices.Clone(names), mc.restart.locks, err
 }

@@ -20,7 +20,7 @@ type logicalSlots struct {
 }
 
 // noteLogicalSlots records the logical slots for later observations.
-func (e *Engine) noteLogicalSlots(ctx context.Context, slots []Slot) {
+func (sk *slotKeeper) noteLogicalSlots(ctx context.Context, slots []Slot) {
 	var found logicalSlots
 	for _, s := range slots {
 		if s.Kind == "logical" {
@@ -28,13 +28,13 @@ func (e *Engine) noteLogicalSlots(ctx context.Context, slots []Slot) {
 		}
 	}
 	if slices.Sort(found.names); len(found.names) > 0 {
-		value, err := e.client.Setting(ctx, "enable_slot_log")
+		value, err := sk.client.Setting(ctx, "enable_slot_log")
 		if err != nil {
 			return // Observe reports a server that does not answer
 		}
 		found.logged = value == "on"
 	}
-	e.logical.Store(&found)
+	sk.logical.Store(&found)
 }
 
 // report adds the slots to an observation. Without enable_slot_log, a standby's slots do not advance

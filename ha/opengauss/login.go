@@ -30,14 +30,14 @@ import (
 const defaultUser = "gausskit"
 
 // user returns the user with which this engine logs in to other members.
-func (e *Engine) user() string {
+func (in *instance) user() string {
 	switch {
-	case e.cfg.Password == "":
-		return e.dir.UserName
-	case e.cfg.User != "":
-		return e.cfg.User
-	case isLoopback(e.cfg.Host):
-		return e.dir.UserName
+	case in.cfg.Password == "":
+		return in.dir.UserName
+	case in.cfg.User != "":
+		return in.cfg.User
+	case isLoopback(in.cfg.Host):
+		return in.dir.UserName
 	}
 	return defaultUser
 }
@@ -79,16 +79,16 @@ func (c *Config) tlsVariables() []string {
 }
 
 // loginConfig returns the configuration for a login with Config.Password.
-func (e *Engine) loginConfig(host string, port int, user string) (*pgconn.Config, error) {
+func (in *instance) loginConfig(host string, port int, user string) (*pgconn.Config, error) {
 	text := connString(host, port, user, "postgres")
-	if e.cfg.RootCert != "" && host != e.cfg.RunDir {
-		text += " " + pgformat.Conninfo{"sslmode": "verify-full", "sslrootcert": e.cfg.RootCert}.String()
+	if in.cfg.RootCert != "" && host != in.cfg.RunDir {
+		text += " " + pgformat.Conninfo{"sslmode": "verify-full", "sslrootcert": in.cfg.RootCert}.String()
 	}
 	cfg, err := engine.ParseConfig(text, false)
 	if err != nil {
 		return nil, fmt.Errorf("opengauss: %w", err)
 	}
-	cfg.Password, cfg.RuntimeParams = string(e.cfg.password()), sessionParams(applicationName)
+	cfg.Password, cfg.RuntimeParams = string(in.cfg.password()), sessionParams(applicationName)
 	if err := gausspgx.Configure(&cfg.Config, gausspgx.Options{}); err != nil {
 		return nil, err
 	}
@@ -110,31 +110,31 @@ type logins struct {
 // The engine uses the Unix socket of the replication port. Sessions on that socket get dedicated
 // threads, so they do not queue behind clients in the thread pool. Over TCP that port admits only
 // openGauss's tools.
-func (e *Engine) ownLogins() (*logins, error) {
-	l := &logins{choose: e.cfg.ChoosePassword}
+func (in *instance) ownLogins() (*logins, error) {
+	l := &logins{choose: in.cfg.ChoosePassword}
 	add := func(host, user string) error {
-		port := e.cfg.Port
-		if host == e.cfg.RunDir {
+		port := in.cfg.Port
+		if host == in.cfg.RunDir {
 			port++
 		}
-		cfg, err := e.loginConfig(host, port, user)
+		cfg, err := in.loginConfig(host, port, user)
 		l.ways = append(l.ways, cfg)
 		return err
 	}
-	if err := add(e.cfg.RunDir, e.dir.UserName); err != nil {
+	if err := add(in.cfg.RunDir, in.dir.UserName); err != nil {
 		return nil, err
 	}
-	l.ways[0].DialFunc = e.dialSocket
-	if e.cfg.Password == "" {
+	l.ways[0].DialFunc = in.dialSocket
+	if in.cfg.Password == "" {
 		return l, nil
 	}
-	if e.user() != e.dir.UserName {
-		if err := add(e.cfg.RunDir, e.user()); err != nil {
+	if in.user() != in.dir.UserName {
+		if err := add(in.cfg.RunDir, in.user()); err != nil {
 			return nil, err
 		}
-		l.ways[1].DialFunc = e.dialSocket
+		l.ways[1].DialFunc = in.dialSocket
 	}
-	return l, add(e.cfg.Host, e.user())
+	return l, add(in.cfg.Host, in.user())
 }
 
 // connect calls the open function with each login configuration in turn. It stops when a login
@@ -176,13 +176,13 @@ func refusesUser(err error) bool {
 // peerLogin returns the configuration for logging in to another member. The source address is
 // Config.Host, which that member's pg_hba.conf allows. If Config.Host is not a local address, as in
 // some containers, the operating system chooses the source address.
-func (e *Engine) peerLogin(p Peer) (*pgconn.Config, error) {
-	cfg, err := e.loginConfig(p.Host, p.Port, e.user())
+func (pc *peerClient) peerLogin(p Peer) (*pgconn.Config, error) {
+	cfg, err := pc.loginConfig(p.Host, p.Port, pc.user())
 	if err != nil {
 		return nil, err
 	}
 	cfg.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
-		return dialFrom(ctx, e.cfg.Host, network, address)
+		return dialFrom(ctx, pc.cfg.Host, network, address)
 	}
 	return cfg, nil
 }

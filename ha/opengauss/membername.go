@@ -46,13 +46,13 @@ func listedNames(members []ha.MemberID) []string {
 // locks a standby to its primary in the same way as the engine, so the lock does not show which of
 // the two configured the standby. Without an upstream name in the observation, the manager calls
 // Follow.
-func (e *Engine) observeUnmanaged(o *ha.Observation) {
-	if o.Untaken || e.keep.wanted() != "" || !e.IsUnmanaged() {
+func (mo *monitor) observeUnmanaged(o *ha.Observation) {
+	if o.Untaken || mo.managed.keep.wanted() != "" || !mo.conf.IsUnmanaged() {
 		return
 	}
 	o.Upstream = ""
-	name, _ := e.conf.ApplicationName()
-	if alias := memberNamed(name); alias != e.cfg.Member && alias.Validate() == nil {
+	name, _ := mo.conf.ApplicationName()
+	if alias := memberNamed(name); alias != mo.cfg.Member && alias.Validate() == nil {
 		o.Alias = alias
 	}
 }

@@ -24,126 +24,130 @@ const observeLimit = 5 * time.Second
 // running or does not respond: the control file, and the state file while a process exists. A
 // server counts as unresponsive after 5 s, or when ctx is done.
 func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
-	ctx, cancel := context.WithTimeout(ctx, observeLimit)
-	defer cancel()
-	return e.observer.Observe(ctx, e.observe)
+	return e.monitor.observeNow(ctx)
 }
 
-func (e *Engine) observe(ctx context.Context) (o ha.Observation, err error) {
-	defer e.restore.Report(&o, e.managed.parameters())
-	state, derr := e.dir.State()
-	o.Data, o.Admits, o.Copy = state, e.managed.admits(), e.copied.Progress()
-	srv, err := e.procs.Find()
+func (mo *monitor) observeNow(ctx context.Context) (o ha.Observation, err error) {
+	ctx, cancel := context.WithTimeout(ctx, observeLimit)
+	defer cancel()
+	return mo.observer.Observe(ctx, mo.observe)
+}
+
+func (mo *monitor) observe(ctx context.Context) (o ha.Observation, err error) {
+	defer mo.restore.Report(&o, mo.managed.parameters())
+	state, derr := mo.dir.State()
+	o.Data, o.Admits, o.Copy = state, mo.managed.admits(), mo.copied.Progress()
+	srv, err := mo.procs.Find()
 	if err != nil {
-		return ha.Observation{}, e.failed("observe", err)
+		return ha.Observation{}, mo.failed("observe", err)
 	}
 	if derr != nil && srv.Blind == nil { // responses from memory do not prove that the server can write
 		srv.Blind, srv.Astray = derr, srv.PID != 0
 	}
-	e.noteExit()
-	defer e.crashes.Report(&o)
-	defer e.custodian.reportDoubts(&o)
+	mo.noteExit()
+	defer mo.crashes.Report(&o)
+	defer mo.custodian.reportDoubts(&o)
 	o.Running = srv.Runs()
 	if srv.Astray {
-		e.observeAstray(ctx, srv, &o)
+		mo.observeAstray(ctx, srv, &o)
 		return o, nil
 	}
 	if srv.Blind != nil {
 		o.ProblemCode, o.Problem = cause.DataUnreadable, unseenDir(srv.Blind)
 		return o, nil
 	}
-	if state == ha.DataNone && e.cfg.DCF {
-		o.Group, err = e.configuredGroup()
+	if state == ha.DataNone && mo.cfg.DCF {
+		o.Group, err = mo.managed.configuredGroup()
 	}
 	if state == ha.DataNone || state == ha.DataForeign {
-		return o, e.failed("observe", err)
+		return o, mo.failed("observe", err)
 	}
 	var problems []string
 	if srv.PID != 0 {
-		seen, written := o, e.assumed.written.Load()
-		err := e.observeServer(ctx, srv.PID, &seen)
+		seen, written := o, mo.managed.assumed.written.Load()
+		err := mo.observeServer(ctx, srv.PID, &seen)
 		if err == nil {
-			seen.Unserved = state == ha.DataPresent && !seen.Writable && e.control.unserved(ctx)
-			e.checkAssumptions(srv.PID, written, &seen)
-			e.addInspection(srv.PID, &seen)
-			e.observeOtherManager(ctx, &seen)
-			e.custodian.noteConfirmed(&seen, e.inBackground)
-			e.seen.keep(srv.PID, seen)
+			seen.Unserved = state == ha.DataPresent && !seen.Writable && mo.control.unserved(ctx)
+			mo.managed.checkAssumptions(srv.PID, written, &seen)
+			mo.addInspection(srv.PID, &seen)
+			mo.observeOtherManager(ctx, &seen)
+			mo.custodian.noteConfirmed(&seen)
+			mo.seen.keep(srv.PID, seen)
 			return seen, nil
 		}
-		if answers := refusesSession(err) || hasCode(err, noDatabase); answers && e.seen.recall(srv.PID, &seen) {
+		if answers := refusesSession(err) || hasCode(err, noDatabase); answers && mo.seen.recall(srv.PID, &seen) {
 			seen.Streaming = seen.Streaming && stillReceives(srv.PID)
 			seen.ProblemCode, seen.Problem = cause.ManagerRejected, "the server is running but rejects the manager's login: "+err.Error()
 			return seen, nil
 		}
-		if p := e.loginProblem(srv, err); p.Text != "" {
+		if p := mo.loginProblem(srv, err); p.Text != "" {
 			problems, o.ProblemCode = append(problems, p.Text), p.Code
 		}
 	}
-	if err := e.observeFiles(ctx, &o); err != nil {
+	if err := mo.observeFiles(ctx, &o); err != nil {
 		problems = append(problems, err.Error())
 	}
 	// The state file's term lags behind a standby's position, which would look like diverged WAL.
-	if last := (ha.Observation{}); srv.PID != 0 && e.seen.recall(srv.PID, &last) {
+	if last := (ha.Observation{}); srv.PID != 0 && mo.seen.recall(srv.PID, &last) {
 		o.Timeline = max(o.Timeline, last.Timeline)
 	}
-	o.Silent = e.stream.Silence()
-	o.Problem, o.Unserved = strings.Join(problems, "; "), state == ha.DataPresent && e.control.unserved(ctx)
+	o.Silent = mo.stream.Silence()
+	o.Problem, o.Unserved = strings.Join(problems, "; "), state == ha.DataPresent && mo.control.unserved(ctx)
 	return o, nil
 }
 
 // observeServer queries the server.
-func (e *Engine) observeServer(ctx context.Context, pid int, o *ha.Observation) error {
-	s, err := e.watch.State(ctx)
+func (mo *monitor) observeServer(ctx context.Context, pid int, o *ha.Observation) error {
+	s, err := mo.watch.State(ctx)
 	if err != nil {
 		return err
 	}
-	p, err := e.watch.Position(ctx)
+	p, err := mo.watch.Position(ctx)
 	if err != nil {
 		return err
 	}
-	id, err := e.control.systemID(ctx)
+	id, err := mo.control.systemID(ctx)
 	if err != nil {
 		return err
 	}
 	o.Answers, o.Role, o.SystemID, o.Timeline = true, s.Role, id, uint32(p.Term)
-	e.observeRestart(ctx, pid, s.Role != ha.RolePrimary && s.Role != ha.RoleNormal, o)
+	mo.managed.observeRestart(ctx, pid, s.Role != ha.RolePrimary && s.Role != ha.RoleNormal, o)
 	if s.Role == ha.RolePrimary || s.Role == ha.RoleNormal {
-		err := e.observePrimary(ctx, o)
-		if e.leads(s.Role) {
+		err := mo.observePrimary(ctx, o)
+		if mo.leads(s.Role) {
 			o.Role = ha.RolePrimary // the role as the manager sees it
 		}
 		return err
 	}
-	if err := e.observeStandby(ctx, s, p, o); err != nil || e.cfg.DCF {
+	if err := mo.observeStandby(ctx, s, p, o); err != nil || mo.cfg.DCF {
 		return err
 	}
 	if o.Streaming {
-		e.watchStream(pid, o)
-		e.knowSystem(pid)
+		mo.watchStream(pid, o)
+		mo.knowSystem(pid)
 	} else {
-		o.Silent = e.stream.Silence()
+		o.Silent = mo.stream.Silence()
 	}
 	return nil
 }
 
 // observePrimary adds the state of a primary. A primary that is stepping down counts as writable
 // until its role changes.
-func (e *Engine) observePrimary(ctx context.Context, o *ha.Observation) (err error) {
+func (mo *monitor) observePrimary(ctx context.Context, o *ha.Observation) (err error) {
 	o.Writable = true
-	if o.LSN, err = e.watch.WritePosition(ctx); err != nil {
+	if o.LSN, err = mo.watch.WritePosition(ctx); err != nil {
 		return err
 	}
-	if e.cfg.DCF {
-		return e.observeLeader(ctx, o) // the group decides what is acknowledged
+	if mo.cfg.DCF {
+		return mo.observeLeader(ctx, o) // the group decides what is acknowledged
 	}
-	senders, err := e.watch.Senders(ctx)
+	senders, err := mo.watch.Senders(ctx)
 	if err != nil {
 		return err
 	}
 	o.Receivers = receiversOf(senders)
-	o.Hears = e.replies.update(senders, o.Receivers, Channel.received)
-	values, err := e.watch.settings(ctx, "synchronous_standby_names", "most_available_sync", "synchronous_commit", "enable_stream_replication", "fsync")
+	o.Hears = mo.replies.update(senders, o.Receivers, Channel.received)
+	values, err := mo.watch.settings(ctx, "synchronous_standby_names", "most_available_sync", "synchronous_commit", "enable_stream_replication", "fsync")
 	if err != nil || o.Role == ha.RoleNormal { // commits on a normal server never wait
 		return err
 	}
@@ -152,9 +156,9 @@ func (e *Engine) observePrimary(ctx context.Context, o *ha.Observation) (err err
 		o.ProblemCode, o.Problem, o.NeedsSetUp = cause.SettingUnreadable, err.Error(), true
 	}
 	if clash := nameClash(senders, o.Sync); clash != "" {
-		e.assumed.gap.Suspect(clash)
+		mo.managed.assumed.gap.Suspect(clash)
 	}
-	if o.Sync.K > 0 && e.sharesCommitMode() {
+	if o.Sync.K > 0 && mo.sharesCommitMode() {
 		o.Warnings = o.Warnings.With(ha.AlarmUnsafeSetting, sharedCommitWarning)
 	}
 	if o.Sync.K > 0 && values[4] == "off" {
@@ -224,45 +228,45 @@ func receiversOf(senders []Downstream) []ha.Receiver {
 }
 
 // observeStandby adds the state of a server that is not a primary.
-func (e *Engine) observeStandby(ctx context.Context, s HAState, p Position, o *ha.Observation) error {
+func (mo *monitor) observeStandby(ctx context.Context, s HAState, p Position, o *ha.Observation) error {
 	o.LSN, o.Applied = max(p.Received, p.Applied), p.Applied
 	if s.NeedsBuild() {
 		o.ProblemCode, o.Problem = cause.NeedsBuild, "needs a build: "+string(s.Detail)
 	}
-	if o.Untaken = s.Role == ha.RoleMainStandby || e.restart.ofOtherTool(); o.Untaken {
+	if o.Untaken = s.Role == ha.RoleMainStandby || mo.managed.restart.ofOtherTool(); o.Untaken {
 		o.Unfit = "another tool set it up as a member of a disaster recovery standby cluster"
 	}
-	if e.cfg.DCF {
-		err := e.observeFollower(ctx, o)
+	if mo.cfg.DCF {
+		err := mo.observeFollower(ctx, o)
 		o.Streaming = o.Streaming && !s.NeedsBuild() // it is connected to the leader but accepts no WAL
 		return err
 	}
-	r, err := e.watch.Receiver(ctx)
+	r, err := mo.watch.Receiver(ctx)
 	if err != nil {
 		return err
 	}
 	streams := r != nil && (s.State == StateNormal || s.State == StateCatchup)
-	if err := e.keepSettings(ctx); err != nil {
+	if err := mo.managed.keepSettings(ctx); err != nil {
 		return err
 	}
-	lock, err := e.watch.ConnLock(ctx)
+	lock, err := mo.watch.ConnLock(ctx)
 	lockUnknown := err != nil
 	if lockUnknown || lock.Mode == ConnAny {
 		// The server reports the lock only if it has a channel, and it does not read the file until
 		// a receiver has connected.
-		if lock.ConnLock, err = readLock(e.dir); err != nil {
+		if lock.ConnLock, err = readLock(mo.dir); err != nil {
 			return err
 		}
 	}
 	o.Streaming = streams && !lock.isDeaf() // a receiver that has connected will disconnect
 	o.Recovering = r == nil && p.Received == 0 && !lock.RedoDone
-	if o.Recovering && (lockUnknown || e.watch.usesExtremeRTO(ctx)) {
-		if err := e.observeRedo(ctx, o); err != nil {
+	if o.Recovering && (lockUnknown || mo.watch.usesExtremeRTO(ctx)) {
+		if err := mo.observeRedo(ctx, o); err != nil {
 			return err
 		}
 	}
-	o.Upstream, o.Address = e.managed.upstreamOf(lock.ConnLock)
-	if o.Address != "" && r == nil && s.State == StateNeedRepair && e.isWrongKind(ha.Upstream{Member: o.Upstream, Address: o.Address}, s.Role) {
+	o.Upstream, o.Address = mo.managed.upstreamOf(lock.ConnLock)
+	if o.Address != "" && r == nil && s.State == StateNeedRepair && mo.roles.isWrongKind(ha.Upstream{Member: o.Upstream, Address: o.Address}, s.Role) {
 		o.Address = "" // the standby does not count as following until Follow is called again
 	}
 	if lock.Mode == ConnAny && r != nil {
@@ -270,35 +274,35 @@ func (e *Engine) observeStandby(ctx context.Context, s HAState, p Position, o *h
 		// standbys are identified by name, so the standby must be told to follow again.
 		o.Address, o.Upstream = r.upstream(), ""
 	}
-	e.observeUnmanaged(o)
+	mo.observeUnmanaged(o)
 	return nil
 }
 
 // observeFiles adds the state found in the files of a server that does not respond.
-func (e *Engine) observeFiles(ctx context.Context, o *ha.Observation) error {
+func (mo *monitor) observeFiles(ctx context.Context, o *ha.Observation) error {
 	var errs []error
-	if o.Data == ha.DataPresent && o.Running && e.dir.WrittenSinceStart(stateFile) { // an older file describes the previous server process
-		s, err := readStateFile(e.cfg.DataDir)
+	if o.Data == ha.DataPresent && o.Running && mo.dir.WrittenSinceStart(stateFile) { // an older file describes the previous server process
+		s, err := readStateFile(mo.cfg.DataDir)
 		errs = append(errs, err)
 		o.Role, o.Timeline = s.Mode.Role(), uint32(s.Term)
 	}
-	lock, err := readLock(e.dir)
+	lock, err := readLock(mo.dir)
 	errs = append(errs, err)
-	d, err := e.control.read(ctx)
+	d, err := mo.control.read(ctx)
 	if err != nil {
 		return errors.Join(append(errs, err)...)
 	}
 	o.SystemID, o.LSN = strconv.FormatUint(d.SystemID, 10), max(d.Checkpoint, d.MinRecovery)
 	if o.Data == ha.DataPresent && !o.Running {
-		role, err := e.control.leftRole(ctx)
+		role, err := mo.control.leftRole(ctx)
 		o.Role = role
-		errs = append(errs, err, e.measureStopped(d, o))
-		if err := e.dir.CheckVolumes(); err != nil {
+		errs = append(errs, err, mo.measureStopped(d, o))
+		if err := mo.dir.CheckVolumes(); err != nil {
 			o.Unfit, o.Warnings = engine.VolumeMissing, o.Warnings.With(ha.AlarmFilesMissing, err.Error())
 		}
 	}
 	if o.Role != ha.RolePrimary {
-		o.Upstream, o.Address = e.managed.upstreamOf(lock)
+		o.Upstream, o.Address = mo.managed.upstreamOf(lock)
 	}
 	return errors.Join(errs...)
 }
@@ -308,8 +312,8 @@ const firstTerm = 1
 
 // measureStopped adds the WAL end and term of a stopped server, taken from the last record that the
 // control file refers to. After a clean shutdown of a primary, that is the true end of the WAL.
-func (e *Engine) measureStopped(d ControlData, o *ha.Observation) error {
-	r, err := e.cfg.ReadRecord(e.cfg.DataDir, d.Checkpoint)
+func (mo *monitor) measureStopped(d ControlData, o *ha.Observation) error {
+	r, err := mo.cfg.ReadRecord(mo.cfg.DataDir, d.Checkpoint)
 	if err != nil {
 		return fmt.Errorf("cannot determine the end of the WAL: %w", err)
 	}

@@ -21,25 +21,25 @@ type otherManager struct {
 
 // observeOtherManager reports a session of CM. An adoption or take-over needs a current answer, so
 // the server is queried each time until it is managed. Afterwards the inspection's result suffices.
-func (e *Engine) observeOtherManager(ctx context.Context, o *ha.Observation) {
-	if !e.other.managed.Load() {
-		if e.IsUnmanaged() {
-			e.findOtherManager(ctx)
-			if !e.other.saved.Load() {
-				e.other.saved.Store(e.conf.RecordOriginal(isManaged) == nil) // the run directory may not exist yet
+func (mo *monitor) observeOtherManager(ctx context.Context, o *ha.Observation) {
+	if !mo.other.managed.Load() {
+		if mo.conf.IsUnmanaged() {
+			mo.findOtherManager(ctx)
+			if !mo.other.saved.Load() {
+				mo.other.saved.Store(mo.conf.RecordOriginal(isManaged) == nil) // the run directory may not exist yet
 			}
 		} else {
-			e.other.managed.Store(true)
+			mo.other.managed.Store(true)
 		}
 	}
-	if name := e.other.name.Load(); name != nil {
+	if name := mo.other.name.Load(); name != nil {
 		o.OtherManager = *name
 	}
 }
 
-// findOtherManager updates e.other. If the query fails, the previous result remains.
-func (e *Engine) findOtherManager(ctx context.Context) {
-	rows, err := e.watch.look(ctx, "SELECT application_name FROM pg_stat_activity WHERE application_name = 'cm_agent'")
+// findOtherManager updates mo.other. If the query fails, the previous result remains.
+func (mo *monitor) findOtherManager(ctx context.Context) {
+	rows, err := mo.watch.look(ctx, "SELECT application_name FROM pg_stat_activity WHERE application_name = 'cm_agent'")
 	if err != nil {
 		return
 	}
@@ -48,5 +48,5 @@ func (e *Engine) findOtherManager(ctx context.Context) {
 		applications = append(applications, row.Field("application_name"))
 	}
 	name := othermanager.Of(applications...)
-	e.other.name.Store(&name)
+	mo.other.name.Store(&name)
 }

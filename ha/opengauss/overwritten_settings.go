@@ -78,29 +78,29 @@ func (k *keeper) end() {
 // keepSettings restores the settings that this engine gave a standby if they have changed. It works
 // in the background, at most once per second. A standby that this engine has not configured is left
 // alone.
-func (e *Engine) keepSettings(ctx context.Context) error {
-	if e.keep.wanted() == "" {
+func (mc *managedConfig) keepSettings(ctx context.Context) error {
+	if mc.keep.wanted() == "" {
 		return nil
 	}
-	got, err := e.watch.Setting(ctx, silenceName)
+	got, err := mc.watch.Setting(ctx, silenceName)
 	if err != nil {
 		return err
 	}
-	if e.background.Err() != nil || !e.keep.begin(got) {
+	if mc.background.Err() != nil || !mc.keep.begin(got) {
 		return nil
 	}
-	e.workers.Go(func() {
-		defer e.keep.end()
+	mc.workers.Go(func() {
+		defer mc.keep.end()
 		const limit = 2 * time.Second
-		ctx, cancel := context.WithTimeout(e.background, limit)
+		ctx, cancel := context.WithTimeout(mc.background, limit)
 		defer cancel()
-		ctx, leave, err := e.ops.Enter(ctx)
+		ctx, leave, err := mc.ops.Enter(ctx)
 		if err != nil {
 			return // a stop or a long operation is in progress; both reconfigure the server
 		}
 		defer leave()
-		if err := e.restoreSettings(ctx); err != nil {
-			e.log.Warn("cannot restore the managed configuration", zap.Error(err))
+		if err := mc.restoreSettings(ctx); err != nil {
+			mc.log.Warn("cannot restore the managed configuration", zap.Error(err))
 		}
 	})
 	return nil
@@ -108,15 +108,15 @@ func (e *Engine) keepSettings(ctx context.Context) error {
 
 // restoreSettings rewrites the settings that configuration sync overwrote. It does nothing if
 // another operation has already restored them or has reconfigured the server.
-func (e *Engine) restoreSettings(ctx context.Context) error {
-	want := e.keep.wanted()
-	got, err := e.client.Setting(ctx, silenceName)
+func (mc *managedConfig) restoreSettings(ctx context.Context) error {
+	want := mc.keep.wanted()
+	got, err := mc.client.Setting(ctx, silenceName)
 	if want == "" || err != nil || gsconf.SameSetting(silenceName, got, want) {
 		return err
 	}
-	e.log.Info("the managed configuration was overwritten; restoring it")
-	err = e.conf.Edit(ctx, func(f *conf.File) error {
-		if err := f.Set("unix_socket_directory", e.cfg.RunDir); err != nil {
+	mc.log.Info("the managed configuration was overwritten; restoring it")
+	err = mc.conf.Edit(ctx, func(f *conf.File) error {
+		if err := f.Set("unix_socket_directory", mc.cfg.RunDir); err != nil {
 			return err
 		}
 		return f.Set(silenceName, want)
@@ -124,7 +124,13 @@ func (e *Engine) restoreSettings(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return e.reload(ctx, map[string]string{silenceName: want}, []string{silenceName})
+	return mc.reload(ctx, map[string]string{silenceName: want}, []string{silenceName})
 }
 
 const silenceName = "wal_receiver_timeout"
+
+// stopFileRepairs leaves the managed settings alone until the engine next writes them.
+func (mc *managedConfig) stopFileRepairs() {
+	mc.keep.configured(duty{}, "")
+	mc.assumed.written.Store(nil)
+}

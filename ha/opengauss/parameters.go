@@ -47,43 +47,43 @@ func (e *Engine) SetParameters(ctx context.Context, parameters map[string]string
 		return nil, err
 	}
 	err = e.do(ctx, "set parameters", func(ctx context.Context) (err error) {
-		waiting, err = e.setParameters(ctx, next.Parameters)
+		waiting, err = e.managed.setParameters(ctx, next.Parameters)
 		return err
 	})
 	return waiting, err
 }
 
-func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]string, error) {
-	state, err := e.dir.State()
+func (mc *managedConfig) setParameters(ctx context.Context, next map[string]string) ([]string, error) {
+	state, err := mc.dir.State()
 	if err != nil {
 		return nil, err
 	}
 	if state != ha.DataPresent { // the file is written when the data is created
-		e.managed.params.Store(&next)
+		mc.params.Store(&next)
 		return nil, nil
 	}
-	srv, err := e.procs.Find()
+	srv, err := mc.procs.Find()
 	if err != nil {
 		return nil, err
 	}
 	if srv.Astray {
 		return nil, errAstray
 	}
-	change, err := e.managed.planParameters(ctx, next)
+	change, err := mc.planParameters(ctx, next)
 	if err != nil {
 		return nil, err
 	}
 	var before map[string]Row
 	if srv.PID != 0 && len(change.values) > 0 {
-		before, _ = e.runningSettings(ctx) // nil if the server does not answer
+		before, _ = mc.runningSettings(ctx) // nil if the server does not answer
 	}
-	undo, err := e.managed.writeParameters(ctx, next)
+	undo, err := mc.writeParameters(ctx, next)
 	if err != nil {
 		return nil, err
 	}
 	if len(change.values) > 0 {
-		e.crashes.Reconfigured()
-		e.log.Info("changed the server's parameters", zap.Strings("settings", slices.Sorted(maps.Keys(change.values))))
+		mc.crashes.Reconfigured()
+		mc.log.Info("changed the server's parameters", zap.Strings("settings", slices.Sorted(maps.Keys(change.values))))
 	}
 	if srv.PID == 0 {
 		return nil, nil
@@ -92,13 +92,13 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 		if before == nil { // the server may be crashing, and these values may be the remedy
 			return nil, postmaster.Signal(srv.PID, syscall.SIGHUP)
 		}
-		if err := e.proveReload(ctx, srv.PID, change, before); err != nil {
+		if err := mc.proveReload(ctx, srv.PID, change, before); err != nil {
 			return nil, errors.Join(err, undo(), postmaster.Signal(srv.PID, syscall.SIGHUP))
 		}
 	}
-	waiting, err := e.pendingRestart(ctx, srv.PID)
+	waiting, err := mc.pendingRestart(ctx, srv.PID)
 	if err != nil && ctx.Err() == nil {
-		if _, down := e.client.State(ctx); down != nil {
+		if _, down := mc.client.State(ctx); down != nil {
 			return nil, nil // like a stopped server, it gets the parameters at its next start
 		}
 	}

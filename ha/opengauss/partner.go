@@ -51,32 +51,32 @@ func (mc *managedConfig) admits() string {
 
 // revoke applies ha.SlotSpec.Revoked to the running server. After an error the next call tries
 // again.
-func (e *Engine) revoke(ctx context.Context, addresses []string) error {
-	revoked := slices.DeleteFunc(slices.Clone(e.cfg.OtherCluster), func(a string) bool { return !slices.Contains(addresses, a) })
-	before := e.dir.Revoked()
+func (sk *slotKeeper) revoke(ctx context.Context, addresses []string) error {
+	revoked := slices.DeleteFunc(slices.Clone(sk.cfg.OtherCluster), func(a string) bool { return !slices.Contains(addresses, a) })
+	before := sk.dir.Revoked()
 	if slices.Equal(revoked, before) {
 		return nil
 	}
-	ctx, leave, err := e.ops.Enter(ctx)
+	ctx, leave, err := sk.ops.Enter(ctx)
 	if err != nil {
 		return nil // a long operation is in progress
 	}
 	defer leave()
-	if err := e.dir.SetRevoked(revoked); err != nil {
+	if err := sk.dir.SetRevoked(revoked); err != nil {
 		return err
 	}
-	if err = e.managed.writeCrossAccess(ctx); err == nil {
-		if pid := e.procs.PID(); pid != 0 {
+	if err = sk.managed.writeCrossAccess(ctx); err == nil {
+		if pid := sk.procs.PID(); pid != 0 {
 			err = postmaster.Signal(pid, syscall.SIGHUP)
 		}
 	}
 	if err != nil {
-		return errors.Join(err, e.dir.SetRevoked(before))
+		return errors.Join(err, sk.dir.SetRevoked(before))
 	}
 	if len(revoked) == 0 {
-		e.log.Info("restored the other cluster's access to this server")
+		sk.log.Info("restored the other cluster's access to this server")
 	} else {
-		e.log.Info("revoked the other cluster's access to this server; run gausskit sdr start or gausskit partner to restore it", zap.Strings("servers", revoked))
+		sk.log.Info("revoked the other cluster's access to this server; run gausskit sdr start or gausskit partner to restore it", zap.Strings("servers", revoked))
 	}
 	return nil
 }
@@ -129,8 +129,8 @@ func (mc *managedConfig) closeCrossChannels(ctx context.Context, hosts []string)
 
 // copiesOtherCluster reports whether a build copies another cluster's data, directly or from the
 // main standby.
-func (e *Engine) copiesOtherCluster(mode BuildMode) bool {
-	behindMain := mode == BuildStandbyFull && len(e.cfg.OtherCluster) > 0
+func (co *copier) copiesOtherCluster(mode BuildMode) bool {
+	behindMain := mode == BuildStandbyFull && len(co.cfg.OtherCluster) > 0
 	return behindMain || mode == BuildCrossClusterFull || mode == BuildCrossClusterStandbyFull
 }
 
@@ -139,16 +139,16 @@ func (e *Engine) copiesOtherCluster(mode BuildMode) bool {
 // tablespace prevents a rewind. The name is left unchanged if Config.Parameters sets it. It is also
 // left unchanged if the member runs on the upstream's host, where only the name keeps the two
 // servers' tablespaces apart.
-func (e *Engine) takeNodeName(ctx context.Context, up ha.Upstream) error {
-	p, err := e.cfg.peerAt(up)
-	if _, configured := e.managed.parameters()[gsconf.NodeParameter]; err != nil || configured || p.Host == e.cfg.Host {
+func (co *copier) takeNodeName(ctx context.Context, up ha.Upstream) error {
+	p, err := co.cfg.peerAt(up)
+	if _, configured := co.managed.parameters()[gsconf.NodeParameter]; err != nil || configured || p.Host == co.cfg.Host {
 		return err
 	}
-	rows, err := e.queryUpstream(ctx, up, "SHOW "+gsconf.NodeParameter)
+	rows, err := co.peers.queryUpstream(ctx, up, "SHOW "+gsconf.NodeParameter)
 	if err != nil {
 		return nil // a copy needs the name only if there are tablespaces, and a failed copy is retried
 	}
-	return e.conf.RenameNode(ctx, rows[0][0].Value)
+	return co.conf.RenameNode(ctx, rows[0][0].Value)
 }
 
 // slotCluster extracts the cluster name from the name of a main standby's slot. Unlike a member
@@ -168,22 +168,22 @@ func slotCluster(slot string) string {
 // unusedCrossSlots returns the idle slots that belong to another cluster's main standbys and retain
 // WAL needlessly. That is the case if this server is a standby, if the other cluster's access has
 // ended, or if that cluster now has a different main standby.
-func (e *Engine) unusedCrossSlots(ctx context.Context, slots []Slot, spec ha.SlotSpec) ([]Slot, error) {
+func (sk *slotKeeper) unusedCrossSlots(ctx context.Context, slots []Slot, spec ha.SlotSpec) ([]Slot, error) {
 	var clusters []string
 	if spec.Partner != "" {
 		clusters = append(clusters, spec.Partner+".")
 	}
 	slots = slices.DeleteFunc(slices.Clone(slots), func(s Slot) bool { return s.Kind != "physical" || slotCluster(s.Name) == "" })
-	owners, err := e.dir.SlotOwners(clusters)
+	owners, err := sk.dir.SlotOwners(clusters)
 	if err != nil {
 		return nil, err
 	}
 	if slices.ContainsFunc(slots, func(s Slot) bool { return s.Active && !slices.Contains(owners, slotCluster(s.Name)) }) {
-		if owners, err = e.dir.SlotOwners(e.streamingClusters(ctx)); err != nil {
+		if owners, err = sk.dir.SlotOwners(sk.streamingClusters(ctx)); err != nil {
 			return nil, err
 		}
 	}
-	admitted := len(e.managed.admittedServers()) > 0 || e.managed.hasOwnCrossChannels()
+	admitted := len(sk.managed.admittedServers()) > 0 || sk.managed.hasOwnCrossChannels()
 	var unused []Slot
 	for _, s := range slots {
 		cluster := slotCluster(s.Name)
@@ -198,10 +198,10 @@ func (e *Engine) unusedCrossSlots(ctx context.Context, slots []Slot, spec ha.Slo
 
 // streamingClusters returns the result of slotCluster for each server of Config.OtherCluster that
 // streams from this one. A standby cluster need not be recorded as the partner.
-func (e *Engine) streamingClusters(ctx context.Context) (clusters []string) {
-	senders, _ := e.client.Senders(ctx) // Observe reports a server that does not answer
+func (sk *slotKeeper) streamingClusters(ctx context.Context) (clusters []string) {
+	senders, _ := sk.client.Senders(ctx) // Observe reports a server that does not answer
 	for _, s := range senders {
-		listed := slices.ContainsFunc(e.managed.otherCluster(), func(p Peer) bool { return p.Host == s.Channel.Remote.Host })
+		listed := slices.ContainsFunc(sk.managed.otherCluster(), func(p Peer) bool { return p.Host == s.Channel.Remote.Host })
 		if cluster := slotCluster(s.Name); listed && cluster != "" {
 			clusters = append(clusters, cluster)
 		}

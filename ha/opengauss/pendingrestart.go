@@ -39,19 +39,19 @@ type restartCheck struct {
 
 // pendingRestart returns the parameters whose value in the file differs from the running value and
 // can change only at a restart.
-func (e *Engine) pendingRestart(ctx context.Context, pid int) ([]string, error) {
-	k := &e.restart
+func (mc *managedConfig) pendingRestart(ctx context.Context, pid int) ([]string, error) {
+	k := &mc.restart
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	own := e.managed.rewritten()
+	own := mc.rewritten()
 	if k.pid == pid && k.files.IsCurrent() && maps.Equal(own, k.own) {
 		return k.names, k.err
 	}
-	c, files, broken := e.conf.LoadStamped()
+	c, files, broken := mc.conf.LoadStamped()
 	if c == nil {
 		return nil, broken
 	}
-	all, err := e.watch.look(ctx, settingsQuery)
+	all, err := mc.watch.look(ctx, settingsQuery)
 	if err != nil {
 		return nil, err
 	}

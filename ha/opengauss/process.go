@@ -19,12 +19,12 @@ var errAstray = errors.New("its server is still running in a directory that has 
 // observeAstray observes a server that has lost its data directory. Such a server cannot be
 // reconfigured or restarted, so it is reported as unresponsive. The main purpose is to find out
 // whether it can still accept writes.
-func (e *Engine) observeAstray(ctx context.Context, srv gsproc.Server, o *ha.Observation) {
+func (mo *monitor) observeAstray(ctx context.Context, srv gsproc.Server, o *ha.Observation) {
 	o.Role = ha.RolePrimary
-	if s, err := e.watch.State(ctx); err == nil && !e.leads(s.Role) {
+	if s, err := mo.watch.State(ctx); err == nil && !mo.leads(s.Role) {
 		o.Role = s.Role
 	}
-	o.ProblemCode, o.Problem = cause.Displaced, fmt.Sprintf("%s: %v (process %d)", e.cfg.DataDir, errAstray, srv.PID)
+	o.ProblemCode, o.Problem = cause.Displaced, fmt.Sprintf("%s: %v (process %d)", mo.cfg.DataDir, errAstray, srv.PID)
 	if srv.Blind != nil {
 		o.ProblemCode, o.Problem = cause.DataUnreadable, fmt.Sprintf("%s (process %d)", unseenDir(srv.Blind), srv.PID)
 	}

@@ -32,60 +32,60 @@ func (e *Engine) Promote(ctx context.Context, spec ha.PromoteSpec) error {
 		return e.failed("promote", err)
 	}
 	defer leave()
-	return e.failed("promote", e.promote(ctx, spec))
+	return e.failed("promote", e.promoter.promote(ctx, spec))
 }
 
-func (e *Engine) promote(ctx context.Context, spec ha.PromoteSpec) error {
-	s, err := e.running(ctx)
+func (pr *promoter) promote(ctx context.Context, spec ha.PromoteSpec) error {
+	s, err := pr.running(ctx)
 	if err != nil {
 		return err
 	}
-	p, err := e.client.Position(ctx)
+	p, err := pr.client.Position(ctx)
 	if err != nil {
 		return err
 	}
 	term := max(ha.Term(spec.Timeline), p.Term+1)
-	if e.cfg.DCF {
-		if err := e.dir.AboutToServe(); err != nil {
+	if pr.cfg.DCF {
+		if err := pr.dir.AboutToServe(); err != nil {
 			return err
 		}
-		return e.native.Switchover(ctx, term, false)
+		return pr.native.Switchover(ctx, term, false)
 	}
-	if e.leads(s.Role) {
-		return e.setSync(ctx, spec.Sync)
+	if pr.leads(s.Role) {
+		return pr.setSync(ctx, spec.Sync)
 	}
-	if err := errors.Join(mayChange(s), e.refuseStandbyCluster(ha.Upstream{})); err != nil {
+	if err := errors.Join(mayChange(s), pr.refuseStandbyCluster(ha.Upstream{})); err != nil {
 		return err
 	}
-	if err := checkReplayable(ctx, e.dir.WALPath(), p.Applied, max(spec.LSN, p.Received)); err != nil {
+	if err := checkReplayable(ctx, pr.dir.WALPath(), p.Applied, max(spec.LSN, p.Received)); err != nil {
 		return err
 	}
 	names, err := formatSync(spec.Sync)
 	if err != nil {
 		return err
 	}
-	if err := e.dir.AboutToServe(); err != nil {
+	if err := pr.dir.AboutToServe(); err != nil {
 		return err
 	}
-	e.quieten(ctx) // before the reload, whose signal would start another receiver
-	if err := e.reconfigure(ctx, duty{sync: names}); err != nil {
+	pr.follower.quieten(ctx) // before the reload, whose signal would start another receiver
+	if err := pr.managed.reconfigure(ctx, duty{sync: names}); err != nil {
 		return err
 	}
-	e.log.Info("promoting", zap.Uint64("term", uint64(term)), zap.String("synchronous_standby_names", names))
+	pr.log.Info("promoting", zap.Uint64("term", uint64(term)), zap.String("synchronous_standby_names", names))
 	if s.Role == ha.RoleCascade { // a cascade standby must become a standby first
-		err = e.native.Failover(ctx, term)
+		err = pr.native.Failover(ctx, term)
 	}
 	if err == nil {
-		err = e.native.Failover(ctx, term)
+		err = pr.native.Failover(ctx, term)
 	}
 	if err != nil {
-		return errors.Join(err, e.dir.Mark(promotionMarker, strconv.FormatUint(uint64(term), 10)))
+		return errors.Join(err, pr.dir.Mark(promotionMarker, strconv.FormatUint(uint64(term), 10)))
 	}
-	e.syncSure.Store(0)
+	pr.managed.confirmSync(0)
 	// Release the connection lock, as CM does. The lock does not affect a primary, but would
 	// prevent streaming if the server later stepped down by itself.
-	if err := e.client.Lock(ctx, ConnLock{}); err != nil {
-		e.log.Info("cannot release the replication connection lock", zap.Error(err))
+	if err := pr.client.Lock(ctx, ConnLock{}); err != nil {
+		pr.log.Info("cannot release the replication connection lock", zap.Error(err))
 	}
 	return nil
 }
@@ -100,50 +100,50 @@ const promotionMarker = "promotion"
 // example because the upstream is dead, the receiver can spend 20 s waiting for its writer thread
 // (walreceiverfuncs.cpp: KillWalRcvWriter). This is only an optimization; the promotion itself
 // decides what is replayed and whether it may proceed.
-func (e *Engine) quieten(ctx context.Context) {
+func (fo *follower) quieten(ctx context.Context) {
 	const limit = time.Second
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	if err := e.client.forbid(ctx, e.betweenReceivers, e.wakeOnce); err != nil {
-		e.log.Info("cannot prevent the server from starting a WAL receiver", zap.Error(err))
+	if err := fo.client.forbid(ctx, fo.betweenReceivers, fo.wakeOnce); err != nil {
+		fo.log.Info("cannot prevent the server from starting a WAL receiver", zap.Error(err))
 	}
 }
 
 // leads reports whether a role is that of a primary. A server without channels reports itself as
 // normal, even if it was started as a primary (postmaster.cpp: check_and_reset_ha_listen_port).
-func (e *Engine) leads(role ha.Role) bool {
-	return role == ha.RolePrimary || role == ha.RoleNormal && len(e.cfg.Peers) == 0
+func (in *instance) leads(role ha.Role) bool {
+	return role == ha.RolePrimary || role == ha.RoleNormal && len(in.cfg.Peers) == 0
 }
 
 // running queries the state of a server that must be running.
-func (e *Engine) running(ctx context.Context) (HAState, error) {
+func (in *instance) running(ctx context.Context) (HAState, error) {
 	if err := ctx.Err(); err != nil {
 		return HAState{}, ended(ctx, "the server")
 	}
-	srv, err := gsproc.Find(e.cfg.DataDir)
+	srv, err := gsproc.Find(in.cfg.DataDir)
 	if err != nil {
 		return HAState{}, err
 	}
 	if srv.PID == 0 {
 		return HAState{}, ErrNotRunning
 	}
-	s, err := e.client.State(ctx)
+	s, err := in.client.State(ctx)
 	return s, uncertain(err)
 }
 
 // reconfigure writes the settings for the given role, reloads the server, and waits until the
 // settings are in effect. The reload signal is sent repeatedly, because the server ignores the
 // signal while the configuration file is locked.
-func (e *Engine) reconfigure(ctx context.Context, d duty) error {
-	want, err := e.managed.settings(d)
+func (mc *managedConfig) reconfigure(ctx context.Context, d duty) error {
+	want, err := mc.settings(d)
 	if err != nil {
 		return err
 	}
-	changed, err := e.managed.configure(ctx, d)
+	changed, err := mc.configure(ctx, d)
 	if err != nil {
 		return err
 	}
-	if written := e.keep.wanted(); written != "" { // the timeout may have been raised to allow for heartbeats
+	if written := mc.keep.wanted(); written != "" { // the timeout may have been raised to allow for heartbeats
 		want[silenceName] = written
 	}
 	// The server may not yet have read the values that an earlier call wrote.
@@ -152,17 +152,17 @@ func (e *Engine) reconfigure(ctx context.Context, d duty) error {
 			changed[name] = value
 		}
 	}
-	return e.reload(ctx, changed, slices.Sorted(maps.Keys(changed)))
+	return mc.reload(ctx, changed, slices.Sorted(maps.Keys(changed)))
 }
 
 // reload reloads the server's configuration until the parameters have the wanted values. Parameters
 // that need a restart are skipped.
-func (e *Engine) reload(ctx context.Context, want map[string]string, names []string) error {
+func (mc *managedConfig) reload(ctx context.Context, want map[string]string, names []string) error {
 	const again = 500 * time.Millisecond
 	var asked time.Time
 	return poll(ctx, "the server to reload its configuration", func() (bool, error) {
 		if time.Since(asked) > again {
-			srv, err := gsproc.Find(e.cfg.DataDir)
+			srv, err := gsproc.Find(mc.cfg.DataDir)
 			if err != nil {
 				return false, err
 			}
@@ -175,7 +175,7 @@ func (e *Engine) reload(ctx context.Context, want map[string]string, names []str
 			}
 		}
 		for _, name := range names {
-			is, err := e.hasSetting(ctx, name, want[name])
+			is, err := mc.hasSetting(ctx, name, want[name])
 			if err != nil && ctx.Err() == nil {
 				return false, uncertain(err)
 			}
@@ -191,11 +191,11 @@ func (e *Engine) reload(ctx context.Context, want map[string]string, names []str
 // restart. Equivalent spellings of a value count as equal. The server's application_name cannot be
 // checked, because each session has its own value. That setting changes only when the replication
 // channels do.
-func (e *Engine) hasSetting(ctx context.Context, name, want string) (bool, error) {
+func (mc *managedConfig) hasSetting(ctx context.Context, name, want string) (bool, error) {
 	if needsRestart(name) || name == "application_name" {
 		return true, nil
 	}
-	got, err := e.client.Setting(ctx, name)
+	got, err := mc.client.Setting(ctx, name)
 	if err != nil {
 		return false, err
 	}

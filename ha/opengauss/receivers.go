@@ -70,17 +70,17 @@ func eachThread(pid int, visit func(tid int, name string) bool) (known bool) {
 // watchStream watches the receiver thread of a streaming server, and records in o that the thread's
 // exit will be reported. No system view shows that the upstream has stopped sending, but the server
 // detects this itself and terminates the thread.
-func (e *Engine) watchStream(pid int, o *ha.Observation) {
-	tid, heard := e.stream.Watched()
+func (mo *monitor) watchStream(pid int, o *ha.Observation) {
+	tid, heard := mo.stream.Watched()
 	if heard && tid == 0 {
 		tid, _ = findReceiver(pid)
 	}
 	if !heard || tid == 0 {
 		return
 	}
-	watched, alarmed := e.stream.Watch(postmaster.Receiver{
+	watched, alarmed := mo.stream.Watch(postmaster.Receiver{
 		ID: tid, Gone: func(ctx context.Context) error { return postmaster.WaitThreadGone(ctx, pid, tid) },
-		Before: e.silenceBefore,
+		Before: mo.silenceBefore,
 	}, time.Now(), 0)
 	if o.Watched = watched; alarmed {
 		o.Alarm = 1
@@ -92,18 +92,18 @@ func (e *Engine) watchStream(pid int, o *ha.Observation) {
 // timeout. Otherwise the upstream closed the connection, and the result is zero. The result is
 // capped at the time since WAL last arrived, because an upstream that is shutting down is also
 // silent.
-func (e *Engine) silenceBefore() time.Duration {
-	allowed, err := time.ParseDuration(e.keep.wanted())
-	up, uerr := e.dir.ReadUpstream()
+func (mo *monitor) silenceBefore() time.Duration {
+	allowed, err := time.ParseDuration(mo.managed.keep.wanted())
+	up, uerr := mo.dir.ReadUpstream()
 	if err != nil || uerr != nil || up.Address == "" {
 		return 0
 	}
-	ctx, cancel := context.WithTimeout(e.background, min(allowed/5, 500*time.Millisecond))
+	ctx, cancel := context.WithTimeout(mo.background, min(allowed/5, 500*time.Millisecond))
 	defer cancel()
 	if postmaster.Speaks(ctx, up.Address) {
 		return 0
 	}
-	return e.dir.WALIdleFor(allowed)
+	return mo.dir.WALIdleFor(allowed)
 }
 
 // recoveryThread is the name of the thread that reads the WAL on a standby.
@@ -120,13 +120,13 @@ func wakeRecovery(pid int) bool {
 // hurry speeds up a standby's connection to its new upstream. After a receiver exits, recovery
 // reads the end of its WAL ten times, sleeping for 100 ms after each read, before it starts another
 // receiver (xlog.cpp: ReadRecord).
-func (e *Engine) hurry(ctx context.Context) {
+func (fo *follower) hurry(ctx context.Context) {
 	const (
 		most    = 300 * time.Millisecond
 		between = 4 * time.Millisecond // allows time for each read of the WAL
 		settled = 30 * time.Millisecond
 	)
-	srv, err := gsproc.Find(e.cfg.DataDir)
+	srv, err := gsproc.Find(fo.cfg.DataDir)
 	if err != nil || srv.PID == 0 {
 		return
 	}
@@ -149,13 +149,13 @@ func (e *Engine) hurry(ctx context.Context) {
 // betweenReceivers waits until no WAL receiver is about to start. It returns when a receiver has
 // just exited (the next one starts 50 ms later), when one has been running for a while, or when
 // none has appeared.
-func (e *Engine) betweenReceivers(ctx context.Context) {
+func (fo *follower) betweenReceivers(ctx context.Context) {
 	const (
 		look    = time.Millisecond
 		settled = 100 * time.Millisecond
 		none    = 300 * time.Millisecond
 	)
-	srv, err := gsproc.Find(e.cfg.DataDir)
+	srv, err := gsproc.Find(fo.cfg.DataDir)
 	if err != nil || srv.PID == 0 {
 		return
 	}

@@ -39,7 +39,7 @@ func (e *Engine) Rehearse(ctx context.Context, peers []ha.Upstream) (found ha.Wa
 		err = fmt.Errorf("a stop of the server could not be confirmed: %w", err)
 	}
 	found = engine.AddFailures(found, readiness.DetachBlocked, postmaster.Signal(srv.PID, 0), engine.CheckWritable("the data directory", e.cfg.DataDir, "\n", e.dir.Owner))
-	found = engine.AddFailures(found, readiness.RejoinBlocked, err, e.checkCatalog(ctx), engine.CheckRunDir(e.cfg.RunDir, e.dir.Owner),
+	found = engine.AddFailures(found, readiness.RejoinBlocked, err, e.upgrader.checkCatalog(ctx), engine.CheckRunDir(e.cfg.RunDir, e.dir.Owner),
 		engine.CheckProgram(filepath.Join(e.programs.current().Home, "bin", gsproc.Program)), engine.CheckProgram(filepath.Join(e.programs.current().Home, "bin", "gs_ctl")))
 	return engine.AddFailures(found, readiness.RejoinBlocked, e.rehearsePeers(ctx, peers)...)
 }
@@ -53,7 +53,7 @@ type peerRehearsals struct {
 // rehearsePeers returns one result for each peer.
 func (e *Engine) rehearsePeers(ctx context.Context, peers []ha.Upstream) []error {
 	const timeout, valid = 5 * time.Second, time.Minute // a peer logs each connection to its replication port
-	if e.cfg.DCF || e.IsUnmanaged() {
+	if e.cfg.DCF || e.conf.IsUnmanaged() {
 		return nil
 	}
 	r := &e.rehearsed
@@ -82,10 +82,10 @@ func (e *Engine) rehearsePeers(ctx context.Context, peers []ha.Upstream) []error
 // rehearsePeer connects to a peer's replication port, and logs in until the peer requests the password. The server
 // counts only a wrong password as a failed login (auth.cpp: ClientAuthentication).
 func (e *Engine) rehearsePeer(ctx context.Context, peer ha.Upstream) error {
-	if err := e.reach(ctx, peer); err != nil {
+	if err := e.peers.reach(ctx, peer); err != nil {
 		return fmt.Errorf("cannot replicate from %s if it becomes the primary: %w", peer.Member, err)
 	}
-	cfg, err := e.peerConfig(peer)
+	cfg, err := e.peers.peerConfig(peer)
 	if err != nil || e.cfg.Password == "" {
 		return err
 	}

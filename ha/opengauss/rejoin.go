@@ -36,15 +36,15 @@ func (e *Engine) Rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	if e.cfg.RejoinHook != nil {
 		e.cfg.RejoinHook(ctx)
 	}
-	return e.do(ctx, "rejoin", func(ctx context.Context) error { return e.rejoin(ctx, spec) })
+	return e.do(ctx, "rejoin", func(ctx context.Context) error { return e.rejoiner.rejoin(ctx, spec) })
 }
 
-func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
+func (rj *rejoiner) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	up := spec.Upstream
-	if up.Address == "" || up.Member == e.cfg.Member {
+	if up.Address == "" || up.Member == rj.cfg.Member {
 		return fmt.Errorf("upstream %q at %q: the upstream must be another member", up.Member, up.Address)
 	}
-	if _, err := e.cfg.peerAt(up); err != nil {
+	if _, err := rj.cfg.peerAt(up); err != nil {
 		return err
 	}
 	if spec.Copy && spec.NoCopy {
@@ -53,46 +53,46 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	if ctx.Err() != nil {
 		return ended(ctx, "the rejoin")
 	}
-	ctx, e.mounts = engine.WatchMounts(ctx, e.cfg.DataDir)
-	defer e.mounts.Stop()
-	state, err := e.dir.State()
+	ctx, stop := rj.copier.watchMounts(ctx)
+	defer stop()
+	state, err := rj.dir.State()
 	if err != nil {
 		return err
 	}
-	if err := e.discardInterruptedInit(ctx); err != nil {
+	if err := rj.initializer.discardInterruptedInit(ctx); err != nil {
 		return err
 	}
 	if state == ha.DataForeign {
 		return fmt.Errorf("%w: it does not contain an openGauss database", ErrForeignData)
 	}
 	// Detect an unreachable upstream before changing anything.
-	if err := e.reach(ctx, up); err != nil {
+	if err := rj.peers.reach(ctx, up); err != nil {
 		return err
 	}
-	switch missing := e.dir.CheckVolumes(); {
+	switch missing := rj.dir.CheckVolumes(); {
 	case state == ha.DataNone:
-		return e.copy(ctx, spec, nil)
+		return rj.copier.copy(ctx, spec, nil)
 	case state == ha.DataPresent && missing != nil && spec.Copy: // a copy needs nothing from the old data
-		return e.copy(ctx, spec, missing)
+		return rj.copier.copy(ctx, spec, missing)
 	case state == ha.DataPresent && missing != nil:
 		return missing
-	case e.cfg.DCF && state == ha.DataPresent:
-		return e.rejoinGroup(ctx, spec)
-	case spec.Copy && state == ha.DataPresent && e.control.unreadable(ctx):
-		return e.copy(ctx, spec, errors.New("a copy was requested, and the control file cannot be read"))
+	case rj.cfg.DCF && state == ha.DataPresent:
+		return rj.rejoinGroup(ctx, spec)
+	case spec.Copy && state == ha.DataPresent && rj.control.unreadable(ctx):
+		return rj.copier.copy(ctx, spec, errors.New("a copy was requested, and the control file cannot be read"))
 	case state == ha.DataBroken:
-		return e.copyUnless(ctx, spec, errors.New("an earlier build was interrupted"))
+		return rj.copier.copyUnless(ctx, spec, errors.New("an earlier build was interrupted"))
 	}
-	if err := e.dir.CheckUsable(); err != nil {
+	if err := rj.dir.CheckUsable(); err != nil {
 		return err
 	}
-	if err := e.refuseStandbyCluster(spec.Upstream); err != nil {
+	if err := rj.refuseStandbyCluster(spec.Upstream); err != nil {
 		return err
 	}
-	if e.control.unserved(ctx) {
-		return e.rejoinUnserved(ctx, spec)
+	if rj.control.unserved(ctx) {
+		return rj.rejoinUnserved(ctx, spec)
 	}
-	return e.rejoinServed(ctx, spec)
+	return rj.rejoinServed(ctx, spec)
 }
 
 // rejoinGroup brings a member of a DCF group back. The library itself updates the WAL and removes
@@ -100,53 +100,53 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 // requested, the server is not started first, because it could vote in elections with its old log.
 // The caller must have checked the database's identity (ha never requests a copy over another
 // database's data, docs/internals/safeguards.md#whose-data-it-is).
-func (e *Engine) rejoinGroup(ctx context.Context, spec ha.RejoinSpec) error {
+func (rj *rejoiner) rejoinGroup(ctx context.Context, spec ha.RejoinSpec) error {
 	if spec.Copy {
-		return e.copy(ctx, spec, errors.New("a copy was requested"))
+		return rj.copier.copy(ctx, spec, errors.New("a copy was requested"))
 	}
-	return e.start(ctx, ha.StartSpec{Mode: ha.StartStandby})
+	return rj.starter.start(ctx, ha.StartSpec{Mode: ha.StartStandby})
 }
 
 // rejoinServed rejoins data that may have been written to.
-func (e *Engine) rejoinServed(ctx context.Context, spec ha.RejoinSpec) error {
+func (rj *rejoiner) rejoinServed(ctx context.Context, spec ha.RejoinSpec) error {
 	up := spec.Upstream
-	s, fits, err := e.tryFollow(ctx, up)
+	s, fits, err := rj.follower.tryFollow(ctx, up)
 	var broken *CommandError
 	switch {
-	case spec.Copy && errors.As(err, &broken) && e.control.isKnownSystem(ctx):
+	case spec.Copy && errors.As(err, &broken) && rj.control.isKnownSystem(ctx):
 		// The system identifiers cannot be compared now, but an earlier check found them equal.
-		return e.copy(ctx, spec, err)
+		return rj.copier.copy(ctx, spec, err)
 	case err != nil:
 		return err
-	case fits == misfit && s.Detail.Rebuild() == RebuildSystemID && spec.GivenUp != "" && !spec.NoCopy && e.control.hasSystem(ctx, spec.GivenUp):
-		return e.copy(ctx, spec, errors.New("the local database was abandoned in favor of the upstream's database"))
+	case fits == misfit && s.Detail.Rebuild() == RebuildSystemID && spec.GivenUp != "" && !spec.NoCopy && rj.control.hasSystem(ctx, spec.GivenUp):
+		return rj.copier.copy(ctx, spec, errors.New("the local database was abandoned in favor of the upstream's database"))
 	case fits == misfit && s.Detail.Rebuild() == RebuildSystemID:
 		return fmt.Errorf("%w: the local database differs from that of upstream %s: %s", ErrForeignData, up.Member, s.Detail)
-	case fits == unknownFit && spec.Copy && e.control.isKnownSystem(ctx):
-		return e.copy(ctx, spec, fmt.Errorf("a copy was requested, but the upstream is not sending WAL: %s, %s", s.State, s.Detail))
+	case fits == unknownFit && spec.Copy && rj.control.isKnownSystem(ctx):
+		return rj.copier.copy(ctx, spec, fmt.Errorf("a copy was requested, but the upstream is not sending WAL: %s, %s", s.State, s.Detail))
 	case fits == unknownFit:
 		return fmt.Errorf("upstream %s at %s is not sending WAL: %s, %s", up.Member, up.Address, s.State, s.Detail)
 	case spec.Copy:
-		return e.copy(ctx, spec, errors.New("a copy was requested"))
+		return rj.copier.copy(ctx, spec, errors.New("a copy was requested"))
 	case fits == fit:
 		return nil
 	}
-	if e.roleBehind(ctx, up) == ha.RoleCascade { // gs_ctl can rewind only to a primary's WAL
-		return e.copyUnless(ctx, spec, errors.New(string(s.Detail)))
+	if rj.roles.roleBehind(ctx, up) == ha.RoleCascade { // gs_ctl can rewind only to a primary's WAL
+		return rj.copier.copyUnless(ctx, spec, errors.New(string(s.Detail)))
 	}
-	spaces, err := e.inspectTablespaces(ctx, up)
+	spaces, err := rj.relations.inspectTablespaces(ctx, up)
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(e.checkRewindable(ctx, up), e.dir.CheckOnlyOwn(spaces), e.dir.CheckOnlyWAL()); err != nil {
-		return e.copyUnless(ctx, spec, fmt.Errorf("%s; %w", s.Detail, err))
+	if err := cmp.Or(rj.relations.checkRewindable(ctx, up), rj.dir.CheckOnlyOwn(spaces), rj.dir.CheckOnlyWAL()); err != nil {
+		return rj.copier.copyUnless(ctx, spec, fmt.Errorf("%s; %w", s.Detail, err))
 	}
-	permit, err := e.haltAndSave(ctx, spec, custody.Rewind)
+	permit, err := rj.copier.haltAndSave(ctx, spec, custody.Rewind)
 	if err != nil {
 		return err
 	}
-	e.log.Info("rejoining with an incremental build", zap.String("upstream", string(up.Member)), zap.String("reason", string(s.Detail)))
-	failure := e.build(ctx, permit, up, BuildIncremental, spaces)
+	rj.log.Info("rejoining with an incremental build", zap.String("upstream", string(up.Member)), zap.String("reason", string(s.Detail)))
+	failure := rj.copier.build(ctx, permit, up, BuildIncremental, spaces)
 	switch {
 	case failure == nil:
 		return nil
@@ -155,17 +155,17 @@ func (e *Engine) rejoinServed(ctx context.Context, spec ha.RejoinSpec) error {
 	case spec.NoCopy:
 		return fmt.Errorf("%w: %w", ha.ErrNeedsRejoin, failure)
 	}
-	e.log.Warn("the incremental build did not repair the standby", zap.Error(failure))
-	return e.copy(ctx, spec, failure)
+	rj.log.Warn("the incremental build did not repair the standby", zap.Error(failure))
+	return rj.copier.copy(ctx, spec, failure)
 }
 
 // rejoinUnserved rejoins data that Init created and that was never written to, so replacing it
 // loses nothing.
-func (e *Engine) rejoinUnserved(ctx context.Context, spec ha.RejoinSpec) error {
+func (rj *rejoiner) rejoinUnserved(ctx context.Context, spec ha.RejoinSpec) error {
 	if spec.Copy {
-		return e.copy(ctx, spec, errors.New("a copy was requested"))
+		return rj.copier.copy(ctx, spec, errors.New("a copy was requested"))
 	}
-	s, fits, err := e.tryFollow(ctx, spec.Upstream)
+	s, fits, err := rj.follower.tryFollow(ctx, spec.Upstream)
 	switch {
 	case err != nil:
 		return err
@@ -174,26 +174,26 @@ func (e *Engine) rejoinUnserved(ctx context.Context, spec ha.RejoinSpec) error {
 	case fits == unknownFit:
 		return fmt.Errorf("upstream %s at %s is not sending WAL: %s, %s", spec.Upstream.Member, spec.Upstream.Address, s.State, s.Detail)
 	case s.Detail.Rebuild() != RebuildSystemID: // the database is the upstream's after all
-		return e.copyUnless(ctx, spec, errors.New(string(s.Detail)))
+		return rj.copier.copyUnless(ctx, spec, errors.New(string(s.Detail)))
 	case spec.NoCopy:
-		if err := e.spare(ctx); err != nil {
+		if err := rj.follower.spare(ctx); err != nil {
 			return err
 		}
 	}
-	return e.copyUnless(ctx, spec, errors.New("the data directory contains a separately initialized database that was never used"))
+	return rj.copier.copyUnless(ctx, spec, errors.New("the data directory contains a separately initialized database that was never used"))
 }
 
 // copyUnless makes a full copy, unless copies are forbidden.
-func (e *Engine) copyUnless(ctx context.Context, spec ha.RejoinSpec, why error) error {
+func (co *copier) copyUnless(ctx context.Context, spec ha.RejoinSpec, why error) error {
 	if spec.NoCopy {
 		return fmt.Errorf("%w: %w, and a full copy is not allowed", ha.ErrNeedsRejoin, why)
 	}
-	return e.copy(ctx, spec, why)
+	return co.copy(ctx, spec, why)
 }
 
 // reach checks that the upstream is listening on its replication port.
-func (e *Engine) reach(ctx context.Context, up ha.Upstream) error {
-	p, err := e.cfg.peerAt(up)
+func (pc *peerClient) reach(ctx context.Context, up ha.Upstream) error {
+	p, err := pc.cfg.peerAt(up)
 	if err != nil {
 		return err
 	}
@@ -214,42 +214,42 @@ func (e *Engine) reach(ctx context.Context, up ha.Upstream) error {
 
 // tryFollow starts the member as a standby of the upstream with its current data, and waits for the
 // servers' verdict.
-func (e *Engine) tryFollow(ctx context.Context, up ha.Upstream) (HAState, fitting, error) {
+func (fo *follower) tryFollow(ctx context.Context, up ha.Upstream) (HAState, fitting, error) {
 	const patience = 15 * time.Second
-	srv, err := gsproc.Find(e.cfg.DataDir)
+	srv, err := gsproc.Find(fo.cfg.DataDir)
 	if err != nil {
 		return HAState{}, unknownFit, err
 	}
 	if srv.PID != 0 {
-		done, err := e.followRunning(ctx, up)
+		done, err := fo.followRunning(ctx, up)
 		if err != nil {
 			return HAState{}, unknownFit, err
 		}
 		if done {
-			return e.fits(ctx, up, patience)
+			return fo.fits(ctx, up, patience)
 		}
 	}
-	if err := e.launch(ctx, duty{upstream: up, sync: guardNames}, ha.StartStandby); err != nil {
+	if err := fo.launcher.launch(ctx, duty{upstream: up, sync: guardNames}, ha.StartStandby); err != nil {
 		return HAState{}, unknownFit, err
 	}
-	return e.fits(ctx, up, patience)
+	return fo.fits(ctx, up, patience)
 }
 
 // followRunning makes a running standby follow the upstream. A server that has another role or does
 // not respond is stopped, which affects its data like a crash. A server that needs a build is also
 // stopped, because it may have reached that conclusion with a different upstream.
-func (e *Engine) followRunning(ctx context.Context, up ha.Upstream) (done bool, err error) {
+func (fo *follower) followRunning(ctx context.Context, up ha.Upstream) (done bool, err error) {
 	const patience = 2 * time.Second
 	asked, cancel := context.WithTimeout(ctx, patience)
-	s, err := e.client.State(asked)
+	s, err := fo.client.State(asked)
 	cancel()
 	switch {
 	case ctx.Err() != nil:
 		return false, ended(ctx, "the server to respond")
 	case err != nil:
-		return false, e.stop(ctx, ha.StopKill)
+		return false, fo.launcher.stop(ctx, ha.StopKill)
 	case (s.Role == ha.RoleStandby || s.Role == ha.RoleCascade) && !s.NeedsBuild():
-		return true, e.follow(ctx, up)
+		return true, fo.follow(ctx, up)
 	}
-	return false, e.halt(ctx)
+	return false, fo.launcher.halt(ctx)
 }

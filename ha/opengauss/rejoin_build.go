@@ -20,29 +20,35 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
+// watchMounts is called before a rejoin inspects the data. A build fails if a volume is mounted afterwards.
+func (co *copier) watchMounts(ctx context.Context) (_ context.Context, stop func()) {
+	ctx, co.mounts = engine.WatchMounts(ctx, co.cfg.DataDir)
+	return ctx, co.mounts.Stop
+}
+
 // copy replaces the data with the upstream's.
-func (e *Engine) copy(ctx context.Context, spec ha.RejoinSpec, why error) error {
-	e.log.Info("copying the data from the upstream", zap.String("upstream", string(spec.Upstream.Member)), zap.NamedError("why", why))
-	spaces, err := e.inspectTablespaces(ctx, spec.Upstream)
+func (co *copier) copy(ctx context.Context, spec ha.RejoinSpec, why error) error {
+	co.log.Info("copying the data from the upstream", zap.String("upstream", string(spec.Upstream.Member)), zap.NamedError("why", why))
+	spaces, err := co.relations.inspectTablespaces(ctx, spec.Upstream)
 	if spec.Copy && errors.Is(err, ErrForeignData) {
 		return fmt.Errorf("%w: %w", ha.ErrCannotCopy, err)
 	}
 	if err != nil {
 		return err
 	}
-	if err := e.checkListed(spec, spaces); err != nil {
+	if err := co.relations.checkListed(spec, spaces); err != nil {
 		return err
 	}
-	if err := e.dir.CheckOnlyWAL(); err != nil && spec.Copy {
+	if err := co.dir.CheckOnlyWAL(); err != nil && spec.Copy {
 		return fmt.Errorf("%w: %w", ha.ErrCannotCopy, err)
 	} else if err != nil {
 		return err
 	}
-	permit, err := e.haltAndSave(ctx, spec, custody.Copy)
+	permit, err := co.haltAndSave(ctx, spec, custody.Copy)
 	if err != nil {
 		return err
 	}
-	if err := e.build(ctx, permit, spec.Upstream, BuildFull, spaces); err != nil {
+	if err := co.build(ctx, permit, spec.Upstream, BuildFull, spaces); err != nil {
 		return errors.Join(tablespace.AddSpaceAdvice(err, spaces.Dirs), why)
 	}
 	return nil
@@ -51,20 +57,20 @@ func (e *Engine) copy(ctx context.Context, spec ha.RejoinSpec, why error) error 
 // buildMode returns the kind of build to use with an upstream. A cross-cluster build preserves this
 // member's pg_hba.conf. A member without existing data gets the other cluster's rules, because
 // otherwise no client would be admitted.
-func (e *Engine) buildMode(ctx context.Context, up ha.Upstream, mode BuildMode) (BuildMode, error) {
-	ours, err := engine.Exists(e.dir.Path(gsdata.HBAFile))
+func (co *copier) buildMode(ctx context.Context, up ha.Upstream, mode BuildMode) (BuildMode, error) {
+	ours, err := engine.Exists(co.dir.Path(gsdata.HBAFile))
 	if err != nil {
 		return mode, err
 	}
-	cross := isAbroad(up) && ours && e.programs.current().Release.Can(release.CrossClusterBuild)
+	cross := isAbroad(up) && ours && co.programs.current().Release.Can(release.CrossClusterBuild)
 	switch {
 	case mode == BuildIncremental && cross:
 		return BuildCrossClusterIncremental, nil
 	case mode == BuildIncremental:
 		return mode, nil
-	case e.roleBehind(ctx, up) == ha.RoleCascade && cross:
+	case co.roles.roleBehind(ctx, up) == ha.RoleCascade && cross:
 		return BuildCrossClusterStandbyFull, nil
-	case e.roleBehind(ctx, up) == ha.RoleCascade:
+	case co.roles.roleBehind(ctx, up) == ha.RoleCascade:
 		return BuildStandbyFull, nil
 	case cross:
 		return BuildCrossClusterFull, nil
@@ -73,23 +79,23 @@ func (e *Engine) buildMode(ctx context.Context, up ha.Upstream, mode BuildMode) 
 }
 
 // build rebuilds the data of a stopped server and starts it.
-func (e *Engine) build(ctx context.Context, permit custody.Permit, up ha.Upstream, mode BuildMode, spaces gsdata.Spaces) error {
-	err := e.dir.Incomplete().Protect(ctx, func(ctx context.Context, mounts *engine.MountWatch) error {
+func (co *copier) build(ctx context.Context, permit custody.Permit, up ha.Upstream, mode BuildMode, spaces gsdata.Spaces) error {
+	err := co.dir.Incomplete().Protect(ctx, func(ctx context.Context, mounts *engine.MountWatch) error {
 		mounts.Add(spaces.Dirs...)
-		if err := e.mounts.Check(); err != nil {
+		if err := co.mounts.Check(); err != nil {
 			return err
 		}
-		return e.replaceData(ctx, permit, up, mode, spaces)
+		return co.replaceData(ctx, permit, up, mode, spaces)
 	})
 	if err != nil {
 		return err
 	}
-	e.relations = nil
-	return uncertain(e.launch(ctx, duty{upstream: up, sync: guardNames}, ha.StartStandby))
+	co.relations.forget()
+	return uncertain(co.launcher.launch(ctx, duty{upstream: up, sync: guardNames}, ha.StartStandby))
 }
 
 // replaceData runs gs_ctl build, and marks the data as incomplete meanwhile.
-func (e *Engine) replaceData(ctx context.Context, permit custody.Permit, up ha.Upstream, mode BuildMode, spaces gsdata.Spaces) error {
+func (co *copier) replaceData(ctx context.Context, permit custody.Permit, up ha.Upstream, mode BuildMode, spaces gsdata.Spaces) error {
 	full, act := mode == BuildFull, custody.Rewind
 	if full {
 		act = custody.Copy
@@ -97,85 +103,85 @@ func (e *Engine) replaceData(ctx context.Context, permit custody.Permit, up ha.U
 	if err := permit.Check(act); err != nil {
 		return err
 	}
-	if err := e.dir.MakeDir(e.cfg.DataDir); err != nil {
+	if err := co.dir.MakeDir(co.cfg.DataDir); err != nil {
 		return err
 	}
-	mode, err := e.buildMode(ctx, up, mode)
+	mode, err := co.buildMode(ctx, up, mode)
 	if err != nil {
 		return err
 	}
-	e.keepUnarchived(ctx)
-	if err := errors.Join(e.dir.AboutToServe(), e.dir.MarkIncomplete("build "+mode.String()+" from "+up.Address)); err != nil {
+	co.launcher.keepUnarchived(ctx)
+	if err := errors.Join(co.dir.AboutToServe(), co.dir.MarkIncomplete("build "+mode.String()+" from "+up.Address)); err != nil {
 		return err
 	}
 	if full {
-		if err := errors.Join(e.dir.SetOthersAside(spaces), e.dir.UnlinkDirectories()); err != nil {
+		if err := errors.Join(co.dir.SetOthersAside(spaces), co.dir.UnlinkDirectories()); err != nil {
 			return err
 		}
 	}
-	if err := e.dir.Unmark(gsdata.NodeMarker); err != nil { // gs_ctl uses the name in postgresql.conf
+	if err := co.dir.Unmark(gsdata.NodeMarker); err != nil { // gs_ctl uses the name in postgresql.conf
 		return err
 	}
-	if err := e.prepareBuild(ctx, up); err != nil {
+	if err := co.prepareBuild(ctx, up); err != nil {
 		return err
 	}
-	if e.copiesOtherCluster(mode) {
-		if err := e.takeNodeName(ctx, up); err != nil {
+	if co.copiesOtherCluster(mode) {
+		if err := co.takeNodeName(ctx, up); err != nil {
 			return err
 		}
 	}
-	o := BuildOptions{Mode: mode, KeepStopped: true, Discard: true, Progress: e.reportBuild}
+	o := BuildOptions{Mode: mode, KeepStopped: true, Discard: true, Progress: co.reportBuild}
 	// Without an explicit channel, "-b standby_full" looks for a source in the other cluster first,
 	// and "-b full" leaves the tablespaces under the upstream's node name.
-	if mode == BuildStandbyFull || (mode == BuildFull && e.compareNodeNames(ctx, up) != nil) {
-		if o.From, err = e.channelTo(up); err != nil {
+	if mode == BuildStandbyFull || (mode == BuildFull && co.relations.compareNodeNames(ctx, up) != nil) {
+		if o.From, err = co.peers.channelTo(up); err != nil {
 			return err
 		}
 	}
-	if err := e.runBuild(ctx, o); err != nil {
+	if err := co.runBuild(ctx, o); err != nil {
 		return err
 	}
 	op := datacheck.Rewind
 	if full {
 		op = datacheck.Copy
-		if err := e.dir.Unmark(gsdata.MissingMarker); err != nil {
+		if err := co.dir.Unmark(gsdata.MissingMarker); err != nil {
 			return uncertain(err)
 		}
 	}
-	if err := datacheck.Mark(e.cfg.RunDir, e.dir.Owner, op); err != nil {
+	if err := datacheck.Mark(co.cfg.RunDir, co.dir.Owner, op); err != nil {
 		return uncertain(err)
 	}
-	return uncertain(errors.Join(e.custodian.gate.Clear(custody.Replaced), e.control.rememberSystem(ctx), e.dir.Mark(gsdata.BuiltMarker, mode.String()), e.dir.MarkComplete()))
+	return uncertain(errors.Join(co.gate.Clear(custody.Replaced), co.control.rememberSystem(ctx), co.dir.Mark(gsdata.BuiltMarker, mode.String()), co.dir.MarkComplete()))
 }
 
 // buildLog is a file in the run directory that holds the output of the last build. If GAUSSLOG is
 // not set, gs_ctl writes no log of its own.
 const buildLog = "last-build.log"
 
-func (e *Engine) runBuild(ctx context.Context, o BuildOptions) error {
-	defer e.copied.Reset()
-	r, err := e.tool.Build(engine.HideLateMounts(ctx), o)
+func (co *copier) runBuild(ctx context.Context, o BuildOptions) error {
+	defer co.copied.Reset()
+	r, err := co.tool.Build(engine.HideLateMounts(ctx), o)
 	if r.output == "" {
 		return err
 	}
-	if werr := e.dir.Write(e.dir.RunPath(buildLog), []byte(r.output)); werr != nil {
-		e.log.Warn("cannot save the output of gs_ctl build", zap.Error(werr))
+	if werr := co.dir.Write(co.dir.RunPath(buildLog), []byte(r.output)); werr != nil {
+		co.log.Warn("cannot save the output of gs_ctl build", zap.Error(werr))
 	} else if err != nil {
-		return fmt.Errorf("%w (its output is in %s)", err, e.dir.RunPath(buildLog))
+		return fmt.Errorf("%w (its output is in %s)", err, co.dir.RunPath(buildLog))
 	}
 	return err
 }
 
-func (e *Engine) reportBuild(p BuildProgress) {
-	e.copied.Report(e.log, p.Done.Bytes(), p.Total.Bytes())
-	if e.cfg.Progress != nil {
-		e.cfg.Progress(p)
+func (co *copier) reportBuild(p BuildProgress) {
+	co.copied.Report(co.log, p.Done.Bytes(), p.Total.Bytes())
+	if co.cfg.Progress != nil {
+		co.cfg.Progress(p)
 	}
 }
 
 // channelTo returns the channel to an upstream.
-func (e *Engine) channelTo(up ha.Upstream) (*replconn.Channel, error) {
-	p, err := e.cfg.peerAt(up)
+func (pc *peerClient) channelTo(up ha.Upstream) (*replconn.Channel, error) {
+	p, err := pc.cfg.peerAt(up)
 	if err != nil {
 		return nil, err
 	}
@@ -183,19 +189,19 @@ func (e *Engine) channelTo(up ha.Upstream) (*replconn.Channel, error) {
 	if err != nil {
 		return nil, err
 	}
-	local, err := e.cfg.self().endpoint()
+	local, err := pc.cfg.self().endpoint()
 	return &replconn.Channel{Local: local, Remote: remote}, err
 }
 
 // prepareBuild writes the files that gs_ctl reads, and the member-specific files that a build
 // omits. gs_ctl rejects a configuration with an include.
-func (e *Engine) prepareBuild(ctx context.Context, up ha.Upstream) error {
-	if err := e.inherit(ctx, up); err != nil {
+func (co *copier) prepareBuild(ctx context.Context, up ha.Upstream) error {
+	if err := co.inherit(ctx, up); err != nil {
 		return err
 	}
-	if err := e.dir.PrepareBuild(e.cfg.DCF); err != nil {
+	if err := co.dir.PrepareBuild(co.cfg.DCF); err != nil {
 		return err
 	}
-	_, err := e.managed.configure(ctx, duty{upstream: up, sync: guardNames, only: true})
+	_, err := co.managed.configure(ctx, duty{upstream: up, sync: guardNames, only: true})
 	return err
 }

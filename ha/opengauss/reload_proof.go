@@ -117,10 +117,10 @@ func (mc *managedConfig) parseFault(ctx context.Context, in *installed, f *conf.
 
 // runningSettings returns the rows of pg_settings by lower-case name. It opens a new session, which
 // has the values that the server has loaded, and thereby checks that the server admits sessions.
-func (e *Engine) runningSettings(ctx context.Context) (map[string]Row, error) {
+func (mc *managedConfig) runningSettings(ctx context.Context) (map[string]Row, error) {
 	ctx, cancel := context.WithTimeout(ctx, observeLimit)
 	defer cancel()
-	c := newClient(e.own)
+	c := newClient(mc.own)
 	defer c.Close()
 	all, err := c.look(ctx, "SELECT name, setting, unit, vartype, context, source FROM pg_settings")
 	if err != nil {
@@ -135,11 +135,11 @@ func (e *Engine) runningSettings(ctx context.Context) (map[string]Row, error) {
 
 // proveReload reloads the server until it has taken the changed values. It repeats the signal, which
 // the server ignores while its file is locked. The before argument holds the earlier settings.
-func (e *Engine) proveReload(ctx context.Context, pid int, change parameterChange, before map[string]Row) error {
+func (mc *managedConfig) proveReload(ctx context.Context, pid int, change parameterChange, before map[string]Row) error {
 	const interval, again, patience, timeout = 50 * time.Millisecond, 500 * time.Millisecond, 2 * time.Second, 10 * time.Second
 	var asked time.Time
 	for began := time.Now(); ; {
-		if srv, err := gsproc.Find(e.cfg.DataDir); err == nil && srv.PID != pid {
+		if srv, err := gsproc.Find(mc.cfg.DataDir); err == nil && srv.PID != pid {
 			return nil // the next server reads the file
 		}
 		if time.Since(asked) > again {
@@ -151,7 +151,7 @@ func (e *Engine) proveReload(ctx context.Context, pid int, change parameterChang
 		if !wait.For(ctx, interval) {
 			return ended(ctx, "the server to reload its configuration")
 		}
-		now, err := e.runningSettings(ctx)
+		now, err := mc.runningSettings(ctx)
 		certain, doubtful := notTaken(change.values, before, now)
 		if !change.parsed {
 			certain = append(certain, doubtful...)

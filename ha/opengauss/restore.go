@@ -18,84 +18,84 @@ import (
 )
 
 // recoverBackup replays the archive into a backup that Config.Restore has put in the data directory.
-func (e *Engine) recoverBackup(ctx context.Context) error {
-	if err := e.programs.pinRestored(ctx, e.dir.Owner); err != nil {
+func (iz *initializer) recoverBackup(ctx context.Context) error {
+	if err := iz.programs.pinRestored(ctx, iz.dir.Owner); err != nil {
 		return err
 	}
-	plan, err := e.writeRecovery()
+	plan, err := iz.writeRecovery()
 	if err != nil {
 		return err
 	}
-	if err := e.conf.ForgetSource(ctx); err != nil {
+	if err := iz.conf.ForgetSource(ctx); err != nil {
 		return err
 	}
-	if err := e.managed.prepare(ctx, duty{sync: guardNames}, ha.StartPrimary); err != nil {
+	if err := iz.managed.prepare(ctx, duty{sync: guardNames}, ha.StartPrimary); err != nil {
 		return err
 	}
 	// openGauss cannot run without listening on an address, so clients are kept out by an access rule.
 	const rules = "restore.hba"
-	if err := e.dir.Mark(rules, "local all all reject"); err != nil {
+	if err := iz.dir.Mark(rules, "local all all reject"); err != nil {
 		return err
 	}
 	// One parse worker turns extreme RTO off, so that the ordinary recovery loop checks the target.
 	// An included file can still name the source's data_directory.
-	server, err := e.programs.server(ctx, "-D", e.cfg.DataDir, "-c", "data_directory="+e.cfg.DataDir, "-c", "hba_file="+e.dir.RunPath(rules),
+	server, err := iz.programs.server(ctx, "-D", iz.cfg.DataDir, "-c", "data_directory="+iz.cfg.DataDir, "-c", "hba_file="+iz.dir.RunPath(rules),
 		"-c", "recovery_parse_workers=1", "-c", "recovery_min_apply_delay=0")
 	if err != nil {
 		return err
 	}
-	if err := e.restore.Recover(ctx, server, plan); err != nil {
+	if err := iz.restore.Recover(ctx, server, plan); err != nil {
 		return err
 	}
-	return errors.Join(e.dir.Remove("recovery.done"), e.dir.Unmark(rules), e.adoptRestored(ctx))
+	return errors.Join(iz.dir.Remove("recovery.done"), iz.dir.Unmark(rules), iz.adoptRestored(ctx))
 }
 
 // writeRecovery writes recovery.conf. gs_probackup has already created that file, with its own
 // restore_command and target.
-func (e *Engine) writeRecovery() (restore.Recovery, error) {
-	found, err := e.restore.RecoverySettings()
+func (iz *initializer) writeRecovery() (restore.Recovery, error) {
+	found, err := iz.restore.RecoverySettings()
 	if err != nil {
 		return nil, err
 	}
-	plan := e.restore.Plan(func(name string) string { return found[name] })
-	return plan, e.restore.WriteRecoveryFile(plan)
+	plan := iz.restore.Plan(func(name string) string { return found[name] })
+	return plan, iz.restore.WriteRecoveryFile(plan)
 }
 
 // adoptRestored gives the engines' user this cluster's password, and disables subscriptions,
 // which would consume the changes that their publishers keep for the source cluster.
-func (e *Engine) adoptRestored(ctx context.Context) error {
-	cmd := e.programs.current().cmd(Program{Name: gsproc.Program, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "data_directory=" + e.cfg.DataDir, "-c", "synchronous_commit=local",
+func (iz *initializer) adoptRestored(ctx context.Context) error {
+	cmd := iz.programs.current().cmd(Program{Name: gsproc.Program, Args: []string{"--single", "-D", iz.cfg.DataDir, "-c", "data_directory=" + iz.cfg.DataDir, "-c", "synchronous_commit=local",
 		"-c", "password_reuse_time=0", "-c", "password_reuse_max=0", "postgres"}})
 	cmd.Stdin = []byte("UPDATE pg_catalog.pg_subscription SET subenabled = false;\n")
-	if e.user() != e.dir.UserName {
+	if iz.user() != iz.dir.UserName {
 		cmd.Stdin = fmt.Appendf(cmd.Stdin, "CREATE USER %s SYSADMIN PASSWORD '%s';\nALTER USER %[1]s PASSWORD '%[2]s';\n",
-			e.user(), strings.ReplaceAll(string(e.cfg.password()), "'", "''"))
+			iz.user(), strings.ReplaceAll(string(iz.cfg.password()), "'", "''"))
 	}
 	out, err := cmd.Run(ctx)
 	said := string(out.Stderr) + string(out.Stdout)
 	if err != nil {
-		return fmt.Errorf("cannot set up user %s: %w: %s", e.user(), err, withoutPasswords(whyFailed(said)))
+		return fmt.Errorf("cannot set up user %s: %w: %s", iz.user(), err, withoutPasswords(whyFailed(said)))
 	}
 	// The user may exist, even with the same password, and old releases have no subscriptions.
 	harmless := []string{"already exists", "should not equal to the old", `pg_subscription" does not exist`}
 	for line := range strings.Lines(said) {
 		_, failure, failed := strings.Cut(line, "ERROR:")
 		if failed && !slices.ContainsFunc(harmless, func(text string) bool { return strings.Contains(failure, text) }) {
-			return fmt.Errorf("cannot set up user %s: %s", e.user(), withoutPasswords(strings.TrimSpace(failure)))
+			return fmt.Errorf("cannot set up user %s: %s", iz.user(), withoutPasswords(strings.TrimSpace(failure)))
 		}
 	}
 	return nil
 }
 
 // discardInterruptedInit empties the data directory after an interrupted Init.
-func (e *Engine) discardInterruptedInit(ctx context.Context) error {
-	if why, _ := e.dir.IsMarked(gsdata.BrokenMarker); why != gsdata.InitMark {
+func (iz *initializer) discardInterruptedInit(ctx context.Context) error {
+	if why, _ := iz.dir.IsMarked(gsdata.BrokenMarker); why != gsdata.InitMark {
 		return nil
 	}
-	if err := e.restore.AwaitOrphans(ctx); err != nil {
+	if err := iz.restore.AwaitOrphans(ctx); err != nil {
 		return err
 	}
-	return e.dir.Empty()
+	return iz.dir.Empty()
 }
 
 // isolatedValues is like ownValues, but omits the archive settings that a restored database must

@@ -106,27 +106,27 @@ func flagChannels(own, cross channelSet, use standbyUse) map[string]string {
 
 // keepChannelFlags updates iscascade on the channels of a primary. The keep argument lists the
 // members that stream from the primary now or are expected to.
-func (e *Engine) keepChannelFlags(ctx context.Context, keep []ha.MemberID, slots []Slot) error {
-	senders, err := e.client.Senders(ctx)
+func (sk *slotKeeper) keepChannelFlags(ctx context.Context, keep []ha.MemberID, slots []Slot) error {
+	senders, err := sk.client.Senders(ctx)
 	if err != nil {
 		return nil // Observe reports a server that does not answer
 	}
-	use := e.standbyUse(keep, slots, senders)
+	use := sk.standbyUse(keep, slots, senders)
 	changesIn := func(f *conf.File) map[string]string {
 		if strings.Contains(fmt.Sprint(channelsInFile(f, ownChannel)), replconn.KeyIsCrossRegion) {
 			return nil // gs_sdr uses iscascade for a different purpose
 		}
 		return flagChannels(channelsInFile(f, ownChannel), channelsInFile(f, crossPrefix), use)
 	}
-	if f, err := e.conf.Open(); err != nil || len(changesIn(f)) == 0 {
+	if f, err := sk.conf.Open(); err != nil || len(changesIn(f)) == 0 {
 		return err
 	}
-	return e.do(ctx, "flag channels", func(ctx context.Context) error {
-		if s, err := e.running(ctx); err != nil || s.Role != ha.RolePrimary {
+	return sk.do(ctx, "flag channels", func(ctx context.Context) error {
+		if s, err := sk.running(ctx); err != nil || s.Role != ha.RolePrimary {
 			return nil
 		}
 		var changes map[string]string
-		err := e.conf.Edit(ctx, func(f *conf.File) error {
+		err := sk.conf.Edit(ctx, func(f *conf.File) error {
 			changes = changesIn(f)
 			for name, value := range changes {
 				if err := f.Set(name, value); err != nil {
@@ -138,12 +138,12 @@ func (e *Engine) keepChannelFlags(ctx context.Context, keep []ha.MemberID, slots
 		if err != nil {
 			return err
 		}
-		e.log.Info("changed the set of replication channels for which the primary retains WAL", zap.Any("channels", changes))
-		return e.reload(ctx, changes, slices.Collect(maps.Keys(changes)))
+		sk.log.Info("changed the set of replication channels for which the primary retains WAL", zap.Any("channels", changes))
+		return sk.managed.reload(ctx, changes, slices.Collect(maps.Keys(changes)))
 	})
 }
 
-func (e *Engine) standbyUse(keep []ha.MemberID, slots []Slot, senders []Downstream) (use standbyUse) {
+func (sk *slotKeeper) standbyUse(keep []ha.MemberID, slots []Slot, senders []Downstream) (use standbyUse) {
 	names := slices.Clone(keep)
 	for _, s := range senders {
 		names, use.hosts = append(names, memberNamed(s.Name)), append(use.hosts, s.Channel.Remote.Host)
@@ -153,11 +153,11 @@ func (e *Engine) standbyUse(keep []ha.MemberID, slots []Slot, senders []Downstre
 			continue
 		}
 		names = append(names, memberNamed(s.Name))
-		if !slices.ContainsFunc(e.cfg.Peers, func(p Peer) bool { return serverName(p.Member) == s.Name }) {
+		if !slices.ContainsFunc(sk.cfg.Peers, func(p Peer) bool { return serverName(p.Member) == s.Name }) {
 			use.others++
 		}
 	}
-	for _, p := range e.cfg.Peers {
+	for _, p := range sk.cfg.Peers {
 		if slices.Contains(names, p.Member) {
 			use.expected = append(use.expected, p)
 		}
@@ -167,23 +167,23 @@ func (e *Engine) standbyUse(keep []ha.MemberID, slots []Slot, senders []Downstre
 
 // retentionWarning returns a warning if a primary retains more than the normal amount of WAL
 // because it lacks senders, and "" otherwise. The end argument is the end of the primary's WAL.
-func (e *Engine) retentionWarning(ctx context.Context, end ha.LSN, normal ha.Bytes) (string, error) {
-	held := e.dir.OldestSegment(end).Behind(end)
+func (sk *slotKeeper) retentionWarning(ctx context.Context, end ha.LSN, normal ha.Bytes) (string, error) {
+	held := sk.dir.OldestSegment(end).Behind(end)
 	if held <= normal {
 		return "", nil
 	}
-	values, err := e.watch.settings(ctx, "wal_keep_segments", pruneParameter, "enable_xlog_prune")
+	values, err := sk.watch.settings(ctx, "wal_keep_segments", pruneParameter, "enable_xlog_prune")
 	if err != nil {
 		return "", err
 	}
 	if segments, _ := strconv.Atoi(values[0]); held <= normal+ha.Bytes(segments)*segmentSize {
 		return "", nil
 	}
-	senders, err := e.watch.Senders(ctx)
+	senders, err := sk.watch.Senders(ctx)
 	if err != nil {
 		return "", err
 	}
-	f, err := e.conf.Open()
+	f, err := sk.conf.Open()
 	if err != nil {
 		return "", err
 	}

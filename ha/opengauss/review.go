@@ -97,7 +97,7 @@ func (mc *managedConfig) reviewRules(v *problems, texts []string) {
 		return slices.ContainsFunc(tokens, func(t conf.HBAToken) bool { return slices.Contains(names, t.Text) })
 	}
 	for i, r := range rules {
-		internal := mentions(r.Users, mc.dir.UserName, mc.user)
+		internal := mentions(r.Users, mc.dir.UserName, mc.user())
 		everyone := mentions(r.Users, "all") && (r.Type == "local" || mentions(r.Databases, "replication"))
 		if (internal || everyone) && !slices.Contains(mc.accessRules(), texts[i]) {
 			v.add("Access", "%q: could lock out the managers or replication; name only the users of your applications", texts[i])

@@ -25,29 +25,29 @@ func (e *Engine) SavedWAL(context.Context) ([]ha.SavedWAL, error) {
 }
 
 // haltAndSave stops the server, saves the WAL that the upstream lacks, and requests the permit for a build.
-func (e *Engine) haltAndSave(ctx context.Context, spec ha.RejoinSpec, act custody.Act) (none custody.Permit, err error) {
-	q := e.custodian.gate.Inquire(spec)
-	if err := e.addEvidence(ctx, spec, q); err != nil {
+func (co *copier) haltAndSave(ctx context.Context, spec ha.RejoinSpec, act custody.Act) (none custody.Permit, err error) {
+	q := co.gate.Inquire(spec)
+	if err := co.addEvidence(ctx, spec, q); err != nil {
 		return none, err
 	}
 	permit, err := q.Permit(ctx, act)
 	if err != nil {
 		return none, err
 	}
-	return permit, e.halt(ctx)
+	return permit, co.launcher.halt(ctx)
 }
 
 // addEvidence completes an inquiry. It stops the server only if there may be WAL to save.
-func (e *Engine) addEvidence(ctx context.Context, spec ha.RejoinSpec, q *gate.Inquiry) error {
-	state, err := e.dir.State()
+func (co *copier) addEvidence(ctx context.Context, spec ha.RejoinSpec, q *gate.Inquiry) error {
+	state, err := co.dir.State()
 	if err != nil {
 		return err
 	}
-	if state == ha.DataNone || state == ha.DataBroken || e.control.unserved(ctx) {
+	if state == ha.DataNone || state == ha.DataBroken || co.control.unserved(ctx) {
 		q.Expendable()
 		return nil
 	}
-	o, err := e.Observe(ctx)
+	o, err := co.monitor.observeNow(ctx)
 	if err != nil {
 		return err
 	}
@@ -59,14 +59,14 @@ func (e *Engine) addEvidence(ctx context.Context, spec ha.RejoinSpec, q *gate.In
 	if err := q.CheckReadable(); err != nil {
 		return err
 	}
-	if err := e.halt(ctx); err != nil {
+	if err := co.launcher.halt(ctx); err != nil {
 		return err
 	}
-	fork, err := e.forkPoint(ctx, spec, &o)
+	fork, err := co.custodian.forkPoint(ctx, spec, &o)
 	if err != nil {
 		return err
 	}
-	return e.custodian.preserve(ctx, q, tailAfter(e.dir.WALPath(), &o, fork))
+	return co.custodian.preserve(ctx, q, tailAfter(co.dir.WALPath(), &o, fork))
 }
 
 // tailAfter returns the WAL of an observed server beyond a fork, which is 0 if it is unknown.
@@ -90,19 +90,19 @@ func tailAfter(path string, o *ha.Observation, fork ha.LSN) savedwal.Tail {
 // unknown. openGauss keeps no history of its terms, so only the manager knows where a term ended.
 // The position is unknown if the upstream is in another cluster, and in a DCF group, which runs its
 // own elections.
-func (e *Engine) forkPoint(ctx context.Context, spec ha.RejoinSpec, o *ha.Observation) (ha.LSN, error) {
+func (cu *custodian) forkPoint(ctx context.Context, spec ha.RejoinSpec, o *ha.Observation) (ha.LSN, error) {
 	const timeout = 2 * time.Second
 	if o.Timeline == 0 || spec.GivenUp != "" {
 		return 0, nil
 	}
-	if e.cfg.Password != "" {
+	if cu.cfg.Password != "" {
 		ask, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
-		if p, _, err := e.askSource(ask, spec.Upstream.Address); err == nil && p.Timeline == o.Timeline {
+		if p, _, err := cu.peers.askSource(ask, spec.Upstream.Address); err == nil && p.Timeline == o.Timeline {
 			return p.LSN, nil
 		}
 	}
-	if spec.Reviewer == nil || e.cfg.DCF || isAbroad(spec.Upstream) {
+	if spec.Reviewer == nil || cu.cfg.DCF || isAbroad(spec.Upstream) {
 		return 0, nil
 	}
 	return spec.Reviewer.ForkPoint(ctx, o.Timeline)

@@ -12,17 +12,17 @@ import (
 )
 
 // sharesCommitMode reports whether a session's synchronous_commit applies to all sessions (syncrep.cpp: SyncRepWaitMode).
-func (e *Engine) sharesCommitMode() bool { return e.programs.current().Release == release.V210 }
+func (in *instance) sharesCommitMode() bool { return in.programs.current().Release == release.V210 }
 
 const sharedCommitWarning = "in openGauss 2.1, a session that lowers synchronous_commit lowers it for all sessions, so a failover can lose acknowledged writes; upgrade openGauss"
 
 // checkKnown reports parameters that the release does not support, which would prevent the server
 // from starting.
-func (e *Engine) checkKnown(v *problems) {
-	if len(e.cfg.OtherCluster) > 0 && !e.programs.current().Knows(crossPrefix+"1") {
-		v.add("OtherCluster", "release %s does not support channels to another cluster", e.programs.current().Release)
+func (in *instance) checkKnown(v *problems) {
+	if len(in.cfg.OtherCluster) > 0 && !in.programs.current().Knows(crossPrefix+"1") {
+		v.add("OtherCluster", "release %s does not support channels to another cluster", in.programs.current().Release)
 	}
-	e.programs.current().checkParameters(v, e.cfg.Parameters)
+	in.programs.current().checkParameters(v, in.cfg.Parameters)
 }
 
 func (in *installed) checkParameters(v *problems, parameters map[string]string) {

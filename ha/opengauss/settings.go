@@ -234,7 +234,7 @@ func (mc *managedConfig) lint() error {
 // appear only later in a start, such as insufficient memory, are not found.
 func (e *Engine) CheckRestart(ctx context.Context) error {
 	return e.do(ctx, "check restart", func(ctx context.Context) error {
-		return cmp.Or(e.checkCatalog(ctx), e.managed.checkRestart(ctx, e.programs.current()))
+		return cmp.Or(e.upgrader.checkCatalog(ctx), e.managed.checkRestart(ctx, e.programs.current()))
 	})
 }
 

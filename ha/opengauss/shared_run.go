@@ -192,7 +192,7 @@ func (e *SharedEngine) Stop(ctx context.Context, how ha.StopMode) error {
 
 func (e *SharedEngine) stop(ctx context.Context, how ha.StopMode) error {
 	crashed := e.hasCrashed()
-	if err := e.db.stop(ctx, how); err != nil {
+	if err := e.db.launcher.stop(ctx, how); err != nil {
 		return err
 	}
 	sig, sent := syscall.SIGTERM, 0

@@ -29,7 +29,7 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 	}
 	owners, err := e.dir.SlotOwners(members)
 	if err == nil {
-		err = e.revoke(ctx, spec.Revoked)
+		err = e.slots.revoke(ctx, spec.Revoked)
 	}
 	if err != nil {
 		return fmt.Errorf("opengauss: cannot maintain slots: %w", err)
@@ -38,13 +38,13 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 	if err != nil {
 		return nil // Observe reports a server that does not answer
 	}
-	e.noteLogicalSlots(ctx, slots)
+	e.slots.noteLogicalSlots(ctx, slots)
 	if spec.Primary {
-		if err := e.keepChannelFlags(ctx, spec.Keep, slots); err != nil {
+		if err := e.slots.keepChannelFlags(ctx, spec.Keep, slots); err != nil {
 			return err
 		}
 	}
-	cross, err := e.unusedCrossSlots(ctx, slots, spec)
+	cross, err := e.slots.unusedCrossSlots(ctx, slots, spec)
 	if err != nil {
 		return fmt.Errorf("opengauss: cannot maintain slots: %w", err)
 	}

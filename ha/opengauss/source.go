@@ -135,7 +135,7 @@ func (e *Engine) FindSource(ctx context.Context, addresses []string) ([]ha.Peer,
 	var asked sync.WaitGroup
 	for i, address := range addresses {
 		asked.Go(func() {
-			if p, role, err := e.askSource(ctx, address); err == nil {
+			if p, role, err := e.peers.askSource(ctx, address); err == nil {
 				found[i], roles[i] = p, role
 			}
 		})
@@ -155,9 +155,9 @@ func (e *Engine) FindSource(ctx context.Context, addresses []string) ([]ha.Peer,
 }
 
 // askSource queries the role of a server of another cluster.
-func (e *Engine) askSource(ctx context.Context, address string) (ha.Peer, ha.Role, error) {
+func (pc *peerClient) askSource(ctx context.Context, address string) (ha.Peer, ha.Role, error) {
 	up := ha.Upstream{Address: address}
-	cfg, err := e.peerConfig(up)
+	cfg, err := pc.peerConfig(up)
 	if err != nil {
 		return ha.Peer{}, 0, err
 	}
@@ -165,9 +165,9 @@ func (e *Engine) askSource(ctx context.Context, address string) (ha.Peer, ha.Rol
 	c := NewClient(cfg)
 	defer c.Close()
 	s, err := c.State(ctx)
-	e.noteRefusal(up, cfg, err)
-	if refusesSession(err) && e.refused.isNews(address) {
-		e.log.Warn("a server of the other cluster rejects the login: that cluster's members must list this cluster's addresses in replication.otherCluster and use the same user and password",
+	pc.noteRefusal(up, cfg, err)
+	if refusesSession(err) && pc.refused.isNews(address) {
+		pc.log.Warn("a server of the other cluster rejects the login: that cluster's members must list this cluster's addresses in replication.otherCluster and use the same user and password",
 			zap.String("address", address), zap.Error(err))
 	}
 	if err != nil {

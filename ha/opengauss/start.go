@@ -37,7 +37,7 @@ func (e *Engine) Start(ctx context.Context, spec ha.StartSpec) error {
 		return e.failed("start", err)
 	}
 	start := func() error {
-		return e.do(ctx, "start", func(ctx context.Context) error { return e.start(ctx, spec) })
+		return e.do(ctx, "start", func(ctx context.Context) error { return e.starter.start(ctx, spec) })
 	}
 	if e.cfg.StartHook != nil {
 		return e.cfg.StartHook(ctx, start)
@@ -45,17 +45,17 @@ func (e *Engine) Start(ctx context.Context, spec ha.StartSpec) error {
 	return start()
 }
 
-func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
-	if err := e.dir.CheckUsable(); err != nil {
+func (st *starter) start(ctx context.Context, spec ha.StartSpec) error {
+	if err := st.dir.CheckUsable(); err != nil {
 		return err
 	}
 	if spec.Mode == ha.StartPrimary {
 		spec.Upstream = ha.Upstream{}
 	}
-	if err := e.refuseStandbyCluster(spec.Upstream); err != nil {
+	if err := st.refuseStandbyCluster(spec.Upstream); err != nil {
 		return err
 	}
-	srv, err := e.procs.Find()
+	srv, err := st.procs.Find()
 	switch {
 	case err != nil:
 		return err
@@ -63,61 +63,61 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 		return fmt.Errorf("%w: process %d", errAstray, srv.PID)
 	}
 	if srv.PID != 0 {
-		e.procs.Remember(srv.PID)
-		err := e.takeOver(ctx, spec)
+		st.procs.Remember(srv.PID)
+		err := st.takeOver(ctx, spec)
 		if !errors.Is(err, errGone) {
 			return err
 		}
-		e.log.Info("the server exited while it was being adopted", zap.Error(err))
+		st.log.Info("the server exited while it was being adopted", zap.Error(err))
 	}
-	if err := e.dir.CheckVolumes(); err != nil {
+	if err := st.dir.CheckVolumes(); err != nil {
 		return err
 	}
-	if e.cfg.DCF {
-		return e.launch(ctx, duty{}, ha.StartStandby)
+	if st.cfg.DCF {
+		return st.launcher.launch(ctx, duty{}, ha.StartStandby)
 	}
-	left, err := e.control.leftRole(ctx)
+	left, err := st.control.leftRole(ctx)
 	if err != nil {
 		return err
 	}
 	if spec.Mode == ha.StartStandby {
-		return e.startStandby(ctx, left, spec.Upstream)
+		return st.follower.startStandby(ctx, left, spec.Upstream)
 	}
 	if left == ha.RoleStandby {
-		if err := e.launch(ctx, duty{sync: guardNames}, ha.StartStandby); err != nil {
+		if err := st.launcher.launch(ctx, duty{sync: guardNames}, ha.StartStandby); err != nil {
 			return err
 		}
-		if err := e.awaitAnswer(ctx, ha.StartPrimary); err != nil { // launch returns even if recovery is still in progress
+		if err := st.launcher.awaitAnswer(ctx, ha.StartPrimary); err != nil { // launch returns even if recovery is still in progress
 			return err
 		}
-		return e.promote(ctx, ha.PromoteSpec{Term: spec.Term, Sync: spec.Sync})
+		return st.promoter.promote(ctx, ha.PromoteSpec{Term: spec.Term, Sync: spec.Sync})
 	}
 	names, err := formatSync(spec.Sync)
 	if err != nil {
 		return err
 	}
-	found, err := e.control.readOwnWAL(ctx, spec.Confirmed)
-	if err := cmp.Or(err, e.custodian.gate.CheckOwnWAL(found)); err != nil {
+	found, err := st.control.readOwnWAL(ctx, spec.Confirmed)
+	if err := cmp.Or(err, st.gate.CheckOwnWAL(found)); err != nil {
 		return err
 	}
-	return e.launch(ctx, duty{sync: names}, ha.StartPrimary)
+	return st.launcher.launch(ctx, duty{sync: names}, ha.StartPrimary)
 }
 
 // startStandby starts a stopped server as a standby, and checks that a former primary's data
 // matches the upstream.
-func (e *Engine) startStandby(ctx context.Context, left ha.Role, up ha.Upstream) error {
-	if err := e.launch(ctx, duty{upstream: up, sync: guardNames}, ha.StartStandby); err != nil {
+func (fo *follower) startStandby(ctx context.Context, left ha.Role, up ha.Upstream) error {
+	if err := fo.launcher.launch(ctx, duty{upstream: up, sync: guardNames}, ha.StartStandby); err != nil {
 		return err
 	}
 	if left == ha.RoleStandby || up.Address == "" {
 		return nil
 	}
 	const patience = 3 * time.Second
-	s, fits, err := e.fits(ctx, up, patience)
+	s, fits, err := fo.fits(ctx, up, patience)
 	if err != nil || fits != misfit {
 		return err
 	}
-	if err := e.halt(ctx); err != nil {
+	if err := fo.launcher.halt(ctx); err != nil {
 		return err
 	}
 	return fmt.Errorf("%w: %s: %s", ha.ErrNeedsRejoin, up.Member, s.Detail)
@@ -125,79 +125,79 @@ func (e *Engine) startStandby(ctx context.Context, left ha.Role, up ha.Upstream)
 
 // takeOver checks that the running server is in the requested mode, and updates its upstream or
 // synchronous set.
-func (e *Engine) takeOver(ctx context.Context, spec ha.StartSpec) error {
-	if err := e.awaitAnswer(ctx, ha.StartStandby); err != nil {
+func (st *starter) takeOver(ctx context.Context, spec ha.StartSpec) error {
+	if err := st.launcher.awaitAnswer(ctx, ha.StartStandby); err != nil {
 		return err
 	}
-	s, err := e.client.State(ctx)
+	s, err := st.client.State(ctx)
 	if err != nil {
-		if srv, ferr := gsproc.Find(e.cfg.DataDir); ferr == nil && srv.PID == 0 {
+		if srv, ferr := gsproc.Find(st.cfg.DataDir); ferr == nil && srv.PID == 0 {
 			err = fmt.Errorf("%w: %w", errGone, err)
 		}
 		return uncertain(err)
 	}
-	standby := !e.leads(s.Role) && s.Role != ha.RoleNormal
+	standby := !st.leads(s.Role) && s.Role != ha.RoleNormal
 	switch {
-	case e.cfg.DCF:
+	case st.cfg.DCF:
 		return nil
 	case standby != (spec.Mode == ha.StartStandby):
 		return ha.ErrWrongMode
 	case !standby:
-		if err := e.dir.AboutToServe(); err != nil {
+		if err := st.dir.AboutToServe(); err != nil {
 			return err
 		}
-		return e.setSync(ctx, spec.Sync)
+		return st.promoter.setSync(ctx, spec.Sync)
 	}
-	want, err := e.managed.lockFor(spec.Upstream)
+	want, err := st.managed.lockFor(spec.Upstream)
 	if err != nil {
 		return err
 	}
-	theirs, err := e.ofOtherTool(s)
+	theirs, err := st.ofOtherTool(s)
 	if err != nil {
 		return err
 	}
-	if got, err := e.client.ConnLock(ctx); err == nil && got.ConnLock == want && !theirs {
+	if got, err := st.client.ConnLock(ctx); err == nil && got.ConnLock == want && !theirs {
 		return nil
 	}
-	return e.follow(ctx, spec.Upstream)
+	return st.follower.follow(ctx, spec.Upstream)
 }
 
 const logName = "server.log"
 
 // launch configures and starts the server, and waits until it responds.
-func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode) error {
+func (la *launcher) launch(ctx context.Context, d duty, mode ha.StartMode) error {
 	// Leftovers of a killed server would block this start or change the server's role.
-	if err := e.stop(ctx, ha.StopKill); err != nil {
+	if err := la.stop(ctx, ha.StopKill); err != nil {
 		return err
 	}
-	if err := clearRequests(e.cfg.DataDir); err != nil {
+	if err := clearRequests(la.cfg.DataDir); err != nil {
 		return err
 	}
-	if err := e.aboutToLaunch(ctx, d, mode); err != nil {
+	if err := la.aboutToLaunch(ctx, d, mode); err != nil {
 		return err
 	}
 	role := ha.RolePrimary
 	if mode == ha.StartStandby {
-		e.keepUnarchived(ctx)
+		la.keepUnarchived(ctx)
 		if role = d.as; role == ha.RoleUnknown {
-			role = e.roleBehind(ctx, d.upstream)
+			role = la.roles.roleBehind(ctx, d.upstream)
 		}
-		if err := e.dir.RememberRole(role); err != nil {
+		if err := la.dir.RememberRole(role); err != nil {
 			return err
 		}
 	}
-	if err := e.managed.prepare(ctx, d, mode); err != nil {
+	if err := la.managed.prepare(ctx, d, mode); err != nil {
 		return err
 	}
-	if err := e.portsFree(ctx); err != nil {
+	if err := la.portsFree(ctx); err != nil {
 		return err
 	}
-	log, begin, err := engine.OpenLog(e.LogFile(), e.dir.Owner)
+	log, begin, err := engine.OpenLog(la.dir.RunPath(logName), la.dir.Owner)
 	if err != nil {
 		return err
 	}
 	defer log.Close()
-	lock, err := lockCtl(e.cfg.DataDir, e.dir.Owner, CommandStart)
+	lock, err := lockCtl(la.cfg.DataDir, la.dir.Owner, CommandStart)
 	if err != nil {
 		return err
 	}
@@ -205,43 +205,43 @@ func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode) error {
 	if ctx.Err() != nil {
 		return ended(ctx, "the start")
 	}
-	cmd, err := e.programs.server(ctx, "-D", e.cfg.DataDir, "-M", startModes[role])
+	cmd, err := la.programs.server(ctx, "-D", la.cfg.DataDir, "-M", startModes[role])
 	if err != nil {
 		return err
 	}
-	cmd.Dir = e.cfg.DataDir
+	cmd.Dir = la.cfg.DataDir
 	pid, err := cmd.Detach(log)
 	if err != nil {
 		return fmt.Errorf("opengauss: %w", err)
 	}
-	e.noteExit()
-	e.procs.Child.Started(pid)
-	e.procs.Remember(pid)
-	e.kind.forget()
-	e.log.Info("started the server", zap.Int("pid", pid), zap.Stringer("as", role), zap.String("upstream", string(d.upstream.Member)))
-	if err := e.awaitUp(ctx, begin, mode); err != nil {
+	la.noteExit()
+	la.procs.Child.Started(pid)
+	la.procs.Remember(pid)
+	la.roles.forgetKind()
+	la.log.Info("started the server", zap.Int("pid", pid), zap.Stringer("as", role), zap.String("upstream", string(d.upstream.Member)))
+	if err := la.awaitUp(ctx, begin, mode); err != nil {
 		return err
 	}
-	if !e.cfg.DCF { // a DCF node exits by design when it loses the majority
-		e.crashes.Started(begin)
+	if !la.cfg.DCF { // a DCF node exits by design when it loses the majority
+		la.crashes.Started(begin)
 	}
-	e.relock(ctx, d.upstream, mode)
-	return errors.Join(e.dir.Unmark(gsdata.BuiltMarker), e.dir.Unmark(promotionMarker))
+	la.relock(ctx, d.upstream, mode)
+	return errors.Join(la.dir.Unmark(gsdata.BuiltMarker), la.dir.Unmark(promotionMarker))
 }
 
 // relock sets a standby's connection lock again. At startup, the server's WAL receiver connects to
 // the first channel before the lock file is read. Without relock, the server would treat the result
 // of that connection as if it came from the real upstream.
-func (e *Engine) relock(ctx context.Context, up ha.Upstream, mode ha.StartMode) {
-	if mode != ha.StartStandby || e.cfg.DCF || up.Address == "" {
+func (la *launcher) relock(ctx context.Context, up ha.Upstream, mode ha.StartMode) {
+	if mode != ha.StartStandby || la.cfg.DCF || up.Address == "" {
 		return
 	}
-	lock, err := e.managed.lockFor(up)
+	lock, err := la.managed.lockFor(up)
 	if err == nil {
-		err = e.client.disableConn(ctx, lock)
+		err = la.client.disableConn(ctx, lock)
 	}
 	if err != nil {
-		e.log.Info("cannot restrict the standby to its upstream, so it may connect to another server first", zap.Error(err))
+		la.log.Info("cannot restrict the standby to its upstream, so it may connect to another server first", zap.Error(err))
 	}
 }
 
@@ -284,23 +284,23 @@ func (mc *managedConfig) prepare(ctx context.Context, d duty, mode ha.StartMode)
 const recoveryGrace = time.Second
 
 // awaitUp waits until the newly started server responds.
-func (e *Engine) awaitUp(ctx context.Context, logBegin int64, mode ha.StartMode) error {
+func (la *launcher) awaitUp(ctx context.Context, logBegin int64, mode ha.StartMode) error {
 	began := time.Now()
 	return poll(ctx, "the server to start", func() (bool, error) {
-		if ended, err := e.procs.Child.Reap(gsproc.Program); ended {
-			return false, e.startFailure(err, logBegin)
+		if ended, err := la.procs.Child.Reap(gsproc.Program); ended {
+			return false, la.startFailure(err, logBegin)
 		}
-		s, err := e.client.State(ctx)
+		s, err := la.client.State(ctx)
 		if err == nil {
-			return mode == ha.StartStandby || e.leads(s.Role), nil
+			return mode == ha.StartStandby || la.leads(s.Role), nil
 		}
-		return mode == ha.StartStandby && time.Since(began) > recoveryGrace && e.control.recovering(ctx), nil
+		return mode == ha.StartStandby && time.Since(began) > recoveryGrace && la.control.recovering(ctx), nil
 	})
 }
 
 // startFailure explains why the server exited, quoting its log.
-func (e *Engine) startFailure(exit error, logBegin int64) error {
-	text, err := engine.ReadLog(e.LogFile(), logBegin)
+func (la *launcher) startFailure(exit error, logBegin int64) error {
+	text, err := engine.ReadLog(la.dir.RunPath(logName), logBegin)
 	if err != nil {
 		text = err.Error()
 	}
@@ -318,21 +318,21 @@ func (e *Engine) startFailure(exit error, logBegin int64) error {
 var errGone = errors.New("the server has exited")
 
 // awaitAnswer waits until a running server can be queried.
-func (e *Engine) awaitAnswer(ctx context.Context, mode ha.StartMode) error {
+func (la *launcher) awaitAnswer(ctx context.Context, mode ha.StartMode) error {
 	began := time.Now()
 	return poll(ctx, "the server to respond", func() (bool, error) {
-		_, err := e.client.State(ctx)
+		_, err := la.client.State(ctx)
 		if err == nil || ctx.Err() != nil {
 			return err == nil, nil
 		}
-		return mode == ha.StartStandby && time.Since(began) > recoveryGrace && e.control.recovering(ctx), e.lost(err)
+		return mode == ha.StartStandby && time.Since(began) > recoveryGrace && la.control.recovering(ctx), la.lost(err)
 	})
 }
 
 // lost handles a failed query during a wait. It returns an error if the server has exited, because
 // the wait would never end.
-func (e *Engine) lost(err error) error {
-	srv, ferr := gsproc.Find(e.cfg.DataDir)
+func (in *instance) lost(err error) error {
+	srv, ferr := gsproc.Find(in.cfg.DataDir)
 	if ferr != nil || srv.PID != 0 {
 		return ferr
 	}
@@ -341,14 +341,14 @@ func (e *Engine) lost(err error) error {
 
 // portsFree checks that the ports are free before the server tries to bind them. It waits briefly,
 // because a killed server disappears a moment before the kernel closes its sockets.
-func (e *Engine) portsFree(ctx context.Context) error {
+func (la *launcher) portsFree(ctx context.Context) error {
 	const patience = 250 * time.Millisecond
 	began := time.Now()
 	return poll(ctx, "the ports to become free", func() (bool, error) {
-		for _, port := range []int{e.cfg.Port, e.cfg.Port + 1} {
-			taken, err := engine.PortTaken(ctx, e.cfg.Host, port)
+		for _, port := range []int{la.cfg.Port, la.cfg.Port + 1} {
+			taken, err := engine.PortTaken(ctx, la.cfg.Host, port)
 			if taken && time.Since(began) > patience {
-				err = fmt.Errorf("%w: another program listens on port %d of %s", ErrPortInUse, port, e.cfg.Host)
+				err = fmt.Errorf("%w: another program listens on port %d of %s", ErrPortInUse, port, la.cfg.Host)
 			}
 			if taken || err != nil {
 				return false, err

@@ -21,10 +21,10 @@ const activityQuery = "SELECT pid, sessionid, application_name, client_port, sta
 // awaitStatements waits until the client statements that predate a configuration reload have
 // finished. These are the statements that started before the reload signal had reached all
 // sessions.
-func (e *Engine) awaitStatements(ctx context.Context) error {
+func (pr *promoter) awaitStatements(ctx context.Context) error {
 	// The postmaster signals the sessions one by one, and accepts new connections only afterwards.
 	// Statements that start after this connection therefore use the new configuration.
-	conn, err := e.own.connect(ctx, connectOnce)
+	conn, err := pr.own.connect(ctx, connectOnce)
 	if err != nil {
 		return uncertain(err)
 	}
@@ -46,7 +46,7 @@ func (e *Engine) awaitStatements(ctx context.Context) error {
 			return true, nil
 		}
 		if !said {
-			e.log.Info("waiting for statements that still use the old synchronous set", zap.Int("count", len(old)))
+			pr.log.Info("waiting for statements that still use the old synchronous set", zap.Int("count", len(old)))
 			said = true
 		}
 		now, err := ask()

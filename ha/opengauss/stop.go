@@ -24,26 +24,26 @@ func (e *Engine) Checkpoint(ctx context.Context) error {
 	if err := e.client.Checkpoint(ctx); err != nil {
 		return e.failed("checkpoint", err)
 	}
-	e.leaveTransactionOpen(ctx)
-	e.checkpointed.Store(new(time.Now()))
+	e.launcher.leaveTransactionOpen(ctx)
+	e.launcher.noteCheckpoint()
 	return nil
 }
 
 // leaveTransactionOpen keeps an empty transaction open for a second, so that a shutdown in that time
 // writes an abort record. The record wakes the WAL writer, which otherwise notices the shutdown only
 // after 300 ms (walwriter.cpp: WalWriterMain). This is only an optimization.
-func (e *Engine) leaveTransactionOpen(ctx context.Context) {
+func (la *launcher) leaveTransactionOpen(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	c := newClient(e.own)
+	c := newClient(la.own)
 	if _, err := c.rows(ctx, "BEGIN; SELECT txid_current() WHERE NOT pg_is_in_recovery()"); err != nil {
-		e.log.Debug("cannot begin a transaction before the shutdown", zap.Error(err))
+		la.log.Debug("cannot begin a transaction before the shutdown", zap.Error(err))
 		c.Close()
 		return
 	}
-	e.workers.Go(func() {
+	la.workers.Go(func() {
 		defer c.Close()
-		wait.For(e.background, time.Second)
+		wait.For(la.background, time.Second)
 	})
 }
 
@@ -56,40 +56,40 @@ func (e *Engine) Stop(ctx context.Context, how ha.StopMode) error {
 	}
 	defer leave()
 	if how == ha.StopFast {
-		defer e.skipSegmentSwitch(ctx)()
+		defer e.launcher.skipSegmentSwitch(ctx)()
 	}
-	return e.failed("stop", e.stop(ctx, how))
+	return e.failed("stop", e.launcher.stop(ctx, how))
 }
 
-func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
+func (la *launcher) stop(ctx context.Context, how ha.StopMode) error {
 	sig, err := engine.StopSignal(how)
 	if err != nil {
 		return err
 	}
 	sent, began := 0, monotime.Start()
-	defer e.seen.setStopping(0)
+	defer la.seen.setStopping(0)
 	var commands archiveCommands
 	err = poll(ctx, "the server to stop", func() (bool, error) {
-		e.procs.Reap()
-		srv, err := e.procs.Find()
+		la.procs.Reap()
+		srv, err := la.procs.Find()
 		if err != nil || !srv.Runs() {
 			return err == nil, err
 		}
 		if srv.PID != 0 && srv.PID != sent {
-			e.log.Info("stopping the server", zap.Stringer("mode", how), zap.Int("pid", srv.PID))
+			la.log.Info("stopping the server", zap.Stringer("mode", how), zap.Int("pid", srv.PID))
 			sent = srv.PID
-			e.seen.setStopping(sent)
+			la.seen.setStopping(sent)
 			return false, postmaster.Signal(srv.PID, sig)
 		}
 		// A session that is just starting may miss the shutdown signal, and the server then waits
 		// until its client disconnects.
-		e.client.hangUp()
-		e.watch.hangUp()
+		la.client.hangUp()
+		la.watch.hangUp()
 		if how == ha.StopFast && srv.PID != 0 && began.Since() < hurryStopFor {
 			hurryStop(srv.PID)
 		}
 		if how == ha.StopFast && srv.PID != 0 {
-			e.limitArchiving(srv.PID, &commands, began.Since())
+			la.limitArchiving(srv.PID, &commands, began.Since())
 		}
 		for _, pid := range srv.Others {
 			// Processes without a pid file are either starting or exiting. Kill them instead of waiting
@@ -103,14 +103,14 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 	if err != nil {
 		return err
 	}
-	e.syncSure.Store(0)
-	if e.dir.IsGone() {
+	la.managed.confirmSync(0)
+	if la.dir.IsGone() {
 		return nil
 	}
-	e.procs.Reap()
+	la.procs.Reap()
 	// If the disk is read-only or unresponsive the files remain, but the server still counts as stopped.
-	if err := errors.Join(clearRequests(e.cfg.DataDir), e.procs.RemoveLockFiles()); err != nil {
-		e.log.Warn("cannot remove the lock files of the previous server process", zap.Error(err))
+	if err := errors.Join(clearRequests(la.cfg.DataDir), la.procs.RemoveLockFiles()); err != nil {
+		la.log.Warn("cannot remove the lock files of the previous server process", zap.Error(err))
 	}
 	return nil
 }
@@ -138,14 +138,14 @@ const sessionsEnd = 30 * time.Second
 // halt stops the server before a restart or a copy. It tries a clean shutdown, and falls back to an
 // immediate one, which loses no data on a standby but takes longer to recover from. The fallback is
 // needed because a client session that misses the shutdown signal can block a clean shutdown; see
-// Engine.stop.
-func (e *Engine) halt(ctx context.Context) error {
-	orderly, cancel := context.WithTimeout(ctx, e.patience)
+// launcher.stop.
+func (la *launcher) halt(ctx context.Context) error {
+	orderly, cancel := context.WithTimeout(ctx, la.patience)
 	defer cancel()
-	err := e.stop(orderly, ha.StopFast)
+	err := la.stop(orderly, ha.StopFast)
 	if err == nil || ctx.Err() != nil || orderly.Err() == nil {
 		return err
 	}
-	e.log.Warn("the server did not shut down cleanly in time", zap.Duration("after", e.patience))
-	return e.stop(ctx, ha.StopImmediate)
+	la.log.Warn("the server did not shut down cleanly in time", zap.Duration("after", la.patience))
+	return la.stop(ctx, ha.StopImmediate)
 }

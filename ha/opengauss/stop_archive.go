@@ -20,38 +20,38 @@ const archiveMode = "archive_mode"
 // skipSegmentSwitch turns archive_mode off for the shutdown of a switchover or restart, and returns the function
 // that turns it on again. An archiving primary would otherwise pad its WAL segment and flush each page of it, while
 // writes are blocked (xlog.cpp: ShutdownXLOG). The next primary completes and archives that segment.
-func (e *Engine) skipSegmentSwitch(ctx context.Context) (restore func()) {
+func (la *launcher) skipSegmentSwitch(ctx context.Context) (restore func()) {
 	const planned, timeout = 5 * time.Second, time.Second
-	parameters, checkpointed := e.managed.parameters(), e.checkpointed.Swap(nil)
+	parameters, checkpointed := la.managed.parameters(), la.checkpointed.Swap(nil)
 	switch {
 	case checkpointed == nil || time.Since(*checkpointed) > planned: // no primary may follow, so all WAL must be archived now
 		return func() {}
 	case !givenParameters(parameters).is(archiveMode, true): // a restarted manager would not restore the value
 		return func() {}
-	case hangsAfterReload(e.programs.current().Release):
+	case hangsAfterReload(la.programs.current().Release):
 		return func() {}
-	case e.cfg.DCF || !e.archive.IsIdle(): // without archive_mode, the checkpoint could remove unarchived WAL
+	case la.cfg.DCF || !la.archive.IsIdle(): // without archive_mode, the checkpoint could remove unarchived WAL
 		return func() {}
 	}
 	set := func(ctx context.Context, value string) error {
-		return e.conf.Edit(ctx, func(f *conf.File) error { return f.Set(archiveMode, value) })
+		return la.conf.Edit(ctx, func(f *conf.File) error { return f.Set(archiveMode, value) })
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	err := set(ctx, "off")
 	if err == nil {
-		err = e.reload(ctx, map[string]string{archiveMode: "off"}, []string{archiveMode})
+		err = la.managed.reload(ctx, map[string]string{archiveMode: "off"}, []string{archiveMode})
 	}
 	if err != nil {
-		e.log.Debug("cannot turn off archive_mode for the shutdown", zap.Error(err))
+		la.log.Debug("cannot turn off archive_mode for the shutdown", zap.Error(err))
 	}
 	return func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 		defer cancel()
 		if err := set(ctx, parameters[archiveMode]); err != nil {
-			e.log.Warn("cannot turn archive_mode on again; the next start will", zap.Error(err))
+			la.log.Warn("cannot turn archive_mode on again; the next start will", zap.Error(err))
 		}
-		if srv, err := e.procs.Find(); err == nil && srv.PID != 0 { // the stop has failed
+		if srv, err := la.procs.Find(); err == nil && srv.PID != 0 { // the stop has failed
 			_ = postmaster.Signal(srv.PID, syscall.SIGHUP) // it may have exited since
 		}
 	}
@@ -62,3 +62,6 @@ func (e *Engine) skipSegmentSwitch(ctx context.Context) (restore func()) {
 func hangsAfterReload(r release.Release) bool {
 	return !release.Of(release.V600, release.V601, release.V602, release.V700RC1, release.V700RC2).Has(r)
 }
+
+// noteCheckpoint records the time of a requested checkpoint, for skipSegmentSwitch.
+func (la *launcher) noteCheckpoint() { la.checkpointed.Store(new(time.Now())) }

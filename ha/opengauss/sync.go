@@ -30,58 +30,58 @@ import (
 //     for running statements, because a session consults its own copy of the configuration, which
 //     it refreshes only between commands.
 func (e *Engine) SetSync(ctx context.Context, set ha.SyncSet) error {
-	return e.do(ctx, "set sync", func(ctx context.Context) error { return e.setSync(ctx, set) })
+	return e.do(ctx, "set sync", func(ctx context.Context) error { return e.promoter.setSync(ctx, set) })
 }
 
-func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
-	if e.cfg.DCF {
+func (pr *promoter) setSync(ctx context.Context, set ha.SyncSet) error {
+	if pr.cfg.DCF {
 		return errors.New("in DCF mode, the group itself decides which nodes must confirm a commit")
 	}
 	names, err := formatSync(set)
 	if err != nil {
 		return err
 	}
-	s, err := e.running(ctx)
+	s, err := pr.running(ctx)
 	if err != nil {
 		return err
 	}
 	switch {
-	case !e.leads(s.Role):
+	case !pr.leads(s.Role):
 		return fmt.Errorf("%w: the server's role is %s", ha.ErrWrongMode, FormatRole(s.Role))
 	case s.Role == ha.RoleNormal && set.K > 0:
 		return errors.New("a server without peers cannot have synchronous standbys")
 	}
-	srv, err := gsproc.Find(e.cfg.DataDir)
+	srv, err := gsproc.Find(pr.cfg.DataDir)
 	if err != nil {
 		return err
 	}
-	old, err := e.client.Setting(ctx, "synchronous_standby_names")
+	old, err := pr.client.Setting(ctx, "synchronous_standby_names")
 	if err != nil {
 		return uncertain(err)
 	}
 	before, err := ParseSyncNames(old)
 	unknown := err != nil // a value that another program wrote
 	if names != old {
-		e.log.Info("changing the synchronous set", zap.String("from", old), zap.String("to", names))
+		pr.log.Info("changing the synchronous set", zap.String("from", old), zap.String("to", names))
 	}
-	if e.assumed.written.Load() == nil { // a server that was taken over has no pg_hba.conf rules for the members yet
-		if err := e.managed.admit(ctx); err != nil {
+	if pr.managed.assumed.written.Load() == nil { // a server that was taken over has no pg_hba.conf rules for the members yet
+		if err := pr.managed.admit(ctx); err != nil {
 			return err
 		}
-		e.ensureUser(ctx)
+		pr.ensureUser(ctx)
 	}
 	loose := set.K > 0 && (before.K == 0 || unknown)
 	if loose {
-		if err := e.dir.Mark(looseMarker, names); err != nil {
+		if err := pr.dir.Mark(looseMarker, names); err != nil {
 			return err
 		}
 	}
 	if set.K > 0 && before.K > 0 && before.K != set.K {
-		if err := e.stepSync(ctx, set); err != nil {
+		if err := pr.managed.stepSync(ctx, set); err != nil {
 			return err
 		}
 	}
-	if err := e.applySync(ctx, names, func(m ha.MemberID) int {
+	if err := pr.managed.applySync(ctx, names, func(m ha.MemberID) int {
 		if set.K > 0 && set.Has(m) {
 			return 1
 		}
@@ -91,33 +91,33 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	}
 	// Commits use the state in shared memory. If an earlier change was interrupted before its
 	// checkpoint, that state may differ from the value that a session shows.
-	if loose || set.K > 0 && e.syncSure.Load() != int64(srv.PID) {
-		if err := e.client.Checkpoint(ctx); err != nil {
+	if loose || set.K > 0 && pr.managed.syncConfirmed.Load() != int64(srv.PID) {
+		if err := pr.client.Checkpoint(ctx); err != nil {
 			return uncertain(err)
 		}
 	}
-	if _, ok := e.dir.IsMarked(looseMarker); ok && set.K > 0 {
-		if err := e.awaitStatements(ctx); err != nil {
+	if _, ok := pr.dir.IsMarked(looseMarker); ok && set.K > 0 {
+		if err := pr.awaitStatements(ctx); err != nil {
 			return err
 		}
-		if err := e.dir.Unmark(looseMarker); err != nil {
+		if err := pr.dir.Unmark(looseMarker); err != nil {
 			return uncertain(err)
 		}
 	}
-	e.syncSure.Store(int64(srv.PID))
+	pr.managed.confirmSync(srv.PID)
 	if set.K == 0 {
-		e.syncSure.Store(0)
+		pr.managed.confirmSync(0)
 	}
 	return nil
 }
 
 // stepSync sets an intermediate list that is at least as strict as the requested set, and that
 // gives every member a priority that cannot occur with an ANY list.
-func (e *Engine) stepSync(ctx context.Context, set ha.SyncSet) error {
+func (mc *managedConfig) stepSync(ctx context.Context, set ha.SyncSet) error {
 	list := append([]string{`"` + guardName + `"`}, listedNames(set.Members)...)
 	k := min(set.K, len(list)) // the server rejects a k above the number of names
 	between := fmt.Sprintf("FIRST %d (%s)", k, strings.Join(list, ","))
-	return e.applySync(ctx, between, func(m ha.MemberID) int {
+	return mc.applySync(ctx, between, func(m ha.MemberID) int {
 		if i := slices.Index(set.Members, m); i >= 0 {
 			return i + 2
 		}
@@ -127,12 +127,12 @@ func (e *Engine) stepSync(ctx context.Context, set ha.SyncSet) error {
 
 // applySync writes a value and waits until every sender that could release a commit shows its new
 // priority.
-func (e *Engine) applySync(ctx context.Context, names string, priority func(ha.MemberID) int) error {
-	if err := e.reconfigure(ctx, duty{sync: names}); err != nil {
+func (mc *managedConfig) applySync(ctx context.Context, names string, priority func(ha.MemberID) int) error {
+	if err := mc.reconfigure(ctx, duty{sync: names}); err != nil {
 		return err
 	}
 	return poll(ctx, "the WAL senders to load the synchronous set", func() (bool, error) {
-		senders, err := e.client.Senders(ctx)
+		senders, err := mc.client.Senders(ctx)
 		if err != nil {
 			return false, uncertain(err)
 		}
@@ -148,3 +148,6 @@ func (e *Engine) applySync(ctx context.Context, names string, priority func(ha.M
 		return true, nil
 	})
 }
+
+// confirmSync records the server whose commits are known to wait for standbys, or 0.
+func (mc *managedConfig) confirmSync(pid int) { mc.syncConfirmed.Store(int64(pid)) }

@@ -26,13 +26,13 @@ const upstreamTablespaces = "SELECT pg_tablespace_location(oid) AS dir, current_
 
 // inspectTablespaces finds the tablespaces that a build would change, before the server is stopped. It returns
 // ErrForeignData if another instance is known to have files there.
-func (e *Engine) inspectTablespaces(ctx context.Context, up ha.Upstream) (gsdata.Spaces, error) {
-	s := gsdata.Spaces{Dirs: slices.Sorted(maps.Keys(e.dir.OuterTablespaces()))}
+func (rl *relationList) inspectTablespaces(ctx context.Context, up ha.Upstream) (gsdata.Spaces, error) {
+	s := gsdata.Spaces{Dirs: slices.Sorted(maps.Keys(rl.dir.OuterTablespaces()))}
 	if len(s.Dirs) > 0 {
-		e.listRelations(ctx)
+		rl.listRelations(ctx)
 	}
-	s.Own, s.Nodes = e.relations, []string{gsconf.NodeNameIn(e.conf.Path()), e.managed.parameters()[gsconf.NodeParameter]}
-	rows, err := e.queryUpstream(ctx, up, upstreamTablespaces)
+	s.Own, s.Nodes = rl.listed, []string{gsconf.NodeNameIn(rl.conf.Path()), rl.managed.parameters()[gsconf.NodeParameter]}
+	rows, err := rl.peers.queryUpstream(ctx, up, upstreamTablespaces)
 	switch {
 	case errors.Is(err, errNoPassword), refusesSession(err), isStatementError(err): // a build needs no session
 		s.Unlisted = err
@@ -40,14 +40,14 @@ func (e *Engine) inspectTablespaces(ctx context.Context, up ha.Upstream) (gsdata
 		return s, fmt.Errorf("cannot list the tablespaces of upstream %s: %w", up.Member, err)
 	}
 	for _, row := range rows {
-		if dir := filepath.Clean(row.Field("dir")); filepath.IsAbs(dir) && !engine.Within(e.cfg.DataDir, dir) && !slices.Contains(s.Dirs, dir) {
+		if dir := filepath.Clean(row.Field("dir")); filepath.IsAbs(dir) && !engine.Within(rl.cfg.DataDir, dir) && !slices.Contains(s.Dirs, dir) {
 			s.Dirs = append(s.Dirs, dir)
 		}
 		s.Nodes = append(s.Nodes, row.Field("node"))
 	}
 	s.Nodes = slices.DeleteFunc(s.Nodes, func(node string) bool { return node == "" })
 	for _, dir := range s.Dirs {
-		for _, user := range tablespace.Sharers(dir, e.cfg.DataDir, e.cfg.RunDir) {
+		for _, user := range tablespace.Sharers(dir, rl.cfg.DataDir, rl.cfg.RunDir) {
 			if slices.Contains(s.Nodes, gsconf.NodeNameIn(filepath.Join(user.Path, gsdata.ConfFile))) {
 				return s, fmt.Errorf("%w: a build would replace the tablespace in %s, but on this host that directory is in use by the server in %s", ErrForeignData, dir, user.DataDir)
 			}
@@ -58,28 +58,28 @@ func (e *Engine) inspectTablespaces(ctx context.Context, up ha.Upstream) (gsdata
 
 // sharedTablespace returns the text of the alarm about a tablespace that another instance uses, or "". Each node name
 // has its own subdirectory.
-func (e *Engine) sharedTablespace() string {
-	return e.sharing.Check(tablespace.Instance{
-		DataDir: e.cfg.DataDir, RunDir: e.cfg.RunDir, Owner: e.dir.Owner, Spaces: slices.Sorted(maps.Keys(e.dir.OuterTablespaces())),
+func (mo *monitor) sharedTablespace() string {
+	return mo.sharing.Check(tablespace.Instance{
+		DataDir: mo.cfg.DataDir, RunDir: mo.cfg.RunDir, Owner: mo.dir.Owner, Spaces: slices.Sorted(maps.Keys(mo.dir.OuterTablespaces())),
 		Collides: func(s tablespace.Server) bool {
 			name := gsconf.NodeNameIn(filepath.Join(s.Path, gsdata.ConfFile))
-			return name != "" && name == gsconf.NodeNameIn(e.conf.Path())
+			return name != "" && name == gsconf.NodeNameIn(mo.conf.Path())
 		},
 	})
 }
 
 // checkListed returns an error if a full build would empty directories that are unknown, because the upstream
 // has refused the login. The build proceeds if it was requested, or if a working login would not list them either.
-func (e *Engine) checkListed(spec ha.RejoinSpec, s gsdata.Spaces) error {
+func (rl *relationList) checkListed(spec ha.RejoinSpec, s gsdata.Spaces) error {
 	if s.Unlisted == nil {
 		return nil
 	}
 	if spec.Copy || !refusesSession(s.Unlisted) {
-		e.log.Warn("cannot list the upstream's tablespaces, so the build does not check their directories for the files of other instances", zap.Error(s.Unlisted))
+		rl.log.Warn("cannot list the upstream's tablespaces, so the build does not check their directories for the files of other instances", zap.Error(s.Unlisted))
 		return nil
 	}
 	return fmt.Errorf(`cannot list the tablespaces of upstream %s, whose directories a full build would empty on this host; `+
-		`fix the login, or run "gausskit reinit %s" to build anyway: %w`, spec.Upstream.Member, e.cfg.Member, s.Unlisted)
+		`fix the login, or run "gausskit reinit %s" to build anyway: %w`, spec.Upstream.Member, rl.cfg.Member, s.Unlisted)
 }
 
 // ownRelations returns the tablespace and file node of the current database's relations; see tablespace.Relations.
@@ -95,26 +95,29 @@ const ownRelations = `SELECT CASE space WHEN 0 THEN dattablespace ELSE space END
 
 // listRelations records which files in the tablespaces belong to this member. If the server cannot be queried, the list
 // of an earlier attempt remains. Files that are not listed are moved aside instead of deleted.
-func (e *Engine) listRelations(ctx context.Context) {
+func (rl *relationList) listRelations(ctx context.Context) {
 	query := func(database, sql string) ([]Row, error) {
 		ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 		defer cancel()
-		all, err := e.own.askDatabase(ctx, database, sql)
+		all, err := rl.own.askDatabase(ctx, database, sql)
 		return slices.Concat(all...), err
 	}
 	databases, err := query("postgres", "SELECT oid, datname, dattablespace FROM pg_database WHERE datallowconn")
 	if err == nil {
-		e.relations = tablespace.Relations{}
+		rl.listed = tablespace.Relations{}
 	}
 	for _, db := range databases {
 		relations, failure := query(db.Field("datname"), ownRelations)
-		e.relations.Add(db.Field("dattablespace"), db.Field("oid"), "")
+		rl.listed.Add(db.Field("dattablespace"), db.Field("oid"), "")
 		for _, r := range relations {
-			e.relations.Add(r.Field("space"), db.Field("oid"), r.Field("node"))
+			rl.listed.Add(r.Field("space"), db.Field("oid"), r.Field("node"))
 		}
 		err = errors.Join(err, failure)
 	}
 	if err != nil {
-		e.log.Info("cannot list all relations of this member", zap.Error(err))
+		rl.log.Info("cannot list all relations of this member", zap.Error(err))
 	}
 }
+
+// forget is called when the data has been replaced.
+func (rl *relationList) forget() { rl.listed = nil }

@@ -29,20 +29,20 @@ import (
 
 // compareNodeNames returns an error unless the upstream is known to have the same pgxc_node_name as
 // this member.
-func (e *Engine) compareNodeNames(ctx context.Context, up ha.Upstream) error {
-	f, err := e.conf.Open()
+func (rl *relationList) compareNodeNames(ctx context.Context, up ha.Upstream) error {
+	f, err := rl.conf.Open()
 	if err != nil {
 		return err
 	}
 	own, _ := f.Get(gsconf.NodeParameter)
 	name := own.Value
-	if stored := e.dir.TablespaceNodeName(); stored != "" && stored != name {
+	if stored := rl.dir.TablespaceNodeName(); stored != "" && stored != name {
 		return fmt.Errorf("its %s changes from %s to %s", gsconf.NodeParameter, stored, name)
 	}
-	if configured, ok := e.managed.parameters()[gsconf.NodeParameter]; ok && configured != name {
+	if configured, ok := rl.managed.parameters()[gsconf.NodeParameter]; ok && configured != name {
 		return fmt.Errorf("its %s changes from %s to %s", gsconf.NodeParameter, name, configured)
 	}
-	rows, err := e.queryUpstream(ctx, up, "SHOW "+gsconf.NodeParameter)
+	rows, err := rl.peers.queryUpstream(ctx, up, "SHOW "+gsconf.NodeParameter)
 	switch {
 	case err != nil:
 		return fmt.Errorf("the upstream's %s is unknown: %w", gsconf.NodeParameter, err)
@@ -53,16 +53,16 @@ func (e *Engine) compareNodeNames(ctx context.Context, up ha.Upstream) error {
 }
 
 // checkRewindable returns an error if an incremental build could lose the files of tablespaces.
-func (e *Engine) checkRewindable(ctx context.Context, up ha.Upstream) error {
-	if !e.dir.HasTablespaces() {
+func (rl *relationList) checkRewindable(ctx context.Context, up ha.Upstream) error {
+	if !rl.dir.HasTablespaces() {
 		// This member may have dropped a tablespace after its WAL diverged. If the query fails, the
 		// check for missing files covers that case.
 		const builtIn = 2
-		if rows, _ := e.queryUpstream(ctx, up, "SELECT oid FROM pg_tablespace"); len(rows) <= builtIn {
+		if rows, _ := rl.peers.queryUpstream(ctx, up, "SELECT oid FROM pg_tablespace"); len(rows) <= builtIn {
 			return nil
 		}
 	}
-	if err := e.compareNodeNames(ctx, up); err != nil {
+	if err := rl.compareNodeNames(ctx, up); err != nil {
 		return fmt.Errorf("a rewind could empty its tablespaces: %w", err)
 	}
 	return nil

@@ -55,25 +55,25 @@ func (d ControlData) bornAs(b engine.Birth) bool {
 // aboutToLaunch removes gsdata.UnservedMarker before the server starts, unless it starts as a
 // detached standby with data unchanged since Init. With DCF the marker is always removed, because
 // the server can be elected as soon as it runs.
-func (e *Engine) aboutToLaunch(ctx context.Context, d duty, mode ha.StartMode) error {
-	if !e.dir.MayBeUnserved() {
+func (la *launcher) aboutToLaunch(ctx context.Context, d duty, mode ha.StartMode) error {
+	if !la.dir.MayBeUnserved() {
 		return nil
 	}
-	if mode == ha.StartStandby && d.upstream.Address == "" && !e.cfg.DCF && e.control.unserved(ctx) {
+	if mode == ha.StartStandby && d.upstream.Address == "" && !la.cfg.DCF && la.control.unserved(ctx) {
 		return nil
 	}
-	e.log.Info("marking the new database as in use", zap.String("data", e.cfg.DataDir))
-	return e.dir.AboutToServe()
+	la.log.Info("marking the new database as in use", zap.String("data", la.cfg.DataDir))
+	return la.dir.AboutToServe()
 }
 
 // spare detaches a standby and marks its newly created database as unused again. It is called after
 // the standby has tried to follow an upstream with a different database, from which no WAL can have
 // arrived.
-func (e *Engine) spare(ctx context.Context) error {
-	if err := e.follow(ctx, ha.Upstream{}); err != nil {
+func (fo *follower) spare(ctx context.Context) error {
+	if err := fo.follow(ctx, ha.Upstream{}); err != nil {
 		return err
 	}
-	return e.control.markUnserved(ctx)
+	return fo.control.markUnserved(ctx)
 }
 
 // rememberSystem records the data's system identifier, once that is known to match the upstream's
@@ -88,13 +88,13 @@ func (cf *controlFile) rememberSystem(ctx context.Context) error {
 
 // knowSystem calls rememberSystem in the background for a streaming standby, once per server
 // process. At startup the upstream may have been too busy to confirm that it has the same database.
-func (e *Engine) knowSystem(pid int) {
-	if e.known.Swap(int64(pid)) == int64(pid) || e.background.Err() != nil {
+func (mo *monitor) knowSystem(pid int) {
+	if mo.known.Swap(int64(pid)) == int64(pid) || mo.background.Err() != nil {
 		return
 	}
-	e.workers.Go(func() {
-		if err := e.control.rememberSystem(e.background); err != nil {
-			e.known.Store(0)
+	mo.workers.Go(func() {
+		if err := mo.control.rememberSystem(mo.background); err != nil {
+			mo.known.Store(0)
 		}
 	})
 }

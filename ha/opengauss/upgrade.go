@@ -27,7 +27,7 @@ func (e *Engine) ServeUpgrade(ctx context.Context, request []byte) (answer []byt
 		return nil, fmt.Errorf("opengauss: read the upgrade request: %w", err)
 	}
 	var s gausscatalog.State
-	u := catalogUpgrade{gate: e.custodian.gate, managed: e.managed, programs: e.programs, own: e.own, client: newClient(e.own)}
+	u := catalogUpgrade{gate: e.gate, managed: e.managed, programs: e.programs, own: e.own, client: newClient(e.own)}
 	defer u.client.Close()
 	u.server = gausscatalog.Server{Query: u.query, Gsql: u.gsql, Log: e.log}
 	switch r.Action {
@@ -35,7 +35,7 @@ func (e *Engine) ServeUpgrade(ctx context.Context, request []byte) (answer []byt
 	case gausscatalog.Check:
 		err = u.check(ctx, r.Span, &s)
 	case gausscatalog.SetPin:
-		err = e.do(ctx, "select the programs of", func(ctx context.Context) error { return e.setPin(ctx, r.Pin) })
+		err = e.do(ctx, "select the programs of", func(ctx context.Context) error { return e.upgrader.setPin(ctx, r.Pin) })
 	case gausscatalog.Repair, gausscatalog.Prepare, gausscatalog.Convert, gausscatalog.Unconvert, gausscatalog.Unprepare:
 		err = u.runScripts(ctx, r, &s) // outside e.do, because scripts must not delay a stop or a demotion
 	default:
@@ -51,28 +51,28 @@ func (e *Engine) ServeUpgrade(ctx context.Context, request []byte) (answer []byt
 }
 
 // setPin also works while the server is down, because an undo must reach programs that do not start.
-func (e *Engine) setPin(ctx context.Context, pin gausscatalog.Pin) error {
-	if err := e.dir.CheckUsable(); err != nil {
+func (ug *upgrader) setPin(ctx context.Context, pin gausscatalog.Pin) error {
+	if err := ug.dir.CheckUsable(); err != nil {
 		return err
 	}
-	if _, err := pin.Arguments(e.programs.pinned(pin).catalog(ctx)); err != nil {
+	if _, err := pin.Arguments(ug.programs.pinned(pin).catalog(ctx)); err != nil {
 		return err
 	}
-	if err := pin.Write(e.cfg.DataDir, e.dir.Owner); err != nil {
+	if err := pin.Write(ug.cfg.DataDir, ug.dir.Owner); err != nil {
 		return err
 	}
-	if err := e.dir.Unmark(gsdata.CatalogMarker); err != nil {
+	if err := ug.dir.Unmark(gsdata.CatalogMarker); err != nil {
 		return err
 	}
 	const name = gausscatalog.ModeParameter
-	now, unreachable := e.client.Setting(ctx, name)
+	now, unreachable := ug.client.Setting(ctx, name)
 	if now == pin.Mode() {
 		return nil
 	}
-	if err := e.conf.Edit(ctx, func(f *conf.File) error { return f.Set(name, pin.Mode()) }); err != nil || unreachable != nil {
+	if err := ug.conf.Edit(ctx, func(f *conf.File) error { return f.Set(name, pin.Mode()) }); err != nil || unreachable != nil {
 		return err
 	}
-	return e.reload(ctx, map[string]string{name: pin.Mode()}, []string{name})
+	return ug.managed.reload(ctx, map[string]string{name: pin.Mode()}, []string{name})
 }
 
 // catalogUpgrade serves one request on its own sessions.

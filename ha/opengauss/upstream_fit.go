@@ -22,14 +22,14 @@ const (
 
 // fits waits until the server is streaming or reports that it needs a build. The patience argument
 // limits the wait. It returns the server's own state, whose detail names the reason for a mismatch.
-func (e *Engine) fits(ctx context.Context, up ha.Upstream, patience time.Duration) (s HAState, found fitting, err error) {
+func (fo *follower) fits(ctx context.Context, up ha.Upstream, patience time.Duration) (s HAState, found fitting, err error) {
 	const askTerm, answerLimit = 500 * time.Millisecond, 5 * time.Second
 	began := time.Now()
 	asked, heard := began, began
 	err = poll(ctx, "the upstream", func() (bool, error) {
 		within, cancel := context.WithTimeout(ctx, answerLimit)
 		defer cancel()
-		now, err := e.client.State(within)
+		now, err := fo.client.State(within)
 		if err != nil {
 			// While it changes state the server rejects sessions, which counts as a response.
 			if answers(err) {
@@ -38,10 +38,10 @@ func (e *Engine) fits(ctx context.Context, up ha.Upstream, patience time.Duratio
 			if time.Since(heard) > patience && ctx.Err() == nil {
 				return false, uncertain(fmt.Errorf("the server does not respond: %w", err))
 			}
-			return false, e.lost(err)
+			return false, fo.lost(err)
 		}
 		s, heard = now, time.Now()
-		r, err := e.client.Receiver(within)
+		r, err := fo.client.Receiver(within)
 		switch {
 		case err == nil && r != nil && (s.State == StateNormal || s.State == StateCatchup):
 			found = fit
@@ -51,7 +51,7 @@ func (e *Engine) fits(ctx context.Context, up ha.Upstream, patience time.Duratio
 			return true, nil
 		case time.Since(asked) > askTerm:
 			asked = time.Now()
-			if why := e.outranks(ctx, up); why != "" {
+			if why := fo.peers.outranks(ctx, up); why != "" {
 				s.Detail, found = why, misfit
 				return true, nil
 			}
@@ -59,7 +59,7 @@ func (e *Engine) fits(ctx context.Context, up ha.Upstream, patience time.Duratio
 		return time.Since(began) > patience, nil
 	})
 	if err == nil && found == fit {
-		err = e.control.rememberSystem(ctx)
+		err = fo.control.rememberSystem(ctx)
 	}
 	return s, found, err
 }
@@ -70,22 +70,22 @@ func (e *Engine) fits(ctx context.Context, up ha.Upstream, patience time.Duratio
 // that the primary lacks, but it looks like a standby with an unreachable upstream. outranks
 // returns an explanation, or "" if the standby's term is not higher or if the primary cannot be
 // queried.
-func (e *Engine) outranks(ctx context.Context, up ha.Upstream) Detail {
-	if e.cfg.Password == "" {
+func (pc *peerClient) outranks(ctx context.Context, up ha.Upstream) Detail {
+	if pc.cfg.Password == "" {
 		return ""
 	}
 	const limit = time.Second
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	p, _, err := e.askSource(ctx, up.Address)
+	p, _, err := pc.askSource(ctx, up.Address)
 	if err != nil || !p.Writable || p.Timeline == 0 { // a server can report 0 for unknown
 		return ""
 	}
-	own, err := e.client.Position(ctx)
+	own, err := pc.client.Position(ctx)
 	if err != nil || own.Term <= ha.Term(p.Timeline) {
 		return ""
 	}
-	if id, err := e.control.systemID(ctx); err != nil || id != p.SystemID {
+	if id, err := pc.control.systemID(ctx); err != nil || id != p.SystemID {
 		return Detail(RebuildSystemID.String())
 	}
 	return Detail(fmt.Sprintf("its term is %d, but the upstream's is %d", own.Term, p.Timeline))

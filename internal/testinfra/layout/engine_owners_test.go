@@ -11,5 +11,7 @@ import (
 
 func TestEngineComponentsOwnTheirState(t *testing.T) {
 	files, _ := tree(t)
-	report(t, layout.Owners(module, layout.Components{Dir: "ha/postgres", Shared: "instance", Whole: "Engine"}, files))
+	for _, dir := range []string{"ha/postgres", "ha/opengauss"} {
+		report(t, layout.Owners(module, layout.Components{Dir: dir, Shared: "instance", Whole: "Engine"}, files))
+	}
 }
