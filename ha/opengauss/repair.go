@@ -5,7 +5,6 @@ package opengauss
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
@@ -22,9 +21,6 @@ func (e *Engine) SetAside(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if srv.PID != 0 {
-			return fmt.Errorf("%w: a server is running on the data; stop it first", ha.ErrCannotCopy)
-		}
-		return setaside.Foreign(e.cfg.DataDir, e.cfg.RunDir, e.dir.Owner, e.log)
+		return setaside.Foreign(e.cfg.DataDir, e.cfg.RunDir, srv.PID != 0, e.dir.Owner, e.log)
 	})
 }

@@ -5,7 +5,6 @@ package postgres
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 
@@ -27,10 +26,7 @@ func (co *copier) moveAside() error {
 	if err != nil {
 		return err
 	}
-	if srv.runs() {
-		return fmt.Errorf("%w: a server is running on the data; stop it first", ha.ErrCannotCopy)
-	}
-	return setaside.Foreign(co.cfg.DataDir, co.cfg.RunDir, co.dir.Owner, co.log)
+	return setaside.Foreign(co.cfg.DataDir, co.cfg.RunDir, srv.runs(), co.dir.Owner, co.log)
 }
 
 // holdsOneOf reports whether the data has one of the given system identifiers. It needs no programs.

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/data/restore"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
@@ -20,8 +21,13 @@ import (
 
 // Foreign makes room for a copy on a member whose data does not belong to its cluster; see [ha.DataMover].
 // It moves the contents of the data directory to a new directory in runDir, and the files of each
-// tablespace to a directory beside that tablespace. It deletes nothing.
-func Foreign(dataDir, runDir string, owner atomicfile.Owner, log *zap.Logger) error {
+// tablespace to a directory beside that tablespace. It deletes nothing. Only an operator's request leads here.
+func Foreign(dataDir, runDir string, serverRuns bool, owner atomicfile.Owner, log *zap.Logger) error {
+	facts := custody.Facts{Found: custody.Unmatched, Consent: true}
+	facts.Set(custody.InUse, serverRuns)
+	if err := custody.Judge(custody.Restore, facts).Err(); err != nil {
+		return fmt.Errorf("%w: %w; stop it first", ha.ErrCannotCopy, err)
+	}
 	fail := func(err error) error {
 		return fmt.Errorf("%w: cannot move the contents of %s to %s: %w; move or delete them yourself; the member will then copy the primary's data",
 			ha.ErrCannotCopy, dataDir, runDir, err)
