@@ -18,12 +18,12 @@ import (
 type controlFile struct {
 	dir   *gsdata.Dir
 	tool  *Tool
-	cache gsdata.ControlCache[ControlData]
+	cache engine.ControlCache[ControlData]
 }
 
 // read runs pg_controldata, unless the control file is unchanged.
 func (cf *controlFile) read(ctx context.Context) (ControlData, error) {
-	return cf.cache.Get(ctx, cf.dir, cf.tool.ControlData)
+	return cf.cache.Get(ctx, cf.dir.Path(gsdata.ControlFile), false, cf.tool.ControlData)
 }
 
 // leftRole returns the role in which the data was last used.

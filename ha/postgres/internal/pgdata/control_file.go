@@ -8,10 +8,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
-	"sync"
-	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
@@ -19,65 +16,27 @@ import (
 
 // ControlFile caches the content of the control file until the file changes.
 type ControlFile struct {
-	dir  *Dir
-	load func(context.Context) (Control, error)
-	mu   struct {
-		sync.Mutex
-		control Control
-		stamp   fs.FileInfo
-		read    time.Time
-	}
+	dir   *Dir
+	load  func(context.Context) (Control, error)
+	cache engine.ControlCache[Control]
 }
 
 // NewControlFile returns the control file of dir. load runs pg_controldata and parses its output.
 func NewControlFile(dir *Dir, load func(context.Context) (Control, error)) *ControlFile {
-	return &ControlFile{dir: dir, load: load}
+	shutDown := func(c Control) bool { return c.State == StateShutDown }
+	return &ControlFile{dir: dir, load: load, cache: engine.ControlCache[Control]{Final: shutDown}}
 }
 
-// Read loads the control data unless the control file is unchanged since the last call. A
-// recently written file is read again, because its timestamp may be too coarse to reveal a second
-// write. After a shutdown no second write can occur.
+// Read loads the control data unless the control file is unchanged since the last call.
 func (cf *ControlFile) Read(ctx context.Context) (Control, error) {
-	info, err := os.Stat(cf.dir.Path("global/pg_control"))
-	if err != nil {
-		return Control{}, err
-	}
-	const settled = 100 * time.Millisecond
-	c := &cf.mu
-	c.Lock()
-	if old := c.stamp; old != nil && os.SameFile(old, info) && old.ModTime().Equal(info.ModTime()) &&
-		(c.control.State == StateShutDown || c.read.Sub(info.ModTime()) > settled) {
-		defer c.Unlock()
-		return c.control, nil
-	}
-	c.Unlock()
-	read := time.Now()
-	parsed, err := cf.load(ctx)
-	if err != nil {
-		return Control{}, err
-	}
-	c.Lock()
-	defer c.Unlock()
-	c.control, c.stamp, c.read = parsed, info, read
-	return parsed, nil
+	return cf.cache.Get(ctx, cf.dir.Path("global/pg_control"), false, cf.load)
 }
 
 // Sizes returns control data for callers that need only the WAL block and segment sizes, which
 // never change while the server runs. The other fields may be stale, because Sizes uses cached data
 // so that an election does not wait for pg_controldata.
 func (cf *ControlFile) Sizes(ctx context.Context) (Control, error) {
-	info, err := os.Stat(cf.dir.Path("global/pg_control"))
-	if err != nil {
-		return Control{}, err
-	}
-	c := &cf.mu
-	c.Lock()
-	known, was := c.control, c.stamp
-	c.Unlock()
-	if was != nil && os.SameFile(was, info) {
-		return known, nil
-	}
-	return cf.Read(ctx)
+	return cf.cache.Get(ctx, cf.dir.Path("global/pg_control"), true, cf.load)
 }
 
 // TimelineAt determines the timeline of a standby's WAL at lsn from its segment names.
