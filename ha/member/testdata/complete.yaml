@@ -82,6 +82,7 @@ setup:                               # when the database is new
     - name: app
       password: {file: /etc/gausskit/app-password}
       memberOf: [admins]
+      notMemberOf: [pg_read_all_data]
   databases:
     - name: orders
       owner: app
