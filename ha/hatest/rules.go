@@ -4,6 +4,7 @@
 package hatest
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -36,6 +37,17 @@ func cond(a *ha.Action, key string) (dcs.Revision, bool) {
 func decode[T any](op dcs.Op) (v T) {
 	_ = json.Unmarshal(op.Value, &v)
 	return v
+}
+
+// vote is the part of a status that suspects a primary, or reports a final position.
+type vote struct{ Suspect, Final ha.Term }
+
+// voteIn returns the vote in a status that a decision writes. Most have none, and need not be parsed.
+func voteIn(op dcs.Op) vote {
+	if !bytes.Contains(op.Value, []byte(`"suspect"`)) && !bytes.Contains(op.Value, []byte(`"final"`)) {
+		return vote{}
+	}
+	return decode[vote](op)
 }
 
 // CheckDecision checks one decision against the steps of the safety argument (docs/internals/safety.md). Each
@@ -97,6 +109,10 @@ func CheckDecision(in *ha.Input, d *ha.Decision) error {
 		case ha.ActReign:
 			if op, ok := put(a, "/state/reign"); ok && !decode[ha.Reign](op).Quorum && d.Machine.Quorum {
 				err = fmt.Errorf("Q6: the term record disables quorum mode while the manager relies on it")
+			}
+		case ha.ActSyncRules:
+			if rev, ok := cond(a, "/state/grant"); !ok || rev != d.Machine.GrantRev {
+				err = fmt.Errorf("Q7: the synchronous rules could be written after this member has lost the leader lock")
 			}
 		case ha.ActPromote, ha.ActSetSync:
 			err = checkSet(in, a, c)
@@ -265,7 +281,7 @@ func checkPromise(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	if !c.Reign.Quorum || c.Reign.Released || c.Reign.Holder == in.Self.Name {
 		return nil
 	}
-	st := decode[ha.MemberStatus](op)
+	st := voteIn(op)
 	if st.Final != c.Reign.Term+1 {
 		return nil
 	}

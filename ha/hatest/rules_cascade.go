@@ -92,7 +92,7 @@ func checkCascadeVote(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 		return nil
 	}
 	op, _ := put(a, "/members/"+string(name))
-	if st := decode[ha.MemberStatus](op); st.Final != 0 || st.Suspect != 0 {
+	if st := voteIn(op); st.Final != 0 || st.Suspect != 0 {
 		return fmt.Errorf("C3: a cascade standby reports the primary of term %v as failed, or votes in term %v", st.Suspect, st.Final)
 	}
 	return nil

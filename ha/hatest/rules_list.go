@@ -60,7 +60,7 @@ var rules = [...]Rule{ // read-only
 	{"Q4", "in quorum mode, a member receives no WAL from the primary while the store may still hold that member's vote for a new term"},
 	{"Q5", "in quorum mode, a candidate takes the leader lock from the primary only with enough votes from every synchronous set that may be in effect; the attempt fails if a vote is withdrawn"},
 	{"Q6", "while a manager relies on quorum mode, it does not disable that mode in the term record or weaken the synchronous set that it relies on"},
-	{"Q7", "a synchronous set is recorded in the store before it takes effect"},
+	{"Q7", "a synchronous set is recorded in the store before it takes effect, and only by the holder of the leader lock"},
 	{"Q8", "a synchronous set excludes members that are not streaming, lag, or could not become primary, as long as enough other members are available and have caught up"},
 
 	// Watchdog, probes, pings of the primary, and fencing.
@@ -138,6 +138,8 @@ var rules = [...]Rule{ // read-only
 	{"survivor", "a member that enters minority mode without force has all rows that any running member has"},
 	{"switchover", "a switchover loses nothing"},
 	{"reinit", "a request discards a member's data only if every row that standbys had confirmed also exists on other members"},
+	{"last copy", "a rejoin destroys the last copy of an acknowledged row only with an operator's consent, or if the history lists the loss and no guarantee covers the row"},
+	{"hold", "after an ordinary failover, no member waits for an operator before it rejoins"},
 	{"agreement", "in a healthy cluster, each follower's WAL is a prefix of the primary's"},
 	{"reign", "the results of the database's own elections are recorded as observed, and never out of order"},
 

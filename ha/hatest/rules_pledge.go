@@ -39,7 +39,7 @@ func checkPledges(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		st, _ := put(a, "/members/"+string(in.Self.Name))
 		switch {
 		case a.Kind == ha.ActAcquire, a.Kind == ha.ActPromote, a.Kind == ha.ActStart && a.Mode == ha.StartPrimary,
-			a.Kind == ha.ActPublish && decode[ha.MemberStatus](st).Final != 0:
+			a.Kind == ha.ActPublish && voteIn(st).Final != 0:
 			return fmt.Errorf("E2: action %v is issued although the member has pledged not to become primary until %v", a.Kind, m.Pledge.Until)
 		}
 	}

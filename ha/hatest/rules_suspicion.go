@@ -55,7 +55,7 @@ func checkSuspicion(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		if a := &d.Actions[i]; a.Kind == ha.ActPublish {
 			op, _ := put(a, "/members/"+string(in.Self.Name))
 			tells = true
-			told = decode[ha.MemberStatus](op).Suspect == r.Term
+			told = voteIn(op).Suspect == r.Term
 			if told && silent < shortest {
 				return fmt.Errorf("V1: the standby suspects that %s has failed after only %v without a response", r.Holder, silent)
 			}

@@ -95,6 +95,11 @@ type Options struct {
 	// Untaken applies to a new standby cluster (see Source). If it is set, the members start with
 	// servers that another tool has already set up as standbys.
 	Untaken bool
+	// Gate makes starts, promotions and rejoins pass the same checks as in the engines of this module. A member
+	// with commits that the primary lacks may then wait for an operator, which keeps the cluster from settling.
+	// Without it, a rejoin always replaces diverged data. [RunSchedule] sets it. It has no effect with Group or Storage.
+	Gate bool
+
 	// Trace records every event. When enabled, tracing takes up most of the run time.
 	Trace bool
 
@@ -156,6 +161,10 @@ type Cluster struct {
 	healed  bool // no new fault may start, and exited managers are restarted
 	tracing bool
 	story   []string
+
+	archive    archive // nil unless WAL is archived
+	checksData bool    // the managers check their data, and the source of a rejoin
+	ledAt      int64   // when the operator last saw a primary or forced a failover
 
 	restored int // number of times the whole group was restored; each restore discards the messages in flight
 }
@@ -354,6 +363,7 @@ type store struct {
 	sweepAt int64
 	dirty   bool
 
+	savedWAL *kvtree.Tree // the records of saved WAL, which no manager watches
 	backup   *kvtree.Backup
 	restores int // number of restores; used to drop requests that were sent before a restore
 }

@@ -86,6 +86,17 @@ import (
 //	settle <duration>                               run until the cluster has recovered
 //	serve <duration>                                run until a write is acknowledged
 //
+// These commands need [Options].Gate:
+//
+//	snapshot <member>                               of its disks
+//	restore <member> data|host                      from that snapshot; a host then needs a restart
+//	start-by-hand <member> <n>                      kill its manager, and commit n rows without a promotion
+//	recycle-wal <member>                            remove the WAL that no connected standby needs
+//	archive on|off                                  primaries archive WAL, and starting standbys replay it
+//	fsync <member> on|off                           if off, a crash of its host loses flushed WAL
+//	data-checks on|off                              check the source and the result of each rewind or copy
+//	corrupt <member> on|off                         damage its tables
+//
 // A place is a member, "store" or "client". A member can also be given as "primary" (the one whose
 // server accepts writes), "standby" (the first whose server does not), "main" (the holder of the
 // leader lock), "parent:<member>" (the one that this member's server is set to follow) or "all"
@@ -268,6 +279,15 @@ var verbs = map[string]verbOf{ // read-only
 	"settle":  {1, 1, false, doSettle},
 	"serve":   {1, 1, false, doServe},
 	"source":  {1, 1, false, doSource}, "follow-cluster": {0, 1, false, doFollowCluster}, "partner": plain(doPartner), "promote-cluster": {0, 1, false, doPromoteCluster},
+
+	"snapshot":      withGate(onMember((*Cluster).takeSnapshot)),
+	"restore":       withGate(verbOf{2, 2, true, doRestore}),
+	"start-by-hand": withGate(verbOf{2, 2, true, doStartByHand}),
+	"recycle-wal":   withGate(onMember((*Cluster).recycleWAL)),
+	"archive":       withGate(toggle("off", "on", (*Cluster).setArchive)),
+	"fsync":         withGate(verbOf{2, 2, true, onOff("fsync", (*Cluster).setFsync)}),
+	"data-checks":   withGate(toggle("off", "on", func(c *Cluster, on bool) { c.checksData = on })),
+	"corrupt":       withGate(verbOf{2, 2, true, onOff("corrupt", (*Cluster).corruptData)}),
 }
 
 func doPartition(c *Cluster, args []string) error {

@@ -29,6 +29,7 @@ func (c *Cluster) damageWAL(name ha.MemberID, on bool) {
 	case m.stream.connected && !c.opt.Group && !c.opt.Storage:
 		m.tell("WAL after %s is damaged", m.db.end())
 		m.db.damage = damage{present: true, readable: m.db.flushed}
+		c.judge.data.unusual = true
 	}
 }
 

@@ -10,8 +10,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// record is one WAL entry. Two logs that share a record also share all earlier ones, because
-// timelines are unique.
+// record is one WAL entry. Two logs that share a record also share all earlier ones.
 type record struct {
 	end      ha.LSN // position after the record
 	row      int32  // number of the client's row; 0 for the server's own records
@@ -54,6 +53,8 @@ type database struct {
 	damage  damage
 
 	waiting []commit
+
+	dataFiles
 }
 
 // commit is a write that has not yet been acknowledged to the client.
@@ -95,6 +96,7 @@ func (db *database) copyOf(src *database) {
 	*db = database{
 		name: db.name, served: db.served, data: ha.DataPresent, systemID: src.systemID, base: src.base, role: ha.RoleStandby,
 		log: slices.Clip(src.log[:src.flushed]), flushed: src.flushed, control: min(src.control, src.flushed), clean: false,
+		dataFiles: dataFiles{recycled: src.recycled, corrupt: src.corrupt},
 	}
 }
 

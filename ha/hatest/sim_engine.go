@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/custody"
 )
 
 var (
@@ -227,6 +228,9 @@ func (m *member) perform(a *ha.Action) error {
 		if db.untaken && !a.Upstream.TakeOver {
 			return errUntaken
 		}
+		if err := m.admitStream(a.Upstream); err != nil {
+			return err
+		}
 		if db.untaken {
 			db.untaken = false
 			db.served++
@@ -247,13 +251,16 @@ func (m *member) perform(a *ha.Action) error {
 // performRole starts or promotes the server.
 func (m *member) performRole(a *ha.Action) error {
 	db, c := m.db, m.c
-	was := m.writable()
+	was, ran := m.writable(), db.running
 	switch a.Kind {
 	case ha.ActStart:
 		if m.copying {
 			return errNoData
 		}
 		m.restartDamaged()
+		if err := m.admitStart(a); err != nil {
+			return err
+		}
 		if up := c.serverOf(a.Upstream); a.Mode == ha.StartStandby && !db.running && up != nil && m.meets(up) && !up.refuses && m.diverged(up) {
 			return ha.ErrNeedsRejoin
 		}
@@ -262,6 +269,9 @@ func (m *member) performRole(a *ha.Action) error {
 		}
 		db.alias, db.alien = "", false
 		m.tell("server up as %s at %s", db.role, db.end())
+		if !ran {
+			m.launched(a.Timeline)
+		}
 		if m.reading = 0; a.Mode == ha.StartStandby && c.chance(m.i, drawEngine, 3) {
 			m.reading = c.now + c.span(m.i, drawEngine, 50*time.Millisecond, 800*time.Millisecond)
 		}
@@ -269,18 +279,20 @@ func (m *member) performRole(a *ha.Action) error {
 			m.reading = c.now + m.backlog
 		}
 	case ha.ActPromote:
+		if err := m.admitPromotion(); err != nil {
+			return err
+		}
 		at := c.lastTL + 1
 		if at == c.store.records().Reign.Void && a.Timeline > at {
 			at++ // that number belongs to an earlier term, so a real engine would not use it
 		}
-		if c.opt.Source && a.Timeline > db.timelineAt(db.flushed) {
-			at = a.Timeline // use the requested timeline, since each cluster numbers timelines independently
+		if (c.opt.Source || m.gate != nil) && a.Timeline > db.timelineAt(db.flushed) {
+			at = a.Timeline // another cluster, or a restored store, can use the same number
 		}
 		c.lastTL = max(c.lastTL, at)
 		if err := m.promoteDamaged(a, at); err != nil {
 			return err
 		}
-		ran := db.running
 		if err := db.promote(ha.PromoteSpec{Term: a.Term, Sync: a.Sync}, at); err != nil {
 			if ran && !db.running {
 				m.tell("server ends in its promotion")
@@ -289,6 +301,7 @@ func (m *member) performRole(a *ha.Action) error {
 			return err
 		}
 		m.backlog, m.promoted = 0, a.Term
+		m.clearDoubts(custody.Promoted)
 		m.tell("promoted in term %d on timeline %d at %s", a.Term, at, db.end())
 	}
 	if !was && m.writable() {
@@ -352,6 +365,7 @@ func (m *member) driveStop(a *ha.Action, took int64, how Fate) {
 func (m *member) driveRejoin(a *ha.Action, how Fate) {
 	c, run, barrier := m.c, m.run, m.barrier
 	up := c.serverOf(a.Upstream)
+	attempt := m.beginRejoin(up)
 	c.after(c.span(m.i, drawEngine, 20*time.Millisecond, 200*time.Millisecond), func() {
 		if m.barrier != barrier || !m.up || m.run != run || !m.flying(a) {
 			m.report(a, 0, run, errInterrupted)
@@ -373,12 +387,16 @@ func (m *member) driveRejoin(a *ha.Action, how Fate) {
 			m.report(a, how, run, errAlien)
 			return
 		}
+		follow, err := attempt.admit(a)
+		if err != nil {
+			m.report(a, how, run, err)
+			return
+		}
 		if m.db.running {
 			m.db.crash()
 			m.serverGone()
 		}
 		long := c.span(m.i, drawEngine, 200*time.Millisecond, 1500*time.Millisecond) * max(m.slowIO, 1)
-		follow := !a.Copy && m.db.data == ha.DataPresent && !m.copying && m.db.systemID == up.db.systemID && m.db.beginsOf(up.db)
 		if follow {
 			long /= 8
 		} else {
@@ -403,7 +421,8 @@ func (m *member) driveRejoin(a *ha.Action, how Fate) {
 			}
 			if !follow {
 				m.db.copyOf(up.db)
-				m.copying = false
+				m.copying, m.synced, m.db.checkedAt = false, m.db.flushed, c.now+long
+				m.clearDoubts(custody.Replaced)
 				if c.opt.Group {
 					m.groupCopied(up)
 				}
@@ -414,6 +433,7 @@ func (m *member) driveRejoin(a *ha.Action, how Fate) {
 				m.groupStart()
 			}
 			m.tell("rejoined %s at %s", up.name, m.db.end())
+			m.launched(up.db.timelineAt(up.db.flushed))
 			m.reconnect()
 			m.report(a, how, run, err)
 		})

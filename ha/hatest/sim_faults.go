@@ -4,7 +4,6 @@
 package hatest
 
 import (
-	"slices"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
@@ -151,6 +150,7 @@ func (c *Cluster) Crash(name ha.MemberID) {
 	m.endManager()
 	m.db.crash()
 	m.serverGone()
+	m.losePower()
 }
 
 // KillNode kills a member's manager. Its server keeps running.
@@ -244,11 +244,8 @@ func (c *Cluster) Forget(name ha.MemberID, records int) {
 		return
 	}
 	m.killServer()
-	db := m.db
-	db.flushed = max(db.flushed-records, 0)
-	db.log = slices.Clip(db.log[:db.flushed])
-	db.control = min(db.control, db.flushed)
-	m.tell("server ends, and its log with it from %s on", db.end())
+	m.truncate(max(m.db.flushed-records, 0))
+	m.tell("server ends, and its log with it from %s on", m.db.end())
 }
 
 func (m *member) killServer() {

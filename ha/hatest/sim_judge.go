@@ -39,6 +39,7 @@ type judge struct {
 
 	ops  opsJudge
 	lost lostStoreJudge
+	data dataJudge
 
 	bonds [maxMembers][]bond // pledges that each member has given
 	stray ha.Term            // the latest term in which a forced failover promoted a member not listed as a fail-safe successor
@@ -107,6 +108,7 @@ func (j *judge) excuseHolder(m *member, double bool) {
 // stored is called when the store has changed.
 func (j *judge) stored() {
 	r := j.c.store.records()
+	j.data.promised = j.data.promised || r.Settings.Durability.K > 0
 	j.refilled(r)
 	j.operated(r)
 	j.sourceStored(r)
@@ -136,6 +138,9 @@ func (j *judge) stored() {
 		j.begun(r)
 	}
 	j.given = j.asked
+	if winner := j.c.member(r.Grant.Holder); winner != nil {
+		j.data.noteTerm(r, &j.given, winner)
+	}
 	if j.given.unlisted(r) {
 		j.stray = r.Grant.Term
 	}

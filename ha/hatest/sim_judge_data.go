@@ -29,6 +29,7 @@ func (j *judge) durable(m *member) {
 		return
 	}
 	if j.given.force {
+		c.writer.eachAbsent(m.db, func(row *rowState) { row.abandoned = true })
 		return
 	}
 	if c.opt.Tags[m.name].NeverPromote && m != j.led {
@@ -52,6 +53,9 @@ func (j *judge) durable(m *member) {
 	if planned := []string{"switchover", "fail-back", "handed over"}; lost > 0 && r.Reign.Term == term(m) && slices.Contains(planned, r.Reign.Cause) {
 		j.fail("switchover: %d acknowledged rows are missing on %s, but the recorded cause is %q", lost, m.name, r.Reign.Cause)
 	}
+	if j.data.lostWAL[m.i] && j.given.ops.holder == m.name {
+		return // no failover: the last primary has lost WAL that no standby has reported (A17)
+	}
 	end := m.db.end()
 	if behind := end.Behind(j.given.published); behind > c.set.MaxLag && !j.given.free {
 		j.fail("asynchronous loss: %s is %d bytes behind the published position %s, and MaxLag is %d", m.name, behind, j.given.published, c.set.MaxLag)
@@ -63,7 +67,8 @@ func (j *judge) durable(m *member) {
 // checkDiscard is called before a member's data is discarded on request. Unless the request is
 // forced, rows that standbys confirmed must be on two other members.
 func (j *judge) checkDiscard(m *member) {
-	if r := j.c.Records().Member(m.name); r == nil || r.Order.Force {
+	choseSide := j.byForce != 0 && j.c.Records().Recovery.Fork.SameStart // that forced failover is the request
+	if r := j.c.Records().Member(m.name); r == nil || r.Order.Force || (choseSide && r.OrderRev == 0) {
 		return
 	}
 	copies := make([]int, len(j.c.writer.rows))

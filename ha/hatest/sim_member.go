@@ -12,6 +12,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/data/custody"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // member is one simulated machine with a disk, a server and a manager. The manager is the
@@ -51,6 +53,12 @@ type member struct {
 	flicker    int64         // until this time the receiver appears to stream, although its upstream will reject it
 	inStep     bool          // until the time in flicker, every observation shows the WAL receiver as streaming
 	withoutWAL time.Duration // how long a cascade standby has received no WAL although WAL was available
+
+	snapshot *snapshot
+	noFsync  bool
+	synced   int // with noFsync, the number of records that are known to be on disk
+
+	keeper
 
 	// The manager.
 	alive     bool
@@ -116,7 +124,7 @@ type flight struct {
 // ends applies the engine's hang limit to an action that has no timeout of its own. A rejoin has no
 // such limit; see member.drive.
 func (m *member) ends(a *ha.Action) *ha.Action {
-	limit := m.c.opt.Settings.WithDefaults().PromoteLimit
+	limit := m.c.opt.Settings.PromoteLimit
 	if (a.Kind != ha.ActInit && a.Kind != ha.ActPromote) || a.Limit <= limit {
 		return a
 	}
@@ -127,7 +135,7 @@ func (m *member) ends(a *ha.Action) *ha.Action {
 
 func newMember(c *Cluster, i int) *member {
 	m := &member{c: c, i: i, name: ha.MemberID("m" + strconv.Itoa(i+1))}
-	m.db = &database{name: m.name, data: ha.DataNone}
+	m.db, m.runDir = &database{name: m.name, data: ha.DataNone}, custody.Memory{}
 	if c.opt.ClockDrift {
 		m.ppm = int64(c.draw(i, drawClock)%(2*maxPPM+1)) - maxPPM
 	}
@@ -175,6 +183,7 @@ func (m *member) boot() {
 		CanHalt: true, CanSave: !m.c.opt.NoSaved, Saved: m.saved,
 	}
 	m.saving = m.saved
+	m.openGate()
 	if m.self.CanFollow {
 		m.self.Source = m.c.twin.source()
 	}
@@ -205,7 +214,9 @@ func (m *member) decide(o *ha.Outcome, poked bool) {
 	m.view.Health = m.health
 	m.view.Wall = m.skewedWall()
 	in := &c.input // reused, because it is large
-	in.Now, in.Self, in.Machine, in.View, in.Poked, in.Policy = m.clock.local(c.now), &m.self, m.machine, m.view, poked, c.opt.Policy
+	in.Now, in.Self, in.Poked, in.Policy = m.clock.local(c.now), &m.self, poked, c.opt.Policy
+	in.Machine = m.machine // a tuple assignment would copy it twice
+	in.View = m.view
 	in.Pledge = m.question
 	in.Outcomes = in.Outcomes[:0]
 	if o != nil {
@@ -223,7 +234,8 @@ func (m *member) decide(o *ha.Outcome, poked bool) {
 	if c.tracing && (d.Machine.Degraded != m.machine.Degraded || d.Machine.DegradedK != m.machine.DegradedK) && d.To == ha.StatePrimary {
 		m.tell("degraded: %v, writes are confirmed by %d standbys", d.Machine.Degraded, m.confirms(&d.Machine))
 	}
-	m.machine, m.said = d.Machine, d.Pledge
+	m.machine = d.Machine
+	m.said = d.Pledge
 	m.save(d)
 	c.judge.decided(m, in, d)
 	if c.tracing {
@@ -290,7 +302,7 @@ func (m *member) start(a *ha.Action) {
 	}
 	m.flights[lane] = flight{id: a.ID, kind: a.Kind, began: m.clock.local(m.c.now)}
 	m.c.agenda.add(event{at: m.c.now + max(m.clock.span(a.Limit), 0), m: m, run: m.run, own: true, do: func() {
-		if f := &m.flights[lane]; f.id == a.ID && f.hangs {
+		if f := &m.flights[lane]; f.id != a.ID || f.hangs {
 			return
 		}
 		o := failed(context.DeadlineExceeded)
@@ -377,9 +389,11 @@ func failed(err error) ha.Outcome {
 		o.Fault = ha.FaultConflict
 	case errors.Is(err, dcs.ErrLeaseNotFound):
 		o.Fault = ha.FaultLeaseGone
-	case errors.Is(err, ha.ErrShortPromotion):
+	case errors.Is(err, ha.ErrShortPromotion), errors.Is(err, ha.ErrLostWAL):
 		o.Result, o.Fault = ha.ResultRefused, ha.FaultShortPromotion
-	case errors.Is(err, ha.ErrWouldNotStart):
+	case errors.Is(err, ha.ErrDataAtRisk):
+		o.Result, o.Fault, o.ProblemCode = ha.ResultRefused, ha.FaultDataAtRisk, cause.Of(err)
+	case errors.Is(err, ha.ErrWouldNotStart), errors.Is(err, ha.ErrCannotCopy):
 		o.Result = ha.ResultRefused
 	case errors.Is(err, ha.ErrNeedsRejoin):
 		o.Result, o.Fault = ha.ResultRefused, ha.FaultNeedsRejoin

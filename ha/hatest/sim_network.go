@@ -190,6 +190,8 @@ func (c *Cluster) HealAll() {
 		c.GiveBack(m.name) // do this first, because the restored server may have faults too
 		c.FillDisk(m.name, false)
 		c.Spoil(m.name, false)
+		c.corruptData(m.name, false)
+		c.setFsync(m.name, true)
 		m.hidden, m.crowded = false, nil
 		m.health, m.sight, m.quiet, m.refuses, m.db.unfit = ha.Health{}, SightTrue, false, false, ""
 		m.fates, m.slowIO, m.slowNet, m.slowWatch, m.slowStore, m.skew = nil, 0, 0, 0, 0, 0

@@ -103,6 +103,7 @@ func (m *member) observation() ha.Observation {
 			}
 		}
 	}
+	m.observeData(&o)
 	return o
 }
 

@@ -84,6 +84,7 @@ func doRemove(c *Cluster, args []string) error {
 	force := args[1] == "force"
 	if c.Order(ha.Order{Kind: ha.OrderRemove, Member: ha.MemberID(args[0]), Force: force}) == "" && force {
 		c.writer.dropConfirmation()
+		c.judge.data.unusual = true
 	}
 	return nil
 }
@@ -156,6 +157,7 @@ func (c *Cluster) attend() {
 	if p := ha.MakePlan(clusterName, r, ha.Order{Kind: ha.OrderApprove}, nil); p.Refused == "" {
 		c.Order(p.Order)
 	}
+	c.releaseHolds(r)
 	c.after(int64(time.Second), c.attend)
 }
 

@@ -22,7 +22,7 @@ import (
 // never (members that are never promoted), foreignsync, and passive (with dcf). The following
 // options take no value: quorum, empty, noclaim, nonote, nosaved, nowatchdog, device and required
 // (Options.Device, Options.DeviceRequired), drift, waits (Settings.CascadeWaits), shadow, aliases,
-// source (Options.Source) and dcf.
+// source (Options.Source), gate (Options.Gate) and dcf.
 //
 // The remaining lines are commands (see [Cluster.Do]) or "status", which describes each member.
 // Empty lines and lines that start with # are preserved.
@@ -190,6 +190,8 @@ func parseOptions(words []string) (Options, error) {
 			o.Device, o.DeviceRequired = true, true
 		case "nowatchdog":
 			o.NoWatchdog = true
+		case "gate":
+			o.Gate = true
 		case "drift":
 			o.ClockDrift = true
 		default:

@@ -155,31 +155,6 @@ func (g *generator) impossibleQuorum(seed uint64) {
 	g.add(at+d.between(0, 3*time.Second), "sync %d", 1+d.below(can))
 }
 
-// lostConfirmedWAL adds a fault to some seeds. A standby loses confirmed WAL while the primary is
-// down: before the election, during it, or during the promotion. This happens after all other
-// faults have ended, because no manager could prevent data loss if a second copy were lost.
-func (g *generator) lostConfirmedWAL(seed uint64) {
-	d := aside(seed, 0xf0)
-	if g.o.Shadow || g.o.Source || g.o.Settings.Durability.K == 0 || !d.oneIn(8) {
-		return
-	}
-	at := faultTime + d.between(0, time.Second)
-	for _, end := range []string{"heal", "thaw all", "wake all", "restart all", "slow-log all 0s", "slow-disk all 1", "unfit all", "probe all well"} {
-		g.add(at, "%s", end)
-	}
-	at += g.o.Settings.TTL + d.between(2*time.Second, 4*time.Second)
-	if d.oneIn(2) {
-		g.add(at, "quiet-log standby on")
-		at += d.between(100*time.Millisecond, 900*time.Millisecond)
-	}
-	g.add(at, "%s primary", d.pick("crash", "crash", "kill-node", "freeze", "close"))
-	g.add(at+d.between(0, g.change(&d)+300*time.Millisecond), "forget %s %d", d.member(g.o.Members), 1+d.below(12))
-	at += 2*g.o.Settings.TTL + d.between(0, 6*time.Second)
-	for _, end := range []string{"quiet-log all off", "thaw all", "restart all"} {
-		g.add(at, "%s", end)
-	}
-}
-
 // founding is roughly the time at which the first member of an empty cluster creates its database,
 // which is after ElectionWait.
 const founding = faultTime / 40

@@ -22,6 +22,10 @@ type brokenSeed struct {
 
 func brokenSeeds() []brokenSeed { // long: a table
 	return []brokenSeed{
+		{294, hatest.ThemeOf(294), "a former primary was held, because the review compared positions on different timelines"},
+		{8, hatest.ThemeData, "a switchover that had lost its primary blocked every forced failover"},
+		{77, hatest.ThemeData, "a primary restarted in place on data from before its promotion"},
+		{324, hatest.ThemeData, "a restored host resumed its term with data from before its promotion"},
 		{3909238365, hatest.ThemeOf(3909238365), "a primary whose server had crashed renewed its term, and its standbys took the late record for a restored store"},
 		{3909256968, hatest.ThemeOf(3909256968), "a term for a running primary began after the server had stopped, and its promotion was taken for one by hand"},
 		{3909252222, hatest.ThemeOf(3909252222), "a failover was forced during a promotion, and the check still expected the probe's veto"},

@@ -53,6 +53,7 @@ func (m *member) disconnect() {
 		m.poke()
 	}
 	if st := &m.stream; st.connected {
+		m.streamedAt = m.c.now
 		m.ended = endedStream{standby: m, up: st.up, served: st.up.db.served, acked: st.acked, heard: m.c.now - int64(m.unheard())}
 	}
 	gen, trying := m.stream.gen+1, m.stream.trying
@@ -168,12 +169,12 @@ func (m *member) connect() {
 			m.flicker = c.now + int64(reconnectAfter) + int64(time.Millisecond)
 		}
 	}
-	if c.now < m.reading || m.full || up.refuses || up.address() != db.upstream.Address || up.copying || db.systemID != up.db.systemID || !m.meets(up) || !db.beginsOf(up.db) {
+	if c.now < m.reading || !m.mayReceive(up) || m.full || up.refuses || up.address() != db.upstream.Address || up.copying || db.systemID != up.db.systemID || !m.meets(up) || !db.beginsOf(up.db) {
 		m.retry()
 		return
 	}
 	m.stream.up, m.stream.connected, m.stream.heard = up, true, c.now
-	db.damage = damage{}
+	db.damage, m.waits = damage{}, false
 	m.stream.gen++
 	c.judge.follows(m)
 	m.listen()

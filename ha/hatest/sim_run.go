@@ -110,8 +110,9 @@ func ruleOf(err error) string {
 }
 
 // RunSchedule runs a schedule, ends all faults, and checks that the cluster recovers within a time
-// derived from its settings.
+// derived from its settings. A simulated operator then ends any hold of the gate; see [Options].Gate.
 func RunSchedule(o Options, s Schedule) Report {
+	o.Gate = true
 	healed := false
 	ours := !o.hooked() && mix(o.Seed)%4 == 0
 	if ours {

@@ -169,6 +169,9 @@ const (
 	// ThemeFailSafe makes the store unreachable for longer than the lease TTL. The primary stays
 	// writable as long as the other members acknowledge it (ha.Settings.FailSafe).
 	ThemeFailSafe = numThemes + 4
+	// ThemeData restores snapshots, starts servers by hand, recycles and archives WAL, damages tables,
+	// and cuts the power of hosts that run without fsync.
+	ThemeData = numThemes + 5
 )
 
 // ThemeOf returns the theme of a seed.
@@ -184,6 +187,8 @@ func ThemeOf(seed uint64) Theme {
 		return ThemeSource
 	case 27:
 		return ThemeFailSafe
+	case 19:
+		return ThemeData
 	}
 	return Theme(seed % uint64(numThemes))
 }
@@ -200,6 +205,9 @@ func ThemedOptions(seed uint64, members int, theme Theme) Options {
 		return sourceOptions(o, seed)
 	case ThemeFailSafe:
 		return failSafeOptions(o, seed)
+	case ThemeData:
+		o.Gate, o.Late = true, 0
+		return o
 	}
 	if theme != ThemeShadow {
 		return WithCascades(o, theme)
@@ -218,6 +226,9 @@ func RandomSchedule(seed uint64, o Options, theme Theme) Schedule {
 	if theme == ThemeShadow && !o.Shadow {
 		theme = ThemeAny // ThemeShadow needs another HA tool, and this cluster has none
 	}
+	if theme == ThemeData && !o.Gate {
+		theme = Theme(seed % uint64(numThemes))
+	}
 	if o.Group || theme == ThemeDCF {
 		g.groupTheme()
 		for range g.below(4) {
@@ -232,6 +243,13 @@ func RandomSchedule(seed uint64, o Options, theme Theme) Schedule {
 			g.storageFault()
 		}
 		g.sites(seed)
+		slices.SortStableFunc(g.steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
+		return g.steps
+	}
+	if theme == ThemeData {
+		if g.dataTheme(); g.oneIn(2) {
+			g.fault()
+		}
 		slices.SortStableFunc(g.steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 		return g.steps
 	}
@@ -252,7 +270,6 @@ func RandomSchedule(seed uint64, o Options, theme Theme) Schedule {
 	g.safeguardFaults(seed)
 	g.impossibleQuorum(seed)
 	g.rivals(seed)
-	g.lostConfirmedWAL(seed)
 	g.refusals(seed)
 	g.fullDisks(seed)
 	g.invalidConfigs(seed)

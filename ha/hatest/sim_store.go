@@ -14,6 +14,7 @@ import (
 func (s *store) init(c *Cluster) {
 	s.c = c
 	s.tree = kvtree.New(kvtree.Options{Sweep: c.opt.Sweep})
+	s.savedWAL = kvtree.New(kvtree.Options{})
 	s.ends, s.ttls = make(map[dcs.LeaseID]time.Duration), make(map[dcs.LeaseID]time.Duration)
 	s.dirty = true
 	s.tree.OnChange(func(string) { s.dirty = true })

@@ -58,6 +58,7 @@ func (j *judge) restored(r *ha.Cluster) {
 	term, holder := j.newest()
 	j.grant, j.grantRev, j.term = r.Grant, int64(r.GrantRev), r.Reign.Term
 	j.topTerm = min(j.topTerm, j.term)
+	j.forgetWitnesses()
 	if m := r.Member(r.Grant.Holder); m != nil {
 		j.lease = int64(m.Lease)
 	}

@@ -163,7 +163,7 @@ func TestInvalidCommandsAreRejected(t *testing.T) {
 			t.Errorf("Do(%q) = %v, want an error that names the command", command, err)
 		}
 	}
-	for _, script := range []string{"settle 1s", "cluster colour=red", "cluster members=many", "cluster\nexplode m1"} {
+	for _, script := range []string{"cluster\nsnapshot m1", "cluster gate\nrestore m1 disk", "cluster gate\nstart-by-hand m1 -1", "settle 1s", "cluster colour=red", "cluster members=many", "cluster\nexplode m1"} {
 		if _, err := hatest.Play(script); err == nil {
 			t.Errorf("Play(%q) gives no error", script)
 		}

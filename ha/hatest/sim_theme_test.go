@@ -23,6 +23,7 @@ func TestThemeSeeds(t *testing.T) {
 		{"Storage", hatest.ThemeStorage, 240},
 		{"StandbyCluster", hatest.ThemeSource, 200},
 		{"FailSafe", hatest.ThemeFailSafe, 200},
+		{"Data", hatest.ThemeData, 100},
 	} {
 		test.seeds = longtest.Size(t, 8, test.seeds)
 		if raceEnabled { // see TestSeeds

@@ -45,36 +45,33 @@ func (a *agenda) add(e event) {
 	i := len(h) - 1
 	for i > 0 {
 		up := (i - 1) / 2
-		if !h[i].before(&h[up]) {
+		if !e.before(&h[up]) {
 			break
 		}
-		h[i], h[up] = h[up], h[i]
+		h[i] = h[up]
 		i = up
 	}
+	h[i] = e
 	a.heap = h
 }
 
 func (a *agenda) next() event {
 	h := a.heap
 	first, n := h[0], len(h)-1
-	h[0] = h[n]
-	h[n] = event{}
-	h = h[:n]
 	i := 0
-	for {
-		least := i
-		for c := 2*i + 1; c <= 2*i+2 && c < n; c++ {
-			if h[c].before(&h[least]) {
-				least = c
-			}
+	for c := 1; c < n; c = 2*i + 1 {
+		if c+1 < n && h[c+1].before(&h[c]) {
+			c++
 		}
-		if least == i {
+		if h[n].before(&h[c]) {
 			break
 		}
-		h[i], h[least] = h[least], h[i]
-		i = least
+		h[i] = h[c]
+		i = c
 	}
-	a.heap = h
+	h[i] = h[n]
+	h[n] = event{}
+	a.heap = h[:n]
 	return first
 }
 

@@ -26,11 +26,19 @@ type rowState struct {
 	lost   bool
 	k      int8 // number of standbys that confirmed the row
 	waived bool // the settings no longer require copies of the row
+
+	by         *member // the primary that wrote the row
+	wall       int64   // time of the commit
+	abandoned  bool    // an operator has accepted its loss, or it was written in violation of an assumption
+	rolledBack bool    // a disk has lost it
+	retracted  bool    // the disk of a standby has lost it
+	// A server that lacks the row has continued its timeline, after a restart that showed no crash of its host, or by hand.
+	skippedInPlace, skippedByHand bool
 }
 
 func (w *writer) init(c *Cluster) {
 	w.c = c
-	w.rows = make([]rowState, 1, 1024)
+	w.rows = make([]rowState, 1, 256)
 	c.after(int64(c.opt.WriteEvery), w.tick)
 }
 
@@ -52,10 +60,14 @@ func (w *writer) tick() {
 	}
 }
 
+func (w *writer) newRow(by *member) int32 {
+	w.rows = append(w.rows, rowState{by: by, wall: by.skewedWall()})
+	return int32(len(w.rows) - 1)
+}
+
 func (w *writer) write(m *member) {
 	c, db := w.c, m.db
-	row := int32(len(w.rows))
-	w.rows = append(w.rows, rowState{})
+	row := w.newRow(m)
 	size := c.opt.RowSize/2 + ha.Bytes(c.draw(atClient, drawRow)%uint64(c.opt.RowSize))
 	if w.big {
 		size *= 64
@@ -67,6 +79,7 @@ func (w *writer) write(m *member) {
 			return
 		}
 		db.flushed = max(db.flushed, n)
+		c.archive.add(db)
 		db.waiting = append(db.waiting, commit{row: row, index: n})
 		m.release()
 		for _, s := range c.members {
@@ -90,7 +103,7 @@ func (w *writer) acknowledged(m *member, row int32) {
 	w.rows[row].acked, w.rows[row].k = true, int8(m.db.sync.K)
 	w.rows[row].waived = w.nothing // applies even if the server has not yet loaded the new settings
 	if w.c.judge.excuses(m) || w.c.judge.givenUp(m) {
-		w.rows[row].lost = true // the row is exempt from the durability check, for example for lack of a watchdog
+		w.rows[row].lost, w.rows[row].abandoned = true, true // the row is exempt from the durability check, for example for lack of a watchdog
 	}
 	w.acked++
 }
@@ -115,28 +128,36 @@ func (w *writer) dropConfirmation() {
 // giveUp is called when a forced request accepts the loss of all rows that some member may lack.
 func (w *writer) giveUp() {
 	for i := range w.rows {
-		w.rows[i].lost = true
+		w.rows[i].lost, w.rows[i].abandoned = true, true
 	}
 }
 
 // missing returns the number of acknowledged rows that a new primary lacks, and the number of those
 // rows that were guaranteed to be durable.
 func (w *writer) missing(db *database) (lost, promised int) {
-	has := make([]bool, len(w.rows))
-	for i := range db.log {
-		has[db.log[i].row] = true
-	}
-	for row := range w.rows {
-		r := &w.rows[row]
-		if !r.acked || r.lost || has[row] {
-			continue
+	w.eachAbsent(db, func(r *rowState) {
+		if !r.acked || r.lost {
+			return
 		}
 		r.lost = true
 		lost++
 		if r.k > 0 {
 			promised++
 		}
-	}
+	})
 	w.lost += lost
 	return lost, promised
+}
+
+// eachAbsent calls f for each row that a database lacks.
+func (w *writer) eachAbsent(db *database, f func(*rowState)) {
+	has := make([]bool, len(w.rows))
+	for i := range db.log {
+		has[db.log[i].row] = true
+	}
+	for row := range w.rows {
+		if !has[row] {
+			f(&w.rows[row])
+		}
+	}
 }

@@ -26,7 +26,7 @@ const (
 func Bugs() []Mutation {
 	return slices.Concat(
 		roleBugs(), promotionBugs(), standbyBugs(), writesBugs(), restartBugs(), dataBugs(), safeguardBugs(), refusalBugs(), holeBugs(),
-		cascadeBugs(), pledgeBugs(), recoveryBugs(), shadowBugs(), dcfBugs(), storageBugs(), reformBugs(), storageFollowBugs(), sourceBugs(), partnerBugs())
+		cascadeBugs(), pledgeBugs(), recoveryBugs(), gateBugs(), shadowBugs(), dcfBugs(), storageBugs(), reformBugs(), storageFollowBugs(), sourceBugs(), partnerBugs())
 }
 
 func roleBugs() []Mutation { // long: a table

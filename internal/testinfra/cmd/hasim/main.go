@@ -12,12 +12,14 @@
 package main
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"os"
 	"runtime"
 	"runtime/debug"
+	"runtime/pprof"
 	"slices"
 	"strings"
 	"sync"
@@ -33,8 +35,8 @@ func main() {
 }
 
 // gcPercent makes garbage collection less frequent. A simulated cluster is small and allocates
-// heavily, so this cuts the run time by a third.
-const gcPercent = 400
+// heavily.
+const gcPercent = 2000
 
 // totals holds the sums over all seeds.
 type totals struct {
@@ -64,7 +66,7 @@ func run(args []string, out, errs io.Writer) int {
 	seeds := fs.Int("seeds", 1000, "how many seeds to run")
 	first := fs.Uint64("seed", 1, "first seed")
 	members := fs.Int("members", 0, "number of members; 0 lets the seed choose three to five")
-	theme := fs.Int("theme", -1, fmt.Sprintf("give all seeds this theme (0 to %d); -1 lets the seed choose", hatest.ThemeFailSafe))
+	theme := fs.Int("theme", -1, fmt.Sprintf("give all seeds this theme (0 to %d); -1 lets the seed choose", hatest.ThemeData))
 	mode := fs.String("mode", "", "give all seeds this mode: lease or quorum; empty lets the seed choose")
 	workers := fs.Int("workers", runtime.GOMAXPROCS(0), "seeds that run at the same time")
 	all := fs.Bool("all", false, "go on after a seed that breaks a rule, and list them all")
@@ -74,14 +76,23 @@ func run(args []string, out, errs io.Writer) int {
 	digest := fs.Int("digest", 0, "print a hash of all decisions for each `n` seeds, and nothing else")
 	texts := fs.Bool("texts", true, "with -digest: count what people read, too; -texts=false after a change of words")
 	script := fs.String("play", "", "play this `file` instead, a script as in ha/hatest/testdata")
+	profile := fs.String("cpuprofile", "", "write a CPU profile to this `file`")
 	if err := fs.Parse(args); err != nil {
 		return 2
+	}
+	if *profile != "" {
+		stop, err := startProfile(*profile)
+		if err != nil {
+			fmt.Fprintf(errs, "hasim: cannot start the profile: %v\n", err)
+			return 2
+		}
+		defer stop()
 	}
 	if *script != "" {
 		return play(*script, *quiet, out, errs)
 	}
-	if *seeds < 1 || *workers < 1 || *digest < 0 || *members < 0 || *members > 9 || *theme < -1 || *theme > int(hatest.ThemeFailSafe) || !slices.Contains([]string{"", "lease", "quorum"}, *mode) {
-		fmt.Fprintf(errs, "hasim: want -seeds and -workers above 0, -members 0 to 9 and -theme -1 to %d, -mode lease or quorum\n", hatest.ThemeFailSafe)
+	if *seeds < 1 || *workers < 1 || *digest < 0 || *members < 0 || *members > 9 || *theme < -1 || *theme > int(hatest.ThemeData) || !slices.Contains([]string{"", "lease", "quorum"}, *mode) {
+		fmt.Fprintf(errs, "hasim: want -seeds and -workers above 0, -members 0 to 9 and -theme -1 to %d, -mode lease or quorum\n", hatest.ThemeData)
 		return 2
 	}
 	plan := plan{first: *first, seeds: *seeds, members: *members, theme: *theme, mode: *mode, workers: *workers, all: *all, only: *only}
@@ -125,6 +136,20 @@ func run(args []string, out, errs io.Writer) int {
 		fmt.Fprintf(out, "%d of %d seeds broke a rule\n", sum.broken, sum.seeds)
 	}
 	return 1
+}
+
+func startProfile(file string) (stop func(), err error) {
+	f, err := os.Create(file)
+	if err != nil {
+		return nil, err
+	}
+	if err := pprof.StartCPUProfile(f); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return func() {
+		pprof.StopCPUProfile()
+		f.Close()
+	}, nil
 }
 
 // play runs a script and prints its event log, or only the violated rule.

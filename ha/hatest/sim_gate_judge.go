@@ -1,0 +1,128 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package hatest
+
+import (
+	"github.com/gausskit/gausskit/ha"
+)
+
+// This file checks that the gate holds a member when it must, and not after an ordinary failover.
+
+// dataJudge is what the judge remembers for those two rules.
+type dataJudge struct {
+	tampered bool // a disk has lost WAL, or a server was started by hand
+	lostWAL  [maxMembers]bool
+	// unusual is true after anything else that can justify a hold: damage, a lost store, or an operator's use of force.
+	unusual bool
+	// unproven is true once a term has begun while acknowledged rows may have been on one member only, and promised
+	// once the settings have guaranteed that none is lost. With both, the gate cannot tell whether that guarantee held.
+	unproven, promised bool
+}
+
+// noteTerm is called when a term has been assigned.
+func (d *dataJudge) noteTerm(r *ha.Cluster, given *circumstances, winner *member) {
+	// A standby that has replayed the archive cannot be told from a restored one, so its position proves nothing.
+	provable := given.safe && winner.view.Obs.OwnEnd == 0
+	d.unusual = d.unusual || given.force
+	d.unproven = d.unproven || (!provable && r.Reign.Loss.Kind != ha.LossSafe)
+}
+
+// held is called when the gate makes a member wait for an operator.
+func (j *judge) held(m *member, why error) {
+	d := &j.data
+	justified := d.tampered || d.unusual || (d.unproven && d.promised)
+	if !justified && j.doubles == 0 && !j.c.opt.Shadow {
+		j.fail("hold: %s waits for an operator after ordinary failures: %v", m.name, why)
+	}
+}
+
+// destroys is called before a rejoin rewinds or replaces a member's data.
+func (j *judge) destroys(r *rejoin) {
+	m, rows := r.m, j.c.writer.rows
+	source := j.c.Records().Member(r.up.name)
+	checked := source != nil && source.Status.DataCheck.State != ""
+	spreadsDamage := checked && r.up.db.corrupt && !m.db.corrupt
+	if r.order.Kind == ha.OrderReinit && (r.order.Force || !spreadsDamage) {
+		return
+	}
+	elsewhere := 0
+	for _, other := range append([]*member{r.up}, j.c.members...) {
+		db := other.db
+		if other.aside != nil {
+			db = other.aside
+		}
+		if other != m && !other.copying && !(spreadsDamage && db.corrupt) {
+			elsewhere = max(elsewhere, m.db.sharedRecords(db))
+		}
+	}
+	noted, _ := m.gate.Confirmed()
+	for _, rec := range m.db.log[elsewhere:m.db.flushed] {
+		row := &rows[rec.row]
+		// A row that a standby has confirmed and then lost looks unconfirmed, unless the primary has noted it (A17).
+		looksUnconfirmed := row.retracted && (noted.Timeline != rec.timeline || noted.LSN < rec.end)
+		announced := r.listed && (r.mayLose || looksUnconfirmed)
+		// A fork on one timeline leaves no trace once its WAL is recycled, unless the upstream has a record of the start (A19).
+		traceless := r.uncompared && (row.skippedInPlace || (row.skippedByHand && !r.up.db.ranByHand))
+		if row.acked && !row.abandoned && !announced && !traceless {
+			j.fail("last copy: %s discards the acknowledged row at %v, which no other member has, without consent or an announced loss", m.name, rec.end)
+			return
+		}
+	}
+}
+
+// rolledBack is called before a member's disk loses all but the given number of records. A new primary must still
+// have the rows for which the store shows the confirmations (A17).
+func (j *judge) rolledBack(m *member, kept int) {
+	if !j.c.opt.gated() {
+		return
+	}
+	j.data.tampered, j.data.lostWAL[m.i] = true, true
+	for _, rec := range m.db.log[kept:m.db.flushed] {
+		row := &j.c.writer.rows[rec.row]
+		row.rolledBack, row.waived = true, true
+		row.retracted = row.retracted || row.by != m
+		row.lost = row.lost || !j.witnessed(m, rec)
+	}
+}
+
+// witnessed reports whether the statuses show that enough standbys have applied a row, including the given member if
+// it was one of them.
+func (j *judge) witnessed(m *member, rec record) bool {
+	row, witnesses := &j.c.writer.rows[rec.row], int8(0)
+	for _, s := range j.c.members {
+		stored := j.c.Records().Member(s.name)
+		switch {
+		case s == row.by:
+		case stored != nil && stored.Status.Timeline >= rec.timeline && stored.Status.Applied >= rec.end:
+			witnesses++
+		case s == m:
+			return false
+		}
+	}
+	return row.k > 0 && witnesses >= row.k
+}
+
+// forgetWitnesses is called when the store has lost its records.
+func (j *judge) forgetWitnesses() {
+	j.data.unusual = true
+	for i := range j.c.writer.rows {
+		row := &j.c.writer.rows[i]
+		row.lost = row.lost || row.rolledBack
+	}
+}
+
+// startedByHand is called when a server has written its own WAL. Unless its engine can tell, its position may win an
+// election although it lacks rows (A18). Their last copy is still protected.
+func (j *judge) startedByHand(m *member) {
+	j.data.tampered = true
+	unnoticed := m.openedAfter() == 0
+	j.c.writer.eachAbsent(m.db, func(row *rowState) { row.lost, row.skippedByHand = row.lost || unnoticed, true })
+}
+
+// resumes is called before a stopped server continues its timeline as the primary.
+func (j *judge) resumes(m *member) {
+	if j.data.lostWAL[m.i] && !m.db.ranByHand && (m.machine.State == ha.StatePrimary || m.db.clean) {
+		j.c.writer.eachAbsent(m.db, func(row *rowState) { row.skippedInPlace = true })
+	}
+}
