@@ -47,11 +47,26 @@ func replacingTerms(entries []TermEntry, s *SavedWAL) (terms []TermEntry, comple
 	return terms, false
 }
 
+// withoutOwnFirstTerm removes the first term from the result of replacingTerms if the saved WAL was written in it.
+// That happens if the next primary had never received the first term's timeline.
+func withoutOwnFirstTerm(terms []TermEntry, s *SavedWAL) []TermEntry {
+	if len(terms) < 2 || terms[0].Term != 1 {
+		return terms
+	}
+	first := &terms[0]
+	compared := slices.ContainsFunc(first.Candidates, func(v Verdict) bool { return v.Member == s.Member && v.Timeline == s.ForkTimeline })
+	if compared && s.Timeline >= first.Timeline && s.NextTimeline > first.Timeline && s.Fork >= first.Start {
+		return terms[1:]
+	}
+	return terms
+}
+
 // holdReason returns the reason why a rejoin must wait for an operator, or "" if the member may
 // discard the WAL. A rejoin must wait if the WAL may contain acknowledged transactions and no
 // operator has accepted their loss.
 func holdReason(entries []TermEntry, s *SavedWAL) string {
 	terms, complete := replacingTerms(entries, s)
+	terms = withoutOwnFirstTerm(terms, s)
 	current := len(entries) > 0 && s.Timeline == entries[len(entries)-1].Timeline
 	ahead := s.Commits > 0 || (s.Fork != 0 && s.End > s.Fork)
 	switch {
@@ -114,6 +129,7 @@ func overlooked(entries []TermEntry, s *SavedWAL) string {
 		return ""
 	}
 	terms, _ := replacingTerms(entries, s)
+	terms = withoutOwnFirstTerm(terms, s)
 	if why := writtenAfterConsent(terms, s); why != "" {
 		return why
 	}

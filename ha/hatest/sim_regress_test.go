@@ -23,6 +23,8 @@ type brokenSeed struct {
 func brokenSeeds() []brokenSeed { // long: a table
 	return []brokenSeed{
 		{294, hatest.ThemeOf(294), "a former primary was held, because the review compared positions on different timelines"},
+		{2633, hatest.ThemeOf(2633), "the first primary was held, because its successor had never received its timeline"},
+		{3429, hatest.ThemeOf(3429), "a standby of the first primary was held for the same reason"},
 		{8, hatest.ThemeData, "a switchover that had lost its primary blocked every forced failover"},
 		{77, hatest.ThemeData, "a primary restarted in place on data from before its promotion"},
 		{324, hatest.ThemeData, "a restored host resumed its term with data from before its promotion"},
@@ -94,7 +96,7 @@ func brokenSeeds() []brokenSeed { // long: a table
 		{9300004981, hatest.ThemeOf(9300004981), "the judge forgot a promotion in progress when the store was wiped, and reported a cycle"},
 		{8500087582, hatest.ThemeCascade, "the same, with a cascade standby"},
 		{9300005038, hatest.ThemeTail, "the store was emptied while a new primary waited for the claim of the former one to expire"},
-		{20504, hatest.ThemeShadow, "a timeline of the other tool was taken for one that was begun by hand"},
+		{20504, hatest.ThemeShadow, "a timeline of the other tool was taken for one that was begun by hand; a member that was held on it won an election"},
 		{2081600498, hatest.ThemeOf(2081600498), "members whose copy was interrupted were taken for hosts without their volumes"},
 		{8300082004, hatest.ThemeCascade, "a standby with stale records followed a former primary that had become its cascade standby"},
 		{8600024151, hatest.ThemeHand, "the judge took a refill from newer records for the expiry of a pause"},
