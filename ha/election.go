@@ -248,8 +248,8 @@ func onForeignTimeline(c *Cluster, m *Member) bool {
 		return true // the member followed a primary that was promoted without applying all its WAL
 	}
 	bypassed := r.Parent != 0 && r.Parent < at && at < r.Timeline && at <= c.Identity.Timeline
-	if bypassed && m.Status.holdsRejoin() {
-		return true // a hold has kept the other tool's timeline beyond the cluster's first promotion
+	if bypassed && c.RecoveryRev == 0 && c.PartnerRev == 0 {
+		return true // the member has kept the other tool's timeline beyond the cluster's first promotion
 	}
 	offAdoptedTimeline := r.Adopted && at != c.adopted() && (r.Promoted || at <= c.Identity.Timeline)
 	return offAdoptedTimeline || c.partners(at) || c.forked(m) || c.onNamesake(m)

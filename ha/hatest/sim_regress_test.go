@@ -96,7 +96,7 @@ func brokenSeeds() []brokenSeed { // long: a table
 		{9300004981, hatest.ThemeOf(9300004981), "the judge forgot a promotion in progress when the store was wiped, and reported a cycle"},
 		{8500087582, hatest.ThemeCascade, "the same, with a cascade standby"},
 		{9300005038, hatest.ThemeTail, "the store was emptied while a new primary waited for the claim of the former one to expire"},
-		{20504, hatest.ThemeShadow, "a timeline of the other tool was taken for one that was begun by hand; a member that was held on it won an election"},
+		{20504, hatest.ThemeShadow, "a timeline of the other tool was taken for one that was begun by hand; a member that was still on it won an election"},
 		{2081600498, hatest.ThemeOf(2081600498), "members whose copy was interrupted were taken for hosts without their volumes"},
 		{8300082004, hatest.ThemeCascade, "a standby with stale records followed a former primary that had become its cascade standby"},
 		{8600024151, hatest.ThemeHand, "the judge took a refill from newer records for the expiry of a pause"},
