@@ -148,7 +148,7 @@ func (e elector) lossInput(chosen MemberID) LossInput {
 		// The last writes came either from an earlier primary, or from the last grant holder before
 		// it recorded its promotion. No member has reported where those writes end.
 		in.Old = MemberEnd{Timeline: r.Timeline, LSN: r.Last}
-	case r.Released && r.Exact:
+	case r.Released && r.Exact && (r.Promoted || !r.leftBehind(e.c.Member(r.Holder))): // otherwise End is on an earlier timeline
 		in.Old, in.OldExact = MemberEnd{Member: r.Holder, Timeline: r.Timeline, LSN: r.End}, true
 	default:
 		in.Old = MemberEnd{Member: r.Holder, Timeline: r.Timeline, LSN: e.last}

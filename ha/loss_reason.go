@@ -56,6 +56,8 @@ func (e elector) lossOf(m *Member) (Loss, LossReason) {
 		return unknown, lossArchive
 	case m.position().compare(confirmedEnd(c.Rules)) < 0:
 		return unknown, lossBehind
+	case loss.Kind == LossSafe && confirming(c.Rules) && m.position().compare(c.confirmedFloor()) < 0:
+		return unknown, lossBehind // the members that prove it were restored from snapshots
 	case loss.Kind == LossSafe:
 		return loss, ""
 	case markedDegraded(c.Rules):

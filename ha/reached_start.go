@@ -72,7 +72,9 @@ func (wp *walPosition) noteLostWAL() {
 	}
 }
 
-// resumes reports whether this member holds the leader lock, and continues its own term's WAL.
+// resumes reports whether this member holds the leader lock, and continues its own term's WAL. An elected
+// standby does not: another standby may have unconfirmed WAL that it lacks.
 func (rd *round) resumes() bool {
-	return oneOf(rd.state, StatePrimary, StatePromoting) && rd.c.resumesOwnTimeline(rd.in.Self.Name, &rd.in.View.Obs)
+	electedStandby := rd.state == StatePromoting && !rd.c.Reign.Promoted && rd.in.View.Obs.Role == RoleStandby
+	return oneOf(rd.state, StatePrimary, StatePromoting) && !electedStandby && rd.c.resumesOwnTimeline(rd.in.Self.Name, &rd.in.View.Obs)
 }

@@ -47,10 +47,10 @@ func replacingTerms(entries []TermEntry, s *SavedWAL) (terms []TermEntry, comple
 	return terms, false
 }
 
-// withoutOwnFirstTerm removes the first term from the result of replacingTerms if the saved WAL was written in it.
-// That happens if the next primary had never received the first term's timeline.
+// withoutOwnFirstTerm removes the first promotion from the result of replacingTerms if the saved WAL was written in it.
+// That happens if the next primary had never received its timeline.
 func withoutOwnFirstTerm(terms []TermEntry, s *SavedWAL) []TermEntry {
-	if len(terms) < 2 || terms[0].Term != 1 {
+	if len(terms) < 2 || terms[0].Parent != 0 {
 		return terms
 	}
 	first := &terms[0]
@@ -98,7 +98,8 @@ func holdReason(entries []TermEntry, s *SavedWAL) string {
 // primary reported, the primary's data was restored or damaged, and its report proves nothing.
 func refutation(entries []TermEntry, s *SavedWAL) string {
 	terms, _ := replacingTerms(entries, s)
-	if len(terms) == 0 || terms[0].lossAccepted() || s.FirstCommit == 0 || s.Timeline != s.ForkTimeline {
+	commit := s.possibleCommit()
+	if len(terms) == 0 || terms[0].lossAccepted() || commit == 0 || s.Timeline != s.ForkTimeline {
 		return ""
 	}
 	e := &terms[0]
@@ -112,13 +113,21 @@ func refutation(entries []TermEntry, s *SavedWAL) string {
 		// The saved WAL can be the predecessor's own, if another host has reported under its name. After a
 		// torn write, its own WAL can also have unflushed commits beyond the end that it has reported.
 		torn := v.Member == s.Member && s.Commits == CommitsUnknown
-		endedEarlier := v.Timeline == s.Timeline && v.LSN < s.FirstCommit && !torn
+		endedEarlier := v.Timeline == s.Timeline && v.LSN < commit && !torn
 		lackedTimeline := v.Timeline != 0 && v.Timeline < s.Timeline && e.Parent == s.Timeline
 		if v.final() && v.Member == e.predecessor() && (endedEarlier || lackedTimeline) {
 			return fmt.Sprintf("%s had lost WAL before the election of term %d, as after a restore from a snapshot", v.Member, e.Term)
 		}
 	}
 	return ""
+}
+
+// possibleCommit returns the end of the first saved commit, or 0. WAL that cannot be read counts as one commit.
+func (s *SavedWAL) possibleCommit() LSN {
+	if s.FirstCommit == 0 && s.Commits == CommitsUnknown && s.Fork != 0 && s.End > s.Fork {
+		return s.End
+	}
+	return s.FirstCommit
 }
 
 // overlooked returns why no election can have considered the saved commits, or "". With any
@@ -147,10 +156,11 @@ func overlooked(entries []TermEntry, s *SavedWAL) string {
 
 // stillHeld returns why WAL that was held in the given term stays held, or "". The term is 0 if it was
 // not held. The members' saved history may explain the WAL later, but a later promotion does not: its
-// election ignored the held member.
+// election ignored the held member. Neither does the removal of the WAL that showed the commits.
 func stillHeld(entries []TermEntry, heldIn Term, s *SavedWAL) string {
 	later := slices.DeleteFunc(promotions(entries), func(e TermEntry) bool { return e.Term <= heldIn })
-	if heldIn == 0 || s.Commits == 0 || len(later) == 0 || slices.ContainsFunc(later, func(e TermEntry) bool { return e.lossAccepted() }) {
+	reviewable := len(later) == 0 && s.Commits != CommitsUnknown
+	if heldIn == 0 || s.Commits == 0 || reviewable || slices.ContainsFunc(later, func(e TermEntry) bool { return e.lossAccepted() }) {
 		return ""
 	}
 	return fmt.Sprintf("it has waited for that decision since term %d", heldIn)

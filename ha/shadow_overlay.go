@@ -63,7 +63,7 @@ func overlay(c *Cluster, set Settings) *Cluster {
 		st, r := &m.Status, &m.Shadow
 		m.OrderRev, st.State, st.Suspect, st.Final = 0, StateStandby, 0, 0
 		st.QualifiedNames = false // the other tool chooses the names
-		if m.ShadowRev != 0 && r.Instance == st.Instance {
+		if m.ShadowRev != 0 && r.Instance == st.Instance && r.As != StateShadow { // a damaged record must not nest the simulation
 			st.State, st.Suspect, st.Final = r.As, r.Suspect, r.Final
 		}
 	}

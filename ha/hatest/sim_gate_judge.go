@@ -4,6 +4,8 @@
 package hatest
 
 import (
+	"slices"
+
 	"github.com/gausskit/gausskit/ha"
 )
 
@@ -86,14 +88,15 @@ func (j *judge) rolledBack(m *member, kept int) {
 	}
 }
 
-// witnessed reports whether the statuses show that enough standbys have applied a row, including the given member if
-// it was one of them.
+// witnessed reports whether the statuses show that enough synchronous standbys have applied a row, including the given
+// member if it was one of them.
 func (j *judge) witnessed(m *member, rec record) bool {
 	row, witnesses := &j.c.writer.rows[rec.row], int8(0)
 	for _, s := range j.c.members {
 		stored := j.c.Records().Member(s.name)
 		switch {
 		case s == row.by:
+		case s != m && !slices.ContainsFunc(j.c.Records().Rules, func(r ha.SyncRule) bool { return slices.Contains(r.Members, s.name) }):
 		case stored != nil && stored.Status.Timeline >= rec.timeline && stored.Status.Applied >= rec.end:
 			witnesses++
 		case s == m:
