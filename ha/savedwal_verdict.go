@@ -47,26 +47,34 @@ func replacingTerms(entries []TermEntry, s *SavedWAL) (terms []TermEntry, comple
 	return terms, false
 }
 
-// withoutOwnFirstTerm removes the first promotion from the result of replacingTerms if the saved WAL was written in it.
-// That happens if the next primary had never received its timeline.
-func withoutOwnFirstTerm(terms []TermEntry, s *SavedWAL) []TermEntry {
+// replacingFailovers is like replacingTerms, but omits the cluster's first promotion if the saved WAL was written
+// after it. That happens if a later primary had never received the first one's timeline.
+func replacingFailovers(entries []TermEntry, s *SavedWAL) (terms []TermEntry, complete bool) {
+	terms, complete = replacingTerms(entries, s)
 	if len(terms) < 2 || terms[0].Parent != 0 {
-		return terms
+		return terms, complete
 	}
-	first := &terms[0]
-	compared := slices.ContainsFunc(first.Candidates, func(v Verdict) bool { return v.Member == s.Member && v.Timeline == s.ForkTimeline })
-	if compared && s.Timeline >= first.Timeline && s.NextTimeline > first.Timeline && s.Fork >= first.Start {
-		return terms[1:]
+	if first := &terms[0]; s.Timeline >= first.Timeline && s.Fork >= first.Start && s.writtenSince(entries, first.Term) {
+		return terms[1:], complete
 	}
-	return terms
+	return terms, complete
+}
+
+// writtenSince reports whether an election up to the given term saw the member without any of the saved WAL.
+// That WAL cannot be from before the cluster's records began.
+func (s *SavedWAL) writtenSince(entries []TermEntry, term Term) bool {
+	lackedIt := func(v Verdict) bool {
+		reliable := v.Timeline != 0 && (v.final() || v.Timeline < s.Timeline)
+		return v.Member == s.Member && reliable && position{v.Timeline, v.LSN}.compare(position{s.ForkTimeline, s.Fork}) <= 0
+	}
+	return slices.ContainsFunc(entries, func(e TermEntry) bool { return e.Term <= term && slices.ContainsFunc(e.Candidates, lackedIt) })
 }
 
 // holdReason returns the reason why a rejoin must wait for an operator, or "" if the member may
 // discard the WAL. A rejoin must wait if the WAL may contain acknowledged transactions and no
 // operator has accepted their loss.
 func holdReason(entries []TermEntry, s *SavedWAL) string {
-	terms, complete := replacingTerms(entries, s)
-	terms = withoutOwnFirstTerm(terms, s)
+	terms, complete := replacingFailovers(entries, s)
 	current := len(entries) > 0 && s.Timeline == entries[len(entries)-1].Timeline
 	ahead := s.Commits > 0 || (s.Fork != 0 && s.End > s.Fork)
 	switch {
@@ -137,8 +145,7 @@ func overlooked(entries []TermEntry, s *SavedWAL) string {
 	if s.Commits == 0 || len(entries) == 0 {
 		return ""
 	}
-	terms, _ := replacingTerms(entries, s)
-	terms = withoutOwnFirstTerm(terms, s)
+	terms, _ := replacingFailovers(entries, s)
 	if why := writtenAfterConsent(terms, s); why != "" {
 		return why
 	}

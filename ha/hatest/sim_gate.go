@@ -91,11 +91,8 @@ func (m *member) admitStart(a *ha.Action) error {
 	if required != 0 && m.wrote.timeline == db.timelineAt(db.control) {
 		required = max(required, m.wrote.end)
 	}
-	if db.end() < required {
-		if db.role == ha.RolePrimary && !db.clean {
-			_ = m.gate.NoteShortWAL()
-		}
-		return fmt.Errorf("%w: it ends at %v, before %v", ha.ErrLostWAL, db.end(), required)
+	if err := m.gate.CheckOwnWAL(gate.OwnWAL{Confirmed: required, End: db.end(), CrashedPrimary: db.role == ha.RolePrimary && !db.clean}); err != nil {
+		return err
 	}
 	if a.Mode == ha.StartPrimary {
 		m.c.judge.resumes(m)

@@ -26,7 +26,9 @@ type dataJudge struct {
 func (d *dataJudge) noteTerm(r *ha.Cluster, given *circumstances, winner *member) {
 	// A standby that has replayed the archive cannot be told from a restored one, so its position proves nothing.
 	provable := given.safe && winner.view.Obs.OwnEnd == 0
-	d.unusual = d.unusual || given.force
+	// Without a record of the first promotion, its WAL cannot be told from WAL that is older than the cluster.
+	firstUnrecorded := r.Reign.Timeline == 0 && winner.c.judge.promotions > 0
+	d.unusual = d.unusual || given.force || firstUnrecorded
 	d.unproven = d.unproven || (!provable && r.Reign.Loss.Kind != ha.LossSafe)
 }
 

@@ -24,7 +24,6 @@ func knownLongConditions() map[string]int {
 		"ha/opengauss/gausspgx":                3,
 		"ha/postgres":                          3,
 		"ha/postgres/internal/pgconf":          2,
-		"ha/postgres/internal/pgdata":          1,
 		"internal/clib/dsscall":                1,
 		"internal/format/guc":                  1,
 		"internal/testinfra/cmd/haexplore":     1,
