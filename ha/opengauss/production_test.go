@@ -17,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/host/diskspace"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
@@ -247,7 +248,9 @@ func TestWALRetention(t *testing.T) {
 		noError(t, m.execute(ctx, "DELETE FROM rows", "INSERT INTO rows VALUES ('a')", "SELECT pg_switch_xlog()", "CHECKPOINT"))
 	}
 	noError(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
-	if value, err := inForce(ctx, m, "max_size_for_xlog_prune"); err != nil || value != strconv.Itoa(8<<20) { // in kB
+	dir, err := inForce(ctx, m, "data_directory")
+	noError(t, err)
+	if value, err := inForce(ctx, m, "max_size_for_xlog_prune"); err != nil || value != strconv.FormatInt(diskspace.WAL(dir).WALShare()>>10, 10) { // in kB
 		t.Errorf("the limit is %q: %v", value, err)
 	}
 	for range 8 {

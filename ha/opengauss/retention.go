@@ -17,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
+	"github.com/gausskit/gausskit/internal/host/diskspace"
 	"github.com/gausskit/gausskit/replconn"
 )
 
@@ -40,7 +41,8 @@ func (mc *managedConfig) defaultPrune(f *conf.File, want map[string]string) {
 	if inFile || wanted || mc.cfg.DCF || !mc.programs.current().Knows(pruneParameter) {
 		return
 	}
-	const least, most = 8 << 10, 2<<20 - 1 // MiB
+	const most = 2<<20 - 1 // MiB
+	least := diskspace.WAL(mc.cfg.DataDir).WALShare() >> 20
 	s, _ := f.Get("wal_keep_segments")
 	segments, _ := strconv.ParseInt(cmp.Or(want["wal_keep_segments"], s.Value), 10, 32) // 0 if unset
 	want[pruneParameter] = strconv.FormatInt(min(max(least, 2*segments*int64(segmentSize/ha.MiB)), most), 10) + "MB"

@@ -164,9 +164,7 @@ func (pr *promoter) preparePrimary() {
 		pr.managed.applied(srv)
 		pr.logins.ensureRole(srv)
 	}
-	if !pr.programs.caps().keepSize {
-		pr.slots.limitRetention()
-	}
+	pr.slots.limitRetention(pr.programs)
 }
 
 // memberRoleQuery queries the attributes and privileges of the replication role.

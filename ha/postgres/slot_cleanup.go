@@ -76,6 +76,7 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 	if err != nil {
 		return nil // Observe reports this error
 	}
+	e.slots.limitRetention(e.programs) // a standby keeps WAL for its cascade standbys
 	v, err := inquire(ctx, e.local, srv, func(ctx context.Context, conn *pgx.Conn) (v slotView, err error) {
 		err = conn.QueryRow(ctx, slotQuery).Scan(&v.standby, &v.receives, &v.syncs, &v.feedback, &v.waitsFor, &v.sync, &v.slots)
 		return v, err

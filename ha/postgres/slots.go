@@ -346,51 +346,6 @@ func (k *slotKeeper) dropReserved(ctx context.Context) {
 	}
 }
 
-// maxSlotWAL is the amount of WAL that a slot may retain for an absent member.
-const maxSlotWAL = 8 << 30
-
-// dropOversized drops an absent member's slot if the slot retains more than the given number of
-// bytes of WAL. PostgreSQL 12 has no setting for this, so its disk would fill up.
-func (k *slotKeeper) dropOversized(ctx context.Context, limit int64) error {
-	dropped, err := k.local.value(ctx, `SELECT coalesce(string_agg(slot_name || left(pg_drop_replication_slot(slot_name)::text, 0), ' '), '') FROM pg_replication_slots
-		WHERE NOT active AND slot_type = 'physical' AND starts_with(slot_name::text, $1)
-		AND CASE WHEN NOT pg_is_in_recovery() THEN pg_wal_lsn_diff(pg_current_wal_lsn(), restart_lsn) > $2::bigint END`, slotPrefix, limit)
-	if dropped != "" {
-		k.log.Warn("dropped replication slots that retained too much WAL for disconnected members", zap.String("slots", dropped))
-	}
-	if hasCode(err, codeObjectInUse, codeNotInState) {
-		return nil // the slot's standby has just reconnected, or this server is not a primary
-	}
-	return err
-}
-
-// limitRetention runs dropOversized periodically until the engine is closed, for servers without
-// max_slot_wal_keep_size.
-func (k *slotKeeper) limitRetention() {
-	k.limiter.Do(func() {
-		k.tasks.run(func(ctx context.Context) {
-			const every = 30 * time.Second
-			tick := time.NewTicker(every)
-			defer tick.Stop()
-			for {
-				select {
-				case <-ctx.Done():
-					return
-				case <-tick.C:
-				}
-				if srv, err := k.procs.find(); err != nil || srv.pid == 0 {
-					continue
-				}
-				look, cancel := context.WithTimeout(ctx, every)
-				if err := k.dropOversized(look, maxSlotWAL); err != nil {
-					k.log.Info("cannot limit the amount of WAL that replication slots retain", zap.Error(err))
-				}
-				cancel()
-			}
-		})
-	})
-}
-
 // nameAt returns the name of this member's slot on an upstream.
 func (k *slotKeeper) nameAt(up ha.Upstream) string {
 	if up.As == "" {
