@@ -11,13 +11,13 @@ import (
 )
 
 func (p *program) backupCommand() *cobra.Command {
-	ifPrimary := false
+	ifPrimary, full := false, false
 	cmd := &cobra.Command{
 		Use:   "backup [-- ARGUMENT...]",
-		Short: "Back up this host's server with the program in the member file",
-		Long: "Run the program that backup.run in the member file names, as the server's user. Arguments after -- are appended\n" +
-			"to its command line. docs/operate/backup.md shows how to set up pgBackRest and other tools, and how to restore a backup.",
-		Example: "  gausskit backup\n  gausskit backup --if-primary -- --type=full",
+		Short: "Back up this host's server, as the member file specifies",
+		Long: "Back up the primary to backupRepository, in addition to the scheduled backups. If the member file has backup.run\n" +
+			"instead, run that program as the server's user, with the arguments after --. See docs/operate/backup.md.",
+		Example: "  gausskit backup\n  gausskit backup --full\n  gausskit backup --if-primary -- --type=full",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 && cmd.ArgsLenAtDash() != 0 {
 				return usage(fmt.Errorf("unexpected argument %q: put the arguments for the backup program after --", args[0]))
@@ -29,7 +29,13 @@ func (p *program) backupCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if ifPrimary && len(cfg.Backup.Run) > 0 { // report a missing program on standbys too, before a failover makes it matter
+			hasRepository := cfg.BackupRepository.Location != ""
+			if full && !hasRepository {
+				return usage(errors.New("--full needs backupRepository; put the arguments for backup.run after --"))
+			} else if full {
+				args = append(args, "--type=full")
+			}
+			if ifPrimary && (hasRepository || len(cfg.Backup.Run) > 0) { // report a missing program on standbys too, before a failover makes it matter
 				status, err := p.statusWithPrimary(cmd)
 				if err != nil {
 					return err
@@ -49,6 +55,7 @@ func (p *program) backupCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&ifPrimary, "if-primary", false, "do nothing if another member is the primary, so that every host can have the same schedule")
-	cmd.AddCommand(p.backupVerifyCommand())
+	cmd.Flags().BoolVar(&full, "full", false, "take a full backup instead of an incremental one")
+	cmd.AddCommand(p.backupListCommand(), p.backupVerifyCommand())
 	return cmd
 }

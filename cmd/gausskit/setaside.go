@@ -6,6 +6,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"reflect"
 
 	"github.com/spf13/cobra"
 
@@ -77,7 +78,7 @@ func setAsideResult(cfg *member.Config, done member.SetAsidePlan, undo string) s
 	if !cfg.UsesEmbeddedStore() {
 		text += fmt.Sprintf("  - run gausskit forget %s once\n", cfg.Cluster)
 	}
-	if len(cfg.Setup.Restore.Run) == 0 && !cfg.Witness {
+	if reflect.ValueOf(cfg.Setup.Restore).IsZero() && !cfg.Witness {
 		text += "  - add setup.restore to every member file\n"
 	}
 	if cfg.Setup.Create {

@@ -24,7 +24,7 @@ import (
 // Restore describes the backup from which a new cluster starts.
 type Restore struct {
 	// Run is the absolute path and the arguments of the program that fills the empty data directory.
-	// It runs in that directory, as the server's user.
+	// It runs in that directory, as the server's user. Omit it to restore from a repository.
 	Run []string `json:"run,omitempty" yaml:"run,omitempty"`
 	// Limit is the timeout for the program. It does not apply to WAL replay. Default 24 h.
 	Limit ha.Duration `json:"limit,omitempty" yaml:"limit,omitempty"`
@@ -42,6 +42,14 @@ type Restore struct {
 	// AcceptEnd is the WAL position at or after which a restore may end although the archive goes on,
 	// such as 0/5000100. The error of such a restore gives the value. Default: the restore fails.
 	AcceptEnd string `json:"acceptEnd,omitempty" yaml:"acceptEnd,omitempty"`
+	// Cluster is the name of the cluster whose backups are restored from a repository. Default: the name of this cluster.
+	Cluster string `json:"cluster,omitempty" yaml:"cluster,omitempty"`
+	// Repository is where those backups are. Default: backupRepository.
+	Repository Repository `json:"repository,omitzero" yaml:"repository,omitempty"`
+	// Archive is the archive to restore, as `gausskit backup list` names it. Default: the one that covers the target.
+	Archive string `json:"archive,omitempty" yaml:"archive,omitempty"`
+	// Backup is the backup to start from, as `gausskit backup list` names it. Default: the newest before the target time.
+	Backup string `json:"backup,omitempty" yaml:"backup,omitempty"`
 }
 
 // parseTargetTime parses a time in the formats that psql, server logs and RFC 3339 use. It requires
@@ -62,7 +70,11 @@ func parseTargetTime(text string) (time.Time, error) {
 func (c *Config) restore() (out ha.Restore, err error) {
 	r := &c.Setup.Restore
 	out = ha.Restore{Run: r.Run, Limit: time.Duration(r.Limit), WALCommand: r.WALCommand, Name: r.Name}
-	if len(r.Run) > 0 {
+	if c.restoresFromRepository() {
+		tool := map[EngineKind]string{PostgreSQL: "pgbackrest", OpenGauss: "gs_probackup"}[c.Engine]
+		out.Run, out.Choose = []string{tool}, c.chooseBackup
+	}
+	if c.restores() {
 		out.Limit, out.Env = cmp.Or(out.Limit, DefaultCopyLimit), c.about()
 	}
 	if r.Timeline != 0 {
@@ -76,6 +88,7 @@ func (c *Config) restore() (out ha.Restore, err error) {
 }
 
 func (k *checker) restore() {
+	k.restoreFromRepository()
 	r, err := k.c.restore()
 	if k.add(err != nil, "setup.restore.time", "%v", err); len(r.Run) > 0 {
 		k.add(r.Time.After(time.Now()), "setup.restore.time", "%q is in the future; omit the time to restore to the end of the archive", k.c.Setup.Restore.Time)
@@ -83,7 +96,9 @@ func (k *checker) restore() {
 		k.add(k.c.Settings.Arbitration != ha.ArbitrationGrant, "setup.restore", "is not supported with settings.arbitration %v", k.c.Settings.Arbitration)
 	}
 	// An empty value, as from a template with an unset variable, must not silently change the result.
-	k.add(k.c.origin.has("setup.restore") && reflect.ValueOf(r).IsZero(), "setup.restore.run", missing)
+	empty := k.c.origin.has("setup.restore") && reflect.ValueOf(r).IsZero()
+	k.add(empty && !k.c.hasRepository(), "setup.restore.run", missing)
+	k.add(!k.c.restores() && k.c.origin.has("setup.restore") && k.c.hasRepository(), "setup.restore", "want a time, or cluster to restore that cluster's archive to its end")
 	for key, value := range map[string]string{"setup.restore.time": k.c.Setup.Restore.Time, "setup.restore.name": r.Name} {
 		k.add(k.c.origin.has(key) && value == "", key, "is empty; set a target or remove the key")
 	}
@@ -109,10 +124,16 @@ func (k *checker) restore() {
 //
 // In a restored cluster, RunBackup refuses a command that lacks the restore ID, because such a
 // command may have been copied from the source cluster and would write to that cluster's backups.
+//
+// With [Config].BackupRepository, RunBackup works only on the primary. It takes an incremental backup, unless a
+// full one is due or the argument is --type=full.
 func (c *Config) RunBackup(ctx context.Context, out io.Writer, args ...string) error {
+	if c.hasRepository() {
+		return c.backUpToRepository(ctx, out, args)
+	}
 	run := c.Backup.Run
 	if len(run) == 0 {
-		return c.origin.problem("backup.run", "missing: set it to the command of your backup tool, as shown in docs/operate/backup.md")
+		return c.origin.problem("backup.run", "missing: set it to the command of your backup tool, or set backupRepository, as shown in docs/operate/backup.md")
 	}
 	if c.rejoinIsHeld(ctx) {
 		return refusal{fmt.Errorf("member: backup: the rejoin of %s is held, so its data may have left the cluster's history; "+
@@ -133,6 +154,23 @@ func (c *Config) RunBackup(ctx context.Context, out io.Writer, args ...string) e
 		return c.origin.problem("backup.run", "this cluster was restored from a backup, and the command might write to the source cluster's backups; "+
 			"choose a new destination, and include the restore ID %s in the command", id)
 	}
+	dsn := local.dsn
+	host, port := splitAddress(dsn.Addresses[0])
+	env := c.about("PGHOST="+host, fmt.Sprint("PGPORT=", port), "PGUSER="+dsn.User, "PGDATABASE="+dsn.Database, "PGDATA="+c.DataDir)
+	cmd := command.Cmd{Path: run[0], Args: slices.Concat(id.ExpandAll(run[1:]), args), Env: slices.Concat(local.env, env), User: local.account.User, Output: out}
+	if restore.NamesIDFile(strings.Join(run, " ")) {
+		cmd.Dir = c.DataDir // as for archive_command
+	}
+	return c.supervisedBackup(ctx, local, out, func(ctx context.Context) error {
+		if _, err := cmd.Run(ctx); err != nil {
+			return fmt.Errorf("member: backup: %w", err)
+		}
+		return nil
+	})
+}
+
+// supervisedBackup calls take with a timeout, checks that its backup belongs to the cluster, and records it.
+func (c *Config) supervisedBackup(ctx context.Context, local localServer, out io.Writer, take func(context.Context) error) error {
 	primary := c.runsAsPrimary(ctx)
 	if primary {
 		if err := c.confirmPrimary(ctx, out); err != nil {
@@ -142,16 +180,9 @@ func (c *Config) RunBackup(ctx context.Context, out io.Writer, args ...string) e
 	limit := cmp.Or(time.Duration(c.Backup.Limit), DefaultCopyLimit)
 	running, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %v", limit))
 	defer cancel()
-	dsn := local.dsn
-	host, port := splitAddress(dsn.Addresses[0])
-	env := c.about("PGHOST="+host, fmt.Sprint("PGPORT=", port), "PGUSER="+dsn.User, "PGDATABASE="+dsn.Database, "PGDATA="+c.DataDir)
-	cmd := command.Cmd{Path: run[0], Args: slices.Concat(id.ExpandAll(run[1:]), args), Env: slices.Concat(local.env, env), User: local.account.User, Output: out}
-	if restore.NamesIDFile(strings.Join(run, " ")) {
-		cmd.Dir = c.DataDir // as for archive_command
-	}
 	database := c.backupRecords(local).SystemID()
-	if _, err := cmd.Run(running); err != nil {
-		return fmt.Errorf("member: backup: %w", err)
+	if err := take(running); err != nil {
+		return err
 	}
 	if c.backupRecords(local).SystemID() != database {
 		return failure{errors.New("member: backup: the database was upgraded or replaced during the backup; take another one")}
@@ -175,7 +206,7 @@ func (c *Config) backupRecords(local localServer) restore.Records {
 // awaitsRestore reports whether the cluster's database has yet to be restored. Such a member has no
 // server to leave running when its manager restarts.
 func (m *Member) awaitsRestore(ctx context.Context) bool {
-	if s, known := m.node.Cluster(); len(m.Config().Setup.Restore.Run) == 0 || !known || s.SystemID != "" {
+	if s, known := m.node.Cluster(); !m.Config().restores() || !known || s.SystemID != "" {
 		return false
 	}
 	o, err := m.engine.Observe(ctx)

@@ -28,13 +28,17 @@ func (k *checker) backupSchedule() {
 	if text := k.c.BackupSchedule; text != "" {
 		_, err := schedule.Parse(text)
 		k.add(err != nil, "backupSchedule", "%q: %v", text, err)
-		k.add(len(k.c.Backup.Run) == 0, "backupSchedule", "needs backup.run")
+		k.add(len(k.c.Backup.Run) == 0 && !k.c.hasRepository(), "backupSchedule", "needs backup.run")
 	}
 }
 
 // scheduleBackups takes the backups of backupSchedule while this member is the primary.
 func (m *Member) scheduleBackups() {
-	s := backupScheduler{observe: m.observeBackups, take: m.takeBackup, log: m.log.Logger, warn: func(text string) { m.node.Warn(alarmBackupFailed, text) }}
+	s := backupScheduler{observe: m.observeBackups, take: m.takeBackup, log: m.log.Logger, warn: func(text string) {
+		if !m.Config().hasRepository() { // keepRepository then keeps the alarm
+			m.node.Warn(alarmBackupFailed, text)
+		}
+	}}
 	s.run(m.life)
 }
 
@@ -122,8 +126,17 @@ func (s backupScheduler) attempt(ctx context.Context, c *Config) error {
 
 // takeBackup runs the backup program, and logs its output. An error includes the last line.
 func (m *Member) takeBackup(c *Config) error {
-	m.log.Info("starting a scheduled backup")
-	began, last := time.Now(), ""
+	last, err := m.logged("backup", func(out io.Writer) error { return c.RunBackup(m.life, out) })
+	if err != nil && last != "" {
+		return fmt.Errorf("%w: %s", err, last)
+	}
+	return err
+}
+
+// logged runs a scheduled task, logs its output, and returns the last line.
+func (m *Member) logged(task string, run func(out io.Writer) error, fields ...zap.Field) (last string, err error) {
+	m.log.Info("starting a scheduled "+task, fields...)
+	began := time.Now()
 	from, to := io.Pipe()
 	var reader sync.WaitGroup
 	reader.Go(func() {
@@ -138,15 +151,12 @@ func (m *Member) takeBackup(c *Config) error {
 			}
 		}
 	})
-	err := c.RunBackup(m.life, to)
+	err = run(to)
 	_ = to.Close() // never fails
-	reader.Wait()
-	if err != nil && last != "" {
-		return fmt.Errorf("%w: %s", err, last)
-	} else if err == nil {
-		m.log.Info("finished the scheduled backup", zap.Duration("took", time.Since(began).Round(time.Millisecond)))
+	if reader.Wait(); err == nil {
+		m.log.Info("finished the scheduled "+task, zap.Duration("took", time.Since(began).Round(time.Millisecond)))
 	}
-	return err
+	return last, err
 }
 
 // alarmText returns an error as one line of limited length.

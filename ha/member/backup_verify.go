@@ -51,6 +51,10 @@ func (k *checker) backupVerify() {
 	v, r := &k.c.BackupVerify, k.c.scratchRestore()
 	k.add(v.Dir != "" && !filepath.IsAbs(v.Dir), "backupVerify.dir", "%q: want an absolute path", v.Dir)
 	k.add(v.Dir != "" && engine.ResolvesWithin(k.c.DataDir, v.Dir), "backupVerify.dir", "must be outside dataDir")
+	if k.c.hasRepository() {
+		k.add(v.Limit < 0, "backupVerify.limit", "%v: must not be negative", v.Limit)
+		return
+	}
 	if len(v.Run) == 0 && v.WALCommand == "" && v.Limit == 0 {
 		return
 	}
@@ -75,7 +79,7 @@ func (c *Config) VerifyBackup(ctx context.Context, out io.Writer) (ha.VerifiedBa
 	if c.Settings.Arbitration == ha.ArbitrationStorage {
 		return ha.VerifiedBackup{}, c.origin.problem("settings.arbitration", "a backup of a cluster on shared storage cannot be verified")
 	}
-	if len(r.Run) == 0 {
+	if len(r.Run) == 0 && !c.hasRepository() {
 		return ha.VerifiedBackup{}, c.origin.problem("backupVerify.run", verifyRunMissing)
 	}
 	if err := restore.CheckScratchCommand(r.Run, c.DataDir); err != nil {
@@ -88,7 +92,12 @@ func (c *Config) VerifyBackup(ctx context.Context, out io.Writer) (ha.VerifiedBa
 	if id, err := restore.ReadID(c.DataDir); err == nil { // the scratch directory has no ID yet
 		r.Run, r.WALCommand = id.ExpandAll(r.Run), id.Expand(r.WALCommand)
 	}
-	r.Env = slices.Concat(local.env, []string{"GAUSSKIT_CLUSTER=" + c.Cluster, "GAUSSKIT_MEMBER=" + string(c.Name)})
+	if c.hasRepository() {
+		if r, err = c.newestInRepository(ctx, r); err != nil {
+			return ha.VerifiedBackup{}, err
+		}
+	}
+	r.Env = slices.Concat(local.env, r.Env, []string{"GAUSSKIT_CLUSTER=" + c.Cluster, "GAUSSKIT_MEMBER=" + string(c.Name)})
 	format, archived := walfile.PostgreSQL, ""
 	if c.Engine == OpenGauss {
 		format = walfile.OpenGauss

@@ -68,7 +68,10 @@ type Config struct {
 	// failover would lose.
 	Partner *Partner `json:"partner,omitempty" yaml:"partner,omitempty"`
 
-	// Backup is the program that `gausskit backup` runs as the server's user; see docs/operate/backup.md. It
+	// BackupRepository makes the members archive WAL, and take, verify and expire backups; see docs/operate/backup.md.
+	// It replaces backup.run, backupSchedule and the archive parameters.
+	BackupRepository BackupRepository `json:"backupRepository,omitzero" yaml:"backupRepository,omitempty"`
+	// Backup is the program that `gausskit backup` runs as the server's user; see docs/operate/backup-tools.md. It
 	// times out after 24 h by default.
 	Backup Program `json:"backup,omitzero" yaml:"backup,omitempty"`
 	// BackupSchedule is when the primary runs the backup program: a cron expression of five fields in UTC,

@@ -71,9 +71,9 @@ func (g *readOnlyGuard) apply() bool {
 	return err == nil
 }
 
-// SetParameters overrides the parameters while a volume is below Disk.ReadOnly.
+// SetParameters overrides the parameters for backupRepository, and while a volume is below Disk.ReadOnly.
 func (e reviewingEngine) SetParameters(ctx context.Context, parameters map[string]string) ([]string, error) {
-	if !e.member.readOnly.Load() {
+	if parameters = e.member.Config().withArchiving(parameters); !e.member.readOnly.Load() {
 		return e.Engine.SetParameters(ctx, parameters)
 	}
 	overridden := map[string]string{readOnlyParameter: "on"}

@@ -27,7 +27,7 @@ func NodeConfig(c *Config, e Engine, store dcs.Store, log *zap.Logger) ha.Config
 		Shadow: c.Shadow, KeepServer: c.Server.KeepStandby, WatchdogMode: c.Watchdog.Mode, Logger: log,
 	}
 	backupLikely := len(c.Server.Copy.Run) > 0 || setaside.HasRun(c.journalDir())
-	cfg.NoInit = backupLikely && !c.Setup.Create && len(c.Setup.Restore.Run) == 0
+	cfg.NoInit = backupLikely && !c.Setup.Create && !c.restores()
 	cfg.NoInit = cfg.NoInit || c.Setup.Existing
 	cfg.EmbeddedStore = c.UsesEmbeddedStore()
 	cfg.Hook = hook(func() *Config { return c })

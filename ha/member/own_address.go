@@ -13,9 +13,9 @@ import (
 
 // HostWarnings reports what suggests that the configuration belongs to another host: the member would
 // have to listen on an IP address that this host lacks, or its data belongs to a cluster of another
-// name. Host names are not resolved.
+// name. Host names are not resolved. It also reports a missing tool or secret of backupRepository.
 func (c *Config) HostWarnings() []*Problem {
-	return append(c.addressWarnings(), c.clusterNameWarnings()...)
+	return slices.Concat(c.addressWarnings(), c.clusterNameWarnings(), c.repositoryWarnings())
 }
 
 func (c *Config) addressWarnings() []*Problem {

@@ -106,7 +106,7 @@ const (
 // in the manual match the code.
 func TestManualMatchesTheMemberFile(t *testing.T) {
 	comments := map[string]string{}
-	for _, pattern := range []string{"config.go", "disk.go", "backup.go", "backup_verify.go", "../record_member.go", "../follow_source.go"} {
+	for _, pattern := range []string{"config.go", "disk.go", "backup.go", "backup_verify.go", "repository_config.go", "tls.go", "../record_member.go", "../follow_source.go"} {
 		readComments(t, pattern, comments)
 	}
 	theDefault := regexp.MustCompile(`(?:^| )(?:Default:? ([^;]*?)|(Required))\.(?: |$)`)
@@ -224,7 +224,7 @@ func TestExampleFileHasEveryKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	elsewhere := []string{"replication.peers", "replication.otherCluster", "standbyOf", "setup.restore", "storage", "tags.cascade", "tags.promotable", "tags.parent", "setup.databases[].compatibility"}
+	elsewhere := []string{"replication.peers", "replication.otherCluster", "standbyOf", "setup.restore", "backupRepository", "storage", "tags.cascade", "tags.promotable", "tags.parent", "setup.databases[].compatibility"}
 	for _, k := range keysOf(reflect.TypeFor[member.Config](), "") {
 		name := k.name[strings.LastIndex(k.name, ".")+1:]
 		if !slices.ContainsFunc(elsewhere, func(e string) bool { return strings.HasPrefix(k.name, e) }) && !strings.Contains(string(text), strings.TrimSuffix(name, "[]")+":") {

@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/params"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/data/restore"
 	"github.com/gausskit/gausskit/internal/format/hba"
 )
 
@@ -40,7 +41,9 @@ func (c *Config) ownValues() params.Set {
 // values that the member last applied, overridden by those in c. It does not need the store.
 func (c *Config) ServerValues() params.Set {
 	saved, _ := params.Saved(c.parametersFile()) // the running member logs the error, and reads the store instead
-	return saved.Under(c.ownValues())
+	values := saved.Under(c.ownValues())
+	values.Parameters = c.withArchiving(values.Parameters)
+	return values
 }
 
 // engineOptions holds what a running member adds to the configuration of its engine.
@@ -92,13 +95,18 @@ func (e reviewingEngine) Review(ctx context.Context, s params.Set, changed []str
 	if e.member.node.Status().State == ha.StateShadow {
 		return params.Review{Problems: []string{"the member is in shadow mode, so another tool configures its server"}}
 	}
-	err := errSharedFiles
+	c, err := e.member.Config(), errSharedFiles
+	s.Parameters = c.withArchiving(s.Parameters)
 	switch engine := e.Engine.(type) {
 	case *postgres.Engine:
 		r.Restart, r.Overridden, err = engine.Review(ctx, s.Parameters, s.Access, changed)
 	case *opengauss.Engine:
 		r.Restart, err = engine.Review(ctx, s.Parameters, s.Access, changed)
-		r.Hidden = e.member.Config().hiddenByFile(s.Access)
+		r.Hidden = c.hiddenByFile(s.Access)
+	}
+	if c.hasRepository() {
+		r.Overridden = append(r.Overridden, slices.DeleteFunc(slices.Clone(changed), func(name string) bool { return !restore.IsArchiveSetting(name) })...)
+		r.Restart = slices.DeleteFunc(r.Restart, restore.IsArchiveSetting)
 	}
 	for _, line := range lines(err) {
 		r.Problems = append(r.Problems, configPrefix.ReplaceAllString(line, ""))

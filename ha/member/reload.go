@@ -133,6 +133,8 @@ func (c *Config) take(key string, next *Config) bool {
 		c.CertificateWarning = next.CertificateWarning
 	case section == "backup" || key == "backupSchedule":
 		c.Backup, c.BackupSchedule = next.Backup, next.BackupSchedule
+	case section == repositoryKey:
+		c.BackupRepository = next.BackupRepository
 	case section == "backupVerify":
 		c.BackupVerify = next.BackupVerify
 	case key == "watch":

@@ -116,6 +116,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 		m.store = store
 	}
 	opts := m.parameters.engineOptions()
+	opts.startHook = m.inheritBeforeStart(store, opts.startHook)
 	opts.rejoinHook = m.beforeRejoin(store, opts.rejoinHook)
 	engine, eerr := newEngine(&cfg, m.log.Logger, opts)
 	if eerr == nil {
@@ -194,6 +195,8 @@ func (m *Member) startWorkers(cfg *Config, store *etcd.Store, hasData bool) {
 	m.workers.Go(func() { m.watchDurability(store) })
 	m.workers.Go(m.reconcileSetup)
 	m.workers.Go(m.scheduleBackups)
+	m.workers.Go(func() { m.keepArchiving(cfg.hasRepository()) })
+	m.workers.Go(m.keepRepository)
 	m.password.Store(&cfg.ring.Known()[0])
 	m.workers.Go(func() { m.rotatePassword(store) })
 	m.workers.Go(func() { m.serveUpgrades(store) })

@@ -68,6 +68,8 @@ func (c *Config) secrets() map[string]Secret {
 	if e := c.Store.Embedded; e != nil {
 		all["store.embedded.secret"] = e.Secret
 	}
+	c.BackupRepository.S3.addSecrets(all, repositoryKey)
+	c.Setup.Restore.Repository.S3.addSecrets(all, sourceKey)
 	for i, r := range c.HTTP.Clients {
 		all[fmt.Sprintf("http.clients[%d].token", i)] = r.Token
 	}
@@ -122,6 +124,7 @@ func (k *checker) databaseMember() {
 	k.storage()
 	k.setup()
 	k.restore()
+	k.backupRepository()
 	k.backupVerify()
 	k.backupSchedule()
 	k.programs()
@@ -289,7 +292,8 @@ func (k *checker) programs() {
 		"setup.program": k.c.Setup.Program, "hooks.promote": k.c.Hooks.Promote, "hooks.switchover": k.c.Hooks.Switchover, "hooks.changed": k.c.Hooks.Changed,
 		"hooks.writes": k.c.Hooks.Writes, "server.copy": k.c.Server.Copy, "storage.fence": k.c.Storage.Fence, "backup": k.c.Backup,
 	} {
-		k.add(len(p.Run) == 0 && p.Limit != 0, key+".run", missing)
+		builtIn := key == "backup" && k.c.hasRepository()
+		k.add(len(p.Run) == 0 && p.Limit != 0 && !builtIn, key+".run", missing)
 		k.add(len(p.Run) > 0 && !filepath.IsAbs(p.Run[0]), key+".run", "%q: want the program's absolute path; give its arguments as separate list items", first(p.Run))
 		k.add(p.Limit < 0, key+".limit", "%v: must not be negative", p.Limit)
 	}

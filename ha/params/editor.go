@@ -333,3 +333,20 @@ func (e *Editor) restart(ctx context.Context, before *ha.ClusterStatus, name ha.
 	_, err := awaitStandbys()
 	return err
 }
+
+// Initialize stores the first values of a new cluster, and reports whether it did. It does nothing if the
+// set is empty, or if the cluster's values were ever changed. It needs no running server: each member validates
+// the values when it applies them, and raises an alarm if it cannot.
+func (e *Editor) Initialize(ctx context.Context, s Set, reason string) (stored bool, err error) {
+	if s.Equal(Set{}) {
+		return false, nil
+	}
+	if err := s.Validate(); err != nil {
+		return false, err
+	}
+	err = replace(ctx, e.store, e.keys.record(), 0, Record{}.withChange(Change{By: e.actor, Why: reason, Time: time.Now(), After: s}, ""), 0)
+	if errors.Is(err, dcs.ErrConflict) {
+		return false, nil
+	}
+	return err == nil, err
+}

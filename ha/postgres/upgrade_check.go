@@ -254,7 +254,7 @@ func (v *inventory) notes() (notes []string) {
 		notes = append(notes, "Afterwards, create these physical replication slots again, unless they are configured as permanent: "+v.otherSlots+".")
 	}
 	if v.archives {
-		notes = append(notes, "Afterwards, take a full backup, because older backups cannot be recovered past the upgrade. With pgBackRest, run stanza-upgrade first.")
+		notes = append(notes, "Afterwards, take a full backup, because older backups cannot be recovered past the upgrade. With pgBackRest, run stanza-upgrade first. With backupRepository, the primary does all of this itself.")
 	}
 	return notes
 }

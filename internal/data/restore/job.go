@@ -144,7 +144,7 @@ func (j *Job) Do(ctx context.Context, finish func(context.Context) error) error 
 		err = j.copyHardLinks(ctx)
 	}
 	if err == nil {
-		err = finish(ctx)
+		err = j.withOrigin(ctx, finish)
 	}
 	if err == nil {
 		return nil

@@ -18,7 +18,7 @@ func Validate(r ha.Restore, add func(field, format string, args ...any)) {
 	switch hasOptions := len(Target(r)) > 0 || r.WALCommand != "" || r.Limit != 0 || r.AcceptEnd != 0; {
 	case len(r.Run) == 0 && hasOptions:
 		add("Restore.Run", "missing")
-	case len(r.Run) > 0 && !filepath.IsAbs(r.Run[0]):
+	case len(r.Run) > 0 && r.Choose == nil && !filepath.IsAbs(r.Run[0]):
 		add("Restore.Run", "%q: want the program's absolute path; give its arguments as separate list items", r.Run[0])
 	case isPgBackRest(r) && len(Target(r)) > 0 && hasOption(r, "--type", "--target"):
 		add("Restore.Run", "the options --type and --target cannot be combined with a time or a name")

@@ -127,14 +127,17 @@ var errScratchFull = errors.New("the scratch directory's volume is almost full")
 
 // checkSpace returns errScratchFull if the free space is below a reserve, because the member's server
 // may use the same volume.
-func (s scratch) checkSpace() error {
+func (s scratch) checkSpace() error { return CheckRoom(filepath.Dir(string(s)), 0) }
+
+// CheckRoom returns an error unless a verification can write the given number of bytes below a directory.
+func CheckRoom(dir string, size uint64) error {
 	var disk syscall.Statfs_t
-	if err := syscall.Statfs(string(s), &disk); err != nil {
-		return fmt.Errorf("cannot read the free space in %s: %w", s, err)
+	if err := syscall.Statfs(dir, &disk); err != nil {
+		return fmt.Errorf("cannot read the free space in %s: %w", dir, err)
 	}
 	free, total := uint64(disk.Bavail)*uint64(disk.Bsize), disk.Blocks*uint64(disk.Bsize)
-	if reserve := min(total/10, 10<<30); free < reserve {
-		return fmt.Errorf("%w: less than %d MiB is free in %s; set backupVerify.dir to a directory on a larger volume", errScratchFull, reserve>>20, filepath.Dir(string(s)))
+	if reserve := size + min(total/10, 10<<30); free < reserve {
+		return fmt.Errorf("%w: less than %d MiB is free in %s; set backupVerify.dir to a directory on a larger volume", errScratchFull, reserve>>20, dir)
 	}
 	return nil
 }

@@ -281,8 +281,8 @@ var alarmAdvice = append([]advice{ // read-only
 	},
 	{
 		code:     "backup-failed",
-		messages: []string{"the scheduled backup failed: …"},
-		do:       "Read the tool's output in the manager's log on MEMBER, and correct `backup.run` or the repository. The manager retries every minute.",
+		messages: []string{"the scheduled backup failed: …", "backup repository s3://backups/production/orders: …"},
+		do:       "Correct the repository, its credentials or `backup.run`. The manager's log on MEMBER has the tool's output. The manager retries by itself.",
 	},
 	{
 		code:     "setup-failed",
@@ -320,7 +320,7 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code:     "archive-disabled",
 		messages: []string{},
-		do: "[Give the cluster its own archive](../operate/restore.md#give-the-new-cluster-its-own-archive). If the cluster is only a temporary " +
+		do: "[Give the cluster its own archive](../operate/backup-by-hand.md#give-the-new-cluster-its-own-archive). If the cluster is only a temporary " +
 			"copy, remove the parameters that the alarm lists instead.",
 	},
 	{

@@ -1,0 +1,77 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gausskit/gausskit/ha/member"
+	"github.com/gausskit/gausskit/internal/data/backuprepo"
+)
+
+func (p *program) backupListCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "list",
+		Short: "Show the backups, and the times to which they can be restored",
+		Long: "Show the backups in backupRepository, and the times to which they can be restored. The command needs only the\n" +
+			"member file. On a host without a database, it shows the backups that setup.restore would read.",
+		Example: "  gausskit backup list",
+		Args:    noArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			cfg, err := p.localMember(cmd)
+			if err != nil {
+				return err
+			}
+			ctx, stop := interruptible(cmd.Context())
+			defer stop()
+			list, err := cfg.ListBackups(ctx)
+			if err != nil {
+				return configUsage(err)
+			}
+			if p.options.output == outputJSON {
+				return p.writeJSON(list)
+			}
+			_, err = io.WriteString(p.out, p.backupListText(list))
+			return err
+		},
+	}
+}
+
+func (p *program) backupListText(list member.BackupList) string {
+	var w strings.Builder
+	format := func(t time.Time) string { return t.Local().Format(backuprepo.TimeLayout) }
+	if fmt.Fprintln(&w, plain(list.Location)); len(list.Archives) == 0 {
+		w.WriteString("no backups\n")
+	}
+	for _, a := range list.Archives {
+		if fmt.Fprintf(&w, "\narchive %s", a.Name); a.Current {
+			w.WriteString(" (this database)")
+		}
+		if w.WriteString("\n"); len(a.Backups) == 0 {
+			w.WriteString("no backups\n")
+			continue
+		}
+		for _, period := range a.Periods {
+			fmt.Fprintf(&w, "restorable from %s to %s\n", format(period.From), format(period.To))
+		}
+		t := table{head: []string{"BACKUP", "FINISHED", "DATABASE", "TYPE"}}
+		for _, b := range a.Backups {
+			kind := "incremental"
+			if b.Full {
+				kind = "full"
+			}
+			if b.Abandoned {
+				kind += ", abandoned by a failover"
+			}
+			t.add(cell{text: plain(b.Label)}, cell{text: format(b.Finished)}, cell{text: fmt.Sprintf("%d MiB", b.Size>>20)}, cell{text: kind})
+		}
+		t.write(p, &w)
+	}
+	return w.String()
+}

@@ -1,0 +1,221 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/params"
+	"github.com/gausskit/gausskit/internal/data/backuprepo"
+	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/host/filelock"
+)
+
+// fullBackup is the argument of [Config.RunBackup] that requests a full backup.
+const fullBackup = "--type=full"
+
+var errArchivingOff = errors.New("the server does not archive WAL yet; reload every member, and run gausskit restart --pending --primary")
+
+// openArchive is the local database's archive in backupRepository.
+type openArchive struct {
+	backuprepo.Archive
+	exists  bool
+	config  *Config
+	setup   backuprepo.Setup
+	catalog backuprepo.Catalog
+}
+
+// openArchive reads the repository's catalog.
+func (c *Config) openArchive(ctx context.Context) (*openArchive, error) {
+	s, err := c.ownRepository(ctx)
+	if err != nil {
+		return nil, err
+	}
+	name, err := s.Archive()
+	if err != nil {
+		return nil, err
+	}
+	a := &openArchive{config: c, setup: s}
+	if a.catalog, err = s.Tool().List(ctx); err != nil {
+		return nil, inRepository(s, err)
+	}
+	a.Archive, a.exists = a.catalog.Find(name)
+	return a, nil
+}
+
+// ensure creates the archive if it is missing, and records it in the primary's data directory with the cluster's values.
+func (a *openArchive) ensure(ctx context.Context) error {
+	c := a.config
+	if !a.exists {
+		former, _ := restore.ReadOrigin(c.DataDir) // a damaged file proves no descent
+		predecessors := []string{former.Archive}
+		if _, saved := c.savedRecords(ctx); saved.Identity.GivenUp != "" {
+			predecessors = append(predecessors, saved.Identity.GivenUp)
+		}
+		err := a.catalog.Admit(predecessors...)
+		if err == nil {
+			err = a.setup.Tool().Create(ctx, a.Name)
+		}
+		if a.exists = err == nil; err != nil {
+			return inRepository(a.setup, err)
+		}
+	}
+	account, err := c.account()
+	if err != nil {
+		return err
+	}
+	if !c.runsAsPrimary(ctx) { // the data directory may be about to be replaced
+		return errors.New("the server no longer runs as the primary")
+	}
+	origin, _ := c.backupOrigin()
+	origin.Archive = a.Name
+	return origin.Write(c.DataDir, account.Owner)
+}
+
+// backupOrigin returns the values that a restore takes from a backup, and a digest of them and of the tablespaces.
+func (c *Config) backupOrigin() (o restore.Origin, digest string) {
+	cluster, _ := params.Saved(c.parametersFile()) // the running member logs the error, and writes the file again
+	own := params.Set{Parameters: map[string]string{}}
+	for _, name := range restore.ReplayParameters() {
+		if value, set := c.Server.Parameters[name]; set {
+			own.Parameters[name] = value
+		}
+	}
+	all := cluster.Under(own)
+	text := fmt.Appendf(nil, "%q %q", all.Parameters, all.Access)
+	tablespaces, _ := os.ReadDir(filepath.Join(c.DataDir, "pg_tblspc")) // the backup reports an error
+	for _, entry := range tablespaces {
+		text = fmt.Appendf(text, " %s", entry.Name())
+	}
+	return restore.Origin{Parameters: all.Parameters, Access: all.Access}, fmt.Sprintf("%.8x", sha256.Sum256(text))
+}
+
+// needs checks that the server archives to the repository, and returns what decides the next backup.
+func (a *openArchive) needs(ctx context.Context) (n backuprepo.Needs, err error) {
+	c, version := a.config, "0" // a major upgrade of PostgreSQL starts a new archive
+	if c.Engine == OpenGauss {
+		version = "pg_catalog.working_version_num()"
+	}
+	answer, err := c.localQuery(ctx, "SELECT "+version+", pg_catalog.current_setting('archive_mode'), pg_catalog.string_agg(setting, '') "+
+		"FROM pg_catalog.pg_settings WHERE name IN ('archive_command', 'archive_library', 'archive_dest')")
+	fields := strings.SplitN(answer, "|", 3)
+	switch {
+	case err != nil || len(fields) < 3:
+		return n, fmt.Errorf("cannot query the server's archive parameters: %w", cmp.Or(err, io.ErrUnexpectedEOF))
+	case fields[1] == off:
+		return n, errArchivingOff
+	case fields[2] != a.setup.Parameters()["archive_command"]:
+		return n, errors.New("the server does not archive to backupRepository; remove the archive parameters that ALTER SYSTEM or postgresql.conf sets, and reload the member")
+	}
+	r := c.BackupRepository
+	n = backuprepo.Needs{Full: scheduleOf(r.Full, "@weekly"), Incremental: scheduleOf(r.Incremental, "@daily"), Discarded: a.setup.Discarded()}
+	_, n.Note.Digest = c.backupOrigin()
+	n.Note.Days = a.setup.Days
+	n.Note.Version, err = strconv.Atoi(fields[0])
+	return n, err
+}
+
+// backUp takes a backup. The caller must hold the lock of lockRepository.
+func (a *openArchive) backUp(ctx context.Context, out io.Writer, full bool, note backuprepo.Note) error {
+	c := a.config
+	local, err := c.backupServer(ctx)
+	if err != nil {
+		return err
+	}
+	databases := func(ctx context.Context) []string {
+		rows, _ := c.localQuery(ctx, "SELECT oid, dattablespace FROM pg_catalog.pg_database") // the role is confirmed afterwards
+		return strings.Fields(rows)
+	}
+	return c.supervisedBackup(ctx, local, out, func(ctx context.Context) error {
+		before := databases(ctx)
+		err := a.setup.Tool().Backup(ctx, a.Name, full, note, out)
+		// The replay of a database's file copy can give wrong rows if the copy was made during the backup.
+		if err == nil && slices.ContainsFunc(databases(ctx), func(row string) bool { return !slices.Contains(before, row) }) {
+			fmt.Fprintln(out, "taking another backup, because a database was created or moved during this one")
+			err = a.setup.Tool().Backup(ctx, a.Name, false, note, out)
+		}
+		return inRepository(a.setup, err)
+	})
+}
+
+// lockRepository waits until no other process of this host changes the repository.
+func (c *Config) lockRepository(ctx context.Context, out io.Writer) (io.Closer, error) {
+	account, err := c.account()
+	if err != nil {
+		return nil, err
+	}
+	f, _, err := engine.OpenLog(filepath.Join(c.runDir(), "backup.lock"), account.Owner)
+	if err != nil {
+		return nil, err
+	}
+	if filelock.Try(f) == nil {
+		return f, nil
+	}
+	fmt.Fprintln(out, "waiting for the backup or the check of the repository that is running on this host")
+	if err := filelock.Wait(ctx, f); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
+}
+
+// backUpToRepository implements RunBackup for backupRepository.
+func (c *Config) backUpToRepository(ctx context.Context, out io.Writer, args []string) error {
+	if slices.ContainsFunc(args, func(arg string) bool { return arg != fullBackup && arg != "--type=incr" }) {
+		return c.origin.problem(repositoryKey, "the backup tool takes no arguments; for a full backup, run gausskit backup --full")
+	}
+	if !c.runsAsPrimary(ctx) {
+		return refusal{fmt.Errorf("member: backup: the server of %s does not respond as the primary; take the backup on the primary's host, as root or the server's user", c.Name)}
+	}
+	lock, err := c.lockRepository(ctx, out)
+	if err != nil {
+		return fmt.Errorf("member: backup: %w", err)
+	}
+	defer lock.Close()
+	a, err := c.openArchive(ctx)
+	if err != nil {
+		return err
+	}
+	needs, err := a.needs(ctx)
+	if err := cmp.Or(a.ensure(ctx), err); err != nil {
+		return err
+	}
+	_, full := a.Due(needs, time.Now())
+	return a.backUp(ctx, out, full || slices.Contains(args, fullBackup), needs.Note)
+}
+
+// newestInRepository completes the restore of a verification with the commands for the newest usable backup.
+func (c *Config) newestInRepository(ctx context.Context, r ha.Restore) (ha.Restore, error) {
+	a, err := c.openArchive(ctx)
+	if err != nil {
+		return r, err
+	}
+	if len(a.Backups) == 0 {
+		return r, inRepository(a.setup, errors.New("it has no backup of this database yet"))
+	}
+	if err := a.setup.Tool().ReadWAL(ctx, &a.Archive); err != nil {
+		return r, inRepository(a.setup, err)
+	}
+	_, b, err := backuprepo.Catalog{a.Archive}.Choose(backuprepo.Target{})
+	if err != nil {
+		return r, inRepository(a.setup, err)
+	}
+	if err := restore.CheckRoom(cmp.Or(c.BackupVerify.Dir, c.runDir()), uint64(b.Size)); err != nil {
+		return r, err
+	}
+	r.Run, r.WALCommand, r.Env, err = a.setup.Tool().Restore(ctx, a.Name, b.Label)
+	return r, inRepository(a.setup, err)
+}

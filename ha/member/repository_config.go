@@ -1,0 +1,226 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/member/internal/schedule"
+	"github.com/gausskit/gausskit/internal/data/backuprepo"
+	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/engine"
+)
+
+// BackupRepository describes where the cluster keeps its backups, and for how long.
+type BackupRepository struct {
+	// Location is s3://BUCKET/PREFIX, or the absolute path of a directory that all hosts share. Required.
+	Location string `json:"location,omitempty" yaml:"location,omitempty"`
+	// Retention is how far back the database can be restored, in days or weeks, such as 14d or 4w. Required.
+	Retention string `json:"retention,omitempty" yaml:"retention,omitempty"`
+	// S3 configures the access to the bucket. PostgreSQL only.
+	S3 S3 `json:"s3,omitzero" yaml:"s3,omitempty"`
+	// Full is when the primary takes a full backup, in the format of backupSchedule. Default @weekly.
+	Full string `json:"full,omitempty" yaml:"full,omitempty"`
+	// Incremental is when the primary takes an incremental backup, or off. Default @daily.
+	Incremental string `json:"incremental,omitempty" yaml:"incremental,omitempty"`
+	// Verify is when a standby restores and checks the newest backup, or off. Default: Sundays at 12:00 UTC.
+	Verify string `json:"verify,omitempty" yaml:"verify,omitempty"`
+}
+
+// Repository describes the repository from which a cluster is restored.
+type Repository struct {
+	// Location is the source cluster's backupRepository.location.
+	Location string `json:"location,omitempty" yaml:"location,omitempty"`
+	// S3 configures the access to the bucket. The permission to read is enough.
+	S3 S3 `json:"s3,omitzero" yaml:"s3,omitempty"`
+}
+
+// S3 configures the access to an S3 bucket.
+type S3 struct {
+	// Endpoint is the server, as https://HOST or https://HOST:PORT. Default: that of AWS in the region.
+	Endpoint string `json:"endpoint,omitempty" yaml:"endpoint,omitempty"`
+	// Region is the bucket's region. Default us-east-1.
+	Region string `json:"region,omitempty" yaml:"region,omitempty"`
+	// AccessKey is the ID of the access key. Required.
+	AccessKey Secret `json:"accessKey,omitzero" yaml:"accessKey,omitempty"`
+	// SecretKey is the secret of the access key. Required.
+	SecretKey Secret `json:"secretKey,omitzero" yaml:"secretKey,omitempty"`
+	// CA is the file with the CA certificates that verify the server. Default: the system's CAs.
+	CA string `json:"ca,omitempty" yaml:"ca,omitempty"`
+	// Addressing is the part of the URL that names the bucket: host or path. Default: path with an endpoint, otherwise host.
+	Addressing string `json:"addressing,omitempty" yaml:"addressing,omitempty"`
+}
+
+const (
+	repositoryKey = "backupRepository"
+	sourceKey     = "setup.restore.repository"
+)
+
+func (c *Config) hasRepository() bool { return c.BackupRepository != BackupRepository{} }
+
+func (r BackupRepository) place() Repository { return Repository{r.Location, r.S3} }
+
+// scheduleOf converts a validated schedule.
+func scheduleOf(text, usual string) backuprepo.Schedule {
+	times, err := schedule.Parse(cmp.Or(text, usual))
+	return func(last, now time.Time) bool { return err == nil && times.Due(last, now) } // "off" does not parse
+}
+
+// addSecrets adds the credentials that are set, by their keys.
+func (s S3) addSecrets(all map[string]Secret, key string) {
+	if s != (S3{}) {
+		all[key+".s3.accessKey"], all[key+".s3.secretKey"] = s.AccessKey, s.SecretKey
+	}
+}
+
+func (k *checker) backupRepository() {
+	c, r := k.c, k.c.BackupRepository
+	if !c.hasRepository() && !c.origin.has(repositoryKey) {
+		return
+	}
+	k.repository(repositoryKey, r.place())
+	_, err := backuprepo.ParseRetention(r.Retention)
+	k.add(r.Retention == "", repositoryKey+".retention", "missing: set it to how far back you may need to restore, such as 14d")
+	k.add(r.Retention != "" && err != nil, repositoryKey+".retention", "%v", err)
+	k.add(r.Full == off, repositoryKey+".full", "cannot be off, because a backup expires only after a later full one")
+	for key, text := range map[string]string{"full": r.Full, "incremental": r.Incremental, "verify": r.Verify} {
+		_, err := schedule.Parse(text)
+		k.add(text != "" && text != off && err != nil, repositoryKey+"."+key, "%q: %v", text, err)
+	}
+	const replaced = "cannot be combined with backupRepository, which configures the backups and the archive itself; remove it"
+	for key, given := range map[string]bool{"backup.run": len(c.Backup.Run) > 0, "backupSchedule": c.BackupSchedule != "",
+		"backupVerify.run": len(c.BackupVerify.Run) > 0, "backupVerify.walCommand": c.BackupVerify.WALCommand != ""} {
+		k.add(given, key, replaced)
+	}
+	for name, value := range c.Server.Parameters {
+		k.add(restore.IsArchiveSetting(strings.ToLower(name)) && value != "on", serverParameter+name, replaced)
+	}
+	k.add(c.Settings.Arbitration != ha.ArbitrationGrant, repositoryKey, "is not supported with settings.arbitration %v; use backup.run", c.Settings.Arbitration)
+	k.add(c.Engine == OpenGauss && strings.ContainsAny(c.runDir(), " \t"), "server.runDir", "must not contain a space with backupRepository, because openGauss splits archive_command there")
+}
+
+func (k *checker) repository(key string, r Repository) {
+	at, err := backuprepo.ParseLocation(r.Location)
+	switch {
+	case r.Location == "":
+		k.add(true, key+".location", missing)
+	case err != nil:
+		k.add(true, key+".location", "%v", err)
+	case at.Bucket == "":
+		k.add(r.S3 != S3{}, key+".s3", "needs a location that begins with s3://")
+		home := at.Below(k.c.Cluster).Path
+		k.add(engine.Within(k.c.DataDir, home) || engine.Within(k.c.runDir(), home), key+".location", "%s must be outside dataDir and server.runDir", home)
+	case k.c.Engine == OpenGauss:
+		k.add(true, key+".location", "S3 is not supported with openGauss; use a directory that all hosts share")
+	default:
+		_, _, err := backuprepo.ParseEndpoint(r.S3.Endpoint)
+		given := r.S3.Endpoint != "" || k.c.origin.has(key+".s3.endpoint") // an unset variable of a template must not select AWS
+		k.add(given && err != nil, key+".s3.endpoint", "%v", err)
+		k.add(strings.Trim(strings.ToLower(r.S3.Region), "abcdefghijklmnopqrstuvwxyz0123456789-_") != "", key+".s3.region", "%q: want a name such as eu-central-1", r.S3.Region)
+		k.add(r.S3.AccessKey.IsZero(), key+".s3.accessKey", missing)
+		k.add(r.S3.SecretKey.IsZero(), key+".s3.secretKey", missing)
+		k.add(r.S3.CA != "" && !filepath.IsAbs(r.S3.CA), key+".s3.ca", "%q: want an absolute path", r.S3.CA)
+		k.add(!slices.Contains([]string{"", "host", "path"}, r.S3.Addressing), key+".s3.addressing", "%q: want host or path", r.S3.Addressing)
+	}
+}
+
+// localSetup returns the part of a repository's setup that describes this member's directories.
+func (c *Config) localSetup() backuprepo.Setup {
+	return backuprepo.Setup{Gauss: c.Engine == OpenGauss, DataDir: c.DataDir, RunDir: c.runDir()}
+}
+
+// ownRepository opens backupRepository.
+func (c *Config) ownRepository(ctx context.Context) (backuprepo.Setup, error) {
+	return c.openRepository(ctx, repositoryKey, c.BackupRepository.place(), c.Cluster)
+}
+
+// openRepository finds the tool and reads the credentials. It does not contact the repository.
+func (c *Config) openRepository(ctx context.Context, key string, r Repository, cluster string) (backuprepo.Setup, error) {
+	s := c.localSetup()
+	local, err := c.backupServer(ctx)
+	if err != nil {
+		return s, err
+	}
+	s.Cluster, s.User, s.Env, s.Superuser = cluster, local.account.User, local.env, local.dsn.User
+	s.SocketDir, s.Port = splitAddress(local.dsn.Addresses[0])
+	s.Days, _ = backuprepo.ParseRetention(c.BackupRepository.Retention) // a restore needs none
+	if s.Location, err = backuprepo.ParseLocation(r.Location); err != nil {
+		return s, c.origin.problem(key+".location", "%v", err)
+	}
+	if s.Program, err = c.backupTool(local.bin); err != nil {
+		return s, c.origin.problem(key, "%v", err)
+	}
+	if s.S3, err = r.S3.read(); err != nil {
+		return s, c.origin.problem(key+".s3", "%v", err)
+	}
+	// The certificate of AWS does not match the host name of a bucket with a dot.
+	s.S3.PathStyle = s.S3.PathStyle || (r.S3.Addressing == "" && strings.Contains(s.Location.Bucket, "."))
+	return s, nil
+}
+
+func (s S3) read() (out backuprepo.S3, err error) {
+	out = backuprepo.S3{Region: s.Region, CA: s.CA, PathStyle: s.Addressing == "path" || (s.Addressing == "" && s.Endpoint != "")}
+	if s.Endpoint != "" {
+		out.Host, out.Port, err = backuprepo.ParseEndpoint(s.Endpoint)
+	}
+	key := func(from Secret) string {
+		text, rerr := from.Read()
+		words := strings.Fields(text)
+		if rerr == nil && !from.IsZero() && (len(words) != 1 || strings.ContainsRune(text, 0)) {
+			rerr = fmt.Errorf("%v must contain only the key", from)
+		}
+		err = cmp.Or(err, rerr)
+		return first(words)
+	}
+	out.AccessKey, out.SecretKey = key(s.AccessKey), key(s.SecretKey)
+	return out, err
+}
+
+// backupTool returns the path of the program for a repository. It takes the directory of the server's programs.
+func (c *Config) backupTool(bin string) (string, error) {
+	if c.Engine == OpenGauss {
+		path, err := exec.LookPath(filepath.Join(bin, "gs_probackup"))
+		if err != nil {
+			return "", fmt.Errorf("%s has no gs_probackup; install a package of openGauss that has it, or use backup.run", bin)
+		}
+		return path, nil
+	}
+	for _, name := range []string{"pgbackrest", "/usr/local/bin/pgbackrest", "/usr/bin/pgbackrest"} {
+		if path, err := exec.LookPath(name); err == nil {
+			return path, nil
+		}
+	}
+	return "", errors.New("cannot find pgbackrest in PATH; install pgBackRest on every host")
+}
+
+// repositoryWarnings reports a tool or credentials that this host lacks.
+func (c *Config) repositoryWarnings() []*Problem {
+	if !c.hasRepository() || c.Witness {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	_, err := c.ownRepository(ctx)
+	if p, ok := errors.AsType[*Problem](err); ok && strings.HasPrefix(p.Key, repositoryKey) {
+		return []*Problem{p}
+	}
+	return nil
+}
+
+// inRepository names the repository in an error, unless that is nil.
+func inRepository(s backuprepo.Setup, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("backup repository %s: %w", s.Home(), err)
+}

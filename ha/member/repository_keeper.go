@@ -1,0 +1,272 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"sync"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/backuprepo"
+	"github.com/gausskit/gausskit/internal/host/wait"
+)
+
+const (
+	catalogInterval = time.Minute      // between reads of the repository's catalog
+	upkeepInterval  = time.Hour        // between searches for gaps and expired backups
+	setupGrace      = 10 * time.Minute // for the restart that turns archiving on
+	// A failure is retried after a delay that doubles from minRepositoryDelay. Only the second failure raises the
+	// alarm, because a restart or a change of primary interrupts a backup too.
+	minRepositoryDelay = 5 * time.Second
+)
+
+// repositoryDuty identifies the work of a repositoryKeeper. When it changes, the work in progress is canceled.
+type repositoryDuty struct {
+	repository BackupRepository
+	system     string // the cluster's database; empty if there is nothing to do
+	primary    bool
+}
+
+// repositoryCue holds the values whose change makes a repositoryKeeper look at the repository at once.
+type repositoryCue struct {
+	config      *Config
+	s3          backuprepo.S3
+	digest      string
+	results     ha.Backups
+	takesWrites bool
+	lagging     bool // the member has raised archive-failing
+}
+
+// repositoryKeeper takes, verifies and expires the backups in backupRepository. Its decisions depend on the
+// repository's catalog, so a new primary continues where the former one has stopped.
+type repositoryKeeper struct {
+	m     *Member
+	duty  repositoryDuty
+	began time.Time
+
+	unreadable        bool        // the last read of the catalog failed
+	due               func() bool // reports whether a scheduled time has come; nil after a failure
+	traceAt, expireAt time.Time
+	verifyAt          time.Time // the earliest time for the next verification
+	verifyFailures    int
+	verifyErr         error // why the last verification had no result
+}
+
+func (m *Member) repositoryDuty() (d repositoryDuty) {
+	c := m.Config()
+	if !c.hasRepository() || !m.inCharge() {
+		return d
+	}
+	role := roleOf(m.node.Status().State)
+	if status, _ := m.node.Cluster(); role == "primary" || role == "standby" {
+		return repositoryDuty{c.BackupRepository, status.SystemID, role == "primary"}
+	}
+	return d
+}
+
+// keepRepository runs a repositoryKeeper for each duty, until the member closes.
+func (m *Member) keepRepository() {
+	const interval = time.Second / 2
+	for wait.For(m.life, interval) {
+		duty := m.repositoryDuty()
+		if duty.system == "" {
+			continue
+		}
+		ctx, cancel := context.WithCancel(m.life)
+		var worker sync.WaitGroup
+		// A new primary and its predecessor get some time to complete the archive.
+		k := &repositoryKeeper{m: m, duty: duty, began: time.Now(), traceAt: time.Now().Add(catalogInterval)}
+		worker.Go(func() {
+			defer cancel()
+			k.run(ctx)
+		})
+		for wait.For(ctx, interval) {
+			if m.repositoryDuty() != duty {
+				break
+			}
+		}
+		cancel()
+		worker.Wait()
+		m.node.Warn(alarmBackupFailed, "")
+	}
+}
+
+func (k *repositoryKeeper) cue() repositoryCue {
+	c := k.m.Config()
+	status, _ := k.m.node.Cluster()
+	cue := repositoryCue{config: c, results: status.Backups, takesWrites: k.m.node.Status().TakesWrites}
+	cue.s3, _ = c.BackupRepository.S3.read() // the next round reports an error
+	if k.duty.primary {
+		_, cue.digest = c.backupOrigin()
+		cue.lagging = slices.ContainsFunc(status.Members, func(m ha.MemberReport) bool {
+			_, raised := m.Status.Warnings.Get(ha.AlarmArchiveFailing)
+			return raised && m.Name == c.Name
+		})
+	}
+	return cue
+}
+
+func (k *repositoryKeeper) run(ctx context.Context) {
+	for failures := 0; ctx.Err() == nil; {
+		cue, began := k.cue(), time.Now()
+		if k.due = nil; cue.config.BackupRepository != k.duty.repository {
+			return
+		}
+		err := k.round(ctx, cue)
+		delay := catalogInterval
+		switch {
+		case ctx.Err() != nil:
+			return
+		case err == nil:
+			failures = 0
+			k.m.node.Warn(alarmBackupFailed, alarmText(k.verifyErr))
+		case errors.Is(err, errArchivingOff) && time.Since(k.began) < setupGrace:
+			failures, delay = 0, minRepositoryDelay
+			k.m.node.Warn(alarmBackupFailed, "")
+		default:
+			// A backup that fails after hours must not run without a break.
+			delay, k.due = min(minRepositoryDelay<<min(failures, 10), max(catalogInterval/2, time.Since(began))), nil
+			if failures++; failures > 1 {
+				k.m.node.Warn(alarmBackupFailed, fmt.Sprintf("%.500s", first(lines(err))))
+			}
+			k.m.log.Warn("cannot maintain the backups", zap.Error(err), zap.Duration("retryIn", delay))
+		}
+		for end := time.Now().Add(delay); wait.For(ctx, time.Second); {
+			if time.Now().After(end) || k.cue() != cue || (k.due != nil && k.due()) {
+				break
+			}
+		}
+	}
+}
+
+// round reads the catalog, and does the work that is due.
+func (k *repositoryKeeper) round(ctx context.Context, cue repositoryCue) error {
+	if k.duty.primary {
+		lock, err := cue.config.lockRepository(ctx, io.Discard)
+		if err != nil {
+			return err
+		}
+		defer lock.Close()
+	}
+	a, err := cue.config.openArchive(ctx)
+	if k.unreadable && err == nil { // the backup that follows can take hours
+		k.m.node.Warn(alarmBackupFailed, "")
+	}
+	switch k.unreadable = err != nil; {
+	case err != nil:
+		return err
+	case k.duty.primary:
+		if taken, err := k.backUp(ctx, a, cue); taken || err != nil {
+			return err
+		}
+	case !a.exists && cue.results.Last != 0:
+		return inRepository(a.setup, errors.New("this member does not find the cluster's backups there; all members need the same location, and a directory must be on a shared file system"))
+	}
+	k.verify(ctx, a, cue.results)
+	return nil
+}
+
+// backUp does the work of the primary, and reports whether it has taken a backup.
+func (k *repositoryKeeper) backUp(ctx context.Context, a *openArchive, cue repositoryCue) (taken bool, err error) {
+	needs, err := a.needs(ctx)
+	if err := cmp.Or(a.ensure(ctx), err); err != nil || !cue.takesWrites {
+		return false, err
+	}
+	if failed := cue.results.Failed.At; failed != 0 {
+		needs.Unusable = time.Unix(0, failed)
+	}
+	traces := time.Now().After(k.traceAt)
+	if traces {
+		if err := a.setup.Tool().ReadWAL(ctx, &a.Archive); err != nil {
+			return false, inRepository(a.setup, err)
+		}
+	}
+	// Expiry comes first, so that a shorter retention makes room in a full repository. While the newest backup
+	// is unusable, an older one may be the last good one.
+	var expiry error
+	if time.Now().After(k.expireAt) && needs.Unusable.IsZero() {
+		if expiry = k.expire(ctx, a); expiry == nil {
+			k.expireAt = time.Now().Add(upkeepInterval)
+		}
+	}
+	reason, full := a.Due(needs, time.Now())
+	if reason != "" {
+		_, err = k.m.logged("backup", func(out io.Writer) error { return a.backUp(ctx, out, full, needs.Note) }, zap.String("reason", reason), zap.Bool("full", full))
+	}
+	if traces && err == nil {
+		k.traceAt = time.Now().Add(upkeepInterval)
+	}
+	if reason != "" {
+		return err == nil, cmp.Or(err, expiry)
+	}
+	k.due = func() bool {
+		needs.Discarded = a.setup.Discarded()
+		reason, _ := a.Due(needs, time.Now())
+		return reason != ""
+	}
+	if expiry == nil && cue.lagging { // a full repository can still be read
+		return false, inRepository(a.setup, a.setup.ArchiveError())
+	}
+	return false, expiry
+}
+
+// expire deletes what the retention period does not need, also in the archives of former databases.
+func (k *repositoryKeeper) expire(ctx context.Context, a *openArchive) error {
+	if len(a.Backups) == 0 {
+		return nil
+	}
+	tool := a.setup.Tool()
+	err := tool.Expire(ctx, a.Name)
+	for _, former := range a.catalog {
+		outlived := func() bool { return err == nil && former.Outlived(a.Archive, a.setup.Days, time.Now()) }
+		if outlived() {
+			err = tool.ReadWAL(ctx, &former)
+		}
+		if outlived() {
+			k.m.log.Info("deleting the expired archive of a former database", zap.String("archive", former.Name))
+			err = tool.Delete(ctx, former.Name)
+		}
+	}
+	if err != nil {
+		return inRepository(a.setup, fmt.Errorf("cannot delete expired backups: %w", err))
+	}
+	return nil
+}
+
+// verify verifies the newest backup if that is due on this member.
+func (k *repositoryKeeper) verify(ctx context.Context, a *openArchive, results ha.Backups) {
+	status, _ := k.m.node.Cluster()
+	schedule := scheduleOf(k.duty.repository.Verify, "0 12 * * 0")
+	// The primary of a new cluster waits for its standbys.
+	waits := k.duty.primary && len(status.Members) > 1 && time.Since(k.began) < setupGrace
+	if waits || backuprepo.Verifier(&status) != a.config.Name || !a.VerificationDue(schedule, results, time.Now()) {
+		k.verifyErr, k.verifyFailures = nil, 0
+		return
+	}
+	if time.Now().Before(k.verifyAt) {
+		return
+	}
+	_, err := k.m.logged("verification", func(out io.Writer) error {
+		_, err := a.config.VerifyBackup(ctx, out)
+		return err
+	})
+	k.verifyAt, k.verifyErr = time.Now().Add(minRepositoryDelay), nil // the status shows a result only later
+	if err == nil || ctx.Err() != nil {
+		return
+	}
+	if k.m.log.Warn("the scheduled verification failed", zap.Error(err)); !errors.Is(err, ha.ErrFailed) { // that has its own alarm
+		k.verifyAt = time.Now().Add(catalogInterval / 2 << min(k.verifyFailures, 8))
+		if k.verifyFailures++; k.verifyFailures > 1 {
+			k.verifyErr = fmt.Errorf("the scheduled verification has no result: %w", err)
+		}
+	}
+}

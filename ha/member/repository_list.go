@@ -1,0 +1,72 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"context"
+	"time"
+)
+
+// BackupList describes a cluster's part of a backup repository.
+type BackupList struct {
+	Location string          `json:"location"`
+	Archives []BackupArchive `json:"archives"` // oldest first
+}
+
+// BackupArchive holds the backups and the WAL of one database. A restore or a major upgrade starts a new one.
+type BackupArchive struct {
+	Name    string          `json:"name"`    // the value for setup.restore.archive
+	Current bool            `json:"current"` // it belongs to this member's database
+	Periods []RestorePeriod `json:"periods"` // more than one if the WAL has gaps
+	Backups []StoredBackup  `json:"backups"` // oldest first
+}
+
+// RestorePeriod is a span of time to which a database can be restored.
+type RestorePeriod struct {
+	From time.Time `json:"from"`
+	// To is when the period's last WAL was archived. The last commit in that WAL is earlier.
+	To time.Time `json:"to"`
+}
+
+// StoredBackup is a complete backup in a repository.
+type StoredBackup struct {
+	Label    string    `json:"label"` // the value for setup.restore.backup
+	Full     bool      `json:"full"`
+	Finished time.Time `json:"finished"`
+	Size     int64     `json:"size"` // of the restored database, in bytes
+	// Abandoned is true if a failover has discarded WAL that the backup needs. A restore skips such a backup.
+	Abandoned bool `json:"abandoned,omitempty"`
+}
+
+// ListBackups reads [Config].BackupRepository. On a host that has no database or no such repository, it reads the
+// repository of setup.restore, if there is one. It needs neither the store nor a running member.
+func (c *Config) ListBackups(ctx context.Context) (BackupList, error) {
+	own, _ := c.localSetup().Archive() // empty without a database
+	open := c.ownRepository
+	if c.restoresFromRepository() && (own == "" || !c.hasRepository()) {
+		open = c.sourceRepository
+	} else if !c.hasRepository() {
+		return BackupList{}, c.origin.problem(repositoryKey, "missing: set it as shown in docs/operate/backup.md; the backups of backup.run are listed by their own tool")
+	}
+	s, err := open(ctx)
+	if err != nil {
+		return BackupList{}, err
+	}
+	all, err := tracedCatalog(ctx, s)
+	if err != nil {
+		return BackupList{}, err
+	}
+	list := BackupList{Location: s.Home().String(), Archives: []BackupArchive{}}
+	for _, a := range all {
+		out := BackupArchive{Name: a.Name, Current: a.Name == own, Periods: []RestorePeriod{}, Backups: []StoredBackup{}}
+		for _, p := range a.Periods() {
+			out.Periods = append(out.Periods, RestorePeriod{p.From.UTC(), p.To.UTC()})
+		}
+		for _, b := range a.Backups {
+			out.Backups = append(out.Backups, StoredBackup{b.Label, b.Full, b.End.UTC(), b.Size, b.Abandoned})
+		}
+		list.Archives = append(list.Archives, out)
+	}
+	return list, nil
+}

@@ -1,0 +1,108 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package backuprepo
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+const day = 24 * time.Hour
+
+// Admit returns an error unless a database may start an archive. It takes the archives of the databases from which that
+// one was restored or upgraded. An unrelated database, such as an empty one that was created in place of a restore,
+// would become the newest backup, and the real ones would expire.
+func (c Catalog) Admit(predecessors ...string) error {
+	other := slices.IndexFunc(c, func(a Archive) bool { return len(a.Backups) > 0 })
+	if other < 0 || slices.ContainsFunc(c, func(a Archive) bool { return slices.Contains(predecessors, a.Name) }) {
+		return nil
+	}
+	return fmt.Errorf("it has the backups of another cluster of this name (archive %s), so this database is not backed up; "+
+		"choose another location, or restore that cluster with setup.restore", c[other].Name)
+}
+
+// Schedule reports whether a scheduled time has passed since the last run.
+type Schedule func(last, now time.Time) bool
+
+// Needs holds what decides the next backup, besides the archive.
+type Needs struct {
+	Full, Incremental Schedule
+	Note              Note      // that a backup would get now
+	Discarded         time.Time // when WAL was last discarded; zero if it never was
+	Unusable          time.Time // when the last verification failed; zero if it succeeded
+}
+
+// Due returns the reason why a backup is needed now, or "", and whether the next backup must be a full one.
+func (a Archive) Due(n Needs, now time.Time) (reason string, full bool) {
+	last, lastFull := a.Latest(), a.newest(func(b Backup) bool { return b.Full })
+	switch {
+	case lastFull.Label == "":
+		return "the database has no backup", true
+	case n.Full(lastFull.Start, now):
+		return "a full backup is scheduled", true
+	case last.Note.Version != n.Note.Version && last.Note != (Note{}):
+		return "the database was upgraded", true
+	case last.Abandoned:
+		return "a failover has discarded WAL that the last backup needs", true
+	case n.Unusable.After(lastFull.End) && now.Sub(lastFull.End) > day: // the damage may be in the database, and in every backup
+		return "the last verification failed", true
+	case last.Gap || (n.Discarded.After(last.Start) && n.Discarded.Before(now)):
+		return "the archive lacks WAL from after the last backup", false
+	case last.Note.Digest != n.Note.Digest && last.Note != (Note{}):
+		return "the cluster's parameters, rules or tablespaces have changed", false
+	case n.Incremental(last.Start, now):
+		return "an incremental backup is scheduled", false
+	}
+	return "", false
+}
+
+// VerificationDue reports whether the last backup should be verified now. A failed verification is repeated after the next backup.
+func (a Archive) VerificationDue(schedule Schedule, results ha.Backups, now time.Time) bool {
+	last := a.Latest()
+	if last.Label == "" {
+		return false
+	}
+	verified := time.Unix(0, max(results.Verified.At, results.Failed.At))
+	if verified.Before(a.Backups[0].Start) || (results.Failed.At != 0 && verified.Before(last.End.Add(-time.Second))) {
+		verified = time.Time{}
+	}
+	return schedule(verified, now)
+}
+
+// Verifier returns the member that verifies the backups: the first standby that streams, or else the primary.
+func Verifier(s *ha.ClusterStatus) ha.MemberID {
+	for i := range s.Members {
+		if m := &s.Members[i]; m.Alive && m.Status.Streaming && m.Name != s.Primary {
+			return m.Name
+		}
+	}
+	return s.Primary
+}
+
+// neededFulls returns the number of full backups that cover a retention period: those in it, and the last one before it.
+func (a Archive) neededFulls(days int, now time.Time) (count int) {
+	for _, b := range slices.Backward(a.Backups) {
+		if !b.Full {
+			continue
+		}
+		if count++; b.End.Before(now.AddDate(0, 0, -days)) {
+			break
+		}
+	}
+	return count
+}
+
+// Outlived reports whether the archive of a former database can be deleted: it has received nothing within the retention
+// period, and the current archive covers that period. The longer of both archives' periods applies. Without
+// [Tool.ReadWAL], only a false result is final.
+func (a Archive) Outlived(current Archive, days int, now time.Time) bool {
+	if a.Name == current.Name || len(a.Backups) == 0 || len(current.Backups) == 0 {
+		return false
+	}
+	start := now.AddDate(0, 0, -max(days, a.Latest().Note.Days))
+	return later(a.Written, a.Latest().End).Before(start) && current.began().Before(now.AddDate(0, 0, -days))
+}

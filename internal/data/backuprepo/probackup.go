@@ -1,0 +1,207 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package backuprepo
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/host/command"
+)
+
+// probackup keeps a catalog of gs_probackup in a directory. The tool has no command that archives WAL, so a script does.
+type probackup struct{ Setup }
+
+const gaussSegmentSize = 16 << 20
+
+func (p probackup) path(parts ...string) string {
+	return filepath.Join(append([]string{p.Home().Path}, parts...)...)
+}
+
+func (p probackup) command(name, archive string, args ...string) command.Cmd {
+	return command.Cmd{Path: p.Program, Args: append([]string{name, "-B", p.path(), "--instance=" + archive}, args...)}
+}
+
+// archiveScript stores a segment, and fails until the archive exists. openGauss has no timelines, so after a failover
+// the new primary can have another segment of the same name. The earlier one is then kept in the directory "replaced".
+const archiveScript = `[ ! -e "$3" ] || archive=$archive-$(tr -cd 0-9- <"$3")
+file=$home/wal/$archive/$2.gz
+if [ -e "$file" ]; then
+	! gzip -dc "$file" | cmp -s - "$1" || exit 0
+	mkdir -p "$home/replaced"
+	cp "$file" "$home/replaced/$archive-$2-$(date +%s).gz"
+fi
+part=$(mktemp "$home/wal/$archive/.part-XXXXXXXX")
+trap 'rm -f "$part"' EXIT
+gzip -1 <"$1" >"$part"
+sync "$part"
+mv -f "$part" "$file"
+sync "$home/wal/$archive"
+`
+
+func (p probackup) Script() string {
+	return p.scriptHead() + "unset LD_LIBRARY_PATH\nhome=" + quote(p.path()) + "\nrun() {\n" + archiveScript + "}\n" + p.scriptTail()
+}
+
+func (p probackup) List(ctx context.Context) (Catalog, error) {
+	if err := p.checkDirectory(ctx); err != nil {
+		return nil, err
+	}
+	const list = `[ -e "$1" ] || exit 0; cd "$1"; [ -e backups ] || exit 0; cd backups
+		find . -maxdepth 3 -size +0 \( -name pg_probackup.conf -o -name backup.control \) -exec grep -H '' {} +`
+	out, err := p.shell(ctx, shortTimeout, list, p.path())
+	if err != nil {
+		return nil, err
+	}
+	return parseControls(string(out))
+}
+
+// parseControls reads the lines of a catalog's control files, each as ./INSTANCE/BACKUP/FILE:KEY = VALUE.
+func parseControls(text string) (Catalog, error) {
+	archives, controls := map[string]Archive{}, map[[2]string]map[string]string{}
+	for line := range strings.Lines(text) {
+		file, setting, _ := strings.Cut(line, ":")
+		parts := strings.Split(strings.TrimPrefix(file, "./"), "/")
+		if !archiveName.MatchString(parts[0]) {
+			continue
+		}
+		archives[parts[0]] = Archive{Name: parts[0]}
+		if key, value, ok := strings.Cut(setting, "="); ok && len(parts) == 3 {
+			id := [2]string(parts)
+			if controls[id] == nil {
+				controls[id] = map[string]string{}
+			}
+			controls[id][strings.TrimSpace(key)] = strings.Trim(value, " '\r\n")
+		}
+	}
+	for id, c := range controls {
+		if c["status"] != "OK" && c["status"] != "DONE" {
+			continue
+		}
+		start, serr := parseControlTime(c["start-time"])
+		end, eerr := parseControlTime(c["end-time"])
+		lsn, lerr := ha.ParseLSN(c["stop-lsn"])
+		timeline, terr := strconv.ParseUint(c["timelineid"], 10, 32)
+		if err := cmp.Or(serr, eerr, lerr, terr); err != nil {
+			return nil, fmt.Errorf("cannot parse backups/%s/%s/backup.control: %w", id[0], id[1], err)
+		}
+		size, _ := strconv.ParseInt(c["pgdata-bytes"], 10, 64) // optional
+		a := archives[id[0]]
+		a.Backups = append(a.Backups, Backup{Label: id[1], Full: c["backup-mode"] == "FULL", Size: size, Note: parseNote(c["note"]),
+			Start: start, End: end.Add(time.Second), EndLSN: lsn, EndSegment: restore.SegmentAt(uint32(timeline), lsn-1, gaussSegmentSize)})
+		archives[id[0]] = a
+	}
+	return Catalog(slices.Collect(maps.Values(archives))).sorted(), nil
+}
+
+func parseControlTime(text string) (time.Time, error) {
+	if t, err := time.Parse(time.DateTime+"-07:00", text); err == nil {
+		return t, nil
+	}
+	return time.Parse(time.DateTime+"-07", text)
+}
+
+func (p probackup) ReadWAL(ctx context.Context, a *Archive) error {
+	out, err := p.shell(ctx, longTimeout, `find "$1/" -name '*.gz' -ignore_readdir_race -printf '%f %Ts\n'`, p.path("wal", a.Name))
+	if err != nil {
+		return err
+	}
+	segments := map[string]time.Time{}
+	for line := range strings.Lines(string(out)) {
+		name, text, _ := strings.Cut(strings.TrimSpace(line), ".gz ")
+		if seconds, err := strconv.ParseInt(text, 10, 64); err == nil {
+			segments[name] = time.Unix(seconds, 0)
+		}
+	}
+	a.trace(segments, nil)
+	return nil
+}
+
+func (p probackup) Create(ctx context.Context, archive string) error {
+	// Unlike the tool's init, this can be repeated. An interrupted add-instance leaves empty directories.
+	const prepare = `umask 077; mkdir -p "$1/backups" "$1/wal"; rmdir "$1/backups/$2" "$1/wal/$2" 2>/dev/null || true`
+	if _, err := p.shell(ctx, shortTimeout, prepare, p.path(), archive); err != nil {
+		return err
+	}
+	_, err := p.run(ctx, shortTimeout, p.command("add-instance", archive, "-D", p.DataDir))
+	return err
+}
+
+func (p probackup) Backup(ctx context.Context, archive string, full bool, note Note, out io.Writer) error {
+	take := func(mode string) error {
+		return p.stream(ctx, out, p.command("backup", archive, "-b", mode, "-D", p.DataDir, "--compress", "--note="+note.String(),
+			"-h", p.SocketDir, "-p", strconv.Itoa(p.Port), "-U", p.Superuser, "-d", "postgres", "-w"))
+	}
+	if !full {
+		err := take("PTRACK")
+		if err == nil || ctx.Err() != nil {
+			return err
+		}
+		// A member that was rebuilt has not tracked all changes since the last backup.
+		fmt.Fprintf(out, "taking a full backup, because the incremental one failed: %v\n", err)
+	}
+	return take("FULL")
+}
+
+func (p probackup) Expire(ctx context.Context, archive string) error {
+	all, err := p.List(ctx)
+	if err != nil {
+		return err
+	}
+	// The tool's own window would delete the backup from which the start of the period is restored.
+	a, _ := all.Find(archive)
+	keep := fmt.Sprint("--retention-redundancy=", max(1, a.neededFulls(p.Days, time.Now())))
+	for _, args := range [][]string{{"--status=ERROR"}, {"--delete-expired", "--delete-wal", keep}} {
+		if _, err := p.run(ctx, longTimeout, p.command("delete", archive, args...)); err != nil {
+			return err
+		}
+	}
+	const tidy = `cd "$1"; find "wal/$2" -name '.part-*' -mtime +0 -delete; [ ! -d replaced ] || find replaced -type f -mtime "+$3" -delete`
+	_, err = p.shell(ctx, longTimeout, tidy, p.path(), archive, strconv.Itoa(p.Days))
+	return err
+}
+
+func (p probackup) Delete(ctx context.Context, archive string) error {
+	_, err := p.run(ctx, longTimeout, p.command("del-instance", archive))
+	return err
+}
+
+func (p probackup) Restore(ctx context.Context, archive, backup string) (run []string, walCommand string, env []string, err error) {
+	tablespaces, err := p.shell(ctx, shortTimeout, `[ ! -e "$1" ] || cat "$1"`, p.path("backups", archive, backup, "database", "tablespace_map"))
+	if err != nil {
+		return nil, "", nil, err
+	}
+	run = append([]string{"/bin/sh", "-c", `exec "$0" "$@" -D "$PGDATA"` + tablespaceOptions(string(tablespaces)), p.Program}, p.command("restore", archive, "-i", backup).Args...)
+	file := strings.ReplaceAll(quote(p.path("wal", archive)), "%", "%%") + "/%f.gz"
+	return run, "test -e " + file + " && gzip -dc " + file + ` > "%p"`, nil, nil
+}
+
+// tablespaceOptions returns the shell words that move the tablespaces of a tablespace map. A relative location moves
+// into the new data directory. An absolute one moves only for a verification.
+func tablespaceOptions(tablespaceMap string) (words string) {
+	const required = " --external-mapping=/none=/none --skip-external-dirs" // the tool accepts -T only with these
+	for line := range strings.Lines(tablespaceMap) {
+		oid, dir, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
+		dir = strings.ReplaceAll(dir, "=", `\=`)
+		if at := strings.LastIndex(dir, "/pg_location/"); at >= 0 {
+			words += " -T " + quote(dir) + `="$PGDATA"` + quote(dir[at:])
+		} else if dir != "" {
+			words += " ${GAUSSKIT_TABLESPACE_DIR:+-T " + quote(dir) + `="$GAUSSKIT_TABLESPACE_DIR"/` + quote(oid) + "}"
+		}
+	}
+	if words == "" {
+		return ""
+	}
+	return words + required
+}

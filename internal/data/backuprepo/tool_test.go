@@ -1,0 +1,87 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package backuprepo_test
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/internal/data/backuprepo"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
+)
+
+func must(t *testing.T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func setupIn(t *testing.T, dataDir string) backuprepo.Setup {
+	dir := filepath.Join(t.TempDir(), "it's 100% $odd")
+	must(t, os.Mkdir(dir, 0o700))
+	return backuprepo.Setup{Location: backuprepo.Location{Path: dir}, Cluster: "orders", Days: 1, DataDir: dataDir, RunDir: dir, Port: 1, Env: []string{"PATH=" + os.Getenv("PATH")}}
+}
+
+func TestInterruptedStanzaIsCreatedAgain(t *testing.T) {
+	longtest.Skip(t, "starts a server")
+	program, err := exec.LookPath("pgbackrest")
+	if err != nil {
+		longtest.Missing(t, "%v", err)
+	}
+	ctx, s := t.Context(), setupIn(t, pgtest.New(t).Primary.DataDir)
+	s.Program = program
+	name, err := s.Archive()
+	must(t, err)
+	if err := s.Tool().Create(ctx, name); err != nil && strings.Contains(err.Error(), "control version") {
+		t.Skipf("this pgBackRest does not support this PostgreSQL: %v", err)
+	}
+	hasArchives := func(want int) {
+		t.Helper()
+		if all, err := s.Tool().List(ctx); err != nil || len(all) != want {
+			t.Fatalf("List() = %v, %v, want %d archives", all, err, want)
+		}
+	}
+	hasArchives(1)
+	label := filepath.Join(s.Home().Path, "archive", name, "000000010000000000000002.00000028.backup")
+	must(t, os.RemoveAll(filepath.Join(s.Home().Path, "backup")), os.WriteFile(label, nil, 0o600))
+	hasArchives(0)
+	if s.Tool().Create(ctx, name) == nil {
+		t.Fatal("Create() has replaced the WAL of a backup")
+	}
+	must(t, os.Remove(label), s.Tool().Create(ctx, name), s.Tool().Expire(ctx, name))
+	hasArchives(1)
+	must(t, s.Tool().Delete(ctx, name))
+	hasArchives(0)
+}
+
+func TestOpenGaussScriptLosesNoSegment(t *testing.T) {
+	s := setupIn(t, t.TempDir())
+	s.Gauss = true
+	write := func(name, text string) error {
+		return os.WriteFile(filepath.Join(s.DataDir, name), []byte(text), 0o600)
+	}
+	must(t, os.Mkdir(filepath.Join(s.DataDir, "global"), 0o700), write("global/pg_control", strings.Repeat("\xf1", 64)),
+		write("gausskit.restored", "20260314-101500\r\n"), os.WriteFile(s.ScriptFile(), []byte(s.Tool().Script()), 0o600))
+	push := func(content string) error {
+		cmd := exec.CommandContext(t.Context(), "/bin/sh", s.ScriptFile(), "segment", "000000010000000000000001", "gausskit.restored")
+		cmd.Dir = s.DataDir
+		return errors.Join(write("segment", content), cmd.Run())
+	}
+	if err := push("first"); err == nil || s.ArchiveError() == nil {
+		t.Fatalf("without an archive, the script returns %v and records %v, want errors", err, s.ArchiveError())
+	}
+	name, err := s.Archive()
+	must(t, err, os.MkdirAll(filepath.Join(s.Home().Path, "wal", name), 0o700), push("first"), push("first"), push("second"), s.ArchiveError())
+	read := exec.CommandContext(t.Context(), "/bin/sh", "-c", "gzip -dc replaced/* wal/*/*")
+	read.Dir = s.Home().Path
+	if got, err := read.CombinedOutput(); string(got) != "firstsecond" {
+		t.Errorf("the repository has %q, %v, want the replaced segment and its successor", got, err)
+	}
+}
