@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/internal/format/configfile"
+	"github.com/gausskit/gausskit/internal/host/privilege"
 )
 
 // Secret refers to a secret in a file or an environment variable, written as {file:
@@ -39,7 +40,11 @@ func (s Secret) Read() (string, error) {
 	case s.File != "" && s.Env != "":
 		return "", errors.New("specify either a file or an environment variable, not both")
 	case s.File != "":
-		text, err := readFile(s.File, maxFile)
+		var text []byte
+		err := privilege.Pin(s.File, func(path string) (err error) { // root passes some secrets to the server's user
+			text, err = readFile(path, maxFile)
+			return err
+		})
 		if err != nil {
 			return "", err
 		}

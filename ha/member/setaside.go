@@ -14,6 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/data/restore"
 	"github.com/gausskit/gausskit/internal/data/setaside"
+	"github.com/gausskit/gausskit/internal/host/privilege"
 )
 
 // SetAsidePlan describes what [Config.SetAside] moves.
@@ -37,7 +38,9 @@ func (c *Config) SetAside(ctx context.Context, undo string, confirm func(SetAsid
 	if c.UsesEmbeddedStore() {
 		host.StoreDir = c.storeDir()
 	}
-	if !c.Witness {
+	if c.Witness {
+		host.Owner = privilege.Controller(host.StoreDir)
+	} else {
 		if c.sharesStorage() {
 			return SetAsidePlan{}, c.origin.problem("settings.arbitration", "the data on shared storage cannot be set aside")
 		}

@@ -22,6 +22,7 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/privilege"
 )
 
 // openGauss runs restore_command without a shell, and an installation need not have a program that decodes
@@ -112,7 +113,7 @@ func (j *Job) serveWAL(ctx context.Context) (stop func() error, err error) {
 	serving.Go(func() {
 		defer replies.Close() // makes the pending request and all later ones fail
 		defer log.Close()
-		failure = s.serve(ctx, requests, replies, log)
+		failure = privilege.In(s.DataDir, s.Account.Owner, func() error { return s.serve(ctx, requests, replies, log) })
 	})
 	return func() error {
 		cancel()

@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/host/filelock"
+	"github.com/gausskit/gausskit/internal/host/privilege"
 )
 
 const (
@@ -179,23 +180,31 @@ func (r Records) Read() ha.Backups {
 
 // Update changes the record. The time that it passes to the change function is the current time.
 func (r Records) Update(ctx context.Context, change func(b *ha.Backups, now time.Time)) error {
-	fail := func(err error) error { return fmt.Errorf("cannot record the result in %s: %w", r.RunDir, err) }
-	if err := engine.MakeDir(r.RunDir, r.Owner); err != nil {
-		return fail(err)
+	err := r.makeRunDir()
+	if err == nil {
+		err = privilege.In(r.RunDir, r.Owner, func() error { return r.update(ctx, change) })
 	}
+	if err != nil {
+		return fmt.Errorf("cannot record the result in %s: %w", r.RunDir, err)
+	}
+	return nil
+}
+
+func (r Records) makeRunDir() error {
+	return privilege.In(filepath.Dir(r.RunDir), r.Owner, func() error { return engine.MakeDir(r.RunDir, r.Owner) })
+}
+
+func (r Records) update(ctx context.Context, change func(b *ha.Backups, now time.Time)) error {
 	lock, _, err := engine.OpenLog(filepath.Join(r.RunDir, recordFile+".lock"), r.Owner)
 	if err != nil {
-		return fail(err)
+		return err
 	}
 	defer lock.Close()
 	if err := filelock.Wait(ctx, lock); err != nil {
-		return fail(err)
+		return err
 	}
 	saved := r.current()
 	change(&saved.Backups, time.Now().UTC())
 	text, err := json.Marshal(saved)
-	if err = errors.Join(err, atomicfile.Write(filepath.Join(r.RunDir, recordFile), append(text, '\n'), 0o600, r.Owner)); err != nil {
-		return fail(err)
-	}
-	return nil
+	return errors.Join(err, atomicfile.Write(filepath.Join(r.RunDir, recordFile), append(text, '\n'), 0o600, r.Owner))
 }

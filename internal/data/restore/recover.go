@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/format/walfile"
+	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/host/command"
 )
 
@@ -206,6 +207,11 @@ func (j *Job) signal(sig syscall.Signal) error {
 	pid, perr := strconv.ParseUint(first, 10, 31)
 	if err != nil || perr != nil {
 		return cmp.Or(err, perr)
+	}
+	// Root must not signal another user's process on the word of a file that the server's user can write.
+	info, err := os.Stat(fmt.Sprint("/proc/", pid))
+	if foreign := err == nil && j.Account.User != nil && atomicfile.OwnerOf(info).UID != j.Account.Owner.UID; foreign || pid == 0 {
+		return fmt.Errorf("%s names process %d, which is not the temporary server", pidFile, pid)
 	}
 	return postmaster.Signal(int(pid), sig)
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 	"github.com/gausskit/gausskit/internal/host/filelock"
+	"github.com/gausskit/gausskit/internal/host/privilege"
 )
 
 const (
@@ -55,6 +56,17 @@ type Verification struct {
 // Run verifies the backup, records the result, and removes the scratch directory. A verification that
 // was interrupted, or could not be completed for a reason other than the backup, is not recorded.
 func (v Verification) Run(ctx context.Context) (result ha.VerifiedBackup, err error) {
+	if err := v.Records.makeRunDir(); err != nil {
+		return result, err
+	}
+	err = privilege.In(v.Records.RunDir, v.Account.Owner, func() error {
+		result, err = v.run(ctx)
+		return err
+	})
+	return result, err
+}
+
+func (v Verification) run(ctx context.Context) (result ha.VerifiedBackup, err error) {
 	j := &Job{Restore: v.Restore, RunDir: v.Records.RunDir, Account: v.Account, Log: zap.NewNop(), Format: v.Format,
 		programs: v.Programs, progress: v.Progress, logName: verifyLog, archived: v.Archived}
 	lock, err := v.lock()
@@ -62,13 +74,13 @@ func (v Verification) Run(ctx context.Context) (result ha.VerifiedBackup, err er
 		return result, err
 	}
 	defer lock.Close()
-	if err := removeScratch(ctx, j, lock); err != nil {
+	if err := v.removeScratch(ctx, j, lock); err != nil {
 		return result, err
 	}
 	defer func() {
 		brief, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 		defer cancel()
-		err = errors.Join(err, removeScratch(brief, j, lock))
+		err = errors.Join(err, v.removeScratch(brief, j, lock))
 	}()
 	if j.scratch, err = v.createScratch(lock); err != nil {
 		return result, err
@@ -100,9 +112,6 @@ func (v Verification) Run(ctx context.Context) (result ha.VerifiedBackup, err er
 }
 
 func (v Verification) lock() (*os.File, error) {
-	if err := engine.MakeDir(v.Records.RunDir, v.Account.Owner); err != nil {
-		return nil, err
-	}
 	f, _, err := engine.OpenLog(filepath.Join(v.Records.RunDir, verifyLock), v.Account.Owner)
 	if err != nil {
 		return nil, err
@@ -118,22 +127,25 @@ func (v Verification) createScratch(lock *os.File) (scratch, error) {
 	if err != nil {
 		return "", fmt.Errorf("cannot create the scratch directory: %w", err)
 	}
-	dir, err := os.MkdirTemp(parent, scratchPrefix)
+	dir, owner := "", v.Account.Owner
+	err = privilege.In(v.Dir, owner, func() (err error) { // the configured directory may belong to root
+		if dir, err = os.MkdirTemp(parent, scratchPrefix); err == nil && owner.Set {
+			err = os.Lchown(dir, owner.UID, owner.GID)
+		}
+		return err
+	})
 	if err != nil {
 		return "", fmt.Errorf("cannot create the scratch directory: %w", err)
 	}
 	if _, err := lock.WriteString(dir); err != nil {
 		return "", errors.Join(err, os.Remove(dir))
 	}
-	s, owner := scratch(dir), v.Account.Owner
-	if owner.Set {
-		err = os.Chown(dir, owner.UID, owner.GID)
-	}
-	return s, errors.Join(err, engine.MakeDir(s.data(), owner), engine.MakeDir(s.tablespaces(), owner), s.checkSpace())
+	s := scratch(dir)
+	return s, errors.Join(engine.MakeDir(s.data(), owner), engine.MakeDir(s.tablespaces(), owner), s.checkSpace())
 }
 
 // removeScratch removes the directory that the lock file names, once its processes have exited.
-func removeScratch(ctx context.Context, j *Job, lock *os.File) error {
+func (v Verification) removeScratch(ctx context.Context, j *Job, lock *os.File) error {
 	text, err := os.ReadFile(lock.Name())
 	dir := string(text)
 	if err != nil || !filepath.IsAbs(dir) || !strings.HasPrefix(filepath.Base(dir), scratchPrefix) {
@@ -141,6 +153,9 @@ func removeScratch(ctx context.Context, j *Job, lock *os.File) error {
 	}
 	if err = j.AwaitOrphans(ctx); err == nil {
 		err = os.RemoveAll(dir)
+	}
+	if errors.Is(err, os.ErrPermission) && sameFile(filepath.Dir(dir), v.Dir) {
+		err = privilege.In(v.Dir, v.Account.Owner, func() error { return os.RemoveAll(filepath.Join(v.Dir, filepath.Base(dir))) })
 	}
 	if err != nil {
 		return fmt.Errorf("cannot remove the scratch directory %s: %w", dir, err)

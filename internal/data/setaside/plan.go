@@ -111,16 +111,18 @@ func startsWith(prefix string) func(fs.DirEntry) bool {
 func (h Host) plan(id string) (*Plan, error) {
 	p := &Plan{ID: id}
 	if h.DataDir != "" {
-		if err := h.addDatabase(p); err != nil {
+		if err := h.asUser(func() error { return h.addDatabase(p) }); err != nil {
 			return nil, err
 		}
 	}
 	if h.StoreDir != "" {
-		if err := p.addBeside("the embedded store", h.StoreDir, everything); err != nil {
+		if err := h.addEntries(h.StoreDir, func() error { return p.addBeside("the embedded store", h.StoreDir, everything) }); err != nil {
 			return nil, err
 		}
 	}
-	err := p.add("the member's saved state", h.RunDir, filepath.Join(h.RunDir, asidePrefix+id), h.isState)
+	err := h.addEntries(h.RunDir, func() error {
+		return p.add("the member's saved state", h.RunDir, filepath.Join(h.RunDir, asidePrefix+id), h.isState)
+	})
 	p.Own = len(p.Moves)
 	return p, err
 }

@@ -12,6 +12,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -22,6 +23,7 @@ import (
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/host/filelock"
+	"github.com/gausskit/gausskit/internal/host/privilege"
 )
 
 const (
@@ -151,6 +153,13 @@ func readPlan(path string) (*Plan, error) {
 	if min(p.Own, p.Done) < 0 || max(p.Own, p.Done) > len(p.Moves) {
 		return nil, fmt.Errorf("%s is damaged: it counts more moves than it lists", path)
 	}
+	names := []string{p.ID, p.Undoes}
+	for _, m := range p.Moves {
+		names = append(names, m.Names...)
+	}
+	if slices.ContainsFunc(names, func(name string) bool { return name == ".." || strings.Contains(name, "/") }) {
+		return nil, fmt.Errorf("%s is damaged: it has a path in place of a name", path)
+	}
 	return p, nil
 }
 
@@ -167,10 +176,14 @@ func (h Host) lock(ctx context.Context) (unlock func(), err error) {
 			release()
 		}
 	}()
-	if err := engine.MakeDir(h.RunDir, h.Owner); err != nil {
+	if err := privilege.In(filepath.Dir(h.RunDir), h.Owner, func() error { return engine.MakeDir(h.RunDir, h.Owner) }); err != nil {
 		return nil, refuse("%w", err)
 	}
-	claim, _, err := engine.OpenLog(filepath.Join(h.RunDir, claimName), h.Owner)
+	var claim *os.File
+	err = h.inRunDir(func(h Host) (err error) {
+		claim, _, err = engine.OpenLog(filepath.Join(h.RunDir, claimName), h.Owner)
+		return err
+	})
 	if err != nil {
 		return nil, refuse("%w", err)
 	}
@@ -236,11 +249,12 @@ func (h Host) execute(permit custody.Permit, p *Plan) error {
 	if err := permit.Check(custody.Restore); err != nil {
 		return err
 	}
-	journal := filepath.Join(h.RunDir, journalName)
 	for ; ; p.Done++ {
 		text, err := json.MarshalIndent(p, "", " ")
 		if err == nil {
-			err = atomicfile.Write(journal, append(text, '\n'), 0o600, h.Owner)
+			err = h.inRunDir(func(h Host) error {
+				return atomicfile.Write(filepath.Join(h.RunDir, journalName), append(text, '\n'), 0o600, h.Owner)
+			})
 		}
 		if err != nil {
 			return err
@@ -249,13 +263,23 @@ func (h Host) execute(permit custody.Permit, p *Plan) error {
 			break
 		}
 		m := p.Moves[p.Done]
-		if err := m.execute(); errors.Is(err, syscall.EXDEV) {
+		if err := h.move(m); errors.Is(err, syscall.EXDEV) {
 			return fmt.Errorf("cannot move %s, because %s and %s are on different volumes: move %[4]s into %[3]s yourself, for example with mv, and then run gausskit set-aside again",
 				m.What, m.From, m.To, m.subject())
 		} else if err != nil {
 			return fmt.Errorf("cannot move %s to %s: %w; correct this, and then run gausskit set-aside again", m.What, m.To, err)
 		}
 	}
+	if p.Undoes != "" {
+		for _, m := range p.Moves[p.Own:] {
+			h.removeEmptied(m)
+		}
+	}
+	return h.inRunDir(func(h Host) error { return h.finish(p) })
+}
+
+// finish records a plan whose moves are done.
+func (h Host) finish(p *Plan) error {
 	if err := restore.SaveTablespaces(h.RunDir, p.Tablespaces, h.Owner); err != nil {
 		return err
 	}
@@ -266,14 +290,11 @@ func (h Host) execute(permit custody.Permit, p *Plan) error {
 		}
 	}
 	if p.Undoes != "" {
-		for _, m := range p.Moves[p.Own:] {
-			_ = os.Remove(m.From) // fails if the operator has added files
-		}
 		if err := atomicfile.Remove(h.finished(p.Undoes)); err != nil {
 			return err
 		}
 	}
-	return errors.Join(os.Rename(journal, h.finished(p.ID)), atomicfile.SyncDir(h.RunDir))
+	return errors.Join(os.Rename(filepath.Join(h.RunDir, journalName), h.finished(p.ID)), atomicfile.SyncDir(h.RunDir))
 }
 
 func (m Move) subject() string {
@@ -285,6 +306,14 @@ func (m Move) subject() string {
 
 // execute can be repeated after an interruption.
 func (m Move) execute() error {
+	if err := m.prepare(); err != nil {
+		return err
+	}
+	return m.rename()
+}
+
+// prepare creates the target directory, and changes the links.
+func (m Move) prepare() error {
 	from, err := os.Stat(m.From)
 	if err != nil {
 		return err
@@ -297,6 +326,13 @@ func (m Move) execute() error {
 			return err
 		}
 	}
+	if err := atomicfile.SyncDir(filepath.Dir(m.To)); !errors.Is(err, fs.ErrPermission) { // the parent need not be readable
+		return err
+	}
+	return nil
+}
+
+func (m Move) rename() error {
 	for _, name := range m.Names {
 		source, target := filepath.Join(m.From, name), filepath.Join(m.To, name)
 		if there, err := engine.Exists(source); err != nil {
@@ -311,7 +347,7 @@ func (m Move) execute() error {
 			return err
 		}
 	}
-	return errors.Join(atomicfile.SyncDir(m.To), atomicfile.SyncDir(filepath.Dir(m.To)), atomicfile.SyncDir(m.From))
+	return errors.Join(atomicfile.SyncDir(m.To), atomicfile.SyncDir(m.From))
 }
 
 // relink changes the target of a symbolic link, unless the link has already been moved.

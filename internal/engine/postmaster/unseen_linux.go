@@ -54,7 +54,7 @@ func unseen(pid int, dir os.FileInfo, programs []string) Place {
 
 // asUser sets this thread's file system user and group to uid and gid, and calls f. Those IDs also
 // govern access to /proc. asUser does nothing unless this process is root. Switching back cannot
-// fail, because it restores the process's real IDs.
+// fail, because it restores IDs that the thread has had.
 func asUser(uid, gid int, f func()) {
 	if os.Geteuid() != 0 || os.Getuid() != 0 {
 		return
@@ -62,10 +62,10 @@ func asUser(uid, gid int, f func()) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	// Errors are ignored: if the IDs cannot be changed, f runs with the existing permissions.
-	defer func() { _ = syscall.Setfsgid(os.Getgid()) }()
-	_ = syscall.Setfsgid(gid)
-	defer func() { _ = syscall.Setfsuid(0) }()
-	_ = syscall.Setfsuid(uid)
+	oldGID, _, _ := syscall.RawSyscall(syscall.SYS_SETFSGID, uintptr(gid), 0, 0)
+	defer func() { _ = syscall.Setfsgid(int(oldGID)) }()
+	oldUID, _, _ := syscall.RawSyscall(syscall.SYS_SETFSUID, uintptr(uid), 0, 0)
+	defer func() { _ = syscall.Setfsuid(int(oldUID)) }()
 	f()
 }
 
