@@ -150,13 +150,18 @@ func (o *InitOptions) members() (peers []control.Peer, self control.Peer, err er
 }
 
 // isOwnHost reports whether a host name or address belongs to one of this host's interfaces.
-func isOwnHost(host string) bool {
+func isOwnHost(host string) bool { return ownSubnet(host) != "" }
+
+// ownSubnet returns the subnet of the interface that has the address of a host, or "" if this host has no such interface.
+func ownSubnet(host string) string {
 	ips, _ := net.LookupIP(host) // after a failure, the caller asks for the member's name
 	own, _ := net.InterfaceAddrs()
-	return slices.ContainsFunc(own, func(a net.Addr) bool {
-		network, ok := a.(*net.IPNet)
-		return ok && slices.ContainsFunc(ips, network.IP.Equal)
-	})
+	for _, a := range own {
+		if network, ok := a.(*net.IPNet); ok && slices.ContainsFunc(ips, network.IP.Equal) {
+			return (&net.IPNet{IP: network.IP.Mask(network.Mask), Mask: network.Mask}).String()
+		}
+	}
+	return ""
 }
 
 // plainScalar matches the values that need no quotes in YAML.
@@ -192,9 +197,9 @@ func (o *InitOptions) text(peers []control.Peer, self control.Peer, secrets *sec
 			others = append(others, fmt.Sprintf("{name: %s, address: %s}", scalars(p.Name), address(p)))
 		}
 	}
-	gauss, method := o.Engine == OpenGauss, "scram-sha-256"
-	if gauss {
-		method = "sha256"
+	gauss, clients, method := o.Engine == OpenGauss, "samenet", "scram-sha-256"
+	if gauss { // it closes the connection of a client that only samenet admits
+		clients, method = cmp.Or(ownSubnet(self.Host), clients), "sha256"
 	}
 	kind := "host"
 	if o.TLS {
@@ -212,7 +217,7 @@ func (o *InitOptions) text(peers []control.Peer, self control.Peer, secrets *sec
 	add(true, "replication:\n  password: %s", secret("replication-password"))
 	add(!gauss, "  networks: [samehost, samenet]    # add the subnets of any members outside this host's subnets")
 	add(gauss, "  peers: [%s]", strings.Join(others, ", "))
-	add(true, "server:\n  access:    # pg_hba.conf rules for clients\n    - %s all app samenet %s", kind, method)
+	add(true, "server:\n  access:    # pg_hba.conf rules for clients\n    - %s all app %s %s", kind, clients, method)
 	add(o.Programs != "", "  programs: %s", scalars(o.Programs))
 	add(true, "http:\n  clients:    # the status page and the API ask for this token\n    - {name: admin, token: %s}", secret("admin-token"))
 	add(o.TLS, "    - {name: monitor, token: %s, readOnly: true}", secret(monitorTokenName))
