@@ -147,9 +147,9 @@ healing: ## check that EVENTS ordinary events (default 20) on each of three clus
 calm: ## check that stalls cause no failover on three real servers of ENGINE, for DURATION in each MODE: 0.4 s with the default settings, and 1.5 s and 20% packet loss with the balanced profile
 	@set -ex; for mode in $(MODE); do for defaults in true false; do $(GO) run -C test ./torture -engine $(ENGINE) -calm -defaults=$$defaults -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done; done
 
-outages: ## measure what applications see beside Patroni, on a small database and a busy one at SCALES (default 100,1000), and the cost while nothing fails; about two hours and 55 GiB of disk; RUN selects tests; includes openGauss with GAUSSHOME; needs root
+outages: ## measure what applications see beside Patroni, on a small database and a busy one at SCALES (default 100,1000), and the cost while nothing fails; about two hours and 55 GiB of disk; RUN selects tests; TLS=1 encrypts the small database's connections; includes openGauss with GAUSSHOME; needs root
 	@bash -o pipefail -c "{ $(GO) test -run '^$$' -bench 'IdleConnections' -benchtime 1x ./ha/proxy && $(GO) test -run '^$$' -bench Transaction -benchtime 1000x ./ha/client && \
-		$(GO) test -C test -count=1 -v -timeout 5h ./hosts -run '$(or $(RUN),Outages|Throughput|ManagerCost|IdleCost|FullLoad)' -rounds 9 -scales $(SCALES) -idle 90s -calm 30m; } | \
+		$(GO) test -C test -count=1 -v -timeout 5h ./hosts -run '$(or $(RUN),Outages|Throughput|ManagerCost|IdleCost|FullLoad)' -rounds 9$(if $(TLS), -tls) -scales $(SCALES) -idle 90s -calm 30m; } | \
 		grep --line-buffered -oE '(RESULT|--- FAIL|--- SKIP|^FAIL|^Benchmark).*'"
 
 cmcompare: ## measure a switchover and a lost host under CM and under gausskit, nine times each; needs root, openGauss, CM and OM

@@ -90,3 +90,34 @@ func TestDriverReadsTheDSN(t *testing.T) {
 		}
 	}
 }
+
+func TestInitWithTLS(t *testing.T) {
+	if _, err := user.Lookup("postgres"); err != nil && os.Getuid() == 0 {
+		t.Skipf("needs the user postgres when run as root: %v", err)
+	}
+	t.Chdir(t.TempDir())
+	const create = "init --data-dir lib/data --cluster orders m1=127.0.0.1 m2=127.0.0.2 m3=127.0.0.3 -c "
+	withoutStore(t, create+"m2.yaml --name m2 --tls", exitError, "run gausskit init on 127.0.0.1 first")
+	withoutStore(t, create+"m1.yaml --tls", exitDone, "cluster-ca.crt")
+	withoutStore(t, create+"m1.yaml --tls", exitRefused, "To add TLS to an existing cluster")
+	withoutStore(t, create+"m2.yaml --name m2", exitError, "add --tls")
+	withoutStore(t, create+"m2.yaml --name m2 --tls", exitDone, "member m2")
+	withoutStore(t, "init --tls --data-dir lib/data --cluster orders -c single.yaml", exitDone, "member m1")
+	if c, err := member.Load("m2.yaml"); err != nil || len(c.Exposures())+len(c.Warnings())+len(c.TLSWarnings(t.Context())) > 0 {
+		t.Errorf("error %v, notes %v, warnings %v, %v; want none", err, c.Exposures(), c.Warnings(), c.TLSWarnings(t.Context()))
+	}
+	withoutStore(t, "init --secrets-only -c m1.yaml", exitDone, "has the authority")
+	if err := os.Remove("secrets/authority.pem"); err != nil {
+		t.Fatal(err)
+	}
+	withoutStore(t, "init --secrets-only -c m1.yaml", exitError, "copy that file from another member")
+}
+
+func TestDSNQuotesTheCAFile(t *testing.T) {
+	dsn := member.DSN{Addresses: []string{"db1:5432"}, RootCert: "/missing/it's a+b&c.crt"}
+	for _, text := range []string{dsn.String(), dsn.URI()} {
+		if _, err := pgconn.ParseConfig(text); err == nil || !strings.Contains(err.Error(), "open "+dsn.RootCert+":") {
+			t.Errorf("%s: got %v, want an attempt to open %s", text, err, dsn.RootCert)
+		}
+	}
+}

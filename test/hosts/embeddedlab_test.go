@@ -99,7 +99,7 @@ func (l *lab) startWriter(members ...*host) {
 
 // connTo returns the settings for a connection to whichever of the hosts accepts writes.
 func (l *lab) connTo(hosts ...*host) *pgx.ConnConfig {
-	cfg, err := gausspgx.ParseConfig(fixture.AppURL(appPassword, 1, hosts...))
+	cfg, err := gausspgx.ParseConfig(l.withTLS(fixture.AppURL(appPassword, 1, hosts...)))
 	l.Must(err)
 	return cfg
 }

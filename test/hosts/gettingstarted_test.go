@@ -6,7 +6,6 @@
 package hosts
 
 import (
-	"io"
 	"net/http"
 	"os"
 	"os/exec"
@@ -16,6 +15,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
@@ -94,26 +94,17 @@ func (n *newcomer) sees(h *host, commands, want string) {
 
 func (n *newcomer) standby() *host { return n.Hosts[(slices.Index(n.Hosts, n.whole())+1)%len(n.Hosts)] }
 
-// metrics reads a member's metrics with the administrator's token.
+// metrics reads a member's metrics with the read-only token.
 func (n *newcomer) metrics(h *host) string {
 	n.Helper()
-	req, err := http.NewRequestWithContext(n.Context(), http.MethodGet, "http://"+h.Addr+":8008/metrics", nil)
-	n.Must(err)
-	req.Header.Set("Authorization", "Bearer "+n.enter(h, "cat /etc/gausskit/secrets/admin-token"))
-	answer, err := http.DefaultClient.Do(req)
-	n.Must(err)
-	defer answer.Body.Close()
-	text, err := io.ReadAll(answer.Body)
-	if n.Must(err); answer.StatusCode != http.StatusOK {
-		n.Errorf("/metrics with the generated token has the status %s, want 200", answer.Status)
-	}
-	return string(text)
+	return n.request(http.MethodGet, "https://"+h.Addr+":8008/metrics", "monitor-token", http.StatusOK)
 }
 
 const firstPage = "start/getting-started.md"
 
 // writeFiles runs gausskit init on all hosts, with additional options.
 func (n *newcomer) writeFiles(options string) {
+	n.rootCert = n.localize(n.Hosts[0], clusterCA)
 	for i, h := range n.Hosts {
 		n.sees(h, strings.TrimSpace(n.example(firstPage, "gausskit init"))+options, "for member "+h.Name)
 		if i == 0 {
@@ -123,14 +114,18 @@ func (n *newcomer) writeFiles(options string) {
 }
 
 // TestGettingStarted runs the commands of docs/start/getting-started.md that set up and use three hosts.
+// No row, token or password may appear on their network.
 func TestGettingStarted(t *testing.T) {
 	n := newNewcomer(t, "postgres")
 	if n == nil {
 		return
 	}
+	wire := hostlab.Capture(t)
 	n.writeFiles("")
 	for _, h := range n.Hosts {
-		n.enter(h, n.example(firstPage, "--check"))
+		if out := n.enter(h, n.example(firstPage, "--check")); strings.Contains(out, "note:") || strings.Contains(out, "warning:") {
+			t.Errorf("the check of a new file reports %q, want no note or warning", out)
+		}
 	}
 	n.healthy(n.Hosts...)
 	h := n.standby()
@@ -142,7 +137,11 @@ func TestGettingStarted(t *testing.T) {
 	n.sees(h, "echo 'SELECT 6 * 9' | gausskit sql", "54")
 	n.Expect(h, 1, "read-only", "sql", "CREATE TABLE t ()")
 
-	n.metrics(h) // with the generated token
+	n.sees(h, "gausskit dsn", "sslmode=verify-full sslrootcert=")
+	n.sees(h, `! psql -w "$(gausskit dsn -U app -d orders) sslmode=disable"`, "no pg_hba.conf entry")
+	n.useSecrets("https", h)
+	n.request(http.MethodPatch, "https://"+h.Addr+":8008/api/v1/clusters/orders/settings", "monitor-token", http.StatusForbidden)
+	n.metrics(h)
 
 	lines := strings.Split(n.example(firstPage, "gausskit switchover"), "\n")
 	n.enter(h, lines[0])
@@ -153,4 +152,6 @@ func TestGettingStarted(t *testing.T) {
 	n.AwaitOutput(h, 0, "INSERT", "sql", "-U", "app", "-d", "orders", "INSERT INTO items VALUES (43)")
 	n.sees(h, lines[2], "switchover")
 	n.sees(h, n.example(firstPage, "PGPASSWORD"), "43")
+	n.useSecrets("https", h)
+	n.readable(wire)
 }

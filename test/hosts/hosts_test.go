@@ -77,11 +77,12 @@ type host = fixture.Host
 // lab consists of three hosts, the software that runs on them, and an application.
 type lab struct {
 	*fixture.Lab
-	system system
-	etcds  map[*host]*fixture.Process // empty with the embedded store
-	app    *fixture.Writer            // see startWriter
-	conn   *pgx.ConnConfig            // of app
-	db     *untidy.Database           // see createUntidy
+	rootCert string // applications verify the servers with this file; "" without TLS
+	system   system
+	etcds    map[*host]*fixture.Process // empty with the embedded store
+	app      *fixture.Writer            // see startWriter
+	conn     *pgx.ConnConfig            // of app
+	db       *untidy.Database           // see createUntidy
 
 	updates int // calls of dirtyBuffers
 

@@ -62,7 +62,7 @@ func (l *lab) startProxy() {
 // connString returns the application's connection string for comma-separated addresses.
 func (l *lab) connString(addresses string) string {
 	user, password, database := l.system.user()
-	return fmt.Sprintf("postgres://%s:%s@%s/%s?sslmode=disable", user, password, addresses, database)
+	return l.withTLS(fmt.Sprintf("postgres://%s:%s@%s/%s?sslmode=disable", user, password, addresses, database))
 }
 
 func (l *lab) connConfig(address string) *pgx.ConnConfig {
@@ -118,7 +118,12 @@ func TestOutages(t *testing.T) {
 			if l == nil {
 				return
 			}
-			l.startMembers(setup.name == "opengauss", "settings:\n", "settings:\n"+setup.settings)
+			l.writeMembers(setup.name == "opengauss", "settings:\n", "settings:\n"+setup.settings)
+			if *encrypted {
+				l.addTLS()
+			}
+			l.Boot(l.Hosts...)
+			l.healthy(l.Hosts...)
 			l.startProxy()
 			pool := l.startApplication("pool", proxyAddress, l.openPool())
 			apps := []*fixture.Writer{pool, l.startApplication("proxy", proxyAddress, nil), l.startApplication("haproxy", l.balance(), nil)}

@@ -31,6 +31,14 @@ replication:
   params: {sslmode: verify-full, sslrootcert: /etc/gausskit/db-ca.pem, sslcert: /etc/gausskit/replication.pem, sslkey: /etc/gausskit/replication.key}
   clientCert: verify-full
 
+# Or, instead of your own certificates in replication, server and http:
+# tls:
+#   authority: /etc/gausskit/secrets/authority.pem
+#   ca: /etc/gausskit/cluster-ca.crt
+#   optional: false
+#   names: [orders.example.com]
+#   lifetime: 8760h
+
 server:
   listen: "*"
   parameters:
