@@ -82,6 +82,7 @@ func arrows() []layout.Arrow {
 		{Package: "ha/internal/tenure"},
 		{Package: "ha/upgrade", May: []string{"ha", "ha/dcs", "plan", internal, zap}},
 		{Package: "ha/watchdog"},
+		{Package: "ha/certificate", May: []string{"internal/network/certificate"}},
 		{Package: "ha/guard", May: []string{internal}},
 		{Package: "ha/cmagent", May: []string{"ha", "ha/dcs", internal, zap, xsync}},
 		{Package: "ha/params", May: []string{"ha", "ha/dcs", internal, zap}},
