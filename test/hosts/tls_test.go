@@ -115,7 +115,6 @@ func TestTurnOnTLSWithOpenGauss(t *testing.T) {
 // turnOnTLS follows the manual while an application writes, and compares the network traffic before and after.
 func (n *newcomer) turnOnTLS(engine string) {
 	first, wire := n.Hosts[0], hostlab.Capture(n.T)
-	n.Timeout = 100 * time.Second //TEMP
 	n.writeFiles(" --tls=false --engine " + engine)
 	n.rootCert = ""
 	for _, h := range n.Hosts {
@@ -125,7 +124,6 @@ func (n *newcomer) turnOnTLS(engine string) {
 	n.healthy(n.Hosts...)
 	n.useSecrets("http", n.standby())
 	n.readable(wire, "query", "WAL", "copy", "admin-token", "app-password")
-	n.Timeout = 40 * time.Second //TEMP
 	rows := table
 	app := n.StartWriter("the application", n.Table(n.connTo(n.Hosts...), rows), 50*time.Millisecond, time.Minute)
 	app.Gaps.Mark()
@@ -192,8 +190,12 @@ func (n *newcomer) restartWith(engine string, oldNew ...string) {
 		}
 	}
 	if engine == "opengauss" {
-		n.enter(n.Hosts[0], "gausskit restart m1 m2 m3 --primary")
-		n.healthy(n.Hosts...)
+		primary := n.whole()
+		standbys := n.Others(primary)
+		for _, command := range []string{fmt.Sprint("restart ", standbys[0], standbys[1]), "switchover", "restart " + primary.Name} {
+			n.enter(primary, "gausskit "+command)
+			n.healthy(n.Hosts...)
+		}
 	}
 }
 
