@@ -13,8 +13,9 @@ import (
 	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
-// How long a rejoin waits for the check of its upstream. Only a forced reinit continues without a result.
-const sourceCheckTimeout, forcedCheckTimeout = 30 * time.Minute, 30 * time.Second
+// How long an automatic rejoin and a forced reinit wait for the check of their upstream. Only the forced reinit continues
+// without a result.
+const sourceCheckTimeout, forcedCheckTimeout = 5 * time.Minute, 30 * time.Second
 
 // CheckUpstream implements RejoinEvidence.
 func (r *reviewer) CheckUpstream(ctx context.Context) error {
@@ -29,7 +30,10 @@ func (r *reviewer) CheckUpstream(ctx context.Context) error {
 	if err == nil {
 		needed, awaited = planSourceCheck(c, r.member, source, r.copy)
 	}
-	if awaited {
+	switch {
+	case awaited && r.copy:
+		limited = ctx
+	case awaited:
 		limited, cancel = context.WithTimeout(ctx, sourceCheckTimeout)
 		defer cancel()
 	}

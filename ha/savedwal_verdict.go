@@ -114,7 +114,8 @@ func refutation(entries []TermEntry, s *SavedWAL) string {
 	if s.Confirmed && !slices.ContainsFunc(terms, func(e TermEntry) bool { return e.lossAccepted() }) {
 		return fmt.Sprintf("standbys had confirmed its commits, and lost them before term %d", e.Term)
 	}
-	if continued := e.Holder == e.predecessor() && len(e.Candidates) == 0; continued && e.Holder != s.Member && e.Parent == s.Timeline {
+	lostLater := s.NextTimeline > e.Timeline && s.End <= e.Start // the upstream does not descend from this term, which had all the WAL
+	if continued := e.Holder == e.predecessor() && len(e.Candidates) == 0; continued && !lostLater && e.Holder != s.Member && e.Parent == s.Timeline {
 		return fmt.Sprintf("%s had lost WAL when it resumed in term %d, as after a restore from a snapshot", e.Holder, e.Term)
 	}
 	for _, v := range e.Candidates {

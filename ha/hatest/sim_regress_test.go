@@ -33,6 +33,7 @@ func brokenSeeds() []brokenSeed { // long: a table
 		{1101845, hatest.ThemeOf(1101845), "the end of a failed candidate's WAL was taken for a position on the last primary's timeline"},
 		{1201769, hatest.ThemeOf(1201769), "the second primary was held, because the first one was elected again"},
 		{1202546, hatest.ThemeOf(1202546), "the judge objected to the hold of a first primary whose promotion was never recorded"},
+		{1319408, hatest.ThemeOf(1319408), "the loss of an asynchronous failover was blamed on the restart before it"},
 		{8, hatest.ThemeData, "a switchover that had lost its primary blocked every forced failover"},
 		{77, hatest.ThemeData, "a primary restarted in place on data from before its promotion"},
 		{324, hatest.ThemeData, "a restored host resumed its term with data from before its promotion"},

@@ -47,7 +47,10 @@ func (m *Member) checkData(ctx context.Context, only []datacheck.Object) (datach
 			m.log.Logger.Info("leaving the check of the shared storage to the standbys, because a server stops when it reads a damaged page")
 			return datacheck.Report{}, nil
 		}
-		return checkReport(verify.Quick(ctx, engine.ConnectDatabase))
+		found, failure := verify.Quick(ctx, engine.ConnectDatabase)
+		report, err := checkReport(found, failure)
+		report.Sampled = found.Relations > 0 && (failure == nil || errors.Is(ctx.Err(), context.DeadlineExceeded))
+		return report, err
 	}
 	tables := make([]verify.Table, len(only))
 	for i, o := range only {

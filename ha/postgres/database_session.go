@@ -10,11 +10,18 @@ import (
 )
 
 // ConnectDatabase opens a superuser session in a database of this member's server, over the Unix
-// socket. The caller must close it. Commits in the session do not wait for standbys.
+// socket. The caller must close it. Commits in the session do not wait for standbys. If clients occupy all
+// connections, the session takes a slot for replication, and supports only the simple protocol.
 func (e *Engine) ConnectDatabase(ctx context.Context, database string) (*pgx.Conn, error) {
 	cfg, err := e.local.config(route{database: database}, applicationName)
 	if err != nil {
 		return nil, err
 	}
-	return pgx.ConnectConfig(ctx, cfg)
+	conn, err := pgx.ConnectConfig(ctx, cfg)
+	if hasCode(err, codeTooMany) { // the clients may be waiting for a standby whose rejoin needs a data check
+		if sender, senderErr := connectAsSender(ctx, cfg); senderErr == nil {
+			return sender, nil
+		}
+	}
+	return conn, err
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/verify"
 	"github.com/gausskit/gausskit/internal/message/cause"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
@@ -213,6 +214,9 @@ func TestStandbyWhoseWALCannotBeCompared(t *testing.T) {
 		}
 		if err := standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}); cause.Of(err) != cause.HeldOutsideStart {
 			t.Fatalf("Rejoin while clients occupy all connections = %v, want the same hold", err)
+		}
+		if found, err := verify.Quick(ctx, primary.engine.ConnectDatabase); err != nil || found.Relations == 0 || len(found.Findings) > 0 {
+			t.Errorf("the check of the source while clients occupy all connections = %+v, %v; want no findings", found, err)
 		}
 		for _, conn := range clients {
 			must(t, conn.Close(ctx))

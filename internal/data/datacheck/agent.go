@@ -38,6 +38,8 @@ type Report struct {
 	Skipped []Finding
 	// Pending lists the tests that have no result yet and must be repeated, such as the loading of a missing library.
 	Pending []Finding
+	// Sampled is true if relations were read, and any error only means that the time expired or a database was skipped.
+	Sampled bool
 }
 
 // Check checks the given relations of the local server, or samples all if there are none. An error

@@ -25,16 +25,20 @@ import (
 // inquiry is a member's request for a check of its source, and then the answer.
 type inquiry struct {
 	Source   ha.MemberID `json:"source"`
+	Brief    bool        `json:"brief,omitempty"` // commits may be waiting for the member, so a smaller sample is enough
 	Answered bool        `json:"answered,omitempty"`
 	Damage   []Finding   `json:"damage,omitempty"`  // tables only; an index can be rebuilt
 	Failure  string      `json:"failure,omitempty"` // why the check could not run
 }
 
+// briefCheck is how long a source samples its data for a brief inquiry.
+const briefCheck = 20 * time.Second
+
 func (k keys) inquiry(m ha.MemberID) string { return k.all() + "inquiries/" + string(m) }
 
 // CheckSource has another member check its data, and waits for the result until ctx is done. It
 // describes a damaged table of that member that is not known to be damaged here too, and returns ""
-// if there is none. It implements ha.Config.CheckSource.
+// if there is none. The inquiry is brief if ctx leaves no time for a complete check. It implements ha.Config.CheckSource.
 func (a *Agent) CheckSource(ctx context.Context, source ha.MemberID) (damage string, err error) {
 	answer, err := a.inquire(ctx, source)
 	if err != nil {
@@ -66,10 +70,12 @@ func (a *Agent) publishedDamage(ctx context.Context, member ha.MemberID) (found 
 
 // inquire writes an inquiry and waits for its answer. The record expires if this manager crashes.
 func (a *Agent) inquire(ctx context.Context, source ha.MemberID) (inquiry, error) {
+	deadline, limited := ctx.Deadline()
+	brief := limited && time.Until(deadline) < checkTimeout
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	key, store := a.keys.inquiry(a.cfg.Member), a.cfg.Store
-	value, err := json.Marshal(inquiry{Source: source})
+	value, err := json.Marshal(inquiry{Source: source, Brief: brief})
 	if err != nil {
 		return inquiry{}, err
 	}
@@ -140,7 +146,7 @@ func (a *Agent) awaitLoss(ctx context.Context, member ha.MemberID) error {
 
 // answerInquiries is the step that checks this member's data for the members that want to copy it.
 func (a *Agent) answerInquiries(ctx context.Context, s dcs.Snapshot) (again bool) {
-	var answer []byte
+	answers := map[bool][]byte{}
 	for _, e := range s.Entries {
 		var q inquiry
 		if !strings.HasPrefix(e.Key, a.keys.inquiry("")) || json.Unmarshal(e.Value, &q) != nil {
@@ -149,11 +155,11 @@ func (a *Agent) answerInquiries(ctx context.Context, s dcs.Snapshot) (again bool
 		if q.Source != a.cfg.Member || q.Answered {
 			continue
 		}
-		if answer == nil {
-			answer, _ = json.Marshal(a.inspect(ctx)) // strings and booleans always encode
+		if answers[q.Brief] == nil {
+			answers[q.Brief], _ = json.Marshal(a.inspect(ctx, q.Brief)) // strings and booleans always encode
 		}
 		write, cancel := context.WithTimeout(ctx, storeTimeout)
-		_, err := a.cfg.Store.Commit(write, dcs.Txn{If: []dcs.Cond{{Key: e.Key, Modified: e.Modified}}, Then: []dcs.Op{{Key: e.Key, Value: answer, Lease: e.Lease}}})
+		_, err := a.cfg.Store.Commit(write, dcs.Txn{If: []dcs.Cond{{Key: e.Key, Modified: e.Modified}}, Then: []dcs.Op{{Key: e.Key, Value: answers[q.Brief], Lease: e.Lease}}})
 		cancel()
 		again = again || (err != nil && !errors.Is(err, dcs.ErrConflict))
 	}
@@ -162,11 +168,15 @@ func (a *Agent) answerInquiries(ctx context.Context, s dcs.Snapshot) (again bool
 
 // inspect runs the quick check, and returns the answer to an inquiry. It includes earlier findings,
 // which a sample can miss.
-func (a *Agent) inspect(ctx context.Context) inquiry {
+func (a *Agent) inspect(ctx context.Context, brief bool) inquiry {
 	if known := a.damagedTables(); slices.ContainsFunc(known, func(f Finding) bool { return f.Outdated }) {
 		return inquiry{Source: a.cfg.Member, Answered: true, Damage: known}
 	}
-	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	timeout := checkTimeout
+	if brief {
+		timeout = briefCheck
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	m := readMark(a.cfg.RunDir)
 	report, err := a.cfg.Check(ctx, nil)
@@ -174,7 +184,7 @@ func (a *Agent) inspect(ctx context.Context) inquiry {
 		a.record(m, Verdict{Findings: report.Findings, Pending: report.Pending}, nil)
 	}
 	answer := inquiry{Source: a.cfg.Member, Answered: true, Damage: a.damagedTables()}
-	if err != nil {
+	if enough := brief && report.Sampled; err != nil && !enough {
 		answer.Failure = excerpt.Shorten(err.Error(), maxCause)
 	}
 	return answer

@@ -15,6 +15,23 @@ import (
 	"github.com/gausskit/gausskit/internal/data/datacheck"
 )
 
+func TestPartialSampleAnswersOnlyABriefInquiry(t *testing.T) {
+	run(t, func(c *cluster) {
+		c.with(func() {
+			c.m1.report = func() (datacheck.Report, error) {
+				return datacheck.Report{Sampled: true}, errors.New("a catalog is locked")
+			}
+		})
+		for timeout, answered := range map[time.Duration]bool{5 * time.Minute: true, time.Hour: false} {
+			ctx, cancel := context.WithTimeout(c.Context(), timeout)
+			if _, err := c.m2.agent.CheckSource(ctx, "m1"); (err == nil) != answered {
+				c.Errorf("CheckSource with a timeout of %v = %v, want a result: %t", timeout, err, answered)
+			}
+			cancel()
+		}
+	})
+}
+
 func TestSourceIsCheckedOnRequest(t *testing.T) {
 	index := finding("t")
 	index.Rebuildable = true

@@ -235,7 +235,7 @@ func TestMarkConfirmed(t *testing.T) {
 		"unreadable, flushed":     {ha.SavedWAL{Timeline: 2, Fork: 7, Commits: ha.CommitsUnknown}, "", 0, 5},
 		"unreadable, not flushed": {ha.SavedWAL{Timeline: 2, Fork: 8, Commits: ha.CommitsUnknown}, "", 0, 0},
 	} {
-		if got := q.MarkConfirmed(&c.saved, c.systemID); got != c.upTo || c.saved.Confirmed != (got != 0) || c.saved.LastConfirmed != c.last {
+		if got := q.MarkConfirmed(&c.saved, c.systemID); got != c.upTo || c.saved.Confirmed != (got != 0 || c.last != 0) || c.saved.LastConfirmed != c.last {
 			t.Errorf("%s: confirmed up to %v in %#v, want %v and the time %d", name, got, c.saved, c.upTo, c.last)
 		}
 	}

@@ -30,8 +30,9 @@ func (q *Inquiry) LowerFork(ctx context.Context, known *ha.SavedWAL) error {
 	return nil
 }
 
-// MarkConfirmed records in saved whether standbys have confirmed any of its commits. If so, it returns the confirmed
-// position, and the caller sets LastConfirmed from the last commit up to there. The system identifier is "" if unknown.
+// MarkConfirmed records in saved whether standbys have confirmed any of its commits, or WAL that cannot be read. For a
+// commit, it returns the confirmed position, and the caller sets LastConfirmed from the last commit up to there.
+// The system identifier is "" if unknown.
 func (q *Inquiry) MarkConfirmed(saved *ha.SavedWAL, systemID string) ha.LSN {
 	c, _ := q.gate.Confirmed() // Review reports an unreadable note
 	if c.Timeline != saved.Timeline || (systemID != "" && c.SystemID != systemID) {
@@ -39,10 +40,12 @@ func (q *Inquiry) MarkConfirmed(saved *ha.SavedWAL, systemID string) ha.LSN {
 	}
 	if saved.Commits == ha.CommitsUnknown && c.LSN > saved.Fork {
 		saved.LastConfirmed = c.Wall // the WAL that cannot be read may have a commit up to that time
+		saved.Confirmed = saved.Fork != 0
 	}
-	if saved.Confirmed = saved.FirstCommit != 0 && saved.FirstCommit <= c.LSN; !saved.Confirmed {
+	if saved.FirstCommit == 0 || saved.FirstCommit > c.LSN {
 		return 0
 	}
+	saved.Confirmed = true
 	return c.LSN
 }
 

@@ -143,6 +143,13 @@ func (s *session) readInto(ctx context.Context, path string, offset int64, buffe
 	defer cancel()
 	const binaryFormat = 1
 	sql := fmt.Sprintf("SELECT pg_read_binary_file(%s, %d, %d, true)", literal(path), offset, len(buffer))
+	if s.simple {
+		rows, err := s.send(ctx, sql)
+		if err != nil || rows[0][0] == "" { // NULL for a missing file
+			return nil, err
+		}
+		return hex.DecodeString(strings.TrimPrefix(rows[0][0], `\x`))
+	}
 	result := s.conn.ExecParams(ctx, sql, nil, nil, nil, []int16{binaryFormat}).Read()
 	if result.Err != nil {
 		return nil, result.Err

@@ -57,6 +57,7 @@ type session struct {
 	timeout  time.Duration // for one statement; 0 for none
 	yields   bool          // statements are canceled if they block other processes; see [worker.guard]
 	plans    bool          // the session may plan queries on users' tables; see [session.chooseAccess]
+	simple   bool          // the connection supports only the simple protocol
 	defines  bool          // on a primary, each connection defines the temporary functions
 	doubt    doubt
 	// temporary is the schema with the temporary functions, and dataDir is the data directory if this
@@ -97,6 +98,7 @@ func (s *session) open(ctx context.Context) error {
 	}
 	s.conn, s.lockWaits, s.prepared, s.reached = conn.PgConn(), 0, map[string]bool{}, limits{}
 	s.pid.Store(s.conn.PID())
+	s.simple = conn.Config().RuntimeParams["replication"] != ""
 	if err = s.configure(ctx); err != nil {
 		s.close()
 	}
@@ -187,7 +189,7 @@ func (s *session) queryCatalog(ctx context.Context, name, sql string, oid int64)
 	if err := s.open(ctx); err != nil {
 		return nil, err
 	}
-	if s.gauss {
+	if s.gauss || s.simple {
 		return s.query(ctx, "%s", strings.ReplaceAll(sql, "$1", fmt.Sprintf("'%d'::oid", oid)))
 	}
 	if !s.prepared[name] {
