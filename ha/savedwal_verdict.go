@@ -118,6 +118,9 @@ func refutation(entries []TermEntry, s *SavedWAL) string {
 	if continued := e.Holder == e.predecessor() && len(e.Candidates) == 0; continued && !lostLater && e.Holder != s.Member && e.Parent == s.Timeline {
 		return fmt.Sprintf("%s had lost WAL when it resumed in term %d, as after a restore from a snapshot", e.Holder, e.Term)
 	}
+	if e.Parent < s.Timeline && e.predecessor() != e.Former {
+		return "" // the timeline's promotion was never recorded, so the predecessor may only have followed it
+	}
 	for _, v := range e.Candidates {
 		// The saved WAL can be the predecessor's own, if another host has reported under its name. After a
 		// torn write, its own WAL can also have unflushed commits beyond the end that it has reported.

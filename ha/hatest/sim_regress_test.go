@@ -34,6 +34,7 @@ func brokenSeeds() []brokenSeed { // long: a table
 		{1201769, hatest.ThemeOf(1201769), "the second primary was held, because the first one was elected again"},
 		{1202546, hatest.ThemeOf(1202546), "the judge objected to the hold of a first primary whose promotion was never recorded"},
 		{1319408, hatest.ThemeOf(1319408), "the loss of an asynchronous failover was blamed on the restart before it"},
+		{27010104828, hatest.ThemeOf(27010104828), "after an unrecorded promotion, a standby's position was taken for the primary's"},
 		{8, hatest.ThemeData, "a switchover that had lost its primary blocked every forced failover"},
 		{77, hatest.ThemeData, "a primary restarted in place on data from before its promotion"},
 		{324, hatest.ThemeData, "a restored host resumed its term with data from before its promotion"},

@@ -44,7 +44,7 @@ func gateBugs() []Mutation {
 		},
 		{
 			Name: "every commit of a former primary counts as confirmed", Play: "hold-ordinary-failover-needs-no-operator", Breaks: []string{"hold"},
-			Edits: []Edit{{"internal/data/gate/review.go", " && saved.FirstCommit <= c.LSN", ""}},
+			Edits: []Edit{{"internal/data/gate/review.go", " || saved.FirstCommit > c.LSN", ""}},
 		},
 	}
 }
