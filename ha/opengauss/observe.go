@@ -113,6 +113,9 @@ func (mo *monitor) observeServer(ctx context.Context, pid int, o *ha.Observation
 	o.Answers, o.Role, o.SystemID, o.Timeline = true, s.Role, id, uint32(p.Term)
 	mo.managed.observeRestart(ctx, pid, s.Role != ha.RolePrimary && s.Role != ha.RoleNormal, o)
 	if s.Role == ha.RolePrimary || s.Role == ha.RoleNormal {
+		if p.Term == 0 {
+			o.Timeline = mo.resumedTerm(ctx, pid)
+		}
 		err := mo.observePrimary(ctx, o)
 		if mo.leads(s.Role) {
 			o.Role = ha.RolePrimary // the role as the manager sees it
@@ -129,6 +132,19 @@ func (mo *monitor) observeServer(ctx context.Context, pid int, o *ha.Observation
 		o.Silent = mo.stream.Silence()
 	}
 	return nil
+}
+
+// resumedTerm returns the term of a primary that has started after a clean shutdown, or 0 if its last checkpoint
+// cannot be read. A server reports its term only if it has replayed WAL.
+func (mo *monitor) resumedTerm(ctx context.Context, pid int) uint32 {
+	var known ha.Observation
+	if mo.seen.recall(pid, &known) && known.Timeline != 0 {
+		return known.Timeline
+	}
+	if d, err := mo.control.read(ctx); err != nil || mo.measureStopped(d, &known) != nil {
+		return 0
+	}
+	return known.Timeline
 }
 
 // observePrimary adds the state of a primary. A primary that is stepping down counts as writable
