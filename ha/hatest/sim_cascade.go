@@ -304,6 +304,8 @@ func (c *Cluster) watchFeeding() {
 		switch p := c.member(c.Primary()); {
 		case p == nil || m == p || m.invalidConfig || c.set.CascadeWaits || !m.undisturbed() || !m.hasFitParent(p):
 			m.withoutWAL = 0
+		case m.machine.Hold.Held: // the rule "hold" judges whether it may wait for an operator
+			m.withoutWAL = 0
 		case m.stream.connected && (m.stream.up == p || m.stream.up.stream.up == p):
 			m.withoutWAL = max(0, m.withoutWAL-every)
 		default:

@@ -359,7 +359,7 @@ func (j *judge) becameWritable(m *member, term ha.Term) {
 	j.bonds[m.i] = nil // this member's earlier pledges are no longer needed
 	j.fenced(m, term)
 	j.sourcePromoted(m)
-	if j.given.force && term == j.term {
+	if newest, _ := j.newest(); j.given.force && term == newest {
 		j.byForce = term
 	}
 	if term >= j.topTerm {
