@@ -112,6 +112,30 @@ func TestTurnOnTLSWithOpenGauss(t *testing.T) {
 	}
 }
 
+// TestOpenGaussEncryptsAllButCopies also shows the limit that the manual states: gs_ctl build never uses TLS.
+func TestOpenGaussEncryptsAllButCopies(t *testing.T) {
+	if os.Getenv("GAUSSHOME") == "" {
+		t.Skip("runs real openGauss servers; needs an installation in GAUSSHOME")
+	}
+	n := newNewcomer(t, "omm")
+	if n == nil {
+		return
+	}
+	wire := hostlab.Capture(t)
+	n.writeFiles(" --engine opengauss")
+	for _, h := range n.Hosts {
+		n.enter(h, n.example(firstPage, "--check"))
+	}
+	n.healthy(n.Hosts...)
+	n.readable(wire, "copy")
+	survivor := n.standby()
+	n.useSecrets("https", survivor)
+	n.PowerOff(n.whole())
+	n.AwaitOutput(survivor, 0, "failover", "history")
+	n.useSecrets("https", survivor)
+	n.readable(wire)
+}
+
 // turnOnTLS follows the manual while an application writes, and compares the network traffic before and after.
 func (n *newcomer) turnOnTLS(engine string) {
 	first, wire := n.Hosts[0], hostlab.Capture(n.T)
@@ -165,14 +189,6 @@ func (n *newcomer) turnOnTLS(engine string) {
 	n.useSecrets("https", n.standby())
 	n.startProxy()
 	n.startApplication("pool", proxyAddress, n.openPool()).Stop() // writes with the Go client, and reads through the proxy
-	if engine == "opengauss" {                                    // TestGettingStarted covers the copy and the failover with PostgreSQL
-		n.AwaitOutput(first, 0, "done", "reinit", n.standby().Name, "--yes")
-		n.healthy(n.Hosts...)
-		survivor := n.standby()
-		n.PowerOff(n.whole())
-		n.AwaitOutput(survivor, 0, "failover", "history")
-		n.useSecrets("https", survivor)
-	}
 	n.readable(wire)
 }
 
