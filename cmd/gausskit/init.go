@@ -57,7 +57,7 @@ func (p *program) initCommand() *cobra.Command {
 	f.StringVar(&o.Name, "name", "", "this host's `member` (default: the one with an address of this host)")
 	f.TextVar(&o.Engine, "engine", member.PostgreSQL, "`type` of database server: postgresql or opengauss")
 	f.StringVar(&o.Timing, "timing", "default", "timing `profile`: fast, default, balanced or careful")
-	f.BoolVar(&o.TLS, "tls", false, "encrypt all connections with the cluster's own certificate authority, and generate a secret for each purpose")
+	f.BoolVar(&o.TLS, "tls", false, "encrypt clients, replication and the API with the cluster's own certificate authority, and generate a secret for each purpose")
 	f.BoolVar(&secretsOnly, "secrets-only", false, "add the authority and the secrets of --tls beside an existing member file, which stays unchanged")
 	f.IntVar(&o.Port, "port", 5432, "`port` of the database servers")
 	f.StringVar(&o.DataDir, "data-dir", member.DefaultDataDir, "the server's data `directory`")

@@ -431,7 +431,7 @@ type HTTP struct {
 	// Key is the file with the certificate's private key.
 	Key string `json:"key,omitempty" yaml:"key,omitempty"`
 	// CA is the file with the CA certificates that verify other members' HTTP servers in fail-safe
-	// mode. Default: the system's CAs, or tls.ca if cert is not set.
+	// mode. Default: the system's CAs.
 	CA string `json:"ca,omitempty" yaml:"ca,omitempty"`
 	// ClientCA is the file with the CA certificates that verify client certificates.
 	ClientCA string `json:"clientCA,omitempty" yaml:"clientCA,omitempty"`

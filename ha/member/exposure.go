@@ -53,6 +53,7 @@ func (k *checker) exposedDatabase() {
 	default:
 		k.add(!strings.HasPrefix(c.replicationParams()["sslmode"], "verify-"), "replication", "members do not verify each other's certificates")
 	}
+	k.add(encrypts && c.Engine == OpenGauss, "engine", "gs_ctl copies a database to a member in clear text, even with TLS")
 	for _, line := range values.Access {
 		if rule, ok := hba.Parse(line); ok && rule.AdmitsRemote() {
 			k.add(rule.Method() == "trust", "server.access", "%q admits clients without a password", rule)

@@ -44,7 +44,7 @@ type InitOptions struct {
 	// Timing selects the timeouts: "fast", "balanced" or "careful"; see [ha.Fast], [ha.Balanced] and
 	// [ha.Careful]. With "" or "default", the file sets none.
 	Timing string
-	// TLS encrypts all connections with certificates from a new authority; see [ClusterTLS]. It also gives the
+	// TLS encrypts connections with certificates from a new authority; see [ClusterTLS]. It also gives the
 	// embedded store its own secret, and adds a read-only token.
 	TLS bool
 }

@@ -87,10 +87,8 @@ func (a *asker) load(c *Config) error {
 		return c.origin.problem("replication.password", "%v", err)
 	}
 	secure := &tls.Config{MinVersion: tls.VersionTLS12}
-	if ca := c.servedHTTP().CA; ca != "" {
-		if secure.RootCAs, err = readCAs(ca); err != nil {
-			return c.origin.problem("http.ca", "%v", err)
-		}
+	if secure.RootCAs, err = c.managerCAs(); err != nil {
+		return c.origin.problem("http.ca", "%v", err)
 	}
 	next := &signers{byPassword: map[string]*httpapi.Members{"": httpapi.AskMembers("", secure)}, configured: first(passwords), ring: c.ring}
 	for _, password := range passwords {

@@ -100,7 +100,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	if err := cfg.provideUser(); err != nil {
 		return nil, cfg.origin.problem("server.osUser", "%v", err)
 	}
-	if p := cfg.skippedOptional(ctx); p != nil {
+	if p := cfg.tlsObstacle(ctx); p != nil {
 		return nil, p
 	}
 	if err := cfg.provideCertificate(); err != nil {

@@ -40,11 +40,7 @@ func (s Secret) Read() (string, error) {
 	case s.File != "" && s.Env != "":
 		return "", errors.New("specify either a file or an environment variable, not both")
 	case s.File != "":
-		var text []byte
-		err := privilege.Pin(s.File, func(path string) (err error) { // root passes some secrets to the server's user
-			text, err = readFile(path, maxFile)
-			return err
-		})
+		text, err := readSecretFile(s.File, maxFile)
 		if err != nil {
 			return "", err
 		}
@@ -65,6 +61,16 @@ func (s Secret) Read() (string, error) {
 		return text, nil
 	}
 	return s.clear, nil
+}
+
+// readSecretFile is like readFile, but root does not follow another user's link to a file that this user cannot
+// read. Root passes some secrets on to the server's user.
+func readSecretFile(path string, limit int64) (text []byte, err error) {
+	err = privilege.Pin(path, func(pinned string) error {
+		text, err = readFile(pinned, limit)
+		return err
+	})
+	return text, err
 }
 
 // String returns the secret's location, never its value.

@@ -79,7 +79,7 @@ func (c *Config) issuesForHTTP() bool { return c.TLS.enabled() && c.HTTP.Cert ==
 func (c *Config) servedHTTP() *HTTP {
 	h := c.HTTP
 	if c.issuesForHTTP() {
-		h.Cert, h.Key, h.CA = c.issuedFile(), c.issuedFile(), cmp.Or(h.CA, c.trustedFile())
+		h.Cert, h.Key = c.issuedFile(), c.issuedFile()
 	}
 	return &h
 }

@@ -4,8 +4,10 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"net"
 	"net/http"
 	"strings"
@@ -44,4 +46,21 @@ func publicRoutes(h http.Handler) http.Handler {
 			h.ServeHTTP(w, r)
 		}
 	})
+}
+
+// managerCAs returns the authorities that verify the other managers, or nil for the system's. They include the
+// cluster's, because only some members may have http.cert.
+func (c *Config) managerCAs() (pool *x509.CertPool, err error) {
+	if c.HTTP.CA != "" {
+		pool, err = readCAs(c.HTTP.CA)
+	} else if c.TLS.enabled() {
+		pool, _ = x509.SystemCertPool() // the host may have none
+		pool = cmp.Or(pool, x509.NewCertPool())
+	}
+	if err != nil || !c.TLS.enabled() {
+		return pool, err
+	}
+	trusted, err := readPEM(c.trustedFile())
+	pool.AppendCertsFromPEM(trusted.Cert)
+	return pool, err
 }

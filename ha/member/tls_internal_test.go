@@ -5,6 +5,7 @@ package member
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"io"
 	"net"
@@ -119,6 +120,27 @@ func TestAnotherAuthorityIsNoticed(t *testing.T) {
 	for _, client := range []*Config{c, other} {
 		if err := verifyServer(t.Context(), l.Addr().String(), []byte(contentOf(t, client.TLS.CA))); (err == nil) != (client == c) {
 			t.Errorf("verifyServer() = %v, want an error only for another authority", err)
+		}
+	}
+}
+
+func TestOwnCertificatesBesideTheAuthority(t *testing.T) {
+	c, other := withAuthority(t), withAuthority(t)
+	for file, refused := range map[string]bool{c.TLS.CA: false, other.TLS.CA: true, "system": true} {
+		c.Replication.Params = map[string]string{"sslrootcert": file}
+		if p := c.tlsObstacle(t.Context()); (p != nil) != refused {
+			t.Errorf("sslrootcert %s: got the problem %v, want one: %t", file, p, refused)
+		}
+	}
+	c.HTTP = HTTP{Cert: other.issuedFile(), Key: other.issuedFile(), CA: other.TLS.CA}
+	for _, peer := range []*Config{c, other} {
+		pool, err := c.managerCAs()
+		pair, readErr := readKeyPair(peer.issuedFile(), peer.issuedFile())
+		if err != nil || readErr != nil {
+			t.Fatal(err, readErr)
+		}
+		if _, err := pair.Leaf.Verify(x509.VerifyOptions{Roots: pool}); err != nil {
+			t.Errorf("a manager with http.cert does not trust another manager: %v", err)
 		}
 	}
 }

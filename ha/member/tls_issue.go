@@ -5,6 +5,7 @@ package member
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,7 +29,7 @@ const renewalInterval = 5 * time.Second
 
 // readPEM reads the certificates and the key in a file, in any encoding that an editor may have saved.
 func readPEM(path string) (certs.Pair, error) {
-	raw, err := readFile(path, maxPEM)
+	raw, err := readSecretFile(path, maxPEM)
 	if err != nil {
 		return certs.Pair{}, err
 	}
@@ -135,6 +136,31 @@ func (c *Config) provideCertificate() error {
 func (c *Config) mayRunServer() bool {
 	_, err := os.Stat(filepath.Join(c.DataDir, "postmaster.pid"))
 	return err == nil
+}
+
+// tlsObstacle returns a problem if a start with the tls section would stop replication.
+func (c *Config) tlsObstacle(ctx context.Context) *Problem {
+	return cmp.Or(c.distrustsAuthority(), c.skippedOptional(ctx))
+}
+
+// distrustsAuthority returns a problem if replication.params overrides tls.ca with a file that lacks the cluster's authority.
+func (c *Config) distrustsAuthority() *Problem {
+	given := c.Replication.Params["sslrootcert"]
+	if !c.TLS.enabled() || given == "" {
+		return nil
+	}
+	path := given
+	if !filepath.IsAbs(path) {
+		path = filepath.Join(c.DataDir, path)
+	}
+	roots, err := readPEM(path)
+	issued, _, problem := c.nextCertificate(time.Now())
+	unknown := problem != nil || (err != nil && given != "system") // an unreadable file is reported where it is used
+	if unknown || issued.Validate(roots.Cert, time.Now()) == nil {
+		return nil
+	}
+	return c.origin.problem("replication.params.sslrootcert", "%s lacks the cluster's authority, so replication would stop; "+
+		"on all members, name a file that also has the content of %s", given, c.TLS.CA)
 }
 
 // skippedOptional returns a problem if the member would require TLS although its running server has none.

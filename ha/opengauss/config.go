@@ -93,7 +93,8 @@ type Config struct {
 	ChoosePassword func(rejected Secret) Secret
 
 	// RootCert is the file, of mode 0600, with the CA certificates that verify the other members' servers. If it
-	// is set, the engine, the server and its tools connect to them only with TLS. A running server needs a restart for that.
+	// is set, the engine and the server connect to them only with TLS. A running server needs a restart for that.
+	// Copies by gs_ctl build are never encrypted.
 	RootCert string
 
 	// DCF states that the database elects its primary itself. Every member starts as a standby, and
