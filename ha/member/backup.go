@@ -17,8 +17,10 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/exclusive"
 	"github.com/gausskit/gausskit/internal/data/restore"
 	"github.com/gausskit/gausskit/internal/host/command"
+	"github.com/gausskit/gausskit/internal/host/privilege"
 )
 
 // Restore describes the backup from which a new cluster starts.
@@ -181,7 +183,7 @@ func (c *Config) supervisedBackup(ctx context.Context, local localServer, out io
 	running, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %v", limit))
 	defer cancel()
 	database := c.backupRecords(local).SystemID()
-	if err := take(running); err != nil {
+	if err := c.trackBackup(local, func() error { return take(running) }); err != nil {
 		return err
 	}
 	if c.backupRecords(local).SystemID() != database {
@@ -197,6 +199,19 @@ func (c *Config) supervisedBackup(ctx context.Context, local localServer, out io
 		return err
 	}
 	return nil
+}
+
+// trackBackup calls take, and lets an openGauss server recover if that backup is interrupted.
+func (c *Config) trackBackup(local localServer, take func() error) error {
+	if c.Engine != OpenGauss || c.sharesStorage() {
+		return take()
+	}
+	dirs, owner := exclusive.Dirs{Data: c.DataDir, Run: c.runDir()}, local.account.Owner
+	_ = privilege.In(c.DataDir, owner, func() error { return dirs.Begin(owner) }) // a full disk must not prevent the backup
+	if err := take(); err != nil {
+		return err
+	}
+	return privilege.In(c.DataDir, owner, dirs.End)
 }
 
 func (c *Config) backupRecords(local localServer) restore.Records {

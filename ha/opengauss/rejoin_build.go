@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/data/datacheck"
+	"github.com/gausskit/gausskit/internal/data/exclusive"
 	"github.com/gausskit/gausskit/internal/data/tablespace"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/replconn"
@@ -140,6 +141,9 @@ func (co *copier) replaceData(ctx context.Context, permit custody.Permit, up ha.
 	}
 	if err := co.runBuild(ctx, o); err != nil {
 		return err
+	}
+	if err := (exclusive.Dirs{Data: co.cfg.DataDir}).AfterBuild(); err != nil {
+		return uncertain(err)
 	}
 	op := datacheck.Rewind
 	if full {

@@ -17,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
+	"github.com/gausskit/gausskit/internal/data/exclusive"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/host/command"
 )
@@ -170,7 +171,7 @@ func (la *launcher) launch(ctx context.Context, d duty, mode ha.StartMode) error
 	if err := la.stop(ctx, ha.StopKill); err != nil {
 		return err
 	}
-	if err := clearRequests(la.cfg.DataDir); err != nil {
+	if err := errors.Join(clearRequests(la.cfg.DataDir), exclusive.Dirs{Data: la.cfg.DataDir, Run: la.cfg.RunDir}.BeforeStart()); err != nil {
 		return err
 	}
 	if err := la.aboutToLaunch(ctx, d, mode); err != nil {
