@@ -47,7 +47,7 @@ func (p *program) backupListText(list member.BackupList) string {
 	var w strings.Builder
 	format := func(t time.Time) string { return t.Local().Format(backuprepo.TimeLayout) }
 	if fmt.Fprintln(&w, plain(list.Location)); len(list.Archives) == 0 {
-		w.WriteString("no backups\n")
+		return w.String() + "no backups\n"
 	}
 	for _, a := range list.Archives {
 		if fmt.Fprintf(&w, "\narchive %s", a.Name); a.Current {
@@ -73,5 +73,5 @@ func (p *program) backupListText(list member.BackupList) string {
 		}
 		t.write(p, &w)
 	}
-	return w.String()
+	return w.String() + "\nThe last commit of a period is earlier than its end. To restore everything, set no time.\n"
 }

@@ -94,7 +94,7 @@ func (m *Member) applyArchiving(c *Config) error {
 	defer m.reloads.Unlock()
 	ctx, cancel := context.WithTimeout(m.life, 10*time.Second) // the engine may be busy with a copy for hours
 	defer cancel()
-	waiting, err := m.parameters.SetParameters(ctx, m.Config().Server.Parameters)
+	waiting, err := m.parameters.SetParameters(ctx, m.Config().ownParameters())
 	if m.logPendingRestart(waiting); err != nil || c.hasRepository() {
 		return err
 	}
@@ -110,7 +110,7 @@ func (m *Member) protectWALVolume(c *Config) {
 	account, _ := c.account() // the engine has already found it
 	count, err := c.localSetup().DiscardWAL(volume, account.Owner)
 	if count > 0 {
-		m.log.Error("discarded WAL that was not archived, because it was about to fill the volume; the time until the next backup cannot be restored", zap.Int("segments", count))
+		m.log.Error("discarded WAL that was not archived, because it was about to fill the volume; the time until the next backup cannot be restored", zap.Int("segments", count), zap.Error(err))
 		_, err = c.localQuery(m.life, "CHECKPOINT") // it continues after a timeout
 	}
 	if err != nil && m.life.Err() == nil {

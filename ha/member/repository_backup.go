@@ -23,6 +23,7 @@ import (
 	"github.com/gausskit/gausskit/internal/data/restore"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/host/filelock"
+	"github.com/gausskit/gausskit/internal/host/privilege"
 )
 
 // fullBackup is the argument of [Config.RunBackup] that requests a full backup.
@@ -83,7 +84,7 @@ func (a *openArchive) ensure(ctx context.Context) error {
 	}
 	origin, _ := c.backupOrigin()
 	origin.Archive = a.Name
-	return origin.Write(c.DataDir, account.Owner)
+	return privilege.In(c.DataDir, account.Owner, func() error { return origin.Write(c.DataDir, account.Owner) })
 }
 
 // backupOrigin returns the values that a restore takes from a backup, and a digest of them and of the tablespaces.
@@ -158,7 +159,11 @@ func (c *Config) lockRepository(ctx context.Context, out io.Writer) (io.Closer, 
 	if err != nil {
 		return nil, err
 	}
-	f, _, err := engine.OpenLog(filepath.Join(c.runDir(), "backup.lock"), account.Owner)
+	var f *os.File
+	err = privilege.In(c.runDir(), account.Owner, func() (err error) {
+		f, _, err = engine.OpenLog(filepath.Join(c.runDir(), "backup.lock"), account.Owner)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}

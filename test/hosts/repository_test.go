@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -102,7 +103,7 @@ func TestRestoreFromS3(t *testing.T) {
 		}
 	}
 	install := func(secretKey string) {
-		n.writeFiles(" --tls")
+		n.writeFiles("")
 		n.addKeys(n.Replace(n.example(repositoryManual, "s3://"), "https://s3.example.com", s3.Endpoint+"\n    ca: "+s3.CA))
 		saveKey("s3-access-key", s3test.AccessKey)
 		saveKey("s3-secret-key", secretKey)
@@ -158,8 +159,8 @@ func (n *newcomer) mountVolume(dir, size string) {
 	n.Cleanup(func() { n.Must(syscall.Unmount(dir, syscall.MNT_DETACH)) })
 }
 
-// TestFullRepositoryAndAbsentStandbyBlockNoCommit writes more WAL than the primary's volume holds. It then
-// creates an empty database in the cluster's place.
+// TestFullRepositoryAndAbsentStandbyBlockNoCommit adds a repository to a running cluster, and writes more WAL than the
+// primary's volume holds. It then creates an empty database in the cluster's place.
 func TestFullRepositoryAndAbsentStandbyBlockNoCommit(t *testing.T) {
 	fixture.Programs(t, "pgbackrest")
 	n := newNewcomer(t, "postgres")
@@ -173,8 +174,12 @@ func TestFullRepositoryAndAbsentStandbyBlockNoCommit(t *testing.T) {
 		n.mountVolume(h.Data, "400m")
 	}
 	n.addKeys("server: {parameters: {wal_keep_size: 0, min_wal_size: 32MB, max_wal_size: 64MB}}")
-	n.addKeys(n.Replace(n.example(repositoryManual, "location: /mnt"), "14d", "14d, verify: off"))
 	n.Boot(n.Hosts...)
+	n.healthy(n.Hosts...)
+	n.addKeys(n.Replace(n.example(repositoryManual, "location: /mnt"), "14d", "14d, verify: off"))
+	n.Signal(syscall.SIGHUP, n.Hosts...)
+	n.enter(first, `timeout 120 sh -c 'until [ $(gausskit status | grep -c "^ *m[1-3] .*restart pending") = 3 ]; do sleep 1; done'`)
+	n.enter(first, n.example(repositoryManual, "--pending"))
 	primary := n.whole()
 	n.awaitBackups(1)
 	n.healthy(n.Hosts...)
@@ -244,5 +249,44 @@ func TestRepositoryWithProbackup(t *testing.T) {
 	n.sees(first, "gausskit sql 'SHOW work_mem'", "9MB")
 	n.awaitBackups(1)
 	n.sees(first, "gausskit backup list", "incremental")
+
+	// All backups become older than the retention period, which then needs only the last one.
+	n.enter(n.whole(), `gausskit backup --full; cd /mnt/backup/orders; touch -d 2020-01-01 wal/*/*; sed -i "s/^end-time = '..../end-time = '2020/" backups/*/*/backup.control`)
+	oldest := n.enter(first, "ls /mnt/backup/orders/wal/*-*/* | head -n 1")
+	n.addKeys("backupRepository: {retention: 7d, verify: off}")
+	n.Signal(syscall.SIGHUP, n.Hosts...)
+	n.enter(first, `timeout 120 sh -c 'until [ $(ls /mnt/backup/orders/wal | wc -l) = 1 ]; do sleep 1; done'; test ! -e `+oldest)
+	if a := n.awaitBackups(1); len(a.Backups) != 1 {
+		t.Errorf("the backups after the expiry are %v, want only the last one", a.Backups)
+	}
+	n.enter(n.whole(), "gausskit backup verify")
+	n.interruptBackups()
+}
+
+// interruptBackups kills an exclusive backup of openGauss, and cuts the power of all hosts during the next one.
+func (n *newcomer) interruptBackups() {
+	n.healthy(n.Hosts...)
+	h := n.whole()
+	has := func(name string) bool {
+		_, err := os.Stat(h.Data + "/" + name)
+		return err == nil
+	}
+	begin := func() *fixture.Process {
+		n.Until("the end of the backup", func() bool { return !has("backup_label") })
+		p := n.Spawn(n.Command(h, "backup", "--full"), n.Path("backup.log"))
+		n.Until("the copy of the files", func() bool {
+			begun := has("backup_label")
+			copying, _ := filepath.Glob(n.Path("backup/orders/backups/*/*/page_header_map*"))
+			all, _ := filepath.Glob(n.Path("backup/orders/backups/*/*/backup.control"))
+			return begun && len(copying) > 0 && filepath.Dir(slices.Max(copying)) == filepath.Dir(slices.Max(all))
+		})
+		return p
+	}
+	begin().Kill()
+	begin()
+	n.PowerOff(n.Hosts...)
+	n.Boot(n.Hosts...)
+	n.hasSteps("1 2")
+	n.enter(n.whole(), "gausskit backup")
 	n.healthy(n.Hosts...)
 }

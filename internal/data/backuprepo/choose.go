@@ -40,7 +40,7 @@ func (c Catalog) Choose(t Target) (archive string, b Backup, err error) {
 		return (t.Archive != "" && a.Name != t.Archive) || a.newest(t.startsFrom).Label == ""
 	})
 	if len(fitting) == 0 {
-		return "", b, fmt.Errorf("no backup reaches the target; it has %s. Without a time, a restore runs to the end of the archive", c.describe())
+		return "", b, fmt.Errorf("no backup reaches the target; it has %s. To restore everything, set cluster instead of time", c.describe())
 	}
 	began := fitting[len(fitting)-1].began()
 	fitting = slices.DeleteFunc(fitting, func(a Archive) bool { return a.Written.Before(began) }) // it was replaced

@@ -51,9 +51,8 @@ func (s Setup) DiscardWAL(volume diskspace.Volume, owner atomicfile.Owner) (coun
 	if size <= limit {
 		return 0, nil
 	}
-	if err := atomicfile.Write(filepath.Join(s.RunDir, discardedFile), nil, 0o600, owner); err != nil {
-		return 0, err
-	}
+	// The volume may be too full for the record. [Tool.ReadWAL] then finds the gap.
+	unrecorded := atomicfile.Write(filepath.Join(s.RunDir, discardedFile), nil, 0o600, owner)
 	for _, path := range waiting {
 		if err := os.Rename(path+".ready", path+".done"); err == nil {
 			count++
@@ -61,5 +60,5 @@ func (s Setup) DiscardWAL(volume diskspace.Volume, owner atomicfile.Owner) (coun
 			return count, err
 		}
 	}
-	return count, nil
+	return count, unrecorded
 }

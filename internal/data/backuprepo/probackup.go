@@ -140,7 +140,7 @@ func (p probackup) Create(ctx context.Context, archive string) error {
 
 func (p probackup) Backup(ctx context.Context, archive string, full bool, note Note, out io.Writer) error {
 	take := func(mode string) error {
-		return p.stream(ctx, out, p.command("backup", archive, "-b", mode, "-D", p.DataDir, "--compress", "--note="+note.String(),
+		return p.stream(ctx, out, p.command("backup", archive, "-b", mode, "-D", p.DataDir, "--compress", "--log-level-console=warning", "--note="+note.String(),
 			"-h", p.SocketDir, "-p", strconv.Itoa(p.Port), "-U", p.Superuser, "-d", "postgres", "-w"))
 	}
 	if !full {
