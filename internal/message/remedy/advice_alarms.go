@@ -281,7 +281,7 @@ var alarmAdvice = append([]advice{ // read-only
 	},
 	{
 		code:     "backup-failed",
-		messages: []string{"the scheduled backup failed: …", "backup repository s3://backups/production/orders: …"},
+		messages: []string{"the scheduled backup failed: …", "backup repository …"},
 		do:       "Correct the repository, its credentials or `backup.run`. The manager's log on MEMBER has the tool's output. The manager retries by itself.",
 	},
 	{
