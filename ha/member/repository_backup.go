@@ -107,7 +107,7 @@ func (c *Config) backupOrigin() (o restore.Origin, digest string) {
 
 // needs checks that the server archives to the repository, and returns what decides the next backup.
 func (a *openArchive) needs(ctx context.Context) (n backuprepo.Needs, err error) {
-	c, version := a.config, "0" // a major upgrade of PostgreSQL starts a new archive
+	c, version := a.config, "pg_catalog.current_setting('server_version_num')::int / 10000"
 	if c.Engine == OpenGauss {
 		version = "pg_catalog.working_version_num()"
 	}

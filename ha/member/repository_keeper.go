@@ -17,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/data/backuprepo"
+	"github.com/gausskit/gausskit/internal/host/diskspace"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
@@ -181,7 +182,7 @@ func (k *repositoryKeeper) backUp(ctx context.Context, a *openArchive, cue repos
 	if err := cmp.Or(a.ensure(ctx), err); err != nil || !cue.takesWrites {
 		return false, err
 	}
-	if failed := cue.results.Failed.At; failed != 0 {
+	if failed := cue.results.Failed.At; failed != 0 && k.duty.repository.Verify != off {
 		needs.Unusable = time.Unix(0, failed)
 	}
 	traces := time.Now().After(k.traceAt)
@@ -256,6 +257,11 @@ func (k *repositoryKeeper) verify(ctx context.Context, a *openArchive, results h
 		return
 	}
 	_, err := k.m.logged("verification", func(out io.Writer) error {
+		wal := diskspace.WAL(a.config.DataDir)
+		wal.Free -= min(wal.Free, uint64(a.Latest().Size))
+		if _, short := wal.WALLimit(); short && k.duty.primary && a.config.BackupVerify.Dir == "" {
+			return errors.New("it would take the space that the primary needs for WAL; start a standby, or set backupVerify.dir")
+		}
 		_, err := a.config.VerifyBackup(ctx, out)
 		return err
 	})

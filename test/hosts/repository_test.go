@@ -181,6 +181,7 @@ func TestFullRepositoryAndAbsentStandbyBlockNoCommit(t *testing.T) {
 	n.enter(first, `timeout 120 sh -c 'until [ $(gausskit status | grep -c "^ *m[1-3] .*restart pending") = 3 ]; do sleep 1; done'`)
 	n.enter(first, n.example(repositoryManual, "--pending"))
 	primary := n.whole()
+	n.sees(primary, "gausskit sql 'SHOW ssl'", " on")
 	n.awaitBackups(1)
 	n.healthy(n.Hosts...)
 

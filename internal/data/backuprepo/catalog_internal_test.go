@@ -72,6 +72,8 @@ func TestChoose(t *testing.T) {
 	history, _ := pgformat.ParseHistory("1\t0/5000100\tpromoted\n")
 	failedOver.trace(addWAL(addWAL(map[string]time.Time{}, 1, 1, 6), 3, 5, 9), history)
 	replaced := Catalog{archiveUntil("1", 9, 1, 5), archiveUntil("2", 20, 11)}
+	upgraded := Catalog{archiveUntil("1", 9, 1), archiveUntil("2", 20, 11)}
+	upgraded[0].Backups[0].Note.Version, upgraded[1].Backups[0].Note.Version = 14, 15
 	drill := Catalog{archiveUntil("1", 20, 1, 5), archiveUntil("2", 12, 11)}
 	for _, c := range []struct {
 		catalog Catalog
@@ -79,7 +81,11 @@ func TestChoose(t *testing.T) {
 		want    string
 	}{
 		{Catalog{{Name: "1"}}, Target{}, "it has no backup"},
-		{replaced, Target{}, "2 b11"},
+		{replaced, Target{}, "choose one"},
+		{replaced, Target{Time: onDay(12)}, "2 b11"},
+		{upgraded, Target{}, "2 b11"},
+		{Catalog{archiveUntil("1", 12, 1), archiveUntil("2", 20, 11)}, Target{Time: onDay(13)}, "choose one"},
+		{Catalog{failedOver}, Target{Timeline: 3}, "1 b1"},
 		{replaced, Target{Time: onDay(4)}, "1 b1"},
 		{replaced, Target{Time: onDay(10)}, "archive 1 from 2026-01-01 00:00:00+00:00 to 2026-01-09"},
 		{replaced, Target{Backup: "b5"}, "1 b5"},
@@ -139,7 +145,10 @@ func TestVerificationDue(t *testing.T) {
 }
 
 func TestExpiryKeepsTheRetentionPeriod(t *testing.T) {
-	former, current := archiveUntil("1", 10, 1), archiveUntil("2", 30, 11, 18, 25)
+	former, current := archiveUntil("1", 10, 1), archiveUntil(fmt.Sprint(onDay(11).Unix()<<32), 30, 11, 18, 25)
+	if archiveUntil("1", 12, 1).Outlived(current, 1, onDay(99)) || !former.Outlived(archiveUntil("1-20260111-000000", 30, 11), 1, onDay(99)) {
+		t.Error("an archive must expire only if it ended before the current database was created")
+	}
 	for _, c := range []struct {
 		days, today int
 		want        bool

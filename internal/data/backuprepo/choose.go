@@ -24,13 +24,14 @@ func (t Target) startsFrom(b Backup) bool {
 	case t.Backup != "":
 		return b.Label == t.Backup
 	case t.Timeline != 0: // only the WAL of the last timeline was traced
-		return inTime && timelineOf(b.EndSegment) <= t.Timeline
+		on := timelineOf(b.EndSegment)
+		return inTime && (on == t.Timeline || (on < t.Timeline && !b.Abandoned))
 	}
 	return inTime && !b.Abandoned && t.Time.Before(b.Until.Add(time.Second))
 }
 
 // Choose returns the backup from which a target is restored. It needs [Tool.ReadWAL] for every archive. It does
-// not guess between databases that were running at the same time, such as a cluster and its restored copy.
+// not guess between a database and its restored copy, unless a time decides and the copy has replaced the original.
 func (c Catalog) Choose(t Target) (archive string, b Backup, err error) {
 	c = slices.DeleteFunc(slices.Clone(c), func(a Archive) bool { return len(a.Backups) == 0 })
 	if len(c) == 0 {
@@ -42,12 +43,27 @@ func (c Catalog) Choose(t Target) (archive string, b Backup, err error) {
 	if len(fitting) == 0 {
 		return "", b, fmt.Errorf("no backup reaches the target; it has %s. To restore everything, set cluster instead of time", c.describe())
 	}
-	began := fitting[len(fitting)-1].began()
-	fitting = slices.DeleteFunc(fitting, func(a Archive) bool { return a.Written.Before(began) }) // it was replaced
-	if len(fitting) > 1 {
-		return "", b, fmt.Errorf("several databases were running under this name, so choose one with setup.restore.archive: %s", fitting.describe())
+	chosen := fitting[len(fitting)-1]
+	rivals := slices.DeleteFunc(c, func(a Archive) bool {
+		if a.Name == chosen.Name {
+			return false
+		}
+		if t.Archive+t.Backup != "" || a.began().After(chosen.began()) {
+			return true
+		}
+		// A restore may have left out the rows that are now wanted. An upgrade keeps all of them.
+		replaced := a.Written.Before(chosen.began())
+		return replaced && (!t.Time.IsZero() || a.precedesUpgrade(chosen))
+	})
+	if len(rivals) > 1 {
+		return "", b, fmt.Errorf("the cluster has had several databases, so choose one with setup.restore.archive: %s", rivals.describe())
 	}
-	return fitting[0].Name, fitting[0].newest(t.startsFrom), nil
+	return chosen.Name, chosen.newest(t.startsFrom), nil
+}
+
+func (a Archive) precedesUpgrade(to Archive) bool {
+	version := a.Latest().Note.Version
+	return version != 0 && version < to.Backups[0].Note.Version
 }
 
 func (c Catalog) describe() string {

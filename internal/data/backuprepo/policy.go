@@ -6,6 +6,8 @@ package backuprepo
 import (
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
@@ -39,6 +41,7 @@ type Needs struct {
 // Due returns the reason why a backup is needed now, or "", and whether the next backup must be a full one.
 func (a Archive) Due(n Needs, now time.Time) (reason string, full bool) {
 	last, lastFull := a.Latest(), a.newest(func(b Backup) bool { return b.Full })
+	fullBefore := a.newest(func(b Backup) bool { return b.Full && b.Label != lastFull.Label })
 	switch {
 	case lastFull.Label == "":
 		return "the database has no backup", true
@@ -48,7 +51,7 @@ func (a Archive) Due(n Needs, now time.Time) (reason string, full bool) {
 		return "the database was upgraded", true
 	case last.Abandoned:
 		return "a failover has discarded WAL that the last backup needs", true
-	case n.Unusable.After(lastFull.End) && now.Sub(lastFull.End) > day: // the damage may be in the database, and in every backup
+	case n.Unusable.After(lastFull.End) && now.Sub(lastFull.End) > day && n.Full(fullBefore.Start, lastFull.Start): // once for each scheduled one, because the damage may be in the database
 		return "the last verification failed", true
 	case last.Gap || (n.Discarded.After(last.Start) && n.Discarded.Before(now)):
 		return "the archive lacks WAL from after the last backup", false
@@ -97,12 +100,30 @@ func (a Archive) neededFulls(days int, now time.Time) (count int) {
 }
 
 // Outlived reports whether the archive of a former database can be deleted: it has received nothing within the retention
-// period, and the current archive covers that period. The longer of both archives' periods applies. Without
-// [Tool.ReadWAL], only a false result is final.
+// period, and the current archive covers that period. The longer of both archives' periods applies. A database that kept
+// running beside the current one is not a former one: the current one may be only a drill. Without [Tool.ReadWAL], only a false result is final.
 func (a Archive) Outlived(current Archive, days int, now time.Time) bool {
 	if a.Name == current.Name || len(a.Backups) == 0 || len(current.Backups) == 0 {
 		return false
 	}
 	start := now.AddDate(0, 0, -max(days, a.Latest().Note.Days))
-	return later(a.Written, a.Latest().End).Before(start) && current.began().Before(now.AddDate(0, 0, -days))
+	written, replaced := later(a.Written, a.Latest().End), current.created()
+	if a.precedesUpgrade(current) { // the new database is created while the old one still runs
+		replaced = replaced.Add(time.Hour)
+	}
+	return !written.After(replaced) && written.Before(start) && current.began().Before(now.AddDate(0, 0, -days))
 }
+
+// created returns when the archive's database was created or restored: the restore ID, or else the upper half of
+// PostgreSQL's system identifier. It is zero for an openGauss database that was not restored.
+func (a Archive) created() time.Time {
+	system, id, restored := strings.Cut(a.Name, "-")
+	at, _ := time.Parse("20060102-150405", id) // zero if there is none
+	if n, err := strconv.ParseUint(system, 10, 64); err == nil && !restored && a.Latest().Note.Version < firstGaussVersion {
+		at = time.Unix(int64(n>>32), 0)
+	}
+	return at
+}
+
+// firstGaussVersion separates the catalog versions of openGauss from the major versions of PostgreSQL.
+const firstGaussVersion = 90000

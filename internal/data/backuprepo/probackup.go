@@ -40,13 +40,14 @@ file=$home/wal/$archive/$2.gz
 if [ -e "$file" ]; then
 	! gzip -dc "$file" | cmp -s - "$1" || exit 0
 	mkdir -p "$home/replaced"
-	cp "$file" "$home/replaced/$archive-$2-$(date +%s).gz"
+	mv "$file" "$home/replaced/$archive-$2-$(date +%s).gz"
 fi
 part=$(mktemp "$home/wal/$archive/.part-XXXXXXXX")
 trap 'rm -f "$part"' EXIT
 gzip -1 <"$1" >"$part"
 sync "$part"
-mv -f "$part" "$file"
+mv -n "$part" "$file"
+[ ! -e "$part" ] # another member has stored the segment meanwhile
 sync "$home/wal/$archive"
 `
 
