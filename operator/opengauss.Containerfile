@@ -6,8 +6,6 @@
 # package's upgrade_sql.tar.gz there too, and set BASE to the distribution that the release was built for:
 #
 #   podman build -f opengauss.Containerfile --build-arg BASE=... -t opengauss:7.0.0 .
-#
-# PostgreSQL needs no such file, because any image with its programs, a shell and tar is enough.
 ARG BASE=docker.io/openeuler/openeuler:22.03-lts
 FROM $BASE
 RUN dnf install -y libaio numactl-libs readline && dnf clean all

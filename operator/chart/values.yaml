@@ -3,6 +3,7 @@
 
 # The image built from operator/Containerfile. Changing it replaces every member's Pod, one at a time.
 image: gausskit-operator:0.5.0
+# As [{name: NAME}]. The members' Pods use these names too, so each cluster's namespace needs the Secrets.
 imagePullSecrets: []
 
 # The only namespace to manage. The operator then has no rights outside it. Empty means all.

@@ -57,7 +57,7 @@ func (s *site) newDatabase(image string) *database {
 	s.prepare()
 	feed := s.create("feed", "image: '%s', instances: 1, storage: {size: 512Mi}, %s, parameters: {wal_level: logical, wal_sender_timeout: 8s, %s},"+
 		"pod: {nodeSelector: {%s: 'true'}, tolerations: [{key: %[4]s, operator: Exists}]}", postgresImage, adminRole, smallBuffer, kubelab.ClientKey)
-	d := s.start(fmt.Sprintf("image: '%s', storage: {size: 1Gi}, parameters: {%s, %s}", image, untidy.Parameters, smallBuffer))
+	d := s.start(fmt.Sprintf("image: '%s', storage: {size: 1Gi}, primaryUpdate: Forced, parameters: {%s, %s}", image, untidy.Parameters, smallBuffer))
 	feed.settle()
 	publisher, err := untidy.UsePublisher(s.Context(), untidy.Server{Name: "feed", DSN: feed.writes()})
 	s.must(err)

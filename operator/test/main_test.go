@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -29,6 +30,10 @@ const (
 	olderImage     = "postgres:older-minor"
 	newerImage     = "postgres:newer-major"
 	otherLibcImage = "postgres:other-libc"
+	backupImage    = "postgres:pgbackrest"
+	noCitextImage  = "postgres:no-citext"
+	brokenImage    = "postgres:broken-library"
+	exporterImage  = "exporter:installed"
 	gaussImage     = "opengauss:installed"
 )
 
@@ -104,12 +109,16 @@ func buildImages(ctx context.Context, bin string) ([]kubelab.Image, error) {
 	if err != nil {
 		return nil, err
 	}
-	other := installed
-	other.Name, other.Layers = otherLibcImage, append(other.Layers[:len(other.Layers):len(other.Layers)], kubelab.Layer{"/bin/getconf": {Content: "#!/bin/sh\necho glibc 9.9\n", Mode: 0o755}})
 	next := operator
 	next.Name = nextImage
-	images := []kubelab.Image{operator, next, installed, other}
-	for _, build := range []func(context.Context) (kubelab.Image, error){buildOlder, buildNewer, buildOpenGauss} {
+	lib := filepath.Join(installedBin(), "../lib")
+	images := []kubelab.Image{
+		built(operator, "operator.tar"), next, installed,
+		variant(installed, otherLibcImage, kubelab.Layer{"/bin/getconf": {Content: "#!/bin/sh\necho glibc 9.9\n", Mode: 0o755}}),
+		variant(installed, noCitextImage, kubelab.Layer{lib + "/citext.so": {Link: "absent"}}),
+		variant(installed, brokenImage, kubelab.Layer{lib + "/pg_stat_statements.so": {Content: "not a library"}}),
+	}
+	for _, build := range []func(context.Context) (kubelab.Image, error){buildBackup, buildExporter, buildOlder, buildNewer, buildOpenGauss} {
 		if image, err := build(ctx); err != nil {
 			return nil, err
 		} else if image.Name != "" {
@@ -125,6 +134,45 @@ func buildImages(ctx context.Context, bin string) ([]kubelab.Image, error) {
 	}
 	more, err := competitorImages(ctx, installed)
 	return append(images, more...), err
+}
+
+func variant(image kubelab.Image, name string, layer kubelab.Layer) kubelab.Image {
+	image.Name, image.Layers = name, append(slices.Clip(image.Layers), layer)
+	return image
+}
+
+// built returns the image that the script build-images has saved in IMAGES, if there is one.
+func built(image kubelab.Image, file string) kubelab.Image {
+	archive := filepath.Join(os.Getenv("IMAGES"), file)
+	if _, err := os.Stat(archive); err != nil {
+		return image
+	}
+	fmt.Println("using", archive)
+	return kubelab.Image{Name: image.Name, Archive: archive, Nodes: image.Nodes}
+}
+
+func isInstalled(program string) bool {
+	_, err := exec.LookPath(program)
+	return err == nil
+}
+
+func buildBackup(ctx context.Context) (kubelab.Image, error) {
+	if !isInstalled("pgbackrest") {
+		return kubelab.Image{}, nil
+	}
+	image, err := kubelab.PostgresImage(ctx, backupImage, installedBin(), "pgbackrest")
+	image.Nodes = kubelab.Workers()
+	return built(image, "postgres.tar"), err
+}
+
+const exporter = "prometheus-postgres-exporter"
+
+func buildExporter(ctx context.Context) (kubelab.Image, error) {
+	if !isInstalled(exporter) {
+		return kubelab.Image{}, nil
+	}
+	layer, err := kubelab.ProgramLayer(ctx, exporter)
+	return kubelab.Image{Name: exporterImage, Layers: []kubelab.Layer{layer}, Entrypoint: []string{"/usr/local/bin/" + exporter}}, err
 }
 
 func buildOlder(ctx context.Context) (kubelab.Image, error) {

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/network/certificate"
+	"github.com/gausskit/gausskit/ha/certificate"
 )
 
 // TestOwnSettings runs an operator that is confined to one namespace, replaces its certificates with the

@@ -38,6 +38,7 @@ type site struct {
 	lab       *kubelab.Lab
 	client    client.Client
 	namespace string
+	gentle    bool // the test measures no outage, so its writers are slow
 	slow      bool // the servers need most of the machine, so clients and checks run less often
 }
 
@@ -54,17 +55,32 @@ func newSite(t *testing.T) *site {
 	s.must(err)
 	s.client, err = client.New(s.lab.Config(), client.Options{Scheme: scheme})
 	s.must(err)
-	for _, name := range []string{operatorNamespace, s.namespace} {
-		s.apply("{apiVersion: v1, kind: Namespace, metadata: {name: %s, labels: {pod-security.kubernetes.io/enforce: restricted}}}", name)
-	}
+	s.createNamespace(operatorNamespace)
 	s.install()
-	t.Cleanup(func() {
-		if t.Failed() {
+	return s.in(s.namespace)
+}
+
+func (s *site) createNamespace(name string) {
+	s.apply("{apiVersion: v1, kind: Namespace, metadata: {name: %s, labels: {pod-security.kubernetes.io/enforce: restricted}}}", name)
+}
+
+// in creates a namespace that lasts until the test ends.
+func (s site) in(namespace string) *site {
+	s.namespace = namespace
+	s.createNamespace(namespace)
+	s.Cleanup(func() {
+		if s.Failed() {
 			s.dump()
 		}
-		_, _ = s.try("", "kubectl", "delete", "namespace", s.namespace, "--timeout=60s") // the next test can run regardless
+		const remove = "kubectl delete namespace $0 --wait=false; kubectl -n $0 delete pods --all --grace-period=1 --timeout=60s"
+		_, _ = s.try("", "sh", "-c", remove, s.namespace) // the next test can run regardless
 	})
-	return s
+	return &s
+}
+
+// clientIP returns the address at which Pods reach a server that the test runs.
+func (s *site) clientIP() string {
+	return s.kubectl("get", "node", kubelab.ClientNode, "-o", "jsonpath={.status.addresses[0].address}")
 }
 
 // install installs or upgrades the operator, on the node that never fails.
@@ -126,6 +142,9 @@ func (s *site) dump() {
 func (s *site) await(timeout time.Duration, check func() error) {
 	s.Helper()
 	interval := 250 * time.Millisecond
+	if s.gentle {
+		interval = time.Second
+	}
 	if s.slow {
 		interval, timeout = time.Second, 2*timeout
 	}
@@ -194,7 +213,7 @@ func (c cluster) is(reasons map[string][]string) error {
 // can be older than a fault.
 func (c cluster) settle(healthy ...string) {
 	c.Helper()
-	want := map[string][]string{api.Ready: {"AcceptsWrites"}, api.Healthy: append(healthy, "Healthy"), api.Reconciled: {"Applied"}}
+	want := map[string][]string{api.Ready: {"AcceptsWrites", "Standby"}, api.Healthy: append(healthy, "Healthy"), api.Reconciled: {"Applied"}}
 	c.await(3*time.Minute, func() error {
 		for _, m := range c.resource().Status.Members {
 			var pod corev1.Pod
@@ -209,11 +228,16 @@ func (c cluster) settle(healthy ...string) {
 // refuses waits until the cluster reports why its spec is not in effect.
 func (c cluster) refuses(reason, text string) {
 	c.Helper()
+	c.reports(api.Reconciled, reason, text)
+}
+
+func (c cluster) reports(condition, reason, text string) {
+	c.Helper()
 	c.await(2*time.Minute, func() error {
-		if err := c.is(map[string][]string{api.Reconciled: {reason}}); err != nil {
+		if err := c.is(map[string][]string{condition: {reason}}); err != nil {
 			return err
 		}
-		if got := meta.FindStatusCondition(c.resource().Status.Conditions, api.Reconciled).Message; !strings.Contains(got, text) {
+		if got := meta.FindStatusCondition(c.resource().Status.Conditions, condition).Message; !strings.Contains(got, text) {
 			return fmt.Errorf("the message is %q, want it to contain %q", got, text)
 		}
 		return nil

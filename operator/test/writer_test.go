@@ -75,7 +75,7 @@ func dial(dsn func() string, parallel int) func(context.Context) (*pgx.Conn, err
 func (s *site) write(table string, dsn func() string) *writer {
 	s.Helper()
 	w := &writer{connect: dial(dsn, 3), table: table, pace: 10 * time.Millisecond}
-	if s.slow {
+	if s.slow || s.gentle {
 		w.connect, w.pace = dial(dsn, 1), 200*time.Millisecond
 	}
 	s.await(time.Minute, func() error {

@@ -117,7 +117,8 @@ spec:
                       rule: '!(self in [''postgres'', ''omm'', ''gausskit'']) && !self.startsWith(''pg_'')'
                 type: object
               backup:
-                description: Archives the WAL and takes scheduled backups.
+                description: Archives the WAL and takes scheduled backups on a shared
+                  volume.
                 properties:
                   claimName:
                     description: The ReadWriteMany volume claim that holds the backups
@@ -142,6 +143,68 @@ spec:
                 required:
                 - claimName
                 type: object
+              backupRepository:
+                description: Archives the WAL and takes backups with pgBackRest, which
+                  the image must have.
+                properties:
+                  full:
+                    description: When to take a full backup, as a cron expression
+                      in UTC. The default is @weekly.
+                    type: string
+                  incremental:
+                    description: When to take an incremental backup, or "off". The
+                      default is @daily.
+                    type: string
+                  location:
+                    description: s3://BUCKET[/PREFIX], or a shared directory that
+                      templates.pod mounts. A cluster uses NAMESPACE/NAME below it.
+                    maxLength: 512
+                    pattern: ^(s3://|/)\S+$
+                    type: string
+                  retention:
+                    description: How far back a restore can go, such as 14d or 4w.
+                    pattern: ^[1-9][0-9]{0,3}[dw]$
+                    type: string
+                  s3:
+                    description: The object store.
+                    properties:
+                      addressing:
+                        description: Whether the bucket's name is part of the path
+                          or of the host name.
+                        enum:
+                        - path
+                        - host
+                        type: string
+                      caSecret:
+                        description: The Secret whose key "ca.crt" verifies the server.
+                          By default, the image's authorities do.
+                        type: string
+                      endpoint:
+                        description: The server, as https://HOST[:PORT]. The default
+                          is that of AWS for the region.
+                        type: string
+                      region:
+                        description: The bucket's region.
+                        type: string
+                      secretName:
+                        description: The Secret with the keys AWS_ACCESS_KEY_ID and
+                          AWS_SECRET_ACCESS_KEY.
+                        minLength: 1
+                        type: string
+                    required:
+                    - secretName
+                    type: object
+                  verify:
+                    description: When to verify the newest backup by restoring it,
+                      or "off". The default is Sundays at 12:00 UTC.
+                    type: string
+                required:
+                - location
+                - retention
+                type: object
+                x-kubernetes-validations:
+                - message: set s3 if and only if the location begins with s3://
+                  rule: self.location.startsWith('s3://') == has(self.s3)
               databases:
                 description: Further databases. A database that is removed from this
                   list is not dropped.
@@ -219,13 +282,55 @@ spec:
                   rule: self == 1 || (self >= 3 && self <= 7)
                 - message: cannot be lowered below 3, because commits wait for a standby
                   rule: self >= 3 || oldSelf < 3
+              ldap:
+                description: Checks the passwords of some roles with an LDAP server.
+                properties:
+                  baseDN:
+                    description: Where the search for a user begins.
+                    minLength: 1
+                    type: string
+                  bindDN:
+                    description: The account that searches. By default, the search
+                      is anonymous.
+                    type: string
+                  caSecret:
+                    description: The Secret whose key "ca.crt" verifies the server.
+                      By default, the image's authorities do.
+                    type: string
+                  filter:
+                    description: The search filter. The default is (uid=$username).
+                    type: string
+                  passwordSecret:
+                    description: The Secret whose key "password" holds that account's
+                      password.
+                    type: string
+                  role:
+                    description: The role whose members log in through LDAP, with
+                      TLS, to any database and from any address.
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: is reserved; use another name, with the option superuser
+                        if needed
+                      rule: '!(self in [''postgres'', ''omm'', ''gausskit'']) && !self.startsWith(''pg_'')'
+                  url:
+                    description: The server, as ldaps://HOST[:PORT], or as ldap://HOST[:PORT]
+                      for StartTLS.
+                    pattern: ^ldaps?://[-\w.]+(:[1-9][0-9]{0,4})?/?$
+                    type: string
+                required:
+                - baseDN
+                - role
+                - url
+                type: object
+                x-kubernetes-validations:
+                - message: set both bindDN and passwordSecret, or neither
+                  rule: has(self.bindDN) == has(self.passwordSecret)
               parameters:
                 additionalProperties:
-                  anyOf:
-                  - type: integer
-                  - type: string
-                  x-kubernetes-int-or-string: true
-                description: Server parameters. Put on and off in quotes.
+                  x-kubernetes-preserve-unknown-fields: true
+                description: Server parameters, as strings, numbers or booleans.
                 maxProperties: 500
                 type: object
               pod:
@@ -1455,6 +1560,15 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                 type: object
+              primaryUpdate:
+                description: |-
+                  When the operator may move or restart the primary to apply a change. Automatic, the default: unless
+                  that would lose a logical replication slot. Supervised: never. Forced: always.
+                enum:
+                - Automatic
+                - Supervised
+                - Forced
+                type: string
               replaceAfter:
                 default: 10m
                 description: |-
@@ -1533,8 +1647,17 @@ spec:
                       the archive goes on, as its error gives it.
                     pattern: ^[0-9A-F]{1,8}/[0-9A-F]{1,8}$
                     type: string
+                  archive:
+                    description: The archive to restore, as "gausskit backup list"
+                      names it, if the error of a restore asks for it.
+                    type: string
+                  backup:
+                    description: The label of the backup to start from, if the newest
+                      one before the time is damaged.
+                    type: string
                   claimName:
-                    description: The volume claim that holds the backups.
+                    description: The volume claim that holds the backups, if spec.backup
+                      has taken them.
                     minLength: 1
                     type: string
                   cluster:
@@ -1542,6 +1665,57 @@ spec:
                       is the name of this cluster.
                     pattern: ^[a-z][-a-z0-9]{0,39}$
                     type: string
+                  clusterNamespace:
+                    description: The namespace of the cluster that was backed up.
+                      The default is the namespace of this cluster.
+                    pattern: ^[a-z0-9][-a-z0-9]{0,62}$
+                    type: string
+                  repository:
+                    description: The repository that holds the backups. The default
+                      is spec.backupRepository.
+                    properties:
+                      location:
+                        description: s3://BUCKET[/PREFIX], or a shared directory that
+                          templates.pod mounts. A cluster uses NAMESPACE/NAME below
+                          it.
+                        maxLength: 512
+                        pattern: ^(s3://|/)\S+$
+                        type: string
+                      s3:
+                        description: The object store.
+                        properties:
+                          addressing:
+                            description: Whether the bucket's name is part of the
+                              path or of the host name.
+                            enum:
+                            - path
+                            - host
+                            type: string
+                          caSecret:
+                            description: The Secret whose key "ca.crt" verifies the
+                              server. By default, the image's authorities do.
+                            type: string
+                          endpoint:
+                            description: The server, as https://HOST[:PORT]. The default
+                              is that of AWS for the region.
+                            type: string
+                          region:
+                            description: The bucket's region.
+                            type: string
+                          secretName:
+                            description: The Secret with the keys AWS_ACCESS_KEY_ID
+                              and AWS_SECRET_ACCESS_KEY.
+                            minLength: 1
+                            type: string
+                        required:
+                        - secretName
+                        type: object
+                    required:
+                    - location
+                    type: object
+                    x-kubernetes-validations:
+                    - message: set s3 if and only if the location begins with s3://
+                      rule: self.location.startsWith('s3://') == has(self.s3)
                   time:
                     description: The time to recover to, such as 2026-03-14T09:30:00Z.
                       The default is the end of the archive.
@@ -1553,9 +1727,12 @@ spec:
                     format: int32
                     minimum: 1
                     type: integer
-                required:
-                - claimName
                 type: object
+                x-kubernetes-validations:
+                - message: repository, clusterNamespace, archive and backup cannot
+                    be combined with claimName
+                  rule: '!has(self.claimName) || !(has(self.repository) || has(self.clusterNamespace)
+                    || has(self.archive) || has(self.backup))'
               roles:
                 description: Further roles. A role that is removed from this list
                   is not dropped.
@@ -1563,7 +1740,8 @@ spec:
                   description: Role is a database role.
                   properties:
                     memberOf:
-                      description: The roles that are granted to this role.
+                      description: The roles that are granted to this role. One that
+                        is removed from this list is revoked.
                       items:
                         type: string
                       type: array
@@ -1597,6 +1775,100 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              settings:
+                description: How quickly the members react to a failure.
+                properties:
+                  suspectAfter:
+                    description: How long a standby waits for the primary before it
+                      suspects a failure. The default is 1s.
+                    maxLength: 12
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be a time such as 90s, 10m or 2160h
+                      rule: self.matches('^([0-9]{1,5}(h|m|s))+$')
+                  ttl:
+                    description: The lifetime of the primary's lease in the store.
+                      The default is 5s.
+                    maxLength: 12
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be a time such as 90s, 10m or 2160h
+                      rule: self.matches('^([0-9]{1,5}(h|m|s))+$')
+                type: object
+              setup:
+                description: How a new database is created. It has no effect once
+                  the cluster has a database.
+                properties:
+                  encoding:
+                    description: The encoding. The default is UTF8.
+                    pattern: ^[-\w]+$
+                    type: string
+                  locale:
+                    description: A locale that the image has, such as en_US.UTF-8
+                      or C.UTF-8. The default is C.
+                    pattern: ^[-\w.@]+$
+                    type: string
+                  sql:
+                    description: A psql script that the superuser runs in the application's
+                      database, before clients can connect.
+                    maxLength: 100000
+                    type: string
+                type: object
+              standbyOf:
+                description: Creates the cluster as a read-only standby of other PostgreSQL
+                  servers.
+                properties:
+                  addresses:
+                    description: All servers as HOST:PORT, or one address that always
+                      leads to the primary.
+                    items:
+                      pattern: ^\S+:[0-9]{1,5}$
+                      type: string
+                    maxItems: 16
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  caSecret:
+                    description: The Secret whose key "ca.crt" verifies those servers.
+                    minLength: 1
+                    type: string
+                  cluster:
+                    default: source
+                    description: The name of the other cluster, for messages.
+                    pattern: ^[a-z][-a-z0-9]{0,39}$
+                    type: string
+                  passwordSecret:
+                    description: The Secret whose key "password" holds the password
+                      of the role gausskit on those servers.
+                    minLength: 1
+                    type: string
+                  promote:
+                    description: Promotes this cluster, once.
+                    properties:
+                      force:
+                        description: Promotes even if the source accepts writes, or
+                          WAL is missing.
+                        type: boolean
+                      sourceStopped:
+                        description: Confirms that no server of the source accepts
+                          writes, now or later.
+                        type: boolean
+                      upTo:
+                        description: The end of the source's WAL. The promotion waits
+                          until this cluster has it.
+                        pattern: ^[0-9A-F]{1,8}/[0-9A-F]{1,8}$
+                        type: string
+                    type: object
+                    x-kubernetes-validations:
+                    - message: confirm with sourceStopped that the source accepts
+                        no more writes, or set force
+                      rule: (has(self.sourceStopped) && self.sourceStopped) || (has(self.force)
+                        && self.force)
+                required:
+                - addresses
+                - caSecret
+                - passwordSecret
+                type: object
               storage:
                 description: The volume of each member.
                 properties:
@@ -1633,6 +1905,28 @@ spec:
                 - message: maxSize must be at least size
                   rule: '!has(self.maxSize) || !isQuantity(string(self.size)) || !isQuantity(string(self.maxSize))
                     || !quantity(string(self.maxSize)).isLessThan(quantity(string(self.size)))'
+              templates:
+                description: Additions to the objects that the operator creates.
+                properties:
+                  claim:
+                    description: For each member's volume claim. A claim that has
+                      a volume gets only the metadata.
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                  pod:
+                    description: For each member's Pod. The server runs in the container
+                      "database".
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                  readService:
+                    description: For the Service NAME-ro.
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                  writeService:
+                    description: For the Service NAME-rw.
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                type: object
               tls:
                 description: The servers' certificate.
                 properties:
@@ -1657,6 +1951,20 @@ spec:
             - image
             - storage
             type: object
+            x-kubernetes-validations:
+            - message: set either backup or backupRepository
+              rule: '!has(self.backup) || !has(self.backupRepository)'
+            - message: set either restore or standbyOf
+              rule: '!has(self.restore) || !has(self.standbyOf)'
+            - message: restore needs a claimName, a repository or backupRepository
+              rule: '!has(self.restore) || has(self.restore.claimName) || has(self.restore.repository)
+                || has(self.backupRepository)'
+            - message: setup, ldap and standbyOf need the engine postgresql
+              rule: self.engine == 'postgresql' || !(has(self.setup) || has(self.ldap)
+                || has(self.standbyOf))
+            - message: a repository needs the engine postgresql; use a claimName
+              rule: self.engine == 'postgresql' || !(has(self.backupRepository) ||
+                (has(self.restore) && has(self.restore.repository)))
           status:
             description: Status is the observed state of a cluster.
             properties:
@@ -1735,6 +2043,10 @@ spec:
                   created:
                     description: Whether the members have created the database.
                     type: boolean
+                  defaultRequests:
+                    description: Whether Pods without spec.resources get the default
+                      requests.
+                    type: boolean
                   engine:
                     description: The type of database server.
                     type: string
@@ -1785,10 +2097,41 @@ spec:
                     - name
                     - since
                     type: object
+                  promoted:
+                    description: Whether spec.standbyOf.promote has taken effect,
+                      and must not be applied again.
+                    type: boolean
+                  repository:
+                    description: Whether the image has passed the checks for a backup
+                      repository.
+                    type: boolean
                   restore:
                     description: A hash of the spec's restore section that has passed
                       the checks.
                     type: string
+                  settings:
+                    description: The values of spec.settings that the store has.
+                    properties:
+                      suspectAfter:
+                        description: How long a standby waits for the primary before
+                          it suspects a failure. The default is 1s.
+                        maxLength: 12
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be a time such as 90s, 10m or 2160h
+                          rule: self.matches('^([0-9]{1,5}(h|m|s))+$')
+                      ttl:
+                        description: The lifetime of the primary's lease in the store.
+                          The default is 5s.
+                        maxLength: 12
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be a time such as 90s, 10m or 2160h
+                          rule: self.matches('^([0-9]{1,5}(h|m|s))+$')
+                    type: object
+                  standby:
+                    description: Whether this is a standby cluster.
+                    type: boolean
                   upgrading:
                     description: Whether the members may have been asked to run that
                       upgrade.

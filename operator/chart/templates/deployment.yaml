@@ -30,6 +30,9 @@ spec:
             - {{ print "-image=" .Values.image | quote }}
             - {{ print "-namespace=" .Values.watchNamespace | quote }}
             - {{ print "-log-level=" .Values.logLevel | quote }}
+            {{- range .Values.imagePullSecrets }}
+            - {{ print "-image-pull-secret=" .name | quote }}
+            {{- end }}
           ports:
             - {name: metrics, containerPort: 8080}
           livenessProbe: {httpGet: {path: /healthz, port: 8081}, timeoutSeconds: 5}

@@ -25,6 +25,10 @@ rules:
   # The operator needs "update" only to grant it to the members.
   - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [get, list, watch, create, patch, update]}
   - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch]}
+  {{- if not .Values.watchNamespace }}
+  # For the zones of the members.
+  - {apiGroups: [""], resources: [nodes], verbs: [get]}
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ $kind }}Binding

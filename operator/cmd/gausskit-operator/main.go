@@ -26,6 +26,10 @@ func main() {
 	flag.StringVar(&cfg.Namespace, "namespace", "", "the only namespace to manage; default all")
 	flag.StringVar(&cfg.Health, "health", ":8081", "the address for health checks, or 0")
 	flag.StringVar(&cfg.Metrics, "metrics", ":8080", "the address for the operator's metrics, or 0")
+	flag.Func("image-pull-secret", "the `name` of a Secret with which the members' Pods pull that image; may be repeated", func(name string) error {
+		cfg.PullSecrets = append(cfg.PullSecrets, name)
+		return nil
+	})
 	flag.TextVar(&level, "log-level", slog.LevelInfo, "debug, info, warn or error")
 	flag.Parse()
 	logger := logr.FromSlogHandler(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: level}))

@@ -17,6 +17,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/gausskit/gausskit/operator/internal/podfs"
 )
@@ -99,6 +100,9 @@ func postgresDir() (string, error) {
 
 // runMember completes the environment, and replaces this process with "gausskit member".
 func runMember(ctx context.Context, o options) error {
+	if err := awaitOwnFiles(ctx); err != nil {
+		return err
+	}
 	if o.isOpenGauss() {
 		for _, name := range []string{podfs.Certificate, podfs.Key, podfs.Authority} {
 			if err := copyFile(filepath.Join(podfs.Config, name), filepath.Join(podfs.PrivateTLS, name), 0o600); err != nil {
@@ -124,7 +128,29 @@ func runMember(ctx context.Context, o options) error {
 			return err
 		}
 	}
+	if !o.isOpenGauss() {
+		watcher := exec.Command(podfs.Helper, "libraries") // it ends with the container
+		watcher.Stderr = os.Stderr
+		if err := watcher.Start(); err != nil {
+			return err
+		}
+	}
 	return syscall.Exec(podfs.Gausskit, []string{"gausskit", "member", "--supervise"}, os.Environ())
+}
+
+// awaitOwnFiles keeps a Pod in a restored namespace from starting with its original's addresses and repository.
+func awaitOwnFiles(ctx context.Context) error {
+	for logged := false; ctx.Err() == nil; logged = true {
+		written, err := os.ReadFile(filepath.Join(podfs.Config, podfs.Namespace))
+		if own := os.Getenv("POD_NAMESPACE"); err != nil || own == "" || own == string(written) { // an earlier release provides neither
+			return nil
+		}
+		if !logged {
+			fmt.Fprintf(os.Stderr, "the member files belong to the namespace %s; waiting for the operator to replace them\n", written)
+		}
+		time.Sleep(time.Second)
+	}
+	return ctx.Err()
 }
 
 // copyTree copies a directory. It keeps links that stay in their directory, and follows the others.

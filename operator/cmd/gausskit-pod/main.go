@@ -11,10 +11,12 @@ import (
 	"flag"
 	"fmt"
 	"log/slog"
+	"net"
 	"os"
 	"os/signal"
 	"path/filepath"
 	"strconv"
+	"sync"
 	"syscall"
 	"time"
 
@@ -31,12 +33,18 @@ type options struct {
 	repository string // this cluster's backups
 	source     string // the backups to restore
 	idFile     string
+	libraries  string
+	pgBackRest bool
+	member     string
 	keep       int
 	time       time.Time
 	args       []string
 }
 
 func main() {
+	// The server's immediate shutdown sends SIGQUIT to its archive command, and Go would print all stacks.
+	quit, _ := signal.NotifyContext(context.Background(), syscall.SIGQUIT)
+	context.AfterFunc(quit, func() { os.Exit(128 + int(syscall.SIGQUIT)) })
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 	err := run(ctx, os.Args[1:])
 	stop()
@@ -53,6 +61,7 @@ func run(ctx context.Context, args []string) error {
 	commands := map[string]func(context.Context, options) error{
 		"install": install, "keep-programs": keepPrograms, "member": runMember, "probe": probe, "endpoints": followEndpoints,
 		"archive": archive, "fetch": fetch, "backup": backup, "restore": restore,
+		"setup": setUp, "import": importDatabase, "libraries": watchLibraries,
 	}
 	if len(args) == 0 || commands[args[0]] == nil {
 		return errors.New("want one of the subcommands that the operator puts into a Pod")
@@ -63,6 +72,9 @@ func run(ctx context.Context, args []string) error {
 	flags.StringVar(&o.repository, "repository", "", "directory with this cluster's backups")
 	flags.StringVar(&o.source, "source", "", "directory with the backups to restore")
 	flags.StringVar(&o.idFile, "id-file", podfs.RestoreID, "file in the data directory that holds the restore ID")
+	flags.StringVar(&o.libraries, "libraries", "", "comma-separated libraries that the image must have")
+	flags.BoolVar(&o.pgBackRest, "pgbackrest", false, "whether the image must have pgBackRest")
+	flags.StringVar(&o.member, "member", "", "text of a member file that names this cluster's backup repository")
 	flags.IntVar(&o.keep, "keep", 1, "number of backups to keep")
 	flags.TextVar(&o.time, "time", time.Time{}, "time to recover to")
 	if err := flags.Parse(args[1:]); err != nil {
@@ -90,11 +102,19 @@ func followEndpoints(ctx context.Context, o options) error {
 		return err
 	}
 	follower := endpoints.Follower{
-		Slices: slices, Write: o.args[0], Read: o.args[1], Name: os.Getenv("POD_NAME"), PodIP: os.Getenv("POD_IP"),
+		Slices: slices, Write: o.args[0], Read: o.args[1], Name: os.Getenv("POD_NAME"), PodIP: os.Getenv("POD_IP"), Node: os.Getenv("POD_NODE"),
 		LocalManager: localManager(), PeersFile: filepath.Join(podfs.Config, podfs.PeersFile), Log: slog.Default(),
 	}
 	if o.isOpenGauss() {
 		follower.PeersChanged = func(peers []podfs.Peer) error { return listPeers("/etc/hosts", peers) }
+	}
+	var reporting sync.WaitGroup
+	defer reporting.Wait()
+	if listener, err := net.Listen("tcp", fmt.Sprint(":", podfs.ReportPort)); err != nil {
+		slog.Warn("cannot report to the operator", "error", err)
+	} else {
+		reporter := &endpoints.Reporter{Slices: slices, Write: follower.Write, LibrariesFile: podfs.LibrariesFile}
+		reporting.Go(func() { reporter.Run(ctx, listener) })
 	}
 	follower.Run(ctx)
 	return nil

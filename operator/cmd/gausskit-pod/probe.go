@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"time"
 
 	"github.com/gausskit/gausskit/operator/internal/podfs"
 	"github.com/gausskit/gausskit/operator/internal/repository"
@@ -45,6 +46,9 @@ func inspect(ctx context.Context, o options) (found podfs.Probe, err error) {
 	if out, err := exec.CommandContext(ctx, "getconf", "GNU_LIBC_VERSION").Output(); err == nil { // other C libraries have no collations
 		found.Libc = strings.TrimSpace(string(out))
 	}
+	if err := checkLibraries(ctx, o.libraries); err != nil {
+		return found, err
+	}
 	if o.source != "" {
 		backups, err := repository.All(o.source)
 		if err == nil {
@@ -53,6 +57,13 @@ func inspect(ctx context.Context, o options) (found podfs.Probe, err error) {
 		if err != nil {
 			return found, fmt.Errorf("cannot restore cluster %s: %w", filepath.Base(o.source), err)
 		}
+	}
+	if _, err := exec.LookPath("pgbackrest"); err != nil && o.pgBackRest {
+		return found, errors.New("a backup repository needs an image with pgbackrest, such as one from operator/postgres.Containerfile")
+	}
+	if o.member != "" {
+		found.LastBackup, err = lastInRepository(ctx, o.member)
+		return found, err
 	}
 	if o.repository == "" {
 		return found, nil
@@ -65,6 +76,34 @@ func inspect(ctx context.Context, o options) (found podfs.Probe, err error) {
 		found.LastBackup = backups[len(backups)-1].End
 	}
 	return found, err
+}
+
+// lastInRepository returns when the newest backup in a member file's repository ended, or zero if there is none.
+func lastInRepository(ctx context.Context, memberFile string) (last time.Time, err error) {
+	name := filepath.Join(podfs.Tools, "member.json")
+	if err := os.WriteFile(name, []byte(memberFile), 0o600); err != nil {
+		return last, err
+	}
+	cmd := exec.CommandContext(ctx, podfs.Gausskit, "backup", "list", "-o", "json")
+	cmd.Env = append(os.Environ(), "GAUSSKIT_CONFIG="+name)
+	text, err := output(cmd)
+	if err != nil {
+		return last, fmt.Errorf("cannot list the backups: %w %s", err, text)
+	}
+	var list struct {
+		Archives []struct {
+			Backups []struct{ Finished time.Time }
+		}
+	}
+	err = json.Unmarshal(text, &list)
+	for _, a := range list.Archives {
+		for _, b := range a.Backups {
+			if b.Finished.After(last) {
+				last = b.Finished
+			}
+		}
+	}
+	return last, err
 }
 
 func tryArchive(dir string) error {

@@ -16,3 +16,12 @@ func (d *Duration) Or(fallback time.Duration) time.Duration {
 	}
 	return value
 }
+
+// Replace returns the next value of a setting. It is 0, which selects the default, if d was removed from the spec.
+// A setting that was never in the spec keeps its current value.
+func (d *Duration) Replace(previous *Duration, current time.Duration) time.Duration {
+	if d == nil && previous == nil {
+		return current
+	}
+	return d.Or(0)
+}

@@ -5,9 +5,9 @@ package api
 
 import (
 	corev1 "k8s.io/api/core/v1"
+	extensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
 // Cluster is a highly available PostgreSQL or openGauss database.
@@ -52,7 +52,19 @@ const (
 	Delete = "Delete"
 )
 
+// The values of Spec.PrimaryUpdate, besides the default.
+const (
+	Supervised = "Supervised"
+	Forced     = "Forced"
+)
+
 // Spec is the requested state of a cluster.
+//
+// +kubebuilder:validation:XValidation:rule="!has(self.backup) || !has(self.backupRepository)",message="set either backup or backupRepository"
+// +kubebuilder:validation:XValidation:rule="!has(self.restore) || !has(self.standbyOf)",message="set either restore or standbyOf"
+// +kubebuilder:validation:XValidation:rule="!has(self.restore) || has(self.restore.claimName) || has(self.restore.repository) || has(self.backupRepository)",message="restore needs a claimName, a repository or backupRepository"
+// +kubebuilder:validation:XValidation:rule="self.engine == 'postgresql' || !(has(self.setup) || has(self.ldap) || has(self.standbyOf))",message="setup, ldap and standbyOf need the engine postgresql"
+// +kubebuilder:validation:XValidation:rule="self.engine == 'postgresql' || !(has(self.backupRepository) || (has(self.restore) && has(self.restore.repository)))",message="a repository needs the engine postgresql; use a claimName"
 type Spec struct {
 	// The type of database server.
 	// +kubebuilder:validation:Enum=postgresql;opengauss
@@ -93,20 +105,42 @@ type Spec struct {
 	// +kubebuilder:validation:MaxItems=100
 	Databases []Database `json:"databases,omitempty"`
 
-	// Server parameters. Put on and off in quotes.
+	// Server parameters, as strings, numbers or booleans.
 	// +kubebuilder:validation:MaxProperties=500
-	Parameters map[string]intstr.IntOrString `json:"parameters,omitempty"`
+	Parameters map[string]extensionsv1.JSON `json:"parameters,omitempty"`
 
 	// The pg_hba.conf rules for clients. By default, any user can connect with TLS and a password.
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=200
 	Access []string `json:"access,omitempty"`
 
+	// Checks the passwords of some roles with an LDAP server.
+	LDAP *LDAP `json:"ldap,omitempty"`
+
+	// How quickly the members react to a failure.
+	// +optional
+	Settings Settings `json:"settings,omitzero"`
+
+	// How a new database is created. It has no effect once the cluster has a database.
+	// +optional
+	Setup Setup `json:"setup,omitzero"`
+
+	// Creates the cluster as a read-only standby of other PostgreSQL servers.
+	StandbyOf *Source `json:"standbyOf,omitempty"`
+
+	// When the operator may move or restart the primary to apply a change. Automatic, the default: unless
+	// that would lose a logical replication slot. Supervised: never. Forced: always.
+	// +kubebuilder:validation:Enum=Automatic;Supervised;Forced
+	PrimaryUpdate string `json:"primaryUpdate,omitempty"`
+
 	// The servers' certificate.
 	// +optional
 	TLS TLS `json:"tls,omitzero"`
 
-	// Archives the WAL and takes scheduled backups.
+	// Archives the WAL and takes backups with pgBackRest, which the image must have.
+	BackupRepository *BackupRepository `json:"backupRepository,omitempty"`
+
+	// Archives the WAL and takes scheduled backups on a shared volume.
 	Backup *Backup `json:"backup,omitempty"`
 
 	// Creates the database from a backup. It has no effect once the cluster has a database.
@@ -129,6 +163,10 @@ type Spec struct {
 	// Further settings of the members' Pods.
 	// +optional
 	Pod Pod `json:"pod,omitzero"`
+
+	// Additions to the objects that the operator creates.
+	// +optional
+	Templates Templates `json:"templates,omitzero"`
 }
 
 // Duration is a time such as 90s, 10m or 2160h.
@@ -190,7 +228,7 @@ type Role struct {
 	// +listType=set
 	// +kubebuilder:validation:items:Pattern=`^(no)?(login|superuser|createdb|createrole|replication|bypassrls|inherit)$`
 	Options []string `json:"options,omitempty"`
-	// The roles that are granted to this role.
+	// The roles that are granted to this role. One that is removed from this list is revoked.
 	// +listType=set
 	MemberOf []string `json:"memberOf,omitempty"`
 }
@@ -242,10 +280,21 @@ type Backup struct {
 }
 
 // Restore names the backup from which a cluster starts.
+//
+// +kubebuilder:validation:XValidation:rule="!has(self.claimName) || !(has(self.repository) || has(self.clusterNamespace) || has(self.archive) || has(self.backup))",message="repository, clusterNamespace, archive and backup cannot be combined with claimName"
 type Restore struct {
-	// The volume claim that holds the backups.
+	// The volume claim that holds the backups, if spec.backup has taken them.
 	// +kubebuilder:validation:MinLength=1
-	ClaimName string `json:"claimName"`
+	ClaimName string `json:"claimName,omitempty"`
+	// The repository that holds the backups. The default is spec.backupRepository.
+	Repository *Repository `json:"repository,omitempty"`
+	// The namespace of the cluster that was backed up. The default is the namespace of this cluster.
+	// +kubebuilder:validation:Pattern=`^[a-z0-9][-a-z0-9]{0,62}$`
+	ClusterNamespace string `json:"clusterNamespace,omitempty"`
+	// The archive to restore, as "gausskit backup list" names it, if the error of a restore asks for it.
+	Archive string `json:"archive,omitempty"`
+	// The label of the backup to start from, if the newest one before the time is damaged.
+	Backup string `json:"backup,omitempty"`
 	// The name of the cluster that was backed up. The default is the name of this cluster.
 	// +kubebuilder:validation:Pattern=`^[a-z][-a-z0-9]{0,39}$`
 	Cluster string `json:"cluster,omitempty"`

@@ -66,6 +66,17 @@ type Installation struct {
 	Image Image `json:"image"`
 	// The backup volume claim that has passed the checks.
 	BackupClaim string `json:"backupClaim,omitempty"`
+	// Whether the image has passed the checks for a backup repository.
+	Repository bool `json:"repository,omitempty"`
+	// Whether Pods without spec.resources get the default requests.
+	DefaultRequests bool `json:"defaultRequests,omitempty"`
+	// The values of spec.settings that the store has.
+	// +optional
+	Settings Settings `json:"settings,omitzero"`
+	// Whether this is a standby cluster.
+	Standby bool `json:"standby,omitempty"`
+	// Whether spec.standbyOf.promote has taken effect, and must not be applied again.
+	Promoted bool `json:"promoted,omitempty"`
 	// A hash of the spec's restore section that has passed the checks.
 	Restore string `json:"restore,omitempty"`
 	// The image of a major upgrade that has not finished.

@@ -4,6 +4,7 @@
 package controller
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,11 +34,15 @@ func (p *pass) act(ctx context.Context, steps []decide.Step) error {
 		a := attempt{step.Kind, step.Member.Number, p.cluster.Generation}
 		failed := p.session.failureOf(a)
 		const persistent = 3 // a removal, for example, is refused for a moment after the member has stopped
-		if isRefusal := step.Kind == decide.SetParameters || step.Kind == decide.Upgrade; failed.count >= persistent || (failed.err != nil && isRefusal) {
+		if isRefusal := slices.Contains([]decide.Kind{decide.SetParameters, decide.SetSettings, decide.Upgrade, decide.Promote}, step.Kind); failed.count >= persistent || (failed.err != nil && isRefusal) {
 			p.fail(string(step.Kind)+"Failed", failed.err)
 		}
 		p.pending = append(p.pending, noteOf(step))
 		if !step.IsAction() || p.now.Before(failed.until) {
+			continue
+		}
+		if err := p.checkReplacement(ctx, step); err != nil {
+			p.fail("PodRefused", err)
 			continue
 		}
 		if database := p.view.Database; step.Kind == decide.Upgrade && !database.Upgrading {
@@ -58,7 +63,10 @@ func (p *pass) changeObjects(ctx context.Context, step decide.Step) error {
 	m := p.member(step.Member.Number)
 	switch step.Kind {
 	case decide.Add:
-		claim := objects.Claim(p.cluster, p.highest+1, p.volumeSize())
+		claim, err := objects.Claim(p.cluster, p.highest+1, p.volumeSize())
+		if err != nil {
+			return err
+		}
 		p.annotate(claim)
 		return p.create(ctx, claim, p.keeper())
 	case decide.Retire:
@@ -100,6 +108,7 @@ func (p *pass) release(ctx context.Context, m *member) error {
 // operation returns the function that takes a step in the store, or nil for a step in Kubernetes.
 func (p *pass) operation(step decide.Step) func(context.Context, *connection) error {
 	id, view := step.Member.ID, *p.view
+	view.Settings, view.Database = *view.Settings.DeepCopy(), *view.Database.DeepCopy() // saving the status overwrites the resource
 	bounded := func(timeout time.Duration, run func(context.Context, *connection) error) func(context.Context, *connection) error {
 		return func(ctx context.Context, c *connection) error {
 			ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -125,7 +134,14 @@ func (p *pass) operation(step decide.Step) func(context.Context, *connection) er
 			return c.admin.SetConfig(ctx, func(s *ha.Settings) { s.Durability = objects.Durability() })
 		})
 	case decide.SetParameters:
-		return bounded(3*time.Minute, func(ctx context.Context, c *connection) error { return c.setParameters(ctx, view.Parameters) })
+		return bounded(3*time.Minute, func(ctx context.Context, c *connection) error { return c.setParameters(ctx, view.Parameters, id) })
+	case decide.SetSettings:
+		return bounded(time.Minute, func(ctx context.Context, c *connection) error {
+			return c.admin.SetConfig(ctx, func(s *ha.Settings) { *s = view.WantedSettings(*s) })
+		})
+	case decide.Follow, decide.Promote:
+		source := view.Source.DeepCopy()
+		return bounded(3*time.Minute, func(ctx context.Context, c *connection) error { return c.changeSite(ctx, step.Kind, source) })
 	case decide.CommitUpgrade:
 		return bounded(time.Hour, func(ctx context.Context, c *connection) error { return runUpgrade(ctx, c.upgrades.Commit) })
 	case decide.UndoUpgrade:
@@ -161,15 +177,38 @@ func (c *connection) switchover(ctx context.Context, reason string) error {
 	return err
 }
 
-// setParameters leaves the restarts to later steps, which move the primary by a switchover.
-func (c *connection) setParameters(ctx context.Context, want params.Set) error {
+// setParameters leaves the restarts to later steps, which move the primary by a switchover. If first is
+// set, that member tries the values.
+func (c *connection) setParameters(ctx context.Context, want params.Set, first ha.MemberID) error {
 	plan, err := c.editor.Plan(ctx, params.Request{Reason: "the spec was changed", Edit: func(s *params.Set) error {
 		*s = want
 		return nil
 	}})
 	if err == nil {
+		plan.First = cmp.Or(first, plan.First)
 		_, err = c.editor.Apply(ctx, plan, nil)
 	}
+	return err
+}
+
+func (c *connection) changeSite(ctx context.Context, kind decide.Kind, s *api.Source) (err error) {
+	const reason = "standbyOf was changed"
+	order := ha.FollowSpec{Source: ha.Source{Cluster: s.Cluster, Addresses: s.Addresses}, Reason: reason}.Order()
+	if kind == decide.Promote {
+		order = ha.PromoteClusterSpec{SourceStopped: s.Promote.SourceStopped, Force: s.Promote.Force, Reason: reason}.Order()
+		if order.UpTo, err = ha.ParseLSN(cmp.Or(s.Promote.UpTo, "0/0")); err != nil {
+			return err
+		}
+	}
+	plan, err := c.admin.Plan(ctx, order)
+	if err != nil {
+		return err
+	}
+	// After a promotion by hand, the same request would stop the primary. A later promotion makes the plan stale.
+	if status, err := c.admin.Status(ctx); err != nil || status.Source == nil {
+		return err
+	}
+	_, err = c.admin.Apply(ctx, plan)
 	return err
 }
 

@@ -4,10 +4,14 @@
 package controller
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -44,7 +48,33 @@ func (p *pass) get(ctx context.Context, name string, into client.Object) (exists
 }
 
 func foreign(o client.Object) error {
-	return fmt.Errorf("%s %s exists, but its label %s does not name this cluster; rename one of them", kindOf(o), o.GetName(), objects.ClusterLabel)
+	return fmt.Errorf("%s %s exists, but %w; delete it, or hand it over by setting its label %s to the cluster's name", kindOf(o), o.GetName(), errForeign, objects.ClusterLabel)
+}
+
+var errForeign = errors.New("does not belong to this cluster")
+
+// lostLabel reports whether an object without the cluster's label is the cluster's nevertheless.
+func (p *pass) lostLabel(o client.Object, owner *metav1.OwnerReference) bool {
+	if has := metav1.GetControllerOf(o); has != nil {
+		return owner != nil && has.UID == owner.UID
+	}
+	c := p.cluster
+	// "kubectl replace" is a usual way to change a password, and drops all metadata.
+	isPassword := o.GetName() == objects.Name(c, objects.App) || o.GetName() == objects.Name(c, objects.Replication)
+	wasReplaced := isPassword && c.Status.Database.Created && o.GetName() != c.Spec.Application.PasswordSecret
+	return o.GetLabels()[objects.ClusterLabel] == "" && (wasReplaced || o.GetLabels()["app.kubernetes.io/managed-by"] == "gausskit")
+}
+
+// restoreLabels sets the wanted labels that selectors rely on.
+func restoreLabels(o client.Object, want map[string]string) {
+	labels := map[string]string{}
+	maps.Copy(labels, o.GetLabels())
+	for key, value := range want {
+		if !strings.HasPrefix(key, "app.kubernetes.io/") {
+			labels[key] = value
+		}
+	}
+	o.SetLabels(labels)
 }
 
 // create never takes over an object that has the same name by coincidence.
@@ -53,10 +83,13 @@ func (p *pass) create(ctx context.Context, o client.Object, owner *metav1.OwnerR
 	err := p.client.Create(ctx, o)
 	if apierrors.IsAlreadyExists(err) {
 		existing := newLike(o)
-		if err := p.live.Get(ctx, client.ObjectKeyFromObject(o), existing); err == nil && existing.GetLabels()[objects.ClusterLabel] != p.cluster.Name {
+		if err := p.live.Get(ctx, client.ObjectKeyFromObject(o), existing); err != nil || existing.GetLabels()[objects.ClusterLabel] == p.cluster.Name {
+			return errStale
+		}
+		if !p.lostLabel(existing, owner) {
 			return foreign(existing)
 		}
-		return errStale
+		return cmp.Or(p.change(ctx, existing, func() { restoreLabels(existing, o.GetLabels()) }), errStale)
 	}
 	if err != nil {
 		return fmt.Errorf("create %s %s: %w", kindOf(o), o.GetName(), err)
@@ -86,6 +119,7 @@ func ensure[T client.Object](ctx context.Context, p *pass, want T, owner *metav1
 		return want, p.create(ctx, want, owner)
 	}
 	return current, p.change(ctx, current, func() {
+		restoreLabels(current, want.GetLabels())
 		if setOwner(current, owner); update != nil {
 			update(current)
 		}

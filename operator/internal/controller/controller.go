@@ -45,10 +45,11 @@ const (
 
 // Config configures the operator.
 type Config struct {
-	Image     string // the operator's own image, which the members' Pods use too
-	Namespace string // empty for all namespaces
-	Health    string // the address for health checks, or "0"
-	Metrics   string // the address for metrics, or "0"
+	Image       string   // the operator's own image, which the members' Pods use too
+	PullSecrets []string // the Secrets with which they pull it
+	Namespace   string   // empty for all namespaces
+	Health      string   // the address for health checks, or "0"
+	Metrics     string   // the address for metrics, or "0"
 }
 
 // Scheme returns the types that the operator uses.
@@ -56,6 +57,14 @@ func Scheme() (*runtime.Scheme, error) {
 	scheme := runtime.NewScheme()
 	types := runtime.NewSchemeBuilder(api.AddToScheme, corev1.AddToScheme, discoveryv1.AddToScheme, policyv1.AddToScheme, rbacv1.AddToScheme)
 	return scheme, types.AddToScheme(scheme)
+}
+
+// Owned returns the kinds of objects that the operator creates for a cluster.
+func Owned() []client.Object {
+	return []client.Object{
+		&corev1.Pod{}, &corev1.PersistentVolumeClaim{}, &corev1.Service{}, &corev1.Secret{}, &corev1.ServiceAccount{},
+		&discoveryv1.EndpointSlice{}, &policyv1.PodDisruptionBudget{}, &rbacv1.Role{}, &rbacv1.RoleBinding{},
+	}
 }
 
 // Run runs the operator until ctx is done. There is no leader election, because renewing its lease would
@@ -84,7 +93,7 @@ func Run(ctx context.Context, server *rest.Config, cfg Config) error {
 	if err != nil {
 		return fmt.Errorf("operator: %w", err)
 	}
-	r := &reconciler{client: m.GetClient(), live: m.GetAPIReader(), events: m.GetEventRecorder("gausskit"), image: cfg.Image}
+	r := &reconciler{client: m.GetClient(), live: m.GetAPIReader(), events: m.GetEventRecorder("gausskit"), image: cfg.Image, pullSecrets: cfg.PullSecrets}
 	defer r.sessions.closeAll()
 	if err := errors.Join(m.AddHealthzCheck("ping", healthz.Ping), r.register(m)); err != nil {
 		return fmt.Errorf("operator: %w", err)
@@ -93,11 +102,12 @@ func Run(ctx context.Context, server *rest.Config, cfg Config) error {
 }
 
 type reconciler struct {
-	client   client.Client // reads from the cache, which has only objects with the cluster label
-	live     client.Reader
-	events   events.EventRecorder
-	image    string
-	sessions sessions
+	client      client.Client // reads from the cache, which has only objects with the cluster label
+	live        client.Reader
+	events      events.EventRecorder
+	image       string
+	pullSecrets []string
+	sessions    sessions
 }
 
 func (r *reconciler) register(m manager.Manager) error {
@@ -115,10 +125,7 @@ func (r *reconciler) register(m manager.Manager) error {
 			MaxConcurrentReconciles: 8, SkipNameValidation: new(true),
 			RateLimiter: workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](retryInterval, idleInterval),
 		})
-	for _, kind := range []client.Object{
-		&corev1.Pod{}, &corev1.PersistentVolumeClaim{}, &corev1.Service{}, &corev1.Secret{}, &corev1.ServiceAccount{},
-		&discoveryv1.EndpointSlice{}, &policyv1.PodDisruptionBudget{}, &rbacv1.Role{}, &rbacv1.RoleBinding{},
-	} {
+	for _, kind := range Owned() {
 		b = b.Watches(kind, byLabel)
 	}
 	return b.Complete(r)
@@ -134,6 +141,7 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		return reconcile.Result{}, nil
 	}
 	p := &pass{reconciler: r, cluster: c, before: *c.Status.DeepCopy(), now: time.Now(), session: r.sessions.of(request.NamespacedName, c.UID)}
+	p.seen = map[string]time.Time{}
 	defer func() { p.session.endPass(p.isActive()) }()
 	err := p.run(ctx)
 	if isStale(err) {

@@ -36,6 +36,10 @@ func TestController(t *testing.T) {
 	s.in("Delete", testDelete)
 	s.in("Images", testImages)
 	s.in("Mistakes", testMistakes)
+	s.in("Convergence", testConvergence)
+	s.in("Repair", testRepair)
+	s.in("Templates", testTemplates)
+	s.in("Discovery", testDiscovery)
 	stop()
 	s.in("Restart", testRestart)
 }

@@ -7,7 +7,12 @@
 //	pass.go      the order of the following
 //	observe.go   the objects and the store, as plain values
 //	image.go     the check of a new image
-//	ensure.go    Services, volume claims and Pods
+//	ensure.go    Services and Pods
+//	claims.go    volume claims
+//	admit.go     the check of a new Pod
+//	moved.go     members with new addresses
+//	routes.go    role labels, and the repair of the EndpointSlices
+//	health.go    the condition Healthy
 //	secrets.go   passwords, certificates and member files
 //	act.go       the steps
 //	status.go    conditions and events

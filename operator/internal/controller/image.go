@@ -28,7 +28,8 @@ func (p *pass) isChecked() bool {
 		return false
 	}
 	hasBackups := spec.Backup == nil || spec.Backup.ClaimName == database.BackupClaim
-	return hasBackups && (database.Created || database.Restore == objects.Hash(spec.Restore))
+	hasRepository := spec.BackupRepository == nil || database.Repository
+	return hasBackups && hasRepository && (database.Created || database.Restore == objects.RestoreHash(p.cluster))
 }
 
 // awaitsCheck reports whether the members must keep their files and Pods, because the spec could make them
@@ -50,6 +51,11 @@ func (p *pass) checkImage(ctx context.Context) error {
 	case next != nil || p.isChecked():
 		return p.deleteIfExists(ctx, &corev1.Pod{ObjectMeta: objects.Meta(c, objects.Probe)})
 	}
+	for _, i := range objects.RepositoryImports(c, !database.Created) { // otherwise only an event of the Pod would name the cause
+		if _, err := p.usersSecret(ctx, i.Secret, i.Key); err != nil && !database.Created {
+			return p.tolerate("SecretUnusable", err)
+		}
+	}
 	found, err := p.probe(ctx)
 	if err != nil || found == nil {
 		return err
@@ -65,7 +71,10 @@ func (p *pass) checkImage(ctx context.Context) error {
 		p.fail("BackupsFound", err)
 		return nil
 	}
-	if database.Restore = objects.Hash(c.Spec.Restore); c.Spec.Backup != nil {
+	if database.Repository = c.Spec.BackupRepository != nil; c.Status.Database == nil {
+		database.DefaultRequests = p.lacksDefaults(ctx)
+	}
+	if database.Restore = objects.RestoreHash(c); c.Spec.Backup != nil {
 		if err := p.checkShared(ctx, c.Spec.Backup.ClaimName); err != nil {
 			p.fail("CheckFailed", err)
 			return nil
@@ -105,8 +114,11 @@ func (p *pass) checkShared(ctx context.Context, name string) error {
 // cluster can depend on a volume, so the Pod runs again after a while.
 func (p *pass) probe(ctx context.Context) (*podfs.Probe, error) {
 	const repeatAfter = time.Minute
-	want, pod := p.template.ProbePod(), &corev1.Pod{}
-	state := "its Pod is starting"
+	want, err := p.template.ProbePod(p.session.libraries.Present)
+	if err != nil {
+		return nil, p.tolerate("PodRefused", err)
+	}
+	pod, state := &corev1.Pod{}, "its Pod is starting"
 	switch exists, err := p.get(ctx, want.Name, pod); {
 	case err != nil:
 		return nil, err

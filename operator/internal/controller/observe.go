@@ -9,9 +9,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strconv"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -30,6 +30,7 @@ type member struct {
 	number  int
 	claim   *corev1.PersistentVolumeClaim
 	pod     *corev1.Pod // nil if there is none
+	wanted  *corev1.Pod // the Pod that the spec describes
 	address string      // of its Service
 }
 
@@ -48,9 +49,9 @@ func (p *pass) member(number int) *member {
 
 func (p *pass) addresses() (list []objects.Address) {
 	for _, m := range p.members {
-		a := objects.Address{Number: m.number, ServiceIP: m.address}
+		a := objects.Address{Number: m.number, ServiceIP: m.address, Pod: m.wanted}
 		if m.pod != nil {
-			a.PodIP, a.LacksBackups = m.pod.Status.PodIP, !objects.HasBackups(m.pod)
+			a.PodIP, a.Pod = m.pod.Status.PodIP, m.pod
 		}
 		if a.ServiceIP != "" {
 			list = append(list, a)
@@ -85,6 +86,10 @@ func (p *pass) observeObjects(ctx context.Context) (usable bool, err error) {
 		number := objects.Number(c, pods.Items[i].Name)
 		if p.highest = max(p.highest, number); p.member(number) != nil {
 			p.member(number).pod = &pods.Items[i]
+		} else if number > 0 {
+			if err := p.findClaim(ctx, &pods.Items[i]); err != nil {
+				return false, err
+			}
 		}
 	}
 	if c.Status.Database == nil && len(p.members) > 0 {
@@ -124,15 +129,19 @@ func countTrue(values ...bool) int {
 // observeStore reads the store, and builds the view for the decisions.
 func (p *pass) observeStore(ctx context.Context) error {
 	c := p.cluster
-	if slices.ContainsFunc(p.members, func(m *member) bool { return isStarted(m.pod) }) {
-		var err error
+	isMoving, err := p.followMove(ctx)
+	if err != nil {
+		return err
+	}
+	if !isMoving && p.hasStarted() {
 		if p.store, p.nodes, err = p.session.read(ctx); err != nil {
 			log.FromContext(ctx).V(1).Info("cannot read the store", "error", err)
 		}
 	}
 	view := &decide.View{
-		Instances: int(c.Spec.Instances), ReplaceAfter: c.Spec.ReplaceAfter.Or(10 * time.Minute),
-		Parameters: objects.Parameters(c), Database: *c.Status.Database, Store: p.store,
+		Instances: int(c.Spec.Instances), ReplaceAfter: p.replaceAfter(),
+		Settings: c.Spec.Settings, Source: c.Spec.StandbyOf, PrimaryUpdate: c.Spec.PrimaryUpdate,
+		Parameters: objects.Parameters(c, p.smallestVolume()), Database: *c.Status.Database, Store: p.store,
 		Release: decide.Release{Image: c.Spec.Image, Commit: c.Annotations[decide.CommitAnnotation]},
 	}
 	if next, verified := view.Database.Next, p.session.verified.Load(); next != nil && verified != nil {
@@ -153,15 +162,35 @@ func (p *pass) observeStore(ctx context.Context) error {
 		}
 	}
 	p.view = view
-	if p.store != nil && p.store.Status.SystemID != "" && !view.Database.Created {
-		database := view.Database
-		database.Created = true
-		return p.record(database, "DatabaseCreated", "the members have created the database")
+	if p.store == nil {
+		return nil
 	}
-	if p.store != nil && p.store.Parameters.Current.Equal(view.Parameters) && !view.Database.Configured && p.session.running() == nil {
-		database := view.Database
+	return p.recordProgress()
+}
+
+func (p *pass) hasStarted() bool {
+	return slices.ContainsFunc(p.members, func(m *member) bool { return isStarted(m.pod) })
+}
+
+// recordProgress copies to status.database what the operator must also know while the store is down.
+func (p *pass) recordProgress() error {
+	view, status, database := p.view, &p.store.Status, p.view.Database
+	isStandby := status.Source != nil || (database.Standby && !status.Writable)
+	isPromoted := view.Source != nil && view.Source.Promote != nil && (database.Promoted || !isStandby)
+	switch {
+	case status.SystemID != "" && !database.Created:
+		database.Created, database.Standby = true, isStandby
+		return p.record(database, "DatabaseCreated", "the members have created the database")
+	case p.store.Parameters.Current.Equal(view.Parameters) && !database.Configured && p.session.running() == nil:
 		database.Configured = true
 		return p.record(database, "Configured", "the store has the parameters and access rules")
+	case !database.Created:
+	case database.Standby != isStandby || database.Promoted != isPromoted:
+		database.Standby, database.Promoted = isStandby, isPromoted
+		return p.record(database, "RoleChanged", "this is a %s cluster", roleName(!isStandby))
+	case view.HasSettings() && !reflect.DeepEqual(database.Settings, view.Settings):
+		database.Settings = view.Settings
+		return p.record(database, "Configured", "the store has the settings")
 	}
 	return nil
 }
@@ -190,7 +219,7 @@ func (p *pass) describe(m *member) decide.Member {
 	d.Leaving, d.Condemned, d.Joined = m.isLeaving(), m.isCondemned(), p.nodes.Member(string(d.ID)) != nil
 	if pod := m.pod; pod != nil {
 		d.HasPod, d.Stopping, d.Started = true, pod.DeletionTimestamp != nil, isStarted(pod)
-		d.Outdated = objects.Outdated(pod, p.template.Pod(m.number))
+		d.Outdated = p.isOutdated(m)
 		d.Crowded = slices.ContainsFunc(p.members, func(other *member) bool {
 			return other != m && other.pod != nil && other.pod.Spec.NodeName == pod.Spec.NodeName
 		})
@@ -245,6 +274,9 @@ func podProblem(pod *corev1.Pod) string {
 	}
 	for _, s := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		if end := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated); end != nil && end.ExitCode != 0 && s.State.Running == nil {
+			if end.Reason == "OOMKilled" {
+				return fmt.Sprintf("container %s ran out of memory; raise its limit, or lower work_mem and max_connections", s.Name)
+			}
 			const shown = 400 // the cause is at the end of a log
 			return fmt.Sprintf("container %s exited with status %d: %s", s.Name, end.ExitCode, end.Message[max(len(end.Message)-shown, 0):])
 		}
@@ -276,6 +308,8 @@ func (p *pass) serverProblem(id ha.MemberID) string {
 		return "it is restarting or being copied"
 	case m.Status.State == ha.StatePrimary && m.Status.Writable:
 		return ""
+	case m.Status.State == ha.StateMainStandby && m.Status.Running: // an alarm reports the source, whose loss must not block changes
+		return ""
 	case m.Status.State != ha.StateStandby || !m.Status.Streaming:
 		return cmp.Or(m.Status.Problem, fmt.Sprintf("it is not streaming; its state is %q", m.Status.State))
 	case m.Status.Lags:
@@ -288,7 +322,7 @@ func (p *pass) serverProblem(id ha.MemberID) string {
 
 // confirmsCommits reports whether a standby is in the synchronous set, or there is none.
 func confirmsCommits(status *ha.ClusterStatus, id ha.MemberID) bool {
-	return status.Settings.Durability.K == 0 || slices.ContainsFunc(status.Rules, func(r ha.SyncRule) bool {
+	return status.Settings.Durability.K == 0 || status.Source != nil || slices.ContainsFunc(status.Rules, func(r ha.SyncRule) bool {
 		return r.Primary == status.Primary && slices.Contains(r.Members, id)
 	})
 }

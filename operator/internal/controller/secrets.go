@@ -7,18 +7,20 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/gausskit/gausskit/ha/certificate"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
-	"github.com/gausskit/gausskit/internal/network/certificate"
 	"github.com/gausskit/gausskit/operator/internal/objects"
 	"github.com/gausskit/gausskit/operator/internal/podfs"
 )
@@ -33,6 +35,10 @@ type files = map[string][]byte
 func (p *pass) ensureSecrets(ctx context.Context) error {
 	c := p.cluster
 	all, err := p.secret(ctx, objects.Member, p.owner(), func(all files) error {
+		all[podSettingsFile] = p.podSettings
+		if err := p.addImports(ctx, all); err != nil {
+			return err
+		}
 		if err := errors.Join(p.addPasswords(ctx, all), p.addCertificates(ctx, all)); err != nil {
 			return err
 		}
@@ -44,7 +50,11 @@ func (p *pass) ensureSecrets(ctx context.Context) error {
 				return err
 			}
 			p.fail("InvalidSpec", err)
+			return nil
 		}
+		maps.DeleteFunc(all, func(key string, _ []byte) bool {
+			return strings.HasPrefix(key, objects.ImportPrefix) && !slices.ContainsFunc(objects.Imports(c), func(i objects.Import) bool { return i.File == key })
+		})
 		return nil
 	})
 	if err != nil {
@@ -56,13 +66,33 @@ func (p *pass) ensureSecrets(ctx context.Context) error {
 	}
 	_, err = p.secret(ctx, objects.App, p.keeper(), func(app files) error {
 		password := all[objects.PasswordFile(c.Spec.Application.User)]
-		if c.Spec.Application.PasswordSecret == "" && !bytes.Equal(password, passwordIn(app)) {
+		if c.Spec.Application.PasswordSecret == "" && len(app) > 0 && !bytes.Equal(password, passwordIn(app)) {
 			return errStale // the user has just changed it
 		}
 		maps.Copy(app, objects.Connection(c, p.addresses(), password, all[podfs.Authority]))
 		return nil
 	})
-	return err
+	if errors.Is(err, errForeign) && c.Spec.Application.PasswordSecret == objects.Name(c, objects.App) {
+		return nil // another controller provides it
+	}
+	return p.tolerate(reasonFailed, err)
+}
+
+// addImports copies files from the user's Secrets. No database is created without all of them.
+func (p *pass) addImports(ctx context.Context, all files) error {
+	delete(all, objects.SourcePassword) // the Secret NAME-replication keeps the last one
+	for _, i := range objects.Imports(p.cluster) {
+		data, err := p.usersSecret(ctx, i.Secret, i.Key)
+		if err == nil && i.Key == podfs.Authority && !x509.NewCertPool().AppendCertsFromPEM(data[i.Key]) {
+			err = fmt.Errorf("the key %s of Secret %s has no certificate in PEM", i.Key, i.Secret)
+		}
+		if err == nil {
+			all[i.File] = data[i.Key]
+		} else if p.fail("SecretUnusable", err); !p.cluster.Status.Database.Created {
+			return err
+		}
+	}
+	return nil
 }
 
 // secret creates or updates one of the cluster's Secrets with fill, and returns its contents.
@@ -98,6 +128,9 @@ func (p *pass) generated(ctx context.Context, suffix string, inUse []byte) ([]by
 		}
 		return nil
 	})
+	if err != nil && len(inUse) > 0 {
+		return inUse, p.tolerate(reasonFailed, err)
+	}
 	return passwordIn(data), err
 }
 
@@ -111,7 +144,14 @@ func (p *pass) addPasswords(ctx context.Context, all files) (err error) {
 	if all[podfs.StoreSecret], err = p.generated(ctx, objects.Store, all[podfs.StoreSecret]); err != nil {
 		return err
 	}
-	if all[podfs.ReplicationPassword], err = p.generated(ctx, objects.Replication, all[podfs.ReplicationPassword]); err != nil {
+	if source := bytes.TrimRight(all[objects.SourcePassword], "\r\n"); len(source) > 0 { // the role is part of the source's database
+		all[podfs.ReplicationPassword] = source
+		_, err = p.secret(ctx, objects.Replication, p.keeper(), func(data files) error { data[passwordKey] = source; return nil })
+		err = p.tolerate(reasonFailed, err)
+	} else {
+		all[podfs.ReplicationPassword], err = p.generated(ctx, objects.Replication, all[podfs.ReplicationPassword])
+	}
+	if err != nil {
 		return err
 	}
 	previous := maps.Clone(all)

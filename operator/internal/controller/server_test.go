@@ -75,7 +75,7 @@ func (s *server) runOperator() (writes *atomic.Int64, stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error)
 	go func() {
-		done <- controller.Run(ctx, cfg, controller.Config{Image: "operator:1", Health: "0", Metrics: "0"})
+		done <- controller.Run(ctx, cfg, controller.Config{Image: "operator:1", PullSecrets: []string{"registry"}, Health: "0", Metrics: "0"})
 	}()
 	stop = sync.OnceFunc(func() {
 		if cancel(); <-done != nil {
@@ -151,11 +151,15 @@ func (s *server) answerProbe(cluster, image string, result podfs.Probe) {
 	pod := awaitObject(s, cluster+"-probe", "a new Pod of "+image, func(p *corev1.Pod) bool {
 		return p.Spec.Containers[0].Image == image && p.Status.Phase == corev1.PodPending
 	})
+	s.must(s.endProbe(pod, result))
+}
+
+func (s *server) endProbe(pod *corev1.Pod, result podfs.Probe) error {
 	message, err := json.Marshal(result)
 	s.must(err)
 	end := &corev1.ContainerStateTerminated{Message: string(message), FinishedAt: metav1.Now()}
 	pod.Status.Phase, pod.Status.ContainerStatuses = corev1.PodSucceeded, []corev1.ContainerStatus{{Name: objects.DatabaseContainer, State: corev1.ContainerState{Terminated: end}}}
-	s.must(s.client.Status().Update(s.Context(), pod))
+	return s.client.Status().Update(s.Context(), pod)
 }
 
 // create returns when the cluster has its three Pods.
@@ -180,7 +184,8 @@ func (s *server) markCreated(name string) {
 	s.Helper()
 	s.must(s.kubectl("", "patch", "gk", name, "--subresource=status", "--type=merge", "-p", `{"status": {"database": {"created": true}}}`))
 	s.must(s.kubectl("", "annotate", "gk", name, "changed=true"))
-	awaitObject(s, name+"-3", "the record of a database", func(c *corev1.PersistentVolumeClaim) bool {
+	members := awaitObject(s, name, "members", func(c *api.Cluster) bool { return len(c.Status.Members) > 0 }).Status.Members
+	awaitObject(s, members[len(members)-1].Name, "the record of a database", func(c *corev1.PersistentVolumeClaim) bool {
 		return strings.Contains(c.Annotations[objects.DatabaseAnnotation], "created")
 	})
 }

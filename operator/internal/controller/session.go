@@ -22,6 +22,7 @@ import (
 	"github.com/gausskit/gausskit/ha/upgrade"
 	"github.com/gausskit/gausskit/operator/internal/api"
 	"github.com/gausskit/gausskit/operator/internal/decide"
+	"github.com/gausskit/gausskit/operator/internal/podfs"
 )
 
 // actor is the author of the operator's requests in the cluster's history.
@@ -84,6 +85,12 @@ type session struct {
 	active time.Time
 	// seen holds since when each alarm and each level of lag has been present without a break.
 	seen map[string]time.Time
+	// reports and zones are by the name of the Pod and of the node. asked is when they were read.
+	reports map[string]podfs.Report
+	zones   map[string]string
+	asked   time.Time
+	// libraries is the last list that a primary has reported.
+	libraries podfs.Libraries
 	// verified is the openGauss image for which an upgrade last found nothing left to do.
 	verified atomic.Pointer[api.Image]
 
@@ -108,17 +115,25 @@ type connection struct {
 
 func (s *session) configure(cfg control.Config) { s.cfg = cfg }
 
+// prepare creates the client for the current peers.
+func (s *session) prepare() error {
+	if s.nodes != nil && reflect.DeepEqual(s.nodesCfg, s.cfg) {
+		return nil
+	}
+	nodes, err := control.NewClient(s.cfg)
+	if err == nil {
+		s.nodes, s.nodesCfg = nodes, s.cfg
+	}
+	return err
+}
+
 func (s *session) connect() error {
 	if s.conn != nil && (reflect.DeepEqual(s.nodesCfg, s.cfg) || s.running() != nil) {
 		return nil
 	}
 	s.disconnect()
-	if s.nodes == nil || !reflect.DeepEqual(s.nodesCfg, s.cfg) {
-		nodes, err := control.NewClient(s.cfg)
-		if err != nil {
-			return err
-		}
-		s.nodes, s.nodesCfg = nodes, s.cfg
+	if err := s.prepare(); err != nil {
+		return err
 	}
 	cfg := s.nodes.StoreConfig()
 	cfg.Prefix = memberfile.DefaultPrefix
@@ -148,7 +163,7 @@ func (s *session) connect() error {
 
 // digest leaves out what changes with every heartbeat, such as WAL positions.
 func digest(s *ha.ClusterStatus) string {
-	text := fmt.Append(nil, s.Primary, s.Writable, s.Pause != nil, s.Request != nil, s.Backups.Last, s.Rules)
+	text := fmt.Append(nil, s.Primary, s.Writable, s.Pause != nil, s.Request != nil, s.Backups.Last, s.Rules, s.Source != nil)
 	for _, m := range s.Members {
 		text = fmt.Append(text, m.Name, m.Alive, m.Status.State, m.Status.Streaming, m.Status.PendingRestart)
 	}
@@ -252,7 +267,10 @@ func (s *session) finish(a attempt, err error) {
 		}
 	}
 	if s.current = nil; err != nil {
-		const longest = 8 // 2^8 seconds
+		longest := 8                  // 2^8 seconds
+		if a.kind == decide.Promote { // writes are blocked from the moment that the source stops
+			longest = 2
+		}
 		s.failures[a] = failure{err, count, time.Now().Add(time.Second << min(count, longest))}
 	}
 }

@@ -69,7 +69,6 @@ func (p *pass) isActive() bool {
 func (p *pass) report(ctx context.Context) error {
 	c := p.cluster
 	c.Status.ObservedGeneration, c.Status.Selector = c.Generation, metav1.FormatLabelSelector(objects.Members(c))
-	p.seen = map[string]time.Time{}
 	defer func() { p.session.seen = p.seen }()
 	if p.view != nil {
 		p.reportMembers()
@@ -128,10 +127,8 @@ func (p *pass) reportMembers() {
 			s.Lag = p.before.Lag
 		}
 	}
-	for _, m := range p.members { // writes continue without the store
-		if p.store == nil && m.pod != nil && slices.Contains(p.routed, m.pod.Status.PodIP) {
-			s.Primary = m.pod.Name
-		}
+	if m := p.primary(); m != nil && p.store == nil {
+		s.Primary = m.pod.Name
 	}
 	if p.store != nil && p.store.Status.Backups.Last != 0 {
 		s.LastBackup = new(metav1.NewTime(time.Unix(0, p.store.Status.Backups.Last).Truncate(time.Second)))
@@ -168,59 +165,18 @@ func (p *pass) readiness() (metav1.ConditionStatus, string, string) {
 	}
 	primary := p.member(objects.Number(p.cluster, p.cluster.Status.Primary))
 	switch {
-	case primary == nil || primary.pod == nil || !p.store.Status.Writable:
+	case primary == nil || primary.pod == nil || (!p.store.Status.Writable && p.store.Status.Source == nil):
 		return metav1.ConditionFalse, "NoPrimary", "no member accepts writes"
 	case !slices.Equal(p.routed, []string{primary.pod.Status.PodIP}):
 		return metav1.ConditionFalse, "NotRouted", "the write Service does not lead to " + primary.pod.Name + "; see the log of its container endpoints"
 	case len(p.store.Parameters.Current.Access) == 0:
 		return metav1.ConditionFalse, "NoAccess", "the access rules have not been applied yet"
+	case p.store.Status.Source != nil && p.serverProblem(p.store.Status.Primary) != "":
+		return metav1.ConditionFalse, "NoPrimary", "the main standby does not serve reads"
+	case p.store.Status.Source != nil:
+		return metav1.ConditionTrue, "Standby", primary.pod.Name + " serves reads as a standby of " + p.store.Status.Source.Cluster
 	}
 	return metav1.ConditionTrue, "AcceptsWrites", primary.pod.Name + " accepts writes"
-}
-
-func (p *pass) health() (metav1.ConditionStatus, string, string) {
-	if p.view == nil || len(p.view.Members) == 0 {
-		return metav1.ConditionFalse, "NoMembers", "the cluster has no members"
-	}
-	var problems []string
-	wasDegraded := !meta.IsStatusConditionTrue(p.before.Conditions, api.Healthy)
-	for _, m := range p.view.Members {
-		if m.Problem != "" {
-			problems = append(problems, m.Name+": "+m.Problem)
-		}
-	}
-	if p.store == nil {
-		problems = append(problems, p.nodes.Problems...)
-	} else {
-		for _, a := range p.store.Status.ActiveAlarms() {
-			if a.Severity > ha.SeverityInfo && (wasDegraded || len(problems) > 0 || p.persists(fmt.Sprint(a.Code, a.Member))) {
-				problems = append(problems, fmt.Sprintf("%s (%s)", a.Text, a.Code))
-			}
-		}
-	}
-	switch shared := p.sharedNode(); {
-	case len(problems) > 0 && !p.view.Database.Created:
-		return metav1.ConditionFalse, "Creating", strings.Join(problems, "; ")
-	case len(problems) > 0:
-		return metav1.ConditionFalse, "Degraded", strings.Join(problems, "; ")
-	case shared != "":
-		return metav1.ConditionFalse, "SharedNode", "all members work, but the cluster would stop if it lost the node " + shared
-	}
-	return metav1.ConditionTrue, "Healthy", "all members work"
-}
-
-// sharedNode returns the node, if any, without which several members have no majority.
-func (p *pass) sharedNode() string {
-	counts := map[string]int{}
-	for _, m := range p.members {
-		if m.pod != nil && m.pod.Spec.NodeName != "" {
-			node := m.pod.Spec.NodeName
-			if counts[node]++; counts[node] > 1 && 2*counts[node] >= len(p.members) {
-				return node
-			}
-		}
-	}
-	return ""
 }
 
 // headline returns the first failure, or else the first action.
@@ -236,7 +192,7 @@ func (p *pass) progress() (metav1.ConditionStatus, string, string) {
 		p.wait("waiting for %s", p.cluster.Status.Members[i].Name) // such as the last Pod of a rollout
 	}
 	if len(p.pending) == 0 {
-		return metav1.ConditionTrue, "Applied", "the spec is in effect"
+		return metav1.ConditionTrue, "Applied", strings.Join(append([]string{"the spec is in effect"}, p.remarks...), "; ")
 	}
 	return metav1.ConditionFalse, p.headline().reason, p.headline().message
 }

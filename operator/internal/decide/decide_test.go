@@ -74,6 +74,8 @@ func TestSteps(t *testing.T) {
 		}, "SwitchingOver 1"},
 		{"and waits for any other", 3, func(v *decide.View) { outdate(v, 1, 2); down(&v.Members[2]) }, "Waiting 2"},
 		{"the primary hands over", 3, func(v *decide.View) { outdate(v, 1) }, "SwitchingOver 1"},
+		{"or waits for the user", 3, func(v *decide.View) { outdate(v, 1); v.PrimaryUpdate = api.Supervised }, "AwaitingPrimaryUpdate 1"},
+		{"also if it is alone", 1, func(v *decide.View) { outdate(v, 1); v.PrimaryUpdate = api.Supervised }, "AwaitingPrimaryUpdate 1"},
 		{"unless it is alone", 1, func(v *decide.View) { outdate(v, 1) }, "ReplacingPod 1"},
 		{"and never loses its only volume", 1, func(v *decide.View) { outdate(v, 1); v.Members[0].Condemned = true }, "VolumesMissing 1"},
 		{"no rollout without the store", 3, func(v *decide.View) { outdate(v, 2); v.Store = nil }, "Waiting 0"},

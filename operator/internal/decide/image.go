@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strconv"
 	"time"
@@ -59,16 +60,30 @@ func CheckOrigin(c *api.Cluster, lastBackup time.Time, allowed string) error {
 	switch {
 	case lastBackup.IsZero():
 		return nil
+	case r == nil && c.Spec.StandbyOf != nil: // it gets the source's data
+		return nil
+	case r == nil && c.Spec.BackupRepository != nil:
+		return fmt.Errorf("the repository has a backup of a cluster with this name and namespace, from %s. Set spec.restore to restore it. "+
+			"To start with an empty database, use another name or location", when)
 	case r == nil:
 		return fmt.Errorf("the backup volume has a backup of a cluster with this name, from %s. Set spec.restore to restore it. "+
 			"To start with an empty database, move the directory %s on that volume, or use another name", when, c.Name)
 	}
-	isOwn := c.Spec.Backup != nil && r.ClaimName == c.Spec.Backup.ClaimName && cmp.Or(r.Cluster, c.Name) == c.Name
+	isOwn := readsOwnBackups(c) && cmp.Or(r.Cluster, c.Name) == c.Name
 	isRecent := r.Time == nil || !r.Time.Time.Before(lastBackup)
 	if (isOwn && isRecent) || allowed == when {
 		return nil
 	}
 	return fmt.Errorf("spec.restore names other or older data than this cluster's own backup from %s", when)
+}
+
+func readsOwnBackups(c *api.Cluster) bool {
+	r, own := c.Spec.Restore, c.Spec.BackupRepository
+	if own == nil || r.ClaimName != "" {
+		return c.Spec.Backup != nil && r.ClaimName == c.Spec.Backup.ClaimName
+	}
+	isSame := r.Repository == nil || reflect.DeepEqual(*r.Repository, own.Repository)
+	return isSame && cmp.Or(r.ClusterNamespace, c.Namespace) == c.Namespace && r.Archive+r.Backup == ""
 }
 
 // ErrLibc means that an image was refused because of its C library.

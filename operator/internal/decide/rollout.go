@@ -26,7 +26,7 @@ func (v View) unstarted() (steps []Step) {
 func (v View) parameters() []Step {
 	record := &v.Store.Parameters
 	if record.Latest().Equal(v.Parameters) {
-		return nil
+		return v.moveTrial()
 	}
 	// Another attempt with the same values would stop a standby again.
 	if n := len(record.Changes); n > 0 && record.Changes[n-1].Failure != "" && record.Changes[n-1].After.Equal(v.Parameters) {
@@ -37,6 +37,45 @@ func (v View) parameters() []Step {
 		return step(Wait, Member{}, "the parameters and access rules wait for the first standby")
 	}
 	return step(SetParameters, Member{}, "the parameters or access rules differ from the spec")
+}
+
+// moveTrial gives the values on trial to a standby whose server does not start. No other server may restart
+// until that one works, and it may need those values.
+func (v View) moveTrial() []Step {
+	const patience = 15 * time.Second // longer than a normal start
+	status, trial := &v.Store.Status, v.Store.Parameters.Trial
+	if trial == nil || trial.Member == status.Primary || len(v.where(func(m Member) bool { return m.ID == trial.Member && m.Problem == "" })) == 0 {
+		return nil
+	}
+	for _, m := range v.where(func(m Member) bool { return m.ID != status.Primary && m.UnreadyFor >= patience && !m.Leaving }) {
+		if slices.ContainsFunc(status.Members, func(r ha.MemberReport) bool {
+			return r.Name == m.ID && r.Alive && !r.Status.Running && r.Status.State != ha.StateRebuilding
+		}) {
+			return step(SetParameters, m, "the server of %s is down, so it tries the parameters first", m.Name)
+		}
+	}
+	return nil
+}
+
+// WantedSettings returns the store's settings with those of the spec.
+func (v View) WantedSettings(s ha.Settings) ha.Settings {
+	s.TTL = v.Settings.TTL.Replace(v.Database.Settings.TTL, s.TTL)
+	s.SuspectAfter = v.Settings.SuspectAfter.Replace(v.Database.Settings.SuspectAfter, s.SuspectAfter)
+	return s
+}
+
+// HasSettings reports whether the store has the settings of the spec.
+func (v View) HasSettings() bool {
+	now := v.Store.Status.Settings.WithDefaults()
+	want := v.WantedSettings(now).WithDefaults()
+	return now.TTL == want.TTL && now.SuspectAfter == want.SuspectAfter
+}
+
+func (v View) settings() []Step {
+	if v.HasSettings() {
+		return nil
+	}
+	return step(SetSettings, Member{}, "the settings differ from the spec")
 }
 
 // rollout replaces the outdated Pods, and then restarts the servers that still need it.
@@ -69,7 +108,7 @@ func (v View) restart() []Step {
 			if blocked := v.awaitOthers(v.Members[i], why); blocked != nil {
 				return blocked
 			}
-			return step(Restart, v.Members[i], "%s %s, and must be the first to lower a limit", v.Members[i].Name, why)
+			return v.inPlace(Restart, v.Members[i], why+", and must be the first to lower a limit")
 		}
 		return v.stop(Restart, v.Members[i], why)
 	}

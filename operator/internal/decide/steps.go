@@ -6,6 +6,7 @@ package decide
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
@@ -16,13 +17,16 @@ import (
 
 // View is what the operator knows about a cluster.
 type View struct {
-	Instances    int
-	ReplaceAfter time.Duration
-	Parameters   params.Set // from the spec
-	Database     api.Installation
-	Release      Release
-	Members      []Member // in the order of their numbers
-	Store        *Store   // nil if the store did not answer
+	Instances     int
+	ReplaceAfter  time.Duration
+	Parameters    params.Set   // from the spec
+	Settings      api.Settings // from the spec
+	Source        *api.Source  // from the spec
+	PrimaryUpdate string
+	Database      api.Installation
+	Release       Release
+	Members       []Member // in the order of their numbers
+	Store         *Store   // nil if the store did not answer
 }
 
 // Store is what the cluster's store holds.
@@ -70,6 +74,9 @@ const (
 	Restart       Kind = "RestartingServer"
 	Synchronize   Kind = "EnablingQuorumMode"
 	SetParameters Kind = "ChangingParameters"
+	SetSettings   Kind = "ChangingSettings"
+	Follow        Kind = "ChangingSource"
+	Promote       Kind = "Promoting"
 	Upgrade       Kind = "Upgrading"
 	CommitUpgrade Kind = "CommittingUpgrade"
 	UndoUpgrade   Kind = "UndoingUpgrade"
@@ -80,6 +87,8 @@ const (
 const (
 	Wait             Kind = "Waiting"
 	Paused           Kind = "Paused"
+	AwaitsUser       Kind = "AwaitingPrimaryUpdate"
+	WrongRole        Kind = "RoleDiffers"
 	VolumesMissing   Kind = "VolumesMissing"
 	ParametersFailed Kind = "ParametersRolledBack"
 	UpgradeFailed    Kind = "UpgradeUndone"
@@ -94,7 +103,7 @@ type Step struct {
 
 // IsAction reports whether the step changes something.
 func (s Step) IsAction() bool {
-	return !slices.Contains([]Kind{Wait, Paused, VolumesMissing, ParametersFailed, UpgradeFailed}, s.Kind)
+	return !slices.Contains([]Kind{Wait, Paused, AwaitsUser, WrongRole, VolumesMissing, ParametersFailed, UpgradeFailed}, s.Kind)
 }
 
 func step(kind Kind, m Member, format string, args ...any) []Step {
@@ -110,7 +119,7 @@ func Steps(v View) []Step {
 	steps := v.unstarted()
 	switch {
 	case !v.Database.Created:
-		return append(steps, v.create()...)
+		return slices.Concat(steps, v.site(), v.create())
 	case len(v.Members) == 0:
 		return step(VolumesMissing, Member{}, "all volume claims are gone; restore them, or delete and create this resource to start again")
 	case v.Store == nil:
@@ -120,7 +129,7 @@ func Steps(v View) []Step {
 	case v.Store.Status.Pause != nil:
 		return append(steps, step(Paused, Member{}, "the cluster is paused or stopped, so no change is applied")...)
 	}
-	return slices.Concat(steps, v.membership(), v.parameters(), v.rollout(), v.upgrade())
+	return slices.Concat(steps, v.site(), v.membership(), v.settings(), v.parameters(), v.rollout(), v.upgrade())
 }
 
 // settled is how long a Pod must have been ready before another member stops. It also keeps the
@@ -132,13 +141,47 @@ func (v View) stop(kind Kind, m Member, why string) []Step {
 	if blocked := v.awaitOthers(m, why); blocked != nil {
 		return blocked
 	}
-	if m.ID != v.Store.Status.Primary || len(v.Members) == 1 {
+	if m.ID != v.Store.Status.Primary {
 		return step(kind, m, "%s %s", m.Name, why)
+	}
+	if len(v.Members) == 1 {
+		return v.inPlace(kind, m, why)
+	}
+	if v.PrimaryUpdate == api.Supervised {
+		return step(AwaitsUser, m, "%s %s, and is the primary. To continue, run: kubectl exec -it %[1]s -- gausskit switchover", m.Name, why)
+	}
+	if lost := slotsAtRisk(&v.Store.Status); len(lost) > 0 && v.PrimaryUpdate != api.Forced {
+		return step(AwaitsUser, m, "%s %s, but a switchover can lose the logical replication slots %s. To accept that, run: kubectl exec -it %[1]s -- gausskit switchover",
+			m.Name, why, strings.Join(lost, ", "))
 	}
 	if m.ReadyFor > 0 && m.ReadyFor < settled {
 		return step(Wait, m, "%s %s; waiting for it to settle", m.Name, why)
 	}
 	return step(Switchover, m, "%s %s, and is the primary", m.Name, why)
+}
+
+// inPlace returns the step that stops the primary without a switchover.
+func (v View) inPlace(kind Kind, m Member, why string) []Step {
+	switch {
+	case v.PrimaryUpdate != api.Supervised:
+		return step(kind, m, "%s %s", m.Name, why)
+	case kind == Restart:
+		return step(AwaitsUser, m, "%s %s. To continue, run: kubectl exec -it %[1]s -- gausskit restart --pending --primary", m.Name, why)
+	}
+	return step(AwaitsUser, m, "%s %s. To continue, run: kubectl delete pod %[1]s", m.Name, why)
+}
+
+// slotsAtRisk returns the primary's logical replication slots that a possible successor lacks.
+func slotsAtRisk(status *ha.ClusterStatus) []string {
+	i := slices.IndexFunc(status.Members, func(m ha.MemberReport) bool { return m.Name == status.Primary })
+	if i < 0 {
+		return nil
+	}
+	return slices.DeleteFunc(strings.Fields(status.Members[i].Status.LogicalSlots), func(slot string) bool {
+		return !slices.ContainsFunc(status.Members, func(m ha.MemberReport) bool {
+			return m.Alive && !slices.Contains(strings.Fields(m.Status.LogicalSlots), slot)
+		})
+	})
 }
 
 // awaitOthers returns a Wait step unless every member but m works.

@@ -30,17 +30,22 @@ const (
 	requestTimeout = 3 * time.Second
 )
 
+// MaxLag is how many bytes a standby in the read Service may be behind. It is well above the apparent lag after
+// a switch of the WAL segment.
+const MaxLag = 64 << 20
+
 // Follower publishes the routes that the managers report.
 type Follower struct {
-	Slices       Slices
-	Write, Read  string // the names of the EndpointSlices
-	Name, PodIP  string // of this member's Pod
-	LocalManager string // host:port
-	PeersFile    string
-	PeersChanged func([]podfs.Peer) error // may be nil
-	Log          *slog.Logger
+	Slices            Slices
+	Write, Read       string // the names of the EndpointSlices
+	Name, PodIP, Node string // of this member's Pod
+	LocalManager      string // host:port
+	PeersFile         string
+	PeersChanged      func([]podfs.Peer) error // may be nil
+	Log               *slog.Logger
 
 	peers   []byte
+	pods    map[string]podfs.Peer // by their addresses
 	router  *route.Router
 	started time.Time // of the router
 	written Route
@@ -87,13 +92,14 @@ func (f *Follower) reload(changed chan<- struct{}) error {
 		return fmt.Errorf("read %s: %w", f.PeersFile, err)
 	}
 	members := []route.Member{{Address: address(f.PodIP, podfs.DatabasePort), Manager: f.LocalManager}}
+	pods := map[string]podfs.Peer{f.PodIP: {Name: f.Name, PodIP: f.PodIP, Node: f.Node}}
 	for _, p := range peers {
 		if p.Name != f.Name && p.PodIP != "" && p.PodIP != f.PodIP {
+			pods[p.PodIP] = p
 			members = append(members, route.Member{Address: address(p.PodIP, podfs.DatabasePort), Manager: address(p.ServiceIP, podfs.HTTPPort)})
 		}
 	}
-	const maxLag = 64 << 20 // well above the apparent lag after a switch of the WAL segment
-	router, err := route.New(route.Config{Members: members, MaxLag: maxLag, Changed: func(route.Status) {
+	router, err := route.New(route.Config{Members: members, MaxLag: MaxLag, Changed: func(route.Status) {
 		select {
 		case changed <- struct{}{}:
 		default:
@@ -103,7 +109,7 @@ func (f *Follower) reload(changed chan<- struct{}) error {
 		return err
 	}
 	f.closeRouter()
-	f.peers, f.router, f.started = text, router, time.Now()
+	f.peers, f.pods, f.router, f.started = text, pods, router, time.Now()
 	if f.PeersChanged != nil {
 		return f.PeersChanged(peers)
 	}
@@ -125,9 +131,9 @@ func (f *Follower) publish(ctx context.Context, status route.Status) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	// Writes go first, because kube-proxy applies a second change only a second after the first.
-	err := point(ctx, f.Slices, f.Write, want.Term, []string{want.Primary}, f.takesWrites)
+	err := point(ctx, f.Slices, f.Write, want.Term, f.podsAt(want.Primary), f.takesWrites)
 	if err == nil {
-		err = point(ctx, f.Slices, f.Read, want.Term, want.Readers, f.takesWrites)
+		err = point(ctx, f.Slices, f.Read, want.Term, f.podsAt(want.Readers...), f.takesWrites)
 	}
 	if err != nil {
 		f.report(err)
@@ -137,6 +143,13 @@ func (f *Follower) publish(ctx context.Context, status route.Status) {
 		f.Log.Info("updated the Services", "term", want.Term, "writes", want.Primary, "reads", want.Readers)
 	}
 	f.written, f.checked, f.failure = want, time.Now(), ""
+}
+
+func (f *Follower) podsAt(addresses ...string) (pods []podfs.Peer) {
+	for _, a := range addresses {
+		pods = append(pods, f.pods[a])
+	}
+	return pods
 }
 
 // takesWrites asks the local manager. At most one member passes this check at any moment.

@@ -7,9 +7,11 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"reflect"
 	"slices"
 	"strconv"
 
+	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -80,26 +82,39 @@ func Addresses(slice *discoveryv1.EndpointSlice) (all []string) {
 	return all
 }
 
+// Fill makes a slice lead to the given Pods of its namespace. Load balancers and service meshes need the reference and the node.
+func Fill(slice *discoveryv1.EndpointSlice, term uint64, pods []podfs.Peer) {
+	metav1.SetMetaDataAnnotation(&slice.ObjectMeta, podfs.TermAnnotation, strconv.FormatUint(term, 10))
+	slice.Endpoints = nil
+	for _, p := range pods {
+		e := discoveryv1.Endpoint{
+			Addresses: []string{p.PodIP}, Conditions: discoveryv1.EndpointConditions{Ready: new(true)},
+			TargetRef: &corev1.ObjectReference{Kind: "Pod", Namespace: slice.Namespace, Name: p.Name},
+		}
+		if p.Node != "" {
+			e.NodeName = &p.Node
+		}
+		slice.Endpoints = append(slice.Endpoints, e)
+	}
+}
+
 // point replaces a slice's addresses in one compare-and-swap. A former primary cannot undo the write
 // of its successor, which has a higher term. Terms start again after the store has been emptied, so a
 // lower term wins if isOnlyPrimary confirms it after the slice has been read.
-func point(ctx context.Context, s Slices, name string, term uint64, addresses []string, isOnlyPrimary func(context.Context) bool) error {
+func point(ctx context.Context, s Slices, name string, term uint64, pods []podfs.Peer, isOnlyPrimary func(context.Context) bool) error {
 	for {
 		var slice discoveryv1.EndpointSlice
 		if err := s.request("GET", name).Do(ctx).Into(&slice); err != nil {
 			return fmt.Errorf("read EndpointSlice %s: %w", name, err)
 		}
 		written, _ := strconv.ParseUint(slice.Annotations[podfs.TermAnnotation], 10, 64) // a new slice has none
-		if written == term && slices.Equal(Addresses(&slice), addresses) {
+		before := slice.DeepCopy()
+		delete(slice.Annotations, podfs.RepairedAnnotation)
+		if Fill(&slice, term, pods); reflect.DeepEqual(before, &slice) {
 			return nil
 		}
 		if written > term && !isOnlyPrimary(ctx) {
 			return fmt.Errorf("EndpointSlice %s was written in term %d, which is later than this member's term %d", name, written, term)
-		}
-		metav1.SetMetaDataAnnotation(&slice.ObjectMeta, podfs.TermAnnotation, strconv.FormatUint(term, 10))
-		slice.Endpoints = nil
-		for _, a := range addresses {
-			slice.Endpoints = append(slice.Endpoints, discoveryv1.Endpoint{Addresses: []string{a}, Conditions: discoveryv1.EndpointConditions{Ready: new(true)}})
 		}
 		switch err := s.request("PUT", name).Body(&slice).Do(ctx).Error(); {
 		case err == nil:

@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/gausskit/gausskit/operator/internal/kubelab"
+	"github.com/gausskit/gausskit/operator/internal/podfs"
 )
 
 func TestTheHighestTermWins(t *testing.T) {
@@ -29,7 +30,7 @@ func TestTheHighestTermWins(t *testing.T) {
 		t.Fatal(err)
 	}
 	write := func(term uint64, isOnlyPrimary bool) error {
-		return point(ctx, client, "rw", term, []string{fmt.Sprint("192.0.2.", term)}, func(context.Context) bool { return isOnlyPrimary })
+		return point(ctx, client, "rw", term, []podfs.Peer{{Name: "m", PodIP: fmt.Sprint("192.0.2.", term)}}, func(context.Context) bool { return isOnlyPrimary })
 	}
 	check := func(when, want string) {
 		if slice, err := admin.Get(ctx, "rw", metav1.GetOptions{}); err != nil || !slices.Equal(Addresses(slice), []string{want}) {

@@ -32,6 +32,17 @@ func (l *Lab) Reconnect(ctx context.Context, node string) error {
 		for n in $(ls /run/netns); do ip -n $n neigh flush dev eth0; done`)
 }
 
+// DenyAPI drops the traffic from a node's Pods to the API server, as a network policy would.
+func (l *Lab) DenyAPI(ctx context.Context, node string) error {
+	return l.onNode(ctx, "deny the API on", node, `nsenter --net=/run/netns/$1 nft 'add table ip deny;
+		add chain ip deny pods { type filter hook forward priority 0; }; add rule ip deny pods ip daddr `+bridgeIP+` tcp dport != 53 drop'`)
+}
+
+// AllowAPI undoes [Lab.DenyAPI].
+func (l *Lab) AllowAPI(ctx context.Context, node string) error {
+	return l.onNode(ctx, "allow the API on", node, `nsenter --net=/run/netns/$1 nft delete table ip deny`)
+}
+
 // Kill ends all processes of a node at once, without notice to its peers. Its volumes and images
 // remain, with all data written, whether synchronized or not.
 func (l *Lab) Kill(ctx context.Context, node string) error {

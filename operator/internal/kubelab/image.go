@@ -33,6 +33,8 @@ type Image struct {
 	Entrypoint []string
 	Env        []string
 	User       string
+	// Archive is a file that a build tool has saved under Name. It replaces the layers and the settings.
+	Archive string
 	// Nodes are the nodes that receive the image; empty means all. Each unpacks its own copy.
 	Nodes []string
 }
@@ -68,8 +70,9 @@ func (l *Lab) Import(ctx context.Context, images ...Image) error {
 	if err := l.checkNamespaces(); err != nil {
 		return fmt.Errorf("kubelab: import images: %w", err)
 	}
+	var written []writtenLayer
 	for _, image := range images {
-		stored, err := l.store(image)
+		stored, err := l.store(image, &written)
 		if err != nil {
 			return fmt.Errorf("kubelab: build %s: %w", image.Name, err)
 		}
@@ -98,7 +101,7 @@ func (d descriptor) hex() string { return strings.TrimPrefix(d.Digest, "sha256:"
 
 // storedImage is an image whose blobs are in the lab's directory.
 type storedImage struct {
-	Name             string
+	Name, Archive    string
 	Nodes            []string
 	Manifest, Config descriptor
 	Layers           []descriptor
@@ -119,9 +122,15 @@ func qualified(name string) string {
 	return name
 }
 
-func (l *Lab) store(image Image) (storedImage, error) {
+// writtenLayer lets images that share a layer read its files only once.
+type writtenLayer struct {
+	files Layer
+	blob  descriptor
+}
+
+func (l *Lab) store(image Image, written *[]writtenLayer) (storedImage, error) {
 	const media = "application/vnd.oci.image."
-	s := storedImage{Name: qualified(image.Name), Nodes: image.Nodes}
+	s := storedImage{Name: qualified(image.Name), Nodes: image.Nodes, Archive: image.Archive}
 	for _, node := range image.Nodes {
 		if err := l.checkNode(node); err != nil {
 			return s, fmt.Errorf("%s: %w", node, err)
@@ -129,10 +138,15 @@ func (l *Lab) store(image Image) (storedImage, error) {
 	}
 	var digests []string
 	for _, layer := range image.Layers {
-		d, err := l.writeBlob(media+"layer.v1.tar", layer.write)
-		if err != nil {
-			return s, err
+		i := slices.IndexFunc(*written, func(w writtenLayer) bool { return maps.Equal(w.files, layer) })
+		if i < 0 {
+			blob, err := l.writeBlob(media+"layer.v1.tar", layer.write)
+			if err != nil {
+				return s, err
+			}
+			i, *written = len(*written), append(*written, writtenLayer{layer, blob})
 		}
+		d := (*written)[i].blob
 		s.Layers, digests = append(s.Layers, d), append(digests, d.Digest)
 	}
 	encode := func(v map[string]any) func(io.Writer) error {
@@ -283,7 +297,17 @@ func (l *Lab) load(ctx context.Context, node string, s storedImage) error {
 	}
 	r, w := io.Pipe()
 	var writing errgroup.Group
-	writing.Go(func() error { return w.CloseWithError(archive.write(w)) })
+	writing.Go(func() error {
+		if s.Archive == "" {
+			return w.CloseWithError(archive.write(w))
+		}
+		saved, err := os.Open(s.Archive)
+		if err == nil {
+			defer saved.Close()
+			_, err = io.Copy(w, saved)
+		}
+		return w.CloseWithError(err)
+	})
 	cmd := exec.CommandContext(ctx, "nsenter", "--mount="+proc+"/ns/mnt", "--net="+proc+"/ns/net", "ctr", "-n", "k8s.io", "images", "import", "-")
 	cmd.Env, cmd.Stdin = l.environment(), r
 	if err := errors.Join(run(cmd), r.Close(), writing.Wait()); err != nil {

@@ -308,7 +308,7 @@ func (l *Lab) startNodes(ctx context.Context, fail context.CancelCauseFunc) erro
 	}
 	pause := BinaryImage(pauseImage, catatonit)
 	pause.Entrypoint = append(pause.Entrypoint, "-P")
-	if _, err := l.store(pause); err != nil {
+	if _, err := l.store(pause, new([]writtenLayer)); err != nil {
 		return err
 	}
 	g, ctx := errgroup.WithContext(ctx)

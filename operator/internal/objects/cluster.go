@@ -4,13 +4,18 @@
 package objects
 
 import (
+	"errors"
+	"fmt"
 	"net/netip"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/gausskit/gausskit/operator/internal/api"
@@ -18,12 +23,25 @@ import (
 )
 
 // Claim returns the volume claim of a new member.
-func Claim(c *api.Cluster, number int, size resource.Quantity) *corev1.PersistentVolumeClaim {
-	return &corev1.PersistentVolumeClaim{ObjectMeta: MemberMeta(c, number), Spec: corev1.PersistentVolumeClaimSpec{
+func Claim(c *api.Cluster, number int, size resource.Quantity) (*corev1.PersistentVolumeClaim, error) {
+	base := &corev1.PersistentVolumeClaim{ObjectMeta: MemberMeta(c, number), Spec: corev1.PersistentVolumeClaimSpec{
 		AccessModes:      []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
 		StorageClassName: c.Spec.Storage.ClassName,
 		Resources:        corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: size}},
 	}}
+	claim, err := merge(base, c.Spec.Templates.Claim)
+	if err != nil {
+		return nil, fmt.Errorf("templates.claim: %w", err)
+	}
+	spec := &claim.Spec
+	if spec.VolumeName != "" || spec.DataSource != nil || spec.DataSourceRef != nil {
+		return nil, errors.New("templates.claim: each member needs an empty volume of its own, so volumeName and data sources cannot be set")
+	}
+	if !equality.Semantic.DeepEqual(spec.Resources.Requests, base.Spec.Resources.Requests) {
+		return nil, errors.New("templates.claim: set the size in storage.size")
+	}
+	metav1.SetMetaDataAnnotation(&claim.ObjectMeta, UnboundAnnotation, Hash(c.Spec.Storage.ClassName, c.Spec.Storage.Size.Value(), c.Spec.Templates.Claim))
+	return claim, nil
 }
 
 // MemberService returns the Service that gives a member an address that needs no DNS and outlives its
@@ -45,11 +63,27 @@ func Service(c *api.Cluster, suffix string) *corev1.Service {
 	return &corev1.Service{ObjectMeta: Meta(c, suffix), Spec: corev1.ServiceSpec{Ports: []corev1.ServicePort{{Name: "database", Port: podfs.DatabasePort}}}}
 }
 
+// RepairService restores what a Service needs to reach the members. The rest belongs to the user.
+func RepairService(s, want *corev1.Service) {
+	isMember := want.Spec.Selector != nil
+	if s.Spec.Selector = want.Spec.Selector; isMember {
+		s.Spec.PublishNotReadyAddresses = true
+	}
+	for _, port := range want.Spec.Ports {
+		i := slices.IndexFunc(s.Spec.Ports, func(p corev1.ServicePort) bool { return p.Name == port.Name })
+		if i < 0 {
+			s.Spec.Ports = append(slices.DeleteFunc(s.Spec.Ports, func(p corev1.ServicePort) bool { return p.Port == port.Port || p.Name == "" }), port)
+		} else if isMember {
+			s.Spec.Ports[i].Port, s.Spec.Ports[i].TargetPort = port.Port, intstr.FromInt32(port.Port)
+		}
+	}
+}
+
 // Slice returns the empty EndpointSlice of a [Service] that has the given address.
 func Slice(c *api.Cluster, suffix, serviceIP string) *discoveryv1.EndpointSlice {
 	slice := &discoveryv1.EndpointSlice{
 		ObjectMeta: Meta(c, suffix), AddressType: discoveryv1.AddressTypeIPv4,
-		Ports: []discoveryv1.EndpointPort{{Name: new("database"), Port: new(int32(podfs.DatabasePort))}},
+		Ports: []discoveryv1.EndpointPort{{Name: new("database"), Port: new(int32(podfs.DatabasePort)), Protocol: new(corev1.ProtocolTCP)}},
 	}
 	slice.Labels[discoveryv1.LabelServiceName], slice.Labels[discoveryv1.LabelManagedBy] = slice.Name, api.Group
 	if isIPv6(serviceIP) {
@@ -63,15 +97,21 @@ func isIPv6(address string) bool {
 	return err == nil && ip.Is6()
 }
 
-// Budget returns the disruption budget that lets one of the given number of members stop.
-func Budget(c *api.Cluster, members int) *policyv1.PodDisruptionBudget {
+// Budget returns the disruption budget that lets one of the given number of members stop. All Pods are
+// unready while the store elects a leader, so unready Pods may be evicted only once the cluster stays down.
+func Budget(c *api.Cluster, members int, staysDown bool) *policyv1.PodDisruptionBudget {
+	policy := policyv1.IfHealthyBudget
+	if staysDown {
+		policy = policyv1.AlwaysAllow
+	}
 	return &policyv1.PodDisruptionBudget{ObjectMeta: Meta(c, Member), Spec: policyv1.PodDisruptionBudgetSpec{
-		Selector: Members(c), MinAvailable: new(intstr.FromInt(max(members-1, 0))),
+		Selector: Members(c), MinAvailable: new(intstr.FromInt(max(members-1, 0))), UnhealthyPodEvictionPolicy: &policy,
 	}}
 }
 
 // Access returns the objects that allow the members to write their two EndpointSlices, and nothing else.
-func Access(c *api.Cluster) (*corev1.ServiceAccount, *rbacv1.Role, *rbacv1.RoleBinding) {
+// accounts are the service accounts of the Pods, which a template can change.
+func Access(c *api.Cluster, accounts []string) (*corev1.ServiceAccount, *rbacv1.Role, *rbacv1.RoleBinding) {
 	name := Name(c, Member)
 	account := &corev1.ServiceAccount{ObjectMeta: Meta(c, Member), AutomountServiceAccountToken: new(false)}
 	role := &rbacv1.Role{ObjectMeta: Meta(c, Member), Rules: []rbacv1.PolicyRule{{
@@ -81,7 +121,9 @@ func Access(c *api.Cluster) (*corev1.ServiceAccount, *rbacv1.Role, *rbacv1.RoleB
 	binding := &rbacv1.RoleBinding{
 		ObjectMeta: Meta(c, Member),
 		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: name},
-		Subjects:   []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Name: name, Namespace: c.Namespace}},
+	}
+	for _, account := range slices.Compact(slices.Sorted(slices.Values(append(accounts, name)))) {
+		binding.Subjects = append(binding.Subjects, rbacv1.Subject{Kind: rbacv1.ServiceAccountKind, Name: account, Namespace: c.Namespace})
 	}
 	return account, role, binding
 }

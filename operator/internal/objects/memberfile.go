@@ -6,13 +6,18 @@ package objects
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/url"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
@@ -30,8 +35,8 @@ type Address struct {
 	Number    int
 	ServiceIP string
 	PodIP     string // empty while the member has no running Pod
-	// LacksBackups is true if the member's Pod was created without the backup volume.
-	LacksBackups bool
+	// Pod is the member's Pod, or the one that it is about to get. A member file names only what that Pod has.
+	Pod *corev1.Pod
 }
 
 // StorePeers returns the nodes of a cluster's embedded store.
@@ -47,27 +52,35 @@ func StorePeers(c *api.Cluster, members []Address) (peers []control.Peer) {
 func PasswordFile(role api.RoleName) string { return "password-" + Hash(role) }
 
 // AddMemberFiles puts the member files and the list of peers into files, which holds the previous
-// contents of the members' Secret. If the spec's roles, databases or backups are invalid, it returns
-// an error and keeps their previous values, so that members can still be added and replaced.
+// contents of the members' Secret. If the spec has invalid values, it returns
+// an error and keeps the previous ones, so that members can still be added and replaced.
 func AddMemberFiles(files map[string][]byte, c *api.Cluster, members []Address) error {
 	var previous member.Config
-	for name, text := range files {
+	for _, name := range slices.Sorted(maps.Keys(files)) {
 		if strings.HasPrefix(name, "member-") {
-			_ = json.Unmarshal(text, &previous) // all files have the same values; without them, none are kept
+			_ = json.Unmarshal(files[name], &previous) // all files have the same values; without them, none are kept
 			delete(files, name)
 		}
 	}
+	if string(files[podfs.Namespace]) != c.Namespace { // a restored copy must not keep its original's archive
+		previous.BackupRepository = member.BackupRepository{}
+	}
+	granted := trackGrants(files, c, previous.Setup.Roles)
 	var invalid error
 	peers := []podfs.Peer{}
 	for _, m := range members {
-		peers = append(peers, podfs.Peer{Name: Name(c, strconv.Itoa(m.Number)), ServiceIP: m.ServiceIP, PodIP: m.PodIP})
-		cfg := memberFile(c, m, members, files)
-		if err := cfg.Validate(); err != nil {
-			invalid, cfg.Setup.Roles, cfg.Setup.Databases = err, previous.Setup.Roles, previous.Setup.Databases
-			if cfg.BackupSchedule != "" {
-				cfg.BackupSchedule = previous.BackupSchedule
-			}
+		peer := podfs.Peer{Name: Name(c, strconv.Itoa(m.Number)), ServiceIP: m.ServiceIP, PodIP: m.PodIP}
+		if m.PodIP != "" {
+			peer.Node = m.Pod.Spec.NodeName
 		}
+		peers = append(peers, peer)
+		cfg := memberFile(c, m, members, files)
+		addSource(&cfg, c, previous.StandbyOf, files)
+		if err := errors.Join(addLDAP(&cfg, c.Spec.LDAP, files), checkCredentials(c, files), checkPromotion(c), cfg.Validate()); err != nil {
+			invalid = err
+			keepValid(&cfg, &previous)
+		}
+		cfg.Setup.Roles = withRevoked(cfg.Setup.Roles, granted, m.Pod)
 		text, err := json.MarshalIndent(cfg, "", "  ")
 		if err != nil {
 			return fmt.Errorf("format the file of member %s: %w", cfg.Name, err)
@@ -75,11 +88,59 @@ func AddMemberFiles(files map[string][]byte, c *api.Cluster, members []Address) 
 		files[memberFileName(m.Number)] = text
 	}
 	files[podfs.PeersFile], _ = json.Marshal(peers) // plain strings
+	files[podfs.Namespace] = []byte(c.Namespace)
+	if delete(files, podfs.SetupSQL); c.Spec.Setup.SQL != "" && !c.Status.Database.Created {
+		files[podfs.SetupSQL] = []byte(c.Spec.Setup.SQL)
+	}
 	return invalid
 }
 
+// keepValid takes back the parts of a member file that the API server cannot validate.
+func keepValid(cfg, previous *member.Config) {
+	cfg.Setup.Roles, cfg.Setup.Databases, cfg.Server.Access = previous.Setup.Roles, previous.Setup.Databases, previous.Server.Access
+	cfg.Settings.TTL, cfg.Settings.SuspectAfter = previous.Settings.TTL, previous.Settings.SuspectAfter
+	if cfg.BackupSchedule != "" {
+		cfg.BackupSchedule = previous.BackupSchedule
+	}
+	if cfg.BackupRepository.Location != "" {
+		cfg.BackupRepository = previous.BackupRepository
+	}
+	if cfg.StandbyOf != nil {
+		cfg.StandbyOf = previous.StandbyOf
+	}
+}
+
+// trackGrants returns, for each role of the spec, the memberships that any spec has granted. Those granted by hand
+// are not among them.
+func trackGrants(files map[string][]byte, c *api.Cluster, previous []member.Role) map[string][]string {
+	const key = "granted.json"
+	earlier, granted := map[string][]string{}, map[string][]string{}
+	if json.Unmarshal(files[key], &earlier) != nil { // an earlier release has written the files
+		for _, r := range previous {
+			earlier[r.Name] = r.MemberOf
+		}
+	}
+	for _, r := range c.Spec.Roles {
+		granted[string(r.Name)] = slices.Compact(slices.Sorted(slices.Values(slices.Concat(earlier[string(r.Name)], r.MemberOf))))
+	}
+	files[key], _ = json.Marshal(granted) // plain strings
+	return granted
+}
+
+// withRevoked adds the memberships to revoke. The Pod of an earlier release, which lacks the shared volume, would
+// refuse that key.
+func withRevoked(roles []member.Role, granted map[string][]string, pod *corev1.Pod) []member.Role {
+	knowsKey := slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == sharedVolume })
+	roles = slices.Clone(roles)
+	for i, r := range roles {
+		roles[i].NotMemberOf = slices.DeleteFunc(slices.Clone(granted[r.Name]), func(group string) bool { return !knowsKey || slices.Contains(r.MemberOf, group) })
+	}
+	return roles
+}
+
+func file(key string) member.Secret { return member.Secret{File: path.Join(podfs.Config, key)} }
+
 func memberFile(c *api.Cluster, self Address, members []Address, files map[string][]byte) member.Config {
-	file := func(key string) member.Secret { return member.Secret{File: path.Join(podfs.Config, key)} }
 	store := &member.Embedded{Secret: file(podfs.StoreSecret), Listen: "0.0.0.0"}
 	if isIPv6(self.ServiceIP) {
 		store.Listen = "::"
@@ -91,10 +152,10 @@ func memberFile(c *api.Cluster, self Address, members []Address, files map[strin
 		Cluster: c.Name, Name: MemberID(c, self.Number), Address: databaseAddress(self.ServiceIP), DataDir: podfs.DataDir,
 		Store:       member.Store{Embedded: store},
 		Replication: member.Replication{Password: file(podfs.ReplicationPassword)},
-		Server:      member.Server{Listen: "*", Parameters: tlsParameters(podfs.Config)},
+		Server:      member.Server{Listen: "*", Parameters: tlsParameters(podfs.Config), Env: serverEnv(self.Pod)},
 		Setup:       setup(c, files),
 		// Nodes fail in series during an incident, and a paused cluster would wait for a person.
-		Settings: ha.Settings{FailoverLimit: -1},
+		Settings: ha.Settings{FailoverLimit: -1, TTL: c.Spec.Settings.TTL.Or(0), SuspectAfter: c.Spec.Settings.SuspectAfter.Or(0)},
 		// Without clients, the API accepts no operation. Access to "kubectl exec" decides those.
 		HTTP: member.HTTP{OpenRead: true, Hosts: hostNames(c, strconv.Itoa(self.Number))},
 		Log:  member.Log{Server: true}, Watch: true,
@@ -111,19 +172,28 @@ func memberFile(c *api.Cluster, self Address, members []Address, files map[strin
 		cfg.Replication.Params = map[string]string{"sslmode": "verify-ca", "sslrootcert": file(podfs.Authority).File}
 		cfg.Setup.InitOptions = []string{"--data-checksums"}
 	}
+	if !c.Status.Database.Created {
+		addSetup(&cfg.Setup, c)
+	}
 	if r := c.Spec.Restore; r != nil && !c.Status.Database.Created {
 		cfg.Setup.Restore = member.Restore{Run: append([]string{podfs.Helper, "restore"}, restoreFlags(c)...), WALCommand: podfs.Helper + " fetch %f %p"}
+		if r.ClaimName == "" {
+			cfg.Setup.Restore = repositoryRestore(c)
+		}
 		cfg.Setup.Restore.Timeline, cfg.Setup.Restore.AcceptEnd = int(r.Timeline), r.AcceptEnd
 		if r.Time != nil {
 			cfg.Setup.Restore.Time = r.Time.UTC().Format(time.RFC3339)
 		}
 	}
-	if c.Spec.Backup != nil && c.Status.Database.BackupClaim != "" && !self.LacksBackups {
+	if c.Spec.Backup != nil && c.Status.Database.BackupClaim != "" && HasBackups(self.Pod) {
 		addBackups(&cfg, c)
+	}
+	if c.Spec.BackupRepository != nil && self.Pod.Annotations[repositoryAnnotation] != "" {
+		cfg.BackupRepository = backupRepository(c)
 	}
 	if !c.Status.Database.Configured {
 		// A restored server may not start without them, and a new one would need a restart.
-		shared := Parameters(c)
+		shared := Parameters(c, c.Spec.Storage.Size.Value())
 		for _, name := range shared.Restricted() {
 			delete(shared.Parameters, name)
 		}
@@ -174,6 +244,19 @@ func setup(c *api.Cluster, files map[string][]byte) member.Setup {
 	return s
 }
 
+func addSetup(s *member.Setup, c *api.Cluster) {
+	own := c.Spec.Setup
+	if own.Locale != "" {
+		s.InitOptions = append(s.InitOptions, "--locale="+own.Locale)
+	}
+	if own.Encoding != "" {
+		s.InitOptions = append(s.InitOptions, "--encoding="+own.Encoding)
+	}
+	if own.SQL != "" {
+		s.Program.Run = []string{podfs.Helper, "setup", "--", string(c.Spec.Application.Database)}
+	}
+}
+
 // Roles returns the application's user, followed by the other roles.
 func Roles(c *api.Cluster) []api.Role {
 	app := api.Role{Name: c.Spec.Application.User, PasswordSecret: c.Spec.Application.PasswordSecret}
@@ -195,25 +278,6 @@ func addBackups(cfg *member.Config, c *api.Cluster) {
 	if c.Spec.Engine == api.PostgreSQL {
 		cfg.Server.Parameters["restore_command"] = strings.Join(command("fetch", "%f", "%p"), " ")
 	}
-}
-
-// Parameters returns the parameters and rules that all members share.
-func Parameters(c *api.Cluster) params.Set {
-	set := params.Set{Parameters: map[string]string{}, Access: c.Spec.Access}
-	if c.Spec.Backup != nil {
-		set.Parameters["archive_timeout"] = "60" // limits how long a commit stays unarchived
-	}
-	for name, value := range c.Spec.Parameters {
-		set.Parameters[strings.ToLower(name)] = value.String()
-	}
-	switch {
-	case len(set.Access) > 0:
-	case c.Spec.Engine == api.OpenGauss:
-		set.Access = []string{"hostssl all all 0.0.0.0/0 sha256", "hostssl all all ::/0 sha256"}
-	default:
-		set.Access = []string{"hostssl all all all scram-sha-256"}
-	}
-	return set
 }
 
 // hostNames returns the DNS names of one of a cluster's Services.

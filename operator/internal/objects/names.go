@@ -20,11 +20,18 @@ import (
 const (
 	ClusterLabel = api.Group + "/cluster" // on every object
 	MemberLabel  = api.Group + "/member"  // on a member's Pod, Service and volume claim
+	RoleLabel    = api.Group + "/role"    // on a member's Pod: primary or standby
 	// StateLabel marks the volume claim of a member that is [Leaving] or [Removed].
 	StateLabel = api.Group + "/state"
 
 	// AddressAnnotation on a volume claim is the member's Service address, which its store data contains.
 	AddressAnnotation = api.Group + "/address"
+	// MovedAnnotation on a volume claim is the member's former address, until the store works at the new one.
+	MovedAnnotation = api.Group + "/moved-from"
+	// UnboundAnnotation on a volume claim that has never had a volume is a hash of the spec that it came from.
+	UnboundAnnotation = api.Group + "/unbound"
+	// AllowZoneAnnotation on a Cluster accepts that most members are in the zone that the value names.
+	AllowZoneAnnotation = api.Group + "/allow-shared-zone"
 	// DatabaseAnnotation on a volume claim is the [api.Installation] in JSON.
 	DatabaseAnnotation = api.Group + "/database"
 	// GrownAnnotation on a volume claim is when its size was last raised.
@@ -37,8 +44,11 @@ const (
 	// value is the time of that backup, so the annotation does not apply to a later one.
 	AllowRestoreAnnotation = api.Group + "/allow-restore"
 
-	revisionAnnotation = api.Group + "/revision"
-	extrasAnnotation   = api.Group + "/extras"
+	templateAnnotation   = api.Group + "/template"   // the template that was last applied
+	repositoryAnnotation = api.Group + "/repository" // the Pod's image has passed the checks for one
+	envAnnotation        = api.Group + "/server-env" // the variables that the server gets
+	revisionAnnotation   = api.Group + "/revision"
+	extrasAnnotation     = api.Group + "/extras"
 )
 
 // The values of [StateLabel].

@@ -9,6 +9,7 @@ import (
 	"path"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -23,16 +24,22 @@ import (
 // DatabaseContainer is the name of the container that runs "gausskit member".
 const DatabaseContainer = "database"
 
+const sharedVolume = "gausskit-shared"
+
 // Template is everything that a cluster's Pods depend on.
 type Template struct {
 	Cluster       *api.Cluster
 	OperatorImage string
 	// Certificate is a hash of the server certificate. openGauss needs a restart to use a new one.
 	Certificate string
+	// PullSecrets are the Secrets that the operator's image needs.
+	PullSecrets []string
+	// LacksBackups leaves out the backup volume, because its claim is gone.
+	LacksBackups bool
 }
 
 // Pod returns a member's Pod. The cluster's status must have a database.
-func (t Template) Pod(number int) *corev1.Pod {
+func (t Template) Pod(number int) (*corev1.Pod, error) {
 	c, database := t.Cluster, t.Cluster.Status.Database
 	image := cmp.Or(database.Next, &database.Image).Name
 	pod := t.base(MemberMeta(c, number), t.databaseContainer(number, image))
@@ -42,7 +49,7 @@ func (t Template) Pod(number int) *corev1.Pod {
 	spec.Affinity = cmp.Or(c.Spec.Pod.Affinity, spread(c))
 	spec.InitContainers = append(spec.InitContainers, t.endpointsContainer())
 	spec.Volumes = append(spec.Volumes, memberVolumes(c, pod.Name)...)
-	if c.Spec.Backup != nil && database.BackupClaim != "" {
+	if c.Spec.Backup != nil && database.BackupClaim != "" && !t.LacksBackups {
 		mountClaim(spec, "backups", database.BackupClaim, podfs.Backups, false)
 	}
 	certificate := ""
@@ -53,12 +60,25 @@ func (t Template) Pod(number int) *corev1.Pod {
 			container.VolumeMounts = append(container.VolumeMounts, hosts)
 		}
 	}
+	if c.Spec.BackupRepository != nil && database.Repository {
+		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, repositoryAnnotation, "true")
+	}
+	const scratch = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes"
+	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, scratch, cmp.Or(pod.Annotations[scratch], "tools,tmp,shm,"+sharedVolume))
+	pod, err := mergePod(pod, c.Spec.Templates.Pod)
+	if err != nil {
+		return nil, err
+	}
+	spec = &pod.Spec
+	listServerEnv(pod)
 	revision := Hash(pod, certificate)
 
 	// What a restore or an upgrade adds is not part of the revision, so no Pod is replaced to remove it.
-	if r := c.Spec.Restore; r != nil && !database.Created {
+	if r := c.Spec.Restore; r != nil && r.ClaimName != "" && !database.Created {
 		mountClaim(spec, "restore", r.ClaimName, podfs.Restore, true)
-		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, extrasAnnotation, Hash(r))
+	}
+	if !database.Created {
+		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, extrasAnnotation, origin(c))
 	}
 	if database.Next != nil {
 		keep := t.container("keep-programs", database.Image.Name, podfs.Helper, "keep-programs", "-engine="+c.Spec.Engine)
@@ -66,7 +86,19 @@ func (t Template) Pod(number int) *corev1.Pod {
 		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, extrasAnnotation, Hash(database.Image.Name))
 	}
 	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, revisionAnnotation, revision)
-	return pod
+	return pod, nil
+}
+
+// origin returns a hash of what the database is created from. A manager reads that only when it starts.
+func origin(c *api.Cluster) string {
+	switch s := &c.Spec; {
+	case s.Restore != nil:
+		return RestoreHash(c)
+	case s.StandbyOf != nil:
+		return Hash(s.StandbyOf.Cluster, s.StandbyOf.Addresses)
+	default:
+		return Hash(s.Setup, s.Application, s.Roles, s.Databases)
+	}
 }
 
 // Outdated reports whether a Pod must be replaced by the wanted one.
@@ -83,11 +115,15 @@ func HasBackups(pod *corev1.Pod) bool {
 	})
 }
 
-// ProbePod returns the Pod that checks the spec's image and its volumes with backups.
-func (t Template) ProbePod() *corev1.Pod {
+// ProbePod returns the Pod that checks the spec's image and its volumes with backups. The image must have the
+// given libraries.
+func (t Template) ProbePod(libraries []string) (*corev1.Pod, error) {
 	c := t.Cluster
 	pod := t.base(Meta(c, Probe), t.container(DatabaseContainer, c.Spec.Image, podfs.Helper, "probe", "-engine="+c.Spec.Engine))
 	pod.Spec.RestartPolicy, pod.Spec.TerminationGracePeriodSeconds = corev1.RestartPolicyNever, new(int64(1))
+	if err := mergeProbe(pod, c.Spec.Templates.Pod); err != nil {
+		return nil, err
+	}
 	small := corev1.ResourceRequirements{ // a quota may have no room for another member
 		Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("10m"), corev1.ResourceMemory: resource.MustParse("64Mi")},
 		Limits:   corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("500m"), corev1.ResourceMemory: resource.MustParse("512Mi")},
@@ -99,12 +135,18 @@ func (t Template) ProbePod() *corev1.Pod {
 		mountClaim(&pod.Spec, "backups", b.ClaimName, podfs.Backups, false)
 		*command = append(*command, "-repository="+path.Join(podfs.Backups, c.Name))
 	}
-	if r := c.Spec.Restore; r != nil && isNew {
+	if r := c.Spec.Restore; r != nil && r.ClaimName != "" && isNew {
 		mountClaim(&pod.Spec, "restore", r.ClaimName, podfs.Restore, true)
 		*command = append(*command, restoreFlags(c)...)
 	}
+	if err := probeRepositories(pod, c, isNew); err != nil {
+		return nil, err
+	}
+	if len(libraries) > 0 {
+		*command = append(*command, "-libraries="+strings.Join(libraries, ","))
+	}
 	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, revisionAnnotation, Hash(pod))
-	return pod
+	return pod, nil
 }
 
 func restoreFlags(c *api.Cluster) []string {
@@ -119,6 +161,11 @@ func restoreFlags(c *api.Cluster) []string {
 // base returns a Pod that passes the "restricted" Pod Security Standard, and has gausskit's programs.
 func (t Template) base(meta metav1.ObjectMeta, main corev1.Container) *corev1.Pod {
 	own := t.Cluster.Spec.Pod.DeepCopy()
+	for _, name := range t.PullSecrets {
+		if secret := (corev1.LocalObjectReference{Name: name}); !slices.Contains(own.ImagePullSecrets, secret) {
+			own.ImagePullSecrets = append(own.ImagePullSecrets, secret)
+		}
+	}
 	labels := map[string]string{}
 	maps.Copy(labels, own.Labels)
 	maps.Copy(labels, meta.Labels)
@@ -142,9 +189,18 @@ func (t Template) base(meta metav1.ObjectMeta, main corev1.Container) *corev1.Po
 	}}
 }
 
+// resources keeps the store and the failure detector from having the lowest weight on a busy node.
+func (t Template) resources() corev1.ResourceRequirements {
+	r, database := t.Cluster.Spec.Resources, t.Cluster.Status.Database
+	if database != nil && database.DefaultRequests && len(r.Requests)+len(r.Limits) == 0 {
+		r.Requests = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("100m"), corev1.ResourceMemory: resource.MustParse("256Mi")}
+	}
+	return r
+}
+
 func (t Template) container(name, image string, command ...string) corev1.Container {
 	return corev1.Container{
-		Name: name, Image: image, Command: command, Resources: t.Cluster.Spec.Resources,
+		Name: name, Image: image, Command: command, Resources: t.resources(),
 		VolumeMounts:             []corev1.VolumeMount{{Name: "tools", MountPath: podfs.Tools}},
 		TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
 		SecurityContext: &corev1.SecurityContext{
@@ -160,11 +216,16 @@ func (t Template) databaseContainer(number int, image string) corev1.Container {
 		{Name: "GAUSSKIT_CONFIG", Value: path.Join(podfs.Config, memberFileName(number))},
 		{Name: "PGHOST", Value: podfs.RunDir},
 		fromField("POD_IP", "status.podIP"),
+		fromField("POD_NAMESPACE", "metadata.namespace"),
+	}
+	if l := t.Cluster.Spec.LDAP; l != nil && l.CASecret != "" {
+		c.Env = append(c.Env, corev1.EnvVar{Name: "LDAPTLS_CACERT", Value: path.Join(podfs.Config, ldapAuthority)})
 	}
 	c.Ports = []corev1.ContainerPort{{Name: "database", ContainerPort: podfs.DatabasePort}, {Name: "http", ContainerPort: podfs.HTTPPort}}
 	c.VolumeMounts = append(c.VolumeMounts,
 		corev1.VolumeMount{Name: "data", MountPath: podfs.Volume},
 		corev1.VolumeMount{Name: "config", MountPath: podfs.Config, ReadOnly: true},
+		corev1.VolumeMount{Name: sharedVolume, MountPath: podfs.Shared},
 		corev1.VolumeMount{Name: "tmp", MountPath: "/tmp"},
 		corev1.VolumeMount{Name: "shm", MountPath: "/dev/shm"})
 	check := func(path string, period, failures int32) *corev1.Probe {
@@ -184,7 +245,9 @@ func (t Template) endpointsContainer() corev1.Container {
 	c := t.container("endpoints", t.OperatorImage, "/gausskit-pod", "endpoints", "-engine="+t.Cluster.Spec.Engine, Name(t.Cluster, Write), Name(t.Cluster, Read))
 	c.RestartPolicy = new(corev1.ContainerRestartPolicyAlways)
 	c.Env = []corev1.EnvVar{fromField("POD_NAME", "metadata.name"), fromField("POD_NAMESPACE", "metadata.namespace"), fromField("POD_IP", "status.podIP")}
+	c.Env = append(c.Env, fromField("POD_NODE", "spec.nodeName"))
 	c.VolumeMounts = []corev1.VolumeMount{
+		{Name: sharedVolume, MountPath: podfs.Shared, ReadOnly: true},
 		{Name: "peers", MountPath: podfs.Config, ReadOnly: true},
 		{Name: "token", MountPath: "/var/run/secrets/kubernetes.io/serviceaccount", ReadOnly: true},
 	}
@@ -218,6 +281,7 @@ func memberVolumes(c *api.Cluster, claim string) []corev1.Volume {
 		{Name: "peers", VolumeSource: secret(corev1.KeyToPath{Key: podfs.PeersFile, Path: podfs.PeersFile})},
 		{Name: "token", VolumeSource: corev1.VolumeSource{Projected: token}},
 		{Name: "tmp", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}},
+		{Name: sharedVolume, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}},
 		{Name: "shm", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{Medium: corev1.StorageMediumMemory}}},
 	}
 }

@@ -9,6 +9,7 @@ import "time"
 const (
 	DatabasePort = 5432
 	HTTPPort     = 8008
+	ReportPort   = 8009 // the container endpoints serves a [Report]
 	StorePort    = 7379 // the first of three
 )
 
@@ -34,6 +35,10 @@ const (
 	// Previous has the programs of the old major version during an upgrade.
 	Previous = Tools + "/previous"
 
+	// Shared is the only directory that the containers database and endpoints both have.
+	Shared        = "/gausskit-shared"
+	LibrariesFile = Shared + "/libraries.json"
+
 	Config  = "/etc/gausskit" // the Secret NAME-member
 	Backups = "/backups"
 	Restore = "/restore"
@@ -47,16 +52,39 @@ const (
 	Certificate         = "tls.crt"
 	Key                 = "tls.key"
 	Authority           = "ca.crt"
+	// Namespace holds the namespace for which the member files were written.
+	Namespace = "namespace"
+	// SourceAuthorities verifies both the members and the servers that a standby cluster follows.
+	SourceAuthorities = "source-ca.crt"
+	SetupSQL          = "setup.sql"
 )
 
 // TermAnnotation holds the term of the primary that last wrote an EndpointSlice.
 const TermAnnotation = "gausskit.github.io/term"
+
+// RepairedAnnotation marks an EndpointSlice that the operator maintains, until a primary writes it again.
+const RepairedAnnotation = "gausskit.github.io/repaired"
+
+// Report is what a Pod knows and the store does not.
+type Report struct {
+	// APIProblem says why this Pod could not update the Services if it were the primary.
+	APIProblem string `json:"apiProblem,omitempty"`
+	// Libraries is set on a PostgreSQL primary or main standby.
+	Libraries *Libraries `json:"libraries,omitempty"`
+}
+
+// Libraries lists the shared libraries that the databases use, by whether the image has them.
+type Libraries struct {
+	Present []string `json:"present,omitempty"`
+	Missing []string `json:"missing,omitempty"`
+}
 
 // Peer is an entry of [PeersFile].
 type Peer struct {
 	Name      string `json:"name"`
 	ServiceIP string `json:"serviceIP"`
 	PodIP     string `json:"podIP,omitempty"`
+	Node      string `json:"node,omitempty"`
 }
 
 // Probe is what "gausskit-pod probe" finds in an image and its backup volumes.
