@@ -256,7 +256,8 @@ func (rc *remoteCluster) followLinks(peers []Peer, systemID string) (known []Pee
 	linked := func(p Peer) bool { return slices.Contains(s.Found, p.Address) }
 	alien := func(p Peer) bool { return systemID != "" && p.SystemID != systemID }
 	own := func(p Peer) bool {
-		return rc.watchesPartner() && (p.Timeline == rc.in.View.Obs.Timeline || p.Timeline == rc.c.Reign.Timeline)
+		mayBeOwn := rc.watchesPartner() || (rc.preparesToFollow() && p.SystemID == rc.in.View.Obs.SystemID)
+		return mayBeOwn && (p.Timeline == rc.in.View.Obs.Timeline || p.Timeline == rc.c.Reign.Timeline)
 	}
 	known = slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool { return linked(p) && (!p.Writable || alien(p) || own(p)) })
 	also := func(address string) {

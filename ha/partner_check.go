@@ -33,8 +33,12 @@ type remoteClusterState struct {
 // watchesPartner reports whether this member monitors the partner cluster. It is false if this
 // cluster follows a source cluster or is preparing to, because the source is queried instead.
 func (rc *remoteCluster) watchesPartner() bool {
-	prepares := rc.c.RequestRev != 0 && rc.c.Request.Kind == RequestFollow && (rc.state == StatePrimary || rc.state == StateLeading)
-	return rc.c.PartnerRev != 0 && rc.in.Self.CanSeek && !rc.isStandbyCluster() && !prepares
+	return rc.c.PartnerRev != 0 && rc.in.Self.CanSeek && !rc.isStandbyCluster() && !rc.preparesToFollow()
+}
+
+// preparesToFollow reports whether this member is a primary that has been requested to follow another cluster.
+func (rc *remoteCluster) preparesToFollow() bool {
+	return rc.c.requested(RequestFollow) && oneOf(rc.state, StatePrimary, StateLeading)
 }
 
 // watchPartner queries the partner's servers when that is due.

@@ -106,7 +106,7 @@ func TestAnotherAuthorityIsNoticed(t *testing.T) {
 	secure, err := c.servedHTTP().TLSConfig()
 	l, listenErr := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil || listenErr != nil {
-		t.Fatal(err, listenErr)
+		t.Fatalf("cannot serve TLS: %v, %v", err, listenErr)
 	}
 	defer l.Close()
 	go func() {
@@ -137,7 +137,7 @@ func TestOwnCertificatesBesideTheAuthority(t *testing.T) {
 		pool, err := c.managerCAs()
 		pair, readErr := readKeyPair(peer.issuedFile(), peer.issuedFile())
 		if err != nil || readErr != nil {
-			t.Fatal(err, readErr)
+			t.Fatalf("cannot read the certificates: %v, %v", err, readErr)
 		}
 		if _, err := pair.Leaf.Verify(x509.VerifyOptions{Roots: pool}); err != nil {
 			t.Errorf("a manager with http.cert does not trust another manager: %v", err)
