@@ -80,6 +80,12 @@ func caseQuestions() map[string]caseQuestion { // long: a table
 		"beginTerm":          duty(func(d *decider, s *situation) { d.syncSet.beginTerm(s.Machine.Resumed) }),
 		"dutyPrimary":        duty(func(d *decider, _ *situation) { grantArbiter{d}.dutyPrimary() }),
 
+		"linkedPrimaryIsOwn": func(d *decider, _ *situation) any {
+			d.remote.links.Found = []string{"service:5432"}
+			known, _ := d.remote.followLinks([]Peer{{Address: "service:5432", SystemID: "db", Timeline: 8, Writable: true}}, "")
+			return len(known) == 0
+		},
+
 		// Lost WAL.
 		"learnWAL": func(d *decider, _ *situation) any {
 			d.wal.learn()

@@ -162,7 +162,7 @@ func TestStandby(t *testing.T) {
 	north.refuses("RoleDiffers", "follow-cluster south south-rw:5432")
 	dsn := north.writes()
 	w = s.write("more", func() string { return dsn })
-	out := north.gausskit(north.primary().Name, "follow-cluster", "south", "south-rw:5432", "--yes", "--force")
+	out := north.gausskit(north.primary().Name, "follow-cluster", "south", "south-rw:5432", "--yes")
 	w.stop()
 	south.edit("standbyOf: {promote: {sourceStopped: true, upTo: '%s'}}", regexp.MustCompile(`[0-9A-F]+/[0-9A-F]+`).FindString(out))
 	s.expect(south.writes(), "INSERT INTO more VALUES (-1)", "")
