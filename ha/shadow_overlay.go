@@ -62,7 +62,7 @@ func overlay(c *Cluster, set Settings) *Cluster {
 		m := &out.Members[i]
 		st, r := &m.Status, &m.Shadow
 		m.OrderRev, st.State, st.Suspect, st.Final = 0, StateStandby, 0, 0
-		st.QualifiedNames = false // the other tool chooses the names
+		st.QualifiedNames = false                                                 // the other tool chooses the names
 		if m.ShadowRev != 0 && r.Instance == st.Instance && r.As != StateShadow { // a damaged record must not nest the simulation
 			st.State, st.Suspect, st.Final = r.As, r.Suspect, r.Final
 		}
