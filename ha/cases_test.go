@@ -25,6 +25,7 @@ func TestPromotionCases(t *testing.T)   { runCases(t, "promotion.txt") }
 func TestRejoinCases(t *testing.T)      { runCases(t, "rejoin.txt") }
 func TestSavedWALCases(t *testing.T)    { runCases(t, "saved_wal.txt") }
 func TestTransactionCases(t *testing.T) { runCases(t, "transactions.txt") }
+func TestSiteCases(t *testing.T)        { runCases(t, "sites.txt") }
 
 // situation has all that a case can set or check.
 type situation struct {

@@ -18,11 +18,11 @@ const (
 
 // Sizes finds files and functions that are too long. A long table can be exempted with the comment
 // "// long: reason". For a file, put the comment above the first declaration. For a function, put
-// it in the doc comment or the body.
+// it in the doc comment or the body. A generated file cannot be split, so its length is not limited.
 func Sizes(f *File) []Finding {
 	var found []Finding
 	lines := f.Fset.File(f.AST.FileStart).LineCount()
-	if lines > MaxFile && !hasMark("long:", false, above(f)...) {
+	if lines > MaxFile && !ast.IsGenerated(f.AST) && !hasMark("long:", false, above(f)...) {
 		found = append(found, Finding{f.Path + ":1", "size", fmt.Sprintf("file of %d lines", lines),
 			fmt.Sprintf("split it by idea; at most %d, unless it is a table and says \"// long: reason\" at its top", MaxFile)})
 	}
