@@ -121,8 +121,8 @@ func TestSavedWALDatesConfirmedCommits(t *testing.T) {
 		t.Fatalf("Rejoin = %v, want ErrDataAtRisk", err)
 	}
 	saved := r.saved[0]
-	if last := time.Unix(0, saved.LastConfirmed); last.Before(promoted) || last.After(stopped) || saved.Confirmed == shared.simulated {
-		t.Errorf("the saved WAL is %#v; want a commit between %v and %v, and Confirmed if the WAL is readable", saved, promoted, stopped)
+	if last := time.Unix(0, saved.LastConfirmed); last.Before(promoted) || last.After(stopped) || !saved.Confirmed {
+		t.Errorf("the saved WAL is %#v; want a confirmed commit between %v and %v", saved, promoted, stopped)
 	}
 }
 
