@@ -164,7 +164,8 @@ func (c *Cluster) replayed(m *Member) position {
 func (wp *walPosition) unshownReached() Reached {
 	o := &wp.in.View.Obs
 	passed := o.Timeline >= wp.Timeline && o.Applied >= wp.LSN && o.LSN >= wp.Received
-	shown := wp.in.View.ObsKnown && passed && o.OwnEnd == 0
+	aboutToBeReplaced := wp.state == StateRebuilding && wp.outlastsCopy() // the next run does not trust the server's position
+	shown := wp.in.View.ObsKnown && passed && o.OwnEnd == 0 && !aboutToBeReplaced
 	if shown || wp.Elected || !wp.in.Self.CanSave || !wp.c.numbered() {
 		return Reached{}
 	}
