@@ -54,6 +54,7 @@ const (
 	ActSeek                   // query the servers of the cluster that this one follows
 	ActPledge                 // ask the other members not to become primary for a while
 	ActCheck                  // check whether the server would start again
+	ActDrain                  // announce a planned change, and wait until clients have finished their transactions
 	numActions
 )
 
@@ -62,7 +63,7 @@ var actionNames = [numActions]string{ // read-only
 	"sync rules", "publish", "answer", "observe", "init", "start", "stop", "promote", "follow", "detach", "rejoin", "set sync",
 	"checkpoint", "hook", "pause", "expire", "due",
 	"fence", "arm watchdog", "feed watchdog", "disarm watchdog", "ask primary", "shadow",
-	"minority", "run mode", "resources", "kick", "nodes", "regroup", "seek source", "ask for pledges", "check restart",
+	"minority", "run mode", "resources", "kick", "nodes", "regroup", "seek source", "ask for pledges", "check restart", "drain",
 }
 
 // String returns the kind in lower case.
@@ -102,7 +103,7 @@ var lanes = [numActions]Lane{ // read-only
 	ActShadow: LaneStore, ActMinority: LaneStore, ActRunMode: LaneEngine, ActResources: LaneStore, ActKick: LaneEngine, ActNodes: LaneStore, ActRegroup: LaneEngine,
 	ActObserve: LaneObserve,
 	ActInit:    LaneEngine, ActStart: LaneEngine, ActPromote: LaneEngine, ActFollow: LaneEngine, ActDetach: LaneEngine, ActRejoin: LaneEngine,
-	ActSetSync: LaneEngine, ActCheckpoint: LaneEngine, ActHook: LaneEngine, ActFence: LaneEngine, ActCheck: LaneEngine,
+	ActSetSync: LaneEngine, ActCheckpoint: LaneEngine, ActHook: LaneEngine, ActFence: LaneEngine, ActCheck: LaneEngine, ActDrain: LaneEngine,
 	ActStop: LaneStop,
 	ActArm:  LaneGuard, ActFeed: LaneGuard, ActDisarm: LaneGuard,
 	ActAsk: LaneAsk, ActSeek: LaneAsk, ActPledge: LaneAsk,

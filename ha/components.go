@@ -36,6 +36,7 @@ type decider struct {
 	stopper   stopper
 	demotion  demotion
 	remote    remoteCluster
+	drain     drainer
 	handover  handover
 	jobStatus jobStatus
 	data      dataClassifier
@@ -75,10 +76,11 @@ func connect(m *decisionMemory) (d decider) {
 	d.stopper = stopper{r, &m.stopper, d.server, d.lock, &m.session, &m.demotion, &m.remote, &m.handover, &m.job}
 	d.demotion = demotion{r, &m.demotion, &m.server, &m.watchdog}
 	d.remote = remoteCluster{r, &m.remote, d.server, &m.session, &m.lock, &m.stream, &m.candidacy}
-	d.handover = handover{r, &m.handover, d.server, d.store, d.lock, d.hook, d.remote}
+	d.drain = drainer{r, &m.drain, d.server, &m.job}
+	d.handover = handover{r, &m.handover, d.server, d.store, d.lock, d.hook, d.remote, d.drain}
 	d.jobStatus = jobStatus{r, &m.stopper, &m.job}
 	d.data = dataClassifier{r, d.server, d.jobStatus}
-	d.job = memberJob{r, &m.job, d.server, d.store, d.lock, d.engine, d.publisher, d.stopper, d.jobStatus, d.data, &m.candidacy}
+	d.job = memberJob{r, &m.job, d.server, d.store, d.lock, d.engine, d.publisher, d.stopper, d.jobStatus, d.data, d.drain, &m.candidacy}
 	d.warnings = warner{r, &m.warnings, &m.session}
 	d.rejoin = rejoiner{r, &m.rejoin, d.server, d.warnings, &m.job}
 	d.startup = startup{r, &m.startup, &m.session}
@@ -112,6 +114,7 @@ type decisionMemory struct {
 	stopper   stopperState
 	demotion  demotionState
 	remote    remoteClusterState
+	drain     DrainMemory
 	handover  handoverState
 	job       Job
 	warnings  WarningMemory
@@ -283,6 +286,7 @@ func (s *decisionMemory) transfer(m *Machine, dir direction) { // long: a table
 	move(dir, &s.demotion.serverLost, &m.Lost)
 	move(dir, &s.remote.source, &m.Source)
 	move(dir, &s.remote.links, &m.Links)
+	move(dir, &s.drain, &m.Drain)
 	move(dir, &s.handover.target, &m.HandTo)
 	move(dir, &s.handover.requestID, &m.HandID)
 	move(dir, &s.handover.seenAt, &m.HandSince)

@@ -56,6 +56,9 @@ type Config struct {
 	// KeepServer leaves a standby's server running when the manager is closed. [Node.Leave] also
 	// leaves a primary's server running.
 	KeepServer bool
+	// DrainTimeout is how long open transactions may take before a planned change, while proxies and Go
+	// clients hold new ones. 0 selects DefaultDrainTimeout.
+	DrainTimeout time.Duration
 
 	// Watchdog, if not nil, resets the machine when the manager cannot stop its server in time.
 	// WatchdogMode selects how it is used.
@@ -121,6 +124,7 @@ func (c *Config) Validate() error {
 		bad(err == nil && (perr != nil || n < 1 || n > 65535), "Address %q: port is not in 1..65535", c.Address)
 	}
 	errs = append(errs, c.Tags.validate(c.Name)...)
+	bad(c.DrainTimeout < 0 || c.DrainTimeout > MaxDrainTimeout, "DrainTimeout %v: want 0 to %v", c.DrainTimeout, MaxDrainTimeout)
 	bad(c.WatchdogMode > WatchdogOff, "WatchdogMode %d: no such mode", c.WatchdogMode)
 	bad(c.WatchdogMode == WatchdogRequired && c.Watchdog == nil, "WatchdogMode is set to required, but Watchdog is missing")
 	if f := c.Settings.Fencing; c.Fencer == nil {

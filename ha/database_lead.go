@@ -59,6 +59,8 @@ func (d databaseArbiter) considerLead(group GroupStatus) {
 	case g.Asked:
 	case q.Term != d.c.Reign.Term:
 		d.store.answer(AnswerRefused, "the primary has changed since the request was submitted")
+	case reason == ReasonEligible && late && d.awaitsDrain():
+		d.store.answer(AnswerRefused, "the primary did not drain its clients in time")
 	case reason == ReasonEligible:
 		d.askToLead()
 	case !reason.waits() || late:
@@ -85,8 +87,29 @@ func (d databaseArbiter) askToLead() {
 		d.order(Action{Kind: ActHook, Hook: HookSwitchover, Term: d.c.Reign.Term, To: d.in.Self.Name, Limit: d.set.SwitchoverLimit})
 		return
 	}
+	if d.awaitsDrain() {
+		return
+	}
 	d.groupMemory.Asked = true
 	d.engine.promote(Action{Term: d.c.Reign.Term + 1, Limit: d.set.SwitchoverLimit})
+}
+
+// awaitsDrain reports whether the leader's manager has yet to drain its clients for the request.
+func (d databaseArbiter) awaitsDrain() bool {
+	q, leader := &d.c.Request, d.c.Member(d.c.Reign.Holder)
+	if leader == nil || !leader.Alive() {
+		return q.Postpone
+	}
+	return (leader.Status.HasClients || q.Postpone) && leader.Status.Drained != q.ID
+}
+
+// drainForLead drains the leader's clients once, as soon as the target can take over.
+func (d databaseArbiter) drainForLead(q *Request) {
+	target := d.c.Member(q.To)
+	due := d.state == StateLeading && d.drain.ID != q.ID && !d.drain.done(q.ID, q.Postpone)
+	if due && d.idle(LaneEngine) && target != nil && judgeLead(d.c, target, false) == ReasonEligible {
+		d.drain.begin(q.ID, q.Postpone)
+	}
 }
 
 // leadReason returns why this member cannot become the next leader, or ReasonEligible. It uses the
@@ -143,8 +166,11 @@ func (d databaseArbiter) watchRequest() {
 		d.store.answer(AnswerRefused, "the request specifies no member")
 	case d.now >= late:
 		d.store.answer(AnswerRefused, fmt.Sprintf("the manager of %s did not execute the request in time", q.To))
+	case d.drain.postpones(q.ID):
+		d.store.answer(AnswerRefused, d.drain.Postponed)
 	default:
 		d.wakeAt(late)
+		d.drainForLead(q)
 	}
 }
 
@@ -166,10 +192,13 @@ func (d databaseArbiter) considerGroupScheduled() {
 	d.handover.considerScheduled()
 }
 
-// status adds what a leader knows about the partner cluster.
+// status adds what a leader knows about the partner cluster and its clients.
 func (d databaseArbiter) status(st *MemberStatus) {
 	if d.in.View.ObsKnown && d.state == StateLeading {
-		st.Source = d.remote.partnerStatus()
+		st.Source, st.HasClients = d.remote.partnerStatus(), d.in.View.HasClients
+		if d.drain.Until != 0 {
+			st.Drained = d.drain.ID
+		}
 	}
 }
 

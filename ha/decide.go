@@ -46,6 +46,7 @@ func Decide(in *Input) (out Decision) {
 	if in.Self.HasWatchdog {
 		d.watchdog.prepareExit()
 	}
+	d.drain.settle()
 	d.checkAlarms()
 	d.keepSession()
 	if d.state != StateStopped && d.idle(LaneObserve) {

@@ -98,6 +98,8 @@ func (d *decider) absorbEngine(o *Outcome) {
 		d.job.absorbCheckpoint(o)
 	case ActCheck:
 		d.job.absorbCheck(o)
+	case ActDrain:
+		d.drain.absorb(o)
 	case ActHook:
 		d.absorbHook(o)
 	case ActFence:

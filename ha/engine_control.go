@@ -74,7 +74,7 @@ const longLimit = 30 * 24 * time.Hour
 // absorb records the outcome of an action on the engine lane.
 func (ec *engineControl) absorb(o *Outcome) {
 	if o.Result != ResultDone {
-		if !oneOf(o.Kind, ActCheckpoint, ActHook, ActFence, ActKick, ActCheck) {
+		if !oneOf(o.Kind, ActCheckpoint, ActHook, ActFence, ActKick, ActCheck, ActDrain) {
 			ec.failures++
 			ec.reportFailure(o)
 			ec.delay(wait.Backoff(ec.failures, ec.set.Heartbeat))

@@ -31,6 +31,7 @@ type handover struct {
 	lock   leaderLock
 	hook   hookCaller
 	remote remoteCluster
+	drain  drainer
 }
 
 type handoverState struct {
@@ -149,6 +150,7 @@ func (ho *handover) considerScheduled() {
 		ho.endScheduled(AnswerRefused, "paused by "+ho.c.Pause.By+": "+ho.c.Pause.Reason)
 	case q.To == me:
 		ho.endScheduled(AnswerDone, string(me)+" is already the primary")
+	case q.Postpone && ho.in.View.Obs.Usage.LongTransactions != "":
 	case ho.c.RequestRev == 0:
 		ho.makeDue()
 	}
@@ -184,10 +186,11 @@ func (ho *handover) ready() bool {
 	}
 	hasTarget := ho.target != "" || ho.c.Request.Kind == RequestFollow
 	hookAgrees := !ho.in.Self.HasHook || ho.hook.approved == HookSwitchover
-	return ho.prepared && hasTarget && ho.lock.promotionRev != 0 && hookAgrees
+	prepared := ho.prepared && ho.drain.done(ho.requestID, ho.c.Request.Postpone)
+	return prepared && hasTarget && ho.lock.promotionRev != 0 && hookAgrees
 }
 
-// prepare calls the hook and writes a checkpoint while writes continue.
+// prepare calls the hook and writes a checkpoint while writes continue, and then drains the clients.
 func (ho *handover) prepare(q *Request) {
 	if !ho.idle(LaneEngine) {
 		return
@@ -199,6 +202,12 @@ func (ho *handover) prepare(q *Request) {
 		return
 	case !ho.prepared && ho.in.Self.CanCheckpoint:
 		ho.order(Action{Kind: ActCheckpoint, Limit: ho.set.SwitchoverLimit})
+		return
+	case ho.drain.postpones(q.ID):
+		ho.store.answer(AnswerRefused, ho.drain.Postponed)
+		return
+	case !ho.drain.done(q.ID, q.Postpone):
+		ho.drain.begin(q.ID, q.Postpone)
 		return
 	}
 	ho.markPrepared()

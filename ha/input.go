@@ -94,6 +94,8 @@ type View struct {
 
 	Warnings Warnings `json:"warnings,omitzero"` // raised by the program with [Node.Warn]
 
+	HasClients bool `json:"hasClients,omitempty"` // clients take part in planned changes; see ActDrain
+
 	Closing bool `json:"closing,omitempty"` // the program has asked the node to shut down
 	Leaving bool `json:"leaving,omitempty"` // the program has also asked to leave the server running; see [Decision].Leaving
 	// Wall is the wall-clock time in Unix nanoseconds, for timestamps in records. It is used only for
@@ -193,6 +195,8 @@ type Action struct {
 	Term Term      `json:"term,omitempty"`
 	Stop StopMode  `json:"stop,omitempty"`
 	Mode StartMode `json:"mode,omitempty"`
+	// Postpone makes ActDrain refuse the change instead of ending a long transaction.
+	Postpone bool `json:"postpone,omitempty"`
 	// Following is true if the server being started on shared storage belongs to a standby cluster.
 	Following bool          `json:"following,omitempty"`
 	Upstream  Upstream      `json:"upstream,omitzero"`
@@ -327,6 +331,8 @@ type Machine struct {
 	HandID      string   `json:"handId,omitempty"`      // request in progress
 	HandSince   Instant  `json:"handSince,omitempty"`
 	HandReady   bool     `json:"handReady,omitempty"` // checkpoint done
+
+	Drain DrainMemory `json:"drain,omitzero"`
 
 	// Demoting and stopping.
 	StopMode StopMode     `json:"stopMode,omitempty"`

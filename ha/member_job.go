@@ -55,6 +55,7 @@ type memberJob struct {
 	stopper   stopper
 	jobStatus jobStatus
 	data      dataClassifier
+	drain     drainer
 
 	candidacy *candidacyState
 }
@@ -136,13 +137,24 @@ func (jb *memberJob) restart(me *Member) {
 		jb.reply(me, AnswerRefused, "no changed setting requires a restart")
 	case jb.isLeftStopped():
 		jb.Step, jb.As = JobDone, jb.state // a job that has begun may start the server
-	case !jb.engine.ready() || !o.Running || !jb.primaryIsSteady():
+	case jb.engine.ready() && o.Running && jb.primaryIsSteady():
+		jb.beginRestart(me)
+	}
+}
+
+// beginRestart takes the next step that precedes the stop, or stops the server.
+func (jb *memberJob) beginRestart(me *Member) {
+	switch q := &me.Order; {
 	case jb.needsCheckpoint(q):
 		jb.checkpoint(q)
 	case jb.in.Self.CanCheck && !jb.Checked:
 		jb.order(Action{Kind: ActCheck, Limit: jb.set.HangLimit})
 	case jb.Why != "":
 		jb.reply(me, AnswerRefused, jb.Why)
+	case jb.drain.postpones(q.ID):
+		jb.reply(me, AnswerRefused, jb.drain.Postponed)
+	case jb.state == StatePrimary && !jb.drain.done(q.ID, q.Postpone):
+		jb.drain.begin(q.ID, q.Postpone)
 	default:
 		jb.Step, jb.As = JobBegun, jb.state
 		jb.stopper.reset()

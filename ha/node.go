@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/drain"
 	"github.com/gausskit/gausskit/ha/internal/logbook"
 	"github.com/gausskit/gausskit/ha/internal/tenure"
 	"github.com/gausskit/gausskit/internal/host/monotime"
@@ -52,6 +53,7 @@ type Node struct {
 	counter  counter
 	notes    notebook
 	records  recordWriter
+	clients  *drain.Board
 
 	// Owned by the loop.
 	view       View
@@ -67,6 +69,7 @@ type Node struct {
 
 	configChecked  bool // the configuration was compared with the records
 	loggedWarnings Warnings
+	resumeClients  func() // see holdClients
 
 	mu struct {
 		sync.Mutex
@@ -110,7 +113,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	n := &Node{
 		cfg: cfg, keys: KeysOf(cfg.Cluster), clock: monotime.Start(),
 		inbox: make(chan *message, 8), closing: make(chan struct{}), force: make(chan struct{}), done: make(chan struct{}), leaves: make(chan *leaver), pledges: make(chan *pledgeCall),
-		warned: make(chan struct{}, 1),
+		warned: make(chan struct{}, 1), clients: drain.NewBoard(),
 	}
 	n.log = cfg.Logger
 	if n.log == nil {
@@ -159,11 +162,19 @@ func (n *Node) Wait(ctx context.Context) error {
 	return n.Close(end)
 }
 
-// Close shuts the node down and waits for its cleanup. A primary writes a checkpoint, stops its
+// Close shuts the node down and waits for its cleanup. A primary drains its clients, stops its
 // server cleanly, and releases the grant to the best standby. A standby's server is stopped unless
 // Config.KeepServer is set. If ctx is done first, a server that may be writable is stopped
 // immediately, the grant is left to expire, and Close returns the context's error.
 func (n *Node) Close(ctx context.Context) error {
+	select {
+	case <-n.closing:
+	case <-n.done:
+	default:
+		half, cancel := halfOf(ctx, MaxLimit)
+		defer cancel()
+		defer n.Drain(half)()
+	}
 	n.once.Do(func() { close(n.closing) })
 	select {
 	case <-n.done:

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/internal/drain"
 	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
@@ -150,6 +151,8 @@ func (n *Node) drive(ctx context.Context, a Action, with runResources) error {
 		if c, ok := e.(RestartChecker); ok {
 			return c.CheckRestart(ctx)
 		}
+	case ActDrain:
+		return n.drainClients(ctx, a.Postpone)
 	case ActHook:
 		return n.askHook(ctx, a)
 	case ActFence:
@@ -218,6 +221,8 @@ func judge(o *Outcome, err error) {
 	switch {
 	case errors.As(err, new(vetoError)):
 		o.Result, o.Fault = ResultRefused, FaultVeto
+	case errors.Is(err, drain.ErrPostponed):
+		o.Result = ResultRefused
 	case errors.Is(err, errNoteNotSaved):
 		o.Fault = FaultNote
 		return // the transaction was not sent, although the marker file may have been written

@@ -102,6 +102,7 @@ var actionGoals = [...]string{ // read-only
 	ActRunMode: "set the DCF run mode", ActResources: "record the members of the shared storage", ActKick: "fence a host at the shared storage",
 	ActNodes: "record a change of the DCF group", ActRegroup: "change the DCF group", ActSeek: "query the other cluster's servers",
 	ActPledge: "get fail-safe acknowledgements from all members", ActCheck: "confirm that the server would restart",
+	ActDrain: "drain the clients",
 }
 
 // logWarnings logs the warnings that were raised or cleared between two sets. It is safe for concurrent

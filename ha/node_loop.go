@@ -40,9 +40,10 @@ func (n *Node) loop(ctx context.Context, watch <-chan dcs.Update, poke <-chan st
 			in.Outcomes[i].Ended = in.Now
 		}
 		n.counter.ended(in.Outcomes)
-		n.view.Wall = time.Now().UnixNano()
+		n.view.Wall, n.view.HasClients = time.Now().UnixNano(), n.clients.HasClients()
 		in.Machine, in.View = n.decision.Machine, n.view
 		d := n.decide()
+		n.holdClients(d.Machine.Drain.Holding)
 		for i := range d.Actions {
 			n.start(ctx, &d.Actions[i], in.Now)
 		}
@@ -71,6 +72,7 @@ func (n *Node) loop(ctx context.Context, watch <-chan dcs.Update, poke <-chan st
 		}
 		select {
 		case <-timer.C:
+		case <-n.clients.Changed():
 		case msg := <-n.inbox:
 			n.take(in, msg)
 		case u, ok := <-watch:

@@ -104,6 +104,7 @@ func MakePlan(name string, c *Cluster, o Order, policy Policy) Plan {
 	p.planShadowed(c)
 	p.planWhileStopped(c)
 	p.checkFields()
+	p.planLongTransactions(c)
 	needsRequestKey := o.Kind <= OrderFailover || o.Kind == OrderFollowCluster || o.Kind == OrderPromoteCluster
 	if busy := c.RequestRev != 0 && !p.replacesRequest(c); busy && needsRequestKey && p.Refused == "" && o.At.IsZero() {
 		p.refuse("a %s requested by %s is already in progress", c.Request.Kind, c.Request.By)
@@ -411,7 +412,7 @@ func (p *Plan) Txn(k Keys, c *Cluster, by Issue) dcs.Txn {
 			kind = RequestFailover
 		}
 		op = dcs.Op{Key: k.request(), Value: encode(Request{
-			ID: by.ID, Kind: kind, To: p.Order.To, Force: p.Order.Force, Term: c.Reign.Term,
+			ID: by.ID, Kind: kind, To: p.Order.To, Force: p.Order.Force, Postpone: p.Order.Postpone, Term: c.Reign.Term,
 			By: by.Actor, Why: p.Order.Reason, Wall: by.Wall,
 		})}
 		if p.replacesRequest(c) {

@@ -25,6 +25,8 @@ type MemberOrder struct {
 	Force bool `json:"force,omitempty"`
 	// Primary allows restarting the primary's server in place.
 	Primary bool `json:"primary,omitempty"`
+	// Postpone refuses the request instead of ending a long transaction on the primary.
+	Postpone bool `json:"postpone,omitempty"`
 	// Limit is the timeout, measured from when the manager sees the request. 0 selects
 	// DefaultRestartOrder or DefaultReinitOrder.
 	Limit time.Duration `json:"limit,omitempty"`
@@ -111,7 +113,7 @@ func counted(rules []SyncRule, name MemberID) bool {
 func (p *Plan) memberOp(k Keys, c *Cluster, by Issue) (dcs.Cond, dcs.Op) {
 	o := &p.Order
 	q := MemberOrder{
-		ID: by.ID, Kind: o.Kind, Force: o.Force, Primary: o.Primary, Limit: o.Limit, By: by.Actor, Why: o.Reason, Wall: by.Wall,
+		ID: by.ID, Kind: o.Kind, Force: o.Force, Primary: o.Primary, Postpone: o.Postpone, Limit: o.Limit, By: by.Actor, Why: o.Reason, Wall: by.Wall,
 	}
 	cond := dcs.Cond{Key: k.order(o.Member)}
 	if m := c.Member(o.Member); m != nil {

@@ -41,6 +41,8 @@ func (p *Plan) checkFields() {
 		not = "SourceStopped or UpTo"
 	case (o.Primary || o.Limit != 0) && o.Kind != OrderReinit && o.Kind != OrderRestart:
 		not = "Primary or Limit"
+	case o.Postpone && o.Kind != OrderSwitchover && o.Kind != OrderRestart:
+		not = "Postpone"
 	case o.Confirm != "" && o.Kind != OrderForget:
 		not = "Confirm"
 	}
@@ -173,7 +175,7 @@ func (p *Plan) opsTxn(k Keys, c *Cluster, by Issue, guard []dcs.Cond) dcs.Txn {
 		when(k.scheduled(), c.ScheduledRev)
 		then(dcs.Op{Key: k.scheduled(), Value: encode(Request{
 			ID: by.ID, Kind: RequestSwitchover, To: o.To, Term: c.Reign.Term, By: by.Actor, Why: o.Reason, Wall: by.Wall,
-			NotBefore: display.Wall(o.At), From: c.Grant.Holder,
+			NotBefore: display.Wall(o.At), From: c.Grant.Holder, Postpone: o.Postpone,
 		})})
 	case OrderCancel:
 		c.end(k, &txn, dcs.Cond{Key: k.scheduled(), Modified: c.ScheduledRev}, Answer{

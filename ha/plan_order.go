@@ -64,6 +64,9 @@ type Order struct {
 	// forced pause or downtime replaces the current one, and a forced downtime may block writes. A
 	// forced removal drops a member that may still be needed. The plan describes the risk.
 	Force bool `json:"force,omitempty"`
+	// Postpone refuses a switchover or restart instead of ending a long transaction on the primary. A
+	// scheduled switchover first waits for the transaction, for at most [ScheduleGrace].
+	Postpone bool `json:"postpone,omitempty"`
 	// At is the earliest time for a switchover; zero means now. See also [ScheduleGrace].
 	At time.Time `json:"at,omitzero"`
 	// Until is when a pause or a downtime expires; zero means never.

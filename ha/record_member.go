@@ -105,6 +105,10 @@ type MemberStatus struct {
 	Backlog WALBacklog `json:"backlog,omitzero"`
 	// Usage describes the server's WAL archiving, replication slots and connections.
 	Usage ServerUsage `json:"usage,omitzero"`
+	// HasClients is true if the database has elected this member, and clients take part in its planned changes.
+	HasClients bool `json:"hasClients,omitempty"`
+	// Drained is the ID of the request for which those clients are holding their transactions.
+	Drained string `json:"drained,omitempty"`
 	// Backups describes the backups that this member's host has a record of.
 	Backups Backups `json:"backups,omitzero"`
 	// EmbeddedStore is true if the members run the store themselves. Older releases do not report it.

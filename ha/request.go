@@ -60,6 +60,9 @@ type Request struct {
 	Why   string `json:"why,omitempty"`
 	Wall  int64  `json:"wall"` // Unix nanoseconds by the requester's clock
 
+	// Postpone refuses the request instead of ending a long transaction on the primary.
+	Postpone bool `json:"postpone,omitempty"`
+
 	// NotBefore is the time of a scheduled switchover, in Unix nanoseconds. From is the member that
 	// was primary when the switchover was scheduled.
 	NotBefore int64    `json:"notBefore,omitempty"`

@@ -28,6 +28,8 @@ type ServerUsage struct {
 	// MaxConnections is the number of sessions that ordinary users can open. It is 0 if the engine
 	// does not count sessions.
 	MaxConnections int `json:"maxConnections,omitempty"`
+	// LongTransactions names the transactions on a primary that are older than [DefaultDrainTimeout].
+	LongTransactions string `json:"longTransactions,omitempty"`
 }
 
 // CopyProgress is the progress of copying the data directory from another member. The zero value

@@ -105,6 +105,8 @@ type LocalStatus struct {
 	ManagerVersion string `json:"managerVersion,omitempty"`
 	// Latest is the latest term that the manager has read from the store.
 	Latest LatestTerm `json:"latest,omitzero"`
+	// Change is set while this member announces a planned change to its clients.
+	Change PlannedChange `json:"change,omitzero"`
 }
 
 // LatestTerm identifies a term and its primary. Clients follow the highest term that any member knows.
@@ -175,7 +177,7 @@ func (n *Node) publishStatus(now Instant) {
 		s.Problem = cmp.Or(s.Problem, "stops when its lease expires, because not all members have confirmed fail-safe mode: "+why)
 	}
 	s.ServerProduct, s.ServerVersion, s.ManagerVersion = n.view.Obs.ServerProduct, n.view.Obs.ServerVersion, n.self.Version
-	s.Watchdog = n.decision.Machine.Guard
+	s.Watchdog, s.Change = n.decision.Machine.Guard, PlannedChange(n.clients.Change())
 	s.Parent, s.ParentWhy = n.decision.Machine.Cascade.Parent, n.decision.Machine.Cascade.Why
 	if s.Writable {
 		s.SyncK, s.Degraded = n.view.Obs.Sync.K, n.decision.Machine.Degraded

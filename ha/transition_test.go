@@ -158,7 +158,7 @@ func TestDutiesOfEachState(t *testing.T) {
 		{ha.ActFollow, "standby main"}, {ha.ActDetach, "electing promoting main"}, {ha.ActRejoin, "rebuilding main"},
 		{ha.ActCheckpoint, "primary leading"}, {ha.ActHook, "standby promoting primary"},
 		{ha.ActAsk, "standby"}, {ha.ActPause, "standby electing"}, {ha.ActDue, "primary leading"}, {ha.ActExpire, "standby electing primary rebuilding leading minority held joining main"},
-		{ha.ActSeek, "starting electing primary leading joining main"}, {ha.ActPledge, "primary"}, {ha.ActCheck, "standby primary"},
+		{ha.ActSeek, "starting electing primary leading joining main"}, {ha.ActPledge, "primary"}, {ha.ActCheck, "standby primary"}, {ha.ActDrain, "primary leading"},
 	} {
 		if got := states(c.kind); got != c.want {
 			t.Errorf("%v is a duty of: %s\nwant: %s", c.kind, got, c.want)

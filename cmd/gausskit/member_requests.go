@@ -111,7 +111,7 @@ func (p *program) restartCommand() *cobra.Command {
 					return p.restartPending(ctx, admin, params.NewEditor(store, p.options.cluster, p.actor()), primary, f)
 				}
 				for _, m := range members {
-					if err := p.execute(ctx, admin, p.planner(admin, ha.Order{Kind: ha.OrderRestart, Member: m, Force: true, Primary: primary, Reason: f.reason}), f); err != nil {
+					if err := p.execute(ctx, admin, p.planner(admin, ha.Order{Kind: ha.OrderRestart, Member: m, Force: true, Primary: primary, Postpone: f.postpone, Reason: f.reason}), f); err != nil {
 						return err
 					}
 				}
@@ -121,6 +121,7 @@ func (p *program) restartCommand() *cobra.Command {
 	}
 	cmd.Flags().BoolVar(&pending, "pending", false, "restart all servers that have a pending restart")
 	cmd.Flags().BoolVar(&primary, "primary", false, "allow restarting the primary")
+	cmd.Flags().BoolVar(&f.postpone, "postpone", false, postponeHelp)
 	f.add(cmd, ha.DefaultRestartOrder+time.Minute)
 	return cmd
 }
@@ -156,7 +157,7 @@ func (p *program) restartPending(ctx context.Context, admin *ha.Admin, editor *p
 		if done == 0 && len(next) > 1 {
 			fmt.Fprintf(p.errOut, "Servers to restart, in this order: %s\n", names(next))
 		}
-		order := p.planner(admin, ha.Order{Kind: ha.OrderRestart, Member: next[0], Primary: primary, Reason: f.reason})
+		order := p.planner(admin, ha.Order{Kind: ha.OrderRestart, Member: next[0], Primary: primary, Postpone: f.postpone, Reason: f.reason})
 		if err := p.execute(ctx, admin, order, f); err != nil || f.dryRun {
 			return err // the remaining restarts cannot be planned until this one is done
 		}

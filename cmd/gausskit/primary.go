@@ -17,8 +17,10 @@ import (
 // changeTimeout is the timeout for a change of primary. It is long enough for all typical settings.
 const changeTimeout = 5 * time.Minute
 
+const postponeHelp = "refuse instead of ending a long transaction on the primary"
+
 func (p *program) switchoverCommand() *cobra.Command {
-	at, zone := "", ""
+	at, zone, postpone := "", "", false
 	cmd := &cobra.Command{
 		Use:   "switchover [MEMBER]",
 		Short: "Make another member the primary, without data loss",
@@ -30,6 +32,7 @@ func (p *program) switchoverCommand() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&at, "at", "", "`time` at which to switch over: "+whenHelp)
 	cmd.Flags().StringVar(&zone, "zone", "", "choose a member with this `zone` in tags.zone")
+	cmd.Flags().BoolVar(&postpone, "postpone", false, postponeHelp)
 	plan := func(admin *ha.Admin, o ha.Order) planner {
 		if zone != "" {
 			return p.zonePlanner(admin, o, zone)
@@ -47,7 +50,7 @@ func (p *program) switchoverCommand() *cobra.Command {
 			return ha.Order{}, usage(errors.New("--zone needs the name of a zone"))
 		}
 		when, err := parseOptionalWhen(at, time.Now())
-		return ha.Order{Kind: ha.OrderSwitchover, To: to, At: when, Reason: reason}, err
+		return ha.Order{Kind: ha.OrderSwitchover, To: to, At: when, Postpone: postpone, Reason: reason}, err
 	}, plan)
 }
 

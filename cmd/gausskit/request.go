@@ -23,6 +23,7 @@ import (
 // orderFlags are the flags of all commands that start an operation.
 type orderFlags struct {
 	yes, dryRun bool
+	postpone    bool // only restart has this flag
 	reason      string
 	limit       time.Duration
 }

@@ -69,6 +69,7 @@ type Cluster struct {
 	members           []route.Member
 	mismatch          atomic.Pointer[mismatch] // set while the reported primary is known to be a standby
 	tokens            *tokens
+	admission         admission
 	close             func()
 }
 
@@ -94,7 +95,10 @@ func OpenConfig(cfg *pgxpool.Config, opts Options) (*Cluster, error) {
 		return nil, fmt.Errorf("client: open: %w", err)
 	}
 	c := &Cluster{wait: cmp.Or(opts.Wait, DefaultWait), maxAttempts: opts.MaxAttempts, onRetry: opts.OnRetry, members: members}
-	c.router, err = route.New(route.Config{Members: members, TLS: opts.ManagerTLS, MaxLag: opts.MaxLag, ReadFromPrimary: opts.ReadFromPrimary, TCPTimeout: opts.TCPTimeout})
+	c.router, err = route.New(route.Config{
+		Members: members, TLS: opts.ManagerTLS, MaxLag: opts.MaxLag, ReadFromPrimary: opts.ReadFromPrimary, TCPTimeout: opts.TCPTimeout,
+		Drain: c.admission.drain,
+	})
 	if err != nil {
 		return nil, fmt.Errorf("client: open: %w", err)
 	}
@@ -158,8 +162,8 @@ func address(host *pgconn.FallbackConfig) string {
 	return net.JoinHostPort(host.Host, strconv.Itoa(int(host.Port)))
 }
 
-// Primary returns the pool for the primary. When another member is elected, statements in progress
-// fail, and new ones wait for the new primary. For database/sql, pass the pool to pgx's
+// Primary returns the pool for the primary. During a planned change, open transactions can finish. After a
+// failover, statements in progress fail. In both cases, new ones wait for the new primary. For database/sql, pass the pool to pgx's
 // stdlib.OpenDBFromPool.
 func (c *Cluster) Primary() *pgxpool.Pool { return c.primary }
 

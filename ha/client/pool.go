@@ -38,6 +38,7 @@ type session struct {
 	prepares bool        // the connection uses named prepared statements
 	inspects bool        // commits skip the guard and inspect the transaction first
 	table    *tokenTable // nil until it has been looked up
+	permit   *sharing    // see admission
 }
 
 // sessionKey is the key of the session in the connection's custom data.
@@ -76,6 +77,9 @@ func (c *Cluster) newPool(base *pgxpool.Config, purpose route.Purpose) (*pgxpool
 			return prepare(ctx, conn)
 		}
 		return beforeAcquire == nil || beforeAcquire(ctx, conn), nil
+	}
+	if purpose == route.Write {
+		return c.admission.newPool(cfg)
 	}
 	return pgxpool.NewWithConfig(context.Background(), cfg)
 }

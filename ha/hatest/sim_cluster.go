@@ -104,6 +104,7 @@ type Options struct {
 	Trace bool
 
 	estimates bool // the engines report Observation.RecoveryTime
+	clients   bool // clients take part in planned changes
 }
 
 func (o Options) withDefaults() Options {

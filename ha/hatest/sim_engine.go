@@ -68,6 +68,9 @@ func (m *member) drive(a *ha.Action) {
 	c.judge.disturbed(m, a)
 	c.judge.ordered(m, a)
 	c.judge.touched(m, a)
+	if a.Kind == ha.ActPromote && c.judge.given.force {
+		c.judge.forcedOn = m
+	}
 	took := m.effort(a)
 	if a.Kind == ha.ActPromote && m.backlog > 0 {
 		took += m.backlog
@@ -198,7 +201,7 @@ func (m *member) perform(a *ha.Action) error {
 			return fmt.Errorf("%w: %w", errVeto, err)
 		}
 		return nil
-	case ha.ActCheck:
+	case ha.ActCheck, ha.ActDrain:
 		return nil
 	case ha.ActCheckpoint:
 		if !db.running || db.hung {

@@ -212,7 +212,7 @@ func (m *member) later(d int64, do func()) {
 func (m *member) decide(o *ha.Outcome, poked bool) {
 	c := m.c
 	m.view.Health = m.health
-	m.view.Wall = m.skewedWall()
+	m.view.Wall, m.view.HasClients = m.skewedWall(), c.opt.clients
 	in := &c.input // reused, because it is large
 	in.Now, in.Self, in.Poked, in.Policy = m.clock.local(c.now), &m.self, poked, c.opt.Policy
 	in.Machine = m.machine // a tuple assignment would copy it twice

@@ -159,9 +159,10 @@ func TestSeedsThatBrokeARule(t *testing.T) {
 		if test.theme == hatest.ThemeOf(test.seed) || test.theme >= hatest.ThemeCascade || test.theme == hatest.ThemeTail || test.seed > 8e9 {
 			o = hatest.ThemedOptions(test.seed, 0, test.theme)
 		}
-		o = hatest.WithoutEstimates(o) // as when the seeds were found
-		if r := hatest.Explain(hatest.RunSchedule(o, hatest.RandomSchedule(test.seed, o, test.theme))); r.Broken != nil {
-			t.Errorf("a fixed fault has returned: %s\n%s", test.what, r.String())
+		for _, o := range []hatest.Options{o, hatest.WithoutEstimates(o)} { // the older seeds were found without estimates
+			if r := hatest.Explain(hatest.RunSchedule(o, hatest.RandomSchedule(test.seed, o, test.theme))); r.Broken != nil {
+				t.Errorf("a fixed fault has returned: %s\n%s", test.what, r.String())
+			}
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"github.com/gausskit/gausskit/ha"
 	routing "github.com/gausskit/gausskit/ha/route"
@@ -25,6 +26,15 @@ func (h *Handler) serveRoute(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
+	}
+	if name := r.Header.Get(routing.HeaderClient); name != "" {
+		id, drained := strings.CutSuffix(r.Header.Get(routing.HeaderDone), " hold")
+		forget := h.cfg.Node.AttendClient(name, ha.PlannedChange{ID: id, Hold: drained})
+		defer func() {
+			if r.Context().Err() != nil {
+				forget()
+			}
+		}()
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), routing.MaxWait)
 	defer cancel()
@@ -66,5 +76,6 @@ func (h *Handler) routeReport(s *member, l *limits) routing.Report {
 		Cluster: h.own.Cluster(), Member: string(s.Member), SystemID: latest.SystemID,
 		Term: uint64(latest.Term), Holder: string(latest.Holder), Promoted: latest.Promoted,
 		Primary: s.TakesWrites || promoted, Replica: evaluateReplica(s, l, h.cfg.Tags) == "",
+		Change: routing.Change(s.Change),
 	}
 }

@@ -98,6 +98,9 @@ type Config struct {
 	// to another member and stopping the server. When it expires, the server is stopped
 	// immediately. It is unrelated to settings.stopLimit. Default 1 min.
 	StopLimit ha.Duration `json:"stopLimit,omitempty" yaml:"stopLimit,omitempty"`
+	// DrainTimeout is how long open transactions on this member may take before a planned change, while
+	// proxies and Go clients hold new ones. At most 20 s. Default 2 s.
+	DrainTimeout ha.Duration `json:"drainTimeout,omitempty" yaml:"drainTimeout,omitempty"`
 	// CertificateWarning is how far in advance an alarm warns that a certificate will expire.
 	// Shorten it for short-lived certificates that are renewed automatically. Default 14 days.
 	CertificateWarning ha.Duration `json:"certificateWarning,omitempty" yaml:"certificateWarning,omitempty"`

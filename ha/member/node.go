@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"go.uber.org/zap"
 
@@ -25,6 +26,7 @@ func NodeConfig(c *Config, e Engine, store dcs.Store, log *zap.Logger) ha.Config
 	cfg := ha.Config{
 		Cluster: c.Cluster, Name: c.Name, Address: c.Address, Engine: e, Store: store, Tags: c.Tags, Settings: c.Settings, Source: c.StandbyOf,
 		Shadow: c.Shadow, KeepServer: c.Server.KeepStandby, WatchdogMode: c.Watchdog.Mode, Logger: log,
+		DrainTimeout: time.Duration(c.DrainTimeout),
 	}
 	backupLikely := len(c.Server.Copy.Run) > 0 || setaside.HasRun(c.journalDir())
 	cfg.NoInit = backupLikely && !c.Setup.Create && !c.restores()

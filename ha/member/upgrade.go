@@ -27,7 +27,7 @@ var (
 func (m *Member) serveUpgrades(store dcs.Store) {
 	if engine, ok := m.engine.(upgrade.Engine); ok {
 		c := m.Config()
-		upgrade.Agent{Store: store, Cluster: c.Cluster, Member: c.Name, Engine: engine, Status: m.node.Cluster, Logger: m.log.Logger}.Run(m.life)
+		upgrade.Agent{Store: store, Cluster: c.Cluster, Member: c.Name, Engine: engine, Status: m.node.Cluster, Drain: m.node.Drain, Logger: m.log.Logger}.Run(m.life)
 	}
 }
 

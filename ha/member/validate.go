@@ -313,6 +313,7 @@ func (k *checker) rest() {
 	k.disk()
 	k.add(c.CertificateWarning < 0, "certificateWarning", "%v: must not be negative", c.CertificateWarning)
 	k.add(c.StopLimit < 0 || time.Duration(c.StopLimit) > ha.MaxLimit, "stopLimit", "%v: want 0 to %v", c.StopLimit, ha.MaxLimit)
+	k.add(c.DrainTimeout < 0 || time.Duration(c.DrainTimeout) > ha.MaxDrainTimeout, "drainTimeout", "%v: want 0 to %v", c.DrainTimeout, ha.MaxDrainTimeout)
 	k.add(c.Watchdog.Device != "" && !filepath.IsAbs(c.Watchdog.Device), "watchdog.device", "%q: want an absolute path such as /dev/watchdog", c.Watchdog.Device)
 	if h := &c.HTTP; h.Listen != "" && h.Listen != off {
 		_, port, err := net.SplitHostPort(h.Listen)

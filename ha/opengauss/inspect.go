@@ -57,6 +57,9 @@ func (mo *monitor) inspect(ctx context.Context, primary bool, end ha.LSN) (found
 		}
 		found.Warnings = found.Warnings.With(ha.AlarmWALRetention, text)
 	}
+	if primary {
+		found.LongTransactions, _ = describeTransactions(ctx, mo.watch.look, ha.DefaultDrainTimeout) // only plans show them
+	}
 	if mo.other.managed.Load() {
 		mo.findOtherManager(ctx)
 	}

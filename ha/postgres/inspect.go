@@ -75,6 +75,9 @@ func (mo *monitor) addInspection(srv server, o *ha.Observation) {
 				found.WritesRefused, invalid, err = readCatalogs(ctx, conn)
 				found.Warnings = found.Warnings.Put(ha.Warning{Code: ha.AlarmMemberProblem, ProblemCode: cause.UnfinishedDrop, Text: mo.restore.DescribeInvalid(invalid)})
 			}
+			if err == nil && primary {
+				found.LongTransactions, err = describeTransactions(ctx, conn, ha.DefaultDrainTimeout)
+			}
 			return found, err
 		})
 		if err == nil && found.WritesRefused == engine.ReadOnlyDefault {

@@ -28,7 +28,8 @@ const (
 
 // Config configures a [Proxy].
 type Config struct {
-	// Route lists the members, and selects the standbys for reads.
+	// Route lists the members, and selects the standbys for reads. Its Drain function, if set, replaces the
+	// proxy's own, which closes idle sessions before a planned change.
 	Route route.Config
 	// MaxConnections limits the open and waiting connections, separately for writes and for reads.
 	// Further connections are closed, unless they carry a cancel request.
@@ -50,6 +51,7 @@ type Proxy struct {
 	ports  [2]port     // indexed by route.Purpose
 
 	buffers bufferPool
+	writers *sessionSet
 }
 
 // port is the state of the connections for one purpose.
@@ -99,12 +101,16 @@ func New(cfg Config) (*Proxy, error) {
 			changed(s)
 		}
 	}
+	writers := new(sessionSet)
+	if cfg.Route.Drain == nil {
+		cfg.Route.Drain = writers.drain
+	}
 	router, err := route.New(cfg.Route)
 	if err != nil {
 		return nil, err
 	}
 	sample := zap.WrapCore(func(c zapcore.Core) zapcore.Core { return zapcore.NewSamplerWithOptions(c, 10*time.Second, 1, 0) })
-	p := &Proxy{cfg: cfg, router: router, drops: log.WithOptions(sample)}
+	p := &Proxy{cfg: cfg, router: router, writers: writers, drops: log.WithOptions(sample)}
 	for i := range p.ports {
 		p.ports[i].placement = placement{sessions: map[string]usage{}, pins: map[string]*pin{}}
 		p.ports[i].dialer, p.ports[i].places = slowstart.New(router, route.Purpose(i)), make(chan time.Time, keptPlaces)

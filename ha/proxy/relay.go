@@ -79,6 +79,11 @@ func (p *Proxy) relay(ctx context.Context, client net.Conn, to *upstream, early 
 		w := &loginWatch{login: to.login, arrived: to.arrived, places: p.ports[purpose].places}
 		toServer.watch, toClient.watch = w.request, w.response
 	}
+	if purpose == route.Write {
+		s := &session{began: time.Now(), end: func() { closeWrite(server) }}
+		toServer.note, toClient.note = s.noteRequest, s.noteResponse
+		defer p.writers.add(s)()
+	}
 	var sender sync.WaitGroup
 	ended := make(chan struct{})
 	sender.Go(func() {
@@ -92,11 +97,7 @@ func (p *Proxy) relay(ctx context.Context, client net.Conn, to *upstream, early 
 			toServer.write(held.Bytes())
 		}
 		toServer.pump(from, &p.buffers)
-		// Close only the write side, so that the client still receives the server's last message,
-		// which may explain the disconnect.
-		if half, ok := server.(interface{ CloseWrite() error }); ok {
-			_ = half.CloseWrite() // if the connection is broken, the other direction ends too
-		}
+		closeWrite(server)
 		select {
 		case <-time.After(lingerTime):
 			// A client that has closed only its side still waits for the results of its statements.
@@ -119,11 +120,19 @@ func (p *Proxy) relay(ctx context.Context, client net.Conn, to *upstream, early 
 	return nil
 }
 
+// closeWrite closes only the write side, so that the client still receives the server's last message.
+func closeWrite(server net.Conn) {
+	if half, ok := server.(interface{ CloseWrite() error }); ok {
+		_ = half.CloseWrite() // if the connection is broken, the other direction ends too
+	}
+}
+
 // stream is one direction of a session. One goroutine pumps it until the first error.
 type stream struct {
 	to                io.Writer
 	total             *atomic.Int64
 	watch             func([]byte) bool // if set, it is called with the data until it returns false
+	note              func([]byte)      // if set, it is called with all data
 	started           atomic.Bool       // data has been forwarded
 	readErr, writeErr error
 }
@@ -132,6 +141,9 @@ func (s *stream) write(b []byte) {
 	if len(b) > 0 {
 		if s.watch != nil && !s.watch(b) {
 			s.watch = nil
+		}
+		if s.note != nil {
+			s.note(b)
 		}
 		s.started.Store(true)
 		s.total.Add(int64(len(b)))

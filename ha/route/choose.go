@@ -34,6 +34,8 @@ type Report struct {
 	Primary bool `json:"primary,omitempty"`
 	// Replica is true if this member passes the /replica check with the request's parameters.
 	Replica bool `json:"replica,omitempty"`
+	// Change is set while this member announces a planned change.
+	Change Change `json:"change,omitzero"`
 }
 
 // peer is what a router knows about one member.

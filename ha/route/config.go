@@ -4,6 +4,7 @@
 package route
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -45,6 +46,10 @@ type Config struct {
 	// Changed, if set, is called when the primary or the set of standbys changes. It must return
 	// quickly and must not call the router.
 	Changed func(Status)
+	// Drain, if set, makes planned changes wait for this router. It is called on its own goroutine when the
+	// primary announces one, and never twice at a time. It calls [Drain.Prepared] and then [Drain.Drained],
+	// and must return when ctx is done, which means that work can resume.
+	Drain func(ctx context.Context, d *Drain)
 }
 
 // members validates the configuration, and returns its members with the defaults filled in.

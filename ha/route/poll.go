@@ -68,6 +68,7 @@ func (r *Router) fetch(url string, known Report, version string) (Report, string
 	if version != "" {
 		req.Header.Set("If-None-Match", version)
 	}
+	r.identify(req.Header)
 	resp, err := r.http.RoundTrip(req)
 	if err != nil {
 		return Report{}, "", err

@@ -6,6 +6,7 @@ package route
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"net/http"
@@ -54,11 +55,13 @@ type Status struct {
 
 // Router tracks the roles of a cluster's members. It is safe for concurrent use.
 type Router struct {
-	cfg     Config
-	http    *http.Transport
-	life    context.Context
-	end     context.CancelCauseFunc
-	workers sync.WaitGroup
+	cfg      Config
+	http     *http.Transport
+	life     context.Context
+	end      context.CancelCauseFunc
+	workers  sync.WaitGroup
+	name     string     // see HeaderClient
+	draining sync.Mutex // held during Config.Drain
 
 	mu      sync.Mutex
 	peers   []peer
@@ -67,6 +70,7 @@ type Router struct {
 	changed chan struct{} // closed and replaced after each report
 	claims  uint64
 	turn    int
+	drain   *Drain // nil outside a planned change
 }
 
 type targetKey struct {
@@ -81,7 +85,7 @@ func New(cfg Config) (*Router, error) {
 		return nil, fmt.Errorf("route: invalid configuration: %w", err)
 	}
 	cfg.TCPTimeout = cmp.Or(cfg.TCPTimeout, DefaultTCPTimeout)
-	r := &Router{cfg: cfg, http: newTransport(cfg.TLS), targets: map[targetKey]*Target{}, changed: make(chan struct{})}
+	r := &Router{cfg: cfg, name: rand.Text(), http: newTransport(cfg.TLS), targets: map[targetKey]*Target{}, changed: make(chan struct{})}
 	r.life, r.end = context.WithCancelCause(context.Background())
 	for _, m := range members {
 		r.peers = append(r.peers, peer{Member: m})
@@ -141,7 +145,7 @@ func (r *Router) obstacle(purpose Purpose) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if purpose == Write {
-		return r.choice.problem
+		return cmp.Or(r.choice.problem, "a planned change is in progress")
 	}
 	return strings.Join(append([]string{"no standby passes the replica check"}, unreachable(r.peers)...), "; ")
 }
@@ -170,6 +174,7 @@ func (r *Router) eligible(purpose Purpose) []int {
 	switch c := &r.choice; {
 	case purpose == Read && (len(c.standbys) > 0 || !r.cfg.ReadFromPrimary):
 		return c.standbys
+	case purpose == Write && r.drain != nil && r.drain.blocked:
 	case c.ready:
 		return []int{c.holder}
 	}
@@ -203,6 +208,7 @@ func (r *Router) update(member int, report Report, err error) {
 	before := r.status()
 	r.choice = choose(r.peers)
 	r.retire()
+	r.followChange()
 	close(r.changed)
 	r.changed = make(chan struct{})
 	if now := r.status(); r.cfg.Changed != nil && (now.Primary != before.Primary || !slices.Equal(now.Standbys, before.Standbys)) {

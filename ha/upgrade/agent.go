@@ -43,7 +43,7 @@ type Converter interface {
 	Analyze(ctx context.Context) error
 }
 
-// Agent does one member's part of an upgrade. All fields except Logger are required.
+// Agent does one member's part of an upgrade. All fields except Drain and Logger are required.
 type Agent struct {
 	Store   dcs.Store
 	Cluster string
@@ -51,6 +51,8 @@ type Agent struct {
 	Engine  Engine // may also be a [Converter]
 	// Status returns the cluster as the member's manager sees it. Pass [ha.Node.Cluster].
 	Status func() (ha.ClusterStatus, bool)
+	// Drain has clients hold their transactions during a major upgrade. Pass [ha.Node.Drain].
+	Drain  func(context.Context) (resume func())
 	Logger *zap.Logger
 }
 
@@ -210,6 +212,9 @@ func (a *agent) convert(ctx context.Context, s state) error {
 	revision, err := a.advance(ctx, s, Converting, ha.KeysOf(a.Cluster).SetPause(s.cluster, &pause))
 	if err != nil {
 		return err
+	}
+	if a.Drain != nil {
+		defer a.Drain(ctx)()
 	}
 	a.Logger.Info("stopping the server to run pg_upgrade", zap.Int("from", s.From), zap.Int("to", s.To))
 	return a.whileUnchanged(ctx, a.key(), revision, func(ctx context.Context) error { return a.converter.Convert(ctx, s.To) })

@@ -78,7 +78,11 @@ func (c Client) Major(ctx context.Context, to int) (plan.Plan, error) {
 	}
 	slices.Sort(r.Notes)
 	r.Notes = slices.Compact(r.Notes)
-	return c.majorPlan(r), nil
+	p := c.majorPlan(r)
+	if long := s.cluster.Member(r.Primary).Status.Usage.LongTransactions; long != "" {
+		p.Notes = append(p.Notes, "These long transactions are rolled back unless they finish first: "+long+".")
+	}
+	return p, nil
 }
 
 func inProgress(r Record) error {

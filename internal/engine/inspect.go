@@ -45,7 +45,8 @@ type Inspection struct {
 	Slots     []SlotUse
 	NormalWAL ha.Bytes // how much WAL the server keeps without slots
 
-	Connections, MaxConnections int // see [ha.ServerUsage]
+	Connections, MaxConnections int    // see [ha.ServerUsage]
+	LongTransactions            string // likewise
 
 	Version string // the server's version; empty if Observe already reports it
 
@@ -153,7 +154,7 @@ func (in *Inspector) record(found *Inspection, ready []string, now time.Time) {
 func (found *Inspection) usage() ha.ServerUsage {
 	u := ha.ServerUsage{
 		Known: true, Archiving: found.ArchiveStatus != "", Slots: len(found.Slots),
-		Connections: found.Connections, MaxConnections: found.MaxConnections,
+		Connections: found.Connections, MaxConnections: found.MaxConnections, LongTransactions: found.LongTransactions,
 	}
 	var most ha.Bytes
 	for _, s := range found.Slots {

@@ -143,5 +143,6 @@ log:
 
 watch: true
 stopLimit: 1m
+drainTimeout: 2s
 certificateWarning: 14d
 disk: {warning: 15%, critical: 5%}

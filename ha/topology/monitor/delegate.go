@@ -61,7 +61,8 @@ func (c *cluster) planDelegated(ctx context.Context, admin *ha.Admin, r recovery
 		p.Risks = []string{theirs.Risk}
 	}
 	if p.Refusal == "" {
-		p.NoLoss = theirs.Risk == "" && r.Operation != recovery.Failover
+		// The risks of a switchover concern open transactions, slots and settings, but no commit.
+		p.NoLoss = r.Operation == recovery.Switchover || (theirs.Risk == "" && r.Operation != recovery.Failover)
 		text := "ask the gausskit members: " + cmp.Or(strings.Join(theirs.Steps, "; "), string(r.Operation))
 		p.Steps = []recovery.Step{{Action: recovery.ActDelegate, Text: text}}
 	}

@@ -19,17 +19,32 @@ type Manager struct {
 	*httptest.Server
 	name   string
 	report atomic.Pointer[route.Report]
+	done   chan string // values of route.HeaderDone
 }
 
 // New starts a fake manager that initially reports no term.
 func New(t testing.TB, name string) *Manager {
-	m := &Manager{name: name}
+	m := &Manager{name: name, done: make(chan string, 1)}
 	m.Set(0, "")
-	m.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	m.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		select {
+		case m.done <- r.Header.Get(route.HeaderDone):
+		default: // the next poll repeats it
+		}
 		_ = json.NewEncoder(w).Encode(m.report.Load()) // the router may have disconnected
 	}))
 	t.Cleanup(m.Close)
 	return m
+}
+
+// Announce adds a change to the report until the next call of Set, and waits for a client to confirm it.
+func (m *Manager) Announce(c route.Change) {
+	report, want := *m.report.Load(), c.ID
+	if report.Change = c; c.Hold {
+		want += " hold"
+	}
+	for m.report.Store(&report); <-m.done != want; {
+	}
 }
 
 // Set sets the term and the primary that the fake manager reports. The member is a standby if
