@@ -26,6 +26,7 @@ import (
 	"github.com/gausskit/gausskit/ha/proxy"
 	"github.com/gausskit/gausskit/ha/route"
 	"github.com/gausskit/gausskit/internal/network/httpkit"
+	"github.com/gausskit/gausskit/internal/network/pgbouncer"
 )
 
 // proxyOptions holds the flags of gausskit proxy.
@@ -33,6 +34,9 @@ type proxyOptions struct {
 	proxy.Config
 	write, read, http string
 	maxLag, managerCA string
+	pgBouncers        []string
+
+	poolers *pgbouncer.Group // nil without pgBouncers
 }
 
 func (p *program) proxyCommand() *cobra.Command {
@@ -70,6 +74,7 @@ func (p *program) proxyCommand() *cobra.Command {
 	f.DurationVar(&o.Wait, "wait", proxy.DefaultWait, "how long a new connection waits for a server")
 	f.DurationVar(&o.Route.TCPTimeout, "tcp-timeout", route.DefaultTCPTimeout, "close a connection if the server has not acknowledged any packet for this long")
 	f.StringVar(&o.managerCA, "manager-ca", "", "connect to the managers with https, and verify them with the CA certificates in this PEM `file`")
+	f.StringArrayVar(&o.pgBouncers, "pgbouncer", nil, "during planned changes, pause the PgBouncer whose admin console has this `DSN`; can be repeated")
 	return cmd
 }
 
@@ -110,6 +115,13 @@ func (o *proxyOptions) complete(args []string) error {
 
 // run serves until ctx is done or a listener fails.
 func (o *proxyOptions) run(ctx context.Context) error {
+	if len(o.pgBouncers) > 0 {
+		stop, err := o.attachPgBouncers()
+		if err != nil {
+			return err
+		}
+		defer stop()
+	}
 	p, err := proxy.New(o.Config)
 	if err != nil {
 		return usage(err)
@@ -129,9 +141,14 @@ func (o *proxyOptions) run(ctx context.Context) error {
 			return serve(l)
 		})
 	}
-	listen("write", o.write, func(l net.Listener) error { return p.Serve(ctx, l, route.Write) })
+	listen("write", o.write, func(l net.Listener) error {
+		if o.poolers != nil { // only now, because PgBouncer connects as soon as it is resumed
+			servers.Go(func() error { o.poolers.Watch(ctx); return nil })
+		}
+		return p.Serve(ctx, l, route.Write)
+	})
 	listen("read", o.read, func(l net.Listener) error { return p.Serve(ctx, l, route.Read) })
-	listen("http", o.http, func(l net.Listener) error { return httpkit.Serve(ctx, proxyHandler(p), l, nil, o.Logger) })
+	listen("http", o.http, func(l net.Listener) error { return httpkit.Serve(ctx, o.handler(p), l, nil, o.Logger) })
 	select { // report a wrong address before the first client times out
 	case <-time.After(3 * time.Second):
 		if s := p.Status(); s.Primary == "" {
@@ -142,9 +159,13 @@ func (o *proxyOptions) run(ctx context.Context) error {
 	return servers.Wait()
 }
 
-func proxyHandler(p *proxy.Proxy) http.Handler {
+func (o *proxyOptions) handler(p *proxy.Proxy) http.Handler {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(p)
+	if o.poolers != nil {
+		opts := prometheus.GaugeOpts{Name: "gausskit_proxy_unreachable_pgbouncers", Help: "Number of PgBouncers whose admin console cannot be used."}
+		registry.MustRegister(prometheus.NewGaugeFunc(opts, func() float64 { return float64(o.poolers.Unreachable()) }))
+	}
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
 	mux.HandleFunc("GET /health", func(w http.ResponseWriter, _ *http.Request) {

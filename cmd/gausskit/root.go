@@ -58,7 +58,7 @@ func (p *program) root() *cobra.Command {
 			root.AddCommand(c)
 		}
 	}
-	root.AddCommand(p.manCommand())
+	root.AddCommand(p.manCommand(), proxyGuardCommand())
 	p.registerCompletion(root)
 	return root
 }

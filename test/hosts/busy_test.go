@@ -42,26 +42,54 @@ func TestBusyOutages(t *testing.T) {
 			if err != nil {
 				t.Fatalf("flag -scales: %v", err)
 			}
-			l := startBusyCluster(t, scale, "")
-			if l == nil {
-				return
+			if l := startBusyCluster(t, scale, ""); l != nil {
+				l.compareBusy(scale)
 			}
-			l.startProxy()
-			pool := l.poolRoute(busyClients / 2)
-			rate := l.measureBusy("gausskit", *busyRounds, l.startWorkload(scale, pool, l.addressRoute("proxy", proxyAddress)), 0)
-			if n := pool.errors.Load(); n != 0 {
-				t.Errorf("InTx failed %d times, want never", n)
-			}
-			if *patroniRounds == 0 {
-				return
-			}
-			fixture.Programs(t, "patroni", "haproxy")
-			l.changeToPatroni()
-			l.settled()
-			// Under this load Patroni misses a short timeout, and HAProxy would close all sessions again and again.
-			haproxy := l.balance("timeout check 400ms", "timeout check 5s", "inter 100ms fall 3", "inter 250ms fall 2")
-			l.measureBusy("patroni", *patroniRounds, l.startWorkload(scale, l.addressRoute("haproxy", haproxy)), rate)
 		})
+	}
+}
+
+// compareBusy measures both managers, first with a server session for each client, and then through PgBouncer.
+func (l *lab) compareBusy(scale int) {
+	direct := slices.DeleteFunc(busyEvents(), func(e busyEvent) bool { return !e.selected() })
+	pooled := busyEvents()[0]
+	pooled.name, pooled.text = "pgbouncer", "planned switchover through PgBouncer"
+	var directRate, pooledRate float64
+	expectNoErrors := func(r *route) {
+		if n := r.errors.Load(); n != 0 {
+			l.Errorf("%d transactions through the %s failed, want none", n, r.name)
+		}
+	}
+	if len(direct) > 0 {
+		l.startProxy()
+		pool := l.poolRoute(busyClients / 2)
+		directRate = l.measureBusy("gausskit", *busyRounds, l.startWorkload(scale, pool, l.addressRoute("proxy", proxyAddress)), 0, direct...)
+		expectNoErrors(pool)
+	}
+	if pooled.selected() {
+		p := l.startPooler(0)
+		through := l.poolerRoute(p)
+		pooledRate = l.measureBusy("gausskit", *busyRounds, l.startWorkload(scale, through), 0, pooled)
+		expectNoErrors(through)
+		p.bouncer.Kill()
+		p.proxy.Kill()
+	}
+	if *patroniRounds == 0 {
+		return
+	}
+	fixture.Programs(l.T, "patroni", "haproxy")
+	l.changeToPatroni()
+	l.settled()
+	// Under this load Patroni misses a short timeout, and HAProxy would close all sessions again and again.
+	haproxy := l.balance("timeout check 400ms", "timeout check 5s", "inter 100ms fall 3", "inter 250ms fall 2")
+	if pooled.selected() {
+		p := &pooler{lab: l, port: "6433", upstream: "5000"}
+		p.startBouncer("host=127.0.0.1", "host=10.77.0.254")
+		l.measureBusy("patroni", *patroniRounds, l.startWorkload(scale, l.poolerRoute(p)), pooledRate, pooled)
+		p.bouncer.Kill()
+	}
+	if len(direct) > 0 {
+		l.measureBusy("patroni", *patroniRounds, l.startWorkload(scale, l.addressRoute("haproxy", haproxy)), directRate, direct...)
 	}
 }
 
@@ -147,7 +175,7 @@ func (f *figures) String() (row string) {
 
 // measureBusy repeats each event at the given rate, or else at busyShare of the highest rate. It
 // returns the rate that it used.
-func (l *lab) measureBusy(manager string, rounds int, w *workload, rate float64) float64 {
+func (l *lab) measureBusy(manager string, rounds int, w *workload, rate float64, events ...busyEvent) float64 {
 	if rate == 0 {
 		w.rate(10 * time.Second) // warms the caches
 		highest := w.rate(10 * time.Second)
@@ -155,8 +183,8 @@ func (l *lab) measureBusy(manager string, rounds int, w *workload, rate float64)
 		l.Logf("RESULT | scale %d | %d clients at %.0f of at most %.0f transactions per second |", w.scale, busyClients, rate, highest)
 	}
 	w.pace(rate)
-	for _, e := range busyEvents() {
-		if !e.selected() || (e.backlog == 1 && manager == "patroni") { // its replay would end before Patroni's lease
+	for _, e := range events {
+		if e.backlog == 1 && manager == "patroni" { // its replay would end before Patroni's lease
 			continue
 		}
 		var f figures

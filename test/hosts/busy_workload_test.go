@@ -64,6 +64,19 @@ func (l *lab) poolRoute(connections int) *route {
 func (l *lab) addressRoute(name, address string) *route {
 	cfg, err := pgx.ParseConfig(appURL(address))
 	l.Must(err)
+	return connectionRoute(name, cfg)
+}
+
+// poolerRoute is like addressRoute for a PgBouncer.
+func (l *lab) poolerRoute(p *pooler) *route {
+	cfg := p.config()
+	if l.pgBouncerPrepares() {
+		cfg.DefaultQueryExecMode = pgx.QueryExecModeCacheStatement
+	}
+	return connectionRoute("pgbouncer", cfg)
+}
+
+func connectionRoute(name string, cfg *pgx.ConnConfig) *route {
 	return &route{name: name, client: func() (transaction, func()) {
 		var conn *pgx.Conn
 		disconnect := func() {

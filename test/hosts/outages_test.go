@@ -27,7 +27,7 @@ import (
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
-const proxyAddress, pgBouncerAddress = "127.0.0.1:5000", "127.0.0.1:6432"
+const proxyAddress = "127.0.0.1:5000"
 
 // background runs a program on the application's host until the test ends, and logs its messages.
 func (l *lab) background(name string, args ...string) {
@@ -66,11 +66,7 @@ func (l *lab) connString(addresses string) string {
 }
 
 func (l *lab) connConfig(address string) *pgx.ConnConfig {
-	parse := gausspgx.ParseConfig
-	if address == pgBouncerAddress { // PgBouncer rejects openGauss's protocol version
-		parse = pgx.ParseConfig
-	}
-	cfg, err := parse(l.connString(address))
+	cfg, err := gausspgx.ParseConfig(l.connString(address))
 	l.Must(err)
 	return cfg
 }
@@ -84,7 +80,7 @@ func (l *lab) openPool() *client.Cluster {
 
 func (l *lab) applicationConfig(address string) *pgx.ConnConfig {
 	cfg := l.connConfig(address)
-	cfg.DefaultQueryExecMode = pgx.QueryExecModeSimpleProtocol // for PgBouncer
+	cfg.DefaultQueryExecMode = pgx.QueryExecModeSimpleProtocol // one round trip, also on a new connection
 	return cfg
 }
 

@@ -20,8 +20,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/jackc/pgx/v5"
-
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/fixture"
 )
@@ -39,46 +37,7 @@ func (l *lab) recipe(begin string) string {
 	text := fixture.Example(l, "deploy/applications.md", begin)
 	contrib, err := filepath.Abs("../../contrib")
 	l.Must(err)
-	return strings.NewReplacer("/usr/share/gausskit/gausskit-vip", contrib+"/vip/gausskit-vip",
-		"/usr/share/gausskit", contrib+"/pgbouncer", "/etc/pgbouncer", l.Dir).Replace(strings.TrimSpace(text))
-}
-
-func TestPgBouncerRecipe(t *testing.T) {
-	l := recipeLab(t, "pgbouncer", "psql")
-	if l == nil {
-		return
-	}
-	l.startMembers(false)
-	l.startProxy()
-	file := l.Path("pgbouncer.ini")
-	l.WriteFile(file, l.recipe("[databases]\n")+"\nunix_socket_dir =\n", 0o644)
-	l.WriteFile(l.Path("userlist.txt"), fmt.Sprintf("\"app\" %q\n\"pgbouncer\" %[1]q\n", appPassword), 0o644)
-	l.background("pgbouncer", "-u", "nobody", file)
-	app := l.startApplication("pgbouncer", pgBouncerAddress, nil)
-	paused := func(variables, command string) error {
-		out, err := exec.Command("sh", "-c", variables+" "+strings.Replace(l.recipe("PGHOST="), "gausskit switchover --yes", command, 1)).CombinedOutput()
-		l.Note("gausskit-paused: %v\n%s", err, out)
-		app.Verify("gausskit-paused")
-		return err
-	}
-	switchover := l.Program + " switchover --yes -c " + l.Hosts[0].File
-	first := l.settled()
-	l.InSession(l.applicationConfig(pgBouncerAddress), func(conn *pgx.Conn) error {
-		_, err := conn.Exec(t.Context(), "BEGIN")
-		if err == nil && (paused("PAUSE_TIMEOUT=2", switchover) == nil || l.whole() != first) {
-			t.Error("the switchover ran although a transaction was open")
-		}
-		return err
-	})
-	if paused("RESUME_AFTER=3", `sh -c 'kill -9 $PPID'`) == nil {
-		t.Error("the script was not killed")
-	}
-	l.Must(paused("", switchover))
-	if second := l.settled(); second == first || app.Outages.Load() != 0 {
-		t.Errorf("switchover from %s to %s, with %d errors", first.Name, second.Name, app.Outages.Load())
-	}
-	losePower(l, app, l.whole())
-	app.Verify("the power failure")
+	return strings.ReplaceAll(strings.TrimSpace(text), "/usr/share/gausskit", contrib+"/vip")
 }
 
 const virtualAddress = "10.77.0.100"

@@ -1,0 +1,183 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package pgbouncer
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/gausskit/gausskit/internal/host/wait"
+)
+
+const pollInterval = 2 * time.Millisecond
+
+// pooler is one PgBouncer. Its methods require mu.
+type pooler struct {
+	mu      sync.Mutex
+	console *console
+	proxy   *net.TCPAddr
+
+	ours     []string // the databases that connect through the proxy
+	stopped  []string // the databases that are paused
+	upgraded bool     // the cluster has a new major version, which PgBouncer has not seen
+	paused   []string // those that this process may have paused
+	adopted  bool     // what an earlier process left paused has been resumed
+}
+
+// refresh reads the list of databases.
+func (p *pooler) refresh() error {
+	p.ours, p.stopped = nil, nil
+	rows, err := p.console.show("DATABASES")
+	reaches := map[string]bool{}
+	for _, r := range rows {
+		if r["paused"] == "1" {
+			p.stopped = append(p.stopped, r["name"])
+		}
+		if r["port"] != strconv.Itoa(p.proxy.Port) {
+			continue
+		}
+		hosts := r["host"]
+		if _, known := reaches[hosts]; !known {
+			reaches[hosts] = slices.ContainsFunc(strings.Split(hosts, ","), p.isProxy)
+		}
+		if reaches[hosts] {
+			p.ours = append(p.ours, r["name"])
+		}
+	}
+	return err
+}
+
+// isProxy reports whether the proxy listens on an address of a host.
+func (p *pooler) isProxy(host string) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
+	defer cancel()
+	addresses, _ := net.DefaultResolver.LookupIP(ctx, "ip", strings.TrimSpace(host)) // advice reports it if no database remains
+	if p.proxy.IP != nil && !p.proxy.IP.IsUnspecified() {
+		return slices.ContainsFunc(addresses, p.proxy.IP.Equal)
+	}
+	own, _ := net.InterfaceAddrs() // likewise
+	return slices.ContainsFunc(addresses, net.IP.IsLoopback) || slices.ContainsFunc(own, func(a net.Addr) bool {
+		network, ok := a.(*net.IPNet)
+		return ok && slices.ContainsFunc(addresses, network.IP.Equal)
+	})
+}
+
+// databasesWith returns the proxy's databases that have a pool that matches.
+func (p *pooler) databasesWith(match func(row) bool) (names []string, _ error) {
+	rows, err := p.console.show("POOLS")
+	for _, r := range rows {
+		if match(r) && slices.Contains(p.ours, r["database"]) {
+			names = append(names, r["database"])
+		}
+	}
+	return names, err
+}
+
+func logsIn(pool row) bool { return pool["sv_login"] != "0" }
+
+// inTransaction ignores a pool in session mode, which keeps its connections for as long as the clients do.
+func inTransaction(pool row) bool { return pool["sv_active"] != "0" && !inSessionMode(pool) }
+
+func inSessionMode(pool row) bool { return pool["pool_mode"] == "session" }
+
+// awaitNone waits until no pool matches, or ctx is done.
+func (p *pooler) awaitNone(ctx context.Context, match func(row) bool) error {
+	for {
+		if names, err := p.databasesWith(match); len(names) == 0 || !wait.For(ctx, pollInterval) {
+			return err
+		}
+	}
+}
+
+// prepare waits for pools that are growing; see pause.
+func (p *pooler) prepare(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	if err := p.refresh(); err != nil {
+		return err
+	}
+	return p.awaitNone(ctx, logsIn)
+}
+
+// pause pauses each database at a moment when it has no login in progress, or else when ctx is done. PgBouncer
+// would count an interrupted login as failed, and reject clients after the pause until it has retried.
+func (p *pooler) pause(ctx context.Context) error {
+	if err := p.refresh(); err != nil {
+		return err
+	}
+	for left := without(p.ours, p.stopped); len(left) > 0; {
+		busy, err := p.databasesWith(func(pool row) bool { return logsIn(pool) && ctx.Err() == nil })
+		if err != nil {
+			return err
+		}
+		due := without(left, busy)
+		p.paused = append(p.paused, due...)
+		if err := p.console.apply(due, "PAUSE"); err != nil {
+			return err
+		}
+		if left = without(left, due); len(left) > 0 {
+			wait.For(ctx, pollInterval)
+		}
+	}
+	return nil
+}
+
+// resume resumes the databases that this process has paused. The first call also resumes the proxy's other
+// databases, because an earlier process may have been killed during a change.
+func (p *pooler) resume() error {
+	if err := p.refresh(); err != nil {
+		return err
+	}
+	if !p.adopted {
+		p.paused, p.adopted = append(p.paused, p.ours...), len(p.ours) > 0
+	}
+	due := slices.DeleteFunc(slices.Clone(p.stopped), func(name string) bool { return !slices.Contains(p.paused, name) })
+	commands := []string{"RESUME"}
+	if p.upgraded { // PgBouncer would keep reporting the old version to new clients
+		commands = []string{"RECONNECT", "RESUME"}
+	}
+	if err := p.console.apply(due, commands...); err != nil {
+		return err
+	}
+	p.paused, p.upgraded = nil, false
+	return nil
+}
+
+func without(all, except []string) []string {
+	return slices.DeleteFunc(slices.Clone(all), func(name string) bool { return slices.Contains(except, name) })
+}
+
+// advice returns what would cause errors in applications during a change.
+func (p *pooler) advice() (problems []string, _ error) {
+	sessions, err := p.databasesWith(inSessionMode)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := p.console.show("CONFIG")
+	settings := row{}
+	for _, r := range rows {
+		settings[r["key"]] = r["value"]
+	}
+	report := func(wrong bool, format string, args ...any) {
+		if wrong {
+			problems = append(problems, fmt.Sprintf(format, args...))
+		}
+	}
+	user := p.console.config.User
+	listed := func(key string) bool {
+		return slices.Contains(strings.Fields(strings.ReplaceAll(settings[key], ",", " ")), user)
+	}
+	retry, _ := strconv.ParseFloat(settings["server_login_retry"], 64) // an unknown value needs no advice
+	report(len(p.ours) == 0, `none of its databases connects to %s yet; check the section [databases], where "*" counts only once it is used`, p.proxy)
+	report(listed("stats_users") && !listed("admin_users"), "%q is not allowed to pause it; add that user to admin_users", user)
+	report(len(sessions) > 0, "clients of %q lose their connections in each change; set pool_mode = transaction", slices.Compact(sessions))
+	report(retry > 1, "one interrupted login blocks clients for %g s; set server_login_retry = 1", retry)
+	return problems, err
+}

@@ -1,0 +1,234 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package hosts
+
+import (
+	"flag"
+	"fmt"
+	"os/exec"
+	"regexp"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/gausskit/gausskit/test/fixture"
+	"github.com/gausskit/gausskit/test/testbed"
+)
+
+const pgBouncerPage = "deploy/pgbouncer.md"
+
+var pgBouncerProgram = flag.String("pgbouncer", "pgbouncer", "PgBouncer's program") // read-only
+
+// pooler is an application host's PgBouncer and proxy, as in the manual.
+type pooler struct {
+	lab            *lab
+	port, upstream string
+	bouncer, proxy *fixture.Process
+}
+
+// startPooler starts the pair with the number n.
+func (l *lab) startPooler(n int) *pooler {
+	p := &pooler{lab: l, port: fmt.Sprint(6432 + n), upstream: fmt.Sprint(5010 + n)}
+	p.startBouncer()
+	p.startProxy()
+	return p
+}
+
+func (p *pooler) address() string { return "127.0.0.1:" + p.port }
+
+// startBouncer applies the replacements in oldNew to the manual's configuration.
+func (p *pooler) startBouncer(oldNew ...string) {
+	l := p.lab
+	text := l.Replace(fixture.Example(l, pgBouncerPage, "[databases]\n"), "5000", p.upstream, "6432", p.port, "/etc/pgbouncer", l.Dir, "/etc/gausskit", l.Dir)
+	if l.rootCert == "" {
+		text, _, _ = strings.Cut(text, "server_tls")
+	} else {
+		l.WriteFile(l.Path("cluster-ca.crt"), l.ReadFile(l.rootCert), 0o644)
+	}
+	file := l.Path("pgbouncer-" + p.port + ".ini")
+	l.WriteFile(file, l.Replace(text, oldNew...)+"unix_socket_dir =\nlog_connections = 0\nlog_disconnections = 0\n", 0o644)
+	l.WriteFile(l.Path("userlist.txt"), fmt.Sprintf("\"app\" %q\n\"pgbouncer\" %[1]q\n", appPassword), 0o644)
+	p.bouncer = l.Spawn(exec.Command(*pgBouncerProgram, "-u", "nobody", file), file+".log")
+	p.paused() // waits for the admin console
+}
+
+func (p *pooler) startProxy() {
+	l := p.lab
+	line := l.Replace(fixture.Example(l, pgBouncerPage, "gausskit proxy "), "6432", p.port)
+	cmd := exec.Command(l.Program, append(strings.Fields(line)[1:], "--read=off", "--write=127.0.0.1:"+p.upstream)...)
+	cmd.Env = append(cmd.Environ(), "PGPASSWORD="+appPassword)
+	log := l.Path("proxy-" + p.port + ".log")
+	l.WriteFile(log, "", 0o644)
+	p.proxy = l.Spawn(cmd, log)
+	l.Until("the proxy to find PgBouncer and the primary", func() bool {
+		return strings.Contains(l.ReadFile(log), "connected to PgBouncer") && strings.Contains(l.ReadFile(log), "forwarding writes")
+	})
+}
+
+func (p *pooler) config() *pgx.ConnConfig {
+	cfg, err := pgx.ParseConfig(appURL(p.address()) + "&default_query_exec_mode=simple_protocol")
+	p.lab.Must(err)
+	return cfg
+}
+
+func (p *pooler) paused() (paused bool) {
+	admin := p.config()
+	admin.User, admin.Database = "pgbouncer", "pgbouncer"
+	p.lab.InSession(admin, func(conn *pgx.Conn) error {
+		rows, _ := conn.Query(p.lab.Context(), "SHOW DATABASES") // CollectRows returns the error
+		databases, err := pgx.CollectRows(rows, pgx.RowToMap)
+		for _, d := range databases {
+			paused = paused || fmt.Sprint(d["paused"]) == "1"
+		}
+		return err
+	})
+	return paused
+}
+
+func (p *pooler) startWriter() *fixture.Writer {
+	l := p.lab
+	return l.StartWriter("PgBouncer "+p.port, l.Table(p.config(), "by_"+p.port), pace(10*time.Millisecond), l.Timeout)
+}
+
+// begin leaves a transaction open. The result commits it.
+func (p *pooler) begin() (commit func() error) {
+	l := p.lab
+	conn, err := pgx.ConnectConfig(l.Context(), p.config())
+	l.Must(err)
+	_, err = conn.Exec(l.Context(), "BEGIN; SET LOCAL application_name = 'report'; SELECT txid_current()")
+	l.Must(err)
+	return func() error {
+		defer conn.Close(l.Context())
+		_, err := conn.Exec(l.Context(), "COMMIT")
+		return err
+	}
+}
+
+// pgBouncerPrepares reports whether PgBouncer supports prepared statements by default, as it does from 1.24 on.
+func (l *lab) pgBouncerPrepares() bool {
+	return !regexp.MustCompile(`^PgBouncer 1\.(1\d|2[0-3])\.`).MatchString(l.MustRun(exec.Command(*pgBouncerProgram, "--version")))
+}
+
+// TestPgBouncerRecipe covers long transactions, and the failures that the manual lists. The second
+// application host has no faults of its own.
+func TestPgBouncerRecipe(t *testing.T) {
+	l := recipeLab(t, *pgBouncerProgram, "psql")
+	if l == nil {
+		return
+	}
+	l.startMembers(false, "settings:\n", "drainTimeout: 6s\nsettings:\n")
+	faulty, sound := l.startPooler(0), l.startPooler(1)
+	affected, bystander := faulty.startWriter(), sound.startWriter()
+	verify := func(after string, spared ...*fixture.Writer) {
+		affected.Verify(after)
+		bystander.Verify(after)
+		for _, w := range spared {
+			if n := w.Outages.Load(); n != 0 {
+				t.Fatalf("%s: %d errors through %s", after, n, w.Name)
+			}
+		}
+	}
+	l.pauseByScript(faulty)
+	verify("gausskit-paused", affected, bystander)
+	l.changeWithLongTransaction(faulty)
+	verify("a long transaction", affected, bystander)
+
+	// An open transaction keeps the change in its second stage until the fault has happened.
+	midway := func(fault func(primary *host)) *fixture.Process {
+		l.replicating(l.Hosts...)
+		primary, commit := l.whole(), sound.begin()
+		command := l.Spawn(l.Command(l.Others(primary)[0], "switchover", "--yes"), l.Path("switchover.log"))
+		l.Until("the pause", faulty.paused)
+		fault(primary)
+		l.Note("the open transaction's commit: %v", commit())
+		return command
+	}
+	resumed := func() bool { return !faulty.paused() }
+	l.Must(midway(func(*host) { faulty.proxy.Kill(); l.Until("the guard to resume PgBouncer", resumed) }).Wait())
+	faulty.startProxy()
+	verify("a killed proxy", bystander)
+	l.Must(midway(func(*host) { l.Must(syscall.Kill(-faulty.proxy.Process.Pid, syscall.SIGKILL)) }).Wait())
+	faulty.startProxy()
+	verify("a killed proxy and guard", bystander)
+	l.Must(midway(func(*host) { faulty.bouncer.Kill() }).Wait())
+	faulty.startBouncer()
+	verify("a killed PgBouncer", bystander)
+	midway(func(primary *host) {
+		l.Kill(primary)
+		verify("a killed manager", bystander)
+		l.Start(primary)
+	}).Kill()
+
+	l.settled()
+	sound.writeDuring(func() { l.SignalServer(syscall.SIGKILL, l.whole()) })
+	verify("a killed server")
+	sound.writeDuring(func() { l.PowerOff(l.whole()) })
+	verify("a power failure")
+}
+
+// writeDuring begins transactions throughout an outage. Only those on existing server connections may fail.
+func (p *pooler) writeDuring(fault func()) {
+	const clients = 50
+	l := p.lab
+	l.replicating(l.Hosts...)
+	var conns []*pgx.Conn
+	for range clients {
+		conn, err := pgx.ConnectConfig(l.Context(), p.config())
+		l.Must(err)
+		defer conn.Close(l.Context())
+		conns = append(conns, conn)
+	}
+	exposed := int64(l.number(p.config(), "SELECT count(*) FROM pg_stat_activity WHERE usename = 'app'"))
+	fault()
+	var all sync.WaitGroup
+	var failed atomic.Int64
+	for _, conn := range conns {
+		all.Go(func() {
+			if _, err := conn.Exec(l.Context(), "SELECT txid_current()"); err != nil {
+				l.Note("failure %d: %v", failed.Add(1), err)
+			}
+		})
+		testbed.Wait(l.Context(), 30*time.Millisecond)
+	}
+	if all.Wait(); failed.Load() > exposed {
+		l.Errorf("%d of %d transactions failed, although the server had only %d sessions", failed.Load(), clients, exposed)
+	}
+}
+
+func (l *lab) changeWithLongTransaction(p *pooler) {
+	l.replicating(l.Hosts...)
+	primary, spared, ended := l.whole(), p.begin(), p.begin()
+	l.Expect(primary, 3, "postponed", "switchover", "--yes", "--postpone") // while clients are held
+	l.Expect(primary, 3, "postponed", "restart", primary.Name, "--primary", "--yes", "--postpone")
+	l.Must(spared())
+	l.AwaitOutput(primary, 0, `"report"`, "switchover", "--dry-run")
+	l.Expect(primary, 0, "rolled back", "switchover", "--yes")
+	if log := l.ReadFile(primary.Log); ended() == nil || !strings.Contains(log, "ending long transactions") || strings.Contains(log, "within drainTimeout") {
+		l.Fatal("the long transaction was not ended before the other clients were held")
+	}
+}
+
+func (l *lab) pauseByScript(p *pooler) {
+	run := func(variables, command string) error {
+		line := l.Replace(fixture.Example(l, pgBouncerPage, "PGHOST="), "gausskit switchover --yes", command, "/usr/share/gausskit", "../../contrib/pgbouncer")
+		out, err := exec.Command("sh", "-c", variables+" "+line).CombinedOutput()
+		l.Note("gausskit-paused: %v\n%s", err, out)
+		l.Until("the end of the script's pause", func() bool { return !p.paused() })
+		return err
+	}
+	commit := p.begin()
+	if run("PAUSE_TIMEOUT=2", "true") == nil {
+		l.Error("the command ran although a transaction was open")
+	}
+	l.Must(commit())
+	if run("RESUME_AFTER=3", `sh -c 'kill -9 $PPID'`) == nil {
+		l.Error("the script was not killed")
+	}
+	l.Must(run("", l.Program+" switchover --yes -c "+l.Hosts[0].File))
+}
