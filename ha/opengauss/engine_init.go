@@ -153,9 +153,15 @@ func (iz *initializer) setUp(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	options := []string{"--single", "-D", iz.cfg.DataDir, "-c", "enable_dcf=off"}
+	for name, value := range iz.managed.parameters() { // they are not in the configuration file yet
+		if strings.HasPrefix(strings.ToLower(name), "password_") {
+			options = append(options, "-c", name+"="+value)
+		}
+	}
 	for _, s := range scripts {
 		database := cmp.Or(s.Database, "postgres")
-		cmd := iz.programs.current().cmd(Program{Name: gsproc.Program, Args: []string{"--single", "-D", iz.cfg.DataDir, "-c", "enable_dcf=off", database}})
+		cmd := iz.programs.current().cmd(Program{Name: gsproc.Program, Args: append(options, database)})
 		for _, text := range s.Statements {
 			if strings.ContainsAny(string(text), "\r\n\x00") { // each line is one statement
 				return errors.New("a statement contains a newline or NUL byte")

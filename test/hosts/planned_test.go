@@ -232,6 +232,7 @@ func TestPlannedChangesWithOpenGauss(t *testing.T) {
 	}
 	l.Boot(l.Hosts...)
 	l.healthy(l.Hosts...)
+	l.Timeout = time.Minute
 	p := l.startPooler(0)
 	app, clients := p.startWriter(), []strictClient{l.startStrictPool()}
 	rows := func(table string) int { return int(l.number(p.config(), "SELECT count(*) FROM "+table)) }
