@@ -50,6 +50,8 @@ type instance struct {
 	stream   *postmaster.Stream
 	crashes  engine.CrashLoop
 	copied   engine.CopyMeter
+
+	phases phaseLog // of the current rejoin; guarded by ops
 }
 
 // managedConfig writes the server's settings and arguments, reloads them, and keeps the synchronous set in force.

@@ -40,7 +40,9 @@ func (e *Engine) Rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	return e.do(ctx, "rejoin", func(ctx context.Context) error { return e.rejoiner.rejoin(ctx, spec) })
 }
 
-func (rj *rejoiner) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
+func (rj *rejoiner) rejoin(ctx context.Context, spec ha.RejoinSpec) (err error) {
+	rj.phases.begin("inspection")
+	defer func() { rj.phases.report(rj.log, err) }()
 	if err := rj.checkUpstream(spec.Upstream); err != nil {
 		return err
 	}
@@ -97,6 +99,7 @@ func (rj *rejoiner) rejoinSameDatabase(ctx context.Context, spec ha.RejoinSpec, 
 	if rj.streamsFrom(ctx, spec.Upstream, log.TLI) {
 		return nil // already in the requested state
 	}
+	rj.phases.begin("recovery")
 	mine, err := rj.measure(ctx)
 	if err != nil {
 		if ctx.Err() != nil || ha.Uncertain(err) || !copyMayHelp(err) {
@@ -105,6 +108,7 @@ func (rj *rejoiner) rejoinSameDatabase(ctx context.Context, spec ha.RejoinSpec, 
 		rj.log.Warn("cannot recover the data directory; falling back to a full copy", zap.Error(err))
 		return rj.copier.copyAll(ctx, spec, err)
 	}
+	rj.phases.begin("comparison")
 	if err := rj.custodian.noteOpened(ctx); err != nil {
 		return err
 	}
@@ -124,6 +128,7 @@ func (rj *rejoiner) rejoinSameDatabase(ctx context.Context, spec ha.RejoinSpec, 
 		if _, err := q.Permit(ctx, custody.Resume); err != nil {
 			return err
 		}
+		rj.phases.begin("start")
 		return rj.startBehind(ctx, spec.Upstream)
 	}
 	permit, err := rj.custodian.permit(ctx, q, custody.Rewind)
@@ -242,10 +247,12 @@ var errRewindEarly = errors.New("the upstream is not ready for pg_rewind yet")
 
 // rewind runs pg_rewind and starts the server. It is called after measure, which found the given timeline.
 func (rj *rejoiner) rewind(ctx context.Context, permit custody.Permit, up ha.Upstream, log pgdata.UpstreamWAL, timeline uint32) error {
+	rj.phases.begin("upstream checkpoint")
 	database, err := rj.peers.awaitRewindable(ctx, up, log.TLI)
 	if err != nil {
 		return err
 	}
+	rj.phases.begin("shutdown")
 	if err := rj.checkRewindChecksums(ctx, up); err != nil {
 		return err
 	}
@@ -273,6 +280,7 @@ func (rj *rejoiner) rewind(ctx context.Context, permit custody.Permit, up ha.Ups
 	if err := errors.Join(rj.dir.ChownAll(), rj.conf.SaveCertificate(), rj.markUnchecked(datacheck.Rewind)); err != nil {
 		return err
 	}
+	rj.phases.begin("pg_rewind")
 	major := rj.programs.dataMajor()
 	moved, err := target.BeginRewind(permit, up.Address, major, rj.relations.own)
 	if err != nil {
@@ -291,9 +299,11 @@ func (rj *rejoiner) rewind(ctx context.Context, permit custody.Permit, up ha.Ups
 	if err != nil { // the data is unchanged
 		return errors.Join(err, rj.conf.RestoreCertificate(), rj.dir.MarkComplete())
 	}
+	rj.phases.begin("WAL check")
 	if err := errors.Join(rj.dropRewoundTimelines(log.TLI, timeline), rj.dir.MarkAllArchived(), rj.checkRewoundWAL(ctx, up, log)); err != nil {
 		return err
 	}
+	rj.phases.begin("start")
 	if err := rj.copier.startCopied(ctx, up); err != nil {
 		return err
 	}

@@ -107,6 +107,7 @@ func (cu *custodian) permit(ctx context.Context, q *inquiry, act custody.Act) (n
 	if err := cu.addTraces(ctx, q, act); err != nil {
 		return none, err
 	}
+	cu.phases.begin("saving WAL")
 	c, _ := cu.control.Read(ctx) // c is zero if the control file is damaged
 	upstream := q.upstream
 	if c.SystemID != "" && c.SystemID == q.spec.GivenUp && upstream.Major > cu.programs.dataMajor() {
@@ -119,6 +120,7 @@ func (cu *custodian) permit(ctx context.Context, q *inquiry, act custody.Act) (n
 	if err := cu.savedWAL().Preserve(ctx, tail, q.Inquiry); err != nil {
 		return none, err
 	}
+	cu.phases.begin("source check")
 	return q.Permit(ctx, act)
 }
 
