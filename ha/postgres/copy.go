@@ -87,6 +87,7 @@ func (co *copier) copyAll(ctx context.Context, spec ha.RejoinSpec, because error
 			return err
 		}
 	}
+	co.phases.begin("copy")
 	co.log.Info("copying the data directory from the upstream", zap.String("upstream", string(up.Member)), zap.NamedError("reason", because))
 	inPlace, err := co.dir.MustCopyInPlace(because != nil)
 	if err != nil {
@@ -130,6 +131,7 @@ func (in *instance) markUnchecked(op datacheck.Operation) error {
 
 // startCopied starts the server on data and configuration copied from an upstream.
 func (co *copier) startCopied(ctx context.Context, up ha.Upstream) error {
+	co.phases.begin("start")
 	co.relations.forget()
 	if err := errors.Join(co.gate.Clear(custody.Replaced), co.dir.Write(pgdata.StandbySignal, "")); err != nil {
 		return err

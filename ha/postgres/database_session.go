@@ -7,6 +7,9 @@ import (
 	"context"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/gausskit/gausskit/internal/data/datacheck"
+	"github.com/gausskit/gausskit/internal/host/priority"
 )
 
 // ConnectDatabase opens a superuser session in a database of this member's server, over the Unix
@@ -20,8 +23,11 @@ func (e *Engine) ConnectDatabase(ctx context.Context, database string) (*pgx.Con
 	conn, err := pgx.ConnectConfig(ctx, cfg)
 	if hasCode(err, codeTooMany) { // the clients may be waiting for a standby whose rejoin needs a data check
 		if sender, senderErr := connectAsSender(ctx, cfg); senderErr == nil {
-			return sender, nil
+			conn, err = sender, nil
 		}
+	}
+	if err == nil && datacheck.IsUrgent(ctx) {
+		e.procs.each([]int{int(conn.PgConn().PID())}, priority.FavorProcess)
 	}
 	return conn, err
 }

@@ -230,7 +230,9 @@ SELECT r.standby,
   ARRAY(SELECT DISTINCT application_name FROM pg_stat_get_activity(NULL) WHERE ` + othermanager.Sessions + `),
   CASE WHEN r.standby THEN '0/0' ELSE (SELECT redo_lsn::text FROM pg_control_checkpoint()) END,
   pg_size_bytes(current_setting('shared_buffers')), pg_size_bytes(current_setting('wal_segment_size')),
-  coalesce(current_setting('recovery_init_sync_method', true) = 'syncfs', false)
+  coalesce(current_setting('recovery_init_sync_method', true) = 'syncfs', false),
+  ARRAY(SELECT ARRAY[pid, coalesce(usesysid::bigint, -1)] FROM pg_stat_get_activity(NULL)
+    WHERE application_name = '` + applicationName + `' AND client_port > 0 AND query LIKE '%pg_read_binary_file%')
 FROM (SELECT pg_is_in_recovery() AS standby) r LEFT JOIN pg_stat_wal_receiver w ON true,
   (SELECT coalesce(bool_or(pending_restart AND source <> 'command line' AND NOT room), false) AS pending,
       coalesce(bool_or((pending_restart OR source = 'command line') AND room), false) AS room
@@ -261,6 +263,7 @@ type observationRow struct {
 	delay             string // recovery_min_apply_delay
 	limits            string // values of pgdata.LimitSettings
 	receivers         string
+	rewinds           [][]int64      // process ID and role of the sessions that appear to be pg_rewind's
 	slots             map[string]int // the sender that holds each slot, or 0
 	loaded            string         // time of the last reload
 	receiverTimeout   time.Duration
@@ -293,6 +296,7 @@ func (mo *monitor) observeServer(ctx context.Context, srv server, o *ha.Observat
 		return err
 	}
 	mo.chores.raiseVital(&a, receivers)
+	mo.chores.favorRewinds(a.rewinds, mo.logins.loginInfoOf(srv).role)
 	defer mo.warnOfSettings(srv, &a, o)
 	if !a.standby {
 		o.Role, o.Writable = ha.RolePrimary, true
@@ -367,7 +371,7 @@ func (mo *monitor) queryServer(ctx context.Context, srv server) (observationRow,
 		err = conn.QueryRow(ctx, observationQuery).Scan(&a.standby, &a.systemID, &a.timeline, &a.lsn, &a.applied,
 			&a.receiver, &a.streaming, &a.recovering, &a.silent, &a.upstream, &a.address, &a.wantedTimeout, &a.conninfo, &a.cluster, &a.sync, &a.pendingRestart, &a.limitsChanged,
 			&a.paused, &a.delay, &a.limits, &a.receivers, &slots, &a.loaded, &a.noFsync, &a.noImages, &a.receiverTimeout, &a.managers,
-			&a.redo, &a.buffers, &a.segment, &a.syncfs)
+			&a.redo, &a.buffers, &a.segment, &a.syncfs, &a.rewinds)
 		if err == nil {
 			err = json.Unmarshal([]byte(slots), &a.slots)
 		}

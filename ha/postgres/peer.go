@@ -9,9 +9,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -31,10 +33,41 @@ type peerClient struct {
 	passFile *pgconf.PassFile
 	programs *programs
 	hosts    *hostcache.Cache
+	timeouts atomic.Int32 // rejoins in a row that have timed out
 }
 
 // connectTimeout is the timeout for connecting to another member's server.
 const connectTimeout = 2 * time.Second
+
+// loginTimeout is the timeout for the logins of a rejoin. After a failover they queue behind those of all clients,
+// and an attempt that gives up loses its place.
+func (pc *peerClient) loginTimeout() time.Duration {
+	const doublings = 2
+	return connectTimeout << min(pc.timeouts.Load(), doublings)
+}
+
+// adaptLoginTimeout records how a rejoin has ended.
+func (pc *peerClient) adaptLoginTimeout(timedOut bool) {
+	if timedOut {
+		pc.timeouts.Add(1)
+	} else {
+		pc.timeouts.Store(0)
+	}
+}
+
+// setLoginTimeout sets the timeout for a connection. A longer one than connectTimeout does not apply to a host that
+// is unreachable, because an election may be waiting for this member.
+func setLoginTimeout(cfg *pgx.ConnConfig, timeout time.Duration) {
+	if cfg.ConnectTimeout = timeout; timeout <= connectTimeout {
+		return
+	}
+	dial := cfg.DialFunc
+	cfg.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+		defer cancel()
+		return dial(ctx, network, address)
+	}
+}
 
 // config returns the configuration for connecting to another member's server as the
 // replication role.
@@ -137,7 +170,7 @@ func (pc *peerClient) replicate(ctx context.Context, up ha.Upstream, within time
 	if err != nil {
 		return nil, err
 	}
-	cfg.ConnectTimeout = within
+	setLoginTimeout(cfg, within)
 	cfg.RuntimeParams["replication"] = "true"
 	var conn *pgconn.PgConn
 	err = pc.login(cfg, func() (err error) {
@@ -228,7 +261,7 @@ func runCommand(ctx context.Context, conn *pgconn.PgConn, command string) ([]str
 
 // readWAL queries an upstream's system identifier, WAL position and timeline history.
 func (pc *peerClient) readWAL(ctx context.Context, up ha.Upstream) (pgdata.UpstreamWAL, error) {
-	conn, err := pc.replicate(ctx, up, connectTimeout)
+	conn, err := pc.replicate(ctx, up, pc.loginTimeout())
 	if err != nil {
 		return pgdata.UpstreamWAL{}, err
 	}

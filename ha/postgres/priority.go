@@ -42,6 +42,16 @@ func (hk *housekeeper) raiseVital(a *observationRow, receivers []receiver) {
 	v.pids = pids
 }
 
+// favorRewinds raises the priority of the sessions from which pg_rewind reads, if they have the given role. With the
+// share of one among hundreds of sessions, a rewind leaves the cluster without a standby for minutes.
+func (hk *housekeeper) favorRewinds(sessions [][]int64, role uint32) {
+	for _, s := range sessions {
+		if s[1] == int64(role) {
+			hk.procs.each([]int{int(s[0])}, priority.FavorProcess)
+		}
+	}
+}
+
 // lowerSessions lowers the priority of the sessions that a shutdown is about to terminate. Unlike
 // raiseVital it needs no permission.
 func (hk *housekeeper) lowerSessions(ctx context.Context, srv server) {

@@ -4,6 +4,8 @@
 package postgres_test
 
 import (
+	"context"
+	"fmt"
 	"os"
 	"strconv"
 	"syscall"
@@ -12,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/datacheck"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
@@ -52,6 +55,7 @@ func TestReplicationHasPriorityOverSessions(t *testing.T) {
 	if got := niceOf(t, session); got != 0 {
 		t.Errorf("a session has the nice value %d, want 0", got)
 	}
+	checkRejoinPriority(ctx, t, primary)
 
 	must(t, syscall.Kill(session, syscall.SIGSTOP)) // keeps the session, and the shutdown, from ending
 	stopped := make(chan error, 1)
@@ -59,4 +63,29 @@ func TestReplicationHasPriorityOverSessions(t *testing.T) {
 	eventually(ctx, t, func() bool { return niceOf(t, session) > 0 })
 	must(t, syscall.Kill(session, syscall.SIGCONT))
 	must(t, <-stopped)
+}
+
+// checkRejoinPriority checks the sessions that serve another member's rejoin.
+func checkRejoinPriority(ctx context.Context, t *testing.T, primary *member) {
+	t.Helper()
+	for want, ctx := range map[int]context.Context{0: ctx, -10: datacheck.WithUrgency(ctx)} {
+		conn, err := primary.engine.ConnectDatabase(ctx, "postgres")
+		must(t, err)
+		if got := niceOf(t, int(conn.PgConn().PID())); got != want {
+			t.Errorf("the session of a data check has the nice value %d, want %d", got, want)
+		}
+		must(t, conn.Close(ctx))
+	}
+	cfg, err := pgx.ParseConfig(fmt.Sprintf("host=127.0.0.1 port=%d user=gausskit dbname=postgres application_name=gausskit:manager", primary.cfg.Port))
+	must(t, err)
+	cfg.Password = string(testPassword)
+	rewind, err := pgx.ConnectConfig(ctx, cfg)
+	must(t, err)
+	defer rewind.Close(ctx)
+	_, err = rewind.Exec(ctx, "SELECT pg_read_binary_file('PG_VERSION')")
+	must(t, err)
+	eventually(ctx, t, func() bool {
+		primary.observe(ctx, t)
+		return niceOf(t, int(rewind.PgConn().PID())) == -10
+	})
 }

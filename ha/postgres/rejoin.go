@@ -24,10 +24,14 @@ import (
 )
 
 // Rejoin first determines exactly where this member's WAL ends. For a cleanly stopped primary it
-// reads the control file. Otherwise it starts the server as a standby without an upstream, so that
+// reads the control file, and for a crashed one that has not diverged, the WAL files.
+// Otherwise it starts the server as a standby without an upstream, so that
 // the server replays all WAL and writes none. If the upstream has all of that WAL, the member
 // simply follows it. If not, pg_rewind undoes the changes that the upstream lacks. If pg_rewind
 // fails or the WAL that it needs is gone, pg_basebackup makes a full copy.
+//
+// If the WAL files show that the member has diverged, CheckUpstream of spec.Evidence runs during the replay, in
+// another goroutine than the other methods of spec.
 //
 // The copy is made next to the old data and replaces it once complete; see Config.CopyInPlace. Data
 // whose system identifier differs from the upstream's is never replaced, and the error is
@@ -37,12 +41,16 @@ func (e *Engine) Rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	if e.cfg.RejoinHook != nil {
 		e.cfg.RejoinHook(ctx)
 	}
-	return e.do(ctx, "rejoin", func(ctx context.Context) error { return e.rejoiner.rejoin(ctx, spec) })
+	return e.do(ctx, "rejoin", func(ctx context.Context) error {
+		e.phases.begin("inspection")
+		err := e.rejoiner.rejoin(ctx, spec)
+		e.phases.report(e.log, err)
+		e.peers.adaptLoginTimeout(ctx.Err() == nil && errors.Is(err, context.DeadlineExceeded))
+		return err
+	})
 }
 
-func (rj *rejoiner) rejoin(ctx context.Context, spec ha.RejoinSpec) (err error) {
-	rj.phases.begin("inspection")
-	defer func() { rj.phases.report(rj.log, err) }()
+func (rj *rejoiner) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	if err := rj.checkUpstream(spec.Upstream); err != nil {
 		return err
 	}
@@ -99,37 +107,68 @@ func (rj *rejoiner) rejoinSameDatabase(ctx context.Context, spec ha.RejoinSpec, 
 	if rj.streamsFrom(ctx, spec.Upstream, log.TLI) {
 		return nil // already in the requested state
 	}
+	var early rewindPreparation
+	defer early.stop()
+	switch f := rj.forecast(ctx, log); {
+	case f.diverged:
+		early.start(ctx, rj.gate.Inquire(spec).CheckUpstream, func(ctx context.Context) { rj.requestCheckpoint(ctx, spec.Upstream, log.TLI) })
+	case f.end.LSN != 0 && rj.mayResumeUnrecovered(ctx, spec, f.end):
+		err := rj.startBehind(ctx, spec.Upstream, f.end)
+		if !isDataFailure(ctx, err) {
+			return err
+		}
+		rj.log.Warn("cannot start the server; recovering it without an upstream", zap.Error(err))
+	}
+	return rj.recoverAndRejoin(ctx, spec, &early)
+}
+
+// isDataFailure reports whether a start or a replay has certainly failed, and the data may be the cause.
+func isDataFailure(ctx context.Context, err error) bool {
+	return err != nil && ctx.Err() == nil && !ha.Uncertain(err) && copyMayHelp(err)
+}
+
+// compare begins the inquiry about WAL that ends at the given position.
+func (rj *rejoiner) compare(ctx context.Context, spec ha.RejoinSpec, end pgdata.Position) (*inquiry, error) {
+	rj.phases.begin("comparison")
+	if err := rj.custodian.noteOpened(ctx); err != nil {
+		return nil, err
+	}
+	q := &inquiry{Inquiry: rj.gate.Inquire(spec), spec: spec, end: end}
+	return q, rj.custodian.addComparison(ctx, q)
+}
+
+// recoverAndRejoin has the server find the end of its WAL, and then takes the route that the gate selects.
+func (rj *rejoiner) recoverAndRejoin(ctx context.Context, spec ha.RejoinSpec, early *rewindPreparation) error {
+	copyAll := func(because error) error {
+		early.stop()
+		return rj.copier.copyAll(ctx, spec, because)
+	}
 	rj.phases.begin("recovery")
 	mine, err := rj.measure(ctx)
 	if err != nil {
-		if ctx.Err() != nil || ha.Uncertain(err) || !copyMayHelp(err) {
+		if !isDataFailure(ctx, err) {
 			return err
 		}
 		rj.log.Warn("cannot recover the data directory; falling back to a full copy", zap.Error(err))
-		return rj.copier.copyAll(ctx, spec, err)
+		return copyAll(err)
 	}
-	rj.phases.begin("comparison")
-	if err := rj.custodian.noteOpened(ctx); err != nil {
+	q, err := rj.compare(ctx, spec, mine)
+	if err != nil {
 		return err
 	}
-	q := &inquiry{Inquiry: rj.gate.Inquire(spec), spec: spec, end: mine}
-	if err := rj.custodian.addComparison(ctx, q); err != nil {
-		return err
-	}
-	log = q.upstream
+	q.EarlierCheck = early.result
+	log := q.upstream
 	switch act, why := q.Route(); act {
 	case custody.Copy:
-		return rj.copier.copyAll(ctx, spec, why)
+		return copyAll(why)
 	case custody.Resume:
 		if err := rj.checkWALAvailable(ctx, spec.Upstream, log, mine); err != nil {
-			return rj.copier.copyAll(ctx, spec, err)
+			return copyAll(err)
 		}
-		rj.log.Info("this member's WAL has not diverged; following the upstream without a rewind", zap.Stringer("lsn", mine.LSN), zap.Uint32("timeline", mine.TLI))
 		if _, err := q.Permit(ctx, custody.Resume); err != nil {
 			return err
 		}
-		rj.phases.begin("start")
-		return rj.startBehind(ctx, spec.Upstream)
+		return rj.startBehind(ctx, spec.Upstream, mine)
 	}
 	permit, err := rj.custodian.permit(ctx, q, custody.Rewind)
 	if err != nil {
@@ -137,6 +176,7 @@ func (rj *rejoiner) rejoinSameDatabase(ctx context.Context, spec ha.RejoinSpec, 
 	}
 	rj.log.Info("this member's WAL has diverged from the upstream's; running pg_rewind", zap.Stringer("lsn", mine.LSN), zap.Uint32("timeline", mine.TLI),
 		zap.String("upstream", string(spec.Upstream.Member)), zap.Stringer("upstreamLsn", log.LSN), zap.Uint32("upstreamTimeline", log.TLI))
+	early.stop() // the upstream may have only one free connection
 	failure := rj.rewind(ctx, permit, spec.Upstream, log, mine.TLI)
 	if failure == nil || errors.Is(failure, errRewindRejected) || errors.Is(failure, errRewindEarly) || errors.Is(failure, pgdata.ErrReplaced) {
 		return failure
@@ -145,7 +185,7 @@ func (rj *rejoiner) rejoinSameDatabase(ctx context.Context, spec ha.RejoinSpec, 
 		return uncertain(failure)
 	}
 	rj.log.Warn("pg_rewind failed; falling back to a full copy", zap.Error(failure))
-	return rj.copier.copyAll(ctx, spec, failure)
+	return copyAll(failure)
 }
 
 // streamsFrom reports whether the server streams a timeline from an upstream, and needs no restart.
@@ -221,12 +261,14 @@ func (rj *rejoiner) stopOrDetach(ctx context.Context) error {
 	return rj.follower.follow(ctx, ha.Upstream{})
 }
 
-// startBehind makes the server follow the upstream after measure has found the end of the
+// startBehind makes the server follow the upstream from the given end of the
 // server's WAL. A running server is restarted, because it may have learned of a promotion whose WAL
 // never arrived, and would keep targeting that timeline (rescanLatestTimeLine in xlogrecovery.c).
 // The upstream would then reject it forever, even though its WAL is a prefix of the upstream's. The
 // server chooses the timeline again only at startup.
-func (rj *rejoiner) startBehind(ctx context.Context, up ha.Upstream) error {
+func (rj *rejoiner) startBehind(ctx context.Context, up ha.Upstream, end pgdata.Position) error {
+	rj.phases.begin("start")
+	rj.log.Info("this member's WAL has not diverged; following the upstream without a rewind", zap.Stringer("lsn", end.LSN), zap.Uint32("timeline", end.TLI))
 	if err := rj.launcher.stop(ctx, ha.StopFast); err != nil {
 		return err
 	}
@@ -303,7 +345,6 @@ func (rj *rejoiner) rewind(ctx context.Context, permit custody.Permit, up ha.Ups
 	if err := errors.Join(rj.dropRewoundTimelines(log.TLI, timeline), rj.dir.MarkAllArchived(), rj.checkRewoundWAL(ctx, up, log)); err != nil {
 		return err
 	}
-	rj.phases.begin("start")
 	if err := rj.copier.startCopied(ctx, up); err != nil {
 		return err
 	}
@@ -374,7 +415,10 @@ func (pc *peerClient) awaitRewindable(ctx context.Context, up ha.Upstream, tli u
 	const limit = 30 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	conn, err := pc.open(ctx, up, applicationName, pgx.ConnectConfig)
+	conn, err := pc.open(ctx, up, applicationName, func(ctx context.Context, cfg *pgx.ConnConfig) (*pgx.Conn, error) {
+		setLoginTimeout(cfg, pc.loginTimeout())
+		return pgx.ConnectConfig(ctx, cfg)
+	})
 	if err != nil {
 		return "", fmt.Errorf("%w: upstream %s at %s: %w", errRewindRejected, up.Member, up.Address, err)
 	}
@@ -386,7 +430,7 @@ func (pc *peerClient) awaitRewindable(ctx context.Context, up ha.Upstream, tli u
 	if standby && !pc.programs.caps().rewindStandby {
 		return "", fmt.Errorf("pg_rewind in PostgreSQL %d cannot read from a standby", pc.programs.bin().Major)
 	}
-	err = poll(ctx, "the upstream's checkpoint after its promotion", func() (bool, error) {
+	err = pollEach(ctx, 50*time.Millisecond, "the upstream's checkpoint after its promotion", func() (bool, error) {
 		var at uint32
 		err := conn.QueryRow(ctx, rewindQuery).Scan(&at)
 		return at >= tli || standby, err

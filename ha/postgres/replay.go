@@ -53,7 +53,7 @@ func (fo *follower) endOfWAL(ctx context.Context) (pgdata.Position, error) {
 func (fo *follower) replayed(ctx context.Context) (pgdata.Position, error) {
 	var end pgdata.Position
 	var still stallDetector
-	resumed := false
+	startup, resumed := startupProcess{data: fo.cfg.DataDir}, false
 	err := pollEach(ctx, 20*time.Millisecond, "the end of the replay", func() (bool, error) {
 		srv, err := fo.procs.running()
 		if err != nil {
@@ -63,7 +63,7 @@ func (fo *follower) replayed(ctx context.Context) (pgdata.Position, error) {
 		err = fo.monitor.observeServer(ctx, srv, &o)
 		switch {
 		case notAcceptingConnections(err):
-			if !still.stalled(replayMark(fo.cfg.DataDir)) {
+			if !still.stalled(startup.replayMark()) {
 				return false, nil
 			}
 			c, err := fo.control.Read(ctx)
@@ -119,44 +119,60 @@ func (s *stallDetector) stalled(mark string) bool {
 	return time.Since(s.since) >= long
 }
 
-// replayMark returns a value that keeps changing while a data directory's startup process makes
-// progress. It is based on the segment in the process title and on CPU and disk use. An idle
-// startup process wakes up four times a second.
-func replayMark(data string) string {
-	dir, err := os.Stat(data)
+// startupProcess finds the startup process of a data directory. It remembers the process, because a frequent search
+// through all of the host's would take more processor time than the replay.
+type startupProcess struct {
+	data string
+	pid  int
+}
+
+// find returns the ID and the title of the process, or 0.
+func (p *startupProcess) find() (pid int, title []byte) {
+	dir, err := os.Stat(p.data)
 	if err != nil {
-		return ""
+		return 0, nil
 	}
-	pids, err := postmaster.ProcessesAt(data, dir, serverPrograms()...)
-	if err != nil {
-		return ""
-	}
-	for _, pid := range pids {
-		proc := "/proc/" + strconv.Itoa(pid)
-		title, err := processTitle(pid)
-		if err != nil || !bytes.Contains(title, []byte("startup")) {
-			continue
+	pids := []int{p.pid}
+	if p.pid == 0 || !postmaster.WorksIn(p.pid, dir, serverPrograms()...) {
+		if pids, err = postmaster.ProcessesAt(p.data, dir, serverPrograms()...); err != nil {
+			return 0, nil
 		}
-		stat, err := os.ReadFile(proc + "/stat")
+	}
+	p.pid = 0
+	for _, pid := range pids {
+		if title, err := processTitle(pid); err == nil && bytes.Contains(title, []byte("startup")) {
+			p.pid = pid
+			return pid, title
+		}
+	}
+	return 0, nil
+}
+
+// replayMark returns a value that keeps changing while the process makes progress. It is based on the segment in
+// the process title and on CPU and disk use. An idle startup process wakes up four times a second.
+func (p *startupProcess) replayMark() string {
+	pid, title := p.find()
+	if pid == 0 {
+		return ""
+	}
+	stat, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
+	if err != nil {
+		return ""
+	}
+	_, rest, _ := strings.Cut(string(stat), ") ")
+	fields := strings.Fields(rest) // state is the first, utime and stime the 12th and 13th (proc(5))
+	if len(fields) < 13 || fields[0] != "S" {
+		return "" // running or runnable
+	}
+	var ticks int
+	for _, f := range fields[11:13] {
+		n, err := strconv.Atoi(f)
 		if err != nil {
 			return ""
 		}
-		_, rest, _ := strings.Cut(string(stat), ") ")
-		fields := strings.Fields(rest) // state is the first, utime and stime the 12th and 13th (proc(5))
-		if len(fields) < 13 || fields[0] != "S" {
-			return "" // running or runnable
-		}
-		var ticks int
-		for _, f := range fields[11:13] {
-			n, err := strconv.Atoi(f)
-			if err != nil {
-				return ""
-			}
-			ticks += n
-		}
-		return fmt.Sprintf("%s %d", title, ticks/10)
+		ticks += n
 	}
-	return ""
+	return fmt.Sprintf("%s %d", title, ticks/10)
 }
 
 // checkWALAvailable requests the WAL after a position from an upstream. It returns errWALRemoved if

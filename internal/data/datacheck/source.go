@@ -34,6 +34,16 @@ type inquiry struct {
 // briefCheck is how long a source samples its data for a brief inquiry.
 const briefCheck = 20 * time.Second
 
+type urgencyKey struct{}
+
+// WithUrgency marks the context of a [Check] for which commits may be waiting.
+func WithUrgency(ctx context.Context) context.Context {
+	return context.WithValue(ctx, urgencyKey{}, true)
+}
+
+// IsUrgent reports whether [WithUrgency] has marked ctx.
+func IsUrgent(ctx context.Context) bool { return ctx.Value(urgencyKey{}) != nil }
+
 func (k keys) inquiry(m ha.MemberID) string { return k.all() + "inquiries/" + string(m) }
 
 // CheckSource has another member check its data, and waits for the result until ctx is done. It
@@ -174,7 +184,7 @@ func (a *Agent) inspect(ctx context.Context, brief bool) inquiry {
 	}
 	timeout := checkTimeout
 	if brief {
-		timeout = briefCheck
+		ctx, timeout = WithUrgency(ctx), briefCheck
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -18,6 +18,10 @@ import (
 // Inquiry collects the evidence for one step of a rejoin. An engine calls Compared, Traced if NeedsTraces is true,
 // Review or NothingToSave, and then Permit. If it omits a call, it gets no permit.
 type Inquiry struct {
+	// EarlierCheck, if set, returns the result of a CheckUpstream that began earlier in the same rejoin. Permit runs the
+	// check itself unless that result is known.
+	EarlierCheck func() (known bool, result error)
+
 	gate  *Gate
 	spec  ha.RejoinSpec
 	facts custody.Facts
@@ -165,7 +169,7 @@ func (q *Inquiry) predatesCluster(ctx context.Context, t Traces) (bool, error) {
 func (q *Inquiry) Permit(ctx context.Context, act custody.Act) (custody.Permit, error) {
 	v := q.judge(act)
 	if v.Cause == custody.SourceDamaged {
-		q.source = q.checkUpstream(ctx)
+		q.source = q.CheckUpstream(ctx)
 		q.facts.Set(custody.SourceDamaged, q.source != nil)
 		v = q.judge(act)
 	}
@@ -184,8 +188,13 @@ func (q *Inquiry) Permit(ctx context.Context, act custody.Act) (custody.Permit, 
 	return v.Permit, nil
 }
 
-// checkUpstream runs the manager's check, and that of a reviewer which has its own.
-func (q *Inquiry) checkUpstream(ctx context.Context) error {
+// CheckUpstream runs the manager's check, and that of a reviewer which has its own.
+func (q *Inquiry) CheckUpstream(ctx context.Context) error {
+	if q.EarlierCheck != nil {
+		if known, result := q.EarlierCheck(); known {
+			return result
+		}
+	}
 	if q.spec.Evidence != nil {
 		if err := q.spec.Evidence.CheckUpstream(ctx); err != nil {
 			return err

@@ -19,7 +19,7 @@ import (
 const (
 	// These are nice values. At the lowest possible priority, any other work on the host would block a
 	// process.
-	highest, low = -20, 10
+	highest, high, low = -20, -10, 10
 
 	// The runtime creates threads when system calls block, which happens on a busy host. It keeps idle
 	// threads, so spareThreads are created in advance, and any further ones are found after interval.
@@ -52,6 +52,10 @@ func Raise() (stop func()) {
 
 // RaiseProcess is like Raise for another process, which has one thread.
 func RaiseProcess(pid int) { raise(pid) }
+
+// FavorProcess gives another process, which has one thread, the share of about nine with the default priority. It
+// suits bulk work, which must not delay the processes that were raised.
+func FavorProcess(pid int) { change(pid, high) }
 
 // LowerProcess lets another process, which has one thread, yield to those with the default priority.
 func LowerProcess(pid int) { change(pid, low) }

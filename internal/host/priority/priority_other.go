@@ -11,5 +11,8 @@ func Raise() (stop func()) { return func() {} }
 // RaiseProcess does nothing on this operating system.
 func RaiseProcess(int) {}
 
+// FavorProcess does nothing on this operating system.
+func FavorProcess(int) {}
+
 // LowerProcess does nothing on this operating system.
 func LowerProcess(int) {}
