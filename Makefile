@@ -32,7 +32,7 @@ $(EVERYDAY): export GOFLAGS := -trimpath -gcflags=all=-dwarf=false -ldflags=-w $
 $(EVERYDAY): export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: help demo dashboard release quick test long check ci rolling shortdrill clusters api shortrace drill healing newest compat lint cross packages race mutants mutate fuzz sim holes explore torture calm outages cmcompare operator generate kubernetes journey transfers faults upgrades failbench bench clibbench cover asan
+.PHONY: help demo dashboard release quick test long check ci rolling shortdrill clusters api shortrace planned drill healing newest compat lint cross packages race mutants mutate fuzz sim holes explore torture calm outages cmcompare operator generate kubernetes journey transfers faults upgrades failbench bench clibbench cover asan
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -149,7 +149,7 @@ calm: ## check that stalls cause no failover on three real servers of ENGINE, fo
 
 outages: ## measure what applications see beside Patroni, on a small database and a busy one at SCALES (default 100,1000), and the cost while nothing fails; about two hours and 55 GiB of disk; RUN selects tests; TLS=1 encrypts the small database's connections; includes openGauss with GAUSSHOME; needs root
 	@bash -o pipefail -c "{ $(GO) test -run '^$$' -bench 'IdleConnections' -benchtime 1x ./ha/proxy && $(GO) test -run '^$$' -bench Transaction -benchtime 1000x ./ha/client && \
-		$(GO) test -C test -count=1 -v -timeout 5h ./hosts -run '$(or $(RUN),Outages|Throughput|ManagerCost|IdleCost|FullLoad)' -rounds 9$(if $(TLS), -tls) -scales $(SCALES) -idle 90s -calm 30m; } | \
+		$(GO) test -C test -count=1 -v -timeout 5h ./hosts -run '$(or $(RUN),Outages|Throughput|ManagerCost|IdleCost|FullLoad)' -rounds 9$(if $(TLS), -tls) -scales $(SCALES)$(if $(PGBOUNCER), -pgbouncer $(PGBOUNCER)) -idle 90s -calm 30m; } | \
 		grep --line-buffered -oE '(RESULT|--- FAIL|--- SKIP|^FAIL|^Benchmark).*'"
 
 cmcompare: ## measure a switchover and a lost host under CM and under gausskit, nine times each; needs root, openGauss, CM and OM
@@ -163,6 +163,9 @@ generate: ## update the operator's custom resource definition, deep-copy methods
 
 kubernetes: ## test the operator on a real three-node Kubernetes cluster; needs root; OLDPGBIN and PGBIN add upgrades, GAUSSHOME adds openGauss, SOAK=30m adds a random run, ROUNDS=9 measures outages, RUN selects tests
 	$(GO) test -C operator -count=1 -v -timeout 0 ./test$(if $(RUN), -run '$(RUN)')$(if $(SOAK), -duration $(SOAK))$(if $(ROUNDS), -rounds $(ROUNDS))$(if $(SEED), -seed $(SEED))
+
+planned: ## run applications through two PgBouncers during 50 planned changes; needs what "make upgrades" needs; PGBOUNCER selects the program
+	$(GO) test -C test -count=1 -v -timeout 1h ./hosts -run '^TestPlannedChanges|^TestPgBouncer' -changes 50$(if $(PGBOUNCER), -pgbouncer $(PGBOUNCER))
 
 upgrades: ## test upgrades from an older PostgreSQL 15 in OLDPGBIN to the installed 15, and then to 18 in PGBIN; includes openGauss with GAUSSHOME; needs root
 	$(GO) test -count=1 -v ./ha/postgres -run '^(TestUpgrade|TestWriteAfterShutdown)'

@@ -43,7 +43,7 @@ func (d grantArbiter) prepareFollow(q *Request, progress requestProgress) {
 		d.store.answer(AnswerRefused, "the servers of "+q.Source.Cluster+" hold a different database")
 		return
 	case q.Replace && s.Far.Address == "":
-		why = "no server of " + q.Source.Cluster + " answers or accepts the login; with openGauss, its members need this cluster in replication.otherCluster"
+		why = "no server of " + q.Source.Cluster + " answers or accepts the login; with TLS, tls.ca needs its authority; with openGauss, its members need this cluster in replication.otherCluster"
 	case q.Replace && !s.Best.Writable:
 		why = q.Source.Cluster + " has no primary to copy"
 	case q.Force, q.Replace:
