@@ -3,12 +3,15 @@
 
 # A database image for "engine: opengauss". Any image works that has a shell and sets GAUSSHOME, and whose
 # programs every user may run. Unpack the server's binary release into the directory opengauss, copy the
-# package's upgrade_sql.tar.gz there too, and set BASE to the distribution that the release was built for:
+# package's upgrade_sql.tar.gz there too, and set BASE to the distribution that the release was built for.
+# PACKAGES lists the libraries that the release needs, under that distribution's names:
 #
 #   podman build -f opengauss.Containerfile --build-arg BASE=... -t opengauss:7.0.0 .
 ARG BASE=docker.io/openeuler/openeuler:22.03-lts
 FROM $BASE
-RUN dnf install -y libaio numactl-libs readline && dnf clean all
+ARG PACKAGES="libaio numactl-libs readline"
+RUN if command -v apt-get; then apt-get update && apt-get install -y --no-install-recommends $PACKAGES && rm -rf /var/lib/apt/lists/*; \
+    else dnf install -y $PACKAGES && dnf clean all; fi
 COPY --chmod=755 opengauss /opt/opengauss
 ENV GAUSSHOME=/opt/opengauss
 USER 999:999

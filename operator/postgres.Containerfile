@@ -8,6 +8,6 @@ ARG BASE=docker.io/library/postgres:18.1-bookworm
 FROM $BASE
 USER root
 RUN apt-get update \
- && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends pgbackrest ca-certificates libldap-common \
+ && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends pgbackrest pgbouncer ca-certificates libldap-common \
  && rm -rf /var/lib/apt/lists/* /etc/pgbackrest.conf
 USER 999:999

@@ -125,7 +125,7 @@ func (s *site) issue(name, host, password string) certificate.Pair {
 	return pair
 }
 
-// TestStandby imports a server that gausskit does not run, and then switches over to a second site.
+// TestStandby imports a server that gausskit does not run, switches over to a second site, and forces the way back.
 func TestStandby(t *testing.T) {
 	s := newGentleSite(t)
 	s.prepare()
@@ -145,9 +145,11 @@ func TestStandby(t *testing.T) {
 	north.settle()
 	s.expect(adminDSN(s.serviceIP("north-ro")), "SELECT count(*) FROM pg_hba_file_rules WHERE auth_method = 'trust'", "0")
 	north.edit("standbyOf: {promote: {sourceStopped: true}}")
-	north.refuses("PromotingFailed", "accepts writes")
+	north.refuses("AwaitingSource", "accepts writes")
 	w.stop()
 	s.kubectl("delete", "pod", "old")
+	north.refuses("AwaitingSource", "no server of source answers")
+	north.edit("standbyOf: {promote: {force: true}}")
 	north.reports(api.Ready, "AcceptsWrites", "")
 	north.edit("standbyOf: null")
 	s.kubectl("delete", "secret", "old")
@@ -158,16 +160,31 @@ func TestStandby(t *testing.T) {
 	const follow = "standbyOf: {cluster: %s, addresses: ['%[1]s-rw:5432'], passwordSecret: north-replication, caSecret: %[1]s-app}"
 	south := s.create("south", "image: '%s', instances: 1, %s, %s", postgresImage, patient, fmt.Sprintf(follow, "north"))
 	south.settle()
+	north.settle()
 	north.edit(follow, "south")
 	north.refuses("RoleDiffers", "follow-cluster south south-rw:5432")
 	dsn := north.writes()
 	w = s.write("more", func() string { return dsn })
 	out := north.gausskit(north.primary().Name, "follow-cluster", "south", "south-rw:5432", "--yes")
 	w.stop()
-	south.edit("standbyOf: {promote: {sourceStopped: true, upTo: '%s'}}", regexp.MustCompile(`[0-9A-F]+/[0-9A-F]+`).FindString(out))
+	south.edit("standbyOf: {promote: {sourceStopped: true}}")
+	south.refuses("AwaitingSource", "upTo must be")
+	south.edit("standbyOf: {promote: {upTo: '%s'}}", regexp.MustCompile(`[0-9A-F]+/[0-9A-F]+`).FindString(out))
 	s.expect(south.writes(), "INSERT INTO more VALUES (-1)", "")
 	s.must(w.lost(t.Context(), south.writes(), w.rows()))
 	s.expect(adminDSN(s.serviceIP("north-ro")), "SELECT min(id) FROM more", "-1")
+	north.settle()
+	south.edit("standbyOf: null, partner: {cluster: north, addresses: ['north-rw.standby:5432'], caSecret: north-app}")
+	south.settle()
+	t.Logf("RESULT the switchover has kept all %d rows", len(w.rows()))
+
+	north.edit("standbyOf: {promote: {force: true}}")
+	south.refuses("RoleDiffers", "has yielded to north")
+	s.expect(north.writes(), "INSERT INTO more VALUES (-2)", "")
+	s.expect(south.writes(), "SELECT pg_is_in_recovery()", "t")
+	south.gausskit("south-1", "follow-cluster", "north", "north-rw:5432", "--force", "--yes")
+	south.edit("partner: null, "+follow, "north")
+	s.expect(south.writes(), "SELECT min(id) FROM more", "-2")
 	north.settle()
 	south.settle()
 }

@@ -26,6 +26,7 @@ import (
 const (
 	operatorImage  = "gausskit-operator:0.5.0" // the chart's default
 	nextImage      = "gausskit-operator:next"
+	releasedImage  = "gausskit-operator:released"
 	postgresImage  = "postgres:installed"
 	olderImage     = "postgres:older-minor"
 	newerImage     = "postgres:newer-major"
@@ -95,16 +96,25 @@ func installedBin() string {
 	return filepath.Dir(path)
 }
 
-func buildImages(ctx context.Context, bin string) ([]kubelab.Image, error) {
-	for _, build := range [][]string{{"-C", "../..", "./cmd/gausskit"}, {"-C", "..", "./cmd/gausskit-operator", "./cmd/gausskit-pod"}} {
+// buildOperator compiles the source tree in root into bin.
+func buildOperator(ctx context.Context, name, root, bin string) (kubelab.Image, error) {
+	for _, build := range [][]string{{"-C", root, "./cmd/gausskit"}, {"-C", root + "/operator", "./cmd/gausskit-operator", "./cmd/gausskit-pod"}} {
 		cmd := exec.CommandContext(ctx, "go", append([]string{"build", build[0], build[1], "-ldflags=-s", "-o", bin + "/"}, build[2:]...)...)
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 		if out, err := cmd.CombinedOutput(); err != nil {
-			return nil, fmt.Errorf("%s: %w\n%s", cmd, err, out)
+			return kubelab.Image{}, fmt.Errorf("%s: %w\n%s", cmd, err, out)
 		}
 	}
-	operator := kubelab.BinaryImage(operatorImage, filepath.Join(bin, "gausskit-operator"))
+	operator := kubelab.BinaryImage(name, filepath.Join(bin, "gausskit-operator"))
 	operator.Layers = append(operator.Layers, kubelab.Layer{"/gausskit": {Source: filepath.Join(bin, "gausskit")}, "/gausskit-pod": {Source: filepath.Join(bin, "gausskit-pod")}})
+	return operator, nil
+}
+
+func buildImages(ctx context.Context, bin string) ([]kubelab.Image, error) {
+	operator, err := buildOperator(ctx, operatorImage, "../..", bin)
+	if err != nil {
+		return nil, err
+	}
 	installed, err := kubelab.PostgresImage(ctx, postgresImage, installedBin())
 	if err != nil {
 		return nil, err
@@ -124,6 +134,13 @@ func buildImages(ctx context.Context, bin string) ([]kubelab.Image, error) {
 		} else if image.Name != "" {
 			images = append(images, image)
 		}
+	}
+	if root := os.Getenv("RELEASED"); root != "" {
+		image, err := buildOperator(ctx, releasedImage, root, filepath.Join(bin, "released"))
+		if err != nil {
+			return nil, err
+		}
+		images = append(images, image)
 	}
 	for i, home := range filepath.SplitList(os.Getenv("GAUSSHOMES")) {
 		image, err := kubelab.OpenGaussImage(ctx, fmt.Sprint("opengauss:", i), home)
@@ -206,5 +223,7 @@ func buildOpenGauss(ctx context.Context) (kubelab.Image, error) {
 	if home == "" {
 		return kubelab.Image{}, nil
 	}
-	return kubelab.OpenGaussImage(ctx, gaussImage, home)
+	image, err := kubelab.OpenGaussImage(ctx, gaussImage, home)
+	image.Nodes = kubelab.Workers()
+	return built(image, "opengauss.tar"), err
 }

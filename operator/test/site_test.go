@@ -84,8 +84,10 @@ func (s *site) clientIP() string {
 }
 
 // install installs or upgrades the operator, on the node that never fails.
-func (s *site) install(flags ...string) {
-	s.run("", "helm", append([]string{"upgrade", "--install", "gausskit", "../chart", "--namespace", operatorNamespace, "--wait",
+func (s *site) install(flags ...string) { s.installChart("../chart", flags...) }
+
+func (s *site) installChart(chart string, flags ...string) {
+	s.run("", "helm", append([]string{"upgrade", "--install", "gausskit", chart, "--namespace", operatorNamespace, "--wait",
 		"--set-json", `tolerations=[{"key":"` + kubelab.ClientKey + `","operator":"Exists"}]`, "--set-json", `nodeSelector={"` + kubelab.ClientKey + `":"true"}`}, flags...)...)
 }
 

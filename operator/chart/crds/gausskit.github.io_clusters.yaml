@@ -333,6 +333,33 @@ spec:
                 description: Server parameters, as strings, numbers or booleans.
                 maxProperties: 500
                 type: object
+              partner:
+                description: The standby cluster that can replace this one. This cluster
+                  stops its writes when it sees that one promoted.
+                properties:
+                  addresses:
+                    description: All of its servers as HOST:PORT, or the address of
+                      its write Service.
+                    items:
+                      pattern: ^\S+:[0-9]{1,5}$
+                      type: string
+                    maxItems: 16
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: set
+                  caSecret:
+                    description: The Secret whose key "ca.crt" verifies those servers.
+                    minLength: 1
+                    type: string
+                  cluster:
+                    description: The name of the other cluster, for messages.
+                    pattern: ^[a-z][-a-z0-9]{0,39}$
+                    type: string
+                required:
+                - addresses
+                - caSecret
+                - cluster
+                type: object
               pod:
                 description: Further settings of the members' Pods.
                 properties:
@@ -1846,12 +1873,13 @@ spec:
                     description: Promotes this cluster, once.
                     properties:
                       force:
-                        description: Promotes even if the source accepts writes, or
-                          WAL is missing.
+                        description: |-
+                          Promotes although the source has not handed over, or does not answer. Both clusters may then accept
+                          writes, and WAL may be missing. sourceStopped and upTo still apply if they are set.
                         type: boolean
                       sourceStopped:
                         description: Confirms that no server of the source accepts
-                          writes, now or later.
+                          writes, now or later. The promotion waits while one does.
                         type: boolean
                       upTo:
                         description: The end of the source's WAL. The promotion waits
@@ -1898,6 +1926,28 @@ spec:
                       rule: isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('256Mi'))
                     - message: volumes cannot shrink
                       rule: '!isQuantity(string(self)) || !quantity(string(self)).isLessThan(quantity(string(oldSelf)))'
+                  wal:
+                    description: A second volume for each member's WAL. A member that
+                      has one keeps it.
+                    properties:
+                      className:
+                        description: The storage class of new volumes. The default
+                          is that of the data.
+                        type: string
+                      size:
+                        anyOf:
+                        - type: integer
+                        - type: string
+                        description: The size of the volume. Existing volumes do not
+                          shrink.
+                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
+                        x-kubernetes-validations:
+                        - message: must be a size of at least 256Mi, such as 10Gi
+                          rule: isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('256Mi'))
+                    required:
+                    - size
+                    type: object
                 required:
                 - size
                 type: object
@@ -1956,6 +2006,10 @@ spec:
               rule: '!has(self.backup) || !has(self.backupRepository)'
             - message: set either restore or standbyOf
               rule: '!has(self.restore) || !has(self.standbyOf)'
+            - message: set either partner or standbyOf
+              rule: '!has(self.partner) || !has(self.standbyOf)'
+            - message: partner and storage.wal need the engine postgresql
+              rule: self.engine == 'postgresql' || !(has(self.partner) || has(self.storage.wal))
             - message: restore needs a claimName, a repository or backupRepository
               rule: '!has(self.restore) || has(self.restore.claimName) || has(self.restore.repository)
                 || has(self.backupRepository)'

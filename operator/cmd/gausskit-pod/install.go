@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -129,13 +130,24 @@ func runMember(ctx context.Context, o options) error {
 		}
 	}
 	if !o.isOpenGauss() {
-		watcher := exec.Command(podfs.Helper, "libraries") // it ends with the container
+		if err := moveWAL(podfs.DataDir, podfs.WALVolume); err != nil {
+			return fmt.Errorf("move the WAL to its volume: %w", err)
+		}
+		watcher := exec.Command(podfs.Helper, "watch") // it ends with the container
 		watcher.Stderr = os.Stderr
 		if err := watcher.Start(); err != nil {
 			return err
 		}
 	}
 	return syscall.Exec(podfs.Gausskit, []string{"gausskit", "member", "--supervise"}, os.Environ())
+}
+
+// watch runs beside a PostgreSQL member.
+func watch(ctx context.Context, o options) error {
+	var guarding sync.WaitGroup
+	defer guarding.Wait()
+	guarding.Go(func() { guardMemory(ctx) })
+	return watchLibraries(ctx, o)
 }
 
 // awaitOwnFiles keeps a Pod in a restored namespace from starting with its original's addresses and repository.

@@ -70,16 +70,35 @@ type Source struct {
 	Promote *Promotion `json:"promote,omitempty"`
 }
 
-// Promotion has the options of "gausskit promote-cluster".
+// Partner describes the standby cluster of another site.
+type Partner struct {
+	// The name of the other cluster, for messages.
+	// +kubebuilder:validation:Pattern=`^[a-z][-a-z0-9]{0,39}$`
+	Cluster string `json:"cluster"`
+
+	// All of its servers as HOST:PORT, or the address of its write Service.
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:items:Pattern=`^\S+:[0-9]{1,5}$`
+	Addresses []string `json:"addresses"`
+
+	// The Secret whose key "ca.crt" verifies those servers.
+	// +kubebuilder:validation:MinLength=1
+	CASecret string `json:"caSecret"`
+}
+
+// Promotion has the conditions for promoting a standby cluster.
 //
 // +kubebuilder:validation:XValidation:rule="(has(self.sourceStopped) && self.sourceStopped) || (has(self.force) && self.force)",message="confirm with sourceStopped that the source accepts no more writes, or set force"
 type Promotion struct {
-	// Confirms that no server of the source accepts writes, now or later.
+	// Confirms that no server of the source accepts writes, now or later. The promotion waits while one does.
 	SourceStopped bool `json:"sourceStopped,omitempty"`
 	// The end of the source's WAL. The promotion waits until this cluster has it.
 	// +kubebuilder:validation:Pattern=`^[0-9A-F]{1,8}/[0-9A-F]{1,8}$`
 	UpTo string `json:"upTo,omitempty"`
-	// Promotes even if the source accepts writes, or WAL is missing.
+	// Promotes although the source has not handed over, or does not answer. Both clusters may then accept
+	// writes, and WAL may be missing. sourceStopped and upTo still apply if they are set.
 	Force bool `json:"force,omitempty"`
 }
 

@@ -62,6 +62,8 @@ const (
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.backup) || !has(self.backupRepository)",message="set either backup or backupRepository"
 // +kubebuilder:validation:XValidation:rule="!has(self.restore) || !has(self.standbyOf)",message="set either restore or standbyOf"
+// +kubebuilder:validation:XValidation:rule="!has(self.partner) || !has(self.standbyOf)",message="set either partner or standbyOf"
+// +kubebuilder:validation:XValidation:rule="self.engine == 'postgresql' || !(has(self.partner) || has(self.storage.wal))",message="partner and storage.wal need the engine postgresql"
 // +kubebuilder:validation:XValidation:rule="!has(self.restore) || has(self.restore.claimName) || has(self.restore.repository) || has(self.backupRepository)",message="restore needs a claimName, a repository or backupRepository"
 // +kubebuilder:validation:XValidation:rule="self.engine == 'postgresql' || !(has(self.setup) || has(self.ldap) || has(self.standbyOf))",message="setup, ldap and standbyOf need the engine postgresql"
 // +kubebuilder:validation:XValidation:rule="self.engine == 'postgresql' || !(has(self.backupRepository) || (has(self.restore) && has(self.restore.repository)))",message="a repository needs the engine postgresql; use a claimName"
@@ -128,6 +130,9 @@ type Spec struct {
 	// Creates the cluster as a read-only standby of other PostgreSQL servers.
 	StandbyOf *Source `json:"standbyOf,omitempty"`
 
+	// The standby cluster that can replace this one. This cluster stops its writes when it sees that one promoted.
+	Partner *Partner `json:"partner,omitempty"`
+
 	// When the operator may move or restart the primary to apply a change. Automatic, the default: unless
 	// that would lose a logical replication slot. Supervised: never. Forced: always.
 	// +kubebuilder:validation:Enum=Automatic;Supervised;Forced
@@ -188,6 +193,19 @@ type Storage struct {
 	// +kubebuilder:validation:XValidation:rule="isQuantity(string(self))",message="must be a size such as 100Gi"
 	MaxSize *resource.Quantity `json:"maxSize,omitempty"`
 	// The storage class of new volumes.
+	ClassName *string `json:"className,omitempty"`
+
+	// A second volume for each member's WAL. A member that has one keeps it.
+	WAL *WALStorage `json:"wal,omitempty"`
+}
+
+// WALStorage describes the volume that holds a member's WAL.
+type WALStorage struct {
+	// The size of the volume. Existing volumes do not shrink.
+	// +kubebuilder:validation:XValidation:rule="isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('256Mi'))",message="must be a size of at least 256Mi, such as 10Gi"
+	Size resource.Quantity `json:"size"`
+
+	// The storage class of new volumes. The default is that of the data.
 	ClassName *string `json:"className,omitempty"`
 }
 

@@ -142,6 +142,9 @@ func (p *pass) operation(step decide.Step) func(context.Context, *connection) er
 	case decide.Follow, decide.Promote:
 		source := view.Source.DeepCopy()
 		return bounded(3*time.Minute, func(ctx context.Context, c *connection) error { return c.changeSite(ctx, step.Kind, source) })
+	case decide.SetPartner:
+		partner := ha.PartnerSpec{Partner: view.WantedPartner(), Reason: "the spec was changed"}
+		return bounded(time.Minute, func(ctx context.Context, c *connection) error { return c.admin.SetPartner(ctx, partner) })
 	case decide.CommitUpgrade:
 		return bounded(time.Hour, func(ctx context.Context, c *connection) error { return runUpgrade(ctx, c.upgrades.Commit) })
 	case decide.UndoUpgrade:

@@ -8,7 +8,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -48,7 +47,7 @@ func (p *pass) admitPodSettings(ctx context.Context) (err error) {
 	}
 	pod, err := p.template.Pod(p.highest + 1)
 	if err == nil {
-		err = p.tryPod(ctx, pod)
+		err = p.tryPod(ctx, pod, p.members...)
 	}
 	if err != nil {
 		p.fail("PodRefused", fmt.Errorf("the Pods keep their previous settings: %w", err))
@@ -67,15 +66,15 @@ func (p *pass) buildPods(context.Context) (err error) {
 	return nil
 }
 
-// tryPod asks whether the API server would admit a Pod. The name and the quota are checked last, and the Pod
-// that it replaces still takes both. Kubernetes has no code for an exceeded quota.
-func (p *pass) tryPod(ctx context.Context, pod *corev1.Pod) error {
+// tryPod asks whether the API server would admit a Pod in place of each given member's. The name and the quota are
+// checked last, and the Pods that it replaces still take both.
+func (p *pass) tryPod(ctx context.Context, pod *corev1.Pod, replaces ...*member) error {
 	setOwner(pod, p.owner())
 	err := p.client.Create(ctx, pod, client.DryRunAll)
-	if apierrors.IsAlreadyExists(err) || (apierrors.IsForbidden(err) && strings.Contains(err.Error(), "exceeded quota")) {
-		return nil
+	if apierrors.IsForbidden(err) {
+		return checkQuota(err, replaces)
 	}
-	return err
+	return client.IgnoreAlreadyExists(err)
 }
 
 // checkReplacement returns an error if a step would stop a member for a Pod that a policy refuses.
@@ -86,9 +85,9 @@ func (p *pass) checkReplacement(ctx context.Context, step decide.Step) error {
 	}
 	m := p.member(step.Member.Number)
 	if p.template.LacksBackups && objects.HasBackups(m.pod) {
-		return fmt.Errorf("%s is not replaced, because it keeps the backup volume from being deleted", m.pod.Name)
+		return fmt.Errorf("%s is not replaced, because a new Pod would lack the backup volume", m.pod.Name)
 	}
-	return p.tryPod(ctx, m.wanted.DeepCopy())
+	return p.tryPod(ctx, m.wanted.DeepCopy(), m)
 }
 
 // lacksDefaults reports whether a container without requests would keep none. Those of a LimitRange take precedence.
@@ -101,7 +100,7 @@ func (p *pass) lacksDefaults(ctx context.Context) bool {
 	return p.tryPod(ctx, pod) != nil || len(pod.Spec.Containers[0].Resources.Requests) == 0
 }
 
-// isOutdated spares a running Pod whose backup claim is being deleted, because only the Pods keep that volume.
+// isOutdated spares a running Pod that has a backup volume which a new Pod would lack.
 func (p *pass) isOutdated(m *member) bool {
 	if t := p.template; t.LacksBackups && isStarted(m.pod) {
 		t.LacksBackups = false

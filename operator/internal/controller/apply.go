@@ -36,6 +36,11 @@ func (p *pass) keeper() *metav1.OwnerReference {
 	return nil
 }
 
+// owner returns the reference that has an object deleted with a member's volume claim.
+func (m *member) owner() *metav1.OwnerReference {
+	return &metav1.OwnerReference{APIVersion: "v1", Kind: "PersistentVolumeClaim", Name: m.claim.Name, UID: m.claim.UID, Controller: new(true)}
+}
+
 func kindOf(o client.Object) string { return reflect.TypeOf(o).Elem().Name() }
 
 // get reads one of the cluster's objects from the cache.

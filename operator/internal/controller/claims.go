@@ -51,6 +51,10 @@ func isUnbound(claim *corev1.PersistentVolumeClaim) bool {
 	return claim.Spec.VolumeName == "" && claim.Status.Phase != corev1.ClaimBound
 }
 
+func isGone(claim *corev1.PersistentVolumeClaim) bool {
+	return claim == nil || claim.DeletionTimestamp != nil || claim.Status.Phase == corev1.ClaimLost
+}
+
 func classOf(claim *corev1.PersistentVolumeClaim) string {
 	return *cmp.Or(claim.Spec.StorageClassName, new(""))
 }
@@ -113,7 +117,7 @@ func (p *pass) checkBackupClaim(ctx context.Context) error {
 	}
 	var claim corev1.PersistentVolumeClaim
 	err := p.live.Get(ctx, client.ObjectKey{Namespace: p.cluster.Namespace, Name: name}, &claim)
-	if apierrors.IsNotFound(err) || claim.DeletionTimestamp != nil || claim.Status.Phase == corev1.ClaimLost {
+	if apierrors.IsNotFound(err) || isGone(&claim) {
 		p.template.LacksBackups = true
 		p.fail("BackupVolumeMissing", fmt.Errorf("the backup volume claim %s is gone or being deleted, so new Pods start without it, and archive no WAL. "+
 			"Copy the backups from a running Pod, and set another backup.claimName", name))
@@ -160,8 +164,10 @@ func (p *pass) grow(ctx context.Context, claim *corev1.PersistentVolumeClaim, si
 // smallestVolume returns a size in bytes. A volume can have grown beyond the spec, or have failed to grow.
 func (p *pass) smallestVolume() (size int64) {
 	for _, m := range p.members {
-		if capacity := m.claim.Status.Capacity.Storage().Value(); capacity > 0 {
-			size = min(cmp.Or(size, capacity), capacity)
+		for _, claim := range []*corev1.PersistentVolumeClaim{m.claim, cmp.Or(m.wal, m.claim)} {
+			if capacity := claim.Status.Capacity.Storage().Value(); capacity > 0 {
+				size = min(cmp.Or(size, capacity), capacity)
+			}
 		}
 	}
 	return cmp.Or(size, p.cluster.Spec.Storage.Size.Value())

@@ -38,6 +38,7 @@ func TestController(t *testing.T) {
 	s.in("Mistakes", testMistakes)
 	s.in("Convergence", testConvergence)
 	s.in("Repair", testRepair)
+	s.in("Quota", testQuota)
 	s.in("Templates", testTemplates)
 	s.in("Discovery", testDiscovery)
 	stop()

@@ -227,6 +227,19 @@ func testRepair(s *server) {
 	})
 }
 
+// testQuota has room for the three Pods to grow a little, but not for a fourth.
+func testQuota(s *server) {
+	s.create("orders", "")
+	s.markCreated("orders")
+	s.must(s.kubectl("", "create", "quota", "q", "--hard=requests.memory=1Gi,pods=3"))
+	const status = `{"status": {"hard": {"requests.memory": "1Gi", "pods": "3"}, "used": {"requests.memory": "960Mi", "pods": "3"}}}`
+	s.must(s.kubectl("", "patch", "quota", "q", "--subresource=status", "--type=merge", "-p", status))
+	s.must(s.apply("orders", plainSpec+"resources: {requests: {memory: 300Mi}}"))
+	s.reports("orders", "PodRefused", "previous settings: the new Pods would raise requests.memory to 1092Mi")
+	s.must(s.apply("orders", plainSpec+"resources: {requests: {memory: 270Mi}}"))
+	awaitObject(s, "orders-member", "the settings that fit", func(all *corev1.Secret) bool { return bytes.Contains(all.Data["pod.json"], []byte("270Mi")) })
+}
+
 func testTemplates(s *server) {
 	s.must(s.kubectl("---\n{apiVersion: v1, kind: LimitRange, metadata: {name: l}, spec: {limits: [{type: Container, defaultRequest: {memory: 1Gi}}]}}", "apply", "-f", "-"))
 	s.create("orders", "templates: {pod: {spec: {serviceAccountName: default, containers: [{name: database, env: [{name: TZ, value: UTC}]}]}}}")

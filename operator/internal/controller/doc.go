@@ -9,7 +9,10 @@
 //	image.go     the check of a new image
 //	ensure.go    Services and Pods
 //	claims.go    volume claims
+//	wal.go       the volume claims for WAL
+//	mount.go     the check of a backup volume that blocks a Pod
 //	admit.go     the check of a new Pod
+//	quota.go     its comparison with a resource quota
 //	moved.go     members with new addresses
 //	routes.go    role labels, and the repair of the EndpointSlices
 //	health.go    the condition Healthy

@@ -27,7 +27,7 @@ import (
 // the store's data on that volume contains the address.
 func (p *pass) ensureMemberServices(ctx context.Context) error {
 	for _, m := range p.members {
-		claim := &metav1.OwnerReference{APIVersion: "v1", Kind: "PersistentVolumeClaim", Name: m.claim.Name, UID: m.claim.UID, Controller: new(true)}
+		claim := m.owner()
 		former := m.claim.Annotations[objects.AddressAnnotation]
 		repair := func(s *corev1.Service) { objects.RepairService(s, objects.MemberService(p.cluster, m.number, "")) }
 		service, err := ensure(ctx, p, objects.MemberService(p.cluster, m.number, former), claim, repair)

@@ -109,7 +109,7 @@ func (p *pass) memberProblems() (problems []string) {
 // hazards returns the problems for which the members raise no alarm.
 func (p *pass) hazards() (problems []string) {
 	if p.template.LacksBackups {
-		problems = append(problems, "the backup volume claim is gone or being deleted")
+		problems = append(problems, "new Pods start without the backup volume, which is gone, being deleted or cannot be mounted")
 	}
 	if missing := p.session.libraries.Missing; len(missing) > 0 {
 		problems = append(problems, "the image lacks these libraries, which the databases use: "+strings.Join(missing, ", "))

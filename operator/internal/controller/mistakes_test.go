@@ -30,6 +30,7 @@ func sections() map[string]string {
 		"roles.": "roles: [{name: r}]", "databases.": "databases: [{name: d}]", "backup.": "backup: {claimName: b}",
 		"backupRepository.": "backupRepository: {retention: 2w, " + bucket + "}", "restore.": "restore: {repository: {" + bucket + "}}",
 		"ldap.":      "ldap: {role: r, url: 'ldaps://ldap.test', baseDN: dc=a, bindDN: cn=a, passwordSecret: all}",
+		"partner.":   "partner: {cluster: south, addresses: ['south.test:5432'], caSecret: orders-app}",
 		"standbyOf.": "standbyOf: {addresses: ['north.test:5432'], passwordSecret: all, caSecret: orders-app}",
 	}
 }
@@ -78,6 +79,11 @@ func laterMistakes() []mistake {
 		{"instances", "2", "must be 1, or 3 to 7"},
 		{"storage.size", "512Mi", "cannot shrink"},
 		{"storage.maxSize", "512Mi", "at least size"},
+		{"storage.wal.size", "1Mi", "at least 256Mi"},
+		{"storage.wal.className", "fast", "storage.wal.size: Required"},
+		{"partner.cluster", "South!", "should match"},
+		{"partner.addresses", "[south.test]", "should match"},
+		{"partner.caSecret", "absent", "read Secret absent"},
 		{"application.database", "shpo", "shpo"},
 		{"application.user", "shpo", "shpo"},
 		{"application.passwordSecret", "absent", "read Secret absent"},

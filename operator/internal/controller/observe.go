@@ -29,15 +29,16 @@ import (
 type member struct {
 	number  int
 	claim   *corev1.PersistentVolumeClaim
-	pod     *corev1.Pod // nil if there is none
-	wanted  *corev1.Pod // the Pod that the spec describes
-	address string      // of its Service
+	wal     *corev1.PersistentVolumeClaim // nil if there is none
+	pod     *corev1.Pod                   // nil if there is none
+	wanted  *corev1.Pod                   // the Pod that the spec describes
+	address string                        // of its Service
 }
 
 func (m *member) isLeaving() bool { return m.claim.Labels[objects.StateLabel] == objects.Leaving }
 
 func (m *member) isCondemned() bool {
-	return m.claim.DeletionTimestamp != nil || m.claim.Status.Phase == corev1.ClaimLost
+	return isGone(m.claim) || (m.needsWAL() && isGone(m.wal))
 }
 
 func (p *pass) member(number int) *member {
@@ -73,7 +74,7 @@ func (p *pass) observeObjects(ctx context.Context) (usable bool, err error) {
 		claim := &claims.Items[i]
 		number := objects.Number(c, claim.Name)
 		isLeftOver := claim.DeletionTimestamp != nil && c.Status.Database == nil
-		if owner := metav1.GetControllerOf(claim); isLeftOver || (owner != nil && owner.UID != c.UID) {
+		if owner := metav1.GetControllerOf(claim); isLeftOver || (owner != nil && owner.UID != c.UID && number > 0) {
 			p.wait("the volume claim %s of an earlier cluster with this name is being deleted", claim.Name)
 			return false, nil
 		}
@@ -140,7 +141,7 @@ func (p *pass) observeStore(ctx context.Context) error {
 	}
 	view := &decide.View{
 		Instances: int(c.Spec.Instances), ReplaceAfter: p.replaceAfter(),
-		Settings: c.Spec.Settings, Source: c.Spec.StandbyOf, PrimaryUpdate: c.Spec.PrimaryUpdate,
+		Settings: c.Spec.Settings, Source: c.Spec.StandbyOf, Partner: c.Spec.Partner, PrimaryUpdate: c.Spec.PrimaryUpdate,
 		Parameters: objects.Parameters(c, p.smallestVolume()), Database: *c.Status.Database, Store: p.store,
 		Release: decide.Release{Image: c.Spec.Image, Commit: c.Annotations[decide.CommitAnnotation]},
 	}
@@ -233,6 +234,9 @@ func (p *pass) describe(m *member) decide.Member {
 			if c := condition(pod, stage); c.Status == corev1.ConditionFalse {
 				d.Stranded = max(p.now.Sub(c.LastTransitionTime.Time), 1)
 			}
+		}
+		if pod.Spec.NodeName == "" && m.wal != nil && !m.needsWAL() { // a new member would wait for its WAL volume too
+			d.Stranded = 0
 		}
 		if d.Stopping && p.now.After(pod.DeletionTimestamp.Time) { // the grace period has expired
 			d.Stranded, d.HasPod = p.now.Sub(pod.DeletionTimestamp.Time), false

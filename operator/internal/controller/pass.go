@@ -54,8 +54,9 @@ func (p *pass) run(ctx context.Context) error {
 	// An operation changes the store, so what is read while one runs is not a basis for the next step.
 	p.running = p.session.running()
 	for _, part := range []func(context.Context) error{
-		p.ensureClaims, p.replaceUnbound, p.checkBackupClaim, p.ensureMemberServices, p.ensureServices, p.admitPodSettings, p.ensureShared,
-		p.ensureSecrets, p.buildPods, p.ensurePods, p.observeStore, p.askPods, p.repairRoutes, p.labelRoles, p.checkImage, p.growClaims,
+		p.ensureClaims, p.observeWAL, p.replaceUnbound, p.checkBackupClaim, p.checkBackupMount,
+		p.ensureMemberServices, p.ensureServices, p.admitPodSettings, p.ensureShared,
+		p.ensureSecrets, p.buildPods, p.ensurePods, p.observeStore, p.askPods, p.repairRoutes, p.labelRoles, p.checkImage, p.growClaims, p.ensureWAL,
 	} {
 		if err := part(ctx); err != nil {
 			return err

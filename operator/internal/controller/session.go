@@ -25,9 +25,6 @@ import (
 	"github.com/gausskit/gausskit/operator/internal/podfs"
 )
 
-// actor is the author of the operator's requests in the cluster's history.
-const actor = "operator"
-
 // sessions holds a session for each cluster.
 type sessions struct {
 	wake func(types.NamespacedName) // requests a pass
@@ -143,8 +140,8 @@ func (s *session) connect() error {
 	}
 	name := s.cfg.Cluster
 	c := &connection{
-		nodes: s.nodes, store: store, admin: ha.NewAdmin(store, name, actor), editor: params.NewEditor(store, name, actor),
-		upgrades: upgrade.Client{Store: store, Cluster: name, Actor: actor, Reason: "the image was changed"},
+		nodes: s.nodes, store: store, admin: ha.NewAdmin(store, name, decide.Actor), editor: params.NewEditor(store, name, decide.Actor),
+		upgrades: upgrade.Client{Store: store, Cluster: name, Actor: decide.Actor, Reason: "the image was changed"},
 	}
 	c.life, c.end = context.WithCancel(context.Background())
 	c.workers.Go(func() {

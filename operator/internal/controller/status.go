@@ -35,7 +35,7 @@ type note struct {
 }
 
 func noteOf(step decide.Step) note {
-	failed := !step.IsAction() && step.Kind != decide.Wait && step.Kind != decide.Paused
+	failed := !step.IsAction() && !slices.Contains([]decide.Kind{decide.Wait, decide.Paused, decide.AwaitsSource}, step.Kind)
 	return note{string(step.Kind), step.Message, failed, step.Kind != decide.Wait}
 }
 

@@ -10,14 +10,15 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/params"
+	"github.com/gausskit/gausskit/internal/message/cause"
 	"github.com/gausskit/gausskit/operator/internal/api"
 	"github.com/gausskit/gausskit/operator/internal/decide"
 )
 
 func TestSites(t *testing.T) {
 	addresses := []string{"north:5432"}
-	follow, promote := &api.Source{Addresses: addresses}, &api.Source{Addresses: addresses, Promote: &api.Promotion{SourceStopped: true}}
-	standby := &ha.SourceReport{Following: ha.Following{Source: ha.Source{Addresses: addresses}}}
+	follow, promote := &api.Source{Addresses: addresses}, &api.Source{Addresses: addresses, Promote: &api.Promotion{Force: true}}
+	standby := &ha.SourceReport{Main: "m1", Following: ha.Following{Source: ha.Source{Addresses: addresses}}}
 	for name, c := range map[string]struct {
 		spec     *api.Source
 		store    *ha.SourceReport
@@ -34,8 +35,49 @@ func TestSites(t *testing.T) {
 		"a superseded cluster":        {follow, &ha.SourceReport{}, false, "RoleDiffers 0"},
 	} {
 		v := healthy(3)
+		if c.store == nil {
+			v.Store.Status.Partner = &ha.PartnerReport{Partner: ha.Partner{Source: standby.Source}}
+		}
 		if v.Source, v.Store.Status.Source, v.Database.Promoted = c.spec, c.store, c.promoted; next(v) != c.want {
 			t.Errorf("%s: the next step is %q, want %q", name, next(v), c.want)
+		}
+	}
+}
+
+func TestPromotionNeedsAHandOverOrForce(t *testing.T) {
+	planned := api.Promotion{SourceStopped: true, UpTo: "0/10"}
+	promotions := []api.Promotion{{SourceStopped: true}, planned, {SourceStopped: true, UpTo: planned.UpTo, Force: true}, {Force: true}}
+	for name, c := range map[string]struct {
+		change func(*ha.SourceReport, *ha.MemberStatus)
+		first  int // of the promotions that proceed
+	}{
+		"has handed over": {func(*ha.SourceReport, *ha.MemberStatus) {}, 1},
+		"did so long ago": {func(_ *ha.SourceReport, m *ha.MemberStatus) {
+			m.Problem, m.ProblemCode = "text", cause.SourceHasNoPrimary
+		}, 1},
+		"is unreachable":    {func(_ *ha.SourceReport, m *ha.MemberStatus) { m.Problem, m.ProblemCode = "text", cause.SourceSilent }, 2},
+		"wrote beyond upTo": {func(s *ha.SourceReport, _ *ha.MemberStatus) { s.Status.LSN = 17 }, 2},
+		"is taking over":    {func(s *ha.SourceReport, _ *ha.MemberStatus) { s.End = 16 }, 2},
+		"has taken over":    {func(s *ha.SourceReport, _ *ha.MemberStatus) { s.Addresses = nil }, 2},
+		"accepts writes":    {func(s *ha.SourceReport, _ *ha.MemberStatus) { s.Status.Lost = 0 }, 3},
+		"has more WAL":      {func(s *ha.SourceReport, _ *ha.MemberStatus) { s.Has = 15 }, 3},
+	} {
+		v, source := healthy(3), &ha.SourceReport{Main: "m1", Has: 16, Status: ha.SourceStatus{Lost: 1}}
+		v.Store.Status.Source, source.Addresses = source, []string{"north:5432"}
+		c.change(source, &v.Store.Status.Members[0].Status)
+		for i, promotion := range promotions {
+			if v.Source = (&api.Source{Promote: &promotion}); (next(v) == "Promoting 0") != (i >= c.first) {
+				t.Errorf("the source %s: with %+v, the next step is %q", name, promotion, next(v))
+			}
+		}
+	}
+}
+
+func TestOnlyTheOperatorsPartnerIsRemoved(t *testing.T) {
+	for by, want := range map[string]string{decide.Actor: "ChangingPartner 0", "ann": ""} {
+		v := healthy(3)
+		if v.Store.Status.Partner = (&ha.PartnerReport{Partner: ha.Partner{By: by}}); next(v) != want {
+			t.Errorf("with a partner from %s, the next step is %q, want %q", by, next(v), want)
 		}
 	}
 }

@@ -22,6 +22,7 @@ type View struct {
 	Parameters    params.Set   // from the spec
 	Settings      api.Settings // from the spec
 	Source        *api.Source  // from the spec
+	Partner       *api.Partner // from the spec
 	PrimaryUpdate string
 	Database      api.Installation
 	Release       Release
@@ -76,6 +77,7 @@ const (
 	SetParameters Kind = "ChangingParameters"
 	SetSettings   Kind = "ChangingSettings"
 	Follow        Kind = "ChangingSource"
+	SetPartner    Kind = "ChangingPartner"
 	Promote       Kind = "Promoting"
 	Upgrade       Kind = "Upgrading"
 	CommitUpgrade Kind = "CommittingUpgrade"
@@ -88,6 +90,7 @@ const (
 	Wait             Kind = "Waiting"
 	Paused           Kind = "Paused"
 	AwaitsUser       Kind = "AwaitingPrimaryUpdate"
+	AwaitsSource     Kind = "AwaitingSource"
 	WrongRole        Kind = "RoleDiffers"
 	VolumesMissing   Kind = "VolumesMissing"
 	ParametersFailed Kind = "ParametersRolledBack"
@@ -103,7 +106,7 @@ type Step struct {
 
 // IsAction reports whether the step changes something.
 func (s Step) IsAction() bool {
-	return !slices.Contains([]Kind{Wait, Paused, AwaitsUser, WrongRole, VolumesMissing, ParametersFailed, UpgradeFailed}, s.Kind)
+	return !slices.Contains([]Kind{Wait, Paused, AwaitsUser, AwaitsSource, WrongRole, VolumesMissing, ParametersFailed, UpgradeFailed}, s.Kind)
 }
 
 func step(kind Kind, m Member, format string, args ...any) []Step {
@@ -129,7 +132,7 @@ func Steps(v View) []Step {
 	case v.Store.Status.Pause != nil:
 		return append(steps, step(Paused, Member{}, "the cluster is paused or stopped, so no change is applied")...)
 	}
-	return slices.Concat(steps, v.site(), v.membership(), v.settings(), v.parameters(), v.rollout(), v.upgrade())
+	return slices.Concat(steps, v.site(), v.partner(), v.membership(), v.settings(), v.parameters(), v.rollout(), v.upgrade())
 }
 
 // settled is how long a Pod must have been ready before another member stops. It also keeps the

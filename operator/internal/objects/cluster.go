@@ -4,10 +4,12 @@
 package objects
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
+	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
@@ -41,6 +43,20 @@ func Claim(c *api.Cluster, number int, size resource.Quantity) (*corev1.Persiste
 		return nil, errors.New("templates.claim: set the size in storage.size")
 	}
 	metav1.SetMetaDataAnnotation(&claim.ObjectMeta, UnboundAnnotation, Hash(c.Spec.Storage.ClassName, c.Spec.Storage.Size.Value(), c.Spec.Templates.Claim))
+	return claim, nil
+}
+
+// WALName returns the name of the volume claim for a member's WAL.
+func WALName(c *api.Cluster, number int) string { return Name(c, strconv.Itoa(number)+"-wal") }
+
+// WALClaim returns the volume claim for a member's WAL. The spec must have storage.wal.
+func WALClaim(c *api.Cluster, number int, size resource.Quantity) (*corev1.PersistentVolumeClaim, error) {
+	claim, err := Claim(c, number, size)
+	if err != nil {
+		return nil, err
+	}
+	claim.Name, claim.Spec.StorageClassName = WALName(c, number), cmp.Or(c.Spec.Storage.WAL.ClassName, claim.Spec.StorageClassName)
+	claim.Annotations[UnboundAnnotation] = Hash(claim.Spec)
 	return claim, nil
 }
 

@@ -28,8 +28,14 @@ const (
 
 // Imports returns the files that the spec needs from the user's Secrets, besides the roles' passwords and the certificate.
 func Imports(c *api.Cluster) (list []Import) {
-	if s := c.Spec.StandbyOf; s != nil && !c.Status.Database.Promoted {
-		list = append(list, Import{s.PasswordSecret, "password", SourcePassword}, Import{s.CASecret, podfs.Authority, sourceAuthority})
+	if s := c.Spec.StandbyOf; s != nil {
+		if !c.Status.Database.Promoted {
+			list = append(list, Import{s.PasswordSecret, "password", SourcePassword})
+		}
+		list = append(list, Import{s.CASecret, podfs.Authority, sourceAuthority}) // the source becomes the partner
+	}
+	if p := c.Spec.Partner; p != nil && c.Status.Database.Created { // the partner is created from this cluster
+		list = append(list, Import{p.CASecret, podfs.Authority, sourceAuthority})
 	}
 	if l := c.Spec.LDAP; l != nil {
 		list = append(list, Import{l.PasswordSecret, "password", ldapPassword}, Import{l.CASecret, podfs.Authority, ldapAuthority})

@@ -30,6 +30,8 @@ const (
 	MovedAnnotation = api.Group + "/moved-from"
 	// UnboundAnnotation on a volume claim that has never had a volume is a hash of the spec that it came from.
 	UnboundAnnotation = api.Group + "/unbound"
+	// WALAnnotation on a member's volume claim names the claim that may have its WAL.
+	WALAnnotation = api.Group + "/wal-claim"
 	// AllowZoneAnnotation on a Cluster accepts that most members are in the zone that the value names.
 	AllowZoneAnnotation = api.Group + "/allow-shared-zone"
 	// DatabaseAnnotation on a volume claim is the [api.Installation] in JSON.
@@ -66,6 +68,7 @@ const (
 	Store       = "store"       // Secret
 	Authority   = "ca"          // Secret
 	Member      = "member"      // Secret with all files of the Pods, service account, role, disruption budget
+	Mount       = "mount"       // Pod
 	Probe       = "probe"       // Pod
 )
 

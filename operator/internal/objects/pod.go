@@ -34,8 +34,10 @@ type Template struct {
 	Certificate string
 	// PullSecrets are the Secrets that the operator's image needs.
 	PullSecrets []string
-	// LacksBackups leaves out the backup volume, because its claim is gone.
+	// LacksBackups leaves out the backup volume, because it is gone or cannot be mounted.
 	LacksBackups bool
+	// WithWAL lists the members that have a volume claim for WAL.
+	WithWAL []int
 }
 
 // Pod returns a member's Pod. The cluster's status must have a database.
@@ -51,6 +53,9 @@ func (t Template) Pod(number int) (*corev1.Pod, error) {
 	spec.Volumes = append(spec.Volumes, memberVolumes(c, pod.Name)...)
 	if c.Spec.Backup != nil && database.BackupClaim != "" && !t.LacksBackups {
 		mountClaim(spec, "backups", database.BackupClaim, podfs.Backups, false)
+	}
+	if slices.Contains(t.WithWAL, number) {
+		mountClaim(spec, "gausskit-wal", WALName(c, number), podfs.WALVolume, false)
 	}
 	certificate := ""
 	if c.Spec.Engine == api.OpenGauss {
@@ -119,16 +124,10 @@ func HasBackups(pod *corev1.Pod) bool {
 // given libraries.
 func (t Template) ProbePod(libraries []string) (*corev1.Pod, error) {
 	c := t.Cluster
-	pod := t.base(Meta(c, Probe), t.container(DatabaseContainer, c.Spec.Image, podfs.Helper, "probe", "-engine="+c.Spec.Engine))
-	pod.Spec.RestartPolicy, pod.Spec.TerminationGracePeriodSeconds = corev1.RestartPolicyNever, new(int64(1))
-	if err := mergeProbe(pod, c.Spec.Templates.Pod); err != nil {
+	pod, err := t.checkPod(Probe, c.Spec.Image, "probe", "-engine="+c.Spec.Engine)
+	if err != nil {
 		return nil, err
 	}
-	small := corev1.ResourceRequirements{ // a quota may have no room for another member
-		Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("10m"), corev1.ResourceMemory: resource.MustParse("64Mi")},
-		Limits:   corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("500m"), corev1.ResourceMemory: resource.MustParse("512Mi")},
-	}
-	pod.Spec.InitContainers[0].Resources, pod.Spec.Containers[0].Resources = small, small
 	command := &pod.Spec.Containers[0].Command
 	isNew := c.Status.Database == nil || !c.Status.Database.Created
 	if b := c.Spec.Backup; b != nil {
@@ -146,6 +145,38 @@ func (t Template) ProbePod(libraries []string) (*corev1.Pod, error) {
 		*command = append(*command, "-libraries="+strings.Join(libraries, ","))
 	}
 	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, revisionAnnotation, Hash(pod))
+	return pod, nil
+}
+
+// MountPod returns a Pod that starts if a node can mount the backup volume.
+func (t Template) MountPod(node string) (*corev1.Pod, error) {
+	database := t.Cluster.Status.Database
+	pod, err := t.checkPod(Mount, database.Image.Name, "probe", "-engine="+database.Engine)
+	if err != nil {
+		return nil, err
+	}
+	main := &pod.Spec.Containers[0] // a volume of the template must not block it
+	main.VolumeMounts = slices.DeleteFunc(main.VolumeMounts, func(m corev1.VolumeMount) bool { return m.Name != "tools" })
+	pod.Spec.Volumes = slices.DeleteFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Name != "tools" })
+	pod.Spec.NodeName = node
+	mountClaim(&pod.Spec, "backups", database.BackupClaim, podfs.Backups, true)
+	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, revisionAnnotation, Hash(database.BackupClaim))
+	return pod, nil
+}
+
+// checkPod returns a Pod that runs gausskit-pod once.
+func (t Template) checkPod(suffix, image string, args ...string) (*corev1.Pod, error) {
+	c := t.Cluster
+	pod := t.base(Meta(c, suffix), t.container(DatabaseContainer, image, append([]string{podfs.Helper}, args...)...))
+	pod.Spec.RestartPolicy, pod.Spec.TerminationGracePeriodSeconds = corev1.RestartPolicyNever, new(int64(1))
+	if err := mergeProbe(pod, c.Spec.Templates.Pod); err != nil {
+		return nil, err
+	}
+	small := corev1.ResourceRequirements{ // a quota may have no room for another member
+		Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("10m"), corev1.ResourceMemory: resource.MustParse("64Mi")},
+		Limits:   corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("500m"), corev1.ResourceMemory: resource.MustParse("512Mi")},
+	}
+	pod.Spec.InitContainers[0].Resources, pod.Spec.Containers[0].Resources = small, small
 	return pod, nil
 }
 

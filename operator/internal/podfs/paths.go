@@ -18,6 +18,8 @@ const (
 	Volume  = "/var/lib/gausskit" // the member's persistent volume
 	DataDir = Volume + "/data"
 	RunDir  = Volume + "/data.run"
+	// WALVolume is a second persistent volume, if the member has one.
+	WALVolume = "/var/lib/gausskit-wal"
 	// RestoreID names the file by which the archive of a restored database differs from its source's.
 	RestoreID = DataDir + "/gausskit.restored"
 	// RestoreSource holds the directory that a restore has chosen, so that it reads the same archive.

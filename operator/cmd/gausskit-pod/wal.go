@@ -1,0 +1,64 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+// moveWAL replaces pg_wal with a link to a copy on the given volume, if the Pod has that volume. No server may run.
+// The directory counts until it is renamed, and the copy from then on, so the next call completes an interrupted one.
+func moveWAL(data, volume string) error {
+	if _, err := os.Stat(volume); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	link, moved, target := filepath.Join(data, "pg_wal"), filepath.Join(data, "pgsql_tmp.moved-wal"), filepath.Join(volume, "pg_wal")
+	if info, err := os.Lstat(link); err == nil && info.IsDir() {
+		if err := os.RemoveAll(target); err != nil { // an incomplete copy, or the WAL of data that has been replaced
+			return err
+		}
+		if err := errors.Join(copyDurably(link, target), syncPath(volume)); err != nil {
+			return err
+		}
+		if err := os.Rename(link, moved); err != nil {
+			return err
+		}
+	}
+	if _, err := os.Lstat(moved); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err := os.Symlink(target, link); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	if err := syncPath(data); err != nil {
+		return err
+	}
+	return os.RemoveAll(moved)
+}
+
+// copyDurably copies a directory with its files' times, and waits until the copy is on disk.
+func copyDurably(from, to string) error {
+	if err := errors.Join(os.Mkdir(to, 0o700), copyTree(from, to)); err != nil {
+		return err
+	}
+	return fs.WalkDir(os.DirFS(to), ".", func(name string, _ fs.DirEntry, walkErr error) error {
+		info, err := os.Stat(filepath.Join(from, name))
+		if err := errors.Join(walkErr, err); err != nil {
+			return err
+		}
+		return errors.Join(os.Chtimes(filepath.Join(to, name), time.Time{}, info.ModTime()), syncPath(filepath.Join(to, name)))
+	})
+}
+
+func syncPath(name string) error {
+	f, err := os.Open(name)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
+}

@@ -1,0 +1,115 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package controller
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/gausskit/gausskit/operator/internal/objects"
+)
+
+// A member gets its WAL volume once it works, by a rollout: the new Pod moves the WAL before the server starts.
+// New, restored and existing members therefore all take the same path.
+
+// needsWAL reports whether the member's WAL may be on a volume of its own.
+func (m *member) needsWAL() bool { return m.claim.Annotations[objects.WALAnnotation] != "" }
+
+// observeWAL finds the members' WAL claims. Each belongs to the claim with the data, and is kept as long as that.
+func (p *pass) observeWAL(ctx context.Context) error {
+	for _, m := range p.members {
+		claim, key := &corev1.PersistentVolumeClaim{}, client.ObjectKey{Namespace: p.cluster.Namespace, Name: objects.WALName(p.cluster, m.number)}
+		err := p.client.Get(ctx, key, claim)
+		if apierrors.IsNotFound(err) && m.needsWAL() { // it may have lost its label
+			err = p.live.Get(ctx, key, claim)
+		}
+		if err == nil {
+			err = p.attachWAL(ctx, m, claim)
+		}
+		if client.IgnoreNotFound(err) != nil {
+			return err
+		}
+		if m.wal != nil || m.needsWAL() {
+			p.template.WithWAL = append(p.template.WithWAL, m.number)
+		}
+	}
+	return nil
+}
+
+func (p *pass) attachWAL(ctx context.Context, m *member, claim *corev1.PersistentVolumeClaim) error {
+	owner := metav1.GetControllerOf(claim)
+	isLeftOver := owner != nil && owner.UID != m.claim.UID
+	if !m.needsWAL() && (isLeftOver || (isGone(claim) && isUnbound(claim))) {
+		return nil
+	}
+	m.wal = claim
+	err := p.change(ctx, claim, func() {
+		setOwner(claim, m.owner())
+		restoreLabels(claim, objects.MemberMeta(p.cluster, m.number).Labels)
+	})
+	if err != nil || isUnbound(claim) {
+		return err
+	}
+	return p.change(ctx, m.claim, func() { metav1.SetMetaDataAnnotation(&m.claim.ObjectMeta, objects.WALAnnotation, claim.Name) })
+}
+
+func (p *pass) ensureWAL(ctx context.Context) error {
+	for _, m := range p.members {
+		if m.isLeaving() || m.isCondemned() {
+			continue
+		}
+		if err := p.tolerate("ClaimRefused", p.ensureWALClaim(ctx, m)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *pass) ensureWALClaim(ctx context.Context, m *member) (err error) {
+	var want *corev1.PersistentVolumeClaim
+	if p.cluster.Spec.Storage.WAL != nil {
+		if want, err = objects.WALClaim(p.cluster, m.number, p.walSize()); err != nil {
+			return err
+		}
+	}
+	switch {
+	case m.wal == nil && want == nil:
+	case m.wal == nil:
+		if p.wait("%s has no WAL volume yet", m.claim.Name); p.describe(m).Problem == "" {
+			if err := p.create(ctx, want, m.owner()); !isStale(err) { // an earlier claim can take long to disappear
+				return err
+			}
+		}
+	case m.needsWAL() && want == nil:
+		p.remarks = append(p.remarks, m.claim.Name+" keeps its WAL volume until it is replaced")
+	case m.wal.Status.Phase == corev1.ClaimBound:
+		if class := classOf(m.wal); want.Spec.StorageClassName != nil && class != classOf(want) {
+			p.remarks = append(p.remarks, fmt.Sprintf("%s keeps the storage class %q until its member is replaced", m.wal.Name, class))
+		}
+		return p.grow(ctx, m.wal.DeepCopy(), p.walSize())
+	case !m.needsWAL() && (want == nil || m.wal.Annotations[objects.UnboundAnnotation] != want.Annotations[objects.UnboundAnnotation]):
+		// The precondition fails if the claim has been bound since it was read.
+		return cmp.Or(client.IgnoreNotFound(p.client.Delete(ctx, m.wal, client.Preconditions{ResourceVersion: &m.wal.ResourceVersion})), errStale)
+	default:
+		p.wait("the volume claim %s waits for a volume of the storage class %q", m.wal.Name, classOf(m.wal))
+	}
+	return nil
+}
+
+// walSize grows in proportion to the data's volumes, because an alarm about free space can be about either.
+func (p *pass) walSize() resource.Quantity {
+	storage, grown := p.cluster.Spec.Storage, p.volumeSize()
+	if storage.MaxSize == nil || grown.Cmp(storage.Size) <= 0 {
+		return storage.WAL.Size
+	}
+	mebibytes := (storage.WAL.Size.Value() >> 20) * (grown.Value() >> 20) / (storage.Size.Value() >> 20)
+	return *resource.NewQuantity(mebibytes<<20, resource.BinarySI)
+}
