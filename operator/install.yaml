@@ -1595,6 +1595,43 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                 type: object
+              pooler:
+                description: Runs PgBouncer behind the Service NAME-pooler. Its clients
+                  see no error during a planned change of primary.
+                properties:
+                  image:
+                    description: An image with PgBouncer 1.18 or later in PATH. Changing
+                      it disconnects the clients.
+                    maxLength: 512
+                    pattern: ^\S+$
+                    type: string
+                  instances:
+                    default: 2
+                    description: The number of Pods.
+                    format: int32
+                    minimum: 1
+                    type: integer
+                  maxClients:
+                    default: 1000
+                    description: The most clients that a Pod admits.
+                    format: int32
+                    minimum: 1
+                    type: integer
+                  poolSize:
+                    default: 20
+                    description: The most connections that a Pod opens to the primary,
+                      for each pair of a role and a database.
+                    format: int32
+                    minimum: 1
+                    type: integer
+                  template:
+                    description: A strategic merge patch for the Pods, whose container
+                      is "pooler". Changing it disconnects the clients.
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                required:
+                - image
+                type: object
               primaryUpdate:
                 description: |-
                   When the operator may move or restart the primary to apply a change. Automatic, the default: unless
@@ -2016,8 +2053,9 @@ spec:
               rule: '!has(self.restore) || !has(self.standbyOf)'
             - message: set either partner or standbyOf
               rule: '!has(self.partner) || !has(self.standbyOf)'
-            - message: partner and storage.wal need the engine postgresql
-              rule: self.engine == 'postgresql' || !(has(self.partner) || has(self.storage.wal))
+            - message: partner, pooler and storage.wal need the engine postgresql
+              rule: self.engine == 'postgresql' || !(has(self.partner) || has(self.pooler)
+                || has(self.storage.wal))
             - message: restore needs a claimName, a repository or backupRepository
               rule: '!has(self.restore) || has(self.restore.claimName) || has(self.restore.repository)
                 || has(self.backupRepository)'
@@ -2291,7 +2329,8 @@ rules:
   # Where owner references are enforced, as on OpenShift, changing a Secret's owner needs "delete".
   - {apiGroups: [""], resources: [secrets], verbs: [get, list, watch, create, patch, delete]}
   - {apiGroups: [""], resources: [serviceaccounts], verbs: [get, list, watch, create, patch]}
-  - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, watch, create, patch]}
+  - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, watch, create, patch, delete]}
+  - {apiGroups: [apps], resources: [deployments], verbs: [get, list, watch, create, patch, delete]}
   - {apiGroups: [rbac.authorization.k8s.io], resources: [roles, rolebindings], verbs: [get, list, watch, create, patch]}
   # The operator needs "update" only to grant it to the members.
   - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [get, list, watch, create, patch, update]}

@@ -137,10 +137,7 @@ func addSidecarAndLDAP(d *database) {
 	d.gausskit(d.primary().Name, "switchover", "--yes")
 	d.settle()
 	ann := "user=ann dbname=app sslmode=require connect_timeout=5 port=30432 host=" + d.clientIP()
-	login := func(password string) error {
-		_, err := d.try("", filepath.Join(installedBin(), "psql"), "-c", "SELECT", ann+" password="+password)
-		return err
-	}
+	login := func(password string) error { return d.logIn(ann + " password=" + password) }
 	d.await(time.Minute, func() error { return login("in-ldap") })
 	d.edit("ldap: {url: '%s'}", secure)
 	d.expect(d.writes(), "SELECT strpos(pg_read_file('pg_hba.conf'), '=ldaps') > 0", "t")

@@ -58,7 +58,7 @@ func TestDirectoryRepository(t *testing.T) {
 	const absent = "20010203-040506F"
 	c := drill.create("copy", spec+"restore: {repository: {location: /repository}, cluster: orders, clusterNamespace: %s, archive: '%s', backup: %s}",
 		s.namespace, list.Archives[0].Name, absent)
-	c.reports(api.Healthy, "Creating", absent)
+	c.reports(api.Healthy, "Creating", "cannot choose a backup")
 	c.edit("restore: {backup: %s}", list.Archives[0].Backups[0].Label)
 	c.settle()
 	s.expect(c.writes(), "SHOW server_encoding", "LATIN1")

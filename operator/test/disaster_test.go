@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -38,8 +39,9 @@ func newGentleSite(t *testing.T) *site {
 func (c cluster) load() *database {
 	c.Helper()
 	c.settle()
-	dsn := c.writes()
-	return &database{cluster: c, writer: c.write("rows", func() string { return dsn })}
+	dsn, target := c.writes(), &atomic.Value{}
+	target.Store(dsn)
+	return &database{cluster: c, target: target, writer: c.write("rows", func() string { return dsn })}
 }
 
 // digest describes all rows that the writer's table has.

@@ -34,6 +34,7 @@ const (
 	backupImage    = "postgres:pgbackrest"
 	noCitextImage  = "postgres:no-citext"
 	brokenImage    = "postgres:broken-library"
+	poolerImage    = "pgbouncer:installed"
 	exporterImage  = "exporter:installed"
 	gaussImage     = "opengauss:installed"
 )
@@ -128,7 +129,7 @@ func buildImages(ctx context.Context, bin string) ([]kubelab.Image, error) {
 		variant(installed, noCitextImage, kubelab.Layer{lib + "/citext.so": {Link: "absent"}}),
 		variant(installed, brokenImage, kubelab.Layer{lib + "/pg_stat_statements.so": {Content: "not a library"}}),
 	}
-	for _, build := range []func(context.Context) (kubelab.Image, error){buildBackup, buildExporter, buildOlder, buildNewer, buildOpenGauss} {
+	for _, build := range []func(context.Context) (kubelab.Image, error){buildBackup, buildPooler, buildExporter, buildOlder, buildNewer, buildOpenGauss} {
 		if image, err := build(ctx); err != nil {
 			return nil, err
 		} else if image.Name != "" {
@@ -180,6 +181,16 @@ func buildBackup(ctx context.Context) (kubelab.Image, error) {
 	image, err := kubelab.PostgresImage(ctx, backupImage, installedBin(), "pgbackrest")
 	image.Nodes = kubelab.Workers()
 	return built(image, "postgres.tar"), err
+}
+
+func buildPooler(ctx context.Context) (kubelab.Image, error) {
+	if !isInstalled("pgbouncer") {
+		return kubelab.Image{}, nil
+	}
+	image, err := kubelab.ShellImage(ctx, poolerImage)
+	layer, layerErr := kubelab.ProgramLayer(ctx, "pgbouncer")
+	image.Layers = append(image.Layers, layer)
+	return image, errors.Join(err, layerErr)
 }
 
 const exporter = "prometheus-postgres-exporter"

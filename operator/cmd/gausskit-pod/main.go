@@ -61,7 +61,7 @@ func run(ctx context.Context, args []string) error {
 	commands := map[string]func(context.Context, options) error{
 		"install": install, "keep-programs": keepPrograms, "member": runMember, "probe": probe, "endpoints": followEndpoints,
 		"archive": archive, "fetch": fetch, "backup": backup, "restore": restore,
-		"setup": setUp, "import": importDatabase, "watch": watch,
+		"setup": setUp, "import": importDatabase, "watch": watch, "pooler": runPooler,
 	}
 	if len(args) == 0 || commands[args[0]] == nil {
 		return errors.New("want one of the subcommands that the operator puts into a Pod")

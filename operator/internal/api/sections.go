@@ -160,3 +160,30 @@ type Templates struct {
 	// +kubebuilder:pruning:PreserveUnknownFields
 	ReadService *runtime.RawExtension `json:"readService,omitempty"`
 }
+
+// Pooler describes PgBouncer in transaction mode. The roles of the spec that have a password can log in.
+type Pooler struct {
+	// An image with PgBouncer 1.18 or later in PATH. Changing it disconnects the clients.
+	// +kubebuilder:validation:Pattern=`^\S+$`
+	// +kubebuilder:validation:MaxLength=512
+	Image string `json:"image"`
+
+	// The number of Pods.
+	// +kubebuilder:default=2
+	// +kubebuilder:validation:Minimum=1
+	Instances int32 `json:"instances,omitempty"`
+
+	// The most connections that a Pod opens to the primary, for each pair of a role and a database.
+	// +kubebuilder:default=20
+	// +kubebuilder:validation:Minimum=1
+	PoolSize int32 `json:"poolSize,omitempty"`
+
+	// The most clients that a Pod admits.
+	// +kubebuilder:default=1000
+	// +kubebuilder:validation:Minimum=1
+	MaxClients int32 `json:"maxClients,omitempty"`
+
+	// A strategic merge patch for the Pods, whose container is "pooler". Changing it disconnects the clients.
+	// +kubebuilder:pruning:PreserveUnknownFields
+	Template *runtime.RawExtension `json:"template,omitempty"`
+}

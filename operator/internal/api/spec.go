@@ -63,7 +63,7 @@ const (
 // +kubebuilder:validation:XValidation:rule="!has(self.backup) || !has(self.backupRepository)",message="set either backup or backupRepository"
 // +kubebuilder:validation:XValidation:rule="!has(self.restore) || !has(self.standbyOf)",message="set either restore or standbyOf"
 // +kubebuilder:validation:XValidation:rule="!has(self.partner) || !has(self.standbyOf)",message="set either partner or standbyOf"
-// +kubebuilder:validation:XValidation:rule="self.engine == 'postgresql' || !(has(self.partner) || has(self.storage.wal))",message="partner and storage.wal need the engine postgresql"
+// +kubebuilder:validation:XValidation:rule="self.engine == 'postgresql' || !(has(self.partner) || has(self.pooler) || has(self.storage.wal))",message="partner, pooler and storage.wal need the engine postgresql"
 // +kubebuilder:validation:XValidation:rule="!has(self.restore) || has(self.restore.claimName) || has(self.restore.repository) || has(self.backupRepository)",message="restore needs a claimName, a repository or backupRepository"
 // +kubebuilder:validation:XValidation:rule="self.engine == 'postgresql' || !(has(self.setup) || has(self.ldap) || has(self.standbyOf))",message="setup, ldap and standbyOf need the engine postgresql"
 // +kubebuilder:validation:XValidation:rule="self.engine == 'postgresql' || !(has(self.backupRepository) || (has(self.restore) && has(self.restore.repository)))",message="a repository needs the engine postgresql; use a claimName"
@@ -118,6 +118,9 @@ type Spec struct {
 
 	// Checks the passwords of some roles with an LDAP server.
 	LDAP *LDAP `json:"ldap,omitempty"`
+
+	// Runs PgBouncer behind the Service NAME-pooler. Its clients see no error during a planned change of primary.
+	Pooler *Pooler `json:"pooler,omitempty"`
 
 	// How quickly the members react to a failure.
 	// +optional

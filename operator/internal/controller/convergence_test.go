@@ -101,7 +101,7 @@ func (s *server) state() ([]string, error) {
 			annotations[objects.DatabaseAnnotation] = "present"
 		}
 		maps.DeleteFunc(annotations, func(key, value string) bool {
-			return value == "" || slices.Contains([]string{"files", "revision", "extras"}, strings.TrimPrefix(key, api.Group+"/"))
+			return value == "" || slices.Contains([]string{"files", "revision", "extras", "deployment.kubernetes.io/revision"}, strings.TrimPrefix(key, api.Group+"/"))
 		})
 		line := fmt.Sprint(o.GetKind(), " of ", cmp.Or(metav1.GetControllerOf(&o), &metav1.OwnerReference{}).Kind, " ", o.GetName(), o.GetLabels(), annotations)
 		lines = append(lines, fmt.Sprint(line, o.GetDeletionTimestamp(), o.Object["spec"], o.Object["rules"], o.Object["subjects"], o.Object["ports"]))
@@ -160,9 +160,9 @@ func (s *server) returnsTo(when string, want []string) {
 }
 
 // settled returns the state after a pass that had nothing to do.
-func (s *server) settled() []string {
+func (s *server) settled(more string) []string {
 	s.shows("the start", "Waiting: the volume claim")
-	s.must(s.setSpec(s.parse("{" + singleSpec + "primaryUpdate: Automatic}"))) // a new generation
+	s.must(s.setSpec(s.parse("{" + singleSpec + "primaryUpdate: Automatic, " + more + "}"))) // a new generation
 	return s.shows("the start", "Waiting: the volume claim")
 }
 
@@ -175,7 +175,9 @@ func testConvergence(s *server) {
 	s.markCreated("orders")
 	s.makeAndCorrect(laterMistakes())
 
-	want := s.settled()
+	s.must(s.setSpec(s.parse("{" + singleSpec + sections()["pooler."] + "}")))
+	s.shows("the start", "Deployment")
+	want := s.settled(sections()["pooler."])
 	for _, o := range s.owned() {
 		name := o.GetKind() + " " + o.GetName()
 		for _, damage := range []string{damages()[o.GetKind()], "{metadata: {labels: {gausskit.github.io/cluster: null}}}"} {
@@ -190,7 +192,7 @@ func testConvergence(s *server) {
 }
 
 func (s *server) makeAndCorrect(mistakes []mistake) {
-	want := s.settled()
+	want := s.settled("")
 	for _, m := range mistakes {
 		path, name := strings.Split(m.field, "."), m.field+": "+m.value
 		if m.symptom != byMembers && strings.Contains(strings.Join(want, "\n"), m.symptom) {

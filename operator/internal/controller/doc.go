@@ -15,6 +15,7 @@
 //	quota.go     its comparison with a resource quota
 //	moved.go     members with new addresses
 //	routes.go    role labels, and the repair of the EndpointSlices
+//	pooler.go    PgBouncer
 //	health.go    the condition Healthy
 //	secrets.go   passwords, certificates and member files
 //	act.go       the steps

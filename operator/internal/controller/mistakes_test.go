@@ -31,6 +31,7 @@ func sections() map[string]string {
 		"backupRepository.": "backupRepository: {retention: 2w, " + bucket + "}", "restore.": "restore: {repository: {" + bucket + "}}",
 		"ldap.":      "ldap: {role: r, url: 'ldaps://ldap.test', baseDN: dc=a, bindDN: cn=a, passwordSecret: all}",
 		"partner.":   "partner: {cluster: south, addresses: ['south.test:5432'], caSecret: orders-app}",
+		"pooler.":    "pooler: {image: pgbouncer}",
 		"standbyOf.": "standbyOf: {addresses: ['north.test:5432'], passwordSecret: all, caSecret: orders-app}",
 	}
 }
@@ -84,6 +85,11 @@ func laterMistakes() []mistake {
 		{"partner.cluster", "South!", "should match"},
 		{"partner.addresses", "[south.test]", "should match"},
 		{"partner.caSecret", "absent", "read Secret absent"},
+		{"pooler.image", "pgbuoncer", "pgbuoncer"},
+		{"pooler.instances", "0", "greater than or equal to 1"},
+		{"pooler.poolSize", "0", "greater than or equal to 1"},
+		{"pooler.maxClients", "0", "greater than or equal to 1"},
+		{"pooler.template", "{spec: {hostNetwork: true}}", "PoolerRefused"},
 		{"application.database", "shpo", "shpo"},
 		{"application.user", "shpo", "shpo"},
 		{"application.passwordSecret", "absent", "read Secret absent"},
@@ -150,6 +156,7 @@ func damages() map[string]string {
 		"ServiceAccount":        "{metadata: {ownerReferences: null}}",
 		"EndpointSlice":         "{metadata: {labels: {kubernetes.io/service-name: other}}, ports: []}",
 		"PodDisruptionBudget":   "{spec: {minAvailable: 9}}",
+		"Deployment":            "{spec: {replicas: 0, paused: true}}",
 		"Role":                  "{rules: []}",
 		"RoleBinding":           "{subjects: []}",
 	}

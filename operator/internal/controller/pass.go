@@ -26,6 +26,7 @@ type pass struct {
 	members     []*member // in the order of their numbers
 	highest     int       // the highest number of any member, including removed ones
 	template    objects.Template
+	memberFiles files                                 // the members' Secret
 	files       string                                // a hash of the members' Secret
 	routed      []string                              // the addresses in the write Service
 	slices      map[string]*discoveryv1.EndpointSlice // by suffix, as read before the store
@@ -56,7 +57,7 @@ func (p *pass) run(ctx context.Context) error {
 	for _, part := range []func(context.Context) error{
 		p.ensureClaims, p.observeWAL, p.replaceUnbound, p.checkBackupClaim, p.checkBackupMount,
 		p.ensureMemberServices, p.ensureServices, p.admitPodSettings, p.ensureShared,
-		p.ensureSecrets, p.buildPods, p.ensurePods, p.observeStore, p.askPods, p.repairRoutes, p.labelRoles, p.checkImage, p.growClaims, p.ensureWAL,
+		p.ensureSecrets, p.buildPods, p.ensurePods, p.observeStore, p.askPods, p.repairRoutes, p.labelRoles, p.checkImage, p.growClaims, p.ensureWAL, p.ensurePooler,
 	} {
 		if err := part(ctx); err != nil {
 			return err

@@ -60,6 +60,7 @@ func (p *pass) ensureSecrets(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	p.memberFiles = all
 	p.files, p.template.Certificate = objects.Hash(all), objects.Hash(all[podfs.Certificate])
 	if len(p.addresses()) > 0 {
 		p.session.configure(control.Config{Cluster: c.Name, Peers: objects.StorePeers(c, p.addresses()), Secret: etcd.Secret(strings.TrimRight(string(all[podfs.StoreSecret]), "\r\n"))})
@@ -69,6 +70,7 @@ func (p *pass) ensureSecrets(ctx context.Context) error {
 		if c.Spec.Application.PasswordSecret == "" && len(app) > 0 && !bytes.Equal(password, passwordIn(app)) {
 			return errStale // the user has just changed it
 		}
+		delete(app, objects.PoolerURI)
 		maps.Copy(app, objects.Connection(c, p.addresses(), password, all[podfs.Authority]))
 		return nil
 	})

@@ -81,15 +81,15 @@ func Service(c *api.Cluster, suffix string) *corev1.Service {
 
 // RepairService restores what a Service needs to reach the members. The rest belongs to the user.
 func RepairService(s, want *corev1.Service) {
-	isMember := want.Spec.Selector != nil
-	if s.Spec.Selector = want.Spec.Selector; isMember {
-		s.Spec.PublishNotReadyAddresses = true
+	selects := want.Spec.Selector != nil
+	if s.Spec.Selector = want.Spec.Selector; selects {
+		s.Spec.PublishNotReadyAddresses = want.Spec.PublishNotReadyAddresses
 	}
 	for _, port := range want.Spec.Ports {
 		i := slices.IndexFunc(s.Spec.Ports, func(p corev1.ServicePort) bool { return p.Name == port.Name })
 		if i < 0 {
 			s.Spec.Ports = append(slices.DeleteFunc(s.Spec.Ports, func(p corev1.ServicePort) bool { return p.Port == port.Port || p.Name == "" }), port)
-		} else if isMember {
+		} else if selects {
 			s.Spec.Ports[i].Port, s.Spec.Ports[i].TargetPort = port.Port, intstr.FromInt32(port.Port)
 		}
 	}

@@ -290,6 +290,9 @@ func hostNames(c *api.Cluster, suffix string) []string {
 // would restart all servers of openGauss, so its certificate does not list the members.
 func CertificateNames(c *api.Cluster, members []Address) []string {
 	names := append(hostNames(c, Write), hostNames(c, Read)...)
+	if c.Spec.Pooler != nil {
+		names = append(names, hostNames(c, Pooler)...)
+	}
 	for _, m := range members {
 		if c.Spec.Engine == api.PostgreSQL {
 			names = append(append(names, hostNames(c, strconv.Itoa(m.Number))...), m.ServiceIP)
@@ -310,10 +313,14 @@ func Connection(c *api.Cluster, members []Address, password, authority []byte) m
 		addresses = append(addresses, databaseAddress(m.ServiceIP))
 	}
 	all := strings.Join(addresses, ",")
-	return map[string][]byte{
+	data := map[string][]byte{
 		"username": []byte(app.User), "password": password, "dbname": []byte(app.Database),
 		"host": []byte(host), "port": []byte(strconv.Itoa(podfs.DatabasePort)), podfs.Authority: authority,
 		"uri":     uri(databaseAddress(host), "sslmode=require"),
 		"members": []byte(all), "members-uri": uri(all, "sslmode=require&target_session_attrs=read-write&connect_timeout=2"),
 	}
+	if c.Spec.Pooler != nil {
+		data[PoolerURI] = uri(databaseAddress(Name(c, Pooler)+"."+c.Namespace+".svc"), "sslmode=require")
+	}
+	return data
 }

@@ -21,6 +21,7 @@ const (
 	ClusterLabel = api.Group + "/cluster" // on every object
 	MemberLabel  = api.Group + "/member"  // on a member's Pod, Service and volume claim
 	RoleLabel    = api.Group + "/role"    // on a member's Pod: primary or standby
+	PoolerLabel  = api.Group + "/pooler"  // on the pooler's Pods: the cluster's name
 	// StateLabel marks the volume claim of a member that is [Leaving] or [Removed].
 	StateLabel = api.Group + "/state"
 
@@ -69,6 +70,7 @@ const (
 	Authority   = "ca"          // Secret
 	Member      = "member"      // Secret with all files of the Pods, service account, role, disruption budget
 	Mount       = "mount"       // Pod
+	Pooler      = "pooler"      // Deployment, Service, Secret, disruption budget
 	Probe       = "probe"       // Pod
 )
 

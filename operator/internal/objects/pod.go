@@ -5,6 +5,7 @@ package objects
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -23,6 +24,8 @@ import (
 
 // DatabaseContainer is the name of the container that runs "gausskit member".
 const DatabaseContainer = "database"
+
+const scratchAnnotation = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes"
 
 const sharedVolume = "gausskit-shared"
 
@@ -48,7 +51,7 @@ func (t Template) Pod(number int) (*corev1.Pod, error) {
 	spec := &pod.Spec
 	spec.ServiceAccountName = Name(c, Member)
 	spec.TerminationGracePeriodSeconds = new(int64(90)) // the member's stopLimit, and a margin
-	spec.Affinity = cmp.Or(c.Spec.Pod.Affinity, spread(c))
+	spec.Affinity = cmp.Or(c.Spec.Pod.Affinity, spread(Members(c)))
 	spec.InitContainers = append(spec.InitContainers, t.endpointsContainer())
 	spec.Volumes = append(spec.Volumes, memberVolumes(c, pod.Name)...)
 	if c.Spec.Backup != nil && database.BackupClaim != "" && !t.LacksBackups {
@@ -68,11 +71,10 @@ func (t Template) Pod(number int) (*corev1.Pod, error) {
 	if c.Spec.BackupRepository != nil && database.Repository {
 		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, repositoryAnnotation, "true")
 	}
-	const scratch = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes"
-	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, scratch, cmp.Or(pod.Annotations[scratch], "tools,tmp,shm,"+sharedVolume))
+	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, scratchAnnotation, cmp.Or(pod.Annotations[scratchAnnotation], "tools,tmp,shm,"+sharedVolume))
 	pod, err := mergePod(pod, c.Spec.Templates.Pod)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("templates.pod: %w", err)
 	}
 	spec = &pod.Spec
 	listServerEnv(pod)
@@ -331,11 +333,11 @@ func mountClaim(spec *corev1.PodSpec, name, claim, at string, readOnly bool) {
 	spec.Containers[0].VolumeMounts = append(spec.Containers[0].VolumeMounts, corev1.VolumeMount{Name: name, MountPath: at, ReadOnly: readOnly})
 }
 
-// spread prefers another node and zone for each member. It does not require them, so that a cluster
+// spread prefers another node and zone for each Pod. It does not require them, so that a cluster
 // also starts on a single node.
-func spread(c *api.Cluster) *corev1.Affinity {
+func spread(pods *metav1.LabelSelector) *corev1.Affinity {
 	apart := func(weight int32, key string) corev1.WeightedPodAffinityTerm {
-		return corev1.WeightedPodAffinityTerm{Weight: weight, PodAffinityTerm: corev1.PodAffinityTerm{LabelSelector: Members(c), TopologyKey: key}}
+		return corev1.WeightedPodAffinityTerm{Weight: weight, PodAffinityTerm: corev1.PodAffinityTerm{LabelSelector: pods, TopologyKey: key}}
 	}
 	return &corev1.Affinity{PodAntiAffinity: &corev1.PodAntiAffinity{PreferredDuringSchedulingIgnoredDuringExecution: []corev1.WeightedPodAffinityTerm{
 		apart(100, corev1.LabelHostname), apart(50, corev1.LabelTopologyZone),

@@ -83,11 +83,11 @@ func mergePod(base *corev1.Pod, template *runtime.RawExtension) (*corev1.Pod, er
 		err = errors.Join(keepContainers(pod.Spec.Containers, base.Spec.Containers), keepContainers(pod.Spec.InitContainers, base.Spec.InitContainers))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("templates.pod: %w", err)
+		return nil, err
 	}
 	for _, v := range base.Spec.Volumes {
 		if v.EmptyDir == nil && !has(pod.Spec.Volumes, v) {
-			return nil, fmt.Errorf("templates.pod: the volume %s cannot be changed", v.Name)
+			return nil, fmt.Errorf("the volume %s cannot be changed", v.Name)
 		}
 	}
 	return pod, nil

@@ -98,3 +98,15 @@ type Probe struct {
 	// Problem says why the image or a volume cannot be used.
 	Problem string `json:"problem,omitempty"`
 }
+
+// PoolerFile is the key of the Secret NAME-pooler that holds a [Pooler].
+const PoolerFile = "pooler.json"
+
+// Pooler is the configuration of the pooler's Pods.
+type Pooler struct {
+	Members     []string `json:"members"` // the addresses of their Services
+	Users       []byte   `json:"users"`   // lines of PgBouncer's auth_file
+	PoolSize    int32    `json:"poolSize"`
+	MaxClients  int32    `json:"maxClients"`
+	Certificate string   `json:"certificate"` // a hash, so that a renewal causes a reload
+}

@@ -1,0 +1,218 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/gausskit/gausskit/operator/internal/podfs"
+)
+
+const (
+	poolerINI   = "/tmp/pgbouncer.ini"
+	poolerUsers = "/tmp/users.txt"
+	// poolerConsole has a user name that no role of the spec can have.
+	poolerConsole = "host=/tmp port=5432 user=gausskit dbname=pgbouncer"
+)
+
+const poolerSettings = `[databases]
+* = host=127.0.0.1 port=%d
+[pgbouncer]
+listen_addr = *
+listen_port = 5432
+unix_socket_dir = /tmp
+pool_mode = transaction
+default_pool_size = %d
+max_client_conn = %d
+server_login_retry = 1
+ignore_startup_parameters = extra_float_digits
+log_connections = 0
+log_disconnections = 0
+admin_users = gausskit
+auth_type = scram-sha-256
+auth_file = ` + poolerUsers + `
+client_tls_sslmode = require
+client_tls_ca_file = ` + podfs.Config + "/" + podfs.Authority + `
+client_tls_cert_file = ` + podfs.Config + "/" + podfs.Certificate + `
+client_tls_key_file = ` + podfs.Config + "/" + podfs.Key + `
+server_tls_sslmode = verify-ca
+server_tls_ca_file = ` + podfs.Config + "/" + podfs.Authority + "\n"
+
+// child is a running program. It ends with the container at the latest.
+type child struct {
+	process *os.Process
+	exited  chan struct{}
+}
+
+func startChild(cmd *exec.Cmd) (*child, error) {
+	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	if err := cmd.Start(); err != nil {
+		return nil, err
+	}
+	c := &child{cmd.Process, make(chan struct{})}
+	go func() {
+		defer close(c.exited)
+		_ = cmd.Wait() // the program logs the cause
+	}()
+	return c, nil
+}
+
+func (c *child) runs() bool {
+	select {
+	case <-c.exited:
+		return false
+	default:
+		return true
+	}
+}
+
+func (c *child) stop() {
+	_ = c.process.Signal(os.Interrupt) // it may have exited
+	<-c.exited
+}
+
+// pooler runs PgBouncer, and "gausskit proxy" between it and the members.
+type pooler struct {
+	password       string // for the console
+	applied        podfs.Pooler
+	bouncer, proxy *child
+	port           int // of the proxy
+}
+
+// runPooler follows the Secret until ctx is done, and then lets PgBouncer finish the open transactions.
+func runPooler(ctx context.Context, _ options) error {
+	p := &pooler{password: rand.Text()}
+	err := awaitOwnFiles(ctx)
+	if err == nil {
+		err = p.update(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	if p.bouncer, err = startChild(exec.Command("pgbouncer", poolerINI)); err != nil {
+		return err
+	}
+	for {
+		select {
+		case <-ctx.Done():
+			p.bouncer.stop()
+			p.proxy.stop()
+			return nil
+		case <-p.bouncer.exited:
+			return errors.New("pgbouncer has exited")
+		case <-time.After(time.Second):
+			if err := p.update(ctx); err != nil {
+				slog.Warn("cannot apply the pooler's configuration; retrying", "error", err)
+			}
+		}
+	}
+}
+
+// update applies a changed Secret, and replaces a proxy that has exited. A proxy's list of members is fixed, so a new
+// list gets a second proxy, to which PgBouncer moves between transactions.
+func (p *pooler) update(ctx context.Context) error {
+	var want podfs.Pooler
+	text, err := os.ReadFile(filepath.Join(podfs.Config, podfs.PoolerFile))
+	if err := cmp.Or(err, json.Unmarshal(text, &want)); err != nil {
+		return err
+	}
+	if old := p.proxy; old == nil || !old.runs() || !slices.Equal(want.Members, p.applied.Members) {
+		if err := p.startProxy(want.Members); err != nil {
+			return err
+		}
+		if old != nil {
+			defer p.retire(ctx, old)
+		}
+	}
+	if reflect.DeepEqual(want, p.applied) {
+		return nil
+	}
+	err = errors.Join(
+		writeAtOnce(poolerUsers, fmt.Appendf(nil, "\"gausskit\" %q\n%s", p.password, want.Users)),
+		writeAtOnce(poolerINI, fmt.Appendf(nil, poolerSettings, p.port, want.PoolSize, want.MaxClients)))
+	if err == nil && p.bouncer != nil {
+		err = p.console(ctx, "RELOAD")
+	}
+	if err == nil {
+		p.applied = want
+	}
+	return err
+}
+
+// startProxy returns once a new proxy listens, on the port that the current one does not use.
+func (p *pooler) startProxy(members []string) error {
+	port := 5000
+	if p.port == port {
+		port++
+	}
+	address := fmt.Sprint("127.0.0.1:", port)
+	cmd := exec.Command(podfs.Gausskit, append([]string{"proxy", "--read=off", "--write=" + address, "--pgbouncer=" + poolerConsole}, members...)...)
+	cmd.Env = append(os.Environ(), "PGPASSWORD="+p.password)
+	proxy, err := startChild(cmd)
+	if err != nil {
+		return err
+	}
+	for ; proxy.runs(); time.Sleep(50 * time.Millisecond) {
+		if conn, err := net.DialTimeout("tcp", address, time.Second); err == nil {
+			p.proxy, p.port, p.applied = proxy, port, podfs.Pooler{Members: members}
+			_ = conn.Close() // nothing was sent
+			return nil
+		}
+	}
+	return errors.New("gausskit proxy has exited")
+}
+
+func (p *pooler) retire(ctx context.Context, proxy *child) {
+	if err := p.console(ctx, "WAIT_CLOSE"); err != nil {
+		slog.Warn("ending the transactions that began before the members changed", "error", err)
+	}
+	proxy.stop()
+}
+
+func (p *pooler) console(ctx context.Context, command string) error {
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	defer cancel()
+	conn, err := pgconn.Connect(ctx, poolerConsole+" password="+p.password)
+	if err != nil {
+		return err
+	}
+	defer conn.Close(ctx)
+	for end := time.Now().Add(3 * time.Second); time.Now().Before(end) && isLoggingIn(ctx, conn); {
+		time.Sleep(5 * time.Millisecond)
+	}
+	return conn.Exec(ctx, command).Close()
+}
+
+// isLoggingIn reports whether PgBouncer is connecting to the server. It rejects clients for a second after a reload
+// has interrupted that.
+func isLoggingIn(ctx context.Context, console *pgconn.PgConn) bool {
+	results, _ := console.Exec(ctx, "SHOW POOLS").ReadAll() // the next command reports a failure
+	return slices.ContainsFunc(results, func(pools *pgconn.Result) bool {
+		i := slices.IndexFunc(pools.FieldDescriptions, func(f pgconn.FieldDescription) bool { return f.Name == "sv_login" })
+		return i >= 0 && slices.ContainsFunc(pools.Rows, func(row [][]byte) bool { return string(row[i]) != "0" })
+	})
+}
+
+// writeAtOnce keeps a reader from seeing part of a file.
+func writeAtOnce(name string, text []byte) error {
+	if err := os.WriteFile(name+".new", text, 0o600); err != nil {
+		return err
+	}
+	return os.Rename(name+".new", name)
+}
