@@ -2139,6 +2139,10 @@ spec:
                     description: Whether Pods without spec.resources get the default
                       requests.
                     type: boolean
+                  directory:
+                    description: The directory that those checks have created, unless
+                      the repository is an object store.
+                    type: string
                   engine:
                     description: The type of database server.
                     type: string

@@ -32,6 +32,7 @@ type options struct {
 	engine     string
 	repository string // this cluster's backups
 	source     string // the backups to restore
+	directory  string
 	idFile     string
 	libraries  string
 	pgBackRest bool
@@ -75,6 +76,7 @@ func run(ctx context.Context, args []string) error {
 	flags.StringVar(&o.libraries, "libraries", "", "comma-separated libraries that the image must have")
 	flags.BoolVar(&o.pgBackRest, "pgbackrest", false, "whether the image must have pgBackRest")
 	flags.StringVar(&o.member, "member", "", "text of a member file that names this cluster's backup repository")
+	flags.StringVar(&o.directory, "directory", "", "directory to create for the backup repository")
 	flags.IntVar(&o.keep, "keep", 1, "number of backups to keep")
 	flags.TextVar(&o.time, "time", time.Time{}, "time to recover to")
 	if err := flags.Parse(args[1:]); err != nil {

@@ -61,6 +61,11 @@ func inspect(ctx context.Context, o options) (found podfs.Probe, err error) {
 	if _, err := exec.LookPath("pgbackrest"); err != nil && o.pgBackRest {
 		return found, errors.New("a backup repository needs an image with pgbackrest, such as one from operator/postgres.Containerfile")
 	}
+	if o.directory != "" {
+		if err := os.MkdirAll(o.directory, 0o770); err != nil { // the root file system is read-only
+			return found, fmt.Errorf("backupRepository.location must be on a writable volume that templates.pod mounts: %w", err)
+		}
+	}
 	if o.member != "" {
 		found.LastBackup, err = lastInRepository(ctx, o.member)
 		return found, err

@@ -68,6 +68,9 @@ type Installation struct {
 	BackupClaim string `json:"backupClaim,omitempty"`
 	// Whether the image has passed the checks for a backup repository.
 	Repository bool `json:"repository,omitempty"`
+	// The directory that those checks have created, unless the repository is an object store.
+	Directory string `json:"directory,omitempty"`
+
 	// Whether Pods without spec.resources get the default requests.
 	DefaultRequests bool `json:"defaultRequests,omitempty"`
 	// The values of spec.settings that the store has.

@@ -28,7 +28,7 @@ func (p *pass) isChecked() bool {
 		return false
 	}
 	hasBackups := spec.Backup == nil || spec.Backup.ClaimName == database.BackupClaim
-	hasRepository := spec.BackupRepository == nil || database.Repository
+	hasRepository := spec.BackupRepository == nil || (database.Repository && database.Directory == objects.RepositoryDirectory(p.cluster))
 	return hasBackups && hasRepository && (database.Created || database.Restore == objects.RestoreHash(p.cluster))
 }
 
@@ -71,6 +71,7 @@ func (p *pass) checkImage(ctx context.Context) error {
 		p.fail("BackupsFound", err)
 		return nil
 	}
+	database.Directory = objects.RepositoryDirectory(c)
 	if database.Repository = c.Spec.BackupRepository != nil; c.Status.Database == nil {
 		database.DefaultRequests = p.lacksDefaults(ctx)
 	}

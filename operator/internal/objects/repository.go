@@ -81,6 +81,14 @@ func backupRepository(c *api.Cluster) member.BackupRepository {
 	return member.BackupRepository{Location: r.Location, S3: r.S3, Retention: b.Retention, Full: b.Full, Incremental: b.Incremental, Verify: b.Verify}
 }
 
+// RepositoryDirectory returns the directory that the members' repository needs, or "" if it needs none.
+func RepositoryDirectory(c *api.Cluster) string {
+	if b := c.Spec.BackupRepository; b == nil || b.S3 != nil {
+		return ""
+	}
+	return backupRepository(c).Location
+}
+
 // checkCredentials keeps a member file from naming a file that does not exist.
 func checkCredentials(c *api.Cluster, files map[string][]byte) error {
 	for _, i := range RepositoryImports(c, false) {
@@ -105,6 +113,9 @@ func probeRepositories(pod *corev1.Pod, c *api.Cluster, isNew bool) error {
 	main, hasOwn := &pod.Spec.Containers[0], c.Spec.BackupRepository != nil
 	if hasOwn || (isNew && restoreRepository(c) != nil) {
 		main.Command = append(main.Command, "-pgbackrest")
+	}
+	if dir := RepositoryDirectory(c); dir != "" {
+		main.Command = append(main.Command, "-directory="+dir)
 	}
 	if !hasOwn || !isNew {
 		return nil
