@@ -62,7 +62,7 @@ func (g *Group) resumeAll() {
 	g.log.Warn("the proxy has not ended its pause; resuming PgBouncer")
 	g.each(g.poolers, "resume", func(p *pooler) error {
 		defer p.console.close()
-		p.adopted = false
+		p.adopted = nil
 		return p.resume()
 	})
 }

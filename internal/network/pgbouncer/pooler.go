@@ -28,7 +28,7 @@ type pooler struct {
 	stopped  []string // the databases that are paused
 	upgraded bool     // the cluster has a new major version, which PgBouncer has not seen
 	paused   []string // those that this process may have paused
-	adopted  bool     // what an earlier process left paused has been resumed
+	adopted  []string // those that have been resumed in case an earlier process left them paused
 }
 
 // refresh reads the list of databases.
@@ -129,15 +129,14 @@ func (p *pooler) pause(ctx context.Context) error {
 	return nil
 }
 
-// resume resumes the databases that this process has paused. The first call also resumes the proxy's other
-// databases, because an earlier process may have been killed during a change.
+// resume resumes the databases that this process has paused. It also resumes each of the proxy's databases when it
+// first sees it, because an earlier process may have been killed during a change.
 func (p *pooler) resume() error {
 	if err := p.refresh(); err != nil {
 		return err
 	}
-	if !p.adopted {
-		p.paused, p.adopted = append(p.paused, p.ours...), len(p.ours) > 0
-	}
+	unseen := without(p.ours, p.adopted)
+	p.paused, p.adopted = append(p.paused, unseen...), append(p.adopted, unseen...)
 	due := slices.DeleteFunc(slices.Clone(p.stopped), func(name string) bool { return !slices.Contains(p.paused, name) })
 	commands := []string{"RESUME"}
 	if p.upgraded { // PgBouncer would keep reporting the old version to new clients
@@ -146,7 +145,8 @@ func (p *pooler) resume() error {
 	if err := p.console.apply(due, commands...); err != nil {
 		return err
 	}
-	p.paused, p.upgraded = nil, false
+	// A database of the entry "*" is not listed while it has no connection, and is still paused when a client returns.
+	p.paused, p.upgraded = without(p.paused, slices.Concat(p.ours, due)), false
 	return nil
 }
 
