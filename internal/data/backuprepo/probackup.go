@@ -34,20 +34,38 @@ func (p probackup) command(name, archive string, args ...string) command.Cmd {
 }
 
 // archiveScript stores a segment, and fails until the archive exists. openGauss has no timelines, so after a failover
-// the new primary can have another segment of the same name. The earlier one is then kept in the directory "replaced".
+// two primaries can have different segments of one name. The one from the later term belongs in the archive, whichever
+// arrives first, and the other is kept in the directory "replaced".
+//
+// A primary records its term before it stores a segment, so a predecessor that finds the segment also finds the term.
+// The predecessor's archiver then fails, which keeps its later segments out. The manager also runs the script, with
+// copies of segments. It records no term, because a standby's term_file can be from a failed promotion.
 const archiveScript = `[ ! -e "$3" ] || archive=$archive-$(tr -cd 0-9- <"$3")
-file=$home/wal/$archive/$2.gz
-if [ -e "$file" ]; then
-	! gzip -dc "$file" | cmp -s - "$1" || exit 0
-	mkdir -p "$home/replaced"
-	mv "$file" "$home/replaced/$archive-$2-$(date +%s).gz"
-fi
+file=$home/wal/$archive/$2.gz terms=$home/terms/$archive term=0
 part=$(mktemp "$home/wal/$archive/.part-XXXXXXXX")
 trap 'rm -f "$part"' EXIT
-gzip -1 <"$1" >"$part"
+[ ! -s term_file ] || term=$(($(od -An -N4 -tu4 term_file)))
+mkdir -p "$terms"
+if [ "$1" -ef "pg_xlog/$2" ] && [ ! -e "$terms/$term" ]; then
+	touch "$terms/$term"
+	sync "$terms"
+fi
+gzip -1n <"$1" >"$part"
 sync "$part"
-mv -n "$part" "$file"
-[ ! -e "$part" ] # another member has stored the segment meanwhile
+ln "$part" "$file" 2>/dev/null || [ -e "$file" ] || mv -n "$part" "$file" # not every file system has links
+if [ -e "$part" ] && ! cmp -s "$part" "$file" && ! gzip -dc "$file" | cmp -s - "$1"; then
+	mkdir -p "$home/replaced"
+	aside=$home/replaced/$archive-$2-${part##*-}.gz known=$(ls "$terms")
+	for other in $known; do
+		[ "$other" -gt "$term" ] 2>/dev/null || continue
+		[ "$1" -ef "pg_xlog/$2" ] || exec mv "$part" "$aside"
+		echo "a later primary (term $other) uses the archive, which has a different $2; if this member is the current primary, delete $terms"
+		exit 1
+	done
+	cp "$file" "$aside"
+	sync "$aside"
+	mv -f "$part" "$file"
+fi
 sync "$home/wal/$archive"
 `
 
@@ -174,6 +192,9 @@ func (p probackup) Expire(ctx context.Context, archive string) error {
 }
 
 func (p probackup) Delete(ctx context.Context, archive string) error {
+	if _, err := p.shell(ctx, shortTimeout, `rm -rf "$1"`, p.path("terms", archive)); err != nil {
+		return err
+	}
 	_, err := p.run(ctx, longTimeout, p.command("del-instance", archive))
 	return err
 }

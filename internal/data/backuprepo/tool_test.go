@@ -36,7 +36,7 @@ func TestInterruptedStanzaIsCreatedAgain(t *testing.T) {
 		longtest.Missing(t, "%v", err)
 	}
 	ctx, s := t.Context(), setupIn(t, pgtest.New(t).Primary.DataDir)
-	s.Program = program
+	s.Program, s.Env = program, append(s.Env, "PGBACKREST_ALLOW_ROOT=y") // for 2.59 and later
 	name, err := s.Archive()
 	must(t, err)
 	if err := s.Tool().Create(ctx, name); err != nil && strings.Contains(err.Error(), "control version") {
@@ -69,19 +69,40 @@ func TestOpenGaussScriptLosesNoSegment(t *testing.T) {
 	}
 	must(t, os.Mkdir(filepath.Join(s.DataDir, "global"), 0o700), write("global/pg_control", strings.Repeat("\xf1", 64)),
 		write("gausskit.restored", "20260314-101500\r\n"), os.WriteFile(s.ScriptFile(), []byte(s.Tool().Script()), 0o600))
+	must(t, os.Mkdir(filepath.Join(s.DataDir, "pg_xlog"), 0o700))
+	const segment = "000000010000000000000001"
+	path := "pg_xlog/" + segment
 	push := func(content string) error {
-		cmd := exec.CommandContext(t.Context(), "/bin/sh", s.ScriptFile(), "segment", "000000010000000000000001", "gausskit.restored")
+		cmd := exec.CommandContext(t.Context(), "/bin/sh", s.ScriptFile(), path, segment, "gausskit.restored")
 		cmd.Dir = s.DataDir
-		return errors.Join(write("segment", content), cmd.Run())
+		return errors.Join(write(path, content), cmd.Run())
 	}
+	setTerm := func(term byte) error { return write("term_file", string([]byte{term, 0, 0, 0})) }
 	if err := push("first"); err == nil || s.ArchiveError() == nil {
 		t.Fatalf("without an archive, the script returns %v and records %v, want errors", err, s.ArchiveError())
 	}
 	name, err := s.Archive()
-	must(t, err, os.MkdirAll(filepath.Join(s.Home().Path, "wal", name), 0o700), push("first"), push("first"), push("second"), s.ArchiveError())
-	read := exec.CommandContext(t.Context(), "/bin/sh", "-c", "gzip -dc replaced/* wal/*/*")
-	read.Dir = s.Home().Path
-	if got, err := read.CombinedOutput(); string(got) != "firstsecond" {
-		t.Errorf("the repository has %q, %v, want the replaced segment and its successor", got, err)
+	must(t, err, os.MkdirAll(filepath.Join(s.Home().Path, "wal", name), 0o700), push("first"), push("first"), setTerm(10), push("second"), s.ArchiveError())
+	has := func(files, want string) {
+		t.Helper()
+		read := exec.CommandContext(t.Context(), "/bin/sh", "-c", "gzip -dc "+files)
+		read.Dir = s.Home().Path
+		if got, err := read.CombinedOutput(); string(got) != want {
+			t.Errorf("%s has %q, %v, want %q", files, got, err, want)
+		}
 	}
+	has("replaced/* wal/*/*", "firstsecond")
+
+	must(t, setTerm(9), push("second"), os.RemoveAll(s.Home().Path+"/replaced"))
+	if push("deposed") == nil || !strings.Contains(s.ArchiveError().Error(), "term 10") {
+		t.Errorf("the archiver of a deposed primary reports %v, want the later term", s.ArchiveError())
+	}
+	path = "copy"
+	must(t, push("saved"))
+	has("replaced/* wal/*/*", "savedsecond")
+
+	must(t, setTerm(12), push("second")) // a standby after a failed promotion
+	path = "pg_xlog/" + segment
+	must(t, setTerm(11), push("third"))
+	has("wal/*/*", "third")
 }
