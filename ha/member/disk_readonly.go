@@ -71,8 +71,9 @@ func (g *readOnlyGuard) apply() bool {
 	return err == nil
 }
 
-// SetParameters overrides the parameters for backupRepository, and while a volume is below Disk.ReadOnly.
+// SetParameters overrides the parameters for backupRepository, and while a volume is short of space.
 func (e reviewingEngine) SetParameters(ctx context.Context, parameters map[string]string) ([]string, error) {
+	parameters = withWALLimit(parameters, e.member.walLimit.Load())
 	if parameters = e.member.Config().withArchiving(parameters); !e.member.readOnly.Load() {
 		return e.Engine.SetParameters(ctx, parameters)
 	}

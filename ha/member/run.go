@@ -60,7 +60,8 @@ type Member struct {
 	address     string               // the manager's URL, as published to the other members
 	partner     *sites               // nil without a partner
 	disks       *diskspace.Monitor
-	readOnly    atomic.Bool // a volume is below Disk.ReadOnly
+	readOnly    atomic.Bool  // a volume is below Disk.ReadOnly
+	walLimit    atomic.Int64 // in bytes, from limitKeptWAL; 0 if there is enough space
 }
 
 type closer interface{ Close() error }
@@ -197,6 +198,7 @@ func (m *Member) startWorkers(cfg *Config, store *etcd.Store, hasData bool) {
 	m.workers.Go(m.scheduleBackups)
 	m.workers.Go(func() { m.keepArchiving(cfg.hasRepository()) })
 	m.workers.Go(m.keepRepository)
+	m.workers.Go(m.limitKeptWAL)
 	m.password.Store(&cfg.ring.Known()[0])
 	m.workers.Go(func() { m.rotatePassword(store) })
 	m.workers.Go(func() { m.serveUpgrades(store) })
