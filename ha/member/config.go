@@ -175,6 +175,8 @@ type Embedded struct {
 	// Secret is the shared secret from which the store's certificates are derived, unless tls is set.
 	// It must have at least 16 characters. Default: the value of replication.password.
 	Secret Secret `json:"secret,omitzero" yaml:"secret,omitempty"`
+	// AcceptedSecret is a second secret that also gives full access, while the secret is being changed.
+	AcceptedSecret Secret `json:"acceptedSecret,omitzero" yaml:"acceptedSecret,omitempty"`
 	// Dir is the directory for this member's copy of the store. It must be outside dataDir.
 	// Default: dataDir with the suffix ".store".
 	Dir string `json:"dir,omitempty" yaml:"dir,omitempty"`

@@ -75,7 +75,11 @@ func (c *Config) embeddedPeers(s *Store, key string) (control.Config, error) {
 	if err != nil {
 		return cfg, c.origin.problem(secretKey, "%v", err)
 	}
-	cfg.Secret = etcd.Secret(text)
+	accepted, err := e.AcceptedSecret.Read()
+	if err != nil {
+		return cfg, c.origin.problem(key+".embedded.acceptedSecret", "%v", err)
+	}
+	cfg.Secret, cfg.AcceptedSecret = etcd.Secret(text), etcd.Secret(accepted)
 	return cfg, nil
 }
 
@@ -130,6 +134,7 @@ func (k *checker) embedded(s *Store, key string) {
 	hasTLS := s.TLS != (TLS{})
 	k.add(hasTLS && (s.TLS.CA == "" || s.TLS.Cert == ""), key+".tls", "the embedded store needs all of ca, cert and key")
 	k.add(hasTLS && !e.Secret.IsZero(), key+".embedded.secret", "cannot be combined with %s.tls", key)
+	k.add(hasTLS && !e.AcceptedSecret.IsZero(), key+".embedded.acceptedSecret", "cannot be combined with %s.tls", key)
 	own := s == &k.c.Store
 	secret, _ := k.c.storeSecret(s, key)
 	key += ".embedded"

@@ -143,7 +143,7 @@ func (m *Member) renewFiles(c *Config, done *Reloaded) []error {
 func (c *Config) readAtStart(key string) bool {
 	store, isCA := strings.CutSuffix(key, ".tls.ca")
 	embeddedCA := isCA && c.stores()[store].Embedded != nil
-	return embeddedCA || strings.HasSuffix(key, ".embedded.secret")
+	return embeddedCA || strings.HasSuffix(key, ".embedded.secret") || strings.HasSuffix(key, ".embedded.acceptedSecret")
 }
 
 // checkFile returns an error if the file for a configuration key is unusable.

@@ -62,11 +62,11 @@ func (c *Config) secrets() map[string]Secret {
 	if c.Partner != nil && c.Partner.Store != nil {
 		all["partner.store.password"] = c.Partner.Store.Password
 		if e := c.Partner.Store.Embedded; e != nil {
-			all["partner.store.embedded.secret"] = e.Secret
+			all["partner.store.embedded.secret"], all["partner.store.embedded.acceptedSecret"] = e.Secret, e.AcceptedSecret
 		}
 	}
 	if e := c.Store.Embedded; e != nil {
-		all["store.embedded.secret"] = e.Secret
+		all["store.embedded.secret"], all["store.embedded.acceptedSecret"] = e.Secret, e.AcceptedSecret
 	}
 	c.BackupRepository.S3.addSecrets(all, repositoryKey)
 	c.Setup.Restore.Repository.S3.addSecrets(all, sourceKey)

@@ -126,6 +126,9 @@ type Config struct {
 	// Secret is the shared secret from which all certificates are derived. It is
 	// required unless Certificates is set.
 	Secret etcd.Secret `json:"-"`
+	// AcceptedSecret is an optional second secret whose certificates are trusted too, so that the nodes
+	// can change Secret one at a time.
+	AcceptedSecret etcd.Secret `json:"-"`
 	// Certificates are used instead of Secret.
 	Certificates Certificates
 

@@ -42,10 +42,20 @@ func (c *Config) Credentials() (Credentials, error) {
 	if c.Secret == "" {
 		return Credentials{}, errors.New("the store needs a secret or certificates")
 	}
-	if n := utf8.RuneCountInString(string(c.Secret)); n < MinSecret && !allLoopback(c.Peers) {
-		return Credentials{}, fmt.Errorf("the store's secret must have at least %d characters", MinSecret)
+	own, err := c.fromSecret(string(c.Secret), "secret")
+	if err != nil || c.AcceptedSecret == "" {
+		return own, err
 	}
-	seed, err := pbkdf2.Key(sha256.New, string(c.Secret), []byte("gausskit store "+c.Cluster), kdfIterations, ed25519.SeedSize)
+	accepted, err := c.fromSecret(string(c.AcceptedSecret), "accepted secret")
+	own.CA = append(own.CA, accepted.CA...) // swapping the secrets changes the order, which restarts the node
+	return own, err
+}
+
+func (c *Config) fromSecret(secret, name string) (Credentials, error) {
+	if n := utf8.RuneCountInString(secret); n < MinSecret && !allLoopback(c.Peers) {
+		return Credentials{}, fmt.Errorf("the store's %s must have at least %d characters", name, MinSecret)
+	}
+	seed, err := pbkdf2.Key(sha256.New, secret, []byte("gausskit store "+c.Cluster), kdfIterations, ed25519.SeedSize)
 	if err != nil {
 		return Credentials{}, fmt.Errorf("cannot derive the store's certificates: %w", err)
 	}
