@@ -73,5 +73,5 @@ func (p *program) backupListText(list member.BackupList) string {
 		}
 		t.write(p, &w)
 	}
-	return w.String() + "\nThe last commit of a period is earlier than its end. To restore everything, set no time.\n"
+	return w.String() + "\nA restore to a time needs a later commit in the same period. To restore everything, set setup.restore.cluster instead.\n"
 }

@@ -46,6 +46,9 @@ func (c *Config) openArchive(ctx context.Context) (*openArchive, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := s.CheckRelease(ctx, s.ServerMajor(ctx)); err != nil {
+		return nil, err
+	}
 	name, err := s.Archive()
 	if err != nil {
 		return nil, err

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -121,7 +122,7 @@ func (k *checker) repository(key string, r Repository) {
 		home := at.Below(k.c.Cluster).Path
 		k.add(engine.Within(k.c.DataDir, home) || engine.Within(k.c.runDir(), home), key+".location", "%s must be outside dataDir and server.runDir", home)
 	case k.c.Engine == OpenGauss:
-		k.add(true, key+".location", "S3 is not supported with openGauss; use a directory that all hosts share")
+		k.add(true, key+".location", "S3 is not supported with openGauss, whose gs_probackup cannot archive WAL or expire backups there; use a directory that all hosts share")
 	default:
 		_, _, err := backuprepo.ParseEndpoint(r.S3.Endpoint)
 		given := r.S3.Endpoint != "" || k.c.origin.has(key+".s3.endpoint") // an unset variable of a template must not select AWS
@@ -152,6 +153,7 @@ func (c *Config) openRepository(ctx context.Context, key string, r Repository, c
 		return s, err
 	}
 	s.Cluster, s.User, s.Env, s.Superuser = cluster, local.account.User, local.env, local.dsn.User
+	s.BinDir = local.bin
 	s.SocketDir, s.Port = splitAddress(local.dsn.Addresses[0])
 	s.Days, _ = backuprepo.ParseRetention(c.BackupRepository.Retention) // a restore needs none
 	if s.Location, err = backuprepo.ParseLocation(r.Location); err != nil {
@@ -162,6 +164,9 @@ func (c *Config) openRepository(ctx context.Context, key string, r Repository, c
 	}
 	if s.S3, err = r.S3.read(); err != nil {
 		return s, c.origin.problem(key+".s3", "%v", err)
+	}
+	if _, err := os.Stat(r.S3.CA); r.S3.CA != "" && err != nil { // the tool's message names neither the file nor the cause
+		return s, c.origin.problem(key+".s3.ca", "%v", err)
 	}
 	// The certificate of AWS does not match the host name of a bucket with a dot.
 	s.S3.PathStyle = s.S3.PathStyle || (r.S3.Addressing == "" && strings.Contains(s.Location.Bucket, "."))
@@ -203,14 +208,19 @@ func (c *Config) backupTool(bin string) (string, error) {
 	return "", errors.New("cannot find pgbackrest in PATH; install pgBackRest on every host")
 }
 
-// repositoryWarnings reports a tool or credentials that this host lacks.
+// repositoryWarnings reports a tool or credentials that this host lacks, and a tool that is too old.
 func (c *Config) repositoryWarnings() []*Problem {
 	if !c.hasRepository() || c.Witness {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	_, err := c.ownRepository(ctx)
+	s, err := c.ownRepository(ctx)
+	if err == nil {
+		if err := s.CheckRelease(ctx, s.ServerMajor(ctx)); err != nil {
+			return []*Problem{c.origin.problem(repositoryKey, "%v", err)}
+		}
+	}
 	if p, ok := errors.AsType[*Problem](err); ok && strings.HasPrefix(p.Key, repositoryKey) {
 		return []*Problem{p}
 	}

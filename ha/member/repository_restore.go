@@ -88,6 +88,9 @@ func (c *Config) chooseBackup(ctx context.Context) (run []string, walCommand str
 	if err != nil {
 		return nil, "", nil, fmt.Errorf("%w. After a change of the member files, restart the members", inRepository(s, err))
 	}
+	if err := s.CheckRelease(ctx, b.Note.Version); err != nil {
+		return nil, "", nil, err
+	}
 	return s.Tool().Restore(ctx, archive, b.Label)
 }
 

@@ -27,8 +27,30 @@ var (
 func (m *Member) serveUpgrades(store dcs.Store) {
 	if engine, ok := m.engine.(upgrade.Engine); ok {
 		c := m.Config()
+		if e, ok := engine.(*postgres.Engine); ok {
+			engine = backedUpEngine{e, m}
+		}
 		upgrade.Agent{Store: store, Cluster: c.Cluster, Member: c.Name, Engine: engine, Status: m.node.Cluster, Drain: m.node.Drain, Logger: m.log.Logger}.Run(m.life)
 	}
+}
+
+// backedUpEngine refuses a major upgrade after which backupRepository would receive neither backups nor WAL.
+type backedUpEngine struct {
+	*postgres.Engine
+	member *Member
+}
+
+func (e backedUpEngine) PrepareUpgrade(ctx context.Context, major int) (notes []string, err error) {
+	if c := e.member.Config(); c.hasRepository() {
+		s, err := c.ownRepository(ctx)
+		if err == nil {
+			err = s.CheckRelease(ctx, major)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return e.Engine.PrepareUpgrade(ctx, major)
 }
 
 // gaussInstallation returns the programs that run this member's database, so that backups use them too.

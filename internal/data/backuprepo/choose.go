@@ -41,7 +41,7 @@ func (c Catalog) Choose(t Target) (archive string, b Backup, err error) {
 		return (t.Archive != "" && a.Name != t.Archive) || a.newest(t.startsFrom).Label == ""
 	})
 	if len(fitting) == 0 {
-		return "", b, fmt.Errorf("no backup reaches the target; it has %s. To restore everything, set cluster instead of time", c.describe())
+		return "", b, fmt.Errorf("no backup reaches the target; it has %s. To restore everything, remove setup.restore.time and set setup.restore.cluster", c.describe())
 	}
 	chosen := fitting[len(fitting)-1]
 	rivals := slices.DeleteFunc(c, func(a Archive) bool {
