@@ -32,7 +32,7 @@ $(EVERYDAY): export GOFLAGS := -trimpath -gcflags=all=-dwarf=false -ldflags=-w $
 $(EVERYDAY): export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: help demo dashboard release quick test long check ci rolling shortdrill clusters api shortrace planned drill healing newest compat lint cross packages race mutants mutate fuzz sim holes explore torture calm outages cmcompare operator generate kubernetes journey transfers faults upgrades failbench bench clibbench cover asan
+.PHONY: help demo dashboard release quick test long check ci rolling shortdrill clusters api shortrace planned drill healing newest compat lint cross packages race mutants mutate fuzz sim holes explore torture calm outages cmcompare operator generate kubernetes journey transfers faults upgrades secured failbench bench clibbench cover asan
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -170,6 +170,9 @@ planned: ## run applications through two PgBouncers during 50 planned changes; n
 upgrades: ## test upgrades from an older PostgreSQL 15 in OLDPGBIN to the installed 15, and then to 18 in PGBIN; includes openGauss with GAUSSHOME; needs root
 	$(GO) test -count=1 -v ./ha/postgres -run '^(TestUpgrade|TestWriteAfterShutdown)'
 	$(GO) test -C test -count=1 -v -timeout 1h ./hosts -run '^TestUpgrade'
+
+secured: ## test TLS together with other features; PGBIN and NEWPGBACKREST add a major upgrade; needs root
+	$(GO) test -C test -count=1 -v -timeout 1h ./hosts -run '^TestSecured' -tls
 
 transfers: ## inject faults for DURATION while the Go client transfers money, and check that each transfer took effect as reported; needs root
 	$(GO) test -C test -count=1 -v -timeout 0 ./hosts -run TestTransfers -duration $(DURATION)$(if $(SEED), -seed $(SEED))

@@ -86,6 +86,21 @@ func (n *newcomer) writeAround() (target time.Time, rows int) {
 	return target, rows
 }
 
+// saveKey writes a secret on all hosts, as an editor on Windows would.
+func (n *newcomer) saveKey(name, value string) {
+	for _, h := range n.Hosts {
+		n.WriteFile(n.Path(name), "\ufeff"+value+" \r\n", 0o600)
+		n.enter(h, "install -o postgres -m 600 "+n.Path(name)+" /etc/gausskit/secrets")
+	}
+}
+
+func (n *newcomer) writeFilesWithBucket(s3 *s3test.Server, secretKey string) {
+	n.writeFiles("")
+	n.addKeys(n.Replace(n.example(repositoryManual, "s3://"), "https://s3.example.com", s3.Endpoint+"\n    ca: "+s3.CA))
+	n.saveKey("s3-access-key", s3test.AccessKey)
+	n.saveKey("s3-secret-key", secretKey)
+}
+
 // TestRestoreFromS3 follows the manual: it sets up three hosts with TLS and a bucket, destroys everything but
 // the bucket and its credentials, and restores the cluster to a chosen second.
 func TestRestoreFromS3(t *testing.T) {
@@ -96,23 +111,11 @@ func TestRestoreFromS3(t *testing.T) {
 		return
 	}
 	first, s3 := n.Hosts[0], s3test.Start(t, n.Path("s3"), "10.77.0.254")
-	saveKey := func(name, value string) {
-		for _, h := range n.Hosts {
-			n.WriteFile(n.Path(name), "\ufeff"+value+" \r\n", 0o600)
-			n.enter(h, "install -o postgres -m 600 "+n.Path(name)+" /etc/gausskit/secrets")
-		}
-	}
-	install := func(secretKey string) {
-		n.writeFiles("")
-		n.addKeys(n.Replace(n.example(repositoryManual, "s3://"), "https://s3.example.com", s3.Endpoint+"\n    ca: "+s3.CA))
-		saveKey("s3-access-key", s3test.AccessKey)
-		saveKey("s3-secret-key", secretKey)
-	}
-	install("mistyped")
+	n.writeFilesWithBucket(s3, "mistyped")
 	n.Boot(n.Hosts...)
 	s3.Await(t)
 	n.awaitAlarm("the credentials are wrong")
-	saveKey("s3-secret-key", s3test.SecretKey)
+	n.saveKey("s3-secret-key", s3test.SecretKey)
 	n.AwaitOutput(first, 0, "\nverified", "status")
 	n.healthy(n.Hosts...)
 
@@ -132,7 +135,7 @@ func TestRestoreFromS3(t *testing.T) {
 		n.enter(h, "rm -r /etc/gausskit/*")
 		h.Plug(t)
 	}
-	install(s3test.SecretKey)
+	n.writeFilesWithBucket(s3, s3test.SecretKey)
 	source := n.backupList().Archives[0]
 	if p := source.Periods; len(p) != 1 || target.Before(p[0].From) || target.After(p[0].To) {
 		t.Fatalf("the list has the periods %v, want one that contains %v", p, target)
@@ -154,8 +157,8 @@ func TestRestoreFromS3(t *testing.T) {
 }
 
 // mountVolume mounts a file system of a fixed size until the test ends.
-func (n *newcomer) mountVolume(dir, size string) {
-	n.enter(n.Hosts[0], "install -d -o postgres "+dir+"; mount -t tmpfs -o mode=700,uid=postgres,size="+size+" tmpfs "+dir)
+func (n *newcomer) mountVolume(dir, owner, size string) {
+	n.enter(n.Hosts[0], "install -d -o "+owner+" "+dir+"; mount -t tmpfs -o mode=700,uid="+owner+",size="+size+" tmpfs "+dir)
 	n.Cleanup(func() { n.Must(syscall.Unmount(dir, syscall.MNT_DETACH)) })
 }
 
@@ -169,9 +172,9 @@ func TestFullRepositoryAndAbsentStandbyBlockNoCommit(t *testing.T) {
 	}
 	first := n.Hosts[0]
 	n.writeFiles("")
-	n.mountVolume(n.Path("backup"), "48m")
+	n.mountVolume(n.Path("backup"), "postgres", "48m")
 	for _, h := range n.Hosts {
-		n.mountVolume(h.Data, "400m")
+		n.mountVolume(h.Data, "postgres", "400m")
 	}
 	n.addKeys("server: {parameters: {wal_keep_size: 0, min_wal_size: 32MB, max_wal_size: 64MB}}")
 	n.Boot(n.Hosts...)
@@ -244,6 +247,7 @@ func TestRepositoryWithProbackup(t *testing.T) {
 	target := n.query("SELECT now()")
 	n.query("INSERT INTO steps VALUES (3)")
 	n.archiveAll("xlog")
+	n.enter(first, "cd /mnt/backup/orders; ls terms/*; test ! -e replaced; test $(ls terms/* | wc -l) = 2") // one for each primary
 	n.loseEverything()
 	n.restoreToTime(target)
 	n.hasSteps("1 2")

@@ -27,7 +27,7 @@ import (
 
 const securityPage, clusterCA = "deploy/security.md", "/etc/gausskit/cluster-ca.crt"
 
-var encrypted = flag.Bool("tls", false, "run TestOutages with TLS") // read-only
+var encrypted = flag.Bool("tls", false, "run TestOutages with TLS, and the tests whose names begin with TestSecured") // read-only
 
 // withTLS makes a connection URL verify the server, if the cluster has TLS.
 func (l *lab) withTLS(url string) string {

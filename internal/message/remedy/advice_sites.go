@@ -78,7 +78,7 @@ var secondSiteProblems = []advice{ // read-only
 			"no server of orders answers",
 			"no server of orders answers; this cluster is configured to follow it",
 		},
-		do: "Check the addresses in `standbyOf`, the network and the password",
+		do: "Check the addresses in `standbyOf`, the network, the password, and that `tls.ca` has the source's authority",
 	},
 	{
 		causes:   []string{cause.SourceHasNoPrimary},

@@ -41,6 +41,7 @@ type Server struct {
 	CA       string // the file with its self-signed certificate
 
 	address, filer string
+	shell          command.Cmd // administers the server
 }
 
 // Program returns the path of SeaweedFS, or skips the test.
@@ -84,7 +85,9 @@ func Start(t testing.TB, dir, ip string) *Server {
 		<-exited
 	})
 	address := net.JoinHostPort(ip, strconv.Itoa(ports[0]))
-	return &Server{Endpoint: "https://" + address, CA: filepath.Join(dir, "cert.pem"), address: address, filer: fmt.Sprint("http://127.0.0.1:", ports[1])}
+	shell := command.Cmd{Path: program, Dir: dir, Env: []string{"HOME=" + dir},
+		Args: []string{"shell", fmt.Sprintf("-filer=127.0.0.1:%d.%d", ports[1], ports[5]), fmt.Sprintf("-master=127.0.0.1:%d.%d", ports[2], ports[6])}}
+	return &Server{shell: shell, Endpoint: "https://" + address, CA: filepath.Join(dir, "cert.pem"), address: address, filer: fmt.Sprint("http://127.0.0.1:", ports[1])}
 }
 
 // Await waits until the server has its bucket, and stores objects.
@@ -112,6 +115,25 @@ func (s *Server) Await(t testing.TB) {
 	})
 	if err != nil {
 		t.Fatalf("SeaweedFS stores no object: %v", err)
+	}
+}
+
+// SetQuota changes the size of the bucket. It waits until the server has either begun or ceased to reject writes.
+func (s *Server) SetQuota(t testing.TB, megabytes int) {
+	t.Helper()
+	cmd := s.shell
+	cmd.Stdin = fmt.Appendf(nil, "s3.bucket.quota -name=%s -op=set -sizeMB=%d\ns3.bucket.quota.enforce -apply\n", Bucket, megabytes)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	err := testkit.Retry(30*time.Second, time.Second, func() error { // the usage is updated every few seconds
+		out, err := cmd.Run(ctx)
+		if err == nil && !strings.Contains(string(out.Stdout), "changing bucket") {
+			return fmt.Errorf("%s%s", out.Stdout, out.Stderr)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatalf("the quota has no effect: %v", err)
 	}
 }
 

@@ -1,0 +1,179 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package hosts
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
+	"github.com/gausskit/gausskit/internal/testinfra/s3test"
+	"github.com/gausskit/gausskit/test/fixture"
+)
+
+// newSecured is like newNewcomer, for the tests that combine TLS with another feature.
+func newSecured(t *testing.T) *newcomer {
+	if !*encrypted {
+		t.Skip("combines TLS with another feature; needs the flag -tls")
+	}
+	return newNewcomer(t, "postgres")
+}
+
+// TestSecuredLease changes the store's secret in lease mode, where the primary depends on the store. It then
+// turns on fail-safe mode, and stops the store.
+func TestSecuredLease(t *testing.T) {
+	n := newSecured(t)
+	if n == nil {
+		return
+	}
+	first, wire := n.Hosts[0], hostlab.Capture(t)
+	n.writeFiles("")
+	n.addKeys("settings: {durability: {k: 1}, ttl: 5s}")
+	for _, h := range n.Hosts {
+		n.enter(h, "cd /etc/gausskit/secrets; echo "+appPassword+" >app-password; cp -p store-secret store-secret-2; echo the second secret of the store >store-secret-2")
+	}
+	n.Boot(n.Hosts...)
+	n.healthy(n.Hosts...)
+	app := n.StartWriter("the application", n.Table(n.connTo(n.Hosts...), table), 50*time.Millisecond, time.Minute)
+	app.Gaps.Mark()
+	n.WriteFile(n.Path("old.yaml"), n.ReadFile(first.File), 0o644)
+	both := fixture.Step(n, "deploy/rotate-secrets.md", "store:")
+	swapped := strings.NewReplacer("secret}", "secret-2}", "secret-2}", "secret}").Replace(both)
+	for _, keys := range []string{both, swapped, n.Replace(swapped, "acceptedSecret", "#")} {
+		n.addKeys(keys)
+		for _, h := range n.Hosts {
+			n.Restart(h)
+			n.healthy(append([]*host{h}, n.Others(h)...)...)
+		}
+	}
+	n.sees(first, "! gausskit store status --check -c "+n.Path("old.yaml"), "secret")
+
+	n.enter(first, strings.TrimSpace(n.example("start/fail-safe.md", "failSafe"))+" --yes")
+	n.healthy(n.Hosts...)
+	primary, began := n.whole(), time.Now()
+	n.Until("three leases without the store", func() bool {
+		for _, h := range n.Hosts {
+			h.Signal(t, syscall.SIGSTOP, isStoreNode)
+		}
+		return time.Since(began) > 15*time.Second
+	})
+	n.sees(primary, "! gausskit store status --check", "")
+	app.AwaitCommit()
+	for _, h := range n.Hosts {
+		h.Signal(t, syscall.SIGCONT, isStoreNode)
+	}
+	n.healthy(n.Hosts...)
+	gap, _ := app.Blocked()
+	if n.Logf("RESULT longest gap: %v", gap); app.Outages.Load() > 0 {
+		t.Errorf("the application had %d outages, want none", app.Outages.Load())
+	}
+	app.Verify("the outage of the store")
+	n.readable(wire)
+}
+
+func isStoreNode(pid int) bool {
+	line, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
+	return strings.HasPrefix(string(line), "gausskit-store")
+}
+
+// TestSecuredSites pairs two clusters with different authorities, and switches over.
+func TestSecuredSites(t *testing.T) {
+	n := newSecured(t)
+	if n == nil {
+		return
+	}
+	north, south, wire := n.Hosts[0], n.Hosts[1], hostlab.Capture(t)
+	n.enter(north, "gausskit init --tls --cluster north m1=10.0.0.11")
+	n.enter(south, "gausskit init --tls --cluster south m2=10.0.0.12")
+	n.enter(north, "scp /etc/gausskit/secrets/replication-password 10.0.0.12:/etc/gausskit/secrets")
+	n.Boot(north, south)
+	n.AwaitOutput(north, 0, "SELECT 1", "sql", "CREATE TABLE cards AS SELECT upper('a confidential row')")
+	n.AwaitOutput(south, 0, "", "status", "--check")
+	authorities := n.ReadFile(n.localize(north, clusterCA)) + n.ReadFile(n.localize(south, clusterCA))
+	for _, h := range []*host{north, south} {
+		n.WriteFile(n.localize(h, clusterCA), authorities, 0o644)
+		n.Until("both authorities", func() bool { return strings.Count(n.ReadFile(h.Data+".run/tls-ca.crt"), "BEGIN") == 2 })
+	}
+	n.enter(north, "gausskit sdr start -m primary --yes --partner south --partner-config "+south.File)
+	n.AwaitOutput(south, 0, "", "status", "--check")
+	n.AwaitOutput(south, 0, "", "sdr", "switchover", "-m", "primary", "--yes", "--partner", "north", "--partner-config", north.File)
+	n.AwaitOutput(south, 0, "INSERT", "sql", "INSERT INTO cards TABLE cards")
+	n.AwaitOutput(north, 0, "(2 rows)", "sql", "TABLE cards")
+	n.readable(wire)
+}
+
+// TestSecuredUpgrade upgrades a cluster with a bucket to version 18, and restores it from the new archive. The pgBackRest
+// in PATH must be too old for that version.
+func TestSecuredUpgrade(t *testing.T) {
+	newest, newTool := os.Getenv("PGBIN"), os.Getenv("NEWPGBACKREST")
+	oldTool, err := exec.LookPath("pgbackrest")
+	if err != nil || newest == "" || newTool == "" {
+		t.Skip("needs PostgreSQL 18 in PGBIN, pgBackRest 2.45 in PATH, and the program of 2.55 or later in NEWPGBACKREST")
+	}
+	s3test.Program(t)
+	n := newSecured(t)
+	if n == nil {
+		return
+	}
+	first, s3 := n.Hosts[0], s3test.Start(t, n.Path("s3"), "10.77.0.254")
+	n.shell(`mkdir tool; ln -s "$0" tool/pgbackrest`, oldTool)
+	t.Setenv("PATH", n.Path("tool")+":"+os.Getenv("PATH"))
+	n.writeFilesWithBucket(s3, s3test.SecretKey)
+	n.addKeys("server: {upgradePrograms: " + newest + "}")
+	s3.Await(t)
+	n.Boot(n.Hosts...)
+	n.AwaitOutput(first, 0, "\nverified", "status")
+	n.query("CREATE TABLE steps AS SELECT 1 AS n")
+	n.sees(first, "! gausskit upgrade --to 18 --yes", "needs pgBackRest 2.55")
+	n.shell(`ln -sf "$0" tool/pgbackrest`, newTool)
+	wire := hostlab.Capture(t)
+	n.enter(first, "gausskit upgrade --to 18 --yes")
+	n.useSecrets("https", n.standby())
+	n.awaitBackups(1)
+	n.readable(wire)
+	n.query("INSERT INTO steps VALUES (2)")
+	n.enter(n.whole(), "gausskit backup; gausskit backup verify")
+	if all := n.backupList().Archives; len(all) != 2 || !all[1].Current {
+		t.Errorf("the repository has %v, want the old archive and the current one", all)
+	}
+
+	n.loseEverything()
+	n.addKeys("setup: {restore: {cluster: orders}}")
+	n.Boot(n.Hosts...)
+	n.hasSteps("1 2")
+	n.awaitBackups(1)
+}
+
+// TestSecuredFullBucket lets the bucket exceed its quota.
+func TestSecuredFullBucket(t *testing.T) {
+	fixture.Programs(t, "pgbackrest")
+	s3test.Program(t)
+	n := newSecured(t)
+	if n == nil {
+		return
+	}
+	s3 := s3test.Start(t, n.Path("s3"), "10.77.0.254")
+	n.writeFilesWithBucket(s3, s3test.SecretKey)
+	n.addKeys("backupRepository: {verify: off}")
+	s3.Await(t)
+	n.Boot(n.Hosts...)
+	n.awaitBackups(1)
+	s3.SetQuota(t, 1)
+	n.query("CREATE TABLE steps (); SELECT pg_switch_wal()")
+	n.awaitAlarm("[backup-failed]")
+	n.sees(n.Hosts[0], "gausskit status", " full (")
+	s3.SetQuota(t, 1000)
+	n.enter(n.whole(), "gausskit backup")
+	n.healthy(n.Hosts...)
+	if a := n.awaitBackups(2); len(a.Periods) != 1 {
+		t.Errorf("the list has the periods %v, want one without a gap", a.Periods)
+	}
+}
