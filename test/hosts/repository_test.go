@@ -230,7 +230,7 @@ func TestRepositoryWithProbackup(t *testing.T) {
 		return
 	}
 	first := n.Hosts[0]
-	n.writeFiles(" --engine opengauss")
+	n.writeFiles(" --engine opengauss --timing careful") // a backup and a verification share one machine with the servers
 	n.Boot(n.Hosts...)
 	n.query("CREATE TABLESPACE near RELATIVE LOCATION 'near'")
 	n.query("CREATE TABLE steps TABLESPACE near AS SELECT 1 AS n")

@@ -40,7 +40,12 @@ func (c Catalog) Choose(t Target) (archive string, b Backup, err error) {
 	fitting := slices.DeleteFunc(slices.Clone(c), func(a Archive) bool {
 		return (t.Archive != "" && a.Name != t.Archive) || a.newest(t.startsFrom).Label == ""
 	})
-	if len(fitting) == 0 {
+	switch _, known := c.Find(t.Archive); {
+	case t.Archive != "" && !known:
+		return "", b, fmt.Errorf("setup.restore.archive is %q, but the repository has only %s", t.Archive, c.describe())
+	case len(fitting) == 0 && t.Backup != "":
+		return "", b, fmt.Errorf("cannot find the backup %q of setup.restore.backup; gausskit backup list shows the backups of each archive", t.Backup)
+	case len(fitting) == 0:
 		return "", b, fmt.Errorf("no backup reaches the target; it has %s. To restore everything, remove setup.restore.time and set setup.restore.cluster", c.describe())
 	}
 	chosen := fitting[len(fitting)-1]

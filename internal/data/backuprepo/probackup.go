@@ -42,6 +42,7 @@ func (p probackup) command(name, archive string, args ...string) command.Cmd {
 // copies of segments. It records no term, because a standby's term_file can be from a failed promotion.
 const archiveScript = `[ ! -e "$3" ] || archive=$archive-$(tr -cd 0-9- <"$3")
 file=$home/wal/$archive/$2.gz terms=$home/terms/$archive term=0
+[ -d "$home/wal/$archive" ] || { echo "$home/wal/$archive does not exist; the primary creates it before the first backup"; exit 1; }
 part=$(mktemp "$home/wal/$archive/.part-XXXXXXXX")
 trap 'rm -f "$part"' EXIT
 [ ! -s term_file ] || term=$(($(od -An -N4 -tu4 term_file)))
