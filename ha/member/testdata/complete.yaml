@@ -20,6 +20,7 @@ store:
   # embedded:
   #   peers: [m1=10.0.0.11, m2=10.0.0.12, m3=10.0.0.13]
   #   secret: {file: /etc/gausskit/store-secret}    # unless tls is set
+  #   acceptedSecret: {file: /etc/gausskit/store-secret-2}    # while the secret is changed
   #   dir: /var/lib/gausskit/m1.store
   #   listen: 10.0.0.11
   #   electionTimeout: 500ms

@@ -195,13 +195,13 @@ func explain(output string) string {
 		text += ", " + m[1]
 	}
 	for _, known := range [][]string{
-		{"the repository is full", "No space left", "quota exceeded", "QuotaExceeded", "StorageFull", "failed with 507"},
+		{"the repository is full", "No space left", "quota exceeded", "QuotaExceeded", "StorageFull", "failed with 507", "[507]"},
 		{"pgBackRest is too old for this PostgreSQL; upgrade it on every host", "unexpected control version", "unexpected WAL magic"},
 		{"this host's clock is wrong", "RequestTimeTooSkewed"},
 		{"the bucket is in another region; set s3.region", "AuthorizationHeaderMalformed", "failed with 301"},
 		{"the credentials are wrong, or lack a permission; check s3.accessKey and s3.secretKey", "failed with 403", "failed with 401", "AuthorizationQueryParametersError"},
 		{"the bucket does not exist", "NoSuchBucket"},
-		{"the S3 server reports an error, and may be full", "failed with 500"},
+		{"the S3 server reports an error, and may be full", "failed with 500", "[500]"},
 		{"the server's certificate is not accepted; check s3.ca and s3.endpoint", "verify certificate", "in certificate", "CA certificate"},
 		{"the repository is unreachable", "unable to get address", "timeout connecting", "waiting for read from", "] Connection refused", "No route to host", "is unreachable"},
 	} {

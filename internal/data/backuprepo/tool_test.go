@@ -106,3 +106,14 @@ func TestOpenGaussScriptLosesNoSegment(t *testing.T) {
 	must(t, setTerm(11), push("third"))
 	has("wal/*/*", "third")
 }
+
+func TestArchiveErrorNamesAFullBucket(t *testing.T) {
+	s := setupIn(t, "")
+	for status, want := range map[string]string{"[500] Internal Server Error": "may be full", "[507] Insufficient Storage": "is full"} {
+		output := "ERROR: [104]: archive-push command encountered error(s):\n       repo1: [ServiceError] " + status
+		must(t, os.WriteFile(s.RunDir+"/archive-error", []byte(output), 0o600))
+		if err := s.ArchiveError(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("ArchiveError() after %s = %v, want %q", status, err, want)
+		}
+	}
+}
