@@ -25,6 +25,7 @@ const (
 	catalogInterval = time.Minute      // between reads of the repository's catalog
 	upkeepInterval  = time.Hour        // between searches for gaps and expired backups
 	setupGrace      = 10 * time.Minute // for the restart that turns archiving on
+	validationGrace = 6 * time.Hour    // for the record of a backup, which an interrupted one never gets
 	// A failure is retried after a delay that doubles from minRepositoryDelay. Only the second failure raises the
 	// alarm, because a restart or a change of primary interrupts a backup too.
 	minRepositoryDelay = 5 * time.Second
@@ -249,7 +250,10 @@ func (k *repositoryKeeper) verify(ctx context.Context, a *openArchive, results h
 	schedule := scheduleOf(k.duty.repository.Verify, "0 12 * * 0")
 	// The primary of a new cluster waits for its standbys.
 	waits := k.duty.primary && len(status.Members) > 1 && time.Since(k.began) < setupGrace
-	if waits || backuprepo.Verifier(&status) != a.config.Name || !a.VerificationDue(schedule, results, time.Now()) {
+	// gs_probackup lists a backup while it still validates and locks it. The primary records the backup afterwards.
+	last := a.Latest()
+	locked := a.setup.Gauss && time.Unix(0, results.Last).Before(last.Start) && time.Since(last.End) < validationGrace
+	if waits || locked || backuprepo.Verifier(&status) != a.config.Name || !a.VerificationDue(schedule, results, time.Now()) {
 		k.verifyErr, k.verifyFailures = nil, 0
 		return
 	}
