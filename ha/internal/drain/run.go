@@ -24,9 +24,11 @@ const (
 // ErrPostponed means that the change must not happen now.
 var ErrPostponed = errors.New("postponed")
 
-// Server is the primary's server. Package ha documents the methods.
+// Server is the primary's server.
 type Server interface {
+	// DescribeTransactions names the transactions that are older than age, or returns "".
 	DescribeTransactions(ctx context.Context, age time.Duration) (string, error)
+	// EndTransactions terminates their sessions.
 	EndTransactions(ctx context.Context, age time.Duration) error
 }
 
