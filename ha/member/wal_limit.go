@@ -53,9 +53,11 @@ func (m *Member) limitKeptWAL() {
 		case !short:
 			handled, err = 0, m.setWALLimit(0)
 		case gaussWALSize(volume.Path) > max(limit, handled) && roleOf(m.node.Status().State) == "primary":
+			began := time.Now()
 			if err = m.pruneWAL(limit); err == nil {
 				handled = gaussWALSize(volume.Path)
 			}
+			wait.For(m.life, 2*time.Since(began)) // slow checkpoints must not occupy the disk all the time
 		}
 		if err != nil && !failed && m.life.Err() == nil {
 			m.log.Warn("cannot limit the WAL that is kept for absent standbys; retrying", zap.Error(err))
