@@ -2205,6 +2205,10 @@ spec:
                     description: Whether spec.standbyOf.promote has taken effect,
                       and must not be applied again.
                     type: boolean
+                  refuted:
+                    description: Whether the source accepted writes despite sourceStopped
+                      and force.
+                    type: boolean
                   repository:
                     description: Whether the image has passed the checks for a backup
                       repository.

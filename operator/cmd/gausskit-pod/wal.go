@@ -6,6 +6,7 @@ package main
 import (
 	"errors"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"time"
@@ -23,7 +24,8 @@ func moveWAL(data, volume string) error {
 			return err
 		}
 		if err := errors.Join(copyDurably(link, target), syncPath(volume)); err != nil {
-			return err
+			slog.Warn("cannot copy the WAL to its volume; it stays with the data until the Pod's next start", "error", errors.Join(err, os.RemoveAll(target)))
+			return nil
 		}
 		if err := os.Rename(link, moved); err != nil {
 			return err

@@ -29,3 +29,14 @@ func TestMoveWALCompletesAnInterruptedMove(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailedCopyKeepsTheWAL(t *testing.T) {
+	data, volume := t.TempDir(), t.TempDir()
+	if err := errors.Join(os.CopyFS(data, tree("pg_wal/a", "whole")), os.Symlink("loop", data+"/pg_wal/loop"), moveWAL(data, volume)); err != nil {
+		t.Fatalf("the member cannot start: %v", err)
+	}
+	text, _ := os.ReadFile(data + "/pg_wal/a")
+	if left, _ := os.ReadDir(volume); string(text) != "whole" || len(left) > 0 {
+		t.Errorf("found the WAL %q and %v on the volume, want only the original", text, left)
+	}
+}

@@ -80,6 +80,9 @@ type Installation struct {
 	Standby bool `json:"standby,omitempty"`
 	// Whether spec.standbyOf.promote has taken effect, and must not be applied again.
 	Promoted bool `json:"promoted,omitempty"`
+	// Whether the source accepted writes despite sourceStopped and force.
+	Refuted bool `json:"refuted,omitempty"`
+
 	// A hash of the spec's restore section that has passed the checks.
 	Restore string `json:"restore,omitempty"`
 	// The image of a major upgrade that has not finished.

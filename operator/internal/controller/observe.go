@@ -189,6 +189,9 @@ func (p *pass) recordProgress() error {
 	case database.Standby != isStandby || database.Promoted != isPromoted:
 		database.Standby, database.Promoted = isStandby, isPromoted
 		return p.record(database, "RoleChanged", "this is a %s cluster", roleName(!isStandby))
+	case database.Refuted != view.IsRefuted() && (database.Refuted || p.persists("the source writes")): // it may just have stopped
+		database.Refuted = !database.Refuted
+		return p.record(database, string(decide.AwaitsSource), "the conditions for the promotion have changed")
 	case view.HasSettings() && !reflect.DeepEqual(database.Settings, view.Settings):
 		database.Settings = view.Settings
 		return p.record(database, "Configured", "the store has the settings")

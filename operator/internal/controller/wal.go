@@ -47,7 +47,8 @@ func (p *pass) observeWAL(ctx context.Context) error {
 func (p *pass) attachWAL(ctx context.Context, m *member, claim *corev1.PersistentVolumeClaim) error {
 	owner := metav1.GetControllerOf(claim)
 	isLeftOver := owner != nil && owner.UID != m.claim.UID
-	if !m.needsWAL() && (isLeftOver || (isGone(claim) && isUnbound(claim))) {
+	isMounted := m.pod != nil && objects.HasWAL(m.pod) && !isUnbound(claim)
+	if !m.needsWAL() && (isLeftOver || (isGone(claim) && !isMounted)) {
 		return nil
 	}
 	m.wal = claim
@@ -55,7 +56,7 @@ func (p *pass) attachWAL(ctx context.Context, m *member, claim *corev1.Persisten
 		setOwner(claim, m.owner())
 		restoreLabels(claim, objects.MemberMeta(p.cluster, m.number).Labels)
 	})
-	if err != nil || isUnbound(claim) {
+	if err != nil || !isMounted {
 		return err
 	}
 	return p.change(ctx, m.claim, func() { metav1.SetMetaDataAnnotation(&m.claim.ObjectMeta, objects.WALAnnotation, claim.Name) })
@@ -88,14 +89,14 @@ func (p *pass) ensureWALClaim(ctx context.Context, m *member) (err error) {
 				return err
 			}
 		}
-	case m.needsWAL() && want == nil:
+	case want == nil && (m.needsWAL() || !isUnbound(m.wal)):
 		p.remarks = append(p.remarks, m.claim.Name+" keeps its WAL volume until it is replaced")
 	case m.wal.Status.Phase == corev1.ClaimBound:
 		if class := classOf(m.wal); want.Spec.StorageClassName != nil && class != classOf(want) {
 			p.remarks = append(p.remarks, fmt.Sprintf("%s keeps the storage class %q until its member is replaced", m.wal.Name, class))
 		}
 		return p.grow(ctx, m.wal.DeepCopy(), p.walSize())
-	case !m.needsWAL() && (want == nil || m.wal.Annotations[objects.UnboundAnnotation] != want.Annotations[objects.UnboundAnnotation]):
+	case !m.needsWAL() && isUnbound(m.wal) && (want == nil || m.wal.Annotations[objects.UnboundAnnotation] != want.Annotations[objects.UnboundAnnotation]):
 		// The precondition fails if the claim has been bound since it was read.
 		return cmp.Or(client.IgnoreNotFound(p.client.Delete(ctx, m.wal, client.Preconditions{ResourceVersion: &m.wal.ResourceVersion})), errStale)
 	default:

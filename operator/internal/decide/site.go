@@ -56,6 +56,8 @@ func (v View) againstPromotion() string {
 	upTo, _ := ha.ParseLSN(want.UpTo) // the API server has checked it; 0 if it is not set
 	const orForce = ". If no server there accepts writes, now or later, set force"
 	switch {
+	case v.Database.Refuted:
+		return source.Cluster + " has accepted writes since force was set. Remove force, stop the source, and set force again"
 	case want.SourceStopped && follows && source.Status.Lost == 0:
 		return source.Cluster + " accepts writes"
 	case source.Has < upTo:
@@ -70,6 +72,16 @@ func (v View) againstPromotion() string {
 		return fmt.Sprintf("upTo must be the position that gausskit follow-cluster has printed on %s%s", source.Cluster, orForce)
 	}
 	return ""
+}
+
+// IsRefuted reports whether the source has accepted writes since the spec forced a promotion with sourceStopped. That
+// request must not stay in effect, because the next network failure would satisfy it.
+func (v View) IsRefuted() bool {
+	source := v.Store.Status.Source
+	if source == nil || v.Source == nil || v.Source.Promote == nil {
+		return false
+	}
+	return v.Source.Promote.Force && v.Source.Promote.SourceStopped && (v.Database.Refuted || source.Status.Writable)
 }
 
 // sourceHasNoPrimary is the problem code of a main standby whose source answers, but accepts no writes.

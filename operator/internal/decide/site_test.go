@@ -73,6 +73,19 @@ func TestPromotionNeedsAHandOverOrForce(t *testing.T) {
 	}
 }
 
+func TestForceIsNotKeptForALaterPartition(t *testing.T) {
+	v, source := healthy(3), &ha.SourceReport{Main: "m1", Status: ha.SourceStatus{Writable: true}}
+	v.Store.Status.Source, source.Addresses = source, []string{"north:5432"}
+	v.Source = &api.Source{Promote: &api.Promotion{SourceStopped: true, Force: true}}
+	v.Database.Refuted = v.IsRefuted()
+	if source.Status = (ha.SourceStatus{Lost: 1}); !v.IsRefuted() || next(v) != "AwaitingSource 0" {
+		t.Errorf("in a partition, the next step is %q, want a lasting refusal", next(v))
+	}
+	if v.Source.Promote.Force = false; v.IsRefuted() {
+		t.Error("the refusal remains without force, want it cleared")
+	}
+}
+
 func TestOnlyTheOperatorsPartnerIsRemoved(t *testing.T) {
 	for by, want := range map[string]string{decide.Actor: "ChangingPartner 0", "ann": ""} {
 		v := healthy(3)

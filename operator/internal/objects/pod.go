@@ -116,9 +116,14 @@ func Outdated(pod, want *corev1.Pod) bool {
 }
 
 // HasBackups reports whether a member's Pod has a backup volume.
-func HasBackups(pod *corev1.Pod) bool {
+func HasBackups(pod *corev1.Pod) bool { return mounts(pod, podfs.Backups) }
+
+// HasWAL reports whether a member's Pod has a volume for WAL.
+func HasWAL(pod *corev1.Pod) bool { return mounts(pod, podfs.WALVolume) }
+
+func mounts(pod *corev1.Pod, at string) bool {
 	return slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool {
-		return slices.ContainsFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return m.MountPath == podfs.Backups })
+		return slices.ContainsFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return m.MountPath == at })
 	})
 }
 
