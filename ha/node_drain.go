@@ -54,10 +54,7 @@ func (n *Node) AttendClient(name string, done PlannedChange) (forget func()) {
 // called. Use it before work that stops the server without the node. Switchovers, restarts and
 // [Node.Close] drain the clients by themselves.
 func (n *Node) Drain(ctx context.Context) (resume func()) {
-	n.mu.Lock()
-	c, s := n.mu.cluster, n.mu.status
-	n.mu.Unlock()
-	if c == nil || !s.servesWrites() || !n.clients.HasClients() {
+	if s := n.Status(); !s.servesWrites() || !n.clients.HasClients() {
 		return func() {}
 	}
 	var watcher sync.WaitGroup
@@ -72,7 +69,7 @@ func (n *Node) Drain(ctx context.Context) (resume func()) {
 			}
 		}
 	})
-	n.checkpointForSuccessor(ctx, c)
+	n.checkpointForSuccessor(ctx)
 	resume = n.clients.Reserve()
 	_ = n.drainClients(ctx, false) // the caller stops the server in any case
 	return resume
@@ -85,7 +82,10 @@ func (s *LocalStatus) servesWrites() bool {
 
 // checkpointForSuccessor shortens the shutdown. An engine may take a checkpoint as the start of a handover,
 // so there is none unless a standby can take over.
-func (n *Node) checkpointForSuccessor(ctx context.Context, c *Cluster) {
+func (n *Node) checkpointForSuccessor(ctx context.Context) {
+	n.mu.Lock()
+	c := cmp.Or(n.mu.cluster, &noCluster)
+	n.mu.Unlock()
 	e, able := n.cfg.Engine.(interface {
 		Checkpointer
 		TransactionEnder
@@ -97,7 +97,7 @@ func (n *Node) checkpointForSuccessor(ctx context.Context, c *Cluster) {
 	}
 	ctx, cancel := halfOf(ctx, c.settingsOr(n.cfg.Settings).SwitchoverLimit)
 	defer cancel()
-	if err := e.Checkpoint(ctx); err != nil {
+	if err := e.Checkpoint(ctx); err != nil && ctx.Err() == nil {
 		n.log.Warn(failedAction(ActCheckpoint), zap.Error(err))
 	}
 }
@@ -112,7 +112,9 @@ func halfOf(ctx context.Context, timeout time.Duration) (context.Context, contex
 
 func (n *Node) drainClients(ctx context.Context, postpone bool) error {
 	server, _ := n.cfg.Engine.(TransactionEnder)
-	return n.clients.Run(ctx, drain.Spec{Server: server, Timeout: cmp.Or(n.cfg.DrainTimeout, DefaultDrainTimeout), Postpone: postpone, Log: n.log})
+	return n.clients.Run(ctx, drain.Spec{
+		Server: server, Timeout: cmp.Or(n.cfg.DrainTimeout, DefaultDrainTimeout), Postpone: postpone, Checkpoint: n.checkpointForSuccessor, Log: n.log,
+	})
 }
 
 // holdClients keeps an announcement for as long as the decisions need it. Only the loop calls it.

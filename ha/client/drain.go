@@ -22,9 +22,9 @@ import (
 const (
 	// A server stops only after all sessions have exited, which takes seconds for hundreds of them. A large
 	// pool therefore closes most connections beforehand, and its callers share the others.
-	sharedConns   = 16
-	keptConns     = sharedConns + 8
-	closers       = 4
+	sharedConns   = 12
+	keptConns     = sharedConns + closers + 4
+	closers       = 8
 	shrinkTimeout = 4 * time.Second
 	// releaseTimeout limits the wait for acquired connections, because some are never released. The manager
 	// keeps waiting for those with an open transaction.

@@ -21,7 +21,7 @@ import (
 const (
 	// A server stops only after all sessions have exited, which takes seconds for hundreds of them. All but
 	// keptSessions therefore end beforehand, a few at a time.
-	keptSessions, closingAtOnce = 24, 4
+	keptSessions, closingAtOnce = 24, 12
 	shedTimeout                 = 4 * time.Second
 	// A session younger than shortLife probably serves one request, and gets finishTimeout to end by itself.
 	shortLife, finishTimeout = time.Second, 250 * time.Millisecond

@@ -24,6 +24,7 @@ var (
 	scales        = flag.String("scales", "", "pgbench's scale factors for TestBusyOutages, separated by commas")      // read-only
 	busyRounds    = flag.Int("busy-rounds", 3, "how often TestBusyOutages repeats each event")                         // read-only
 	patroniRounds = flag.Int("patroni-rounds", 1, "how often TestBusyOutages repeats each event under Patroni")        // read-only
+	faultRounds   = flag.Int("fault-rounds", 9, "the most rounds of an event that needs a repair")                     // read-only
 	keepLogs      = flag.String("logs", "", "a directory to which the busy benchmarks copy the logs of their members") // read-only
 )
 
@@ -188,7 +189,7 @@ func (l *lab) measureBusy(manager string, rounds int, w *workload, rate float64,
 			continue
 		}
 		var f figures
-		for round := range rounds {
+		for round := 0; round < rounds && (e.repair == nil || round < *faultRounds); round++ {
 			former, since := l.busyRound(w, e, &f)
 			// Under load, a rewind takes minutes here, so only the first round waits for that.
 			timed := round == 0 && e.backlog < 1

@@ -16,9 +16,11 @@ import (
 )
 
 const (
-	prepareTimeout = 5 * time.Second
-	queryTimeout   = time.Second
-	queryInterval  = 5 * time.Millisecond
+	prepareTimeout    = 5 * time.Second
+	longPreparation   = time.Second
+	checkpointTimeout = 2 * time.Second
+	queryTimeout      = time.Second
+	queryInterval     = 5 * time.Millisecond
 )
 
 // ErrPostponed means that the change must not happen now.
@@ -37,7 +39,9 @@ type Spec struct {
 	Server   Server        // nil if the engine cannot list transactions
 	Timeout  time.Duration // how long open transactions may take
 	Postpone bool          // fail instead of ending a transaction
-	Log      *zap.Logger
+	// Checkpoint, if set, is called after a long preparation, whose writes the shutdown would have to flush.
+	Checkpoint func(context.Context)
+	Log        *zap.Logger
 }
 
 // Run announces a change, and waits until clients hold their transactions and the open ones have ended.
@@ -48,7 +52,11 @@ func (b *Board) Run(ctx context.Context, s Spec) error {
 		return err
 	}
 	b.announce(s.Timeout, s.Postpone)
-	b.await(ctx, prepared, prepareTimeout)
+	if b.await(ctx, prepared, prepareTimeout); s.Checkpoint != nil && time.Since(began) > longPreparation {
+		limited, cancel := context.WithTimeout(ctx, checkpointTimeout)
+		defer cancel()
+		s.Checkpoint(limited)
+	}
 	if err := cmp.Or(s.clearLong(ctx), ctx.Err()); err != nil {
 		return err
 	}
