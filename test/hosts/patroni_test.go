@@ -88,7 +88,10 @@ func (p patroni) pause(l *lab, on bool) {
 
 func (p patroni) switchOver(l *lab, from *host) {
 	_, err := p.request(from, http.MethodPost, "/switchover", `{"leader": "`+from.Name+`"}`)
-	l.Must(err)
+	if err != nil { // under load, Patroni's API stops waiting before the switchover is complete
+		l.Note("%v", err)
+		l.Until("Patroni's switchover", func() bool { return l.primaryAmong(l.Others(from)) != nil })
+	}
 }
 
 func (patroni) request(h *host, method, path, body string) (string, error) {
