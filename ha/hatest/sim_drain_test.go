@@ -10,16 +10,15 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/hatest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestClientsAreHeldOnlyForPlannedChanges runs random faults in all modes. Clients must be held when a requested
 // change begins, and must not stay held on a server that accepts writes.
 func TestClientsAreHeldOnlyForPlannedChanges(t *testing.T) {
-	seeds, seen := uint64(640), map[string]bool{}
-	if testing.Short() {
-		seeds = 192
-	}
-	for seed := range seeds {
+	longtest.Skip(t, "simulates several hundred schedules")
+	seen := map[string]bool{}
+	for seed := range uint64(640) {
 		o := hatest.WithClients(hatest.ThemedOptions(seed, 0, hatest.ThemeOf(seed)))
 		heldSince, drained := map[string]ha.Instant{}, map[string]bool{}
 		o.Decided = func(in *ha.Input, d *ha.Decision) {
