@@ -148,8 +148,9 @@ func (f rejoinFacts) check() error {
 // rehearse logs in to a peer as the WAL receiver and pg_rewind would.
 func (pc *peerClient) rehearse(ctx context.Context, peer ha.Upstream) error {
 	// A peer that has not replayed a change of the password must not make this member return to the old one.
-	cfg, client := *pc.cfg, *pc
-	cfg.Replication.ChoosePassword, client.cfg = nil, &cfg
+	cfg := *pc.cfg
+	cfg.Replication.ChoosePassword = nil
+	client := peerClient{cfg: &cfg, passFile: pc.passFile, programs: pc.programs, hosts: pc.hosts}
 	_, err := client.readWAL(ctx, peer)
 	if err == nil {
 		err = client.checkRewindAccess(ctx, peer)
