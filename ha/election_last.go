@@ -18,6 +18,11 @@ func (c *Cluster) ledUnrecorded(name MemberID) bool {
 	if m == nil || r.Promoted || m.Status.Timeline <= r.Timeline {
 		return false
 	}
+	// No term records the database's first timeline either. Only its creator can have led on it, and a cascade
+	// standby creates no database.
+	if r.Timeline == 0 && m.Status.Timeline == c.Identity.Timeline && m.Status.Tags.Cascade {
+		return false
+	}
 	mayHaveLed := func(other MemberID) bool {
 		o := c.Member(other)
 		provablyEarlier := o != nil && o.Alive() && o.Status.Data == DataPresent && o.Status.Timeline < m.Status.Timeline

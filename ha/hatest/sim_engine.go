@@ -68,9 +68,6 @@ func (m *member) drive(a *ha.Action) {
 	c.judge.disturbed(m, a)
 	c.judge.ordered(m, a)
 	c.judge.touched(m, a)
-	if a.Kind == ha.ActPromote && c.judge.given.force {
-		c.judge.forcedOn = m
-	}
 	took := m.effort(a)
 	if a.Kind == ha.ActPromote && m.backlog > 0 {
 		took += m.backlog

@@ -49,8 +49,7 @@ type judge struct {
 
 	// led is the last member that served clients as primary. It may become primary again regardless of
 	// its tags, because that is not a role change.
-	led      *member
-	forcedOn *member // its server has received a forced promotion since then
+	led *member
 
 	following *ha.Cluster // records before the latest change
 	promotes  *ha.Request // the request that promoted this standby cluster
@@ -377,7 +376,7 @@ func (j *judge) becameWritable(m *member, term ha.Term) {
 	if !j.postpones(m) {
 		j.durable(m)
 	}
-	j.led, j.forcedOn = m, nil
+	j.led = m
 }
 
 func term(m *member) ha.Term { return m.db.term }

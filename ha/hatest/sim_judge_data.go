@@ -35,8 +35,7 @@ func (j *judge) durable(m *member) {
 	if c.opt.Tags[m.name].NeverPromote && m != j.led {
 		j.fail("tags: %s was promoted although it is tagged NeverPromote", m.name)
 	}
-	// The records cannot rule out that a failed promotion took effect.
-	if m.barred() && m != j.led && m != j.forcedOn {
+	if m.barred() && m != j.led {
 		j.fail("C4: %s was promoted although it is a cascade standby that is not promotable", m.name)
 	}
 	if promised > 0 {

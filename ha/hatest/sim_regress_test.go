@@ -37,7 +37,7 @@ func brokenSeeds() []brokenSeed { // long: a table
 		{27010104828, hatest.ThemeOf(27010104828), "after an unrecorded promotion, a standby's position was taken for the primary's"},
 		{27010130849, hatest.ThemeOf(27010130849), "the judge expected a held cascade standby to receive WAL"},
 		{27010221619, hatest.ThemeOf(27010221619), "a standby that crashed as its rebuild began forgot what it had confirmed"},
-		{27010264157, hatest.ThemeOf(27010264157), "the judge did not allow a forced promotion with an unknown outcome to be repeated"},
+		{27010264157, hatest.ThemeOf(27010264157), "the database's first timeline was taken for that of a cascade standby's failed promotion"},
 		{27010142270, hatest.ThemeOf(27010142270), "the judge forgot that a promotion was forced when the store was wiped"},
 		{8, hatest.ThemeData, "a switchover that had lost its primary blocked every forced failover"},
 		{77, hatest.ThemeData, "a primary restarted in place on data from before its promotion"},
