@@ -229,11 +229,7 @@ func (n *Node) publishStatus(now Instant) {
 	s.Warnings = n.decision.Machine.Warnings.Active
 	logWarnings(n.log, n.loggedWarnings, s.Warnings)
 	n.loggedWarnings = s.Warnings
-	until := n.until
-	if !s.Writable {
-		set := n.settings()
-		until = min(until, presumedUntil(&n.decision.Machine, &n.view, &set))
-	}
+	until := n.takesWritesUntil(s.Writable)
 	s.TakesWrites = until > now
 	n.replication(&s)
 	n.observedStatus(&s)
@@ -250,6 +246,20 @@ func (n *Node) publishStatus(now Instant) {
 	for w := range n.mu.watchers {
 		latest.Send(w, s)
 	}
+}
+
+// takesWritesUntil returns until when clients may be sent to the server. A process that has just replaced a
+// crashed one is not presumed writable: it rejects logins, after which PgBouncer rejects all its clients.
+func (n *Node) takesWritesUntil(writable bool) Instant {
+	m := &n.decision.Machine
+	switch {
+	case writable:
+		return n.until
+	case m.FellAt > m.AnsweredAt:
+		return 0
+	}
+	set := n.settings()
+	return min(n.until, presumedUntil(m, &n.view, &set))
 }
 
 // serverProblem returns the problem that an observation reports. It returns "" while the manager is
