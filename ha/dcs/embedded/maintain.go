@@ -84,7 +84,7 @@ func (n *node) maintain(ctx context.Context, s *etcdserver.EtcdServer) {
 		n.mu.Lock()
 		n.warnings, n.leaderless = report.Problems, report.Leader == ""
 		n.mu.Unlock()
-		errs := []error{n.updateAddress(ctx, s)}
+		errs := []error{n.updateAddress(ctx, s), n.saveMembership(&self)}
 		if time.Since(saved) >= saveInterval {
 			saved = time.Now()
 			errs = append(errs, n.checkpoint(&report), n.snapshotIfDue(s), rotateLog(n.dir.log()))
@@ -116,6 +116,16 @@ func awaitsPromotion(self *control.Node) bool {
 		}
 	}
 	return self.Role == control.RoleLeader && voters < min(len(self.Members), control.MaxVoters)
+}
+
+// saveMembership records a changed membership at once. After a restart, the node reports the recorded
+// one until etcd runs, and an outdated ID in it would describe a working node as obsolete.
+func (n *node) saveMembership(self *control.Node) error {
+	same := func(a, b control.Member) bool { return a.ID == b.ID && a.Learner == b.Learner }
+	if !self.Healthy || slices.EqualFunc(self.Members, n.identity().Members, same) {
+		return nil
+	}
+	return n.save(func(id *identity) { id.Members = self.Members })
 }
 
 // checkpoint advances this node's generation counter and saves the counters of the other nodes.

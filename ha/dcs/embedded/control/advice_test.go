@@ -24,6 +24,12 @@ func TestAdviceWithoutALeader(t *testing.T) {
 		"a restore in place that skipped a host": {
 			func(n []control.Node) { n[1].HasData, n[2].HasData = false, false }, "run gausskit set-aside on m1 too", "missing members",
 		},
+		"a recovered node that is starting": {
+			func(n []control.Node) { n[0].Epoch, n[0].Role, n[0].Members = 1, control.RoleWaiting, nil }, "m1 has not read the membership", recoverStore,
+		},
+		"a recovered node that cannot start": {
+			func(n []control.Node) { n[0].Epoch, n[0].Obsolete, n[0].Members = 1, true, nil }, "m1 is damaged", "0 voters",
+		},
 		"an undo that skipped a host": {func(n []control.Node) { n[1].StoreID = "restored" }, "set-aside --undo", "delete"},
 		"a second host with the leader's name": {
 			func(n []control.Node) {

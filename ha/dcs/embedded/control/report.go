@@ -203,6 +203,10 @@ func (r *Report) leaderProblem() string {
 	}
 	lacks := fmt.Sprintf("the store has no leader and needs %d of its %d voters: ", majority, r.Voters)
 	switch {
+	case r.Voters == 0 && !r.Newest().Obsolete:
+		return fmt.Sprintf("the store has no leader, and its node %s has not read the membership yet: %s", r.Newest().Name, cmp.Or(r.Newest().Problem, "starting"))
+	case r.Voters == 0:
+		return fmt.Sprintf("the store directory of %s is damaged, so no leader can be elected; run gausskit store recover", r.Newest().Name)
 	case r.Healthy >= majority:
 		return "the store has a majority, but this host cannot reach its leader: check the peers in the member file"
 	case len(full) > 0 && len(kept)+len(full) >= majority:
