@@ -4,6 +4,7 @@
 package backuprepo
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -58,6 +59,9 @@ type S3 struct {
 	CA                   string // a file; empty for the system's authorities
 	PathStyle            bool   // the bucket is part of the path, and not of the host name
 }
+
+func (s S3) region() string   { return cmp.Or(s.Region, "us-east-1") }
+func (s S3) endpoint() string { return cmp.Or(s.Host, "s3."+s.region()+".amazonaws.com") }
 
 // ParseEndpoint reads https://HOST:PORT, where the scheme and the port are optional.
 func ParseEndpoint(text string) (host, port string, err error) {

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net"
 	"path"
 	"path/filepath"
 	"slices"
@@ -27,6 +28,13 @@ import (
 // pgBackRest gets its options as variables, so that a command needs no file, and credentials stay out of its arguments.
 type pgBackRest struct{ Setup }
 
+const optionPrefix = "PGBACKREST_"
+
+// userSets reports whether the server's environment has an option.
+func (p pgBackRest) userSets(name string) bool {
+	return slices.ContainsFunc(p.Env, func(v string) bool { return strings.HasPrefix(v, optionPrefix+name+"=") })
+}
+
 // variables returns the options that all commands share. A command ignores those that it does not know.
 func (p pgBackRest) variables() (env []string) {
 	options := map[string]string{
@@ -38,24 +46,23 @@ func (p pgBackRest) variables() (env []string) {
 	if p.Days > 0 {
 		options["REPO1_RETENTION_FULL"] = strconv.Itoa(p.Days)
 	}
-	if s3, region := p.S3, cmp.Or(p.S3.Region, "us-east-1"); p.Location.Bucket != "" {
+	if s3 := p.S3; p.Location.Bucket != "" {
 		maps.Copy(options, map[string]string{
-			"REPO1_TYPE": "s3", "REPO1_S3_BUCKET": p.Location.Bucket, "REPO1_S3_REGION": region, "REPO1_S3_ENDPOINT": cmp.Or(s3.Host, "s3."+region+".amazonaws.com"),
+			"REPO1_TYPE": "s3", "REPO1_S3_BUCKET": p.Location.Bucket, "REPO1_S3_REGION": s3.region(), "REPO1_S3_ENDPOINT": s3.endpoint(),
 			"REPO1_STORAGE_PORT": s3.Port, "REPO1_STORAGE_CA_FILE": s3.CA, "REPO1_S3_KEY": s3.AccessKey, "REPO1_S3_KEY_SECRET": s3.SecretKey,
 		})
 		if s3.PathStyle {
 			options["REPO1_S3_URI_STYLE"] = "path"
 		}
 	}
-	const prefix = "PGBACKREST_"
 	for name, value := range map[string]string{"COMPRESS_TYPE": "zst", "PROCESS_MAX": "2", "START_FAST": "y", "REPO1_BUNDLE": "y"} {
-		if !slices.ContainsFunc(p.Env, func(v string) bool { return strings.HasPrefix(v, prefix+name+"=") }) { // the user may tune these
+		if !p.userSets(name) {
 			options[name] = value
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(options)) {
 		if options[name] != "" {
-			env = append(env, prefix+name+"="+options[name])
+			env = append(env, optionPrefix+name+"="+options[name])
 		}
 	}
 	return env
@@ -78,8 +85,27 @@ func (p pgBackRest) Script() string {
 // briefIO makes a small request fail within seconds. By default, the tool retries for minutes.
 const briefIO = "--io-timeout=5"
 
+// checkServer fails if the S3 server accepts no connection, which the tool retries silently even with briefIO.
+func (p pgBackRest) checkServer(ctx context.Context) error {
+	if p.Location.Bucket == "" || p.userSets("REPO1_STORAGE_HOST") {
+		return nil
+	}
+	host := p.S3.endpoint()
+	if !p.S3.PathStyle {
+		host = p.Location.Bucket + "." + host
+	}
+	dialer := net.Dialer{Timeout: 10 * time.Second}
+	conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(host, cmp.Or(p.S3.Port, "443")))
+	if _, unknown := errors.AsType[*net.DNSError](err); unknown { // the tool's resolver has more sources
+		return nil
+	} else if err != nil {
+		return fmt.Errorf("the repository is unreachable (%w)", err)
+	}
+	return conn.Close()
+}
+
 func (p pgBackRest) List(ctx context.Context) (Catalog, error) {
-	if err := p.checkDirectory(ctx); err != nil {
+	if err := cmp.Or(p.checkDirectory(ctx), p.checkServer(ctx)); err != nil {
 		return nil, err
 	}
 	out, err := p.run(ctx, shortTimeout, p.command(briefIO, "--output=json", "info"))

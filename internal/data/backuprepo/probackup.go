@@ -39,7 +39,7 @@ func (p probackup) command(name, archive string, args ...string) command.Cmd {
 //
 // A primary records its term before it stores a segment, so a predecessor that finds the segment also finds the term.
 // The predecessor's archiver then fails, which keeps its later segments out. The manager also runs the script, with
-// copies of segments. It records no term, because a standby's term_file can be from a failed promotion.
+// copies of segments. It then records the term only on a primary, because a standby's term_file can be from a failed promotion.
 const archiveScript = `[ ! -e "$3" ] || archive=$archive-$(tr -cd 0-9- <"$3")
 file=$home/wal/$archive/$2.gz terms=$home/terms/$archive term=0
 [ -d "$home/wal/$archive" ] || { echo "$home/wal/$archive does not exist; the primary creates it before the first backup"; exit 1; }
@@ -47,7 +47,7 @@ part=$(mktemp "$home/wal/$archive/.part-XXXXXXXX")
 trap 'rm -f "$part"' EXIT
 [ ! -s term_file ] || term=$(($(od -An -N4 -tu4 term_file)))
 mkdir -p "$terms"
-if [ "$1" -ef "pg_xlog/$2" ] && [ ! -e "$terms/$term" ]; then
+if { [ "$1" -ef "pg_xlog/$2" ] || [ "${GAUSSKIT_ON_PRIMARY-}" = true ]; } && [ ! -e "$terms/$term" ]; then
 	touch "$terms/$term"
 	sync "$terms"
 fi

@@ -5,10 +5,12 @@ package backuprepo_test
 
 import (
 	"errors"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/gausskit/gausskit/internal/data/backuprepo"
@@ -105,6 +107,26 @@ func TestOpenGaussScriptLosesNoSegment(t *testing.T) {
 	path = "pg_xlog/" + segment
 	must(t, setTerm(11), push("third"))
 	has("wal/*/*", "third")
+
+	path = "copy" // a new primary stores the segment of a predecessor that has archived nothing
+	t.Setenv("GAUSSKIT_ON_PRIMARY", "true")
+	must(t, setTerm(14), push("fourth"), setTerm(11))
+	if path = "pg_xlog/" + segment; push("third") == nil {
+		t.Error("the archiver of term 11 has succeeded after two failovers, want an error")
+	}
+	has("wal/*/*", "fourth")
+}
+
+func TestClosedPortIsReportedWithoutTheTool(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	s := setupIn(t, "")
+	s.Location.Bucket, s.S3.PathStyle = "backups", true
+	s.S3.Host, s.S3.Port, err = net.SplitHostPort(listener.Addr().String())
+	must(t, err, listener.Close())
+	if _, err := s.Tool().List(t.Context()); !errors.Is(err, syscall.ECONNREFUSED) {
+		t.Errorf("List() = %v, want a refused connection", err)
+	}
 }
 
 func TestArchiveErrorNamesAFullBucket(t *testing.T) {

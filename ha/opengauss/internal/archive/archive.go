@@ -158,7 +158,7 @@ func (k *Keeper) Round(ctx context.Context, primary bool, position ha.LSN) error
 			return err
 		}
 	}
-	return cmp.Or(k.flush(ctx, settings), k.resolve(undecided, settings))
+	return cmp.Or(k.flush(ctx, settings, primary), k.resolve(undecided, settings))
 }
 
 // fill archives the segments that a promoted server received as a standby. It keeps those that it
@@ -182,7 +182,7 @@ func (k *Keeper) fill(ctx context.Context, s Settings, position ha.LSN) error {
 		if err := k.keep(name, backlogDir, false); err != nil {
 			return err
 		}
-		works = works && k.flush(ctx, s) == nil // the caller tries again, and reports the error
+		works = works && k.flush(ctx, s, true) == nil // the caller tries again, and reports the error
 		if err := ctx.Err(); err != nil {
 			return err
 		}
@@ -191,7 +191,7 @@ func (k *Keeper) fill(ctx context.Context, s Settings, position ha.LSN) error {
 }
 
 // flush archives the backlog, oldest segment first.
-func (k *Keeper) flush(ctx context.Context, s Settings) error {
+func (k *Keeper) flush(ctx context.Context, s Settings, primary bool) error {
 	if err := k.keepOwn(ctx, backlogDir); err != nil {
 		return err
 	}
@@ -200,7 +200,7 @@ func (k *Keeper) flush(ctx context.Context, s Settings) error {
 	for i, name := range names {
 		path := filepath.Join(dir, name)
 		if !holds(listed, path) {
-			if err := k.store(ctx, s, path); err != nil {
+			if err := k.store(ctx, s, path, primary); err != nil {
 				return fmt.Errorf("cannot archive %s (segments waiting in %s: %d): %w", name, dir, len(names)-i, err)
 			}
 			k.Log.Info("archived a WAL segment that the former primary may not have archived", zap.String("file", name))

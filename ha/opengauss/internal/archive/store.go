@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,7 +45,7 @@ func holds(listed map[string]string, path string) bool {
 
 // store archives a file as the server would (pgarch.cpp: pgarch_archiveXlog). The server splits the
 // command at white space, and runs it without a shell.
-func (k *Keeper) store(ctx context.Context, s Settings, path string) error {
+func (k *Keeper) store(ctx context.Context, s Settings, path string, primary bool) error {
 	const timeout = 5 * time.Minute
 	name := filepath.Base(path)
 	if s.Dest != "" {
@@ -68,7 +69,8 @@ func (k *Keeper) store(ctx context.Context, s Settings, path string) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("timed out after %v", timeout))
 	defer cancel()
 	line := strings.NewReplacer("%%", "%", "%f", name, "%p", relative).Replace(s.Command)
-	out, err := command.Cmd{Path: "/usr/bin/env", Args: strings.Fields(line), Dir: dataDir, Env: k.Environment, User: k.Account.User}.Run(ctx)
+	env := append(slices.Clip(k.Environment), fmt.Sprint("GAUSSKIT_ON_PRIMARY=", primary)) // for the script of package backuprepo
+	out, err := command.Cmd{Path: "/usr/bin/env", Args: strings.Fields(line), Dir: dataDir, Env: env, User: k.Account.User}.Run(ctx)
 	if err != nil {
 		return fmt.Errorf("archive_command failed: %w: %.200s", err, strings.TrimSpace(string(out.Stderr)))
 	}
