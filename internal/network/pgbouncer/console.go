@@ -4,6 +4,7 @@
 package pgbouncer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,6 +39,7 @@ func newConsole(dsn string) (*console, error) {
 		return nil, errors.Join(errors.New(`want a connection string such as "host=127.0.0.1 port=6432 user=pgbouncer"`), err)
 	}
 	config.Database, config.RuntimeParams = "pgbouncer", map[string]string{"application_name": "gausskit:proxy"}
+	config.RequireAuth = cmp.Or(config.RequireAuth, "!password") // any program can listen on the port of a stopped PgBouncer
 	return &console{config: config}, nil
 }
 

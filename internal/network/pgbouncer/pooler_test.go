@@ -30,6 +30,14 @@ func TestConnectionStrings(t *testing.T) {
 	}
 }
 
+func TestClearTextPasswordNeedsConsent(t *testing.T) {
+	for dsn, want := range map[string]string{"host=app1": "!password", "host=app1 require_auth=password": "password"} {
+		if c, err := newConsole(dsn); err != nil || c.config.RequireAuth != want {
+			t.Errorf("%s: %v; want require_auth=%s", dsn, err, want)
+		}
+	}
+}
+
 func TestDatabasesOfOtherProxiesAreLeftAlone(t *testing.T) {
 	for _, c := range []struct {
 		listen, host string
