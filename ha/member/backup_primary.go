@@ -30,6 +30,9 @@ func (c *Config) localQuery(ctx context.Context, statements string) (string, err
 	if err != nil {
 		return "", err
 	}
+	if client.SysProcAttr != nil {
+		client.SysProcAttr.Setsid = true // the server's user must not get root's terminal
+	}
 	// The client then cancels the statement. Otherwise a commit would keep waiting for the standbys.
 	client.Cancel, client.WaitDelay = func() error { return client.Process.Signal(os.Interrupt) }, time.Second
 	out, err := client.Output()

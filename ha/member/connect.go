@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,6 +22,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/host/command"
+	"github.com/gausskit/gausskit/internal/host/privilege"
 )
 
 // DSN describes a database connection. It never contains a password.
@@ -156,6 +158,7 @@ func (c *Config) localServer(ctx context.Context) (s localServer, err error) {
 // further arguments. The caller connects its input and output, and runs it. If the connection's user
 // is listed in setup.roles, psql gets that role's password unless PGPASSWORD is set. gsql gets it
 // if the arguments give a statement or a file. The command's Stdin is then set, and must be kept.
+// For root, gsql runs as the server's user, and so does a psql that this user could replace.
 func (c *Config) SQLClient(ctx context.Context, to DSN, args ...string) (*exec.Cmd, error) {
 	local, err := c.localServer(ctx)
 	if err != nil {
@@ -176,24 +179,37 @@ func (c *Config) SQLClient(ctx context.Context, to DSN, args ...string) (*exec.C
 			}
 		}
 		cmd.Args = append(cmd.Args, args...)
-		cmd.Env = slices.Concat(os.Environ(), local.env, []string{"HOME=" + local.account.HomeOr(c.runDir())})
+		c.runAsServerUser(cmd, &local) // the initial user then needs no password
 		if to.RootCert != "" {
 			cmd.Env = append(cmd.Env, "PGSSLMODE=verify-full", "PGSSLROOTCERT="+to.RootCert)
-		}
-		if as := local.account.User; as != nil { // the initial user needs no password only if the client runs as the server's user
-			cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: as.UID, Gid: as.GID, Groups: as.Groups}}
 		}
 		return cmd, nil
 	}
 	cmd := exec.CommandContext(ctx, filepath.Join(local.bin, "psql"), append([]string{"-d", to.String()}, args...)...)
+	if privilege.Controls(local.account.Owner, cmd.Path) {
+		c.runAsServerUser(cmd, &local)
+	}
 	if c.roleIndex(to.User) >= 0 && os.Getenv("PGPASSWORD") == "" {
 		password, err := c.rolePassword(to.User)
 		if err != nil {
 			return nil, err
 		}
-		cmd.Env = append(os.Environ(), "PGPASSWORD="+password)
+		cmd.Env = append(cmd.Environ(), "PGPASSWORD="+password)
 	}
 	return cmd, nil
+}
+
+// clientVariable matches the variables that an SQL client, its pager or its editor reads.
+var clientVariable = regexp.MustCompile(`^((PG|PSQL|GS|KRB|LC_|LESS|TERM)\w*|GAUSSLOG|LANG|LANGUAGE|TZ|PATH|LD_LIBRARY_PATH|TMPDIR|SHELL|PAGER|EDITOR|VISUAL|COLUMNS|LINES)=`) // read-only
+
+// runAsServerUser runs a client as the server's user. That user gets none of the secrets in root's other variables.
+func (c *Config) runAsServerUser(cmd *exec.Cmd, local *localServer) {
+	env := os.Environ()
+	if as := local.account.User; as != nil {
+		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: as.UID, Gid: as.GID, Groups: as.Groups}}
+		env = slices.DeleteFunc(env, func(v string) bool { return !clientVariable.MatchString(v) })
+	}
+	cmd.Env = slices.Concat(env, local.env, []string{"HOME=" + local.account.HomeOr(c.runDir())})
 }
 
 func (c *Config) roleIndex(name string) int {

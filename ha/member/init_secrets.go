@@ -17,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/privilege"
 	certs "github.com/gausskit/gausskit/internal/network/certificate"
 )
 
@@ -57,7 +58,25 @@ func (d *secretsDir) provide(path string, generate func() (string, error)) error
 	if err != nil {
 		return err
 	}
-	return errors.Join(makePrivate(path, 0o600, d.owner), makePrivate(d.path, 0o700, d.owner))
+	if err := d.pin(path, func(pinned string) error { return makePrivate(pinned, 0o600, d.owner) }); err != nil {
+		return err
+	}
+	return makePrivate(d.path, 0o700, d.owner)
+}
+
+// pin calls f with a path to a file in the directory that the server's user cannot redirect to a directory of another user.
+func (d *secretsDir) pin(path string, f func(pinned string) error) error {
+	info, err := os.Stat(d.path)
+	if err != nil {
+		return err
+	} else if !privilege.Controls(d.owner, filepath.Dir(d.path)) {
+		return f(path)
+	}
+	uid := 0 // as after root has copied the directory from another host
+	if atomicfile.OwnerOf(info).UID != 0 {
+		uid = d.owner.UID
+	}
+	return privilege.PinOwned(d.path, uid, func(dir string) error { return f(filepath.Join(dir, filepath.Base(path))) })
 }
 
 func (d *secretsDir) create(path string, generate func() (string, error)) error {
@@ -72,7 +91,7 @@ func (d *secretsDir) create(path string, generate func() (string, error)) error 
 		return err
 	}
 	d.created = append(d.created, path)
-	return atomicfile.Write(path, []byte(text+"\n"), 0o600, d.owner)
+	return d.pin(path, func(pinned string) error { return atomicfile.Write(pinned, []byte(text+"\n"), 0o600, d.owner) })
 }
 
 // provideTLS adds the authority, its public certificate and the read-only token.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/host/command"
+	"github.com/gausskit/gausskit/internal/host/privilege"
 )
 
 // Binaries is an installation of PostgreSQL's server programs.
@@ -108,7 +109,11 @@ func binariesIn(ctx context.Context, dir string, env ...string) (Binaries, error
 	if len(missing) > 0 {
 		return Binaries{}, fmt.Errorf("%w: %s lacks %v", ErrNoPostgres, dir, missing)
 	}
-	out, err := command.Cmd{Path: filepath.Join(dir, "postgres"), Args: []string{"--version"}, Env: engine.Environment(dir, "", env...)}.Run(ctx)
+	probe := command.Cmd{Path: filepath.Join(dir, "postgres"), Args: []string{"--version"}, Env: engine.Environment(dir, "", env...)}
+	if owner := privilege.Controller(probe.Path); privilege.Controls(owner, probe.Path) { // that user can replace the program
+		probe.User = &command.User{UID: uint32(owner.UID), GID: uint32(owner.GID)}
+	}
+	out, err := probe.Run(ctx)
 	if err != nil {
 		return Binaries{}, fmt.Errorf("%s/postgres --version: %w", dir, err)
 	}

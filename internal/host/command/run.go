@@ -69,7 +69,9 @@ func (c Cmd) Run(ctx context.Context) (Output, error) {
 		cmd.Stdout, cmd.Stderr = c.Output, c.Output
 	}
 	cmd.SysProcAttr = c.attributes()
-	cmd.SysProcAttr.Setpgid = true
+	// Another user's program could type into this process's terminal. A new session is also a new process group.
+	cmd.SysProcAttr.Setsid = c.User != nil && hasTerminal()
+	cmd.SysProcAttr.Setpgid = !cmd.SysProcAttr.Setsid
 	dieWithParent(cmd.SysProcAttr)
 	cmd.Cancel = func() error {
 		if err := syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL); err != nil {
@@ -92,6 +94,11 @@ func (c Cmd) Run(ctx context.Context) (Output, error) {
 		return out, exitError(filepath.Base(c.Path), exit.Sys().(syscall.WaitStatus))
 	}
 	return out, err
+}
+
+func hasTerminal() bool {
+	tty, err := os.OpenFile("/dev/tty", os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	return err == nil && tty.Close() == nil
 }
 
 // onThread calls f on a locked thread, so that no other goroutine can terminate that thread. The

@@ -1,0 +1,73 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package member
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/gausskit/gausskit/internal/engine"
+)
+
+// directoryOfNobody returns a directory that belongs to the user nobody.
+func directoryOfNobody(t *testing.T) (string, engine.Account) {
+	account, err := engine.FindAccount("nobody", "PostgreSQL")
+	if err != nil || os.Getuid() != 0 {
+		t.Skipf("needs root and the user nobody: %v", err)
+	}
+	dir, err := os.MkdirTemp("/tmp", "member") // TMPDIR may not allow programs
+	if err == nil {
+		err = os.Chown(dir, account.Owner.UID, account.Owner.GID)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	return dir, account
+}
+
+func TestRootRunsTheUsersProgramsAsThatUser(t *testing.T) {
+	dir, account := directoryOfNobody(t)
+	script := "#!/bin/sh\necho $(id -u) $GAUSSKIT_TOKEN >>$0.log\necho 'postgres (PostgreSQL) 15.8'\n"
+	for _, name := range []string{"postgres", "psql", "initdb", "pg_basebackup", "pg_controldata", "pg_rewind"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(script), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", dir+":/usr/bin:/bin")
+	t.Setenv("GAUSSKIT_TOKEN", "of root")
+	c, err := Parse("member.yaml", fmt.Appendf(nil, "%sdataDir: %s/data\nserver: {osUser: nobody}", plainMember, dir))
+	if err == nil {
+		_, err = c.localQuery(t.Context(), "SELECT 1")
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"postgres", "psql"} {
+		if got, want := contentOf(t, dir+"/"+name+".log"), fmt.Sprintln(account.Owner.UID); got != want {
+			t.Errorf("%s has recorded the user and token %q, want %q", name, got, want)
+		}
+	}
+}
+
+func TestRootCreatesNoSecretThroughTheUsersLink(t *testing.T) {
+	dir, account := directoryOfNobody(t)
+	d, ofRoot := secretsBeside(dir+"/member.yaml"), t.TempDir()
+	d.owner = account.Owner
+	if err := errors.Join(os.Chmod(filepath.Dir(ofRoot), 0o755), os.Chmod(ofRoot, 0o755), os.Symlink(ofRoot, d.path)); err != nil {
+		t.Fatal(err)
+	}
+	err := d.provide(d.file(monitorTokenName), randomSecret)
+	if created, _ := os.ReadDir(ofRoot); !errors.Is(err, os.ErrPermission) || len(created) > 0 {
+		t.Errorf("provide() = %v and has created %v, want a refusal", err, created)
+	}
+	if err := errors.Join(os.Remove(d.path), d.provide(d.file(monitorTokenName), randomSecret)); err != nil {
+		t.Errorf("without the link, provide() = %v", err)
+	}
+}
