@@ -261,9 +261,8 @@ func (k *repositoryKeeper) verify(ctx context.Context, a *openArchive, results h
 		return
 	}
 	_, err := k.m.logged("verification", func(out io.Writer) error {
-		wal := diskspace.WAL(a.config.DataDir)
-		wal.Free -= min(wal.Free, uint64(a.Latest().Size))
-		if _, short := wal.WALLimit(); short && k.duty.primary && a.config.BackupVerify.Dir == "" {
+		short := diskspace.WAL(a.config.DataDir).IsShortAfter(a.config.runDir(), uint64(a.Latest().Size))
+		if short && k.duty.primary && a.config.BackupVerify.Dir == "" {
 			return errors.New("it would take the space that the primary needs for WAL; start a standby, or set backupVerify.dir")
 		}
 		_, err := a.config.VerifyBackup(ctx, out)

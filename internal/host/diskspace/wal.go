@@ -24,6 +24,16 @@ func (u Usage) WALLimit() (limit int64, short bool) {
 	return int64(max(u.Free, few)), u.Free < min(u.Size/4, reserve)
 }
 
+// IsShortAfter reports whether writing size bytes to dir would leave the volume short of space for WAL.
+func (u Usage) IsShortAfter(dir string, size uint64) bool {
+	if other, err := nearestUsage(dir); err == nil && other.Device != u.Device {
+		return false
+	}
+	u.Free -= min(u.Free, size)
+	_, short := u.WALLimit()
+	return short
+}
+
 // WALShare returns a fixed limit for the WAL that is kept for an absent standby: 8 GiB, halved until it is at most
 // a quarter of the volume.
 func (u Usage) WALShare() int64 {

@@ -27,3 +27,15 @@ func TestWALLimitsFollowTheVolume(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyFilesOnItsVolumeTakeSpaceFromWAL(t *testing.T) {
+	dir := t.TempDir()
+	wal := diskspace.Directories{Run: dir}.Measure()[0].Usage
+	wal.Free, wal.Size = 19<<30, 20<<30
+	if wal.IsShortAfter(dir, 1<<30) || !wal.IsShortAfter(dir, 16<<30) {
+		t.Error("on one volume of 20 GiB, want room for 1 GiB and not for 16 GiB")
+	}
+	if wal.Device++; wal.IsShortAfter(dir, 16<<30) {
+		t.Error("files on another volume count against the WAL")
+	}
+}
