@@ -297,6 +297,9 @@ type Server struct {
 	// fails, pg_basebackup is used. Such a member creates no new database; see setup.create. PostgreSQL
 	// only. It times out after 24 h by default.
 	Copy Program `json:"copy,omitzero" yaml:"copy,omitempty"`
+	// AfterCopy is a program that corrects the upstream's configuration files after each copy or rewind. If it
+	// fails, the data is copied again. PostgreSQL only. It times out after 24 h by default.
+	AfterCopy Program `json:"afterCopy,omitzero" yaml:"afterCopy,omitempty"`
 	// SavedWAL configures how a member saves WAL that a rewind or a new copy of the database would
 	// discard.
 	SavedWAL SavedWAL `json:"savedWal,omitzero" yaml:"savedWal,omitempty"`

@@ -95,7 +95,10 @@ func newEngine(c *Config, log *zap.Logger, opts engineOptions) (Engine, error) {
 		cfg.Setup = c.setUp
 	}
 	if len(c.Server.Copy.Run) > 0 {
-		cfg.FirstCopy = c.firstCopy
+		cfg.FirstCopy = func(ctx context.Context, up ha.Upstream) error { return c.runOnData(ctx, &c.Server.Copy, up) }
+	}
+	if len(c.Server.AfterCopy.Run) > 0 {
+		cfg.AfterCopy = func(ctx context.Context, up ha.Upstream) error { return c.runOnData(ctx, &c.Server.AfterCopy, up) }
 	}
 	e, err := postgres.New(cfg)
 	if err != nil {

@@ -53,8 +53,8 @@ func (c *Config) about(more ...string) []string {
 	return append([]string{"GAUSSKIT_CLUSTER=" + c.Cluster, "GAUSSKIT_MEMBER=" + string(c.Name), "GAUSSKIT_DATA_DIR=" + c.DataDir}, more...)
 }
 
-// firstCopy fills the data directory from a backup.
-func (c *Config) firstCopy(ctx context.Context, up ha.Upstream) error {
+// runOnData runs a program that changes the data directory, as the server's user.
+func (c *Config) runOnData(ctx context.Context, p *Program, up ha.Upstream) error {
 	as, err := c.account()
 	if err != nil {
 		return err
@@ -64,7 +64,7 @@ func (c *Config) firstCopy(ctx context.Context, up ha.Upstream) error {
 		return err
 	}
 	variables := append([]string{"HOME=" + as.HomeOr(c.runDir()), "GAUSSKIT_UPSTREAM=" + up.Address}, engine.Variables(env)...)
-	return c.Server.Copy.run(ctx, DefaultCopyLimit, as.User, c.about(variables...)...)
+	return p.run(ctx, DefaultCopyLimit, as.User, c.about(variables...)...)
 }
 
 // hook runs the programs that can veto a role change.

@@ -206,6 +206,7 @@ func (k *checker) engine() {
 			"replication.networks": len(c.Replication.Networks) > 0, "replication.params": len(c.Replication.Params) > 0,
 			"server.superuser": c.Server.Superuser != "", "server.copyInPlace": c.Server.CopyInPlace, "server.copy": len(c.Server.Copy.Run) > 0,
 			"setup.program": len(c.Setup.Program.Run) > 0, "replication.clientCert": c.Replication.ClientCert != "", "server.prewarmRate": c.Server.PrewarmRate != 0,
+			"server.afterCopy": len(c.Server.AfterCopy.Run) > 0,
 		} {
 			k.add(is, key, "has no effect with openGauss")
 		}
@@ -290,7 +291,7 @@ func (k *checker) setup() {
 func (k *checker) programs() {
 	for key, p := range map[string]Program{
 		"setup.program": k.c.Setup.Program, "hooks.promote": k.c.Hooks.Promote, "hooks.switchover": k.c.Hooks.Switchover, "hooks.changed": k.c.Hooks.Changed,
-		"hooks.writes": k.c.Hooks.Writes, "server.copy": k.c.Server.Copy, "storage.fence": k.c.Storage.Fence, "backup": k.c.Backup,
+		"hooks.writes": k.c.Hooks.Writes, "server.copy": k.c.Server.Copy, "server.afterCopy": k.c.Server.AfterCopy, "storage.fence": k.c.Storage.Fence, "backup": k.c.Backup,
 	} {
 		builtIn := key == "backup" && k.c.hasRepository()
 		k.add(len(p.Run) == 0 && p.Limit != 0 && !builtIn, key+".run", missing)

@@ -110,6 +110,10 @@ type Config struct {
 	// volume may have been mounted over DataDir.
 	FirstCopy func(ctx context.Context, up ha.Upstream) error
 
+	// AfterCopy, if set, is called after each copy or rewind, before the server starts. It can correct
+	// the configuration files that came from the upstream. If it fails, the data is copied again.
+	AfterCopy func(ctx context.Context, up ha.Upstream) error
+
 	// SavedWAL sets where Rejoin saves the WAL that the upstream lacks and how much WAL is kept.
 	SavedWAL ha.WALSaving
 

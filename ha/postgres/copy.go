@@ -121,6 +121,16 @@ func (co *copier) finishCopy(ctx context.Context, up ha.Upstream) error {
 	if err := errors.Join(co.dir.ReleaseTablespaces(), co.markUnchecked(datacheck.Copy)); err != nil {
 		return err
 	}
+	return co.adaptAndStart(ctx, up)
+}
+
+// adaptAndStart is like startCopied, and calls Config.AfterCopy first.
+func (co *copier) adaptAndStart(ctx context.Context, up ha.Upstream) error {
+	if co.cfg.AfterCopy != nil {
+		if err := co.cfg.AfterCopy(ctx, up); err != nil {
+			return fmt.Errorf("cannot adapt the copied data directory: %w", err)
+		}
+	}
 	return co.startCopied(ctx, up)
 }
 

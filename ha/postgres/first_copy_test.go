@@ -90,3 +90,24 @@ func TestFirstCopyMayCreateTheDirectoryAgain(t *testing.T) {
 	m.has(ctx, t, "a")
 	m.file(t, "from-program")
 }
+
+func TestAfterCopyAlsoFollowsARepeatedCopy(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
+	ctx, primary := newPrimary(t)
+	must(t, primary.Write(ctx, "a"))
+	m, result := newMember(t, tempDir(t), "m2"), errors.New("interrupted")
+	m.cfg.AfterCopy = func(context.Context, ha.Upstream) error {
+		if result != nil {
+			return result
+		}
+		return os.WriteFile(filepath.Join(m.cfg.DataDir, "adapted"), nil, 0o644)
+	}
+	m.replaceEngine()
+	if err := m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}); !errors.Is(err, result) || m.observe(ctx, t).Running {
+		t.Fatalf("Rejoin() = %v, want the error of AfterCopy and a stopped server", err)
+	}
+	result = nil
+	must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
+	m.has(ctx, t, "a")
+	m.file(t, "adapted")
+}

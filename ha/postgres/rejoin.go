@@ -345,7 +345,7 @@ func (rj *rejoiner) rewind(ctx context.Context, permit custody.Permit, up ha.Ups
 	if err := errors.Join(rj.dropRewoundTimelines(log.TLI, timeline), rj.dir.MarkAllArchived(), rj.checkRewoundWAL(ctx, up, log)); err != nil {
 		return err
 	}
-	if err := rj.copier.startCopied(ctx, up); err != nil {
+	if err := rj.copier.adaptAndStart(ctx, up); err != nil {
 		return err
 	}
 	return rj.verify(ctx, up)

@@ -145,7 +145,10 @@ func TestStandby(t *testing.T) {
 	w := s.write("rows", func() string { return old })
 	north.edit("standbyOf: {addresses: ['old:5432']}")
 	north.settle()
-	s.expect(adminDSN(s.serviceIP("north-ro")), "SELECT count(*) FROM pg_hba_file_rules WHERE auth_method = 'trust'", "0")
+	main := north.primary().Name
+	north.gausskit(main, "reinit", main, "--yes") // copies the source's files again
+	north.settle()
+	(&database{cluster: north}).everywhere("SELECT count(*) FROM pg_hba_file_rules WHERE auth_method = 'trust'", "0")
 	north.edit("standbyOf: {promote: {sourceStopped: true}}")
 	north.refuses("AwaitingSource", "accepts writes")
 	w.stop()

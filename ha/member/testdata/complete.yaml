@@ -59,6 +59,7 @@ server:
   runDir: /var/lib/gausskit/m1.run
   superuser: postgres
   copy: {run: [/usr/bin/pgbackrest, --stanza=orders, --type=standby, restore], limit: 6h}
+  afterCopy: {run: [/usr/local/bin/adapt-configuration], limit: 1m}
   copyInPlace: false
   prewarmRate: 16 MiB
   savedWal: {dir: /var/lib/gausskit/saved-wal, maxSize: 2 GiB, keep: 3}

@@ -41,9 +41,12 @@ const keptSettings = `SELECT name || ' = ' || quote_literal(setting) FROM pg_cat
 	'max_connections', 'max_worker_processes', 'max_prepared_transactions', 'max_locks_per_transaction',
 	'timezone', 'datestyle', 'default_text_search_config', 'lc_monetary', 'lc_numeric', 'lc_time')`
 
-// importDatabase is server.copy of a standby cluster. It replaces the configuration of a server that gausskit does not
+// importDatabase is server.afterCopy of a standby cluster. It replaces the configuration of a server that gausskit does not
 // run, because that names the paths, the archive and the trusted clients of another machine.
 func importDatabase(ctx context.Context, _ options) error {
+	if _, err := os.Stat(filepath.Join(podfs.DataDir, "gausskit.conf")); err == nil {
+		return nil
+	}
 	host, port, err := net.SplitHostPort(os.Getenv("GAUSSKIT_UPSTREAM"))
 	if err != nil {
 		return err
@@ -52,21 +55,12 @@ func importDatabase(ctx context.Context, _ options) error {
 	if err != nil {
 		return err
 	}
-	run := func(program string, args ...string) ([]byte, error) {
-		cmd := exec.CommandContext(ctx, program, append(args, "--no-password")...)
-		cmd.Env = append(os.Environ(), "PGHOST="+host, "PGPORT="+port, "PGUSER=gausskit", "PGPASSWORD="+string(password), "PGDATABASE=postgres",
-			"PGCONNECT_TIMEOUT=30", "PGSSLMODE=verify-ca", "PGSSLROOTCERT="+filepath.Join(podfs.Config, podfs.SourceAuthorities))
-		return output(cmd)
-	}
-	settings, err := run("psql", "--no-psqlrc", "--no-align", "--tuples-only", "--command="+keptSettings)
+	psql := exec.CommandContext(ctx, "psql", "--no-psqlrc", "--no-align", "--tuples-only", "--no-password", "--command="+keptSettings)
+	psql.Env = append(os.Environ(), "PGHOST="+host, "PGPORT="+port, "PGUSER=gausskit", "PGPASSWORD="+string(password), "PGDATABASE=postgres",
+		"PGCONNECT_TIMEOUT=30", "PGSSLMODE=verify-ca", "PGSSLROOTCERT="+filepath.Join(podfs.Config, podfs.SourceAuthorities))
+	settings, err := output(psql)
 	if err != nil {
 		return err
-	}
-	if _, err := run("pg_basebackup", "--checkpoint=fast", "--wal-method=stream", "--pgdata="+podfs.DataDir); err != nil {
-		return err
-	}
-	if _, err := os.Stat(filepath.Join(podfs.DataDir, "gausskit.conf")); err == nil {
-		return nil
 	}
 	var errs []error
 	for name, text := range map[string]string{

@@ -75,7 +75,9 @@ func AddMemberFiles(files map[string][]byte, c *api.Cluster, members []Address) 
 		}
 		peers = append(peers, peer)
 		cfg := memberFile(c, m, members, files)
-		addSource(&cfg, c, previous.StandbyOf, files)
+		if addSource(&cfg, c, previous.StandbyOf, files); isOfEarlierRelease(m.Pod) {
+			cfg.Server.AfterCopy = member.Program{}
+		}
 		if err := errors.Join(addLDAP(&cfg, c.Spec.LDAP, files), checkCredentials(c, files), checkPromotion(c), cfg.Validate()); err != nil {
 			invalid = err
 			keepValid(&cfg, &previous)
@@ -127,10 +129,14 @@ func trackGrants(files map[string][]byte, c *api.Cluster, previous []member.Role
 	return granted
 }
 
-// withRevoked adds the memberships to revoke. The Pod of an earlier release, which lacks the shared volume, would
-// refuse that key.
+// isOfEarlierRelease reports whether a Pod runs release 0.4.0, which refuses the keys that were added since.
+func isOfEarlierRelease(pod *corev1.Pod) bool {
+	return !slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == sharedVolume })
+}
+
+// withRevoked adds the memberships to revoke.
 func withRevoked(roles []member.Role, granted map[string][]string, pod *corev1.Pod) []member.Role {
-	knowsKey := slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == sharedVolume })
+	knowsKey := !isOfEarlierRelease(pod)
 	roles = slices.Clone(roles)
 	for i, r := range roles {
 		roles[i].NotMemberOf = slices.DeleteFunc(slices.Clone(granted[r.Name]), func(group string) bool { return !knowsKey || slices.Contains(r.MemberOf, group) })

@@ -39,7 +39,7 @@ func addSource(cfg *member.Config, c *api.Cluster, previous *ha.Source, files ma
 	}
 	// These stay after the promotion, because a change would restart all managers just then.
 	cfg.Replication.Params["sslrootcert"] = file(podfs.SourceAuthorities).File
-	cfg.Server.Copy.Run = []string{podfs.Helper, "import"}
+	cfg.Server.AfterCopy.Run = []string{podfs.Helper, "import"}
 }
 
 // checkPromotion keeps an old manifest from copying a former source and promoting its outdated data.
