@@ -87,6 +87,13 @@ func (p *pass) checkImage(ctx context.Context) error {
 	if errors.Is(err, decide.ErrLibc) {
 		err = fmt.Errorf("%w. To use it anyway, set the annotation %s=%q, and run REINDEX afterwards", err, objects.AllowLibcAnnotation, image.Libc)
 	}
+	if err == nil && database.Next != nil {
+		// The upgrade can still be cancelled, and only the new image has been checked for a new repository.
+		database.Repository = database.Repository && c.Status.Database.Repository
+		if c.Spec.Partner != nil || c.Spec.StandbyOf != nil {
+			err = errors.New("the other site cannot follow a major upgrade; remove partner and standbyOf, and create the standby cluster again afterwards")
+		}
+	}
 	if err != nil {
 		p.fail("ImageRefused", fmt.Errorf("cannot use the image %s: %w", image.Name, err))
 		return nil

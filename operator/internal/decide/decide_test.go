@@ -163,6 +163,10 @@ func TestAccept(t *testing.T) {
 	if _, err := decide.Accept(database, api.Image{Major: "9", Libc: "2.36"}, ""); err == nil {
 		t.Error("Accept of an older major version succeeded, want an error")
 	}
+	database.Standby = true
+	if _, err := decide.Accept(database, api.Image{Major: "18", Libc: "2.36"}, ""); err == nil {
+		t.Error("Accept of a newer major version succeeded on a standby cluster, want an error")
+	}
 }
 
 func TestAnUpgradeIsCancelledOnlyIfTheOldVersionIsCertain(t *testing.T) {

@@ -47,6 +47,8 @@ func Accept(database api.Installation, image api.Image, allowedLibc string) (api
 		database.Image = image
 	case to < from:
 		return database, fmt.Errorf("it has version %s, which cannot read the data of version %s", image.Major, old.Major)
+	case database.Standby:
+		return database, fmt.Errorf("it has version %s, and a standby cluster needs its source's version %s; promote this cluster first, or create it again after the source's upgrade", image.Major, old.Major)
 	default:
 		database.Next = &image
 	}

@@ -81,7 +81,12 @@ func (v View) IsRefuted() bool {
 	if source == nil || v.Source == nil || v.Source.Promote == nil {
 		return false
 	}
-	return v.Source.Promote.Force && v.Source.Promote.SourceStopped && (v.Database.Refuted || source.Status.Writable)
+	// A primary that has no free connection for a probe still streams.
+	streams := source.Status.Lost == 0 && slices.ContainsFunc(v.Store.Status.Members, func(m ha.MemberReport) bool {
+		return m.Name == source.Main && m.Alive && !m.Stale && m.Status.Streaming
+	})
+	hasWritten := v.Database.Refuted || source.Status.Writable || streams
+	return v.Source.Promote.Force && v.Source.Promote.SourceStopped && hasWritten
 }
 
 // sourceHasNoPrimary is the problem code of a main standby whose source answers, but accepts no writes.

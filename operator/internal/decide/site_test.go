@@ -81,6 +81,13 @@ func TestForceIsNotKeptForALaterPartition(t *testing.T) {
 	if source.Status = (ha.SourceStatus{Lost: 1}); !v.IsRefuted() || next(v) != "AwaitingSource 0" {
 		t.Errorf("in a partition, the next step is %q, want a lasting refusal", next(v))
 	}
+	v.Database.Refuted, source.Status = false, ha.SourceStatus{}
+	if main := &v.Store.Status.Members[0]; !main.Alive || main.Name != source.Main {
+		t.Fatalf("the first member is %+v, want a running main standby", main)
+	} else if main.Status.Streaming = true; !v.IsRefuted() {
+		t.Error("a source that only streams leaves the request in effect, want a refusal")
+	}
+	v.Database.Refuted = true
 	if v.Source.Promote.Force = false; v.IsRefuted() {
 		t.Error("the refusal remains without force, want it cleared")
 	}
