@@ -152,8 +152,8 @@ spec:
                 - claimName
                 type: object
               backupRepository:
-                description: Archives the WAL and takes backups with pgBackRest, which
-                  the image must have.
+                description: Archives the WAL and takes backups with pgBackRest or
+                  gs_probackup, which the image must have.
                 properties:
                   full:
                     description: When to take a full backup, as a cron expression
@@ -2059,12 +2059,12 @@ spec:
             - message: restore needs a claimName, a repository or backupRepository
               rule: '!has(self.restore) || has(self.restore.claimName) || has(self.restore.repository)
                 || has(self.backupRepository)'
-            - message: setup, ldap and standbyOf need the engine postgresql
-              rule: self.engine == 'postgresql' || !(has(self.setup) || has(self.ldap)
-                || has(self.standbyOf))
-            - message: a repository needs the engine postgresql; use a claimName
-              rule: self.engine == 'postgresql' || !(has(self.backupRepository) ||
-                (has(self.restore) && has(self.restore.repository)))
+            - message: setup.sql, ldap and standbyOf need the engine postgresql
+              rule: self.engine == 'postgresql' || !((has(self.setup) && has(self.setup.sql))
+                || has(self.ldap) || has(self.standbyOf))
+            - message: gs_probackup cannot archive to S3; use a directory
+              rule: self.engine == 'postgresql' || !(self.?backupRepository.?s3.hasValue()
+                || self.?restore.?repository.?s3.hasValue())
           status:
             description: Status is the observed state of a cluster.
             properties:
@@ -2345,6 +2345,8 @@ rules:
   - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch]}
   # For the zones of the members.
   - {apiGroups: [""], resources: [nodes], verbs: [get]}
+  # To stop no member for a WAL volume that it cannot get.
+  - {apiGroups: [storage.k8s.io], resources: [storageclasses], verbs: [get]}
 ---
 # Source: gausskit/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1

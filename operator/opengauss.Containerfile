@@ -11,7 +11,7 @@ ARG BASE=docker.io/openeuler/openeuler:22.03-lts
 FROM $BASE
 ARG PACKAGES="libaio numactl-libs readline"
 RUN if command -v apt-get; then apt-get update && apt-get install -y --no-install-recommends $PACKAGES && rm -rf /var/lib/apt/lists/*; \
-    else dnf install -y $PACKAGES && dnf clean all; fi
+    else dnf install -y diffutils findutils gzip tar $PACKAGES && dnf clean all; fi
 COPY --chmod=755 opengauss /opt/opengauss
 ENV GAUSSHOME=/opt/opengauss
 USER 999:999

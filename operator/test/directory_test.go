@@ -9,13 +9,53 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/operator/internal/api"
+	"github.com/gausskit/gausskit/operator/internal/objects"
 )
+
+const mountsRepository = "templates: {pod: {spec: {volumes: [{name: repository, persistentVolumeClaim: {claimName: backups}}]," +
+	"containers: [{name: database, volumeMounts: [{name: repository, mountPath: /repository}]}]}}}"
+
+// TestGaussRepository loses all volumes of an openGauss cluster, and restores it to a second after a switchover.
+func TestGaussRepository(t *testing.T) {
+	if _, err := os.Stat(os.Getenv("IMAGES") + "/opengauss.tar"); err != nil || os.Getenv("GAUSSHOME") == "" {
+		t.Skip("needs GAUSSHOME, and its image from build-images in IMAGES")
+	}
+	s := newGentleSite(t)
+	s.slow = true
+	s.prepare()
+	const spec = "image: '" + gaussImage + "', " + smallGauss + ", settings: {ttl: 20s, suspectAfter: 6s}, " + adminRole + ", " + mountsRepository +
+		", setup: {locale: C.UTF-8}, backupRepository: {location: /repository, retention: 1d, verify: 'off'}"
+	d := s.create("orders", spec).load()
+	d.awaitBackup()
+	d.gausskit(d.primary().Name, "switchover", "--yes")
+	d.writer.awaitWrite(s, time.Minute)
+	d.writer.stop()
+	s.expect(d.writes(), "SELECT count(*) FROM pg_stat_activity WHERE query LIKE 'INSERT%'", "0")
+	want, target := s.value(d.writes(), digest), time.Now().UTC().Truncate(time.Second).Add(time.Second)
+	s.expect(d.writes(), fmt.Sprintf("SELECT now() > '%s'", target.Format(time.RFC3339)), "t")
+	s.expect(d.writes(), "DELETE FROM rows", "")
+	segment := s.value(d.writes(), "SELECT pg_xlogfile_name(pg_switch_xlog())")
+	s.kubectl("exec", "orders-1", "--", "sh", "-c", "until ls /repository/*/orders/wal/*/"+segment+".gz; do sleep 1; done")
+	t.Log(d.gausskit("orders-1", "backup", "list"), d.gausskit("orders-1", "backup", "verify"))
+
+	s.kubectl("delete", "gk", "orders")
+	s.kubectl("delete", "pvc", "-l", objects.ClusterLabel+"=orders", "--wait=false")
+	c := s.create("orders", spec+", instances: 1")
+	c.refuses("BackupsFound", "spec.restore")
+	c.edit("restore: {time: '%s'}", target.Format(time.RFC3339))
+	c.settle()
+	s.expect(c.writes(), digest, want)
+	s.must(d.writer.lost(t.Context(), c.writes(), d.writer.rows()))
+	s.expect(c.writes(), "SELECT lower('ÉCOLE')", "école")
+	c.awaitBackup()
+}
 
 // TestDirectoryRepository takes scheduled backups into a directory, and restores a chosen one in another namespace.
 func TestDirectoryRepository(t *testing.T) {
@@ -23,9 +63,7 @@ func TestDirectoryRepository(t *testing.T) {
 	if !isInstalled("pgbackrest") {
 		t.Skip("pgBackRest is not installed")
 	}
-	const spec = "image: '" + backupImage + "', instances: 1, " + patient + ", templates: {pod: {spec: {" +
-		"volumes: [{name: repository, persistentVolumeClaim: {claimName: backups}}]," +
-		"containers: [{name: database, volumeMounts: [{name: repository, mountPath: /repository}]}]}}}, "
+	const spec = "image: '" + backupImage + "', instances: 1, " + patient + ", " + mountsRepository + ", "
 	s.prepare()
 	d := s.create("orders", spec+"setup: {encoding: LATIN1},"+
 		"backupRepository: {location: /repository, retention: 1d, full: '0 0 1 * *', incremental: '* * * * *', verify: 'off'}").load()

@@ -67,12 +67,14 @@ func TestOpenGauss(t *testing.T) {
 	newOpenGauss(t, gaussImage).playAll(slices.Concat(faults(), changes()))
 }
 
+const smallGauss = "engine: opengauss, storage: {size: 2560Mi}, application: {compatibility: PG}," +
+	"parameters: {wal_keep_segments: 8, checkpoint_segments: 8, shared_buffers: 128MB, cstore_buffers: 16MB}"
+
 func newOpenGauss(t *testing.T, image string) *database {
 	s := newSite(t)
 	s.slow = true
 	s.prepare()
-	return s.start(fmt.Sprintf("engine: opengauss, image: '%s', storage: {size: 2560Mi}, application: {compatibility: PG},"+
-		"parameters: {wal_keep_segments: 8, checkpoint_segments: 8, shared_buffers: 128MB, cstore_buffers: 16MB}", image))
+	return s.start(fmt.Sprintf("image: '%s', %s", image, smallGauss))
 }
 
 // TestOpenGaussImages upgrades a cluster from the first release in GAUSSHOMES to the second, after an undo.
@@ -152,7 +154,9 @@ func TestImages(t *testing.T) {
 		refused(operatorImage, "CheckFailed", "no program postgres"),
 		refused(otherLibcImage, "ImageRefused", objects.AllowLibcAnnotation),
 		{"Minor", func(d *database) { d.rolls(func() { d.edit("image: '%s'", postgresImage) }) }},
+		{"WAL", func(d *database) { d.rolls(func() { d.edit("storage: {wal: {size: 1Gi}}") }) }},
 		{"Major", upgradeMajor},
+		{"KeptWAL", (*database).hasWALVolumes},
 		refused(postgresImage, "ImageRefused", "cannot read the data"),
 		{"AllPodsDeleted", deleteAllPods},
 		{"Restore", restore},

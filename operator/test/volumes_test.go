@@ -14,7 +14,6 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/gausskit/gausskit/operator/internal/api"
 	"github.com/gausskit/gausskit/operator/internal/objects"
 	"github.com/gausskit/gausskit/operator/internal/podfs"
 )
@@ -110,12 +109,17 @@ func (d *database) hasWALVolumes() {
 }
 
 func addWALVolumes(d *database) {
-	d.rolls(func() {
-		d.edit("storage: {wal: {size: 512Mi, className: locl}}")
-		d.reports(api.Healthy, "Degraded", "cannot be scheduled")
+	d.keepsPods(func() {
+		d.edit("storage: {wal: {size: 256Mi, className: locl}}")
 		d.refuses("Waiting", `"locl"`)
-		d.edit("storage: {wal: {className: null}}")
+		d.edit("storage: {wal: null}")
 	})
+	crowded, ballast := d.standby().Name, podfs.DataDir+"/pg_wal/ballast"
+	d.kubectl("exec", crowded, "--", "dd", "if=/dev/zero", "of="+ballast, "bs=1M", "count=250")
+	d.rolls(func() { d.edit("storage: {wal: {size: 256Mi}}") })
+	d.refuses("Waiting", crowded+" cannot move its WAL")
+	d.kubectl("exec", crowded, "--", "rm", ballast)
+	d.edit("storage: {wal: {size: 512Mi}}")
 	d.hasWALVolumes()
 	d.keepsPods(func() { d.edit("storage: {wal: {size: 640Mi}}") })
 	d.everywhere("SHOW wal_keep_size", "80MB")

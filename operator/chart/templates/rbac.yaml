@@ -29,6 +29,8 @@ rules:
   {{- if not .Values.watchNamespace }}
   # For the zones of the members.
   - {apiGroups: [""], resources: [nodes], verbs: [get]}
+  # To stop no member for a WAL volume that it cannot get.
+  - {apiGroups: [storage.k8s.io], resources: [storageclasses], verbs: [get]}
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -130,7 +130,7 @@ func runMember(ctx context.Context, o options) error {
 		}
 	}
 	if !o.isOpenGauss() {
-		if err := moveWAL(podfs.DataDir, podfs.WALVolume); err != nil {
+		if err := moveWAL(podfs.DataDir, podfs.WALVolume, podfs.WALProblemFile); err != nil {
 			return fmt.Errorf("move the WAL to its volume: %w", err)
 		}
 		watcher := exec.Command(podfs.Helper, "watch") // it ends with the container

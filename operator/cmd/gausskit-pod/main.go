@@ -35,7 +35,7 @@ type options struct {
 	directory  string
 	idFile     string
 	libraries  string
-	pgBackRest bool
+	backupTool bool
 	member     string
 	keep       int
 	time       time.Time
@@ -74,7 +74,7 @@ func run(ctx context.Context, args []string) error {
 	flags.StringVar(&o.source, "source", "", "directory with the backups to restore")
 	flags.StringVar(&o.idFile, "id-file", podfs.RestoreID, "file in the data directory that holds the restore ID")
 	flags.StringVar(&o.libraries, "libraries", "", "comma-separated libraries that the image must have")
-	flags.BoolVar(&o.pgBackRest, "pgbackrest", false, "whether the image must have pgBackRest")
+	flags.BoolVar(&o.backupTool, "backup-tool", false, "whether the image must have the programs that a backup repository needs")
 	flags.StringVar(&o.member, "member", "", "text of a member file that names this cluster's backup repository")
 	flags.StringVar(&o.directory, "directory", "", "directory to create for the backup repository")
 	flags.IntVar(&o.keep, "keep", 1, "number of backups to keep")
@@ -115,7 +115,7 @@ func followEndpoints(ctx context.Context, o options) error {
 	if listener, err := net.Listen("tcp", fmt.Sprint(":", podfs.ReportPort)); err != nil {
 		slog.Warn("cannot report to the operator", "error", err)
 	} else {
-		reporter := &endpoints.Reporter{Slices: slices, Write: follower.Write, LibrariesFile: podfs.LibrariesFile}
+		reporter := &endpoints.Reporter{Slices: slices, Write: follower.Write, LibrariesFile: podfs.LibrariesFile, WALProblemFile: podfs.WALProblemFile}
 		reporting.Go(func() { reporter.Run(ctx, listener) })
 	}
 	follower.Run(ctx)

@@ -58,8 +58,8 @@ func inspect(ctx context.Context, o options) (found podfs.Probe, err error) {
 			return found, fmt.Errorf("cannot restore cluster %s: %w", filepath.Base(o.source), err)
 		}
 	}
-	if _, err := exec.LookPath("pgbackrest"); err != nil && o.pgBackRest {
-		return found, errors.New("a backup repository needs an image with pgbackrest, such as one from operator/postgres.Containerfile")
+	if err := checkBackupTool(ctx, o); err != nil {
+		return found, err
 	}
 	if o.directory != "" {
 		if err := os.MkdirAll(o.directory, 0o770); err != nil { // the root file system is read-only
@@ -81,6 +81,18 @@ func inspect(ctx context.Context, o options) (found podfs.Probe, err error) {
 		found.LastBackup = backups[len(backups)-1].End
 	}
 	return found, err
+}
+
+func checkBackupTool(ctx context.Context, o options) error {
+	check, programs, file := "command -v pgbackrest", "pgbackrest", "postgres"
+	if o.isOpenGauss() {
+		check = `test -x "$GAUSSHOME/bin/gs_probackup"; command -v gzip; command -v cmp; find / -maxdepth 0 -printf ''`
+		programs, file = "gs_probackup, gzip, cmp and GNU find", "opengauss"
+	}
+	if o.backupTool && exec.CommandContext(ctx, "/bin/sh", "-ec", check).Run() != nil {
+		return fmt.Errorf("a backup repository needs an image with %s, such as one from operator/%s.Containerfile", programs, file)
+	}
+	return nil
 }
 
 // lastInRepository returns when the newest backup in a member file's repository ended, or zero if there is none.

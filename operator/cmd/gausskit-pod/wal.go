@@ -14,7 +14,9 @@ import (
 
 // moveWAL replaces pg_wal with a link to a copy on the given volume, if the Pod has that volume. No server may run.
 // The directory counts until it is renamed, and the copy from then on, so the next call completes an interrupted one.
-func moveWAL(data, volume string) error {
+// If the copy fails, the WAL stays with the data, and problemFile has the cause.
+func moveWAL(data, volume, problemFile string) error {
+	_ = os.Remove(problemFile) // of an earlier start, if any
 	if _, err := os.Stat(volume); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -24,7 +26,8 @@ func moveWAL(data, volume string) error {
 			return err
 		}
 		if err := errors.Join(copyDurably(link, target), syncPath(volume)); err != nil {
-			slog.Warn("cannot copy the WAL to its volume; it stays with the data until the Pod's next start", "error", errors.Join(err, os.RemoveAll(target)))
+			err = errors.Join(err, os.RemoveAll(target), os.WriteFile(problemFile, []byte(err.Error()), 0o644))
+			slog.Warn("cannot copy the WAL to its volume; it stays with the data until the Pod's next start", "error", err)
 			return nil
 		}
 		if err := os.Rename(link, moved); err != nil {

@@ -19,7 +19,7 @@ func TestMoveWALCompletesAnInterruptedMove(t *testing.T) {
 	} {
 		root := t.TempDir()
 		data, volume := filepath.Join(root, "data"), filepath.Join(root, "volume")
-		if err := errors.Join(os.CopyFS(root, files), moveWAL(data, volume), moveWAL(data, volume)); err != nil {
+		if err := errors.Join(os.CopyFS(root, files), moveWAL(data, volume, root+"/problem"), moveWAL(data, volume, root+"/problem")); err != nil {
 			t.Fatalf("%s: cannot move the WAL: %v", name, err)
 		}
 		link, _ := os.Readlink(filepath.Join(data, "pg_wal"))
@@ -32,8 +32,11 @@ func TestMoveWALCompletesAnInterruptedMove(t *testing.T) {
 
 func TestAFailedCopyKeepsTheWAL(t *testing.T) {
 	data, volume := t.TempDir(), t.TempDir()
-	if err := errors.Join(os.CopyFS(data, tree("pg_wal/a", "whole")), os.Symlink("loop", data+"/pg_wal/loop"), moveWAL(data, volume)); err != nil {
+	if err := errors.Join(os.CopyFS(data, tree("pg_wal/a", "whole")), os.Symlink("loop", data+"/pg_wal/loop"), moveWAL(data, volume, data+"/problem")); err != nil {
 		t.Fatalf("the member cannot start: %v", err)
+	}
+	if cause, _ := os.ReadFile(data + "/problem"); len(cause) == 0 {
+		t.Error("the cause was not recorded")
 	}
 	text, _ := os.ReadFile(data + "/pg_wal/a")
 	if left, _ := os.ReadDir(volume); string(text) != "whole" || len(left) > 0 {

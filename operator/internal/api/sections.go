@@ -102,7 +102,7 @@ type Promotion struct {
 	Force bool `json:"force,omitempty"`
 }
 
-// Repository is where pgBackRest keeps backups and WAL.
+// Repository is where backups and WAL are kept.
 //
 // +kubebuilder:validation:XValidation:rule="self.location.startsWith('s3://') == has(self.s3)",message="set s3 if and only if the location begins with s3://"
 type Repository struct {

@@ -62,6 +62,9 @@ func (p *pass) buildPods(context.Context) (err error) {
 		if m.wanted, err = p.template.Pod(m.number); err != nil {
 			return err
 		}
+		if m.wal != nil {
+			m.wanted.Annotations[objects.WALSizeAnnotation] = m.wal.Spec.Resources.Requests.Storage().String()
+		}
 	}
 	return nil
 }
@@ -108,5 +111,5 @@ func (p *pass) isOutdated(m *member) bool {
 			return false
 		}
 	}
-	return objects.Outdated(m.pod, m.wanted)
+	return objects.Outdated(m.pod, m.wanted) || p.retriesWALMove(m)
 }

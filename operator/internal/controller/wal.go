@@ -9,6 +9,7 @@ import (
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -37,17 +38,50 @@ func (p *pass) observeWAL(ctx context.Context) error {
 		if client.IgnoreNotFound(err) != nil {
 			return err
 		}
-		if m.wal != nil || m.needsWAL() {
+		if m.needsWAL() || (m.wal != nil && p.canMount(ctx, m.wal)) {
 			p.template.WithWAL = append(p.template.WithWAL, m.number)
 		}
 	}
 	return nil
 }
 
+// canMount reports whether a claim has a volume, or gets one when a Pod uses it. Otherwise that Pod would not start.
+func (p *pass) canMount(ctx context.Context, claim *corev1.PersistentVolumeClaim) bool {
+	if !isUnbound(claim) || classOf(claim) == "" {
+		return !isUnbound(claim)
+	}
+	var class storagev1.StorageClass
+	if err := p.live.Get(ctx, client.ObjectKey{Name: classOf(claim)}, &class); err != nil {
+		return apierrors.IsForbidden(err) // an operator that is confined to a namespace has to try
+	}
+	return class.VolumeBindingMode != nil && *class.VolumeBindingMode == storagev1.VolumeBindingWaitForFirstConsumer
+}
+
+// retriesWALMove reports whether a Pod could not move its WAL to a volume that has grown since.
+func (p *pass) retriesWALMove(m *member) bool {
+	if m.wal == nil || p.session.reports[m.pod.Name].WALProblem == "" {
+		return false
+	}
+	size := m.wal.Spec.Resources.Requests.Storage()
+	return m.pod.Annotations[objects.WALSizeAnnotation] != size.String() && m.wal.Status.Capacity.Storage().Cmp(*size) >= 0
+}
+
+// explainUnusedWAL reports why a member does not use the volume that its WAL claim has.
+func (p *pass) explainUnusedWAL(m *member) {
+	if m.wal == nil || isUnbound(m.wal) || m.pod == nil || !objects.HasWAL(m.pod) {
+		return
+	}
+	if cause := p.session.reports[m.pod.Name].WALProblem; cause != "" {
+		p.wait("%s cannot move its WAL to its volume; raise storage.wal.size: %s", m.pod.Name, cause)
+	} else if !m.needsWAL() && condition(m.pod, corev1.PodScheduled).Status == corev1.ConditionFalse {
+		p.wait("%s cannot be scheduled with its new WAL volume; if that is in another zone than the data, correct storage.wal.className, and delete the claim %s", m.pod.Name, m.wal.Name)
+	}
+}
+
 func (p *pass) attachWAL(ctx context.Context, m *member, claim *corev1.PersistentVolumeClaim) error {
 	owner := metav1.GetControllerOf(claim)
 	isLeftOver := owner != nil && owner.UID != m.claim.UID
-	isMounted := m.pod != nil && objects.HasWAL(m.pod) && !isUnbound(claim)
+	isMounted := m.pod != nil && m.pod.Spec.NodeName != "" && objects.HasWAL(m.pod) && !isUnbound(claim)
 	if !m.needsWAL() && (isLeftOver || (isGone(claim) && !isMounted)) {
 		return nil
 	}
@@ -67,6 +101,7 @@ func (p *pass) ensureWAL(ctx context.Context) error {
 		if m.isLeaving() || m.isCondemned() {
 			continue
 		}
+		p.explainUnusedWAL(m)
 		if err := p.tolerate("ClaimRefused", p.ensureWALClaim(ctx, m)); err != nil {
 			return err
 		}

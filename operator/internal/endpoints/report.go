@@ -19,9 +19,10 @@ import (
 
 // Reporter serves a [podfs.Report] to the operator.
 type Reporter struct {
-	Slices        Slices
-	Write         string // the name of an EndpointSlice
-	LibrariesFile string
+	Slices         Slices
+	Write          string // the name of an EndpointSlice
+	LibrariesFile  string
+	WALProblemFile string
 
 	problem atomic.Value // a string
 }
@@ -56,6 +57,8 @@ func (r *Reporter) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	if text, err := os.ReadFile(r.LibrariesFile); err == nil && json.Unmarshal(text, &report.Libraries) != nil {
 		report.Libraries = nil
 	}
+	cause, _ := os.ReadFile(r.WALProblemFile) // usually absent
+	report.WALProblem = string(cause)
 	_ = json.NewEncoder(w).Encode(report) // the operator asks again
 }
 

@@ -107,12 +107,12 @@ func repositoryRestore(c *api.Cluster) member.Restore {
 	}
 }
 
-// probeRepositories has the probe look for pgBackRest. For a new cluster it also lists the backups under that cluster's
+// probeRepositories has the probe look for the backup tool. For a new cluster it also lists the backups under that cluster's
 // name. A running cluster's image does not wait for the repository.
 func probeRepositories(pod *corev1.Pod, c *api.Cluster, isNew bool) error {
 	main, hasOwn := &pod.Spec.Containers[0], c.Spec.BackupRepository != nil
 	if hasOwn || (isNew && restoreRepository(c) != nil) {
-		main.Command = append(main.Command, "-pgbackrest")
+		main.Command = append(main.Command, "-backup-tool")
 	}
 	if dir := RepositoryDirectory(c); dir != "" {
 		main.Command = append(main.Command, "-directory="+dir)
@@ -120,11 +120,15 @@ func probeRepositories(pod *corev1.Pod, c *api.Cluster, isNew bool) error {
 	if !hasOwn || !isNew {
 		return nil
 	}
-	text, err := json.Marshal(member.Config{
+	cfg := member.Config{
 		Cluster: c.Name, Name: Probe, Address: databaseAddress("127.0.0.1"), DataDir: path.Join(podfs.Tools, "data"),
 		Replication:      member.Replication{Password: member.Secret{File: podfs.Passwd}}, // required, and not used
 		BackupRepository: backupRepository(c),
-	})
+	}
+	if c.Spec.Engine == api.OpenGauss {
+		cfg.Engine = member.OpenGauss
+	}
+	text, err := json.Marshal(cfg)
 	main.Command = append(main.Command, "-member="+string(text))
 	files := &corev1.ProjectedVolumeSource{DefaultMode: new(int32(0o440))}
 	for _, i := range RepositoryImports(c, false) {

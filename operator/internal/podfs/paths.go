@@ -38,8 +38,9 @@ const (
 	Previous = Tools + "/previous"
 
 	// Shared is the only directory that the containers database and endpoints both have.
-	Shared        = "/gausskit-shared"
-	LibrariesFile = Shared + "/libraries.json"
+	Shared         = "/gausskit-shared"
+	LibrariesFile  = Shared + "/libraries.json"
+	WALProblemFile = Shared + "/wal-problem"
 
 	Config  = "/etc/gausskit" // the Secret NAME-member
 	Backups = "/backups"
@@ -71,6 +72,8 @@ const RepairedAnnotation = "gausskit.github.io/repaired"
 type Report struct {
 	// APIProblem says why this Pod could not update the Services if it were the primary.
 	APIProblem string `json:"apiProblem,omitempty"`
+	// WALProblem says why the WAL has stayed with the data, although the Pod has a volume for it.
+	WALProblem string `json:"walProblem,omitempty"`
 	// Libraries is set on a PostgreSQL primary or main standby.
 	Libraries *Libraries `json:"libraries,omitempty"`
 }
