@@ -64,13 +64,7 @@ func TestObjectStore(t *testing.T) {
 	server.Await(t)
 	d := create().load()
 	d.awaitBackup()
-	d.gausskit(d.primary().Name, "switchover", "--yes")
-	d.writer.awaitWrite(s, time.Minute)
-	d.writer.stop()
-	s.expect(d.writes(), "SELECT count(*) FROM pg_stat_activity WHERE query LIKE 'INSERT%'", "0")
-	want, target := s.value(d.writes(), digest), time.Now().UTC().Truncate(time.Second).Add(time.Second)
-	s.expect(d.writes(), fmt.Sprintf("SELECT now() > '%s'", target.Format(time.RFC3339)), "t")
-	s.expect(d.writes(), "DELETE FROM rows; INSERT INTO rows VALUES (-1)", "")
+	want, target := d.deleteAfterSwitchover()
 	segment := s.value(d.writes(), "SELECT pg_walfile_name(pg_switch_wal())")
 	s.expect(d.writes(), fmt.Sprintf("SELECT last_archived_wal >= '%s' FROM pg_stat_archiver", segment), "t")
 	t.Log(d.gausskit("orders-1", "backup", "list"))
@@ -78,17 +72,34 @@ func TestObjectStore(t *testing.T) {
 	s.kubectl("delete", "namespace", s.namespace)
 	s.createNamespace(s.namespace)
 	c := create()
-	c.refuses("BackupsFound", "spec.restore")
-	found := meta.FindStatusCondition(c.resource().Status.Conditions, api.Reconciled).Message
-	s.kubectl("annotate", "gk/orders", objects.AllowRestoreAnnotation+"="+regexp.MustCompile(`\S+Z`).FindString(found)) // in case a backup has followed the target
-	c.edit("restore: {time: '%s'}", target.Format(time.RFC3339))
-	c.settle()
+	c.restoreTo(target)
 	d.everywhere(digest, want)
 	s.expect(c.writes(), digest, want)
 	s.must(d.writer.lost(t.Context(), c.writes(), d.writer.rows()))
 	s.expect(s.secret("orders-app", "uri"), "CREATE TABLE later ()", "")
 	c.awaitBackup()
 	t.Logf("RESULT the restore has exactly the rows %s, of which %d were acknowledged", want, len(d.writer.rows()))
+}
+
+// deleteAfterSwitchover stops the writer and deletes its rows. It returns their digest, and a second at which they existed.
+func (d *database) deleteAfterSwitchover() (want string, target time.Time) {
+	d.gausskit(d.primary().Name, "switchover", "--yes")
+	d.writer.awaitWrite(d.site, time.Minute)
+	d.writer.stop()
+	d.expect(d.writes(), "SELECT count(*) FROM pg_stat_activity WHERE query LIKE 'INSERT%'", "0")
+	want, target = d.value(d.writes(), digest), time.Now().UTC().Truncate(time.Second).Add(time.Second)
+	d.expect(d.writes(), fmt.Sprintf("SELECT now() > '%s'", target.Format(time.RFC3339)), "t")
+	d.expect(d.writes(), "DELETE FROM rows; INSERT INTO rows VALUES (-1)", "")
+	return want, target
+}
+
+// restoreTo restores a new cluster that finds backups under its name.
+func (c cluster) restoreTo(target time.Time) {
+	c.refuses("BackupsFound", "spec.restore")
+	found := meta.FindStatusCondition(c.resource().Status.Conditions, api.Reconciled).Message
+	c.kubectl("annotate", "gk/"+c.name, objects.AllowRestoreAnnotation+"="+regexp.MustCompile(`\S+Z`).FindString(found)) // in case a backup has followed the target
+	c.edit("restore: {time: '%s'}", target.Format(time.RFC3339))
+	c.settle()
 }
 
 func (c cluster) awaitBackup() {
