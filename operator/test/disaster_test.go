@@ -154,10 +154,10 @@ func TestStandby(t *testing.T) {
 	north.reports(api.Healthy, "Creating", "source")
 	t.Log(meta.FindStatusCondition(north.resource().Status.Conditions, api.Healthy).Message)
 	w := s.write("rows", func() string { return old })
+	s.kubectl("exec", "old", "--", "sh", "-c", "umask 777; echo >/own/data/unreadable") // so that the copy is repeated
 	north.edit("standbyOf: {addresses: ['old:5432']}")
-	north.settle()
-	main := north.primary().Name
-	north.gausskit(main, "reinit", main, "--yes") // copies the source's files again
+	north.reports(api.Healthy, "Creating", "unreadable")
+	s.kubectl("exec", "old", "--", "rm", "-f", "/own/data/unreadable")
 	north.settle()
 	(&database{cluster: north}).everywhere("SELECT count(*) FROM pg_hba_file_rules WHERE auth_method = 'trust'", "0")
 	north.edit("standbyOf: {promote: {sourceStopped: true}}")
