@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -149,13 +150,21 @@ func TestStandby(t *testing.T) {
 		containers: [{name: server, image: '%s', command: [sh, -ec, %q], %s, volumeMounts: [{name: own, mountPath: /own}, {name: tls, mountPath: /tls}]}]}}`,
 		postgresImage, outsideServer, restricted)
 	s.kubectl("expose", "pod", "old", "--port=5432")
-	north := s.create("north", "image: '%s', %s, standbyOf: {addresses: ['mistyped:5432'], passwordSecret: old, caSecret: old}", postgresImage, patient)
+	firstImage := postgresImage
+	if os.Getenv("PGBIN") != "" {
+		firstImage = newerImage
+	}
+	north := s.create("north", "image: '%s', %s, standbyOf: {addresses: ['mistyped:5432'], passwordSecret: old, caSecret: old}", firstImage, patient)
 	old := adminDSN(s.serviceIP("old"))
 	north.reports(api.Healthy, "Creating", "source")
 	t.Log(meta.FindStatusCondition(north.resource().Status.Conditions, api.Healthy).Message)
 	w := s.write("rows", func() string { return old })
 	s.kubectl("exec", "old", "--", "sh", "-c", "umask 777; echo >/own/data/unreadable") // so that the copy is repeated
 	north.edit("standbyOf: {addresses: ['old:5432']}")
+	if firstImage != postgresImage {
+		north.reports(api.Healthy, "Creating", "version")
+		north.edit("image: '%s'", postgresImage)
+	}
 	north.reports(api.Healthy, "Creating", "unreadable")
 	s.kubectl("exec", "old", "--", "rm", "-f", "/own/data/unreadable")
 	north.settle()

@@ -178,8 +178,10 @@ func (p *pass) recordProgress() error {
 	view, status, database := p.view, &p.store.Status, p.view.Database
 	isStandby := status.Source != nil || (database.Standby && !status.Writable)
 	isPromoted := view.Source != nil && view.Source.Promote != nil && (database.Promoted || !isStandby)
+	// A standby cluster has its source's identifier before its first copy. Until a server runs, the image may be the wrong one.
+	hasData := status.Source == nil || slices.ContainsFunc(status.Members, func(m ha.MemberReport) bool { return m.Status.Running && m.Status.LSN != 0 })
 	switch {
-	case status.SystemID != "" && !database.Created:
+	case status.SystemID != "" && hasData && !database.Created:
 		database.Created, database.Standby = true, isStandby
 		return p.record(database, "DatabaseCreated", "the members have created the database")
 	case p.store.Parameters.Current.Equal(view.Parameters) && !database.Configured && p.session.running() == nil:
