@@ -63,7 +63,7 @@ func (p *pass) buildPods(context.Context) (err error) {
 			return err
 		}
 		if m.wal != nil {
-			m.wanted.Annotations[objects.WALSizeAnnotation] = m.wal.Spec.Resources.Requests.Storage().String()
+			m.wanted.Annotations[objects.WALSizeAnnotation] = capacityOf(m.wal)
 		}
 	}
 	return nil

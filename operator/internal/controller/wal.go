@@ -38,23 +38,31 @@ func (p *pass) observeWAL(ctx context.Context) error {
 		if client.IgnoreNotFound(err) != nil {
 			return err
 		}
-		if m.needsWAL() || (m.wal != nil && p.canMount(ctx, m.wal)) {
+		if mounts, err := p.mountsWAL(ctx, m); err != nil {
+			return err
+		} else if mounts {
 			p.template.WithWAL = append(p.template.WithWAL, m.number)
 		}
 	}
 	return nil
 }
 
-// canMount reports whether a claim has a volume, or gets one when a Pod uses it. Otherwise that Pod would not start.
-func (p *pass) canMount(ctx context.Context, claim *corev1.PersistentVolumeClaim) bool {
-	if !isUnbound(claim) || classOf(claim) == "" {
-		return !isUnbound(claim)
+// mountsWAL reports whether a member's Pod gets the WAL claim. A new claim must have a volume, or get one when a Pod
+// uses it. Otherwise that Pod would not start.
+func (p *pass) mountsWAL(ctx context.Context, m *member) (bool, error) {
+	if m.needsWAL() || m.wal == nil {
+		return m.needsWAL(), nil
+	}
+	if !isUnbound(m.wal) || classOf(m.wal) == "" {
+		return !isUnbound(m.wal), nil
 	}
 	var class storagev1.StorageClass
-	if err := p.live.Get(ctx, client.ObjectKey{Name: classOf(claim)}, &class); err != nil {
-		return apierrors.IsForbidden(err) // an operator that is confined to a namespace has to try
+	if err := p.live.Get(ctx, client.ObjectKey{Name: classOf(m.wal)}, &class); apierrors.IsForbidden(err) {
+		return true, nil // an operator that is confined to a namespace has to try
+	} else if err != nil {
+		return false, client.IgnoreNotFound(err)
 	}
-	return class.VolumeBindingMode != nil && *class.VolumeBindingMode == storagev1.VolumeBindingWaitForFirstConsumer
+	return class.VolumeBindingMode != nil && *class.VolumeBindingMode == storagev1.VolumeBindingWaitForFirstConsumer, nil
 }
 
 // retriesWALMove reports whether a Pod could not move its WAL to a volume that has grown since.
@@ -62,8 +70,15 @@ func (p *pass) retriesWALMove(m *member) bool {
 	if m.wal == nil || p.session.reports[m.pod.Name].WALProblem == "" {
 		return false
 	}
-	size := m.wal.Spec.Resources.Requests.Storage()
-	return m.pod.Annotations[objects.WALSizeAnnotation] != size.String() && m.wal.Status.Capacity.Storage().Cmp(*size) >= 0
+	return m.pod.Annotations[objects.WALSizeAnnotation] != capacityOf(m.wal)
+}
+
+// capacityOf returns the size of a claim's volume, or the requested size while it has none.
+func capacityOf(claim *corev1.PersistentVolumeClaim) string {
+	if size := claim.Status.Capacity.Storage(); !size.IsZero() {
+		return size.String()
+	}
+	return claim.Spec.Resources.Requests.Storage().String()
 }
 
 // explainUnusedWAL reports why a member does not use the volume that its WAL claim has.

@@ -64,6 +64,10 @@ func TestSteps(t *testing.T) {
 		want    string
 	}{
 		{"nothing to do", 3, func(*decide.View) {}, ""},
+		{"an import gets a corrected image", 3, func(v *decide.View) {
+			v.Database.Created, v.Store.Status.SystemID, v.Store.Status.Source = false, "1", &ha.SourceReport{}
+			outdate(v, 1)
+		}, "DeletingPod 1"},
 		{"a rollout begins with a standby", 3, func(v *decide.View) { outdate(v, 1, 2, 3) }, "ReplacingPod 2"},
 		{"or with the member that is down", 3, func(v *decide.View) { outdate(v, 1, 2, 3); down(&v.Members[2]) }, "ReplacingPod 3"},
 		{"but not with a primary that has a brief problem", 3, func(v *decide.View) { outdate(v, 1, 3); down(&v.Members[0]) }, "Waiting 3"},

@@ -15,7 +15,8 @@ func (v View) create() []Step {
 		return step(Add, Member{}, "creating member %d of %d", len(v.Members)+1, v.Instances)
 	}
 	outdated := v.where(func(m Member) bool { return m.Outdated && !m.Stopping })
-	if v.Store != nil && v.Store.Status.SystemID == "" && len(outdated) > 0 { // as after a failed restore
+	acceptsNoWrites := v.Store != nil && (v.Store.Status.SystemID == "" || v.Store.Status.Source != nil)
+	if acceptsNoWrites && len(outdated) > 0 { // as after a failed restore or import
 		return step(Delete, outdated[0], "%s differs from the spec, and there is no database yet", outdated[0].Name)
 	}
 	return step(Wait, Member{}, "the members are creating the database")

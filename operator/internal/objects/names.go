@@ -33,7 +33,7 @@ const (
 	UnboundAnnotation = api.Group + "/unbound"
 	// WALAnnotation on a member's volume claim names the claim that may have its WAL.
 	WALAnnotation = api.Group + "/wal-claim"
-	// WALSizeAnnotation on a Pod is the size that its WAL claim requested when the Pod was created.
+	// WALSizeAnnotation on a Pod is the size that its WAL volume had when the Pod was created.
 	WALSizeAnnotation = api.Group + "/wal-size"
 	// AllowZoneAnnotation on a Cluster accepts that most members are in the zone that the value names.
 	AllowZoneAnnotation = api.Group + "/allow-shared-zone"
