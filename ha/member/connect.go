@@ -146,7 +146,7 @@ func (c *Config) localServer(ctx context.Context) (s localServer, err error) {
 		s.bin, s.env = filepath.Join(in.Home, "bin"), []string{"GAUSSHOME=" + in.Home, "LD_LIBRARY_PATH=" + filepath.Join(in.Home, "lib")}
 	} else {
 		env, _ := readEnv[postgres.Secret](c) // a client may be unable to read the secrets, and does not need them
-		s.bin, err = postgres.BinDirFor(ctx, postgres.Config{Env: env, DataDir: c.DataDir, BinDir: c.Server.Programs, UpgradeBinDir: c.Server.UpgradePrograms})
+		s.bin, err = postgres.BinDirFor(ctx, postgres.Config{Env: env, OSUser: c.Server.OSUser, DataDir: c.DataDir, BinDir: c.Server.Programs, UpgradeBinDir: c.Server.UpgradePrograms})
 	}
 	if err != nil {
 		return s, c.origin.problem("server.programs", "%v", err)

@@ -39,7 +39,7 @@ var binaryDirs = [...]string{ // read-only
 // FindBinaries searches for PostgreSQL 12 or later. It returns the installation in $PATH if there
 // is one, and otherwise the newest version in the usual package directories. It returns
 // ErrNoPostgres if it finds none.
-func FindBinaries(ctx context.Context) (Binaries, error) { return findBinaries(ctx, 0) }
+func FindBinaries(ctx context.Context) (Binaries, error) { return findBinaries(ctx, 0, &Config{}) }
 
 // dirsInPath returns the directories in $PATH that contain the postgres program, in order.
 func dirsInPath() []string {
@@ -58,10 +58,10 @@ func dirsInPath() []string {
 
 // findBinaries prefers the given major version unless it is 0, because a server can only start on
 // data of its own major version.
-func findBinaries(ctx context.Context, major int, env ...string) (Binaries, error) {
+func findBinaries(ctx context.Context, major int, cfg *Config) (Binaries, error) {
 	var best Binaries
 	for _, dir := range dirsInPath() {
-		b, err := binariesIn(ctx, dir, env...)
+		b, err := binariesIn(ctx, dir, cfg)
 		if err == nil && (major == 0 || b.Major == major) {
 			return b, nil
 		}
@@ -76,7 +76,7 @@ func findBinaries(ctx context.Context, major int, env ...string) (Binaries, erro
 			return Binaries{}, err
 		}
 		for _, dir := range dirs {
-			b, err := binariesIn(ctx, dir, env...)
+			b, err := binariesIn(ctx, dir, cfg)
 			switch {
 			case err != nil && ctx.Err() != nil: // do not report a cancellation as ErrNoPostgres
 				return Binaries{}, fmt.Errorf("the programs in %s do not respond: %w", dir, err)
@@ -95,7 +95,7 @@ func findBinaries(ctx context.Context, major int, env ...string) (Binaries, erro
 }
 
 // binariesIn checks that dir contains all required programs and determines their version.
-func binariesIn(ctx context.Context, dir string, env ...string) (Binaries, error) {
+func binariesIn(ctx context.Context, dir string, cfg *Config) (Binaries, error) {
 	if !filepath.IsAbs(dir) {
 		return Binaries{}, fmt.Errorf("%q: want an absolute path", dir)
 	}
@@ -109,9 +109,9 @@ func binariesIn(ctx context.Context, dir string, env ...string) (Binaries, error
 	if len(missing) > 0 {
 		return Binaries{}, fmt.Errorf("%w: %s lacks %v", ErrNoPostgres, dir, missing)
 	}
-	probe := command.Cmd{Path: filepath.Join(dir, "postgres"), Args: []string{"--version"}, Env: engine.Environment(dir, "", env...)}
-	if owner := privilege.Controller(probe.Path); privilege.Controls(owner, probe.Path) { // that user can replace the program
-		probe.User = &command.User{UID: uint32(owner.UID), GID: uint32(owner.GID)}
+	probe := command.Cmd{Path: filepath.Join(dir, "postgres"), Args: []string{"--version"}, Env: engine.Environment(dir, "", cfg.variables()...)}
+	if as, err := cfg.account(); err == nil && privilege.Controls(as.Owner, probe.Path) { // that user can replace the program
+		probe.User = as.User
 	}
 	out, err := probe.Run(ctx)
 	if err != nil {

@@ -373,3 +373,8 @@ func (p *problems) role(field, name string) {
 }
 
 var roleName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,62}$`) // read-only
+
+// account returns the operating system user of the server.
+func (c *Config) account() (engine.Account, error) {
+	return engine.FindAccount(c.OSUser, "PostgreSQL", "postgres", "nobody")
+}

@@ -85,7 +85,7 @@ func New(cfg Config) (*Engine, error) {
 
 // findUser selects the account that runs the server.
 func (in *instance) findUser() error {
-	a, err := engine.FindAccount(in.cfg.OSUser, "PostgreSQL", "postgres", "nobody")
+	a, err := in.cfg.account()
 	in.dir.UserName, in.dir.User, in.dir.Owner = a.Name, a.User, a.Owner
 	in.programs.home = a.HomeOr(in.cfg.RunDir)
 	in.restore = restore.Job{Restore: in.cfg.Restore, DataDir: in.cfg.DataDir, RunDir: in.cfg.RunDir, Account: a, Log: in.log}

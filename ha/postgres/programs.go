@@ -87,8 +87,8 @@ func (p *programs) find(ctx context.Context) error {
 	}
 	var found Binaries
 	if p.cfg.BinDir == "" {
-		found, err = findBinaries(ctx, major, p.cfg.variables()...)
-	} else if found, err = binariesIn(ctx, p.cfg.BinDir, p.cfg.variables()...); !filepath.IsAbs(p.cfg.BinDir) {
+		found, err = findBinaries(ctx, major, p.cfg)
+	} else if found, err = binariesIn(ctx, p.cfg.BinDir, p.cfg); !filepath.IsAbs(p.cfg.BinDir) {
 		return nil // Validate reports this
 	}
 	if err != nil {
@@ -107,7 +107,7 @@ func (p *programs) matchData(ctx context.Context, major int) error {
 		return p.install(b)
 	}
 	if p.cfg.BinDir == "" {
-		b, err := findBinaries(ctx, major, p.cfg.variables()...)
+		b, err := findBinaries(ctx, major, p.cfg)
 		if err != nil {
 			return err
 		}
@@ -115,7 +115,7 @@ func (p *programs) matchData(ctx context.Context, major int) error {
 			p.log.Info("using the binaries that match the data directory's major version", zap.String("programs", b.Dir), zap.Int("release", major))
 			return p.install(b)
 		}
-	} else if b, err := binariesIn(ctx, p.cfg.BinDir, p.cfg.variables()...); err == nil && b.Major == major { // an upgrade was reverted
+	} else if b, err := binariesIn(ctx, p.cfg.BinDir, p.cfg); err == nil && b.Major == major { // an upgrade was reverted
 		return p.install(b)
 	}
 	return p.versionError("the data", major)

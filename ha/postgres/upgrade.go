@@ -32,7 +32,7 @@ import (
 
 // upgradeBinaries returns the programs in Config.UpgradeBinDir if they have the given major version.
 func (p *programs) upgradeBinaries(ctx context.Context, major int) (Binaries, error) {
-	b, err := binariesIn(ctx, p.cfg.UpgradeBinDir, p.cfg.variables()...)
+	b, err := binariesIn(ctx, p.cfg.UpgradeBinDir, p.cfg)
 	if err == nil && b.Major != major {
 		err = fmt.Errorf("%s contains PostgreSQL %d", b.Dir, b.Major)
 	}
@@ -51,7 +51,7 @@ func BinDirFor(ctx context.Context, cfg Config) (string, error) {
 	if cfg.BinDir != "" {
 		return cfg.BinDir, nil
 	}
-	b, err := findBinaries(ctx, major, cfg.variables()...)
+	b, err := findBinaries(ctx, major, &cfg)
 	return b.Dir, err
 }
 

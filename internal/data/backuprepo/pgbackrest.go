@@ -87,7 +87,7 @@ const briefIO = "--io-timeout=5"
 
 // checkServer fails if the S3 server accepts no connection, which the tool retries silently even with briefIO.
 func (p pgBackRest) checkServer(ctx context.Context) error {
-	if p.Location.Bucket == "" || p.userSets("REPO1_STORAGE_HOST") {
+	if p.Location.Bucket == "" || p.userSets("REPO1_STORAGE_HOST") || p.userSets("REPO1_STORAGE_PORT") {
 		return nil
 	}
 	host := p.S3.endpoint()
