@@ -90,7 +90,8 @@ func (p *pass) memberProblems() (problems []string) {
 	isDegraded := !meta.IsStatusConditionTrue(p.before.Conditions, api.Healthy)
 	for _, m := range p.view.Members {
 		isDegraded = isDegraded || m.Problem != ""
-		repeats := func(a ha.Alarm) bool { return a.Member == m.ID && strings.Contains(a.Text, m.Problem) }
+		words := strings.Join(strings.Fields(m.Problem), " ") // as in an alarm
+		repeats := func(a ha.Alarm) bool { return a.Member == m.ID && strings.Contains(a.Text, words) }
 		if m.Problem != "" && !slices.ContainsFunc(alarms, repeats) {
 			problems = append(problems, m.Name+": "+m.Problem)
 		}
