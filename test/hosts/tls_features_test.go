@@ -152,7 +152,7 @@ func TestSecuredUpgrade(t *testing.T) {
 	n.awaitBackups(1)
 }
 
-// TestSecuredFullBucket lets the bucket exceed its quota.
+// TestSecuredFullBucket lets the bucket exceed its quota, and then blocks the route to its server.
 func TestSecuredFullBucket(t *testing.T) {
 	fixture.Programs(t, "pgbackrest")
 	s3test.Program(t)
@@ -170,6 +170,16 @@ func TestSecuredFullBucket(t *testing.T) {
 	n.query("CREATE TABLE steps (); SELECT pg_switch_wal()")
 	n.awaitAlarm("the S3 server reports an error, and may be full")
 	s3.SetQuota(t, 1000)
+	block := func(verb string) {
+		for _, h := range n.Hosts {
+			n.ip(h, "rule "+verb+" ipproto tcp dport "+s3.Endpoint[strings.LastIndex(s3.Endpoint, ":")+1:]+" unreachable")
+		}
+	}
+	block("add")
+	n.Expect(n.Hosts[0], 1, "the repository is unreachable", "backup", "list")
+	n.query("DROP TABLE steps; SELECT pg_switch_wal()")
+	n.awaitAlarm("the repository is unreachable")
+	block("del")
 	n.enter(n.whole(), "gausskit backup")
 	n.healthy(n.Hosts...)
 	if a := n.awaitBackups(2); len(a.Periods) != 1 {
