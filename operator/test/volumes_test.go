@@ -134,7 +134,10 @@ func rewindWithWALVolume(d *database) {
 }
 
 func loseWALVolume(d *database) {
-	name := d.standby().Name
+	lost := d.standby()
+	name, others := lost.Name, "--selector=kubernetes.io/hostname!="+lost.Spec.NodeName
+	d.kubectl("cordon", others) // the old Pod still occupies its node, so the scheduler has no preference
+	defer d.kubectl("uncordon", others)
 	d.kubectl("delete", "quota/memory", "pvc/"+name+"-wal", "pod/"+name, "--wait=false")
 	d.awaitRemoval(name)
 	d.hasWALVolumes()
