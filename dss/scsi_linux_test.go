@@ -35,21 +35,14 @@ type array struct {
 	disks        [scsiHosts][scsiVolumes]string
 }
 
-func (a *array) must(err error) {
-	a.Helper()
-	if err != nil {
-		a.Fatal(err)
-	}
-}
-
 // configure creates a directory of the target for the duration of the test, and writes pairs of
 // attributes and values in it.
 func (a *array) configure(dir string, pairs ...string) {
 	a.Helper()
-	a.must(os.Mkdir(dir, 0o755))
+	testkit.Must(a, os.Mkdir(dir, 0o755))
 	a.Cleanup(func() { _ = os.Remove(dir) }) // the kernel reports a directory that is still in use
 	for pair := range slices.Chunk(pairs, 2) {
-		a.must(os.WriteFile(filepath.Join(dir, pair[0]), []byte(pair[1]), 0o600))
+		testkit.Must(a, os.WriteFile(filepath.Join(dir, pair[0]), []byte(pair[1]), 0o600))
 	}
 }
 
@@ -60,32 +53,32 @@ func newArray(t *testing.T) *array {
 	}
 	dir, err := os.MkdirTemp("", "scsi") // DSS limits the length of a volume's path
 	a := &array{T: t, dir: dir, program: filepath.Join(filepath.Dir(server), "dsscmd")}
-	a.must(errors.Join(err, os.Chmod(dir, 0o755), os.MkdirAll(targetDir+"/loopback", 0o755)))
+	testkit.Must(a, errors.Join(err, os.Chmod(dir, 0o755), os.MkdirAll(targetDir+"/loopback", 0o755)))
 	t.Cleanup(func() {
 		if t.Failed() {
 			errs, _ := exec.Command("sh", "-c", "cd "+dir+"; for h in home*; do grep -rh ERROR $h | tail -5; done").Output() // only for the log
 			t.Logf("the last errors of dsscmd:\n%s", errs)
 		}
-		a.must(os.RemoveAll(dir))
+		testkit.Must(a, os.RemoveAll(dir))
 	})
 	files := fmt.Sprintf("%s/core/fileio_%d", targetDir, os.Getpid())
 	a.configure(files)
 	for v := range scsiVolumes {
 		a.configure(fmt.Sprint(files, "/volume", v), "control", fmt.Sprintf("fd_dev_name=%s/file%d,fd_dev_size=%d", dir, v, volumeSize),
 			"enable", "1", "wwn/vpd_unit_serial", fmt.Sprintf("%x%d", os.Getpid(), v))
-		a.must(os.Truncate(fmt.Sprint(dir, "/file", v), volumeSize))
+		testkit.Must(a, os.Truncate(fmt.Sprint(dir, "/file", v), volumeSize))
 	}
 	for h := range scsiHosts {
 		port := fmt.Sprintf("%s/loopback/naa.5001405%08x%d", targetDir, os.Getpid(), h)
 		a.configure(port)
 		a.configure(port+"/tpgt_1", "nexus", fmt.Sprintf("naa.6001405%08x%d", os.Getpid(), h))
 		address, err := os.ReadFile(port + "/tpgt_1/address")
-		a.must(err)
+		testkit.Must(a, err)
 		for v := range scsiVolumes {
 			lun := fmt.Sprint(port, "/tpgt_1/lun/lun_", v)
 			a.configure(lun)
-			a.must(os.Symlink(fmt.Sprint(files, "/volume", v), lun+"/disk"))
-			t.Cleanup(func() { a.must(os.Remove(lun + "/disk")) })
+			testkit.Must(a, os.Symlink(fmt.Sprint(files, "/volume", v), lun+"/disk"))
+			t.Cleanup(func() { testkit.Must(a, os.Remove(lun+"/disk")) })
 			testkit.Await(t, time.Minute, "a SCSI disk", func() bool {
 				found, _ := filepath.Glob(fmt.Sprintf("/sys/class/scsi_device/%s:%d/device/block/*", strings.TrimSpace(string(address)), v))
 				if len(found) == 0 {
@@ -105,12 +98,12 @@ func (a *array) home(h int) string   { return fmt.Sprint(a.dir, "/home", h) }
 
 func (a *array) writeHome(h int) {
 	home := a.home(h)
-	a.must(errors.Join(os.MkdirAll(home+"/cfg", 0o700),
+	testkit.Must(a, errors.Join(os.MkdirAll(home+"/cfg", 0o700),
 		os.WriteFile(home+"/cfg/dss_vg_conf.ini", fmt.Appendf(nil, "data:%s\nlog:%s\n", a.volume(0), a.volume(2)), 0o600),
 		os.WriteFile(home+"/cfg/dss_inst.ini", fmt.Appendf(nil, "INST_ID=%d\nSTORAGE_MODE=SHARE_DISK\nLSNR_PATH=%s\n_DISK_LOCK_FILE_PATH=%[2]s\n"+
 			"DSS_NODES_LIST=0:127.0.0.1:1611,1:127.0.0.1:1612,2:127.0.0.1:1613\n", h, home), 0o600)))
 	for _, name := range []string{"", "cfg", "cfg/dss_vg_conf.ini", "cfg/dss_inst.ini"} {
-		a.must(os.Chown(filepath.Join(home, name), scsiOwner, scsiOwner))
+		testkit.Must(a, os.Chown(filepath.Join(home, name), scsiOwner, scsiOwner))
 	}
 }
 
@@ -121,15 +114,15 @@ func (a *array) on(h int) dss.Cmd {
 	for v, disk := range a.disks[h] {
 		var info syscall.Stat_t
 		_ = os.Remove(a.volume(v)) // Mknod reports a file that remains
-		a.must(syscall.Stat(disk, &info))
-		a.must(errors.Join(syscall.Mknod(a.volume(v), syscall.S_IFBLK|0o600, int(info.Rdev)), os.Chown(a.volume(v), scsiOwner, scsiOwner)))
+		testkit.Must(a, syscall.Stat(disk, &info))
+		testkit.Must(a, errors.Join(syscall.Mknod(a.volume(v), syscall.S_IFBLK|0o600, int(info.Rdev)), os.Chown(a.volume(v), scsiOwner, scsiOwner)))
 	}
 	return dss.Cmd{Path: a.program, Home: a.home(h), Timeout: 2 * time.Minute}
 }
 
 func (a *array) createGroups() {
 	c := a.on(0)
-	a.must(errors.Join(c.CreateGroup(a.Context(), "data", a.volume(0), 2048), c.CreateGroup(a.Context(), "log", a.volume(2), 2048)))
+	testkit.Must(a, errors.Join(c.CreateGroup(a.Context(), "data", a.volume(0), 2048), c.CreateGroup(a.Context(), "log", a.volume(2), 2048)))
 	if out := a.dsscmd(0, "adv", "-g", "data", "-v", a.volume(1), "-f", "-D", c.Home); !strings.Contains(out, "Succeed") {
 		a.Fatalf("cannot add a volume: %s", out)
 	}
@@ -151,9 +144,9 @@ func (a *array) onlyWriters(after string, hosts ...int) {
 	for h, disks := range a.disks {
 		for v, disk := range disks {
 			f, err := os.OpenFile(disk, os.O_WRONLY|os.O_SYNC, 0)
-			a.must(err)
+			testkit.Must(a, err)
 			_, err = f.WriteAt(make([]byte, 4096), volumeSize-4096)
-			a.must(f.Close())
+			testkit.Must(a, f.Close())
 			if (err == nil) != slices.Contains(hosts, h) {
 				a.Errorf("after %s, the write of host %d to volume %d returns %v; only the hosts %v should write", after, h, v, err, hosts)
 			}
@@ -205,7 +198,7 @@ func TestFenceOnSCSIDisks(t *testing.T) {
 	a.createGroups()
 	a.cannotFence(1, 0, "no registration keys")
 	for h := range scsiHosts {
-		a.must(a.on(h).Register(ctx))
+		testkit.Must(a, a.on(h).Register(ctx))
 	}
 	a.isRegistered(0, dss.RegFull)
 	a.onlyWriters("the registration", 0, 1, 2)
@@ -219,14 +212,14 @@ func TestFenceOnSCSIDisks(t *testing.T) {
 	a.fence(1, 2)
 	a.onlyWriters("the second fence", 1)
 
-	a.must(a.on(0).Register(ctx))
+	testkit.Must(a, a.on(0).Register(ctx))
 	a.onlyWriters("the return of a victim", 0, 1)
 
 	// The reservation ends with the registration of its holder, and with it every fence.
-	a.must(a.on(1).Unregister(ctx))
+	testkit.Must(a, a.on(1).Unregister(ctx))
 	a.onlyWriters("the holder has left", 0, 1, 2)
 	a.cannotFence(0, 2, "")
-	a.must(a.on(0).Register(ctx))
+	testkit.Must(a, a.on(0).Register(ctx))
 	a.fence(0, 2)
 	a.onlyWriters("a new reservation", 0)
 }

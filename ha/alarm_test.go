@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 )
@@ -339,20 +340,14 @@ func TestForgottenPauseAndDowntime(t *testing.T) {
 				t.Errorf("got %v, want %v", got, want)
 			}
 		}
-		must := func(err error) {
-			t.Helper()
-			if err != nil {
-				t.Fatal(err)
-			}
-		}
-		must(l.admin.PauseUntil(l.Context(), "with an end", time.Now().Add(90*time.Minute)))
+		testkit.Must(t, l.admin.PauseUntil(l.Context(), "with an end", time.Now().Add(90*time.Minute)))
 		after(80 * time.Minute)
 		after(20 * time.Minute)
-		must(l.admin.Pause(l.Context(), "forgotten"))
+		testkit.Must(t, l.admin.Pause(l.Context(), "forgotten"))
 		after(59 * time.Minute)
 		after(2*time.Minute, ha.AlarmLongPause)
-		must(l.admin.Resume(l.Context()))
-		must(l.admin.BeginDowntime(l.Context(), standby, "forgotten", time.Time{}))
+		testkit.Must(t, l.admin.Resume(l.Context()))
+		testkit.Must(t, l.admin.BeginDowntime(l.Context(), standby, "forgotten", time.Time{}))
 		after(time.Second)
 		after(25*time.Hour, ha.AlarmLongDowntime)
 	})

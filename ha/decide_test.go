@@ -149,7 +149,7 @@ func TestDecideKeepsItsRules(t *testing.T) {
 	seen := map[ha.ActionKind]int{}
 	rows := map[[2]uint8]bool{}
 	typical := []*ha.Input{idlePrimary(), idleStandby(), election(), deadline(), switchover(), foreign(), preparing(), founding(), promoting(), flapping(), expired(), due(), shadowing(), stoppingCluster()}
-	for i := range longtest.Size(t, 8_000, 80_000) {
+	for i := range longtest.Size(8_000, 80_000) {
 		in := randomInput(r)
 		if i%3 == 0 {
 			inQuorum(r, in)
@@ -188,7 +188,7 @@ func TestDecideKeepsItsRules(t *testing.T) {
 			seen[a.Kind]++
 		}
 	}
-	if testing.Short() {
+	if !longtest.Enabled {
 		return // the rare actions and transitions need all inputs
 	}
 	for k := ha.ActLease; k <= ha.ActPledge; k++ {

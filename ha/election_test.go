@@ -461,7 +461,7 @@ func TestElectionProperties(t *testing.T) {
 // winner. This holds until the best candidate's time runs out and the second may take the grant.
 func TestMembersElectTheSameWinner(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
-	for i := range longtest.Size(t, 500, 5_000) {
+	for i := range longtest.Size(500, 5_000) {
 		c := randomRecords(r)
 		if c.Member(c.Reign.To) == nil {
 			c.Reign.To = ""
@@ -485,7 +485,7 @@ func TestMembersElectTheSameWinner(t *testing.T) {
 func TestElectionWaitsExpire(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
 	from := ha.Instant(time.Hour)
-	for i := range longtest.Size(t, 500, 5_000) {
+	for i := range longtest.Size(500, 5_000) {
 		c := randomRecords(r)
 		me := c.Members[r.IntN(len(c.Members))].Name
 		free := time.Duration(0)
@@ -515,7 +515,7 @@ func TestDefaultPolicyIsATotalOrder(t *testing.T) {
 		}
 	}
 	sign := func(n int) int { return cmp.Compare(n, 0) }
-	for range longtest.Size(t, 5_000, 50_000) {
+	for range longtest.Size(5_000, 50_000) {
 		a, b, c := draw(), draw(), draw()
 		ab, ba := sign(ha.DefaultPolicy(a, b)), sign(ha.DefaultPolicy(b, a))
 		if ab != -ba {

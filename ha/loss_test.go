@@ -69,7 +69,7 @@ func (c *lossChecker) check(m *lossModel) ha.Loss {
 // 0 to one more than the set's size, every set of standbys, and every set of reporting members.
 func TestLossOneRule(t *testing.T) {
 	c := &lossChecker{t: t}
-	for n, most := 2, longtest.Size(t, 5, lossSize()); n <= most; n++ {
+	for n, most := 2, longtest.Size(5, lossSize()); n <= most; n++ {
 		for members := set(0); members < 1<<n; members += 2 { // without m0, the primary
 			for k := 0; k <= members.size()+1; k++ {
 				for seen := set(0); seen < 1<<n; seen++ {
@@ -179,47 +179,10 @@ func share(kinds *[8]int, first, n int, yield func()) {
 func TestLossTwoRules(t *testing.T) {
 	for _, former := range []bool{false, true} {
 		c := &lossChecker{t: t}
-		for n, most := 2, longtest.Size(t, 5, lossSize()); n <= most; n++ {
+		for n, most := 2, longtest.Size(5, lossSize()); n <= most; n++ {
 			orbits(n, former, func(o *orbit) { c.check(o.model()) })
 		}
 		t.Logf("former primary %v: %d configurations up to the names of standbys, %d of them safe", former, c.configs, c.safe)
-	}
-}
-
-// TestSymmetricRulesGetTheSameLossVerdict enumerates all pairs of rules for up to five members, and checks that each pair
-// gets the same verdict as its orbit (the cases that differ from it only in member names). That
-// shows that the orbits are complete, and that verdicts do not depend on names.
-func TestSymmetricRulesGetTheSameLossVerdict(t *testing.T) {
-	longtest.Skip(t, "enumerates all pairs of rules")
-	for n := 2; n <= 5; n++ {
-		verdicts, used := map[orbit]ha.Loss{}, map[orbit]bool{}
-		few, all := &lossChecker{t: t}, &lossChecker{t: t}
-		orbits(n, false, func(o *orbit) { verdicts[*o] = few.check(o.model()) })
-		for s1 := set(0); s1 < 1<<n; s1 += 2 {
-			for s2 := set(0); s2 < 1<<n; s2 += 2 {
-				for seen := set(0); seen < 1<<n; seen++ {
-					o := orbit{n: n, seenP: seen.has(0), former: -1}
-					for i := 1; i < n; i++ {
-						o.kinds[s1>>i&1|s2>>i&1<<1|seen>>i&1<<2]++
-					}
-					for o.k1 = 0; o.k1 <= s1.size()+1; o.k1++ {
-						for o.k2 = 0; o.k2 <= s2.size()+1; o.k2++ {
-							m := &lossModel{rules: []modelRule{{0, o.k1, s1}, {0, o.k2, s2}}, seen: seen, ends: ends(n, o.k1+o.k2)}
-							got := all.check(m)
-							want, ok := verdicts[o]
-							if !ok || got.Kind != want.Kind {
-								t.Fatalf("%v: loss = %v, want %v as for the symmetric case (found: %v)", m, got, want, ok)
-							}
-							used[o] = true
-						}
-					}
-				}
-			}
-		}
-		if len(used) != len(verdicts) {
-			t.Errorf("%d members: %d orbits made, %d found", n, len(verdicts), len(used))
-		}
-		t.Logf("%d members: %d configurations in %d orbits", n, all.configs, len(verdicts))
 	}
 }
 

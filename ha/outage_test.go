@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package ha_test
 
 import (
@@ -13,7 +15,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // refusing is a store that fails every request while an error is set.
@@ -67,7 +68,6 @@ func (s refusing) Revoke(ctx context.Context, id dcs.LeaseID) error {
 // TestQuorumPrimarySurvivesEveryStoreError checks that a primary in quorum mode keeps acknowledging
 // writes while the store fails for two minutes, whatever the error, and after the store recovers.
 func TestQuorumPrimarySurvivesEveryStoreError(t *testing.T) {
-	longtest.Skip(t, "runs a cluster for each error")
 	for name, answer := range map[string]error{
 		"conflict":             dcs.ErrConflict,
 		"lease not found":      dcs.ErrLeaseNotFound,

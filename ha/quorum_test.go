@@ -81,7 +81,7 @@ func TestRulesHold(t *testing.T) {
 // TestEverySynchronousRuleMustHold checks that when there are several rules, every one must be satisfied.
 func TestEverySynchronousRuleMustHold(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
-	for range longtest.Size(t, 2_000, 20_000) {
+	for range longtest.Size(2_000, 20_000) {
 		c := randomRecords(r)
 		saw := r.Uint32()
 		seen := func(m *ha.Member) bool { return saw&(1<<(m.Name[1]-'0')) != 0 }
@@ -155,7 +155,7 @@ func TestWantedSync(t *testing.T) {
 // wantedSync.
 func TestSyncIsAgrees(t *testing.T) {
 	r := rand.New(rand.NewPCG(9, 9))
-	for range longtest.Size(t, 2_000, 20_000) {
+	for range longtest.Size(2_000, 20_000) {
 		c, k := randomRecords(r), r.IntN(3)
 		want := ha.WantedSync(c, "m1", k)
 		have := want

@@ -207,7 +207,7 @@ func randomSettings(r *rand.Rand) ha.Settings {
 // settings, and that a longer timeout never shortens a bound.
 func TestBoundCoversItsParts(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	for range longtest.Size(t, 500, 5_000) {
+	for range longtest.Size(500, 5_000) {
 		s := randomSettings(r).WithDefaults()
 		b := s.Bound()
 		if b.NodeCrash.Total() < s.TTL+s.ElectionWait+s.StoreLimit+s.PromoteLimit {

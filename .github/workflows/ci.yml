@@ -21,7 +21,7 @@ concurrency:
 jobs:
   stages:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 90
     container:
       image: golang:1.26-bookworm
       # The tests create network namespaces and mounts, and need an init process that reaps killed servers.

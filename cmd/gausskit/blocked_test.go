@@ -1,19 +1,19 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package main
 
 import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestStatusOfBlockedWrites checks the status when the primary is healthy, but both synchronous
 // standbys are stopped.
 func TestStatusOfBlockedWrites(t *testing.T) {
-	longtest.Skip(t, "commits must be blocked for 3 seconds")
 	l := newLab(t, "m1", "m2", "m3")
 	l.run("status", "--check").wants(t, exitDone)
 	l.run("status", "-o", "json").wants(t, exitDone, `"writesBlocked": false`, `"activeAlarms": []`)

@@ -18,7 +18,6 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/hatest"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // lab holds an in-process cluster of simulated servers, and the environment that commands run in.
@@ -89,7 +88,7 @@ func (l *lab) eventually(good func(*ha.ClusterStatus) bool) ha.ClusterStatus {
 		}
 	}
 	text, err := json.MarshalIndent(last, "", "  ")
-	longtest.TimedOut(l.t, "the cluster did not become what the test needs: %v\n%s", err, text)
+	l.t.Fatalf("the cluster did not become what the test needs: %v\n%s", err, text)
 	return last
 }
 

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package main
 
 import (
@@ -11,13 +13,11 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestFailedSwitchoverKeepsTheOldPrimary requests a switchover just after the manager of the only
 // standby has died. The old primary must step down and then become primary again.
 func TestFailedSwitchoverKeepsTheOldPrimary(t *testing.T) {
-	longtest.Skip(t, "the primary waits for the target")
 	l := newLab(t, "m1")
 	link := &severable{Store: l.store}
 	l.startMemberOn(link, "m2", ha.Tags{})

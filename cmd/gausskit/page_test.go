@@ -33,6 +33,7 @@ func TestMain(m *testing.M) {
 		main() // exits
 	}
 	time.Local = time.UTC // the output shows local times
+	os.Setenv("GAUSSKIT_DISK_ALARMS", "off") // no test may depend on the free space of this machine
 	os.Exit(m.Run())
 }
 

@@ -19,7 +19,6 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/gssdr"
@@ -98,7 +97,7 @@ func (l *twoSites) until(text, args string) answer {
 	l.t.Helper()
 	var a answer
 	if !testkit.Poll(time.Minute, func() bool { a = l.sdr("", args); return strings.Contains(a.out, text) }) {
-		longtest.TimedOut(l.t, "%s never says %q: %v", args, text, a)
+		l.t.Fatalf("%s never says %q: %v", args, text, a)
 	}
 	return a
 }

@@ -17,7 +17,6 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/dcf/dcflog"
 	"github.com/gausskit/gausskit/internal/clib"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // valid returns a configuration that can be validated without the library.
@@ -113,28 +112,5 @@ func TestStartFailsWithoutTheLibrary(t *testing.T) {
 	_, err := dcflog.Start(cfg)
 	if clib.Enabled && (err == nil || !strings.Contains(err.Error(), cfg.Library)) || !clib.Enabled && !errors.Is(err, errors.ErrUnsupported) {
 		t.Errorf("Start with the missing library %s = %v, want an error that names it, or ErrUnsupported without cgo", cfg.Library, err)
-	}
-}
-
-func TestErrorTexts(t *testing.T) {
-	longtest.Skip(t, "waits for elections")
-	for want, err := range map[string]*dcflog.Error{
-		"dcflog: write: stream 1: this node is not the leader":                                 {Op: "write", Stream: 1, Err: dcflog.ErrNotLeader},
-		"dcflog: start: Tcp port conflict ::1:5 (506 ERR_TCP_PORT_CONFLICTED)":                 {Op: "start", Code: 506, Text: "Tcp port conflict ::1:5"},
-		"dcflog: promote: stream 1: the library rejected the call without a reason":            {Op: "promote", Stream: 1},
-		"dcflog: start: new (12345)":                                                           {Op: "start", Code: 12345, Text: "new"},
-		"dcflog: change group: stream 1: the outcome is not known: slow (503 ERR_TCP_TIMEOUT)": {Op: "change group", Stream: 1, Code: 503, Text: "slow", Err: dcflog.ErrUncertain},
-	} {
-		if err.Error() != want {
-			t.Errorf("%s, want %s", err, want)
-		}
-	}
-	for what, want := range map[fmt.Stringer]string{
-		dcflog.ExceptionMissingLog: "missing log", dcflog.ExceptionNone: "none", dcflog.Exception(9): "Exception(9)",
-		dcflog.LogWarning: "warning", dcflog.LogLevel(9): "LogLevel(9)",
-	} {
-		if what.String() != want {
-			t.Errorf("%s, want %s", what, want)
-		}
 	}
 }

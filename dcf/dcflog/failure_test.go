@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package dcflog_test
 
 import (
@@ -14,7 +16,6 @@ import (
 
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/dcf/dcflog"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -106,7 +107,7 @@ func leader(t testing.TB, list []*process) *process {
 	case p := <-found:
 		return p
 	case <-time.After(patience):
-		longtest.TimedOut(t, "timed out waiting for a leader")
+		t.Fatal("timed out waiting for a leader")
 		return nil
 	}
 }
@@ -125,14 +126,13 @@ func without(list []*process, p *process) []*process {
 func (l *ledger) awaitCount(t testing.TB, n int) {
 	t.Helper()
 	if !testkit.Poll(patience, func() bool { return l.count() >= n }) {
-		longtest.TimedOut(t, "%d writes are acknowledged, want %d", l.count(), n)
+		t.Fatalf("%d writes are acknowledged, want %d", l.count(), n)
 	}
 }
 
 // TestNoAcknowledgedWriteIsLost kills the leader and then its successor, runs the last node in
 // minority mode, restarts the others, and returns to normal mode, all under concurrent writes.
 func TestNoAcknowledgedWriteIsLost(t *testing.T) {
-	longtest.Skip(t, "waits for elections")
 	l := &ledger{acked: map[string]uint64{}, lost: map[string]bool{}}
 	all := processes(t, groupOf(t, 3))
 	launchAll(t, all)
@@ -191,7 +191,7 @@ func writeSomewhere(t testing.TB, list []*process, text string) *process {
 			return p
 		}
 		if o.Kind != "not leader" && o.Kind != "lost" || time.Now().After(end) {
-			longtest.TimedOut(t, "write of %q = %+v, want a leader to accept it before the deadline", text, o)
+			t.Fatalf("write of %q = %+v, want a leader to accept it before the deadline", text, o)
 		}
 	}
 }
@@ -228,7 +228,6 @@ func (p *process) awaitText(t testing.TB, text string) (entries []dcflog.Entry) 
 // fail with ErrUncertain or ErrNotLeader. After ErrUncertain, the entry may be committed at most
 // once. After ErrNotLeader, it must never be committed.
 func TestWriteFailsWithFrozenFollowers(t *testing.T) {
-	longtest.Skip(t, "waits for elections")
 	all := processes(t, groupOf(t, 3))
 	launchAll(t, all)
 	first := writeSomewhere(t, all, "before")

@@ -17,7 +17,6 @@ import (
 
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/dcf/dcflog"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // patience is the timeout for operations that take seconds with the real library.
@@ -74,7 +73,7 @@ func (m *machine) await(t testing.TB, what string, is func(m *machine) bool) {
 		case <-ctx.Done():
 			m.mu.Lock()
 			defer m.mu.Unlock()
-			longtest.TimedOut(t, "timed out waiting for %s; %d entries, notices %q", what, len(m.entries), m.notices)
+			t.Fatalf("timed out waiting for %s; %d entries, notices %q", what, len(m.entries), m.notices)
 		}
 	}
 }
@@ -144,23 +143,6 @@ type member struct {
 }
 
 func (m *member) log() *dcflog.Log { return m.Log(dcf.ServerStream) }
-
-// start starts a node, and closes it at the end of the test.
-func start(t testing.TB, cfg dcflog.Config) *member {
-	t.Helper()
-	m := &member{machine: newMachine(), cfg: cfg}
-	m.cfg.Events = m.events()
-	var err error
-	if m.Node, err = dcflog.Start(m.cfg); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := m.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	return m
-}
 
 // startGroup starts a group in this process, with a separate copy of the library for each node. The
 // first member returned is the leader, ready for writes.

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package dcflog_test
 
 import (
@@ -11,7 +13,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/dcf/dcflog"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -20,7 +21,6 @@ import (
 // then, an entry that is in the log must not be reported as lost, and Barrier must return an index
 // that covers all previously acknowledged entries.
 func TestLateResponsesAreNotMisattributed(t *testing.T) {
-	longtest.Skip(t, "waits for elections")
 	list := processes(t, groupOf(t, 3))
 	launchAll(t, list)
 	old := leader(t, list)

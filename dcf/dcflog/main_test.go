@@ -60,7 +60,7 @@ func run(m *testing.M) int {
 	return m.Run()
 }
 
-// compilerFlags returns the extra flags for building the stub, as set by "make asan".
+// compilerFlags returns the extra flags for building the stub, such as those of the address sanitizer.
 func compilerFlags() []string { return strings.Fields(os.Getenv("GAUSSKIT_STUB_CFLAGS")) }
 
 // library returns the path of a node's copy of the library.

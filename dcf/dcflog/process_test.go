@@ -10,7 +10,6 @@ import (
 	"net/rpc"
 	"os"
 	"os/exec"
-	"syscall"
 	"testing"
 	"time"
 
@@ -43,9 +42,11 @@ type Setup struct {
 // pipes holds the read and write pipe ends that one process uses.
 type pipes struct{ in, out *os.File }
 
-func (p pipes) Read(b []byte) (int, error)  { return p.in.Read(b) }
+func (p pipes) Read(b []byte) (int, error) { return p.in.Read(b) }
+
 func (p pipes) Write(b []byte) (int, error) { return p.out.Write(b) }
-func (p pipes) Close() error                { return errors.Join(p.in.Close(), p.out.Close()) }
+
+func (p pipes) Close() error { return errors.Join(p.in.Close(), p.out.Close()) }
 
 // launch starts the node's process. It can be called again after the process was killed.
 func (p *process) launch() error {
@@ -78,14 +79,6 @@ func (p *process) kill() {
 	_ = p.cmd.Wait() // reports the kill as an error
 	p.Client.Close()
 	p.cmd = nil
-}
-
-// signal sends a signal, such as SIGCONT to resume a frozen process; see [testkit.Freeze].
-func (p *process) signal(s syscall.Signal) {
-	p.t.Helper()
-	if err := p.cmd.Process.Signal(s); err != nil {
-		p.t.Fatal(err)
-	}
 }
 
 // processes creates one process for each node of a group. The processes are killed when the test
@@ -124,33 +117,6 @@ type Outcome struct {
 	Index uint64
 	Kind  string // "", "not leader", "lost", "uncertain", or "other"
 	Text  string
-}
-
-// write performs a write in the process. If the process was killed, the outcome is unknown.
-func (p *process) write(text string, limit time.Duration) Outcome {
-	var o Outcome
-	if err := p.Call("Member.Write", Order{Text: text, Limit: limit}, &o); err != nil {
-		return Outcome{Kind: "uncertain", Text: err.Error()}
-	}
-	return o
-}
-
-func (p *process) call(method string, args, reply any) {
-	p.t.Helper()
-	if err := p.Call("Member."+method, args, reply); err != nil {
-		p.t.Fatalf("node %d: %s: %v", p.id, method, err)
-	}
-}
-
-func (p *process) info() dcf.StreamInfo {
-	p.t.Helper()
-	var text string
-	p.call("Info", 0, &text)
-	info, err := dcf.ParseStreamInfo(text)
-	if err != nil {
-		p.t.Fatal(err)
-	}
-	return info
 }
 
 // Order is the argument of most methods of [Member].

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package dcflog_test
 
 import (
@@ -15,7 +17,6 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/dcf/dcflog"
 	"github.com/gausskit/gausskit/internal/testinfra/dcfstub"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // restart closes a node and starts it again with the same directories.
@@ -49,7 +50,6 @@ func (m *member) awaitWritable(t testing.TB) {
 // TestDeliveryResumesAfterARestart restarts a node in the same process. Delivery must resume after the last index that
 // the application has applied.
 func TestDeliveryResumesAfterARestart(t *testing.T) {
-	longtest.Skip(t, "waits for elections")
 	m := alone(t, configOf(t, groupOf(t, 1), 1))
 	var last uint64
 	for i := range 10 {
@@ -79,7 +79,6 @@ func TestDeliveryResumesAfterARestart(t *testing.T) {
 // TestCloseUnblocksAndFailsCalls verifies that closing a node unblocks all waiting calls and makes
 // later calls fail.
 func TestCloseUnblocksAndFailsCalls(t *testing.T) {
-	longtest.Skip(t, "waits for elections")
 	m := start(t, configOf(t, groupOf(t, 3), 1)) // without the other nodes, nothing is ever committed
 	ended := make(chan error, 3)
 	go func() { ended <- m.log().Await(context.Background(), 99) }()
@@ -108,7 +107,6 @@ func TestCloseUnblocksAndFailsCalls(t *testing.T) {
 
 // TestStartReturnsTheLibraryError verifies that Start returns the library's error.
 func TestStartReturnsTheLibraryError(t *testing.T) {
-	longtest.Skip(t, "waits for elections")
 	cfg := configOf(t, groupOf(t, 1), 1)
 	m := start(t, cfg)
 	other := configOf(t, cfg.Group, 1)
@@ -135,7 +133,6 @@ func TestStartReturnsTheLibraryError(t *testing.T) {
 // TestNewNodeFromACopy adds a node to a group whose log was truncated. The node gets the
 // application state from another node, and receives the log entries after its Applied index.
 func TestNewNodeFromACopy(t *testing.T) {
-	longtest.Skip(t, "waits for elections")
 	ctx, stop := context.WithTimeout(t.Context(), 3*patience) // covers one group startup, two node starts and three membership changes
 	defer stop()
 	group := groupOf(t, 3)
@@ -215,7 +212,6 @@ func TestNewNodeFromACopy(t *testing.T) {
 
 // TestNewNodeLeaves verifies that a node that has just joined can leave without crashing any node.
 func TestNewNodeLeaves(t *testing.T) {
-	longtest.Skip(t, "waits for elections")
 	ctx, stop := context.WithTimeout(t.Context(), 2*patience)
 	defer stop()
 	group := groupOf(t, 3)
@@ -237,7 +233,6 @@ func TestNewNodeLeaves(t *testing.T) {
 // TestFunctionsMissingFromAnOldLibraryAreUnsupported verifies that each function missing from the first library version fails with
 // ErrUnsupported, while the others work.
 func TestFunctionsMissingFromAnOldLibraryAreUnsupported(t *testing.T) {
-	longtest.Skip(t, "waits for elections")
 	if library(t, 1); shared.real {
 		t.Skip("needs the stub library, which can act as an older release")
 	}
@@ -269,7 +264,6 @@ func TestFunctionsMissingFromAnOldLibraryAreUnsupported(t *testing.T) {
 // TestLibraryLogGoesToEventsOrFiles verifies that the library's log goes to Events.Log if it is set, and to files
 // otherwise.
 func TestLibraryLogGoesToEventsOrFiles(t *testing.T) {
-	longtest.Skip(t, "waits for elections")
 	for _, wanted := range []bool{true, false} {
 		cfg := configOf(t, groupOf(t, 1), 1)
 		cfg.Settings = dcf.Settings{"dcf_log_level": "RUN_ERR|RUN_WAR|RUN_INF"}

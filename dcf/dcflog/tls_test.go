@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package dcflog_test
 
 import (
@@ -17,7 +19,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/dcf/dcflog"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // certificate creates a self-signed certificate.
@@ -55,7 +56,6 @@ func certificate(t testing.TB) *dcflog.TLS {
 // TestTLS runs a group whose nodes encrypt their traffic. The stub library accepts the settings but
 // encrypts nothing.
 func TestTLS(t *testing.T) {
-	longtest.Skip(t, "waits for elections")
 	tls := certificate(t)
 	members := startGroup(t, groupOf(t, 3), func(c *dcflog.Config) { c.TLS = tls })
 	index, err := members[0].log().Write(t.Context(), []byte("secret"))

@@ -116,7 +116,7 @@ func startReal(group string) (*dssstub.Server, string, error) {
 	return server, dir, err
 }
 
-// compilerFlags returns the extra flags for building the stub, as set by "make asan".
+// compilerFlags returns the extra flags for building the stub, such as those of the address sanitizer.
 func compilerFlags() []string { return strings.Fields(os.Getenv("GAUSSKIT_STUB_CFLAGS")) }
 
 // config returns the configuration for the shared server.

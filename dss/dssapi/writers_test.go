@@ -93,7 +93,7 @@ func (op fileOp) onDSS(ctx context.Context, f *dss.File) error {
 // file, and compares their length and content. Operations run concurrently in rounds, and the files
 // are truncated between rounds.
 func TestConcurrentWritersMatchALocalFile(t *testing.T) {
-	seeds := longtest.Size[uint64](t, 3, 20)
+	seeds := longtest.Size[uint64](3, 20)
 	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
 		local := must[*os.File](t)(os.Create(filepath.Join(t.TempDir(), "model")))
 		defer local.Close()

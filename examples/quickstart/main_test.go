@@ -8,14 +8,11 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"io"
 	"os"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -49,34 +46,12 @@ func shortTempDir(t *testing.T) string {
 	return dir
 }
 
-func needPostgres(t *testing.T) {
-	t.Helper()
-	longtest.Skip(t, "starts real servers")
-	if _, err := postgres.FindBinaries(t.Context()); err != nil {
-		longtest.Missing(t, "PostgreSQL: %v", err)
-	}
-}
-
 // walkJSON runs the whole walkthrough and returns its events and its result.
 func walkJSON(t *testing.T, args ...string) ([]event, result) {
 	t.Helper()
 	var out, errs bytes.Buffer
 	code := run(t.Context(), append(args, "-json"), &out, &errs)
 	return walked(t, code, out.String(), errs.String())
-}
-
-// walkProcess is like walkJSON but runs a separate process, and checks that it leaves nothing
-// behind.
-func walkProcess(t *testing.T, args ...string) ([]event, result) {
-	t.Helper()
-	p := startProgram(t, append(args, "-json")...)
-	out, err := io.ReadAll(p.out)
-	if err != nil {
-		t.Error(err)
-	}
-	code := p.end().ExitCode()
-	checkNothingLeft(t, p.dir)
-	return walked(t, code, string(out), p.errs.String())
 }
 
 // walked checks the outcome of a walkthrough.
@@ -223,44 +198,6 @@ func TestWalkthroughOnSimulatedServers(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestWalkthroughOnPostgreSQL(t *testing.T) {
-	needPostgres(t)
-	for _, mode := range []string{modeQuorum, modeLease} {
-		t.Run(mode, func(t *testing.T) {
-			t.Parallel()
-			events, r := walkProcess(t, "-engine=postgres", "-ttl=2s", "-mode="+mode)
-			checkWalk(t, events, r)
-			if r.Engine != enginePostgres || r.Mode != mode || r.Lost != 0 {
-				t.Errorf("result: %+v", r)
-			}
-			logSteps(t, r)
-		})
-	}
-}
-
-func logSteps(t *testing.T, r result) {
-	t.Helper()
-	for _, s := range r.Steps {
-		t.Logf("%-44s %6.3f s, %d acknowledged", s.Event, s.GapSeconds, s.Acknowledged)
-	}
-}
-
-// TestWalkOpenGauss runs on the simulated gaussdb, or on the installation in GAUSSHOME.
-func TestWalkOpenGauss(t *testing.T) {
-	longtest.Skip(t, "starts server processes")
-	t.Parallel()
-	events, r := walkProcess(t, "-engine=opengauss", "-ttl=2s")
-	checkWalk(t, events, r)
-	if r.Engine != engineOpenGauss || r.Mode != modeQuorum || r.Lost != 0 {
-		t.Errorf("result: %+v", r)
-	}
-	says := slices.ContainsFunc(events, func(e event) bool { return e.What == kindNote && strings.Contains(e.Text, "GAUSSHOME") })
-	if !says {
-		t.Error("it does not say which gaussdb it is")
-	}
-	logSteps(t, r)
 }
 
 func TestInvalidFlagsAreRejected(t *testing.T) {

@@ -24,9 +24,9 @@ import (
 	"github.com/gausskit/gausskit/ha/client"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/ha/route"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
 	"github.com/gausskit/gausskit/internal/testinfra/routetest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // lab is a real primary and standby, with managers whose reports the test controls.
@@ -82,17 +82,10 @@ func newLab(t *testing.T, settings ...string) *lab {
 	return l
 }
 
-func (l *lab) must(err error) {
-	l.Helper()
-	if err != nil {
-		l.Fatal(err)
-	}
-}
-
 // open opens a client as the superuser, after applying the changes to its configuration.
 func (l *lab) open(opts client.Options, changes ...func(*pgxpool.Config)) *client.Cluster {
 	cfg, err := gausspgx.ParsePoolConfig(fmt.Sprintf("postgres://%s@%s,%s/postgres?target_session_attrs=read-write", pgtest.User, l.primary.Address, l.standby.Address))
-	l.must(err)
+	testkit.Must(l, err)
 	cfg.ConnConfig.Password = pgtest.Password
 	cfg.ConnConfig.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
 		c, err := new(net.Dialer).DialContext(ctx, network, address)
@@ -105,7 +98,7 @@ func (l *lab) open(opts client.Options, changes ...func(*pgxpool.Config)) *clien
 		opts.Managers = []string{l.managers[0].URL, l.managers[1].URL}
 	}
 	db, err := client.OpenConfig(cfg, opts)
-	l.must(err)
+	testkit.Must(l, err)
 	l.Cleanup(db.Close)
 	return db
 }
@@ -138,7 +131,7 @@ func (l *lab) expectOnce(on *pgtest.Server, n int, runs int32) {
 // blockCommits creates the token table, and then makes commits wait for a standby that does not exist.
 func (l *lab) blockCommits() {
 	db := l.open(client.Options{})
-	l.must(<-l.insert(l.Context(), db, 0))
+	testkit.Must(l, <-l.insert(l.Context(), db, 0))
 	db.Close()
 	l.standby.Await("SELECT count(*) FROM t", "1")
 	l.primary.Stop()
@@ -165,7 +158,7 @@ func TestInterruptedCommitTakesEffectOnce(t *testing.T) {
 			l.commits <- f
 		}
 		db := l.open(opts)
-		l.must(<-l.insert(t.Context(), db, n))
+		testkit.Must(l, <-l.insert(t.Context(), db, n))
 		l.expectOnce(l.primary, n, c.runs)
 		l.primary.Await("SELECT count(*) FROM "+opts.Table.Sanitize()+" WHERE applied", "0")
 		db.Close()
@@ -187,7 +180,7 @@ func TestFailoverDuringCommit(t *testing.T) {
 				l.standby.SQL("SELECT pg_promote()")
 			}
 			l.managers[1].Set(2, "s") // the old primary and its manager notice nothing
-			l.must(<-done)
+			testkit.Must(l, <-done)
 			l.expectOnce(l.standby, 1, runs)
 		})
 	}
@@ -206,7 +199,7 @@ func TestCanceledWaitIsNoAcknowledgement(t *testing.T) {
 		t.Fatalf("InTx returned %v before a standby had the commit", <-done)
 	}
 	l.primary.Set("synchronous_standby_names", "")
-	l.must(<-done)
+	testkit.Must(l, <-done)
 	l.expectOnce(l.primary, 1, 1)
 }
 
@@ -296,24 +289,10 @@ func TestPoolsFollowTheRoles(t *testing.T) {
 			<-time.After(5 * time.Millisecond)
 		}
 		var writer, reader string
-		l.must(errors.Join(writes.QueryRow("SHOW cluster_name").Scan(&writer), reads.QueryRow("SHOW cluster_name").Scan(&reader)))
+		testkit.Must(l, errors.Join(writes.QueryRow("SHOW cluster_name").Scan(&writer), reads.QueryRow("SHOW cluster_name").Scan(&reader)))
 		if writer+reader != roles {
 			t.Errorf("term %d: writes go to %s and reads to %s", term+1, writer, reader)
 		}
-	}
-}
-
-func TestPoolWaitsOutADeadPrimary(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
-	l := newLab(t)
-	l.primary.Kill()
-	db, name := l.open(client.Options{}), ""
-	done := make(chan error, 1)
-	go func() { done <- db.Primary().QueryRow(t.Context(), "SHOW cluster_name").Scan(&name) }()
-	l.standby.SQL("SELECT pg_promote()")
-	l.managers[1].Set(2, "s")
-	if err := <-done; name != "s" {
-		t.Errorf("reached %q: %v", name, err)
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/client"
 	"github.com/gausskit/gausskit/ha/route"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func TestPoolTakesPartInAPlannedChange(t *testing.T) {
@@ -34,11 +35,11 @@ func TestPoolTakesPartInAPlannedChange(t *testing.T) {
 	var open []pgx.Tx
 	for range size {
 		tx, err := pool.Begin(ctx)
-		l.must(err)
+		testkit.Must(l, err)
 		open = append(open, tx)
 	}
 	for _, tx := range open[1:] {
-		l.must(tx.Commit(ctx))
+		testkit.Must(l, tx.Commit(ctx))
 	}
 	write := func(ctx context.Context) error {
 		var b pgx.Batch
@@ -54,18 +55,18 @@ func TestPoolTakesPartInAPlannedChange(t *testing.T) {
 	for range 2 * size {
 		writers.Go(func() error { return write(ctx) })
 	}
-	l.must(writers.Wait())
+	testkit.Must(l, writers.Wait())
 
 	l.managers[0].Announce(route.Change{ID: "a", Hold: true})
 	writers.Go(func() error { return write(ctx) })
-	l.must(open[0].Commit(ctx))
+	testkit.Must(l, open[0].Commit(ctx))
 	soon, cancel := context.WithTimeout(ctx, 200*time.Millisecond)
 	defer cancel()
 	if err := write(soon); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("a write during the hold: %v, want a timeout", err)
 	}
 	l.managers[0].Set(1, "p")
-	l.must(writers.Wait())
+	testkit.Must(l, writers.Wait())
 	for event, seen := range traced {
 		if !seen.Load() {
 			t.Errorf("the application's tracer missed %s", event)

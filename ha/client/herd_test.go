@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package client_test
 
 import (
@@ -17,7 +19,6 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/gausskit/gausskit/ha/client"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -56,11 +57,10 @@ func (l *lab) startLoad(db *client.Cluster, goroutines int) *load {
 func (l *lab) awaitCommits(of *load, n int64) {
 	l.Helper()
 	want := of.commits.Load() + n
-	l.must(testkit.Retry(time.Minute, time.Millisecond, testkit.Check(func() bool { return of.commits.Load() >= want })))
+	testkit.Must(l, testkit.Retry(time.Minute, time.Millisecond, testkit.Check(func() bool { return of.commits.Load() >= want })))
 }
 
 func TestSwitchoverWithALargePool(t *testing.T) {
-	longtest.Skip(t, "opens 500 connections twice")
 	const size = 500
 	l := newLab(t, "max_connections = 600", "wal_keep_size = 256MB")
 	db := l.open(client.Options{}, func(cfg *pgxpool.Config) { cfg.MaxConns = size })
@@ -80,7 +80,6 @@ func TestSwitchoverWithALargePool(t *testing.T) {
 }
 
 func TestFewConnectionsProbeADeadPrimary(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	const size, probes = 100, 120
 	l := newLab(t)
 	l.primary.Stop()
@@ -108,7 +107,6 @@ func TestFewConnectionsProbeADeadPrimary(t *testing.T) {
 }
 
 func TestTokenTableStaysBounded(t *testing.T) {
-	longtest.Skip(t, "keeps a pool busy for several seconds")
 	const size, rounds = 30, 5
 	l := newLab(t, "max_connections = 100", "wal_keep_size = 256MB")
 	db := l.open(client.Options{}, func(cfg *pgxpool.Config) { cfg.MaxConns = size })
@@ -123,7 +121,7 @@ func TestTokenTableStaysBounded(t *testing.T) {
 	db.Close()
 	// Only the token of a commit that got no response and was rolled back remains.
 	left, err := strconv.Atoi(l.primary.SQL("SELECT count(*) FROM gausskit_commits"))
-	l.must(err)
+	testkit.Must(l, err)
 	t.Logf("%d tokens remain of %d commits", left, running.commits.Load())
 	if applied := l.primary.SQL("SELECT count(*) FROM gausskit_commits WHERE applied"); applied != "0" || left > size*rounds {
 		t.Errorf("%d tokens remain, %s of them committed; want at most %d, and none committed", left, applied, size*rounds)

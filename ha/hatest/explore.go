@@ -39,7 +39,7 @@ type Explored struct {
 	Broken string
 }
 
-// Explorations returns the explorations that "make explore" runs. They cover each fault that starts
+// Explorations returns the explorations that the command haexplore runs. They cover each fault that starts
 // a failover, in both lease mode and quorum mode.
 func Explorations(window int, pairs bool) []Exploration {
 	begins := [][]string{

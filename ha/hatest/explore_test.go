@@ -12,9 +12,9 @@ import (
 )
 
 // TestExplore tries each possible deviation, one at a time, at the first events of each scenario.
-// "make explore" covers more events and also tries pairs of deviations.
+// The command haexplore covers more events and also tries pairs of deviations.
 func TestExplore(t *testing.T) {
-	window := longtest.Size(t, 1, 10)
+	window := longtest.Size(1, 10)
 	if raceEnabled {
 		window = min(window, 3)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/hatest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestServersKeepTheContract runs the engines' conformance suite on the
@@ -28,20 +29,14 @@ func newServerLab(t testing.TB) *serverLab {
 	for i := range lab.members {
 		lab.members[i] = serverMember{set.Server(ha.MemberID(fmt.Sprintf("m%d", i+1)))}
 	}
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	first := lab.members[0]
-	must(first.Init(ctx))
-	must(first.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
+	testkit.Must(t, first.Init(ctx))
+	testkit.Must(t, first.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
 	for _, m := range lab.members[1:] {
-		must(m.Rejoin(ctx, ha.RejoinSpec{Upstream: first.Upstream()}))
-		must(m.Stop(ctx, ha.StopFast))
+		testkit.Must(t, m.Rejoin(ctx, ha.RejoinSpec{Upstream: first.Upstream()}))
+		testkit.Must(t, m.Stop(ctx, ha.StopFast))
 	}
-	must(first.Stop(ctx, ha.StopFast))
+	testkit.Must(t, first.Stop(ctx, ha.StopFast))
 	return lab
 }
 

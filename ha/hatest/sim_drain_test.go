@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package hatest_test
 
 import (
@@ -10,13 +12,11 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/hatest"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestClientsAreHeldOnlyForPlannedChanges runs random faults in all modes. Clients must be held when a requested
 // change begins, and must not stay held on a server that accepts writes.
 func TestClientsAreHeldOnlyForPlannedChanges(t *testing.T) {
-	longtest.Skip(t, "simulates several hundred schedules")
 	seen := map[string]bool{}
 	for seed := range uint64(640) {
 		o := hatest.WithClients(hatest.ThemedOptions(seed, 0, hatest.ThemeOf(seed)))

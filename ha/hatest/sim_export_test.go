@@ -3,18 +3,6 @@
 
 package hatest
 
-// WithoutEstimates returns the options for engines that report no recovery time.
-func WithoutEstimates(o Options) Options {
-	o.estimates = false
-	return o
-}
-
-// WithClients returns the options for a cluster whose clients take part in planned changes.
-func WithClients(o Options) Options {
-	o.clients = true
-	return o
-}
-
 // WithEstimates returns the options for engines that report their recovery time.
 func WithEstimates(o Options) Options {
 	o.estimates = true

@@ -18,7 +18,7 @@ import (
 func TestTakeOverLeavesNoGap(t *testing.T) {
 	const bound = 600 * time.Millisecond
 	longest := time.Duration(0)
-	for seed := range longtest.Size[uint64](t, 8, 32) {
+	for seed := range longtest.Size[uint64](8, 32) {
 		o := hatest.Options{Seed: seed, Shadow: true, ForeignSync: int(seed % 2), Aliases: seed%4 > 1, WriteEvery: 5 * time.Millisecond}
 		o.Settings.Durability = []ha.Durability{{}, {K: 1}, {K: 1, Quorum: true}, {K: 2, Quorum: true}}[seed/4%4]
 		c := hatest.NewCluster(o)

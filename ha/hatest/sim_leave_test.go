@@ -19,7 +19,7 @@ import (
 // faults. Some managers never return. Such a deliberate exit must never result in two writable
 // servers, although that may be tolerated when a manager is killed.
 func TestLeavingBreaksNoRule(t *testing.T) {
-	seeds := longtest.Size[uint64](t, 30, 150)
+	seeds := longtest.Size[uint64](30, 150)
 	left := 0
 	for seed := range seeds {
 		theme := hatest.ThemeOf(seed)

@@ -197,7 +197,7 @@ func TestPrimaryThatRestartsIsWaitedFor(t *testing.T) {
 		{"kill-server PRIMARY", 5 * time.Second, false, 3500 * time.Millisecond},
 		{"crash PRIMARY", 900 * time.Millisecond, false, 2500 * time.Millisecond},
 	} {
-		for seed := range longtest.Size[uint64](t, 4, 20) {
+		for seed := range longtest.Size[uint64](4, 20) {
 			o := hatest.Options{Seed: seed, Settings: ha.Settings{Durability: ha.Durability{K: 1, Quorum: true}}}
 			c, primary := restarted(t, o, "run 20s")
 			c.Backlog(primary, x.reads)

@@ -136,7 +136,7 @@ func loseTwoHostsWith(t *testing.T, seed uint64, durability ha.Durability, survi
 
 func eachSnapshotCase(t *testing.T, f func(t *testing.T, seed uint64, quorum bool, survivor string)) {
 	for i, survivor := range []string{"standby", "primary", "successor"} {
-		for _, seed := range longtest.Size(t, []uint64{uint64(i)}, []uint64{0, 1, 2, 3}) {
+		for _, seed := range longtest.Size([]uint64{uint64(i)}, []uint64{0, 1, 2, 3}) {
 			quorum := seed < 2
 			t.Run(fmt.Sprintf("%s/quorum=%v/seed=%d", survivor, quorum, seed), func(t *testing.T) { f(t, seed, quorum, survivor) })
 		}
@@ -284,55 +284,6 @@ func TestSwitchoverCountsTheShutdown(t *testing.T) {
 	l.do("settle 1m")
 	if took := l.member(l.Primary()).machine.Took.Phases; took.Detected < shutdown {
 		l.failf("the phases are %+v, want at least %v for the shutdown", took, shutdown)
-	}
-}
-
-// TestChosenMemberFailsBeforeItsPromotion cuts the power of the member that an operator has chosen, as
-// soon as it holds the leader lock. The other side must not take over, and the choice can be repeated.
-func TestChosenMemberFailsBeforeItsPromotion(t *testing.T) {
-	longtest.Skip(t, "simulates twelve restores in small steps")
-	for name, durability := range map[string]ha.Durability{"asynchronous": {}, "lease": {K: 1}, "quorum": {K: 1, Quorum: true}} {
-		for _, second := range []string{"same", "other", "same, in an empty store", "other, in an empty store"} {
-			t.Run(name+"/then "+second, func(t *testing.T) {
-				l, current, restored := loseTwoHostsWith(t, 1, durability, "successor")
-				l.do("restore-store", "restart "+string(restored[0].name), "restart "+string(restored[1].name))
-				l.pass(30 * time.Second)
-				other := l.member(l.Primary())
-				l.Restart(current.name)
-				l.pass(45 * time.Second)
-				rows := map[*member]map[int32]bool{current: l.rowsOf(current), other: l.rowsOf(other)}
-				l.do("failover " + string(current.name) + " force")
-				for i := 0; i < 100_000 && !l.Records().Reign.Chosen; i++ {
-					l.pass(100 * time.Microsecond)
-				}
-				if r := l.Records().Reign; !r.Chosen || r.Holder != current.name {
-					l.failf("term record %+v, want one that shows the choice of %s", r, current.name)
-				}
-				l.do("crash " + string(current.name))
-				l.pass(time.Minute)
-				if a := l.Records().Answers; len(a) == 0 || a[len(a)-1].Code != ha.AnswerFailed {
-					l.failf("answers %+v, want a failure", a)
-				}
-				second, storeLost := strings.CutSuffix(second, ", in an empty store")
-				if storeLost {
-					l.wipeStore()
-				}
-				l.Restart(current.name)
-				l.pass(time.Minute)
-				alarm, _ := l.Records().Member(other.name).Status.Warnings.Get(ha.AlarmStoreRecovery)
-				if l.Primary() != "" || !strings.Contains(alarm.Text, "--force "+string(current.name)) {
-					l.failf("primary %q and alarm %q, want no primary and the advice to repeat the choice", l.Primary(), alarm.Text)
-				}
-				for m := range rows {
-					l.has(m, rows[m], "before the second choice")
-				}
-				chosen := map[string]*member{"same": current, "other": other}[second]
-				l.choose(chosen, rows[chosen])
-				if c := l.Records(); c.Recovery.Settled != c.Reign.Term || c.Recovery.Fork.Primary == "" {
-					l.failf("recovery record %+v, want a fork that was settled in term %d", c.Recovery, c.Reign.Term)
-				}
-			})
-		}
 	}
 }
 

@@ -107,7 +107,7 @@ func TestStopAndStartKeepThePrimary(t *testing.T) {
 			l.wantStopped()
 		}},
 	} {
-		for seed := range longtest.Size[uint64](t, 4, 12) {
+		for seed := range longtest.Size[uint64](4, 12) {
 			t.Run(fmt.Sprint(name, "/", seed), func(t *testing.T) {
 				l := newStopLab(t, seed)
 				timeline := l.Records().Reign.Timeline
@@ -132,7 +132,7 @@ func TestStopAndStartKeepThePrimary(t *testing.T) {
 
 func TestStartAfterTheStoreWasRestoredOrLost(t *testing.T) {
 	for _, fault := range []string{"restore-store", "wipe-store"} {
-		for seed := range longtest.Size[uint64](t, 4, 12) {
+		for seed := range longtest.Size[uint64](4, 12) {
 			l := newStopLab(t, seed)
 			timeline := l.Records().Reign.Timeline
 			if err := l.Do("back-up-store"); err != nil {
@@ -205,7 +205,7 @@ func newStopLab(t *testing.T, seed uint64) *stopLab {
 // During a pause, only the target of a request may replace the primary. If the target fails after the
 // primary has stepped down, the primary must return, also across a stop and a start.
 func TestPrimaryReturnsAfterAFailedRequestDuringAPause(t *testing.T) {
-	for seed := range longtest.Size[uint64](t, 4, 24) {
+	for seed := range longtest.Size[uint64](4, 24) {
 		l := newStopLab(t, seed)
 		l.Pause()
 		kind := []ha.OrderKind{ha.OrderFailover, ha.OrderSwitchover}[seed%2]

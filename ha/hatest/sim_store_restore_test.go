@@ -52,7 +52,7 @@ func restoredStore(seed uint64, trace bool) *hatest.Cluster {
 // TestStoreIsRestored checks that no confirmed row is lost, that only one server at a time
 // acknowledges writes, and that the cluster recovers by itself and survives the next failure.
 func TestStoreIsRestored(t *testing.T) {
-	for seed := range longtest.Size[uint64](t, 8, 40) {
+	for seed := range longtest.Size[uint64](8, 40) {
 		c := restoredStore(seed, false)
 		whole := c.Settle(2 * time.Minute)
 		if err := c.Broken(); err != nil || !whole || c.Lost() != 0 {

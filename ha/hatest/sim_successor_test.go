@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package hatest_test
 
 import (
@@ -10,7 +12,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/hatest"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 func excludesAllStandbys(c *ha.Cluster, primary ha.MemberID) bool {
@@ -27,7 +28,6 @@ func excludesAllStandbys(c *ha.Cluster, primary ha.MemberID) bool {
 // TestClusterWithoutAlarmsFailsOver injects faults into the standbys. If the status shows no alarm,
 // the cluster must survive the loss of the primary, unless tags or downtimes exclude every standby and the forecast says so.
 func TestClusterWithoutAlarmsFailsOver(t *testing.T) {
-	longtest.Skip(t, "simulates many seeds")
 	well, ill := 0, 0
 	for seed := range uint64(120) {
 		r := rand.New(rand.NewPCG(seed, 0))

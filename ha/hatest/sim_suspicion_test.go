@@ -1,13 +1,13 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package hatest_test
 
 import (
 	"testing"
 	"time"
-
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestSilentPrimaryIsReplacedAtOnce covers a WAL receiver that times out just after its member has
@@ -15,7 +15,6 @@ import (
 // member must keep suspecting the primary; otherwise the election would be aborted, and the
 // failover would be delayed by SuspectAfter.
 func TestSilentPrimaryIsReplacedAtOnce(t *testing.T) {
-	longtest.Skip(t, "simulates many seeds")
 	set := asking(false)
 	limit := set.WithDefaults().SuspectAfter * 3 / 2
 	for seed := range uint64(60) { // in three of these seeds, two receivers time out at the critical moment

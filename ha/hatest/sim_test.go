@@ -65,8 +65,8 @@ func difference(want, got string) string {
 
 // TestSeeds runs random faults. To run more seeds, use go run ./internal/testinfra/cmd/hasim.
 func TestSeeds(t *testing.T) {
-	seeds := longtest.Size[uint64](t, 20, 400)
-	// The race detector adds little here, because each seed is single-threaded. "make sim"
+	seeds := longtest.Size[uint64](20, 400)
+	// The race detector adds little here, because each seed is single-threaded. The command hasim
 	// runs more seeds without it.
 	if raceEnabled {
 		seeds = min(seeds, 60)
@@ -85,7 +85,7 @@ func TestSeeds(t *testing.T) {
 }
 
 func TestSameSeedSameTrace(t *testing.T) {
-	for seed := range longtest.Size[uint64](t, 4, 12) {
+	for seed := range longtest.Size[uint64](4, 12) {
 		o := hatest.RandomOptions(seed, 0)
 		s := hatest.RandomSchedule(seed, o, hatest.ThemeOf(seed))
 		plain := hatest.RunSchedule(o, s)

@@ -25,7 +25,7 @@ func TestThemeSeeds(t *testing.T) {
 		{"FailSafe", hatest.ThemeFailSafe, 200},
 		{"Data", hatest.ThemeData, 100},
 	} {
-		test.seeds = longtest.Size(t, 8, test.seeds)
+		test.seeds = longtest.Size(8, test.seeds)
 		if raceEnabled { // see TestSeeds
 			test.seeds = min(test.seeds, 40)
 		}

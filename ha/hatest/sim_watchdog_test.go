@@ -68,7 +68,7 @@ func TestWatchdogStopsUnmanagedServers(t *testing.T) {
 		"frozen": (*hatest.Cluster).Freeze,
 	} {
 		t.Run(name, func(t *testing.T) {
-			for seed := range longtest.Size[uint64](t, 4, 20) {
+			for seed := range longtest.Size[uint64](4, 20) {
 				c := watchedCluster(t, hatest.Options{ClockDrift: true, Seed: seed, Sweep: time.Millisecond})
 				c.Run(time.Duration(seed) * 37 * time.Millisecond)
 				old, began := c.Primary(), c.Now()
@@ -156,7 +156,7 @@ func TestRequiredWatchdogThatFails(t *testing.T) {
 func TestWatchdogThatMayBeArmed(t *testing.T) {
 	for _, durability := range []ha.Durability{{}, {K: 1, Quorum: true}} {
 		for _, how := range []hatest.Fate{hatest.FateDenied, hatest.FateLate} {
-			for seed := range longtest.Size[uint64](t, 4, 10) {
+			for seed := range longtest.Size[uint64](4, 10) {
 				o := hatest.Options{Seed: seed, Device: true}
 				o.Settings.Durability = durability
 				c := hatest.NewCluster(o)

@@ -24,7 +24,6 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/hatest"
 	"github.com/gausskit/gausskit/ha/httpapi"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/sdr"
 )
@@ -134,7 +133,7 @@ func (l *lab) status() ha.ClusterStatus {
 func (l *lab) eventually(what string, is func() bool) {
 	l.Helper()
 	if !testkit.Poll(time.Minute, is) {
-		longtest.TimedOut(l, "not within a minute: %s\n%+v", what, l.status())
+		l.Fatalf("not within a minute: %s\n%+v", what, l.status())
 	}
 }
 

@@ -12,50 +12,27 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/member"
-	"github.com/gausskit/gausskit/internal/message/readiness"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func TestUnreadLogPipeDoesNotBlock(t *testing.T) {
 	pipe, file := filepath.Join(t.TempDir(), "pipe"), filepath.Join(t.TempDir(), "log")
-	must(t, syscall.Mkfifo(pipe, 0o600))
+	testkit.Must(t, syscall.Mkfifo(pipe, 0o600))
 	reader, err := os.OpenFile(pipe, os.O_RDONLY|syscall.O_NONBLOCK, 0)
-	must(t, err)
+	testkit.Must(t, err)
 	defer reader.Close()
 	l, err := member.NewLogger(member.Log{File: pipe})
-	must(t, err)
+	testkit.Must(t, err)
 	defer l.Close()
 	for range 4096 {
 		l.Info(strings.Repeat("x", 1024))
 	}
-	must(t, errors.Join(l.Set(member.Log{File: file}), reader.Close()))
+	testkit.Must(t, errors.Join(l.Set(member.Log{File: file}), reader.Close()))
 	testkit.Await(t, limit, "the notice about dropped lines in the new file", func() bool {
 		text, err := os.ReadFile(file)
 		return err == nil && strings.Contains(string(text), "dropped log lines")
 	})
-}
-
-func TestUnusableHooksAreReportedUntilFixed(t *testing.T) {
-	longtest.Skip(t, "waits for three rehearsals")
-	t.Parallel()
-	cfg, promote, changed := newConfig(t), filepath.Join(t.TempDir(), "promote"), filepath.Join(t.TempDir(), "changed")
-	must(t, errors.Join(os.WriteFile(promote, []byte("#!/bin/sh\r\n"), 0o755), os.WriteFile(changed, []byte("#!/bin/sh\n"), 0o644)))
-	cfg.Hooks.Promote.Run, cfg.Hooks.Changed.Run = []string{promote}, []string{changed}
-	m, err := member.Start(t.Context(), cfg)
-	must(t, err)
-	defer func() { must(t, m.Close(t.Context())) }()
-	text := func(code ha.AlarmCode) string {
-		w, _ := m.Node().Status().Warnings.Get(code)
-		return w.Text
-	}
-	testkit.Await(t, limit, "both warnings", func() bool {
-		return strings.Contains(text(readiness.PromotionBlocked), `interpreter "/bin/sh\r"`) && strings.Contains(text(readiness.HookUnusable), "hooks.changed")
-	})
-	must(t, errors.Join(os.WriteFile(promote, []byte("#!/bin/sh\n"), 0o755), os.Chmod(changed, 0o755)))
-	testkit.Await(t, limit, "the end of both warnings", func() bool { return text(readiness.PromotionBlocked)+text(readiness.HookUnusable) == "" })
 }
 
 func TestServerEnv(t *testing.T) {
@@ -71,14 +48,14 @@ func TestServerEnv(t *testing.T) {
 	}
 	t.Setenv("KEY", "inherited")
 	c, err := parse("WALG_JOBS: 04, https_proxy: hunter2, AWS_KEY: {env: KEY}")
-	must(t, err)
+	testkit.Must(t, err)
 	if text, err := json.Marshal(c); err != nil || strings.Contains(string(text), "hunter2") {
 		t.Errorf("JSON of the configuration = %s, %v; want masked values", text, err)
 	}
-	must(t, os.Mkdir(c.DataDir, 0o755))
+	testkit.Must(t, os.Mkdir(c.DataDir, 0o755))
 	c.Backup.Run = []string{"/bin/sh", "-c", `echo "${HOME:+home},$WALG_JOBS,$https_proxy,$AWS_KEY,$KEY"`}
 	var out strings.Builder
-	must(t, c.RunBackup(t.Context(), &out))
+	testkit.Must(t, c.RunBackup(t.Context(), &out))
 	if want := "home,04,hunter2,inherited,\n"; !strings.Contains(out.String(), want) {
 		t.Errorf("output of the backup program = %q, want %q", &out, want)
 	}

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package member_test
 
 import (
@@ -10,19 +12,17 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/member"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestDiskAlarm uses thresholds that any disk is below, and that none is.
 func TestDiskAlarm(t *testing.T) {
-	longtest.Skip(t, "waits for the next measurement")
 	cfg := newConfig(t)
 	cfg.HTTP.OpenRead = true
 	cfg.Disk = member.Disk{Warning: "1000000000GiB", Critical: "off"}
 	m, err := member.Start(t.Context(), cfg)
-	must(t, err)
-	defer func() { must(t, m.Close(context.WithoutCancel(t.Context()))) }()
+	testkit.Must(t, err)
+	defer func() { testkit.Must(t, m.Close(context.WithoutCancel(t.Context()))) }()
 	alarm := func(code ha.AlarmCode) string {
 		w, _ := m.Node().Status().Warnings.Get(code)
 		return w.Text
@@ -38,6 +38,6 @@ func TestDiskAlarm(t *testing.T) {
 	}
 	cfg.Disk.Critical = cfg.Disk.Warning
 	_, err = m.Reload(t.Context(), cfg)
-	must(t, err)
+	testkit.Must(t, err)
 	testkit.Await(t, limit, "only the critical alarm", func() bool { return alarm(ha.AlarmDiskFull) != "" && alarm(ha.AlarmDiskLow) == "" })
 }

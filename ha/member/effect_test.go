@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/member"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func TestKeysWithoutEffectGetAWarning(t *testing.T) {
@@ -60,7 +61,7 @@ server: {parameters: {log_line_prefix: "%m [%p] ", wal_level: "replica ", app.pr
 hooks: {changed: {run: ["/bin/echo ", " now "]}}
 http: {tags: {Region: EU}}
 `))
-	must(t, err)
+	testkit.Must(t, err)
 	if want := map[string]string{"log_line_prefix": "%m [%p] ", "wal_level": "replica", "app.prompt": " > "}; !reflect.DeepEqual(c.Server.Parameters, want) {
 		t.Errorf("parameters %q", c.Server.Parameters)
 	}
@@ -72,11 +73,11 @@ http: {tags: {Region: EU}}
 	}
 	cfg := newConfig(t)
 	m, err := member.Start(t.Context(), cfg)
-	must(t, err)
-	defer func() { must(t, m.Close(context.WithoutCancel(t.Context()))) }()
+	testkit.Must(t, err)
+	defer func() { testkit.Must(t, m.Close(context.WithoutCancel(t.Context()))) }()
 	cfg.HTTP.Tags = c.HTTP.Tags
 	served, err := member.HTTPConfig(&cfg, m.Node(), nil)
-	must(t, err)
+	testkit.Must(t, err)
 	if want := map[string]string{"Region": "EU", "region": "EU"}; !reflect.DeepEqual(served.Tags, want) {
 		t.Errorf("health checks see the tags %q", served.Tags)
 	}
@@ -87,10 +88,10 @@ func TestReloadReportsRenewedFiles(t *testing.T) {
 	cfg.HTTP.CA, _ = certify(t, dir, "members")
 	cfg.Store.TLS.CA, _ = certify(t, dir, "etcd")
 	cfg.Replication.Password = member.Secret{File: dir + "/password"}
-	must(t, os.WriteFile(dir+"/password", []byte("first"), 0o600))
+	testkit.Must(t, os.WriteFile(dir+"/password", []byte("first"), 0o600))
 	m, err := member.Start(t.Context(), cfg)
-	must(t, err)
-	defer func() { must(t, m.Close(context.WithoutCancel(t.Context()))) }()
+	testkit.Must(t, err)
+	defer func() { testkit.Must(t, m.Close(context.WithoutCancel(t.Context()))) }()
 	reload := func(changed, restart []string) error {
 		t.Helper()
 		done, err := m.Reload(t.Context(), cfg)
@@ -99,13 +100,13 @@ func TestReloadReportsRenewedFiles(t *testing.T) {
 		}
 		return err
 	}
-	must(t, reload(nil, nil))
+	testkit.Must(t, reload(nil, nil))
 	certify(t, dir, "members")
 	certify(t, dir, "etcd")
-	must(t, os.WriteFile(dir+"/password", []byte("second"), 0o600))
-	must(t, reload([]string{"http.ca", "replication.password", "store.tls.ca"}, nil))
-	must(t, reload(nil, nil))
-	must(t, os.WriteFile(cfg.Store.TLS.CA, []byte("-----BEGIN CERT"), 0o600))
+	testkit.Must(t, os.WriteFile(dir+"/password", []byte("second"), 0o600))
+	testkit.Must(t, reload([]string{"http.ca", "replication.password", "store.tls.ca"}, nil))
+	testkit.Must(t, reload(nil, nil))
+	testkit.Must(t, os.WriteFile(cfg.Store.TLS.CA, []byte("-----BEGIN CERT"), 0o600))
 	if err := reload(nil, nil); err == nil || !strings.Contains(err.Error(), "store.tls.ca: cannot use the new file") {
 		t.Errorf("a truncated authority: %v", err)
 	}

@@ -15,7 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/guard"
 	"github.com/gausskit/gausskit/ha/member"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 const minimal = `cluster: orders
@@ -73,7 +73,7 @@ func TestCostlyFilesAreRefused(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	for _, file := range []string{sample, "testdata/complete.yaml"} {
 		text, err := os.ReadFile(file)
-		must(f, err)
+		testkit.Must(f, err)
 		f.Add(text)
 	}
 	for _, c := range costly() {
@@ -85,7 +85,7 @@ func FuzzParse(f *testing.F) {
 		c, err := member.Parse("m", text)
 		switch {
 		case err == nil:
-			must(t, c.Validate())
+			testkit.Must(t, c.Validate())
 		case !errors.Is(err, member.ErrConfig):
 			t.Errorf("not a configuration error: %v", err)
 		case strings.Count(err.Error(), "\nm:") > 1000 || len(err.Error()) > 1<<20:
@@ -112,7 +112,7 @@ func readers(path string) map[string]func() error {
 
 func TestEndlessFilesAreRefused(t *testing.T) {
 	huge := filepath.Join(t.TempDir(), "huge")
-	must(t, errors.Join(os.WriteFile(huge, nil, 0o600), os.Truncate(huge, 64<<20)))
+	testkit.Must(t, errors.Join(os.WriteFile(huge, nil, 0o600), os.Truncate(huge, 64<<20)))
 	for path, want := range map[string]string{huge: "too large", "/dev/zero": "is a device", t.TempDir(): "is a directory"} {
 		for name, read := range readers(path) {
 			if err := read(); err == nil || !strings.Contains(err.Error(), want) {
@@ -124,38 +124,15 @@ func TestEndlessFilesAreRefused(t *testing.T) {
 
 func fifo(t *testing.T) string {
 	path := filepath.Join(t.TempDir(), "pipe")
-	must(t, syscall.Mkfifo(path, 0o600))
+	testkit.Must(t, syscall.Mkfifo(path, 0o600))
 	return path
-}
-
-func TestSilentPipesTimeOut(t *testing.T) {
-	longtest.Skip(t, "waits for the timeout")
-	idle, held := fifo(t), fifo(t)
-	if _, err := member.NewLogger(member.Log{File: idle}); err == nil {
-		t.Error("a log without a reader was opened")
-	}
-	writer, err := os.OpenFile(held, os.O_RDWR, 0)
-	must(t, err)
-	defer writer.Close()
-	errs, n := make(chan error), 0
-	for _, path := range []string{idle, held} {
-		for _, read := range readers(path) {
-			n++
-			go func() { errs <- read() }()
-		}
-	}
-	for range n {
-		if err := <-errs; err == nil || !strings.Contains(err.Error(), "a pipe without a writer") {
-			t.Error(err)
-		}
-	}
 }
 
 func TestPipesWithAWriterAreRead(t *testing.T) {
 	path, written := fifo(t), make(chan error)
 	go func() { written <- os.WriteFile(path, []byte(minimal), 0) }()
 	c, err := member.Load(path)
-	must(t, errors.Join(err, <-written))
+	testkit.Must(t, errors.Join(err, <-written))
 	if c.Name != "m1" {
 		t.Errorf("read %+v", c)
 	}
@@ -165,7 +142,7 @@ func TestPipesWithAWriterAreRead(t *testing.T) {
 // because the systemd unit would then not restart it.
 func TestCrashIsNotAConfigurationError(t *testing.T) {
 	if os.Getenv("GAUSSKIT_TEST_CRASH") != "" {
-		must(t, syscall.Setrlimit(syscall.RLIMIT_CORE, &syscall.Rlimit{}))
+		testkit.Must(t, syscall.Setrlimit(syscall.RLIMIT_CORE, &syscall.Rlimit{}))
 		_ = member.RunFile(t.Context(), "testdata/none", guard.Command{})
 		go func() { (*member.Member)(nil).Config().Name = "" }()
 		select {}

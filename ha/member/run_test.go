@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -31,13 +30,6 @@ import (
 
 const limit = 4 * time.Minute // generous timeout for a busy machine
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // newConfig returns the configuration of a local member whose etcd is unreachable.
 func newConfig(t *testing.T) member.Config {
 	t.Helper()
@@ -45,15 +37,15 @@ func newConfig(t *testing.T) member.Config {
 		longtest.Missing(t, "PostgreSQL: %v", err)
 	}
 	dir, err := os.MkdirTemp("", "gkm") // short, for Unix sockets
-	must(t, err)
+	testkit.Must(t, err)
 	t.Cleanup(func() {
 		if err := os.RemoveAll(dir); err != nil {
 			t.Error(err)
 		}
 	})
-	must(t, os.Chmod(dir, 0o755)) // the server runs as another user
+	testkit.Must(t, os.Chmod(dir, 0o755)) // the server runs as another user
 	ports, err := freeport.Take(3)
-	must(t, err)
+	testkit.Must(t, err)
 	return member.Config{
 		Cluster: "orders", Name: "m1", Address: fmt.Sprint("127.0.0.1:", ports[0]), DataDir: filepath.Join(dir, "m1"),
 		Store:       member.Store{Endpoints: []string{fmt.Sprint("127.0.0.1:", ports[1])}},
@@ -80,101 +72,6 @@ func ask(at string) error {
 	return err
 }
 
-// read returns a member's response body, or "" on failure.
-func read(at, path string) string {
-	answer, err := http.Get("http://" + at + path)
-	if err != nil {
-		return ""
-	}
-	defer answer.Body.Close()
-	text, _ := io.ReadAll(answer.Body) // a partial body is acceptable
-	return string(text)
-}
-
-// TestStartWithAnUnreachableStore verifies that a member can start, respond, reload its
-// configuration and stop while etcd is unreachable.
-func TestStartWithAnUnreachableStore(t *testing.T) {
-	longtest.Skip(t, "waits for an unreachable store")
-	cfg := newConfig(t)
-	cfg.HTTP.OpenRead = true
-	cfg.Partner = &member.Partner{Cluster: "south", Store: &member.Store{Endpoints: cfg.Store.Endpoints}, RPO: ha.Duration(30 * time.Second)}
-	m, err := member.Start(t.Context(), cfg)
-	must(t, err)
-	testkit.Await(t, limit, "an answer", func() bool { return lives(cfg.HTTP.Listen) })
-	testkit.Await(t, limit, "the store's problem", func() bool { return m.Node().Status().StoreProblem != "" })
-
-	// Polling exceeds the API's rate limit, which would always reject the second of two consecutive requests.
-	for path, want := range map[string]string{"/api/v1/sites": `"south is unreachable: `, "/metrics": `gausskit_site_seen{cluster="south"} 0`} {
-		testkit.Await(t, limit, "the unreachable partner in "+path, func() bool { return strings.Contains(read(cfg.HTTP.Listen, path), want) })
-	}
-
-	must(t, os.Rename(cfg.Log.File, cfg.Log.File+".1"))
-	next := cfg
-	ports, err := freeport.Take(1)
-	must(t, err)
-	next.HTTP.Listen = fmt.Sprint("127.0.0.1:", ports[0])
-	next.Hooks.Changed.Run = []string{"/bin/true"}
-	next.Tags.Zone = "b"
-	next.Settings.TTL = 10 * time.Second
-	next.Server.Parameters = map[string]string{"shared_buffers": "17MB"}
-	done, err := m.Reload(t.Context(), next)
-	must(t, err)
-	want := member.Reloaded{Changed: []string{"hooks.changed", "http.listen", "server.parameters"}, Restart: []string{"tags.zone"}, Ignored: []string{"settings.ttl"}}
-	if !slices.Equal(done.Changed, want.Changed) || !slices.Equal(done.Restart, want.Restart) || !slices.Equal(done.Ignored, want.Ignored) {
-		t.Errorf("reloaded %+v, want %+v", done, want)
-	}
-	testkit.Await(t, limit, "an answer at the new address", func() bool { return lives(next.HTTP.Listen) })
-	if lives(cfg.HTTP.Listen) {
-		t.Error("it still answers at the old address")
-	}
-	if _, err := os.Stat(cfg.Log.File); err != nil {
-		t.Errorf("the log was not opened anew: %v", err)
-	}
-	answers := make(chan error)
-	stop, enough := context.WithCancel(t.Context())
-	go func() { // a load balancer, which marks a member down after two consecutive failures
-		failed := 0
-		var err error
-		for stop.Err() == nil && failed < 2 {
-			if err = ask(next.HTTP.Listen); err != nil {
-				failed++
-			} else {
-				failed = 0
-			}
-		}
-		if failed < 2 {
-			err = nil
-		}
-		answers <- err
-	}()
-	for range 3 {
-		_, err := m.Reload(t.Context(), next)
-		must(t, err)
-	}
-	taken, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
-	defer taken.Close()
-	elsewhere := next
-	elsewhere.HTTP.Listen = taken.Addr().String()
-	if _, err := m.Reload(t.Context(), elsewhere); err == nil || !strings.Contains(err.Error(), "http.listen") {
-		t.Errorf("an address that is taken: %v", err)
-	}
-	enough()
-	must(t, <-answers)
-
-	bad := next
-	bad.Server.Parameters = map[string]string{"primary_conninfo": "x"}
-	if _, err := m.Reload(t.Context(), bad); err == nil || m.Config().Server.Parameters["shared_buffers"] != "17MB" {
-		t.Errorf("a wrong configuration: %v, and %v are in force", err, m.Config().Server.Parameters)
-	}
-	ctx, end := context.WithCancel(t.Context())
-	end()
-	must(t, m.Wait(ctx))
-	if _, err := m.Reload(t.Context(), next); err == nil {
-		t.Error("a member that has ended takes a configuration")
-	}
-}
-
 // TestSetup creates the roles and databases of a new cluster, with realistic names.
 func TestSetup(t *testing.T) {
 	cfg := newConfig(t)
@@ -194,26 +91,26 @@ func TestSetup(t *testing.T) {
 	t.Setenv("PGSERVICE", "nowhere") // a setting for psql, which the manager must ignore
 	t.Setenv("PGOPTIONS", "-c nothing=1")
 	e, err := member.NewEngine(&cfg, nil)
-	must(t, err)
-	defer func() { must(t, e.Close()) }()
+	testkit.Must(t, err)
+	defer func() { testkit.Must(t, e.Close()) }()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
-	must(t, e.(ha.Initialiser).Init(ctx))
-	must(t, e.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1}))
-	defer func() { must(t, e.Stop(context.WithoutCancel(ctx), ha.StopImmediate)) }()
+	testkit.Must(t, e.(ha.Initialiser).Init(ctx))
+	testkit.Must(t, e.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1}))
+	defer func() { testkit.Must(t, e.Stop(context.WithoutCancel(ctx), ha.StopImmediate)) }()
 
 	t.Setenv("PGSERVICE", "")
 	t.Setenv("PGOPTIONS", "")
 	host, port, _ := strings.Cut(cfg.Address, ":")
 	at, err := pgx.ParseConfig("sslmode=disable host=" + host + " port=" + port)
-	must(t, err)
+	testkit.Must(t, err)
 	at.User, at.Password, at.Database = `App "1"`, secret, "Order Book"
 	conn, err := pgx.ConnectConfig(ctx, at)
-	must(t, err)
+	testkit.Must(t, err)
 	defer conn.Close(ctx)
 	var owner string
 	var reads bool
-	must(t, conn.QueryRow(ctx, "SELECT pg_get_userbyid(datdba), pg_has_role('readers', 'member') FROM pg_database WHERE datname = current_database()").Scan(&owner, &reads))
+	testkit.Must(t, conn.QueryRow(ctx, "SELECT pg_get_userbyid(datdba), pg_has_role('readers', 'member') FROM pg_database WHERE datname = current_database()").Scan(&owner, &reads))
 	if owner != at.User || !reads {
 		t.Errorf("the owner is %q; member of readers: %v", owner, reads)
 	}
@@ -226,15 +123,15 @@ func TestSetup(t *testing.T) {
 func TestSetupOfOpenGauss(t *testing.T) {
 	home := os.Getenv("GAUSSHOME")
 	dir, err := os.MkdirTemp("", "gkm") // short, for Unix sockets
-	must(t, err)
-	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
-	must(t, os.Chmod(dir, 0o755)) // the server runs as another user
+	testkit.Must(t, err)
+	t.Cleanup(func() { testkit.Must(t, os.RemoveAll(dir)) })
+	testkit.Must(t, os.Chmod(dir, 0o755)) // the server runs as another user
 	if home == "" {
 		home = filepath.Join(dir, "app")
-		must(t, gaussdbsim.InstallPlain(t.Context(), home))
+		testkit.Must(t, gaussdbsim.InstallPlain(t.Context(), home))
 	}
 	ports, err := freeport.Take(1, 1)
-	must(t, err)
+	testkit.Must(t, err)
 	const secret = "Secret_of_App1"
 	cfg := member.Config{
 		Cluster: "orders", Name: "m1", Address: fmt.Sprint("127.0.0.1:", ports[0]), DataDir: filepath.Join(dir, "m1"), Engine: member.OpenGauss,
@@ -250,7 +147,7 @@ func TestSetupOfOpenGauss(t *testing.T) {
 			Databases: []member.Database{{Name: "OrderBook", Owner: "App1"}},
 		},
 	}
-	must(t, cfg.Validate())
+	testkit.Must(t, cfg.Validate())
 	named := cfg
 	named.Setup.Databases = []member.Database{{Name: "order-book"}}
 	if err := named.Validate(); err == nil || !strings.Contains(err.Error(), `"order-book": openGauss allows only letters`) {
@@ -258,8 +155,8 @@ func TestSetupOfOpenGauss(t *testing.T) {
 	}
 	start := func() member.Engine {
 		e, err := member.NewEngine(&cfg, nil)
-		must(t, err)
-		t.Cleanup(func() { must(t, e.Close()) })
+		testkit.Must(t, err)
+		t.Cleanup(func() { testkit.Must(t, e.Close()) })
 		return e
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
@@ -272,18 +169,18 @@ func TestSetupOfOpenGauss(t *testing.T) {
 	}
 	cfg.Setup.Databases = wrong
 	e := start()
-	must(t, e.(ha.Initialiser).Init(ctx))
-	must(t, e.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1}))
-	defer func() { must(t, e.Stop(context.WithoutCancel(ctx), ha.StopImmediate)) }()
+	testkit.Must(t, e.(ha.Initialiser).Init(ctx))
+	testkit.Must(t, e.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1}))
+	defer func() { testkit.Must(t, e.Stop(context.WithoutCancel(ctx), ha.StopImmediate)) }()
 
 	at, err := gausspgx.ParseConfig(fmt.Sprintf("host=127.0.0.1 port=%d sslmode=disable", ports[0]))
-	must(t, err)
+	testkit.Must(t, err)
 	at.User, at.Password, at.Database = "App1", secret, "OrderBook"
 	conn, err := pgx.ConnectConfig(ctx, at)
-	must(t, err)
+	testkit.Must(t, err)
 	defer conn.Close(ctx)
 	_, err = conn.Exec(ctx, "CREATE TABLE books (title text PRIMARY KEY)")
-	must(t, err)
+	testkit.Must(t, err)
 }
 
 // TestHookVetoesByExitCodeOrTimeout verifies that a hook vetoes an action by its exit code or by timing out.
@@ -317,29 +214,29 @@ func TestHookVetoesByExitCodeOrTimeout(t *testing.T) {
 func TestServeRetriesUntilItsAddressIsFree(t *testing.T) {
 	cfg := newConfig(t)
 	taken, err := net.Listen("tcp", cfg.HTTP.Listen)
-	must(t, err)
+	testkit.Must(t, err)
 	m, err := member.Start(t.Context(), cfg)
-	must(t, err)
+	testkit.Must(t, err)
 	testkit.Await(t, limit, "a line in the log", func() bool {
 		text, err := os.ReadFile(cfg.Log.File)
 		return err == nil && strings.Contains(string(text), "cannot serve HTTP")
 	})
-	must(t, taken.Close())
+	testkit.Must(t, taken.Close())
 	testkit.Await(t, limit, "an answer", func() bool { return lives(cfg.HTTP.Listen) })
-	must(t, m.Close(t.Context()))
+	testkit.Must(t, m.Close(t.Context()))
 }
 
 // TestLogger verifies that the level can be changed, and that a missing log directory is an error.
 func TestLogger(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "log")
 	l, err := member.NewLogger(member.Log{File: file, Level: "warn", Format: "json"})
-	must(t, err)
+	testkit.Must(t, err)
 	l.Info("quiet")
-	must(t, l.Set(member.Log{File: file, Level: "debug"}))
+	testkit.Must(t, l.Set(member.Log{File: file, Level: "debug"}))
 	l.Debug("loud", zap.Duration("for", time.Second))
-	must(t, l.Close())
+	testkit.Must(t, l.Close())
 	text, err := os.ReadFile(file)
-	must(t, err)
+	testkit.Must(t, err)
 	if s := string(text); strings.Contains(s, "quiet") || !strings.Contains(s, `"msg":"loud","for":"1s"`) {
 		t.Errorf("logged %s", s)
 	}

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package metrics_test
 
 import (
@@ -30,7 +32,6 @@ import (
 // TestDashboardQueriesReturnData makes a real Prometheus scrape three members. Every dashboard
 // query must return data, except the queries about failures.
 func TestDashboardQueriesReturnData(t *testing.T) {
-	longtest.Skip(t, "waits several seconds for Prometheus to collect metrics")
 	program, err := exec.LookPath("prometheus")
 	if err != nil {
 		longtest.Missing(t, "prometheus is not installed")

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -12,26 +14,19 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestAccessRulesFollowTheConfig verifies that client authentication rules are applied at startup,
 // can be changed while the server runs, and keep their order. Rules that are removed from the
 // configuration are deleted, even if the manager was restarted in between.
 func TestAccessRulesFollowTheConfig(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 1)[0]
 	ctx := t.Context()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	rules := func() (ours []string) {
 		t.Helper()
 		text, err := os.ReadFile(m.path("pg_hba.conf"))
-		must(err)
+		testkit.Must(t, err)
 		for line := range strings.Lines(string(text)) {
 			if rule, ok, err := conf.ParseHBARule(line); err == nil && ok && strings.HasPrefix(rule.Address.Text, "10.") {
 				ours = append(ours, strings.Join(strings.Fields(line), " "))
@@ -48,14 +43,14 @@ func TestAccessRulesFollowTheConfig(t *testing.T) {
 	const app, late, all = "host orders app 10.0.0.0/8 sha256", "host all late 10.0.0.0/8 reject", "host all all 10.0.0.0/8 sha256"
 	again := func(access ...string) {
 		t.Helper()
-		must(m.engine.Close())
+		testkit.Must(t, m.engine.Close())
 		m.cfg.Access = access
 		m.engine = m.newEngine()
 	}
 	again(app)
-	must(m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
+	testkit.Must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
 	check(app)
-	must(m.engine.SetAccess(ctx, []string{late, all}))
+	testkit.Must(t, m.engine.SetAccess(ctx, []string{late, all}))
 	check(late, all)
 	for _, bad := range []string{"host all all 10.0.0.0/8", "# host all all 10.0.0.0/8 sha256", "host all all\n10.0.0.0/8 sha256"} {
 		if err := m.engine.SetAccess(ctx, []string{bad}); err == nil {
@@ -68,8 +63,8 @@ func TestAccessRulesFollowTheConfig(t *testing.T) {
 		}
 	}
 	check(late, all)
-	must(m.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, m.engine.Stop(ctx, ha.StopFast))
 	again()
-	must(m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
+	testkit.Must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
 	check()
 }

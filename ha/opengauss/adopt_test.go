@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -12,13 +14,11 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestReceiverTimeoutAllowsHeartbeats verifies that the receiver timeout is not lowered below
 // the heartbeat interval, which would disconnect the standby every few seconds.
 func TestReceiverTimeoutAllowsHeartbeats(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	ctx, c := t.Context(), newMembers(t, 2)
 	m, up := c[1], c[0].Upstream()
 	up.Patience = time.Second
@@ -39,7 +39,6 @@ func TestReceiverTimeoutAllowsHeartbeats(t *testing.T) {
 // which is part of the tablespace directory names. The name is not restored if those directories
 // were renamed too.
 func TestNodeNameSurvivesConfigurationSync(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	ctx, m := t.Context(), newMembers(t, 2)[0]
 	dir := filepath.Join(m.cfg.DataDir, "pg_tblspc", "20000", "PG_9.2_201611171_")
 	noError(t, m.engine.RememberNodeName("own"), os.MkdirAll(dir+"own", 0o755))

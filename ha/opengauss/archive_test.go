@@ -1,12 +1,13 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -16,7 +17,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // archivingPair is a primary and a standby whose archive rejects all files until it is opened.
@@ -29,9 +30,8 @@ type archivingPair struct {
 // newArchivingPair archives with a script, because openGauss runs archive_command without a shell. The script
 // gets the path of the segment, and the destination, in which DIR stands for the test's directory.
 func newArchivingPair(t *testing.T, script, destination string) *archivingPair {
-	longtest.Skip(t, "starts servers, and writes several WAL segments")
 	p := &archivingPair{cluster: newMembers(t, 2), t: t, dir: testDir(t)}
-	p.must(os.Mkdir(p.dir+"/wal", 0o777), os.Chmod(p.dir+"/wal", 0o777),
+	testkit.Must(p.t, os.Mkdir(p.dir+"/wal", 0o777), os.Chmod(p.dir+"/wal", 0o777),
 		os.WriteFile(p.dir+"/archive.sh", fmt.Appendf(nil, "DIR=%s\ntest -e $DIR/open && %s\n", p.dir, script), 0o644))
 	for _, m := range p.cluster {
 		if m.cfg.Parameters == nil {
@@ -40,16 +40,9 @@ func newArchivingPair(t *testing.T, script, destination string) *archivingPair {
 		m.cfg.Parameters["archive_mode"], m.cfg.Parameters["archive_command"] = "on", "/bin/sh "+p.dir+"/archive.sh %p "+strings.ReplaceAll(destination, "DIR", p.dir)
 		m.engine = m.newEngine()
 	}
-	p.must(p.cluster[0].engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}),
+	testkit.Must(p.t, p.cluster[0].engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}),
 		p.cluster[1].engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartStandby, Upstream: p.cluster[0].Upstream()}))
 	return p
-}
-
-func (p *archivingPair) must(errs ...error) {
-	p.t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		p.t.Fatal(err)
-	}
 }
 
 // fill writes a row and switches to the next segment. It returns the name of the completed segment.
@@ -57,11 +50,11 @@ func (p *archivingPair) fill(m *member, key string) (segment string) {
 	p.t.Helper()
 	ctx := p.t.Context()
 	conn, err := m.connect(ctx)
-	p.must(err)
+	testkit.Must(p.t, err)
 	defer conn.Close(ctx)
 	var position string
-	p.must(m.Write(ctx, key), conn.QueryRow(ctx, "SELECT pg_switch_xlog()").Scan(&position))
-	p.must(conn.QueryRow(ctx, "SELECT pg_xlogfile_name('"+position+"')").Scan(&segment), m.Write(ctx, key+" again"))
+	testkit.Must(p.t, m.Write(ctx, key), conn.QueryRow(ctx, "SELECT pg_switch_xlog()").Scan(&position))
+	testkit.Must(p.t, conn.QueryRow(ctx, "SELECT pg_xlogfile_name('"+position+"')").Scan(&segment), m.Write(ctx, key+" again"))
 	return segment
 }
 
@@ -101,15 +94,15 @@ func TestNewPrimaryFillsTheArchive(t *testing.T) {
 			p, ctx := newArchivingPair(t, c.script, c.destination), t.Context()
 			old, next := p.cluster[0], p.cluster[1]
 			p.fill(old, "first")
-			p.must(os.WriteFile(p.dir+"/open", nil, 0o644))
+			testkit.Must(p.t, os.WriteFile(p.dir+"/open", nil, 0o644))
 			archived := p.fill(old, "archived")
 			p.awaitStatus(old, archived, ".done")
-			p.must(os.Remove(p.dir + "/open"))
+			testkit.Must(p.t, os.Remove(p.dir+"/open"))
 			gap := []string{p.fill(old, "a"), p.fill(old, "b")}
 			p.awaitStatus(next, gap[1], ".done")
-			p.must(old.Kill(), next.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+			testkit.Must(p.t, old.Kill(), next.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
 			await(t, "the alarm about the gap", func() bool { return p.alarmed(next) })
-			p.must(os.WriteFile(p.dir+"/open", nil, 0o644))
+			testkit.Must(p.t, os.WriteFile(p.dir+"/open", nil, 0o644))
 			p.awaitArchived(next, next, append(gap, archived, p.fill(next, "c"))...)
 		})
 	}
@@ -123,12 +116,12 @@ func TestFormerPrimaryArchivesOnlySharedWAL(t *testing.T) {
 	p.fill(old, "first")
 	shared := p.fill(old, "shared")
 	p.awaitStatus(next, shared, ".done")
-	p.must(next.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(p.t, next.engine.Stop(ctx, ha.StopFast))
 	diverged := p.fill(old, "lost")
 	p.awaitStatus(old, diverged, ".ready")
-	p.must(old.Kill(), os.WriteFile(p.dir+"/open", nil, 0o644), next.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 2}))
+	testkit.Must(p.t, old.Kill(), os.WriteFile(p.dir+"/open", nil, 0o644), next.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 2}))
 	p.awaitStatus(next, p.fill(next, "kept"), ".done")
-	p.must(old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream(), NoCopy: true}))
+	testkit.Must(p.t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream(), NoCopy: true}))
 	p.awaitArchived(old, next, shared, diverged)
 }
 
@@ -140,10 +133,10 @@ func TestBacklogOfAnotherDatabaseStaysOutOfTheArchive(t *testing.T) {
 	own := p.fill(primary, "own")
 	p.awaitStatus(standby, own, ".done")
 	segment, err := os.ReadFile(filepath.Join(primary.cfg.DataDir, "pg_xlog", own))
-	p.must(err, os.WriteFile(p.dir+"/open", nil, 0o644))
+	testkit.Must(p.t, err, os.WriteFile(p.dir+"/open", nil, 0o644))
 	save := func(dir, name string, content []byte) {
 		dir = filepath.Join(standby.cfg.DataDir+".run", dir)
-		p.must(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, name), content, 0o644))
+		testkit.Must(p.t, os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, name), content, 0o644))
 	}
 	save("unarchived-unconfirmed", own, segment) // confirms all earlier segments
 	foreign := slices.Clone(segment)
@@ -167,7 +160,7 @@ func TestStandbyThatWouldNotArchiveIsReported(t *testing.T) {
 	expect := func(parameters map[string]string, text string) {
 		t.Helper()
 		standby.setParameters(parameters)
-		p.must(standby.engine.Stop(ctx, ha.StopFast), standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: p.cluster[0].Upstream()}))
+		testkit.Must(p.t, standby.engine.Stop(ctx, ha.StopFast), standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: p.cluster[0].Upstream()}))
 		standby.awaitObservation(t, "the warning "+text, func(o ha.Observation) bool {
 			w, _ := o.Warnings.Get("archiving-differs")
 			return strings.Contains(w.Text, text)
@@ -190,15 +183,15 @@ func TestOnlyAPlannedStopSuspendsArchiving(t *testing.T) {
 	file := filepath.Join(m.cfg.DataDir, "postgresql.conf")
 	suspends := func(planned bool) bool {
 		if planned {
-			p.must(m.engine.Checkpoint(ctx))
+			testkit.Must(p.t, m.engine.Checkpoint(ctx))
 		}
 		before, err := os.ReadFile(file)
-		p.must(err, os.Chtimes(file, time.Time{}, time.Unix(1, 0)), m.engine.Stop(ctx, ha.StopFast))
+		testkit.Must(p.t, err, os.Chtimes(file, time.Time{}, time.Unix(1, 0)), m.engine.Stop(ctx, ha.StopFast))
 		if after, err := os.ReadFile(file); err != nil || !bytes.Equal(after, before) {
 			t.Errorf("postgresql.conf after the stop: %v\n%s\nwant\n%s", err, after, before)
 		}
 		info, err := os.Stat(file)
-		p.must(err, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
+		testkit.Must(p.t, err, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
 		return info.ModTime().Unix() != 1
 	}
 	p.fill(m, "first")
@@ -207,7 +200,7 @@ func TestOnlyAPlannedStopSuspendsArchiving(t *testing.T) {
 	if suspends(true) {
 		t.Error("archiving was suspended although a segment was waiting")
 	}
-	p.must(os.WriteFile(p.dir+"/open", nil, 0o644))
+	testkit.Must(p.t, os.WriteFile(p.dir+"/open", nil, 0o644))
 	p.awaitStatus(m, p.fill(m, "third"), ".done")
 	await(t, "a planned stop that suspends archiving", func() bool { return !p.alarmed(m) && suspends(true) })
 	if suspends(false) {

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -14,7 +16,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // watchedHome creates an openGauss installation whose programs are wrappers around the real ones.
@@ -58,7 +59,6 @@ func watchedHome(t *testing.T, real string) (home, log string) {
 // TestNoPasswordInAnArgumentList verifies that no operation of the engine passes a password to a
 // program in its arguments or its environment.
 func TestNoPasswordInAnArgumentList(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	home, log := watchedHome(t, shared.home)
 	const secret = "Gauss_123" // the password that newMembers sets

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -23,12 +25,13 @@ import (
 // ask calls AskPeer with a timeout.
 func ask(t testing.TB, e *opengauss.Engine, up ha.Upstream, within time.Duration) error {
 	t.Helper()
+	longtest.Timed(t)
 	ctx, cancel := context.WithTimeout(t.Context(), within)
 	defer cancel()
 	began := time.Now()
 	err := e.AskPeer(ctx, up)
 	if took := time.Since(began); took > within+2*time.Second {
-		longtest.TimedOut(t, "the question took %v", took)
+		t.Fatalf("the question took %v", took)
 	}
 	return err
 }
@@ -63,7 +66,6 @@ func (m *member) exec(t testing.TB, sql string) {
 
 // TestAskPeer verifies that AskPeer succeeds only for a primary that responds.
 func TestAskPeer(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	m, s := c[0], c[1]
 	ctx := t.Context()
@@ -112,7 +114,6 @@ func TestAskPeer(t *testing.T) {
 // password both count as responses. A rejected password must not be sent again, because that would
 // lock the account.
 func TestAskPeerThatRefuses(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	c.pair(t)
 	c[0].exec(t, "CREATE USER keeper SYSADMIN PASSWORD 'Keeper_12'")
@@ -159,7 +160,6 @@ func TestAskPeerThatRefuses(t *testing.T) {
 // TestAskPeerThatNeverResponds verifies that a server that accepts connections but never responds
 // ties up only one connection at a time, and only until the timeout.
 func TestAskPeerThatNeverResponds(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 1)[0]
 	mute := testkit.NewMute(t)
 	up := ha.Upstream{Member: "m-9", Address: mute.Address}

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -16,7 +18,6 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // setByHand changes a parameter without going through the engine.
@@ -42,7 +43,6 @@ func (m *member) observeUntil(t *testing.T, what string, ok func(ha.Observation)
 // TestForeignSetIsReplaced verifies that the engine replaces the synchronous set '*', which
 // gs_initdb writes, on an adopted primary.
 func TestForeignSetIsReplaced(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	m, ctx := newMembers(t, 2)[0], t.Context()
 	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
 		t.Fatal(err)
@@ -63,7 +63,6 @@ func TestForeignSetIsReplaced(t *testing.T) {
 // TestGapIsReportedUntilAStandbyHasItsCommits verifies that restoring the synchronous set does not
 // by itself confirm commits that were acknowledged without it.
 func TestGapIsReportedUntilAStandbyHasItsCommits(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c, ctx := newMembers(t, 2), t.Context()
 	m, set := c[0], ha.SyncSet{K: 1, Members: []ha.MemberID{"m-2"}}
 	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Sync: set}); err != nil {
@@ -90,7 +89,6 @@ func TestGapIsReportedUntilAStandbyHasItsCommits(t *testing.T) {
 // TestServerThatAdmitsNoSession replaces the server's socket with a listener that never responds,
 // while the engine's existing session stays open.
 func TestServerThatAdmitsNoSession(t *testing.T) {
-	longtest.Skip(t, "waits 11 seconds until a server counts as closed")
 	m := newMembers(t, 2)[0]
 	if err := m.engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
 		t.Fatal(err)

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -10,14 +12,12 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestFollowersOfTheSwitchoverTarget covers a member that follows a standby just before that
 // standby is promoted. The member must become an ordinary standby of the new primary without a
 // restart.
 func TestFollowersOfTheSwitchoverTarget(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 3)
 	c.pair(t)
 	ctx := t.Context()
@@ -41,7 +41,6 @@ func TestFollowersOfTheSwitchoverTarget(t *testing.T) {
 // of the standby. The observation must show an empty address, so that the manager calls Follow
 // again.
 func TestWrongKindOfStandbyIsObserved(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 3)
 	ctx := t.Context()
 	parent, child := c[1].engine, c[2].engine
@@ -85,7 +84,6 @@ func TestWrongKindOfStandbyIsObserved(t *testing.T) {
 // cluster. When asked to build from a standby, gs_ctl would use the other cluster if it found that
 // one first.
 func TestCascadeIsCopiedFromItsOwnCluster(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 4)
 	ctx := t.Context()
 	abroad, child := c[3], c[2]
@@ -112,7 +110,6 @@ func TestCascadeIsCopiedFromItsOwnCluster(t *testing.T) {
 // primary. It must not be mistaken for a promotion candidate. Its follower remains a cascade
 // standby and is not restarted.
 func TestSourceIsUnreachable(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 3)
 	ctx := t.Context()
 	abroad := c[2]

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -13,13 +15,11 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/internal/message/readiness"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // primaryOf starts a primary of a simulated release.
 func primaryOf(t *testing.T, release string) *member {
 	t.Helper()
-	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 2)[0]
 	if !shared.simulated {
 		t.Skip("needs the simulated server")
@@ -41,7 +41,6 @@ func (m *member) install(release string) {
 }
 
 func TestProgramsReportTheirCatalogVersion(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	e := newMembers(t, 1)[0].engine
 	if err := e.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
 		t.Fatal(err)

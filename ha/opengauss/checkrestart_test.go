@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -10,14 +12,12 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestCheckRestart verifies that a setting that would prevent a restart is reported with its
 // location while the server runs. Settings that the engine rewrites at every start are not
 // reported.
 func TestCheckRestart(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 1)[0]
 	ctx := t.Context()
 	start := ha.StartSpec{Mode: ha.StartPrimary}

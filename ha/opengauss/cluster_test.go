@@ -26,7 +26,6 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
-	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/host/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
@@ -280,8 +279,10 @@ func newMembers(t testing.TB, n int) cluster {
 
 func (c cluster) Member(i int) hatest.EngineMember { return c[i] }
 
-func (m *member) Engine() ha.Engine     { return m.engine }
-func (m *member) Twin() ha.Engine       { return m.newEngine() }
+func (m *member) Engine() ha.Engine { return m.engine }
+
+func (m *member) Twin() ha.Engine { return m.newEngine() }
+
 func (m *member) Upstream() ha.Upstream { return m.engine.Upstream() }
 
 func (m *member) connect(ctx context.Context) (*pgx.Conn, error) {
@@ -403,10 +404,4 @@ func TestEngineKeepsTheContract(t *testing.T) {
 		}
 		return newCluster(t)
 	})
-}
-
-// ownerOf returns the owner of a file.
-func ownerOf(info os.FileInfo) atomicfile.Owner {
-	st := info.Sys().(*syscall.Stat_t)
-	return atomicfile.Owner{UID: int(st.Uid), GID: int(st.Gid), Set: true}
 }

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -11,14 +13,12 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestEmptyMembersCreateOneGroup verifies that the managers of three empty members create a single
 // DCF group and a single database, without manual steps. A client starts writing as soon as the
 // table exists.
 func TestEmptyMembersCreateOneGroup(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c := configureGroup(t, 3)
 	for _, m := range c {
 		if err := os.RemoveAll(m.cfg.DataDir); err != nil {

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -16,14 +18,12 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestGroupChanges changes the membership of a group of real processes while a client writes. A
 // fourth node joins and receives a copy of the data. It becomes a voter, becomes a non-voter again,
 // and leaves. Then a follower stops accepting log entries and is rebuilt automatically.
 func TestGroupChanges(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 4)
 	c.list(3)
 	if err := os.RemoveAll(c[3].cfg.DataDir); err != nil {

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -14,7 +16,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -91,7 +92,7 @@ func (g *managed) status(what string, is func(ha.ClusterStatus) bool) ha.Cluster
 	for _, m := range last.Members {
 		g.t.Logf("%s: alive %v, %s, running %v, writable %v, %+v, %s", m.Name, m.Alive, m.Status.State, m.Status.Running, m.Status.Writable, m.Status.Group, m.Status.Problem)
 	}
-	longtest.TimedOut(g.t, "timed out waiting for %s: primary %q, writable %v, group %+v", what, last.Primary, last.Writable, last.Group)
+	g.t.Fatalf("timed out waiting for %s: primary %q, writable %v, group %+v", what, last.Primary, last.Writable, last.Group)
 	return last
 }
 
@@ -159,7 +160,6 @@ func (w *writer) more(t *testing.T, what string) {
 // mode and normal mode. A client writes throughout, and every acknowledged row must exist at the
 // end.
 func TestDCFGroupManagedByNodes(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	g := manage(t, newGroup(t, 3))
 	ctx := t.Context()
 	stop, cancel := context.WithCancel(ctx)

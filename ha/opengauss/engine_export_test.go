@@ -4,16 +4,10 @@
 package opengauss
 
 import (
-	"context"
-	"os"
-	"time"
-
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
-	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
-	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // FormatSync formats a synchronous set.
@@ -29,11 +23,6 @@ func ReceiversOf(senders []Downstream) []ha.Receiver { return receiversOf(sender
 
 // StandbyName extracts the standby's name from the application name of a sender.
 func StandbyName(application string) string { return standbyName(application) }
-
-// LockCtl holds gs_ctl's lock until the returned file is closed.
-func LockCtl(dataDir string) (*os.File, error) {
-	return lockCtl(dataDir, atomicfile.Owner{}, CommandFailover)
-}
 
 // Waiting compares a file's settings with rows of pg_settings.
 func Waiting(file conf.Settings, rows []Row) []string { return waiting(file, rows) }
@@ -67,19 +56,3 @@ func MayChange(s HAState) error { return mayChange(s) }
 
 // KnownAs returns the application_name that a server uses with an upstream.
 func KnownAs(m ha.MemberID, up ha.Upstream) string { return knownAs(m, up) }
-
-// SetPatience sets the timeout for a clean shutdown before a restart.
-func (e *Engine) SetPatience(d time.Duration) { e.launcher.patience = d }
-
-// ApplicationName returns the name that the engine would configure for an upstream.
-func (e *Engine) ApplicationName(up ha.Upstream) string { return e.managed.applicationName(up) }
-
-// RememberNodeName saves the node name in a marker file, as the tablespace check does on a real
-// server.
-func (e *Engine) RememberNodeName(name string) error { return e.dir.Mark(gsdata.NodeMarker, name) }
-
-// ConfigureStart writes postgresql.conf as the engine does before it starts the server.
-func (e *Engine) ConfigureStart(ctx context.Context) error {
-	_, err := e.managed.configure(ctx, duty{sync: guardNames, starts: true})
-	return err
-}

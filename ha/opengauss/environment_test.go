@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -10,14 +12,12 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestDirectoryThatIsAFileSystem covers a data directory with a lost+found, which gs_initdb does
 // not consider empty. An empty lost+found is removed, but files recovered by a file system repair
 // are kept.
 func TestDirectoryThatIsAFileSystem(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 1)[0]
 	rescued := m.path("lost+found/#12")
 	if err := errors.Join(m.Wipe(), os.MkdirAll(rescued, 0o755)); err != nil {
@@ -37,7 +37,6 @@ func TestDirectoryThatIsAFileSystem(t *testing.T) {
 // TestEnvironmentIsIgnored verifies that environment variables intended for gsql or psql do not
 // break the engine's connections.
 func TestEnvironmentIsIgnored(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 1)[0]
 	if err := errors.Join(m.engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}), m.engine.Close()); err != nil {
 		t.Fatal(err)

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -15,7 +17,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 func glob(t *testing.T, pattern ...string) []string {
@@ -27,7 +28,6 @@ func glob(t *testing.T, pattern ...string) []string {
 
 func (m *member) awaitRow(t *testing.T, key string) {
 	t.Helper()
-	defer longtest.DataCheck(t)
 	await(t, "row "+key+" on "+string(m.cfg.Member), func() bool { found, err := m.Has(t.Context(), key); return err == nil && found })
 }
 
@@ -41,7 +41,6 @@ func (m *member) answer(t *testing.T, query string) (text string) {
 
 // TestVolumeMountedDuringABuildOrRestoreIsKept mounts a member's volume while its empty mount point is being filled.
 func TestVolumeMountedDuringABuildOrRestoreIsKept(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	ctx, c := t.Context(), newMembers(t, 2)
 	m, dir, primary := c[1], c[1].cfg.DataDir, ha.StartSpec{Mode: ha.StartPrimary}
 	noError(t, c[0].engine.Start(ctx, primary), m.engine.Start(ctx, primary), m.Write(ctx, "only here"), m.engine.Stop(ctx, ha.StopFast), os.Rename(dir, dir+".volume"))
@@ -86,7 +85,6 @@ const primaryVar = "GAUSSKIT_TEST_PRIMARY"
 // TestBuildKeepsAnotherInstancesTablespaceFiles runs the standby on a host that has its own volume at the path of the
 // primary's tablespace.
 func TestBuildKeepsAnotherInstancesTablespaceFiles(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	if text := os.Getenv(primaryVar); text != "" {
 		var ports [2]int
 		var base string
@@ -175,7 +173,6 @@ func buildBesideAnotherInstance(t *testing.T, ports [2]int, base string) {
 }
 
 func TestBuildWaitsUntilItKnowsTheUpstreamsTablespaces(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	ctx, c := t.Context(), newMembers(t, 2)
 	m, spec := c[1], ha.RejoinSpec{Upstream: c[0].Upstream()}
 	noError(t, c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}), c[0].Write(ctx, "first"), m.Wipe())

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -16,7 +18,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // door proxies connections to a port. The cuts argument is the number of initial connections to
@@ -66,7 +67,6 @@ func door(t *testing.T, from, to, cuts int) (refused *atomic.Int32) {
 // TestConfigurationOfAnUpstreamThatHasJustStarted verifies that a copy inherits the upstream's
 // settings even if the upstream drops the first sessions.
 func TestConfigurationOfAnUpstreamThatHasJustStarted(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	ctx := t.Context()
 	const cuts = 8
@@ -92,7 +92,6 @@ func TestConfigurationOfAnUpstreamThatHasJustStarted(t *testing.T) {
 
 // TestCopyInheritsExtensionSettings checks a parameter that gs_initdb sets and pg_settings omits.
 func TestCopyInheritsExtensionSettings(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	ctx, c := t.Context(), realMembers(t, 2, nil)
 	noError(t, c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}), c[1].Wipe(),
 		c[1].engine.Rejoin(ctx, ha.RejoinSpec{Upstream: c[0].Upstream()}))

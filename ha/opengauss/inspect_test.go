@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -11,13 +13,11 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestInspection verifies that the observation reports the archive queue and shows when transactions
 // are read-only by default.
 func TestInspection(t *testing.T) {
-	longtest.Skip(t, "waits for an inspection")
 	ctx, m := t.Context(), newMembers(t, 2)[0]
 	if m.cfg.Parameters == nil {
 		m.cfg.Parameters = map[string]string{}
@@ -49,7 +49,6 @@ func TestInspection(t *testing.T) {
 }
 
 func TestSessionOfCMIsReported(t *testing.T) {
-	longtest.Skip(t, "waits for inspections")
 	ctx, m := t.Context(), newMembers(t, 2)[0]
 	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
 		t.Fatal(err)

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -11,13 +13,11 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestDataIsKeptWhileAVolumeIsMissing links a standby's WAL directory or a tablespace to a directory that is
 // then replaced by an empty one, as by its mount point.
 func TestDataIsKeptWhileAVolumeIsMissing(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	for _, link := range []string{"pg_xlog", "pg_tblspc/99999"} {
 		t.Run(filepath.Base(link), func(t *testing.T) {
 			ctx, c := t.Context(), newMembers(t, 2)
@@ -59,7 +59,6 @@ func TestDataIsKeptWhileAVolumeIsMissing(t *testing.T) {
 
 // TestBuildKeepsLinkedDirectories covers an archive beside a linked WAL directory, and a link to that archive.
 func TestBuildKeepsLinkedDirectories(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	ctx, c, base := t.Context(), newMembers(t, 2), testDir(t)
 	m, volume, archive := c[1], filepath.Join(base, "volume"), filepath.Join(base, "archive")
 	data, err := os.Stat(m.cfg.DataDir)

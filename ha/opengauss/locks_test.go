@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -13,12 +15,10 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestLocksKeepToolsOut verifies that gs_guc and gs_ctl respect the engine's locks.
 func TestLocksKeepToolsOut(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 1)[0]
 	ctx, tool := t.Context(), m.engine.Tool()
 	path := filepath.Join(m.cfg.DataDir, "postgresql.conf")
@@ -46,7 +46,6 @@ func TestLocksKeepToolsOut(t *testing.T) {
 // TestChangesBesideGsGuc verifies that no change is lost when the engine and gs_guc edit the file
 // concurrently.
 func TestChangesBesideGsGuc(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 1)[0]
 	ctx, tool := t.Context(), m.engine.Tool()
 	path := filepath.Join(m.cfg.DataDir, "postgresql.conf")

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -15,7 +17,6 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // hosts returns addresses that simulate one machine per member, because openGauss treats only
@@ -47,7 +48,6 @@ func newMachines(t testing.TB, change func(*opengauss.Config)) cluster {
 // TestMembersWithSeparateAddresses creates, copies, queries, promotes and rewinds members that have
 // separate addresses. The last member then follows a standby.
 func TestMembersWithSeparateAddresses(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c := newMachines(t, nil)
 	ctx := t.Context()
 	first, second, third := c[0].engine, c[1].engine, c[2].engine
@@ -93,7 +93,6 @@ func TestMembersWithSeparateAddresses(t *testing.T) {
 // TestCopiesAreConfigured verifies that a member created by a copy inherits its upstream's
 // configuration, except for member-specific settings.
 func TestCopiesAreConfigured(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	ctx := t.Context()
 	path := func(m *member) string { return filepath.Join(m.cfg.DataDir, "postgresql.conf") }
@@ -147,7 +146,6 @@ func inForce(ctx context.Context, m *member, name string) (value string, err err
 // TestInitialUserDiffersFromOSUser covers a database whose initial user differs from the operating
 // system user, as created by earlier versions. The engine must run it with that user's password.
 func TestInitialUserDiffersFromOSUser(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 1)[0]
 	ctx := t.Context()
 	info, err := os.Stat(m.cfg.DataDir)

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -9,7 +11,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestServerOfAMovedDirectoryIsStopped covers a server whose data directory was moved while the
@@ -17,7 +18,6 @@ import (
 // stopped, even after a manager restart. The same applies if the directory cannot be read, as on a
 // failed disk.
 func TestServerOfAMovedDirectoryIsStopped(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	t.Run("nothing is there", func(t *testing.T) { stopsMovedServer(t, false) })
 	t.Run("nobody can look there", func(t *testing.T) { stopsMovedServer(t, true) })
 }

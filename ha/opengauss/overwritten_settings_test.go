@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -14,14 +16,12 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestConfigurationSync covers a primary that was started without the manager and overwrites the
 // configuration files of its standbys. The standbys must keep their own synchronous_standby_names,
 // replication channels and ports. Their upstream settings must be restored.
 func TestConfigurationSync(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 3)
 	ctx := t.Context()
 	edit := func(m *member, change func(f *conf.File) error) {

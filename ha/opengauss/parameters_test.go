@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -13,14 +15,12 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestSetParameters verifies that reloadable parameters are applied and that the engine reports
 // those that need a restart. A value that would prevent the server from starting must be rejected
 // without changing anything.
 func TestSetParameters(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 1)[0]
 	ctx := t.Context()
 	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
@@ -88,7 +88,6 @@ func TestSetParameters(t *testing.T) {
 // below the primary's. The standby would not start with that value, so it must not report a pending
 // restart until the primary has been restarted.
 func TestLocksOfAStandbyFollowThePrimary(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	ms := newMembers(t, 2)
 	ctx := t.Context()
 	if err := ms[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -14,13 +16,11 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestAdoptsAServerWithAnotherSocket verifies that the engine adopts a server with a different
 // socket directory. The server also lacks the engine's database user.
 func TestAdoptsAServerWithAnotherSocket(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	m, ctx := newMachines(t, func(c *opengauss.Config) { c.Password = "" })[0], t.Context()
 	if err := errors.Join(m.engine.Init(ctx), m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary})); err != nil {
 		t.Fatal(err)
@@ -58,7 +58,6 @@ func TestAdoptsAServerWithAnotherSocket(t *testing.T) {
 // rules for another cluster are removed when that cluster's access is revoked or it is no longer
 // configured.
 func TestOtherClusterLeavesNothingBehind(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c, ctx := newMachines(t, nil), t.Context()
 	source, south := c[0], c[1:]
 	servers := []string{south[0].Upstream().Address, south[1].Upstream().Address}
@@ -138,7 +137,6 @@ func TestOtherClusterLeavesNothingBehind(t *testing.T) {
 // cluster's node name. gs_ctl cannot copy a relative tablespace between clusters with different
 // node names.
 func TestCopyOfAnotherClusterTakesItsNodeName(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c, ctx := newMachines(t, nil), t.Context()
 	source, m := c[0], c[1]
 	source.cfg.Peers, source.cfg.OtherCluster = source.cfg.Peers[1:], []string{m.Upstream().Address}

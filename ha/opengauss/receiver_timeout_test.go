@@ -9,7 +9,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestPatienceSetsTheReceiverTimeout verifies that Patience maps to wal_receiver_timeout. The
@@ -18,31 +17,6 @@ func TestPatienceSetsTheReceiverTimeout(t *testing.T) {
 	for patience, want := range map[time.Duration]string{0: "6000ms", time.Second: "1000ms", 10 * time.Second: "10000ms", time.Millisecond: "100ms"} {
 		if got := opengauss.Silence(ha.Upstream{Patience: patience}); got != want {
 			t.Errorf("patience %v: %s, want %s", patience, got, want)
-		}
-	}
-}
-
-// TestMinimumTimeoutKeepsAnIdleStream verifies that a standby with the minimum timeout stays
-// connected to an idle, healthy upstream.
-func TestMinimumTimeoutKeepsAnIdleStream(t *testing.T) {
-	longtest.Skip(t, "starts servers")
-	c := newMembers(t, 2)
-	c.pair(t)
-	up := c[0].Upstream()
-	up.Patience = 100 * time.Millisecond
-	if err := c[1].engine.Follow(t.Context(), up); err != nil {
-		t.Fatal(err)
-	}
-	var first opengauss.Channel
-	for began := time.Now(); time.Since(began) < 4*time.Second; {
-		q, err := c[1].engine.Tool().Query(t.Context())
-		if err != nil || q.Receiver == nil {
-			t.Fatalf("after %v: %+v, %v", time.Since(began), q.Receiver, err)
-		}
-		if got := q.Receiver.Channel; first == (opengauss.Channel{}) {
-			first = got
-		} else if got != first {
-			t.Fatalf("after %v it has connected anew: %v, before %v", time.Since(began), got, first)
 		}
 	}
 }

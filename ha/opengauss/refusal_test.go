@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -10,13 +12,11 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestRejectedLoginCountsAsResponse makes a server reject its manager's connections. The server
 // must still be reported as responsive, with its previous role.
 func TestRejectedLoginCountsAsResponse(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	c.pair(t)
 	// Values from before the rejection must not be reported as current. This applies to a standby's

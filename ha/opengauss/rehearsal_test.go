@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -12,11 +14,9 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/message/readiness"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 func TestRehearsalTriesThePeers(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c, ctx := newMembers(t, 2), t.Context()
 	c.pair(t)
 	admit := func(method string) {

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -14,7 +16,6 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 func succeed(t testing.TB, err error) {
@@ -54,7 +55,6 @@ func startedPrimary(t *testing.T) *member {
 }
 
 func TestValueThatOnlyTheServerCanCheck(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	m, ctx := startedPrimary(t), t.Context()
 	before, bad := m.fileText("postgresql.conf"), map[string]string{"log_timezone": "Mars/Base"}
 	_, reviewErr := m.engine.Review(ctx, bad, nil, []string{"log_timezone"})
@@ -84,7 +84,6 @@ func TestValueThatOnlyTheServerCanCheck(t *testing.T) {
 }
 
 func TestRemovedParameterRestoresItsLines(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	m, ctx := startedPrimary(t), t.Context()
 	m.appendLine("postgresql.conf", "work_mem = 5MB\nWork_Mem '6MB'  # tuned")
 	before := m.fileText("postgresql.conf")
@@ -109,7 +108,6 @@ func TestRemovedParameterRestoresItsLines(t *testing.T) {
 
 // An earlier release overwrote the line, and listed only the parameter's name.
 func TestParameterOfAnEarlierReleaseIsRemoved(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	m := startedPrimary(t)
 	m.appendLine("postgresql.conf", "wal_sender_timeout = 7s")
 	succeed(t, os.WriteFile(m.cfg.DataDir+".run/parameters", []byte("wal_sender_timeout\n"), 0o600))
@@ -120,7 +118,6 @@ func TestParameterOfAnEarlierReleaseIsRemoved(t *testing.T) {
 }
 
 func TestNewMemberInheritsTheReplacedValue(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	ms, ctx := newMembers(t, 2), t.Context()
 	want, set := ms[0].valueInFile("max_prepared_transactions"), map[string]string{"max_prepared_transactions": "300", "work_mem": "7MB"}
 	succeed(t, ms[1].Wipe())
@@ -137,7 +134,6 @@ func TestNewMemberInheritsTheReplacedValue(t *testing.T) {
 }
 
 func TestCrashingServerIsReported(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	m, ctx := newMembers(t, 1)[0], t.Context()
 	if !shared.simulated {
 		t.Skip("needs the simulator's planted fault")
@@ -158,7 +154,6 @@ func TestCrashingServerIsReported(t *testing.T) {
 }
 
 func TestParametersReachAServerThatDoesNotAnswer(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	m := startedPrimary(t)
 	succeed(t, m.engine.Close())
 	m.engine = m.newEngine()
@@ -170,7 +165,6 @@ func TestParametersReachAServerThatDoesNotAnswer(t *testing.T) {
 }
 
 func TestRulesApplyToLoopback(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	m, ctx := startedPrimary(t), t.Context()
 	conn, err := m.connect(ctx)
 	succeed(t, err)
@@ -189,7 +183,6 @@ func TestRulesApplyToLoopback(t *testing.T) {
 }
 
 func TestRemovedRuleRestoresTheLineThatItReplaced(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	m, ctx := startedPrimary(t), t.Context()
 	m.appendLine("pg_hba.conf", "host  orders app 10.0.0.0/8  sha256 # the shop")
 	before := m.fileText("pg_hba.conf")

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -14,7 +16,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // streamingMembers starts a primary and n-1 standbys.
@@ -34,7 +35,6 @@ func streamingMembers(t *testing.T, n int) cluster {
 }
 
 func TestCopyReplacesDamagedData(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c, ctx := streamingMembers(t, 2), t.Context()
 	m := c[1]
 	for name, damage := range map[string]func() error{
@@ -60,7 +60,6 @@ func TestCopyReplacesDamagedData(t *testing.T) {
 }
 
 func TestSurplusPermissionsAreRemoved(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 1)[0]
 	if err := errors.Join(exec.Command("chmod", "-R", "g+rwX", m.cfg.DataDir).Run(), m.engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary})); err != nil {
 		t.Fatal(err)
@@ -75,7 +74,6 @@ func TestSurplusPermissionsAreRemoved(t *testing.T) {
 // TestSlotOfARemovedMemberIsDropped verifies that a removed member's replication slot is dropped,
 // even across a restart of the manager. The slot of a standby that was never a member is kept.
 func TestSlotOfARemovedMemberIsDropped(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c, ctx := streamingMembers(t, 3), t.Context()
 	_, client := c[0].native()
 	idle := func() (names []string) {

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -8,13 +10,11 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestPrimaryHearsItsStandby verifies that an idle standby keeps confirming its primary, and that a frozen
 // one stops doing so although it is still listed as streaming.
 func TestPrimaryHearsItsStandby(t *testing.T) {
-	longtest.Skip(t, "waits for the replies of an idle standby")
 	ctx, c := t.Context(), newMembers(t, 2)
 	c.pair(t)
 	up := c[0].Upstream()

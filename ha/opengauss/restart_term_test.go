@@ -1,18 +1,18 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // A real server reports the term 0 after a clean restart; the simulated one does not, so set GAUSSHOME.
 func TestRestartedPrimaryKeepsItsTimeline(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	m, ctx := newMembers(t, 2)[0], t.Context()
 	noError(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}), m.engine.Promote(ctx, ha.PromoteSpec{Term: 6, Timeline: 7}))
 	for restart := range 2 {

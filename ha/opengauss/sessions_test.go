@@ -1,19 +1,20 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestUserSettingsDoNotAffectTheEngine verifies that settings intended for user sessions do not break
 // the engine's SQL statements or change their meaning.
 func TestUserSettingsDoNotAffectTheEngine(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	ctx := t.Context()
 	ms := newMembers(t, 2)
 	for _, m := range ms {
@@ -29,23 +30,17 @@ func TestUserSettingsDoNotAffectTheEngine(t *testing.T) {
 		m.engine = m.newEngine()
 	}
 	primary, standby := ms[0], ms[1]
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	must(primary.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
-	must(standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: primary.Upstream()}))
+	testkit.Must(t, primary.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
+	testkit.Must(t, standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: primary.Upstream()}))
 	standby.streams(t)
 	for _, m := range ms {
 		if o, err := m.engine.Observe(ctx); err != nil || !o.Answers || o.Problem != "" || o.Writable != (m == primary) {
 			t.Errorf("%s: Observe = %+v, %v; want a response without a problem, and Writable %v", m.cfg.Member, o, err, m == primary)
 		}
 	}
-	must(primary.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{standby.cfg.Member}}))
-	must(primary.engine.Stop(ctx, ha.StopFast))
-	must(standby.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
-	must(primary.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: standby.Upstream(), Term: 2}))
+	testkit.Must(t, primary.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{standby.cfg.Member}}))
+	testkit.Must(t, primary.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, standby.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+	testkit.Must(t, primary.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: standby.Upstream(), Term: 2}))
 	primary.streams(t)
 }

@@ -6,8 +6,6 @@
 package opengauss
 
 import (
-	"errors"
-
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/disk"
 )
@@ -20,14 +18,6 @@ func (e *SharedEngine) ReadSimulated(name string) {
 			systemID: v.Control.SystemID, state: ControlState(v.Control.State), follows: v.StandbyCluster, together: len(v.Stable),
 			last: LogRecord{End: ha.LSN(v.Control.End), Term: ha.Term(v.Control.Term)},
 		}, err
-	}
-}
-
-// OfStandbyClusterWithoutLog makes the storage report that its database belongs to a standby
-// cluster and that the end of its WAL cannot be read.
-func (e *SharedEngine) OfStandbyClusterWithoutLog() {
-	e.stored = func() (storedControl, error) {
-		return storedControl{systemID: 7, follows: true, together: 2}, errors.New("the end of the log is not known")
 	}
 }
 

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
+//go:build long && unix
 
 package opengauss_test
 
@@ -11,14 +11,12 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestSharedHostDies powers off the primary's host in a two-member shared-storage cluster. The
 // other member takes over automatically, the failed member returns, and a switchover moves the
 // primary role.
 func TestSharedHostDies(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c := share(t, 2)
 	lead := c.status("a primary and a standby", whole).Primary
 	c.hosts[lead].writes("first")

@@ -90,19 +90,6 @@ func realPrograms() bool {
 	return home != "" && err == nil && !gaussdbsim.IsIn(home)
 }
 
-func share(t *testing.T, members int) *sharers {
-	t.Helper()
-	c := newSharers(t, sharedDir(t))
-	if realPrograms() {
-		c.makePool(members)
-	} else {
-		c.simulate(members)
-		c.makeVolume(c)
-	}
-	c.boots()
-	return c
-}
-
 // sharedDir returns the directory in which clusters are created. Real clusters are kept in
 // $GAUSSKIT_TEST_POOL.
 func sharedDir(t *testing.T) string {
@@ -376,17 +363,6 @@ func (h *host) insert(ctx context.Context, key string) error {
 	}
 	_, err = conn.Exec(ctx, "INSERT INTO kept VALUES ('"+key+"')")
 	return err
-}
-
-// asks executes an SQL statement on the host's server.
-func (h *host) asks(statement string) error {
-	ctx := h.c.t.Context()
-	conn, err := gausspgx.Connect(ctx, h.ConnString("postgres")+" password=Gauss_123")
-	if err != nil {
-		return err
-	}
-	_, err = conn.Exec(ctx, statement)
-	return errors.Join(err, conn.Close(ctx))
 }
 
 // writes retries a write until it commits, and returns the elapsed time.

@@ -7,7 +7,6 @@ package opengauss_test
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -110,36 +109,6 @@ func carryOut(t *testing.T, p plan.Plan, as *command.User, sure func()) {
 	if err := runner.Run(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-}
-
-// makePool creates a resource-pooling cluster on local plain files by running its plan with the
-// real programs. This takes minutes, so $GAUSSKIT_TEST_POOL can name a directory that keeps the
-// cluster for the next run.
-func (c *sharers) makePool(members int) {
-	t := c.t
-	t.Helper()
-	who, as := serverUser(t)
-	kept := filepath.Join(c.base, "pool.json")
-	if text, err := os.ReadFile(kept); err == nil {
-		var pool respool.Cluster
-		if err := json.Unmarshal(text, &pool); err != nil || len(pool.Members) != members {
-			t.Fatalf("%s: %d members, %v", kept, len(pool.Members), err)
-		}
-		c.use(pool)
-		return
-	}
-	pool := c.describe(members, who.Username)
-	p, err := pool.Plan()
-	if err != nil {
-		t.Fatal(err)
-	}
-	carryOut(t, p, as, nil)
-	text, err := json.Marshal(pool)
-	if err != nil {
-		t.Fatal(err)
-	}
-	c.write(kept, string(text), 0o644)
-	c.use(pool)
 }
 
 // use adopts the instances of an existing, stopped cluster.

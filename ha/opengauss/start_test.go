@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -19,7 +21,6 @@ import (
 // TestSlowStartOfKilledStandby kills a standby and restarts it as a primary. The engine must not
 // mistake the stale state in the control file for the state of the new server.
 func TestSlowStartOfKilledStandby(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	c.pair(t)
 	ctx := t.Context()
@@ -41,7 +42,6 @@ func TestSlowStartOfKilledStandby(t *testing.T) {
 
 // TestMemberWithoutPeers verifies that a standalone server is reported to its manager as a primary.
 func TestMemberWithoutPeers(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 1)
 	e, ctx := c[0].engine, t.Context()
 	if err := e.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
@@ -76,7 +76,7 @@ func TestMemberWithoutPeers(t *testing.T) {
 
 // TestStopSoonAfterStart verifies that a clean shutdown does not wait for a sleeping server thread.
 func TestStopSoonAfterStart(t *testing.T) {
-	longtest.Skip(t, "starts servers")
+	longtest.Timed(t)
 	const most = 19 * time.Second // the sleep is 20 s unless it was shortened
 	c := newMembers(t, 2)
 	e, ctx := c[0].engine, t.Context()
@@ -89,7 +89,7 @@ func TestStopSoonAfterStart(t *testing.T) {
 			t.Fatal(err)
 		}
 		if took := time.Since(began); took > most {
-			longtest.TimedOut(t, "the stop took %v", took)
+			t.Fatalf("the stop took %v", took)
 		}
 	}
 	f, err := conf.Open(filepath.Join(c[0].cfg.DataDir, "postgresql.conf"))
@@ -104,7 +104,6 @@ func TestStopSoonAfterStart(t *testing.T) {
 // TestStreamReplicationOff verifies that commits do not wait, and no synchronous set is reported,
 // when streaming replication is off.
 func TestStreamReplicationOff(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	e, ctx := c[0].engine, t.Context()
 	set := ha.SyncSet{K: 1, Members: []ha.MemberID{"m-2"}}

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -13,7 +15,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/server"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // deafen makes a server wait for its sessions at the next shutdown, as a real server does for a
@@ -31,7 +32,6 @@ func (m *member) deafen(t *testing.T) {
 // TestOwnSessionsDoNotBlockShutdown verifies that a clean shutdown completes even if the server
 // waits for the sessions that the engine keeps open.
 func TestOwnSessionsDoNotBlockShutdown(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	m := newMembers(t, 2)[0]
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
@@ -49,7 +49,6 @@ func TestOwnSessionsDoNotBlockShutdown(t *testing.T) {
 // TestSessionDoesNotBlockStandbyRestart verifies that an application's session does not block
 // a required restart of a standby.
 func TestSessionDoesNotBlockStandbyRestart(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 2)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*limit)
 	defer cancel()

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -11,59 +13,52 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestNewDataMarkerIsNotTrustedAlone verifies that a stale marker file does not let the
 // engine discard a database that clients could have used. The marker can reappear if the machine
 // crashes before its removal is durable, or remain if the server is started manually.
 func TestNewDataMarkerIsNotTrustedAlone(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	for name, how := range map[string]ha.StopMode{"stopped in order": ha.StopFast, "killed": ha.StopKill} {
 		t.Run(name, func(t *testing.T) {
 			ctx := t.Context()
 			c := newMembers(t, 2)
 			m := c[1]
 			marker := filepath.Join(m.cfg.DataDir+".run", "unserved")
-			must := func(err error) {
-				t.Helper()
-				if err != nil {
-					t.Fatal(err)
-				}
-			}
 			served := func(when string) {
 				t.Helper()
 				if o, err := m.engine.Observe(ctx); err != nil || o.Unserved {
 					t.Errorf("%s: Observe = %+v, %v; want Unserved to be false", when, o, err)
 				}
 			}
-			must(c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
-			must(errors.Join(m.Wipe(), m.engine.Init(ctx)))
+			testkit.Must(t, c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
+			testkit.Must(t, errors.Join(m.Wipe(), m.engine.Init(ctx)))
 			text, err := os.ReadFile(marker)
-			must(err)
-			must(m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
+			testkit.Must(t, err)
+			testkit.Must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
 			if _, err := os.Lstat(marker); !errors.Is(err, os.ErrNotExist) {
 				t.Errorf("the marker of a server that serves: %v", err)
 			}
-			must(os.WriteFile(marker, text, 0o600))
+			testkit.Must(t, os.WriteFile(marker, text, 0o600))
 			served("while it serves")
 			conn, err := m.connect(ctx)
-			must(err)
+			testkit.Must(t, err)
 			_, err = conn.Exec(ctx, "CREATE TABLE rows (key text PRIMARY KEY)")
-			must(errors.Join(err, conn.Close(ctx)))
-			must(m.engine.Stop(ctx, how))
+			testkit.Must(t, errors.Join(err, conn.Close(ctx)))
+			testkit.Must(t, m.engine.Stop(ctx, how))
 			served("stopped")
 			// If a server was killed before its first checkpoint, its data looks new after recovery
 			// as a standby. The engine must therefore remove the marker before it starts the
 			// server.
-			must(m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
+			testkit.Must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
 			served("recovered")
 			if err := m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: c[0].Upstream(), Copy: true}); !errors.Is(err, opengauss.ErrForeignData) {
 				t.Errorf("rejoin of data that was served: %v", err)
 			}
-			must(m.engine.Detach(ctx))
+			testkit.Must(t, m.engine.Detach(ctx))
 			for _, rubbish := range []string{"", "{", "{}", `{"systemId":"x"}`, `{"systemId":"1","checkpoint":"x"}`} {
-				must(os.WriteFile(marker, []byte(rubbish), 0o600))
+				testkit.Must(t, os.WriteFile(marker, []byte(rubbish), 0o600))
 				served("marker " + rubbish)
 			}
 		})
@@ -73,7 +68,6 @@ func TestNewDataMarkerIsNotTrustedAlone(t *testing.T) {
 // TestInterruptedInit verifies that Init and Rejoin treat a partially created database, left by a
 // killed manager, like an empty directory.
 func TestInterruptedInit(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	ctx := t.Context()
 	c := newMembers(t, 2)
 	if err := c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
@@ -116,7 +110,6 @@ func replaceByFile(dir string) error {
 // compare system identifiers with the upstream. The engine may replace the data only if the
 // identifiers were found to match earlier.
 func TestCopyOverDataThatDoesNotStart(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	ctx := t.Context()
 	c := newMembers(t, 2)
 	c.pair(t)

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package opengauss_test
 
 import (
@@ -13,13 +15,11 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestVolumeThatIsNotMounted covers a data directory that is empty after a reboot because its
 // volume is not mounted.
 func TestVolumeThatIsNotMounted(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	c := newMembers(t, 1)
 	m, ctx := c[0], t.Context()
 	dir := m.cfg.DataDir

@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/hatest"
 	"github.com/gausskit/gausskit/ha/params"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // server adds parameters to a simulated server. The parameter "memory" needs a restart, and the server
@@ -113,20 +114,13 @@ type cluster struct {
 func withCluster(t *testing.T, test func(*cluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{T: t, store: memory.New(), dir: t.TempDir(), all: hatest.NewServers()}
-		t.Cleanup(func() { c.must(c.store.Close()) })
+		t.Cleanup(func() { testkit.Must(c, c.store.Close()) })
 		c.Editor, c.admin = params.NewEditor(c.store, "orders", "test"), ha.NewAdmin(c.store, "orders", "test")
 		for range 3 {
 			c.join()
 		}
 		test(c)
 	})
-}
-
-func (c *cluster) must(err error) {
-	c.Helper()
-	if err != nil {
-		c.Fatal(err)
-	}
 }
 
 // rest lets virtual time pass.
@@ -152,13 +146,13 @@ func (c *cluster) startAgent(s *server) {
 		Cluster: "orders", Member: s.name, Store: c.store, Server: s, File: filepath.Join(c.dir, string(s.name)),
 		Allow: func() []string { return c.allowed },
 	})
-	c.must(err)
+	testkit.Must(c, err)
 	s.mu.Lock()
 	s.agent = agent
 	s.mu.Unlock()
 	if s.node == nil {
 		s.node, err = ha.Start(c.Context(), ha.Config{Cluster: "orders", Name: s.name, Address: s.Address(), Engine: s, Store: c.store})
-		c.must(err)
+		testkit.Must(c, err)
 	}
 	ctx, cancel := context.WithCancel(c.Context())
 	var running sync.WaitGroup
@@ -172,7 +166,7 @@ func (c *cluster) plan(name, value string, restart bool) params.Plan {
 		s.Parameters[name] = value
 		return nil
 	}})
-	c.must(err)
+	testkit.Must(c, err)
 	return p
 }
 
@@ -221,7 +215,7 @@ func TestEveryMemberValidatesFirst(t *testing.T) {
 		c.apply(p, ha.ErrFailed, "allowFromCluster")
 		c.expect("archive_command", "!", "!", "!")
 		p, err := c.Plan(c.Context(), params.Request{Undo: 1})
-		c.must(err)
+		testkit.Must(c, err)
 		c.apply(p, nil, "")
 		c.expect("archive_command", "", "", "")
 		c.servers[1].stopAgent()
@@ -232,7 +226,7 @@ func TestEveryMemberValidatesFirst(t *testing.T) {
 func TestOverridesAndLateMembers(t *testing.T) {
 	withCluster(t, func(c *cluster) {
 		_, err := c.servers[1].agent.SetParameters(c.Context(), map[string]string{"a": "own"})
-		c.must(err)
+		testkit.Must(c, err)
 		p, concurrent := c.plan("a", "1", false), c.plan("a", "2", false)
 		if !strings.Contains(fmt.Sprint(p.Risks), "m2 keeps its own value of a") {
 			c.Errorf("risks: %q", p.Risks)
@@ -275,13 +269,13 @@ func TestInterruptedChangeContinues(t *testing.T) {
 	withCluster(t, func(c *cluster) {
 		c.apply(c.plan("memory", "1", false), nil, "")
 		_, err := c.admin.Restart(c.Context(), "m2", false, false)
-		c.must(err)
+		testkit.Must(c, err)
 		c.expect("memory", "", "1", "")
 		c.apply(c.plan("memory", "1", true), nil, "")
 
 		c.apply(c.plan("memory", "2", false), nil, "")
 		c.servers[1].stopAgent()
-		c.must(c.servers[1].node.Close(c.Context()))
+		testkit.Must(c, c.servers[1].node.Close(c.Context()))
 		c.apply(c.plan("memory", "2", true), nil, "")
 		c.expect("memory", "2", "1", "2")
 	})
@@ -292,14 +286,14 @@ func TestLostRecordIsRestored(t *testing.T) {
 		const key = "orders/parameters/record"
 		c.apply(c.plan("a", "1", false), nil, "")
 		backup, err := c.store.Load(c.Context(), key)
-		c.must(err)
+		testkit.Must(c, err)
 		c.apply(c.plan("a", "2", false), nil, "")
 		for _, loss := range []dcs.Op{{Key: key, Delete: true}, {Key: key, Value: backup.Entries[0].Value}} {
 			for _, s := range c.servers {
 				s.stopAgent()
 			}
 			_, err = c.store.Commit(c.Context(), dcs.Txn{Then: []dcs.Op{loss}})
-			c.must(err)
+			testkit.Must(c, err)
 			c.startAgent(c.servers[2])
 			c.expect("a", "2", "2", "2")
 			if r, err := c.Record(c.Context()); err != nil || len(r.Changes) != 2 {
@@ -313,7 +307,7 @@ func TestRulesApplyDespiteARejectedParameter(t *testing.T) {
 	withCluster(t, func(c *cluster) {
 		want := params.Set{Parameters: map[string]string{"rejected_by": "m4"}, Access: []string{"host all all samenet md5"}}
 		p, err := c.Plan(c.Context(), params.Request{Edit: func(s *params.Set) error { *s = want; return nil }})
-		c.must(err)
+		testkit.Must(c, err)
 		c.apply(p, nil, "")
 		c.join()
 		if got, err := params.Saved(filepath.Join(c.dir, "m4")); !got.Equal(params.Set{Access: want.Access}) {
@@ -348,7 +342,7 @@ func TestValuesBelongToTheirDatabase(t *testing.T) {
 		}{{"old", "1", false}, {"upgraded", "1", false}, {"old", "1", true}, {"unrelated", "", true}} {
 			if step.lost {
 				_, err := c.store.Commit(c.Context(), dcs.Txn{Then: []dcs.Op{{Key: "orders/parameters/record", Delete: true}}})
-				c.must(err)
+				testkit.Must(c, err)
 			}
 			ctx, cancel := context.WithTimeout(c.Context(), 5*time.Second)
 			c.servers[0].agent.Run(ctx, withDatabase{c.servers[0].node, step.id})

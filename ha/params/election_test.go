@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func TestPlansConsiderRejectedParameters(t *testing.T) {
@@ -18,7 +19,7 @@ func TestPlansConsiderRejectedParameters(t *testing.T) {
 		c.expect("rejected_by", "m2", "!", "m2")
 		for to, want := range map[ha.MemberID]ha.MemberID{"": "m3", "m2": "m2"} {
 			plan, err := c.admin.Plan(c.Context(), ha.Order{Kind: ha.OrderSwitchover, To: to})
-			if c.must(err); plan.Target != want || strings.Contains(plan.Risk, "parameters") != (want == "m2") {
+			if testkit.Must(c, err); plan.Target != want || strings.Contains(plan.Risk, "parameters") != (want == "m2") {
 				c.Errorf("a switchover to %q has the target %s and the risk %q", to, plan.Target, plan.Risk)
 			}
 		}

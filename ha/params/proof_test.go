@@ -11,6 +11,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/params"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func (c *cluster) planAll(restart bool, parameters map[string]string, rules ...string) params.Plan {
@@ -19,7 +20,7 @@ func (c *cluster) planAll(restart bool, parameters map[string]string, rules ...s
 		s.Access = rules
 		return nil
 	}})
-	c.must(err)
+	testkit.Must(c, err)
 	return p
 }
 
@@ -31,7 +32,7 @@ func TestFallbackToTheLastStart(t *testing.T) {
 		m2 := c.servers[1]
 		m2.stopAgent()
 		c.startAgent(m2)
-		c.must(m2.Start(c.Context(), ha.StartSpec{Mode: ha.StartStandby, Upstream: ha.Upstream{Member: "m1", Address: c.servers[0].Address()}}))
+		testkit.Must(c, m2.Start(c.Context(), ha.StartSpec{Mode: ha.StartStandby, Upstream: ha.Upstream{Member: "m1", Address: c.servers[0].Address()}}))
 		m2.Kill()
 		c.expect("ciphers", "bad", "good!", "bad")
 		c.expect("gausskit.permanent_slots", "barman", "barman", "barman")
@@ -81,7 +82,7 @@ func TestPlanNamesHiddenRules(t *testing.T) {
 	const own, reject = "host all app samenet scram-sha-256", "host all all all reject"
 	withCluster(t, func(c *cluster) {
 		for _, s := range c.servers[:2] {
-			c.must(s.agent.SetAccess(c.Context(), []string{own}))
+			testkit.Must(c, s.agent.SetAccess(c.Context(), []string{own}))
 		}
 		expectRisk := func(p params.Plan, want string) {
 			c.Helper()
@@ -128,7 +129,7 @@ func TestUndoWarnsWhenSlotsLoseTheirProtection(t *testing.T) {
 			set := c.plan(u.name, u.value, false)
 			c.apply(set, nil, "")
 			undo, err := c.Plan(c.Context(), params.Request{Undo: 1})
-			if c.must(err); len(set.Risks) > 0 || !strings.Contains(fmt.Sprint(undo.Risks), u.want) {
+			if testkit.Must(c, err); len(set.Risks) > 0 || !strings.Contains(fmt.Sprint(undo.Risks), u.want) {
 				c.Errorf("the risks of setting and undoing %s are %q and %q, want only %q for the undo", u.name, set.Risks, undo.Risks, u.want)
 			}
 		})
@@ -140,7 +141,7 @@ func TestUndoWarnsThatUnflushedDataRemains(t *testing.T) {
 		withCluster(t, func(c *cluster) {
 			c.apply(c.plan(name, "off", false), nil, "")
 			undo, err := c.Plan(c.Context(), params.Request{Undo: 1})
-			if c.must(err); !strings.Contains(fmt.Sprint(undo.Risks), "until the data is on disk") {
+			if testkit.Must(c, err); !strings.Contains(fmt.Sprint(undo.Risks), "until the data is on disk") {
 				c.Errorf("the undo of %s = off has the risks %q, want a warning about a power loss", name, undo.Risks)
 			}
 		})
@@ -157,7 +158,7 @@ func TestUndoWarnsWhenArchivingEnds(t *testing.T) {
 			set := c.plan(name, "on", false)
 			c.apply(set, nil, "")
 			undo, err := c.Plan(c.Context(), params.Request{Undo: 1})
-			c.must(err)
+			testkit.Must(c, err)
 			if changed := c.plan(name, "always", false); len(set.Risks)+len(changed.Risks) > 0 || !strings.Contains(fmt.Sprint(undo.Risks), want) {
 				c.Errorf("the risks of setting, changing and undoing %s are %q, %q and %q, want only %q for the last", name, set.Risks, changed.Risks, undo.Risks, want)
 			}
@@ -181,7 +182,7 @@ func TestPlanWarnsThatATimeoutEndsTheWaitOfAProcedure(t *testing.T) {
 	for value, warns := range map[string]bool{"500ms": true, "0": false} {
 		withCluster(t, func(c *cluster) {
 			c.rest()
-			c.must(c.admin.SetConfig(c.Context(), func(s *ha.Settings) { s.Durability.K = 1 }))
+			testkit.Must(c, c.admin.SetConfig(c.Context(), func(s *ha.Settings) { s.Durability.K = 1 }))
 			if risks := c.plan("statement_timeout", value, false).Risks; strings.Contains(fmt.Sprint(risks), "inside a procedure") != warns {
 				c.Errorf("the risks of statement_timeout = %s are %q, want a warning about procedures: %t", value, risks, warns)
 			}

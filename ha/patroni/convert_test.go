@@ -23,17 +23,10 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden file")
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // sample returns the configuration in testdata, overridden by one more local file.
 func sample(t testing.TB, more string) patroni.Source {
 	s, err := patroni.Load("testdata", "testdata/dynamic.json", nil)
-	must(t, err)
+	testkit.Must(t, err)
 	s.Local = append(s.Local, patroni.File{Name: "more.yml", Text: []byte(more)})
 	return s
 }
@@ -45,7 +38,7 @@ func describe(t testing.TB, s patroni.Source) string {
 		return "error: " + err.Error()
 	}
 	text, err := r.YAML()
-	must(t, err)
+	testkit.Must(t, err)
 	for _, n := range r.Notes {
 		text = fmt.Appendf(text, "# %s: %s\n", n.Key, n.Text)
 	}
@@ -101,17 +94,17 @@ func TestWrite(t *testing.T) {
 		return map[string]string{"PATRONI_REPLICATION_PASSWORD": "secret-of-env"}[name]
 	}
 	r, err := patroni.Convert(s, patroni.Options{Path: path})
-	must(t, err)
-	must(t, errors.Join(r.Write(), r.Write()))
+	testkit.Must(t, err)
+	testkit.Must(t, errors.Join(r.Write(), r.Write()))
 	cfg, err := member.Load(path)
-	must(t, err)
+	testkit.Must(t, err)
 	if password, err := cfg.Replication.Password.Read(); password != "secret-of-env" || len(cfg.Warnings()) > 0 || cfg.Settings != r.Config.Settings {
 		t.Errorf("password %q, %v; warnings %v; settings %+v", password, err, cfg.Warnings(), cfg.Settings)
 	}
 	if strings.Contains(fmt.Sprintf("%+v", r), "secret-of") {
 		t.Error("the result prints a secret")
 	}
-	must(t, os.WriteFile(path, []byte("edited"), 0o600))
+	testkit.Must(t, os.WriteFile(path, []byte("edited"), 0o600))
 	if err := r.Write(); !errors.Is(err, fs.ErrExist) {
 		t.Errorf("with an edited file: %v", err)
 	}
@@ -126,11 +119,11 @@ func TestNothingIsDroppedSilently(t *testing.T) {
 	for i := range 200 {
 		value, section := pick(pieces)+pick(append(pieces, "", "", "")), pick([]string{"restapi", "etcd3", "log", "watchdog", "other"})
 		r, err := patroni.Convert(sample(t, fmt.Sprintf("postgresql: {parameters: {my.value: %q}}\n%s: {key%d: 1}", value, section, i)), patroni.Options{})
-		must(t, err)
+		testkit.Must(t, err)
 		text, err := r.YAML()
-		must(t, err)
+		testkit.Must(t, err)
 		cfg, err := member.Parse("member.yaml", text)
-		must(t, err)
+		testkit.Must(t, err)
 		if got := cfg.Server.Parameters; got["my.value"] != value || !maps.Equal(got, r.Config.Server.Parameters) {
 			t.Fatalf("%q: the file has %q", value, got)
 		}
@@ -189,7 +182,7 @@ func TestReplicationStaysAsStrict(t *testing.T) {
 	} {
 		s := overridden(fmt.Sprintf("postgresql: {pg_hba: [%s], authentication: {replication: {%s}}}", tt.rules, tt.login))
 		r, err := patroni.Convert(s, patroni.Options{})
-		must(t, err)
+		testkit.Must(t, err)
 		got := r.Config.Replication
 		if got.Params["sslmode"] != tt.sslmode || got.ClientCert != tt.clientCert || got.User != tt.user || !strings.Contains(describe(t, s), tt.note) {
 			t.Errorf("want %+v, got:\n%s", tt, describe(t, s))
@@ -224,13 +217,13 @@ func TestEnvironment(t *testing.T) {
 func TestAutomaticWatchdog(t *testing.T) {
 	dir := t.TempDir()
 	device, path := filepath.Join(dir, "watchdog"), filepath.Join(dir, "patroni.yml")
-	must(t, os.WriteFile(path, []byte(strings.Replace(minimal, "/data", dir, 1)+"watchdog: {device: "+device+"}"), 0o600))
+	testkit.Must(t, os.WriteFile(path, []byte(strings.Replace(minimal, "/data", dir, 1)+"watchdog: {device: "+device+"}"), 0o600))
 	for _, exists := range []bool{false, true} {
 		if exists {
-			must(t, os.WriteFile(device, nil, 0o600))
+			testkit.Must(t, os.WriteFile(device, nil, 0o600))
 		}
 		s, err := patroni.Load(path, "testdata/dynamic.json", nil)
-		must(t, err)
+		testkit.Must(t, err)
 		if got := describe(t, s); strings.Contains(got, "device: "+device) != exists || strings.Contains(got, "only the guard") == exists {
 			t.Errorf("the device exists: %v; want it in the file or in a note, got:\n%s", exists, got)
 		}

@@ -9,16 +9,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestClientsCanConnect verifies that the client rules, role and database exist at a cluster's
@@ -42,20 +40,20 @@ func TestClientsCanConnect(t *testing.T) {
 		return nil
 	}
 	m.replaceEngine()
-	must(t, m.engine.Init(ctx))
+	testkit.Must(t, m.engine.Init(ctx))
 	if o := m.observe(ctx, t); o.Running || !o.Unserved || !o.Clean {
 		t.Errorf("after Init: %+v", o)
 	}
 	m.start(ctx, t)
 	_, port, _ := strings.Cut(m.Upstream().Address, ":")
 	conn, err := pgx.Connect(ctx, "host=127.0.0.1 sslmode=disable user=app password=secret dbname=orders port="+port)
-	must(t, err)
+	testkit.Must(t, err)
 	_, err = conn.Exec(ctx, "CREATE TABLE t (x int)")
-	must(t, errors.Join(err, conn.Close(ctx)))
+	testkit.Must(t, errors.Join(err, conn.Close(ctx)))
 
 	// A rule that is added later applies without a server restart.
 	m.cfg.Access = append(m.cfg.Access, "host postgres app 127.0.0.1/32 scram-sha-256")
-	must(t, m.engine.Close())
+	testkit.Must(t, m.engine.Close())
 	m.replaceEngine()
 	m.start(ctx, t)
 	eventually(ctx, t, func() bool {
@@ -64,80 +62,14 @@ func TestClientsCanConnect(t *testing.T) {
 	})
 }
 
-// TestAccessChangesUnderWrites verifies that a new client can connect while a session keeps
-// writing, and that invalid rules change nothing.
-func TestAccessChangesUnderWrites(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
-	needPostgres(t)
-	ctx := testContext(t)
-	m := newCopy(t, tempDir(t), "m1")
-	m.start(ctx, t)
-	must(t, m.engine.SetSync(ctx, ha.SyncSet{}))
-	m.ask(ctx, t, "SELECT 1")
-	conn, err := m.connect(ctx)
-	must(t, err)
-	defer conn.Close(ctx)
-	_, err = conn.Exec(ctx, "CREATE ROLE late LOGIN PASSWORD 'secret'")
-	must(t, err)
-	_, port, _ := strings.Cut(m.Upstream().Address, ":")
-	getsIn := func() error {
-		c, err := pgx.Connect(ctx, "host=127.0.0.1 sslmode=disable user=late password=secret dbname=postgres port="+port)
-		if err != nil {
-			return err
-		}
-		return c.Close(ctx)
-	}
-	shut, open := append(slices.Clone(m.cfg.Access), "host all late 127.0.0.1/32 reject"), append(slices.Clone(m.cfg.Access), "host postgres late 127.0.0.1/32 scram-sha-256")
-	must(t, m.engine.SetAccess(ctx, shut))
-	if getsIn() == nil {
-		t.Error("a client gets in whom the rules reject")
-	}
-	w := m.writes(ctx, t)
-	must(t, m.engine.SetAccess(ctx, open))
-	if err := getsIn(); err != nil {
-		t.Errorf("the rules are in force, and: %v", err)
-	}
-	before, err := os.ReadFile(filepath.Join(m.cfg.DataDir, "pg_hba.conf"))
-	must(t, err)
-	for _, bad := range []string{"host all all 127.0.0.1/32 scram", "host all all 300.0.0.1/32 trust", "hots all all all trust"} {
-		if err := m.engine.SetAccess(ctx, []string{bad}); err == nil || !strings.Contains(err.Error(), strings.Fields(bad)[0]) && !strings.Contains(err.Error(), "pg_hba.conf: line") {
-			t.Errorf("SetAccess(%q) = %v, want an error that names the rule or its line", bad, err)
-		}
-	}
-	after, err := os.ReadFile(filepath.Join(m.cfg.DataDir, "pg_hba.conf"))
-	must(t, err)
-	if string(after) != string(before) {
-		t.Errorf("a refused rule has changed the file:\n%s", after)
-	}
-	must(t, getsIn())
-	w.end()
-	must(t, w.failed)
-}
-
-// TestFailingSetup verifies that a failed setup leaves no data behind.
-func TestFailingSetup(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
-	needPostgres(t)
-	ctx := testContext(t)
-	m := newMember(t, tempDir(t), "m1")
-	m.cfg.Setup = func(context.Context, string) error { return errors.New("no such luck") }
-	m.replaceEngine()
-	if err := m.engine.Init(ctx); err == nil || !strings.Contains(err.Error(), "no such luck") {
-		t.Errorf("init: %v", err)
-	}
-	if o := m.observe(ctx, t); o.Running || o.Data != ha.DataNone {
-		t.Errorf("afterwards: %+v", o)
-	}
-}
-
 // byInitdb creates a database as an administrator would, and runs a statement in it.
 func (m *member) byInitdb(ctx context.Context, t testing.TB, sql string) {
 	t.Helper()
 	bin, err := postgres.FindBinaries(ctx)
-	must(t, err)
-	must(t, os.Mkdir(m.cfg.DataDir, 0o700))
+	testkit.Must(t, err)
+	testkit.Must(t, os.Mkdir(m.cfg.DataDir, 0o700))
 	if os.Getuid() == 0 {
-		must(t, exec.Command("sh", "-c", `chown postgres "$0" || chown nobody "$0"`, m.cfg.DataDir).Run())
+		testkit.Must(t, exec.Command("sh", "-c", `chown postgres "$0" || chown nobody "$0"`, m.cfg.DataDir).Run())
 	}
 	run := func(input, program string, args ...string) {
 		args = append([]string{filepath.Join(bin.Dir, program)}, args...)
@@ -170,119 +102,14 @@ func TestAdoptedDatabaseAdmitsMembers(t *testing.T) {
 				return primary.ask(ctx, t, "SELECT count(*)::text FROM pg_roles WHERE rolname = 'gausskit' AND rolcanlogin AND rolreplication") == "1" &&
 					primary.ask(ctx, t, "SELECT rolpassword FROM pg_authid WHERE rolname = 'gausskit'")[:5] == "SCRAM"
 			})
-			must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
+			testkit.Must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
 			standby.streams(ctx, t)
-			must(t, standby.engine.Detach(ctx))
+			testkit.Must(t, standby.engine.Detach(ctx))
 			primary.exec(ctx, t, "CREATE TABLE lost (x int)")
-			must(t, primary.engine.Stop(ctx, ha.StopKill))
-			must(t, standby.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+			testkit.Must(t, primary.engine.Stop(ctx, ha.StopKill))
+			testkit.Must(t, standby.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
 			standby.exec(ctx, t, "CREATE TABLE kept (x int)")
-			must(t, primary.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: standby.Upstream(), NoCopy: true})) // pg_rewind reads files
+			testkit.Must(t, primary.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: standby.Upstream(), NoCopy: true})) // pg_rewind reads files
 		})
-	}
-}
-
-// TestReplicationRoleIsLocked covers the case in which the role is locked or expires while the
-// database runs. Existing streams continue, but no standby can reconnect.
-func TestReplicationRoleIsLocked(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
-	ctx, a, b := newPair(t)
-	for _, change := range []string{"VALID UNTIL '2020-01-01'", "NOLOGIN", "CONNECTION LIMIT 0"} {
-		a.exec(ctx, t, "ALTER ROLE gausskit "+change, "SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
-		eventually(ctx, t, func() bool { return !b.observe(ctx, t).Streaming })
-		must(t, a.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
-		eventually(ctx, t, func() bool {
-			a.observe(ctx, t)
-			return b.observe(ctx, t).Streaming
-		})
-	}
-	// Simulate an external tool that overwrites pg_hba.conf and locks out even the manager.
-	must(t, os.WriteFile(filepath.Join(a.cfg.DataDir, "pg_hba.conf"), []byte("local all all reject\n"), 0o600))
-	pid, err := a.pid()
-	must(t, err)
-	must(t, syscall.Kill(pid, syscall.SIGHUP))
-	must(t, b.engine.Stop(ctx, ha.StopFast))
-	must(t, b.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: a.Upstream()}))
-	eventually(ctx, t, func() bool {
-		a.observe(ctx, t)
-		return b.observe(ctx, t).Streaming
-	})
-	a.exec(ctx, t, "CREATE TABLE confirmed (x int)")
-}
-
-// TestRejectedMemberGivesAdvice checks the advice given when the replication role is missing on a
-// server that another program manages.
-func TestRejectedMemberGivesAdvice(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
-	needPostgres(t)
-	ctx := testContext(t)
-	base := tempDir(t)
-	primary, standby := newCopy(t, base, "m1"), newMember(t, base, "m2")
-	primary.start(ctx, t)
-	must(t, primary.engine.Stop(ctx, ha.StopFast))
-	primary.byHand(ctx, t)
-	eventually(ctx, t, func() bool { return primary.observe(ctx, t).Answers })
-	primary.execIn(ctx, t, "template1", "DROP OWNED BY gausskit") // privileges are granted in both databases, one after the other
-	primary.exec(ctx, t, "DROP OWNED BY gausskit", "DROP ROLE gausskit")
-	err := standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()})
-	if err == nil || !strings.Contains(err.Error(), "CREATE ROLE gausskit LOGIN REPLICATION") || !strings.Contains(err.Error(), "GRANT EXECUTE ON FUNCTION pg_catalog.pg_ls_dir") {
-		t.Errorf("rejoin: %v", err)
-	}
-}
-
-// TestPasswordsWithAnyCharacters covers passwords with non-ASCII characters, which the server and
-// libpq normalize.
-func TestPasswordsWithAnyCharacters(t *testing.T) {
-	ctx := testContext(t)
-	base := tempDir(t)
-	for i, password := range []postgres.Secret{"x²", "ﬁsh", "a\u00a0b", "pa\u0308ss", "pässwörd", "🐘²", "soft\u00adhyphen"} {
-		t.Run(string(password), func(t *testing.T) {
-			if i > 0 {
-				longtest.Skip(t, "starts real servers")
-			}
-			needPostgres(t)
-			primary, standby := newCopy(t, base, ha.MemberID("a"+string(rune('0'+i)))), newCopy(t, base, ha.MemberID("b"+string(rune('0'+i))))
-			for _, m := range []*member{primary, standby} {
-				m.cfg.Replication.Password = password
-				m.replaceEngine()
-			}
-			primary.start(ctx, t)
-			verifier, err := postgres.PasswordVerifier(password)
-			must(t, err)
-			primary.exec(ctx, t, "ALTER ROLE gausskit PASSWORD '"+verifier+"'")
-			must(t, standby.engine.AskPeer(ctx, primary.Upstream())) // connects with pgx
-			if peers, err := standby.engine.FindSource(ctx, []string{primary.Upstream().Address}); err != nil || len(peers) != 1 {
-				t.Errorf("not let in: %v, %v", peers, err)
-			}
-			standby.follow(ctx, t, primary) // connects with libpq
-		})
-	}
-}
-
-// TestGroupReadsAllFiles verifies that a database created with group access keeps that access on all
-// members.
-func TestGroupReadsAllFiles(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
-	needPostgres(t)
-	ctx := testContext(t)
-	base := tempDir(t)
-	primary, standby := newMember(t, base, "m1"), newMember(t, base, "m2")
-	primary.cfg.InitOptions = append(primary.cfg.InitOptions, "--allow-group-access")
-	primary.replaceEngine()
-	must(t, primary.engine.Init(ctx))
-	primary.start(ctx, t)
-	must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
-	standby.streams(ctx, t)
-	for _, m := range []*member{primary, standby} {
-		must(t, filepath.WalkDir(m.cfg.DataDir, func(path string, entry os.DirEntry, err error) error {
-			if err != nil {
-				return nil // the file was removed meanwhile
-			}
-			info, err := entry.Info()
-			if err == nil && info.Mode().Perm()&0o040 == 0 && entry.Name() != "postmaster.opts" {
-				t.Errorf("%s has mode %v", path, info.Mode())
-			}
-			return nil
-		}))
 	}
 }

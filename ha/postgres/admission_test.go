@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -13,7 +15,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -22,7 +23,6 @@ func shortHangLimit(c *ha.Config) { c.Settings.HangLimit = 3 * time.Second }
 // TestHungPostmaster covers a hung postmaster: open sessions and replication continue, but no
 // client can connect.
 func TestHungPostmaster(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	hang := func(t *testing.T, h *host) (replaced func() bool) {
 		pid := h.signalPostmaster(t, syscall.SIGSTOP)
 		t.Cleanup(func() {
@@ -34,12 +34,12 @@ func TestHungPostmaster(t *testing.T) {
 	}
 	t.Run("primary", func(t *testing.T) {
 		c := newQuorumCluster(t, shortHangLimit)
-		must(t, c.primary.Write(c.ctx, "a"))
+		testkit.Must(t, c.primary.Write(c.ctx, "a"))
 		replaced := hang(t, c.primary)
 		c.alarm("admits no new connections")
 		next := c.hosts[c.failedOver().Primary]
 		next.has(c.ctx, t, "a")
-		must(t, next.Write(c.ctx, "b"))
+		testkit.Must(t, next.Write(c.ctx, "b"))
 		testkit.Await(t, time.Minute, "a new server", replaced)
 	})
 	t.Run("standby", func(t *testing.T) {
@@ -58,7 +58,6 @@ func TestHungPostmaster(t *testing.T) {
 // TestLoginsThatDoNotCloseTheServer covers login problems that must not be mistaken for a server
 // that accepts no new sessions. Each problem lasts longer than the timeout for a hung login.
 func TestLoginsThatDoNotCloseTheServer(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	for name, trouble := range map[string]func(context.Context, *testing.T, *member){
 		"slow": func(ctx context.Context, t *testing.T, m *member) {
 			m.exec(ctx, t, "ALTER SYSTEM SET pre_auth_delay = 7", "SELECT pg_reload_conf()")
@@ -74,7 +73,7 @@ func TestLoginsThatDoNotCloseTheServer(t *testing.T) {
 			}
 		},
 		"socket deleted": func(_ context.Context, t *testing.T, m *member) {
-			must(t, os.Remove(fmt.Sprintf("%s.run/.s.PGSQL.%d", m.cfg.DataDir, m.cfg.Port)))
+			testkit.Must(t, os.Remove(fmt.Sprintf("%s.run/.s.PGSQL.%d", m.cfg.DataDir, m.cfg.Port)))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -86,7 +85,7 @@ func TestLoginsThatDoNotCloseTheServer(t *testing.T) {
 			admin := ha.NewAdmin(store, "c1", "test")
 			eventually(ctx, t, func() bool { return statusOf(t, admin).Writable })
 			pid, err := m.pid()
-			must(t, err)
+			testkit.Must(t, err)
 			trouble(ctx, t, m)
 			for began := time.Now(); time.Since(began) < 20*time.Second; <-time.After(100 * time.Millisecond) {
 				if now, err := m.pid(); now != pid || !statusOf(t, admin).Writable {
@@ -100,28 +99,26 @@ func TestLoginsThatDoNotCloseTheServer(t *testing.T) {
 // TestStalledStandbysRestartForAnElection covers the case in which max_connections was raised on
 // the primary only, and the primary is lost before the standbys are restarted.
 func TestStalledStandbysRestartForAnElection(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	if release() < 14 {
 		t.Skip("standbys before PostgreSQL 14 shut down instead of pausing")
 	}
 	c := newQuorumCluster(t, func(c *ha.Config) { c.Settings.RejoinAfter = 5 * time.Minute })
 	c.primary.exec(c.ctx, t, "ALTER SYSTEM SET max_connections = 60", "CHECKPOINT")
-	must(t, c.primary.Kill())
+	testkit.Must(t, c.primary.Kill())
 	testkit.Await(t, time.Minute, "paused replay on both standbys", func() bool {
 		return c.standbys[0].observe(c.ctx, t).NeedsRestart && c.standbys[1].observe(c.ctx, t).NeedsRestart
 	})
-	must(t, c.primary.Write(c.ctx, "a"))
+	testkit.Must(t, c.primary.Write(c.ctx, "a"))
 	c.term = c.status().Term
 	c.primary.cutOff()
 	next := c.hosts[c.failedOver().Primary]
 	next.has(c.ctx, t, "a")
-	must(t, next.Write(c.ctx, "b"))
+	testkit.Must(t, next.Write(c.ctx, "b"))
 }
 
 // TestRejoinOfAHungStandby covers a standby whose postmaster hangs and whose receiver has exited.
 // The manager starts a rejoin before it knows the cause.
 func TestRejoinOfAHungStandby(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, primary, standby := newPair(t)
 	pid := standby.signalPostmaster(t, syscall.SIGSTOP)
 	primary.exec(ctx, t, "SELECT pg_terminate_backend(pid) FROM pg_stat_replication")

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -12,14 +14,12 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestRunningServerIsSetUp verifies that a manually started server is adopted with asynchronous
 // replication, and that a member with an empty directory joins it.
 func TestRunningServerIsSetUp(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	for _, set := range []string{"", `"pg3.example"`, "*"} {
 		t.Run("set "+set, func(t *testing.T) {
@@ -30,7 +30,7 @@ func TestRunningServerIsSetUp(t *testing.T) {
 			primary.addLine(t, "postgresql.conf", "synchronous_standby_names = '"+set+"'")
 			primary.runByHand(ctx, t)
 			pid, err := primary.pid()
-			must(t, err)
+			testkit.Must(t, err)
 			primary.manage(ctx, t, store, ha.Durability{})
 			admin := ha.NewAdmin(store, "c1", "test")
 			eventually(ctx, t, func() bool { return statusOf(t, admin).Writable })
@@ -61,7 +61,6 @@ func (m *member) runByHand(ctx context.Context, t testing.TB) {
 // replication user. The stream must be kept, because the primary does not accept the engine's
 // replication user yet.
 func TestStreamIsKeptIfAReconnectWouldFail(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	primary := newMember(t, tempDir(t), "m1")
@@ -74,10 +73,10 @@ func TestStreamIsKeptIfAReconnectWouldFail(t *testing.T) {
 	if err := standby.engine.Follow(ctx, primary.Upstream()); err == nil || !strings.Contains(err.Error(), `"gausskit"`) {
 		t.Fatalf("following a primary without the members' role: %v", err)
 	}
-	must(t, primary.Write(ctx, "a"))
+	testkit.Must(t, primary.Write(ctx, "a"))
 	standby.has(ctx, t, "a")
 
-	must(t, primary.engine.SetSync(ctx, ha.SyncSet{}))
+	testkit.Must(t, primary.engine.SetSync(ctx, ha.SyncSet{}))
 	eventually(ctx, t, func() bool { return standby.engine.Follow(ctx, primary.Upstream()) == nil })
 	eventually(ctx, t, func() bool { o := standby.observe(ctx, t); return o.Streaming && o.Upstream == "m1" })
 }
@@ -85,11 +84,10 @@ func TestStreamIsKeptIfAReconnectWouldFail(t *testing.T) {
 // TestQuorumModeOnARunningCluster switches a running cluster from lease mode to quorum mode. The
 // standbys connected in lease mode, so they ping an idle primary too rarely for quorum mode.
 func TestQuorumModeOnARunningCluster(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	c := newQuorumCluster(t, func(c *ha.Config) {
 		c.Settings.Durability.Quorum, c.Settings.SuspectAfter = false, 1500*time.Millisecond
 	})
-	must(t, c.admin.SetConfig(c.ctx, func(s *ha.Settings) { s.Durability.Quorum = true }))
+	testkit.Must(t, c.admin.SetConfig(c.ctx, func(s *ha.Settings) { s.Durability.Quorum = true }))
 	eventually(c.ctx, t, func() bool { return c.status().Reign.Quorum })
 	c.keepsPrimary(15 * time.Second)
 }

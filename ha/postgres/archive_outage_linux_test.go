@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -47,7 +49,7 @@ func (m *member) pgBackRestWithoutS3(t *testing.T) string {
 	}
 	port := strconv.Itoa(freePort(t))
 	file := m.cfg.DataDir + ".pgbackrest"
-	must(t, os.WriteFile(file, []byte(strings.Join([]string{
+	testkit.Must(t, os.WriteFile(file, []byte(strings.Join([]string{
 		"[global]", "repo1-type=s3", "repo1-s3-endpoint=127.0.0.1", "repo1-storage-port=" + port, "repo1-s3-uri-style=path", "repo1-s3-bucket=wal",
 		"repo1-s3-region=local", "repo1-s3-key-type=shared", "repo1-s3-key=test", "repo1-s3-key-secret=test", "log-level-file=off", "lock-path=" + m.cfg.DataDir + ".run",
 		"[orders]", "pg1-path=" + m.cfg.DataDir,
@@ -58,7 +60,6 @@ func (m *member) pgBackRestWithoutS3(t *testing.T) string {
 // TestArchiveOutageDelaysOnlyBackups runs a failover, a rewind, a switchover and a crash restart while the archive's
 // commands do not return or fail.
 func TestArchiveOutageDelaysOnlyBackups(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	for name, fault := range map[string]string{"hanging": `trap "" TERM; sleep 0.2`, "failing": "exit 1", "pgBackRest": ""} {
 		t.Run(name, func(t *testing.T) {
@@ -81,36 +82,36 @@ func TestArchiveOutageDelaysOnlyBackups(t *testing.T) {
 			m2.follow(ctx, t, m1)
 			m3.follow(ctx, t, m1)
 			before, err := m2.pid()
-			must(t, err)
+			testkit.Must(t, err)
 			back := a.away(t)
 			m1.fill(ctx, t, "unarchived", 2)
 			unarchived := m1.waiting(t)
-			must(t, m3.engine.Detach(ctx))
-			must(t, m1.Write(ctx, "kept"))
+			testkit.Must(t, m3.engine.Detach(ctx))
+			testkit.Must(t, m1.Write(ctx, "kept"))
 			m2.receives(ctx, t, "kept")
-			must(t, m2.engine.Detach(ctx))
-			must(t, m1.Write(ctx, "lost"))
-			must(t, m1.engine.Stop(ctx, ha.StopImmediate))
+			testkit.Must(t, m2.engine.Detach(ctx))
+			testkit.Must(t, m1.Write(ctx, "lost"))
+			testkit.Must(t, m1.engine.Stop(ctx, ha.StopImmediate))
 
-			must(t, m2.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+			testkit.Must(t, m2.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
 			if after, err := m2.pid(); err != nil || after != before {
 				t.Errorf("postmaster after the promotion = %d, %v; want %d, without a restart", after, err, before)
 			}
-			must(t, m3.engine.Follow(ctx, m2.Upstream()))
-			must(t, m2.Write(ctx, "failover"))
+			testkit.Must(t, m3.engine.Follow(ctx, m2.Upstream()))
+			testkit.Must(t, m2.Write(ctx, "failover"))
 			m3.receives(ctx, t, "failover")
-			must(t, m1.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: m2.Upstream(), Term: 2, NoCopy: true}))
+			testkit.Must(t, m1.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: m2.Upstream(), Term: 2, NoCopy: true}))
 			m1.receives(ctx, t, "failover")
 
-			must(t, m2.engine.Stop(ctx, ha.StopFast))
-			must(t, m3.engine.Promote(ctx, ha.PromoteSpec{Term: 3}))
+			testkit.Must(t, m2.engine.Stop(ctx, ha.StopFast))
+			testkit.Must(t, m3.engine.Promote(ctx, ha.PromoteSpec{Term: 3}))
 			m2.follow(ctx, t, m3)
 
-			must(t, m3.engine.Stop(ctx, ha.StopImmediate))
-			must(t, m3.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
+			testkit.Must(t, m3.engine.Stop(ctx, ha.StopImmediate))
+			testkit.Must(t, m3.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
 			eventually(ctx, t, func() bool { o := m3.observe(ctx, t); return o.Answers && !o.Recovering })
-			must(t, m3.engine.Promote(ctx, ha.PromoteSpec{Term: 4}))
-			must(t, m3.Write(ctx, "crash"))
+			testkit.Must(t, m3.engine.Promote(ctx, ha.PromoteSpec{Term: 4}))
+			testkit.Must(t, m3.Write(ctx, "crash"))
 			m2.receives(ctx, t, "crash")
 
 			eventually(ctx, t, func() bool { return name == "failing" || m2.hasWarning(ctx, t, readiness.ArchiveUnreachable) })
@@ -125,14 +126,13 @@ func TestArchiveOutageDelaysOnlyBackups(t *testing.T) {
 
 // A standby without an upstream must still get a segment whose transfer takes longer than the first timeout.
 func TestSlowArchiveStillDeliversWAL(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)
 	a, m1, m2 := newArchive(t, base), newCopy(t, base, "m1"), newCopy(t, base, "m2")
 	a.use(m1, false)
 	m1.start(ctx, t)
 	m1.fill(ctx, t, "fast", 2)
-	must(t, m1.Write(ctx, "slow"))
+	testkit.Must(t, m1.Write(ctx, "slow"))
 	slow := m1.ask(ctx, t, "SELECT pg_walfile_name(pg_switch_wal())")
 	eventually(ctx, t, func() bool { return a.has(slow) })
 	padding := ""
@@ -142,13 +142,12 @@ func TestSlowArchiveStillDeliversWAL(t *testing.T) {
 	m2.cfg.Parameters["restore_command"] = padding + "test %f = " + slow + " && sleep 3; cp " + a.dir + "/%f %p # with a comment"
 	m2.cfg.Parameters["wal_retrieve_retry_interval"] = "250ms"
 	m2.replaceEngine()
-	must(t, m2.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
+	testkit.Must(t, m2.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
 	m2.receives(ctx, t, "slow")
 }
 
 // After three failures, the server's archiver sleeps for a minute.
 func TestFailingArchiverIsWoken(t *testing.T) {
-	longtest.Skip(t, "starts a real server")
 	needPostgres(t)
 	t.Parallel()
 	ctx, base := testContext(t), tempDir(t)
@@ -170,17 +169,16 @@ func TestFailingArchiverIsWoken(t *testing.T) {
 }
 
 func TestHangingRecoveryEndCommandDoesNotBlockAPromotion(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	t.Parallel()
 	ctx, m1, m2 := newPair(t)
 	m2.exec(ctx, t, "ALTER SYSTEM SET recovery_end_command = 'touch began; while kill -0 $PPID; do sleep 0.2; done'", "SELECT pg_reload_conf()")
-	must(t, m1.Write(ctx, "kept"))
+	testkit.Must(t, m1.Write(ctx, "kept"))
 	m2.receives(ctx, t, "kept")
-	must(t, m1.engine.Stop(ctx, ha.StopImmediate))
+	testkit.Must(t, m1.engine.Stop(ctx, ha.StopImmediate))
 	promotion, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	must(t, m2.engine.Promote(promotion, ha.PromoteSpec{Term: 2}))
-	must(t, os.Remove(filepath.Join(m2.cfg.DataDir, "began")))
-	must(t, m2.Write(ctx, "after"))
+	testkit.Must(t, m2.engine.Promote(promotion, ha.PromoteSpec{Term: 2}))
+	testkit.Must(t, os.Remove(filepath.Join(m2.cfg.DataDir, "began")))
+	testkit.Must(t, m2.Write(ctx, "after"))
 	m2.receives(ctx, t, "kept")
 }

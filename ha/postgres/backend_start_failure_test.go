@@ -12,13 +12,14 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestForkFailureBeforeTheStartupMessage covers the case in which a server that cannot fork a
 // backend closes the connection before the client has sent anything.
 func TestForkFailureBeforeTheStartupMessage(t *testing.T) {
 	l, err := net.Listen("unix", filepath.Join(tempDir(t), "s"))
-	must(t, err)
+	testkit.Must(t, err)
 	defer l.Close()
 	closed := make(chan error, 1)
 	go func() {
@@ -30,11 +31,11 @@ func TestForkFailureBeforeTheStartupMessage(t *testing.T) {
 		closed <- err
 	}()
 	raw, err := net.Dial("unix", l.Addr().String())
-	must(t, err)
+	testkit.Must(t, err)
 	defer raw.Close()
-	must(t, <-closed)
+	testkit.Must(t, <-closed)
 	conn, err := postgres.HearRefusal(t.Context(), nil, raw)
-	must(t, err)
+	testkit.Must(t, err)
 	_, err = conn.Write([]byte("a startup message"))
 	var refusal *pgconn.PgError
 	if !errors.As(err, &refusal) || refusal.Message != "could not fork new process for connection: Resource temporarily unavailable" {

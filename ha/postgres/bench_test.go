@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -8,11 +10,12 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // The benchmarks measure the phases of a failover and a switchover, on real servers:
 //
-//	go test -run '^$' -bench . -benchtime 5x ./ha/postgres
+//	go test -tags long -run '^$' -bench . -benchtime 5x ./ha/postgres
 //
 // They use a memory file system if it is large enough. Set TMPDIR to use a disk.
 
@@ -60,13 +63,13 @@ func BenchmarkSwitchover(b *testing.B) {
 	ctx, primary, standby := benchPair(b)
 	var stop, promote, follow stopwatch
 	for b.Loop() {
-		must(b, primary.Write(ctx, rowKey()))
+		testkit.Must(b, primary.Write(ctx, rowKey()))
 		eventually(ctx, b, func() bool { // as a manager would, so that the end of the WAL is not lost
 			o := primary.observe(ctx, b)
 			return len(o.Receivers) == 1 && o.Receivers[0].Streaming && o.Receivers[0].Flushed == o.LSN
 		})
-		stop.time(func() { must(b, primary.engine.Stop(ctx, ha.StopFast)) })
-		promote.time(func() { must(b, standby.engine.Promote(ctx, ha.PromoteSpec{})) })
+		stop.time(func() { testkit.Must(b, primary.engine.Stop(ctx, ha.StopFast)) })
+		promote.time(func() { testkit.Must(b, standby.engine.Promote(ctx, ha.PromoteSpec{})) })
 		follow.time(func() { primary.follow(ctx, b, standby) })
 		primary, standby = standby, primary
 	}
@@ -80,7 +83,7 @@ func BenchmarkSwitchover(b *testing.B) {
 func BenchmarkRestartAfterKill(b *testing.B) {
 	ctx, primary, _ := benchPair(b)
 	for b.Loop() {
-		must(b, primary.Kill())
+		testkit.Must(b, primary.Kill())
 		primary.start(ctx, b)
 	}
 }
@@ -91,13 +94,13 @@ func BenchmarkRejoinByRewind(b *testing.B) {
 	ctx, old, heir := benchPair(b)
 	var rejoin stopwatch
 	for b.Loop() {
-		must(b, heir.engine.Detach(ctx))
-		must(b, old.Write(ctx, rowKey()))
-		must(b, old.engine.Stop(ctx, ha.StopKill))
-		must(b, heir.engine.Promote(ctx, ha.PromoteSpec{}))
-		must(b, heir.Write(ctx, rowKey()))
+		testkit.Must(b, heir.engine.Detach(ctx))
+		testkit.Must(b, old.Write(ctx, rowKey()))
+		testkit.Must(b, old.engine.Stop(ctx, ha.StopKill))
+		testkit.Must(b, heir.engine.Promote(ctx, ha.PromoteSpec{}))
+		testkit.Must(b, heir.Write(ctx, rowKey()))
 		rejoin.time(func() {
-			must(b, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: heir.Upstream(), NoCopy: true}))
+			testkit.Must(b, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: heir.Upstream(), NoCopy: true}))
 			old.streams(ctx, b)
 		})
 		old, heir = heir, old
@@ -111,10 +114,10 @@ func BenchmarkClone(b *testing.B) {
 	ctx, primary, standby := benchPair(b)
 	var clone stopwatch
 	for b.Loop() {
-		must(b, standby.engine.Stop(ctx, ha.StopImmediate))
-		must(b, standby.Wipe())
+		testkit.Must(b, standby.engine.Stop(ctx, ha.StopImmediate))
+		testkit.Must(b, standby.Wipe())
 		clone.time(func() {
-			must(b, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
+			testkit.Must(b, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
 			standby.streams(ctx, b)
 		})
 	}
@@ -125,8 +128,8 @@ func BenchmarkDetachAndFollow(b *testing.B) {
 	ctx, primary, standby := benchPair(b)
 	var detach, follow, stream stopwatch
 	for b.Loop() {
-		detach.time(func() { must(b, standby.engine.Detach(ctx)) })
-		follow.time(func() { must(b, standby.engine.Follow(ctx, primary.Upstream())) })
+		detach.time(func() { testkit.Must(b, standby.engine.Detach(ctx)) })
+		follow.time(func() { testkit.Must(b, standby.engine.Follow(ctx, primary.Upstream())) })
 		stream.time(func() { standby.streams(ctx, b) })
 	}
 	detach.report(b, "detach-ms/op")
@@ -138,9 +141,9 @@ func BenchmarkSetSync(b *testing.B) {
 	ctx, primary, standby := benchPair(b)
 	members := []ha.MemberID{standby.cfg.Member, "m3"}
 	k := 1
-	must(b, primary.engine.SetSync(ctx, ha.SyncSet{K: k, Members: members}))
+	testkit.Must(b, primary.engine.SetSync(ctx, ha.SyncSet{K: k, Members: members}))
 	for b.Loop() {
 		k = 3 - k
-		must(b, primary.engine.SetSync(ctx, ha.SyncSet{K: k, Members: members}))
+		testkit.Must(b, primary.engine.SetSync(ctx, ha.SyncSet{K: k, Members: members}))
 	}
 }

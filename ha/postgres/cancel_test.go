@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -11,24 +13,23 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestInterruptedWaitForStandbys verifies two claims in docs/start/data-loss.md about a commit that waits for
 // standbys. statement_timeout does not end the wait, and a canceled commit returns as if a standby
 // had confirmed it.
 func TestInterruptedWaitForStandbys(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	m := newCopy(t, tempDir(t), "m1")
-	must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1, Sync: ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}}))
+	testkit.Must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1, Sync: ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}}))
 	cfg, err := pgx.ParseConfig(m.engine.ConnString("postgres"))
-	must(t, err)
+	testkit.Must(t, err)
 	var warned []string
 	cfg.OnNotice = func(_ *pgconn.PgConn, n *pgconn.Notice) { warned = append(warned, n.Message) }
 	conn, err := pgx.ConnectConfig(ctx, cfg)
-	must(t, err)
+	testkit.Must(t, err)
 	defer conn.Close(ctx)
 	if _, err := conn.Exec(ctx, "SET statement_timeout = '50ms'"); err != nil {
 		t.Fatal(err)

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -15,7 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // family is a cluster of real servers, each with a node.
@@ -100,7 +102,7 @@ func (f *family) kill(name ha.MemberID) {
 func (f *family) status() ha.ClusterStatus {
 	f.Helper()
 	s, err := f.admin.Status(f.ctx)
-	must(f.T, err)
+	testkit.Must(f.T, err)
 	return s
 }
 
@@ -140,7 +142,7 @@ func (f *family) until(what string, done func() bool) {
 func (f *family) arrives(from, at ha.MemberID) {
 	f.Helper()
 	key := rowKey()
-	must(f.T, f.members[from].Write(f.ctx, key))
+	testkit.Must(f.T, f.members[from].Write(f.ctx, key))
 	f.until("a row arrives", func() bool {
 		has, err := f.members[at].Has(f.ctx, key)
 		return err == nil && has
@@ -157,7 +159,6 @@ func (f *family) slot(on, of ha.MemberID) string {
 
 // TestCascadeStandby runs four real servers, of which one streams from a standby.
 func TestCascadeStandby(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	f := newFamily(t, 4)
 	tags := map[ha.MemberID]ha.Tags{"m-1": {}, "m-2": {}, "m-3": {NeverPromote: true}, "m-4": {Cascade: true, Parent: "m-2"}}
 	f.start("m-1", tags["m-1"])
@@ -219,7 +220,7 @@ func TestCascadeStandby(t *testing.T) {
 		t.Errorf("failover to it: %v", err)
 	}
 	terms, err := f.admin.History(f.ctx)
-	must(t, err)
+	testkit.Must(t, err)
 	var holders []ha.MemberID
 	for _, h := range terms {
 		holders = append(holders, h.Holder)

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -9,13 +11,13 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // disableChecksums stops the server and turns its data checksums off.
 func (m *member) disableChecksums(ctx context.Context, t testing.TB) {
 	t.Helper()
-	must(t, m.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, m.engine.Stop(ctx, ha.StopFast))
 	if out, err := m.command(ctx, t, "pg_checksums", "--disable", "--no-sync", "-D", m.cfg.DataDir).CombinedOutput(); err != nil {
 		t.Fatalf("pg_checksums: %v: %s", err, out)
 	}
@@ -24,7 +26,6 @@ func (m *member) disableChecksums(ctx context.Context, t testing.TB) {
 // pg_rewind copies the upstream's control file, which would turn verification on for pages that have no
 // valid checksum.
 func TestRewindOfMemberWithoutChecksums(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, old, heir := newPair(t)
 	old.disableChecksums(ctx, t)
 	old.start(ctx, t)
@@ -34,12 +35,12 @@ func TestRewindOfMemberWithoutChecksums(t *testing.T) {
 		w, _ := heir.observe(ctx, t).Warnings.Get("checksums-differ")
 		return strings.Contains(w.Text, "m2 has data checksums, but m1 has none")
 	})
-	must(t, heir.engine.Detach(ctx))
-	must(t, old.Write(ctx, "lost"))
-	must(t, old.engine.Stop(ctx, ha.StopFast))
-	must(t, heir.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
-	must(t, heir.Write(ctx, "new"))
-	must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: heir.Upstream()}))
+	testkit.Must(t, heir.engine.Detach(ctx))
+	testkit.Must(t, old.Write(ctx, "lost"))
+	testkit.Must(t, old.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, heir.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+	testkit.Must(t, heir.Write(ctx, "new"))
+	testkit.Must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: heir.Upstream()}))
 	old.has(ctx, t, "new")
 	if got := old.ask(ctx, t, "SELECT count(*)::text FROM untouched"); got != "1000" {
 		t.Errorf("the rejoined member has %s rows, want 1000", got)

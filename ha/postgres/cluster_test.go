@@ -5,7 +5,6 @@ package postgres_test
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -27,6 +26,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/host/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // limit is the timeout for every wait in these tests.
@@ -239,7 +239,7 @@ func (m *member) newEngine() *postgres.Engine {
 // its own settings in the server's files.
 func (m *member) replaceEngine() {
 	m.t.Helper()
-	must(m.t, m.engine.Close())
+	testkit.Must(m.t, m.engine.Close())
 	m.engine = m.newEngine()
 }
 
@@ -251,14 +251,6 @@ func newCopy(t testing.TB, base string, name ha.MemberID) *member {
 	if out, err := exec.Command("cp", "-a", from, m.cfg.DataDir).CombinedOutput(); err != nil {
 		t.Fatalf("cp: %v: %s", err, out)
 	}
-	return m
-}
-
-// withFsync turns fsync on before the first start, for tests that expect no alarms.
-func (m *member) withFsync() *member {
-	m.t.Helper()
-	m.cfg.Parameters["fsync"] = "on"
-	m.replaceEngine()
 	return m
 }
 
@@ -277,8 +269,10 @@ func newCluster(t testing.TB) hatest.EngineCluster {
 
 func (c cluster) Member(i int) hatest.EngineMember { return c[i] }
 
-func (m *member) Engine() ha.Engine     { return m.engine }
-func (m *member) Twin() ha.Engine       { return m.newEngine() }
+func (m *member) Engine() ha.Engine { return m.engine }
+
+func (m *member) Twin() ha.Engine { return m.newEngine() }
+
 func (m *member) Upstream() ha.Upstream { return m.engine.Upstream() }
 
 func (m *member) connect(ctx context.Context) (*pgx.Conn, error) {
@@ -373,19 +367,3 @@ func (m *member) Wipe() error {
 
 // ownerOf returns the user ID of a file's owner.
 func ownerOf(info os.FileInfo) int { return int(info.Sys().(*syscall.Stat_t).Uid) }
-
-// stopwatch accumulates the time spent in one phase of a benchmark.
-type stopwatch struct{ total time.Duration }
-
-func (s *stopwatch) time(f func()) {
-	began := time.Now()
-	f()
-	s.total += time.Since(began)
-}
-
-func (s *stopwatch) report(b *testing.B, unit string) {
-	b.ReportMetric(float64(s.total.Microseconds())/1000/float64(b.N), unit)
-}
-
-// rowKey returns an unused row key.
-func rowKey() string { return rand.Text() }

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -10,13 +12,11 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // A primary that cannot write its configuration, as on a full disk, stays asynchronous after its standby
 // has returned.
 func TestPrimaryThatCannotEndItsDegradationReportsIt(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, primary, standby := newPair(t)
 	store := memory.New()
 	admin := ha.NewAdmin(store, "c1", "test")

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -19,7 +21,6 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/message/readiness"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -43,12 +44,11 @@ func mountReadOnly(t *testing.T, dir string) (undo func()) {
 	if err := syscall.Mount(dir, dir, "", syscall.MS_BIND, ""); err != nil {
 		t.Skipf("cannot mount here: %v", err)
 	}
-	must(t, syscall.Mount("", dir, "", syscall.MS_BIND|syscall.MS_REMOUNT|syscall.MS_RDONLY, ""))
-	return func() { must(t, syscall.Unmount(dir, syscall.MNT_DETACH)) }
+	testkit.Must(t, syscall.Mount("", dir, "", syscall.MS_BIND|syscall.MS_REMOUNT|syscall.MS_RDONLY, ""))
+	return func() { testkit.Must(t, syscall.Unmount(dir, syscall.MNT_DETACH)) }
 }
 
 func TestFailoverWithoutARunDirectory(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	for fault, warning := range map[string]string{"full": "no space left", "read-only": "read-only", "removed": "was deleted"} {
 		t.Run(fault, func(t *testing.T) {
@@ -59,12 +59,12 @@ func TestFailoverWithoutARunDirectory(t *testing.T) {
 				run := m.cfg.DataDir + ".run"
 				if fault == "full" {
 					data, err := os.Stat(m.cfg.DataDir)
-					must(t, errors.Join(err, os.MkdirAll(run, 0o700)))
+					testkit.Must(t, errors.Join(err, os.MkdirAll(run, 0o700)))
 					if err := syscall.Mount("tmpfs", run, "tmpfs", 0, "size=1m,mode=700"); err != nil {
 						t.Skipf("cannot mount here: %v", err)
 					}
-					defer func() { must(t, syscall.Unmount(run, syscall.MNT_DETACH)) }()
-					must(t, os.Chown(run, ownerOf(data), -1))
+					defer func() { testkit.Must(t, syscall.Unmount(run, syscall.MNT_DETACH)) }()
+					testkit.Must(t, os.Chown(run, ownerOf(data), -1))
 				}
 				m.follow(ctx, t, m1)
 				if fault == "read-only" {
@@ -81,19 +81,19 @@ func TestFailoverWithoutARunDirectory(t *testing.T) {
 					return strings.Contains(w.Text, warning)
 				})
 			}
-			must(t, m1.engine.Stop(ctx, ha.StopFast))
-			must(t, errors.Join(m2.engine.Detach(ctx), m3.engine.Detach(ctx)))
-			must(t, m2.engine.Promote(ctx, ha.PromoteSpec{Term: 2, Sync: ha.SyncSet{K: 1, Members: []ha.MemberID{"m3"}}}))
-			must(t, m3.engine.Follow(ctx, m2.Upstream()))
+			testkit.Must(t, m1.engine.Stop(ctx, ha.StopFast))
+			testkit.Must(t, errors.Join(m2.engine.Detach(ctx), m3.engine.Detach(ctx)))
+			testkit.Must(t, m2.engine.Promote(ctx, ha.PromoteSpec{Term: 2, Sync: ha.SyncSet{K: 1, Members: []ha.MemberID{"m3"}}}))
+			testkit.Must(t, m3.engine.Follow(ctx, m2.Upstream()))
 			conn, err := m2.engine.ConnectDatabase(ctx, "postgres")
-			must(t, err)
+			testkit.Must(t, err)
 			defer conn.Close(ctx)
 			_, err = conn.Exec(ctx, "BEGIN READ WRITE; SET LOCAL synchronous_commit = on; INSERT INTO public.rows VALUES ('confirmed'); COMMIT")
-			must(t, err)
+			testkit.Must(t, err)
 			if got := m3.observe(ctx, t).NeedsRestart; got != (fault == "removed") {
 				t.Errorf("NeedsRestart = %v, want a restart only for a deleted socket", got)
 			}
-			must(t, m3.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: m2.Upstream(), Term: 2, NoCopy: true}))
+			testkit.Must(t, m3.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: m2.Upstream(), Term: 2, NoCopy: true}))
 			m3.receives(ctx, t, "confirmed")
 		})
 	}
@@ -101,7 +101,6 @@ func TestFailoverWithoutARunDirectory(t *testing.T) {
 
 // Only the engines can resolve the name in this test, so the server and pg_rewind must get its address from them.
 func TestFailoverWithoutANameService(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	for _, fault := range []string{"failing", "hanging"} {
 		t.Run(fault, func(t *testing.T) {
@@ -130,13 +129,13 @@ func TestFailoverWithoutANameService(t *testing.T) {
 			m3.awaitRehearsal(ctx, t, named, "", "")
 
 			down.Store(true)
-			must(t, errors.Join(m3.engine.Detach(ctx), m1.Write(ctx, "kept")))
+			testkit.Must(t, errors.Join(m3.engine.Detach(ctx), m1.Write(ctx, "kept")))
 			m2.receives(ctx, t, "kept")
-			must(t, errors.Join(m2.engine.Detach(ctx), m1.Write(ctx, "lost"), m1.engine.Stop(ctx, ha.StopImmediate)))
-			must(t, m2.engine.Promote(ctx, ha.PromoteSpec{Term: 2, Sync: ha.SyncSet{K: 1, Members: []ha.MemberID{"m3"}}}))
-			must(t, m3.engine.Follow(ctx, named))
-			must(t, m2.Write(ctx, "confirmed"))
-			must(t, m1.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: named, Term: 2, NoCopy: true}))
+			testkit.Must(t, errors.Join(m2.engine.Detach(ctx), m1.Write(ctx, "lost"), m1.engine.Stop(ctx, ha.StopImmediate)))
+			testkit.Must(t, m2.engine.Promote(ctx, ha.PromoteSpec{Term: 2, Sync: ha.SyncSet{K: 1, Members: []ha.MemberID{"m3"}}}))
+			testkit.Must(t, m3.engine.Follow(ctx, named))
+			testkit.Must(t, m2.Write(ctx, "confirmed"))
+			testkit.Must(t, m1.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: named, Term: 2, NoCopy: true}))
 			m1.receives(ctx, t, "confirmed")
 			if got := m1.ask(ctx, t, "SHOW listen_addresses"); got != "127.0.0.1" {
 				t.Errorf("listen_addresses = %q, want the last address of the name", got)
@@ -149,30 +148,29 @@ func TestFailoverWithoutANameService(t *testing.T) {
 }
 
 func TestRehearsalReportsEachFaultUntilItEnds(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)
 	m1, m2, m3 := newCopy(t, base, "m1"), newCopy(t, base, "m2"), newCopy(t, base, "m3")
 	programs, err := filepath.Glob(m2.engine.Binaries().Dir + "/*")
-	must(t, err)
+	testkit.Must(t, err)
 	m2.cfg.BinDir = tempDir(t)
 	for _, path := range programs {
-		must(t, os.Symlink(path, filepath.Join(m2.cfg.BinDir, filepath.Base(path))))
+		testkit.Must(t, os.Symlink(path, filepath.Join(m2.cfg.BinDir, filepath.Base(path))))
 	}
 	m2.replaceEngine()
 	m1.start(ctx, t)
 	m2.follow(ctx, t, m1)
 	m3.follow(ctx, t, m1)
 	hide := func(path string) func() {
-		must(t, os.Rename(path, path+".hidden"))
-		return func() { must(t, os.Rename(path+".hidden", path)) }
+		testkit.Must(t, os.Rename(path, path+".hidden"))
+		return func() { testkit.Must(t, os.Rename(path+".hidden", path)) }
 	}
 	reject := func(database string) func() {
 		path := filepath.Join(m3.cfg.DataDir, "pg_hba.conf")
 		rules, err := os.ReadFile(path)
-		must(t, err)
+		testkit.Must(t, err)
 		write := func(first string) {
-			must(t, os.WriteFile(path, append([]byte(first), rules...), 0o600))
+			testkit.Must(t, os.WriteFile(path, append([]byte(first), rules...), 0o600))
 			m3.exec(ctx, t, "SELECT pg_reload_conf()")
 		}
 		write("host " + database + " all all reject\n")
@@ -186,7 +184,7 @@ func TestRehearsalReportsEachFaultUntilItEnds(t *testing.T) {
 		{readiness.RejoinBlocked, "pg_rewind", func() func() { return hide(filepath.Join(m2.cfg.BinDir, "pg_rewind")) }},
 		{readiness.RejoinBlocked, "cannot replicate from m3", func() func() { return reject("replication") }},
 		{readiness.RejoinBlocked, "pg_rewind could not log in", func() func() { return reject("postgres") }},
-		{readiness.RejoinBlocked, "cannot replicate from m3", func() func() { must(t, m3.Freeze()); return func() { must(t, m3.Thaw()) } }},
+		{readiness.RejoinBlocked, "cannot replicate from m3", func() func() { testkit.Must(t, m3.Freeze()); return func() { testkit.Must(t, m3.Thaw()) } }},
 		{readiness.DetachBlocked, "postgresql.conf", func() func() { return hide(filepath.Join(m2.cfg.DataDir, "postgresql.conf")) }},
 		{readiness.DetachBlocked, "cannot write to the data directory", func() func() { return mountReadOnly(t, m2.cfg.DataDir) }},
 	} {
@@ -202,7 +200,6 @@ func TestRehearsalReportsEachFaultUntilItEnds(t *testing.T) {
 }
 
 func TestEnvironmentOfTheServerAndItsCommands(t *testing.T) {
-	longtest.Skip(t, "starts a real server")
 	needPostgres(t)
 	t.Setenv("MANAGER_SECRET", "leaked")
 	t.Setenv("PG_OOM_ADJUST_FILE", "/proc/self/oom_score_adj")
@@ -230,7 +227,6 @@ func TestEnvironmentOfTheServerAndItsCommands(t *testing.T) {
 
 // The conflict is in WAL of the old timeline that the standby receives only from the new primary.
 func TestReaderDoesNotKeepAnAwaitedStandbyOnTheOldTimeline(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)
 	m1, m2, m3 := newCopy(t, base, "m1"), newCopy(t, base, "m2"), newCopy(t, base, "m3")
@@ -238,35 +234,34 @@ func TestReaderDoesNotKeepAnAwaitedStandbyOnTheOldTimeline(t *testing.T) {
 	m2.follow(ctx, t, m1)
 	m3.follow(ctx, t, m1)
 	m3.exec(ctx, t, "ALTER SYSTEM SET max_standby_streaming_delay = -1", "ALTER SYSTEM SET max_standby_archive_delay = -1", "SELECT pg_reload_conf()")
-	must(t, m3.engine.Detach(ctx))
+	testkit.Must(t, m3.engine.Detach(ctx))
 	reader, err := m3.connect(ctx)
-	must(t, err)
+	testkit.Must(t, err)
 	defer reader.Close(ctx)
 	_, err = reader.Exec(ctx, "BEGIN; SELECT FROM rows")
-	must(t, err)
+	testkit.Must(t, err)
 	m1.exec(ctx, t, "TRUNCATE rows")
-	must(t, m1.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, m1.engine.Stop(ctx, ha.StopFast))
 	up := m2.Upstream()
 	up.Awaited = true
-	must(t, m3.engine.Follow(ctx, up))
-	must(t, m2.engine.Promote(ctx, ha.PromoteSpec{Term: 2, Sync: ha.SyncSet{K: 1, Members: []ha.MemberID{"m3"}}}))
-	must(t, m2.Write(ctx, "confirmed"))
+	testkit.Must(t, m3.engine.Follow(ctx, up))
+	testkit.Must(t, m2.engine.Promote(ctx, ha.PromoteSpec{Term: 2, Sync: ha.SyncSet{K: 1, Members: []ha.MemberID{"m3"}}}))
+	testkit.Must(t, m2.Write(ctx, "confirmed"))
 }
 
 // hangRunDir puts a FIFO in place of a file in the run directory that every observation reads.
 func (m *member) hangRunDir(t *testing.T) (release func()) {
 	t.Helper()
 	path := filepath.Join(m.cfg.DataDir+".run", "backups.json")
-	must(t, syscall.Mkfifo(path, 0o600))
+	testkit.Must(t, syscall.Mkfifo(path, 0o600))
 	return func() {
 		if f, err := os.OpenFile(path, os.O_RDWR, 0); err == nil { // absent at the second call
-			must(t, errors.Join(os.Remove(path), f.Close()))
+			testkit.Must(t, errors.Join(os.Remove(path), f.Close()))
 		}
 	}
 }
 
 func TestHangingRunDirectory(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	t.Parallel()
 	c := newQuorumCluster(t, func(cfg *ha.Config) { cfg.Settings.HangLimit = 3 * time.Second })
 	reported := func(h *host) bool {
@@ -277,7 +272,7 @@ func TestHangingRunDirectory(t *testing.T) {
 	release := c.standbys[0].hangRunDir(t)
 	defer release()
 	testkit.Await(t, 45*time.Second, "an alarm about the standby", func() bool { return reported(c.standbys[0]) })
-	must(t, c.primary.Write(c.ctx, "before"))
+	testkit.Must(t, c.primary.Write(c.ctx, "before"))
 	release()
 	eventually(c.ctx, t, func() bool { return !reported(c.standbys[0]) })
 
@@ -285,7 +280,7 @@ func TestHangingRunDirectory(t *testing.T) {
 	defer release()
 	next := c.hosts[c.failedOver().Primary]
 	next.receives(c.ctx, t, "before")
-	must(t, next.Write(c.ctx, "after"))
+	testkit.Must(t, next.Write(c.ctx, "after"))
 	release()
 	c.primary.receives(c.ctx, t, "after")
 }

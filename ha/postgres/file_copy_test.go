@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -18,7 +20,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // cloneByFiles returns the command that creates a database by copying the files of template1.
@@ -36,12 +38,11 @@ func (m *member) dueCheck() string {
 }
 
 func TestRewindAcrossAFileCopyBecomesAFullCopy(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	for command, want := range map[string]string{"SELECT 1": `"rewind"`, cloneByFiles(): `"copy"`} {
 		ctx := testContext(t)
 		old, next := divergedBy(ctx, t, 2)
 		next.exec(ctx, t, command)
-		must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream()}))
+		testkit.Must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream()}))
 		if old.streams(ctx, t); !strings.Contains(old.dueCheck(), want) {
 			t.Errorf("after %s, the rejoin recorded %s, want the operation %s", command, old.dueCheck(), want)
 		}
@@ -49,7 +50,6 @@ func TestRewindAcrossAFileCopyBecomesAFullCopy(t *testing.T) {
 }
 
 func TestStandbyThatRepeatsAFileCopyChecksItsData(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)
 	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
@@ -63,8 +63,8 @@ func TestStandbyThatRepeatsAFileCopyChecksItsData(t *testing.T) {
 		eventually(ctx, t, func() bool {
 			return standby.ask(ctx, t, fmt.Sprintf("SELECT (pg_last_wal_replay_lsn() >= '%v')::text", end)) == "true"
 		})
-		must(t, standby.engine.Stop(ctx, ha.StopKill))
-		must(t, standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: primary.Upstream()}))
+		testkit.Must(t, standby.engine.Stop(ctx, ha.StopKill))
+		testkit.Must(t, standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: primary.Upstream()}))
 		if due := strings.Contains(standby.dueCheck(), "crash recovery"); due != (i == 1) {
 			t.Errorf("after %s and a crash, the standby recorded %q", command, standby.dueCheck())
 		}
@@ -72,7 +72,6 @@ func TestStandbyThatRepeatsAFileCopyChecksItsData(t *testing.T) {
 }
 
 func TestStandbyWritesARestartpointAfterAFileCopy(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	p := newArchivingPair(t, "")
 	for i := range 2 { // before and after the first check
 		p.primary.exec(p.ctx, t, strings.Replace(cloneByFiles(), "clone", fmt.Sprint("clone", i), 1))
@@ -83,15 +82,14 @@ func TestStandbyWritesARestartpointAfterAFileCopy(t *testing.T) {
 			return p.standby.ask(p.ctx, t, redo) == want
 		})
 	}
-	must(t, p.standby.engine.Stop(p.ctx, ha.StopKill))
-	must(t, p.standby.engine.Start(p.ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: p.primary.Upstream()}))
+	testkit.Must(t, p.standby.engine.Stop(p.ctx, ha.StopKill))
+	testkit.Must(t, p.standby.engine.Start(p.ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: p.primary.Upstream()}))
 	if due := p.standby.dueCheck(); strings.Contains(due, "crash recovery") {
 		t.Errorf("the standby repeated the copy: %s", due)
 	}
 }
 
 func TestRestoreReportsAFileCopyDuringTheBackup(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	p := newArchivingPair(t, "")
 	if release() < 15 {
 		t.Skip("needs pg_backup_start")
@@ -108,44 +106,43 @@ func TestRestoreReportsAFileCopyDuringTheBackup(t *testing.T) {
 	} {
 		backup := filepath.Join(p.base, fmt.Sprint("backup", i))
 		conn, err := pgx.Connect(p.ctx, p.primary.engine.ConnString("postgres"))
-		must(t, err)
+		testkit.Must(t, err)
 		_, err = conn.Exec(p.ctx, "SELECT pg_backup_start('test', true)")
-		must(t, err)
+		testkit.Must(t, err)
 		p.primary.exec(p.ctx, t, c.during...)
-		must(t, exec.Command("cp", "-a", p.primary.cfg.DataDir, backup).Run())
+		testkit.Must(t, exec.Command("cp", "-a", p.primary.cfg.DataDir, backup).Run())
 		var label string
-		must(t, conn.QueryRow(p.ctx, "SELECT labelfile FROM pg_backup_stop(false)").Scan(&label))
-		must(t, errors.Join(conn.Close(p.ctx), os.WriteFile(filepath.Join(backup, "backup_label"), []byte(label), 0o644)))
+		testkit.Must(t, conn.QueryRow(p.ctx, "SELECT labelfile FROM pg_backup_stop(false)").Scan(&label))
+		testkit.Must(t, errors.Join(conn.Close(p.ctx), os.WriteFile(filepath.Join(backup, "backup_label"), []byte(label), 0o644)))
 		p.primary.exec(p.ctx, t, append(c.after, switchWAL)...)
 		eventually(p.ctx, t, func() bool { return len(p.primary.waiting(t)) == 0 })
 
 		m := newMember(t, p.base, ha.MemberID(fmt.Sprint("r", i)))
 		m.cfg.Restore = ha.Restore{Run: []string{"/bin/sh", "-ec", "cp -a " + backup + "/. .; rm pg_wal/$(sed -n 's/^START WAL.*file \\(.*\\))/\\1/p' backup_label)"}} // as if it had been recycled
 		p.archive.use(m, true)
-		must(t, m.engine.Init(p.ctx))
+		testkit.Must(t, m.engine.Init(p.ctx))
 		m.start(p.ctx, t)
 		raised := func() bool {
 			o, err := m.engine.Observe(p.ctx)
-			must(t, err)
+			testkit.Must(t, err)
 			return strings.Contains(fmt.Sprint(o.Warnings.List()), "during the backup")
 		}
 		if raised() != c.suspect {
 			t.Errorf("after %q: alarm raised = %v, want %v", c.during, !c.suspect, c.suspect)
 		}
-		if must(t, os.RemoveAll(m.cfg.DataDir+".run/restore-suspect.txt")); raised() {
+		if testkit.Must(t, os.RemoveAll(m.cfg.DataDir+".run/restore-suspect.txt")); raised() {
 			t.Error("the alarm outlasts its file")
 		}
-		must(t, m.engine.Stop(p.ctx, ha.StopImmediate))
+		testkit.Must(t, m.engine.Stop(p.ctx, ha.StopImmediate))
 	}
 }
 
 func TestStandbyKeepsItsSessionWhileTheDatabasesAreLocked(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	p := newArchivingPair(t, "")
 	p.standby.observe(p.ctx, t)
 	conn := p.primary.lock(p.ctx, t, "pg_catalog.pg_database")
 	_, err := conn.Exec(p.ctx, "SELECT pg_switch_wal()") // sends the lock to the standby
-	must(t, err)
+	testkit.Must(t, err)
 	end := time.Now().Add(5 * time.Second) // several inspections
 	eventually(p.ctx, t, func() bool {
 		if o := p.standby.observe(p.ctx, t); !o.Answers {
@@ -156,7 +153,6 @@ func TestStandbyKeepsItsSessionWhileTheDatabasesAreLocked(t *testing.T) {
 }
 
 func TestSpoiledCopiesAreSuspended(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	if needPostgres(t); release() < 15 {
 		t.Skip("needs pg_backup_start")
 	}
@@ -165,31 +161,31 @@ func TestSpoiledCopiesAreSuspended(t *testing.T) {
 	primary.start(ctx, t)
 	primary.exec(ctx, t, "CREATE DATABASE a", "SELECT pg_create_physical_replication_slot('keep', true)")
 	conn, err := pgx.Connect(ctx, primary.engine.ConnString("postgres"))
-	must(t, err)
+	testkit.Must(t, err)
 	_, err = conn.Exec(ctx, "SELECT pg_backup_start('test', true)")
-	must(t, err)
+	testkit.Must(t, err)
 	primary.exec(ctx, t, "CREATE DATABASE b TEMPLATE a STRATEGY FILE_COPY", "DROP DATABASE a")
 	var label string
-	must(t, conn.QueryRow(ctx, "SELECT labelfile FROM pg_backup_stop(false)").Scan(&label))
-	must(t, errors.Join(conn.Close(ctx), exec.Command("cp", "-a", primary.cfg.DataDir, backup).Run()))
-	must(t, errors.Join(os.WriteFile(filepath.Join(backup, "backup_label"), []byte(label), 0o644), exec.Command("sh", "-c", `rm -r "$0"/postmaster.pid "$0"/pgsql_tmp*`, backup).Run()))
+	testkit.Must(t, conn.QueryRow(ctx, "SELECT labelfile FROM pg_backup_stop(false)").Scan(&label))
+	testkit.Must(t, errors.Join(conn.Close(ctx), exec.Command("cp", "-a", primary.cfg.DataDir, backup).Run()))
+	testkit.Must(t, errors.Join(os.WriteFile(filepath.Join(backup, "backup_label"), []byte(label), 0o644), exec.Command("sh", "-c", `rm -r "$0"/postmaster.pid "$0"/pgsql_tmp*`, backup).Run()))
 	copies := 0
 	m.cfg.FirstCopy = func(context.Context, ha.Upstream) error {
 		copies++
 		return exec.Command("cp", "-a", backup+"/.", m.cfg.DataDir).Run()
 	}
-	must(t, m.engine.Close())
+	testkit.Must(t, m.engine.Close())
 	m.replaceEngine()
 	spec := ha.RejoinSpec{Upstream: primary.Upstream()}
 	for attempt := 1; attempt <= 4; attempt++ {
 		if attempt <= 3 { // only a member without data restores the backup
-			must(t, errors.Join(os.RemoveAll(m.cfg.DataDir), os.RemoveAll(filepath.Join(m.cfg.DataDir+".run", pgdata.IncompleteMarker))))
+			testkit.Must(t, errors.Join(os.RemoveAll(m.cfg.DataDir), os.RemoveAll(filepath.Join(m.cfg.DataDir+".run", pgdata.IncompleteMarker))))
 		}
 		if err := m.engine.Rejoin(ctx, spec); err == nil || errors.Is(err, ha.ErrCannotCopy) != (attempt >= 3) || copies != min(attempt, 3) {
 			t.Fatalf("attempt %d = %v after %d copies, want three copies and then ErrCannotCopy", attempt, err, copies)
 		}
 	}
 	spec.Copy = true
-	must(t, m.engine.Rejoin(ctx, spec))
+	testkit.Must(t, m.engine.Rejoin(ctx, spec))
 	m.streams(ctx, t)
 }

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -14,29 +16,28 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestFirstCopyFromABackup verifies that a member without data is created from a backup, and
 // fetches the newer WAL from its upstream. A backup of another database is discarded.
 func TestFirstCopyFromABackup(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	dir := tempDir(t)
 	first := newCopy(t, dir, "m1")
 	first.start(ctx, t)
-	must(t, first.engine.SetSync(ctx, ha.SyncSet{}))
+	testkit.Must(t, first.engine.SetSync(ctx, ha.SyncSet{}))
 	backup := filepath.Join(dir, "backup")
 	host, port, _ := strings.Cut(first.Upstream().Address, ":")
 	bin, err := postgres.FindBinaries(ctx)
-	must(t, err)
+	testkit.Must(t, err)
 	save := exec.Command(filepath.Join(bin.Dir, "pg_basebackup"), "-h", host, "-p", port, "-U", "gausskit", "-D", backup, "-X", "none", "-c", "fast", "--no-password")
 	save.Env = append(os.Environ(), "PGPASSWORD="+string(first.cfg.Replication.Password))
 	if out, err := save.CombinedOutput(); err != nil {
 		t.Fatalf("cannot take the backup: %v: %s", err, out)
 	}
-	must(t, first.Write(ctx, "after the backup"))
+	testkit.Must(t, first.Write(ctx, "after the backup"))
 	restoreTo := func(to string) error {
 		script := "cp -a " + backup + "/. " + to
 		if os.Getuid() == 0 {
@@ -60,9 +61,9 @@ func TestFirstCopyFromABackup(t *testing.T) {
 			}
 			return restore(m.cfg.DataDir)
 		}
-		must(t, m.engine.Close())
+		testkit.Must(t, m.engine.Close())
 		m.replaceEngine()
-		must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: first.Upstream()}))
+		testkit.Must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: first.Upstream()}))
 		if called != 1 {
 			t.Errorf("%s: FirstCopy was called %d times", name, called)
 		}
@@ -70,31 +71,29 @@ func TestFirstCopyFromABackup(t *testing.T) {
 			has, err := m.Has(ctx, "after the backup")
 			return err == nil && has && m.observe(ctx, t).Streaming
 		})
-		must(t, m.engine.Stop(ctx, ha.StopFast))
+		testkit.Must(t, m.engine.Stop(ctx, ha.StopFast))
 	}
 }
 
 func TestFirstCopyMayCreateTheDirectoryAgain(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, primary := newPrimary(t)
-	must(t, primary.Write(ctx, "a"))
+	testkit.Must(t, primary.Write(ctx, "a"))
 	base := tempDir(t)
 	m, backup := newMember(t, base, "m2"), primary.backup(ctx, t, filepath.Join(base, "backup"))
 	m.cfg.FirstCopy = func(context.Context, ha.Upstream) error {
-		must(t, os.WriteFile(filepath.Join(backup, "from-program"), nil, 0o644))
-		must(t, os.Remove(m.cfg.DataDir))
+		testkit.Must(t, os.WriteFile(filepath.Join(backup, "from-program"), nil, 0o644))
+		testkit.Must(t, os.Remove(m.cfg.DataDir))
 		return os.Rename(backup, m.cfg.DataDir)
 	}
 	m.replaceEngine()
-	must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
+	testkit.Must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
 	m.has(ctx, t, "a")
 	m.file(t, "from-program")
 }
 
 func TestAfterCopyAlsoFollowsARepeatedCopy(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, primary := newPrimary(t)
-	must(t, primary.Write(ctx, "a"))
+	testkit.Must(t, primary.Write(ctx, "a"))
 	m, result := newMember(t, tempDir(t), "m2"), errors.New("interrupted")
 	m.cfg.AfterCopy = func(context.Context, ha.Upstream) error {
 		if result != nil {
@@ -107,7 +106,7 @@ func TestAfterCopyAlsoFollowsARepeatedCopy(t *testing.T) {
 		t.Fatalf("Rejoin() = %v, want the error of AfterCopy and a stopped server", err)
 	}
 	result = nil
-	must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
+	testkit.Must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
 	m.has(ctx, t, "a")
 	m.file(t, "adapted")
 }

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -14,7 +16,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 const (
@@ -27,7 +29,7 @@ func mountOver(t *testing.T, volume, dir string) {
 	if err := syscall.Mount(volume, dir, "", syscall.MS_BIND, ""); err != nil {
 		t.Skipf("cannot mount here: %v", err)
 	}
-	t.Cleanup(func() { must(t, syscall.Unmount(dir, syscall.MNT_DETACH)) })
+	t.Cleanup(func() { testkit.Must(t, syscall.Unmount(dir, syscall.MNT_DETACH)) })
 }
 
 func (m *member) wantAnswer(ctx context.Context, t *testing.T, query, want string) {
@@ -40,7 +42,6 @@ func (m *member) wantAnswer(ctx context.Context, t *testing.T, query, want strin
 // onAnotherHost runs the test again on a host that has its own volume at the path of the primary's
 // tablespace, which holds the table big. Only that second run gets a member.
 func onAnotherHost(t *testing.T, test func(ctx context.Context, m *member, up ha.Upstream, space, digest string)) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	if part := strings.Split(os.Getenv(elsewhereVar), "\n"); len(part) > 1 {
@@ -71,19 +72,18 @@ func otherInstance(ctx context.Context, t *testing.T) (other *member, space stri
 	other.makeSpace(t, space)
 	other.exec(ctx, t, "CREATE TABLESPACE s LOCATION '"+space+"'", "CREATE TABLE big TABLESPACE s AS SELECT 'other' AS v FROM generate_series(1, 1000)",
 		"CREATE TABLE later TABLESPACE s AS SELECT 2 AS n")
-	must(t, other.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, other.engine.Stop(ctx, ha.StopFast))
 	return other, space
 }
 
 func TestVolumeMountedDuringACopyIsKept(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, primary := newPrimary(t)
 	primary.exec(ctx, t, "CREATE TABLE big AS "+bigRows)
 	base := tempDir(t)
 	volume, m := newCopy(t, base, "volume"), newMember(t, base, "m2")
 	volume.start(ctx, t)
 	volume.commitRows(ctx, t, "only here", 20)
-	must(t, volume.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, volume.engine.Stop(ctx, ha.StopFast))
 
 	done := make(chan error, 1)
 	go func() { done <- m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}) }()
@@ -92,10 +92,10 @@ func TestVolumeMountedDuringACopyIsKept(t *testing.T) {
 	expectError(t, "the copy", <-done, "was mounted or moved there")
 	expectError(t, "the next copy", m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}), "was replaced during an interrupted copy")
 
-	must(t, os.Remove(m.cfg.DataDir+".run/incomplete")) // as that error advises
+	testkit.Must(t, os.Remove(m.cfg.DataDir+".run/incomplete")) // as that error advises
 	m.start(ctx, t)
 	m.wantAnswer(ctx, t, "SELECT count(*)::text FROM rows WHERE key LIKE 'only here%'", "20")
-	must(t, m.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, m.engine.Stop(ctx, ha.StopFast))
 }
 
 func TestTablespaceMountedDuringACopyIsKept(t *testing.T) {
@@ -114,12 +114,12 @@ func TestTablespaceMountedDuringACopyIsKept(t *testing.T) {
 // TestReinitOfAStoppedServerDeletesNoTablespaceFile covers data whose catalog cannot be read.
 func TestReinitOfAStoppedServerDeletesNoTablespaceFile(t *testing.T) {
 	onAnotherHost(t, func(ctx context.Context, m *member, up ha.Upstream, space, digest string) {
-		must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up}))
+		testkit.Must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up}))
 		m.streams(ctx, t)
 		file := m.ask(ctx, t, "SELECT regexp_replace(pg_relation_filepath('later'), '^pg_tblspc/[0-9]+/', '')")
-		must(t, m.engine.Stop(ctx, ha.StopFast))
+		testkit.Must(t, m.engine.Stop(ctx, ha.StopFast))
 		check := shareTablespace(ctx, t, filepath.Join(space, file))
-		must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up, Copy: true}))
+		testkit.Must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up, Copy: true}))
 		m.streams(ctx, t)
 		m.wantAnswer(ctx, t, bigDigest, digest)
 		check(strings.Join(glob(t, space, "replaced-*", file), ""))
@@ -132,12 +132,12 @@ func TestReinitKeepsAnotherInstancesTablespaceFiles(t *testing.T) {
 	onAnotherHost(t, func(ctx context.Context, m *member, up ha.Upstream, space, digest string) {
 		reinit := ha.RejoinSpec{Upstream: up, Copy: true}
 		wal := m.cfg.DataDir + ".wal"
-		must(t, m.engine.Rejoin(ctx, reinit))
-		must(t, m.engine.Stop(ctx, ha.StopFast))
-		must(t, errors.Join(os.Rename(m.cfg.DataDir+"/pg_wal", wal), os.Symlink(wal, m.cfg.DataDir+"/pg_wal")))
-		must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: up}))
+		testkit.Must(t, m.engine.Rejoin(ctx, reinit))
+		testkit.Must(t, m.engine.Stop(ctx, ha.StopFast))
+		testkit.Must(t, errors.Join(os.Rename(m.cfg.DataDir+"/pg_wal", wal), os.Symlink(wal, m.cfg.DataDir+"/pg_wal")))
+		testkit.Must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: up}))
 		m.streams(ctx, t)
-		must(t, m.engine.Rejoin(ctx, reinit))
+		testkit.Must(t, m.engine.Rejoin(ctx, reinit))
 		m.streams(ctx, t)
 		if left := glob(t, space, "*"); len(left) != 1 {
 			t.Fatalf("after a reinit the tablespace has %v, want only the new copy", left)
@@ -150,14 +150,14 @@ func TestReinitKeepsAnotherInstancesTablespaceFiles(t *testing.T) {
 		other.start(ctx, t)
 		other.exec(ctx, t, "DROP TABLE big, later", "CREATE TABLE theirs TABLESPACE s AS SELECT generate_series(1, 500) AS n", "CHECKPOINT")
 		file := other.ask(ctx, t, "SELECT pg_relation_filepath('theirs')")
-		must(t, other.engine.Stop(ctx, ha.StopFast))
+		testkit.Must(t, other.engine.Stop(ctx, ha.StopFast))
 		parts := strings.SplitN(file, "/", 3) // pg_tblspc, the OID and the rest
 		link := filepath.Join(other.cfg.DataDir, parts[0], parts[1])
-		relink := func(to string) { must(t, errors.Join(os.Remove(link), os.Symlink(to, link))) }
-		must(t, exec.Command("cp", "-a", filepath.Join(own, parts[2]), filepath.Join(space, parts[2])).Run())
+		relink := func(to string) { testkit.Must(t, errors.Join(os.Remove(link), os.Symlink(to, link))) }
+		testkit.Must(t, exec.Command("cp", "-a", filepath.Join(own, parts[2]), filepath.Join(space, parts[2])).Run())
 		relink(space)
 		pgCtl := func(action string) {
-			must(t, other.command(ctx, t, "pg_ctl", action, "-D", other.cfg.DataDir, "-l", other.engine.LogFile()).Run())
+			testkit.Must(t, other.command(ctx, t, "pg_ctl", action, "-D", other.cfg.DataDir, "-l", other.engine.LogFile()).Run())
 		}
 		pgCtl("start")
 		if err := m.engine.Rejoin(ctx, reinit); !errors.Is(err, ha.ErrCannotCopy) {
@@ -167,7 +167,7 @@ func TestReinitKeepsAnotherInstancesTablespaceFiles(t *testing.T) {
 		m.wantAnswer(ctx, t, bigDigest, digest)
 
 		pgCtl("stop")
-		must(t, m.engine.Rejoin(ctx, reinit))
+		testkit.Must(t, m.engine.Rejoin(ctx, reinit))
 		m.streams(ctx, t)
 		m.wantAnswer(ctx, t, bigDigest, digest)
 		aside := glob(t, space, "replaced-*")
@@ -181,15 +181,14 @@ func TestReinitKeepsAnotherInstancesTablespaceFiles(t *testing.T) {
 }
 
 func TestCopyFailsIfItLacksALinkedDatabase(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, primary, standby := newPair(t)
 	primary.exec(ctx, t, "CREATE DATABASE moved")
 	primary.execIn(ctx, t, "moved", "CREATE TABLE kept AS SELECT generate_series(1, 500) AS n")
-	must(t, primary.Write(ctx, "a"))
+	testkit.Must(t, primary.Write(ctx, "a"))
 	standby.has(ctx, t, "a")
 	name := "base/" + primary.ask(ctx, t, "SELECT oid::text FROM pg_database WHERE datname = 'moved'")
 	dir, elsewhere := filepath.Join(primary.cfg.DataDir, name), primary.cfg.DataDir+".moved"
-	must(t, errors.Join(os.Rename(dir, elsewhere), os.Symlink(elsewhere, dir)))
+	testkit.Must(t, errors.Join(os.Rename(dir, elsewhere), os.Symlink(elsewhere, dir)))
 
 	err := standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Copy: true})
 	if expectError(t, "reinit", err, "the copy lacks "+name); !errors.Is(err, ha.ErrCannotCopy) {
@@ -203,40 +202,37 @@ func TestCopyFailsIfItLacksALinkedDatabase(t *testing.T) {
 func divergedWithLinkedWAL(ctx context.Context, t *testing.T) (old, next *member, volume string) {
 	old, next = divergedBy(ctx, t, 2)
 	wal, volume := filepath.Join(old.cfg.DataDir, "pg_wal"), old.cfg.DataDir+".wal"
-	must(t, errors.Join(os.Rename(wal, volume), os.Symlink(volume, wal), next.Write(ctx, "new")))
+	testkit.Must(t, errors.Join(os.Rename(wal, volume), os.Symlink(volume, wal), next.Write(ctx, "new")))
 	old.cfg.Parameters["restore_command"] = "false" // the engine then keeps a file of its own in pg_wal
 	old.replaceEngine()
 	return old, next, volume
 }
 
 func TestLinkedWALIsRewound(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx := testContext(t)
 	old, next, _ := divergedWithLinkedWAL(ctx, t)
-	must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream(), NoCopy: true}))
+	testkit.Must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream(), NoCopy: true}))
 	old.has(ctx, t, "new")
 }
 
 func TestArchiveBesideTheWALSurvivesARejoin(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx := testContext(t)
 	old, next, volume := divergedWithLinkedWAL(ctx, t)
 	archived := filepath.Join(volume, "archive", "000000010000000000000001")
-	must(t, errors.Join(os.Mkdir(filepath.Dir(archived), 0o755), os.WriteFile(archived, nil, 0o644)))
-	must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream()}))
+	testkit.Must(t, errors.Join(os.Mkdir(filepath.Dir(archived), 0o755), os.WriteFile(archived, nil, 0o644)))
+	testkit.Must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream()}))
 	old.has(ctx, t, "new")
 	_, err := os.Stat(archived)
-	must(t, err)
+	testkit.Must(t, err)
 }
 
 func TestCopyKeepsADatabaseOfAnotherVersion(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, primary := newPrimary(t)
 	m := newCopy(t, tempDir(t), "m2")
 	control := strings.Repeat("another database", 512)
-	must(t, errors.Join(os.WriteFile(m.cfg.DataDir+"/PG_VERSION", []byte("9.6\n"), 0o600), os.WriteFile(m.cfg.DataDir+"/global/pg_control", []byte(control), 0o600)))
+	testkit.Must(t, errors.Join(os.WriteFile(m.cfg.DataDir+"/PG_VERSION", []byte("9.6\n"), 0o600), os.WriteFile(m.cfg.DataDir+"/global/pg_control", []byte(control), 0o600)))
 	m.replaceEngine()
-	must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Copy: true}))
+	testkit.Must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Copy: true}))
 	m.streams(ctx, t)
 	if kept, _ := filepath.Glob(m.cfg.DataDir + ".run/replaced-*/global/pg_control"); len(kept) != 1 {
 		t.Errorf("the run directory has the control files %v, want that of the other database", kept)
@@ -244,10 +240,9 @@ func TestCopyKeepsADatabaseOfAnotherVersion(t *testing.T) {
 }
 
 func TestSecondManagerWithAnotherRunDirectory(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, first := newPrimary(t)
 	claim := func(m *member) error { _, err := m.engine.Claim(ctx); return err }
-	must(t, claim(first))
+	testkit.Must(t, claim(first))
 	twin := func(dataDir string) *member {
 		m := &member{t: t, cfg: first.cfg}
 		m.cfg.DataDir, m.cfg.RunDir = dataDir, filepath.Join(tempDir(t), "run")
@@ -258,11 +253,11 @@ func TestSecondManagerWithAnotherRunDirectory(t *testing.T) {
 	if err := claim(second); !errors.Is(err, ha.ErrClaimed) {
 		t.Errorf("the second claim: %v, want %v", err, ha.ErrClaimed)
 	}
-	must(t, first.engine.Stop(ctx, ha.StopFast))
-	must(t, exec.Command("cp", "-a", first.cfg.DataDir, first.cfg.DataDir+"2").Run())
-	must(t, claim(twin(first.cfg.DataDir+"2")))
+	testkit.Must(t, first.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, exec.Command("cp", "-a", first.cfg.DataDir, first.cfg.DataDir+"2").Run())
+	testkit.Must(t, claim(twin(first.cfg.DataDir+"2")))
 
-	must(t, errors.Join(first.engine.Release(), claim(second)))
+	testkit.Must(t, errors.Join(first.engine.Release(), claim(second)))
 	if err := claim(first); !errors.Is(err, ha.ErrClaimed) {
 		t.Errorf("the first manager's return: %v, want %v", err, ha.ErrClaimed)
 	}
@@ -272,22 +267,22 @@ func TestSecondManagerWithAnotherRunDirectory(t *testing.T) {
 // of a relation of the member.
 func TestCopyKeepsASharedFileIfThereIsASecondInstance(t *testing.T) {
 	onAnotherHost(t, func(ctx context.Context, m *member, up ha.Upstream, space, digest string) {
-		must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up}))
+		testkit.Must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up}))
 		m.streams(ctx, t)
 		file := m.ask(ctx, t, "SELECT regexp_replace(pg_relation_filepath('later'), '^pg_tblspc/[0-9]+/', '')")
 		sign := filepath.Join(filepath.Dir(file), "99999")
 		shared, own := shareTablespace(ctx, t, filepath.Join(space, file)), shareTablespace(ctx, t, filepath.Join(space, sign))
-		must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up, Copy: true}))
+		testkit.Must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up, Copy: true}))
 		m.streams(ctx, t)
 		m.wantAnswer(ctx, t, bigDigest, digest)
 		shared(strings.Join(glob(t, space, "replaced-*", file), ""))
 		own(strings.Join(glob(t, space, "replaced-*", sign), ""))
 
 		// Without room for two copies, only the file that is not the member's is kept.
-		must(t, os.RemoveAll(glob(t, space, "replaced-*")[0]))
+		testkit.Must(t, os.RemoveAll(glob(t, space, "replaced-*")[0]))
 		size := m.ask(ctx, t, "SELECT (pg_tablespace_size('s') * 3 / 2)::text")
-		must(t, errors.Join(os.WriteFile(filepath.Join(space, sign), []byte("other"), 0o600), syscall.Mount("", space, "", syscall.MS_REMOUNT, "size="+size)))
-		must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up, Copy: true}))
+		testkit.Must(t, errors.Join(os.WriteFile(filepath.Join(space, sign), []byte("other"), 0o600), syscall.Mount("", space, "", syscall.MS_REMOUNT, "size="+size)))
+		testkit.Must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up, Copy: true}))
 		m.streams(ctx, t)
 		if aside := glob(t, space, "replaced-*", "*", "*", "*"); len(aside) != 1 {
 			t.Errorf("set aside on a small volume: %v, want only the other instance's file", aside)
@@ -296,23 +291,22 @@ func TestCopyKeepsASharedFileIfThereIsASecondInstance(t *testing.T) {
 }
 
 func TestUpgradeKeepsAnotherInstancesTablespaceFiles(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	for _, name := range []string{"same manager", "restarted manager"} {
 		t.Run(name, func(t *testing.T) {
 			p := newUpgradePair(t)
 			ctx, m, space := p.ctx, p.primary, filepath.Join(tempDir(t), "space")
-			must(t, p.standby.engine.Stop(ctx, ha.StopFast)) // it would use the same directory
+			testkit.Must(t, p.standby.engine.Stop(ctx, ha.StopFast)) // it would use the same directory
 			m.makeSpace(t, space)
 			m.exec(ctx, t, "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT active",
 				"CREATE TABLESPACE s LOCATION '"+space+"'", "CREATE TABLE big TABLESPACE s AS "+bigRows, "CREATE DATABASE inside TABLESPACE s")
 			digest, mine := m.ask(ctx, t, bigDigest), m.ask(ctx, t, "SELECT regexp_replace(pg_relation_filepath('big'), '^pg_tblspc/[0-9]+/', '')")
 			theirs := filepath.Join(filepath.Dir(mine), "99999")
 			check := shareTablespace(ctx, t, filepath.Join(space, theirs))
-			must(t, p.convert())
+			testkit.Must(t, p.convert())
 			if name == "restarted manager" {
 				m.replaceEngine()
 			}
-			must(t, m.engine.FinishUpgrade(ctx))
+			testkit.Must(t, m.engine.FinishUpgrade(ctx))
 			m.start(ctx, t)
 			m.wantAnswer(ctx, t, bigDigest, digest)
 			check(strings.Join(glob(t, space, "replaced-*", theirs), ""))

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -9,12 +11,11 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // The manager is replaced while the setting is off, so only the run directory shows that a flush is due.
 func TestDataIsFlushedWhenFsyncIsOnAgain(t *testing.T) {
-	longtest.Skip(t, "starts a real server")
 	needPostgres(t)
 	for _, setting := range []string{"fsync", "full_page_writes"} {
 		t.Run(setting, func(t *testing.T) { testFlushAfter(t, setting) })
@@ -33,12 +34,12 @@ func testFlushAfter(t *testing.T, setting string) {
 		m.cfg.Parameters[setting] = value
 		m.replaceEngine()
 		_, err := m.engine.Claim(ctx)
-		must(t, err)
+		testkit.Must(t, err)
 		m.start(ctx, t)
 	}
 	startWith("off")
 	eventually(ctx, t, func() bool { return m.observe(ctx, t).Answers && marked() })
-	must(t, m.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, m.engine.Stop(ctx, ha.StopFast))
 
 	startWith("on")
 	warns := func() bool {
@@ -52,7 +53,6 @@ func testFlushAfter(t *testing.T, setting string) {
 }
 
 func TestStandbyWithoutFsyncRaisesAnAlarm(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)
 	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"net"
 	"os"
-	"os/user"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -15,7 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func TestConfigReportsAllProblemsAtOnce(t *testing.T) {
@@ -82,7 +81,7 @@ func TestBinariesOfAnotherProduct(t *testing.T) {
 	cfg := config("m1", filepath.Join(t.TempDir(), "m1"), 5432)
 	cfg.BinDir = tempDir(t)
 	for _, name := range []string{"postgres", "initdb", "pg_basebackup", "pg_controldata", "pg_rewind"} {
-		must(t, os.WriteFile(filepath.Join(cfg.BinDir, name), []byte("#!/bin/sh\necho 'postgres (PostgreSQL) 9.6.24'\n"), 0o755))
+		testkit.Must(t, os.WriteFile(filepath.Join(cfg.BinDir, name), []byte("#!/bin/sh\necho 'postgres (PostgreSQL) 9.6.24'\n"), 0o755))
 	}
 	if _, err := postgres.New(cfg); !errors.Is(err, postgres.ErrNoPostgres) || !strings.Contains(err.Error(), "too old") {
 		t.Errorf("release 9.6: %v", err)
@@ -94,7 +93,7 @@ func TestOccupiedPort(t *testing.T) {
 	ctx := testContext(t)
 	m := newCopy(t, tempDir(t), "m1")
 	l, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(m.cfg.Port))
-	must(t, err)
+	testkit.Must(t, err)
 	err = m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary})
 	if !errors.Is(err, postgres.ErrPortInUse) || !strings.Contains(err.Error(), strconv.Itoa(m.cfg.Port)) || !strings.Contains(err.Error(), m.cfg.DataDir) {
 		t.Errorf("start on an occupied port: %v", err)
@@ -102,67 +101,8 @@ func TestOccupiedPort(t *testing.T) {
 	if ha.Uncertain(err) || m.observe(ctx, t).Running {
 		t.Error("the server must not run")
 	}
-	must(t, l.Close())
+	testkit.Must(t, l.Close())
 	m.start(ctx, t)
-}
-
-func TestForeignDirectoryIsNotTouched(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
-	needPostgres(t)
-	ctx := testContext(t)
-	base := tempDir(t)
-	m, other := newMember(t, base, "m1"), newCopy(t, base, "m2")
-	other.start(ctx, t)
-	file := filepath.Join(m.cfg.DataDir, "thesis.txt")
-	must(t, os.Mkdir(m.cfg.DataDir, 0o755))
-	must(t, os.WriteFile(file, []byte("ten years of work"), 0o644))
-	for name, err := range map[string]error{
-		"start":  m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}),
-		"rejoin": m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: other.Upstream()}),
-	} {
-		if !errors.Is(err, postgres.ErrForeignData) || !strings.Contains(err.Error(), m.cfg.DataDir) {
-			t.Errorf("%s on a foreign directory: %v", name, err)
-		}
-	}
-	if err := m.engine.Init(ctx); !errors.Is(err, ha.ErrDataExists) {
-		t.Errorf("init of a foreign directory: %v", err)
-	}
-	if o := m.observe(ctx, t); o.Data != ha.DataForeign || o.Running {
-		t.Errorf("observed: %+v", o)
-	}
-	if text, err := os.ReadFile(file); err != nil || string(text) != "ten years of work" {
-		t.Errorf("the file: %q, %v", text, err)
-	}
-	info, err := os.Stat(m.cfg.DataDir)
-	must(t, err)
-	if info.Mode().Perm() != 0o755 {
-		t.Errorf("its directory has mode %v", info.Mode())
-	}
-}
-
-func TestDataOfAnotherClusterIsNotReplaced(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
-	needPostgres(t)
-	ctx := testContext(t)
-	base := tempDir(t)
-	stranger, primary := newMember(t, base, "m1"), newCopy(t, base, "m2")
-	must(t, stranger.engine.Init(ctx))
-	stranger.start(ctx, t)
-	must(t, stranger.engine.Stop(ctx, ha.StopFast))
-	primary.start(ctx, t)
-	before := stranger.observe(ctx, t)
-	for name, err := range map[string]error{
-		"start":  stranger.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: primary.Upstream()}),
-		"rejoin": stranger.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}),
-		"copy":   stranger.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Copy: true}),
-	} {
-		if !errors.Is(err, postgres.ErrForeignData) || !strings.Contains(err.Error(), before.SystemID) {
-			t.Errorf("%s with another cluster's data: %v", name, err)
-		}
-	}
-	if after := stranger.observe(ctx, t); after.SystemID != before.SystemID || after.Running || !after.Clean {
-		t.Errorf("observed: %+v", after)
-	}
 }
 
 func TestDataThatTheServerWouldReject(t *testing.T) {
@@ -173,120 +113,29 @@ func TestDataThatTheServerWouldReject(t *testing.T) {
 	start := func() error { return m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}) }
 	version := filepath.Join(m.cfg.DataDir, "PG_VERSION")
 	text, err := os.ReadFile(version)
-	must(t, err)
-	must(t, os.WriteFile(version, []byte("11\n"), 0o600))
+	testkit.Must(t, err)
+	testkit.Must(t, os.WriteFile(version, []byte("11\n"), 0o600))
 	if err := start(); !errors.Is(err, postgres.ErrVersion) || !strings.Contains(err.Error(), "release 11") {
 		t.Errorf("start with data of release 11: %v", err)
 	}
-	must(t, os.WriteFile(version, text, 0o600))
-	must(t, os.Chmod(m.cfg.DataDir, 0o755))
-	must(t, start())
-	must(t, m.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, os.WriteFile(version, text, 0o600))
+	testkit.Must(t, os.Chmod(m.cfg.DataDir, 0o755))
+	testkit.Must(t, start())
+	testkit.Must(t, m.engine.Stop(ctx, ha.StopFast))
 	wantMode(t, m.cfg.DataDir, 0o700)
 	if os.Getuid() == 0 {
 		info, err := os.Stat(version)
-		must(t, err)
-		must(t, os.Chown(m.cfg.DataDir, 0, 0))
+		testkit.Must(t, err)
+		testkit.Must(t, os.Chown(m.cfg.DataDir, 0, 0))
 		if err := start(); !errors.Is(err, postgres.ErrPermission) || !strings.Contains(err.Error(), "belongs to uid 0") {
 			t.Errorf("start with root's data: %v", err)
 		}
-		must(t, os.Chown(m.cfg.DataDir, ownerOf(info), -1))
-		must(t, os.Chmod(base, 0o700))
+		testkit.Must(t, os.Chown(m.cfg.DataDir, ownerOf(info), -1))
+		testkit.Must(t, os.Chmod(base, 0o700))
 		if err := start(); !errors.Is(err, postgres.ErrPermission) || !strings.Contains(err.Error(), "cannot enter "+base) {
 			t.Errorf("start below a closed directory: %v", err)
 		}
-		must(t, os.Chmod(base, 0o755))
+		testkit.Must(t, os.Chmod(base, 0o755))
 	}
 	m.start(ctx, t)
-}
-
-func TestMembersCannotFollowThemselves(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
-	needPostgres(t)
-	ctx := testContext(t)
-	m := newCopy(t, tempDir(t), "m1")
-	for name, err := range map[string]error{
-		"follow": m.engine.Follow(ctx, m.Upstream()),
-		"rejoin": m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: m.Upstream()}),
-	} {
-		if err == nil || !strings.Contains(err.Error(), "this member itself") {
-			t.Errorf("%s = %v, want an error that the upstream is this member itself", name, err)
-		}
-	}
-	for _, address := range []string{"", "host", "host:0", "host:x", ":5432"} {
-		if err := m.engine.Follow(ctx, ha.Upstream{Member: "m2", Address: address}); err == nil || !strings.Contains(err.Error(), "want host:port") {
-			t.Errorf("follow %q: %v", address, err)
-		}
-	}
-}
-
-// TestCopyNeedsThePassword verifies that a copy without a password fails with advice.
-func TestCopyNeedsThePassword(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
-	needPostgres(t)
-	ctx := testContext(t)
-	base := tempDir(t)
-	primary, m := newCopy(t, base, "m1"), newMember(t, base, "m2")
-	primary.start(ctx, t)
-	m.cfg.Replication.Password = ""
-	m.replaceEngine()
-	spec := ha.RejoinSpec{Upstream: primary.Upstream()}
-	if err := m.engine.Rejoin(ctx, spec); err == nil || !strings.Contains(err.Error(), "copy the file from the member that created the database") {
-		t.Errorf("without a password: %v", err)
-	}
-	if o := m.observe(ctx, t); o.Data != ha.DataNone {
-		t.Errorf("observed: %+v", o)
-	}
-	m.cfg.Replication.Password = "wrong"
-	m.replaceEngine()
-	if err := m.engine.Rejoin(ctx, spec); err == nil || strings.Contains(err.Error(), "wrong") || !strings.Contains(err.Error(), "password authentication failed") {
-		t.Errorf("with a wrong password: %v", err)
-	}
-	m.cfg.Replication.Password = testPassword // replaces the wrong password in the file
-	m.replaceEngine()
-	must(t, m.engine.Rejoin(ctx, spec))
-	m.streams(ctx, t)
-}
-
-// TestServerRunsAsTheConfiguredUser applies only if the tests run as root.
-func TestServerRunsAsTheConfiguredUser(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
-	needPostgres(t)
-	cfg := config("m1", filepath.Join(tempDir(t), "m1"), freePort(t))
-	if os.Getuid() != 0 {
-		cfg.OSUser = "root"
-		if _, err := postgres.New(cfg); err == nil || !strings.Contains(err.Error(), "only root can") {
-			t.Errorf("another user without being root: %v", err)
-		}
-		return
-	}
-	cfg.OSUser = "root"
-	if _, err := postgres.New(cfg); err == nil || !strings.Contains(err.Error(), "refuses to run as root") {
-		t.Errorf("as root: %v", err)
-	}
-	cfg.OSUser = "no such user"
-	if _, err := postgres.New(cfg); err == nil || !strings.Contains(err.Error(), "no such user") {
-		t.Errorf("New with an unknown user = %v, want an error that names it", err)
-	}
-	nobody, err := user.Lookup("nobody")
-	if err != nil {
-		t.Skip(err)
-	}
-	cfg.OSUser = "nobody"
-	ctx := testContext(t)
-	m := &member{t: t, cfg: cfg}
-	m.engine = m.newEngine()
-	must(t, m.engine.Init(ctx))
-	m.start(ctx, t)
-	defer func() { must(t, m.engine.Stop(ctx, ha.StopImmediate)) }()
-	pid, err := m.pid()
-	must(t, err)
-	info, err := os.Stat("/proc/" + strconv.Itoa(pid))
-	must(t, err)
-	if got := strconv.Itoa(ownerOf(info)); got != nobody.Uid {
-		t.Errorf("the server runs as uid %s, want %s", got, nobody.Uid)
-	}
-	if o := m.observe(ctx, t); !o.Writable {
-		t.Errorf("observed: %+v", o)
-	}
 }

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -13,7 +15,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func hasWarning(o ha.Observation, code ha.AlarmCode, part string) bool {
@@ -25,7 +27,6 @@ func hasWarning(o ha.Observation, code ha.AlarmCode, part string) bool {
 // applies to the whole server or to all application databases. A default that affects only one of
 // several databases does not count.
 func TestReadOnlyDefaultRefusesWrites(t *testing.T) {
-	longtest.Skip(t, "each step waits for an inspection")
 	ctx, m := newPrimary(t)
 	for _, step := range []struct {
 		statements []string
@@ -47,15 +48,14 @@ func TestReadOnlyDefaultRefusesWrites(t *testing.T) {
 }
 
 func TestWaitingCommitIsObserved(t *testing.T) {
-	longtest.Skip(t, "waits for inspections")
 	ctx, m := newPrimary(t)
-	must(t, m.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
+	testkit.Must(t, m.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
 	soon, cancel := context.WithTimeout(ctx, time.Minute)
 	done := make(chan error)
 	go func() { done <- m.Write(soon, "waits") }()
 	eventually(ctx, t, func() bool { return m.observe(ctx, t).WaitingCommit != "" })
-	must(t, m.engine.SetSync(ctx, ha.SyncSet{}))
-	must(t, <-done)
+	testkit.Must(t, m.engine.SetSync(ctx, ha.SyncSet{}))
+	testkit.Must(t, <-done)
 	cancel()
 	eventually(ctx, t, func() bool { return m.observe(ctx, t).WaitingCommit == "" })
 }
@@ -63,13 +63,12 @@ func TestWaitingCommitIsObserved(t *testing.T) {
 // TestArchiveAndSlotWarnings verifies that the archive and slot warnings include their backlog, and
 // are cleared once the cause is fixed.
 func TestArchiveAndSlotWarnings(t *testing.T) {
-	longtest.Skip(t, "an archive must fail for 5 seconds")
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)
 	works := filepath.Join(base, "archive-works")
 	m := newCopy(t, base, "m1")
 	m.cfg.Parameters = map[string]string{"archive_mode": "on", "archive_command": "test -e " + works, "min_wal_size": "2MB", "max_wal_size": "2MB"}
-	must(t, m.engine.Close())
+	testkit.Must(t, m.engine.Close())
 	m.replaceEngine()
 	m.start(ctx, t)
 	m.ask(ctx, t, "SELECT pg_create_physical_replication_slot('forgotten', true)::text")
@@ -92,7 +91,7 @@ func TestArchiveAndSlotWarnings(t *testing.T) {
 	if want := m.ask(ctx, t, "SELECT split_part(version(), ' ', 2)"); o.ServerVersion != want {
 		t.Errorf("version %q, want %q", o.ServerVersion, want)
 	}
-	must(t, os.WriteFile(works, nil, 0o644))
+	testkit.Must(t, os.WriteFile(works, nil, 0o644))
 	m.ask(ctx, t, "SELECT pg_drop_replication_slot('forgotten')::text")
 	switchWAL() // wakes the archiver
 	eventually(ctx, t, func() bool {

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -19,13 +21,12 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/host/command"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestVolumeMountedUnderAProgramIsKept mounts a volume while a program waits for its backup, which it would
 // then unpack by the data directory's path.
 func TestVolumeMountedUnderAProgramIsKept(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, primary := newPrimary(t)
 	backup := primary.backup(ctx, t, filepath.Join(tempDir(t), "backup"))
 	for _, c := range []struct {
@@ -36,7 +37,7 @@ func TestVolumeMountedUnderAProgramIsKept(t *testing.T) {
 			volume, m := newCopy(t, tempDir(t), "m2"), newMember(t, tempDir(t), "m2")
 			volume.start(ctx, t)
 			volume.commitRows(ctx, t, "only here", 20)
-			must(t, volume.engine.Stop(ctx, ha.StopFast))
+			testkit.Must(t, volume.engine.Stop(ctx, ha.StopFast))
 
 			dir := m.cfg.DataDir
 			run := []string{"/bin/sh", "-c", `touch "$1/began"; while [ -e "$1/began" ]; do sleep 0.1; done; sleep 2; cp -a "$0/." "$1"`, backup, dir}
@@ -60,10 +61,10 @@ func TestVolumeMountedUnderAProgramIsKept(t *testing.T) {
 			expectError(t, "the first attempt", <-done, "was mounted or moved there")
 			expectError(t, "the next attempt", fill(), "was replaced during an interrupted copy")
 
-			must(t, os.Remove(dir+".run/incomplete")) // as that error advises
+			testkit.Must(t, os.Remove(dir+".run/incomplete")) // as that error advises
 			m.start(ctx, t)
 			m.wantAnswer(ctx, t, "SELECT count(*)::text FROM rows WHERE key LIKE 'only here%'", "20")
-			must(t, m.engine.Stop(ctx, ha.StopFast))
+			testkit.Must(t, m.engine.Stop(ctx, ha.StopFast))
 		})
 	}
 }
@@ -74,17 +75,17 @@ func TestCopyWaitsForAVolumeOfFstab(t *testing.T) {
 	}
 	onAnotherHost(t, func(ctx context.Context, _ *member, up ha.Upstream, _, digest string) {
 		point, fstab := tempDir(t), filepath.Join(tempDir(t), "fstab")
-		must(t, os.WriteFile(fstab, []byte("/dev/sdb "+point+" ext4 nofail 0 2\n"), 0o644))
+		testkit.Must(t, os.WriteFile(fstab, []byte("/dev/sdb "+point+" ext4 nofail 0 2\n"), 0o644))
 		mountOver(t, fstab, "/etc/fstab") // only this process has it
 		m := newMember(t, point, "m2")
 		expectError(t, "Rejoin", m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up}), "is not mounted: "+point)
 		expectError(t, "Init", m.engine.Init(ctx), "is not mounted: "+point)
 
 		mountOver(t, tempDir(t), point)
-		must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up}))
+		testkit.Must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up}))
 		m.streams(ctx, t)
 		m.wantAnswer(ctx, t, bigDigest, digest)
-		must(t, m.engine.Stop(ctx, ha.StopFast))
+		testkit.Must(t, m.engine.Stop(ctx, ha.StopFast))
 	})
 }
 
@@ -95,7 +96,7 @@ func shareTablespace(ctx context.Context, t *testing.T, path string) (check func
 	other.start(ctx, t)
 	other.exec(ctx, t, "CREATE TABLE theirs TABLESPACE s AS SELECT generate_series(1, 500) AS n")
 	own := filepath.Join(other.cfg.DataDir, other.ask(ctx, t, "SELECT pg_relation_filepath('theirs')"))
-	must(t, errors.Join(other.engine.Stop(ctx, ha.StopFast), os.MkdirAll(filepath.Dir(path), 0o755), exec.Command("mv", own, path).Run()))
+	testkit.Must(t, errors.Join(other.engine.Stop(ctx, ha.StopFast), os.MkdirAll(filepath.Dir(path), 0o755), exec.Command("mv", own, path).Run()))
 	return func(path string) {
 		t.Helper()
 		if out, err := exec.Command("cp", "-a", path, own).CombinedOutput(); err != nil {
@@ -114,25 +115,25 @@ func TestRejoinKeepsAFileWithTheNameOfAnUpstreamRelation(t *testing.T) {
 				primary := &member{t: t, cfg: m.cfg}
 				primary.cfg.Member, primary.cfg.DataDir, primary.cfg.Port = up.Member, filepath.Join(filepath.Dir(m.cfg.DataDir), "m1"), portOf(t, up)
 				primary.engine = primary.newEngine() // only for its connection string
-				must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up}))
+				testkit.Must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up}))
 				primary.exec(ctx, t, "CREATE DATABASE inside TABLESPACE s")
-				must(t, primary.Write(ctx, "shared"))
+				testkit.Must(t, primary.Write(ctx, "shared"))
 				m.has(ctx, t, "shared")
-				must(t, m.engine.Detach(ctx))
+				testkit.Must(t, m.engine.Detach(ctx))
 				if !spec.Copy {
-					must(t, m.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+					testkit.Must(t, m.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
 					m.exec(ctx, t, "CHECKPOINT", "DELETE FROM big WHERE i < 100")
-					must(t, m.engine.Stop(ctx, map[bool]ha.StopMode{true: ha.StopFast, false: ha.StopKill}[name == "rewind"]))
+					testkit.Must(t, m.engine.Stop(ctx, map[bool]ha.StopMode{true: ha.StopFast, false: ha.StopKill}[name == "rewind"]))
 				}
 				primary.exec(ctx, t, "CREATE TABLE newer TABLESPACE s AS SELECT generate_series(1, 7) AS n")
 				file := primary.ask(ctx, t, "SELECT regexp_replace(pg_relation_filepath('newer'), '^pg_tblspc/[0-9]+/', '')")
 				sameName := shareTablespace(ctx, t, filepath.Join(space, file))
 				elsewhere := filepath.Join(space, "replaced-earlier/PG_11_201809051/1/16385")
 				otherVersion := shareTablespace(ctx, t, elsewhere)
-				must(t, exec.Command("chown", "-R", "postgres", space).Run())
+				testkit.Must(t, exec.Command("chown", "-R", "postgres", space).Run())
 
 				spec.Upstream = up
-				must(t, errors.Join(m.engine.Rejoin(ctx, spec), primary.Write(ctx, "last")))
+				testkit.Must(t, errors.Join(m.engine.Rejoin(ctx, spec), primary.Write(ctx, "last")))
 				m.has(ctx, t, "last")
 				if left := glob(t, m.cfg.DataDir, "pg_wal", "00000002*"); len(left) > 0 {
 					t.Errorf("the member still has %v, want no WAL of its own timeline", left)
@@ -156,26 +157,25 @@ func TestRejoinKeepsAFileWithTheNameOfAnUpstreamRelation(t *testing.T) {
 
 func portOf(t *testing.T, up ha.Upstream) int {
 	address, err := netip.ParseAddrPort(up.Address)
-	must(t, err)
+	testkit.Must(t, err)
 	return int(address.Port())
 }
 
 // TestProgramDoesNotSeeALateVolume lets a part of a program outlive the signal, and write by the data directory's path.
 func TestProgramDoesNotSeeALateVolume(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, primary := newPrimary(t)
 	shared := func(t *testing.T) string { // as all mounts are under systemd
 		dir := tempDir(t)
 		mountOver(t, dir, dir)
-		must(t, syscall.Mount("", dir, "", syscall.MS_SHARED, ""))
-		must(t, os.Chmod(dir, 0o777))
+		testkit.Must(t, syscall.Mount("", dir, "", syscall.MS_SHARED, ""))
+		testkit.Must(t, os.Chmod(dir, 0o777))
 		return dir
 	}
 	for _, name := range []string{"copy", "restore"} {
 		t.Run(name, func(t *testing.T) {
 			m, volume, backups, other := newMember(t, shared(t), "m2"), tempDir(t), shared(t), tempDir(t)
 			dir, share := m.cfg.DataDir, filepath.Join(backups, "share")
-			must(t, errors.Join(os.Chmod(volume, 0o777), os.Mkdir(share, 0o755), os.WriteFile(filepath.Join(other, "backup"), nil, 0o644)))
+			testkit.Must(t, errors.Join(os.Chmod(volume, 0o777), os.Mkdir(share, 0o755), os.WriteFile(filepath.Join(other, "backup"), nil, 0o644)))
 			const late = `touch "$1/began"; while [ ! -e "$1/go" ]; do sleep 0.1; done; cp "$1/share/backup" "$1/seen"; touch "$0/written" "$1/done"`
 			run := []string{"/bin/sh", "-c", `setsid timeout 60 sh -c "$2" "$0" "$1" >/dev/null 2>&1 & sleep 60`, dir, backups, late}
 			fill := func() error { return m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}) }
@@ -193,7 +193,7 @@ func TestProgramDoesNotSeeALateVolume(t *testing.T) {
 			mountOver(t, other, share)
 			mountOver(t, volume, dir)
 			expectError(t, "the attempt", <-done, "was mounted or moved there")
-			must(t, os.WriteFile(filepath.Join(backups, "go"), nil, 0o644))
+			testkit.Must(t, os.WriteFile(filepath.Join(backups, "go"), nil, 0o644))
 			eventually(ctx, t, func() bool { return len(glob(t, backups, "done")) > 0 })
 			if files := glob(t, volume, "*"); len(files) > 0 {
 				t.Errorf("the volume has %v, want no file", files)
@@ -212,13 +212,13 @@ func environmentOfThePackage(t *testing.T) (variables []string) {
 	install := func() ([]byte, error) {
 		cmd := exec.CommandContext(t.Context(), "/bin/sh", "../../packaging/postinstall")
 		cmd.Env = append(os.Environ(), "DPKG_ROOT="+root)
-		must(t, cmd.Run())
+		testkit.Must(t, cmd.Run())
 		file := filepath.Join(root, "etc/default/gausskit-member")
 		defer os.Remove(file)
 		return os.ReadFile(file)
 	}
 	text, err := install()
-	must(t, err)
+	testkit.Must(t, err)
 	if again, err := install(); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("an upgrade wrote the environment %q (error %v), want no file", again, err)
 	}
@@ -233,7 +233,6 @@ func environmentOfThePackage(t *testing.T) (variables []string) {
 // TestConfinedProgramCannotChangeALateVolume is like TestProgramDoesNotSeeALateVolume for a manager that may not
 // create mount namespaces, and has the environment of the packaged unit. That manager is a second run of the test.
 func TestConfinedProgramCannotChangeALateVolume(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	const baseVar = "GAUSSKIT_TEST_CONFINED"
 	const late = `touch "$1/began"; while [ ! -e "$1/go" ]; do sleep 0.1; done
@@ -245,7 +244,7 @@ func TestConfinedProgramCannotChangeALateVolume(t *testing.T) {
 			m.cfg.Restore.WALCommand = "none"
 			m.cfg.Restore.Run = []string{"/bin/sh", "-c", `mkdir "$1/part" && cp -a "$0/." "$1/part" && mv "$1"/part/* "$1" && rmdir "$1/part"`, backup, m.cfg.DataDir}
 			m.replaceEngine()
-			must(t, m.engine.Init(ctx))
+			testkit.Must(t, m.engine.Init(ctx))
 			m.start(ctx, t)
 			m.has(ctx, t, "in the backup")
 			return
@@ -261,10 +260,10 @@ func TestConfinedProgramCannotChangeALateVolume(t *testing.T) {
 	defaults := environmentOfThePackage(t)
 	manager := func(t *testing.T, more ...string) (base string, done chan error) {
 		base, err := os.MkdirTemp("/var/tmp", "gk") // below /dev/shm, the confinement would deny the server its shared memory
-		must(t, errors.Join(err, os.Chmod(base, 0o755)))
-		t.Cleanup(func() { must(t, os.RemoveAll(base)) })
+		testkit.Must(t, errors.Join(err, os.Chmod(base, 0o755)))
+		t.Cleanup(func() { testkit.Must(t, os.RemoveAll(base)) })
 		for _, dir := range []string{"host", "signals", "disk", "disk/volume", "disk/volume/m2"} {
-			must(t, errors.Join(os.Mkdir(filepath.Join(base, dir), 0o777), os.Chmod(filepath.Join(base, dir), 0o777)))
+			testkit.Must(t, errors.Join(os.Mkdir(filepath.Join(base, dir), 0o777), os.Chmod(filepath.Join(base, dir), 0o777)))
 		}
 		name, _, _ := strings.Cut(t.Name(), "/")
 		cmd := exec.CommandContext(t.Context(), "setpriv", "--bounding-set=-sys_admin", "--inh-caps=-sys_admin", os.Args[0], "-test.run=^"+name+"$")
@@ -285,10 +284,10 @@ func TestConfinedProgramCannotChangeALateVolume(t *testing.T) {
 			ctx := testContext(t)
 			base, done := manager(t)
 			kept := filepath.Join(base, "disk/volume/m2/kept")
-			must(t, errors.Join(os.WriteFile(kept, []byte("old"), 0o666), os.Chmod(kept, 0o666)))
+			testkit.Must(t, errors.Join(os.WriteFile(kept, []byte("old"), 0o666), os.Chmod(kept, 0o666)))
 			eventually(ctx, t, func() bool { return len(done) > 0 || len(glob(t, base, "signals/began")) > 0 })
 			mountOver(t, filepath.Join(base, c.volume), filepath.Join(base, c.point))
-			must(t, errors.Join(<-done, os.WriteFile(filepath.Join(base, "signals/go"), nil, 0o644)))
+			testkit.Must(t, errors.Join(<-done, os.WriteFile(filepath.Join(base, "signals/go"), nil, 0o644)))
 			eventually(ctx, t, func() bool { return len(glob(t, base, "signals/done")) > 0 })
 			if text, _ := os.ReadFile(kept); string(text) != "old" || len(glob(t, filepath.Dir(kept), "*")) != 1 {
 				t.Errorf("the volume has %v, and its file contains %q; want only that file, unchanged", glob(t, filepath.Dir(kept), "*"), text)
@@ -297,8 +296,8 @@ func TestConfinedProgramCannotChangeALateVolume(t *testing.T) {
 	}
 	t.Run("and restores without one", func(t *testing.T) {
 		ctx, primary := newPrimary(t)
-		must(t, primary.Write(ctx, "in the backup"))
+		testkit.Must(t, primary.Write(ctx, "in the backup"))
 		_, done := manager(t, baseVar+"_BACKUP="+primary.backup(ctx, t, filepath.Join(tempDir(t), "backup"), "-X", "fetch"))
-		must(t, <-done)
+		testkit.Must(t, <-done)
 	})
 }

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -11,14 +13,13 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/guard"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestManagerIsReplaced covers the case in which the managers of all three members are replaced in
 // turn while one session writes. The session is not affected, and all servers get the new managers'
 // parameters.
 func TestManagerIsReplaced(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	for name, durability := range map[string]ha.Durability{"lease": {K: 1}, "quorum": {K: 1, Quorum: true}} {
 		t.Run(name, func(t *testing.T) {
@@ -29,12 +30,12 @@ func TestManagerIsReplaced(t *testing.T) {
 			run := func(m *member) {
 				t.Helper()
 				dog, err := guard.New(guard.Config{Helper: helper, DataDir: m.cfg.DataDir})
-				must(t, err)
+				testkit.Must(t, err)
 				n, err := ha.Start(ctx, ha.Config{
 					Cluster: "c1", Name: m.cfg.Member, Address: m.Upstream().Address, Engine: m.engine, Store: store, Logger: logger(), Watchdog: dog,
 					Settings: ha.Settings{TTL: 8 * time.Second, Durability: durability},
 				})
-				must(t, err)
+				testkit.Must(t, err)
 				nodes[m.cfg.Member] = n
 				t.Cleanup(func() {
 					end, cancel := context.WithTimeout(context.Background(), limit)
@@ -50,7 +51,7 @@ func TestManagerIsReplaced(t *testing.T) {
 			}
 			status := func() ha.ClusterStatus {
 				s, err := admin.Status(ctx)
-				must(t, err)
+				testkit.Must(t, err)
 				return s
 			}
 			well := func() bool {
@@ -65,12 +66,12 @@ func TestManagerIsReplaced(t *testing.T) {
 			began := status()
 			primary := members[began.Primary]
 			pid, err := primary.pid()
-			must(t, err)
+			testkit.Must(t, err)
 			w := primary.writes(ctx, t)
 
 			for id, m := range members {
-				must(t, nodes[id].Leave(ctx))
-				must(t, m.engine.Close())
+				testkit.Must(t, nodes[id].Leave(ctx))
+				testkit.Must(t, m.engine.Close())
 				// Start the replacement manager.
 				m.cfg.Parameters = m.with(map[string]string{"work_mem": "7MB"})
 				m.replaceEngine()
@@ -85,7 +86,7 @@ func TestManagerIsReplaced(t *testing.T) {
 			}
 			w.end()
 			now, err := primary.pid()
-			must(t, err)
+			testkit.Must(t, err)
 			if s := status(); now != pid || s.Primary != began.Primary || w.failed != nil || w.count == 0 || w.pause > 3*time.Second {
 				t.Errorf("server %d, was %d; primary %s, was %s; %d writes, the longest pause %v, %v", now, pid, s.Primary, began.Primary, w.count, w.pause, w.failed)
 			}

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -13,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // manage starts a node for a member's engine, and closes it when the test ends.
@@ -28,7 +30,7 @@ func (m *member) manageWith(ctx context.Context, t testing.TB, store dcs.Store, 
 		Cluster: "c1", Name: m.cfg.Member, Address: m.Upstream().Address, Engine: m.engine, Store: store, Logger: logger(),
 		Settings: s,
 	})
-	must(t, err)
+	testkit.Must(t, err)
 	t.Cleanup(func() {
 		end, cancel := context.WithTimeout(context.Background(), limit)
 		defer cancel()
@@ -42,7 +44,6 @@ func (m *member) manageWith(ctx context.Context, t testing.TB, store dcs.Store, 
 // of confirmations. The cluster must elect a primary but acknowledge no write, even after a while
 // or after a server restart. The waiting write completes when the missing member joins.
 func TestWritesWaitForAbsentMembers(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	for _, quorum := range []bool{false, true} {
 		t.Run(fmt.Sprintf("quorum %v", quorum), func(t *testing.T) {
@@ -56,7 +57,7 @@ func TestWritesWaitForAbsentMembers(t *testing.T) {
 			var primary *member
 			leads := func(receivers int) bool {
 				s, err := admin.Status(ctx)
-				must(t, err)
+				testkit.Must(t, err)
 				if primary = members[s.Primary]; primary == nil || !s.Writable || !s.Reign.Promoted || s.Reign.Quorum != quorum {
 					return false
 				}
@@ -65,7 +66,7 @@ func TestWritesWaitForAbsentMembers(t *testing.T) {
 			}
 			term := func() ha.Term {
 				s, err := admin.Status(ctx)
-				must(t, err)
+				testkit.Must(t, err)
 				return s.Term
 			}
 			// waits checks that a write stays blocked for duration d while the term stays the same. The
@@ -85,7 +86,7 @@ func TestWritesWaitForAbsentMembers(t *testing.T) {
 					if began != term() {
 						continue
 					}
-					if must(t, looked); o.Sync.K != 2 {
+					if testkit.Must(t, looked); o.Sync.K != 2 {
 						t.Errorf("%s: the set is %v", key, o.Sync)
 					}
 					return
@@ -93,7 +94,7 @@ func TestWritesWaitForAbsentMembers(t *testing.T) {
 			}
 			waits("a", 4*time.Second) // twice the lease duration
 			before := primary
-			must(t, primary.Kill())
+			testkit.Must(t, primary.Kill())
 			eventually(ctx, t, func() bool { return !before.observe(ctx, t).Writable })
 			waits("b", 500*time.Millisecond)
 
@@ -102,12 +103,12 @@ func TestWritesWaitForAbsentMembers(t *testing.T) {
 			members["m3"].manage(ctx, t, store, want)
 			select {
 			case err := <-write:
-				must(t, err)
+				testkit.Must(t, err)
 			case <-ctx.Done():
 				t.Fatal("the write that waited was not acknowledged")
 			}
 			eventually(ctx, t, func() bool { return leads(2) })
-			must(t, primary.Write(ctx, "d"))
+			testkit.Must(t, primary.Write(ctx, "d"))
 		})
 	}
 }
@@ -116,7 +117,6 @@ func TestWritesWaitForAbsentMembers(t *testing.T) {
 // reconnect. Any other primary would also reject the standbys, so the current primary keeps its
 // role until the password is fixed.
 func TestPrimaryThatRejectsStandbys(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base, store := tempDir(t), memory.New()
@@ -130,7 +130,7 @@ func TestPrimaryThatRejectsStandbys(t *testing.T) {
 	var primary *member
 	status := func() ha.ClusterStatus {
 		s, err := admin.Status(ctx)
-		must(t, err)
+		testkit.Must(t, err)
 		return s
 	}
 	streams := func() int {
@@ -147,7 +147,7 @@ func TestPrimaryThatRejectsStandbys(t *testing.T) {
 		primary = members[s.Primary]
 		return primary != nil && s.Writable && s.Reign.Promoted && s.Reign.Quorum && streams() == 2
 	})
-	must(t, primary.Write(ctx, "a"))
+	testkit.Must(t, primary.Write(ctx, "a"))
 	term := status().Term
 	stored := primary.ask(ctx, t, "SELECT rolpassword FROM pg_authid WHERE rolname = 'gausskit'")
 	primary.exec(ctx, t, "ALTER ROLE gausskit PASSWORD 'another'", "SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
@@ -163,7 +163,7 @@ func TestPrimaryThatRejectsStandbys(t *testing.T) {
 	}
 	primary.exec(ctx, t, "SET synchronous_commit = local", "ALTER ROLE gausskit PASSWORD '"+stored+"'")
 	eventually(ctx, t, func() bool { return streams() == 2 })
-	must(t, primary.Write(ctx, "b"))
+	testkit.Must(t, primary.Write(ctx, "b"))
 	if s := status(); s.Term != term {
 		t.Errorf("term %d after %d", s.Term, term)
 	}

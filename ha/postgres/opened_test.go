@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -9,11 +11,10 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func TestStandbyThatWasOpenedByHandIsNotPromoted(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)
 	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
@@ -27,8 +28,8 @@ func TestStandbyThatWasOpenedByHandIsNotPromoted(t *testing.T) {
 	})
 	unfitAfterRestart := func(m *member) string {
 		t.Helper()
-		must(t, m.engine.Stop(ctx, ha.StopFast))
-		must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
+		testkit.Must(t, m.engine.Stop(ctx, ha.StopFast))
+		testkit.Must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
 		return m.observe(ctx, t).Unfit
 	}
 	for _, m := range []*member{primary, standby} {
@@ -38,11 +39,11 @@ func TestStandbyThatWasOpenedByHandIsNotPromoted(t *testing.T) {
 	}
 
 	shared := standby.observe(ctx, t).LSN
-	must(t, standby.engine.Stop(ctx, ha.StopFast))
-	must(t, os.Remove(filepath.Join(standby.cfg.DataDir, "standby.signal")))
+	testkit.Must(t, standby.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, os.Remove(filepath.Join(standby.cfg.DataDir, "standby.signal")))
 	standby.byHand(ctx, t)
 	eventually(ctx, t, func() bool { return standby.observe(ctx, t).Writable })
-	must(t, standby.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, standby.engine.Stop(ctx, ha.StopFast))
 	if o := standby.observe(ctx, t); o.Unfit == "" || o.LSN > shared {
 		t.Fatalf("the stopped standby reports %v and unfit %q, want at most %v and a reason", o.LSN, o.Unfit, shared)
 	}
@@ -55,7 +56,7 @@ func TestStandbyThatWasOpenedByHandIsNotPromoted(t *testing.T) {
 		}
 	}
 
-	must(t, standby.engine.Promote(ctx, ha.PromoteSpec{}))
+	testkit.Must(t, standby.engine.Promote(ctx, ha.PromoteSpec{}))
 	if why := unfitAfterRestart(standby); why != "" {
 		t.Errorf("the standby is still unfit after a forced promotion: %s", why)
 	}

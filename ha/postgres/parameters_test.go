@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -19,7 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // with returns the member's parameters after applying the given overrides. An empty value removes a
@@ -43,7 +45,7 @@ type writer struct {
 func (m *member) writes(ctx context.Context, t testing.TB) *writer {
 	t.Helper()
 	conn, err := m.connect(ctx)
-	must(t, err)
+	testkit.Must(t, err)
 	ctx, stop := context.WithCancel(ctx)
 	w := &writer{stop: stop, done: make(chan struct{})}
 	go func() {
@@ -67,12 +69,11 @@ func (w *writer) end() {
 // TestParametersChangeUnderWrites verifies that one session keeps writing while the server's
 // parameters change. Invalid parameters are rejected and change nothing.
 func TestParametersChangeUnderWrites(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, m := newPrimary(t)
 	set := ha.SyncSet{}
-	must(t, m.engine.SetSync(ctx, set))
+	testkit.Must(t, m.engine.SetSync(ctx, set))
 	pid, err := m.pid()
-	must(t, err)
+	testkit.Must(t, err)
 	w := m.writes(ctx, t)
 	file := filepath.Join(m.cfg.DataDir, "gausskit.conf")
 
@@ -93,7 +94,7 @@ func TestParametersChangeUnderWrites(t *testing.T) {
 	}
 
 	before, err := os.ReadFile(file)
-	must(t, err)
+	testkit.Must(t, err)
 	for want, bad := range map[string]map[string]string{
 		`unrecognized configuration parameter "work_men"`:            {"work_men": "7MB"},
 		`invalid value for parameter "work_mem": "seven"`:            {"work_mem": "seven"},
@@ -107,7 +108,7 @@ func TestParametersChangeUnderWrites(t *testing.T) {
 		}
 	}
 	after, err := os.ReadFile(file)
-	must(t, err)
+	testkit.Must(t, err)
 	if string(after) != string(before) {
 		t.Errorf("a change that was refused changed the file:\n%s", after)
 	}
@@ -119,7 +120,7 @@ func TestParametersChangeUnderWrites(t *testing.T) {
 	// A restart applies the remaining parameters. All parameters must survive when the engine next
 	// rewrites the file.
 	m.restart(ctx, t)
-	must(t, m.engine.SetSync(ctx, set))
+	testkit.Must(t, m.engine.SetSync(ctx, set))
 	if got := m.ask(ctx, t, "SELECT current_setting('max_connections') || ' ' || current_setting('work_mem')"); got != "30 7MB" {
 		t.Errorf("after the restart: %s", got)
 	}
@@ -131,7 +132,6 @@ func TestParametersChangeUnderWrites(t *testing.T) {
 // TestParametersPreserveTheRoleSettings verifies that a standby keeps its upstream and its receiver
 // timeout.
 func TestParametersPreserveTheRoleSettings(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -139,7 +139,7 @@ func TestParametersPreserveTheRoleSettings(t *testing.T) {
 	primary.start(ctx, t)
 	up := primary.Upstream()
 	up.Patience = 700 * time.Millisecond
-	must(t, standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: up}))
+	testkit.Must(t, standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: up}))
 	standby.streams(ctx, t)
 	const duty = "SELECT concat_ws(' ', current_setting('primary_conninfo'), current_setting('primary_slot_name'), current_setting('wal_receiver_timeout'), current_setting('synchronous_standby_names'))"
 	was := standby.ask(ctx, t, duty)
@@ -148,17 +148,17 @@ func TestParametersPreserveTheRoleSettings(t *testing.T) {
 	}
 	for _, change := range []map[string]string{{"wal_receiver_timeout": "8s"}, {"work_mem": "7MB"}} {
 		_, err := standby.engine.SetParameters(ctx, standby.with(change))
-		must(t, err)
+		testkit.Must(t, err)
 		want := strings.Replace(was, "700ms", cmp.Or(change["wal_receiver_timeout"], "700ms"), 1)
 		if got := standby.ask(ctx, t, duty); got != want {
 			t.Errorf("%v: the duty is\n%s, want\n%s", change, got, want)
 		}
 	}
-	must(t, primary.Write(ctx, "after it"))
+	testkit.Must(t, primary.Write(ctx, "after it"))
 	standby.has(ctx, t, "after it")
 
 	// A stopped server and a member without data get the parameters at their next start.
-	must(t, standby.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, standby.engine.Stop(ctx, ha.StopFast))
 	waiting, err := standby.engine.SetParameters(ctx, standby.with(map[string]string{"work_mem": "9MB", "shared_buffers": "17MB"}))
 	if err != nil || waiting != nil {
 		t.Errorf("down: %q, %v", waiting, err)
@@ -171,7 +171,7 @@ func TestParametersPreserveTheRoleSettings(t *testing.T) {
 	if _, err := fresh.engine.SetParameters(ctx, fresh.with(map[string]string{"work_mem": "9MB"})); err != nil {
 		t.Error(err)
 	}
-	must(t, fresh.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
+	testkit.Must(t, fresh.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
 	if got := fresh.ask(ctx, t, "SHOW work_mem"); got != "9MB" {
 		t.Errorf("after the copy: %s", got)
 	}
@@ -180,11 +180,10 @@ func TestParametersPreserveTheRoleSettings(t *testing.T) {
 // TestParametersOfAnotherManagersServer verifies that the engine does not change the parameters of
 // a server that another manager controls.
 func TestParametersOfAnotherManagersServer(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	m := newCopy(t, tempDir(t), "m1")
-	must(t, os.Remove(filepath.Join(m.cfg.DataDir, "gausskit.conf")))
+	testkit.Must(t, os.Remove(filepath.Join(m.cfg.DataDir, "gausskit.conf")))
 	if _, err := m.engine.SetParameters(ctx, m.cfg.Parameters); !errors.Is(err, postgres.ErrNotManaged) {
 		t.Errorf("%v, want %v", err, postgres.ErrNotManaged)
 	}
@@ -194,7 +193,6 @@ func TestParametersOfAnotherManagersServer(t *testing.T) {
 // order that the cluster's status recommends. No standby becomes unfit, no term ends, and no
 // acknowledged write is lost. The reverse order is rejected.
 func TestMaxConnectionsIsRaisedAndLowered(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base, store := tempDir(t), memory.New()
@@ -208,7 +206,7 @@ func TestMaxConnectionsIsRaisedAndLowered(t *testing.T) {
 	admin := ha.NewAdmin(store, "c1", "test")
 	status := func() ha.ClusterStatus {
 		s, err := admin.Status(ctx)
-		must(t, err)
+		testkit.Must(t, err)
 		return s
 	}
 	well := func() bool {
@@ -292,13 +290,12 @@ func TestMaxConnectionsIsRaisedAndLowered(t *testing.T) {
 // hasAll waits until a member has all the given rows.
 func (m *member) hasAll(ctx context.Context, t testing.TB, keys []string) {
 	t.Helper()
-	defer longtest.DataCheck(t)
 	eventually(ctx, t, func() bool {
 		conn, err := m.connect(ctx)
-		must(t, err)
+		testkit.Must(t, err)
 		defer conn.Close(ctx)
 		var found int
-		must(t, conn.QueryRow(ctx, "SELECT count(*) FROM rows WHERE key = ANY ($1)", keys).Scan(&found))
+		testkit.Must(t, conn.QueryRow(ctx, "SELECT count(*) FROM rows WHERE key = ANY ($1)", keys).Scan(&found))
 		return found == len(keys)
 	})
 }

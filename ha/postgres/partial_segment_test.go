@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -13,7 +15,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // hollow creates a standby with a partially received segment. The standby has all WAL of the first
@@ -31,15 +33,15 @@ func hollow(ctx context.Context, t testing.TB) (standby, next *member) {
 	standby.follow(ctx, t, old)
 	next.follow(ctx, t, old)
 	old.exec(ctx, t, "CREATE TABLE much AS SELECT repeat('x', 1000) FROM generate_series(1, 400)")
-	must(t, old.Write(ctx, "confirmed"))
+	testkit.Must(t, old.Write(ctx, "confirmed"))
 	end := old.observe(ctx, t).LSN
 	for _, m := range []*member{standby, next} {
 		eventually(ctx, t, func() bool { return m.observe(ctx, t).Applied >= end })
 	}
-	must(t, old.engine.Stop(ctx, ha.StopKill))
-	must(t, next.engine.Detach(ctx))
-	must(t, next.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
-	must(t, standby.engine.Detach(ctx))
+	testkit.Must(t, old.engine.Stop(ctx, ha.StopKill))
+	testkit.Must(t, next.engine.Detach(ctx))
+	testkit.Must(t, next.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+	testkit.Must(t, standby.engine.Detach(ctx))
 
 	wal := func(m *member, name string) string { return filepath.Join(m.cfg.DataDir, "pg_wal", name) }
 	segment := next.ask(ctx, t, "SELECT pg_walfile_name(pg_current_wal_insert_lsn())")
@@ -53,10 +55,10 @@ func hollow(ctx context.Context, t testing.TB) (standby, next *member) {
 		}
 		if name == segment {
 			const sent, size = 128 << 10, 1 << 20
-			must(t, os.Truncate(aside, sent))
-			must(t, os.Truncate(aside, size))
+			testkit.Must(t, os.Truncate(aside, sent))
+			testkit.Must(t, os.Truncate(aside, size))
 		}
-		must(t, os.Rename(aside, wal(standby, name)))
+		testkit.Must(t, os.Rename(aside, wal(standby, name)))
 	}
 	return standby, next
 }
@@ -64,18 +66,17 @@ func hollow(ctx context.Context, t testing.TB) (standby, next *member) {
 // TestOnlyPartialSegmentsAreRemoved truncates the first segment of a timeline at every position.
 // The segment is removed if it lacks WAL of the previous timeline, and kept otherwise.
 func TestOnlyPartialSegmentsAreRemoved(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx := testContext(t)
 	_, next := hollow(ctx, t)
 	segment := next.ask(ctx, t, "SELECT pg_walfile_name(pg_current_wal_insert_lsn())")
-	must(t, next.engine.Stop(ctx, ha.StopKill))
+	testkit.Must(t, next.engine.Stop(ctx, ha.StopKill))
 	path := filepath.Join(next.cfg.DataDir, "pg_wal", segment)
 	history, err := os.ReadFile(filepath.Join(next.cfg.DataDir, "pg_wal", "00000002.history"))
-	must(t, err)
+	testkit.Must(t, err)
 	begin, err := ha.ParseLSN(strings.Fields(string(history))[1])
-	must(t, err)
+	testkit.Must(t, err)
 	whole, err := os.ReadFile(path)
-	must(t, err)
+	testkit.Must(t, err)
 	part := int(begin) % len(whole)
 	if part < 200<<10 {
 		t.Fatalf("the timeline begins %d bytes into its segment", part)
@@ -91,9 +92,9 @@ func TestOnlyPartialSegmentsAreRemoved(t *testing.T) {
 				continue // a receiver never leaves old content in a page that it has begun to write
 			}
 			for _, tail := range []bool{false, true} {
-				must(t, os.WriteFile(path, append(append([]byte(nil), whole[:cut]...), rest[cut:]...), 0o600))
+				testkit.Must(t, os.WriteFile(path, append(append([]byte(nil), whole[:cut]...), rest[cut:]...), 0o600))
 				hidden, err := next.engine.DropPartialSegments(ctx, tail)
-				must(t, err)
+				testkit.Must(t, err)
 				_, err = os.Stat(path)
 				if want := cut < part; (hidden != 0) != want || (err != nil) != want || want && hidden != begin {
 					t.Errorf("cut off after %d of %d bytes, then %s (tail %v): hidden %v, %v", cut, part, what, tail, hidden, err)
@@ -106,48 +107,47 @@ func TestOnlyPartialSegmentsAreRemoved(t *testing.T) {
 // TestPartiallyReceivedTimeline verifies that a standby that was disconnected at the start of a new
 // timeline loses none of its WAL, whatever happens next.
 func TestPartiallyReceivedTimeline(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	for name, happens := range map[string]func(ctx context.Context, t *testing.T, standby, next *member){
 		"it is promoted": func(ctx context.Context, t *testing.T, standby, _ *member) {
 			started, err := standby.pid()
-			must(t, err)
-			must(t, standby.engine.Promote(ctx, ha.PromoteSpec{Term: 3, Timeline: 3}))
+			testkit.Must(t, err)
+			testkit.Must(t, standby.engine.Promote(ctx, ha.PromoteSpec{Term: 3, Timeline: 3}))
 			if pid, err := standby.pid(); err != nil || pid != started {
 				t.Errorf("the server was started again: %d, %d, %v", started, pid, err)
 			}
 		},
 		"it is killed, and promoted": func(ctx context.Context, t *testing.T, standby, _ *member) {
 			before := standby.observe(ctx, t)
-			must(t, standby.engine.Stop(ctx, ha.StopKill))
-			must(t, standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
+			testkit.Must(t, standby.engine.Stop(ctx, ha.StopKill))
+			testkit.Must(t, standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
 			eventually(ctx, t, func() bool { o := standby.observe(ctx, t); return o.Answers && !o.Recovering })
 			if after := standby.observe(ctx, t); after.Applied < before.Applied {
 				t.Errorf("it had applied its WAL until %v, and has it until %v", before.Applied, after.Applied)
 			}
-			must(t, standby.engine.Promote(ctx, ha.PromoteSpec{Term: 3, Timeline: 3}))
+			testkit.Must(t, standby.engine.Promote(ctx, ha.PromoteSpec{Term: 3, Timeline: 3}))
 		},
 		"a session crashes, and it is promoted": func(ctx context.Context, t *testing.T, standby, _ *member) {
 			before := standby.observe(ctx, t)
 			conn, err := standby.connect(ctx)
-			must(t, err)
+			testkit.Must(t, err)
 			defer conn.Close(context.WithoutCancel(ctx))
-			must(t, syscall.Kill(int(conn.PgConn().PID()), syscall.SIGKILL))
+			testkit.Must(t, syscall.Kill(int(conn.PgConn().PID()), syscall.SIGKILL))
 			eventually(ctx, t, func() bool { return standby.observe(ctx, t).Applied < before.Applied }) // the postmaster recovers in place
 			eventually(ctx, t, func() bool { return standby.engine.Promote(ctx, ha.PromoteSpec{Term: 3, Timeline: 3}) == nil })
 		},
 		"a session crashes, and its position is asked for": func(ctx context.Context, t *testing.T, standby, _ *member) {
 			before := standby.observe(ctx, t)
 			conn, err := standby.connect(ctx)
-			must(t, err)
+			testkit.Must(t, err)
 			defer conn.Close(context.WithoutCancel(ctx))
-			must(t, syscall.Kill(int(conn.PgConn().PID()), syscall.SIGKILL))
+			testkit.Must(t, syscall.Kill(int(conn.PgConn().PID()), syscall.SIGKILL))
 			eventually(ctx, t, func() bool { return standby.observe(ctx, t).Applied < before.Applied })
 			eventually(ctx, t, func() bool { return standby.engine.Detach(ctx) == nil })
 			eventually(ctx, t, func() bool { return standby.observe(ctx, t).Applied >= before.Applied })
 		},
 		"it is killed, and follows the new primary": func(ctx context.Context, t *testing.T, standby, next *member) {
-			must(t, standby.engine.Stop(ctx, ha.StopKill))
-			must(t, next.Write(ctx, "newer"))
+			testkit.Must(t, standby.engine.Stop(ctx, ha.StopKill))
+			testkit.Must(t, next.Write(ctx, "newer"))
 			standby.follow(ctx, t, next)
 			eventually(ctx, t, func() bool { has, err := standby.Has(ctx, "newer"); return err == nil && has })
 		},

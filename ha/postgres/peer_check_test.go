@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -23,19 +25,19 @@ const sessionsOf = "SELECT count(*)::text FROM pg_stat_activity WHERE applicatio
 // asks sends one query with a timeout.
 func asks(t testing.TB, e *postgres.Engine, up ha.Upstream, within time.Duration) error {
 	t.Helper()
+	longtest.Timed(t)
 	ctx, cancel := context.WithTimeout(t.Context(), within)
 	defer cancel()
 	began := time.Now()
 	err := e.AskPeer(ctx, up)
 	if took := time.Since(began); took > within+2*time.Second {
-		longtest.TimedOut(t, "the question took %v", took)
+		t.Fatalf("the question took %v", took)
 	}
 	return err
 }
 
 // TestAskPeer verifies that a server counts as running only if it responds.
 func TestAskPeer(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -46,7 +48,7 @@ func TestAskPeer(t *testing.T) {
 	m.start(ctx, t)
 	s.follow(ctx, t, m)
 	for range 3 {
-		must(t, asks(t, s.engine, m.Upstream(), limit))
+		testkit.Must(t, asks(t, s.engine, m.Upstream(), limit))
 	}
 	if got := m.ask(ctx, t, fmt.Sprintf(sessionsOf, "gausskit:ask")); got != "1" {
 		t.Errorf("%s sessions of one asker", got)
@@ -55,37 +57,36 @@ func TestAskPeer(t *testing.T) {
 		t.Errorf("a standby: %v", err)
 	}
 
-	must(t, m.Freeze())
+	testkit.Must(t, m.Freeze())
 	for range 3 {
 		if err := asks(t, s.engine, m.Upstream(), 200*time.Millisecond); err == nil {
 			t.Error("a frozen server has answered")
 		}
 	}
-	must(t, m.Thaw())
-	must(t, asks(t, s.engine, m.Upstream(), limit))
+	testkit.Must(t, m.Thaw())
+	testkit.Must(t, asks(t, s.engine, m.Upstream(), limit))
 	eventually(ctx, t, func() bool { return m.ask(ctx, t, fmt.Sprintf(sessionsOf, "gausskit:ask")) == "1" })
 
 	// A restart breaks the session, and the next query opens another.
-	must(t, m.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, m.engine.Stop(ctx, ha.StopFast))
 	m.start(ctx, t)
-	must(t, asks(t, s.engine, m.Upstream(), limit))
+	testkit.Must(t, asks(t, s.engine, m.Upstream(), limit))
 
 	// A rejection by pg_hba.conf counts as a response.
 	m.ask(ctx, t, "SELECT pg_terminate_backend(pid)::text FROM pg_stat_activity WHERE application_name = 'gausskit:ask'")
 	hba := filepath.Join(m.cfg.DataDir, "pg_hba.conf")
 	text, err := os.ReadFile(hba)
-	must(t, err)
-	must(t, os.WriteFile(hba, []byte("local all all peer map=gausskit\nhost all all 0.0.0.0/0 reject\n"), 0o600))
+	testkit.Must(t, err)
+	testkit.Must(t, os.WriteFile(hba, []byte("local all all peer map=gausskit\nhost all all 0.0.0.0/0 reject\n"), 0o600))
 	m.ask(ctx, t, "SELECT pg_reload_conf()::text")
 	eventually(ctx, t, func() bool { return asks(t, s.engine, m.Upstream(), limit) == nil })
-	must(t, os.WriteFile(hba, text, 0o600))
+	testkit.Must(t, os.WriteFile(hba, text, 0o600))
 	m.ask(ctx, t, "SELECT pg_reload_conf()::text")
 }
 
 // TestAskPeerThatDoesNotRespond verifies that a query to a server that accepts connections but
 // never responds returns within its timeout, and that only one connection is open at a time.
 func TestAskPeerThatDoesNotRespond(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	m := newCopy(t, tempDir(t), "m1")
 	mute := testkit.NewMute(t)
@@ -106,7 +107,6 @@ func TestAskPeerThatDoesNotRespond(t *testing.T) {
 // the cause is in replicated data, such as the role's password, it is reported as shared by all
 // members.
 func TestAskRefusal(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -129,17 +129,17 @@ func TestAskRefusal(t *testing.T) {
 
 	hba := filepath.Join(m.cfg.DataDir, "pg_hba.conf")
 	text, err := os.ReadFile(hba)
-	must(t, err)
-	must(t, os.WriteFile(hba, []byte("local all all peer map=gausskit\nhost all all 0.0.0.0/0 scram-sha-256\n"), 0o600))
+	testkit.Must(t, err)
+	testkit.Must(t, os.WriteFile(hba, []byte("local all all peer map=gausskit\nhost all all 0.0.0.0/0 scram-sha-256\n"), 0o600))
 	m.ask(ctx, t, "SELECT pg_reload_conf()::text")
 	eventually(ctx, t, func() bool {
 		shared, err := refused(limit)
 		return err == nil && !shared
 	})
-	must(t, m.Freeze())
+	testkit.Must(t, m.Freeze())
 	not("a server that stands still")
-	must(t, m.Thaw())
-	must(t, os.WriteFile(hba, text, 0o600))
+	testkit.Must(t, m.Thaw())
+	testkit.Must(t, os.WriteFile(hba, text, 0o600))
 	m.ask(ctx, t, "SELECT pg_reload_conf()::text")
 	eventually(ctx, t, func() bool {
 		_, err := refused(limit)

@@ -6,54 +6,15 @@ package postgres_test
 import (
 	"io/fs"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"testing"
 
-	"go.uber.org/zap"
-	"go.uber.org/zap/zaptest/observer"
-
-	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func wantMode(t testing.TB, path string, want fs.FileMode) {
 	t.Helper()
 	info, err := os.Stat(path)
-	if must(t, err); info.Mode().Perm() != want {
+	if testkit.Must(t, err); info.Mode().Perm() != want {
 		t.Errorf("%s has mode %04o, want %04o", path, info.Mode().Perm(), want)
-	}
-}
-
-// TestExcessPermissionsAreRemoved covers a volume that is group-writable or world-writable after it
-// is mounted again. For example, fsGroup in Kubernetes makes volumes group-writable.
-func TestExcessPermissionsAreRemoved(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
-	needPostgres(t)
-	ctx := testContext(t)
-	base := tempDir(t)
-	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
-	core, logs := observer.New(zap.WarnLevel)
-	standby.cfg.Logger = zap.New(core)
-	for _, m := range []*member{primary, standby} {
-		m.speakTLS(t)
-		m.replaceEngine()
-	}
-	primary.start(ctx, t)
-	standby.follow(ctx, t, primary)
-	for m, mode := range map[*member]string{primary: "a+rwX", standby: "g+rwX"} {
-		must(t, m.engine.Stop(ctx, ha.StopFast))
-		must(t, exec.Command("chmod", "-R", mode, m.cfg.DataDir, m.cfg.DataDir+".run").Run())
-	}
-	primary.start(ctx, t)
-	standby.follow(ctx, t, primary)
-	for _, m := range []*member{primary, standby} {
-		wantMode(t, m.cfg.DataDir, 0o750)
-		wantMode(t, filepath.Join(m.cfg.DataDir, "PG_VERSION"), 0o640)
-		wantMode(t, filepath.Join(m.cfg.DataDir, "server.key"), 0o600)
-	}
-	wantMode(t, standby.cfg.DataDir+".run", 0o750)
-	if logs.FilterMessage("restricted file permissions that were too broad").FilterField(zap.String("path", standby.cfg.DataDir)).Len() != 1 {
-		t.Errorf("log: %v", logs.All())
 	}
 }

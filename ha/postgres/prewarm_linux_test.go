@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -12,17 +14,17 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // cachedPages returns how many pages of a file are in the page cache, and how many it has.
 func cachedPages(t *testing.T, f *os.File) (cached, all int) {
 	t.Helper()
 	info, err := f.Stat()
-	must(t, err)
+	testkit.Must(t, err)
 	data, err := unix.Mmap(int(f.Fd()), 0, int(info.Size()), unix.PROT_READ, unix.MAP_SHARED)
-	must(t, err)
-	defer func() { must(t, unix.Munmap(data)) }()
+	testkit.Must(t, err)
+	defer func() { testkit.Must(t, unix.Munmap(data)) }()
 	pages := make([]byte, (len(data)+os.Getpagesize()-1)/os.Getpagesize())
 	if _, _, errno := unix.Syscall(unix.SYS_MINCORE, uintptr(unsafe.Pointer(&data[0])), uintptr(len(data)), uintptr(unsafe.Pointer(&pages[0]))); errno != 0 {
 		t.Fatalf("mincore failed: %v", errno)
@@ -35,26 +37,25 @@ func cachedPages(t *testing.T, f *os.File) (cached, all int) {
 
 // TestStandbyCachesWhatThePrimaryReads reads one of two tables on the primary. No extension is created.
 func TestStandbyCachesWhatThePrimaryReads(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base, err := os.MkdirTemp("/var/tmp", "gk") // the usual directory may be in memory
-	must(t, err)
-	t.Cleanup(func() { must(t, os.RemoveAll(base)) })
-	must(t, os.Chmod(base, 0o755))
+	testkit.Must(t, err)
+	t.Cleanup(func() { testkit.Must(t, os.RemoveAll(base)) })
+	testkit.Must(t, os.Chmod(base, 0o755))
 	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
 	primary.start(ctx, t)
 	standby.follow(ctx, t, primary)
 	const rows = " AS SELECT repeat('x', 1000) FROM generate_series(1, 2000)"
 	primary.exec(ctx, t, "CREATE TABLE hot"+rows, "CREATE TABLE cold"+rows, "VACUUM FREEZE hot, cold", "CHECKPOINT", "INSERT INTO rows VALUES ('a')")
 	standby.has(ctx, t, "a")
-	must(t, standby.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, standby.engine.Stop(ctx, ha.StopFast))
 	evicted := func(table string) *os.File {
 		f, err := os.Open(filepath.Join(standby.cfg.DataDir, primary.ask(ctx, t, "SELECT pg_relation_filepath('"+table+"')")))
-		must(t, err)
-		t.Cleanup(func() { must(t, f.Close()) })
-		must(t, f.Sync())
-		must(t, unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED))
+		testkit.Must(t, err)
+		t.Cleanup(func() { testkit.Must(t, f.Close()) })
+		testkit.Must(t, f.Sync())
+		testkit.Must(t, unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED))
 		if cached, _ := cachedPages(t, f); cached > 0 {
 			t.Skip("the file system keeps its files in memory")
 		}
@@ -62,7 +63,7 @@ func TestStandbyCachesWhatThePrimaryReads(t *testing.T) {
 	}
 	hot, cold := evicted("hot"), evicted("cold")
 
-	must(t, primary.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, primary.engine.Stop(ctx, ha.StopFast))
 	primary.cfg.Parameters["shared_preload_libraries"], primary.cfg.Parameters["pg_prewarm.autoprewarm_interval"] = "pg_prewarm", "1s"
 	primary.replaceEngine()
 	primary.start(ctx, t)

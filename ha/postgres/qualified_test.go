@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -11,7 +13,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -24,7 +25,6 @@ func (plainEngine) QualifiesNames() bool { return false }
 // downgrade. After each step both standbys must count as synchronous, under a name that the old and
 // new releases both support.
 func TestQualifiedNamesInARollingUpgrade(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	upgraded := map[ha.MemberID]bool{}
 	c := newQuorumCluster(t, func(cfg *ha.Config) {
 		if e, ok := cfg.Engine.(hostEngine); ok && !upgraded[cfg.Name] {
@@ -34,8 +34,8 @@ func TestQualifiedNamesInARollingUpgrade(t *testing.T) {
 	a, b := c.standbys[0], c.standbys[1]
 	for _, h := range []*host{a, c.primary, b, a, c.primary} {
 		upgraded[h.cfg.Member] = !upgraded[h.cfg.Member]
-		must(t, h.node.Leave(c.ctx))
-		must(t, h.engine.Close())
+		testkit.Must(t, h.node.Leave(c.ctx))
+		testkit.Must(t, h.engine.Close())
 		h.replaceEngine()
 		h.run()
 		var want []string
@@ -51,7 +51,7 @@ func TestQualifiedNamesInARollingUpgrade(t *testing.T) {
 			const query = "SELECT coalesce(string_agg(application_name, ' ' ORDER BY application_name), '') FROM pg_stat_replication WHERE sync_state = 'quorum'"
 			return c.primary.ask(c.ctx, t, query) == strings.Join(want, " ")
 		})
-		must(t, c.primary.Write(c.ctx, rowKey()))
+		testkit.Must(t, c.primary.Write(c.ctx, rowKey()))
 	}
 }
 
@@ -59,7 +59,6 @@ func TestQualifiedNamesInARollingUpgrade(t *testing.T) {
 // can count a non-member client as a synchronous standby. The engine must not count that client,
 // and must report that commits are unconfirmed.
 func TestClientThatCountsAsAMemberIsReported(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)
 	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
@@ -68,7 +67,7 @@ func TestClientThatCountsAsAMemberIsReported(t *testing.T) {
 	primary.start(ctx, t)
 	standby.follow(ctx, t, primary)
 	primary.exec(ctx, t, "SELECT pg_create_logical_replication_slot('changes', 'test_decoding')")
-	must(t, primary.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
+	testkit.Must(t, primary.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
 	for name, start := range map[string]func() (end func()){
 		"pg_receivewal": func() func() {
 			return primary.replicationClient(ctx, t, "M2", "pg_receivewal", "--synchronous", "-D", primary.ownDir(t, tempDir(t)))
@@ -79,7 +78,7 @@ func TestClientThatCountsAsAMemberIsReported(t *testing.T) {
 		"standby with the members' role": func() func() {
 			clone := standby.clone(ctx, t)
 			clone.startUnmanaged(ctx, t, "primary_slot_name=")
-			return func() { must(t, clone.engine.Stop(ctx, ha.StopImmediate)) }
+			return func() { testkit.Must(t, clone.engine.Stop(ctx, ha.StopImmediate)) }
 		},
 	} {
 		end := start()

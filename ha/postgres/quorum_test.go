@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -20,7 +22,6 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -90,9 +91,9 @@ func (m *member) acknowledges(ctx context.Context, t testing.TB) bool {
 func (m *member) command(ctx context.Context, t testing.TB, program string, args ...string) *exec.Cmd {
 	t.Helper()
 	bin, err := postgres.FindBinaries(ctx)
-	must(t, err)
+	testkit.Must(t, err)
 	data, err := os.Stat(m.cfg.DataDir)
-	must(t, err)
+	testkit.Must(t, err)
 	cmd := exec.CommandContext(ctx, filepath.Join(bin.Dir, program), args...)
 	cmd.Env, cmd.Dir = []string{"LC_ALL=C"}, "/"
 	if st := data.Sys().(*syscall.Stat_t); int(st.Uid) != os.Getuid() {
@@ -105,8 +106,8 @@ func (m *member) command(ctx context.Context, t testing.TB, program string, args
 func (m *member) ownDir(t testing.TB, dir string) string {
 	t.Helper()
 	data, err := os.Stat(m.cfg.DataDir)
-	must(t, err)
-	must(t, errors.Join(os.MkdirAll(dir, 0o700), os.Chown(dir, ownerOf(data), -1)))
+	testkit.Must(t, err)
+	testkit.Must(t, errors.Join(os.MkdirAll(dir, 0o700), os.Chown(dir, ownerOf(data), -1)))
 	return dir
 }
 
@@ -114,7 +115,7 @@ func (m *member) ownDir(t testing.TB, dir string) string {
 func (m *member) replicationClient(ctx context.Context, t testing.TB, name, program string, args ...string) (end func()) {
 	t.Helper()
 	cmd := m.command(ctx, t, program, append(args, "-d", m.engine.ConnString("postgres")+" application_name="+name)...)
-	must(t, cmd.Start())
+	testkit.Must(t, cmd.Start())
 	return func() {
 		_ = cmd.Process.Kill() // it may have exited with its server
 		_ = cmd.Wait()
@@ -131,7 +132,7 @@ func (m *member) clone(ctx context.Context, t testing.TB) *member {
 		t.Fatalf("pg_basebackup: %v: %s", err, out)
 	}
 	signal := filepath.Join(c.cfg.DataDir, "standby.signal")
-	must(t, errors.Join(os.WriteFile(signal, nil, 0o600), os.Chmod(signal, 0o666)))
+	testkit.Must(t, errors.Join(os.WriteFile(signal, nil, 0o600), os.Chmod(signal, 0o666)))
 	return c
 }
 
@@ -147,13 +148,13 @@ func (m *member) startUnmanaged(ctx context.Context, t testing.TB, settings ...s
 
 func (m *member) overwrite(t testing.TB, file, text string) {
 	t.Helper()
-	must(t, os.WriteFile(filepath.Join(m.cfg.DataDir, file), []byte(text), 0o600))
+	testkit.Must(t, os.WriteFile(filepath.Join(m.cfg.DataDir, file), []byte(text), 0o600))
 }
 
 func (m *member) file(t testing.TB, name string) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(m.cfg.DataDir, name))
-	must(t, err)
+	testkit.Must(t, err)
 	return string(text)
 }
 
@@ -161,15 +162,14 @@ func (m *member) file(t testing.TB, name string) string {
 func (m *member) signalPostmaster(t testing.TB, sig syscall.Signal) int {
 	t.Helper()
 	pid, err := m.pid()
-	must(t, err)
-	must(t, syscall.Kill(pid, sig))
+	testkit.Must(t, err)
+	testkit.Must(t, syscall.Kill(pid, sig))
 	return pid
 }
 
 // TestOnlyMembersConfirm disconnects a primary from the other members, while replication clients
 // that use a member's name stay connected. Those clients must not be able to confirm commits.
 func TestOnlyMembersConfirm(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	c := newQuorumCluster(t, nil)
 	ctx, primary, standby := c.ctx, c.primary, c.standbys[0]
 	name := string(standby.cfg.Member)
@@ -192,7 +192,7 @@ func TestOnlyMembersConfirm(t *testing.T) {
 	if primary.acknowledges(ctx, t) {
 		t.Error("a foreign standby has confirmed a write")
 	}
-	must(t, foreign.engine.Stop(ctx, ha.StopImmediate))
+	testkit.Must(t, foreign.engine.Stop(ctx, ha.StopImmediate))
 
 	end := primary.replicationClient(ctx, t, name, "pg_receivewal", "--synchronous", "-D", primary.ownDir(t, tempDir(t)))
 	testkit.Await(t, limit, "pg_receivewal", senders("replay_lsn IS NULL"))
@@ -204,7 +204,7 @@ func TestOnlyMembersConfirm(t *testing.T) {
 	// The clone has the member's role, password and slot. Only its network path differs.
 	testkit.Await(t, limit, "the end of all senders", func() bool { return primary.ask(ctx, t, "SELECT count(*)::text FROM pg_stat_replication") == "0" })
 	_, port, err := net.SplitHostPort(primary.way.address)
-	must(t, err)
+	testkit.Must(t, err)
 	clone.overwrite(t, "gausskit.conf", strings.ReplaceAll(clone.file(t, "gausskit.conf"), port, strconv.Itoa(primary.cfg.Port)))
 	clone.startUnmanaged(ctx, t)
 	testkit.Await(t, limit, "the clone", senders("usename = 'gausskit'"))
@@ -216,7 +216,6 @@ func TestOnlyMembersConfirm(t *testing.T) {
 // TestOverwrittenFilesKeepCommitsWaiting covers the case in which a configuration tool replaces a
 // file and reloads, while no manager is watching.
 func TestOverwrittenFilesKeepCommitsWaiting(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	const template = "shared_buffers = 16MB\nmax_connections = 20\n"
 	for name, change := range map[string]struct{ file, text string }{
 		"postgresql.conf":              {"postgresql.conf", template},
@@ -229,13 +228,13 @@ func TestOverwrittenFilesKeepCommitsWaiting(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx, m := newPrimary(t)
-			must(t, m.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
+			testkit.Must(t, m.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
 			managed := m.file(t, "gausskit.conf")
 			conn, err := m.connect(ctx)
-			must(t, err)
+			testkit.Must(t, err)
 			defer conn.Close(ctx)
 			loaded := func() (at string) {
-				must(t, conn.QueryRow(ctx, "SELECT pg_conf_load_time()::text").Scan(&at))
+				testkit.Must(t, conn.QueryRow(ctx, "SELECT pg_conf_load_time()::text").Scan(&at))
 				return at
 			}
 			before := loaded()
@@ -254,7 +253,7 @@ func TestOverwrittenFilesKeepCommitsWaiting(t *testing.T) {
 				if err != nil {
 					return false
 				}
-				must(t, conn.Close(ctx))
+				testkit.Must(t, conn.Close(ctx))
 				return o.Sync.K == 1 && m.file(t, "gausskit.conf") == managed && strings.Contains(m.file(t, "postgresql.conf"), pgconf.IncludeLine)
 			})
 		})
@@ -264,7 +263,6 @@ func TestOverwrittenFilesKeepCommitsWaiting(t *testing.T) {
 // TestAlterSystemIsRevertedAndReported verifies that commits wait again after the engine reverts
 // ALTER SYSTEM, and that the status shows the period in which they did not wait.
 func TestAlterSystemIsRevertedAndReported(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	c := newQuorumCluster(t, nil)
 	for _, x := range []struct{ setting, value, reported string }{
 		{"synchronous_commit", "local", "synchronous_commit"},
@@ -292,7 +290,6 @@ func TestAlterSystemIsRevertedAndReported(t *testing.T) {
 // TestFailoverAfterUnconfirmedCommitsIsNotSafe covers the case in which sessions of one database do
 // not wait for standbys.
 func TestFailoverAfterUnconfirmedCommitsIsNotSafe(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	c := newQuorumCluster(t, nil)
 	c.primary.exec(c.ctx, t, "ALTER DATABASE postgres SET synchronous_commit = local", "CREATE ROLE loader", "ALTER ROLE loader SET synchronous_commit = 'OFF'")
 	t.Run("alarm", func(t *testing.T) {
@@ -305,7 +302,7 @@ func TestFailoverAfterUnconfirmedCommitsIsNotSafe(t *testing.T) {
 		})
 	})
 	c.primary.cutOff()
-	must(t, c.primary.Write(c.ctx, "lost"))
+	testkit.Must(t, c.primary.Write(c.ctx, "lost"))
 	if s := c.failedOver(); s.Reign.Loss.Kind == ha.LossSafe {
 		t.Errorf("an acknowledged row is lost, and the failover is recorded as %v", s.Reign.Loss)
 	}
@@ -313,7 +310,6 @@ func TestFailoverAfterUnconfirmedCommitsIsNotSafe(t *testing.T) {
 
 // TestAsynchronousRoleIsTheReasonOfALoss covers a role for bulk loads, whose sessions may be too short to be seen.
 func TestAsynchronousRoleIsTheReasonOfALoss(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	c := newQuorumCluster(t, nil)
 	forecasts := func(reason ha.LossReason) func() bool {
 		return func() bool { f := c.status().Failover; return f != nil && f.Successor != "" && f.LossReason == reason }
@@ -330,17 +326,16 @@ func TestAsynchronousRoleIsTheReasonOfALoss(t *testing.T) {
 // TestWeakCommitParameterIsOverridden sets synchronous_commit to a level that does not wait for
 // standbys to flush. The engine must override it only while replication is synchronous.
 func TestWeakCommitParameterIsOverridden(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	for level, want := range map[string]string{"off": "on", "local": "on", "remote_write": "on", "remote_apply": "remote_apply"} {
 		t.Run(level, func(t *testing.T) {
 			ctx, m := newPrimary(t)
 			_, err := m.engine.SetParameters(ctx, m.with(map[string]string{"synchronous_commit": level}))
-			must(t, err)
-			must(t, m.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
+			testkit.Must(t, err)
+			testkit.Must(t, m.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
 			if got := m.ask(ctx, t, "SHOW synchronous_commit"); got != want {
 				t.Errorf("with a synchronous set it is %s, want %s", got, want)
 			}
-			must(t, m.engine.SetSync(ctx, ha.SyncSet{}))
+			testkit.Must(t, m.engine.SetSync(ctx, ha.SyncSet{}))
 			if got := m.ask(ctx, t, "SHOW synchronous_commit"); got != level {
 				t.Errorf("without a synchronous set it is %s, want %s", got, level)
 			}
@@ -361,7 +356,6 @@ func (c *quorumCluster) keepsPrimary(d time.Duration) {
 // TestFilesAreOverwrittenOnAllMembers overwrites the configuration files on all members, as a
 // configuration management tool would.
 func TestFilesAreOverwrittenOnAllMembers(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	c := newQuorumCluster(t, nil)
 	for _, file := range []string{"postgresql.conf", "gausskit.conf", "postgresql.auto.conf", "pg_hba.conf"} {
 		for _, h := range c.hosts {
@@ -369,7 +363,7 @@ func TestFilesAreOverwrittenOnAllMembers(t *testing.T) {
 			h.signalPostmaster(t, syscall.SIGHUP)
 		}
 		c.keepsPrimary(5 * time.Second)
-		must(t, c.primary.Write(c.ctx, file))
+		testkit.Must(t, c.primary.Write(c.ctx, file))
 		testkit.Await(t, 30*time.Second, "two synchronous standbys after "+file, func() bool {
 			return c.primary.ask(c.ctx, t, "SELECT count(*)::text FROM pg_stat_replication WHERE sync_state = 'quorum'") == "2"
 		})
@@ -378,13 +372,12 @@ func TestFilesAreOverwrittenOnAllMembers(t *testing.T) {
 	if s := c.failedOver(); s.Reign.Loss.Kind != ha.LossSafe {
 		t.Errorf("the failover is recorded as %v", s.Reign.Loss)
 	}
-	must(t, c.hosts[c.status().Primary].Write(c.ctx, "after the failover"))
+	testkit.Must(t, c.hosts[c.status().Primary].Write(c.ctx, "after the failover"))
 }
 
 // TestLongReceiverTimeout covers a long receiver timeout, with which the standbys ping an idle
 // primary less often than quorum mode expects.
 func TestLongReceiverTimeout(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	c := newQuorumCluster(t, nil)
 	for _, h := range c.standbys {
 		h.exec(c.ctx, t, "ALTER SYSTEM SET wal_receiver_timeout = '1min'", "SELECT pg_reload_conf()")

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -9,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // forked returns a standby that has received more WAL than its newly promoted upstream. Its
@@ -23,11 +25,11 @@ func forked(ctx context.Context, t *testing.T) (old, standby *member) {
 	old.start(ctx, t)
 	heir.follow(ctx, t, old)
 	standby.follow(ctx, t, old)
-	must(t, heir.engine.Detach(ctx))
-	must(t, old.Write(ctx, "beyond"))
+	testkit.Must(t, heir.engine.Detach(ctx))
+	testkit.Must(t, old.Write(ctx, "beyond"))
 	eventually(ctx, t, func() bool { return standby.observe(ctx, t).LSN >= old.observe(ctx, t).LSN })
-	must(t, heir.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
-	must(t, standby.engine.Follow(ctx, heir.Upstream()))
+	testkit.Must(t, heir.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+	testkit.Must(t, standby.engine.Follow(ctx, heir.Upstream()))
 	eventually(ctx, t, func() bool {
 		return standby.ask(ctx, t, "SELECT coalesce(max(status), '') FROM pg_stat_wal_receiver") == "waiting"
 	})
@@ -35,23 +37,21 @@ func forked(ctx context.Context, t *testing.T) (old, standby *member) {
 }
 
 func TestDetachTerminatesAnIdleReceiver(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx := testContext(t)
 	_, standby := forked(ctx, t)
-	must(t, standby.engine.Detach(ctx))
+	testkit.Must(t, standby.engine.Detach(ctx))
 	if n := standby.ask(ctx, t, "SELECT count(*)::text FROM pg_stat_wal_receiver"); n != "0" {
 		t.Errorf("%s receivers after a detach, want none", n)
 	}
 }
 
 func TestFollowLeavesAnIdleUpstream(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx := testContext(t)
 	old, standby := forked(ctx, t)
 	if release() < 13 {
 		t.Skip("PostgreSQL 12 must restart to change its upstream, which fails on this data and causes a rewind")
 	}
-	must(t, standby.engine.Follow(ctx, old.Upstream()))
+	testkit.Must(t, standby.engine.Follow(ctx, old.Upstream()))
 	want := strconv.Itoa(old.cfg.Port)
 	eventually(ctx, t, func() bool {
 		return standby.ask(ctx, t, "SELECT coalesce(max(status || ' from ' || sender_port), '') FROM pg_stat_wal_receiver") == "streaming from "+want

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -9,13 +11,12 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestLateReceiverDeposesNoPrimary verifies that a healthy primary keeps its role when its only
 // standby loses the replication connection and is configured to wait a minute before reconnecting.
 func TestLateReceiverDeposesNoPrimary(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	f := newFamily(t, 2)
 	a := newArchive(t, tempDir(t))
 	for _, m := range f.members {
@@ -31,7 +32,7 @@ func TestLateReceiverDeposesNoPrimary(t *testing.T) {
 	}
 	f.arrives("m-1", "m-2")
 	_, err := f.admin.Restart(f.ctx, "m-2", true, false)
-	must(t, err)
+	testkit.Must(t, err)
 	f.arrives("m-1", "m-2")
 	if s := f.status(); s.Term != term {
 		t.Errorf("%s leads in term %d, after term %d", s.Primary, s.Term, term)
@@ -41,7 +42,6 @@ func TestLateReceiverDeposesNoPrimary(t *testing.T) {
 // TestRefusedPartialSegmentDoesNotBlockTheArchive covers the case in which an earlier promotion in
 // the same segment has archived a partial segment with the same name but different content.
 func TestRefusedPartialSegmentDoesNotBlockTheArchive(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)
 	a, old, next := newArchive(t, base), newCopy(t, base, "m1"), newCopy(t, base, "m2")
@@ -49,13 +49,13 @@ func TestRefusedPartialSegmentDoesNotBlockTheArchive(t *testing.T) {
 	a.use(next, false)
 	old.start(ctx, t)
 	next.follow(ctx, t, old)
-	must(t, old.Write(ctx, "a"))
+	testkit.Must(t, old.Write(ctx, "a"))
 	partial := old.ask(ctx, t, "SELECT pg_walfile_name(pg_current_wal_lsn())") + ".partial"
-	must(t, os.WriteFile(filepath.Join(a.dir, partial), []byte("another"), 0o644))
+	testkit.Must(t, os.WriteFile(filepath.Join(a.dir, partial), []byte("another"), 0o644))
 	old.lose(ctx, t, next)
-	must(t, next.engine.Promote(ctx, ha.PromoteSpec{Term: 1, Timeline: 2}))
+	testkit.Must(t, next.engine.Promote(ctx, ha.PromoteSpec{Term: 1, Timeline: 2}))
 	_, err := os.Stat(filepath.Join(next.cfg.DataDir, "pg_wal", partial))
-	must(t, err)
+	testkit.Must(t, err)
 	next.fill(ctx, t, "b", 1)
 	eventually(ctx, t, func() bool { return a.has("00000002" + partial[8:24]) })
 }

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -9,7 +11,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -24,7 +25,7 @@ func (c *quorumCluster) fill(size string) {
 	for c.primary.ask(c.ctx, c.t, "SELECT (pg_current_wal_lsn() - redo_lsn < pg_size_bytes('"+size+"'))::text FROM pg_control_checkpoint()") == "true" {
 		c.primary.exec(c.ctx, c.t, "INSERT INTO filler SELECT i, repeat('x', 40) FROM generate_series(1, 100000) i")
 	}
-	must(c.t, c.primary.Write(c.ctx, "acknowledged"))
+	testkit.Must(c.t, c.primary.Write(c.ctx, "acknowledged"))
 }
 
 func (c *quorumCluster) recoveryTime(h *host) time.Duration {
@@ -67,14 +68,13 @@ func (c *quorumCluster) firstCommit(began time.Time, hosts ...*host) (writer *ho
 }
 
 func TestLongCrashRecoveryFailsOver(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	// The standbys wait for half a minute, so only the primary's own choice can cause a failover.
 	c := newQuorumCluster(t, func(cfg *ha.Config) { cfg.Settings.SuspectAfter = 30 * time.Second })
 	all := []*host{c.primary, c.standbys[0], c.standbys[1]}
-	must(t, c.primary.Write(c.ctx, "acknowledged"))
+	testkit.Must(t, c.primary.Write(c.ctx, "acknowledged"))
 	c.awaitReplay(c.standbys...)
 	t.Logf("expected for a small database: %+v", c.status().ExpectedOutage)
-	must(t, c.primary.Kill())
+	testkit.Must(t, c.primary.Kill())
 	if h := c.firstCommit(time.Now(), all...); h != c.primary || c.status().Term != c.term {
 		t.Fatalf("%s commits in term %v, want a restart in place in term %v", h.cfg.Member, c.status().Term, c.term)
 	}
@@ -84,7 +84,7 @@ func TestLongCrashRecoveryFailsOver(t *testing.T) {
 	c.awaitReplay(c.standbys...)
 	testkit.Await(t, time.Minute, "a long crash recovery", func() bool { return c.recoveryTime(c.primary) > 2*time.Second })
 	t.Logf("expected with a restart of %v: %+v", c.recoveryTime(c.primary), c.status().ExpectedOutage)
-	must(t, c.primary.Kill())
+	testkit.Must(t, c.primary.Kill())
 	if h := c.firstCommit(time.Now(), all...); h == c.primary {
 		t.Fatal("the server was restarted in place, want a failover")
 	}
@@ -95,13 +95,12 @@ func TestLongCrashRecoveryFailsOver(t *testing.T) {
 }
 
 func TestRestartLimitKeepsRestartInPlace(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	c := newQuorumCluster(t, func(cfg *ha.Config) { cfg.Settings.SuspectAfter, cfg.Settings.RestartLimit = time.Minute, time.Minute })
 	c.fill("300MB")
 	c.awaitReplay(c.standbys...)
 	testkit.Await(t, time.Minute, "a long crash recovery", func() bool { return c.recoveryTime(c.primary) > 2*time.Second })
 	t.Logf("expected: %+v", c.status().ExpectedOutage)
-	must(t, c.primary.Kill())
+	testkit.Must(t, c.primary.Kill())
 	if h := c.firstCommit(time.Now(), c.primary, c.standbys[0], c.standbys[1]); h != c.primary {
 		t.Errorf("%s was promoted, want a restart in place", h.cfg.Member)
 	}
@@ -110,7 +109,6 @@ func TestRestartLimitKeepsRestartInPlace(t *testing.T) {
 // TestStandbyWithBacklogIsNotPromoted blocks the replay of the standby that would otherwise win. It cannot
 // confirm the new primary's commits until its manager has ended the blocking session.
 func TestStandbyWithBacklogIsNotPromoted(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	c := newQuorumCluster(t, func(cfg *ha.Config) { cfg.Settings.SuspectAfter, cfg.Settings.RejoinAfter = time.Second, time.Hour })
 	slow, quick := c.standbys[0], c.standbys[1]
 	if slow.cfg.Member > quick.cfg.Member {
@@ -118,10 +116,10 @@ func TestStandbyWithBacklogIsNotPromoted(t *testing.T) {
 	}
 	slow.exec(c.ctx, t, "ALTER SYSTEM SET max_standby_streaming_delay = -1", "ALTER SYSTEM SET max_standby_archive_delay = -1", "SELECT pg_reload_conf()")
 	reader, err := slow.connect(c.ctx)
-	must(t, err)
+	testkit.Must(t, err)
 	defer reader.Close(c.ctx)
 	_, err = reader.Exec(c.ctx, "BEGIN; SELECT FROM rows")
-	must(t, err)
+	testkit.Must(t, err)
 	c.primary.exec(c.ctx, t, "TRUNCATE rows")
 	c.fill("200MB")
 	c.awaitReplay(quick)

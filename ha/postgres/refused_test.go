@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -15,14 +17,13 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestPrimaryThatRejectsItsManagerIsKept covers the case in which clients keep writing, but the
 // manager has lost its session and cannot open another. This causes no failover and stops no
 // server, even if the manager restarts meanwhile.
 func TestPrimaryThatRejectsItsManagerIsKept(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	const end = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'gausskit:manager'"
 	for name, refuse := range map[string]func(context.Context, *testing.T, *host){
 		"superusers have all places": func(ctx context.Context, t *testing.T, h *host) {
@@ -37,7 +38,7 @@ func TestPrimaryThatRejectsItsManagerIsKept(t *testing.T) {
 					return
 				default:
 					full = true
-					must(t, run(ctx, clients[0], end)) // another client then takes the freed connection slot
+					testkit.Must(t, run(ctx, clients[0], end)) // another client then takes the freed connection slot
 				}
 			}
 		},
@@ -49,23 +50,23 @@ func TestPrimaryThatRejectsItsManagerIsKept(t *testing.T) {
 		},
 		"pg_hba.conf was exchanged": func(ctx context.Context, t *testing.T, h *host) {
 			conn, err := h.connect(ctx)
-			must(t, err)
+			testkit.Must(t, err)
 			defer conn.Close(ctx)
-			must(t, os.WriteFile(filepath.Join(h.cfg.DataDir, "pg_hba.conf"), []byte("local all app trust\n"), 0o600))
+			testkit.Must(t, os.WriteFile(filepath.Join(h.cfg.DataDir, "pg_hba.conf"), []byte("local all app trust\n"), 0o600))
 			pid, err := h.pid()
-			must(t, err)
-			must(t, syscall.Kill(pid, syscall.SIGHUP))
-			must(t, run(ctx, conn, end))
+			testkit.Must(t, err)
+			testkit.Must(t, syscall.Kill(pid, syscall.SIGHUP))
+			testkit.Must(t, run(ctx, conn, end))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx := testContext(t)
 			hosts, admin := newHosts(ctx, t, func(c *ha.Config) { c.Settings.Durability.Quorum, c.Settings.HangLimit = true, 2*time.Second })
 			before, err := admin.Status(ctx)
-			must(t, err)
+			testkit.Must(t, err)
 			h := hosts[before.Primary]
 			pid, err := h.pid()
-			must(t, err)
+			testkit.Must(t, err)
 			refuse(ctx, t, h)
 			stays := func(when string) {
 				t.Helper()
@@ -74,7 +75,7 @@ func TestPrimaryThatRejectsItsManagerIsKept(t *testing.T) {
 						t.Fatalf("%s: the server was process %d, and is %d, %v", when, pid, now, err)
 					}
 					s, err := admin.Status(ctx)
-					must(t, err)
+					testkit.Must(t, err)
 					if s.Primary != "" && s.Primary != before.Primary {
 						t.Fatalf("%s: %s is primary, and %s was", when, s.Primary, before.Primary)
 					}
@@ -82,8 +83,8 @@ func TestPrimaryThatRejectsItsManagerIsKept(t *testing.T) {
 				}
 			}
 			stays("connection is rejected")
-			must(t, h.node.Leave(ctx))
-			must(t, h.engine.Close())
+			testkit.Must(t, h.node.Leave(ctx))
+			testkit.Must(t, h.engine.Close())
 			h.replaceEngine()
 			h.run()
 			stays("with a new manager")
@@ -95,7 +96,6 @@ func TestPrimaryThatRejectsItsManagerIsKept(t *testing.T) {
 // earlier observation does not prove that the standbys still follow it. They may have elected
 // another primary, and the old one would report itself as writable forever.
 func TestStandbysOfAnUnqueriedPrimaryAreSilent(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, primary, _ := newPair(t)
 	var before ha.Observation
 	eventually(ctx, t, func() bool {

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -10,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // damage stops a member, changes its data directory, and starts a new manager.
@@ -18,8 +20,8 @@ func (f *family) damage(name ha.MemberID, change func(dir string) error) {
 	f.Helper()
 	m := f.members[name]
 	f.abandon(name)
-	must(f, m.engine.Stop(f.ctx, ha.StopImmediate))
-	must(f, change(m.cfg.DataDir))
+	testkit.Must(f, m.engine.Stop(f.ctx, ha.StopImmediate))
+	testkit.Must(f, change(m.cfg.DataDir))
 	before := f.report(name).Status.Instance
 	m.replaceEngine()
 	f.start(name, ha.Tags{})
@@ -42,7 +44,6 @@ func spoilControl(dir string) error {
 // TestReinitReplacesDamagedData verifies that reinit succeeds even if the existing data directory
 // is damaged.
 func TestReinitReplacesDamagedData(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	f := newFamily(t, 3)
 	f.startAll()
 	remove := func(name string) func(string) error {
@@ -55,7 +56,7 @@ func TestReinitReplacesDamagedData(t *testing.T) {
 	}{
 		{"damaged control file", spoilControl, "control file is damaged"},
 		{"another release", func(dir string) error {
-			must(t, spoilControl(dir))
+			testkit.Must(t, spoilControl(dir))
 			return os.WriteFile(filepath.Join(dir, "PG_VERSION"), []byte("11\n"), 0o600)
 		}, "the data is of release 11"},
 		{"empty control file", func(dir string) error { return os.Truncate(filepath.Join(dir, "global", "pg_control"), 0) }, "pg_control"},
@@ -68,7 +69,7 @@ func TestReinitReplacesDamagedData(t *testing.T) {
 		f.damage("m-3", c.change)
 		f.until("the problem is "+c.problem, func() bool { return strings.Contains(f.report("m-3").Status.Problem, c.problem) })
 		_, err := f.admin.Reinit(f.ctx, "m-3", false)
-		must(t, err)
+		testkit.Must(t, err)
 		f.arrives("m-1", "m-3")
 	}
 
@@ -95,7 +96,6 @@ func TestReinitReplacesDamagedData(t *testing.T) {
 // then moves that data aside instead of deleting it. The data may be the only copy of another
 // database.
 func TestReinitKeepsForeignData(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	f := newFamily(t, 3)
 	f.startAll()
 	m := f.members["m-3"]
@@ -105,11 +105,11 @@ func TestReinitKeepsForeignData(t *testing.T) {
 	} {
 		f.damage("m-3", func(dir string) error {
 			entries, err := os.ReadDir(dir)
-			must(t, err)
+			testkit.Must(t, err)
 			for _, entry := range entries {
-				must(t, os.RemoveAll(filepath.Join(dir, entry.Name())))
+				testkit.Must(t, os.RemoveAll(filepath.Join(dir, entry.Name())))
 			}
-			must(t, create(dir))
+			testkit.Must(t, create(dir))
 			return os.RemoveAll(dir + ".run/unserved") // mark the database as having served clients
 		})
 		f.until("m-3 is fenced", func() bool { return f.report("m-3").Status.State == ha.StateFenced })
@@ -117,7 +117,7 @@ func TestReinitKeepsForeignData(t *testing.T) {
 			t.Errorf("reinit without force: %v", err)
 		}
 		_, err := f.admin.Reinit(f.ctx, "m-3", true)
-		must(t, err)
+		testkit.Must(t, err)
 		f.arrives("m-1", "m-3")
 		if kept, err := filepath.Glob(m.cfg.DataDir + ".run/replaced-*/" + keep); len(kept) != 1 {
 			t.Errorf("%s was kept in %v, %v", keep, kept, err)

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -18,7 +20,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // rejoinPhases runs a rejoin with a new engine, and returns the phases that it has logged.
@@ -27,7 +29,7 @@ func (m *member) rejoinPhases(ctx context.Context, t *testing.T, spec ha.RejoinS
 	core, logs := observer.New(zap.InfoLevel)
 	m.cfg.Logger = zap.New(core)
 	m.replaceEngine()
-	must(t, m.engine.Rejoin(ctx, spec))
+	testkit.Must(t, m.engine.Rejoin(ctx, spec))
 	lines := logs.FilterFieldKey("phases").All()
 	if len(lines) != 1 {
 		t.Fatalf("the log has %d lines with phases, want 1", len(lines))
@@ -37,18 +39,17 @@ func (m *member) rejoinPhases(ctx context.Context, t *testing.T, spec ha.RejoinS
 }
 
 func TestCrashedPrimaryThatHasNotDivergedStartsOnce(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, old, next := newPair(t)
-	must(t, old.Write(ctx, "shared"))
+	testkit.Must(t, old.Write(ctx, "shared"))
 	next.has(ctx, t, "shared")
 	old.exec(ctx, t, "SELECT pg_logical_emit_message(true, 'spans segments', repeat('x', 1500000))")
 	// The background writer would add a record at any time.
-	must(t, syscall.Kill(old.backgroundWriter(ctx, t), syscall.SIGSTOP))
-	must(t, old.Write(ctx, "last"))
+	testkit.Must(t, syscall.Kill(old.backgroundWriter(ctx, t), syscall.SIGSTOP))
+	testkit.Must(t, old.Write(ctx, "last"))
 	next.has(ctx, t, "last")
-	must(t, old.engine.Stop(ctx, ha.StopKill))
-	must(t, next.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
-	must(t, next.Write(ctx, "new"))
+	testkit.Must(t, old.engine.Stop(ctx, ha.StopKill))
+	testkit.Must(t, next.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+	testkit.Must(t, next.Write(ctx, "new"))
 
 	if got, want := old.rejoinPhases(ctx, t, ha.RejoinSpec{Upstream: next.Upstream(), NoCopy: true}), "inspection, comparison, start"; got != want {
 		t.Errorf("the phases are %q, want %q", got, want)
@@ -56,7 +57,7 @@ func TestCrashedPrimaryThatHasNotDivergedStartsOnce(t *testing.T) {
 	old.has(ctx, t, "new")
 	old.has(ctx, t, "last")
 	log, err := os.ReadFile(old.engine.LogFile())
-	if must(t, err); strings.Count(string(log), "entering standby mode") != 1 {
+	if testkit.Must(t, err); strings.Count(string(log), "entering standby mode") != 1 {
 		t.Errorf("want one start as a standby:\n%s", log)
 	}
 }
@@ -64,7 +65,7 @@ func TestCrashedPrimaryThatHasNotDivergedStartsOnce(t *testing.T) {
 func (m *member) backgroundWriter(ctx context.Context, t *testing.T) int {
 	t.Helper()
 	pid, err := strconv.Atoi(m.ask(ctx, t, "SELECT pid::text FROM pg_stat_activity WHERE backend_type = 'background writer'"))
-	must(t, err)
+	testkit.Must(t, err)
 	return pid
 }
 
@@ -84,7 +85,6 @@ func (r reviewAfter) Review(ctx context.Context, _ ha.SavedWAL) error {
 }
 
 func TestUpstreamIsCheckedDuringRecovery(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx := testContext(t)
 	old, next := divergedBy(ctx, t, 2)
 	checked, verdict := make(chan struct{}, 4), errors.New("the check has failed")
@@ -109,13 +109,12 @@ func TestUpstreamIsCheckedDuringRecovery(t *testing.T) {
 }
 
 func TestRejoinWaitsLongerForSlowLogins(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, primary, standby := newPair(t)
 	pid, err := primary.pid()
-	must(t, err)
+	testkit.Must(t, err)
 	spec := ha.RejoinSpec{Upstream: primary.Upstream(), NoCopy: true}
 	rejoin := func() error { // the postmaster accepts the connection after three seconds
-		must(t, syscall.Kill(pid, syscall.SIGSTOP))
+		testkit.Must(t, syscall.Kill(pid, syscall.SIGSTOP))
 		defer time.AfterFunc(3*time.Second, func() { _ = syscall.Kill(pid, syscall.SIGCONT) }).Stop()
 		return standby.engine.Rejoin(ctx, spec)
 	}

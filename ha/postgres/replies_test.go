@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -9,14 +11,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestPrimaryKnowsHowLongStandbysAreSilent checks that the primary reports how long each standby
 // has been silent. The server itself shows a standby as streaming even after it has stopped
 // replying. Even with an idle primary, a standby replies once per second.
 func TestPrimaryKnowsHowLongStandbysAreSilent(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -38,8 +39,8 @@ func TestPrimaryKnowsHowLongStandbysAreSilent(t *testing.T) {
 		eventually(ctx, t, func() bool { s, streams := silent(); return streams && s > 300*time.Millisecond })
 	}
 	receiver, err := strconv.Atoi(standby.ask(ctx, t, "SELECT pid::text FROM pg_stat_wal_receiver"))
-	must(t, err)
-	must(t, syscall.Kill(receiver, syscall.SIGSTOP))
+	testkit.Must(t, err)
+	testkit.Must(t, syscall.Kill(receiver, syscall.SIGSTOP))
 	t.Cleanup(func() { _ = syscall.Kill(receiver, syscall.SIGCONT) }) // the receiver may already have exited
 	eventually(ctx, t, func() bool { s, streams := silent(); return streams && s > 2*time.Second })
 }

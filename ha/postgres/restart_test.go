@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -12,14 +14,13 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestRequestedRestartWaitsForTheCheckpoint covers the case in which a standby's shutdown
 // checkpoint takes many times StopLimit, because its checkpointer is suspended. The server is still
 // stopped cleanly, as the next start confirms.
 func TestRequestedRestartWaitsForTheCheckpoint(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base, store := tempDir(t), memory.New()
@@ -32,7 +33,7 @@ func TestRequestedRestartWaitsForTheCheckpoint(t *testing.T) {
 	var standby *member
 	eventually(ctx, t, func() bool {
 		s, err := admin.Status(ctx)
-		must(t, err)
+		testkit.Must(t, err)
 		for i := range s.Members {
 			if m := &s.Members[i]; s.Writable && m.Name != s.Primary && m.Status.Streaming {
 				standby = members[m.Name]
@@ -41,7 +42,7 @@ func TestRequestedRestartWaitsForTheCheckpoint(t *testing.T) {
 		return standby != nil
 	})
 	checkpointer := standby.background(ctx, t, "checkpointer")
-	must(t, syscall.Kill(checkpointer, syscall.SIGSTOP))
+	testkit.Must(t, syscall.Kill(checkpointer, syscall.SIGSTOP))
 	goesOn := time.AfterFunc(4*time.Second, func() { _ = syscall.Kill(checkpointer, syscall.SIGCONT) })
 	t.Cleanup(func() {
 		if goesOn.Stop() {
@@ -56,7 +57,7 @@ func TestRequestedRestartWaitsForTheCheckpoint(t *testing.T) {
 		t.Errorf("restarted after %v, before the checkpoint was written", took)
 	}
 	log, err := os.ReadFile(standby.engine.LogFile())
-	must(t, err)
+	testkit.Must(t, err)
 	if text := string(log); strings.Contains(text, "immediate shutdown") || !strings.Contains(text, "was shut down in recovery") {
 		t.Errorf("the server was not stopped in order:\n%s", text)
 	}

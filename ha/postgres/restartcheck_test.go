@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -11,15 +13,14 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestCheckRestart verifies that CheckRestart finds, on a running server, the problems that would
 // prevent a start. Each report must give the location and match the server's own error at startup.
 func TestCheckRestart(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, m := newPrimary(t)
-	must(t, m.engine.CheckRestart(ctx))
+	testkit.Must(t, m.engine.CheckRestart(ctx))
 	for _, x := range []struct{ file, line, want string }{
 		{"postgresql.conf", "work_mem = 'many'", "postgresql.conf, line "},
 		{"postgresql.conf", "max_wal_size = '5 parsecs'", ""}, // the engine overrides this parameter
@@ -33,17 +34,17 @@ func TestCheckRestart(t *testing.T) {
 	} {
 		path := filepath.Join(m.cfg.DataDir, x.file)
 		text, err := os.ReadFile(path)
-		must(t, err)
+		testkit.Must(t, err)
 		m.addLine(t, x.file, x.line)
 		err = m.engine.CheckRestart(ctx)
 		if found := errors.Is(err, ha.ErrWouldNotStart); found != (x.want != "") || found && !strings.Contains(err.Error(), x.want) {
 			t.Errorf("CheckRestart with %q = %v, want ErrWouldNotStart with %q (no such error if that is empty)", x.line, err, x.want)
 		}
-		must(t, m.engine.Stop(ctx, ha.StopFast))
+		testkit.Must(t, m.engine.Stop(ctx, ha.StopFast))
 		if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); (err != nil) != (x.want != "") {
 			t.Errorf("%s: the start: %v", x.line, err)
 		}
-		must(t, os.WriteFile(path, text, 0o600))
-		must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
+		testkit.Must(t, os.WriteFile(path, text, 0o600))
+		testkit.Must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
 	}
 }

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -14,29 +16,28 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestInitRestoresABackup restores one backup to reachable and unreachable targets, with an engine
 // that has the source's archive settings.
 func TestInitRestoresABackup(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)
 	a, source := newArchive(t, base), newCopy(t, base, "m1")
 	a.use(source, true)
 	source.start(ctx, t)
 	conn, err := source.connect(ctx)
-	must(t, err)
+	testkit.Must(t, err)
 	defer conn.Close(ctx)
 	for _, statement := range []string{"ALTER SYSTEM SET archive_mode = on", "ALTER SYSTEM SET archive_command = '" + source.cfg.Parameters["archive_command"] + "'",
 		"CREATE SUBSCRIPTION s CONNECTION 'host=" + base + "' PUBLICATION p WITH (connect = false)", "ALTER SUBSCRIPTION s ENABLE"} {
 		_, err := conn.Exec(ctx, statement)
-		must(t, err)
+		testkit.Must(t, err)
 	}
 	early, backup := time.Now(), filepath.Join(base, "backup")
 	source.backup(ctx, t, backup)
-	must(t, source.Write(ctx, "kept"))
+	testkit.Must(t, source.Write(ctx, "kept"))
 	source.ask(ctx, t, "SELECT pg_create_restore_point('it''s here')::text")
 	source.fill(ctx, t, "late", 1)
 	eventually(ctx, t, func() bool { return len(source.waiting(t)) == 0 })
@@ -67,7 +68,7 @@ func TestInitRestoresABackup(t *testing.T) {
 			}
 			continue
 		}
-		must(t, err)
+		testkit.Must(t, err)
 		m.start(ctx, t)
 		for key, want := range map[string]bool{"kept": true, "late0": c.late} {
 			if got, err := m.Has(ctx, key); err != nil || got != want {
@@ -87,25 +88,24 @@ func TestInitRestoresABackup(t *testing.T) {
 		if i == 0 {
 			standby := newMember(t, base, "standby")
 			a.use(standby, true)
-			must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: m.Upstream(), Term: 1}))
+			testkit.Must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: m.Upstream(), Term: 1}))
 			standby.streams(ctx, t)
 			for _, each := range []*member{m, standby} { // cluster parameters reach the engine in this way
 				_, err := each.engine.SetParameters(ctx, each.with(map[string]string{"archive_mode": "always"}))
-				must(t, err)
+				testkit.Must(t, err)
 				const query = "SELECT string_agg(setting, ',') FROM pg_file_settings WHERE name IN ('archive_mode', 'archive_command', 'restore_command')"
 				if got := each.ask(ctx, t, query); got != "off" {
 					t.Errorf("%s has the archive settings %s", each.cfg.Member, got)
 				}
 			}
-			must(t, standby.engine.Stop(ctx, ha.StopImmediate))
+			testkit.Must(t, standby.engine.Stop(ctx, ha.StopImmediate))
 		}
-		must(t, m.engine.Stop(ctx, ha.StopImmediate))
+		testkit.Must(t, m.engine.Stop(ctx, ha.StopImmediate))
 	}
 }
 
 // The restore command unpacks the backup, adapts it to another host, and leaves the tablespace's link to the server.
 func TestRestoreComparesTheFilesWithTheManifest(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	if needPostgres(t); release() < 13 {
 		t.Skip("backups have a manifest from PostgreSQL 13 on")
 	}
@@ -149,7 +149,7 @@ func TestRestoreComparesTheFilesWithTheManifest(t *testing.T) {
 			}
 			continue
 		}
-		must(t, err)
+		testkit.Must(t, err)
 		m.start(ctx, t)
 		if got := m.ask(ctx, t, "SELECT count(*)::text FROM far"); got != "9999" {
 			t.Errorf("the restored table has %s rows, want 9999", got)

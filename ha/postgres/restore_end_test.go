@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -13,15 +15,13 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestRestoreFailsAtAGapInTheArchive damages a copy of the archive, and restores from it with a
 // command whose directory can be listed and with one that hides its directory.
 func TestRestoreFailsAtAGapInTheArchive(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
-	longtest.Skip(t, "restores a backup many times")
 	ctx, base := testContext(t), tempDir(t)
 	a, source := newArchive(t, base), newCopy(t, base, "m1")
 	a.use(source, true)
@@ -30,7 +30,7 @@ func TestRestoreFailsAtAGapInTheArchive(t *testing.T) {
 	source.backup(ctx, t, backup)
 	var segments []string
 	for i := range 4 {
-		must(t, source.Write(ctx, fmt.Sprint("row", i)))
+		testkit.Must(t, source.Write(ctx, fmt.Sprint("row", i)))
 		segments = append(segments, source.ask(ctx, t, "SELECT pg_walfile_name(pg_switch_wal())"))
 	}
 	eventually(ctx, t, func() bool { return len(source.waiting(t)) == 0 })
@@ -67,10 +67,10 @@ func TestRestoreFailsAtAGapInTheArchive(t *testing.T) {
 					t.Fatalf("got the error %v and %d files, want an error that the archive goes on and no files", err, len(left))
 				}
 				accept, perr := ha.ParseLSN(strings.TrimSpace(end[1]))
-				must(t, perr)
+				testkit.Must(t, perr)
 				m, err = run("s", accept)
 			}
-			must(t, err)
+			testkit.Must(t, err)
 			m.start(ctx, t)
 			for key, want := range map[string]bool{"row0": true, "row3": intact} {
 				if got, err := m.Has(ctx, key); err != nil || got != want {
@@ -81,14 +81,13 @@ func TestRestoreFailsAtAGapInTheArchive(t *testing.T) {
 			if end := o.Backups.Restored; err != nil || end.LSN == 0 || end.LastCommit == 0 || end.Incomplete == intact {
 				t.Errorf("got the end %+v, %v, want a position, a time and Incomplete = %v", end, err, !intact)
 			}
-			must(t, m.engine.Stop(ctx, ha.StopImmediate))
+			testkit.Must(t, m.engine.Stop(ctx, ha.StopImmediate))
 		})
 	}
 }
 
 // The first commit after the target is that of the drop, so the replay has already deleted the files.
 func TestRestoreIntoADropDatabaseRaisesAnAlarm(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)
 	a, source := newArchive(t, base), newCopy(t, base, "m1")
@@ -97,16 +96,16 @@ func TestRestoreIntoADropDatabaseRaisesAnAlarm(t *testing.T) {
 	exec := func(m *member, statement string) {
 		t.Helper()
 		conn, err := m.connect(ctx)
-		must(t, err)
+		testkit.Must(t, err)
 		defer conn.Close(ctx)
 		_, err = conn.Exec(ctx, statement)
-		must(t, err)
+		testkit.Must(t, err)
 	}
 	exec(source, `CREATE DATABASE "Shop"`)
 	backup := filepath.Join(base, "backup")
 	source.backup(ctx, t, backup)
 	exec(source, "SELECT pg_sleep(1)") // a target must not be in the backup's last second
-	must(t, source.Write(ctx, "last"))
+	testkit.Must(t, source.Write(ctx, "last"))
 	target := time.Now()
 	exec(source, `DROP DATABASE "Shop"`)
 	source.fill(ctx, t, "late", 1)
@@ -116,7 +115,7 @@ func TestRestoreIntoADropDatabaseRaisesAnAlarm(t *testing.T) {
 		m := newMember(t, base, name)
 		m.cfg.Restore = ha.Restore{Time: target, Run: []string{"/bin/cp", "-a", backup + "/.", "."}}
 		a.use(m, true)
-		must(t, m.engine.Init(ctx))
+		testkit.Must(t, m.engine.Init(ctx))
 		m.start(ctx, t)
 		return m
 	}

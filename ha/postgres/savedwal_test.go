@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -18,7 +20,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // divergedBy returns a crashed primary with n commits that its promoted standby lacks. The commits
@@ -34,19 +36,19 @@ func divergedBy(ctx context.Context, t *testing.T, n int) (old, next *member) {
 	old.commitRows(ctx, t, "shared", 3)
 	end := old.observe(ctx, t).LSN
 	eventually(ctx, t, func() bool { return next.observe(ctx, t).Applied >= end })
-	must(t, next.engine.Detach(ctx))
+	testkit.Must(t, next.engine.Detach(ctx))
 	old.exec(ctx, t, "BEGIN", "INSERT INTO rows VALUES ('aborted')", "ROLLBACK", "SELECT pg_switch_wal()")
 	old.commitRows(ctx, t, "lost", n-1)
 	old.exec(ctx, t, "SELECT pg_logical_emit_message(true, 'large', repeat('x', 1500000))", "SELECT pg_switch_wal()")
-	must(t, old.engine.Stop(ctx, ha.StopKill))
-	must(t, next.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+	testkit.Must(t, old.engine.Stop(ctx, ha.StopKill))
+	testkit.Must(t, next.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
 	return old, next
 }
 
 func (m *member) onlySavedWAL(ctx context.Context, t *testing.T) ha.SavedWAL {
 	t.Helper()
 	sets, err := m.engine.SavedWAL(ctx)
-	if must(t, err); len(sets) != 1 {
+	if testkit.Must(t, err); len(sets) != 1 {
 		t.Fatalf("saved WAL: %+v, want one set", sets)
 	}
 	return sets[0]
@@ -60,7 +62,6 @@ func (refusing) Review(context.Context, ha.SavedWAL) error { return ha.ErrDataAt
 // TestRewindSavesWAL verifies the number of commits reported for the saved WAL. It compares that
 // number with the output of the documented pg_waldump command.
 func TestRewindSavesWAL(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx := testContext(t)
 	old, next := divergedBy(ctx, t, 25)
 	for range 2 {
@@ -79,7 +80,7 @@ func TestRewindSavesWAL(t *testing.T) {
 	if !reportsHold() {
 		t.Error("a restarted manager does not report the hold")
 	}
-	must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream(), NoCopy: true}))
+	testkit.Must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream(), NoCopy: true}))
 	if reportsHold() {
 		t.Error("the hold is reported after the rewind")
 	}
@@ -94,20 +95,19 @@ func TestRewindSavesWAL(t *testing.T) {
 	}
 
 	eventually(ctx, t, func() bool { return old.observe(ctx, t).Streaming })
-	must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream(), Copy: true, Reviewer: refusing{}}))
+	testkit.Must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream(), Copy: true, Reviewer: refusing{}}))
 	old.onlySavedWAL(ctx, t) // a standby has no diverged WAL
 }
 
 // TestCopySavesWALOfDamagedData verifies that a requested copy succeeds and saves as much WAL as
 // possible, whichever part of the data is damaged.
 func TestCopySavesWALOfDamagedData(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	for name, c := range map[string]struct {
 		damage  func(t *testing.T, m *member, fork ha.LSN)
 		commits ha.CommitCount
 	}{
 		"control file": {func(t *testing.T, m *member, _ ha.LSN) {
-			must(t, os.WriteFile(filepath.Join(m.cfg.DataDir, "global", "pg_control"), make([]byte, 8192), 0o600))
+			testkit.Must(t, os.WriteFile(filepath.Join(m.cfg.DataDir, "global", "pg_control"), make([]byte, 8192), 0o600))
 		}, 200},
 		"WAL": {func(t *testing.T, m *member, fork ha.LSN) { m.zeroWAL(t, 1, fork>>20<<20+1<<20+9000) }, ha.CommitsUnknown},
 	} {
@@ -115,7 +115,7 @@ func TestCopySavesWALOfDamagedData(t *testing.T) {
 			ctx := testContext(t)
 			old, next := divergedBy(ctx, t, 200)
 			c.damage(t, old, next.observe(ctx, t).TimelineStart)
-			must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream(), Copy: true}))
+			testkit.Must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream(), Copy: true}))
 			if s := old.onlySavedWAL(ctx, t); s.Commits != c.commits || s.Size < 3*ha.MiB {
 				t.Errorf("saved %+v, want %v commits", s, c.commits)
 			}
@@ -126,7 +126,6 @@ func TestCopySavesWALOfDamagedData(t *testing.T) {
 // TestUnexplainedCommitsWaitForAnOperator covers the case in which a cluster in synchronous mode
 // was started on stale data, and the member with the newer data joins later.
 func TestUnexplainedCommitsWaitForAnOperator(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx := testContext(t)
 	old, next := divergedBy(ctx, t, 25)
 	store := memory.New()
@@ -134,7 +133,7 @@ func TestUnexplainedCommitsWaitForAnOperator(t *testing.T) {
 	set := ha.Settings{TTL: 5 * time.Second, Durability: ha.Durability{K: 1}}
 	status := func() ha.ClusterStatus {
 		s, err := admin.Status(ctx)
-		must(t, err)
+		testkit.Must(t, err)
 		return s
 	}
 	held := func(a ha.Alarm) bool { return a.Code == ha.AlarmRejoinHeld }
@@ -152,11 +151,11 @@ func TestUnexplainedCommitsWaitForAnOperator(t *testing.T) {
 	eventually(ctx, t, func() bool { has, err := old.Has(ctx, "lost0"); return err == nil && has })
 
 	_, err := admin.Reinit(ctx, "m1", true)
-	must(t, err)
+	testkit.Must(t, err)
 	eventually(ctx, t, func() bool { return !slices.ContainsFunc(status().ActiveAlarms(), held) })
-	must(t, next.Write(ctx, "confirmed by m1"))
+	testkit.Must(t, next.Write(ctx, "confirmed by m1"))
 	history, err := admin.History(ctx)
-	must(t, err)
+	testkit.Must(t, err)
 	if saved := history[len(history)-1].SavedWAL; len(saved) != 1 || saved[0].Commits != 25 || saved[0].Path != s.Path {
 		t.Errorf("the history has %+v, want %+v", saved, s)
 	}
@@ -165,7 +164,6 @@ func TestUnexplainedCommitsWaitForAnOperator(t *testing.T) {
 // TestUnacknowledgedCommitsDoNotWait verifies that the former primary rejoins automatically after a
 // failover that lost no acknowledged write.
 func TestUnacknowledgedCommitsDoNotWait(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base, store := tempDir(t), memory.New()
@@ -173,25 +171,25 @@ func TestUnacknowledgedCommitsDoNotWait(t *testing.T) {
 	set := ha.Settings{TTL: 5 * time.Second, Durability: ha.Durability{K: 1}}
 	old, next := newCopy(t, base, "m1"), newMember(t, base, "m2")
 	node, err := ha.Start(ctx, ha.Config{Cluster: "c1", Name: "m1", Address: old.Upstream().Address, Engine: old.engine, Store: store, Settings: set})
-	must(t, err)
+	testkit.Must(t, err)
 	next.manageWith(ctx, t, store, set)
 	eventually(ctx, t, func() bool {
 		s, err := admin.Status(ctx)
 		return err == nil && len(s.Rules) == 1 && slices.Equal(s.Rules[0].Members, []ha.MemberID{"m2"}) && next.observe(ctx, t).Streaming
 	})
-	must(t, old.Write(ctx, "acknowledged"))
+	testkit.Must(t, old.Write(ctx, "acknowledged"))
 	// No more WAL reaches the standby, and the primary commits locally before it crashes.
 	sender, err := strconv.Atoi(old.ask(ctx, t, "SELECT pid::text FROM pg_stat_replication"))
-	must(t, err)
-	must(t, syscall.Kill(sender, syscall.SIGSTOP))
+	testkit.Must(t, err)
+	testkit.Must(t, syscall.Kill(sender, syscall.SIGSTOP))
 	old.exec(ctx, t, "SET synchronous_commit = local", "INSERT INTO rows VALUES ('a')", "INSERT INTO rows VALUES ('b')")
 	old.crashWith(ctx, t, node)
 	eventually(ctx, t, func() bool { return next.observe(ctx, t).Writable })
 	old.manageWith(ctx, t, store, set)
 
-	must(t, next.Write(ctx, "confirmed by m1"))
+	testkit.Must(t, next.Write(ctx, "confirmed by m1"))
 	history, err := admin.History(ctx)
-	must(t, err)
+	testkit.Must(t, err)
 	if last := history[len(history)-1]; last.Loss.Kind != ha.LossSafe || len(last.SavedWAL) != 1 || last.SavedWAL[0].Commits != 2 {
 		t.Errorf("want a safe term without 2 commits of m1: %+v", last)
 	}

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -12,13 +14,12 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestSecondRunWithNewData deletes the data directory while the old database is still registered in
 // the store. The resulting message must explain the mismatch and suggest a fix that works.
 func TestSecondRunWithNewData(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx, store := testContext(t), memory.New()
 	m := newMember(t, tempDir(t), "m1")
@@ -26,14 +27,14 @@ func TestSecondRunWithNewData(t *testing.T) {
 	start := func() *ha.Node {
 		t.Helper()
 		n, err := ha.Start(ctx, ha.Config{Cluster: "c1", Name: "m1", Address: m.Upstream().Address, Engine: m.engine, Store: store, Logger: logger()})
-		must(t, err)
+		testkit.Must(t, err)
 		return n
 	}
 	n := start()
 	first, err := admin.AwaitPrimary(ctx)
-	must(t, err)
-	must(t, n.Close(ctx))
-	must(t, os.RemoveAll(m.cfg.DataDir))
+	testkit.Must(t, err)
+	testkit.Must(t, n.Close(ctx))
+	testkit.Must(t, os.RemoveAll(m.cfg.DataDir))
 
 	n = start()
 	why := "no member has the cluster's database " + first.SystemID
@@ -49,14 +50,14 @@ func TestSecondRunWithNewData(t *testing.T) {
 	if !strings.Contains(err.Error(), "gausskit forget") {
 		t.Errorf("AwaitPrimary: %v", err)
 	}
-	must(t, n.Close(ctx))
-	must(t, admin.Forget(ctx, "c1"))
+	testkit.Must(t, n.Close(ctx))
+	testkit.Must(t, admin.Forget(ctx, "c1"))
 
 	n = start()
 	second, err := admin.AwaitPrimary(ctx)
-	must(t, err)
+	testkit.Must(t, err)
 	if second.SystemID == first.SystemID || second.Term != 1 || !m.observe(ctx, t).Writable {
 		t.Errorf("status of the second run = %+v, want a new, writable database in term 1", second)
 	}
-	must(t, n.Close(ctx))
+	testkit.Must(t, n.Close(ctx))
 }

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -14,14 +16,13 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestStopDoesNotWaitForAClientThatHangs covers a subscriber that has stopped reading. Without a
 // timeout, its WAL sender would wait forever. The standby receives all WAL, and the client's slot
 // keeps its position.
 func TestStopDoesNotWaitForAClientThatHangs(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -33,10 +34,10 @@ func TestStopDoesNotWaitForAClientThatHangs(t *testing.T) {
 	standby.follow(ctx, t, primary)
 	primary.ask(ctx, t, "SELECT slot_name::text FROM pg_create_logical_replication_slot('changes', 'test_decoding')")
 	bin, err := postgres.FindBinaries(ctx)
-	must(t, err)
+	testkit.Must(t, err)
 	reader := exec.CommandContext(ctx, filepath.Join(bin.Dir, "pg_recvlogical"), "-d", primary.engine.ConnString("postgres"), "-S", "changes", "--start", "-f", "-")
 	reader.Env = []string{"LC_ALL=C"}
-	must(t, reader.Start())
+	testkit.Must(t, reader.Start())
 	defer func() {
 		_ = reader.Process.Kill()
 		_ = reader.Wait() // killed
@@ -44,13 +45,13 @@ func TestStopDoesNotWaitForAClientThatHangs(t *testing.T) {
 	eventually(ctx, t, func() bool {
 		return primary.ask(ctx, t, "SELECT count(*)::text FROM pg_replication_slots WHERE slot_name = 'changes' AND active") == "1"
 	})
-	must(t, reader.Process.Signal(syscall.SIGSTOP))
+	testkit.Must(t, reader.Process.Signal(syscall.SIGSTOP))
 	conn, err := primary.connect(ctx)
-	must(t, err)
+	testkit.Must(t, err)
 	// Write more data than the buffers between the sender and its client can hold.
-	must(t, run(ctx, conn, "INSERT INTO rows SELECT repeat('x', 1000) || i FROM generate_series(1, 20000) i; INSERT INTO rows VALUES ('last')"))
-	must(t, conn.Close(ctx))
-	must(t, primary.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, run(ctx, conn, "INSERT INTO rows SELECT repeat('x', 1000) || i FROM generate_series(1, 20000) i; INSERT INTO rows VALUES ('last')"))
+	testkit.Must(t, conn.Close(ctx))
+	testkit.Must(t, primary.engine.Stop(ctx, ha.StopFast))
 	if o := primary.observe(ctx, t); !o.Clean {
 		t.Errorf("after the stop: %+v", o)
 	}
@@ -68,7 +69,6 @@ func TestStopDoesNotWaitForAClientThatHangs(t *testing.T) {
 // as subscribers often require, the standby's sender would wait forever. The other standby receives
 // all WAL.
 func TestStopDoesNotWaitForAStandbyThatHangs(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -78,12 +78,12 @@ func TestStopDoesNotWaitForAStandbyThatHangs(t *testing.T) {
 	primary.start(ctx, t)
 	standby.follow(ctx, t, primary)
 	frozen.follow(ctx, t, primary)
-	must(t, frozen.Freeze())
-	defer func() { must(t, frozen.Thaw()) }()
-	must(t, primary.Write(ctx, "last"))
+	testkit.Must(t, frozen.Freeze())
+	defer func() { testkit.Must(t, frozen.Thaw()) }()
+	testkit.Must(t, primary.Write(ctx, "last"))
 	short, cancel := context.WithTimeout(ctx, 25*time.Second) // less than ha.DefaultSwitchoverLimit
 	defer cancel()
-	must(t, primary.engine.Stop(short, ha.StopFast))
+	testkit.Must(t, primary.engine.Stop(short, ha.StopFast))
 	if o := primary.observe(ctx, t); !o.Clean {
 		t.Errorf("after the stop: %+v", o)
 	}

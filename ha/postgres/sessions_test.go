@@ -6,14 +6,12 @@ package postgres_test
 import (
 	"context"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // exec runs statements as the superuser.
@@ -25,7 +23,7 @@ func (m *member) exec(ctx context.Context, t testing.TB, statements ...string) {
 func (m *member) execIn(ctx context.Context, t testing.TB, database string, statements ...string) {
 	t.Helper()
 	conn, err := pgx.Connect(ctx, m.engine.ConnString(database))
-	must(t, err)
+	testkit.Must(t, err)
 	defer conn.Close(ctx)
 	for _, s := range statements {
 		if _, err := conn.Exec(ctx, s); err != nil {
@@ -53,8 +51,8 @@ func TestUserFunctionsAreNotCalled(t *testing.T) {
 	if o := primary.observe(ctx, t); !o.Writable || len(o.Receivers) != 1 || !o.Receivers[0].Streaming {
 		t.Errorf("observed: %+v", o)
 	}
-	must(t, primary.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
-	must(t, primary.engine.SetSync(ctx, ha.SyncSet{}))
+	testkit.Must(t, primary.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
+	testkit.Must(t, primary.engine.SetSync(ctx, ha.SyncSet{}))
 	if got := primary.ask(ctx, t, "SELECT count(*)::text FROM public.caught"); got != "0" {
 		t.Errorf("%s calls of functions in schema public, as %s", got, primary.ask(ctx, t, "SELECT max(who) FROM public.caught"))
 	}
@@ -74,7 +72,7 @@ func TestUserSettingsDoNotAffectTheEngine(t *testing.T) {
 	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
 	primary.start(ctx, t)
 	primary.exec(ctx, t, "CREATE ROLE nobody_much", "ALTER ROLE postgres SET role = nobody_much", "ALTER DATABASE postgres SET standard_conforming_strings = off")
-	must(t, primary.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, primary.engine.Stop(ctx, ha.StopFast))
 	for _, m := range []*member{primary, standby} {
 		for k, v := range hostile {
 			m.cfg.Parameters[k] = v
@@ -82,7 +80,7 @@ func TestUserSettingsDoNotAffectTheEngine(t *testing.T) {
 		m.replaceEngine()
 	}
 	primary.start(ctx, t)
-	must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Copy: true}))
+	testkit.Must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Copy: true}))
 	standby.streams(ctx, t)
 	for _, m := range []*member{primary, standby} {
 		if o := m.observe(ctx, t); !o.Answers || o.Problem != "" || o.Writable != (m == primary) {
@@ -95,80 +93,12 @@ func TestUserSettingsDoNotAffectTheEngine(t *testing.T) {
 		o := primary.observe(ctx, t)
 		return len(o.Receivers) == 1 && o.Receivers[0].Member == "m2"
 	})
-	must(t, primary.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
-	must(t, standby.engine.AskPeer(ctx, primary.Upstream()))
-	must(t, primary.engine.Stop(ctx, ha.StopFast))
-	must(t, standby.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
-	must(t, primary.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: standby.Upstream()}))
+	testkit.Must(t, primary.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
+	testkit.Must(t, standby.engine.AskPeer(ctx, primary.Upstream()))
+	testkit.Must(t, primary.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, standby.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+	testkit.Must(t, primary.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: standby.Upstream()}))
 	primary.streams(ctx, t)
-}
-
-// TestFullServerCountsAsResponsive covers the case in which superuser clients have taken all
-// connection slots.
-func TestFullServerCountsAsResponsive(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
-	ctx, primary, standby := newPair(t)
-	primary.replaceEngine() // a restarted manager has no session yet
-	for {
-		conn, err := primary.connect(ctx)
-		if err != nil {
-			if !strings.Contains(err.Error(), "53300") {
-				t.Fatal(err)
-			}
-			break
-		}
-		defer conn.Close(ctx)
-	}
-	for range 3 {
-		o := primary.observe(ctx, t)
-		if !o.Answers || !o.Writable || o.Role != ha.RolePrimary || len(o.Receivers) != 1 || !o.Receivers[0].Streaming || o.LSN == 0 {
-			t.Errorf("a full server: %+v", o)
-		}
-		if !strings.Contains(o.Problem, "too many clients") {
-			t.Errorf("problem %q does not say why", o.Problem)
-		}
-	}
-	must(t, primary.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
-	must(t, standby.engine.AskPeer(ctx, primary.Upstream()))
-}
-
-// TestDatabasePostgresIsDropped covers the case in which the database postgres is dropped or
-// rejects connections. The engine uses another database, and does not block other users of that
-// database.
-func TestDatabasePostgresIsDropped(t *testing.T) {
-	for i, how := range []string{"DROP DATABASE postgres WITH (FORCE)", "ALTER DATABASE postgres ALLOW_CONNECTIONS false"} {
-		t.Run(how, func(t *testing.T) {
-			if i > 0 {
-				longtest.Skip(t, "starts real servers")
-			}
-			needPostgres(t)
-			ctx := testContext(t)
-			base := tempDir(t)
-			primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
-			primary.start(ctx, t)
-			standby.follow(ctx, t, primary)
-			primary.observe(ctx, t)
-			primary.execIn(ctx, t, "template1", how, "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'postgres'")
-			o := primary.observe(ctx, t)
-			if !o.Answers || !o.Writable || o.Role != ha.RolePrimary || len(o.Receivers) != 1 || o.LSN == 0 {
-				t.Errorf("without the database: %+v", o)
-			}
-			if !strings.Contains(o.Problem, `database "postgres"`) {
-				t.Errorf("problem %q does not name the database", o.Problem)
-			}
-			primary.execIn(ctx, t, "template1", "CREATE DATABASE other")
-			must(t, standby.engine.AskPeer(ctx, primary.Upstream()))
-			if v, text := primary.engine.WriteProbe(postgres.WriteProbeConfig{Slow: limit}).Check(ctx); v != ha.ProbeHealthy {
-				t.Errorf("write probe: %v %s", v, text)
-			}
-			must(t, primary.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
-			must(t, primary.engine.Stop(ctx, ha.StopKill))
-			must(t, standby.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
-			standby.execIn(ctx, t, "template1", "CREATE TABLE t (x int)")
-			must(t, primary.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: standby.Upstream(), NoCopy: true}))
-			primary.streams(ctx, t)
-		})
-	}
 }
 
 // TestLibpqEnvironmentIsIgnored verifies that the engine ignores libpq environment variables, which
@@ -190,7 +120,7 @@ func TestLibpqEnvironmentIsIgnored(t *testing.T) {
 	if o := primary.observe(ctx, t); !o.Answers || o.Problem != "" {
 		t.Errorf("observation = %+v, want a response without a problem", o)
 	}
-	must(t, standby.engine.AskPeer(ctx, primary.Upstream()))
+	testkit.Must(t, standby.engine.AskPeer(ctx, primary.Upstream()))
 	if peers, err := standby.engine.FindSource(ctx, []string{primary.Upstream().Address}); err != nil || len(peers) != 1 {
 		t.Errorf("found %v, %v", peers, err)
 	}

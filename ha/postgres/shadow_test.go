@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -40,7 +42,6 @@ type byHand struct {
 
 func setUpByHand(t testing.TB) *byHand {
 	t.Helper()
-	longtest.Skip(t, "starts real servers")
 	b, err := postgres.FindBinaries(t.Context())
 	if err != nil {
 		longtest.Missing(t, "PostgreSQL: %v", err)
@@ -313,7 +314,7 @@ func (h *byHand) lookOn(t *testing.T) *ha.Admin {
 // nodes must observe the servers and report what they would do, without changing anything. Finally
 // they take over in one step. With -v, the test logs the writer's longest gap during the takeover.
 func TestShadowBesideAnotherManager(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
+	longtest.Timed(t)
 	h := setUpByHand(t)
 	admin := h.lookOn(t)
 	await := func(what string, done func(ha.ClusterStatus) bool) ha.ClusterStatus {
@@ -393,7 +394,7 @@ func TestShadowBesideAnotherManager(t *testing.T) {
 	gap := w.mark()
 	t.Logf("longest gap of the writer while the nodes took over: %v", gap)
 	if gap > 2*time.Second {
-		longtest.TimedOut(t, "writes were blocked for %v while the nodes took over", gap)
+		t.Fatalf("writes were blocked for %v while the nodes took over", gap)
 	}
 
 	h.kill("m1")

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -12,25 +14,24 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestSharedTablespaceIsReportedAndKept covers a clone on the same host, all of whose files have the member's names.
 func TestSharedTablespaceIsReportedAndKept(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, primary := newPrimary(t)
 	m, _ := otherInstance(ctx, t)
 	clone := newMember(t, tempDir(t), "clone")
-	must(t, exec.Command("cp", "-a", m.cfg.DataDir, clone.cfg.DataDir).Run())
+	testkit.Must(t, exec.Command("cp", "-a", m.cfg.DataDir, clone.cfg.DataDir).Run())
 	m.start(ctx, t)
-	must(t, clone.command(ctx, t, "pg_ctl", "start", "-D", clone.cfg.DataDir, "-l", clone.cfg.DataDir+"/log", "-o", "-c listen_addresses= -k "+clone.cfg.DataDir).Run())
+	testkit.Must(t, clone.command(ctx, t, "pg_ctl", "start", "-D", clone.cfg.DataDir, "-l", clone.cfg.DataDir+"/log", "-o", "-c listen_addresses= -k "+clone.cfg.DataDir).Run())
 	alarmed := func() bool {
 		w, _ := m.observe(ctx, t).Warnings.Get("tablespace-shared")
 		return strings.Contains(w.Text, clone.cfg.DataDir)
 	}
 	eventually(ctx, t, alarmed)
 
-	must(t, clone.command(ctx, t, "pg_ctl", "stop", "-D", clone.cfg.DataDir).Run())
+	testkit.Must(t, clone.command(ctx, t, "pg_ctl", "stop", "-D", clone.cfg.DataDir).Run())
 	m.replaceEngine()
 	eventually(ctx, t, alarmed)
 	spec := ha.RejoinSpec{Upstream: primary.Upstream(), Copy: true}
@@ -39,7 +40,7 @@ func TestSharedTablespaceIsReportedAndKept(t *testing.T) {
 	}
 	m.wantAnswer(ctx, t, "SELECT count(*)::text FROM big", "1000")
 
-	must(t, os.RemoveAll(clone.cfg.DataDir))
+	testkit.Must(t, os.RemoveAll(clone.cfg.DataDir))
 	eventually(ctx, t, func() bool { return !alarmed() })
-	must(t, m.engine.Rejoin(ctx, spec))
+	testkit.Must(t, m.engine.Rejoin(ctx, spec))
 }

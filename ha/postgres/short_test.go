@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -14,7 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // commitRows commits n rows, each in a transaction of its own.
@@ -33,9 +35,9 @@ func (m *member) zeroWAL(t testing.TB, timeline uint32, at ha.LSN) {
 	const segment = 1 << 20
 	name := fmt.Sprintf("%08X%08X%08X", timeline, uint64(at)>>32, uint32(at)/segment)
 	f, err := os.OpenFile(filepath.Join(m.cfg.DataDir, "pg_wal", name), os.O_WRONLY, 0)
-	must(t, err)
+	testkit.Must(t, err)
 	_, err = f.WriteAt(make([]byte, min(4096, segment-at%segment)), int64(at%segment))
-	must(t, errors.Join(err, f.Close()))
+	testkit.Must(t, errors.Join(err, f.Close()))
 }
 
 // blockReplay blocks a standby's replay with a read query, as a long-running report would. The
@@ -46,10 +48,10 @@ func (m *member) blockReplay(ctx context.Context, t testing.TB, primary *member)
 	end := primary.observe(ctx, t).LSN
 	eventually(ctx, t, func() bool { return m.observe(ctx, t).Applied >= end })
 	reader, err := m.connect(ctx)
-	must(t, err)
+	testkit.Must(t, err)
 	t.Cleanup(func() { reader.Close(context.Background()) })
 	_, err = reader.Exec(ctx, "BEGIN; SELECT FROM report")
-	must(t, err)
+	testkit.Must(t, err)
 	// Recovery reads ahead, so add filler WAL to keep it away from the part that the test damages.
 	primary.exec(ctx, t, "DROP TABLE report", "CREATE TABLE filler AS SELECT repeat('x', 1000) FROM generate_series(1, 700)")
 }
@@ -57,18 +59,17 @@ func (m *member) blockReplay(ctx context.Context, t testing.TB, primary *member)
 // crashWith kills a server and stops its manager before the manager can restart the server.
 func (m *member) crashWith(ctx context.Context, t testing.TB, node *ha.Node) {
 	t.Helper()
-	must(t, m.Freeze())
+	testkit.Must(t, m.Freeze())
 	expired, cancel := context.WithCancel(ctx)
 	cancel()
 	_ = node.Close(expired) // returns an error because the shutdown was cut short
-	must(t, m.engine.Stop(ctx, ha.StopKill))
+	testkit.Must(t, m.engine.Stop(ctx, ha.StopKill))
 }
 
 // TestStandbyWithDamagedWALIsNotPromoted covers the case in which the standby that would win the
 // election has confirmed WAL that it cannot replay. The other standby must take over with all
 // acknowledged rows, even though the former primary stays down.
 func TestStandbyWithDamagedWALIsNotPromoted(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base, store := tempDir(t), memory.New()
@@ -76,12 +77,12 @@ func TestStandbyWithDamagedWALIsNotPromoted(t *testing.T) {
 	set := ha.Settings{TTL: 5 * time.Second, Durability: ha.Durability{K: 1, Quorum: true}}
 	old, damaged, intact := newCopy(t, base, "m1"), newMember(t, base, "m2"), newMember(t, base, "m3")
 	node, err := ha.Start(ctx, ha.Config{Cluster: "c1", Name: "m1", Address: old.Upstream().Address, Engine: old.engine, Store: store, Settings: set})
-	must(t, err)
+	testkit.Must(t, err)
 	damaged.manageWith(ctx, t, store, set)
 	intact.manageWith(ctx, t, store, set)
 	status := func() ha.ClusterStatus {
 		s, err := admin.Status(ctx)
-		must(t, err)
+		testkit.Must(t, err)
 		return s
 	}
 	eventually(ctx, t, func() bool {
@@ -106,6 +107,6 @@ func TestStandbyWithDamagedWALIsNotPromoted(t *testing.T) {
 		t.Errorf("want a safe term from %v: %+v", end, s.Reign)
 	}
 	// The damaged standby receives the WAL again.
-	must(t, primary.Write(ctx, "after"))
+	testkit.Must(t, primary.Write(ctx, "after"))
 	eventually(ctx, t, func() bool { has, err := damaged.Has(ctx, "after"); return err == nil && has })
 }

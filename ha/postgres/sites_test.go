@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -14,7 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/wal"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/hasite"
 )
@@ -99,7 +101,7 @@ func (c *client) lost(ctx context.Context, t testing.TB, m *member) (when []time
 func (m *member) stallReceiver(ctx context.Context, t testing.TB) (end func()) {
 	t.Helper()
 	pid := m.background(ctx, t, "walreceiver")
-	must(t, syscall.Kill(pid, syscall.SIGSTOP))
+	testkit.Must(t, syscall.Kill(pid, syscall.SIGSTOP))
 	end = sync.OnceFunc(func() { // the process may have exited
 		_ = syscall.Kill(pid, syscall.SIGTERM) // delivered as soon as the process resumes
 		_ = syscall.Kill(pid, syscall.SIGCONT)
@@ -115,7 +117,7 @@ func lookAtWriters(first *site, s *hasite.Site, m *sdr.Monitor) (st sdr.Status, 
 	first.Helper()
 	asked := time.Now()
 	var end wal.LSN
-	must(first.T, end.UnmarshalText([]byte(first.members[first.primary()].ask(first.ctx, first.T, "SELECT pg_current_wal_flush_lsn()::text"))))
+	testkit.Must(first.T, end.UnmarshalText([]byte(first.members[first.primary()].ask(first.ctx, first.T, "SELECT pg_current_wal_flush_lsn()::text"))))
 	first.until("the position is told", func() bool {
 		st, err := s.Look(first.ctx)
 		return err == nil && st.End >= end
@@ -128,7 +130,7 @@ func lookAtWriters(first *site, s *hasite.Site, m *sdr.Monitor) (st sdr.Status, 
 func perform(t testing.TB) func(sdr.Task, error) string {
 	return func(task sdr.Task, err error) (asked string) {
 		t.Helper()
-		must(t, err)
+		testkit.Must(t, err)
 		return runTask(t, task)
 	}
 }
@@ -149,7 +151,6 @@ func runTask(t testing.TB, task sdr.Task) (asked string) {
 // TestSiteTasks runs the disaster recovery tasks on two clusters of three real servers each while a
 // client writes. A switchover loses nothing, and a failover loses at most what the status showed.
 func TestSiteTasks(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	a := newSite(t, "north", 3, nil)
 	a.start("m-1")
 	a.primary()
@@ -240,7 +241,6 @@ func TestSiteTasks(t *testing.T) {
 // TestFencedSiteKeepsItsWrites verifies that a site that was fenced in a failover keeps its
 // unreplicated rows until the operator confirms that the site may rejoin.
 func TestFencedSiteKeepsItsWrites(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	a := newSite(t, "north", 2, nil)
 	a.start("m-1")
 	a.primary()
@@ -297,7 +297,6 @@ func TestFencedSiteKeepsItsWrites(t *testing.T) {
 // TestStartReplacesADatabase verifies that, once the operator confirms, all members of a cluster
 // with its own database become a copy of another cluster.
 func TestStartReplacesADatabase(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	base := tempDir(t) // removed last
 	a, b := newSite(t, "north", 2, nil), newSite(t, "south", 2, nil)
 	for name := range b.members {

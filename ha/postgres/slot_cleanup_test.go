@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -14,6 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // startAll makes m-1 the primary and the other members its standbys.
@@ -32,7 +35,7 @@ func (f *family) startAll() {
 func (f *family) switchOver(to ha.MemberID) {
 	f.Helper()
 	_, err := f.admin.Switchover(f.ctx, to)
-	must(f, err)
+	testkit.Must(f, err)
 	for name := range f.nodes {
 		if name != to {
 			f.streams(name, to)
@@ -55,7 +58,6 @@ func (f *family) hasSlots(on ha.MemberID, where string, names ...string) {
 // the primary loses power. Slots are kept if they belong to a member that is down, to another
 // program or to a partner site.
 func TestNoSlotIsLeftBehind(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	f := newFamily(t, 5)
 	f.startAll()
 	others := []string{"barman", "gausskit_my_backup", "gausskit__c0123456789abcdef"}
@@ -83,7 +85,7 @@ func TestNoSlotIsLeftBehind(t *testing.T) {
 		return s.Writable && s.Reign.Promoted && next != "m-1"
 	})
 	// Imitate a member that starts before the next primary is promoted.
-	must(t, f.members["m-1"].engine.Start(f.ctx, ha.StartSpec{Mode: ha.StartStandby}))
+	testkit.Must(t, f.members["m-1"].engine.Start(f.ctx, ha.StartSpec{Mode: ha.StartStandby}))
 	f.start("m-1", ha.Tags{})
 	f.streams("m-1", next)
 	f.hasSlots("m-1", "slot_name LIKE 'gausskit\\_m\\_d%'")
@@ -107,14 +109,13 @@ func logicalFamily(t *testing.T, parameters ...string) *family {
 func (f *family) switchoverRisk(to ha.MemberID) string {
 	f.Helper()
 	p, err := f.admin.Plan(f.ctx, ha.Order{Kind: ha.OrderSwitchover, To: to})
-	must(f, err)
+	testkit.Must(f, err)
 	return p.Risk
 }
 
 // TestLogicalSlotsThatStayBehind verifies that logical slots left on the old primary are named in
 // the plan before a switchover, and in an alarm afterwards.
 func TestLogicalSlotsThatStayBehind(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	f := logicalFamily(t)
 	old := f.members["m-1"]
 	old.exec(f.ctx, t, "SELECT pg_create_logical_replication_slot('audit', 'pgoutput')", "SELECT pg_create_logical_replication_slot('cdc', 'pgoutput')")
@@ -128,7 +129,6 @@ func TestLogicalSlotsThatStayBehind(t *testing.T) {
 // Before PostgreSQL 16, a slot that has lost its catalog rows skips changes without an error. After a
 // switch back, the slot must either be unusable or return every change.
 func TestSlotSkipsNoChangeAfterASwitchBack(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	for name, parameters := range map[string][]string{"without feedback": nil, "with feedback": {"hot_standby_feedback"}} {
 		t.Run(name, func(t *testing.T) {
 			f := logicalFamily(t, parameters...)
@@ -162,7 +162,6 @@ func TestSlotSkipsNoChangeAfterASwitchBack(t *testing.T) {
 
 // A subscriber that has continued on the other primary may be ahead of the WAL that survives a failover.
 func TestFailoverDropsALeftoverSlot(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	f := logicalFamily(t, "hot_standby_feedback")
 	old := f.members["m-1"]
 	old.exec(f.ctx, t, "SELECT pg_create_logical_replication_slot('cdc', 'pgoutput')")
@@ -171,7 +170,7 @@ func TestFailoverDropsALeftoverSlot(t *testing.T) {
 	f.streams("m-1", "m-2")
 	f.streams("m-3", "m-2")
 	f.until("the alarm names the slot", func() bool { return strings.Contains(f.alarm("leftover-logical-slots"), "cdc") })
-	must(t, f.members["m-2"].Kill())
+	testkit.Must(t, f.members["m-2"].Kill())
 	f.kill("m-2")
 	f.until("another member is promoted", func() bool { s := f.status(); return s.Primary != "" && s.Primary != "m-2" && s.Reign.Promoted })
 	if f.status().Primary == "m-3" { // a later switchover does not make the slot safe again
@@ -199,7 +198,6 @@ func (f *family) consume(ctx context.Context, primary ha.MemberID, slot string) 
 // TestFailoverSlotsSurviveThereAndBack verifies that failover slots survive a switchover and a
 // switch back. It needs PostgreSQL 17 or later.
 func TestFailoverSlotsSurviveThereAndBack(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	if needPostgres(t); release() < 17 {
 		longtest.NeedsNewer(t, "standbys synchronize logical slots from PostgreSQL 17 on")
 	}

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -9,19 +11,18 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestReplacementBesideTheOldServer starts a second m2 while the first one's server still streams.
 func TestReplacementBesideTheOldServer(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)
 	primary, old, replacement := newCopy(t, base, "m1"), newCopy(t, base, "m2"), newCopy(t, tempDir(t), "m2")
 	primary.start(ctx, t)
 	old.follow(ctx, t, primary)
-	must(t, replacement.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: primary.Upstream()}))
-	must(t, primary.Write(ctx, "a"))
+	testkit.Must(t, replacement.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: primary.Upstream()}))
+	testkit.Must(t, primary.Write(ctx, "a"))
 	old.has(ctx, t, "a")
 	eventually(ctx, t, func() bool { return replacement.observe(ctx, t).ConfirmedByOther != 0 })
 	if o := replacement.observe(ctx, t); o.ConfirmedByOther <= o.LSN || !strings.Contains(o.Problem, "another server") {
@@ -31,8 +32,8 @@ func TestReplacementBesideTheOldServer(t *testing.T) {
 		t.Errorf("the server that streams observes %+v, want no other server", o)
 	}
 
-	must(t, primary.engine.Stop(ctx, ha.StopFast))
-	must(t, old.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, primary.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, old.engine.Stop(ctx, ha.StopFast))
 	replacement.observeFor(ctx, t, 2*time.Second)
 	if o := replacement.observe(ctx, t); o.ConfirmedByOther == 0 {
 		t.Errorf("without the primary, the replacement observes %+v, want it to remember the other server", o)
@@ -43,7 +44,6 @@ func TestReplacementBesideTheOldServer(t *testing.T) {
 }
 
 func TestCopyWaitsForTheOldServer(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)
 	primary, old, replacement := newCopy(t, base, "m1"), newCopy(t, base, "m2"), newMember(t, tempDir(t), "m2")
@@ -59,6 +59,6 @@ func TestCopyWaitsForTheOldServer(t *testing.T) {
 	if o := replacement.observe(ctx, t); o.Data != ha.DataNone {
 		t.Errorf("the data of the replacement is %v, want none", o.Data)
 	}
-	must(t, old.engine.Stop(ctx, ha.StopFast))
-	must(t, replacement.engine.Rejoin(ctx, spec))
+	testkit.Must(t, old.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, replacement.engine.Rejoin(ctx, spec))
 }

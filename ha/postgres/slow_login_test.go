@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -14,13 +16,12 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestSlowLogin simulates a busy machine, on which opening a session takes longer than a manager
 // waits for a response. Observations still succeed once the session is open.
 func TestSlowLogin(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	m := newCopy(t, tempDir(t), "m1")
@@ -32,7 +33,7 @@ func TestSlowLogin(t *testing.T) {
 		once, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
 		defer cancel()
 		o, err := m.engine.Observe(once)
-		must(t, err)
+		testkit.Must(t, err)
 		return o
 	}
 	if o := look(); o.Answers {
@@ -49,9 +50,9 @@ func TestSlowLogin(t *testing.T) {
 	send := func(to syscall.Signal) {
 		for _, text := range before {
 			pid, err := strconv.Atoi(text)
-			must(t, err)
+			testkit.Must(t, err)
 			if err := syscall.Kill(pid, to); !errors.Is(err, syscall.ESRCH) {
-				must(t, err)
+				testkit.Must(t, err)
 			}
 		}
 	}

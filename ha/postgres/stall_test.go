@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -11,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // logReceiver finds the pg_basebackup that is copying into dir, and returns its WAL receiver child
@@ -18,7 +22,7 @@ import (
 func logReceiver(t testing.TB, dir string) int {
 	t.Helper()
 	stats, err := filepath.Glob("/proc/[0-9]*/stat")
-	must(t, err)
+	testkit.Must(t, err)
 	copies := map[string]string{} // process IDs, keyed by the parent's ID
 	for _, path := range stats {
 		line, err := os.ReadFile(filepath.Join(filepath.Dir(path), "cmdline"))
@@ -36,7 +40,7 @@ func logReceiver(t testing.TB, dir string) int {
 		for _, other := range copies {
 			if other == parent {
 				pid, err := strconv.Atoi(child)
-				must(t, err)
+				testkit.Must(t, err)
 				return pid
 			}
 		}

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -12,7 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // site is one of two clusters of real servers with managers. Both clusters use the same member
@@ -94,7 +96,7 @@ func (s *site) follows(main ha.MemberID) ha.MemberID {
 func (s *site) primary() ha.MemberID {
 	s.Helper()
 	st, err := s.admin.AwaitPrimary(s.ctx)
-	must(s.T, err)
+	testkit.Must(s.T, err)
 	return st.Primary
 }
 
@@ -102,7 +104,7 @@ func (s *site) primary() ha.MemberID {
 func (s *site) reaches(there *site) {
 	s.Helper()
 	key := rowKey()
-	must(s.T, s.members[s.primary()].Write(s.ctx, key))
+	testkit.Must(s.T, s.members[s.primary()].Write(s.ctx, key))
 	for name := range there.nodes {
 		there.until("a row arrives at "+string(name), func() bool {
 			has, err := there.members[name].Has(s.ctx, key)
@@ -115,7 +117,6 @@ func (s *site) reaches(there *site) {
 // loss of the main standby, a switchover within the source cluster, and a planned switchover
 // between the clusters in both directions.
 func TestStandbyCluster(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	a := newSite(t, "north", 2, nil)
 	a.start("m-1")
 	a.primary()
@@ -143,7 +144,7 @@ func TestStandbyCluster(t *testing.T) {
 	b.follows(other)
 
 	_, err := a.admin.Switchover(a.ctx, "")
-	must(t, err)
+	testkit.Must(t, err)
 	b.follows(other)
 	a.reaches(b)
 
@@ -174,16 +175,16 @@ func move(t *testing.T, from, to *site) {
 		}
 	}()
 	answer, err := from.admin.FollowCluster(from.ctx, ha.FollowSpec{Source: to.asSource(), Reason: "maintenance"})
-	must(t, err)
+	testkit.Must(t, err)
 	closed := time.Now()
 	order := ha.PromoteClusterSpec{SourceStopped: true, UpTo: answer.End}
 	plan, err := to.admin.Plan(to.ctx, order.Order())
-	must(t, err)
+	testkit.Must(t, err)
 	if plan.Refused != "" || plan.Loss.Kind != ha.LossSafe {
 		t.Errorf("plan: %+v", plan)
 	}
 	_, err = to.admin.PromoteCluster(to.ctx, order)
-	must(t, err)
+	testkit.Must(t, err)
 	t.Logf("%s to %s: writes were blocked for %v after the first order had ended", from.name, to.name, time.Since(closed).Round(time.Millisecond))
 	close(stop)
 	<-done

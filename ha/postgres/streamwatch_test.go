@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -11,13 +13,12 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestEndOfTheStreamIsReported verifies that the end of the stream is reported immediately, and
 // only to listeners.
 func TestEndOfTheStreamIsReported(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	if !postmaster.EndsAreTold() {
 		t.Skip("this kernel does not report the exit of a process")
@@ -40,13 +41,13 @@ func TestEndOfTheStreamIsReported(t *testing.T) {
 		}
 		began := time.Now()
 		pid, err := strconv.Atoi(standby.ask(ctx, t, "SELECT pid::text FROM pg_stat_wal_receiver"))
-		must(t, err)
-		must(t, syscall.Kill(pid, syscall.SIGTERM))
+		testkit.Must(t, err)
+		testkit.Must(t, syscall.Kill(pid, syscall.SIGTERM))
 		select {
 		case <-poke:
 			t.Logf("told after %v", time.Since(began))
 		case <-ctx.Done():
-			longtest.TimedOut(t, "no notification after the receiver exited")
+			t.Fatal("no notification after the receiver exited")
 		}
 	}
 	stop()
@@ -57,7 +58,6 @@ func TestEndOfTheStreamIsReported(t *testing.T) {
 // TestSilentStreamIsReported verifies that silence is reported after the standby's timeout, but not
 // while the upstream is merely idle.
 func TestSilentStreamIsReported(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	if !postmaster.EndsAreTold() {
 		t.Skip("this kernel does not report the exit of a process")
@@ -69,7 +69,7 @@ func TestSilentStreamIsReported(t *testing.T) {
 	const patience = 2 * time.Second // the receiver pings after 1s; leave time for a slow reply
 	up := primary.engine.Upstream()
 	up.Patience = patience
-	must(t, standby.engine.Follow(ctx, up))
+	testkit.Must(t, standby.engine.Follow(ctx, up))
 	poke := standby.engine.Notify(ctx)
 	eventually(ctx, t, func() bool { o := standby.observe(ctx, t); return o.Streaming && o.Alarm == patience })
 	idle := time.NewTimer(3 * patience)
@@ -85,12 +85,12 @@ func TestSilentStreamIsReported(t *testing.T) {
 		}
 	}
 
-	must(t, primary.Freeze())
+	testkit.Must(t, primary.Freeze())
 	began := time.Now()
 	select {
 	case <-poke:
 	case <-ctx.Done():
-		longtest.TimedOut(t, "no notification after the upstream became silent")
+		t.Fatal("no notification after the upstream became silent")
 	}
 	if o := standby.observe(ctx, t); o.Silent < patience || o.Alarm != 0 {
 		t.Errorf("%v after the upstream was frozen: %+v", time.Since(began), o)
@@ -99,10 +99,10 @@ func TestSilentStreamIsReported(t *testing.T) {
 	if o := standby.observe(ctx, t); !o.Streaming && o.Silent < patience {
 		t.Errorf("given up after a silence that was %v long", o.Silent)
 	}
-	must(t, primary.Thaw())
+	testkit.Must(t, primary.Thaw())
 
 	eventually(ctx, t, func() bool { o := standby.observe(ctx, t); return o.Streaming && o.Alarm == patience })
-	must(t, primary.Kill())
+	testkit.Must(t, primary.Kill())
 	eventually(ctx, t, func() bool { return !standby.observe(ctx, t).Streaming })
 	if o := standby.observe(ctx, t); o.Silent == 0 || o.Silent >= patience {
 		t.Errorf("a killed upstream was silent for %v", o.Silent)

@@ -1,24 +1,25 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestKilledSubscriberConfirmsNothing kills a server whose subscription is waiting for a standby.
 func TestKilledSubscriberConfirmsNothing(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, m := newPrimary(t)
 	publisher := newPublisher(ctx, t)
 	publisher.exec(ctx, t, "CREATE TABLE feed (id int)", "CREATE PUBLICATION feed FOR TABLE feed")
 	m.exec(ctx, t, "CREATE TABLE feed (id int)")
 	m.subscribe(ctx, t, publisher, "feed", "PUBLICATION feed WITH (synchronous_commit = on)")
-	must(t, m.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"absent"}}))
+	testkit.Must(t, m.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"absent"}}))
 	publisher.exec(ctx, t, "INSERT INTO feed VALUES (1)")
 	end := publisher.ask(ctx, t, "SELECT pg_current_wal_insert_lsn()::text")
 	publisher.exec(ctx, t, "INSERT INTO feed VALUES (2)")
@@ -26,7 +27,7 @@ func TestKilledSubscriberConfirmsNothing(t *testing.T) {
 		return m.ask(ctx, t, "SELECT count(*)::text FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND backend_type LIKE 'logical%'") == "1"
 	})
 
-	must(t, m.engine.Stop(ctx, ha.StopKill))
+	testkit.Must(t, m.engine.Stop(ctx, ha.StopKill))
 	eventually(ctx, t, func() bool { return publisher.ask(ctx, t, "SELECT active::text FROM pg_replication_slots") == "false" })
 	if publisher.ask(ctx, t, "SELECT (confirmed_flush_lsn >= '"+end+"')::text FROM pg_replication_slots") != "false" {
 		t.Error("the subscription has confirmed a row that no standby has")
@@ -35,7 +36,6 @@ func TestKilledSubscriberConfirmsNothing(t *testing.T) {
 
 // TestCrashedSubscriberHasNoRecoveryTime checks the condition under which the manager tries a restart first.
 func TestCrashedSubscriberHasNoRecoveryTime(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	for _, subscribes := range []bool{false, true} {
 		ctx, m := newPrimary(t)
 		m.exec(ctx, t, "CREATE SUBSCRIPTION s CONNECTION 'host="+m.cfg.DataDir+"' PUBLICATION p WITH (connect = false)")
@@ -43,7 +43,7 @@ func TestCrashedSubscriberHasNoRecoveryTime(t *testing.T) {
 			m.exec(ctx, t, "ALTER SUBSCRIPTION s ENABLE")
 		}
 		eventually(ctx, t, func() bool { return m.observe(ctx, t).RecoveryTime != 0 && m.engine.LoggedIn() })
-		must(t, m.engine.Stop(ctx, ha.StopKill))
+		testkit.Must(t, m.engine.Stop(ctx, ha.StopKill))
 		if got := m.observe(ctx, t).RecoveryTime; (got == 0) != subscribes {
 			t.Errorf("with an enabled subscription = %v: got the recovery time %v", subscribes, got)
 		}

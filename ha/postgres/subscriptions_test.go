@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -14,7 +16,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -50,7 +51,6 @@ func (m *member) awaitConfirmed(ctx context.Context, t *testing.T) {
 // With the default setting there must be an alarm. With the statement from that alarm no row is lost,
 // including those of a table that is being copied.
 func TestFailoverOfASubscriber(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	const fix = `ALTER SUBSCRIPTION "My feed" SET (synchronous_commit = on)`
 	for name, fixed := range map[string]bool{"default": false, "fixed": true} {
 		t.Run(name, func(t *testing.T) {
@@ -78,15 +78,15 @@ func TestFailoverOfASubscriber(t *testing.T) {
 				publisher.exec(ctx, t, "ALTER PUBLICATION feed ADD TABLE added")
 				c.primary.exec(ctx, t, "ALTER SYSTEM SET max_sync_workers_per_subscription = 0", "SELECT pg_reload_conf()", `ALTER SUBSCRIPTION "My feed" REFRESH PUBLICATION`)
 			}
-			must(t, c.primary.Write(ctx, "before"))
+			testkit.Must(t, c.primary.Write(ctx, "before"))
 			for _, h := range c.standbys {
 				h.has(ctx, t, "before")
 			}
 
 			for pid := range strings.FieldsSeq(c.primary.ask(ctx, t, "SELECT string_agg(pid::text, ' ') FROM pg_stat_replication")) {
 				n, err := strconv.Atoi(pid)
-				must(t, err)
-				must(t, syscall.Kill(n, syscall.SIGSTOP))
+				testkit.Must(t, err)
+				testkit.Must(t, syscall.Kill(n, syscall.SIGSTOP))
 			}
 			awaitWaiting := func(workers string) {
 				eventually(ctx, t, func() bool {
@@ -102,8 +102,8 @@ func TestFailoverOfASubscriber(t *testing.T) {
 				insert()
 				publisher.awaitConfirmed(ctx, t)
 			}
-			must(t, c.primary.Freeze())
-			t.Cleanup(func() { must(t, c.primary.Thaw()) })
+			testkit.Must(t, c.primary.Freeze())
+			t.Cleanup(func() { testkit.Must(t, c.primary.Thaw()) })
 			c.primary.cutOff()
 			publisher.exec(ctx, t, "SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots") // instead of wal_sender_timeout
 
@@ -123,16 +123,15 @@ func TestFailoverOfASubscriber(t *testing.T) {
 // The SET clause of a function ends before the commit, so it cannot make that commit asynchronous. SET
 // LOCAL in a function's body can; docs/internals/safety.md says so.
 func TestFunctionsThatSetSynchronousCommit(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, primary, _ := newPair(t)
 	primary.exec(ctx, t, "CREATE FUNCTION clause() RETURNS void LANGUAGE sql SET synchronous_commit = off AS $$INSERT INTO public.rows VALUES ('clause')$$",
 		"CREATE FUNCTION body() RETURNS void LANGUAGE plpgsql AS $$BEGIN SET LOCAL synchronous_commit = off; INSERT INTO public.rows VALUES ('body'); END$$")
 	conn, err := primary.connect(ctx)
-	must(t, err)
+	testkit.Must(t, err)
 	defer conn.Close(ctx)
 	for function, want := range map[string]string{"clause": "on", "body": "off"} {
 		var got string
-		must(t, conn.QueryRow(ctx, "SELECT current_setting('synchronous_commit') FROM "+function+"()").Scan(&got))
+		testkit.Must(t, conn.QueryRow(ctx, "SELECT current_setting('synchronous_commit') FROM "+function+"()").Scan(&got))
 		if got != want {
 			t.Errorf("synchronous_commit at the commit of %s() is %s, want %s", function, got, want)
 		}

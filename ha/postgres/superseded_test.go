@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -9,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // superseded waits until the site knows that the other one was promoted in its place, and
@@ -35,7 +37,6 @@ func (s *site) superseded(by *site) {
 // promotes the first site by force while the second is running. The second site's primary must
 // detect this promotion and stop.
 func TestSupersededCluster(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	a := newSite(t, "north", 2, nil)
 	a.start("m-1")
 	a.primary()
@@ -48,7 +49,7 @@ func TestSupersededCluster(t *testing.T) {
 	partner := b.asSource()
 	known := partner // omits the server to be promoted, which must be discovered through its standby
 	known.Addresses = slices.DeleteFunc(slices.Clone(partner.Addresses), func(at string) bool { return at == b.members[b.status().Source.Main].Upstream().Address })
-	must(t, a.admin.SetPartner(a.ctx, ha.PartnerSpec{Partner: &known, Reason: "two sites"}))
+	testkit.Must(t, a.admin.SetPartner(a.ctx, ha.PartnerSpec{Partner: &known, Reason: "two sites"}))
 	a.until("a partner that was seen", func() bool {
 		st := a.status()
 		return st.Partner != nil && st.Partner.Status.Timeline != 0 && len(st.Alarms()) == 0
@@ -56,12 +57,12 @@ func TestSupersededCluster(t *testing.T) {
 	a.reaches(b)
 
 	kept, last := rowKey(), a.members[a.primary()]
-	must(t, last.Write(a.ctx, kept))
+	testkit.Must(t, last.Write(a.ctx, kept))
 	a.kill("m-1")
 	a.kill("m-2")
 	_, err := b.admin.PromoteCluster(b.ctx, ha.PromoteClusterSpec{SourceStopped: true, Force: true, Reason: "north has no power"})
-	must(t, err)
-	must(t, b.members[b.primary()].Write(b.ctx, rowKey()))
+	testkit.Must(t, err)
+	testkit.Must(t, b.members[b.primary()].Write(b.ctx, rowKey()))
 
 	a.start("m-1")
 	a.start("m-2")
@@ -74,16 +75,16 @@ func TestSupersededCluster(t *testing.T) {
 		t.Error("FollowCluster discards the superseded data without force")
 	}
 	_, err = a.admin.FollowCluster(a.ctx, ha.FollowSpec{Source: partner, Force: true})
-	must(t, err)
+	testkit.Must(t, err)
 	a.follows("")
 	b.reaches(a)
 
 	_, err = a.admin.PromoteCluster(a.ctx, ha.PromoteClusterSpec{Force: true, Reason: "by mistake"})
-	must(t, err)
+	testkit.Must(t, err)
 	b.superseded(a)
-	must(t, a.members[a.primary()].Write(a.ctx, rowKey()))
+	testkit.Must(t, a.members[a.primary()].Write(a.ctx, rowKey()))
 	_, err = b.admin.FollowCluster(b.ctx, ha.FollowSpec{Source: src, Force: true})
-	must(t, err)
+	testkit.Must(t, err)
 	b.follows("")
 	a.reaches(b)
 }

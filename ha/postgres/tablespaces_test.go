@@ -5,99 +5,23 @@ package postgres_test
 
 import (
 	"context"
-	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
-
-// elsewhereVar passes the upstream's address, the base directory and the tablespace directory to
-// the second half of TestInterruptedCopyWithATablespace.
-const elsewhereVar = "GAUSSKIT_TEST_ELSEWHERE"
-
-// TestInterruptedCopyWithATablespace covers the case in which the standby's machine has its own
-// volume at the path of the primary's tablespace, and an interrupted copy has left files there. The
-// test simulates that machine with a separate mount namespace.
-func TestInterruptedCopyWithATablespace(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
-	needPostgres(t)
-	if part := os.Getenv(elsewhereVar); part != "" {
-		copyElsewhere(t, strings.Split(part, "\n"))
-		return
-	}
-	if exec.Command("unshare", "-m", "--propagation", "private", "mount", "-t", "tmpfs", "none", "/mnt").Run() != nil {
-		t.Skip("needs permission to mount file systems")
-	}
-	ctx := testContext(t)
-	base := tempDir(t)
-	primary := newCopy(t, base, "m1")
-	primary.start(ctx, t)
-	space := filepath.Join(base, "space")
-	primary.makeSpace(t, space)
-	primary.exec(ctx, t, "CREATE TABLESPACE s LOCATION '"+space+"'",
-		"CREATE TABLE big TABLESPACE s AS SELECT i, repeat(md5(i::text), 30) FROM generate_series(1, 100000) i")
-
-	// A member on the primary's machine finds the tablespace directory in use, and must not modify
-	// it.
-	beside := newMember(t, base, "m3")
-	if err := beside.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}); err == nil || !strings.Contains(err.Error(), primary.cfg.DataDir) {
-		t.Errorf("beside the primary: %v", err)
-	}
-	if got := primary.ask(ctx, t, "SELECT count(*)::text FROM big"); got != "100000" {
-		t.Fatalf("%s rows are left", got)
-	}
-
-	cmd := exec.CommandContext(ctx, "unshare", "-m", "--propagation", "private", "sh", "-c",
-		`mount -t tmpfs none "$0" && chown postgres "$0" && exec "$@"`, space, os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
-	cmd.Env = append(os.Environ(), elsewhereVar+"="+strings.Join([]string{primary.Upstream().Address, base, space}, "\n"))
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Errorf("on the other machine: %v\n%s", err, out)
-	}
-}
 
 // makeSpace creates a tablespace directory that belongs to the server's user.
 func (m *member) makeSpace(t testing.TB, dir string) {
 	t.Helper()
-	must(t, os.Mkdir(dir, 0o700))
+	testkit.Must(t, os.Mkdir(dir, 0o700))
 	info, err := os.Stat(m.cfg.DataDir)
-	must(t, err)
-	must(t, os.Chown(dir, ownerOf(info), -1))
-}
-
-func copyElsewhere(t *testing.T, part []string) {
-	ctx := testContext(t)
-	up := ha.Upstream{Member: "m1", Address: part[0]}
-	m := newMember(t, part[1], "m2")
-	short, cancel := context.WithCancel(ctx)
-	defer cancel()
-	done := make(chan error, 1)
-	go func() { done <- m.engine.Rejoin(short, ha.RejoinSpec{Upstream: up}) }()
-	inSpace := func() []string {
-		files, err := filepath.Glob(filepath.Join(part[2], "*", "PG_*", "*", "*"))
-		must(t, err)
-		return files
-	}
-	eventually(ctx, t, func() bool { return len(inSpace()) > 0 })
-	cancel()
-	if err := <-done; err == nil {
-		t.Fatal("the copy was too quick to be cut short")
-	}
-	if len(inSpace()) == 0 {
-		t.Fatal("nothing is left of the copy that was cut short")
-	}
-	must(t, m.engine.Close())
-	m.replaceEngine()
-	must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up}))
-	m.streams(ctx, t)
-	if got := m.ask(ctx, t, "SELECT count(*)::text FROM big"); got != "100000" {
-		t.Errorf("%s rows have come", got)
-	}
+	testkit.Must(t, err)
+	testkit.Must(t, os.Chown(dir, ownerOf(info), -1))
 }
 
 // fakeRelease creates fake PostgreSQL binaries of another major version and puts their directory
@@ -106,7 +30,7 @@ func fakeRelease(t *testing.T, version string) string {
 	t.Helper()
 	dir := tempDir(t)
 	for _, name := range []string{"postgres", "initdb", "pg_basebackup", "pg_controldata", "pg_rewind"} {
-		must(t, os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\necho 'postgres (PostgreSQL) "+version+"'\n"), 0o755))
+		testkit.Must(t, os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\necho 'postgres (PostgreSQL) "+version+"'\n"), 0o755))
 	}
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 	return dir
@@ -118,11 +42,11 @@ func TestBinariesMatchTheDataVersion(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	real, err := postgres.FindBinaries(ctx)
-	must(t, err)
+	testkit.Must(t, err)
 	base := tempDir(t)
 	primary := newCopy(t, base, "m1")
 	primary.start(ctx, t)
-	must(t, primary.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, primary.engine.Stop(ctx, ha.StopFast))
 	newer := fakeRelease(t, "99.1")
 	if b, err := postgres.FindBinaries(ctx); err != nil || b.Dir != newer {
 		t.Fatalf("found %+v, %v", b, err)
@@ -134,7 +58,7 @@ func TestBinariesMatchTheDataVersion(t *testing.T) {
 	primary.start(ctx, t)
 	// A member without data uses the upstream's major version.
 	standby := newMember(t, base, "m2")
-	must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
+	testkit.Must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
 	standby.streams(ctx, t)
 }
 
@@ -145,7 +69,7 @@ func stoppedWithTablespace(ctx context.Context, t *testing.T) (*member, string) 
 	m.start(ctx, t)
 	m.makeSpace(t, space)
 	m.exec(ctx, t, "CREATE TABLESPACE s LOCATION '"+space+"'", "CREATE TABLE cold TABLESPACE s AS SELECT 1")
-	must(t, m.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, m.engine.Stop(ctx, ha.StopFast))
 	return m, space
 }
 
@@ -153,7 +77,7 @@ func TestServerDoesNotStartWithoutItsTablespace(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	m, space := stoppedWithTablespace(ctx, t)
-	must(t, os.Rename(space, space+".unmounted"))
+	testkit.Must(t, os.Rename(space, space+".unmounted"))
 	m.makeSpace(t, space)
 	for _, mode := range []ha.StartMode{ha.StartPrimary, ha.StartStandby} {
 		if err := m.engine.Start(ctx, ha.StartSpec{Mode: mode, Term: 1}); err == nil || !strings.Contains(err.Error(), space) {
@@ -164,95 +88,10 @@ func TestServerDoesNotStartWithoutItsTablespace(t *testing.T) {
 	if _, raised := o.Warnings.Get(ha.AlarmFilesMissing); !raised || o.Unfit == "" {
 		t.Errorf("the warnings are %v and Unfit is %q, want %s and a reason", o.Warnings, o.Unfit, ha.AlarmFilesMissing)
 	}
-	must(t, os.Remove(space))
-	must(t, os.Rename(space+".unmounted", space))
+	testkit.Must(t, os.Remove(space))
+	testkit.Must(t, os.Rename(space+".unmounted", space))
 	m.start(ctx, t)
 	if got := m.ask(ctx, t, "SELECT count(*)::text FROM cold"); got != "1" {
 		t.Errorf("the table has %s rows after the volume has returned, want 1", got)
 	}
-}
-
-func TestServerDoesNotStartWithAnOutdatedTablespace(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
-	needPostgres(t)
-	ctx := testContext(t)
-	m, space := stoppedWithTablespace(ctx, t)
-	must(t, exec.Command("cp", "-a", space, space+".old").Run())
-	m.start(ctx, t)
-	m.exec(ctx, t, "INSERT INTO cold VALUES (2)")
-	must(t, m.engine.Stop(ctx, ha.StopFast))
-	must(t, errors.Join(os.Rename(space, space+".new"), os.Rename(space+".old", space)))
-	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1}); err == nil || !strings.Contains(err.Error(), space+" is older") {
-		t.Fatalf("Start = %v, want an error that names %s", err, space)
-	}
-	if o := m.observe(ctx, t); o.Unfit == "" {
-		t.Error("the member may be promoted, want a reason against it")
-	}
-	must(t, errors.Join(os.RemoveAll(space), os.Rename(space+".new", space)))
-	m.start(ctx, t)
-	m.exec(ctx, t, "DROP TABLE cold", "DROP TABLESPACE s") // the mark must not be in the way
-}
-
-func TestOutdatedWALDirectoryIsReported(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
-	needPostgres(t)
-	ctx := testContext(t)
-	m, _ := stoppedWithTablespace(ctx, t)
-	wal := filepath.Join(m.cfg.DataDir, "pg_wal")
-	old := filepath.Join(tempDir(t), "wal")
-	must(t, exec.Command("cp", "-a", wal, old).Run())
-	m.start(ctx, t)
-	must(t, errors.Join(m.engine.Stop(ctx, ha.StopFast), os.RemoveAll(wal), exec.Command("cp", "-a", old, wal).Run()))
-	if w, _ := m.observe(ctx, t).Warnings.Get(ha.AlarmFilesMissing); !strings.Contains(w.Text, "lacks the last checkpoint") {
-		t.Errorf("the warning is %q, want one about the last checkpoint", w.Text)
-	}
-	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1}); err == nil || !strings.Contains(err.Error(), "gausskit reinit m1") {
-		t.Errorf("Start = %v, want an error that names the remedy", err)
-	}
-}
-
-func TestDataThatIsSetAsideKeepsItsTablespace(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
-	needPostgres(t)
-	ctx := testContext(t)
-	m, space := stoppedWithTablespace(ctx, t)
-	must(t, m.engine.SetAside(ctx))
-	if left, err := os.ReadDir(space); err != nil || len(left) > 0 {
-		t.Errorf("the tablespace directory contains %v (%v), want it empty for the copy", left, err)
-	}
-	if kept, _ := filepath.Glob(filepath.Join(m.cfg.DataDir+".run", "replaced-*/pg_tblspc/*/PG_*/*/*")); len(kept) == 0 {
-		t.Error("the data that was set aside has no file in its tablespace, want the table's")
-	}
-}
-
-func TestTablespaceThatDisappearsUnderARunningServerIsReported(t *testing.T) {
-	longtest.Skip(t, "waits for the next inspection of the server")
-	needPostgres(t)
-	ctx := testContext(t)
-	m, space := stoppedWithTablespace(ctx, t)
-	m.start(ctx, t)
-	raised := func() bool { _, found := m.observe(ctx, t).Warnings.Get(ha.AlarmFilesMissing); return found }
-	must(t, os.Rename(space, space+".unmounted"))
-	eventually(ctx, t, raised)
-	must(t, os.Rename(space+".unmounted", space))
-	eventually(ctx, t, func() bool { return !raised() })
-}
-
-func TestDataIsKeptWhileItsWALVolumeIsMissing(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
-	needPostgres(t)
-	ctx, base := testContext(t), tempDir(t)
-	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
-	primary.start(ctx, t)
-	link, volume := filepath.Join(standby.cfg.DataDir, "pg_wal"), filepath.Join(base, "wal")
-	must(t, os.Rename(link, volume+".unmounted"))
-	standby.makeSpace(t, volume)
-	must(t, os.Symlink(volume, link))
-	err := standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()})
-	if written, _ := os.ReadDir(volume); err == nil || !strings.Contains(err.Error(), "mount its volume") || len(written) > 0 {
-		t.Fatalf("Rejoin returned %v and wrote %d files to the mount point, want advice to mount the volume and no file", err, len(written))
-	}
-	must(t, os.Remove(volume))
-	must(t, os.Rename(volume+".unmounted", volume))
-	must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
 }

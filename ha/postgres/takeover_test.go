@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -10,13 +12,12 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestForeignSyncSetStaysUntilTheStandbyReconnects covers a take-over in which the standby's manager
 // is late. Commits must not wait for a name that no standby uses yet.
 func TestForeignSyncSetStaysUntilTheStandbyReconnects(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	primary := newMember(t, tempDir(t), "m1")
@@ -26,22 +27,21 @@ func TestForeignSyncSetStaysUntilTheStandbyReconnects(t *testing.T) {
 	standby := primary.clone(ctx, t)
 	standby.addLine(t, "postgresql.auto.conf", fmt.Sprintf("primary_conninfo = 'host=127.0.0.1 port=%d user=postgres application_name=theirs'", primary.cfg.Port))
 	standby.runByHand(ctx, t)
-	must(t, primary.Write(ctx, "a"))
+	testkit.Must(t, primary.Write(ctx, "a"))
 
 	set := ha.SyncSet{K: 1, Members: []ha.MemberID{standby.cfg.Member}}
 	if err := primary.engine.SetSync(ctx, set); err == nil || !strings.Contains(err.Error(), "keeping synchronous_standby_names") {
 		t.Fatalf("before the standby reconnects: %v", err)
 	}
-	must(t, primary.Write(ctx, "b"))
-	must(t, standby.engine.Follow(ctx, primary.Upstream()))
-	must(t, primary.engine.SetSync(ctx, set))
-	must(t, primary.Write(ctx, "c"))
+	testkit.Must(t, primary.Write(ctx, "b"))
+	testkit.Must(t, standby.engine.Follow(ctx, primary.Upstream()))
+	testkit.Must(t, primary.engine.SetSync(ctx, set))
+	testkit.Must(t, primary.Write(ctx, "c"))
 }
 
 // TestStandbyIsNotGatedForAskingBeforeItsAdmission covers a take-over in which the primary's manager is late.
 // The standby cannot compare its WAL at first, and a gate would block commits.
 func TestStandbyIsNotGatedForAskingBeforeItsAdmission(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	primary := newMember(t, tempDir(t), "m1")
@@ -56,9 +56,9 @@ func TestStandbyIsNotGatedForAskingBeforeItsAdmission(t *testing.T) {
 	followed := make(chan error, 1)
 	go func() { followed <- standby.engine.Follow(ctx, primary.Upstream()) }()
 	eventually(ctx, t, func() bool { return strings.Contains(primary.file(t, "logins"), `role "gausskit" does not exist`) })
-	must(t, primary.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{standby.cfg.Member}}))
-	must(t, <-followed)
-	must(t, primary.Write(ctx, "a"))
+	testkit.Must(t, primary.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{standby.cfg.Member}}))
+	testkit.Must(t, <-followed)
+	testkit.Must(t, primary.Write(ctx, "a"))
 	if log := primary.file(t, "logins"); strings.Contains(log, pgconf.GateSlot) {
 		t.Errorf("the standby requested the slot %s, want it to stream at once:\n%s", pgconf.GateSlot, log)
 	}

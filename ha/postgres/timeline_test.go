@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -13,7 +15,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // archivingPair is a primary and a standby that archive to and restore from one directory.
@@ -50,13 +52,13 @@ func (p *archivingPair) restoreElsewhere(name ha.MemberID, history string) *memb
 	p.primary.fill(p.ctx, p, "before "+string(name), 2)
 	eventually(p.ctx, p, func() bool { return len(p.primary.waiting(p)) == 0 })
 	auto, err := os.ReadFile(filepath.Join(p.backup, "postgresql.auto.conf"))
-	must(p, err)
+	testkit.Must(p, err)
 	r := restored(p, p.base, name, p.backup, string(auto))
 	r.byHand(p.ctx, p, "-c", "archive_mode=on")
 	eventually(p.ctx, p, func() bool { return r.Write(p.ctx, "foreign"+string(name)) == nil })
 	r.fill(p.ctx, p, string(name), 2)
 	eventually(p.ctx, p, func() bool { return p.archive.has(history) && len(r.waiting(p)) == 0 })
-	must(p, r.engine.Stop(p.ctx, ha.StopImmediate))
+	testkit.Must(p, r.engine.Stop(p.ctx, ha.StopImmediate))
 	return r
 }
 
@@ -64,7 +66,7 @@ func (p *archivingPair) restoreElsewhere(name ha.MemberID, history string) *memb
 // server to fetch such files itself.
 func (p *archivingPair) fetched(m *member, name string) {
 	p.Helper()
-	must(p, exec.Command("cp", "-p", filepath.Join(p.archive.dir, name), filepath.Join(m.cfg.DataDir, "pg_wal")).Run())
+	testkit.Must(p, exec.Command("cp", "-p", filepath.Join(p.archive.dir, name), filepath.Join(m.cfg.DataDir, "pg_wal")).Run())
 }
 
 // replicates checks that a row written on one member reaches the other, and that the receiving
@@ -72,7 +74,7 @@ func (p *archivingPair) fetched(m *member, name string) {
 func (p *archivingPair) replicates(from, to *member) {
 	p.Helper()
 	key := rowKey()
-	must(p, from.Write(p.ctx, key))
+	testkit.Must(p, from.Write(p.ctx, key))
 	eventually(p.ctx, p, func() bool {
 		if o := to.observe(p.ctx, p); o.Timeline > from.observe(p.ctx, p).Timeline {
 			p.Fatalf("%s is on timeline %d", to.cfg.Member, o.Timeline)
@@ -89,7 +91,6 @@ func (p *archivingPair) replicates(from, to *member) {
 // restored copy has archived its timeline. No member fails, and the former primary keeps its last
 // rows.
 func TestForeignTimelineAfterPowerLoss(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	for _, c := range []struct {
 		name, file          string
 		checkpoint, fetched bool
@@ -102,25 +103,25 @@ func TestForeignTimelineAfterPowerLoss(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			p := newArchivingPair(t, c.file)
 			p.restoreElsewhere("r1", "00000002.history")
-			must(t, p.primary.Write(p.ctx, "last"))
+			testkit.Must(t, p.primary.Write(p.ctx, "last"))
 			if c.checkpoint {
-				must(t, p.primary.engine.Checkpoint(p.ctx))
+				testkit.Must(t, p.primary.engine.Checkpoint(p.ctx))
 			}
 			p.replicates(p.primary, p.standby)
 			for _, m := range []*member{p.primary, p.standby} {
-				if must(t, m.engine.Stop(p.ctx, ha.StopImmediate)); c.fetched {
+				if testkit.Must(t, m.engine.Stop(p.ctx, ha.StopImmediate)); c.fetched {
 					p.fetched(m, "00000002.history")
 				}
 			}
 			for _, m := range []*member{p.primary, p.standby} {
-				must(t, m.engine.Start(p.ctx, ha.StartSpec{Mode: ha.StartStandby}))
+				testkit.Must(t, m.engine.Start(p.ctx, ha.StartSpec{Mode: ha.StartStandby}))
 				eventually(p.ctx, t, func() bool { o := m.observe(p.ctx, t); return o.Answers && !o.Recovering })
 			}
-			must(t, p.primary.engine.Promote(p.ctx, ha.PromoteSpec{Term: 2, Timeline: 3}))
+			testkit.Must(t, p.primary.engine.Promote(p.ctx, ha.PromoteSpec{Term: 2, Timeline: 3}))
 			if found, err := p.primary.Has(p.ctx, "last"); !found {
 				t.Fatalf("the last row is lost: %v", err)
 			}
-			must(t, p.standby.engine.Follow(p.ctx, p.primary.Upstream()))
+			testkit.Must(t, p.standby.engine.Follow(p.ctx, p.primary.Upstream()))
 			p.replicates(p.primary, p.standby)
 		})
 	}
@@ -129,25 +130,24 @@ func TestForeignTimelineAfterPowerLoss(t *testing.T) {
 // TestForeignTimelineAheadOfAStandby covers a restored copy that starts its own timeline while the
 // standby is down or detached, so that the standby could follow the wrong timeline.
 func TestForeignTimelineAheadOfAStandby(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	for _, how := range []string{"stopped", "stopped, fetched", "running", "running, fetched"} {
 		t.Run(how, func(t *testing.T) {
 			p := newArchivingPair(t, "")
 			running := strings.HasPrefix(how, "running")
 			switch {
 			case !running:
-				must(t, p.standby.engine.Stop(p.ctx, ha.StopFast))
+				testkit.Must(t, p.standby.engine.Stop(p.ctx, ha.StopFast))
 			case strings.HasSuffix(how, "fetched"): // the standby must not reach the switch point yet
 				p.standby.ask(p.ctx, t, "SELECT pg_wal_replay_pause()::text")
 				fallthrough
 			default:
-				must(t, p.standby.engine.Detach(p.ctx))
+				testkit.Must(t, p.standby.engine.Detach(p.ctx))
 			}
 			p.restoreElsewhere("r1", "00000002.history")
 			if strings.HasSuffix(how, "fetched") {
 				p.fetched(p.standby, "00000002.history")
 			}
-			must(t, p.standby.engine.Start(p.ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: p.primary.Upstream()}))
+			testkit.Must(t, p.standby.engine.Start(p.ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: p.primary.Upstream()}))
 			p.replicates(p.primary, p.standby)
 		})
 	}
@@ -156,29 +156,28 @@ func TestForeignTimelineAheadOfAStandby(t *testing.T) {
 // TestPromotionSkipsForeignTimelines covers the case in which restored copies have used the next
 // two timeline IDs. The former primary is rewound to the new timeline.
 func TestPromotionSkipsForeignTimelines(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	p := newArchivingPair(t, "")
 	p.restoreElsewhere("r1", "00000002.history")
 	p.restoreElsewhere("r2", "00000003.history")
 	p.replicates(p.primary, p.standby)
-	must(t, p.standby.engine.Detach(p.ctx))
-	must(t, p.primary.Write(p.ctx, "diverged"))
-	must(t, p.primary.engine.Stop(p.ctx, ha.StopImmediate))
-	must(t, p.standby.engine.Promote(p.ctx, ha.PromoteSpec{Term: 1, Timeline: 2}))
+	testkit.Must(t, p.standby.engine.Detach(p.ctx))
+	testkit.Must(t, p.primary.Write(p.ctx, "diverged"))
+	testkit.Must(t, p.primary.engine.Stop(p.ctx, ha.StopImmediate))
+	testkit.Must(t, p.standby.engine.Promote(p.ctx, ha.PromoteSpec{Term: 1, Timeline: 2}))
 	if o := p.standby.observe(p.ctx, t); o.Timeline != 4 {
 		t.Errorf("promoted to timeline %d, want 4", o.Timeline)
 	}
 	eventually(p.ctx, t, func() bool { return p.archive.has("00000004.history") })
 
 	p.archive.plant(t, 5, "1\t0/10000\tno recovery target specified\n")
-	must(t, p.primary.engine.Rejoin(p.ctx, ha.RejoinSpec{Upstream: p.standby.Upstream(), Term: 1, NoCopy: true}))
+	testkit.Must(t, p.primary.engine.Rejoin(p.ctx, ha.RejoinSpec{Upstream: p.standby.Upstream(), Term: 1, NoCopy: true}))
 	p.replicates(p.standby, p.primary)
 }
 
 func (a archive) plant(t testing.TB, timeline uint32, history string) (name string) {
 	t.Helper()
 	name = fmt.Sprintf("%08X.history", timeline)
-	must(t, os.WriteFile(filepath.Join(a.dir, name), []byte(history), 0o644))
+	testkit.Must(t, os.WriteFile(filepath.Join(a.dir, name), []byte(history), 0o644))
 	return name
 }
 
@@ -186,18 +185,17 @@ func (a archive) plant(t testing.TB, timeline uint32, history string) (name stri
 // and the former primary has archived WAL that the new primary lacks. The standby must not replay
 // that WAL.
 func TestStandbyStopsAtTheSwitchPoint(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	for _, upstream := range []bool{true, false} {
 		t.Run(fmt.Sprintf("upstream %v", upstream), func(t *testing.T) {
 			p := newArchivingPair(t, "")
 			late := newCopy(t, p.base, "m3")
 			p.archive.use(late, true)
 			late.follow(p.ctx, t, p.primary)
-			must(t, late.engine.Stop(p.ctx, ha.StopFast))
+			testkit.Must(t, late.engine.Stop(p.ctx, ha.StopFast))
 			p.primary.fill(p.ctx, t, "shared", 2)
 			p.replicates(p.primary, p.standby)
 			back := p.archive.away(t)
-			must(t, p.standby.engine.Promote(p.ctx, ha.PromoteSpec{Term: 2, Timeline: 3}))
+			testkit.Must(t, p.standby.engine.Promote(p.ctx, ha.PromoteSpec{Term: 2, Timeline: 3}))
 			back()
 			p.primary.fill(p.ctx, t, "foreign", 2)
 			p.standby.fill(p.ctx, t, "new", 1)
@@ -206,9 +204,9 @@ func TestStandbyStopsAtTheSwitchPoint(t *testing.T) {
 			if upstream {
 				spec = ha.StartSpec{Mode: ha.StartStandby, Upstream: p.standby.Upstream()}
 			}
-			must(t, late.engine.Start(p.ctx, spec))
+			testkit.Must(t, late.engine.Start(p.ctx, spec))
 			eventually(p.ctx, t, func() bool { found, _ := late.Has(p.ctx, "new0"); return found })
-			must(t, late.engine.Follow(p.ctx, p.standby.Upstream()))
+			testkit.Must(t, late.engine.Follow(p.ctx, p.standby.Upstream()))
 			p.replicates(p.standby, late)
 		})
 	}
@@ -217,7 +215,6 @@ func TestStandbyStopsAtTheSwitchPoint(t *testing.T) {
 // TestStandbyReplaysAPreparedTransactionBeforeASwitch covers a standby that catches up from the archive,
 // when one segment holds a prepared transaction, a shutdown checkpoint and a timeline switch.
 func TestStandbyReplaysAPreparedTransactionBeforeASwitch(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	for name, segments := range map[string]int{"incomplete segment": 0, "missing segment": 3} {
 		t.Run(name, func(t *testing.T) {
@@ -230,19 +227,19 @@ func TestStandbyReplaysAPreparedTransactionBeforeASwitch(t *testing.T) {
 			old.start(ctx, t)
 			heir.follow(ctx, t, old)
 			old.fill(ctx, t, "shared", 1)
-			must(t, old.Write(ctx, "seen"))
+			testkit.Must(t, old.Write(ctx, "seen"))
 			late.follow(ctx, t, old)
 			eventually(ctx, t, func() bool { found, _ := late.Has(ctx, "seen"); return found })
-			must(t, late.engine.Stop(ctx, ha.StopFast))
+			testkit.Must(t, late.engine.Stop(ctx, ha.StopFast))
 			old.fill(ctx, t, "missed", segments)
 			old.exec(ctx, t, "BEGIN; CREATE TABLE prepared (); PREPARE TRANSACTION 'order'")
 			eventually(ctx, t, func() bool { return len(old.waiting(t)) == 0 }) // the archive command cannot repeat a segment
-			must(t, old.engine.Stop(ctx, ha.StopKill))
+			testkit.Must(t, old.engine.Stop(ctx, ha.StopKill))
 			old.start(ctx, t) // crash recovery ends with a shutdown checkpoint
-			must(t, old.Write(ctx, "recovered"))
+			testkit.Must(t, old.Write(ctx, "recovered"))
 			eventually(ctx, t, func() bool { found, _ := heir.Has(ctx, "recovered"); return found && len(old.waiting(t)) == 0 })
-			must(t, old.engine.Stop(ctx, ha.StopKill))
-			must(t, heir.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+			testkit.Must(t, old.engine.Stop(ctx, ha.StopKill))
+			testkit.Must(t, heir.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
 			heir.exec(ctx, t, "COMMIT PREPARED 'order'")
 			heir.fill(ctx, t, "new", 1)
 			eventually(ctx, t, func() bool { return len(heir.waiting(t)) == 0 })
@@ -270,7 +267,6 @@ func (f *family) alarm(code ha.AlarmCode) string {
 // that names its history file. The next term number must be higher than that timeline's ID, so that
 // the cluster never reuses the ID.
 func TestForeignTimelineIsAnAlarm(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	f := newFamily(t, 3)
 	a := newArchive(t, tempDir(t))
 	for _, m := range f.members {

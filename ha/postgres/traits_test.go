@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -8,14 +10,13 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func TestStandbyThatWouldNotArchiveIsReported(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, primary, standby := newPair(t)
 	primary.exec(ctx, t, "ALTER SYSTEM SET archive_mode = on", "ALTER SYSTEM SET archive_command = 'test -n m1/%f'")
-	must(t, primary.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, primary.engine.Stop(ctx, ha.StopFast))
 	primary.start(ctx, t)
 	expect := func(text string) {
 		t.Helper()
@@ -27,7 +28,7 @@ func TestStandbyThatWouldNotArchiveIsReported(t *testing.T) {
 	expect("on for m1, but off for m2")
 
 	standby.exec(ctx, t, "ALTER SYSTEM SET archive_mode = on")
-	must(t, standby.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, standby.engine.Stop(ctx, ha.StopFast))
 	standby.follow(ctx, t, primary)
 	expect("archive_command is empty or does nothing for m2")
 

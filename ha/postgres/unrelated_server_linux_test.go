@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -14,7 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestFailoverBesideAnUnrelatedServer runs the engines without root, next to a server that has the same user ID,
@@ -25,7 +27,6 @@ func TestFailoverBesideAnUnrelatedServer(t *testing.T) {
 		failOverBeside(t, dir)
 		return
 	}
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	if os.Getuid() != 0 {
 		t.Skip("needs root to start a server in another group")
@@ -33,19 +34,19 @@ func TestFailoverBesideAnUnrelatedServer(t *testing.T) {
 	ctx, base := testContext(t), tempDir(t)
 	other := newCopy(t, base, "other")
 	data, err := os.Stat(other.cfg.DataDir)
-	must(t, err)
+	testkit.Must(t, err)
 	owner := data.Sys().(*syscall.Stat_t)
 	server := exec.Command(filepath.Join(other.engine.Binaries().Dir, "postgres"), "-p", strconv.Itoa(other.cfg.Port), "-k", other.cfg.DataDir)
 	server.Dir, server.Env = "/", []string{"PGDATA=" + other.cfg.DataDir}
 	server.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: owner.Uid, Gid: owner.Gid + 1000}}
-	must(t, server.Start())
-	defer func() { must(t, errors.Join(server.Process.Signal(syscall.SIGQUIT), server.Wait())) }()
+	testkit.Must(t, server.Start())
+	defer func() { testkit.Must(t, errors.Join(server.Process.Signal(syscall.SIGQUIT), server.Wait())) }()
 	eventually(ctx, t, func() bool { return other.observe(ctx, t).Answers })
 
 	me, err := os.Executable()
-	must(t, err)
+	testkit.Must(t, err)
 	program := filepath.Join(base, "test")
-	must(t, exec.Command("install", "-m", "0755", me, program).Run()) // the server's user cannot reach the original
+	testkit.Must(t, exec.Command("install", "-m", "0755", me, program).Run()) // the server's user cannot reach the original
 	cmd := exec.CommandContext(ctx, program, "-test.run=^"+t.Name()+"$")
 	cmd.Dir, cmd.Env = "/", []string{"PATH=" + os.Getenv("PATH"), variable + "=" + other.cfg.DataDir}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: owner.Uid, Gid: owner.Gid}}
@@ -60,21 +61,21 @@ func failOverBeside(t *testing.T, unrelated string) {
 	m1.start(ctx, t)
 	m2.follow(ctx, t, m1)
 	m2.awaitRehearsal(ctx, t, m1.Upstream(), "", "")
-	must(t, m1.engine.Stop(ctx, ha.StopImmediate))
-	must(t, m2.engine.Detach(ctx))
-	must(t, m2.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
-	must(t, m1.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: m2.Upstream(), Term: 2, Copy: true}))
+	testkit.Must(t, m1.engine.Stop(ctx, ha.StopImmediate))
+	testkit.Must(t, m2.engine.Detach(ctx))
+	testkit.Must(t, m2.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+	testkit.Must(t, m1.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: m2.Upstream(), Term: 2, Copy: true}))
 	m1.streams(ctx, t)
 
 	// In its own directory, either of two files keeps the unrelated server from counting as stopped.
 	dir, err := os.Stat(unrelated)
-	must(t, err)
+	testkit.Must(t, err)
 	for _, name := range []string{"postmaster.opts", "postmaster.pid"} {
 		path := filepath.Join(unrelated, name)
-		must(t, os.Rename(path, path+".hidden"))
+		testkit.Must(t, os.Rename(path, path+".hidden"))
 		if _, err := postmaster.ProcessesAt(unrelated, dir, "postgres"); !errors.Is(err, postmaster.ErrUnseen) {
 			t.Errorf("ProcessesAt without %s = %v, want ErrUnseen", name, err)
 		}
-		must(t, os.Rename(path+".hidden", path))
+		testkit.Must(t, os.Rename(path+".hidden", path))
 	}
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // lookEnv is the environment variable that tells a test subprocess to inspect a server that another
@@ -33,9 +34,9 @@ func TestServerThatCannotBeInspected(t *testing.T) {
 		t.Skip("needs root to run as a user that cannot inspect the server")
 	}
 	me, err := os.Executable()
-	must(t, err)
+	testkit.Must(t, err)
 	program := filepath.Join(tempDir(t), "look")
-	must(t, exec.Command("install", "-m", "0755", me, program).Run()) // the server's user cannot enter the directory of the original test binary
+	testkit.Must(t, exec.Command("install", "-m", "0755", me, program).Run()) // the server's user cannot enter the directory of the original test binary
 	for name, run := range map[string]func(*testing.T, *exec.Cmd, os.FileInfo) error{
 		"root in a container": func(t *testing.T, cmd *exec.Cmd, _ os.FileInfo) error { return runWithoutTrace(cmd) },
 		"another group": func(t *testing.T, cmd *exec.Cmd, data os.FileInfo) error {
@@ -49,14 +50,14 @@ func TestServerThatCannotBeInspected(t *testing.T) {
 			m := newCopy(t, tempDir(t), "m1")
 			m.start(ctx, t)
 			pid, err := m.pid()
-			must(t, err)
+			testkit.Must(t, err)
 			data, err := os.Stat(m.cfg.DataDir)
-			must(t, err)
+			testkit.Must(t, err)
 			cmd := exec.CommandContext(ctx, program, "-test.run=^TestServerOfAnotherUser$", "-test.v")
 			cmd.Env = append(os.Environ(), fmt.Sprintf("%s=%d:%s", lookEnv, m.cfg.Port, m.cfg.DataDir))
 			cmd.Dir = "/"
 			log, err := os.CreateTemp(t.TempDir(), "log")
-			must(t, err)
+			testkit.Must(t, err)
 			defer log.Close()
 			cmd.Stdout, cmd.Stderr = log, log
 			if err := run(t, cmd, data); err != nil {
@@ -98,11 +99,11 @@ func TestServerOfAnotherUser(t *testing.T) {
 	ctx := testContext(t)
 	number, dir, _ := strings.Cut(told, ":")
 	port, err := strconv.Atoi(number)
-	must(t, err)
+	testkit.Must(t, err)
 	m := &member{t: t, cfg: config("m1", dir, port)}
 	m.engine = m.newEngine()
 	pid, err := m.pid()
-	must(t, err)
+	testkit.Must(t, err)
 	if _, err := os.Stat(fmt.Sprintf("/proc/%d/cwd", pid)); !os.IsPermission(err) {
 		t.Fatalf("the server can be looked at: %v", err)
 	}
@@ -116,12 +117,12 @@ func TestServerOfAnotherUser(t *testing.T) {
 		t.Helper()
 		var err error
 		eventually(ctx, t, func() bool { err = action(); return !errors.Is(err, postmaster.ErrUnseen) })
-		must(t, err)
+		testkit.Must(t, err)
 	}
 	retry(func() error { return m.engine.Stop(ctx, ha.StopFast) })
 	if postmaster.Alive(pid) {
 		t.Error("stopped, and the server lives")
 	}
 	retry(func() error { return m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1}) })
-	must(t, m.Write(ctx, "written"))
+	testkit.Must(t, m.Write(ctx, "written"))
 }

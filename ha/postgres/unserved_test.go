@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -12,14 +14,13 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestNewDataMarkerIsNotTrustedAlone covers a stale new-data marker. The marker may reappear after
 // a machine crash, or remain because the server was started manually. Data that clients may have
 // written to must still not be treated as disposable.
 func TestNewDataMarkerIsNotTrustedAlone(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	for name, how := range map[string]ha.StopMode{"stopped in order": ha.StopFast, "killed": ha.StopKill} {
 		t.Run(name, func(t *testing.T) {
@@ -27,25 +28,25 @@ func TestNewDataMarkerIsNotTrustedAlone(t *testing.T) {
 			base := tempDir(t)
 			m, primary := newMember(t, base, "m1"), newCopy(t, base, "m2")
 			primary.start(ctx, t)
-			must(t, m.engine.Init(ctx))
+			testkit.Must(t, m.engine.Init(ctx))
 			marker := filepath.Join(m.cfg.DataDir+".run", "unserved")
 			text, err := os.ReadFile(marker)
-			must(t, err)
+			testkit.Must(t, err)
 			m.start(ctx, t)
 			if _, err := os.Lstat(marker); !errors.Is(err, os.ErrNotExist) {
 				t.Errorf("the marker of a server that serves: %v", err)
 			}
-			must(t, os.WriteFile(marker, text, 0o600))
+			testkit.Must(t, os.WriteFile(marker, text, 0o600))
 			if o := m.observe(ctx, t); o.Unserved {
 				t.Errorf("while it serves: %+v", o)
 			}
-			must(t, m.engine.Stop(ctx, how))
+			testkit.Must(t, m.engine.Stop(ctx, how))
 			if o := m.observe(ctx, t); o.Unserved {
 				t.Errorf("stopped: %+v", o)
 			}
 			// After recovery as a standby, data that crashed before its first checkpoint would look
 			// new, so the marker is removed first.
-			must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
+			testkit.Must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
 			if o := m.observe(ctx, t); o.Unserved {
 				t.Errorf("recovered: %+v", o)
 			}
@@ -53,7 +54,7 @@ func TestNewDataMarkerIsNotTrustedAlone(t *testing.T) {
 				t.Errorf("rejoin of data that was served: %v", err)
 			}
 			for _, rubbish := range []string{"", "{", "{}", `{"systemId":"1","checkpoint":"x"}`} {
-				must(t, os.WriteFile(marker, []byte(rubbish), 0o600))
+				testkit.Must(t, os.WriteFile(marker, []byte(rubbish), 0o600))
 				if o := m.observe(ctx, t); o.Unserved || o.Problem != "" {
 					t.Errorf("marker %q: %+v", rubbish, o)
 				}
@@ -65,7 +66,6 @@ func TestNewDataMarkerIsNotTrustedAlone(t *testing.T) {
 // TestInterruptedInit covers a manager that was killed during initialization. Init and Rejoin must
 // treat the remaining files as an empty data directory.
 func TestInterruptedInit(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -86,7 +86,7 @@ func TestInterruptedInit(t *testing.T) {
 				return err == nil
 			})
 			mark, err := os.ReadFile(saved)
-			must(t, err)
+			testkit.Must(t, err)
 			if o := m.observe(ctx, t); o.Data != ha.DataNone { // a server that initdb started may still be running
 				t.Errorf("being made: %+v", o)
 			}
@@ -95,16 +95,16 @@ func TestInterruptedInit(t *testing.T) {
 				t.Errorf("interrupted: %v", err)
 			}
 			// Create the files that a killed manager would leave behind.
-			must(t, os.MkdirAll(filepath.Join(m.cfg.DataDir, "global"), 0o700))
-			must(t, os.WriteFile(filepath.Join(m.cfg.DataDir, "PG_VERSION"), []byte("15\n"), 0o600))
-			must(t, os.WriteFile(saved, mark, 0o600))
+			testkit.Must(t, os.MkdirAll(filepath.Join(m.cfg.DataDir, "global"), 0o700))
+			testkit.Must(t, os.WriteFile(filepath.Join(m.cfg.DataDir, "PG_VERSION"), []byte("15\n"), 0o600))
+			testkit.Must(t, os.WriteFile(saved, mark, 0o600))
 			if o := m.observe(ctx, t); o.Data != ha.DataNone || o.Running {
 				t.Errorf("half made: %+v", o)
 			}
 			if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); !errors.Is(err, ha.ErrNeedsRejoin) {
 				t.Errorf("start of half a database: %v", err)
 			}
-			must(t, do(m))
+			testkit.Must(t, do(m))
 			if o := m.observe(ctx, t); o.Data != ha.DataPresent || o.Unserved != (name == "init") {
 				t.Errorf("afterwards: %+v", o)
 			}

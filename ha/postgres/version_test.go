@@ -4,25 +4,10 @@
 package postgres_test
 
 import (
-	"fmt"
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
-
-func TestWaitEventNamesMatchTheServer(t *testing.T) {
-	longtest.Skip(t, "starts a real server")
-	if release() < 17 {
-		longtest.NeedsNewer(t, "pg_wait_events needs PostgreSQL 17")
-	}
-	ctx, m := newPrimary(t)
-	for name, want := range postgres.WaitNames(release()) {
-		if got := m.ask(ctx, t, "SELECT (count(*) > 0)::text FROM pg_wait_events WHERE '"+name+"' IN (type, name)"); got != fmt.Sprint(want) {
-			t.Errorf("pg_wait_events has %s: %s, want %v", name, got, want)
-		}
-	}
-}
 
 func TestOnlyANewerVersionIsUntested(t *testing.T) {
 	for major, want := range map[int]bool{12: false, 18: false, 19: true} {

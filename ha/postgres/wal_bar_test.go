@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -11,17 +13,16 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestRestartedStandbyDoesNotReplayTheOtherSide restarts a standby that has never compared its WAL.
 func TestRestartedStandbyDoesNotReplayTheOtherSide(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	t.Run("without an upstream", func(t *testing.T) {
 		ctx, primary, standby, fill := forkedArchive(t)
-		must(t, standby.engine.Stop(ctx, ha.StopKill))
+		testkit.Must(t, standby.engine.Stop(ctx, ha.StopKill))
 		fill()
-		must(t, standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
+		testkit.Must(t, standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
 		standby.observeFor(ctx, t, 2*time.Second)
 		standby.wantAnswer(ctx, t, lostAndNew, "25 0")
 		standby.wantKept(ctx, t, primary.Upstream(), "m1 has different WAL")
@@ -32,20 +33,20 @@ func TestRestartedStandbyDoesNotReplayTheOtherSide(t *testing.T) {
 	for name, wait := range map[string]time.Duration{"that is archived later": 7 * time.Second, "that is archived just before its promotion": 0} {
 		t.Run(name, func(t *testing.T) {
 			ctx, _, standby, fill := forkedArchive(t)
-			must(t, errors.Join(standby.engine.Stop(ctx, ha.StopKill), standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby})))
+			testkit.Must(t, errors.Join(standby.engine.Stop(ctx, ha.StopKill), standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby})))
 			standby.observeFor(ctx, t, 3*time.Second)
 			fill()
 			standby.observeFor(ctx, t, wait) // the server asks the archive every five seconds
-			must(t, standby.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+			testkit.Must(t, standby.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
 			standby.wantAnswer(ctx, t, lostAndNew, "25 0")
 		})
 	}
 	t.Run("whose upstream has removed the WAL", func(t *testing.T) {
 		ctx, primary, standby, fill := forkedArchive(t)
-		must(t, primary.engine.Stop(ctx, ha.StopFast))
+		testkit.Must(t, primary.engine.Stop(ctx, ha.StopFast))
 		primary.start(ctx, t)
 		at := standby.ask(ctx, t, "SELECT pg_last_wal_replay_lsn()::text")
-		must(t, standby.engine.Stop(ctx, ha.StopKill))
+		testkit.Must(t, standby.engine.Stop(ctx, ha.StopKill))
 		fill()
 		primary.removeWALAt(ctx, t, at)
 		if err := standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: primary.Upstream()}); !errors.Is(err, ha.ErrNeedsRejoin) {
@@ -56,10 +57,10 @@ func TestRestartedStandbyDoesNotReplayTheOtherSide(t *testing.T) {
 	})
 	t.Run("from an archive that fails only the manager", func(t *testing.T) {
 		ctx, _, standby, fill := forkedArchive(t)
-		must(t, standby.engine.Stop(ctx, ha.StopKill))
+		testkit.Must(t, standby.engine.Stop(ctx, ha.StopKill))
 		fill()
 		standby.restoreOnlyByServer()
-		must(t, standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
+		testkit.Must(t, standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
 		eventually(ctx, t, func() bool { return standby.observe(ctx, t).Answers })
 		standby.observeFor(ctx, t, 2*time.Second)
 		standby.wantAnswer(ctx, t, lostAndNew, "25 0")
@@ -68,12 +69,11 @@ func TestRestartedStandbyDoesNotReplayTheOtherSide(t *testing.T) {
 
 // TestRunningStandbyDoesNotRestoreTheOtherSide covers a standby that was never restarted, and has no upstream.
 func TestRunningStandbyDoesNotRestoreTheOtherSide(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, _, standby, fill := forkedArchive(t)
 	standby.observeFor(ctx, t, 3*time.Second)
 	fill()
 	standby.observeFor(ctx, t, 6*time.Second) // the server asks the archive every five seconds
-	must(t, standby.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+	testkit.Must(t, standby.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
 	standby.wantAnswer(ctx, t, lostAndNew, "25 0")
 }
 
@@ -87,7 +87,6 @@ func (m *member) managerMayRestore() string { return m.cfg.DataDir + ".may-resto
 
 // TestBarredStandbyCatchesUpFromTheArchive covers a standby whose last segment could not be compared at its start.
 func TestBarredStandbyCatchesUpFromTheArchive(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	for name, mode := range map[string]ha.StartMode{"as a standby": ha.StartStandby, "before its promotion": ha.StartPrimary} {
 		t.Run(name, func(t *testing.T) {
@@ -98,13 +97,13 @@ func TestBarredStandbyCatchesUpFromTheArchive(t *testing.T) {
 			standby.restoreOnlyByServer()
 			primary.start(ctx, t)
 			standby.follow(ctx, t, primary)
-			must(t, primary.Write(ctx, "streamed"))
+			testkit.Must(t, primary.Write(ctx, "streamed"))
 			standby.has(ctx, t, "streamed")
-			must(t, standby.engine.Stop(ctx, ha.StopFast))
+			testkit.Must(t, standby.engine.Stop(ctx, ha.StopFast))
 			primary.fill(ctx, t, "archived", 2)
-			must(t, errors.Join(primary.engine.Stop(ctx, ha.StopFast), standby.engine.Start(ctx, ha.StartSpec{Mode: mode})))
+			testkit.Must(t, errors.Join(primary.engine.Stop(ctx, ha.StopFast), standby.engine.Start(ctx, ha.StartSpec{Mode: mode})))
 			if mode == ha.StartStandby { // only a promotion does not wait for the comparison
-				must(t, os.WriteFile(standby.managerMayRestore(), nil, 0o600))
+				testkit.Must(t, os.WriteFile(standby.managerMayRestore(), nil, 0o600))
 			}
 			eventually(ctx, t, func() bool {
 				writable := standby.observe(ctx, t).Writable

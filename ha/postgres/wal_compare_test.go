@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -13,7 +15,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 const lostAndNew = "SELECT count(*) FILTER (WHERE key LIKE 'lost%') || ' ' || count(*) FILTER (WHERE key = 'new') FROM rows"
@@ -22,7 +24,7 @@ const lostAndNew = "SELECT count(*) FILTER (WHERE key LIKE 'lost%') || ' ' || co
 // standby with 25 rows that the primary has lost.
 func rewrittenTimeline(t *testing.T, rewritten int) (ctx context.Context, primary, standby *member) {
 	ctx, primary, standby = newPair(t)
-	rewriteTimeline(ctx, t, primary, standby, rewritten, func() { must(t, standby.engine.Detach(ctx)) })
+	rewriteTimeline(ctx, t, primary, standby, rewritten, func() { testkit.Must(t, standby.engine.Detach(ctx)) })
 	return ctx, primary, standby
 }
 
@@ -31,16 +33,16 @@ func rewrittenTimeline(t *testing.T, rewritten int) (ctx context.Context, primar
 func rewriteTimeline(ctx context.Context, t *testing.T, primary, standby *member, rewritten int, down func(), more ...func()) {
 	dir := primary.cfg.DataDir
 	primary.commitRows(ctx, t, "shared", 5)
-	must(t, primary.engine.Stop(ctx, ha.StopFast))
-	must(t, exec.Command("cp", "-a", dir, dir+".snapshot").Run())
+	testkit.Must(t, primary.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, exec.Command("cp", "-a", dir, dir+".snapshot").Run())
 	primary.start(ctx, t)
 	primary.commitRows(ctx, t, "lost", 25)
 	standby.has(ctx, t, "lost24")
-	must(t, primary.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, primary.engine.Stop(ctx, ha.StopFast))
 	down()
-	must(t, errors.Join(os.RemoveAll(dir), os.Rename(dir+".snapshot", dir)))
-	must(t, primary.command(ctx, t, "pg_ctl", "start", "-D", dir, "-l", primary.engine.LogFile()).Run())
-	must(t, primary.Write(ctx, "new"))
+	testkit.Must(t, errors.Join(os.RemoveAll(dir), os.Rename(dir+".snapshot", dir)))
+	testkit.Must(t, primary.command(ctx, t, "pg_ctl", "start", "-D", dir, "-l", primary.engine.LogFile()).Run())
+	testkit.Must(t, primary.Write(ctx, "new"))
 	primary.commitRows(ctx, t, "other", rewritten)
 	for _, write := range more {
 		write()
@@ -50,7 +52,7 @@ func rewriteTimeline(ctx context.Context, t *testing.T, primary, standby *member
 // wantHeld checks that a standby has kept its side of a rewritten timeline, also in its WAL.
 func (m *member) wantHeld(ctx context.Context, t *testing.T, up ha.Upstream) {
 	t.Helper()
-	must(t, m.engine.Stop(ctx, ha.StopKill))
+	testkit.Must(t, m.engine.Stop(ctx, ha.StopKill))
 	if err := m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up}); !errors.Is(err, ha.ErrDataAtRisk) {
 		t.Fatalf("Rejoin: %v, want %v", err, ha.ErrDataAtRisk)
 	}
@@ -67,17 +69,16 @@ func (m *member) observeFor(ctx context.Context, t *testing.T, d time.Duration) 
 }
 
 func TestStandbyComparesItsWALBeforeItConnectsByItself(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	for name, down := range map[string]func(context.Context, *testing.T, *member, ha.Upstream){
 		"lost connection": func(ctx context.Context, t *testing.T, m *member, _ ha.Upstream) { m.observeFor(ctx, t, 5*time.Second) },
 		"follow": func(ctx context.Context, t *testing.T, m *member, up ha.Upstream) {
-			must(t, errors.Join(m.engine.Detach(ctx), m.engine.Follow(ctx, up)))
+			testkit.Must(t, errors.Join(m.engine.Detach(ctx), m.engine.Follow(ctx, up)))
 		},
 		"start and new manager": func(ctx context.Context, t *testing.T, m *member, up ha.Upstream) {
-			must(t, errors.Join(m.engine.Stop(ctx, ha.StopFast), m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: up})))
+			testkit.Must(t, errors.Join(m.engine.Stop(ctx, ha.StopFast), m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: up})))
 			m.replaceEngine()
 			_, err := m.engine.Claim(ctx)
-			must(t, err)
+			testkit.Must(t, err)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -88,10 +89,10 @@ func TestStandbyComparesItsWALBeforeItConnectsByItself(t *testing.T) {
 		})
 		t.Run(name+", same WAL", func(t *testing.T) {
 			ctx, primary, standby := newPair(t)
-			must(t, primary.engine.Stop(ctx, ha.StopFast))
+			testkit.Must(t, primary.engine.Stop(ctx, ha.StopFast))
 			down(ctx, t, standby, primary.Upstream())
 			primary.start(ctx, t)
-			must(t, primary.Write(ctx, "a"))
+			testkit.Must(t, primary.Write(ctx, "a"))
 			standby.streams(ctx, t)
 			standby.has(ctx, t, "a")
 		})
@@ -99,7 +100,6 @@ func TestStandbyComparesItsWALBeforeItConnectsByItself(t *testing.T) {
 }
 
 func TestStandbyComparesItsWALWithAnUnhelpfulUpstream(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	for name, statement := range map[string]string{
 		"slow":   "ALTER SYSTEM SET pre_auth_delay = 1",
 		"denied": "REVOKE EXECUTE ON FUNCTION pg_read_binary_file(text, bigint, bigint, boolean) FROM gausskit",
@@ -108,7 +108,7 @@ func TestStandbyComparesItsWALWithAnUnhelpfulUpstream(t *testing.T) {
 			ctx, primary, standby := rewrittenTimeline(t, 300)
 			primary.exec(ctx, t, statement, "SELECT pg_reload_conf()")
 			if err := standby.engine.Follow(ctx, primary.Upstream()); !errors.Is(err, ha.ErrNeedsRejoin) {
-				must(t, err)
+				testkit.Must(t, err)
 			}
 			standby.observeFor(ctx, t, 4*time.Second)
 			primary.exec(ctx, t, "ALTER SYSTEM RESET pre_auth_delay", "SELECT pg_reload_conf()")
@@ -118,7 +118,6 @@ func TestStandbyComparesItsWALWithAnUnhelpfulUpstream(t *testing.T) {
 }
 
 func TestForkStaysHeldAfterTheUpstreamRemovesItsWAL(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, primary, standby := rewrittenTimeline(t, 300)
 	standby.wantHeld(ctx, t, primary.Upstream())
 	primary.removeWAL(ctx, t, standby)
@@ -130,7 +129,6 @@ func TestForkStaysHeldAfterTheUpstreamRemovesItsWAL(t *testing.T) {
 
 // TestManagerHoldsAStandbyThatWasWaitingForItsUpstream covers a standby that no failover gives another upstream.
 func TestManagerHoldsAStandbyThatWasWaitingForItsUpstream(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, primary, standby := newPair(t)
 	rewriteTimeline(ctx, t, primary, standby, 300, func() { standby.observeFor(ctx, t, 5*time.Second) })
 	f := newFamily(t, 0)
@@ -147,7 +145,6 @@ func TestManagerHoldsAStandbyThatWasWaitingForItsUpstream(t *testing.T) {
 }
 
 func TestStandbyIsHeldIfItsUpstreamRewroteTheTimeline(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	for name, rewritten := range map[string]int{"upstream behind": 3, "upstream ahead": 300} {
 		t.Run(name, func(t *testing.T) {
 			ctx, primary, standby := rewrittenTimeline(t, rewritten)
@@ -159,7 +156,7 @@ func TestStandbyIsHeldIfItsUpstreamRewroteTheTimeline(t *testing.T) {
 				}
 			}
 			want("Follow", standby.engine.Follow(ctx, up), ha.ErrNeedsRejoin)
-			must(t, standby.engine.Stop(ctx, ha.StopFast))
+			testkit.Must(t, standby.engine.Stop(ctx, ha.StopFast))
 			want("Start", standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: up}), ha.ErrNeedsRejoin)
 			want("Rejoin", standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up}), ha.ErrDataAtRisk)
 			eventually(ctx, t, func() bool { has, err := standby.Has(ctx, "lost24"); return err == nil && has })
@@ -170,7 +167,7 @@ func TestStandbyIsHeldIfItsUpstreamRewroteTheTimeline(t *testing.T) {
 				t.Errorf("saved WAL: %+v, want 25 commits", saved)
 			}
 
-			must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up, Copy: true}))
+			testkit.Must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up, Copy: true}))
 			standby.has(ctx, t, "new")
 			if got := standby.ask(ctx, t, lostAndNew); got != "0 1" {
 				t.Errorf("after a reinit the standby has %s lost and new rows, want 0 1", got)
@@ -180,7 +177,6 @@ func TestStandbyIsHeldIfItsUpstreamRewroteTheTimeline(t *testing.T) {
 }
 
 func TestOperatorKeepsTheStandbysSideOfARewrittenTimeline(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, primary, standby := rewrittenTimeline(t, 300)
 	f := newFamily(t, 0)
 	f.members["m1"], f.members["m2"] = primary, standby
@@ -192,16 +188,16 @@ func TestOperatorKeepsTheStandbysSideOfARewrittenTimeline(t *testing.T) {
 	f.start("m2", ha.Tags{})
 	f.until("m2 is held", held("m2 keeps its data, because m1 has different WAL"))
 
-	must(t, f.nodes["m1"].Close(ctx))
+	testkit.Must(t, f.nodes["m1"].Close(ctx))
 	delete(f.nodes, "m1")
 	f.until("m1 is gone", func() bool { return !f.report("m1").Alive && f.status().Primary != "m1" })
 	if _, err := f.admin.Failover(ctx, "m2"); !errors.Is(err, ha.ErrRefused) || f.status().Primary != "" {
 		t.Fatalf("failover without force: %v, and the primary is %q, want a refusal and none", err, f.status().Primary)
 	}
 	plan, err := f.admin.Plan(ctx, ha.Order{Kind: ha.OrderFailover, To: "m2", Force: true})
-	must(t, err)
+	testkit.Must(t, err)
 	_, err = f.admin.Apply(ctx, plan)
-	must(t, err)
+	testkit.Must(t, err)
 	if got := standby.ask(ctx, t, lostAndNew); got != "25 0" {
 		t.Errorf("the new primary has %s lost and new rows, want 25 0", got)
 	}
@@ -213,21 +209,20 @@ func TestOperatorKeepsTheStandbysSideOfARewrittenTimeline(t *testing.T) {
 // TestForkThatEndsWithTheSameRecordIsDetected covers a quiet cluster with archive_timeout. A segment switch brings
 // both sides to the same position, where they write the same records.
 func TestForkThatEndsWithTheSameRecordIsDetected(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, primary, standby := newPair(t)
 	dir := primary.cfg.DataDir
-	must(t, errors.Join(primary.engine.Stop(ctx, ha.StopFast), exec.Command("cp", "-a", dir, dir+".snapshot").Run()))
+	testkit.Must(t, errors.Join(primary.engine.Stop(ctx, ha.StopFast), exec.Command("cp", "-a", dir, dir+".snapshot").Run()))
 	side := func(key string) {
 		primary.start(ctx, t)
-		must(t, primary.Write(ctx, key))
+		testkit.Must(t, primary.Write(ctx, key))
 		primary.exec(ctx, t, "SELECT pg_switch_wal()", "SELECT pg_logical_emit_message(true, 'x', 'x')", "SELECT pg_switch_wal()")
 	}
 	side("lost")
 	end := primary.observe(ctx, t).LSN
 	eventually(ctx, t, func() bool { return standby.observe(ctx, t).Applied >= end })
-	must(t, errors.Join(standby.engine.Detach(ctx), primary.engine.Stop(ctx, ha.StopImmediate), os.RemoveAll(dir), os.Rename(dir+".snapshot", dir)))
+	testkit.Must(t, errors.Join(standby.engine.Detach(ctx), primary.engine.Stop(ctx, ha.StopImmediate), os.RemoveAll(dir), os.Rename(dir+".snapshot", dir)))
 	side("new")
-	must(t, primary.Write(ctx, "later"))
+	testkit.Must(t, primary.Write(ctx, "later"))
 	if err := standby.engine.Follow(ctx, primary.Upstream()); !errors.Is(err, ha.ErrNeedsRejoin) {
 		t.Errorf("Follow: %v, want %v", err, ha.ErrNeedsRejoin)
 	}

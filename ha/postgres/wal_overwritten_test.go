@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -17,7 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/data/verify"
 	"github.com/gausskit/gausskit/internal/message/cause"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // wantKept checks that a rejoin is held for the given reason, and that the standby still has its side of the fork.
@@ -36,7 +38,7 @@ func (m *member) wantKept(ctx context.Context, t *testing.T, up ha.Upstream, rea
 // wantReinit checks that an operator's copy ends a hold.
 func (m *member) wantReinit(ctx context.Context, t *testing.T, up ha.Upstream) {
 	t.Helper()
-	must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up, Copy: true}))
+	testkit.Must(t, m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: up, Copy: true}))
 	m.streams(ctx, t)
 	m.observeFor(ctx, t, 1500*time.Millisecond)
 	if got, o := m.ask(ctx, t, lostAndNew), m.observe(ctx, t); got != "0 1" || o.Unfit != "" || !o.Streaming {
@@ -50,9 +52,9 @@ func overwriteWAL(ctx context.Context, t *testing.T, primary, standby *member) {
 	t.Helper()
 	rewriteTimeline(ctx, t, primary, standby, 300, func() {
 		standby.noteLastRecord(ctx, t)
-		must(t, errors.Join(standby.engine.Release(), standby.Freeze()))
+		testkit.Must(t, errors.Join(standby.engine.Release(), standby.Freeze()))
 	})
-	must(t, standby.Thaw())
+	testkit.Must(t, standby.Thaw())
 	standby.awaitSameSegment(ctx, t, primary)
 }
 
@@ -70,7 +72,7 @@ func (m *member) awaitSameSegment(ctx context.Context, t *testing.T, upstream *m
 func (m *member) noteLastRecord(ctx context.Context, t *testing.T) {
 	t.Helper()
 	file := m.cfg.DataDir + ".run/last-record.json"
-	must(t, os.RemoveAll(file))
+	testkit.Must(t, os.RemoveAll(file))
 	eventually(ctx, t, func() bool { m.observe(ctx, t); _, err := os.Stat(file); return err == nil })
 }
 
@@ -79,13 +81,13 @@ func (m *member) noteLastRecord(ctx context.Context, t *testing.T) {
 func forkedArchive(t *testing.T) (ctx context.Context, primary, standby *member, fill func()) {
 	ctx, primary, standby = newPair(t)
 	a := newArchive(t, filepath.Dir(primary.cfg.DataDir))
-	must(t, errors.Join(standby.engine.Stop(ctx, ha.StopFast), primary.engine.Stop(ctx, ha.StopFast)))
+	testkit.Must(t, errors.Join(standby.engine.Stop(ctx, ha.StopFast), primary.engine.Stop(ctx, ha.StopFast)))
 	a.use(primary, false)
 	a.use(standby, true)
 	back := a.away(t)
 	primary.start(ctx, t)
 	standby.follow(ctx, t, primary)
-	rewriteTimeline(ctx, t, primary, standby, 0, func() { standby.noteLastRecord(ctx, t); must(t, standby.engine.Detach(ctx)) })
+	rewriteTimeline(ctx, t, primary, standby, 0, func() { standby.noteLastRecord(ctx, t); testkit.Must(t, standby.engine.Detach(ctx)) })
 	segment := primary.ask(ctx, t, "SELECT pg_walfile_name('"+standby.observe(ctx, t).LSN.String()+"')")
 	for primary.ask(ctx, t, "SELECT pg_walfile_name(pg_current_wal_lsn())") <= segment {
 		primary.commitRows(ctx, t, "filler "+primary.ask(ctx, t, "SELECT pg_current_wal_lsn()::text"), 3)
@@ -103,28 +105,26 @@ func forkedArchive(t *testing.T) (ctx context.Context, primary, standby *member,
 }
 
 func TestHeldStandbyDoesNotRestoreTheOtherSide(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, primary, standby, fill := forkedArchive(t)
 	standby.wantKept(ctx, t, primary.Upstream(), "m1 has different WAL")
 	fill()
-	must(t, errors.Join(standby.engine.Stop(ctx, ha.StopKill), standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby})))
-	must(t, standby.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+	testkit.Must(t, errors.Join(standby.engine.Stop(ctx, ha.StopKill), standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby})))
+	testkit.Must(t, standby.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
 	if got := standby.ask(ctx, t, lostAndNew); got != "25 0" {
 		t.Errorf("the promoted standby has %s lost and new rows, want 25 0", got)
 	}
 }
 
 func TestStandbyIsHeldAfterItsWALWasOverwritten(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	const reason = "was overwritten with different WAL"
 	t.Run("while no manager ran", func(t *testing.T) {
 		ctx, primary, standby := newPair(t)
-		rewriteTimeline(ctx, t, primary, standby, 0, func() { must(t, standby.engine.Close()) }, func() {
+		rewriteTimeline(ctx, t, primary, standby, 0, func() { testkit.Must(t, standby.engine.Close()) }, func() {
 			// One record covers the standby's position.
 			primary.exec(ctx, t, "SELECT pg_logical_emit_message(true, 'x', repeat('x', 1000000))")
 		})
 		standby.awaitSameSegment(ctx, t, primary)
-		must(t, os.RemoveAll(standby.cfg.DataDir+".run/last-record.json"))
+		testkit.Must(t, os.RemoveAll(standby.cfg.DataDir+".run/last-record.json"))
 		standby.engine = standby.newEngine()
 		standby.wantKept(ctx, t, primary.Upstream(), reason)
 		standby.wantReinit(ctx, t, primary.Upstream())
@@ -132,7 +132,7 @@ func TestStandbyIsHeldAfterItsWALWasOverwritten(t *testing.T) {
 	t.Run("and its server was killed", func(t *testing.T) {
 		ctx, primary, standby := newPair(t)
 		overwriteWAL(ctx, t, primary, standby)
-		must(t, standby.engine.Stop(ctx, ha.StopKill))
+		testkit.Must(t, standby.engine.Stop(ctx, ha.StopKill))
 		for _, up := range []ha.Upstream{primary.Upstream(), {}} {
 			if err := standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: up}); !errors.Is(err, ha.ErrNeedsRejoin) {
 				t.Fatalf("Start with upstream %q: %v, want %v", up.Member, err, ha.ErrNeedsRejoin)
@@ -156,7 +156,6 @@ func TestStandbyIsHeldAfterItsWALWasOverwritten(t *testing.T) {
 }
 
 func TestManagerHoldsAStandbyThatReconnectedWithoutIt(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, primary, standby := newPair(t)
 	overwriteWAL(ctx, t, primary, standby)
 	const started = "SELECT pg_postmaster_start_time()::text"
@@ -190,14 +189,13 @@ func (m *member) removeWALAt(ctx context.Context, t *testing.T, position string)
 }
 
 func TestStandbyWhoseWALCannotBeCompared(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	t.Run("waits after a start by hand", func(t *testing.T) {
 		ctx, primary, standby := newPair(t)
 		standby.observeFor(ctx, t, time.Second) // the time of a start is in whole seconds
-		rewriteTimeline(ctx, t, primary, standby, 300, func() { must(t, standby.engine.Detach(ctx)) })
+		rewriteTimeline(ctx, t, primary, standby, 300, func() { testkit.Must(t, standby.engine.Detach(ctx)) })
 		primary.removeWAL(ctx, t, standby)
 		standby.wantKept(ctx, t, primary.Upstream(), "m1 was started outside gausskit")
-		must(t, primary.engine.Stop(ctx, ha.StopFast))
+		testkit.Must(t, primary.engine.Stop(ctx, ha.StopFast))
 		primary.start(ctx, t)
 		primary.exec(ctx, t, "ALTER DATABASE postgres CONNECTION LIMIT 0")
 		if err := standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}); err == nil {
@@ -219,16 +217,16 @@ func TestStandbyWhoseWALCannotBeCompared(t *testing.T) {
 			t.Errorf("the check of the source while clients occupy all connections = %+v, %v; want no findings", found, err)
 		}
 		for _, conn := range clients {
-			must(t, conn.Close(ctx))
+			testkit.Must(t, conn.Close(ctx))
 		}
 		standby.wantKept(ctx, t, primary.Upstream(), "m1 was started outside gausskit")
 		standby.wantReinit(ctx, t, primary.Upstream())
 	})
 	t.Run("waits if its commits are older than the first term", func(t *testing.T) {
 		ctx, primary, standby := newPair(t)
-		must(t, primary.Write(ctx, "old"))
+		testkit.Must(t, primary.Write(ctx, "old"))
 		standby.has(ctx, t, "old")
-		must(t, standby.engine.Detach(ctx))
+		testkit.Must(t, standby.engine.Detach(ctx))
 		primary.removeWAL(ctx, t, standby)
 		first := ha.Reign{Term: 1, Holder: "m1", Timeline: standby.observe(ctx, t).Timeline, Wall: time.Now().Add(time.Minute).UnixNano()}
 		err := standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Reviewer: refusing{}, Evidence: foundedIn{first: first}})
@@ -236,26 +234,26 @@ func TestStandbyWhoseWALCannotBeCompared(t *testing.T) {
 			t.Fatalf("Rejoin: %v, want a hold that names the first primary", err)
 		}
 		first.Wall = time.Now().Add(-time.Hour).UnixNano()
-		must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Reviewer: refusing{}, Evidence: foundedIn{first: first}}))
+		testkit.Must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Reviewer: refusing{}, Evidence: foundedIn{first: first}}))
 	})
 	t.Run("is copied if it is only outdated", func(t *testing.T) {
 		ctx, primary, standby := newPair(t)
-		must(t, primary.engine.Stop(ctx, ha.StopFast))
-		must(t, primary.command(ctx, t, "pg_ctl", "start", "-D", primary.cfg.DataDir, "-l", primary.engine.LogFile()).Run())
+		testkit.Must(t, primary.engine.Stop(ctx, ha.StopFast))
+		testkit.Must(t, primary.command(ctx, t, "pg_ctl", "start", "-D", primary.cfg.DataDir, "-l", primary.engine.LogFile()).Run())
 		standby.observeFor(ctx, t, time.Second) // the time of a start is in whole seconds
-		must(t, primary.Write(ctx, "after the start by hand"))
+		testkit.Must(t, primary.Write(ctx, "after the start by hand"))
 		standby.has(ctx, t, "after the start by hand")
-		must(t, errors.Join(standby.engine.Detach(ctx), primary.engine.Stop(ctx, ha.StopFast)))
+		testkit.Must(t, errors.Join(standby.engine.Detach(ctx), primary.engine.Stop(ctx, ha.StopFast)))
 		primary.start(ctx, t)
-		must(t, primary.Write(ctx, "new"))
+		testkit.Must(t, primary.Write(ctx, "new"))
 		segment := primary.removeWAL(ctx, t, standby)
 		note := standby.cfg.DataDir + ".run/held-wal.json"
-		must(t, os.WriteFile(note, []byte("{"), 0o600))
+		testkit.Must(t, os.WriteFile(note, []byte("{"), 0o600))
 		if err := standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}); cause.Of(err) != cause.HeldUnreadable || !standby.observe(ctx, t).Running {
 			t.Fatalf("Rejoin with an unreadable note = %v, want a hold and a running server", err)
 		}
-		must(t, os.Remove(note))
-		must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
+		testkit.Must(t, os.Remove(note))
+		testkit.Must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
 		standby.has(ctx, t, "new")
 		if kept := glob(t, standby.cfg.DataDir+".run/saved-wal/uncompared/*", segment); len(kept) != 1 {
 			t.Errorf("saved copies of the last segment: %v, want one", kept)
@@ -279,6 +277,6 @@ func (f foundedIn) FirstTerm(context.Context) (ha.Reign, error) { return f.first
 func glob(t *testing.T, pattern ...string) []string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(pattern...))
-	must(t, err)
+	testkit.Must(t, err)
 	return files
 }

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package postgres_test
 
 import (
@@ -15,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // look runs a probe's check once, as a node does.
@@ -56,7 +59,7 @@ func TestWriteProbe(t *testing.T) {
 	}
 
 	// Without a standby to confirm, clients wait but the probe does not.
-	must(t, m.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
+	testkit.Must(t, m.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
 	soon, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
 	defer cancel()
 	if err := m.Write(soon, "waits"); err == nil {
@@ -71,7 +74,7 @@ func TestWriteProbe(t *testing.T) {
 		t.Errorf("%s sessions of two probes", got)
 	}
 
-	must(t, m.engine.Stop(ctx, ha.StopFast))
+	testkit.Must(t, m.engine.Stop(ctx, ha.StopFast))
 	wantVerdict(t, p, limit, ha.ProbeUnknown, "is not running")
 	m.start(ctx, t)
 	wantVerdict(t, p, limit, ha.ProbeHealthy, "commit")
@@ -80,46 +83,45 @@ func TestWriteProbe(t *testing.T) {
 // TestWriteProbeOfAFrozenServer verifies that the probe reports dead in time, uses one connection
 // however often it runs, and reports healthy as soon as the server resumes.
 func TestWriteProbeOfAFrozenServer(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
+	longtest.Timed(t)
 	ctx, m := newPrimary(t)
 	p := m.engine.WriteProbe(postgres.WriteProbeConfig{Slow: limit})
 	wantVerdict(t, p, limit, ha.ProbeHealthy, "commit")
-	must(t, m.Freeze())
+	testkit.Must(t, m.Freeze())
 	for range 3 {
 		began := time.Now()
 		wantVerdict(t, p, 200*time.Millisecond, ha.ProbeDead, "no answer for")
 		if took := time.Since(began); took > 2*time.Second {
-			longtest.TimedOut(t, "the check took %v", took)
+			t.Fatalf("the check took %v", took)
 		}
 	}
-	must(t, m.Thaw())
+	testkit.Must(t, m.Thaw())
 	wantVerdict(t, p, limit, ha.ProbeHealthy, "commit")
 	wantVerdict(t, p, limit, ha.ProbeHealthy, "commit")
 	if got := m.ask(ctx, t, fmt.Sprintf(sessionsOf, "gausskit:probe")); got != "1" {
 		t.Errorf("%s sessions of the probe", got)
 	}
 	// The server is frozen again and stays frozen until the engine is closed.
-	must(t, m.Freeze())
+	testkit.Must(t, m.Freeze())
 	wantVerdict(t, p, 200*time.Millisecond, ha.ProbeDead, "no answer for")
-	must(t, m.engine.Close())
+	testkit.Must(t, m.engine.Close())
 	wantVerdict(t, p, limit, ha.ProbeUnknown, "closed")
-	must(t, m.Thaw())
+	testkit.Must(t, m.Thaw())
 	m.replaceEngine()
 }
 
 // TestWriteProbeOfAFullDisk imitates a full disk with an unwritable directory. The server keeps
 // answering queries.
 func TestWriteProbeOfAFullDisk(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	ctx, m := newPrimary(t)
 	p := m.engine.WriteProbe(postgres.WriteProbeConfig{Slow: limit})
 	wantVerdict(t, p, limit, ha.ProbeHealthy, "commit")
 	temporary := filepath.Join(m.cfg.DataDir, "base", "pgsql_tmp")
-	must(t, os.Chmod(temporary, 0o500))
+	testkit.Must(t, os.Chmod(temporary, 0o500))
 	wantVerdict(t, p, limit, ha.ProbeDead, "temporary file")
 	if o := m.observe(ctx, t); !o.Answers || !o.Writable {
 		t.Errorf("the server shall answer: %+v", o)
 	}
-	must(t, os.Chmod(temporary, 0o700))
+	testkit.Must(t, os.Chmod(temporary, 0o700))
 	wantVerdict(t, p, limit, ha.ProbeHealthy, "commit")
 }

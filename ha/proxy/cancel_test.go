@@ -42,10 +42,10 @@ func newSite(t *testing.T) *site {
 	issuer := httptest.NewTLSServer(nil)
 	issuer.Close()
 	key, err := x509.MarshalPKCS8PrivateKey(issuer.TLS.Certificates[0].PrivateKey)
-	s.must(err)
+	testkit.Must(s, err)
 	pair := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: issuer.Certificate().Raw}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})...)
 	// Overwriting an unused file keeps its owner and mode, which the server checks.
-	s.must(os.WriteFile(filepath.Join(s.servers.Primary.DataDir, "pg_ident.conf"), pair, 0o600))
+	testkit.Must(s, os.WriteFile(filepath.Join(s.servers.Primary.DataDir, "pg_ident.conf"), pair, 0o600))
 	for _, name := range []string{"a", "b"} {
 		s.servers.Standby(name, s.servers.Primary, "ssl = on", "ssl_cert_file = 'pg_ident.conf'", "ssl_key_file = 'pg_ident.conf'")
 	}
@@ -62,7 +62,7 @@ func (s *site) serve(cfg proxy.Config, purpose route.Purpose) (*proxy.Proxy, str
 		cfg.Route.Members = append(cfg.Route.Members, route.Member{Address: server.Address, Manager: s.managers[server.Name].URL})
 	}
 	p, err := proxy.New(cfg)
-	s.must(err)
+	testkit.Must(s, err)
 	var serving sync.WaitGroup
 	s.Cleanup(func() { serving.Wait(); p.Close() })
 	listener := s.listen()
@@ -82,7 +82,7 @@ func (s *site) awaitStandbys(p *proxy.Proxy, n int) {
 
 func (s *site) connect(address, options string, version uint16) (*pgconn.PgConn, error) {
 	cfg, err := pgconn.ParseConfig("postgres://" + pgtest.User + "@" + address + "/postgres?max_protocol_version=latest&" + options)
-	s.must(err)
+	testkit.Must(s, err)
 	if cfg.Password = pgtest.Password; version != 0 {
 		cfg.TLSConfig.MaxVersion = version
 	}
@@ -95,11 +95,11 @@ func (s *site) expectCancel(what string, conn *pgconn.PgConn, cancel func(contex
 	ctx, stop := context.WithTimeout(s.Context(), 30*time.Second)
 	defer stop()
 	name, err := conn.Exec(ctx, "SHOW cluster_name").ReadAll()
-	s.must(err)
+	testkit.Must(s, err)
 	server := s.servers.Server(string(name[0].Rows[0][0]))
 	running := conn.Exec(ctx, "SELECT pg_sleep(600)")
 	server.Await(fmt.Sprint("SELECT wait_event FROM pg_stat_activity WHERE pid = ", conn.PID()), "PgSleep")
-	s.must(cancel(ctx))
+	testkit.Must(s, cancel(ctx))
 	err = running.Close()
 	if failure, ok := errors.AsType[*pgconn.PgError](err); !ok || failure.Code != "57014" {
 		s.Fatalf("%s: the statement ended with %v, want error 57014", what, err)
@@ -121,7 +121,7 @@ func TestCancelRequestsReachTheirSession(t *testing.T) {
 	} {
 		_, address := s.serve(c.cfg, route.Read)
 		conn, err := s.connect(address, c.options, c.version)
-		s.must(err)
+		testkit.Must(s, err)
 		for range 2 {
 			s.expectCancel(c.name, conn, conn.CancelRequest)
 		}
@@ -130,13 +130,13 @@ func TestCancelRequestsReachTheirSession(t *testing.T) {
 				t.Errorf("%s: a login beyond the limit succeeded", c.name)
 			}
 		}
-		s.must(conn.Close(t.Context()))
+		testkit.Must(s, conn.Close(t.Context()))
 	}
 
 	// libpq 17 asks for TLS first, and continues in clear text if the server declines.
 	p, address := s.serve(proxy.Config{}, route.Read)
 	conn, err := s.connect(address, "sslmode=disable", 0)
-	s.must(err)
+	testkit.Must(s, err)
 	defer conn.Close(t.Context())
 	for _, name := range []string{"a", "b"} {
 		s.servers.Server(name).Set("ssl", "off")
@@ -144,11 +144,11 @@ func TestCancelRequestsReachTheirSession(t *testing.T) {
 	}
 	afterRefusal := func(context.Context) error {
 		c, err := net.Dial("tcp", address)
-		s.must(err)
+		testkit.Must(s, err)
 		defer c.Close()
-		s.must(binary.Write(c, binary.BigEndian, []uint32{8, 80877103}))
+		testkit.Must(s, binary.Write(c, binary.BigEndian, []uint32{8, 80877103}))
 		s.expect(c, []byte("N"))
-		s.must(binary.Write(c, binary.BigEndian, []uint32{uint32(12 + len(conn.SecretKey())), 80877102, conn.PID()}))
+		testkit.Must(s, binary.Write(c, binary.BigEndian, []uint32{uint32(12 + len(conn.SecretKey())), 80877102, conn.PID()}))
 		_, err = c.Write(conn.SecretKey())
 		_, readErr := io.Copy(io.Discard, c)
 		return errors.Join(err, readErr)
@@ -167,9 +167,9 @@ func TestHalfClosedClientGetsItsResult(t *testing.T) {
 	s := newSite(t)
 	_, address := s.serve(proxy.Config{}, route.Write)
 	conn, err := s.connect(address, "sslmode=disable", 0)
-	s.must(err)
+	testkit.Must(s, err)
 	defer conn.Close(t.Context())
 	running := conn.Exec(t.Context(), "SELECT pg_sleep(2)")
-	s.must(conn.Conn().(*net.TCPConn).CloseWrite())
-	s.must(running.Close())
+	testkit.Must(s, conn.Conn().(*net.TCPConn).CloseWrite())
+	testkit.Must(s, running.Close())
 }

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package proxy_test
 
 import (
@@ -14,7 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/proxy"
 	"github.com/gausskit/gausskit/ha/route"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // countedReader counts the bytes that have been read.
@@ -30,17 +32,16 @@ func (r *countedReader) Read(b []byte) (int, error) {
 }
 
 func TestCopyThatWaitsForALockKeepsItsConnection(t *testing.T) {
-	longtest.Skip(t, "holds a lock for several TCP timeouts")
 	const rows = 60_000 // 60 MB, which is more than the sockets can buffer
 	s := newSite(t)
 	p := s.servers.Primary
 	p.SQL("CREATE UNLOGGED TABLE loaded (id int PRIMARY KEY, body text)")
 	_, address := s.serve(proxy.Config{Route: route.Config{TCPTimeout: time.Second}}, route.Write)
 	holder, err := p.Connect(t.Context())
-	s.must(err)
+	testkit.Must(s, err)
 	defer holder.Close(t.Context())
 	_, err = holder.Exec(t.Context(), "BEGIN; INSERT INTO loaded VALUES (5)")
-	s.must(err)
+	testkit.Must(s, err)
 
 	var text bytes.Buffer
 	for id := range rows {
@@ -48,7 +49,7 @@ func TestCopyThatWaitsForALockKeepsItsConnection(t *testing.T) {
 	}
 	size, source := int64(text.Len()), &countedReader{Reader: &text}
 	conn, err := s.connect(address, "sslmode=disable", 0)
-	s.must(err)
+	testkit.Must(s, err)
 	done := make(chan error, 1)
 	go func() {
 		defer conn.Close(t.Context())
@@ -60,8 +61,8 @@ func TestCopyThatWaitsForALockKeepsItsConnection(t *testing.T) {
 		t.Errorf("the client has sent all %d bytes, want it to be blocked by the server", sent)
 	}
 	_, err = holder.Exec(t.Context(), "ROLLBACK")
-	s.must(err)
-	s.must(<-done)
+	testkit.Must(s, err)
+	testkit.Must(s, <-done)
 	if got := p.SQL("SELECT count(*) FROM loaded"); got != fmt.Sprint(rows) {
 		t.Errorf("the table has %s rows, want %d", got, rows)
 	}

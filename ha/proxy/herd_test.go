@@ -18,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha/route"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
 	"github.com/gausskit/gausskit/internal/testinfra/routetest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // reconnect makes clients wait in a proxy until a real server becomes the primary. It returns the sorted
@@ -25,10 +26,10 @@ import (
 func reconnect(t testing.TB, server *pgtest.Server, clients int, sslmode string) []time.Duration {
 	manager := routetest.New(t, "p")
 	p, err := proxy.New(proxy.Config{Route: route.Config{Members: []route.Member{{Address: server.Address, Manager: manager.URL}}}})
-	must(t, err)
+	testkit.Must(t, err)
 	defer p.Close()
 	registry := prometheus.NewRegistry()
-	must(t, registry.Register(p))
+	testkit.Must(t, registry.Register(p))
 	listener := listen(t)
 	var workers, serving sync.WaitGroup
 	ctx, cancel := context.WithCancel(t.Context())
@@ -36,7 +37,7 @@ func reconnect(t testing.TB, server *pgtest.Server, clients int, sslmode string)
 	defer cancel()
 	serving.Go(func() { _ = p.Serve(ctx, listener, route.Write) }) // the clients report a failure
 	cfg, err := pgconn.ParseConfig(fmt.Sprintf("postgres://%s@%s/postgres?sslmode=%s", pgtest.User, listener.Addr(), sslmode))
-	must(t, err)
+	testkit.Must(t, err)
 	cfg.Password = pgtest.Password
 	committed := make([]time.Time, clients)
 	for i := range committed {

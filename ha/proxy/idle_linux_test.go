@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha/proxy"
 	"github.com/gausskit/gausskit/ha/route"
 	"github.com/gausskit/gausskit/internal/testinfra/routetest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // peersVariable makes BenchmarkIdleConnections act as the clients and the server. Its value is the proxy's
@@ -37,7 +38,7 @@ func BenchmarkIdleConnections(b *testing.B) {
 	}
 	const wanted, spareFiles = 10_000, 20
 	var limit syscall.Rlimit
-	must(b, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit))
+	testkit.Must(b, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit))
 	count := int(min(wanted, (limit.Cur-spareFiles)/2))
 	if count < wanted {
 		b.Logf("the limit of open files is %d, but %d connections need %d", limit.Cur, wanted, 2*wanted+spareFiles)
@@ -45,9 +46,9 @@ func BenchmarkIdleConnections(b *testing.B) {
 	server, front, manager := listen(b), listen(b), routetest.New(b, "a")
 	manager.Set(1, "a")
 	p, err := proxy.New(proxy.Config{MaxConnections: count, Route: route.Config{Members: []route.Member{{Address: server.Addr().String(), Manager: manager.URL}}}})
-	must(b, err)
+	testkit.Must(b, err)
 	registry := prometheus.NewRegistry()
-	must(b, registry.Register(p))
+	testkit.Must(b, registry.Register(p))
 	var serving sync.WaitGroup
 	b.Cleanup(serving.Wait)
 	b.Cleanup(p.Close)
@@ -55,16 +56,16 @@ func BenchmarkIdleConnections(b *testing.B) {
 
 	before := residentKiB(b)
 	socket, err := server.(*net.TCPListener).File()
-	must(b, err)
+	testkit.Must(b, err)
 	peers := exec.Command(os.Args[0], "-test.run=^$", "-test.bench=^BenchmarkIdleConnections$", "-test.benchtime=1x")
 	peers.Env = append(os.Environ(), fmt.Sprintf("%s=%s %d", peersVariable, front.Addr(), count))
 	peers.ExtraFiles, peers.Stderr = []*os.File{socket}, os.Stderr
 	hold, err := peers.StdinPipe()
-	must(b, err)
+	testkit.Must(b, err)
 	output, err := peers.StdoutPipe()
-	must(b, err)
-	must(b, errors.Join(peers.Start(), socket.Close(), server.Close()))
-	defer func() { must(b, errors.Join(hold.Close(), peers.Wait())) }()
+	testkit.Must(b, err)
+	testkit.Must(b, errors.Join(peers.Start(), socket.Close(), server.Close()))
+	defer func() { testkit.Must(b, errors.Join(hold.Close(), peers.Wait())) }()
 	for lines := bufio.NewScanner(output); lines.Text() != peersVariable; {
 		if !lines.Scan() {
 			b.Fatal("the child process ended before it had opened all connections")
@@ -121,9 +122,9 @@ func holdConnections(b *testing.B, order string) {
 
 func residentKiB(b *testing.B) int {
 	text, err := os.ReadFile("/proc/self/statm")
-	must(b, err)
+	testkit.Must(b, err)
 	var size, resident int
 	_, err = fmt.Sscan(string(text), &size, &resident)
-	must(b, err)
+	testkit.Must(b, err)
 	return resident * os.Getpagesize() / 1024
 }

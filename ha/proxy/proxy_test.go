@@ -34,25 +34,11 @@ type lab struct {
 	workers  sync.WaitGroup
 }
 
-func (l *lab) must(err error) {
-	l.Helper()
-	if err != nil {
-		l.Fatal(err)
-	}
-}
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func (l *lab) listen() net.Listener { return listen(l.T) }
 
 func listen(t testing.TB) net.Listener {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
+	testkit.Must(t, err)
 	t.Cleanup(func() { _ = listener.Close() })
 	return listener
 }
@@ -76,9 +62,9 @@ func newLab(t *testing.T, cfg proxy.Config) *lab {
 	t.Cleanup(l.workers.Wait)
 	cfg.Route.Members = []route.Member{{Address: l.server("a"), Manager: l.a.URL}, {Address: l.server("b"), Manager: l.b.URL}}
 	p, err := proxy.New(cfg)
-	l.must(err)
+	testkit.Must(l, err)
 	t.Cleanup(p.Close)
-	l.must(l.registry.Register(p))
+	testkit.Must(l, l.registry.Register(p))
 	for _, purpose := range []route.Purpose{route.Write, route.Read} {
 		listener := l.listen()
 		l.ports[purpose] = listener.Addr().String()
@@ -93,9 +79,9 @@ func newLab(t *testing.T, cfg proxy.Config) *lab {
 
 func (l *lab) dial(purpose route.Purpose) net.Conn {
 	c, err := net.Dial("tcp", l.ports[purpose])
-	l.must(err)
+	testkit.Must(l, err)
 	l.Cleanup(func() { _ = c.Close() })
-	l.must(c.SetDeadline(time.Now().Add(time.Minute)))
+	testkit.Must(l, c.SetDeadline(time.Now().Add(time.Minute)))
 	return c
 }
 
@@ -122,9 +108,9 @@ func (l *lab) awaitMetric(name string, want float64) {
 
 func awaitMetric(t testing.TB, registry *prometheus.Registry, name string, want float64) {
 	t.Helper()
-	must(t, testkit.Retry(time.Minute, 5*time.Millisecond, func() error {
+	testkit.Must(t, testkit.Retry(time.Minute, 5*time.Millisecond, func() error {
 		families, err := registry.Gather()
-		must(t, err)
+		testkit.Must(t, err)
 		sums := map[string]float64{}
 		for _, f := range families {
 			for _, m := range f.GetMetric() {
@@ -161,7 +147,7 @@ func TestConnectionLimit(t *testing.T) {
 	l.awaitMetric("waiting_connections", 1)
 	l.expectClosed(l.dial(route.Write))
 	l.awaitMetric("rejected_total", 1)
-	l.must(first.Close())
+	testkit.Must(l, first.Close())
 	l.awaitMetric("connections", 0)
 }
 
@@ -174,9 +160,9 @@ func TestWaitLimit(t *testing.T) {
 func TestPageListsTheMetrics(t *testing.T) {
 	l := newLab(t, proxy.Config{})
 	page, err := os.ReadFile("../../docs/deploy/proxy.md")
-	l.must(err)
+	testkit.Must(l, err)
 	families, err := l.registry.Gather()
-	l.must(err)
+	testkit.Must(l, err)
 	for _, f := range families {
 		if !bytes.Contains(page, []byte("`"+f.GetName()+"`")) {
 			t.Errorf("docs/deploy/proxy.md lacks %s", f.GetName())

@@ -10,42 +10,37 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func TestReceivedCountsOnlyThePeersData(t *testing.T) {
-	must := func(errs ...error) {
-		t.Helper()
-		if err := errors.Join(errs...); err != nil {
-			t.Fatal(err)
-		}
-	}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	must(err)
+	testkit.Must(t, err)
 	defer l.Close()
 	client, err := net.Dial("tcp", l.Addr().String())
-	must(err)
+	testkit.Must(t, err)
 	defer client.Close()
 	server, err := l.Accept()
-	must(err)
+	testkit.Must(t, err)
 	defer server.Close()
 	local, remote := netip.MustParseAddrPort(server.LocalAddr().String()), netip.MustParseAddrPort(server.RemoteAddr().String())
 	before, err := engine.Received(local, remote)
 	if errors.Is(err, errors.ErrUnsupported) {
 		t.Skipf("this kernel or sandbox does not describe sockets: %v", err)
 	}
-	must(err)
+	testkit.Must(t, err)
 	send := func(from, to net.Conn, want uint64) {
 		t.Helper()
 		_, werr := from.Write([]byte("x"))
 		_, rerr := to.Read(make([]byte, 1))
 		got, err := engine.Received(local, remote)
-		if must(werr, rerr, err); got != want {
+		if testkit.Must(t, werr, rerr, err); got != want {
 			t.Errorf("received %d bytes, want %d", got, want)
 		}
 	}
 	send(server, client, before) // an acknowledgment is no message
 	send(client, server, before+1)
-	must(client.Close())
+	testkit.Must(t, client.Close())
 	if _, err := server.Read(make([]byte, 1)); err == nil {
 		t.Fatal("the connection is still open")
 	}

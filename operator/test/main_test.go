@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package test
 
@@ -43,7 +43,7 @@ const (
 func TestMain(m *testing.M) {
 	flag.Parse()
 	isListing := flag.Lookup("test.list").Value.String() != ""
-	if testing.Short() || isListing || os.Getenv(insideVariable) != "" || kubelab.Missing(kubelab.Options{}) != nil {
+	if isListing || os.Getenv(insideVariable) != "" || kubelab.Missing(kubelab.Options{}) != nil {
 		os.Exit(m.Run())
 	}
 	if err := runInside(context.Background()); err != nil {

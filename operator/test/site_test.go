@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package test
 
@@ -22,7 +22,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/operator/internal/api"
 	"github.com/gausskit/gausskit/operator/internal/controller"
@@ -43,7 +42,6 @@ type site struct {
 }
 
 func newSite(t *testing.T) *site {
-	longtest.Skip(t, "starts a Kubernetes cluster")
 	if err := kubelab.Missing(kubelab.Options{}); err != nil {
 		t.Skipf("needs the prerequisites of a Kubernetes cluster: %v", err)
 	}
@@ -151,7 +149,7 @@ func (s *site) await(timeout time.Duration, check func() error) {
 		interval, timeout = time.Second, 2*timeout
 	}
 	if err := testkit.Retry(timeout, interval, check); err != nil {
-		longtest.TimedOut(s, "timed out after %v: %v", timeout, err)
+		s.Fatalf("timed out after %v: %v", timeout, err)
 	}
 }
 

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package hasite_test
 
 import (
@@ -10,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
 )
@@ -108,7 +109,7 @@ func (l *lab) tryOne(at int, task sdr.Task, err error) bool {
 // Another program then resumes or undoes the task. The two sites must never accept writes at the
 // same time, and a switchover must lose nothing.
 func TestKilledTasksAreResumedOrUndone(t *testing.T) {
-	step, most := longtest.Size(t, 9, 1), longtest.Size(t, 12, 100) // two crash points, or all
+	const most = 100 // more than any task has
 	t.Run("switchover", func(t *testing.T) {
 		t.Parallel()
 		l := newLab(t)
@@ -116,7 +117,7 @@ func TestKilledTasksAreResumedOrUndone(t *testing.T) {
 		l.wants("north", "south")
 		w := l.write()
 		from, to := l.north, l.south
-		for at := 1; at < most && l.try(at)(sdr.Switchover(from, to)); at += step {
+		for at := 1; at < most && l.try(at)(sdr.Switchover(from, to)); at++ {
 			l.run(sdr.Switchover(from, to))
 			l.wants(to.Name(), from.Name())
 			from, to = to, from
@@ -131,7 +132,7 @@ func TestKilledTasksAreResumedOrUndone(t *testing.T) {
 		w := l.write()
 		from, to := l.north, l.south
 		backs := 0
-		for at := 1; at < most && l.try(at)(sdr.Switchover(from, to)); at += step {
+		for at := 1; at < most && l.try(at)(sdr.Switchover(from, to)); at++ {
 			if left, err := sdr.Unfinished(t.Context(), from, to); err != nil {
 				t.Fatal(err)
 			} else if left == nil && l.writable(to) {
@@ -162,14 +163,13 @@ func TestKilledTasksAreResumedOrUndone(t *testing.T) {
 		l.has(l.there(), w.end())
 	})
 	t.Run("failover and return", func(t *testing.T) {
-		longtest.Skip(t, "runs two tasks, and waits for leases to expire")
 		t.Parallel()
 		l := newLab(t)
 		l.run(sdr.Start(l.north, l.south))
 		l.wants("north", "south")
 		w := l.write()
 		from, to := l.north, l.south
-		for at, more := 1, true; at < most && more; at += step {
+		for at, more := 1, true; at < most && more; at++ {
 			more = l.try(at)(sdr.Failover(to, from))
 			l.run(sdr.Failover(to, from))
 			more = l.try(at)(sdr.Return(to, from)) || more

@@ -16,7 +16,6 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/hatest"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/hasite"
@@ -168,14 +167,6 @@ func (l *lab) writable(c *cluster) bool {
 	return slices.ContainsFunc(c.names, func(name ha.MemberID) bool { return l.servers.Server(name).Writable() })
 }
 
-// there returns the site that currently accepts writes.
-func (l *lab) there() *cluster {
-	if l.writable(l.north) {
-		return l.north
-	}
-	return l.south
-}
-
 // end stops the writer and returns the acknowledged rows.
 func (w *writer) end() []string {
 	w.stop()
@@ -186,7 +177,6 @@ func (w *writer) end() []string {
 // has checks that rows exist on a cluster's primary.
 func (l *lab) has(c *cluster, rows []string) {
 	l.Helper()
-	defer longtest.DataCheck(l)
 	st, err := c.admin.AwaitPrimary(l.Context())
 	if err != nil {
 		l.Fatal(err)

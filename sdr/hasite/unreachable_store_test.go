@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package hasite_test
 
 import (
@@ -11,7 +13,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/hasite"
@@ -34,7 +35,6 @@ func (away) Watch(ctx context.Context, _ string) <-chan dcs.Update {
 // TestNoRequestToAnUnreachableStore resumes a task while a site's store is unreachable. The task
 // must return an error instead of waiting.
 func TestNoRequestToAnUnreachableStore(t *testing.T) {
-	longtest.Skip(t, "waits for an unreachable store")
 	there := sdr.Token{State: sdr.State{Cluster: "south", Members: []sdr.Member{{Name: "s1", Address: "s1:5432"}}}}
 	site := hasite.New(away{memory.New()}, "north", "test")
 	for _, part := range []sdr.Part{sdr.PartYield, sdr.PartFence, sdr.PartSeize, sdr.PartJoin, sdr.PartFollow, sdr.PartLeave, sdr.PartDissolve} {

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package omsite_test
 
 import (
@@ -14,7 +16,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/regions"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/sdr"
 )
 
@@ -135,7 +136,6 @@ func TestFenceOfARealServerThatRefusesLogins(t *testing.T) {
 
 // TestRelationLifecycle runs through the lifecycle of a relation while a client writes.
 func TestRelationLifecycle(t *testing.T) {
-	longtest.Skip(t, "runs openGauss's tools several thousand times")
 	if !isReal { // hostlab sets an environment variable
 		t.Parallel()
 	}

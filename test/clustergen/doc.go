@@ -7,10 +7,10 @@
 // starts a monitor and a client. It records the monitor's prediction, injects a fault or runs a
 // switchover, and compares the prediction with the outcome and with the acknowledged rows.
 //
-//	go test -C test ./clustergen -run Random -clusters 70 -seed 1000 -timeout 1h
+//	go test -C test -tags long ./clustergen -run Random -clusters 70 -seed 1000 -timeout 1h
 //
 // runs 70 clusters of each database. A trial's name is its seed, and its log begins with a scenario
 // such as "delayed@2 events stall". To repeat a trial, pass its seed with -clusters 1, or its scenario:
 //
-//	go test -C test ./clustergen -run MariaDBRegressions -scenario 'delayed@2 events stall'
+//	go test -C test -tags long ./clustergen -run MariaDBRegressions -scenario 'delayed@2 events stall'
 package clustergen

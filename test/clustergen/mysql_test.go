@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package clustergen_test
 
 import (
@@ -139,10 +141,13 @@ func (c *mysqlCluster) rows(ctx context.Context, server int) ([]int64, error) {
 	return c.members[server].Rows(ctx)
 }
 
-func (c *mysqlCluster) kill(server int)    { c.members[server].Kill() }
+func (c *mysqlCluster) kill(server int) { c.members[server].Kill() }
+
 func (c *mysqlCluster) restart(server int) { c.members[server].Start() }
-func (c *mysqlCluster) freeze(server int)  { c.members[server].Freeze() }
-func (c *mysqlCluster) thaw(server int)    { c.members[server].Thaw() }
+
+func (c *mysqlCluster) freeze(server int) { c.members[server].Freeze() }
+
+func (c *mysqlCluster) thaw(server int) { c.members[server].Thaw() }
 
 func (c *mysqlCluster) stall(server int) (resume func()) {
 	s := c.members[server]

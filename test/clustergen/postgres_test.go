@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package clustergen_test
 
 import (
@@ -248,10 +250,13 @@ func (c *postgresCluster) rows(ctx context.Context, server int) (ids []int64, er
 	return ids, err
 }
 
-func (c *postgresCluster) kill(server int)    { c.Servers[server].Kill() }
+func (c *postgresCluster) kill(server int) { c.Servers[server].Kill() }
+
 func (c *postgresCluster) restart(server int) { c.Servers[server].Start() }
-func (c *postgresCluster) freeze(server int)  { c.Servers[server].Freeze() }
-func (c *postgresCluster) thaw(server int)    { c.Servers[server].Thaw() }
+
+func (c *postgresCluster) freeze(server int) { c.Servers[server].Freeze() }
+
+func (c *postgresCluster) thaw(server int) { c.Servers[server].Thaw() }
 
 // stall suspends the standby's WAL sender, which then dies with the primary.
 func (c *postgresCluster) stall(server int) (resume func()) {

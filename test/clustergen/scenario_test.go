@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package clustergen_test
 
 import (
@@ -15,7 +17,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/recovery"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
 )
 
@@ -193,7 +194,6 @@ func (e engine) generate(seed uint64) scenario {
 }
 
 func TestRandomClusters(t *testing.T) {
-	longtest.Skip(t, "starts several clusters of each database")
 	for _, e := range engines() {
 		t.Run(e.name, func(t *testing.T) {
 			for seed := *firstSeed; seed < *firstSeed+uint64(*clusters); seed++ {
@@ -205,7 +205,6 @@ func TestRandomClusters(t *testing.T) {
 
 // regressions runs the fixed scenarios of one database.
 func regressions(t *testing.T, e engine) {
-	longtest.Skip(t, "starts a cluster for each known fault")
 	if *only != "" {
 		e.cases = strings.Split(*only, ",")
 	}

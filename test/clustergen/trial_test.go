@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package clustergen_test
 
 import (
@@ -20,7 +22,6 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/monitor"
 	"github.com/gausskit/gausskit/ha/topology/recovery"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/monitortest"
 )
 
@@ -188,7 +189,7 @@ func (r *trial) await(what string, holds func(monitor.Cluster) bool) monitor.Clu
 		select {
 		case <-changed:
 		case <-timeout:
-			longtest.TimedOut(r.t, "timeout waiting for %s: %+v\nproblems: %+v\nrunning: %+v", what, v.Summary, v.Problems, v.Running)
+			r.t.Fatalf("timeout waiting for %s: %+v\nproblems: %+v\nrunning: %+v", what, v.Summary, v.Problems, v.Running)
 		}
 	}
 }

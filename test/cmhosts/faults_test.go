@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package cmhosts_test
 
 import (
@@ -14,7 +16,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gausskit/gausskit/ha/cmagent"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 const lock = cmagent.LockReformer
@@ -71,7 +72,6 @@ func unsure() []string { return []string{"5 0", "4 0"} }
 // TestAgentIsKilled kills and restarts the lock owner's agent. If a request is made while the agent
 // is down, the library sends it after reconnecting but before registering again.
 func TestAgentIsKilled(t *testing.T) {
-	longtest.Skip(t, "waits for the timeouts of CM's library")
 	t.Parallel()
 	s := newSite(t)
 	host, other := s.host(t, 0), s.host(t, 1)
@@ -105,7 +105,6 @@ func TestAgentIsKilled(t *testing.T) {
 // sends them when the agent returns, and could mistake their replies for the reply to the next
 // request. For example, it could read "the lock has an owner" as "lock acquired".
 func TestStaleRequests(t *testing.T) {
-	longtest.Skip(t, "waits for the timeouts of CM's library")
 	t.Parallel()
 	s := newSite(t)
 	host, other := s.host(t, 0), s.host(t, 1)
@@ -130,7 +129,6 @@ func TestStaleRequests(t *testing.T) {
 // TestEtcdIsUnreachable disconnects one of two hosts from etcd. That host must receive no updates
 // and must never see a lock as free. The other host must keep working.
 func TestEtcdIsUnreachable(t *testing.T) {
-	longtest.Skip(t, "waits for the timeouts of CM's library")
 	t.Parallel()
 	s := newSite(t)
 	host, other := s.host(t, 0), s.host(t, 1)
@@ -161,7 +159,6 @@ func TestEtcdIsUnreachable(t *testing.T) {
 // TestFrozenAgent verifies that replies are never matched to the wrong request after an agent
 // freezes. It tests one freeze longer than the library's timeout and one slightly shorter.
 func TestFrozenAgent(t *testing.T) {
-	longtest.Skip(t, "waits for the timeouts of CM's library")
 	t.Parallel()
 	s := newSite(t)
 	host, other := s.host(t, 0), s.host(t, 1)
@@ -191,7 +188,6 @@ func TestFrozenAgent(t *testing.T) {
 // TestFrozenProgram verifies that a program that resumes after a freeze still holds its lock and
 // sees the changes that it missed.
 func TestFrozenProgram(t *testing.T) {
-	longtest.Skip(t, "waits for the timeouts of CM's library")
 	t.Parallel()
 	s := newSite(t)
 	one, two := s.host(t, 0).gaussdb(), s.host(t, 1).gaussdb()
@@ -213,7 +209,6 @@ func TestFrozenProgram(t *testing.T) {
 // TestLeavingWithALock verifies that an expelled instance loses its lock only after it has been
 // fenced.
 func TestLeavingWithALock(t *testing.T) {
-	longtest.Skip(t, "waits for the timeouts of CM's library")
 	t.Parallel()
 	s := newSite(t)
 	one, two := s.host(t, 0).gaussdb(), s.host(t, 1).gaussdb()

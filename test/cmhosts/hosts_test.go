@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package cmhosts_test
 
 import (
@@ -20,7 +22,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha/cmagent"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/test/etcdtest"
 )
@@ -156,7 +157,8 @@ func (p *process) kill() {
 }
 
 func (p *process) freeze(t *testing.T) { p.signal(t, syscall.SIGSTOP) }
-func (p *process) thaw(t *testing.T)   { p.signal(t, syscall.SIGCONT) }
+
+func (p *process) thaw(t *testing.T) { p.signal(t, syscall.SIGCONT) }
 
 func (p *process) signal(t *testing.T, s syscall.Signal) {
 	t.Helper()
@@ -255,7 +257,7 @@ func (m *member) list() list {
 func (m *member) until(what string, want func(list) bool) (l list) {
 	m.t.Helper()
 	if !testkit.Poll(patience, func() bool { l = m.list(); return want(l) }) {
-		longtest.TimedOut(m.t, "timed out waiting for %s; the list is %+v", what, l)
+		m.t.Fatalf("timed out waiting for %s; the list is %+v", what, l)
 	}
 	return l
 }

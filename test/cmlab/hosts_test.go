@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package cmlab
 
@@ -19,7 +19,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
@@ -53,7 +52,6 @@ func newLabOf(t *testing.T, hosts int) *lab {
 			t.Skip("runs real openGauss servers with CM and OM; needs an installation in " + name)
 		}
 	}
-	longtest.Skip(t, "starts hosts with real openGauss and CM")
 	lan := hostlab.New(t, hosts)
 	if lan == nil {
 		return nil

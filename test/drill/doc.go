@@ -13,5 +13,5 @@
 //     seconds, and passes when the cluster is healthy;
 //  3. a healthy primary is neither replaced nor restarted, and the WAL on disk stays bounded.
 //
-// "make drill" runs it; see docs/internals/drill.md.
+// See docs/internals/drill.md.
 package drill

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package drill
 
@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 var (
@@ -50,7 +49,6 @@ func fixedSize() int {
 }
 
 func TestDrill(t *testing.T) {
-	longtest.Skip(t, "injects faults into clusters of real servers for minutes")
 	if n := fixedSize(); n != 0 && (n < 2 || n > memberHosts) {
 		t.Fatalf("-members %d: want 2 to %d", n, memberHosts)
 	}

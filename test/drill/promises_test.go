@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package drill
 
@@ -17,7 +17,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 )
 
@@ -246,7 +245,6 @@ func (c *cluster) checkRows() {
 
 func (c *cluster) checkTables() {
 	c.Helper()
-	defer longtest.DataCheck(c)
 	primary := c.primary()
 	for _, table := range c.engine.tables {
 		c.Await("equal checksums of table "+table, func() error {

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package drill
 
@@ -36,7 +36,8 @@ func (s *store) url(offset int) string {
 }
 
 func (s *store) endpoint() string { return s.url(0) }
-func (s *store) dir() string      { return s.c.Path(fmt.Sprint("etcd", s.generation.Load())) }
+
+func (s *store) dir() string { return s.c.Path(fmt.Sprint("etcd", s.generation.Load())) }
 
 // identity returns the flags that etcd and "etcdctl snapshot restore" share.
 func (s *store) identity() []string {

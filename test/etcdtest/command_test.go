@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package etcdtest_test
 
 import (
@@ -16,14 +18,12 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/hatest"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // TestCommandOnRealEtcd runs the gausskit command as an operator would, against a cluster whose
 // records are in a real etcd that requires a password.
 func TestCommandOnRealEtcd(t *testing.T) {
-	longtest.Skip(t, "builds the program")
 	t.Parallel()
 	dir := t.TempDir()
 	program := fixture.Gausskit(t, dir)

@@ -17,7 +17,6 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 	"github.com/gausskit/gausskit/ha/hatest"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/etcdtest"
 )
 
@@ -149,7 +148,7 @@ func until(t testing.TB, updates <-chan dcs.Update, what string, done func(dcs.U
 				return u
 			}
 		case <-ctx.Done():
-			longtest.TimedOut(t, "gave up waiting for %s", what)
+			t.Fatalf("gave up waiting for %s", what)
 		}
 	}
 }
@@ -172,18 +171,5 @@ func TestStoreConformance(t *testing.T) {
 		store := etcd.New(c, fmt.Sprintf("contract/%d", n.Add(1)))
 		t.Cleanup(func() { store.Close() })
 		return store
-	})
-}
-
-func TestClusterConformance(t *testing.T) {
-	longtest.Skip(t, "repeats the contract tests on three servers")
-	cluster, err := etcdtest.StartCluster(bounded(t, patience), t.TempDir(), 3)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(cluster.Stop)
-	var n atomic.Int32
-	hatest.TestDCS(t, func(t testing.TB) dcs.Store {
-		return open(t, etcd.Config{Endpoints: cluster.Endpoints(), Prefix: fmt.Sprintf("contract/%d", n.Add(1))})
 	})
 }

@@ -130,30 +130,6 @@ func TestSlowStoreWorks(t *testing.T) {
 	untilValue(t, updates, "a", "1")
 }
 
-// TestCallsStopWhenCanceled calls every method while the network is frozen. Each call must return
-// when its context expires, and must report correctly whether its outcome is uncertain.
-func TestCallsStopWhenCanceled(t *testing.T) {
-	t.Parallel()
-	p, store := proxied(t, server(t))
-	id := grant(t, store, time.Minute)
-	p.Freeze()
-	for name, call := range calls(store, id) {
-		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
-		began := time.Now()
-		err := call(ctx)
-		cancel()
-		if took := time.Since(began); took > 5*time.Second {
-			t.Errorf("%s took %v after its context ended", name, took)
-		}
-		if !errors.Is(err, dcs.ErrUnavailable) || !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("%s: %v, want ErrUnavailable and context.DeadlineExceeded", name, err)
-		}
-		if want := name != "load"; dcs.Uncertain(err) != want {
-			t.Errorf("%s: uncertain: %v, want %v: %v", name, !want, want, err)
-		}
-	}
-}
-
 // TestUnsentRequestHasACertainOutcome cuts the network. A request that finds no connection is known
 // not to have been sent.
 func TestUnsentRequestHasACertainOutcome(t *testing.T) {
@@ -203,25 +179,6 @@ func calls(store dcs.Store, id dcs.LeaseID) map[string]func(context.Context) err
 		},
 		"keepalive": func(ctx context.Context) error { return store.KeepAlive(ctx, id) },
 		"revoke":    func(ctx context.Context) error { return store.Revoke(ctx, 4711) },
-	}
-}
-
-func TestUnreachableStoreIsAClearError(t *testing.T) {
-	t.Parallel()
-	s := server(t)
-	s.Stop()
-	began := time.Now()
-	_, err := etcd.Open(t.Context(), etcd.Config{Endpoints: s.Endpoints(), DialTimeout: 300 * time.Millisecond})
-	if !errors.Is(err, dcs.ErrUnavailable) || dcs.Uncertain(err) {
-		t.Errorf("Open: %v, want a certain ErrUnavailable", err)
-	}
-	if time.Since(began) > 10*time.Second {
-		t.Errorf("Open took %v", time.Since(began))
-	}
-	for _, want := range []string{s.Addr(), "connection refused"} {
-		if err == nil || !contains(err, want) {
-			t.Errorf("error %q lacks %q", err, want)
-		}
 	}
 }
 
@@ -287,25 +244,6 @@ func TestWatchSurvivesCompactionWhileCut(t *testing.T) {
 	}
 	put(t, other, "a", "after")
 	untilValue(t, updates, "a", "after")
-}
-
-// TestHealedConnectionComesBackSoon checks the reconnect backoff. With its defaults, gRPC would
-// wait up to two minutes after a long outage.
-func TestHealedConnectionComesBackSoon(t *testing.T) {
-	t.Parallel()
-	p, store := proxied(t, server(t))
-	updates := store.Watch(t.Context(), "")
-	until(t, updates, "the first snapshot", func(u dcs.Update) bool { return u.Err == nil })
-	p.Cut()
-	for range 4 { // long enough for the backoff to grow
-		untilError(t, updates)
-	}
-	p.Heal()
-	began := time.Now()
-	until(t, updates, "a snapshot", func(u dcs.Update) bool { return u.Err == nil })
-	if took := time.Since(began); took > 10*time.Second {
-		t.Errorf("came back after %v", took)
-	}
 }
 
 // TestClientLeavesAFrozenMember freezes one of three etcd members, which keeps its connections open

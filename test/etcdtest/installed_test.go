@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package etcdtest_test
 
 import (
@@ -21,7 +23,6 @@ import (
 // TestInstalledServerConformance runs against the installed etcd. The other tests embed the latest
 // server, but users run the version from their distribution, such as 3.4 in Debian 12.
 func TestInstalledServerConformance(t *testing.T) {
-	longtest.Skip(t, "repeats the contract tests on an installed etcd")
 	clients := installed(t)
 	var n atomic.Int32
 	hatest.TestDCS(t, func(t testing.TB) dcs.Store {

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -19,7 +18,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/etcdtest"
 )
 
@@ -84,42 +82,6 @@ func loader(store *etcd.Store) func(context.Context) error {
 	}
 }
 
-func TestOneSlowLoginServesAllRequests(t *testing.T) {
-	longtest.Skip(t, "etcd is restarted and logins are slow")
-	t.Parallel()
-	var logins slowLogins
-	s := server(t, logins.option(t))
-	withUsers(t, s)
-	store := dial(t, asM1(s))
-	id := grant(t, store, time.Minute)
-	updates := store.Watch(t.Context(), "")
-	s.Stop() // invalidates the server's tokens
-	logins.total.Store(0)
-	logins.delay.Store(int64(time.Second))
-	if err := s.Restart(bounded(t, patience)); err != nil {
-		t.Fatal(err)
-	}
-	ctx := bounded(t, patience)
-	var requests sync.WaitGroup
-	for _, request := range []func(context.Context) error{
-		loader(store), loader(store), loader(store), func(ctx context.Context) error { return store.KeepAlive(ctx, id) },
-	} {
-		requests.Go(func() {
-			if err := retry(ctx, request); err != nil {
-				t.Errorf("a request with a timeout shorter than a login never succeeded: %v", err)
-			}
-		})
-	}
-	requests.Wait()
-	put(t, store, "a", "1")
-	untilValue(t, updates, "a", "1")
-	// The client may mistake the restart for a request that hangs on a stale token, which causes
-	// one extra login.
-	if n := logins.total.Load(); n > 2 || logins.overlapped.Load() {
-		t.Errorf("%d logins, overlapping: %v", n, logins.overlapped.Load())
-	}
-}
-
 func TestRejectedLoginsBackOff(t *testing.T) {
 	t.Parallel()
 	var logins slowLogins
@@ -142,31 +104,6 @@ func TestRejectedLoginsBackOff(t *testing.T) {
 	password.Store(cfg.Password)
 	if err := retry(bounded(t, patience), loader(store)); err != nil {
 		t.Errorf("after the password was corrected: %v", err)
-	}
-}
-
-// TestTokenFromBeforeARestoreIsReplaced covers an etcd that has lost its data. Given an old token,
-// such a server blocks until it reaches the raft index in that token.
-func TestTokenFromBeforeARestoreIsReplaced(t *testing.T) {
-	longtest.Skip(t, "requests time out for several seconds")
-	t.Parallel()
-	var first embed.Config
-	s := server(t, func(cfg *embed.Config) { first = *cfg })
-	c := client(t, s)
-	for range 200 {
-		if _, err := c.Put(bounded(t, patience), "x", ""); err != nil {
-			t.Fatal(err)
-		}
-	}
-	withUsers(t, s)
-	store := dial(t, asM1(s))
-	load(t, store, "")
-	s.Stop()
-	withUsers(t, server(t, func(cfg *embed.Config) {
-		cfg.ListenClientUrls, cfg.AdvertiseClientUrls = first.ListenClientUrls, first.AdvertiseClientUrls
-	}))
-	if err := retry(bounded(t, patience), loader(store)); err != nil {
-		t.Error(err)
 	}
 }
 

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package etcdtest_test
 
 import (
@@ -22,7 +24,6 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 	"github.com/gausskit/gausskit/ha/hatest"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // quota is the etcd database size limit in these tests. The servers commit each write separately,
@@ -30,7 +31,6 @@ import (
 const quota = 4 << 20
 
 func TestFullStoreIsAnAlarmAndRecovers(t *testing.T) {
-	longtest.Skip(t, "managers check the quota every few seconds")
 	t.Run("newest", func(t *testing.T) {
 		t.Parallel()
 		fillAndRecover(t, server(t, func(cfg *embed.Config) { cfg.QuotaBackendBytes, cfg.BackendBatchLimit = quota, 1 }).Endpoints()[0])
@@ -77,7 +77,7 @@ func fillAndRecover(t *testing.T, endpoint string) {
 				return
 			}
 			if idle(t, 100*time.Millisecond); ctx.Err() != nil {
-				longtest.TimedOut(t, "timed out waiting for: %s: %v, %q", what, err, status.Alarms())
+				t.Fatalf("timed out waiting for: %s: %v, %q", what, err, status.Alarms())
 			}
 		}
 	}

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package failovercompare
 
 import (
@@ -24,14 +26,8 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/mysql"
 	"github.com/gausskit/gausskit/internal/host/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
-
-func must(b *testing.B, err error) {
-	b.Helper()
-	if err != nil {
-		b.Fatal(err)
-	}
-}
 
 // prepareMonitor returns the function that prepares the monitor with a polling interval and a timeout
 // for its probes. Zero means the default.
@@ -48,7 +44,7 @@ func startMonitor(b *testing.B, c *mysqltest.Cluster, settings monitor.Settings)
 	store := memory.New()
 	driver := mysql.New(mysql.Config{Credentials: topology.Credentials{User: mysqltest.Operator, Password: mysqltest.Password}, OptionFiles: []string{}})
 	m, err := monitor.New(monitor.Config{Settings: settings, Store: store, Drivers: []topology.Driver{driver}})
-	must(b, err)
+	testkit.Must(b, err)
 	ctx, cancel := context.WithCancel(b.Context())
 	var running sync.WaitGroup
 	running.Go(func() { m.Run(ctx) })
@@ -61,7 +57,7 @@ func startMonitor(b *testing.B, c *mysqltest.Cluster, settings monitor.Settings)
 	return func() {
 		cancel()
 		running.Wait()
-		must(b, errors.Join(driver.Close(), store.Close()))
+		testkit.Must(b, errors.Join(driver.Close(), store.Close()))
 	}
 }
 
@@ -94,7 +90,7 @@ type orchestratorProcess struct {
 // otherwise minimal configuration.
 func launchOrchestrator(b *testing.B, pollSeconds int, tuning map[string]any) orchestratorProcess {
 	ports, err := freeport.Take(1)
-	must(b, err)
+	testkit.Must(b, err)
 	o, dir := orchestratorProcess{address: fmt.Sprint("127.0.0.1:", ports[0])}, b.TempDir()
 	settings := map[string]any{
 		"ListenAddress": o.address, "BackendDB": "sqlite", "SQLite3DataFile": ":memory:",
@@ -104,14 +100,14 @@ func launchOrchestrator(b *testing.B, pollSeconds int, tuning map[string]any) or
 	}
 	maps.Copy(settings, tuning)
 	text, err := json.Marshal(settings)
-	must(b, err)
+	testkit.Must(b, err)
 	file := filepath.Join(dir, "settings.json")
-	must(b, os.WriteFile(file, text, 0o600))
+	testkit.Must(b, os.WriteFile(file, text, 0o600))
 	cmd := exec.Command(*orchestrator, "-config", file, "http")
 	cmd.Dir = dir
-	must(b, cmd.Start())
+	testkit.Must(b, cmd.Start())
 	o.stop = sync.OnceFunc(func() {
-		must(b, cmd.Process.Kill())
+		testkit.Must(b, cmd.Process.Kill())
 		_ = cmd.Wait() // an error is expected because the process was killed
 	})
 	b.Cleanup(o.stop)

@@ -12,5 +12,5 @@
 //  3. a clean reboot of one host raises no critical alarm;
 //  4. all members have the same data, and only a failover that status did not call lossless loses rows.
 //
-// "make healing" runs it.
+// TestHealing runs it.
 package healing

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package healing
 
@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
@@ -50,7 +49,6 @@ func kinds() []kind {
 }
 
 func TestHealing(t *testing.T) {
-	longtest.Skip(t, "injects faults into clusters of real servers for minutes")
 	fixture.Programs(t, "unshare", "setpriv") // Debian: util-linux
 	// Each cluster runs in a process of its own, which inherits the flags that are set.
 	setFlag(t, "seed", fmt.Sprint(cmp.Or(*seedFlag, uint64(rand.Uint32()))))

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package healing
 
@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/test/testbed"
 )
@@ -82,7 +81,7 @@ func (c *cluster) retry(what string, timeout, interval time.Duration, check func
 // late fails the test because something took too long.
 func (c *cluster) late(format string, args ...any) {
 	c.Helper()
-	longtest.TimedOut(c, "%s\n%s", fmt.Sprintf(format, args...), c.Explain())
+	c.Fatalf("timed out: %s\n%s", fmt.Sprintf(format, args...), c.Explain())
 }
 
 func (c *cluster) replicates(s status) error {

@@ -6,12 +6,12 @@
 // that knows only HAProxy's address. It measures how long the application's writes are blocked
 // while hosts are maintained, fail or are disconnected:
 //
-//	go test -C test -v -timeout 3h ./hosts -rounds 5 -away 60s
-//	go test -C test -v -timeout 3h ./hosts -rounds 3 -away 60s -system patroni
+//	go test -C test -tags long -v -timeout 3h ./hosts -rounds 5 -away 60s
+//	go test -C test -tags long -v -timeout 3h ./hosts -rounds 3 -away 60s -system patroni
 //
 // -v also prints what explains each gap: HAProxy's view of the members, and the application's
 // errors. The second command runs the same test with Patroni, if Debian's package is installed.
 //
 // The package also tests the embedded store, the Go client, the proxy and the recipes of
-// docs/deploy/applications.md. "make outages" and "make transfers" run the long versions.
+// docs/deploy/applications.md.
 package hosts

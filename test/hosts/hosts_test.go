@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package hosts
 
@@ -22,7 +22,6 @@ import (
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.uber.org/zap"
 
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 	"github.com/gausskit/gausskit/test/fixture"
 )
@@ -106,7 +105,6 @@ type system interface {
 // newHosts returns three hosts on which nothing runs yet, or nil if [fixture.NewNetwork] does.
 func newHosts(t *testing.T, with system, programs ...string) *lab {
 	t.Helper()
-	longtest.Skip(t, "starts three hosts with real servers")
 	bin := fixture.Postgres(t)
 	fixture.Programs(t, programs...)
 	network := fixture.NewNetwork(t, 3)

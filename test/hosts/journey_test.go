@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package hosts
 
@@ -26,7 +26,7 @@ var (
 // commands, while an application and the untidy workload write. It prints how long each step blocks writes.
 func TestJourney(t *testing.T) {
 	if *debianPackage == "" {
-		t.Skip("maintains a cluster installed from the Debian package; needs the flag -deb, which make journey sets")
+		t.Skip("maintains a cluster installed from the Debian package; needs the flag -deb")
 	}
 	r := findReleases(t)
 	n := newNewcomer(t, "postgres")

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package hosts
 
@@ -70,7 +70,6 @@ func (l *lab) startSubscriber() *pgx.ConnConfig {
 // compareSubscriber checks that the subscriber receives all rows of the primary, and no others.
 func (l *lab) compareSubscriber(subscriber *pgx.ConnConfig, after string) {
 	l.Helper()
-	defer longtest.DataCheck(l)
 	l.verify(after)
 	before := l.rows(l.conn)
 	l.awaitTrue(subscriber, fmt.Sprintf("max(n) > %d FROM %s", slices.Max(before), table))
@@ -105,7 +104,7 @@ func (l *lab) failWithUnreplicatedRow(primary *host) {
 // TestLogicalSubscriber follows docs/operate/logical-replication.md through three failovers and two switchovers.
 func TestLogicalSubscriber(t *testing.T) {
 	if bin, err := postgres.FindBinaries(t.Context()); err != nil || bin.Major < 17 {
-		longtest.NeedsNewer(t, "standbys synchronize logical slots from PostgreSQL 17 on; see make newest")
+		longtest.NeedsNewer(t, "standbys synchronize logical slots from PostgreSQL 17 on")
 	}
 	l := newLab(t)
 	if l == nil {

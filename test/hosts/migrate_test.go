@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package hosts
 
@@ -147,7 +147,7 @@ func (m *migration) undisturbed(what string, steps func()) {
 		m.Errorf("the %s restarted a server", what)
 	}
 	if gap > time.Second {
-		longtest.TimedOut(m, "the %s blocked writes for %v", what, gap)
+		m.Fatalf("the %s blocked writes for %v", what, gap)
 	}
 }
 
@@ -237,6 +237,7 @@ func (m *migration) startPatroni(options string, edits ...string) {
 // TestMigrationFromPatroni follows docs/deploy/migrate-patroni.md from Patroni to gausskit, back, and to gausskit again. Each tool
 // changes the primary while it is in charge.
 func TestMigrationFromPatroni(t *testing.T) {
+	longtest.Timed(t)
 	fixture.Programs(t, "patroni")
 	for _, tt := range []struct{ name, options, store string }{
 		{name: "two", options: "synchronous_node_count: 2"},
@@ -273,6 +274,7 @@ func TestMigrationFromPatroni(t *testing.T) {
 // TestMigrationFromConfigDir starts with the configuration files outside the data directory, as on
 // Debian, and moves them as docs/deploy/migrate-patroni.md says.
 func TestMigrationFromConfigDir(t *testing.T) {
+	longtest.Timed(t)
 	fixture.Programs(t, "patroni")
 	m := newMigration(t, "postgres")
 	if m == nil {

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package hosts
 
 import (
@@ -169,7 +171,6 @@ func (l *lab) routineChange(i int) string {
 
 // TestPlannedChanges runs unmodified applications through two PgBouncers, during every kind of planned change.
 func TestPlannedChanges(t *testing.T) {
-	longtest.Skip(t, "starts three hosts with real servers")
 	fixture.Programs(t, *pgBouncerProgram, "java", "javac")
 	check := `ls "$@" && "$0" -c "import psycopg"`
 	if out, err := exec.Command("sh", append([]string{"-c", check, python}, strings.Split(javaLibraries, ":")...)...).CombinedOutput(); err != nil {

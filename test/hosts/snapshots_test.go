@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package hosts
 
@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -150,7 +149,6 @@ func TestStoreRecoveredOnAnOutdatedMember(t *testing.T) {
 // awaitRowsEverywhere waits until every host has exactly the given rows.
 func (l *lab) awaitRowsEverywhere(want []int64) {
 	l.Helper()
-	defer longtest.DataCheck(l)
 	for _, h := range l.Hosts {
 		own := l.connTo(h)
 		own.ValidateConnect = nil

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package hosts
 
@@ -36,7 +36,7 @@ func findReleases(t *testing.T) releases {
 	bin, err := postgres.FindBinaries(t.Context())
 	r := releases{os.Getenv("OLDPGBIN"), bin.Dir, os.Getenv("PGBIN")}
 	if err != nil || bin.Major > 15 || r.older == "" || r.newest == "" {
-		t.Skip("upgrades between releases, as in make upgrades; needs PostgreSQL 15, an older minor release of it in OLDPGBIN, and version 18 in PGBIN")
+		t.Skip("upgrades between releases; needs PostgreSQL 15, an older minor release of it in OLDPGBIN, and version 18 in PGBIN")
 	}
 	return r
 }

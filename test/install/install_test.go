@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package install_test
 
@@ -41,7 +41,6 @@ func expect(t *testing.T, output string, wants ...string) {
 // TestInstall installs the last commit, so it also finds files that were never added to Git. The
 // package reuses the installed program, because a build without cgo cannot use the tests' build cache.
 func TestInstall(t *testing.T) {
-	longtest.Skip(t, "builds the command and its packages, and starts three real servers")
 	fixture.Programs(t, "git", "dpkg")
 	fixture.Postgres(t)
 	repository, err := filepath.Abs("../..")

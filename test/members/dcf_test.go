@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package members
 
@@ -16,7 +16,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/test/fixture"
 )
@@ -25,7 +24,6 @@ import (
 // in another process.
 func newGroup(t *testing.T) *site {
 	t.Helper()
-	longtest.Skip(t, "creates a DCF group of real servers")
 	home := os.Getenv("GAUSSHOME")
 	if _, err := os.Stat(filepath.Join(home, "lib", "libdcf.so")); home == "" || err != nil {
 		t.Skip("GAUSSHOME does not name an openGauss installation with libdcf.so")

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package members
 
@@ -22,7 +22,6 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/internal/host/freeport"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/etcdtest"
 	"github.com/gausskit/gausskit/test/fixture"
 )
@@ -59,7 +58,6 @@ http: {listen: 127.0.0.1:%d}
 // newSite starts three PostgreSQL members.
 func newSite(t *testing.T, settings string) *site {
 	t.Helper()
-	longtest.Skip(t, "starts three members with real servers")
 	fixture.Postgres(t)
 	s := emptySite(t)
 	s.Build("")

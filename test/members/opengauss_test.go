@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package members
 
@@ -14,7 +14,6 @@ import (
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/internal/host/freeport"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
@@ -43,7 +42,6 @@ http: {listen: off}
 // otherwise. An application writes before and after the primary's server is killed. Then a standby is
 // copied again, and the whole cluster is stopped and started.
 func TestOpenGaussKeepsRowsThroughCrashReinitAndStop(t *testing.T) {
-	longtest.Skip(t, "starts three members with openGauss servers")
 	s := emptySite(t)
 	home := s.OpenGauss()
 	ports, err := freeport.Take(3, 1) // the following port is used for replication

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package members
 
@@ -19,7 +19,6 @@ import (
 	"github.com/gausskit/gausskit/ha/httpapi"
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/internal/host/freeport"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
@@ -27,7 +26,6 @@ import (
 // report the state of both clusters, the data that a failover would lose, and a missed recovery
 // point objective (RPO).
 func TestMembersReportBothClusters(t *testing.T) {
-	longtest.Skip(t, "starts two clusters with real servers")
 	fixture.Postgres(t)
 	s := fixture.NewLab(t)
 	ports, err := freeport.Take(4)

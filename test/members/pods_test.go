@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package members
 
@@ -58,7 +58,6 @@ func podName(i int) string { return fmt.Sprint("m", i+1) }
 
 // onBothEngines runs a test on three PostgreSQL members and on three openGauss members.
 func onBothEngines(t *testing.T, test func(*pods)) {
-	longtest.Skip(t, "starts three supervised members on each engine")
 	if os.Getuid() != 0 {
 		t.Skip("needs root to run members as another user")
 	}
@@ -308,7 +307,6 @@ func TestSupervisedMembers(t *testing.T) {
 
 // TestSupervisorEndsOnAnInvalidFile verifies that a mistake in the first file is not retried.
 func TestSupervisorEndsOnAnInvalidFile(t *testing.T) {
-	longtest.Skip(t, "builds the command")
 	l := fixture.NewLab(t)
 	file := l.Path(filepath.Base(member.DefaultFile))
 	l.WriteFile(file, "noSuchKey: 1\n", 0o600)

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package members
 
@@ -24,7 +24,6 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/host/command"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/respool"
@@ -45,7 +44,6 @@ type pool struct {
 // run in another process.
 func newPool(t *testing.T) *pool {
 	t.Helper()
-	longtest.Skip(t, "creates a database on real shared storage")
 	home := os.Getenv("GAUSSHOME")
 	if _, err := os.Stat(filepath.Join(home, "bin", "dssserver")); home == "" || err != nil || gaussdbsim.IsIn(home) {
 		t.Skip("GAUSSHOME does not name an openGauss installation with dssserver")

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package members
 
@@ -21,7 +21,6 @@ import (
 	"github.com/gausskit/gausskit/internal/host/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/disk"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -82,7 +81,6 @@ func (s *site) sharedPrimary(not *host, standbys int) *host {
 // TestSharedStorageHasOneWriterAtATime starts two members on simulated shared storage from their
 // member files. It tests a switchover, the replacement of a manager, and the loss of a manager.
 func TestSharedStorageHasOneWriterAtATime(t *testing.T) {
-	longtest.Skip(t, "starts two members on simulated shared storage, and waits for leases to expire")
 	s := emptySite(t)
 	s.Must(os.Chmod(s.Dir, 0o777)) // the servers run as a separate user
 	ports, err := freeport.Take(2, 1)

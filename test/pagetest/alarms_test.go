@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package pagetest
 
 import (
@@ -9,13 +11,11 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestFailoverAndBlockedWrites verifies that the page never shows two primaries while the failed
 // primary's lease is still valid, and that it turns red when the last standby also fails.
 func TestFailoverAndBlockedWrites(t *testing.T) {
-	longtest.Skip(t, "starts a browser and a cluster")
 	c := newClusterWith(t, ha.Settings{TTL: time.Minute, Heartbeat: 2 * time.Second, StoreLimit: 3 * time.Second, SuspectAfter: 3 * time.Second})
 	b := open(t, serve(t, c))
 	b.shows(".now.ok", "There are no alarms")

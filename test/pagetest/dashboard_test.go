@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package pagetest
 
 import (
@@ -11,7 +13,6 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
@@ -24,7 +25,6 @@ func (b *browser) fill(selector, text string) {
 // TestDashboard checks the tiles and charts, a scheduled switchover, the layout on a phone, and the
 // view of a read-only client.
 func TestDashboard(t *testing.T) {
-	longtest.Skip(t, "starts a browser and a cluster")
 	bin := fixture.Postgres(t)
 	c := newCluster(t)
 	b := open(t, serve(t, c))

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package pagetest
 
 import (
@@ -20,7 +22,6 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/monitorapi"
 	pgdriver "github.com/gausskit/gausskit/ha/topology/postgres"
 	"github.com/gausskit/gausskit/ha/topology/recovery"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/monitortest"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
 )
@@ -77,7 +78,6 @@ func (b *browser) fitsPhone(name string) {
 
 // The switchover waits for a standby whose replay is paused after the plan was checked.
 func TestMonitorShowsTheRunningStep(t *testing.T) {
-	longtest.Skip(t, "starts a browser and two servers")
 	c := pgtest.New(t)
 	p, a := c.Primary, c.Standby("a", c.Primary)
 	p.SQL("CREATE TABLE t (n int)")
@@ -105,7 +105,6 @@ func TestMonitorShowsTheRunningStep(t *testing.T) {
 }
 
 func TestMonitorMovesReplicas(t *testing.T) {
-	longtest.Skip(t, "starts a browser and four servers")
 	c := pgtest.New(t)
 	p, a, z := c.Primary.Address, c.Standby("a", c.Primary).Address, c.Standby("z", c.Primary).Address
 	y := c.Standby("y", c.Server(a)).Address
@@ -152,7 +151,6 @@ func TestMonitorMovesReplicas(t *testing.T) {
 }
 
 func TestMonitorListsThousandClusters(t *testing.T) {
-	longtest.Skip(t, "starts a browser and lists 1,000 clusters")
 	const markup = `<img src=x onerror="document.title='taken'">`
 	servers, settings := &monitortest.Canned{}, monitor.Settings{Poll: monitor.Poll{Interval: 10 * time.Second}}
 	kinds := servers.Kinds()

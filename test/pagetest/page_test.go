@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package pagetest
 
 import (
@@ -219,7 +221,6 @@ func TestSwitchoverByAClick(t *testing.T) {
 // TestProblemsAreShown checks the display of a missing member, and of a pause whose reason looks
 // like HTML.
 func TestProblemsAreShown(t *testing.T) {
-	longtest.Skip(t, "starts a browser and a cluster")
 	c := newCluster(t)
 	b := open(t, serve(t, c))
 	b.shows("h1", "accepts writes")
@@ -256,7 +257,6 @@ func TestProblemsAreShown(t *testing.T) {
 // sites, the recovery targets, and how much data a failover would lose. It also covers a phone
 // screen and dark mode.
 func TestTwoSites(t *testing.T) {
-	longtest.Skip(t, "starts a browser and two clusters")
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
 	servers := hatest.NewServers()

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package sites_test
 
@@ -20,7 +20,6 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/etcdtest"
 	"github.com/gausskit/gausskit/test/fixture"
 )
@@ -44,7 +43,6 @@ type site struct {
 
 // newLab returns hosts for two sites, or nil if [fixture.NewNetwork] does.
 func newLab(t *testing.T, hosts int) *fixture.Lab {
-	longtest.Skip(t, "starts two clusters of server processes")
 	l := fixture.NewNetwork(t, hosts)
 	if l != nil {
 		l.Timeout = 5 * time.Minute // a real gs_initdb takes minutes on a busy machine
@@ -185,7 +183,6 @@ func (s *site) write(primary ha.MemberID, row string) {
 // has waits until all running servers of the site have exactly these rows.
 func (s *site) has(rows ...string) {
 	s.Helper()
-	defer longtest.DataCheck(s)
 	want := fmt.Sprint(len(rows))
 	for name, m := range s.machines {
 		if m.node == nil {

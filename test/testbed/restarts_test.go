@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package testbed_test
 
 import (
@@ -11,7 +13,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -29,7 +30,6 @@ func (s *scene) goesOn(as testbed.Ack, d time.Duration, when string) {
 // TestManagerRestartsWithoutStore kills and restarts the primary's manager in quorum mode while
 // etcd is unreachable. The server and the writes must be unaffected.
 func TestManagerRestartsWithoutStore(t *testing.T) {
-	longtest.Skip(t, "waits for leases to expire")
 	s := newScene(t, needPostgres(t), func(set *ha.Settings) { set.Durability.Quorum = true })
 	p := s.primary()
 	before := s.last()
@@ -48,7 +48,6 @@ func TestManagerRestartsWithoutStore(t *testing.T) {
 // TestManagersRestartInPause stops and restarts each manager, as in an upgrade. No role may change,
 // and all servers must be running once the last manager has restarted.
 func TestManagersRestartInPause(t *testing.T) {
-	longtest.Skip(t, "waits for leases to expire")
 	for _, quorum := range []bool{false, true} {
 		t.Run(fmt.Sprintf("quorum %v", quorum), func(t *testing.T) {
 			s := newScene(t, needPostgres(t), func(set *ha.Settings) { set.Durability.Quorum = quorum })
@@ -81,7 +80,6 @@ func TestManagersRestartInPause(t *testing.T) {
 // TestManagersExitWithoutStore stops all managers while etcd is unreachable. Each manager must exit
 // as soon as its lease is certain to have expired.
 func TestManagersExitWithoutStore(t *testing.T) {
-	longtest.Skip(t, "waits for leases to expire")
 	for _, quorum := range []bool{false, true} {
 		t.Run(fmt.Sprintf("quorum %v", quorum), func(t *testing.T) {
 			s := newScene(t, needPostgres(t), func(set *ha.Settings) { set.Durability.Quorum = quorum })

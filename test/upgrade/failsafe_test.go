@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package upgrade_test
 
@@ -45,7 +45,7 @@ func (s *site) witnesses() (between func(from, to time.Duration) []testbed.Ack) 
 // manager returns later, the primary must stop when its lease expires, and two members must never
 // acknowledge writes at the same time.
 func TestFailSafeWithReleasedManagers(t *testing.T) {
-	longtest.Skip(t, "builds the first release, and stops etcd for two leases")
+	longtest.Timed(t)
 	bin := fixture.Postgres(t)
 	old := buildReleased(t, version.Releases()[0])
 	s := newSite(t, bin, ha.Settings{Durability: ha.Durability{K: 1}, FailoverLimit: -1}, true)

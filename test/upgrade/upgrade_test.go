@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package upgrade_test
 
@@ -44,7 +44,7 @@ func buildReleased(t *testing.T, release version.Release) string {
 // then downgrades them. No write may be lost. The primary must move as in a planned switchover,
 // without a failover and without waiting for a lease to expire.
 func TestRollingUpgrade(t *testing.T) {
-	longtest.Skip(t, "builds each release, and upgrades and downgrades a cluster")
+	longtest.Timed(t)
 	bin := fixture.Postgres(t)
 	releases := version.Releases()
 	for i, release := range releases {
@@ -108,7 +108,7 @@ func newSite(t *testing.T, bin postgres.Binaries, settings ha.Settings, asks boo
 func (s *site) do(what string, step func(context.Context) error) {
 	s.Helper()
 	if err := s.WithTimeout(step); errors.Is(err, context.DeadlineExceeded) {
-		longtest.TimedOut(s, "%s timed out: %v", what, err)
+		s.Fatalf("%s timed out: %v", what, err)
 	} else if err != nil {
 		s.Fatalf("%s failed: %v", what, err)
 	}
@@ -152,6 +152,6 @@ func (s *site) judge(what string) {
 	s.app.CheckRows(what)
 	s.Logf("%s: writes were blocked for %v, %d acknowledged", what, gap, n)
 	if gap > s.bound {
-		longtest.TimedOut(s, "%s: writes were blocked for %v, want at most %v", what, gap, s.bound)
+		s.Fatalf("%s: writes were blocked for %v, want at most %v", what, gap, s.bound)
 	}
 }

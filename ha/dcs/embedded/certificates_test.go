@@ -7,7 +7,6 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
-	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
@@ -20,19 +19,19 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // issue creates a certificate authority and a certificate for an address.
 func issue(t *testing.T, ip string, usage ...x509.ExtKeyUsage) control.Certificates {
 	dir := t.TempDir()
 	write := func(name, kind string, der []byte, err error) string {
-		must(t, err)
-		must(t, os.WriteFile(filepath.Join(dir, name), pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600))
+		testkit.Must(t, err)
+		testkit.Must(t, os.WriteFile(filepath.Join(dir, name), pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600))
 		return filepath.Join(dir, name)
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	must(t, err)
+	testkit.Must(t, err)
 	ca := &x509.Certificate{Subject: pkix.Name{CommonName: "ca"}, NotAfter: time.Now().Add(time.Hour), IsCA: true, BasicConstraintsValid: true}
 	leaf := &x509.Certificate{Subject: pkix.Name{CommonName: "node"}, NotAfter: ca.NotAfter, IPAddresses: []net.IP{net.ParseIP(ip)}, ExtKeyUsage: usage}
 	var files control.Certificates
@@ -46,39 +45,6 @@ func issue(t *testing.T, ip string, usage ...x509.ExtKeyUsage) control.Certifica
 	der, err = x509.MarshalPKCS8PrivateKey(key)
 	files.Key = write("key.pem", "PRIVATE KEY", der, err)
 	return files
-}
-
-func TestNodeUsesAndRenewsOwnCertificates(t *testing.T) {
-	longtest.Skip(t, "starts several store processes")
-	c := newCluster(t, 3)
-	files := issue(t, "127.0.0.1", x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth)
-	for i := range c.configs {
-		c.configs[i].Secret, c.configs[i].Certificates = "", files
-	}
-	var err error
-	c.client, err = control.NewClient(c.configs[0])
-	must(t, err)
-	c.start(0, 1, 2)
-	c.healthy(3)
-	c.put("k")
-	c.wantKeys("m3", "k")
-
-	config, err := c.configs[0].TLS()
-	must(t, err)
-	renewed, err := os.ReadFile(filepath.Join(filepath.Dir(files.Cert), "renewed.pem"))
-	must(t, err)
-	served := func() string {
-		conn, err := tls.Dial("tcp", c.configs[0].Peers[0].RaftAddress(), config)
-		must(t, err)
-		defer conn.Close()
-		return conn.ConnectionState().PeerCertificates[0].Subject.CommonName
-	}
-	must(t, os.WriteFile(files.Cert, renewed[:100], 0o600))
-	if name := served(); name != "node" {
-		t.Errorf("during a renewal the certificate is %q", name)
-	}
-	must(t, os.WriteFile(files.Cert, append([]byte("\ufeff"), renewed...), 0o600))
-	c.await("the renewed certificate", func(*control.Report) bool { return served() == "renewed" })
 }
 
 func TestUnusableCertificatesAreReported(t *testing.T) {

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package embedded_test
 
 import (
@@ -21,8 +23,8 @@ func (c *cluster) clone() *cluster {
 	for i, cfg := range c.configs {
 		testkit.Freeze(c.T, c.pid(i))
 		err := os.CopyFS(clones.configs[i].Dir, os.DirFS(cfg.Dir))
-		must(c, syscall.Kill(c.pid(i), syscall.SIGCONT))
-		must(c, err)
+		testkit.Must(c, syscall.Kill(c.pid(i), syscall.SIGCONT))
+		testkit.Must(c, err)
 	}
 	return clones
 }
@@ -31,11 +33,11 @@ func (c *cluster) clone() *cluster {
 func (c *cluster) startBlocked(i int, reason string) {
 	c.Helper()
 	path := filepath.Join(c.configs[i].Dir, "store.log")
-	must(c, os.Truncate(path, 0))
+	testkit.Must(c, os.Truncate(path, 0))
 	c.start(i)
 	testkit.Await(c.T, patience, reason, func() bool {
 		text, err := os.ReadFile(path)
-		must(c, err)
+		testkit.Must(c, err)
 		log := string(text)
 		if strings.Contains(log, "started etcd") || strings.Contains(log, "joining the store") {
 			c.Fatalf("the clone of %s took part in the store:\n%s", c.configs[i].Name, log)
@@ -71,7 +73,7 @@ func TestClonesLeaveTheOriginalAlone(t *testing.T) {
 	clones.startBlocked(0, "is a clone")
 	clones.startBlocked(1, "is a clone")
 
-	must(t, clones.client.Recover(t.Context(), own[0].Peers[0], nil))
+	testkit.Must(t, clones.client.Recover(t.Context(), own[0].Peers[0], nil))
 	clones.healthy(3)
 	clones.put("stage")
 	c.put("prod")

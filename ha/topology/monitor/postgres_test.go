@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package monitor_test
 
 import (
@@ -20,7 +22,6 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/monitor"
 	"github.com/gausskit/gausskit/ha/topology/postgres"
 	"github.com/gausskit/gausskit/ha/topology/recovery"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/monitortest"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
 	"github.com/gausskit/gausskit/internal/testinfra/recoverytest"
@@ -85,7 +86,6 @@ func postgresCluster(t *testing.T) (*pgtest.Cluster, recoverytest.Cluster) {
 }
 
 func TestRecoversPostgreSQL(t *testing.T) {
-	longtest.Skip(t, "runs four servers through seven faults")
 	_, lab := postgresCluster(t)
 	lab.Tune = recoverytest.Overloaded
 	recoverytest.Accept(t, lab)
@@ -94,7 +94,6 @@ func TestRecoversPostgreSQL(t *testing.T) {
 // A supervisor restarts the old primary while no monitor is running, so only a stored fence can keep
 // it from acknowledging writes.
 func TestAsynchronousPostgreSQLPrimaryRestartsFenced(t *testing.T) {
-	longtest.Skip(t, "starts two servers")
 	c := pgtest.New(t)
 	p, s1 := c.Primary, c.Standby("s1", c.Primary)
 	p.SQL("CREATE TABLE t (n int)")
@@ -117,7 +116,6 @@ func TestAsynchronousPostgreSQLPrimaryRestartsFenced(t *testing.T) {
 
 // The standby can no longer log in, and misses more than 2 MB of WAL.
 func TestLossLimitOnPostgreSQL(t *testing.T) {
-	longtest.Skip(t, "starts two servers")
 	c := pgtest.New(t)
 	p, s1 := c.Primary, c.Standby("s1", c.Primary)
 	p.SQL("CREATE TABLE t AS SELECT 1 AS n")
@@ -161,7 +159,7 @@ func TestLossLimitOnPostgreSQL(t *testing.T) {
 
 func TestRandomFaults(t *testing.T) {
 	if *faults == 0 {
-		t.Skip("set -faults, or run make faults")
+		t.Skip("needs the flag -faults")
 	}
 	_, lab := postgresCluster(t)
 	if *slow {

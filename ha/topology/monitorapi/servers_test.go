@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package monitorapi
 
 import (
@@ -18,7 +20,6 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/mysql"
 	"github.com/gausskit/gausskit/ha/topology/postgres"
 	"github.com/gausskit/gausskit/ha/topology/recovery"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
 )
@@ -50,7 +51,6 @@ func slashed(address string) string { return strings.Replace(address, ":", "/", 
 func portOf(address string) string { return fmt.Sprint(keyOf(address).Port) }
 
 func TestOperationsOnPostgreSQL(t *testing.T) {
-	longtest.Skip(t, "starts three servers")
 	c := pgtest.New(t)
 	p, a, z := c.Primary.Address, c.Standby("a", c.Primary).Address, c.Standby("z", c.Primary).Address
 	b := watch(t, postgres.New(postgres.Config{Credentials: c.Credentials(), Hosts: c.Hosts()}), p, a, z)
@@ -91,7 +91,6 @@ func TestOperationsOnPostgreSQL(t *testing.T) {
 }
 
 func TestLegacyOperationsOnMySQL(t *testing.T) {
-	longtest.Skip(t, "starts three servers")
 	mysqltest.Each(t, func(t *testing.T, f mysqltest.Flavor) {
 		c := mysqltest.NewCluster(t, f, mysqltest.Options{Parents: []int{0, 0}})
 		p, a, z := c.Servers[0].Address, c.Servers[1].Address, c.Servers[2].Address

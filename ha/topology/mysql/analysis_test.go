@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package mysql_test
 
 import (
@@ -12,8 +14,8 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/topology"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // twoReplicasAndCascade returns options for a primary, two direct replicas, and a cascading replica
@@ -59,13 +61,13 @@ func TestProblemsOfRunningServers(t *testing.T) {
 			"duplicate-server-id@0 replica-not-applying@2 replica-not-receiving@2")
 
 		lock, err := b.Servers[2].DB.Conn(b.ctx)
-		must(b.t, err)
+		testkit.Must(b.t, err)
 		_, err = lock.ExecContext(b.ctx, "LOCK TABLES app.ledger READ")
-		must(b.t, err)
+		testkit.Must(b.t, err)
 		b.insert(0, 1, 1)
 		b.expect("replica-lagging@2 replica-hindered@2")
 		_, err = lock.ExecContext(b.ctx, "UNLOCK TABLES")
-		must(b.t, errors.Join(err, lock.Close()))
+		testkit.Must(b.t, errors.Join(err, lock.Close()))
 		b.expect("")
 
 		if b.Flavor == mysqltest.MariaDB {
@@ -77,7 +79,7 @@ func TestProblemsOfRunningServers(t *testing.T) {
 		b.insert(0, 2, 5) // on MariaDB, GTID positions no longer reveal the errant transaction after these inserts
 		b.Sync(b.Servers[0], b.Servers[1:]...)
 		b.expect("errant-transactions@3")
-		must(b.t, b.driver.Follow(b.ctx, b.member(3), b.member(2)))
+		testkit.Must(b.t, b.driver.Follow(b.ctx, b.member(3), b.member(2)))
 		if err := b.driver.Rejoin(b.ctx, b.member(3), b.member(0)); !errors.Is(err, topology.ErrNeedsRebuild) {
 			b.t.Errorf("rejoin with an errant transaction: %v", err)
 		}
@@ -147,7 +149,6 @@ func TestProblemsOfOneServer(t *testing.T) {
 // TestMixedVersions simulates a mixed-version cluster by making a MariaDB replica report a
 // different version.
 func TestMixedVersions(t *testing.T) {
-	longtest.Skip(t, "starts MariaDB servers")
 	b := newBed(t, mysqltest.MariaDB, mysqltest.Options{Parents: []int{0}})
 	b.Servers[1].Stop()
 	b.Servers[1].Start("--version=99.1.0-MariaDB")
@@ -174,7 +175,7 @@ func TestFollowOfAServerThatPurgedItsLog(t *testing.T) {
 		if err := b.driver.Follow(b.ctx, b.member(2), b.member(0)); !errors.Is(err, topology.ErrNeedsRebuild) {
 			b.t.Errorf("following a server that has purged its log: %v", err)
 		}
-		must(b.t, b.driver.Follow(b.ctx, b.member(2), b.member(1)))
+		testkit.Must(b.t, b.driver.Follow(b.ctx, b.member(2), b.member(1)))
 		b.Servers[2].Await(countRows, "4")
 		b.expect("")
 	})
@@ -234,11 +235,10 @@ func TestNamedChannel(t *testing.T) {
 // TestMariaDBRestoredFromBackup promotes a server whose binary log lacks the original primary's
 // transactions.
 func TestMariaDBRestoredFromBackup(t *testing.T) {
-	longtest.Skip(t, "starts MariaDB servers")
 	b := newBed(t, mysqltest.MariaDB, mysqltest.Options{Parents: []int{0, 0}})
 	b.insert(0, 1, 3)
 	b.Sync(b.Servers[0], b.Servers[1:]...)
-	must(t, b.driver.SetReadOnly(b.ctx, b.member(0), true))
+	testkit.Must(t, b.driver.SetReadOnly(b.ctx, b.member(0), true))
 	b.promote(1, b.member(0), 0, 2)
 	b.insert(1, 4, 6)
 	b.Sync(b.Servers[1], b.Servers[0], b.Servers[2])
@@ -247,7 +247,7 @@ func TestMariaDBRestoredFromBackup(t *testing.T) {
 	b.insert(1, 7, 7)
 	b.Sync(b.Servers[1], b.Servers[0], b.Servers[2])
 	b.expect("")
-	must(t, b.driver.SetReadOnly(b.ctx, b.member(1), true))
+	testkit.Must(t, b.driver.SetReadOnly(b.ctx, b.member(1), true))
 	b.promote(2, b.member(1), 0, 1)
 	b.insert(2, 8, 8)
 	b.expect("")
@@ -255,7 +255,6 @@ func TestMariaDBRestoredFromBackup(t *testing.T) {
 }
 
 func TestGroupReplicationIsShownAndNotChanged(t *testing.T) {
-	longtest.Skip(t, "starts a group of two MySQL servers")
 	b := newBed(t, mysqltest.MySQL, mysqltest.Options{Parents: []int{0}, Async: true, Arguments: []string{
 		"--plugin-load-add=group_replication.so", "--report-host=127.0.0.1", "--group-replication-start-on-boot=OFF",
 		"--group-replication-communication-stack=MYSQL", "--group-replication-recovery-get-public-key=ON",
@@ -270,7 +269,7 @@ func TestGroupReplicationIsShownAndNotChanged(t *testing.T) {
 	}
 	b.expect("")
 	s, err := b.collector.Discover(b.ctx, b.Servers[1].Address)
-	must(t, err)
+	testkit.Must(t, err)
 	if g := b.member(1).Group; b.parents(s) != "[-1 0]" || g == nil || g.Kind != topology.GroupReplication || g.Role != "SECONDARY" {
 		t.Errorf("parents %s, group %+v", b.parents(s), g)
 	}
@@ -282,7 +281,6 @@ func TestGroupReplicationIsShownAndNotChanged(t *testing.T) {
 }
 
 func TestGTIDSetAgreesWithServer(t *testing.T) {
-	longtest.Skip(t, "starts a MySQL server")
 	s := mysqltest.NewCluster(t, mysqltest.MySQL, mysqltest.Options{}).Servers[0]
 	random := rand.New(rand.NewPCG(3, 4))
 	generate := func() (string, topology.GTIDSet) {
@@ -294,7 +292,7 @@ func TestGTIDSetAgreesWithServer(t *testing.T) {
 		}
 		text := strings.Join(parts, ",")
 		set, err := topology.ParseGTIDSet(text)
-		must(t, err)
+		testkit.Must(t, err)
 		return text, set
 	}
 	for range 1000 {

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package mysql_test
 
 import (
@@ -16,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/mysql"
 	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/plan"
 )
 
@@ -35,7 +38,7 @@ func configFor(user string) mysql.Config {
 
 func newDriver(t testing.TB, config mysql.Config) *mysql.Driver {
 	d := mysql.New(config)
-	t.Cleanup(func() { must(t, d.Close()) })
+	t.Cleanup(func() { testkit.Must(t, d.Close()) })
 	return d
 }
 
@@ -52,15 +55,8 @@ func newBed(t *testing.T, f mysqltest.Flavor, o mysqltest.Options) *bed {
 	}
 	var err error
 	b.snapshot, err = b.collector.Discover(b.ctx, addresses...)
-	must(t, err)
+	testkit.Must(t, err)
 	return b
-}
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // member returns server i from the latest snapshot.
@@ -115,7 +111,7 @@ func (b *bed) insert(i, first, last int) {
 	app := mysqltest.Open(b.t, b.Servers[i].Direct, mysqltest.Application)
 	for id := first; id <= last; id++ {
 		_, err := app.ExecContext(b.ctx, fmt.Sprintf("INSERT INTO app.ledger VALUES (%d)", id))
-		must(b.t, err)
+		testkit.Must(b.t, err)
 	}
 }
 
@@ -142,11 +138,11 @@ const countRows = "SELECT COUNT(*) FROM app.ledger"
 func (b *bed) promote(i int, former topology.Member, followers ...int) {
 	b.t.Helper()
 	for range 2 { // every operation must be idempotent
-		must(b.t, b.driver.Promote(b.ctx, b.member(i), topology.Promotion{Sync: former.Sync, Former: former}))
+		testkit.Must(b.t, b.driver.Promote(b.ctx, b.member(i), topology.Promotion{Sync: former.Sync, Former: former}))
 		for _, j := range followers {
-			must(b.t, b.driver.Follow(b.ctx, b.member(j), b.member(i)))
+			testkit.Must(b.t, b.driver.Follow(b.ctx, b.member(j), b.member(i)))
 		}
-		must(b.t, b.driver.SetReadOnly(b.ctx, b.member(i), false))
+		testkit.Must(b.t, b.driver.SetReadOnly(b.ctx, b.member(i), false))
 	}
 }
 

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package mysql_test
 
 import (
@@ -11,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestRealCluster is the only short test that uses real servers. Its subtests share one cluster.
@@ -31,7 +34,7 @@ func (b *bed) discoversFromEveryMember() {
 	reader := &topology.Collector{Drivers: []topology.Driver{newDriver(b.t, configFor(mysqltest.Reader))}, Timeout: time.Minute}
 	for _, server := range b.Servers {
 		s, err := reader.Discover(b.ctx, server.Address)
-		must(b.t, err)
+		testkit.Must(b.t, err)
 		if got := b.parents(s); got != "[-1 0 1]" || len(s.Members) != 3 || string(s.Kind) != string(b.Flavor) {
 			b.t.Fatalf("from server %d: %s with the parents %s", server.ID, s.Kind, got)
 		}
@@ -54,10 +57,10 @@ func (b *bed) reusesSessions() {
 	newest := b.Servers[2].Value("SELECT MAX(id) FROM information_schema.processlist")
 	for range 10 {
 		_, err := d.Probe(b.ctx, b.Servers[2].Address)
-		must(b.t, err)
+		testkit.Must(b.t, err)
 	}
 	b.Servers[2].Await(sessions+newest, "1")
-	must(b.t, d.Close())
+	testkit.Must(b.t, d.Close())
 	b.Servers[2].Await(sessions+newest, "0")
 }
 
@@ -74,7 +77,7 @@ func (b *bed) namesMissingRights() {
 	for range 10 { // granting one privilege can reveal that another is missing
 		b.Sync(b.Servers[0], b.Servers[1])
 		m, err := newDriver(b.t, config).Probe(b.ctx, b.Servers[1].Address)
-		must(b.t, err)
+		testkit.Must(b.t, err)
 		if m.Role != topology.Replica {
 			b.t.Errorf("with %q the role is %s", granted, m.Role)
 		}
@@ -92,14 +95,14 @@ func (b *bed) namesMissingRights() {
 
 func (b *bed) switchesOver() {
 	b.insert(0, 1, 5)
-	must(b.t, b.driver.SetReadOnly(b.ctx, b.member(0), true))
+	testkit.Must(b.t, b.driver.SetReadOnly(b.ctx, b.member(0), true))
 	b.refresh()
 	old := b.member(0)
-	must(b.t, b.driver.WaitApplied(b.ctx, b.member(1), old.Received))
+	testkit.Must(b.t, b.driver.WaitApplied(b.ctx, b.member(1), old.Received))
 	b.promote(1, old, 0)
 	b.insert(1, 6, 10)
 	b.Sync(b.Servers[1], b.Servers[0])
-	must(b.t, b.driver.Follow(b.ctx, b.member(2), b.member(0)))
+	testkit.Must(b.t, b.driver.Follow(b.ctx, b.member(2), b.member(0)))
 	b.insert(1, 11, 12)
 	b.Servers[2].Await(countRows, "12")
 	b.expect("")

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package mysql_test
 
 import (
@@ -8,19 +10,18 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func TestIncompleteDonorIsNotCloned(t *testing.T) {
-	longtest.Skip(t, "starts two servers")
 	b := newBed(t, mysqltest.MySQL, mysqltest.Options{Parents: []int{0}, Async: true})
 	primary, replica := b.Servers[0], b.Servers[1]
 	primary.Exec("CREATE TABLE app.discarded (id INT PRIMARY KEY)", "ALTER TABLE app.discarded DISCARD TABLESPACE",
 		"CREATE TABLE app.orders (id INT PRIMARY KEY)", "INSERT INTO app.orders VALUES (1)")
 	b.Sync(primary, replica)
 	primary.Stop()
-	must(t, os.Remove(filepath.Join(b.member(0).DataDir, "app", "orders.ibd")))
+	testkit.Must(t, os.Remove(filepath.Join(b.member(0).DataDir, "app", "orders.ibd")))
 	primary.Start()
 	b.refresh()
 	wantError(t, b.withHosts().Rebuild(b.ctx, b.member(1), b.member(0)), `lacks the file of the tablespace "app/orders"`)
@@ -29,5 +30,5 @@ func TestIncompleteDonorIsNotCloned(t *testing.T) {
 	}
 
 	primary.Exec("SET GLOBAL read_only=OFF", "DROP TABLE app.orders")
-	must(t, b.withHosts().Rebuild(b.ctx, b.member(1), b.member(0)))
+	testkit.Must(t, b.withHosts().Rebuild(b.ctx, b.member(1), b.member(0)))
 }

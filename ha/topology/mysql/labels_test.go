@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package mysql_test
 
 import (
@@ -12,13 +14,11 @@ import (
 
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/mysql"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func TestQueriesAndTLSSettings(t *testing.T) {
-	longtest.Skip(t, "starts a server")
 	server := mysqltest.NewCluster(t, mysqltest.MariaDB, mysqltest.Options{}).Servers[0]
 	options := filepath.Join(t.TempDir(), "my.cnf")
 	if err := os.WriteFile(options, nil, 0o600); err != nil {

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package mysql_test
 
 import (
@@ -16,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/mysql"
 	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestTLSModes relies on two server defaults: MySQL generates a certificate without a host name,
@@ -36,7 +39,7 @@ func TestTLSModes(t *testing.T) {
 		}
 		for option, want := range cases {
 			path := filepath.Join(b.t.TempDir(), "my.cnf")
-			must(b.t, os.WriteFile(path, fmt.Appendf(nil, "[client]\nuser=reader\npassword=%q\n%s", mysqltest.Password, option), 0o600))
+			testkit.Must(b.t, os.WriteFile(path, fmt.Appendf(nil, "[client]\nuser=reader\npassword=%q\n%s", mysqltest.Password, option), 0o600))
 			if _, err := newDriver(b.t, mysql.Config{OptionFiles: []string{path}}).Probe(b.ctx, s.Address); topology.FailureOf(err) != want {
 				b.t.Errorf("%q: %v, want the failure %q", option, err, want)
 			}
@@ -60,7 +63,7 @@ func TestMistakesChangeNothingAndRevealNoPassword(t *testing.T) {
 		}
 		b.expect("")
 
-		must(b.t, b.driver.SetReadOnly(b.ctx, b.member(0), true))
+		testkit.Must(b.t, b.driver.SetReadOnly(b.ctx, b.member(0), true))
 		b.promote(1, b.member(0), 2)
 		config := configFor(mysqltest.Operator)
 		for _, password := range []string{strings.Repeat("hunter2", 100), "hunter2"} {
@@ -71,7 +74,7 @@ func TestMistakesChangeNothingAndRevealNoPassword(t *testing.T) {
 		}
 		// The operator corrects the password and tries again.
 		config.Replication.Password = mysqltest.Password
-		must(b.t, newDriver(b.t, config).Follow(b.ctx, b.member(0), b.member(1)))
+		testkit.Must(b.t, newDriver(b.t, config).Follow(b.ctx, b.member(0), b.member(1)))
 		b.expect("")
 	})
 }
@@ -96,12 +99,12 @@ func TestStopAndStartReplica(t *testing.T) {
 		b.Sync(b.Servers[0], b.Servers[1])
 		d := b.withHosts()
 		for range 2 {
-			must(b.t, d.Stop(b.ctx, b.member(1)))
+			testkit.Must(b.t, d.Stop(b.ctx, b.member(1)))
 		}
 		b.expect("dead-replica@1")
 		b.insert(0, 1, 1)
 		for range 2 {
-			must(b.t, d.Start(b.ctx, b.member(1)))
+			testkit.Must(b.t, d.Start(b.ctx, b.member(1)))
 		}
 		b.Servers[1].Await(countRows, "1")
 		b.expect("")

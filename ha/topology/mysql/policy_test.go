@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package mysql_test
 
 import (
@@ -14,6 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/recovery"
 	"github.com/gausskit/gausskit/internal/testinfra/monitortest"
 	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // watched is a cluster with a monitor that recovers it.
@@ -116,7 +119,7 @@ func TestFenceOfCoPrimaryWhoseApplierWaits(t *testing.T) {
 
 		ctx, cancel := context.WithTimeout(b.ctx, time.Minute)
 		defer cancel()
-		must(b.t, b.driver.Fence(ctx, b.member(0)))
+		testkit.Must(b.t, b.driver.Fence(ctx, b.member(0)))
 		if <-results == nil {
 			b.t.Error("the client's commit was acknowledged, but no replica has it")
 		}
@@ -137,7 +140,7 @@ func TestFenceOfAFullServer(t *testing.T) {
 			}
 			b.t.Cleanup(func() { _ = session.Close() }) // the fence has disconnected it
 		}
-		must(b.t, newDriver(b.t, configFor(mysqltest.Operator)).Fence(b.ctx, b.member(0)))
+		testkit.Must(b.t, newDriver(b.t, configFor(mysqltest.Operator)).Fence(b.ctx, b.member(0)))
 		primary.Await("SELECT @@read_only + 0", "1")
 	})
 }

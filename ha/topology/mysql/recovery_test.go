@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package mysql_test
 
 import (
@@ -13,7 +15,6 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/topology/topologytest"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
 	"github.com/gausskit/gausskit/internal/testinfra/recoverytest"
 )
@@ -70,7 +71,6 @@ func threeReplicas() mysqltest.Options {
 }
 
 func TestMonitorRecovers(t *testing.T) {
-	longtest.Skip(t, "runs four servers of each flavor through seven faults")
 	mysqltest.Each(t, func(t *testing.T, f mysqltest.Flavor) {
 		recoverytest.Accept(t, labOf(t, mysqltest.NewCluster(t, f, threeReplicas())))
 	})
@@ -78,7 +78,7 @@ func TestMonitorRecovers(t *testing.T) {
 
 func TestRandomFaults(t *testing.T) {
 	if *faults == 0 {
-		t.Skip("set -faults, or run make faults")
+		t.Skip("needs the flag -faults")
 	}
 	mysqltest.Each(t, func(t *testing.T, f mysqltest.Flavor) {
 		lab := labOf(t, mysqltest.NewCluster(t, f, threeReplicas()))
@@ -92,7 +92,6 @@ func TestRandomFaults(t *testing.T) {
 // TestMonitorKeepsPrimaryThatOnlyItCannotReach checks that there is no failover if the monitor
 // cannot reach the primary but the replicas can still reconnect to it.
 func TestMonitorKeepsPrimaryThatOnlyItCannotReach(t *testing.T) {
-	longtest.Skip(t, "runs four servers of each flavor")
 	mysqltest.Each(t, func(t *testing.T, f mysqltest.Flavor) {
 		o := threeReplicas()
 		o.Proxied = true
@@ -122,7 +121,6 @@ func TestMonitorKeepsPrimaryThatOnlyItCannotReach(t *testing.T) {
 // TestMonitorAppliesRelayLogsBeforeWrites kills a primary whose last acknowledged writes exist only in
 // relay logs.
 func TestMonitorAppliesRelayLogsBeforeWrites(t *testing.T) {
-	longtest.Skip(t, "runs four servers of each flavor")
 	mysqltest.Each(t, func(t *testing.T, f mysqltest.Flavor) {
 		c := mysqltest.NewCluster(t, f, threeReplicas())
 		l, primary := recoverytest.New(t, labOf(t, c)), c.Servers[0]

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package mysql_test
 
 import (
@@ -11,6 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/mysql"
 	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 )
 
@@ -20,7 +23,7 @@ func TestTLSSettingsWithCertificates(t *testing.T) {
 	untidy.NewTLS(t, other, []string{"127.0.0.1"})
 	file := func(name string) string { return filepath.Join(dir, name) }
 	ca, wrongCA, cert, key := file("ca.crt"), filepath.Join(other, "ca.crt"), file("user-gausskit.crt"), file("user-gausskit.key")
-	must(t, os.WriteFile(file("plain.cnf"), []byte("[client]\nssl-mode=DISABLED\n"), 0o600))
+	testkit.Must(t, os.WriteFile(file("plain.cnf"), []byte("[client]\nssl-mode=DISABLED\n"), 0o600))
 	arguments := []string{"--ssl-ca=" + ca, "--ssl-cert=" + file("server.crt"), "--ssl-key=" + file("server.key")}
 	eachLong(t, mysqltest.Options{Arguments: arguments}, func(b *bed) {
 		b.Servers[0].Exec("ALTER USER gausskit REQUIRE X509")

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package mysql_test
 
 import (
@@ -10,20 +12,19 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/topology"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func eachLong(t *testing.T, o mysqltest.Options, test func(*bed)) {
 	t.Helper()
-	longtest.Skip(t, "starts MySQL and MariaDB servers")
 	mysqltest.Each(t, func(t *testing.T, f mysqltest.Flavor) { test(newBed(t, f, o)) })
 }
 
 func (b *bed) detach(i int) topology.Position {
 	b.t.Helper()
 	received, err := b.driver.Detach(b.ctx, b.member(i))
-	must(b.t, err)
+	testkit.Must(b.t, err)
 	return received
 }
 
@@ -40,14 +41,14 @@ func TestWaitingCommitsAreNeverAcknowledged(t *testing.T) {
 			user string
 			end  func(context.Context, topology.Member) error
 		}{{mysqltest.Application, b.driver.Fence}, {mysqltest.Root, b.driver.Fence}, {mysqltest.Application, b.driver.Stop}} {
-			must(b.t, b.driver.SetReadOnly(b.ctx, b.member(0), false))
+			testkit.Must(b.t, b.driver.SetReadOnly(b.ctx, b.member(0), false))
 			results := b.blockedInserts(0, c.user, 100*(round+1), writers)
 			b.expect("commits-blocked@0 no-replica-replicating@0 replica-not-receiving@1")
 			if round == 0 {
 				wantError(b.t, b.driver.SetReadOnly(b.ctx, b.member(0), true), "commit that is waiting for an acknowledgement")
 			}
 			start := time.Now()
-			must(b.t, c.end(b.ctx, b.member(0)))
+			testkit.Must(b.t, c.end(b.ctx, b.member(0)))
 			b.t.Logf("round %d took %s", round, time.Since(start))
 			for range writers {
 				if <-results == nil {
@@ -70,7 +71,7 @@ func TestFenceUnderLoad(t *testing.T) {
 		app := mysqltest.Open(b.t, b.Servers[0].Direct, mysqltest.Application)
 		b.detach(1)
 		for range 10 {
-			must(b.t, b.driver.SetReadOnly(b.ctx, b.member(0), false))
+			testkit.Must(b.t, b.driver.SetReadOnly(b.ctx, b.member(0), false))
 			ctx, stop := context.WithCancel(b.ctx)
 			const writers = 8
 			acknowledged := make(chan bool, writers)
@@ -85,7 +86,7 @@ func TestFenceUnderLoad(t *testing.T) {
 				}()
 			}
 			b.Servers[0].Await("SELECT COUNT(*) > 0 FROM information_schema.processlist WHERE state LIKE 'Waiting for semi-sync ACK%'", "1")
-			must(b.t, b.driver.Fence(b.ctx, b.member(0)))
+			testkit.Must(b.t, b.driver.Fence(b.ctx, b.member(0)))
 			stop()
 			for range writers {
 				if <-acknowledged {
@@ -171,7 +172,7 @@ func TestFormerPrimaryWithExtraTransaction(t *testing.T) {
 		} else if err := b.driver.Rebuild(b.ctx, b.member(0), b.member(1)); !errors.Is(err, errors.ErrUnsupported) {
 			b.t.Errorf("rebuild without a command: %v", err)
 		}
-		must(b.t, b.withHosts().Rebuild(b.ctx, b.member(0), b.member(1)))
+		testkit.Must(b.t, b.withHosts().Rebuild(b.ctx, b.member(0), b.member(1)))
 		if b.Flavor == mysqltest.MariaDB {
 			old.Start() // restart with read_only back in the server's options
 		}
@@ -189,7 +190,7 @@ func TestFrozenPrimaryIsDetected(t *testing.T) {
 			eachLong(t, mysqltest.Options{Parents: []int{0, 0}, SlowHeartbeat: slow}, func(b *bed) {
 				reconnect := func() {
 					for i := 1; slow && i <= 2; i++ {
-						must(b.t, b.driver.Reconnect(b.ctx, b.member(i)))
+						testkit.Must(b.t, b.driver.Reconnect(b.ctx, b.member(i)))
 					}
 				}
 				reconnect()
@@ -220,7 +221,7 @@ func TestFrozenPrimaryIsDetected(t *testing.T) {
 
 				b.Servers[0].Thaw()
 				b.expect("multiple-primaries@0")
-				must(b.t, b.driver.Rejoin(b.ctx, b.member(0), b.member(1)))
+				testkit.Must(b.t, b.driver.Rejoin(b.ctx, b.member(0), b.member(1)))
 				b.Servers[0].Await(countRows, "1")
 				b.expect("")
 			})
@@ -238,7 +239,7 @@ func TestSemiSyncFallback(t *testing.T) {
 		b.detach(1)
 		b.insert(0, 1, 2)
 		b.expect("sync-fell-back@0 sync-not-strict@0 no-replica-replicating@0 replica-not-receiving@1")
-		must(b.t, b.driver.Follow(b.ctx, b.member(1), b.member(0)))
+		testkit.Must(b.t, b.driver.Follow(b.ctx, b.member(1), b.member(0)))
 		if b.expect("sync-not-strict@0"); b.member(0).Sync.Unacknowledged < 2 {
 			b.t.Errorf("after the recovery: %+v", b.member(0).Sync)
 		}

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
+//go:build long && unix
 
 package opengauss_test
 
@@ -26,7 +26,6 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/topologytest"
 	"github.com/gausskit/gausskit/internal/host/command"
 	"github.com/gausskit/gausskit/internal/host/freeport"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/plan"
@@ -48,13 +47,6 @@ type lab struct {
 	snapshot  topology.Snapshot
 }
 
-func (l *lab) must(err error) {
-	l.t.Helper()
-	if err != nil {
-		l.t.Fatal(err)
-	}
-}
-
 func (l *lab) ctx() context.Context {
 	ctx, cancel := context.WithTimeout(l.t.Context(), 5*time.Minute)
 	l.t.Cleanup(cancel)
@@ -64,7 +56,7 @@ func (l *lab) ctx() context.Context {
 // sh runs a script in the lab's directory as the operating system user that runs the servers.
 func (l *lab) sh(format string, args ...any) {
 	l.t.Helper()
-	l.must(l.try(format, args...))
+	testkit.Must(l.t, l.try(format, args...))
 }
 
 func (l *lab) try(format string, args ...any) error {
@@ -93,7 +85,6 @@ func (l *lab) kill(address string) {
 func (l *lab) start(name, mode string) { l.sh("gs_ctl start -D %s/%s -t 300 -M %s", l.dir, name, mode) }
 
 func newLab(t *testing.T, names ...string) *lab {
-	longtest.Skip(t, "starts real servers")
 	home := os.Getenv("GAUSSHOME")
 	if home == "" {
 		t.Skip("GAUSSHOME does not name an openGauss installation")
@@ -101,22 +92,22 @@ func newLab(t *testing.T, names ...string) *lab {
 	l := &lab{t: t, names: names}
 	var err error
 	l.dir, err = os.MkdirTemp("", "ogtest")
-	l.must(err)
+	testkit.Must(l.t, err)
 	var executor pgtest.As
 	if os.Getuid() == 0 {
 		account, err := user.Lookup("omm")
-		l.must(err)
+		testkit.Must(l.t, err)
 		executor.User, err = command.AsUser(account)
-		l.must(err)
-		l.must(os.Chown(l.dir, int(executor.User.UID), int(executor.User.GID)))
+		testkit.Must(l.t, err)
+		testkit.Must(l.t, os.Chown(l.dir, int(executor.User.UID), int(executor.User.GID)))
 	}
 	l.hosts = topology.Hosts{Executor: executor, Env: []string{"GAUSSHOME=" + home, "LD_LIBRARY_PATH=" + home + "/lib", "PATH=" + home + "/bin:/usr/bin:/bin"}}
 	t.Cleanup(func() {
 		l.sh("for d in %s; do kill -CONT $(head -n 1 $d/postmaster.pid) && gs_ctl stop -D $d -m immediate || true; done", strings.Join(l.names, " "))
-		l.must(os.RemoveAll(l.dir))
+		testkit.Must(l.t, os.RemoveAll(l.dir))
 	})
 	l.ports, err = freeport.Take(len(l.names), 1, 2, 4, 5)
-	l.must(err)
+	testkit.Must(l.t, err)
 
 	l.sh("gs_initdb -D %s --nodename=dn -w %s --locale=C -E UTF8 %s", names[0], password, map[byte]string{'d': "-c"}[names[0][0]])
 	l.sh("for d in %s; do cp -pR %s $d; done", strings.Join(names[1:], " "), names[0])
@@ -169,14 +160,14 @@ func (l *lab) configure(i int) {
 		}
 	}
 	path := filepath.Join(l.dir, name, "postgresql.conf")
-	l.must(os.WriteFile(path, []byte(strings.Join(lines, "\n")+"\n"), 0o600))
+	testkit.Must(l.t, os.WriteFile(path, []byte(strings.Join(lines, "\n")+"\n"), 0o600))
 	const access = "local all all trust\nhost all dba,viewer,app 127.0.0.1/32 sha256\nhost all all 127.0.0.1/32 trust\n"
-	l.must(os.WriteFile(filepath.Join(l.dir, name, "pg_hba.conf"), []byte(access), 0o600))
+	testkit.Must(l.t, os.WriteFile(filepath.Join(l.dir, name, "pg_hba.conf"), []byte(access), 0o600))
 }
 
 func (l *lab) login(user, password string) *opengauss.Driver {
 	driver := opengauss.New(opengauss.Config{Credentials: topology.Credentials{User: user, Password: password}, Hosts: l.hosts})
-	l.t.Cleanup(func() { l.must(driver.Close()) })
+	l.t.Cleanup(func() { testkit.Must(l.t, driver.Close()) })
 	return driver
 }
 
@@ -249,7 +240,7 @@ func TestRealDCFGroup(t *testing.T) {
 	viewer := &topology.Collector{Drivers: []topology.Driver{l.login("viewer", password)}, Timeout: 30 * time.Second}
 	for _, name := range l.names {
 		s, err := viewer.Discover(l.ctx(), l.address(name))
-		l.must(err)
+		testkit.Must(l.t, err)
 		missing := s.Member(l.address(name)).MissingRights
 		if len(s.Children(leader.Address)) != 2 || !slices.Equal(missing, []string{`GRANT gs_role_replication TO "viewer"`}) {
 			t.Errorf("from %s: %+v", name, s.Members)
@@ -269,8 +260,8 @@ func TestRealDCFGroup(t *testing.T) {
 func TestRealCluster(t *testing.T) {
 	l := newLab(t, "p", "s1", "s2", "c1", "c2")
 	l.expect()
-	l.must(l.driver.Follow(l.ctx(), l.member("c1"), l.member("s1")))
-	l.must(l.driver.Follow(l.ctx(), l.member("c2"), l.member("s2")))
+	testkit.Must(l.t, l.driver.Follow(l.ctx(), l.member("c1"), l.member("s1")))
+	testkit.Must(l.t, l.driver.Follow(l.ctx(), l.member("c2"), l.member("s2")))
 	topologytest.TestDiscovery(t, l.conformance(l.driver))
 	topologytest.TestDiscovery(t, l.conformance(l.login("viewer", password)))
 	if m, err := l.login("app", password).Probe(l.ctx(), l.address("s1")); err != nil || !slices.Equal(m.MissingRights, []string{`ALTER USER "app" MONADMIN`}) {
@@ -290,29 +281,29 @@ func TestRealCluster(t *testing.T) {
 	topologytest.TestOperations(t, l.conformance(l.driver))
 	t.Log("failover and rejoin passed")
 	l.expect()
-	l.must(l.driver.Switchover(l.ctx(), *l.snapshot.Primary(), l.member("p")))
+	testkit.Must(l.t, l.driver.Switchover(l.ctx(), *l.snapshot.Primary(), l.member("p")))
 	l.expect()
 	t.Log("switchover passed")
 
 	// Promote a standby while the primary is still running, so that the two servers diverge.
 	l.sh("gs_ctl failover -D s1")
 	_, err := query(l.ctx(), l.address("s1"), "SET synchronous_commit = local; INSERT INTO app.t SELECT generate_series(1, 1000)")
-	l.must(err)
+	testkit.Must(l.t, err)
 	_, err = query(l.ctx(), l.address("p"), "INSERT INTO app.t VALUES (1)")
-	l.must(err)
+	testkit.Must(l.t, err)
 	l.expect("multiple-primaries s1")
-	l.must(l.driver.Stop(l.ctx(), l.member("s1")))
+	testkit.Must(l.t, l.driver.Stop(l.ctx(), l.member("s1")))
 	l.start("s1", "standby")
 	l.expect("needs-rebuild s1")
-	l.must(l.driver.Rejoin(l.ctx(), l.member("s1"), l.member("p")))
+	testkit.Must(l.t, l.driver.Rejoin(l.ctx(), l.member("s1"), l.member("p")))
 	l.expect()
 	if saved, _ := filepath.Glob(l.dir + "/s1.gausskit-wal-*/0*"); len(saved) == 0 {
 		t.Error("the diverged WAL was not saved")
 	}
 	t.Log("rewind passed")
-	l.must(l.driver.Rebuild(l.ctx(), l.member("s2"), l.member("p")))
-	l.must(l.driver.Stop(l.ctx(), l.member("c1")))
+	testkit.Must(l.t, l.driver.Rebuild(l.ctx(), l.member("s2"), l.member("p")))
+	testkit.Must(l.t, l.driver.Stop(l.ctx(), l.member("c1")))
 	l.expect("dead-replica c1")
-	l.must(l.driver.Start(l.ctx(), l.member("c1")))
+	testkit.Must(l.t, l.driver.Start(l.ctx(), l.member("c1")))
 	l.expect()
 }

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
+//go:build long && unix
 
 package opengauss_test
 
@@ -17,35 +17,34 @@ import (
 	"github.com/gausskit/gausskit/internal/host/command"
 	"github.com/gausskit/gausskit/internal/host/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestFenceOnHostSurvivesARestart uses the simulated openGauss unless GAUSSHOME is set. The server is
 // restarted without -M, in which case its commits wait for no standby.
 func TestFenceOnHostSurvivesARestart(t *testing.T) {
-	longtest.Skip(t, "starts a server")
 	l := &lab{t: t, names: []string{"p"}}
 	var err error
 	l.dir, err = os.MkdirTemp("", "ogtest")
-	l.must(err)
-	t.Cleanup(func() { l.must(os.RemoveAll(l.dir)) })
+	testkit.Must(l.t, err)
+	t.Cleanup(func() { testkit.Must(l.t, os.RemoveAll(l.dir)) })
 	home, owner := os.Getenv("GAUSSHOME"), "omm"
 	if home == "" {
 		home, owner = l.dir+"/home", "postgres"
-		l.must(gaussdbsim.InstallPlain(t.Context(), home))
+		testkit.Must(l.t, gaussdbsim.InstallPlain(t.Context(), home))
 	}
 	var executor pgtest.As
 	if os.Getuid() == 0 {
 		account, err := user.Lookup(owner)
-		l.must(err)
+		testkit.Must(l.t, err)
 		executor.User, err = command.AsUser(account)
-		l.must(err)
-		l.must(os.Chown(l.dir, int(executor.User.UID), int(executor.User.GID)))
+		testkit.Must(l.t, err)
+		testkit.Must(l.t, os.Chown(l.dir, int(executor.User.UID), int(executor.User.GID)))
 	}
 	l.hosts = topology.Hosts{Executor: executor, Env: []string{"GAUSSHOME=" + home, "LD_LIBRARY_PATH=" + home + "/lib", "PATH=" + home + "/bin:/usr/bin:/bin"}}
 	l.ports, err = freeport.Take(1, 1, 2, 4, 5)
-	l.must(err)
+	testkit.Must(l.t, err)
 	l.sh("gs_initdb -D p --nodename=dn -w %s --locale=C -E UTF8", password)
 	l.sh(`printf '%%s\n' "port = %d" "unix_socket_directory = '%s'" "shared_buffers = 64MB" "cstore_buffers = 16MB" >>p/postgresql.conf`, l.ports[0], l.dir)
 	t.Cleanup(func() { l.sh("gs_ctl stop -D p -m immediate || true") })
@@ -53,7 +52,7 @@ func TestFenceOnHostSurvivesARestart(t *testing.T) {
 	sql := func(text string) error {
 		return l.try("gsql -h %s -p %d -d postgres -v ON_ERROR_STOP=1 -c '%s'", l.dir, l.ports[0], text)
 	}
-	l.must(sql("CREATE TABLE t (n int)"))
+	testkit.Must(l.t, sql("CREATE TABLE t (n int)"))
 
 	m := topology.Member{
 		Address: l.address("p"), DataDir: l.dir + "/p", Role: topology.Primary, Sync: topology.Sync{Setting: "s1"},
@@ -62,7 +61,7 @@ func TestFenceOnHostSurvivesARestart(t *testing.T) {
 	driver := opengauss.New(opengauss.Config{Hosts: l.hosts})
 	defer driver.Close()
 	for range 2 { // the server is running, and then stopped
-		l.must(driver.FenceOnHost(l.ctx(), m))
+		testkit.Must(l.t, driver.FenceOnHost(l.ctx(), m))
 	}
 	l.sh("gs_ctl start -D %s/p -t 300", l.dir)
 	if err := sql("INSERT INTO t VALUES (1)"); !strings.Contains(fmt.Sprint(err), "read-only") {

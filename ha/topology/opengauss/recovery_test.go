@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
+//go:build long && unix
 
 package opengauss_test
 
@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/internal/testinfra/recoverytest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func TestMonitorRecovers(t *testing.T) {
@@ -44,7 +45,7 @@ func monitored(t *testing.T, names ...string) recoverytest.Cluster {
 		Driver: l.driver, Freeze: signal("STOP"), Thaw: signal("CONT"),
 		Kill: func(address string) {
 			mode, err := query(l.ctx(), address, "SELECT lower(replace(local_role, ' ', '_')) FROM pg_stat_get_stream_replications()")
-			l.must(err)
+			testkit.Must(l.t, err)
 			modes[address] = mode
 			l.kill(address)
 		},

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
+//go:build long && unix
 
 package postgres_test
 
@@ -20,7 +20,6 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/postgres"
 	"github.com/gausskit/gausskit/ha/topology/topologytest"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
@@ -36,7 +35,6 @@ type lab struct {
 }
 
 func newLab(t *testing.T, settings ...string) *lab {
-	longtest.Skip(t, "starts real servers")
 	l := &lab{Cluster: pgtest.New(t, settings...), t: t}
 	l.Primary.SQL("CREATE TABLE t (n int)")
 	l.login(l.Credentials())
@@ -45,15 +43,8 @@ func newLab(t *testing.T, settings ...string) *lab {
 
 func (l *lab) login(credentials topology.Credentials) {
 	driver := postgres.New(postgres.Config{Credentials: credentials, Hosts: l.Hosts()})
-	l.t.Cleanup(func() { l.must(driver.Close()) })
+	l.t.Cleanup(func() { testkit.Must(l.t, driver.Close()) })
 	l.driver = driver
-}
-
-func (l *lab) must(err error) {
-	l.t.Helper()
-	if err != nil {
-		l.t.Fatal(err)
-	}
 }
 
 func (l *lab) ctx() context.Context {
@@ -139,10 +130,10 @@ func TestSwitchoverNeedsNoRewind(t *testing.T) {
 	p, s1 := l.Primary, l.Standby("s1", l.Primary)
 	l.discover(p)
 	l.expect()
-	l.must(l.driver.Fence(l.ctx(), l.member(p)))
-	l.must(l.driver.Stop(l.ctx(), l.member(p)))
-	l.must(l.driver.Promote(l.ctx(), l.member(s1), topology.Promotion{Former: l.member(p)}))
-	l.must(l.driver.Rejoin(l.ctx(), l.member(p), l.member(s1)))
+	testkit.Must(l.t, l.driver.Fence(l.ctx(), l.member(p)))
+	testkit.Must(l.t, l.driver.Stop(l.ctx(), l.member(p)))
+	testkit.Must(l.t, l.driver.Promote(l.ctx(), l.member(s1), topology.Promotion{Former: l.member(p)}))
+	testkit.Must(l.t, l.driver.Rejoin(l.ctx(), l.member(p), l.member(s1)))
 	l.expect()
 	if saved, _ := filepath.Glob(p.DataDir + ".gausskit-*"); len(saved) > 0 {
 		t.Errorf("a clean switchover left %q", saved)
@@ -151,8 +142,8 @@ func TestSwitchoverNeedsNoRewind(t *testing.T) {
 		t.Errorf("the fence is still in place: %q", got)
 	}
 
-	l.must(l.driver.Stop(l.ctx(), l.member(p)))
-	l.must(l.driver.Start(l.ctx(), l.member(p)))
+	testkit.Must(l.t, l.driver.Stop(l.ctx(), l.member(p)))
+	testkit.Must(l.t, l.driver.Start(l.ctx(), l.member(p)))
 	l.expect()
 }
 
@@ -169,10 +160,10 @@ func TestRejoinAndRebuildKeepDivergedData(t *testing.T) {
 	if err := l.driver.Follow(l.ctx(), l.member(s2), l.member(s1)); !errors.Is(err, topology.ErrNeedsRebuild) {
 		t.Fatalf("Follow of a diverged standby: %v", err)
 	}
-	l.must(l.driver.Fence(l.ctx(), l.member(p)))
+	testkit.Must(l.t, l.driver.Fence(l.ctx(), l.member(p)))
 	l.expect("stray-primary p", "diverged-history p", "diverged-history s2", "inactive-slot p")
-	l.must(l.driver.Rejoin(l.ctx(), l.member(s2), l.member(s1)))
-	l.must(l.driver.Rebuild(l.ctx(), l.member(p), l.member(s1)))
+	testkit.Must(l.t, l.driver.Rejoin(l.ctx(), l.member(s2), l.member(s1)))
+	testkit.Must(l.t, l.driver.Rebuild(l.ctx(), l.member(p), l.member(s1)))
 	l.expect()
 	for _, pattern := range []string{s2.DataDir + ".gausskit-wal-*/00000001*", p.DataDir + ".gausskit-old-*/PG_VERSION"} {
 		if saved, _ := filepath.Glob(pattern); len(saved) == 0 {
@@ -188,7 +179,7 @@ func TestStopFailsWithWrongAccess(t *testing.T) {
 	l := newLab(t)
 	l.discover(l.Primary)
 	onlyShell := l.Primary.DataDir + ".bin"
-	l.must(errors.Join(os.Mkdir(onlyShell, 0o755), os.Symlink("/bin/sh", onlyShell+"/sh")))
+	testkit.Must(l.t, errors.Join(os.Mkdir(onlyShell, 0o755), os.Symlink("/bin/sh", onlyShell+"/sh")))
 	mistakes := map[string]topology.Hosts{"pg_ctl": {Executor: l.Hosts().Executor, BinDir: onlyShell, Env: []string{"PATH=" + onlyShell}}}
 	if os.Getuid() == 0 {
 		mistakes["does not belong to the user root"] = topology.Hosts{Executor: pgtest.As{}, BinDir: l.BinDir}
@@ -206,7 +197,7 @@ func TestRejoinAfterCrashWithDebianLayout(t *testing.T) {
 	p, s1 := l.Primary, l.Standby("s1", l.Primary, "wal_keep_size = 32MB")
 	p.Stop()
 	file := p.DataDir + ".conf"
-	l.must(os.Rename(filepath.Join(p.DataDir, "postgresql.conf"), file))
+	testkit.Must(l.t, os.Rename(filepath.Join(p.DataDir, "postgresql.conf"), file))
 	l.Run("pg_ctl", "start", "-D", p.DataDir, "-l", p.DataDir+".log", "-o", "-c config_file="+file)
 	l.discover(p)
 	l.expect()
@@ -217,7 +208,7 @@ func TestRejoinAfterCrashWithDebianLayout(t *testing.T) {
 
 	driver := postgres.New(postgres.Config{Credentials: l.Credentials(), Hosts: topology.Hosts{Executor: l.Hosts().Executor, Env: []string{"PATH=/usr/bin:/bin"}}})
 	defer driver.Close()
-	l.must(driver.Rejoin(l.ctx(), l.member(p), l.member(s1)))
+	testkit.Must(l.t, driver.Rejoin(l.ctx(), l.member(p), l.member(s1)))
 	p.Await("SELECT count(*) FROM t", "0")
 }
 
@@ -233,11 +224,11 @@ func TestFenceAcknowledgesNoWaitingCommit(t *testing.T) {
 		result <- err
 	}()
 	p.Await("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'", "1")
-	l.must(l.driver.Fence(ctx, l.member(p)))
+	testkit.Must(l.t, l.driver.Fence(ctx, l.member(p)))
 	if <-result == nil {
 		t.Error("the waiting commit was acknowledged")
 	}
-	l.must(l.driver.SetReadOnly(ctx, l.member(p), false))
+	testkit.Must(l.t, l.driver.SetReadOnly(ctx, l.member(p), false))
 	if got := p.SQL("SHOW synchronous_standby_names"); got != "absent" {
 		t.Errorf("synchronous_standby_names is %q after the fence", got)
 	}
@@ -252,7 +243,7 @@ func TestDetachFromSilentPrimarySurvivesRestart(t *testing.T) {
 	s1.Await("SELECT count(*) FROM t", "1")
 	p.Freeze()
 	final, err := l.driver.Detach(l.ctx(), l.member(s1))
-	l.must(err)
+	testkit.Must(l.t, err)
 	p.Thaw()
 	p.SQL("INSERT INTO t VALUES (2)")
 	s1.Stop()
@@ -262,9 +253,9 @@ func TestDetachFromSilentPrimarySurvivesRestart(t *testing.T) {
 	}
 	l.expect("replica-not-receiving s1", "inactive-slot p")
 
-	l.must(l.driver.Follow(l.ctx(), l.member(s1), l.member(p)))
+	testkit.Must(l.t, l.driver.Follow(l.ctx(), l.member(s1), l.member(p)))
 	l.expect()
-	l.must(l.driver.Follow(l.ctx(), l.member(s1), l.member(s2)))
+	testkit.Must(l.t, l.driver.Follow(l.ctx(), l.member(s1), l.member(s2)))
 	l.expect() // the slot has moved too
 	if parent := l.member(s1).Parent; parent != s2.Address {
 		t.Errorf("the parent is %s", parent)
@@ -276,15 +267,15 @@ func TestReconnectExposesSilentPrimary(t *testing.T) {
 	p, s1 := l.Primary, l.Standby("s1", l.Primary)
 	l.discover(p)
 	l.expect()
-	l.must(l.driver.Reconnect(l.ctx(), l.member(s1)))
+	testkit.Must(l.t, l.driver.Reconnect(l.ctx(), l.member(s1)))
 	l.expect()
 	p.Freeze()
 	l.expect("unreachable-primary p")
-	l.must(l.driver.Reconnect(l.ctx(), l.member(s1)))
+	testkit.Must(l.t, l.driver.Reconnect(l.ctx(), l.member(s1)))
 	l.expect("dead-primary p")
 	_, err := l.driver.Detach(l.ctx(), l.member(s1))
-	l.must(err)
-	l.must(l.driver.Reconnect(l.ctx(), l.member(s1)))
+	testkit.Must(l.t, err)
+	testkit.Must(l.t, l.driver.Reconnect(l.ctx(), l.member(s1)))
 	p.Thaw()
 	l.expect("replica-not-receiving s1", "no-replica-replicating p", "inactive-slot p")
 }

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
+//go:build long && unix
 
 package postgres_test
 
@@ -11,14 +11,16 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func TestSavedWALIsLimited(t *testing.T) {
 	l := newLab(t)
 	p, s1 := l.Primary, l.Standby("s1", l.Primary)
 	p.Stop()
-	l.must(os.Rename(p.DataDir+"/pg_wal", p.DataDir+"-wal"))
-	l.must(os.Symlink(p.DataDir+"-wal", p.DataDir+"/pg_wal"))
+	testkit.Must(l.t, os.Rename(p.DataDir+"/pg_wal", p.DataDir+"-wal"))
+	testkit.Must(l.t, os.Symlink(p.DataDir+"-wal", p.DataDir+"/pg_wal"))
 	p.Start()
 	for range 3 {
 		p.SQL("INSERT INTO t VALUES (1)", "SELECT pg_switch_wal()")
@@ -36,12 +38,12 @@ func TestSavedWALIsLimited(t *testing.T) {
 	for i := range 6 {
 		dir := fmt.Sprintf("%s.gausskit-wal-2020010%dT000000Z", p.DataDir, i+1)
 		if l.Mkdir(dir); i > 0 {
-			l.must(os.WriteFile(dir+"/SAVED", nil, 0o644))
+			testkit.Must(l.t, os.WriteFile(dir+"/SAVED", nil, 0o644))
 		}
 	}
 
 	l.driver.LimitSavedWAL(2 << 20)
-	l.must(l.driver.Rejoin(l.ctx(), l.member(p), l.member(s1)))
+	testkit.Must(l.t, l.driver.Rejoin(l.ctx(), l.member(p), l.member(s1)))
 	p.Await("SELECT count(*) FROM t", "4")
 	l.wantLink(p.DataDir+"/pg_wal", p.DataDir+"-wal")
 	copies := l.glob(p.DataDir + ".gausskit-wal-*")
@@ -65,7 +67,7 @@ func TestFenceOnHostSurvivesARestart(t *testing.T) {
 	for name, disable := range map[string]func(){"killed": p.Kill, "frozen": p.Freeze} {
 		disable()
 		for range 2 {
-			l.must(l.driver.FenceOnHost(l.ctx(), l.member(p)))
+			testkit.Must(l.t, l.driver.FenceOnHost(l.ctx(), l.member(p)))
 		}
 		p.Start()
 		if _, err := p.Try(l.ctx(), "INSERT INTO t VALUES (1)"); err == nil {
@@ -74,7 +76,7 @@ func TestFenceOnHostSurvivesARestart(t *testing.T) {
 		if m, err := l.driver.Probe(l.ctx(), p.Address); err != nil || m.State != "fenced" {
 			t.Errorf("the state of the %s server is %q (%v), want fenced", name, m.State, err)
 		}
-		l.must(l.driver.SetReadOnly(l.ctx(), l.member(p), false))
+		testkit.Must(l.t, l.driver.SetReadOnly(l.ctx(), l.member(p), false))
 		l.wantSQL(p, "SELECT current_setting('synchronous_commit') || current_setting('synchronous_standby_names')", "local"+names)
 		p.SQL("INSERT INTO t VALUES (1)")
 	}

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
+//go:build long && unix
 
 package postgres_test
 
@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/plan"
 )
 
@@ -27,7 +28,7 @@ import (
 func (l *lab) glob(pattern string) []string {
 	l.t.Helper()
 	paths, err := filepath.Glob(pattern)
-	l.must(err)
+	testkit.Must(l.t, err)
 	return paths
 }
 
@@ -54,16 +55,16 @@ func TestRebuildWithTablespaceAndLinks(t *testing.T) {
 	s1 := l.StandbyWith("s1", p, []string{"--waldir", walDir})
 	s1.Stop()
 	volume := s1.DataDir + "-volume"
-	l.must(errors.Join(os.Rename(s1.DataDir, volume), os.Symlink(volume, s1.DataDir)))
+	testkit.Must(l.t, errors.Join(os.Rename(s1.DataDir, volume), os.Symlink(volume, s1.DataDir)))
 	s1.Configure("include 'local.conf'")
-	l.must(os.WriteFile(volume+"/local.conf", []byte("work_mem = 5MB\n"), 0o644))
+	testkit.Must(l.t, os.WriteFile(volume+"/local.conf", []byte("work_mem = 5MB\n"), 0o644))
 	s1.Start()
 	l.discover(p)
 	l.expect()
 
 	// pg_basebackup fails when it reaches a file that the upstream cannot read.
 	obstacle := p.DataDir + "/unreadable"
-	l.must(os.WriteFile(obstacle, nil, 0))
+	testkit.Must(l.t, os.WriteFile(obstacle, nil, 0))
 	started := s1.SQL("SELECT pg_postmaster_start_time()")
 	if err := l.driver.Rebuild(l.ctx(), l.member(s1), l.member(p)); err == nil || !strings.Contains(err.Error(), "unreadable") {
 		t.Fatalf("the failing rebuild returned %v, want an error that names the file", err)
@@ -72,9 +73,9 @@ func TestRebuildWithTablespaceAndLinks(t *testing.T) {
 	if left := slices.Concat(l.glob(s1.DataDir+"*gausskit*"), l.glob(s1.TablespaceDir()+"/gausskit*"), l.glob(walDir+"/gausskit*")); len(left) > 0 {
 		t.Errorf("the failed rebuild left %q", left)
 	}
-	l.must(os.Remove(obstacle))
+	testkit.Must(l.t, os.Remove(obstacle))
 
-	l.must(l.driver.Rebuild(l.ctx(), l.member(s1), l.member(p)))
+	testkit.Must(l.t, l.driver.Rebuild(l.ctx(), l.member(s1), l.member(p)))
 	l.expect()
 	p.SQL("INSERT INTO spaced VALUES (0)")
 	s1.Await("SELECT count(*) FROM spaced", "1001")
@@ -90,7 +91,7 @@ func TestRebuildWithTablespaceAndLinks(t *testing.T) {
 	if len(old) != 1 {
 		t.Fatalf("the old data directories are %q, want one", old)
 	}
-	l.must(errors.Join(os.Remove(s1.DataDir), os.Symlink(old[0], s1.DataDir)))
+	testkit.Must(l.t, errors.Join(os.Remove(s1.DataDir), os.Symlink(old[0], s1.DataDir)))
 	s1.Configure("recovery_min_apply_delay = 1h")
 	s1.Start()
 	l.wantSQL(s1, "SELECT count(*) FROM spaced", "1000")
@@ -107,7 +108,7 @@ func TestRebuildFinishesAnInterruptedSwap(t *testing.T) {
 	l.expect()
 	broken := p.DataDir + "-bin"
 	l.Mkdir(broken)
-	l.must(os.Symlink("/bin/false", broken+"/rmdir"))
+	testkit.Must(l.t, os.Symlink("/bin/false", broken+"/rmdir"))
 	hosts := l.Hosts()
 	hosts.Env = []string{"PATH=" + broken + ":/usr/bin:/bin"}
 	driver := postgres.New(postgres.Config{Credentials: l.Credentials(), Hosts: hosts})
@@ -115,7 +116,7 @@ func TestRebuildFinishesAnInterruptedSwap(t *testing.T) {
 	if driver.Rebuild(l.ctx(), l.member(s1), l.member(p)) == nil {
 		t.Fatal("the rebuild succeeded without a working rmdir")
 	}
-	l.must(l.driver.Rebuild(l.ctx(), l.member(s1), l.member(p)))
+	testkit.Must(l.t, l.driver.Rebuild(l.ctx(), l.member(s1), l.member(p)))
 	l.wantSQL(s1, "SELECT current_setting('cluster_name') || count(*) FROM spaced", "s11")
 	l.wantLink(s1.DataDir+"/pg_wal", p.DataDir+"-s1-wal")
 	if old := l.glob(s1.DataDir + ".gausskit-old-*/pg_tblspc/*/PG_*"); len(old) != 1 {
@@ -164,7 +165,7 @@ func TestRejoinNamesMissingTablespaceAndKeepsSettings(t *testing.T) {
 	p.Kill()
 	s1.SQL("SELECT pg_promote()", "CREATE TABLESPACE new LOCATION '"+host.seen+"/new'", "CREATE TABLE spaced TABLESPACE new AS SELECT 1")
 	p.Start()
-	l.must(l.driver.Fence(l.ctx(), l.member(p)))
+	testkit.Must(l.t, l.driver.Fence(l.ctx(), l.member(p)))
 
 	driver := postgres.New(postgres.Config{Credentials: l.Credentials(), Hosts: topology.Hosts{Executor: host, BinDir: l.BinDir}})
 	defer driver.Close()
@@ -173,7 +174,7 @@ func TestRejoinNamesMissingTablespaceAndKeepsSettings(t *testing.T) {
 		t.Errorf("the rejoin returned %v, want an error that names the directory and needs no rebuild", err)
 	}
 	l.Mkdir(host.own + "/new")
-	l.must(driver.Rejoin(l.ctx(), l.member(p), l.member(s1)))
+	testkit.Must(l.t, driver.Rejoin(l.ctx(), l.member(p), l.member(s1)))
 	p.Await("SELECT count(*) FROM pg_class WHERE relname = 'spaced'", "1")
 	l.wantSQL(p, "SELECT count(*) FROM spaced", "1")
 	l.wantSQL(p, "SELECT setting || ' from ' || regexp_replace(sourcefile, '.*/', '') FROM pg_settings WHERE name = 'synchronous_commit'", "remote_apply from postgresql.conf")
@@ -185,11 +186,11 @@ func TestInterruptedRejoinKeepsSettings(t *testing.T) {
 	l := newLab(t, "synchronous_commit = remote_apply")
 	p, s1 := l.Primary, l.Standby("s1", l.Primary)
 	l.Mkdir(p.DataDir + ".gausskit-conf")
-	l.must(os.WriteFile(p.DataDir+".gausskit-conf/postgresql.auto.conf", []byte("synchronous_commit = on\n"), 0o644))
-	l.must(os.Chtimes(p.DataDir+".gausskit-conf", time.Time{}, time.Now().Add(-time.Hour)))
+	testkit.Must(l.t, os.WriteFile(p.DataDir+".gausskit-conf/postgresql.auto.conf", []byte("synchronous_commit = on\n"), 0o644))
+	testkit.Must(l.t, os.Chtimes(p.DataDir+".gausskit-conf", time.Time{}, time.Now().Add(-time.Hour)))
 	l.discover(p)
 	l.expect()
-	l.must(l.driver.Fence(l.ctx(), l.member(p)))
+	testkit.Must(l.t, l.driver.Fence(l.ctx(), l.member(p)))
 	p.Stop()
 	s1.SQL("SELECT pg_promote()", "CREATE ROLE repl REPLICATION PASSWORD 'r'")
 	s1.Set("primary_conninfo", "user=repl password=r")
@@ -210,7 +211,7 @@ func TestRejoinOfCrashedStandbyKeepsItsLogin(t *testing.T) {
 	l.expect()
 	s1.Kill()
 	p.SQL("INSERT INTO t SELECT generate_series(1, 1000)")
-	l.must(l.driver.Rejoin(l.ctx(), l.member(s1), l.member(p)))
+	testkit.Must(l.t, l.driver.Rejoin(l.ctx(), l.member(s1), l.member(p)))
 	s1.Await("SELECT count(*) FROM t", "1000")
 	l.wantSQL(p, "SELECT usename FROM pg_stat_replication", "repl")
 }
@@ -231,7 +232,7 @@ func TestRemovedWALNeedsARebuild(t *testing.T) {
 			t.Fatalf("the rejoin of %s returned %v, want ErrNeedsRebuild", s.Name, err)
 		}
 	}
-	l.must(l.driver.Rebuild(l.ctx(), l.member(s2), l.member(s1)))
+	testkit.Must(l.t, l.driver.Rebuild(l.ctx(), l.member(s2), l.member(s1)))
 	s2.Await("SELECT count(*) FROM t", "5")
 }
 
@@ -250,9 +251,9 @@ func TestHeldReplayIsDetachedAndStaysHeld(t *testing.T) {
 	p.Freeze()
 	for _, s := range []*pgtest.Server{delayed, paused} {
 		_, err := l.driver.Detach(l.ctx(), l.member(s))
-		l.must(err)
+		testkit.Must(l.t, err)
 		l.wantSQL(s, "SELECT count(*) FROM pg_stat_wal_receiver", "0")
-		l.must(l.driver.Follow(l.ctx(), l.member(s), l.member(s1)))
+		testkit.Must(l.t, l.driver.Follow(l.ctx(), l.member(s), l.member(s1)))
 		l.wantSQL(s, "SELECT count(*) FROM t", "0")
 	}
 	l.wantSQL(delayed, "SHOW wal_receiver_timeout", "10min")
@@ -274,7 +275,7 @@ func TestOperationsOnAFullServer(t *testing.T) {
 		defer conn.Close(l.ctx())
 	}
 	_, err := l.driver.Detach(l.ctx(), l.member(s1))
-	l.must(err)
-	l.must(l.driver.Follow(l.ctx(), l.member(s1), l.member(p)))
+	testkit.Must(l.t, err)
+	testkit.Must(l.t, l.driver.Follow(l.ctx(), l.member(s1), l.member(p)))
 	l.expect()
 }

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
+//go:build long && unix
 
 package postgres_test
 
@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func TestDeadServersAreReported(t *testing.T) {
@@ -81,13 +82,13 @@ func TestReplicationProblemsAreReported(t *testing.T) {
 	// A query that holds a lock blocks replay.
 	c1.Set("max_standby_streaming_delay", "-1")
 	reader, err := c1.Connect(l.ctx())
-	l.must(err)
+	testkit.Must(l.t, err)
 	_, err = reader.Exec(l.ctx(), "BEGIN; SELECT * FROM t")
-	l.must(err)
+	testkit.Must(l.t, err)
 	p.SQL("TRUNCATE t", "INSERT INTO t SELECT generate_series(1, 50000)")
 	l.limits = topology.Thresholds{Lag: time.Millisecond}
 	l.expect("replica-lagging c1", "replica-hindered c1")
-	l.must(reader.Close(l.ctx()))
+	testkit.Must(l.t, reader.Close(l.ctx()))
 	l.limits = topology.Thresholds{}
 
 	p.SQL("ALTER ROLE postgres IN DATABASE template1 SET synchronous_commit = off")
@@ -130,9 +131,9 @@ func TestArchiveAndUnavailableServers(t *testing.T) {
 
 	// A smart shutdown rejects new connections while it waits for this session to end.
 	session, err := p.Connect(l.ctx())
-	l.must(err)
+	testkit.Must(l.t, err)
 	defer session.Close(l.ctx())
-	l.must(l.driver.Close())
+	testkit.Must(l.t, l.driver.Close())
 	l.Run("pg_ctl", "stop", "-D", p.DataDir, "-m", "smart", "-W")
 	l.expect("unavailable-primary p", "unavailable-member s1")
 }
@@ -164,7 +165,7 @@ func TestAccessProblemsAreReported(t *testing.T) {
 	}
 
 	p.SQL("ALTER ROLE viewer PASSWORD 'changed'")
-	l.must(l.driver.Close())
+	testkit.Must(l.t, l.driver.Close())
 	l.expect("login-denied p", "login-denied s1")
 	l.login(l.Credentials())
 
@@ -173,7 +174,7 @@ func TestAccessProblemsAreReported(t *testing.T) {
 		c.Drivers, c.Timeout = []topology.Driver{l.driver}, time.Minute
 		l.collector = c
 		l.snapshot, err = c.Discover(l.ctx(), addresses...)
-		l.must(err)
+		testkit.Must(l.t, err)
 	}
 	discover(&topology.Collector{Networks: []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")}}, s1.Address)
 	l.expect("address-not-allowed p")
@@ -201,13 +202,13 @@ func TestManagersAreRecognized(t *testing.T) {
 	l := newLab(t)
 	for name, want := range map[string]topology.Manager{"Patroni heartbeat": topology.Patroni, "gausskit:manager": topology.Gausskit, "psql": ""} {
 		session, err := l.Primary.Connect(l.ctx())
-		l.must(err)
+		testkit.Must(l.t, err)
 		_, err = session.Exec(l.ctx(), "SET application_name = '"+name+"'")
-		l.must(err)
+		testkit.Must(l.t, err)
 		if l.discover(l.Primary); l.snapshot.Manager != want {
 			t.Errorf("with session %q the manager is %q, want %q", name, l.snapshot.Manager, want)
 		}
-		l.must(session.Close(l.ctx()))
+		testkit.Must(l.t, session.Close(l.ctx()))
 		l.Primary.Await("SELECT count(*) FROM pg_stat_activity WHERE application_name = '"+name+"'", "0")
 	}
 }

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
+//go:build long && unix
 
 package postgres_test
 
@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // wantRebuild checks that a rejoin of member is refused with ErrNeedsRebuild, and that a rebuild then
@@ -23,7 +24,7 @@ func (l *lab) wantRebuild(member, upstream *pgtest.Server) {
 		rows, _ := member.Try(l.ctx(), rowsOfT)
 		l.t.Fatalf("the rejoin of %s returned %v, want ErrNeedsRebuild; it has the rows %q, and its upstream has %q", member.Name, err, rows, upstream.SQL(rowsOfT))
 	}
-	l.must(l.driver.Rebuild(l.ctx(), l.member(member), l.member(upstream)))
+	testkit.Must(l.t, l.driver.Rebuild(l.ctx(), l.member(member), l.member(upstream)))
 	member.Await(rowsOfT, upstream.SQL(rowsOfT))
 }
 
@@ -44,7 +45,7 @@ func TestRewindUndoesManyChangesInATablespace(t *testing.T) {
 	lastCommit := p.SQL("INSERT INTO t VALUES (1) RETURNING xmin")
 	p.Kill()
 
-	l.must(l.driver.Rejoin(l.ctx(), l.member(p), l.member(s1)))
+	testkit.Must(l.t, l.driver.Rejoin(l.ctx(), l.member(p), l.member(s1)))
 	s1.SQL("INSERT INTO t VALUES (2)")
 	p.Await(rowsOfT, s1.SQL(rowsOfT))
 	for _, sql := range []string{
@@ -69,7 +70,7 @@ func TestRewindReturnsToALowerTimeline(t *testing.T) {
 	s1.SQL("SELECT pg_promote()", "INSERT INTO t VALUES (1)")
 	p.SQL("INSERT INTO t VALUES (2)")
 	l.snapshot = l.collector.Refresh(l.ctx(), l.snapshot)
-	l.must(l.driver.Rejoin(l.ctx(), l.member(s1), l.member(p)))
+	testkit.Must(l.t, l.driver.Rejoin(l.ctx(), l.member(s1), l.member(p)))
 	p.SQL("INSERT INTO t VALUES (3)")
 	s1.Await(rowsOfT, p.SQL(rowsOfT))
 	if m, err := l.driver.Probe(l.ctx(), s1.Address); err != nil || m.Received.Timeline != 1 {
@@ -112,7 +113,7 @@ func TestSecondPrimaryOnOneTimelineNeedsARebuild(t *testing.T) {
 			l.discover(p)
 			l.expect()
 			s1.Stop()
-			l.must(os.Remove(s1.DataDir + "/standby.signal"))
+			testkit.Must(l.t, os.Remove(s1.DataDir+"/standby.signal"))
 			s1.Start()
 			s1.SQL("INSERT INTO t VALUES (-1)")
 			p.SQL("INSERT INTO t SELECT generate_series(1, 1000)")
@@ -137,10 +138,10 @@ func TestFormerPrimaryFollowsOnItsOwnTimeline(t *testing.T) {
 	l.expect()
 	p.Stop()
 	s1.Stop()
-	l.must(os.Remove(s1.DataDir + "/standby.signal"))
+	testkit.Must(l.t, os.Remove(s1.DataDir+"/standby.signal"))
 	s1.Start()
 	s1.SQL("INSERT INTO t VALUES (1)")
-	l.must(l.driver.Rejoin(l.ctx(), l.member(p), l.member(s1)))
+	testkit.Must(l.t, l.driver.Rejoin(l.ctx(), l.member(p), l.member(s1)))
 	p.Await(rowsOfT, s1.SQL(rowsOfT))
 }
 
@@ -159,14 +160,14 @@ func TestRejoinWaitsForTheVolumesOfTheMember(t *testing.T) {
 	s1.Await("SELECT sum(n) FROM spaced", "0")
 	s1.Stop()
 	for _, volume := range []string{s1.TablespaceDir(), walDir} {
-		l.must(os.Rename(volume, volume+"-unmounted"))
+		testkit.Must(l.t, os.Rename(volume, volume+"-unmounted"))
 		l.Mkdir(volume)
 		if err := l.driver.Rejoin(l.ctx(), l.member(s1), l.member(s2)); err == nil || errors.Is(err, topology.ErrNeedsRebuild) || !strings.Contains(err.Error(), volume) {
 			t.Fatalf("without %s, the rejoin returned %v, want an error that names the directory and needs no rebuild", volume, err)
 		}
-		l.must(errors.Join(os.Remove(volume), os.Rename(volume+"-unmounted", volume)))
+		testkit.Must(l.t, errors.Join(os.Remove(volume), os.Rename(volume+"-unmounted", volume)))
 	}
-	l.must(l.driver.Rejoin(l.ctx(), l.member(s1), l.member(s2)))
+	testkit.Must(l.t, l.driver.Rejoin(l.ctx(), l.member(s1), l.member(s2)))
 	s1.Await("SELECT sum(n) FROM spaced", "3")
 }
 
@@ -181,11 +182,11 @@ func TestHalfRewoundDataIsNotStarted(t *testing.T) {
 	p.SQL("INSERT INTO t VALUES (2)", "DELETE FROM big")
 	table := p.DataDir + "/" + p.SQL("SELECT pg_relation_filepath('big')")
 	p.Stop()
-	l.must(os.Chmod(table, 0o400)) // pg_rewind fails when it reaches this file
+	testkit.Must(l.t, os.Chmod(table, 0o400)) // pg_rewind fails when it reaches this file
 	if err := l.driver.Rejoin(l.ctx(), l.member(p), l.member(s1)); !errors.Is(err, topology.ErrNeedsRebuild) {
 		t.Fatalf("the failing rejoin returned %v, want ErrNeedsRebuild", err)
 	}
-	l.must(os.Chmod(table, 0o600))
+	testkit.Must(l.t, os.Chmod(table, 0o600))
 	if err := l.driver.Start(l.ctx(), l.member(p)); err == nil || !strings.Contains(err.Error(), "pg_rewind") {
 		t.Fatalf("the start returned %v, want an error that names pg_rewind", err)
 	}
@@ -210,6 +211,6 @@ func TestDataCanStartAfterARewindThatChangedNothing(t *testing.T) {
 	if err := l.driver.Rejoin(l.ctx(), l.member(p), l.member(s1)); !errors.Is(err, topology.ErrNeedsRebuild) {
 		t.Fatalf("the rejoin returned %v, want ErrNeedsRebuild", err)
 	}
-	l.must(l.driver.Start(l.ctx(), l.member(p)))
+	testkit.Must(l.t, l.driver.Start(l.ctx(), l.member(p)))
 	l.wantSQL(p, "SELECT pg_is_in_recovery() || ' ' || count(*) FROM t", "true 3")
 }

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
+//go:build long && unix
 
 package postgres_test
 
@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // The new primary has lost files that only the old primary still has.
@@ -24,12 +25,12 @@ func TestIncompleteSourceIsNotCopied(t *testing.T) {
 	p.SQL("CREATE TABLE spaced TABLESPACE space AS SELECT generate_series(1, 1000) AS n", `CREATE DATABASE "odd 'name"`, "CREATE DATABASE closed",
 		"CREATE UNLOGGED TABLE scratch ()", "CREATE TABLE parted (n int) PARTITION BY RANGE (n)")
 	s1 := l.Standby("s1", p)
-	l.must(os.WriteFile(s1.DataDir+"/pg_hba.conf", []byte("host closed all all reject\nhost all,replication all all scram-sha-256\n"), 0o600))
+	testkit.Must(l.t, os.WriteFile(s1.DataDir+"/pg_hba.conf", []byte("host closed all all reject\nhost all,replication all all scram-sha-256\n"), 0o600))
 	l.discover(p)
 	l.expect()
 	s1.SQL("SELECT pg_reload_conf()", "SELECT pg_promote()", "CHECKPOINT")
 	p.SQL("INSERT INTO t VALUES (1)")
-	l.must(l.driver.Fence(l.ctx(), l.member(p)))
+	testkit.Must(l.t, l.driver.Fence(l.ctx(), l.member(p)))
 
 	directoryOf := func(database string) string {
 		return s1.DataDir + "/base/" + s1.SQL("SELECT oid FROM pg_database WHERE datname = $$"+database+"$$")
@@ -43,13 +44,13 @@ func TestIncompleteSourceIsNotCopied(t *testing.T) {
 	operations := map[string]func(context.Context, topology.Member, topology.Member) error{"rejoin": l.driver.Rejoin, "rebuild": l.driver.Rebuild}
 	refused := func(member *pgtest.Server, object, path string) {
 		t.Helper()
-		l.must(os.Rename(path, s1.DataDir+"-lost"))
+		testkit.Must(l.t, os.Rename(path, s1.DataDir+"-lost"))
 		for name, operation := range operations {
 			if err := operation(l.ctx(), l.member(member), l.member(s1)); err == nil || errors.Is(err, topology.ErrNeedsRebuild) || !strings.Contains(err.Error(), object) {
 				t.Fatalf("without %s, the %s returned %v, want a refusal that names %s", path, name, err, object)
 			}
 		}
-		l.must(os.Rename(s1.DataDir+"-lost", path))
+		testkit.Must(l.t, os.Rename(s1.DataDir+"-lost", path))
 	}
 	for object, path := range losses {
 		refused(p, object, path)
@@ -58,7 +59,7 @@ func TestIncompleteSourceIsNotCopied(t *testing.T) {
 	p.Kill()
 	refused(p, "the tablespace space", losses["the tablespace space"])
 
-	l.must(l.driver.Rejoin(l.ctx(), l.member(p), l.member(s1)))
+	testkit.Must(l.t, l.driver.Rejoin(l.ctx(), l.member(p), l.member(s1)))
 	p.Await("SELECT count(*) FROM t", "0")
 	l.wantSQL(p, "SELECT count(*) FROM spaced", "1000")
 }

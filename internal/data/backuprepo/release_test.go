@@ -8,6 +8,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func TestOldPgBackRestIsRefused(t *testing.T) {
@@ -18,7 +20,7 @@ func TestOldPgBackRestIsRefused(t *testing.T) {
 		{"2.53", "17.0", "2.53.1 or later"}, {"2.53.1", "17.0", "<nil>"}, {"2.54.2", "18beta1", "is release 2.54.2"},
 		{"2.55.0", "18.1", "<nil>"}, {"2.100dev", "18.1", "<nil>"}, {"3.0", "19.0", "<nil>"}, {"unknown", "18.1", "<nil>"},
 	} {
-		must(t, os.WriteFile(s.Program, []byte("#!/bin/sh\necho pgBackRest "+tt[0]), 0o700),
+		testkit.Must(t, os.WriteFile(s.Program, []byte("#!/bin/sh\necho pgBackRest "+tt[0]), 0o700),
 			os.WriteFile(s.BinDir+"/postgres", []byte("#!/bin/sh\necho 'postgres (PostgreSQL) "+tt[1]+"'"), 0o700))
 		if err := s.CheckRelease(t.Context(), s.ServerMajor(t.Context())); !strings.Contains(fmt.Sprint(err), tt[2]) {
 			t.Errorf("CheckRelease() with pgBackRest %s and PostgreSQL %s = %v, want %q", tt[0], tt[1], err, tt[2])

@@ -14,53 +14,13 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/internal/data/backuprepo"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
-	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
-
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
 
 func setupIn(t *testing.T, dataDir string) backuprepo.Setup {
 	dir := filepath.Join(t.TempDir(), "it's 100% $odd")
-	must(t, os.Mkdir(dir, 0o700))
+	testkit.Must(t, os.Mkdir(dir, 0o700))
 	return backuprepo.Setup{Location: backuprepo.Location{Path: dir}, Cluster: "orders", Days: 1, DataDir: dataDir, RunDir: dir, Port: 1, Env: []string{"PATH=" + os.Getenv("PATH")}}
-}
-
-func TestInterruptedStanzaIsCreatedAgain(t *testing.T) {
-	longtest.Skip(t, "starts a server")
-	program, err := exec.LookPath("pgbackrest")
-	if err != nil {
-		longtest.Missing(t, "%v", err)
-	}
-	ctx, s := t.Context(), setupIn(t, pgtest.New(t).Primary.DataDir)
-	s.Program, s.Env = program, append(s.Env, "PGBACKREST_ALLOW_ROOT=y") // for 2.59 and later
-	name, err := s.Archive()
-	must(t, err)
-	if err := s.Tool().Create(ctx, name); err != nil && strings.Contains(err.Error(), "control version") {
-		t.Skipf("this pgBackRest does not support this PostgreSQL: %v", err)
-	}
-	hasArchives := func(want int) {
-		t.Helper()
-		if all, err := s.Tool().List(ctx); err != nil || len(all) != want {
-			t.Fatalf("List() = %v, %v, want %d archives", all, err, want)
-		}
-	}
-	hasArchives(1)
-	label := filepath.Join(s.Home().Path, "archive", name, "000000010000000000000002.00000028.backup")
-	must(t, os.RemoveAll(filepath.Join(s.Home().Path, "backup")), os.WriteFile(label, nil, 0o600))
-	hasArchives(0)
-	if s.Tool().Create(ctx, name) == nil {
-		t.Fatal("Create() has replaced the WAL of a backup")
-	}
-	must(t, os.Remove(label), s.Tool().Create(ctx, name), s.Tool().Expire(ctx, name))
-	hasArchives(1)
-	must(t, s.Tool().Delete(ctx, name))
-	hasArchives(0)
 }
 
 func TestOpenGaussScriptLosesNoSegment(t *testing.T) {
@@ -69,9 +29,9 @@ func TestOpenGaussScriptLosesNoSegment(t *testing.T) {
 	write := func(name, text string) error {
 		return os.WriteFile(filepath.Join(s.DataDir, name), []byte(text), 0o600)
 	}
-	must(t, os.Mkdir(filepath.Join(s.DataDir, "global"), 0o700), write("global/pg_control", strings.Repeat("\xf1", 64)),
+	testkit.Must(t, os.Mkdir(filepath.Join(s.DataDir, "global"), 0o700), write("global/pg_control", strings.Repeat("\xf1", 64)),
 		write("gausskit.restored", "20260314-101500\r\n"), os.WriteFile(s.ScriptFile(), []byte(s.Tool().Script()), 0o600))
-	must(t, os.Mkdir(filepath.Join(s.DataDir, "pg_xlog"), 0o700))
+	testkit.Must(t, os.Mkdir(filepath.Join(s.DataDir, "pg_xlog"), 0o700))
 	const segment = "000000010000000000000001"
 	path := "pg_xlog/" + segment
 	push := func(content string) error {
@@ -84,7 +44,7 @@ func TestOpenGaussScriptLosesNoSegment(t *testing.T) {
 		t.Fatalf("without an archive, the script returns %v and records %v, want errors", err, s.ArchiveError())
 	}
 	name, err := s.Archive()
-	must(t, err, os.MkdirAll(filepath.Join(s.Home().Path, "wal", name), 0o700), push("first"), push("first"), setTerm(10), push("second"), s.ArchiveError())
+	testkit.Must(t, err, os.MkdirAll(filepath.Join(s.Home().Path, "wal", name), 0o700), push("first"), push("first"), setTerm(10), push("second"), s.ArchiveError())
 	has := func(files, want string) {
 		t.Helper()
 		read := exec.CommandContext(t.Context(), "/bin/sh", "-c", "gzip -dc "+files)
@@ -95,22 +55,22 @@ func TestOpenGaussScriptLosesNoSegment(t *testing.T) {
 	}
 	has("replaced/* wal/*/*", "firstsecond")
 
-	must(t, setTerm(9), push("second"), os.RemoveAll(s.Home().Path+"/replaced"))
+	testkit.Must(t, setTerm(9), push("second"), os.RemoveAll(s.Home().Path+"/replaced"))
 	if push("deposed") == nil || !strings.Contains(s.ArchiveError().Error(), "term 10") {
 		t.Errorf("the archiver of a deposed primary reports %v, want the later term", s.ArchiveError())
 	}
 	path = "copy"
-	must(t, push("saved"))
+	testkit.Must(t, push("saved"))
 	has("replaced/* wal/*/*", "savedsecond")
 
-	must(t, setTerm(12), push("second")) // a standby after a failed promotion
+	testkit.Must(t, setTerm(12), push("second")) // a standby after a failed promotion
 	path = "pg_xlog/" + segment
-	must(t, setTerm(11), push("third"))
+	testkit.Must(t, setTerm(11), push("third"))
 	has("wal/*/*", "third")
 
 	path = "copy" // a new primary stores the segment of a predecessor that has archived nothing
 	t.Setenv("GAUSSKIT_ON_PRIMARY", "true")
-	must(t, setTerm(14), push("fourth"), setTerm(11))
+	testkit.Must(t, setTerm(14), push("fourth"), setTerm(11))
 	if path = "pg_xlog/" + segment; push("third") == nil {
 		t.Error("the archiver of term 11 has succeeded after two failovers, want an error")
 	}
@@ -119,11 +79,11 @@ func TestOpenGaussScriptLosesNoSegment(t *testing.T) {
 
 func TestClosedPortIsReportedWithoutTheTool(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
+	testkit.Must(t, err)
 	s := setupIn(t, "")
 	s.Location.Bucket, s.S3.PathStyle = "backups", true
 	s.S3.Host, s.S3.Port, err = net.SplitHostPort(listener.Addr().String())
-	must(t, err, listener.Close())
+	testkit.Must(t, err, listener.Close())
 	if _, err := s.Tool().List(t.Context()); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("List() = %v, want a refused connection", err)
 	}
@@ -133,7 +93,7 @@ func TestArchiveErrorNamesAFullBucket(t *testing.T) {
 	s := setupIn(t, "")
 	for status, want := range map[string]string{"[500] Internal Server Error": "may be full", "[507] Insufficient Storage": "is full"} {
 		output := "ERROR: [104]: archive-push command encountered error(s):\n       repo1: [ServiceError] " + status
-		must(t, os.WriteFile(s.RunDir+"/archive-error", []byte(output), 0o600))
+		testkit.Must(t, os.WriteFile(s.RunDir+"/archive-error", []byte(output), 0o600))
 		if err := s.ArchiveError(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("ArchiveError() after %s = %v, want %q", status, err, want)
 		}

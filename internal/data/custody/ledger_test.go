@@ -4,7 +4,6 @@
 package custody_test
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -14,14 +13,8 @@ import (
 
 	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/format/walfile"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
-
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
 
 // inMemory returns a ledger that keeps the files of both directories in one map.
 func inMemory(files custody.Memory) *custody.Ledger { return &custody.Ledger{Data: files, Run: files} }
@@ -45,8 +38,8 @@ func TestEventsEndTheirDoubts(t *testing.T) {
 		custody.Replaced:  {before, false, false},
 	} {
 		l := inMemory(custody.Memory{})
-		must(t, l.NoteOverwritten(1), l.Data.Write(custody.HeldMarker, "fork 0/2"), l.NoteOpened(3), l.NoteOwnEnd(4), l.NoteShortWAL())
-		must(t, l.AdvanceLastRecord(lastRecord), l.NoteConfirmed(custody.Confirmed{LSN: 5}), l.Clear(event))
+		testkit.Must(t, l.NoteOverwritten(1), l.Data.Write(custody.HeldMarker, "fork 0/2"), l.NoteOpened(3), l.NoteOwnEnd(4), l.NoteShortWAL())
+		testkit.Must(t, l.AdvanceLastRecord(lastRecord), l.NoteConfirmed(custody.Confirmed{LSN: 5}), l.Clear(event))
 		record, err := l.LastRecord()
 		if m := l.Marks(); m.Doubts != before&^want.ended || (m.OwnEnd != 0) != want.ownEnd || (record.Start != 0) != want.record {
 			t.Errorf("event %d leaves the doubts %b, the own end %v and the record %v (%v), want %+v", event, m.Doubts, m.OwnEnd, record, err, want)
@@ -60,9 +53,9 @@ func TestEventsEndTheirDoubts(t *testing.T) {
 func TestFirstEvidenceStands(t *testing.T) {
 	files := custody.Memory{}
 	l := inMemory(files)
-	must(t, l.AdvanceLastRecord(lastRecord), l.Clear(custody.Contained), l.NoteOverwritten(1), l.NoteOpened(2), l.NoteOwnEnd(3), l.NoteShortWAL())
+	testkit.Must(t, l.AdvanceLastRecord(lastRecord), l.Clear(custody.Contained), l.NoteOverwritten(1), l.NoteOpened(2), l.NoteOwnEnd(3), l.NoteShortWAL())
 	before := maps.Clone(files)
-	must(t, l.NoteOverwritten(9), l.NoteOpened(9), l.NoteOwnEnd(9), l.NoteWALGap(), l.Hold(0), l.AdvanceLastRecord(func() custody.LastRecord { return custody.LastRecord{} }))
+	testkit.Must(t, l.NoteOverwritten(9), l.NoteOpened(9), l.NoteOwnEnd(9), l.NoteWALGap(), l.Hold(0), l.AdvanceLastRecord(func() custody.LastRecord { return custody.LastRecord{} }))
 	if !maps.Equal(files, before) || files["last-record.json"] == "" {
 		t.Errorf("the files are %v, want %v with the last record", files, before)
 	}
@@ -79,11 +72,11 @@ func TestUnreadableMarkerIsADoubt(t *testing.T) {
 		} {
 			dir := custody.Disk{Path: t.TempDir(), Replace: write}
 			l := custody.Ledger{Data: dir, Run: dir}
-			must(t, damage(filepath.Join(dir.Path, "pgsql_tmp."+name)), l.Hold(0))
+			testkit.Must(t, damage(filepath.Join(dir.Path, "pgsql_tmp."+name)), l.Hold(0))
 			if m := l.Marks(); !m.Doubts.Has(custody.UnreadableMarker) || !m.Doubts.Has(custody.Held) || !strings.Contains(fmt.Sprint(m.Unreadable), name) {
 				t.Errorf("%s is %s: Marks = %+v, want a hold, and a doubt that names the file", name, kind, m)
 			}
-			if must(t, l.Clear(custody.Replaced)); l.Marks() != (custody.Marks{}) {
+			if testkit.Must(t, l.Clear(custody.Replaced)); l.Marks() != (custody.Marks{}) {
 				t.Errorf("%s was %s: after a copy, Marks = %+v, want none", name, kind, l.Marks())
 			}
 		}
@@ -105,7 +98,7 @@ func TestLastOutsideStart(t *testing.T) {
 	if got := l.LastOutsideStart(5); got != 0 {
 		t.Errorf("before the engine's first start: %d, want 0", got)
 	}
-	must(t, l.NoteLaunch(10, 0), l.NoteLaunch(20, 15))
+	testkit.Must(t, l.NoteLaunch(10, 0), l.NoteLaunch(20, 15))
 	for started, want := range map[int64]int64{0: 15, 20: 15, 30: 30} {
 		if got := l.LastOutsideStart(started); got != want {
 			t.Errorf("LastOutsideStart(%d) = %d, want %d", started, got, want)
@@ -128,7 +121,7 @@ func FuzzMarkerIsNeverIgnored(f *testing.F) {
 
 func TestCopyRemovesUnreadableNotes(t *testing.T) {
 	files := custody.Memory{"confirmed.json": "?", "held-wal.json": "?", "last-record.json": "?"}
-	if must(t, inMemory(files).Clear(custody.Replaced)); len(files) != 0 {
+	if testkit.Must(t, inMemory(files).Clear(custody.Replaced)); len(files) != 0 {
 		t.Errorf("%v remain, and would hold the next rejoin", files)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/internal/data/custody"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func TestLaterCheckReplacesAnEarlierOne(t *testing.T) {
@@ -34,7 +35,7 @@ func TestEachMarkerRaisesOnlyItsDoubts(t *testing.T) {
 		custody.WALGap:                     (*custody.Ledger).NoteWALGap,
 	} {
 		l := inMemory(custody.Memory{})
-		must(t, note(l))
+		testkit.Must(t, note(l))
 		if m := l.Marks(); m.Doubts != want || !m.Allow(custody.Vote) {
 			t.Errorf("%v raises the doubts %b, want %b and a vote", l.Data, m.Doubts, want)
 		}
@@ -43,11 +44,11 @@ func TestEachMarkerRaisesOnlyItsDoubts(t *testing.T) {
 
 func TestBarAndUnflushedNoteCanBeEnded(t *testing.T) {
 	l := inMemory(custody.Memory{})
-	must(t, l.Bar([]string{"a", "b"}, 5), l.SetUnflushed(true))
+	testkit.Must(t, l.Bar([]string{"a", "b"}, 5), l.SetUnflushed(true))
 	if until, barred := l.Barred(); until != 5 || !barred || !l.Unflushed() {
 		t.Errorf("Barred = %v, %t and Unflushed = %t; want 0/5, true and true", until, barred, l.Unflushed())
 	}
-	must(t, l.LiftBar(), l.SetUnflushed(false))
+	testkit.Must(t, l.LiftBar(), l.SetUnflushed(false))
 	if _, barred := l.Barred(); barred || l.Unflushed() {
 		t.Errorf("Barred = %t and Unflushed = %t, want neither", barred, l.Unflushed())
 	}
@@ -55,7 +56,7 @@ func TestBarAndUnflushedNoteCanBeEnded(t *testing.T) {
 
 func TestRepeatedLaunchNeedsNoSpace(t *testing.T) {
 	full := custody.Disk{Path: t.TempDir(), Replace: func(string, string) error { return syscall.ENOSPC }}
-	must(t, os.WriteFile(filepath.Join(full.Path, custody.StartsFile), []byte(`{"launched":10}`), 0o600))
+	testkit.Must(t, os.WriteFile(filepath.Join(full.Path, custody.StartsFile), []byte(`{"launched":10}`), 0o600))
 	if err := (&custody.Ledger{Data: full}).NoteLaunch(10, 0); err != nil {
 		t.Errorf("NoteLaunch = %v, want no write of the same content", err)
 	}
@@ -72,11 +73,11 @@ func TestMarkersWithoutAFreeDescriptor(t *testing.T) {
 	dir := custody.Disk{Path: t.TempDir(), Replace: func(path, text string) error { return os.WriteFile(path, []byte(text), 0o600) }}
 	l := custody.Ledger{Data: dir}
 	var limit syscall.Rlimit
-	must(t, l.Hold(0), l.NoteOpened(5), syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit))
-	must(t, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Max: limit.Max}))
+	testkit.Must(t, l.Hold(0), l.NoteOpened(5), syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit))
+	testkit.Must(t, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Max: limit.Max}))
 	_, found, err := dir.Read(custody.HeldMarker)
 	m := l.Marks()
-	must(t, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &limit))
+	testkit.Must(t, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &limit))
 	if !found || err != nil {
 		t.Errorf("reading an empty marker = %t, %v; want it found", found, err)
 	}
@@ -88,7 +89,7 @@ func TestMarkersWithoutAFreeDescriptor(t *testing.T) {
 // A snapshot of the data directory can bring the held WAL back.
 func TestCopyKeepsAReadableNoteOfHeldWAL(t *testing.T) {
 	l := inMemory(custody.Memory{})
-	must(t, l.NoteHeldWAL(custody.HeldWAL{Term: 3}), l.Clear(custody.Replaced))
+	testkit.Must(t, l.NoteHeldWAL(custody.HeldWAL{Term: 3}), l.Clear(custody.Replaced))
 	if h, err := l.HeldWAL(); h.Term != 3 {
 		t.Errorf("HeldWAL = %+v, %v after a copy; want term 3", h, err)
 	}

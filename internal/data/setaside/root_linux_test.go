@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/internal/data/setaside"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // newUsersHost is like newHost, but gives the database's directories and the named ones to another user.
@@ -23,14 +24,14 @@ func newUsersHost(t *testing.T, more ...string) (string, setaside.Host) {
 	}
 	root, h := newHost(t)
 	h.Owner = atomicfile.Owner{UID: 65534, GID: 65534, Set: true}
-	must(t, errors.Join(os.Chmod(filepath.Dir(root), 0o755), os.Chmod(root, 0o755)))
+	testkit.Must(t, errors.Join(os.Chmod(filepath.Dir(root), 0o755), os.Chmod(root, 0o755)))
 	for _, dir := range []string{"data", "data.run", "wal", "odd space"} {
-		must(t, filepath.WalkDir(filepath.Join(root, dir), func(path string, _ fs.DirEntry, err error) error {
+		testkit.Must(t, filepath.WalkDir(filepath.Join(root, dir), func(path string, _ fs.DirEntry, err error) error {
 			return errors.Join(err, os.Lchown(path, h.Owner.UID, h.Owner.GID))
 		}))
 	}
 	for _, dir := range more {
-		must(t, os.Chown(filepath.Join(root, dir), h.Owner.UID, h.Owner.GID))
+		testkit.Must(t, os.Chown(filepath.Join(root, dir), h.Owner.UID, h.Owner.GID))
 	}
 	return root, h
 }
@@ -39,17 +40,17 @@ func TestRootSetsAsideAndUndoesWithAnyOwners(t *testing.T) {
 	for _, owned := range [][]string{{}, {"."}, {"data.store"}, {".", "data.store"}} {
 		for _, witness := range []bool{false, true} {
 			root, h := newUsersHost(t, owned...)
-			if must(t, os.Mkdir(h.RunDir+"/of-root", 0o700)); witness {
+			if testkit.Must(t, os.Mkdir(h.RunDir+"/of-root", 0o700)); witness {
 				h.DataDir, h.RunDir = "", h.StoreDir+".run"
-				must(t, os.Mkdir(h.RunDir, 0o700))
+				testkit.Must(t, os.Mkdir(h.RunDir, 0o700))
 			}
 			before := contents(t, root)
 			p, err := h.Run(t.Context(), "", accept)
-			if must(t, err); contents(t, root)["data.store.before-"+p.ID+"/etcd/db"] != "records" {
+			if testkit.Must(t, err); contents(t, root)["data.store.before-"+p.ID+"/etcd/db"] != "records" {
 				t.Errorf("the user owns %q: the store was not moved", owned)
 			}
 			_, err = h.Run(t.Context(), p.ID, accept)
-			must(t, err)
+			testkit.Must(t, err)
 			left, _ := filepath.Glob(root + "/*.before-*") // the pattern is valid
 			if got := contents(t, root); !maps.Equal(got, before) || len(left) > 0 {
 				t.Errorf("the user owns %q: after the undo got %v and %v, want %v", owned, got, left, before)
@@ -77,7 +78,7 @@ func TestRootMovesNothingThatTheUserCannot(t *testing.T) {
 		"tablespace": link("/data/pg_tblspc/16384"), "data": link("/data"), "store": link("/data.store"), "run directory": link("/data.run"),
 	} {
 		root, h := newUsersHost(t, ".")
-		must(t, errors.Join(os.Mkdir(root+"/private", 0o755), os.WriteFile(root+"/private/PG_15_1", nil, 0o600), prepare(root)))
+		testkit.Must(t, errors.Join(os.Mkdir(root+"/private", 0o755), os.WriteFile(root+"/private/PG_15_1", nil, 0o600), prepare(root)))
 		_, err := h.Run(t.Context(), "", accept)
 		if left, _ := os.ReadDir(root + "/private"); err == nil || len(left) != 1 || left[0].Name() != "PG_15_1" {
 			t.Errorf("%s: got the error %v and the entries %v, want an error and root's directory unchanged", name, err, left)

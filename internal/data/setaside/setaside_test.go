@@ -14,14 +14,8 @@ import (
 
 	"github.com/gausskit/gausskit/internal/data/setaside"
 	"github.com/gausskit/gausskit/internal/host/filelock"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func accept(*setaside.Plan) error { return nil }
 
@@ -29,23 +23,23 @@ func accept(*setaside.Plan) error { return nil }
 // a server of another version.
 func newHost(t *testing.T) (root string, h setaside.Host) {
 	root, err := filepath.EvalSymlinks(t.TempDir())
-	must(t, err)
+	testkit.Must(t, err)
 	for name, text := range map[string]string{
 		"data/PG_VERSION": "15\n", "data/base/1/1": "rows", "data/pg_tblspc/.keep": "", "wal/000000010000000000000001": "wal",
 		"wal/archive_status/000000010000000000000001.ready": "", "odd space/PG_15_1/5/7": "cold rows", "odd space/PG_14_1/5/7": "other rows",
 		"data.store/etcd/db": "records", "data.run/records.json": "{}", "data.run/server.log": "log", "data.run/password": "secret",
 	} {
-		must(t, os.MkdirAll(filepath.Dir(filepath.Join(root, name)), 0o700))
-		must(t, os.WriteFile(filepath.Join(root, name), []byte(text), 0o600))
+		testkit.Must(t, os.MkdirAll(filepath.Dir(filepath.Join(root, name)), 0o700))
+		testkit.Must(t, os.WriteFile(filepath.Join(root, name), []byte(text), 0o600))
 	}
-	must(t, errors.Join(os.Symlink(root+"/wal", root+"/data/pg_wal"), os.Symlink(root+"/odd space", root+"/data/pg_tblspc/16384")))
+	testkit.Must(t, errors.Join(os.Symlink(root+"/wal", root+"/data/pg_wal"), os.Symlink(root+"/odd space", root+"/data/pg_tblspc/16384")))
 	return root, setaside.Host{DataDir: root + "/data", RunDir: root + "/data.run", StoreDir: root + "/data.store", Keep: []string{root + "/data.run/password"}}
 }
 
 // contents returns the files and links below root, without those of the command itself.
 func contents(t *testing.T, root string) map[string]string {
 	all := map[string]string{}
-	must(t, filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+	testkit.Must(t, filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
 		}
@@ -68,7 +62,7 @@ func TestSetAsideAndUndo(t *testing.T) {
 	root, h := newHost(t)
 	before := contents(t, root)
 	p, err := h.Run(t.Context(), "", accept)
-	must(t, err)
+	testkit.Must(t, err)
 	aside := ".before-" + p.ID
 	after := contents(t, root)
 	for name, want := range map[string]string{
@@ -85,9 +79,9 @@ func TestSetAsideAndUndo(t *testing.T) {
 	}
 
 	// A failed restore leaves files in the tablespace, but no link to it.
-	must(t, os.WriteFile(root+"/odd space/PG_15_1", []byte("restored"), 0o600))
+	testkit.Must(t, os.WriteFile(root+"/odd space/PG_15_1", []byte("restored"), 0o600))
 	undo, err := h.Run(t.Context(), p.ID, accept)
-	must(t, err)
+	testkit.Must(t, err)
 	before["odd space.before-"+undo.ID+"/PG_15_1"] = "restored"
 	if got := contents(t, root); !maps.Equal(got, before) {
 		t.Errorf("after the undo: got %v, want %v", got, before)
@@ -105,9 +99,9 @@ func TestRefusalChangesNothing(t *testing.T) {
 		t.Errorf("with an unknown ID: got %v, want a refusal", err)
 	}
 	claim, err := os.Open(h.RunDir + "/claim")
-	must(t, err)
+	testkit.Must(t, err)
 	defer claim.Close()
-	must(t, filelock.Try(claim))
+	testkit.Must(t, filelock.Try(claim))
 	if _, err := h.Run(t.Context(), "", accept); !errors.Is(err, setaside.ErrRefused) {
 		t.Errorf("with a running manager: got %v, want a refusal", err)
 	}
@@ -127,9 +121,9 @@ func TestInterruptedPlanIsFinished(t *testing.T) {
 	if err == nil || errors.Is(err, setaside.ErrRefused) || setaside.CheckFinished(h.RunDir) == nil {
 		t.Fatalf("got %v, want a failure that keeps the member from starting", err)
 	}
-	must(t, os.Remove(obstacle))
+	testkit.Must(t, os.Remove(obstacle))
 	p, err := h.Run(t.Context(), "", accept)
-	must(t, errors.Join(err, setaside.CheckFinished(h.RunDir)))
+	testkit.Must(t, errors.Join(err, setaside.CheckFinished(h.RunDir)))
 	if got := contents(t, root)["odd space.before-"+p.ID+"/PG_15_1/5/7"]; got != "cold rows" {
 		t.Errorf("the tablespace that was set aside has %q, want its rows", got)
 	}
@@ -138,9 +132,9 @@ func TestInterruptedPlanIsFinished(t *testing.T) {
 // TestLinksOfAnInterruptedRestoreAreNotFollowed has links that may point into a backup.
 func TestLinksOfAnInterruptedRestoreAreNotFollowed(t *testing.T) {
 	root, h := newHost(t)
-	must(t, os.WriteFile(h.RunDir+"/restore.unchecked", nil, 0o600))
+	testkit.Must(t, os.WriteFile(h.RunDir+"/restore.unchecked", nil, 0o600))
 	_, err := h.Run(t.Context(), "", accept)
-	must(t, err)
+	testkit.Must(t, err)
 	if got := contents(t, root)["odd space/PG_15_1/5/7"]; got != "cold rows" {
 		t.Errorf("the linked directory has %q, want it unchanged", got)
 	}
@@ -152,7 +146,7 @@ func FuzzJournal(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		h, no := setaside.Host{RunDir: t.TempDir()}, errors.New("not confirmed")
-		must(t, os.WriteFile(h.RunDir+"/set-aside.json", []byte(text), 0o600))
+		testkit.Must(t, os.WriteFile(h.RunDir+"/set-aside.json", []byte(text), 0o600))
 		if p, err := h.Run(t.Context(), "", func(*setaside.Plan) error { return no }); err == nil && len(p.Moves) > 0 {
 			t.Errorf("the journal %q was executed without a confirmation", text)
 		}
@@ -163,11 +157,11 @@ func TestUndoNotesSubscriptions(t *testing.T) {
 	for size, want := range map[int]bool{8: false, 24: true} {
 		_, h := newHost(t)
 		p, err := h.Run(t.Context(), "", accept)
-		must(t, err)
+		testkit.Must(t, err)
 		dir := filepath.Join(h.DataDir, "pg_logical")
-		must(t, errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, "replorigin_checkpoint"), make([]byte, size), 0o600)))
+		testkit.Must(t, errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, "replorigin_checkpoint"), make([]byte, size), 0o600)))
 		undo, err := h.Run(t.Context(), p.ID, accept)
-		must(t, err)
+		testkit.Must(t, err)
 		if undo.Subscribes != want {
 			t.Errorf("with %d bytes of origins, Subscribes = %t, want %t", size, undo.Subscribes, want)
 		}
@@ -177,16 +171,16 @@ func TestUndoNotesSubscriptions(t *testing.T) {
 func TestArchiveOnTheWALVolumeStays(t *testing.T) {
 	root, h := newHost(t)
 	for _, dir := range []string{"/wal/archive", "/data.run/unarchived"} {
-		must(t, errors.Join(os.Mkdir(root+dir, 0o700), os.WriteFile(root+dir+"/000000010000000000000001", []byte("wal"), 0o600)))
+		testkit.Must(t, errors.Join(os.Mkdir(root+dir, 0o700), os.WriteFile(root+dir+"/000000010000000000000001", []byte("wal"), 0o600)))
 	}
 	if setaside.HasRun(h.RunDir) {
 		t.Error("HasRun is true on a new host")
 	}
 	p, err := h.Run(t.Context(), "", accept)
-	must(t, err)
+	testkit.Must(t, err)
 	for _, dir := range []string{root + "/wal/archive", p.Backlog} {
 		_, err := os.Stat(dir + "/000000010000000000000001")
-		must(t, err)
+		testkit.Must(t, err)
 	}
 	if !setaside.HasRun(h.RunDir) {
 		t.Error("HasRun is false after a run")

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
+//go:build long && unix
 
 package verify_test
 
@@ -15,8 +15,8 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/internal/data/verify"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // applicationObjects has functions that the planner calls. The function spy logs its rights, also after it has reset
@@ -53,7 +53,6 @@ func wantIntact(t *testing.T, o verify.Options) {
 }
 
 func TestUsersCodeHasOnlyItsOwnersRights(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	c := pgtest.New(t, "autovacuum = off", "logging_collector = on", "log_filename = 'calls'", "constraint_exclusion = on")
 	p := c.Primary
 	p.SQL(applicationObjects, "SET ROLE app", filledTable("plain"), filledTable("secured"), "ALTER TABLE secured ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY")
@@ -73,7 +72,7 @@ func TestUsersCodeHasOnlyItsOwnersRights(t *testing.T) {
 	})
 	for _, s := range c.Servers {
 		log, err := os.ReadFile(filepath.Join(s.DataDir, "log", "calls"))
-		must(t, err)
+		testkit.Must(t, err)
 		roles := map[string]bool{}
 		for _, call := range regexp.MustCompile(`runs as <(\w+)>`).FindAllSubmatch(log, -1) {
 			roles[string(call[1])] = true
@@ -84,7 +83,7 @@ func TestUsersCodeHasOnlyItsOwnersRights(t *testing.T) {
 	}
 	t.Run("an older command gets its own digests or none", func(t *testing.T) {
 		oid, err := strconv.ParseInt(p.SQL("SELECT 'partial'::regclass::oid"), 10, 64)
-		must(t, err)
+		testkit.Must(t, err)
 		want := p.SQL("SELECT abs(hashtidextended(ctid, hashint4extended(id, 1))) FROM partial")
 		if values, f := verify.ScanForOlderCommand(t.Context(), connector(p), oid); f != nil || fmt.Sprint(values) != "["+want+"]" {
 			t.Errorf("with a reader: digests %v and finding %v, want %s", values, f, want)
@@ -113,7 +112,7 @@ func TestUsersCodeHasOnlyItsOwnersRights(t *testing.T) {
 func keepRunning(t *testing.T, s *pgtest.Server, sql string) {
 	t.Helper()
 	conn, err := connector(s)(t.Context(), "postgres")
-	must(t, err)
+	testkit.Must(t, err)
 	var writer sync.WaitGroup
 	t.Cleanup(writer.Wait)
 	writer.Go(func() {
@@ -127,7 +126,6 @@ func keepRunning(t *testing.T, s *pgtest.Server, sql string) {
 }
 
 func TestCheckLeavesStatisticsAndOtherServersAlone(t *testing.T) {
-	longtest.Skip(t, "starts a real server")
 	c := pgtest.New(t, "autovacuum = off", "shared_preload_libraries = pg_stat_statements", "allow_system_table_mods = on",
 		"logging_collector = on", "log_filename = 'statements'", "log_statement = all")
 	p := c.Primary
@@ -145,7 +143,7 @@ func TestCheckLeavesStatisticsAndOtherServersAlone(t *testing.T) {
 		t.Errorf("the statistics count %s scans, want none", got)
 	}
 	log, err := os.ReadFile(filepath.Join(p.DataDir, "log", "statements"))
-	must(t, err)
+	testkit.Must(t, err)
 	for table, want := range map[string]bool{"nearby": true, "sharded": false} {
 		if got := regexp.MustCompile(`(COPY|FROM|ONLY) public\.` + table).Match(log); got != want {
 			t.Errorf("the check has queried %s: %t, want %t", table, got, want)

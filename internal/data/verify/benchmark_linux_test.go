@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package verify_test
 
 import (
@@ -13,17 +15,18 @@ import (
 
 	"github.com/gausskit/gausskit/internal/data/verify"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // processorSeconds adds the user and system times that begin at a field of /proc/PID/stat.
 func processorSeconds(b *testing.B, pid string, field int) (seconds float64) {
 	const ticksPerSecond, firstAfterName = 100, 3
 	stat, err := os.ReadFile("/proc/" + pid + "/stat")
-	must(b, err)
+	testkit.Must(b, err)
 	_, rest, _ := strings.Cut(string(stat), ") ")
 	for _, text := range strings.Fields(rest)[field-firstAfterName:][:2] {
 		ticks, err := strconv.ParseFloat(text, 64)
-		must(b, err)
+		testkit.Must(b, err)
 		seconds += ticks / ticksPerSecond
 	}
 	return seconds
@@ -38,7 +41,7 @@ func BenchmarkQuickWithManyTables(b *testing.B) {
 		p.SQL(fmt.Sprintf(`DO $$BEGIN FOR i IN %d..%d LOOP EXECUTE format('CREATE TABLE t%%1$s (id int PRIMARY KEY); INSERT INTO t%%1$s VALUES (1)', i); END LOOP; END$$`, first, first+perStatement-1))
 	}
 	lock, err := os.ReadFile(filepath.Join(p.DataDir, "postmaster.pid"))
-	must(b, err)
+	testkit.Must(b, err)
 	postmaster := strings.Fields(string(lock))[0]
 	for _, variant := range [][2]string{{"plain", "CHECKPOINT"}, {"amcheck", "CREATE EXTENSION amcheck"}} {
 		p.SQL(variant[1])

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
+//go:build long && unix
 
 package verify_test
 
@@ -19,6 +19,7 @@ import (
 
 	"github.com/gausskit/gausskit/internal/data/verify"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func login(s *pgtest.Server, args ...string) []string {
@@ -46,7 +47,7 @@ func BenchmarkAgainstAmcheck(b *testing.B) {
 	size := 64
 	if text := os.Getenv("GAUSSKIT_VERIFY_MIB"); text != "" {
 		_, err := fmt.Sscan(text, &size)
-		must(b, err)
+		testkit.Must(b, err)
 	}
 	c := loaded(b, size)
 	var peak memoryPeak

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
+//go:build long && unix
 
 package verify_test
 
@@ -21,8 +21,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/internal/data/verify"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // serve starts an agent for each server, and returns the options that check all of them.
@@ -47,7 +47,7 @@ func serveWith(t testing.TB, c *pgtest.Cluster, connector func(*pgtest.Server) v
 func check(t testing.TB, o verify.Options) verify.Result {
 	t.Helper()
 	result, err := verify.Cluster(t.Context(), o)
-	must(t, err)
+	testkit.Must(t, err)
 	return result
 }
 
@@ -85,7 +85,6 @@ func silentDamage() []damage {
 // A standby whose snapshots are older than the primary's has deleted rows whose TOAST values are gone. Here a
 // prepared transaction keeps the snapshots old, and pg_surgery removes the values.
 func TestOnlyVisibleRowsNeedTheirToastValues(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	c := pgtest.New(t, "autovacuum = off", "max_prepared_transactions = 1")
 	p := c.Primary
 	if p.SQL("SELECT count(*) FROM pg_available_extensions WHERE name = 'pg_surgery'") == "0" {
@@ -119,7 +118,6 @@ func TestOnlyVisibleRowsNeedTheirToastValues(t *testing.T) {
 // TestEmptiedFileOfASmallTable truncates tables that have no index to show the loss. With checksums, the
 // primary's first read of a page logs its image, and replay restores the standby's file from that.
 func TestEmptiedFileOfASmallTable(t *testing.T) {
-	longtest.Skip(t, "restarts real servers")
 	c := pgtest.New(t, "autovacuum = off", "wal_log_hints = on")
 	p := c.Primary
 	a := c.Standby("a", p)
@@ -143,7 +141,6 @@ func TestEmptiedFileOfASmallTable(t *testing.T) {
 }
 
 func TestClusterFindsEachKindOfDamage(t *testing.T) {
-	longtest.Skip(t, "restarts real servers")
 	c := pgtest.New(t, "max_prepared_transactions = 2", "autovacuum = off")
 	p := c.Primary
 	all := append(physicalDamage(), silentDamage()...)
@@ -243,7 +240,6 @@ var maintenance = []string{
 }
 
 func TestNoFalseReportBesideAWorkload(t *testing.T) {
-	longtest.Skip(t, "checks three real servers repeatedly")
 	c := pgtest.New(t, "max_prepared_transactions = 2", "autovacuum_naptime = 1", "synchronous_commit = remote_apply", "max_wal_size = 64MB")
 	p := c.Primary
 	p.SQL(untidy...)
@@ -299,7 +295,6 @@ func TestNoFalseReportBesideAWorkload(t *testing.T) {
 }
 
 func TestInterruptedCheckLeavesNothing(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	c := pgtest.New(t)
 	c.Standby("a", c.Primary)
 	o := serve(t, c)

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
+//go:build long && unix
 
 package verify_test
 
@@ -18,8 +18,8 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/gausskit/gausskit/internal/data/verify"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // gaussCatalogs adds the objects that the queries for openGauss use.
@@ -48,7 +48,6 @@ func (c gaussNames) Write(message []byte) (int, error) {
 
 // TestOpenGaussSteps uses PostgreSQL, which plans queries and computes checksums as openGauss does.
 func TestOpenGaussSteps(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	p := pgtest.New(t, "autovacuum = off", "allow_system_table_mods = on").Primary
 	p.SQL(gaussCatalogs, `CREATE ROLE app; GRANT ALL ON SCHEMA public TO app; CREATE SCHEMA theirs AUTHORIZATION app;
 CREATE TABLE ours (id int PRIMARY KEY); CREATE TABLE theirs.guest (id int); SET ROLE app;
@@ -57,9 +56,9 @@ CREATE FUNCTION f() RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$BEGIN
   IF current_setting('application_name') = 'gausskit:verify' THEN RAISE 'called by the check'; END IF; RETURN 0; END$$;
 RESET ROLE; CREATE TABLE borrowed (id int); CREATE INDEX ON borrowed (id) WHERE id > f()`, "CHECKPOINT")
 	plain, err := connector(p)(t.Context(), "postgres")
-	must(t, err)
+	testkit.Must(t, err)
 	cfg, dial := plain.Config(), plain.Config().DialFunc
-	must(t, plain.Close(t.Context()))
+	testkit.Must(t, plain.Close(t.Context()))
 	cfg.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(ctx, network, address)
 		return gaussNames{conn}, err
@@ -68,7 +67,7 @@ RESET ROLE; CREATE TABLE borrowed (id int); CREATE INDEX ON borrowed (id) WHERE 
 	want := func(name, kind, between, access string, damage verify.Kind) {
 		t.Helper()
 		oid, err := strconv.ParseInt(p.SQL("SELECT '"+name+"'::regclass::oid"), 10, 64)
-		must(t, err)
+		testkit.Must(t, err)
 		got, f := verify.CheckAsGauss(t.Context(), connect, oid, kind, func() { p.SQL(between) })
 		if f == nil {
 			f = &verify.Finding{}
@@ -93,7 +92,7 @@ RESET ROLE; CREATE TABLE borrowed (id int); CREATE INDEX ON borrowed (id) WHERE 
 	want("items", "r", nothing, "copy", verify.InvalidPage)
 	p.SQL("CREATE TABLE split (id int PRIMARY KEY); INSERT INTO pg_partition VALUES (1, 'split_pkey'::regclass, pg_relation_filenode('items_pkey'), 0, 'x')")
 	want("split", "r", nothing, "copy", verify.InvalidPage)
-	must(t, os.Remove(index))
+	testkit.Must(t, os.Remove(index))
 	want("items", "r", nothing, "copy", verify.MissingFile)
 
 	for _, step := range []struct{ sql, want string }{

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
+//go:build long && unix
 
 package verify_test
 
@@ -11,14 +11,13 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/internal/data/verify"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestOutdatedFileIsNotSentToTheStandbys puts back older files on the primary. Their rows have no hint bits, so
 // reading them would log the pages.
 func TestOutdatedFileIsNotSentToTheStandbys(t *testing.T) {
-	longtest.Skip(t, "restarts real servers")
 	c := pgtest.New(t, "autovacuum = off", "wal_log_hints = on")
 	p := c.Primary
 	a := c.Standby("a", p, "wal_retrieve_retry_interval = 2s")
@@ -27,7 +26,7 @@ func TestOutdatedFileIsNotSentToTheStandbys(t *testing.T) {
 	var all []damage
 	for _, table := range []string{"small", "large"} {
 		old, err := os.ReadFile(fileOf(p, table))
-		must(t, err)
+		testkit.Must(t, err)
 		all = append(all, damage{table, "", verify.OutdatedPage, func(t testing.TB, path string) { edit(t, path, func([]byte) []byte { return old }) }})
 		p.SQL("INSERT INTO " + table + " SELECT generate_series(1, 50)")
 	}
@@ -55,7 +54,6 @@ func TestOutdatedFileIsNotSentToTheStandbys(t *testing.T) {
 // TestShortFileIsFoundByTwoStandbys cuts tables between pages. They have no index and no visibility map, so the
 // primary cannot notice that by itself.
 func TestShortFileIsFoundByTwoStandbys(t *testing.T) {
-	longtest.Skip(t, "restarts real servers")
 	c := pgtest.New(t, "autovacuum = off")
 	p := c.Primary
 	a, b := c.Standby("a", p), c.Standby("b", p)
@@ -66,7 +64,7 @@ func TestShortFileIsFoundByTwoStandbys(t *testing.T) {
 	o := serve(t, c)
 	settle(c)
 	cutTo := func(blocks int64) func(testing.TB, string) {
-		return func(t testing.TB, path string) { must(t, os.Truncate(path, blocks*8192)) }
+		return func(t testing.TB, path string) { testkit.Must(t, os.Truncate(path, blocks*8192)) }
 	}
 	all := []damage{{"cut", "", verify.TruncatedFile, cutTo(50)}, {"emptied", "", verify.TruncatedFile, cutTo(0)}}
 	plant(t, p, all)

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
+//go:build long && unix
 
 package verify_test
 
@@ -14,8 +14,8 @@ import (
 
 	"github.com/gausskit/gausskit/internal/data/datacheck"
 	"github.com/gausskit/gausskit/internal/data/verify"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // passes repeats the test behind a finding as a manager does.
@@ -23,7 +23,7 @@ func passes(t *testing.T, s *pgtest.Server, f *datacheck.Finding) bool {
 	t.Helper()
 	r := verify.Repeater{Connect: connector(s)}
 	files, err := r.Files(t.Context(), *f)
-	if must(t, err); f.Files == "" {
+	if testkit.Must(t, err); f.Files == "" {
 		f.Files = files
 	}
 	report, err := r.Repeat(t.Context(), *f)
@@ -31,7 +31,6 @@ func passes(t *testing.T, s *pgtest.Server, f *datacheck.Finding) bool {
 }
 
 func TestRepeatedTestPassesOnlyAfterARepair(t *testing.T) {
-	longtest.Skip(t, "restarts real servers")
 	c := pgtest.New(t, "autovacuum = off")
 	p := c.Primary
 	all := []damage{{"changed", "", verify.RowsDiffer, changeValue}, {"disordered", "_pkey", verify.CorruptIndex, func(t testing.TB, path string) {
@@ -77,7 +76,6 @@ func TestRepeatedTestPassesOnlyAfterARepair(t *testing.T) {
 }
 
 func TestMissingLibraryIsNoDamage(t *testing.T) {
-	longtest.Skip(t, "starts a real server")
 	c := pgtest.New(t)
 	p := c.Primary
 	library := filepath.Join(p.DataDir, "late.so")
@@ -96,7 +94,7 @@ func TestMissingLibraryIsNoDamage(t *testing.T) {
 	}
 	for _, installed := range []bool{false, true} {
 		if installed {
-			must(t, os.Symlink(p.SQL("SELECT setting FROM pg_config WHERE name = 'PKGLIBDIR'")+"/seg.so", library))
+			testkit.Must(t, os.Symlink(p.SQL("SELECT setting FROM pg_config WHERE name = 'PKGLIBDIR'")+"/seg.so", library))
 		}
 		for _, f := range records {
 			if got := passes(t, p, &f); got != installed {

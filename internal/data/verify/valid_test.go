@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
+//go:build long && unix
 
 package verify_test
 
@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
 )
 
@@ -36,7 +35,6 @@ var extreme = []string{
 }
 
 func TestExtremeDataIsIntact(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	c := pgtest.New(t, "autovacuum = off", "shared_buffers = 64MB")
 	c.Standby("a", c.Primary)
 	c.Primary.SQL(extreme...)
@@ -47,7 +45,6 @@ func TestExtremeDataIsIntact(t *testing.T) {
 }
 
 func TestFullDiskAndVacuumLeaveValidFiles(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	c := pgtest.New(t, "autovacuum = off", "shared_buffers = 64MB", "bgwriter_lru_maxpages = 0")
 	p := c.Primary
 	p.SQL(filledTable("extended"), filledTable("shrinking"), "VACUUM shrinking")

@@ -24,7 +24,6 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/internal/host/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -106,7 +105,7 @@ func runEnv(t testing.TB, env []string, name string, args ...string) output {
 }
 
 // must runs a program that must exit with status 0.
-func must(t testing.TB, name string, args ...string) output {
+func mustRun(t testing.TB, name string, args ...string) output {
 	t.Helper()
 	out := run(t, name, args...)
 	if out.exit != 0 {
@@ -137,7 +136,7 @@ func newNodes(t testing.TB, n int, more ...string) []*node {
 		nd := &node{t: t, name: fmt.Sprintf("dn%d", i+1), dir: filepath.Join(base, fmt.Sprintf("n%d", i+1))}
 		nd.port, nd.dcf = freePorts(t)
 		nodes = append(nodes, nd)
-		must(t, "gs_initdb", "-D", nd.dir, "--nodename="+nd.name, "-U", owner, "-w", password)
+		mustRun(t, "gs_initdb", "-D", nd.dir, "--nodename="+nd.name, "-U", owner, "-w", password)
 		t.Cleanup(nd.cleanup)
 	}
 	for _, nd := range nodes {
@@ -260,7 +259,7 @@ func (n *node) query() opengauss.Query {
 func (n *node) eventually(what string, cond func() bool) {
 	n.t.Helper()
 	if !testkit.Poll(90*time.Second, cond) {
-		longtest.TimedOut(n.t, "%s: timed out waiting until %s\n%s", n.name, what, n.ctl("query").text)
+		n.t.Fatalf("%s: timed out waiting until %s\n%s", n.name, what, n.ctl("query").text)
 	}
 }
 
@@ -311,18 +310,6 @@ func (n *node) exec(statements ...string) {
 		}
 	}
 	conn.Close(context.Background())
-}
-
-// number runs a query as the initial user and returns its single numeric result.
-func (n *node) number(query string) int {
-	n.t.Helper()
-	conn := n.admin()
-	defer conn.Close(context.Background())
-	var v int
-	if err := conn.QueryRow(n.t.Context(), query).Scan(&v); err != nil {
-		n.t.Fatalf("%s: query %q failed: %v", n.name, query, err)
-	}
-	return v
 }
 
 // rows returns the number of rows in table t, or -1 if the query fails.

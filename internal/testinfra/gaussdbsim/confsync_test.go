@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package gaussdbsim_test
 
 import (
@@ -9,8 +11,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // conf returns the lines of postgresql.conf that set a parameter.
@@ -50,7 +50,6 @@ func (n *node) reload() {
 // member-specific parameters. The behavior depends on the strategy that each server was started
 // with.
 func TestConfigurationSync(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	for _, c := range []struct {
 		primary, standby string

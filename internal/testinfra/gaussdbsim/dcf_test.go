@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package gaussdbsim_test
 
 import (
@@ -14,7 +16,6 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/datadir"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // group starts a DCF group of n servers. They are copies of one database, as the library requires.
@@ -83,7 +84,6 @@ func without(nodes []*node, gone ...*node) []*node {
 }
 
 func TestDCFMajority(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nodes := group(t, 3)
 	first := leader(nodes)
@@ -123,7 +123,6 @@ func TestDCFMajority(t *testing.T) {
 // TestCheckpointInAnIdleDCFGroupWritesAnEntry verifies that a checkpoint in an idle group produces an entry for the followers
 // to acknowledge.
 func TestCheckpointInAnIdleDCFGroupWritesAnEntry(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	first := leader(group(t, 3))
 	first.exec("create table t(id int primary key, v text)")
@@ -133,7 +132,6 @@ func TestCheckpointInAnIdleDCFGroupWritesAnEntry(t *testing.T) {
 }
 
 func TestDCFMinority(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nodes := group(t, 3)
 	first := leader(nodes)
@@ -173,7 +171,6 @@ func TestDCFMinority(t *testing.T) {
 // TestOnlyDCFNodeLeadsButStaysAStandby verifies that the only node of a DCF group becomes the DCF leader immediately, but
 // that its database server remains a standby.
 func TestOnlyDCFNodeLeadsButStaysAStandby(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nd := group(t, 1)[0]
 	nd.eventually("a leader", func() bool {
@@ -189,7 +186,6 @@ func TestOnlyDCFNodeLeadsButStaysAStandby(t *testing.T) {
 // TestDCFNewNodeLeaves verifies that removing a node immediately after adding it crashes the nodes
 // that have not yet connected to it.
 func TestDCFNewNodeLeaves(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nodes := group(t, 3)
 	first := leader(nodes)

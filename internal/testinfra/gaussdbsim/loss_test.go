@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package gaussdbsim_test
 
 import (
@@ -14,7 +16,6 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // writer inserts rows until the server fails, and returns the acknowledged rows.
@@ -98,7 +99,6 @@ func position(n *node) (end ha.LSN) {
 // TestNothingConfirmedIsLost kills primaries under load. The more advanced standby must have every
 // acknowledged row, because each commit waits for one of the two standbys.
 func TestNothingConfirmedIsLost(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nodes := cluster(t, 3, "synchronous_standby_names = 'ANY 1 (dn1, dn2, dn3)'")
 	primary := nodes[0]
@@ -131,7 +131,6 @@ func TestNothingConfirmedIsLost(t *testing.T) {
 // TestNothingConfirmedIsLostByMajority kills primaries under load with DCF, which elects the new
 // primary itself.
 func TestNothingConfirmedIsLostByMajority(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nodes := group(t, 3)
 	primary := leader(nodes)
@@ -152,7 +151,6 @@ func TestNothingConfirmedIsLostByMajority(t *testing.T) {
 
 // TestDCFRolesAndMembersChange changes a member's role and the member list.
 func TestDCFRolesAndMembersChange(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nodes := group(t, 4)
 	first := leader(nodes)

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package gaussdbsim_test
 
 import (
@@ -10,13 +12,11 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestMainStandby verifies that the cross-region standby reports its role, streams over its own
 // channel, serves cascade standbys, rejects writes, and cannot be promoted.
 func TestMainStandby(t *testing.T) {
-	longtest.Skip(t, "starts servers")
 	t.Parallel()
 	nodes := cluster(t, 3, "synchronous_commit = local")
 	a, b, c := nodes[0], nodes[1], nodes[2]

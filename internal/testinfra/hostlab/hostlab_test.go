@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package hostlab_test
 
@@ -223,7 +223,6 @@ func (l *lab) shows(i int, rows ...string) {
 // setting a password at the first start, full copies, a rewind without a copy, and a cascade
 // standby.
 func TestMembersOnSeparateHosts(t *testing.T) {
-	longtest.Skip(t, "starts real servers")
 	for _, kind := range []string{"postgres", "opengauss"} {
 		t.Run(kind, func(t *testing.T) {
 			if kind == "postgres" {

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package hostlab
 
@@ -94,10 +94,10 @@ func again(t *testing.T) {
 	switch result := transcript.Tests[t.Name()]; {
 	case result == nil:
 		t.Fatalf("the test did not start in a network of its own: %v", err)
-	case result.OnlyTimedOut():
-		longtest.TimedOut(t, "timed out in a network of its own")
 	case err != nil:
 		t.Fatalf("in a network of its own: %v", err)
+	case result.IsTimed():
+		longtest.Timed(t)
 	case result.NeedsNewer():
 		longtest.NeedsNewer(t, "needs a later version of PostgreSQL")
 	case result.State == longtest.Skipped:

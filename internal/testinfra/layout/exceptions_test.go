@@ -28,7 +28,6 @@ func knownLongConditions() map[string]int {
 		"internal/format/guc":                  1,
 		"internal/testinfra/cmd/haexplore":     1,
 		"internal/testinfra/cmd/hasim":         1,
-		"internal/testinfra/cmd/testall":       1,
 		"internal/testinfra/gaussdbsim/server": 8,
 		"internal/testinfra/gaussdbsim/sql":    8,
 		"internal/testinfra/gaussdbsim/tools":  1,

@@ -22,8 +22,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // known declares the variables that the documentation's examples use but do not declare.
@@ -45,34 +43,6 @@ const known = `
 // harmless matches the compile errors that occur only because an example is a fragment of a
 // program. An undeclared variable has no type, so its uses are not checked.
 var harmless = regexp.MustCompile(`^(undefined: [a-z]\w*$|declared and not used|missing return|no new variables|".*" imported and not used|.* is not used|.*\(no value\) used as)`) // read-only
-
-// TestExamplesOnPagesCompile type-checks all Go examples in the documentation, including their
-// parameters, fields and results.
-func TestExamplesOnPagesCompile(t *testing.T) {
-	longtest.Skip(t, "compiles all public packages")
-	packages, err := exportedPackages()
-	if err != nil {
-		t.Fatal(err)
-	}
-	block := regexp.MustCompile("(?ms)^( *)```go\n(.*?)^ *```")
-	_, texts := tree(t)
-	found := 0
-	for _, page := range texts {
-		if path.Ext(page.Path) != ".md" || !strings.HasPrefix(page.Path, "docs/") && page.Path != "README.md" {
-			continue
-		}
-		for _, m := range block.FindAllSubmatchIndex(page.Src, -1) {
-			found++
-			line := 1 + bytes.Count(page.Src[:m[4]], []byte("\n"))
-			for _, err := range packages.check(string(page.Src[m[4]:m[5]])) {
-				t.Errorf("%s: the example at line %d: %v", page.Path, line, err)
-			}
-		}
-	}
-	if found == 0 {
-		t.Error("no examples found")
-	}
-}
 
 // exports holds the compiled packages of the module and their dependencies.
 type exports struct {

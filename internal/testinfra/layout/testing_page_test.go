@@ -4,6 +4,7 @@
 package layout_test
 
 import (
+	"bytes"
 	"os"
 	"regexp"
 	"slices"
@@ -11,36 +12,44 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/internal/testinfra/layout"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
-// TestManualListsEachMakeTarget checks that docs/internals/testing.md lists exactly the targets of the Makefile, and that
-// each variable named on that page is in use.
-func TestManualListsEachMakeTarget(t *testing.T) {
-	page, err := os.ReadFile(root + "/docs/internals/testing.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+// TestNamedMakeTargetsExist checks each make command in the manual, the comments and the scripts.
+func TestNamedMakeTargetsExist(t *testing.T) {
 	makefile, err := os.ReadFile(root + "/Makefile")
-	if err != nil {
-		t.Fatal(err)
+	testkit.Must(t, err)
+	files, texts := tree(t)
+	texts = slices.Clone(texts)
+	for _, f := range files {
+		texts = append(texts, layout.Text{Path: f.Path, Src: f.Src})
 	}
-	names := func(pattern string, text []byte) []string {
-		var out []string
-		for _, m := range regexp.MustCompile(pattern).FindAllSubmatch(text, -1) {
-			out = append(out, string(m[1]))
+	inProse := regexp.MustCompile("`make ([a-z]+)[` ]|(?m:^make ([a-z]+)(?:$| +[A-Z#]))")
+	inComment := regexp.MustCompile(`(?m)^\s*(?://|#) .*"make ([a-z]+)[" ]`)
+	for _, text := range texts {
+		command := inComment
+		if strings.HasSuffix(text.Path, ".md") && text.Path != "CHANGELOG.md" {
+			command = inProse
 		}
-		slices.Sort(out)
-		return slices.Compact(out)
+		if !bytes.Contains(text.Src, []byte("make ")) {
+			continue
+		}
+		for _, m := range command.FindAllSubmatch(text.Src, -1) {
+			if target := string(bytes.Join(m[1:], nil)); !strings.Contains(string(makefile), "\n"+target+":") {
+				t.Errorf("%s names make %s, which is not a target of the Makefile", text.Path, target)
+			}
+		}
 	}
-	there, told := names(`(?m)^([a-z]+):.*## `, makefile), names("(?m)^\\| `make ([a-z]+)` \\|", page)
-	there = slices.DeleteFunc(there, func(name string) bool { return name == "help" })
-	if len(there) == 0 || !slices.Equal(there, told) {
-		t.Errorf("docs/internals/testing.md has the targets\n%v, the Makefile\n%v", told, there)
-	}
+}
+
+// TestNamedTestVariablesAreRead checks the variables in docs/internals/real-programs.md.
+func TestNamedTestVariablesAreRead(t *testing.T) {
+	page, err := os.ReadFile(root + "/docs/internals/real-programs.md")
+	testkit.Must(t, err)
 	files, _ := tree(t)
-	for _, name := range names("`((?:GAUSSKIT|DSSSTUB)_[A-Z_]+)", page) {
-		if !slices.ContainsFunc(files, func(f *layout.File) bool { return strings.Contains(string(f.Src), `"`+name) }) {
-			t.Errorf("docs/internals/testing.md names %s, which nothing reads", name)
+	for _, m := range regexp.MustCompile("`((?:GAUSSKIT|DSSSTUB)_[A-Z_]+)").FindAllSubmatch(page, -1) {
+		if !slices.ContainsFunc(files, func(f *layout.File) bool { return bytes.Contains(f.Src, append([]byte(`"`), m[1]...)) }) {
+			t.Errorf("docs/internals/real-programs.md names %s, which nothing reads", m[1])
 		}
 	}
 }

@@ -15,10 +15,13 @@ const Framed = "-test.v=test2json"
 // frame begins each status line of package testing, and distinguishes it from a test's own output.
 const frame = "\x16"
 
+// BusyVariable is the environment variable that is set while other tests run beside a test program.
+const BusyVariable = "GAUSSKIT_TEST_BUSY"
+
+// Keys of the attributes with which a skipped test requests another run.
 const (
-	timeoutAttribute = "timeout"
-	dataAttribute    = "data"
-	newerAttribute   = "newer"
+	newerAttribute = "newer"
+	timedAttribute = "timed"
 )
 
 // State is the progress or the result of a test.
@@ -44,30 +47,10 @@ type Test struct {
 	subtests   []*Test
 }
 
-// OnlyTimedOut reports whether every failure in the test came from [TimedOut]. A test's errors look
-// like its other messages, so a parent that has logged anything counts as having failed itself.
-func (t *Test) OnlyTimedOut() bool {
-	if t.State != Failed || t.contains(dataAttribute) {
-		return false
-	}
-	inherited := false
-	for _, sub := range t.subtests {
-		if sub.State == Failed {
-			if !sub.OnlyTimedOut() {
-				return false
-			}
-			inherited = true
-		}
-	}
-	return slices.Contains(t.attributes, timeoutAttribute) || (inherited && t.Last == "")
-}
+// IsTimed reports whether the test or a subtest has been postponed by Timed.
+func (t *Test) IsTimed() bool { return t.contains(timedAttribute) }
 
-// HasFailure reports whether the test or a subtest has ended with a failure.
-func (t *Test) HasFailure() bool {
-	return t.State == Failed || slices.ContainsFunc(t.subtests, (*Test).HasFailure)
-}
-
-// NeedsNewer reports whether the test or a subtest has called [NeedsNewer].
+// NeedsNewer reports whether the test or a subtest has called NeedsNewer.
 func (t *Test) NeedsNewer() bool { return t.contains(newerAttribute) }
 
 func (t *Test) contains(attribute string) bool {

@@ -17,7 +17,6 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/monitor"
 	"github.com/gausskit/gausskit/ha/wal"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -50,7 +49,7 @@ func Await(t testing.TB, m *monitor.Monitor, what string, holds func() bool) {
 	t.Helper()
 	if testkit.Retry(2*time.Minute, 20*time.Millisecond, testkit.Check(holds)) != nil {
 		all := m.Clusters()
-		longtest.TimedOut(t, "timed out waiting for %s: %+v", what, all[:min(len(all), 2)])
+		t.Fatalf("timed out waiting for %s: %+v", what, all[:min(len(all), 2)])
 	}
 }
 

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 // Package mysqltest runs real MySQL and MariaDB servers on the loopback interface for tests.
 //
 // For MariaDB, the package looks for mariadbd in $PATH and /usr/sbin. For MySQL, it looks for
@@ -19,6 +21,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // Flavor is a server product.
@@ -104,7 +107,7 @@ func (f Flavor) storage() []string {
 func (f Flavor) template(t testing.TB, program string) string {
 	t.Helper()
 	info, err := os.Stat(program)
-	must(t, err)
+	testkit.Must(t, err)
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		cache = os.TempDir()
@@ -115,12 +118,12 @@ func (f Flavor) template(t testing.TB, program string) string {
 	if _, err := os.Stat(dir); err == nil {
 		return dir
 	}
-	must(t, os.MkdirAll(cache, 0o700))
+	testkit.Must(t, os.MkdirAll(cache, 0o700))
 	scratch, err := os.MkdirTemp(cache, "new-")
-	must(t, err)
+	testkit.Must(t, err)
 	defer os.RemoveAll(scratch)
 	data, script := filepath.Join(scratch, "data"), filepath.Join(scratch, "setup.sql")
-	must(t, os.WriteFile(script, []byte(f.setup()), 0o600))
+	testkit.Must(t, os.WriteFile(script, []byte(f.setup()), 0o600))
 	args := append([]string{"--no-defaults", "--datadir=" + data, "--tmpdir=" + scratch}, f.storage()...)
 	if f == MariaDB {
 		program = "mariadb-install-db"
@@ -131,17 +134,10 @@ func (f Flavor) template(t testing.TB, program string) string {
 	if out, err := exec.Command(program, args...).CombinedOutput(); err != nil {
 		t.Fatalf("cannot initialize %s: %v\n%s", f, err, out)
 	}
-	must(t, os.RemoveAll(filepath.Join(data, "auto.cnf"))) // each copy gets its own UUID
+	testkit.Must(t, os.RemoveAll(filepath.Join(data, "auto.cnf"))) // each copy gets its own UUID
 	if err := os.Rename(data, dir); err != nil {
 		_, err = os.Stat(dir) // another test may have created it first
-		must(t, err)
+		testkit.Must(t, err)
 	}
 	return dir
-}
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package mysqltest_test
 
 import (
@@ -9,12 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
 )
 
 func TestCutStallsOnlyTheNamedTraffic(t *testing.T) {
-	longtest.Skip(t, "starts two servers of each flavor")
 	mysqltest.Each(t, func(t *testing.T, f mysqltest.Flavor) {
 		c := mysqltest.NewCluster(t, f, mysqltest.Options{Parents: []int{0}, Proxied: true})
 		primary := c.Servers[0]

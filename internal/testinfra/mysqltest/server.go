@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package mysqltest
 
 import (
@@ -20,7 +22,6 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/gausskit/gausskit/internal/host/freeport"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -51,7 +52,7 @@ func newServer(t testing.TB, f Flavor, id int, o Options) *Server {
 	t.Helper()
 	program := cmp.Or(o.Programs[id-1], f.program(t))
 	ports, err := freeport.Take(2)
-	must(t, err)
+	testkit.Must(t, err)
 	s := &Server{Flavor: f, ID: id, Port: ports[0], t: t, program: program, dir: t.TempDir(), Direct: fmt.Sprint("127.0.0.1:", ports[0])}
 	if o.Proxied {
 		s.Port = ports[1]
@@ -60,7 +61,7 @@ func newServer(t testing.TB, f Flavor, id int, o Options) *Server {
 	s.Address = fmt.Sprint("127.0.0.1:", s.Port)
 	// Use an option file, because --no-defaults would make MySQL ignore SET PERSIST settings too.
 	file := filepath.Join(s.dir, "my.cnf")
-	must(t, os.WriteFile(file, []byte("[mysqld]\n"), 0o600))
+	testkit.Must(t, os.WriteFile(file, []byte("[mysqld]\n"), 0o600))
 	s.options = slices.Concat([]string{
 		"--defaults-file=" + file, "--datadir=" + filepath.Join(s.dir, "data"), "--tmpdir=" + s.dir, "--socket=s.sock", "--pid-file=s.pid",
 		"--bind-address=127.0.0.1", fmt.Sprint("--port=", ports[0]), "--skip-name-resolve", "--max-connect-errors=1000000",
@@ -82,8 +83,8 @@ func (s *Server) wipe() {
 	s.t.Helper()
 	s.Kill()
 	data := filepath.Join(s.dir, "data")
-	must(s.t, os.RemoveAll(data))
-	must(s.t, os.CopyFS(data, os.DirFS(s.Flavor.template(s.t, s.program))))
+	testkit.Must(s.t, os.RemoveAll(data))
+	testkit.Must(s.t, os.CopyFS(data, os.DirFS(s.Flavor.template(s.t, s.program))))
 }
 
 // Open returns a connection pool for an account. The pool is closed when the test ends.
@@ -92,7 +93,7 @@ func Open(t testing.TB, address, user string) *sql.DB {
 	config := mysql.NewConfig()
 	config.Addr, config.Net, config.User, config.Passwd, config.Logger = address, "tcp", user, Password, &mysql.NopLogger{}
 	connector, err := mysql.NewConnector(config)
-	must(t, err)
+	testkit.Must(t, err)
 	db := sql.OpenDB(connector)
 	t.Cleanup(func() { _ = db.Close() }) // the server may be gone
 	return db
@@ -115,11 +116,11 @@ func (s *Server) launch(options []string) {
 	s.t.Helper()
 	s.Kill()
 	log, err := os.OpenFile(filepath.Join(s.dir, "log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	must(s.t, err)
+	testkit.Must(s.t, err)
 	defer log.Close()
 	cmd := exec.Command(s.program, slices.Concat(s.options, options)...)
 	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, dieWithParent()
-	must(s.t, cmd.Start())
+	testkit.Must(s.t, cmd.Start())
 	exited := make(chan struct{})
 	s.process, s.exited = cmd.Process, exited
 	go func() {
@@ -137,7 +138,7 @@ func (s *Server) awaitStart() {
 		return s.Try("DO 1")
 	})
 	if s.proxy != nil {
-		must(s.t, s.proxy.listen(s.Address))
+		testkit.Must(s.t, s.proxy.listen(s.Address))
 	}
 }
 
@@ -171,7 +172,7 @@ func (s *Server) end(signal syscall.Signal) {
 func (s *Server) Freeze() { testkit.Freeze(s.t, s.process.Pid) }
 
 // Thaw resumes a frozen process.
-func (s *Server) Thaw() { must(s.t, s.process.Signal(syscall.SIGCONT)) }
+func (s *Server) Thaw() { testkit.Must(s.t, s.process.Signal(syscall.SIGCONT)) }
 
 // Cut stalls the given traffic to Address, and lets all other traffic pass. Connections that
 // the server itself opens are not affected. It needs Options.Proxied.
@@ -191,7 +192,7 @@ func (s *Server) Try(statement string) error {
 func (s *Server) Exec(statements ...string) {
 	s.t.Helper()
 	for _, statement := range statements {
-		must(s.t, s.Try(statement))
+		testkit.Must(s.t, s.Try(statement))
 	}
 }
 
@@ -258,6 +259,6 @@ func (f Flavor) Dialect(statement string) string {
 func Eventually(t testing.TB, what string, check func() error) {
 	t.Helper()
 	if err := testkit.Retry(patience, 20*time.Millisecond, check); err != nil {
-		longtest.TimedOut(t, "timeout waiting for %s: %v", what, err)
+		t.Fatalf("timeout waiting for %s: %v", what, err)
 	}
 }

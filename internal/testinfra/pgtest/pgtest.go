@@ -72,19 +72,19 @@ func New(t testing.TB, settings ...string) *Cluster {
 	c := &Cluster{t: t, BinDir: binDir(t)}
 	var err error
 	c.dir, err = os.MkdirTemp("", dirPattern())
-	c.must(err)
+	testkit.Must(c.t, err)
 	t.Cleanup(c.remove)
 	passwordFile := filepath.Join(c.dir, "password")
-	c.must(os.WriteFile(passwordFile, []byte(Password), 0o644))
+	testkit.Must(c.t, os.WriteFile(passwordFile, []byte(Password), 0o644))
 	if os.Getuid() == 0 {
 		account, err := user.Lookup("postgres")
 		if err != nil {
 			account, err = user.Lookup("nobody")
 		}
-		c.must(err)
+		testkit.Must(c.t, err)
 		c.user, err = command.AsUser(account)
-		c.must(err)
-		c.must(os.Chown(c.dir, int(c.user.UID), int(c.user.GID)))
+		testkit.Must(c.t, err)
+		testkit.Must(c.t, os.Chown(c.dir, int(c.user.UID), int(c.user.GID)))
 	}
 	c.Primary = c.add("p")
 	c.initdb(passwordFile)
@@ -106,10 +106,10 @@ func (c *Cluster) initdb(passwordFile string) {
 		return nil
 	}
 	if clusters, err := filepath.Glob(filepath.Join(os.TempDir(), dirPattern())); err != nil || len(clusters) != 1 {
-		c.must(create())
+		testkit.Must(c.t, create())
 		return
 	}
-	c.must(reuse.Create(c.t.Context(), "initdb in "+c.BinDir, c.Primary.DataDir, create))
+	testkit.Must(c.t, reuse.Create(c.t.Context(), "initdb in "+c.BinDir, c.Primary.DataDir, create))
 }
 
 func binDir(t testing.TB) string {
@@ -130,16 +130,9 @@ func binDir(t testing.TB) string {
 	return filepath.Dir(path)
 }
 
-func (c *Cluster) must(err error) {
-	c.t.Helper()
-	if err != nil {
-		c.t.Fatal(err)
-	}
-}
-
 func (c *Cluster) add(name string) *Server {
 	ports, err := freeport.Take(1)
-	c.must(err)
+	testkit.Must(c.t, err)
 	s := &Server{Name: name, Address: net.JoinHostPort("127.0.0.1", strconv.Itoa(ports[0])), Port: uint16(ports[0]), DataDir: filepath.Join(c.dir, name), c: c}
 	c.Servers = append(c.Servers, s)
 	return s
@@ -188,7 +181,7 @@ func (c *Cluster) StandbyWith(name string, parent *Server, options []string, set
 // Mkdir creates a directory that belongs to the servers' user.
 func (c *Cluster) Mkdir(path string) {
 	c.t.Helper()
-	c.must(os.Mkdir(path, 0o700))
+	testkit.Must(c.t, os.Mkdir(path, 0o700))
 	c.Chown(path)
 }
 
@@ -196,7 +189,7 @@ func (c *Cluster) Mkdir(path string) {
 func (c *Cluster) Chown(path string) {
 	c.t.Helper()
 	if c.user != nil {
-		c.must(os.Chown(path, int(c.user.UID), int(c.user.GID)))
+		testkit.Must(c.t, os.Chown(path, int(c.user.UID), int(c.user.GID)))
 	}
 }
 
@@ -267,8 +260,8 @@ func (s *Server) Configure(lines ...string) {
 	s.c.t.Helper()
 	path := filepath.Join(s.DataDir, "postgresql.conf")
 	text, err := os.ReadFile(path)
-	s.c.must(err)
-	s.c.must(os.WriteFile(path, append(text, strings.Join(lines, "\n")+"\n"...), 0o600))
+	testkit.Must(s.c.t, err)
+	testkit.Must(s.c.t, os.WriteFile(path, append(text, strings.Join(lines, "\n")+"\n"...), 0o600))
 }
 
 // Start starts the server in the role that its data directory specifies, and waits until it accepts
@@ -381,7 +374,7 @@ func (s *Server) SQL(statements ...string) string {
 	ctx, cancel := context.WithTimeout(s.c.t.Context(), time.Minute)
 	defer cancel()
 	value, err := s.Try(ctx, statements...)
-	s.c.must(err)
+	testkit.Must(s.c.t, err)
 	return value
 }
 

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package recoverytest
 
 import (
@@ -13,7 +15,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/recovery"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -107,7 +108,7 @@ func (l *Lab) losePrimaryAndMonitor(random *rand.Rand) time.Duration {
 			select {
 			case <-changed:
 			case <-timeout:
-				longtest.TimedOut(l.t, "no failover began: %+v", v.Summary)
+				l.t.Fatalf("no failover began: %+v", v.Summary)
 			}
 		}
 		i := slices.IndexFunc(l.monitors, func(m *instance) bool { return m.Monitor == active })

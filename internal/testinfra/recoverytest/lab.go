@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 // Package recoverytest checks the monitor against a real cluster of any database. It injects faults
 // while clients write, waits for the repair, and verifies that every acknowledged write survives.
 package recoverytest

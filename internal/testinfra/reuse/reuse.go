@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/internal/host/filelock"
 )
 
-// Variable is the environment variable with the directory that the processes share. The commands
-// testall and longtests set it to a new directory for each run, so nothing in it is outdated.
+// Variable is the environment variable with the directory that the processes share. The command
+// longtests sets it to a new directory for each run, so nothing in it is outdated.
 const Variable = "GAUSSKIT_TEST_SHARED"
 
 // Create provides a file or directory at path. The first caller with a key runs create, which must

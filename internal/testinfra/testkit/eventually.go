@@ -7,8 +7,6 @@ import (
 	"errors"
 	"testing"
 	"time"
-
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // Await polls a condition until it holds. When the timeout expires, it fails the test with "timed
@@ -16,7 +14,7 @@ import (
 func Await(t testing.TB, timeout time.Duration, what string, holds func() bool) {
 	t.Helper()
 	if !Poll(timeout, holds) {
-		longtest.TimedOut(t, "timed out after %v waiting for %s", timeout, what)
+		t.Fatalf("timed out after %v waiting for %s", timeout, what)
 	}
 }
 
@@ -30,7 +28,7 @@ func Poll(timeout time.Duration, holds func() bool) bool {
 func Eventually(t testing.TB, check func() error) {
 	t.Helper()
 	if err := Retry(2*time.Minute, 50*time.Millisecond, check); err != nil {
-		longtest.TimedOut(t, "timed out: %v", err)
+		t.Fatalf("timed out: %v", err)
 	}
 }
 

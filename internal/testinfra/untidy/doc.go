@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 // Package untidy provides a PostgreSQL database with the features that production databases have,
 // a workload for it, and an oracle that compares servers with what the workload's clients were told.
 //

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
+//go:build long && unix
 
 package untidy_test
 
@@ -15,7 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
@@ -24,15 +23,8 @@ import (
 // TestOracleFindsDamage runs the workload on a primary with a standby, and then damages the data in
 // one way after another.
 func TestOracleFindsDamage(t *testing.T) {
-	longtest.Skip(t, "starts three real servers")
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	cluster := pgtest.New(t, "wal_level = logical", "max_prepared_transactions = 500", "shared_preload_libraries = pg_prewarm")
 	cluster.Primary.SQL("CREATE DATABASE orders ENCODING UTF8 TEMPLATE template0", "CREATE ROLE dba LOGIN SUPERUSER PASSWORD 'dba'")
 	standby := cluster.Standby("s", cluster.Primary)
@@ -43,11 +35,11 @@ func TestOracleFindsDamage(t *testing.T) {
 	sql := func(statements ...string) string {
 		t.Helper()
 		value, err := p.Query(ctx, statements...)
-		must(err)
+		testkit.Must(t, err)
 		return value
 	}
 	db, err := untidy.Create(ctx, untidy.Config{Servers: []untidy.Server{p, s}, Publisher: untidy.NewPublisher(t, "127.0.0.2"), Interval: 2 * time.Millisecond}, p)
-	must(err)
+	testkit.Must(t, err)
 	defer db.Start(ctx)()
 	work := func(writes int) {
 		want := db.Counts().Acknowledged + writes
@@ -59,16 +51,16 @@ func TestOracleFindsDamage(t *testing.T) {
 		})
 	}
 	work(400)
-	must(db.Check(ctx, p, s))
+	testkit.Must(t, db.Check(ctx, p, s))
 	resume, err := db.FinishPrepared(ctx, p)
-	must(err)
+	testkit.Must(t, err)
 	resume()
-	must(db.Resubscribe(ctx, p))
+	testkit.Must(t, db.Resubscribe(ctx, p))
 	mark := db.Mark()
 	work(50)
 	defer db.Pause()()
 	sql("CHECKPOINT") // so that the standby does not restore damaged pages from the WAL when it restarts
-	must(db.Check(ctx, p, s))
+	testkit.Must(t, db.Check(ctx, p, s))
 	finds := func(err error, want string) {
 		t.Helper()
 		if !errors.Is(err, untidy.ErrDifference) || !strings.Contains(err.Error(), want) {
@@ -94,10 +86,10 @@ func TestOracleFindsDamage(t *testing.T) {
 	}
 
 	file, err := os.OpenFile(filepath.Join(standby.DataDir, sql("SELECT pg_relation_filepath('untidy.summary')")), os.O_WRONLY, 0)
-	must(err)
+	testkit.Must(t, err)
 	standby.Stop()
 	_, err = file.WriteAt([]byte("damage"), 4000)
-	must(errors.Join(err, file.Close()))
+	testkit.Must(t, errors.Join(err, file.Close()))
 	standby.Start()
 	finds(db.Check(ctx, p, s), "cannot read summary on s")
 }

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
+//go:build long && linux
 
 package controller_test
 
@@ -20,7 +20,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/gausskit/gausskit/internal/host/freeport"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/operator/internal/api"
 	"github.com/gausskit/gausskit/operator/internal/podfs"
@@ -29,7 +28,6 @@ import (
 // TestHundredClusters runs the operator's program with 100 resources of three members. No member runs, so
 // the operator has no connections to stores, as with quiet clusters.
 func TestHundredClusters(t *testing.T) {
-	longtest.Skip(t, "creates 2,000 objects")
 	const clusters, limit = 100, 200 << 10 // KiB
 	s, program := startServer(t, "--service-cluster-ip-range=10.79.0.0/20"), filepath.Join(t.TempDir(), "operator")
 	if out, err := exec.Command("go", "build", "-o", program, "../../cmd/gausskit-operator").CombinedOutput(); err != nil {

@@ -22,20 +22,6 @@ type mistake struct{ field, value, symptom string }
 // byMembers is the symptom of a value that only running members judge; operator/test covers that part.
 const byMembers = ""
 
-const bucket = "location: 's3://bucket', s3: {secretName: all, endpoint: 'https://s3.test'}"
-
-// sections returns valid values for the section around a field, by the prefix of its path.
-func sections() map[string]string {
-	return map[string]string{
-		"roles.": "roles: [{name: r}]", "databases.": "databases: [{name: d}]", "backup.": "backup: {claimName: b}",
-		"backupRepository.": "backupRepository: {retention: 2w, " + bucket + "}", "restore.": "restore: {repository: {" + bucket + "}}",
-		"ldap.":      "ldap: {role: r, url: 'ldaps://ldap.test', baseDN: dc=a, bindDN: cn=a, passwordSecret: all}",
-		"partner.":   "partner: {cluster: south, addresses: ['south.test:5432'], caSecret: orders-app}",
-		"pooler.":    "pooler: {image: pgbouncer}",
-		"standbyOf.": "standbyOf: {addresses: ['north.test:5432'], passwordSecret: all, caSecret: orders-app}",
-	}
-}
-
 // firstMistakes are made before the cluster has a database.
 func firstMistakes() []mistake {
 	return []mistake{

@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package kubelab_test
 
 import (
@@ -20,7 +22,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/operator/internal/kubelab"
 )
@@ -70,12 +71,12 @@ func hostState(t *testing.T) string {
 		"sys/net/netfilter/nf_conntrack_max", "sys/net/netfilter/nf_conntrack_buckets", "thread-self/net/route",
 	} {
 		value, err := os.ReadFile("/proc/" + name)
-		must(t, err)
+		testkit.Must(t, err)
 		fmt.Fprintf(&state, "%s: %s", name, value)
 	}
 	// Other tests may change the host meanwhile, so only the traces of Kubernetes count below.
 	mounts, err := os.ReadFile("/proc/self/mountinfo")
-	must(t, err)
+	testkit.Must(t, err)
 	for line := range strings.Lines(string(mounts)) {
 		if strings.Contains(line, " /sys") || strings.Contains(line, " /proc") || strings.Contains(line, "/live") {
 			state.WriteString(line)
@@ -88,13 +89,6 @@ func hostState(t *testing.T) string {
 		}
 	}
 	return state.String()
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 type cluster struct {
@@ -141,7 +135,6 @@ func (c cluster) awaitStarts(what string, want int) {
 }
 
 func TestCluster(t *testing.T) {
-	longtest.Skip(t, "starts a Kubernetes cluster")
 	if err := kubelab.Missing(kubelab.Options{}); err != nil {
 		t.Skipf("needs the prerequisites of a Kubernetes cluster: %v", err)
 	}
@@ -149,11 +142,11 @@ func TestCluster(t *testing.T) {
 	ctx, before := t.Context(), hostState(t)
 	owner := kubelab.ForTest(t, kubelab.Options{})
 	lab, err := kubelab.Attach(owner.Dir())
-	must(t, err)
+	testkit.Must(t, err)
 	image, err := kubelab.ShellImage(ctx, "shell:1")
-	must(t, err)
+	testkit.Must(t, err)
 	image.Nodes = []string{"node1", kubelab.ClientNode}
-	must(t, lab.Import(ctx, image))
+	testkit.Must(t, lab.Import(ctx, image))
 	c := cluster{lab, t}
 	c.expect("pod/peer", "apply", "-f", "-")
 	c.awaitStarts("the Service", 1)
@@ -168,7 +161,7 @@ func TestCluster(t *testing.T) {
 	if during := hostState(t); during != before {
 		t.Errorf("host while the lab runs:\n%s\nwant:\n%s", during, before)
 	}
-	must(t, owner.Close())
+	testkit.Must(t, owner.Close())
 	if after := hostState(t); after != before {
 		t.Errorf("host after Close:\n%s\nwant:\n%s", after, before)
 	}
@@ -185,11 +178,11 @@ func testPods(c cluster) {
 	c.expect("backup", "exec", "peer", "--", "cat", "/shared/file")
 	c.expect("400", "exec", "peer", "--", "sh", "-c", "wget -O- http://$KUBERNETES_SERVICE_HOST:443/ 2>&1; true")
 	token, err := c.kubectl("exec", "peer", "--", "cat", "/var/run/secrets/kubernetes.io/serviceaccount/token")
-	must(c.t, err)
+	testkit.Must(c.t, err)
 	config := c.Config()
 	config.BearerToken = token
 	client, err := kubernetes.NewForConfig(config)
-	must(c.t, err)
+	testkit.Must(c.t, err)
 	if _, err := client.CoreV1().Secrets("default").List(c.t.Context(), metav1.ListOptions{}); !apierrors.IsForbidden(err) {
 		c.t.Errorf("listing Secrets with a Pod's token: %v, want Forbidden", err)
 	}
@@ -202,7 +195,7 @@ func testPods(c cluster) {
 
 func testGrowth(c cluster) {
 	path, err := c.VolumePath(c.t.Context(), "default", "data")
-	must(c.t, err)
+	testkit.Must(c.t, err)
 	if err := os.WriteFile(path+"/big", make([]byte, 2<<20), 0o666); !errors.Is(err, syscall.ENOSPC) {
 		c.t.Errorf("writing 2 MiB to a volume of 1 MiB: %v, want ENOSPC", err)
 	}
@@ -212,52 +205,52 @@ func testGrowth(c cluster) {
 }
 
 func testFreeze(c cluster) {
-	must(c.t, c.FreezeAPI(c.t.Context()))
+	testkit.Must(c.t, c.FreezeAPI(c.t.Context()))
 	short, cancel := context.WithTimeout(c.t.Context(), time.Second)
 	defer cancel()
 	if _, err := c.Client().CoreV1().Nodes().List(short, metav1.ListOptions{}); err == nil {
 		c.t.Error("the frozen API server responded, want a timeout")
 	}
 	c.awaitStarts("the Service without the API server", 1)
-	must(c.t, c.ThawAPI(c.t.Context()))
-	must(c.t, c.FreezeDNS(c.t.Context()))
+	testkit.Must(c.t, c.ThawAPI(c.t.Context()))
+	testkit.Must(c.t, c.FreezeDNS(c.t.Context()))
 	if c.starts() != 0 {
 		c.t.Error("a name was resolved while DNS was frozen, want a timeout")
 	}
-	must(c.t, c.ThawDNS(c.t.Context()))
+	testkit.Must(c.t, c.ThawDNS(c.t.Context()))
 	c.awaitStarts("DNS", 1)
 }
 
 func testNodeFaults(c cluster) {
 	ctx := c.t.Context()
 	ips, err := c.LookupHost(ctx, "web.default.svc")
-	must(c.t, err)
-	must(c.t, c.CutOff(ctx, "node1"))
+	testkit.Must(c.t, err)
+	testkit.Must(c.t, c.CutOff(ctx, "node1"))
 	if c.starts() != 0 {
 		c.t.Error("a Pod on a cut-off node responded, want a timeout")
 	}
 	conn, err := c.DialFrom(ctx, "node1", "tcp", ips[0]+":80")
-	must(c.t, err)
+	testkit.Must(c.t, err)
 	conn.Close()
-	must(c.t, c.Reconnect(ctx, "node1"))
+	testkit.Must(c.t, c.Reconnect(ctx, "node1"))
 	c.awaitStarts("the reconnected node", 1)
 
-	must(c.t, c.Kill(ctx, "node1"))
+	testkit.Must(c.t, c.Kill(ctx, "node1"))
 	if c.starts() != 0 {
 		c.t.Error("a Pod on a killed node responded, want a timeout")
 	}
-	must(c.t, c.Restart(ctx, "node1"))
+	testkit.Must(c.t, c.Restart(ctx, "node1"))
 	c.awaitStarts("the restarted Pod, with its data", 2)
 
-	must(c.t, c.Kill(ctx, "node1"))
-	must(c.t, c.DestroyVolume(ctx, "default", "data"))
-	must(c.t, c.Restart(ctx, "node1"))
+	testkit.Must(c.t, c.Kill(ctx, "node1"))
+	testkit.Must(c.t, c.DestroyVolume(ctx, "default", "data"))
+	testkit.Must(c.t, c.Restart(ctx, "node1"))
 	c.awaitStarts("the restarted Pod, without its data", 1)
 }
 
 func testReclaim(c cluster) {
 	path, err := c.VolumePath(c.t.Context(), "default", "data")
-	must(c.t, err)
+	testkit.Must(c.t, err)
 	c.expect("", "delete", "pod/web", "pvc/data", "--wait=false")
 	testkit.Await(c.t, time.Minute, "deletion of the volume", func() bool {
 		_, err := c.Client().CoreV1().PersistentVolumes().Get(c.t.Context(), filepath.Base(path), metav1.GetOptions{})
@@ -269,7 +262,6 @@ func testReclaim(c cluster) {
 }
 
 func TestAPIOnly(t *testing.T) {
-	longtest.Skip(t, "starts a Kubernetes API server")
 	t.Setenv(kubelab.EnvDir, "")
 	opts := kubelab.Options{APIOnly: true}
 	lab := kubelab.ForTest(t, opts)
@@ -280,8 +272,8 @@ func TestAPIOnly(t *testing.T) {
 		t.Error("Kill succeeded without nodes, want an error")
 	}
 	_, err := lab.Client().StorageV1().StorageClasses().Get(t.Context(), kubelab.LocalClass, metav1.GetOptions{})
-	must(t, err)
-	must(t, lab.Close())
+	testkit.Must(t, err)
+	testkit.Must(t, lab.Close())
 	if _, err := lab.Client().Discovery().ServerVersion(); err == nil {
 		t.Error("the API server responded after Close, want an error")
 	}

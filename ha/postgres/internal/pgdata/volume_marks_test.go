@@ -4,7 +4,6 @@
 package pgdata_test
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // volumes is a data directory with two tablespaces.
@@ -25,32 +25,25 @@ type volumes struct {
 func newVolumes(t *testing.T) *volumes {
 	v := &volumes{T: t, root: t.TempDir()}
 	v.Dir = &pgdata.Dir{DataDir: filepath.Join(v.root, "data")}
-	v.must(os.MkdirAll(v.Path("global"), 0o700), os.Mkdir(v.Path("pg_tblspc"), 0o700), v.Write("PG_VERSION", "15\n"))
+	testkit.Must(v.T, os.MkdirAll(v.Path("global"), 0o700), os.Mkdir(v.Path("pg_tblspc"), 0o700), v.Write("PG_VERSION", "15\n"))
 	for oid, name := range []string{"a", "b"} {
-		v.must(os.MkdirAll(filepath.Join(v.root, name, "PG_15_1"), 0o700), os.Symlink(filepath.Join(v.root, name), v.Path(fmt.Sprint("pg_tblspc/", oid))))
+		testkit.Must(v.T, os.MkdirAll(filepath.Join(v.root, name, "PG_15_1"), 0o700), os.Symlink(filepath.Join(v.root, name), v.Path(fmt.Sprint("pg_tblspc/", oid))))
 	}
 	v.checkpoint()
 	return v
 }
 
-func (v *volumes) must(errs ...error) {
-	v.Helper()
-	if err := errors.Join(errs...); err != nil {
-		v.Fatal(err)
-	}
-}
-
 func (v *volumes) checkpoint() {
 	v.Helper()
 	v.checkpoints++
-	v.must(v.Write("global/pg_control", fmt.Sprintf("%40d", v.checkpoints)), v.AdvanceMarks())
+	testkit.Must(v.T, v.Write("global/pg_control", fmt.Sprintf("%40d", v.checkpoints)), v.AdvanceMarks())
 }
 
 // snapshot returns a function that returns a volume to its present state.
 func (v *volumes) snapshot(name string) (restore func()) {
 	volume, saved := filepath.Join(v.root, name), v.TempDir()
-	v.must(os.CopyFS(saved, os.DirFS(volume)))
-	return func() { v.must(os.RemoveAll(volume), os.CopyFS(volume, os.DirFS(saved))) }
+	testkit.Must(v.T, os.CopyFS(saved, os.DirFS(volume)))
+	return func() { testkit.Must(v.T, os.RemoveAll(volume), os.CopyFS(volume, os.DirFS(saved))) }
 }
 
 func (v *volumes) finds(want string) {
@@ -77,7 +70,7 @@ func TestVolumesFromDifferentTimesAreFound(t *testing.T) {
 	oldB()
 	v.finds("")
 
-	v.must(os.Remove(v.Path("pgsql_tmp.volumes.json"))) // as after a new copy
+	testkit.Must(v.T, os.Remove(v.Path("pgsql_tmp.volumes.json"))) // as after a new copy
 	v.checkpoint()
 	v.finds("")
 	oldA()
@@ -87,7 +80,7 @@ func TestVolumesFromDifferentTimesAreFound(t *testing.T) {
 func TestCopySinceTheLastCheckpointIsAccepted(t *testing.T) {
 	v := newVolumes(t)
 	restore := v.snapshot("a")
-	v.must(v.AdvanceMarks())
+	testkit.Must(v.T, v.AdvanceMarks())
 	restore()
 	v.finds("")
 }
@@ -98,11 +91,11 @@ func TestInterruptedMarkingIsAccepted(t *testing.T) {
 	// A directory in the way of the next marks fails the call after it has changed the first tablespace.
 	for _, generation := range []string{"2", "3"} {
 		obstacle := strings.TrimSuffix(marks[0], "1") + generation
-		v.must(os.Mkdir(obstacle, 0o700), v.Write("global/pg_control", strings.Repeat("x", 40)))
+		testkit.Must(v.T, os.Mkdir(obstacle, 0o700), v.Write("global/pg_control", strings.Repeat("x", 40)))
 		if err := v.AdvanceMarks(); err == nil {
 			t.Fatal("AdvanceMarks succeeded despite the obstacle")
 		}
-		v.must(os.Remove(obstacle))
+		testkit.Must(v.T, os.Remove(obstacle))
 		v.finds("")
 	}
 	oldB := v.snapshot("b")
@@ -117,16 +110,16 @@ func TestVolumesThatAToolHasWrittenAreAccepted(t *testing.T) {
 	oldA := v.snapshot("a")
 	v.checkpoint()
 	oldA()
-	v.must(v.Write("backup_label", "START WAL LOCATION: 0/2000028\n"))
+	testkit.Must(v.T, v.Write("backup_label", "START WAL LOCATION: 0/2000028\n"))
 	v.finds("")
-	v.must(os.Rename(v.Path("backup_label"), v.Path("backup_label.old"))) // the server has recovered the backup
+	testkit.Must(v.T, os.Rename(v.Path("backup_label"), v.Path("backup_label.old"))) // the server has recovered the backup
 	v.finds("")
 	v.checkpoint()
 	v.finds("")
 
-	v.must(os.RemoveAll(filepath.Join(v.root, "a/PG_15_1")), os.Mkdir(filepath.Join(v.root, "a/PG_15_1"), 0o700))
+	testkit.Must(v.T, os.RemoveAll(filepath.Join(v.root, "a/PG_15_1")), os.Mkdir(filepath.Join(v.root, "a/PG_15_1"), 0o700))
 	v.finds("") // a tool has skipped the mark
-	v.must(v.AdvanceMarks())
+	testkit.Must(v.T, v.AdvanceMarks())
 	oldA()
 	v.finds("a belongs to a different copy")
 }

@@ -23,7 +23,7 @@ func (r *runner) build(ctx context.Context, tests []test) (built []test) {
 	messages := map[*suite]string{}
 	for i, group := range buildGroups(tests) {
 		dir := filepath.Join(r.scratch, fmt.Sprint(i))
-		cmd := exec.CommandContext(ctx, "go", "test", "-c", "-vet=off", "-ldflags=-s -w", "-o", dir+"/")
+		cmd := exec.CommandContext(ctx, "go", "test", "-c", "-tags=long", "-vet=off", "-ldflags=-s -w", "-o", dir+"/")
 		cmd.Dir, cmd.WaitDelay = filepath.Join(r.root, group[0].module), time.Second
 		cmd.Env = append(cmd.Environ(), reuse.Workspace(r.root, group[0].module))
 		for _, s := range group {
@@ -42,7 +42,7 @@ func (r *runner) build(ctx context.Context, tests []test) (built []test) {
 		if _, err := os.Stat(r.programs[t.suite]); err == nil {
 			built = append(built, t)
 		} else if message, ok := messages[t.suite]; ok {
-			r.report.fail(test{t.suite, "build"}, failed, 0, strings.Split(message, "\n"))
+			r.report.fail(test{suite: t.suite, name: "build"}, 0, strings.Split(message, "\n"))
 			delete(messages, t.suite)
 		}
 	}

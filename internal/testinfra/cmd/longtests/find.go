@@ -28,16 +28,19 @@ type suite struct {
 	hasSeed     bool // the test program has the flag -seed
 }
 
-// test is a top-level test.
+// test is a top-level test. A list can narrow it to one subtest, and give it flags.
 type test struct {
 	*suite
-	name string
+	name     string
+	subtest  string
+	flags    string
+	required bool // a list names it, so it fails if it is skipped
 }
 
-func (t test) String() string { return t.dir + " " + t.name }
+// fullName returns the name of the test or of its subtest, as the test program prints it.
+func (t test) fullName() string { return path.Join(t.name, t.subtest) }
 
-// passedLine returns the test's line in the file of -passed.
-func (t test) passedLine() string { return path.Join(rootModule, t.dir) + " " + t.name + "\n" }
+func (t test) String() string { return strings.TrimSpace(t.dir + " " + t.fullName() + " " + t.flags) }
 
 // findTests returns the tests of all modules. It reads the sources, so that only the packages with
 // selected tests have to be built.
@@ -66,7 +69,9 @@ func findTests(root string) (tests []test, err error) {
 }
 
 func (s *suite) read(root string) (tests []test, err error) {
-	pkg, err := build.ImportDir(filepath.Join(root, s.dir), 0)
+	withLong := build.Default
+	withLong.BuildTags = []string{"long"}
+	pkg, err := withLong.ImportDir(filepath.Join(root, s.dir), 0)
 	if _, empty := errors.AsType[*build.NoGoError](err); err != nil && !empty {
 		return nil, err
 	}
@@ -84,7 +89,7 @@ func (s *suite) read(root string) (tests []test, err error) {
 		s.hasSeed = s.hasSeed || seedFlag.Match(text)
 		for _, decl := range file.Decls {
 			if f, ok := decl.(*ast.FuncDecl); ok && f.Recv == nil && testName.MatchString(f.Name.Name) && f.Name.Name != "TestMain" {
-				if t := (test{s, f.Name.Name}); !slices.Contains(tests, t) {
+				if t := (test{suite: s, name: f.Name.Name}); !slices.Contains(tests, t) {
 					tests = append(tests, t)
 				}
 			}

@@ -1,21 +1,19 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Command longtests runs the tests of all modules without -short, as fast as the machine allows.
+// Command longtests runs the tests of all modules with the build tag "long".
 //
 // Usage, in the root of the repository:
 //
 //	go run ./internal/testinfra/cmd/longtests [flags]
 //
-// It builds each test program once, and runs the tests in batches, longest first. It starts more
-// batches while the processors are idle. A test that failed only through longtest.TimedOut runs once
-// more, alone, and is reported even if it passes then.
+// It builds each test program once, and runs a fixed number of processes side by side. Tests that
+// call longtest.Timed run last, one at a time. No test is retried.
 //
-// The tests in the file of -passed do not run, and each test that passes is added to it. With the
-// file from "testall -passed", only the long tests remain, and a second run resumes the first.
+// With -list, it runs only the tests in a file such as .ci/required.txt, and a skipped one fails.
+// With -passed, a second run continues with the tests that have not passed.
 //
-// The exit status is 1 if a test failed or the run was interrupted, and 2 if the run could not begin.
-// Tests that are left when the time has expired are listed, and count as skipped.
+// The exit status is 1 if a test failed or did not finish, and 2 if the run could not begin.
 package main
 
 import (
@@ -31,6 +29,7 @@ import (
 	"regexp"
 	"runtime"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -48,12 +47,12 @@ func main() {
 }
 
 type options struct {
-	run, skip           regexp.Regexp
-	passed, logs        string
-	seed                uint64
-	budget, limit       time.Duration
-	minWorkers, workers int
-	soak, retry, update bool
+	run, skip    regexp.Regexp
+	list, parts  string
+	passed, logs string
+	seed         uint64
+	workers      int
+	timeout      time.Duration
 }
 
 func parseOptions(args []string) (*options, error) {
@@ -61,23 +60,42 @@ func parseOptions(args []string) (*options, error) {
 	flags := flag.NewFlagSet("longtests", flag.ContinueOnError)
 	flags.TextVar(&o.run, "run", regexp.MustCompile(""), "run the tests that match this `regexp`; it is applied to texts such as \"ha/postgres TestStart\"")
 	flags.TextVar(&o.skip, "skip", regexp.MustCompile("^$"), "omit the tests that match this `regexp`")
+	flags.StringVar(&o.list, "list", "", "run only the tests in this `file`")
+	flags.StringVar(&o.parts, "parts", "", "run only these `parts` of the list, separated by spaces")
 	flags.StringVar(&o.passed, "passed", os.DevNull, "omit the tests in this `file`, and add those that pass")
 	flags.StringVar(&o.logs, "logs", "dist/failed", "`directory` for the logs of failed tests")
-	flags.Uint64Var(&o.seed, "seed", 1, "seed of the random tests; also selects half of the soak tests")
-	flags.DurationVar(&o.budget, "budget", 24*time.Hour, "start no test after this time")
-	flags.DurationVar(&o.limit, "limit", 24*time.Hour, "stop the tests that are still running after this time")
-	flags.IntVar(&o.minWorkers, "min-workers", runtime.NumCPU()+1, "number of batches that run together even if the processors are busy")
-	flags.IntVar(&o.workers, "workers", 4*runtime.NumCPU(), "largest number of batches that run together")
-	flags.BoolVar(&o.soak, "soak", false, "run all soak tests")
-	flags.BoolVar(&o.retry, "retry", true, "run a test that timed out once more, alone")
-	flags.BoolVar(&o.update, "update", false, "save the measured durations in "+durationsFile)
+	flags.Uint64Var(&o.seed, "seed", 1, "seed of the random tests")
+	flags.IntVar(&o.workers, "workers", runtime.NumCPU()+1, "number of test processes that run side by side")
+	flags.DurationVar(&o.timeout, "timeout", time.Hour, "timeout for each test process")
 	if err := flags.Parse(args); err != nil {
 		return nil, err
 	}
 	if flags.NArg() > 0 {
 		return nil, fmt.Errorf("unexpected argument %q; select tests with -run", flags.Arg(0))
 	}
+	if o.workers < 1 {
+		return nil, fmt.Errorf("-workers is %d, want at least 1", o.workers)
+	}
 	return &o, nil
+}
+
+// selectTests returns the tests that the options select.
+func selectTests(root string, o *options) ([]test, error) {
+	tests, err := findTests(root)
+	if err != nil {
+		return nil, err
+	}
+	if o.list != "" {
+		tests, err = readList(o.list, strings.Fields(o.parts), tests)
+		if err != nil {
+			return nil, err
+		}
+	}
+	tests = slices.DeleteFunc(tests, func(t test) bool { return !o.run.MatchString(t.String()) || o.skip.MatchString(t.String()) })
+	if len(tests) == 0 {
+		return nil, errors.New("no test matches -run and -skip")
+	}
+	return tests, nil
 }
 
 func run(ctx context.Context, root string, args []string, out io.Writer) (int, error) {
@@ -85,15 +103,7 @@ func run(ctx context.Context, root string, args []string, out io.Writer) (int, e
 	if err != nil {
 		return 2, err
 	}
-	all, err := findTests(root)
-	if err != nil {
-		return 2, err
-	}
-	tests := slices.DeleteFunc(slices.Clone(all), func(t test) bool { return !o.run.MatchString(t.String()) || o.skip.MatchString(t.String()) })
-	if len(tests) == 0 {
-		return 2, errors.New("no test matches -run and -skip")
-	}
-	known, err := readDurations(filepath.Join(root, durationsFile))
+	tests, err := selectTests(root, o)
 	if err != nil {
 		return 2, err
 	}
@@ -108,23 +118,11 @@ func run(ctx context.Context, root string, args []string, out io.Writer) (int, e
 	}
 	defer os.RemoveAll(scratch)
 
-	r := runner{options: o, root: root, scratch: scratch, report: rep, lastStart: time.Now().Add(o.budget)}
-	limited, cancel := context.WithTimeout(ctx, o.limit)
-	defer cancel()
-	var due []test
-	for _, t := range tests {
-		if o.soak || hasTurn(t, o.seed) {
-			due = append(due, t)
-		} else {
-			rep.skip(t, "soak tests take turns")
-		}
-	}
-	r.runAll(limited, shuffleShort(batches(r.build(limited, due), known), o.seed))
-	if o.update {
-		err = known.update(filepath.Join(root, durationsFile), all, rep.measured)
-	}
-	if failed := rep.summary(); failed > 0 || err != nil || ctx.Err() != nil {
-		return 1, errors.Join(err, ctx.Err())
+	r := runner{options: o, root: root, scratch: scratch, report: rep}
+	built := r.build(ctx, tests)
+	r.runAll(ctx, batches(built))
+	if failures := rep.summary(); failures > 0 {
+		return 1, ctx.Err()
 	}
 	return 0, nil
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,69 +23,68 @@ import (
 
 // runBatch runs one process and reports its tests. It returns the tests that need another process.
 func (r *runner) runBatch(ctx context.Context, b batch) (next []batch) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	open, anyFailed := slices.Clone(b.tests), false
+	open := slices.Clone(b.tests)
+	var lastFailed *test
 	transcript := &longtest.Transcript{}
-	isRunning := func(t test) bool {
-		return transcript.Tests[t.name] != nil && transcript.Tests[t.name].State == longtest.Running
-	}
-	var last test // the test that failed last
 	transcript.OnEnd = func(name string, result *longtest.Test) {
-		t := test{b.suite, name}
+		i := slices.IndexFunc(open, func(t test) bool { return t.name == name })
+		if i < 0 {
+			return
+		}
+		t := open[i]
+		open = slices.Delete(open, i, i+1)
 		if result.State == longtest.Failed {
-			last, anyFailed = t, true
+			lastFailed = &t
 		}
-		open = slices.DeleteFunc(open, func(other test) bool { return other == t })
-		next = append(next, r.judge(b.with(t), result)...)
-		if !r.mayStart(ctx) && len(open) > 0 && !slices.ContainsFunc(open, isRunning) {
-			cancel()
-		}
+		next = append(next, r.judge(b.with(t), transcript)...)
 	}
 	err := r.execute(ctx, b, transcript)
 	ending := append(transcript.Other, fmt.Sprintf("the test program ended: %v", err))
+	anyFailed := lastFailed != nil
 	if anyFailed && len(transcript.Other) > 0 {
-		r.report.addLog(last, ending) // a panic is printed after the test's result
+		r.report.addLog(*lastFailed, ending) // a panic is printed after the test's result
 	}
 	var unstarted []test
 	for _, t := range open {
-		switch result := transcript.Tests[t.name]; {
-		case !isRunning(t):
+		result := transcript.Tests[t.name]
+		if result == nil || result.State != longtest.Running {
 			unstarted = append(unstarted, t)
-		case ctx.Err() != nil && !result.HasFailure():
-			r.report.fail(t, stopped, time.Since(result.Began), result.Log)
-		default:
-			anyFailed = true
-			r.report.fail(t, failed, time.Since(result.Began), slices.Concat(result.Log, ending))
+			continue
 		}
+		anyFailed = true
+		r.report.fail(t, time.Since(result.Began), slices.Concat(result.Log, ending))
 	}
 	switch {
 	case ctx.Err() != nil:
 	case !anyFailed && (err != nil || len(unstarted) > 0):
-		r.report.fail(test{b.suite, "TestMain"}, failed, 0, ending)
+		r.report.fail(test{suite: b.suite, name: "TestMain"}, 0, ending)
 	case len(unstarted) > 0 && len(unstarted) < len(b.tests):
 		next = append(next, b.with(unstarted...))
 	}
 	return next
 }
 
-// judge reports the result of the only test of b, and returns a batch if the test has to run again.
-func (r *runner) judge(b batch, result *longtest.Test) []batch {
-	t, took := b.tests[0], time.Since(result.Began)
+// judge reports the result of the only test of b. It returns a batch if the test has requested other conditions.
+func (r *runner) judge(b batch, transcript *longtest.Transcript) []batch {
+	t := b.tests[0]
+	result := transcript.Tests[t.name]
+	named := transcript.Tests[t.fullName()]
+	took := time.Since(result.Began)
 	switch {
-	case result.OnlyTimedOut() && r.retry && !b.isRetry:
-		r.report.fail(t, timedOut, took, result.Log)
-		b.isRetry = true
-		return []batch{b}
 	case result.State == longtest.Failed:
-		r.report.fail(t, failed, took, result.Log)
+		r.report.fail(t, took, result.Log)
+	case result.IsTimed() && !b.alone:
+		b.alone = true
+		return []batch{b}
 	case result.NeedsNewer() && !b.newer && os.Getenv("PGBIN") != "":
 		b.newer = true
 		return []batch{b}
-	case result.State == longtest.Skipped:
-		r.report.skip(t, strings.TrimSpace(result.Last))
-	default:
+	case named != nil && named.State == longtest.Passed:
 		r.report.pass(t, took)
+	case t.required:
+		r.report.fail(t, took, append(result.Log, "longtests: this test is required, but it did not run"))
+	default:
+		r.report.skip(t, strings.TrimSpace(result.Last))
 	}
 	return nil
 }
@@ -99,6 +99,10 @@ func (r *runner) execute(ctx context.Context, b batch, transcript *longtest.Tran
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Dir = filepath.Join(r.root, b.dir)
 	cmd.Env = append(cmd.Environ(), "TMPDIR="+temp, reuse.Variable+"="+r.scratch, fmt.Sprint("GAUSSKIT_TORTURE_SEED=", r.seed))
+	cmd.Env = append(cmd.Env, "GAUSSKIT_DISK_ALARMS=off") // no test may depend on the free space of this machine
+	if !b.alone && r.workers > 1 {
+		cmd.Env = append(cmd.Env, longtest.BusyVariable+"=1")
+	}
 	if b.newer {
 		cmd.Env = append(cmd.Env, "PATH="+os.Getenv("PGBIN")+":"+os.Getenv("PATH"))
 	}
@@ -129,14 +133,16 @@ func (r *runner) arguments(b batch) []string {
 	for _, t := range b.tests {
 		names = append(names, t.name)
 	}
-	args := []string{r.programs[b.suite], longtest.Framed, "-test.paniconexit0", "-test.run=^(" + strings.Join(names, "|") + ")$"}
+	selection := "^(" + strings.Join(names, "|") + ")$"
+	first := b.tests[0]
+	if first.subtest != "" {
+		selection += "/^" + strings.ReplaceAll(regexp.QuoteMeta(first.subtest), "/", "$/^") + "$"
+	}
+	args := []string{r.programs[b.suite], longtest.Framed, "-test.paniconexit0", "-test.run=" + selection, fmt.Sprint("-test.timeout=", r.timeout)}
 	if b.hasSeed {
 		args = append(args, fmt.Sprint("-seed=", r.seed))
 	}
-	if b.kind() == computing {
-		return append(args, "-test.timeout=0") // its duration depends on the load; -limit still applies
-	}
-	return append(args, fmt.Sprint("-test.timeout=", 10*time.Minute+3*b.expected))
+	return append(args, strings.Fields(first.flags)...)
 }
 
 // killServers kills the processes whose program or working directory is in a batch's temporary

@@ -22,13 +22,10 @@ import (
 type outcome string
 
 const (
-	passed   outcome = "ok"
-	flaky    outcome = "FLAKY" // timed out, and then passed alone
-	failed   outcome = "FAIL"
-	timedOut outcome = "TIMEOUT" // a failure, unless the test passes alone
-	skipped  outcome = "skip"
-	stopped  outcome = "STOPPED" // was running when the run had to end
-	left     outcome = "LEFT"    // did not start
+	passed     outcome = "ok"
+	failed     outcome = "FAIL"
+	skipped    outcome = "skip"
+	unfinished outcome = "UNFINISHED" // has no result, and counts as a failure
 )
 
 // report prints the results as they arrive. Its methods may be called concurrently.
@@ -39,7 +36,6 @@ type report struct {
 	passedFile *os.File
 	began      time.Time
 	outcomes   map[test]outcome
-	measured   durations
 }
 
 // newReport returns a report on the tests that have not passed before, and those tests.
@@ -53,11 +49,12 @@ func newReport(out io.Writer, o *options, tests []test) (*report, []test, error)
 		return nil, nil, errors.Join(err, file.Close())
 	}
 	before := slices.Sorted(strings.Lines(string(text)))
-	r := &report{out: out, logs: o.logs, passedFile: file, began: time.Now(), outcomes: map[test]outcome{}, measured: durations{}}
+	r := &report{out: out, logs: o.logs, passedFile: file, began: time.Now(), outcomes: map[test]outcome{}}
 	var open []test
 	for _, t := range tests {
-		if _, found := slices.BinarySearch(before, t.passedLine()); !found {
-			open, r.outcomes[t] = append(open, t), left
+		if _, found := slices.BinarySearch(before, t.String()+"\n"); !found {
+			open = append(open, t)
+			r.outcomes[t] = unfinished
 		}
 	}
 	fmt.Fprintf(out, "long tests: %d to run, %d have passed before; seed %d\n", len(open), len(tests)-len(open), o.seed)
@@ -66,9 +63,7 @@ func newReport(out io.Writer, o *options, tests []test) (*report, []test, error)
 
 // record prints a result after the time since the start of the run. The caller holds r.mu.
 func (r *report) record(t test, o outcome, detail string) {
-	if before := r.outcomes[t]; before != failed && (before != timedOut || o == flaky) {
-		r.outcomes[t] = o
-	}
+	r.outcomes[t] = o
 	seconds := int(time.Since(r.began).Seconds())
 	fmt.Fprintf(r.out, "%02d:%02d %-4s %s %s\n", seconds/60, seconds%60, o, t, detail)
 }
@@ -76,13 +71,8 @@ func (r *report) record(t test, o outcome, detail string) {
 func (r *report) pass(t test, took time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	o := passed
-	if r.outcomes[t] == timedOut {
-		o = flaky
-	}
-	r.record(t, o, fmt.Sprintf("%.1fs", took.Seconds()))
-	r.measured[t.String()] = took
-	if _, err := r.passedFile.WriteString(t.passedLine()); err != nil {
+	r.record(t, passed, fmt.Sprintf("%.1fs", took.Seconds()))
+	if _, err := r.passedFile.WriteString(t.String() + "\n"); err != nil {
 		fmt.Fprintln(r.out, "cannot record the result:", err)
 	}
 }
@@ -94,18 +84,12 @@ func (r *report) skip(t test, why string) {
 }
 
 // fail reports a test that has not passed, and saves its log.
-func (r *report) fail(t test, o outcome, took time.Duration, log []string) {
+func (r *report) fail(t test, took time.Duration, log []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	mode := os.O_TRUNC
-	if r.outcomes[t] == timedOut {
-		mode = os.O_APPEND
-	}
-	r.record(t, o, fmt.Sprintf("%.1fs, log in %s", took.Seconds(), r.logFile(t)))
-	r.save(t, mode, log)
-	if o != stopped {
-		r.excerpt(log)
-	}
+	r.record(t, failed, fmt.Sprintf("%.1fs, log in %s", took.Seconds(), r.logFile(t)))
+	r.save(t, os.O_TRUNC, log)
+	r.excerpt(log)
 }
 
 // addLog adds to the log of a test that has failed.
@@ -117,7 +101,7 @@ func (r *report) addLog(t test, log []string) {
 }
 
 func (r *report) logFile(t test) string {
-	return filepath.Join(r.logs, strings.ReplaceAll(t.dir, "/", "-")+"-"+t.name+".log")
+	return filepath.Join(r.logs, strings.ReplaceAll(t.dir+"/"+t.fullName(), "/", "-")+".log")
 }
 
 func (r *report) save(t test, mode int, log []string) {
@@ -152,18 +136,15 @@ func (r *report) excerpt(log []string) {
 func (r *report) summary() int {
 	count := map[outcome]int{}
 	tests := slices.SortedFunc(maps.Keys(r.outcomes), func(a, b test) int { return cmp.Compare(a.String(), b.String()) })
-	for _, o := range []outcome{passed, skipped, left, stopped, flaky, timedOut, failed} {
-		for _, t := range tests {
-			if r.outcomes[t] != o {
-				continue
-			}
-			if count[o]++; o != passed && o != skipped {
-				fmt.Fprintf(r.out, "long tests: %s %s\n", o, t)
-			}
+	for _, t := range tests {
+		o := r.outcomes[t]
+		count[o]++
+		if o == failed || o == unfinished {
+			fmt.Fprintf(r.out, "long tests: %s %s\n", o, t)
 		}
 	}
-	failures, unfinished := count[failed]+count[timedOut], count[left]+count[stopped]
-	fmt.Fprintf(r.out, "long tests: took %s; %d left unfinished, %d passed only alone\n", time.Since(r.began).Round(time.Second), unfinished, count[flaky])
-	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", count[passed]+count[flaky], failures, count[skipped]+unfinished)
+	failures := count[failed] + count[unfinished]
+	fmt.Fprintf(r.out, "long tests: took %s\n", time.Since(r.began).Round(time.Second))
+	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", count[passed], failures, count[skipped])
 	return failures
 }

@@ -92,7 +92,7 @@ func (s *suite) catch(ctx context.Context, m mutant) (string, error) {
 func (s *suite) execute(ctx context.Context, id int, timeout time.Duration, selection string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, s.binary, "-test.short", "-test.failfast", selection)
+	cmd := exec.CommandContext(ctx, s.binary, "-test.failfast", selection)
 	cmd.Dir, cmd.WaitDelay = s.dir, time.Second
 	cmd.Env = append(os.Environ(), "GAUSSKIT_MUTANT="+strconv.Itoa(id), "TMPDIR="+filepath.Dir(s.binary)) // a killed test leaves its files
 	output, err := cmd.CombinedOutput()

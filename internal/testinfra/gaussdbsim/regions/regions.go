@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 // Package regions creates openGauss clusters for disaster recovery tests. Each member has its own
 // installation, as if on its own machine. The servers are either real or simulated; gs_ctl starts a
 // simulated one within milliseconds.
@@ -24,7 +26,6 @@ import (
 
 	"github.com/gausskit/gausskit/internal/host/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -358,7 +359,7 @@ func (c *Cluster) Eventually(what string, holds func() bool) {
 		for _, m := range c.Members {
 			all = append(all, m.Name+": "+c.Role(m))
 		}
-		longtest.TimedOut(c.t, "%s: timed out waiting for %s\n%s", c.Name, what, strings.Join(all, "\n"))
+		c.t.Fatalf("%s: timed out waiting for %s\n%s", c.Name, what, strings.Join(all, "\n"))
 	}
 }
 

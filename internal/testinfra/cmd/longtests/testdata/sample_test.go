@@ -1,6 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build long
+
 package sample
 
 import (
@@ -13,34 +15,27 @@ import (
 	"github.com/gausskit/gausskit/longtest"
 )
 
-var seed = flag.Uint64("seed", 0, "")
+var (
+	seed = flag.Uint64("seed", 0, "")
+	hang = flag.Bool("hang", false, "")
+)
 
-// once calls f only in the first run of a test, so that a second run passes.
-func once(t *testing.T, f func(*testing.T)) {
-	if os.Mkdir(t.Name(), 0o700) == nil {
-		f(t)
-	}
-}
-
-func expire(t *testing.T) { longtest.TimedOut(t, "no primary") }
-func differ(t *testing.T) { t.Error("rows differ") }
-
+func TestTimed(t *testing.T)  { longtest.Timed(t) }
 func TestPaused(t *testing.T) { t.Parallel() }
 func TestPanic(t *testing.T)  { panic("out of range") }
 func TestExit(t *testing.T)   { os.Exit(3) }
 func TestAbsent(t *testing.T) { t.Skip("no server") }
-func TestNever(t *testing.T)  { expire(t) }
-func TestSlow(t *testing.T)   { once(t, expire) }
 
-func TestSlowPart(t *testing.T)  { once(t, func(t *testing.T) { t.Run("a/b", expire) }) }
-func TestWording(t *testing.T)   { once(t, func(t *testing.T) { t.Fatal("timed out") }) }
-func TestLossFirst(t *testing.T) { once(t, func(t *testing.T) { differ(t); expire(t) }) }
-func TestLossBeside(t *testing.T) {
-	once(t, func(t *testing.T) { t.Run("a", expire); t.Run("b", differ) })
+// TestOnce fails only in its first run.
+func TestOnce(t *testing.T) {
+	if os.Mkdir(t.Name(), 0o700) == nil {
+		t.Fatal("timed out")
+	}
 }
-func TestLossAbove(t *testing.T) { once(t, func(t *testing.T) { t.Run("a", expire); differ(t) }) }
-func TestLossInWait(t *testing.T) {
-	once(t, func(t *testing.T) { defer longtest.DataCheck(t); expire(t) })
+
+func TestParts(t *testing.T) {
+	t.Run("good", func(*testing.T) {})
+	t.Run("bad", func(t *testing.T) { t.Error("rows differ") })
 }
 
 func TestSeed(t *testing.T) {
@@ -56,4 +51,8 @@ func TestNewer(t *testing.T) {
 	}
 }
 
-func TestEndless(t *testing.T) { time.Sleep(time.Hour) }
+func TestHang(t *testing.T) {
+	if *hang {
+		time.Sleep(time.Hour)
+	}
+}

@@ -1,0 +1,55 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
+)
+
+func TestListSelectsAndGroupsTests(t *testing.T) {
+	a := &suite{dir: "a"}
+	b := &suite{dir: "b"}
+	all := []test{{suite: a, name: "TestX"}, {suite: a, name: "TestY"}, {suite: b, name: "TestX"}, {suite: b, name: "TestY"}}
+	const list = "# a comment\r\n[one]\na TestY/sub -n 2\na TestX\n\n[two]\nb *\n"
+	for _, c := range []struct{ list, parts, want string }{
+		{list, "", "[a TestY/sub -n 2][a TestX][b TestX b TestY]"},
+		{list, "two", "[b TestX b TestY]"},
+		{list, "three", `no part "three"; the parts are one, two`},
+		{list + "b TestGone\n", "one", `"b TestGone" names no test`},
+		{"a\n", "", `"a" names no test`},
+	} {
+		file := filepath.Join(t.TempDir(), "list")
+		testkit.Must(t, os.WriteFile(file, []byte(c.list), 0o644))
+		tests, err := readList(file, strings.Fields(c.parts), all)
+		got := ""
+		for _, b := range batches(tests) {
+			got += fmt.Sprint(b.tests)
+		}
+		if err != nil {
+			got = err.Error()
+		}
+		if !strings.HasSuffix(got, c.want) || (err == nil && got != c.want) {
+			t.Errorf("batches of the parts %q in %q = %s, want %s", c.parts, c.list, got, c.want)
+		}
+	}
+}
+
+func TestListsOfTheRepositoryNameExistingTests(t *testing.T) {
+	const root = "../../../.."
+	all, err := findTests(root)
+	testkit.Must(t, err)
+	for _, file := range []string{"required.txt", "opengauss.txt", "tls.txt"} {
+		if tests, err := readList(filepath.Join(root, ".ci", file), nil, all); len(tests) == 0 {
+			t.Errorf("readList(%s) has no tests: %v", file, err)
+		}
+	}
+}
