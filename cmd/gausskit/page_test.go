@@ -32,7 +32,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(mainVariable) != "" {
 		main() // exits
 	}
-	time.Local = time.UTC // the output shows local times
+	time.Local = time.UTC                    // the output shows local times
 	os.Setenv("GAUSSKIT_DISK_ALARMS", "off") // no test may depend on the free space of this machine
 	os.Exit(m.Run())
 }
