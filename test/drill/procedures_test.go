@@ -31,7 +31,7 @@ func isStoreNode(pid int) bool {
 // primaryLast returns the standbys in random order, followed by the primary.
 func (c *cluster) primaryLast() []*host { return append(c.others(c.primary()), c.primary()) }
 
-// moveStore follows docs/operate/move-store.md#move-to-or-from-the-embedded-store.
+// moveStore follows docs/deploy/store.md#move-to-or-from-the-embedded-store.
 func moveStore(c *cluster) {
 	c.request("pause", "--reason", "moving to another etcd")
 	c.primaryStaysInQuorumMode()
@@ -65,7 +65,7 @@ func (c *cluster) awaitManager(h *host) {
 	})
 }
 
-// recoverStore loses both standbys for good, and follows docs/troubleshoot/store-majority.md.
+// recoverStore loses both standbys for good, and follows docs/troubleshoot/store-recovery.md#the-majority-is-lost.
 func recoverStore(c *cluster) {
 	survivor, lost := c.primary(), c.others(c.primary())
 	args := []string{"store", "recover"}

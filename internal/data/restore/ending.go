@@ -156,7 +156,7 @@ func (e *ending) damage(ctx context.Context) (string, error) {
 	return fmt.Sprintf("its segment %s is damaged at %s", SegmentAt(e.timeline, reached, e.size), reached), nil
 }
 
-// The limits of a search in an archive that cannot be listed. docs/troubleshoot/restore-failures.md states them.
+// The limits of a search in an archive that cannot be listed. docs/operate/restore.md states them.
 const (
 	searchedSegments  = 1 << 14 // how far the search goes
 	searchDensity     = 32      // a gap is found if it is at most this many times as long as the WAL after it

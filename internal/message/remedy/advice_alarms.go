@@ -320,7 +320,7 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code:     "archive-disabled",
 		messages: []string{},
-		do: "[Give the cluster its own archive](../operate/backup-by-hand.md#give-the-new-cluster-its-own-archive). If the cluster is only a temporary " +
+		do: "[Give the cluster its own archive](../operate/backup-tools.md#give-the-new-cluster-its-own-archive). If the cluster is only a temporary " +
 			"copy, remove the parameters that the alarm lists instead.",
 	},
 	{
@@ -431,13 +431,13 @@ var alarmAdvice = append([]advice{ // read-only
 		messages: []string{},
 		do: "Run `etcdctl compact REVISION` with the revision from `etcdctl endpoint status -w fields`, then `etcdctl defrag --cluster` and " +
 			"`etcdctl alarm disarm`. The managers recover without a restart. Then [turn on automatic " +
-			"compaction](../deploy/etcd.md#compaction-and-quota).",
+			"compaction](../deploy/store.md#compaction-and-quota).",
 	},
 	{
 		code:     "store-nearly-full",
 		messages: []string{},
 		do: "Run `etcdctl compact REVISION` with the revision from `etcdctl endpoint status -w fields`, then `etcdctl defrag --cluster`. [Turn " +
-			"on automatic compaction](../deploy/etcd.md#compaction-and-quota), or raise `--quota-backend-bytes`.",
+			"on automatic compaction](../deploy/store.md#compaction-and-quota), or raise `--quota-backend-bytes`.",
 	},
 	{
 		code:     "certificate-expiring",

@@ -5,6 +5,7 @@ package layout
 
 import (
 	"bytes"
+	"maps"
 	"os"
 	"path"
 	"regexp"
@@ -21,9 +22,8 @@ const (
 
 // manual holds the Markdown files in docs, by their path in the repository.
 type manual struct {
-	pages     map[string][]byte
-	redirects map[string][]byte // one-line files at the former paths of pages
-	sources   map[string][]byte // all other files of the repository
+	pages   map[string][]byte
+	sources map[string][]byte // all other files of the repository
 }
 
 func loadManual(t *testing.T) manual {
@@ -32,21 +32,24 @@ func loadManual(t *testing.T) manual {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := manual{map[string][]byte{}, map[string][]byte{}, map[string][]byte{}}
+	m := manual{map[string][]byte{}, map[string][]byte{}}
 	for _, f := range files {
 		m.sources[f.Path] = f.Src
 	}
 	for _, text := range texts {
-		switch {
-		case !strings.HasPrefix(text.Path, "docs/") || path.Ext(text.Path) != ".md":
-			m.sources[text.Path] = text.Src
-		case bytes.HasPrefix(text.Src, []byte("This page has moved to ")):
-			m.redirects[text.Path] = text.Src
-		default:
+		if strings.HasPrefix(text.Path, "docs/") && path.Ext(text.Path) == ".md" {
 			m.pages[text.Path] = text.Src
+		} else {
+			m.sources[text.Path] = text.Src
 		}
 	}
 	return m
+}
+
+// has reports whether the manual has a page and, unless the anchor is empty, that heading on it.
+func (m manual) has(name, anchor string) bool {
+	src := m.pages[name]
+	return src != nil && (anchor == "" || headingsOf(src)[anchor])
 }
 
 // linked returns the paths of the files that a Markdown file links to.
@@ -59,12 +62,13 @@ func linked(name string, src []byte) map[string]bool {
 }
 
 func TestManualStaysSmallAndIndexed(t *testing.T) {
-	const index = "docs/README.md"
+	const index, proofs = "docs/README.md", "docs/internals/proofs.md"
 	m := loadManual(t)
 	if size := len(m.sources["README.md"]); size == 0 || size > maxReadmeBytes {
 		t.Errorf("README.md has %d bytes, want 1 to %d", size, maxReadmeBytes)
 	}
 	listed := linked(index, m.pages[index])
+	maps.Copy(listed, linked(proofs, m.pages[proofs])) // the proofs have an index of their own
 	for name, src := range m.pages {
 		isReference := path.Dir(name) == "docs/reference" || name == "docs/troubleshoot/alarms.md"
 		if words := len(bytes.Fields(src)); words > maxPageWords && !isReference {
@@ -89,42 +93,38 @@ func TestManualTablesHoldShortFacts(t *testing.T) {
 	}
 }
 
-// TestLinksOfReleasesWork checks that each link that a release prints leads to its heading, or to a
-// redirect with that anchor, and that no other redirects exist. [References] checks their targets.
+// TestLinksOfReleasesWork checks that each link that a release prints leads to its heading or is in
+// the table of moved pages, and that the table has no other links. [References] checks its targets.
 func TestLinksOfReleasesWork(t *testing.T) {
+	const table = "docs/reference/moved-pages.md"
 	list, err := os.ReadFile("testdata/printed-links.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
 	m := loadManual(t)
-	printed := map[string]bool{}
+	moved := map[string]bool{}
+	for _, found := range regexp.MustCompile("`([^`]+)`").FindAllSubmatch(m.pages[table], -1) {
+		moved[string(found[1])] = true
+	}
 	for line := range strings.Lines(string(list)) {
 		if strings.HasPrefix(line, "#") {
 			continue
 		}
-		name, anchor, _ := strings.Cut("docs/"+strings.TrimSpace(line), "#")
-		printed[name] = true
-		if m.pages[name] == nil && m.redirects[name] == nil {
-			t.Errorf("%s does not exist, want a page or a redirect, because a release links to it", name)
-			continue
+		printed := strings.TrimSpace(line)
+		name, anchor, _ := strings.Cut("docs/"+printed, "#")
+		if !m.has(name, anchor) && !moved[printed] {
+			t.Errorf("docs/%s does not exist, want it in %s, because a release links to it", printed, table)
 		}
-		redirected := bytes.Contains(m.redirects[name], []byte(`<a id="`+anchor+`"></a>`))
-		if anchor != "" && !redirected && !headingsOf(m.pages[name])[anchor] {
-			t.Errorf("%s has no anchor %q, want one, because a release links to it", name, anchor)
-		}
+		delete(moved, printed)
 	}
-	for name, src := range m.redirects {
-		if !printed[name] {
-			t.Errorf("%s is a redirect that no release links to, want it deleted", name)
-		}
-		if lines := bytes.Count(src, []byte("\n")); lines != 1 {
-			t.Errorf("the redirect %s has %d lines, want 1: write in the page that it links to", name, lines)
-		}
+	for old := range moved {
+		t.Errorf("%s lists %s, want only links that a release prints", table, old)
 	}
 }
 
-// TestLinksLeadToCurrentPages checks that nothing refers to a redirect, and that the references in
-// messages, unit files and sample files name existing pages and headings.
+// TestLinksLeadToCurrentPages checks that the references in this version's messages, unit files and
+// sample files name existing pages and headings. The links in the advice for alarms are generated
+// into the page on alarms, where [References] checks them.
 func TestLinksLeadToCurrentPages(t *testing.T) {
 	m := loadManual(t)
 	invented := regexp.MustCompile(`^internal/testinfra/layout/.*_test\.go$`) // these tests name pages that do not exist
@@ -134,14 +134,8 @@ func TestLinksLeadToCurrentPages(t *testing.T) {
 				continue
 			}
 			for _, found := range page.FindAllSubmatch(src, -1) {
-				target, anchor := m.pages[string(found[1])], string(found[2])
-				if target == nil || (anchor != "" && !headingsOf(target)[anchor]) {
+				if !m.has(string(found[1]), string(found[2])) {
 					t.Errorf("%s refers to %s, want a current page and heading (see docs/README.md)", name, found[0])
-				}
-			}
-			for target := range linked(name, src) {
-				if m.redirects[target] != nil {
-					t.Errorf("%s links to the redirect %s, want the page that it leads to", name, target)
 				}
 			}
 		}
