@@ -69,11 +69,11 @@ func (r *rejoin) inquire(ctx context.Context, spec ha.RejoinSpec) (custody.Act, 
 	if r.uncompared = found.Records == custody.Removed || found.Records == custody.Absent; r.uncompared || spec.Copy {
 		act = custody.Copy
 	}
-	switch {
-	case act == custody.Resume:
-	case r.m.db.unserved:
-		q.Expendable()
-	default:
+	expendable, err := q.Inspected(gate.Contents{State: r.m.db.data, Unserved: r.m.db.unserved})
+	if err != nil {
+		return act, err
+	}
+	if act != custody.Resume && !expendable {
 		if q.NeedsTraces() {
 			if err := q.Traced(ctx, r.traces()); err != nil {
 				return act, err

@@ -20,8 +20,12 @@ func (mc *managedConfig) accessRules() []string { return *mc.access.Load() }
 
 // admit writes the pg_hba.conf rules for the members of both clusters and for the clients.
 func (mc *managedConfig) admit(ctx context.Context) error {
+	admitted, err := mc.admittedServers()
+	if err != nil {
+		return err
+	}
 	a := gsconf.Admission{User: mc.user(), Clients: mc.accessRules(), Dismissed: mc.closeCrossChannels}
-	for _, p := range slices.Concat(mc.cfg.Peers, mc.admittedServers(), []Peer{mc.cfg.self()}) {
+	for _, p := range slices.Concat(mc.cfg.Peers, admitted, []Peer{mc.cfg.self()}) {
 		host, err := netip.ParseAddr(p.Host)
 		if err != nil {
 			return err

@@ -90,11 +90,14 @@ func (ug *upgrader) checkCatalog(ctx context.Context) error {
 		}
 		return nil
 	}
-	if _, recorded := ug.dir.IsMarked(gsdata.CatalogMarker); !recorded {
+	if !ug.dir.MayBeMarked(gsdata.CatalogMarker) {
 		return nil
 	}
 	id, _ := ug.control.systemID(ctx) // after an error, the identifier matches no record
-	c := ug.dir.Catalog(id)
+	c, err := ug.dir.Catalog(id)
+	if err != nil {
+		return fmt.Errorf("%w safely: %w", ha.ErrWouldNotStart, err)
+	}
 	if c.First == 0 {
 		return nil
 	}

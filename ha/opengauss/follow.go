@@ -118,7 +118,7 @@ func (fo *follower) mustForget(ctx context.Context, s HAState, want ConnLock, up
 	if name, known := fo.conf.ApplicationName(); known && name != fo.managed.applicationName(up) {
 		return "it connects to its upstream under the name " + name
 	}
-	if _, ok := fo.dir.IsMarked(promotionMarker); ok {
+	if fo.dir.MayBeMarked(promotionMarker) {
 		return "a promotion was requested"
 	}
 	if got, err := fo.client.ConnLock(ctx); s.NeedsBuild() && (err != nil || got.ConnLock != want) {

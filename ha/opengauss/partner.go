@@ -24,9 +24,16 @@ import (
 // cluster's main standby. The code in this file removes them when they are no longer needed.
 
 // admittedServers returns the servers of the other cluster whose access is not revoked.
-func (mc *managedConfig) admittedServers() []Peer {
-	revoked := mc.dir.Revoked()
-	return slices.DeleteFunc(mc.otherCluster(), func(p Peer) bool { return slices.Contains(revoked, p.address()) })
+func (mc *managedConfig) admittedServers() ([]Peer, error) {
+	servers := mc.otherCluster()
+	if len(servers) == 0 {
+		return nil, nil
+	}
+	revoked, err := mc.dir.Revoked()
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(servers, func(p Peer) bool { return slices.Contains(revoked, p.address()) }), nil
 }
 
 // hasOwnCrossChannels reports whether the channels to another cluster are configured by the user
@@ -53,8 +60,8 @@ func (mc *managedConfig) admits() string {
 // again.
 func (sk *slotKeeper) revoke(ctx context.Context, addresses []string) error {
 	revoked := slices.DeleteFunc(slices.Clone(sk.cfg.OtherCluster), func(a string) bool { return !slices.Contains(addresses, a) })
-	before := sk.dir.Revoked()
-	if slices.Equal(revoked, before) {
+	before, err := sk.dir.Revoked()
+	if err == nil && slices.Equal(revoked, before) { // an unreadable list is replaced
 		return nil
 	}
 	ctx, leave, err := sk.ops.Enter(ctx)
@@ -183,7 +190,11 @@ func (sk *slotKeeper) unusedCrossSlots(ctx context.Context, slots []Slot, spec h
 			return nil, err
 		}
 	}
-	admitted := len(sk.managed.admittedServers()) > 0 || sk.managed.hasOwnCrossChannels()
+	servers, err := sk.managed.admittedServers()
+	if err != nil {
+		return nil, err
+	}
+	admitted := len(servers) > 0 || sk.managed.hasOwnCrossChannels()
 	var unused []Slot
 	for _, s := range slots {
 		cluster := slotCluster(s.Name)

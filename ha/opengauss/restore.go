@@ -89,8 +89,9 @@ func (iz *initializer) adoptRestored(ctx context.Context) error {
 
 // discardInterruptedInit empties the data directory after an interrupted Init.
 func (iz *initializer) discardInterruptedInit(ctx context.Context) error {
-	if why, _ := iz.dir.IsMarked(gsdata.BrokenMarker); why != gsdata.InitMark {
-		return nil
+	why, _, err := iz.dir.ReadMarker(gsdata.BrokenMarker)
+	if err != nil || why != gsdata.InitMark {
+		return err
 	}
 	if err := iz.restore.AwaitOrphans(ctx); err != nil {
 		return err

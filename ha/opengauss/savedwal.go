@@ -43,9 +43,9 @@ func (co *copier) addEvidence(ctx context.Context, spec ha.RejoinSpec, q *gate.I
 	if err != nil {
 		return err
 	}
-	if state == ha.DataNone || state == ha.DataBroken || co.control.unserved(ctx) {
-		q.Expendable()
-		return nil
+	expendable, err := q.Inspected(gate.Contents{State: state, Unserved: co.control.unserved(ctx)})
+	if err != nil || expendable {
+		return err
 	}
 	o, err := co.monitor.observeNow(ctx)
 	if err != nil {

@@ -176,8 +176,14 @@ func (mc *managedConfig) configure(ctx context.Context, d duty) (changed map[str
 	if err != nil {
 		return nil, err
 	}
-	if name := mc.dir.TablespaceNodeName(); d.starts && name != "" && want[gsconf.NodeParameter] == "" {
-		want[gsconf.NodeParameter] = name
+	if d.starts && want[gsconf.NodeParameter] == "" {
+		name, err := mc.dir.TablespaceNodeName()
+		if err != nil {
+			return nil, err
+		}
+		if name != "" {
+			want[gsconf.NodeParameter] = name
+		}
 	}
 	var timeout string
 	edit := func(f *conf.File) error {

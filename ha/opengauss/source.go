@@ -93,7 +93,10 @@ func (mc *managedConfig) crossChannels(d duty) (map[string]string, error) {
 	if !mc.programs.current().Knows(crossPrefix+"1") || (len(mc.cfg.OtherCluster) == 0 && !isAbroad(d.upstream)) {
 		return nil, nil
 	}
-	peers := mc.admittedServers()
+	peers, err := mc.admittedServers()
+	if err != nil {
+		return nil, err
+	}
 	if d.only {
 		peers = nil
 	}

@@ -96,7 +96,7 @@ func (pr *promoter) setSync(ctx context.Context, set ha.SyncSet) error {
 			return uncertain(err)
 		}
 	}
-	if _, ok := pr.dir.IsMarked(looseMarker); ok && set.K > 0 {
+	if set.K > 0 && pr.dir.MayBeMarked(looseMarker) {
 		if err := pr.awaitStatements(ctx); err != nil {
 			return err
 		}

@@ -36,7 +36,11 @@ func (rl *relationList) compareNodeNames(ctx context.Context, up ha.Upstream) er
 	}
 	own, _ := f.Get(gsconf.NodeParameter)
 	name := own.Value
-	if stored := rl.dir.TablespaceNodeName(); stored != "" && stored != name {
+	stored, err := rl.dir.TablespaceNodeName()
+	if err != nil {
+		return err
+	}
+	if stored != "" && stored != name {
 		return fmt.Errorf("its %s changes from %s to %s", gsconf.NodeParameter, stored, name)
 	}
 	if configured, ok := rl.managed.parameters()[gsconf.NodeParameter]; ok && configured != name {
@@ -85,7 +89,10 @@ type fileCheck struct {
 // observe reports missing files, and starts a check in the background if one is due.
 func (fc *fileCheck) observe(pid int, o *ha.Observation) {
 	const interval, retry, timeout = 10 * time.Minute, 10 * time.Second, 5 * time.Minute
-	text, marked := fc.dir.IsMarked(gsdata.MissingMarker)
+	text, marked, err := fc.dir.ReadMarker(gsdata.MissingMarker)
+	if err != nil { // the next check replaces or removes the marker
+		text = "tablespace files may be missing: " + err.Error()
+	}
 	if marked {
 		o.Warnings = o.Warnings.With(ha.AlarmFilesMissing, text)
 		if !o.Writable && o.Unfit == "" {
@@ -139,7 +146,7 @@ func (fc *fileCheck) run(ctx context.Context, pid int) (complete bool, err error
 		return true, fc.dir.Unmark(gsdata.MissingMarker)
 	}
 	text := "tablespace files are missing: " + strings.Join(missing, ", ")
-	if old, _ := fc.dir.IsMarked(gsdata.MissingMarker); old == text {
+	if fc.dir.IsMarkedWith(gsdata.MissingMarker, text) {
 		return false, nil
 	}
 	return false, fc.dir.Mark(gsdata.MissingMarker, text)
@@ -170,7 +177,7 @@ func (fc *fileCheck) missingFiles(ctx context.Context) (missing []string, err er
 	}
 	var errs []error
 	node := all[0][0][0].Value
-	if old, _ := fc.dir.IsMarked(gsdata.NodeMarker); old != node {
+	if !fc.dir.IsMarkedWith(gsdata.NodeMarker, node) {
 		errs = append(errs, fc.dir.Mark(gsdata.NodeMarker, node))
 	}
 	for _, db := range all[1] {

@@ -56,7 +56,7 @@ func (d ControlData) bornAs(b engine.Birth) bool {
 // detached standby with data unchanged since Init. With DCF the marker is always removed, because
 // the server can be elected as soon as it runs.
 func (la *launcher) aboutToLaunch(ctx context.Context, d duty, mode ha.StartMode) error {
-	if !la.dir.MayBeUnserved() {
+	if !la.dir.MayBeMarked(gsdata.UnservedMarker) {
 		return nil
 	}
 	if mode == ha.StartStandby && d.upstream.Address == "" && !la.cfg.DCF && la.control.unserved(ctx) {
@@ -108,7 +108,6 @@ func (cf *controlFile) hasSystem(ctx context.Context, systemID string) bool {
 // isKnownSystem reports whether the data, even if damaged, has the system identifier that was last
 // confirmed to match an upstream's.
 func (cf *controlFile) isKnownSystem(ctx context.Context) bool {
-	known, ok := cf.dir.IsMarked(gsdata.SystemMarker)
 	id, err := cf.systemID(ctx)
-	return ok && err == nil && id == known
+	return err == nil && cf.dir.IsMarkedWith(gsdata.SystemMarker, id)
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/gausskit/gausskit/internal/data/gate"
 	"github.com/gausskit/gausskit/internal/data/history"
 	"github.com/gausskit/gausskit/internal/data/savedwal"
-	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 )
 
@@ -70,12 +69,15 @@ func (cu *custodian) addComparison(ctx context.Context, q *inquiry) (err error) 
 // late as possible, so that the rows of a held member can be exported.
 func (cu *custodian) permitCopy(ctx context.Context, spec ha.RejoinSpec, state ha.DataState, halt func(context.Context) error) (none custody.Permit, err error) {
 	q := &inquiry{Inquiry: cu.gate.Inquire(spec), spec: spec}
-	begun, err := engine.Exists(cu.dir.RunPath(pgdata.IncompleteMarker))
+	contents := gate.Contents{State: state}
+	if earlier := cu.dir.Superseded.Load(); earlier != nil {
+		contents.Earlier = *earlier
+	}
+	expendable, err := q.Inspected(contents)
 	if err != nil {
 		return none, err
 	}
-	replaced := state == ha.DataNone || begun || cu.dir.Superseded.Load()
-	if !replaced && !spec.Copy {
+	if !expendable && !spec.Copy {
 		if err := cu.addComparison(ctx, q); err != nil {
 			return none, err
 		}
@@ -91,8 +93,11 @@ func (cu *custodian) permitCopy(ctx context.Context, spec ha.RejoinSpec, state h
 	if err := halt(ctx); err != nil {
 		return none, err
 	}
-	if replaced || cu.control.Unserved(ctx) {
-		q.Expendable()
+	contents.Unserved = cu.control.Unserved(ctx) // this is final only now that the server has stopped
+	if expendable, err = q.Inspected(contents); err != nil {
+		return none, err
+	}
+	if expendable {
 		return q.Permit(ctx, custody.Copy)
 	}
 	if err := cu.addComparison(ctx, q); err != nil {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
@@ -61,21 +62,22 @@ func (rj *rejoiner) rejoinUpgraded(ctx context.Context, spec ha.RejoinSpec, upst
 	if err := rj.relations.startAndListRelations(ctx); err != nil {
 		rj.log.Info("cannot start the old version to list its relations", zap.Error(err)) // the copy moves their files aside
 	}
-	if _, err := rj.custodian.permitCopy(ctx, spec, ha.DataPresent, rj.copier.discard); err != nil { // while the old programs are in use
+	permit, err := rj.custodian.permitCopy(ctx, spec, ha.DataPresent, rj.copier.discard) // while the old programs are in use
+	if err != nil {
 		return err
 	}
 	if err := errors.Join(rj.dir.RemoveMajor(next.bin().Major), rj.conf.SaveCertificate(), rj.peers.checkCopyCapacity(ctx, spec.Upstream)); err != nil {
 		return err
 	}
-	return rj.copier.copyOverOldVersion(ctx, spec, fmt.Errorf("cannot reuse the table files of the old major version: %w", failure))
+	return rj.copier.copyOverOldVersion(ctx, permit, spec, fmt.Errorf("cannot reuse the table files of the old major version: %w", failure))
 }
 
 // copyOverOldVersion is like copyAll for data that the upstream's programs cannot read. That data stays usable until
 // the copy changes it, also after a crash, because the upgrade may yet be abandoned.
-func (co *copier) copyOverOldVersion(ctx context.Context, spec ha.RejoinSpec, because error) error {
-	co.dir.Superseded.Store(true)
+func (co *copier) copyOverOldVersion(ctx context.Context, permit custody.Permit, spec ha.RejoinSpec, because error) error {
+	co.dir.Superseded.Store(&permit)
 	failure := co.copyAll(ctx, spec, because)
-	co.dir.Superseded.Store(false)
+	co.dir.Superseded.Store(nil)
 	if state, _ := co.dir.State(); failure == nil || state != ha.DataPresent {
 		return failure
 	}

@@ -7,17 +7,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"syscall"
 
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
 // IncompleteMarker is a file in the run directory while the data directory is being created, rewound or
 // replaced. Such data is discarded after an interruption.
-const IncompleteMarker = "incomplete"
+const IncompleteMarker = custody.IncompleteMarker
 
 // boundDirectory is a file in the run directory with the inode of the data directory that IncompleteMarker
 // describes, or with replacedMark once an operation has seen that one of its directories was replaced.
@@ -76,7 +78,10 @@ func (i Incomplete) MarkReplaced() error {
 // true if the files cannot be the remains of a copy: they have a control file, or are no database at all. The second
 // is true if the files themselves show that they are other data.
 func (i Incomplete) Check(valuable, other bool) error {
-	bound, _ := os.ReadFile(filepath.Join(i.RunDir, boundDirectory)) // absent if the marker is not bound
+	bound, err := os.ReadFile(filepath.Join(i.RunDir, boundDirectory))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // it is absent if the marker is not bound
+		return fmt.Errorf("cannot tell which directory an interrupted copy or initialization has written: %w", err)
+	}
 	info, err := os.Stat(i.DataDir)
 	other = other || err != nil || string(bound) != inode(info)
 	if string(bound) == replacedMark || (valuable && len(bound) > 0 && other) {

@@ -13,9 +13,14 @@ type Facts struct {
 	Found   Doubt
 	Checked Doubt // the doubts that were looked for
 	Consent bool  // an operator has requested the act
-	// Expendable is true if there is no data, no client has written to it, or an act with a permit has begun to replace it.
-	Expendable bool
+
+	Empty     bool // there is no database
+	Unserved  bool // no client or upstream has written to the database
+	Replacing bool // an act with a permit has begun to replace the data
 }
+
+// Expendable reports whether a rewind or a copy can lose nothing, whatever the doubts are.
+func (f Facts) Expendable() bool { return f.Empty || f.Unserved || f.Replacing }
 
 // Set records the result of a check, in place of any earlier result.
 func (f *Facts) Set(d Doubt, found bool) {
@@ -46,12 +51,12 @@ type Verdict struct {
 // Judge decides whether the facts allow an act.
 func Judge(act Act, f Facts) Verdict {
 	allowed := Verdict{Ruling: Allow, Permit: Permit{act: act, granted: true}}
-	if f.Expendable && (act == Rewind || act == Copy) {
+	if f.Expendable() && (act == Rewind || act == Copy) {
 		return allowed
 	}
 	var open Doubt
 	for i := range table {
-		switch doubt, rule := table[i].doubt, table[i].rules[act]; {
+		switch doubt, rule := table[i].doubt, table[i].rule(act); {
 		case rule == yes, rule == ask && f.Consent:
 		case f.Found.Has(doubt) && rule != later:
 			return Verdict{Ruling: Refuse, Cause: doubt}

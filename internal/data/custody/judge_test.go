@@ -105,10 +105,13 @@ func TestMissingEvidenceAllowsNothingIrreversible(t *testing.T) {
 }
 
 func TestExpendableDataMayOnlyBeReplaced(t *testing.T) {
-	for act := range custody.Restore + 1 {
-		v := custody.Judge(act, custody.Facts{Found: all, Expendable: true})
-		if want := act == custody.Rewind || act == custody.Copy; (v.Ruling == custody.Allow) != want {
-			t.Errorf("the verdict on the %v is %+v, want it allowed: %t", act, v, want)
+	for _, f := range []custody.Facts{{Empty: true}, {Unserved: true}, {Replacing: true}} {
+		f.Found = all
+		for act := range custody.Restore + 1 {
+			v := custody.Judge(act, f)
+			if want := act == custody.Rewind || act == custody.Copy; (v.Ruling == custody.Allow) != want {
+				t.Errorf("the verdict on the %v with %+v is %+v, want it allowed: %t", act, f, v, want)
+			}
 		}
 	}
 }

@@ -29,6 +29,9 @@ const (
 	ownEndMarker      = "pgsql_tmp.own-wal-end"
 )
 
+// IncompleteMarker is a file in the run directory. An engine writes it before it creates, rewinds or replaces the data.
+const IncompleteMarker = "incomplete"
+
 // The contents of HeldMarker and lostMarker. A position follows heldFork.
 const (
 	heldFork, heldOverwritten = "fork ", "overwritten"
@@ -220,3 +223,12 @@ func (l *Ledger) Barred() (until wal.LSN, barred bool) {
 
 // LiftBar lets the server restore every segment.
 func (l *Ledger) LiftBar() error { return l.Data.Remove(BarredFile) }
+
+// Replacing reports whether the member's own marker shows that an act with a permit has begun to replace the data.
+func (l *Ledger) Replacing() (bool, error) {
+	_, found, err := l.Run.Read(IncompleteMarker)
+	if err != nil {
+		return false, fmt.Errorf("cannot tell whether a rewind or copy was interrupted: %w", err)
+	}
+	return found, nil
+}

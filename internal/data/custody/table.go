@@ -3,6 +3,8 @@
 
 package custody
 
+import "slices"
+
 // Act is something that is done with a member's data.
 type Act uint8
 
@@ -75,41 +77,130 @@ func (d Doubt) String() string {
 type rule uint8
 
 const (
-	no    rule = iota
-	ask        // only with an operator's consent
-	later      // not yet; the doubt ends by itself
+	no rule = iota
+	ask
+	later
 	yes
 )
 
-type rules [acts]rule
+// row describes a doubt. The doubt allows each act that the row does not list.
+type row struct {
+	doubt   Doubt
+	text    string
+	forbids []Act
+	asks    []Act // these need an operator's consent
+	delays  []Act // these wait for the doubt to end by itself
+}
+
+func (r *row) rule(act Act) rule {
+	switch {
+	case slices.Contains(r.forbids, act):
+		return no
+	case slices.Contains(r.asks, act):
+		return ask
+	case slices.Contains(r.delays, act):
+		return later
+	}
+	return yes
+}
 
 // table has the most serious doubt first. The manager applies an operator's consent before it reports Commits or
 // SourceDamaged, so those refusals are final. A refused rejoin adds Held to the doubt that caused it.
-var table = [...]struct { // read-only
-	doubt Doubt
-	rules rules
-	text  string
-}{
-	// Start, Stream, ReadArchive, Vote, Promote, Backup, Resume, Rewind, Copy, Upgrade, Restore
-	{Overwritten, rules{no, no, no, yes, no, no, no, no, ask, ask, yes}, "its WAL was overwritten, and differs from its tables"},
-	{UnreadableMarker, rules{yes, no, no, yes, ask, no, no, no, ask, ask, yes}, "a marker file in its data directory cannot be read"},
-	{Opened, rules{yes, no, no, no, ask, yes, yes, yes, yes, ask, yes}, "its server was started by hand as a primary"},
-	{Forked, rules{yes, no, no, yes, ask, no, no, no, ask, ask, yes}, "its WAL differs from the primary's on the same timeline"},
-	{Commits, rules{yes, yes, yes, yes, yes, yes, yes, no, no, yes, yes}, "it has commits that may have been acknowledged"},
-	{SourceReset, rules{yes, yes, yes, yes, yes, yes, yes, no, ask, yes, yes}, "the upstream's WAL was reset"},
-	{EarlierCluster, rules{yes, yes, yes, yes, yes, yes, yes, no, ask, yes, yes}, "it has commits from before the cluster's first term"},
-	{OutsideStart, rules{yes, yes, yes, yes, yes, yes, yes, no, ask, yes, yes}, "the upstream was started outside gausskit"},
-	{UnreadableNote, rules{yes, yes, yes, yes, yes, yes, yes, no, ask, yes, yes}, "a note of its WAL in the run directory cannot be read"},
-	{SourceDamaged, rules{yes, yes, yes, yes, yes, yes, yes, no, no, yes, yes}, "the upstream's data is damaged"},
-	{Held, rules{yes, no, yes, yes, yes, no, yes, yes, yes, ask, yes}, "an earlier rejoin was held"},
-	{HeldUncompared, rules{yes, yes, yes, yes, ask, no, yes, yes, yes, ask, yes}, "it has commits that the primary lacks"},
-	{ShortWAL, rules{yes, no, yes, yes, ask, yes, no, no, yes, ask, yes}, "it lost WAL as a primary"},
-	{WALGap, rules{yes, no, yes, yes, yes, yes, no, no, yes, ask, yes}, "it lost WAL as a primary, so its data can be ahead of its WAL"},
-	{ReusedTimeline, rules{yes, yes, yes, yes, yes, yes, no, no, yes, yes, yes}, "its timeline has different histories on this member and on the upstream"},
-	{Diverged, rules{yes, yes, yes, yes, yes, yes, no, yes, yes, yes, yes}, "it has WAL that the upstream lacks"},
-	{Uncompared, rules{yes, later, yes, yes, yes, yes, yes, yes, yes, yes, yes}, "its WAL is not known to match the upstream's"},
-	{Unmatched, rules{yes, yes, yes, yes, yes, yes, yes, yes, yes, ask, ask}, "no upstream is known to have the same data"},
-	{Reset, rules{no, yes, yes, yes, yes, yes, yes, yes, yes, yes, yes}, "its WAL was reset"},
-	{LacksConfirmed, rules{no, yes, yes, yes, yes, yes, yes, yes, yes, yes, yes}, "it lacks WAL that it had flushed"},
-	{InUse, rules{yes, yes, yes, yes, yes, yes, yes, yes, yes, yes, no}, "a server is running on the data"},
+var table = [...]row{ // read-only
+	{
+		doubt: Overwritten, text: "its WAL was overwritten, and differs from its tables",
+		forbids: []Act{Start, Stream, ReadArchive, Promote, Backup, Resume, Rewind},
+		asks:    []Act{Copy, Upgrade},
+	},
+	{
+		doubt: UnreadableMarker, text: "a marker file in its data directory cannot be read",
+		forbids: []Act{Stream, ReadArchive, Backup, Resume, Rewind},
+		asks:    []Act{Promote, Copy, Upgrade},
+	},
+	{
+		doubt: Opened, text: "its server was started by hand as a primary",
+		forbids: []Act{Stream, ReadArchive, Vote},
+		asks:    []Act{Promote, Upgrade},
+	},
+	{
+		doubt: Forked, text: "its WAL differs from the primary's on the same timeline",
+		forbids: []Act{Stream, ReadArchive, Backup, Resume, Rewind},
+		asks:    []Act{Promote, Copy, Upgrade},
+	},
+	{
+		doubt: Commits, text: "it has commits that may have been acknowledged",
+		forbids: []Act{Rewind, Copy},
+	},
+	{
+		doubt: SourceReset, text: "the upstream's WAL was reset",
+		forbids: []Act{Rewind},
+		asks:    []Act{Copy},
+	},
+	{
+		doubt: EarlierCluster, text: "it has commits from before the cluster's first term",
+		forbids: []Act{Rewind},
+		asks:    []Act{Copy},
+	},
+	{
+		doubt: OutsideStart, text: "the upstream was started outside gausskit",
+		forbids: []Act{Rewind},
+		asks:    []Act{Copy},
+	},
+	{
+		doubt: UnreadableNote, text: "a note of its WAL in the run directory cannot be read",
+		forbids: []Act{Rewind},
+		asks:    []Act{Copy},
+	},
+	{
+		doubt: SourceDamaged, text: "the upstream's data is damaged",
+		forbids: []Act{Rewind, Copy},
+	},
+	{
+		doubt: Held, text: "an earlier rejoin was held",
+		forbids: []Act{Stream, Backup},
+		asks:    []Act{Upgrade},
+	},
+	{
+		doubt: HeldUncompared, text: "it has commits that the primary lacks",
+		forbids: []Act{Backup},
+		asks:    []Act{Promote, Upgrade},
+	},
+	{
+		doubt: ShortWAL, text: "it lost WAL as a primary",
+		forbids: []Act{Stream, Resume, Rewind},
+		asks:    []Act{Promote, Upgrade},
+	},
+	{
+		doubt: WALGap, text: "it lost WAL as a primary, so its data can be ahead of its WAL",
+		forbids: []Act{Stream, Resume, Rewind},
+		asks:    []Act{Upgrade},
+	},
+	{
+		doubt: ReusedTimeline, text: "its timeline has different histories on this member and on the upstream",
+		forbids: []Act{Resume, Rewind},
+	},
+	{
+		doubt: Diverged, text: "it has WAL that the upstream lacks",
+		forbids: []Act{Resume},
+	},
+	{
+		doubt: Uncompared, text: "its WAL is not known to match the upstream's",
+		delays: []Act{Stream},
+	},
+	{
+		doubt: Unmatched, text: "no upstream is known to have the same data",
+		asks: []Act{Upgrade, Restore},
+	},
+	{
+		doubt: Reset, text: "its WAL was reset",
+		forbids: []Act{Start},
+	},
+	{
+		doubt: LacksConfirmed, text: "it lacks WAL that it had flushed",
+		forbids: []Act{Start},
+	},
+	{
+		doubt: InUse, text: "a server is running on the data",
+		forbids: []Act{Restore},
+	},
 }

@@ -71,7 +71,7 @@ func TestPermitEndsOnlyTheDoubtsThatItsActResolves(t *testing.T) {
 		r.History, r.files = history.Contained, custody.Memory{custody.HeldMarker: "", "pgsql_tmp.opened": "0/50"}
 		q := r.compared()
 		if act == custody.Copy {
-			q.Expendable() // no evidence has disproved the hold
+			inspect(t, q, gate.Contents{Unserved: true}) // no evidence has disproved the hold
 		}
 		_, err := q.Permit(t.Context(), act)
 		if left := gateOf(r.files).Marks().Doubts; err != nil || left != want {

@@ -16,7 +16,7 @@ import (
 )
 
 // Inquiry collects the evidence for one step of a rejoin. An engine calls Compared, Traced if NeedsTraces is true,
-// Review or NothingToSave, and then Permit. If it omits a call, it gets no permit.
+// Review or NothingToSave, and then Permit. If it omits a call, it gets no permit, unless Inspected has found the data expendable.
 type Inquiry struct {
 	// EarlierCheck, if set, returns the result of a CheckUpstream that began earlier in the same rejoin. Permit runs the
 	// check itself unless that result is known.
@@ -40,8 +40,25 @@ func (g *Gate) Inquire(spec ha.RejoinSpec) *Inquiry {
 	return q
 }
 
-// Expendable records that the data needs no further evidence; see [custody.Facts].
-func (q *Inquiry) Expendable() { q.facts.Expendable = true }
+// Contents describes what is in the data directory.
+type Contents struct {
+	State    ha.DataState
+	Unserved bool           // the database is as the engine has initialized it
+	Earlier  custody.Permit // a permit to copy over the same data, from an earlier step of this rejoin
+}
+
+// Inspected records the contents, and reports whether they are expendable, in which case Permit needs no further
+// evidence. Broken data is not expendable as such, because another program may have left it so.
+func (q *Inquiry) Inspected(c Contents) (expendable bool, err error) {
+	marked, err := q.gate.Replacing()
+	if err != nil {
+		return false, err
+	}
+	q.facts.Empty = c.State == ha.DataNone
+	q.facts.Unserved = c.Unserved
+	q.facts.Replacing = marked || c.Earlier.Check(custody.Copy) == nil
+	return q.facts.Expendable(), nil
+}
 
 // CheckReadable returns a hold if an unreadable file already rules out a rewind and a copy. An engine calls it before
 // it stops the server, which can then keep running for an export.
@@ -179,7 +196,7 @@ func (q *Inquiry) Permit(ctx context.Context, act custody.Act) (custody.Permit, 
 		err = q.gate.record(q.details, v)
 	case act == custody.Resume:
 		err = q.gate.Clear(custody.Contained)
-	case !q.facts.Expendable:
+	case !q.facts.Expendable():
 		err = q.gate.Clear(custody.Permitted)
 	}
 	if err != nil {

@@ -181,7 +181,7 @@ func TestOmittedStepGivesNoPermit(t *testing.T) {
 		if _, err := q.Permit(t.Context(), custody.Copy); (err == nil) != (omitted == 3) || errors.Is(err, ha.ErrDataAtRisk) {
 			t.Errorf("without step %d, Permit returns %v; want a permit only after all steps, and no hold", omitted, err)
 		}
-		q.Expendable()
+		inspect(t, q, gate.Contents{State: ha.DataNone})
 		if _, err := q.Permit(t.Context(), custody.Copy); err != nil {
 			t.Errorf("expendable data is not replaced: %v", err)
 		}

@@ -11,6 +11,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
@@ -59,10 +60,25 @@ func (d *Dir) Mark(name, why string) error {
 // Unmark removes a marker file, if it exists.
 func (d *Dir) Unmark(name string) error { return atomicfile.Remove(d.RunPath(name)) }
 
-// IsMarked returns the content of a marker file. ok is false if it does not exist.
-func (d *Dir) IsMarked(name string) (why string, ok bool) {
-	text, err := os.ReadFile(d.RunPath(name))
-	return strings.TrimSpace(string(text)), err == nil
+// ReadMarker returns the content of a marker file. found is false only if the file is known not to exist.
+func (d *Dir) ReadMarker(name string) (text string, found bool, err error) {
+	text, found, err = custody.Disk{Path: d.RunDir}.Read(name)
+	if err != nil {
+		return "", true, fmt.Errorf("cannot read the marker %s: %w", name, err)
+	}
+	return strings.TrimSpace(text), found, nil
+}
+
+// MayBeMarked reports whether a marker file exists, or cannot be inspected.
+func (d *Dir) MayBeMarked(name string) bool {
+	_, err := os.Lstat(d.RunPath(name))
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+// IsMarkedWith reports whether a marker file is known to have the given content.
+func (d *Dir) IsMarkedWith(name, want string) bool {
+	text, found, err := d.ReadMarker(name)
+	return err == nil && found && text == want
 }
 
 // AboutToServe permanently removes UnservedMarker. It is called before a client or an upstream can
@@ -79,7 +95,7 @@ func (d *Dir) MarkIncomplete(why string) error {
 	if err := d.MakeDir(d.RunDir); err != nil {
 		return err
 	}
-	if _, interrupted := d.IsMarked(BrokenMarker); !interrupted {
+	if !d.MayBeMarked(BrokenMarker) {
 		if err := d.Unmark(sweptMarker); err != nil { // an operator has removed BrokenMarker
 			return err
 		}
@@ -98,15 +114,9 @@ func (d *Dir) MarkComplete() error {
 	return cmp.Or(d.Incomplete().Unbind(), d.Unmark(sweptMarker))
 }
 
-// MayBeUnserved reports whether UnservedMarker exists, or cannot be inspected.
-func (d *Dir) MayBeUnserved() bool {
-	_, err := os.Lstat(d.RunPath(UnservedMarker))
-	return !errors.Is(err, fs.ErrNotExist)
-}
-
 // RememberSystem writes SystemMarker, unless it has that identifier already.
 func (d *Dir) RememberSystem(id string) error {
-	if old, ok := d.IsMarked(SystemMarker); ok && old == id {
+	if d.IsMarkedWith(SystemMarker, id) {
 		return nil
 	}
 	return d.Write(d.RunPath(SystemMarker), []byte(id+"\n"))
@@ -128,20 +138,23 @@ func (d *Dir) copyID(system string) string {
 }
 
 // Catalog reads CatalogMarker. The result is zero if there is no valid record, or if the data was replaced.
-func (d *Dir) Catalog(system string) (c Catalog) {
-	var id string
-	text, _ := d.IsMarked(CatalogMarker)
-	if _, err := fmt.Sscan(text, &id, &c.First, &c.Latest); err != nil || id != d.copyID(system) {
-		return Catalog{}
+func (d *Dir) Catalog(system string) (c Catalog, err error) {
+	text, _, err := d.ReadMarker(CatalogMarker)
+	if err != nil {
+		return Catalog{}, err
 	}
-	return c
+	var id string
+	if _, err := fmt.Sscan(text, &id, &c.First, &c.Latest); err != nil || id != d.copyID(system) {
+		return Catalog{}, nil
+	}
+	return c, nil
 }
 
 // RememberCatalog adds the version of the running server to CatalogMarker, and returns the new record.
 func (d *Dir) RememberCatalog(system string, running int) (Catalog, error) {
-	c := d.Catalog(system)
-	if c.Latest == running {
-		return c, nil
+	c, err := d.Catalog(system)
+	if err != nil || c.Latest == running {
+		return c, err
 	}
 	c = Catalog{First: cmp.Or(c.First, running), Latest: running}
 	return c, d.Write(d.RunPath(CatalogMarker), fmt.Appendln(nil, d.copyID(system), c.First, c.Latest))

@@ -78,7 +78,7 @@ func (d *Dir) RememberRole(role ha.Role) error {
 
 // LastRoleBehind returns the role that was last used to follow an upstream.
 func (d *Dir) LastRoleBehind(up ha.Upstream) ha.Role {
-	if _, ok := d.IsMarked(cascadeMarker); ok {
+	if d.MayBeMarked(cascadeMarker) {
 		if last, err := d.ReadUpstream(); err == nil && last.Address == up.Address {
 			return ha.RoleCascade
 		}
@@ -91,9 +91,9 @@ func (d *Dir) LastRoleBehind(up ha.Upstream) ha.Role {
 const revokedMarker = "revoked"
 
 // Revoked returns the addresses that SetRevoked saved.
-func (d *Dir) Revoked() []string {
-	text, _ := d.IsMarked(revokedMarker)
-	return strings.Fields(text)
+func (d *Dir) Revoked() ([]string, error) {
+	text, _, err := d.ReadMarker(revokedMarker)
+	return strings.Fields(text), err
 }
 
 // SetRevoked saves the addresses of the servers whose access is revoked.

@@ -32,7 +32,7 @@ func (d *Dir) State() (ha.DataState, error) {
 	if state != ha.DataUnknown || err != nil {
 		return state, err
 	}
-	broken, err := engine.Exists(d.RunPath(BrokenMarker))
+	why, broken, err := d.ReadMarker(BrokenMarker)
 	if err != nil {
 		return ha.DataUnknown, err
 	}
@@ -40,7 +40,7 @@ func (d *Dir) State() (ha.DataState, error) {
 	if err == nil && broken {
 		err = d.Incomplete().Check(control || !engine.IsPartialDatabase(names), false)
 	}
-	switch why, _ := d.IsMarked(BrokenMarker); {
+	switch {
 	case err != nil:
 		return ha.DataUnknown, err
 	case why == InitMark:
@@ -49,17 +49,22 @@ func (d *Dir) State() (ha.DataState, error) {
 		return ha.DataBroken, nil
 	case control && slices.Contains(names, "pg_xlog") && slices.Contains(names, "pg_csnlog"): // only openGauss has both
 		return ha.DataPresent, nil
-	case d.damagedOwn(names):
-		return ha.DataPresent, nil
+	case slices.Contains(names, "pg_xlog") || slices.Contains(names, "pg_csnlog"):
+		return d.damagedState()
 	}
 	return ha.DataForeign, nil
 }
 
-// damagedOwn reports whether an incomplete data directory, whose entries have the given names,
-// holds what is left of this member's own database.
-func (d *Dir) damagedOwn(names []string) bool {
-	_, followed := d.IsMarked(SystemMarker)
-	return followed && (slices.Contains(names, "pg_csnlog") || slices.Contains(names, "pg_xlog"))
+// damagedState returns the state of an incomplete database, which is this member's own if it has ever followed an upstream.
+func (d *Dir) damagedState() (ha.DataState, error) {
+	_, followed, err := d.ReadMarker(SystemMarker)
+	switch {
+	case err != nil:
+		return ha.DataUnknown, err
+	case followed:
+		return ha.DataPresent, nil
+	}
+	return ha.DataForeign, nil
 }
 
 // Volume returns the record of whether the data directory is a mount point.

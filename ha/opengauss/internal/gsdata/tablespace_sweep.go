@@ -100,7 +100,10 @@ func (d *Dir) CheckOnlyOwn(s Spaces) error {
 // SetOthersAside moves the files that are not known to belong to the member out of the reach of a full build.
 // The data must be marked as incomplete.
 func (d *Dir) SetOthersAside(s Spaces) error {
-	swept, _ := d.IsMarked(sweptMarker)
+	swept, _, err := d.ReadMarker(sweptMarker)
+	if err != nil {
+		return err
+	}
 	return d.eachOther(s, tablespace.Doubtful, func(space *os.Root, files, _ []string) error {
 		info, err := space.Stat(".")
 		if err != nil {

@@ -20,13 +20,19 @@ func (d *Dir) HasTablespaces() bool {
 
 // TablespaceNodeName returns the node name saved in NodeMarker if a tablespace directory uses that
 // name. Otherwise it returns "".
-func (d *Dir) TablespaceNodeName() string {
-	name, _ := d.IsMarked(NodeMarker)
+func (d *Dir) TablespaceNodeName() (string, error) {
 	dirs, _ := fs.Glob(os.DirFS(d.Path(TablespaceLinks)), "*/PG_*") // the pattern is valid
-	if slices.ContainsFunc(dirs, func(dir string) bool { return isDirOfNode(filepath.Base(dir), name) }) {
-		return name
+	if len(dirs) == 0 {
+		return "", nil
 	}
-	return ""
+	name, _, err := d.ReadMarker(NodeMarker)
+	if err != nil {
+		return "", err
+	}
+	if slices.ContainsFunc(dirs, func(dir string) bool { return isDirOfNode(filepath.Base(dir), name) }) {
+		return name, nil
+	}
+	return "", nil
 }
 
 func isDirOfNode(dir, node string) bool {

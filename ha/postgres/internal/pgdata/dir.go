@@ -16,6 +16,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
@@ -35,9 +36,9 @@ type Dir struct {
 	UserName        string           // name of the account that owns the directories
 	Owner           atomicfile.Owner // owner of created files
 	Log             *zap.Logger
-	// Superseded makes the data count as broken while a copy is about to replace it. Unlike IncompleteMarker, it
-	// does not survive a crash. MarkComplete clears it.
-	Superseded atomic.Bool
+	// Superseded is the permit of a copy that is about to replace the data, which counts as broken meanwhile.
+	// Unlike IncompleteMarker, it does not survive a crash. MarkComplete clears it.
+	Superseded atomic.Pointer[custody.Permit]
 }
 
 // At returns another data directory of the same member.

@@ -51,7 +51,10 @@ func (d *Dir) State() (ha.DataState, error) {
 		return ha.DataUnknown, err
 	}
 	if broken {
-		tagged, _ := engine.Exists(d.Path(completeTag))
+		tagged, err := engine.Exists(d.Path(completeTag))
+		if err != nil {
+			return ha.DataUnknown, err
+		}
 		mark, _ := os.ReadFile(d.RunPath(IncompleteMarker))
 		rewound := strings.HasPrefix(string(mark), rewindMark) // pg_rewind copies the upstream's tag
 		if err := d.Incomplete().Check(control || !engine.IsPartialDatabase(names), tagged && !rewound); err != nil {
@@ -62,7 +65,7 @@ func (d *Dir) State() (ha.DataState, error) {
 	switch {
 	case broken && d.InitInterrupted():
 		return ha.DataNone, nil // Init and Rejoin start over
-	case broken, d.Superseded.Load():
+	case broken, d.Superseded.Load() != nil:
 		return ha.DataBroken, nil
 	case version && control:
 		return ha.DataPresent, nil
@@ -194,7 +197,7 @@ func (d *Dir) dropCompleteTag() { _ = os.Remove(d.Path(completeTag)) } // if it 
 
 // MarkComplete removes the marker that MarkIncomplete wrote.
 func (d *Dir) MarkComplete() error {
-	d.Superseded.Store(false)
+	d.Superseded.Store(nil)
 	if err := atomicfile.Remove(d.RunPath(IncompleteMarker)); err != nil {
 		return err
 	}
