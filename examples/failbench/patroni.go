@@ -87,7 +87,10 @@ func (p *patroni) open(ctx context.Context) (err error) {
 			return err
 		}
 		p.nodes = append(p.nodes, m)
-		if err := errors.Join(m.configure(), m.start(ctx)); err != nil {
+		if err := m.configure(); err != nil {
+			return err
+		}
+		if err := m.start(ctx); err != nil {
 			return err
 		}
 	}

@@ -140,7 +140,16 @@ func (m *Member) giveUpServer(engine returnable, store dcs.Store, words []string
 		}
 	}
 	c := m.Config()
-	if err := errors.Join(engine.KeepNote(ctx, ""), engine.SaveRecords(ctx, ""), atomicfile.Remove(c.parametersFile()), handBackEngine(ctx, engine, words)); err != nil {
+	if err := engine.KeepNote(ctx, ""); err != nil {
+		return err
+	}
+	if err := engine.SaveRecords(ctx, ""); err != nil {
+		return err
+	}
+	if err := atomicfile.Remove(c.parametersFile()); err != nil {
+		return err
+	}
+	if err := handBackEngine(ctx, engine, words); err != nil {
 		return err
 	}
 	cluster, err := c.loadCluster(ctx, store)

@@ -107,7 +107,10 @@ func (c *Config) issueCertificate(now time.Time) (changed bool, err error) {
 		changed = changed || err == nil
 		return err
 	}
-	if err := errors.Join(write(c.trustedFile(), trusted), write(c.issuedFile(), issued.PEM())); err != nil {
+	if err := write(c.trustedFile(), trusted); err != nil {
+		return changed, fmt.Errorf("member: cannot save the certificate: %w", err)
+	}
+	if err := write(c.issuedFile(), issued.PEM()); err != nil {
 		return changed, fmt.Errorf("member: cannot save the certificate: %w", err)
 	}
 	return changed, nil

@@ -67,7 +67,13 @@ func (iz *initializer) init(ctx context.Context, mounts *engine.MountWatch) erro
 	if err := iz.dir.MakePrivate(); err != nil {
 		return err
 	}
-	if err := errors.Join(iz.dir.MarkIncomplete(gsdata.InitMark), iz.dir.AboutToServe(), iz.conf.RecordParameters(nil)); err != nil {
+	if err := iz.dir.MarkIncomplete(gsdata.InitMark); err != nil {
+		return err
+	}
+	if err := iz.dir.AboutToServe(); err != nil {
+		return err
+	}
+	if err := iz.conf.RecordParameters(nil); err != nil {
 		return err
 	}
 	iz.log.Info("initializing a new database", zap.String("data", iz.cfg.DataDir)) // it can take minutes, with no other log output
@@ -84,7 +90,10 @@ func (iz *initializer) init(ctx context.Context, mounts *engine.MountWatch) erro
 		return err
 	}
 	iz.log.Info("initialized a new database", zap.String("data", iz.cfg.DataDir))
-	return errors.Join(iz.dir.Unmark(gsdata.BuiltMarker), iz.dir.MarkComplete())
+	if err := iz.dir.Unmark(gsdata.BuiltMarker); err != nil {
+		return err
+	}
+	return iz.dir.MarkComplete()
 }
 
 // fill creates the database in the empty data directory.

@@ -5,7 +5,6 @@ package opengauss
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"syscall"
 
@@ -86,7 +85,10 @@ func (fo *follower) follow(ctx context.Context, up ha.Upstream) error {
 
 // turnTo points a running standby at an upstream.
 func (fo *follower) turnTo(ctx context.Context, up ha.Upstream, lock ConnLock) error {
-	if err := errors.Join(fo.dir.RememberUpstream(up), fo.dir.AboutToServe()); err != nil {
+	if err := fo.dir.RememberUpstream(up); err != nil {
+		return err
+	}
+	if err := fo.dir.AboutToServe(); err != nil {
 		return err
 	}
 	if err := fo.managed.reconfigure(ctx, duty{upstream: up, sync: guardNames}); err != nil {

@@ -112,11 +112,17 @@ func (co *copier) replaceData(ctx context.Context, permit custody.Permit, up ha.
 		return err
 	}
 	co.launcher.keepUnarchived(ctx)
-	if err := errors.Join(co.dir.AboutToServe(), co.dir.MarkIncomplete("build "+mode.String()+" from "+up.Address)); err != nil {
+	if err := co.dir.AboutToServe(); err != nil {
+		return err
+	}
+	if err := co.dir.MarkIncomplete("build " + mode.String() + " from " + up.Address); err != nil {
 		return err
 	}
 	if full {
-		if err := errors.Join(co.dir.SetOthersAside(spaces), co.dir.UnlinkDirectories()); err != nil {
+		if err := co.dir.SetOthersAside(spaces); err != nil {
+			return err
+		}
+		if err := co.dir.UnlinkDirectories(); err != nil {
 			return err
 		}
 	}
@@ -155,7 +161,16 @@ func (co *copier) replaceData(ctx context.Context, permit custody.Permit, up ha.
 	if err := datacheck.Mark(co.cfg.RunDir, co.dir.Owner, op); err != nil {
 		return uncertain(err)
 	}
-	return uncertain(errors.Join(co.gate.Clear(custody.Replaced), co.control.rememberSystem(ctx), co.dir.Mark(gsdata.BuiltMarker, mode.String()), co.dir.MarkComplete()))
+	if err := co.gate.Clear(custody.Replaced); err != nil {
+		return uncertain(err)
+	}
+	if err := co.control.rememberSystem(ctx); err != nil {
+		return uncertain(err)
+	}
+	if err := co.dir.Mark(gsdata.BuiltMarker, mode.String()); err != nil {
+		return uncertain(err)
+	}
+	return uncertain(co.dir.MarkComplete())
 }
 
 // buildLog is a file in the run directory that holds the output of the last build. If GAUSSLOG is

@@ -5,7 +5,6 @@ package opengauss
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -47,7 +46,13 @@ func (iz *initializer) recoverBackup(ctx context.Context) error {
 	if err := iz.restore.Recover(ctx, server, plan); err != nil {
 		return err
 	}
-	return errors.Join(iz.dir.Remove("recovery.done"), iz.dir.Unmark(rules), iz.adoptRestored(ctx))
+	if err := iz.dir.Remove("recovery.done"); err != nil {
+		return err
+	}
+	if err := iz.dir.Unmark(rules); err != nil {
+		return err
+	}
+	return iz.adoptRestored(ctx)
 }
 
 // writeRecovery writes recovery.conf. gs_probackup has already created that file, with its own

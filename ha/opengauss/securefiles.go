@@ -182,7 +182,10 @@ func (s *sentFiles) end() error {
 // the new one is complete.
 func replaceDir(path string, files []sentFile, owner atomicfile.Owner) error {
 	fresh, old := path+".new", path+".old"
-	if err := errors.Join(os.RemoveAll(fresh), os.RemoveAll(old)); err != nil {
+	if err := os.RemoveAll(fresh); err != nil {
+		return err
+	}
+	if err := os.RemoveAll(old); err != nil {
 		return err
 	}
 	makeDir := func(dir string) error {
@@ -209,5 +212,8 @@ func replaceDir(path string, files []sentFile, owner atomicfile.Owner) error {
 	if err := os.Rename(fresh, path); err != nil {
 		return errors.Join(err, os.Rename(old, path))
 	}
-	return errors.Join(atomicfile.SyncDir(filepath.Dir(path)), os.RemoveAll(old))
+	if err := atomicfile.SyncDir(filepath.Dir(path)); err != nil {
+		return err
+	}
+	return os.RemoveAll(old)
 }

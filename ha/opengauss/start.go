@@ -171,7 +171,10 @@ func (la *launcher) launch(ctx context.Context, d duty, mode ha.StartMode) error
 	if err := la.stop(ctx, ha.StopKill); err != nil {
 		return err
 	}
-	if err := errors.Join(clearRequests(la.cfg.DataDir), exclusive.Dirs{Data: la.cfg.DataDir, Run: la.cfg.RunDir}.BeforeStart()); err != nil {
+	if err := clearRequests(la.cfg.DataDir); err != nil {
+		return err
+	}
+	if err := (exclusive.Dirs{Data: la.cfg.DataDir, Run: la.cfg.RunDir}).BeforeStart(); err != nil {
 		return err
 	}
 	if err := la.aboutToLaunch(ctx, d, mode); err != nil {

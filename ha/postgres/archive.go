@@ -109,7 +109,10 @@ func (la *launcher) archiveByServer(ctx context.Context, names []string, end tim
 	if err := la.dir.MakeRunDir(); err != nil {
 		return nil, err
 	}
-	if err := errors.Join(la.dir.WritePath(la.dir.RunPath(archivingMark), ""), la.dir.Write(pgdata.StandbySignal, "")); err != nil {
+	if err := la.dir.WritePath(la.dir.RunPath(archivingMark), ""); err != nil {
+		return nil, err
+	}
+	if err := la.dir.Write(pgdata.StandbySignal, ""); err != nil {
 		return nil, err
 	}
 	if err := la.launch(ctx, pgconf.RoleSettings{Sync: pgconf.GuardNames}, ha.StartStandby, append(detachedArgs(), "-c", "archive_mode=always")...); err != nil {

@@ -118,7 +118,10 @@ func (co *copier) finishCopy(ctx context.Context, up ha.Upstream) error {
 	if err := co.checkCopyIsReplayable(ctx); err != nil {
 		return err
 	}
-	if err := errors.Join(co.dir.ReleaseTablespaces(), co.markUnchecked(datacheck.Copy)); err != nil {
+	if err := co.dir.ReleaseTablespaces(); err != nil {
+		return err
+	}
+	if err := co.markUnchecked(datacheck.Copy); err != nil {
 		return err
 	}
 	return co.adaptAndStart(ctx, up)
@@ -143,10 +146,16 @@ func (in *instance) markUnchecked(op datacheck.Operation) error {
 func (co *copier) startCopied(ctx context.Context, up ha.Upstream) error {
 	co.phases.begin("start")
 	co.relations.forget()
-	if err := errors.Join(co.gate.Clear(custody.Replaced), co.dir.Write(pgdata.StandbySignal, "")); err != nil {
+	if err := co.gate.Clear(custody.Replaced); err != nil {
 		return err
 	}
-	if err := errors.Join(co.conf.RestoreCertificate(), co.managed.writeFiles(standbyOf(up))); err != nil {
+	if err := co.dir.Write(pgdata.StandbySignal, ""); err != nil {
+		return err
+	}
+	if err := co.conf.RestoreCertificate(); err != nil {
+		return err
+	}
+	if err := co.managed.writeFiles(standbyOf(up)); err != nil {
 		return err
 	}
 	if err := co.dir.MarkComplete(); err != nil {
@@ -295,7 +304,13 @@ func (co *copier) baseBackup(ctx context.Context, target *pgdata.CopyTarget, up 
 		// A standby can run with the damaged page, just as the upstream does. That is safer than
 		// having no standby, because losing the upstream would then lose all data.
 		co.log.Error("the upstream has damaged pages (see its server log); copying them unchanged", zap.Error(err))
-		if err := errors.Join(held.Clear(), target.ClearIncoming(), target.Check()); err != nil {
+		if err := held.Clear(); err != nil {
+			return err
+		}
+		if err := target.ClearIncoming(); err != nil {
+			return err
+		}
+		if err := target.Check(); err != nil {
 			return err
 		}
 		cmd.Args = append(cmd.Args, "--no-verify-checksums")

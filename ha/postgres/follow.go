@@ -194,7 +194,10 @@ func (fo *follower) repoint(ctx context.Context, srv server, d pgconf.RoleSettin
 			return err
 		}
 	}
-	if err := errors.Join(fo.managed.applyRole(d), fo.conf.ClearAuto(d)); err != nil {
+	if err := fo.managed.applyRole(d); err != nil {
+		return err
+	}
+	if err := fo.conf.ClearAuto(d); err != nil {
 		return err
 	}
 	if up.Address == "" {

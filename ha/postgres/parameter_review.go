@@ -78,7 +78,10 @@ func (p *programs) parse(ctx context.Context, parameters map[string]string) (fou
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	if err := errors.Join(p.dir.WritePath(filepath.Join(dir, pgconf.MainFile), text), p.dir.MakePrivate(dir)); err != nil {
+	if err := p.dir.WritePath(filepath.Join(dir, pgconf.MainFile), text); err != nil {
+		return nil, err
+	}
+	if err := p.dir.MakePrivate(dir); err != nil {
 		return nil, err
 	}
 	out, err := command.Cmd{

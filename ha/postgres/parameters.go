@@ -164,7 +164,10 @@ func (p *programs) checkParameters(ctx context.Context, next map[string]string) 
 		return err
 	}
 	trial := p.dir.RunPath("parameters.trial")
-	if err := errors.Join(p.dir.MakeRunDir(), p.dir.WritePath(trial, text)); err != nil {
+	if err := p.dir.MakeRunDir(); err != nil {
+		return err
+	}
+	if err := p.dir.WritePath(trial, text); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, atomicfile.Remove(trial)) }()

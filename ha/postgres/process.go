@@ -122,7 +122,12 @@ func (hk *housekeeper) recordServer(pid int) {
 	hk.limitLogSize()
 	hk.keepWarm()
 	hk.watchArchive()
-	err = hk.procs.seen.Remember(dir, pid, func(path, text string) error { return errors.Join(hk.dir.MakeRunDir(), hk.dir.WritePath(path, text)) })
+	err = hk.procs.seen.Remember(dir, pid, func(path, text string) error {
+		if err := hk.dir.MakeRunDir(); err != nil {
+			return err
+		}
+		return hk.dir.WritePath(path, text)
+	})
 	if err != nil {
 		hk.log.Warn("cannot record which server is running", zap.Error(err))
 	}

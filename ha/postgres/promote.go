@@ -4,7 +4,6 @@
 package postgres
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -92,7 +91,10 @@ func (pr *promoter) promoteOnce(ctx context.Context, spec ha.PromoteSpec, restor
 	}()
 	// Remove the upstream from the configuration. Otherwise recovery could start a new WAL receiver,
 	// and the promotion would have to wait for it.
-	if err := errors.Join(pr.managed.applyRole(pgconf.RoleSettings{Sync: names}), pr.conf.ClearAuto(pgconf.RoleSettings{})); err != nil {
+	if err := pr.managed.applyRole(pgconf.RoleSettings{Sync: names}); err != nil {
+		return err
+	}
+	if err := pr.conf.ClearAuto(pgconf.RoleSettings{}); err != nil {
 		return err
 	}
 	// Processes that have not reloaded yet still use the guard value of synchronous_standby_names.
@@ -113,13 +115,21 @@ func (pr *promoter) promoteOnce(ctx context.Context, spec ha.PromoteSpec, restor
 		pr.log.Warn("cannot exclude the superseded WAL segments from archiving", zap.Error(err))
 	}
 	end, err := pr.replayable(ctx, srv, spec.LSN)
-	if err == nil && end.pending() { // no commit may return before the result is verified
-		err = cmp.Or(pr.managed.applyRole(pgconf.RoleSettings{Sync: pgconf.GuardNames}), pr.managed.reread(ctx, srv, "synchronous_standby_names", pgconf.GuardNames))
-	}
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(pr.slotSync.dropStaleSlots(ctx), pr.slotSync.dropOvertakenSlots(ctx, end.required)); err != nil {
+	if end.pending() { // no commit may return before the result is verified
+		if err := pr.managed.applyRole(pgconf.RoleSettings{Sync: pgconf.GuardNames}); err != nil {
+			return err
+		}
+		if err := pr.managed.reread(ctx, srv, "synchronous_standby_names", pgconf.GuardNames); err != nil {
+			return err
+		}
+	}
+	if err := pr.slotSync.dropStaleSlots(ctx); err != nil {
+		return errors.Join(err, pr.dir.DropPlaceholders())
+	}
+	if err := pr.slotSync.dropOvertakenSlots(ctx, end.required); err != nil {
 		return errors.Join(err, pr.dir.DropPlaceholders())
 	}
 	if err := pr.signalPromotion(ctx, srv, spec.Timeline); err != nil {

@@ -319,7 +319,13 @@ func (rj *rejoiner) rewind(ctx context.Context, permit custody.Permit, up ha.Ups
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(rj.dir.ChownAll(), rj.conf.SaveCertificate(), rj.markUnchecked(datacheck.Rewind)); err != nil {
+	if err := rj.dir.ChownAll(); err != nil {
+		return err
+	}
+	if err := rj.conf.SaveCertificate(); err != nil {
+		return err
+	}
+	if err := rj.markUnchecked(datacheck.Rewind); err != nil {
 		return err
 	}
 	rj.phases.begin("pg_rewind")
@@ -338,11 +344,17 @@ func (rj *rejoiner) rewind(ctx context.Context, permit custody.Permit, up ha.Ups
 	if err := target.MoveIntoPlace(rj.cfg.DataDir, major); err != nil {
 		return err
 	}
-	if err != nil { // the data is unchanged
+	if err != nil { // the data is unchanged, so it must not stay expendable even if the certificate is missing
 		return errors.Join(err, rj.conf.RestoreCertificate(), rj.dir.MarkComplete())
 	}
 	rj.phases.begin("WAL check")
-	if err := errors.Join(rj.dropRewoundTimelines(log.TLI, timeline), rj.dir.MarkAllArchived(), rj.checkRewoundWAL(ctx, up, log)); err != nil {
+	if err := rj.dropRewoundTimelines(log.TLI, timeline); err != nil {
+		return err
+	}
+	if err := rj.dir.MarkAllArchived(); err != nil {
+		return err
+	}
+	if err := rj.checkRewoundWAL(ctx, up, log); err != nil {
 		return err
 	}
 	if err := rj.copier.adaptAndStart(ctx, up); err != nil {

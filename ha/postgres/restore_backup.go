@@ -6,7 +6,6 @@ package postgres
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
@@ -70,9 +69,19 @@ func (iz *initializer) recoverBackup(ctx context.Context) error {
 	for _, name := range pgconf.TargetNames { // an included file may set a target; resets must precede the plan's
 		text = name + " = ''\n" + text
 	}
-	if err := errors.Join(iz.conf.DropSourceSettings(), iz.managed.writeFiles(pgconf.RoleSettings{Sync: pgconf.GuardNames}),
-		iz.conf.EditFile(pgconf.AutoFile, func(old string) string { return old + "\n" + text }),
-		atomicfile.Remove(iz.dir.Path(pgdata.StandbySignal)), iz.dir.Write(pgdata.RecoverySignal, "")); err != nil {
+	if err := iz.conf.DropSourceSettings(); err != nil {
+		return err
+	}
+	if err := iz.managed.writeFiles(pgconf.RoleSettings{Sync: pgconf.GuardNames}); err != nil {
+		return err
+	}
+	if err := iz.conf.EditFile(pgconf.AutoFile, func(old string) string { return old + "\n" + text }); err != nil {
+		return err
+	}
+	if err := atomicfile.Remove(iz.dir.Path(pgdata.StandbySignal)); err != nil {
+		return err
+	}
+	if err := iz.dir.Write(pgdata.RecoverySignal, ""); err != nil {
 		return err
 	}
 	args := append(iz.programs.serverArgs("-c", "listen_addresses=", "-c", "hot_standby=off", "-c", "recovery_target_action=promote",

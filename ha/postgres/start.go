@@ -273,6 +273,26 @@ func (la *launcher) demote(ctx context.Context, left ha.Role, d pgconf.RoleSetti
 	return nil
 }
 
+// prepareWAL makes pg_wal ready for the server's start.
+func (la *launcher) prepareWAL(ctx context.Context, up ha.Upstream, mode ha.StartMode) error {
+	if err := la.alignTimelines(ctx, up); err != nil {
+		return err
+	}
+	if err := la.dir.DropPlaceholders(); err != nil {
+		return err
+	}
+	if err := la.dir.FillHistoryGaps(); err != nil {
+		return err
+	}
+	if mode != ha.StartStandby {
+		return nil
+	}
+	if err := la.repairSwitchSegments(ctx); err != nil {
+		return err
+	}
+	return la.noteRepeatedFileCopy(ctx)
+}
+
 // launch starts the postmaster with any additional arguments and waits until it responds.
 func (la *launcher) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.StartMode, args ...string) error {
 	// Children that outlive a killed postmaster would prevent the start.
@@ -290,13 +310,8 @@ func (la *launcher) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.S
 	}
 	la.dir.TagIfComplete()
 	la.managerNote().Write()
-	if err := errors.Join(la.alignTimelines(ctx, d.Upstream), la.dir.DropPlaceholders(), la.dir.FillHistoryGaps()); err != nil {
+	if err := la.prepareWAL(ctx, d.Upstream, mode); err != nil {
 		return err
-	}
-	if mode == ha.StartStandby {
-		if err := errors.Join(la.repairSwitchSegments(ctx), la.noteRepeatedFileCopy(ctx)); err != nil {
-			return err
-		}
 	}
 	if err := la.dir.MakeRunDir(); err != nil {
 		return err

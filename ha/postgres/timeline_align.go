@@ -5,7 +5,6 @@ package postgres
 
 import (
 	"context"
-	"errors"
 	"os"
 	"slices"
 	"time"
@@ -25,7 +24,10 @@ import (
 // replay what a former primary has archived beyond the switch point.
 func (la *launcher) alignTimelines(ctx context.Context, up ha.Upstream) error {
 	if up.Address != "" {
-		if err := errors.Join(la.conf.MarkMember(true), atomicfile.Remove(la.dir.Path(pgdata.RecoverySignal))); err != nil {
+		if err := la.conf.MarkMember(true); err != nil {
+			return err
+		}
+		if err := atomicfile.Remove(la.dir.Path(pgdata.RecoverySignal)); err != nil {
 			return err
 		}
 	} else if signal, err := la.dir.RestoreSignal(); err != nil || signal == pgdata.RecoverySignal {

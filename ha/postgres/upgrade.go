@@ -116,7 +116,13 @@ func (e *Engine) Convert(ctx context.Context, major int) error {
 			return err
 		}
 	}
-	if err := errors.Join(atomicfile.SyncDir(next.cfg.DataDir), e.dir.WriteBundle(v), atomicfile.SyncDir(e.dir.Path(pgdata.UpgradeDir))); err != nil {
+	if err := atomicfile.SyncDir(next.cfg.DataDir); err != nil {
+		return err
+	}
+	if err := e.dir.WriteBundle(v); err != nil {
+		return err
+	}
+	if err := atomicfile.SyncDir(e.dir.Path(pgdata.UpgradeDir)); err != nil {
 		return err
 	}
 	return e.dir.RecordConversion(v)

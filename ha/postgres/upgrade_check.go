@@ -46,7 +46,10 @@ func (e *Engine) PrepareUpgrade(ctx context.Context, major int) (notes []string,
 	if err != nil {
 		return nil, fmt.Errorf("cannot inspect the databases: %w", err)
 	}
-	if err := errors.Join(e.upgrader.checkRunningObstacles(ctx, old), e.upgrader.checkTablespacesFree(major), e.DiscardUpgrade(ctx)); err != nil {
+	if err := e.DiscardUpgrade(ctx); err != nil { // the remains of an earlier attempt
+		return nil, err
+	}
+	if err := errors.Join(e.upgrader.checkRunningObstacles(ctx, old), e.upgrader.checkTablespacesFree(major)); err != nil {
 		return nil, err
 	}
 	if err := e.upgrader.createNewDatabase(ctx, next, old); err != nil {

@@ -5,7 +5,6 @@ package postgres
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 
@@ -38,7 +37,13 @@ func (ug *upgrader) checkUnchanged(ctx context.Context, v ha.Conversion, stopped
 	// pg_upgrade has renamed the control file, and pg_controldata reads it only under its usual name.
 	dir := ug.dir.Path(pgdata.UpgradeDir + "/stopped")
 	global := filepath.Join(dir, "global")
-	if err := errors.Join(ug.dir.MakeDir(dir), ug.dir.MakeDir(global), ug.dir.CopyFile(ug.dir.Path("global/pg_control.old"), global, "pg_control")); err != nil {
+	if err := ug.dir.MakeDir(dir); err != nil {
+		return err
+	}
+	if err := ug.dir.MakeDir(global); err != nil {
+		return err
+	}
+	if err := ug.dir.CopyFile(ug.dir.Path("global/pg_control.old"), global, "pg_control"); err != nil {
 		return err
 	}
 	xid, err := ug.programs.nextXID(ctx, dir)

@@ -66,7 +66,13 @@ func (rj *rejoiner) rejoinUpgraded(ctx context.Context, spec ha.RejoinSpec, upst
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(rj.dir.RemoveMajor(next.bin().Major), rj.conf.SaveCertificate(), rj.peers.checkCopyCapacity(ctx, spec.Upstream)); err != nil {
+	if err := rj.dir.RemoveMajor(next.bin().Major); err != nil {
+		return err
+	}
+	if err := rj.conf.SaveCertificate(); err != nil {
+		return err
+	}
+	if err := rj.peers.checkCopyCapacity(ctx, spec.Upstream); err != nil {
 		return err
 	}
 	return rj.copier.copyOverOldVersion(ctx, permit, spec, fmt.Errorf("cannot reuse the table files of the old major version: %w", failure))
@@ -108,8 +114,14 @@ func (rj *rejoiner) unpackBundle(ctx context.Context, next *programs, conn *pgx.
 		return none, err
 	}
 	c, err := rj.control.Read(ctx)
+	if err != nil {
+		return none, err
+	}
 	// Remove what an interrupted attempt has left.
-	if err = errors.Join(err, rj.dir.RemoveMajor(next.bin().Major), os.RemoveAll(rj.dir.Path(pgdata.UpgradeDir))); err != nil {
+	if err := rj.dir.RemoveMajor(next.bin().Major); err != nil {
+		return none, err
+	}
+	if err := os.RemoveAll(rj.dir.Path(pgdata.UpgradeDir)); err != nil {
 		return none, err
 	}
 	if err := rj.dir.Unpack(b, c); err != nil {

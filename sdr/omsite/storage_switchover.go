@@ -228,6 +228,7 @@ func (s sharedStorage) fence() []plan.Step {
 			func(r *record) error { r.Role = sdr.RolePrimary; return nil }),
 		{Name: "stop",
 			Do: []plan.Op{do(s.stopCommands()+"; "+s.modeCommands(runStandby), func(ctx context.Context) error {
+				// The servers must stop even if their leader cannot be recorded.
 				return errors.Join(s.recordLeader(ctx), s.stopAs(ctx, runStandby), s.lostSinceReady(ctx))
 			})},
 			After: []plan.Check{s.hasMode(runStandby), check("no reachable server is running", s.allDown)},

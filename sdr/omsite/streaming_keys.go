@@ -47,7 +47,10 @@ func (s streaming) keysIn(ctx context.Context, n *Node, dir string) (k gssdr.Key
 
 func (s streaming) putKeys(ctx context.Context, n *Node, dir string, k gssdr.Keys) error {
 	cipher, rand := k.Files()
-	return errors.Join(s.write(ctx, n, path.Join(dir, gssdr.KeyCipherName), cipher), s.write(ctx, n, path.Join(dir, gssdr.KeyRandName), rand))
+	if err := s.write(ctx, n, path.Join(dir, gssdr.KeyCipherName), cipher); err != nil {
+		return err
+	}
+	return s.write(ctx, n, path.Join(dir, gssdr.KeyRandName), rand)
 }
 
 // shareKeys puts the same keys on all nodes.
@@ -151,5 +154,8 @@ func (s streaming) copySecureFiles(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(s.shareKeys(ctx, k), s.remove(ctx, n, dir))
+	if err := s.shareKeys(ctx, k); err != nil {
+		return err
+	}
+	return s.remove(ctx, n, dir)
 }

@@ -5,7 +5,6 @@ package omsite
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 
@@ -22,7 +21,10 @@ func (s streaming) yield(other sdr.Site) []plan.Step {
 		{Name: "read-only", Why: "a server started with this file rejects writes, unless a transaction explicitly requests them",
 			Do: []plan.Op{
 				do("write "+maintenanceFile+" in all data directories", func(ctx context.Context) error {
-					return errors.Join(s.recordLeader(ctx), s.setMaintenance(ctx, true))
+					if err := s.recordLeader(ctx); err != nil {
+						return err
+					}
+					return s.setMaintenance(ctx, true)
 				}),
 				do("gs_ctl stop -m immediate on all, then "+asPrimary.String(), func(ctx context.Context) error { return s.restartAs(ctx, asPrimary) }),
 			},

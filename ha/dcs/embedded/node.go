@@ -211,7 +211,10 @@ func (n *node) startEtcd(ctx context.Context, how step, leader *control.Node) (*
 	cfg, id := n.etcdConfig(), n.identity()
 	if how != stepRun {
 		id = identity{Cluster: id.Cluster, Name: id.Name, Epoch: leader.Epoch, Members: leader.Members, Tentative: true, Answered: id.Answered}
-		if err := errors.Join(n.dir.setAside(), os.MkdirAll(n.dir.data(), 0o700)); err != nil {
+		if err := n.dir.setAside(); err != nil {
+			return nil, err
+		}
+		if err := os.MkdirAll(n.dir.data(), 0o700); err != nil {
 			return nil, err
 		}
 	}

@@ -121,7 +121,10 @@ func (n *node) recoverStore(ctx context.Context, data []byte) error {
 		return rejection{err}
 	}
 	work := n.dir.path("recovery")
-	if err := errors.Join(os.RemoveAll(work), os.Mkdir(work, 0o700)); err != nil {
+	if err := os.RemoveAll(work); err != nil {
+		return err
+	}
+	if err := os.Mkdir(work, 0o700); err != nil {
 		return err
 	}
 	defer os.RemoveAll(work)

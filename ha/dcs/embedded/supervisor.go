@@ -252,7 +252,10 @@ func (s *supervisor) spawn() error {
 	s.started = time.Now()
 	// Create the parent with mode 0755, because it usually also contains the database's data
 	// directory, which may belong to another user.
-	if err := errors.Join(os.MkdirAll(filepath.Dir(string(s.dir)), 0o755), os.MkdirAll(string(s.dir), 0o700)); err != nil {
+	if err := os.MkdirAll(filepath.Dir(string(s.dir)), 0o755); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(string(s.dir), 0o700); err != nil {
 		return err
 	}
 	if err := os.Remove(s.dir.peers()); err != nil && !errors.Is(err, os.ErrNotExist) {

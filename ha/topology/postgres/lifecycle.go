@@ -92,7 +92,10 @@ func (d *Driver) prepare(ctx context.Context, m, parent topology.Member) (src so
 		quote := strings.NewReplacer(`\`, `\\`, `'`, `''`, "\n", `\n`).Replace
 		src.settings = fmt.Sprintf("\nprimary_conninfo = '%s'\nprimary_slot_name = '%s'\nrecovery_target_timeline = 'latest'\n", quote(conninfo.String()), quote(slot))
 		// pg_rewind reads the parent's timeline from its control file, which a checkpoint updates.
-		if err := errors.Join(p.createSlot(ctx, slot), p.Exec(ctx, "CHECKPOINT")); err != nil {
+		if err := p.createSlot(ctx, slot); err != nil {
+			return err
+		}
+		if err := p.Exec(ctx, "CHECKPOINT"); err != nil {
 			return err
 		}
 		src.member, err = probe(ctx, p.Conn) // the checkpoint may have removed WAL

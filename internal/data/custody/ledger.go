@@ -142,7 +142,7 @@ func (l *Ledger) Hold(fork wal.LSN) error {
 	return l.Data.Write(HeldMarker, "")
 }
 
-// NoteOverwritten records [Overwritten], and holds the member.
+// NoteOverwritten records [Overwritten], and holds the member. Each marker protects the data, so both are always tried.
 func (l *Ledger) NoteOverwritten(at wal.LSN) error {
 	return errors.Join(l.create(overwrittenMarker, at.String()), l.Data.Write(HeldMarker, heldOverwritten))
 }

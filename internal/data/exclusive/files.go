@@ -29,6 +29,7 @@ func (d Dirs) Begin(owner atomicfile.Owner) error {
 	if _, err := os.Stat(filepath.Join(d.Data, labelFile)); !errors.Is(err, fs.ErrNotExist) {
 		return nil // another backup is running, which the tool reports
 	}
+	// The backup runs even after an error, so it must be recorded in any case.
 	return errors.Join(atomicfile.Remove(filepath.Join(d.Data, mapFile)), atomicfile.Write(filepath.Join(d.Run, begunFile), nil, 0o600, owner))
 }
 
@@ -52,7 +53,10 @@ func (d Dirs) BeforeStart() error {
 	version, err := os.Stat(filepath.Join(d.Data, "PG_VERSION"))
 	sameData := err == nil && version.ModTime().Before(begun.ModTime())
 	if sameData && taken.Unix() >= begun.ModTime().Unix() {
-		if err := errors.Join(atomicfile.Remove(filepath.Join(d.Data, mapFile)), atomicfile.Remove(filepath.Join(d.Data, labelFile))); err != nil {
+		if err := atomicfile.Remove(filepath.Join(d.Data, mapFile)); err != nil {
+			return err
+		}
+		if err := atomicfile.Remove(filepath.Join(d.Data, labelFile)); err != nil {
 			return err
 		}
 	}

@@ -40,3 +40,17 @@ func TestOnlyTheLabelOfAnInterruptedBackupIsRemoved(t *testing.T) {
 		}
 	}
 }
+
+// TestLabelOutlastsAMapThatCannotBeRemoved keeps the label, because only the label shows whose map it is.
+func TestLabelOutlastsAMapThatCannotBeRemoved(t *testing.T) {
+	d, created := exclusive.Dirs{Data: t.TempDir(), Run: t.TempDir()}, time.Now().Add(-time.Hour)
+	err := errors.Join(os.WriteFile(d.Data+"/PG_VERSION", nil, 0o600), os.Chtimes(d.Data+"/PG_VERSION", created, created), d.Begin(atomicfile.Owner{}),
+		os.WriteFile(d.Data+"/backup_label", []byte("LABEL: 2999-01-01 00:00:00+00 with pg_probackup\n"), 0o600), os.MkdirAll(d.Data+"/tablespace_map/x", 0o700))
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = d.BeforeStart()
+	if _, missing := os.Stat(d.Data + "/backup_label"); err == nil || missing != nil {
+		t.Errorf("BeforeStart = %v, and the label gives %v; want an error and the label", err, missing)
+	}
+}

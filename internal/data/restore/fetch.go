@@ -89,7 +89,13 @@ func (j *Job) failsOnErrors() bool {
 // The programs argument is the directory of the server's programs.
 func (j *Job) prepareFetch(ctx context.Context, programs string) error {
 	dir, owner := filepath.Join(j.DataDir, workDir), j.Account.Owner
-	if err := errors.Join(os.RemoveAll(dir), engine.MakeDir(dir, owner), engine.MakeDir(filepath.Join(dir, "wal"), owner)); err != nil {
+	if err := os.RemoveAll(dir); err != nil {
+		return err
+	}
+	if err := engine.MakeDir(dir, owner); err != nil {
+		return err
+	}
+	if err := engine.MakeDir(filepath.Join(dir, "wal"), owner); err != nil {
 		return err
 	}
 	if j.Format != walfile.PostgreSQL {
@@ -109,8 +115,10 @@ func (j *Job) prepareFetch(ctx context.Context, programs string) error {
 		return fmt.Errorf("cannot check the WAL for new tablespaces: %w", err)
 	}
 	script := fmt.Sprintf("highest=%d redo=%d waldump=%s\n%s", highest, uint64(j.backup.redo), shellQuote(waldump), afterFetch)
-	if err := errors.Join(atomicfile.Write(filepath.Join(dir, "fetched"), []byte(script), 0o600, owner),
-		atomicfile.Write(filepath.Join(dir, "forbidden"), []byte(forbidden), 0o600, owner)); err != nil {
+	if err := atomicfile.Write(filepath.Join(dir, "fetched"), []byte(script), 0o600, owner); err != nil {
+		return err
+	}
+	if err := atomicfile.Write(filepath.Join(dir, "forbidden"), []byte(forbidden), 0o600, owner); err != nil {
 		return err
 	}
 	entries, _ := os.ReadDir(j.walDir()) // the server reports a missing directory

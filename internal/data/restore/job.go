@@ -203,15 +203,29 @@ func (j *Job) fetch(ctx context.Context) (err error) {
 	if err := j.checkLinks(began); err != nil {
 		return err
 	}
-	if err := errors.Join(j.noteLinkedTablespaces(), j.checkBackup(), os.Chmod(j.DataDir, 0o700)); err != nil {
+	if err := j.noteLinkedTablespaces(); err != nil {
+		return err
+	}
+	if err := j.checkBackup(); err != nil {
+		return err
+	}
+	if err := os.Chmod(j.DataDir, 0o700); err != nil {
 		return err
 	}
 	j.sourceID, _ = ReadID(j.DataDir) // without it, a command that needs it fetches no WAL, and the restore fails
 	// The slots belong to the source cluster's standbys and subscribers. In openGauss, a slot can also
 	// archive WAL to object storage.
 	slots := filepath.Join(j.DataDir, "pg_replslot")
-	return errors.Join(os.RemoveAll(slots), engine.MakeDir(slots, j.Account.Owner), atomicfile.Remove(filepath.Join(j.DataDir, pidFile)),
-		atomicfile.Write(filepath.Join(j.DataDir, IDFile), []byte(id+"\n"), 0o600, j.Account.Owner))
+	if err := os.RemoveAll(slots); err != nil {
+		return err
+	}
+	if err := engine.MakeDir(slots, j.Account.Owner); err != nil {
+		return err
+	}
+	if err := atomicfile.Remove(filepath.Join(j.DataDir, pidFile)); err != nil {
+		return err
+	}
+	return atomicfile.Write(filepath.Join(j.DataDir, IDFile), []byte(id+"\n"), 0o600, j.Account.Owner)
 }
 
 // checkBackup rejects a backup that was taken after the target time. The server would accept such a

@@ -110,8 +110,13 @@ func (j *Job) extractContent(root *os.Root, name string, size int64, in io.Reade
 // files. It must not read the tablespace map, which has the source's paths for relative locations.
 func (j *Job) finishGaussUnpack() error {
 	const pageSize = 8192
-	return errors.Join(atomicfile.Remove(filepath.Join(j.DataDir, tablespaceMap)), atomicfile.Remove(filepath.Join(j.DataDir, "global", "pg_dw")),
-		atomicfile.Write(filepath.Join(j.DataDir, "global", "pg_dw.build"), make([]byte, pageSize), 0o600, j.Account.Owner))
+	if err := atomicfile.Remove(filepath.Join(j.DataDir, tablespaceMap)); err != nil {
+		return err
+	}
+	if err := atomicfile.Remove(filepath.Join(j.DataDir, "global", "pg_dw")); err != nil {
+		return err
+	}
+	return atomicfile.Write(filepath.Join(j.DataDir, "global", "pg_dw.build"), make([]byte, pageSize), 0o600, j.Account.Owner)
 }
 
 // relativeLocation returns the directory in the restored data that corresponds to a tablespace's directory in
@@ -132,7 +137,10 @@ func (j *Job) relinkRelative() error {
 		dir, _ := os.Readlink(link) // "" if it is not a link
 		own := j.relativeLocation(dir)
 		if info, err := os.Lstat(own); err == nil && info.IsDir() && own != dir {
-			if err := errors.Join(os.Remove(link), os.Symlink(own, link)); err != nil {
+			if err := os.Remove(link); err != nil {
+				return err
+			}
+			if err := os.Symlink(own, link); err != nil {
 				return err
 			}
 		}

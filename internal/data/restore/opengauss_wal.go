@@ -178,7 +178,10 @@ func (s *walService) checkSegment(ctx context.Context, name, path string) error 
 	}
 	dir, size := s.path("wal"), ha.LSN(info.Size()) // the server rejects a segment of the wrong size
 	start := startOf(name, size)
-	if err := errors.Join(os.RemoveAll(dir), engine.MakeDir(dir, s.Account.Owner)); err != nil {
+	if err := os.RemoveAll(dir); err != nil {
+		return err
+	}
+	if err := engine.MakeDir(dir, s.Account.Owner); err != nil {
 		return err
 	}
 	if err := place(filepath.Join(s.DataDir, path), filepath.Join(dir, name)); err != nil {

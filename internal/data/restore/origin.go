@@ -81,10 +81,13 @@ func (j *Job) withOrigin(ctx context.Context, finish func(context.Context) error
 	if err := finish(ctx); err != nil {
 		return err
 	}
-	return errors.Join(o.Write(j.RunDir, j.Account.Owner), atomicfile.Edit(file, func(text string) (string, error) {
+	if err := o.Write(j.RunDir, j.Account.Owner); err != nil {
+		return err
+	}
+	return atomicfile.Edit(file, func(text string) (string, error) {
 		for _, line := range lines {
 			text = strings.Replace(text, line, "", 1)
 		}
 		return text, nil
-	}))
+	})
 }

@@ -8,7 +8,6 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -206,5 +205,8 @@ func (r Records) update(ctx context.Context, change func(b *ha.Backups, now time
 	saved := r.current()
 	change(&saved.Backups, time.Now().UTC())
 	text, err := json.Marshal(saved)
-	return errors.Join(err, atomicfile.Write(filepath.Join(r.RunDir, recordFile), append(text, '\n'), 0o600, r.Owner))
+	if err != nil {
+		return err
+	}
+	return atomicfile.Write(filepath.Join(r.RunDir, recordFile), append(text, '\n'), 0o600, r.Owner)
 }

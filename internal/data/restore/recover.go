@@ -69,7 +69,10 @@ func (j *Job) Recover(ctx context.Context, server command.Cmd, plan Recovery) er
 	}
 	j.early = plan.target() != "" || j.end.Incomplete || plan["restore_command"] == noArchive
 	j.Log.Info("finished replaying the WAL", zap.Stringer("position", j.end.LSN), zap.String("lastTransaction", replay.LastCommit), zap.String("lastSegment", replay.Segment))
-	return errors.Join(os.RemoveAll(filepath.Join(j.DataDir, workDir)), j.saveEnd(plan))
+	if err := os.RemoveAll(filepath.Join(j.DataDir, workDir)); err != nil {
+		return err
+	}
+	return j.saveEnd(plan)
 }
 
 // EndedEarly reports whether [Job.Recover] left out later WAL of the source, as it was configured to.

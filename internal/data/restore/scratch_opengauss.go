@@ -6,7 +6,6 @@ package restore
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"strconv"
@@ -72,7 +71,13 @@ func (s scratchGauss) configure(ctx context.Context, parameters map[string]strin
 		return nil, err
 	}
 	plan := s.Plan(func(name string) string { return map[string]string{"restore_command": found["restore_command"]}[name] })
-	return plan, errors.Join(s.writeSettings(path, settings), s.WriteRecoveryFile(plan), s.resetMemoryTables())
+	if err := s.writeSettings(path, settings); err != nil {
+		return nil, err
+	}
+	if err := s.WriteRecoveryFile(plan); err != nil {
+		return nil, err
+	}
+	return plan, s.resetMemoryTables()
 }
 
 // resetMemoryTables empties the configuration of the engine for memory tables, which can name the source's

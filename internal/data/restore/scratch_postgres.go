@@ -6,7 +6,6 @@ package restore
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"os"
 	"path/filepath"
@@ -63,8 +62,16 @@ func (s scratchPostgres) configure(ctx context.Context, parameters map[string]st
 	walCommand := cmp.Or(setting(ctx, s.isolated("-C", name)), parameters[name])
 	plan := s.Plan(func(wanted string) string { return map[string]string{name: walCommand}[wanted] })
 	maps.Copy(settings, plan)
-	return plan, errors.Join(s.writeSettings(s.scratch.path("postgresql.conf"), settings), s.write(filepath.Join(s.DataDir, "postgresql.auto.conf"), ""),
-		atomicfile.Remove(filepath.Join(s.DataDir, "standby.signal")), s.write(filepath.Join(s.DataDir, "recovery.signal"), ""))
+	if err := s.writeSettings(s.scratch.path("postgresql.conf"), settings); err != nil {
+		return nil, err
+	}
+	if err := s.write(filepath.Join(s.DataDir, "postgresql.auto.conf"), ""); err != nil {
+		return nil, err
+	}
+	if err := atomicfile.Remove(filepath.Join(s.DataDir, "standby.signal")); err != nil {
+		return nil, err
+	}
+	return plan, s.write(filepath.Join(s.DataDir, "recovery.signal"), "")
 }
 
 func (s scratchPostgres) server() command.Cmd {

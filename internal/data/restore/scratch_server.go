@@ -105,7 +105,10 @@ func (s *scratchServer) gently(ctx context.Context) (_ context.Context, release 
 
 // replay recovers the backup to the end of the archive.
 func (s *scratchServer) replay(ctx context.Context, parameters map[string]string) error {
-	if err := errors.Join(s.write(s.scratch.path("pg_ident.conf"), ""), s.write(s.scratch.path("pg_hba.conf"), "local all all trust\n")); err != nil {
+	if err := s.write(s.scratch.path("pg_ident.conf"), ""); err != nil {
+		return err
+	}
+	if err := s.write(s.scratch.path("pg_hba.conf"), "local all all trust\n"); err != nil {
 		return err
 	}
 	plan, err := s.kind.configure(ctx, parameters)

@@ -189,7 +189,10 @@ func (e *ending) beginning(ctx context.Context, l lineage) (walfile.Beginning, e
 func (e *ending) fetchLog(ctx context.Context, timeline uint32, at ha.LSN) (*walfile.Log, error) {
 	name := filepath.Join(workDir, "other")
 	path := filepath.Join(e.job.DataDir, name)
-	if err := errors.Join(os.RemoveAll(path), engine.MakeDir(path, e.job.Account.Owner)); err != nil {
+	if err := os.RemoveAll(path); err != nil {
+		return nil, err
+	}
+	if err := engine.MakeDir(path, e.job.Account.Owner); err != nil {
 		return nil, err
 	}
 	for _, position := range []ha.LSN{at, at + e.size} {

@@ -84,7 +84,13 @@ func (j *Job) unpackTablespace(ctx context.Context, id, dir string) error {
 		return fmt.Errorf("%s is not empty; if no server uses its contents, move them away on every host", dir)
 	}
 	link := filepath.Join(j.DataDir, "pg_tblspc", id)
-	if err := errors.Join(j.makeDir(dir), os.RemoveAll(link), j.noteTablespaces(dir)); err != nil {
+	if err := j.makeDir(dir); err != nil {
+		return err
+	}
+	if err := os.RemoveAll(link); err != nil {
+		return err
+	}
+	if err := j.noteTablespaces(dir); err != nil {
 		return err
 	}
 	if err := os.Symlink(dir, link); err != nil {

@@ -141,7 +141,13 @@ func (v Verification) createScratch(lock *os.File) (scratch, error) {
 		return "", errors.Join(err, os.Remove(dir))
 	}
 	s := scratch(dir)
-	return s, errors.Join(engine.MakeDir(s.data(), owner), engine.MakeDir(s.tablespaces(), owner), s.checkSpace())
+	if err := engine.MakeDir(s.data(), owner); err != nil {
+		return s, err
+	}
+	if err := engine.MakeDir(s.tablespaces(), owner); err != nil {
+		return s, err
+	}
+	return s, s.checkSpace()
 }
 
 // removeScratch removes the directory that the lock file names, once its processes have exited.

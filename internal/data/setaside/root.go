@@ -105,7 +105,10 @@ func (h Host) moveStore(m Move, resolved string) error {
 			return fmt.Errorf("%s was replaced", h.StoreDir)
 		}
 		err := privilege.Pin(filepath.Dir(m.To), func(parent string) error {
-			return errors.Join(engine.MakeDir(filepath.Join(parent, filepath.Base(m.To)), atomicfile.Owner{}), atomicfile.SyncDir(parent))
+			if err := engine.MakeDir(filepath.Join(parent, filepath.Base(m.To)), atomicfile.Owner{}); err != nil {
+				return err
+			}
+			return atomicfile.SyncDir(parent)
 		})
 		if err != nil {
 			return err

@@ -294,7 +294,10 @@ func (h Host) finish(p *Plan) error {
 			return err
 		}
 	}
-	return errors.Join(os.Rename(filepath.Join(h.RunDir, journalName), h.finished(p.ID)), atomicfile.SyncDir(h.RunDir))
+	if err := os.Rename(filepath.Join(h.RunDir, journalName), h.finished(p.ID)); err != nil {
+		return err
+	}
+	return atomicfile.SyncDir(h.RunDir)
 }
 
 func (m Move) subject() string {
@@ -356,8 +359,14 @@ func relink(path, target string) error {
 		return nil
 	}
 	next := path + ".new"
-	if err := errors.Join(atomicfile.Remove(next), os.Symlink(target, next)); err != nil {
+	if err := atomicfile.Remove(next); err != nil {
 		return err
 	}
-	return errors.Join(os.Rename(next, path), atomicfile.SyncDir(filepath.Dir(path)))
+	if err := os.Symlink(target, next); err != nil {
+		return err
+	}
+	if err := os.Rename(next, path); err != nil {
+		return err
+	}
+	return atomicfile.SyncDir(filepath.Dir(path))
 }

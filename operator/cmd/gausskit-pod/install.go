@@ -35,11 +35,16 @@ func install(_ context.Context, o options) error {
 		user = "omm"
 	}
 	passwd := fmt.Sprintf("root:x:0:0::/root:/bin/sh\n%s:x:%d:%d::/tmp:/bin/sh\n", user, os.Getuid(), os.Getgid())
-	return errors.Join(
-		copyFile(self, podfs.Helper, 0o755),
-		copyFile(filepath.Join(filepath.Dir(self), "gausskit"), podfs.Gausskit, 0o755),
-		os.WriteFile(podfs.Passwd, []byte(passwd), 0o644),
-		copyFile("/etc/hosts", podfs.Hosts, 0o644))
+	if err := copyFile(self, podfs.Helper, 0o755); err != nil {
+		return err
+	}
+	if err := copyFile(filepath.Join(filepath.Dir(self), "gausskit"), podfs.Gausskit, 0o755); err != nil {
+		return err
+	}
+	if err := os.WriteFile(podfs.Passwd, []byte(passwd), 0o644); err != nil {
+		return err
+	}
+	return copyFile("/etc/hosts", podfs.Hosts, 0o644)
 }
 
 // listPeers replaces the members' lines of a hosts file. It writes in place, because the file is a mount point.
@@ -60,8 +65,10 @@ func listPeers(path string, peers []podfs.Peer) error {
 	if err != nil {
 		return err
 	}
-	_, err = file.Write(text)
-	return errors.Join(err, file.Truncate(int64(len(text))), file.Close())
+	if _, err := file.Write(text); err != nil {
+		return errors.Join(err, file.Close())
+	}
+	return errors.Join(file.Truncate(int64(len(text))), file.Close())
 }
 
 // keepPrograms runs in the old image before an upgrade. PostgreSQL finds its files relative to
@@ -117,7 +124,10 @@ func runMember(ctx context.Context, o options) error {
 	}
 	previous := filepath.Join(podfs.Previous, "bin")
 	if _, err := os.Stat(previous); err == nil && o.isOpenGauss() {
-		if err := errors.Join(os.Setenv("GAUSSKIT_UPGRADE_PROGRAMS", os.Getenv("GAUSSHOME")), os.Setenv("GAUSSHOME", podfs.Previous)); err != nil {
+		if err := os.Setenv("GAUSSKIT_UPGRADE_PROGRAMS", os.Getenv("GAUSSHOME")); err != nil {
+			return err
+		}
+		if err := os.Setenv("GAUSSHOME", podfs.Previous); err != nil {
 			return err
 		}
 	} else if err == nil {

@@ -143,9 +143,10 @@ func (p *pooler) update(ctx context.Context) error {
 	if reflect.DeepEqual(want, p.applied) {
 		return nil
 	}
-	err = errors.Join(
-		writeAtOnce(poolerUsers, fmt.Appendf(nil, "\"gausskit\" %q\n%s", p.password, want.Users)),
-		writeAtOnce(poolerINI, fmt.Appendf(nil, poolerSettings, p.port, want.PoolSize, want.MaxClients)))
+	err = writeAtOnce(poolerUsers, fmt.Appendf(nil, "\"gausskit\" %q\n%s", p.password, want.Users))
+	if err == nil {
+		err = writeAtOnce(poolerINI, fmt.Appendf(nil, poolerSettings, p.port, want.PoolSize, want.MaxClients))
+	}
 	if err == nil && p.bouncer != nil {
 		err = p.console(ctx, "RELOAD")
 	}

@@ -25,7 +25,7 @@ func moveWAL(data, volume, problemFile string) error {
 		if err := os.RemoveAll(target); err != nil { // an incomplete copy, or the WAL of data that has been replaced
 			return err
 		}
-		if err := errors.Join(copyDurably(link, target), syncPath(volume)); err != nil {
+		if err := copyDurably(link, target); err != nil {
 			err = errors.Join(err, os.RemoveAll(target), os.WriteFile(problemFile, []byte(err.Error()), 0o644))
 			slog.Warn("cannot copy the WAL to its volume; it stays with the data until the Pod's next start", "error", err)
 			return nil
@@ -48,7 +48,13 @@ func moveWAL(data, volume, problemFile string) error {
 
 // copyDurably copies a directory with its files' times, and waits until the copy is on disk.
 func copyDurably(from, to string) error {
-	if err := errors.Join(os.Mkdir(to, 0o700), copyTree(from, to)); err != nil {
+	if err := os.Mkdir(to, 0o700); err != nil {
+		return err
+	}
+	if err := copyTree(from, to); err != nil {
+		return err
+	}
+	if err := syncPath(filepath.Dir(to)); err != nil {
 		return err
 	}
 	return fs.WalkDir(os.DirFS(to), ".", func(name string, _ fs.DirEntry, walkErr error) error {
@@ -56,7 +62,10 @@ func copyDurably(from, to string) error {
 		if err := errors.Join(walkErr, err); err != nil {
 			return err
 		}
-		return errors.Join(os.Chtimes(filepath.Join(to, name), time.Time{}, info.ModTime()), syncPath(filepath.Join(to, name)))
+		if err := os.Chtimes(filepath.Join(to, name), time.Time{}, info.ModTime()); err != nil {
+			return err
+		}
+		return syncPath(filepath.Join(to, name))
 	})
 }
 

@@ -97,7 +97,10 @@ func Run(ctx context.Context, server *rest.Config, cfg Config) error {
 	}
 	r := &reconciler{client: m.GetClient(), live: m.GetAPIReader(), events: m.GetEventRecorder("gausskit"), image: cfg.Image, pullSecrets: cfg.PullSecrets}
 	defer r.sessions.closeAll()
-	if err := errors.Join(m.AddHealthzCheck("ping", healthz.Ping), r.register(m)); err != nil {
+	if err := m.AddHealthzCheck("ping", healthz.Ping); err != nil {
+		return fmt.Errorf("operator: %w", err)
+	}
+	if err := r.register(m); err != nil {
 		return fmt.Errorf("operator: %w", err)
 	}
 	return m.Start(ctx)

@@ -112,11 +112,17 @@ func publish(dir, final string) error {
 	}
 	for _, f := range files {
 		path := filepath.Join(dir, f.Name())
-		if err := errors.Join(os.Chmod(path, 0o660), flush(path)); err != nil {
+		if err := os.Chmod(path, 0o660); err != nil {
+			return err
+		}
+		if err := flush(path); err != nil {
 			return err
 		}
 	}
-	if err := errors.Join(os.Chmod(dir, 0o770), flush(dir)); err != nil {
+	if err := os.Chmod(dir, 0o770); err != nil {
+		return err
+	}
+	if err := flush(dir); err != nil {
 		return err
 	}
 	if err := os.Rename(dir, final); err != nil {

@@ -5,7 +5,6 @@ package gsconf
 
 import (
 	"context"
-	"errors"
 	"net/netip"
 	"slices"
 
@@ -44,7 +43,10 @@ func (c *Files) Admit(ctx context.Context, a Admission) error {
 		return err
 	}
 	err = conf.EditHBA(ctx, c.Dir.Path(gsdata.HBAFile), func(h *conf.HBA) error {
-		if err := errors.Join(c.dismiss(ctx, h, a), c.admitClients(h, before, a.Clients)); err != nil {
+		if err := c.dismiss(ctx, h, a); err != nil {
+			return err
+		}
+		if err := c.admitClients(h, before, a.Clients); err != nil {
 			return err
 		}
 		for _, host := range a.Hosts {

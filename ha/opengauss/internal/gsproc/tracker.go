@@ -76,7 +76,10 @@ func (t *Tracker) Remember(pid int) {
 		}
 	}()
 	err = t.seen.Remember(dir, pid, func(path, text string) error {
-		return errors.Join(t.dir.MakeDir(t.dir.RunDir), t.dir.Write(path, []byte(text)))
+		if err := t.dir.MakeDir(t.dir.RunDir); err != nil {
+			return err
+		}
+		return t.dir.Write(path, []byte(text))
 	})
 	if err != nil {
 		t.dir.Log.Warn("cannot record which server is running", zap.Error(err))

@@ -122,7 +122,10 @@ func (ar *Archive) storeStaged(ctx context.Context, a Settings, name, path strin
 	}
 	dir := ar.dir.Path(filepath.Join("pg_wal", "pgsql_tmp.archive-"+name))
 	defer os.RemoveAll(dir)
-	if err := errors.Join(os.RemoveAll(dir), ar.dir.MakeDir(dir)); err != nil {
+	if err := os.RemoveAll(dir); err != nil {
+		return err
+	}
+	if err := ar.dir.MakeDir(dir); err != nil {
 		return err
 	}
 	recyclable := !filepath.IsAbs(path) // in pg_wal, where the server can rename and overwrite it
@@ -138,7 +141,10 @@ func (ar *Archive) storeStaged(ctx context.Context, a Settings, name, path strin
 	if _, err := os.Stat(path); err != nil {
 		return err // it was recycled during the copy
 	}
-	if err := errors.Join(ar.dir.MakeDir(status), ar.dir.WritePath(filepath.Join(status, name+".ready"), "")); err != nil {
+	if err := ar.dir.MakeDir(status); err != nil {
+		return err
+	}
+	if err := ar.dir.WritePath(filepath.Join(status, name+".ready"), ""); err != nil {
 		return err
 	}
 	return ar.storeFrom(ctx, a, name, staged)

@@ -163,7 +163,10 @@ func (ar *Archive) fillHistory(ctx context.Context, a Settings, name string) err
 // archiver would retry it forever and archive nothing else.
 func (ar *Archive) storeByServer(ctx context.Context, name string) error {
 	const limit, every = 10 * time.Second, 50 * time.Millisecond
-	if err := errors.Join(ar.dir.WriteStatus(name, ".ready"), ar.archiver.Wake(ctx)); err != nil {
+	if err := ar.dir.WriteStatus(name, ".ready"); err != nil {
+		return err
+	}
+	if err := ar.archiver.Wake(ctx); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)

@@ -5,7 +5,6 @@ package archive
 
 import (
 	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -78,13 +77,19 @@ func (ar *Archive) noteGap(ctx context.Context, a Settings, name string, own uin
 	if backup == 0 || backup >= promoted.UnixNano() || mayBeExpired || ar.returns(ctx, a.Restore, name) {
 		return nil
 	}
-	if err := errors.Join(ctx.Err(), ar.dir.MakeDir(ar.dir.RunPath(restore.GapDir))); err != nil {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if err := ar.dir.MakeDir(ar.dir.RunPath(restore.GapDir)); err != nil {
 		return err
 	}
 	ar.log.Warn("the WAL archive lacks a segment of a former primary that this member no longer has", zap.String("file", name))
 	defer ar.WatchGaps()
 	file := filepath.Join(ar.dir.RunPath(restore.GapDir), name)
-	return errors.Join(ar.dir.WritePath(file, ""), os.Chtimes(file, promoted, promoted))
+	if err := ar.dir.WritePath(file, ""); err != nil {
+		return err
+	}
+	return os.Chtimes(file, promoted, promoted)
 }
 
 // lastBackup returns the time of the database's last backup in Unix nanoseconds, or 0.

@@ -42,7 +42,10 @@ func (cf *Files) DropSourceSettings() error {
 		})
 		return text
 	}
-	return errors.Join(cf.EditFile(MainFile, drop), cf.EditFile(AutoFile, drop))
+	if err := cf.EditFile(MainFile, drop); err != nil {
+		return err
+	}
+	return cf.EditFile(AutoFile, drop)
 }
 
 // Isolate changes the content of the managed file so that a restored database does not use its

@@ -4,7 +4,6 @@
 package pgconf
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -51,7 +50,10 @@ func (cf *Files) Disown(reload func() error) error {
 	if err := cf.EditFile(MainFile, func(t string) string { return strings.Replace(t, IncludeLine+"\n", kept, 1) }); err != nil {
 		return err
 	}
-	if err := errors.Join(cf.PinSync(""), atomicfile.Remove(cf.dir.Path(memberMarker))); err != nil {
+	if err := cf.PinSync(""); err != nil {
+		return err
+	}
+	if err := atomicfile.Remove(cf.dir.Path(memberMarker)); err != nil {
 		return err
 	}
 	if err := reload(); err != nil {

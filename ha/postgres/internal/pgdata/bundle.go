@@ -109,7 +109,19 @@ func (d *Dir) WriteBundle(v ha.Conversion) (err error) {
 		_, err = io.Copy(archive, content)
 		return errors.Join(err, content.Close())
 	})
-	return errors.Join(err, archive.Close(), zip.Close(), buffer.Flush(), file.Sync())
+	if err != nil {
+		return err
+	}
+	if err := archive.Close(); err != nil {
+		return err
+	}
+	if err := zip.Close(); err != nil {
+		return err
+	}
+	if err := buffer.Flush(); err != nil {
+		return err
+	}
+	return file.Sync()
 }
 
 // Bundle is a bundle whose header has been read.
@@ -136,7 +148,10 @@ func (d *Dir) Unpack(b *Bundle, c Control) error {
 	if !samePosition || c.State != stateShutInRecovery {
 		return fmt.Errorf("this member did not stop at the old primary's last checkpoint %v: it is %s at checkpoint %v", b.Checkpoint, c.State, c.Checkpoint)
 	}
-	if err := errors.Join(d.MakeDir(d.Path(UpgradeDir)), d.MakeDir(d.Path(NewDir))); err != nil {
+	if err := d.MakeDir(d.Path(UpgradeDir)); err != nil {
+		return err
+	}
+	if err := d.MakeDir(d.Path(NewDir)); err != nil {
 		return err
 	}
 	for archive := tar.NewReader(b.content); ; {
@@ -161,7 +176,10 @@ func (d *Dir) unpackEntry(h *tar.Header, content io.Reader) error {
 	to := d.Path(NewDir + "/" + h.Name)
 	switch h.Typeflag {
 	case tar.TypeDir:
-		return errors.Join(d.MakeDir(to), os.Chmod(to, 0o700|fs.FileMode(h.Mode)&0o050))
+		if err := d.MakeDir(to); err != nil {
+			return err
+		}
+		return os.Chmod(to, 0o700|fs.FileMode(h.Mode)&0o050)
 	case tar.TypeSymlink:
 		location, err := os.Readlink(d.Path(h.Linkname))
 		if err != nil {

@@ -100,7 +100,13 @@ func (d *Dir) DiscardConversion(v ha.Conversion) error {
 	if err := renameIfExists(d.Path("global/pg_control.old"), d.Path("global/pg_control")); err != nil {
 		return err
 	}
-	if err := errors.Join(atomicfile.SyncDir(d.Path("global")), d.RemoveMajor(v.ToMajor), os.RemoveAll(d.Path(UpgradeDir))); err != nil {
+	if err := atomicfile.SyncDir(d.Path("global")); err != nil {
+		return err
+	}
+	if err := d.RemoveMajor(v.ToMajor); err != nil {
+		return err
+	}
+	if err := os.RemoveAll(d.Path(UpgradeDir)); err != nil {
 		return err
 	}
 	return atomicfile.Remove(d.Path(conversionFile))
@@ -134,7 +140,10 @@ func (d *Dir) FinishConversion(permit custody.Permit, v ha.Conversion, own table
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(d.RecordConversion(v), d.MakeDir(d.Path(oldDir))); err != nil {
+	if err := d.RecordConversion(v); err != nil {
+		return err
+	}
+	if err := d.MakeDir(d.Path(oldDir)); err != nil {
 		return err
 	}
 	// The links still have the OIDs of the old catalog.
@@ -156,7 +165,10 @@ func (d *Dir) FinishConversion(permit custody.Permit, v ha.Conversion, own table
 			return err
 		}
 	}
-	if err := errors.Join(atomicfile.SyncDir(d.Path(NewDir)), atomicfile.SyncDir(d.DataDir)); err != nil {
+	if err := atomicfile.SyncDir(d.Path(NewDir)); err != nil {
+		return err
+	}
+	if err := atomicfile.SyncDir(d.DataDir); err != nil {
 		return err
 	}
 	if err := os.RemoveAll(d.Path(oldDir)); err != nil {

@@ -254,7 +254,10 @@ func (d *Dir) relink(link, to string) error {
 			return err
 		}
 	}
-	return errors.Join(os.Rename(next, link), atomicfile.SyncDir(filepath.Dir(link)))
+	if err := os.Rename(next, link); err != nil {
+		return err
+	}
+	return atomicfile.SyncDir(filepath.Dir(link))
 }
 
 // mentionedFile finds the paths of database files in a server's messages, whatever their language.

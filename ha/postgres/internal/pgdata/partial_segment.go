@@ -43,7 +43,10 @@ type TailOnly bool
 // receiver must be stopped.
 func (d *Dir) DropPartial(c Control, tail TailOnly) (hidden ha.LSN, err error) {
 	files, hidden, err := d.FindPartial(c, tail)
-	return hidden, errors.Join(err, d.RemovePartial(files))
+	if err != nil {
+		return hidden, err
+	}
+	return hidden, d.RemovePartial(files)
 }
 
 // PartialSegment describes a partially received segment that the server would read instead of an

@@ -6,7 +6,6 @@ package pgdata
 import (
 	"bytes"
 	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -85,5 +84,8 @@ func (d *Dir) fillSwitchSegment(ctx context.Context, c Control, b Branch, next u
 	clear(wal[shared:])
 	d.Log.Info("completing the last WAL segment of an older timeline", zap.String("file", older), zap.String("from", newer), zap.Stringer("end", b.End))
 	// The file must never be archived, because the archive may have a longer one of that name.
-	return errors.Join(d.WriteStatus(older, ".done"), d.WritePath(filepath.Join(dir.Path, older), string(wal)))
+	if err := d.WriteStatus(older, ".done"); err != nil {
+		return err
+	}
+	return d.WritePath(filepath.Join(dir.Path, older), string(wal))
 }

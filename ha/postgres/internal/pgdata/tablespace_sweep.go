@@ -5,7 +5,6 @@ package pgdata
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io/fs"
 	"path"
@@ -23,7 +22,10 @@ func versionPrefix(major int) string { return fmt.Sprintf("PG_%d_", major) }
 // ClearTablespaces removes one major version's files from the tablespaces. It deletes the given relations,
 // and moves the files aside that tablespace.Doubtful lists.
 func (t *CopyTarget) ClearTablespaces(major int, own tablespace.Relations) error {
-	if err := errors.Join(t.Check(), t.ClearIncoming()); err != nil {
+	if err := t.Check(); err != nil {
+		return err
+	}
+	if err := t.ClearIncoming(); err != nil {
 		return err
 	}
 	_, err := t.sweep(major, own, tablespace.Doubtful, HeldDir.RemoveAll)
@@ -38,7 +40,10 @@ func (t *CopyTarget) BeginRewind(permit custody.Permit, source string, major int
 	if err := permit.Check(custody.Rewind); err != nil {
 		return false, err
 	}
-	if err := errors.Join(t.begin(rewindMark+source), t.ClearIncoming()); err != nil {
+	if err := t.begin(rewindMark + source); err != nil {
+		return false, err
+	}
+	if err := t.ClearIncoming(); err != nil {
 		return false, err
 	}
 	return t.sweep(major, own, tablespace.Others, func(space HeldDir, version string) error {
