@@ -45,7 +45,7 @@ func (c Cmd) StopServer(ctx context.Context) error {
 	return err
 }
 
-// Latches returns the locks that a failed instance did not release. It requires 7.0.0-RC1 or later.
+// Latches returns the locks that a failed instance did not release. It requires 6.0.2 or later.
 func (c Cmd) Latches(ctx context.Context, instance int) (Latches, error) {
 	id, err := instanceArg("query_latch_remain", instance)
 	if err != nil {

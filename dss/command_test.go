@@ -248,7 +248,7 @@ func TestVerbsOfReleases(t *testing.T) {
 		{release.V311, func(c dss.Cmd) error { return c.CleanLocks(ctx) }, "was added in 5.0.0"},
 		{release.V500, func(c dss.Cmd) error { return second(c.CallStats(ctx)) }, "was added in 5.0.1"},
 		{release.V600RC1, func(c dss.Cmd) error { return c.SetGrabLock(ctx, true) }, "was added in 6.0.0"},
-		{release.V602, func(c dss.Cmd) error { return second(c.Latches(ctx, 0)) }, "was added in 7.0.0-RC1"},
+		{release.V601, func(c dss.Cmd) error { return second(c.Latches(ctx, 0)) }, "was added in 6.0.2"},
 		{release.V700RC2, func(c dss.Cmd) error { return second(c.Switch(ctx)) }, "command(switch) not found!"}, // no release has this command
 		{release.Unknown, func(c dss.Cmd) error { return c.SetGrabLock(ctx, false) }, "command(dis_grab_lock) not found!"},
 	} {

@@ -207,7 +207,7 @@ func TestValuesOfParameters(t *testing.T) {
 // define.
 func TestParameterTableIsConsistent(t *testing.T) {
 	count := map[release.Release]int{release.V311: 35, release.V500: 36, release.V501: 42, release.V503: 42, release.V510: 42,
-		release.V600RC1: 45, release.V600: 46, release.V602: 46, release.V700RC1: 62, release.V700RC2: 66, release.V310: 0}
+		release.V600RC1: 45, release.V600: 46, release.V601: 46, release.V602: 63, release.V700RC1: 62, release.V700RC2: 66, release.V310: 0}
 	for r := range release.All() {
 		n, last := 0, ""
 		for p := range dss.Params(r) {

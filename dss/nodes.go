@@ -214,7 +214,7 @@ func (n Nodes) contiguous() bool {
 	return true
 }
 
-// CheckChange reports any problems that would prevent a running server (7.0.0-RC1 or later) from
+// CheckChange reports any problems that would prevent a running server (6.0.2 or later) from
 // switching from n to the given node list. The list must not shrink, its IDs must be consecutive
 // from 0, and the text must not be too long. An instance's address may change.
 func (n Nodes) CheckChange(next Nodes) Problems {

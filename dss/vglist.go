@@ -31,7 +31,7 @@ type Volume struct {
 // ParseSpace parses the output of "dsscmd lsvg" in table (-t t) or detailed (-t d) form. The
 // argument m is the unit given with option -m, or [MeasureBytes] without that option.
 //
-// Before 7.0.0-RC1, the table has room for names of 13 characters. A longer name runs into the next
+// Before 6.0.2, the table has room for names of 13 characters. A longer name runs into the next
 // column, and the output is rejected if the two cannot be separated. The detailed form does not
 // have this problem.
 func ParseSpace(text string, m Measure) ([]Space, error) {

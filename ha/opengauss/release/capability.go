@@ -113,7 +113,7 @@ var capabilities = [numCapabilities]struct {
 	DSSStatus:          {"dss-status", all &^ to311},
 	DSSCallStats:       {"dss-call-stats", all &^ (to311 | 1<<V500)},
 	DSSGrabLock:        {"dss-grab-lock", from510 &^ (1<<V510 | 1<<V600RC1)},
-	DSSLatches:         {"dss-latches", 1<<V700RC1 | 1<<V700RC2},
+	DSSLatches:         {"dss-latches", 1<<V602 | 1<<V700RC1 | 1<<V700RC2},
 
 	DSSStatusWords:      {"dss-status-words", all &^ (to311 | 1<<V500)},
 	DSSMaintain:         {"dss-maintain", all &^ to311},

@@ -131,7 +131,7 @@ func TestCapabilities(t *testing.T) {
 		release.DSSStatus:          "---------YYYYYYYYYYY",
 		release.DSSCallStats:       "----------YYYYYYYYYY",
 		release.DSSGrabLock:        "---------------YYYYY",
-		release.DSSLatches:         "------------------YY",
+		release.DSSLatches:         "-----------------YYY",
 
 		release.DSSStatusWords:      "----------YYYYYYYYYY",
 		release.DSSMaintain:         "---------YYYYYYYYYYY",
