@@ -46,7 +46,7 @@ type Config struct {
 	// Replication configures the connections between the members' servers.
 	Replication Replication `json:"replication,omitzero" yaml:"replication,omitempty"`
 	// TLS encrypts client connections, replication and the API with certificates from the cluster's own
-	// authority; see docs/deploy/security.md. Default: off.
+	// authority; see docs/deploy/security.md. Default: no such certificates.
 	TLS ClusterTLS `json:"tls,omitzero" yaml:"tls,omitempty"`
 	// Server configures the database server.
 	Server Server `json:"server,omitzero" yaml:"server,omitempty"`
@@ -102,7 +102,7 @@ type Config struct {
 	// proxies and Go clients hold new ones. At most 20 s. Default 2 s.
 	DrainTimeout ha.Duration `json:"drainTimeout,omitempty" yaml:"drainTimeout,omitempty"`
 	// CertificateWarning is how far in advance an alarm warns that a certificate will expire.
-	// Shorten it for short-lived certificates that are renewed automatically. Default 14 days.
+	// Shorten it for short-lived certificates that are renewed automatically. Default 14d.
 	CertificateWarning ha.Duration `json:"certificateWarning,omitempty" yaml:"certificateWarning,omitempty"`
 	// Disk sets when an alarm warns that the data, WAL, tablespace or store volume is filling up.
 	Disk Disk `json:"disk,omitzero" yaml:"disk,omitempty"`
@@ -192,7 +192,8 @@ type Embedded struct {
 type Partner struct {
 	// Cluster is the name of the partner cluster. Required.
 	Cluster string `json:"cluster" yaml:"cluster"`
-	// Store is the etcd of the partner cluster. Default: the store of this cluster.
+	// Store is the etcd of the partner cluster. It has the keys of store, except embedded.dir, embedded.listen and
+	// embedded.electionTimeout. Default: the store of this cluster.
 	Store *Store `json:"store,omitempty" yaml:"store,omitempty"`
 	// RPO is the recovery point objective. An alarm is raised when a failover would lose writes
 	// older than this.
@@ -233,8 +234,8 @@ type Replication struct {
 	// sslrootcert, sslcert, sslkey and require_auth. If sslmode is require or stricter, the members' pg_hba.conf rule
 	// matches only TLS connections. PostgreSQL only. Default sslmode: prefer, or verify-full with tls.
 	Params map[string]string `json:"params,omitempty" yaml:"params,omitempty"`
-	// ClientCert is verify-ca or verify-full to require a client certificate from the replication user,
-	// in addition to its password. The member presents sslcert and sslkey from params. PostgreSQL only.
+	// ClientCert requires a client certificate from the replication user, in addition to its
+	// password: verify-ca or verify-full. The member presents sslcert and sslkey from params. PostgreSQL only.
 	// Default: no certificate is required.
 	ClientCert string `json:"clientCert,omitempty" yaml:"clientCert,omitempty"`
 	// Peers are the other members of the cluster. openGauss requires this list; PostgreSQL does not

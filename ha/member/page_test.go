@@ -113,6 +113,9 @@ func TestManualMatchesTheMemberFile(t *testing.T) {
 	var table strings.Builder
 	table.WriteString("| key | value | default | meaning |\n|---|---|---|---|\n")
 	for _, k := range keysOf(reflect.TypeFor[member.Config](), "") {
+		if strings.HasPrefix(k.name, "partner.store.") { // that row refers to store
+			continue
+		}
 		said := comments[k.comment]
 		if said == "" {
 			t.Errorf("%s has no comment", k.comment)

@@ -24,7 +24,7 @@ import (
 
 // BackupRepository describes where the cluster keeps its backups, and for how long.
 type BackupRepository struct {
-	// Location is s3://BUCKET/PREFIX, or the absolute path of a directory that all hosts share. Required.
+	// Location is the absolute path of a directory that all hosts share, or s3://BUCKET/PREFIX. Required.
 	Location string `json:"location,omitempty" yaml:"location,omitempty"`
 	// Retention is how far back the database can be restored, in days or weeks, such as 14d or 4w. Required.
 	Retention string `json:"retention,omitempty" yaml:"retention,omitempty"`

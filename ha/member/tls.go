@@ -30,7 +30,7 @@ type ClusterTLS struct {
 	// always has the host of address, localhost and 127.0.0.1.
 	Names []string `json:"names,omitempty" yaml:"names,omitempty"`
 	// Lifetime is how long the member's certificate is valid, at least 1 min. It is renewed after two thirds
-	// of that time. Default 365 days.
+	// of that time. Default 365d.
 	Lifetime ha.Duration `json:"lifetime,omitempty" yaml:"lifetime,omitempty"`
 }
 
