@@ -7,10 +7,12 @@ import "github.com/gausskit/gausskit/ha/internal/display"
 
 // Backups describes the backups of a cluster's database; see docs/operate/backup.md. A member reports the
 // results that its host has saved, and [ClusterStatus] has the latest values of all members. No
-// decision depends on them. Times are in Unix nanoseconds.
+// election depends on them. Times are in Unix nanoseconds.
 type Backups struct {
 	// Last is when "gausskit backup" last succeeded.
 	Last int64 `json:"last,omitempty"`
+	// Stored is where that backup is, as REPOSITORY/CLUSTER/ARCHIVE/LABEL. It is empty unless backupRepository has it.
+	Stored string `json:"stored,omitempty"`
 	// Verified is the latest successful run of "gausskit backup verify".
 	Verified VerifiedBackup `json:"verified,omitzero"`
 	// Failed is set if a later run of that command has failed.
@@ -66,7 +68,9 @@ func latestBackups(c *Cluster) (all Backups) {
 			continue
 		}
 		b := &s.Backups
-		all.Last = max(all.Last, b.Last)
+		if b.Last > all.Last || (b.Last == all.Last && b.Stored != "") { // an older manager copies only the time
+			all.Last, all.Stored = b.Last, b.Stored
+		}
 		if b.Restored.LSN > all.Restored.LSN {
 			all.Restored = b.Restored
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 func (p *program) backupCommand() *cobra.Command {
-	ifPrimary, full := false, false
+	var ifPrimary, full, startOver bool
 	cmd := &cobra.Command{
 		Use:   "backup [-- ARGUMENT...]",
 		Short: "Back up this host's server, as the member file specifies",
@@ -35,6 +35,11 @@ func (p *program) backupCommand() *cobra.Command {
 			} else if full {
 				args = append(args, "--type=full")
 			}
+			if startOver && !hasRepository {
+				return usage(errors.New("--start-over needs backupRepository"))
+			} else if startOver {
+				args = append(args, "--start-over")
+			}
 			if ifPrimary && (hasRepository || len(cfg.Backup.Run) > 0) { // report a missing program on standbys too, before a failover makes it matter
 				status, err := p.statusWithPrimary(cmd)
 				if err != nil {
@@ -56,6 +61,7 @@ func (p *program) backupCommand() *cobra.Command {
 	}
 	cmd.Flags().BoolVar(&ifPrimary, "if-primary", false, "do nothing if another member is the primary, so that every host can have the same schedule")
 	cmd.Flags().BoolVar(&full, "full", false, "take a full backup instead of an incremental one")
+	cmd.Flags().BoolVar(&startOver, "start-over", false, "take a full backup although the repository has lost the cluster's last one")
 	cmd.AddCommand(p.backupListCommand(), p.backupVerifyCommand())
 	return cmd
 }

@@ -69,6 +69,9 @@ func (p *program) backupListText(list member.BackupList) string {
 			if b.Abandoned {
 				kind += ", abandoned by a failover"
 			}
+			if b.Damaged {
+				kind += ", has damaged pages"
+			}
 			t.add(cell{text: plain(b.Label)}, cell{text: format(b.Finished)}, cell{text: fmt.Sprintf("%d MiB", b.Size>>20)}, cell{text: kind})
 		}
 		t.write(p, &w)

@@ -128,7 +128,8 @@ func (k *checker) restore() {
 // command may have been copied from the source cluster and would write to that cluster's backups.
 //
 // With [Config].BackupRepository, RunBackup works only on the primary. It takes an incremental backup, unless a
-// full one is due or the argument is --type=full.
+// full one is due or the argument is --type=full. If that backup has damaged pages, the error matches [ha.ErrFailed].
+// If the repository lacks the cluster's last backup, RunBackup refuses unless an argument is --start-over.
 func (c *Config) RunBackup(ctx context.Context, out io.Writer, args ...string) error {
 	if c.hasRepository() {
 		return c.backUpToRepository(ctx, out, args)
@@ -163,16 +164,17 @@ func (c *Config) RunBackup(ctx context.Context, out io.Writer, args ...string) e
 	if restore.NamesIDFile(strings.Join(run, " ")) {
 		cmd.Dir = c.DataDir // as for archive_command
 	}
-	return c.supervisedBackup(ctx, local, out, func(ctx context.Context) error {
+	return c.supervisedBackup(ctx, local, out, func(ctx context.Context) (string, error) {
 		if _, err := cmd.Run(ctx); err != nil {
-			return fmt.Errorf("member: backup: %w", err)
+			return "", fmt.Errorf("member: backup: %w", err)
 		}
-		return nil
+		return "", nil
 	})
 }
 
 // supervisedBackup calls take with a timeout, checks that its backup belongs to the cluster, and records it.
-func (c *Config) supervisedBackup(ctx context.Context, local localServer, out io.Writer, take func(context.Context) error) error {
+// The result of take is the value for [ha.Backups].Stored.
+func (c *Config) supervisedBackup(ctx context.Context, local localServer, out io.Writer, take func(context.Context) (string, error)) error {
 	primary := c.runsAsPrimary(ctx)
 	if primary {
 		if err := c.confirmPrimary(ctx, out); err != nil {
@@ -183,7 +185,12 @@ func (c *Config) supervisedBackup(ctx context.Context, local localServer, out io
 	running, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %v", limit))
 	defer cancel()
 	database := c.backupRecords(local).SystemID()
-	if err := c.trackBackup(local, func() error { return take(running) }); err != nil {
+	var stored string
+	err := c.trackBackup(local, func() (err error) {
+		stored, err = take(running)
+		return err
+	})
+	if err != nil {
 		return err
 	}
 	if c.backupRecords(local).SystemID() != database {
@@ -194,7 +201,7 @@ func (c *Config) supervisedBackup(ctx context.Context, local localServer, out io
 			return failure{fmt.Errorf("member: backup: %w; the backup may not be restorable, so take another one on the primary's host", err)}
 		}
 	}
-	if err := c.backupRecords(local).Update(ctx, func(b *ha.Backups, now time.Time) { b.Last = now.UnixNano() }); err != nil {
+	if err := c.backupRecords(local).Update(ctx, func(b *ha.Backups, now time.Time) { b.Last, b.Stored = now.UnixNano(), stored }); err != nil {
 		_, err = fmt.Fprintf(out, "warning: the backup succeeded, but the status will not show it: %v\n", err)
 		return err
 	}

@@ -55,8 +55,9 @@ func (m *Member) copyBackupRecords() {
 // a host with a wrong clock cannot hide later backups.
 func newerBackups(own, others ha.Backups, now time.Time) ha.Backups {
 	newer := func(theirs, ours int64) bool { return theirs > ours && theirs <= now.UnixNano() }
-	if newer(others.Last, own.Last) {
-		own.Last = others.Last
+	completes := others.Last == own.Last && own.Stored == "" // an older manager copies only the time
+	if newer(others.Last, own.Last) || completes {
+		own.Last, own.Stored = others.Last, others.Stored
 	}
 	if newer(others.Verified.At, own.Verified.At) {
 		own.Verified = others.Verified

@@ -15,11 +15,15 @@ func TestMemberKeepsTheLatestBackupResults(t *testing.T) {
 		return ha.Backups{Last: last, Verified: ha.VerifiedBackup{At: verified}, Failed: ha.BackupFailure{At: failed}}
 	}
 	for name, c := range map[string]struct{ own, others, want ha.Backups }{
-		"no results of its own":   {results(0, 0, 0), results(1, 2, 3), results(1, 2, 3)},
-		"newer results":           {results(4, 5, 6), results(1, 2, 3), results(4, 5, 6)},
-		"success after a failure": {results(1, 0, 2), results(1, 3, 0), results(1, 3, 0)},
-		"clock that is ahead":     {results(1, 2, 0), results(101, 102, 103), results(1, 2, 0)},
-		"end of a restore":        {ha.Backups{}, ha.Backups{Restored: ha.RestoreEnd{LSN: 1}}, ha.Backups{}},
+		"no results of its own":      {results(0, 0, 0), results(1, 2, 3), results(1, 2, 3)},
+		"newer results":              {results(4, 5, 6), results(1, 2, 3), results(4, 5, 6)},
+		"success after a failure":    {results(1, 0, 2), results(1, 3, 0), results(1, 3, 0)},
+		"clock that is ahead":        {results(1, 2, 0), results(101, 102, 103), results(1, 2, 0)},
+		"the place of a later one":   {ha.Backups{Last: 1, Stored: "a"}, ha.Backups{Last: 2, Stored: "b"}, ha.Backups{Last: 2, Stored: "b"}},
+		"a backup of an old manager": {ha.Backups{Last: 1, Stored: "a"}, results(2, 0, 0), results(2, 0, 0)},
+		"a copy of an old manager":   {ha.Backups{Last: 1, Stored: "a"}, results(1, 0, 0), ha.Backups{Last: 1, Stored: "a"}},
+		"its own file is old":        {results(1, 0, 0), ha.Backups{Last: 1, Stored: "a"}, ha.Backups{Last: 1, Stored: "a"}},
+		"end of a restore":           {ha.Backups{}, ha.Backups{Restored: ha.RestoreEnd{LSN: 1}}, ha.Backups{}},
 	} {
 		if got := newerBackups(c.own, c.others, time.Unix(0, 100)); got != c.want {
 			t.Errorf("%s: the results are %+v, want %+v", name, got, c.want)

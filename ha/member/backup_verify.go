@@ -92,10 +92,16 @@ func (c *Config) VerifyBackup(ctx context.Context, out io.Writer) (ha.VerifiedBa
 	if id, err := restore.ReadID(c.DataDir); err == nil { // the scratch directory has no ID yet
 		r.Run, r.WALCommand = id.ExpandAll(r.Run), id.Expand(r.WALCommand)
 	}
+	var damage error
 	if c.hasRepository() {
-		if r, err = c.newestInRepository(ctx, r); err != nil {
+		a, err := c.openArchive(ctx)
+		if err != nil {
 			return ha.VerifiedBackup{}, err
 		}
+		if r, err = a.restoreNewest(ctx, r); err != nil {
+			return ha.VerifiedBackup{}, err
+		}
+		damage = a.setup.Damage(ctx, a.Archive)
 	}
 	r.Env = slices.Concat(local.env, r.Env, []string{"GAUSSKIT_CLUSTER=" + c.Cluster, "GAUSSKIT_MEMBER=" + string(c.Name)})
 	format, archived := walfile.PostgreSQL, ""
@@ -107,7 +113,8 @@ func (c *Config) VerifyBackup(ctx context.Context, out io.Writer) (ha.VerifiedBa
 		fmt.Fprintln(out, "warning: the primary reports no archived WAL, so this verification cannot show that it archives to this backup's archive")
 	}
 	result, err := restore.Verification{Restore: r, Records: c.backupRecords(local), Account: local.account, Dir: cmp.Or(c.BackupVerify.Dir, c.runDir()),
-		Format: format, Programs: local.bin, Superuser: local.dsn.User, Parameters: c.ServerValues().Parameters, Progress: out, Archived: archived}.Run(ctx)
+		Format: format, Programs: local.bin, Superuser: local.dsn.User, Parameters: c.ServerValues().Parameters, Progress: out, Archived: archived,
+		Damage: damage}.Run(ctx)
 	if errors.Is(err, restore.ErrUnusable) {
 		err = failure{err}
 	}

@@ -26,8 +26,12 @@ import (
 	"github.com/gausskit/gausskit/internal/host/privilege"
 )
 
-// fullBackup is the argument of [Config.RunBackup] that requests a full backup.
-const fullBackup = "--type=full"
+// The arguments of [Config.RunBackup] for backupRepository.
+const (
+	fullBackup        = "--type=full"
+	incrementalBackup = "--type=incr"
+	startOver         = "--start-over" // takes a full backup although the repository lacks the cluster's last one
+)
 
 var errArchivingOff = errors.New("the server does not archive WAL yet; reload every member, and run gausskit restart --pending --primary")
 
@@ -59,6 +63,11 @@ func (c *Config) openArchive(ctx context.Context) (*openArchive, error) {
 	}
 	a.Archive, a.exists = a.catalog.Find(name)
 	return a, nil
+}
+
+// recordedBackups returns the cluster's results together with this host's, which the cluster learns only after a delay.
+func (c *Config) recordedBackups(cluster ha.Backups) ha.Backups {
+	return newerBackups(c.backupRecords(localServer{}).Read(), cluster, time.Now())
 }
 
 // ensure creates the archive if it is missing, and records it in the primary's data directory with the cluster's values.
@@ -144,7 +153,7 @@ func (a *openArchive) backUp(ctx context.Context, out io.Writer, full bool, note
 		rows, _ := c.localQuery(ctx, "SELECT oid, dattablespace FROM pg_catalog.pg_database") // the role is confirmed afterwards
 		return strings.Fields(rows)
 	}
-	return c.supervisedBackup(ctx, local, out, func(ctx context.Context) error {
+	return c.supervisedBackup(ctx, local, out, func(ctx context.Context) (string, error) {
 		before := databases(ctx)
 		err := a.setup.Tool().Backup(ctx, a.Name, full, note, out)
 		// The replay of a database's file copy can give wrong rows if the copy was made during the backup.
@@ -152,8 +161,35 @@ func (a *openArchive) backUp(ctx context.Context, out io.Writer, full bool, note
 			fmt.Fprintln(out, "taking another backup, because a database was created or moved during this one")
 			err = a.setup.Tool().Backup(ctx, a.Name, false, note, out)
 		}
-		return inRepository(a.setup, err)
+		if err != nil {
+			return "", inRepository(a.setup, err)
+		}
+		return a.findNewBackup(ctx)
 	})
+}
+
+// findNewBackup reads the archive again after a backup, and returns where that backup is.
+func (a *openArchive) findNewBackup(ctx context.Context) (string, error) {
+	all, err := a.setup.Tool().List(ctx)
+	if err != nil {
+		return "", inRepository(a.setup, err)
+	}
+	before := a.Latest().Label
+	a.Archive, a.exists = all.Find(a.Name)
+	label := a.Latest().Label
+	if label == "" || label == before {
+		return "", inRepository(a.setup, errors.New("the tool has reported a backup, but does not list it"))
+	}
+	return a.setup.Place(a.Name, label), nil
+}
+
+// noteDamage records the damage of the newest backup like a failed verification, which raises the alarm.
+func (a *openArchive) noteDamage(ctx context.Context, damage error) error {
+	account, err := a.config.account()
+	if err != nil {
+		return err
+	}
+	return a.config.backupRecords(localServer{account: account}).NoteUnusable(ctx, damage)
 }
 
 // lockRepository waits until no other process of this host changes the repository.
@@ -182,7 +218,8 @@ func (c *Config) lockRepository(ctx context.Context, out io.Writer) (io.Closer, 
 
 // backUpToRepository implements RunBackup for backupRepository.
 func (c *Config) backUpToRepository(ctx context.Context, out io.Writer, args []string) error {
-	if slices.ContainsFunc(args, func(arg string) bool { return arg != fullBackup && arg != "--type=incr" }) {
+	known := []string{fullBackup, incrementalBackup, startOver}
+	if slices.ContainsFunc(args, func(arg string) bool { return !slices.Contains(known, arg) }) {
 		return c.origin.problem(repositoryKey, "the backup tool takes no arguments; for a full backup, run gausskit backup --full")
 	}
 	if !c.runsAsPrimary(ctx) {
@@ -193,24 +230,34 @@ func (c *Config) backUpToRepository(ctx context.Context, out io.Writer, args []s
 		return fmt.Errorf("member: backup: %w", err)
 	}
 	defer lock.Close()
+	status, _ := c.statusInStore(ctx) // a backup must also work without the store
+	recorded := c.recordedBackups(status.Backups)
 	a, err := c.openArchive(ctx)
 	if err != nil {
 		return err
+	}
+	anew := slices.Contains(args, startOver)
+	if err := a.setup.CheckRecorded(a.Archive, recorded); err != nil && !anew {
+		return refusal{inRepository(a.setup, err)}
 	}
 	needs, err := a.needs(ctx)
 	if err := cmp.Or(a.ensure(ctx), err); err != nil {
 		return err
 	}
 	_, full := a.Due(needs, time.Now())
-	return a.backUp(ctx, out, full || slices.Contains(args, fullBackup), needs.Note)
+	if err := a.backUp(ctx, out, full || anew || slices.Contains(args, fullBackup), needs.Note); err != nil {
+		return err
+	}
+	damage := a.setup.Damage(ctx, a.Archive)
+	if damage == nil {
+		return nil
+	}
+	return errors.Join(failure{fmt.Errorf("member: backup: %w; repair the primary's data, and take another backup", damage)}, a.noteDamage(ctx, damage))
 }
 
-// newestInRepository completes the restore of a verification with the commands for the newest usable backup.
-func (c *Config) newestInRepository(ctx context.Context, r ha.Restore) (ha.Restore, error) {
-	a, err := c.openArchive(ctx)
-	if err != nil {
-		return r, err
-	}
+// restoreNewest completes the restore of a verification with the commands for the newest usable backup.
+func (a *openArchive) restoreNewest(ctx context.Context, r ha.Restore) (ha.Restore, error) {
+	c := a.config
 	if len(a.Backups) == 0 {
 		return r, inRepository(a.setup, errors.New("it has no backup of this database yet"))
 	}

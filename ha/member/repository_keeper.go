@@ -159,7 +159,11 @@ func (k *repositoryKeeper) round(ctx context.Context, cue repositoryCue) error {
 		}
 		defer lock.Close()
 	}
+	recorded := cue.config.recordedBackups(cue.results) // before the catalog, which must then have that backup
 	a, err := cue.config.openArchive(ctx)
+	if err == nil {
+		err = k.checkRecorded(a, recorded)
+	}
 	if k.unreadable && err == nil { // the backup that follows can take hours
 		k.m.node.Warn(alarmBackupFailed, "")
 	}
@@ -177,6 +181,15 @@ func (k *repositoryKeeper) round(ctx context.Context, cue repositoryCue) error {
 	return nil
 }
 
+// checkRecorded keeps the member from using a repository that lacks the cluster's last backup.
+func (k *repositoryKeeper) checkRecorded(a *openArchive, recorded ha.Backups) error {
+	err := a.setup.CheckRecorded(a.Archive, recorded)
+	if err != nil {
+		k.traceAt = time.Time{} // the server may be archiving to the wrong directory, which leaves a gap in the right one
+	}
+	return inRepository(a.setup, err)
+}
+
 // backUp does the work of the primary, and reports whether it has taken a backup.
 func (k *repositoryKeeper) backUp(ctx context.Context, a *openArchive, cue repositoryCue) (taken bool, err error) {
 	needs, err := a.needs(ctx)
@@ -185,6 +198,12 @@ func (k *repositoryKeeper) backUp(ctx context.Context, a *openArchive, cue repos
 	}
 	if failed := cue.results.Failed.At; failed != 0 && k.duty.repository.Verify != off {
 		needs.Unusable = time.Unix(0, failed)
+	}
+	last := a.Latest()
+	if last.Damaged && time.Unix(0, cue.results.Failed.At).Before(last.Start) {
+		if err := a.noteDamage(ctx, a.setup.Damage(ctx, a.Archive)); err != nil {
+			return false, err
+		}
 	}
 	traces := time.Now().After(k.traceAt)
 	if traces {
@@ -195,7 +214,7 @@ func (k *repositoryKeeper) backUp(ctx context.Context, a *openArchive, cue repos
 	// Expiry comes first, so that a shorter retention makes room in a full repository. While the newest backup
 	// is unusable, an older one may be the last good one.
 	var expiry error
-	if time.Now().After(k.expireAt) && needs.Unusable.IsZero() {
+	if time.Now().After(k.expireAt) && needs.Unusable.IsZero() && !last.Damaged {
 		if expiry = k.expire(ctx, a); expiry == nil {
 			k.expireAt = time.Now().Add(upkeepInterval)
 		}
@@ -208,6 +227,9 @@ func (k *repositoryKeeper) backUp(ctx context.Context, a *openArchive, cue repos
 		k.traceAt = time.Now().Add(upkeepInterval)
 	}
 	if reason != "" {
+		if err == nil && a.Latest().Damaged {
+			err = a.noteDamage(ctx, a.setup.Damage(ctx, a.Archive))
+		}
 		return err == nil, cmp.Or(err, expiry)
 	}
 	k.due = func() bool {

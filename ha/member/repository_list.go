@@ -37,6 +37,8 @@ type StoredBackup struct {
 	Size     int64     `json:"size"` // of the restored database, in bytes
 	// Abandoned is true if a failover has discarded WAL that the backup needs. A restore skips such a backup.
 	Abandoned bool `json:"abandoned,omitempty"`
+	// Damaged is true if the backup has a page with a wrong checksum. A restore prefers an earlier backup that is intact.
+	Damaged bool `json:"damaged,omitempty"`
 }
 
 // ListBackups reads [Config].BackupRepository. On a host that has no database or no such repository, it reads the
@@ -64,7 +66,7 @@ func (c *Config) ListBackups(ctx context.Context) (BackupList, error) {
 			out.Periods = append(out.Periods, RestorePeriod{p.From.UTC(), p.To.UTC()})
 		}
 		for _, b := range a.Backups {
-			out.Backups = append(out.Backups, StoredBackup{b.Label, b.Full, b.End.UTC(), b.Size, b.Abandoned})
+			out.Backups = append(out.Backups, StoredBackup{b.Label, b.Full, b.End.UTC(), b.Size, b.Abandoned, b.Damaged})
 		}
 		list.Archives = append(list.Archives, out)
 	}

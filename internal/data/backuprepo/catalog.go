@@ -36,6 +36,7 @@ type Backup struct {
 	EndLSN     ha.LSN
 	EndSegment string
 	Note       Note
+	Damaged    bool // the tool has copied a page with a wrong checksum
 
 	// [Tool.ReadWAL] sets the following fields.
 

@@ -63,7 +63,7 @@ func (c Catalog) Choose(t Target) (archive string, b Backup, err error) {
 	if len(rivals) > 1 {
 		return "", b, fmt.Errorf("the cluster has had several databases, so choose one with setup.restore.archive: %s", rivals.describe())
 	}
-	return chosen.Name, chosen.newest(t.startsFrom), nil
+	return chosen.Name, chosen.startOf(t), nil
 }
 
 func (a Archive) precedesUpgrade(to Archive) bool {

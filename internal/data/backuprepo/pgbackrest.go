@@ -126,6 +126,7 @@ type stanzaInfo struct {
 	}
 	Backup []struct {
 		Label, Type string
+		Error       bool
 		Annotation  map[string]string
 		Archive     struct{ Stop string }
 		Info        struct{ Size int64 }
@@ -151,7 +152,7 @@ func parseInfo(text []byte) (all Catalog, err error) {
 		}
 		for _, b := range s.Backup {
 			a.Backups = append(a.Backups, Backup{Label: b.Label, Full: b.Type == "full", Size: b.Info.Size, Note: parseNote(b.Annotation[annotation]),
-				Start: time.Unix(b.Timestamp.Start, 0), End: time.Unix(b.Timestamp.Stop+1, 0), EndLSN: b.LSN.Stop, EndSegment: b.Archive.Stop})
+				Start: time.Unix(b.Timestamp.Start, 0), End: time.Unix(b.Timestamp.Stop+1, 0), EndLSN: b.LSN.Stop, EndSegment: b.Archive.Stop, Damaged: b.Error})
 		}
 		if exists {
 			all = append(all, a)

@@ -189,6 +189,14 @@ func (r Records) Update(ctx context.Context, change func(b *ha.Backups, now time
 	return nil
 }
 
+// NoteUnusable records why the newest backup cannot be relied on, until a verification succeeds.
+func (r Records) NoteUnusable(ctx context.Context, cause error) error {
+	const longestCause = 400 // the cause is published in the store
+	return r.Update(ctx, func(b *ha.Backups, now time.Time) {
+		b.Failed = ha.BackupFailure{At: now.UnixNano(), Cause: fmt.Sprintf("%.*s", longestCause, cause.Error())}
+	})
+}
+
 func (r Records) makeRunDir() error {
 	return privilege.In(filepath.Dir(r.RunDir), r.Owner, func() error { return engine.MakeDir(r.RunDir, r.Owner) })
 }

@@ -51,11 +51,16 @@ type Verification struct {
 	Progress            io.Writer
 	// Archived is the segment or timeline history file that the primary has archived last, or "" if that is unknown.
 	Archived string
+	// Damage is what the backup tool has reported about the backup. If it is set, the verification fails with it.
+	Damage error
 }
 
 // Run verifies the backup, records the result, and removes the scratch directory. A verification that
 // was interrupted, or could not be completed for a reason other than the backup, is not recorded.
 func (v Verification) Run(ctx context.Context) (result ha.VerifiedBackup, err error) {
+	if v.Damage != nil {
+		return result, errors.Join(fmt.Errorf("%w: %w", ErrUnusable, v.Damage), v.Records.NoteUnusable(ctx, v.Damage))
+	}
 	if err := v.Records.makeRunDir(); err != nil {
 		return result, err
 	}
@@ -106,9 +111,7 @@ func (v Verification) run(ctx context.Context) (result ha.VerifiedBackup, err er
 	case errors.Is(err, errNewTablespace), errors.Is(err, errInconclusive):
 		return result, fmt.Errorf("cannot verify the backup: %w", err)
 	}
-	const longestCause = 400 // the cause is published in the store
-	failure := ha.BackupFailure{At: time.Now().UnixNano(), Cause: fmt.Sprintf("%.*s", longestCause, err.Error())}
-	return result, errors.Join(fmt.Errorf("%w: %w. See %s", ErrUnusable, err, j.logFile()), v.Records.Update(ctx, func(b *ha.Backups, _ time.Time) { b.Failed = failure }))
+	return result, errors.Join(fmt.Errorf("%w: %w. See %s", ErrUnusable, err, j.logFile()), v.Records.NoteUnusable(ctx, err))
 }
 
 func (v Verification) lock() (*os.File, error) {

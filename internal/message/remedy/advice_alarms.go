@@ -277,12 +277,13 @@ var alarmAdvice = append([]advice{ // read-only
 		code:     "backup-unusable",
 		messages: []string{"the last verification of a backup failed: …; correct this, and run gausskit backup verify again"},
 		do: "Read `backup-verify.log` in the run directory of the host that ran the command. Correct the command or the archive, or take a new " +
-			"backup. The alarm ends when `gausskit backup verify` succeeds on any host.",
+			"backup. After a wrong page checksum, repair the primary's data first. The alarm ends when `gausskit backup verify` succeeds on any host.",
 	},
 	{
 		code:     "backup-failed",
 		messages: []string{"the scheduled backup failed: …", "backup repository …"},
-		do:       "Correct the repository, its credentials or `backup.run`. The manager's log on MEMBER has the tool's output. The manager retries by itself.",
+		do: "Correct the repository, its credentials or `backup.run`. The manager's log on MEMBER has the tool's output. The manager retries by itself. " +
+			"If the repository has lost its backups, run `gausskit backup --start-over` on the primary's host.",
 	},
 	{
 		code:     "setup-failed",
