@@ -17,17 +17,22 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgproto3"
+	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/host/wait"
 	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 const (
 	defaultCertificateWarning = 14 * 24 * time.Hour
 	certificateInterval       = time.Minute
+	renewalInterval           = 5 * time.Second
 	handshakeTimeout          = 5 * time.Second
 	maxCertificateFile        = 4 << 20 // bytes; a system's CA bundle has about 200 kB
 )
@@ -38,9 +43,27 @@ type certificate struct {
 	expires time.Time
 }
 
-// watchCertificates keeps the alarms about certificates current until the member closes.
+// certificates renews the member's own certificate, and raises the alarms about all that the member depends on.
+type certificates struct {
+	config func() *Config
+	server serverControl
+	asker  *asker // nil if the member cannot ask the others
+	node   localNode
+	log    *zap.Logger
+
+	renewalFailure atomic.Value // a string: why the certificate cannot be renewed, or ""
+}
+
+func (p *certificates) run(ctx context.Context) {
+	var workers sync.WaitGroup
+	workers.Go(func() { p.watch(ctx) })
+	workers.Go(func() { p.renew(ctx) })
+	workers.Wait()
+}
+
+// watch keeps the alarms about certificates current until ctx is done.
 // It checks every minute, more often during an alarm, after a reload, and when the server has started.
-func (m *Member) watchCertificates() {
+func (p *certificates) watch(ctx context.Context) {
 	var (
 		checked   *Config
 		checkedAt time.Time
@@ -51,28 +74,71 @@ func (m *Member) watchCertificates() {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {
-		c, up := m.Config(), m.node.Status().Answers
-		failure, _ := m.renewalFailure.Load().(string)
+		c, up := p.config(), p.node.Status().Answers
+		failure, _ := p.renewalFailure.Load().(string)
 		if c != checked || up != wasUp || failure != reported || time.Since(checkedAt) >= interval {
 			checked, checkedAt, wasUp, reported = c, time.Now(), up, failure
-			found := c.certificateFiles()
+			found := certificateFiles(c)
 			if up {
-				found = append(found, servedCertificate(m.life, c.Address)...)
+				found = append(found, servedCertificate(ctx, c.Address)...)
 			}
 			notice := min(defaultCertificateWarning, c.TLS.lifetime()/6) // halfway from the renewal to the expiry
 			expiring, expired := expiryWarnings(found, checkedAt, cmp.Or(time.Duration(c.CertificateWarning), notice))
-			m.node.Warn(ha.AlarmCertificateExpiring, cmp.Or(failure, expiring))
-			m.node.Warn(ha.AlarmCertificateExpired, expired)
+			p.node.Warn(ha.AlarmCertificateExpiring, cmp.Or(failure, expiring))
+			p.node.Warn(ha.AlarmCertificateExpired, expired)
 			if interval = certificateInterval; expiring != "" || expired != "" {
 				interval = cause.Recheck
 			}
 		}
 		select {
 		case <-tick.C:
-		case <-m.life.Done():
+		case <-ctx.Done():
 			return
 		}
 	}
+}
+
+// renew keeps the member's own certificate valid until ctx is done.
+func (p *certificates) renew(ctx context.Context) {
+	unloaded := false
+	for p.config().TLS.enabled() && wait.For(ctx, renewalInterval) {
+		changed, err := p.config().issuer().issue(time.Now())
+		if changed {
+			p.log.Info("updated this member's certificate or its trusted authorities")
+		}
+		text := ""
+		if err != nil {
+			text = "cannot renew this member's certificate: " + alarmText(err)
+		}
+		p.renewalFailure.Store(text)
+		if unloaded = unloaded || changed; unloaded {
+			unloaded = !p.load(ctx)
+		}
+	}
+}
+
+// load applies the files of the issuer, and reports whether that succeeded. The HTTP
+// server and openGauss read the certificate for each connection.
+func (p *certificates) load(ctx context.Context) bool {
+	if !p.server.reloads.TryLock() {
+		return false
+	}
+	defer p.server.reloads.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second) // the engine may be busy with a copy for hours
+	defer cancel()
+	var err error
+	c := p.config()
+	if p.asker != nil {
+		err = p.asker.load(c)
+	}
+	if c.Engine == PostgreSQL && p.server.inCharge() {
+		_, reloaded := p.server.writeParameters(ctx)
+		err = errors.Join(err, reloaded)
+	}
+	if err != nil && ctx.Err() == nil {
+		p.log.Warn("cannot load the renewed certificate; retrying", zap.Error(err))
+	}
+	return err == nil
 }
 
 // expiryWarnings returns the texts of the alarms for expiring and for expired certificates. A text
@@ -99,7 +165,7 @@ func expiryWarnings(found []certificate, now time.Time, notice time.Duration) (e
 
 // certificateFiles reads the certificates that the configuration names. It skips an unreadable
 // file, which is reported by the component that uses the file.
-func (c *Config) certificateFiles() []certificate {
+func certificateFiles(c *Config) []certificate {
 	var found []certificate
 	add := func(key, path string, authorities bool) {
 		if expires, ok := fileExpiry(path, authorities); ok {

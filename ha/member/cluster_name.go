@@ -33,14 +33,14 @@ func (m *Member) checkClusterName(ctx context.Context, store dcs.Store) error {
 	const timeout = 5 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	named, err := c.loadCluster(ctx, store)
+	named, err := loadCluster(ctx, store, c.Cluster)
 	if err != nil {
 		return fmt.Errorf("the data directory belongs to cluster %q, but the member file names %q, and the store is unreachable: %w", former, c.Cluster, err)
 	}
 	if named.Identity.SystemID != "" {
 		return nil // the member joins an existing cluster
 	}
-	old, err := (&Config{Cluster: former}).loadCluster(ctx, store)
+	old, err := loadCluster(ctx, store, former)
 	if err == nil && old.Identity.SystemID == "" && slices.Contains(old.Forgotten, systemID) {
 		return nil
 	}
@@ -66,11 +66,15 @@ func (c *Config) recordsFile() string { return filepath.Join(c.runDir(), engine.
 // savedRecords returns the records that this member's node saved last, and the name of their cluster. Both
 // are empty if there are none. The node reports a file that is unreadable.
 func (c *Config) savedRecords(ctx context.Context) (cluster string, records ha.Cluster) {
+	return readSavedRecords(ctx, c.recordsFile())
+}
+
+func readSavedRecords(ctx context.Context, path string) (cluster string, records ha.Cluster) {
 	var saved struct {
 		Cluster string
 		Records ha.Cluster
 	}
-	text, err := engine.ReadNote(ctx, c.recordsFile())
+	text, err := engine.ReadNote(ctx, path)
 	if err != nil || json.Unmarshal([]byte(text), &saved) != nil {
 		return "", ha.Cluster{}
 	}

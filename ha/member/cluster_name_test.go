@@ -46,7 +46,7 @@ func runCluster(t *testing.T, store dcs.Store, name string) *ha.Cluster {
 		if err != nil {
 			t.Fatal(err)
 		}
-		records, err := (&Config{Cluster: name}).loadCluster(ctx, store)
+		records, err := loadCluster(ctx, store, name)
 		if err != nil {
 			t.Fatal(err)
 		}

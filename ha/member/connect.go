@@ -117,7 +117,7 @@ func (c *Config) account() (engine.Account, error) {
 }
 
 // provideUser gives the server's programs a passwd entry for the current user, if the host has none.
-func (c *Config) provideUser() error {
+func provideUser(c *Config) error {
 	if as, _ := c.account(); as.Unlisted { // the engine reports an error
 		return command.ProvideUser(as.Name, c.runDir())
 	}
@@ -135,7 +135,7 @@ type localServer struct {
 func (c *Config) localServer(ctx context.Context) (s localServer, err error) {
 	s.dsn = c.LocalDSN()
 	if s.account, err = c.account(); err == nil {
-		err = c.provideUser()
+		err = provideUser(c)
 	}
 	if err != nil {
 		return s, c.origin.problem("server.osUser", "%v", err)

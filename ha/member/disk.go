@@ -64,21 +64,31 @@ func (c *Config) diskMonitor() *diskspace.Monitor {
 	return diskspace.NewMonitor(c.Cluster, string(c.Name), dirs)
 }
 
-// watchDisks keeps the alarms about free space current until the member closes.
-func (m *Member) watchDisks() {
-	var alarms diskspace.Alarms
-	guard := readOnlyGuard{member: m}
-	m.disks.Run(m.life, diskInterval, func(volumes []diskspace.Volume) {
-		warning, critical := m.Config().Disk.thresholds()
-		alarms = alarms.Next(volumes, warning, critical)
-		m.node.Warn(ha.AlarmDiskLow, alarms.Low)
-		m.node.Warn(ha.AlarmDiskFull, cmp.Or(guard.update(volumes), alarms.Full))
-	})
+// diskWatch keeps the alarms about free space current.
+type diskWatch struct {
+	config func() *Config
+	disks  *diskspace.Monitor
+	guard  readOnlyGuard
+	node   localNode
+
+	alarms diskspace.Alarms
+}
+
+func (w *diskWatch) run(ctx context.Context) {
+	w.disks.Run(ctx, diskInterval, func(volumes []diskspace.Volume) { w.update(ctx, volumes) })
+}
+
+func (w *diskWatch) update(ctx context.Context, volumes []diskspace.Volume) {
+	warning, critical := w.config().Disk.thresholds()
+	w.alarms = w.alarms.Next(volumes, warning, critical)
+	w.node.Warn(ha.AlarmDiskLow, w.alarms.Low)
+	readOnly := w.guard.update(ctx, w.config().Disk.ReadOnly, volumes)
+	w.node.Warn(ha.AlarmDiskFull, cmp.Or(readOnly, w.alarms.Full))
 }
 
 // logDiskAlarms logs the alarms about free space until ctx is done. A witness has no status to show
 // them in.
-func (c *Config) logDiskAlarms(ctx context.Context, log *zap.Logger) {
+func logDiskAlarms(ctx context.Context, disks *diskspace.Monitor, limits Disk, log *zap.Logger) {
 	var alarms diskspace.Alarms
 	logChange := func(code ha.AlarmCode, was, is string) {
 		switch {
@@ -88,8 +98,8 @@ func (c *Config) logDiskAlarms(ctx context.Context, log *zap.Logger) {
 			log.Info("alarm cleared", zap.String("code", string(code)))
 		}
 	}
-	warning, critical := c.Disk.thresholds()
-	c.diskMonitor().Run(ctx, diskInterval, func(volumes []diskspace.Volume) {
+	warning, critical := limits.thresholds()
+	disks.Run(ctx, diskInterval, func(volumes []diskspace.Volume) {
 		next := alarms.Next(volumes, warning, critical)
 		logChange(ha.AlarmDiskLow, alarms.Low, next.Low)
 		logChange(ha.AlarmDiskFull, alarms.Full, next.Full)

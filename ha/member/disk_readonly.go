@@ -6,7 +6,7 @@ package member
 import (
 	"cmp"
 	"context"
-	"strings"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -19,28 +19,30 @@ const readOnlyParameter = "default_transaction_read_only"
 // readOnlyGuard keeps the server read-only while a volume is below Disk.ReadOnly. It acts on standbys
 // too, so that a failover does not end the protection.
 type readOnlyGuard struct {
-	member *Member
-	used   bool // Disk.ReadOnly has been set since the manager started
-	// applied is true if the server's configuration matches Member.readOnly. It starts as false,
+	server   serverControl
+	readOnly *atomic.Bool // the override of the server's parameters
+	log      *zap.Logger
+
+	used bool // Disk.ReadOnly has been set since the manager started
+	// applied is true if the server's configuration matches readOnly. It starts as false,
 	// because an earlier manager may have left the server read-only.
 	applied bool
 }
 
-// update handles a measurement. It returns the text of the alarm, or "" if there is enough space.
-func (g *readOnlyGuard) update(volumes []diskspace.Volume) string {
-	m := g.member
-	setting, was := m.Config().Disk.ReadOnly, m.readOnly.Load()
+// update handles a measurement under the given Disk.ReadOnly. It returns the text of the alarm, or "" if there is enough space.
+func (g *readOnlyGuard) update(ctx context.Context, setting string, volumes []diskspace.Volume) string {
+	was := g.readOnly.Load()
 	if g.used = g.used || setting != ""; !g.used {
 		return ""
 	}
 	threshold, _ := diskspace.ParseThreshold(cmp.Or(setting, off)) // validated with the configuration
 	shortage := threshold.DatabaseShortage(volumes, was)
 	if is := shortage != ""; is != was {
-		m.readOnly.Store(is)
+		g.readOnly.Store(is)
 		g.applied = false
 	}
 	if !g.applied {
-		g.applied = g.apply()
+		g.applied = g.apply(ctx)
 	}
 	switch {
 	case shortage == "":
@@ -52,36 +54,20 @@ func (g *readOnlyGuard) update(volumes []diskspace.Volume) string {
 }
 
 // apply writes the server's parameters again, and reports whether that succeeded.
-func (g *readOnlyGuard) apply() bool {
+func (g *readOnlyGuard) apply(life context.Context) bool {
 	const timeout = 4 * time.Second // the engine may be busy with a copy for hours
-	m := g.member
-	if !m.reloads.TryLock() {
+	if !g.server.reloads.TryLock() {
 		return false
 	}
-	defer m.reloads.Unlock()
-	if !m.inCharge() || m.observer.Load() != nil { // another HA tool owns the server's files
+	defer g.server.reloads.Unlock()
+	if !g.server.inCharge() {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(m.life, timeout)
+	ctx, cancel := context.WithTimeout(life, timeout)
 	defer cancel()
-	_, err := m.parameters.SetParameters(ctx, m.Config().ownParameters())
-	if err != nil && m.life.Err() == nil {
-		m.log.Warn("cannot apply disk.readOnly; retrying", zap.Error(err))
+	_, err := g.server.writeParameters(ctx)
+	if err != nil && life.Err() == nil {
+		g.log.Warn("cannot apply disk.readOnly; retrying", zap.Error(err))
 	}
 	return err == nil
-}
-
-// SetParameters overrides the parameters for backupRepository, and while a volume is short of space.
-func (e reviewingEngine) SetParameters(ctx context.Context, parameters map[string]string) ([]string, error) {
-	parameters = withWALLimit(parameters, e.member.walLimit.Load())
-	if parameters = e.member.Config().withArchiving(parameters); !e.member.readOnly.Load() {
-		return e.Engine.SetParameters(ctx, parameters)
-	}
-	overridden := map[string]string{readOnlyParameter: "on"}
-	for name, value := range parameters {
-		if !strings.EqualFold(name, readOnlyParameter) {
-			overridden[name] = value
-		}
-	}
-	return e.Engine.SetParameters(ctx, overridden)
 }

@@ -26,7 +26,7 @@ import (
 
 const alarmDurabilityLowered ha.AlarmCode = "durability-lowered"
 
-// formerDurability is the content of Config.durabilityFile.
+// formerDurability is the content of a durabilityFile.
 type formerDurability struct {
 	Cluster string `json:"cluster"`
 	Deleted int    `json:"deleted"` // how often a cluster of that name had been deleted before
@@ -37,23 +37,31 @@ type formerDurability struct {
 	Recovery dcs.Revision `json:"recovery,omitempty"`
 }
 
-func (c *Config) durabilityFile() string { return filepath.Join(c.runDir(), "former-durability.json") }
+// durabilityFile remembers the cluster's durability on this host.
+type durabilityFile struct {
+	path    string
+	records string // the file in which the node saves the cluster's records
+	log     *zap.Logger
+}
 
-// readFormerDurability returns the zero value if the file is missing or unreadable.
-func (c *Config) readFormerDurability(ctx context.Context) (former formerDurability) {
-	if text, err := engine.ReadNote(ctx, c.durabilityFile()); err != nil || json.Unmarshal([]byte(text), &former) != nil {
+func newDurabilityFile(c *Config, log *zap.Logger) durabilityFile {
+	return durabilityFile{path: filepath.Join(c.runDir(), "former-durability.json"), records: c.recordsFile(), log: log}
+}
+
+// read returns the zero value if the file is missing or unreadable.
+func (d durabilityFile) read(ctx context.Context) (former formerDurability) {
+	if text, err := engine.ReadNote(ctx, d.path); err != nil || json.Unmarshal([]byte(text), &former) != nil {
 		return formerDurability{}
 	}
 	return former
 }
 
-// noteDurability keeps the durability of the saved records before the node replaces them, and when the manager
+// note keeps the durability of the saved records before the node replaces them, and when the manager
 // stops, after which an operator may delete them for a rename. The file is needed even if this member's
 // settings are as durable, because another member may create the cluster.
-func (m *Member) noteDurability(ctx context.Context) {
-	c := m.Config()
-	if name, saved := c.savedRecords(ctx); saved.Settings.Durability.K > c.readFormerDurability(ctx).K {
-		m.writeFormerDurability(durabilityOf(name, &saved))
+func (d durabilityFile) note(ctx context.Context) {
+	if name, saved := readSavedRecords(ctx, d.records); saved.Settings.Durability.K > d.read(ctx).K {
+		d.write(durabilityOf(name, &saved))
 	}
 }
 
@@ -62,14 +70,13 @@ func durabilityOf(name string, c *ha.Cluster) formerDurability {
 	return formerDurability{Cluster: name, Deleted: len(c.Forgotten), K: d.K, Quorum: d.Quorum, Settings: c.SettingsRev, Recovery: c.RecoveryRev}
 }
 
-func (m *Member) writeFormerDurability(f formerDurability) {
-	c := m.Config()
+func (d durabilityFile) write(f formerDurability) {
 	text, err := json.Marshal(f)
 	if err == nil {
-		err = atomicfile.Write(c.durabilityFile(), text, 0o644, atomicfile.Owner{})
+		err = atomicfile.Write(d.path, text, 0o644, atomicfile.Owner{})
 	}
 	if err != nil {
-		m.log.Warn("cannot record the cluster's durability, so a lower one may raise no alarm", zap.Error(err))
+		d.log.Warn("cannot record the cluster's durability, so a lower one may raise no alarm", zap.Error(err))
 	}
 }
 
@@ -91,56 +98,63 @@ func isUnconfirmedRise(saved, now *ha.Cluster) bool {
 
 const durabilityInterval = 2 * time.Second
 
-// watchDurability keeps the alarm until the cluster is as durable as before, or an operator deletes the file. Without
+// durabilityWatch keeps the alarm until the cluster is as durable as before, or an operator deletes the file. Without
 // the alarm, it reads the store only if the setting changes, and once a minute to follow the revisions.
-func (m *Member) watchDurability(store dcs.Store) {
-	var last formerDurability
+type durabilityWatch struct {
+	cluster string
+	file    durabilityFile
+	store   dcs.Store
+	node    localNode
+
+	last formerDurability // as last seen in the store
+}
+
+func (w *durabilityWatch) run(ctx context.Context) {
 	var settledAt time.Time
 	for {
 		select {
-		case <-m.node.Done():
+		case <-w.node.Done():
 			return // Close writes the file for the next start
 		default:
 		}
-		status, known := m.node.Cluster()
-		if changed := known && status.Settings.Durability.K != last.K; changed || time.Since(settledAt) > time.Minute {
-			if settledAt = (time.Time{}); m.checkDurability(store, &last) {
+		status, known := w.node.Cluster()
+		if changed := known && status.Settings.Durability.K != w.last.K; changed || time.Since(settledAt) > time.Minute {
+			if settledAt = (time.Time{}); w.check(ctx) {
 				settledAt = time.Now()
 			}
 		}
-		if !wait.For(m.life, durabilityInterval) {
+		if !wait.For(ctx, durabilityInterval) {
 			return
 		}
 	}
 }
 
-// checkDurability compares the cluster's durability with the file, or else with the last one seen, which it updates.
+// check compares the cluster's durability with the file, or else with the last one seen, which it updates.
 // It reports whether there is no alarm.
-func (m *Member) checkDurability(store dcs.Store, last *formerDurability) bool {
-	ctx, cancel := context.WithTimeout(m.life, durabilityInterval)
+func (w *durabilityWatch) check(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, durabilityInterval)
 	defer cancel()
-	c := m.Config()
-	inFile := c.readFormerDurability(ctx)
-	now, err := c.loadCluster(ctx, store)
+	inFile := w.file.read(ctx)
+	now, err := loadCluster(ctx, w.store, w.cluster)
 	if err != nil || now.Identity.SystemID == "" || now.SettingsRev == 0 {
 		return false
 	}
-	former := cmp.Or(inFile, *last)
-	if _, saved := c.savedRecords(ctx); !isUnconfirmedRise(&saved, now) {
-		*last = durabilityOf(c.Cluster, now)
+	former := cmp.Or(inFile, w.last)
+	if _, saved := readSavedRecords(ctx, w.file.records); !isUnconfirmedRise(&saved, now) {
+		w.last = durabilityOf(w.cluster, now)
 	}
-	if !former.isLostIn(c.Cluster, now) {
+	if !former.isLostIn(w.cluster, now) {
 		if inFile.K != 0 {
-			_ = atomicfile.Remove(c.durabilityFile()) // the next check tries again
+			_ = atomicfile.Remove(w.file.path) // the next check tries again
 		}
-		m.node.Warn(alarmDurabilityLowered, "")
+		w.node.Warn(alarmDurabilityLowered, "")
 		return true
 	}
 	if former != inFile {
-		m.writeFormerDurability(former)
+		w.file.write(former)
 	}
-	m.node.Warn(alarmDurabilityLowered, fmt.Sprintf("the cluster was created again or restored with durability.k %d instead of %d, so a failover can lose more writes; "+
+	w.node.Warn(alarmDurabilityLowered, fmt.Sprintf("the cluster was created again or restored with durability.k %d instead of %d, so a failover can lose more writes; "+
 		"run gausskit edit-config --set durability.k=%[2]d --set durability.quorum=%t, or delete %s to accept this",
-		now.Settings.Durability.K, former.K, former.Quorum, c.durabilityFile()))
+		now.Settings.Durability.K, former.K, former.Quorum, w.file.path))
 	return false
 }

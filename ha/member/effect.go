@@ -118,8 +118,8 @@ func (u *unused) mode() {
 // warnAboutSetup logs that the setup keys have no effect if the database already exists on this
 // member or elsewhere in the cluster. If the cluster's stored values override the settings, tags or
 // standbyOf keys, the node logs that separately.
-func (m *Member) warnAboutSetup(hasData bool) {
-	ctx, cancel := context.WithCancel(m.life)
+func (m *Member) warnAboutSetup(ctx context.Context, hasData bool) {
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	for range m.node.Watch(ctx) {
 		if s, known := m.node.Cluster(); known || hasData {

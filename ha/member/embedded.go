@@ -183,7 +183,7 @@ func (c *Config) embeddedWarnings() []*Problem {
 }
 
 // launchStore starts this member's store node. It returns nil with an external etcd.
-func (c *Config) launchStore(ctx context.Context, log *zap.Logger) (control.Process, error) {
+func launchStore(ctx context.Context, c *Config, log *zap.Logger) (control.Process, error) {
 	if !c.UsesEmbeddedStore() {
 		return nil, nil
 	}
@@ -212,9 +212,17 @@ func isEmpty(dir string) bool {
 	return len(entries) == 0 && (err == nil || errors.Is(err, os.ErrNotExist))
 }
 
-// superviseStore tells the store node where the primary is, and raises the store's problems as
+// storeWatch tells the store node where the primary is, and raises the store's problems as
 // an alarm.
-func (m *Member) superviseStore() {
+type storeWatch struct {
+	process control.Process // nil with an external etcd
+	node    localNode
+}
+
+func (w storeWatch) run(ctx context.Context) {
+	if w.process == nil {
+		return
+	}
 	// A node that joins or restarts is unhealthy for a few seconds, which should not raise an alarm.
 	const grace = 10 * time.Second
 	var since time.Time
@@ -223,14 +231,14 @@ func (m *Member) superviseStore() {
 	for {
 		select {
 		case <-ticker.C:
-		case <-m.life.Done():
+		case <-ctx.Done():
 			return
 		}
-		m.storeNode.SetPrimary(roleOf(m.node.Status().State) == "primary")
+		w.process.SetPrimary(roleOf(w.node.Status().State) == "primary")
 		// The alarm is published through the store, so a report from a node without a majority would be
 		// out of date when it arrives. The manager raises its own alarm about an unreachable store.
 		text := ""
-		if node := m.storeNode.Status(); node.Healthy {
+		if node := w.process.Status(); node.Healthy {
 			text = strings.Join(node.Warnings, "; ")
 		}
 		if text == "" {
@@ -240,7 +248,7 @@ func (m *Member) superviseStore() {
 		} else if time.Since(since) < grace {
 			text = ""
 		}
-		m.node.Warn(ha.AlarmStoreDegraded, text)
+		w.node.Warn(ha.AlarmStoreDegraded, text)
 	}
 }
 

@@ -39,7 +39,7 @@ var (
 //
 // With [Config].TLS, NewEngine issues the server's certificate. Only a [Member] renews it while the server runs.
 func NewEngine(c *Config, log *zap.Logger) (Engine, error) {
-	if err := c.provideCertificate(); err != nil {
+	if err := c.issuer().provide(); err != nil {
 		return nil, err
 	}
 	return newEngine(c, log, engineOptions{})
@@ -92,13 +92,13 @@ func newEngine(c *Config, log *zap.Logger, opts engineOptions) (Engine, error) {
 		cfg.Replication.ChoosePassword = func(rejected postgres.Secret) postgres.Secret { return postgres.Secret(ring.Choose(string(rejected))) }
 	}
 	if !c.Setup.isZero() {
-		cfg.Setup = c.setUp
+		cfg.Setup = func(ctx context.Context, connString string) error { return setUp(ctx, c, connString) }
 	}
 	if len(c.Server.Copy.Run) > 0 {
-		cfg.FirstCopy = func(ctx context.Context, up ha.Upstream) error { return c.runOnData(ctx, &c.Server.Copy, up) }
+		cfg.FirstCopy = func(ctx context.Context, up ha.Upstream) error { return runOnData(ctx, c, &c.Server.Copy, up) }
 	}
 	if len(c.Server.AfterCopy.Run) > 0 {
-		cfg.AfterCopy = func(ctx context.Context, up ha.Upstream) error { return c.runOnData(ctx, &c.Server.AfterCopy, up) }
+		cfg.AfterCopy = func(ctx context.Context, up ha.Upstream) error { return runOnData(ctx, c, &c.Server.AfterCopy, up) }
 	}
 	e, err := postgres.New(cfg)
 	if err != nil {

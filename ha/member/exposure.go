@@ -90,7 +90,7 @@ func (c *Config) TLSWarnings(ctx context.Context) []*Problem {
 	if !c.TLS.enabled() || c.Witness {
 		return nil
 	}
-	_, trusted, problem := c.nextCertificate(time.Now())
+	_, trusted, problem := c.issuer().next(time.Now())
 	if problem != nil {
 		return []*Problem{problem}
 	}

@@ -60,7 +60,7 @@ type HandBackPlan struct {
 // PlanHandBack reads the cluster's state and returns the plan of [HandBack]. It changes nothing.
 func PlanHandBack(ctx context.Context, c *Config, store dcs.Store) (HandBackPlan, error) {
 	_, marked, markerErr := c.readHandBackMarker()
-	cluster, clusterErr := c.loadCluster(ctx, store)
+	cluster, clusterErr := loadCluster(ctx, store, c.Cluster)
 	confirmations, err := store.Load(ctx, c.handBackKey(""))
 	if err = cmp.Or(markerErr, clusterErr, err); err != nil {
 		return HandBackPlan{}, fmt.Errorf("member: cannot plan the hand-back of %s: %w", c.Name, err)

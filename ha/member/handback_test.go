@@ -102,7 +102,7 @@ func TestDottedNameNeedsCurrentManagers(t *testing.T) {
 		if _, err := store.Commit(t.Context(), dcs.Txn{Then: []dcs.Op{{Key: "orders/state/members/m1", Value: []byte(status)}}}); err != nil {
 			t.Fatal(err)
 		}
-		if err := (&Config{Cluster: "orders", Name: "db.example"}).checkDottedName(t.Context(), store); !errors.Is(err, want) {
+		if err := checkDottedName(t.Context(), &Config{Cluster: "orders", Name: "db.example"}, store); !errors.Is(err, want) {
 			t.Errorf("next to %s: %v", status, err)
 		}
 	}

@@ -10,8 +10,11 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"time"
 	"unicode/utf8"
+
+	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
@@ -25,7 +28,7 @@ const (
 )
 
 // openRing gives the configuration the passwords that this member has had.
-func (c *Config) openRing() error {
+func openRing(c *Config) error {
 	password, err := c.Replication.Password.Read()
 	if err == nil {
 		as, _ := c.account() // the engine reports the error
@@ -74,33 +77,53 @@ func (c *Config) newPassword(s Secret) (string, error) {
 	return password, nil
 }
 
-// rotatePassword runs this member's part in changes of the replication password.
-func (m *Member) rotatePassword(store dcs.Store) {
-	c := m.Config()
-	server, ok := m.server()
-	agent := rotation.Agent{Ring: c.ring, Store: store, Server: server, Cluster: c.Cluster, Member: c.Name, Role: c.replicationUser(), Log: m.log.Logger}
-	if e, withholds := m.engine.(interface{ RetryPasswords() }); withholds {
+// passwordRotation runs this member's part in changes of the replication password.
+type passwordRotation struct {
+	config      func() *Config
+	engine      Engine
+	store       dcs.Store
+	node        localNode
+	inCharge    func() bool
+	handedBack  func() bool
+	refreshKeys func() // makes the HTTP server derive its keys again
+	log         *zap.Logger
+
+	password atomic.Pointer[string] // the configured one, once the HTTP server accepts its keys
+}
+
+func (m *Member) newPasswordRotation(c *Config, store dcs.Store) *passwordRotation {
+	p := &passwordRotation{
+		config: m.Config, engine: m.engine, store: store, node: m.node, log: m.log.Logger,
+		inCharge: m.inCharge, handedBack: m.handedBack, refreshKeys: m.serveAgain,
+	}
+	p.reload(c)
+	return p
+}
+
+func (p *passwordRotation) reload(c *Config) { p.password.Store(&c.ring.Known()[0]) }
+
+func (p *passwordRotation) run(life context.Context) {
+	c := p.config()
+	server, ok := roleServer(p.engine, c)
+	agent := rotation.Agent{Ring: c.ring, Store: p.store, Server: server, Cluster: c.Cluster, Member: c.Name, Role: c.replicationUser(), Log: p.log}
+	if e, withholds := p.engine.(interface{ RetryPasswords() }); withholds {
 		agent.Retry = e.RetryPasswords
 	}
-	for ok && wait.For(m.life, time.Second) && m.observer.Load() == nil {
-		v := rotation.View{Password: *m.password.Load(), Local: m.node.Status()}
-		v.Cluster, _ = m.node.Cluster() // without the store it has no members, and the agent waits
-		v.Primary = m.inCharge() && v.Local.Writable && v.Local.Primary == c.Name
+	for ok && wait.For(life, time.Second) && !p.handedBack() {
+		v := rotation.View{Password: *p.password.Load(), Local: p.node.Status()}
+		v.Cluster, _ = p.node.Cluster() // without the store it has no members, and the agent waits
+		v.Primary = p.inCharge() && v.Local.Writable && v.Local.Primary == c.Name
 		const timeout = 10 * time.Second
-		ctx, cancel := context.WithTimeout(m.life, timeout)
+		ctx, cancel := context.WithTimeout(life, timeout)
 		forgot, err := agent.Step(ctx, v)
 		cancel()
 		text := ""
 		if err != nil {
 			text = "the change of the replication password is not complete: " + alarmText(err)
 		}
-		m.node.Warn(alarmPasswordPending, text)
+		p.node.Warn(alarmPasswordPending, text)
 		if forgot { // stop accepting the fail-safe keys of the earlier passwords
-			m.reloads.Lock()
-			if m.life.Err() == nil && m.observer.Load() == nil {
-				m.serve(m.Config())
-			}
-			m.reloads.Unlock()
+			p.refreshKeys()
 		}
 	}
 }

@@ -26,7 +26,7 @@ func TestNewPasswordMustNotChangeTheStore(t *testing.T) {
 		"external":        {Store{Endpoints: []string{"127.0.0.1:2379"}}, false},
 	} {
 		c := Config{DataDir: filepath.Join(dir, "data"), Store: test.store, Replication: Replication{Password: ClearSecret("old")}}
-		if err := c.openRing(); err != nil {
+		if err := openRing(&c); err != nil {
 			t.Fatal(err)
 		}
 		c.Replication.Password = file

@@ -114,28 +114,37 @@ func (a *asker) AskPledge(ctx context.Context, q ha.PledgeRequest) (ha.PledgeAns
 
 const failSafeInterval = 5 * time.Second
 
-// checkFailSafe raises an alarm while this member is primary and cannot get an authenticated
+// failSafeWatch raises an alarm while this member is primary and cannot get an authenticated
 // response from another member. Without this check, the problem would go unnoticed until etcd
 // fails.
-func (m *Member) checkFailSafe() {
+type failSafeWatch struct {
+	name  ha.MemberID
+	asker *asker // nil if the member cannot ask the others
+	node  localNode
+}
+
+func (w failSafeWatch) run(ctx context.Context) {
+	if w.asker == nil {
+		return
+	}
 	for failed := false; ; {
-		if !wait.For(m.life, failSafeInterval) {
+		if !wait.For(ctx, failSafeInterval) {
 			return
 		}
-		text, err := "", m.askSuccessors()
+		text, err := "", w.askSuccessors(ctx)
 		if err != nil && failed { // a single failure may be just a restart
 			text = "fail-safe mode is not possible: " + err.Error()
 		}
 		failed = err != nil
-		m.node.Warn(ha.AlarmNoFailSafe, text)
+		w.node.Warn(ha.AlarmNoFailSafe, text)
 	}
 }
 
 // askSuccessors checks that each running member can be asked for a pledge. The test request names no
 // cluster, so the member declines it.
-func (m *Member) askSuccessors() error {
-	s, _ := m.node.Cluster()
-	if s.Reign.FailSafe == nil || s.Primary != m.Config().Name {
+func (w failSafeWatch) askSuccessors(ctx context.Context) error {
+	s, _ := w.node.Cluster()
+	if s.Reign.FailSafe == nil || s.Primary != w.name {
 		return nil
 	}
 	for _, next := range s.Reign.FailSafe.Successors {
@@ -143,8 +152,8 @@ func (m *Member) askSuccessors() error {
 		if i < 0 || next.Member == s.Primary {
 			continue
 		}
-		ctx, cancel := context.WithTimeout(m.life, failSafeInterval)
-		_, err := m.asker.AskPledge(ctx, ha.PledgeRequest{Member: next.Member, Claim: next.Claim, Address: s.Members[i].Status.Peer})
+		ctx, cancel := context.WithTimeout(ctx, failSafeInterval)
+		_, err := w.asker.AskPledge(ctx, ha.PledgeRequest{Member: next.Member, Claim: next.Claim, Address: s.Members[i].Status.Peer})
 		cancel()
 		if err != nil {
 			return fmt.Errorf("cannot send a fail-safe request to %s: %w", next.Member, err)

@@ -54,7 +54,7 @@ func (c *Config) about(more ...string) []string {
 }
 
 // runOnData runs a program that changes the data directory, as the server's user.
-func (c *Config) runOnData(ctx context.Context, p *Program, up ha.Upstream) error {
+func runOnData(ctx context.Context, c *Config, p *Program, up ha.Upstream) error {
 	as, err := c.account()
 	if err != nil {
 		return err

@@ -23,29 +23,36 @@ const (
 	minReconcileDelay, maxReconcileDelay = time.Second, cause.Recheck
 )
 
-// server returns the access to the local server's roles. It is false if the engine offers no sessions.
-func (m *Member) server() (roles.Server, bool) {
-	engine, ok := m.engine.(databaseConnector)
+// roleServer returns the access to the local server's roles. It is false if the engine offers no sessions.
+func roleServer(e Engine, c *Config) (roles.Server, bool) {
+	engine, ok := e.(databaseConnector)
 	if !ok {
 		return roles.Server{}, false
 	}
-	return roles.Server{Connect: engine.ConnectDatabase, Gauss: m.Config().Engine == OpenGauss}, true
+	return roles.Server{Connect: engine.ConnectDatabase, Gauss: c.Engine == OpenGauss}, true
 }
 
-// reconcileSetup applies setup.roles and setup.databases after each promotion and reload.
-func (m *Member) reconcileSetup() {
-	server, ok := m.server()
+// setupReconciler applies setup.roles and setup.databases after each promotion and reload.
+type setupReconciler struct {
+	config func() *Config
+	engine Engine
+	node   localNode
+	log    *zap.Logger
+}
+
+func (p setupReconciler) run(ctx context.Context) {
+	server, ok := roleServer(p.engine, p.config())
 	var (
 		tried   *Config
 		term    ha.Term
 		delay   time.Duration // 0 after a success
 		retryAt time.Time
 	)
-	for ok && wait.For(m.life, time.Second/2) {
-		c, s := m.Config(), m.node.Status()
+	for ok && wait.For(ctx, time.Second/2) {
+		c, s := p.config(), p.node.Status()
 		if !c.Setup.Reconcile || roleOf(s.State) != "primary" {
 			tried = nil
-			m.node.Warn(alarmSetupFailed, "")
+			p.node.Warn(alarmSetupFailed, "")
 			continue
 		}
 		if c != tried || s.Term != term {
@@ -58,17 +65,17 @@ func (m *Member) reconcileSetup() {
 		}
 		tried, term = c, s.Term
 		text := ""
-		if err := m.reconcile(c, server); err == nil {
+		if err := p.reconcile(ctx, c, server); err == nil {
 			delay = 0
-		} else if delay = min(max(2*delay, minReconcileDelay), maxReconcileDelay); m.life.Err() == nil {
+		} else if delay = min(max(2*delay, minReconcileDelay), maxReconcileDelay); ctx.Err() == nil {
 			retryAt, text = time.Now().Add(delay), "cannot apply setup.roles and setup.databases: "+alarmText(err)
 		}
-		m.node.Warn(alarmSetupFailed, text)
+		p.node.Warn(alarmSetupFailed, text)
 	}
 }
 
-func (m *Member) reconcile(c *Config, server roles.Server) error {
-	ctx, cancel := context.WithTimeout(m.life, DefaultSetupLimit)
+func (p setupReconciler) reconcile(ctx context.Context, c *Config, server roles.Server) error {
+	ctx, cancel := context.WithTimeout(ctx, DefaultSetupLimit)
 	defer cancel()
 	var (
 		errs      []error
@@ -86,7 +93,7 @@ func (m *Member) reconcile(c *Config, server roles.Server) error {
 		databases = append(databases, roles.Database{Name: d.Name, Owner: d.Owner, Create: d.create(), Extensions: d.Extensions})
 	}
 	report := func(change string) {
-		m.log.Info("applied a change for setup.reconcile", zap.String("statement", change))
+		p.log.Info("applied a change for setup.reconcile", zap.String("statement", change))
 	}
 	return errors.Join(append(errs, server.Reconcile(ctx, users, databases, report))...)
 }

@@ -37,8 +37,17 @@ type rehearsals struct {
 	warn  func(ha.AlarmCode, string)
 }
 
-func (m *Member) rehearseFailovers() {
-	rehearsals{m.rehearsalPeers, m.rehearse, m.node.Warn}.run(m.life)
+// failoverTrial is the part that tries the steps of a failover on this member.
+type failoverTrial struct {
+	config   func() *Config
+	engine   Engine
+	node     localNode
+	inCharge func() bool
+}
+
+func (t failoverTrial) run(ctx context.Context) {
+	try := func(peers []ha.Upstream) ha.Warnings { return t.rehearse(ctx, peers) }
+	rehearsals{peers: t.peers, try: try, warn: t.node.Warn}.run(ctx)
 }
 
 // once runs a rehearsal, and raises a warning for as long as it hangs.
@@ -78,22 +87,22 @@ func (r rehearsals) run(ctx context.Context) {
 	}
 }
 
-// rehearsalPeers returns nil until this member is a primary or a standby.
-func (m *Member) rehearsalPeers() []ha.Upstream {
-	if role := roleOf(m.node.Status().State); role != "primary" && role != "standby" {
+// peers returns nil until this member is a primary or a standby.
+func (t failoverTrial) peers() []ha.Upstream {
+	if role := roleOf(t.node.Status().State); role != "primary" && role != "standby" {
 		return nil
 	}
-	status, _ := m.node.Cluster() // without it, only this host is checked
-	return possibleUpstreams(m.Config().Name, status.Members)
+	status, _ := t.node.Cluster() // without it, only this host is checked
+	return possibleUpstreams(t.config().Name, status.Members)
 }
 
-func (m *Member) rehearse(peers []ha.Upstream) (found ha.Warnings) {
-	c, role := m.Config(), roleOf(m.node.Status().State)
-	if !m.inCharge() {
+func (t failoverTrial) rehearse(ctx context.Context, peers []ha.Upstream) (found ha.Warnings) {
+	c, role := t.config(), roleOf(t.node.Status().State)
+	if !t.inCharge() {
 		return found
 	}
-	if e, ok := m.engine.(rehearser); ok && (role == "primary" || role == "standby") {
-		found = e.Rehearse(m.life, peers)
+	if e, ok := t.engine.(rehearser); ok && (role == "primary" || role == "standby") {
+		found = e.Rehearse(ctx, peers)
 	}
 	found = engine.AddFailures(found, readiness.HookUnusable,
 		c.Hooks.Switchover.check("hooks.switchover"), c.Hooks.Changed.check("hooks.changed"), c.Hooks.Writes.check("hooks.writes"))

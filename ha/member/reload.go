@@ -34,7 +34,7 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 	if m.life.Err() != nil {
 		return Reloaded{}, ha.ErrClosed
 	}
-	if m.observer.Load() != nil {
+	if m.handedBack() {
 		return Reloaded{}, errHandedBack
 	}
 	if err := next.Validate(); err != nil {
@@ -106,7 +106,7 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 	m.cfg.Store(&keep)
 	if err == nil {
 		m.serve(&keep)
-		m.password.Store(&keep.ring.Known()[0])
+		m.reloadParts(&keep)
 	}
 	return done, errors.Join(errs...)
 }

@@ -17,7 +17,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
-	"github.com/gausskit/gausskit/ha/dcs/etcd"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/data/setaside"
 	"github.com/gausskit/gausskit/internal/host/diskspace"
@@ -37,9 +36,8 @@ type Member struct {
 
 	parameters parameterAgent // merges the cluster's parameters and rules with those in cfg
 
-	password atomic.Pointer[string] // the configured replication password, once the HTTP server accepts its keys
-
-	renewalFailure atomic.Value // a string: why the certificate cannot be renewed, or ""
+	overrides  parameterOverrides
+	durability durabilityFile
 
 	pageDamage atomic.Pointer[pageDamage] // found before the current rejoin
 
@@ -51,6 +49,7 @@ type Member struct {
 	life        context.Context // for the goroutines that run beside the node
 	end         context.CancelFunc
 	workers     sync.WaitGroup
+	parts       []part     // complete when Start returns
 	reloads     sync.Mutex // serializes reloads
 	site        *site      // the HTTP server; only a reload changes this field and stopServing
 	stopServing func()     // stops the HTTP server
@@ -60,8 +59,6 @@ type Member struct {
 	address     string               // the manager's URL, as published to the other members
 	partner     *sites               // nil without a partner
 	disks       *diskspace.Monitor
-	readOnly    atomic.Bool  // a volume is below Disk.ReadOnly
-	walLimit    atomic.Int64 // in bytes, from limitKeptWAL; 0 if there is enough space
 }
 
 type closer interface{ Close() error }
@@ -98,17 +95,17 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 		return nil, err
 	}
 	m.logWarnings(append(cfg.Warnings(), cfg.HostWarnings()...))
-	if err := cfg.provideUser(); err != nil {
+	if err := provideUser(&cfg); err != nil {
 		return nil, cfg.origin.problem("server.osUser", "%v", err)
 	}
-	if p := cfg.tlsObstacle(ctx); p != nil {
+	if p := tlsObstacle(ctx, &cfg); p != nil {
 		return nil, p
 	}
-	if err := cfg.provideCertificate(); err != nil {
+	if err := cfg.issuer().provide(); err != nil {
 		return nil, err
 	}
 	m.files = cfg.fileStates()
-	if err := cfg.openRing(); err != nil {
+	if err := openRing(&cfg); err != nil {
 		return nil, cfg.origin.problem(passwordKey, "%v", err)
 	}
 	m.notifier = newNotifier(m.Config, m.log.Logger)
@@ -128,16 +125,17 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 		return nil, err
 	}
 	m.watchdog = dog
-	if m.storeNode, err = cfg.launchStore(ctx, m.log.Logger); err != nil {
+	if m.storeNode, err = launchStore(ctx, &cfg, m.log.Logger); err != nil {
 		return nil, err
 	}
-	if err := cfg.checkDottedName(ctx, store); err != nil {
+	if err := checkDottedName(ctx, &cfg, store); err != nil {
 		return nil, err
 	}
 	if err := m.checkClusterName(ctx, store); err != nil {
 		return nil, err
 	}
-	m.noteDurability(ctx)
+	m.durability = newDurabilityFile(&cfg, m.log.Logger)
+	m.durability.note(ctx)
 	if err := m.awaitAdoption(adoptCtx, store); err != nil {
 		return nil, err
 	}
@@ -171,40 +169,6 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	return m, nil
 }
 
-// startWorkers starts the HTTP server and the goroutines that run beside the node.
-func (m *Member) startWorkers(cfg *Config, store *etcd.Store, hasData bool) {
-	m.workers.Go(m.syncParameters)
-	if m.storeNode != nil {
-		m.workers.Go(m.superviseStore)
-	}
-	if m.asker != nil {
-		m.workers.Go(m.checkFailSafe)
-	}
-	m.workers.Go(func() { m.warnAboutSetup(hasData) })
-	m.partner = newSites(cfg, store)
-	m.workers.Go(func() { m.partner.watch(m.life, cfg, m.log.Logger) })
-	m.serve(cfg)
-	m.announceWrites(store)
-	m.workers.Go(func() { m.awaitHandBack(store) })
-	m.workers.Go(m.watchCertificates)
-	m.workers.Go(m.keepCertificate)
-	m.workers.Go(m.watchDisks)
-	m.workers.Go(m.rehearseFailovers)
-	m.workers.Go(m.watchStream)
-	m.workers.Go(m.watchUnarchived)
-	m.workers.Go(m.copyBackupRecords)
-	m.workers.Go(func() { m.watchDurability(store) })
-	m.workers.Go(m.reconcileSetup)
-	m.workers.Go(m.scheduleBackups)
-	m.workers.Go(func() { m.keepArchiving(cfg.hasRepository()) })
-	m.workers.Go(m.keepRepository)
-	m.workers.Go(m.limitKeptWAL)
-	m.password.Store(&cfg.ring.Known()[0])
-	m.workers.Go(func() { m.rotatePassword(store) })
-	m.workers.Go(func() { m.serveUpgrades(store) })
-	m.workers.Go(func() { m.serveVerify(store) })
-}
-
 // serve applies a configuration to the HTTP server. If the address or the use of TLS has changed,
 // it replaces the server.
 func (m *Member) serve(c *Config) {
@@ -227,6 +191,15 @@ func (m *Member) serve(c *Config) {
 	m.site, m.stopServing = next, func() {
 		end()
 		<-over
+	}
+}
+
+// serveAgain applies the current configuration to the HTTP server outside a reload.
+func (m *Member) serveAgain() {
+	m.reloads.Lock()
+	defer m.reloads.Unlock()
+	if m.life.Err() == nil && !m.handedBack() {
+		m.serve(m.Config())
 	}
 }
 
@@ -255,7 +228,7 @@ func (m *Member) Leave(ctx context.Context) error {
 // is done first, the server is stopped immediately.
 func (m *Member) Close(ctx context.Context) error {
 	err := m.node.Close(ctx)
-	m.noteDurability(ctx)
+	m.durability.note(ctx)
 	if terr := m.notifier.wait(ctx); terr != nil {
 		m.log.Warn("shutting down before hooks.changed has finished", zap.Error(terr))
 	}

@@ -19,7 +19,7 @@ import (
 func (s *Setup) isZero() bool { return len(s.Roles)+len(s.Databases)+len(s.Program.Run) == 0 }
 
 // setUp creates the roles and databases of a new cluster, and runs setup.program.
-func (c *Config) setUp(ctx context.Context, connString string) error {
+func setUp(ctx context.Context, c *Config, connString string) error {
 	server, err := engine.ParseConfig(connString, false)
 	if err != nil {
 		return err

@@ -16,7 +16,7 @@ import (
 // inCharge reports whether the member may change its server and run hooks. It is false in shadow
 // mode until the take-over, and after a hand-back.
 func (m *Member) inCharge() bool {
-	return m.observer.Load() == nil && (!m.Config().Shadow || m.tookOver.Load())
+	return !m.handedBack() && (!m.Config().Shadow || m.tookOver.Load())
 }
 
 // stateChanged notes the end of shadow mode, and passes the change on to hooks.changed.
@@ -45,14 +45,14 @@ func (m *Member) holdProbes(probes []ha.Probe) {
 // reject such names. Those managers could neither change the synchronous set nor promote their
 // servers. They can be recognized because, unlike later releases, they do not save the cluster's
 // records.
-func (c *Config) checkDottedName(ctx context.Context, store dcs.Store) error {
+func checkDottedName(ctx context.Context, c *Config, store dcs.Store) error {
 	if !strings.Contains(string(c.Name), ".") {
 		return nil
 	}
 	const timeout = time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	cluster, err := c.loadCluster(ctx, store)
+	cluster, err := loadCluster(ctx, store, c.Cluster)
 	if err != nil || cluster.Member(c.Name) != nil {
 		return nil // a member must be able to start while the store is unreachable
 	}
@@ -64,8 +64,8 @@ func (c *Config) checkDottedName(ctx context.Context, store dcs.Store) error {
 	return nil
 }
 
-func (c *Config) loadCluster(ctx context.Context, store dcs.Store) (*ha.Cluster, error) {
-	keys := ha.KeysOf(c.Cluster)
+func loadCluster(ctx context.Context, store dcs.Store, name string) (*ha.Cluster, error) {
+	keys := ha.KeysOf(name)
 	snapshot, err := store.Load(ctx, keys.State())
 	if err != nil {
 		return nil, err

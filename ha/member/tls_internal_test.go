@@ -32,7 +32,7 @@ func withAuthority(t *testing.T) *Config {
 		err = d.provideTLS(&c)
 	}
 	if err == nil {
-		err = c.provideCertificate()
+		err = c.issuer().provide()
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -63,7 +63,7 @@ func TestCertificateIsRenewedWhenDue(t *testing.T) {
 		renewed bool
 	}{{0, false}, {240, false}, {245, true}, {246, false}, {5000, true}, {1, true}} { // finally, the clock is corrected
 		now := time.Now().AddDate(0, 0, step.day)
-		if changed, err := c.issueCertificate(now); err != nil || changed != step.renewed {
+		if changed, err := c.issuer().issue(now); err != nil || changed != step.renewed {
 			t.Errorf("renewal on day %d = %t, %v; want %t", step.day, changed, err, step.renewed)
 		}
 		if err := certs.Split([]byte(contentOf(t, c.issuedFile()))).Validate([]byte(contentOf(t, c.TLS.CA)), now.Add(-12*time.Hour)); err != nil {
@@ -87,16 +87,16 @@ func TestWrongFilesKeepTheCertificate(t *testing.T) {
 	} {
 		overwrite(t, c.TLS.Authority, tt.authority)
 		overwrite(t, c.TLS.CA, tt.ca)
-		if changed, err := c.issueCertificate(time.Now()); changed || !strings.Contains(fmt.Sprint(err), tt.want) {
-			t.Errorf("%s: issueCertificate() = %t, %v; want no change and %q", name, changed, err, tt.want)
+		if changed, err := c.issuer().issue(time.Now()); changed || !strings.Contains(fmt.Sprint(err), tt.want) {
+			t.Errorf("%s: issue() = %t, %v; want no change and %q", name, changed, err, tt.want)
 		}
-		if err := c.provideCertificate(); err != nil {
+		if err := c.issuer().provide(); err != nil {
 			t.Errorf("%s: the member cannot start with its earlier certificate: %v", name, err)
 		}
 	}
 	overwrite(t, c.TLS.Authority, contentOf(t, other.TLS.Authority))
 	overwrite(t, c.TLS.CA, ca+contentOf(t, other.TLS.CA))
-	if _, err := c.issueCertificate(time.Now()); err != nil || contentOf(t, c.issuedFile()) == issued {
+	if _, err := c.issuer().issue(time.Now()); err != nil || contentOf(t, c.issuedFile()) == issued {
 		t.Errorf("replacing the authority: error %v, want a new certificate", err)
 	}
 }
@@ -128,7 +128,7 @@ func TestOwnCertificatesBesideTheAuthority(t *testing.T) {
 	c, other := withAuthority(t), withAuthority(t)
 	for file, refused := range map[string]bool{c.TLS.CA: false, other.TLS.CA: true, "system": true} {
 		c.Replication.Params = map[string]string{"sslrootcert": file}
-		if p := c.tlsObstacle(t.Context()); (p != nil) != refused {
+		if p := tlsObstacle(t.Context(), c); (p != nil) != refused {
 			t.Errorf("sslrootcert %s: got the problem %v, want one: %t", file, p, refused)
 		}
 	}

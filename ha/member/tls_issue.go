@@ -16,16 +16,11 @@ import (
 	"slices"
 	"time"
 
-	"go.uber.org/zap"
-
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/format/configfile"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
-	"github.com/gausskit/gausskit/internal/host/wait"
 	certs "github.com/gausskit/gausskit/internal/network/certificate"
 )
-
-const renewalInterval = 5 * time.Second
 
 // readPEM reads the certificates and the key in a file, in any encoding that an editor may have saved.
 func readPEM(path string) (certs.Pair, error) {
@@ -66,39 +61,57 @@ func (c *Config) certificateNames() (names []string) {
 	return names
 }
 
-// nextCertificate returns the certificate that the member should have, and the authorities that it should trust.
-func (c *Config) nextCertificate(now time.Time) (issued certs.Pair, trusted []byte, _ *Problem) {
-	authority, err := readAuthority(c.TLS.Authority)
+// issuer keeps the member's certificate and its copy of tls.ca in the run directory.
+type issuer struct {
+	tls         ClusterTLS
+	names       []string
+	dir         string
+	issuedFile  string
+	trustedFile string
+	account     func() (engine.Account, error) // the owner of the files
+	problem     func(key, format string, args ...any) *Problem
+}
+
+func (c *Config) issuer() issuer {
+	return issuer{
+		tls: c.TLS, names: c.certificateNames(), account: c.account, problem: c.origin.problem,
+		dir: c.runDir(), issuedFile: c.issuedFile(), trustedFile: c.trustedFile(),
+	}
+}
+
+// next returns the certificate that the member should have, and the authorities that it should trust.
+func (i issuer) next(now time.Time) (issued certs.Pair, trusted []byte, _ *Problem) {
+	authority, err := readAuthority(i.tls.Authority)
 	if err == nil {
-		current, _ := readPEM(c.issuedFile()) // a missing or damaged certificate is replaced
-		issued, err = certs.Host(current, authority, c.certificateNames(), c.TLS.lifetime(), now)
+		current, _ := readPEM(i.issuedFile) // a missing or damaged certificate is replaced
+		issued, err = certs.Host(current, authority, i.names, i.tls.lifetime(), now)
 	}
 	if err != nil {
-		return issued, nil, c.origin.problem("tls.authority", "%v", err)
+		return issued, nil, i.problem("tls.authority", "%v", err)
 	}
-	ca, err := readPEM(c.TLS.CA)
+	ca, err := readPEM(i.tls.CA)
 	switch {
 	case err != nil:
-		return issued, nil, c.origin.problem("tls.ca", "%v", err)
+		return issued, nil, i.problem("tls.ca", "%v", err)
 	case len(ca.Cert) == 0:
-		return issued, nil, c.origin.problem("tls.ca", "%s contains no PEM certificate", c.TLS.CA)
+		return issued, nil, i.problem("tls.ca", "%s contains no PEM certificate", i.tls.CA)
 	}
 	if err := issued.Validate(ca.Cert, now); err != nil {
-		return issued, nil, c.origin.problem("tls.ca", "%s does not verify the certificates of tls.authority: %v", c.TLS.CA, errors.Unwrap(err))
+		return issued, nil, i.problem("tls.ca", "%s does not verify the certificates of tls.authority: %v", i.tls.CA, errors.Unwrap(err))
 	}
 	return issued, ca.Cert, nil
 }
 
-// issueCertificate updates the member's certificate and its copy of tls.ca, and reports whether either has changed.
-func (c *Config) issueCertificate(now time.Time) (changed bool, err error) {
-	if !c.TLS.enabled() {
+// issue updates the member's certificate and its copy of tls.ca, and reports whether either has changed.
+func (i issuer) issue(now time.Time) (changed bool, err error) {
+	if !i.tls.enabled() {
 		return false, nil
 	}
-	issued, trusted, problem := c.nextCertificate(now)
+	issued, trusted, problem := i.next(now)
 	if problem != nil {
 		return false, problem
 	}
-	as, _ := c.account() // the engine reports the error
+	as, _ := i.account() // the engine reports the error
 	write := func(path string, text []byte) error {
 		if old, err := readFile(path, maxPEM); err == nil && bytes.Equal(old, text) {
 			return makePrivate(path, 0o600, as.Owner) // the server rejects any other mode
@@ -107,30 +120,30 @@ func (c *Config) issueCertificate(now time.Time) (changed bool, err error) {
 		changed = changed || err == nil
 		return err
 	}
-	if err := write(c.trustedFile(), trusted); err != nil {
+	if err := write(i.trustedFile, trusted); err != nil {
 		return changed, fmt.Errorf("member: cannot save the certificate: %w", err)
 	}
-	if err := write(c.issuedFile(), issued.PEM()); err != nil {
+	if err := write(i.issuedFile, issued.PEM()); err != nil {
 		return changed, fmt.Errorf("member: cannot save the certificate: %w", err)
 	}
 	return changed, nil
 }
 
-// provideCertificate gives a member that starts a certificate. If it cannot issue one, as on a full disk, an earlier
+// provide gives a member that starts a certificate. If it cannot issue one, as on a full disk, an earlier
 // one suffices while it is valid.
-func (c *Config) provideCertificate() error {
-	if !c.TLS.enabled() {
+func (i issuer) provide() error {
+	if !i.tls.enabled() {
 		return nil
 	}
-	as, _ := c.account() // the engine reports the error
-	if err := engine.MakeDir(c.runDir(), as.Owner); err != nil {
+	as, _ := i.account() // the engine reports the error
+	if err := engine.MakeDir(i.dir, as.Owner); err != nil {
 		return fmt.Errorf("member: cannot save the certificate: %w", err)
 	}
-	_, err := c.issueCertificate(time.Now())
-	issued, _ := readPEM(c.issuedFile()) // Validate rejects an empty pair
-	trusted, _ := readPEM(c.trustedFile())
+	_, err := i.issue(time.Now())
+	issued, _ := readPEM(i.issuedFile) // Validate rejects an empty pair
+	trusted, _ := readPEM(i.trustedFile)
 	if issued.Validate(trusted.Cert, time.Now()) == nil {
-		return nil // keepCertificate reports the error
+		return nil // certificates.renew reports the error
 	}
 	return err
 }
@@ -142,12 +155,12 @@ func (c *Config) mayRunServer() bool {
 }
 
 // tlsObstacle returns a problem if a start with the tls section would stop replication.
-func (c *Config) tlsObstacle(ctx context.Context) *Problem {
-	return cmp.Or(c.distrustsAuthority(), c.skippedOptional(ctx))
+func tlsObstacle(ctx context.Context, c *Config) *Problem {
+	return cmp.Or(distrustsAuthority(c), skippedOptional(ctx, c))
 }
 
 // distrustsAuthority returns a problem if replication.params overrides tls.ca with a file that lacks the cluster's authority.
-func (c *Config) distrustsAuthority() *Problem {
+func distrustsAuthority(c *Config) *Problem {
 	given := c.Replication.Params["sslrootcert"]
 	if !c.TLS.enabled() || given == "" {
 		return nil
@@ -157,7 +170,7 @@ func (c *Config) distrustsAuthority() *Problem {
 		path = filepath.Join(c.DataDir, path)
 	}
 	roots, err := readPEM(path)
-	issued, _, problem := c.nextCertificate(time.Now())
+	issued, _, problem := c.issuer().next(time.Now())
 	unknown := problem != nil || (err != nil && given != "system") // an unreadable file is reported where it is used
 	if unknown || issued.Validate(roots.Cert, time.Now()) == nil {
 		return nil
@@ -168,7 +181,7 @@ func (c *Config) distrustsAuthority() *Problem {
 
 // skippedOptional returns a problem if the member would require TLS although its running server has none.
 // The other members then have none either, so replication would stop.
-func (c *Config) skippedOptional(ctx context.Context) *Problem {
+func skippedOptional(ctx context.Context, c *Config) *Problem {
 	if !c.TLS.required() || !c.mayRunServer() {
 		return nil
 	}
@@ -177,47 +190,4 @@ func (c *Config) skippedOptional(ctx context.Context) *Problem {
 	}
 	return c.origin.problem("tls", "the running server has no TLS yet, so requiring it would stop replication; "+
 		"first set tls.optional on all members, as in docs/deploy/security.md#turn-on-tls-in-a-running-cluster")
-}
-
-// keepCertificate renews the member's certificate until the member closes.
-func (m *Member) keepCertificate() {
-	unloaded := false
-	for m.Config().TLS.enabled() && wait.For(m.life, renewalInterval) {
-		changed, err := m.Config().issueCertificate(time.Now())
-		if changed {
-			m.log.Info("updated this member's certificate or its trusted authorities")
-		}
-		text := ""
-		if err != nil {
-			text = "cannot renew this member's certificate: " + alarmText(err)
-		}
-		m.renewalFailure.Store(text)
-		if unloaded = unloaded || changed; unloaded {
-			unloaded = !m.loadCertificate()
-		}
-	}
-}
-
-// loadCertificate applies the files of issueCertificate, and reports whether that succeeded. The HTTP
-// server and openGauss read the certificate for each connection.
-func (m *Member) loadCertificate() bool {
-	if !m.reloads.TryLock() {
-		return false
-	}
-	defer m.reloads.Unlock()
-	ctx, cancel := context.WithTimeout(m.life, 10*time.Second) // the engine may be busy with a copy for hours
-	defer cancel()
-	var err error
-	c := m.Config()
-	if m.asker != nil {
-		err = m.asker.load(c)
-	}
-	if c.Engine == PostgreSQL && m.inCharge() {
-		_, reloaded := m.parameters.SetParameters(ctx, c.ownParameters())
-		err = errors.Join(err, reloaded)
-	}
-	if err != nil && ctx.Err() == nil {
-		m.log.Warn("cannot load the renewed certificate; retrying", zap.Error(err))
-	}
-	return err == nil
 }

@@ -7,6 +7,9 @@ import (
 	"context"
 	"path/filepath"
 
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/postgres"
@@ -23,25 +26,34 @@ var (
 	_ upgrade.Engine    = (*opengauss.SharedEngine)(nil)
 )
 
-// serveUpgrades does this member's part of "gausskit upgrade" until the member shuts down.
-func (m *Member) serveUpgrades(store dcs.Store) {
-	if engine, ok := m.engine.(upgrade.Engine); ok {
-		c := m.Config()
+// upgradeService does this member's share of "gausskit upgrade".
+type upgradeService struct {
+	config func() *Config
+	engine Engine
+	store  dcs.Store
+	status func() (ha.ClusterStatus, bool)
+	drain  func(context.Context) (resume func())
+	log    *zap.Logger
+}
+
+func (s upgradeService) run(ctx context.Context) {
+	if engine, ok := s.engine.(upgrade.Engine); ok {
+		c := s.config()
 		if e, ok := engine.(*postgres.Engine); ok {
-			engine = backedUpEngine{e, m}
+			engine = backedUpEngine{e, s.config}
 		}
-		upgrade.Agent{Store: store, Cluster: c.Cluster, Member: c.Name, Engine: engine, Status: m.node.Cluster, Drain: m.node.Drain, Logger: m.log.Logger}.Run(m.life)
+		upgrade.Agent{Store: s.store, Cluster: c.Cluster, Member: c.Name, Engine: engine, Status: s.status, Drain: s.drain, Logger: s.log}.Run(ctx)
 	}
 }
 
 // backedUpEngine refuses a major upgrade after which backupRepository would receive neither backups nor WAL.
 type backedUpEngine struct {
 	*postgres.Engine
-	member *Member
+	config func() *Config
 }
 
 func (e backedUpEngine) PrepareUpgrade(ctx context.Context, major int) (notes []string, err error) {
-	if c := e.member.Config(); c.hasRepository() {
+	if c := e.config(); c.hasRepository() {
 		s, err := c.ownRepository(ctx)
 		if err == nil {
 			err = s.CheckRelease(ctx, major)

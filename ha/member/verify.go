@@ -4,14 +4,23 @@
 package member
 
 import (
+	"context"
+
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/internal/data/verify"
 )
 
-// serveVerify does this member's part of "gausskit verify" until the member shuts down.
-func (m *Member) serveVerify(store dcs.Store) {
-	if engine, ok := m.engine.(databaseConnector); ok {
-		c := m.Config()
-		verify.Agent{Store: store, Cluster: c.Cluster, Member: string(c.Name), Connect: engine.ConnectDatabase}.Run(m.life)
+// verifyService does this member's share of "gausskit verify".
+type verifyService struct {
+	cluster string
+	name    ha.MemberID
+	engine  Engine
+	store   dcs.Store
+}
+
+func (s verifyService) run(ctx context.Context) {
+	if engine, ok := s.engine.(databaseConnector); ok {
+		verify.Agent{Store: s.store, Cluster: s.cluster, Member: string(s.name), Connect: engine.ConnectDatabase}.Run(ctx)
 	}
 }

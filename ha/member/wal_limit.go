@@ -9,6 +9,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -38,29 +39,37 @@ func withWALLimit(parameters map[string]string, limit int64) map[string]string {
 	return withDefaults(others, limited)
 }
 
-// limitKeptWAL keeps the WAL for absent openGauss standbys from filling the volume, until the member closes.
-func (m *Member) limitKeptWAL() {
-	if c := m.Config(); c.Engine != OpenGauss || c.Settings.Arbitration != ha.ArbitrationGrant {
+// walLimiter keeps the WAL for absent openGauss standbys from filling the volume.
+type walLimiter struct {
+	config func() *Config
+	server serverControl
+	limit  *atomic.Int64 // the override of the server's parameters
+	node   localNode
+	log    *zap.Logger
+}
+
+func (w walLimiter) run(ctx context.Context) {
+	if c := w.config(); c.Engine != OpenGauss || c.Settings.Arbitration != ha.ArbitrationGrant {
 		return
 	}
 	var handled int64 // the size of the WAL after the last checkpoint
-	for failed := false; wait.For(m.life, time.Second); {
-		volume := diskspace.WAL(m.Config().DataDir)
+	for failed := false; wait.For(ctx, time.Second); {
+		volume := diskspace.WAL(w.config().DataDir)
 		limit, short := volume.WALLimit()
 		var err error
 		switch {
-		case !m.inCharge():
+		case !w.server.inCharge():
 		case !short:
-			handled, err = 0, m.setWALLimit(0)
-		case gaussWALSize(volume.Path) > max(limit, handled) && roleOf(m.node.Status().State) == "primary":
+			handled, err = 0, w.setLimit(ctx, 0)
+		case gaussWALSize(volume.Path) > max(limit, handled) && roleOf(w.node.Status().State) == "primary":
 			began := time.Now()
-			if err = m.pruneWAL(limit); err == nil {
+			if err = w.prune(ctx, limit); err == nil {
 				handled = gaussWALSize(volume.Path)
 			}
-			wait.For(m.life, 2*time.Since(began)) // slow checkpoints must not occupy the disk all the time
+			wait.For(ctx, 2*time.Since(began)) // slow checkpoints must not occupy the disk all the time
 		}
-		if err != nil && !failed && m.life.Err() == nil {
-			m.log.Warn("cannot limit the WAL that is kept for absent standbys; retrying", zap.Error(err))
+		if err != nil && !failed && ctx.Err() == nil {
+			w.log.Warn("cannot limit the WAL that is kept for absent standbys; retrying", zap.Error(err))
 		}
 		failed = err != nil
 	}
@@ -76,36 +85,36 @@ func gaussWALSize(dir string) (size int64) {
 	return size
 }
 
-// pruneWAL makes the server remove the WAL beyond a limit, if only absent standbys need that WAL.
-func (m *Member) pruneWAL(limit int64) error {
-	answer, err := m.Config().localQuery(m.life, keptWALQuery)
+// prune makes the server remove the WAL beyond a limit, if only absent standbys need that WAL.
+func (w walLimiter) prune(ctx context.Context, limit int64) error {
+	answer, err := w.config().localQuery(ctx, keptWALQuery)
 	if err != nil {
 		return err
 	}
 	if kept, _ := strconv.ParseInt(answer, 10, 64); kept<<10 > limit { // 0 if the release lacks the parameter
-		if err := m.setWALLimit(limit); err != nil {
+		if err := w.setLimit(ctx, limit); err != nil {
 			return err
 		}
-		m.log.Warn("lowered max_size_for_xlog_prune, because WAL was about to fill the volume; an absent standby may need a new copy", zap.Int64("limitBytes", limit))
+		w.log.Warn("lowered max_size_for_xlog_prune, because WAL was about to fill the volume; an absent standby may need a new copy", zap.Int64("limitBytes", limit))
 	}
-	_, err = m.Config().localQuery(m.life, "CHECKPOINT")
+	_, err = w.config().localQuery(ctx, "CHECKPOINT")
 	return err
 }
 
-// setWALLimit writes the server's parameters if the limit has changed.
-func (m *Member) setWALLimit(limit int64) error {
-	old := m.walLimit.Load()
+// setLimit writes the server's parameters if the limit has changed.
+func (w walLimiter) setLimit(ctx context.Context, limit int64) error {
+	old := w.limit.Load()
 	if old == limit {
 		return nil
 	}
-	m.reloads.Lock()
-	defer m.reloads.Unlock()
-	ctx, cancel := context.WithTimeout(m.life, 10*time.Second) // the engine may be busy with a copy for hours
+	w.server.reloads.Lock()
+	defer w.server.reloads.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second) // the engine may be busy with a copy for hours
 	defer cancel()
-	m.walLimit.Store(limit)
-	_, err := m.parameters.SetParameters(ctx, m.Config().ownParameters())
+	w.limit.Store(limit)
+	_, err := w.server.writeParameters(ctx)
 	if err != nil {
-		m.walLimit.Store(old)
+		w.limit.Store(old)
 	}
 	return err
 }

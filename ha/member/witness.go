@@ -53,7 +53,7 @@ func runWitness(ctx context.Context, cfg Config, path string, signals <-chan os.
 	for _, w := range append(cfg.Warnings(), cfg.HostWarnings()...) {
 		log.Warn("the configuration may contain a mistake", zap.Error(w))
 	}
-	node, err := cfg.launchStore(ctx, log.Logger)
+	node, err := launchStore(ctx, &cfg, log.Logger)
 	if err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func runWitness(ctx context.Context, cfg Config, path string, signals <-chan os.
 	defer watcher.Wait()
 	watching, endWatch := context.WithCancel(ctx)
 	defer endWatch()
-	watcher.Go(func() { cfg.logDiskAlarms(watching, log.Logger) })
+	watcher.Go(func() { logDiskAlarms(watching, cfg.diskMonitor(), cfg.Disk, log.Logger) })
 	log.Info("running as a witness", zap.String("cluster", cfg.Cluster), zap.String("member", string(cfg.Name)))
 	if signals != nil {
 		notify(log.Logger, daemon.SdNotifyReady)
