@@ -10,8 +10,14 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func (p *program) backupCommand() *cobra.Command {
-	var ifPrimary, full, startOver bool
+// backupCommands is "gausskit backup" and its subcommands.
+type backupCommands struct {
+	*program
+
+	ifPrimary, full, startOver bool
+}
+
+func (p *backupCommands) command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "backup [-- ARGUMENT...]",
 		Short: "Back up this host's server, as the member file specifies",
@@ -30,17 +36,17 @@ func (p *program) backupCommand() *cobra.Command {
 				return err
 			}
 			hasRepository := cfg.BackupRepository.Location != ""
-			if full && !hasRepository {
+			if p.full && !hasRepository {
 				return usage(errors.New("--full needs backupRepository; put the arguments for backup.run after --"))
-			} else if full {
+			} else if p.full {
 				args = append(args, "--type=full")
 			}
-			if startOver && !hasRepository {
+			if p.startOver && !hasRepository {
 				return usage(errors.New("--start-over needs backupRepository"))
-			} else if startOver {
+			} else if p.startOver {
 				args = append(args, "--start-over")
 			}
-			if ifPrimary && (hasRepository || len(cfg.Backup.Run) > 0) { // report a missing program on standbys too, before a failover makes it matter
+			if p.ifPrimary && (hasRepository || len(cfg.Backup.Run) > 0) { // report a missing program on standbys too, before a failover makes it matter
 				status, err := p.statusWithPrimary(cmd)
 				if err != nil {
 					return err
@@ -59,9 +65,9 @@ func (p *program) backupCommand() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().BoolVar(&ifPrimary, "if-primary", false, "do nothing if another member is the primary, so that every host can have the same schedule")
-	cmd.Flags().BoolVar(&full, "full", false, "take a full backup instead of an incremental one")
-	cmd.Flags().BoolVar(&startOver, "start-over", false, "take a full backup although the repository has lost the cluster's last one")
+	cmd.Flags().BoolVar(&p.ifPrimary, "if-primary", false, "do nothing if another member is the primary, so that every host can have the same schedule")
+	cmd.Flags().BoolVar(&p.full, "full", false, "take a full backup instead of an incremental one")
+	cmd.Flags().BoolVar(&p.startOver, "start-over", false, "take a full backup although the repository has lost the cluster's last one")
 	cmd.AddCommand(p.backupListCommand(), p.backupVerifyCommand())
 	return cmd
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-func (p *program) backupVerifyCommand() *cobra.Command {
+func (p *backupCommands) backupVerifyCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "verify",
 		Short: "Restore the newest backup into a scratch directory and check it",

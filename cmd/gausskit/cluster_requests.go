@@ -16,7 +16,12 @@ import (
 
 // Commands that operate on a whole cluster.
 
-func (p *program) runModeCommand() *cobra.Command {
+// clusterRequests holds the commands that act on the whole cluster.
+type clusterRequests struct {
+	*program
+}
+
+func (p *clusterRequests) runModeCommand() *cobra.Command {
 	var stopped []string
 	force := false
 	cmd := &cobra.Command{
@@ -53,7 +58,7 @@ func membersOf(words []string) []ha.MemberID {
 	return out
 }
 
-func (p *program) groupCommand() *cobra.Command {
+func (p *clusterRequests) groupCommand() *cobra.Command {
 	var change ha.GroupChange
 	member, role := "", ""
 	cmd := &cobra.Command{
@@ -80,7 +85,7 @@ func (p *program) groupCommand() *cobra.Command {
 	})
 }
 
-func (p *program) takeOverCommand() *cobra.Command {
+func (p *clusterRequests) takeOverCommand() *cobra.Command {
 	spec := ha.TakeOverSpec{}
 	var without []string
 	cmd := &cobra.Command{
@@ -99,7 +104,7 @@ func (p *program) takeOverCommand() *cobra.Command {
 	})
 }
 
-func (p *program) followCommand() *cobra.Command {
+func (p *clusterRequests) followCommand() *cobra.Command {
 	spec := ha.FollowSpec{}
 	cmd := &cobra.Command{
 		Use:   "follow-cluster CLUSTER ADDRESS...",
@@ -119,7 +124,7 @@ func (p *program) followCommand() *cobra.Command {
 	})
 }
 
-func (p *program) partnerCommand() *cobra.Command {
+func (p *clusterRequests) partnerCommand() *cobra.Command {
 	none := false
 	cmd := &cobra.Command{
 		Use:   "partner CLUSTER ADDRESS... | --none",
@@ -145,7 +150,7 @@ func (p *program) partnerCommand() *cobra.Command {
 	})
 }
 
-func (p *program) promoteClusterCommand() *cobra.Command {
+func (p *clusterRequests) promoteClusterCommand() *cobra.Command {
 	spec := ha.PromoteClusterSpec{}
 	upTo := ""
 	cmd := &cobra.Command{
@@ -170,7 +175,7 @@ func (p *program) promoteClusterCommand() *cobra.Command {
 	})
 }
 
-func (p *program) forgetCommand() *cobra.Command {
+func (p *clusterRequests) forgetCommand() *cobra.Command {
 	return p.requestCommand(&cobra.Command{
 		Use:   "forget CLUSTER",
 		Short: "Delete a cluster's records from the store; servers and data are kept",

@@ -30,8 +30,14 @@ import (
 
 const demoMembers = 3
 
-func (p *program) demoCommand() *cobra.Command {
-	var failover, simulated bool
+// demoCommand is "gausskit demo".
+type demoCommand struct {
+	*program
+
+	failover, simulated bool
+}
+
+func (p *demoCommand) command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "demo",
 		Short: "Run a cluster of three members in a temporary directory, until Ctrl-C",
@@ -42,21 +48,21 @@ func (p *program) demoCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 			defer stop()
-			if simulated {
-				return unlessInterrupted(ctx, p.runSimulatedDemo(ctx, failover))
+			if p.simulated {
+				return unlessInterrupted(ctx, p.runSimulatedDemo(ctx, p.failover))
 			}
-			d, err := newDemo(ctx, p.env("GAUSSHOME"), failover)
+			d, err := newDemo(ctx, p.env("GAUSSHOME"), p.failover)
 			if errors.Is(err, postgres.ErrNoPostgres) {
 				fmt.Fprintln(p.out, "Neither PostgreSQL nor openGauss was found.")
-				return unlessInterrupted(ctx, p.runSimulatedDemo(ctx, failover))
+				return unlessInterrupted(ctx, p.runSimulatedDemo(ctx, p.failover))
 			} else if err != nil {
 				return err
 			}
 			return errors.Join(unlessInterrupted(ctx, p.runDemo(ctx, d)), d.remove())
 		},
 	}
-	cmd.Flags().BoolVar(&failover, "failover", false, "kill the primary's server, check that the failover loses no row, and exit")
-	cmd.Flags().BoolVar(&simulated, "simulated", false, "simulate the servers even if a database is installed")
+	cmd.Flags().BoolVar(&p.failover, "failover", false, "kill the primary's server, check that the failover loses no row, and exit")
+	cmd.Flags().BoolVar(&p.simulated, "simulated", false, "simulate the servers even if a database is installed")
 	return cmd
 }
 
@@ -152,7 +158,7 @@ func (d *demo) writeFiles() error {
 	return errors.Join(errs...)
 }
 
-func (p *program) runDemo(ctx context.Context, d *demo) error {
+func (p *demoCommand) runDemo(ctx context.Context, d *demo) error {
 	fmt.Fprintf(p.out, "Starting three members with %s in %s ...\n", d.engine, plain(d.dir))
 	ctx, fail := context.WithCancelCause(ctx)
 	var managers sync.WaitGroup

@@ -43,13 +43,13 @@ func awaitDemo(ctx context.Context, admin *ha.Admin, what string, met func(*ha.C
 	return "", fmt.Errorf("waiting for %s (alarms: %q): %w", what, last.Alarms(), context.Cause(ctx))
 }
 
-func (p *program) demoEvent(format string, args ...any) {
+func (p *demoCommand) demoEvent(format string, args ...any) {
 	fmt.Fprintf(p.out, "%s  %s\n", time.Now().Format("15:04:05.0"), fmt.Sprintf(format, args...))
 }
 
 // showFailover commits rows, kills the primary's server, and checks that the new primary has them
 // all. It returns the new primary when the old one has rejoined.
-func (p *program) showFailover(ctx context.Context, admin *ha.Admin, servers demoServers, old ha.MemberID) (ha.MemberID, error) {
+func (p *demoCommand) showFailover(ctx context.Context, admin *ha.Admin, servers demoServers, old ha.MemberID) (ha.MemberID, error) {
 	const rows = 10
 	p.demoEvent("%s is primary, and each commit waits for one of its two standbys", old)
 	for row := range rows {
@@ -84,7 +84,7 @@ func (p *program) showFailover(ctx context.Context, admin *ha.Admin, servers dem
 }
 
 // showPrimaries prints each change of the primary until ctx ends.
-func (p *program) showPrimaries(ctx context.Context, admin *ha.Admin, primary ha.MemberID) error {
+func (p *demoCommand) showPrimaries(ctx context.Context, admin *ha.Admin, primary ha.MemberID) error {
 	for s := range admin.Watch(ctx) {
 		if s.Writable && s.Primary != primary {
 			primary = s.Primary

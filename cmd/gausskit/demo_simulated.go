@@ -52,7 +52,7 @@ func (s simulatedServers) kill(name ha.MemberID) error {
 
 // runSimulatedDemo runs three managers in this process. It always shows a failover, because the
 // user has no server process to kill.
-func (p *program) runSimulatedDemo(ctx context.Context, failoverOnly bool) error {
+func (p *demoCommand) runSimulatedDemo(ctx context.Context, failoverOnly bool) error {
 	const cluster = "simulated-demo"
 	fmt.Fprint(p.out, simulatedNotice)
 	store, servers := memory.New(), simulatedServers{hatest.NewServers()}

@@ -19,7 +19,7 @@ func TestSimulatedDemoShowsAFailoverAndServesThePage(t *testing.T) {
 	done := make(chan error, 1)
 	go func() {
 		defer w.Close()
-		cmd := (&program{out: w}).demoCommand()
+		cmd := (&demoCommand{program: &program{out: w}}).command()
 		cmd.SetArgs([]string{"--simulated"})
 		done <- cmd.ExecuteContext(ctx)
 	}()

@@ -31,15 +31,17 @@ const (
 	mostPasswordBytes = 4096
 )
 
-type discoverFlags struct {
+// discoverCommand is "gausskit discover".
+type discoverCommand struct {
+	*program
+
 	user, passwordFile string
 	networks, ports    []string
 	timeout            time.Duration
 	check              bool
 }
 
-func (p *program) discoverCommand() *cobra.Command {
-	var flags discoverFlags
+func (p *discoverCommand) command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "discover ADDRESS...",
 		Short: "Show the topology and problems of any PostgreSQL, openGauss, MySQL or MariaDB cluster",
@@ -53,19 +55,19 @@ func (p *program) discoverCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, addresses []string) error {
 			ctx, stop := interruptible(cmd.Context())
 			defer stop()
-			return p.discover(ctx, flags, addresses)
+			return p.discover(ctx, addresses)
 		},
 	}
-	cmd.Flags().StringVarP(&flags.user, "user", "U", "", "database user `name` (default: $PGUSER, the user in ~/.my.cnf, or your login)")
-	cmd.Flags().StringVar(&flags.passwordFile, "password-file", "", "`file` that contains only the password")
-	cmd.Flags().StringSliceVar(&flags.networks, "allow", nil, "connect to discovered servers only in these `networks`, such as 10.1.0.0/16 (default: private networks)")
-	cmd.Flags().StringSliceVar(&flags.ports, "ports", nil, "`ports` to try for PostgreSQL standbys that listen on a different port than their upstream, such as 5433-5435")
-	cmd.Flags().DurationVar(&flags.timeout, "timeout", 1500*time.Millisecond, "how long to wait for each server")
-	cmd.Flags().BoolVar(&flags.check, "check", false, "exit with code 7 if there is a warning or a critical problem")
+	cmd.Flags().StringVarP(&p.user, "user", "U", "", "database user `name` (default: $PGUSER, the user in ~/.my.cnf, or your login)")
+	cmd.Flags().StringVar(&p.passwordFile, "password-file", "", "`file` that contains only the password")
+	cmd.Flags().StringSliceVar(&p.networks, "allow", nil, "connect to discovered servers only in these `networks`, such as 10.1.0.0/16 (default: private networks)")
+	cmd.Flags().StringSliceVar(&p.ports, "ports", nil, "`ports` to try for PostgreSQL standbys that listen on a different port than their upstream, such as 5433-5435")
+	cmd.Flags().DurationVar(&p.timeout, "timeout", 1500*time.Millisecond, "how long to wait for each server")
+	cmd.Flags().BoolVar(&p.check, "check", false, "exit with code 7 if there is a warning or a critical problem")
 	return cmd
 }
 
-func (p *program) discover(ctx context.Context, flags discoverFlags, arguments []string) (err error) {
+func (p *discoverCommand) discover(ctx context.Context, arguments []string) (err error) {
 	var failover *recovery.Plan // nil if gausskit would not replace the primary
 	text := func(w io.Writer, s topology.Snapshot, problems []topology.Problem) error {
 		err := render.Text(w, s, problems)
@@ -92,7 +94,7 @@ func (p *program) discover(ctx context.Context, flags discoverFlags, arguments [
 	if err != nil {
 		return usage(err)
 	}
-	collector, err := flags.collector()
+	collector, err := p.collector()
 	if err != nil {
 		return usage(err)
 	}
@@ -122,7 +124,7 @@ func (p *program) discover(ctx context.Context, flags discoverFlags, arguments [
 	if err := write(p.out, snapshot, problems); err != nil {
 		return err
 	}
-	if flags.check && len(problems) > 0 && problems[0].Severity != topology.Notice {
+	if p.check && len(problems) > 0 && problems[0].Severity != topology.Notice {
 		return &codedError{exitFound, fmt.Errorf("the most severe problem is %s on %s", problems[0].Code, problems[0].Member)}
 	}
 	return nil
@@ -143,7 +145,7 @@ func discoverAdvice(err error) error {
 
 // seedAddresses returns the lists of addresses to try in turn. There are several lists if an
 // argument has no port.
-func (p *program) seedAddresses(arguments []string) ([][]string, error) {
+func (p *discoverCommand) seedAddresses(arguments []string) ([][]string, error) {
 	var hosts []string
 	for _, argument := range arguments {
 		hosts = append(hosts, strings.FieldsFunc(plaintext.Typed(argument), func(r rune) bool { return r == ',' })...)
@@ -178,12 +180,12 @@ func (p *program) seedAddresses(arguments []string) ([][]string, error) {
 	return slices.CompactFunc(attempts, slices.Equal), nil
 }
 
-func (f discoverFlags) collector() (*topology.Collector, error) {
-	c := &topology.Collector{Timeout: f.timeout}
-	if f.timeout <= 0 {
+func (p *discoverCommand) collector() (*topology.Collector, error) {
+	c := &topology.Collector{Timeout: p.timeout}
+	if p.timeout <= 0 {
 		return nil, errors.New("--timeout must be positive")
 	}
-	for _, text := range f.networks {
+	for _, text := range p.networks {
 		text = strings.TrimSpace(text)
 		network, err := netip.ParsePrefix(text)
 		if ip, ipErr := netip.ParseAddr(text); ipErr == nil {
@@ -194,7 +196,7 @@ func (f discoverFlags) collector() (*topology.Collector, error) {
 		}
 		c.Networks = append(c.Networks, network)
 	}
-	for _, text := range f.ports {
+	for _, text := range p.ports {
 		from, to, isRange := strings.Cut(strings.TrimSpace(text), "-")
 		if !isRange {
 			to = from
@@ -211,10 +213,10 @@ func (f discoverFlags) collector() (*topology.Collector, error) {
 	if len(c.Ports) > mostPorts {
 		return nil, fmt.Errorf("--ports lists %d ports, but at most %d are allowed", len(c.Ports), mostPorts)
 	}
-	login := topology.Credentials{User: f.user}
-	if f.passwordFile != "" {
+	login := topology.Credentials{User: p.user}
+	if p.passwordFile != "" {
 		var err error
-		if login.Password, err = readPasswordFile(f.passwordFile); err != nil {
+		if login.Password, err = readPasswordFile(p.passwordFile); err != nil {
 			return nil, fmt.Errorf("--password-file: %w", err)
 		}
 	}

@@ -19,8 +19,21 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-func (p *program) showConfigCommand() *cobra.Command {
-	server := false
+// configCommands is "gausskit show-config" and "gausskit edit-config".
+type configCommands struct {
+	*program
+
+	showServer bool // of show-config
+
+	// The flags of edit-config.
+	order  orderFlags
+	sets   []string
+	server serverFlags
+	file   string
+	undo   int
+}
+
+func (p *configCommands) showConfigCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "show-config",
 		Short: "Show the cluster's settings",
@@ -29,7 +42,7 @@ func (p *program) showConfigCommand() *cobra.Command {
 			if err := p.find(cmd); err != nil {
 				return err
 			}
-			if server {
+			if p.showServer {
 				return p.withParameters(cmd.Context(), p.showParameters)
 			}
 			return p.withStore(cmd.Context(), func(ctx context.Context, store dcs.Store) error {
@@ -48,15 +61,11 @@ func (p *program) showConfigCommand() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&server, "server", false, "show the cluster's server parameters and pg_hba.conf rules instead")
+	cmd.Flags().BoolVar(&p.showServer, "server", false, "show the cluster's server parameters and pg_hba.conf rules instead")
 	return cmd
 }
 
-func (p *program) editConfigCommand() *cobra.Command {
-	var f orderFlags
-	var sets []string
-	var server serverFlags
-	file, undo := "", 0
+func (p *configCommands) editConfigCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "edit-config",
 		Short: "Change the cluster's settings, server parameters or pg_hba.conf rules",
@@ -73,18 +82,18 @@ func (p *program) editConfigCommand() *cobra.Command {
 			if err := p.find(cmd); err != nil {
 				return err
 			}
-			if len(sets) > 0 && file != "" || undo != 0 && (len(sets) > 0 || file != "") {
+			if len(p.sets) > 0 && p.file != "" || p.undo != 0 && (len(p.sets) > 0 || p.file != "") {
 				return usage(errors.New("--set, --file and --undo cannot be combined"))
 			}
-			sets, err := server.takeParameters(sets)
+			remaining, err := p.server.takeParameters(p.sets)
 			if err != nil {
 				return err
 			}
-			if server.used() {
-				return p.editParameters(cmd, &server, file, undo, f)
+			if p.server.used() {
+				return p.editParameters(cmd, &p.server, p.file, p.undo, p.order)
 			}
-			changes := make([]change, len(sets))
-			for i, text := range sets {
+			changes := make([]change, len(remaining))
+			for i, text := range remaining {
 				if changes[i], err = parseChange(text); err != nil {
 					return err
 				}
@@ -94,32 +103,32 @@ func (p *program) editConfigCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				if undo != 0 {
-					return p.execute(ctx, admin, p.planner(admin, ha.Order{Kind: ha.OrderConfig, Undo: undo, Reason: f.reason}), f)
+				if p.undo != 0 {
+					return p.execute(ctx, admin, p.planner(admin, ha.Order{Kind: ha.OrderConfig, Undo: p.undo, Reason: p.order.reason}), p.order)
 				}
-				e := settingsEdit{p: p, store: store, admin: admin, reason: f.reason}
+				e := settingsEdit{p: p, store: store, admin: admin, reason: p.order.reason}
 				switch {
 				case len(changes) > 0:
 					e.next = func(s ha.Settings) (ha.Settings, error) { return with(s, changes) }
 				default:
-					if err := e.fromText(ctx, file); err != nil {
+					if err := e.fromText(ctx, p.file); err != nil {
 						return err
 					}
 				}
-				return p.execute(ctx, admin, e.plan, f)
+				return p.execute(ctx, admin, e.plan, p.order)
 			})
 		},
 	}
-	cmd.Flags().StringArrayVar(&sets, "set", nil, "change a setting, given as `name=value`, without opening an editor; can be repeated")
-	cmd.Flags().StringVar(&file, "file", "", "`file` with all settings, in the format of show-config; - reads standard input")
-	cmd.Flags().IntVar(&undo, "undo", 0, "undo the `change` with this number and all later changes; for the numbers, see gausskit history --settings, or gausskit history --server if you use --server")
-	server.add(cmd)
-	f.add(cmd, readTimeout)
+	cmd.Flags().StringArrayVar(&p.sets, "set", nil, "change a setting, given as `name=value`, without opening an editor; can be repeated")
+	cmd.Flags().StringVar(&p.file, "file", "", "`file` with all settings, in the format of show-config; - reads standard input")
+	cmd.Flags().IntVar(&p.undo, "undo", 0, "undo the `change` with this number and all later changes; for the numbers, see gausskit history --settings, or gausskit history --server if you use --server")
+	p.server.add(cmd)
+	p.order.add(cmd, readTimeout)
 	return cmd
 }
 
 // settings reads the configured settings, without defaults.
-func (p *program) settings(ctx context.Context, store dcs.Store) (ha.Settings, error) {
+func (p *configCommands) settings(ctx context.Context, store dcs.Store) (ha.Settings, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	if _, err := p.admin(store); err != nil {
@@ -143,7 +152,7 @@ func (p *program) settings(ctx context.Context, store dcs.Store) (ha.Settings, e
 // settingsEdit is a change to the cluster's settings. Its plan is computed from the current
 // settings.
 type settingsEdit struct {
-	p      *program
+	p      *configCommands
 	store  dcs.Store
 	admin  *ha.Admin
 	reason string
@@ -218,7 +227,7 @@ func (e *settingsEdit) fromText(ctx context.Context, file string) error {
 }
 
 // readText passes the contents of a file, or of standard input, to parse.
-func (p *program) readText(file string, parse func([]byte) error) error {
+func (p *configCommands) readText(file string, parse func([]byte) error) error {
 	var text []byte
 	var err error
 	if file == "-" {
@@ -237,7 +246,7 @@ func (p *program) readText(file string, parse func([]byte) error) error {
 
 // editText opens a text in the user's editor, and reopens it until parse accepts the result or the
 // user gives up.
-func (p *program) editText(text string, parse func([]byte) error) (err error) {
+func (p *configCommands) editText(text string, parse func([]byte) error) (err error) {
 	editor := cmp.Or(p.env("VISUAL"), p.env("EDITOR"))
 	if editor == "" && !p.screen.in {
 		return usage(errors.New("cannot open an editor, because standard input is not a terminal: use --set or --file"))

@@ -15,10 +15,18 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/params"
 )
 
-func (p *program) historyCommand() *cobra.Command {
-	settings, server, shadow, most := false, false, false, 20
+// historyCommand is "gausskit history".
+type historyCommand struct {
+	*program
+
+	ofSettings, ofServer, ofShadow bool
+	most                           int
+}
+
+func (p *historyCommand) command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "history",
 		Short: "Show each change of primary, with its cause, duration and data loss",
@@ -27,14 +35,14 @@ func (p *program) historyCommand() *cobra.Command {
 			if err := p.find(cmd); err != nil {
 				return err
 			}
-			if shadow && (settings || server) {
+			if p.ofShadow && (p.ofSettings || p.ofServer) {
 				return usage(errors.New("--shadow cannot be combined with --settings or --server"))
 			}
-			if most < 1 {
-				return usage(fmt.Errorf("-n %d: want 1 or more", most))
+			if p.most < 1 {
+				return usage(fmt.Errorf("-n %d: want 1 or more", p.most))
 			}
-			if server {
-				return p.parameterHistory(cmd.Context(), most)
+			if p.ofServer {
+				return p.parameterHistory(cmd.Context(), p.most)
 			}
 			return p.withStore(cmd.Context(), func(ctx context.Context, store dcs.Store) error {
 				admin, err := p.admin(store)
@@ -43,30 +51,30 @@ func (p *program) historyCommand() *cobra.Command {
 				}
 				ctx, cancel := context.WithTimeout(ctx, readTimeout)
 				defer cancel()
-				if shadow {
-					return p.writeShadowJournal(ctx, admin, most)
+				if p.ofShadow {
+					return p.writeShadowJournal(ctx, admin, p.most)
 				}
-				if settings {
+				if p.ofSettings {
 					changes, err := admin.Changes(ctx)
-					return errors.Join(err, p.writeChanges(changes[max(0, len(changes)-most):]))
+					return errors.Join(err, p.writeChanges(changes[max(0, len(changes)-p.most):]))
 				}
 				terms, err := admin.History(ctx)
 				if err != nil {
 					return err
 				}
-				return p.writeTerms(terms[max(0, len(terms)-most):])
+				return p.writeTerms(terms[max(0, len(terms)-p.most):])
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&settings, "settings", false, "show changes to the cluster's settings instead")
-	cmd.Flags().BoolVar(&server, "server", false, "show changes to the cluster's server parameters and pg_hba.conf rules instead")
-	cmd.Flags().BoolVar(&shadow, "shadow", false, "show what the managers observed and would have done in shadow mode instead")
-	cmd.Flags().IntVarP(&most, "number", "n", most, "number of most recent entries to show")
+	cmd.Flags().BoolVar(&p.ofSettings, "settings", false, "show changes to the cluster's settings instead")
+	cmd.Flags().BoolVar(&p.ofServer, "server", false, "show changes to the cluster's server parameters and pg_hba.conf rules instead")
+	cmd.Flags().BoolVar(&p.ofShadow, "shadow", false, "show what the managers observed and would have done in shadow mode instead")
+	cmd.Flags().IntVarP(&p.most, "number", "n", 20, "number of most recent entries to show")
 	return cmd
 }
 
 // writeTerms prints one line per term, oldest first.
-func (p *program) writeTerms(terms []ha.TermEntry) error {
+func (p *historyCommand) writeTerms(terms []ha.TermEntry) error {
 	if p.options.output == outputJSON {
 		return p.writeJSON(terms)
 	}
@@ -85,7 +93,7 @@ func (p *program) writeTerms(terms []ha.TermEntry) error {
 		t.add(cell{text: e.Term.String()}, cell{text: moment(e.Wall)}, cell{string(e.Holder), bold}, cell{text: string(cmp.Or(e.Predecessor, e.Former))},
 			cell{text: took}, lost, cell{text: termCause(&e.Reign)})
 	}
-	t.write(p, p.out)
+	t.write(p.program, p.out)
 	for i := range terms {
 		if note := lossNote(&terms[i].Reign); note != "" {
 			fmt.Fprintf(p.out, "\n%s\n", plain(note))
@@ -118,7 +126,7 @@ func termCause(r *ha.Reign) string {
 }
 
 // writeChanges prints one line per change of the settings, followed by what it changed.
-func (p *program) writeChanges(changes []ha.SettingsChange) error {
+func (p *historyCommand) writeChanges(changes []ha.SettingsChange) error {
 	if p.options.output == outputJSON {
 		return p.writeJSON(changes)
 	}
@@ -143,4 +151,48 @@ func moment(wall int64) string {
 		return ""
 	}
 	return time.Unix(0, wall).Format(time.DateTime)
+}
+
+// parameterHistory prints the latest changes of the parameters and rules.
+func (p *historyCommand) parameterHistory(ctx context.Context, most int) error {
+	return p.withParameters(ctx, func(_ context.Context, _ *params.Editor, r params.Record) error {
+		changes := append([]params.Change{}, r.Changes[max(0, len(r.Changes)-most):]...)
+		if p.options.output == outputJSON {
+			return p.writeJSON(changes)
+		}
+		for _, c := range changes {
+			fmt.Fprintf(p.out, "%s  %s  %s: %s\n", p.paint(bold, fmt.Sprint("change ", c.ID)), moment(c.Time.UnixNano()), plain(c.By), plain(cmp.Or(c.Why, "no reason given")))
+			for _, line := range params.Diff(c.Before, c.After) {
+				fmt.Fprintf(p.out, "  %s\n", plain(line))
+			}
+			if c.Failure != "" {
+				p.wrapped(p.out, "  rolled back by ", plain(c.Failure), red)
+			}
+		}
+		return nil
+	})
+}
+
+// writeShadowJournal prints the latest entries that the managers recorded in shadow mode.
+func (p *historyCommand) writeShadowJournal(ctx context.Context, admin *ha.Admin, most int) error {
+	s, err := admin.Status(ctx)
+	if err != nil {
+		return err
+	}
+	if s.Shadow == nil {
+		return fmt.Errorf("cluster %s has no shadow journal, because none of its managers has run in shadow mode", s.Cluster)
+	}
+	entries := append([]ha.ShadowEntry{}, s.Shadow.Entries[max(0, len(s.Shadow.Entries)-most):]...)
+	if p.options.output == outputJSON {
+		return p.writeJSON(entries)
+	}
+	if len(entries) == 0 {
+		fmt.Fprintln(p.out, "the journal is empty: the primary has not changed, and no manager would have acted")
+	}
+	t := table{head: []string{"TIME", "RECORDED BY", "EVENT"}}
+	for _, e := range entries {
+		t.add(cell{text: moment(e.Wall)}, cell{text: string(e.By)}, cell{text: e.String()})
+	}
+	t.write(p.program, p.out)
+	return nil
 }

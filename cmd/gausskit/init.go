@@ -18,9 +18,15 @@ import (
 	"github.com/gausskit/gausskit/internal/version"
 )
 
-func (p *program) initCommand() *cobra.Command {
-	var o member.InitOptions
-	secretsOnly := false
+// initCommand is "gausskit init".
+type initCommand struct {
+	*program
+
+	file        member.InitOptions
+	secretsOnly bool
+}
+
+func (p *initCommand) command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "init [NAME=HOST...]",
 		Short: "Write this host's member file, and generate the cluster's secrets",
@@ -37,35 +43,35 @@ func (p *program) initCommand() *cobra.Command {
 			if err := p.options.complete(cmd, p.env); err != nil {
 				return err
 			}
-			if secretsOnly && len(args) > 0 {
+			if p.secretsOnly && len(args) > 0 {
 				return usage(errors.New("--secrets-only takes no members, because it uses the existing member file"))
-			} else if secretsOnly {
+			} else if p.secretsOnly {
 				return p.initSecrets(cmp.Or(p.options.config, defaultConfig))
 			}
 			if p.options.cluster == "" {
 				return usage(errors.New("name the new cluster with --cluster"))
 			}
 			split := func(list string) []string { return strings.Fields(strings.ReplaceAll(list, ",", " ")) }
-			o.Cluster, o.Prefix, o.Members, o.Etcd = p.options.cluster, p.options.prefix, split(strings.Join(args, ",")), split(p.options.etcd)
-			if o.Engine == member.OpenGauss {
-				o.Programs = cmp.Or(o.Programs, p.env("GAUSSHOME")) // a systemd service does not inherit the variable
+			p.file.Cluster, p.file.Prefix, p.file.Members, p.file.Etcd = p.options.cluster, p.options.prefix, split(strings.Join(args, ",")), split(p.options.etcd)
+			if p.file.Engine == member.OpenGauss {
+				p.file.Programs = cmp.Or(p.file.Programs, p.env("GAUSSHOME")) // a systemd service does not inherit the variable
 			}
-			return p.initMember(cmp.Or(p.options.config, defaultConfig), o)
+			return p.initMember(cmp.Or(p.options.config, defaultConfig), p.file)
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.Name, "name", "", "this host's `member` (default: the one with an address of this host)")
-	f.TextVar(&o.Engine, "engine", member.PostgreSQL, "`type` of database server: postgresql or opengauss")
-	f.StringVar(&o.Timing, "timing", "default", "timing `profile`: fast, default, balanced or careful")
-	f.BoolVar(&o.TLS, "tls", false, "encrypt clients, replication and the API with the cluster's own certificate authority, and generate a secret for each purpose")
-	f.BoolVar(&secretsOnly, "secrets-only", false, "add the authority and the secrets of --tls beside an existing member file, which stays unchanged")
-	f.IntVar(&o.Port, "port", 5432, "`port` of the database servers")
-	f.StringVar(&o.DataDir, "data-dir", member.DefaultDataDir, "the server's data `directory`")
-	f.StringVar(&o.Programs, "programs", "", "`directory` of the PostgreSQL binaries or the openGauss installation (default: detected)")
+	f.StringVar(&p.file.Name, "name", "", "this host's `member` (default: the one with an address of this host)")
+	f.TextVar(&p.file.Engine, "engine", member.PostgreSQL, "`type` of database server: postgresql or opengauss")
+	f.StringVar(&p.file.Timing, "timing", "default", "timing `profile`: fast, default, balanced or careful")
+	f.BoolVar(&p.file.TLS, "tls", false, "encrypt clients, replication and the API with the cluster's own certificate authority, and generate a secret for each purpose")
+	f.BoolVar(&p.secretsOnly, "secrets-only", false, "add the authority and the secrets of --tls beside an existing member file, which stays unchanged")
+	f.IntVar(&p.file.Port, "port", 5432, "`port` of the database servers")
+	f.StringVar(&p.file.DataDir, "data-dir", member.DefaultDataDir, "the server's data `directory`")
+	f.StringVar(&p.file.Programs, "programs", "", "`directory` of the PostgreSQL binaries or the openGauss installation (default: detected)")
 	return cmd
 }
 
-func (p *program) initMember(path string, o member.InitOptions) (err error) {
+func (p *initCommand) initMember(path string, o member.InitOptions) (err error) {
 	if o.DataDir, err = filepath.Abs(cmp.Or(o.DataDir, member.DefaultDataDir)); err != nil {
 		return err
 	}
@@ -105,7 +111,7 @@ func (p *program) initMember(path string, o member.InitOptions) (err error) {
 	return err
 }
 
-func (p *program) initSecrets(path string) error {
+func (p *initCommand) initSecrets(path string) error {
 	created, err := member.InitSecrets(path)
 	switch {
 	case err != nil:

@@ -44,7 +44,8 @@ func openEtcd(ctx context.Context, cfg etcd.Config) (store, error) {
 	return s, nil
 }
 
-// program holds the commands' dependencies, so that tests can replace them.
+// program holds what all commands share. Tests replace its dependencies. Each group of commands has a type that
+// embeds it, and holds the group's flags.
 type program struct {
 	helpers member.Helpers // starts the child processes of gausskit member
 	in      io.Reader

@@ -18,9 +18,15 @@ import (
 	"github.com/gausskit/gausskit/internal/host/supervise"
 )
 
-// memberCommand runs one server's manager in the foreground, as systemd expects.
-func (p *program) memberCommand() *cobra.Command {
-	check, supervised := false, false
+// memberCommand is "gausskit member".
+type memberCommand struct {
+	*program
+
+	check, supervised bool
+}
+
+// command runs one server's manager in the foreground, as systemd expects.
+func (p *memberCommand) command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "member",
 		Short: "Run a member: this host's database server and its manager",
@@ -39,9 +45,9 @@ func (p *program) memberCommand() *cobra.Command {
 			path := cmp.Or(p.options.config, defaultConfig)
 			var err error
 			switch {
-			case check:
+			case p.check:
 				err = p.checkMember(cmd.Context(), path)
-			case (supervised || os.Getpid() == 1) && !supervise.Supervised():
+			case (p.supervised || os.Getpid() == 1) && !supervise.Supervised():
 				return p.supervise()
 			default:
 				defer priority.Raise()()
@@ -53,13 +59,13 @@ func (p *program) memberCommand() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().BoolVar(&check, "check", false, "validate the configuration, note what it exposes, and exit; with -o json, print it instead of the notes")
-	cmd.Flags().BoolVar(&supervised, "supervise", false, "run the manager as a child process, and restart it while the server keeps running; implied for process 1")
+	cmd.Flags().BoolVar(&p.check, "check", false, "validate the configuration, note what it exposes, and exit; with -o json, print it instead of the notes")
+	cmd.Flags().BoolVar(&p.supervised, "supervise", false, "run the manager as a child process, and restart it while the server keeps running; implied for process 1")
 	return cmd
 }
 
 // supervise runs the same command line as a child process, and exits with the status of the last child.
-func (p *program) supervise() error {
+func (p *memberCommand) supervise() error {
 	path, err := os.Executable()
 	if err != nil {
 		return fmt.Errorf("supervisor: cannot find this program: %w", err)
@@ -75,7 +81,7 @@ func (p *program) supervise() error {
 	return &codedError{code, fmt.Errorf("the manager exited with status %d", status)}
 }
 
-func (p *program) checkMember(ctx context.Context, path string) error {
+func (p *memberCommand) checkMember(ctx context.Context, path string) error {
 	cfg, err := member.Load(path)
 	if err == nil {
 		err = cfg.Check()

@@ -20,7 +20,13 @@ import (
 
 // This file defines the commands that operate on one member.
 
-func (p *program) reinitCommand() *cobra.Command {
+// memberRequests holds the commands that act on one member.
+type memberRequests struct {
+	*program
+	store *storeCommands
+}
+
+func (p *memberRequests) reinitCommand() *cobra.Command {
 	force := false
 	cmd := &cobra.Command{
 		Use:   "reinit MEMBER",
@@ -34,7 +40,7 @@ func (p *program) reinitCommand() *cobra.Command {
 	})
 }
 
-func (p *program) removeCommand() *cobra.Command {
+func (p *memberRequests) removeCommand() *cobra.Command {
 	force := false
 	cmd := &cobra.Command{
 		Use:   "remove MEMBER",
@@ -43,13 +49,13 @@ func (p *program) removeCommand() *cobra.Command {
 		Args:  count(1, 1, "one member"),
 	}
 	cmd.Flags().BoolVar(&force, "force", false, "remove the member even if it is a required synchronous standby or the last primary; writes may be lost")
-	return p.alsoRemovesVote(p.requestCommand(cmd, readTimeout, func(args []string, reason string) (ha.Order, error) {
+	return p.store.alsoRemovesVote(p.requestCommand(cmd, readTimeout, func(args []string, reason string) (ha.Order, error) {
 		m, err := memberOf(args)
 		return ha.Order{Kind: ha.OrderRemove, Member: m, Force: force, Reason: reason}, err
 	}))
 }
 
-func (p *program) downtimeCommand() *cobra.Command {
+func (p *memberRequests) downtimeCommand() *cobra.Command {
 	until, end, force := "", false, false
 	cmd := &cobra.Command{
 		Use:   "downtime MEMBER",
@@ -78,7 +84,7 @@ func (p *program) downtimeCommand() *cobra.Command {
 	})
 }
 
-func (p *program) restartCommand() *cobra.Command {
+func (p *memberRequests) restartCommand() *cobra.Command {
 	pending, primary := false, false
 	var f orderFlags
 	cmd := &cobra.Command{
@@ -128,7 +134,7 @@ func (p *program) restartCommand() *cobra.Command {
 
 // restartPending restarts the servers that have a pending restart. It rereads the status after each
 // restart, because the status determines which server is next.
-func (p *program) restartPending(ctx context.Context, admin *ha.Admin, editor *params.Editor, primary bool, f orderFlags) error {
+func (p *memberRequests) restartPending(ctx context.Context, admin *ha.Admin, editor *params.Editor, primary bool, f orderFlags) error {
 	record, err := editor.Record(ctx)
 	if err != nil {
 		return err

@@ -14,15 +14,24 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/ha/patroni"
 )
 
-func (p *program) importPatroniCommand() *cobra.Command {
-	var peers []string
-	dynamic, dryRun := "", false
+// migrateCommands is "gausskit import-patroni" and "gausskit hand-back".
+type migrateCommands struct {
+	*program
+
+	// The flags of import-patroni.
+	peers   []string
+	dynamic string
+	dryRun  bool
+
+	order orderFlags // of hand-back
+}
+
+func (p *migrateCommands) importPatroniCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "import-patroni FILE",
 		Short: "Write this host's member file from Patroni's configuration",
@@ -32,9 +41,9 @@ func (p *program) importPatroniCommand() *cobra.Command {
 		Example: "  gausskit import-patroni /etc/patroni/patroni.yml",
 		Args:    count(1, 1, "Patroni's configuration file or directory"),
 	}
-	cmd.Flags().StringVar(&dynamic, "dynamic", "", "`file` with the output of patronictl show-config (default: Patroni's copy in the data directory)")
-	cmd.Flags().StringSliceVar(&peers, "peers", nil, "use the embedded store, with these `NAME=HOST` pairs for all members")
-	cmd.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "print the member file instead of writing it")
+	cmd.Flags().StringVar(&p.dynamic, "dynamic", "", "`file` with the output of patronictl show-config (default: Patroni's copy in the data directory)")
+	cmd.Flags().StringSliceVar(&p.peers, "peers", nil, "use the embedded store, with these `NAME=HOST` pairs for all members")
+	cmd.Flags().BoolVarP(&p.dryRun, "dry-run", "n", false, "print the member file instead of writing it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		if err := p.options.complete(cmd, p.env); err != nil {
 			return err
@@ -44,14 +53,14 @@ func (p *program) importPatroniCommand() *cobra.Command {
 			return err
 		}
 		switch etcd := p.options.etcd; {
-		case etcd != "" && len(peers) > 0:
+		case etcd != "" && len(p.peers) > 0:
 			return usage(errors.New("use either --etcd or --peers, not both"))
 		case etcd != "":
 			o.Store = &member.Store{Endpoints: strings.Split(etcd, ",")}
-		case len(peers) > 0:
-			o.Store = &member.Store{Embedded: &member.Embedded{Peers: peers}}
+		case len(p.peers) > 0:
+			o.Store = &member.Store{Embedded: &member.Embedded{Peers: p.peers}}
 		}
-		source, err := patroni.Load(args[0], dynamic, p.env)
+		source, err := patroni.Load(args[0], p.dynamic, p.env)
 		if err != nil {
 			return usage(err)
 		}
@@ -60,7 +69,7 @@ func (p *program) importPatroniCommand() *cobra.Command {
 			return usage(err)
 		}
 		report := fmt.Appendf(nil, "wrote %s: member %s of cluster %s, in shadow mode\n", plain(o.Path), result.Config.Name, result.Config.Cluster)
-		if dryRun {
+		if p.dryRun {
 			report, err = result.YAML()
 		} else {
 			err = result.Write()
@@ -78,7 +87,7 @@ func (p *program) importPatroniCommand() *cobra.Command {
 	return cmd
 }
 
-func (p *program) writeImportNotes(notes []patroni.Note) {
+func (p *migrateCommands) writeImportNotes(notes []patroni.Note) {
 	var harmless []string
 	fmt.Fprintln(p.errOut, "\nReview these keys of Patroni's configuration:")
 	for _, n := range notes {
@@ -93,8 +102,7 @@ func (p *program) writeImportNotes(notes []patroni.Note) {
 	}
 }
 
-func (p *program) handBackCommand() *cobra.Command {
-	var f orderFlags
+func (p *migrateCommands) handBackCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "hand-back",
 		Short: "Give this host's running server back to Patroni or CM",
@@ -103,8 +111,8 @@ func (p *program) handBackCommand() *cobra.Command {
 			"only after that. See docs/deploy/migrate.md.",
 		Args: noArguments,
 	}
-	cmd.Flags().BoolVarP(&f.yes, "yes", "y", false, "do not ask for confirmation")
-	cmd.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "show the plan without changing anything")
+	cmd.Flags().BoolVarP(&p.order.yes, "yes", "y", false, "do not ask for confirmation")
+	cmd.Flags().BoolVarP(&p.order.dryRun, "dry-run", "n", false, "show the plan without changing anything")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := p.find(cmd); err != nil {
 			return err
@@ -116,12 +124,12 @@ func (p *program) handBackCommand() *cobra.Command {
 		if p.options.cluster != cfg.Cluster {
 			return usage(fmt.Errorf("the member file belongs to cluster %s, not to %q; select the member with -c", cfg.Cluster, p.options.cluster))
 		}
-		return p.withStore(cmd.Context(), func(ctx context.Context, store dcs.Store) error { return p.handBack(ctx, &cfg, store, f) })
+		return p.withStore(cmd.Context(), func(ctx context.Context, store dcs.Store) error { return p.handBack(ctx, &cfg, store) })
 	}
 	return cmd
 }
 
-func (p *program) handBack(ctx context.Context, cfg *member.Config, store dcs.Store, f orderFlags) error {
+func (p *migrateCommands) handBack(ctx context.Context, cfg *member.Config, store dcs.Store) error {
 	reading, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	plan, err := member.PlanHandBack(reading, cfg, store)
@@ -137,10 +145,10 @@ func (p *program) handBack(ctx context.Context, cfg *member.Config, store dcs.St
 	for i, step := range plan.Steps {
 		fmt.Fprintf(p.errOut, "  %d. %s\n", i+1, step)
 	}
-	if f.dryRun {
+	if p.order.dryRun {
 		return nil
 	}
-	if !f.yes {
+	if !p.order.yes {
 		if err := p.confirm("Go ahead?"); err != nil {
 			return err
 		}
@@ -155,28 +163,4 @@ func (p *program) handBack(ctx context.Context, cfg *member.Config, store dcs.St
 		fmt.Fprintf(p.out, "%s is handed back\n", cfg.Name)
 	}
 	return err
-}
-
-// writeShadowJournal prints the latest entries that the managers recorded in shadow mode.
-func (p *program) writeShadowJournal(ctx context.Context, admin *ha.Admin, most int) error {
-	s, err := admin.Status(ctx)
-	if err != nil {
-		return err
-	}
-	if s.Shadow == nil {
-		return fmt.Errorf("cluster %s has no shadow journal, because none of its managers has run in shadow mode", s.Cluster)
-	}
-	entries := append([]ha.ShadowEntry{}, s.Shadow.Entries[max(0, len(s.Shadow.Entries)-most):]...)
-	if p.options.output == outputJSON {
-		return p.writeJSON(entries)
-	}
-	if len(entries) == 0 {
-		fmt.Fprintln(p.out, "the journal is empty: the primary has not changed, and no manager would have acted")
-	}
-	t := table{head: []string{"TIME", "RECORDED BY", "EVENT"}}
-	for _, e := range entries {
-		t.add(cell{text: moment(e.Wall)}, cell{text: string(e.By)}, cell{text: e.String()})
-	}
-	t.write(p, p.out)
-	return nil
 }

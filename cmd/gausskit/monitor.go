@@ -27,9 +27,23 @@ import (
 	"github.com/gausskit/gausskit/internal/version"
 )
 
-// monitorCommand runs the monitor in the foreground. Its subcommands talk to a running monitor.
-func (p *program) monitorCommand() *cobra.Command {
-	check := false
+// monitorCommands is "gausskit monitor" and its subcommands.
+type monitorCommands struct {
+	*program
+
+	check bool
+
+	// The flags of the views.
+	limit int
+	steps bool
+
+	// The flags of the edits.
+	name, reason, until string
+	end                 bool
+}
+
+// command runs the monitor in the foreground. Its subcommands talk to a running monitor.
+func (p *monitorCommands) command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "monitor",
 		Short: "Monitor and recover clusters that gausskit does not run",
@@ -49,7 +63,7 @@ func (p *program) monitorCommand() *cobra.Command {
 			if err != nil {
 				return usage(err)
 			}
-			if check {
+			if p.check {
 				for _, warning := range cfg.Warnings() {
 					fmt.Fprintln(p.errOut, "warning:", warning)
 				}
@@ -65,18 +79,18 @@ func (p *program) monitorCommand() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().BoolVar(&check, "check", false, "validate the configuration and exit")
+	cmd.Flags().BoolVar(&p.check, "check", false, "validate the configuration and exit")
 	cmd.AddCommand(p.monitorViews()...)
 	cmd.AddCommand(p.monitorOperations()...)
 	cmd.AddCommand(p.monitorEdits()...)
 	return cmd
 }
 
-func (p *program) monitorFile() string {
+func (p *monitorCommands) monitorFile() string {
 	return cmp.Or(p.options.config, p.env("GAUSSKIT_MONITOR_CONFIG"), service.DefaultFile)
 }
 
-func (p *program) runMonitor(ctx context.Context, cfg *service.Config) error {
+func (p *monitorCommands) runMonitor(ctx context.Context, cfg *service.Config) error {
 	debug.SetTraceback("crash") // a crash must not exit with the status of an invalid configuration
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
@@ -115,7 +129,7 @@ func (p *program) runMonitor(ctx context.Context, cfg *service.Config) error {
 
 // asksMonitor sets up cmd to run with a client of the monitor. The command accepts a number of
 // arguments in the range [least, most].
-func (p *program) asksMonitor(cmd *cobra.Command, least, most int, run func(ctx context.Context, client *monitor.Client, args []string) error) *cobra.Command {
+func (p *monitorCommands) asksMonitor(cmd *cobra.Command, least, most int, run func(ctx context.Context, client *monitor.Client, args []string) error) *cobra.Command {
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) < least || len(args) > most {
 			return usage(fmt.Errorf("want: %s", cmd.UseLine()))
@@ -144,7 +158,7 @@ func (p *program) asksMonitor(cmd *cobra.Command, least, most int, run func(ctx 
 
 // monitorStore reads only the store section of the configuration file, so that an error in another
 // section does not block an operator's command.
-func (p *program) monitorStore() (etcd.Config, error) {
+func (p *monitorCommands) monitorStore() (etcd.Config, error) {
 	cfg, err := service.Load(p.monitorFile())
 	for _, one := range parts(err) {
 		if problem, ok := errors.AsType[*member.Problem](one); one != nil && (!ok || concernsMonitorStore(problem.Key)) {

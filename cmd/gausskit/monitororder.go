@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/recovery"
 )
 
-func (p *program) monitorOperations() []*cobra.Command {
+func (p *monitorCommands) monitorOperations() []*cobra.Command {
 	var commands []*cobra.Command
 	for _, o := range []struct {
 		operation        recovery.Operation
@@ -51,7 +51,7 @@ func (p *program) monitorOperations() []*cobra.Command {
 }
 
 // operateMonitored shows a plan, asks for confirmation, and waits for the result.
-func (p *program) operateMonitored(ctx context.Context, client *monitor.Client, cluster string, request recovery.Request, f orderFlags) error {
+func (p *monitorCommands) operateMonitored(ctx context.Context, client *monitor.Client, cluster string, request recovery.Request, f orderFlags) error {
 	plan, err := client.Plan(ctx, cluster, request)
 	if err != nil {
 		return err
@@ -112,7 +112,7 @@ func (p *program) operateMonitored(ctx context.Context, client *monitor.Client, 
 	return err
 }
 
-func (p *program) writeRecoveryPlan(w io.Writer, cluster string, plan *recovery.Plan) {
+func (p *monitorCommands) writeRecoveryPlan(w io.Writer, cluster string, plan *recovery.Plan) {
 	fmt.Fprintf(w, "%s: %s\n", plain(cluster), p.paint(bold, planTitle(plan)))
 	for i, step := range plan.Steps {
 		p.wrapped(w, fmt.Sprintf("%3d. ", i+1), plain(step.Text), plainStyle)
@@ -134,9 +134,7 @@ func (p *program) writeRecoveryPlan(w io.Writer, cluster string, plan *recovery.
 }
 
 // monitorEdits returns the commands that change only the monitor's records.
-func (p *program) monitorEdits() []*cobra.Command {
-	var name, reason, until string
-	var end bool
+func (p *monitorCommands) monitorEdits() []*cobra.Command {
 	edit := func(use, short string, least, most int, run func(context.Context, *monitor.Client, []string) error) *cobra.Command {
 		return p.asksMonitor(&cobra.Command{Use: use, Short: short}, least, most, func(ctx context.Context, client *monitor.Client, args []string) error {
 			return p.showAs(map[string]bool{"done": true}, run(ctx, client, args), func() { fmt.Fprintln(p.out, "done") })
@@ -144,28 +142,28 @@ func (p *program) monitorEdits() []*cobra.Command {
 	}
 	add := p.asksMonitor(&cobra.Command{Use: "add ADDRESS", Short: "Start monitoring the cluster that a server (host:port) belongs to"}, 1, 1,
 		func(ctx context.Context, client *monitor.Client, args []string) error {
-			cluster, err := client.Discover(ctx, args[0], name)
+			cluster, err := client.Discover(ctx, args[0], p.name)
 			return p.showAs(map[string]string{"cluster": cluster}, err, func() { fmt.Fprintf(p.out, "%s belongs to cluster %s\n", plain(args[0]), plain(cluster)) })
 		})
-	add.Flags().StringVar(&name, "name", "", "`name` of a new cluster (default: the address of its primary)")
+	add.Flags().StringVar(&p.name, "name", "", "`name` of a new cluster (default: the address of its primary)")
 	downtime := edit("downtime CLUSTER [MEMBER]", "Suspend automatic recovery for a cluster or a member", 1, 2, func(ctx context.Context, client *monitor.Client, args []string) error {
-		at, err := parseOptionalWhen(until, time.Now())
+		at, err := parseOptionalWhen(p.until, time.Now())
 		if err != nil {
 			return err
-		} else if end {
+		} else if p.end {
 			return client.EndDowntime(ctx, args[0], args[1])
-		} else if reason == "" {
+		} else if p.reason == "" {
 			return usage(errors.New("a downtime needs --reason, so that other operators know why"))
 		}
-		return client.BeginDowntime(ctx, args[0], args[1], reason, at)
+		return client.BeginDowntime(ctx, args[0], args[1], p.reason, at)
 	})
-	downtime.Flags().StringVar(&until, "until", "", "`time` at which the downtime ends: "+whenHelp)
-	downtime.Flags().BoolVar(&end, "end", false, "end the downtime")
+	downtime.Flags().StringVar(&p.until, "until", "", "`time` at which the downtime ends: "+whenHelp)
+	downtime.Flags().BoolVar(&p.end, "end", false, "end the downtime")
 	ack := edit("ack CLUSTER", "Acknowledge past operations and end their cool-down periods", 1, 1, func(ctx context.Context, client *monitor.Client, args []string) error {
-		return client.Acknowledge(ctx, args[0], reason)
+		return client.Acknowledge(ctx, args[0], p.reason)
 	})
 	for _, cmd := range []*cobra.Command{downtime, ack} {
-		cmd.Flags().StringVar(&reason, "reason", "", "`text` to record as the reason")
+		cmd.Flags().StringVar(&p.reason, "reason", "", "`text` to record as the reason")
 	}
 	return []*cobra.Command{
 		add, downtime, ack, p.monitorSetCommand(edit),
@@ -178,7 +176,7 @@ func (p *program) monitorEdits() []*cobra.Command {
 	}
 }
 
-func (p *program) monitorSetCommand(edit func(string, string, int, int, func(context.Context, *monitor.Client, []string) error) *cobra.Command) *cobra.Command {
+func (p *monitorCommands) monitorSetCommand(edit func(string, string, int, int, func(context.Context, *monitor.Client, []string) error) *cobra.Command) *cobra.Command {
 	var cmd *cobra.Command
 	var tags []string
 	given := func(flag string) *string {

@@ -20,17 +20,16 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/render"
 )
 
-func (p *program) monitorViews() []*cobra.Command {
-	limit, steps := 0, false
+func (p *monitorCommands) monitorViews() []*cobra.Command {
 	history := p.asksMonitor(&cobra.Command{Use: "history [CLUSTER]", Short: "List the past operations"}, 0, 1,
 		func(ctx context.Context, client *monitor.Client, args []string) error {
-			records, err := client.History(ctx, args[0], limit)
-			return p.showAs(records, err, func() { p.writeOperations(records, steps) })
+			records, err := client.History(ctx, args[0], p.limit)
+			return p.showAs(records, err, func() { p.writeOperations(records, p.steps) })
 		})
-	history.Flags().BoolVar(&steps, "steps", false, "show each operation's steps and risks")
+	history.Flags().BoolVar(&p.steps, "steps", false, "show each operation's steps and risks")
 	audit := p.asksMonitor(&cobra.Command{Use: "audit [CLUSTER]", Short: "List detected problems, operations and setting changes"}, 0, 1,
 		func(ctx context.Context, client *monitor.Client, args []string) error {
-			events, err := client.Audit(ctx, args[0], limit)
+			events, err := client.Audit(ctx, args[0], p.limit)
 			return p.showAs(events, err, func() {
 				t := table{head: []string{"TIME", "CLUSTER", "ACTOR", "EVENT"}}
 				for _, e := range slices.Backward(events) {
@@ -40,7 +39,7 @@ func (p *program) monitorViews() []*cobra.Command {
 			})
 		})
 	for _, cmd := range []*cobra.Command{history, audit} {
-		cmd.Flags().IntVar(&limit, "last", 20, "show this `number` of entries; 0 shows all")
+		cmd.Flags().IntVar(&p.limit, "last", 20, "show this `number` of entries; 0 shows all")
 	}
 	return []*cobra.Command{
 		p.asksMonitor(&cobra.Command{Use: "list", Short: "List the monitored clusters, least healthy first"}, 0, 0, p.listMonitored),
@@ -58,7 +57,7 @@ func (p *program) monitorViews() []*cobra.Command {
 
 // showAs prints v as JSON, or calls the text function for plain output. It prints nothing if it is
 // given an error.
-func (p *program) showAs(v any, err error, text func()) error {
+func (p *monitorCommands) showAs(v any, err error, text func()) error {
 	if err != nil {
 		return err
 	} else if p.options.output == outputJSON {
@@ -68,19 +67,19 @@ func (p *program) showAs(v any, err error, text func()) error {
 	return nil
 }
 
-func (p *program) writeRows(t *table, none string) {
+func (p *monitorCommands) writeRows(t *table, none string) {
 	if len(t.rows) == 0 {
 		fmt.Fprintln(p.out, none)
 		return
 	}
-	t.write(p, p.out)
+	t.write(p.program, p.out)
 }
 
 func localTime(t time.Time) string { return t.Local().Format(time.DateTime) }
 
 func onOff(on bool) string { return map[bool]string{true: "on", false: "off"}[on] }
 
-func (p *program) listMonitored(ctx context.Context, client *monitor.Client, _ []string) error {
+func (p *monitorCommands) listMonitored(ctx context.Context, client *monitor.Client, _ []string) error {
 	clusters, err := client.List(ctx)
 	return p.showAs(append([]monitor.Summary{}, clusters...), err, func() {
 		t := table{head: []string{"CLUSTER", "ALIAS", "DATABASE", "PRIMARY", "UP", "RECOVERY", "STATE"}, spare: []string{"DATABASE", "ALIAS"}}
@@ -101,7 +100,7 @@ func (p *program) listMonitored(ctx context.Context, client *monitor.Client, _ [
 	})
 }
 
-func (p *program) writeMonitored(c *monitor.Cluster) error {
+func (p *monitorCommands) writeMonitored(c *monitor.Cluster) error {
 	line := func(label, text string, s style) {
 		if text != "" {
 			p.wrapped(p.out, label+": ", plain(text), s)
@@ -193,7 +192,7 @@ func describeTraits(t recovery.Traits) string {
 	return strings.Join(facts, ", ")
 }
 
-func (p *program) writeOperations(records []recovery.Record, steps bool) {
+func (p *monitorCommands) writeOperations(records []recovery.Record, steps bool) {
 	t := table{head: []string{"STARTED", "CLUSTER", "ACTOR", "OPERATION", "TOOK", "RESULT"}, spare: []string{"ACTOR"}}
 	for _, r := range slices.Backward(records) {
 		took := r.Ended.Sub(r.Started).Round(10 * time.Millisecond).String()
@@ -215,7 +214,7 @@ func (p *program) writeOperations(records []recovery.Record, steps bool) {
 	}
 }
 
-func (p *program) logEntry(start time.Time, e recovery.Entry) string {
+func (p *monitorCommands) logEntry(start time.Time, e recovery.Entry) string {
 	text := fmt.Sprintf("%7.2f s  %s", e.At.Sub(start).Seconds(), e.Text)
 	if e.Error != "" {
 		return p.paint(red, text+": failed: "+e.Error)

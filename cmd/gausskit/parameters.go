@@ -4,7 +4,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -113,7 +112,7 @@ func (p *program) withParameters(ctx context.Context, use func(context.Context, 
 }
 
 // editParameters implements edit-config for parameters and rules.
-func (p *program) editParameters(cmd *cobra.Command, s *serverFlags, file string, undo int, f orderFlags) error {
+func (p *configCommands) editParameters(cmd *cobra.Command, s *serverFlags, file string, undo int, f orderFlags) error {
 	if (file != "" || undo != 0) && (s.edits() || !s.server) {
 		return usage(errors.New("for parameters and rules, --file and --undo need --server, and cannot be combined with -p, --add-rule or --remove-rule"))
 	}
@@ -149,7 +148,7 @@ func (p *program) editParameters(cmd *cobra.Command, s *serverFlags, file string
 }
 
 // parametersFromText takes all values from a file, or from an editor.
-func (p *program) parametersFromText(record *params.Record, file string) (func(*params.Set) error, error) {
+func (p *configCommands) parametersFromText(record *params.Record, file string) (func(*params.Set) error, error) {
 	var after params.Set
 	parse := func(text []byte) (err error) {
 		after, err = params.Parse(file, text)
@@ -170,7 +169,7 @@ func (p *program) parametersFromText(record *params.Record, file string) (func(*
 	}, err
 }
 
-func (p *program) writeParameterPlan(w io.Writer, plan *params.Plan) {
+func (p *configCommands) writeParameterPlan(w io.Writer, plan *params.Plan) {
 	fmt.Fprintf(w, "parameters and rules of %s\n", p.paint(bold, plan.Cluster))
 	for _, line := range plan.Diff {
 		fmt.Fprintf(w, "  %s\n", plain(line))
@@ -183,7 +182,7 @@ func (p *program) writeParameterPlan(w io.Writer, plan *params.Plan) {
 	}
 }
 
-func (p *program) applyParameters(ctx context.Context, editor *params.Editor, plan params.Plan, limit time.Duration) error {
+func (p *configCommands) applyParameters(ctx context.Context, editor *params.Editor, plan params.Plan, limit time.Duration) error {
 	ctx, stop := interruptible(ctx)
 	defer stop()
 	if limit > 0 {
@@ -217,7 +216,7 @@ func parametersText(cluster string, r *params.Record) (string, error) {
 	return head + string(text), err
 }
 
-func (p *program) showParameters(_ context.Context, _ *params.Editor, r params.Record) error {
+func (p *configCommands) showParameters(_ context.Context, _ *params.Editor, r params.Record) error {
 	if p.options.output == outputJSON {
 		latest := r.Latest().Under(params.Set{})
 		return p.writeJSON(map[string]any{"parameters": latest.Parameters, "access": append([]string{}, latest.Access...)})
@@ -227,24 +226,4 @@ func (p *program) showParameters(_ context.Context, _ *params.Editor, r params.R
 		_, err = io.WriteString(p.out, text)
 	}
 	return err
-}
-
-// parameterHistory prints the latest changes of the parameters and rules.
-func (p *program) parameterHistory(ctx context.Context, most int) error {
-	return p.withParameters(ctx, func(_ context.Context, _ *params.Editor, r params.Record) error {
-		changes := append([]params.Change{}, r.Changes[max(0, len(r.Changes)-most):]...)
-		if p.options.output == outputJSON {
-			return p.writeJSON(changes)
-		}
-		for _, c := range changes {
-			fmt.Fprintf(p.out, "%s  %s  %s: %s\n", p.paint(bold, fmt.Sprint("change ", c.ID)), moment(c.Time.UnixNano()), plain(c.By), plain(cmp.Or(c.Why, "no reason given")))
-			for _, line := range params.Diff(c.Before, c.After) {
-				fmt.Fprintf(p.out, "  %s\n", plain(line))
-			}
-			if c.Failure != "" {
-				p.wrapped(p.out, "  rolled back by ", plain(c.Failure), red)
-			}
-		}
-		return nil
-	})
 }

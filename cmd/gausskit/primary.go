@@ -19,7 +19,12 @@ const changeTimeout = 5 * time.Minute
 
 const postponeHelp = "refuse instead of ending a long transaction on the primary"
 
-func (p *program) switchoverCommand() *cobra.Command {
+// primaryRequests holds the commands that change the primary, or pause its replacement.
+type primaryRequests struct {
+	*program
+}
+
+func (p *primaryRequests) switchoverCommand() *cobra.Command {
 	at, zone, postpone := "", "", false
 	cmd := &cobra.Command{
 		Use:   "switchover [MEMBER]",
@@ -54,7 +59,7 @@ func (p *program) switchoverCommand() *cobra.Command {
 	}, plan)
 }
 
-func (p *program) failoverCommand() *cobra.Command {
+func (p *primaryRequests) failoverCommand() *cobra.Command {
 	force := false
 	cmd := &cobra.Command{
 		Use:   "failover [MEMBER]",
@@ -72,7 +77,7 @@ func (p *program) failoverCommand() *cobra.Command {
 	})
 }
 
-func (p *program) approveCommand() *cobra.Command {
+func (p *primaryRequests) approveCommand() *cobra.Command {
 	return p.requestCommand(&cobra.Command{
 		Use:   "approve",
 		Short: "Approve a pending automatic failover",
@@ -82,7 +87,7 @@ func (p *program) approveCommand() *cobra.Command {
 	})
 }
 
-func (p *program) cancelCommand() *cobra.Command {
+func (p *primaryRequests) cancelCommand() *cobra.Command {
 	return p.requestCommand(&cobra.Command{
 		Use:   "cancel",
 		Short: "Cancel the scheduled switchover",
@@ -92,7 +97,7 @@ func (p *program) cancelCommand() *cobra.Command {
 	})
 }
 
-func (p *program) pauseCommand() *cobra.Command {
+func (p *primaryRequests) pauseCommand() *cobra.Command {
 	until, force := "", false
 	cmd := &cobra.Command{
 		Use:     "pause",
@@ -112,7 +117,7 @@ func (p *program) pauseCommand() *cobra.Command {
 	})
 }
 
-func (p *program) resumeCommand() *cobra.Command {
+func (p *primaryRequests) resumeCommand() *cobra.Command {
 	return p.requestCommand(&cobra.Command{
 		Use:   "resume",
 		Short: "Resume automation after a pause",

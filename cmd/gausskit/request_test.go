@@ -182,7 +182,7 @@ func TestSettingsAreEdited(t *testing.T) {
 func TestEditorLosesNoChange(t *testing.T) {
 	l := newLab(t, "m1")
 	admin := ha.NewAdmin(l.store, "orders", "bob")
-	p := program{env: func(string) string { return "" }}
+	p := configCommands{program: &program{env: func(string) string { return "" }}}
 	p.options.cluster = "orders"
 	before, err := p.settings(t.Context(), l.store)
 	if err != nil {

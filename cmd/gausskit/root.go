@@ -35,22 +35,44 @@ func (p *program) root() *cobra.Command {
 	root.SuggestionsMinimumDistance = 2
 	p.options.add(root.PersistentFlags())
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usage(err) })
+	store := &storeCommands{program: p}
+	config := &configCommands{program: p}
+	migrate := &migrateCommands{program: p}
+	clients := &clientCommands{program: p}
+	primary := &primaryRequests{program: p}
+	member := &memberRequests{program: p, store: store}
+	cluster := &clusterRequests{program: p}
 	for _, group := range []struct {
 		id, title string
 		commands  []*cobra.Command
 	}{
-		{"look", "Inspect:", []*cobra.Command{p.discoverCommand(), p.listCommand(), p.statusCommand(), p.watchCommand(), p.explainCommand(), p.historyCommand(), p.showConfigCommand(), p.versionCommand()}},
-		{"primary", "Change the primary:", []*cobra.Command{p.switchoverCommand(), p.cancelCommand(), p.failoverCommand(), p.approveCommand()}},
-		{"cluster", "Manage the cluster:", []*cobra.Command{p.pauseCommand(), p.resumeCommand(), p.stopCommand(), p.startCommand(), p.editConfigCommand(), p.upgradeCommand(), p.verifyCommand(), p.acceptCommand(), p.forgetCommand()}},
-		{"store", "Manage the embedded store:", []*cobra.Command{p.storeCommand()}},
-		{"sites", "Disaster recovery:", []*cobra.Command{p.sdrCommand()}},
-		{"member", "Manage a member:", []*cobra.Command{p.restartCommand(), p.reinitCommand(), p.downtimeCommand(), p.removeCommand()}},
-		{"special", "DCF, migration and standby clusters:", []*cobra.Command{
-			p.runModeCommand(), p.groupCommand(), p.importPatroniCommand(), p.takeOverCommand(), p.handBackCommand(), p.followCommand(), p.partnerCommand(), p.promoteClusterCommand(),
+		{"look", "Inspect:", []*cobra.Command{
+			(&discoverCommand{program: p}).command(), p.listCommand(), p.statusCommand(), (&watchCommand{program: p}).command(),
+			p.explainCommand(), (&historyCommand{program: p}).command(), config.showConfigCommand(), p.versionCommand(),
 		}},
-		{"monitor", "Clusters that gausskit does not run:", []*cobra.Command{p.monitorCommand()}},
-		{"clients", "Connect applications:", []*cobra.Command{p.dsnCommand(), p.proxyCommand()}},
-		{"host", "Run on a member's host:", []*cobra.Command{p.demoCommand(), p.initCommand(), p.memberCommand(), p.sqlCommand(), p.backupCommand(), p.setAsideCommand(), p.lintCommand(), p.volumeCommand()}},
+		{"primary", "Change the primary:", []*cobra.Command{
+			primary.switchoverCommand(), primary.cancelCommand(), primary.failoverCommand(), primary.approveCommand(),
+		}},
+		{"cluster", "Manage the cluster:", []*cobra.Command{
+			primary.pauseCommand(), primary.resumeCommand(), cluster.stopCommand(), cluster.startCommand(),
+			config.editConfigCommand(), (&upgradeCommand{program: p}).command(), (&verifyCommand{program: p}).command(),
+			p.acceptCommand(), cluster.forgetCommand(),
+		}},
+		{"store", "Manage the embedded store:", []*cobra.Command{store.command()}},
+		{"sites", "Disaster recovery:", []*cobra.Command{(&sdrCommands{program: p}).command()}},
+		{"member", "Manage a member:", []*cobra.Command{
+			member.restartCommand(), member.reinitCommand(), member.downtimeCommand(), member.removeCommand(),
+		}},
+		{"special", "DCF, migration and standby clusters:", []*cobra.Command{
+			cluster.runModeCommand(), cluster.groupCommand(), migrate.importPatroniCommand(), cluster.takeOverCommand(),
+			migrate.handBackCommand(), cluster.followCommand(), cluster.partnerCommand(), cluster.promoteClusterCommand(),
+		}},
+		{"monitor", "Clusters that gausskit does not run:", []*cobra.Command{(&monitorCommands{program: p}).command()}},
+		{"clients", "Connect applications:", []*cobra.Command{clients.dsnCommand(), p.proxyCommand()}},
+		{"host", "Run on a member's host:", []*cobra.Command{
+			(&demoCommand{program: p}).command(), (&initCommand{program: p}).command(), (&memberCommand{program: p}).command(),
+			clients.sqlCommand(), (&backupCommands{program: p}).command(), p.setAsideCommand(), p.lintCommand(), p.volumeCommand(),
+		}},
 	} {
 		root.AddGroup(&cobra.Group{ID: group.id, Title: group.title})
 		for _, c := range group.commands {

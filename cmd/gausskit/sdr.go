@@ -19,15 +19,6 @@ import (
 
 // Commands for disaster recovery between two clusters, named as in openGauss's gs_sdr.
 
-// sdrFlags are the flags of all tasks. They are defined on "gausskit sdr", so that they also work
-// with the gs_sdr syntax, where -t names the task.
-type sdrFlags struct {
-	task, mode  string
-	yes, dryRun bool
-	timeout     string
-	sites       siteFlags
-}
-
 // sdrTask describes a disaster recovery task, which has the same name as in gs_sdr.
 type sdrTask struct {
 	name, short, long string
@@ -53,9 +44,19 @@ var sdrTasks = [...]sdrTask{ // read-only
 			"failover or start on it. With --lost, the other site is not changed."},
 }
 
-// sdrCommand returns "gausskit sdr" and its subcommands.
-func (p *program) sdrCommand() *cobra.Command {
-	f := new(sdrFlags)
+// sdrCommands is "gausskit sdr". Its flags apply to all tasks, so that they also work with the gs_sdr
+// syntax, where -t names the task.
+type sdrCommands struct {
+	*program
+
+	task, mode  string
+	yes, dryRun bool
+	timeout     string
+	sites       siteFlags
+}
+
+// command returns "gausskit sdr" and its subcommands.
+func (p *sdrCommands) command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sdr",
 		Short: "Disaster recovery between two clusters at two sites",
@@ -67,26 +68,26 @@ func (p *program) sdrCommand() *cobra.Command {
 			"  gausskit sdr query -X north.xml --partner-xml south.xml",
 		Args: noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if f.task == "" {
+			if p.task == "" {
 				return cmd.Help()
 			}
-			return p.runSDR(cmd, f.task, f)
+			return p.runSDR(cmd, p.task)
 		},
 	}
 	flags := cmd.PersistentFlags()
-	flags.StringVarP(&f.mode, "mode", "m", "", "this cluster's new role: "+gssdr.ModePrimary+" or "+gssdr.ModeStandby)
-	flags.StringVar(&f.timeout, "time-out", "0", "how long to wait, in `seconds` or as a duration such as 2h; 0 waits forever")
-	flags.BoolVarP(&f.yes, "yes", "y", false, "do not ask for confirmation")
-	flags.BoolVarP(&f.dryRun, "dry-run", "n", false, "show the plan and the results of its checks without changing anything")
-	f.sites.add(flags)
-	cmd.Flags().StringVarP(&f.task, "task", "t", "", "the `task`, as for gs_sdr: start, stop, switchover, failover or query")
+	flags.StringVarP(&p.mode, "mode", "m", "", "this cluster's new role: "+gssdr.ModePrimary+" or "+gssdr.ModeStandby)
+	flags.StringVar(&p.timeout, "time-out", "0", "how long to wait, in `seconds` or as a duration such as 2h; 0 waits forever")
+	flags.BoolVarP(&p.yes, "yes", "y", false, "do not ask for confirmation")
+	flags.BoolVarP(&p.dryRun, "dry-run", "n", false, "show the plan and the results of its checks without changing anything")
+	p.sites.add(flags)
+	cmd.Flags().StringVarP(&p.task, "task", "t", "", "the `task`, as for gs_sdr: start, stop, switchover, failover or query")
 	for _, t := range sdrTasks {
 		use := t.name
 		if t.mode {
 			use += " -m ROLE"
 		}
 		cmd.AddCommand(&cobra.Command{Use: use, DisableFlagsInUseLine: true, Short: t.short, Long: t.long, Args: noArguments,
-			RunE: func(cmd *cobra.Command, _ []string) error { return p.runSDR(cmd, t.name, f) }})
+			RunE: func(cmd *cobra.Command, _ []string) error { return p.runSDR(cmd, t.name) }})
 	}
 	for _, c := range []struct{ name, short string }{
 		{sdrQuery, "Show both sites, what a failover would lose, and any task in progress"},
@@ -95,7 +96,7 @@ func (p *program) sdrCommand() *cobra.Command {
 		{sdrAbort, "Roll back an interrupted task"},
 	} {
 		cmd.AddCommand(&cobra.Command{Use: c.name, Short: c.short, Args: noArguments,
-			RunE: func(cmd *cobra.Command, _ []string) error { return p.runSDR(cmd, c.name, f) }})
+			RunE: func(cmd *cobra.Command, _ []string) error { return p.runSDR(cmd, c.name) }})
 	}
 	return cmd
 }
@@ -108,13 +109,13 @@ const (
 )
 
 // runSDR runs the named task on the sites that the flags select.
-func (p *program) runSDR(cmd *cobra.Command, word string, f *sdrFlags) error {
-	limit, err := seconds(f.timeout)
+func (p *sdrCommands) runSDR(cmd *cobra.Command, word string) error {
+	limit, err := seconds(p.timeout)
 	if err != nil {
 		return err
 	}
-	if f.mode != "" && f.mode != gssdr.ModePrimary && f.mode != gssdr.ModeStandby {
-		return usage(fmt.Errorf("-m %q: want %s or %s", f.mode, gssdr.ModePrimary, gssdr.ModeStandby))
+	if p.mode != "" && p.mode != gssdr.ModePrimary && p.mode != gssdr.ModeStandby {
+		return usage(fmt.Errorf("-m %q: want %s or %s", p.mode, gssdr.ModePrimary, gssdr.ModeStandby))
 	}
 	ctx, stop := interruptible(cmd.Context())
 	defer stop()
@@ -123,15 +124,15 @@ func (p *program) runSDR(cmd *cobra.Command, word string, f *sdrFlags) error {
 		ctx, cancel = context.WithTimeout(ctx, limit)
 		defer cancel()
 	}
-	likeTool := f.task != ""
+	likeTool := p.task != ""
 	if word == sdrQuery {
-		return p.withSites(ctx, cmd, &f.sites, func(ctx context.Context, local, other sdr.Site) error {
-			return p.querySDR(ctx, local, other, f.sites.storage, likeTool)
+		return p.withSites(ctx, cmd, func(ctx context.Context, local, other sdr.Site) error {
+			return p.querySDR(ctx, local, other, p.sites.storage, likeTool)
 		})
 	}
 	if word == sdrToken {
-		f.sites.lost, f.sites.name = true, cmp.Or(f.sites.name, "none") // the other site is not contacted
-		return p.withSites(ctx, cmd, &f.sites, func(ctx context.Context, local, _ sdr.Site) error {
+		p.sites.lost, p.sites.name = true, cmp.Or(p.sites.name, "none") // the other site is not contacted
+		return p.withSites(ctx, cmd, func(ctx context.Context, local, _ sdr.Site) error {
 			st, err := local.Look(ctx)
 			if err == nil {
 				_, err = fmt.Fprintln(p.out, sdr.Token{State: st, By: p.actor()})
@@ -140,7 +141,7 @@ func (p *program) runSDR(cmd *cobra.Command, word string, f *sdrFlags) error {
 		})
 	}
 	if word == sdrResume || word == sdrAbort {
-		return p.withSites(ctx, cmd, &f.sites, func(ctx context.Context, local, other sdr.Site) error {
+		return p.withSites(ctx, cmd, func(ctx context.Context, local, other sdr.Site) error {
 			t, err := sdr.Unfinished(ctx, local, other)
 			if err == nil && t == nil {
 				return &codedError{exitRefused, errors.New("no task is in progress")}
@@ -148,22 +149,22 @@ func (p *program) runSDR(cmd *cobra.Command, word string, f *sdrFlags) error {
 			if err != nil {
 				return err
 			}
-			return p.executeSDR(ctx, *t, word, f, local, other)
+			return p.executeSDR(ctx, *t, word, local, other)
 		})
 	}
 	for _, t := range sdrTasks {
 		if t.name != word {
 			continue
 		}
-		if t.mode && f.mode == "" {
+		if t.mode && p.mode == "" {
 			return usage(fmt.Errorf("%s needs this cluster's new role: use -m %s or -m %s", word, gssdr.ModePrimary, gssdr.ModeStandby))
 		}
-		return p.withSites(ctx, cmd, &f.sites, func(ctx context.Context, local, other sdr.Site) error {
-			task, err := t.make(ctx, local, other, f.mode == gssdr.ModePrimary)
+		return p.withSites(ctx, cmd, func(ctx context.Context, local, other sdr.Site) error {
+			task, err := t.make(ctx, local, other, p.mode == gssdr.ModePrimary)
 			if err != nil {
 				return err
 			}
-			return p.executeSDR(ctx, task, word, f, local, other)
+			return p.executeSDR(ctx, task, word, local, other)
 		})
 	}
 	return usage(fmt.Errorf("-t %q: want start, stop, switchover, failover or query", word))

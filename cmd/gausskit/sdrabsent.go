@@ -15,7 +15,7 @@ import (
 // openSite opens one site's store. An unavailable store is not an error, because the other site can
 // still be shown and some tasks can run without this one. The result "away" says why the store is
 // unavailable.
-func (p *program) openSite(ctx context.Context, cfg etcd.Config) (s store, away, err error) {
+func (p *sdrCommands) openSite(ctx context.Context, cfg etcd.Config) (s store, away, err error) {
 	s, err = p.open(ctx, cfg)
 	switch {
 	case errors.Is(err, dcs.ErrInvalid):

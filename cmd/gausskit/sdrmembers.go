@@ -27,7 +27,7 @@ func (f *memberSites) add(flags *pflag.FlagSet) {
 func (f *memberSites) given() bool { return f.config != "" || f.etcd != "" }
 
 // withMembers opens two clusters that gausskit manages.
-func (p *program) withMembers(ctx context.Context, cmd *cobra.Command, f *siteFlags, ask promptSites) (err error) {
+func (p *sdrCommands) withMembers(ctx context.Context, cmd *cobra.Command, ask promptSites) (err error) {
 	if err := p.find(cmd); err != nil {
 		return err
 	}
@@ -36,45 +36,45 @@ func (p *program) withMembers(ctx context.Context, cmd *cobra.Command, f *siteFl
 		return err
 	}
 	there := p.etcd
-	if f.config != "" {
-		file, err := readMember(f.config)
+	if p.sites.config != "" {
+		file, err := readMember(p.sites.config)
 		if err != nil {
 			return usage(err)
 		}
 		if there, err = file.StoreConfig(); err != nil {
 			return usage(err)
 		}
-		f.name = cmp.Or(f.name, file.Cluster)
+		p.sites.name = cmp.Or(p.sites.name, file.Cluster)
 	}
-	if f.etcd != "" {
-		there.Endpoints, there.Dialer = strings.Split(f.etcd, ","), nil
+	if p.sites.etcd != "" {
+		there.Endpoints, there.Dialer = strings.Split(p.sites.etcd, ","), nil
 	}
 	store, away, err := p.openSite(ctx, p.etcd)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
-	if away != nil && (!f.memberSites.given() || f.name == "") {
+	if away != nil && (!p.sites.memberSites.given() || p.sites.name == "") {
 		return away // the partner's name is recorded only in the unavailable store
 	}
 	local := hasite.New(store, p.options.cluster, p.actor())
-	other, err := p.absent(ctx, f, local)
+	other, err := p.absent(ctx, local)
 	if err != nil {
 		return err
 	}
 	if other != nil {
 		return ask(ctx, local, other)
 	}
-	if !f.memberSites.given() {
-		return ask(ctx, local, hasite.New(store, f.name, p.actor()))
+	if !p.sites.memberSites.given() {
+		return ask(ctx, local, hasite.New(store, p.sites.name, p.actor()))
 	}
 	theirs, gone, err := p.openSite(ctx, there)
 	if err != nil {
-		return fmt.Errorf("the store of %s: %w", f.name, err)
+		return fmt.Errorf("the store of %s: %w", p.sites.name, err)
 	}
 	defer func() { err = errors.Join(err, theirs.Close()) }()
 	if away != nil && gone != nil {
 		return away
 	}
-	return ask(ctx, local, hasite.New(theirs, f.name, p.actor()))
+	return ask(ctx, local, hasite.New(theirs, p.sites.name, p.actor()))
 }

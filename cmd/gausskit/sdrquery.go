@@ -39,7 +39,7 @@ type ddrAnswer struct {
 
 // querySDR shows both sites. If likeTool is set, it prints only what gs_sdr -t query or gs_ddr
 // would print. The storage argument is set for clusters on shared storage.
-func (p *program) querySDR(ctx context.Context, local, other sdr.Site, storage gssdr.Storage, likeTool bool) error {
+func (p *sdrCommands) querySDR(ctx context.Context, local, other sdr.Site, storage gssdr.Storage, likeTool bool) error {
 	ctx, cancel := context.WithTimeout(ctx, sitesTimeout(local))
 	defer cancel()
 	s := sdr.Query(ctx, local, other)
@@ -136,7 +136,7 @@ func taskStatusText(t *sdr.TaskStatus, local *sdr.Seen) gssdr.Status {
 }
 
 // writeSDR prints the status of both sites.
-func (p *program) writeSDR(s *sdr.Status) error {
+func (p *sdrCommands) writeSDR(s *sdr.Status) error {
 	t := table{head: []string{"SITE", "ROLE", "WRITES", "SERVERS", "WAL END", "PARTNER"}}
 	for i := range s.Sites {
 		x := &s.Sites[i]
@@ -157,7 +157,7 @@ func (p *program) writeSDR(s *sdr.Status) error {
 		t.add(cell{x.Cluster, bold}, cell{text: string(x.Role)}, writes, cell{text: fmt.Sprintf("%d of %d", alive, len(x.Members))},
 			cell{text: x.End.String()}, cell{text: x.Partner})
 	}
-	t.write(p, p.out)
+	t.write(p.program, p.out)
 	if s.Standby != "" {
 		fmt.Fprintf(p.out, "A failover would lose: %s. WAL to replay first: %s.\n", s.RPO, s.RTO)
 		if !s.Safe.IsZero() {

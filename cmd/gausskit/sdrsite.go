@@ -37,9 +37,9 @@ func (f *siteFlags) add(flags *pflag.FlagSet) {
 type promptSites func(ctx context.Context, local, other sdr.Site) error
 
 // withSites opens both sites for the duration of a query or task.
-func (p *program) withSites(ctx context.Context, cmd *cobra.Command, f *siteFlags, ask promptSites) error {
+func (p *sdrCommands) withSites(ctx context.Context, cmd *cobra.Command, ask promptSites) error {
 	given := 0
-	for _, is := range []bool{f.theirXML != "", f.memberSites.given(), f.token != "", f.lost} {
+	for _, is := range []bool{p.sites.theirXML != "", p.sites.memberSites.given(), p.sites.token != "", p.sites.lost} {
 		if is {
 			given++
 		}
@@ -47,22 +47,22 @@ func (p *program) withSites(ctx context.Context, cmd *cobra.Command, f *siteFlag
 	if given > 1 {
 		return usage(errors.New("these options are mutually exclusive: --partner-xml, --partner-config (or --partner-etcd), --token and --lost"))
 	}
-	if f.xml == "" {
-		return p.withMembers(ctx, cmd, f, ask)
+	if p.sites.xml == "" {
+		return p.withMembers(ctx, cmd, ask)
 	}
 	if err := p.options.complete(cmd, p.env); err != nil {
 		return err
 	}
 	if dir, err := os.MkdirTemp("", "gausskit"); err == nil { // without it, the task is only slower
 		defer os.RemoveAll(dir)
-		f.sockets = dir
+		p.sites.sockets = dir
 	}
-	local, other, err := p.toolSites(ctx, f)
+	local, other, err := p.toolSites(ctx)
 	if err != nil {
 		return err
 	}
 	if other == nil {
-		if other, err = p.absent(ctx, f, local); err != nil {
+		if other, err = p.absent(ctx, local); err != nil {
 			return err
 		}
 	}
@@ -70,31 +70,31 @@ func (p *program) withSites(ctx context.Context, cmd *cobra.Command, f *siteFlag
 }
 
 // absent returns a stand-in for the other site if it will not be contacted, and nil otherwise.
-func (p *program) absent(ctx context.Context, f *siteFlags, local sdr.Site) (sdr.Site, error) {
-	if f.token != "" {
-		return p.readToken(f)
+func (p *sdrCommands) absent(ctx context.Context, local sdr.Site) (sdr.Site, error) {
+	if p.sites.token != "" {
+		return p.readToken()
 	}
-	if f.name == "" {
+	if p.sites.name == "" {
 		st, err := local.Look(ctx)
 		if err != nil {
 			return nil, err
 		}
-		if f.name = st.Partner; f.name == "" {
+		if p.sites.name = st.Partner; p.sites.name == "" {
 			return nil, usage(fmt.Errorf("%s has no partner cluster: name one with --partner", local.Name()))
 		}
 	}
-	if f.lost {
-		return sdr.Lost(f.name), nil
+	if p.sites.lost {
+		return sdr.Lost(p.sites.name), nil
 	}
-	if f.xml != "" {
-		return nil, usage(fmt.Errorf("cannot reach %s: use --partner-xml, --token or --lost", f.name))
+	if p.sites.xml != "" {
+		return nil, usage(fmt.Errorf("cannot reach %s: use --partner-xml, --token or --lost", p.sites.name))
 	}
 	return nil, nil
 }
 
 // readToken reads the token that gausskit sdr printed on the other site.
-func (p *program) readToken(f *siteFlags) (sdr.Site, error) {
-	text := f.token
+func (p *sdrCommands) readToken() (sdr.Site, error) {
+	text := p.sites.token
 	if text == "-" {
 		var err error
 		if text, err = p.lines.ReadString('\n'); err != nil && !errors.Is(err, io.EOF) {
@@ -102,8 +102,8 @@ func (p *program) readToken(f *siteFlags) (sdr.Site, error) {
 		}
 	}
 	t, err := sdr.ParseToken(text)
-	if err == nil && f.name != "" && f.name != t.Name() {
-		err = fmt.Errorf("--partner is %s, but the token is from %s", f.name, t.Name())
+	if err == nil && p.sites.name != "" && p.sites.name != t.Name() {
+		err = fmt.Errorf("--partner is %s, but the token is from %s", p.sites.name, t.Name())
 	}
 	if err != nil {
 		return nil, usage(err)

@@ -26,20 +26,20 @@ type sdrResult struct {
 }
 
 // executeSDR shows a task's plan, asks for confirmation, and runs it or rolls it back.
-func (p *program) executeSDR(ctx context.Context, task sdr.Task, word string, f *sdrFlags, local, other sdr.Site) error {
+func (p *sdrCommands) executeSDR(ctx context.Context, task sdr.Task, word string, local, other sdr.Site) error {
 	r := task.Runner()
-	if f.dryRun {
+	if p.dryRun {
 		return p.drySDR(ctx, r)
 	}
 	fmt.Fprint(p.errOut, planText(task.Plan))
 	r.Confirm = func(_ context.Context, question string) (bool, error) {
 		p.wrapped(p.errOut, "", plain(question), red)
-		if f.yes {
+		if p.yes {
 			return true, nil
 		}
 		return true, p.confirm("Yes?")
 	}
-	if !f.yes && (word == sdrAbort || !asks(task.Plan)) {
+	if !p.yes && (word == sdrAbort || !asks(task.Plan)) {
 		if err := p.confirm("Go ahead?"); err != nil {
 			return err
 		}
@@ -60,7 +60,7 @@ func (p *program) executeSDR(ctx context.Context, task sdr.Task, word string, f 
 	if err := do(ctx); err != nil {
 		return p.interrupted(err, begun)
 	}
-	return p.reportSDR(ctx, word, task, f.sites.storage, local, other)
+	return p.reportSDR(ctx, word, task, p.sites.storage, local, other)
 }
 
 // asks reports whether a plan contains its own confirmation prompt.
@@ -86,7 +86,7 @@ func planText(p plan.Plan) string {
 }
 
 // drySDR prints the result of each step's check.
-func (p *program) drySDR(ctx context.Context, r *plan.Runner) error {
+func (p *sdrCommands) drySDR(ctx context.Context, r *plan.Runner) error {
 	all, err := r.DryRun(ctx)
 	if err != nil {
 		return p.interrupted(err, false)
@@ -135,7 +135,7 @@ func eventText(e plan.Event) string {
 }
 
 // interrupted wraps a task's error with an exit code and with advice on how to continue.
-func (p *program) interrupted(err error, begun bool) error {
+func (p *sdrCommands) interrupted(err error, begun bool) error {
 	switch {
 	case errors.Is(err, plan.ErrOtherPlan):
 		return &codedError{exitRefused, fmt.Errorf("%w. Continue that task with gausskit sdr resume, or roll it back with gausskit sdr abort", err)}
@@ -150,7 +150,7 @@ func (p *program) interrupted(err error, begun bool) error {
 }
 
 // reportSDR prints the status of both sites after a task.
-func (p *program) reportSDR(ctx context.Context, word string, task sdr.Task, storage gssdr.Storage, local, other sdr.Site) error {
+func (p *sdrCommands) reportSDR(ctx context.Context, word string, task sdr.Task, storage gssdr.Storage, local, other sdr.Site) error {
 	s := sdr.Query(ctx, local, other)
 	result := sdrResult{Task: word, Plan: task.Plan.Name, Ended: true, Status: s}
 	if _, isToken := other.(sdr.Token); isToken && s.Sites[0].Unseen == "" {

@@ -49,23 +49,23 @@ func (f *toolSites) add(flags *pflag.FlagSet) {
 
 // toolSites returns the sites that the flags select. The second site is nil if the flags do not
 // name one.
-func (p *program) toolSites(ctx context.Context, f *siteFlags) (local, other sdr.Site, err error) {
-	if f.password != "" {
+func (p *sdrCommands) toolSites(ctx context.Context) (local, other sdr.Site, err error) {
+	if p.sites.password != "" {
 		return nil, nil, usage(errors.New("-W: a password on the command line is visible to every user of this host; use --password-file, or type it at the prompt"))
 	}
-	login := sync.OnceValues(func() (gssdr.Login, error) { return p.login(f) })
-	ours, err := installation(f.xml)
+	login := sync.OnceValues(p.login)
+	ours, err := installation(p.sites.xml)
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := p.findStorage(ctx, f, ours); err != nil {
+	if err := p.findStorage(ctx, ours); err != nil {
 		return nil, nil, err
 	}
-	if f.theirXML == "" {
-		local, err = omsite.New(p.toolConfig(ours, f.name, f, login))
+	if p.sites.theirXML == "" {
+		local, err = omsite.New(p.toolConfig(ours, p.sites.name, login))
 		return local, nil, err
 	}
-	theirs, err := installation(f.theirXML)
+	theirs, err := installation(p.sites.theirXML)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -73,12 +73,12 @@ func (p *program) toolSites(ctx context.Context, f *siteFlags) (local, other sdr
 		return nil, nil, usage(fmt.Errorf("only one of %s and %s is on shared storage (enable_dss): either both or neither must use it", ours.Name, theirs.Name))
 	}
 	if err := disambiguate(&ours, &theirs); err != nil {
-		return nil, nil, usage(fmt.Errorf("%s and %s: %w", f.xml, f.theirXML, err))
+		return nil, nil, usage(fmt.Errorf("%s and %s: %w", p.sites.xml, p.sites.theirXML, err))
 	}
-	if local, err = omsite.New(p.toolConfig(ours, theirs.Name, f, login)); err != nil {
+	if local, err = omsite.New(p.toolConfig(ours, theirs.Name, login)); err != nil {
 		return nil, nil, err
 	}
-	other, err = omsite.New(p.toolConfig(theirs, ours.Name, f, login))
+	other, err = omsite.New(p.toolConfig(theirs, ours.Name, login))
 	return local, other, err
 }
 
@@ -138,7 +138,7 @@ func (h sshHosts) options(host string) (options []string) {
 
 // systemUser returns the operating system user that runs this command. ssh logs in as the same
 // user.
-func (p *program) systemUser() string {
+func (p *sdrCommands) systemUser() string {
 	if me, err := user.Current(); err == nil {
 		return me.Username
 	}
@@ -147,8 +147,8 @@ func (p *program) systemUser() string {
 
 // findStorage determines how a shared-storage cluster's WAL reaches the other site. As with gs_ddr,
 // only the start task takes this from the command line; other tasks query the cluster.
-func (p *program) findStorage(ctx context.Context, f *siteFlags, x gssdr.Installation) error {
-	given := gssdr.Storage(f.disasterType)
+func (p *sdrCommands) findStorage(ctx context.Context, x gssdr.Installation) error {
+	given := gssdr.Storage(p.sites.disasterType)
 	switch {
 	case given != "" && given != gssdr.Dorado && given != gssdr.Stream:
 		return usage(fmt.Errorf("--disaster_type %q: want %s or %s", given, gssdr.Dorado, gssdr.Stream))
@@ -157,16 +157,16 @@ func (p *program) findStorage(ctx context.Context, f *siteFlags, x gssdr.Install
 	case x.DSSHome == "":
 		return nil
 	case given != "":
-		f.storage = given
+		p.sites.storage = given
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, readTimeout+silentMachine)
 	defer cancel()
-	found, err := omsite.FindStorage(ctx, p.toolConfig(x, "", f, nil))
+	found, err := omsite.FindStorage(ctx, p.toolConfig(x, "", nil))
 	if err != nil {
 		return fmt.Errorf("%w: give --disaster_type", err)
 	}
-	f.storage = cmp.Or(found, gssdr.Dorado)
+	p.sites.storage = cmp.Or(found, gssdr.Dorado)
 	return nil
 }
 
@@ -181,15 +181,15 @@ func installation(file string) (x gssdr.Installation, err error) {
 	return x, nil
 }
 
-func (p *program) toolConfig(x gssdr.Installation, partner string, f *siteFlags, login func() (gssdr.Login, error)) omsite.Config {
+func (p *sdrCommands) toolConfig(x gssdr.Installation, partner string, login func() (gssdr.Login, error)) omsite.Config {
 	c := omsite.Config{
-		Name: x.Name, Port: int(x.Port), HasCM: x.HasCM, Storage: f.storage, Partner: partner, Exec: p.exec,
+		Name: x.Name, Port: int(x.Port), HasCM: x.HasCM, Storage: p.sites.storage, Partner: partner, Exec: p.exec,
 		Env:   x.Env(p.systemUser()),
 		Login: func(context.Context) (gssdr.Login, error) { return login() },
 	}
 	ports := map[string]uint16{}
 	if c.Exec == nil {
-		c.Exec, c.Parallel = sshHosts{ports, f.sockets}, len(x.Servers)
+		c.Exec, c.Parallel = sshHosts{ports, p.sites.sockets}, len(x.Servers)
 	}
 	for _, s := range x.Servers {
 		ports[s.SSHIP.String()] = s.SSHPort
@@ -199,24 +199,24 @@ func (p *program) toolConfig(x gssdr.Installation, partner string, f *siteFlags,
 }
 
 // login determines the credentials that the standby site uses to replicate from the primary site.
-func (p *program) login(f *siteFlags) (gssdr.Login, error) {
-	if f.user == "" {
+func (p *sdrCommands) login() (gssdr.Login, error) {
+	if p.sites.user == "" {
 		return gssdr.Login{}, usage(errors.New("the replication user is missing: use -U with a user that has the REPLICATION attribute"))
 	}
-	password, err := p.readPassword(f)
+	password, err := p.readPassword()
 	if err != nil {
 		return gssdr.Login{}, err
 	}
-	return gssdr.NewLogin(f.user, password)
+	return gssdr.NewLogin(p.sites.user, password)
 }
 
-func (p *program) readPassword(f *siteFlags) (string, error) {
-	if f.passwordFile != "" {
-		text, err := os.ReadFile(f.passwordFile)
+func (p *sdrCommands) readPassword() (string, error) {
+	if p.sites.passwordFile != "" {
+		text, err := os.ReadFile(p.sites.passwordFile)
 		line, _, _ := strings.Cut(string(text), "\n")
 		return strings.TrimSuffix(line, "\r"), err
 	}
-	question := fmt.Sprintf("Password of %s: ", plain(f.user))
+	question := fmt.Sprintf("Password of %s: ", plain(p.sites.user))
 	in, ok := p.in.(*os.File)
 	if !ok || !p.screen.in {
 		return p.ask(question)

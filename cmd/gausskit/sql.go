@@ -72,7 +72,12 @@ func addressesOf(s *ha.ClusterStatus, name ha.MemberID) (addresses []string, err
 	return addresses, nil
 }
 
-func (p *program) dsnCommand() *cobra.Command {
+// clientCommands is "gausskit dsn" and "gausskit sql".
+type clientCommands struct {
+	*program
+}
+
+func (p *clientCommands) dsnCommand() *cobra.Command {
 	var dsn member.DSN
 	local, uri := false, false
 	cmd := &cobra.Command{
@@ -123,7 +128,7 @@ func (p *program) dsnCommand() *cobra.Command {
 	return cmd
 }
 
-func (p *program) sqlCommand() *cobra.Command {
+func (p *clientCommands) sqlCommand() *cobra.Command {
 	var database, user string
 	cmd := &cobra.Command{
 		Use:   "sql [STATEMENT] [-- OPTION...]",
@@ -179,7 +184,7 @@ func (p *program) statusWithPrimary(cmd *cobra.Command) (ha.ClusterStatus, error
 	return status, err
 }
 
-func (p *program) runClient(ctx context.Context, cfg *member.Config, to member.DSN, args []string) error {
+func (p *clientCommands) runClient(ctx context.Context, cfg *member.Config, to member.DSN, args []string) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM)
 	defer stop()
 	client, err := cfg.SQLClient(ctx, to, args...)

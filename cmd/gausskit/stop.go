@@ -20,7 +20,7 @@ import (
 // stopTimeout leaves time for a long shutdown checkpoint.
 const stopTimeout = 15 * time.Minute
 
-func (p *program) stopCommand() *cobra.Command {
+func (p *clusterRequests) stopCommand() *cobra.Command {
 	return p.requestCommand(&cobra.Command{
 		Use:   "stop",
 		Short: "Stop all servers of the cluster, without a failover",
@@ -33,7 +33,7 @@ func (p *program) stopCommand() *cobra.Command {
 	})
 }
 
-func (p *program) startCommand() *cobra.Command {
+func (p *clusterRequests) startCommand() *cobra.Command {
 	return p.requestCommand(&cobra.Command{
 		Use:   "start",
 		Short: "Start a stopped cluster with the same primary",

@@ -23,9 +23,20 @@ import (
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
-// storeCommand groups the commands for the embedded store. They talk to the nodes' control
+// storeCommands is "gausskit store", and the step of "gausskit remove" that changes the embedded store.
+type storeCommands struct {
+	*program
+
+	check bool // of status
+
+	// The flags of recover.
+	order    orderFlags
+	on, from string
+}
+
+// command groups the commands for the embedded store. They talk to the nodes' control
 // ports, so they work without a majority.
-func (p *program) storeCommand() *cobra.Command {
+func (p *storeCommands) command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "store",
 		Short: "Inspect, back up and recover the embedded store",
@@ -37,7 +48,7 @@ func (p *program) storeCommand() *cobra.Command {
 }
 
 // withNodes runs f with a client of the embedded store that the member file describes.
-func (p *program) withNodes(cmd *cobra.Command, f func(context.Context, *control.Client, *control.Report) error) error {
+func (p *storeCommands) withNodes(cmd *cobra.Command, f func(context.Context, *control.Client, *control.Report) error) error {
 	if err := p.find(cmd); err != nil {
 		return err
 	}
@@ -92,8 +103,7 @@ func refusedf(format string, args ...any) error {
 	return &codedError{exitRefused, fmt.Errorf(format, args...)}
 }
 
-func (p *program) storeStatusCommand() *cobra.Command {
-	check := false
+func (p *storeCommands) storeStatusCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show the nodes of the embedded store, their roles and their sizes",
@@ -105,18 +115,18 @@ func (p *program) storeStatusCommand() *cobra.Command {
 				} else if err := p.writeJSON(r); err != nil {
 					return err
 				}
-				if check && len(r.Problems) > 0 {
+				if p.check && len(r.Problems) > 0 {
 					return &codedError{exitFound, errors.New("the store is not healthy")}
 				}
 				return nil
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&check, "check", false, "exit with code 7 unless all nodes of the store are healthy")
+	cmd.Flags().BoolVar(&p.check, "check", false, "exit with code 7 unless all nodes of the store are healthy")
 	return cmd
 }
 
-func (p *program) writeStore(r *control.Report) {
+func (p *storeCommands) writeStore(r *control.Report) {
 	fmt.Fprintf(p.out, "store of %s: ", p.paint(bold, p.embedded.Cluster))
 	switch {
 	case r.Leader != "":
@@ -145,13 +155,13 @@ func (p *program) writeStore(r *control.Report) {
 		}
 		t.add(cell{text: n.Name}, cell{text: n.ClientAddress()}, role, cell{text: id}, cell{text: revision}, cell{text: size}, cell{text: snapshot}, cell{text: n.Problem})
 	}
-	t.write(p, p.out)
+	t.write(p.program, p.out)
 	for _, problem := range r.Problems {
 		p.wrapped(p.out, "! ", plain(problem), yellow)
 	}
 }
 
-func (p *program) storeSnapshotCommand() *cobra.Command {
+func (p *storeCommands) storeSnapshotCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "snapshot FILE",
 		Short:   "Save a snapshot of the embedded store to a new file",
@@ -219,9 +229,7 @@ func (p *program) confirmStorePlan(plan storePlan, f orderFlags) (bool, error) {
 	return err == nil, err
 }
 
-func (p *program) storeRecoverCommand() *cobra.Command {
-	var f orderFlags
-	on, from := "", ""
+func (p *storeCommands) storeRecoverCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "recover",
 		Short: "Rebuild the embedded store on one node after its majority is lost for good",
@@ -231,27 +239,27 @@ func (p *program) storeRecoverCommand() *cobra.Command {
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return p.withNodes(cmd, func(ctx context.Context, client *control.Client, r *control.Report) error {
-				snapshot, err := readSnapshot(from)
+				snapshot, err := readSnapshot(p.from)
 				if err != nil {
 					return usage(err)
 				}
 				r = afterRestarts(ctx, client, r)
-				target, err := recoveryTarget(r, strings.ToLower(on), string(p.embedded.Name), from != "")
+				target, err := recoveryTarget(r, strings.ToLower(p.on), string(p.embedded.Name), p.from != "")
 				if err != nil {
 					return err
 				}
-				if ok, err := p.confirmStorePlan(recoveryPlan(p.embedded.Cluster, r, target, from), f); !ok {
+				if ok, err := p.confirmStorePlan(recoveryPlan(p.embedded.Cluster, r, target, p.from), p.order); !ok {
 					return err
 				}
-				return p.recoverStore(ctx, client, target, snapshot, f.limit)
+				return p.recoverStore(ctx, client, target, snapshot, p.order.limit)
 			})
 		},
 	}
-	cmd.Flags().StringVar(&on, "on", "", "`member` whose node becomes the only voter (default: the one with the newest data)")
-	cmd.Flags().StringVar(&from, "from", "", "restore from this snapshot `file` instead of the chosen node's data")
-	cmd.Flags().BoolVarP(&f.yes, "yes", "y", false, "do not ask for confirmation")
-	cmd.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "show the plan and its risk without changing anything")
-	cmd.Flags().DurationVar(&f.limit, "timeout", time.Minute, "how long to wait for the new store; 0 waits forever")
+	cmd.Flags().StringVar(&p.on, "on", "", "`member` whose node becomes the only voter (default: the one with the newest data)")
+	cmd.Flags().StringVar(&p.from, "from", "", "restore from this snapshot `file` instead of the chosen node's data")
+	cmd.Flags().BoolVarP(&p.order.yes, "yes", "y", false, "do not ask for confirmation")
+	cmd.Flags().BoolVarP(&p.order.dryRun, "dry-run", "n", false, "show the plan and its risk without changing anything")
+	cmd.Flags().DurationVar(&p.order.limit, "timeout", time.Minute, "how long to wait for the new store; 0 waits forever")
 	return cmd
 }
 
@@ -359,7 +367,7 @@ func recoveredMeanwhile(ctx context.Context, client *control.Client, target *con
 	return true
 }
 
-func (p *program) recoverStore(ctx context.Context, client *control.Client, target *control.Node, snapshot []byte, timeout time.Duration) error {
+func (p *storeCommands) recoverStore(ctx context.Context, client *control.Client, target *control.Node, snapshot []byte, timeout time.Duration) error {
 	if timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, timeout)

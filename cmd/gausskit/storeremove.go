@@ -18,7 +18,7 @@ import (
 // alsoRemovesVote makes "gausskit remove" also remove the member's vote in the embedded store. The
 // vote is removed last, so nothing changes if the member's removal is refused. If only the removal
 // of the vote fails, the command can be run again.
-func (p *program) alsoRemovesVote(cmd *cobra.Command) *cobra.Command {
+func (p *storeCommands) alsoRemovesVote(cmd *cobra.Command) *cobra.Command {
 	removeRecords := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := p.find(cmd); err != nil {
@@ -69,7 +69,7 @@ func (p *program) alsoRemovesVote(cmd *cobra.Command) *cobra.Command {
 
 // hasRecords reports whether the store has records of a member. It returns false for a witness, and
 // for a member that was removed over HTTP.
-func (p *program) hasRecords(ctx context.Context, name ha.MemberID) (found bool, err error) {
+func (p *storeCommands) hasRecords(ctx context.Context, name ha.MemberID) (found bool, err error) {
 	err = p.withStore(ctx, func(ctx context.Context, store dcs.Store) error {
 		status, err := p.readStatus(ctx, store)
 		found = slices.ContainsFunc(status.Members, func(m ha.MemberReport) bool { return m.Name == name })

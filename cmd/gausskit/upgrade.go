@@ -17,10 +17,16 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-func (p *program) upgradeCommand() *cobra.Command {
-	var to int
-	var undo, force, status, commit bool
-	var f orderFlags
+// upgradeCommand is "gausskit upgrade".
+type upgradeCommand struct {
+	*program
+
+	to                          int
+	undo, force, status, commit bool
+	order                       orderFlags
+}
+
+func (p *upgradeCommand) command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "upgrade",
 		Short: "Upgrade the database servers to a new minor or major release",
@@ -32,15 +38,15 @@ func (p *program) upgradeCommand() *cobra.Command {
 		Args:    count(0, 0, "no arguments (use --to for a major version)"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch major := cmd.Flags().Changed("to"); {
-			case major && to <= 0:
+			case major && p.to <= 0:
 				return usage(errors.New("--to needs a major version, such as 18"))
-			case force && !undo:
+			case p.force && !p.undo:
 				return usage(errors.New("--force needs --undo"))
-			case undo && (major || status):
+			case p.undo && (major || p.status):
 				return usage(errors.New("--undo cannot be combined with --to or --status"))
-			case commit && (major || status || undo):
+			case p.commit && (major || p.status || p.undo):
 				return usage(errors.New("--commit cannot be combined with --to, --status or --undo"))
-			case undo && f.dryRun && !force:
+			case p.undo && p.order.dryRun && !p.force:
 				return usage(errors.New("--undo cannot be combined with --dry-run, except with --force"))
 			}
 			if err := p.find(cmd); err != nil {
@@ -54,23 +60,23 @@ func (p *program) upgradeCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				client := upgrade.Client{Store: store, Cluster: admin.Cluster(), Actor: p.actor(), Reason: f.reason}
+				client := upgrade.Client{Store: store, Cluster: admin.Cluster(), Actor: p.actor(), Reason: p.order.reason}
 				latest, err := client.Status(ctx)
 				switch {
 				case err != nil:
 					return err
-				case commit:
-					return p.upgrade(ctx, client, "commit the upgrade", client.Commit, 0, f)
-				case undo && latest.ToRelease != "":
-					return p.upgrade(ctx, client, "undo the upgrade", client.Revert, 0, f)
-				case !undo && !status:
-					return p.upgrade(ctx, client, "upgrade", client.Minor, to, f)
+				case p.commit:
+					return p.upgrade(ctx, client, "commit the upgrade", client.Commit, 0)
+				case p.undo && latest.ToRelease != "":
+					return p.upgrade(ctx, client, "undo the upgrade", client.Revert, 0)
+				case !p.undo && !p.status:
+					return p.upgrade(ctx, client, "upgrade", client.Minor, p.to)
 				}
-				if force {
-					return p.abandonUpgrade(ctx, client, f)
+				if p.force {
+					return p.abandonUpgrade(ctx, client)
 				}
-				if undo {
-					if err := awaitUpgrade(ctx, f.limit, fixedAdvice("gausskit upgrade --status shows whether the upgrade was undone"), client.Undo); err != nil {
+				if p.undo {
+					if err := awaitUpgrade(ctx, p.order.limit, fixedAdvice("gausskit upgrade --status shows whether the upgrade was undone"), client.Undo); err != nil {
 						return err
 					}
 				}
@@ -78,19 +84,19 @@ func (p *program) upgradeCommand() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().IntVar(&to, "to", 0, "upgrade PostgreSQL to this major `version`, such as 18")
-	cmd.Flags().BoolVar(&undo, "undo", false, "cancel a major upgrade of PostgreSQL if pg_upgrade has not finished yet, or an uncommitted upgrade of openGauss")
-	cmd.Flags().BoolVar(&commit, "commit", false, "complete an upgrade of openGauss, which can then no longer be undone")
-	cmd.Flags().BoolVar(&force, "force", false, "with --undo: return to the old version after the commit, if the primary was lost before any standby had the new one")
-	cmd.Flags().BoolVar(&status, "status", false, "show the latest upgrade that changes the system catalogs, and whether it can be undone")
-	f.add(cmd, 0)
+	cmd.Flags().IntVar(&p.to, "to", 0, "upgrade PostgreSQL to this major `version`, such as 18")
+	cmd.Flags().BoolVar(&p.undo, "undo", false, "cancel a major upgrade of PostgreSQL if pg_upgrade has not finished yet, or an uncommitted upgrade of openGauss")
+	cmd.Flags().BoolVar(&p.commit, "commit", false, "complete an upgrade of openGauss, which can then no longer be undone")
+	cmd.Flags().BoolVar(&p.force, "force", false, "with --undo: return to the old version after the commit, if the primary was lost before any standby had the new one")
+	cmd.Flags().BoolVar(&p.status, "status", false, "show the latest upgrade that changes the system catalogs, and whether it can be undone")
+	p.order.add(cmd, 0)
 	return cmd
 }
 
 // upgrade plans, confirms and runs an upgrade to a major version, or the plan from rolling if to is 0.
-func (p *program) upgrade(ctx context.Context, client upgrade.Client, what string, rolling func(context.Context) (plan.Plan, error), to int, f orderFlags) error {
+func (p *upgradeCommand) upgrade(ctx context.Context, client upgrade.Client, what string, rolling func(context.Context) (plan.Plan, error), to int) error {
 	var todo plan.Plan
-	err := awaitUpgrade(ctx, f.limit, fixedAdvice("the checks did not finish, and nothing was changed"), func(ctx context.Context) (err error) {
+	err := awaitUpgrade(ctx, p.order.limit, fixedAdvice("the checks did not finish, and nothing was changed"), func(ctx context.Context) (err error) {
 		if to == 0 {
 			todo, err = rolling(ctx)
 			return err
@@ -102,14 +108,14 @@ func (p *program) upgrade(ctx context.Context, client upgrade.Client, what strin
 	if err != nil {
 		return fmt.Errorf("cannot %s: %w", what, err)
 	}
-	runs := !f.dryRun && len(todo.Steps) > 0
+	runs := !p.order.dryRun && len(todo.Steps) > 0
 	before := phaseAfterWait(ctx, client)
 	if runs {
 		advice := fixedAdvice("run the command again to upgrade the remaining servers")
 		if to != 0 {
 			advice = func() string { return majorAdvice(phaseAfterWait(ctx, client)) }
 		}
-		if err := p.runUpgrade(ctx, todo, advice, f); err != nil {
+		if err := p.runUpgrade(ctx, todo, advice); err != nil {
 			return err
 		}
 	}
@@ -127,33 +133,33 @@ func (p *program) upgrade(ctx context.Context, client upgrade.Client, what strin
 }
 
 // abandonUpgrade plans, confirms and runs the return to the old version after the commit.
-func (p *program) abandonUpgrade(ctx context.Context, client upgrade.Client, f orderFlags) error {
+func (p *upgradeCommand) abandonUpgrade(ctx context.Context, client upgrade.Client) error {
 	todo, err := client.Abandon(ctx)
 	switch {
 	case err != nil:
 		return fmt.Errorf("cannot undo the upgrade: %w", err)
-	case f.dryRun && p.options.output == outputJSON:
+	case p.order.dryRun && p.options.output == outputJSON:
 		return p.writeJSON(map[string]any{"name": todo.Name, "steps": stepTexts(todo), "notes": todo.Notes, "done": false})
-	case f.dryRun:
+	case p.order.dryRun:
 		p.writeUpgradePlan(p.out, todo)
 		return nil
 	}
-	if err := p.runUpgrade(ctx, todo, fixedAdvice("see gausskit upgrade --status and gausskit status"), f); err != nil {
+	if err := p.runUpgrade(ctx, todo, fixedAdvice("see gausskit upgrade --status and gausskit status")); err != nil {
 		return err
 	}
 	return p.showUpgrade(ctx, client)
 }
 
 // runUpgrade confirms and runs a plan. The advice is shown if the command stops waiting.
-func (p *program) runUpgrade(ctx context.Context, todo plan.Plan, advice func() string, f orderFlags) error {
+func (p *upgradeCommand) runUpgrade(ctx context.Context, todo plan.Plan, advice func() string) error {
 	p.writeUpgradePlan(p.errOut, todo)
-	if !f.yes {
+	if !p.order.yes {
 		if err := p.confirm("Go ahead?"); err != nil {
 			return err
 		}
 	}
 	began := time.Now()
-	return awaitUpgrade(ctx, f.limit, advice, func(ctx context.Context) error {
+	return awaitUpgrade(ctx, p.order.limit, advice, func(ctx context.Context) error {
 		return upgrade.Run(ctx, todo, func(e plan.Event) {
 			switch at := fmt.Sprintf("%6.1f s  ", time.Since(began).Seconds()); e.Kind {
 			case plan.EventBegun:
@@ -212,7 +218,7 @@ func stepTexts(todo plan.Plan) []string {
 	return texts
 }
 
-func (p *program) writeUpgradePlan(w io.Writer, todo plan.Plan) {
+func (p *upgradeCommand) writeUpgradePlan(w io.Writer, todo plan.Plan) {
 	fmt.Fprintln(w, plain(todo.Name))
 	for i, text := range stepTexts(todo) {
 		p.wrapped(w, fmt.Sprintf("%3d. ", i+1), plain(text), plainStyle)
@@ -234,7 +240,7 @@ func catalogAdvice(phase upgrade.Phase) string {
 }
 
 // showUpgrade prints the latest upgrade that changes the system catalogs.
-func (p *program) showUpgrade(ctx context.Context, client upgrade.Client) error {
+func (p *upgradeCommand) showUpgrade(ctx context.Context, client upgrade.Client) error {
 	r, err := client.Status(ctx)
 	if err != nil {
 		return err

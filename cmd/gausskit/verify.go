@@ -20,12 +20,16 @@ import (
 	"github.com/gausskit/gausskit/internal/data/verify"
 )
 
-func (p *program) verifyCommand() *cobra.Command {
-	var (
-		o       verify.Options
-		members []string
-		rate    string
-	)
+// verifyCommand is "gausskit verify".
+type verifyCommand struct {
+	*program
+
+	request verify.Options
+	members []string
+	rate    string
+}
+
+func (p *verifyCommand) command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify",
 		Short: "Check that all members hold the same, readable data",
@@ -34,26 +38,26 @@ func (p *program) verifyCommand() *cobra.Command {
 		Example: "  gausskit verify --quick\n  gausskit verify --max-rate 50MB\n  gausskit verify --database shop --table public.orders",
 		Args:    count(0, 0, "no arguments (use --member, --database or --table)"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := completeVerifyOptions(cmd, &o, rate); err != nil {
+			if err := completeVerifyOptions(cmd, &p.request, p.rate); err != nil {
 				return usage(err)
 			}
 			if err := p.find(cmd); err != nil {
 				return err
 			}
 			return p.withStore(cmd.Context(), func(ctx context.Context, store dcs.Store) error {
-				o.Store = store
-				return p.verify(ctx, o, members)
+				p.request.Store = store
+				return p.verify(ctx, p.request, p.members)
 			})
 		},
 	}
 	flags := cmd.Flags()
-	flags.BoolVar(&o.Quick, "quick", false, "only sample each relation on each member, and compare no rows")
-	flags.StringArrayVar(&members, "member", nil, "check only the primary and this `member` (repeatable)")
-	flags.StringArrayVar(&o.Databases, "database", nil, "check only this `database` (repeatable)")
-	flags.StringArrayVar(&o.Tables, "table", nil, "check only this `schema.table`, with its indexes (repeatable)")
-	flags.BoolVar(&o.AllIndexed, "heapallindexed", false, "also check that every row has its B-tree entries (slower)")
-	flags.StringVar(&rate, "max-rate", "", "check at most this `size` per second on each member, such as 50MB (default no limit)")
-	flags.DurationVar(&o.Wait, "max-wait", verify.DefaultWait, "how long a standby may take to replay the primary's WAL")
+	flags.BoolVar(&p.request.Quick, "quick", false, "only sample each relation on each member, and compare no rows")
+	flags.StringArrayVar(&p.members, "member", nil, "check only the primary and this `member` (repeatable)")
+	flags.StringArrayVar(&p.request.Databases, "database", nil, "check only this `database` (repeatable)")
+	flags.StringArrayVar(&p.request.Tables, "table", nil, "check only this `schema.table`, with its indexes (repeatable)")
+	flags.BoolVar(&p.request.AllIndexed, "heapallindexed", false, "also check that every row has its B-tree entries (slower)")
+	flags.StringVar(&p.rate, "max-rate", "", "check at most this `size` per second on each member, such as 50MB (default no limit)")
+	flags.DurationVar(&p.request.Wait, "max-wait", verify.DefaultWait, "how long a standby may take to replay the primary's WAL")
 	return cmd
 }
 
@@ -77,7 +81,7 @@ func completeVerifyOptions(cmd *cobra.Command, o *verify.Options, rate string) e
 	return nil
 }
 
-func (p *program) verify(ctx context.Context, o verify.Options, only []string) error {
+func (p *verifyCommand) verify(ctx context.Context, o verify.Options, only []string) error {
 	admin, err := p.admin(o.Store)
 	if err != nil {
 		return err

@@ -13,7 +13,7 @@ import (
 )
 
 // verifyProgress returns a function that prints a line of progress every few seconds.
-func (p *program) verifyProgress() func(verify.Progress) {
+func (p *verifyCommand) verifyProgress() func(verify.Progress) {
 	interval := 30 * time.Second
 	if p.screen.out {
 		interval = 3 * time.Second
@@ -35,7 +35,7 @@ func (p *program) verifyProgress() func(verify.Progress) {
 
 func mebibytes(n int64) string { return fmt.Sprintf("%.0f MiB", float64(n)/(1<<20)) }
 
-func (p *program) writeVerifyResult(o verify.Options, result verify.Result, elapsed time.Duration, failure error) error {
+func (p *verifyCommand) writeVerifyResult(o verify.Options, result verify.Result, elapsed time.Duration, failure error) error {
 	if p.options.output == outputJSON {
 		result.Findings = append([]verify.Finding{}, result.Findings...)
 		report := struct {

@@ -22,7 +22,12 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-func (p *program) watchCommand() *cobra.Command {
+// watchCommand is "gausskit watch".
+type watchCommand struct {
+	*program
+}
+
+func (p *watchCommand) command() *cobra.Command {
 	return &cobra.Command{
 		Use:   "watch",
 		Short: "Show the cluster live, until Ctrl-C",
@@ -71,7 +76,7 @@ const maxEvents = 200
 
 // watch follows the cluster until the user interrupts it. It watches the store directly, so that it
 // can mark the view as outdated when the store is unavailable.
-func (p *program) watch(ctx context.Context, store dcs.Store) error {
+func (p *watchCommand) watch(ctx context.Context, store dcs.Store) error {
 	var l live
 	tick := time.NewTicker(time.Second) // also picks up a resized window
 	defer tick.Stop()
@@ -125,10 +130,10 @@ func (p *program) watch(ctx context.Context, store dcs.Store) error {
 }
 
 // onScreen reports whether watch draws a full-screen view.
-func (p *program) onScreen() bool { return p.screen.size != nil && p.options.output != outputJSON }
+func (p *watchCommand) onScreen() bool { return p.screen.size != nil && p.options.output != outputJSON }
 
 // learn applies an update from the store. Without a full-screen view, it prints the changes.
-func (p *program) learn(l *live, keys ha.Keys, u dcs.Update) error {
+func (p *watchCommand) learn(l *live, keys ha.Keys, u dcs.Update) error {
 	c, err := (*ha.Cluster)(nil), u.Err
 	if err == nil {
 		c, err = keys.Decode(u.Snapshot)
@@ -169,7 +174,7 @@ func (p *program) learn(l *live, keys ha.Keys, u dcs.Update) error {
 }
 
 // draw redraws the screen by overwriting each line, which avoids flicker.
-func (p *program) draw(l *live) {
+func (p *watchCommand) draw(l *live) {
 	width, height, ok := p.screen.size()
 	if !ok {
 		return
@@ -182,7 +187,7 @@ func (p *program) draw(l *live) {
 }
 
 // screenLines returns the view, followed by as many recent changes as fit.
-func (p *program) screenLines(l *live, width, height int) []string {
+func (p *watchCommand) screenLines(l *live, width, height int) []string {
 	var b bytes.Buffer
 	if l.status == nil {
 		fmt.Fprintf(&b, "%s: waiting for the store\n", p.options.cluster)
@@ -212,7 +217,7 @@ func (p *program) screenLines(l *live, width, height int) []string {
 }
 
 // writeLive prints the final status on the normal screen when the user exits.
-func (p *program) writeLive(l *live) {
+func (p *watchCommand) writeLive(l *live) {
 	if l.status != nil {
 		p.writeHeading(p.out, l.status)
 		p.writeMembers(p.out, l.status)

@@ -75,7 +75,7 @@ func TestWatchPrintsChanges(t *testing.T) {
 func TestWatchMarksStaleData(t *testing.T) {
 	l := newLab(t)
 	l.records(night())
-	p := l.program(screen{}, "", io.Discard, io.Discard)
+	p := watchCommand{program: l.program(screen{}, "", io.Discard, io.Discard)}
 	p.options.cluster = "orders"
 	records, err := l.store.Load(t.Context(), ha.KeysOf("orders").State())
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 )
 
 // zonePlanner plans a switchover to the first member of a zone that can take over.
-func (p *program) zonePlanner(admin *ha.Admin, o ha.Order, zone string) planner {
+func (p *primaryRequests) zonePlanner(admin *ha.Admin, o ha.Order, zone string) planner {
 	return func(ctx context.Context) (ha.Plan, error) {
 		ctx, cancel := context.WithTimeout(ctx, readTimeout)
 		defer cancel()
