@@ -25,6 +25,9 @@ func (c *Cluster) countsOn(name MemberID) bool {
 	if c.Reign.Holder == name {
 		return true
 	}
+	if c.GrantRev == 0 && c.ledLast(name) {
+		return true // its successor was never promoted, and with asynchronous replication no rule names it
+	}
 	for i := range c.Rules {
 		if r := &c.Rules[i]; r.Primary == name || (r.K > 0 && slices.Contains(r.Members, name)) {
 			return true

@@ -111,7 +111,8 @@ func hasNoVote(in *ha.Input, c *ha.Cluster) bool {
 // synchronous replication rule. A forced failover can make that true even for a non-promotable
 // member.
 func ruled(c *ha.Cluster, name ha.MemberID) bool {
-	return c.Reign.Holder == name || slices.ContainsFunc(c.Rules, func(r ha.SyncRule) bool { return r.Primary == name })
+	notReplaced := c.Reign.Holder == name || (c.GrantRev == 0 && led(c, name))
+	return notReplaced || slices.ContainsFunc(c.Rules, func(r ha.SyncRule) bool { return r.Primary == name })
 }
 
 // led reports whether the records show a member as the last primary: the holder of the latest term,
