@@ -113,7 +113,7 @@ func (c *Cluster) owesPosition(m *Member) bool {
 	if !c.elects() || !c.hasDatabase(m) || e.final(m) {
 		return false
 	}
-	if m.staysOut(c) || m.abstains(c) {
+	if m.staysOut(c) || m.abstains(c) || c.othersCover(m) {
 		return false
 	}
 	last := c.Member(r.Holder)
@@ -122,6 +122,23 @@ func (c *Cluster) owesPosition(m *Member) bool {
 	}
 	canVote := m.Status.Short == 0 && !m.Down()
 	return c.shortOfSaved(last) || m.Status.Timeline > last.Status.Timeline || (c.Recovery.Restored && canVote)
+}
+
+// othersCover reports whether the other members' positions replace that of a member which has lost WAL, and therefore
+// never reports one. Whatever the synchronous set was, a confirmed write is on two members, so it is on one of the others.
+// The last primary may have acknowledged writes alone, and with a restored store the others may have lost WAL too.
+func (c *Cluster) othersCover(m *Member) bool {
+	e, s := elector{c: c}, &m.Status
+	withholdsVote := s.Short != 0 && !s.ShortVotes && confirming(c.Rules)
+	if !withholdsVote || c.Recovery.Restored || c.lastPrimary() == m.Name {
+		return false
+	}
+	top, had := e.top(), position{max(s.Timeline, s.Reached.Timeline), max(s.LSN, s.Short)}
+	isCovered := func(other *Member) bool {
+		answered := e.final(other) || other.staysOut(c) || other.abstains(c)
+		return answered && c.hasDatabase(other) && other.position().compare(top) <= 0
+	}
+	return had.compare(top) <= 0 && !c.has(func(other *Member) bool { return other.Name != m.Name && !isCovered(other) })
 }
 
 // shortOfSaved reports whether a member lacks WAL that the saved records say it should have,
