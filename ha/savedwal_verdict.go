@@ -25,7 +25,19 @@ func (v Verdict) final() bool {
 
 // promotions returns the entries of the history in which a new timeline was started.
 func promotions(entries []TermEntry) []TermEntry {
-	return slices.CompactFunc(slices.Clone(entries), func(a, b TermEntry) bool { return a.Timeline == b.Timeline })
+	terms := slices.DeleteFunc(slices.Clone(entries), func(e TermEntry) bool { return e.precedesClusterPromotion(entries) })
+	return slices.CompactFunc(terms, func(a, b TermEntry) bool { return a.Timeline == b.Timeline })
+}
+
+// precedesClusterPromotion reports whether this is a main standby's term, and the next primary came from the promotion
+// of the cluster. Such a term shows a timeline of the source, and has no verdict. The promotion accepts the loss of the
+// WAL that the source lacked, whether or not the main standby had changed before. The first term is kept; see overlooked.
+func (e *TermEntry) precedesClusterPromotion(entries []TermEntry) bool {
+	if !e.Main || e.Term == 1 {
+		return false
+	}
+	next := slices.IndexFunc(entries, func(later TermEntry) bool { return later.Term > e.Term && !later.Main })
+	return next >= 0 && entries[next].Cause == causeClusterPromoted
 }
 
 // replacingTerms returns the promotions that made the saved WAL obsolete, oldest first. The list starts
@@ -54,20 +66,24 @@ func replacingFailovers(entries []TermEntry, s *SavedWAL) (terms []TermEntry, co
 	if len(terms) < 2 || terms[0].Parent != 0 {
 		return terms, complete
 	}
-	if first := &terms[0]; s.Timeline >= first.Timeline && s.Fork >= first.Start && s.writtenSince(entries, first.Term) {
+	if first := &terms[0]; s.Timeline >= first.Timeline && s.Fork >= first.Start && s.writtenSince(entries, first) {
 		return terms[1:], complete
 	}
 	return terms, complete
 }
 
-// writtenSince reports whether an election up to the given term saw the member without any of the saved WAL.
+// writtenSince reports whether the history up to the first promotion shows the member without any of the saved WAL.
 // That WAL cannot be from before the cluster's records began.
-func (s *SavedWAL) writtenSince(entries []TermEntry, term Term) bool {
+func (s *SavedWAL) writtenSince(entries []TermEntry, first *TermEntry) bool {
+	// A manager that restarted between its election and the promotion records no candidates, but still its own position.
+	if first.Holder == s.Member && first.LSN != 0 && first.LSN <= s.Fork {
+		return true
+	}
 	lackedIt := func(v Verdict) bool {
 		reliable := v.Timeline != 0 && (v.final() || v.Timeline < s.Timeline)
 		return v.Member == s.Member && reliable && position{v.Timeline, v.LSN}.compare(position{s.ForkTimeline, s.Fork}) <= 0
 	}
-	return slices.ContainsFunc(entries, func(e TermEntry) bool { return e.Term <= term && slices.ContainsFunc(e.Candidates, lackedIt) })
+	return slices.ContainsFunc(entries, func(e TermEntry) bool { return e.Term <= first.Term && slices.ContainsFunc(e.Candidates, lackedIt) })
 }
 
 // holdReason returns the reason why a rejoin must wait for an operator, or "" if the member may

@@ -4,6 +4,8 @@
 package hatest
 
 import (
+	"cmp"
+	"encoding/json"
 	"slices"
 
 	"github.com/gausskit/gausskit/ha"
@@ -39,6 +41,38 @@ func (j *judge) held(m *member, why error) {
 	if !justified && j.doubles == 0 && !j.c.opt.Shadow {
 		j.fail("hold: %s waits for an operator after ordinary failures: %v", m.name, why)
 	}
+}
+
+// mayPredateCluster reports whether the member's commits look exactly like those of a primary from before the cluster's
+// first term, so that it must wait. That is so if they follow the first promotion, the upstream has nothing of that
+// promotion's timeline to compare them with, and the history has no earlier position of the member. A server that had
+// been promoted at the same position outside the cluster could have the same timeline number and the same history file.
+func (r *rejoin) mayPredateCluster() bool {
+	first, found := r.m.c.firstPromotion()
+	if !found || first.Parent != 0 || first.Holder == r.m.name {
+		return false
+	}
+	wasSeen := slices.ContainsFunc(first.Candidates, func(v ha.Verdict) bool { return v.Member == r.m.name && v.Timeline != 0 })
+	return !wasSeen && r.m.db.hasTimeline(first.Timeline) && !r.up.db.hasTimeline(first.Timeline)
+}
+
+// firstPromotion returns the oldest entry of the history.
+func (c *Cluster) firstPromotion() (first ha.TermEntry, found bool) {
+	var terms []ha.TermEntry
+	for _, stored := range c.store.tree.Load(c.keys.History()).Entries {
+		var e ha.TermEntry
+		if json.Unmarshal(stored.Value, &e) == nil {
+			terms = append(terms, e)
+		}
+	}
+	if len(terms) == 0 {
+		return first, false
+	}
+	return slices.MinFunc(terms, func(a, b ha.TermEntry) int { return cmp.Compare(a.Term, b.Term) }), true
+}
+
+func (db *database) hasTimeline(timeline uint32) bool {
+	return slices.ContainsFunc(db.log[:db.flushed], func(r record) bool { return r.timeline == timeline })
 }
 
 // destroys is called before a rejoin rewinds or replaces a member's data.

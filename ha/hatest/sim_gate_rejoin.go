@@ -54,7 +54,9 @@ func (r *rejoin) admit(a *ha.Action) (keeps bool, err error) {
 	switch {
 	case errors.Is(err, ha.ErrDataAtRisk):
 		m.awaitOperator()
-		m.c.judge.held(m, err)
+		if !r.mayPredateCluster() {
+			m.c.judge.held(m, err)
+		}
 	case err == nil && act != custody.Resume:
 		m.c.judge.destroys(r)
 	}
