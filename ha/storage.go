@@ -378,6 +378,9 @@ func (d storageArbiter) dutyJoining() {
 		d.setProblem(cause.CannotFollow, "the cluster follows another one, and this member's engine cannot start its server in standby cluster mode")
 	case d.followsByOther():
 		d.setProblem(cause.StorageNotTaken, "another tool has made the storage follow another cluster: promote it with that tool, or forget this cluster and start its managers as a standby cluster")
+		if x != nil && d.givesUp() {
+			d.deregister() // a server that has kept running shows that no tool was at work; see madeMainStandby
+		}
 	case first && !d.remote.isRecent(d.remote.source.LookedAt):
 	case first && d.remote.source.Best.Writable:
 		d.setProblem(cause.Replaced, fmt.Sprintf("%s at %s has replaced this cluster and accepts writes, so no server is started here", d.c.Partner.Cluster, d.remote.source.Best.Address))

@@ -158,6 +158,7 @@ func (c *Cluster) attend() {
 		c.Order(p.Order)
 	}
 	c.releaseHolds(r)
+	c.promoteStorage()
 	c.after(int64(time.Second), c.attend)
 }
 

@@ -30,6 +30,8 @@ type volume struct {
 
 	following bool // the control file marks a standby cluster, so the next reform creates a main standby
 	clean     bool // the last primary shut down cleanly
+	lateMark  bool // a start that was ordered before the cluster's promotion has set following since
+	unwatched bool // no manager can rule out that another tool has set it; see noteUnwatched
 }
 
 // sharer holds the in-memory state of a member's servers on shared storage, from their start until
@@ -332,7 +334,8 @@ func (m *member) startSharing(following bool) error {
 		return err
 	}
 	m.sharer = sharer{failing: m.sharer.failing, asleep: m.sharer.asleep, since: m.c.now, reform: m.c.now, following: following}
-	if m.c.volume.following = following; following { // each server that starts sets this for the whole cluster
+	m.c.markStorage(following) // each server that starts sets this for the whole cluster
+	if following {
 		m.tell("servers up as those of a standby cluster")
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
 // twin is a simple model of another site's storage and its cluster (Options.Storage with
@@ -238,9 +239,49 @@ func (t *twin) switchBack(bound time.Duration) {
 	}
 }
 
+// markStorage records in the control file whether the storage belongs to a standby cluster.
+func (c *Cluster) markStorage(following bool) {
+	v := &c.volume
+	v.following = following
+	v.lateMark = following && !c.follows()
+	v.unwatched = v.unwatched && v.lateMark
+}
+
+// noteUnwatched records that the managers can no longer tell a late start from the work of another tool. That tool stops
+// all servers before it makes the storage follow. Only a manager that has watched a running server ever since, or that
+// finds its server still running as the primary, can rule it out.
+func (c *Cluster) noteUnwatched() {
+	watches := func(m *member) bool { return m.alive && !m.frozen && m.db.running }
+	watchesPrimary := func(m *member) bool { return watches(m) && m.db.role == ha.RolePrimary }
+	switch v := &c.volume; {
+	case !v.lateMark:
+	case !slices.ContainsFunc(c.members, watches):
+		v.unwatched = true
+	case slices.ContainsFunc(c.members, watchesPrimary):
+		v.unwatched = false
+	}
+}
+
+// promoteStorage acts as the managers advise if they leave the servers stopped for that reason: it promotes the storage
+// with the database's own tool. The managers must not do so, because the other site may have taken over in the meantime.
+func (c *Cluster) promoteStorage() {
+	waits := func(m *member) bool { return m.alive && m.machine.ProblemCode == cause.StorageNotTaken }
+	if !c.volume.unwatched || !slices.ContainsFunc(c.members, waits) {
+		return
+	}
+	c.tell("the operator stops all servers and promotes the storage")
+	for _, m := range c.members {
+		if m.db.running {
+			m.killServer()
+		}
+	}
+	c.markStorage(false)
+}
+
 // twinCheck runs after every event. It checks that no server of a standby cluster runs in primary
 // cluster mode (rule F8) or accepts writes (F1), and that only one site writes (F7).
 func (j *judge) twinCheck() {
+	j.c.noteUnwatched()
 	t, follows := &j.c.twin, j.c.store.records().FollowingRev != 0
 	for _, m := range j.c.members {
 		switch {
