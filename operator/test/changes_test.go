@@ -251,7 +251,7 @@ func (d *database) archived() (target time.Time, rows []int64) {
 		}
 		return nil
 	})
-	rows = d.writer.rows()
+	rows = d.writer.Rows()
 	target = time.Now().Add(time.Second).Truncate(time.Second).Add(time.Second)
 	d.await(5*time.Second, func() error {
 		if time.Now().Before(target.Add(100 * time.Millisecond)) {
@@ -285,7 +285,7 @@ func restore(d *database) {
 		compare = func(dsn string) { d.must(d.oracle.CheckRestored(d.Context(), serverAt(dsn), mark)) }
 	}
 	resume()
-	later := d.writer.rows()
+	later := d.writer.Rows()
 	spec := d.resource().Spec
 	spec.Restore = &api.Restore{ClaimName: "backups", Cluster: "orders"}
 	spec.Instances, spec.DeletionPolicy = 1, api.Delete

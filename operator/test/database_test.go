@@ -92,7 +92,7 @@ func (s *site) start(spec string) *database {
 func (d *database) check() {
 	d.Helper()
 	d.writer.awaitWrite(d.site, time.Minute)
-	acknowledged, status := d.writer.rows(), d.resource().Status
+	acknowledged, status := d.writer.Rows(), d.resource().Status
 	var primary untidy.Server
 	var standbys []untidy.Server
 	for _, m := range status.Members {

@@ -44,7 +44,7 @@ func TestGaussRepository(t *testing.T) {
 	c := s.create("orders", spec+", instances: 1")
 	c.restoreTo(target)
 	s.expect(c.writes(), digest, want)
-	s.must(d.writer.lost(t.Context(), c.writes(), d.writer.rows()))
+	s.must(d.writer.lost(t.Context(), c.writes(), d.writer.Rows()))
 	s.expect(c.writes(), "SELECT lower('ÉCOLE')", "école")
 	c.awaitBackup()
 }
@@ -92,5 +92,5 @@ func TestDirectoryRepository(t *testing.T) {
 	c.edit("restore: {backup: %s}", list.Archives[0].Backups[0].Label)
 	c.settle()
 	s.expect(c.writes(), "SHOW server_encoding", "LATIN1")
-	s.must(d.writer.lost(t.Context(), c.writes(), d.writer.rows()))
+	s.must(d.writer.lost(t.Context(), c.writes(), d.writer.Rows()))
 }

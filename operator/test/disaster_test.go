@@ -76,10 +76,10 @@ func TestObjectStore(t *testing.T) {
 	c.restoreTo(target)
 	d.everywhere(digest, want)
 	s.expect(c.writes(), digest, want)
-	s.must(d.writer.lost(t.Context(), c.writes(), d.writer.rows()))
+	s.must(d.writer.lost(t.Context(), c.writes(), d.writer.Rows()))
 	s.expect(s.secret("orders-app", "uri"), "CREATE TABLE later ()", "")
 	c.awaitBackup()
-	t.Logf("RESULT the restore has exactly the rows %s, of which %d were acknowledged", want, len(d.writer.rows()))
+	t.Logf("RESULT the restore has exactly the rows %s, of which %d were acknowledged", want, len(d.writer.Rows()))
 }
 
 // deleteAfterSwitchover stops the writer and deletes its rows. It returns their digest, and a second at which they existed.
@@ -179,8 +179,8 @@ func TestStandby(t *testing.T) {
 	north.edit("standbyOf: null")
 	s.kubectl("delete", "secret", "old")
 	s.expect(s.secret("north-app", "uri"), "CREATE TABLE mine ()", "")
-	s.must(w.lost(t.Context(), north.writes(), w.rows()))
-	t.Logf("RESULT the import has all %d rows", len(w.rows()))
+	s.must(w.lost(t.Context(), north.writes(), w.Rows()))
+	t.Logf("RESULT the import has all %d rows", len(w.Rows()))
 
 	const follow = "standbyOf: {cluster: %s, addresses: ['%[1]s-rw:5432'], passwordSecret: north-replication, caSecret: %[1]s-app}"
 	south := s.create("south", "image: '%s', instances: 1, %s, %s", postgresImage, patient, fmt.Sprintf(follow, "north"))
@@ -196,12 +196,12 @@ func TestStandby(t *testing.T) {
 	south.refuses("AwaitingSource", "upTo must be")
 	south.edit("standbyOf: {promote: {upTo: '%s'}}", regexp.MustCompile(`[0-9A-F]+/[0-9A-F]+`).FindString(out))
 	s.expect(south.writes(), "INSERT INTO more VALUES (-1)", "")
-	s.must(w.lost(t.Context(), south.writes(), w.rows()))
+	s.must(w.lost(t.Context(), south.writes(), w.Rows()))
 	s.expect(adminDSN(s.serviceIP("north-ro")), "SELECT min(id) FROM more", "-1")
 	north.settle()
 	south.edit("standbyOf: null, partner: {cluster: north, addresses: ['north-rw.standby:5432'], caSecret: north-app}")
 	south.settle()
-	t.Logf("RESULT the switchover has kept all %d rows", len(w.rows()))
+	t.Logf("RESULT the switchover has kept all %d rows", len(w.Rows()))
 
 	north.edit("standbyOf: {promote: {force: true}}")
 	south.refuses("RoleDiffers", "has yielded to north")
@@ -244,7 +244,7 @@ func TestRestoredNamespace(t *testing.T) {
 	clone.refuses("AddressesChanged", s.serviceIP("orders-1"))
 	clone.settle()
 	s.expect(clone.writes(), "INSERT INTO rows VALUES (-2)", "")
-	s.must(d.writer.lost(t.Context(), clone.writes(), d.writer.rows()))
+	s.must(d.writer.lost(t.Context(), clone.writes(), d.writer.Rows()))
 	s.expect(clone.writes(), "SELECT sum(id) FROM rows WHERE id < 0", "-2")
 	d.everywhere("SELECT sum(id) FROM rows WHERE id < 0", "-1")
 	if d.settle(); d.primary().Name != primary {

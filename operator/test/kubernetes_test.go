@@ -40,11 +40,11 @@ func (d *database) play(s scenario) bool {
 	defer func() { d.T = parent }()
 	return parent.Run(s.name, func(t *testing.T) {
 		d.T = t
-		d.writer.gap()
+		d.writer.Gap()
 		s.play(d)
 		d.settle()
 		d.check()
-		t.Logf("RESULT %s: the longest gap was %v; %d rows are present", t.Name(), d.writer.gap().Round(10*time.Millisecond), len(d.writer.rows()))
+		t.Logf("RESULT %s: the longest gap was %v; %d rows are present", t.Name(), d.writer.Gap().Round(10*time.Millisecond), len(d.writer.Rows()))
 	})
 }
 

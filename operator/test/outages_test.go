@@ -28,9 +28,9 @@ var rounds = flag.Int("rounds", 0, "how often TestOutages measures each event")
 func measure(t *testing.T, event string, rounds int, w *writer, play func()) time.Duration {
 	var gaps []time.Duration
 	for range rounds {
-		w.gap()
+		w.Gap()
 		play()
-		gaps = append(gaps, w.gap().Round(10*time.Millisecond))
+		gaps = append(gaps, w.Gap().Round(10*time.Millisecond))
 	}
 	slices.Sort(gaps)
 	t.Logf("RESULT %s: median %v of %v", event, gaps[len(gaps)/2], gaps)
@@ -151,6 +151,6 @@ func (s *site) measureCompetitor(dir string) time.Duration {
 		w.awaitWrite(s, 10*time.Minute)
 		s.must(s.lab.Reconnect(s.Context(), primary.Spec.NodeName))
 		healthy()
-		s.must(w.lost(s.Context(), dsn, w.rows()))
+		s.must(w.lost(s.Context(), dsn, w.Rows()))
 	})
 }

@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,23 +17,20 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
 )
 
 // writer inserts a row every 10 ms, and measures the gaps between acknowledgements. A Service does not
 // close connections to a lost node, so while no write succeeds, the writer opens another connection every 50 ms.
 type writer struct {
+	*rowtest.Group
 	connect func(context.Context) (*pgx.Conn, error)
 	table   string
 	pace    time.Duration
-	nextID  atomic.Int64
 	stop    func()
 
-	mu           sync.Mutex
-	acknowledged []int64
-	last         time.Time
-	longest      time.Duration
-	leader       *pgx.Conn // the connection of the last acknowledgement
-	failure      error
+	leader  atomic.Pointer[pgx.Conn] // the connection that continues when several succeed
+	refusal atomic.Pointer[error]    // of the latest failed login
 }
 
 func dial(dsn func() string, parallel int) func(context.Context) (*pgx.Conn, error) {
@@ -74,7 +70,7 @@ func dial(dsn func() string, parallel int) func(context.Context) (*pgx.Conn, err
 // write creates a table, and writes to it until the test ends or stop is called.
 func (s *site) write(table string, dsn func() string) *writer {
 	s.Helper()
-	w := &writer{connect: dial(dsn, 3), table: table, pace: 10 * time.Millisecond}
+	w := &writer{Group: rowtest.NewGroup(s.Context()), connect: dial(dsn, 3), table: table, pace: 10 * time.Millisecond}
 	if s.slow || s.gentle {
 		w.connect, w.pace = dial(dsn, 1), 200*time.Millisecond
 	}
@@ -89,89 +85,64 @@ func (s *site) write(table string, dsn func() string) *writer {
 		defer tick.Stop()
 		for ctx.Err() == nil {
 			<-tick.C
-			if w.silence() > 10*w.pace {
+			if w.Silence() > 10*w.pace {
 				sessions.Go(func() { w.session(ctx) })
 			}
 		}
 	})
-	w.stop = func() { cancel(); sessions.Wait() }
+	w.stop = func() {
+		cancel()
+		sessions.Wait()
+		w.Stop()
+	}
 	s.Cleanup(w.stop)
 	w.awaitWrite(s, time.Minute)
-	w.gap()
+	w.Gap()
 	return w
-}
-
-func (w *writer) silence() time.Duration {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return time.Since(w.last)
 }
 
 func (w *writer) session(ctx context.Context) {
 	timeout := 3*time.Second + 20*w.pace
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	conn, err := w.connect(limited)
-	if cancel(); err != nil {
-		w.note(nil, 0, err)
+	cancel()
+	if err != nil {
+		w.refusal.Store(&err)
 		return
 	}
 	defer conn.Close(limited)
-	pace := time.NewTicker(w.pace)
-	defer pace.Stop()
-	for leads := true; leads && ctx.Err() == nil; <-pace.C {
-		id := w.nextID.Add(1)
-		limited, cancel := context.WithTimeout(ctx, timeout)
-		_, err := conn.Exec(limited, fmt.Sprintf("INSERT INTO %s VALUES (%d)", w.table, id))
-		cancel()
-		leads = w.note(conn, id, err)
-	}
-}
-
-// note records a write's outcome, and reports whether its connection is the one that continues.
-func (w *writer) note(conn *pgx.Conn, id int64, err error) bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if err != nil {
-		if w.failure = err; w.leader == conn {
-			w.leader = nil
+	defer w.leader.CompareAndSwap(conn, nil)
+	insert := func(ctx context.Context, n int64) error {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		_, err := conn.Exec(ctx, fmt.Sprintf("INSERT INTO %s VALUES (%d)", w.table, n))
+		if err == nil && (w.leader.Load() == nil || w.Silence() > 10*w.pace) {
+			w.leader.Store(conn)
 		}
-		return false
+		return err
 	}
-	gap := time.Since(w.last)
-	if w.leader == nil || gap > 10*w.pace {
-		w.leader = conn
+	for pace := time.Tick(w.pace); ctx.Err() == nil; <-pace {
+		err := w.Write(ctx, insert)
+		if err != nil || w.leader.Load() != conn {
+			return
+		}
 	}
-	w.acknowledged, w.longest, w.last = append(w.acknowledged, id), max(w.longest, gap), time.Now()
-	return w.leader == conn
 }
 
 // awaitWrite waits for a write that begins after the call.
 func (w *writer) awaitWrite(s *site, timeout time.Duration) {
 	s.Helper()
-	after := w.nextID.Load()
+	after := w.Number()
 	s.await(timeout, func() error {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		if n := len(w.acknowledged); n == 0 || w.acknowledged[n-1] <= after {
-			return fmt.Errorf("no write to %s succeeds: %v", w.table, w.failure)
+		acks := w.Snapshot()
+		if len(acks) > 0 && acks[len(acks)-1].N > after {
+			return nil
 		}
-		return nil
+		if refusal := w.refusal.Load(); refusal != nil {
+			return fmt.Errorf("no write to %s succeeds: %v; the latest failed login: %v", w.table, w.Err(), *refusal)
+		}
+		return fmt.Errorf("no write to %s succeeds: %v", w.table, w.Err())
 	})
-}
-
-// gap returns the longest time between two acknowledgements since the last call.
-func (w *writer) gap() time.Duration {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	gap := w.longest
-	w.longest = 0
-	return gap
-}
-
-func (w *writer) rows() []int64 {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return slices.Clone(w.acknowledged)
 }
 
 // lost returns an error if a server lacks one of the given rows.
@@ -185,7 +156,7 @@ func (w *writer) lost(ctx context.Context, dsn string, want []int64) error {
 	defer conn.Close(ctx)
 	rows, _ := conn.Query(ctx, "SELECT id FROM "+w.table+" ORDER BY id") // CollectRows returns the error
 	got, err := pgx.CollectRows(rows, pgx.RowTo[int64])
-	missing := slices.DeleteFunc(slices.Clone(want), func(id int64) bool { _, found := slices.BinarySearch(got, id); return found })
+	missing := rowtest.Absent(want, got)
 	if err == nil && len(missing) > 0 {
 		err = fmt.Errorf("%s lacks %d of %d acknowledged rows, such as %d", conn.Config().Host, len(missing), len(want), missing[0])
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/topology/monitor"
 	"github.com/gausskit/gausskit/ha/topology/recovery"
+	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
 )
 
 // judgePrediction checks that the prediction is as good as the cluster allows. Otherwise, a monitor
@@ -94,7 +95,8 @@ func (r *trial) judgeCommits(server int, p prediction) {
 	}
 	ctx, cancel := context.WithTimeout(r.t.Context(), timeout)
 	defer cancel()
-	if _, err := r.write(ctx, server); (err != nil) != p.CommitsBlocked {
+	err := r.client.Write(ctx, r.insertOn(server))
+	if (err != nil) != p.CommitsBlocked {
 		r.t.Fatalf("a commit on the new primary returned %v, but the prediction was %+v", err, p)
 	}
 }
@@ -105,13 +107,9 @@ func (r *trial) judgeRows(primary string, safe []int64) {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	slices.Sort(rows)
-	missing := func(ids []int64) []int64 {
-		return slices.DeleteFunc(ids, func(id int64) bool { _, found := slices.BinarySearch(rows, id); return found })
-	}
-	all := r.acknowledged()
-	r.t.Logf("rows: %d acknowledged, %d lost", len(all), len(missing(all)))
-	if lost := missing(safe); len(lost) > 0 {
+	all := r.client.Rows()
+	r.t.Logf("rows: %d acknowledged, %d lost", len(all), len(rowtest.Absent(all, rows)))
+	if lost := rowtest.Absent(safe, rows); len(lost) > 0 {
 		r.t.Errorf("%d acknowledged rows were lost without a warning, the first of them %d", len(lost), lost[0])
 	}
 }

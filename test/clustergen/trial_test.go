@@ -12,7 +12,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -23,6 +22,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/monitor"
 	"github.com/gausskit/gausskit/ha/topology/recovery"
 	"github.com/gausskit/gausskit/internal/testinfra/monitortest"
+	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
 )
 
 const (
@@ -62,10 +62,7 @@ type trial struct {
 	address []string
 	monitor *monitor.Monitor
 	checks  []func() error
-
-	mu     sync.Mutex
-	lastID int64
-	acked  []int64
+	client  *rowtest.Group
 }
 
 func run(t *testing.T, e engine, s scenario) {
@@ -76,9 +73,9 @@ func run(t *testing.T, e engine, s scenario) {
 	r.apply(false)
 	r.startMonitor()
 	r.apply(true)
-	stopClient := r.startClient()
-	r.await("the client's first rows", func(monitor.Cluster) bool { return len(r.acknowledged()) >= 10 })
-	safe := r.acknowledged() // these rows are too old to count as in transit
+	r.startClient()
+	r.await("the client's first rows", func(monitor.Cluster) bool { return r.client.Len() >= 10 })
+	safe := r.client.Rows() // these rows are too old to count as in transit
 	before, p := r.predict()
 
 	var record *recovery.Record
@@ -96,12 +93,12 @@ func run(t *testing.T, e engine, s scenario) {
 	t.Logf("outcome: promoted %s after %v", record.Plan.Target, record.Ended.Sub(record.Started).Round(time.Millisecond))
 	r.judgeOutcome(before, p, record)
 	if p.NoLoss {
-		safe = r.acknowledged()
+		safe = r.client.Rows()
 	}
 	r.bringBack()
-	stopClient()
+	r.client.Stop()
 	if p.NoLoss && !p.Unfenced {
-		safe = r.acknowledged()
+		safe = r.client.Rows()
 	}
 	r.judgeRows(record.Plan.Target, safe)
 	for _, check := range r.checks {
@@ -144,37 +141,14 @@ func (r *trial) startMonitor() {
 	r.await("all members", func(v monitor.Cluster) bool { return v.Up >= len(r.address) })
 }
 
-func (r *trial) startClient() (stop func()) {
-	ctx, cancel := context.WithCancel(r.t.Context())
-	var client sync.WaitGroup
-	client.Go(func() {
-		for tick := time.Tick(15 * time.Millisecond); ctx.Err() == nil; <-tick {
-			_, _ = r.write(ctx, 0) // failures are expected, and only acknowledged rows count
-		}
-	})
-	stop = func() { cancel(); client.Wait() }
-	r.t.Cleanup(stop)
-	return stop
+func (r *trial) startClient() {
+	r.client = rowtest.NewGroup(r.t.Context())
+	r.t.Cleanup(r.client.Stop)
+	r.client.Go(15*time.Millisecond, r.insertOn(0))
 }
 
-func (r *trial) write(ctx context.Context, server int) (int64, error) {
-	r.mu.Lock()
-	r.lastID++
-	id := r.lastID
-	r.mu.Unlock()
-	err := r.servers.write(ctx, server, id)
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if err == nil {
-		r.acked = append(r.acked, id)
-	}
-	return id, err
-}
-
-func (r *trial) acknowledged() []int64 {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return slices.Clone(r.acked)
+func (r *trial) insertOn(server int) rowtest.Insert {
+	return func(ctx context.Context, n int64) error { return r.servers.write(ctx, server, n) }
 }
 
 // await waits for a poll that begins after the call and satisfies a condition.

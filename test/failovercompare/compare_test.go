@@ -15,11 +15,11 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
+	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
 )
 
 var orchestrator = flag.String("orchestrator", "", "path of Orchestrator's binary; without it, only gausskit is measured")
@@ -104,48 +104,35 @@ func trial(b *testing.B, c *mysqltest.Cluster, who contestant, start starter, in
 	ctx, stop := context.WithTimeout(b.Context(), 3*time.Minute)
 	defer stop()
 	var (
-		clients      sync.WaitGroup
-		lastID       atomic.Int64
-		mu           sync.Mutex
-		acknowledged []int64
-		successor    *mysqltest.Server
-		resumed      time.Time
+		first     sync.Once
+		successor *mysqltest.Server
+		resumed   time.Time
 	)
 	// Two clients write to the primary. Each replica also has a client that waits until the replica
 	// accepts writes.
+	clients := rowtest.NewGroup(ctx)
 	for _, s := range append([]*mysqltest.Server{c.Servers[0]}, c.Servers...) {
 		db := mysqltest.Open(b, s.Address, mysqltest.Application)
-		clients.Go(func() {
-			for tick := time.Tick(20 * time.Millisecond); ctx.Err() == nil; <-tick {
-				id := lastID.Add(1)
-				if _, err := db.ExecContext(ctx, fmt.Sprintf("INSERT INTO app.ledger VALUES (%d)", id)); err != nil {
-					continue
-				}
-				mu.Lock()
-				acknowledged = append(acknowledged, id)
-				if s != c.Servers[0] && successor == nil {
-					successor, resumed = s, time.Now()
-					stop()
-				}
-				mu.Unlock()
+		clients.Go(20*time.Millisecond, func(ctx context.Context, n int64) error {
+			_, err := db.ExecContext(ctx, fmt.Sprintf("INSERT INTO app.ledger VALUES (%d)", n))
+			if err == nil && s != c.Servers[0] {
+				first.Do(func() { successor, resumed = s, time.Now() })
+				stop()
 			}
+			return err
 		})
 	}
 	<-time.After(time.Second + rand.N(who.cycle)) // inject the fault at a random point in the polling cycle
 	failed := time.Now()
 	inject(c.Servers[0])
-	clients.Wait()
-	if successor == nil || resumed.Before(failed) || len(acknowledged) < 2 {
-		b.Fatalf("no failover after the fault; %d rows were acknowledged", len(acknowledged))
+	<-ctx.Done()
+	clients.Stop()
+	if successor == nil || resumed.Before(failed) || clients.Len() < 2 {
+		b.Fatalf("no failover after the fault; %d rows were acknowledged", clients.Len())
 	}
 	rows, err := successor.Rows(b.Context())
 	if err != nil {
 		b.Fatal(err)
 	}
-	for _, id := range acknowledged {
-		if _, found := slices.BinarySearch(rows, id); !found {
-			lost++
-		}
-	}
-	return resumed.Sub(failed), lost
+	return resumed.Sub(failed), len(rowtest.Absent(clients.Rows(), rows))
 }

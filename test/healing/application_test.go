@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 	"github.com/gausskit/gausskit/test/fixture"
 	"github.com/gausskit/gausskit/test/testbed"
@@ -23,7 +24,7 @@ import (
 type application struct {
 	db     *untidy.Database
 	ledger *testbed.Ledger
-	gaps   testbed.Gaps
+	gaps   rowtest.Gaps
 }
 
 func (c *cluster) server(h *host) untidy.Server {

@@ -28,6 +28,7 @@ import (
 	"github.com/gausskit/gausskit/internal/host/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
@@ -208,23 +209,20 @@ func (s *pods) keepWriting(primary *host) (stop func()) {
 	s.Must(err)
 	_, err = conn.Exec(s.Context(), "CREATE TABLE IF NOT EXISTS w (n int)")
 	s.Must(err)
-	ctx, cancel := context.WithCancel(s.Context())
-	result := make(chan error, 1)
-	var longest time.Duration
-	go func() {
-		var err error
-		for ; err == nil && (longest == 0 || ctx.Err() == nil); <-time.After(20 * time.Millisecond) {
-			began := time.Now()
-			_, err = conn.Exec(s.Context(), "INSERT INTO w VALUES (1)")
-			longest = max(longest, time.Since(began))
-		}
-		result <- errors.Join(err, conn.Close(s.Context()))
-	}()
+	insert := func(_ context.Context, n int64) error {
+		_, err := conn.Exec(s.Context(), "INSERT INTO w VALUES ($1)", n) // stop must not interrupt it
+		return err
+	}
+	w := rowtest.NewGroup(s.Context())
+	s.Cleanup(w.Stop)
+	s.Must(w.Write(s.Context(), insert))
+	w.Go(20*time.Millisecond, insert)
 	return func() {
 		s.Helper()
-		cancel()
-		s.Must(<-result)
-		s.Logf("the longest write took %v", longest)
+		w.Stop()
+		s.Must(w.Err())
+		s.Must(conn.Close(s.Context()))
+		s.Logf("the longest gap between two writes was %v", w.Gap())
 	}
 }
 

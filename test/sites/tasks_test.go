@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/hasite"
 	"github.com/gausskit/gausskit/test/fixture"
@@ -36,22 +37,25 @@ func perform(l *fixture.Lab) func(sdr.Task, error) {
 // writeAnywhere inserts rows on any server that accepts them until stop is called. stop returns the
 // acknowledged rows.
 func writeAnywhere(l *fixture.Lab, sites ...*site) (stop func() []string) {
-	var acked []string
-	stopWriting := l.Go(func(ctx context.Context) {
-		for i := 0; ctx.Err() == nil; i++ {
-			for _, s := range sites {
-				for _, m := range s.machines {
-					row := fmt.Sprintf("%s-%s-%d", s.name, m.Name, i)
-					if got, err := m.node.Query("INSERT INTO rows VALUES ('" + row + "') RETURNING key"); err == nil && got == row {
-						acked = append(acked, row)
-					}
+	writers := rowtest.NewGroup(l.Context())
+	l.Cleanup(writers.Stop)
+	for _, s := range sites {
+		for _, m := range s.machines {
+			writers.Go(100*time.Millisecond, func(_ context.Context, n int64) error {
+				got, err := m.node.Query(fmt.Sprintf("INSERT INTO rows VALUES ('%d') RETURNING key", n))
+				if err == nil && got != fmt.Sprint(n) {
+					return fmt.Errorf("the server returned %q", got)
 				}
-			}
+				return err
+			})
 		}
-	})
-	return func() []string {
-		stopWriting()
-		return acked
+	}
+	return func() (keys []string) {
+		writers.Stop()
+		for _, n := range writers.Rows() {
+			keys = append(keys, fmt.Sprint(n))
+		}
+		return keys
 	}
 }
 

@@ -66,7 +66,7 @@ func (s *Session) Insert(ctx context.Context, table string, n int64, now func() 
 	if err == nil && s.warned {
 		err = ErrWarned
 	}
-	return Ack{n, s.Member, s.Run, Interval{sent, answered}}, err
+	return Ack{N: n, Member: s.Member, Run: s.Run, When: Interval{From: sent, To: answered}}, err
 }
 
 // Ask runs a statement that returns a single value, in its own transaction. After an error, its

@@ -15,7 +15,7 @@
 //   - [Network]: a proxy for each pair of parties. Connections can be cut, silenced in one or both
 //     directions, or slowed.
 //   - [Writer] and [Client]: an application that inserts numbered rows. [Ledger] records each
-//     acknowledgement with its server and time, and [Gaps] measures the time between them.
+//     acknowledgement with its server and time, and the writer measures the time between them.
 //   - [Watcher]: continuously checks which servers accept writes.
 //
 // # A program that uses it

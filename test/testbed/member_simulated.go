@@ -205,7 +205,7 @@ func (c *simulatedClient) Insert(ctx context.Context, n int64) (Ack, error) {
 		if err = m.server.Write(ctx, strconv.FormatInt(n, 10)); err != nil {
 			c.first = at + 1
 		}
-		return Ack{n, m.Name(), p.Run, Interval{sent, c.now()}}, err
+		return Ack{N: n, Member: m.Name(), Run: p.Run, When: Interval{From: sent, To: c.now()}}, err
 	}
 	return Ack{}, errNoPrimary
 }

@@ -64,7 +64,7 @@ func (w *Watcher) Watch(ctx context.Context, m Member) {
 			p, pause = Probe{}, deafPause
 		}
 		if ctx.Err() == nil {
-			w.Add(m.Name(), p, Interval{asked, answered})
+			w.Add(m.Name(), p, Interval{From: asked, To: answered})
 		}
 		Wait(ctx, pause)
 	}
@@ -96,7 +96,7 @@ func (s *sightings) add(m ha.MemberID, p Probe, when Interval) (changed bool) {
 		open.Time.To = max(open.Time.To, when.From)
 		return false
 	}
-	s.open[m] = &Span{m, p.Run, Interval{when.To, when.To}}
+	s.open[m] = &Span{m, p.Run, Interval{From: when.To, To: when.To}}
 	s.spans = append(s.spans, s.open[m])
 	return true
 }
@@ -116,7 +116,7 @@ func (w *Watcher) Overlaps() []Overlap {
 	w.state.View(func(s *sightings) {
 		for i, b := range s.spans {
 			for _, a := range s.spans[:i] {
-				both := Interval{max(a.Time.From, b.Time.From), min(a.Time.To, b.Time.To)}
+				both := Interval{From: max(a.Time.From, b.Time.From), To: min(a.Time.To, b.Time.To)}
 				if a.Member != b.Member && both.From < both.To {
 					out = append(out, Overlap{a.Member, b.Member, both})
 				}

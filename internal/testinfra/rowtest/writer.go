@@ -1,11 +1,12 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-package testbed
+package rowtest
 
 import (
 	"context"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -19,14 +20,6 @@ type Inserter interface {
 	Close()
 }
 
-// Client reads and writes the database.
-type Client interface {
-	Inserter
-	// Rows returns the sorted numbers of all rows on the primary. It uses its own connection, so
-	// any goroutine may call it.
-	Rows(ctx context.Context) ([]int64, error)
-}
-
 // Writer is an application that inserts numbered rows sequentially, and records each
 // acknowledgement in the ledger.
 type Writer struct {
@@ -34,7 +27,10 @@ type Writer struct {
 	Ledger *Ledger
 	Pace   time.Duration // pause after an acknowledgement
 	Rest   time.Duration // pause after a failure
-	Limit  time.Duration // timeout for one write, including the connection
+	Limit  time.Duration // timeout for one write, including the connection; 0 is none
+	// Gate is held during each write until its outcome is recorded, so that a test can pause the
+	// writer. It may be nil.
+	Gate sync.Locker
 
 	// Failed is called when a write fails. For consecutive failures, it is called only once.
 	Failed func(n int64, err error)
@@ -42,32 +38,46 @@ type Writer struct {
 	Acknowledged func(a Ack, gap time.Duration)
 
 	Gaps  Gaps
-	acked Latest[int64] // number of the newest acknowledged row
-	begun atomic.Int64  // number of the newest row that was sent
+	acked atomic.Int64 // number of the newest acknowledged row
+	begun atomic.Int64 // number of the newest row that was sent
 }
 
 // Write inserts rows until ctx is done.
 func (w *Writer) Write(ctx context.Context) {
 	failing := false
 	for ctx.Err() == nil {
-		n := w.Ledger.Number()
-		w.begun.Store(n)
-		limited, cancel := context.WithTimeout(ctx, w.Limit)
-		ack, err := w.To.Insert(limited, n)
-		cancel()
+		n, err := w.writeRow(ctx)
 		if err == nil {
 			failing = false
-			w.acknowledged(ack)
-			Wait(ctx, w.Pace)
+			pause(ctx, w.Pace)
 			continue
 		}
 		if !failing && w.Failed != nil && ctx.Err() == nil {
 			w.Failed(n, err)
 		}
 		failing = true
-		Wait(ctx, w.Rest)
+		pause(ctx, w.Rest)
 	}
 	w.To.Close()
+}
+
+func (w *Writer) writeRow(ctx context.Context) (n int64, err error) {
+	if w.Gate != nil {
+		w.Gate.Lock()
+		defer w.Gate.Unlock()
+	}
+	if w.Limit > 0 {
+		limited, cancel := context.WithTimeout(ctx, w.Limit)
+		defer cancel()
+		ctx = limited
+	}
+	n = w.Ledger.Number()
+	w.begun.Store(n)
+	ack, err := w.To.Insert(ctx, n)
+	if err == nil {
+		w.acknowledged(ack)
+	}
+	return n, err
 }
 
 func (w *Writer) acknowledged(a Ack) {
@@ -76,17 +86,27 @@ func (w *Writer) acknowledged(a Ack) {
 	if w.Acknowledged != nil {
 		w.Acknowledged(a, gap)
 	}
-	w.acked.Update(func(last *int64) { *last = a.N })
+	w.acked.Store(a.N)
 }
 
 // Newest returns the number of the newest acknowledged row, or 0.
-func (w *Writer) Newest() int64 { return w.acked.Get() }
+func (w *Writer) Newest() int64 { return w.acked.Load() }
 
 // AwaitWrite waits for the acknowledgement of a write that started after the call.
 func (w *Writer) AwaitWrite(ctx context.Context) error {
 	sent := w.begun.Load()
-	if _, err := w.acked.Await(ctx, func(n *int64) bool { return *n > sent }); err != nil {
-		return fmt.Errorf("wait for a write: %w", err)
+	for w.acked.Load() <= sent {
+		if ctx.Err() != nil {
+			return fmt.Errorf("wait for a write: %w", context.Cause(ctx))
+		}
+		pause(ctx, 5*time.Millisecond)
 	}
 	return nil
+}
+
+func pause(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
 }

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-package testbed
+package rowtest
 
 import (
 	"cmp"
@@ -57,6 +57,23 @@ func (l *Ledger) Snapshot() []Ack {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.acks[:len(l.acks):len(l.acks)]
+}
+
+// Rows returns the numbers of the acknowledged rows, in the order of their acknowledgements.
+func (l *Ledger) Rows() (rows []int64) {
+	for _, a := range l.Snapshot() {
+		rows = append(rows, a.N)
+	}
+	return rows
+}
+
+// Absent returns the wanted rows that are not among the present ones, which may be in any order.
+func Absent(wanted, present []int64) []int64 {
+	sorted := slices.Sorted(slices.Values(present))
+	return slices.DeleteFunc(slices.Clone(wanted), func(n int64) bool {
+		_, found := slices.BinarySearch(sorted, n)
+		return found
+	})
 }
 
 // Compare returns the acknowledged rows that have gone missing since the last comparison. The
