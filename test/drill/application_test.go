@@ -10,15 +10,16 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
+	"github.com/gausskit/gausskit/test/testbed"
 )
 
 // application writes to every host that accepts writes, without asking which one is the primary.
@@ -27,23 +28,42 @@ import (
 type application struct {
 	c      *cluster
 	db     *untidy.Database // nil with openGauss
-	nextID atomic.Int64
-	gate   sync.RWMutex // held exclusively while tables are compared
-	resume func()       // ends the latest pause, which a failed scenario may have left in force
+	ledger *rowtest.Ledger
+	gaps   rowtest.Gaps
+	void   map[int64]bool // rows whose loss the operator has accepted; true if they must be gone
+	gate   sync.RWMutex   // held exclusively while tables are compared
+	resume func()         // ends the latest pause, which a failed scenario may have left in force
 
-	mu    sync.Mutex
-	acks  []ack
-	since time.Time // when the last write was acknowledged or the last pause ended; zero while paused
+	mu     sync.Mutex
+	last   *host     // acknowledged the newest write
+	since  time.Time // when the last write was acknowledged or the last pause ended
+	paused bool
 }
 
-type ack struct {
-	id   int64
-	host *host
-	at   time.Time
-	void bool // the operator has accepted its loss
+// startApplication creates the schema, and starts the writers and the watch on the status. The
+// configuration of the untidy database is completed with the cluster's servers.
+func (c *cluster) startApplication(cfg untidy.Config, writer func(*host) *rowtest.Writer) {
+	a := &application{c: c, ledger: rowtest.NewLedger(), void: map[int64]bool{}, resume: func() {}}
+	a.createSchema(cfg)
+	a.since = time.Now()
+	c.app = a
+	for _, h := range c.hosts {
+		w := writer(h)
+		w.Ledger, w.Gate, w.Pace = a.ledger, a.gate.RLocker(), time.Second/rowsPerSecond
+		w.Acknowledged = func(ack rowtest.Ack, _ time.Duration) { a.record(h, ack) }
+		c.Go(w.Write)
+	}
+	c.Go(a.churn)
+	if a.db != nil {
+		c.Cleanup(a.db.Start(c.Context()))
+	}
+	c.Cleanup(func() { a.resume() })
+	c.awaitWrites()
+	c.Go(c.watchStatus)
 }
 
-func newApplication(c *cluster) *application {
+func (a *application) createSchema(cfg untidy.Config) {
+	c := a.c
 	var conn *pgx.Conn
 	var primary *host
 	c.Await("a writable server", func() (err error) {
@@ -57,59 +77,64 @@ func newApplication(c *cluster) *application {
 	defer conn.Close(c.Context())
 	for _, statement := range c.engine.schema {
 		_, err := conn.Exec(c.Context(), statement)
-		c.Must(err)
+		c.mustSetUp(err)
 	}
-	a := &application{c: c, resume: func() {}}
-	if c.engine.isPostgres() {
-		cfg := untidy.Config{Tablespace: c.Path("tablespace/untidy"), Publisher: untidy.NewPublisher(c, "10.77.0.254"), Interval: 200 * time.Millisecond}
-		cfg.Collation = untidy.CollationFor(c.engine.programs, c.engine.olderMinor)
-		for _, h := range c.hosts {
-			cfg.Servers = append(cfg.Servers, h.server())
-		}
-		c.Must(c.WithTimeout(func(ctx context.Context) (err error) {
-			a.db, err = untidy.Create(ctx, cfg, primary.server())
-			return err
-		}))
+	if !c.engine.isPostgres() {
+		return
 	}
-	a.since = time.Now()
-	return a
+	cfg.Tablespace, cfg.Collation = c.Path("tablespace/untidy"), untidy.CollationFor(c.engine.programs, c.engine.olderMinor)
+	for _, h := range c.hosts {
+		cfg.Servers = append(cfg.Servers, h.server())
+	}
+	c.mustSetUp(c.WithTimeout(func(ctx context.Context) (err error) {
+		a.db, err = untidy.Create(ctx, cfg, primary.server())
+		return err
+	}))
+}
+
+func (a *application) record(h *host, ack rowtest.Ack) {
+	a.gaps.Add(ack.When.To)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.last, a.since = h, time.Now()
 }
 
 func connect(ctx context.Context, h *host, attrs string) (*pgx.Conn, error) {
 	return gausspgx.Connect(ctx, h.dsn+" connect_timeout=3 default_query_exec_mode=exec target_session_attrs="+attrs)
 }
 
-// rowsPerSecond is the rate of writes to the table "acked".
+// rowsPerSecond is about the rate of writes to the table "acked".
 const rowsPerSecond = 10
 
-// write inserts rows on one host. It reconnects every three seconds to detect a primary that still
-// serves existing sessions but accepts no new ones.
-func (a *application) write(ctx context.Context, h *host) {
-	retry, pace := time.NewTicker(time.Second), time.NewTicker(time.Second/rowsPerSecond)
-	for next(ctx, retry) {
-		conn, err := connect(ctx, h, "any")
-		if err != nil {
-			continue
-		}
-		err = awaitWritable(ctx, conn, retry)
-		for i := 0; i < 3*rowsPerSecond && err == nil && next(ctx, pace); i++ {
-			err = a.insert(ctx, conn, h)
-		}
-		_ = conn.Close(ctx) // the host may be gone
+// client returns a client of the table "acked" that stays with one host's server.
+func (c *cluster) client(h *host, connectTimeout int) *testbed.PostgresClient {
+	cfg, err := gausspgx.ParseConfig(fmt.Sprintf("%s connect_timeout=%d default_query_exec_mode=exec", h.dsn, connectTimeout))
+	c.Must(err)
+	if c.engine.isPostgres() {
+		cfg.RuntimeParams["log_min_messages"] = "fatal" // a standby would otherwise log each refused write
 	}
+	return testbed.NewLoyalClient(cfg, "acked", map[string]ha.MemberID{"5432": h.ID()}, c.Now)
 }
 
-// awaitWritable keeps its connection to a standby, because a login costs far more than a query.
-func awaitWritable(ctx context.Context, conn *pgx.Conn, retry *time.Ticker) error {
-	for {
-		var readOnly string
-		limited, cancel := context.WithTimeout(ctx, 3*time.Second)
-		err := conn.QueryRow(limited, "show transaction_read_only").Scan(&readOnly)
-		cancel()
-		if err != nil || readOnly == "off" || !next(ctx, retry) {
-			return err
-		}
+// carelessClient takes a commit with a warning for an acknowledgement, as most applications do. It reconnects
+// every three seconds, to detect a primary that still serves existing sessions but accepts no new ones.
+type carelessClient struct {
+	rowtest.Inserter
+	host *host
+	rows int
+}
+
+func (c *carelessClient) Insert(ctx context.Context, n int64) (rowtest.Ack, error) {
+	ack, err := c.Inserter.Insert(ctx, n)
+	if err != nil && !errors.Is(err, testbed.ErrWarned) {
+		return ack, err
 	}
+	c.rows++
+	if c.rows%(3*rowsPerSecond) == 0 {
+		c.Close()
+	}
+	ack.Member = c.host.ID() // another member may have moved to this address
+	return ack, nil
 }
 
 func next(ctx context.Context, ticker *time.Ticker) bool {
@@ -119,22 +144,6 @@ func next(ctx context.Context, ticker *time.Ticker) bool {
 	case <-ticker.C:
 		return true
 	}
-}
-
-func (a *application) insert(ctx context.Context, conn *pgx.Conn, h *host) error {
-	a.gate.RLock()
-	defer a.gate.RUnlock()
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
-	defer cancel()
-	id := a.nextID.Add(1)
-	if _, err := conn.Exec(ctx, fmt.Sprintf("INSERT INTO acked VALUES (%d)", id)); err != nil {
-		return err
-	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.since = time.Now()
-	a.acks = append(a.acks, ack{id: id, host: h, at: a.since})
-	return nil
 }
 
 // churn modifies the large table, the unlogged table and the table in a separate tablespace. Errors
@@ -163,20 +172,20 @@ func execute(ctx context.Context, h *host, statement string) error {
 
 // pause stops all writes until resume is called.
 func (a *application) pause() (resume func()) {
-	set := func(since time.Time) {
+	set := func(paused bool) {
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		a.since = since
+		a.paused, a.since = paused, time.Now()
 	}
+	set(true) // the gate stops the primary's writer at once, but may wait for that of a lost host
 	a.gate.Lock()
-	set(time.Time{})
 	resumeDB := func() {}
 	if a.db != nil {
 		resumeDB = a.db.Pause()
 	}
 	a.resume = sync.OnceFunc(func() {
 		resumeDB()
-		set(time.Now())
+		set(false)
 		a.gate.Unlock()
 	})
 	return a.resume
@@ -206,10 +215,18 @@ func (a *application) giveUp(from, to mark, exact bool) {
 	default:
 		a.db.Doubt(from.db, to.db)
 	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	for i := from.acks; i < to.acks; i++ {
-		a.acks[i].void = true
+	for _, ack := range a.ledger.Snapshot()[from.acks:to.acks] {
+		a.void[ack.N] = exact
+	}
+}
+
+// mayLose records that a member's asynchronous standbys may lack what it has acknowledged since a mark.
+func (a *application) mayLose(h *host, since mark) {
+	a.db.Doubt(since.db, a.db.Mark())
+	for _, ack := range a.ledger.Snapshot()[since.acks:] {
+		if ack.Member == h.ID() {
+			a.void[ack.N] = false
+		}
 	}
 }
 
@@ -217,63 +234,41 @@ func (a *application) giveUp(from, to mark, exact bool) {
 func (a *application) blockedFor() time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.since.IsZero() {
+	if a.paused {
 		return 0
 	}
 	return time.Since(a.since)
 }
 
-// acksFrom returns the acknowledgements after the first n.
-func (a *application) acksFrom(n int) []ack {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return slices.Clone(a.acks[n:])
-}
-
-func (a *application) acknowledged() int {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return len(a.acks)
-}
+func (a *application) acknowledged() int { return a.ledger.Len() }
 
 func (a *application) lastHost() *host {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if len(a.acks) == 0 {
-		return nil
-	}
-	return a.acks[len(a.acks)-1].host
+	return a.last
 }
 
-// scan calls visit with the text of each row's columns. The rows are sorted by id.
-func scan(ctx context.Context, h *host, table string, visit func(columns [][]byte)) error {
+// checksum returns a hash of a table's rows.
+func checksum(ctx context.Context, h *host, table string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	conn, err := connect(ctx, h, "any")
 	if err != nil {
-		return err
+		return "", err
 	}
 	defer conn.Close(ctx)
-	columns := "id, md5(body)"
+	query := "SELECT id, md5(body) FROM " + table + " ORDER BY id"
 	if table == "acked" {
-		columns = "id"
+		query = "SELECT n FROM acked ORDER BY n"
 	}
-	rows, err := conn.Query(ctx, "SELECT "+columns+" FROM "+table+" ORDER BY id")
+	rows, err := conn.Query(ctx, query)
 	if err != nil {
-		return err
+		return "", err
 	}
 	defer rows.Close()
-	for rows.Next() {
-		visit(rows.RawValues())
-	}
-	return rows.Err()
-}
-
-func checksum(ctx context.Context, h *host, table string) (string, error) {
 	hash, count := sha256.New(), 0
-	err := scan(ctx, h, table, func(columns [][]byte) {
-		fmt.Fprintf(hash, "%q\n", columns)
-		count++
-	})
-	return fmt.Sprintf("%d rows, %.8x", count, hash.Sum(nil)), err
+	for ; rows.Next(); count++ {
+		fmt.Fprintf(hash, "%q\n", rows.RawValues())
+	}
+	return fmt.Sprintf("%d rows, %.8x", count, hash.Sum(nil)), rows.Err()
 }

@@ -14,13 +14,14 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
+	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 	"github.com/gausskit/gausskit/test/fixture"
 )
@@ -40,8 +41,12 @@ type cluster struct {
 	rand          *rand.Rand
 	engine        engine
 	hosts         []*host       // the hosts that can run a member
+	witness       *host         // of a stock cluster that has one
 	spare         *host         // runs servers that gausskit does not manage
 	operator      *fixture.Host // the workstation, whose file names only the cluster and its store
+	desk          mounts        // of the workstation of a stock cluster, which does not depend on DNS
+	dns           *nameServer   // of a stock cluster
+	machine       *machine
 	store         *store
 	app           *application
 	tls           untidy.TLS
@@ -63,6 +68,10 @@ type cluster struct {
 type host struct {
 	identity
 	dsn string // of the application
+
+	// These belong to a host of a stock cluster.
+	mounts  mounts
+	journal *journal
 }
 
 // identity is what a member keeps when it moves to another machine.
@@ -78,17 +87,24 @@ func (h *host) server() untidy.Server { return untidy.Server{Name: h.Name, DSN: 
 
 func (h *host) disk() string { return filepath.Join(h.Dir, "disk") }
 
-// newCluster creates a cluster. If previous is not empty, the members start with that program.
-func newCluster(t *testing.T, r *run, embedded bool, previous string) *cluster {
-	lan := r.lan
+// newLab returns a cluster without hosts.
+func newLab(t *testing.T, r *run) *cluster {
 	c := &cluster{Lab: fixture.NewLab(t), session: r, rand: r.rand}
-	c.Timeout, c.Pause, c.FailFast, c.KeepFiles = *timeoutFlag, time.Second, true, true
+	c.Timeout, c.Pause = *timeoutFlag, time.Second
+	c.FailFast, c.KeepFiles = true, true
 	c.Explain = func() string { status, _ := c.gausskit("status"); return status }
-	for _, h := range lan.Hosts { // a failed cluster may have left a fault behind
+	for _, h := range r.lan.Hosts { // a failed cluster may have left a fault behind
 		h.Plug(t)
 		c.reconnect(h)
 	}
 	c.Build(*programFlag)
+	c.machine = c.watchMachine()
+	return c
+}
+
+// newCluster creates a cluster. If previous is not empty, the members start with that program.
+func newCluster(t *testing.T, r *run, embedded bool, previous string) *cluster {
+	c, lan := newLab(t, r), r.lan
 	c.operator = c.AddHost("operator", hostlab.Loopback())
 	c.engine = c.chooseEngine(lan)
 	c.createDir(c.Path("tablespace"))
@@ -121,21 +137,16 @@ func newCluster(t *testing.T, r *run, embedded bool, previous string) *cluster {
 		}
 	}
 	c.awaitHealthy()
-	c.app = newApplication(c)
-
-	ctx, stop := context.WithCancel(t.Context())
-	var group sync.WaitGroup
-	t.Cleanup(func() { stop(); c.app.resume(); group.Wait() })
-	for _, h := range c.hosts {
-		group.Go(func() { c.app.write(ctx, h) })
+	workload := untidy.Config{Interval: 200 * time.Millisecond}
+	if c.engine.isPostgres() {
+		workload.Publisher = untidy.NewPublisher(c, "10.77.0.254")
 	}
-	group.Go(func() { c.app.churn(ctx) })
-	if c.app.db != nil {
-		t.Cleanup(c.app.db.Start(ctx))
-		c.awaitWrites()
+	c.startApplication(workload, func(h *host) *rowtest.Writer {
+		return &rowtest.Writer{To: &carelessClient{Inserter: c.client(h, 3), host: h}, Rest: time.Second / 2, Limit: 5 * time.Second}
+	})
+	if c.engine.isPostgres() {
 		c.setChecksums(c.others(c.primary())[0], false)
 	}
-	group.Go(func() { c.watchStatus(ctx) })
 	c.verify()
 	c.store.snapshot()
 	return c
@@ -191,6 +202,9 @@ func (c *cluster) quorumMode() bool { return c.session.mode == "quorum" }
 // onHost returns a command that runs in the host's network. All hosts use the same tablespace path,
 // so the command sees the host's own directory mounted there.
 func (c *cluster) onHost(h *host, args ...string) *exec.Cmd {
+	if h.mounts != "" {
+		return h.Command(context.Background(), "nsenter", h.mounts.enter(args...)...)
+	}
 	mount := []string{"-m", "sh", "-c", `mount --bind "$1" "$2" && shift 2 && exec "$@"`, "sh", filepath.Join(h.disk(), "tablespace"), c.Path("tablespace")}
 	if c.engine.name == "opengauss" {
 		mount = slices.Insert(mount, 0, "--ipc") // a separate IPC namespace ensures that the shared memory of killed servers is freed
@@ -208,6 +222,10 @@ func (c *cluster) boot(h *host) {
 	c.logf("start %s", h.Name)
 	h.Plug(c.T)
 	c.store.mayElect()
+	if h.journal != nil {
+		c.startService(h)
+		return
+	}
 	program := h.gausskit
 	if c.engine.simulated {
 		program, _ = os.Executable() // see TestMain; an empty name fails below
@@ -257,6 +275,19 @@ func (c *cluster) others(except *host) []*host {
 	all := fixture.Without(c.members(), except)
 	c.rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	return all
+}
+
+// withWitness appends the witness, if the cluster has one.
+func (c *cluster) withWitness(hosts []*host) []*host {
+	if c.witness == nil {
+		return hosts
+	}
+	return append(hosts, c.witness)
+}
+
+// host returns the host of a member.
+func (c *cluster) host(name ha.MemberID) *host {
+	return c.hosts[slices.IndexFunc(c.hosts, func(h *host) bool { return h.ID() == name })]
 }
 
 // primary returns the host that acknowledged the newest write.

@@ -5,7 +5,10 @@
 // machine failures. It uses only the gausskit command, member files, a store and database
 // servers, each on a host of its own (a network namespace), so it can test any build.
 //
-// The drill draws scenarios at random while an application writes. Throughout, it checks that:
+// # The first oracle: no write is lost
+//
+// TestDrill draws scenarios at random while an application writes, and acts as an operator where the
+// cluster needs one. Throughout, it checks that:
 //
 //  1. every acknowledged row is on the primary, and after each scenario every table has the
 //     same checksum on all members; on PostgreSQL the oracle of package untidy finds no difference;
@@ -13,5 +16,27 @@
 //     seconds, and passes when the cluster is healthy;
 //  3. a healthy primary is neither replaced nor restarted, and the WAL on disk stays bounded.
 //
-// See docs/internals/drill.md.
+// # The second oracle: ordinary events need no operator
+//
+// TestHealing plays events on stock clusters, which come from "gausskit init", keep its timing, and run
+// without root. Before each event, up to two dependencies of a failover or a rejoin fail or hang. The
+// first oracle applies, except that a failover which status did not call lossless may lose the
+// primary's last rows. In addition, an event is a miss unless:
+//
+//  1. "gausskit status" names a successor, and writes resume within the bound that it predicted;
+//  2. all members replicate again, and every alarm ends within 30 seconds of its cause;
+//  3. a clean reboot of one host raises no critical alarm.
+//
+// # Commands
+//
+// All need root; see docs/internals/drill.md. The fixed drill of CI:
+//
+//	go test -C test -tags long -timeout 30m ./drill -run '^TestDrill$' -mode quorum,lease -seed 1 \
+//		-play switchover+kill-manager,failover+lose-host,reinit+wipe-store,stop-start+cut-off,kill-server
+//
+// Random scenarios for ten minutes, and twenty events on each of three stock clusters. -seed repeats a
+// run, -pgbin selects PostgreSQL, and TestDrill also takes -engine opengauss:
+//
+//	go test -C test -tags long -v -timeout 0 ./drill -run '^TestDrill$' -mode quorum,lease -duration 10m
+//	go test -C test -tags long -v -timeout 0 ./drill -run '^TestHealing$' -events 20
 package drill

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 var (
@@ -29,9 +30,9 @@ var (
 	coverFlag    = flag.Bool("cover", false, "continue after -duration until every scenario has run")
 	pairsFlag    = flag.Bool("pairs", false, "draw from all pairs of an operation and a fault, instead of from the scenarios")
 	seedFlag     = flag.Uint64("seed", 0, "seed of the scenarios; default: a new one")
-	playFlag     = flag.String("play", "", "comma-separated scenarios to run in order instead of drawing them; OPERATION+FAULT mixes two")
+	playFlag     = flag.String("play", "", "comma-separated scenarios to run in order instead of drawing them; OPERATION+FAULT mixes two; with TestHealing, each is EVENT or EVENT+DEFECT+DEFECT")
 	// The timeout is generous, so that a test fails only if the cluster does not recover at all.
-	timeoutFlag = flag.Duration("patience", 3*time.Minute, "timeout of every wait")
+	timeoutFlag = flag.Duration("patience", 5*time.Minute, "timeout of every wait that has no predicted bound")
 
 	pgbinFlag      = flag.String("pgbin", "", "directory of PostgreSQL's programs; default: the installed ones. One member runs an older minor release from OLDPGBIN")
 	nextMajorFlag  = flag.String("next-major", "", "directory of a later major version of PostgreSQL, to which the run upgrades at its end")
@@ -55,17 +56,36 @@ func TestDrill(t *testing.T) {
 	if !slices.Contains([]string{"", "external", "embedded"}, *storeFlag) {
 		t.Fatalf("-store %q: want external or embedded", *storeFlag)
 	}
-	needPrograms(t)
-	// Each mode runs in a process of its own, which inherits the flags that are set.
+	sideBySide(t, strings.FieldsFunc(*modeFlag, func(r rune) bool { return r == ',' || r == ' ' }), drill)
+}
+
+// sideBySide runs a subtest for each name at the same time.
+func sideBySide(t *testing.T, names []string, run func(t *testing.T, name string)) {
+	// Each subtest runs in a process of its own, which inherits the flags that are set.
 	if err := flag.Set("seed", fmt.Sprint(cmp.Or(*seedFlag, uint64(rand.Uint32())))); err != nil {
 		t.Fatal(err)
 	}
 	var group sync.WaitGroup
-	for _, mode := range strings.FieldsFunc(*modeFlag, func(r rune) bool { return r == ',' || r == ' ' }) {
+	for _, name := range names {
 		// hostlab sets an environment variable, which rules out t.Parallel.
-		group.Go(func() { t.Run(mode, func(t *testing.T) { drill(t, mode) }) })
+		group.Go(func() { t.Run(name, func(t *testing.T) { run(t, name) }) })
 	}
 	group.Wait()
+}
+
+// newRun returns a run in a network of its own. The stream tells the runs of one seed apart. Like hostlab.New,
+// it returns nil if the test has run in another process.
+func newRun(t *testing.T, mode string, stream int) *run {
+	fixture.Programs(t, "unshare", "setpriv") // Debian: util-linux
+	if *engineFlag == "postgres" && *pgbinFlag == "" {
+		fixture.Postgres(t)
+	}
+	lan := hostlab.New(t, memberHosts+2)
+	if lan == nil {
+		return nil
+	}
+	t.Logf("%s, seed %d", mode, *seedFlag)
+	return &run{mode: mode, lan: lan, rand: rand.New(rand.NewPCG(*seedFlag, uint64(stream))), began: time.Now()}
 }
 
 func drill(t *testing.T, mode string) {
@@ -73,12 +93,17 @@ func drill(t *testing.T, mode string) {
 	if stream < 0 {
 		t.Fatalf("-mode %q: want quorum or lease", mode)
 	}
-	lan := hostlab.New(t, memberHosts+2)
-	if lan == nil {
+	fixture.Programs(t, "etcd", "etcdctl") // Debian: etcd-server, etcd-client
+	r := newRun(t, mode, stream)
+	if r == nil {
 		return
 	}
-	t.Logf("%s mode, seed %d", mode, *seedFlag)
-	r := &run{mode: mode, lan: lan, rand: rand.New(rand.NewPCG(*seedFlag, uint64(stream))), began: time.Now()}
+	r.create = func(t *testing.T, first bool) *cluster {
+		if first {
+			return newCluster(t, r, r.beginsEmbedded(), *previousFlag)
+		}
+		return newCluster(t, r, r.beginsEmbedded(), "")
+	}
 	r.playAll(t)
 	t.Logf("%s mode, seed %d, %v: %v", mode, *seedFlag, time.Since(r.began).Round(time.Second), r.results)
 }

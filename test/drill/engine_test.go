@@ -12,10 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 	"github.com/gausskit/gausskit/test/fixture"
 )
@@ -43,7 +41,7 @@ type engine struct {
 
 func (e engine) isPostgres() bool { return e.name == "postgresql" }
 
-const rowsTable = "CREATE TABLE acked (id bigint PRIMARY KEY)"
+const rowsTable = "CREATE TABLE acked (n bigint PRIMARY KEY)"
 
 // workload returns the schema and the background statements for a real server.
 func workload(tablespace, switchWAL string) (schema, churn, recycle []string) {
@@ -67,11 +65,11 @@ func workload(tablespace, switchWAL string) (schema, churn, recycle []string) {
 	return schema, churn, []string{"SELECT " + switchWAL, "CHECKPOINT"}
 }
 
-func needPrograms(t *testing.T) {
-	fixture.Programs(t, "etcd", "etcdctl", "unshare", "setpriv") // Debian: etcd-server, etcd-client, util-linux
-	if _, err := postgres.FindBinaries(t.Context()); err != nil && *engineFlag == "postgres" && *pgbinFlag == "" {
-		longtest.Missing(t, "PostgreSQL: %v", err)
+func (c *cluster) postgresPrograms() string {
+	if *pgbinFlag != "" {
+		return *pgbinFlag
 	}
+	return fixture.Postgres(c).Dir
 }
 
 func (c *cluster) chooseEngine(lan *hostlab.LAN) engine {
@@ -83,11 +81,7 @@ func (c *cluster) chooseEngine(lan *hostlab.LAN) engine {
 	c.tls = untidy.NewTLS(c, c.Dir, addresses, "dba", "gausskit")
 	switch *engineFlag {
 	case "postgres":
-		if e.programs = *pgbinFlag; e.programs == "" {
-			found, err := postgres.FindBinaries(c.Context())
-			c.Must(err)
-			e.programs = found.Dir
-		}
+		e.programs = c.postgresPrograms()
 		e.name, e.walDir, e.maxWAL, e.nextMajor = "postgresql", "pg_wal", 64<<20, *nextMajorFlag
 		e.access, e.ssl = c.tls.Rule("all", "dba")+", "+c.tls.Rule("replication", "dba"), c.tls.DSN("dba")
 		e.initOptions = "--wal-segsize=1, --data-checksums, --no-sync, --encoding=UTF8"

@@ -30,16 +30,16 @@ type fault struct {
 func faults() []fault {
 	reboot := func(damage func(*cluster, *host)) func(*cluster, *host) func() {
 		return func(c *cluster, h *host) func() {
-			c.powerOff(h)
+			boot := cutPower(c, h)
 			damage(c, h)
-			return func() { c.boot(h) }
+			return boot
 		}
 	}
 	return []fault{
 		{name: "interrupt"},
 		{name: "kill-server", inject: crashServer},
 		{name: "kill-manager", inject: crashManager},
-		{name: "lose-host", inject: reboot(func(*cluster, *host) {})},
+		{name: "lose-host", inject: cutPower},
 		{name: "freeze-host", inject: (*cluster).freeze},
 		{name: "cut-off", inject: (*cluster).isolate},
 		{name: "replace-disk", destroys: true, inject: reboot((*cluster).formatDisk)},
@@ -55,6 +55,11 @@ func faults() []fault {
 }
 
 func (f fault) fits(c *cluster) bool { return !f.external || !c.store.embedded }
+
+func cutPower(c *cluster, h *host) (boot func()) {
+	c.powerOff(h)
+	return func() { c.boot(h) }
+}
 
 // crashServer kills the postmaster, unless the operation has stopped it already.
 func crashServer(c *cluster, h *host) func() {
@@ -89,7 +94,11 @@ func cutAllPower(c *cluster, _ *host) func() {
 	c.powerOffAll()
 	return func() {
 		c.store.start()
-		for _, h := range c.others(nil) {
+		hosts := c.others(nil)
+		if c.witness != nil {
+			hosts = slices.Insert(hosts, c.rand.IntN(len(hosts)+1), c.witness)
+		}
+		for _, h := range hosts {
 			c.boot(h)
 		}
 	}
@@ -97,10 +106,11 @@ func cutAllPower(c *cluster, _ *host) func() {
 
 // powerOffAll cuts the power of all members at the same time.
 func (c *cluster) powerOffAll() {
-	for _, h := range c.members() {
+	hosts := c.withWitness(c.members())
+	for _, h := range hosts {
 		h.Unplug(c.T)
 	}
-	for _, h := range c.members() {
+	for _, h := range hosts {
 		c.powerOff(h)
 	}
 }

@@ -12,8 +12,10 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // The exit codes of docs/reference/command.md#in-scripts.
@@ -25,7 +27,13 @@ const (
 )
 
 // command returns the command as an operator runs it on a workstation.
-func (c *cluster) command(args ...string) *exec.Cmd { return c.Command(c.operator, args...) }
+func (c *cluster) command(args ...string) *exec.Cmd {
+	cmd := c.Command(c.operator, args...)
+	if c.desk == "" {
+		return cmd
+	}
+	return exec.CommandContext(c.Context(), "nsenter", c.desk.enter(cmd.Args...)...)
+}
 
 // commandOn returns the command as root runs it on a member's host.
 func (c *cluster) commandOn(h *host, args ...string) *exec.Cmd {
@@ -33,7 +41,7 @@ func (c *cluster) commandOn(h *host, args ...string) *exec.Cmd {
 }
 
 func (c *cluster) gausskit(args ...string) (output string, exitCode int) {
-	return c.Gausskit(c.operator, args...)
+	return fixture.Result(c.command(args...))
 }
 
 // hasCommand reports whether the program has a command. The help of an unknown subcommand is its parent's.
@@ -48,9 +56,12 @@ func (c *cluster) request(args ...string) {
 	c.Helper()
 	c.logf("gausskit %s", strings.Join(args, " "))
 	c.Await("gausskit "+args[0], func() error {
-		switch out, code := c.gausskit(append(slices.Clip(args), "--yes")...); code {
-		case 0:
-		case exitRefused:
+		began := time.Now()
+		out, code := c.gausskit(append(slices.Clip(args), "--yes")...)
+		c.checkExit(args[0], code, out)
+		switch {
+		case code == 0:
+		case code == exitRefused, c.excuses(began, "gausskit %s exits with %d", args[0], code):
 			return errors.New(out)
 		default:
 			c.Fatalf("gausskit %s: exit code %d: %s", args[0], code, out)
@@ -104,16 +115,20 @@ type status struct {
 	Cluster, Primary string
 	Pause, Scheduled *struct{}
 	NeedsApproval    bool
-	Settings         struct{ Approve bool }
-	ActiveAlarms     []struct{ Code string }
+	Settings         ha.Settings
+	Failover         *forecast
+	ActiveAlarms     []alarm
 	Members          []memberStatus
 }
+
+type alarm struct{ Code, Severity, Text string }
 
 type memberStatus struct {
 	Name     string
 	Downtime *struct{}
 	Status   struct {
 		Running, Streaming, PendingRestart bool
+		Upstream                           string
 		LSN                                ha.LSN
 	}
 }

@@ -148,7 +148,7 @@ func (c *cluster) hasVote(h *host) bool {
 }
 
 func awaitsLostHost(s status) bool {
-	return s.Primary == "" && slices.Contains(s.ActiveAlarms, struct{ Code string }{string(ha.AlarmStoreRecovery)})
+	return s.Primary == "" && slices.Contains(s.alarms(), string(ha.AlarmStoreRecovery))
 }
 
 // changePassword changes the replication password by hand, as earlier releases require.

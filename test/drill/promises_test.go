@@ -13,10 +13,10 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 )
 
@@ -58,6 +58,9 @@ func (c *cluster) watchStatus(ctx context.Context) {
 			continue
 		}
 		if !explained && code != exitNoStore && !c.writesResume(ctx, before) {
+			if c.excuses(time.Now().Add(-c.app.blockedFor()), "status does not explain the blocked writes") {
+				continue
+			}
 			c.Errorf("writes have been blocked for %v, but status --check exits with %d and does not name the cause:\n%s", blocked, code, out)
 			return
 		}
@@ -169,12 +172,13 @@ func (c *cluster) healthyExcept(alarm string) error {
 type primaryIdentity struct {
 	host      *host
 	pid, acks int
+	since     time.Time
 }
 
 // primaryStays declares that the primary must not be replaced or restarted during this scenario.
 func (c *cluster) primaryStays() {
 	h := c.primary()
-	c.unchanged = &primaryIdentity{h, c.ServerPID(h.Host), c.app.acknowledged()}
+	c.unchanged = &primaryIdentity{h, c.ServerPID(h.Host), c.app.acknowledged(), time.Now()}
 }
 
 // primaryStaysInQuorumMode expects the primary to keep running, but only in quorum mode. Use it for
@@ -228,19 +232,32 @@ func (c *cluster) compareMembers() {
 
 func (c *cluster) checkRows() {
 	c.Helper()
-	var acks []ack
-	present := map[string]bool{}
-	c.Await("the rows of the primary", func() error {
-		acks = c.app.acksFrom(0)
-		clear(present)
-		return scan(c.Context(), acks[len(acks)-1].host, "acked", func(columns [][]byte) { present[string(columns[0])] = true })
+	var acks []rowtest.Ack
+	var rows []int64
+	c.Await("the rows of the primary", func() (err error) {
+		acks = c.app.ledger.Snapshot()
+		ctx, cancel := context.WithTimeout(c.Context(), time.Minute)
+		defer cancel()
+		rows, err = c.client(c.host(acks[len(acks)-1].Member), 3).Rows(ctx)
+		return err
 	})
-	total := len(acks)
-	c.compared += int64(total)
-	if lost := slices.DeleteFunc(acks, func(a ack) bool { return a.void || present[strconv.FormatInt(a.id, 10)] }); len(lost) > 0 {
+	c.compared += int64(len(acks))
+	lost := slices.DeleteFunc(c.app.ledger.Compare(acks, rows), func(a rowtest.Ack) bool {
+		_, accepted := c.app.void[a.N]
+		return accepted
+	})
+	if len(lost) > 0 {
 		c.Fatalf("%d of %d acknowledged rows are missing on the primary %s; the first was acknowledged by %s at %s",
-			len(lost), total, c.primary().Name, lost[0].host.Name, lost[0].at.Format("15:04:05.000"))
+			len(lost), len(acks), c.primary().Name, lost[0].Member, c.timeOf(lost[0]))
 	}
+	if i := slices.IndexFunc(rows, func(n int64) bool { return c.app.void[n] }); i >= 0 {
+		c.Fatalf("the primary %s has row %d, which the operator has discarded", c.primary().Name, rows[i])
+	}
+}
+
+// timeOf returns the time of an acknowledgement as the logs show it.
+func (c *cluster) timeOf(a rowtest.Ack) string {
+	return time.Now().Add(a.When.To - c.Now()).Format("15:04:05.000")
 }
 
 func (c *cluster) checkTables() {
@@ -261,7 +278,7 @@ func (c *cluster) checkTables() {
 			return err
 		})
 	}
-	if !c.engine.simulated {
+	if len(c.engine.churn) > 0 {
 		c.Await("the unlogged table", func() error { return execute(c.Context(), primary, "SELECT count(*) FROM scratch") })
 	}
 }
@@ -269,17 +286,25 @@ func (c *cluster) checkTables() {
 func (c *cluster) checkPrimaryStayed() {
 	c.Helper()
 	was := c.unchanged
-	if c.unchanged = nil; was == nil {
+	c.unchanged = nil
+	if was == nil {
 		return
 	}
-	for _, a := range c.app.acksFrom(was.acks) {
-		if a.host != was.host {
-			c.Fatalf("the healthy primary %s was replaced by %s at %s", was.host.Name, a.host.Name, a.at.Format("15:04:05.000"))
+	if err := c.compareWith(was); err != nil && !c.excuses(was.since, "%v", err) {
+		c.Fatal(err)
+	}
+}
+
+func (c *cluster) compareWith(was *primaryIdentity) error {
+	for _, a := range c.app.ledger.Snapshot()[was.acks:] {
+		if a.Member != was.host.ID() {
+			return fmt.Errorf("the healthy primary %s was replaced by %s at %s", was.host.Name, a.Member, c.timeOf(a))
 		}
 	}
-	if c.ServerPID(was.host.Host) != was.pid {
-		c.Fatalf("the server of the healthy primary %s was restarted", was.host.Name)
+	if pid, err := was.host.ReadPID(); err != nil || pid != was.pid {
+		return errors.Join(fmt.Errorf("the server of the healthy primary %s was restarted", was.host.Name), err)
 	}
+	return nil
 }
 
 func (c *cluster) checkWAL() {

@@ -19,15 +19,18 @@ import (
 
 // run is the drill in one mode. It outlives its clusters: after a failure it continues on a new one.
 type run struct {
-	mode    string
-	lan     *hostlab.LAN
-	rand    *rand.Rand
-	began   time.Time
-	round   int
-	deck    []card  // what is left of the round
-	faults  []fault // those that the next operations get, in order
-	ending  bool    // the deck holds the last cards
-	results results
+	mode   string
+	create func(t *testing.T, first bool) *cluster
+	lan    *hostlab.LAN
+	rand   *rand.Rand
+	began  time.Time
+	round  int
+	deck   []card  // what is left of the round
+	faults []fault // those that the next operations get, in order
+	ending bool    // the deck holds the last cards
+	// abandoned means that the latest cluster was given up before its first scenario; see mustSetUp.
+	abandoned bool
+	results   results
 }
 
 // A card is a scenario to play. Unless it names a fault, a drawn operation gets the next fault that fits.
@@ -45,8 +48,11 @@ func (d card) fits(c *cluster) bool {
 type results struct {
 	passed, mixed, embedded         int
 	failed                          []string
+	outages                         []time.Duration // of the events that have healed
 	writes, compared, blockedChecks int64
 }
+
+func (r results) isEmpty() bool { return r.passed == 0 && len(r.failed) == 0 }
 
 func (r results) String() string {
 	return fmt.Sprintf("%d scenarios passed (%d operations with a fault, %d on the embedded store), %d failed %v; "+
@@ -57,15 +63,12 @@ func (r results) String() string {
 // playAll creates clusters until one of them reaches the end of the run, or cannot be created.
 func (r *run) playAll(t *testing.T) {
 	for n, more := 1, true; more; n++ {
-		more = false
+		more, r.abandoned = false, false
 		t.Run(fmt.Sprint("cluster-", n), func(t *testing.T) {
-			previous := ""
-			if n == 1 {
-				previous = *previousFlag
-			}
-			c := newCluster(t, r, r.beginsEmbedded(), previous)
+			c := r.create(t, r.results.isEmpty())
 			defer c.addResults()
-			if more = true; previous != "" {
+			more = true
+			if c.hosts[0].gausskit != c.Program {
 				c.play(scenario{name: "rolling-upgrade", run: rollingUpgrade})
 			}
 			for d, ok := r.draw(c); ok; d, ok = r.draw(c) {
@@ -73,7 +76,8 @@ func (r *run) playAll(t *testing.T) {
 			}
 			more = false
 		})
-		more = more && !(r.ending && len(r.deck) == 0)
+		finished := r.ending && len(r.deck) == 0
+		more = r.abandoned || (more && !finished)
 	}
 }
 

@@ -74,8 +74,11 @@ func loseStandbys(c *cluster) {
 // isolate drops a host's packets to the other members and the store. The application and the
 // spare host can still reach it.
 func (c *cluster) isolate(h *host) (reconnect func()) {
-	addresses := []string{c.store.host.Addr}
-	for _, other := range c.others(h) {
+	var addresses []string
+	if c.store.host != nil {
+		addresses = append(addresses, c.store.host.Addr)
+	}
+	for _, other := range c.withWitness(c.others(h)) {
 		addresses = append(addresses, other.Addr)
 	}
 	c.store.mayElect()

@@ -3,7 +3,7 @@
 
 //go:build long && linux
 
-package healing
+package drill
 
 import (
 	"context"
@@ -12,31 +12,32 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"syscall"
 
 	"github.com/jackc/pgx/v5"
 )
 
-// A fault puts a dependency of failovers or rejoins out of order.
-type fault struct {
+// A defect puts a dependency of failovers or rejoins out of order.
+type defect struct {
 	dependency, how string
-	inject          func(*cluster, fault) (repair func())
-	// preventsStart means that a host cannot start its server. Such a fault is repaired when writes have resumed, and
+	inject          func(*cluster, defect) (repair func())
+	// preventsStart means that a host cannot start its server. Such a defect is repaired when writes have resumed, and
 	// any other only when all members replicate.
 	preventsStart bool
 }
 
-func (f fault) String() string { return f.dependency + "-" + f.how }
+func (f defect) String() string { return f.dependency + "-" + f.how }
 
-func faults() []fault {
-	return []fault{
-		{dependency: "archive", how: "fails", inject: breakArchive},
-		{dependency: "archive", how: "hangs", inject: breakArchive},
+func defects() []defect {
+	return []defect{
+		{dependency: "archive", how: "fails", inject: closeArchive},
+		{dependency: "archive", how: "hangs", inject: closeArchive},
 		{dependency: "hooks", how: "fails", inject: closeGate},
 		{dependency: "hooks", how: "hangs", inject: closeGate},
-		{dependency: "dns", how: "fails", inject: func(c *cluster, _ fault) func() { return raise(&c.dns.fails) }, preventsStart: true},
-		{dependency: "dns", how: "hangs", inject: func(c *cluster, _ fault) func() { return raise(&c.dns.hangs) }, preventsStart: true},
+		{dependency: "dns", how: "fails", inject: func(c *cluster, _ defect) func() { return raise(&c.dns.fails) }, preventsStart: true},
+		{dependency: "dns", how: "hangs", inject: func(c *cluster, _ defect) func() { return raise(&c.dns.hangs) }, preventsStart: true},
 		{dependency: "log", how: "fails", inject: breakJournals((*journal).disconnect)},
 		{dependency: "log", how: "hangs", inject: breakJournals((*journal).stall)},
 		{dependency: "rundir", how: "full", inject: fillRunDirectory, preventsStart: true},
@@ -47,18 +48,16 @@ func faults() []fault {
 	}
 }
 
-// createFaultTables creates the objects of removeLibrary, lockTable and blockReplay.
-func (c *cluster) createFaultTables(primary *host) {
-	var libraries string
-	c.InSession(c.login(primary), func(conn *pgx.Conn) error {
-		return conn.QueryRow(c.Context(), "SELECT setting FROM pg_config WHERE name = 'PKGLIBDIR'").Scan(&libraries)
-	})
+// defectSchema installs a library, and returns the statements that create the objects of removeLibrary, lockTable
+// and blockReplay.
+func (c *cluster) defectSchema() string {
+	libraries := strings.TrimSpace(c.MustRun(exec.Command(filepath.Join(c.engine.programs, "pg_config"), "--pkglibdir")))
 	c.WriteFile(c.Path("extension.so"), c.ReadFile(filepath.Join(libraries, "fuzzystrmatch.so")), 0o755)
-	c.Exec(c.login(primary), fmt.Sprintf(`
+	return fmt.Sprintf(`
 		CREATE FUNCTION sound(text) RETURNS text IMMUTABLE STRICT LANGUAGE c AS '%s', 'soundex';
 		CREATE TABLE names AS SELECT 'Smith' AS name; CREATE INDEX ON names (name) WHERE name > sound('Jones');
 		CREATE TABLE locked (id int PRIMARY KEY); INSERT INTO locked VALUES (1);
-		CREATE TABLE report (id int)`, c.Path("extension.so")))
+		CREATE TABLE report (id int)`, c.Path("extension.so"))
 }
 
 func raise(flag *atomic.Bool) (lower func()) {
@@ -67,25 +66,25 @@ func raise(flag *atomic.Bool) (lower func()) {
 }
 
 // closeGate affects the commands that run through gateScript.
-func closeGate(c *cluster, f fault) func() {
+func closeGate(c *cluster, f defect) func() {
 	file := c.Path(f.dependency + "." + f.how)
 	c.WriteFile(file, "", 0o644)
 	return func() { c.Must(os.Remove(file)) }
 }
 
-func breakArchive(c *cluster, f fault) func() {
+func closeArchive(c *cluster, f defect) func() {
 	repair := closeGate(c, f)
-	c.Exec(c.login(c.primary()), "SELECT pg_switch_wal()")
+	c.query(c.primary(), "SELECT pg_switch_wal()")
 	return repair
 }
 
-func breakJournals(damage func(*journal)) func(*cluster, fault) func() {
-	return func(c *cluster, _ fault) func() {
-		for _, h := range c.hosts {
+func breakJournals(damage func(*journal)) func(*cluster, defect) func() {
+	return func(c *cluster, _ defect) func() {
+		for _, h := range c.withWitness(c.members()) {
 			damage(h.journal)
 		}
 		return func() {
-			for _, h := range c.hosts {
+			for _, h := range c.withWitness(c.members()) {
 				h.journal.resume()
 			}
 		}
@@ -93,8 +92,8 @@ func breakJournals(damage func(*journal)) func(*cluster, fault) func() {
 }
 
 // fillRunDirectory fills the volume of a standby's run directory, as a growing server log does.
-func fillRunDirectory(c *cluster, _ fault) func() {
-	h := c.standby()
+func fillRunDirectory(c *cluster, _ defect) func() {
+	h := c.candidate()
 	c.logf("fill the run directory of %s", h)
 	file, err := os.Create(filepath.Join("/proc", string(h.mounts), "root", c.Path("volume/ballast")))
 	c.Must(err)
@@ -110,16 +109,16 @@ func fillRunDirectory(c *cluster, _ fault) func() {
 
 // startUnrelatedServer starts a server as a container does: with the members' user ID, another group, and no data
 // directory in its arguments. The hosts share one process table, so all managers see it.
-func startUnrelatedServer(c *cluster, _ fault) func() {
+func startUnrelatedServer(c *cluster, _ defect) func() {
 	dir := c.Path("unrelated")
 	command := func(program string, args ...string) *exec.Cmd {
-		prefix := []string{"--reuid=postgres", "--regid=65534", "--clear-groups", "--pdeathsig=QUIT", filepath.Join(*pgbinFlag, program)}
+		prefix := []string{"--reuid=postgres", "--regid=65534", "--clear-groups", "--pdeathsig=QUIT", filepath.Join(c.engine.programs, program)}
 		cmd := exec.Command("setpriv", append(prefix, args...)...)
 		cmd.Dir, cmd.Env = c.Dir, []string{"PGDATA=" + dir}
 		return cmd
 	}
 	if _, err := os.Stat(dir); err != nil {
-		c.createDirs(dir)
+		c.createDir(dir)
 		c.MustRun(command("initdb", "--no-sync", "--wal-segsize=1"))
 	}
 	server := c.Spawn(command("postgres", "-F", "-h", "", "-k", dir), c.Path("unrelated.log"))
@@ -131,7 +130,7 @@ func startUnrelatedServer(c *cluster, _ fault) func() {
 }
 
 // removeLibrary removes a library that an index needs, and lets the data check find that.
-func removeLibrary(c *cluster, _ fault) func() {
+func removeLibrary(c *cluster, _ defect) func() {
 	library := c.Path("extension.so")
 	c.Must(os.Rename(library, library+".removed"))
 	c.logf("gausskit verify --quick: %v", c.command("verify", "--quick").Run())
@@ -139,22 +138,22 @@ func removeLibrary(c *cluster, _ fault) func() {
 }
 
 // lockTable blocks the data check with a lock that survives a failover.
-func lockTable(c *cluster, _ fault) func() {
-	c.Exec(c.login(c.primary()), "BEGIN; LOCK locked; PREPARE TRANSACTION 'lock'")
-	return func() { c.Exec(c.login(c.primary()), "ROLLBACK PREPARED 'lock'") }
+func lockTable(c *cluster, _ defect) func() {
+	c.query(c.primary(), "BEGIN; LOCK locked; PREPARE TRANSACTION 'lock'")
+	return func() { c.query(c.primary(), "ROLLBACK PREPARED 'lock'") }
 }
 
 // blockReplay opens a transaction on each standby that conflicts with the primary's next WAL.
-func blockReplay(c *cluster, _ fault) func() {
+func blockReplay(c *cluster, _ defect) func() {
 	var readers []*pgx.Conn
-	for _, h := range c.standbys() {
-		conn, err := pgx.ConnectConfig(c.Context(), c.login(h))
+	for _, h := range c.others(c.primary()) {
+		conn, err := connect(c.Context(), h, "any")
 		c.Must(err)
 		_, err = conn.Exec(c.Context(), "BEGIN; TABLE report")
 		c.Must(err)
 		readers = append(readers, conn)
 	}
-	c.Exec(c.login(c.primary()), "TRUNCATE report")
+	c.query(c.primary(), "TRUNCATE report")
 	return func() {
 		for _, conn := range readers {
 			_ = conn.Close(context.Background()) // the server may have closed the session

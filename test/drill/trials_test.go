@@ -3,7 +3,7 @@
 
 //go:build long && linux
 
-package healing
+package drill
 
 import (
 	"math/rand/v2"
@@ -15,19 +15,19 @@ import (
 // A trial is an event that strikes while some dependencies are out of order.
 type trial struct {
 	event
-	faults []fault
+	defects []defect
 }
 
 func (t trial) String() string {
 	names := []string{t.name}
-	for _, f := range t.faults {
+	for _, f := range t.defects {
 		names = append(names, f.String())
 	}
 	return strings.Join(names, "+")
 }
 
-func (t trial) admits(f fault) bool {
-	repeated := slices.ContainsFunc(t.faults, func(other fault) bool { return other.dependency == f.dependency })
+func (t trial) admits(f defect) bool {
+	repeated := slices.ContainsFunc(t.defects, func(other defect) bool { return other.dependency == f.dependency })
 	return !repeated && !(f.preventsStart && t.needsStart)
 }
 
@@ -46,16 +46,16 @@ func deck[T any](random *rand.Rand, cards []T) func() T {
 
 // drawTrials begins with the loss of the primary's host, so that the shortest run has a failover and a rejoin.
 func drawTrials(random *rand.Rand, count int) []trial {
-	nextEvent, nextFault := deck(random, events()), deck(random, faults())
+	nextEvent, nextDefect := deck(random, events()), deck(random, defects())
 	trials := make([]trial, count)
 	for i := range trials {
 		t, wanted := trial{event: events()[0]}, 2
 		if i > 0 {
 			t.event, wanted = nextEvent(), random.IntN(3)
 		}
-		for len(t.faults) < wanted {
-			if f := nextFault(); t.admits(f) {
-				t.faults = append(t.faults, f)
+		for len(t.defects) < wanted {
+			if f := nextDefect(); t.admits(f) {
+				t.defects = append(t.defects, f)
 			}
 		}
 		trials[i] = t
@@ -72,11 +72,11 @@ func namedTrials(t *testing.T, list string) (trials []trial) {
 		}
 		next := trial{event: events()[i]}
 		for _, name := range names[1:] {
-			i := slices.IndexFunc(faults(), func(f fault) bool { return f.String() == name })
-			if i < 0 || !next.admits(faults()[i]) {
-				t.Fatalf("-play %s: the fault %s is unknown, or does not fit", text, name)
+			i := slices.IndexFunc(defects(), func(f defect) bool { return f.String() == name })
+			if i < 0 || !next.admits(defects()[i]) {
+				t.Fatalf("-play %s: the defect %s is unknown, or does not fit", text, name)
 			}
-			next.faults = append(next.faults, faults()[i])
+			next.defects = append(next.defects, defects()[i])
 		}
 		trials = append(trials, next)
 	}

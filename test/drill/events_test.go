@@ -3,15 +3,12 @@
 
 //go:build long && linux
 
-package healing
+package drill
 
 import (
 	"syscall"
 	"time"
 
-	"github.com/jackc/pgx/v5"
-
-	"github.com/gausskit/gausskit/test/fixture"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -29,7 +26,11 @@ type event struct {
 }
 
 func events() []event {
-	primary, standby, other := (*cluster).primary, (*cluster).standby, (*cluster).other
+	primary, standby := (*cluster).primary, (*cluster).candidate
+	other := func(c *cluster) *host { // a standby or the witness
+		hosts := c.withWitness(c.others(c.primary()))
+		return hosts[c.rand.IntN(len(hosts))]
+	}
 	hostLost := func(f forecast) float64 { return f.HostLostSeconds }
 	crash := func(f forecast) float64 { return f.ServerKilledSeconds }
 	planned := func(f forecast) float64 { return f.SwitchoverSeconds }
@@ -37,65 +38,62 @@ func events() []event {
 		{name: "lose-primary", victim: primary, strike: cutPower, bound: hostLost, unplanned: true},
 		{name: "lose-other", victim: other, strike: cutPower, bound: hostLost},
 		{name: "cut-off-primary", victim: primary, strike: cutOff, bound: hostLost, unplanned: true},
-		{name: "freeze-primary", victim: primary, strike: freeze, bound: hostLost, unplanned: true},
+		{name: "freeze-primary", victim: primary, strike: freezeBriefly, bound: hostLost, unplanned: true},
 		{name: "stall-network", victim: primary, strike: stallNetwork, bound: hostLost, unplanned: true},
 		{name: "reboot-primary", victim: primary, strike: reboot, bound: planned, quiet: true},
 		{name: "reboot-other", victim: other, strike: reboot, bound: hostLost, quiet: true},
-		{name: "kill-primary", victim: primary, strike: killServer, bound: crash, unplanned: true},
-		{name: "kill-standby", victim: standby, strike: killServer, bound: crash},
+		{name: "kill-primary", victim: primary, strike: killPostmaster, bound: crash, unplanned: true},
+		{name: "kill-standby", victim: standby, strike: killPostmaster, bound: crash},
 		{name: "kill-backend", victim: primary, strike: killBackend, bound: crash, unplanned: true},
 		{name: "kill-manager", victim: primary, strike: killManager, bound: hostLost, unplanned: true, needsStart: true},
 		{name: "switchover", victim: primary, strike: switchOver, bound: planned},
-		{name: "blackout", victim: primary, strike: blackout, bound: crash, unplanned: true, needsStart: true},
+		{name: "blackout", victim: primary, strike: powerCycle, bound: crash, unplanned: true, needsStart: true},
 	}
 }
 
 // stall is longer than the default suspectAfter, and shorter than the default lease.
 const stall = 2500 * time.Millisecond
 
-func cutPower(c *cluster, h *host) func() {
-	c.PowerOff(h.Host)
-	return func() { c.boot(h) }
-}
-
+// reboot stops the service, and then whatever is left on the host.
 func reboot(c *cluster, h *host) func() {
-	c.shutDown(h)
-	return func() { c.boot(h) }
+	c.logf("shut down %s", h)
+	c.Stop(syscall.SIGTERM, h.Host)
+	return cutPower(c, h)
 }
 
-// cutOff separates a host from the other members, but not from the application.
 func cutOff(c *cluster, h *host) func() {
-	for _, other := range fixture.Without(c.hosts, h) {
-		c.MustRun(h.Command(c.Context(), "ip", "route", "replace", "blackhole", other.Addr))
-	}
-	c.awaitWrites(h)
-	return func() { c.reconnect(h) }
+	reconnect := c.isolate(h)
+	c.awaitSuccessor(h)
+	return reconnect
 }
 
-func freeze(c *cluster, h *host) func() {
-	for before, count := -1, 0; count != before; { // a process may start another just before it stops
-		before, count = count, h.Signal(c.T, syscall.SIGSTOP, nil)
-	}
+func (c *cluster) awaitSuccessor(h *host) {
+	c.Until("writes on the successor of "+h.Name, func() bool { return c.primary() != h })
+}
+
+func freezeBriefly(c *cluster, h *host) func() {
+	thaw := c.freeze(h)
 	testbed.Wait(c.Context(), stall)
-	h.Signal(c.T, syscall.SIGCONT, nil)
+	thaw()
 	return nil
 }
 
 func stallNetwork(c *cluster, h *host) func() {
+	c.store.mayElect()
 	h.Unplug(c.T)
 	testbed.Wait(c.Context(), stall)
 	h.Plug(c.T)
 	return nil
 }
 
-func killServer(c *cluster, h *host) func() {
+func killPostmaster(c *cluster, h *host) func() {
 	c.SignalServer(syscall.SIGKILL, h.Host)
 	return nil
 }
 
 // killBackend kills a session as the kernel does when memory runs out.
 func killBackend(c *cluster, h *host) func() {
-	conn, err := pgx.ConnectConfig(c.Context(), c.login(h))
+	conn, err := connect(c.Context(), h, "any")
 	c.Must(err)
 	defer conn.Close(c.Context())
 	c.Must(syscall.Kill(int(conn.PgConn().PID()), syscall.SIGKILL))
@@ -111,14 +109,12 @@ func killManager(c *cluster, h *host) func() {
 
 func switchOver(c *cluster, h *host) func() {
 	c.MustRun(c.command("switchover", "--yes"))
-	c.awaitWrites(h)
+	c.awaitSuccessor(h)
 	return nil
 }
 
-func blackout(c *cluster, _ *host) func() {
-	c.PowerOff(c.Hosts...)
-	for _, i := range c.rand.Perm(len(c.hosts)) {
-		c.boot(c.hosts[i])
-	}
+func powerCycle(c *cluster, _ *host) func() {
+	boot := cutAllPower(c, nil)
+	boot()
 	return nil
 }

@@ -3,7 +3,7 @@
 
 //go:build long && linux
 
-package healing
+package drill
 
 import (
 	"bytes"

@@ -3,24 +3,16 @@
 
 //go:build long && linux
 
-package healing
+package drill
 
 import (
-	"context"
 	"os/exec"
-	"slices"
+	"path/filepath"
 	"strconv"
 	"syscall"
 
 	"github.com/gausskit/gausskit/test/fixture"
 )
-
-// host is a machine with its own network, mounts and journal.
-type host struct {
-	*fixture.Host
-	mounts  mounts
-	journal *journal
-}
 
 // mounts is a mount namespace, given by the ID of a process in it.
 type mounts string
@@ -43,13 +35,13 @@ func (c *cluster) newMounts(lists ...[]string) mounts {
 	return m
 }
 
-func (c *cluster) newHost(name string, machine *fixture.Machine) *host {
-	h := &host{Host: c.AddHost(name, machine)}
-	h.Plug(c.T)
-	c.reconnect(h) // a miss may have left a partition behind
-	c.createDirs(h.Dir, h.Dir+"/tablespace", h.Dir+"/tablespace/untidy")
+// newStockHost returns a host with its own mounts and journal.
+func (c *cluster) newStockHost(name string, machine *fixture.Machine) *host {
+	h := &host{identity: identity{Host: c.AddHost(name, machine), gausskit: c.Program}}
+	h.Data = filepath.Join(h.disk(), "data")
+	c.formatDisk(h)
 	h.mounts = c.newMounts(
-		[]string{"--bind", h.Dir + "/tablespace", c.Path("tablespace")},
+		[]string{"--bind", filepath.Join(h.disk(), "tablespace"), c.Path("tablespace")},
 		[]string{"-t", "tmpfs", "-o", "size=256m,mode=755,uid=postgres", "tmpfs", c.Path("volume")})
 	h.journal = c.newJournal(h.Log)
 	return h
@@ -57,36 +49,11 @@ func (c *cluster) newHost(name string, machine *fixture.Machine) *host {
 
 func (h *host) domain() string { return h.Name + ".test" }
 
-func (h *host) command(args ...string) *exec.Cmd {
-	return h.Command(context.Background(), "nsenter", h.mounts.enter(args...)...)
-}
-
-// asService returns a command line that runs like the packaged unit: as postgres, and in a clean environment.
+// startService starts a manager like the packaged unit: as postgres, in a clean environment, and with a journal.
 // CAP_SYS_NICE stands in for LimitNICE, which root cannot raise in every container.
-func asService(command ...string) []string {
-	return slices.Concat([]string{
+func (c *cluster) startService(h *host) {
+	cmd := c.onHost(h,
 		"setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", "--reset-env", "--inh-caps=+sys_nice", "--ambient-caps=+sys_nice",
-		"env", "GAUSSKIT_CONFINE_COPY=on", "GAUSSKIT_DISK_ALARMS=off",
-	}, command)
-}
-
-func (c *cluster) boot(hosts ...*host) {
-	for _, h := range hosts {
-		c.logf("start %s", h)
-		h.Plug(c.T)
-		h.journal.admit(func(pipe string) {
-			h.Manager = c.Spawn(h.command(asService(c.Program, "member", "-c", h.File)...), pipe)
-		})
-	}
-}
-
-// shutDown stops the service, and then whatever is left on the host.
-func (c *cluster) shutDown(h *host) {
-	c.logf("shut down %s", h)
-	c.Stop(syscall.SIGTERM, h.Host)
-	c.PowerOff(h.Host)
-}
-
-func (c *cluster) reconnect(h *host) {
-	c.MustRun(h.Command(c.Context(), "ip", "route", "flush", "type", "blackhole"))
+		"env", "GAUSSKIT_CONFINE_COPY=on", "GAUSSKIT_DISK_ALARMS=off", h.gausskit, "member", "-c", h.File)
+	h.journal.admit(func(pipe string) { h.Manager = c.Spawn(cmd, pipe) })
 }
