@@ -215,6 +215,11 @@ func (a *application) giveUp(from, to mark, exact bool) {
 	default:
 		a.db.Doubt(from.db, to.db)
 	}
+	a.voidRows(from, to, exact)
+}
+
+// voidRows is giveUp for the table "acked" alone.
+func (a *application) voidRows(from, to mark, exact bool) {
 	for _, ack := range a.ledger.Snapshot()[from.acks:to.acks] {
 		a.void[ack.N] = exact
 	}

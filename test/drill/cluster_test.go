@@ -181,7 +181,9 @@ func (c *cluster) memberText(h *host) string {
 	var replication, parameters, more string
 	if e.isPostgres() {
 		replication = "params: " + c.tls.ReplicationParams("gausskit") + c.replication
-		parameters = fmt.Sprintf(`archive_command: '%s %s %%p %%f', restore_command: 'cp %[2]s/%%f %%p 2>/dev/null', `, c.Path("archive.sh"), c.archive)
+		if !c.session.noArchive {
+			parameters = fmt.Sprintf(`archive_mode: on, archive_command: '%s %s %%p %%f', restore_command: 'cp %[2]s/%%f %%p 2>/dev/null', `, c.Path("archive.sh"), c.archive)
+		}
 		if e.nextMajor != "" {
 			more = "  upgradePrograms: " + e.nextMajor + "\n"
 		}

@@ -108,5 +108,19 @@ func drill(t *testing.T, mode string) {
 	t.Logf("%s mode, seed %d, %v: %v", mode, *seedFlag, time.Since(r.began).Round(time.Second), r.results)
 }
 
+// newFixedCluster returns a cluster with the embedded store, for a test that plays one variant of a procedure. Like
+// newRun, it may return nil.
+func newFixedCluster(t *testing.T, mode string) *cluster {
+	if !canEmbed() || *previousFlag != "" {
+		t.Skip("the flags are those of TestDrill")
+	}
+	r := newRun(t, mode, 0)
+	if r == nil {
+		return nil
+	}
+	r.noArchive = true
+	return newCluster(t, r, true, "")
+}
+
 // canEmbed reports whether the flags allow the embedded store. The drill runs it on three members.
 func canEmbed() bool { return *engineFlag == "postgres" && (fixedSize() == 0 || fixedSize() == 3) }

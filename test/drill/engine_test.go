@@ -85,7 +85,7 @@ func (c *cluster) chooseEngine(lan *hostlab.LAN) engine {
 		e.name, e.walDir, e.maxWAL, e.nextMajor = "postgresql", "pg_wal", 64<<20, *nextMajorFlag
 		e.access, e.ssl = c.tls.Rule("all", "dba")+", "+c.tls.Rule("replication", "dba"), c.tls.DSN("dba")
 		e.initOptions = "--wal-segsize=1, --data-checksums, --no-sync, --encoding=UTF8"
-		e.parameters = "shared_buffers: 32MB, min_wal_size: 4MB, max_wal_size: 16MB, wal_keep_size: 8MB, archive_mode: on, " +
+		e.parameters = "shared_buffers: 32MB, min_wal_size: 4MB, max_wal_size: 16MB, wal_keep_size: 8MB, " +
 			untidy.Parameters + ", " + c.tls.Parameters()
 		e.schema, e.churn, e.recycle = workload(c.Path("tablespace/cold"), "pg_switch_wal()")
 	case "opengauss":

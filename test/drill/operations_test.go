@@ -95,33 +95,6 @@ func approve(c *cluster) {
 	c.operate(step{span: quick}, func(s status) bool { return s.Settings.Approve }, "edit-config", "--set", "approve=false")
 }
 
-// stopAndStart stops the whole cluster and starts it again. Without a fault, it must keep its primary.
-func stopAndStart(c *cluster) {
-	primary, disturbed := c.primary(), c.pending != nil
-	weak := c.others(primary)[0] // "start" waits for the primary's data
-	if disturbed && c.rand.IntN(2) == 0 {
-		c.aim(weak)
-		c.request("stop")
-		c.operate(step{span: 3 * time.Second, weak: weak}, nil, "start")
-		return
-	}
-	c.operate(step{span: 2 * time.Second, weak: weak}, nil, "stop")
-	if disturbed {
-		c.insist(nil, "start")
-		return
-	}
-	for _, h := range c.members() {
-		if execute(c.Context(), h, "SELECT 1") == nil {
-			c.Fatalf("gausskit stop succeeded, but the server of %s is running", h.Name)
-		}
-	}
-	cutAllPower(c, nil)()
-	c.insist(nil, "start")
-	if c.awaitWrites(); c.primary() != primary {
-		c.Fatalf("the cluster stopped with the primary %s, and started with %s", primary.Name, c.primary().Name)
-	}
-}
-
 // changeParameters follows docs/operate/parameters.md: it raises a limit that the standbys must get first, adds an
 // access rule, and undoes both.
 func changeParameters(c *cluster) {

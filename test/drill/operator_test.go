@@ -22,6 +22,7 @@ import (
 const (
 	exitUsage   = 2 // also of a Go program that panics
 	exitRefused = 3
+	exitTimeout = 5
 	exitNoStore = 6
 	exitAlarm   = 7 // of "status --check"
 )
@@ -116,6 +117,7 @@ type status struct {
 	Pause, Scheduled *struct{}
 	NeedsApproval    bool
 	Settings         ha.Settings
+	Reign            ha.Reign
 	Failover         *forecast
 	ActiveAlarms     []alarm
 	Members          []memberStatus

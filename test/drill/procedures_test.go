@@ -8,7 +8,6 @@ package drill
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -63,52 +62,6 @@ func (c *cluster) awaitManager(h *host) {
 		}
 		return conn.Close()
 	})
-}
-
-// recoverStore loses both standbys for good, and follows docs/troubleshoot/store-recovery.md#the-majority-is-lost.
-func recoverStore(c *cluster) {
-	survivor, lost := c.primary(), c.others(c.primary())
-	args := []string{"store", "recover"}
-	if c.rand.IntN(2) == 0 {
-		file := c.Path(fmt.Sprintf("store-%d.db", c.played))
-		c.MustRun(c.command("store", "snapshot", file))
-		args = append(args, "--from", file)
-	}
-	for _, h := range lost {
-		c.powerOff(h)
-		c.formatDisk(h)
-	}
-	c.observe("")
-	c.store.mayElect()
-	if c.pending == nil {
-		c.request(args...)
-	} else {
-		c.target = survivor
-		c.disturb(step{cmd: c.command(append(args, "--yes")...), span: 3 * time.Second})
-		c.Await("gausskit store recover", func() error {
-			if s, _ := c.status(); s.Cluster != "" {
-				return nil
-			}
-			c.store.mayElect()
-			out, code := c.gausskit(append(args, "--yes")...)
-			c.checkExit("store recover", code, out)
-			return fmt.Errorf("there is no status; the command exits with %d: %s", code, out)
-		})
-	}
-	c.Await("a primary, or the advice to force a failover", func() error {
-		out, _ := c.gausskit("status")
-		switch {
-		case strings.Contains(out, "orders: primary "+survivor.Name):
-		case strings.Contains(alarmsOf(out), "failover --force"):
-			c.insist(func(s status) bool { return s.Primary == "" }, "failover", "--force", survivor.Name)
-		default:
-			return errors.New("neither")
-		}
-		return nil
-	})
-	for _, h := range lost {
-		c.boot(h)
-	}
 }
 
 // replaceHost loses a host for good, removes its member, and adds a member with another name and address. See

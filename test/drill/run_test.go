@@ -19,15 +19,17 @@ import (
 
 // run is the drill in one mode. It outlives its clusters: after a failure it continues on a new one.
 type run struct {
-	mode   string
-	create func(t *testing.T, first bool) *cluster
-	lan    *hostlab.LAN
-	rand   *rand.Rand
-	began  time.Time
-	round  int
-	deck   []card  // what is left of the round
-	faults []fault // those that the next operations get, in order
-	ending bool    // the deck holds the last cards
+	mode string
+	// noArchive turns PostgreSQL's archive off, so that no member can catch up from it.
+	noArchive bool
+	create    func(t *testing.T, first bool) *cluster
+	lan       *hostlab.LAN
+	rand      *rand.Rand
+	began     time.Time
+	round     int
+	deck      []card  // what is left of the round
+	faults    []fault // those that the next operations get, in order
+	ending    bool    // the deck holds the last cards
 	// abandoned means that the latest cluster was given up before its first scenario; see mustSetUp.
 	abandoned bool
 	results   results

@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"testing"
 	"time"
 
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
@@ -22,6 +23,9 @@ import (
 // recordedRows is the number of writes after which the members' saved records show that they have moved on. It
 // covers four heartbeats.
 const recordedRows = 8 * rowsPerSecond
+
+// agedRows is the number of writes after which a store node recognizes the data of a snapshot as old.
+const agedRows = 25 * rowsPerSecond
 
 func (h *host) snapshotDir() string { return filepath.Join(h.Dir, "snapshot") }
 
@@ -42,24 +46,19 @@ func (c *cluster) restoreHost(h *host) {
 	c.Must(os.Rename(h.snapshotDir(), h.disk()))
 }
 
-// restoreHosts restores two of three hosts from snapshots, and starts them first. They cannot know that their data
-// is old. When the third host returns, no acknowledged write may be discarded unless the operator has chosen so.
-func restoreHosts(c *cluster, failOver bool) {
-	first, before := c.primary(), c.app.mark()
-	before.db = max(0, before.db-untidy.Mark(len(c.hosts))) // a write of each client may be in progress
-	c.snapshotHosts(c.members()...)
-	current := c.others(nil)[0]
-	if failOver {
-		c.powerOff(first)
-		c.survive(first)
-		current = c.primary()
-		c.boot(first)
-	}
-	c.awaitHealthy()
-	// A store node recognizes its data as old only after half a minute.
-	c.awaitRows(recordedRows + c.rand.IntN(2)*25*rowsPerSecond)
-	wasPrimary := current == c.primary()
-	if wasPrimary {
+// A divergence is the state after two of three hosts were restored from snapshots and started first. They cannot
+// know that their data is old.
+type divergence struct {
+	current        *host // was not restored
+	restored       []*host
+	wasPrimary     bool // current was the primary at the outage
+	before, outage mark // the restored hosts lack the writes between these
+}
+
+// diverge cuts the power of all hosts, and then restores and boots all except one. The mark is that of the snapshots.
+func (c *cluster) diverge(current *host, before mark) divergence {
+	d := divergence{current: current, before: before, wasPrimary: current == c.primary()}
+	if d.wasPrimary {
 		if len(c.engine.recycle) > 0 && c.rand.IntN(2) == 0 {
 			// The archive then takes the restored hosts past every recorded position, but not to the last write.
 			c.logf("switch the WAL segment just before the outage")
@@ -69,36 +68,57 @@ func restoreHosts(c *cluster, failOver bool) {
 		c.powerOffAll()
 	}
 	resume := c.app.pause()
-	if !wasPrimary {
+	if !d.wasPrimary {
 		c.compareMembers() // otherwise the last acknowledged writes could be only on the disks that are restored
 		c.powerOffAll()
 	}
-	outage := c.app.mark()
+	d.outage = c.app.mark()
 	resume()
-	restored := c.others(current)
-	for _, h := range restored {
+	d.restored = c.others(current)
+	for _, h := range d.restored {
 		c.restoreHost(h)
 		c.boot(h)
 	}
+	return d
+}
+
+// chooseSide stops the application, and discards the writes of one side.
+func (c *cluster) chooseSide(d divergence, keepRestored bool) {
+	defer c.app.pause()()
+	// The restored nodes can have formed a majority, and find out only now that their directories are old.
+	c.beforeAttempt = c.storeRecoverer()
+	defer func() { c.beforeAttempt = nil }()
+	if keepRestored {
+		c.app.giveUp(d.before, d.outage, false)
+		c.keepRestoredSide(d.current, d.restored)
+	} else {
+		c.app.giveUp(d.outage, c.app.mark(), true)
+		c.insist(func(s status) bool { return s.Primary != d.current.Name }, "failover", "--force", d.current.Name)
+	}
+	c.emptyArchive()
+}
+
+// restoreHosts follows docs/troubleshoot/snapshots.md#most-hosts. When the third host returns, no acknowledged write
+// may be discarded unless the operator has chosen so.
+func restoreHosts(c *cluster, failOver bool) {
+	before := c.app.mark()
+	before.db = max(0, before.db-untidy.Mark(len(c.hosts))) // a write of each client may be in progress
+	c.snapshotHosts(c.members()...)
+	current := c.others(nil)[0]
+	if failOver {
+		first := c.primary()
+		c.powerOff(first)
+		c.survive(first)
+		current = c.primary()
+		c.boot(first)
+	}
+	c.awaitHealthy()
+	c.awaitRows(recordedRows + c.rand.IntN(2)*agedRows)
+	d := c.diverge(current, before)
 	c.observe("")
 	c.boot(current)
-
-	if c.followAdvice(current, wasPrimary) {
-		// The operator stops the application, and chooses a side.
-		resume = c.app.pause()
-		defer resume()
-		// The restored nodes can have formed a majority, and find out only now that their directories are old.
-		c.beforeAttempt = c.storeRecoverer()
-		defer func() { c.beforeAttempt = nil }()
-		if c.rand.IntN(3) > 0 {
-			c.app.giveUp(outage, c.app.mark(), true)
-			c.insist(func(s status) bool { return s.Primary != current.Name }, "failover", "--force", current.Name)
-		} else {
-			c.app.giveUp(before, outage, false)
-			c.keepRestoredSide(current, restored)
-		}
-		c.emptyArchive()
-		resume()
+	if c.followAdvice(current, d.wasPrimary) {
+		c.chooseSide(d, c.rand.IntN(3) == 0)
 	}
 	c.awaitWrites()
 	c.checkRows()
@@ -106,6 +126,79 @@ func restoreHosts(c *cluster, failOver bool) {
 	if c.needsBackup {
 		c.backUp()
 		c.needsBackup = false
+	}
+}
+
+// TestHostsRestoredFromSnapshots plays the variants of restoreHosts in which both sides acknowledge writes. An
+// operator must then choose, also after a restart of all hosts, and exactly the chosen side's rows remain.
+func TestHostsRestoredFromSnapshots(t *testing.T) {
+	for name, v := range map[string]struct {
+		mode                   string
+		failOver, keepRestored bool
+		together               bool // the third host returns when the others restart, so the store needs a recovery
+	}{
+		"quorum-failover": {mode: "quorum", failOver: true, together: true},
+		"lease":           {mode: "lease", keepRestored: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newFixedCluster(t, v.mode)
+			if c == nil {
+				return
+			}
+			before := c.snapshotAtRest()
+			current := c.candidate()
+			if v.failOver {
+				c.request("switchover", current.Name)
+			}
+			c.awaitRows(agedRows)
+			d := c.diverge(current, before)
+			c.awaitRows(4 * rowsPerSecond)
+
+			advice := `"gausskit failover --force ` + current.Name + `"`
+			if !v.together {
+				c.boot(current)
+				c.RecoverUntil(current.Host, advice)
+			}
+			c.powerOffAll()
+			for _, h := range append([]*host{current}, d.restored...) {
+				c.boot(h)
+			}
+			c.logf("%s", c.RecoverUntil(current.Host, advice))
+			c.checkNoPrimary()
+			c.chooseSide(d, v.keepRestored)
+			if v.keepRestored {
+				c.app.voidRows(d.before, d.outage, true)
+			}
+			c.awaitWrites()
+			c.resubscribe()
+			c.verify()
+			c.Expect(current.Host, 0, "lacks WAL of", "history")
+		})
+	}
+}
+
+// snapshotAtRest takes snapshots of equal members while their power is off, and returns the mark of the snapshots.
+func (c *cluster) snapshotAtRest() mark {
+	resume := c.app.pause()
+	c.compareMembers()
+	boot := cutAllPower(c, nil)
+	c.snapshotHosts(c.members()...)
+	at := c.app.mark()
+	boot()
+	resume()
+	c.awaitWrites()
+	c.awaitHealthy()
+	c.awaitStoreNodes()
+	return at
+}
+
+func (c *cluster) checkNoPrimary() {
+	c.Helper()
+	for _, h := range c.members() {
+		if conn, err := connect(c.Context(), h, "read-write"); err == nil {
+			c.Must(conn.Close(c.Context()))
+			c.Fatalf("%s accepts writes before an operator has chosen a side", h.Name)
+		}
 	}
 }
 

@@ -160,44 +160,6 @@ func TestEmbeddedMoveFromAndToEtcd(t *testing.T) {
 	}
 }
 
-// TestEmbeddedRecoversFromALostMajority tests recovery from the loss of two of three hosts. One is
-// replaced, and the other returns with its old disk.
-func TestEmbeddedRecoversFromALostMajority(t *testing.T) {
-	l := newLab(t)
-	if l == nil {
-		return
-	}
-	l.create()
-	l.healthy(l.Hosts...)
-	survivor := l.primary()
-	lost := l.Others(survivor)
-	l.Expect(survivor, 0, "saved", "store", "snapshot", l.Path("store.db"))
-	l.Expect(survivor, 3, "already exists", "store", "snapshot", l.Path("store.db"))
-	l.Expect(survivor, 3, "has a majority", "store", "recover", "--yes")
-
-	l.PowerOff(lost...)
-	l.AwaitOutput(survivor, 7, "no leader", "store", "status", "--check")
-	l.replaceDisk(lost[0])
-	l.Boot(lost[0])
-	l.AwaitOutput(survivor, 7, "waiting to join", "store", "status", "--check")
-	l.Expect(survivor, 6, "gausskit store status", "status")
-	l.Expect(survivor, 3, "not confirmed", "store", "recover")
-	l.Expect(survivor, 2, "not a complete etcd snapshot", "store", "recover", "--yes", "--from", survivor.File)
-	l.Expect(survivor, 0, "Make sure that these hosts are down: "+lost[1].Name, "store", "recover", "--dry-run")
-	l.Expect(survivor, 0, "recovered the store on "+survivor.Name, "store", "recover", "--yes")
-	l.recoverUntil(survivor, "which may have newer data")
-	l.AwaitOutput(survivor, 0, "", "failover", "--force", survivor.Name, "--yes") // its manager may still be reconnecting
-	l.verify("the store was recovered")
-	l.Boot(lost[1])
-	l.healthy(l.Hosts...)
-	l.verify("an old host returned")
-
-	l.PowerOff(survivor)
-	l.verify("a failover in the recovered store")
-	l.AwaitOutput(lost[0], 0, "Removed "+survivor.Name+" from the store", "remove", survivor.Name, "--yes", "--force")
-	l.AwaitOutput(lost[0], 0, "2 of 2 voters", "store", "status", "--check")
-}
-
 // TestEmbeddedGrowsFromOneMember grows a cluster whose initial configuration file has no store settings.
 func TestEmbeddedGrowsFromOneMember(t *testing.T) {
 	l := newLab(t)
@@ -222,4 +184,30 @@ func TestEmbeddedGrowsFromOneMember(t *testing.T) {
 	l.healthy(l.Hosts...)
 	l.PowerOff(l.primary())
 	l.verify("a failover in the grown cluster")
+}
+
+// TestStoreRecoveredOnAnOutdatedMember recovers the store on a former primary that was down while its
+// successor acknowledged writes. Its saved records are as old as the store's, so only the recovery
+// itself can prevent it from resuming.
+func TestStoreRecoveredOnAnOutdatedMember(t *testing.T) {
+	l := newLab(t)
+	if l == nil {
+		return
+	}
+	l.create()
+	l.healthy(l.Hosts...)
+	outdated := l.primary()
+	others := l.Others(outdated)
+	l.PowerOff(outdated)
+	l.verify("a failover")
+	l.PowerOff(others...)
+
+	l.Boot(outdated)
+	l.AwaitOutput(outdated, 0, "recovered the store", "store", "recover", "--yes")
+	l.RecoverUntil(outdated, "which may have newer data")
+	l.Expect(outdated, 3, "refused", "failover", outdated.Name, "--yes")
+
+	l.Boot(others...)
+	l.healthy(l.Hosts...)
+	l.verify("the other hosts returned")
 }

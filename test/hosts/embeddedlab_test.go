@@ -10,12 +10,14 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/test/fixture"
@@ -125,4 +127,27 @@ func (l *lab) create(oldNew ...string) {
 func runs(pid int) bool {
 	_, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", pid))
 	return err == nil
+}
+
+// onSocket runs statements as the superuser on a host's server, and returns the last value.
+func (l *lab) onSocket(h *host, statements string) (value string) {
+	l.Helper()
+	conn, err := pgx.Connect(l.Context(), "user=postgres dbname=orders host="+filepath.Join(h.Dir, "data.run"))
+	l.Must(err)
+	defer conn.Close(l.Context())
+	results, err := conn.PgConn().Exec(l.Context(), statements).ReadAll()
+	l.Must(err)
+	for _, r := range results {
+		for _, row := range r.Rows {
+			value = string(row[0])
+		}
+	}
+	return value
+}
+
+func (l *lab) clusterStatus(h *host) (s ha.ClusterStatus) {
+	l.Helper()
+	out, _ := l.Gausskit(h, "status", "-o", "json")
+	l.Must(json.Unmarshal([]byte(out), &s))
+	return s
 }

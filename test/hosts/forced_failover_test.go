@@ -6,9 +6,13 @@
 package hosts
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"testing"
+	"time"
+
+	"github.com/gausskit/gausskit/test/testbed"
 )
 
 // A forced failover accepts the loss of earlier writes. In these tests the other side acknowledges
@@ -36,7 +40,7 @@ func TestOldMajorityReturnsAfterARecovery(t *testing.T) {
 	l.PowerOff(lost...)
 	l.AwaitOutput(survivor, 0, "Keep them down", "store", "recover", "--dry-run")
 	l.Expect(survivor, 0, "recovered the store", "store", "recover", "--yes")
-	l.recoverUntil(survivor, "which may have newer data")
+	l.RecoverUntil(survivor, "which may have newer data")
 	l.AwaitOutput(survivor, 0, "", "failover", "--force", survivor.Name, "--yes")
 	l.PowerOff(survivor)
 	l.Boot(lost...)
@@ -45,7 +49,7 @@ func TestOldMajorityReturnsAfterARecovery(t *testing.T) {
 	chosen := l.primaryAmong(lost)
 
 	l.Boot(survivor)
-	l.recoverUntil(survivor, "after the forced failover")
+	l.RecoverUntil(survivor, "after the forced failover")
 	l.AwaitOutput(survivor, 0, "", "failover", "--force", chosen.Name, "--yes")
 	l.healthy(l.Hosts...)
 	l.conn = all
@@ -80,9 +84,34 @@ func TestForcedFailoverDuringAPartition(t *testing.T) {
 	l.Expect(alone, 0, "", "failover", "--force", alone.Name, "--yes")
 	late := l.insert(1000, 50)
 	partition("del")
-	l.recoverUntil(alone, "after the forced failover")
+	l.RecoverUntil(alone, "after the forced failover")
 	l.AwaitOutput(alone, 0, "", "failover", "--force", former.Name, "--yes")
 	l.replicating(l.Hosts...)
 	l.conn = all
 	l.awaitRowsEverywhere(slices.Concat(shared, late, l.insert(3000, 1)))
+}
+
+// insert commits n rows, numbered from first, at a pace that spans several heartbeats.
+func (l *lab) insert(first, n int64) (acknowledged []int64) {
+	for row := first; row < first+n; row++ {
+		l.Exec(l.conn, "INSERT INTO "+table+" SELECT $1::bigint WHERE NOT EXISTS (SELECT 1 FROM "+table+" WHERE n = $1::bigint)", row)
+		acknowledged = append(acknowledged, row)
+		testbed.Wait(l.Context(), 100*time.Millisecond)
+	}
+	return acknowledged
+}
+
+// awaitRowsEverywhere waits until every host has exactly the given rows.
+func (l *lab) awaitRowsEverywhere(want []int64) {
+	l.Helper()
+	for _, h := range l.Hosts {
+		own := l.connTo(h)
+		own.ValidateConnect = nil
+		l.Await("the rows of "+h.Name, func() error {
+			if got := l.rows(own); !slices.Equal(got, want) {
+				return fmt.Errorf("got %v, want %v", got, want)
+			}
+			return nil
+		})
+	}
 }
