@@ -13,4 +13,8 @@
 // such as "delayed@2 events stall". To repeat a trial, pass its seed with -clusters 1, or its scenario:
 //
 //	go test -C test -tags long ./clustergen -run MariaDBRegressions -scenario 'delayed@2 events stall'
+//
+// A short run has two clusters of each database:
+//
+//	go test -C test -tags long ./clustergen -run '^TestRandomClusters$' -clusters 2 -seed 1
 package clustergen

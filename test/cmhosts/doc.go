@@ -8,4 +8,8 @@
 //
 // By default the tests use a fake client library (internal/testinfra/cmstub). To use the real
 // libclient.so, set GAUSSKIT_LIBCMCLIENT to its path.
+//
+// With the address sanitizer:
+//
+//	GAUSSKIT_STUB_CFLAGS="-fsanitize=address -fno-omit-frame-pointer" go test -C test -tags long -asan ./cmhosts
 package cmhosts

@@ -7,4 +7,8 @@
 //
 // CM finds and kills processes by name, and logs in to the other hosts with ssh. Each host therefore
 // has its own processes, host name, /etc, /opt and sshd, in addition to its own network.
+//
+// The outages of a switchover and of a lost host under CM and under gausskit, nine times each:
+//
+//	go test -C test -tags long -v -timeout 2h ./cmlab -run TestCompare -runs 9
 package cmlab

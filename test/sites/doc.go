@@ -6,4 +6,6 @@
 // package hostlab), and each site has its own etcd.
 //
 // The servers are simulated, unless GAUSSHOME points to a real installation.
+//
+//	go test -C test -tags long -timeout 1h ./sites
 package sites

@@ -5,7 +5,8 @@
 // that package ha keeps its guarantees. With -engine opengauss it uses the openGauss in GAUSSHOME
 // or, if that is not set, the simulated gaussdb.
 //
-//	go run -C test ./torture -duration 10m -seed 7
+//	go run -C test ./torture -duration 10m -mode quorum -seed 7
+//	go run -C test ./torture -duration 10m -mode lease -store embedded
 //
 // Each of the three members has a manager process and a server, and they coordinate through an etcd
 // inside this program. Every connection between two parties (members, etcd, clients) passes through
@@ -32,7 +33,11 @@
 // server, its manager and both (SIGSTOP), and the network of each member, of etcd, of the
 // application and of all parties. This repeats until the time is up. Any change of term is a
 // failure. Proxies cannot drop packets from a stream; etcdtest.Proxy.Lose describes what they do
-// instead, and why it is no less severe.
+// instead, and why it is no less severe. With -defaults the members have the default settings, and the
+// pauses last 0.4 s:
+//
+//	go run -C test ./torture -calm -defaults=false -mode quorum -duration 10m
+//	go run -C test ./torture -calm -defaults=true -mode lease -duration 10m
 //
 // # What is judged
 //
