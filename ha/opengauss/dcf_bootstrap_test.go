@@ -6,10 +6,8 @@
 package opengauss_test
 
 import (
-	"context"
 	"os"
 	"slices"
-	"sync"
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
@@ -43,22 +41,14 @@ func TestEmptyMembersCreateOneGroup(t *testing.T) {
 	if err := conn.Close(t.Context()); err != nil {
 		t.Error(err)
 	}
-	stop, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	var w writer
-	var client sync.WaitGroup
-	admin, members := g.admin, g.cluster
-	client.Go(func() { w.run(stop, admin, members) })
-	defer client.Wait()
-	defer cancel()
+	w := g.write()
 	s = g.status("one group", func(s ha.ClusterStatus) bool {
 		return s.Group.Minority == nil && s.Writable && len(s.Alarms()) == 0
 	})
 	if slices.ContainsFunc(s.Members, func(m ha.MemberReport) bool { return m.Status.SystemID != s.Members[first].Status.SystemID }) {
 		t.Errorf("more than one database: %+v", s.Members)
 	}
-	w.more(t, "writes by the majority")
-	cancel()
-	client.Wait()
-	g.everyRow(&w)
+	awaitRows(t, w, "writes by the majority")
+	w.Stop()
+	g.everyRow(w)
 }

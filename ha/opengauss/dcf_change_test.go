@@ -12,7 +12,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"sync"
 	"testing"
 	"time"
 
@@ -31,14 +30,7 @@ func TestGroupChanges(t *testing.T) {
 	}
 	g := manage(t, c[:3])
 	g.cluster, g.nodes = c, append(g.nodes, nil)
-	stop, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	var w writer
-	var client sync.WaitGroup
-	admin, members := g.admin, g.cluster
-	client.Go(func() { w.run(stop, admin, members) })
-	defer client.Wait()
-	defer cancel()
+	w := g.write()
 	s, _ := g.led("a leader")
 	g.calm("all to follow")
 
@@ -47,7 +39,7 @@ func TestGroupChanges(t *testing.T) {
 		t.Errorf("the leader leaves: %v", err)
 	}
 	g.join(3)
-	w.more(t, "writes with four votes")
+	awaitRows(t, w, "writes with four votes")
 	fourth := c[3].cfg.Member
 	g.want(ha.GroupChange{Kind: ha.NodeRole, Member: fourth, Role: ha.GroupPassive})
 	g.want(ha.GroupChange{Kind: ha.NodeLeaves, Member: fourth})
@@ -69,11 +61,10 @@ func TestGroupChanges(t *testing.T) {
 			t.Fatal(err)
 		}
 		g.starve((lead + 1) % 3)
-		w.more(t, "writes after the copy")
+		awaitRows(t, w, "writes after the copy")
 	}
-	cancel()
-	client.Wait()
-	g.everyRow(&w)
+	w.Stop()
+	g.everyRow(w)
 }
 
 // change requests a membership change.

@@ -8,14 +8,13 @@ package opengauss_test
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
+	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -112,47 +111,29 @@ func awaitGroup(t testing.TB, what string, ok func() bool) {
 	testkit.Await(t, groupLimit, what, ok)
 }
 
-// writer writes rows to the current leader and records which ones were acknowledged.
-type writer struct {
-	mu    sync.Mutex
-	acked []string
-}
-
-// run writes rows until ctx is done. The caller passes a copy of the member list, because the test
-// may change the original.
-func (w *writer) run(ctx context.Context, admin *ha.Admin, members []*member) {
-	for n := 0; ctx.Err() == nil; n++ {
+// write writes rows to the current leader until the test ends or the writer is stopped.
+func (g *managed) write() *rowtest.Group {
+	admin, members := g.admin, g.cluster // the test may change the fields
+	w := rowtest.NewGroup(g.t.Context())
+	g.t.Cleanup(w.Stop)
+	w.Go(10*time.Millisecond, func(ctx context.Context, n int64) error {
 		s, err := admin.Status(ctx)
 		i := slices.IndexFunc(members, func(m *member) bool { return m.cfg.Member == s.Primary })
-		if err == nil && s.Writable && i >= 0 {
-			const patience = 10 * time.Second
-			one, cancel := context.WithTimeout(ctx, patience)
-			key := fmt.Sprintf("row %d", n)
-			if members[i].Write(one, key) == nil {
-				w.mu.Lock()
-				w.acked = append(w.acked, key)
-				w.mu.Unlock()
-			}
-			cancel()
+		if err != nil || !s.Writable || i < 0 {
+			return errors.Join(errors.New("there is no writable leader"), err)
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(10 * time.Millisecond):
-		}
-	}
+		ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+		defer cancel()
+		return members[i].Write(ctx, w.Key(n))
+	})
+	return w
 }
 
-func (w *writer) count() int {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return len(w.acked)
-}
-
-// more waits until more rows are acknowledged.
-func (w *writer) more(t *testing.T, what string) {
+// awaitRows waits until more rows are acknowledged.
+func awaitRows(t *testing.T, w *rowtest.Group, what string) {
 	t.Helper()
-	before := w.count()
-	awaitGroup(t, what, func() bool { return w.count() > before+2 })
+	before := w.Len()
+	awaitGroup(t, what, func() bool { return w.Len() > before+2 })
 }
 
 // TestDCFGroupManagedByNodes runs a DCF group of real processes, each managed by an ha.Node, through
@@ -161,35 +142,27 @@ func (w *writer) more(t *testing.T, what string) {
 // end.
 func TestDCFGroupManagedByNodes(t *testing.T) {
 	g := manage(t, newGroup(t, 3))
-	ctx := t.Context()
-	stop, cancel := context.WithCancel(ctx)
-	var w writer
-	var client sync.WaitGroup
-	admin, members := g.admin, g.cluster
-	client.Go(func() { w.run(stop, admin, members) })
-	defer client.Wait()
-	defer cancel()
+	w := g.write()
 
 	s, first := g.led("a leader")
 	if s.Group == nil || s.Group.Leader != s.Primary || !s.Group.Majority || s.Reign.Elected == 0 {
 		t.Errorf("%+v, reign %+v", s.Group, s.Reign)
 	}
-	w.more(t, "writes")
+	awaitRows(t, w, "writes")
 
 	if err := g.cluster[first].Kill(); err != nil {
 		t.Fatal(err)
 	}
 	g.status("another leader", func(now ha.ClusterStatus) bool { return now.Writable && now.Reign.Elected > s.Reign.Elected })
-	w.more(t, "writes after the leader was killed")
+	awaitRows(t, w, "writes after the leader was killed")
 	g.status("the killed one to be back", func(s ha.ClusterStatus) bool {
 		return s.Members[first].Status.Running && (s.Members[first].Status.Streaming || s.Members[first].Status.Writable)
 	})
 	g.switchover()
-	w.more(t, "writes after the switchover")
-	g.loseMajority(&w)
-	cancel()
-	client.Wait()
-	g.everyRow(&w)
+	awaitRows(t, w, "writes after the switchover")
+	g.loseMajority(w)
+	w.Stop()
+	g.everyRow(w)
 }
 
 // switchover transfers leadership and checks the cases in which that is refused.
@@ -221,7 +194,7 @@ func (g *managed) switchover() {
 
 // loseMajority kills the servers and managers of two members, runs the third in minority mode, and
 // returns to normal mode.
-func (g *managed) loseMajority(w *writer) {
+func (g *managed) loseMajority(w *rowtest.Group) {
 	t := g.t
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*groupLimit)
@@ -269,7 +242,7 @@ func (g *managed) loseMajority(w *writer) {
 		}
 		return err == nil
 	})
-	w.more(t, "writes in minority mode")
+	awaitRows(t, w, "writes in minority mode")
 	if s, _ := g.led("the survivor"); s.Primary != survivor || s.Group.Mode != ha.RunMinority || s.Reign.Cause != "minority" {
 		t.Errorf("%s leads: %+v, %+v", s.Primary, s.Group, s.Reign)
 	}
@@ -277,7 +250,7 @@ func (g *managed) loseMajority(w *writer) {
 	// Restart the survivor's node, and then bring back one of the other members.
 	g.close(lead)
 	g.start(lead)
-	w.more(t, "writes beside a new run of the node")
+	awaitRows(t, w, "writes beside a new run of the node")
 	spec.Survivor = g.cluster[gone[0]].cfg.Member
 	if _, err := g.admin.SetRunMode(ctx, spec); !errors.As(err, &no) || no.Obstacles[0].Kind != ha.ObstacleHolder || no.Obstacles[0].Member != survivor {
 		t.Errorf("a second survivor: %v", err)
@@ -286,7 +259,7 @@ func (g *managed) loseMajority(w *writer) {
 	g.status("normal mode", func(s ha.ClusterStatus) bool {
 		return s.Group.Minority != nil && s.Group.Minority.Step == ha.MinorityDone && s.Writable
 	})
-	w.more(t, "writes by a majority")
+	awaitRows(t, w, "writes by a majority")
 	g.start(gone[1])
 	if _, err := g.admin.SetRunMode(ctx, ha.RunModeSpec{Mode: ha.RunNormal}); !errors.As(err, &no) {
 		t.Errorf("normal twice: %v", err)
@@ -294,17 +267,16 @@ func (g *managed) loseMajority(w *writer) {
 	g.status("all to be rebuilt", func(s ha.ClusterStatus) bool {
 		return s.Group.Minority == nil && s.Writable && len(s.Alarms()) == 0
 	})
-	w.more(t, "writes by all")
+	awaitRows(t, w, "writes by all")
 }
 
 // everyRow checks that every member has every acknowledged row.
-func (g *managed) everyRow(w *writer) {
+func (g *managed) everyRow(w *rowtest.Group) {
 	g.t.Helper()
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	g.t.Logf("%d rows acknowledged", len(w.acked))
+	keys := w.Keys()
+	g.t.Logf("%d rows acknowledged", len(keys))
 	for _, m := range g.cluster {
-		for _, key := range []string{w.acked[0], w.acked[len(w.acked)-1]} {
+		for _, key := range []string{keys[0], keys[len(keys)-1]} {
 			awaitGroup(g.t, key+" on "+string(m.cfg.Member), func() bool {
 				found, err := m.Has(g.t.Context(), key)
 				return err == nil && found
@@ -314,7 +286,7 @@ func (g *managed) everyRow(w *writer) {
 		if err != nil {
 			g.t.Fatal(err)
 		}
-		for _, key := range w.acked {
+		for _, key := range keys {
 			var n int
 			if err := conn.QueryRow(g.t.Context(), "SELECT count(*) FROM rows WHERE key = $1", key).Scan(&n); err != nil || n != 1 {
 				g.t.Errorf("%s: %q is there %d times: %v", m.cfg.Member, key, n, err)

@@ -67,8 +67,8 @@ func TestAccessChangesUnderWrites(t *testing.T) {
 		t.Errorf("a refused rule has changed the file:\n%s", after)
 	}
 	testkit.Must(t, getsIn())
-	w.end()
-	testkit.Must(t, w.failed)
+	w.Stop()
+	testkit.Must(t, w.Err())
 }
 
 // TestFailingSetup verifies that a failed setup leaves no data behind.

@@ -84,13 +84,14 @@ func TestManagerIsReplaced(t *testing.T) {
 					t.Errorf("%s: work_mem is %s", id, got)
 				}
 			}
-			w.end()
+			w.Stop()
+			gap := w.Gap()
 			now, err := primary.pid()
 			testkit.Must(t, err)
-			if s := status(); now != pid || s.Primary != began.Primary || w.failed != nil || w.count == 0 || w.pause > 3*time.Second {
-				t.Errorf("server %d, was %d; primary %s, was %s; %d writes, the longest pause %v, %v", now, pid, s.Primary, began.Primary, w.count, w.pause, w.failed)
+			if s := status(); now != pid || s.Primary != began.Primary || w.Err() != nil || w.Len() < 2 || gap > 3*time.Second {
+				t.Errorf("server %d, was %d; primary %s, was %s; %d writes, the longest pause %v, %v", now, pid, s.Primary, began.Primary, w.Len(), gap, w.Err())
 			}
-			t.Logf("%d writes, the longest pause %v", w.count, w.pause)
+			t.Logf("%d writes, the longest pause %v", w.Len(), gap)
 		})
 	}
 }

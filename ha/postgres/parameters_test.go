@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -33,37 +34,23 @@ func (m *member) with(others map[string]string) map[string]string {
 	return all
 }
 
-// writer writes one row after the other in one session, until it is stopped.
-type writer struct {
-	stop   context.CancelFunc
-	done   chan struct{}
-	count  int
-	pause  time.Duration // longest interval between two acknowledged writes
-	failed error
-}
-
-func (m *member) writes(ctx context.Context, t testing.TB) *writer {
+// writes writes one row after the other in one session, until it is stopped.
+func (m *member) writes(ctx context.Context, t testing.TB) *rowtest.Group {
 	t.Helper()
 	conn, err := m.connect(ctx)
 	testkit.Must(t, err)
-	ctx, stop := context.WithCancel(ctx)
-	w := &writer{stop: stop, done: make(chan struct{})}
-	go func() {
-		defer close(w.done)
-		defer conn.Close(context.WithoutCancel(ctx))
-		for last := time.Now(); ctx.Err() == nil; w.count++ {
-			if _, w.failed = conn.Exec(context.WithoutCancel(ctx), "INSERT INTO rows VALUES ($1)", rowKey()); w.failed != nil {
-				return
-			}
-			w.pause, last = max(w.pause, time.Since(last)), time.Now()
-		}
-	}()
+	w := rowtest.NewGroup(ctx)
+	t.Cleanup(func() {
+		w.Stop()
+		_ = conn.Close(context.WithoutCancel(ctx)) // the server may have stopped
+	})
+	insert := func(ctx context.Context, n int64) error {
+		_, err := conn.Exec(context.WithoutCancel(ctx), "INSERT INTO rows VALUES ($1)", w.Key(n)) // Stop must not interrupt it
+		return err
+	}
+	testkit.Must(t, w.Write(ctx, insert))
+	w.GoTo("", 0, time.Second, insert)
 	return w
-}
-
-func (w *writer) end() {
-	w.stop()
-	<-w.done
 }
 
 // TestParametersChangeUnderWrites verifies that one session keeps writing while the server's
@@ -113,9 +100,10 @@ func TestParametersChangeUnderWrites(t *testing.T) {
 		t.Errorf("a change that was refused changed the file:\n%s", after)
 	}
 
-	w.end()
-	if now, err := m.pid(); err != nil || now != pid || w.failed != nil || w.count == 0 || w.pause > 3*time.Second {
-		t.Errorf("server %d, was %d: %v; %d writes, longest pause %v, %v", now, pid, err, w.count, w.pause, w.failed)
+	w.Stop()
+	gap := w.Gap()
+	if now, err := m.pid(); err != nil || now != pid || w.Err() != nil || w.Len() < 2 || gap > 3*time.Second {
+		t.Errorf("server %d, was %d: %v; %d writes, longest pause %v, %v", now, pid, err, w.Len(), gap, w.Err())
 	}
 	// A restart applies the remaining parameters. All parameters must survive when the engine next
 	// rewrites the file.

@@ -16,7 +16,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -27,6 +26,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -204,78 +204,35 @@ func (h *byHand) kill(m ha.MemberID) {
 	}
 }
 
-// writing is a client that writes rows to whichever server accepts them.
-type writing struct {
-	mu     sync.Mutex
-	keys   []string
-	last   time.Time
-	gap    time.Duration // longest write gap since the last call to mark
-	cancel context.CancelFunc
-	done   sync.WaitGroup
-}
-
-func (h *byHand) write() *writing {
-	ctx, cancel := context.WithCancel(h.Context())
-	w := &writing{cancel: cancel, last: time.Now()}
+// write writes rows to whichever server accepts them, in one session with each.
+func (h *byHand) write() *rowtest.Group {
+	w := rowtest.NewGroup(h.Context())
 	for _, m := range h.names {
-		w.done.Go(func() {
-			for ctx.Err() == nil {
-				w.session(ctx, h, m)
-				select {
-				case <-ctx.Done():
-				case <-time.After(20 * time.Millisecond):
-				}
+		var conn *pgx.Conn
+		hangUp := func() {
+			if conn != nil {
+				_ = conn.Close(context.Background()) // the server may be gone
+				conn = nil
 			}
+		}
+		h.Cleanup(hangUp)
+		w.GoTo(m, 5*time.Millisecond, 20*time.Millisecond, func(ctx context.Context, n int64) (err error) {
+			ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+			defer cancel()
+			if conn == nil {
+				conn, err = h.open(ctx, m)
+			}
+			if err == nil {
+				_, err = conn.Exec(ctx, "INSERT INTO rows VALUES ($1)", w.Key(n))
+			}
+			if err != nil {
+				hangUp()
+			}
+			return err
 		})
 	}
-	h.Cleanup(w.end)
+	h.Cleanup(w.Stop)
 	return w
-}
-
-func (w *writing) end() { w.cancel(); w.done.Wait() }
-
-func (w *writing) session(ctx context.Context, h *byHand, m ha.MemberID) {
-	conn, err := h.open(ctx, m)
-	if err != nil {
-		return
-	}
-	defer conn.Close(context.WithoutCancel(ctx))
-	for ctx.Err() == nil {
-		key := rowKey()
-		one, cancel := context.WithTimeout(ctx, 10*time.Second)
-		_, err := conn.Exec(one, "INSERT INTO rows VALUES ($1)", key)
-		cancel()
-		if err != nil {
-			return
-		}
-		w.acked(key)
-		select {
-		case <-ctx.Done():
-		case <-time.After(5 * time.Millisecond):
-		}
-	}
-}
-
-func (w *writing) acked(key string) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.keys = append(w.keys, key)
-	w.gap, w.last = max(w.gap, time.Since(w.last)), time.Now()
-}
-
-// mark starts a new measurement and returns the longest gap of the previous one.
-func (w *writing) mark() time.Duration {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	g := w.gap
-	w.gap = 0
-	return g
-}
-
-func (w *writing) count() int {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return len(w.keys)
 }
 
 // lookOn starts a node in shadow mode next to each server.
@@ -373,9 +330,9 @@ func TestShadowBesideAnotherManager(t *testing.T) {
 	h.copy("m2", "m1")
 	await("look at m1 and its standbys", streaming("m1", 2))
 
-	before := w.count()
-	soon(t, func() bool { return w.count() > before+20 })
-	w.mark()
+	before := w.Len()
+	soon(t, func() bool { return w.Len() > before+20 })
+	w.Gap()
 	set := ha.Settings{Durability: ha.Durability{K: 1, Quorum: true}, RestartLimit: ha.AtOnce}
 	if a, err := admin.TakeOver(t.Context(), ha.TakeOverSpec{Manager: "this test", Settings: &set}); err != nil || a.Primary != "m1" {
 		t.Fatalf("TakeOver = %+v, %v; want primary m1", a, err)
@@ -389,9 +346,9 @@ func TestShadowBesideAnotherManager(t *testing.T) {
 		}
 		return s.Primary == "m1" && s.Reign.Quorum && follow == 2
 	})
-	before = w.count()
-	soon(t, func() bool { return w.count() > before+20 })
-	gap := w.mark()
+	before = w.Len()
+	soon(t, func() bool { return w.Len() > before+20 })
+	gap := w.Gap()
 	t.Logf("longest gap of the writer while the nodes took over: %v", gap)
 	if gap > 2*time.Second {
 		t.Fatalf("writes were blocked for %v while the nodes took over", gap)
@@ -399,11 +356,11 @@ func TestShadowBesideAnotherManager(t *testing.T) {
 
 	h.kill("m1")
 	p := await("failover", func(s ha.ClusterStatus) bool { return s.Writable && s.Term > 1 })
-	before = w.count()
-	soon(t, func() bool { return w.count() > before+20 })
-	t.Logf("longest gap of the writer after the crash of the primary: %v", w.mark())
-	w.end()
-	h.has(p.Primary, w.keys)
+	before = w.Len()
+	soon(t, func() bool { return w.Len() > before+20 })
+	t.Logf("longest gap of the writer after the crash of the primary: %v", w.Gap())
+	w.Stop()
+	h.has(p.Primary, w.Keys())
 }
 
 // has checks that no acknowledged row is missing.

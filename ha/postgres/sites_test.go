@@ -16,81 +16,43 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/wal"
+	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/hasite"
 )
 
-// client writes to whichever server of two sites accepts writes, as an application would, and
-// records each acknowledgement with its time.
-type client struct {
-	stop   context.CancelFunc
-	ended  sync.WaitGroup
-	mu     sync.Mutex
-	acked  []string
-	at     []time.Time
-	paused time.Duration // the longest time without a write
-}
-
-func startClient(ctx context.Context, sites ...*site) *client {
-	ctx, cancel := context.WithCancel(ctx)
-	c := &client{stop: cancel}
+// startClient writes to whichever server of two sites accepts writes, as an application would.
+func startClient(ctx context.Context, sites ...*site) *rowtest.Group {
 	var all []*member
 	for _, s := range sites {
 		for i := range len(s.members) {
 			all = append(all, s.members[ha.MemberID(fmt.Sprintf("m-%d", i+1))])
 		}
 	}
-	c.ended.Go(func() {
-		for at, last := 0, time.Now(); ctx.Err() == nil; {
-			key := rowKey()
-			one, cancel := context.WithTimeout(ctx, time.Second)
-			err := all[at].Write(one, key)
-			cancel()
-			if err != nil {
-				at = (at + 1) % len(all)
-				continue
-			}
-			c.mu.Lock()
-			now := time.Now()
-			c.paused = max(c.paused, now.Sub(last))
-			c.acked, c.at, last = append(c.acked, key), append(c.at, now), now
-			c.mu.Unlock()
+	w, at := rowtest.NewGroup(ctx), 0
+	w.Go(0, func(ctx context.Context, n int64) error {
+		ctx, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		err := all[at].Write(ctx, w.Key(n))
+		if err != nil {
+			at = (at + 1) % len(all)
 		}
+		return err
 	})
-	return c
+	return w
 }
 
-// pause returns the longest time without a write since the last call.
-func (c *client) pause() time.Duration {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	p := c.paused
-	c.paused = 0
-	return p
-}
-
-func (c *client) rows() int {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return len(c.acked)
-}
-
-func (c *client) end() {
-	c.stop()
-	c.ended.Wait()
-}
-
-// lost returns the acknowledgement times of the rows that a server lacks.
-func (c *client) lost(ctx context.Context, t testing.TB, m *member) (when []time.Time) {
+// lacks returns the acknowledgement times of the rows that a server lacks.
+func (m *member) lacks(ctx context.Context, t testing.TB, w *rowtest.Group) (when []time.Time) {
 	t.Helper()
 	has := " " + m.ask(ctx, t, "SELECT string_agg(key, ' ') FROM rows") + " "
-	for i, key := range c.acked {
-		if !strings.Contains(has, " "+key+" ") {
-			when = append(when, c.at[i])
+	for _, ack := range w.Snapshot() {
+		if !strings.Contains(has, " "+w.Key(ack.N)+" ") {
+			when = append(when, w.Began.Add(ack.When.To))
 		}
 	}
-	if len(c.acked) == 0 {
+	if w.Len() == 0 {
 		t.Error("nothing was written")
 	}
 	return when
@@ -166,7 +128,7 @@ func TestSiteTasks(t *testing.T) {
 	perform(t)(sdr.Start(north, south))
 
 	w := startClient(t.Context(), a, b)
-	defer w.end()
+	defer w.Stop()
 	monitor := &sdr.Monitor{A: north, B: south, Targets: sdr.Targets{RPO: 30 * time.Second}}
 	stands := func(primary, standby string) (st sdr.Status) {
 		t.Helper()
@@ -181,15 +143,15 @@ func TestSiteTasks(t *testing.T) {
 		from, to *hasite.Site
 		at       *site
 	}{{north, south, b}, {south, north, a}} {
-		w.pause()
+		w.Gap()
 		perform(t)(sdr.Switchover(s.from, s.to))
 		stands(s.to.Name(), s.from.Name())
 		s.at.reaches(map[*site]*site{a: b, b: a}[s.at])
-		t.Logf("writes were blocked for %v", w.pause().Round(time.Millisecond))
+		t.Logf("writes were blocked for %v", w.Gap().Round(time.Millisecond))
 	}
-	w.end()
-	if lost := w.lost(a.ctx, t, a.members[a.primary()]); len(lost) > 0 {
-		t.Errorf("two switchovers lost %d of %d rows", len(lost), len(w.acked))
+	w.Stop()
+	if lost := a.members[a.primary()].lacks(a.ctx, t, w); len(lost) > 0 {
+		t.Errorf("two switchovers lost %d of %d rows", len(lost), w.Len())
 	}
 
 	// The first site is destroyed while clients write and the link to the other site is stalled.
@@ -197,19 +159,19 @@ func TestSiteTasks(t *testing.T) {
 	a.until("all has arrived", func() bool { return monitor.Look(a.ctx).RPO.Bytes == 0 })
 	thaw := b.members[b.follows("")].stallReceiver(b.ctx, t)
 	w = startClient(t.Context(), a)
-	a.until("clients write", func() bool { return w.rows() > 50 })
+	a.until("clients write", func() bool { return w.Len() > 50 })
 	before, late := lookAtWriters(a, north, monitor)
 	for name := range a.members {
 		a.kill(name)
 	}
-	w.end()
+	w.Stop()
 	thaw()
 	asked := perform(t)(sdr.Failover(south, sdr.Lost("north")))
 	if !strings.Contains(asked, "two databases") || !strings.Contains(asked, "south lacked") {
 		t.Errorf("asked %q", asked)
 	}
-	lost := w.lost(b.ctx, t, b.members[b.primary()])
-	t.Logf("RPO was %v; %d of %d rows are lost", before.RPO, len(lost), len(w.acked))
+	lost := b.members[b.primary()].lacks(b.ctx, t, w)
+	t.Logf("RPO was %v; %d of %d rows are lost", before.RPO, len(lost), w.Len())
 	for _, at := range lost {
 		if at.Before(before.Safe.Add(-late)) {
 			t.Errorf("a row of %v before the status is lost, and the RPO was %v", before.At.Sub(at), before.RPO)
@@ -256,8 +218,8 @@ func TestFencedSiteKeepsItsWrites(t *testing.T) {
 	a.reaches(b)
 	thaw := b.members[b.follows("")].stallReceiver(b.ctx, t)
 	w := startClient(t.Context(), a)
-	a.until("clients write", func() bool { return w.rows() > 20 })
-	w.end()
+	a.until("clients write", func() bool { return w.Len() > 20 })
+	w.Stop()
 	lookAtWriters(a, north, &sdr.Monitor{A: north, B: south})
 	for name := range a.members {
 		a.kill(name)
@@ -267,7 +229,7 @@ func TestFencedSiteKeepsItsWrites(t *testing.T) {
 	if asked := perform(t)(sdr.Failover(south, north)); !strings.Contains(asked, "south lacked at least") {
 		t.Errorf("the failover asked %q", asked)
 	}
-	if len(w.lost(b.ctx, t, b.members[b.primary()])) == 0 {
+	if len(b.members[b.primary()].lacks(b.ctx, t, w)) == 0 {
 		t.Fatal("south has all rows, so the test proves nothing")
 	}
 
@@ -285,7 +247,7 @@ func TestFencedSiteKeepsItsWrites(t *testing.T) {
 	if f := a.status().Source; len(f.Addresses) > 0 {
 		t.Fatalf("north follows %v without confirmation", f.Addresses)
 	}
-	if lost := w.lost(a.ctx, t, a.members[a.status().Source.Main]); len(lost) > 0 {
+	if lost := a.members[a.status().Source.Main].lacks(a.ctx, t, w); len(lost) > 0 {
 		t.Errorf("north has lost %d rows", len(lost))
 	}
 	if asked := perform(t)(sdr.Return(south, north)); !strings.Contains(asked, "will be discarded") {

@@ -115,21 +115,21 @@ func TestKilledTasksAreResumedOrUndone(t *testing.T) {
 		l := newLab(t)
 		l.run(sdr.Start(l.north, l.south))
 		l.wants("north", "south")
-		w := l.write()
+		stopWriting := l.write()
 		from, to := l.north, l.south
 		for at := 1; at < most && l.try(at)(sdr.Switchover(from, to)); at++ {
 			l.run(sdr.Switchover(from, to))
 			l.wants(to.Name(), from.Name())
 			from, to = to, from
 		}
-		l.has(l.there(), w.end())
+		l.has(l.there(), stopWriting())
 	})
 	t.Run("switchover taken back", func(t *testing.T) {
 		t.Parallel()
 		l := newLab(t)
 		l.run(sdr.Start(l.north, l.south))
 		l.wants("north", "south")
-		w := l.write()
+		stopWriting := l.write()
 		from, to := l.north, l.south
 		backs := 0
 		for at := 1; at < most && l.try(at)(sdr.Switchover(from, to)); at++ {
@@ -160,14 +160,14 @@ func TestKilledTasksAreResumedOrUndone(t *testing.T) {
 		if backs == 0 {
 			t.Error("no killed task was undone, want at least one")
 		}
-		l.has(l.there(), w.end())
+		l.has(l.there(), stopWriting())
 	})
 	t.Run("failover and return", func(t *testing.T) {
 		t.Parallel()
 		l := newLab(t)
 		l.run(sdr.Start(l.north, l.south))
 		l.wants("north", "south")
-		w := l.write()
+		stopWriting := l.write()
 		from, to := l.north, l.south
 		for at, more := 1, true; at < most && more; at++ {
 			more = l.try(at)(sdr.Failover(to, from))
@@ -177,6 +177,6 @@ func TestKilledTasksAreResumedOrUndone(t *testing.T) {
 			l.wants(to.Name(), from.Name())
 			from, to = to, from
 		}
-		w.end()
+		stopWriting()
 	})
 }

@@ -92,10 +92,10 @@ func TestServersAreReplaced(t *testing.T) {
 			t.Errorf("nothing is replaced, and it asked %q", asked)
 		}
 		l.learns(false)
-		w := l.write()
+		stopWriting := l.write()
 		l.run(sdr.Switchover(l.north, l.south))
 		l.wants("south", "north")
-		l.has(l.south, w.end())
+		l.has(l.south, stopWriting())
 		l.learns(false)
 	})
 }

@@ -9,13 +9,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/hatest"
+	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/hasite"
@@ -123,55 +123,34 @@ func (l *lab) run(task sdr.Task, err error) []string {
 	return asked
 }
 
-// writer writes to whichever site accepts writes, until it is stopped.
-type writer struct {
-	stop  context.CancelFunc
-	ended sync.WaitGroup
-	mu    sync.Mutex
-	acked []string
-}
-
-func (l *lab) write() *writer {
-	ctx, cancel := context.WithCancel(l.Context())
-	w := &writer{stop: cancel}
-	w.ended.Go(func() {
-		for i := 0; ctx.Err() == nil; i++ {
-			if l.writable(l.north) && l.writable(l.south) && l.writable(l.north) {
-				l.Error("both sites accept writes")
-			}
-			for _, c := range []*cluster{l.north, l.south} {
-				for _, name := range c.names {
-					s, row := l.servers.Server(name), fmt.Sprintf("%d-%s", i, name)
-					if !s.Writable() {
-						continue
-					}
-					one, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
-					if s.Write(one, row) == nil {
-						w.mu.Lock()
-						w.acked = append(w.acked, row)
-						w.mu.Unlock()
-					}
-					cancel()
+// write writes to whichever site accepts writes. The stop function returns the acknowledged rows.
+func (l *lab) write() (stop func() []string) {
+	w := rowtest.NewGroup(l.Context())
+	l.Cleanup(w.Stop)
+	for _, c := range []*cluster{l.north, l.south} {
+		for _, name := range c.names {
+			w.Go(time.Millisecond, func(ctx context.Context, n int64) error {
+				s := l.servers.Server(name)
+				if !s.Writable() {
+					return errors.New("the server is not writable")
 				}
-			}
-			select {
-			case <-ctx.Done():
-			case <-time.After(time.Millisecond):
-			}
+				if l.writable(l.north) && l.writable(l.south) && l.writable(l.north) {
+					l.Error("both sites accept writes")
+				}
+				ctx, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
+				defer cancel()
+				return s.Write(ctx, w.Key(n))
+			})
 		}
-	})
-	return w
+	}
+	return func() []string {
+		w.Stop()
+		return w.Keys()
+	}
 }
 
 func (l *lab) writable(c *cluster) bool {
 	return slices.ContainsFunc(c.names, func(name ha.MemberID) bool { return l.servers.Server(name).Writable() })
-}
-
-// end stops the writer and returns the acknowledged rows.
-func (w *writer) end() []string {
-	w.stop()
-	w.ended.Wait()
-	return w.acked
 }
 
 // has checks that rows exist on a cluster's primary.
@@ -220,12 +199,12 @@ func TestDisasterRecoveryLifecycle(t *testing.T) {
 		t.Errorf("alarms: %q", st.Alarms)
 	}
 
-	w := l.write()
+	stopWriting := l.write()
 	l.run(sdr.Switchover(l.north, l.south))
 	l.wants("south", "north")
 	l.run(sdr.Switchover(l.south, l.north))
 	l.wants("north", "south")
-	l.has(l.north, w.end())
+	l.has(l.north, stopWriting())
 
 	asked := l.run(sdr.Failover(l.south, l.north))
 	if len(asked) != 1 || !strings.Contains(asked[0], "south lacked") {
@@ -279,10 +258,10 @@ func TestStartReplacesData(t *testing.T) {
 			t.Errorf("%s has %q", name, rows)
 		}
 	}
-	w := l.write()
+	stopWriting := l.write()
 	l.run(sdr.Switchover(l.north, l.south))
 	l.wants("south", "north")
-	l.has(l.south, w.end())
+	l.has(l.south, stopWriting())
 }
 
 // TestForgetRemovesTaskRecords verifies that a task's records in the store are removed with the

@@ -7,86 +7,49 @@ package omsite_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/regions"
+	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
 	"github.com/gausskit/gausskit/sdr"
 )
 
 // server is a function that runs a SQL statement on one database server.
 type server func(statement string) regions.Output
 
-// writer writes rows sequentially to whichever server accepts them, and records the acknowledged
-// ones.
-type writer struct {
-	acked []int
-	stop  context.CancelFunc
-	done  chan struct{}
-
-	mu      sync.Mutex
-	last    time.Time     // time of the last write
-	longest time.Duration // longest time without a write
-}
-
-// gap returns the longest time without a write since the last call.
-func (x *writer) gap() time.Duration {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	gap := x.longest
-	x.longest = 0
-	return gap
-}
-
-func (x *writer) wrote(i int) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	now := time.Now()
-	x.acked, x.longest, x.last = append(x.acked, i), max(x.longest, now.Sub(x.last)), now
-}
-
-func write(servers []server) *writer {
-	ctx, cancel := context.WithCancel(context.Background())
-	x := &writer{stop: cancel, done: make(chan struct{}), last: time.Now()}
-	go func() {
-		defer close(x.done)
-		tick := time.NewTicker(100 * time.Millisecond)
-		defer tick.Stop()
-		for i := 1; ctx.Err() == nil; i++ {
-			for _, ask := range servers {
-				if out := ask(fmt.Sprintf("set statement_timeout = 2000; insert into t values (%d)", i)); out.Exit == 0 {
-					x.wrote(i)
-				}
+// write writes rows to whichever server accepts them.
+func write(t *testing.T, servers []server) *rowtest.Group {
+	x := rowtest.NewGroup(t.Context())
+	t.Cleanup(x.Stop)
+	for _, ask := range servers {
+		x.Go(200*time.Millisecond, func(_ context.Context, n int64) error {
+			if out := ask(fmt.Sprintf("set statement_timeout = 2000; insert into t values (%d)", n)); out.Exit != 0 {
+				return errors.New(out.Text)
 			}
-			select {
-			case <-tick.C:
-			case <-ctx.Done():
-			}
-		}
-	}()
+			return nil
+		})
+	}
 	return x
 }
 
-// end stops the writer. It returns the number of acknowledged rows, and how many of them are
+// countLost stops a writer. It returns the number of acknowledged rows, and how many of them are
 // missing on the given server.
-func (x *writer) end(ask server) (acked, missing int) {
-	x.stop()
-	<-x.done
-	has := map[string]bool{}
-	for row := range strings.Lines(ask("select i from t").Text) {
-		has[strings.TrimSpace(row)] = true
-	}
-	for _, i := range x.acked {
-		if !has[fmt.Sprint(i)] {
-			missing++
+func countLost(x *rowtest.Group, ask server) (acked, missing int) {
+	x.Stop()
+	var rows []int64
+	for line := range strings.Lines(ask("select i from t").Text) {
+		if n, err := strconv.ParseInt(strings.TrimSpace(line), 10, 64); err == nil {
+			rows = append(rows, n)
 		}
 	}
-	return len(x.acked), missing
+	return x.Len(), len(rowtest.Absent(x.Rows(), rows))
 }
 
 // servers returns the servers of both sites.
@@ -157,10 +120,10 @@ func TestRelationLifecycle(t *testing.T) {
 	w.apart()
 	is(`north primary of "south" writable=true, `+primary, `south standby of "north" writable=false, `+standby)
 
-	x := write(w.servers())
+	x := write(t, w.servers())
 	w.run(sdr.Switchover(w.north, w.south))
 	is(`south primary of "north" writable=true, `+primary, `north standby of "south" writable=false, `+standby)
-	if acked, missing := x.end(w.servers()[len(w.p.Members)]); acked == 0 || missing > 0 {
+	if acked, missing := countLost(x, w.servers()[len(w.p.Members)]); acked == 0 || missing > 0 {
 		t.Errorf("a switchover has lost %d of %d rows", missing, acked)
 	}
 	w.run(sdr.Switchover(w.south, w.north))

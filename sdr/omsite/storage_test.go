@@ -299,20 +299,20 @@ func testStorage(t *testing.T, hasCM bool) {
 		north.ask(i, "create table t(i int)")
 	}
 	is(w.north, `alone of "", writable true: Primary, Standby`)
-	x := write(append(north.servers(), south.servers()...))
+	x := write(t, append(north.servers(), south.servers()...))
 	w.run(sdr.Start(w.north, w.south))
 	are(w.north, w.south)
 	task, err := sdr.Switchover(w.north, w.south)
 	w.abort("north: stop", task, err)
 	are(w.north, w.south)
-	x.gap()
+	x.Gap()
 	for _, pair := range [][2]*omsite.Site{{w.north, w.south}, {w.south, w.north}} {
 		began := time.Now()
 		w.run(sdr.Switchover(pair[0], pair[1]))
-		t.Logf("%s and %s have changed places after %v, with %v without a write", pair[0].Name(), pair[1].Name(), time.Since(began).Round(time.Second), x.gap().Round(time.Second))
+		t.Logf("%s and %s have changed places after %v, with %v without a write", pair[0].Name(), pair[1].Name(), time.Since(began).Round(time.Second), x.Gap().Round(time.Second))
 		are(pair[1], pair[0])
 	}
-	if acked, missing := x.end(north.servers()[0]); acked == 0 || missing > 0 {
+	if acked, missing := countLost(x, north.servers()[0]); acked == 0 || missing > 0 {
 		t.Errorf("two switchovers have lost %d of %d rows", missing, acked)
 	}
 	w.run(sdr.Failover(w.south, w.north))

@@ -42,20 +42,17 @@ func writeAnywhere(l *fixture.Lab, sites ...*site) (stop func() []string) {
 	for _, s := range sites {
 		for _, m := range s.machines {
 			writers.Go(100*time.Millisecond, func(_ context.Context, n int64) error {
-				got, err := m.node.Query(fmt.Sprintf("INSERT INTO rows VALUES ('%d') RETURNING key", n))
-				if err == nil && got != fmt.Sprint(n) {
+				got, err := m.node.Query("INSERT INTO rows VALUES ('" + writers.Key(n) + "') RETURNING key")
+				if err == nil && got != writers.Key(n) {
 					return fmt.Errorf("the server returned %q", got)
 				}
 				return err
 			})
 		}
 	}
-	return func() (keys []string) {
+	return func() []string {
 		writers.Stop()
-		for _, n := range writers.Rows() {
-			keys = append(keys, fmt.Sprint(n))
-		}
-		return keys
+		return writers.Keys()
 	}
 }
 

@@ -62,9 +62,7 @@ func RandomFaults(t testing.TB, c Cluster, duration time.Duration) {
 		times := slices.Sorted(slices.Values(outages[name]))
 		t.Logf("=== %s: %d times, first write after %v (median), %v (maximum)", name, len(times), times[len(times)/2], times[len(times)-1])
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	t.Logf("=== %d acknowledged writes, none lost", len(l.acked))
+	t.Logf("=== %d acknowledged writes, none lost", l.clients.Len())
 }
 
 // LosePrimary disables the primary, waits for a failover that reports no data loss, and then

@@ -19,10 +19,12 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest"
 
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/monitor"
 	"github.com/gausskit/gausskit/ha/topology/recovery"
+	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -61,10 +63,7 @@ type Lab struct {
 	store    *memory.Store
 	monitors []*instance
 	started  int
-
-	mu     sync.Mutex
-	lastID int64
-	acked  []write
+	clients  *rowtest.Group
 }
 
 type instance struct {
@@ -73,19 +72,15 @@ type instance struct {
 }
 
 type write struct {
-	id          int64
-	address     string
-	sent, acked time.Time
+	address string
+	acked   time.Time
 }
 
 // New starts the monitors and the clients, and waits until the cluster is healthy.
 func New(t testing.TB, c Cluster) *Lab {
-	l := &Lab{Cluster: c, t: t, store: memory.New()}
-	ctx, cancel := context.WithCancel(context.Background())
-	var clients sync.WaitGroup
+	l := &Lab{Cluster: c, t: t, store: memory.New(), clients: rowtest.NewGroup(context.Background())}
 	t.Cleanup(func() {
-		cancel()
-		clients.Wait()
+		l.clients.Stop()
 		for _, m := range l.monitors {
 			m.stop()
 		}
@@ -93,7 +88,9 @@ func New(t testing.TB, c Cluster) *Lab {
 	})
 	l.monitors = []*instance{l.startMonitor(), l.startMonitor()}
 	for _, address := range c.Addresses {
-		clients.Go(func() { l.writeUntil(ctx, address) })
+		l.clients.GoTo(ha.MemberID(address), 10*time.Millisecond, 40*time.Millisecond, func(ctx context.Context, n int64) error {
+			return l.Write(ctx, address, n)
+		})
 	}
 	l.Settle()
 	return l
@@ -124,38 +121,17 @@ func (l *Lab) startMonitor() *instance {
 	return &instance{m, func() { cancel(); running.Wait() }}
 }
 
-func (l *Lab) writeUntil(ctx context.Context, address string) {
-	for ctx.Err() == nil {
-		l.mu.Lock()
-		l.lastID++
-		w := write{id: l.lastID, address: address, sent: time.Now()}
-		l.mu.Unlock()
-		pause := 40 * time.Millisecond
-		if l.Write(ctx, address, w.id) == nil {
-			w.acked, pause = time.Now(), 10*time.Millisecond
-			l.mu.Lock()
-			l.acked = append(l.acked, w)
-			l.mu.Unlock()
-		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-		}
-	}
-}
-
 // firstWrite waits until a write that was sent after the given time is acknowledged. It ignores
 // writes to the server named by the "except" argument.
 func (l *Lab) firstWrite(since time.Time, except string) (first write) {
 	l.t.Helper()
 	testkit.Eventually(l.t, func() error {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		i := slices.IndexFunc(l.acked, func(w write) bool { return w.sent.After(since) && w.address != except })
+		acks, began := l.clients.Snapshot(), l.clients.Began
+		i := slices.IndexFunc(acks, func(a rowtest.Ack) bool { return began.Add(a.When.From).After(since) && string(a.Member) != except })
 		if i < 0 {
 			return fmt.Errorf("no write was acknowledged: %+v", l.view().Summary)
 		}
-		first = l.acked[i]
+		first = write{string(acks[i].Member), began.Add(acks[i].When.To)}
 		return nil
 	})
 	return first
@@ -191,18 +167,15 @@ func (l *Lab) Settle() (v monitor.Cluster) {
 		}
 		return nil
 	})
-	l.mu.Lock()
-	acked := slices.Clone(l.acked)
-	l.mu.Unlock()
+	acks := l.clients.Snapshot()
 	rows, err := l.Rows(l.t.Context(), v.Primary)
 	if err != nil {
 		l.t.Fatal(err)
 	}
 	slices.Sort(rows)
-	for _, w := range acked {
-		if _, found := slices.BinarySearch(rows, w.id); !found {
-			l.t.Fatalf("%s acknowledged write %d at %s, and the primary %s lacks it", w.address, w.id, w.acked.Format(time.StampMilli), v.Primary)
-		}
+	if lost := l.clients.Compare(acks, rows); len(lost) > 0 {
+		at := l.clients.Began.Add(lost[0].When.To)
+		l.t.Fatalf("%s acknowledged write %d at %s, and the primary %s lacks it", lost[0].Member, lost[0].N, at.Format(time.StampMilli), v.Primary)
 	}
 	return v
 }
