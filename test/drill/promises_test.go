@@ -144,7 +144,12 @@ func (c *cluster) awaitHealthy() {
 func (c *cluster) awaitStoreNodes() {
 	c.Helper()
 	if c.store.embedded {
-		c.Await("gausskit store status --check", func() error { return c.command("store", "status", "--check").Run() })
+		c.Await("three voters in the store", func() error {
+			if out, code := c.gausskit("store", "status", "--check"); code != 0 || !strings.Contains(out, "3 of 3 voters") {
+				return fmt.Errorf("exit code %d: %s", code, out)
+			}
+			return nil
+		})
 	}
 }
 
