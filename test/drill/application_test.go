@@ -77,7 +77,7 @@ func (a *application) createSchema(cfg untidy.Config) {
 	defer conn.Close(c.Context())
 	for _, statement := range c.engine.schema {
 		_, err := conn.Exec(c.Context(), statement)
-		c.mustSetUp(err)
+		c.Must(err)
 	}
 	if !c.engine.isPostgres() {
 		return
@@ -86,7 +86,7 @@ func (a *application) createSchema(cfg untidy.Config) {
 	for _, h := range c.hosts {
 		cfg.Servers = append(cfg.Servers, h.server())
 	}
-	c.mustSetUp(c.WithTimeout(func(ctx context.Context) (err error) {
+	c.Must(c.WithTimeout(func(ctx context.Context) (err error) {
 		a.db, err = untidy.Create(ctx, cfg, primary.server())
 		return err
 	}))

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
@@ -50,6 +51,7 @@ func fixedSize() int {
 }
 
 func TestDrill(t *testing.T) {
+	longtest.Timed(t) // a stall of the machine can make a command fail
 	if n := fixedSize(); n != 0 && (n < 2 || n > memberHosts) {
 		t.Fatalf("-members %d: want 2 to %d", n, memberHosts)
 	}

@@ -67,14 +67,3 @@ func (c *cluster) excuses(since time.Time, format string, args ...any) bool {
 	c.logf("NOT JUDGED, because the machine stalled for more than %v: %s", stallLimit, fmt.Sprintf(format, args...))
 	return true
 }
-
-// mustSetUp is like Must for a statement that creates the schema, which cannot be repeated after a failover. If a
-// stall has caused the error, the run begins on a new cluster.
-func (c *cluster) mustSetUp(err error) {
-	c.Helper()
-	if err != nil && c.excuses(time.Now().Add(-c.Now()), "cannot create the schema: %v", err) {
-		c.session.abandoned = true
-		c.SkipNow()
-	}
-	c.Must(err)
-}

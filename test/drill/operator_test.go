@@ -12,7 +12,6 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/test/fixture"
@@ -57,12 +56,11 @@ func (c *cluster) request(args ...string) {
 	c.Helper()
 	c.logf("gausskit %s", strings.Join(args, " "))
 	c.Await("gausskit "+args[0], func() error {
-		began := time.Now()
 		out, code := c.gausskit(append(slices.Clip(args), "--yes")...)
 		c.checkExit(args[0], code, out)
-		switch {
-		case code == 0:
-		case code == exitRefused, c.excuses(began, "gausskit %s exits with %d", args[0], code):
+		switch code {
+		case 0:
+		case exitRefused:
 			return errors.New(out)
 		default:
 			c.Fatalf("gausskit %s: exit code %d: %s", args[0], code, out)

@@ -30,8 +30,6 @@ type run struct {
 	deck      []card  // what is left of the round
 	faults    []fault // those that the next operations get, in order
 	ending    bool    // the deck holds the last cards
-	// abandoned means that the latest cluster was given up before its first scenario; see mustSetUp.
-	abandoned bool
 	results   results
 }
 
@@ -65,7 +63,7 @@ func (r results) String() string {
 // playAll creates clusters until one of them reaches the end of the run, or cannot be created.
 func (r *run) playAll(t *testing.T) {
 	for n, more := 1, true; more; n++ {
-		more, r.abandoned = false, false
+		more = false
 		t.Run(fmt.Sprint("cluster-", n), func(t *testing.T) {
 			c := r.create(t, r.results.isEmpty())
 			defer c.addResults()
@@ -79,7 +77,7 @@ func (r *run) playAll(t *testing.T) {
 			more = false
 		})
 		finished := r.ending && len(r.deck) == 0
-		more = r.abandoned || (more && !finished)
+		more = more && !finished
 	}
 }
 
