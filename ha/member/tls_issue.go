@@ -69,12 +69,12 @@ type issuer struct {
 	issuedFile  string
 	trustedFile string
 	account     func() (engine.Account, error) // the owner of the files
-	problem     func(key, format string, args ...any) *Problem
+	origin      *origin
 }
 
 func (c *Config) issuer() issuer {
 	return issuer{
-		tls: c.TLS, names: c.certificateNames(), account: c.account, problem: c.origin.problem,
+		tls: c.TLS, names: c.certificateNames(), account: c.account, origin: c.origin,
 		dir: c.runDir(), issuedFile: c.issuedFile(), trustedFile: c.trustedFile(),
 	}
 }
@@ -87,17 +87,17 @@ func (i issuer) next(now time.Time) (issued certs.Pair, trusted []byte, _ *Probl
 		issued, err = certs.Host(current, authority, i.names, i.tls.lifetime(), now)
 	}
 	if err != nil {
-		return issued, nil, i.problem("tls.authority", "%v", err)
+		return issued, nil, i.origin.problem("tls.authority", "%v", err)
 	}
 	ca, err := readPEM(i.tls.CA)
 	switch {
 	case err != nil:
-		return issued, nil, i.problem("tls.ca", "%v", err)
+		return issued, nil, i.origin.problem("tls.ca", "%v", err)
 	case len(ca.Cert) == 0:
-		return issued, nil, i.problem("tls.ca", "%s contains no PEM certificate", i.tls.CA)
+		return issued, nil, i.origin.problem("tls.ca", "%s contains no PEM certificate", i.tls.CA)
 	}
 	if err := issued.Validate(ca.Cert, now); err != nil {
-		return issued, nil, i.problem("tls.ca", "%s does not verify the certificates of tls.authority: %v", i.tls.CA, errors.Unwrap(err))
+		return issued, nil, i.origin.problem("tls.ca", "%s does not verify the certificates of tls.authority: %v", i.tls.CA, errors.Unwrap(err))
 	}
 	return issued, ca.Cert, nil
 }
