@@ -251,7 +251,9 @@ func (n Node) String() string {
 		return n.form
 	}
 	var b strings.Builder
-	at, last, seen := 0, 0, map[string]bool{}
+	at := 0
+	last := 0
+	seen := map[string]bool{}
 	n.members(func(m member) {
 		seen[m.key] = true
 		last = m.valEnd
@@ -278,7 +280,8 @@ func (n Node) style() (comma, colon string) {
 	comma, colon = ",", ":"
 	end, count := 0, 0
 	n.members(func(m member) {
-		switch count++; count {
+		count++
+		switch count {
 		case 1:
 			sc := scanner{s: n.form, i: m.keyAt}
 			sc.text()

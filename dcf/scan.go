@@ -110,7 +110,8 @@ func (sc *scanner) array(element func() bool) bool {
 	if !sc.enter('[') {
 		return false
 	}
-	if sc.space(); sc.peek() == ']' {
+	sc.space()
+	if sc.peek() == ']' {
 		return sc.leave()
 	}
 	for {
@@ -134,7 +135,8 @@ func (sc *scanner) object(each func(member)) bool {
 	if !sc.enter('{') {
 		return false
 	}
-	if sc.space(); sc.peek() == '}' {
+	sc.space()
+	if sc.peek() == '}' {
 		return sc.leave()
 	}
 	for {
@@ -171,7 +173,8 @@ func (sc *scanner) object(each func(member)) bool {
 }
 
 func (sc *scanner) enter(open byte) bool {
-	if sc.depth++; sc.depth > maxDepth {
+	sc.depth++
+	if sc.depth > maxDepth {
 		return sc.fail("the value is nested too deeply")
 	}
 	return sc.take(open)

@@ -70,7 +70,10 @@ func ParseServer(text string) Reading {
 			if ok {
 				key, at = keyNode, e.get(keyNode).at
 			}
-			r.Outcome, r.Index, r.Key, r.Offset = OutcomeRefused, i, key, at
+			r.Outcome = OutcomeRefused
+			r.Index = i
+			r.Key = key
+			r.Offset = at
 			return r
 		}
 		r.Nodes = append(r.Nodes, n)

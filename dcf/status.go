@@ -165,7 +165,9 @@ func (s StreamInfo) String() string {
 		w.Nodes = []NodeInfo{}
 	}
 	if s.Leader != nil {
-		w.LeaderID, w.LeaderIP, w.LeaderPort = &s.Leader.ID, &s.Leader.IP, &s.Leader.Port
+		w.LeaderID = &s.Leader.ID
+		w.LeaderIP = &s.Leader.IP
+		w.LeaderPort = &s.Leader.Port
 	}
 	text := marshalInfo(w)
 	if len(s.Extra) > 0 {

@@ -182,7 +182,9 @@ func (p *stepPlanner) add(n Node) {
 		return
 	}
 	joined := n
-	joined.Role, joined.Group, joined.Priority = RolePassive, 0, 0
+	joined.Role = RolePassive
+	joined.Group = 0
+	joined.Priority = 0
 	p.do(Step{Kind: StepAdd, Node: joined})
 	p.alter(joined, n)
 }
@@ -214,7 +216,8 @@ func (p *stepPlanner) change(n Node, gains bool) {
 // alter adds one step for the differences between two states of a node.
 func (p *stepPlanner) alter(old, n Node) {
 	s := Step{Kind: StepChange, Node: n, Group: old.Group != n.Group, Priority: old.Priority != n.Priority}
-	if s.Role = (old.Role == RolePassive) != (n.Role == RolePassive); s.Role && n.Role == RoleLeader {
+	s.Role = (old.Role == RolePassive) != (n.Role == RolePassive)
+	if s.Role && n.Role == RoleLeader {
 		s.Node.Role = RoleFollower // LEADER is decided by election
 	}
 	if s.Role || s.Group || s.Priority {

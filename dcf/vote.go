@@ -96,7 +96,8 @@ func (v Votes) MaxFailures() int {
 	slices.Reverse(weights)
 	failures, left := 0, v.Total
 	for _, w := range weights {
-		if left -= w; left < v.Quorum || failures+1 >= electable {
+		left -= w
+		if left < v.Quorum || failures+1 >= electable {
 			break
 		}
 		failures++

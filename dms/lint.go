@@ -90,7 +90,9 @@ func compare(text string, u URL, reading Reading) Problems {
 		if got == x.refersTo() {
 			continue
 		}
-		reason, key, detail := ReasonServerDiffers, keyID, fmt.Sprintf("the server uses instance %d", got.ID)
+		reason := ReasonServerDiffers
+		key := keyID
+		detail := fmt.Sprintf("the server uses instance %d", got.ID)
 		switch {
 		case x.ID > 9 && got.ID == uint32(strconv.Itoa(x.ID)[0]-'0'):
 			reason = ReasonFirstDigit

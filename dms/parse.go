@@ -55,7 +55,8 @@ func (p *parser) url(text string) URL {
 	u := URL{Instances: make([]Instance, 0, min(count, MaxInstances))}
 	offset := 0
 	for entry := range strings.SplitSeq(text, ",") {
-		if p.index++; p.index == MaxInstances {
+		p.index++
+		if p.index == MaxInstances {
 			break // the URL is rejected anyway
 		}
 		inner := strings.TrimLeft(entry, blanks)

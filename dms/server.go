@@ -111,7 +111,10 @@ func checkEntry(text string) (key string, at int) {
 	if !ok || len(parts) != 3 {
 		return keyEntry, 0
 	}
-	switch id, ip, port := parts[0], parts[1], parts[2]; {
+	id := parts[0]
+	ip := parts[1]
+	port := parts[2]
+	switch {
 	case !areDigits(id.text):
 		return keyID, id.at
 	case !areDigits(port.text):

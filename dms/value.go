@@ -140,7 +140,8 @@ func (p Param) number(text string) (n int64, reason Reason, detail string) {
 		factor = memoryUnits[i].kB
 	}
 	n, err := strconv.ParseInt(digits, 10, 32)
-	if n *= factor; err != nil || n < p.Min || n > p.Max {
+	n *= factor
+	if err != nil || n < p.Min || n > p.Max {
 		return 0, ReasonParamRange, fmt.Sprintf("want %d to %d%s", p.Min, p.Max, p.Unit)
 	}
 	if p.Name == paramTxnCache && n != 0 && (n < 8192 || n%256 != 0) {

@@ -215,7 +215,9 @@ func (c Cmd) run(ctx context.Context, does effect, results []int, verb string, a
 
 // explain extracts the cause of a failure from the program's output.
 func (e *CommandError) explain(exit *command.ExitError, output string, does effect) {
-	e.ExitCode, e.Signal, e.Err = exit.Code, exit.Signal, nil
+	e.ExitCode = exit.Code
+	e.Signal = exit.Signal
+	e.Err = nil
 	line, reason := failure(e.Verb, output)
 	const maxLine = 200
 	e.Line = excerpt.Shorten(line, maxLine)

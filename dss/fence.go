@@ -162,8 +162,12 @@ func (f *fencing) fail(err error) error {
 func (f *fencing) attempt(ctx context.Context) bool {
 	e := &f.err
 	e.Attempts++
-	e.Registration, e.RegErr, e.Volumes, e.VolumesErr = nil, nil, nil, nil
-	if e.KickErr = f.cmd.Kick(ctx, e.Victim); e.KickErr == nil {
+	e.Registration = nil
+	e.RegErr = nil
+	e.Volumes = nil
+	e.VolumesErr = nil
+	e.KickErr = f.cmd.Kick(ctx, e.Victim)
+	if e.KickErr == nil {
 		e.Kicked = true
 	} else if e.Reason == "" {
 		e.Reason = "kickh failed"
@@ -174,15 +178,18 @@ func (f *fencing) attempt(ctx context.Context) bool {
 		return false
 	}
 	e.Registration = &reg
-	if e.Reason = unproven(reg, e.Victim, f.self); e.Reason != "" {
+	e.Reason = unproven(reg, e.Victim, f.self)
+	if e.Reason != "" {
 		return false
 	}
 	if !f.opts.EntryVolumesOnly {
-		if e.Volumes, e.VolumesErr = f.cmd.Reservations(ctx); e.VolumesErr != nil {
+		e.Volumes, e.VolumesErr = f.cmd.Reservations(ctx)
+		if e.VolumesErr != nil {
 			e.Reason = "it is not registered on any entry volume, but the state of the other volumes is unknown"
 			return false
 		}
-		if e.Reason = unfenced(e.Volumes, e.Victim, f.self); e.Reason != "" {
+		e.Reason = unfenced(e.Volumes, e.Victim, f.self)
+		if e.Reason != "" {
 			return false
 		}
 	}

@@ -41,7 +41,8 @@ func (s *shared) locksOf(info FileInfo) *fileLocks {
 
 // releaseLocks releases the locks of a file that is being closed. The caller must hold mu.
 func (s *shared) releaseLocks(t *fileLocks) {
-	if t.users--; t.users > 0 {
+	t.users--
+	if t.users > 0 {
 		return
 	}
 	for _, key := range t.creations {

@@ -126,7 +126,9 @@ func (e *entry) of(r release.Release) Param {
 	}
 	for _, v := range e.older {
 		if v.in.Has(r) {
-			p.Default, p.Min, p.Max = v.def, v.min, v.max
+			p.Default = v.def
+			p.Min = v.min
+			p.Max = v.max
 			if v.values != "" {
 				p.Values = v.values
 			}

@@ -63,7 +63,9 @@ func ParseRegistration(text string) (Registration, error) {
 			return Registration{}, line.bad(verb, "contradicts an earlier line")
 		default: // the line is printed twice if a volume failed
 			found = true
-			reg.Instance, reg.State, reg.NoHolder = id, state, reg.NoHolder || noHolder
+			reg.Instance = id
+			reg.State = state
+			reg.NoHolder = reg.NoHolder || noHolder
 		}
 	}
 	if !found {

@@ -197,7 +197,8 @@ func (p Param) size(text string, bad func(Reason, string)) int64 {
 		bad(ReasonBadSize, "")
 		return 0
 	}
-	if f *= math.Ldexp(1, shift); f < float64(p.Min) || f > float64(p.Max) || len(text) < 2 {
+	f *= math.Ldexp(1, shift)
+	if f < float64(p.Min) || f > float64(p.Max) || len(text) < 2 {
 		bad(ReasonRange, fmt.Sprintf("want %s to %s", sizeText(p.Min), sizeText(p.Max)))
 		return 0
 	}

@@ -54,7 +54,8 @@ func parseSpaceTable(lines []outputLine, m Measure) ([]Space, error) {
 	header := strings.Fields(lines[0].text)
 	var at [len(spaceColumns)]int
 	for i, name := range spaceColumns {
-		if at[i] = slices.Index(header, name); at[i] < 0 {
+		at[i] = slices.Index(header, name)
+		if at[i] < 0 {
 			return nil, lines[0].bad("lsvg", "want a column named "+name)
 		}
 	}
@@ -77,7 +78,9 @@ func parseSpaceTable(lines []outputLine, m Measure) ([]Space, error) {
 		s := Space{Name: fields[at[0]], Recycle: -1}
 		r := fieldReader{}
 		s.VolumeCount = r.count(fields[at[1]])
-		s.Size, s.Free, s.Used = r.size(fields[at[2]], m), r.size(fields[at[3]], m), r.size(fields[at[4]], m)
+		s.Size = r.size(fields[at[2]], m)
+		s.Free = r.size(fields[at[3]], m)
+		s.Used = r.size(fields[at[4]], m)
 		s.UsedPercent = r.float(fields[at[5]])
 		if r.bad || !isName(s.Name) {
 			return nil, line.bad("lsvg", "want a name, a count, sizes and a percentage")

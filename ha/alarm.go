@@ -93,7 +93,9 @@ func (s *MemberStatus) getsData() bool {
 
 // inherit copies the details of the warning behind the alarm.
 func (a *Alarm) inherit(w Warning) {
-	a.Since, a.ProblemCode, a.Severity = w.Since, w.ProblemCode, w.severity()
+	a.Severity = w.severity()
+	a.Since = w.Since
+	a.ProblemCode = w.ProblemCode
 }
 
 // alarmList collects alarms.

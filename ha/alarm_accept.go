@@ -77,7 +77,8 @@ func (a *Admin) AcceptAlarm(ctx context.Context, code AlarmCode, member MemberID
 	subjects := convert(added, Acceptance.subject)
 	err = a.editAcceptances(ctx, func(c *Cluster) error {
 		others := slices.DeleteFunc(c.Accepted, func(old Acceptance) bool { return slices.Contains(subjects, old.subject()) })
-		if c.Accepted = slices.Concat(others, added); len(c.Accepted) > maxAcceptances {
+		c.Accepted = slices.Concat(others, added)
+		if len(c.Accepted) > maxAcceptances {
 			return refuse(fmt.Sprintf("a cluster can have at most %d acceptances; revoke one first", maxAcceptances))
 		}
 		return nil

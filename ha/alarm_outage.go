@@ -48,13 +48,18 @@ func (s *ClusterStatus) writeAlarms(l *alarmList) {
 // primaryAlarms adds the alarm about a primary that cannot commit.
 func (s *ClusterStatus) primaryAlarms(l *alarmList, m *MemberReport) {
 	own, raised := m.Status.Warnings.Get(AlarmWritesBlocked)
-	text, since, problem, planned := "", own.Since, "", false
+	text := ""
+	since := own.Since
+	problem := ""
+	planned := false
 	switch {
 	case m.Stale && m.SilentSince.IsZero() && m.Status.State == StatePrimary:
 		text, since = fmt.Sprintf("%s: the standbys have lost contact with primary %s %s", blockedText, m.Name, s.electionProgress()), s.noPrimarySince()
 		problem = s.stuckVoter().problemCode()
 	case raised:
-		text, problem, planned = own.Text, own.ProblemCode, own.Transient && !m.Stale
+		text = own.Text
+		problem = own.ProblemCode
+		planned = own.Transient && !m.Stale
 		if !m.Status.Writable {
 			problem = m.Status.problemCode()
 		}
@@ -81,7 +86,9 @@ func (s *ClusterStatus) primaryAlarms(l *alarmList, m *MemberReport) {
 	}
 	if text != "" {
 		a := l.add(AlarmWritesBlocked, "%s", text)
-		a.Member, a.Since, a.ProblemCode = m.Name, since, problem
+		a.Member = m.Name
+		a.Since = since
+		a.ProblemCode = problem
 		a.Severity = a.Code.severityWhen(planned && s.withinGrace())
 	}
 }

@@ -22,14 +22,22 @@ func (r MemberReport) qualified(c *Cluster, session Session) MemberReport {
 	earlierRun := s.Instance != "" && s.Instance != session.Instance
 	switch {
 	case r.Alive && earlierRun && r.Name != c.Grant.Holder: // the report predates a manager restart, or was restored into the store
-		*s, r.Stale, r.Role = s.left(), true, RoleUnknown
-		s.State, s.Problem, s.ProblemCode = StateStarting, "", ""
+		*s = s.left()
+		r.Stale = true
+		r.Role = RoleUnknown
+		s.State = StateStarting
+		s.Problem = ""
+		s.ProblemCode = ""
 	case !r.Alive || c.Reign.Term == 0 || s.State == StateShadow || s.State == StateFenced:
 	case r.Name == c.Reign.Holder:
 		r.Stale = s.State == StatePrimary && s.Writable && suspected(c)
 	case s.State == StatePrimary, s.State == StateLeading: // the report was written before the current term began
-		r.Former, r.Stale, r.Role = true, true, RoleUnknown
-		s.Role, s.Writable, s.Warnings = RoleUnknown, false, Warnings{}
+		r.Former = true
+		r.Stale = true
+		r.Role = RoleUnknown
+		s.Role = RoleUnknown
+		s.Writable = false
+		s.Warnings = Warnings{}
 	case s.Role == RolePrimary && (!s.Writable || s.State == StateDemoting):
 		r.Former, r.Role = true, RoleUnknown
 	}
@@ -126,8 +134,12 @@ func (s ClusterStatus) withLocal(local *LocalStatus) ClusterStatus {
 			m.Status.Warnings = local.Warnings
 		}
 		if m.Name == local.Member && m.Alive && cutOff {
-			m.Status.State, m.Status.Running, m.Status.Writable, m.Status.Streaming = local.State, local.Running, local.Writable, local.Streaming
-			if m.Role = local.Role; m.Name == s.Primary && !local.Writable && local.State != StatePrimary {
+			m.Status.State = local.State
+			m.Status.Running = local.Running
+			m.Status.Writable = local.Writable
+			m.Status.Streaming = local.Streaming
+			m.Role = local.Role
+			if m.Name == s.Primary && !local.Writable && local.State != StatePrimary {
 				s.Primary, s.Writable = "", false // the primary has stepped down, but could not write that to the store
 				m.Former, m.Role = true, RoleUnknown
 			}

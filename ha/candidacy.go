@@ -48,7 +48,9 @@ func (cd *candidacy) learn() {
 	case cd.openSince == 0 || cd.term != cd.c.Reign.Term+1 || cd.operatorRev != order:
 		// Also restart the wait when a pause ends or a request or approval arrives, because the
 		// other members only then begin to report their final positions.
-		cd.openSince, cd.term, cd.operatorRev = cd.now, cd.c.Reign.Term+1, order
+		cd.openSince = cd.now
+		cd.term = cd.c.Reign.Term + 1
+		cd.operatorRev = order
 	}
 }
 
@@ -104,7 +106,9 @@ func (cd *candidacy) pausedOut() bool {
 // mayLead reports whether this member may take the grant during a pause. The target of a request
 // may, and so may the last holder, which the election chooses only if the target fails.
 func (cd *candidacy) mayLead() bool {
-	me, r, q := cd.in.Self.Name, &cd.c.Reign, &cd.c.Request
+	me := cd.in.Self.Name
+	r := &cd.c.Reign
+	q := &cd.c.Request
 	switch {
 	case !cd.c.Paused():
 		return true
@@ -116,7 +120,8 @@ func (cd *candidacy) mayLead() bool {
 
 func (cd *candidacy) elector() elector {
 	e := elector{c: cd.c, set: cd.set, policy: cd.in.Policy, freeFrom: cd.openSince, free: cd.now.Sub(cd.openSince), wall: cd.in.View.Wall}
-	if e.delay = cd.electionDelay(); e.policy == nil {
+	e.delay = cd.electionDelay()
+	if e.policy == nil {
 		e.policy = DefaultPolicy
 	}
 	if cd.c.RequestRev != 0 && cd.c.Request.Kind == RequestFailover {

@@ -103,7 +103,9 @@ func (pc *parentChooser) weighParent(in *ParentInput, choice *ParentChoice) {
 			pc.Shunned, pc.ShunUntil = in.Current, pc.now.Add(shunFor*timeout)
 			in.Shunned, in.Patient = in.Current, false
 			pc.wakeAt(pc.ShunUntil)
-			pc.FaultSince, pc.Better, pc.BetterSince = 0, "", 0
+			pc.FaultSince = 0
+			pc.Better = ""
+			pc.BetterSince = 0
 			return
 		}
 	}
@@ -158,8 +160,12 @@ func (pc *parentChooser) noteParent(in *ParentInput, choice *ParentChoice) {
 		made.Others = in.Verdicts()
 		pc.parentChoice = &made
 	}
-	pc.Parent, pc.Why, pc.Wall = choice.Parent, choice.Reason, pc.in.View.Wall
-	pc.FaultSince, pc.Better, pc.BetterSince = 0, "", 0
+	pc.Parent = choice.Parent
+	pc.Why = choice.Reason
+	pc.Wall = pc.in.View.Wall
+	pc.FaultSince = 0
+	pc.Better = ""
+	pc.BetterSince = 0
 }
 
 // onlyCascade is the message for operators when the cluster has no primary and the only remaining

@@ -16,7 +16,7 @@ func (s *situation) elector(d *decider) elector {
 	return e
 }
 
-func caseQuestions() map[string]caseQuestion { // long: a table
+func caseQuestions() map[string]caseQuestion {
 	duty := func(do func(*decider, *situation)) caseQuestion {
 		return func(d *decider, s *situation) any {
 			do(d, s)

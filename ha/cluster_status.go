@@ -127,7 +127,8 @@ func StatusAt(name string, c *Cluster, now time.Time) ClusterStatus {
 		Reign: c.Reign, Rules: c.Rules, Settings: c.Settings.WithDefaults(), Bound: c.Settings.Bound(),
 		SystemID: c.Identity.SystemID, Missing: missingData(c), Backups: latestBackups(c), Accepted: c.Accepted,
 	}
-	if s.Reign.Barrier = ""; c.GrantRev != 0 && c.Reign.Promoted && c.Reign.FailSafe == nil {
+	s.Reign.Barrier = ""
+	if c.GrantRev != 0 && c.Reign.Promoted && c.Reign.FailSafe == nil {
 		_, s.NotFailSafe = c.successors()
 	}
 	if c.Paused() {
@@ -139,8 +140,13 @@ func StatusAt(name string, c *Cluster, now time.Time) ClusterStatus {
 	if c.ScheduledRev != 0 {
 		s.Scheduled = &c.Scheduled
 	}
-	s.Failovers, s.NeedsApproval, s.Revoked = c.Failovers, awaitsApproval(c), c.Revoked
-	s.Shadow, s.Group, s.Source, s.Partner = shadowReport(c), groupReport(c), sourceReport(c), partnerReport(c)
+	s.Failovers = c.Failovers
+	s.NeedsApproval = awaitsApproval(c)
+	s.Revoked = c.Revoked
+	s.Shadow = shadowReport(c)
+	s.Group = groupReport(c)
+	s.Source = sourceReport(c)
+	s.Partner = partnerReport(c)
 	last, view := lastKnown(c), observedByStatus(c)
 	for i := range c.Members {
 		m := &c.Members[i]

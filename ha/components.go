@@ -57,7 +57,9 @@ type decider struct {
 // connect builds the components, each after those that it calls.
 func connect(m *decisionMemory) (d decider) {
 	r := &m.round
-	d.round, d.groupMemory, d.storageMemory = r, &m.group, &m.storage
+	d.round = r
+	d.groupMemory = &m.group
+	d.storageMemory = &m.storage
 	d.server = observer{r, &m.server, &m.session}
 	d.store = storeWriter{r, &m.store, &m.watchdog}
 	d.session = session{r, &m.session, d.store, &m.lock, &m.stopper, &m.pledges}
@@ -131,7 +133,10 @@ type decisionMemory struct {
 // load prepares the memory for a decision.
 func (s *decisionMemory) load(in *Input) {
 	r := &s.round
-	r.in, r.now, r.c, r.wake = in, in.Now, in.View.Cluster, never
+	r.in = in
+	r.now = in.Now
+	r.c = in.View.Cluster
+	r.wake = never
 	if r.c == nil {
 		r.c = &noCluster
 	}
@@ -158,7 +163,7 @@ func move[T any](dir direction, own, stored *T) {
 
 // transfer copies every field. It also serves as the list of which component owns which field of
 // Machine, and under which name.
-func (s *decisionMemory) transfer(m *Machine, dir direction) { // long: a table
+func (s *decisionMemory) transfer(m *Machine, dir direction) {
 	move(dir, &s.round.state, &m.State)
 	move(dir, &s.round.since, &m.Since)
 	move(dir, &s.round.lastAction, &m.Seq)

@@ -54,7 +54,9 @@ func (k Keys) CommitConversion(c *Cluster, primary MemberID, v Conversion, wall 
 		return dcs.Txn{}, errors.New("the store is being recovered")
 	}
 	id := c.Identity
-	id.SystemID, id.GivenUp, id.Upgraded = v.To, v.From, wall
+	id.SystemID = v.To
+	id.GivenUp = v.From
+	id.Upgraded = wall
 	return dcs.Txn{
 		If: []dcs.Cond{{Key: k.identity(), Modified: c.IdentityRev}, {Key: k.reign(), Modified: c.ReignRev}, {Key: k.request()}},
 		// Rewriting the reign defeats a member that won an election on the old database and has not

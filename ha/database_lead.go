@@ -72,7 +72,10 @@ func (d databaseArbiter) considerLead(group GroupStatus) {
 func (d databaseArbiter) trackLeadRequest() requestProgress {
 	g := d.groupMemory
 	if id := d.c.Request.ID; g.AskedID != id {
-		g.AskedID, g.AskedAt, g.Asked, g.NoWhy = id, d.now, false, ""
+		g.AskedID = id
+		g.AskedAt = d.now
+		g.Asked = false
+		g.NoWhy = ""
 		d.handover.forgetHook()
 	}
 	return d.handover.progress(g.AskedAt)

@@ -71,8 +71,15 @@ func Decide(in *Input) (out Decision) {
 		d.recovery.noteSave()
 	}
 	mem.transfer(&out.Machine, toMachine)
-	out.From, out.Trigger, out.To, out.Why = from, row.Trigger, d.state, row.Why
-	out.Actions, out.Wake, out.Election, out.Parent, out.Would = d.actions, d.wake, d.election, d.parentChoice, d.would
+	out.From = from
+	out.Trigger = row.Trigger
+	out.To = d.state
+	out.Why = row.Why
+	out.Actions = d.actions
+	out.Wake = d.wake
+	out.Election = d.election
+	out.Parent = d.parentChoice
+	out.Would = d.would
 	out.Save = d.recovery.lastSave != in.Machine.Saved
 	return out
 }

@@ -47,21 +47,38 @@ func (d *decider) addServerStatus(st *MemberStatus) {
 	if o.Storage != nil {
 		st.Storage = *o.Storage
 	}
-	st.Role, st.Data, st.Running, st.Writable = o.Role, o.Data, o.Running, o.Writable
-	st.Streaming, st.Upstream, st.SystemID = o.Streaming, o.Upstream, o.SystemID
-	st.PendingRestart, st.Reinit, st.Restarting = o.PendingRestart, d.jobStatus.discardsData(), d.jobStatus.restarting()
+	st.Role = o.Role
+	st.Data = o.Data
+	st.Running = o.Running
+	st.Writable = o.Writable
+	st.Streaming = o.Streaming
+	st.Upstream = o.Upstream
+	st.SystemID = o.SystemID
+	st.PendingRestart = o.PendingRestart
+	st.Reinit = d.jobStatus.discardsData()
+	st.Restarting = d.jobStatus.restarting()
 	st.Capacity, st.Configured = o.Capacity, o.Configured
-	st.LogicalSlots, st.Admits, st.ForeignTimeline = o.LogicalSlots, o.Admits, o.ForeignTimeline
-	st.Timeline, st.LSN, st.Applied, st.Unfit = o.Timeline, o.LSN, o.Applied, o.Unfit
-	st.Untaken, st.RecoveryTime, st.Origin = o.Untaken, o.RecoveryTime, o.origin()
+	st.LogicalSlots = o.LogicalSlots
+	st.Admits = o.Admits
+	st.ForeignTimeline = o.ForeignTimeline
+	st.Timeline = o.Timeline
+	st.LSN = o.LSN
+	st.Applied = o.Applied
+	st.Unfit = o.Unfit
+	st.Origin = o.origin()
+	st.Untaken = o.Untaken
+	st.RecoveryTime = o.RecoveryTime
 	if d.c.numbered() && d.recovery.hasSaved() && d.c.unknownTimeline(o.SystemID, o.Timeline) {
 		st.Forked = true
 	}
 	st.Backups = o.Backups
 	st.ServerProduct, st.ServerVersion = o.ServerProduct, o.ServerVersion
-	st.Backlog, st.Usage, st.Copy = o.Backlog, o.Usage, o.Copy
+	st.Backlog = o.Backlog
+	st.Usage = o.Usage
+	st.Copy = o.Copy
 	d.wal.voteAsElected(st)
-	if st.Short = d.wal.short(); o.ConfirmedByOther != 0 {
+	st.Short = d.wal.short()
+	if o.ConfirmedByOther != 0 {
 		st.Problem, st.ProblemCode = o.Problem, o.ProblemCode // it is also the cause of a blocked election
 	} else if st.Short != 0 && confirming(d.c.Rules) && !st.ShortVotes {
 		st.addProblem(cause.LostWAL, lostWALText(st.Short))
@@ -80,7 +97,9 @@ func (d *decider) addServerStatus(st *MemberStatus) {
 	}
 	if s.Tags.Cascade {
 		m := d.cascade.CascadeMemory
-		st.Parent, st.ParentWhy, st.ParentSince = m.Parent, m.Why, m.Wall
+		st.Parent = m.Parent
+		st.ParentWhy = m.Why
+		st.ParentSince = m.Wall
 		st.addProblem(cause.OnlyCascade, onlyCascadeLeft(d.c, s.Name, &s.Tags))
 	}
 }
@@ -92,8 +111,15 @@ func (d *decider) myself() *Member {
 		m = *me
 	}
 	s := &m.Status
-	s.Tags, s.State, s.Health, s.Unfit = d.in.Self.Tags, d.state, d.in.View.Health, cmp.Or(o.Unfit, o.DataCheck.Unfit)
-	s.Data, s.Running, s.LSN, s.Timeline, s.Untaken = o.Data, o.Running, o.LSN, o.Timeline, o.Untaken
+	s.Tags = d.in.Self.Tags
+	s.State = d.state
+	s.Health = d.in.View.Health
+	s.Unfit = cmp.Or(o.Unfit, o.DataCheck.Unfit)
+	s.Data = o.Data
+	s.Running = o.Running
+	s.LSN = o.LSN
+	s.Timeline = o.Timeline
+	s.Untaken = o.Untaken
 	return &m
 }
 

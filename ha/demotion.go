@@ -24,13 +24,17 @@ type demotionState struct {
 
 // begin records why the term ends.
 func (dm *demotion) begin(why Trigger, watchdogMissing bool) {
-	dm.endLSN, dm.endExact, dm.failure = 0, false, dm.failureOf(why)
+	dm.failure = dm.failureOf(why)
+	dm.endLSN = 0
+	dm.endExact = false
 	dm.serverLost = why == TriggerServerLost
-	if dm.reason = ""; dm.serverLost && dm.server.downSince != 0 {
+	dm.reason = ""
+	if dm.serverLost && dm.server.downSince != 0 {
 		dm.reason = dm.problem
 	}
 	if why == TriggerUnfit && dm.in.Self.Monitors {
-		if dm.reason = dm.in.View.Health.Lost; watchdogMissing {
+		dm.reason = dm.in.View.Health.Lost
+		if watchdogMissing {
 			dm.reason = strings.TrimSuffix("the required watchdog is not armed: "+dm.watchdog.lastError, ": ")
 		}
 	}

@@ -97,7 +97,8 @@ func (e elector) elect(me MemberID) *Election {
 		m := &e.c.Members[i]
 		v := Verdict{Member: m.Name, Timeline: m.Status.Timeline, LSN: m.Status.LSN, Behind: shared(&e.c.Reign, m).Behind(e.last)}
 		v.Reason = e.judge(m, v.Behind, top)
-		if v.Why = m.why(v.Reason); v.Reason == ReasonEligible {
+		v.Why = m.why(v.Reason)
+		if v.Reason == ReasonEligible {
 			able = append(able, e.candidate(m))
 		}
 		out.Verdicts = append(out.Verdicts, v)
@@ -329,7 +330,9 @@ func (e elector) hold(out *Election, able []Candidate, me MemberID) {
 		if t := e.c.Member(r.To); t != nil && t.Alive() && e.free < e.reserveFor() && e.to == "" {
 			out.Chosen = r.To
 			if !targetEligible {
-				out.Chosen, out.Hold, out.Until = "", HoldTurn, e.freeFrom.Add(e.reserveFor())
+				out.Until = e.freeFrom.Add(e.reserveFor())
+				out.Chosen = ""
+				out.Hold = HoldTurn
 				return
 			}
 		}

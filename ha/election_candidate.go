@@ -86,7 +86,9 @@ func (e elector) candidate(m *Member) Candidate {
 	if m.Status.ShortVotes {
 		c.LSN = m.Status.Applied // the member cannot replay the rest of its WAL
 	}
-	c.Failed, c.Lost, c.Cooling = e.failed(m.Name), e.c.Reign.Lost && e.c.Reign.Holder == m.Name, e.to == "" && e.cooling(m.Name)
+	c.Failed = e.failed(m.Name)
+	c.Lost = e.c.Reign.Lost && e.c.Reign.Holder == m.Name
+	c.Cooling = e.to == "" && e.cooling(m.Name)
 	return c
 }
 

@@ -36,7 +36,8 @@ func (c *Cluster) previewElection(o previewOptions) preview {
 	if p.policy == nil {
 		p.policy = DefaultPolicy
 	}
-	if p.Election = p.elect(""); p.Hold == HoldNoCandidate {
+	p.Election = p.elect("")
+	if p.Hold == HoldNoCandidate {
 		p.catchUp()
 		p.Election = p.elect("")
 	}
@@ -46,8 +47,11 @@ func (c *Cluster) previewElection(o previewOptions) preview {
 // afterPrimaryStops returns the records on which the next election would run.
 func (c *Cluster) afterPrimaryStops(o previewOptions) *Cluster {
 	next, q := *c, o.request
-	next.Members, next.Grant, next.GrantRev = slices.Clone(c.Members), Grant{}, 0
-	if next.Request, next.RequestRev = q, 0; q.Kind == RequestFailover {
+	next.Members = slices.Clone(c.Members)
+	next.Grant = Grant{}
+	next.GrantRev = 0
+	next.Request, next.RequestRev = q, 0
+	if q.Kind == RequestFailover {
 		next.RequestRev = c.Revision + 1
 	}
 	for i := range next.Members {

@@ -120,7 +120,6 @@ func wordOf(e *ha.Election) string {
 	return b.String()
 }
 
-// long: a table of elections, one for each reason and hold.
 func TestElectionVerdicts(t *testing.T) {
 	const long = time.Minute
 	for _, c := range []struct {

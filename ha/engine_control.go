@@ -62,7 +62,9 @@ func (ec *engineControl) promote(a Action) {
 
 // attach starts an action that gives the server an upstream: ActFollow or ActRejoin.
 func (ec *engineControl) attach(kind ActionKind, a Action) {
-	a.Kind, ec.detached, ec.startingDetached = kind, false, false
+	a.Kind = kind
+	ec.detached = false
+	ec.startingDetached = false
 	ec.order(a)
 }
 

@@ -23,7 +23,8 @@ func (c *Cluster) failoverLimit(given Settings, wall int64) (l failoverLimit) {
 	}
 	set := given.WithDefaults()
 	l.recent, _ = failoverLog(c.Failovers).recent(wall, set.FailoverWindow)
-	if l.reached = l.recent >= set.FailoverLimit; l.reached && given.FailoverLimit == 0 {
+	l.reached = l.recent >= set.FailoverLimit
+	if l.reached && given.FailoverLimit == 0 {
 		l.delay = failoverDelay << min(l.recent-set.FailoverLimit, 1)
 	}
 	return l

@@ -50,7 +50,9 @@ func suspected(c *Cluster) bool {
 		return false
 	}
 	doubts := func(m *Member) bool { return m.suspects(c) }
-	n, judges, ordered := 0, 0, false
+	n := 0
+	judges := 0
+	ordered := false
 	for i := range c.Members {
 		m := &c.Members[i]
 		switch {
@@ -356,7 +358,8 @@ func (fd *failureDetector) joinElection() { fd.electionTerm = fd.c.Reign.Term }
 // absorbPing records the server's response to a ping. The response proves only that the server was
 // alive when the ping was sent.
 func (fd *failureDetector) absorbPing(o *Outcome) {
-	if fd.portClosedAt = 0; o.PortClosed {
+	fd.portClosedAt = 0
+	if o.PortClosed {
 		fd.portClosedAt = o.Began
 	}
 	if o.Result != ResultDone {
@@ -368,5 +371,7 @@ func (fd *failureDetector) absorbPing(o *Outcome) {
 	if o.Admitted && fd.rejectedEverywhere {
 		fd.heardAt = max(fd.heardAt, o.Began) // the primary accepts logins again; the receiver could not have connected earlier
 	}
-	fd.answeredAt, fd.rejectedEverywhere, fd.loginAccepted = max(fd.answeredAt, o.Began), o.Shared, o.Admitted
+	fd.answeredAt = max(fd.answeredAt, o.Began)
+	fd.rejectedEverywhere = o.Shared
+	fd.loginAccepted = o.Admitted
 }

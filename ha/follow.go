@@ -167,7 +167,9 @@ func (d sourceArbiter) mainFree() bool {
 // may proceed immediately, and each further candidate waits StoreLimit longer than the one before
 // it.
 func (d sourceArbiter) mainDue() bool {
-	s, r, me := &d.remote.source, &d.c.Reign, d.in.Self.Name
+	s := &d.remote.source
+	r := &d.c.Reign
+	me := d.in.Self.Name
 	if !d.mainFree() || d.c.awaitsMembers() {
 		return false
 	}
@@ -297,12 +299,14 @@ func (rc *remoteCluster) absorbSeek(o *Outcome) {
 	}
 	peers, next := rc.followLinks(o.Peers, id)
 	more := len(next) > len(rc.links.Found)
-	if rc.links.Found = next; more { // query the newly discovered servers before using the result
+	rc.links.Found = next
+	if more { // query the newly discovered servers before using the result
 		s.AskAt = rc.now
 		return
 	}
 	stay := rc.sourcePrimaryIsSlow(peers)
-	if s.Best, s.Far, s.Alien = choosePeer(peers, id, obs); !s.Best.Writable && !beside {
+	s.Best, s.Far, s.Alien = choosePeer(peers, id, obs)
+	if !s.Best.Writable && !beside {
 		every /= 4 // poll faster, so that the other cluster's next primary does not have to wait
 	}
 	s.LookedAt, s.AskAt = o.Began, rc.now.Add(every)

@@ -74,7 +74,9 @@ func (d sourceArbiter) giveMain(to MemberID, lost bool) {
 		return
 	}
 	r := d.c.Reign
-	r.Released, r.To, r.Lost = true, d.namedSuccessor(to), lost
+	r.Released = true
+	r.To = d.namedSuccessor(to)
+	r.Lost = lost
 	d.store.commit(ActRelease, d.lock.releaseTxn(r))
 }
 

@@ -23,7 +23,8 @@ func (p *Plan) planFollow(c *Cluster) {
 		p.Refused = err.Error()
 		return
 	}
-	if p.Refused = c.ownAddress(o.Source); p.Refused != "" {
+	p.Refused = c.ownAddress(o.Source)
+	if p.Refused != "" {
 		return
 	}
 	name := o.Source.Cluster
@@ -68,7 +69,8 @@ func (p *Plan) planFollow(c *Cluster) {
 			p.Risk = "if " + name + " holds a different database, all data of this cluster is lost"
 			return
 		}
-		if p.Risk = "neither cluster can accept writes until " + name + " is promoted"; o.Force {
+		p.Risk = "neither cluster can accept writes until " + name + " is promoted"
+		if o.Force {
 			p.Risk += "; WAL of this cluster that " + name + " lacks is lost"
 		}
 	}
@@ -243,7 +245,11 @@ func (p *Plan) sourceTxn(k Keys, c *Cluster, by Issue, txn *dcs.Txn) {
 			r.Released = true
 			put(k.reign(), r)
 		}
-		next.Source, next.Rival, next.By, next.Why, next.Wall = *src, Peer{}, by.Actor, o.Reason, by.Wall
+		next.Source = *src
+		next.Rival = Peer{}
+		next.By = by.Actor
+		next.Why = o.Reason
+		next.Wall = by.Wall
 		next.KeepWrites = next.KeepWrites && !o.Force
 		put(k.following(), next)
 		return

@@ -225,14 +225,19 @@ func (d sourceArbiter) promoteCluster(q *Request) {
 	if !d.store.ready() || !d.idle(LaneEngine) || d.session.revision == 0 || d.now >= d.session.deadline() {
 		return
 	}
-	k, s, o := d.keys(), d.in.Self, &d.in.View.Obs
+	k := d.keys()
+	s := d.in.Self
+	o := &d.in.View.Obs
 	need := max(q.UpTo, d.c.Following.needs(o.Timeline))
 	next := d.nextMainReign(causeClusterPromoted)
-	next.Timeline, next.Adopted, next.Last = o.Timeline, true, o.LSN
+	next.Timeline = o.Timeline
+	next.Adopted = true
+	next.Last = o.LSN
 	next.Actor, next.Why = q.By, q.Why
 	next.Behind = o.LSN.Behind(max(need, d.remote.source.Told.LSN, d.remote.source.Far.LSN))
 	lost := d.c.Following.gaveUp(o.Timeline) || d.c.Following.forked(q.UpTo, o.Timeline)
-	if next.Loss = (Loss{Kind: LossUnknown, Bytes: next.Behind}); q.UpTo != 0 && next.Behind == 0 && !lost {
+	next.Loss = (Loss{Kind: LossUnknown, Bytes: next.Behind})
+	if q.UpTo != 0 && next.Behind == 0 && !lost {
 		next.Loss = Loss{Kind: LossSafe}
 	}
 	id := d.c.Identity

@@ -210,7 +210,10 @@ func sourceReport(c *Cluster) *SourceReport {
 	out := &SourceReport{Following: c.Following}
 	out.Barrier = ""
 	if m := c.Member(c.Grant.Holder); c.GrantRev != 0 && m != nil {
-		out.Main, out.Status, out.Has, out.Streams = m.Name, m.Status.Source, m.Status.LSN, m.Status.Streaming
+		out.Main = m.Name
+		out.Status = m.Status.Source
+		out.Has = m.Status.LSN
+		out.Streams = m.Status.Streaming
 		out.Lag, out.LagTime = m.Status.LSN.Behind(m.Status.Source.LSN), Duration(m.Status.Source.LagTime)
 	}
 	return out

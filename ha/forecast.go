@@ -102,7 +102,8 @@ func (f *FailoverForecast) setCandidates(p *preview) {
 		if outranked || !oneOf(v.Reason, ReasonChosen, ReasonEligible, ReasonCoolDown) {
 			continue
 		}
-		if f.Candidates = append(f.Candidates, v.Member); asynchronous(p.c.Rules) {
+		f.Candidates = append(f.Candidates, v.Member)
+		if asynchronous(p.c.Rules) {
 			f.Behind = max(f.Behind, p.Verdicts[i].Behind)
 		}
 	}

@@ -37,7 +37,8 @@ func (a *Admin) statuses(ctx context.Context, records <-chan *Cluster) <-chan Cl
 				sent = s.Failover
 				latest.Send(out, s)
 			}
-			if due = nil; len(c.Failovers) > 0 {
+			due = nil
+			if len(c.Failovers) > 0 {
 				due = time.After(cause.Recheck)
 			}
 		}

@@ -67,7 +67,8 @@ func (d grantArbiter) dutyStandby() {
 		d.decideAgain() // the data was replaced while a primary exists; the next decision handles it
 		return
 	}
-	if d.job.advance(); d.jobStatus.stoppingForRestart() {
+	d.job.advance()
+	if d.jobStatus.stoppingForRestart() {
 		return
 	}
 	if d.in.View.Closing || o.Data != DataPresent || d.session.revision == 0 || !d.engine.ready() {
@@ -160,7 +161,8 @@ func (d grantArbiter) dutyPrimary() {
 	if d.c.RequestRev != 0 && d.c.Request.Kind == RequestFailover {
 		d.considerRequest() // even if the server is down, which may be the reason for the request
 	}
-	if d.job.advance(); d.jobStatus.stoppingForRestart() {
+	d.job.advance()
+	if d.jobStatus.stoppingForRestart() {
 		return
 	}
 	if !d.server.fresh() {
@@ -174,7 +176,8 @@ func (d grantArbiter) dutyPrimary() {
 		}
 		mayStart := !d.c.Paused() || d.jobStatus.restarting() || d.upgradeNeedsServer() || d.c.Pause.Starting
 		if mayStart && d.engine.ready() && d.watchdog.allowsWrites() {
-			if d.syncSet.settleRules(); d.syncSet.rulesSure() {
+			d.syncSet.settleRules()
+			if d.syncSet.rulesSure() {
 				d.restartInPlace()
 			}
 		}
@@ -185,7 +188,8 @@ func (d grantArbiter) dutyPrimary() {
 	}
 	d.writes.seekSuccessor()
 	d.syncSet.degrade()
-	if d.keepReign(); !d.reignKept() {
+	d.keepReign()
+	if !d.reignKept() {
 		return
 	}
 	d.writes.maintain()

@@ -27,7 +27,9 @@ func (d grantArbiter) addReplicationStatus(st *MemberStatus) {
 	st.Streaming = st.Streaming && !d.aheadOfRecords() && !st.Warnings.streamStalled()
 	if d.state == StatePrimary && o.Writable {
 		st.Narrow = d.set.Durability.Spread && syncMembersOf(d.c, d.in.Self.Name, d.syncSet.copies()).away == ""
-		st.SyncK, st.Degraded, st.DegradedSince = o.Sync.K, d.syncSet.degraded, d.syncSet.degradedWall
+		st.SyncK = o.Sync.K
+		st.Degraded = d.syncSet.degraded
+		st.DegradedSince = d.syncSet.degradedWall
 	}
 	if d.state == StatePrimary {
 		st.Source = d.remote.partnerStatus()

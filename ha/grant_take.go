@@ -59,12 +59,20 @@ func (d grantArbiter) mayAcquire() bool {
 func (d grantArbiter) successorReign(cause string, behind Bytes, resumed bool) Reign {
 	s, r := d.in.Self, &d.c.Reign
 	next := d.lock.nextReign(cause)
-	next.Timeline, next.Parent, next.Start, next.Adopted, next.Origin = r.Timeline, r.Parent, r.Start, r.Adopted, r.Origin
-	next.Received, next.Void, next.Lineage = r.Received, r.Void, r.Lineage
+	next.Timeline = r.Timeline
+	next.Parent = r.Parent
+	next.Start = r.Start
+	next.Adopted = r.Adopted
+	next.Origin = r.Origin
+	next.Received = r.Received
+	next.Void = r.Void
+	next.Lineage = r.Lineage
 	if r.Lineage != "" {
 		next.Confirmed = d.c.confirmed()
 	}
-	next.Last, next.Behind, next.Quorum = lastKnown(d.c), behind, d.quorumNext()
+	next.Last = lastKnown(d.c)
+	next.Behind = behind
+	next.Quorum = d.quorumNext()
 	next.Fenced, next.ToFence = fenceDebt(d.c, s.Name)
 	switch {
 	case d.election != nil:
@@ -132,8 +140,13 @@ func (d grantArbiter) acquireTxn(next *Reign) dcs.Txn {
 // release releases the grant, and records the end of the WAL and the designated successor.
 func (d grantArbiter) release() {
 	k, r := d.keys(), d.c.Reign
-	r.Released, r.End, r.Exact = true, d.demotion.endLSN, d.demotion.endExact
-	r.To, r.Failed, r.Lost, r.Failure = d.namedSuccessor(d.handover.target), d.promotion.failed, d.demotion.serverLost, d.demotion.failure
+	r.Released = true
+	r.End = d.demotion.endLSN
+	r.Exact = d.demotion.endExact
+	r.To = d.namedSuccessor(d.handover.target)
+	r.Failed = d.promotion.failed
+	r.Lost = d.demotion.serverLost
+	r.Failure = d.demotion.failure
 	r.Problem = d.demotion.reason
 	if d.state == StateDemoting && r.Promoted {
 		r.Shutdown = d.now.Sub(d.since)
@@ -190,18 +203,25 @@ func (d grantArbiter) recordReign(rely bool) {
 	if !d.store.ready() || !d.lock.held() || d.c.Grant.Term != d.lock.term {
 		return
 	}
-	k, r, o := d.keys(), d.c.Reign, &d.in.View.Obs
+	k := d.keys()
+	r := d.c.Reign
+	o := &d.in.View.Obs
 	if !r.Promoted {
 		d.promotion.noteFence(&r)
 	}
 	d.recovery.extendLineage(&r)
-	r.Promoted, r.Chosen, r.Origin = true, false, o.origin()
+	r.Promoted = true
+	r.Chosen = false
+	r.Origin = o.origin()
 	r.Hush = max(d.writes.holdOffUntil.Sub(d.now), 0)
 	d.pledges.putList(&r)
 	r.Quorum = d.syncSet.wantsQuorumMode() && (rely || r.Quorum)
 	d.lock.requestQuorumMode(rely)
 	if r.Timeline != o.Timeline {
-		r.Parent, r.Timeline, r.Start, r.Adopted = r.Timeline, o.Timeline, d.promotion.startLSN, false
+		r.Parent = r.Timeline
+		r.Timeline = o.Timeline
+		r.Start = d.promotion.startLSN
+		r.Adopted = false
 		d.promotion.recordTimelineStart(&r)
 		r.Last = min(r.Last, r.Start) // WAL past the branch point was abandoned, so it must not count as lag
 	}
@@ -293,7 +313,9 @@ func (d grantArbiter) standDown(r Reign) {
 	if !d.store.ready() {
 		return
 	}
-	k, q, o := d.keys(), &d.c.Request, &d.in.View.Obs
+	k := d.keys()
+	q := &d.c.Request
+	o := &d.in.View.Obs
 	r.Released, r.To = true, d.in.Self.Name // this member has all WAL, or is the best candidate
 	txn := d.lock.releaseTxn(r, d.session.unchanged(), dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev},
 		dcs.Cond{Key: k.following(), Modified: d.c.FollowingRev}, dcs.Cond{Key: k.partner(), Modified: d.c.PartnerRev})

@@ -185,7 +185,9 @@ func (d groupArbiter) giveUpAside() {
 		return
 	}
 	turn := time.Duration(1 + d.c.count(func(x *Member) bool { return x.Name < d.in.Self.Name }))
-	m.Mark, m.Starved, m.CopyAt = "", false, d.now.Add(turn*d.set.RejoinAfter)
+	m.CopyAt = d.now.Add(turn * d.set.RejoinAfter)
+	m.Mark = ""
+	m.Starved = false
 	d.decideAgain()
 }
 
@@ -234,7 +236,9 @@ func leaderPoll(c *Cluster) string {
 // restored reports whether a majority has confirmed this member as the leader in its current term,
 // after the group was restored from a backup.
 func (d groupArbiter) restored() bool {
-	m, g, ask := d.groupMemory, d.in.View.Obs.Group, d.earlier()
+	m := d.groupMemory
+	g := d.in.View.Obs.Group
+	ask := d.earlier()
 	if ask == "" || m.Saw != ask || d.in.View.ObsBegan < m.SawAt {
 		return false
 	}

@@ -209,7 +209,8 @@ func (d groupArbiter) dutyNode() {
 		d.decideAgain()
 		return
 	}
-	if d.job.advance(); d.jobStatus.stoppingForRestart() {
+	d.job.advance()
+	if d.jobStatus.stoppingForRestart() {
 		return
 	}
 	if d.in.View.Closing || o.Data != DataPresent || d.session.revision == 0 || !d.server.fresh() {
@@ -268,7 +269,9 @@ func (d groupArbiter) startNode() {
 // most one reign, and an older term never follows a newer one unless the group's data was restored;
 // see group_copy.go.
 func (d groupArbiter) recordElected() {
-	o, s, r := &d.in.View.Obs, d.in.Self, d.c.Reign
+	o := &d.in.View.Obs
+	s := d.in.Self
+	r := d.c.Reign
 	g := o.Group
 	own := r.Holder == s.Name && r.Elected == g.Term && r.Promoted
 	switch {
@@ -297,20 +300,33 @@ func (d groupArbiter) recordElected() {
 
 // nextElected returns the Reign record to store after the DCF group has elected this member.
 func (d groupArbiter) nextElected(g *Group) Reign {
-	o, r, q := &d.in.View.Obs, d.c.Reign, &d.c.Request
+	o := &d.in.View.Obs
+	r := d.c.Reign
+	q := &d.c.Request
 	next := d.lock.nextReign(causeElected)
-	next.Elected, next.Promoted, next.Loss = g.Term, true, Loss{Kind: LossSafe}
-	next.Timeline, next.Start, next.Parent = o.Timeline, r.Start, r.Parent
+	next.Elected = g.Term
+	next.Promoted = true
+	next.Loss = Loss{Kind: LossSafe}
+	next.Timeline = o.Timeline
+	next.Start = r.Start
+	next.Parent = r.Parent
 	if r.Timeline != o.Timeline {
 		next.Parent, next.Start = r.Timeline, o.LSN
 	}
 	switch {
 	case r.Elected >= g.Term:
-		next.Cause, next.Start, next.Loss = causeRestored, o.LSN, Loss{}
+		next.Cause = causeRestored
+		next.Start = o.LSN
+		next.Loss = Loss{}
 	case d.deciding() && !d.c.Minority.Founding:
-		next.Cause, next.Actor, next.Why, next.Loss = causeMinority, d.c.Minority.By, d.c.Minority.Why, d.c.Minority.Loss
+		next.Cause = causeMinority
+		next.Actor = d.c.Minority.By
+		next.Why = d.c.Minority.Why
+		next.Loss = d.c.Minority.Loss
 	case d.c.RequestRev != 0 && q.To == next.Holder && q.Kind == RequestSwitchover:
-		next.Cause, next.Actor, next.Why = q.Kind.String(), q.By, q.Why
+		next.Cause = q.Kind.String()
+		next.Actor = q.By
+		next.Why = q.Why
 		if q.Cause != "" {
 			next.Cause = q.Cause
 		}
@@ -374,10 +390,12 @@ func (d groupArbiter) dutyGroupRebuilding() {
 	d.job.beginRejoin()
 	whole := (turn || d.job.Copying || g.Starved) && !d.data.replaceable()
 	if whole && !turn && d.in.View.Obs.Data == DataPresent && !d.forcedReinit() {
-		if d.askForCopy(); !d.replaceDue() {
+		d.askForCopy()
+		if !d.replaceDue() {
 			return
 		}
-		if d.setAside(); !d.isAside() {
+		d.setAside()
+		if !d.isAside() {
 			return
 		}
 	}
@@ -398,7 +416,8 @@ func (d groupArbiter) absorb(o *Outcome) {
 		g.Mark = "" // other members may have made progress since, so the poll is obsolete
 	case ActRunMode:
 		g.ModeAt = d.now.Add(d.set.Heartbeat)
-		if g.Normal = ""; o.Result == ResultDone {
+		g.Normal = ""
+		if o.Result == ResultDone {
 			g.Normal = g.ToNormal
 		}
 	case ActCheckpoint:

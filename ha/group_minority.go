@@ -151,7 +151,9 @@ func (d groupArbiter) enterMinority(r Minority, g *Group) {
 			conds = append(conds, dcs.Cond{Key: k.member(m.Name), Modified: m.StatusRev})
 		}
 	}
-	r.Step, r.Votes, r.Loss = MinorityAlone, g.Alone, groupLoss(d.c, d.in.Self.Name, d.groupEnd(), g, r.Before)
+	r.Loss = groupLoss(d.c, d.in.Self.Name, d.groupEnd(), g, r.Before)
+	r.Step = MinorityAlone
+	r.Votes = g.Alone
 	r.Before = nil // the survivor of the replaced record is stopped too
 	d.commitMinority(&r, nil, conds...)
 }

@@ -43,8 +43,14 @@ func (d groupArbiter) out() bool {
 func (d groupArbiter) noteRegroup() *GroupMemory {
 	m, r := d.groupMemory, &d.c.Regroup
 	if m.ChangeID != r.ID {
-		m.ChangeID, m.ChangeSince, m.ChangeAt, m.ChangeIndex = r.ID, d.now, 0, 0
-		m.ChangeMine, m.ChangeSure, m.ChangeDoubt, m.ChangeNo = false, false, r.Asked, ""
+		m.ChangeID = r.ID
+		m.ChangeSince = d.now
+		m.ChangeAt = 0
+		m.ChangeIndex = 0
+		m.ChangeMine = false
+		m.ChangeSure = false
+		m.ChangeDoubt = r.Asked
+		m.ChangeNo = ""
 		d.markChange()
 	}
 	return m
@@ -53,7 +59,9 @@ func (d groupArbiter) noteRegroup() *GroupMemory {
 // markChange records the WAL position that a majority must reach.
 func (d groupArbiter) markChange() {
 	m, g := d.groupMemory, d.in.View.Obs.Group
-	m.ChangeReady, m.ChangeFrom, m.ChangeAsked = 0, 0, d.now
+	m.ChangeReady = 0
+	m.ChangeFrom = 0
+	m.ChangeAsked = d.now
 	if g != nil && d.c.Regroup.Change.Kind != NodeRole { // for a role change, the position comes from the leader's answer
 		m.ChangeFrom = g.Index
 	}
@@ -92,7 +100,8 @@ func (d groupArbiter) leadRegroup() {
 		d.change()
 		return
 	case !r.Asked:
-		if d.noteReady(); d.lacksProof() {
+		d.noteReady()
+		if d.lacksProof() {
 			d.refuseChange(noProof + m.ChangeUnwritten)
 			return
 		}
@@ -109,7 +118,8 @@ func (d groupArbiter) ownRegroup() {
 	if !changesOwnRole || d.c.alone() || !d.store.ready() || !g.Majority {
 		return
 	}
-	if d.noteRegroup(); !r.Change.isDone(g) {
+	d.noteRegroup()
+	if !r.Change.isDone(g) {
 		d.change()
 	}
 }
@@ -225,7 +235,11 @@ func (d groupArbiter) noteFrom(ch *GroupChange) {
 func (d groupArbiter) noteReady() {
 	m, index := d.groupMemory, d.in.View.Obs.Group.Index
 	if m.ChangeReady == 0 {
-		m.ChangeReady, m.ChangeFrom, m.ChangeIdle, m.ChangeWrote, m.ChangeUnwritten = d.now, 0, 0, false, ""
+		m.ChangeReady = d.now
+		m.ChangeFrom = 0
+		m.ChangeIdle = 0
+		m.ChangeWrote = false
+		m.ChangeUnwritten = ""
 	}
 	switch {
 	case m.ChangeFrom != 0 || !d.server.fresh() || d.in.View.ObsBegan < m.ChangeReady || d.lacksProof():
@@ -306,7 +320,8 @@ func (d groupArbiter) stay() {
 	if m.StayAt == 0 {
 		m.StayAt = d.now.Add(d.set.HangLimit)
 	}
-	if d.wakeAt(m.StayAt); d.now < m.StayAt || !d.store.ready() {
+	d.wakeAt(m.StayAt)
+	if d.now < m.StayAt || !d.store.ready() {
 		return
 	}
 	code := AnswerRefused
@@ -412,7 +427,8 @@ func (d groupArbiter) commitRegroup(r *Regroup, a *Answer) {
 // absorbRegroup records the outcome of asking the group for a membership change.
 func (d groupArbiter) absorbRegroup(o *Outcome) {
 	m := d.groupMemory
-	if m.ChangeSure = false; o.Result == ResultDone || o.Result == ResultUncertain {
+	m.ChangeSure = false
+	if o.Result == ResultDone || o.Result == ResultUncertain {
 		m.ChangeDoubt = true
 	}
 	if o.Result != ResultDone {

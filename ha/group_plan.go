@@ -128,7 +128,8 @@ func (p *Plan) planMinority(c *Cluster, running bool) {
 	p.step("the other members are copied from it one at a time, as soon as their managers run")
 	p.step("when a majority has all WAL, normal mode is set; the remaining members are copied after that")
 	lossRisk := ""
-	if p.Loss = p.survivorLoss(c, s); p.Loss.Kind != LossSafe {
+	p.Loss = p.survivorLoss(c, s)
+	if p.Loss.Kind != LossSafe {
 		lossRisk = fmt.Sprintf("acknowledged writes that %s does not have are lost: %s, because members that may have them are unreachable", s.Name, p.Loss)
 	}
 	p.Risk = joinRisk(p.Risk, lossRisk)

@@ -58,7 +58,8 @@ func (t *tally) after(c *Cluster, ch *GroupChange) (total, live int) {
 	m := c.Member(ch.Member)
 	weight, living := 0, 0
 	if m != nil {
-		if weight = m.Status.Group.Weight; t.touches(m) {
+		weight = m.Status.Group.Weight
+		if t.touches(m) {
 			living = weight
 		}
 	}

@@ -10,17 +10,32 @@ func (d groupArbiter) groupStatus() GroupStatus {
 	if me := d.c.Member(d.in.Self.Name); st.Node == 0 && me != nil {
 		st = me.Status.Group
 	}
-	st.Role, st.Leader, st.Majority, st.Mode, st.Held, st.Exact = GroupUnknown, 0, false, RunNormal, "", false
-	st.Rebuilt, st.Fencer, st.Saw = d.groupMemory.Rebuilt, d.in.Self.Fence, ""
+	st.Role = GroupUnknown
+	st.Leader = 0
+	st.Majority = false
+	st.Mode = RunNormal
+	st.Held = ""
+	st.Exact = false
+	st.Rebuilt = d.groupMemory.Rebuilt
+	st.Fencer = d.in.Self.Fence
+	st.Saw = ""
 	if d.server.fresh() && o.Answers && d.in.View.ObsBegan >= d.groupMemory.SawAt && !d.answersLater() {
 		st.Saw = d.groupMemory.Saw
 	}
 	if g := o.Group; g != nil {
-		st.Node, st.Term, st.Leader, st.Majority, st.Mode, st.Index = g.Node, g.Term, g.Leader, g.Majority, g.Mode, g.Index
+		st.Node = g.Node
+		st.Term = g.Term
+		st.Leader = g.Leader
+		st.Majority = g.Majority
+		st.Mode = g.Mode
+		st.Index = g.Index
 		if o.Answers { // otherwise g.Role is only the configured role
 			st.Role = g.Role
 		}
-		st.Weight, st.Alone, st.Voters, st.Total = g.weight(g.Node), g.Alone, 0, 0
+		st.Weight = g.weight(g.Node)
+		st.Alone = g.Alone
+		st.Voters = 0
+		st.Total = 0
 		for i := range g.Nodes {
 			st.Total += g.Nodes[i].Weight
 			if g.Nodes[i].Weight > 0 {

@@ -157,7 +157,8 @@ func (d groupArbiter) setMode(mode RunMode, votes int) {
 	if d.held() || !d.leaseSure() || !d.engine.ready() {
 		return
 	}
-	if m.ToNormal = ""; mode == RunNormal {
+	m.ToNormal = ""
+	if mode == RunNormal {
 		m.ToNormal = d.c.Minority.ID
 	}
 	d.order(Action{Kind: ActRunMode, RunMode: mode, Votes: votes, Limit: d.set.PromoteLimit})
@@ -305,7 +306,9 @@ func (d groupArbiter) returnToMajority(r Minority) {
 	if !d.store.ready() || d.c.Paused() {
 		return
 	}
-	r.Step, r.Mark, r.Turn = MinorityReturn, 0, ""
+	r.Step = MinorityReturn
+	r.Mark = 0
+	r.Turn = ""
 	d.commitMinority(&r, nil)
 }
 

@@ -79,7 +79,10 @@ func (ho *handover) end() { ho.requestID = "" }
 // forget is like end, but also resets the state of a switchover that was being
 // prepared.
 func (ho *handover) forget() {
-	ho.requestID, ho.target, ho.seenAt, ho.prepared = "", "", 0, false
+	ho.requestID = ""
+	ho.target = ""
+	ho.seenAt = 0
+	ho.prepared = false
 	ho.hook.forgetApproval()
 }
 

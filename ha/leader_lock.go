@@ -131,7 +131,9 @@ func (lk *leaderLock) absorb(o *Outcome) {
 		lk.reread = lk.c.Revision >= o.Revision && lk.held() && lk.recordedAsMine() && lk.c.Grant.Term == lk.term
 		lk.rereadAt, verified = o.Began, lk.reread
 	case ActReign:
-		lk.promotionRev, lk.quorumMode, verified = o.Revision, lk.requestedQuorumMode, true
+		lk.promotionRev = o.Revision
+		lk.quorumMode = lk.requestedQuorumMode
+		verified = true
 	case ActPublish:
 		verified = lk.publisher.verifiesGrant
 	case ActRelease:
@@ -192,13 +194,19 @@ func (lk *leaderLock) takeTxn(next Reign, on ...dcs.Cond) dcs.Txn {
 
 // noteAttempt records the term that this node is trying to begin.
 func (lk *leaderLock) noteAttempt(next *Reign, resumed bool) {
-	lk.requestedTerm, lk.behind, lk.resumed = next.Term, next.Behind, resumed
+	lk.requestedTerm = next.Term
+	lk.behind = next.Behind
+	lk.resumed = resumed
 }
 
 func (lk *leaderLock) abandonAttempt() { lk.requestedTerm = 0 }
 
 func (lk *leaderLock) noteTaken(at dcs.Revision, t Term) {
-	lk.revision, lk.term, lk.promotionRev, lk.reread, lk.takenAt = at, t, 0, false, lk.now
+	lk.revision = at
+	lk.term = t
+	lk.promotionRev = 0
+	lk.reread = false
+	lk.takenAt = lk.now
 }
 
 // Taking describes how a node acquired its latest grant. This information is recorded in the
@@ -217,7 +225,9 @@ type Taking struct {
 func (lk *leaderLock) noteTaking() {
 	t := Taking{LSN: lk.in.View.Obs.LSN, Stopped: lk.in.Self.CanSave && !lk.in.View.Obs.Running}
 	if lk.election != nil && lk.candidacy.openSince != 0 {
-		t.Free, t.Table, t.Forced = lk.candidacy.openSince, recorded(lk.election.Verdicts), lk.election.Forced
+		t.Free = lk.candidacy.openSince
+		t.Table = recorded(lk.election.Verdicts)
+		t.Forced = lk.election.Forced
 		hadUpstream := lk.c.Reign.Term != 0 && lk.c.lastPrimary() != lk.in.Self.Name
 		if lk.stream.upstreamAliveAt != 0 && hadUpstream {
 			t.Phases.Detected = max(t.Free.Sub(lk.stream.upstreamAliveAt), 0)
@@ -238,7 +248,9 @@ func (lk *leaderLock) termEntry(r Reign) TermEntry {
 
 // beginPromotion makes the primary depend on its lease until the promotion is recorded.
 func (lk *leaderLock) beginPromotion() {
-	lk.reread, lk.promotionRev, lk.quorumMode = false, 0, false
+	lk.reread = false
+	lk.promotionRev = 0
+	lk.quorumMode = false
 	if free := lk.history.Free; free != 0 {
 		lk.history.Phases.Decided = lk.now.Sub(free)
 	}

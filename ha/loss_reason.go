@@ -43,7 +43,9 @@ func (r LossReason) Description() string { return cmp.Or(lossReasonTexts[r], str
 
 // lossOf returns what the promotion of a member loses. The reason is empty if it loses nothing.
 func (e elector) lossOf(m *Member) (Loss, LossReason) {
-	c, s, loss := e.c, &m.Status, JudgeLoss(e.lossInput(m.Name))
+	c := e.c
+	s := &m.Status
+	loss := JudgeLoss(e.lossInput(m.Name))
 	unknown := Loss{Bytes: loss.Bytes}
 	switch {
 	case s.Short != 0 && confirming(c.Rules): // only a forced failover chooses such a member

@@ -171,7 +171,9 @@ func (jb *memberJob) isLeftStopped() bool {
 // awaitsConfirming reports whether a restarted standby has yet to confirm commits again. The requester may
 // restart the next standby as soon as it has the answer. The wait is bounded, because the restart has succeeded.
 func (jb *memberJob) awaitsConfirming(me *Member) bool {
-	o, k, primary := &jb.in.View.Obs, jb.set.Durability.K, jb.c.Reign.Holder
+	o := &jb.in.View.Obs
+	k := jb.set.Durability.K
+	primary := jb.c.Reign.Holder
 	mayConfirm := syncMembers{c: jb.c, me: primary, all: true}.has(me) && o.Unfit == ""
 	if k == 0 || !mayConfirm || !jb.holderServes() {
 		return false
@@ -237,7 +239,8 @@ func (jb *memberJob) checkpoint(q *MemberOrder) {
 // absorbCheck records whether the server would start again. An inconclusive check does not block
 // the restart.
 func (jb *memberJob) absorbCheck(o *Outcome) {
-	if jb.Checked = true; o.Result == ResultRefused {
+	jb.Checked = true
+	if o.Result == ResultRefused {
 		jb.Why = o.Detail
 	}
 }

@@ -217,7 +217,9 @@ func judge(o *Outcome, err error) {
 		o.Result = ResultDone
 		return
 	}
-	o.Result, o.Fault, o.Detail = ResultFailed, FaultOther, err.Error()
+	o.Detail = err.Error()
+	o.Result = ResultFailed
+	o.Fault = FaultOther
 	switch {
 	case errors.As(err, new(vetoError)):
 		o.Result, o.Fault = ResultRefused, FaultVeto
@@ -229,7 +231,9 @@ func judge(o *Outcome, err error) {
 	case errors.Is(err, ErrShortPromotion), errors.Is(err, ErrLostWAL):
 		o.Result, o.Fault = ResultRefused, FaultShortPromotion
 	case errors.Is(err, ErrDataAtRisk):
-		o.Result, o.Fault, o.Detail = ResultRefused, FaultDataAtRisk, holdText(err)
+		o.Detail = holdText(err)
+		o.Result = ResultRefused
+		o.Fault = FaultDataAtRisk
 		o.ProblemCode = cause.Of(err)
 	case errors.Is(err, dcs.ErrConflict):
 		o.Fault = FaultConflict

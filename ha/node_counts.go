@@ -86,7 +86,8 @@ func (c *counter) ended(outcomes []Outcome) {
 func (c *counter) decided(d *Decision) {
 	c.Lock()
 	defer c.Unlock()
-	if c.decisions++; d.From != d.To && d.To < numStates {
+	c.decisions++
+	if d.From != d.To && d.To < numStates {
 		c.states[d.To]++
 	}
 }
@@ -122,14 +123,18 @@ func (n *Node) Counts() Counts {
 // only as recent as the last update from the store; see LocalStatus.StoreProblem.
 func (n *Node) Cluster() (ClusterStatus, bool) {
 	n.mu.Lock()
-	c, by, ofStore := n.mu.cluster, n.mu.status, n.mu.ofStore
+	c := n.mu.cluster
+	by := n.mu.status
+	ofStore := n.mu.ofStore
 	n.mu.Unlock()
 	if c == nil {
 		return ClusterStatus{Cluster: n.cfg.Cluster}, false
 	}
 	s := StatusAt(n.cfg.Cluster, c, time.Now()).withWarnings(ofStore)
 	if by.ByPledges {
-		s.ByPledges, s.Primary, s.Writable = true, by.Primary, true
+		s.ByPledges = true
+		s.Primary = by.Primary
+		s.Writable = true
 	}
 	return s.withLocal(&by), true
 }

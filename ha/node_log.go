@@ -41,7 +41,9 @@ func (n *Node) logOutcome(o *Outcome, superseded bool) {
 	if m := &n.decision.Machine; o.Kind == ActStop && o.Result == ResultUncertain && m.State == StateDemoting && m.StopMode == StopFast {
 		// A deposed primary gets very little time to shut down. The next attempt is logged as an error
 		// if it fails.
-		f.Level, f.Message, f.Always = zapcore.WarnLevel, "the fast shutdown did not finish in time; stopping the server in immediate mode", true
+		f.Level = zapcore.WarnLevel
+		f.Message = "the fast shutdown did not finish in time; stopping the server in immediate mode"
+		f.Always = true
 	}
 	n.book.Failed(time.Duration(n.last), f)
 }

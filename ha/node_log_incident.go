@@ -83,7 +83,8 @@ func (n *Node) logRejoined(c *Cluster, o *Observation) {
 	if !l.rejoining || !o.Streaming {
 		return
 	}
-	if l.rejoinLSN = cmp.Or(l.rejoinLSN, o.LSN); o.LSN > l.rejoinLSN || o.LSN >= lastKnown(c) {
+	l.rejoinLSN = cmp.Or(l.rejoinLSN, o.LSN)
+	if o.LSN > l.rejoinLSN || o.LSN >= lastKnown(c) {
 		n.book.Event(zapcore.InfoLevel, "rejoined", "rejoined the cluster as a standby")
 		l.rejoining = false
 	}
@@ -116,7 +117,9 @@ func (n *Node) logSilence(now Instant, c *Cluster, m *Machine) {
 // logPrimaryServer logs that the primary's server has exited. It also logs when commits become
 // possible again, after a restart or a promotion.
 func (n *Node) logPrimaryServer(in *Input, d *Decision) {
-	m, o, l := &d.Machine, &in.View.Obs, &n.incident
+	m := &d.Machine
+	o := &in.View.Obs
+	l := &n.incident
 	switch was := in.Machine.FellAt; {
 	case m.Job.ID != "": // an operator has requested the restart
 	case was == 0 && m.FellAt != 0:

@@ -121,7 +121,9 @@ func (t *transitionText) observers() string {
 }
 
 func (t *transitionText) promotion() string {
-	me, m, r := t.in.Self.Name, &t.d.Machine, &t.c.Reign
+	me := t.in.Self.Name
+	m := &t.d.Machine
+	r := &t.c.Reign
 	former, reported := r.predecessor(), r.Last
 	if r.Term < m.Term { // the cached records are older than this member's term
 		former, reported = t.c.lastPrimary(), lastKnown(t.c)
@@ -206,7 +208,9 @@ func (t *transitionText) serverFailure() string {
 // rebuild says why the data must be rejoined. The engine logs which method it then uses.
 func (t *transitionText) rebuild() (zapcore.Level, string) {
 	const info, warn = zapcore.InfoLevel, zapcore.WarnLevel
-	o, m, r := &t.in.View.Obs, &t.d.Machine, &t.c.Reign
+	o := &t.in.View.Obs
+	m := &t.d.Machine
+	r := &t.c.Reign
 	me := t.c.Member(t.in.Self.Name)
 	requested := me != nil && me.OrderRev != 0
 	switch {

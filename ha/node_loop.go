@@ -151,7 +151,8 @@ func (n *Node) take(in *Input, msg *message) {
 
 // setStoreError records why the store is unusable, or nil if it is usable again.
 func (n *Node) setStoreError(err error) {
-	if n.storeErr, n.view.StoreProblem = err, ""; err != nil {
+	n.storeErr, n.view.StoreProblem = err, ""
+	if err != nil {
 		n.view.StoreProblem = err.Error()
 	}
 }

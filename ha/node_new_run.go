@@ -50,13 +50,23 @@ func (n *Node) startNewRun() {
 	old := n.decision.Machine
 	n.self.Instance, n.self.Note = rand.Text(), n.notes.read()
 	n.self.Saved, n.self.Continues = n.records.Get(), old.State == StatePrimary || (old.State == StateStarting && n.self.Continues)
-	n.view, n.input, n.decision = View{Health: n.probes.health(), Warnings: n.programWarnings(), Leaving: n.leaver != nil}, Input{}, Decision{}
+	n.view = View{Health: n.probes.health(), Warnings: n.programWarnings(), Leaving: n.leaver != nil}
+	n.input = Input{}
+	n.decision = Decision{}
 	n.decision.Machine.Reached = old.Reached
-	n.wentBack, n.unreadable, n.storeErr, n.until = false, "", nil, 0
-	n.book, n.incident, n.configChecked = logbook.New(n.log), incidentLog{}, false
+	n.wentBack = false
+	n.unreadable = ""
+	n.storeErr = nil
+	n.until = 0
+	n.book = logbook.New(n.log)
+	n.incident = incidentLog{}
+	n.configChecked = false
 	n.tenure.Set(false)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.clock, n.last = monotime.Start(), 0 // E2: restart the clock, as Start does
-	n.mu.at, n.mu.until, n.mu.cluster, n.mu.status.TakesWrites = 0, 0, nil, false
+	n.mu.at = 0
+	n.mu.until = 0
+	n.mu.cluster = nil
+	n.mu.status.TakesWrites = false
 }

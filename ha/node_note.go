@@ -32,7 +32,8 @@ type notebook struct {
 // open reads the note of the previous run. The engine keeps notes if it is a [NoteKeeper].
 func (b *notebook) open(ctx context.Context, engine Engine, cluster string) error {
 	b.cluster, b.mu.sure = cluster, true
-	if b.keeper, _ = engine.(NoteKeeper); b.keeper == nil {
+	b.keeper, _ = engine.(NoteKeeper)
+	if b.keeper == nil {
 		return nil
 	}
 	text, err := b.keeper.KeptNote(ctx)
@@ -43,7 +44,8 @@ func (b *notebook) open(ctx context.Context, engine Engine, cluster string) erro
 	if err := json.Unmarshal([]byte(text), &kept); err != nil {
 		return fmt.Errorf("the previous manager's marker file is damaged (remove the file \"note\" in the run directory, and start while the store is reachable): %w", err)
 	}
-	if b.mu.sure = kept.Cluster == cluster; b.mu.sure {
+	b.mu.sure = kept.Cluster == cluster
+	if b.mu.sure {
 		b.mu.note = kept.Note
 	}
 	return nil
@@ -72,7 +74,8 @@ func (b *notebook) keep(ctx context.Context, note Note) error {
 		text = string(encode(keptNote{b.cluster, note}))
 	}
 	err := b.keeper.KeepNote(ctx, text)
-	if b.mu.sure = err == nil; err != nil {
+	b.mu.sure = err == nil
+	if err != nil {
 		return fmt.Errorf("%w: %w", errNoteNotSaved, err)
 	}
 	b.mu.note = note

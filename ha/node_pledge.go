@@ -65,7 +65,8 @@ func (n *Node) askPledges(ctx context.Context, a Action, o *Outcome) error {
 	for range a.Ask {
 		select {
 		case s := <-answers:
-			if missing[s.by.Member] = s.why; s.why == "" {
+			missing[s.by.Member] = s.why
+			if s.why == "" {
 				o.Pledged = append(o.Pledged, s.by)
 				delete(missing, s.by.Member)
 			}

@@ -107,7 +107,8 @@ func runProbe(ctx context.Context, p *Probe) (r probeResult) {
 			r = probeResult{ProbeUnknown, fmt.Sprintf("it panicked: %v", cause)}
 		}
 	}()
-	if r.verdict, r.detail = p.Check(ctx); r.verdict > ProbeDead {
+	r.verdict, r.detail = p.Check(ctx)
+	if r.verdict > ProbeDead {
 		return probeResult{ProbeUnknown, "no such verdict"}
 	}
 	return r
@@ -122,7 +123,9 @@ func (b *probeRunner) set(i int, v ProbeVerdict, detail string) {
 	if k.verdict != v || k.since.IsZero() {
 		k.since, k.why = now, detail
 	}
-	k.verdict, k.detail, k.at = v, detail, now
+	k.verdict = v
+	k.detail = detail
+	k.at = now
 	if h := judgeProbes(b.probes, b.mu.known, now); h != b.mu.health {
 		b.mu.health = h
 		select {

@@ -93,7 +93,8 @@ type recordWriter struct {
 // damaged file does not keep it from starting.
 func (n *Node) loadSaved(ctx context.Context) {
 	w := &n.records
-	if w.saver, n.self.CanSave = n.cfg.Engine.(RecordSaver); w.saver == nil {
+	w.saver, n.self.CanSave = n.cfg.Engine.(RecordSaver)
+	if w.saver == nil {
 		return
 	}
 	text, err := w.saver.SavedRecords(ctx)
@@ -124,7 +125,9 @@ func (n *Node) saveRecords(save bool) {
 // writeRecords saves the given records.
 func (n *Node) writeRecords(records *Cluster) error {
 	w := &n.records
-	w.file.Format, w.file.Cluster, w.file.Records = savedFormat, n.cfg.Cluster, records
+	w.file.Format = savedFormat
+	w.file.Cluster = n.cfg.Cluster
+	w.file.Records = records
 	err := w.write()
 	if err == nil && w.file.HistoryAt != originOf(records) { // the history is saved second, because the store may be slow
 		if failed := n.exchangeHistory(&w.file); failed != nil {

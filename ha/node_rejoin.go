@@ -56,7 +56,11 @@ func (k Keys) RejoinSpec(a Action, member MemberID, store dcs.Store, checkSource
 }
 
 func (r *reviewer) specFor(a Action) RejoinSpec {
-	r.term, r.protect, r.copy, r.givenUp, r.upstream = a.Term, a.Protect, a.Copy, a.GivenUp != "", a.Upstream
+	r.term = a.Term
+	r.protect = a.Protect
+	r.copy = a.Copy
+	r.givenUp = a.GivenUp != ""
+	r.upstream = a.Upstream
 	return RejoinSpec{Upstream: a.Upstream, Term: a.Term, Copy: a.Copy, GivenUp: a.GivenUp, Reviewer: r, Evidence: r}
 }
 

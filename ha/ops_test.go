@@ -125,7 +125,6 @@ func stands(d *ha.Decision, suffix string) bool {
 	return false
 }
 
-// long: a table of elections and what limits them.
 func TestFailoverLimit(t *testing.T) {
 	now := election().View.Wall
 	asks := func(c *ha.Cluster) {
@@ -354,7 +353,6 @@ func TestNoMemberDetachesWithoutApproval(t *testing.T) {
 	}
 }
 
-// long: a table of plans.
 func TestPlansOfMaintenanceRequests(t *testing.T) {
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	needs := func(c *ha.Cluster) { c.Settings.Approve = true }

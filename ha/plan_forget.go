@@ -25,7 +25,8 @@ func (p *Plan) planForget(c *Cluster) {
 	var all, live []MemberID
 	for i := range c.Members {
 		m := &c.Members[i]
-		if all = append(all, m.Name); m.Alive() {
+		all = append(all, m.Name)
+		if m.Alive() {
 			live = append(live, m.Name)
 		}
 	}

@@ -60,7 +60,8 @@ func (p *Plan) planReinit(c *Cluster, m *Member, primary bool) {
 	case counted(c.Rules, m.Name):
 		p.step("%s removes %s from the synchronous set; other standbys confirm all the WAL that it has", holder, o.Member)
 	}
-	if p.planReinitWithoutVolume(m); p.Refused != "" {
+	p.planReinitWithoutVolume(m)
+	if p.Refused != "" {
 		return
 	}
 	p.noteOwnCommits(m)
@@ -85,7 +86,9 @@ func (p *Plan) noteOwnCommits(m *Member) {
 
 func (p *Plan) planRestart(c *Cluster, m *Member, primary bool) {
 	lead, standbys := c.capacities()
-	o, set, before := &p.Order, c.Settings.WithDefaults(), beforeRestart(capacityOf(m.Name, &m.Status), lead, standbys)
+	o := &p.Order
+	set := c.Settings.WithDefaults()
+	before := beforeRestart(capacityOf(m.Name, &m.Status), lead, standbys)
 	switch {
 	case primary && c.Settings.Arbitration.databaseElects():
 		p.Refused = refusal(o.Member, ReasonIsPrimary) + "; switch over first"

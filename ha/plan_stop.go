@@ -22,7 +22,8 @@ func (p *Plan) planStop(c *Cluster) {
 		p.step("the stop was already requested by %s; wait until all servers have stopped", c.Pause.By)
 		return
 	}
-	if p.Refused = stopObstacle(c); p.Refused != "" {
+	p.Refused = stopObstacle(c)
+	if p.Refused != "" {
 		return
 	}
 	if c.GrantRev != 0 {
@@ -125,7 +126,10 @@ func keepsPause(c *Cluster) bool {
 func (p *Plan) planWhileStopped(c *Cluster) {
 	allowed := oneOf(p.Order.Kind, OrderStop, OrderStart, OrderConfig, OrderCancel, OrderRemove, OrderDowntime, OrderEndDowntime, OrderForget, OrderPartner)
 	if c.Pause.Stopped && !allowed {
-		p.Refused, p.Code, p.Ineligible, p.Verdicts = "the cluster is stopped; run gausskit start first", "", "", nil
+		p.Refused = "the cluster is stopped; run gausskit start first"
+		p.Code = ""
+		p.Ineligible = ""
+		p.Verdicts = nil
 	}
 }
 
@@ -134,7 +138,9 @@ func (p *Plan) stopTxn(k Keys, c *Cluster, by Issue, guard []dcs.Cond) dcs.Txn {
 	txn, next := dcs.Txn{If: guard}, c.Pause
 	switch {
 	case p.Order.Kind == OrderStart && next.Stopped:
-		next.Stopped, next.Starting, next.Wall = false, true, by.Wall
+		next.Stopped = false
+		next.Starting = true
+		next.Wall = by.Wall
 	case p.Order.Kind == OrderStart, next.Stopped:
 		return txn
 	case keepsPause(c):

@@ -179,7 +179,9 @@ func (pk *pledgeKeeper) putList(r *Reign) {
 	r.name(pk.successors())
 	pk.Ends = 0 // Ends applied to the old list; the lease, which lasts longer, still protects the primary
 	if pk.AskedOn != pk.c.ReignRev {
-		pk.Asked, pk.AskedNone, pk.AskedOn = nil, false, pk.c.ReignRev
+		pk.Asked = nil
+		pk.AskedNone = false
+		pk.AskedOn = pk.c.ReignRev
 	}
 	if r.FailSafe == nil {
 		pk.AskedNone = true
@@ -191,7 +193,8 @@ func (pk *pledgeKeeper) putList(r *Reign) {
 // name sets the list of members that may take the grant after this term. If f is nil, any member
 // may.
 func (r *Reign) name(f *FailSafe) {
-	if r.FailSafe, r.Barrier = f, ""; f != nil {
+	r.FailSafe, r.Barrier = f, ""
+	if f != nil {
 		r.Barrier = barrier
 	}
 }
@@ -334,7 +337,8 @@ func (pk *pledgeKeeper) absorb(o *Outcome) {
 		got = append(got, Pledge{Successor: s, Asked: o.Began, For: pk.AskedFor})
 	}
 	pk.Got = got
-	if pk.AskAt, pk.Why = o.Began.Add(pk.session.heartbeat()), ""; o.Result != ResultDone {
+	pk.AskAt, pk.Why = o.Began.Add(pk.session.heartbeat()), ""
+	if o.Result != ResultDone {
 		pk.AskAt, pk.Why = pk.now.Add(pk.session.renewLimit()/4), o.Detail
 	}
 }

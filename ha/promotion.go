@@ -35,8 +35,12 @@ type promotionState struct {
 
 // begin resets everything that belonged to the previous promotion.
 func (pr *promotion) begin() {
-	pr.done, pr.failed, pr.attempts = false, false, 0
-	pr.startLSN, pr.replayLSN, pr.replayAdvancedAt = pr.in.View.Obs.LSN, 0, 0
+	pr.done = false
+	pr.failed = false
+	pr.attempts = 0
+	pr.startLSN = pr.in.View.Obs.LSN
+	pr.replayLSN = 0
+	pr.replayAdvancedAt = 0
 	pr.forgetFencing()
 	pr.lock.beginPromotion()
 	pr.engine.beginPromotion()

@@ -37,12 +37,18 @@ func (pb *publisher) publish(st MemberStatus, urgent bool) {
 		return
 	}
 	moved := st
-	moved.Backlog, moved.Usage, moved.Copy = pb.published.Backlog, pb.published.Usage, pb.published.Copy
+	moved.Backlog = pb.published.Backlog
+	moved.Usage = pb.published.Usage
+	moved.Copy = pb.published.Copy
 	if moved == pb.published && !pb.statisticsDue() {
 		return
 	}
-	moved.LSN, moved.Applied, moved.Group.Index = pb.published.LSN, pb.published.Applied, pb.published.Group.Index
-	moved.Source.LSN, moved.Source.LagTime, moved.RecoveryTime = pb.published.Source.LSN, pb.published.Source.LagTime, pb.published.RecoveryTime
+	moved.LSN = pb.published.LSN
+	moved.Applied = pb.published.Applied
+	moved.Group.Index = pb.published.Group.Index
+	moved.Source.LSN = pb.published.Source.LSN
+	moved.Source.LagTime = pb.published.Source.LagTime
+	moved.RecoveryTime = pb.published.RecoveryTime
 	if st.Warnings.sameCodes(pb.published.Warnings) {
 		moved.Warnings = pb.published.Warnings // a changed warning text can wait for the next heartbeat
 	}
@@ -75,7 +81,8 @@ func (pb *publisher) publish(st MemberStatus, urgent bool) {
 		If:   []dcs.Cond{pb.session.unchanged(), {Key: k.member(pb.in.Self.Name), Modified: last}},
 		Then: []dcs.Op{{Key: k.member(pb.in.Self.Name), Value: encode(st)}},
 	}
-	if pb.verifiesGrant = pb.state == StatePrimary && pb.lock.held() && !pb.lock.lapsed(); pb.verifiesGrant {
+	pb.verifiesGrant = pb.state == StatePrimary && pb.lock.held() && !pb.lock.lapsed()
+	if pb.verifiesGrant {
 		// If a primary's watch on the store lags, this is where the primary learns that it has lost the
 		// leader lock.
 		txn.If = append(txn.If, dcs.Cond{Key: k.grant(), Modified: pb.lock.revision})
@@ -95,7 +102,9 @@ func (pb *publisher) absorb(o *Outcome) {
 		return
 	}
 	pb.writesFor = pb.sent.WritesFor
-	pb.published, pb.publishedAt, pb.revision = pb.sent, pb.now, o.Revision
+	pb.published = pb.sent
+	pb.publishedAt = pb.now
+	pb.revision = o.Revision
 	if pb.published.Final == 0 {
 		pb.promisedTerm = 0
 	}

@@ -19,7 +19,9 @@ func (r *Reign) sharesPromotion(other *Reign) bool {
 // That is possible if both sides used the member's timeline ID and the member is not following the
 // current primary yet.
 func (sr *storeRecovery) mayHaveLostFork() bool {
-	c, o, rec := sr.c, &sr.in.View.Obs, &sr.c.Recovery
+	c := sr.c
+	o := &sr.in.View.Obs
+	rec := &sr.c.Recovery
 	if rec.Fork.Primary == "" || c.recovering() || !c.numbered() {
 		return false
 	}

@@ -15,7 +15,9 @@ import (
 // extendLineage adds a span to r if its term began one. It is called before r records the server's
 // timeline.
 func (sr *storeRecovery) extendLineage(r *Reign) {
-	l, o, took := lineage.Parse(r.Lineage), &sr.in.View.Obs, &sr.lock.history
+	l := lineage.Parse(r.Lineage)
+	o := &sr.in.View.Obs
+	took := &sr.lock.history
 	if !sr.in.Self.CanSave || (len(l) > 0 && l[len(l)-1].Term == uint64(r.Term)) {
 		return
 	}

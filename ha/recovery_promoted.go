@@ -19,7 +19,9 @@ func (c *Cluster) followsByConfig() bool {
 // cluster lacks. Following the source would discard them. Every promotion starts a new timeline, so
 // a copy of the source's primary has no such writes while it is still on the source's timeline.
 func (sr *storeRecovery) hasPromotedData() bool {
-	c, o, source := sr.c, &sr.in.View.Obs, &sr.remote.source
+	c := sr.c
+	o := &sr.in.View.Obs
+	source := &sr.remote.source
 	if sr.set.Arbitration.databaseElects() || !sr.session.recordsLoaded || o.Data != DataPresent {
 		return false
 	}

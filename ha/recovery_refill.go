@@ -220,7 +220,9 @@ func (sr *storeRecovery) refill() {
 	if !sr.store.ready() {
 		return
 	}
-	c, s, k := sr.c, sr.savedRecords(), sr.keys()
+	c := sr.c
+	s := sr.savedRecords()
+	k := sr.keys()
 	reign := s.refilledReign()
 	reign.Term = max(reign.Term, c.Reign.Term)
 	rec := sr.nextRecovery(&reign)
@@ -309,14 +311,18 @@ func (sr *storeRecovery) nextRecovery(reign *Reign) Recovery {
 // refillMembers returns the changes that restore the saved list of members, and adds their
 // conditions to txn. After a fork it keeps members that are in the store but not in the saved list.
 func (sr *storeRecovery) refillMembers(txn *dcs.Txn, forked bool) []dcs.Op {
-	c, s, k := sr.c, sr.savedRecords(), sr.keys()
+	c := sr.c
+	s := sr.savedRecords()
+	k := sr.keys()
 	var ops []dcs.Op
 	for i := range s.Members {
 		was := &s.Members[i]
 		is := cmp.Or(c.Member(was.Name), &noMember)
 		if was.Known && !is.Known {
 			status := was.Status
-			status.Problem, status.ProblemCode, status.Warnings = "", "", Warnings{}
+			status.Problem = ""
+			status.ProblemCode = ""
+			status.Warnings = Warnings{}
 			txn.If = append(txn.If, dcs.Cond{Key: k.member(was.Name)})
 			ops = append(ops, dcs.Op{Key: k.member(was.Name), Value: encode(status)})
 		}

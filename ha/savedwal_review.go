@@ -44,7 +44,8 @@ func (rj *rejoiner) held(reinitDue bool) bool {
 // protect committed transactions, and schedules a retry.
 func (rj *rejoiner) absorbHold(o *Outcome) {
 	h := &rj.hold
-	if h.Held = o.Fault == FaultDataAtRisk; h.Held {
+	h.Held = o.Fault == FaultDataAtRisk
+	if h.Held {
 		h.RetryAt, h.Refusals = rj.now.Add(rj.set.RejoinAfter<<min(h.Refusals, 8)), h.Refusals+1
 		rj.clearProblem() // the alarm already reports the problem
 		rj.warnings.warnSince(Warning{Code: AlarmRejoinHeld, Text: o.Detail, ProblemCode: o.ProblemCode}, rj.now)
@@ -78,7 +79,9 @@ func (h *HoldMemory) noteReturns(c *Cluster, soon Instant) {
 	}
 	for i := range c.Members {
 		if joined := int64(c.Members[i].SessionRev); joined > h.Joined {
-			h.Joined, h.RetryAt, h.Refusals = joined, min(h.RetryAt, soon), min(h.Refusals, 1)
+			h.Joined = joined
+			h.RetryAt = min(h.RetryAt, soon)
+			h.Refusals = min(h.Refusals, 1)
 		}
 	}
 }

@@ -52,7 +52,8 @@ func replacingTerms(entries []TermEntry, s *SavedWAL) (terms []TermEntry, comple
 		if e.Timeline <= fork {
 			continue
 		}
-		if terms = append(terms, e); e.Timeline > s.Timeline && e.Timeline >= s.NextTimeline {
+		terms = append(terms, e)
+		if e.Timeline > s.Timeline && e.Timeline >= s.NextTimeline {
 			return terms, true
 		}
 	}

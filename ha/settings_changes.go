@@ -75,7 +75,8 @@ func (p *Plan) changeOp(k Keys, c *Cluster, by Issue) (dcs.Cond, dcs.Op) {
 }
 
 func (p *Plan) planConfig(c *Cluster) {
-	if p.undo(c); p.Refused != "" {
+	p.undo(c)
+	if p.Refused != "" {
 		return
 	}
 	if p.Order.Settings == nil {

@@ -120,7 +120,13 @@ func (d shadowArbiter) pretend(s *Shadow) {
 	obs, rec := translated(&d.in.View.Obs, d.c)
 	c := overlay(d.c, d.set)
 	self := *d.in.Self
-	self.Shadow, self.HasHook, self.HasWatchdog, self.NeedsWatchdog, self.CanInit, self.CanAsk, self.CanAskRefusal = false, false, false, false, false, false, false
+	self.Shadow = false
+	self.HasHook = false
+	self.HasWatchdog = false
+	self.NeedsWatchdog = false
+	self.CanInit = false
+	self.CanAsk = false
+	self.CanAskRefusal = false
 	self.CanQualify = false
 	in := Input{Now: d.now, Self: &self, View: d.in.View, Policy: d.in.Policy, Poked: d.in.Poked}
 	in.View.Cluster, in.View.Closing = c, false
@@ -135,7 +141,9 @@ func (d shadowArbiter) pretend(s *Shadow) {
 	for range pretendRounds {
 		in.Machine, in.View.Obs = w, obs
 		if w.State == StateElecting && w.Detached && needsPromises(c) {
-			in.View.Obs.Upstream, in.View.Obs.Address, in.View.Obs.Streaming = "", "", false
+			in.View.Obs.Upstream = ""
+			in.View.Obs.Address = ""
+			in.View.Obs.Streaming = false
 		}
 		step := Decide(&in)
 		w = step.Machine
@@ -147,7 +155,10 @@ func (d shadowArbiter) pretend(s *Shadow) {
 			d.suppose(&w, &step.Actions[i], &obs, c, &end)
 			again = again || supposed(&step.Actions[i], &obs)
 		}
-		w.Flights, w.EngineAt, w.StoreAt, w.Wrote = [numLanes]Flight{}, 0, 0, 0
+		w.Flights = [numLanes]Flight{}
+		w.EngineAt = 0
+		w.StoreAt = 0
+		w.Wrote = 0
 		in.Poked = false
 		if step.Wake != never {
 			d.wakeAt(max(step.Wake, d.now.Add(10*time.Millisecond)))
@@ -163,13 +174,21 @@ func (d shadowArbiter) pretend(s *Shadow) {
 	if obs.Writable && s.Led != obs.Timeline {
 		s.Led, s.LedStart = obs.Timeline, obs.LSN
 	}
-	rec.Instance, rec.As, rec.Entries = self.Instance, w.State, s.Record.Entries
+	rec.Instance = self.Instance
+	rec.As = w.State
+	rec.Entries = s.Record.Entries
 	rec.Suspect, rec.Final = w.Published.Suspect, w.Published.Final
-	rec.Released, rec.End, rec.Exact, rec.Lost = end.term, end.lsn, end.exact, end.lost
+	rec.Released = end.term
+	rec.End = end.lsn
+	rec.Exact = end.exact
+	rec.Lost = end.lost
 	if obs.Writable {
 		rec.Start = s.LedStart
 	}
-	rec.Would, rec.Since, rec.Saw, rec.Writes = s.Record.Would, s.Record.Since, s.Record.Saw, s.Record.Writes
+	rec.Would = s.Record.Would
+	rec.Since = s.Record.Since
+	rec.Saw = s.Record.Saw
+	rec.Writes = s.Record.Writes
 	rec.OtherManager = d.in.View.Obs.OtherManager
 	s.Record = rec
 	d.reportIntent(s, would, &because)
@@ -264,7 +283,10 @@ func (d shadowArbiter) reportIntent(s *Shadow, now Would, because *Record) {
 		if s.Told {
 			s.endEntry(ShadowWould, d.in.View.Wall)
 		}
-		r.Would, r.Since, s.Since, s.Told = now, d.in.View.Wall, d.now, false
+		r.Would = now
+		r.Since = d.in.View.Wall
+		s.Since = d.now
+		s.Told = false
 	}
 	if now.Kind == WouldNothing || s.Told {
 		return
@@ -326,7 +348,11 @@ func (d shadowArbiter) compare(s *Shadow) {
 			e.Would, e.After = Would{}, 0 // both primaries used one timeline, so the simulated promotion is not comparable
 		}
 		d.enterJournal(s, e)
-		s.Primary, s.Timeline, s.Due, s.DueAt, s.DueRev = p.Name, led, Would{}, 0, 0
+		s.Primary = p.Name
+		s.Timeline = led
+		s.Due = Would{}
+		s.DueAt = 0
+		s.DueRev = 0
 	}
 	d.noteSplit(s, p)
 }
@@ -348,7 +374,9 @@ func (d shadowArbiter) noteDue(s *Shadow, p *Member) {
 		return
 	}
 	if due := d.due(s, p); due.Kind == WouldPromote {
-		s.Due, s.DueAt, s.DueRev = due, d.now, p.StatusRev
+		s.Due = due
+		s.DueAt = d.now
+		s.DueRev = p.StatusRev
 	}
 }
 
@@ -441,11 +469,27 @@ func standIn(w *Machine, s *sessionState, o *Observation, c *Cluster, me MemberI
 		w.Detached = false
 	}
 	if w.State == StatePrimary {
-		w.GrantRev, w.Term, w.ReignRev, w.Confirmed, w.ConfirmAt = c.GrantRev, c.Reign.Term, 1, true, now
+		w.GrantRev = c.GrantRev
+		w.Term = c.Reign.Term
+		w.ReignRev = 1
+		w.Confirmed = true
+		w.ConfirmAt = now
 		w.SyncDoubt, w.Quorum = false, c.Reign.Quorum
 	}
-	w.Lease, w.LeaseTTL, w.LeaseMargin, w.LeaseSent, w.RenewAt = s.lease, s.ttl, s.margin, s.renewedAt, never/2
-	w.SessionRev, w.Loaded, w.NeedLoad, w.Wrote, w.StoreAt = s.revision, true, false, 0, 0
-	w.EngineAt, w.ObsAfter, w.TakeAt, w.Fails, w.Flights = 0, 0, 0, 0, [numLanes]Flight{}
+	w.Lease = s.lease
+	w.LeaseTTL = s.ttl
+	w.LeaseMargin = s.margin
+	w.LeaseSent = s.renewedAt
+	w.RenewAt = never / 2
+	w.SessionRev = s.revision
+	w.Loaded = true
+	w.NeedLoad = false
+	w.Wrote = 0
+	w.StoreAt = 0
+	w.EngineAt = 0
+	w.ObsAfter = 0
+	w.TakeAt = 0
+	w.Fails = 0
+	w.Flights = [numLanes]Flight{}
 	w.PublishedRev = max(1, statusRev(c, me))
 }

@@ -61,10 +61,15 @@ func overlay(c *Cluster, set Settings) *Cluster {
 	for i := range out.Members {
 		m := &out.Members[i]
 		st, r := &m.Status, &m.Shadow
-		m.OrderRev, st.State, st.Suspect, st.Final = 0, StateStandby, 0, 0
+		m.OrderRev = 0
+		st.State = StateStandby
+		st.Suspect = 0
+		st.Final = 0
 		st.QualifiedNames = false                                                 // the other tool chooses the names
 		if m.ShadowRev != 0 && r.Instance == st.Instance && r.As != StateShadow { // a damaged record must not nest the simulation
-			st.State, st.Suspect, st.Final = r.As, r.Suspect, r.Final
+			st.State = r.As
+			st.Suspect = r.Suspect
+			st.Final = r.Final
 		}
 	}
 	p := primaryOf(c)
@@ -85,7 +90,10 @@ func overlay(c *Cluster, set Settings) *Cluster {
 		out.Reign.Instance = p.Session.Instance
 	}
 	if r.Released == term && term != 0 && !st.Writable {
-		out.Reign.Released, out.Reign.End, out.Reign.Exact, out.Reign.Lost = true, r.End, r.Exact, r.Lost
+		out.Reign.Released = true
+		out.Reign.End = r.End
+		out.Reign.Exact = r.Exact
+		out.Reign.Lost = r.Lost
 	} else if p.Alive() {
 		out.Grant = Grant{Holder: p.Name, Term: term, Instance: p.Session.Instance, Claim: p.Session.Claim}
 		out.GrantRev = p.SessionRev
@@ -144,7 +152,8 @@ func translated(o *Observation, c *Cluster) (Observation, ShadowRecord) {
 		}
 	}
 	slices.Sort(set.Members)
-	if rec.Alien = o.Sync.K > 0 && (rec.Alien || len(set.Members) != len(o.Sync.Members)); !rec.Alien {
+	rec.Alien = o.Sync.K > 0 && (rec.Alien || len(set.Members) != len(o.Sync.Members))
+	if !rec.Alien {
 		rec.Sync = set
 	}
 	out.Sync = rec.Sync

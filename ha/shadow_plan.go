@@ -59,7 +59,8 @@ func (p *Plan) planTakeOver(c *Cluster) {
 			p.block(ObstacleMissing, name, "%s is named in Without, but its manager is running, or there is no such member", name)
 		}
 	}
-	if p.refuseObstacles(); p.Refused == "" {
+	p.refuseObstacles()
+	if p.Refused == "" {
 		p.takeOverSteps(c, lead)
 	}
 }

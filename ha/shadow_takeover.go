@@ -143,15 +143,25 @@ func (d grantArbiter) adopt() {
 	if !d.store.ready() || !d.idle(LaneEngine) || d.session.revision == 0 || d.now >= d.session.deadline() {
 		return
 	}
-	k, s, o, t := d.keys(), d.in.Self, &d.in.View.Obs, &d.c.TakeOver
+	k := d.keys()
+	s := d.in.Self
+	o := &d.in.View.Obs
+	t := &d.c.TakeOver
 	_, seen := translated(o, d.c)
 	start := o.LSN
 	if sh := d.takeOver.journal; sh != nil && sh.Led == o.Timeline && sh.LedStart != 0 {
 		start = sh.LedStart
 	}
 	next := d.lock.nextReign("take over")
-	next.Promoted, next.Adopted, next.Timeline, next.Start, next.Last = true, true, o.Timeline, start, o.LSN
-	next.Former, next.Fenced, next.Actor, next.Why = s.Name, FenceStopped, t.By, strings.TrimSuffix("from "+t.Manager+": "+t.Why, ": ")
+	next.Promoted = true
+	next.Adopted = true
+	next.Timeline = o.Timeline
+	next.Start = start
+	next.Last = o.LSN
+	next.Former = s.Name
+	next.Fenced = FenceStopped
+	next.Actor = t.By
+	next.Why = strings.TrimSuffix("from "+t.Manager+": "+t.Why, ": ")
 	if s.Shadow && !d.watchdog.armed() {
 		// If this manager exits now, the restarted manager does not know whether the term has begun, and
 		// leaves the server alone (S1). No other member may be elected until the manager's marker file

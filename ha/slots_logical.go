@@ -60,7 +60,8 @@ func slotsAtRisk(uncopied map[string][]MemberID, since map[string]time.Time, now
 	var overdue []string
 	next := map[string]time.Time{}
 	for slot, members := range uncopied {
-		if next[slot] = since[slot]; next[slot].IsZero() {
+		next[slot] = since[slot]
+		if next[slot].IsZero() {
 			next[slot] = now
 		}
 		if now.Sub(next[slot]) < slotCopyGrace {
@@ -68,7 +69,8 @@ func slotsAtRisk(uncopied map[string][]MemberID, since map[string]time.Time, now
 		}
 		overdue = append(overdue, fmt.Sprintf("%s (missing on %s)", slot, display.Names(members)))
 	}
-	if slices.Sort(overdue); len(overdue) == 0 {
+	slices.Sort(overdue)
+	if len(overdue) == 0 {
 		return "", next
 	}
 	return "a change of primary could lose these logical replication slots: " + strings.Join(overdue, "; "), next

@@ -176,7 +176,9 @@ func (n *Node) publishStatus(now Instant) {
 	if why := n.decision.Machine.Pledge.Why; why != "" && s.StoreProblem != "" {
 		s.Problem = cmp.Or(s.Problem, "stops when its lease expires, because not all members have confirmed fail-safe mode: "+why)
 	}
-	s.ServerProduct, s.ServerVersion, s.ManagerVersion = n.view.Obs.ServerProduct, n.view.Obs.ServerVersion, n.self.Version
+	s.ServerProduct = n.view.Obs.ServerProduct
+	s.ServerVersion = n.view.Obs.ServerVersion
+	s.ManagerVersion = n.self.Version
 	s.Watchdog, s.Change = n.decision.Machine.Guard, PlannedChange(n.clients.Change())
 	s.Parent, s.ParentWhy = n.decision.Machine.Cascade.Parent, n.decision.Machine.Cascade.Why
 	if s.Writable {
@@ -202,7 +204,8 @@ func (n *Node) publishStatus(now Instant) {
 		}
 	}
 	if sh := n.decision.Machine.Shadow; sh != nil && s.State == StateShadow {
-		if s.Primary = sh.Primary; sh.Record.Would.Kind != WouldNothing {
+		s.Primary = sh.Primary
+		if sh.Record.Would.Kind != WouldNothing {
 			s.Would = sh.Record.Would.String()
 		}
 	}
@@ -212,7 +215,8 @@ func (n *Node) publishStatus(now Instant) {
 	if n.decision.Machine.GrantRev != 0 {
 		s.Term = n.decision.Machine.Term
 		leads := s.State == StateLeading || s.State == StateMinority // elected by the database, without a lease
-		if s.Quorum = n.decision.Machine.Quorum && n.decision.Machine.State == StatePrimary; !s.Quorum && !leads {
+		s.Quorum = n.decision.Machine.Quorum && n.decision.Machine.State == StatePrimary
+		if !s.Quorum && !leads {
 			s.LeaseFor = n.decision.Machine.Deadline().Sub(now)
 		}
 	}
@@ -235,7 +239,9 @@ func (n *Node) publishStatus(now Instant) {
 	n.observedStatus(&s)
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.mu.until, n.mu.at, n.mu.cluster = until, now, n.view.Cluster
+	n.mu.until = until
+	n.mu.at = now
+	n.mu.cluster = n.view.Cluster
 	n.mu.hangTimeout = 2 * n.settings().TTL
 	old := n.mu.status
 	n.mu.status = s
@@ -274,8 +280,12 @@ func serverProblem(engine *Flight, o *Observation) string {
 // replication fills in the WAL and replication fields of the status.
 func (n *Node) replication(s *LocalStatus) {
 	o, m := &n.view.Obs, &n.decision.Machine
-	s.Upstream, s.Streaming, s.Applied = o.Upstream, o.Streaming && n.view.ObsKnown && !s.Warnings.streamStalled(), o.Applied
-	s.Backlog, s.Usage, s.Copy = o.Backlog, o.Usage, o.Copy
+	s.Streaming = o.Streaming && n.view.ObsKnown && !s.Warnings.streamStalled()
+	s.Upstream = o.Upstream
+	s.Applied = o.Applied
+	s.Backlog = o.Backlog
+	s.Usage = o.Usage
+	s.Copy = o.Copy
 	s.Answers = o.Running && o.Answers && n.view.ObsKnown
 	if s.Term != 0 {
 		s.Phases = m.Took.Phases
@@ -284,12 +294,14 @@ func (n *Node) replication(s *LocalStatus) {
 	if c == nil {
 		return
 	}
-	if s.Newest = lastKnown(c); s.Primary == n.cfg.Name {
+	s.Newest = lastKnown(c)
+	if s.Primary == n.cfg.Name {
 		s.Newest = max(s.Newest, o.LSN)
 		return
 	}
 	s.Lag = o.LSN.Behind(s.Newest)
-	if s.LagTime = Duration(m.lagTime()); s.Streaming {
+	s.LagTime = Duration(m.lagTime())
+	if s.Streaming {
 		s.Sync = c.confirms(n.cfg.Name)
 	}
 }
@@ -314,7 +326,8 @@ func (m *Member) report(c *Cluster, view *Observation, last LSN) MemberReport {
 	r := MemberReport{Name: m.Name, Alive: m.Alive(), Against: m.against(c, view), Lag: m.Status.LSN.Behind(last)}
 	if r.Alive {
 		r.Status, r.Role = m.Status, memberRole(c, m.Name, m.Status.Role, m.Status.Upstream)
-		if r.LagTime = Duration(m.Status.LagTime); m.Status.HasGuard || m.Status.Guarded {
+		r.LagTime = Duration(m.Status.LagTime)
+		if m.Status.HasGuard || m.Status.Guarded {
 			r.Guard = GuardOff
 		}
 		if m.Status.Guarded {

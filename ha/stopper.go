@@ -128,7 +128,9 @@ func (sp *stopper) forgetStop() { sp.stopped = false }
 // reset resets the shutdown state, so that the next stop starts without delay and uses the
 // least forceful mode.
 func (sp *stopper) reset() {
-	sp.stopped, sp.mode, sp.retryAt = false, StopFast, 0
+	sp.stopped = false
+	sp.mode = StopFast
+	sp.retryAt = 0
 }
 
 // skipCheckpoint makes the next stop an immediate one.

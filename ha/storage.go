@@ -259,7 +259,8 @@ func (d storageArbiter) dutySharing() {
 		d.decideAgain()
 		return
 	}
-	if d.job.advance(); d.jobStatus.stoppingForRestart() {
+	d.job.advance()
+	if d.jobStatus.stoppingForRestart() {
 		return
 	}
 	s, x := d.storageMemory, d.place()
@@ -326,7 +327,10 @@ func (d storageArbiter) enter(s State, why Trigger) {
 	}
 	st := d.storageMemory
 	d.stopper.reset()
-	st.Mine, st.Begun, st.Chosen, st.Barren = 0, false, 0, st.Chosen != 0
+	st.Mine = 0
+	st.Begun = false
+	st.Barren = st.Chosen != 0
+	st.Chosen = 0
 	d.clearProblem()
 	if d.server.silentSince != 0 || d.in.View.Obs.Storage.fenced() {
 		d.stopper.skipCheckpoint() // the server would be unable to write a checkpoint
@@ -394,7 +398,9 @@ func (d storageArbiter) dutyJoining() {
 	case d.now < s.At:
 		d.wakeAt(s.At)
 	case d.store.ready():
-		s.Mine, s.Begun, s.Answered = 0, false, false
+		s.Mine = 0
+		s.Begun = false
+		s.Answered = false
 		s.Starts++
 		s.At = d.now.Add(min(d.set.Heartbeat/10<<min(s.Starts, 10), d.set.RejoinAfter))
 		d.engine.start(Action{Mode: StartStandby, Following: d.isStandbyCluster(), Limit: d.set.PromoteLimit})
@@ -450,7 +456,8 @@ func (d storageArbiter) absorb(o *Outcome) {
 	s := d.storageMemory
 	switch o.Kind {
 	case ActStart:
-		if s.Begun = o.Result == ResultDone; !s.Begun {
+		s.Begun = o.Result == ResultDone
+		if !s.Begun {
 			d.stopper.forgetStop() // before the next attempt, stop whatever the failed attempt started
 		}
 	case ActKick:

@@ -125,11 +125,16 @@ func (d storageArbiter) register(status ResourceStatus) {
 // deregister removes this member from the list after its server has stopped. This frees the
 // member's locks and, if it is the leader, ends its term.
 func (d storageArbiter) deregister() {
-	l, k, r := d.lists(), d.keys(), d.c.Reign
+	l := d.lists()
+	k := d.keys()
+	r := d.c.Reign
 	l.remove(d.place())
 	txn := dcs.Txn{}
 	if d.chosen() && r.Holder == d.in.Self.Name && !r.Released {
-		r.Released, r.End, r.Exact, r.Failure = true, d.in.View.Obs.LSN, true, FailureNone
+		r.Released = true
+		r.End = d.in.View.Obs.LSN
+		r.Exact = true
+		r.Failure = FailureNone
 		if d.state == StateJoining && !d.inDowntime() {
 			r.Failure, r.Lost = FailureCrash, true
 			if d.server.silentSince != 0 {
@@ -170,7 +175,8 @@ func (d storageArbiter) keepList() {
 		return
 	default:
 		s.Vacant = cmp.Or(s.Vacant, d.now)
-		if d.election = d.successors(); d.election.Until != 0 {
+		d.election = d.successors()
+		if d.election.Until != 0 {
 			d.wakeAt(d.election.Until)
 		}
 		if d.election.Hold != HoldNone {
@@ -255,7 +261,9 @@ func (d storageArbiter) successionCause() string {
 // database lock.
 func (d storageArbiter) nextStorageTerm(cause string) Reign {
 	r, next := &d.c.Reign, d.lock.nextReign(cause)
-	next.Timeline, next.Start, next.Parent = d.in.View.Obs.Timeline, r.Start, r.Parent
+	next.Timeline = d.in.View.Obs.Timeline
+	next.Start = r.Start
+	next.Parent = r.Parent
 	next.Last, next.Loss = lastKnown(d.c), Loss{Kind: LossSafe}
 	return next
 }
@@ -264,7 +272,9 @@ func (d storageArbiter) nextStorageTerm(cause string) Reign {
 // assigned the lock to this member, the term began with that assignment. If the servers handed the
 // lock over themselves, a new term begins.
 func (d storageArbiter) recordStorageTerm() {
-	r, s, k := d.c.Reign, d.in.Self, d.keys()
+	r := d.c.Reign
+	s := d.in.Self
+	k := d.keys()
 	own := r.Holder == s.Name && !r.Released
 	recorded := own && d.reigns() && r.Instance == s.Instance
 	if recorded || !d.store.ready() || !d.leaseSure() {
@@ -276,10 +286,14 @@ func (d storageArbiter) recordStorageTerm() {
 		next = d.nextStorageTerm(causeHanded)
 		next.Fenced = FenceStopped // the server stopped being primary before it transferred the lock
 		if q := &d.c.Request; d.c.RequestRev != 0 && q.To == s.Name {
-			next.Cause, next.Actor, next.Why = cmp.Or(q.Cause, q.Kind.String()), q.By, q.Why
+			next.Cause = cmp.Or(q.Cause, q.Kind.String())
+			next.Actor = q.By
+			next.Why = q.Why
 		}
 	}
-	next.Instance, next.Promoted, next.Main = s.Instance, !d.isStandbyCluster(), d.isStandbyCluster()
+	next.Instance = s.Instance
+	next.Promoted = !d.isStandbyCluster()
+	next.Main = d.isStandbyCluster()
 	txn := d.lock.takeTxn(next, dcs.Cond{Key: k.Resource(ResourceDMS), Modified: d.c.DMSRev})
 	if d.lock.recordedAsMine() && d.c.Grant.Term == next.Term { // this member already holds the leader lock
 		txn.Then = slices.DeleteFunc(txn.Then, func(op dcs.Op) bool { return op.Key == k.grant() })
@@ -392,7 +406,9 @@ func (d storageArbiter) reformLimit() time.Duration {
 // connections throughout a reform, so the reform timeout applies during that time. A server that
 // has never responded is stopped only if there is a primary that it could have joined.
 func (d storageArbiter) silentTooLong() bool {
-	s, since, limit := d.storageMemory, d.server.silentSince, d.set.HangLimit
+	s := d.storageMemory
+	since := d.server.silentSince
+	limit := d.set.HangLimit
 	if since == 0 {
 		return false
 	}

@@ -272,7 +272,10 @@ func (d storageArbiter) endLateTurn(late Instant) {
 // turn switches the cluster between primary and standby mode. The same transaction removes the last
 // member from the list.
 func (d storageArbiter) turn() {
-	q, o, k, r := &d.c.Request, &d.in.View.Obs, d.keys(), d.c.Reign
+	q := &d.c.Request
+	o := &d.in.View.Obs
+	k := d.keys()
+	r := d.c.Reign
 	follow := q.Kind == RequestFollow
 	if follow && !o.Clean {
 		d.store.answer(AnswerFailed, "the leader's server did not shut down cleanly, so the end of its WAL is unknown; repeat the request")
@@ -282,7 +285,9 @@ func (d storageArbiter) turn() {
 	l.remove(d.place())
 	txn := dcs.Txn{If: append(d.lock.unchanged(), dcs.Cond{Key: k.following(), Modified: d.c.FollowingRev})}
 	if r.Holder == d.in.Self.Name && !r.Released {
-		r.Released, r.End, r.Exact = true, o.LSN, o.Clean
+		r.Released = true
+		r.End = o.LSN
+		r.Exact = o.Clean
 		txn.Then = append(txn.Then, dcs.Op{Key: k.reign(), Value: encode(r)})
 	}
 	if d.c.GrantRev != 0 {
@@ -319,7 +324,9 @@ func (d storageArbiter) nameCause(next *Reign) {
 	case d.isStandbyCluster():
 		next.Cause = "main standby"
 	case d.c.promoting():
-		next.Cause, next.Actor, next.Why = causeClusterPromoted, q.By, cmp.Or(q.Why, next.Why)
+		next.Cause = causeClusterPromoted
+		next.Actor = q.By
+		next.Why = cmp.Or(q.Why, next.Why)
 		if q.Force || q.UpTo == 0 {
 			next.Loss = Loss{Kind: LossUnknown}
 		}

@@ -78,7 +78,8 @@ func (sk *syncKeeper) maintain(blocked bool) {
 	case wide != nil:
 		sk.commitRules(wide)
 	case sk.idle(LaneEngine):
-		if sk.settleRules(); sk.rulesSure() {
+		sk.settleRules()
+		if sk.rulesSure() {
 			sk.requestedAsync, sk.setUncertain = k == 0, true
 			sk.order(Action{Kind: ActSetSync, Sync: want, Term: sk.lock.term, Limit: sk.set.StoreLimit * 5})
 		}
@@ -235,7 +236,10 @@ func (sk *syncKeeper) beginPromotion() { sk.asyncUnanswered = false }
 // manager may have been changing its synchronous set.
 func (sk *syncKeeper) beginTerm(inherited bool) {
 	sk.changeLSN, sk.setUncertain = 0, inherited
-	sk.lackingSince, sk.degraded, sk.degradedK, sk.degradedWall = 0, false, 0, 0
+	sk.lackingSince = 0
+	sk.degraded = false
+	sk.degradedK = 0
+	sk.degradedWall = 0
 }
 
 // forgetChange restarts the wait for standbys to reach the end of the WAL.
@@ -293,7 +297,9 @@ func copiesNeeded(want int, s State, degraded bool, degradedK int) int {
 func (sk *syncKeeper) degrade() {
 	want := sk.set.Durability
 	if want.Degrade == 0 || (sk.degraded && sk.degradedK >= want.K) {
-		sk.degraded, sk.degradedK, sk.degradedWall = false, 0, 0
+		sk.degraded = false
+		sk.degradedK = 0
+		sk.degradedWall = 0
 	}
 	if want.Degrade == 0 || want.K == 0 {
 		sk.lackingSince = 0
@@ -317,9 +323,13 @@ func (sk *syncKeeper) degrade() {
 		if !sk.degraded {
 			sk.degradedWall = sk.in.View.Wall
 		}
-		sk.degraded, sk.degradedK, sk.lackingSince = true, have, 0
+		sk.degraded = true
+		sk.degradedK = have
+		sk.lackingSince = 0
 	}
 	if sk.degraded && sk.degradedK >= want.K {
-		sk.degraded, sk.degradedK, sk.degradedWall = false, 0, 0
+		sk.degraded = false
+		sk.degradedK = 0
+		sk.degradedWall = 0
 	}
 }

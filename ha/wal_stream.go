@@ -143,7 +143,8 @@ func (ws *walStream) receivesNothing() bool {
 func (ws *walStream) notePromotion() {
 	r := &ws.c.Reign
 	ended := r.Promoted && ws.promotingTerm == r.Term
-	if ws.promotingTerm = 0; !r.Promoted {
+	ws.promotingTerm = 0
+	if !r.Promoted {
 		ws.promotingTerm = r.Term
 	}
 	if !ended || ws.state != StateStandby || ws.set.Arbitration.databaseElects() || ws.interruptedSince == 0 {
@@ -173,7 +174,10 @@ func (ws *walStream) interruptedTooLong() bool {
 func (ws *walStream) noteLag() {
 	old, o := ws.c.Member(ws.c.Reign.Holder), &ws.in.View.Obs
 	if ws.c.Reign.Promoted && ws.c.Reign.Holder == ws.in.Self.Name {
-		ws.primaryStatusRev, ws.primaryStatusAt, ws.caughtUpAt = 0, 0, 0 // a primary has no lag, so forget any lag from its time as a standby
+		// a primary has no lag, so forget any lag from its time as a standby
+		ws.primaryStatusRev = 0
+		ws.primaryStatusAt = 0
+		ws.caughtUpAt = 0
 	}
 	if old == nil || old.Name == ws.in.Self.Name || !ws.c.Reign.Promoted || old.Status.Timeline < ws.c.Reign.Timeline {
 		return
@@ -191,7 +195,9 @@ func (ws *walStream) noteLag() {
 // only a member that has not caught up for two heartbeats is really behind. The member counts as
 // lagging until it is within half of MaxLag, so that the synchronous set does not flap.
 func (ws *walStream) lags() bool {
-	old, o, limit := ws.c.Member(ws.c.Reign.Holder), &ws.in.View.Obs, ws.set.MaxLag
+	old := ws.c.Member(ws.c.Reign.Holder)
+	o := &ws.in.View.Obs
+	limit := ws.set.MaxLag
 	if old == nil || !ws.c.Reign.Promoted {
 		return false
 	}

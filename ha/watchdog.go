@@ -182,7 +182,8 @@ func (wd *watchdogKeeper) armable() bool {
 
 // armTimeout returns the timeout to set on the device, and the time left for setting it.
 func (wd *watchdogKeeper) armTimeout() (span, spare time.Duration) {
-	if span = wd.usualTimeout(); wd.in.View.Leaving {
+	span = wd.usualTimeout()
+	if wd.in.View.Leaving {
 		span = wd.exitTimeout()
 	}
 	return span, wd.session.writeRight().fireBy().Add(-span).Sub(wd.now)
@@ -223,8 +224,14 @@ func (wd *watchdogKeeper) absorb(o *Outcome) {
 	switch o.Kind {
 	case ActArm:
 		if done {
-			wd.device, wd.timeout, wd.fedAt, wd.feedRetryAt, wd.armRetryAt = GuardArmed, o.Span, o.Began, 0, 0
-			wd.lastError, wd.disarmUnanswered, wd.armFailures = "", false, 0
+			wd.device = GuardArmed
+			wd.timeout = o.Span
+			wd.fedAt = o.Began
+			wd.feedRetryAt = 0
+			wd.armRetryAt = 0
+			wd.lastError = ""
+			wd.disarmUnanswered = false
+			wd.armFailures = 0
 			return
 		}
 		// The device may be armed, and would reset a healthy machine if it is not fed. Retry soon,
@@ -246,7 +253,9 @@ func (wd *watchdogKeeper) absorb(o *Outcome) {
 		}
 	case ActDisarm:
 		if done {
-			wd.device, wd.disarmUnanswered, wd.feedRetryAt = GuardOff, false, 0
+			wd.device = GuardOff
+			wd.disarmUnanswered = false
+			wd.feedRetryAt = 0
 			if wd.state == StatePrimary { // this primary needs no watchdog, so arming errors are irrelevant
 				wd.armFailures = 0
 			}

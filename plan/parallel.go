@@ -61,7 +61,8 @@ func (r *Runner) together(ctx context.Context, steps []Step, l *ledger) error {
 		}
 		running.Go(func() {
 			defer func() { <-free }()
-			if errs[i] = one.step(ctx, s, l); errs[i] != nil {
+			errs[i] = one.step(ctx, s, l)
+			if errs[i] != nil {
 				failed.Store(true)
 			}
 		})

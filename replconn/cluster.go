@@ -148,15 +148,21 @@ func (r *rebuilding) uwal(l link, to int) {
 	}
 	c := Conflict{Kind: ConflictRemote, Peer: b.Name}
 	if got.NodeID != b.Uwal.NodeID {
-		c.Key, c.Got, c.Want = KeyRemoteNodeID, digits(got.NodeID), digits(b.Uwal.NodeID)
+		c.Key = KeyRemoteNodeID
+		c.Got = digits(got.NodeID)
+		c.Want = digits(b.Uwal.NodeID)
 		r.add(l, c)
 	}
 	if got.Host != b.Uwal.Host {
-		c.Key, c.Got, c.Want = KeyRemoteUwalHost, got.Host.String(), b.Uwal.Host.String()
+		c.Key = KeyRemoteUwalHost
+		c.Got = got.Host.String()
+		c.Want = b.Uwal.Host.String()
 		r.add(l, c)
 	}
 	if got.Port != b.Uwal.Port {
-		c.Key, c.Got, c.Want = KeyRemoteUwalPort, digits(got.Port), digits(b.Uwal.Port)
+		c.Key = KeyRemoteUwalPort
+		c.Got = digits(got.Port)
+		c.Want = digits(b.Uwal.Port)
 		r.add(l, c)
 	}
 }

@@ -44,7 +44,8 @@ func (e Extras) With(key, value string) Extras {
 	found := false
 	for k, v := range e.All() {
 		if k == key {
-			if found = true; value == "" {
+			found = true
+			if value == "" {
 				continue
 			}
 			v = value

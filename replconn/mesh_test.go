@@ -133,7 +133,7 @@ func TestMeshRejectsInvalidTopologies(t *testing.T) {
 	}
 }
 
-func TestRebuildListsContradictions(t *testing.T) { // long: a table
+func TestRebuildListsContradictions(t *testing.T) {
 	own := replconn.Own
 	type list = []replconn.MemberSettings
 	replace := func(i int, slot replconn.Slot, old, new string) func(list) {

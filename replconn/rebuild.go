@@ -170,7 +170,9 @@ func (r *rebuilding) differ(l link, kind ConflictKind, peer int, got, want Endpo
 		same = got.Host.SameMachine(want.Host)
 	}
 	if !same {
-		c.Key, c.Got, c.Want = host, got.Host.String(), want.Host.String()
+		c.Key = host
+		c.Got = got.Host.String()
+		c.Want = want.Host.String()
 		r.add(l, c)
 	}
 	for i, p := range [...][2]uint16{{got.Port, want.Port}, {got.HeartbeatPort, want.HeartbeatPort}, {got.ServicePort, want.ServicePort}} {
@@ -178,7 +180,9 @@ func (r *rebuilding) differ(l link, kind ConflictKind, peer int, got, want Endpo
 			break
 		}
 		if p[0] != p[1] {
-			c.Key, c.Got, c.Want = keys[i], digits(p[0]), digits(p[1])
+			c.Key = keys[i]
+			c.Got = digits(p[0])
+			c.Want = digits(p[1])
 			r.add(l, c)
 		}
 	}

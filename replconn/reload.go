@@ -158,7 +158,8 @@ func (r *reload) read(text string) (*ServerChannel, Reading) {
 // assign runs the check and assign hooks of all settings in order.
 func (r *reload) assign(old, new Settings) {
 	for slot := range Slots() {
-		if r.before[slot], _ = r.read(old.Get(slot)); r.before[slot] != nil {
+		r.before[slot], _ = r.read(old.Get(slot))
+		if r.before[slot] != nil {
 			r.had = append(r.had, slot)
 		}
 	}

@@ -150,7 +150,9 @@ func covers(r conf.HBARule, addr netip.Addr) bool {
 		if err != nil || err2 != nil || mask.BitLen() != addr.BitLen() || base.BitLen() != addr.BitLen() {
 			return false
 		}
-		m, b, a := mask.AsSlice(), base.AsSlice(), addr.AsSlice()
+		m := mask.AsSlice()
+		b := base.AsSlice()
+		a := addr.AsSlice()
 		for i := range m {
 			if b[i]&m[i] != a[i]&m[i] {
 				return false

@@ -143,7 +143,6 @@ const goodSimulation = "REFORMER_ID = 0\nBITMAP_ONLINE = 3\n"
 
 const url = "0:10.0.0.1:16100,1:10.0.0.1:16101"
 
-// long: the cases of all rules
 func ruleCases() []ruleCase {
 	return []ruleCase{
 		{rule: 1, name: "another INST_ID", do: ini("INST_ID", "0", 1), want: "the wrong host would be fenced"},

@@ -36,7 +36,8 @@ func (c Cluster) serverCheck(member int, want serverState) plan.Prints {
 		look.Exit = []int{255}
 	case verb == "lsvg":
 	case !c.Release.Can(release.DSSStatusWords): // 0: not decided yet, 1: read-only, 2: master
-		if look.Has, look.Lacks = []string{"Server status is "}, []string{"status is 0"}; want != serverOpen {
+		look.Has, look.Lacks = []string{"Server status is "}, []string{"status is 0"}
+		if want != serverOpen {
 			look.Has = []string{"Server status is 2."}
 		}
 	case want == serverOpen:

@@ -34,7 +34,8 @@ func (t *track) add(at time.Time, end wal.LSN) {
 		(*t)[n-1].at = at
 		return
 	}
-	if *t = append(*t, point{at, end}); len(*t) > maxPoints {
+	*t = append(*t, point{at, end})
+	if len(*t) > maxPoints {
 		kept := (*t)[:0]
 		for i, p := range *t {
 			if i%2 == 0 || i > maxPoints*3/4 {
@@ -130,7 +131,8 @@ func (m *Monitor) measure(s *Status, p, standby *Seen) {
 		newest = max(newest, p.End)
 	}
 	m.arrived.add(s.At, standby.End)
-	if s.Safe = m.written.safe(standby.End); standby.Safe.After(s.Safe) {
+	s.Safe = m.written.safe(standby.End)
+	if standby.Safe.After(s.Safe) {
 		s.Safe = standby.Safe
 	}
 	s.RPO = Measure{

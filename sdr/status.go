@@ -117,7 +117,9 @@ func (m *Monitor) Look(ctx context.Context) Status {
 	var task *TaskStatus
 	wait.Go(func() { task = taskStatus(ctx, m.A, m.B) })
 	wait.Wait()
-	s.Task, s.At, s.Targets = task, time.Now().Round(0), m.Targets
+	s.Task = task
+	s.At = time.Now().Round(0)
+	s.Targets = m.Targets
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.evaluate(&s)

@@ -126,7 +126,9 @@ func Unfinished(ctx context.Context, a, b Site) (*Task, error) {
 		return nil, err
 	}
 	for _, s := range [][2]Site{{a, b}, {b, a}} {
-		one, other, lost := s[0], s[1], Lost(s[1].Name())
+		one := s[0]
+		other := s[1]
+		lost := Lost(s[1].Name())
 		for _, task := range []func() (Task, error){
 			func() (Task, error) { return Start(one, other) },
 			func() (Task, error) { return Switchover(one, other) },

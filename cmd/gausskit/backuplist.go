@@ -46,14 +46,17 @@ func (p *program) backupListCommand() *cobra.Command {
 func (p *program) backupListText(list member.BackupList) string {
 	var w strings.Builder
 	format := func(t time.Time) string { return t.Local().Format(backuprepo.TimeLayout) }
-	if fmt.Fprintln(&w, plain(list.Location)); len(list.Archives) == 0 {
+	fmt.Fprintln(&w, plain(list.Location))
+	if len(list.Archives) == 0 {
 		return w.String() + "no backups\n"
 	}
 	for _, a := range list.Archives {
-		if fmt.Fprintf(&w, "\narchive %s", a.Name); a.Current {
+		fmt.Fprintf(&w, "\narchive %s", a.Name)
+		if a.Current {
 			w.WriteString(" (this database)")
 		}
-		if w.WriteString("\n"); len(a.Backups) == 0 {
+		w.WriteString("\n")
+		if len(a.Backups) == 0 {
 			w.WriteString("no backups\n")
 			continue
 		}

@@ -43,7 +43,8 @@ func (p *clusterRequests) runModeCommand() *cobra.Command {
 			return ha.Order{}, usage(fmt.Errorf("run mode %q: want minority or normal", args[0]))
 		}
 		var err error
-		if spec.Survivor, err = memberOf(args[1:]); spec.Mode == ha.RunNormal && spec.Survivor != "" {
+		spec.Survivor, err = memberOf(args[1:])
+		if spec.Mode == ha.RunNormal && spec.Survivor != "" {
 			err = usage(errors.New("run-mode normal does not take a member"))
 		}
 		return spec.Order(), err
@@ -99,7 +100,9 @@ func (p *clusterRequests) takeOverCommand() *cobra.Command {
 	}
 	cmd.Flags().StringSliceVar(&without, "without", nil, "do not wait for these `members`; you must make sure that their servers accept no writes")
 	return p.requestCommand(cmd, changeTimeout, func(args []string, reason string) (ha.Order, error) {
-		spec.Manager, spec.Without, spec.Reason = args[0], membersOf(without), reason
+		spec.Manager = args[0]
+		spec.Without = membersOf(without)
+		spec.Reason = reason
 		return spec.Order(), nil
 	})
 }

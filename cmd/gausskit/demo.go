@@ -241,7 +241,9 @@ func (d *demo) supervise(ctx context.Context, i int) error {
 	defer log.Close()
 	for ctx.Err() == nil {
 		cmd := exec.CommandContext(ctx, d.program, "member", "-c", d.path(i, ".yaml"))
-		cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, &syscall.SysProcAttr{Setpgid: true}
+		cmd.Stdout = log
+		cmd.Stderr = log
+		cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 		// Send two signals so that the manager stops without a switchover. All members are
 		// stopping, so none could take over.
 		cmd.Cancel = func() error {

@@ -52,7 +52,10 @@ func (p *initCommand) command() *cobra.Command {
 				return usage(errors.New("name the new cluster with --cluster"))
 			}
 			split := func(list string) []string { return strings.Fields(strings.ReplaceAll(list, ",", " ")) }
-			p.file.Cluster, p.file.Prefix, p.file.Members, p.file.Etcd = p.options.cluster, p.options.prefix, split(strings.Join(args, ",")), split(p.options.etcd)
+			p.file.Cluster = p.options.cluster
+			p.file.Prefix = p.options.prefix
+			p.file.Members = split(strings.Join(args, ","))
+			p.file.Etcd = split(p.options.etcd)
 			if p.file.Engine == member.OpenGauss {
 				p.file.Programs = cmp.Or(p.file.Programs, p.env("GAUSSHOME")) // a systemd service does not inherit the variable
 			}

@@ -56,7 +56,9 @@ func (p *memberRequests) removeCommand() *cobra.Command {
 }
 
 func (p *memberRequests) downtimeCommand() *cobra.Command {
-	until, end, force := "", false, false
+	until := ""
+	end := false
+	force := false
 	cmd := &cobra.Command{
 		Use:   "downtime MEMBER",
 		Short: "Start or end maintenance on a member",

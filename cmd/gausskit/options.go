@@ -79,7 +79,8 @@ func (p *program) find(cmd *cobra.Command) error {
 		if p.etcd, err = file.StoreConfig(); err != nil {
 			return usage(err)
 		}
-		if o.cluster = cmp.Or(o.cluster, file.Cluster); o.cluster == file.Cluster {
+		o.cluster = cmp.Or(o.cluster, file.Cluster)
+		if o.cluster == file.Cluster {
 			p.rootCert = file.TLS.CA
 		}
 		if file.UsesEmbeddedStore() && o.etcd == "" {

@@ -138,7 +138,8 @@ func (p *configCommands) editParameters(cmd *cobra.Command, s *serverFlags, file
 			p.writeParameterPlan(p.out, &plan)
 			return nil
 		}
-		if p.writeParameterPlan(p.errOut, &plan); !f.yes {
+		p.writeParameterPlan(p.errOut, &plan)
+		if !f.yes {
 			if err := p.confirm("Go ahead?"); err != nil {
 				return err
 			}

@@ -25,7 +25,9 @@ type primaryRequests struct {
 }
 
 func (p *primaryRequests) switchoverCommand() *cobra.Command {
-	at, zone, postpone := "", "", false
+	at := ""
+	zone := ""
+	postpone := false
 	cmd := &cobra.Command{
 		Use:   "switchover [MEMBER]",
 		Short: "Make another member the primary, without data loss",

@@ -106,7 +106,8 @@ func (o *proxyOptions) complete(args []string) error {
 		if err != nil {
 			return fmt.Errorf("--manager-ca: %w", err)
 		}
-		if o.Route.TLS = (&tls.Config{RootCAs: x509.NewCertPool()}); !o.Route.TLS.RootCAs.AppendCertsFromPEM(text) {
+		o.Route.TLS = (&tls.Config{RootCAs: x509.NewCertPool()})
+		if !o.Route.TLS.RootCAs.AppendCertsFromPEM(text) {
 			return fmt.Errorf("--manager-ca: %s contains no PEM certificate", o.managerCA)
 		}
 	}

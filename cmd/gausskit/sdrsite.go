@@ -79,7 +79,8 @@ func (p *sdrCommands) absent(ctx context.Context, local sdr.Site) (sdr.Site, err
 		if err != nil {
 			return nil, err
 		}
-		if p.sites.name = st.Partner; p.sites.name == "" {
+		p.sites.name = st.Partner
+		if p.sites.name == "" {
 			return nil, usage(fmt.Errorf("%s has no partner cluster: name one with --partner", local.Name()))
 		}
 	}

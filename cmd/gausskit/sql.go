@@ -157,7 +157,8 @@ func (p *clientCommands) sqlCommand() *cobra.Command {
 				return err
 			}
 			to := cfg.LocalDSN()
-			if to.Database = cmp.Or(database, to.Database); user != "" && user != to.User {
+			to.Database = cmp.Or(database, to.Database)
+			if user != "" && user != to.User {
 				status, err := p.statusWithPrimary(cmd)
 				if err != nil {
 					return err
@@ -195,7 +196,8 @@ func (p *clientCommands) runClient(ctx context.Context, cfg *member.Config, to m
 	interrupts := make(chan os.Signal, 1)
 	signal.Notify(interrupts, os.Interrupt)
 	defer signal.Stop(interrupts)
-	if client.Stdout, client.Stderr = p.out, p.errOut; client.Stdin == nil { // gsql may read its password there
+	client.Stdout, client.Stderr = p.out, p.errOut
+	if client.Stdin == nil { // gsql may read its password there
 		client.Stdin = p.in
 	}
 	if err := client.Run(); err != nil {

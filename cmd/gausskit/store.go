@@ -138,7 +138,11 @@ func (p *storeCommands) writeStore(r *control.Report) {
 	}
 	t := table{head: []string{"NODE", "ADDRESS", "ROLE", "ID", "REVISION", "SIZE", "SNAPSHOT", "PROBLEM"}, spare: []string{"SNAPSHOT", "ID", "SIZE"}}
 	for _, n := range r.Nodes {
-		role, id, revision, size, snapshot := cell{string(n.Role), green}, n.ID, "", "", ""
+		role := cell{string(n.Role), green}
+		id := n.ID
+		revision := ""
+		size := ""
+		snapshot := ""
 		if !n.Healthy {
 			role.style = red
 		}

@@ -142,7 +142,8 @@ func chooseMembers(o *verify.Options, status ha.ClusterStatus, only []string) (a
 			return nil, usage(fmt.Errorf("--member: cluster %s has no member %q", status.Cluster, name))
 		}
 	}
-	if o.Primary = string(status.Primary); o.Primary == "" {
+	o.Primary = string(status.Primary)
+	if o.Primary == "" {
 		return nil, &codedError{exitRefused, errors.New("cannot verify: the cluster has no primary; gausskit status shows why")}
 	}
 	if status.Settings.Arbitration == ha.ArbitrationStorage {

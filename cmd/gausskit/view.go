@@ -51,7 +51,9 @@ func (p *program) writeHeading(w io.Writer, s *ha.ClusterStatus) {
 // unlessCutOff qualifies the heading as the alarm about blocked writes is qualified. A primary that needs
 // no lease may still commit if another member is out of sight too.
 func unlessCutOff(s *ha.ClusterStatus) string {
-	r, holder, others := &s.Reign, false, false
+	r := &s.Reign
+	holder := false
+	others := false
 	for _, m := range s.Members {
 		if !m.Alive || !m.SilentSince.IsZero() {
 			holder, others = holder || m.Name == r.Holder, others || m.Name != r.Holder

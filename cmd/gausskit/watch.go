@@ -106,7 +106,8 @@ func (p *watchCommand) watch(ctx context.Context, store dcs.Store) error {
 				warnings = nil
 				continue
 			}
-			if l.store = w; last != nil {
+			l.store = w
+			if last != nil {
 				if err := p.learn(&l, keys, *last); err != nil {
 					return err
 				}

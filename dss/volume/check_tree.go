@@ -25,7 +25,8 @@ func (c *checker) tree() {
 		next := todo[len(todo)-1]
 		todo = todo[:len(todo)-1]
 		for _, n := range c.directory(next) {
-			if recycle = recycle || n.ID == c.g.core.recycle; n.Type == Directory {
+			recycle = recycle || n.ID == c.g.core.recycle
+			if n.Type == Directory {
 				todo = append(todo, branch{n, next.path + "/" + n.Name})
 			}
 		}
@@ -217,7 +218,8 @@ func (c *checker) link(n *Node, path string) {
 		c.fault(path, err)
 		return
 	}
-	if c.followed++; c.followed > maxFollowed {
+	c.followed++
+	if c.followed > maxFollowed {
 		return
 	}
 	name, err := c.g.inGroup(target)

@@ -64,7 +64,9 @@ func parseCore(d *device, b []byte, off int64) (*core, error) {
 				return nil, d.corrupt(off+int64(at), "core control: volume_attrs["+itoa(i)+"]", f.name, "is %d", n)
 			}
 		}
-		size, hwm, free := u64(b, at+attrBytes), u64(b, at+attrHighWater), u64(b, at+attrFree)
+		size := u64(b, at+attrBytes)
+		hwm := u64(b, at+attrHighWater)
+		free := u64(b, at+attrFree)
 		c.attrs[i] = attr{int(u64(b, at)>>1) & 0xffff, int64(size), int64(hwm), int64(free)}
 	}
 	return c, nil

@@ -93,7 +93,8 @@ func (f *FS) list(dir *Node) *listing {
 		f.large = l
 		return l
 	}
-	if f.kept += len(l.entries) + 1; f.kept > maxKept {
+	f.kept += len(l.entries) + 1
+	if f.kept > maxKept {
 		clear(f.cache)
 		f.kept = len(l.entries) + 1
 	}
@@ -137,7 +138,9 @@ func (f *FS) find(op, name string, follow bool) (*Node, error) {
 	if !fs.ValidPath(name) {
 		return nil, &fs.PathError{Op: op, Path: name, Err: fs.ErrInvalid}
 	}
-	n, rest, links := f.root, split(name), 0
+	n := f.root
+	rest := split(name)
+	links := 0
 	for len(rest) > 0 {
 		l := f.list(n)
 		next := l.byName[rest[0]]
@@ -146,7 +149,8 @@ func (f *FS) find(op, name string, follow bool) (*Node, error) {
 		}
 		n, rest = next, rest[1:]
 		if n.Type == Link && !f.recycle && (follow || len(rest) > 0) {
-			if links++; links > maxLinks {
+			links++
+			if links > maxLinks {
 				return nil, &fs.PathError{Op: op, Path: name, Err: ErrLinkLoop}
 			}
 			target, err := f.target(n)

@@ -147,9 +147,14 @@ func parseNode(b []byte, id ID, place Place) (*Node, error) {
 		return nil, n.corrupt("written_size", "is %d with %d bytes allocated", uint64(n.Written), n.Allocated)
 	}
 	if n.Type == Directory {
-		n.Children, n.First, n.Last, n.Entry = u32(b, nodeChildren), idAt(b, nodeFirst), idAt(b, nodeLast), NoID
+		n.Children = u32(b, nodeChildren)
+		n.First = idAt(b, nodeFirst)
+		n.Last = idAt(b, nodeLast)
+		n.Entry = NoID
 	} else {
-		n.Entry, n.First, n.Last = idAt(b, nodeEntry), NoID, NoID
+		n.Entry = idAt(b, nodeEntry)
+		n.First = NoID
+		n.Last = NoID
 	}
 	return n, nil
 }

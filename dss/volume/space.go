@@ -184,7 +184,9 @@ func (m *mapping) at(off, end int64) (extent, error) {
 		return extent{}, err
 	}
 	if !tracked {
-		m.last, m.lastAt, m.lastStart = d, unit, start
+		m.last = d
+		m.lastAt = unit
+		m.lastStart = start
 	}
 	return extent{d, start + within, n}, nil
 }

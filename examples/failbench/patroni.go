@@ -140,7 +140,8 @@ func (p *patroni) settle(ctx context.Context) error {
 		if why == nil {
 			return nil
 		}
-		if testbed.Wait(ctx, 100*time.Millisecond); ctx.Err() != nil {
+		testbed.Wait(ctx, 100*time.Millisecond)
+		if ctx.Err() != nil {
 			return fmt.Errorf("the cluster did not become stable: %w: %w", context.Cause(ctx), why)
 		}
 	}

@@ -62,7 +62,9 @@ func (m *patroniNode) start(context.Context) error {
 	}
 	defer log.Close()
 	cmd := exec.Command(m.cluster.program, m.path("patroni.yml"))
-	cmd.Dir, cmd.Stdout, cmd.Stderr = m.path("run"), log, log
+	cmd.Dir = m.path("run")
+	cmd.Stdout = log
+	cmd.Stderr = log
 	cmd.Env = []string{"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C.UTF-8", "HOME=" + m.path("run")}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // a separate process group prevents Ctrl-C from reaching Patroni
 	if u := m.cluster.user; u != nil {
@@ -72,7 +74,9 @@ func (m *patroniNode) start(context.Context) error {
 		return fmt.Errorf("cannot start the manager of %s: %w", m.name, err)
 	}
 	meant, done := make(chan struct{}), make(chan struct{})
-	m.manager, m.meant, m.done = cmd, meant, done
+	m.manager = cmd
+	m.meant = meant
+	m.done = done
 	go func() { // this goroutine ends when Patroni exits; killManager waits for that
 		defer close(done)
 		err := cmd.Wait()

@@ -86,7 +86,9 @@ func show(ctx context.Context, opts options, t *timeline) (r *result, err error)
 		if cerr := s.close(); cerr != nil {
 			err = errors.Join(err, fmt.Errorf("cannot clean up: %w", cerr))
 		}
-		r.Engine, r.Dir, r.Seconds = s.engine, s.dir, t.now().Seconds()
+		r.Seconds = t.now().Seconds()
+		r.Engine = s.engine
+		r.Dir = s.dir
 	}()
 	if err := s.open(); err != nil {
 		if s.ctx.Err() != nil {

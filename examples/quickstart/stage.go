@@ -223,7 +223,8 @@ func (s *stage) complain() {
 	for s.ctx.Err() == nil {
 		for _, m := range s.cluster.Status.Get().Members {
 			text := fmt.Sprintf("%s: %s", m.Name, m.Status.Problem)
-			if lasts[m.Name]++; m.Status.Problem == "" || !m.Alive {
+			lasts[m.Name]++
+			if m.Status.Problem == "" || !m.Alive {
 				lasts[m.Name] = 0
 			}
 			if lasts[m.Name] >= patience && !told[text] {

@@ -86,7 +86,10 @@ func (t *timeline) sayState(c ha.StateChange) {
 func (t *timeline) print(e event) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	e.Kind, e.At, e.Primary, e.Term = "event", t.now().Seconds(), t.primary, t.term
+	e.Kind = "event"
+	e.At = t.now().Seconds()
+	e.Primary = t.primary
+	e.Term = t.term
 	if t.lsn != 0 {
 		e.LSN = t.lsn.String()
 	}

@@ -144,7 +144,9 @@ func (w *walker) check(ctx context.Context, st step) error {
 	}
 	pairs, acking := len(w.watcher.Overlaps()), len(testbed.BehindBacks(w.ledger.Snapshot()))
 	o.Writable, o.Acking = pairs-w.pairs, acking-w.acking
-	w.pairs, w.acking, w.result.Asked = pairs, acking, w.watcher.Asked()
+	w.result.Asked = w.watcher.Asked()
+	w.pairs = pairs
+	w.acking = acking
 	w.result.add(o)
 	w.t.say(kindCheck, "writes were blocked for %s; %d acknowledged, %d lost; two members writable %d times, two that acknowledge %d times",
 		gap(o.Gap), o.Acknowledged, o.Lost, o.Writable, o.Acking)

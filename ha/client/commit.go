@@ -83,7 +83,8 @@ func (t *transaction) commitGuarded(ctx context.Context) error {
 	b.Queue("savepoint gausskit_guard")
 	b.Queue("SELECT (CASE WHEN " + condition + " THEN '0' ELSE 'gausskit: this commit takes another round trip; no action is needed' END)::int, " + enableWarnings)
 	b.Queue("release savepoint gausskit_guard")
-	if t.empty = t.table == nil; !t.empty {
+	t.empty = t.table == nil
+	if !t.empty {
 		t.queueToken(b)
 	}
 	err := t.send(ctx, b)

@@ -100,7 +100,10 @@ func (c *Cluster) connect(ctx context.Context, config *pgx.ConnConfig, dialer *s
 	if len(attempts) == 0 {
 		return errors.Join(errors.New("client: connect: BeforeConnect must not change the hosts"), socket.Close())
 	}
-	cfg.Host, cfg.Port, cfg.TLSConfig, cfg.Fallbacks = attempts[0].Host, attempts[0].Port, attempts[0].TLSConfig, attempts[1:]
+	cfg.Host = attempts[0].Host
+	cfg.Port = attempts[0].Port
+	cfg.TLSConfig = attempts[0].TLSConfig
+	cfg.Fallbacks = attempts[1:]
 	cfg.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
 	s, afterConnect := &session{target: target, login: dialed.Login}, cfg.AfterConnect
 	s.attach(cfg, socket)
@@ -150,7 +153,9 @@ func (s *session) attach(cfg *pgconn.Config, socket net.Conn) {
 
 // watchEnd adds the hooks that record why the session ends.
 func (s *session) watchEnd(cfg *pgconn.Config) {
-	onError, buildHandler, buildFrontend := cfg.OnPgError, cfg.BuildContextWatcherHandler, cfg.BuildFrontend
+	onError := cfg.OnPgError
+	buildHandler := cfg.BuildContextWatcherHandler
+	buildFrontend := cfg.BuildFrontend
 	cfg.BuildFrontend = func(r io.Reader, w io.Writer) *pgproto3.Frontend { return buildFrontend(pgxread.Wrap(r), w) }
 	cfg.OnPgError = func(conn *pgconn.PgConn, err *pgconn.PgError) bool {
 		switch err.Code {

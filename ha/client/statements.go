@@ -87,7 +87,8 @@ func (s *scanner) next() string {
 		case c <= ' ':
 			skip = true
 		case strings.HasPrefix(text, "--"):
-			if n, skip = strings.IndexAny(text, "\r\n"), true; n < 0 {
+			n, skip = strings.IndexAny(text, "\r\n"), true
+			if n < 0 {
 				n = len(text)
 			}
 		case strings.HasPrefix(text, "/*"):
@@ -103,7 +104,8 @@ func (s *scanner) next() string {
 				n++
 			}
 		}
-		if s.rest = text[n:]; !skip {
+		s.rest = text[n:]
+		if !skip {
 			return text[:n]
 		}
 	}
@@ -121,7 +123,8 @@ func commentLength(text string) int {
 		case "/*":
 			depth, i = depth+1, i+1
 		case "*/":
-			if depth, i = depth-1, i+1; depth == 0 {
+			depth, i = depth-1, i+1
+			if depth == 0 {
 				return i + 1
 			}
 		}

@@ -314,7 +314,8 @@ func (g *Group) watch(ctx context.Context) <-chan groupUpdate {
 		defer close(out)
 		for u := range in {
 			var up groupUpdate
-			if up.err = u.Err; up.err == nil {
+			up.err = u.Err
+			if up.err == nil {
 				up.state, up.err = g.decode(u.Snapshot)
 			}
 			select {

@@ -77,7 +77,9 @@ func serve() error {
 	events := make(chan event)
 	go accept(l, events)             // runs until the process exits
 	const timeout = 10 * time.Second // how long a new guard waits for its manager to connect
-	began, managers, met := time.Now(), 0, false
+	began := time.Now()
+	managers := 0
+	met := false
 	w := &watch{log: os.Stderr}
 	ticker := time.NewTicker(tick)
 	for w.until != 0 || managers > 0 || !met && time.Since(began) < timeout {
@@ -112,7 +114,9 @@ func accept(l net.Listener, events chan<- event) {
 		go func() {
 			defer conn.Close()
 			events <- event{managers: 1}
-			requests, answers, reply := json.NewDecoder(conn), json.NewEncoder(conn), make(chan answer, 1)
+			requests := json.NewDecoder(conn)
+			answers := json.NewEncoder(conn)
+			reply := make(chan answer, 1)
 			for {
 				var m message
 				if requests.Decode(&m) != nil {

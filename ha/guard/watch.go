@@ -50,12 +50,15 @@ func (w *watch) take(from int, m message) answer {
 	case m.Op == opFeed && w.fired:
 		return answer{Fired: true}
 	case m.Until <= now:
-		if w.check(); m.Op == opFeed && w.fired {
+		w.check()
+		if m.Op == opFeed && w.fired {
 			return answer{Fired: true} // the request was read after the previous deadline had also passed
 		}
 		return answer{Error: "the deadline has already passed"} // the previous deadline still applies
 	}
-	w.dataDir, w.until, w.fired = m.DataDir, m.Until, false
+	w.dataDir = m.DataDir
+	w.until = m.Until
+	w.fired = false
 	w.record(now)
 	return answer{}
 }

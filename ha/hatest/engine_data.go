@@ -97,7 +97,8 @@ func unservedIsReplaced(l *lab) {
 	}
 	unserved("initialised")
 	twin, err := born.Twin().Observe(l.ctx)
-	if l.must("observe", err); !twin.Unserved {
+	l.must("observe", err)
+	if !twin.Unserved {
 		l.Errorf("another manager observes an unexpected state: %+v", twin)
 	}
 	// The data must stay Unserved when the server runs as a standby, as it does while the member is a
@@ -175,7 +176,8 @@ func noteIsKept(l *lab) {
 	}
 	reads := func(when string, m EngineMember, want string) {
 		got, err := m.Twin().(ha.NoteKeeper).KeptNote(l.ctx)
-		if l.must("read the note "+when, err); got != want {
+		l.must("read the note "+when, err)
+		if got != want {
 			l.Errorf("note %s: %q, want %q", when, got, want)
 		}
 	}

@@ -99,7 +99,9 @@ func (x Exploration) Run(workers int) Explored {
 	seed := maphash.MakeSeed()
 	for range max(workers, 1) {
 		group.Go(func() {
-			mine, runs, broken := map[uint64]struct{}{}, 0, ""
+			mine := map[uint64]struct{}{}
+			runs := 0
+			broken := ""
 			for broken == "" && !stop.Load() {
 				n := int(next.Add(1)) - 1
 				if n >= len(plans) {
@@ -232,7 +234,8 @@ func (c *Cluster) fingerprint(seed maphash.Seed) uint64 {
 	flags := func(list ...bool) {
 		var bits byte
 		for _, is := range list {
-			if bits <<= 1; is {
+			bits <<= 1
+			if is {
 				bits++
 			}
 		}

@@ -180,7 +180,10 @@ func observationIsCurrent(in *ha.Input, d *ha.Decision) bool {
 // primary), or "" if there is no such member. A member that streams is needed until enough suitable members
 // have the WAL that it has reported, because commits would otherwise wait for them.
 func needless(c *ha.Cluster, set ha.SyncSet, o *ha.Observation) string {
-	dry, useless, able, why := 0, 0, 0, ""
+	dry := 0
+	useless := 0
+	able := 0
+	why := ""
 	var suitable []ha.MemberID
 	for _, name := range set.Members {
 		m := c.Member(name)

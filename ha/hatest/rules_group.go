@@ -90,7 +90,10 @@ func checkElected(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 // followed reports whether a majority has answered the latest poll by naming this member as the
 // leader of its current term.
 func followed(in *ha.Input, c *ha.Cluster) bool {
-	g, me, sum, total := in.View.Obs.Group, c.Member(in.Self.Name), 0, 0
+	g := in.View.Obs.Group
+	me := c.Member(in.Self.Name)
+	sum := 0
+	total := 0
 	for _, n := range g.Nodes {
 		total += n.Weight
 		if n.Node == g.Node {

@@ -14,7 +14,9 @@ import (
 // checkRegroup checks a change to the DCF group. The change must be saved in the store before it is
 // sent to the database, must be sent by the responsible member, and must preserve the majority.
 func checkRegroup(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
-	r, o, me := &c.Regroup, &in.View.Obs, in.Self.Name
+	r := &c.Regroup
+	o := &in.View.Obs
+	me := in.Self.Name
 	switch {
 	case r.ID == "" || !r.Asked || a.Change != r.Change:
 		return fmt.Errorf("G7: the group is asked to apply the change %+v, but the recorded change is %+v", a.Change, r)

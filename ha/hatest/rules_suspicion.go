@@ -20,7 +20,9 @@ import (
 // restarts, the standby must wait as long as the primary's manager requests (N6). A primary that
 // responds with a rejection is considered alive (N7).
 func checkSuspicion(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
-	m, o, r := &d.Machine, &in.View.Obs, &c.Reign
+	m := &d.Machine
+	o := &in.View.Obs
+	r := &c.Reign
 	holder := c.Member(r.Holder)
 	fresh := in.View.ObsKnown && in.View.ObsBegan >= m.ObsAfter && m.Flights[ha.LaneEngine].ID == 0 && m.Flights[ha.LaneStop].ID == 0
 	if !r.Quorum || r.Released || !r.Promoted || r.Holder == in.Self.Name || holder == nil || !fresh ||
@@ -97,7 +99,9 @@ func allowedDelay(c *ha.Cluster, wall int64) time.Duration {
 // it as writable and healthy. Rejections extend the wait by at most HangLimit after the last WAL,
 // unless this standby's own server would also reject the other members.
 func refusedFor(in *ha.Input, d *ha.Decision, holder *ha.Member, set *ha.Settings) time.Duration {
-	m, r, s := &d.Machine, &in.View.Cluster.Reign, &holder.Status
+	m := &d.Machine
+	r := &in.View.Cluster.Reign
+	s := &holder.Status
 	serves := holder.Alive() && s.Instance == r.Instance && s.State == ha.StatePrimary && s.Writable && s.Health.Lost == "" && s.Health.Unfit == ""
 	if set.AskPrimary || m.SeenTerm != r.Term || !serves {
 		return math.MaxInt64

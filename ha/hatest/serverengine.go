@@ -27,7 +27,10 @@ func (v *Server) Observe(ctx context.Context) (ha.Observation, error) {
 	if v.data != ha.DataPresent {
 		return o, nil
 	}
-	o.Role, o.LSN, o.Applied, o.Unserved = ha.RolePrimary, v.lsn(), v.lsn(), v.unserved
+	o.Role = ha.RolePrimary
+	o.LSN = v.lsn()
+	o.Applied = v.lsn()
+	o.Unserved = v.unserved
 	if v.standby {
 		o.Role = ha.RoleStandby
 		o.Streaming = v.set.streamLocked(v) != nil
@@ -79,7 +82,10 @@ func (v *Server) Init(ctx context.Context) error {
 			return ha.ErrDataExists
 		}
 		v.set.mu.nextID++
-		v.data, v.timeline, v.clean, v.standby = ha.DataPresent, 1, true, false
+		v.data = ha.DataPresent
+		v.timeline = 1
+		v.clean = true
+		v.standby = false
 		v.unserved = true
 		v.systemID = fmt.Sprintf("sim-%s-%d", v.name, v.set.mu.nextID)
 		return nil
@@ -110,7 +116,11 @@ func (v *Server) Start(ctx context.Context, spec ha.StartSpec) error {
 			v.sync, v.upstream = spec.Sync, ha.Upstream{}
 		}
 		v.unserved = v.unserved && standby && spec.Upstream.Address == ""
-		v.running, v.frozen, v.clean, v.standby, v.pending = true, false, false, standby, false
+		v.running = true
+		v.frozen = false
+		v.clean = false
+		v.standby = standby
+		v.pending = false
 		return nil
 	})
 }
@@ -142,7 +152,10 @@ func (v *Server) Promote(ctx context.Context, spec ha.PromoteSpec) error {
 		case !v.standby:
 			return nil
 		}
-		v.standby, v.sync, v.upstream, v.unserved = false, spec.Sync, ha.Upstream{}, false
+		v.standby = false
+		v.sync = spec.Sync
+		v.upstream = ha.Upstream{}
+		v.unserved = false
 		v.beginLocked(max(v.timeline+1, spec.Timeline))
 		return nil
 	})
@@ -195,8 +208,14 @@ func (v *Server) Rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 			keep++
 		}
 		v.log = v.log[:keep:keep]
-		v.data, v.systemID, v.timeline = ha.DataPresent, up.systemID, min(v.timeline, up.timeline)
-		v.running, v.standby, v.clean, v.pending, v.upstream = true, true, false, false, spec.Upstream
+		v.data = ha.DataPresent
+		v.systemID = up.systemID
+		v.timeline = min(v.timeline, up.timeline)
+		v.running = true
+		v.standby = true
+		v.clean = false
+		v.pending = false
+		v.upstream = spec.Upstream
 		return nil
 	})
 }

@@ -104,8 +104,15 @@ func (v *Server) Wipe() {
 	v.set.mu.Lock()
 	defer v.set.mu.Unlock()
 	if !v.running {
-		v.data, v.systemID, v.timeline, v.log = ha.DataNone, "", 0, nil
-		v.standby, v.clean, v.unserved, v.upstream, v.sync = false, false, false, ha.Upstream{}, ha.SyncSet{}
+		v.data = ha.DataNone
+		v.systemID = ""
+		v.timeline = 0
+		v.log = nil
+		v.standby = false
+		v.clean = false
+		v.unserved = false
+		v.upstream = ha.Upstream{}
+		v.sync = ha.SyncSet{}
 	}
 }
 
@@ -248,7 +255,9 @@ func (v *Server) Kill() {
 	v.set.mu.Lock()
 	defer v.set.mu.Unlock()
 	if v.running {
-		v.running, v.frozen, v.clean = false, false, false
+		v.running = false
+		v.frozen = false
+		v.clean = false
 		v.set.changedLocked()
 		v.pokeLocked()
 	}

@@ -78,7 +78,8 @@ func (c *Cluster) confirmable() {
 	g := generator{o: c.opt}
 	if k := c.Records().Settings.Durability.K; k > 0 && k > g.confirmers(k) {
 		d := &c.set.Durability
-		if d.K = g.confirmers(k); d.K == 0 {
+		d.K = g.confirmers(k)
+		if d.K == 0 {
 			*d = ha.Durability{} // the other durability options require synchronous standbys, and would be rejected
 		}
 		c.Configure(c.set)

@@ -262,7 +262,8 @@ var verbs = map[string]verbOf{ // read-only
 	"degrade":    {1, 1, false, doDegrade},
 	"fail-safe": toggle("off", "on", func(c *Cluster, on bool) {
 		next := c.set
-		if next.FailSafe = on; c.Configure(next) == "" {
+		next.FailSafe = on
+		if c.Configure(next) == "" {
 			c.set = next
 		}
 	}),

@@ -37,7 +37,8 @@ func (c *Cluster) damageWAL(name ha.MemberID, on bool) {
 // Random schedules do not include this fault, because writes are lost if a crash happens before the
 // manager has recorded the damage.
 func (c *Cluster) damageWALUnseen(name ha.MemberID, on bool) {
-	if c.damageWAL(name, on); c.member(name) != nil {
+	c.damageWAL(name, on)
+	if c.member(name) != nil {
 		c.member(name).db.damage.unseen = on
 	}
 }
@@ -53,7 +54,10 @@ func (db *database) replayed() int {
 // dropUnreadable truncates the WAL after the last record that can be replayed.
 func (db *database) dropUnreadable() {
 	n := db.replayed()
-	db.log, db.flushed, db.control, db.damage = slices.Clip(db.log[:n]), n, min(db.control, n), damage{}
+	db.log = slices.Clip(db.log[:n])
+	db.flushed = n
+	db.control = min(db.control, n)
+	db.damage = damage{}
 }
 
 // restartDamaged models the start of a server with damaged WAL. The server forgets how much WAL it

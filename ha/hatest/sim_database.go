@@ -120,16 +120,22 @@ func (db *database) start(spec ha.StartSpec) error {
 	case db.untaken && (spec.Mode != ha.StartStandby || !spec.Upstream.TakeOver):
 		return errUntaken
 	}
-	db.running, db.hung, db.untaken = true, false, false
+	db.running = true
+	db.hung = false
+	db.untaken = false
 	db.unserved = db.unserved && spec.Mode == ha.StartStandby && spec.Upstream.Member == ""
 	db.served++
 	db.clean = false
 	db.waiting, db.shown = nil, nil
 	if spec.Mode == ha.StartStandby {
-		db.role, db.upstream, db.sync = ha.RoleStandby, spec.Upstream, ha.SyncSet{}
+		db.role = ha.RoleStandby
+		db.upstream = spec.Upstream
+		db.sync = ha.SyncSet{}
 		return nil
 	}
-	db.role, db.sync, db.term = ha.RolePrimary, spec.Sync, spec.Term
+	db.role = ha.RolePrimary
+	db.sync = spec.Sync
+	db.term = spec.Term
 	db.flushed = db.write(0, ownRecord, db.timelineAt(db.flushed)) // recovery's checkpoint
 	db.control = db.flushed
 	return nil
@@ -137,7 +143,9 @@ func (db *database) start(spec ha.StartSpec) error {
 
 // crash kills the server.
 func (db *database) crash() {
-	db.running, db.hung, db.clean = false, false, false
+	db.running = false
+	db.hung = false
+	db.clean = false
 	db.log = slices.Clip(db.log[:db.flushed])
 	db.waiting = nil
 }
@@ -152,7 +160,9 @@ func (db *database) stop() {
 	}
 	db.flushed = len(db.log)
 	db.control = db.flushed
-	db.running, db.hung, db.clean = false, false, true
+	db.running = false
+	db.hung = false
+	db.clean = true
 	db.waiting = nil
 }
 
@@ -169,7 +179,10 @@ func (db *database) promote(spec ha.PromoteSpec, timeline uint32) error {
 		db.crash()
 		return fmt.Errorf("hatest: the server has exited: %s", db.unfit)
 	}
-	db.role, db.sync, db.term, db.unserved = ha.RolePrimary, spec.Sync, spec.Term, false
+	db.role = ha.RolePrimary
+	db.sync = spec.Sync
+	db.term = spec.Term
+	db.unserved = false
 	db.flushed = db.write(0, ownRecord, timeline)
 	db.control = db.flushed
 	return nil
@@ -195,7 +208,9 @@ func (db *database) observe() ha.Observation {
 		return o
 	}
 	o.SystemID, o.Unserved = db.systemID, db.unserved
-	o.Upstream, o.Address, o.Alias = db.upstream.Member, db.upstream.Address, db.alias
+	o.Upstream = db.upstream.Member
+	o.Address = db.upstream.Address
+	o.Alias = db.alias
 	if db.alien {
 		o.Upstream = ""
 	}
@@ -205,20 +220,26 @@ func (db *database) observe() ha.Observation {
 		o.Timeline, o.LSN = db.timelineAt(db.control), db.lsn(db.control)
 		o.Problem = "no answer"
 	case db.running:
-		o.Answers, o.Role, o.Writable = true, db.role, db.role == ha.RolePrimary
+		o.Answers = true
+		o.Role = db.role
+		o.Writable = db.role == ha.RolePrimary
 		o.Timeline, o.LSN = db.timelineAt(db.flushed), db.end()
 		o.Applied = db.lsn(db.replayed())
 		if !o.Writable {
 			o.Unfit = db.unfit
 		}
-		if o.Untaken = db.untaken; o.Untaken {
+		o.Untaken = db.untaken
+		if o.Untaken {
 			o.Unfit = errUntaken.Error()
 		}
 		if o.Writable {
-			if o.Sync = db.sync; db.shown != nil {
+			o.Sync = db.sync
+			if db.shown != nil {
 				o.Sync = *db.shown
 			}
-			o.Upstream, o.Address, o.Alias = "", "", ""
+			o.Upstream = ""
+			o.Address = ""
+			o.Alias = ""
 		}
 	default:
 		o.Role, o.Clean = db.role, db.clean

@@ -64,7 +64,9 @@ func (m *member) effort(a *ha.Action) int64 {
 // manager. This may happen after the manager has stopped waiting, but not after the server has been
 // stopped.
 func (m *member) drive(a *ha.Action) {
-	c, how, barrier := m.c, m.fate(a.Kind), m.barrier
+	c := m.c
+	how := m.fate(a.Kind)
+	barrier := m.barrier
 	c.judge.disturbed(m, a)
 	c.judge.ordered(m, a)
 	c.judge.touched(m, a)
@@ -92,7 +94,8 @@ func (m *member) drive(a *ha.Action) {
 	case FateCrashBefore, FateKillBefore:
 		run := m.run
 		c.after(took, func() {
-			if m.strike(how); c.healed && a.Kind == ha.ActRejoin {
+			m.strike(how)
+			if c.healed && a.Kind == ha.ActRejoin {
 				m.report(a, 0, run, errInterrupted) // report the failure now, because a rejoin times out only after a day
 			}
 		})
@@ -112,7 +115,10 @@ func (m *member) drive(a *ha.Action) {
 	if a.Kind == ha.ActRunMode {
 		m.modes++
 	}
-	run, turned, modes, ran := m.run, m.detaches, m.modes, m.db.running
+	run := m.run
+	turned := m.detaches
+	modes := m.modes
+	ran := m.db.running
 	if a.Kind == ha.ActStart && a.Mode == ha.StartPrimary && !m.db.running {
 		took += m.backlog
 		m.booting, m.booted = c.now+took, barrier+1
@@ -240,7 +246,9 @@ func (m *member) perform(a *ha.Action) error {
 		if a.Kind == ha.ActDetach {
 			m.detaches++ // earlier follow actions have no effect from now on
 		}
-		db.upstream, db.alias, db.alien = a.Upstream, "", false
+		db.upstream = a.Upstream
+		db.alias = ""
+		db.alien = false
 		db.unserved = db.unserved && a.Upstream.Member == ""
 		m.reconnect()
 		return nil
@@ -272,7 +280,8 @@ func (m *member) performRole(a *ha.Action) error {
 		if !ran {
 			m.launched(a.Timeline)
 		}
-		if m.reading = 0; a.Mode == ha.StartStandby && c.chance(m.i, drawEngine, 3) {
+		m.reading = 0
+		if a.Mode == ha.StartStandby && c.chance(m.i, drawEngine, 3) {
 			m.reading = c.now + c.span(m.i, drawEngine, 50*time.Millisecond, 800*time.Millisecond)
 		}
 		if a.Mode == ha.StartStandby && m.backlog > 0 {
@@ -322,7 +331,9 @@ func (m *member) diverged(up *member) bool {
 // driveStop stops the server. A clean shutdown completes only when every connected standby has all
 // WAL. A hung server cannot shut down cleanly.
 func (m *member) driveStop(a *ha.Action, took int64, how Fate) {
-	c, run, served := m.c, m.run, m.db.served
+	c := m.c
+	run := m.run
+	served := m.db.served
 	if a.Stop == ha.StopFast && m.db.running && !m.db.hung && m.dirty > 0 {
 		if !m.closing() {
 			m.ending, m.endsAt = m.barrier+1, c.now+took+m.unwritten(false)
@@ -363,7 +374,9 @@ func (m *member) driveStop(a *ha.Action, took int64, how Fate) {
 // driveRejoin simulates a rejoin, which turns the member into a standby of the upstream. Once it
 // starts to change the data, the database is incomplete until the rejoin finishes.
 func (m *member) driveRejoin(a *ha.Action, how Fate) {
-	c, run, barrier := m.c, m.run, m.barrier
+	c := m.c
+	run := m.run
+	barrier := m.barrier
 	up := c.serverOf(a.Upstream)
 	attempt := m.beginRejoin(up)
 	c.after(c.span(m.i, drawEngine, 20*time.Millisecond, 200*time.Millisecond), func() {
@@ -421,7 +434,9 @@ func (m *member) driveRejoin(a *ha.Action, how Fate) {
 			}
 			if !follow {
 				m.db.copyOf(up.db)
-				m.copying, m.synced, m.db.checkedAt = false, m.db.flushed, c.now+long
+				m.copying = false
+				m.synced = m.db.flushed
+				m.db.checkedAt = c.now + long
 				m.clearDoubts(custody.Replaced)
 				if c.opt.Group {
 					m.groupCopied(up)

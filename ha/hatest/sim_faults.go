@@ -166,7 +166,9 @@ func (m *member) endManager() {
 	if !m.alive {
 		return
 	}
-	m.alive, m.frozen, m.held = false, false, nil
+	m.alive = false
+	m.frozen = false
+	m.held = nil
 	m.run++
 	m.flights = [8]flight{}
 }

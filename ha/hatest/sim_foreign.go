@@ -38,13 +38,16 @@ const (
 )
 
 func (f *foreign) init(c *Cluster) {
-	f.c, f.on, f.primary = c, true, c.members[0]
+	f.c = c
+	f.on = true
+	f.primary = c.members[0]
 	for i, m := range c.members {
 		if m.db.data != ha.DataPresent {
 			continue
 		}
 		m.up = true
-		if m.db.alien = true; c.opt.Aliases {
+		m.db.alien = true
+		if c.opt.Aliases {
 			m.db.alias = ha.MemberID(fmt.Sprintf("node-%d", i+1))
 		}
 	}

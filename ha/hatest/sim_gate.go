@@ -130,7 +130,9 @@ func (m *member) launched(timeline uint32) {
 		return
 	}
 	outside := m.gate.LastOutsideStart(db.started)
-	db.started, db.opened, db.torn = m.c.clockIn(0).Unix(), false, false
+	db.started = m.c.clockIn(0).Unix()
+	db.opened = false
+	db.torn = false
 	_ = m.gate.NoteLaunch(db.started, outside)
 	if db.role == ha.RolePrimary {
 		m.clearDoubts(custody.Promoted)

@@ -50,7 +50,8 @@ func (c *Cluster) takeSnapshot(name ha.MemberID) {
 	m.tell("a snapshot is taken")
 	m.snapshot = &snapshot{db: *m.db, runDir: maps.Clone(m.runDir), note: m.note, saved: m.saved}
 	db := &m.snapshot.db
-	if db.log = slices.Clip(db.log); db.running {
+	db.log = slices.Clip(db.log)
+	if db.running {
 		db.crash()
 	}
 }

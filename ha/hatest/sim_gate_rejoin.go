@@ -68,7 +68,8 @@ func (r *rejoin) inquire(ctx context.Context, spec ha.RejoinSpec) (custody.Act, 
 	q, found := r.m.gate.Inquire(spec), r.m.db.compare(r.up.db)
 	q.Compared(found.Comparison)
 	act, _ := q.Route()
-	if r.uncompared = found.Records == custody.Removed || found.Records == custody.Absent; r.uncompared || spec.Copy {
+	r.uncompared = found.Records == custody.Removed || found.Records == custody.Absent
+	if r.uncompared || spec.Copy {
 		act = custody.Copy
 	}
 	expendable, err := q.Inspected(gate.Contents{State: r.m.db.data, Unserved: r.m.db.unserved})
@@ -144,7 +145,8 @@ func (r *rejoin) saveWAL(ctx context.Context, q *gate.Inquiry, found comparison)
 
 // checkSource is the manager's ha.Config.CheckSource.
 func (r *rejoin) checkSource(context.Context, ha.MemberID) (damage string, err error) {
-	if r.up.db.foundCorrupt = r.up.db.corrupt; r.up.db.corrupt {
+	r.up.db.foundCorrupt = r.up.db.corrupt
+	if r.up.db.corrupt {
 		damage = "a page has a wrong checksum"
 	}
 	return damage, nil

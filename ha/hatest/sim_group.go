@@ -119,7 +119,10 @@ func (m *member) meet(term int64) {
 		return
 	}
 	led := g.role == ha.GroupLeader
-	g.term, g.voted, g.leader, g.role = term, 0, 0, ha.GroupFollower
+	g.term = term
+	g.voted = 0
+	g.leader = 0
+	g.role = ha.GroupFollower
 	if led {
 		m.groupEnd("its term is over")
 	}
@@ -150,14 +153,18 @@ func (m *member) campaign(forced bool) bool {
 				n++
 			}
 		}
-		if g.role, g.leader = ha.GroupCandidate, 0; n < m.needed() {
+		g.role, g.leader = ha.GroupCandidate, 0
+		if n < m.needed() {
 			return false
 		}
 	}
-	if g.term++; g.jump {
+	g.term++
+	if g.jump {
 		g.term, g.jump = g.term+aloneStep-1, false
 	}
-	g.voted, g.leader, g.role = m.i+1, 0, ha.GroupCandidate
+	g.voted = m.i + 1
+	g.leader = 0
+	g.role = ha.GroupCandidate
 	n := m.weight()
 	for _, o := range c.members {
 		if !reached(o) || (n >= m.needed() && (forced || g.minority)) {
@@ -167,7 +174,8 @@ func (m *member) campaign(forced bool) bool {
 			m.meet(o.group.term)
 			return false
 		}
-		if o.meet(g.term); o.serves() && o.group.voted == 0 && !m.behindOf(o) {
+		o.meet(g.term)
+		if o.serves() && o.group.voted == 0 && !m.behindOf(o) {
 			o.group.voted, o.group.heard = m.i+1, c.now
 			n++
 		}
@@ -175,7 +183,9 @@ func (m *member) campaign(forced bool) bool {
 	if n < m.needed() {
 		return false
 	}
-	g.role, g.leader, g.ready = ha.GroupLeader, m.i+1, false
+	g.role = ha.GroupLeader
+	g.leader = m.i + 1
+	g.ready = false
 	m.db.flushed = m.db.write(0, ownRecord, uint32(g.term))
 	m.db.control, g.first = m.db.flushed, m.db.flushed
 	g.match, g.sending = [maxMembers]int{}, [maxMembers]bool{}
@@ -199,7 +209,10 @@ func (m *member) groupPump() {
 			continue
 		}
 		g.sending[o.i] = true
-		term, commit, served, restored := g.term, g.commit, m.db.served, c.restored
+		term := g.term
+		commit := g.commit
+		served := m.db.served
+		restored := c.restored
 		log := m.db.log[:m.db.flushed:m.db.flushed]
 		c.after(c.span(o.i, drawNet, 300*time.Microsecond, 5*time.Millisecond)+int64(o.slowNet), func() {
 			same := func() bool {
@@ -245,7 +258,10 @@ func (m *member) append(from *member, term int64, log []record, commit int) (int
 	if db.systemID != from.db.systemID {
 		return 0, true // the sender belongs to a different group
 	}
-	if g.role, g.leader, g.heard = ha.GroupFollower, from.i+1, m.c.now; g.starved == g.leader {
+	g.role = ha.GroupFollower
+	g.leader = from.i + 1
+	g.heard = m.c.now
+	if g.starved == g.leader {
 		if db.flushed <= g.lacks {
 			return 0, true
 		}
@@ -327,7 +343,9 @@ func (c *Cluster) Accepts(name ha.MemberID) bool {
 // performGroup executes the actions of a group's engine. It reports whether it has fully handled
 // the action.
 func (m *member) performGroup(a *ha.Action) (bool, error) {
-	c, db, g := m.c, m.db, &m.group
+	c := m.c
+	db := m.db
+	g := &m.group
 	switch a.Kind {
 	case ha.ActStart:
 		switch {
@@ -423,9 +441,12 @@ func (m *member) observeGroup(o *ha.Observation) {
 		}
 		out.Nodes = append(out.Nodes, n)
 	}
-	o.Group, o.Upstream, o.Address = out, "", ""
+	o.Group = out
+	o.Upstream = ""
+	o.Address = ""
 	o.Writable = o.Writable && g.role == ha.GroupLeader && g.ready
-	if o.Streaming = out.Leader != 0 && out.Leader != out.Node; o.Streaming {
+	o.Streaming = out.Leader != 0 && out.Leader != out.Node
+	if o.Streaming {
 		o.Upstream = c.members[out.Leader-1].name
 	}
 }

@@ -25,7 +25,8 @@ type roster struct {
 func (c *Cluster) firstRoster() []roster {
 	r := roster{}
 	for i := range c.members {
-		if r.roles[i] = ha.GroupFollower; i >= len(c.members)-c.opt.GroupPassive {
+		r.roles[i] = ha.GroupFollower
+		if i >= len(c.members)-c.opt.GroupPassive {
 			r.roles[i] = ha.GroupPassive
 		}
 	}
@@ -213,7 +214,8 @@ func (j *judge) regrouped(ch ha.GroupChange) {
 func (j *judge) regroupAnswered(r *ha.Cluster) {
 	g := &j.groups
 	old := g.order
-	if g.order = r.Regroup; old.ID == "" || old.ID == r.Regroup.ID {
+	g.order = r.Regroup
+	if old.ID == "" || old.ID == r.Regroup.ID {
 		return
 	}
 	i := slices.IndexFunc(r.Answers, func(a ha.Answer) bool { return a.ID == old.ID })

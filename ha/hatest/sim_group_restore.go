@@ -39,7 +39,10 @@ func (c *Cluster) RestoreGroup() {
 		c.after(c.span(m.i, drawMisc, 100*time.Millisecond, time.Second), m.boot)
 	}
 	g := &c.judge.groups
-	g.ackTerm, g.acker, g.stale, g.word = 0, nil, [maxMembers]bool{}, [maxMembers]bool{}
+	g.ackTerm = 0
+	g.acker = nil
+	g.stale = [maxMembers]bool{}
+	g.word = [maxMembers]bool{}
 }
 
 // restores adds a restore of the whole group from backup to some seeds. It uses its own random

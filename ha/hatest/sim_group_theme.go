@@ -20,8 +20,15 @@ func groupOptions(o Options, seed uint64) Options {
 		Arbitration: ha.ArbitrationDCF, TTL: s.TTL, PromoteLimit: s.PromoteLimit, RestartLimit: 3 * time.Second, HangLimit: s.HangLimit,
 		SwitchoverLimit: s.SwitchoverLimit, RejoinAfter: s.RejoinAfter, FailoverLimit: -1,
 	}
-	o.Group, o.Empty, o.Late, o.NoWatchdog, o.Device, o.DeviceRequired, o.Tags = true, false, 0, false, false, false, nil
-	if o.GroupPassive = 0; o.Members > 3 && d.oneIn(3) {
+	o.Group = true
+	o.Empty = false
+	o.Late = 0
+	o.NoWatchdog = false
+	o.Device = false
+	o.DeviceRequired = false
+	o.Tags = nil
+	o.GroupPassive = 0
+	if o.Members > 3 && d.oneIn(3) {
 		o.GroupPassive = 1
 	}
 	o.Empty = d.oneIn(5)

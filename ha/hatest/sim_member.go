@@ -168,12 +168,21 @@ func (m *member) boot() {
 	if m.alive {
 		return
 	}
-	m.up, m.alive, m.frozen = true, true, false
+	m.up = true
+	m.alive = true
+	m.frozen = false
 	m.run++
-	m.held, m.watching, m.missed, m.wentBack = nil, false, false, false
-	m.backAt, m.doubt, m.promoted = m.c.now, true, 0
+	m.held = nil
+	m.watching = false
+	m.missed = false
+	m.wentBack = false
+	m.backAt = m.c.now
+	m.doubt = true
+	m.promoted = 0
 	m.clock = clock{origin: m.c.now - int64(time.Millisecond), ppm: m.ppm}
-	m.machine, m.view, m.flights = ha.Machine{}, ha.View{}, [8]flight{}
+	m.machine = ha.Machine{}
+	m.view = ha.View{}
+	m.flights = [8]flight{}
 	m.self = ha.Self{
 		Cluster: clusterName, Name: m.name, Address: m.address(), Instance: string(m.name) + "#" + strconv.Itoa(m.run),
 		Tags: m.c.opt.Tags[m.name], CanInit: true, CanSetSync: true, CanCheckpoint: true, CanAsk: true, CanElect: m.c.opt.Group, CanShare: m.c.opt.Storage,
@@ -214,7 +223,10 @@ func (m *member) decide(o *ha.Outcome, poked bool) {
 	m.view.Health = m.health
 	m.view.Wall, m.view.HasClients = m.skewedWall(), c.opt.clients
 	in := &c.input // reused, because it is large
-	in.Now, in.Self, in.Poked, in.Policy = m.clock.local(c.now), &m.self, poked, c.opt.Policy
+	in.Now = m.clock.local(c.now)
+	in.Self = &m.self
+	in.Poked = poked
+	in.Policy = c.opt.Policy
 	in.Machine = m.machine // a tuple assignment would copy it twice
 	in.View = m.view
 	in.Pledge = m.question
@@ -369,7 +381,10 @@ func (m *member) finishAs(a *ha.Action, began ha.Instant, o ha.Outcome) {
 	if f := &m.flights[a.Kind.Lane()]; f.id == a.ID {
 		*f = flight{}
 	}
-	o.ID, o.Kind, o.Began, o.Ended = a.ID, a.Kind, began, m.clock.local(m.c.now)
+	o.ID = a.ID
+	o.Kind = a.Kind
+	o.Began = began
+	o.Ended = m.clock.local(m.c.now)
 	if m.c.tracing && (o.Result != ha.ResultDone || m.alwaysTraced(a.Kind)) {
 		m.tell("%s: %s %s", a.Kind, o.Result, o.Detail)
 	}
@@ -392,7 +407,9 @@ func failed(err error) ha.Outcome {
 	case errors.Is(err, ha.ErrShortPromotion), errors.Is(err, ha.ErrLostWAL):
 		o.Result, o.Fault = ha.ResultRefused, ha.FaultShortPromotion
 	case errors.Is(err, ha.ErrDataAtRisk):
-		o.Result, o.Fault, o.ProblemCode = ha.ResultRefused, ha.FaultDataAtRisk, cause.Of(err)
+		o.Result = ha.ResultRefused
+		o.Fault = ha.FaultDataAtRisk
+		o.ProblemCode = cause.Of(err)
 	case errors.Is(err, ha.ErrWouldNotStart), errors.Is(err, ha.ErrCannotCopy):
 		o.Result = ha.ResultRefused
 	case errors.Is(err, ha.ErrNeedsRejoin):

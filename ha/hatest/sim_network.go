@@ -193,8 +193,17 @@ func (c *Cluster) HealAll() {
 		c.corruptData(m.name, false)
 		c.setFsync(m.name, true)
 		m.hidden, m.crowded = false, nil
-		m.health, m.sight, m.quiet, m.refuses, m.db.unfit = ha.Health{}, SightTrue, false, false, ""
-		m.fates, m.slowIO, m.slowNet, m.slowWatch, m.slowStore, m.skew = nil, 0, 0, 0, 0, 0
+		m.health = ha.Health{}
+		m.sight = SightTrue
+		m.quiet = false
+		m.refuses = false
+		m.db.unfit = ""
+		m.fates = nil
+		m.slowIO = 0
+		m.slowNet = 0
+		m.slowWatch = 0
+		m.slowStore = 0
+		m.skew = 0
 		c.Awake(m.name)
 		c.WakeServer(m.name)
 		c.Thaw(m.name)

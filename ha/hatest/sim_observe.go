@@ -54,21 +54,30 @@ func (m *member) observation() ha.Observation {
 	}
 	o := m.db.observe()
 	if !o.Running && m.c.now < m.booting && m.booted == m.barrier+1 {
-		o.Running, o.Recovering, o.Clean = true, true, false
+		o.Running = true
+		o.Recovering = true
+		o.Clean = false
 	}
 	if m.closing() {
-		o.Answers, o.Writable, o.Recovering, o.Problem = false, false, true, "the database system is shutting down"
+		o.Answers = false
+		o.Writable = false
+		o.Recovering = true
+		o.Problem = "the database system is shutting down"
 	}
 	if left := m.unapplied(); o.Answers && !o.Writable {
 		o.Applied -= min(o.Applied, ha.LSN(left/int64(time.Millisecond)))
 	}
 	if o.Answers && !o.Writable {
-		if o.Recovering = m.c.now < m.reading; o.Recovering {
+		o.Recovering = m.c.now < m.reading
+		if o.Recovering {
 			o.LSN = min(o.LSN, m.db.lsn(m.db.control))
 			o.Timeline, o.Applied = m.db.timelineAt(min(m.db.control, m.db.flushed)), o.LSN
 		}
-		if o.Streaming = m.stream.connected; o.Streaming {
-			o.Silent, o.Watched, o.Alarm = m.silent(), m.watches(), m.alarm()
+		o.Streaming = m.stream.connected
+		if o.Streaming {
+			o.Silent = m.silent()
+			o.Watched = m.watches()
+			o.Alarm = m.alarm()
 			if o.Silent >= o.Alarm {
 				o.Alarm = 0
 			}

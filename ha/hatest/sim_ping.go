@@ -41,7 +41,8 @@ func (c *Cluster) Quiet(name ha.MemberID, quiet bool) {
 		return
 	}
 	m.tell("log is kept from it: %v", quiet)
-	if m.quiet = quiet; !quiet {
+	m.quiet = quiet
+	if !quiet {
 		m.resume()
 	}
 }

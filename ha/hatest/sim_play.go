@@ -173,7 +173,9 @@ func parseOptions(words []string) (Options, error) {
 		case "source":
 			o.Source = true
 		case "untaken":
-			o.Source, o.Empty, o.Untaken = true, true, true
+			o.Source = true
+			o.Empty = true
+			o.Untaken = true
 		case "failsafe":
 			o.Settings.FailSafe = true
 		case "noclaim":

@@ -83,7 +83,8 @@ func (m *member) pledge(q *ha.PledgeRequest) ha.PledgeAnswer {
 
 func (m *member) answeredPledge(a *ha.Action, q *ha.PledgeRequest, said ha.PledgeAnswer) {
 	if p := &m.pledges; p.action == a.ID && m.flying(a) {
-		if p.done++; said.Pledged {
+		p.done++
+		if said.Pledged {
 			p.got = append(p.got, ha.Successor{Member: q.Member, Claim: q.Claim})
 		}
 		if p.done == len(a.Ask) {
@@ -163,8 +164,11 @@ func failSafeOptions(o Options, seed uint64) Options {
 	d := dice{seed: mix(seed ^ 0xfa11)}
 	o.Settings.Durability.Quorum, o.Settings.AskPrimary = false, false
 	o.Settings.FailSafe = !d.oneIn(8)
-	o.NoClaim, o.NoWatchdog, o.Empty = d.oneIn(16), false, d.oneIn(8)
-	if o.Late = 0; d.oneIn(3) && o.Members > 2 {
+	o.NoClaim = d.oneIn(16)
+	o.NoWatchdog = false
+	o.Empty = d.oneIn(8)
+	o.Late = 0
+	if d.oneIn(3) && o.Members > 2 {
 		o.Late = 1
 	}
 	if d.oneIn(4) {

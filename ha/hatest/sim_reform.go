@@ -69,7 +69,9 @@ func (m *member) judgeReform(r *ha.Cluster) {
 			if !m.stored() {
 				return
 			}
-			v.stable, v.runs, v.primary = set, runs, m.i+1
+			v.stable = set
+			v.runs = runs
+			v.primary = m.i + 1
 			m.db.role, v.clean = v.leads(), false
 			for _, o := range c.members {
 				if set&(1<<o.i) != 0 && !o.sharer.joined {

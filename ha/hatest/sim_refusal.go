@@ -24,7 +24,8 @@ func (c *Cluster) TurnAway(name ha.MemberID, on bool) {
 		return
 	}
 	m.tell("server rejects standbys: %v", on)
-	if m.refuses = on; !on {
+	m.refuses = on
+	if !on {
 		return // the rejected standbys keep retrying by themselves
 	}
 	for _, s := range c.members {

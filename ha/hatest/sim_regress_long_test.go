@@ -18,7 +18,7 @@ type brokenSeed struct {
 	what  string
 }
 
-func brokenSeeds() []brokenSeed { // long: a table
+func brokenSeeds() []brokenSeed {
 	return []brokenSeed{
 		{294, hatest.ThemeOf(294), "a former primary was held, because the review compared positions on different timelines"},
 		{2633, hatest.ThemeOf(2633), "the first primary was held, because its successor had never received its timeline"},

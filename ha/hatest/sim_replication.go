@@ -173,7 +173,9 @@ func (m *member) connect() {
 		m.retry()
 		return
 	}
-	m.stream.up, m.stream.connected, m.stream.heard = up, true, c.now
+	m.stream.up = up
+	m.stream.connected = true
+	m.stream.heard = c.now
 	db.damage, m.waits = damage{}, false
 	m.stream.gen++
 	c.judge.follows(m)

@@ -176,7 +176,8 @@ func (c *Cluster) finish() {
 	if c.twin.c != nil {
 		c.twin.switchBack(bound)
 	}
-	if c.switchBack(bound); c.judge.broken != "" {
+	c.switchBack(bound)
+	if c.judge.broken != "" {
 		return
 	}
 	for end := c.now + int64(bound); ; {

@@ -74,7 +74,9 @@ func RandomOptions(seed uint64, members int) Options {
 	s.Durability.Quorum = s.Durability.K > 0 && d.oneIn(2)
 	s.SuspectAfter = []time.Duration{time.Second, 300 * time.Millisecond, 3 * time.Second}[d.below(3)]
 	s.MaxLag = []ha.Bytes{64 * ha.KiB, 1 * ha.MiB, 16 * ha.MiB}[d.below(3)]
-	s.PromoteLimit, s.RestartLimit, s.HangLimit = 8*time.Second, 3*time.Second, 3*time.Second
+	s.PromoteLimit = 8 * time.Second
+	s.RestartLimit = 3 * time.Second
+	s.HangLimit = 3 * time.Second
 	s.SwitchoverLimit, s.RejoinAfter = 6*time.Second, 4*time.Second
 	// Start the WAL just before an LSN that needs one more hex digit, to catch code that compares
 	// LSNs as text.
@@ -213,7 +215,9 @@ func ThemedOptions(seed uint64, members int, theme Theme) Options {
 		return WithCascades(o, theme)
 	}
 	d := dice{seed: mix(seed ^ 0x5ad0)}
-	o.Shadow, o.Empty, o.Late = true, false, 0
+	o.Shadow = true
+	o.Empty = false
+	o.Late = 0
 	o.ForeignSync, o.Aliases = d.below(2), d.oneIn(2)
 	o.Settings.Fencing, o.Settings.Durability.Degrade = ha.FenceNone, 0
 	return o
@@ -247,7 +251,8 @@ func RandomSchedule(seed uint64, o Options, theme Theme) Schedule {
 		return g.steps
 	}
 	if theme == ThemeData {
-		if g.dataTheme(); g.oneIn(2) {
+		g.dataTheme()
+		if g.oneIn(2) {
 			g.fault()
 		}
 		slices.SortStableFunc(g.steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })

@@ -35,13 +35,17 @@ func (o *other) init(c *Cluster) {
 	o.c = c
 	for i, name := range []ha.MemberID{"s1", "s2"} {
 		s := newMember(c, maxMembers-1-i)
-		s.name, s.db.name, s.up = name, name, true
+		s.name = name
+		s.db.name = name
+		s.up = true
 		o.servers = append(o.servers, s)
 	}
 	first := o.servers[0].db
 	if c.opt.Empty {
 		first.create("7310000000000000001", c.opt.Base)
-		first.unserved, first.running, first.term = false, true, 1
+		first.unserved = false
+		first.running = true
+		first.term = 1
 	} else {
 		o.follows = true
 		first.copyOf(c.members[0].db)
@@ -61,7 +65,9 @@ func (c *Cluster) setUpStandbys() {
 	far, first := c.other.servers[0], c.members[0]
 	for _, m := range c.members {
 		m.db.copyOf(far.db)
-		m.db.running, m.db.untaken, m.db.upstream = true, true, ha.Upstream{Member: first.name, Address: first.address()}
+		m.db.upstream = ha.Upstream{Member: first.name, Address: first.address()}
+		m.db.running = true
+		m.db.untaken = true
 		if m == first {
 			m.db.upstream = ha.Upstream{Address: far.address(), As: clusterName + "/" + string(m.name)}
 		}
@@ -200,8 +206,12 @@ func (o *other) stop() {
 		return
 	}
 	p.db.stop()
-	p.db.running, p.db.clean, p.db.role = true, false, ha.RoleStandby
-	o.follows, o.end, o.last = true, p.db.flushed, p.db.log[p.db.flushed-1]
+	p.db.running = true
+	p.db.clean = false
+	p.db.role = ha.RoleStandby
+	o.follows = true
+	o.end = p.db.flushed
+	o.last = p.db.log[p.db.flushed-1]
 	o.stopped = o.c.Records().FollowingRev != 0 // the clean stop matters only if the cluster under test is a standby
 	for _, s := range o.servers {
 		if s != p && s.up {
@@ -246,7 +256,9 @@ func (o *other) yield() {
 	for _, m := range o.c.members {
 		if m.writable() && m.db.systemID == p.db.systemID && m.db.timelineAt(m.db.flushed) > at+newCluster/2 && o.c.reaches(m.i, p.i) && o.c.reaches(p.i, m.i) {
 			p.db.stop()
-			p.db.running, p.db.clean, p.db.role = true, false, ha.RoleStandby
+			p.db.running = true
+			p.db.clean = false
+			p.db.role = ha.RoleStandby
 			o.follows, o.stopped = true, false
 			p.serverGone()
 			p.tell("of the other cluster: sees %s, which was promoted in its place, and follows", m.name)

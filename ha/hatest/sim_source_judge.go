@@ -64,7 +64,8 @@ func (j *judge) sourceStored(r *ha.Cluster) {
 	}
 	if was != nil && was.FollowingRev == 0 && r.FollowingRev != 0 {
 		unled := was.GrantRev == 0 && was.RequestRev == 0
-		if j.unseen = unled || r.Following.Rival.Address != ""; j.unseen {
+		j.unseen = unled || r.Following.Rival.Address != ""
+		if j.unseen {
 			for _, m := range j.c.members {
 				m.blindAt = j.c.now // no member has read the change yet
 			}

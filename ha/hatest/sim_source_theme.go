@@ -13,7 +13,9 @@ import (
 // other.
 func sourceOptions(o Options, seed uint64) Options {
 	d := dice{seed: mix(seed ^ 0x50c)}
-	o.Source, o.Late, o.Empty = true, 0, d.oneIn(2)
+	o.Source = true
+	o.Late = 0
+	o.Empty = d.oneIn(2)
 	o.Settings.Fencing, o.Settings.Approve = ha.FenceNone, false
 	o.NoWatchdog = false
 	o.Untaken = o.Empty && mix(seed^0x5d4)%3 == 0

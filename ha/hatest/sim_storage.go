@@ -145,7 +145,10 @@ func (c *Cluster) rewrite(name string, r *ha.Cluster) dcs.Txn {
 
 // atAgent makes the agent read the records, compute changes, and commit them after the given delay.
 func (m *member) atAgent(change func(*ha.Cluster) []dcs.Txn, late int64, then func(r *ha.Cluster, err error)) {
-	c, run, served, began := m.c, m.run, m.db.served, m.c.now
+	c := m.c
+	run := m.run
+	served := m.db.served
+	began := m.c.now
 	m.sharer.asked++
 	asked := m.sharer.asked
 	lives := func() bool { return m.alive && !m.frozen && m.run == run && !m.sharer.asleep }
@@ -272,7 +275,9 @@ func (w *writer) storageWrite(m *member) {
 // driveStorage executes the multi-step actions of an engine on shared storage. It reports whether
 // it has handled the action.
 func (m *member) driveStorage(a *ha.Action, took int64, how Fate) bool {
-	c, run, barrier := m.c, m.run, m.barrier
+	c := m.c
+	run := m.run
+	barrier := m.barrier
 	over := func() bool { return m.barrier != barrier || !m.up }
 	// awake delays a step of the action while the host is frozen, and runs it once the host resumes.
 	var awake func(d int64, do func())
@@ -287,7 +292,8 @@ func (m *member) driveStorage(a *ha.Action, took int64, how Fate) bool {
 	}
 	switch a.Kind {
 	case ha.ActStart:
-		if took = max(took, m.startTime()); how == FateLate || how == FateSlow {
+		took = max(took, m.startTime())
+		if how == FateLate || how == FateSlow {
 			took = max(took, m.clock.span(a.Limit)-int64(10*time.Millisecond))
 		}
 		awake(took/2, func() {
@@ -400,7 +406,9 @@ func (m *member) handLock(a *ha.Action, how Fate, run int) {
 					m.report(a, how, run, errFenced)
 					return
 				}
-				c.volume.primary, m.db.role, m.sharer.told = m.i+1, ha.RolePrimary, true
+				c.volume.primary = m.i + 1
+				m.db.role = ha.RolePrimary
+				m.sharer.told = true
 				m.tell("primary by switchover")
 				c.judge.ruled(m)
 				m.report(a, how, run, nil)
@@ -423,7 +431,9 @@ func (m *member) observeStorage(o *ha.Observation) {
 	o.Storage = &ha.Attachment{Instance: m.i, Fenced: !m.c.volume.knows[m.i], Dual: m.c.twin.c != nil,
 		Follows: m.c.volume.following, Together: ones(m.c.volume.stable)}
 	o.Upstream, o.Address = "", ""
-	o.LSN, o.Applied, o.Timeline = m.end(), m.end(), 1
+	o.LSN = m.end()
+	o.Applied = m.end()
+	o.Timeline = 1
 	if t := &m.c.twin; t.c != nil {
 		o.Clean = !o.Running && m.c.volume.clean
 		o.Streaming = m.db.role == ha.RoleMainStandby && t.writes && !t.cut && !t.down
@@ -431,7 +441,10 @@ func (m *member) observeStorage(o *ha.Observation) {
 	switch {
 	case !o.Answers:
 	case !m.sharer.joined || m.c.now < m.sharer.answers:
-		o.Answers, o.Writable, o.Role, o.Problem = false, false, ha.RoleUnknown, "no answer before the first reform"
+		o.Answers = false
+		o.Writable = false
+		o.Role = ha.RoleUnknown
+		o.Problem = "no answer before the first reform"
 	case m.stuck():
 		o.Writable, o.Problem = false, "sessions wait for a reform"
 	default:

@@ -102,7 +102,8 @@ func (t *twin) takes(m *member, row int32) bool {
 		return false
 	}
 	v := &t.c.volume
-	if v.log = append(v.log, row); t.array {
+	v.log = append(v.log, row)
+	if t.array {
 		t.copy(false)
 	}
 	return true
@@ -183,7 +184,8 @@ func (t *twin) promoteUs(how string) {
 	if t.closed {
 		o.UpTo = t.end()
 	}
-	if t.c.Order(o); t.c.Records().RequestRev == 0 {
+	t.c.Order(o)
+	if t.c.Records().RequestRev == 0 {
 		return
 	}
 	t.split = t.split || (how != "" && t.writes)
@@ -197,7 +199,10 @@ func (c *Cluster) follows() bool { return c.Records().FollowingRev != 0 }
 // cluster under test accepts writes.
 func (t *twin) switchBack(bound time.Duration) {
 	c := t.c
-	t.down, t.lags, t.idle, t.cut = false, false, false, false
+	t.down = false
+	t.lags = false
+	t.idle = false
+	t.cut = false
 	idle := func() bool { return c.runUntil(c.now+int64(bound), func() bool { return c.Records().RequestRev == 0 }) }
 	if !idle() {
 		c.judge.fail("recovery: a request never finished: %s", c.unsettled())
@@ -205,11 +210,15 @@ func (t *twin) switchBack(bound time.Duration) {
 	}
 	ahead := !begins(t.log, c.volume.log)
 	if left := !c.follows() && !t.writes; t.split || (ahead && (left || !begins(c.volume.log, t.log))) {
-		t.writes, t.log, t.split = false, slices.Clone(c.volume.log), false // the other site gets a new copy of the storage
+		// the other site gets a new copy of the storage
+		t.writes = false
+		t.log = slices.Clone(c.volume.log)
+		t.split = false
 	}
 	if !c.follows() && mix(c.opt.Seed)%3 == 0 {
 		t.turn(true, false)
-		if c.Settle(bound); c.Primary() != "" {
+		c.Settle(bound)
+		if c.Primary() != "" {
 			_ = doFollowCluster(c, []string{""})
 			idle()
 			_ = t.do("promote")
@@ -302,7 +311,8 @@ func (j *judge) twinCheck() {
 // allows. It runs whenever the records change.
 func (j *judge) twinStored(r *ha.Cluster) {
 	was := j.following
-	if j.following = r; was == nil || (was.FollowingRev == 0) == (r.FollowingRev == 0) {
+	j.following = r
+	if was == nil || (was.FollowingRev == 0) == (r.FollowingRev == 0) {
 		return
 	}
 	if r.FollowingRev != 0 {

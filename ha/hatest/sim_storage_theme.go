@@ -17,7 +17,14 @@ func storageOptions(o Options, seed uint64) Options {
 		Arbitration: ha.ArbitrationStorage, TTL: s.TTL, PromoteLimit: s.PromoteLimit, RestartLimit: s.RestartLimit, HangLimit: s.HangLimit,
 		SwitchoverLimit: s.SwitchoverLimit, RejoinAfter: s.RejoinAfter, FailoverLimit: s.FailoverLimit, FailoverWindow: s.FailoverWindow,
 	}
-	o.Storage, o.Empty, o.Late, o.NoWatchdog, o.Device, o.DeviceRequired, o.Fencer, o.Tags = true, false, 0, false, false, false, false, nil
+	o.Storage = true
+	o.Empty = false
+	o.Late = 0
+	o.NoWatchdog = false
+	o.Device = false
+	o.DeviceRequired = false
+	o.Fencer = false
+	o.Tags = nil
 	if d.oneIn(3) {
 		o.Tags = map[ha.MemberID]ha.Tags{"m2": {Priority: d.below(3)}, "m3": {NeverPromote: d.oneIn(3)}}
 	}

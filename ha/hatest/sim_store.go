@@ -103,24 +103,28 @@ func (s *store) serve(m *member, a *ha.Action) answer {
 	}
 	switch a.Kind {
 	case ha.ActLease:
-		if out.lease, out.err = s.tree.Grant(a.TTL, now); out.err == nil {
+		out.lease, out.err = s.tree.Grant(a.TTL, now)
+		if out.err == nil {
 			s.ttls[out.lease], s.ends[out.lease] = a.TTL, now+a.TTL
 		}
 	case ha.ActRenew:
-		if out.err = s.tree.KeepAlive(a.Lease, now); out.err == nil {
+		out.err = s.tree.KeepAlive(a.Lease, now)
+		if out.err == nil {
 			s.ends[a.Lease] = now + s.ttls[a.Lease]
 		}
 	case ha.ActRevoke:
 		s.tree.Revoke(a.Lease)
 	case ha.ActLoad, ha.ActConfirm:
-		if out.cluster = s.records(); a.Kind == ha.ActConfirm {
+		out.cluster = s.records()
+		if a.Kind == ha.ActConfirm {
 			out.revision = out.cluster.Revision
 		}
 		s.c.judge.read(m)
 	default:
 		s.c.judge.before(&a.Txn)
 		was := s.records()
-		if out.revision, out.err = s.tree.Commit(a.Txn, now); out.err == nil {
+		out.revision, out.err = s.tree.Commit(a.Txn, now)
+		if out.err == nil {
 			s.c.judge.recorded(m, &a.Txn, was)
 		}
 	}
@@ -231,7 +235,8 @@ func (m *member) see(news *ha.Cluster) bool {
 	if old := m.view.Cluster; (old != nil && old.Revision >= news.Revision) || m.wentBack {
 		return false
 	}
-	if m.wentBack = news.WentBack(m.view.Cluster); m.wentBack {
+	m.wentBack = news.WentBack(m.view.Cluster)
+	if m.wentBack {
 		return true
 	}
 	m.view.Cluster = news

@@ -56,15 +56,21 @@ func (c *Cluster) replaceStore(with *kvtree.Backup) {
 // rows, and still treats two writable servers as a violation.
 func (j *judge) restored(r *ha.Cluster) {
 	term, holder := j.newest()
-	j.grant, j.grantRev, j.term = r.Grant, int64(r.GrantRev), r.Reign.Term
+	j.grant = r.Grant
+	j.grantRev = int64(r.GrantRev)
+	j.term = r.Reign.Term
 	j.topTerm = min(j.topTerm, j.term)
 	j.forgetWitnesses()
 	if m := r.Member(r.Grant.Holder); m != nil {
 		j.lease = int64(m.Lease)
 	}
 	j.lost = lostStoreJudge{recovery: r.RecoveryRev, backedUp: j.lost.backedUp, term: term, holder: holder, grantRev: j.grantRev}
-	j.groups.elected, j.groups.step, j.groups.id = r.Reign.Elected, r.Minority.Step, r.Minority.ID
-	j.storage.versions, j.storage.held, j.following = nil, false, nil
+	j.groups.elected = r.Reign.Elected
+	j.groups.step = r.Minority.Step
+	j.groups.id = r.Minority.ID
+	j.storage.versions = nil
+	j.storage.held = false
+	j.following = nil
 	j.ops = opsJudge{skewed: j.ops.skewed}
 	for _, m := range j.c.members {
 		m.db.term = min(m.db.term, j.term)
@@ -109,7 +115,8 @@ func (j *judge) refilled(r *ha.Cluster) {
 		return
 	}
 	j.groups.elected, j.storage.versions = r.Reign.Elected, nil // the saved records that refilled the store may be stale
-	if j.lost.recovery, j.lost.snapshot = r.RecoveryRev, false; r.GrantRev == 0 && j.holder != "" {
+	j.lost.recovery, j.lost.snapshot = r.RecoveryRev, false
+	if r.GrantRev == 0 && j.holder != "" {
 		j.excuseHolder(j.c.member(ha.MemberID(j.holder)), false)
 	}
 }
@@ -119,7 +126,8 @@ func (j *judge) refilled(r *ha.Cluster) {
 // the restore.
 func (j *judge) postpones(m *member) bool {
 	unaware := m.self.CanSave && (m.self.Saved == nil || m.self.Saved.Revision <= j.lost.backedUp)
-	if j.lost.unchecked = nil; j.lost.snapshot && unaware {
+	j.lost.unchecked = nil
+	if j.lost.snapshot && unaware {
 		j.lost.unchecked = m
 	}
 	return j.lost.unchecked != nil
@@ -149,7 +157,9 @@ func (m *member) startNewRun() bool {
 	m.suspect()
 	m.endManager()
 	m.boot()
-	m.machine.Reached, m.self.Saved, m.self.Continues = reached, latest, continues
+	m.machine.Reached = reached
+	m.self.Saved = latest
+	m.self.Continues = continues
 	m.saving, m.view.Leaving = latest, leaving
 	return true
 }

@@ -29,7 +29,9 @@ func tick(within time.Duration) time.Duration {
 
 // driveWatchdog executes a manager's watchdog action.
 func (m *member) driveWatchdog(a *ha.Action) {
-	c, how, run := m.c, m.fate(a.Kind), m.run
+	c := m.c
+	how := m.fate(a.Kind)
+	run := m.run
 	took := c.span(m.i, drawHook, // reuse drawHook; a new constant would change every seed's random numbers
 		20*time.Microsecond, 2*time.Millisecond)
 	limit := m.clock.real(m.clock.local(c.now).Add(a.Limit))

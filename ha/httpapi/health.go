@@ -144,7 +144,9 @@ func canonicalCheck(r *http.Request) *http.Request {
 		return r
 	}
 	r = r.Clone(r.Context())
-	r.URL.Path, r.URL.RawPath, r.RequestURI = path, "", path
+	r.URL.Path = path
+	r.URL.RawPath = ""
+	r.RequestURI = path
 	return r
 }
 

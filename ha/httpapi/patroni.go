@@ -158,7 +158,9 @@ func (h *Handler) getPatroniCluster(ctx context.Context) (any, error) {
 }
 
 func patroniMember(c *ha.ClusterStatus, m *ha.MemberReport, forChecks map[string]string) jsonObject {
-	s, leader, lag := &m.Status, c.Primary, m.Lag
+	s := &m.Status
+	leader := c.Primary
+	lag := m.Lag
 	sync := len(c.Rules) > 0 && !slices.ContainsFunc(c.Rules, func(r ha.SyncRule) bool { return !slices.Contains(r.Members, m.Name) })
 	if c.Term == 0 && c.Shadow != nil {
 		leader, sync = c.Shadow.Primary, c.Shadow.Sync.Has(m.Name)

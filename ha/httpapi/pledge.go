@@ -60,7 +60,9 @@ func (h *Handler) serveSignedPledge(w http.ResponseWriter, r *http.Request) erro
 	if len(words) != 4 || h.cfg.Node == nil {
 		return problem(CodeUnauthorized, "send the challenge, a nonce and the signature to a member's handler", "cannot verify the signed request")
 	}
-	challenge, nonce, signature := words[1], words[2], words[3]
+	challenge := words[1]
+	nonce := words[2]
+	signature := words[3]
 	body, err := httpkit.ReadBytes(w, r)
 	if err != nil {
 		return err

@@ -75,7 +75,8 @@ func asError(err error) *Error {
 		return problem(CodeStale, "request a new plan", "%v", err)
 	case errors.Is(err, dcs.ErrUnavailable), errors.Is(err, dcs.ErrClosed), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		e := problem(CodeUnavailable, "try again; if the error persists, check the store", "%v", err)
-		if e.Uncertain = ha.Uncertain(err); e.Uncertain {
+		e.Uncertain = ha.Uncertain(err)
+		if e.Uncertain {
 			e.Do = "check the cluster's status before you try again"
 		}
 		return e

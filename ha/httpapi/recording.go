@@ -62,7 +62,8 @@ func (r *recording) add(now time.Time, status *ha.ClusterStatus, only ha.MemberI
 	for i := range s.Members {
 		switch m := &s.Members[i]; only {
 		case "":
-			if sample.Members[m.Name] = s.sample(m); m.Name == s.Primary {
+			sample.Members[m.Name] = s.sample(m)
+			if m.Name == s.Primary {
 				s.position = m.Status.LSN
 			}
 		case m.Name:
@@ -163,7 +164,8 @@ func (s *snapshot) changesSince(old *snapshot) (events []ActivityEvent) {
 	for i := range s.Members {
 		m := &s.Members[i]
 		at := slices.IndexFunc(old.Members, func(o ha.MemberReport) bool { return o.Name == m.Name })
-		if add(at < 0, "%s has joined", m.Name); at < 0 || !m.Alive {
+		add(at < 0, "%s has joined", m.Name)
+		if at < 0 || !m.Alive {
 			continue // a missing manager is already reported by an alarm
 		}
 		was := &old.Members[at]

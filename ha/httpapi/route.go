@@ -56,7 +56,8 @@ func (h *Handler) serveRoute(w http.ResponseWriter, r *http.Request) {
 		}
 		report := h.routeReport(&s, &l)
 		version := fmt.Sprintf(`"%.8x"`, sha256.Sum256(fmt.Append(nil, report)))
-		if w.Header().Set("ETag", version); version != r.Header.Get("If-None-Match") {
+		w.Header().Set("ETag", version)
+		if version != r.Header.Get("If-None-Match") {
 			httpkit.WriteJSON(w, http.StatusOK, report)
 			return
 		}
@@ -67,7 +68,9 @@ func (h *Handler) serveRoute(w http.ResponseWriter, r *http.Request) {
 func (h *Handler) routeReport(s *member, l *limits) routing.Report {
 	latest := s.Latest
 	if s.Term > latest.Term { // the manager has not yet read its own new term from the store
-		latest.Term, latest.Holder, latest.Promoted = s.Term, s.Member, false
+		latest.Term = s.Term
+		latest.Holder = s.Member
+		latest.Promoted = false
 	}
 	// Unlike the /primary check, this report need not wait for the former primary, because clients
 	// follow the member with the highest term.

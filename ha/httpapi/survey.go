@@ -131,7 +131,8 @@ func (s *survey) run(end context.Context) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.problem = ""; err != nil {
+	s.problem = ""
+	if err != nil {
 		s.problem = err.Error()
 	} else {
 		for name := range s.known {

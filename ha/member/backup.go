@@ -92,7 +92,8 @@ func (c *Config) restore() (out ha.Restore, err error) {
 func (k *checker) restore() {
 	k.restoreFromRepository()
 	r, err := k.c.restore()
-	if k.add(err != nil, "setup.restore.time", "%v", err); len(r.Run) > 0 {
+	k.add(err != nil, "setup.restore.time", "%v", err)
+	if len(r.Run) > 0 {
 		k.add(r.Time.After(time.Now()), "setup.restore.time", "%q is in the future; omit the time to restore to the end of the archive", k.c.Setup.Restore.Time)
 		k.add(k.c.StandbyOf != nil, "setup.restore", "cannot be combined with standbyOf, because a standby cluster copies its database from its source")
 		k.add(k.c.Settings.Arbitration != ha.ArbitrationGrant, "setup.restore", "is not supported with settings.arbitration %v", k.c.Settings.Arbitration)

@@ -53,9 +53,11 @@ type backupState struct {
 
 func (m *Member) observeBackups() backupState {
 	b, local := backupState{config: m.Config()}, m.node.Status()
-	if b.responsible = b.config.BackupSchedule != "" && roleOf(local.State) == "primary"; b.responsible {
+	b.responsible = b.config.BackupSchedule != "" && roleOf(local.State) == "primary"
+	if b.responsible {
 		s, _ := m.node.Cluster() // empty until the store has been read
-		if b.system, b.takesWrites = s.SystemID, local.TakesWrites; s.Backups.Last != 0 {
+		b.system, b.takesWrites = s.SystemID, local.TakesWrites
+		if s.Backups.Last != 0 {
 			b.last = time.Unix(0, s.Backups.Last)
 		}
 	}
@@ -99,9 +101,13 @@ func (s backupScheduler) run(ctx context.Context) {
 		}
 		text := ""
 		if err := s.attempt(ctx, b.config); err == nil {
-			failed, taken.system, taken.last = nil, b.system, time.Now()
+			failed = nil
+			taken.system = b.system
+			taken.last = time.Now()
 		} else if ctx.Err() == nil {
-			failed, retryAt, text = b.config, time.Now().Add(backupRetryDelay), "the scheduled backup failed: "+alarmText(err)
+			failed = b.config
+			retryAt = time.Now().Add(backupRetryDelay)
+			text = "the scheduled backup failed: " + alarmText(err)
 			s.log.Error("the scheduled backup failed", zap.Error(err), zap.Duration("retryIn", backupRetryDelay))
 		}
 		s.warn(text)
@@ -153,7 +159,8 @@ func (m *Member) logged(task string, run func(out io.Writer) error, fields ...za
 	})
 	err = run(to)
 	_ = to.Close() // never fails
-	if reader.Wait(); err == nil {
+	reader.Wait()
+	if err == nil {
 		m.log.Info("finished the scheduled "+task, zap.Duration("took", time.Since(began).Round(time.Millisecond)))
 	}
 	return last, err

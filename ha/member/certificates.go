@@ -77,7 +77,10 @@ func (p *certificates) watch(ctx context.Context) {
 		c, up := p.config(), p.node.Status().Answers
 		failure, _ := p.renewalFailure.Load().(string)
 		if c != checked || up != wasUp || failure != reported || time.Since(checkedAt) >= interval {
-			checked, checkedAt, wasUp, reported = c, time.Now(), up, failure
+			checked = c
+			checkedAt = time.Now()
+			wasUp = up
+			reported = failure
 			found := certificateFiles(c)
 			if up {
 				found = append(found, servedCertificate(ctx, c.Address)...)
@@ -86,7 +89,8 @@ func (p *certificates) watch(ctx context.Context) {
 			expiring, expired := expiryWarnings(found, checkedAt, cmp.Or(time.Duration(c.CertificateWarning), notice))
 			p.node.Warn(ha.AlarmCertificateExpiring, cmp.Or(failure, expiring))
 			p.node.Warn(ha.AlarmCertificateExpired, expired)
-			if interval = certificateInterval; expiring != "" || expired != "" {
+			interval = certificateInterval
+			if expiring != "" || expired != "" {
 				interval = cause.Recheck
 			}
 		}

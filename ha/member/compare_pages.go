@@ -34,7 +34,8 @@ func (m *Member) beforeRejoin(store dcs.Store, first func(context.Context)) func
 	return func(ctx context.Context) {
 		first(ctx)
 		found, err := m.comparePages(ctx, store)
-		if m.pageDamage.Store(found); err != nil && ctx.Err() == nil {
+		m.pageDamage.Store(found)
+		if err != nil && ctx.Err() == nil {
 			m.log.Warn("cannot compare all sampled pages of the primary with the standbys' before the copy", zap.Error(err))
 		}
 	}

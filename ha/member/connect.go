@@ -165,7 +165,8 @@ func (c *Config) SQLClient(ctx context.Context, to DSN, args ...string) (*exec.C
 		return nil, err
 	}
 	if c.TLS.required() && to.RootCert == "" && !filepath.IsAbs(first(to.Addresses)) {
-		if to.RootCert = c.TLS.CA; c.Engine == OpenGauss {
+		to.RootCert = c.TLS.CA
+		if c.Engine == OpenGauss {
 			to.RootCert = c.trustedFile()
 		}
 	}

@@ -32,7 +32,8 @@ type readOnlyGuard struct {
 // update handles a measurement under the given Disk.ReadOnly. It returns the text of the alarm, or "" if there is enough space.
 func (g *readOnlyGuard) update(ctx context.Context, setting string, volumes []diskspace.Volume) string {
 	was := g.readOnly.Load()
-	if g.used = g.used || setting != ""; !g.used {
+	g.used = g.used || setting != ""
+	if !g.used {
 		return ""
 	}
 	threshold, _ := diskspace.ParseThreshold(cmp.Or(setting, off)) // validated with the configuration

@@ -119,7 +119,8 @@ func (w *durabilityWatch) run(ctx context.Context) {
 		}
 		status, known := w.node.Cluster()
 		if changed := known && status.Settings.Durability.K != w.last.K; changed || time.Since(settledAt) > time.Minute {
-			if settledAt = (time.Time{}); w.check(ctx) {
+			settledAt = (time.Time{})
+			if w.check(ctx) {
 				settledAt = time.Now()
 			}
 		}

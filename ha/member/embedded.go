@@ -43,7 +43,9 @@ func (c *Config) EmbeddedConfig() (control.Config, error) {
 		return control.Config{}, c.origin.problem("store", "the cluster uses an external etcd, not the embedded store")
 	}
 	cfg, err := c.embeddedPeers(&c.Store, "store")
-	cfg.Cluster, cfg.Name, cfg.Dir = c.Cluster, string(c.Name), c.storeDir()
+	cfg.Cluster = c.Cluster
+	cfg.Name = string(c.Name)
+	cfg.Dir = c.storeDir()
 	if e := c.Store.Embedded; e != nil {
 		cfg.Listen, cfg.ElectionTimeout = e.Listen, time.Duration(e.ElectionTimeout)
 	}

@@ -60,8 +60,13 @@ func newEngine(c *Config, log *zap.Logger, opts engineOptions) (Engine, error) {
 		if cfg.Env, err = readEnv[opengauss.Secret](c); err != nil {
 			return nil, err
 		}
-		cfg.Password, cfg.Logger, cfg.Restore = opengauss.Secret(password), log, restore
-		cfg.Parameters, cfg.Access, cfg.StartHook, cfg.RejoinHook = values.Parameters, values.Access, opts.startHook, opts.rejoinHook
+		cfg.Password = opengauss.Secret(password)
+		cfg.Logger = log
+		cfg.Restore = restore
+		cfg.Parameters = values.Parameters
+		cfg.Access = values.Access
+		cfg.StartHook = opts.startHook
+		cfg.RejoinHook = opts.rejoinHook
 		if ring := c.ring; ring != nil {
 			cfg.ChoosePassword = func(rejected opengauss.Secret) opengauss.Secret {
 				return opengauss.Secret(ring.Choose(string(rejected)))
@@ -86,8 +91,13 @@ func newEngine(c *Config, log *zap.Logger, opts engineOptions) (Engine, error) {
 	if cfg.Env, err = readEnv[postgres.Secret](c); err != nil {
 		return nil, err
 	}
-	cfg.Replication.Password, cfg.Logger, cfg.Restore = postgres.Secret(password), log, restore
-	cfg.Parameters, cfg.Access, cfg.StartHook, cfg.RejoinHook = values.Parameters, values.Access, opts.startHook, opts.rejoinHook
+	cfg.Replication.Password = postgres.Secret(password)
+	cfg.Logger = log
+	cfg.Restore = restore
+	cfg.Parameters = values.Parameters
+	cfg.Access = values.Access
+	cfg.StartHook = opts.startHook
+	cfg.RejoinHook = opts.rejoinHook
 	if ring := c.ring; ring != nil {
 		cfg.Replication.ChoosePassword = func(rejected postgres.Secret) postgres.Secret { return postgres.Secret(ring.Choose(string(rejected))) }
 	}
@@ -143,7 +153,8 @@ func (c *Config) opengauss() opengauss.Config {
 		cfg.Peers = append(cfg.Peers, opengauss.Peer{Member: p.Name, Host: host, Port: port})
 	}
 	const channels = 8 // maximum number of channels from a server to another cluster
-	if cfg.OtherCluster = c.Replication.OtherCluster; len(cfg.OtherCluster) == 0 && c.StandbyOf != nil && len(c.StandbyOf.Addresses) <= channels {
+	cfg.OtherCluster = c.Replication.OtherCluster
+	if len(cfg.OtherCluster) == 0 && c.StandbyOf != nil && len(c.StandbyOf.Addresses) <= channels {
 		cfg.OtherCluster = c.StandbyOf.Addresses
 	}
 	return cfg

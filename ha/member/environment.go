@@ -17,7 +17,8 @@ func readEnv[S ~string](c *Config) (map[string]S, error) {
 	env, k := map[string]S{}, &checker{c: c}
 	for name, source := range c.Server.Env {
 		value, err := source.Read()
-		if k.add(err != nil, "server.env."+name, "%v", err); err == nil {
+		k.add(err != nil, "server.env."+name, "%v", err)
+		if err == nil {
 			env[name] = S(value)
 		}
 	}

@@ -79,7 +79,10 @@ func Init(path string, o InitOptions) (Config, error) {
 	if err != nil {
 		for _, part := range parts(err) {
 			if p, ok := errors.AsType[*Problem](part); ok {
-				p.File, p.Line, p.Column = "", 0, 0 // the file has not been written
+				// the file has not been written
+				p.File = ""
+				p.Line = 0
+				p.Column = 0
 			}
 		}
 		return Config{}, err
@@ -88,7 +91,8 @@ func Init(path string, o InitOptions) (Config, error) {
 	if err == nil && as.User != nil && as.Name == "nobody" {
 		err = errors.New("the server's operating system user (postgres, or omm for openGauss) does not exist; install the database first")
 	}
-	if secrets.owner = as.Owner; err == nil {
+	secrets.owner = as.Owner
+	if err == nil {
 		err = secrets.provideAll(&c)
 	}
 	if err == nil {
@@ -197,7 +201,9 @@ func (o *InitOptions) text(peers []control.Peer, self control.Peer, secrets *sec
 			others = append(others, fmt.Sprintf("{name: %s, address: %s}", scalars(p.Name), address(p)))
 		}
 	}
-	gauss, clients, method := o.Engine == OpenGauss, "samenet", "scram-sha-256"
+	gauss := o.Engine == OpenGauss
+	clients := "samenet"
+	method := "scram-sha-256"
 	if gauss { // it closes the connection of a client that only samenet admits
 		clients, method = cmp.Or(ownSubnet(self.Host), clients), "sha256"
 	}

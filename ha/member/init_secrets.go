@@ -160,7 +160,8 @@ func InitSecrets(path string) (created []string, err error) {
 		path, err = filepath.Abs(path)
 	}
 	d := secretsBeside(path)
-	if d.owner = as.Owner; err == nil {
+	d.owner = as.Owner
+	if err == nil {
 		err = d.provideTLS(&c)
 	}
 	secret, _ := c.storeSecret(&c.Store, "store")

@@ -102,7 +102,8 @@ func writeProbe(c *Config, e Engine) (ha.Probe, bool) {
 	if p.Check == nil || c.Server.WriteProbe == ProbeOff || c.Settings.Arbitration != ha.ArbitrationGrant {
 		return ha.Probe{}, false
 	}
-	if p.Uses = ha.ProbeTriggers; c.Server.WriteProbe == ProbeTells {
+	p.Uses = ha.ProbeTriggers
+	if c.Server.WriteProbe == ProbeTells {
 		p.Uses = ha.ProbeVetoes
 	}
 	return p, true

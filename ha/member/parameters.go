@@ -174,7 +174,9 @@ func (k *checker) postgresParameters() {
 	defer cancel()
 	c := *k.c
 	if _, err := os.Stat(c.issuedFile()); err != nil && c.TLS.enabled() { // the manager creates it before the server needs it
-		c.TLS, c.Replication.Params, c.Replication.ClientCert = ClusterTLS{}, nil, ""
+		c.TLS = ClusterTLS{}
+		c.Replication.Params = nil
+		c.Replication.ClientCert = ""
 	}
 	cfg, values := c.postgres(), c.ServerValues()
 	cfg.Parameters, cfg.Access = values.Parameters, values.Access

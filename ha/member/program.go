@@ -132,7 +132,8 @@ func (t *notifier) work(idle chan struct{}) {
 	for {
 		t.mu.Lock()
 		next := t.next
-		if t.next = nil; next == nil {
+		t.next = nil
+		if next == nil {
 			t.running = false
 			t.mu.Unlock()
 			return

@@ -67,8 +67,11 @@ func (p setupReconciler) run(ctx context.Context) {
 		text := ""
 		if err := p.reconcile(ctx, c, server); err == nil {
 			delay = 0
-		} else if delay = min(max(2*delay, minReconcileDelay), maxReconcileDelay); ctx.Err() == nil {
-			retryAt, text = time.Now().Add(delay), "cannot apply setup.roles and setup.databases: "+alarmText(err)
+		} else {
+			delay = min(max(2*delay, minReconcileDelay), maxReconcileDelay)
+			if ctx.Err() == nil {
+				retryAt, text = time.Now().Add(delay), "cannot apply setup.roles and setup.databases: "+alarmText(err)
+			}
 		}
 		p.node.Warn(alarmSetupFailed, text)
 	}

@@ -81,7 +81,10 @@ func (r rehearsals) run(ctx context.Context) {
 			again, _ := found.Get(w.Code) // an empty text clears the warning
 			r.warn(w.Code, again.Text)
 		}
-		if previous, tried, due = found, peers, time.Now().Add(rehearsalRetry); found.IsZero() {
+		previous = found
+		tried = peers
+		due = time.Now().Add(rehearsalRetry)
+		if found.IsZero() {
 			due = time.Now().Add(rehearsalInterval)
 		}
 	}

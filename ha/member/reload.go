@@ -44,7 +44,9 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 	defer cancel()
 	defer context.AfterFunc(m.life, cancel)()
 	now := *m.Config()
-	next.Guard, next.OpenGauss, next.StoreLauncher = now.Guard, now.OpenGauss, now.StoreLauncher
+	next.Guard = now.Guard
+	next.OpenGauss = now.OpenGauss
+	next.StoreLauncher = now.StoreLauncher
 	next.SharedStorage, next.ring = now.SharedStorage, now.ring
 	m.logWarnings(next.Warnings())
 	var done Reloaded
@@ -120,7 +122,9 @@ func (c *Config) take(key string, next *Config) bool {
 	case section == "hooks":
 		c.Hooks = next.Hooks
 	case key == "log.level" || key == "log.file" || key == "log.server":
-		c.Log.Level, c.Log.File, c.Log.Server = next.Log.Level, next.Log.File, next.Log.Server
+		c.Log.Level = next.Log.Level
+		c.Log.File = next.Log.File
+		c.Log.Server = next.Log.Server
 	case section == "http":
 		c.HTTP = next.HTTP
 	case section == "tls":
@@ -142,7 +146,9 @@ func (c *Config) take(key string, next *Config) bool {
 	case key == "stopLimit":
 		c.StopLimit = next.StopLimit
 	case key == "setup.reconcile" || (next.Setup.Reconcile && isReconciled(key)):
-		c.Setup.Reconcile, c.Setup.Roles, c.Setup.Databases = next.Setup.Reconcile, next.Setup.Roles, next.Setup.Databases
+		c.Setup.Reconcile = next.Setup.Reconcile
+		c.Setup.Roles = next.Setup.Roles
+		c.Setup.Databases = next.Setup.Databases
 	default:
 		return false
 	}

@@ -34,7 +34,9 @@ const serverParameter = "server.parameters."
 func (c *Config) files() map[string]string {
 	all := map[string]string{"http.cert": c.HTTP.Cert, "http.key": c.HTTP.Key, "http.ca": c.HTTP.CA, "http.clientCA": c.HTTP.ClientCA}
 	for key, s := range c.stores() {
-		all[key+".tls.ca"], all[key+".tls.cert"], all[key+".tls.key"] = s.TLS.CA, s.TLS.Cert, s.TLS.Key
+		all[key+".tls.ca"] = s.TLS.CA
+		all[key+".tls.cert"] = s.TLS.Cert
+		all[key+".tls.key"] = s.TLS.Key
 	}
 	for key, s := range c.secrets() {
 		if c.Setup.Reconcile || !strings.HasPrefix(key, "setup.") {

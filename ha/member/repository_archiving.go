@@ -47,7 +47,9 @@ func (a *archiveScript) write(ctx context.Context, c *Config) error {
 		if err != nil {
 			return err
 		}
-		a.config, a.s3, a.text = c, s3, s.Tool().Script()
+		a.text = s.Tool().Script()
+		a.config = c
+		a.s3 = s3
 	}
 	file := c.localSetup().ScriptFile()
 	if old, err := os.ReadFile(file); err == nil && string(old) == a.text {
@@ -81,7 +83,8 @@ func (m *Member) keepArchiving(configured bool) {
 			}
 		}
 		if text := alarmText(err); text != logged && m.life.Err() == nil {
-			if logged = text; err != nil {
+			logged = text
+			if err != nil {
 				m.log.Warn("cannot set up the archiving of WAL; retrying", zap.Error(err))
 			}
 		}
@@ -95,7 +98,8 @@ func (m *Member) applyArchiving(c *Config) error {
 	ctx, cancel := context.WithTimeout(m.life, 10*time.Second) // the engine may be busy with a copy for hours
 	defer cancel()
 	waiting, err := m.parameters.SetParameters(ctx, m.Config().ownParameters())
-	if m.logPendingRestart(waiting); err != nil || c.hasRepository() {
+	m.logPendingRestart(waiting)
+	if err != nil || c.hasRepository() {
 		return err
 	}
 	return atomicfile.Remove(c.localSetup().ScriptFile()) // it has the credentials

@@ -83,7 +83,8 @@ func (a *openArchive) ensure(ctx context.Context) error {
 		if err == nil {
 			err = a.setup.Tool().Create(ctx, a.Name)
 		}
-		if a.exists = err == nil; err != nil {
+		a.exists = err == nil
+		if err != nil {
 			return inRepository(a.setup, err)
 		}
 	}

@@ -152,7 +152,10 @@ func (c *Config) openRepository(ctx context.Context, key string, r Repository, c
 	if err != nil {
 		return s, err
 	}
-	s.Cluster, s.User, s.Env, s.Superuser = cluster, local.account.User, local.env, local.dsn.User
+	s.Cluster = cluster
+	s.User = local.account.User
+	s.Env = local.env
+	s.Superuser = local.dsn.User
 	s.BinDir = local.bin
 	s.SocketDir, s.Port = splitAddress(local.dsn.Addresses[0])
 	s.Days, _ = backuprepo.ParseRetention(c.BackupRepository.Retention) // a restore needs none

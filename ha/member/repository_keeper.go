@@ -120,7 +120,8 @@ func (k *repositoryKeeper) cue() repositoryCue {
 func (k *repositoryKeeper) run(ctx context.Context) {
 	for failures := 0; ctx.Err() == nil; {
 		cue, began := k.cue(), time.Now()
-		if k.due = nil; cue.config.BackupRepository != k.duty.repository {
+		k.due = nil
+		if cue.config.BackupRepository != k.duty.repository {
 			return
 		}
 		err := k.round(ctx, cue)
@@ -137,7 +138,8 @@ func (k *repositoryKeeper) run(ctx context.Context) {
 		default:
 			// A backup that fails after hours must not run without a break.
 			delay, k.due = min(minRepositoryDelay<<min(failures, 10), max(catalogInterval/2, time.Since(began))), nil
-			if failures++; failures > 1 {
+			failures++
+			if failures > 1 {
 				k.m.node.Warn(alarmBackupFailed, fmt.Sprintf("%.500s", first(lines(err))))
 			}
 			k.m.log.Warn("cannot maintain the backups", zap.Error(err), zap.Duration("retryIn", delay))
@@ -167,7 +169,8 @@ func (k *repositoryKeeper) round(ctx context.Context, cue repositoryCue) error {
 	if k.unreadable && err == nil { // the backup that follows can take hours
 		k.m.node.Warn(alarmBackupFailed, "")
 	}
-	switch k.unreadable = err != nil; {
+	k.unreadable = err != nil
+	switch {
 	case err != nil:
 		return err
 	case k.duty.primary:
@@ -294,9 +297,11 @@ func (k *repositoryKeeper) verify(ctx context.Context, a *openArchive, results h
 	if err == nil || ctx.Err() != nil {
 		return
 	}
-	if k.m.log.Warn("the scheduled verification failed", zap.Error(err)); !errors.Is(err, ha.ErrFailed) { // that has its own alarm
+	k.m.log.Warn("the scheduled verification failed", zap.Error(err))
+	if !errors.Is(err, ha.ErrFailed) { // that has its own alarm
 		k.verifyAt = time.Now().Add(catalogInterval / 2 << min(k.verifyFailures, 8))
-		if k.verifyFailures++; k.verifyFailures > 1 {
+		k.verifyFailures++
+		if k.verifyFailures > 1 {
 			k.verifyErr = fmt.Errorf("the scheduled verification has no result: %w", err)
 		}
 	}

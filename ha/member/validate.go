@@ -373,7 +373,9 @@ func (k *checker) take(err error, keys map[string]string) {
 			if base, ok := keys[m[1]]; ok && m[1] != "" {
 				key, text = base, text[len(m[0]):]
 			} else if base, ok := keys[names[0]]; ok {
-				key, names, text = base, names[1:], text[len(m[0]):]
+				key = base
+				names = names[1:]
+				text = text[len(m[0]):]
 			} else {
 				names = nil
 			}

@@ -54,7 +54,8 @@ func (f *memberFile) parse() (Config, error) {
 // startPrevious starts a member with the text that an earlier manager of the same supervisor used.
 // The server may be running, and must not stay unmanaged because of a mistake in the file.
 func (f *memberFile) startPrevious(ctx, adoptCtx context.Context, cause error) (*Member, error) {
-	if f.text = f.supervisor.Recall(); len(f.text) == 0 {
+	f.text = f.supervisor.Recall()
+	if len(f.text) == 0 {
 		return nil, cause
 	}
 	cfg, err := f.parse()
@@ -115,7 +116,8 @@ func (f *memberFile) follow(ctx context.Context, m *Member, requests <-chan stru
 				return
 			}
 		case <-time.After(wait):
-			if wait = watchInterval; !m.Config().Watch || ctx.Err() != nil {
+			wait = watchInterval
+			if !m.Config().Watch || ctx.Err() != nil {
 				continue
 			}
 			now := f.seen.Now()
@@ -147,7 +149,8 @@ func (m *Member) leaveForRestart(ctx context.Context) (left bool, err error) {
 			return true, errors.Join(m.node.Close(ctx), m.clean())
 		}
 	}
-	if err = m.Leave(ctx); m.life.Err() != nil {
+	err = m.Leave(ctx)
+	if m.life.Err() != nil {
 		return true, err
 	}
 	if errors.Is(err, ha.ErrUnguarded) {

@@ -71,7 +71,8 @@ func announce(statuses <-chan ha.LocalStatus, leaving func() bool, to announcer,
 			case err = <-done:
 				running = false
 			case s, open := <-statuses:
-				if due = note(s, open) || due; value && !want {
+				due = note(s, open) || due
+				if value && !want {
 					cancel()
 				}
 			}
@@ -80,7 +81,9 @@ func announce(statuses <-chan ha.LocalStatus, leaving func() bool, to announcer,
 			failed(err)
 		}
 		cancel()
-		due, failing, withdrawn = due && known, err != nil, !value && err == nil
+		due = due && known
+		failing = err != nil
+		withdrawn = !value && err == nil
 	}
 }
 

@@ -88,7 +88,8 @@ type sample struct {
 func storeRequests(s *sample) (count uint64, sum float64, buckets map[float64]uint64) {
 	buckets = map[float64]uint64{}
 	for _, b := range s.counts.Store {
-		if count += b.N; b.UpTo != 0 {
+		count += b.N
+		if b.UpTo != 0 {
 			buckets[b.UpTo.Seconds()] = count
 		}
 	}

@@ -69,7 +69,8 @@ func (la *launcher) limitArchiving(server int, c *archiveCommands, now time.Dura
 		return
 	}
 	earlier := c.pids
-	if c.pids, c.checked = nil, now; la.archive.HasUnarchived() {
+	c.pids, c.checked = nil, now
+	if la.archive.HasUnarchived() {
 		c.pids, _ = postmaster.ScanChildren(server) // the stop has its own timeout
 	}
 	for _, pid := range c.pids {

@@ -32,7 +32,9 @@ func (w *archivingWatch) observe(o *ha.Observation, run func(func(context.Contex
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if up != w.upstream { // the first comparison is delayed, because a new primary is busy with reconnecting clients
-		w.upstream, w.text, w.next = up, "", time.Now().Add(archivesetup.Soon)
+		w.upstream = up
+		w.text = ""
+		w.next = time.Now().Add(archivesetup.Soon)
 	}
 	o.Warnings = o.Warnings.With(archivesetup.Alarm, w.text)
 	if up.Member == "" || w.running || time.Now().Before(w.next) {
@@ -43,14 +45,16 @@ func (w *archivingWatch) observe(o *ha.Observation, run func(func(context.Contex
 		text, err := compare(ctx, up)
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		if w.running = false; w.upstream != up {
+		w.running = false
+		if w.upstream != up {
 			return
 		}
 		w.next = time.Now().Add(archivesetup.Interval)
 		if err != nil {
 			return
 		}
-		if w.text = text; text != "" {
+		w.text = text
+		if text != "" {
 			w.next = time.Now().Add(archivesetup.Soon)
 		}
 	})
@@ -73,7 +77,8 @@ func (pc *peerClient) compareArchiving(ctx context.Context, up ha.Upstream) (str
 	peer := NewClient(cfg)
 	defer peer.Close()
 	theirs, err := peer.archiveSetup(ctx)
-	if pc.noteRefusal(up, cfg, err); err != nil {
+	pc.noteRefusal(up, cfg, err)
+	if err != nil {
 		return "", err
 	}
 	ours, err := pc.watch.archiveSetup(ctx)

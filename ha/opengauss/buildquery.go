@@ -51,7 +51,8 @@ func buildColumns() []column[BuildQuery] {
 		roleColumn("local_role", func(q *BuildQuery) *ha.Role { return &q.Role }),
 		intColumn("static_connections", func(q *BuildQuery) *int { return &q.Channels }),
 		{"db_state", func(q *BuildQuery, s string) error {
-			switch q.State = BuildState(s); q.State {
+			q.State = BuildState(s)
+			switch q.State {
 			case BuildFailed, BuildRunning, BuildCompleted:
 				return nil
 			}

@@ -102,7 +102,9 @@ func (rf *roleFinder) isWrongKind(up ha.Upstream, role ha.Role) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.address != up.Address {
-		k.address, k.asked, k.wrong = up.Address, time.Time{}, false
+		k.address = up.Address
+		k.asked = time.Time{}
+		k.wrong = false
 	}
 	if k.asking || time.Since(k.asked) < pause || rf.background.Err() != nil {
 		return k.wrong

@@ -146,7 +146,8 @@ var cascadeFlag = regexp.MustCompile(` *` + replconn.KeyIsCascade + `[ =]*\w*`) 
 
 // withCascadeFlag adds iscascade=true to a channel, or removes it.
 func withCascadeFlag(value string, flag bool) string {
-	if value = cascadeFlag.ReplaceAllString(value, ""); flag {
+	value = cascadeFlag.ReplaceAllString(value, "")
+	if flag {
 		value += " " + replconn.KeyIsCascade + "=true"
 	}
 	return value

@@ -143,7 +143,9 @@ func (s ClusterStatus) datanodes(b *strings.Builder) {
 	name := widest(list, 0, func(d Datanode) string { return d.Node })
 	ip := widest(list, 0, func(d Datanode) string { return d.IP })
 	path := widest(list, 0, func(d Datanode) string { return d.Path })
-	hasPort, perLine, inGroup := false, 1, map[int]int{}
+	hasPort := false
+	perLine := 1
+	inGroup := map[int]int{}
 	for _, d := range list {
 		hasPort = hasPort || d.Port > 0
 		inGroup[d.Group]++

@@ -296,7 +296,8 @@ func (p *clusterParser) node(w *words, az *string, id *int, name, ip *string) (e
 	if *id, err = w.number("node id"); err != nil {
 		return err
 	}
-	if *name = w.next(); *name == "" {
+	*name = w.next()
+	if *name == "" {
 		return errors.New("no node name")
 	}
 	if slices.Contains(p.header, "node_ip") {
@@ -318,7 +319,8 @@ func (p *clusterParser) manager(w words) (m Manager, err error) {
 	if len(w) > 1 && strings.HasPrefix(w[0], "/") {
 		m.Path = w.next()
 	}
-	if m.State = strings.Join(w, " "); m.State == "" {
+	m.State = strings.Join(w, " ")
+	if m.State == "" {
 		return m, errors.New("no state")
 	}
 	return m, nil
@@ -346,7 +348,8 @@ func (p *clusterParser) datanode(w words) (d Datanode, err error) {
 	if len(w) > 0 && strings.HasPrefix(w[0], "/") {
 		d.Path = w.next()
 	}
-	switch d.Static = StaticRole(w.next()); d.Static {
+	d.Static = StaticRole(w.next())
+	switch d.Static {
 	case StaticPrimary, StaticStandby, StaticCascade, StaticDummy:
 	default:
 		return d, fmt.Errorf("static role %q: want P, S, C or R", string(d.Static))

@@ -115,7 +115,8 @@ func (in *instance) install() error {
 	in.programs = &programs{dataDir: in.cfg.DataDir, life: in.background}
 	add := func(field, home string) {
 		found, err := findInstalled(in.background, home, as, in.cfg.Release, in.log)
-		if in.programs.all = append(in.programs.all, found); err != nil {
+		in.programs.all = append(in.programs.all, found)
+		if err != nil {
 			v.add(field, "%w", err)
 		}
 	}
@@ -136,7 +137,9 @@ func (in *instance) connectTools() error {
 	if err != nil {
 		return err
 	}
-	in.own, in.client, in.watch = own, newClient(own), newClient(own)
+	in.own = own
+	in.client = newClient(own)
+	in.watch = newClient(own)
 	if in.tool, err = NewTool(ToolConfig{DataDir: in.cfg.DataDir, Run: in.programs.run, Release: in.programs.current().Release}); err != nil {
 		return err
 	}
@@ -147,7 +150,9 @@ func (in *instance) connectTools() error {
 // findUser determines the user that runs the server, and its variables.
 func (in *instance) findUser() (as Installation, err error) {
 	a, err := engine.FindAccount(in.cfg.OSUser, "openGauss", "omm", "nobody")
-	in.dir.UserName, as.User, in.dir.Owner = a.Name, a.User, a.Owner
+	in.dir.UserName = a.Name
+	as.User = a.User
+	in.dir.Owner = a.Owner
 	as.Env = append([]string{"HOME=" + a.HomeOr(in.cfg.RunDir)}, append(in.cfg.tlsVariables(), engine.Variables(in.cfg.Env)...)...)
 	in.restore = restore.Job{Restore: in.cfg.Restore, DataDir: in.cfg.DataDir, RunDir: in.cfg.RunDir, Account: a, Log: in.log, Format: walfile.OpenGauss}
 	in.archive = archive.Keeper{DataDir: in.cfg.DataDir, RunDir: in.cfg.RunDir, Account: a, Log: in.log, Settings: in.archiveSettings}

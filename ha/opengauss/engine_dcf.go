@@ -158,7 +158,9 @@ func (mo *monitor) observeLeader(ctx context.Context, o *ha.Observation) error {
 	case err != nil:
 		return err
 	case p.Info == nil: // started manually as a primary, so its writes hang
-		o.ProblemCode, o.Problem, o.Writable = cause.DCFUnusable, "DCF is not running in the server", false
+		o.ProblemCode = cause.DCFUnusable
+		o.Problem = "DCF is not running in the server"
+		o.Writable = false
 		return nil
 	}
 	o.Group = mo.managed.group(p.Info)

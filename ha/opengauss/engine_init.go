@@ -128,7 +128,8 @@ func (iz *initializer) fill(ctx context.Context) error {
 			err = fmt.Errorf("Config.Setup: %w", err)
 		}
 	}
-	if stop(); err != nil {
+	stop()
+	if err != nil {
 		return err
 	}
 	_, err = iz.managed.configure(ctx, duty{sync: guardNames})

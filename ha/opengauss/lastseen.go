@@ -43,7 +43,9 @@ func (l *lastSeen) phase(pid int) (answered, stopping bool) {
 func (l *lastSeen) keep(pid int, o ha.Observation) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.pid, l.obs, l.age = pid, o, monotime.Start()
+	l.pid = pid
+	l.obs = o
+	l.age = monotime.Start()
 }
 
 // recall copies the last observation of the server with this PID into o. It returns false if there

@@ -27,7 +27,8 @@ func (sk *slotKeeper) noteLogicalSlots(ctx context.Context, slots []Slot) {
 			found.names = append(found.names, s.Name)
 		}
 	}
-	if slices.Sort(found.names); len(found.names) > 0 {
+	slices.Sort(found.names)
+	if len(found.names) > 0 {
 		value, err := sk.client.Setting(ctx, "enable_slot_log")
 		if err != nil {
 			return // Observe reports a server that does not answer

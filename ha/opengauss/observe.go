@@ -36,7 +36,9 @@ func (mo *monitor) observeNow(ctx context.Context) (o ha.Observation, err error)
 func (mo *monitor) observe(ctx context.Context) (o ha.Observation, err error) {
 	defer mo.restore.Report(&o, mo.managed.parameters())
 	state, derr := mo.dir.State()
-	o.Data, o.Admits, o.Copy = state, mo.managed.admits(), mo.copied.Progress()
+	o.Data = state
+	o.Admits = mo.managed.admits()
+	o.Copy = mo.copied.Progress()
 	srv, err := mo.procs.Find()
 	if err != nil {
 		return ha.Observation{}, mo.failed("observe", err)
@@ -110,7 +112,10 @@ func (mo *monitor) observeServer(ctx context.Context, pid int, o *ha.Observation
 	if err != nil {
 		return err
 	}
-	o.Answers, o.Role, o.SystemID, o.Timeline = true, s.Role, id, uint32(p.Term)
+	o.Answers = true
+	o.Role = s.Role
+	o.SystemID = id
+	o.Timeline = uint32(p.Term)
 	mo.managed.observeRestart(ctx, pid, s.Role != ha.RolePrimary && s.Role != ha.RoleNormal, o)
 	if s.Role == ha.RolePrimary || s.Role == ha.RoleNormal {
 		if p.Term == 0 {
@@ -169,7 +174,9 @@ func (mo *monitor) observePrimary(ctx context.Context, o *ha.Observation) (err e
 	}
 	o.Sync, err = syncInForce(values[0], values[1], values[2], values[3])
 	if err != nil {
-		o.ProblemCode, o.Problem, o.NeedsSetUp = cause.SettingUnreadable, err.Error(), true
+		o.Problem = err.Error()
+		o.ProblemCode = cause.SettingUnreadable
+		o.NeedsSetUp = true
 	}
 	if clash := nameClash(senders, o.Sync); clash != "" {
 		mo.managed.assumed.gap.Suspect(clash)
@@ -249,7 +256,8 @@ func (mo *monitor) observeStandby(ctx context.Context, s HAState, p Position, o 
 	if s.NeedsBuild() {
 		o.ProblemCode, o.Problem = cause.NeedsBuild, "needs a build: "+string(s.Detail)
 	}
-	if o.Untaken = s.Role == ha.RoleMainStandby || mo.managed.restart.ofOtherTool(); o.Untaken {
+	o.Untaken = s.Role == ha.RoleMainStandby || mo.managed.restart.ofOtherTool()
+	if o.Untaken {
 		o.Unfit = "another tool set it up as a member of a disaster recovery standby cluster"
 	}
 	if mo.cfg.DCF {

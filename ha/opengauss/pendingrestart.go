@@ -60,7 +60,11 @@ func (mc *managedConfig) pendingRestart(ctx context.Context, pid int) ([]string,
 	}
 	next := c.Effective()
 	maps.Copy(next, own)
-	k.pid, k.files, k.own, k.names, k.err = pid, files, own, waiting(next, all[0]), broken
+	k.names = waiting(next, all[0])
+	k.pid = pid
+	k.files = files
+	k.own = own
+	k.err = broken
 	k.locks = locksOf(next, all[0])
 	mode, _ := gsconf.StandbyMode(c)
 	k.theirs = mode != ""
@@ -124,7 +128,9 @@ func paramOf(row Row) conf.Param {
 	case "integer", "int64":
 		p.Kind = conf.KindInt
 	case "real":
-		p.Kind, p.Min, p.Max = conf.KindReal, -math.MaxFloat64, math.MaxFloat64
+		p.Kind = conf.KindReal
+		p.Min = -math.MaxFloat64
+		p.Max = math.MaxFloat64
 	}
 	for u := conf.UnitKB; u <= conf.UnitSecond; u++ {
 		if u.String() == row.Field("unit") {

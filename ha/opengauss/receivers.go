@@ -82,7 +82,8 @@ func (mo *monitor) watchStream(pid int, o *ha.Observation) {
 		ID: tid, Gone: func(ctx context.Context) error { return postmaster.WaitThreadGone(ctx, pid, tid) },
 		Before: mo.silenceBefore,
 	}, time.Now(), 0)
-	if o.Watched = watched; alarmed {
+	o.Watched = watched
+	if alarmed {
 		o.Alarm = 1
 	}
 }

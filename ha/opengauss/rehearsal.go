@@ -64,7 +64,8 @@ func (e *Engine) rehearsePeers(ctx context.Context, peers []ha.Upstream) []error
 	var attempts sync.WaitGroup
 	failures, passed := make([]error, len(peers)), map[ha.Upstream]time.Time{}
 	for i, peer := range peers {
-		if passed[peer] = r.passed[peer]; time.Since(passed[peer]) > valid {
+		passed[peer] = r.passed[peer]
+		if time.Since(passed[peer]) > valid {
 			passed[peer] = time.Now()
 			attempts.Go(func() { failures[i] = e.rehearsePeer(ctx, peer) })
 		}

@@ -49,11 +49,13 @@ func (mc *managedConfig) planParameters(ctx context.Context, next map[string]str
 	if err := mc.editParameters(f, next, written); err != nil {
 		return c, err
 	}
-	if c.values = gsconf.ChangedValues(old, f); len(c.values) == 0 {
+	c.values = gsconf.ChangedValues(old, f)
+	if len(c.values) == 0 {
 		return c, nil
 	}
 	fault, err := mc.parseFault(ctx, mc.programs.current(), f)
-	if c.parsed = err == nil && fault == ""; fault == "" {
+	c.parsed = err == nil && fault == ""
+	if fault == "" {
 		return c, ctx.Err()
 	}
 	// A fault that the file already has must not block an unrelated change.

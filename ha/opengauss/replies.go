@@ -47,7 +47,9 @@ func (r *replies) update(senders []Downstream, receivers []ha.Receiver, received
 	if r.of == nil {
 		r.clock = monotime.Start()
 	}
-	asked, now, unsupported := r.clock.Since(), map[Channel]reply{}, false
+	asked := r.clock.Since()
+	now := map[Channel]reply{}
+	unsupported := false
 	silent := map[ha.MemberID]time.Duration{}
 	for _, s := range senders {
 		if s.State != SenderStreaming {

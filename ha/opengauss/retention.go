@@ -189,7 +189,9 @@ func (sk *slotKeeper) retentionWarning(ctx context.Context, end ha.LSN, normal h
 	if err != nil {
 		return "", err
 	}
-	own, cross, expected := channelsInFile(f, ownChannel), channelsInFile(f, crossPrefix), 0
+	own := channelsInFile(f, ownChannel)
+	cross := channelsInFile(f, crossPrefix)
+	expected := 0
 	for _, value := range slices.Concat(own[:], cross[:]) {
 		if c, ok := replconn.ParseServer(value).Effective(); ok && !c.IsCascade {
 			expected++

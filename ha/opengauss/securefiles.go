@@ -162,7 +162,8 @@ func (s *sentFiles) begin(head []byte) error {
 	if err != nil {
 		return fmt.Errorf("%w: size %q of %q: want an octal number", ErrFormat, digits, raw)
 	}
-	if s.total += int(size); s.total > maxSent {
+	s.total += int(size)
+	if s.total > maxSent {
 		return fmt.Errorf("%w: more than %d bytes of secure files", ErrFormat, maxSent)
 	}
 	const block = 512

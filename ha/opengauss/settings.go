@@ -73,7 +73,9 @@ func (mc *managedConfig) settings(d duty) (map[string]string, error) {
 		"application_name": mc.applicationName(d.upstream), "hot_standby": "on", "wal_receiver_timeout": silence(d.upstream),
 	})
 	if !mc.cfg.DCF {
-		s["synchronous_standby_names"], s["most_available_sync"], s["synchronous_commit"] = d.sync, "off", "on"
+		s["synchronous_standby_names"] = d.sync
+		s["most_available_sync"] = "off"
+		s["synchronous_commit"] = "on"
 		s["enable_stream_replication"] = "on" // if this is off, commits never wait for standbys
 	}
 	// Each member has its own settings, which configuration sync from the primary would overwrite.

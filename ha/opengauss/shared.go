@@ -171,7 +171,8 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 	}
 	if srv.PID != 0 {
 		s, spoke, err := e.ask(ctx)
-		if o.Answers = spoke; err == nil {
+		o.Answers = spoke
+		if err == nil {
 			o.Role, o.Writable = s.Role, s.Role == ha.RolePrimary && s.State == StateNormal
 			o.Streaming = s.Role == ha.RoleStandby && s.State == StateNormal // it reads the primary's pages, so it is never behind
 		}
@@ -180,7 +181,8 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 			note("cannot determine the WAL position", e.observeLog(ctx, &o))
 		}
 	}
-	if o.Problem = strings.Join(problems, "; "); o.Problem != "" {
+	o.Problem = strings.Join(problems, "; ")
+	if o.Problem != "" {
 		o.ProblemCode = cause.StorageServices
 	}
 	return o, nil
@@ -220,7 +222,9 @@ func (e *SharedEngine) observeLog(ctx context.Context, o *ha.Observation) error 
 	if err != nil {
 		return err
 	}
-	o.Timeline, o.LSN, o.Applied = uint32(p.Term), max(p.Received, p.Applied), p.Applied
+	o.Timeline = uint32(p.Term)
+	o.LSN = max(p.Received, p.Applied)
+	o.Applied = p.Applied
 	if o.Role == ha.RolePrimary {
 		o.LSN, err = e.db.watch.WritePosition(ctx)
 		return err

@@ -118,7 +118,8 @@ func (fc *fileCheck) observe(pid int, o *ha.Observation) {
 		}
 		fc.mu.Lock()
 		defer fc.mu.Unlock()
-		if fc.running, fc.next = false, time.Now().Add(retry); complete {
+		fc.running, fc.next = false, time.Now().Add(retry)
+		if complete {
 			fc.next = time.Now().Add(interval)
 		}
 	})

@@ -100,7 +100,8 @@ func (u *catalogUpgrade) describe(ctx context.Context, s *gausscatalog.State) (e
 			return err
 		}
 		r := gausscatalog.Release{Build: buildOf(banner), Catalog: in.catalog(ctx)}
-		if s.Installed = append(s.Installed, r); isNext {
+		s.Installed = append(s.Installed, r)
+		if isNext {
 			s.Next = r
 		}
 	}
@@ -117,7 +118,9 @@ func (u *catalogUpgrade) check(ctx context.Context, span gausscatalog.Span, s *g
 	if err != nil {
 		return err
 	}
-	primary, old, next := row[0].Value == "f", u.with(span.From), u.with(span.To)
+	primary := row[0].Value == "f"
+	old := u.with(span.From)
+	next := u.with(span.To)
 	if primary {
 		s.Outdated, err = u.server.Outdated(ctx, span, old.Home)
 	}
@@ -141,7 +144,8 @@ func (u *catalogUpgrade) check(ctx context.Context, span gausscatalog.Span, s *g
 	}
 	scripts, err := gausscatalog.Load(next.Home, span)
 	if err == nil {
-		if s.Scripts = scripts.Digest(); primary {
+		s.Scripts = scripts.Digest()
+		if primary {
 			s.Notes, err = u.server.Risks(ctx)
 			err = errors.Join(err, u.server.CheckObjects(ctx, scripts))
 		}

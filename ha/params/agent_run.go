@@ -48,7 +48,8 @@ func (a *Agent) watch(ctx context.Context, m Manager) {
 			return
 		case <-again:
 		case u, open := <-updates:
-			if last = u; !open {
+			last = u
+			if !open {
 				<-ctx.Done()
 				return
 			}
@@ -127,10 +128,12 @@ func (a *Agent) step(ctx context.Context, m Manager, s dcs.Snapshot) error {
 func (a *Agent) apply(ctx context.Context, record Record) {
 	want := record.setFor(a.cfg.Member)
 	due := a.failure == "" || record.Version != a.state.Record.Version || (!a.retryAt.IsZero() && !time.Now().Before(a.retryAt))
-	if a.state.Record = record; !due {
+	a.state.Record = record
+	if !due {
 		return
 	}
-	if a.failure, a.rejected = "", false; want.Equal(a.state.Applied) {
+	a.failure, a.rejected = "", false
+	if want.Equal(a.state.Applied) {
 		return
 	}
 	// The member may have been down when the change was proposed, so the values are validated again.
@@ -176,7 +179,8 @@ func (a *Agent) publish(ctx context.Context, s dcs.Snapshot, recordRev dcs.Revis
 		return err
 	}
 	if o.Answers && !o.Repeated && !o.PendingRestart {
-		if a.state.Proven = a.state.Applied.Parameters; trying && a.failure == "" {
+		a.state.Proven = a.state.Applied.Parameters
+		if trying && a.failure == "" {
 			return replace(ctx, a.cfg.Store, a.keys.record(), recordRev, record.afterTrial(""), 0)
 		}
 	}

@@ -67,7 +67,8 @@ func (e *Editor) await(ctx context.Context, what string, missing func(*view) []h
 	for {
 		switch v, err := e.load(ctx); {
 		case err == nil:
-			if last, who = v, join(missing(&v)); who == "" {
+			last, who = v, join(missing(&v))
+			if who == "" {
 				return v, nil
 			}
 		case !errors.Is(err, dcs.ErrUnavailable):
@@ -197,7 +198,8 @@ func (e *Editor) Apply(ctx context.Context, p Plan, restarting func(ha.MemberID)
 	result := Result{Change: stored.lastChange().ID}
 	for {
 		v, err := e.settle(ctx, &stored)
-		if result.Pending, result.Trial = v.status.RestartOrder(), ""; v.record.Trial != nil {
+		result.Pending, result.Trial = v.status.RestartOrder(), ""
+		if v.record.Trial != nil {
 			result.Trial = v.record.Trial.Member
 			result.Pending = []ha.MemberID{result.Trial}
 		}
@@ -245,7 +247,8 @@ func (e *Editor) commit(ctx context.Context, p *Plan) (Record, error) {
 		}
 		next.Current = *p.Meanwhile
 	}
-	if err = dcs.ErrConflict; v.record.Version == p.Version {
+	err = dcs.ErrConflict
+	if v.record.Version == p.Version {
 		err = replace(ctx, e.store, e.keys.record(), v.rev, next, 0)
 	}
 	if errors.Is(err, dcs.ErrConflict) {

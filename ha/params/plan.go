@@ -79,10 +79,12 @@ func join(members []ha.MemberID) string {
 
 // complete fills in the rest of a plan from the members' reviews. It is pure.
 func (p *Plan) complete(r *Record, s *ha.ClusterStatus) {
-	if p.Refused = p.objections(s); p.Refused != "" {
+	p.Refused = p.objections(s)
+	if p.Refused != "" {
 		return
 	}
-	if p.Diff = Diff(r.Current, p.After); len(p.Diff) == 0 {
+	p.Diff = Diff(r.Current, p.After)
+	if len(p.Diff) == 0 {
 		p.Diff = Diff(r.Latest(), p.After) // the request withdraws a trial
 	}
 	p.First = p.chooseFirst(s)
@@ -203,7 +205,9 @@ func (p *Plan) restartOrder(r *Record, s *ha.ClusterStatus) []ha.MemberID {
 			}
 		}
 		if name == p.First && m.PendingRestart {
-			order, m.PendingRestart, m.Capacity = append(order, name), false, raised
+			order = append(order, name)
+			m.PendingRestart = false
+			m.Capacity = raised
 		}
 	}
 	return append(order, after.RestartOrder()...)

@@ -75,7 +75,8 @@ func (r *Record) lastChange() Change {
 // once. The version is at least the time of the change, so that a change made in an empty store wins
 // over the record that an absent member has saved.
 func (r Record) withChange(c Change, first ha.MemberID) Record {
-	if c.ID, c.Before = r.lastChange().ID+1, r.Latest(); !c.Before.Equal(c.After) {
+	c.ID, c.Before = r.lastChange().ID+1, r.Latest()
+	if !c.Before.Equal(c.After) {
 		r.Changes = append(slices.Clone(r.Changes[max(0, len(r.Changes)+1-ha.KeptChanges):]), c)
 	}
 	r.Version, r.Trial = max(r.Version+1, c.Time.UnixMilli()), &Trial{Member: first, Set: c.After}
@@ -107,7 +108,8 @@ func (r *Record) withFailure(failure string) []Change {
 		if len(kept) == len(keys) {
 			continue
 		}
-		if changes[i].Failure, marked = failure, true; len(kept) > 0 {
+		changes[i].Failure, marked = failure, true
+		if len(kept) > 0 {
 			changes[i].Failure += "; this does not affect " + strings.Join(kept, ", ")
 		}
 		lost = slices.DeleteFunc(lost, func(key string) bool { return slices.Contains(keys, key) })

@@ -30,7 +30,9 @@ func parseRule(line string) (rule, bool) {
 	}
 	r, rest := rule{kind: f[0], databases: f[1], users: f[2]}, f[3:]
 	if r.kind != "local" && len(rest) > 1 {
-		r.address, r.network, rest = rest[0], network(rest[0], rest[1]), rest[1:]
+		r.address = rest[0]
+		r.network = network(rest[0], rest[1])
+		rest = rest[1:]
 		if net.ParseIP(rest[0]) != nil {
 			rest = rest[1:]
 		}
@@ -88,7 +90,8 @@ func (c *converter) access(file string) {
 	}
 	networks := &c.Config.Replication.Networks
 	slices.Sort(*networks)
-	if *networks = slices.Compact(*networks); len(*networks) == 0 {
+	*networks = slices.Compact(*networks)
+	if len(*networks) == 0 {
 		c.note(hbaKey, "no rule names a network for replication; set replication.networks unless all members are in one subnet")
 	}
 	if !slices.Contains([]string{"peer", "ident", "trust"}, login) {

@@ -71,7 +71,9 @@ func Convert(s Source, o Options) (*Result, error) {
 	}
 	c := &converter{Result: Result{path: cmp.Or(o.Path, member.DefaultFile), secrets: map[string]*string{}}}
 	c.combine(local, dynamic)
-	c.Config.Cluster, c.Config.Name, c.Config.Shadow = cmp.Or(o.Cluster, c.name("scope", false)), ha.MemberID(c.name("name", true)), true
+	c.Config.Cluster = cmp.Or(o.Cluster, c.name("scope", false))
+	c.Config.Name = ha.MemberID(c.name("name", true))
+	c.Config.Shadow = true
 	c.server()
 	c.access(s.HBA)
 	c.store(o.Store, o.Prefix)
@@ -247,7 +249,8 @@ func withPort(address, otherwise string) (host, port string) {
 
 func (c *converter) store(chosen *member.Store, prefix string) {
 	s := &c.Config.Store
-	if s.Prefix = prefix; chosen != nil {
+	s.Prefix = prefix
+	if chosen != nil {
 		*s = *chosen
 		s.Prefix = cmp.Or(prefix, s.Prefix)
 		for _, kind := range strings.Fields("etcd etcd3 consul zookeeper exhibitor raft") {
@@ -278,7 +281,8 @@ func (c *converter) store(chosen *member.Store, prefix string) {
 	case 1:
 		c.note(kind+"hosts", "only one etcd server is named, and gausskit does not discover the others: list them all in store.endpoints")
 	}
-	if s.User, s.Password = c.text(kind+"username"), c.secret("etcd-password", c.text(kind+"password")); s.User != "" {
+	s.User, s.Password = c.text(kind+"username"), c.secret("etcd-password", c.text(kind+"password"))
+	if s.User != "" {
 		c.note(kind+"username", "grant this etcd user read and write access to the prefix %s/%s/", cmp.Or(prefix, member.DefaultPrefix), c.Config.Cluster)
 	}
 	if protocol == "https" {
@@ -308,7 +312,8 @@ func (c *converter) settings() {
 		}
 		return
 	}
-	if s.Durability.K = int(max(count, 1)); !strict {
+	s.Durability.K = int(max(count, 1))
+	if !strict {
 		s.Durability.Degrade = degrade
 	} else if count > 1 {
 		c.note("synchronous_node_count", "commits block while fewer than %d standbys are available; Patroni would continue with one", count)
@@ -327,11 +332,14 @@ func (c *converter) tags() {
 	t, others := &c.Config.Tags, c.from.child("tags")
 	priority, syncPriority := c.number("tags.failover_priority", 1), c.number("tags.sync_priority", 1)
 	t.NeverPromote, t.Priority = c.excluded("nofailover", priority), int(max(priority, 1)-1)
-	if t.NeverSync = c.excluded("nosync", syncPriority); syncPriority > 1 {
+	t.NeverSync = c.excluded("nosync", syncPriority)
+	if syncPriority > 1 {
 		c.note("tags.sync_priority", "synchronous standbys have no priorities: a commit waits for those that confirm it first")
 	}
 	if parent := others["replicatefrom"]; parent != nil && parent != "" {
-		t.Cascade, t.Parent, t.Promotable = true, ha.MemberID(c.name("tags.replicatefrom", true)), !t.NeverPromote
+		t.Parent = ha.MemberID(c.name("tags.replicatefrom", true))
+		t.Cascade = true
+		t.Promotable = !t.NeverPromote
 	}
 	if c.flag("tags.clonefrom") {
 		c.note("tags.clonefrom", "new members copy the primary, unless server.copy names another source")
@@ -363,11 +371,13 @@ func (c *converter) http() {
 	if name, _ := withPort(c.text("restapi.connect_address"), ""); strings.Contains(name, ".") && net.ParseIP(name) == nil {
 		h.Hosts = []string{name}
 	}
-	if h.Cert = c.text("restapi.certfile"); h.Cert != "" {
+	h.Cert = c.text("restapi.certfile")
+	if h.Cert != "" {
 		h.Key, h.CA = cmp.Or(c.text("restapi.keyfile"), h.Cert), c.text("restapi.cafile")
 	}
 	verify := c.text("restapi.verify_client")
-	if h.OpenRead = verify != "required"; verify != "" && verify != "none" {
+	h.OpenRead = verify != "required"
+	if verify != "" && verify != "none" {
 		c.note("restapi.verify_client", "set http.clientCA, and list each client's certificate in http.clients; health checks need no certificate")
 	}
 }

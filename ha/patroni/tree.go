@@ -65,7 +65,8 @@ func withoutJSONEscapes(text string) []byte {
 // valueOf expands aliases and merge keys. The budget limits the expansion, so that circular aliases
 // cannot cause endless recursion.
 func valueOf(n *yaml.Node, budget *int) any {
-	switch *budget--; {
+	*budget--
+	switch {
 	case *budget < 0:
 		return nil
 	case n.Kind == yaml.AliasNode:

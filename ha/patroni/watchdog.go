@@ -41,7 +41,9 @@ func writableBy(file, dir string) bool {
 	if err != nil {
 		return false
 	}
-	owner, user, permission := atomicfile.OwnerOf(f), atomicfile.OwnerOf(d), os.FileMode(0o002)
+	owner := atomicfile.OwnerOf(f)
+	user := atomicfile.OwnerOf(d)
+	permission := os.FileMode(0o002)
 	switch {
 	case owner.UID == user.UID:
 		permission = 0o200

@@ -97,7 +97,10 @@ func (w *roleCheck) due(pid int, every time.Duration) (first, due bool) {
 	w.Lock()
 	defer w.Unlock()
 	if w.pid != pid {
-		w.pid, w.at, w.valid, w.busy = pid, time.Time{}, false, false
+		w.pid = pid
+		w.at = time.Time{}
+		w.valid = false
+		w.busy = false
 	}
 	if w.busy || time.Since(w.at) < every || every == 0 && w.valid {
 		return false, false

@@ -89,7 +89,8 @@ func (p stopPreparation) run(ctx context.Context) (rounds []time.Duration, err e
 		if round <= short || levelled || time.Since(start)+next > p.budget {
 			return rounds, nil
 		}
-		if previous = wrote; waited {
+		previous = wrote
+		if waited {
 			previous = 0
 		}
 	}

@@ -72,7 +72,8 @@ func (mo *monitor) findOtherCollations(ctx context.Context, last collationMismat
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		// A database that is locked keeps its last result, and must not hide the results of the others.
 		_ = mo.local.sessions(ctx)(name, func(conn *pgx.Conn) error { return conn.QueryRow(ctx, indexCollationQuery).Scan(&text) })
-		if cancel(); text != "" {
+		cancel()
+		if text != "" {
 			found.indexed[name] = text
 		}
 	}

@@ -268,7 +268,9 @@ func assemble(cfg Config) *Engine {
 // setUp creates the shared parts without accessing the machine.
 func (in *instance) setUp(cfg Config) {
 	log := cfg.Logger.With(zap.String("member", string(cfg.Member)))
-	in.cfg, in.log, in.ops = cfg, log, postmaster.NewGate()
+	in.cfg = cfg
+	in.log = log
+	in.ops = postmaster.NewGate()
 	in.tasks.ctx, in.tasks.cancel = context.WithCancel(context.Background())
 	in.stream = postmaster.NewStream(in.tasks.ctx, &in.tasks.workers)
 

@@ -96,7 +96,9 @@ func (s *localServer) config(d route, application string) (*pgx.ConnConfig, erro
 	if err != nil {
 		return nil, err
 	}
-	cfg.Password, cfg.Fallbacks, cfg.ConnectTimeout = "", nil, 0
+	cfg.Password = ""
+	cfg.Fallbacks = nil
+	cfg.ConnectTimeout = 0
 	cfg.RuntimeParams = sessionSettings(application, s.programs.dataMajor(), true)
 	delete(cfg.RuntimeParams, "default_transaction_read_only")
 	cfg.AfterConnect, cfg.DialFunc = allowWrites, s.socket.Dial

@@ -27,7 +27,8 @@ func (cu *custodian) reportDoubts(ctx context.Context, o *ha.Observation) {
 		}
 	}
 	if !o.Running && m.Opened == 0 { // the next start writes the marker
-		if m.Opened = cu.openedAfter(ctx); m.Opened != 0 {
+		m.Opened = cu.openedAfter(ctx)
+		if m.Opened != 0 {
 			m.Doubts |= custody.Opened
 		}
 	}

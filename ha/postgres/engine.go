@@ -86,7 +86,9 @@ func New(cfg Config) (*Engine, error) {
 // findUser selects the account that runs the server.
 func (in *instance) findUser() error {
 	a, err := in.cfg.account()
-	in.dir.UserName, in.dir.User, in.dir.Owner = a.Name, a.User, a.Owner
+	in.dir.UserName = a.Name
+	in.dir.User = a.User
+	in.dir.Owner = a.Owner
 	in.programs.home = a.HomeOr(in.cfg.RunDir)
 	in.restore = restore.Job{Restore: in.cfg.Restore, DataDir: in.cfg.DataDir, RunDir: in.cfg.RunDir, Account: a, Log: in.log}
 	return err

@@ -73,7 +73,8 @@ func (s *spoiledCopies) note(unsafe []uint32, now time.Time) error {
 		return nil
 	}
 	const cause = "databases were moved, or created from a template that then changed"
-	if s.count++; s.count < attempts {
+	s.count++
+	if s.count < attempts {
 		return fmt.Errorf("the copy must be repeated, because %s, while it ran (OIDs %v)", cause, unsafe)
 	}
 	s.until = now.Add(firstPause << min(s.count-attempts, doublings))

@@ -66,7 +66,8 @@ func (cu *custodian) flush(ctx context.Context, timesOff int) {
 	f := &cu.flusher
 	f.Lock()
 	defer f.Unlock()
-	if f.running = false; err == nil && f.timesOff == timesOff {
+	f.running = false
+	if err == nil && f.timesOff == timesOff {
 		f.due = false
 		cu.log.Info("flushed the data that was written while fsync or full_page_writes was off")
 		_ = cu.gate.SetUnflushed(false) // if it stays, the next manager flushes again

@@ -125,7 +125,8 @@ func (iz *initializer) runInitdb(ctx context.Context, password string) error {
 	// initdb may take minutes on a busy machine, but it writes continuously.
 	made, stop := growth.Watch(ctx, iz.cfg.DataDir, initIdleTimeout, nil)
 	_, err := iz.programs.run(made, "initdb", nil, args...)
-	if stop(); err != nil {
+	stop()
+	if err != nil {
 		return err
 	}
 	if err := iz.conf.AdmitLocalBackups(); err != nil {

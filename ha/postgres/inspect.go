@@ -129,7 +129,8 @@ func (mo *monitor) readActivity(ctx context.Context, conn *pgx.Conn) (found engi
 	for _, s := range slots {
 		found.Slots = append(found.Slots, engine.SlotUse{Name: s.Name, Active: s.Active, Held: ha.Bytes(s.Held)})
 	}
-	if found.NormalWAL = ha.Bytes(normal); archives {
+	found.NormalWAL = ha.Bytes(normal)
+	if archives {
 		found.ArchiveStatus = mo.dir.Path("pg_wal/archive_status")
 	}
 	if archives && found.ArchiveFailing {

@@ -181,7 +181,8 @@ func (mo *monitor) checkAddress(srv server, o *ha.Observation) {
 	default:
 		return
 	}
-	if o.Problem, o.ProblemCode = why, cause.WrongAddress; o.Role == ha.RoleStandby {
+	o.Problem, o.ProblemCode = why, cause.WrongAddress
+	if o.Role == ha.RoleStandby {
 		o.Unfit, o.NeedsRestart = why, true
 	} else {
 		o.Problem += ", so clients cannot reach it; restart it"
@@ -281,7 +282,9 @@ func (mo *monitor) observeServer(ctx context.Context, srv server, o *ha.Observat
 	if err != nil {
 		return err
 	}
-	o.Answers, o.SystemID, o.Timeline = true, a.systemID, uint32(a.timeline)
+	o.Answers = true
+	o.SystemID = a.systemID
+	o.Timeline = uint32(a.timeline)
 	o.ServerProduct, o.ServerVersion = "PostgreSQL", a.version
 	o.PendingRestart, o.OtherManager = a.pendingRestart, othermanager.Of(a.managers...)
 	mo.reportLimits(ctx, srv, a, o)
@@ -327,7 +330,9 @@ func (mo *monitor) observeServer(ctx context.Context, srv server, o *ha.Observat
 	}
 	if a.conninfo != "" {
 		o.Upstream, _ = pgconf.SplitName(a.upstream)
-		o.Address, o.Streaming, o.Qualified = a.address, a.streaming, mo.managed.usesQualifiedName(a.conninfo, a.cluster)
+		o.Qualified = mo.managed.usesQualifiedName(a.conninfo, a.cluster)
+		o.Address = a.address
+		o.Streaming = a.streaming
 		o.Patience, _ = time.ParseDuration(cmp.Or(a.wantedTimeout, memberTimeout)) // 0 if it was changed by hand
 		if o.Streaming {
 			o.Silent = max(0, time.Duration(a.silent)*time.Microsecond)
@@ -336,7 +341,8 @@ func (mo *monitor) observeServer(ctx context.Context, srv server, o *ha.Observat
 			o.Silent -= a.unprobed(o.Silent)
 		}
 		if o.Address == "" { // another program wrote primary_conninfo
-			if o.Address, o.Alias, o.Problem = mo.foreignUpstream(a.conninfo, a.cluster); o.Problem != "" {
+			o.Address, o.Alias, o.Problem = mo.foreignUpstream(a.conninfo, a.cluster)
+			if o.Problem != "" {
 				o.ProblemCode = cause.SettingUnreadable
 			}
 		}
@@ -364,7 +370,9 @@ func (mo *monitor) foreignUpstream(conninfo, cluster string) (address string, al
 // queryServer runs the observation query on the persistent connection.
 func (mo *monitor) queryServer(ctx context.Context, srv server) (observationRow, error) {
 	ask := func(ctx context.Context, conn *pgx.Conn) (a observationRow, err error) {
-		a.routeErr, a.asked, a.began = mo.local.route.defaultErr, time.Now(), mo.replies.clock.Since()
+		a.routeErr = mo.local.route.defaultErr
+		a.asked = time.Now()
+		a.began = mo.replies.clock.Since()
 		a.inForce, a.session = mo.managed.inForce.Load(), int(conn.PgConn().PID())
 		a.version, _, _ = strings.Cut(conn.PgConn().ParameterStatus("server_version"), " ")
 		var slots string
@@ -461,7 +469,9 @@ func (mo *monitor) observeFiles(ctx context.Context, o *ha.Observation) error {
 		o.ProblemCode = controlProblemCode(err)
 		return errors.Join(append(errs, err)...)
 	}
-	o.SystemID, o.Timeline, o.LSN = c.SystemID, c.CurrentTimeline(), c.KnownEnd()
+	o.SystemID = c.SystemID
+	o.Timeline = c.CurrentTimeline()
+	o.LSN = c.KnownEnd()
 	if c.State == pgdata.StateShutDown && o.Data == ha.DataPresent {
 		errs = append(errs, mo.observeShutdown(c, o))
 	}
@@ -480,7 +490,8 @@ func (mo *monitor) observeShutdown(c pgdata.Control, o *ha.Observation) error {
 		return nil
 	}
 	unarchived, _ := mo.dir.Unarchived() // only for the report of a stop
-	if o.Backlog.ArchiveFiles = len(unarchived); err == nil {
+	o.Backlog.ArchiveFiles = len(unarchived)
+	if err == nil {
 		o.Clean, o.LSN = true, end
 	}
 	return err

@@ -210,7 +210,9 @@ func (st *startTrial) missingFiles() (found []string) {
 // the names of extension parameters.
 func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules, changed []string) (restart, overridden []string, err error) {
 	cfg := e.cfg
-	cfg.Parameters, cfg.Access, cfg.BinDir = parameters, rules, e.programs.bin().Dir
+	cfg.Parameters = parameters
+	cfg.Access = rules
+	cfg.BinDir = e.programs.bin().Dir
 	if err := cfg.CheckParameters(ctx); err != nil {
 		return nil, nil, err
 	}

@@ -58,7 +58,8 @@ func (pc *peerClient) adaptLoginTimeout(timedOut bool) {
 // setLoginTimeout sets the timeout for a connection. A longer one than connectTimeout does not apply to a host that
 // is unreachable, because an election may be waiting for this member.
 func setLoginTimeout(cfg *pgx.ConnConfig, timeout time.Duration) {
-	if cfg.ConnectTimeout = timeout; timeout <= connectTimeout {
+	cfg.ConnectTimeout = timeout
+	if timeout <= connectTimeout {
 		return
 	}
 	dial := cfg.DialFunc

@@ -99,7 +99,8 @@ func fetchBlockList(ctx context.Context, conn *pgx.Conn, known string, p *pacer)
 		if err := conn.QueryRow(ctx, "SELECT pg_read_binary_file($1, $2, $3, false)", prewarm.ListFile, offset, len(b)).Scan(&data); err != nil {
 			return 0, err
 		}
-		if offset += int64(len(data)); len(data) == 0 {
+		offset += int64(len(data))
+		if len(data) == 0 {
 			return 0, io.EOF
 		}
 		return copy(b, data), p.take(ctx, int64(len(data)))

@@ -155,7 +155,10 @@ func (mo *monitor) observeDisplaced(ctx context.Context, srv server, o *ha.Obser
 	var seen ha.Observation
 	o.Role = ha.RolePrimary
 	if err := mo.observeServer(ctx, srv, &seen); err == nil {
-		o.Role, o.SystemID, o.Timeline, o.LSN = seen.Role, seen.SystemID, seen.Timeline, seen.LSN
+		o.Role = seen.Role
+		o.SystemID = seen.SystemID
+		o.Timeline = seen.Timeline
+		o.LSN = seen.LSN
 	}
 	o.ProblemCode, o.Problem = cause.Displaced, fmt.Sprintf("%s: %v (process %d)", mo.cfg.DataDir, errDisplaced, srv.pid)
 	if srv.dirErr != nil {

@@ -88,8 +88,11 @@ func (p *programs) find(ctx context.Context) error {
 	var found Binaries
 	if p.cfg.BinDir == "" {
 		found, err = findBinaries(ctx, major, p.cfg)
-	} else if found, err = binariesIn(ctx, p.cfg.BinDir, p.cfg); !filepath.IsAbs(p.cfg.BinDir) {
-		return nil // Validate reports this
+	} else {
+		found, err = binariesIn(ctx, p.cfg.BinDir, p.cfg)
+		if !filepath.IsAbs(p.cfg.BinDir) {
+			return nil // Validate reports this
+		}
 	}
 	if err != nil {
 		return err
@@ -175,7 +178,9 @@ func (p *programs) output(ctx context.Context, name string, stdin []byte, args .
 
 // execute completes cmd with the program's path, environment and user, and runs it.
 func (p *programs) execute(ctx context.Context, name string, cmd command.Cmd) (command.Output, error) {
-	cmd.Path, cmd.Env, cmd.User = filepath.Join(p.bin().Dir, name), p.environment(), p.dir.User
+	cmd.Path = filepath.Join(p.bin().Dir, name)
+	cmd.Env = p.environment()
+	cmd.User = p.dir.User
 	out, err := cmd.Run(ctx)
 	if err == nil {
 		return out, nil

@@ -223,7 +223,8 @@ func (mc *managedConfig) awaitSetting(ctx context.Context, name, want string, wi
 			return false, uncertain(err)
 		case got != want && !checked && time.Since(began) > settled:
 			repaired, err := mc.repairAndReload(ctx)
-			if checked = !repaired; repaired { // the server reports one kind of error at a time
+			checked = !repaired
+			if repaired { // the server reports one kind of error at a time
 				began = time.Now()
 			}
 			return false, uncertain(err)

@@ -33,7 +33,9 @@ type recoveryMeter struct {
 // the time only if replay has advanced. The caller holds the lock.
 func (r *recoveryMeter) replayTime(srv server, applied ha.LSN) time.Duration {
 	if r.postmaster != srv.pid {
-		r.postmaster, r.startup, r.applied = srv.pid, startupOf(srv.pid), 0
+		r.startup = startupOf(srv.pid)
+		r.postmaster = srv.pid
+		r.applied = 0
 	}
 	if r.startup != 0 && applied != r.applied {
 		r.applied, r.worked = applied, 0
@@ -101,7 +103,9 @@ func (fo *follower) unblockReplay(ctx context.Context) {
 	if err != nil {
 		return
 	}
-	last, moved, replaying := "", time.Now(), time.Now()
+	last := ""
+	moved := time.Now()
+	replaying := time.Now()
 	err = pollEach(ctx, every, "the standby to replay its WAL", func() (bool, error) {
 		var r replay
 		var receives bool
@@ -118,7 +122,8 @@ func (fo *follower) unblockReplay(ctx context.Context) {
 		case receives, r.drained(): // the upstream may not have been promoted yet
 			return time.Since(replaying) > steady, nil
 		}
-		if replaying = time.Now(); r.blocked(time.Since(moved)) && cancelableShell(r.PID) == 0 { // not in restore_command
+		replaying = time.Now()
+		if r.blocked(time.Since(moved)) && cancelableShell(r.PID) == 0 { // not in restore_command
 			return false, fo.terminateBlockers(ctx, srv)
 		}
 		return false, nil

@@ -60,7 +60,8 @@ func (hk *housekeeper) limitRestore(ctx context.Context, c *restoreCalls) {
 		return
 	}
 	if !hasTitle(c.startup, "startup") {
-		if c.startup = hk.procs.auxiliary("startup"); c.startup == 0 {
+		c.startup = hk.procs.auxiliary("startup")
+		if c.startup == 0 {
 			return
 		}
 	}
@@ -77,7 +78,8 @@ func (hk *housekeeper) limitRestore(ctx context.Context, c *restoreCalls) {
 	}
 	if c.shell != 0 && c.shell != c.probed && time.Since(c.since) > probeAfter<<c.timeouts && !hk.archive.Skipped() {
 		c.probed = c.shell
-		if hk.archive.SkipUnlessResponding(ctx); hk.archive.Skipped() {
+		hk.archive.SkipUnlessResponding(ctx)
+		if hk.archive.Skipped() {
 			c.timeouts = min(c.timeouts+1, maxDoublings)
 		}
 		return // the shell may have exited meanwhile

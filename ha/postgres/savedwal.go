@@ -136,12 +136,15 @@ func divergentTail(path string, measured pgdata.Position, c pgdata.Control, upst
 		return savedwal.Tail{Reported: measured.LSN, Known: ha.SavedWAL{Timeline: cmp.Or(measured.TLI, c.CurrentTimeline()), Problem: err.Error()}}
 	}
 	t := tailIn(dir, cmp.Or(measured.TLI, dir.Timeline(), c.CurrentTimeline()))
-	if t.Reported = measured.LSN; len(dir.Segments) == 0 { // a restored backup has no segments, so only the control file can be used
+	t.Reported = measured.LSN
+	if len(dir.Segments) == 0 { // a restored backup has no segments, so only the control file can be used
 		t.Reported = max(t.Reported, c.KnownEnd())
 	}
 	if dir.SystemID == 0 || strconv.FormatUint(dir.SystemID, 10) == upstream.SystemID {
 		shared := sharedHistory(dir, t.Known.Timeline, upstream)
-		t.Known.ForkTimeline, t.Known.Fork, t.Known.NextTimeline = shared.Timeline, shared.End, shared.Next
+		t.Known.ForkTimeline = shared.Timeline
+		t.Known.Fork = shared.End
+		t.Known.NextTimeline = shared.Next
 	}
 	return t
 }

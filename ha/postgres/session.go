@@ -156,7 +156,9 @@ func (s *localServer) onHeldSession(ctx context.Context, srv server, f func(*pgx
 			if err != nil {
 				return err
 			}
-			s.conn, s.route, s.pid = conn, used, srv.pid
+			s.conn = conn
+			s.route = used
+			s.pid = srv.pid
 		}
 		err := f(s.conn)
 		if err == nil {

@@ -94,7 +94,9 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 	care := &e.slots.state
 	care.Lock()
 	drop := slices.DeleteFunc(slices.Clone(unused), func(name string) bool { return !slices.Contains(care.unused, name) })
-	care.unused, care.logical, care.leftover = unused, v.logicalSlots(), v.leftoverSlots(e.programs.dataMajor(), spec.Start)
+	care.unused = unused
+	care.logical = v.logicalSlots()
+	care.leftover = v.leftoverSlots(e.programs.dataMajor(), spec.Start)
 	care.primary = !v.standby
 	care.Unlock()
 	return e.failed("keep slots", errors.Join(

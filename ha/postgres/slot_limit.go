@@ -50,7 +50,8 @@ func (k *slotKeeper) limitRetention(p *programs) {
 				}
 				look, cancel := context.WithTimeout(ctx, rarely)
 				err := k.dropOversized(look, limit)
-				if cancel(); err != nil && !failed {
+				cancel()
+				if err != nil && !failed {
 					k.log.Info("cannot limit the amount of WAL that replication slots retain", zap.Error(err))
 				}
 				checked, failed = time.Now(), err != nil

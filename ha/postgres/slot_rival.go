@@ -74,7 +74,8 @@ func (cu *custodian) reportRival(r rival, o *ha.Observation) {
 		found, err := cu.peers.findRival(ctx, d.Upstream)
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		if w.pending, found.timeline = false, timeline; err == nil && found.confirmed > max(own, w.found.confirmed) {
+		w.pending, found.timeline = false, timeline
+		if err == nil && found.confirmed > max(own, w.found.confirmed) {
 			w.found = found
 		}
 	})

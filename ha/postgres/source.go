@@ -62,7 +62,9 @@ func (pc *peerClient) querySource(ctx context.Context, address string) (ha.Peer,
 		return ha.Peer{}, err
 	}
 	defer closeSession(conn)
-	p, timeline, lsn := ha.Peer{Address: address}, int64(0), ""
+	p := ha.Peer{Address: address}
+	timeline := int64(0)
+	lsn := ""
 	if err := conn.QueryRow(ctx, peerQuery).Scan(&p.Writable, &p.SystemID, &timeline, &lsn, &p.Upstream); err != nil {
 		return ha.Peer{}, err
 	}

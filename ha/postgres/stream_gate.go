@@ -38,7 +38,8 @@ type streamGate struct {
 func (g *streamGate) reset(active bool) {
 	g.Lock()
 	defer g.Unlock()
-	if g.active = active; g.cancel != nil {
+	g.active = active
+	if g.cancel != nil {
 		g.cancel()
 	}
 }
@@ -51,7 +52,8 @@ func (g *streamGate) isActive() bool {
 
 // restartGate is called when the server was given new settings.
 func (cu *custodian) restartGate(d pgconf.RoleSettings) {
-	if cu.streamGate.reset(true); d.Gated {
+	cu.streamGate.reset(true)
+	if d.Gated {
 		cu.watchGate()
 	}
 }

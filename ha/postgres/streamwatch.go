@@ -30,7 +30,8 @@ func (mo *monitor) watchStream(srv server, a *observationRow, o *ha.Observation)
 		Silence: func() (time.Duration, bool) { return mo.silenceOf(srv, a.receiver) },
 	}
 	watched, alarmed := mo.stream.Watch(r, a.asked.Add(-o.Silent), alarm)
-	if o.Watched = watched; alarmed {
+	o.Watched = watched
+	if alarmed {
 		o.Alarm = alarm
 	}
 }

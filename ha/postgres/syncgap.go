@@ -95,7 +95,8 @@ func sortSenders(all []receiver, set ha.SyncSet, slots map[string]int, role uint
 // flushed it. It returns the senders that count as members.
 func (mc *managedConfig) checkSync(srv server, login loginInfo, a *observationRow, all []receiver, o *ha.Observation) []receiver {
 	names := mc.inForce.Load()
-	if o.NeedsSetUp = names == nil || names.server != srv.pid; o.NeedsSetUp || names != a.inForce {
+	o.NeedsSetUp = names == nil || names.server != srv.pid
+	if o.NeedsSetUp || names != a.inForce {
 		return validMembers(all) // not this engine's server, or the set is being changed
 	}
 	cause := ""

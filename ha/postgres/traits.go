@@ -103,7 +103,8 @@ func (mo *monitor) warnOfTraits(receiver int, conninfo string, o *ha.Observation
 				if !followsAnotherCluster(conninfo) {
 					r.archiving = archivesetup.Difference(string(mo.cfg.Member), string(up.Member), ours.archiving, theirs.archiving)
 				}
-				if w.result.Store(r); r.archiving != "" {
+				w.result.Store(r)
+				if r.archiving != "" {
 					delay = archivesetup.Soon
 				}
 			}

@@ -47,7 +47,9 @@ func (mo *monitor) reuseLastObservation(srv server, o *ha.Observation) {
 	if o.Data != ha.DataPresent || o.Role != ha.RolePrimary {
 		return
 	}
-	o.Answers, o.Writable, o.Repeated = true, true, true
+	o.Answers = true
+	o.Writable = true
+	o.Repeated = true
 	mo.managed.keepFiles(srv, "", false) // the query may have failed because pg_hba.conf was changed
 	mo.logins.checkAdmission(srv, o)
 	if d, err := mo.conf.ReadRole(); err == nil {
@@ -57,7 +59,9 @@ func (mo *monitor) reuseLastObservation(srv server, o *ha.Observation) {
 	}
 	if last := mo.local.seen.Load(); last != nil && last.pid == srv.pid && last.o.Role == ha.RolePrimary {
 		o.LSN, o.Timeline = max(o.LSN, last.o.LSN), max(o.Timeline, last.o.Timeline)
-		o.Sync, o.Hears, o.PendingRestart = last.o.Sync, last.o.Hears, last.o.PendingRestart
+		o.Sync = last.o.Sync
+		o.Hears = last.o.Hears
+		o.PendingRestart = last.o.PendingRestart
 		o.Unconfirmed = last.o.Unconfirmed
 		for _, code := range []ha.AlarmCode{ha.AlarmUnconfirmedCommits, ha.AlarmUnsafeSetting} {
 			if warning, ok := last.o.Warnings.Get(code); ok {

@@ -102,7 +102,9 @@ func (e *Engine) Convert(ctx context.Context, major int) error {
 		if c.State != pgdata.StateShutDown {
 			return fmt.Errorf("the server did not shut down cleanly as a primary: its state is %q", c.State)
 		}
-		v.From, v.Timeline, v.Checkpoint = c.SystemID, c.Timeline, c.Checkpoint
+		v.From = c.SystemID
+		v.Timeline = c.Timeline
+		v.Checkpoint = c.Checkpoint
 		return e.dir.RecordConversion(v)
 	})
 	if err != nil {

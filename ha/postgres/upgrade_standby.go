@@ -41,7 +41,8 @@ func (rj *rejoiner) rejoinUpgraded(ctx context.Context, spec ha.RejoinSpec, upst
 	}
 	v, failure := rj.unpackBundle(ctx, next, conn, upstream.SystemID)
 	disconnected := conn.IsClosed()
-	if closeSession(conn); failure == nil {
+	closeSession(conn)
+	if failure == nil {
 		if err := rj.upgrader.finishConversion(ctx, rj.gate.JudgeUpgrade(true, false).Permit, v); err != nil {
 			return err
 		}

@@ -58,7 +58,8 @@ func readSubscriberState(ctx context.Context, in inDatabase) (subscriberState, e
 			if err := conn.QueryRow(ctx, "SELECT ("+subscriptionsQuery+"), ("+copyingQuery+")").Scan(&state, &copying); err != nil {
 				return fmt.Errorf("cannot read the subscriptions of database %s: %w", name, err)
 			}
-			if s.subscriptions[name] = state; copying != "" {
+			s.subscriptions[name] = state
+			if copying != "" {
 				return fmt.Errorf("%s; let the synchronization finish before the upgrade", copying)
 			}
 			return nil

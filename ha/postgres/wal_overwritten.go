@@ -69,7 +69,8 @@ func (cu *custodian) watchWAL(o ha.Observation) {
 		}
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		if w.busy = false; err == nil {
+		w.busy = false
+		if err == nil {
 			w.checked = positions
 		}
 		if bar && err == nil && w.streamed.Equal(streamed) {

@@ -107,7 +107,8 @@ func (set *sessionSet) shed(ctx context.Context, d *route.Drain, closable func(*
 			d.Block() // or their clients would connect again
 			advanced = time.Now()
 		}
-		if endSessions(open, min(closingAtOnce-ending, len(open)-keptSessions), closable); !wait.For(ctx, 2*time.Millisecond) {
+		endSessions(open, min(closingAtOnce-ending, len(open)-keptSessions), closable)
+		if !wait.For(ctx, 2*time.Millisecond) {
 			return
 		}
 	}

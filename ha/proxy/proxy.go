@@ -97,7 +97,8 @@ func New(cfg Config) (*Proxy, error) {
 		default:
 			log.Info("forwarding writes to "+s.Primary, zap.Uint64("term", s.Term), zap.Strings("standbys", s.Standbys))
 		}
-		if primary = s.Primary; changed != nil {
+		primary = s.Primary
+		if changed != nil {
 			changed(s)
 		}
 	}

@@ -161,7 +161,8 @@ func (s *stream) pumpOpenings(from io.Reader) (request opening) {
 		if o, s.readErr = readOpening(from); o.cancels() {
 			return o
 		}
-		if s.write(o); !o.negotiates() {
+		s.write(o)
+		if !o.negotiates() {
 			break
 		}
 	}

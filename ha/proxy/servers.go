@@ -134,7 +134,8 @@ func (w *placement) pin(host string) (pinned *pin, release func()) {
 	return pinned, func() {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		if pinned.connections--; pinned.connections == 0 {
+		pinned.connections--
+		if pinned.connections == 0 {
 			delete(w.pins, host)
 		}
 	}
@@ -148,7 +149,8 @@ func (w *placement) count(address string, change int) {
 		u.since = time.Now()
 	}
 	u.sessions += change
-	if w.sessions[address] = u; u.sessions == 0 {
+	w.sessions[address] = u
+	if u.sessions == 0 {
 		delete(w.sessions, address)
 	}
 }

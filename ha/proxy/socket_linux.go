@@ -68,7 +68,8 @@ func (s *rawSocket) tryBorrowed(fd uintptr) bool {
 	b := s.pool.get()
 	s.trap, s.buffer = syscall.SYS_READ, b[:]
 	done := s.try(fd)
-	if s.buffer = nil; done {
+	s.buffer = nil
+	if done {
 		s.borrowed, s.streak = b, min(s.streak+1, longStreak)
 	} else {
 		s.pool.put(b)

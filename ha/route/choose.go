@@ -86,7 +86,8 @@ func choose(peers []peer) choice {
 	if c.ready {
 		return c
 	}
-	switch c.holder = indexOf(peers, latest.Holder); {
+	c.holder = indexOf(peers, latest.Holder)
+	switch {
 	case c.holder == none:
 	case peers[c.holder].live():
 		c.ready = peers[c.holder].report.Primary

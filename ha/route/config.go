@@ -72,7 +72,9 @@ func (c *Config) members() ([]Member, error) {
 		case seen[m.Manager]:
 			problems = append(problems, fmt.Errorf("member %d: another member has the same manager address %s; members on the same host need explicit manager addresses", i+1, m.Manager))
 		}
-		members[i], seen[m.Address], seen[m.Manager] = m, true, true
+		members[i] = m
+		seen[m.Address] = true
+		seen[m.Manager] = true
 	}
 	return members, errors.Join(problems...)
 }

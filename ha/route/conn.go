@@ -27,7 +27,8 @@ type conn struct {
 // newConn starts watching a socket on behalf of a target.
 func newConn(socket net.Conn, t *Target) (*conn, error) {
 	c := &conn{Conn: socket, timeout: t.timeout}
-	if c.tcp, _ = socket.(*net.TCPConn); c.tcp != nil {
+	c.tcp, _ = socket.(*net.TCPConn)
+	if c.tcp != nil {
 		// Keepalives give the server something to acknowledge while the client waits for a response.
 		if err := c.tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: c.interval(), Interval: c.interval(), Count: keepalives}); err != nil {
 			return nil, err

@@ -88,7 +88,8 @@ func (d *Drain) confirm(done string) {
 	r := d.router
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if d.done = done; d.life.Err() == nil {
+	d.done = done
+	if d.life.Err() == nil {
 		r.workers.Go(func() { _, _, _ = r.fetch(d.origin.Manager+Path, Report{}, "") }) // the next poll repeats the header
 	}
 }
@@ -99,7 +100,8 @@ func (r *Router) identify(h http.Header) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if h.Set(HeaderClient, r.name); r.drain != nil {
+	h.Set(HeaderClient, r.name)
+	if r.drain != nil {
 		h.Set(HeaderDone, r.drain.done)
 	}
 }
@@ -130,7 +132,8 @@ func (r *Router) followChange() {
 	if r.drain == nil {
 		r.drain = r.startDrain(now, r.peers[holder])
 	}
-	if r.drain.last, r.drain.seen = now, time.Now(); now.Hold {
+	r.drain.last, r.drain.seen = now, time.Now()
+	if now.Hold {
 		r.drain.begin()
 	}
 }

@@ -191,7 +191,9 @@ func (r *Router) update(member int, report Report, err error) {
 		p.problem, report = err.Error(), p.report
 	}
 	if report.Term == 0 && report.Cluster == p.report.Cluster { // a restarted manager has not read the store yet
-		report.Term, report.Holder, report.Promoted = p.report.Term, p.report.Holder, p.report.Promoted
+		report.Term = p.report.Term
+		report.Holder = p.report.Holder
+		report.Promoted = p.report.Promoted
 	}
 	if report.Primary && !p.report.Primary {
 		r.claims++

@@ -65,7 +65,8 @@ func (f finding) with(related ...*node) finding {
 // named selects which entry of rule.names is reported for the finding. It uses the index of the
 // first true argument, or len(cases) if all are false.
 func (f finding) named(cases ...bool) finding {
-	if f.name = slices.Index(cases, true); f.name < 0 {
+	f.name = slices.Index(cases, true)
+	if f.name < 0 {
 		f.name = len(cases)
 	}
 	return f

@@ -80,7 +80,6 @@ func format(addresses, name string) edit {
 
 func grouped(addresses string, g Group) edit { return set(addresses, func(m *Member) { m.Group = &g }) }
 
-// long: a table
 func TestAnalyzeFindsEachProblem(t *testing.T) {
 	const pair, star, deep, ring = "p p>a", "p p>a p>b", "p p>a p>b a>c a>d", "q>p p>q p>a"
 	pg := func(links string, edits ...edit) Snapshot { return cluster(PostgreSQL, links, edits...) }

@@ -313,7 +313,8 @@ func (c *collection) keepAliases(m *Member, owner map[string]*Member) {
 			}
 		}
 	}
-	if slices.Sort(m.Aliases); len(m.Aliases) == 0 {
+	slices.Sort(m.Aliases)
+	if len(m.Aliases) == 0 {
 		m.Aliases = nil
 	}
 }

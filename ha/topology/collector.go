@@ -245,7 +245,10 @@ func updated(old Member, r result) Member {
 		return old
 	}
 	m := r.member
-	m.Address, m.Aliases, m.Seen, m.Took = old.Address, old.Aliases, r.start, r.took
+	m.Address = old.Address
+	m.Aliases = old.Aliases
+	m.Seen = r.start
+	m.Took = r.took
 	if m.Role != Primary {
 		m.Parent = old.Parent
 	}

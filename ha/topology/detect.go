@@ -109,7 +109,8 @@ func awaitGreeting(ctx context.Context, conn net.Conn) (net.Conn, error) {
 	case head[2] == 0 && head[3] == 0 && (head[4] == 10 || head[4] == 0xff):
 		greeted.Store(true)
 	default:
-		if err = errNoDatabase; head[0] != 'E' {
+		err = errNoDatabase
+		if head[0] != 'E' {
 			greeted.Store(false)
 		}
 	}

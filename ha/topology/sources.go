@@ -53,10 +53,15 @@ func (m *Member) lead() {
 	if len(m.Sources) == 0 {
 		m.Sources = []Upstream{*m.Upstream}
 	}
-	m.Role, m.Upstream, m.Parent, m.Applied = Primary, nil, "", m.Received
+	m.Role = Primary
+	m.Upstream = nil
+	m.Parent = ""
+	m.Applied = m.Received
 	if m.Binlog.GTIDMode == "" || m.Binlog.GTIDMode == "ON" {
 		binlog := *m.Binlog
-		binlog.UsesGTID, binlog.RetryWindow, m.Binlog = true, 0, &binlog
+		m.Binlog = &binlog
+		binlog.UsesGTID = true
+		binlog.RetryWindow = 0
 	}
 }
 

@@ -150,7 +150,8 @@ func (u *catalogUpgrade) forwardPlan(c *ha.Cluster, v survey) (p plan.Plan, err 
 	case v.any(func(s gausscatalog.State) bool { return s.Scripts != primary.Scripts }):
 		return p, refuse("the members have different upgrade scripts; copy the same %s to all of them", gausscatalog.Archive)
 	}
-	if p.Notes = primary.Notes; len(primary.Outdated) > 0 {
+	p.Notes = primary.Notes
+	if len(primary.Outdated) > 0 {
 		p.Notes = append(p.Notes, fmt.Sprintf("The catalogs of %s are older than the running release, and are repaired. That cannot be undone.", strings.Join(primary.Outdated, ", ")))
 	}
 	if r.From == r.To {

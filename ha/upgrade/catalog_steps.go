@@ -88,7 +88,8 @@ func (u *catalogUpgrade) convert(ctx context.Context) error {
 	if err := u.roll(ctx, u.trialPin()); err != nil {
 		return err
 	}
-	if u.record.Converted = true; u.record.Phase != Uncommitted {
+	u.record.Converted = true
+	if u.record.Phase != Uncommitted {
 		if err := u.enter(ctx, Converting); err != nil {
 			return err
 		}
@@ -284,7 +285,8 @@ func (u *catalogUpgrade) roll(ctx context.Context, pin gausscatalog.Pin) error {
 			return nil
 		}
 		m := members[max(0, slices.IndexFunc(members, func(m ha.MemberID) bool { return m != c.Grant.Holder }))]
-		if restarts[m]++; restarts[m] > attempts {
+		restarts[m]++
+		if restarts[m] > attempts {
 			return fail("%s still runs %s with catalog version %d after its restart", m, v[m].Running, v[m].Working)
 		}
 		o := u.restartOrder(c, m)

@@ -60,7 +60,9 @@ func (r records) send(ctx context.Context, members []ha.MemberID, question check
 		defer cancel()
 		_ = r.store.Revoke(ctx, lease) // the lease also expires by itself
 	}()
-	id, began, answers := rand.Text(), time.Now(), make([]check, len(members))
+	id := rand.Text()
+	began := time.Now()
+	answers := make([]check, len(members))
 	for _, m := range members {
 		question.Member = m
 		if _, err := r.replace(ctx, dcs.Entry{Key: r.checks(m) + id, Lease: lease}, question); err != nil {
@@ -146,7 +148,8 @@ func (a *agent) answer(ctx context.Context, s state, e dcs.Entry, q check) (err 
 		}
 		return err
 	})
-	if q.Answered = true; err != nil {
+	q.Answered = true
+	if err != nil {
 		q.Problem = err.Error()
 	}
 	_, err = a.replace(ctx, e, q)

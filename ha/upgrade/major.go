@@ -58,7 +58,8 @@ func (c Client) Major(ctx context.Context, to int) (plan.Plan, error) {
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	if r.From = running.numbers[0]; r.From == to {
+	r.From = running.numbers[0]
+	if r.From == to {
 		return plan.Plan{Name: fmt.Sprintf("%s already runs %s", c.Cluster, answers[0].Running)}, nil
 	}
 	if answers, err = c.records().ask(ctx, members, to); err != nil {

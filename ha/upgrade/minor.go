@@ -158,7 +158,8 @@ func (c Client) addRestarts(p *plan.Plan, cluster *ha.Cluster, members []ha.Memb
 // restartOrder returns the request that restarts a member. For the primary, that is a switchover if possible.
 func (c Client) restartOrder(cluster *ha.Cluster, m ha.MemberID) ha.Order {
 	o, switchover := restart(m), ha.Order{Kind: ha.OrderSwitchover}
-	if o.Primary = m == cluster.Grant.Holder; o.Primary && ha.MakePlan(c.Cluster, cluster, switchover, nil).Refused == "" {
+	o.Primary = m == cluster.Grant.Holder
+	if o.Primary && ha.MakePlan(c.Cluster, cluster, switchover, nil).Refused == "" {
 		return switchover
 	}
 	return o

@@ -69,7 +69,8 @@ func (a *Admission) Check(now time.Time, server int, run func(func(context.Conte
 		if l.pending || now.Sub(l.ended) < admissionInterval {
 			continue
 		}
-		if l.pending = true; l.failing.IsZero() {
+		l.pending = true
+		if l.failing.IsZero() {
 			l.failing = now
 		}
 		run(func(ctx context.Context) {
@@ -77,7 +78,9 @@ func (a *Admission) Check(now time.Time, server int, run func(func(context.Conte
 			err := try(ctx, l == second)
 			a.mu.Lock()
 			defer a.mu.Unlock()
-			l.pending, l.ended, l.err = false, now.Add(time.Since(began)), err
+			l.pending = false
+			l.ended = now.Add(time.Since(began))
+			l.err = err
 			if !rejectsAllLogins(err) {
 				l.failing, l.err = time.Time{}, nil
 			}

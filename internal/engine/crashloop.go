@@ -44,7 +44,9 @@ type CrashLoop struct {
 func (c *CrashLoop) Started(logFrom int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.started, c.logFrom, c.seenUp = time.Now(), logFrom, time.Time{}
+	c.started = time.Now()
+	c.logFrom = logFrom
+	c.seenUp = time.Time{}
 }
 
 // Reconfigured ends the current delay, because new parameters may have removed the cause.
@@ -76,7 +78,8 @@ func (c *CrashLoop) Update(ended bool, exit error, readLog func(from int64) stri
 		return
 	}
 	c.crashes++
-	if c.cause = LastFatal(readLog(c.logFrom)); c.cause == "" {
+	c.cause = LastFatal(readLog(c.logFrom))
+	if c.cause == "" {
 		c.cause = failure.Error()
 	}
 	if c.crashes >= loopAfter {

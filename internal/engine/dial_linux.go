@@ -26,7 +26,8 @@ func DialAs(ctx context.Context, uid int, path string) (net.Conn, error) {
 		runtime.LockOSThread()
 		var r result
 		dumpable, _, _ := syscall.RawSyscall(syscall.SYS_PRCTL, syscall.PR_GET_DUMPABLE, 0, 0)
-		if r.err = becomeThread(uid); r.err == nil {
+		r.err = becomeThread(uid)
+		if r.err == nil {
 			var d net.Dialer
 			r.conn, r.err = d.DialContext(ctx, "unix", path)
 			if err := becomeThread(0); err != nil {

@@ -95,7 +95,10 @@ func (in *Inspector) Apply(pid int, o *ha.Observation, run func(func(context.Con
 	o.ServerVersion = cmp.Or(o.ServerVersion, in.version)
 	if in.server != server {
 		// The first inspection is delayed, because a role change needs the same database session.
-		in.server, in.began, in.result, in.firstReady = server, time.Now(), ha.Observation{}, ""
+		in.server = server
+		in.began = time.Now()
+		in.result = ha.Observation{}
+		in.firstReady = ""
 	}
 	if time.Since(in.at) < inspectValid {
 		o.WritesRefused, o.Backlog = cmp.Or(in.result.WritesRefused, o.WritesRefused), in.result.Backlog
@@ -120,7 +123,8 @@ func (in *Inspector) Apply(pid int, o *ha.Observation, run func(func(context.Con
 		ready := readyFiles(found.ArchiveStatus)
 		in.mu.Lock()
 		defer in.mu.Unlock()
-		if in.running, in.result.WaitingCommit = false, ""; err == nil && in.server == server {
+		in.running, in.result.WaitingCommit = false, ""
+		if err == nil && in.server == server {
 			in.record(&found, ready, time.Now())
 		}
 	})
@@ -131,7 +135,8 @@ func (in *Inspector) Apply(pid int, o *ha.Observation, run func(func(context.Con
 func (in *Inspector) record(found *Inspection, ready []string, now time.Time) {
 	r := ha.Observation{WritesRefused: found.WritesRefused, WaitingCommit: found.WaitingCommit, Warnings: found.Warnings}
 	first := ""
-	if r.Backlog.ArchiveFiles = len(ready); len(ready) > 0 {
+	r.Backlog.ArchiveFiles = len(ready)
+	if len(ready) > 0 {
 		first = slices.Min(ready)
 	}
 	if first != in.firstReady {
@@ -148,7 +153,9 @@ func (in *Inspector) record(found *Inspection, ready []string, now time.Time) {
 	r.Backlog.SlotBytes, text = slotsWarning(found.Slots, found.NormalWAL)
 	r.Warnings = r.Warnings.With(ha.AlarmSlotRetention, text)
 	r.Usage = found.usage()
-	in.result, in.at, in.version = r, now, found.Version
+	in.result = r
+	in.at = now
+	in.version = found.Version
 }
 
 func (found *Inspection) usage() ha.ServerUsage {

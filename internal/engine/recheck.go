@@ -30,7 +30,9 @@ func (r *Recheck[T]) Latest(pid int, run func(func(context.Context)), check func
 	defer r.mu.Unlock()
 	if r.pid != pid {
 		var none T
-		r.pid, r.result, r.next = pid, none, time.Now().Add(firstDelay)
+		r.pid = pid
+		r.result = none
+		r.next = time.Now().Add(firstDelay)
 	}
 	last := r.result
 	if r.running || time.Now().Before(r.next) {
@@ -43,10 +45,12 @@ func (r *Recheck[T]) Latest(pid int, run func(func(context.Context)), check func
 		found, err := check(ctx, last)
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		if r.running = false; r.pid != pid {
+		r.running = false
+		if r.pid != pid {
 			return
 		}
-		if r.next = time.Now().Add(cause.Recheck); err == nil {
+		r.next = time.Now().Add(cause.Recheck)
+		if err == nil {
 			r.result = found
 		}
 	})

@@ -46,7 +46,9 @@ func (s *Seen) Lost(dir os.FileInfo, pid int, others []int, programs ...string) 
 		return 0, false, nil, fmt.Errorf("cannot check whether a server is still running in a moved data directory: %w", err)
 	}
 	if pid == 0 && len(lost) > 0 {
-		pid, astray, lost = lost[0], true, lost[1:]
+		pid = lost[0]
+		astray = true
+		lost = lost[1:]
 	}
 	return pid, astray, append(others, lost...), nil
 }

@@ -57,7 +57,9 @@ func (g *SyncGap) Observe(now time.Time, server int, cause string, o *ha.Observa
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.server != server {
-		g.server, g.good, g.cause = server, now, ""
+		g.server = server
+		g.good = now
+		g.cause = ""
 	}
 	cause, g.reported = cmp.Or(cause, g.reported), ""
 	switch {
@@ -65,7 +67,9 @@ func (g *SyncGap) Observe(now time.Time, server int, cause string, o *ha.Observa
 		if g.cause == "" {
 			g.from = g.good
 		}
-		g.cause, g.until, g.end = cause, now, 0
+		g.cause = cause
+		g.until = now
+		g.end = 0
 	case g.cause == "":
 		g.good = now
 	case now.Sub(g.until) < gapSettle:
@@ -75,7 +79,9 @@ func (g *SyncGap) Observe(now time.Time, server int, cause string, o *ha.Observa
 	if g.cause != "" && g.end != 0 && flushedBySet(o, g.end) {
 		g.summary = fmt.Sprintf("commits may have been acknowledged without a synchronous standby from %s to %s: %s",
 			g.from.UTC().Format(time.RFC3339), g.until.UTC().Format(time.RFC3339), g.cause)
-		g.cause, g.good, g.closed = "", now, now
+		g.cause = ""
+		g.good = now
+		g.closed = now
 		log.Warn("synchronous replication is restored; " + g.summary)
 	}
 	if g.cause != "" {

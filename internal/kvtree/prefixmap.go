@@ -46,7 +46,8 @@ func (m *PrefixMap[V]) Delete(prefix string) {
 	}
 	delete(m.byPrefix, prefix)
 	i, _ := m.length(len(prefix))
-	if m.lengths[i].prefixes--; m.lengths[i].prefixes == 0 {
+	m.lengths[i].prefixes--
+	if m.lengths[i].prefixes == 0 {
 		m.lengths = slices.Delete(m.lengths, i, i+1)
 	}
 }

@@ -93,7 +93,9 @@ func (e *Executor) Run(ctx context.Context, host string, c plan.Command) (plan.R
 
 func (e *Executor) run(ctx context.Context, s *ssh.Session, c plan.Command) (plan.Result, error) {
 	var stdout, stderr bytes.Buffer
-	s.Stdin, s.Stdout, s.Stderr = bytes.NewReader(c.Stdin), &stdout, &stderr
+	s.Stdin = bytes.NewReader(c.Stdin)
+	s.Stdout = &stdout
+	s.Stderr = &stderr
 	ended := make(chan error, 1)
 	if !e.start(func() {
 		ended <- s.Run(plan.Quote(append(append([]string{"env"}, c.Env...), c.Args...)...))
@@ -266,7 +268,8 @@ func (m *machine) keepAlive(client *ssh.Client) {
 		case <-gone:
 			return
 		case err := <-answers:
-			if waiting = false; err != nil {
+			waiting = false
+			if err != nil {
 				return
 			}
 		case <-next.C:

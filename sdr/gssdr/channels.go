@@ -93,7 +93,9 @@ func (r Relation) Connect(t Tool, self netip.Addr, now replconn.Settings) (replc
 		}
 		for _, old := range across {
 			if old.channel.Remote.Host == c.Remote.Host {
-				c.Uwal, c.SSLMode, c.Extra = old.channel.Uwal, old.channel.SSLMode, old.channel.Extra
+				c.Uwal = old.channel.Uwal
+				c.SSLMode = old.channel.SSLMode
+				c.Extra = old.channel.Extra
 			}
 		}
 		next = next.With(slot, c.String())

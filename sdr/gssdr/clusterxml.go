@@ -159,7 +159,8 @@ func readDevices(text string) (all []device, at int, err error) {
 		}
 		switch t := token.(type) {
 		case xml.StartElement:
-			if depth++; depth > maxDepth {
+			depth++
+			if depth > maxDepth {
 				return nil, at, errDeep
 			}
 			all = element(all, t, at)

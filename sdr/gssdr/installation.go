@@ -112,7 +112,8 @@ func ParseInstallation(name string, text []byte) (Installation, error) {
 			continue
 		}
 		in.machine(&s, devices[on])
-		if s.DataIP = s.IP; dataIPs[s.IP].IsValid() {
+		s.DataIP = s.IP
+		if dataIPs[s.IP].IsValid() {
 			s.DataIP = dataIPs[s.IP]
 		}
 		x.Servers = append(x.Servers, s)
@@ -133,7 +134,8 @@ func hasCMServers(d device) bool { return d.has("cmsNum") && tidy(d.get("cmsNum"
 // machine reads the settings from a server's own DEVICE.
 func (r *reading) machine(s *Server, d device) {
 	s.IP = r.address(d.get("backIp1"), map[netip.Addr]bool{})
-	if s.SSHIP = s.IP; d.has("sshIp1") {
+	s.SSHIP = s.IP
+	if d.has("sshIp1") {
 		s.SSHIP = r.address(d.get("sshIp1"), map[netip.Addr]bool{})
 	}
 	if port := d.get("sshPort"); port.text != "" {

@@ -60,7 +60,10 @@ func NewKeys(random io.Reader) (Keys, error) {
 	if _, err := io.ReadFull(random, chance[:]); err != nil {
 		return Keys{}, fmt.Errorf("gssdr: cannot generate keys: %w", err)
 	}
-	secret, salt, iv, seed := chance[:block], chance[block:2*block], chance[2*block:3*block], chance[3*block:]
+	secret := chance[:block]
+	salt := chance[block : 2*block]
+	iv := chance[2*block : 3*block]
+	seed := chance[3*block:]
 	key := []byte(base64.StdEncoding.EncodeToString(append(bytes.Clone(seed), 0)))[:keyLetters]
 	sealed, err := encrypt(secret, salt, iv, key)
 	if err != nil {

@@ -81,7 +81,9 @@ func (r *reading) add(v value, what, fix string) {
 		return
 	}
 	if len(r.found) == maxProblems {
-		v, what, fix = value{at: -1}, "too many problems", "fix the ones above first"
+		v = value{at: -1}
+		what = "too many problems"
+		fix = "fix the ones above first"
 	}
 	p := Problem{File: r.file, Field: v.field, Got: v.text, What: what, Mend: fix}
 	if v.at >= 0 && r.text != "" {

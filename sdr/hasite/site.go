@@ -97,7 +97,9 @@ func stateOf(st *ha.ClusterStatus, now time.Time) sdr.State {
 			first = m
 		}
 	}
-	out.End, out.Applied, out.Timeline = first.Status.LSN, first.Status.Applied, first.Status.Timeline
+	out.End = first.Status.LSN
+	out.Applied = first.Status.Applied
+	out.Timeline = first.Status.Timeline
 	if on := known(st); on != nil {
 		out.Known = on.Addresses
 	}
@@ -113,10 +115,15 @@ func stateOf(st *ha.ClusterStatus, now time.Time) sdr.State {
 		case len(f.Addresses) == 0: // the cluster was detached from its source
 		case f.KeepsWrites(first.Status.Timeline), f.End != 0 && f.Has <= f.End+wal.LSN(logPage) && first.Status.Timeline <= f.Timeline && !f.Status.Writable:
 			// The cluster has not received WAL from another primary yet.
-			out.Role, out.Partner, out.End, out.Timeline = sdr.RoleYielded, f.Cluster, f.End, f.Timeline
+			out.Role = sdr.RoleYielded
+			out.Partner = f.Cluster
+			out.End = f.End
+			out.Timeline = f.Timeline
 		default:
 			out.Role, out.Partner = sdr.RoleStandby, f.Cluster
-			out.Lag, out.LagTime, out.Safe = f.Lag, time.Duration(f.LagTime), safe(st, now)
+			out.Lag = f.Lag
+			out.LagTime = time.Duration(f.LagTime)
+			out.Safe = safe(st, now)
 			out.Unfit = unfit(st)
 		}
 		return out

@@ -150,7 +150,8 @@ func countStreaming(st *ha.ClusterStatus, source string) (have, of int, why stri
 		// A member that has not yet learned that its data must be replaced is still streaming the
 		// old database, or the old timeline.
 		current := m.Status.SystemID == st.SystemID && m.Status.Timeline >= timeline
-		if of++; m.Status.Streaming && m.Status.State != ha.StateRebuilding && current {
+		of++
+		if m.Status.Streaming && m.Status.State != ha.StateRebuilding && current {
 			have++
 		}
 	}

@@ -104,7 +104,9 @@ func (v *server) addRow(row []string) {
 	}
 	switch {
 	case row[0] == "role" && len(row) == 4:
-		v.role, v.state, v.detail = row[1], row[2], row[3]
+		v.role = row[1]
+		v.state = row[2]
+		v.detail = row[3]
 	case row[0] == "replay" && len(row) == 3:
 		v.term, _ = strconv.ParseUint(row[1], 10, 64) // 0 if the server reports no term
 		v.replay = lsn(row[2])
@@ -141,7 +143,9 @@ func (s *Site) Look(ctx context.Context) (sdr.State, error) {
 	if err != nil {
 		st.Open = append(st.Open, err.Error())
 	}
-	st.Partner, st.Refused, st.Seized = r.Partner, r.Refused, r.Seized
+	st.Partner = r.Partner
+	st.Refused = r.Refused
+	st.Seized = r.Seized
 	for _, v := range all {
 		if s.c.Storage != "" && v.is(roleMain) && v.peer == "" { // on shared storage, db_state ignores replication
 			v.state = stateDisconnected
@@ -175,7 +179,9 @@ func deriveRole(st *sdr.State, all []server, r record) {
 	contradicts := func(format string, args ...any) { st.Open = append(st.Open, fmt.Sprintf(format, args...)) }
 	switch {
 	case primary != nil:
-		st.Writable, st.Role, st.End = true, sdr.RolePrimary, primary.flush
+		st.Writable = true
+		st.Role = sdr.RolePrimary
+		st.End = primary.flush
 		if r.Partner == "" {
 			st.Role = sdr.RoleAlone
 		}
@@ -184,14 +190,19 @@ func deriveRole(st *sdr.State, all []server, r record) {
 			contradicts("%s accepts writes, but the recorded role of %s is %s", primary.node.Name, st.Cluster, r.Role)
 		}
 	case main != nil:
-		st.Role, st.End, st.Applied, st.Lag = sdr.RoleStandby, main.flush, main.replay, main.flush.Behind(main.upper)
+		st.Lag = main.flush.Behind(main.upper)
+		st.Role = sdr.RoleStandby
+		st.End = main.flush
+		st.Applied = main.replay
 		if r.Partner == "" {
 			contradicts("%s is the standby of a cluster that is not recorded", st.Cluster)
 		}
 	case unseen != nil:
 		contradicts("cannot determine whether a server of %s accepts writes", st.Cluster)
 	case r.Role == sdr.RoleYielded || r.Role == sdr.RoleOld:
-		st.Role, st.End, st.Term = r.Role, r.End, max(st.Term, r.Term)
+		st.Role = r.Role
+		st.End = r.End
+		st.Term = max(st.Term, r.Term)
 	case r.Role != "":
 		st.Role = r.Role
 		for _, v := range all {

@@ -123,7 +123,9 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 	for _, m := range p.s.machines.of { // cached probe results may be months old
 		m.invalidate()
 	}
-	seen, errs, locks := 0, []error(nil), map[string]string{}
+	seen := 0
+	errs := []error(nil)
+	locks := map[string]string{}
 	for _, n := range p.s.probeAll(ctx) { // create the lock before listing others, so that two competing runs see each other
 		if err := p.s.write(ctx, n, path.Join(p.s.runDir(n), name), content); err != nil {
 			errs = append(errs, err)

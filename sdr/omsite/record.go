@@ -85,7 +85,9 @@ func (s *Site) load(ctx context.Context) (newest record, err error) {
 		}
 		failed[i] = err
 	})
-	seen, holder, errs := 0, 0, []error(nil)
+	seen := 0
+	holder := 0
+	errs := []error(nil)
 	for i, r := range all {
 		if failed[i] != nil {
 			errs = append(errs, failed[i])

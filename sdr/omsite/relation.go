@@ -52,7 +52,14 @@ func (s *Site) recordRelation(other sdr.Site, role sdr.Role) plan.Step {
 				}
 			}
 			return s.updateRecord(ctx, func(r *record) error {
-				r.Partner, r.Role, r.Peers, r.PeerPort, r.User, r.Seized, r.Refused, r.Whole = other.Name(), role, all, port, user, false, 0, false
+				r.Partner = other.Name()
+				r.Role = role
+				r.Peers = all
+				r.PeerPort = port
+				r.User = user
+				r.Seized = false
+				r.Refused = 0
+				r.Whole = false
 				return nil
 			})
 		})},

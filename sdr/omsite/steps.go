@@ -190,7 +190,9 @@ func (s *Site) Refuse(ctx context.Context, yielded sdr.State) error {
 		}
 	}
 	return s.updateRecord(ctx, func(r *record) error {
-		r.Refused, r.Role, r.Seized = max(r.Refused, yielded.End), sdr.RoleStandby, false
+		r.Refused = max(r.Refused, yielded.End)
+		r.Role = sdr.RoleStandby
+		r.Seized = false
 		return nil
 	})
 }

@@ -50,7 +50,9 @@ var (
 // settingsFor returns the parameters that a server needs in addition to its channels. The
 // application name distinguishes the slots of main standbys from other slots.
 func (s sharedStorage) settingsFor(n *Node, role sdr.Role) map[string]*string {
-	kind, storage, off := slotPrimary, string(s.c.Storage), "off"
+	kind := slotPrimary
+	storage := string(s.c.Storage)
+	off := "off"
 	if role == sdr.RoleStandby {
 		kind = slotStandby
 	}
@@ -184,7 +186,8 @@ func (s sharedStorage) admitsMain(ctx context.Context, n *Node) (string, error) 
 	}
 	h := conf.ParseHBA(hbaFile, string(text))
 	had := len(h.Rules())
-	if p.Withdraw(h, strings.TrimSpace(name)); len(h.Rules()) < had {
+	p.Withdraw(h, strings.TrimSpace(name))
+	if len(h.Rules()) < had {
 		return hbaFile + " admits the other site", nil
 	}
 	return "", nil

@@ -121,7 +121,12 @@ func (s sharedStorage) take(other sdr.Site) []plan.Step {
 		if err := unmet(why, err); err != nil {
 			return err
 		}
-		return s.updateRecord(ctx, func(r *record) error { r.Role, r.Seized, r.Main = sdr.RolePrimary, false, main; return nil })
+		return s.updateRecord(ctx, func(r *record) error {
+			r.Role = sdr.RolePrimary
+			r.Seized = false
+			r.Main = main
+			return nil
+		})
 	})}
 	steps := append(s.askAboutArray(fmt.Sprintf("In the storage array's console, swap the primary and secondary resources of the WAL replication pair. Is the WAL volume of %s now the primary resource, and that of %s the read-only secondary resource?",
 		s.c.Name, other.Name()), true), accept)

@@ -47,7 +47,9 @@ func (s streaming) seize(other sdr.Site) []plan.Step {
 			return fmt.Errorf("no server of %s responds", s.c.Name)
 		}
 		return s.updateRecord(ctx, func(r *record) error {
-			r.Role, r.Seized, r.Main = sdr.RolePrimary, true, best.node.Name
+			r.Role = sdr.RolePrimary
+			r.Seized = true
+			r.Main = best.node.Name
 			return nil
 		})
 	})}

@@ -220,7 +220,12 @@ func (s streaming) take(other sdr.Site) []plan.Step {
 		if err := unmet(why, err); err != nil {
 			return err
 		}
-		return s.updateRecord(ctx, func(r *record) error { r.Role, r.Seized, r.Main = sdr.RolePrimary, false, main; return nil })
+		return s.updateRecord(ctx, func(r *record) error {
+			r.Role = sdr.RolePrimary
+			r.Seized = false
+			r.Main = main
+			return nil
+		})
 	})}
 	return append([]plan.Step{accept}, s.promote()...)
 }

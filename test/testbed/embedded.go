@@ -111,7 +111,8 @@ func (c *Cluster) StoreProblem() string {
 // AwaitStore waits until every node is a healthy voter.
 func (c *Cluster) AwaitStore(ctx context.Context) error {
 	for c.StoreProblem() != "" {
-		if Wait(ctx, 100*time.Millisecond); ctx.Err() != nil {
+		Wait(ctx, 100*time.Millisecond)
+		if ctx.Err() != nil {
 			return fmt.Errorf("%s: %w", c.StoreProblem(), context.Cause(ctx))
 		}
 	}

@@ -192,7 +192,8 @@ func (r *reporter) changed(c ha.StateChange) { r.write(report{Changed: &c}) }
 func (r *reporter) statuses(ctx context.Context, node *ha.Node) {
 	var last ha.LocalStatus
 	for s := range node.Watch(ctx) {
-		if s.LSN, s.LeaseFor = 0, 0; s != last {
+		s.LSN, s.LeaseFor = 0, 0
+		if s != last {
 			r.write(report{Status: &s})
 		}
 		last = s

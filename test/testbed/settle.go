@@ -64,7 +64,8 @@ func AwaitSame(ctx context.Context, primary, m Member) (int, error) {
 		if err == nil && slices.Equal(have, want) {
 			return len(have), nil
 		}
-		if Wait(ctx, 20*time.Millisecond); ctx.Err() != nil {
+		Wait(ctx, 20*time.Millisecond)
+		if ctx.Err() != nil {
 			return 0, fmt.Errorf("%s has %d rows, not the %d of %s: %w", m.Name(), len(have), len(want), primary.Name(), errors.Join(context.Cause(ctx), err))
 		}
 	}

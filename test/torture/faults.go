@@ -115,7 +115,8 @@ func pick(rng *rand.Rand, kinds []kind) kind {
 	}
 	n := rng.IntN(sum)
 	for _, k := range kinds {
-		if n -= weights[k]; n < 0 {
+		n -= weights[k]
+		if n < 0 {
 			return k
 		}
 	}

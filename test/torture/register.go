@@ -78,7 +78,9 @@ func (r *registers) end(at int, value int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	a := &r.history[at]
-	a.value, a.known, a.when.To = value, true, r.now()
+	a.when.To = r.now()
+	a.value = value
+	a.known = true
 	r.answered++
 }
 

@@ -42,7 +42,8 @@ func torture(ctx context.Context, opts options, live io.Writer) (r *result, err 
 		if err != nil {
 			s.story.say("check", "FAILED: %v", err)
 		}
-		if r.judge(err); !r.Good && opts.logs != "" {
+		r.judge(err)
+		if !r.Good && opts.logs != "" {
 			err = errors.Join(err, s.keepLogs(opts.logs, r.Registers.Bad))
 		}
 		if cerr := s.close(); cerr != nil {

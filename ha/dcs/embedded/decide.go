@@ -117,7 +117,10 @@ func mayStop(self control.Node, restart bool, r *control.Report) bool {
 	if self.Role == control.RoleWaiting || self.Role == control.RoleLearner {
 		return true
 	}
-	voters, running, remaining, needed := 1, 1, 0, false
+	voters := 1
+	running := 1
+	remaining := 0
+	needed := false
 	for _, m := range self.Members {
 		if m.ID == self.ID {
 			continue

@@ -22,7 +22,8 @@ import (
 func (n *node) request(s os.Signal) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.requested = s; s == signalStay {
+	n.requested = s
+	if s == signalStay {
 		n.requested = nil
 	}
 	wake(n.asked)

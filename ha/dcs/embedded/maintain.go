@@ -50,7 +50,11 @@ func (n *node) checkHealth(ctx context.Context, s *etcdserver.EtcdServer) {
 		_, err := s.Range(read, &pb.RangeRequest{Key: []byte{0}, CountOnly: true})
 		cancel()
 		if err == nil && n.identity().Tentative {
-			err = n.save(func(id *identity) { id.Tentative, id.Failures, id.Members = false, 0, membersOf(s, nil) })
+			err = n.save(func(id *identity) {
+				id.Members = membersOf(s, nil)
+				id.Tentative = false
+				id.Failures = 0
+			})
 		}
 		if err != nil {
 			wait.For(ctx, retryInterval)

@@ -283,7 +283,10 @@ func (n *node) etcdConfig() *embed.Config {
 	// break a majority. etcd's own check would delay each change by five seconds.
 	cfg.StrictReconfigCheck, cfg.MaxLearners = false, control.MaxPeers
 	cfg.QuotaBackendBytes = quota
-	cfg.SnapshotCount, cfg.SnapshotCatchUpEntries, cfg.MaxWalFiles, cfg.MaxSnapFiles = 1000, 500, 2, 2
+	cfg.SnapshotCount = 1000
+	cfg.SnapshotCatchUpEntries = 500
+	cfg.MaxWalFiles = 2
+	cfg.MaxSnapFiles = 2
 	cfg.BackendBatchInterval = time.Second // fewer wake-ups; etcd's log makes each write durable
 	cfg.EnableGRPCGateway = false
 	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(n.log.Named("etcd").WithOptions(zap.IncreaseLevel(zap.WarnLevel)))
@@ -341,7 +344,9 @@ func (n *node) status() control.Node {
 	if n.id.CloneOf != "" {
 		st.Members = atConfiguredAddresses(st.Members, n.peers)
 	}
-	s, lastRead, leaderless := n.server, n.lastRead, n.leaderless
+	s := n.server
+	lastRead := n.lastRead
+	leaderless := n.leaderless
 	n.mu.Unlock()
 	if s == nil {
 		return st
@@ -356,14 +361,18 @@ func (n *node) status() control.Node {
 	} else if s.Leader() == s.MemberID() {
 		st.Role = control.RoleLeader
 	}
-	if st.Healthy = time.Since(lastRead) < healthyFor && s.Lead() != 0; st.Healthy {
+	st.Healthy = time.Since(lastRead) < healthyFor && s.Lead() != 0
+	if st.Healthy {
 		st.Problem = ""
 	}
 	if st.Healthy && leaderless {
 		st.Warnings = nil // the store has a leader again
 	}
 	backend := s.Backend()
-	st.Revision, st.Size, st.SizeInUse, st.Quota = s.KV().Rev(), backend.Size(), backend.SizeInUse(), quota
+	st.Revision = s.KV().Rev()
+	st.Size = backend.Size()
+	st.SizeInUse = backend.SizeInUse()
+	st.Quota = quota
 	return st
 }
 

@@ -108,7 +108,8 @@ func runProcess(text string) error {
 		for tick := time.Tick(healthInterval); ; {
 			select {
 			case s := <-requests:
-				if n.request(s); s == signalStay {
+				n.request(s)
+				if s == signalStay {
 					n.reloadPeers()
 				}
 			case <-tick:

@@ -165,7 +165,8 @@ func (n *node) recoverStore(ctx context.Context, data []byte) error {
 func nextEpoch(now time.Time, self string, r *control.Report) int64 {
 	epoch, rank := now.Unix(), int64(0)
 	for _, other := range r.Nodes {
-		if epoch = max(epoch, other.Epoch+1); other.Name < self {
+		epoch = max(epoch, other.Epoch+1)
+		if other.Name < self {
 			rank++
 		}
 	}

@@ -43,7 +43,8 @@ func (s *Store) do(ctx context.Context, op string, again repeatable, attempt fun
 	pauses := newBackoff()
 	for tries := 1; ; tries++ {
 		if s.life.Err() == nil {
-			if v.err = attempt(joined, v); v.err == nil {
+			v.err = attempt(joined, v)
+			if v.err == nil {
 				return nil
 			}
 		} else if v.err == nil {

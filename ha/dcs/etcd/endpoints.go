@@ -175,7 +175,9 @@ func (s *selector) search(ctx context.Context, current int) (best response, foun
 				return r, true
 			}
 			if !found {
-				best, found, deadline = r, true, time.After(headStart)
+				best = r
+				found = true
+				deadline = time.After(headStart)
 			}
 		case <-deadline:
 			return best, found

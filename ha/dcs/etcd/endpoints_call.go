@@ -40,7 +40,8 @@ func (s *selector) Invoke(ctx context.Context, method string, args, reply any, o
 			return s.conns[current.index].Invoke(ctx, method, args, reply, opts...)
 		})
 		if r, ok := reply.(interface{ GetHeader() *pb.ResponseHeader }); ok && err == nil {
-			if current.noteTerm(r.GetHeader().GetRaftTerm()); current.newLeader.Load() {
+			current.noteTerm(r.GetHeader().GetRaftTerm())
+			if current.newLeader.Load() {
 				s.report(current)
 			}
 		}

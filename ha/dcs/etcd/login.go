@@ -147,7 +147,10 @@ func (l *loginConn) await(ctx context.Context, opts []grpc.CallOption) (*string,
 		if l.token == nil {
 			l.start()
 		}
-		token, running, failed, next := l.token, l.running, l.err, time.Until(l.notBefore)
+		token := l.token
+		running := l.running
+		failed := l.err
+		next := time.Until(l.notBefore)
 		l.mu.Unlock()
 		var retry <-chan time.Time
 		switch {
@@ -191,7 +194,8 @@ func (l *loginConn) login() {
 	resp, err := pb.NewAuthClient(l.conn).Authenticate(ctx, &pb.AuthenticateRequest{Name: l.user, Password: string(l.password())}, grpc.Peer(&server))
 	switch {
 	case errors.Is(rpctypes.Error(err), rpctypes.ErrAuthNotEnabled):
-		if err = nil; l.log != nil {
+		err = nil
+		if l.log != nil {
 			l.log.Warn("the etcd user and password have no effect: authentication is not enabled in etcd", zap.String("user", l.user))
 		}
 	case code(err) == codes.DeadlineExceeded: // the login itself timed out; it ignores the callers' deadlines
@@ -200,7 +204,9 @@ func (l *loginConn) login() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	close(l.running)
-	l.running, l.err, l.confirmed = nil, err, time.Now()
+	l.running = nil
+	l.err = err
+	l.confirmed = time.Now()
 	switch {
 	case err == nil:
 		l.token = new(resp.GetToken())

@@ -44,7 +44,8 @@ func (s *Store) Names(ctx context.Context, prefix string) ([]string, error) {
 		found := string(resp.GetKvs()[0].GetKey())
 		name, _, deeper := strings.Cut(strings.TrimPrefix(found, whole), "/")
 		names = append(names, name)
-		if key = []byte(found + "\x00"); deeper {
+		key = []byte(found + "\x00")
+		if deeper {
 			key = []byte(clientv3.GetPrefixRangeEnd(whole + name + "/"))
 		}
 	}

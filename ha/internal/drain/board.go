@@ -90,7 +90,8 @@ func (b *Board) Attend(name string, done Change) {
 	defer b.mu.Unlock()
 	c := b.clients[name]
 	if c == nil {
-		if b.prune(); name == "" || len(name) > maxName || len(b.clients) >= maxClients {
+		b.prune()
+		if name == "" || len(name) > maxName || len(b.clients) >= maxClients {
 			return
 		}
 		c = &client{}
@@ -144,7 +145,8 @@ func (b *Board) edit(f func()) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	before := b.change
-	if f(); b.owners == 0 || b.change.ID == "" {
+	f()
+	if b.owners == 0 || b.change.ID == "" {
 		b.change = Change{}
 	}
 	if b.change != before {

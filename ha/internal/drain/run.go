@@ -52,7 +52,8 @@ func (b *Board) Run(ctx context.Context, s Spec) error {
 		return err
 	}
 	b.announce(s.Timeout, s.Postpone)
-	if b.await(ctx, prepared, prepareTimeout); s.Checkpoint != nil && time.Since(began) > longPreparation {
+	b.await(ctx, prepared, prepareTimeout)
+	if s.Checkpoint != nil && time.Since(began) > longPreparation {
 		limited, cancel := context.WithTimeout(ctx, checkpointTimeout)
 		defer cancel()
 		s.Checkpoint(limited)

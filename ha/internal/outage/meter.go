@@ -77,7 +77,9 @@ func (m Meter) Sampled(s Sample) Meter {
 	m.last = s
 	switch {
 	case s.Process != old.Process || s.Standby != old.Standby:
-		m.padding, m.quiet, m.since = nil, false, s.At
+		m.padding = nil
+		m.quiet = false
+		m.since = s.At
 	case s.Standby:
 		m.learnRate(&old, &s)
 	default:

@@ -61,7 +61,8 @@ func (c *Cluster) confirmed(except int) (time.Duration, bool) {
 			times = append(times, s.Replay)
 		}
 	}
-	if slices.Sort(times); len(times) < c.K || (c.Degrade > 0 && c.Degrade < times[c.K-1]) {
+	slices.Sort(times)
+	if len(times) < c.K || (c.Degrade > 0 && c.Degrade < times[c.K-1]) {
 		return c.Degrade, c.Degrade > 0
 	}
 	return times[c.K-1], true
@@ -152,7 +153,8 @@ func Delays(times []time.Duration) {
 	}
 	least := slices.Min(times)
 	for i := range times {
-		if times[i] = (times[i] - least).Truncate(noticeable); least == 0 {
+		times[i] = (times[i] - least).Truncate(noticeable)
+		if least == 0 {
 			times[i] = 0
 		}
 	}

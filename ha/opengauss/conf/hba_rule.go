@@ -170,7 +170,8 @@ func hbaRule(fields [][]HBAToken) (r HBARule, err error) {
 	if err != nil {
 		return r, err
 	}
-	if r.Method = method.Text; !slices.Contains(hbaMethods[:], r.Method) {
+	r.Method = method.Text
+	if !slices.Contains(hbaMethods[:], r.Method) {
 		return r, fmt.Errorf("method %q: want one of %s", r.Method, strings.Join(hbaMethods[:], ", "))
 	}
 	for i < len(fields) {

@@ -125,7 +125,9 @@ func ofDCF(d dcf.Param) Param {
 	case dcf.KindBool:
 		p.Kind = KindBool
 	case dcf.KindInt:
-		p.Kind, p.Min, p.Max = KindInt, float64(d.Min), float64(d.Max)
+		p.Kind = KindInt
+		p.Min = float64(d.Min)
+		p.Max = float64(d.Max)
 	case dcf.KindEnum:
 		p.Kind, p.Values = KindEnum, d.Values
 	}

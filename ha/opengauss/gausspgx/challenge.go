@@ -139,7 +139,8 @@ func parseSalted(method Method, stored uint32, rest []byte, minor int) (challeng
 	}
 	switch {
 	case minor < gaussMinor:
-		if _, c.signed = takeHex(c.signature[:], rest); !c.signed {
+		_, c.signed = takeHex(c.signature[:], rest)
+		if !c.signed {
 			return challenge{}, &ChallengeError{Method: method, Problem: "the server's signature is not hexadecimal"}
 		}
 	case minor > gaussMinor:

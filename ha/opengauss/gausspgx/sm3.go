@@ -46,17 +46,34 @@ func sm3Block(v *[8]uint32, block []byte) {
 		p1 := x ^ bits.RotateLeft32(x, 15) ^ bits.RotateLeft32(x, 23)
 		w[j] = p1 ^ bits.RotateLeft32(w[j-13], 7) ^ w[j-6]
 	}
-	a, b, c, d, e, f, g, h := v[0], v[1], v[2], v[3], v[4], v[5], v[6], v[7]
+	a := v[0]
+	b := v[1]
+	c := v[2]
+	d := v[3]
+	e := v[4]
+	f := v[5]
+	g := v[6]
+	h := v[7]
 	for j := range 64 {
-		t, ff, gg := uint32(0x7a879d8a), (a&b)|(a&c)|(b&c), (e&f)|(^e&g)
+		t := uint32(0x7a879d8a)
+		ff := (a & b) | (a & c) | (b & c)
+		gg := (e & f) | (^e & g)
 		if j < 16 {
-			t, ff, gg = 0x79cc4519, a^b^c, e^f^g
+			t = 0x79cc4519
+			ff = a ^ b ^ c
+			gg = e ^ f ^ g
 		}
 		ss1 := bits.RotateLeft32(bits.RotateLeft32(a, 12)+e+bits.RotateLeft32(t, j), 7)
 		tt1 := ff + d + (ss1 ^ bits.RotateLeft32(a, 12)) + (w[j] ^ w[j+4])
 		tt2 := gg + h + ss1 + w[j]
-		a, b, c, d = tt1, a, bits.RotateLeft32(b, 9), c
-		e, f, g, h = tt2^bits.RotateLeft32(tt2, 9)^bits.RotateLeft32(tt2, 17), e, bits.RotateLeft32(f, 19), g
+		d = c
+		c = bits.RotateLeft32(b, 9)
+		b = a
+		a = tt1
+		h = g
+		g = bits.RotateLeft32(f, 19)
+		f = e
+		e = tt2 ^ bits.RotateLeft32(tt2, 9) ^ bits.RotateLeft32(tt2, 17)
 	}
 	for i, word := range [8]uint32{a, b, c, d, e, f, g, h} {
 		v[i] ^= word

@@ -187,7 +187,9 @@ func (c *cluster) watchReplicas(ctx context.Context) {
 func (c *cluster) poll(ctx context.Context, answeringOnly bool) {
 	c.mu.Lock()
 	c.polls++
-	before, edits, number := c.rec.Snapshot, c.edits, c.polls
+	before := c.rec.Snapshot
+	edits := c.edits
+	number := c.polls
 	c.mu.Unlock()
 	var now topology.Snapshot
 	var err error
@@ -267,7 +269,8 @@ func (c *cluster) accept(t *term, edits, number int, now topology.Snapshot, err 
 		}
 	}
 	c.evidence = c.evidence.Observe(c.rec.State.Primary, before, now)
-	if c.problems = c.withForecast(problems); current {
+	c.problems = c.withForecast(problems)
+	if current {
 		c.report(t)
 	}
 	return current
@@ -302,7 +305,8 @@ func (c *cluster) report(t *term) {
 		}
 		problems = slices.DeleteFunc(slices.Clone(problems), func(p topology.Problem) bool { return involved(p) && isNew(p, before) })
 	}
-	if c.reported = problems; t == nil {
+	c.reported = problems
+	if t == nil {
 		return
 	}
 	for _, p := range before {

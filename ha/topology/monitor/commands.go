@@ -158,7 +158,9 @@ func (c *cluster) include(s topology.Snapshot) {
 			own.Members = append(own.Members, m)
 		}
 	}
-	c.edits, c.dirty, c.traits = c.edits+1, true, nil
+	c.edits = c.edits + 1
+	c.dirty = true
+	c.traits = nil
 	c.wake()
 }
 
@@ -334,7 +336,8 @@ func (c *cluster) edit(cmd *command) error {
 	if e.Alias != nil {
 		c.rec.Alias, changes = *e.Alias, append(changes, fmt.Sprintf("alias %q", *e.Alias))
 	}
-	if c.rec.Recover = override; e.Recovery != "" {
+	c.rec.Recover = override
+	if e.Recovery != "" {
 		changes = append(changes, "recovery "+string(e.Recovery))
 	}
 	c.audit(cmd.Actor, cmd.Kind, cmd.Member, "set %s on %s", strings.Join(changes, ", "), cmp.Or(cmd.Member, "the cluster"))

@@ -180,7 +180,9 @@ type CoolDown struct {
 func (s Settings) withDefaults() Settings {
 	p, r := &s.Poll, &s.Recovery
 	s.Lease = cmp.Or(s.Lease, 3*time.Second)
-	p.Interval, p.Timeout, p.Parallel = cmp.Or(p.Interval, time.Second), cmp.Or(p.Timeout, time.Second), cmp.Or(p.Parallel, 512)
+	p.Interval = cmp.Or(p.Interval, time.Second)
+	p.Timeout = cmp.Or(p.Timeout, time.Second)
+	p.Parallel = cmp.Or(p.Parallel, 512)
 	r.Interval = cmp.Or(r.Interval, min(300*time.Millisecond, p.Interval))
 	r.ReconnectTimeout, r.StepTimeout = cmp.Or(r.ReconnectTimeout, 500*time.Millisecond), cmp.Or(r.StepTimeout, 15*time.Second)
 	r.CoolDown = CoolDown{cmp.Or(r.CoolDown.Failover, 5*time.Minute), cmp.Or(r.CoolDown.Repair, 10*time.Second), cmp.Or(r.CoolDown.Rejoin, time.Minute)}

@@ -38,7 +38,9 @@ func (c *cluster) planDelegated(ctx context.Context, admin *ha.Admin, r recovery
 	for _, report := range status.Members {
 		address, _ := topology.ParseAddress(report.Status.Address, 0) // empty for a member without a server
 		if m := snapshot.Member(address); m != nil {
-			names[m.Address], names[address], addresses[report.Name] = report.Name, report.Name, m.Address
+			names[m.Address] = report.Name
+			names[address] = report.Name
+			addresses[report.Name] = m.Address
 		}
 	}
 	for _, address := range []string{r.Member, r.To} {
@@ -56,7 +58,10 @@ func (c *cluster) planDelegated(ctx context.Context, admin *ha.Admin, r recovery
 	if err != nil {
 		return p, theirs, err
 	}
-	p.Primary, p.Target, p.Refusal, p.State = addresses[theirs.Primary], addresses[theirs.Target], theirs.Refused, theirs.State
+	p.Primary = addresses[theirs.Primary]
+	p.Target = addresses[theirs.Target]
+	p.Refusal = theirs.Refused
+	p.State = theirs.State
 	if theirs.Risk != "" {
 		p.Risks = []string{theirs.Risk}
 	}

@@ -102,7 +102,8 @@ func (m *Monitor) setSwitch(t *term, cmd command) error {
 	if err := t.saveSwitch(s); err != nil {
 		return fmt.Errorf("cannot save the global recovery setting: %w", err)
 	}
-	if m.adoptSwitch(s); s.Disabled == was.Disabled {
+	m.adoptSwitch(s)
+	if s.Disabled == was.Disabled {
 		return nil
 	}
 	verb := map[bool]string{true: "disabled", false: "enabled"}[s.Disabled]

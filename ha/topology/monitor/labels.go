@@ -66,8 +66,12 @@ func keepLabels(before, now topology.Snapshot) {
 			continue
 		}
 		old := was.Labels
-		l.ClusterAlias, l.ClusterDomain, l.Alias = cmp.Or(l.ClusterAlias, old.ClusterAlias), cmp.Or(l.ClusterDomain, old.ClusterDomain), cmp.Or(l.Alias, old.Alias)
-		l.Zone, l.Region, l.Promotion = cmp.Or(l.Zone, old.Zone), cmp.Or(l.Region, old.Region), cmp.Or(l.Promotion, old.Promotion)
+		l.ClusterAlias = cmp.Or(l.ClusterAlias, old.ClusterAlias)
+		l.ClusterDomain = cmp.Or(l.ClusterDomain, old.ClusterDomain)
+		l.Alias = cmp.Or(l.Alias, old.Alias)
+		l.Zone = cmp.Or(l.Zone, old.Zone)
+		l.Region = cmp.Or(l.Region, old.Region)
+		l.Promotion = cmp.Or(l.Promotion, old.Promotion)
 	}
 }
 

@@ -130,7 +130,9 @@ func (c *cluster) coolsUntil(r recovery.Request) time.Time {
 
 // begin starts a new operation and returns its ID. The caller must hold c.mu.
 func (c *cluster) begin(t *term, input recovery.Cluster, r recovery.Record) string {
-	r.ID, r.Cluster, r.Started = strings.ToLower(rand.Text()[:10])+"@"+c.name, c.name, time.Now()
+	r.ID = strings.ToLower(rand.Text()[:10]) + "@" + c.name
+	r.Cluster = c.name
+	r.Started = time.Now()
 	j := recovery.NewJob(r, input)
 	j.Alias = c.alias()
 	failed := cmp.Or(r.Plan.Request.Member, r.Plan.Primary)
@@ -229,7 +231,10 @@ func (c *cluster) launch(t *term, j *recovery.Job) bool {
 		cancel(nil)
 		return false
 	}
-	c.cancel, c.running, c.rec.Job, c.dirty = cancel, &summary, stored, true
+	c.cancel = cancel
+	c.running = &summary
+	c.rec.Job = stored
+	c.dirty = true
 	return true
 }
 
@@ -240,7 +245,10 @@ func (c *cluster) saveJob(t *term, j *recovery.Job) error {
 		return err
 	}
 	c.mu.Lock()
-	c.rec.Job, c.rec.State, c.running, c.dirty = stored, j.State.Clone(), new(j.Summary()), true
+	c.rec.Job = stored
+	c.rec.State = j.State.Clone()
+	c.running = new(j.Summary())
+	c.dirty = true
 	if j.Outcome != recovery.Running {
 		c.conclude(j)
 	}

@@ -198,7 +198,10 @@ func (c *cluster) adopt(rec record) (newer bool) {
 		rec.Snapshot = merged
 		c.edits++
 	}
-	c.rec, c.dirty, c.queued, c.running = rec, false, nil, nil
+	c.rec = rec
+	c.dirty = false
+	c.queued = nil
+	c.running = nil
 	c.barrier, c.traits = c.polls, nil
 	if job := new(recovery.Job); rec.Job != nil && json.Unmarshal(rec.Job, job) == nil {
 		c.running = new(job.Summary())
@@ -223,7 +226,9 @@ func (c *cluster) merge(stored topology.Snapshot) topology.Snapshot {
 			m.Failure, m.Error = topology.Unavailable, "not probed yet"
 			out.Members = append(out.Members, m)
 		} else if mine.Seen.IsZero() { // this instance has never reached the member, so use its stored state
-			m.Failure, m.Error, m.FailedSince = mine.Failure, mine.Error, mine.FailedSince
+			m.Failure = mine.Failure
+			m.Error = mine.Error
+			m.FailedSince = mine.FailedSince
 			*mine = m
 		}
 	}

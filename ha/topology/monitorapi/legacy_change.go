@@ -258,7 +258,8 @@ func nodeRequest(s subject, operation recovery.Operation, role string) (recovery
 		}
 	}
 	if operation == recovery.Rebuild && result == "cascade" {
-		if result = "standby"; role == "cascade" {
+		result = "standby"
+		if role == "cascade" {
 			request.To, result = m.Parent, role
 		}
 	}

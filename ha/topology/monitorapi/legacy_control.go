@@ -106,7 +106,8 @@ func (h *Handler) legacyMoveUpReplicas(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.to = s.member.Parent; s.to == "" {
+	s.to = s.member.Parent
+	if s.to == "" {
 		return nil, httpkit.Errorf(httpkit.CodeRefused, "specify an intermediate replica", "%s has no upstream", s.member.Address)
 	}
 	return r.moveReplicas(s)
@@ -143,7 +144,10 @@ func (h *Handler) legacyDetections(r *request) (any, error) {
 		record := recovery.Record{ID: fmt.Sprint(event.At.UnixNano(), "@", event.Cluster), Started: event.At, Ended: event.At}
 		e := recoveryOf(c, &record)
 		a := &e.AnalysisEntry
-		a.AnalyzedInstanceKey, a.ClusterDetails, a.Analysis, e.UID = keyOf(event.Member), infoOf(c), event.Analysis, ""
+		a.AnalyzedInstanceKey = keyOf(event.Member)
+		a.ClusterDetails = infoOf(c)
+		a.Analysis = event.Analysis
+		e.UID = ""
 		if id := r.PathValue("id"); id == "" || id == fmt.Sprint(e.ID) {
 			entries = append(entries, e)
 		}

@@ -194,7 +194,10 @@ func treeRows(c *monitor.Cluster) (rows [][]string) {
 // describe returns a member's columns: lag, status, version, access mode, log format and any flags.
 func describe(c *monitor.Cluster, m *topology.Member) []string {
 	in := instanceOf(c, m)
-	lag, status, access, format := fmt.Sprintf("%ds", in.SecondsBehindMaster.Int64), "ok", "rw", "WAL"
+	lag := fmt.Sprintf("%ds", in.SecondsBehindMaster.Int64)
+	status := "ok"
+	access := "rw"
+	format := "WAL"
 	switch {
 	case !m.Up():
 		lag, status = "unknown", "invalid"
@@ -256,7 +259,8 @@ func (h *Handler) legacyRecoveries(r *request) (any, error) {
 	byName := map[string]*monitor.Cluster{}
 	var records []recovery.Record
 	for i, c := range clusters {
-		if byName[c.Name] = &clusters[i]; c.Running != nil {
+		byName[c.Name] = &clusters[i]
+		if c.Running != nil {
 			records = append(records, *c.Running)
 		}
 	}

@@ -169,7 +169,9 @@ func has(c *monitor.Cluster, m *topology.Member, code topology.Code) bool {
 }
 
 func instanceOf(c *monitor.Cluster, m *topology.Member) instance {
-	s, traits, replicas := c.Snapshot, c.Traits[m.Address], keysOf(c.Snapshot.Children(m.Address))
+	s := c.Snapshot
+	traits := c.Traits[m.Address]
+	replicas := keysOf(c.Snapshot.Children(m.Address))
 	lag := seconds(lagTime(m))
 	in := instance{
 		Key: keyOf(m.Address), MasterKey: keyOf(m.Parent), UpstreamKey: keyOf(m.Parent), Replicas: replicas, SlaveHosts: replicas, DownstreamKeyMap: replicas,
@@ -187,7 +189,10 @@ func instanceOf(c *monitor.Cluster, m *topology.Member) instance {
 	in.Key.DBType, in.Key.Cluster = databaseType(c.Kind), c.Name
 	in.IsCoMaster = slices.ContainsFunc(s.Ancestors(m.Address), func(a *topology.Member) bool { return a.Parent == m.Address })
 	if d := cmp.Or(downtimeOf(c, m.Address), downtimeOf(c, "")); d != nil {
-		in.IsDowntimed, in.DowntimeReason, in.DowntimeOwner, in.DowntimeEndTimestamp = true, d.Reason, d.Actor, timestamp(d.Until)
+		in.IsDowntimed = true
+		in.DowntimeReason = d.Reason
+		in.DowntimeOwner = d.Actor
+		in.DowntimeEndTimestamp = timestamp(d.Until)
 	}
 	if u := m.Upstream; u != nil {
 		in.setLink(u)
@@ -209,7 +214,10 @@ func instanceOf(c *monitor.Cluster, m *topology.Member) instance {
 func (in *instance) setLink(u *topology.Upstream) {
 	in.SQLRunning, in.IORunning = u.Applying, u.State == topology.Streaming
 	in.SQLThreadRunning, in.IOThreadRunning = in.SQLRunning, in.IORunning
-	in.LastSQLError, in.LastIOError, in.SQLDelay, in.SemiSyncReplicaEnabled = u.ApplyError, u.Error, int64(u.Delay.Seconds()), u.Acknowledges
+	in.LastSQLError = u.ApplyError
+	in.LastIOError = u.Error
+	in.SQLDelay = int64(u.Delay.Seconds())
+	in.SemiSyncReplicaEnabled = u.Acknowledges
 	in.ReplicationSQLThreadState, in.ReplicationIOThreadState = threadStopped, threadStopped
 	if u.Applying {
 		in.ReplicationSQLThreadState = threadRunning
@@ -329,7 +337,9 @@ func recoveryOf(c *monitor.Cluster, r *recovery.Record) recoveryEntry {
 		RecoveryStartTimestamp: timestamp(r.Started), RecoveryEndTimestamp: timestamp(r.Ended),
 	}
 	a := &e.AnalysisEntry
-	a.AnalyzedInstanceKey, a.ClusterDetails, a.Analysis = keyOf(failedMember(r)), infoOf(c), "DeadMaster"
+	a.AnalyzedInstanceKey = keyOf(failedMember(r))
+	a.ClusterDetails = infoOf(c)
+	a.Analysis = "DeadMaster"
 	a.ClusterDetails.ClusterName = r.Plan.Primary
 	switch {
 	case r.Plan.Request.Operation == recovery.Repair:
@@ -346,7 +356,10 @@ func recoveryOf(c *monitor.Cluster, r *recovery.Record) recoveryEntry {
 		e.AllErrors = append(e.AllErrors, r.Error)
 	}
 	if ack := c.Acknowledged; ack != nil && !e.IsActive && ack.At.After(r.Ended) {
-		e.Acknowledged, e.AcknowledgedAt, e.AcknowledgedBy, e.AcknowledgedComment = true, timestamp(ack.At), ack.Actor, ack.Text
+		e.Acknowledged = true
+		e.AcknowledgedAt = timestamp(ack.At)
+		e.AcknowledgedBy = ack.Actor
+		e.AcknowledgedComment = ack.Text
 	}
 	return e
 }

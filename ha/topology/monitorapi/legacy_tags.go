@@ -24,10 +24,12 @@ type tagFilter struct {
 
 func parseTag(text string) (f tagFilter, err error) {
 	text = strings.TrimSpace(text)
-	if f.negated = strings.HasPrefix(text, "~") || strings.HasPrefix(text, "!"); f.negated {
+	f.negated = strings.HasPrefix(text, "~") || strings.HasPrefix(text, "!")
+	if f.negated {
 		text = text[1:]
 	}
-	if f.name, f.value, f.hasValue = strings.Cut(text, "="); f.name == "" {
+	f.name, f.value, f.hasValue = strings.Cut(text, "=")
+	if f.name == "" {
 		err = httpkit.Errorf(httpkit.CodeInvalid, "send tag=NAME or tag=NAME=VALUE", "the tag has no name")
 	}
 	return f, err

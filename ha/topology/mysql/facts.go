@@ -40,7 +40,8 @@ func (d *Driver) slowFacts(ctx context.Context, s *session, r *reading) (slowFac
 	}
 	if time.Since(f.read) > slowFactsTTL {
 		err := checkProcess(ctx, s)
-		if f.noProcess = isDenied(err); err != nil && !f.noProcess {
+		f.noProcess = isDenied(err)
+		if err != nil && !f.noProcess {
 			return f, err
 		}
 		if err := f.readStartup(ctx, s); err != nil {

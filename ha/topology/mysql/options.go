@@ -244,7 +244,8 @@ func (o options) tls() (config *tls.Config, required bool, err error) {
 		if err != nil {
 			return nil, false, fmt.Errorf("ssl-ca: %w", err)
 		}
-		if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM(pem) {
+		config.RootCAs = x509.NewCertPool()
+		if !config.RootCAs.AppendCertsFromPEM(pem) {
 			return nil, false, fmt.Errorf("ssl-ca: %s has no certificate in PEM format", path)
 		}
 	}

@@ -80,7 +80,10 @@ func (d *Driver) connect(ctx context.Context, address string) (*session, error) 
 		return nil, &topology.ProbeError{Failure: topology.Denied, Err: err}
 	}
 	config := client.NewConfig()
-	config.Net, config.Addr, config.User, config.Passwd = "tcp", address, login.user, login.password
+	config.Net = "tcp"
+	config.Addr = address
+	config.User = login.user
+	config.Passwd = login.password
 	config.Logger, config.ConnectionAttributes = &client.NopLogger{}, "program_name:gausskit"
 	config.DialFunc = func(ctx context.Context, _, address string) (net.Conn, error) { return topology.Dial(ctx, address) }
 	config.TLS, config.AllowFallbackToPlaintext = login.tls, !login.tlsRequired
@@ -153,7 +156,9 @@ func (s *session) begin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.release, s.thread, s.account = parseRelease(r["version"]), r["id"], quote(r["account"])
+	s.release = parseRelease(r["version"])
+	s.thread = r["id"]
+	s.account = quote(r["account"])
 	if i := strings.LastIndex(r["account"], "@"); i >= 0 {
 		s.account = quote(r["account"][:i]) + "@" + quote(r["account"][i+1:])
 	}

@@ -29,7 +29,10 @@ func (t TLS) addTo(o options) (optional bool) {
 	if t == (TLS{}) {
 		return false
 	}
-	o["ssl-ca"], o["ssl-cert"], o["ssl-key"], o["ssl-mode"] = t.CA, t.Cert, t.Key, "VERIFY_IDENTITY"
+	o["ssl-ca"] = t.CA
+	o["ssl-cert"] = t.Cert
+	o["ssl-key"] = t.Key
+	o["ssl-mode"] = "VERIFY_IDENTITY"
 	if t.SkipVerify {
 		o["ssl-mode"] = "REQUIRED"
 	}

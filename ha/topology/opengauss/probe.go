@@ -211,7 +211,9 @@ func (s state) member() topology.Member {
 		m.Role = topology.MainStandby
 		s.readUpstream(&m)
 	case role == "Primary", role == "Normal" && !s.server.Bool("standby"):
-		m.Role, m.Applied, m.Writable = topology.Primary, m.Received, !s.settings.Bool("default_transaction_read_only")
+		m.Role = topology.Primary
+		m.Applied = m.Received
+		m.Writable = !s.settings.Bool("default_transaction_read_only")
 	case m.Group == nil:
 		s.readUpstream(&m)
 	}
@@ -237,7 +239,9 @@ func (s state) readGroup(m *topology.Member) {
 	case s.settings.Bool("enable_dcf"):
 		m.Group = &topology.Group{Kind: topology.DCF, HasQuorum: true}
 		if info, err := dcf.ParseStreamInfo(s.dcf["dcf_replication_info"]); err == nil {
-			m.Group.Role, m.Group.Size, m.Group.HasQuorum = info.Role.String(), len(info.Nodes), info.Leader != nil
+			m.Group.Role = info.Role.String()
+			m.Group.Size = len(info.Nodes)
+			m.Group.HasQuorum = info.Leader != nil
 			m.Group.Minority, m.Term = info.RunMode != dcf.RunNormal, info.Term
 		} else if s.dcf != nil && s.dcf["dcf_replication_info"] == "" { // a user with only MONADMIN gets a row of NULLs
 			m.MissingRights = append(m.MissingRights, "GRANT gs_role_replication TO "+pgsql.Identifier(s.server["login"]))
@@ -245,7 +249,8 @@ func (s state) readGroup(m *topology.Member) {
 	case s.settings.Bool("ss_enable_dms"):
 		m.Group = &topology.Group{Kind: topology.SharedStorage, Name: s.settings["ss_interconnect_url"], Role: "instance " + s.settings["ss_instance_id"], HasQuorum: true}
 		url, err := dms.Parse(m.Group.Name)
-		if m.Group.Size = len(url.Instances); err != nil || len(m.Peers) > 0 {
+		m.Group.Size = len(url.Instances)
+		if err != nil || len(m.Peers) > 0 {
 			break
 		}
 		for _, instance := range url.Instances {
@@ -287,7 +292,9 @@ func (s state) readUpstream(m *topology.Member) {
 		// standby's name.
 		u.State, u.Address = topology.Streaming, s.peerAt(remoteEnd(s.receiver["channel"]))
 	case slices.ContainsFunc(rebuildReasons[:], func(reason string) bool { return strings.EqualFold(reason, detail) }):
-		u.State, u.Error, m.NeedsRebuild = topology.Failed, detail, detail
+		u.State = topology.Failed
+		u.Error = detail
+		m.NeedsRebuild = detail
 	case mode == lockAll, mode == lockOne && s.lock["disconn_host"] == nowhere:
 		u.State, u.Error = topology.Stopped, "connections are prohibited with disable_conn"
 	case mode == lockOne:

@@ -206,7 +206,8 @@ func (d *Driver) detach(ctx context.Context, s session, m topology.Member) error
 	passed := 0
 	return pgsql.Poll(ctx, "the WAL receiver to exit", func() (bool, error) {
 		row, err := s.Row(ctx, "SELECT "+noReceiver+" AND (pg_last_wal_receive_lsn() >= pg_last_wal_replay_lsn() OR "+replayIdle+" OR "+replayHeld+") AS ok")
-		if passed++; !row.Bool("ok") {
+		passed++
+		if !row.Bool("ok") {
 			passed = 0
 		}
 		return passed > 2, err

@@ -127,7 +127,10 @@ func (s *State) replace(primary string, old Former) {
 	if s.Promoting != "" && s.Promoting != primary {
 		put(&s.Former, s.Promoting, Former{})
 	}
-	s.Primary, s.Promoting, s.ReadOnly, s.Stalled = primary, "", false, nil
+	s.Primary = primary
+	s.Promoting = ""
+	s.ReadOnly = false
+	s.Stalled = nil
 	s.settle(primary)
 }
 
@@ -191,7 +194,8 @@ func (s *State) trackReplica(now topology.Snapshot, m *topology.Member) {
 		if s.Promoting == m.Address {
 			s.Promoting = ""
 		}
-		if delete(s.TLS, m.Address); m.Binlog != nil && m.Binlog.TLS.Enabled {
+		delete(s.TLS, m.Address)
+		if m.Binlog != nil && m.Binlog.TLS.Enabled {
 			put(&s.TLS, m.Address, m.Binlog.TLS)
 		}
 	}

@@ -93,7 +93,8 @@ func (p *planner) judge(old *topology.Member, has topology.Position, f findings)
 		}
 	}
 	if !f.Final.IsZero() {
-		if p.NoLoss = has.Contains(f.Final); !p.NoLoss {
+		p.NoLoss = has.Contains(f.Final)
+		if !p.NoLoss {
 			p.refuse("%s lacks %v of the fenced primary", p.Target, has.Lacks(f.Final))
 		}
 		return

@@ -153,7 +153,10 @@ func (e *Evidence) look(p *topology.Member, before topology.Snapshot, regrouped 
 	if !sameRule || !unbroken || !sameReplicas || !observed {
 		e.Floor = p.Received
 	}
-	e.Seen, e.Sync, e.Restarted, e.Foreign = p.Seen, p.Sync, nil, nil
+	e.Seen = p.Seen
+	e.Sync = p.Sync
+	e.Restarted = nil
+	e.Foreign = nil
 	if e.Since.IsZero() {
 		e.Since = p.Seen
 	}

@@ -109,7 +109,8 @@ func (c *Cluster) Forecast() []topology.Problem {
 		p := topology.Problem{Code: code, Severity: topology.Notice, Member: primary.Address, Evidence: fmt.Sprintf(format, args...)}
 		rules := topology.Rules()
 		rule := rules[slices.IndexFunc(rules, func(r topology.Rule) bool { return r.Code == code })]
-		if p.Advice = rule.Advice; c.Policy.Automatic {
+		p.Advice = rule.Advice
+		if c.Policy.Automatic {
 			p.Severity = rule.Severity
 		}
 		problems = append(problems, p)

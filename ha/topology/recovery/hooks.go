@@ -97,7 +97,8 @@ func (h *Hooks) Run(ctx context.Context, moment Moment, j *Job) error {
 	var errs []error
 	for _, hook := range h.ByMoment()[moment] {
 		if err := hook.run(ctx, j.environment(moment)); err != nil {
-			if errs = append(errs, err); moment.vetoes() {
+			errs = append(errs, err)
+			if moment.vetoes() {
 				break
 			}
 		}

@@ -97,7 +97,9 @@ func (j *Job) Summary() Record {
 }
 
 func (j *Job) enter(stage string, steps []Step) {
-	j.Cursor.Stage, j.Cursor.Steps, j.Cursor.Progress = stage, steps, plan.Progress{}
+	j.Cursor.Stage = stage
+	j.Cursor.Steps = steps
+	j.Cursor.Progress = plan.Progress{}
 	j.Active = nil
 }
 

@@ -28,7 +28,9 @@ type LossLimit struct {
 
 // exceeded returns the limit that a loss exceeds, with its key, or "".
 func (l LossLimit) exceeded(lacks topology.Distance, age time.Duration) string {
-	transactions, bytes, oldest := uint64(cmp.Or(l.Transactions, 100)), uint64(cmp.Or(l.Bytes, wal.MiB)), cmp.Or(l.Time, 5*time.Second)
+	transactions := uint64(cmp.Or(l.Transactions, 100))
+	bytes := uint64(cmp.Or(l.Bytes, wal.MiB))
+	oldest := cmp.Or(l.Time, 5*time.Second)
 	switch {
 	case lacks.Transactions > transactions:
 		return fmt.Sprintf("maxLoss.transactions is %d", transactions)

@@ -26,7 +26,8 @@ func (j *Job) deactivate(s Step) {
 // does not wait for the next save.
 func (x *execution) finished(s Step) {
 	x.change(func(j *Job) {
-		if j.deactivate(s); x.Report != nil {
+		j.deactivate(s)
+		if x.Report != nil {
 			x.Report(j.Summary())
 		}
 	})

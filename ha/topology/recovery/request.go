@@ -190,8 +190,13 @@ func (p *planner) unmanaged() bool {
 
 func (p *planner) finish() Plan {
 	if p.Refusal != "" {
-		p.Steps, p.NoLoss, p.Forcible = nil, false, !p.impossible
-		p.Alternatives, p.CommitsBlocked, p.Unfenced, p.Notes = nil, false, false, nil
+		p.Steps = nil
+		p.NoLoss = false
+		p.Forcible = !p.impossible
+		p.Alternatives = nil
+		p.CommitsBlocked = false
+		p.Unfenced = false
+		p.Notes = nil
 		return p.Plan
 	}
 	sum := sha256.New()

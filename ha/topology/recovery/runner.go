@@ -66,7 +66,8 @@ func (r *Runner) Run(ctx context.Context, j *Job) error {
 			return err // this stage's steps are optional, so an error means an interruption
 		}
 	}
-	switch j.Ended, j.Active = time.Now(), nil; {
+	j.Ended, j.Active = time.Now(), nil
+	switch {
 	case errors.Is(err, ErrCancelled):
 		j.Outcome = Cancelled
 	case j.Error != "":
@@ -301,7 +302,8 @@ func (x *execution) step(ctx context.Context, s Step) error {
 	if err == nil {
 		return nil
 	}
-	if err = describeFailure(s, err); !s.Optional {
+	err = describeFailure(s, err)
+	if !s.Optional {
 		return err
 	}
 	x.change(func(j *Job) {

@@ -124,7 +124,9 @@ func SVG(w io.Writer, s topology.Snapshot, problems []topology.Problem) error {
 		}
 		lines := r.label()
 		height := len(lines)*lineHeight + 2*padding
-		tops[i], right, bottom = y, max(right, x+boxWidth+margin), max(bottom, y+height+margin)
+		tops[i] = y
+		right = max(right, x+boxWidth+margin)
+		bottom = max(bottom, y+height+margin)
 		if r.parent >= 0 {
 			style := `stroke="#57606a" stroke-width="1.5"`
 			if !r.flowing {

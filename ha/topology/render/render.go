@@ -53,7 +53,9 @@ func rows(s topology.Snapshot, problems []topology.Problem) []row {
 		}
 		visited[m.Address] = true
 		r := describe(m, members[m.Parent], top, depth)
-		r.parent, r.depth, r.last = parent, depth, last
+		r.parent = parent
+		r.depth = depth
+		r.last = last
 		for _, p := range problemsOf[m.Address] {
 			r.codes = append(r.codes, printable(string(p.Code)))
 			if p.Severity.Rank() > r.severity.Rank() {

@@ -123,7 +123,8 @@ func get[T jsonValue](f *legacyFile, name string) T { return decode[T](f, name, 
 
 func decode[T jsonValue](f *legacyFile, name string, complain complaint) (value T) {
 	k := f.key(name)
-	if k.used = true; k.value != nil && json.Unmarshal(k.value, &value) != nil {
+	k.used = true
+	if k.value != nil && json.Unmarshal(k.value, &value) != nil {
 		wanted := map[string]string{
 			"string": "text in double quotes", "bool": "true or false", "uint32": "a whole number without quotes",
 			"[]string": `a list such as ["text"]`, "map[string]string": `an object such as {"pattern": "text"}`,
@@ -264,7 +265,8 @@ func (f *legacyFile) convertAccess(c *Config) {
 	}
 	for _, seed := range get[[]string](f, "DiscoverySeeds") {
 		address, err := topology.ParseAddress(seed, uint16(port))
-		if c.Seeds = append(c.Seeds, address); err != nil {
+		c.Seeds = append(c.Seeds, address)
+		if err != nil {
 			f.reject("DiscoverySeeds", "%v", err)
 		}
 	}

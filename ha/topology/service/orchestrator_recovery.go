@@ -41,7 +41,8 @@ func (f *legacyFile) convertMembers(s *monitor.Settings) {
 	var members []monitor.MemberSettings
 	add := func(key string, patterns []string, m monitor.MemberSettings, complain complaint) {
 		for _, pattern := range patterns {
-			if m.Match = hostPattern(key, pattern, complain); m.Match != "" {
+			m.Match = hostPattern(key, pattern, complain)
+			if m.Match != "" {
 				members = append(members, m)
 			}
 		}

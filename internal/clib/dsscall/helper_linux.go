@@ -333,7 +333,8 @@ func (h *Helper) message(ctx context.Context, ch *channel, c Call, deadline time
 		return Result{}, 0, &LostError{os.ErrDeadlineExceeded}
 	}
 	h.kill()
-	if err = h.gone(); ch.mail.wasTaken() {
+	err = h.gone()
+	if ch.mail.wasTaken() {
 		err = &LostError{err}
 	}
 	return Result{}, 0, err

@@ -101,7 +101,9 @@ func (j *job) do(t Thread) Result {
 // Call executes c on one of the threads.
 func (p *Pool) Call(ctx context.Context, c Call) (Result, error) {
 	j := p.free.Get().(*job)
-	j.call, j.pinned, j.result = c, nil, Result{}
+	j.call = c
+	j.pinned = nil
+	j.result = Result{}
 	switch c.Op {
 	case OpRead:
 		j.grow(Room(c.X, c.Y))

@@ -57,7 +57,8 @@ func Open(name string, withLog bool) (*Library, error) {
 	if withLog {
 		log = 1
 	}
-	if l.slot = C.gk_dcf_claim(l.table, log); l.slot < 0 {
+	l.slot = C.gk_dcf_claim(l.table, log)
+	if l.slot < 0 {
 		C.free(unsafe.Pointer(l.table))
 		if l.slot == -2 {
 			return nil, ErrInUse

@@ -145,7 +145,10 @@ func (t *thread) Do(c dsscall.Call) dsscall.Result {
 		return dsscall.TooLong()
 	}
 	a[copy(a, c.A)], b[copy(b, c.B)] = 0, 0
-	t.c.flags, t.c.handle, t.c.x, t.c.y = C.int32_t(c.Flags), C.int32_t(c.Handle), C.int64_t(c.X), C.int64_t(c.Y)
+	t.c.flags = C.int32_t(c.Flags)
+	t.c.handle = C.int32_t(c.Handle)
+	t.c.x = C.int64_t(c.X)
+	t.c.y = C.int64_t(c.Y)
 	C.gk_dss_call(t.table, t.c, C.int(c.Op), unsafe.Pointer(unsafe.SliceData(c.Buf)))
 	if t.c.failed != 0 {
 		return failure(t.c)

@@ -136,7 +136,9 @@ func (a Archive) segmentSize() ha.LSN {
 // trace follows the WAL from each backup, as a restore would. It takes the times at which the files were
 // archived, and the history of the last timeline that has a segment.
 func (a *Archive) trace(files map[string]time.Time, history []pgformat.Branch) {
-	size, last, newest := a.segmentSize(), lastTimeline(files), ""
+	size := a.segmentSize()
+	last := lastTimeline(files)
+	newest := ""
 	a.Written = a.Latest().End
 	for name, at := range files {
 		if restore.IsSegment(name) {
@@ -155,7 +157,8 @@ func (a *Archive) trace(files map[string]time.Time, history []pgformat.Branch) {
 		b := &a.Backups[i]
 		timeline := timelineOf(b.EndSegment)
 		inHistory := slices.ContainsFunc(history, func(h pgformat.Branch) bool { return h.TLI == timeline && b.EndLSN <= ha.LSN(h.End) })
-		if b.Until, b.Abandoned = b.End, timeline < last && len(history) > 0 && !inHistory; b.Abandoned {
+		b.Until, b.Abandoned = b.End, timeline < last && len(history) > 0 && !inHistory
+		if b.Abandoned {
 			continue
 		}
 		if from := (b.EndLSN - 1) / size * size; from >= end {

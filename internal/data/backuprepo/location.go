@@ -89,7 +89,8 @@ func ParseRetention(text string) (days int, err error) {
 	if m == nil {
 		return 0, fmt.Errorf("%q: want a number of days or weeks, such as 14d or 4w", text)
 	}
-	if days, err = strconv.Atoi(m[1]); m[2] == "" {
+	days, err = strconv.Atoi(m[1])
+	if m[2] == "" {
 		days *= 7
 	}
 	return days, err

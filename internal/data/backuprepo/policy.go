@@ -92,7 +92,8 @@ func (a Archive) neededFulls(days int, now time.Time) (count int) {
 		if !b.Full {
 			continue
 		}
-		if count++; b.End.Before(now.AddDate(0, 0, -days)) {
+		count++
+		if b.End.Before(now.AddDate(0, 0, -days)) {
 			break
 		}
 	}

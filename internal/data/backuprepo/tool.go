@@ -156,7 +156,9 @@ func (s Setup) run(ctx context.Context, timeout time.Duration, cmd command.Cmd) 
 // stream is like run for a program whose output the user sees.
 func (s Setup) stream(ctx context.Context, out io.Writer, cmd command.Cmd) error {
 	var output strings.Builder
-	cmd.User, cmd.Env, cmd.Output = s.User, slices.Concat(s.Env, cmd.Env), io.MultiWriter(out, &output)
+	cmd.User = s.User
+	cmd.Env = slices.Concat(s.Env, cmd.Env)
+	cmd.Output = io.MultiWriter(out, &output)
 	_, err := cmd.Run(ctx)
 	if _, exited := errors.AsType[*command.ExitError](err); exited && strings.Contains(output.String(), "ERROR: ") {
 		return errors.New(explain(output.String()))

@@ -25,7 +25,8 @@ func (f Facts) Expendable() bool { return f.Empty || f.Unserved || f.Replacing }
 // Set records the result of a check, in place of any earlier result.
 func (f *Facts) Set(d Doubt, found bool) {
 	f.Checked |= d
-	if f.Found &^= d; found {
+	f.Found &^= d
+	if found {
 		f.Found |= d
 	}
 }

@@ -182,7 +182,8 @@ func (l *Ledger) Clear(event Event) (err error) {
 	case Permitted:
 		names = []string{HeldMarker}
 	case Contained:
-		if names = []string{openedMarker, HeldMarker}; l.Marks().Doubts.Has(Opened) {
+		names = []string{openedMarker, HeldMarker}
+		if l.Marks().Doubts.Has(Opened) {
 			err = l.ForgetLastRecord() // it would show the start by hand again
 		}
 	case Serving:

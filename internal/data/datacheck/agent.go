@@ -177,7 +177,9 @@ func (a *Agent) runChecks(ctx context.Context) {
 		r, s := a.snapshot()
 		op := r.due(m, s.version)
 		if m != last || op == "" || !s.answers {
-			last, failures, retryAt = m, 0, time.Time{}
+			last = m
+			failures = 0
+			retryAt = time.Time{}
 		}
 		switch {
 		case s.empty && r.Findings != nil:
@@ -188,7 +190,8 @@ func (a *Agent) runChecks(ctx context.Context) {
 		default:
 			if err := a.check(ctx, m, op, s.version, failures > 0); err != nil && ctx.Err() == nil {
 				retryAt = time.Now().Add(min(retryPause<<min(failures, 10), maxRetryPause))
-				if failures++; failures >= attempts {
+				failures++
+				if failures >= attempts {
 					a.setFailure(m, err.Error())
 				}
 			}
@@ -233,7 +236,8 @@ func (a *Agent) record(m mark, v Verdict, also func(*result)) {
 		a.cfg.Logger.Error("the data is damaged", zap.String("database", f.Database), zap.String("relation", f.Relation), zap.String("cause", f.Cause))
 	}
 	a.update(func(r *result) {
-		if r.Findings = v.applyTo(r.findingsFor(m)); m.ID != unreadable {
+		r.Findings = v.applyTo(r.findingsFor(m))
+		if m.ID != unreadable {
 			r.Origin = m.Origin
 		}
 		r.addPending(v.Pending)
@@ -260,7 +264,8 @@ func (a *Agent) update(change func(*result)) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.result = next; !hadFindings {
+	a.result = next
+	if !hadFindings {
 		a.standing = doubtful // until the primary has checked its own copy
 	}
 	signal(a.changed)

@@ -56,7 +56,8 @@ type result struct {
 // directory must stay marked as incomplete until Mark has returned.
 func Mark(runDir string, owner atomicfile.Owner, op Operation) error {
 	next := mark{ID: rand.Text(), Operation: op}
-	if next.Origin = next.ID; op == Rewind || op == Recovery {
+	next.Origin = next.ID
+	if op == Rewind || op == Recovery {
 		next.Origin = readMark(runDir).Origin
 	}
 	if err := write(runDir, markFile, owner, next); err != nil {

@@ -124,7 +124,8 @@ func (a *Agent) watchOnce(ctx context.Context, signals <-chan struct{}, do step)
 		case <-signals:
 		case <-poll:
 		}
-		if poll = nil; latest != nil && do(ctx, *latest) {
+		poll = nil
+		if latest != nil && do(ctx, *latest) {
 			poll = time.After(pollInterval)
 		}
 	}

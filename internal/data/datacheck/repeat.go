@@ -70,7 +70,8 @@ func (f Finding) filesWith(g Finding) string {
 func (r *result) addPending(pending []Finding) {
 	for _, f := range pending {
 		known := slices.ContainsFunc(r.Pending, func(g Finding) bool { return g.Object == f.Object && g.Library == f.Library })
-		if f.Cause = excerpt.Shorten(f.Cause, maxCause); !known && len(r.Pending) < maxFindings {
+		f.Cause = excerpt.Shorten(f.Cause, maxCause)
+		if !known && len(r.Pending) < maxFindings {
 			r.Pending = append(slices.Clip(r.Pending), f)
 		}
 	}
@@ -121,7 +122,8 @@ func (a *Agent) repeat(ctx context.Context, m mark, f Finding, pending bool, las
 		return last
 	}
 	began, complete := time.Now(), f
-	if complete.Evidence = f.evidence(); f.Files == "" {
+	complete.Evidence = f.evidence()
+	if f.Files == "" {
 		complete.Files = files
 	}
 	report, err := a.cfg.Repeater.Repeat(ctx, complete)

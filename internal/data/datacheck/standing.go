@@ -71,7 +71,8 @@ func (v *vacancy) observe(now time.Time, primary ha.MemberID, leaderless bool) t
 		*v = vacancy{primary: primary}
 	}
 	if leaderless {
-		if v.last = now; v.first.IsZero() {
+		v.last = now
+		if v.first.IsZero() {
 			v.first = now
 		}
 	}
@@ -100,7 +101,8 @@ func (s standing) failed(me ha.MemberID, findings []Finding, needed bool) ha.Dat
 		advice = fmt.Sprintf("switch over to an intact member and run gausskit reinit %s; if there is none, %s", me, repair)
 	}
 	// Damaged indexes lose no rows, and cannot spread to the tables of other members.
-	if check.IndexesOnly = !slices.ContainsFunc(findings, func(f Finding) bool { return !f.Rebuildable }); check.IndexesOnly {
+	check.IndexesOnly = !slices.ContainsFunc(findings, func(f Finding) bool { return !f.Rebuildable })
+	if check.IndexesOnly {
 		index, _, _ := strings.Cut(findings[0].Cause, ": ")
 		check.NoSync, advice = false, fmt.Sprintf("run REINDEX INDEX %s on the primary; the alarm then ends by itself", index)
 		if needed {
@@ -109,7 +111,8 @@ func (s standing) failed(me ha.MemberID, findings []Finding, needed bool) ha.Dat
 			advice += "; until then, it is promoted only if no other member is"
 		}
 	}
-	if check.Outvoted = slices.ContainsFunc(findings, func(f Finding) bool { return f.Outvoted }); check.Outvoted {
+	check.Outvoted = slices.ContainsFunc(findings, func(f Finding) bool { return f.Outvoted })
+	if check.Outvoted {
 		advice = fmt.Sprintf("%s may have the only right rows, because copies repeat the damage of their source; compare the rows before you run gausskit reinit on any member", me)
 		switch {
 		case check.NoSync:

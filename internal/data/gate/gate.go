@@ -34,7 +34,9 @@ func (g *Gate) CheckStart(overwritten ha.LSN) error {
 	m := g.Marks()
 	var err error
 	if overwritten != 0 && m.Overwritten == 0 {
-		m.Doubts, m.Overwritten, err = m.Doubts|custody.Overwritten, overwritten, g.NoteOverwritten(overwritten)
+		m.Doubts = m.Doubts | custody.Overwritten
+		m.Overwritten = overwritten
+		err = g.NoteOverwritten(overwritten)
 	}
 	return errors.Join(g.check(custody.Start, m, false), err)
 }
@@ -108,7 +110,9 @@ func (g *Gate) Report(m custody.Marks, o *ha.Observation) {
 	if v := custody.Judge(custody.Vote, m.Facts()); v.Ruling != custody.Allow {
 		// Its own WAL is hidden. It may have confirmed commits after the last position that is known.
 		at := cmp.Or(m.Opened, 1)
-		o.ConfirmedByOther, o.LSN, o.Applied = max(o.LSN, at), min(o.LSN, at), min(o.Applied, at)
+		o.ConfirmedByOther = max(o.LSN, at)
+		o.LSN = min(o.LSN, at)
+		o.Applied = min(o.Applied, at)
 		o.Unfit, o.ProblemCode = v.Cause.String(), cause.ServerUnfit
 		o.Problem = fmt.Sprintf("%s, so its WAL after %v may not be the cluster's, and it does not vote; "+
 			`start the other members, and run "gausskit reinit %s" when one of them is the primary`, o.Unfit, at, g.Member)

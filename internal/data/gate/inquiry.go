@@ -86,7 +86,8 @@ func (q *Inquiry) Compared(c Comparison) {
 	if c.Records == custody.NotCompared {
 		return
 	}
-	if q.fork = c.Fork; c.Records != custody.Same && c.Records != custody.Different {
+	q.fork = c.Fork
+	if c.Records != custody.Same && c.Records != custody.Different {
 		m := q.gate.Marks()
 		q.fork = cmp.Or(m.Fork, m.Opened)
 	}

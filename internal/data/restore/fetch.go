@@ -71,7 +71,8 @@ func (j *Job) Plan(found func(name string) string) Recovery {
 	if j.sourceID != "" { // the file already has the new ID, but the WAL is in the source's archive
 		plan["restore_command"] = j.sourceID.Expand(plan["restore_command"])
 	}
-	if j.walCommand = plan["restore_command"]; j.walCommand != noArchive && j.Format == walfile.PostgreSQL {
+	j.walCommand = plan["restore_command"]
+	if j.walCommand != noArchive && j.Format == walfile.PostgreSQL {
 		plan["restore_command"] = "/bin/sh -c " + shellQuote(j.walCommand) + "; /bin/sh " + workDir + "/fetched $? %f %p"
 	}
 	return plan
@@ -101,7 +102,9 @@ func (j *Job) prepareFetch(ctx context.Context, programs string) error {
 	if j.Format != walfile.PostgreSQL {
 		return nil
 	}
-	highest, forbidden, waldump := 255, "", filepath.Join(programs, "pg_waldump")
+	highest := 255
+	forbidden := ""
+	waldump := filepath.Join(programs, "pg_waldump")
 	if j.failsOnErrors() {
 		highest = 1
 	}

@@ -83,7 +83,8 @@ func (j *Job) checkFileCopies(ctx context.Context, scan *walfile.CopyScan, r *Re
 			return fmt.Errorf("%w: %w", errInconclusive, err)
 		case err != nil:
 			const warning = "cannot check whether a database was copied or moved during the backup"
-			if j.Log.Warn(warning, zap.Error(err)); j.progress != nil {
+			j.Log.Warn(warning, zap.Error(err))
+			if j.progress != nil {
 				fmt.Fprintf(j.progress, "warning: %s: %v\n", warning, err)
 			}
 		}

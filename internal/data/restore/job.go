@@ -152,7 +152,8 @@ func (j *Job) Do(ctx context.Context, finish func(context.Context) error) error 
 	// The children of a killed server need a moment to exit, and the caller is about to delete their files.
 	brief, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer cancel()
-	if err = errors.Join(err, j.AwaitOrphans(brief)); ctx.Err() != nil {
+	err = errors.Join(err, j.AwaitOrphans(brief))
+	if ctx.Err() != nil {
 		return err
 	}
 	again := "restart the members"
@@ -256,7 +257,10 @@ func (j *Job) follow(ctx context.Context, cmd command.Cmd, progress func(*Replay
 	if err := filelock.Wait(ctx, log); err != nil {
 		return r, err
 	}
-	cmd.Dir, cmd.User, cmd.Output, cmd.Env = j.DataDir, j.Account.User, log, j.withChosen(cmd.Env)
+	cmd.Env = j.withChosen(cmd.Env)
+	cmd.Dir = j.DataDir
+	cmd.User = j.Account.User
+	cmd.Output = log
 	exited := make(chan error, 1)
 	go func() {
 		_, err := cmd.Run(engine.HideLateMounts(ctx))
@@ -266,7 +270,8 @@ func (j *Job) follow(ctx context.Context, cmd command.Cmd, progress func(*Replay
 	read := func() {
 		for {
 			more, err := lines.ReadString('\n')
-			if line += more; err != nil {
+			line += more
+			if err != nil {
 				return
 			}
 			r.Scan(line)

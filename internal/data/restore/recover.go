@@ -36,7 +36,8 @@ func (j *Job) Recover(ctx context.Context, server command.Cmd, plan Recovery) er
 		return errors.New("the backup has no restore_command, so all changes after the backup would be missing; set walCommand to a command that reads the WAL archive, or to none")
 	}
 	step := "replaying WAL up to " + cmp.Or(plan.target(), "the end of the archive")
-	if j.begin(step); plan["restore_command"] == noArchive {
+	j.begin(step)
+	if plan["restore_command"] == noArchive {
 		j.Log.Warn("no restore_command is configured for the restore, so only the WAL inside the backup is replayed")
 	}
 	for _, setting := range []string{"archive_mode=off", "synchronous_standby_names=", "ssl=off", "logging_collector=off", "log_destination=stderr", "log_min_messages=warning", "lc_messages=C"} {

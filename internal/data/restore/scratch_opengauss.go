@@ -62,7 +62,8 @@ func (s scratchGauss) configure(ctx context.Context, parameters map[string]strin
 	// Releases without subscriptions reject this parameter.
 	const workers = "max_logical_replication_workers"
 	query := s.server()
-	if query.Args = append(query.Args, "-C", workers); setting(ctx, query) != "" {
+	query.Args = append(query.Args, "-C", workers)
+	if setting(ctx, query) != "" {
 		settings[workers] = "0"
 	}
 	// A tool's target is ignored, because it may be left over from an earlier restore.

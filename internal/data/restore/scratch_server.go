@@ -147,7 +147,9 @@ func (s *scratchServer) connect(ctx context.Context, database string) (*pgx.Conn
 	if err != nil {
 		return nil, err
 	}
-	cfg.User, cfg.Database, cfg.RuntimeParams = s.superuser, database, map[string]string{}
+	cfg.User = s.superuser
+	cfg.Database = database
+	cfg.RuntimeParams = map[string]string{}
 	cfg.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) {
 		const socket, longestPath = "/.s.PGSQL." + scratchPort, 100
 		dir, err := os.Open(s.DataDir)

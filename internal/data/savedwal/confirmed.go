@@ -39,7 +39,8 @@ func (c *Confirmations) Note(o *ha.Observation, ledger *custody.Ledger, backgrou
 		err := ledger.NoteConfirmed(now)
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if c.busy = false; err == nil {
+		c.busy = false
+		if err == nil {
 			c.written = now
 		}
 	})

@@ -97,7 +97,9 @@ func (s Store) describe(ctx context.Context, t Tail, saved *ha.SavedWAL, segment
 		}
 		names, saved.Size = append(names, segment.Name), saved.Size+ha.Bytes(segment.Size)
 	}
-	saved.ID, saved.Member, saved.Wall = t.identify(ctx, *saved, names), s.member, time.Now().UnixNano()
+	saved.ID = t.identify(ctx, *saved, names)
+	saved.Member = s.member
+	saved.Wall = time.Now().UnixNano()
 	return names
 }
 

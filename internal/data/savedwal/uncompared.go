@@ -32,7 +32,8 @@ func (s Store) KeepUncompared(ctx context.Context, t Tail) error {
 	if sets, _ := s.sets(); slices.ContainsFunc(sets, func(old ha.SavedWAL) bool { return old.ID == saved.ID }) {
 		return ctx.Err()
 	}
-	if saved.Path = s.pathOf(saved); err == nil {
+	saved.Path = s.pathOf(saved)
+	if err == nil {
 		err = s.write(ctx, t, saved, names)
 	}
 	if err != nil {

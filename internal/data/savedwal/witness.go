@@ -69,7 +69,8 @@ func (w *Witness) Check(o ha.Observation) ha.LSN {
 func (w *Witness) Advance(ctx context.Context, o ha.Observation) (overwritten ha.LSN, err error) {
 	err = w.Ledger.AdvanceLastRecord(func() (none custody.LastRecord) {
 		dir, noted, at := w.inspect(o)
-		if overwritten = at; dir == nil || at != 0 {
+		overwritten = at
+		if dir == nil || at != 0 {
 			return none
 		}
 		if _, err := w.Ledger.LastRecord(); err != nil && !o.Streaming {

@@ -207,7 +207,9 @@ var errSkipped = errors.New("the database was skipped")
 // ask sends a request to several members at once, and returns the replies of those that ran it. It
 // records what keeps the others from taking part, and fails if the primary is among them.
 func (r *run) ask(ctx context.Context, members []*member, q request) (map[*member]*reply, error) {
-	q.WaitMillis, q.Rate, q.AllIndexed = r.Wait.Milliseconds(), r.Rate, r.AllIndexed
+	q.WaitMillis = r.Wait.Milliseconds()
+	q.Rate = r.Rate
+	q.AllIndexed = r.AllIndexed
 	q.AnyAccess, q.Temporary = true, r.temporary
 	replies, failures := make([]reply, len(members)), make([]error, len(members))
 	var calls sync.WaitGroup
@@ -266,7 +268,8 @@ func (r *run) absorb(m *member, q request, a *reply, failure error) (usable bool
 		r.skipDatabase(a.Report != nil)
 		return false, errSkipped
 	case a.Skipped:
-		if m.skipped = true; a.Report == nil {
+		m.skipped = true
+		if a.Report == nil {
 			r.report(m, Finding{Database: r.progress.Database, Kind: Unchecked, Detail: "the member does not have this database, or it was dropped during the check", Fix: fixRepeat})
 		}
 		return false, nil

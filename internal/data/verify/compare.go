@@ -39,7 +39,8 @@ type comparison struct {
 
 func (c *comparison) compare(ctx context.Context, from int64, results map[*member]result) error {
 	base, ok := results[c.primary()]
-	if c.standbys = c.members[1:]; !ok || !c.isCompared() || c.keep(results) == 0 {
+	c.standbys = c.members[1:]
+	if !ok || !c.isCompared() || c.keep(results) == 0 {
 		return nil
 	}
 	var err error

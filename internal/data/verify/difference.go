@@ -54,7 +54,8 @@ func (d rowDifference) describe() difference {
 	result := difference{kind: RowsDiffer}
 	sides := map[uint64]int{}
 	for v := range d {
-		if result.signature += v.hash; v.onStandby {
+		result.signature += v.hash
+		if v.onStandby {
 			sides[v.position] |= onStandby
 		} else {
 			sides[v.position] |= onPrimary

@@ -123,7 +123,8 @@ func isTransient(err error) bool {
 func describe(err error) string {
 	text := err.Error()
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
-		if text = e.Message; e.Detail != "" {
+		text = e.Message
+		if e.Detail != "" {
 			text += " (" + e.Detail + ")"
 		}
 	}
@@ -191,7 +192,8 @@ func (s *session) attempt(ctx context.Context, e entry, check func(*relation) er
 		}
 		if seen >= confirmations && (err == nil || s.kindOf(err) != Unchecked) {
 			f := s.finding(e, s.kindOf(failure), failure)
-			if f.File = path; r != nil && e.Kind == kindIndex && !f.Rebuildable {
+			f.File = path
+			if r != nil && e.Kind == kindIndex && !f.Rebuildable {
 				f.File = r.related
 			}
 			return f

@@ -124,7 +124,8 @@ func (l *link) call(ctx context.Context, q request) (reply, error) {
 			if e.Lease != l.lease || json.Unmarshal(e.Value, &a) != nil || a.Number != l.number {
 				continue
 			}
-			if silence.Reset(silenceLimit); !a.Working {
+			silence.Reset(silenceLimit)
+			if !a.Working {
 				return a, l.spend(ctx, sent+len(e.Value))
 			}
 		}

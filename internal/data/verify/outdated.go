@@ -37,7 +37,8 @@ func (r *run) findOutdated(ctx context.Context, databases []string, hellos map[*
 			if err != nil {
 				return false, err
 			}
-			if q.AfterOID = sampled.LastOID; q.AfterOID == 0 {
+			q.AfterOID = sampled.LastOID
+			if q.AfterOID == 0 {
 				break
 			}
 			if err := r.compareSamples(ctx, name, sampled.Sample, witnesses[1:]); err != nil {
@@ -113,7 +114,8 @@ func (r *run) checkUnchanged(ctx context.Context) error {
 // reportShortFiles reports the short files of tables in which the check has found no other damage.
 func (r *run) reportShortFiles() {
 	for _, f := range r.short {
-		if f.Member = r.Primary; !slices.ContainsFunc(r.result.Findings, f.hasDamagedTable) {
+		f.Member = r.Primary
+		if !slices.ContainsFunc(r.result.Findings, f.hasDamagedTable) {
 			r.report(r.primary(), f)
 		}
 	}

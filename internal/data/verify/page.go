@@ -101,11 +101,24 @@ func mixRows(sums *[lanes]uint32, rows []byte) {
 		sum ^= binary.NativeEndian.Uint32(word)
 		return sum*prime ^ sum>>17
 	}
-	a, b, c, d, e, f, g, h := sums[0], sums[1], sums[2], sums[3], sums[4], sums[5], sums[6], sums[7]
+	a := sums[0]
+	b := sums[1]
+	c := sums[2]
+	d := sums[3]
+	e := sums[4]
+	f := sums[5]
+	g := sums[6]
+	h := sums[7]
 	for at := 0; at < len(rows); at += checksumRow {
 		w := (*[4 * lanes]byte)(rows[at:])
-		a, b, c, d = mix(a, w[0:]), mix(b, w[4:]), mix(c, w[8:]), mix(d, w[12:])
-		e, f, g, h = mix(e, w[16:]), mix(f, w[20:]), mix(g, w[24:]), mix(h, w[28:])
+		a = mix(a, w[0:])
+		b = mix(b, w[4:])
+		c = mix(c, w[8:])
+		d = mix(d, w[12:])
+		e = mix(e, w[16:])
+		f = mix(f, w[20:])
+		g = mix(g, w[24:])
+		h = mix(h, w[28:])
 	}
 	*sums = [lanes]uint32{a, b, c, d, e, f, g, h}
 }

@@ -47,7 +47,8 @@ func (s *session) sampleDatabase(ctx context.Context, shared bool, report *Repor
 	}
 	listings := 0
 	return s.walk(ctx, shared, report, func(entries []entry) []entry {
-		if listings++; listings%listingsPerConnection == 0 {
+		listings++
+		if listings%listingsPerConnection == 0 {
 			s.close()
 		}
 		report.Relations += len(entries)

@@ -97,7 +97,8 @@ func (s *session) repeat(ctx context.Context, f datacheck.Finding, found *Report
 		if !s.canRepeat(f) {
 			return faultf(Unchecked, "only a full check can repeat this test")
 		}
-		if s.doubt = doubtReferences; f.Evidence == datacheck.Absent {
+		s.doubt = doubtReferences
+		if f.Evidence == datacheck.Absent {
 			s.doubt = doubtGaps
 		}
 	}

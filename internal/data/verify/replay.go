@@ -35,7 +35,8 @@ func (s *session) replayed(ctx context.Context) (wal.LSN, error) {
 	if err != nil {
 		return 0, err
 	}
-	if s.standby = v.bool(1); !s.standby {
+	s.standby = v.bool(1)
+	if !s.standby {
 		return 0, nil
 	}
 	return wal.ParseLSN(v[0])

@@ -23,7 +23,8 @@ func (r *run) checkDatabase(ctx context.Context, name string, shared bool, exist
 	if err != nil {
 		return err
 	}
-	if open.After = exists; opened.Temporary != "" && len(r.active()) > 1 {
+	open.After = exists
+	if opened.Temporary != "" && len(r.active()) > 1 {
 		defined, err := r.askPrimary(ctx, request{Op: opPosition})
 		if err != nil {
 			return err
@@ -68,7 +69,9 @@ func batches(entries []entry) [][]item {
 	for _, e := range entries {
 		last := len(all) - 1
 		if last < 0 || len(all[last]) == batchItems || blocks+e.Estimate > chunkBlocks {
-			all, blocks, last = append(all, nil), 0, last+1
+			all = append(all, nil)
+			blocks = 0
+			last = last + 1
 		}
 		all[last], blocks = append(all[last], item{entry: e}), blocks+e.Estimate
 	}
@@ -127,7 +130,8 @@ func (r *run) scan(ctx context.Context, items []item) ([]int64, error) {
 	for _, res := range replies[r.primary()].Results {
 		r.result.Bytes += res.Bytes
 	}
-	if r.progress.Bytes = r.result.Bytes; r.Progress != nil {
+	r.progress.Bytes = r.result.Bytes
+	if r.Progress != nil {
 		r.Progress(r.progress)
 	}
 	return sizes, nil

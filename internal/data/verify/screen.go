@@ -41,7 +41,9 @@ func (s *session) screenStatements(ctx context.Context, group []*relation) strin
 			indexes = append(indexes, r.OID)
 		case r.hasRows() && !r.isSequence() && r.blocks > 0:
 			for _, sp := range sampleOf(r.blocks) {
-				tables, first, last = append(tables, r.OID), append(first, sp.From), append(last, sp.To-1)
+				tables = append(tables, r.OID)
+				first = append(first, sp.From)
+				last = append(last, sp.To-1)
 			}
 		}
 	}

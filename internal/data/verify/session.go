@@ -96,7 +96,10 @@ func (s *session) open(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.conn, s.lockWaits, s.prepared, s.reached = conn.PgConn(), 0, map[string]bool{}, limits{}
+	s.conn = conn.PgConn()
+	s.lockWaits = 0
+	s.prepared = map[string]bool{}
+	s.reached = limits{}
 	s.pid.Store(s.conn.PID())
 	s.simple = conn.Config().RuntimeParams["replication"] != ""
 	if err = s.configure(ctx); err != nil {
@@ -127,7 +130,9 @@ SELECT pg_is_in_recovery(), current_setting('server_version_num'), current_setti
 	if len(rows) != 1 || rows[0].int(2) <= 0 {
 		return errors.New("the server does not report its block size")
 	}
-	s.standby, s.version, s.blockSize = rows[0].bool(0), rows[0].int(1), rows[0].int(2)
+	s.standby = rows[0].bool(0)
+	s.version = rows[0].int(1)
+	s.blockSize = rows[0].int(2)
 	if s.gauss {
 		s.configureGauss(ctx)
 		return nil
@@ -137,7 +142,9 @@ FROM pg_settings WHERE name = 'segment_size'`)
 	if err != nil {
 		return err
 	}
-	s.checksums, s.segmentBlocks, s.citus = rows[0].bool(0), rows[0].int(1), rows[0].bool(2)
+	s.checksums = rows[0].bool(0)
+	s.segmentBlocks = rows[0].int(1)
+	s.citus = rows[0].bool(2)
 	if err := s.findAmcheck(ctx); err != nil || !s.defines || s.standby {
 		return err
 	}
@@ -176,7 +183,8 @@ func (s *session) query(ctx context.Context, format string, args ...any) ([]row,
 		_ = s.findAmcheck(ctx) // its functions may be gone; after a failure, the session has none
 	}
 	if hasCode(err, codeLocked) && !s.gauss {
-		if s.lockWaits++; s.lockWaits == patientLocks {
+		s.lockWaits++
+		if s.lockWaits == patientLocks {
 			_, _ = s.send(ctx, "SET lock_timeout = '10ms'") // a failure only keeps the longer timeout
 		}
 	}

@@ -145,7 +145,8 @@ func (w *worker) sampleTables(ctx context.Context, q request, a *reply) {
 		}
 		f := sampledFile{Table: r.Table, Path: r.path, Blocks: r.blocks}
 		f.Digest = digestOf(s.readStamps(ctx, f))
-		if sample.Files = append(sample.Files, f); len(sample.Files) == batchItems {
+		sample.Files = append(sample.Files, f)
+		if len(sample.Files) == batchItems {
 			a.LastOID = r.OID
 			break
 		}

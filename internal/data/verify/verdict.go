@@ -12,8 +12,12 @@ import (
 // Record returns the finding as a manager keeps it. allIndexed is the option of the check.
 func (f Finding) Record(allIndexed bool) datacheck.Finding {
 	r := datacheck.Finding{Object: datacheck.Object{Database: f.Database, Relation: f.Relation}, Cause: f.Detail, Rebuildable: f.Rebuildable}
-	r.Outvoted, r.Outdated, r.Needs.Comparison = f.Kind == RowsDiffer, f.Kind == OutdatedPage, f.compared
-	r.Files, r.Library, r.Evidence = f.File, f.Library, datacheck.Stable
+	r.Outvoted = f.Kind == RowsDiffer
+	r.Outdated = f.Kind == OutdatedPage
+	r.Needs.Comparison = f.compared
+	r.Files = f.File
+	r.Library = f.Library
+	r.Evidence = datacheck.Stable
 	switch {
 	case f.Rebuildable:
 	case f.Kind == MissingFile:

@@ -111,7 +111,8 @@ func (w *worker) anySession(ctx context.Context) (*session, error) {
 	s := &session{connect: w.connect, database: "postgres", timeout: sampleTimeout}
 	err := s.open(ctx)
 	if err != nil {
-		if s.database = "template1"; s.open(ctx) != nil {
+		s.database = "template1"
+		if s.open(ctx) != nil {
 			return nil, err
 		}
 	}
@@ -127,7 +128,8 @@ func (w *worker) hello(ctx context.Context, a *reply) error {
 	if a.Databases, err = databases(ctx, w.connect); err != nil {
 		return err
 	}
-	if a.Standby, a.Samples = s.standby, s.takesSamples(ctx); !s.gauss && !s.checksums {
+	a.Standby, a.Samples = s.standby, s.takesSamples(ctx)
+	if !s.gauss && !s.checksums {
 		a.Notes = append(a.Notes, "data checksums are off, so only the comparison between members can find a changed value")
 	}
 	if s.gauss && !s.standby {
@@ -167,7 +169,8 @@ func (w *worker) open(ctx context.Context, q request, a *reply) error {
 	if err := s.open(ctx); err != nil {
 		return err
 	}
-	if a.Standby = s.standby; s.gauss {
+	a.Standby = s.standby
+	if s.gauss {
 		return late
 	}
 	s.findDataDir(ctx)
@@ -229,7 +232,8 @@ func (w *worker) scan(ctx context.Context, q request, it item, res *result) {
 		var values numbers
 		var bytes int64
 		res.Finding = s.attempt(ctx, it.entry, func(r *relation) (err error) {
-			if res.Whole = !r.plain || r.isSequence(); res.Whole {
+			res.Whole = !r.plain || r.isSequence()
+			if res.Whole {
 				bytes = r.bytes
 			} else {
 				res.Blocks, bytes = r.blocks, min(max(r.blocks-from, 0), stepBlocks)*s.blockSize
@@ -244,7 +248,8 @@ func (w *worker) scan(ctx context.Context, q request, it item, res *result) {
 			case res.Whole && (q.Compare || s.refused):
 				values, err = s.values(ctx, opValue, r, it)
 			case r.access == byCopy && !res.Whole:
-				if res.Whole = it.From == 0; res.Whole && from+stepBlocks >= min(r.blocks, chunkBlocks) { // once, with the first chunk
+				res.Whole = it.From == 0
+				if res.Whole && from+stepBlocks >= min(r.blocks, chunkBlocks) { // once, with the first chunk
 					values, err = s.values(ctx, opValue, r, it)
 				}
 			case !res.Whole: // also without a comparison, because this reads every value
@@ -256,7 +261,8 @@ func (w *worker) scan(ctx context.Context, q request, it item, res *result) {
 			}
 			return err
 		})
-		if res.Bytes += bytes; q.Compare {
+		res.Bytes += bytes
+		if q.Compare {
 			res.Values = append(res.Values, values...)
 		}
 		w.pace(ctx, q.Rate, bytes)

@@ -40,7 +40,8 @@ func (s *session) checkZeroed(ctx context.Context, r *relation, zeroed []int64) 
 		if !vm.isSet(block) {
 			continue
 		}
-		if suspects++; suspects > zeroSuspects {
+		suspects++
+		if suspects > zeroSuspects {
 			break
 		}
 		if err := s.confirmZeroed(ctx, r, block); err != nil {
@@ -75,7 +76,8 @@ func (s *session) checkZeroedBtree(ctx context.Context, r *relation, zeroed []in
 		if p == nil {
 			return err
 		}
-		if isZero[block] = p.isNew(); p.hasValidHeader() && isZero[p.leftLink()] && p.lsn() <= uint64(redo) {
+		isZero[block] = p.isNew()
+		if p.hasValidHeader() && isZero[p.leftLink()] && p.lsn() <= uint64(redo) {
 			return confirm(p.leftLink())
 		}
 	}

@@ -109,7 +109,8 @@ func (v Server) CheckFiles(ctx context.Context, old, next string) error {
 			return err == nil
 		})...)
 	}
-	if slices.Sort(missing); err != nil || len(missing) == 0 {
+	slices.Sort(missing)
+	if err != nil || len(missing) == 0 {
 		return err
 	}
 	return fmt.Errorf("%s lacks %s; install the extensions for the new release, and copy the other files from %s", next, strings.Join(slices.Compact(missing), ", "), old)

@@ -42,7 +42,9 @@ type Child struct {
 func (c *Child) Started(pid int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.mu.pid, c.mu.ended, c.mu.err = pid, false, nil
+	c.mu.pid = pid
+	c.mu.ended = false
+	c.mu.err = nil
 }
 
 // Reap reports whether the child has exited, and returns an error if the child failed.

@@ -105,7 +105,10 @@ func (s *Stream) begin(r Receiver) {
 	ctx, stop := context.WithCancel(s.life)
 	due := time.NewTimer(time.Hour)
 	due.Stop()
-	s.mu.id, s.mu.stop, s.mu.due, s.mu.before = r.ID, stop, due, r.Before
+	s.mu.id = r.ID
+	s.mu.stop = stop
+	s.mu.due = due
+	s.mu.before = r.Before
 	s.workers.Go(func() {
 		defer stop()
 		s.awaitEnd(ctx, r)

@@ -159,7 +159,8 @@ func (s Server) Reconcile(ctx context.Context, roles []Role, databases []Databas
 	var errs []error
 	apply := func(in *session, st statement) bool {
 		err := in.execute(ctx, st)
-		if errs = append(errs, err); err == nil && st.password != "" {
+		errs = append(errs, err)
+		if err == nil && st.password != "" {
 			report(st.text + " PASSWORD ***")
 		} else if err == nil {
 			report(st.text)

@@ -46,7 +46,8 @@ func (r *reader) visit(n *yaml.Node) *yaml.Node {
 	for n.Kind == yaml.AliasNode {
 		n = n.Alias
 	}
-	if r.left -= 1 + len(n.Value)/bytesPerNode; r.left < 0 {
+	r.left -= 1 + len(n.Value)/bytesPerNode
+	if r.left < 0 {
 		return nil
 	}
 	return n
@@ -55,7 +56,8 @@ func (r *reader) visit(n *yaml.Node) *yaml.Node {
 // isSmall reports whether a tree fits the remaining node budget, and deducts its nodes from that
 // budget.
 func (r *reader) isSmall(n *yaml.Node, left *int) bool {
-	if *left--; *left < 0 {
+	*left--
+	if *left < 0 {
 		return false
 	}
 	n = r.visit(n)

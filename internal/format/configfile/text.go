@@ -97,7 +97,9 @@ func (l *layout) back(line, column int) int {
 	if line < 1 || line > len(l.lines) {
 		return column
 	}
-	at, n, indented := 0, 0, indent(l.lines[line-1])
+	at := 0
+	n := 0
+	indented := indent(l.lines[line-1])
 	for _, r := range l.lines[line-1] {
 		if at >= column-1 {
 			break

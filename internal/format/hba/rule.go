@@ -46,7 +46,9 @@ func Parse(line string) (r Rule, ok bool) {
 			r.network, method = netip.PrefixFrom(addr, bits), 5
 		}
 	}
-	r.method, r.options, r.head = fields[method], strings.Join(fields[method+1:], " "), strings.Join(fields[:method+1], " ")
+	r.method = fields[method]
+	r.options = strings.Join(fields[method+1:], " ")
+	r.head = strings.Join(fields[:method+1], " ")
 	return r, true
 }
 

@@ -123,7 +123,8 @@ func (l *Linter) checkChannels(s *server) {
 		for c, found := correctChannel(text); found; c, found = correctChannel(text) {
 			f := at.saying(c.what, advice{channelEffect(slot, text, c.field), c.fix})
 			f.field = c.field
-			if f.Warning = len(channelErrors(slot, text)) == 0; f.Warning {
+			f.Warning = len(channelErrors(slot, text)) == 0
+			if f.Warning {
 				f.Effect = "the server ignores this pair"
 			} else {
 				s.settings[slot.String()] = c.text

@@ -56,7 +56,9 @@ type advice struct{ effect, fix string }
 
 // saying returns the finding at the location of f with the given texts.
 func (f Finding) saying(what string, a advice) Finding {
-	f.Problem, f.Effect, f.Fix = what, a.effect, a.fix
+	f.Problem = what
+	f.Effect = a.effect
+	f.Fix = a.fix
 	return f
 }
 

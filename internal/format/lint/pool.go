@@ -24,7 +24,9 @@ func (l *Linter) pairHomes() {
 	var unpaired []*server
 	pair := func(s *server, h *home) {
 		// The directory may be a copy. LSNR_PATH is compared with the server's socket instead.
-		s.home, h.paired, h.Home.Dir = h, true, ""
+		s.home = h
+		h.paired = true
+		h.Home.Dir = ""
 	}
 	for _, s := range l.servers {
 		if _, ok := l.usesDMS(s); !ok {
@@ -126,7 +128,8 @@ func (l *Linter) pool() error {
 		}
 		effect := cmp.Or(poolRules[p.Rule].effect, "the cluster may not start or fail over as intended")
 		f := l.at(cmp.Or(p.File, s.path), p.Line, p.Key).saying(p.Reason, advice{effect, p.Mend})
-		if f.Warning = p.Severity != respool.SeverityError; !f.Warning && p.Key != "" {
+		f.Warning = p.Severity != respool.SeverityError
+		if !f.Warning && p.Key != "" {
 			s.flawed[p.Key], s.home.flawed[s.home.subject(p.File, p.Key)] = true, true
 		}
 		l.addOnce(f)

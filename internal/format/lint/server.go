@@ -226,7 +226,8 @@ func (l *Linter) compareParameters() {
 			}
 		}
 		f := l.setting(l.servers[odd], d.Name).saying(d.Detail, differenceAdvice[d.Rule])
-		if f.Warning = d.Rule == conf.RuleSynced; f.Warning {
+		f.Warning = d.Rule == conf.RuleSynced
+		if f.Warning {
 			// These can be any parameters, so their values may be secrets.
 			f.Problem = "differs from the value of " + l.servers[common].name
 		}

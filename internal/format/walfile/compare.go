@@ -98,7 +98,8 @@ func (r *reader) lastBefore(ctx context.Context, page, top, limit wal.LSN, commi
 			break
 		}
 		if st == complete && rec.end <= limit {
-			if last = rec; rec.commit || !commit {
+			last = rec
+			if rec.commit || !commit {
 				found = rec
 			}
 		}

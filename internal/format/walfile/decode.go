@@ -23,7 +23,8 @@ func (f Format) mainData(body []byte) []byte {
 		if id == origin && f == OpenGauss {
 			size = 5 // its RepOriginId has four bytes
 		}
-		if body = body[min(size, len(body)):]; id >= longData {
+		body = body[min(size, len(body)):]
+		if id >= longData {
 			return body
 		}
 	}

@@ -137,7 +137,9 @@ func (d *Dir) learnSizes(s Segment) {
 		return
 	}
 	if flagsOf(head)&flagLong != 0 && isPageAt(head, startOf(s.Name, segment)) {
-		d.SegmentSize, d.pageSize, d.SystemID = segment, page, binary.NativeEndian.Uint64(head[24:])
+		d.SegmentSize = segment
+		d.pageSize = page
+		d.SystemID = binary.NativeEndian.Uint64(head[24:])
 	}
 }
 

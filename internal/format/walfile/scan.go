@@ -81,7 +81,8 @@ func (s *Summary) add(rec record, gap wal.LSN) {
 	if !rec.commit {
 		return
 	}
-	if s.Commits++; s.FirstCommit == 0 {
+	s.Commits++
+	if s.FirstCommit == 0 {
 		s.FirstCommit = rec.end
 	}
 }

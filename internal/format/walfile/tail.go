@@ -44,7 +44,8 @@ func (l *Log) Tail(ctx context.Context, from wal.LSN) (tail Tail, err error) {
 			if last.start != 0 && rec.previous < last.start {
 				return
 			}
-			if last = rec; rec.commit {
+			last = rec
+			if rec.commit {
 				tail.LastCommit = Commit{Start: rec.start, Time: rec.time}
 			}
 		}); err != nil {

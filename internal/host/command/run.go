@@ -61,7 +61,9 @@ func (c Cmd) Run(ctx context.Context) (Output, error) {
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, c.Path, c.Args...)
 	cmd.Dir, cmd.Env = c.dir(), c.env()
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(c.Stdin), &stdout, &stderr
+	cmd.Stdin = bytes.NewReader(c.Stdin)
+	cmd.Stdout = &stdout
+	cmd.Stderr = &stderr
 	if c.Progress != nil {
 		cmd.Stderr = &lineFilter{kept: &stderr, consume: c.Progress}
 	}

@@ -83,7 +83,9 @@ func (w *Writer) drain() {
 	defer w.mu.Unlock()
 	for len(w.queue) > 0 {
 		lines, dropped := w.queue, w.dropped
-		w.queue, w.queued, w.dropped = nil, 0, 0
+		w.queue = nil
+		w.queued = 0
+		w.dropped = 0
 		w.mu.Unlock()
 		dropped = w.write(lines, dropped)
 		w.mu.Lock()

@@ -34,7 +34,8 @@ func find(path string, matches func(fs.FileInfo) bool) (entry, rest string) {
 			return entry, rest
 		case info.Mode()&fs.ModeSymlink != 0:
 			target, _ := os.Readlink(entry) // it was just found
-			if links, rest = links+1, target+"/"+rest; filepath.IsAbs(target) {
+			links, rest = links+1, target+"/"+rest
+			if filepath.IsAbs(target) {
 				dir = "/"
 			}
 		default:

@@ -92,7 +92,8 @@ func (s Supervisor) Run() (int, error) {
 	for delay := time.Duration(0); ; r.pause(delay) {
 		began := time.Now()
 		o, err := r.manage()
-		if r.started = r.started || o.started; r.stopping {
+		r.started = r.started || o.started
+		if r.stopping {
 			r.stopTries++
 		}
 		if err != nil && (!r.started || r.stopTries >= maxStopTries) {
@@ -184,7 +185,9 @@ func (r *run) manage() (o outcome, err error) {
 			if !open {
 				reports = nil
 			}
-			listening, o.started, o.again = listening || report == Listening, o.started || report == Started, o.again || report == Again
+			listening = listening || report == Listening
+			o.started = o.started || report == Started
+			o.again = o.again || report == Again
 		case <-r.exits:
 			if status, found := reap(pid); found {
 				o.status, exited = status, true

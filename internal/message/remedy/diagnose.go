@@ -101,7 +101,8 @@ func rootsOf(effect ha.Alarm, alarms []ha.Alarm, primary ha.MemberID) (roots []h
 			if !leadsTo(a, seen[i], primary) {
 				continue
 			}
-			if explained = true; !slices.Contains(seen, a) {
+			explained = true
+			if !slices.Contains(seen, a) {
 				seen = append(seen, a)
 			}
 		}

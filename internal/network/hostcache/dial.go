@@ -32,7 +32,8 @@ func (c *Cache) Dial(ctx context.Context, network, address string) (net.Conn, er
 		ended := make(chan struct{})
 		attempts.Go(func() {
 			defer close(ended)
-			if conns[i], errs[i] = new(net.Dialer).DialContext(ctx, network, net.JoinHostPort(ip, port)); errs[i] == nil {
+			conns[i], errs[i] = new(net.Dialer).DialContext(ctx, network, net.JoinHostPort(ip, port))
+			if errs[i] == nil {
 				cancel()
 			}
 		})

@@ -42,7 +42,9 @@ func (a *Access) Check() []error {
 			errs = append(errs, fmt.Errorf(format, args...))
 		}
 	}
-	names, tokens, certificates := map[string]int{}, map[string]int{}, map[string]int{}
+	names := map[string]int{}
+	tokens := map[string]int{}
+	certificates := map[string]int{}
 	for i, client := range a.Clients {
 		where := fmt.Sprintf("Clients[%d]", i)
 		bad(client.Name == "", "%s.Name: missing", where)
@@ -58,7 +60,9 @@ func (a *Access) Check() []error {
 		same(of, found && client.Token != "", "Token")
 		of, found = certificates[client.Certificate]
 		same(of, found && client.Certificate != "", "Certificate")
-		names[client.Name], tokens[client.Token], certificates[client.Certificate] = i, i, i
+		names[client.Name] = i
+		tokens[client.Token] = i
+		certificates[client.Certificate] = i
 	}
 	for i, host := range a.Hosts {
 		bad(host == "" || strings.ContainsAny(host, ":/ *"), "Hosts[%d] %q: want a host name without a port", i, host)

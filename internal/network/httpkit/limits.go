@@ -68,7 +68,8 @@ func (s *Seats) Take(client string) (free func(), err error) {
 	return func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.taken[client]--; s.taken[client] == 0 {
+		s.taken[client]--
+		if s.taken[client] == 0 {
 			delete(s.taken, client)
 		}
 	}, nil

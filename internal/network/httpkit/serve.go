@@ -111,7 +111,8 @@ func (l *limited) give(host string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.all--
-	if l.from[host]--; l.from[host] == 0 {
+	l.from[host]--
+	if l.from[host] == 0 {
 		delete(l.from, host)
 	}
 }

@@ -48,7 +48,8 @@ func (g *Group) Guard(in io.Reader) {
 				}
 				return
 			}
-			if overdue = nil; b == pausedSignal {
+			overdue = nil
+			if b == pausedSignal {
 				overdue = time.After(guardTimeout)
 			}
 		case <-overdue:

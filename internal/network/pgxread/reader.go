@@ -32,7 +32,8 @@ func (r *reader) Read(p []byte) (int, error) {
 	if network, ok := errors.AsType[net.Error](err); err == nil || (ok && network.Timeout()) {
 		return n, err
 	}
-	if r.failed = err; err == io.EOF {
+	r.failed = err
+	if err == io.EOF {
 		r.failed = io.ErrUnexpectedEOF // as pgx would report it
 	}
 	if n > 0 {

@@ -58,7 +58,8 @@ func (l *Login) Done() {
 
 // Refused reports that the server is down, starting or stopping. The window starts again.
 func (l *Login) Refused() {
-	if l.gate.reset(); l.Paced() {
+	l.gate.reset()
+	if l.Paced() {
 		l.expiry.Reset(retryTime)
 	}
 }

@@ -42,7 +42,8 @@ func Capture(t *testing.T) (frames func() []byte) {
 			all = append(all, frame[:n]...)
 		}
 		stats, err := unix.GetsockoptTpacketStats(fd, unix.SOL_PACKET, unix.PACKET_STATISTICS)
-		if must(err); stats.Drops > 0 || len(all) == 0 {
+		must(err)
+		if stats.Drops > 0 || len(all) == 0 {
 			t.Fatalf("the capture has %d bytes and lacks %d frames, want all frames", len(all), stats.Drops)
 		}
 		return all

@@ -10,35 +10,19 @@ import (
 	"strings"
 )
 
-// Size limits, in lines.
-const (
-	MaxFile     = 600 // per file, including comments
-	MaxFunction = 100 // per function, from the func keyword to the closing brace
-)
+// MaxFile is the most lines that a file may have, including comments.
+const MaxFile = 600
 
-// Sizes finds files and functions that are too long. A long table can be exempted with the comment
-// "// long: reason". For a file, put the comment above the first declaration. For a function, put
-// it in the doc comment or the body. A generated file cannot be split, so its length is not limited.
+// Sizes finds files that are too long. A long table can be exempted with the comment "// long: reason"
+// above the first declaration. A generated file cannot be split, so its length is not limited.
+// Functions have no limit, because a limit leads to folded lines.
 func Sizes(f *File) []Finding {
-	var found []Finding
 	lines := f.Fset.File(f.AST.FileStart).LineCount()
-	if lines > MaxFile && !ast.IsGenerated(f.AST) && !hasMark("long:", false, above(f)...) {
-		found = append(found, Finding{f.Path + ":1", "size", fmt.Sprintf("file of %d lines", lines),
-			fmt.Sprintf("split it by idea; at most %d, unless it is a table and says \"// long: reason\" at its top", MaxFile)})
+	if lines <= MaxFile || ast.IsGenerated(f.AST) || hasMark("long:", false, above(f)...) {
+		return nil
 	}
-	for _, d := range f.AST.Decls {
-		fn, ok := d.(*ast.FuncDecl)
-		if !ok {
-			continue
-		}
-		n := f.Fset.Position(fn.End()).Line - f.Fset.Position(fn.Pos()).Line + 1
-		if n <= MaxFunction || hasMark("long:", false, within(f, fn)...) {
-			continue
-		}
-		found = append(found, Finding{f.pos(fn.Pos()), "size", fmt.Sprintf("func %s of %d lines", fn.Name.Name, n),
-			fmt.Sprintf("give its parts names; at most %d, unless it is a table or a switch and says \"// long: reason\"", MaxFunction)})
-	}
-	return found
+	return []Finding{{f.Path + ":1", "size", fmt.Sprintf("file of %d lines", lines),
+		fmt.Sprintf("split it by idea; at most %d, unless it is a table and says \"// long: reason\" at its top", MaxFile)}}
 }
 
 // above returns the comments before the first declaration other than an import.

@@ -444,16 +444,6 @@ func TestMachinePaths(t *testing.T) {
 }
 
 func TestSizes(t *testing.T) {
-	lines := func(n int) string { return strings.Repeat("\t_ = 0\n", n) }
-	long := func(comment string) string {
-		return "package a\n\n" + comment + "func f() {\n" + lines(layout.MaxFunction-1) + "}\n"
-	}
-	fits := "package a\n\nfunc f() {\n" + lines(layout.MaxFunction-2) + "}\n"
-	expect(t, layout.Sizes(parse(t, "a.go", fits)[0]))
-	expect(t, layout.Sizes(parse(t, "a.go", long(""))[0]), "a.go:3 func f of 101 lines")
-	expect(t, layout.Sizes(parse(t, "a.go", long("// long:\n"))[0]), "a.go:4 func f of 101 lines")
-	expect(t, layout.Sizes(parse(t, "a.go", long("// long: one case per state\n"))[0]))
-
 	file := func(comment string, n int) string {
 		return comment + "package a\n" + strings.Repeat("\n", n-1-strings.Count(comment, "\n")) + "var x = 0\n"
 	}

@@ -25,8 +25,6 @@ const (
 // arrows lists what each package may import besides the standard library. Dependencies point
 // downwards: value packages do not import ha, and ha imports no database or store, only its own
 // interfaces.
-//
-// long: a table
 func arrows() []layout.Arrow {
 	const (
 		zap     = "go.uber.org/zap/..."
@@ -217,6 +215,7 @@ func TestFilesFollowTheCodingRules(t *testing.T) {
 		{"failure message", layout.FailureMessages},
 		{"cgo", func(f *layout.File) []layout.Finding { return layout.NoC(f, "internal/clib") }},
 		{"size", layout.Sizes},
+		{"folded", layout.FoldedStatements},
 		{"licence", layout.Licence},
 		{"documented", layout.Documented},
 		{"comments", layout.Comments},

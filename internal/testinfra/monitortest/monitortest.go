@@ -85,7 +85,9 @@ func (c *Canned) Add(name string, kind topology.Kind) monitor.ClusterSettings {
 		return topology.Member{ID: address(n), Name: fmt.Sprint("s", n), SystemID: name, Kind: kind, Version: "16.4", Role: topology.Replica, Received: at, Applied: at}
 	}
 	primary := server(1)
-	primary.Role, primary.Writable, primary.Sync = topology.Primary, true, topology.Sync{Required: 1, Connected: 2}
+	primary.Role = topology.Primary
+	primary.Writable = true
+	primary.Sync = topology.Sync{Required: 1, Connected: 2}
 	for n := 2; n <= 3; n++ {
 		m := server(n)
 		m.Upstream = &topology.Upstream{Address: address(1), State: topology.Streaming, Applying: true, Acknowledges: true}

@@ -29,7 +29,7 @@ func Bugs() []Mutation {
 		cascadeBugs(), pledgeBugs(), recoveryBugs(), gateBugs(), shadowBugs(), dcfBugs(), storageBugs(), reformBugs(), storageFollowBugs(), sourceBugs(), partnerBugs())
 }
 
-func roleBugs() []Mutation { // long: a table
+func roleBugs() []Mutation {
 	return []Mutation{
 		{
 			Name: "lease margin removed", Theme: lease, Breaks: []string{"R1"},
@@ -333,8 +333,8 @@ func roleBugs() []Mutation { // long: a table
 		{
 			Name: "one automatic failover too many", Theme: ops, Breaks: []string{"flapping"},
 			Edits: []Edit{{"ha/failover_limit.go",
-				"l.recent >= set.FailoverLimit;",
-				"l.recent > set.FailoverLimit;"}},
+				"l.reached = l.recent >= set.FailoverLimit",
+				"l.reached = l.recent > set.FailoverLimit"}},
 		},
 		{
 			Name: "failovers not recorded", Theme: ops, Breaks: []string{"flapping"},

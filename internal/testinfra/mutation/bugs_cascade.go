@@ -6,7 +6,7 @@ package mutation
 import "github.com/gausskit/gausskit/ha/hatest"
 
 // cascadeBugs are bugs in the handling of cascade standbys.
-func cascadeBugs() []Mutation { // long: a table
+func cascadeBugs() []Mutation {
 	const (
 		tail    = int(hatest.ThemeTail) // one in eight clusters of this theme also has cascade standbys
 		cascade = int(hatest.ThemeCascade)

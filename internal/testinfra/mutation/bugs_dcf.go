@@ -7,7 +7,7 @@ import "github.com/gausskit/gausskit/ha/hatest"
 
 // dcfBugs are bugs in managing a database that elects its own leader, and in recovering from a lost
 // majority.
-func dcfBugs() []Mutation { // long: a table
+func dcfBugs() []Mutation {
 	const (
 		theme = int(hatest.ThemeDCF)
 		group = "ha/group_elect.go"
@@ -71,7 +71,7 @@ func dcfBugs() []Mutation { // long: a table
 		{
 			Name: "record cleared before normal mode", Theme: theme, Breaks: []string{"G5"},
 			Edits: []Edit{{alone,
-				"	r.Step, r.Mark, r.Turn = MinorityReturn, 0, \"\"\n	d.commitMinority(&r, nil)\n",
+				"	r.Step = MinorityReturn\n	r.Mark = 0\n	r.Turn = \"\"\n	d.commitMinority(&r, nil)\n",
 				"	r.Step = MinorityReturn\n	d.commitMinority(nil, nil)\n"}},
 		},
 		{

@@ -6,7 +6,7 @@ package mutation
 import "github.com/gausskit/gausskit/ha/hatest"
 
 // safeguardBugs are bugs in the use of the watchdog, the probes and the fencing device.
-func safeguardBugs() []Mutation { // long: a table
+func safeguardBugs() []Mutation {
 	const (
 		lease = int(hatest.ThemeLease)
 		every = int(hatest.ThemeAny)

@@ -7,7 +7,7 @@ import "github.com/gausskit/gausskit/ha/hatest"
 
 // storageBugs returns bugs in managing members on shared storage, including the instance lists and
 // locks that the CM agents report to the servers.
-func storageBugs() []Mutation { // long: a table
+func storageBugs() []Mutation {
 	const (
 		theme   = int(hatest.ThemeStorage)
 		own     = "ha/storage.go"
@@ -76,8 +76,8 @@ func storageBugs() []Mutation { // long: a table
 		{
 			Name: "server is restarted with its old registration", Theme: theme, Breaks: []string{"M5"},
 			Edits: []Edit{{own,
-				"s.Mine, s.Begun, s.Answered = 0, false, false",
-				"s.Begun, s.Answered = false, false"}},
+				"s.Mine = 0\n\t\ts.Begun = false",
+				"s.Begun = false"}},
 		},
 		{
 			Name: "server is started with any registration", Theme: theme, Breaks: []string{"M5"},

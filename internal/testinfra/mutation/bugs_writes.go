@@ -35,8 +35,8 @@ func writesBugs() []Mutation {
 					"next.Hush = d.writes.holdOffFor(&next)",
 					"next.Hush = 0 * d.writes.holdOffFor(&next)"},
 				{"ha/grant_take.go",
-					"	r.Promoted, r.Chosen, r.Origin = true, false, o.origin()\n	r.Hush = max(d.writes.holdOffUntil.Sub(d.now), 0)\n",
-					"	r.Promoted, r.Chosen, r.Origin = true, false, o.origin()\n"},
+					"r.Origin = o.origin()\n\tr.Hush = max(d.writes.holdOffUntil.Sub(d.now), 0)",
+					"r.Origin = o.origin()"},
 			},
 		},
 	}

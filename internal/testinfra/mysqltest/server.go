@@ -91,7 +91,11 @@ func (s *Server) wipe() {
 func Open(t testing.TB, address, user string) *sql.DB {
 	t.Helper()
 	config := mysql.NewConfig()
-	config.Addr, config.Net, config.User, config.Passwd, config.Logger = address, "tcp", user, Password, &mysql.NopLogger{}
+	config.Addr = address
+	config.Net = "tcp"
+	config.User = user
+	config.Passwd = Password
+	config.Logger = &mysql.NopLogger{}
 	connector, err := mysql.NewConnector(config)
 	testkit.Must(t, err)
 	db := sql.OpenDB(connector)
@@ -119,7 +123,9 @@ func (s *Server) launch(options []string) {
 	testkit.Must(s.t, err)
 	defer log.Close()
 	cmd := exec.Command(s.program, slices.Concat(s.options, options)...)
-	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, dieWithParent()
+	cmd.Stdout = log
+	cmd.Stderr = log
+	cmd.SysProcAttr = dieWithParent()
 	testkit.Must(s.t, cmd.Start())
 	exited := make(chan struct{})
 	s.process, s.exited = cmd.Process, exited

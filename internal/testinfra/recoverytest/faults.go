@@ -161,7 +161,9 @@ func (l *Lab) loseIntermediate(random *rand.Rand) time.Duration {
 }
 
 func (l *Lab) loseReplica(random *rand.Rand, disable, restore func(address string)) time.Duration {
-	replica, primary, start := l.direct(random)[0].Address, l.view().Primary, time.Now()
+	replica := l.direct(random)[0].Address
+	primary := l.view().Primary
+	start := time.Now()
 	disable(replica)
 	first := l.firstWrite(start, "")
 	testkit.Eventually(l.t, func() error {
@@ -178,7 +180,9 @@ func (l *Lab) loseReplica(random *rand.Rand, disable, restore func(address strin
 }
 
 func (l *Lab) switchover(random *rand.Rand) time.Duration {
-	old, target, start := l.view().Primary, l.direct(random)[0].Address, time.Now()
+	old := l.view().Primary
+	target := l.direct(random)[0].Address
+	start := time.Now()
 	if r := l.Do(recovery.Request{Operation: recovery.Switchover, To: target}); !r.Plan.NoLoss || r.Plan.Target != target {
 		l.t.Fatalf("switchover to %s: %+v", target, r)
 	}

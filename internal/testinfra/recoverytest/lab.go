@@ -48,7 +48,9 @@ type Cluster struct {
 // Overloaded adjusts the monitor settings so that healthy servers do not appear unresponsive on a
 // busy test machine. Use it as the Tune field of a [Cluster].
 func Overloaded(s *monitor.Settings) {
-	s.Poll.Timeout, s.Recovery.Interval, s.Lease = 5*time.Second, time.Second, 15*time.Second
+	s.Poll.Timeout = 5 * time.Second
+	s.Recovery.Interval = time.Second
+	s.Lease = 15 * time.Second
 	s.Recovery.ReconnectTimeout, s.Recovery.StepTimeout = 3*time.Second, time.Minute
 }
 

@@ -40,7 +40,8 @@ func New(t testing.TB, name string) *Manager {
 // Announce adds a change to the report until the next call of Set, and waits for a client to confirm it.
 func (m *Manager) Announce(c route.Change) {
 	report, want := *m.report.Load(), c.ID
-	if report.Change = c; c.Hold {
+	report.Change = c
+	if c.Hold {
 		want += " hold"
 	}
 	for m.report.Store(&report); <-m.done != want; {

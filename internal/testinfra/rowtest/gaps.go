@@ -67,7 +67,9 @@ func (g *Gaps) Mark() {
 func (g *Gaps) MarkAt(now time.Duration) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.longest, g.number, g.last = 0, 0, now
+	g.longest = 0
+	g.number = 0
+	g.last = now
 }
 
 // Measured returns the longest gap and the number of acknowledgements since the measurement

@@ -110,7 +110,8 @@ func (s *Server) Await(t testing.TB) {
 		if err != nil {
 			return err
 		}
-		if answer.Body.Close(); answer.StatusCode != http.StatusCreated {
+		answer.Body.Close()
+		if answer.StatusCode != http.StatusCreated {
 			return errors.New(answer.Status)
 		}
 		return nil

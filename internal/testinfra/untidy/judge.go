@@ -40,7 +40,9 @@ func promised(writes []write) promises {
 		}
 	}
 	for _, w := range writes {
-		key, later, cause := strconv.FormatInt(w.id, 10), undone[w.id].outcome, w
+		key := strconv.FormatInt(w.id, 10)
+		later := undone[w.id].outcome
+		cause := w
 		if later == acknowledged {
 			cause = undone[w.id]
 		}
@@ -111,7 +113,8 @@ func judgeRows(rows [][]string, want map[string]promise) []string {
 		case !slices.EqualFunc(row[1:], p.values, func(got, want string) bool { return want == "" || got == want }):
 			fault = "have wrong values"
 		}
-		if seen[row[0]] = true; fault != "" {
+		seen[row[0]] = true
+		if fault != "" {
 			cases[fault] = append(cases[fault], fmt.Sprintf("%q, written as %q (%s)", row, p.values, p.cause))
 		}
 	}

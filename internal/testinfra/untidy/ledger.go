@@ -90,7 +90,9 @@ func (l *ledger) begin(k kind, id int64, server string) int {
 func (l *ledger) end(i int, o outcome, serial string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.writes[i].outcome, l.writes[i].serial, l.writes[i].at = o, serial, time.Now()
+	l.writes[i].outcome = o
+	l.writes[i].serial = serial
+	l.writes[i].at = time.Now()
 }
 
 func (l *ledger) snapshot() []write {

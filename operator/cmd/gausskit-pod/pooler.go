@@ -171,7 +171,9 @@ func (p *pooler) startProxy(members []string) error {
 	}
 	for ; proxy.runs(); time.Sleep(50 * time.Millisecond) {
 		if conn, err := net.DialTimeout("tcp", address, time.Second); err == nil {
-			p.proxy, p.port, p.applied = proxy, port, podfs.Pooler{Members: members}
+			p.proxy = proxy
+			p.port = port
+			p.applied = podfs.Pooler{Members: members}
 			_ = conn.Close() // nothing was sent
 			return nil
 		}

@@ -84,7 +84,9 @@ func inspect(ctx context.Context, o options) (found podfs.Probe, err error) {
 }
 
 func checkBackupTool(ctx context.Context, o options) error {
-	check, programs, file := "command -v pgbackrest", "pgbackrest", "postgres"
+	check := "command -v pgbackrest"
+	programs := "pgbackrest"
+	file := "postgres"
 	if o.isOpenGauss() {
 		check = `test -x "$GAUSSHOME/bin/gs_probackup"; command -v gzip; command -v cmp; find / -maxdepth 0 -printf ''`
 		programs, file = "gs_probackup, gzip, cmp and GNU find", "opengauss"

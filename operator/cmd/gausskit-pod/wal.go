@@ -20,7 +20,9 @@ func moveWAL(data, volume, problemFile string) error {
 	if _, err := os.Stat(volume); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	link, moved, target := filepath.Join(data, "pg_wal"), filepath.Join(data, "pgsql_tmp.moved-wal"), filepath.Join(volume, "pg_wal")
+	link := filepath.Join(data, "pg_wal")
+	moved := filepath.Join(data, "pgsql_tmp.moved-wal")
+	target := filepath.Join(volume, "pg_wal")
 	if info, err := os.Lstat(link); err == nil && info.IsDir() {
 		if err := os.RemoveAll(target); err != nil { // an incomplete copy, or the WAL of data that has been replaced
 			return err

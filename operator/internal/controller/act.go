@@ -85,7 +85,9 @@ func (p *pass) changeObjects(ctx context.Context, step decide.Step) error {
 		return err
 	case decide.FinishUpgrade:
 		database := p.view.Database
-		database.Image, database.Next, database.Upgrading = *database.Next, nil, false
+		database.Image = *database.Next
+		database.Next = nil
+		database.Upgrading = false
 		return p.record(database, "Upgraded", "%s", step.Message)
 	}
 	return fmt.Errorf("unknown step %s", step.Kind)

@@ -51,7 +51,10 @@ func (p *pass) admitPodSettings(ctx context.Context) (err error) {
 	}
 	if err != nil {
 		p.fail("PodRefused", fmt.Errorf("the Pods keep their previous settings: %w", err))
-		p.podSettings, spec.Resources, spec.Pod, spec.Templates.Pod = saved, previous.Resources, previous.Pod, previous.Template
+		p.podSettings = saved
+		spec.Resources = previous.Resources
+		spec.Pod = previous.Pod
+		spec.Templates.Pod = previous.Template
 	}
 	return p.buildPods(ctx)
 }

@@ -125,7 +125,8 @@ func ensure[T client.Object](ctx context.Context, p *pass, want T, owner *metav1
 	}
 	return current, p.change(ctx, current, func() {
 		restoreLabels(current, want.GetLabels())
-		if setOwner(current, owner); update != nil {
+		setOwner(current, owner)
+		if update != nil {
 			update(current)
 		}
 	})
@@ -134,7 +135,8 @@ func ensure[T client.Object](ctx context.Context, p *pass, want T, owner *metav1
 // change writes an object if edit has modified it. It fails if the cached object was out of date.
 func (p *pass) change(ctx context.Context, o client.Object, edit func()) error {
 	before := o.DeepCopyObject().(client.Object)
-	if edit(); equality.Semantic.DeepEqual(before, o) {
+	edit()
+	if equality.Semantic.DeepEqual(before, o) {
 		return nil
 	}
 	if err := p.client.Patch(ctx, o, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})); apierrors.IsNotFound(err) {

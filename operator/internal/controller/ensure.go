@@ -35,7 +35,8 @@ func (p *pass) ensureMemberServices(ctx context.Context) error {
 		if apierrors.IsInvalid(err) && former != "" && p.persists("refused "+former) {
 			service, err = ensure(ctx, p, objects.MemberService(p.cluster, m.number, ""), claim, nil)
 		}
-		if m.address = former; err == nil {
+		m.address = former
+		if err == nil {
 			m.address = service.Spec.ClusterIP
 			err = p.change(ctx, m.claim, func() {
 				metav1.SetMetaDataAnnotation(&m.claim.ObjectMeta, objects.AddressAnnotation, m.address)
@@ -73,7 +74,8 @@ func (p *pass) ensureService(ctx context.Context, suffix string) error {
 	if err != nil {
 		return err
 	}
-	if p.slices[suffix] = slice; suffix == objects.Write {
+	p.slices[suffix] = slice
+	if suffix == objects.Write {
 		p.routed = endpoints.Addresses(slice)
 	}
 	want, err := objects.ServiceWithTemplate(c, suffix, service)

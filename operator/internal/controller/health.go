@@ -32,7 +32,9 @@ func (p *pass) askPods(ctx context.Context) error {
 	if p.now.Sub(s.asked) < interval {
 		return nil
 	}
-	s.asked, s.reports, s.zones = p.now, map[string]podfs.Report{}, map[string]string{}
+	s.asked = p.now
+	s.reports = map[string]podfs.Report{}
+	s.zones = map[string]string{}
 	var asking sync.WaitGroup
 	var mu sync.Mutex
 	for _, m := range p.members {

@@ -72,10 +72,12 @@ func (p *pass) checkImage(ctx context.Context) error {
 		return nil
 	}
 	database.Directory = objects.RepositoryDirectory(c)
-	if database.Repository = c.Spec.BackupRepository != nil; c.Status.Database == nil {
+	database.Repository = c.Spec.BackupRepository != nil
+	if c.Status.Database == nil {
 		database.DefaultRequests = p.lacksDefaults(ctx)
 	}
-	if database.Restore = objects.RestoreHash(c); c.Spec.Backup != nil {
+	database.Restore = objects.RestoreHash(c)
+	if c.Spec.Backup != nil {
 		if err := p.checkShared(ctx, c.Spec.Backup.ClaimName); err != nil {
 			p.fail("CheckFailed", err)
 			return nil

@@ -78,14 +78,16 @@ func (p *pass) observeObjects(ctx context.Context) (usable bool, err error) {
 			p.wait("the volume claim %s of an earlier cluster with this name is being deleted", claim.Name)
 			return false, nil
 		}
-		if p.highest = max(p.highest, number); number > 0 && claim.Labels[objects.StateLabel] != objects.Removed {
+		p.highest = max(p.highest, number)
+		if number > 0 && claim.Labels[objects.StateLabel] != objects.Removed {
 			p.members = append(p.members, &member{number: number, claim: claim})
 		}
 	}
 	slices.SortFunc(p.members, func(a, b *member) int { return a.number - b.number })
 	for i := range pods.Items {
 		number := objects.Number(c, pods.Items[i].Name)
-		if p.highest = max(p.highest, number); p.member(number) != nil {
+		p.highest = max(p.highest, number)
+		if p.member(number) != nil {
 			p.member(number).pod = &pods.Items[i]
 		} else if number > 0 {
 			if err := p.findClaim(ctx, &pods.Items[i]); err != nil {
@@ -156,7 +158,8 @@ func (p *pass) observeStore(ctx context.Context) error {
 		view.Members = append(view.Members, p.describe(m))
 	}
 	for _, number := range p.numbersInStore() {
-		if p.highest = max(p.highest, number); p.member(number) == nil {
+		p.highest = max(p.highest, number)
+		if p.member(number) == nil {
 			gone := p.named(number)
 			gone.Leaving, gone.Problem = true, "its volume claim is gone"
 			view.Members = append(view.Members, gone)
@@ -175,7 +178,9 @@ func (p *pass) hasStarted() bool {
 
 // recordProgress copies to status.database what the operator must also know while the store is down.
 func (p *pass) recordProgress() error {
-	view, status, database := p.view, &p.store.Status, p.view.Database
+	view := p.view
+	status := &p.store.Status
+	database := p.view.Database
 	isStandby := status.Source != nil || (database.Standby && !status.Writable)
 	isPromoted := view.Source != nil && view.Source.Promote != nil && (database.Promoted || !isStandby)
 	// A standby cluster has its source's identifier before its first copy. Until a server runs, the image may be the wrong one.
@@ -222,9 +227,13 @@ func (p *pass) named(number int) decide.Member {
 
 func (p *pass) describe(m *member) decide.Member {
 	d := p.named(m.number)
-	d.Leaving, d.Condemned, d.Joined = m.isLeaving(), m.isCondemned(), p.nodes.Member(string(d.ID)) != nil
+	d.Leaving = m.isLeaving()
+	d.Condemned = m.isCondemned()
+	d.Joined = p.nodes.Member(string(d.ID)) != nil
 	if pod := m.pod; pod != nil {
-		d.HasPod, d.Stopping, d.Started = true, pod.DeletionTimestamp != nil, isStarted(pod)
+		d.Started = isStarted(pod)
+		d.HasPod = true
+		d.Stopping = pod.DeletionTimestamp != nil
 		d.Outdated = p.isOutdated(m)
 		d.Crowded = slices.ContainsFunc(p.members, func(other *member) bool {
 			return other != m && other.pod != nil && other.pod.Spec.NodeName == pod.Spec.NodeName

@@ -76,7 +76,8 @@ func (p *pass) deployPooler(ctx context.Context) error {
 		return err
 	}
 	current, err = ensure(ctx, p, want, p.owner(), func(d *appsv1.Deployment) {
-		if d.Spec.Replicas, d.Spec.Paused = want.Spec.Replicas, false; isOutdated {
+		d.Spec.Replicas, d.Spec.Paused = want.Spec.Replicas, false
+		if isOutdated {
 			d.Spec.Template = want.Spec.Template
 		}
 	})

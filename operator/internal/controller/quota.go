@@ -25,11 +25,14 @@ func checkQuota(refusal error, replaces []*member) error {
 	if found == nil {
 		return refusal
 	}
-	requested, used, limits := parseUsage(found[2]), parseUsage(found[3]), parseUsage(found[4])
+	requested := parseUsage(found[2])
+	used := parseUsage(found[3])
+	limits := parseUsage(found[4])
 	for _, name := range slices.Sorted(maps.Keys(limits)) {
 		total, limit := used[name], limits[name]
 		for _, m := range replaces {
-			if total.Add(requested[name]); m.pod != nil {
+			total.Add(requested[name])
+			if m.pod != nil {
 				total.Sub(usage(m.pod, name))
 			}
 		}
@@ -67,7 +70,8 @@ func usage(pod *corev1.Pod, name string) resource.Quantity {
 	}
 	running, peak := int64(0), of(cmp.Or(pod.Spec.Resources, &corev1.ResourceRequirements{}))
 	for i, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
-		if peak = max(peak, running+of(&c.Resources)); i >= len(pod.Spec.InitContainers) || c.RestartPolicy != nil {
+		peak = max(peak, running+of(&c.Resources))
+		if i >= len(pod.Spec.InitContainers) || c.RestartPolicy != nil {
 			running += of(&c.Resources)
 		}
 	}

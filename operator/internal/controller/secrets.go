@@ -90,8 +90,11 @@ func (p *pass) addImports(ctx context.Context, all files) error {
 		}
 		if err == nil {
 			all[i.File] = data[i.Key]
-		} else if p.fail("SecretUnusable", err); !p.cluster.Status.Database.Created {
-			return err
+		} else {
+			p.fail("SecretUnusable", err)
+			if !p.cluster.Status.Database.Created {
+				return err
+			}
 		}
 	}
 	return nil
@@ -112,7 +115,8 @@ func (p *pass) secret(ctx context.Context, suffix string, owner *metav1.OwnerRef
 	if exists {
 		return data, p.change(ctx, s, func() { s.Data = data; setOwner(s, owner) })
 	}
-	if s.Data = data; suffix == objects.Store { // members with different secrets cannot form a store
+	s.Data = data
+	if suffix == objects.Store { // members with different secrets cannot form a store
 		s.Immutable = new(true)
 	}
 	return data, p.create(ctx, s, owner)
@@ -162,7 +166,8 @@ func (p *pass) addPasswords(ctx context.Context, all files) (err error) {
 		key, password := objects.PasswordFile(role.Name), []byte(nil)
 		if role.PasswordSecret != "" {
 			data, err := p.usersSecret(ctx, role.PasswordSecret, passwordKey)
-			if password = passwordIn(data); err != nil {
+			password = passwordIn(data)
+			if err != nil {
 				p.fail("SecretUnusable", err)
 				password = previous[key]
 			}
@@ -201,7 +206,9 @@ func (p *pass) addCertificates(ctx context.Context, all files) error {
 	server, authority, err := p.certificates(ctx, pairIn(all))
 	switch {
 	case err == nil:
-		all[podfs.Certificate], all[podfs.Key], all[podfs.Authority] = server.Cert, server.Key, authority
+		all[podfs.Certificate] = server.Cert
+		all[podfs.Key] = server.Key
+		all[podfs.Authority] = authority
 	case isStale(err) || all[podfs.Certificate] == nil:
 		return err
 	default:

@@ -263,7 +263,8 @@ func (s *session) finish(a attempt, err error) {
 			delete(s.failures, other)
 		}
 	}
-	if s.current = nil; err != nil {
+	s.current = nil
+	if err != nil {
 		longest := 8                  // 2^8 seconds
 		if a.kind == decide.Promote { // writes are blocked from the moment that the source stops
 			longest = 2

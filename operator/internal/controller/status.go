@@ -108,12 +108,16 @@ func shorten(text string, bytes int) string {
 
 func (p *pass) reportMembers() {
 	s := &p.cluster.Status
-	s.Members, s.Primary, s.Lag = nil, "", ""
+	s.Members = nil
+	s.Primary = ""
+	s.Lag = ""
 	working, lag := 0, ha.Bytes(0)
 	for _, m := range p.view.Members {
 		entry := api.Member{Name: m.Name, Problem: shorten(m.Problem, 1000)}
 		if r := p.reportOf(m.ID); r != nil && r.Alive {
-			entry.Role, entry.Version, lag = r.Role.String(), r.Status.ServerVersion, max(lag, r.Lag)
+			entry.Role = r.Role.String()
+			entry.Version = r.Status.ServerVersion
+			lag = max(lag, r.Lag)
 			if m.ID == p.store.Status.Primary {
 				s.Primary = m.Name
 			}
@@ -123,7 +127,8 @@ func (p *pass) reportMembers() {
 	}
 	s.Instances, s.Summary = int32(len(s.Members)), fmt.Sprintf("%d/%d", working, max(len(s.Members), p.view.Instances))
 	if s.Primary != "" {
-		if s.Lag = lagBound(lag); s.Lag != p.before.Lag && p.before.Lag != "" && !p.persists(s.Lag) {
+		s.Lag = lagBound(lag)
+		if s.Lag != p.before.Lag && p.before.Lag != "" && !p.persists(s.Lag) {
 			s.Lag = p.before.Lag
 		}
 	}

@@ -134,7 +134,8 @@ func (p *pass) ensureWALClaim(ctx context.Context, m *member) (err error) {
 	switch {
 	case m.wal == nil && want == nil:
 	case m.wal == nil:
-		if p.wait("%s has no WAL volume yet", m.claim.Name); p.describe(m).Problem == "" {
+		p.wait("%s has no WAL volume yet", m.claim.Name)
+		if p.describe(m).Problem == "" {
 			if err := p.create(ctx, want, m.owner()); !isStale(err) { // an earlier claim can take long to disappear
 				return err
 			}

@@ -104,7 +104,9 @@ func Size(size, maxSize int64, volumes []Volume) int64 {
 		pause = time.Minute // for the alarm to clear after a volume has grown
 		unit  = 64 << 20
 	)
-	grow, busy, largest := false, false, size
+	grow := false
+	busy := false
+	largest := size
 	for _, v := range volumes {
 		size, largest = max(size, v.Requested), max(largest, v.Requested, v.Capacity) // a provider can round up
 		grow = grow || v.Low

@@ -47,7 +47,9 @@ func (v View) site() []Step {
 // againstPromotion returns why the source could still acknowledge writes, or this cluster could lack some. A manifest
 // outlives the moment at which its author checked the source, so an unreachable source does not count as stopped.
 func (v View) againstPromotion() string {
-	want, source, members := v.Source.Promote, v.Store.Status.Source, v.Store.Status.Members
+	want := v.Source.Promote
+	source := v.Store.Status.Source
+	members := v.Store.Status.Members
 	i := slices.IndexFunc(members, func(m ha.MemberReport) bool { return m.Name == source.Main && m.Alive && !m.Stale })
 	if i < 0 {
 		return "there is no main standby"

@@ -109,7 +109,10 @@ func (f *Follower) reload(changed chan<- struct{}) error {
 		return err
 	}
 	f.closeRouter()
-	f.peers, f.pods, f.router, f.started = text, pods, router, time.Now()
+	f.peers = text
+	f.pods = pods
+	f.router = router
+	f.started = time.Now()
 	if f.PeersChanged != nil {
 		return f.PeersChanged(peers)
 	}
@@ -142,7 +145,9 @@ func (f *Follower) publish(ctx context.Context, status route.Status) {
 	if !want.equal(f.written) {
 		f.Log.Info("updated the Services", "term", want.Term, "writes", want.Primary, "reads", want.Readers)
 	}
-	f.written, f.checked, f.failure = want, time.Now(), ""
+	f.written = want
+	f.checked = time.Now()
+	f.failure = ""
 }
 
 func (f *Follower) podsAt(addresses ...string) (pods []podfs.Peer) {

@@ -40,8 +40,11 @@ func (r *Reporter) Run(ctx context.Context, listener net.Listener) {
 		if err := r.Slices.request("GET", r.Write).Timeout(requestTimeout).Do(ctx).Error(); err == nil {
 			failures, pause = 0, interval
 			r.problem.Store("")
-		} else if failures++; failures == tolerated+1 {
-			r.problem.Store(err.Error())
+		} else {
+			failures++
+			if failures == tolerated+1 {
+				r.problem.Store(err.Error())
+			}
 		}
 		select {
 		case <-time.After(pause):

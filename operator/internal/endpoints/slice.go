@@ -35,7 +35,8 @@ func routeOf(s route.Status) Route {
 	for _, standby := range s.Standbys {
 		r.Readers = append(r.Readers, hostOf(standby))
 	}
-	if slices.Sort(r.Readers); len(r.Readers) == 0 {
+	slices.Sort(r.Readers)
+	if len(r.Readers) == 0 {
 		r.Readers = []string{r.Primary}
 	}
 	return r
@@ -64,7 +65,9 @@ func NewSlices(cfg *rest.Config, namespace string) (Slices, error) {
 		return Slices{}, err
 	}
 	cfg = rest.CopyConfig(cfg)
-	cfg.APIPath, cfg.GroupVersion, cfg.QPS = "/apis", &discoveryv1.SchemeGroupVersion, -1
+	cfg.APIPath = "/apis"
+	cfg.GroupVersion = &discoveryv1.SchemeGroupVersion
+	cfg.QPS = -1
 	cfg.NegotiatedSerializer = serializer.NewCodecFactory(scheme).WithoutConversion()
 	client, err := rest.RESTClientFor(cfg)
 	return Slices{client, namespace}, err
@@ -110,7 +113,8 @@ func point(ctx context.Context, s Slices, name string, term uint64, pods []podfs
 		written, _ := strconv.ParseUint(slice.Annotations[podfs.TermAnnotation], 10, 64) // a new slice has none
 		before := slice.DeepCopy()
 		delete(slice.Annotations, podfs.RepairedAnnotation)
-		if Fill(&slice, term, pods); reflect.DeepEqual(before, &slice) {
+		Fill(&slice, term, pods)
+		if reflect.DeepEqual(before, &slice) {
 			return nil
 		}
 		if written > term && !isOnlyPrimary(ctx) {

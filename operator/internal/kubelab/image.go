@@ -235,7 +235,8 @@ func (f File) write(archive *tar.Writer, name string) error {
 		if err != nil {
 			return err
 		}
-		if content, header.Size = source, info.Size(); info.Mode()&0o100 != 0 {
+		content, header.Size = source, info.Size()
+		if info.Mode()&0o100 != 0 {
 			header.Mode = 0o755
 		}
 	}

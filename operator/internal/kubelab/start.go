@@ -272,7 +272,10 @@ func (l *Lab) launch(fail context.CancelCauseFunc, name string, stdout *os.File,
 	}
 	defer log.Close()
 	cmd := exec.Command(args[0], args[1:]...)
-	cmd.Env, cmd.Stdin, cmd.Stdout, cmd.Stderr = l.environment(), l.lifelineEnd, log, log
+	cmd.Env = l.environment()
+	cmd.Stdin = l.lifelineEnd
+	cmd.Stdout = log
+	cmd.Stderr = log
 	if stdout != nil {
 		cmd.Stdout = stdout
 	}

@@ -140,7 +140,9 @@ func (l *Lab) createVolume(ctx context.Context, claim *corev1.PersistentVolumeCl
 	name, size := "pvc-"+string(claim.UID), claim.Spec.Resources.Requests.Storage()
 	mode, nodes := "777", corev1.NodeSelectorRequirement{Key: corev1.LabelHostname, Operator: corev1.NodeSelectorOpExists}
 	if node := claim.Annotations[selectedNode]; node != "" {
-		mode, nodes.Operator, nodes.Values = "755", corev1.NodeSelectorOpIn, []string{node}
+		mode = "755"
+		nodes.Operator = corev1.NodeSelectorOpIn
+		nodes.Values = []string{node}
 	}
 	if err := l.shell(ctx, createVolumeScript, l.live("volumes", name), strconv.FormatInt(size.Value(), 10), mode); err != nil {
 		return err

@@ -82,7 +82,8 @@ func Service(c *api.Cluster, suffix string) *corev1.Service {
 // RepairService restores what a Service needs to reach the members. The rest belongs to the user.
 func RepairService(s, want *corev1.Service) {
 	selects := want.Spec.Selector != nil
-	if s.Spec.Selector = want.Spec.Selector; selects {
+	s.Spec.Selector = want.Spec.Selector
+	if selects {
 		s.Spec.PublishNotReadyAddresses = want.Spec.PublishNotReadyAddresses
 	}
 	for _, port := range want.Spec.Ports {

@@ -75,7 +75,8 @@ func AddMemberFiles(files map[string][]byte, c *api.Cluster, members []Address) 
 		}
 		peers = append(peers, peer)
 		cfg := memberFile(c, m, members, files)
-		if addSource(&cfg, c, previous.StandbyOf, files); isOfEarlierRelease(m.Pod) {
+		addSource(&cfg, c, previous.StandbyOf, files)
+		if isOfEarlierRelease(m.Pod) {
 			cfg.Server.AfterCopy = member.Program{}
 		}
 		if err := errors.Join(addLDAP(&cfg, c.Spec.LDAP, files), checkCredentials(c, files), checkPromotion(c), cfg.Validate()); err != nil {
@@ -91,7 +92,8 @@ func AddMemberFiles(files map[string][]byte, c *api.Cluster, members []Address) 
 	}
 	files[podfs.PeersFile], _ = json.Marshal(peers) // plain strings
 	files[podfs.Namespace] = []byte(c.Namespace)
-	if delete(files, podfs.SetupSQL); c.Spec.Setup.SQL != "" && !c.Status.Database.Created {
+	delete(files, podfs.SetupSQL)
+	if c.Spec.Setup.SQL != "" && !c.Status.Database.Created {
 		files[podfs.SetupSQL] = []byte(c.Spec.Setup.SQL)
 	}
 	return invalid
@@ -99,7 +101,9 @@ func AddMemberFiles(files map[string][]byte, c *api.Cluster, members []Address) 
 
 // keepValid takes back the parts of a member file that the API server cannot validate.
 func keepValid(cfg, previous *member.Config) {
-	cfg.Setup.Roles, cfg.Setup.Databases, cfg.Server.Access = previous.Setup.Roles, previous.Setup.Databases, previous.Server.Access
+	cfg.Setup.Roles = previous.Setup.Roles
+	cfg.Setup.Databases = previous.Setup.Databases
+	cfg.Server.Access = previous.Server.Access
 	cfg.Settings.TTL, cfg.Settings.SuspectAfter = previous.Settings.TTL, previous.Settings.SuspectAfter
 	if cfg.BackupSchedule != "" {
 		cfg.BackupSchedule = previous.BackupSchedule

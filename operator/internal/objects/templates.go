@@ -106,7 +106,8 @@ func keepContainers(merged, own []corev1.Container) error {
 		}
 		got := merged[i]
 		copy(merged[at+1:i+1], merged[at:i])
-		if merged[at] = got; got.Image != want.Image || !slices.Equal(got.Command, want.Command) || len(got.Args) > 0 {
+		merged[at] = got
+		if got.Image != want.Image || !slices.Equal(got.Command, want.Command) || len(got.Args) > 0 {
 			return fmt.Errorf("the image and the command of the container %s cannot be changed", want.Name)
 		}
 		for _, m := range want.VolumeMounts {
@@ -130,12 +131,21 @@ func mergeProbe(probe *corev1.Pod, template *runtime.RawExtension) error {
 		return fmt.Errorf("templates.pod: %w", err)
 	}
 	to, from := &probe.Spec, &full.Spec
-	probe.ObjectMeta, to.Volumes, to.SecurityContext, to.ServiceAccountName = full.ObjectMeta, from.Volumes, from.SecurityContext, from.ServiceAccountName
-	to.NodeSelector, to.Tolerations, to.ImagePullSecrets = from.NodeSelector, from.Tolerations, from.ImagePullSecrets
-	to.HostAliases, to.DNSPolicy, to.DNSConfig = from.HostAliases, from.DNSPolicy, from.DNSConfig
+	probe.ObjectMeta = full.ObjectMeta
+	to.Volumes = from.Volumes
+	to.SecurityContext = from.SecurityContext
+	to.ServiceAccountName = from.ServiceAccountName
+	to.NodeSelector = from.NodeSelector
+	to.Tolerations = from.Tolerations
+	to.ImagePullSecrets = from.ImagePullSecrets
+	to.HostAliases = from.HostAliases
+	to.DNSPolicy = from.DNSPolicy
+	to.DNSConfig = from.DNSConfig
 	for _, c := range from.Containers {
 		if main := &to.Containers[0]; c.Name == DatabaseContainer {
-			main.Env, main.EnvFrom, main.ImagePullPolicy = c.Env, c.EnvFrom, c.ImagePullPolicy
+			main.Env = c.Env
+			main.EnvFrom = c.EnvFrom
+			main.ImagePullPolicy = c.ImagePullPolicy
 			main.VolumeMounts = slices.DeleteFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool {
 				return !slices.ContainsFunc(to.Volumes, func(v corev1.Volume) bool { return v.Name == m.Name })
 			})
@@ -160,7 +170,8 @@ func reapply[T any, P object[T]](current P, template *runtime.RawExtension, buil
 		was = want
 	}
 	annotations := map[string]string{templateAnnotation: ""} // without any, the patch would delete those of others
-	if maps.Copy(annotations, want.GetAnnotations()); template != nil {
+	maps.Copy(annotations, want.GetAnnotations())
+	if template != nil {
 		annotations[templateAnnotation] = string(template.Raw)
 	}
 	want.SetAnnotations(annotations)

@@ -75,7 +75,9 @@ func derive(seed []byte, cluster string, self Peer) (Credentials, error) {
 		}
 	}
 	ca, caKey := template("gausskit store "+cluster), ed25519.NewKeyFromSeed(seed)
-	ca.SerialNumber, ca.IsCA, ca.KeyUsage = big.NewInt(1), true, x509.KeyUsageCertSign
+	ca.SerialNumber = big.NewInt(1)
+	ca.IsCA = true
+	ca.KeyUsage = x509.KeyUsageCertSign
 
 	leaf := template("gausskit client")
 	if self != (Peer{}) {

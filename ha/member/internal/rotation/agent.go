@@ -94,7 +94,12 @@ func (a *Agent) Step(ctx context.Context, v View) (forgot bool, problem error) {
 		a.password, a.fingerprint = v.Password, hex.EncodeToString(sum[:size])
 	}
 	if now := (situation{v.Primary, v.Local.Streaming, v.Local.Term, v.Password}); now != a.situation {
-		a.situation, a.verifier, a.matching, a.since, a.retryAt, a.problem = now, "", "", time.Now(), time.Time{}, nil
+		a.situation = now
+		a.verifier = ""
+		a.matching = ""
+		a.since = time.Now()
+		a.retryAt = time.Time{}
+		a.problem = nil
 		a.retried = false
 	}
 	saveErr := a.Ring.save() // before the report, which promises that a restart keeps both passwords
@@ -164,7 +169,9 @@ func (a *Agent) read(ctx context.Context) error {
 	if err != nil || verifier == a.verifier {
 		return err
 	}
-	a.verifier, a.matching, a.since = verifier, "", time.Now()
+	a.verifier = verifier
+	a.matching = ""
+	a.since = time.Now()
 	for _, p := range a.Ring.Known() {
 		if roles.Matches(verifier, a.Role, p) {
 			a.matching = p

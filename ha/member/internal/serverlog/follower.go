@@ -80,7 +80,9 @@ func (f *Follower) Copy(paths []string, emit func(line string)) error {
 
 // Forget drops the positions, so that a later Copy skips the lines that are written until then.
 func (f *Follower) Forget() error {
-	f.known, f.saved, f.begun = nil, nil, false
+	f.known = nil
+	f.saved = nil
+	f.begun = false
 	if err := os.Remove(f.State); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

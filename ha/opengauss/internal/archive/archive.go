@@ -93,7 +93,9 @@ func (k *Keeper) Observe(o *ha.Observation, run func(func(context.Context))) {
 		o.Warnings = o.Warnings.Put(k.warning)
 	}
 	if k.primary != o.Writable {
-		k.primary, k.next, k.pause = o.Writable, time.Time{}, 0
+		k.primary = o.Writable
+		k.next = time.Time{}
+		k.pause = 0
 	}
 	if k.running || time.Now().Before(k.next) {
 		return
@@ -101,7 +103,8 @@ func (k *Keeper) Observe(o *ha.Observation, run func(func(context.Context))) {
 	// The WAL of a standby counts as the cluster's only while its upstream accepts it.
 	primary, position := o.Writable, o.LSN
 	if !primary {
-		if position = o.Applied; !o.Streaming {
+		position = o.Applied
+		if !o.Streaming {
 			position = 0
 		}
 	}

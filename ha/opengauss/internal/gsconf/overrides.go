@@ -71,7 +71,10 @@ func BeginOverrides(f *conf.File, parameters map[string]string, written []string
 		if slices.ContainsFunc(known, func(k string) bool { return strings.EqualFold(k, name) }) {
 			continue
 		}
-		lines, own, original := slices.Collect(strings.Lines(f.String())), "#"+name+" = 0", NoOriginal // File.Set reuses a commented-out line
+		// File.Set reuses a commented-out line
+		lines := slices.Collect(strings.Lines(f.String()))
+		own := "#" + name + " = 0"
+		original := NoOriginal
 		for s := range f.Settings() {
 			if !strings.EqualFold(s.Name, name) {
 				continue
@@ -80,7 +83,8 @@ func BeginOverrides(f *conf.File, parameters map[string]string, written []string
 			if value, err := conf.Quote(s.Value); err == nil {
 				own = name + " = " + value
 			}
-			if original = NoOriginal; plainValue.MatchString(s.Value) {
+			original = NoOriginal
+			if plainValue.MatchString(s.Value) {
 				original = s.Value
 			}
 		}

@@ -71,7 +71,8 @@ func (c *Files) lowerDefaultRules(h *conf.HBA, clients []conf.HBARule) {
 		own.Users = conf.Words(c.Dir.UserName)
 		lines[last] = strings.TrimSuffix(lines[last], "\n") + "\n"
 		lines = slices.Insert(lines, last+1, lines[i])
-		if lines[i] = own.String() + "\n"; slices.Contains(lines[:i], lines[i]) {
+		lines[i] = own.String() + "\n"
+		if slices.Contains(lines[:i], lines[i]) {
 			lines[i] = ""
 		}
 	}

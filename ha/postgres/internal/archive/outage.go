@@ -113,7 +113,8 @@ func (ar *Archive) Probe(ctx context.Context) {
 func (o *outage) record(began, ended time.Time, timedOut bool) {
 	o.Lock()
 	defer o.Unlock()
-	if o.unreachable = timedOut; timedOut {
+	o.unreachable = timedOut
+	if timedOut {
 		return
 	}
 	if took := ended.Sub(began); o.fastest == 0 || took < o.fastest {

@@ -145,7 +145,9 @@ func (ar *Archive) Report(o *ha.Observation) {
 			if err == nil || w.timeline != own {
 				w.foreign = foreign
 			}
-			w.busy, w.checked, w.timeline = false, time.Now(), own
+			w.busy = false
+			w.checked = time.Now()
+			w.timeline = own
 		})
 	}
 	if w.timeline == own && len(w.foreign) > 0 {

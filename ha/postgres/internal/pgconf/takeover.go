@@ -74,7 +74,8 @@ func disowned(managed string) (string, error) {
 		return "", err
 	}
 	synchronous := set.K > 0 && s[SyncNames] != GuardNames
-	if s[SyncNames] = ""; synchronous {
+	s[SyncNames] = ""
+	if synchronous {
 		s[SyncNames] = fmt.Sprintf("ANY %d (*)", set.K)
 	}
 	maps.DeleteFunc(s, func(name, _ string) bool {

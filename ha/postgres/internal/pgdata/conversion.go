@@ -152,7 +152,9 @@ func (d *Dir) FinishConversion(permit custody.Permit, v ha.Conversion, own table
 	}
 	for _, entry := range entries {
 		name := entry.Name()
-		from, to, old := d.Path(NewDir+"/"+name), d.Path(name), d.Path(oldDir+"/"+name)
+		from := d.Path(NewDir + "/" + name)
+		to := d.Path(name)
+		old := d.Path(oldDir + "/" + name)
 		if name == "pg_wal" {
 			to, err = old, d.replaceWAL(from)
 		} else {

@@ -88,7 +88,9 @@ func readTail(path string) (string, error) {
 func plainCSV(text string) string {
 	const severity, message, detail, hint = 11, 13, 14, 15 // columns of write_csvlog
 	r := csv.NewReader(strings.NewReader(text))
-	r.FieldsPerRecord, r.LazyQuotes, r.ReuseRecord = -1, true, true
+	r.FieldsPerRecord = -1
+	r.LazyQuotes = true
+	r.ReuseRecord = true
 	var b strings.Builder
 	for {
 		row, err := r.Read()

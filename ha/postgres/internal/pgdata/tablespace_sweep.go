@@ -71,7 +71,8 @@ func (t *CopyTarget) sweep(major int, own tablespace.Relations, list tablespace.
 				continue
 			}
 			others, err := list(space.Root, version, t.d.ownerOf(space, version), own)
-			if moved = moved || len(others) > 0; err == nil {
+			moved = moved || len(others) > 0
+			if err == nil {
 				err = tablespace.SetAside(space.Root, others, t.d.Owner, t.d.Log)
 			}
 			if err == nil {

@@ -185,7 +185,9 @@ func (d *Dir) AdvanceMarks() error {
 			return err
 		}
 	}
-	m.Oldest, m.Spaces, m.Checkpoint = m.Newest, spaces, checkpoint
+	m.Oldest = m.Newest
+	m.Spaces = spaces
+	m.Checkpoint = checkpoint
 	return d.writeMarks(m)
 }
 

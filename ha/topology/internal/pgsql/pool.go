@@ -125,7 +125,8 @@ func (p *Pool) count(address string, delta int) int {
 
 func (p *Pool) countLocked(address string, delta int) int {
 	n := p.busy[address] + delta
-	if delete(p.busy, address); n != 0 {
+	delete(p.busy, address)
+	if n != 0 {
 		if p.busy == nil {
 			p.busy = map[string]int{}
 		}
@@ -160,7 +161,8 @@ func (p *Pool) take(address string) *Conn {
 		}
 	}
 	conn := p.idle[address]
-	if delete(p.idle, address); conn != nil {
+	delete(p.idle, address)
+	if conn != nil {
 		p.countLocked(address, 1)
 	}
 	p.mu.Unlock()

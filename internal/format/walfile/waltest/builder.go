@@ -90,7 +90,9 @@ func (b *Builder) Abandon() {
 	cut := len(b.bytes)/PageSize*PageSize + PageSize
 	last := b.last
 	b.Change(2 * PageSize)
-	b.bytes, b.flags, b.last = b.bytes[:cut], 0x8, last
+	b.bytes = b.bytes[:cut]
+	b.flags = 0x8
+	b.last = last
 }
 
 // Flip corrupts the record at the given position by flipping one bit.

@@ -43,7 +43,9 @@ func run(args []string, out, errs io.Writer) int {
 		fmt.Fprintln(errs, "haexplore: want -window and -workers above 0, -pairs of 0 or more, -mode lease or quorum")
 		return 2
 	}
-	began, runs, states := time.Now(), 0, 0
+	began := time.Now()
+	runs := 0
+	states := 0
 	for _, all := range [][]hatest.Exploration{hatest.Explorations(*window, false), hatest.Explorations(*pairs, true)} {
 		for _, x := range all {
 			if *mode != "" && x.Mode != *mode || x.Window == 0 {

@@ -75,7 +75,9 @@ func measure(ctx context.Context, out io.Writer, o *options) error {
 	if len(sample) == 0 {
 		return fmt.Errorf("no mutant matches %q", &o.only)
 	}
-	suites, caught, equivalent := map[string]*suite{}, 0, 0
+	suites := map[string]*suite{}
+	caught := 0
+	equivalent := 0
 	for _, m := range sample {
 		if suites[m.dir] == nil {
 			if suites[m.dir], err = newSuite(ctx, out, o, work, m.dir); err != nil {
@@ -90,7 +92,8 @@ func measure(ctx context.Context, out io.Writer, o *options) error {
 			caught++
 			fmt.Fprintf(out, "listed in equivalent.txt, but caught by %s: %s\n", by, m.name)
 		case by != "":
-			if caught++; o.verbose {
+			caught++
+			if o.verbose {
 				fmt.Fprintf(out, "caught by %s: %s\n", by, m.name)
 			}
 		case listed:

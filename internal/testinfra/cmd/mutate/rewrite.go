@@ -175,7 +175,8 @@ func (r *rewriter) deleteStatement(n, parent ast.Node) {
 // add records a mutant, and returns its ID.
 func (r *rewriter) add(n ast.Node, change string) int {
 	name := fmt.Sprintf("%s %s: %s => %s", r.path, r.function, r.text(n), change)
-	if r.seen[name]++; r.seen[name] > 1 {
+	r.seen[name]++
+	if r.seen[name] > 1 {
 		name += fmt.Sprintf(" (%d)", r.seen[name])
 	}
 	r.lastID++

@@ -68,7 +68,8 @@ func members(typ ast.Expr) (names []*ast.Ident) {
 		list = typ.Methods.List
 	}
 	for _, field := range list {
-		if names = append(names, field.Names...); len(field.Names) == 0 {
+		names = append(names, field.Names...)
+		if len(field.Names) == 0 {
 			names = append(names, typeName(field.Type))
 		}
 	}

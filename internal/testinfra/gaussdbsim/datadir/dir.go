@@ -152,7 +152,9 @@ func (d Dir) ReadPID() (p PID, err error) {
 	if len(lines) < 6 {
 		return p, fmt.Errorf("%s: cut short", d.Path(pidFile))
 	}
-	p.Dir, p.SocketDir, p.Listen = lines[1], lines[4], lines[5]
+	p.Dir = lines[1]
+	p.SocketDir = lines[4]
+	p.Listen = lines[5]
 	p.PID, err = strconv.Atoi(strings.TrimSpace(lines[0]))
 	if err == nil {
 		p.Port, err = strconv.Atoi(lines[3])

@@ -43,7 +43,9 @@ func Generate() (cipherFile, randFile []byte, err error) {
 	if _, err := rand.Read(random[:4*block]); err != nil {
 		return nil, nil, err
 	}
-	secret, salt, vector := random[:block], random[block:2*block], random[2*block:3*block]
+	secret := random[:block]
+	salt := random[block : 2*block]
+	vector := random[2*block : 3*block]
 	key := base64.StdEncoding.EncodeToString(random[3*block:])[:keyLength]
 	sealed, err := seal(secret, salt, vector, []byte(key))
 	if err != nil {

@@ -299,7 +299,10 @@ func (c *Cluster) Try(m Member, name string, args ...string) Output {
 	line := slices.Concat(strings.Fields(m.Enter), []string{filepath.Join(m.Home, "bin", name)}, args)
 	cmd := exec.CommandContext(ctx, line[0], line[1:]...)
 	var out bytes.Buffer
-	cmd.Env, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = m.Env(), &out, &out, time.Second
+	cmd.Env = m.Env()
+	cmd.Stdout = &out
+	cmd.Stderr = &out
+	cmd.WaitDelay = time.Second
 	err := cmd.Run()
 	var exit *exec.ExitError
 	if err != nil && !errors.As(err, &exit) {

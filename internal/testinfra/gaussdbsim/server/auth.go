@@ -97,7 +97,9 @@ func parseVerifier(text string) (v verifier, err error) {
 	if !ok || len(rest) != 203 && len(rest) != 238 {
 		return v, errors.New("no password that can be checked")
 	}
-	v.salt, v.server, v.stored = rest[:64], rest[64:128], rest[128:192]
+	v.salt = rest[:64]
+	v.server = rest[64:128]
+	v.stored = rest[128:192]
 	if len(rest) == 238 {
 		v.md5 = rest[195:227]
 	}

@@ -81,7 +81,8 @@ func (c *config) read(starting bool) (conf.Settings, error) {
 			if starting {
 				return nil, fmt.Errorf("invalid value for parameter %q: %q", name, zone)
 			}
-			if s[name] = c.now[name]; s[name] == "" {
+			s[name] = c.now[name]
+			if s[name] == "" {
 				delete(s, name)
 			}
 		}

@@ -125,7 +125,9 @@ func newConsensus(s *Server) (*consensus, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.mu.term, c.mu.voted, c.mu.commit = v.Term, v.Voted, max(v.Commit, first)
+	c.mu.term = v.Term
+	c.mu.voted = v.Voted
+	c.mu.commit = max(v.Commit, first)
 	c.mu.role = dcf.RoleUnknown
 	if err := c.scanMembers(); err != nil {
 		return nil, err
@@ -232,7 +234,9 @@ func (c *consensus) start(mode opengauss.ServerMode) error {
 	c.mu.role = c.resting()
 	c.mu.heard = time.Now()
 	if c.single() {
-		c.mu.role, c.mu.leader, c.mu.term = dcf.RoleLeader, c.self, max(c.mu.term, 1)
+		c.mu.role = dcf.RoleLeader
+		c.mu.leader = c.self
+		c.mu.term = max(c.mu.term, 1)
 	}
 	c.mu.Unlock()
 	l, err := net.Listen("tcp", me.Addr)
@@ -269,7 +273,9 @@ func (c *consensus) demote(why string) {
 func (c *consensus) meet(term uint64) {
 	if term > c.mu.term {
 		c.demote(fmt.Sprintf("term %d is over", c.mu.term))
-		c.mu.term, c.mu.voted, c.mu.leader = term, 0, 0
+		c.mu.term = term
+		c.mu.voted = 0
+		c.mu.leader = 0
 		c.persist()
 	}
 }

@@ -94,11 +94,14 @@ func (c *consensus) campaign(force bool) bool {
 		}
 	}
 	c.mu.Lock()
-	if c.mu.term++; c.mu.jump {
+	c.mu.term++
+	if c.mu.jump {
 		c.mu.term += minorityStep - 1
 		c.mu.jump = false
 	}
-	c.mu.voted, c.mu.role, c.mu.leader = c.self, dcf.RoleCandidate, 0
+	c.mu.voted = c.self
+	c.mu.role = dcf.RoleCandidate
+	c.mu.leader = 0
 	c.persist()
 	b := c.ballot(c.mu.term, false, force)
 	c.mu.Unlock()
@@ -200,7 +203,10 @@ func (c *consensus) lead(term uint64) bool {
 		s.must(err)
 		return false
 	}
-	c.mu.role, c.mu.leader, c.mu.ready, c.mu.first = dcf.RoleLeader, c.self, false, r.End
+	c.mu.role = dcf.RoleLeader
+	c.mu.leader = c.self
+	c.mu.ready = false
+	c.mu.first = r.End
 	c.mu.peers = map[int]*progress{}
 	c.mu.Unlock()
 	s.must(s.log.Flush(r.End))

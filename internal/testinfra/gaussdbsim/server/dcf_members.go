@@ -130,7 +130,8 @@ func (c *consensus) link() {
 	before := c.mu.linked
 	c.mu.linked = map[int]bool{}
 	for _, m := range c.mu.members {
-		if c.mu.linked[m.ID] = true; before != nil && !before[m.ID] {
+		c.mu.linked[m.ID] = true
+		if before != nil && !before[m.ID] {
 			c.s.out.printf("dcf: connected to node %d", m.ID)
 		}
 	}

@@ -190,15 +190,21 @@ func (c *consensus) info() string {
 			d.Leader = &dcf.Leader{ID: m.ID, IP: host, Port: p}
 		}
 		if c.mu.role == dcf.RoleLeader {
-			next, match, applied := d.Last+1, d.Last, d.Applied
+			next := d.Last + 1
+			match := d.Last
+			applied := d.Applied
 			if m.ID != c.self {
 				pr := c.mu.peers[m.ID]
 				if pr == nil {
 					pr = &progress{next: s.log.Base(), match: s.log.Base()}
 				}
-				next, match, applied = number(pr.next)+1, number(pr.match), number(pr.applied)
+				next = number(pr.next) + 1
+				match = number(pr.match)
+				applied = number(pr.applied)
 			}
-			n.Next, n.Match, n.Applied = &next, &match, &applied
+			n.Next = &next
+			n.Match = &match
+			n.Applied = &applied
 			least = min(least, applied)
 		}
 		d.Nodes = append(d.Nodes, n)

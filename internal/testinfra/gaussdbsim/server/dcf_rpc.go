@@ -253,7 +253,9 @@ func (c *consensus) take(e entries) entriesAnswer {
 		return entriesAnswer{Term: c.mu.term}
 	}
 	c.meet(e.Term)
-	c.mu.role, c.mu.leader, c.mu.heard = c.resting(), e.Leader, time.Now()
+	c.mu.role = c.resting()
+	c.mu.leader = e.Leader
+	c.mu.heard = time.Now()
 	a := entriesAnswer{Term: c.mu.term, Apply: s.replayAt.Load()}
 	if s.ctx.Err() != nil {
 		return a

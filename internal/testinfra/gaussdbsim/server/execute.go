@@ -359,7 +359,8 @@ func (c *session) putRole(st sql.PutRole) (string, []table.Op, error) {
 	options := map[string]bool{}
 	maps.Copy(options, role.Options)
 	maps.Copy(options, st.Options)
-	if role.Options = options; st.Grant != "" {
+	role.Options = options
+	if st.Grant != "" {
 		if _, ok := c.s.db.Role(st.Grant); !ok {
 			return "", nil, sql.Errorf(sql.CodeNoObject, "role %q does not exist", st.Grant)
 		}

@@ -21,7 +21,6 @@ import (
 const platform = " on x86_64-linux-gnu, compiled by g++ (Debian 12.2.0-14+deb12u1) 12.2.0, 64-bit"
 
 // functions returns the functions of the server by name.
-// long: a table
 func functions() map[string]view {
 	text := func(value func(s *Server) any) view {
 		return view{nil, 0, one(func(s *Server) []any { return []any{value(s)} })}

@@ -88,7 +88,11 @@ func (r *receiver) try(ctx context.Context, n int) (opengauss.Rebuild, error) {
 		return opengauss.RebuildNone, err
 	}
 	s.mu.Lock()
-	r.online, r.channel, r.peer, r.conn, r.received = true, n, peer, conn, at.LSN
+	r.online = true
+	r.channel = n
+	r.peer = peer
+	r.conn = conn
+	r.received = at.LSN
 	r.catchup = at.LSN < peer.Flush
 	s.mu.received = at.LSN
 	r.alive = Alive{Sent: at.LSN, Write: peer.Flush, Flush: peer.Flush, Replay: peer.Flush, Role: peer.Role, State: opengauss.StateNormal, Percent: 100}
@@ -101,7 +105,9 @@ func (r *receiver) try(ctx context.Context, n int) (opengauss.Rebuild, error) {
 		err = r.receive(conn, rd)
 	}
 	s.mu.Lock()
-	r.online, r.conn, r.catchup = false, nil, false
+	r.online = false
+	r.conn = nil
+	r.catchup = false
 	if s.mu.phase == waitPromoting {
 		s.mu.phase = steady
 	}
@@ -203,7 +209,9 @@ func (r *receiver) take(body []byte) error {
 	s.mu.Lock()
 	r.received = end.LSN
 	r.alive.Sent = max(r.alive.Sent, end.LSN)
-	r.alive.Write, r.alive.Flush, r.alive.Replay = max(r.alive.Write, end.LSN), max(r.alive.Flush, end.LSN), max(r.alive.Replay, end.LSN)
+	r.alive.Write = max(r.alive.Write, end.LSN)
+	r.alive.Flush = max(r.alive.Flush, end.LSN)
+	r.alive.Replay = max(r.alive.Replay, end.LSN)
 	s.mu.Unlock()
 	if err := s.log.Flush(end.LSN); err != nil {
 		s.must(err)

@@ -46,7 +46,9 @@ func (s *Server) requests() {
 // failover promotes a standby without consulting its upstream.
 func (s *Server) failover() {
 	s.mu.Lock()
-	mode, ph, isMain := s.mu.mode, s.mu.phase, s.mu.main && s.mu.mode == opengauss.ModeStandby
+	mode := s.mu.mode
+	ph := s.mu.phase
+	isMain := s.mu.main && s.mu.mode == opengauss.ModeStandby
 	s.mu.Unlock()
 	if isMain {
 		s.out.printf("Instance can't be promoted in hadr_main_standby mode")

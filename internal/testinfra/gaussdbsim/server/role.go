@@ -28,7 +28,10 @@ func (s *Server) enter(mode opengauss.ServerMode) error {
 		return err
 	}
 	s.mu.Lock()
-	s.mu.mode, s.mu.phase, s.mu.rebuild, s.mu.redoDone = mode, steady, opengauss.RebuildNone, false
+	s.mu.mode = mode
+	s.mu.phase = steady
+	s.mu.rebuild = opengauss.RebuildNone
+	s.mu.redoDone = false
 	s.mu.role, s.mu.endRole = context.WithCancelCause(s.ctx)
 	role := s.mu.role
 	if mode == opengauss.ModePrimary || mode == opengauss.ModeNormal {
@@ -195,7 +198,9 @@ func (s *Server) save() {
 	defer s.mu.Unlock()
 	state, _ := s.dbStateLocked()
 	f := s.mu.saved
-	f.Mode, f.Channels, f.Rebuild = s.mu.mode, int32(s.cfg.connections()), s.mu.rebuild
+	f.Mode = s.mu.mode
+	f.Channels = int32(s.cfg.connections())
+	f.Rebuild = s.mu.rebuild
 	f.State = stateNumber(state)
 	f.Channel = 1
 	if r := s.mu.receiver; r != nil && r.channel > 0 {
@@ -237,10 +242,14 @@ func (s *Server) saveControl(state opengauss.ControlState) error {
 	end := s.log.End()
 	c := s.control
 	now := s.now()
-	c.State, c.Modified, c.CheckpointTime = state, now, now
+	c.State = state
+	c.Modified = now
+	c.CheckpointTime = now
 	standby := state != opengauss.ControlShutDown && state != opengauss.ControlProduction
 	if !standby || end.LSN != s.opened || end.Term > max(s.log.Before(uint64(c.Checkpoint)).Term, 1) {
-		c.PriorCheckpoint, c.Checkpoint, c.Redo = c.Checkpoint, wal.LSN(end.LSN), wal.LSN(end.LSN)
+		c.PriorCheckpoint = c.Checkpoint
+		c.Checkpoint = wal.LSN(end.LSN)
+		c.Redo = wal.LSN(end.LSN)
 	}
 	if standby {
 		c.MinRecovery = wal.LSN(end.LSN)

@@ -170,7 +170,9 @@ func isSlotName(name string) bool {
 // refuse returns why a standby cannot be served, or RebuildNone if it can.
 func (s *Server) refuse(h Hello) Refusal {
 	s.mu.Lock()
-	mode, ph, term := s.mu.mode, s.mu.phase, s.mu.term
+	mode := s.mu.mode
+	ph := s.mu.phase
+	term := s.mu.term
 	s.mu.Unlock()
 	wants := opengauss.ModePrimary
 	if h.Cascade {
@@ -205,7 +207,10 @@ func (snd *sender) feed(role context.Context, rd *bufio.Reader, h Hello) {
 		return
 	}
 	s.mu.Lock()
-	snd.name, snd.cascade, snd.state, snd.sent = h.Name, h.Cascade, opengauss.SenderCatchup, h.At.LSN
+	snd.name = h.Name
+	snd.cascade = h.Cascade
+	snd.state = opengauss.SenderCatchup
+	snd.sent = h.At.LSN
 	snd.ack = Ack{h.At.LSN, h.At.LSN, h.At.LSN, h.At.LSN, opengauss.StateCatchup, false}
 	snd.catchup[0] = s.now()
 	s.changedLocked()

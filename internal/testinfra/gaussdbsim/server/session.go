@@ -250,7 +250,9 @@ func (c *session) statement(text string) context.Context {
 	ctx, cancel := context.WithCancelCause(c.ctx)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.cancel, c.query, c.asked = cancel, text, c.s.now()
+	c.asked = c.s.now()
+	c.cancel = cancel
+	c.query = text
 	if ms, err := strconv.Atoi(strings.TrimSuffix(c.setting("statement_timeout"), "ms")); err == nil && ms > 0 {
 		t := time.AfterFunc(time.Duration(ms)*time.Millisecond, func() { cancel(errTimedOut) })
 		context.AfterFunc(ctx, func() { t.Stop() })

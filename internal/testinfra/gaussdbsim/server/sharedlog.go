@@ -101,7 +101,9 @@ func (d *sharing) saveControl(state opengauss.ControlState) error {
 	}
 	end := d.s.log.End()
 	return disk.Write(d.volume, d.id, func(v *disk.State) {
-		v.Control.State, v.Control.End, v.Control.Term = string(state), end.LSN, end.Term
+		v.Control.State = string(state)
+		v.Control.End = end.LSN
+		v.Control.Term = end.Term
 	})
 }
 

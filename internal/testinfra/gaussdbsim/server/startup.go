@@ -286,7 +286,9 @@ func (c *client) newSession(user string, tool bool) (*session, error) {
 	s := c.s
 	sess := newSession(s, c.conn, c.rd)
 	sess.database = c.args["database"]
-	sess.user, sess.tool, sess.id = user, tool, s.newID()
+	sess.id = s.newID()
+	sess.user = user
+	sess.tool = tool
 	role, _ := s.db.Role(user)
 	sess.sysadmin = role.SysAdmin || role.IsInitial || tool
 	for name, value := range c.args {

@@ -159,7 +159,9 @@ func walSenders(e *env, _ []any) ([][]any, error) {
 	if s.cfg.bool("most_available_sync") {
 		available = "On"
 	}
-	flushed, written, replayed := lsnText(s.log.Flushed()), lsnText(s.log.End().LSN), lsnText(s.replayAt.Load())
+	flushed := lsnText(s.log.Flushed())
+	written := lsnText(s.log.End().LSN)
+	replayed := lsnText(s.replayAt.Load())
 	var out [][]any
 	for _, r := range s.senderRows() {
 		row := []any{r.id, r.thread}
@@ -255,7 +257,9 @@ func activity(e *env, _ []any) ([][]any, error) {
 			addr = host
 		}
 		c.mu.Lock()
-		query, state, asked := c.query, "idle", c.asked
+		query := c.query
+		state := "idle"
+		asked := c.asked
 		if c.cancel != nil {
 			state = "active"
 		}
@@ -316,7 +320,9 @@ func pgSettings(e *env, _ []any) ([][]any, error) {
 		if p.Kind == conf.KindInt {
 			unit = p.Unit.String()
 		}
-		kind, value, boot := p.Kind.String(), bare(p, e.c.show(p.Name)), bare(p, p.Default)
+		kind := p.Kind.String()
+		value := bare(p, e.c.show(p.Name))
+		boot := bare(p, p.Default)
 		if p.Kind == conf.KindText {
 			kind = "string"
 		}

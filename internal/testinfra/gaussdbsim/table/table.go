@@ -246,7 +246,9 @@ func (db *DB) Commit(at, horizon uint64) {
 			t.vacuum(horizon)
 		}
 	}
-	db.undo, db.ops, db.marked = nil, nil, nil
+	db.undo = nil
+	db.ops = nil
+	db.marked = nil
 }
 
 func touched(ops []Op) []string {

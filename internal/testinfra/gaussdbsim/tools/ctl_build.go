@@ -250,7 +250,9 @@ func (b *builder) connectSource() error {
 			b.log("build try host(%s) port(%d) failed", ch.RemoteHost, ch.RemotePort)
 			continue
 		}
-		b.conn, b.rd, b.port = conn, bufio.NewReader(conn), int(ch.RemotePort)
+		b.conn = conn
+		b.rd = bufio.NewReader(conn)
+		b.port = int(ch.RemotePort)
 		if err := b.identify(); err != nil {
 			conn.Close()
 			b.log("build try host(%s) port(%d) failed", ch.RemoteHost, ch.RemotePort)

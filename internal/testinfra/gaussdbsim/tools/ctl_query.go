@@ -247,7 +247,9 @@ func (c *ctl) queryBuild() int {
 	}
 	switch {
 	case err != nil:
-		q.State, q.Progress, code = opengauss.BuildFailed, nil, 1
+		q.State = opengauss.BuildFailed
+		q.Progress = nil
+		code = 1
 	case pid == 0:
 		q.State, q.Progress = opengauss.BuildCompleted, nil
 	case !alive(pid):

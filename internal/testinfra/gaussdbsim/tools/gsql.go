@@ -39,7 +39,8 @@ func gsql(argv []string, stdout, stderr io.Writer) int {
 			fmt.Fprintf(stderr, "gsql: The option '-%s' need a parameter.\n", a)
 			return 1
 		}
-		if i++; a != "v" { // variables set with -v are ignored
+		i++
+		if a != "v" { // variables set with -v are ignored
 			o[a] = argv[i]
 		}
 	}

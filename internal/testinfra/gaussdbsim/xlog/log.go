@@ -298,7 +298,9 @@ func (l *Log) AppendRaw(b []byte) ([]Record, error) {
 		if n == 0 {
 			return nil, fmt.Errorf("%w: cut short", ErrCorrupt)
 		}
-		records, prev, rest = append(records, r), r.mark(), rest[n:]
+		records = append(records, r)
+		prev = r.mark()
+		rest = rest[n:]
 	}
 	if err := l.put(b); err != nil {
 		return nil, err
@@ -365,7 +367,9 @@ func (l *Log) Records(from uint64, b []byte) ([]Record, error) {
 		if err != nil || n == 0 {
 			return nil, errors.Join(ErrCorrupt, err)
 		}
-		records, prev, b = append(records, r), r.mark(), b[n:]
+		records = append(records, r)
+		prev = r.mark()
+		b = b[n:]
 	}
 	return records, nil
 }
