@@ -108,7 +108,12 @@ func compare(config Config, reading Reading) Problems {
 		ip, err := netip.ParseAddr(got.IP)
 		got.IP = ""
 		if got != want || err != nil || ip != n.Addr.Addr() {
-			found = append(found, Problem{Reason: ReasonServerDiffers, Index: i, Offset: config.offset(i, ""), Detail: fmt.Sprintf("the library reads %+v", reading.Nodes[i])})
+			found = append(found, Problem{
+				Reason: ReasonServerDiffers,
+				Index:  i,
+				Offset: config.offset(i, ""),
+				Detail: fmt.Sprintf("the library reads %+v", reading.Nodes[i]),
+			})
 		}
 	}
 	return found

@@ -140,7 +140,8 @@ func (v Votes) MinorityVotes(survivors ...int) (int, error) {
 	case sum == 0:
 		return 0, fmt.Errorf("dcf: cannot use minority mode: none of the surviving nodes %s has a vote", names)
 	case v.IsMajority(survivors...):
-		return 0, fmt.Errorf("dcf: minority mode is not needed: the surviving nodes %s have %d of %d votes, which is a majority; leave the group in normal mode", names, sum, v.Total)
+		return 0, fmt.Errorf("dcf: minority mode is not needed: the surviving nodes %s have %d of %d votes, which is a majority; leave the group in normal mode",
+			names, sum, v.Total)
 	case !slices.ContainsFunc(v.Voters, func(n Node) bool { return n.Role.IsElectable() && slices.Contains(survivors, n.ID) }):
 		return 0, fmt.Errorf("dcf: cannot use minority mode: none of the surviving nodes %s can become leader", names)
 	}

@@ -77,7 +77,13 @@ func (i Instance) refersTo() ServerInstance {
 // compare reports where the server and Parse read a valid URL differently.
 func compare(text string, u URL, reading Reading) Problems {
 	if reading.Outcome != OutcomeInstances || len(reading.Instances) != len(u.Instances) {
-		return Problems{{Reason: ReasonServerDiffers, Index: reading.Index, Key: reading.Key, Offset: reading.Offset, Detail: "the outcome is " + reading.Outcome.String()}}
+		return Problems{{
+			Reason: ReasonServerDiffers,
+			Index:  reading.Index,
+			Key:    reading.Key,
+			Offset: reading.Offset,
+			Detail: "the outcome is " + reading.Outcome.String(),
+		}}
 	}
 	var found Problems
 	next := 0

@@ -181,5 +181,11 @@ func (v *VGs) Remove(name string) error {
 		v.comment(groups[n-1].Line - 1)
 		return nil
 	}
-	return Problems{{Reason: ReasonVGsDiffer, File: v.name, Key: name, Offset: -1, Detail: "only the last group can be removed; removing another would renumber the groups after it"}}
+	return Problems{{
+		Reason: ReasonVGsDiffer,
+		File:   v.name,
+		Key:    name,
+		Offset: -1,
+		Detail: "only the last group can be removed; removing another would renumber the groups after it",
+	}}
 }

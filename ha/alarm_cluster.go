@@ -42,7 +42,8 @@ func (s *ClusterStatus) allAlarms() []Alarm {
 
 func (s *ClusterStatus) clusterAlarms(l *alarmList) {
 	if s.ByPledges {
-		l.add(AlarmFailSafeActive, "%s continues without its lease (fail-safe mode) while all members confirm it; restore the store and keep all managers running", s.Primary)
+		l.add(AlarmFailSafeActive,
+			"%s continues without its lease (fail-safe mode) while all members confirm it; restore the store and keep all managers running", s.Primary)
 	}
 	if s.NotFailSafe != "" {
 		l.add(AlarmNoFailSafe, "fail-safe mode is not possible: %s", s.NotFailSafe)
@@ -117,7 +118,8 @@ func (g *GroupReport) alarms(l *alarmList) {
 	switch {
 	case g == nil:
 	case g.Minority == nil && !g.Majority:
-		l.add(AlarmMajorityLost, "%s: the group has lost its majority; start the missing members, or let one member continue alone with gausskit run-mode", blockedText)
+		l.add(AlarmMajorityLost,
+			"%s: the group has lost its majority; start the missing members, or let one member continue alone with gausskit run-mode", blockedText)
 	case g.Minority == nil:
 	case g.Minority.Founding && g.Minority.Step != MinorityDone:
 		l.add(AlarmGroupCopying, "the group is being set up: only %s has the data until it has been copied to a majority", g.Minority.Survivor)
@@ -138,7 +140,8 @@ func (r *SourceReport) alarms(l *alarmList) {
 	case r.Main == "":
 		l.add(AlarmNoMainStandby, "standby cluster of %s: there is no main standby", r.Cluster)
 	case r.Status.Lost != 0:
-		l.add(AlarmSourceUnreachable, "standby cluster: no primary of %s has answered since %s", r.Cluster, display.Clock(r.Status.Lost)).Since = display.Time(r.Status.Lost)
+		l.add(AlarmSourceUnreachable, "standby cluster: no primary of %s has answered since %s",
+			r.Cluster, display.Clock(r.Status.Lost)).Since = display.Time(r.Status.Lost)
 	case !r.Streams:
 		l.add(AlarmSourceUnreachable, "standby cluster: %s does not stream from %s", r.Main, r.Cluster)
 	}
@@ -147,17 +150,20 @@ func (r *SourceReport) alarms(l *alarmList) {
 func (r *PartnerReport) alarms(l *alarmList) {
 	switch {
 	case r.Newer:
-		l.add(AlarmPartnerWritable, "%s at %s was promoted to replace this cluster, and both accept writes; run gausskit resume to stop this one", r.Cluster, r.Status.Address)
+		l.add(AlarmPartnerWritable, "%s at %s was promoted to replace this cluster, and both accept writes; run gausskit resume to stop this one",
+			r.Cluster, r.Status.Address)
 	case r.Status.Writable:
 		l.add(AlarmPartnerWritable, "%s at %s accepts writes, too; stop it, or make it follow this cluster", r.Cluster, r.Status.Address)
 	case r.Status.Lost != 0:
-		l.add(AlarmPartnerUnreachable, "no server of %s has answered since %s, so this cluster would not notice its promotion", r.Cluster, display.Clock(r.Status.Lost)).Since = display.Time(r.Status.Lost)
+		l.add(AlarmPartnerUnreachable, "no server of %s has answered since %s, so this cluster would not notice its promotion",
+			r.Cluster, display.Clock(r.Status.Lost)).Since = display.Time(r.Status.Lost)
 	}
 }
 
 func (f BackupFailure) alarms(l *alarmList) {
 	if f.At != 0 {
-		l.add(AlarmBackupUnusable, "the last verification of a backup failed: %s; correct this, and run gausskit backup verify again", display.OneLine(f.Cause, maxProblemText)).Since = display.Time(f.At)
+		l.add(AlarmBackupUnusable, "the last verification of a backup failed: %s; correct this, and run gausskit backup verify again",
+			display.OneLine(f.Cause, maxProblemText)).Since = display.Time(f.At)
 	}
 }
 

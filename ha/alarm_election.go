@@ -13,7 +13,8 @@ import (
 func (e *Election) advice(c *Cluster) string {
 	switch {
 	case markedDegraded(c.Rules):
-		return e.downtimeAdvice() + `; a degraded primary acknowledged writes alone, so start that member, or accept their loss with "gausskit failover --force MEMBER"`
+		return e.downtimeAdvice() +
+			`; a degraded primary acknowledged writes alone, so start that member, or accept their loss with "gausskit failover --force MEMBER"`
 	case c.awaitsAllWAL() && slices.ContainsFunc(e.Verdicts, Verdict.lags):
 		return e.downtimeAdvice() + `; start the last primary. To give up the commits that the standbys lack, run "gausskit failover", and add --force if they are more than maxLag behind`
 	}

@@ -18,7 +18,8 @@ func (m *MemberReport) alarms(l *alarmList, s *ClusterStatus) {
 		l.addMember(AlarmManagerDown, m.Name, "its manager is not running, or cannot reach the store")
 		return
 	case m.Stale && m.Former:
-		l.addMember(AlarmFormerPrimary, m.Name, "former primary; it has not reported since it was replaced and cannot commit").Since = cmp.Or(m.SilentSince, display.Time(s.Reign.Wall))
+		l.addMember(AlarmFormerPrimary, m.Name,
+			"former primary; it has not reported since it was replaced and cannot commit").Since = cmp.Or(m.SilentSince, display.Time(s.Reign.Wall))
 		return
 	case !m.SilentSince.IsZero():
 		l.addMember(AlarmManagerSilent, m.Name, "its manager has stopped renewing its lease, so its status is out of date").Since = m.SilentSince

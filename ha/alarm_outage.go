@@ -27,7 +27,8 @@ func (s *ClusterStatus) writeAlarms(l *alarmList) {
 		l.add(AlarmSplitBrain, "split brain: %s and %s both accept writes; stop one of them immediately", shadow.Primary, shadow.Split)
 	case s.Term == 0 && shadow.Primary != "", s.Source != nil:
 	case s.NeedsApproval:
-		l.add(AlarmApprovalNeeded, "%s: the failover from %s waits for approval; run gausskit approve, or bring %[2]s back", blockedText, s.Reign.Holder).Since = s.noPrimarySince()
+		l.add(AlarmApprovalNeeded, "%s: the failover from %s waits for approval; run gausskit approve, or bring %[2]s back",
+			blockedText, s.Reign.Holder).Since = s.noPrimarySince()
 	case s.Term == 0 && len(s.Members) == 0:
 		l.add(AlarmNoCluster, "the store has no cluster %q", s.Cluster)
 	case s.Missing != nil:

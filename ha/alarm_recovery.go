@@ -55,7 +55,8 @@ func (c *Cluster) recoveryStep(m *Member) string {
 	case m.Down():
 		return fmt.Sprintf(`run "gausskit downtime %s --end", so that its server can start`, m.Name)
 	case m.Status.Short != 0:
-		return fmt.Sprintf("%s has lost WAL, as after a restore from a snapshot, so run %s with the member that has the most WAL, which can lose writes", m.Name, forceAny)
+		return fmt.Sprintf("%s has lost WAL, as after a restore from a snapshot, so run %s with the member that has the most WAL, which can lose writes",
+			m.Name, forceAny)
 	}
 	return fmt.Sprintf("the server of %s has yet to report the end of its WAL", m.Name)
 }

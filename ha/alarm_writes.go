@@ -113,7 +113,11 @@ func (r *Reign) handsOver() bool {
 
 // blockedWarning returns the warning of a primary that cannot commit.
 func (cm *commitMonitor) blockedWarning() Warning {
-	w := Warning{Code: AlarmWritesBlocked, Text: fmt.Sprintf("%s on %s: %s", blockedText, cm.in.Self.Name, cm.blockedCause()), Transient: cm.jobStatus.restarting()}
+	w := Warning{
+		Code:      AlarmWritesBlocked,
+		Text:      fmt.Sprintf("%s on %s: %s", blockedText, cm.in.Self.Name, cm.blockedCause()),
+		Transient: cm.jobStatus.restarting(),
+	}
 	if cm.awaitsStandbys() {
 		tookOver := cm.c.Reign.handsOver() && cm.now.Sub(cm.since) < plannedGrace
 		w.ProblemCode, w.Transient = cause.AwaitsStandbys, w.Transient || tookOver || cm.set.Durability.Degrade != 0
@@ -271,7 +275,8 @@ func (cm *commitMonitor) missingStandbys() string {
 	} else if cm.set.Durability.Degrade == 0 {
 		fix += ", or allow commits without a standby: gausskit edit-config --set durability.degrade=5s"
 	}
-	return fmt.Sprintf("%d of %d required synchronous standbys are streaming (%s); %s", streamingStandbys(o), o.Sync.K, display.OneLine(strings.Join(states, ", "), 300), fix)
+	return fmt.Sprintf("%d of %d required synchronous standbys are streaming (%s); %s",
+		streamingStandbys(o), o.Sync.K, display.OneLine(strings.Join(states, ", "), 300), fix)
 }
 
 // whyNotStreaming says in a few words why a member does not stream.

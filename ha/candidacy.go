@@ -179,8 +179,9 @@ func (cd *candidacy) holdProblem(h Hold) (code, text string) {
 		return cause.OutdatedStore, noElection + "a member that may have the latest writes is missing its data; see the alarm " + string(AlarmStoreRecovery)
 	}
 	if h == HoldStarting && cd.reached(cd.openSince.Add(blockedAfter)) {
-		return cause.Election, fmt.Sprintf(`%swaiting up to %v for the server of %s, which may have more WAL; "gausskit failover MEMBER" promotes another member without that WAL`,
-			noElection, cd.set.PromoteLimit, display.Names(cd.c.namesOf(cd.elector().mayHaveMoreWAL)))
+		return cause.Election,
+			fmt.Sprintf(`%swaiting up to %v for the server of %s, which may have more WAL; "gausskit failover MEMBER" promotes another member without that WAL`,
+				noElection, cd.set.PromoteLimit, display.Names(cd.c.namesOf(cd.elector().mayHaveMoreWAL)))
 	}
 	if h == HoldNoCandidate {
 		return cause.NoCandidate, h.problem() + cd.election.advice(cd.c)

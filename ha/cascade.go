@@ -121,7 +121,8 @@ const (
 
 var parentFaults = [...]string{ // read-only
 	"fit", "there is no such member", "is the member itself", "no node lives under its name", "is the primary", "is a cascade standby itself", "in downtime",
-	"its node is ending or its data is being replaced", "streams from the member itself", "nothing comes from it", "takes part in an election", "does not stream from the primary",
+	"its node is ending or its data is being replaced", "streams from the member itself",
+	"nothing comes from it", "takes part in an election", "does not stream from the primary",
 	"not on the primary's timeline", "too far behind",
 }
 
@@ -385,7 +386,8 @@ func (t *Tags) validate(name MemberID) []error {
 			bad(true, "Parent: %w", err)
 		}
 	}
-	bad(t.Promotable && !t.Cascade, "Promotable: applies only with Tags.Cascade; members without that tag can always be promoted unless they are tagged NeverPromote")
+	bad(t.Promotable && !t.Cascade,
+		"Promotable: applies only with Tags.Cascade; members without that tag can always be promoted unless they are tagged NeverPromote")
 	bad(t.Promotable && t.NeverPromote, "Promotable: cannot be combined with NeverPromote")
 	bad(t.Preferred && t.Cascade, "Preferred: not allowed on a cascade standby, which is promoted only as a last resort")
 	return errs

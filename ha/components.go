@@ -89,7 +89,8 @@ func connect(m *decisionMemory) (d decider) {
 	d.pledges = pledgeKeeper{r, &m.pledges, d.server, d.session, d.lock}
 	d.cascade = parentChooser{r, &m.cascade, d.stream}
 	d.commits = commitMonitor{r, &m.warnings.Commits, d.lock, d.jobStatus, d.warnings}
-	d.recovery = storeRecovery{r, &m.recovery, d.server, d.store, d.session, d.lock, d.engine, d.jobStatus, d.warnings, &m.promotion, &m.publisher, &m.remote, &m.rejoin, &m.startup}
+	d.recovery = storeRecovery{r, &m.recovery, d.server, d.store, d.session, d.lock, d.engine,
+		d.jobStatus, d.warnings, &m.promotion, &m.publisher, &m.remote, &m.rejoin, &m.startup}
 	d.takeOver = takeOverTracker{r, &m.takeOver}
 	return d
 }

@@ -149,7 +149,8 @@ func (c *Config) Validate() error {
 		bad(c.Engine != nil && !ok, "Source: the engine cannot follow another cluster")
 		bad(!c.Settings.Arbitration.supportsPartner(), "Source: a cluster with Arbitration %v cannot follow another one", c.Settings.Arbitration)
 		_, follows := c.Engine.(StorageFollower)
-		bad(c.Settings.Arbitration.sharesData() && !follows, "Source: a cluster with Arbitration shared storage cannot follow another one; its storage is copied instead")
+		bad(c.Settings.Arbitration.sharesData() && !follows,
+			"Source: a cluster with Arbitration shared storage cannot follow another one; its storage is copied instead")
 		bad(c.Shadow, "Source: not allowed in shadow mode, where another HA tool is in control")
 		if err := c.Source.Validate(); err != nil {
 			errs = append(errs, err)
@@ -269,7 +270,9 @@ func (c *Config) ignored(records *Cluster) []string {
 	add(c.Policy != nil && set.Arbitration.databaseElects(), "Policy: the database elects its leader itself")
 	add(c.Tags.Preferred && set.FailBack.Mode == FailBackNever, "Tags.Preferred: the cluster's FailBack is never")
 	_, syncs := c.Engine.(SyncSetter)
-	add(!syncs && set.Durability.K > 0, fmt.Sprintf("the cluster's Durability.K %d: this member's engine does not support synchronous replication, so writes to it wait for no standby", set.Durability.K))
+	add(!syncs && set.Durability.K > 0,
+		fmt.Sprintf("the cluster's Durability.K %d: this member's engine does not support synchronous replication, so writes to it wait for no standby",
+			set.Durability.K))
 	_, asks := c.Engine.(PeerAsker)
 	add(!asks && set.AskPrimary, "the cluster's AskPrimary: this member's engine cannot probe other servers")
 	return out

@@ -17,10 +17,20 @@ import (
 func (d *decider) status() MemberStatus {
 	s := d.in.Self
 	st := MemberStatus{
-		Instance: s.Instance, Address: s.Address, Tags: s.Tags, State: d.state, Problem: d.problem, ProblemCode: d.problemCode,
-		Guarded: d.watchdog.armed(), HasGuard: s.HasWatchdog, Health: d.in.View.Health, Peer: s.Peer, WritesFor: d.writes.writesFor(), SignLasts: d.writes.publishedSignLifetime(),
-		ShortSign: d.writes.publishedShortSign(),
-		Warnings:  d.warnings.Active,
+		Instance:    s.Instance,
+		Address:     s.Address,
+		Tags:        s.Tags,
+		State:       d.state,
+		Problem:     d.problem,
+		ProblemCode: d.problemCode,
+		Guarded:     d.watchdog.armed(),
+		HasGuard:    s.HasWatchdog,
+		Health:      d.in.View.Health,
+		Peer:        s.Peer,
+		WritesFor:   d.writes.writesFor(),
+		SignLasts:   d.writes.publishedSignLifetime(),
+		ShortSign:   d.writes.publishedShortSign(),
+		Warnings:    d.warnings.Active,
 	}
 	st.QualifiedNames, st.CustomPolicy = s.CanQualify, s.CustomPolicy
 	st.ManagerVersion, st.EmbeddedStore = s.Version, s.EmbeddedStore

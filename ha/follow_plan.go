@@ -259,7 +259,16 @@ func (p *Plan) sourceTxn(k Keys, c *Cluster, by Issue, txn *dcs.Txn) {
 		kind = RequestPromote
 	}
 	put(k.request(), Request{
-		ID: by.ID, Kind: kind, Replace: o.Replace, Force: o.Force || o.Hold, Term: c.Reign.Term, By: by.Actor, Why: o.Reason, Wall: by.Wall, Source: src, UpTo: o.UpTo,
+		ID:         by.ID,
+		Kind:       kind,
+		Replace:    o.Replace,
+		Force:      o.Force || o.Hold,
+		Term:       c.Reign.Term,
+		By:         by.Actor,
+		Why:        o.Reason,
+		Wall:       by.Wall,
+		Source:     src,
+		UpTo:       o.UpTo,
 		KeepWrites: o.KeepWrites,
 	})
 }

@@ -50,7 +50,8 @@ func (d grantArbiter) prepareFollow(q *Request, progress requestProgress) {
 	case s.Far.Address == "":
 		why = "no server of " + q.Source.Cluster + " answers"
 	case s.Best.Writable:
-		d.store.refuseForWrites(fmt.Sprintf("%s at %s accepts writes already, so any WAL of this cluster that it lacks would be lost; use force to accept that", q.Source.Cluster, s.Best.Address))
+		d.store.refuseForWrites(fmt.Sprintf("%s at %s accepts writes already, so any WAL of this cluster that it lacks would be lost; use force to accept that",
+			q.Source.Cluster, s.Best.Address))
 		return
 	case s.Far.LSN.Behind(o.LSN) > maxHandOverLag:
 		why = fmt.Sprintf("%s is %s behind", q.Source.Cluster, s.Far.LSN.Behind(o.LSN))
@@ -181,7 +182,8 @@ func (rc *remoteCluster) lacks(q *Request) string {
 	need := max(q.UpTo, rc.c.Following.needs(o.Timeline))
 	switch {
 	case far.Timeline > o.Timeline:
-		return fmt.Sprintf("%s is on timeline %d, but this cluster's WAL is on timeline %d; this cluster must first follow the primary there", far.Address, far.Timeline, o.Timeline)
+		return fmt.Sprintf("%s is on timeline %d, but this cluster's WAL is on timeline %d; this cluster must first follow the primary there",
+			far.Address, far.Timeline, o.Timeline)
 	case o.LSN < need:
 		return fmt.Sprintf("the WAL ends at %s but must reach %s", o.LSN, need)
 	case far.Timeline == o.Timeline && far.LSN > o.LSN:

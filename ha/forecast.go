@@ -74,7 +74,10 @@ func (c *Cluster) forecast(primary *Member, wall int64) *FailoverForecast {
 	case needsPromises(p.c) && !suspected(p.c):
 		return &FailoverForecast{Obstacle: "a second standby must confirm the primary's failure, and its server does not respond"}
 	case limit.refuses(p.Loss):
-		return &FailoverForecast{Obstacle: fmt.Sprintf("failoverLimit is reached (automatic failovers within %v: %d)", p.set.FailoverWindow, limit.recent), Limited: true}
+		return &FailoverForecast{
+			Obstacle: fmt.Sprintf("failoverLimit is reached (automatic failovers within %v: %d)", p.set.FailoverWindow, limit.recent),
+			Limited:  true,
+		}
 	}
 	f := &FailoverForecast{Successor: p.Chosen, Lossless: p.Loss.Kind == LossSafe, Behind: p.Behind, DelaySeconds: limit.delay.Seconds()}
 	_, f.LossReason = p.lossOf(p.c.Member(p.Chosen))

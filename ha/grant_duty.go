@@ -41,7 +41,8 @@ func (d grantArbiter) dutyStarting() {
 		if id.By == "" || id.By == d.in.Self.Name {
 			d.identify(o.SystemID)
 		}
-	case o.Data == DataNone && d.in.Self.CanInit && !d.in.Self.Tags.NeverPromote && !d.in.Self.Tags.Cascade: // create a database only if this member can be its primary
+		// create a database only if this member can be its primary
+	case o.Data == DataNone && d.in.Self.CanInit && !d.in.Self.Tags.NeverPromote && !d.in.Self.Tags.Cascade:
 		d.createDatabase()
 	}
 }
@@ -271,7 +272,13 @@ func (d grantArbiter) dutyRebuilding() {
 	// An unused database is always replaced by a copy, without a request. Copy applies only to the
 	// cluster's own database.
 	whole := d.job.Copying && !d.data.replaceable()
-	d.orderRejoin(Action{Upstream: d.upstreamOf(lead), Term: d.c.Reign.Term, Copy: whole || d.recovery.copiesAfterFork(), Protect: d.rejoin.protectsCommits(), Limit: longLimit})
+	d.orderRejoin(Action{
+		Upstream: d.upstreamOf(lead),
+		Term:     d.c.Reign.Term,
+		Copy:     whole || d.recovery.copiesAfterFork(),
+		Protect:  d.rejoin.protectsCommits(),
+		Limit:    longLimit,
+	})
 }
 
 // follow makes the running server replicate from another upstream.

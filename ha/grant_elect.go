@@ -53,7 +53,8 @@ func (d grantArbiter) dutyElecting() {
 	case !d.candidacy.won() || !d.candidacy.mayLead() || d.promotion.vetoedLocally():
 		// The election has not chosen a member yet, or has chosen a different one.
 	case d.promotion.reachableFenceLevel() < d.set.Fencing:
-		d.setProblem(cause.FencingUnavailable, "no promotion: fencing level "+d.set.Fencing.String()+" is required, and only "+d.promotion.reachableFenceLevel().String()+" can be reached")
+		d.setProblem(cause.FencingUnavailable, "no promotion: fencing level "+d.set.Fencing.String()+
+			" is required, and only "+d.promotion.reachableFenceLevel().String()+" can be reached")
 	case !d.candidacy.mayFailOver():
 		d.candidacy.holdBack()
 	default:

@@ -90,7 +90,8 @@ func (d groupArbiter) receivesNoWAL() bool {
 	if !o.Answers || o.Recovering || !hasOtherLeader || d.stream.interruptedSince == 0 {
 		return false
 	}
-	return d.reached(max(d.stream.interruptedSince, d.stream.busyAt).Add(d.set.RejoinAfter)) && d.c.Regroup.question() == "" && !d.engine.mustNotStartServer() && d.job.primaryIsSteady()
+	return d.reached(max(d.stream.interruptedSince, d.stream.busyAt).Add(d.set.RejoinAfter)) &&
+		d.c.Regroup.question() == "" && !d.engine.mustNotStartServer() && d.job.primaryIsSteady()
 }
 
 // counted reports whether the group relies on this member's WAL to regain a majority and leave

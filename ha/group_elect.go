@@ -278,7 +278,9 @@ func (d groupArbiter) recordElected() {
 	case own && d.lock.recordedAsMine():
 		return
 	case !own && r.Elected >= g.Term && !d.restored():
-		d.setProblem(cause.UnconfirmedLeader, fmt.Sprintf("leads the group in term %d, but %s was elected in term %d; waiting for a majority to confirm this member as the leader", g.Term, r.Holder, r.Elected))
+		d.setProblem(cause.UnconfirmedLeader,
+			fmt.Sprintf("leads the group in term %d, but %s was elected in term %d; waiting for a majority to confirm this member as the leader",
+				g.Term, r.Holder, r.Elected))
 		return
 	}
 	if !d.store.ready() || !d.leaseSure() {
@@ -356,7 +358,8 @@ func (d groupArbiter) dutyLeading() {
 		return
 	}
 	if d.in.View.Obs.Group.Mode == RunMinority {
-		d.groupProblem(cause.UnrequestedMinority, "runs in minority mode without a request; make sure that no other server does, then set normal mode (gs_ctl setrunmode)")
+		d.groupProblem(cause.UnrequestedMinority,
+			"runs in minority mode without a request; make sure that no other server does, then set normal mode (gs_ctl setrunmode)")
 	}
 	d.cancelMinorityForMajority()
 	d.rebuildRest()

@@ -92,7 +92,8 @@ func (p *Plan) planConfirmation(c *Cluster) {
 }
 
 func confirmationRisk(list []MemberID) string {
-	return fmt.Sprintf("if the server of %s is in fact running and clients reach it, two servers acknowledge writes, and the writes of one of them are lost", display.Names(list))
+	return fmt.Sprintf("if the server of %s is in fact running and clients reach it, two servers acknowledge writes, and the writes of one of them are lost",
+		display.Names(list))
 }
 
 // planMinority chooses the member that will run alone in minority mode, and lists the evidence that
@@ -142,11 +143,13 @@ func (p *Plan) planReplace(c *Cluster) {
 	old := c.Member(r.Survivor)
 	switch {
 	case !o.Force:
-		p.block(ObstacleHolder, r.Survivor, "%s runs in minority mode, or is about to (%s), as requested by %s; only one member can, so use force to replace it", r.Survivor, r.Step, r.By)
+		p.block(ObstacleHolder, r.Survivor,
+			"%s runs in minority mode, or is about to (%s), as requested by %s; only one member can, so use force to replace it", r.Survivor, r.Step, r.By)
 	case old != nil && old.Alive():
 		p.step("%s, which runs in minority mode, stops its server", r.Survivor)
 	case !slices.Contains(o.Stopped, r.Survivor):
-		p.block(ObstacleHolder, r.Survivor, "%s runs in minority mode, and its manager is not running: declare it stopped (--stopped) if you know that its server is stopped", r.Survivor)
+		p.block(ObstacleHolder, r.Survivor,
+			"%s runs in minority mode, and its manager is not running: declare it stopped (--stopped) if you know that its server is stopped", r.Survivor)
 	}
 	if o.Force {
 		p.Risk = fmt.Sprintf("writes that only %s has acknowledged are lost", r.Survivor)
@@ -165,7 +168,8 @@ func (p *Plan) planProofs(c *Cluster, s *Member) {
 		case m != nil && s.Status.Group.Fencer >= FenceStorage:
 			p.step("%s is fenced by the Fencer of %s (%s)", name, s.Name, s.Status.Group.Fencer)
 		default:
-			p.block(ObstacleUnproven, name, "%s: its manager is not running and cannot confirm that the server is stopped: declare it stopped (--stopped) if you know that it is", name)
+			p.block(ObstacleUnproven, name,
+				"%s: its manager is not running and cannot confirm that the server is stopped: declare it stopped (--stopped) if you know that it is", name)
 		}
 	}
 	for _, name := range o.Stopped {

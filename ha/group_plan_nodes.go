@@ -182,7 +182,8 @@ func (p *Plan) planRegroup(c *Cluster) {
 	}
 	ch := *p.Order.Change
 	if r := &c.Regroup; r.ID != "" {
-		p.block(ObstacleUnderWay, r.Change.Member, "a change of the group (%s %s) requested by %s is already in progress", cmp.Or(r.Change.Member, "a node"), r.Change.Kind, r.By)
+		p.block(ObstacleUnderWay, r.Change.Member, "a change of the group (%s %s) requested by %s is already in progress",
+			cmp.Or(r.Change.Member, "a node"), r.Change.Kind, r.By)
 	}
 	p.Obstacles = append(p.Obstacles, changeObstacles(c, &ch, "")...)
 	if len(p.Obstacles) > 0 {

@@ -81,7 +81,9 @@ func (d groupArbiter) restartLeader() {
 	if d.stopper.stopped {
 		d.stopper.reset()
 	}
-	d.groupProblem(cause.DeposedLeader, fmt.Sprintf("leads the group in term %d, but %s was elected in term %d: its server is being restarted", d.in.View.Obs.Group.Term, d.c.Reign.Holder, d.c.Reign.Elected))
+	d.groupProblem(cause.DeposedLeader,
+		fmt.Sprintf("leads the group in term %d, but %s was elected in term %d: its server is being restarted",
+			d.in.View.Obs.Group.Term, d.c.Reign.Holder, d.c.Reign.Elected))
 	d.stopper.stop(false)
 }
 
@@ -277,7 +279,8 @@ func (d groupArbiter) passTurn(r Minority, may func(*Member) bool) {
 		missing := unproven(d.c, &r)
 		switch {
 		case !d.mayCopyOver(&r, m):
-			d.groupProblem(cause.UncopiedData, string(m.Name)+" has data of this database that was not copied from the leader; if that data is not needed, empty its data directory to start the copy")
+			d.groupProblem(cause.UncopiedData,
+				string(m.Name)+" has data of this database that was not copied from the leader; if that data is not needed, empty its data directory to start the copy")
 		case r.Step < MinorityDone && len(missing) > 0:
 			d.groupProblem(cause.NotStopped, "these servers are not known to be stopped: "+display.Names(missing))
 		default:

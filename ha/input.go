@@ -144,7 +144,8 @@ const (
 	FaultDataAtRisk     // see ErrDataAtRisk
 )
 
-var faultNames = [...]string{"none", "conflict", "lease gone", "unavailable", "needs rejoin", "veto", "other", "note", "short promotion", "data at risk"} // read-only
+// read-only
+var faultNames = [...]string{"none", "conflict", "lease gone", "unavailable", "needs rejoin", "veto", "other", "note", "short promotion", "data at risk"}
 
 // String returns the fault in lower case.
 func (f Fault) String() string { return enum.StoredName(f, faultNames[:]) }

@@ -111,9 +111,17 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{
-		cfg: cfg, keys: KeysOf(cfg.Cluster), clock: monotime.Start(),
-		inbox: make(chan *message, 8), closing: make(chan struct{}), force: make(chan struct{}), done: make(chan struct{}), leaves: make(chan *leaver), pledges: make(chan *pledgeCall),
-		warned: make(chan struct{}, 1), clients: drain.NewBoard(),
+		cfg:     cfg,
+		keys:    KeysOf(cfg.Cluster),
+		clock:   monotime.Start(),
+		inbox:   make(chan *message, 8),
+		closing: make(chan struct{}),
+		force:   make(chan struct{}),
+		done:    make(chan struct{}),
+		leaves:  make(chan *leaver),
+		pledges: make(chan *pledgeCall),
+		warned:  make(chan struct{}, 1),
+		clients: drain.NewBoard(),
 	}
 	n.log = cfg.Logger
 	if n.log == nil {

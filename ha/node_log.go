@@ -21,7 +21,8 @@ func (n *Node) logRecords(c *Cluster) {
 	if !n.configChecked && c.SettingsRev != 0 && c.Reign.Term != 0 {
 		n.configChecked = true
 		if diff := ignoredSettings(n.cfg.Settings, c.Settings); len(diff) > 0 {
-			n.log.Warn("ignoring configured settings that differ from the cluster's; change them with gausskit edit-config (in Go, Admin.SetConfig)", zap.Strings("settings", diff))
+			n.log.Warn("ignoring configured settings that differ from the cluster's; change them with gausskit edit-config (in Go, Admin.SetConfig)",
+				zap.Strings("settings", diff))
 		}
 		if idle := n.cfg.ignored(c); len(idle) > 0 {
 			n.log.Warn("parts of the configuration have no effect", zap.Strings("parts", idle))
@@ -37,7 +38,14 @@ func (n *Node) logOutcome(o *Outcome, superseded bool) {
 		n.book.Succeeded(time.Duration(n.last), o.Kind.String())
 		return
 	}
-	f := logbook.Failure{Action: o.Kind.String(), Result: o.Result.String(), Message: failedAction(o.Kind), Detail: o.Detail, Level: outcomeLevel(o), Superseded: superseded}
+	f := logbook.Failure{
+		Action:     o.Kind.String(),
+		Result:     o.Result.String(),
+		Message:    failedAction(o.Kind),
+		Detail:     o.Detail,
+		Level:      outcomeLevel(o),
+		Superseded: superseded,
+	}
 	if m := &n.decision.Machine; o.Kind == ActStop && o.Result == ResultUncertain && m.State == StateDemoting && m.StopMode == StopFast {
 		// A deposed primary gets very little time to shut down. The next attempt is logged as an error
 		// if it fails.

@@ -125,7 +125,8 @@ func (n *Node) logPrimaryServer(in *Input, d *Decision) {
 	case was == 0 && m.FellAt != 0:
 		n.book.Event(zapcore.ErrorLevel, "server down", fmt.Sprintf("the server of primary %s is not running; writes are unavailable", n.cfg.Name))
 	case was != 0 && m.FellAt == 0:
-		n.book.Event(zapcore.InfoLevel, "writes resumed", fmt.Sprintf("writes resumed on %s, %s after its server was found down", n.cfg.Name, rounded(in.Now.Sub(was))))
+		n.book.Event(zapcore.InfoLevel, "writes resumed",
+			fmt.Sprintf("writes resumed on %s, %s after its server was found down", n.cfg.Name, rounded(in.Now.Sub(was))))
 		l.resuming = false
 	}
 	if !l.resuming || !o.Writable || !enoughStream(o) {

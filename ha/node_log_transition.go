@@ -138,7 +138,8 @@ func (t *transitionText) promotion() string {
 	case former == "":
 		return fmt.Sprintf("promoting %s as the first primary (term %s)", me, m.Term)
 	}
-	return fmt.Sprintf("promoting %s at %s to replace %s, %s behind its last reported position (term %s)", me, m.Took.LSN, former, m.Took.LSN.Behind(reported), m.Term)
+	return fmt.Sprintf("promoting %s at %s to replace %s, %s behind its last reported position (term %s)",
+		me, m.Took.LSN, former, m.Took.LSN.Behind(reported), m.Term)
 }
 
 // demotion explains why the manager is stopping a server that may be writable.

@@ -130,7 +130,8 @@ func validateProbes(list []Probe) []error {
 				errs = append(errs, fmt.Errorf("Probes[%d] %q: "+format, append([]any{i, p.Name}, args...)...))
 			}
 		}
-		bad(p.Name == "" || len(p.Name) > 16 || strings.Trim(p.Name, "abcdefghijklmnopqrstuvwxyz0123456789-") != "", "name must be 1 to 16 characters from a-z, 0-9 and -")
+		bad(p.Name == "" || len(p.Name) > 16 || strings.Trim(p.Name, "abcdefghijklmnopqrstuvwxyz0123456789-") != "",
+			"name must be 1 to 16 characters from a-z, 0-9 and -")
 		bad(seen[p.Name], "name is already in use")
 		bad(p.Check == nil, "Check: missing")
 		bad(p.Every < 10*time.Millisecond, "Every %v: below 10ms", p.Every)

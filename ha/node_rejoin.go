@@ -174,7 +174,8 @@ func (e *holdError) Error() string {
 		keep = fmt.Sprintf(`keeps its data instead of the primary's with "gausskit failover --force %s", or`, e.saved.Member)
 	}
 	// The commands come before the path, because the text of an alarm is cut off when it is long.
-	return fmt.Sprintf(`does not rejoin until an operator %s discards its data with "gausskit reinit %s": %s, and the primary lacks %s`, keep, e.saved.Member, e.why, e.saved)
+	return fmt.Sprintf(`does not rejoin until an operator %s discards its data with "gausskit reinit %s": %s, and the primary lacks %s`,
+		keep, e.saved.Member, e.why, e.saved)
 }
 
 func (e *holdError) ProblemCode() string {

@@ -33,7 +33,11 @@ func (c *Cluster) outlook(restart time.Duration) *outage.Cluster {
 	}
 	for i := range c.Members {
 		if m := &c.Members[i]; follows(m) {
-			out.Standbys = append(out.Standbys, outage.Standby{Replay: m.Status.RecoveryTime, Leads: leads(m), Confirms: !m.Status.Tags.NeverSync && m.Status.Unfit == ""})
+			out.Standbys = append(out.Standbys, outage.Standby{
+				Replay:   m.Status.RecoveryTime,
+				Leads:    leads(m),
+				Confirms: !m.Status.Tags.NeverSync && m.Status.Unfit == "",
+			})
 		}
 	}
 	return out

@@ -23,7 +23,8 @@ func (p *Plan) planElection(c *Cluster, policy Policy) preview {
 	holderIsGone := holder != nil && !holder.Alive() && !c.Reign.Released
 	switch {
 	case e.set.Fencing == FenceStopped && holderIsGone:
-		p.refuse("the fencing level %v needs the manager of %s to confirm that its server is stopped; start that manager, or lower the level", FenceStopped, holder.Name)
+		p.refuse("the fencing level %v needs the manager of %s to confirm that its server is stopped; start that manager, or lower the level",
+			FenceStopped, holder.Name)
 	case c.unproven(): // see planRecovery
 	case e.Chosen != "":
 		p.Target = e.Chosen

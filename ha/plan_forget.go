@@ -40,7 +40,8 @@ func (p *Plan) planForget(c *Cluster) {
 	if c.Identity.SystemID != "" {
 		first := fmt.Sprintf("to keep the data of database %s, start %s before any other member", c.Identity.SystemID, c.Reign.Holder)
 		if latestBackups(c).Restored.LSN != 0 { // the records cannot show whether the restore was undone on the hosts
-			first = fmt.Sprintf("after set-aside --undo, start the primary from before the restore first; to keep the restored database %s instead, start %s first", c.Identity.SystemID, c.Reign.Holder)
+			first = fmt.Sprintf("after set-aside --undo, start the primary from before the restore first; to keep the restored database %s instead, start %s first",
+				c.Identity.SystemID, c.Reign.Holder)
 		}
 		p.Risk = strings.TrimPrefix(p.Risk+"; "+first+": the store will no longer know which member has the newest data", "; ")
 	}
@@ -48,7 +49,8 @@ func (p *Plan) planForget(c *Cluster) {
 		p.Risk += fmt.Sprintf(". To keep database %s of %s instead, move the data directory of %s away and start it last", m.Status.SystemID, m.Name, c.Reign.Holder)
 	}
 	if c.Settings.Durability.K > 0 {
-		p.risk("a new cluster takes its settings from the member files, and replicates asynchronously unless they set durability.k, which is now %d", c.Settings.Durability.K)
+		p.risk("a new cluster takes its settings from the member files, and replicates asynchronously unless they set durability.k, which is now %d",
+			c.Settings.Durability.K)
 	}
 	switch {
 	case len(live) > 0:

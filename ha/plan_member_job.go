@@ -56,7 +56,8 @@ func (p *Plan) planReinit(c *Cluster, m *Member, primary bool) {
 		p.Risk = fmt.Sprintf("if %s is lost before the copy finishes, acknowledged writes are lost; until then writes may be blocked. "+
 			"If gausskit verify has reported an undecided difference, compare the rows first, because the copy that is deleted may be the right one", holder)
 	case counted(c.Rules, m.Name) && o.Force:
-		p.Risk = fmt.Sprintf("a forced reinit does not wait until other standbys have the writes that %s has confirmed; they are lost if %s fails before that", o.Member, holder)
+		p.Risk = fmt.Sprintf("a forced reinit does not wait until other standbys have the writes that %s has confirmed; they are lost if %s fails before that",
+			o.Member, holder)
 	case counted(c.Rules, m.Name):
 		p.step("%s removes %s from the synchronous set; other standbys confirm all the WAL that it has", holder, o.Member)
 	}
@@ -101,7 +102,8 @@ func (p *Plan) planRestart(c *Cluster, m *Member, primary bool) {
 	case !m.Status.PendingRestart && !o.Force && (primary || !m.Status.Configured.known()):
 		p.Refused = string(o.Member) + ": no changed setting requires a restart"
 	case primary:
-		p.Risk = fmt.Sprintf("writes stop until the server is up again; if it is not up %v after its stop, another member takes over, which empties unlogged tables", max(set.RestartLimit, DefaultRestartLimit))
+		p.Risk = fmt.Sprintf("writes stop until the server is up again; if it is not up %v after its stop, another member takes over, which empties unlogged tables",
+			max(set.RestartLimit, DefaultRestartLimit))
 		if set.Arbitration.managersElect() && (asynchronous(c.Rules) || set.Durability.K == 0 || set.Durability.Degrade != 0) {
 			p.risk("%s", cause.UnreplicatedCommits)
 		}

@@ -40,7 +40,8 @@ const (
 )
 
 var orderNames = [...]string{ // read-only
-	"", "switchover", "failover", "pause", "resume", "config", "reinit", "restart", "cancel", "approve", "remove", "downtime", "end downtime", "take over", "run mode", "change of the group",
+	"", "switchover", "failover", "pause", "resume", "config", "reinit", "restart", "cancel",
+	"approve", "remove", "downtime", "end downtime", "take over", "run mode", "change of the group",
 	"follow cluster", "promote cluster", "forget", "set partner", "stop", "start",
 }
 

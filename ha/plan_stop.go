@@ -84,7 +84,8 @@ func unmanagedServers(c *Cluster) string {
 	if c.outlastsLease() && slices.Contains(names, c.Reign.Holder) {
 		writes = fmt.Sprintf(", and %s may still accept writes", c.Reign.Holder)
 	}
-	return fmt.Sprintf("no manager is connected to the store on %s, so a server there may still be running%s; the manager stops it when it returns", display.Names(names), writes)
+	return fmt.Sprintf("no manager is connected to the store on %s, so a server there may still be running%s; the manager stops it when it returns",
+		display.Names(names), writes)
 }
 
 // planStart plans the start of a stopped cluster.

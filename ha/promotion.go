@@ -219,7 +219,11 @@ func (pr *promotion) forgetFencing() { pr.fenced, pr.fenceError = 0, "" }
 // vetoedLocally reports whether this member's own probe or server forbids its promotion now. The status
 // that the other members see may be older.
 func (pr *promotion) vetoedLocally() bool {
-	now := Member{Known: true, SessionRev: 1, Status: MemberStatus{Data: DataPresent, Health: pr.in.View.Health, Unfit: pr.in.View.Obs.Unfit, Untaken: pr.in.View.Obs.Untaken}}
+	now := Member{
+		Known:      true,
+		SessionRev: 1,
+		Status:     MemberStatus{Data: DataPresent, Health: pr.in.View.Health, Unfit: pr.in.View.Obs.Unfit, Untaken: pr.in.View.Obs.Untaken},
+	}
 	return fitness{force: pr.c.forcedOn(pr.in.Self.Name)}.judge(&noCluster, &now) != ReasonEligible
 }
 

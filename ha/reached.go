@@ -56,7 +56,13 @@ type walPosition struct {
 func (wp *walPosition) learn() {
 	o := &wp.in.View.Obs
 	if me := wp.c.Member(wp.in.Self.Name); *wp.Reached == (Reached{}) && me != nil && me.Status.Instance != wp.in.Self.Instance && me.Status.Short != 0 {
-		*wp.Reached = Reached{Timeline: max(me.Status.Timeline, me.Status.Reached.Timeline), LSN: me.Status.Short, Short: true, Elected: me.Status.ShortVotes, Void: wp.c.Reign.Void} // detected by an earlier run of this manager
+		*wp.Reached = Reached{
+			Timeline: max(me.Status.Timeline, me.Status.Reached.Timeline),
+			LSN:      me.Status.Short,
+			Short:    true,
+			Elected:  me.Status.ShortVotes,
+			Void:     wp.c.Reign.Void,
+		} // detected by an earlier run of this manager
 	}
 	// While this manager waits for its name, the manager that has the name keeps confirming writes.
 	if p := wp.publishedReached(); *wp.Reached == (Reached{}) || (!wp.Short && p.end().compare(wp.end()) > 0) {

@@ -26,11 +26,12 @@ type Grant struct {
 type Reign struct {
 	Term     Term     `json:"term"`
 	Holder   MemberID `json:"holder"`
-	Instance string   `json:"instance"`           // identifies the holder's manager process
-	Promoted bool     `json:"promoted"`           // the server became writable in this term
-	Last     LSN      `json:"last,omitempty"`     // last known position of the previous primary; after the promotion, capped at the WAL that the new primary received
-	Timeline uint32   `json:"timeline,omitempty"` // timeline of the WAL written in this term
-	Start    LSN      `json:"start"`              // start of that timeline; a member past this position on an older timeline has diverged
+	Instance string   `json:"instance"` // identifies the holder's manager process
+	Promoted bool     `json:"promoted"` // the server became writable in this term
+	// last known position of the previous primary; after the promotion, capped at the WAL that the new primary received
+	Last     LSN    `json:"last,omitempty"`
+	Timeline uint32 `json:"timeline,omitempty"` // timeline of the WAL written in this term
+	Start    LSN    `json:"start"`              // start of that timeline; a member past this position on an older timeline has diverged
 
 	// Parent is the timeline from which this term's timeline branched, at position Start; 0 if
 	// unknown.

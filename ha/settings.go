@@ -317,7 +317,8 @@ func (s Settings) contradictions() []string {
 	f.Report(s.FailSafe && s.Durability.Quorum, "FailSafe: not allowed with Durability.Quorum, where the primary already survives a store outage")
 	f.Report(s.FailSafe && s.Arbitration.databaseElects(), "FailSafe: not allowed with Arbitration %v, where writes do not depend on a lease", s.Arbitration)
 	f.Report(s.Fencing == FenceLockedOut && !s.Durability.Quorum, "Fencing %v: needs Durability.Quorum", s.Fencing)
-	f.Report(s.Fencing == FenceWatchdog && s.Durability.Quorum, "Fencing %v: not allowed with Durability.Quorum, because a watchdog relies on lease expiry", s.Fencing)
+	f.Report(s.Fencing == FenceWatchdog && s.Durability.Quorum,
+		"Fencing %v: not allowed with Durability.Quorum, because a watchdog relies on lease expiry", s.Fencing)
 	return f
 }
 
@@ -328,14 +329,16 @@ func (s Settings) outOfProportion() []string {
 	f.Report(s.TTL < 500*time.Millisecond, "TTL %v: below 500ms", s.TTL)
 	f.Report(s.TTL > MaxTTL, "TTL %v: above 1h", s.TTL)
 	f.Report(s.Margin < s.TTL*2*MaxDrift/1000, "Margin %v: below 2%% of TTL %v, the allowance for clock drift", s.Margin, s.TTL)
-	f.Report(s.Margin < 3*s.StopLimit, "Margin %v: below 3 x StopLimit %v, so a fast stop, an immediate stop and a kill together could outlast the lease", s.Margin, s.StopLimit)
+	f.Report(s.Margin < 3*s.StopLimit,
+		"Margin %v: below 3 x StopLimit %v, so a fast stop, an immediate stop and a kill together could outlast the lease", s.Margin, s.StopLimit)
 	f.Report(s.Heartbeat+2*s.StoreLimit > s.TTL-s.Margin,
 		"Heartbeat %v + 2 x StoreLimit %v: above TTL %v - Margin %v, so one lost renewal would demote a primary",
 		s.Heartbeat, s.StoreLimit, s.TTL, s.Margin)
 	f.Report(s.Heartbeat < 10*time.Millisecond, "Heartbeat %v: below 10ms", s.Heartbeat)
 	f.Report(s.StoreLimit < 10*time.Millisecond, "StoreLimit %v: below 10ms", s.StoreLimit)
 	f.Report(s.ElectionWait > s.TTL, "ElectionWait %v: above TTL %v", s.ElectionWait, s.TTL)
-	f.Report(s.MaxLagTime > 0 && s.MaxLagTime < 2*s.Heartbeat, "MaxLagTime %v: below 2 x Heartbeat %v, the interval between the primary's position reports", s.MaxLagTime, s.Heartbeat)
+	f.Report(s.MaxLagTime > 0 && s.MaxLagTime < 2*s.Heartbeat,
+		"MaxLagTime %v: below 2 x Heartbeat %v, the interval between the primary's position reports", s.MaxLagTime, s.Heartbeat)
 	f.Report(s.SuspectAfter < 100*time.Millisecond, "SuspectAfter %v: below 100ms", s.SuspectAfter)
 	f.Report(s.ParentSettle < 100*time.Millisecond, "ParentSettle %v: below 100ms", s.ParentSettle)
 	f.Report(s.PromoteLimit < s.StoreLimit, "PromoteLimit %v: below StoreLimit %v", s.PromoteLimit, s.StoreLimit)

@@ -169,7 +169,8 @@ func (n *Node) publishStatus(now Instant) {
 		Member: n.cfg.Name, State: n.decision.Machine.State, Problem: n.decision.Machine.Problem, StoreProblem: cmp.Or(n.unreadable, n.view.StoreProblem),
 		Role: n.view.Obs.Role, Running: n.view.Obs.Running, Writable: n.view.Obs.Writable && n.view.ObsKnown, LSN: n.view.Obs.LSN,
 	}
-	s.Problem = cmp.Or(n.decision.Machine.successorProblem(), s.Problem, serverProblem(&n.decision.Machine.Flights[LaneEngine], &n.view.Obs), n.decision.Machine.GuardWhy, n.view.Health.Lost, n.view.Health.Unfit, n.self.problem(&n.view.Obs))
+	s.Problem = cmp.Or(n.decision.Machine.successorProblem(), s.Problem, serverProblem(&n.decision.Machine.Flights[LaneEngine], &n.view.Obs),
+		n.decision.Machine.GuardWhy, n.view.Health.Lost, n.view.Health.Unfit, n.self.problem(&n.view.Obs))
 	if s.Problem == "" && n.view.Obs.Unfit != "" {
 		s.Problem = cannotLead + n.view.Obs.Unfit
 	}

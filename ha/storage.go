@@ -387,7 +387,8 @@ func (d storageArbiter) dutyJoining() {
 		}
 	case first && !d.remote.isRecent(d.remote.source.LookedAt):
 	case first && d.remote.source.Best.Writable:
-		d.setProblem(cause.Replaced, fmt.Sprintf("%s at %s has replaced this cluster and accepts writes, so no server is started here", d.c.Partner.Cluster, d.remote.source.Best.Address))
+		d.setProblem(cause.Replaced,
+			fmt.Sprintf("%s at %s has replaced this cluster and accepts writes, so no server is started here", d.c.Partner.Cluster, d.remote.source.Best.Address))
 	case x != nil && d.givesUp():
 		d.deregister()
 	case d.engine.mustNotStartServer(), !d.leaseSure(), !d.engine.ready():

@@ -90,21 +90,25 @@ const following = housekeeping | caretaking | 1<<ActSeek | 1<<ActStart | 1<<ActF
 
 // duties lists the actions that a decision may request in each state.
 var duties = [numStates]uint64{ // read-only
-	StateStarting:   housekeeping | 1<<ActSeek | 1<<ActIdentify | 1<<ActInit | 1<<ActAcquire | 1<<ActRelease | 1<<ActAnswer | 1<<ActArm,
-	StateStandby:    housekeeping | caretaking | 1<<ActStart | 1<<ActFollow | 1<<ActStop | 1<<ActAnswer | 1<<ActAsk | 1<<ActPause | 1<<ActCheck | electing | sharing,
-	StateElecting:   housekeeping | caretaking | 1<<ActSeek | 1<<ActStart | 1<<ActStop | 1<<ActDetach | 1<<ActAcquire | 1<<ActRelease | 1<<ActAnswer | 1<<ActPause,
-	StatePromoting:  housekeeping | 1<<ActDetach | 1<<ActHook | 1<<ActFence | 1<<ActArm | 1<<ActConfirm | 1<<ActSyncRules | 1<<ActStart | 1<<ActPromote,
-	StatePrimary:    housekeeping | caretaking | 1<<ActSeek | 1<<ActPledge | 1<<ActAcquire | 1<<ActReign | 1<<ActSyncRules | 1<<ActSetSync | 1<<ActHook | 1<<ActCheckpoint | 1<<ActConfirm | 1<<ActStart | 1<<ActAnswer | 1<<ActDue | 1<<ActStop | 1<<ActArm | 1<<ActCheck | 1<<ActDrain,
-	StateDemoting:   housekeeping | 1<<ActStop | 1<<ActRelease,
-	StateRebuilding: housekeeping | caretaking | 1<<ActStop | 1<<ActRejoin | 1<<ActRelease | 1<<ActAnswer, // ActRelease gives up a leader lock that was acquired too late
-	StateFenced:     housekeeping | 1<<ActRelease | 1<<ActAnswer,                                          // as above
+	StateStarting: housekeeping | 1<<ActSeek | 1<<ActIdentify | 1<<ActInit | 1<<ActAcquire | 1<<ActRelease | 1<<ActAnswer | 1<<ActArm,
+	StateStandby: housekeeping | caretaking | 1<<ActStart | 1<<ActFollow | 1<<ActStop |
+		1<<ActAnswer | 1<<ActAsk | 1<<ActPause | 1<<ActCheck | electing | sharing,
+	StateElecting:  housekeeping | caretaking | 1<<ActSeek | 1<<ActStart | 1<<ActStop | 1<<ActDetach | 1<<ActAcquire | 1<<ActRelease | 1<<ActAnswer | 1<<ActPause,
+	StatePromoting: housekeeping | 1<<ActDetach | 1<<ActHook | 1<<ActFence | 1<<ActArm | 1<<ActConfirm | 1<<ActSyncRules | 1<<ActStart | 1<<ActPromote,
+	StatePrimary: housekeeping | caretaking | 1<<ActSeek | 1<<ActPledge | 1<<ActAcquire | 1<<ActReign | 1<<ActSyncRules | 1<<ActSetSync |
+		1<<ActHook | 1<<ActCheckpoint | 1<<ActConfirm | 1<<ActStart | 1<<ActAnswer | 1<<ActDue | 1<<ActStop | 1<<ActArm | 1<<ActCheck | 1<<ActDrain,
+	StateDemoting: housekeeping | 1<<ActStop | 1<<ActRelease,
+	// ActRelease gives up a leader lock that was acquired too late
+	StateRebuilding: housekeeping | caretaking | 1<<ActStop | 1<<ActRejoin | 1<<ActRelease | 1<<ActAnswer,
+	StateFenced:     housekeeping | 1<<ActRelease | 1<<ActAnswer, // as above
 	StateStopping:   housekeeping | 1<<ActStop | 1<<ActRevoke | 1<<ActResources,
 	StateStopped:    0,
 	StateShadow:     shadowing,
-	StateLeading:    housekeeping | caretaking | 1<<ActSeek | 1<<ActReign | 1<<ActMinority | 1<<ActAnswer | 1<<ActDue | 1<<ActNodes | 1<<ActRegroup | 1<<ActCheckpoint | 1<<ActDrain | sharing,
-	StateMinority:   housekeeping | caretaking | 1<<ActReign | 1<<ActRelease | 1<<ActMinority | 1<<ActRunMode | 1<<ActStart | 1<<ActStop | 1<<ActAnswer,
-	StateHeld:       housekeeping | caretaking | 1<<ActStop | 1<<ActRelease | 1<<ActMinority | 1<<ActNodes | 1<<ActAnswer,
-	StateJoining:    housekeeping | caretaking | 1<<ActSeek | 1<<ActStop | 1<<ActStart | 1<<ActAnswer | sharing,
+	StateLeading: housekeeping | caretaking | 1<<ActSeek | 1<<ActReign | 1<<ActMinority |
+		1<<ActAnswer | 1<<ActDue | 1<<ActNodes | 1<<ActRegroup | 1<<ActCheckpoint | 1<<ActDrain | sharing,
+	StateMinority: housekeeping | caretaking | 1<<ActReign | 1<<ActRelease | 1<<ActMinority | 1<<ActRunMode | 1<<ActStart | 1<<ActStop | 1<<ActAnswer,
+	StateHeld:     housekeeping | caretaking | 1<<ActStop | 1<<ActRelease | 1<<ActMinority | 1<<ActNodes | 1<<ActAnswer,
+	StateJoining:  housekeeping | caretaking | 1<<ActSeek | 1<<ActStop | 1<<ActStart | 1<<ActAnswer | sharing,
 
 	StateMainStandby: following,
 }

@@ -112,7 +112,8 @@ func (k *checker) member(i int) {
 	}
 	for _, o := range k.c.Members[:i] {
 		if o.Host == m.Host != (o.Addr == m.Addr) {
-			k.bad(field("Addr"), "members must have the same address on the same host and different addresses on different hosts; %s has %s on host %q", o.Name, o.Addr, o.Host)
+			k.bad(field("Addr"), "members must have the same address on the same host and different addresses on different hosts; %s has %s on host %q",
+				o.Name, o.Addr, o.Host)
 		}
 	}
 	k.path(field("DSSHome"), m.DSSHome)

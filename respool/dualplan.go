@@ -58,7 +58,13 @@ func (d Dual) Plan() (plan.Plan, error) {
 		}})
 		s.build()
 		s.notef("After the build, start the managers of %s with %s as Config.Source.", d.Standby.Name, d.Primary.Name)
-		return plan.Plan{Name: name, Notes: unique(slices.Concat(p.noteLines, s.noteLines, d.warnings())), Steps: slices.Concat(p.steps, s.steps), Reworded: reworded(), Version: version.String()}, nil
+		return plan.Plan{
+			Name:     name,
+			Notes:    unique(slices.Concat(p.noteLines, s.noteLines, d.warnings())),
+			Steps:    slices.Concat(p.steps, s.steps),
+			Reworded: reworded(),
+			Version:  version.String(),
+		}, nil
 	}
 	p.start()
 	p.verify()
@@ -93,12 +99,19 @@ func (d Dual) CopyPlan() (plan.Plan, error) {
 	}, After: []plan.Check{{What: "the marker of an earlier copy is removed", Look: plan.Missing{Path: built}}}})
 	s.build()
 	s.notef("Afterwards, delete the stored records of %s, and start its managers with %s as Config.Source.", d.Standby.Name, d.Primary.Name)
-	return plan.Plan{Name: "copy " + d.Primary.Name + " to " + d.Standby.Name, Notes: s.noteLines, Steps: s.steps, Reworded: reworded(), Version: version.String()}, nil
+	return plan.Plan{
+		Name:     "copy " + d.Primary.Name + " to " + d.Standby.Name,
+		Notes:    s.noteLines,
+		Steps:    s.steps,
+		Reworded: reworded(),
+		Version:  version.String(),
+	}, nil
 }
 
 func (d Dual) warnings() []string {
 	list := []string{
-		"Each cluster's pg_hba.conf trusts the other's hosts for user " + d.Primary.Install.User + ", so anyone on those hosts can log in as that user without a password.",
+		"Each cluster's pg_hba.conf trusts the other's hosts for user " + d.Primary.Install.User +
+			", so anyone on those hosts can log in as that user without a password.",
 		"The data of the second cluster is replaced with a copy of the first cluster's data.",
 	}
 	if !d.managed() {

@@ -87,7 +87,16 @@ var initLong = map[string]struct {
 }
 
 // noValue lists the long options that take no value.
-var noValue = map[string]bool{"enable-dss": true, "enable-ss-dorado": true, "pwprompt": true, "noclean": true, "debug": true, "show": true, "enable-dcf": true, "no-locale": true}
+var noValue = map[string]bool{
+	"enable-dss":       true,
+	"enable-ss-dorado": true,
+	"pwprompt":         true,
+	"noclean":          true,
+	"debug":            true,
+	"show":             true,
+	"enable-dcf":       true,
+	"no-locale":        true,
+}
 
 // parseInit parses a gs_initdb command, or just its options.
 func parseInit(line string) initLine {

@@ -38,7 +38,9 @@ func (c Cluster) Plan() (plan.Plan, error) {
 		return plan.Plan{}, err
 	}
 	if c.Manager.Kind == ManagerNodes && !c.Release.Can(release.DSSMaintain) {
-		return plan.Plan{}, fmt.Errorf("%w: Manager.Kind: in release %s dssserver cannot become master without CM, and the %s are started only after the plan has finished", ErrInvalid, c.Release, ManagerNodes)
+		return plan.Plan{},
+			fmt.Errorf("%w: Manager.Kind: in release %s dssserver cannot become master without CM, and the %s are started only after the plan has finished",
+				ErrInvalid, c.Release, ManagerNodes)
 	}
 	m := planBuilder{c: c}
 	m.notes()
@@ -52,7 +54,13 @@ func (c Cluster) Plan() (plan.Plan, error) {
 		m.start()
 		m.verify()
 	}
-	return plan.Plan{Name: "create the resource-pooling cluster " + c.Name + ", release " + c.Release.String(), Notes: m.noteLines, Steps: m.steps, Reworded: reworded(), Version: version.String()}, nil
+	return plan.Plan{
+		Name:     "create the resource-pooling cluster " + c.Name + ", release " + c.Release.String(),
+		Notes:    m.noteLines,
+		Steps:    m.steps,
+		Reworded: reworded(),
+		Version:  version.String(),
+	}, nil
 }
 
 // planBuilder builds the steps for one cluster. The text of the steps is part of the plan's
@@ -200,7 +208,10 @@ func (m *planBuilder) groups() {
 				plan.Run{Args: []string{"dsscmd", "cv", "-g", g.Name, "-v", g.Volume, "-s", strconv.FormatInt(g.unit()>>10, 10)}},
 				plan.File{Path: made, Perm: 0o600, Text: g.Volume + "\n", Replace: true},
 			},
-			After: []plan.Check{exists("dsscmd cv has completed successfully", made), {What: "the volume has the group's header", Look: plan.Prints{Args: header, Has: []string{"vg_name = " + g.Name}}}},
+			After: []plan.Check{exists("dsscmd cv has completed successfully", made), {
+				What: "the volume has the group's header",
+				Look: plan.Prints{Args: header, Has: []string{"vg_name = " + g.Name}},
+			}},
 			Undo: []plan.Op{plan.Run{Args: []string{"rm", "-f", made}},
 				plan.Run{Args: []string{"dd", "if=/dev/zero", "of=" + g.Volume, "bs=1M", "count=4", "conv=notrunc,fsync"}}},
 			Again: plan.AgainUndo,
@@ -212,9 +223,12 @@ func (m *planBuilder) groups() {
 	for i, member := range c.Members {
 		m.add(i, plan.Step{
 			Name: "registration of " + member.Name, Why: "with SCSI reservations, only a registered host can write",
-			Do:    []plan.Op{plan.Run{Args: c.own(i, "reghl")}},
-			After: []plan.Check{{What: "the host is registered with all volumes", Look: plan.Prints{Args: []string{"dsscmd", "inq_reg", "-i", strconv.Itoa(i)}, Exit: []int{2}}}},
-			Undo:  []plan.Op{plan.Run{Args: c.own(i, "unreghl")}},
+			Do: []plan.Op{plan.Run{Args: c.own(i, "reghl")}},
+			After: []plan.Check{{
+				What: "the host is registered with all volumes",
+				Look: plan.Prints{Args: []string{"dsscmd", "inq_reg", "-i", strconv.Itoa(i)}, Exit: []int{2}},
+			}},
+			Undo: []plan.Op{plan.Run{Args: c.own(i, "unreghl")}},
 		})
 	}
 }
@@ -246,7 +260,8 @@ func (m *planBuilder) stopServer(i int) plan.Run {
 // shared lists the directories and files that gs_initdb creates in the data and WAL volume groups
 // when it initializes instance 0 (ss_initdb.cpp).
 func (c Cluster) shared() (dirs, files []string) {
-	for _, d := range []string{"global", "base", "pg_tblspc", "pg_clog", "pg_csnlog", "pg_multixact", "pg_twophase", "pg_serial", "pg_replslot", "pg_doublewrite"} {
+	for _, d := range []string{"global", "base", "pg_tblspc", "pg_clog", "pg_csnlog",
+		"pg_multixact", "pg_twophase", "pg_serial", "pg_replslot", "pg_doublewrite"} {
 		dirs = append(dirs, "+"+c.Data+"/"+d)
 	}
 	for _, d := range []string{"pg_xlog", "pg_replication"} {

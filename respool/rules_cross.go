@@ -177,7 +177,8 @@ func (l *linter) complete(links []link) {
 				found = found || k.from == n && l.isAt(o, k.channel.Remote)
 			}
 			if !found {
-				l.warn(n, at{file: n.Postgres.Path, key: "cross_cluster_replconninfo"}, "there is no entry for "+o.Name+" of the other cluster, which can become its primary", "add one")
+				l.warn(n, at{file: n.Postgres.Path, key: "cross_cluster_replconninfo"},
+					"there is no entry for "+o.Name+" of the other cluster, which can become its primary", "add one")
 			}
 		}
 	}

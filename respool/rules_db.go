@@ -184,7 +184,8 @@ func (l *linter) initOptions(n *nodeView, where at) {
 	}
 	const limit = 320
 	if url, _ := i.option("dms_url"); len(url) > limit {
-		l.bad(n, where, fmt.Sprintf("--dms_url has %d characters, but gs_initdb accepts at most %d", len(url), limit), "use shorter addresses or fewer instances, and add the others later")
+		l.bad(n, where, fmt.Sprintf("--dms_url has %d characters, but gs_initdb accepts at most %d", len(url), limit),
+			"use shorter addresses or fewer instances, and add the others later")
 	}
 	if _, ok := i.option("xlogdir"); ok {
 		l.bad(n, where, "-X cannot be used with --enable-dss", "remove -X")
@@ -203,7 +204,8 @@ func (l *linter) initPassword(n *nodeView, where at) {
 	}
 	user, _ := n.init.option("username")
 	if reason := weakPassword(password, user); reason != "" {
-		l.bad(n, where, "-w: the password "+reason+": gs_initdb refuses it", "choose a password with 8 to 32 characters and at least three kinds of character, and pass it with --pwfile")
+		l.bad(n, where, "-w: the password "+reason+": gs_initdb refuses it",
+			"choose a password with 8 to 32 characters and at least three kinds of character, and pass it with --pwfile")
 		return
 	}
 	l.warn(n, where, "-w: all users of the machine can read the password", "pass it with --pwfile")
@@ -256,7 +258,8 @@ func (l *linter) trust() {
 				continue
 			}
 			if ok && r.Method == "trust" && matchesAll(r) {
-				l.warn(n, at{n.HBA.Path, i + 1, strings.Join(strings.Fields(line), " ")}, "clients from any address can log in without a password", "use sha256, or limit trust to the addresses that need it")
+				l.warn(n, at{n.HBA.Path, i + 1, strings.Join(strings.Fields(line), " ")},
+					"clients from any address can log in without a password", "use sha256, or limit trust to the addresses that need it")
 			}
 		}
 	}

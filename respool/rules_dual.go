@@ -101,7 +101,8 @@ func (l *linter) modes() {
 func (l *linter) waits(n *nodeView) {
 	const name = "synchronous_standby_names"
 	if names := strings.TrimSpace(n.settings.Text(name, l.dms)); names != "" {
-		l.warn(n, n.guc(name), "is "+quoteShort(names)+", and WAL is streamed: writes are blocked while no standby of the other cluster is connected", "set it to '', unless that is intended")
+		l.warn(n, n.guc(name), "is "+quoteShort(names)+", and WAL is streamed: writes are blocked while no standby of the other cluster is connected",
+			"set it to '', unless that is intended")
 	}
 }
 
@@ -203,7 +204,8 @@ func (l *linter) locks() {
 			}
 			lock := n.settings["xlog_lock_file_path"]
 			if have && lock != first {
-				l.bad(n, n.guc("xlog_lock_file_path"), "is "+quoteShort(lock)+", but "+quoteShort(first)+" on another node of the cluster", "use the same value on all nodes of a cluster")
+				l.bad(n, n.guc("xlog_lock_file_path"), "is "+quoteShort(lock)+", but "+quoteShort(first)+
+					" on another node of the cluster", "use the same value on all nodes of a cluster")
 			}
 			if !have {
 				first, have = lock, true

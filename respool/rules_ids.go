@@ -100,7 +100,9 @@ func (l *linter) dssFiles() {
 		for i, n := range group {
 			for _, o := range group[:i] {
 				if n.site != o.site && n.id >= 0 && n.id == o.id && n.inst != nil && o.inst != nil && l.number(n, "_SHM_KEY") == l.number(o, "_SHM_KEY") {
-					l.bad(n, n.ini("_SHM_KEY"), fmt.Sprintf("instance %d of cluster %s on this host has the same shared memory key, so the two instances would corrupt each other's memory", o.id, o.site.Name),
+					l.bad(n, n.ini("_SHM_KEY"),
+						fmt.Sprintf("instance %d of cluster %s on this host has the same shared memory key, so the two instances would corrupt each other's memory",
+							o.id, o.site.Name),
 						"give one of them another _SHM_KEY")
 				}
 			}

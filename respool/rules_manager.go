@@ -42,9 +42,11 @@ func (l *linter) manager() {
 		case library == simulated && f.DSSTest != nil && !*f.DSSTest && n.site.isTest():
 			l.bad(n, where, "is simulation, but dssserver is built without DSSTEST", "set DSS_CM_SO_NAME=libclient.so, or build DSS for tests")
 		case library == simulated && f.DMSTest != nil && !*f.DMSTest:
-			l.bad(n, where, "is simulation, but libdms.so uses CM: DSS and the database would follow different managers", "build DMS for tests (DMSTest), or use CM for both")
+			l.bad(n, where, "is simulation, but libdms.so uses CM: DSS and the database would follow different managers",
+				"build DMS for tests (DMSTest), or use CM for both")
 		case library != "" && library != simulated && f.DMSTest != nil && *f.DMSTest:
-			l.bad(n, where, "is "+library+", but libdms.so is a test build and reads the simulation's file", "build DMS without DMSTest, or use the simulated CM for both DSS and DMS")
+			l.bad(n, where, "is "+library+", but libdms.so is a test build and reads the simulation's file",
+				"build DMS without DMSTest, or use the simulated CM for both DSS and DMS")
 		}
 		if library != "" && library != simulated && f.Libraries != nil &&
 			!slices.ContainsFunc(f.Libraries, func(p string) bool { return path.Base(p) == path.Base(library) }) {
@@ -128,7 +130,8 @@ func (l *linter) simulationFile(n *nodeView) {
 	case !ok || !ok2:
 		l.bad(n, where, "REFORMER_ID and BITMAP_ONLINE are both required", "set both")
 	case reformer >= dms.MaxInstances || online>>reformer&1 == 0:
-		l.bad(n, where, fmt.Sprintf("is %d, which is not in BITMAP_ONLINE, %d (%s)", reformer, online, dms.InstanceSet(online)), "choose an online instance as the reformer")
+		l.bad(n, where, fmt.Sprintf("is %d, which is not in BITMAP_ONLINE, %d (%s)", reformer, online, dms.InstanceSet(online)),
+			"choose an online instance as the reformer")
 	case len(n.url.Instances) > 0 && dms.InstanceSet(online)&^n.url.Set() != 0:
 		l.bad(n, at{file: n.Simulation.Path, key: "BITMAP_ONLINE"}, fmt.Sprintf("has instances %s, which ss_interconnect_url does not have",
 			dms.InstanceSet(online)&^n.url.Set()), "list only instances of the cluster")

@@ -44,7 +44,8 @@ func (l *linter) volumes() {
 		if n.vgs != nil {
 			for _, g := range n.vgs.Groups() {
 				if len(g.Path) > dss.MaxNameLength {
-					l.bad(n, n.groupAt(g), fmt.Sprintf("the path has %d bytes, but dssserver truncates it to %d", len(g.Path), dss.MaxNameLength), "choose a shorter path, or a link")
+					l.bad(n, n.groupAt(g), fmt.Sprintf("the path has %d bytes, but dssserver truncates it to %d", len(g.Path), dss.MaxNameLength),
+						"choose a shorter path, or a link")
 				}
 			}
 		}
@@ -70,7 +71,8 @@ func (l *linter) volumes() {
 			inNode[v.Identity] = g.Name
 			key := n.site.Name + "\x00" + g.Name
 			if first, ok := identity[key]; ok && first != v.Identity {
-				l.bad(n, n.groupAt(g), fmt.Sprintf("%s is device %s, but %s on another node", g.Path, v.Identity, first), "use the same device on all hosts; its name under /dev can differ from host to host")
+				l.bad(n, n.groupAt(g), fmt.Sprintf("%s is device %s, but %s on another node", g.Path, v.Identity, first),
+					"use the same device on all hosts; its name under /dev can differ from host to host")
 			} else if !ok {
 				identity[key] = v.Identity
 			}
@@ -145,9 +147,11 @@ func (l *linter) storageMode() {
 			switch {
 			case !v.Exists:
 			case !v.Block:
-				l.bad(n, n.ini("STORAGE_MODE"), fmt.Sprintf("is %s, but %s is a plain file, which cannot be fenced", mode, g.Path), "use a block device, or use mode DISK if all instances are on one host")
+				l.bad(n, n.ini("STORAGE_MODE"), fmt.Sprintf("is %s, but %s is a plain file, which cannot be fenced", mode, g.Path),
+					"use a block device, or use mode DISK if all instances are on one host")
 			case !v.Reserves:
-				l.bad(n, n.ini("STORAGE_MODE"), fmt.Sprintf("is %s, but %s does not support reservations, so dsscmd kickh cannot fence a host", mode, g.Path), "use a device with SCSI-3 persistent reservations")
+				l.bad(n, n.ini("STORAGE_MODE"), fmt.Sprintf("is %s, but %s does not support reservations, so dsscmd kickh cannot fence a host", mode, g.Path),
+					"use a device with SCSI-3 persistent reservations")
 			}
 		})
 	}

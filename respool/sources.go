@@ -120,7 +120,8 @@ func (l *linter) fromDSS() {
 			if p.Reason == dss.ReasonDebugKey && s.isTest() {
 				continue
 			}
-			l.add(severity, s, s.node(p.Node), at{p.File, p.Line, p.Key}, reasonText(p.Error(), "instance "+p.Node, p.File+":"+strconv.Itoa(p.Line), p.File, p.Key), dssFix(p))
+			l.add(severity, s, s.node(p.Node), at{p.File, p.Line, p.Key},
+				reasonText(p.Error(), "instance "+p.Node, p.File+":"+strconv.Itoa(p.Line), p.File, p.Key), dssFix(p))
 		}
 	}
 }

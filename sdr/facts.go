@@ -178,19 +178,22 @@ func (s State) relation() string {
 // rejection makes the standby site reject the pending switchover, so that the old primary site can
 // safely accept writes again.
 func rejection(from, to Site) plan.Op {
-	return plan.Call{What: fmt.Sprintf("%s permanently rejects the pending takeover from %s", to.Name(), from.Name()), Do: func(ctx context.Context, _ func(plan.Advance)) error {
-		st, err := from.Look(ctx)
-		if err != nil && !errors.Is(err, ErrUnseen) {
+	return plan.Call{
+		What: fmt.Sprintf("%s permanently rejects the pending takeover from %s", to.Name(), from.Name()),
+		Do: func(ctx context.Context, _ func(plan.Advance)) error {
+			st, err := from.Look(ctx)
+			if err != nil && !errors.Is(err, ErrUnseen) {
+				return err
+			}
+			if err == nil && st.Writable {
+				return nil // the site has not stepped down
+			}
+			if err = to.Refuse(ctx, st); errors.Is(err, ErrTaken) {
+				return fmt.Errorf("%w: %w", plan.ErrNoWayBack, err)
+			}
 			return err
-		}
-		if err == nil && st.Writable {
-			return nil // the site has not stepped down
-		}
-		if err = to.Refuse(ctx, st); errors.Is(err, ErrTaken) {
-			return fmt.Errorf("%w: %w", plan.ErrNoWayBack, err)
-		}
-		return err
-	}}
+		},
+	}
 }
 
 // replaced describes the data that is discarded when a site becomes the standby of another.
@@ -251,7 +254,8 @@ func missing(to, from Site) func(context.Context) (string, error) {
 			}
 		}
 		if len(unreachable) > 0 {
-			text += fmt.Sprintf(", as far as is known: the state of %s is unknown, and a server that cannot be stopped may continue to accept writes", strings.Join(unreachable, ", "))
+			text += fmt.Sprintf(", as far as is known: the state of %s is unknown, and a server that cannot be stopped may continue to accept writes",
+				strings.Join(unreachable, ", "))
 		}
 		if old.Unseen != "" || len(unreachable) > 0 {
 			text += ". " + restartWarning(to, from)

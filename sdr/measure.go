@@ -161,7 +161,8 @@ func (s *Status) contradictions(a, b *Seen) {
 	}
 	for _, pair := range [][2]*Seen{{a, b}, {b, a}} {
 		if x, other := pair[0], pair[1]; len(x.Unknown(other.State)) > 0 {
-			s.alarm(cause.ServersUnknown, "%s does not know the servers of %s at %s: start disaster recovery again to record them", x.Cluster, other.Cluster, strings.Join(x.Unknown(other.State), ", "))
+			s.alarm(cause.ServersUnknown, "%s does not know the servers of %s at %s: start disaster recovery again to record them",
+				x.Cluster, other.Cluster, strings.Join(x.Unknown(other.State), ", "))
 		}
 	}
 	switch {
@@ -171,10 +172,12 @@ func (s *Status) contradictions(a, b *Seen) {
 			old, now = b, a
 		}
 		if !now.Seized {
-			s.alarm(cause.BothSitesWrite, "%s and %s both accept writes: keep clients away from one of them, and return that site as the standby of the other", a.Cluster, b.Cluster)
+			s.alarm(cause.BothSitesWrite,
+				"%s and %s both accept writes: keep clients away from one of them, and return that site as the standby of the other", a.Cluster, b.Cluster)
 			return
 		}
-		s.alarm(cause.OldSiteWrites, "%s accepts writes although %s has taken over: keep clients away from the old primary site, and return it as the standby", old.Cluster, now.Cluster)
+		s.alarm(cause.OldSiteWrites,
+			"%s accepts writes although %s has taken over: keep clients away from the old primary site, and return it as the standby", old.Cluster, now.Cluster)
 	case a.Role == RoleYielded || b.Role == RoleYielded:
 		if !a.Writable && !b.Writable {
 			s.alarm(cause.NoSiteTookOver, "no site accepts writes: the old primary has stepped down, and the other site has not taken over")

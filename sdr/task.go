@@ -32,7 +32,8 @@ func (t Task) Runner() *plan.Runner {
 func Start(primary, standby Site) (Task, error) {
 	b := newBuilder("start disaster recovery from "+primary.Name()+" to "+standby.Name(), primary, standby)
 	b.check("ready", canOffer(primary, standby))
-	b.consent(fmt.Sprintf("All data of %s will be replaced with a copy of %s, and it will become read-only. Continue?", standby.Name(), primary.Name()), replaced(standby, primary))
+	b.consent(fmt.Sprintf("All data of %s will be replaced with a copy of %s, and it will become read-only. Continue?", standby.Name(), primary.Name()),
+		replaced(standby, primary))
 	b.part(primary, standby, PartOffer)
 	b.part(standby, primary, PartJoin)
 	b.settle(primary, standby)

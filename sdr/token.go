@@ -193,7 +193,8 @@ func (t Token) Refuse(_ context.Context, yielded State) error {
 	case t.State.Refused == yielded.End && yielded.End != 0:
 		return nil
 	}
-	return fmt.Errorf("%w: use the program that operates %s to reject the switchover at %s, then continue with the token printed by that program", ErrUnseen, t.Name(), yielded.End)
+	return fmt.Errorf("%w: use the program that operates %s to reject the switchover at %s, then continue with the token printed by that program",
+		ErrUnseen, t.Name(), yielded.End)
 }
 
 // Progress implements [Site]. A token cannot store progress.

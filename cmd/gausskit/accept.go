@@ -74,7 +74,8 @@ func (p *program) changeAcceptances(ctx context.Context, label string, change fu
 
 func (p *program) writeAcceptances(w io.Writer, label string, list []ha.Acceptance) {
 	for _, a := range list {
-		p.wrapped(w, label, words(fmt.Sprintf("%s (by %s on %s: %s): %s", alarmName(a.Code, a.Member), a.By, time.Unix(0, a.Wall).Format(time.DateOnly), a.Reason, a.Text)), faint)
+		p.wrapped(w, label,
+			words(fmt.Sprintf("%s (by %s on %s: %s): %s", alarmName(a.Code, a.Member), a.By, time.Unix(0, a.Wall).Format(time.DateOnly), a.Reason, a.Text)), faint)
 	}
 }
 

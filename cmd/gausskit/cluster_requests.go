@@ -36,7 +36,8 @@ func (p *clusterRequests) runModeCommand() *cobra.Command {
 		ValidArgs: []string{ha.RunMinority.String(), ha.RunNormal.String()},
 	}
 	cmd.Flags().StringSliceVar(&stopped, "stopped", nil, "`members` whose managers are down and whose servers you know to be stopped")
-	cmd.Flags().BoolVar(&force, "force", false, "proceed even if the member has less WAL than another, or another member is already in minority mode; writes will be lost")
+	cmd.Flags().BoolVar(&force, "force", false,
+		"proceed even if the member has less WAL than another, or another member is already in minority mode; writes will be lost")
 	return p.requestCommand(cmd, 0, func(args []string, reason string) (ha.Order, error) {
 		spec := ha.RunModeSpec{Force: force, Reason: reason, Stopped: membersOf(stopped)}
 		if err := spec.Mode.UnmarshalText([]byte(args[0])); err != nil {
@@ -117,7 +118,8 @@ func (p *clusterRequests) followCommand() *cobra.Command {
 		Example: "  gausskit follow-cluster orders-b 10.1.0.1:5432 10.1.0.2:5432",
 		Args:    count(2, 17, "a cluster and the addresses of its servers"),
 	}
-	cmd.Flags().BoolVar(&spec.Force, "force", false, "follow even if the other cluster is already writable, unreachable or far behind; local data that the other cluster lacks is discarded")
+	cmd.Flags().BoolVar(&spec.Force, "force", false,
+		"follow even if the other cluster is already writable, unreachable or far behind; local data that the other cluster lacks is discarded")
 	return p.requestCommand(cmd, changeTimeout, func(args []string, reason string) (ha.Order, error) {
 		spec.Source, spec.Reason = ha.Source{Cluster: args[0], Addresses: args[1:]}, reason
 		if err := spec.Source.Validate(); err != nil {

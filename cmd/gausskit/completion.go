@@ -117,7 +117,13 @@ func (p *program) manCommand() *cobra.Command {
 			root := cmd.Root()
 			root.DisableAutoGenTag = true // keep the pages reproducible
 			made := time.Unix(0, 0)
-			return doc.GenManTree(root, &doc.GenManHeader{Title: "GAUSSKIT", Section: "1", Source: "gausskit " + version.String(), Manual: "gausskit", Date: &made}, args[0])
+			return doc.GenManTree(root, &doc.GenManHeader{
+				Title:   "GAUSSKIT",
+				Section: "1",
+				Source:  "gausskit " + version.String(),
+				Manual:  "gausskit",
+				Date:    &made,
+			}, args[0])
 		},
 	}
 }

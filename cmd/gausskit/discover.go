@@ -60,8 +60,10 @@ func (p *discoverCommand) command() *cobra.Command {
 	}
 	cmd.Flags().StringVarP(&p.user, "user", "U", "", "database user `name` (default: $PGUSER, the user in ~/.my.cnf, or your login)")
 	cmd.Flags().StringVar(&p.passwordFile, "password-file", "", "`file` that contains only the password")
-	cmd.Flags().StringSliceVar(&p.networks, "allow", nil, "connect to discovered servers only in these `networks`, such as 10.1.0.0/16 (default: private networks)")
-	cmd.Flags().StringSliceVar(&p.ports, "ports", nil, "`ports` to try for PostgreSQL standbys that listen on a different port than their upstream, such as 5433-5435")
+	cmd.Flags().StringSliceVar(&p.networks, "allow", nil,
+		"connect to discovered servers only in these `networks`, such as 10.1.0.0/16 (default: private networks)")
+	cmd.Flags().StringSliceVar(&p.ports, "ports", nil,
+		"`ports` to try for PostgreSQL standbys that listen on a different port than their upstream, such as 5433-5435")
 	cmd.Flags().DurationVar(&p.timeout, "timeout", 1500*time.Millisecond, "how long to wait for each server")
 	cmd.Flags().BoolVar(&p.check, "check", false, "exit with code 7 if there is a warning or a critical problem")
 	return cmd

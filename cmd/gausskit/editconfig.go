@@ -219,7 +219,8 @@ func (e *settingsEdit) fromText(ctx context.Context, file string) error {
 	}
 	e.next = func(now ha.Settings) (ha.Settings, error) {
 		if now != before {
-			return now, &codedError{exitRefused, errors.New("the settings were modified while you were editing (see gausskit history --settings), so nothing was changed: edit them again")}
+			return now, &codedError{exitRefused,
+				errors.New("the settings were modified while you were editing (see gausskit history --settings), so nothing was changed: edit them again")}
 		}
 		return after, nil
 	}

@@ -114,7 +114,8 @@ func (p *program) storeAdvice(err error) string {
 		keys := strings.TrimSuffix(p.etcd.Prefix, "/") + "/" + p.etcd.Scope
 		return fmt.Sprintf("Check store.user, store.password and store.tls. The etcd user needs access to the keys under %s, and gausskit list needs access to the whole prefix (docs/deploy/store.md#permissions).", plain(keys))
 	}
-	return fmt.Sprintf("Check that etcd is running at %s, and that --etcd or store.endpoints has the right addresses.", plain(strings.Join(p.etcd.Endpoints, ", ")))
+	return fmt.Sprintf("Check that etcd is running at %s, and that --etcd or store.endpoints has the right addresses.",
+		plain(strings.Join(p.etcd.Endpoints, ", ")))
 }
 
 // explainRefusal prints why each member is or is not eligible, unless a single reason explains why

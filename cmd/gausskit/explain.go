@@ -69,7 +69,10 @@ func explanations(s *ha.ClusterStatus) []alarmExplanation {
 		pauseExplained = pauseExplained || a.Code == ha.AlarmAutoPaused || a.Code == ha.AlarmLongPause
 	}
 	if s.Pause != nil && len(all) > 0 && !pauseExplained {
-		all = append(all, alarmExplanation{Alarm: "paused " + pauseText(s.Pause), Remedies: []string{"No failover happens and no server is started until the pause ends: gausskit resume"}})
+		all = append(all, alarmExplanation{
+			Alarm:    "paused " + pauseText(s.Pause),
+			Remedies: []string{"No failover happens and no server is started until the pause ends: gausskit resume"},
+		})
 	}
 	return all
 }

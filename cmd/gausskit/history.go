@@ -111,7 +111,8 @@ func lossNote(r *ha.Reign) string {
 	case r.LossReason == "":
 		return ""
 	case r.Loss.Kind == ha.LossSafe:
-		return fmt.Sprintf("Term %d lacks no commit, as the WAL of %s showed later. The election could not prove that: %s", r.Term, r.Former, r.LossReason.Description())
+		return fmt.Sprintf("Term %d lacks no commit, as the WAL of %s showed later. The election could not prove that: %s",
+			r.Term, r.Former, r.LossReason.Description())
 	}
 	return fmt.Sprintf("Term %d may lack acknowledged commits: %s", r.Term, r.LossReason.Description())
 }
@@ -161,7 +162,8 @@ func (p *historyCommand) parameterHistory(ctx context.Context, most int) error {
 			return p.writeJSON(changes)
 		}
 		for _, c := range changes {
-			fmt.Fprintf(p.out, "%s  %s  %s: %s\n", p.paint(bold, fmt.Sprint("change ", c.ID)), moment(c.Time.UnixNano()), plain(c.By), plain(cmp.Or(c.Why, "no reason given")))
+			fmt.Fprintf(p.out, "%s  %s  %s: %s\n", p.paint(bold, fmt.Sprint("change ", c.ID)),
+				moment(c.Time.UnixNano()), plain(c.By), plain(cmp.Or(c.Why, "no reason given")))
 			for _, line := range params.Diff(c.Before, c.After) {
 				fmt.Fprintf(p.out, "  %s\n", plain(line))
 			}

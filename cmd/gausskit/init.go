@@ -66,7 +66,8 @@ func (p *initCommand) command() *cobra.Command {
 	f.StringVar(&p.file.Name, "name", "", "this host's `member` (default: the one with an address of this host)")
 	f.TextVar(&p.file.Engine, "engine", member.PostgreSQL, "`type` of database server: postgresql or opengauss")
 	f.StringVar(&p.file.Timing, "timing", "default", "timing `profile`: fast, default, balanced or careful")
-	f.BoolVar(&p.file.TLS, "tls", false, "encrypt clients, replication and the API with the cluster's own certificate authority, and generate a secret for each purpose")
+	f.BoolVar(&p.file.TLS, "tls", false,
+		"encrypt clients, replication and the API with the cluster's own certificate authority, and generate a secret for each purpose")
 	f.BoolVar(&p.secretsOnly, "secrets-only", false, "add the authority and the secrets of --tls beside an existing member file, which stays unchanged")
 	f.IntVar(&p.file.Port, "port", 5432, "`port` of the database servers")
 	f.StringVar(&p.file.DataDir, "data-dir", member.DefaultDataDir, "the server's data `directory`")

@@ -60,7 +60,8 @@ func (p *memberCommand) command() *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&p.check, "check", false, "validate the configuration, note what it exposes, and exit; with -o json, print it instead of the notes")
-	cmd.Flags().BoolVar(&p.supervised, "supervise", false, "run the manager as a child process, and restart it while the server keeps running; implied for process 1")
+	cmd.Flags().BoolVar(&p.supervised, "supervise", false,
+		"run the manager as a child process, and restart it while the server keeps running; implied for process 1")
 	return cmd
 }
 

@@ -119,7 +119,14 @@ func (p *memberRequests) restartCommand() *cobra.Command {
 					return p.restartPending(ctx, admin, params.NewEditor(store, p.options.cluster, p.actor()), primary, f)
 				}
 				for _, m := range members {
-					if err := p.execute(ctx, admin, p.planner(admin, ha.Order{Kind: ha.OrderRestart, Member: m, Force: true, Primary: primary, Postpone: f.postpone, Reason: f.reason}), f); err != nil {
+					if err := p.execute(ctx, admin, p.planner(admin, ha.Order{
+						Kind:     ha.OrderRestart,
+						Member:   m,
+						Force:    true,
+						Primary:  primary,
+						Postpone: f.postpone,
+						Reason:   f.reason,
+					}), f); err != nil {
 						return err
 					}
 				}

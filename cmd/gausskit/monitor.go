@@ -129,7 +129,8 @@ func (p *monitorCommands) runMonitor(ctx context.Context, cfg *service.Config) e
 
 // asksMonitor sets up cmd to run with a client of the monitor. The command accepts a number of
 // arguments in the range [least, most].
-func (p *monitorCommands) asksMonitor(cmd *cobra.Command, least, most int, run func(ctx context.Context, client *monitor.Client, args []string) error) *cobra.Command {
+func (p *monitorCommands) asksMonitor(cmd *cobra.Command, least, most int,
+	run func(ctx context.Context, client *monitor.Client, args []string) error) *cobra.Command {
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) < least || len(args) > most {
 			return usage(fmt.Errorf("want: %s", cmd.UseLine()))

@@ -146,37 +146,42 @@ func (p *monitorCommands) monitorEdits() []*cobra.Command {
 			return p.showAs(map[string]string{"cluster": cluster}, err, func() { fmt.Fprintf(p.out, "%s belongs to cluster %s\n", plain(args[0]), plain(cluster)) })
 		})
 	add.Flags().StringVar(&p.name, "name", "", "`name` of a new cluster (default: the address of its primary)")
-	downtime := edit("downtime CLUSTER [MEMBER]", "Suspend automatic recovery for a cluster or a member", 1, 2, func(ctx context.Context, client *monitor.Client, args []string) error {
-		at, err := parseOptionalWhen(p.until, time.Now())
-		if err != nil {
-			return err
-		} else if p.end {
-			return client.EndDowntime(ctx, args[0], args[1])
-		} else if p.reason == "" {
-			return usage(errors.New("a downtime needs --reason, so that other operators know why"))
-		}
-		return client.BeginDowntime(ctx, args[0], args[1], p.reason, at)
-	})
+	downtime := edit("downtime CLUSTER [MEMBER]", "Suspend automatic recovery for a cluster or a member",
+		1, 2, func(ctx context.Context, client *monitor.Client, args []string) error {
+			at, err := parseOptionalWhen(p.until, time.Now())
+			if err != nil {
+				return err
+			} else if p.end {
+				return client.EndDowntime(ctx, args[0], args[1])
+			} else if p.reason == "" {
+				return usage(errors.New("a downtime needs --reason, so that other operators know why"))
+			}
+			return client.BeginDowntime(ctx, args[0], args[1], p.reason, at)
+		})
 	downtime.Flags().StringVar(&p.until, "until", "", "`time` at which the downtime ends: "+whenHelp)
 	downtime.Flags().BoolVar(&p.end, "end", false, "end the downtime")
-	ack := edit("ack CLUSTER", "Acknowledge past operations and end their cool-down periods", 1, 1, func(ctx context.Context, client *monitor.Client, args []string) error {
-		return client.Acknowledge(ctx, args[0], p.reason)
-	})
+	ack := edit("ack CLUSTER", "Acknowledge past operations and end their cool-down periods",
+		1, 1, func(ctx context.Context, client *monitor.Client, args []string) error {
+			return client.Acknowledge(ctx, args[0], p.reason)
+		})
 	for _, cmd := range []*cobra.Command{downtime, ack} {
 		cmd.Flags().StringVar(&p.reason, "reason", "", "`text` to record as the reason")
 	}
 	return []*cobra.Command{
 		add, downtime, ack, p.monitorSetCommand(edit),
-		edit("forget CLUSTER [MEMBER]", "Stop monitoring a cluster, or a member that has left its cluster", 1, 2, func(ctx context.Context, client *monitor.Client, args []string) error {
-			return client.Forget(ctx, args[0], args[1])
-		}),
-		edit("cancel CLUSTER", "Interrupt the running operation, unless it changes the primary", 1, 1, func(ctx context.Context, client *monitor.Client, args []string) error {
-			return client.Cancel(ctx, args[0])
-		}),
+		edit("forget CLUSTER [MEMBER]", "Stop monitoring a cluster, or a member that has left its cluster",
+			1, 2, func(ctx context.Context, client *monitor.Client, args []string) error {
+				return client.Forget(ctx, args[0], args[1])
+			}),
+		edit("cancel CLUSTER", "Interrupt the running operation, unless it changes the primary",
+			1, 1, func(ctx context.Context, client *monitor.Client, args []string) error {
+				return client.Cancel(ctx, args[0])
+			}),
 	}
 }
 
-func (p *monitorCommands) monitorSetCommand(edit func(string, string, int, int, func(context.Context, *monitor.Client, []string) error) *cobra.Command) *cobra.Command {
+func (p *monitorCommands) monitorSetCommand(edit func(string, string, int, int,
+	func(context.Context, *monitor.Client, []string) error) *cobra.Command) *cobra.Command {
 	var cmd *cobra.Command
 	var tags []string
 	given := func(flag string) *string {
@@ -185,20 +190,21 @@ func (p *monitorCommands) monitorSetCommand(edit func(string, string, int, int, 
 		}
 		return nil
 	}
-	cmd = edit("set CLUSTER [MEMBER]", "Override the configuration of a cluster or a member", 1, 2, func(ctx context.Context, client *monitor.Client, args []string) error {
-		e := monitor.Edit{
-			Member: args[1], Alias: given("alias"), Zone: given("zone"), Promotion: (*recovery.Promotion)(given("promotion")),
-			Recovery: monitor.Switch(strings.ToLower(cmd.Flag("recovery").Value.String())), Tags: map[string]string{},
-		}
-		for _, tag := range tags {
-			name, value, ok := strings.Cut(tag, "=")
-			if !ok || name == "" {
-				return usage(fmt.Errorf("--tag %q: want NAME=VALUE, or NAME= to remove the tag", tag))
+	cmd = edit("set CLUSTER [MEMBER]", "Override the configuration of a cluster or a member",
+		1, 2, func(ctx context.Context, client *monitor.Client, args []string) error {
+			e := monitor.Edit{
+				Member: args[1], Alias: given("alias"), Zone: given("zone"), Promotion: (*recovery.Promotion)(given("promotion")),
+				Recovery: monitor.Switch(strings.ToLower(cmd.Flag("recovery").Value.String())), Tags: map[string]string{},
 			}
-			e.Tags[name] = value
-		}
-		return client.Edit(ctx, args[0], e)
-	})
+			for _, tag := range tags {
+				name, value, ok := strings.Cut(tag, "=")
+				if !ok || name == "" {
+					return usage(fmt.Errorf("--tag %q: want NAME=VALUE, or NAME= to remove the tag", tag))
+				}
+				e.Tags[name] = value
+			}
+			return client.Edit(ctx, args[0], e)
+		})
 	cmd.Example = "  gausskit monitor set orders --recovery on\n  gausskit monitor set orders db3:5432 --promotion never --zone east --tag rack=7"
 	cmd.Flags().String("recovery", "", "automatic recovery: on, off, or default (use the `value` in the configuration file)")
 	cmd.Flags().String("alias", "", "alternative `name` for the cluster")

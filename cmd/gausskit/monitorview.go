@@ -84,7 +84,8 @@ func (p *monitorCommands) listMonitored(ctx context.Context, client *monitor.Cli
 	return p.showAs(append([]monitor.Summary{}, clusters...), err, func() {
 		t := table{head: []string{"CLUSTER", "ALIAS", "DATABASE", "PRIMARY", "UP", "RECOVERY", "STATE"}, spare: []string{"DATABASE", "ALIAS"}}
 		for _, c := range clusters {
-			state := cell{cmp.Or(c.Error, string(c.Worst), "healthy"), map[topology.Severity]style{topology.Critical: red, topology.Warning: yellow, "": green}[c.Severity]}
+			state := cell{cmp.Or(c.Error, string(c.Worst), "healthy"),
+				map[topology.Severity]style{topology.Critical: red, topology.Warning: yellow, "": green}[c.Severity]}
 			if c.Blocked != "" {
 				state.text += "; recovery is blocked"
 			} else if c.Members == 0 && c.Error == "" {

@@ -30,7 +30,8 @@ type serverFlags struct {
 const rolloutTimeout = 30 * time.Minute
 
 func (s *serverFlags) add(cmd *cobra.Command) {
-	cmd.Flags().StringArrayVarP(&s.parameters, "parameter", "p", nil, "set a server parameter on all members, given as `name=value`; an empty value removes it; can be repeated")
+	cmd.Flags().StringArrayVarP(&s.parameters, "parameter", "p", nil,
+		"set a server parameter on all members, given as `name=value`; an empty value removes it; can be repeated")
 	cmd.Flags().StringArrayVar(&s.added, "add-rule", nil, "add a pg_hba.conf `rule` on all members, before the cluster's existing rules; can be repeated")
 	cmd.Flags().StringArrayVar(&s.removed, "remove-rule", nil, "remove a pg_hba.conf `rule` from all members; can be repeated")
 	cmd.Flags().BoolVar(&s.restart, "restart", false, "restart the servers that need it one at a time, including the primary")
@@ -86,7 +87,8 @@ func (s *serverFlags) edit(set *params.Set) error {
 	}
 	for _, rule := range s.removed {
 		if !remove(rule) {
-			return &codedError{exitRefused, fmt.Errorf("the cluster has no rule %q; gausskit show-config --server lists its rules, but not those in the members' files", rule)}
+			return &codedError{exitRefused,
+				fmt.Errorf("the cluster has no rule %q; gausskit show-config --server lists its rules, but not those in the members' files", rule)}
 		}
 	}
 	for _, rule := range slices.Backward(s.added) {
@@ -163,7 +165,8 @@ func (p *configCommands) parametersFromText(record *params.Record, file string) 
 	}
 	return func(s *params.Set) error {
 		if !s.Equal(record.Latest()) {
-			return &codedError{exitRefused, errors.New("the values were modified while you were editing (see gausskit history --server), so nothing was changed: edit them again")}
+			return &codedError{exitRefused,
+				errors.New("the values were modified while you were editing (see gausskit history --server), so nothing was changed: edit them again")}
 		}
 		*s = after
 		return nil

@@ -42,7 +42,8 @@ func (p *program) requestCommand(cmd *cobra.Command, limit time.Duration, order 
 }
 
 // plannedCommand is like requestCommand, with a function that creates the planner.
-func (p *program) plannedCommand(cmd *cobra.Command, limit time.Duration, order func(args []string, reason string) (ha.Order, error), plan func(*ha.Admin, ha.Order) planner) *cobra.Command {
+func (p *program) plannedCommand(cmd *cobra.Command, limit time.Duration, order func(args []string,
+	reason string) (ha.Order, error), plan func(*ha.Admin, ha.Order) planner) *cobra.Command {
 	var f orderFlags
 	f.add(cmd, limit)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -125,7 +126,14 @@ func (p *program) showPlan(plan ha.Plan) error {
 		writePlan(p, p.out, &plan)
 	}
 	if err == nil && plan.Refused != "" {
-		err = &ha.RefusedError{Order: plan.Order.Kind, Why: plan.Refused, Code: plan.Code, Ineligible: plan.Ineligible, Verdicts: plan.Verdicts, Obstacles: plan.Obstacles}
+		err = &ha.RefusedError{
+			Order:      plan.Order.Kind,
+			Why:        plan.Refused,
+			Code:       plan.Code,
+			Ineligible: plan.Ineligible,
+			Verdicts:   plan.Verdicts,
+			Obstacles:  plan.Obstacles,
+		}
 	}
 	return err
 }

@@ -21,7 +21,8 @@ type memberSites struct{ config, etcd string }
 
 func (f *memberSites) add(flags *pflag.FlagSet) {
 	flags.StringVar(&f.config, "partner-config", "", "configuration `file` of a member at the other site, used to connect to that site's store")
-	flags.StringVar(&f.etcd, "partner-etcd", "", "`addresses` of the other site's etcd, separated by commas (default: from --partner-config, or else this site's store)")
+	flags.StringVar(&f.etcd, "partner-etcd", "",
+		"`addresses` of the other site's etcd, separated by commas (default: from --partner-config, or else this site's store)")
 }
 
 func (f *memberSites) given() bool { return f.config != "" || f.etcd != "" }

@@ -44,7 +44,8 @@ func (f *toolSites) add(flags *pflag.FlagSet) {
 	flags.StringVar(&f.passwordFile, "password-file", "", "with -X: `file` whose first line is the user's password (default: prompt for it)")
 	flags.StringVarP(&f.password, "password", "W", "", "")
 	_ = flags.MarkHidden("password") // cannot fail, because the flag was added above
-	flags.StringVar(&f.disasterType, "disaster_type", "", "with -X and shared storage: how WAL reaches the other site, "+string(gssdr.Dorado)+" or "+string(gssdr.Stream)+" (default: unchanged, or "+string(gssdr.Dorado)+")")
+	flags.StringVar(&f.disasterType, "disaster_type", "", "with -X and shared storage: how WAL reaches the other site, "+
+		string(gssdr.Dorado)+" or "+string(gssdr.Stream)+" (default: unchanged, or "+string(gssdr.Dorado)+")")
 }
 
 // toolSites returns the sites that the flags select. The second site is nil if the flags do not

@@ -157,7 +157,8 @@ func (p *storeCommands) writeStore(r *control.Report) {
 		if !n.LastSnapshot.IsZero() {
 			snapshot = n.LastSnapshot.Local().Format("Jan 2 15:04")
 		}
-		t.add(cell{text: n.Name}, cell{text: n.ClientAddress()}, role, cell{text: id}, cell{text: revision}, cell{text: size}, cell{text: snapshot}, cell{text: n.Problem})
+		t.add(cell{text: n.Name}, cell{text: n.ClientAddress()}, role, cell{text: id},
+			cell{text: revision}, cell{text: size}, cell{text: snapshot}, cell{text: n.Problem})
 	}
 	t.write(p.program, p.out)
 	for _, problem := range r.Problems {
@@ -392,7 +393,8 @@ func (p *storeCommands) recoverStore(ctx context.Context, client *control.Client
 			return err
 		}
 		if !wait.For(ctx, 200*time.Millisecond) {
-			return &codedError{exitUncertain, fmt.Errorf("the new store on %s is not running yet: check that its manager runs, and see gausskit store status", target.Name)}
+			return &codedError{exitUncertain,
+				fmt.Errorf("the new store on %s is not running yet: check that its manager runs, and see gausskit store status", target.Name)}
 		}
 	}
 }

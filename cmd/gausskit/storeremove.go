@@ -54,7 +54,10 @@ func (p *storeCommands) alsoRemovesVote(cmd *cobra.Command) *cobra.Command {
 				if err := removeRecords(cmd, args); err != nil || f.dryRun {
 					return err
 				}
-			} else if ok, err := p.confirmStorePlan(storePlan{Title: fmt.Sprintf("remove %s", name), Steps: []string{fmt.Sprintf("%s leaves the embedded store", name)}}, f); !ok {
+			} else if ok, err := p.confirmStorePlan(storePlan{
+				Title: fmt.Sprintf("remove %s", name),
+				Steps: []string{fmt.Sprintf("%s leaves the embedded store", name)},
+			}, f); !ok {
 				return err
 			}
 			if err := removeNode(ctx, client, string(name)); err != nil {

@@ -87,7 +87,8 @@ func (p *upgradeCommand) command() *cobra.Command {
 	cmd.Flags().IntVar(&p.to, "to", 0, "upgrade PostgreSQL to this major `version`, such as 18")
 	cmd.Flags().BoolVar(&p.undo, "undo", false, "cancel a major upgrade of PostgreSQL if pg_upgrade has not finished yet, or an uncommitted upgrade of openGauss")
 	cmd.Flags().BoolVar(&p.commit, "commit", false, "complete an upgrade of openGauss, which can then no longer be undone")
-	cmd.Flags().BoolVar(&p.force, "force", false, "with --undo: return to the old version after the commit, if the primary was lost before any standby had the new one")
+	cmd.Flags().BoolVar(&p.force, "force", false,
+		"with --undo: return to the old version after the commit, if the primary was lost before any standby had the new one")
 	cmd.Flags().BoolVar(&p.status, "status", false, "show the latest upgrade that changes the system catalogs, and whether it can be undone")
 	p.order.add(cmd, 0)
 	return cmd
@@ -121,7 +122,12 @@ func (p *upgradeCommand) upgrade(ctx context.Context, client upgrade.Client, wha
 	}
 	switch {
 	case p.options.output == outputJSON:
-		return p.writeJSON(map[string]any{"name": todo.Name, "steps": stepTexts(todo), "notes": append([]string{}, todo.Notes...), "done": runs || len(todo.Steps) == 0})
+		return p.writeJSON(map[string]any{
+			"name":  todo.Name,
+			"steps": stepTexts(todo),
+			"notes": append([]string{}, todo.Notes...),
+			"done":  runs || len(todo.Steps) == 0,
+		})
 	case runs && (to != 0 || phaseAfterWait(ctx, client) != before):
 		return p.showUpgrade(ctx, client)
 	case runs:

@@ -124,7 +124,8 @@ func (p *verifyCommand) verify(ctx context.Context, o verify.Options, only []str
 	elapsed := time.Since(began)
 	result.Notes = append(result.Notes, submitVerdicts(ctx, o, result, known)...)
 	if status.Settings.Arbitration == ha.ArbitrationStorage {
-		result.Notes = append(result.Notes, "all members read the same files on the shared storage, so only "+o.Reader+" has read them; its server stops if it reads a damaged page")
+		result.Notes = append(result.Notes, "all members read the same files on the shared storage, so only "+
+			o.Reader+" has read them; its server stops if it reads a damaged page")
 	}
 	for _, f := range absent {
 		result.Findings, result.Members = append(result.Findings, f), append(result.Members, verify.Member{Name: f.Member})

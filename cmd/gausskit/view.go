@@ -197,7 +197,10 @@ func orNone(m ha.MemberID) string {
 
 // writeMembers prints one line per member.
 func (p *program) writeMembers(w io.Writer, s *ha.ClusterStatus) {
-	t := table{head: []string{"MEMBER", "ADDRESS", "ROLE", "STATE", "TL", "LSN", "LAG", "VERSION", "GAUSSKIT", "NOTES"}, spare: []string{"LSN", "GAUSSKIT", "TL", "VERSION"}}
+	t := table{
+		head:  []string{"MEMBER", "ADDRESS", "ROLE", "STATE", "TL", "LSN", "LAG", "VERSION", "GAUSSKIT", "NOTES"},
+		spare: []string{"LSN", "GAUSSKIT", "TL", "VERSION"},
+	}
 	for i := range s.Members {
 		m := &s.Members[i]
 		role, state := cell{text: m.Role.String()}, cell{text: m.Status.State.String()}

@@ -59,7 +59,8 @@ func (l *Library) Memory(s Sizing) (int64, error) {
 	case err != nil:
 		return 0, fmt.Errorf("dmsapi: memory: %w", err)
 	case a.Unknown:
-		return 0, fmt.Errorf("dmsapi: cannot compute the memory size: the struct layouts of %s, version %d, are unknown: %w", l.Path(), l.Version(), errors.ErrUnsupported)
+		return 0, fmt.Errorf("dmsapi: cannot compute the memory size: the struct layouts of %s, version %d, are unknown: %w",
+			l.Path(), l.Version(), errors.ErrUnsupported)
 	case a.Failed:
 		return 0, fmt.Errorf("dmsapi: memory: %w", dms.ParseError(dms.Code(a.Code), a.Text))
 	case a.Total > math.MaxInt64:

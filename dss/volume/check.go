@@ -221,7 +221,8 @@ func (c *checker) volumes() {
 			c.fault("", entry.corrupt(offCore+coreAttrs+int64(i)*attrSize, "core control: volume_attrs["+itoa(i)+"]", field, format, args...))
 		}
 		if def.state != VolumeInUse {
-			c.warn("", &NoticeError{entry.place(offVolumes+volsDefs+int64(i)*defSize, "volume control: defs["+itoa(i)+"]", "flag"), "is " + def.state.String() + ": the change was not finished"})
+			c.warn("", &NoticeError{entry.place(offVolumes+volsDefs+int64(i)*defSize, "volume control: defs["+itoa(i)+"]", "flag"),
+				"is " + def.state.String() + ": the change was not finished"})
 		}
 		if a.id != i {
 			bad("id", "is %d", a.id)

@@ -181,7 +181,13 @@ func (r *trial) startWriters(ctx context.Context, writing *sync.WaitGroup) error
 		if err != nil {
 			return err
 		}
-		w := &testbed.Writer{To: testbed.NewLoyalClient(cfg, table, ports, r.now), Ledger: r.ledger, Pace: 20 * time.Millisecond, Rest: 200 * time.Millisecond, Limit: 3 * time.Second}
+		w := &testbed.Writer{
+			To:     testbed.NewLoyalClient(cfg, table, ports, r.now),
+			Ledger: r.ledger,
+			Pace:   20 * time.Millisecond,
+			Rest:   200 * time.Millisecond,
+			Limit:  3 * time.Second,
+		}
 		writing.Go(func() { w.Write(ctx) })
 	}
 	return nil

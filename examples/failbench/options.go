@@ -40,9 +40,12 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	f.DurationVar(&o.ttl, "ttl", ha.DefaultTTL, "time to live of gausskit's leases, 1s to 60s; does not apply to Patroni")
 	f.DurationVar(&o.hold, "hold", 20*time.Second, "how long etcd stays down; also the minimum time that a manager stays down if no failover happens")
 	f.DurationVar(&o.idle, "idle", 0, "inject no faults, and measure the CPU use of an idle cluster for this long; 1s to 1h, Linux only")
-	f.BoolVar(&o.atOnce, "at-once", false, "fail over immediately after a server crash instead of restarting the server (Settings.RestartLimit); useful if servers start slowly")
-	f.StringVar(&faults, "faults", "", "comma-separated `faults` to inject; default "+strings.Join(names(defaultFaults()), ",")+"; also available: "+nothing.String())
-	f.StringVar(&modes, "modes", "", "comma-separated `modes` to measure; default "+strings.Join(names(defaultModes()), ",")+"; available: "+strings.Join(names(allModes()), ","))
+	f.BoolVar(&o.atOnce, "at-once", false,
+		"fail over immediately after a server crash instead of restarting the server (Settings.RestartLimit); useful if servers start slowly")
+	f.StringVar(&faults, "faults", "", "comma-separated `faults` to inject; default "+
+		strings.Join(names(defaultFaults()), ",")+"; also available: "+nothing.String())
+	f.StringVar(&modes, "modes", "", "comma-separated `modes` to measure; default "+
+		strings.Join(names(defaultModes()), ",")+"; available: "+strings.Join(names(allModes()), ","))
 	f.BoolVar(&withPatroni, "patroni", false, "also measure Patroni, if it is installed, in the modes patroni and patroni-fast")
 	f.BoolVar(&o.keep, "keep", false, "keep data and logs, and print their location")
 	f.BoolVar(&o.json, "json", false, "print JSON instead of tables, including each individual outage")

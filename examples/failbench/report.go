@@ -201,7 +201,8 @@ func (r *report) printGaps(w io.Writer) {
 		}
 		last = c.Fault
 		f := func(v float64) string { return fmt.Sprintf("%.3f", v) }
-		fmt.Fprintf(w, row, name, c.Mode, fmt.Sprint(c.N), f(c.Min), f(c.Median), f(c.P90), f(c.Max), fmt.Sprint(c.Taken), fmt.Sprint(c.Lost), fmt.Sprint(c.Two), fmt.Sprint(c.Stuck))
+		fmt.Fprintf(w, row, name, c.Mode, fmt.Sprint(c.N), f(c.Min), f(c.Median), f(c.P90),
+			f(c.Max), fmt.Sprint(c.Taken), fmt.Sprint(c.Lost), fmt.Sprint(c.Two), fmt.Sprint(c.Stuck))
 	}
 	r.printMedians(w)
 	fmt.Fprint(w, "\ntaken: another member was primary afterwards; lost: acknowledged rows that are missing;\n"+

@@ -122,7 +122,8 @@ func (r *result) print(w io.Writer) {
 			fmt.Fprintf(w, format, s.Event, gap(s.Gap), gap(s.Limit), fmt.Sprint(s.Acknowledged), fmt.Sprint(s.Lost), fmt.Sprint(s.Writable), fmt.Sprint(s.Acking))
 		}
 		fmt.Fprintf(w, format, "all", "", "", fmt.Sprint(r.Acknowledged), fmt.Sprint(r.Lost), fmt.Sprint(r.Writable), fmt.Sprint(r.Acking))
-		fmt.Fprintf(w, "\n\"at most\" is the bound that Config.Bound computes from the settings. The servers were asked %d times\nwhether they accept writes.\n", r.Asked)
+		fmt.Fprintf(w, "\n\"at most\" is the bound that Config.Bound computes from the settings. The servers were asked %d times\nwhether they accept writes.\n",
+			r.Asked)
 		if r.Mode == modeQuorum {
 			fmt.Fprint(w, "A former primary may be writable for a moment, but gets no confirmations: it acknowledges nothing.\n")
 		}

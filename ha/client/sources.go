@@ -38,7 +38,8 @@ func (s *copySources) add(source pgx.CopyFromSource, attempt int) {
 // check fails if an earlier attempt has read from the source.
 func (s copySources) check(source pgx.CopyFromSource, attempt int, table pgx.Identifier) error {
 	if id, ok := identify(source); ok && s[id] != 0 && s[id] < attempt {
-		return fmt.Errorf("client: cannot repeat the copy into %s: attempt %d has already read its source; create the source inside the transaction's function", table.Sanitize(), s[id])
+		return fmt.Errorf("client: cannot repeat the copy into %s: attempt %d has already read its source; create the source inside the transaction's function",
+			table.Sanitize(), s[id])
 	}
 	return nil
 }

@@ -85,7 +85,8 @@ func (t *tokens) lookUp(ctx context.Context, conn *pgx.Conn) (*tokenTable, error
 	// Callers can inspect the server's own error.
 	err = execReadWrite(ctx, conn, "INSERT INTO "+table.name+" (token, applied) SELECT 'none', true WHERE false")
 	if hasCode(err, codeNoPrivilege) {
-		return nil, fmt.Errorf("%w; as the table's owner, run GRANT SELECT, INSERT, UPDATE, DELETE ON %s TO %s, or give this role its own Options.Table", err, table.name, pgx.Identifier{role}.Sanitize())
+		return nil, fmt.Errorf("%w; as the table's owner, run GRANT SELECT, INSERT, UPDATE, DELETE ON %s TO %s, or give this role its own Options.Table",
+			err, table.name, pgx.Identifier{role}.Sanitize())
 	}
 	return &table, err
 }
@@ -93,7 +94,8 @@ func (t *tokens) lookUp(ctx context.Context, conn *pgx.Conn) (*tokenTable, error
 func (t *tokens) create(ctx context.Context, conn *pgx.Conn) error {
 	ctx, cancel := context.WithTimeout(ctx, t.wait)
 	defer cancel()
-	statement := "CREATE TABLE IF NOT EXISTS " + t.table.Sanitize() + " (token varchar(64) PRIMARY KEY, applied boolean NOT NULL, created timestamptz NOT NULL DEFAULT now())"
+	statement := "CREATE TABLE IF NOT EXISTS " + t.table.Sanitize() +
+		" (token varchar(64) PRIMARY KEY, applied boolean NOT NULL, created timestamptz NOT NULL DEFAULT now())"
 	err := execReadWrite(ctx, conn, statement)
 	if err != nil && !hasCode(err, codeUniqueViolation, codeDuplicateTable, codeDuplicateObject) { // another client may have created the table
 		return fmt.Errorf("client: cannot create the table for transaction tokens (%s): %w", statement, err)

@@ -163,7 +163,8 @@ func (c *conn) take(ctx context.Context, k kind, body []byte, since time.Time) e
 		// After reconnecting, the library sends its queued requests first and only then identifies
 		// itself. A queued request may already have timed out, and the library would mistake its
 		// response for that of a later request. Send no response, and let the requests time out.
-		c.agent.log.Info("ignoring a lock request that was issued before this connection was opened", zap.Uint32("operation", uint32(m.op)), zap.String("lock", m.name))
+		c.agent.log.Info("ignoring a lock request that was issued before this connection was opened",
+			zap.Uint32("operation", uint32(m.op)), zap.String("lock", m.name))
 		return nil
 	}
 	c.mu.Lock()

@@ -308,7 +308,8 @@ func checkAttach(d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 		return nil
 	}
 	if m.PublishedRev == 0 || m.PublishedRev > c.Revision || m.Promised > c.Reign.Term {
-		return fmt.Errorf("Q4: the standby reattaches in term %v while its vote may still count (vote %v, published at revision %v, records at %v)", c.Reign.Term, m.Promised, m.PublishedRev, c.Revision)
+		return fmt.Errorf("Q4: the standby reattaches in term %v while its vote may still count (vote %v, published at revision %v, records at %v)",
+			c.Reign.Term, m.Promised, m.PublishedRev, c.Revision)
 	}
 	return nil
 }

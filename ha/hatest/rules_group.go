@@ -74,7 +74,8 @@ func checkElected(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 	o := &in.View.Obs
 	op, _ := put(a, "/state/reign")
 	next := decode[ha.Reign](op)
-	if !observationIsCurrent(in, d) || !o.Writable || o.Group == nil || o.Group.Role != ha.GroupLeader || next.Elected != o.Group.Term || next.Holder != in.Self.Name {
+	if !observationIsCurrent(in, d) || !o.Writable || o.Group == nil ||
+		o.Group.Role != ha.GroupLeader || next.Elected != o.Group.Term || next.Holder != in.Self.Name {
 		return fmt.Errorf("reign: %s is not the group's leader in term %d: %+v", next.Holder, next.Elected, o.Group)
 	}
 	again := next.Elected == c.Reign.Elected && next.Holder == c.Reign.Holder && next.Term == c.Reign.Term

@@ -84,7 +84,8 @@ func checkNodes(a *ha.Action, c *ha.Cluster) error {
 func checkReplaced(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	o, me := &in.View.Obs, c.Member(in.Self.Name)
 	forced := me != nil && me.OrderRev != 0 && me.Order.Kind == ha.OrderReinit && me.Order.Force
-	if a.Kind != ha.ActRejoin || !a.Copy || o.Data != ha.DataPresent || o.Unserved || (c.MinorityRev != 0 && (c.Minority.Step < ha.MinorityDone || c.Minority.Turn == in.Self.Name)) || forced || me == nil {
+	if a.Kind != ha.ActRejoin || !a.Copy || o.Data != ha.DataPresent || o.Unserved ||
+		(c.MinorityRev != 0 && (c.Minority.Step < ha.MinorityDone || c.Minority.Turn == in.Self.Name)) || forced || me == nil {
 		return nil
 	}
 	mark := me.Status.Group.Held
@@ -104,7 +105,8 @@ func checkReplaced(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 		}
 	}
 	if 2*sum <= lead.Status.Group.Total {
-		return fmt.Errorf("G8: the data of %s is replaced, but the other members that follow the leader have only %d of %d votes", me.Name, sum, lead.Status.Group.Total)
+		return fmt.Errorf("G8: the data of %s is replaced, but the other members that follow the leader have only %d of %d votes",
+			me.Name, sum, lead.Status.Group.Total)
 	}
 	return nil
 }

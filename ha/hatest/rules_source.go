@@ -39,7 +39,8 @@ func checkSource(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	if d.From != d.To && (d.To == ha.StatePromoting || d.To == ha.StatePrimary) {
 		return fmt.Errorf("F1: %s is in state %v, which is not allowed in a standby cluster", in.Self.Name, d.To)
 	}
-	if o := &in.View.Obs; observationIsCurrent(in, d) && o.Writable && (d.To == ha.StateStandby || d.To == ha.StateElecting || d.To == ha.StateMainStandby || d.To == ha.StateRebuilding) &&
+	if o := &in.View.Obs; observationIsCurrent(in, d) && o.Writable &&
+		(d.To == ha.StateStandby || d.To == ha.StateElecting || d.To == ha.StateMainStandby || d.To == ha.StateRebuilding) &&
 		(c.Identity.SystemID == "" || o.SystemID == c.Identity.SystemID) {
 		return fmt.Errorf("F1: the server of %s accepts writes in a standby cluster and is not stopped", in.Self.Name)
 	}

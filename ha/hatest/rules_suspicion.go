@@ -65,7 +65,8 @@ func checkSuspicion(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 				return fmt.Errorf("N7: the standby suspects that %s has failed, although that server responded with a rejection only %v earlier", r.Holder, refused)
 			}
 			if told && silent < least {
-				return fmt.Errorf("N6: the standby suspects that %s has failed after %v without a response, although that server is restarting and should be given %v", r.Holder, silent, least)
+				return fmt.Errorf("N6: the standby suspects that %s has failed after %v without a response, although that server is restarting and should be given %v",
+					r.Holder, silent, least)
 			}
 		}
 	}

@@ -322,7 +322,8 @@ func (c *Cluster) watchFeeding() {
 // undisturbed reports whether no fault affects a member's manager or server.
 func (m *member) undisturbed() bool {
 	c := m.c
-	return m.up && m.alive && m.aside == nil && !m.quiet && !m.full && !m.refuses && !m.frozen && !m.db.hung && !m.copying && len(m.fates) == 0 && m.slowWatch == 0 && m.slowStore == 0 && m.slowIO <= 1 &&
+	return m.up && m.alive && m.aside == nil && !m.quiet && !m.full && !m.refuses && !m.frozen &&
+		!m.db.hung && !m.copying && len(m.fates) == 0 && m.slowWatch == 0 && m.slowStore == 0 && m.slowIO <= 1 &&
 		m.slowNet == 0 && !c.store.down && c.reaches(m.i, atStore) && c.reaches(atStore, m.i) && c.now-m.backAt > int64(2*time.Second)
 }
 
@@ -330,7 +331,8 @@ func (m *member) undisturbed() bool {
 // returns false while any fault affects the primary.
 func (m *member) hasFitParent(p *member) bool {
 	r := m.c.Records()
-	if !p.undisturbed() || p.machine.State != ha.StatePrimary || p.machine.ReignRev == 0 || m.c.judge.holder != string(p.name) || !r.Reign.Promoted || !m.meets(p) {
+	if !p.undisturbed() || p.machine.State != ha.StatePrimary || p.machine.ReignRev == 0 ||
+		m.c.judge.holder != string(p.name) || !r.Reign.Promoted || !m.meets(p) {
 		return false
 	}
 	if me := r.Member(m.name); me == nil || me.Down() || r.Paused() || r.RequestRev != 0 {

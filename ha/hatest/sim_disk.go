@@ -87,7 +87,8 @@ func (g *generator) fullDisks(seed uint64) {
 	g.add(at, "fill-disk %s on", d.pick("primary", "primary", "standby", d.member(g.o.Members)))
 	if d.oneIn(2) {
 		at += d.between(0, 3*time.Second)
-		g.add(at, "%s", d.pick("crash primary", "kill-server primary", "crash standby", "switchover", "failover", "close primary", "kill-node primary", "fill-disk primary on"))
+		g.add(at, "%s", d.pick("crash primary", "kill-server primary", "crash standby",
+			"switchover", "failover", "close primary", "kill-node primary", "fill-disk primary on"))
 	}
 	at = min(at+d.between(300*time.Millisecond, 12*time.Second), faultTime)
 	for _, end := range []string{"fill-disk all off", "restart all"} {

@@ -301,7 +301,8 @@ func (j *judge) touched(m *member, a *ha.Action) {
 		// may have expired.
 	case j.looking():
 		j.fail("S1: %s issues %q while another HA tool is in control", m.name, a.Kind)
-	case m.machine.Adopted != 0 && m.writable() && (a.Kind == ha.ActStart || a.Kind == ha.ActPromote || a.Kind == ha.ActRejoin || a.Kind == ha.ActFollow || a.Kind == ha.ActDetach):
+	case m.machine.Adopted != 0 && m.writable() &&
+		(a.Kind == ha.ActStart || a.Kind == ha.ActPromote || a.Kind == ha.ActRejoin || a.Kind == ha.ActFollow || a.Kind == ha.ActDetach):
 		j.fail("S4: %s issues %q while taking over its running server", m.name, a.Kind)
 	}
 }

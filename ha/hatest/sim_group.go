@@ -369,7 +369,8 @@ func (m *member) performGroup(a *ha.Action) (bool, error) {
 		if g.leader != 0 {
 			lead = c.members[g.leader-1]
 		}
-		if lead == nil || lead == m || lead.group.role != ha.GroupLeader || !lead.serves() || !c.reaches(m.i, lead.i) || !c.reaches(lead.i, m.i) || m.db.flushed < lead.db.flushed-2 {
+		if lead == nil || lead == m || lead.group.role != ha.GroupLeader || !lead.serves() ||
+			!c.reaches(m.i, lead.i) || !c.reaches(lead.i, m.i) || m.db.flushed < lead.db.flushed-2 {
 			return true, errNotElected
 		}
 		lead.groupEnd("hands over")

@@ -47,11 +47,13 @@ func (g *generator) groupTheme() {
 			at += g.between(0, 2500*time.Millisecond)
 		}
 		if g.oneIn(2) {
-			g.add(at, "%s", g.pick("crash primary", "kill-server primary", "kill-node primary", "freeze primary", "cut-off primary", "store down", "hang primary", "crash standby", "restart all", "kill-node all"))
+			g.add(at, "%s", g.pick("crash primary", "kill-server primary", "kill-node primary", "freeze primary",
+				"cut-off primary", "store down", "hang primary", "crash standby", "restart all", "kill-node all"))
 			at += g.between(100*time.Millisecond, 3*time.Second)
 		}
 		if g.oneIn(3) {
-			g.add(at, "fail %s %s %s %d", g.pick("all", "primary", g.member()), g.pick("run-mode", "run-mode", "rejoin", "minority", "start", "reign", "publish", "stop"),
+			g.add(at, "fail %s %s %s %d", g.pick("all", "primary", g.member()),
+				g.pick("run-mode", "run-mode", "rejoin", "minority", "start", "reign", "publish", "stop"),
 				Fate(1+g.below(int(numFates)-1)), g.below(2))
 		}
 		for _, back := range []string{"heal", "store up", "thaw all", "wake all", "restart " + g.member(), "restart all"} {
@@ -98,7 +100,8 @@ func (g *generator) groupNodes() {
 			g.add(at, "fail %s %s %s", d.pick("all", "primary", m), d.pick("regroup", "regroup", "nodes"), Fate(1+d.below(int(numFates)-1)))
 		}
 		if d.oneIn(3) {
-			g.add(at+d.between(0, time.Second), "%s", d.pick("crash primary", "kill-server primary", "kill-node primary", "cut-off primary", "switchover", "crash standby"))
+			g.add(at+d.between(0, time.Second), "%s",
+				d.pick("crash primary", "kill-server primary", "kill-node primary", "cut-off primary", "switchover", "crash standby"))
 		}
 		at += d.between(200*time.Millisecond, 4*time.Second)
 	}
@@ -188,7 +191,8 @@ func (g *generator) groupFault() {
 		g.add(at, "store down")
 		g.add(end, "store up")
 	case 6:
-		g.add(at, "%s", g.pick("delete-grant", "revoke primary", "pause 2s", "downtime standby 3s", "reinit standby", "reinit standby force", "restart-server standby force"))
+		g.add(at, "%s", g.pick("delete-grant", "revoke primary", "pause 2s", "downtime standby 3s",
+			"reinit standby", "reinit standby force", "restart-server standby force"))
 	case 7:
 		g.add(at, "switchover %s", g.pick("", "standby", g.member()))
 	case 8:

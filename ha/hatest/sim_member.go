@@ -184,12 +184,32 @@ func (m *member) boot() {
 	m.view = ha.View{}
 	m.flights = [8]flight{}
 	m.self = ha.Self{
-		Cluster: clusterName, Name: m.name, Address: m.address(), Instance: string(m.name) + "#" + strconv.Itoa(m.run),
-		Tags: m.c.opt.Tags[m.name], CanInit: true, CanSetSync: true, CanCheckpoint: true, CanAsk: true, CanElect: m.c.opt.Group, CanShare: m.c.opt.Storage,
-		HasHook: m.c.opt.hooked(), HasWatchdog: m.c.opt.Device || m.c.opt.DeviceRequired, NeedsWatchdog: m.c.opt.DeviceRequired, Defaults: m.c.opt.givenSettings(),
-		Shadow: m.c.opt.Shadow, CanSeek: true, Source: m.c.other.source(), CanFollow: m.c.opt.Source && m.c.opt.Storage, CanTake: m.c.opt.Untaken || mix(m.c.opt.Seed^0x7a4e)%2 == 0,
-		CanAskRefusal: m.asksRefusal(), CanCheck: m.c.opt.Seed%4 != 3, Note: m.note,
-		CanHalt: true, CanSave: !m.c.opt.NoSaved, Saved: m.saved,
+		Cluster:       clusterName,
+		Name:          m.name,
+		Address:       m.address(),
+		Instance:      string(m.name) + "#" + strconv.Itoa(m.run),
+		Tags:          m.c.opt.Tags[m.name],
+		CanInit:       true,
+		CanSetSync:    true,
+		CanCheckpoint: true,
+		CanAsk:        true,
+		CanElect:      m.c.opt.Group,
+		CanShare:      m.c.opt.Storage,
+		HasHook:       m.c.opt.hooked(),
+		HasWatchdog:   m.c.opt.Device || m.c.opt.DeviceRequired,
+		NeedsWatchdog: m.c.opt.DeviceRequired,
+		Defaults:      m.c.opt.givenSettings(),
+		Shadow:        m.c.opt.Shadow,
+		CanSeek:       true,
+		Source:        m.c.other.source(),
+		CanFollow:     m.c.opt.Source && m.c.opt.Storage,
+		CanTake:       m.c.opt.Untaken || mix(m.c.opt.Seed^0x7a4e)%2 == 0,
+		CanAskRefusal: m.asksRefusal(),
+		CanCheck:      m.c.opt.Seed%4 != 3,
+		Note:          m.note,
+		CanHalt:       true,
+		CanSave:       !m.c.opt.NoSaved,
+		Saved:         m.saved,
 	}
 	m.saving = m.saved
 	m.openGate()

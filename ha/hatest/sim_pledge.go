@@ -152,7 +152,9 @@ func (j *judge) runsOnPledges(m *member) bool {
 // unlisted reports whether a forced failover gave the leader lock to a member that the last primary
 // had not listed as a successor. The failover plan warns that the old primary may keep running.
 func (c *circumstances) unlisted(r *ha.Cluster) bool {
-	return c.force && c.list != nil && !slices.ContainsFunc(c.list.Successors, func(s ha.Successor) bool { return s.Member == r.Grant.Holder && s.Claim == r.Grant.Claim })
+	return c.force && c.list != nil && !slices.ContainsFunc(c.list.Successors, func(s ha.Successor) bool {
+		return s.Member == r.Grant.Holder && s.Claim == r.Grant.Claim
+	})
 }
 
 // strays reports whether a server is an earlier primary that may still be running after a forced
@@ -222,7 +224,8 @@ func (g *generator) failSafeTheme() {
 			case 6:
 				g.add(then, "remove %s force", g.member())
 			case 7:
-				g.add(then, "fail %s %s %s", g.pick("primary", "standby", "all"), g.pick("ask-for-pledges", "ask-for-pledges", "acquire", "load", "lease"), Fate(1+g.below(int(numFates)-1)))
+				g.add(then, "fail %s %s %s", g.pick("primary", "standby", "all"),
+					g.pick("ask-for-pledges", "ask-for-pledges", "acquire", "load", "lease"), Fate(1+g.below(int(numFates)-1)))
 			case 8:
 				g.add(then, "restart all") // late members join
 			}

@@ -169,7 +169,8 @@ func (m *member) connect() {
 			m.flicker = c.now + int64(reconnectAfter) + int64(time.Millisecond)
 		}
 	}
-	if c.now < m.reading || !m.mayReceive(up) || m.full || up.refuses || up.address() != db.upstream.Address || up.copying || db.systemID != up.db.systemID || !m.meets(up) || !db.beginsOf(up.db) {
+	if c.now < m.reading || !m.mayReceive(up) || m.full || up.refuses || up.address() != db.upstream.Address ||
+		up.copying || db.systemID != up.db.systemID || !m.meets(up) || !db.beginsOf(up.db) {
 		m.retry()
 		return
 	}

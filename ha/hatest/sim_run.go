@@ -38,8 +38,10 @@ type Report struct {
 func (r *Report) String() string {
 	var b strings.Builder
 	o := r.Options
-	fmt.Fprintf(&b, "seed %d: %d members (%d late), K %d, quorum %v, degrade %v, TTL %v, MaxLag %v, empty %v, claim %v, watchdog %v, drift %v, shadow %v\n", r.Seed,
-		o.Members, o.Late, o.Settings.Durability.K, o.Settings.Durability.Quorum, o.Settings.Durability.Degrade, o.Settings.TTL, o.Settings.MaxLag, o.Empty, !o.NoClaim, !o.NoWatchdog, o.ClockDrift, o.Shadow)
+	fmt.Fprintf(&b, "seed %d: %d members (%d late), K %d, quorum %v, degrade %v, TTL %v, MaxLag %v, empty %v, claim %v, watchdog %v, drift %v, shadow %v\n",
+		r.Seed,
+		o.Members, o.Late, o.Settings.Durability.K, o.Settings.Durability.Quorum, o.Settings.Durability.Degrade,
+		o.Settings.TTL, o.Settings.MaxLag, o.Empty, !o.NoClaim, !o.NoWatchdog, o.ClockDrift, o.Shadow)
 	b.WriteString(r.Schedule.String())
 	if len(r.Story) > 0 {
 		b.WriteString(StoryHeader + "\n" + strings.Join(r.Story, "\n") + "\n")

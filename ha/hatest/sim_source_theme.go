@@ -80,14 +80,16 @@ func (g *generator) sourceTheme() {
 			at += g.between(0, 2*time.Second)
 			g.add(at, "source promote")
 		case 8:
-			g.add(at, "%s", g.pick("switchover", "switchover", "promote-cluster", "pause 2s", "delete-grant", "store down", "reinit standby", "kill-server all", "crash all"))
+			g.add(at, "%s", g.pick("switchover", "switchover", "promote-cluster", "pause 2s",
+				"delete-grant", "store down", "reinit standby", "kill-server all", "crash all"))
 			g.add(at+g.between(500*time.Millisecond, 4*time.Second), "store up")
 		}
 		if g.oneIn(3) {
 			g.add(at+g.between(0, 300*time.Millisecond), "%s %s", g.pick("crash", "kill-node", "kill-server", "freeze"), g.pick("main", "primary", g.member()))
 		}
 		if g.oneIn(3) {
-			g.add(at, "fail %s %s %s %d", g.pick("all", "main", g.member()), g.pick("acquire", "release", "rejoin", "follow", "start", "seek-source", "publish", "stop", "promote"),
+			g.add(at, "fail %s %s %s %d", g.pick("all", "main", g.member()),
+				g.pick("acquire", "release", "rejoin", "follow", "start", "seek-source", "publish", "stop", "promote"),
 				Fate(1+g.below(int(numFates)-1)), g.below(2))
 		}
 		at += g.between(0, 4*time.Second)

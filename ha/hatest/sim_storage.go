@@ -378,7 +378,8 @@ func (m *member) handLock(a *ha.Action, how Fate, run int) {
 	if c.volume.primary != 0 {
 		p = c.members[c.volume.primary-1]
 	}
-	if p == nil || p == m || !m.serves() || !p.writable() || !m.together(p) || p.sharer.reforming || c.volume.stable&(1<<m.i) == 0 || !m.sharer.joined || m.stuck() {
+	if p == nil || p == m || !m.serves() || !p.writable() || !m.together(p) ||
+		p.sharer.reforming || c.volume.stable&(1<<m.i) == 0 || !m.sharer.joined || m.stuck() {
 		m.report(a, how, run, errNoReform)
 		return
 	}

@@ -65,7 +65,8 @@ func (j *judge) ruled(m *member) {
 // primary.
 func (j *judge) silenced(m *member, in *ha.Input, d *ha.Decision) {
 	o, s := &in.View.Obs, &m.sharer
-	if d.Trigger != ha.TriggerOutside || d.From == ha.StateStarting || d.From == ha.StateJoining || !m.serves() || (s.joined && j.c.now >= s.answers) || !o.Running || o.Storage.Fenced {
+	if d.Trigger != ha.TriggerOutside || d.From == ha.StateStarting || d.From == ha.StateJoining ||
+		!m.serves() || (s.joined && j.c.now >= s.answers) || !o.Running || o.Storage.Fenced {
 		return
 	}
 	if c := in.View.Cluster; c == nil || c.DMS.Of(m.name) == nil || (c.RequestRev != 0 && c.Request.Agreed) {

@@ -54,7 +54,8 @@ func (g *generator) storageTheme() {
 				"kill-server standby", "crash standby", "store down", "restart all", "close primary", "suspend standby", "kill-node all"))
 			at += g.between(10*time.Millisecond, g.o.Settings.TTL)
 		}
-		for _, back := range []string{"heal", "store up", "awake all", "thaw all", "wake all", "storage all on", "restart " + g.member(), "restart all", "slow-store all 0s"} {
+		for _, back := range []string{"heal", "store up", "awake all", "thaw all", "wake all",
+			"storage all on", "restart " + g.member(), "restart all", "slow-store all 0s"} {
 			if !g.oneIn(4) {
 				g.add(at+g.between(0, 3*time.Second), "%s", back)
 			}
@@ -87,7 +88,8 @@ func (g *generator) sites(seed uint64) {
 			g.add(at, "%s", d.pick("promote-cluster force", "promote-cluster unseen", "source seize", "follow-cluster force"))
 		}
 		if d.oneIn(2) { // inject a fault while the servers are stopping or starting
-			g.add(at+d.between(0, 2*time.Second), "%s %s", d.pick("crash", "kill-node", "kill-server", "suspend", "cut-off", "close", "freeze"), d.pick("main", "primary", "standby", "m1", "m2", "m3"))
+			g.add(at+d.between(0, 2*time.Second), "%s %s", d.pick("crash", "kill-node", "kill-server", "suspend", "cut-off", "close", "freeze"),
+				d.pick("main", "primary", "standby", "m1", "m2", "m3"))
 		}
 		if d.oneIn(4) {
 			g.add(at, "fail %s %s %s %d", d.pick("all", "main", "m1", "m2"), d.pick("start", "stop", "answer", "resources", "publish", "seek-source"),
@@ -131,7 +133,8 @@ func (g *generator) storageLoss(at *time.Duration) {
 	case 8:
 		g.add(*at, "switchover")
 		*at += g.between(0, 500*time.Millisecond)
-		g.add(*at, "%s", g.pick("suspend primary", "suspend standby", "crash primary", "cut-off all", "cut-off primary", "kill-node primary", "store down", "suspend m1", "suspend m2"))
+		g.add(*at, "%s", g.pick("suspend primary", "suspend standby", "crash primary", "cut-off all",
+			"cut-off primary", "kill-node primary", "store down", "suspend m1", "suspend m2"))
 	case 9:
 		g.add(*at, "store down")
 	}

@@ -306,7 +306,8 @@ func (g *generator) shadowTheme() {
 		case 2:
 			g.add(at, "slow-watch %s %v", g.pick("all", "primary", "standby"), g.between(50*time.Millisecond, 2*time.Second))
 		case 3:
-			g.add(at+g.between(0, 60*time.Millisecond), "%s", g.pick("cut primary store", "cut store primary", "kill-node primary", "freeze primary", "crash primary", "kill-server primary"))
+			g.add(at+g.between(0, 60*time.Millisecond), "%s",
+				g.pick("cut primary store", "cut store primary", "kill-node primary", "freeze primary", "crash primary", "kill-server primary"))
 		}
 		g.add(at, "take-over %s", g.pick("", "", "", g.member()))
 		at += g.between(0, 1500*time.Millisecond)

@@ -112,7 +112,8 @@ func (h *Handler) postPledge(w http.ResponseWriter, r *http.Request, c caller) (
 	}
 	if r.TLS == nil {
 		h.unsignedWarning.Do(func() {
-			h.log.Warn("another manager sent an unsigned fail-safe request without TLS, so it cannot verify the response; upgrade that manager", zap.String("from", r.RemoteAddr))
+			h.log.Warn("another manager sent an unsigned fail-safe request without TLS, so it cannot verify the response; upgrade that manager",
+				zap.String("from", r.RemoteAddr))
 		})
 	}
 	return h.pledge(r.Context(), q)

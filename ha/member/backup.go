@@ -101,7 +101,8 @@ func (k *checker) restore() {
 	// An empty value, as from a template with an unset variable, must not silently change the result.
 	empty := k.c.origin.has("setup.restore") && reflect.ValueOf(r).IsZero()
 	k.add(empty && !k.c.hasRepository(), "setup.restore.run", missing)
-	k.add(!k.c.restores() && k.c.origin.has("setup.restore") && k.c.hasRepository(), "setup.restore", "want a time, or cluster to restore that cluster's archive to its end")
+	k.add(!k.c.restores() && k.c.origin.has("setup.restore") && k.c.hasRepository(),
+		"setup.restore", "want a time, or cluster to restore that cluster's archive to its end")
 	for key, value := range map[string]string{"setup.restore.time": k.c.Setup.Restore.Time, "setup.restore.name": r.Name} {
 		k.add(k.c.origin.has(key) && value == "", key, "is empty; set a target or remove the key")
 	}

@@ -99,7 +99,8 @@ func (m *Member) watchUnarchived() {
 	for before := ""; ; {
 		status, _ := m.node.Cluster()
 		last := status.Backups.Last
-		text := cmp.Or(m.Config().discardWarning(last), gapWarning(filepath.Join(dir, restore.BacklogDir), last), inheritedGapWarning(filepath.Join(dir, restore.GapDir), last))
+		text := cmp.Or(m.Config().discardWarning(last), gapWarning(filepath.Join(dir, restore.BacklogDir), last),
+			inheritedGapWarning(filepath.Join(dir, restore.GapDir), last))
 		if text == "" || before != "" { // a working archive takes the files within one interval
 			m.node.Warn(ha.AlarmArchiveFailing, text)
 		}

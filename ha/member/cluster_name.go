@@ -49,7 +49,8 @@ func (m *Member) checkClusterName(ctx context.Context, store dcs.Store) error {
 	if (err == nil && old.Identity.SystemID == "") || c.Store.Embedded != nil {
 		step = fmt.Sprintf("delete %s on every host, and move any embedded store's directory away", c.recordsFile())
 	}
-	return c.origin.problem("cluster", "the data directory belongs to cluster %q, not %q; correct the name. To rename the cluster, stop all of its managers, and then %s", former, c.Cluster, step)
+	return c.origin.problem("cluster",
+		"the data directory belongs to cluster %q, not %q; correct the name. To rename the cluster, stop all of its managers, and then %s", former, c.Cluster, step)
 }
 
 // clusterNameWarnings reports what checkClusterName may refuse, as far as the files on this host show it.
@@ -58,7 +59,8 @@ func (c *Config) clusterNameWarnings() []*Problem {
 	if former == c.Cluster || len(saved.Members) < 2 {
 		return nil
 	}
-	return []*Problem{c.origin.problem("cluster", "this member last ran in cluster %q, not %q; check the name. The manager refuses to create a second cluster from the same data", former, c.Cluster)}
+	return []*Problem{c.origin.problem("cluster",
+		"this member last ran in cluster %q, not %q; check the name. The manager refuses to create a second cluster from the same data", former, c.Cluster)}
 }
 
 func (c *Config) recordsFile() string { return filepath.Join(c.runDir(), engine.RecordsName) }

@@ -45,7 +45,8 @@ func (d DSN) String() string {
 		host, port := splitAddress(address)
 		hosts, ports = append(hosts, host), append(ports, strconv.Itoa(port))
 	}
-	for _, pair := range append([][2]string{{"host", strings.Join(hosts, ",")}, {"port", strings.Join(ports, ",")}, {"dbname", d.Database}, {"user", d.User}}, d.options()...) {
+	for _, pair := range append([][2]string{{"host", strings.Join(hosts, ",")}, {"port", strings.Join(ports, ",")}, {"dbname", d.Database}, {"user", d.User}},
+		d.options()...) {
 		if strings.ContainsAny(pair[1], " \t\n\v\f\r'\\") {
 			pair[1] = "'" + strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(pair[1]) + "'"
 		}
@@ -146,7 +147,13 @@ func (c *Config) localServer(ctx context.Context) (s localServer, err error) {
 		s.bin, s.env = filepath.Join(in.Home, "bin"), []string{"GAUSSHOME=" + in.Home, "LD_LIBRARY_PATH=" + filepath.Join(in.Home, "lib")}
 	} else {
 		env, _ := readEnv[postgres.Secret](c) // a client may be unable to read the secrets, and does not need them
-		s.bin, err = postgres.BinDirFor(ctx, postgres.Config{Env: env, OSUser: c.Server.OSUser, DataDir: c.DataDir, BinDir: c.Server.Programs, UpgradeBinDir: c.Server.UpgradePrograms})
+		s.bin, err = postgres.BinDirFor(ctx, postgres.Config{
+			Env:           env,
+			OSUser:        c.Server.OSUser,
+			DataDir:       c.DataDir,
+			BinDir:        c.Server.Programs,
+			UpgradeBinDir: c.Server.UpgradePrograms,
+		})
 	}
 	if err != nil {
 		return s, c.origin.problem("server.programs", "%v", err)

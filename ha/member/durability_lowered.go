@@ -154,8 +154,9 @@ func (w *durabilityWatch) check(ctx context.Context) bool {
 	if former != inFile {
 		w.file.write(former)
 	}
-	w.node.Warn(alarmDurabilityLowered, fmt.Sprintf("the cluster was created again or restored with durability.k %d instead of %d, so a failover can lose more writes; "+
-		"run gausskit edit-config --set durability.k=%[2]d --set durability.quorum=%t, or delete %s to accept this",
-		now.Settings.Durability.K, former.K, former.Quorum, w.file.path))
+	w.node.Warn(alarmDurabilityLowered,
+		fmt.Sprintf("the cluster was created again or restored with durability.k %d instead of %d, so a failover can lose more writes; "+
+			"run gausskit edit-config --set durability.k=%[2]d --set durability.quorum=%t, or delete %s to accept this",
+			now.Settings.Durability.K, former.K, former.Quorum, w.file.path))
 	return false
 }

@@ -130,10 +130,28 @@ func (c *Config) postgres() postgres.Config {
 	host, port := splitAddress(c.Address)
 	s := &c.Server
 	return postgres.Config{
-		Member: c.Name, DataDir: c.DataDir, Host: host, Port: port, Listen: s.Listen, RunDir: s.RunDir, BinDir: s.Programs, UpgradeBinDir: s.UpgradePrograms, OSUser: s.OSUser, Superuser: s.Superuser,
-		Replication: postgres.Replication{User: c.Replication.User, Networks: c.Replication.Networks, Params: c.replicationParams(), ClientCert: c.Replication.ClientCert},
-		Parameters:  s.Parameters, Access: s.Access, InitOptions: c.Setup.InitOptions, CopyInPlace: s.CopyInPlace,
-		SavedWAL: ha.WALSaving(s.SavedWAL), PrewarmRate: s.PrewarmRate,
+		Member:        c.Name,
+		DataDir:       c.DataDir,
+		Host:          host,
+		Port:          port,
+		Listen:        s.Listen,
+		RunDir:        s.RunDir,
+		BinDir:        s.Programs,
+		UpgradeBinDir: s.UpgradePrograms,
+		OSUser:        s.OSUser,
+		Superuser:     s.Superuser,
+		Replication: postgres.Replication{
+			User:       c.Replication.User,
+			Networks:   c.Replication.Networks,
+			Params:     c.replicationParams(),
+			ClientCert: c.Replication.ClientCert,
+		},
+		Parameters:  s.Parameters,
+		Access:      s.Access,
+		InitOptions: c.Setup.InitOptions,
+		CopyInPlace: s.CopyInPlace,
+		SavedWAL:    ha.WALSaving(s.SavedWAL),
+		PrewarmRate: s.PrewarmRate,
 	}
 }
 
@@ -141,9 +159,21 @@ func (c *Config) opengauss() opengauss.Config {
 	host, port := splitAddress(c.Address)
 	s := &c.Server
 	cfg := opengauss.Config{
-		Member: c.Name, DataDir: c.DataDir, Host: host, Port: port, Listen: s.Listen, RunDir: s.RunDir, Home: s.Programs, UpgradeHome: s.UpgradePrograms, OSUser: s.OSUser,
-		User: c.Replication.User, Parameters: s.Parameters, Access: s.Access, InitOptions: c.Setup.InitOptions,
-		DCF: c.Settings.Arbitration == ha.ArbitrationDCF, SavedWAL: ha.WALSaving(s.SavedWAL),
+		Member:      c.Name,
+		DataDir:     c.DataDir,
+		Host:        host,
+		Port:        port,
+		Listen:      s.Listen,
+		RunDir:      s.RunDir,
+		Home:        s.Programs,
+		UpgradeHome: s.UpgradePrograms,
+		OSUser:      s.OSUser,
+		User:        c.Replication.User,
+		Parameters:  s.Parameters,
+		Access:      s.Access,
+		InitOptions: c.Setup.InitOptions,
+		DCF:         c.Settings.Arbitration == ha.ArbitrationDCF,
+		SavedWAL:    ha.WALSaving(s.SavedWAL),
 	}
 	if c.TLS.required() {
 		cfg.RootCert = c.trustedFile()

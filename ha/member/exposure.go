@@ -74,7 +74,8 @@ func (k *checker) exposedStore() {
 	if s.Embedded != nil && len(s.Embedded.Peers) > 1 {
 		secret, _ := k.c.storeSecret(s, "store")
 		k.add(sameSecret(secret, k.c.Replication.Password), "store.embedded.secret", "the replication password also gives full access to the store")
-		k.add(!s.Embedded.AcceptedSecret.IsZero(), "store.embedded.acceptedSecret", "a second secret gives full access to the store; remove the key once all hosts use the new one")
+		k.add(!s.Embedded.AcceptedSecret.IsZero(), "store.embedded.acceptedSecret",
+			"a second secret gives full access to the store; remove the key once all hosts use the new one")
 	}
 }
 

@@ -109,7 +109,8 @@ func (c *Config) planHandBack(cluster *ha.Cluster, confirmations dcs.Snapshot, m
 }
 
 func (c *Config) handBackSteps(last bool) []string {
-	steps := []string{fmt.Sprintf("the manager of %s gives up control of its server, which keeps running; from then on the manager only answers health checks", c.Name)}
+	steps := []string{fmt.Sprintf("the manager of %s gives up control of its server, which keeps running; from then on the manager only answers health checks",
+		c.Name)}
 	switch {
 	case c.Engine != PostgreSQL:
 		steps = append(steps, "postgresql.conf gets its earlier replication settings again, and lists the other members as synchronous standbys if replication is synchronous")

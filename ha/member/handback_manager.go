@@ -60,7 +60,8 @@ func (h handBack) run(ctx context.Context) {
 		if words, marked, _ := h.config().readHandBackMarker(); marked { // the engine reports an unreadable run directory
 			err := h.giveUpServer(ctx, engine, words)
 			if err == nil {
-				h.log.Warn("the server was handed back; this manager only answers health checks while the marker file exists", zap.String("marker", h.config().handBackMarker()))
+				h.log.Warn("the server was handed back; this manager only answers health checks while the marker file exists",
+					zap.String("marker", h.config().handBackMarker()))
 				return
 			}
 			if err.Error() != logged && ctx.Err() == nil {

@@ -219,7 +219,8 @@ func (o *InitOptions) text(peers []control.Peer, self control.Peer, secrets *sec
 	add(len(o.Etcd) == 0 && o.TLS, "  embedded:\n    peers: [%s]\n    secret: %s", scalars(o.Members...), secret(storeSecretName))
 	add(len(o.Etcd) > 0, "  endpoints: [%s]", scalars(o.Etcd...))
 	add(o.Prefix != "", "  prefix: %s", scalars(o.Prefix))
-	add(o.TLS, "tls:    # the member issues and renews its certificate\n  authority: %s\n  ca: %s", scalars(secrets.file(authorityName)), scalars(secrets.caFile()))
+	add(o.TLS, "tls:    # the member issues and renews its certificate\n  authority: %s\n  ca: %s",
+		scalars(secrets.file(authorityName)), scalars(secrets.caFile()))
 	add(true, "replication:\n  password: %s", secret("replication-password"))
 	add(!gauss, "  networks: [samehost, samenet]    # add the subnets of any members outside this host's subnets")
 	add(gauss, "  peers: [%s]", strings.Join(others, ", "))

@@ -98,7 +98,8 @@ func (d *secretsDir) create(path string, generate func() (string, error)) error 
 func (d *secretsDir) provideTLS(c *Config) error {
 	path := d.file(authorityName)
 	public, publicErr := readPEM(d.caFile())
-	foreign := fmt.Errorf("%s belongs to an authority that is not in %s; copy that file from another member, or delete the certificate to start over", d.caFile(), path)
+	foreign := fmt.Errorf("%s belongs to an authority that is not in %s; copy that file from another member, or delete the certificate to start over",
+		d.caFile(), path)
 	err := d.provide(path, func() (string, error) {
 		if publicErr == nil {
 			return "", foreign

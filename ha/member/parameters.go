@@ -156,7 +156,8 @@ func (c *Config) hiddenByFile(rules []string) (found []string) {
 func (k *checker) contradictions() {
 	host, _ := splitAddress(k.c.Address)
 	addr, err := netip.ParseAddr(host)
-	k.add(err == nil && addr.IsUnspecified(), "address", "other members cannot connect to %s; use this host's address, and set server.listen to listen on all addresses", host)
+	k.add(err == nil && addr.IsUnspecified(), "address",
+		"other members cannot connect to %s; use this host's address, and set server.listen to listen on all addresses", host)
 	if p := tlsObstacle(context.Background(), k.c); p != nil {
 		k.list = append(k.list, p)
 	}

@@ -78,7 +78,8 @@ func hook(current func() *Config) ha.Hook {
 		if len(p.Run) == 0 {
 			return nil
 		}
-		return p.run(ctx, DefaultHookLimit, nil, c.about("GAUSSKIT_PHASE="+info.Phase.String(), fmt.Sprintf("GAUSSKIT_TERM=%d", info.Term), "GAUSSKIT_TO="+string(info.To))...)
+		return p.run(ctx, DefaultHookLimit, nil,
+			c.about("GAUSSKIT_PHASE="+info.Phase.String(), fmt.Sprintf("GAUSSKIT_TERM=%d", info.Term), "GAUSSKIT_TO="+string(info.To))...)
 	}
 }
 
@@ -146,7 +147,8 @@ func (t *notifier) work(idle chan struct{}) {
 		if role == before || len(c.Hooks.Changed.Run) == 0 { // the role is tracked even without a hook, in case a reload adds one
 			continue
 		}
-		err := c.Hooks.Changed.run(context.Background(), DefaultChangedLimit, nil, c.about("GAUSSKIT_ROLE="+role, "GAUSSKIT_FORMER_ROLE="+before, fmt.Sprintf("GAUSSKIT_TERM=%d", next.Term))...)
+		err := c.Hooks.Changed.run(context.Background(), DefaultChangedLimit, nil,
+			c.about("GAUSSKIT_ROLE="+role, "GAUSSKIT_FORMER_ROLE="+before, fmt.Sprintf("GAUSSKIT_TERM=%d", next.Term))...)
 		if err != nil {
 			t.log.Warn("hooks.changed failed", zap.Error(err))
 		}

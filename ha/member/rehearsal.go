@@ -59,7 +59,8 @@ func (r rehearsals) once(peers []ha.Upstream) ha.Warnings {
 		return found
 	case <-time.After(rehearsalTimeout):
 	}
-	r.warn(readiness.RejoinBlocked, "the check of this member's directories, programs and processes hangs; look for an unresponsive disk or network mount on its host")
+	r.warn(readiness.RejoinBlocked,
+		"the check of this member's directories, programs and processes hangs; look for an unresponsive disk or network mount on its host")
 	defer r.warn(readiness.RejoinBlocked, "")
 	return <-done
 }

@@ -114,7 +114,8 @@ func (m *Member) protectWALVolume(c *Config) {
 	account, _ := c.account() // the engine has already found it
 	count, err := c.localSetup().DiscardWAL(volume, account.Owner)
 	if count > 0 {
-		m.log.Error("discarded WAL that was not archived, because it was about to fill the volume; the time until the next backup cannot be restored", zap.Int("segments", count), zap.Error(err))
+		m.log.Error("discarded WAL that was not archived, because it was about to fill the volume; the time until the next backup cannot be restored",
+			zap.Int("segments", count), zap.Error(err))
 		_, err = c.localQuery(m.life, "CHECKPOINT") // it continues after a timeout
 	}
 	if err != nil && m.life.Err() == nil {

@@ -107,7 +107,8 @@ func (k *checker) backupRepository() {
 		k.add(restore.IsArchiveSetting(strings.ToLower(name)) && value != "on", serverParameter+name, replaced)
 	}
 	k.add(c.Settings.Arbitration != ha.ArbitrationGrant, repositoryKey, "is not supported with settings.arbitration %v; use backup.run", c.Settings.Arbitration)
-	k.add(c.Engine == OpenGauss && strings.ContainsAny(c.runDir(), " \t"), "server.runDir", "must not contain a space with backupRepository, because openGauss splits archive_command there")
+	k.add(c.Engine == OpenGauss && strings.ContainsAny(c.runDir(), " \t"), "server.runDir",
+		"must not contain a space with backupRepository, because openGauss splits archive_command there")
 }
 
 func (k *checker) repository(key string, r Repository) {
@@ -122,12 +123,14 @@ func (k *checker) repository(key string, r Repository) {
 		home := at.Below(k.c.Cluster).Path
 		k.add(engine.Within(k.c.DataDir, home) || engine.Within(k.c.runDir(), home), key+".location", "%s must be outside dataDir and server.runDir", home)
 	case k.c.Engine == OpenGauss:
-		k.add(true, key+".location", "S3 is not supported with openGauss, whose gs_probackup cannot archive WAL or expire backups there; use a directory that all hosts share")
+		k.add(true, key+".location",
+			"S3 is not supported with openGauss, whose gs_probackup cannot archive WAL or expire backups there; use a directory that all hosts share")
 	default:
 		_, _, err := backuprepo.ParseEndpoint(r.S3.Endpoint)
 		given := r.S3.Endpoint != "" || k.c.origin.has(key+".s3.endpoint") // an unset variable of a template must not select AWS
 		k.add(given && err != nil, key+".s3.endpoint", "%v", err)
-		k.add(strings.Trim(strings.ToLower(r.S3.Region), "abcdefghijklmnopqrstuvwxyz0123456789-_") != "", key+".s3.region", "%q: want a name such as eu-central-1", r.S3.Region)
+		k.add(strings.Trim(strings.ToLower(r.S3.Region), "abcdefghijklmnopqrstuvwxyz0123456789-_") != "",
+			key+".s3.region", "%q: want a name such as eu-central-1", r.S3.Region)
 		k.add(r.S3.AccessKey.IsZero(), key+".s3.accessKey", missing)
 		k.add(r.S3.SecretKey.IsZero(), key+".s3.secretKey", missing)
 		k.add(r.S3.CA != "" && !filepath.IsAbs(r.S3.CA), key+".s3.ca", "%q: want an absolute path", r.S3.CA)

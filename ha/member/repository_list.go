@@ -49,7 +49,8 @@ func (c *Config) ListBackups(ctx context.Context) (BackupList, error) {
 	if c.restoresFromRepository() && (own == "" || !c.hasRepository()) {
 		open = c.sourceRepository
 	} else if !c.hasRepository() {
-		return BackupList{}, c.origin.problem(repositoryKey, "missing: set it as shown in docs/operate/backup.md; the backups of backup.run are listed by their own tool")
+		return BackupList{}, c.origin.problem(repositoryKey,
+			"missing: set it as shown in docs/operate/backup.md; the backups of backup.run are listed by their own tool")
 	}
 	s, err := open(ctx)
 	if err != nil {

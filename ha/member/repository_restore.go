@@ -113,7 +113,8 @@ func (m *Member) inheritValues(ctx context.Context, store dcs.Store) error {
 	}
 	values, omitted := inheritable(origin, c.Server.AllowFromCluster)
 	if len(omitted) > 0 {
-		m.log.Warn("the restored cluster omits these parameters and authentication methods of its source, because server.allowFromCluster lacks them", zap.Strings("names", omitted))
+		m.log.Warn("the restored cluster omits these parameters and authentication methods of its source, because server.allowFromCluster lacks them",
+			zap.Strings("names", omitted))
 	}
 	if err := values.Validate(); err != nil { // the data matters more
 		m.log.Warn("ignoring the invalid parameters and rules in the restored backup", zap.Error(err))

@@ -18,5 +18,6 @@ func (c *Config) runDirWarnings() []*Problem {
 	if dir := strings.TrimPrefix(filepath.Clean(c.Server.RunDir), "/var"); !strings.HasPrefix(dir+"/", "/run/") {
 		return nil
 	}
-	return []*Problem{c.origin.problem("server.runDir", "a reboot empties %s, so this member would lose its saved state, such as its copy of the cluster's records; use a directory on a disk", c.Server.RunDir)}
+	return []*Problem{c.origin.problem("server.runDir",
+		"a reboot empties %s, so this member would lose its saved state, such as its copy of the cluster's records; use a directory on a disk", c.Server.RunDir)}
 }

@@ -148,7 +148,8 @@ func (s *site) takes(c *Config) bool {
 func (h *HTTP) address() string { return cmp.Or(h.Listen, DefaultHTTP) }
 
 // handler builds the HTTP handler and its TLS configuration.
-func (c *Config) handler(node *ha.Node, partner *sites, disks *diskspace.Monitor, store control.Process, log *zap.Logger) (*httpapi.Handler, *tls.Config, error) {
+func (c *Config) handler(node *ha.Node, partner *sites, disks *diskspace.Monitor,
+	store control.Process, log *zap.Logger) (*httpapi.Handler, *tls.Config, error) {
 	secure, err := c.servedHTTP().TLSConfig()
 	if err != nil {
 		return nil, nil, c.origin.problem("http", "%v", err)
@@ -218,7 +219,15 @@ func (d *listener) close() {
 
 // HTTPConfig converts a configuration to an [httpapi.Config].
 func HTTPConfig(c *Config, node *ha.Node, log *zap.Logger) (httpapi.Config, error) {
-	cfg := httpapi.Config{Node: node, Page: page.Handler(), Metrics: metrics.Handler(node), OpenRead: c.HTTP.OpenRead, Hosts: c.HTTP.Hosts, Tags: c.HTTP.tags(), Logger: log}
+	cfg := httpapi.Config{
+		Node:     node,
+		Page:     page.Handler(),
+		Metrics:  metrics.Handler(node),
+		OpenRead: c.HTTP.OpenRead,
+		Hosts:    c.HTTP.Hosts,
+		Tags:     c.HTTP.tags(),
+		Logger:   log,
+	}
 	var errs []error
 	for i, client := range c.HTTP.Clients {
 		token, err := client.Token.Read()

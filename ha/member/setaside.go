@@ -89,7 +89,8 @@ func (c *Config) checkDurabilityIsKept(ctx context.Context) error {
 		return nil
 	}
 	return fmt.Errorf("cannot set aside member %s: a new cluster takes its settings from the member files, and this file has durability.k %d, so a failover could lose more writes than now. "+
-		"Add settings: {durability: {k: %d, quorum: %t}} to every member file; gausskit edit-config can lower it afterwards", c.Name, c.Settings.Durability.K, had.K, had.Quorum)
+		"Add settings: {durability: {k: %d, quorum: %t}} to every member file; gausskit edit-config can lower it afterwards",
+		c.Name, c.Settings.Durability.K, had.K, had.Quorum)
 }
 
 // restoreIDInUse returns the restore ID of the member's database if its archive or its backups are named after it.
@@ -115,7 +116,8 @@ func describeSetAside(p *setaside.Plan, id restore.ID) SetAsidePlan {
 	}
 	archive := archiveRisk(p)
 	risk(archive != "", archive)
-	risk(p.Backlog != "", "this member has WAL from its time as primary that it has not archived; copy the files in "+p.Backlog+" to the archive before the restore")
+	risk(p.Backlog != "", "this member has WAL from its time as primary that it has not archived; copy the files in "+
+		p.Backlog+" to the archive before the restore")
 	risk(p.Database.Held, "the rejoin of this member is held, so it may have commits that no backup has; export them before you delete its files")
 	risk(p.Undoes != "" && id != "", "the member file names the archive or the backups of the restored database ("+string(id)+"); "+
 		"change it back before you start the member, or a restore of the old database's backups will lack all later commits")

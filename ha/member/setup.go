@@ -51,7 +51,8 @@ func setUp(ctx context.Context, c *Config, connString string) error {
 		}
 	}
 	if p := &c.Setup.Program; len(p.Run) > 0 {
-		return p.run(ctx, DefaultSetupLimit, nil, c.about("PGHOST="+server.Host, "PGPORT="+strconv.Itoa(int(server.Port)), "PGUSER="+server.User, "PGDATABASE="+server.Database)...)
+		return p.run(ctx, DefaultSetupLimit, nil,
+			c.about("PGHOST="+server.Host, "PGPORT="+strconv.Itoa(int(server.Port)), "PGUSER="+server.User, "PGDATABASE="+server.Database)...)
 	}
 	return nil
 }

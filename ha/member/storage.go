@@ -39,7 +39,8 @@ func (k *checker) storage() {
 	home := c.Storage.DSSHome
 	k.add(home == "", "storage.dssHome", missing)
 	k.add(home != "" && !filepath.IsAbs(home), "storage.dssHome", "%q: want an absolute path", home)
-	for _, key := range append(setupKeys(), "server.parameters", "server.access", "server.listen", "server.savedWal", "replication.peers", "replication.otherCluster") {
+	for _, key := range append(setupKeys(), "server.parameters", "server.access",
+		"server.listen", "server.savedWal", "replication.peers", "replication.otherCluster") {
 		k.add(slices.Contains(given, key), key, "%v", errSharedFiles)
 	}
 }

@@ -102,9 +102,11 @@ func (k *checker) clusterTLS() {
 	k.add(t.enabled() && t.CA == t.Authority, "tls.ca", "must not be the file with the authority's key, because clients get a copy of it")
 	k.add(t.Lifetime != 0 && t.lifetime() < time.Minute, "tls.lifetime", "%v: want at least 1m", t.Lifetime)
 	for i, name := range t.Names {
-		k.add(net.ParseIP(name) == nil && !certificateName.MatchString(name), fmt.Sprintf("tls.names[%d]", i), "%q: want a host name or an IP address, without a port", name)
+		k.add(net.ParseIP(name) == nil && !certificateName.MatchString(name),
+			fmt.Sprintf("tls.names[%d]", i), "%q: want a host name or an IP address, without a port", name)
 	}
-	k.add(c.Settings.Arbitration != ha.ArbitrationGrant, "tls", "is not supported with settings.arbitration %v, which has its own connections and certificates", c.Settings.Arbitration)
+	k.add(c.Settings.Arbitration != ha.ArbitrationGrant, "tls",
+		"is not supported with settings.arbitration %v, which has its own connections and certificates", c.Settings.Arbitration)
 	for name := range c.withTLSParameters(nil) {
 		_, given := c.Server.Parameters[name]
 		k.add(given, serverParameter+name, "cannot be combined with tls, which sets it; remove one of them")

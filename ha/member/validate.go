@@ -147,7 +147,8 @@ func (k *checker) store(s *Store, key string) {
 		k.take(cfg.Validate(), map[string]string{"Endpoints": key + ".endpoints", "User": key + ".user", "Prefix": key + ".prefix"})
 	}
 	k.add((s.TLS.Cert == "") != (s.TLS.Key == ""), key+".tls", "want cert and key, or neither")
-	k.add(s.TLS != (TLS{}) && slices.ContainsFunc(s.Endpoints, func(e string) bool { return strings.HasPrefix(e, "http://") }), key+".endpoints", "http does not use %s.tls: want https", key)
+	k.add(s.TLS != (TLS{}) && slices.ContainsFunc(s.Endpoints, func(e string) bool { return strings.HasPrefix(e, "http://") }),
+		key+".endpoints", "http does not use %s.tls: want https", key)
 }
 
 // partner checks that the partner is another cluster, and checks its store if it has one.
@@ -211,10 +212,12 @@ func (k *checker) engine() {
 			k.add(is, key, "has no effect with openGauss")
 		}
 		for i, d := range c.Setup.Databases {
-			k.add(!gaussName(d.Name, "_$"), fmt.Sprintf("setup.databases[%d].name", i), "%q: openGauss allows only letters, digits, _ and $, and a name cannot start with a digit or $", d.Name)
+			k.add(!gaussName(d.Name, "_$"), fmt.Sprintf("setup.databases[%d].name", i),
+				"%q: openGauss allows only letters, digits, _ and $, and a name cannot start with a digit or $", d.Name)
 		}
 		for i, r := range c.Setup.Roles {
-			k.add(!gaussName(r.Name, "_$#"), fmt.Sprintf("setup.roles[%d].name", i), "%q: openGauss allows only letters, digits, _, $ and #, and a name cannot start with a digit or $", r.Name)
+			k.add(!gaussName(r.Name, "_$#"), fmt.Sprintf("setup.roles[%d].name", i),
+				"%q: openGauss allows only letters, digits, _, $ and #, and a name cannot start with a digit or $", r.Name)
 			for j, o := range r.Options {
 				k.add(strings.HasSuffix(strings.ToLower(o), "bypassrls"), fmt.Sprintf("setup.roles[%d].options[%d]", i, j), "%q: openGauss does not support this option", o)
 			}
@@ -266,7 +269,8 @@ func (k *checker) setup() {
 		name(key+".name", r.Name)
 		k.add(seen[r.Name], key+".name", "%q: duplicate name", r.Name)
 		seen[r.Name] = true
-		k.add(k.c.Setup.Reconcile && r.Name == cmp.Or(k.c.Replication.User, "gausskit"), key+".name", "%q is the replication user, which the members maintain themselves", r.Name)
+		k.add(k.c.Setup.Reconcile && r.Name == cmp.Or(k.c.Replication.User, "gausskit"),
+			key+".name", "%q is the replication user, which the members maintain themselves", r.Name)
 		for j, o := range r.Options {
 			k.add(!slices.Contains(roleOptions, strings.TrimPrefix(strings.ToLower(o), "no")), fmt.Sprintf("%s.options[%d]", key, j),
 				"%q: want %s, optionally prefixed with no", o, strings.Join(roleOptions, ", "))
@@ -290,12 +294,20 @@ func (k *checker) setup() {
 
 func (k *checker) programs() {
 	for key, p := range map[string]Program{
-		"setup.program": k.c.Setup.Program, "hooks.promote": k.c.Hooks.Promote, "hooks.switchover": k.c.Hooks.Switchover, "hooks.changed": k.c.Hooks.Changed,
-		"hooks.writes": k.c.Hooks.Writes, "server.copy": k.c.Server.Copy, "server.afterCopy": k.c.Server.AfterCopy, "storage.fence": k.c.Storage.Fence, "backup": k.c.Backup,
+		"setup.program":    k.c.Setup.Program,
+		"hooks.promote":    k.c.Hooks.Promote,
+		"hooks.switchover": k.c.Hooks.Switchover,
+		"hooks.changed":    k.c.Hooks.Changed,
+		"hooks.writes":     k.c.Hooks.Writes,
+		"server.copy":      k.c.Server.Copy,
+		"server.afterCopy": k.c.Server.AfterCopy,
+		"storage.fence":    k.c.Storage.Fence,
+		"backup":           k.c.Backup,
 	} {
 		builtIn := key == "backup" && k.c.hasRepository()
 		k.add(len(p.Run) == 0 && p.Limit != 0 && !builtIn, key+".run", missing)
-		k.add(len(p.Run) > 0 && !filepath.IsAbs(p.Run[0]), key+".run", "%q: want the program's absolute path; give its arguments as separate list items", first(p.Run))
+		k.add(len(p.Run) > 0 && !filepath.IsAbs(p.Run[0]), key+".run",
+			"%q: want the program's absolute path; give its arguments as separate list items", first(p.Run))
 		k.add(p.Limit < 0, key+".limit", "%v: must not be negative", p.Limit)
 	}
 }
@@ -342,13 +354,39 @@ const off = "off"
 // These tables map the field names in other packages' errors to configuration keys.
 var (
 	nodeKeys = map[string]string{ // read-only
-		"Cluster": "cluster", "Name": "name", "Address": "address", "Tags": "tags", "Shadow": "shadow", "settings: ": "settings", "source: ": "standbyOf", "Source": "standbyOf",
+		"Cluster":    "cluster",
+		"Name":       "name",
+		"Address":    "address",
+		"Tags":       "tags",
+		"Shadow":     "shadow",
+		"settings: ": "settings",
+		"source: ":   "standbyOf",
+		"Source":     "standbyOf",
 	}
 	engineKeys = map[string]string{ // read-only
-		"Member": "name", "Host": "address", "Port": "address", "DataDir": "dataDir", "RunDir": "server.runDir", "BinDir": "server.programs", "Home": "server.programs",
-		"Listen": "server.listen", "Env": "server.env", "Superuser": "server.superuser", "Parameters": "server.parameters", "Access": "server.access", "InitOptions": "setup.initOptions",
-		"SavedWAL.Dir": "server.savedWal.dir", "SavedWAL.Keep": "server.savedWal.keep", "UpgradeHome": "server.upgradePrograms", "UpgradeBinDir": "server.upgradePrograms", "PrewarmRate": "server.prewarmRate",
-		"Replication": "replication", "User": "replication.user", "Password": "replication.password", "Peers": "replication.peers", "OtherCluster": "replication.otherCluster",
+		"Member":        "name",
+		"Host":          "address",
+		"Port":          "address",
+		"DataDir":       "dataDir",
+		"RunDir":        "server.runDir",
+		"BinDir":        "server.programs",
+		"Home":          "server.programs",
+		"Listen":        "server.listen",
+		"Env":           "server.env",
+		"Superuser":     "server.superuser",
+		"Parameters":    "server.parameters",
+		"Access":        "server.access",
+		"InitOptions":   "setup.initOptions",
+		"SavedWAL.Dir":  "server.savedWal.dir",
+		"SavedWAL.Keep": "server.savedWal.keep",
+		"UpgradeHome":   "server.upgradePrograms",
+		"UpgradeBinDir": "server.upgradePrograms",
+		"PrewarmRate":   "server.prewarmRate",
+		"Replication":   "replication",
+		"User":          "replication.user",
+		"Password":      "replication.password",
+		"Peers":         "replication.peers",
+		"OtherCluster":  "replication.otherCluster",
 	}
 )
 
@@ -406,7 +444,11 @@ func (k *checker) nearer(key, text string) string {
 			return configfile.Below(key, word)
 		}
 	case "server.access", "setup.initOptions", "replication.networks":
-		all := map[string][]string{"server.access": k.c.Server.Access, "setup.initOptions": k.c.Setup.InitOptions, "replication.networks": k.c.Replication.Networks}[key]
+		all := map[string][]string{
+			"server.access":        k.c.Server.Access,
+			"setup.initOptions":    k.c.Setup.InitOptions,
+			"replication.networks": k.c.Replication.Networks,
+		}[key]
 		for i, item := range all {
 			if strings.HasPrefix(text, strconv.Quote(item)) {
 				return fmt.Sprintf("%s[%d]", key, i)

@@ -109,7 +109,8 @@ func (m *Member) runWritesHook(ctx context.Context, takesWrites bool) error {
 		return nil
 	}
 	// The node's status is correct even if the primary role expired while the manager was frozen.
-	return c.Hooks.Writes.run(ctx, DefaultHookLimit, nil, c.about(fmt.Sprintf("GAUSSKIT_TAKES_WRITES=%t", takesWrites && s.TakesWrites), fmt.Sprintf("GAUSSKIT_TERM=%d", cmp.Or(s.Term, s.Latest.Term)))...)
+	return c.Hooks.Writes.run(ctx, DefaultHookLimit, nil,
+		c.about(fmt.Sprintf("GAUSSKIT_TAKES_WRITES=%t", takesWrites && s.TakesWrites), fmt.Sprintf("GAUSSKIT_TERM=%d", cmp.Or(s.Term, s.Latest.Term)))...)
 }
 
 // primaryKey keeps the primary's name in a plain key, for tools such as vip-manager.

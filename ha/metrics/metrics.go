@@ -29,7 +29,8 @@ func New(node *ha.Node) prometheus.Collector {
 // collectors such as [NewSites].
 func Handler(node *ha.Node, more ...prometheus.Collector) http.Handler {
 	r := prometheus.NewRegistry()
-	for _, c := range append([]prometheus.Collector{New(node), collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{})}, more...) {
+	for _, c := range append([]prometheus.Collector{New(node), collectors.NewGoCollector(),
+		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{})}, more...) {
 		if err := r.Register(c); err != nil {
 			return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 				http.Error(w, err.Error(), http.StatusInternalServerError)

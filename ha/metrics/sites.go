@@ -89,7 +89,8 @@ func siteFamilies() []siteFamily {
 		one("sites_rto_seconds", "Age of the oldest WAL that the standby site has received but not replayed.", func(s *sdr.Status) (float64, bool) {
 			return s.RTO.Time.Seconds(), s.Standby != "" && s.RTO.Known
 		}),
-		one("sites_task", "Whether a disaster recovery task is in progress or was interrupted.", func(s *sdr.Status) (float64, bool) { return number(s.Task != nil), true }),
+		one("sites_task", "Whether a disaster recovery task is in progress or was interrupted.",
+			func(s *sdr.Status) (float64, bool) { return number(s.Task != nil), true }),
 		one("sites_alarms", "Number of active disaster recovery alarms.", func(s *sdr.Status) (float64, bool) { return float64(len(s.Alarms)), true }),
 		one("sites_status_age_seconds", "Time since the sites were last checked.", func(s *sdr.Status) (float64, bool) { return time.Since(s.At).Seconds(), true }),
 	}

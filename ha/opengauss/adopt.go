@@ -93,7 +93,8 @@ func (mo *monitor) loginProblem(srv gsproc.Server, err error) cause.Problem {
 	case port != 0 && port != mo.cfg.Port:
 		return cause.New(cause.WrongAddress, fmt.Sprintf("the server runs on port %d, but the member's address has port %d", port, mo.cfg.Port))
 	case refusesUser(err):
-		return cause.New(cause.ManagerRejected, fmt.Sprintf("the server rejects the manager's login; it needs the rule \"local all %s trust\" in pg_hba.conf: %v", mo.dir.UserName, err))
+		return cause.New(cause.ManagerRejected,
+			fmt.Sprintf("the server rejects the manager's login; it needs the rule \"local all %s trust\" in pg_hba.conf: %v", mo.dir.UserName, err))
 	case starting, stopping:
 		return cause.Problem{}
 	}

@@ -150,7 +150,8 @@ func (p *clusterParser) line(line string) error {
 		p.table, p.header = strings.TrimSpace(strings.Trim(text, "[]")), nil
 		return nil
 	case p.isTable() && (strings.HasPrefix(text, "cluster_name |") || strings.Contains(text, "| db_role |")):
-		return fmt.Errorf("%w: cluster status: the output of \"ptk cluster status\" is not supported; use \"gs_om -t status --detail\" or \"cm_ctl query -Cv\"", ErrFormat)
+		return fmt.Errorf("%w: cluster status: the output of \"ptk cluster status\" is not supported; use \"gs_om -t status --detail\" or \"cm_ctl query -Cv\"",
+			ErrFormat)
 	case p.isTable():
 		titles := titlesOf(text)
 		if titles == nil && p.header == nil && (strings.HasPrefix(text, "node ") || strings.HasPrefix(text, "AZ ")) {

@@ -106,7 +106,8 @@ func (pc *peerClient) isExpected(ctx context.Context, up ha.Upstream) error {
 			}
 		}
 	}
-	return fmt.Errorf("%s has no replication channel to %s: start the managers of that cluster first, with this member listed in Config.OtherCluster", up.Address, pc.cfg.Host)
+	return fmt.Errorf("%s has no replication channel to %s: start the managers of that cluster first, with this member listed in Config.OtherCluster",
+		up.Address, pc.cfg.Host)
 }
 
 // mayChange returns nil if the engine may promote a running server or change its upstream. A main

@@ -118,7 +118,13 @@ func (iz *initializer) fill(ctx context.Context) error {
 	// gs_initdb may take minutes on a busy machine, but it writes continuously.
 	made, stop := growth.Watch(ctx, iz.cfg.DataDir, initQuiet, nil)
 	err := iz.tool.Init(made, InitOptions{
-		Node: nodeName, User: iz.dir.UserName, Password: password, DCF: iz.cfg.DCF, Options: withEncoding(iz.cfg.InitOptions), owner: iz.dir.Owner, runDir: iz.cfg.RunDir,
+		Node:     nodeName,
+		User:     iz.dir.UserName,
+		Password: password,
+		DCF:      iz.cfg.DCF,
+		Options:  withEncoding(iz.cfg.InitOptions),
+		owner:    iz.dir.Owner,
+		runDir:   iz.cfg.RunDir,
 	})
 	if err == nil && iz.user() != iz.dir.UserName {
 		err = iz.createUser(made)

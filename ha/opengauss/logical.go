@@ -46,6 +46,7 @@ func (l *logicalSlots) report(o *ha.Observation) {
 	case l.logged || o.Role == ha.RolePrimary:
 		o.LogicalSlots = strings.Join(l.names, " ")
 	default:
-		o.Warnings = o.Warnings.With(ha.AlarmLeftoverSlots, "enable_slot_log is off, so these logical replication slots do not advance on this standby, and keep WAL: "+strings.Join(l.names, ", "))
+		o.Warnings = o.Warnings.With(ha.AlarmLeftoverSlots,
+			"enable_slot_log is off, so these logical replication slots do not advance on this standby, and keep WAL: "+strings.Join(l.names, ", "))
 	}
 }

@@ -257,7 +257,8 @@ func fieldOf(line string) (Field, bool) {
 	if end == 0 || !ok {
 		return Field{}, false
 	}
-	if indent := line[:len(line)-len(rest)]; (indent == "" || indent == " ") && !strings.Contains(rest[:end], "_") && rest[:end] != "state" && rest[:end] != "channel" {
+	if indent := line[:len(line)-len(rest)]; (indent == "" || indent == " ") &&
+		!strings.Contains(rest[:end], "_") && rest[:end] != "state" && rest[:end] != "channel" {
 		return Field{}, false // every other name has an underscore
 	}
 	return Field{rest[:end], strings.TrimSpace(value)}, true

@@ -38,9 +38,11 @@ func (e *Engine) Rehearse(ctx context.Context, peers []ha.Upstream) (found ha.Wa
 	if err != nil {
 		err = fmt.Errorf("a stop of the server could not be confirmed: %w", err)
 	}
-	found = engine.AddFailures(found, readiness.DetachBlocked, postmaster.Signal(srv.PID, 0), engine.CheckWritable("the data directory", e.cfg.DataDir, "\n", e.dir.Owner))
+	found = engine.AddFailures(found, readiness.DetachBlocked, postmaster.Signal(srv.PID, 0),
+		engine.CheckWritable("the data directory", e.cfg.DataDir, "\n", e.dir.Owner))
 	found = engine.AddFailures(found, readiness.RejoinBlocked, err, e.upgrader.checkCatalog(ctx), engine.CheckRunDir(e.cfg.RunDir, e.dir.Owner),
-		engine.CheckProgram(filepath.Join(e.programs.current().Home, "bin", gsproc.Program)), engine.CheckProgram(filepath.Join(e.programs.current().Home, "bin", "gs_ctl")))
+		engine.CheckProgram(filepath.Join(e.programs.current().Home, "bin", gsproc.Program)),
+		engine.CheckProgram(filepath.Join(e.programs.current().Home, "bin", "gs_ctl")))
 	return engine.AddFailures(found, readiness.RejoinBlocked, e.rehearsePeers(ctx, peers)...)
 }
 

@@ -69,8 +69,11 @@ func (iz *initializer) writeRecovery() (restore.Recovery, error) {
 // adoptRestored gives the engines' user this cluster's password, and disables subscriptions,
 // which would consume the changes that their publishers keep for the source cluster.
 func (iz *initializer) adoptRestored(ctx context.Context) error {
-	cmd := iz.programs.current().cmd(Program{Name: gsproc.Program, Args: []string{"--single", "-D", iz.cfg.DataDir, "-c", "data_directory=" + iz.cfg.DataDir, "-c", "synchronous_commit=local",
-		"-c", "password_reuse_time=0", "-c", "password_reuse_max=0", "postgres"}})
+	cmd := iz.programs.current().cmd(Program{
+		Name: gsproc.Program,
+		Args: []string{"--single", "-D", iz.cfg.DataDir, "-c", "data_directory=" + iz.cfg.DataDir, "-c", "synchronous_commit=local",
+			"-c", "password_reuse_time=0", "-c", "password_reuse_max=0", "postgres"},
+	})
 	cmd.Stdin = []byte("UPDATE pg_catalog.pg_subscription SET subenabled = false;\n")
 	if iz.user() != iz.dir.UserName {
 		cmd.Stdin = fmt.Appendf(cmd.Stdin, "CREATE USER %s SYSADMIN PASSWORD '%s';\nALTER USER %[1]s PASSWORD '%[2]s';\n",

@@ -22,7 +22,8 @@ import (
 )
 
 // upstreamTablespaces also returns the built-in tablespaces, whose location is empty.
-const upstreamTablespaces = "SELECT pg_tablespace_location(oid) AS dir, current_setting('" + gsconf.NodeParameter + "') AS node FROM pg_tablespace WHERE NOT relative"
+const upstreamTablespaces = "SELECT pg_tablespace_location(oid) AS dir, current_setting('" +
+	gsconf.NodeParameter + "') AS node FROM pg_tablespace WHERE NOT relative"
 
 // inspectTablespaces finds the tablespaces that a build would change, before the server is stopped. It returns
 // ErrForeignData if another instance is known to have files there.
@@ -49,7 +50,8 @@ func (rl *relationList) inspectTablespaces(ctx context.Context, up ha.Upstream) 
 	for _, dir := range s.Dirs {
 		for _, user := range tablespace.Sharers(dir, rl.cfg.DataDir, rl.cfg.RunDir) {
 			if slices.Contains(s.Nodes, gsconf.NodeNameIn(filepath.Join(user.Path, gsdata.ConfFile))) {
-				return s, fmt.Errorf("%w: a build would replace the tablespace in %s, but on this host that directory is in use by the server in %s", ErrForeignData, dir, user.DataDir)
+				return s, fmt.Errorf("%w: a build would replace the tablespace in %s, but on this host that directory is in use by the server in %s",
+					ErrForeignData, dir, user.DataDir)
 			}
 		}
 	}

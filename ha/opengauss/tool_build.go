@@ -117,7 +117,9 @@ func (t *Tool) buildArguments(o BuildOptions) ([]string, error) {
 	if o.From != nil {
 		// With a connection string, gs_ctl would only copy WAL and not rewind (DoIncBuild).
 		if o.Mode == BuildAuto || o.Mode == BuildIncremental || o.Mode == BuildCrossClusterIncremental {
-			return nil, fmt.Errorf("%w: build mode %s cannot use an explicit channel, because gs_ctl would skip the rewind; put the channel in the configuration instead", ErrUnsupported, word)
+			return nil,
+				fmt.Errorf("%w: build mode %s cannot use an explicit channel, because gs_ctl would skip the rewind; put the channel in the configuration instead",
+					ErrUnsupported, word)
 		}
 		v := replconn.ValueOf(*o.From)
 		if err := v.Validate(); err != nil {

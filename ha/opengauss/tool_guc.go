@@ -101,7 +101,8 @@ func gucArgument(s Guc) (string, error) {
 	}
 	const longest = 1024
 	if strings.ContainsAny(s.Value, "'#\\\r\n") || len(s.Value) > longest {
-		return "", fmt.Errorf("opengauss: gs_guc: %s: gs_guc corrupts values that contain a quote, '#', backslash or newline, or exceed %d bytes: use package conf", s.Name, longest)
+		return "", fmt.Errorf("opengauss: gs_guc: %s: gs_guc corrupts values that contain a quote, '#', backslash or newline, or exceed %d bytes: use package conf",
+			s.Name, longest)
 	}
 	p, known := conf.ParamByName(s.Name)
 	if known {

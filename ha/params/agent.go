@@ -208,7 +208,8 @@ func (a *Agent) review(ctx context.Context, base, next Set) Review {
 	var r Review
 	for _, name := range next.Restricted() {
 		if allowed := a.cfg.Allow != nil && slices.Contains(a.cfg.Allow(), name); !allowed && !overridden(name) {
-			r.Problems = append(r.Problems, name+" could be used to run programs on the host; to allow it, add it to server.allowFromCluster in the member's file and reload the member")
+			r.Problems = append(r.Problems,
+				name+" could be used to run programs on the host; to allow it, add it to server.allowFromCluster in the member's file and reload the member")
 		}
 	}
 	if len(r.Problems) > 0 {

@@ -49,7 +49,8 @@ func (a *Agent) recordStart(ctx context.Context, start func() error) error {
 func (a *Agent) fallBack(ctx context.Context, start func() error, failure error) error {
 	failed := a.state.Applied
 	started, tried := *a.started.Load(), []map[string]string{failed.Parameters}
-	for i, parameters := range []map[string]string{a.state.Proven, revertMentioned(failed.Parameters, started, failure.Error()), keepProtective(started, failed.Parameters)} {
+	for i, parameters := range []map[string]string{a.state.Proven,
+		revertMentioned(failed.Parameters, started, failure.Error()), keepProtective(started, failed.Parameters)} {
 		earlier := Set{Parameters: parameters, Access: failed.Access}
 		names := changedNames(earlier.Under(a.cfg.Own), failed.Under(a.cfg.Own))
 		if len(names) == 0 || slices.ContainsFunc(tried, func(t map[string]string) bool { return maps.Equal(t, parameters) }) {

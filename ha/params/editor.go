@@ -302,7 +302,8 @@ func (e *Editor) settle(ctx context.Context, before *Record) (view, error) {
 	case undone.ID != 0:
 		return v, failed("change %d was rolled back, and no other member received the values that failed. %s", undone.ID, undone.Failure)
 	case len(failures) > 0:
-		return v, failed("not every member could apply change %d. Override the value in that member's file, or run gausskit edit-config --server --undo %[1]d\n%s", last.ID, strings.Join(failures, "\n"))
+		return v, failed("not every member could apply change %d. Override the value in that member's file, or run gausskit edit-config --server --undo %[1]d\n%s",
+			last.ID, strings.Join(failures, "\n"))
 	}
 	return v, nil
 }

@@ -257,7 +257,8 @@ func (p *Plan) addRisks(r *Record, s *ha.ClusterStatus) {
 	}
 	p.Risks = append(p.Risks, hiddenInCluster(r.Current.Access, p.After.Access)...)
 	if p.Restart && len(p.Order) > 0 {
-		risk(slices.Contains(p.Order, s.Primary), "writes are blocked while the primary, %s, restarts; if that takes too long, a failover empties unlogged tables", s.Primary)
+		risk(slices.Contains(p.Order, s.Primary),
+			"writes are blocked while the primary, %s, restarts; if that takes too long, a failover empties unlogged tables", s.Primary)
 		d, replicates := s.Settings.Durability, s.Settings.Arbitration == ha.ArbitrationGrant
 		risk(slices.Contains(p.Order, s.Primary) && replicates && (d.K == 0 || d.Degrade != 0), "%s", cause.UnreplicatedCommits)
 		risk(streaming > 0 && streaming <= s.Settings.Durability.K, "writes are blocked while a standby restarts, because too few other standbys can confirm them")
@@ -268,7 +269,8 @@ func (p *Plan) addRisks(r *Record, s *ha.ClusterStatus) {
 		risk(protects && isBool && !on, "without %s, a power loss can corrupt the database; run gausskit reinit for a member whose host crashes meanwhile", name)
 		risk(protects && wasOff && (on || !isBool), "%s was off, so a power loss can corrupt the database until the data is on disk: "+
 			"wait until the alarm unsafe-setting has cleared or, on openGauss, run CHECKPOINT and then sync on every host", name)
-		risk(on && (name == "zero_damaged_pages" || name == "ignore_checksum_failure" || name == "ignore_invalid_pages"), "%s hides damage, and can destroy the rows in a damaged page", name)
+		risk(on && (name == "zero_damaged_pages" || name == "ignore_checksum_failure" || name == "ignore_invalid_pages"),
+			"%s hides damage, and can destroy the rows in a damaged page", name)
 		endsArchiving := isOff(p.After.Parameters[name]) || (archives(r.Current) && !archives(p.After))
 		risk(name == "archive_mode" && endsArchiving, "no WAL is archived unless the member files set archive_mode, so a restore cannot reach later changes")
 		removed := r.Current.Parameters[name] != "" && p.After.Parameters[name] == ""
@@ -277,9 +279,11 @@ func (p *Plan) addRisks(r *Record, s *ha.ClusterStatus) {
 		risk(removed && name == "restore_command", "without restore_command, a standby cannot fetch WAL from the archive, and a new primary cannot check the archive for gaps, unless the member files set it")
 		dropped := droppedSlots(r.Current.Parameters[name], p.After.Parameters[name])
 		risk(name == permanentSlots && dropped != "", "the members drop the slots %s, and with them the WAL that their programs have not received", dropped)
-		risk(name == "max_slot_wal_keep_size" && r.Current.Parameters[name] != "", "a slot that is further behind than the new %s loses its WAL, and its subscriber must be set up again", name)
+		risk(name == "max_slot_wal_keep_size" && r.Current.Parameters[name] != "",
+			"a slot that is further behind than the new %s loses its WAL, and its subscriber must be set up again", name)
 		wasOn, _ := guc.Bool(r.Current.Parameters[name])
-		risk(name == "sync_replication_slots" && wasOn && !on, "without %s, subscribers no longer wait for the standbys, and must be set up again after a change of primary", name)
+		risk(name == "sync_replication_slots" && wasOn && !on,
+			"without %s, subscribers no longer wait for the standbys, and must be set up again after a change of primary", name)
 		risk(on && name == "data_sync_retry", "with %s, a failed write to the disk can corrupt the database", name)
 		weak := (isBool && !on) || slices.Contains([]string{"local", "remote_write"}, strings.ToLower(p.After.Parameters[name]))
 		risk(weak && name == "synchronous_commit" && s.Settings.Durability.K > 0, "synchronous_commit stays on, because the cluster replicates synchronously")

@@ -137,7 +137,8 @@ func (c *converter) admitted(r rule, user string) {
 		c.note(hbaKey, "the members' rule verifies the issuer of the client certificate, but not its name, because it has no user name map")
 	default:
 		to.ClientCert, to.User = verify, user
-		c.note(replication+"username", "the members use the role %s, because the client certificate has its name; the take-over grants it the functions that pg_rewind calls", user)
+		c.note(replication+"username",
+			"the members use the role %s, because the client certificate has its name; the take-over grants it the functions that pg_rewind calls", user)
 	}
 }
 

@@ -31,7 +31,8 @@ func (iz *initializer) setUp(ctx context.Context) error {
 	defer kill()
 	ended := make(chan error, 1)
 	go func() {
-		_, err := iz.programs.run(run, "postgres", nil, "-D", iz.cfg.DataDir, "-c", "listen_addresses=", "-c", "synchronous_standby_names=", "-c", "logging_collector=off")
+		_, err := iz.programs.run(run, "postgres", nil, "-D", iz.cfg.DataDir, "-c",
+			"listen_addresses=", "-c", "synchronous_standby_names=", "-c", "logging_collector=off")
 		ended <- err
 	}()
 	err := poll(ctx, "the temporary server for the initial setup", func() (bool, error) {
@@ -220,7 +221,8 @@ func (lg *logins) createOrRepairRole(ctx context.Context, first bool) error {
 				}
 				statements = append(statements, fmt.Sprintf("ALTER ROLE %s PASSWORD '%s'", user, verifier))
 			case first && lg.cfg.Replication.ChoosePassword == nil && !pgconf.Verifies(stored, password):
-				lg.log.Warn("the replication role's password in the database differs from the configured one; run ALTER ROLE "+user+" PASSWORD '...', or correct replication.password", zap.String("role", user))
+				lg.log.Warn("the replication role's password in the database differs from the configured one; run ALTER ROLE "+
+					user+" PASSWORD '...', or correct replication.password", zap.String("role", user))
 			}
 		}
 		for _, s := range statements {
@@ -333,7 +335,8 @@ func (e *Engine) setAccess(ctx context.Context, next []string) error {
 		return nil
 	}
 	// The view parses the current file, whereas the server uses the rules that it last loaded.
-	wrong, err := e.local.value(ctx, "SELECT coalesce(string_agg('line ' || line_number || ': ' || error, '; '), '') FROM pg_hba_file_rules WHERE error IS NOT NULL")
+	wrong, err := e.local.value(ctx,
+		"SELECT coalesce(string_agg('line ' || line_number || ': ' || error, '; '), '') FROM pg_hba_file_rules WHERE error IS NOT NULL")
 	if notAcceptingConnections(err) {
 		return e.local.reloadAll(ctx, srv)
 	}

@@ -89,7 +89,8 @@ func findBinaries(ctx context.Context, major int, cfg *Config) (Binaries, error)
 		}
 	}
 	if best.Dir == "" {
-		return Binaries{}, fmt.Errorf("%w: searched $PATH and %d standard directories; install a package such as postgresql-15, or set Config.BinDir", ErrNoPostgres, len(binaryDirs))
+		return Binaries{}, fmt.Errorf("%w: searched $PATH and %d standard directories; install a package such as postgresql-15, or set Config.BinDir",
+			ErrNoPostgres, len(binaryDirs))
 	}
 	return best, nil
 }

@@ -42,5 +42,6 @@ func checksumWarning(member, upstream ha.MemberID, ours, theirs bool) string {
 	if theirs {
 		with, without = upstream, member
 	}
-	return fmt.Sprintf("%s has data checksums, but %s has none: a rewind or major upgrade needs a full copy on %[2]s, or turns checksums off on %[1]s", with, without)
+	return fmt.Sprintf("%s has data checksums, but %s has none: a rewind or major upgrade needs a full copy on %[2]s, or turns checksums off on %[1]s",
+		with, without)
 }

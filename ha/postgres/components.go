@@ -290,5 +290,12 @@ func (in *instance) setUp(cfg Config) {
 	in.peers = &peerClient{cfg: &in.cfg, passFile: in.passFile, programs: in.programs, hosts: &hostcache.Cache{Go: in.tasks.run}}
 	in.slots = &slotKeeper{cfg: &in.cfg, log: log, procs: in.procs, local: in.local, peers: in.peers, tasks: &in.tasks}
 	in.archiver = &localArchiver{cfg: &in.cfg, programs: in.programs, procs: in.procs, local: in.local}
-	in.archive = archive.New(archive.Config{Dir: in.dir, Control: in.control, Files: in.conf, Archiver: in.archiver, Env: in.programs.environment, Go: in.tasks.run})
+	in.archive = archive.New(archive.Config{
+		Dir:      in.dir,
+		Control:  in.control,
+		Files:    in.conf,
+		Archiver: in.archiver,
+		Env:      in.programs.environment,
+		Go:       in.tasks.run,
+	})
 }

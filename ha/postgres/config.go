@@ -277,7 +277,8 @@ func (c Config) Validate() error {
 		switch {
 		case hasOption(o, "-X", "--waldir"):
 			v.add("InitOptions", "%q: a separate WAL directory cannot be set here; move pg_wal while the server is stopped, and create a symbolic link", o)
-		case !strings.HasPrefix(o, "-") || hasOption(o, "-D", "--pgdata", "-U", "--username", "-A", "--auth", "--auth-local", "--auth-host", "-W", "--pwprompt", "--pwfile"):
+		case !strings.HasPrefix(o, "-") ||
+			hasOption(o, "-D", "--pgdata", "-U", "--username", "-A", "--auth", "--auth-local", "--auth-host", "-W", "--pwprompt", "--pwfile"):
 			v.add("InitOptions", "%q: want a single argument such as --name=value, and not an option that gausskit sets itself", o)
 		}
 	}

@@ -123,7 +123,8 @@ type usedRoute struct {
 }
 
 // open opens a session through the first route that works.
-func (s *localServer) open(ctx context.Context, application string, connect func(context.Context, *pgx.ConnConfig) (*pgx.Conn, error)) (*pgx.Conn, usedRoute, error) {
+func (s *localServer) open(ctx context.Context, application string, connect func(context.Context,
+	*pgx.ConnConfig) (*pgx.Conn, error)) (*pgx.Conn, usedRoute, error) {
 	used := usedRoute{route: defaultRoute}
 	for {
 		cfg, err := s.config(used.route, application)

@@ -149,6 +149,7 @@ func (la *launcher) noteRepeatedFileCopy(ctx context.Context) error {
 	if at, _ := la.firstFileCopy(ctx, c.CurrentTimeline(), c.Redo); at == 0 || at > c.MinEnd { // the server reports unreadable WAL
 		return ctx.Err()
 	}
-	la.log.Warn("recovery repeats the copy or move of a database, which can damage that database on this member; run gausskit verify", zap.Stringer("after", c.Redo))
+	la.log.Warn("recovery repeats the copy or move of a database, which can damage that database on this member; run gausskit verify",
+		zap.Stringer("after", c.Redo))
 	return la.markUnchecked(datacheck.Recovery)
 }

@@ -377,7 +377,8 @@ func (mo *monitor) queryServer(ctx context.Context, srv server) (observationRow,
 		a.version, _, _ = strings.Cut(conn.PgConn().ParameterStatus("server_version"), " ")
 		var slots string
 		err = conn.QueryRow(ctx, observationQuery).Scan(&a.standby, &a.systemID, &a.timeline, &a.lsn, &a.applied,
-			&a.receiver, &a.streaming, &a.recovering, &a.silent, &a.upstream, &a.address, &a.wantedTimeout, &a.conninfo, &a.cluster, &a.sync, &a.pendingRestart, &a.limitsChanged,
+			&a.receiver, &a.streaming, &a.recovering, &a.silent, &a.upstream, &a.address,
+			&a.wantedTimeout, &a.conninfo, &a.cluster, &a.sync, &a.pendingRestart, &a.limitsChanged,
 			&a.paused, &a.delay, &a.limits, &a.receivers, &slots, &a.loaded, &a.noFsync, &a.noImages, &a.receiverTimeout, &a.managers,
 			&a.redo, &a.buffers, &a.segment, &a.syncfs, &a.rewinds)
 		if err == nil {
@@ -483,8 +484,9 @@ func (mo *monitor) observeFiles(ctx context.Context, o *ha.Observation) error {
 func (mo *monitor) observeShutdown(c pgdata.Control, o *ha.Observation) error {
 	end, err := mo.dir.CleanEnd(c)
 	if _, raised := o.Warnings.Get(ha.AlarmFilesMissing); err != nil && !raised {
-		o.Warnings = o.Warnings.With(ha.AlarmFilesMissing, fmt.Sprintf("the WAL lacks the last checkpoint at %v, as when the WAL directory is older than the data directory, "+
-			"so the server cannot start; mount the matching volume, or replace this member's data as gausskit explain files-missing describes", c.Checkpoint))
+		o.Warnings = o.Warnings.With(ha.AlarmFilesMissing,
+			fmt.Sprintf("the WAL lacks the last checkpoint at %v, as when the WAL directory is older than the data directory, "+
+				"so the server cannot start; mount the matching volume, or replace this member's data as gausskit explain files-missing describes", c.Checkpoint))
 	}
 	if o.Running {
 		return nil

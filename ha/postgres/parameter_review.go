@@ -179,7 +179,8 @@ func (st *startTrial) missingFiles() (found []string) {
 		for _, name := range []string{"shared_preload_libraries", "session_preload_libraries", "archive_library"} {
 			found = append(found, missingLibraries(name, dir, given[name])...)
 		}
-		found = append(found, missingLibraries("local_preload_libraries", filepath.Join(dir, "plugins"), strings.ReplaceAll(given["local_preload_libraries"], "$libdir/plugins/", ""))...)
+		found = append(found, missingLibraries("local_preload_libraries", filepath.Join(dir, "plugins"),
+			strings.ReplaceAll(given["local_preload_libraries"], "$libdir/plugins/", ""))...)
 		break
 	}
 	if on, _ := guc.Bool(st.conf.Setting("ssl")); !on {

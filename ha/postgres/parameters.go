@@ -200,7 +200,8 @@ func (p *programs) checkParameters(ctx context.Context, next map[string]string) 
 		*s.sum += n
 	}
 	if reserved >= connections {
-		return fmt.Errorf("max_connections %d is too low: %d connections are reserved (superuser_reserved_connections), so the server would not start", connections, reserved)
+		return fmt.Errorf("max_connections %d is too low: %d connections are reserved (superuser_reserved_connections), so the server would not start",
+			connections, reserved)
 	}
 	return nil
 }

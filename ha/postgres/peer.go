@@ -97,7 +97,8 @@ func (pc *peerClient) config(up ha.Upstream, database, application string) (*pgx
 
 // open opens a session on another member's server, in database postgres or, if that is missing, in
 // template1.
-func (pc *peerClient) open(ctx context.Context, up ha.Upstream, application string, connect func(context.Context, *pgx.ConnConfig) (*pgx.Conn, error)) (*pgx.Conn, error) {
+func (pc *peerClient) open(ctx context.Context, up ha.Upstream, application string,
+	connect func(context.Context, *pgx.ConnConfig) (*pgx.Conn, error)) (*pgx.Conn, error) {
 	var first error
 	for _, database := range []string{defaultDatabase, fallbackDatabase} {
 		cfg, err := pc.config(up, database, application)

@@ -49,7 +49,8 @@ func (hk *housekeeper) keepWarm() {
 const blockListQuery = `SELECT coalesce(extract(epoch FROM modification) || ' ' || size, ''), current_setting('block_size')::bigint,
   pg_size_bytes(current_setting('segment_size')) / current_setting('block_size')::bigint FROM pg_stat_file($1, true)`
 
-var errNoBlockList = errors.New("it has not written " + prewarm.ListFile + "; that needs pg_prewarm in shared_preload_libraries, and takes up to pg_prewarm.autoprewarm_interval")
+var errNoBlockList = errors.New("it has not written " + prewarm.ListFile +
+	"; that needs pg_prewarm in shared_preload_libraries, and takes up to pg_prewarm.autoprewarm_interval")
 
 // prewarm loads the blocks that the upstream lists, unless the list still has the version in loaded.
 func (hk *housekeeper) prewarm(ctx context.Context, loaded *string) error {

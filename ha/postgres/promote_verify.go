@@ -29,7 +29,8 @@ type replayEnd struct{ applied, required ha.LSN }
 func (pr *promoter) replayable(ctx context.Context, srv server, elected ha.LSN) (replayEnd, error) {
 	var received, applied string
 	err := pr.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
-		return conn.QueryRow(ctx, `SELECT coalesce(pg_last_wal_receive_lsn(), '0/0')::text, coalesce(pg_last_wal_replay_lsn(), '0/0')::text`).Scan(&received, &applied)
+		return conn.QueryRow(ctx, `SELECT coalesce(pg_last_wal_receive_lsn(), '0/0')::text, coalesce(pg_last_wal_replay_lsn(), '0/0')::text`).Scan(&received,
+			&applied)
 	})
 	if err != nil {
 		return replayEnd{}, err

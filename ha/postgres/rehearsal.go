@@ -60,7 +60,8 @@ func (e *Engine) Rehearse(ctx context.Context, peers []ha.Upstream) (found ha.Wa
 	}
 	facts, err := e.readRejoinFacts(ctx)
 	found = engine.AddFailures(found, blocked, e.rehearseConfiguration(srv), e.rehearseReceiver(ctx, facts.receiver), err)
-	found = engine.AddFailures(found, readiness.RejoinBlocked, runDir, e.managed.checkSocket(srv), e.rehearseStop(), e.programs.checkInstalled(), facts.check(), e.conf.CheckRestoreLength())
+	found = engine.AddFailures(found, readiness.RejoinBlocked, runDir, e.managed.checkSocket(srv),
+		e.rehearseStop(), e.programs.checkInstalled(), facts.check(), e.conf.CheckRestoreLength())
 	remote.Wait()
 	return engine.AddFailures(found, readiness.RejoinBlocked, logins...)
 }
@@ -177,7 +178,8 @@ func (pc *peerClient) checkRewindAccess(ctx context.Context, peer ha.Upstream) e
 		return nil // a new primary grants the privileges in the database that it finds
 	}
 	var reads bool
-	err = conn.QueryRow(ctx, "SELECT bool_and(has_function_privilege(f::regprocedure, 'EXECUTE')) FROM unnest($1::text[]) f", pgx.QueryExecModeExec, rewindFunctions[:]).Scan(&reads)
+	err = conn.QueryRow(ctx, "SELECT bool_and(has_function_privilege(f::regprocedure, 'EXECUTE')) FROM unnest($1::text[]) f",
+		pgx.QueryExecModeExec, rewindFunctions[:]).Scan(&reads)
 	if err == nil && !reads {
 		return fmt.Errorf("role %s lacks the privileges for pg_rewind", pc.cfg.Replication.User)
 	}

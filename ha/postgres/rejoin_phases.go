@@ -35,5 +35,6 @@ func (p *phaseLog) report(log *zap.Logger, failure error) {
 	for i, name := range names {
 		names[i] = fmt.Sprint(name, " ", times[i+1].Sub(times[i]).Round(time.Millisecond))
 	}
-	log.Info("durations of the rejoin", zap.Bool("succeeded", failure == nil), zap.Duration("took", took.Round(time.Millisecond)), zap.String("phases", strings.Join(names, ", ")))
+	log.Info("durations of the rejoin", zap.Bool("succeeded", failure == nil),
+		zap.Duration("took", took.Round(time.Millisecond)), zap.String("phases", strings.Join(names, ", ")))
 }

@@ -87,7 +87,11 @@ func (iz *initializer) recoverBackup(ctx context.Context) error {
 	args := append(iz.programs.serverArgs("-c", "listen_addresses=", "-c", "hot_standby=off", "-c", "recovery_target_action=promote",
 		"-c", "recovery_min_apply_delay=0", "-c", "max_logical_replication_workers=0"), iz.managed.limitArgs(ctx, ha.StartStandby)...)
 	args = append(args, "-c", "max_worker_processes=0") // the workers of extensions must not act for the source
-	if err := iz.restore.Recover(ctx, command.Cmd{Path: filepath.Join(iz.programs.bin().Dir, "postgres"), Args: args, Env: iz.programs.environment()}, plan); err != nil {
+	if err := iz.restore.Recover(ctx, command.Cmd{
+		Path: filepath.Join(iz.programs.bin().Dir, "postgres"),
+		Args: args,
+		Env:  iz.programs.environment(),
+	}, plan); err != nil {
 		return err
 	}
 	return iz.conf.DropSourceSettings()

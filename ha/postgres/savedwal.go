@@ -67,7 +67,8 @@ func (cu *custodian) addComparison(ctx context.Context, q *inquiry) (err error) 
 
 // permitCopy requests the permit to replace data in the given state. It calls halt, which must stop the server, as
 // late as possible, so that the rows of a held member can be exported.
-func (cu *custodian) permitCopy(ctx context.Context, spec ha.RejoinSpec, state ha.DataState, halt func(context.Context) error) (none custody.Permit, err error) {
+func (cu *custodian) permitCopy(ctx context.Context, spec ha.RejoinSpec,
+	state ha.DataState, halt func(context.Context) error) (none custody.Permit, err error) {
 	q := &inquiry{Inquiry: cu.gate.Inquire(spec), spec: spec}
 	contents := gate.Contents{State: state}
 	if earlier := cu.dir.Superseded.Load(); earlier != nil {

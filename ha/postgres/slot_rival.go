@@ -59,7 +59,8 @@ func (cu *custodian) reportRival(r rival, o *ha.Observation) {
 	case r.confirmed == 0:
 	case !caughtUp && !o.Writable:
 		o.ConfirmedByOther, o.ProblemCode = r.confirmed, cause.DuplicateName
-		o.Problem = fmt.Sprintf("another server, at %s, has streamed from %s under this member's name; stop it. This member does not vote until it has caught up", r.address, r.upstream)
+		o.Problem = fmt.Sprintf("another server, at %s, has streamed from %s under this member's name; stop it. This member does not vote until it has caught up",
+			r.address, r.upstream)
 	case w.found == r:
 		w.found = rival{}
 	}
@@ -112,6 +113,7 @@ func (pc *peerClient) checkNoRival(ctx context.Context, up ha.Upstream) error {
 		if err != nil || time.Since(began) < timeout {
 			return err != nil, nil // the copy reports an unreachable upstream
 		}
-		return false, fmt.Errorf("another server, at %s, streams from %s under this member's name; stop it, or give this member a name of its own", r.address, r.upstream)
+		return false, fmt.Errorf("another server, at %s, streams from %s under this member's name; stop it, or give this member a name of its own",
+			r.address, r.upstream)
 	})
 }

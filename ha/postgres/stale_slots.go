@@ -49,7 +49,8 @@ func (ss *slotSync) dropStaleSlots(ctx context.Context) error {
 		return fmt.Errorf("cannot drop the logical slots from this server's earlier time as the primary: %w", err)
 	}
 	if names != "" {
-		ss.log.Warn("dropped logical slots that could skip changes, because the other primary did not keep their catalog rows; set their subscribers up again", zap.String("slots", names))
+		ss.log.Warn("dropped logical slots that could skip changes, because the other primary did not keep their catalog rows; set their subscribers up again",
+			zap.String("slots", names))
 	}
 	return atomicfile.Remove(ss.dir.Path(staleSlotsMarker))
 }

@@ -351,8 +351,12 @@ func (la *launcher) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.S
 	defer log.Close()
 	defer la.custodian.recordLaunch()()
 	pid, err := command.Cmd{
-		Path: filepath.Join(la.programs.bin().Dir, "postgres"), Args: slices.Concat(la.programs.serverArgs(), la.managed.nameArgs(mode), la.managed.targetArgs(mode, d.Upstream), la.managed.limitArgs(ctx, mode), la.managed.listenArgs(ctx), args),
-		Dir: la.cfg.DataDir, Env: la.programs.environment(), User: la.dir.User,
+		Path: filepath.Join(la.programs.bin().Dir, "postgres"),
+		Args: slices.Concat(la.programs.serverArgs(), la.managed.nameArgs(mode),
+			la.managed.targetArgs(mode, d.Upstream), la.managed.limitArgs(ctx, mode), la.managed.listenArgs(ctx), args),
+		Dir:  la.cfg.DataDir,
+		Env:  la.programs.environment(),
+		User: la.dir.User,
 	}.Detach(log)
 	if err != nil {
 		return fmt.Errorf("postgres: %w", err)
@@ -424,7 +428,8 @@ func (la *launcher) startFailure(ctx context.Context, exit error, logBegin int64
 		return fmt.Errorf("%w: %w", failure, errNotDataRelated)
 	}
 	if strings.Contains(text, "could not locate a valid checkpoint record") {
-		return fmt.Errorf("%w; this data cannot be started again, so once another member is the primary and has the rows that you need, run gausskit reinit %s", failure, la.cfg.Member)
+		return fmt.Errorf("%w; this data cannot be started again, so once another member is the primary and has the rows that you need, run gausskit reinit %s",
+			failure, la.cfg.Member)
 	}
 	return failure
 }

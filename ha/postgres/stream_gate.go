@@ -135,7 +135,8 @@ func (cu *custodian) setGate(ctx context.Context, up ha.Upstream, gated, forked 
 			return err
 		}
 		if d.Gated != gated {
-			cu.log.Info("changing whether this standby waits for a comparison of its WAL before it streams", zap.String("upstream", string(up.Member)), zap.Bool("waits", gated))
+			cu.log.Info("changing whether this standby waits for a comparison of its WAL before it streams",
+				zap.String("upstream", string(up.Member)), zap.Bool("waits", gated))
 		}
 		d.Gated = gated
 		if err := cu.managed.writeRole(d); err != nil {

@@ -39,6 +39,7 @@ func readSubscriptions(ctx context.Context, conn *pgx.Conn) (info subscriptionIn
 	if len(fixes) > maxNamed {
 		fixes = append(fixes[:maxNamed:maxNamed], fmt.Sprintf("and likewise for %d more", len(fixes)-maxNamed))
 	}
-	info.warning = "a failover can lose changes that subscriptions have received, because they do not wait for synchronous standbys; run " + strings.Join(fixes, ", ")
+	info.warning = "a failover can lose changes that subscriptions have received, because they do not wait for synchronous standbys; run " +
+		strings.Join(fixes, ", ")
 	return info, nil
 }

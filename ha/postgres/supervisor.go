@@ -64,7 +64,8 @@ func (hk *housekeeper) checkStarter(pid int) {
 		return
 	}
 	if unit := otherStarter(string(server), string(own)); unit != "" {
-		hk.log.Warn("another systemd unit started this server, and could start it as a second primary after a reboot; run systemctl disable "+unit, zap.String("unit", unit))
+		hk.log.Warn("another systemd unit started this server, and could start it as a second primary after a reboot; run systemctl disable "+unit,
+			zap.String("unit", unit))
 	}
 }
 

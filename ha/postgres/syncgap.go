@@ -112,7 +112,8 @@ func (mc *managedConfig) checkSync(srv server, login loginInfo, a *observationRo
 		}
 	}
 	if len(others) > 0 {
-		o.Warnings = o.Warnings.With(ha.AlarmForeignStandby, strings.Join(others, ", ")+" uses the name or slot of a member; it does not count as a synchronous standby")
+		o.Warnings = o.Warnings.With(ha.AlarmForeignStandby, strings.Join(others, ", ")+
+			" uses the name or slot of a member; it does not count as a synchronous standby")
 	}
 	switch {
 	case names.value == "":
@@ -163,7 +164,8 @@ func (mo *monitor) warnOfSettings(srv server, a *observationRow, o *ha.Observati
 		found = append(found, engine.FsyncOff)
 	}
 	if want, slow := a.slowReceiver(); slow {
-		found = append(found, fmt.Sprintf("wal_receiver_timeout is %v instead of %v: a primary that falls silent is noticed late or not at all", a.receiverTimeout, want))
+		found = append(found, fmt.Sprintf("wal_receiver_timeout is %v instead of %v: a primary that falls silent is noticed late or not at all",
+			a.receiverTimeout, want))
 	}
 	if level := mo.conf.Parameters()[pgconf.SyncCommit]; pgconf.WeakLevel(level) && !a.standby {
 		found = append(found, "parameter synchronous_commit = "+level+" is overridden with on, because replication is synchronous")

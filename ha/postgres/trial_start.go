@@ -131,7 +131,13 @@ func (st *startTrial) trialSettings(files serverFiles) map[string]string {
 		"lc_messages": "C", "log_destination": "stderr", "log_min_messages": "warning", "log_line_prefix": "", "log_error_verbosity": "default",
 	})
 	for name, standard := range map[string]string{
-		"ssl_cert_file": "server.crt", "ssl_key_file": "server.key", "ssl_ca_file": "", "ssl_crl_file": "", "ssl_crl_dir": "", "ssl_dh_params_file": "", "log_directory": "log",
+		"ssl_cert_file":      "server.crt",
+		"ssl_key_file":       "server.key",
+		"ssl_ca_file":        "",
+		"ssl_crl_file":       "",
+		"ssl_crl_dir":        "",
+		"ssl_dh_params_file": "",
+		"log_directory":      "log",
 	} {
 		path, given := s[name]
 		if !given {
@@ -207,7 +213,13 @@ func (st *startTrial) runTrial(ctx context.Context, files serverFiles) (log stri
 	if err := st.fillTrialDir(dir, files); err != nil {
 		return "", err
 	}
-	out, err := command.Cmd{Path: filepath.Join(st.programs.bin().Dir, "postgres"), Args: []string{"-D", dir}, Dir: dir, Env: st.programs.environment(), User: st.dir.User}.Run(ctx)
+	out, err := command.Cmd{
+		Path: filepath.Join(st.programs.bin().Dir, "postgres"),
+		Args: []string{"-D", dir},
+		Dir:  dir,
+		Env:  st.programs.environment(),
+		User: st.dir.User,
+	}.Run(ctx)
 	log = string(out.Stderr)
 	current, _ := st.dir.ReadFile(filepath.Join(dir, "current_logfiles")) // exists only if the collector has started
 	if _, path, _ := strings.Cut(strings.TrimSpace(string(current)), " "); strings.HasSuffix(path, suffix) {

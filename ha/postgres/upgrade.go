@@ -299,7 +299,12 @@ func (e *Engine) Analyze(ctx context.Context) error {
 		args = append(args, "--missing-stats-only")
 	}
 	options := "PGOPTIONS=" + formatOptions(sessionSettings(applicationName, major, true))
-	out, err := command.Cmd{Path: filepath.Join(e.programs.bin().Dir, "vacuumdb"), Args: args, Env: append(e.programs.environment(), options), User: e.dir.User}.Run(ctx)
+	out, err := command.Cmd{
+		Path: filepath.Join(e.programs.bin().Dir, "vacuumdb"),
+		Args: args,
+		Env:  append(e.programs.environment(), options),
+		User: e.dir.User,
+	}.Run(ctx)
 	if err != nil {
 		return fmt.Errorf("%w: %s", err, pgdata.FailureLines(string(out.Stderr)))
 	}

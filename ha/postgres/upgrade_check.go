@@ -179,7 +179,8 @@ func checkReplays(ctx context.Context, conn *pgx.Conn) (err error) {
 		err = errors.New("WAL replay is paused, but a standby must replay all WAL to be upgraded; run SELECT pg_wal_replay_resume() there")
 	}
 	if delay != "0" {
-		err = errors.Join(err, fmt.Errorf("recovery_min_apply_delay is %s, but a standby must replay all WAL to be upgraded; set it to 0 until the upgrade is done", delay))
+		err = errors.Join(err,
+			fmt.Errorf("recovery_min_apply_delay is %s, but a standby must replay all WAL to be upgraded; set it to 0 until the upgrade is done", delay))
 	}
 	return err
 }
@@ -269,7 +270,8 @@ func (v *inventory) textSearchNotes(from, to int) []string {
 	if len(v.searchDatabases) == 0 || from >= usesProvider || to < usesProvider {
 		return nil
 	}
-	return []string{"Full-text and pg_trgm indexes can miss rows in the new version. Afterwards, rebuild them in these databases: " + strings.Join(v.searchDatabases, ", ") + "."}
+	return []string{"Full-text and pg_trgm indexes can miss rows in the new version. Afterwards, rebuild them in these databases: " +
+		strings.Join(v.searchDatabases, ", ") + "."}
 }
 
 // checkTablespacesFree ensures that the upgrade will not mistake another server's files for its own.
@@ -290,7 +292,8 @@ func (ug *upgrader) awaitArchive(ctx context.Context, archives bool) error {
 	began := time.Now()
 	return pollEach(ctx, 200*time.Millisecond, "the archive", func() (bool, error) {
 		now, err := ug.dir.Unarchived()
-		if waiting = slices.DeleteFunc(waiting, func(name string) bool { return !slices.Contains(now, name) }); len(waiting) > 0 && time.Since(began) > archiveTimeout {
+		if waiting = slices.DeleteFunc(waiting, func(name string) bool { return !slices.Contains(now, name) }); len(waiting) > 0 &&
+			time.Since(began) > archiveTimeout {
 			err = fmt.Errorf("WAL file %s has not been archived for %v, and the upgrade would delete it; check archive_command", waiting[0], archiveTimeout)
 		}
 		return len(waiting) == 0, err
@@ -386,7 +389,8 @@ func (v *inventory) checkExtensions(ctx context.Context, conn *pgx.Conn, major i
 	}
 	for _, x := range v.extensions {
 		if version, ok := available[x.Name]; !ok {
-			err = errors.Join(err, fmt.Errorf("database %s uses extension %s, which is not installed for PostgreSQL %d; install or drop the extension", x.Database, x.Name, major))
+			err = errors.Join(err, fmt.Errorf("database %s uses extension %s, which is not installed for PostgreSQL %d; install or drop the extension",
+				x.Database, x.Name, major))
 		} else if version != x.Version {
 			notes = append(notes, fmt.Sprintf("Afterwards, run ALTER EXTENSION %q UPDATE in database %q.", x.Name, x.Database))
 		}

@@ -33,7 +33,8 @@ func upgradeWarnings(output string) (notes []string) {
 	lines := slices.DeleteFunc(strings.Split(output, "\n"), func(line string) bool { return strings.TrimSpace(line) == "" })
 	for i, line := range lines {
 		if check, warns := strings.CutSuffix(line, " warning"); warns && i+1 < len(lines) {
-			notes = append(notes, fmt.Sprintf("pg_upgrade warns (%s): %s Read the release notes, and rebuild the affected indexes afterwards.", strings.TrimSpace(check), lines[i+1]))
+			notes = append(notes, fmt.Sprintf("pg_upgrade warns (%s): %s Read the release notes, and rebuild the affected indexes afterwards.",
+				strings.TrimSpace(check), lines[i+1]))
 		}
 	}
 	return notes

@@ -43,8 +43,9 @@ FROM pg_replication_origin LEFT JOIN pg_replication_origin_status ON local_id = 
 FROM (SELECT subname, min(srrelid)::regclass AS rel FROM ` + localSubscriptions + ` JOIN pg_subscription_rel ON srsubid = s.oid
 	WHERE srsubstate NOT IN ('i', 'r') GROUP BY subname ORDER BY subname) copying`
 
-	savedSubscriptions = `jsonb_to_recordset($1::text::jsonb) AS was(name text, enabled bool, lsn pg_lsn, tables jsonb) JOIN ` + localSubscriptions + ` ON subname = was.name`
-	savedOrigins       = `jsonb_to_recordset($1::text::jsonb) AS was(name text, lsn pg_lsn)`
+	savedSubscriptions = `jsonb_to_recordset($1::text::jsonb) AS was(name text, enabled bool, lsn pg_lsn, tables jsonb) JOIN ` +
+		localSubscriptions + ` ON subname = was.name`
+	savedOrigins = `jsonb_to_recordset($1::text::jsonb) AS was(name text, lsn pg_lsn)`
 )
 
 // readSubscriberState returns an error if a subscription is in a state that cannot be carried over.

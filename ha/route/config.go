@@ -70,7 +70,8 @@ func (c *Config) members() ([]Member, error) {
 		case seen[m.Address]:
 			problems = append(problems, fmt.Errorf("member %d: %s is listed twice", i+1, m.Address))
 		case seen[m.Manager]:
-			problems = append(problems, fmt.Errorf("member %d: another member has the same manager address %s; members on the same host need explicit manager addresses", i+1, m.Manager))
+			problems = append(problems,
+				fmt.Errorf("member %d: another member has the same manager address %s; members on the same host need explicit manager addresses", i+1, m.Manager))
 		}
 		members[i] = m
 		seen[m.Address] = true

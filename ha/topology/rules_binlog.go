@@ -112,7 +112,8 @@ func shortRetryWindow(n *node) finding {
 	if len(members) == 0 {
 		return finding{}
 	}
-	return found("%s would give up reconnecting, the first after %s: %s.", count(len(members), "replica"), members[0].Binlog.RetryWindow, addresses).with(members...)
+	return found("%s would give up reconnecting, the first after %s: %s.",
+		count(len(members), "replica"), members[0].Binlog.RetryWindow, addresses).with(members...)
 }
 
 func duplicateServerID(n *node) finding {

@@ -262,7 +262,8 @@ func noReplicaReplicating(n *node) finding {
 		return finding{}
 	}
 	single, allUp := len(n.children) == 1, n.up == len(n.children)
-	return found("The primary has %s, and none is replicating.", count(len(n.children), "replica")).with(n.children...).named(n.inRing(), single && allUp, single, allUp)
+	return found("The primary has %s, and none is replicating.", count(len(n.children), "replica")).with(n.children...).named(n.inRing(),
+		single && allUp, single, allUp)
 }
 
 func noReplicas(n *node) finding {

@@ -58,7 +58,8 @@ func (v survey) target(members []ha.MemberID, floor int) (target gausscatalog.Re
 			return target, refuse("%s has %s installed, which cannot read a database of catalog version %d; "+
 				"correct server.programs and server.upgradePrograms, or restore a backup of that release", m, last.Build, floor)
 		case newest.Catalog != target.Catalog:
-			return target, refuse("%s has %s installed, but %s has %s; set server.upgradePrograms on all members, and restart their managers", members[0], target.Build, m, newest.Build)
+			return target, refuse("%s has %s installed, but %s has %s; set server.upgradePrograms on all members, and restart their managers",
+				members[0], target.Build, m, newest.Build)
 		case (last.Catalog > floor || len(s.Installed) > 1) && productOf(last.Build) != productOf(s.Running):
 			return target, refuse("%s runs %s, and cannot be upgraded to another edition, %s", m, s.Running, last.Build)
 		}
@@ -104,7 +105,15 @@ func (c Client) planCatalogs(ctx context.Context, s state) (p plan.Plan, err err
 	u := &catalogUpgrade{Client: c, record: s.catalogs}
 	if !u.record.Phase.Active() {
 		u.record = catalogRecord{
-			Record:    Record{From: floor, To: target.Catalog, FromRelease: releaseWith(floor, v[primary]), ToRelease: target.Build, By: c.Actor, Why: c.Reason, Began: time.Now()},
+			Record: Record{
+				From:        floor,
+				To:          target.Catalog,
+				FromRelease: releaseWith(floor, v[primary]),
+				ToRelease:   target.Build,
+				By:          c.Actor,
+				Why:         c.Reason,
+				Began:       time.Now(),
+			},
 			Converted: v.any(func(s gausscatalog.State) bool { return s.Pin.Programs > floor }), // the store has lost the record
 		}
 	}
@@ -152,18 +161,21 @@ func (u *catalogUpgrade) forwardPlan(c *ha.Cluster, v survey) (p plan.Plan, err 
 	}
 	p.Notes = primary.Notes
 	if len(primary.Outdated) > 0 {
-		p.Notes = append(p.Notes, fmt.Sprintf("The catalogs of %s are older than the running release, and are repaired. That cannot be undone.", strings.Join(primary.Outdated, ", ")))
+		p.Notes = append(p.Notes,
+			fmt.Sprintf("The catalogs of %s are older than the running release, and are repaired. That cannot be undone.", strings.Join(primary.Outdated, ", ")))
 	}
 	if r.From == r.To {
 		p.Name = fmt.Sprintf("repair of the catalogs of %s for %s", u.Cluster, r.ToRelease)
-		p.Steps = []plan.Step{u.step("repair", "servers with an older catalog version than the others restart, and the primary runs any scripts that an earlier upgrade omitted", u.repair)}
+		p.Steps = []plan.Step{u.step("repair",
+			"servers with an older catalog version than the others restart, and the primary runs any scripts that an earlier upgrade omitted", u.repair)}
 		return p, nil
 	}
 	restarts, err := u.describeRestarts(c)
 	p.Name = fmt.Sprintf("upgrade of %s from %s to %s", u.Cluster, r.FromRelease, r.ToRelease)
 	p.Steps = []plan.Step{
 		u.step("prepare", "the primary runs the catalog scripts that the new programs need", u.prepare),
-		u.step("restart", "the servers get the new programs, and keep the old storage formats"+restarts, func(ctx context.Context) error { return u.roll(ctx, u.trialPin()) }),
+		u.step("restart", "the servers get the new programs, and keep the old storage formats"+restarts,
+			func(ctx context.Context) error { return u.roll(ctx, u.trialPin()) }),
 		u.step("convert", "the primary runs the remaining catalog scripts in every database", u.convert),
 	}
 	p.Notes = append(p.Notes, "The upgrade can be undone until you commit it. Postpone schema changes until then.")
@@ -272,7 +284,8 @@ func (c Client) Revert(ctx context.Context) (p plan.Plan, err error) {
 		Name: fmt.Sprintf("return of %s from %s to %s", c.Cluster, r.ToRelease, r.FromRelease),
 		Steps: []plan.Step{
 			u.step("roll back", "the primary runs the rollback scripts of the new programs", u.unconvert),
-			u.step("restart", "the servers return to the previous programs one at a time; the switchover blocks writes briefly, and empties unlogged tables", u.rollBack),
+			u.step("restart", "the servers return to the previous programs one at a time; the switchover blocks writes briefly, and empties unlogged tables",
+				u.rollBack),
 			u.step("finish", "the primary runs the remaining rollback scripts", u.unprepare),
 		},
 	}, nil

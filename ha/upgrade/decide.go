@@ -177,7 +177,8 @@ func majorObstacle(c *ha.Cluster) string {
 	case knownDamage(c) != nil:
 		return knownDamage(c).Error()
 	case heldMember(c) != "":
-		return fmt.Sprintf("%s keeps commits that the primary lacks, and the upgrade would discard them; resolve the alarm %s first", heldMember(c), ha.AlarmRejoinHeld)
+		return fmt.Sprintf("%s keeps commits that the primary lacks, and the upgrade would discard them; resolve the alarm %s first",
+			heldMember(c), ha.AlarmRejoinHeld)
 	case c.Paused():
 		return "the cluster is paused; run gausskit resume first"
 	case c.RequestRev != 0:

@@ -72,7 +72,8 @@ func (c Client) Major(ctx context.Context, to int) (plan.Plan, error) {
 		r.Notes = append(r.Notes, q.Notes...)
 	}
 	for _, m := range absent {
-		r.Notes = append(r.Notes, fmt.Sprintf("%s is down or in downtime, and was not checked. When it returns, it needs PostgreSQL %d, and replaces its data with a full copy.", m, to))
+		r.Notes = append(r.Notes,
+			fmt.Sprintf("%s is down or in downtime, and was not checked. When it returns, it needs PostgreSQL %d, and replaces its data with a full copy.", m, to))
 	}
 	if mayCommitAlone(s.cluster) {
 		r.Notes = append(r.Notes, "Risk: "+cause.UnreplicatedCommits+".")

@@ -66,9 +66,11 @@ func outdated(answers []check) (members []ha.MemberID, notes []string, err error
 		}
 		switch {
 		case !slices.Equal(running.series(), installed.series()):
-			return nil, nil, refuse("%s runs %s but would restart with %s, which is another major version; point server.programs at the version that is running", q.Member, q.Running, q.Installed)
+			return nil, nil, refuse("%s runs %s but would restart with %s, which is another major version; point server.programs at the version that is running",
+				q.Member, q.Running, q.Installed)
 		case !slices.Equal(installed.numbers, first.numbers):
-			return nil, nil, refuse("%s has %s installed, but %s has %s; install the same release on all members", answers[0].Member, answers[0].Installed, q.Member, q.Installed)
+			return nil, nil, refuse("%s has %s installed, but %s has %s; install the same release on all members",
+				answers[0].Member, answers[0].Installed, q.Member, q.Installed)
 		case slices.Compare(installed.numbers, running.numbers) < 0:
 			notes = append(notes, fmt.Sprintf("This is a downgrade for %s, which runs %s.", q.Member, q.Running))
 		}

@@ -176,8 +176,13 @@ func (found *Inspection) usage() ha.ServerUsage {
 }
 
 func archiveWarning(how, first string, waiting int, since time.Time) ha.Warning {
-	return ha.Warning{Code: ha.AlarmArchiveFailing, Since: since, Text: fmt.Sprintf(
-		"WAL archiving %s at %s (files waiting: %d), so backups are incomplete and the disk fills up; check archive_command and the server's log", how, first, waiting)}
+	return ha.Warning{
+		Code:  ha.AlarmArchiveFailing,
+		Since: since,
+		Text: fmt.Sprintf(
+			"WAL archiving %s at %s (files waiting: %d), so backups are incomplete and the disk fills up; check archive_command and the server's log",
+			how, first, waiting),
+	}
 }
 
 // readyFiles returns the WAL files that are waiting to be archived.

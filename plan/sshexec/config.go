@@ -198,5 +198,6 @@ func (l login) explain(err error) error {
 	case len(unlike.Want) == 0:
 		return fmt.Errorf("%w: the host key is not in %s; connect once with ssh and verify the key's fingerprint", err, strings.Join(l.KnownHosts, " or "))
 	}
-	return fmt.Errorf("%w: the host key has changed, so the host was replaced or reinstalled; see %s, line %d", err, l.known.original[unlike.Want[0].Filename], unlike.Want[0].Line)
+	return fmt.Errorf("%w: the host key has changed, so the host was replaced or reinstalled; see %s, line %d",
+		err, l.known.original[unlike.Want[0].Filename], unlike.Want[0].Line)
 }

@@ -36,7 +36,8 @@ func NewLogin(name, password string) (Login, error) {
 	case len(name) > maxLogin:
 		errs = append(errs, fmt.Errorf("the user name is longer than %d bytes", maxLogin))
 	case strings.ContainsAny(name, forbidden) || !printable(name):
-		errs = append(errs, fmt.Errorf("whitespace or one of | ; & $ < > ` \\ ' \" { } ( ) [ ] ~ * ? ! is not allowed in the user name %s", problem.Quote(name, problem.Short)))
+		errs = append(errs, fmt.Errorf("whitespace or one of | ; & $ < > ` \\ ' \" { } ( ) [ ] ~ * ? ! is not allowed in the user name %s",
+			problem.Quote(name, problem.Short)))
 	}
 	switch {
 	case password == "":

@@ -69,19 +69,23 @@ func (w work) isFenced(ctx context.Context, st *ha.ClusterStatus) bool {
 
 // fenced is the postcondition of the fence step.
 func (w work) fenced() plan.Check {
-	return plan.Check{What: "no server accepts writes", Within: settleTime, Look: plan.Holds{What: "status of " + w.cluster, Ask: func(ctx context.Context) (string, error) {
-		st, err := w.status(ctx)
-		if err != nil {
-			return "", err
-		}
-		for _, m := range st.Members {
-			if m.Alive && m.Status.Writable {
-				return fmt.Sprintf("%s accepts writes", m.Name), nil
+	return plan.Check{
+		What:   "no server accepts writes",
+		Within: settleTime,
+		Look: plan.Holds{What: "status of " + w.cluster, Ask: func(ctx context.Context) (string, error) {
+			st, err := w.status(ctx)
+			if err != nil {
+				return "", err
 			}
-		}
-		if !w.isFenced(ctx, &st) {
-			return w.cluster + " is not fenced", nil
-		}
-		return "", nil
-	}}}
+			for _, m := range st.Members {
+				if m.Alive && m.Status.Writable {
+					return fmt.Sprintf("%s accepts writes", m.Name), nil
+				}
+			}
+			if !w.isFenced(ctx, &st) {
+				return w.cluster + " is not fenced", nil
+			}
+			return "", nil
+		}},
+	}
 }

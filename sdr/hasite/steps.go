@@ -59,7 +59,8 @@ func (s *Site) Steps(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 		return step("follow", "wait until "+s.cluster+" streams from "+there, w.follow, w.follows()), nil
 	case sdr.PartDissolve:
 		return step("forget the partner", "remove the partner record of "+s.cluster, w.revoking(w.dissolve),
-			w.postcondition("there is no partner", func(st sdr.State) bool { return st.Role == sdr.RoleAlone }, w.revoked), undo("record "+there+" as the partner again", w.offer)), nil
+			w.postcondition("there is no partner", func(st sdr.State) bool { return st.Role == sdr.RoleAlone },
+				w.revoked), undo("record "+there+" as the partner again", w.offer)), nil
 	case sdr.PartLeave:
 		return step("leave", "stop replication to "+s.cluster+" and keep it read-only", w.revoking(w.leave),
 			w.postcondition("the site has no replication source", func(st sdr.State) bool {
@@ -122,16 +123,20 @@ func (w work) acceptsWrites() plan.Check {
 }
 
 func (w work) follows() plan.Check {
-	return plan.Check{What: "all running servers are streaming", Within: settleTime, Look: plan.Holds{What: "status of " + w.cluster, Ask: func(ctx context.Context) (string, error) {
-		st, err := w.status(ctx)
-		if err != nil {
-			return "", err
-		}
-		if _, _, why := countStreaming(&st, w.other.Name()); why != "" {
-			return why, nil
-		}
-		return w.knows(ctx, stateOf(&st, time.Now())), nil
-	}}}
+	return plan.Check{
+		What:   "all running servers are streaming",
+		Within: settleTime,
+		Look: plan.Holds{What: "status of " + w.cluster, Ask: func(ctx context.Context) (string, error) {
+			st, err := w.status(ctx)
+			if err != nil {
+				return "", err
+			}
+			if _, _, why := countStreaming(&st, w.other.Name()); why != "" {
+				return why, nil
+			}
+			return w.knows(ctx, stateOf(&st, time.Now())), nil
+		}},
+	}
 }
 
 // countStreaming counts the running members that stream the other cluster's WAL. It also returns a

@@ -150,7 +150,14 @@ func (s *Site) Look(ctx context.Context) (sdr.State, error) {
 		if s.c.Storage != "" && v.is(roleMain) && v.peer == "" { // on shared storage, db_state ignores replication
 			v.state = stateDisconnected
 		}
-		m := sdr.Member{Name: v.node.Name, Address: net.JoinHostPort(v.node.Address, strconv.Itoa(s.c.Port)), Role: v.role, State: v.state, Seen: v.err == nil, Main: v.role == roleMain}
+		m := sdr.Member{
+			Name:    v.node.Name,
+			Address: net.JoinHostPort(v.node.Address, strconv.Itoa(s.c.Port)),
+			Role:    v.role,
+			State:   v.state,
+			Seen:    v.err == nil,
+			Main:    v.role == roleMain,
+		}
 		if v.down {
 			m.State = "stopped"
 		}

@@ -150,7 +150,9 @@ func (s *Site) remainingBuildRules(ctx context.Context, r record) (string, error
 			return "", err
 		}
 		for _, rule := range conf.ParseHBA(hbaFile, string(text)).Rules() {
-			if rule.Method == "trust" && slices.ContainsFunc(r.Peers, func(a netip.Addr) bool { return rule.Address.Text == netip.PrefixFrom(a, a.BitLen()).String() }) && rule.Databases[0].Text == "all" {
+			if rule.Method == "trust" && slices.ContainsFunc(r.Peers, func(a netip.Addr) bool {
+				return rule.Address.Text == netip.PrefixFrom(a, a.BitLen()).String()
+			}) && rule.Databases[0].Text == "all" {
 				return hbaFile + " still has a rule for builds: " + rule.String(), nil
 			}
 		}

@@ -115,7 +115,8 @@ func (s *Site) lostSinceReady(ctx context.Context) error {
 	var errs []error
 	for _, n := range s.probeAll(ctx) {
 		if s.isUnreachable(ctx, n) && s.machines.of[n].announced.Swap(false) {
-			errs = append(errs, fmt.Errorf("%s became unreachable after the failover was confirmed: make sure that its server accepts no writes before you resume", n.Name))
+			errs = append(errs,
+				fmt.Errorf("%s became unreachable after the failover was confirmed: make sure that its server accepts no writes before you resume", n.Name))
 		}
 	}
 	return errors.Join(errs...)

@@ -146,7 +146,8 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 			}
 			if !l.isStale(me) && !p.hasLeft(l.name) {
 				_, err := release(context.WithoutCancel(ctx))
-				return nil, errors.Join(fmt.Errorf("%w: %s has the lock file %s, which is %d seconds old", plan.ErrBusy, n.Name, path.Join(p.s.runDir(n), l.name), l.age), err)
+				return nil, errors.Join(fmt.Errorf("%w: %s has the lock file %s, which is %d seconds old",
+					plan.ErrBusy, n.Name, path.Join(p.s.runDir(n), l.name), l.age), err)
 			}
 			if err := p.s.remove(ctx, n, path.Join(p.s.runDir(n), l.name)); err != nil {
 				errs = append(errs, err)

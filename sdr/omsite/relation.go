@@ -26,13 +26,16 @@ func (s *Site) recordRelation(other sdr.Site, role sdr.Role) plan.Step {
 		return peersOf(st)
 	}
 	return plan.Step{Name: "relation",
-		Before: []plan.Check{s.cmIsConfigured(), {What: s.c.Name + " has no relation with a third site", Look: plan.Holds{What: relationFile, Ask: func(ctx context.Context) (string, error) {
-			r, err := s.load(ctx)
-			if err == nil && r.Partner != "" && r.Partner != other.Name() {
-				return fmt.Sprintf("the site has a relation with %s (role: %s): stop that relation first", r.Partner, r.Role), nil
-			}
-			return "", err
-		}}}},
+		Before: []plan.Check{s.cmIsConfigured(), {
+			What: s.c.Name + " has no relation with a third site",
+			Look: plan.Holds{What: relationFile, Ask: func(ctx context.Context) (string, error) {
+				r, err := s.load(ctx)
+				if err == nil && r.Partner != "" && r.Partner != other.Name() {
+					return fmt.Sprintf("the site has a relation with %s (role: %s): stop that relation first", r.Partner, r.Role), nil
+				}
+				return "", err
+			}},
+		}},
 		Do: []plan.Op{do("write "+relationFile+" on all nodes, with the addresses of "+other.Name(), func(ctx context.Context) error {
 			all, port, err := find(ctx)
 			if err != nil {

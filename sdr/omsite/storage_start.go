@@ -231,7 +231,9 @@ func (s sharedStorage) openForBuild(other sdr.Site) plan.Step {
 // linesFor counts the rules for the other site's servers with the given database and method.
 func linesFor(text string, peers []netip.Addr, database, method string) (n int) {
 	for _, rule := range conf.ParseHBA(hbaFile, text).Rules() {
-		if rule.Method == method && slices.ContainsFunc(peers, func(a netip.Addr) bool { return rule.Address.Text == netip.PrefixFrom(a, a.BitLen()).String() }) && rule.Databases[0].Text == database {
+		if rule.Method == method && slices.ContainsFunc(peers, func(a netip.Addr) bool {
+			return rule.Address.Text == netip.PrefixFrom(a, a.BitLen()).String()
+		}) && rule.Databases[0].Text == database {
 			n++
 		}
 	}
@@ -287,10 +289,13 @@ func (s sharedStorage) offer(other sdr.Site) []plan.Step {
 			})},
 			After: []plan.Check{
 				s.hasMode(runPrimary),
-				check("all servers run with ss_disaster_mode="+string(s.c.Storage), func(ctx context.Context) (string, error) { return s.runsWith(ctx, string(s.c.Storage)) }),
-				check("one server is the primary, and the other servers are its standbys", func(ctx context.Context) (string, error) { return s.areAll(ctx, storagePrimary) }),
+				check("all servers run with ss_disaster_mode="+string(s.c.Storage),
+					func(ctx context.Context) (string, error) { return s.runsWith(ctx, string(s.c.Storage)) }),
+				check("one server is the primary, and the other servers are its standbys",
+					func(ctx context.Context) (string, error) { return s.areAll(ctx, storagePrimary) }),
 			},
-			Undo: []plan.Op{do("gs_guc set: restore the previous settings; "+s.restartCommands(runAlone), func(ctx context.Context) error { return s.restoreStandalone(ctx) })},
+			Undo: []plan.Op{do("gs_guc set: restore the previous settings; "+s.restartCommands(runAlone),
+				func(ctx context.Context) error { return s.restoreStandalone(ctx) })},
 		},
 		s.admitMain(other),
 		s.openForBuild(other),
@@ -363,8 +368,10 @@ func (s sharedStorage) join(other sdr.Site) []plan.Step {
 			})},
 		},
 		{Name: "copy", Why: "replaces the data of all servers, which cannot be undone",
-			Do: []plan.Op{plan.Call{What: "on the leading node: env DSS_MAINTAIN=TRUE dssserver, gs_ctl build -b cross_cluster_full -q -D <its directory>, dsscmd stopdss",
-				Do: s.copyAll}},
+			Do: []plan.Op{plan.Call{
+				What: "on the leading node: env DSS_MAINTAIN=TRUE dssserver, gs_ctl build -b cross_cluster_full -q -D <its directory>, dsscmd stopdss",
+				Do:   s.copyAll,
+			}},
 			After: []plan.Check{check("a complete copy is recorded, or the main standby is already connected", func(ctx context.Context) (string, error) {
 				r, err := s.load(ctx)
 				if err != nil || r.Whole {

@@ -76,7 +76,8 @@ func (s sharedStorage) yield(other sdr.Site) []plan.Step {
 		{Name: "stop", Why: "a clean shutdown ends the WAL with a checkpoint; the other site may then take over",
 			Do: []plan.Op{
 				do(s.stopCommands(), func(ctx context.Context) error { return s.stop(ctx, stopFast) }),
-				do("pg_controldata: read the end of the WAL, after starting and stopping all servers again if the shutdown was not clean; "+s.modeCommands(runStandby)+"; write "+relationFile+" on all nodes", func(ctx context.Context) error {
+				do("pg_controldata: read the end of the WAL, after starting and stopping all servers again if the shutdown was not clean; "+
+					s.modeCommands(runStandby)+"; write "+relationFile+" on all nodes", func(ctx context.Context) error {
 					end, err := s.cleanWALEnd(ctx)
 					if err != nil {
 						return err
@@ -114,7 +115,8 @@ func (s sharedStorage) yield(other sdr.Site) []plan.Step {
 // take returns the steps that promote this site once it has all WAL from the site that stepped
 // down.
 func (s sharedStorage) take(other sdr.Site) []plan.Step {
-	accept := s.recordStep("take", "from this point, the other site cannot undo the switchover", func(r record) bool { return r.Role == sdr.RolePrimary && !r.Seized }, nil,
+	accept := s.recordStep("take", "from this point, the other site cannot undo the switchover",
+		func(r record) bool { return r.Role == sdr.RolePrimary && !r.Seized }, nil,
 		func(r *record) error { r.Role = sdr.RoleStandby; return nil })
 	accept.Do = []plan.Op{do("write "+relationFile+" on all nodes", func(ctx context.Context) error {
 		main, why, err := s.hasApplied(ctx, other)
@@ -130,10 +132,11 @@ func (s sharedStorage) take(other sdr.Site) []plan.Step {
 	})}
 	steps := append(s.askAboutArray(fmt.Sprintf("In the storage array's console, swap the primary and secondary resources of the WAL replication pair. Is the WAL volume of %s now the primary resource, and that of %s the read-only secondary resource?",
 		s.c.Name, other.Name()), true), accept)
-	steps[0].Before = []plan.Check{s.condition("the main standby has replayed all WAL of the former primary site "+other.Name(), func(ctx context.Context) (string, error) {
-		_, why, err := s.hasApplied(ctx, other)
-		return why, err
-	})}
+	steps[0].Before = []plan.Check{s.condition("the main standby has replayed all WAL of the former primary site "+other.Name(),
+		func(ctx context.Context) (string, error) {
+			_, why, err := s.hasApplied(ctx, other)
+			return why, err
+		})}
 	return append(steps, s.promote(other)...)
 }
 
@@ -249,7 +252,8 @@ func (s sharedStorage) fence() []plan.Step {
 
 // seize promotes the main standby without the other site's cooperation.
 func (s sharedStorage) seize(other sdr.Site) []plan.Step {
-	step := s.recordStep("seize", "from this point, "+other.Name()+" is the former primary site", func(r record) bool { return r.Role == sdr.RolePrimary && r.Seized },
+	step := s.recordStep("seize", "from this point, "+other.Name()+" is the former primary site",
+		func(r record) bool { return r.Role == sdr.RolePrimary && r.Seized },
 		func(r *record) error { r.Role, r.Seized = sdr.RolePrimary, true; return nil },
 		func(r *record) error { r.Role, r.Seized = sdr.RoleStandby, false; return nil })
 	steps := []plan.Step{{Name: "main standby", Why: "the main standby has the most WAL",
@@ -282,7 +286,8 @@ func (s sharedStorage) dissolve() []plan.Step {
 	return []plan.Step{
 		{Name: "channels", Why: "a server trusts every peer that its channels name",
 			Do: s.forEach(func(n *Node) string {
-				return "gs_guc set -Z datanode -D " + plan.Quote(n.Dir) + " -c cross_cluster_replconninfo1 ... -c cross_cluster_replconninfo8; remove the rules for the other site from " + hbaFile
+				return "gs_guc set -Z datanode -D " + plan.Quote(n.Dir) +
+					" -c cross_cluster_replconninfo1 ... -c cross_cluster_replconninfo8; remove the rules for the other site from " + hbaFile
 			}, func(ctx context.Context, n *Node) error {
 				gone, err := s.crossSiteChannels(ctx, n)
 				if err != nil {
@@ -319,7 +324,9 @@ func (s sharedStorage) dissolve() []plan.Step {
 // without a primary, and the others as its standbys.
 func (s sharedStorage) leave() []plan.Step {
 	steps := s.leaveManaged()
-	steps[0].Do = append(s.forEach(func(n *Node) string { return "remove the rules for the other site from " + path.Join(n.Dir, hbaFile) }, s.withdrawMain), steps[0].Do...)
+	steps[0].Do = append(s.forEach(func(n *Node) string {
+		return "remove the rules for the other site from " + path.Join(n.Dir, hbaFile)
+	}, s.withdrawMain), steps[0].Do...)
 	return steps
 }
 

@@ -20,7 +20,8 @@ import (
 func (s streaming) channels(other sdr.Site) plan.Step {
 	return plan.Step{Name: "channels", Why: "a main standby needs channels to the other site, and the other servers need channels to their own cluster",
 		Do: s.forEach(func(n *Node) string {
-			return "gs_guc set -Z datanode -D " + plan.Quote(n.Dir) + " -c \"replconninfo...='localhost=" + n.Address + " ... remotehost=<each server of " + other.Name() + "> ... iscascade=false iscrossregion=true'\""
+			return "gs_guc set -Z datanode -D " + plan.Quote(n.Dir) + " -c \"replconninfo...='localhost=" + n.Address +
+				" ... remotehost=<each server of " + other.Name() + "> ... iscascade=false iscrossregion=true'\""
 		}, func(ctx context.Context, n *Node) error {
 			changes, err := s.missingChannels(ctx, n)
 			if err != nil {
@@ -74,7 +75,8 @@ func reject(p gssdr.Relation, h *conf.HBA, user, osUser string) error { return p
 func (s streaming) admitStep(other sdr.Site) plan.Step {
 	return plan.Step{Name: "rules", Why: "the first replication rule applies to all connections from the other site",
 		Do: s.forEach(func(n *Node) string {
-			return "insert at the top of " + path.Join(n.Dir, hbaFile) + ": host replication <user> <each server of " + other.Name() + "> sha256; and, until the end of the task: host all <operating system user> <the same> trust"
+			return "insert at the top of " + path.Join(n.Dir, hbaFile) + ": host replication <user> <each server of " +
+				other.Name() + "> sha256; and, until the end of the task: host all <operating system user> <the same> trust"
 		}, func(ctx context.Context, n *Node) error { return s.rules(ctx, n, admit) }),
 		After: []plan.Check{check("the first replication rule requires a password and applies to "+other.Name(), s.isAdmitted)},
 		Undo: s.forEach(func(n *Node) string { return "remove those rules from " + path.Join(n.Dir, hbaFile) },

@@ -19,27 +19,34 @@ func (s streaming) fence() []plan.Step {
 		s.recordStep("fence", "prevents this site from being mistaken for the primary when it returns", func(r record) bool { return r.Role == sdr.RoleOld },
 			func(r *record) error { r.Role = sdr.RoleOld; return nil },
 			func(r *record) error { r.Role = sdr.RolePrimary; return nil }),
-		{Name: "stop", Do: []plan.Op{do("gs_ctl stop -m immediate on all reachable nodes", func(ctx context.Context) error {
-			if err := s.recordLeader(ctx); err != nil {
-				return err
-			}
-			if err := s.halt(ctx, asStandby); err != nil {
-				return err
-			}
-			return s.lostSinceReady(ctx)
-		})}, After: append(s.startsAsOnReachable(asStandby), check("no reachable server accepts writes", s.allDown)), Undo: []plan.Op{do(asPrimary.String(), func(ctx context.Context) error { return s.restartAs(ctx, asPrimary) })}},
+		{
+			Name: "stop",
+			Do: []plan.Op{do("gs_ctl stop -m immediate on all reachable nodes", func(ctx context.Context) error {
+				if err := s.recordLeader(ctx); err != nil {
+					return err
+				}
+				if err := s.halt(ctx, asStandby); err != nil {
+					return err
+				}
+				return s.lostSinceReady(ctx)
+			})},
+			After: append(s.startsAsOnReachable(asStandby), check("no reachable server accepts writes", s.allDown)),
+			Undo:  []plan.Op{do(asPrimary.String(), func(ctx context.Context) error { return s.restartAs(ctx, asPrimary) })},
+		},
 	}
 }
 
 // seize promotes the server with the most WAL, without the other site's cooperation.
 func (s streaming) seize(other sdr.Site) []plan.Step {
-	step := s.recordStep("seize", "from this point, "+other.Name()+" is the former primary site", func(r record) bool { return r.Role == sdr.RolePrimary && r.Seized }, nil,
+	step := s.recordStep("seize", "from this point, "+other.Name()+" is the former primary site",
+		func(r record) bool { return r.Role == sdr.RolePrimary && r.Seized }, nil,
 		func(r *record) error { r.Role, r.Seized = sdr.RoleStandby, false; return nil })
 	step.Do = []plan.Op{do("choose the server with the highest term and the most WAL, and write "+relationFile+" on all nodes", func(ctx context.Context) error {
 		var best *server
 		all := s.servers(ctx)
 		for i, v := range all {
-			if v.err == nil && !v.down && (best == nil || v.term > best.term || v.term == best.term && (v.flush > best.flush || v.flush == best.flush && v.role == roleMain)) {
+			if v.err == nil && !v.down &&
+				(best == nil || v.term > best.term || v.term == best.term && (v.flush > best.flush || v.flush == best.flush && v.role == roleMain)) {
 				best = &all[i]
 			}
 		}

@@ -34,19 +34,22 @@ func (s streaming) join(other sdr.Site) []plan.Step {
 		},
 		{Name: "main standby", Why: "replaces the data of this server, which cannot be undone",
 			Do: []plan.Op{
-				plan.Call{What: "on the leading node: gs_ctl build -M hadr_main_standby -r " + receiveTimeout + " -q -D <its directory>", Do: func(ctx context.Context, report func(plan.Advance)) error {
-					n, err := s.first(ctx)
-					if err != nil {
-						return err
-					}
-					if err := s.updateRecord(ctx, func(r *record) error { r.Copied = true; return nil }); err != nil {
-						return err
-					}
-					if err := s.replace(ctx, n, other, report, "gs_ctl", "build", "-D", n.Dir, "-M", modeMain, "-r", receiveTimeout, "-q"); err != nil {
-						return err
-					}
-					return s.checkTablespaces(ctx, n)
-				}},
+				plan.Call{
+					What: "on the leading node: gs_ctl build -M hadr_main_standby -r " + receiveTimeout + " -q -D <its directory>",
+					Do: func(ctx context.Context, report func(plan.Advance)) error {
+						n, err := s.first(ctx)
+						if err != nil {
+							return err
+						}
+						if err := s.updateRecord(ctx, func(r *record) error { r.Copied = true; return nil }); err != nil {
+							return err
+						}
+						if err := s.replace(ctx, n, other, report, "gs_ctl", "build", "-D", n.Dir, "-M", modeMain, "-r", receiveTimeout, "-q"); err != nil {
+							return err
+						}
+						return s.checkTablespaces(ctx, n)
+					},
+				},
 				do("on the leading node: gs_ctl start -M hadr_main_standby", func(ctx context.Context) error {
 					n, err := s.first(ctx)
 					if err != nil {
@@ -60,7 +63,9 @@ func (s streaming) join(other sdr.Site) []plan.Step {
 	}
 	for _, n := range s.nodes() {
 		steps = append(steps, plan.Step{Name: "cascade standby " + n.Name,
-			Do: []plan.Op{plan.Call{What: n.Name + ", unless it is the main standby: gs_ctl build -M cascade_standby -r " + receiveTimeout + " -D " + plan.Quote(n.Dir) + " -b incremental, or -b standby_full if that fails",
+			Do: []plan.Op{plan.Call{
+				What: n.Name + ", unless it is the main standby: gs_ctl build -M cascade_standby -r " +
+					receiveTimeout + " -D " + plan.Quote(n.Dir) + " -b incremental, or -b standby_full if that fails",
 				Do: func(ctx context.Context, report func(plan.Advance)) error {
 					first, err := s.first(ctx)
 					if err != nil || n == first {
@@ -68,7 +73,8 @@ func (s streaming) join(other sdr.Site) []plan.Step {
 					}
 					return s.replace(ctx, n, other, report, "sh", "-c", buildCascade, "sh",
 						"-D", n.Dir, "-M", modeCascade, "-r", receiveTimeout)
-				}}},
+				},
+			}},
 			After: []plan.Check{check(n.Name+" streams", func(ctx context.Context) (string, error) {
 				v := s.query(ctx, n)
 				if v.err != nil || v.is(roleMain) || v.is(roleCascade) {

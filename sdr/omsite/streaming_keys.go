@@ -85,16 +85,17 @@ func sameFiles(a, b gssdr.Keys) bool {
 // createKeys returns the step that generates the keys of a relation, unless they exist.
 func (s streaming) createKeys() plan.Step {
 	return plan.Step{Name: "keys", Why: "the keys encrypt the credentials of main standbys",
-		Do: []plan.Op{do("write "+bothKeys+" to $GAUSSHOME/bin on all nodes, using the keys of the first node that has any, or new keys", func(ctx context.Context) error {
-			k, err := s.keys(ctx)
-			if errors.Is(err, errNoKeys) {
-				k, err = gssdr.NewKeys(rand.Reader)
-			}
-			if err != nil {
-				return err
-			}
-			return s.shareKeys(ctx, k)
-		})},
+		Do: []plan.Op{do("write "+bothKeys+" to $GAUSSHOME/bin on all nodes, using the keys of the first node that has any, or new keys",
+			func(ctx context.Context) error {
+				k, err := s.keys(ctx)
+				if errors.Is(err, errNoKeys) {
+					k, err = gssdr.NewKeys(rand.Reader)
+				}
+				if err != nil {
+					return err
+				}
+				return s.shareKeys(ctx, k)
+			})},
 		After: []plan.Check{check("all nodes have the same keys", func(ctx context.Context) (string, error) { return s.sameKeys(ctx, s) })},
 	}
 }
@@ -117,7 +118,8 @@ func (s streaming) fetchKeys(other sdr.Site) plan.Step {
 	first := s.nodes()[0]
 	step.Why += "; gs_ctl receives the password as an argument and erases it immediately"
 	step.Do = []plan.Op{do(first.Name+": gs_ctl build -b copy_secure_files -M standby -D "+plan.Quote(first.Dir)+
-		" -U <user> -P <password> -C 'localhost=... remotehost=<a server of "+other.Name()+"> ...', and write the keys to $GAUSSHOME/bin on all nodes", s.copySecureFiles)}
+		" -U <user> -P <password> -C 'localhost=... remotehost=<a server of "+other.Name()+
+		"> ...', and write the keys to $GAUSSHOME/bin on all nodes", s.copySecureFiles)}
 	return step // no postcondition: the presence of keys does not prove that they match the other site's
 }
 

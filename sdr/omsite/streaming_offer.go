@@ -45,7 +45,8 @@ func (s streaming) validate(p sdr.Part) error {
 // server can become a main standby.
 func (s streaming) recordRelation(other sdr.Site, role sdr.Role) plan.Step {
 	step := s.Site.recordRelation(other, role)
-	step.Before = append(step.Before, check("each server of "+s.c.Name+" can connect to its own local_bind_address, which a main standby requires", s.reachesItself))
+	step.Before = append(step.Before,
+		check("each server of "+s.c.Name+" can connect to its own local_bind_address, which a main standby requires", s.reachesItself))
 	return step
 }
 

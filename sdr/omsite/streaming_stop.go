@@ -24,7 +24,8 @@ func (s streaming) dissolve() []plan.Step {
 		},
 		{Name: "forget", Do: []plan.Op{
 			do("gsql: restore the previous hadr_user_info", s.restoreLogin),
-			do("gs_guc set: restore all settings to their values before the relation", func(ctx context.Context) error { return s.restoreSettings(ctx, beforeRelation) }),
+			do("gs_guc set: restore all settings to their values before the relation",
+				func(ctx context.Context) error { return s.restoreSettings(ctx, beforeRelation) }),
 			do("remove the relation from "+relationFile+" on all nodes", s.forget),
 		}, After: []plan.Check{check("no relation is recorded", s.isForgotten)}},
 	}
@@ -101,7 +102,8 @@ func (s streaming) leave() []plan.Step {
 				}
 				return s.onEach(ctx, func(ctx context.Context, n *Node) error { return s.rules(ctx, n, withdraw) })
 			}),
-			do("gs_guc set: restore all settings to their values before the relation", func(ctx context.Context) error { return s.restoreSettings(ctx, beforeRelation) }),
+			do("gs_guc set: restore all settings to their values before the relation",
+				func(ctx context.Context) error { return s.restoreSettings(ctx, beforeRelation) }),
 			do("gs_ctl start -M standby on all", func(ctx context.Context) error {
 				return s.onEach(ctx, func(ctx context.Context, n *Node) error { return s.start(ctx, n, modeStandby) })
 			}),

@@ -46,15 +46,17 @@ func (s streaming) yield(other sdr.Site) []plan.Step {
 			Do: []plan.Op{
 				do("gsql: select gs_streaming_dr_in_switchover(), once for each start of the server", s.putBarrier),
 			},
-			After: []plan.Check{check("gs_streaming_dr_service_truncation_check() has been called and the main standby of "+other.Name()+" has all WAL", s.barrierReplicated)},
+			After: []plan.Check{check("gs_streaming_dr_service_truncation_check() has been called and the main standby of "+
+				other.Name()+" has all WAL", s.barrierReplicated)},
 		},
 		{Name: "stop", Why: "from this point, the other site may take over",
-			Do: append(s.stopAll(asStandby), do("gs_ctl query -L on all: the barrier is the last record; write "+relationFile+" on all nodes", func(ctx context.Context) error {
-				if err := unmet(s.endsAtBarrier(ctx)); err != nil {
-					return err
-				}
-				return s.updateRecord(ctx, func(r *record) error { r.Role = sdr.RoleYielded; return nil })
-			})),
+			Do: append(s.stopAll(asStandby),
+				do("gs_ctl query -L on all: the barrier is the last record; write "+relationFile+" on all nodes", func(ctx context.Context) error {
+					if err := unmet(s.endsAtBarrier(ctx)); err != nil {
+						return err
+					}
+					return s.updateRecord(ctx, func(r *record) error { r.Role = sdr.RoleYielded; return nil })
+				})),
 			After: []plan.Check{
 				check("the change is recorded", func(ctx context.Context) (string, error) {
 					r, err := s.load(ctx)
@@ -209,7 +211,8 @@ func (s streaming) endsAtBarrier(ctx context.Context) (string, error) {
 // take returns the steps that promote this site once it has all WAL from the site that stepped
 // down.
 func (s streaming) take(other sdr.Site) []plan.Step {
-	accept := s.recordStep("take", "from this point, the other site cannot undo the switchover", func(r record) bool { return r.Role == sdr.RolePrimary && !r.Seized }, nil,
+	accept := s.recordStep("take", "from this point, the other site cannot undo the switchover",
+		func(r record) bool { return r.Role == sdr.RolePrimary && !r.Seized }, nil,
 		func(r *record) error { r.Role = sdr.RoleStandby; return nil })
 	accept.Before = []plan.Check{s.condition("the main standby has all WAL of the former primary site "+other.Name(), func(ctx context.Context) (string, error) {
 		_, why, err := s.hasAllWAL(ctx, other)

@@ -71,7 +71,8 @@ func (s streaming) checkTablespaces(ctx context.Context, n *Node) error {
 		const before = 3 // PG, the version and the catalog version
 		dir = strings.TrimSuffix(dir, "\n")
 		if parts := strings.SplitN(path.Base(dir), "_", before+1); len(parts) > before && !same(own, &parts[before]) {
-			return fmt.Errorf("%s: the server would not find the tablespace in %s: set %s = '%s' on all servers of %s", n.Name, dir, nodeNameParameter, parts[before], s.c.Name)
+			return fmt.Errorf("%s: the server would not find the tablespace in %s: set %s = '%s' on all servers of %s",
+				n.Name, dir, nodeNameParameter, parts[before], s.c.Name)
 		}
 	}
 	return nil

@@ -41,7 +41,8 @@ func FindGauss(ctx context.Context, dir string) (Gauss, error) {
 	g.Home, g.Simulated = filepath.Join(dir, "app"), true
 	// The servers are not under test, so build them without the race detector.
 	if err := gaussdbsim.InstallPlain(ctx, g.Home); err != nil {
-		return Gauss{}, fmt.Errorf("cannot build the simulated gaussdb (this works inside a clone of the project, with the go command; for a real one set GAUSSHOME): %w", err)
+		return Gauss{},
+			fmt.Errorf("cannot build the simulated gaussdb (this works inside a clone of the project, with the go command; for a real one set GAUSSHOME): %w", err)
 	}
 	return g, nil
 }

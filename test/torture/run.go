@@ -51,7 +51,8 @@ func torture(ctx context.Context, opts options, live io.Writer) (r *result, err 
 			r.judge(err)
 		}
 	}()
-	s.story.say("check", "seed %d, %s, %s mode, TTL %v, K=%d", opts.seed, opts.engine.title(bin), modeName(s.quorum()), opts.settings.WithDefaults().TTL, opts.settings.Durability.K)
+	s.story.say("check", "seed %d, %s, %s mode, TTL %v, K=%d", opts.seed, opts.engine.title(bin),
+		modeName(s.quorum()), opts.settings.WithDefaults().TTL, opts.settings.Durability.K)
 	if err := s.open(bin); err != nil {
 		return nil, err
 	}

@@ -27,7 +27,8 @@ func cloneProblem(self *control.Node, id *identity, seen *sighting, r *control.R
 	answers := seen.atOwn.Role != control.RoleUnreachable
 	switch {
 	case answers && seen.atOwn.Instance != self.Instance:
-		return fmt.Sprintf("another store node answers at this node's address %s; if this host is a clone, give it and its peers their own addresses", self.ClientAddress())
+		return fmt.Sprintf("another store node answers at this node's address %s; if this host is a clone, give it and its peers their own addresses",
+			self.ClientAddress())
 	case !answers && id.Answered == self.ClientAddress():
 		return fmt.Sprintf("waiting until the address %s leads to this node: %s", self.ClientAddress(), seen.atOwn.Problem)
 	case !seen.moved || id.CloneOf == "":

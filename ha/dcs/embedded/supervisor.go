@@ -130,7 +130,14 @@ func (c Command) newSupervisor(cfg control.Config, log *zap.Logger) (*supervisor
 	case timeout < control.MinElectionTimeout || timeout > control.MaxElectionTimeout:
 		return nil, fmt.Errorf("election timeout %v: want %v to %v", timeout, control.MinElectionTimeout, control.MaxElectionTimeout)
 	}
-	s := &supervisor{path: c.path, cfg: cfg, self: self, dir: directory(filepath.Clean(cfg.Dir)), log: log, status: control.Node{Peer: self, Role: control.RoleUnreachable}}
+	s := &supervisor{
+		path:   c.path,
+		cfg:    cfg,
+		self:   self,
+		dir:    directory(filepath.Clean(cfg.Dir)),
+		log:    log,
+		status: control.Node{Peer: self, Role: control.RoleUnreachable},
+	}
 	var err error
 	if s.client, err = control.NewClient(cfg); err != nil {
 		return nil, err

@@ -36,6 +36,7 @@ func (s *Store) warnIfOld(ctx context.Context, log *zap.Logger) {
 	}
 	st, err := pb.NewMaintenanceClient(s.conn).Status(ctx, &pb.StatusRequest{}, grpc.WaitForReady(true))
 	if err == nil && isOld(st.GetVersion()) {
-		log.Warn("this etcd version has bugs that can expire leases early or return stale reads: use 3.4.42, 3.5.28, 3.6.9 or later", zap.String("version", st.GetVersion()))
+		log.Warn("this etcd version has bugs that can expire leases early or return stale reads: use 3.4.42, 3.5.28, 3.6.9 or later",
+			zap.String("version", st.GetVersion()))
 	}
 }

@@ -98,7 +98,8 @@ func (b *Book) Failed(now time.Duration, f Failure) {
 		b.problems.Allow(now, f.Action+": "+f.Detail) // do not log it again as the member's problem
 	}
 	if b.log.Core().Enabled(f.Level) {
-		b.Event(f.Level, "action failed", f.Message, zap.String("detail", display.OneLine(f.Detail, maxText)), zap.String("action", f.Action), zap.String("result", f.Result))
+		b.Event(f.Level, "action failed", f.Message, zap.String("detail", display.OneLine(f.Detail, maxText)),
+			zap.String("action", f.Action), zap.String("result", f.Result))
 	}
 }
 

@@ -50,7 +50,8 @@ func (p place) isMessage() bool {
 
 // isNew reports whether the records of earlier releases lack the value at p.
 func (p place) isNew() bool {
-	return slices.Contains([]string{"problemCode", "transient", "recoveredSince"}, p.key) || slices.Contains([]place{{"reached", "received"}, {"machine", "able"}, {"machine", "ableSince"}}, p)
+	return slices.Contains([]string{"problemCode", "transient", "recoveredSince"}, p.key) ||
+		slices.Contains([]place{{"reached", "received"}, {"machine", "able"}, {"machine", "ableSince"}}, p)
 }
 
 // isStoreRecord reports whether the value at p is a record that a transaction writes: JSON in base64.

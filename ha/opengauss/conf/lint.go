@@ -81,7 +81,8 @@ func (l *linter) setting(s Setting, ln *line) {
 			"configuration sync keeps a member's own line only when the name is in lower case and followed by '='")
 	}
 	if strings.ContainsAny(s.Value, `'\#`) {
-		l.add(s.File, s.Line, s.Name, ReasonQuote, "gs_guc and ALTER SYSTEM would corrupt the value: gs_guc ends it at the first quote or '#', and ALTER SYSTEM does not escape quotes")
+		l.add(s.File, s.Line, s.Name, ReasonQuote,
+			"gs_guc and ALTER SYSTEM would corrupt the value: gs_guc ends it at the first quote or '#', and ALTER SYSTEM does not escape quotes")
 	}
 }
 

@@ -62,7 +62,8 @@ type ServerProofError struct {
 // Error returns a message that includes the user, the method and the possible causes.
 func (e *ServerProofError) Error() string {
 	if !e.Wrong {
-		return fmt.Sprintf("gausspgx: user %q: the server chose method %s, which does not prove that the server knows the password: %s", e.User, e.Method, adviceSHA256)
+		return fmt.Sprintf("gausspgx: user %q: the server chose method %s, which does not prove that the server knows the password: %s",
+			e.User, e.Method, adviceSHA256)
 	}
 	return fmt.Sprintf("gausspgx: user %q: the server's proof (%s) is wrong: this is not the intended server, the password is wrong, or it was stored with an auth_iteration_count other than Options.Iterations", e.User, e.Method)
 }

@@ -177,7 +177,9 @@ func (o Options) check() (rules, error) {
 	if r.minIterations > r.maxIterations {
 		problems = append(problems, fmt.Errorf("gausspgx: Options.MinIterations is %d, above MaxIterations (%d)", r.minIterations, r.maxIterations))
 	} else if o.Iterations >= 0 && (r.iterations < r.minIterations || r.iterations > r.maxIterations) {
-		problems = append(problems, fmt.Errorf("gausspgx: Options.Iterations is %d: want a value between MinIterations (%d) and MaxIterations (%d)", r.iterations, r.minIterations, r.maxIterations))
+		problems = append(problems,
+			fmt.Errorf("gausspgx: Options.Iterations is %d: want a value between MinIterations (%d) and MaxIterations (%d)",
+				r.iterations, r.minIterations, r.maxIterations))
 	}
 	return r, errors.Join(problems...)
 }

@@ -334,7 +334,13 @@ func reportsDeath(p topology.Problem) bool {
 
 // detected handles a newly detected problem. The caller must hold c.mu.
 func (c *cluster) detected(t *term, p topology.Problem) {
-	c.record(Event{Member: p.Member, Actor: c.m.cfg.Name, Kind: "detection", Text: fmt.Sprintf("%s on %s: %s", p.Code, p.Member, p.Evidence), Analysis: p.Orchestrator})
+	c.record(Event{
+		Member:   p.Member,
+		Actor:    c.m.cfg.Name,
+		Kind:     "detection",
+		Text:     fmt.Sprintf("%s on %s: %s", p.Code, p.Member, p.Evidence),
+		Analysis: p.Orchestrator,
+	})
 	now := time.Now()
 	input := c.input(now)
 	if len(c.hooks.Detection) == 0 || input.Traits[p.Member].Downtime || c.rec.inDowntime("", now) {

@@ -171,7 +171,8 @@ func (r *request) moveReplicas(s subject) (any, error) {
 		}
 		moved, err := r.move(s, *replica)
 		if err != nil {
-			return nil, httpkit.Errorf(httpkit.CodeFailed, "repeat the request to move the remaining replicas", "cannot move %s after moving %d replicas: %v", replica.Address, len(all), err)
+			return nil, httpkit.Errorf(httpkit.CodeFailed, "repeat the request to move the remaining replicas",
+				"cannot move %s after moving %d replicas: %v", replica.Address, len(all), err)
 		}
 		all = append(all, moved)
 	}
@@ -200,7 +201,8 @@ func (h *Handler) legacyRecover(r *request) (any, error) {
 	if failed != s.Primary {
 		request.Operation = recovery.Repair
 		if s.to != "" || len(s.Snapshot.Children(failed)) == 0 {
-			return nil, httpkit.Errorf(httpkit.CodeRefused, "specify a primary, or specify an intermediate replica and omit the candidate", "%s is not the primary", failed)
+			return nil, httpkit.Errorf(httpkit.CodeRefused,
+				"specify a primary, or specify an intermediate replica and omit the candidate", "%s is not the primary", failed)
 		}
 	}
 	record, err := r.run(s.Name, request)
@@ -264,7 +266,8 @@ func nodeRequest(s subject, operation recovery.Operation, role string) (recovery
 		}
 	}
 	if role != "" && role != result {
-		return request, httpkit.Errorf(httpkit.CodeRefused, "change roles with switchover, failover or relocate", "%s would have the role %s, not %.40q", m.Address, result, role)
+		return request, httpkit.Errorf(httpkit.CodeRefused, "change roles with switchover, failover or relocate",
+			"%s would have the role %s, not %.40q", m.Address, result, role)
 	}
 	return request, nil
 }

@@ -243,10 +243,19 @@ func binlogOf(c *monitor.Cluster, m *topology.Member) *binlogFields {
 	}
 	follows := b.UsesGTID && m.Upstream != nil
 	f := &binlogFields{
-		ServerID: b.ServerID, GTIDMode: b.GTIDMode, BinlogFormat: b.Format, LogBinEnabled: b.Enabled, HasReplicationFilters: b.Filtered,
-		LogSlaveUpdatesEnabled: b.LogsApplied, LogReplicationUpdatesEnabled: b.LogsApplied, SelfBinlogCoordinates: coordinates{b.File, b.Offset},
-		SupportsOracleGTID: strings.HasPrefix(b.GTIDMode, "ON"), UsingOracleGTID: follows && m.Kind == topology.MySQL, UsingMariaDBGTID: follows && m.Kind == topology.MariaDB,
-		ExecutedGtidSet: gtids(m.Applied), GtidPurged: gtids(m.Purged),
+		ServerID:                     b.ServerID,
+		GTIDMode:                     b.GTIDMode,
+		BinlogFormat:                 b.Format,
+		LogBinEnabled:                b.Enabled,
+		HasReplicationFilters:        b.Filtered,
+		LogSlaveUpdatesEnabled:       b.LogsApplied,
+		LogReplicationUpdatesEnabled: b.LogsApplied,
+		SelfBinlogCoordinates:        coordinates{b.File, b.Offset},
+		SupportsOracleGTID:           strings.HasPrefix(b.GTIDMode, "ON"),
+		UsingOracleGTID:              follows && m.Kind == topology.MySQL,
+		UsingMariaDBGTID:             follows && m.Kind == topology.MariaDB,
+		ExecutedGtidSet:              gtids(m.Applied),
+		GtidPurged:                   gtids(m.Purged),
 	}
 	if m.Kind == topology.MySQL {
 		f.ServerUUID = m.ID

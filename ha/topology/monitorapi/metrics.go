@@ -30,7 +30,8 @@ func NewCollector(m *monitor.Monitor) prometheus.Collector {
 
 func metricsHandler(m *monitor.Monitor) (http.Handler, error) {
 	r := prometheus.NewRegistry()
-	err := errors.Join(r.Register(NewCollector(m)), r.Register(collectors.NewGoCollector()), r.Register(collectors.NewProcessCollector(collectors.ProcessCollectorOpts{})))
+	err := errors.Join(r.Register(NewCollector(m)), r.Register(collectors.NewGoCollector()),
+		r.Register(collectors.NewProcessCollector(collectors.ProcessCollectorOpts{})))
 	return promhttp.HandlerFor(r, promhttp.HandlerOpts{MaxRequestsInFlight: 4, Timeout: 10 * time.Second}), err
 }
 

@@ -28,7 +28,8 @@ func (d *Driver) checkDonor(ctx context.Context, donor topology.Member) error {
 				return err
 			}
 			if missing["name"] == previous {
-				return fmt.Errorf("%s lacks the file of the tablespace %q, and this member may have the only copy; mount the volume or restore the file on %[1]s", donor.Address, previous)
+				return fmt.Errorf("%s lacks the file of the tablespace %q, and this member may have the only copy; mount the volume or restore the file on %[1]s",
+					donor.Address, previous)
 			}
 			previous = missing["name"]
 		}

@@ -131,7 +131,8 @@ func (d *Driver) Rejoin(ctx context.Context, m, parent topology.Member) error {
 		}
 		return d.inspect(ctx, parent, func(source *operation) error {
 			if source.channel() == nil && !o.received.IsZero() && !source.applied.Contains(o.received) {
-				return fmt.Errorf("%w: the server has transactions %s, which %s lacks", topology.ErrNeedsRebuild, o.received.GTIDs.Subtract(*source.applied.GTIDs), parent.Address)
+				return fmt.Errorf("%w: the server has transactions %s, which %s lacks",
+					topology.ErrNeedsRebuild, o.received.GTIDs.Subtract(*source.applied.GTIDs), parent.Address)
 			}
 			return nil
 		})
@@ -244,7 +245,8 @@ func (o *operation) clone(ctx context.Context, donor *operation) error {
 	if err := o.exec(ctx, "SET GLOBAL super_read_only = OFF"); err != nil { // read_only stays on
 		return err
 	}
-	err = o.execSecret(ctx, "CLONE INSTANCE", fmt.Sprintf("CLONE INSTANCE FROM %s@%s:%d IDENTIFIED BY %s", quote(login.user), quote(host), port, quote(login.password)))
+	err = o.execSecret(ctx, "CLONE INSTANCE",
+		fmt.Sprintf("CLONE INSTANCE FROM %s@%s:%d IDENTIFIED BY %s", quote(login.user), quote(host), port, quote(login.password)))
 	// After a successful clone the server exits, sometimes without responding to the statement. The
 	// result is recorded in the clone_status table.
 	if err == nil || code(err) == codeNoSupervisor || (o.broken && ctx.Err() == nil) {

@@ -134,7 +134,8 @@ func (o *operation) applierStopped() error {
 // of GTID.
 func (o *operation) rescueRelayLog(ctx context.Context) error {
 	c, received := o.channel(), o.received
-	err := o.onChannel(ctx, "CHANGE MASTER TO MASTER_USE_GTID = no, RELAY_LOG_FILE = %s, RELAY_LOG_POS = %d", quote(c["relay_log_file"]), c.number("relay_log_pos"))
+	err := o.onChannel(ctx, "CHANGE MASTER TO MASTER_USE_GTID = no, RELAY_LOG_FILE = %s, RELAY_LOG_POS = %d",
+		quote(c["relay_log_file"]), c.number("relay_log_pos"))
 	if err != nil {
 		return err
 	}

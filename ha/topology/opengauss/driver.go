@@ -38,7 +38,10 @@ type Driver struct {
 
 // New returns a driver. It opens no connection.
 func New(cfg Config) *Driver {
-	return &Driver{pool: pgsql.Pool{Credentials: cfg.Credentials, Configure: configure, Classify: classify, NoPassword: gausspgx.ErrNoPassword, Backoff: true}, hosts: cfg.Hosts}
+	return &Driver{
+		pool:  pgsql.Pool{Credentials: cfg.Credentials, Configure: configure, Classify: classify, NoPassword: gausspgx.ErrNoPassword, Backoff: true},
+		hosts: cfg.Hosts,
+	}
 }
 
 func configure(cfg *pgconn.Config) error {

@@ -247,7 +247,12 @@ func (s state) readGroup(m *topology.Member) {
 			m.MissingRights = append(m.MissingRights, "GRANT gs_role_replication TO "+pgsql.Identifier(s.server["login"]))
 		}
 	case s.settings.Bool("ss_enable_dms"):
-		m.Group = &topology.Group{Kind: topology.SharedStorage, Name: s.settings["ss_interconnect_url"], Role: "instance " + s.settings["ss_instance_id"], HasQuorum: true}
+		m.Group = &topology.Group{
+			Kind:      topology.SharedStorage,
+			Name:      s.settings["ss_interconnect_url"],
+			Role:      "instance " + s.settings["ss_instance_id"],
+			HasQuorum: true,
+		}
 		url, err := dms.Parse(m.Group.Name)
 		m.Group.Size = len(url.Instances)
 		if err != nil || len(m.Peers) > 0 {

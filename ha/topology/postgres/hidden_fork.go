@@ -80,7 +80,8 @@ func (d *Driver) checkHiddenFork(ctx context.Context, m, parent topology.Member,
 		// A new timeline begins with a copy of the segment in which it forks.
 		timeline := timelineAt(upstream, checkpoint+wal.LSN(size-offset)-1)
 		err = d.on(ctx, parent, func(p session) error {
-			row, err := p.Row(ctx, fmt.Sprintf("SELECT encode(pg_read_binary_file('pg_wal/%08X%s', %d, %d, true), 'hex') AS bytes", timeline, segment, offset, recordPrefix))
+			row, err := p.Row(ctx, fmt.Sprintf("SELECT encode(pg_read_binary_file('pg_wal/%08X%s', %d, %d, true), 'hex') AS bytes",
+				timeline, segment, offset, recordPrefix))
 			theirs = row["bytes"]
 			return err
 		})

@@ -90,7 +90,8 @@ func (d *Driver) prepare(ctx context.Context, m, parent topology.Member) (src so
 			return err
 		}
 		quote := strings.NewReplacer(`\`, `\\`, `'`, `''`, "\n", `\n`).Replace
-		src.settings = fmt.Sprintf("\nprimary_conninfo = '%s'\nprimary_slot_name = '%s'\nrecovery_target_timeline = 'latest'\n", quote(conninfo.String()), quote(slot))
+		src.settings = fmt.Sprintf("\nprimary_conninfo = '%s'\nprimary_slot_name = '%s'\nrecovery_target_timeline = 'latest'\n",
+			quote(conninfo.String()), quote(slot))
 		// pg_rewind reads the parent's timeline from its control file, which a checkpoint updates.
 		if err := p.createSlot(ctx, slot); err != nil {
 			return err

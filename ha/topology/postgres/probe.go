@@ -77,9 +77,13 @@ func major(version string) int {
 func probe(ctx context.Context, conn *pgsql.Conn) (topology.Member, error) {
 	version, _, _ := strings.Cut(conn.Parameter("server_version"), " ")
 	if major(version) < 12 {
-		return topology.Member{}, &topology.ProbeError{Failure: topology.Unavailable, Err: fmt.Errorf("server version %s is not supported; PostgreSQL 12 or later is required", version)}
+		return topology.Member{}, &topology.ProbeError{
+			Failure: topology.Unavailable,
+			Err:     fmt.Errorf("server version %s is not supported; PostgreSQL 12 or later is required", version),
+		}
 	}
-	results, err := conn.Query(ctx, serverQuery, "SELECT name, setting, source, sourcefile FROM pg_settings WHERE name IN "+pgsql.List(comparedSettings+" "+otherSettings),
+	results, err := conn.Query(ctx, serverQuery,
+		"SELECT name, setting, source, sourcefile FROM pg_settings WHERE name IN "+pgsql.List(comparedSettings+" "+otherSettings),
 		receiverQuery, archiverQuery, sendersQuery, slotsQuery, pgsql.OverridesQuery, pgsql.ManagersQuery)
 	if err != nil {
 		return topology.Member{}, err

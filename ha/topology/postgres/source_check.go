@@ -78,7 +78,8 @@ func findMissing(ctx context.Context, conn *pgsql.Conn, parent topology.Member, 
 		case row == nil:
 			return nil
 		case row["path"] == previous:
-			return fmt.Errorf("%s lacks the files of %s (%s), and this member may have the only copy; mount the volume or restore the files on %[1]s", parent.Address, row["object"], previous)
+			return fmt.Errorf("%s lacks the files of %s (%s), and this member may have the only copy; mount the volume or restore the files on %[1]s",
+				parent.Address, row["object"], previous)
 		}
 		previous = row["path"]
 	}

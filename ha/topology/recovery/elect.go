@@ -335,7 +335,8 @@ func (p *planner) source(target *topology.Member, positions map[string]topology.
 
 // reattach returns the steps that point the detached replicas at the target, and those replicas. It
 // adds the steps that must precede them.
-func (p *planner) reattach(target *topology.Member, replicas []*topology.Member, has topology.Position, positions map[string]topology.Position) (steps []Step, followers []*topology.Member) {
+func (p *planner) reattach(target *topology.Member, replicas []*topology.Member, has topology.Position,
+	positions map[string]topology.Position) (steps []Step, followers []*topology.Member) {
 	for _, m := range slices.DeleteFunc(replicas, func(m *topology.Member) bool { return m == target }) {
 		position := positions[m.Address]
 		if p.Request.Operation == Switchover && m.Receiving() { // both positions are estimates
@@ -391,7 +392,8 @@ func (p *planner) regroup(old, target *topology.Member, replicas []*topology.Mem
 	}
 	if available < rule.Required && waits(rule) {
 		p.CommitsBlocked = true
-		blocked := fmt.Sprintf("commits on %s will be blocked: they need %d of the synchronous replicas, and %d will follow it", target.Address, rule.Required, available)
+		blocked := fmt.Sprintf("commits on %s will be blocked: they need %d of the synchronous replicas, and %d will follow it",
+			target.Address, rule.Required, available)
 		if p.Request.Operation == Switchover {
 			p.object("%s", blocked)
 		} else {

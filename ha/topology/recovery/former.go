@@ -72,6 +72,7 @@ func (p *planner) judgeEvents(old, target *topology.Member) {
 		p.object("the scheduled events of %s%s would keep writing after the fence; set event_scheduler = OFF there, or grant SUPER to the monitor's account", old.Address, names)
 	}
 	if target.Events == nil {
-		p.risk("the scheduled events of %s%s do not run on %s until you enable them there (ALTER EVENT ... ENABLE, event_scheduler = ON)", old.Address, names, target.Address)
+		p.risk("the scheduled events of %s%s do not run on %s until you enable them there (ALTER EVENT ... ENABLE, event_scheduler = ON)",
+			old.Address, names, target.Address)
 	}
 }

@@ -107,5 +107,6 @@ func (p *planner) limitLoss(old *topology.Member, has topology.Position, f findi
 		p.risk("%s lacks at least %v of %s", p.Target, lacks, old.Address)
 		return
 	}
-	p.object("%s lacks at least %v of %s, which is too much to lose (%s); let a replica catch up with %[3]s, or force the failover", p.Target, lacks, old.Address, why)
+	p.object("%s lacks at least %v of %s, which is too much to lose (%s); let a replica catch up with %[3]s, or force the failover",
+		p.Target, lacks, old.Address, why)
 }

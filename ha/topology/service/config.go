@@ -282,11 +282,13 @@ func (c *Config) Warnings() []error {
 		for moment, programs := range owner.Hooks.ByMoment() {
 			for i, h := range programs {
 				info, err := os.Stat(h.Run[0])
-				add(err != nil || info.Mode()&0o111 == 0, fmt.Sprintf("%s.%s[%d].run", key, moment, i), "%q is not an executable file; arguments are separate list items", h.Run[0])
+				add(err != nil || info.Mode()&0o111 == 0, fmt.Sprintf("%s.%s[%d].run", key, moment, i),
+					"%q is not an executable file; arguments are separate list items", h.Run[0])
 			}
 		}
 	}
-	add(c.Store.Embedded != nil && len(c.Store.Embedded.Peers) == 2, "store.embedded.peers", "with two peers the store stops when either host fails: add a third instance")
+	add(c.Store.Embedded != nil && len(c.Store.Embedded.Peers) == 2, "store.embedded.peers",
+		"with two peers the store stops when either host fails: add a third instance")
 	slices.SortStableFunc(list, configfile.InOrder)
 	return parts(joined(list))
 }

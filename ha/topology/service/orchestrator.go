@@ -65,7 +65,8 @@ func (f *legacyFile) split() *configfile.Problem {
 		}
 		at := min(max(int(syntax.Offset)-1, 0), len(f.text))
 		line, _, _ := strings.Cut(f.text[at:], "\n")
-		return f.problemAt(at, "", "invalid JSON: %v; %s", err, cmp.Or(plaintext.Unseen(line), "JSON needs double quotes, and allows no comments and no comma before a closing bracket"))
+		return f.problemAt(at, "", "invalid JSON: %v; %s", err,
+			cmp.Or(plaintext.Unseen(line), "JSON needs double quotes, and allows no comments and no comma before a closing bracket"))
 	}
 	dec := json.NewDecoder(strings.NewReader(f.text))
 	_, _ = dec.Token() // the text is a valid object, so the decoder cannot fail

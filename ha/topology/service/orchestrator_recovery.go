@@ -203,7 +203,8 @@ func (f *legacyFile) explainKeys(c *Config) {
 		}
 	}
 	if isSet("ReplicationCredentialsQuery") && c.MySQL.ReplicationUser == "" {
-		f.unsupported("ReplicationCredentialsQuery", "is not supported: a former master would replicate with the monitor's login; set Gausskit.mysql.replicationUser and replicationPassword")
+		f.unsupported("ReplicationCredentialsQuery",
+			"is not supported: a former master would replicate with the monitor's login; set Gausskit.mysql.replicationUser and replicationPassword")
 	}
 	hasRegions := c.MySQL.Queries.Region != "" || slices.ContainsFunc(c.Members, func(m monitor.MemberSettings) bool { return m.Region != "" })
 	if c.Recovery.SameRegion && !hasRegions {

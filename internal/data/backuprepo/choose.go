@@ -46,7 +46,8 @@ func (c Catalog) Choose(t Target) (archive string, b Backup, err error) {
 	case len(fitting) == 0 && t.Backup != "":
 		return "", b, fmt.Errorf("cannot find the backup %q of setup.restore.backup; gausskit backup list shows the backups of each archive", t.Backup)
 	case len(fitting) == 0:
-		return "", b, fmt.Errorf("no backup reaches the target; it has %s. To restore everything, remove setup.restore.time and set setup.restore.cluster", c.describe())
+		return "", b, fmt.Errorf("no backup reaches the target; it has %s. To restore everything, remove setup.restore.time and set setup.restore.cluster",
+			c.describe())
 	}
 	chosen := fitting[len(fitting)-1]
 	rivals := slices.DeleteFunc(c, func(a Archive) bool {

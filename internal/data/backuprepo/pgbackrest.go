@@ -69,7 +69,11 @@ func (p pgBackRest) variables() (env []string) {
 }
 
 func (p pgBackRest) command(args ...string) command.Cmd {
-	return command.Cmd{Path: p.Program, Args: append([]string{"--no-config"}, args...), Env: append(p.variables(), "PGBACKREST_PG1_PATH="+filepath.Clean(p.DataDir))}
+	return command.Cmd{
+		Path: p.Program,
+		Args: append([]string{"--no-config"}, args...),
+		Env:  append(p.variables(), "PGBACKREST_PG1_PATH="+filepath.Clean(p.DataDir)),
+	}
 }
 
 func (p pgBackRest) Script() string {

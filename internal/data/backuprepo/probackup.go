@@ -205,7 +205,8 @@ func (p probackup) Restore(ctx context.Context, archive, backup string) (run []s
 	if err != nil {
 		return nil, "", nil, err
 	}
-	run = append([]string{"/bin/sh", "-c", `exec "$0" "$@" -D "$PGDATA"` + tablespaceOptions(string(tablespaces)), p.Program}, p.command("restore", archive, "-i", backup).Args...)
+	run = append([]string{"/bin/sh", "-c", `exec "$0" "$@" -D "$PGDATA"` + tablespaceOptions(string(tablespaces)), p.Program},
+		p.command("restore", archive, "-i", backup).Args...)
 	file := strings.ReplaceAll(quote(p.path("wal", archive)), "%", "%%") + "/%f.gz"
 	return run, "test -e " + file + " && gzip -dc " + file + ` > "%p"`, nil, nil
 }

@@ -169,7 +169,10 @@ func (a *Agent) answerInquiries(ctx context.Context, s dcs.Snapshot) (again bool
 			answers[q.Brief], _ = json.Marshal(a.inspect(ctx, q.Brief)) // strings and booleans always encode
 		}
 		write, cancel := context.WithTimeout(ctx, storeTimeout)
-		_, err := a.cfg.Store.Commit(write, dcs.Txn{If: []dcs.Cond{{Key: e.Key, Modified: e.Modified}}, Then: []dcs.Op{{Key: e.Key, Value: answers[q.Brief], Lease: e.Lease}}})
+		_, err := a.cfg.Store.Commit(write, dcs.Txn{
+			If:   []dcs.Cond{{Key: e.Key, Modified: e.Modified}},
+			Then: []dcs.Op{{Key: e.Key, Value: answers[q.Brief], Lease: e.Lease}},
+		})
 		cancel()
 		again = again || (err != nil && !errors.Is(err, dcs.ErrConflict))
 	}

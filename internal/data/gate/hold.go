@@ -48,13 +48,15 @@ func (d details) refusal(v custody.Verdict) error {
 		return d.source
 	case custody.Overwritten:
 		return &hold{cause.HeldOverwritten, fmt.Sprintf("%[1]s keeps its data, because its WAL at %[2]v was overwritten with different WAL of the same timeline, as when restored data is started by hand. "+
-			`Its tables may have rows that the primary lacks. Export them without restarting its server, and then run "gausskit reinit %[1]s"`, d.member, d.marks.Overwritten)}
+			`Its tables may have rows that the primary lacks. Export them without restarting its server, and then run "gausskit reinit %[1]s"`,
+			d.member, d.marks.Overwritten)}
 	case custody.UnreadableMarker, custody.UnreadableNote:
 		return &hold{cause.HeldUnreadable, fmt.Sprintf("%[1]s keeps its data, because a file that describes its WAL cannot be read: %[2]v. "+
 			`Repair the file, or export any rows that the primary lacks and run "gausskit reinit %[1]s"`, d.member, cmp.Or(d.marks.Unreadable, d.unreadableNote))}
 	case custody.Forked:
-		return &hold{cause.HeldFork, fmt.Sprintf("%[1]s keeps its data, because %[2]s has different WAL on the same timeline after %[3]v, as when restored data is started by hand. "+
-			`To discard this member's side, run "gausskit reinit %[1]s". To keep it, stop the manager of %[2]s, and run "gausskit failover --force %[1]s"`, d.member, d.upstream, d.fork)}
+		return &hold{cause.HeldFork,
+			fmt.Sprintf("%[1]s keeps its data, because %[2]s has different WAL on the same timeline after %[3]v, as when restored data is started by hand. "+
+				`To discard this member's side, run "gausskit reinit %[1]s". To keep it, stop the manager of %[2]s, and run "gausskit failover --force %[1]s"`, d.member, d.upstream, d.fork)}
 	case custody.SourceReset:
 		return &hold{cause.HeldSourceReset, fmt.Sprintf("%[1]s keeps its data, because pg_resetwal was run on %[2]s, which can lose and corrupt data. "+
 			`To continue with the standbys' data, stop the manager of %[2]s, and force a failover if none follows. To accept the loss, run "gausskit reinit --force %[1]s"`, d.member, d.upstream)}

@@ -92,7 +92,8 @@ func (e *ending) partial(ctx context.Context) (string, error) {
 	if found, err := e.has(ctx, name); !found || err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("it has %s, but the server could not fetch the segment that continues it on a later timeline; if that is lost, copy the file to %s", name, e.nextName()), nil
+	return fmt.Sprintf("it has %s, but the server could not fetch the segment that continues it on a later timeline; if that is lost, copy the file to %s",
+		name, e.nextName()), nil
 }
 
 // listed looks for a later segment in a list.

@@ -160,7 +160,8 @@ func (j *Job) Do(ctx context.Context, finish func(context.Context) error) error 
 	if len(KnownTablespaces(j.RunDir)) > 0 {
 		again = "stop the members, run gausskit set-aside on every host to empty the tablespaces, and start them"
 	}
-	j.failed = fmt.Errorf("cannot restore the backup: %w. See %s. Any member can make the next attempt, so correct the cause on every host, and then %s", err, j.logFile(), again)
+	j.failed = fmt.Errorf("cannot restore the backup: %w. See %s. Any member can make the next attempt, so correct the cause on every host, and then %s",
+		err, j.logFile(), again)
 	return j.failed
 }
 
@@ -323,8 +324,9 @@ func (j *Job) Report(o *ha.Observation, parameters map[string]string) {
 	case err != nil:
 		o.Warnings = o.Warnings.With(ha.AlarmArchiveDisabled, err.Error())
 	case len(ignored) > 0:
-		o.Warnings = o.Warnings.With(ha.AlarmArchiveDisabled, fmt.Sprintf("this cluster was restored from a backup, and ignores %s to protect the source cluster's archive; "+
-			"configure a new archive, and include the restore ID %s in each value", strings.Join(ignored, " and "), id))
+		o.Warnings = o.Warnings.With(ha.AlarmArchiveDisabled,
+			fmt.Sprintf("this cluster was restored from a backup, and ignores %s to protect the source cluster's archive; "+
+				"configure a new archive, and include the restore ID %s in each value", strings.Join(ignored, " and "), id))
 	case id == "" && j.Wanted():
 		o.Warnings = o.Warnings.With(ha.AlarmRestoreSkipped, "setup.restore is set, but no backup was restored because the cluster already had a database")
 	}

@@ -62,7 +62,8 @@ func checkOwn(own []lineage, followed lineage, end ha.RestoreEnd) error {
 	now := own[len(own)-1]
 	if now.contains(followed, followed.start()) {
 		// After a failover, the former primary can archive its last segment before the new one archives its first.
-		return fmt.Errorf("%w: the replay ended at %s, after the cluster had left timeline %d; try again when timeline %d has archived WAL", errInconclusive, end, followed.timeline(), now.timeline())
+		return fmt.Errorf("%w: the replay ended at %s, after the cluster had left timeline %d; try again when timeline %d has archived WAL",
+			errInconclusive, end, followed.timeline(), now.timeline())
 	}
 	return fmt.Errorf("the replay ended on timeline %d at %s, which is not in the history of this member's timeline %d, so a restore would lack the cluster's later changes; "+
 		"if this member is up to date, follow gausskit explain foreign-timeline and take a new backup", followed.timeline(), end, now.timeline())

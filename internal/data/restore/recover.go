@@ -40,7 +40,8 @@ func (j *Job) Recover(ctx context.Context, server command.Cmd, plan Recovery) er
 	if plan["restore_command"] == noArchive {
 		j.Log.Warn("no restore_command is configured for the restore, so only the WAL inside the backup is replayed")
 	}
-	for _, setting := range []string{"archive_mode=off", "synchronous_standby_names=", "ssl=off", "logging_collector=off", "log_destination=stderr", "log_min_messages=warning", "lc_messages=C"} {
+	for _, setting := range []string{"archive_mode=off", "synchronous_standby_names=", "ssl=off",
+		"logging_collector=off", "log_destination=stderr", "log_min_messages=warning", "lc_messages=C"} {
 		server.Args = append(server.Args, "-c", setting)
 	}
 	if err := j.prepareFetch(ctx, filepath.Dir(server.Path)); err != nil {
@@ -69,7 +70,8 @@ func (j *Job) Recover(ctx context.Context, server command.Cmd, plan Recovery) er
 		return err
 	}
 	j.early = plan.target() != "" || j.end.Incomplete || plan["restore_command"] == noArchive
-	j.Log.Info("finished replaying the WAL", zap.Stringer("position", j.end.LSN), zap.String("lastTransaction", replay.LastCommit), zap.String("lastSegment", replay.Segment))
+	j.Log.Info("finished replaying the WAL", zap.Stringer("position", j.end.LSN),
+		zap.String("lastTransaction", replay.LastCommit), zap.String("lastSegment", replay.Segment))
 	if err := os.RemoveAll(filepath.Join(j.DataDir, workDir)); err != nil {
 		return err
 	}

@@ -38,7 +38,8 @@ func (s scratch) environment() []string {
 
 // pgBackRestOptions override the options in pgBackRest's configuration file that name other directories
 // or change the recovery.
-var pgBackRestOptions = [...]string{"--reset-tablespace-map", "--reset-link-map", "--reset-link-all", "--reset-recovery-option", "--reset-db-include", "--reset-db-exclude"} // read-only
+var pgBackRestOptions = [...]string{"--reset-tablespace-map", "--reset-link-map",
+	"--reset-link-all", "--reset-recovery-option", "--reset-db-include", "--reset-db-exclude"} // read-only
 
 // ScratchCommand returns the command that restores the newest backup of a pgBackRest backup command,
 // or nil for other tools.

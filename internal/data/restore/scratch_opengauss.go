@@ -28,10 +28,27 @@ var gaussFormatSettings = [...]string{ // read-only
 // rejects an empty listen_addresses, but accepts an empty list.
 func (s scratchGauss) isolatedSettings() map[string]string {
 	return map[string]string{
-		"archive_mode": "off", "max_wal_senders": "0", "job_queue_processes": "0", "autovacuum": "off", "synchronous_standby_names": "",
-		"listen_addresses": " ", "port": scratchPort, "unix_socket_directory": ".", "hba_file": s.scratch.path("pg_hba.conf"), "ident_file": s.scratch.path("pg_ident.conf"),
-		"hot_standby": "off", "lc_messages": "C", "fsync": "off", "logging_collector": "off", "log_timezone": "UTC", "shared_buffers": "128MB",
-		"enable_alarm": "off", "audit_enabled": "off", "use_workload_manager": "off", "enable_asp": "off", "enable_thread_pool": "off",
+		"archive_mode":              "off",
+		"max_wal_senders":           "0",
+		"job_queue_processes":       "0",
+		"autovacuum":                "off",
+		"synchronous_standby_names": "",
+		"listen_addresses":          " ",
+		"port":                      scratchPort,
+		"unix_socket_directory":     ".",
+		"hba_file":                  s.scratch.path("pg_hba.conf"),
+		"ident_file":                s.scratch.path("pg_ident.conf"),
+		"hot_standby":               "off",
+		"lc_messages":               "C",
+		"fsync":                     "off",
+		"logging_collector":         "off",
+		"log_timezone":              "UTC",
+		"shared_buffers":            "128MB",
+		"enable_alarm":              "off",
+		"audit_enabled":             "off",
+		"use_workload_manager":      "off",
+		"enable_asp":                "off",
+		"enable_thread_pool":        "off",
 	}
 }
 

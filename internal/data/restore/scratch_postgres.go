@@ -23,10 +23,22 @@ type scratchPostgres struct{ *Job }
 // extensions need worker processes. Clients can connect only through a socket in the data directory.
 func (s scratchPostgres) isolatedSettings() map[string]string {
 	return map[string]string{
-		"archive_mode": "off", "max_worker_processes": "0", "max_logical_replication_workers": "0", "max_wal_senders": "0", "autovacuum": "off",
-		"listen_addresses": "", "port": scratchPort, "unix_socket_directories": ".", "hba_file": s.scratch.path("pg_hba.conf"), "ident_file": s.scratch.path("pg_ident.conf"),
-		"hot_standby": "off", "recovery_target_action": "promote", "lc_messages": "C", "fsync": "off", "huge_pages": "off",
-		"dynamic_shared_memory_type": "mmap", // leaves nothing outside the directory if the server is killed
+		"archive_mode":                    "off",
+		"max_worker_processes":            "0",
+		"max_logical_replication_workers": "0",
+		"max_wal_senders":                 "0",
+		"autovacuum":                      "off",
+		"listen_addresses":                "",
+		"port":                            scratchPort,
+		"unix_socket_directories":         ".",
+		"hba_file":                        s.scratch.path("pg_hba.conf"),
+		"ident_file":                      s.scratch.path("pg_ident.conf"),
+		"hot_standby":                     "off",
+		"recovery_target_action":          "promote",
+		"lc_messages":                     "C",
+		"fsync":                           "off",
+		"huge_pages":                      "off",
+		"dynamic_shared_memory_type":      "mmap", // leaves nothing outside the directory if the server is killed
 	}
 }
 

@@ -104,7 +104,12 @@ func (v Verification) run(ctx context.Context) (result ha.VerifiedBackup, err er
 	watcher.Wait()
 	switch {
 	case err == nil:
-		result = ha.VerifiedBackup{At: time.Now().UnixNano(), Taken: j.backup.taken.UnixNano(), Took: ha.Duration(time.Since(began).Round(time.Millisecond)), End: j.end}
+		result = ha.VerifiedBackup{
+			At:    time.Now().UnixNano(),
+			Taken: j.backup.taken.UnixNano(),
+			Took:  ha.Duration(time.Since(began).Round(time.Millisecond)),
+			End:   j.end,
+		}
 		return result, v.Records.Update(ctx, func(b *ha.Backups, _ time.Time) { b.Verified, b.Failed = result, ha.BackupFailure{} })
 	case stopped != nil:
 		return result, fmt.Errorf("the verification was stopped: %w", stopped)
@@ -181,7 +186,8 @@ func (v Verification) restoreAndCheck(ctx context.Context, j *Job) error {
 	}
 	// A member that is being rebuilt has no database to compare with.
 	if own, err := readControl(v.Records.DataDir); err == nil && own.systemID != j.backup.systemID {
-		return fmt.Errorf("the backup is of the database %d, but this cluster has the database %d; take a new backup after a restore or a major upgrade", j.backup.systemID, own.systemID)
+		return fmt.Errorf("the backup is of the database %d, but this cluster has the database %d; take a new backup after a restore or a major upgrade",
+			j.backup.systemID, own.systemID)
 	}
 	if _, err := os.Stat(filepath.Join(j.DataDir, "PG_VERSION")); err != nil {
 		return err

@@ -149,7 +149,8 @@ func Asides(spaces []string) (dirs []string) {
 // AddSpaceAdvice adds the result of [Asides] to the error of a copy that may have run out of space.
 func AddSpaceAdvice(err error, spaces []string) error {
 	if dirs := Asides(spaces); len(dirs) > 0 {
-		return fmt.Errorf("%w; to free space, move %s to another volume; those files can belong to another instance, or to a database that was moved aside", err, strings.Join(dirs, " and "))
+		return fmt.Errorf("%w; to free space, move %s to another volume; those files can belong to another instance, or to a database that was moved aside",
+			err, strings.Join(dirs, " and "))
 	}
 	return err
 }

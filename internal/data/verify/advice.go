@@ -61,10 +61,12 @@ func fixFor(r *Result, f Finding, partial bool) string {
 		return "Run gausskit verify without --quick, --database and --table to find a member whose data is intact."
 	case f.Member != primary.Name && passed(primary) && f.Kind == RowsDiffer:
 		return fmt.Sprintf("The other members agree with %[1]s, but a member that was copied from %[1]s repeats its damage, so %[2]s may have the only right copy. "+
-			"Compare the rows on %[1]s and %[2]s first. If %[1]s is right, run gausskit reinit %[2]s. Otherwise, copy the right values from %[2]s.", primary.Name, f.Member)
+			"Compare the rows on %[1]s and %[2]s first. If %[1]s is right, run gausskit reinit %[2]s. Otherwise, copy the right values from %[2]s.",
+			primary.Name, f.Member)
 	case f.Member == primary.Name && good > 0 && outvoted && f.Kind == RowsDiffer:
 		return fmt.Sprintf("The standbys agree, but they may have been copied from one damaged member, so %[2]s may have the only right copy. "+
-			"Compare the rows on %[1]s and %[2]s first. If %[1]s is right, run gausskit switchover %[1]s, and then gausskit reinit %[2]s.", r.Members[good].Name, f.Member)
+			"Compare the rows on %[1]s and %[2]s first. If %[1]s is right, run gausskit switchover %[1]s, and then gausskit reinit %[2]s.",
+			r.Members[good].Name, f.Member)
 	case outvoted && f.Kind != RowsDiffer:
 		return fmt.Sprintf("Resolve the rows that differ on %s first, because it may have the only right copy of them.", f.Member)
 	case f.Member != primary.Name && passed(primary):

@@ -185,7 +185,8 @@ func (r *run) check(ctx context.Context) error {
 	}
 	for _, name := range r.Tables {
 		if !slices.ContainsFunc(r.result.Tables, func(t Table) bool { return selects(name, t.Relation) }) {
-			return fmt.Errorf("table %s %w, or is partitioned; write it as schema.table, with double quotes where SQL needs them, and name each partition", name, ErrNotFound)
+			return fmt.Errorf("table %s %w, or is partitioned; write it as schema.table, with double quotes where SQL needs them, and name each partition",
+				name, ErrNotFound)
 		}
 	}
 	return nil
@@ -262,7 +263,11 @@ func (r *run) absorb(m *member, q request, a *reply, failure error) (usable bool
 		return false, fmt.Errorf("cannot check %s: %w", m.link.member, failure)
 	case failure != nil:
 		m.failed = true
-		r.report(m, Finding{Kind: Unchecked, Detail: "cannot check the member: " + describe(failure), Fix: "Run the check again when gausskit status shows the member as a running standby."})
+		r.report(m, Finding{
+			Kind:   Unchecked,
+			Detail: "cannot check the member: " + describe(failure),
+			Fix:    "Run the check again when gausskit status shows the member as a running standby.",
+		})
 		return false, nil
 	case a.Skipped && isPrimary:
 		r.skipDatabase(a.Report != nil)
@@ -270,7 +275,12 @@ func (r *run) absorb(m *member, q request, a *reply, failure error) (usable bool
 	case a.Skipped:
 		m.skipped = true
 		if a.Report == nil {
-			r.report(m, Finding{Database: r.progress.Database, Kind: Unchecked, Detail: "the member does not have this database, or it was dropped during the check", Fix: fixRepeat})
+			r.report(m, Finding{
+				Database: r.progress.Database,
+				Kind:     Unchecked,
+				Detail:   "the member does not have this database, or it was dropped during the check",
+				Fix:      fixRepeat,
+			})
 		}
 		return false, nil
 	case slices.Contains([]operation{opQuick, opSample, opStamps, opOlder}, q.Op):
@@ -290,7 +300,11 @@ func (r *run) absorbWait(m *member, q request, a *reply) (usable bool, err error
 		return false, fmt.Errorf("cannot compare with %s: %s", m.Name, a.Late)
 	case a.Late != "":
 		m.late = true
-		r.report(m, Finding{Kind: Unchecked, Detail: "not compared with the primary: " + a.Late, Fix: "Run the check again when the member has caught up, or with a longer --max-wait."})
+		r.report(m, Finding{
+			Kind:   Unchecked,
+			Detail: "not compared with the primary: " + a.Late,
+			Fix:    "Run the check again when the member has caught up, or with a longer --max-wait.",
+		})
 		return false, nil
 	case a.NoAmcheck && q.Op == opScan:
 		r.report(m, Finding{Kind: Unchecked, Detail: "amcheck is not available, so only pages and rows were checked",
@@ -305,7 +319,12 @@ func (r *run) skipDatabase(hasFinding bool) {
 		return
 	}
 	for _, m := range r.members[1:] {
-		r.report(m, Finding{Database: r.progress.Database, Kind: Unchecked, Detail: "not checked, because the primary cannot list its relations", Fix: "Run gausskit verify --quick."})
+		r.report(m, Finding{
+			Database: r.progress.Database,
+			Kind:     Unchecked,
+			Detail:   "not checked, because the primary cannot list its relations",
+			Fix:      "Run gausskit verify --quick.",
+		})
 	}
 }
 

@@ -137,7 +137,15 @@ func (s *session) finding(e entry, kind Kind, err error) *Finding {
 	if tableFileExists := e.OID != 0 && e.Kind != kindIndex && !s.gauss; tableFileExists && kind == MissingFile && hasCode(err, codeNoFile) {
 		kind = Unreadable // checkFiles has passed, so the query lacks the file of an index or a TOAST table
 	}
-	f := &Finding{Database: s.database, Relation: e.Table, Kind: kind, Detail: describe(err), Fix: fixTable, Unlogged: e.Unlogged, unflushed: errors.Is(err, errUnflushed)}
+	f := &Finding{
+		Database:  s.database,
+		Relation:  e.Table,
+		Kind:      kind,
+		Detail:    describe(err),
+		Fix:       fixTable,
+		Unlogged:  e.Unlogged,
+		unflushed: errors.Is(err, errUnflushed),
+	}
 	if e.Name != e.Table {
 		f.Part = e.Name
 	}

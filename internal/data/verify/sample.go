@@ -81,7 +81,8 @@ func visitStatement(r *relation, blocks []int64) string {
 	if r.isSequence() {
 		return fmt.Sprintf("SELECT WHERE num_nulls(pg_sequence_last_value('%d'::oid)) < 0;", r.OID)
 	}
-	return fmt.Sprintf("SELECT FROM unnest(%s) b, generate_series(1, 3) o WHERE currtid2(%s, format('(%%s,%%s)', b, o)::tid) IS NULL;", arrayOf(blocks), literal(r.sqlName))
+	return fmt.Sprintf("SELECT FROM unnest(%s) b, generate_series(1, 3) o WHERE currtid2(%s, format('(%%s,%%s)', b, o)::tid) IS NULL;",
+		arrayOf(blocks), literal(r.sqlName))
 }
 
 // checkStored checks pages on disk. If a page may be harmless, the server has to read it.

@@ -73,7 +73,8 @@ func (s *session) sequenceValues(ctx context.Context, r *relation) (numbers, err
 		return numbersOf(s.query(ctx, `SELECT coalesce(v, seqstart), (v IS NOT NULL)::int4, seqincrement, seqcache, 32
 FROM pg_sequence, pg_sequence_last_value(seqrelid) v WHERE seqrelid = '%d'::oid`, r.OID))
 	}
-	return numbersOf(s.selectRows(ctx, r, 5, "SELECT last_value, is_called::int4, seqincrement, seqcache, log_cnt FROM %s t, pg_sequence WHERE seqrelid = '%d'::oid", r.sqlName, r.OID))
+	return numbersOf(s.selectRows(ctx, r, 5,
+		"SELECT last_value, is_called::int4, seqincrement, seqcache, log_cnt FROM %s t, pg_sequence WHERE seqrelid = '%d'::oid", r.sqlName, r.OID))
 }
 
 // tableDigest returns the row count and a digest of a table that cannot be read by block. Where the

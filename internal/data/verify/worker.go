@@ -57,7 +57,8 @@ func (w *worker) handle(ctx context.Context, q request) reply {
 func (w *worker) dispatch(ctx context.Context, q request, a *reply) error {
 	switch {
 	case q.Version != protocolVersion:
-		return fmt.Errorf("the command uses version %d of the protocol and the manager uses version %d; install the same gausskit on both hosts", q.Version, protocolVersion)
+		return fmt.Errorf("the command uses version %d of the protocol and the manager uses version %d; install the same gausskit on both hosts",
+			q.Version, protocolVersion)
 	case q.Op == opHello:
 		return w.hello(ctx, a)
 	case q.Op == opQuick:

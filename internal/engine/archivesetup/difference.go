@@ -54,7 +54,8 @@ func Difference(first, second string, a, b Setup) string {
 	switch {
 	case a.Mode == "off" || b.Mode == "off":
 	case a.usesCommand() && b.usesCommand() && otherArchive(a.Command, b.Command):
-		return fmt.Sprintf("archive_command names different backup tools or stanzas for %s and %s: a change of primary splits the WAL between two archives", first, second)
+		return fmt.Sprintf("archive_command names different backup tools or stanzas for %s and %s: a change of primary splits the WAL between two archives",
+			first, second)
 	case otherArchive(a.Restore, b.Restore):
 		return fmt.Sprintf("restore_command names different backup tools or stanzas for %s and %s: one of them does not read the cluster's archive", first, second)
 	}

@@ -85,7 +85,8 @@ func (p Pin) Arguments(programs int) ([]string, error) {
 	case p == Pin{}:
 		return nil, nil
 	case programs != 0 && programs < p.Programs:
-		return nil, fmt.Errorf("the database needs programs with catalog version %d, but the installed ones have %d; set server.programs to the upgraded release", p.Programs, programs)
+		return nil, fmt.Errorf("the database needs programs with catalog version %d, but the installed ones have %d; set server.programs to the upgraded release",
+			p.Programs, programs)
 	}
 	return []string{"-u", strconv.Itoa(p.Working)}, nil
 }

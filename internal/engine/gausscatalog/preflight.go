@@ -77,7 +77,8 @@ func (v Server) checkDependents(ctx context.Context, database string, s *Scripts
 
 // Risks returns a note for each configured option that the server ignores during an upgrade (knl_session.cpp, functioncmds.cpp).
 func (v Server) Risks(ctx context.Context) (notes []string, err error) {
-	rows, err := v.Query(ctx, mainDatabase, "SELECT setting FROM pg_settings WHERE name LIKE '%behavior_compat_options' UNION ALL SELECT setconfig::text FROM pg_db_role_setting")
+	rows, err := v.Query(ctx, mainDatabase,
+		"SELECT setting FROM pg_settings WHERE name LIKE '%behavior_compat_options' UNION ALL SELECT setconfig::text FROM pg_db_role_setting")
 	settings := strings.Join(slices.Concat(rows...), " ")
 	for _, option := range []string{"proc_outparam_override", "plsql_security_definer", "default_collation"} {
 		if strings.Contains(settings, option) {
@@ -113,7 +114,8 @@ func (v Server) CheckFiles(ctx context.Context, old, next string) error {
 	if err != nil || len(missing) == 0 {
 		return err
 	}
-	return fmt.Errorf("%s lacks %s; install the extensions for the new release, and copy the other files from %s", next, strings.Join(slices.Compact(missing), ", "), old)
+	return fmt.Errorf("%s lacks %s; install the extensions for the new release, and copy the other files from %s",
+		next, strings.Join(slices.Compact(missing), ", "), old)
 }
 
 // CheckUndo checks that the old installation has the scripts that an undo needs. The rollback scripts of a newer

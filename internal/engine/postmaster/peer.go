@@ -32,7 +32,8 @@ func NewPeerSession[C comparable](hangUp func(C)) *PeerSession[C] {
 // returns two errors: the first for an unacceptable response, and the second for a failure to get
 // any response. After a failure to get a response, Ask closes the session and, if it was a reused
 // session, retries on a new one.
-func (p *PeerSession[C]) Ask(ctx context.Context, peer string, connect func(context.Context) (C, error), ask func(context.Context, C) (wrong, err error)) error {
+func (p *PeerSession[C]) Ask(ctx context.Context, peer string,
+	connect func(context.Context) (C, error), ask func(context.Context, C) (wrong, err error)) error {
 	select {
 	case p.sem <- struct{}{}:
 	case <-ctx.Done():

@@ -44,7 +44,8 @@ func (w *Watch) Sample(self ha.MemberID, c *ha.ClusterStatus) string {
 	if w.stalled < samples {
 		return ""
 	}
-	return fmt.Sprintf("connects to %s, but receives no WAL after %s; check that the network delivers large packets (MTU), and that its disk works", w.upstream, w.position)
+	return fmt.Sprintf("connects to %s, but receives no WAL after %s; check that the network delivers large packets (MTU), and that its disk works",
+		w.upstream, w.position)
 }
 
 // isBehind reports whether an upstream has WAL that it must be able to send.

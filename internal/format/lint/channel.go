@@ -161,7 +161,8 @@ func (l *Linter) invalidChannel(at Finding, text string, errs replconn.Findings)
 		l.add(at.saying(what, advice{channelEffect(f.Slot, text, f.Key), fix}))
 	}
 	if len(missing) > 0 && !seen[""] { // a malformed pair may be the missing one
-		l.add(at.saying("the value has no "+strings.Join(missing, ", "), advice{channelEffect(errs[0].Slot, text, ""), "add " + strings.Join(missing, "=... ") + "=..."}))
+		l.add(at.saying("the value has no "+strings.Join(missing, ", "),
+			advice{channelEffect(errs[0].Slot, text, ""), "add " + strings.Join(missing, "=... ") + "=..."}))
 	}
 }
 

@@ -164,7 +164,8 @@ func (l *Linter) compareIDs(s *server) {
 	const effect = "the wrong host would be fenced"
 	s.flawed[dms.ParamInstanceID], s.home.flawed[instID] = true, true
 	if slices.ContainsFunc(l.servers, func(o *server) bool { return o != s && o.settings[dms.ParamInstanceID] == strconv.Itoa(id) }) {
-		l.add(l.setting(s, dms.ParamInstanceID).saying(fmt.Sprintf("is %d, but INST_ID is %d", id, inst), advice{effect, fmt.Sprintf("set ss_instance_id = %d", inst)}))
+		l.add(l.setting(s, dms.ParamInstanceID).saying(fmt.Sprintf("is %d, but INST_ID is %d", id, inst),
+			advice{effect, fmt.Sprintf("set ss_instance_id = %d", inst)}))
 		return
 	}
 	set, _ := s.home.Home.Inst.Get(instID)

@@ -108,7 +108,8 @@ func (l *Linter) includes(s *server, f *conf.File, unreadable map[string]error) 
 			continue
 		}
 		s.incomplete = true
-		l.add(l.at(setting.File, setting.Line, setting.Name).saying(err.Error(), advice{fileRejected, "correct the path, or use include_if_exists for an optional file"}))
+		l.add(l.at(setting.File, setting.Line, setting.Name).saying(err.Error(),
+			advice{fileRejected, "correct the path, or use include_if_exists for an optional file"}))
 	}
 }
 

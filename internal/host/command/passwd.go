@@ -35,7 +35,8 @@ func ProvideUser(name, dir string) error {
 	}
 	uid, gid := os.Getuid(), os.Getgid()
 	if len(found) == 0 {
-		return fmt.Errorf("user ID %d has no entry in /etc/passwd, which the database's programs require: add one, or install nss_wrapper (Debian: libnss-wrapper)", uid)
+		return fmt.Errorf("user ID %d has no entry in /etc/passwd, which the database's programs require: add one, or install nss_wrapper (Debian: libnss-wrapper)",
+			uid)
 	}
 	if strings.ContainsAny(name+dir, ":\n") {
 		return fmt.Errorf("cannot create a passwd entry for user ID %d: %q or %q contains a colon or a line break", uid, name, dir)

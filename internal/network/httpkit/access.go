@@ -48,7 +48,8 @@ func (a *Access) Check() []error {
 	for i, client := range a.Clients {
 		where := fmt.Sprintf("Clients[%d]", i)
 		bad(client.Name == "", "%s.Name: missing", where)
-		bad(len(client.Name) > 63 || strings.ContainsFunc(client.Name, unicode.IsControl), "%s.Name %q: want at most 63 bytes without control characters", where, client.Name)
+		bad(len(client.Name) > 63 || strings.ContainsFunc(client.Name, unicode.IsControl),
+			"%s.Name %q: want at most 63 bytes without control characters", where, client.Name)
 		bad(client.Token == "" && client.Certificate == "", "%s: Token or Certificate is required", where)
 		bad(client.Token != "" && !ValidToken(client.Token), "%s.Token: want %d visible ASCII characters or more", where, MinToken)
 		same := func(of int, found bool, field string) {

@@ -103,7 +103,8 @@ func (g *Gate) allow(r *http.Request, changes bool) (Caller, error) {
 	case changes && !c.MayChange:
 		return c, Errorf(CodeForbidden, "use another client", "client %s is read-only", c.Name)
 	case changesByGet && !c.bearer && fromBrowser(r):
-		return c, Errorf(CodeForbidden, `send "Authorization: Bearer TOKEN", or use a non-browser client`, "a GET request from a browser cannot be used to make changes")
+		return c, Errorf(CodeForbidden, `send "Authorization: Bearer TOKEN", or use a non-browser client`,
+			"a GET request from a browser cannot be used to make changes")
 	case !g.rates.take(c.Name, time.Now()):
 		return c, Errorf(CodeTooMany, "wait a second", "more than %d requests per second", RequestRate)
 	}

@@ -36,7 +36,8 @@ func Examples(files []*File, needServer []string) []Finding {
 		case !has[dir]:
 			found = append(found, Finding{f.pos(f.AST.Package), "example", dir + " has no example", "show the package's main job in example_test.go"})
 		case !checked[dir] && !slices.Contains(needServer, dir):
-			found = append(found, Finding{f.pos(f.AST.Package), "example", dir + " has no example with checked output", "add an Output comment, or list the package as needing a server"})
+			found = append(found, Finding{f.pos(f.AST.Package), "example", dir + " has no example with checked output",
+				"add an Output comment, or list the package as needing a server"})
 		}
 	}
 	return found

@@ -123,7 +123,8 @@ func (p *program) impurities(f *function) []Finding {
 		switch from := p.info.Uses[sel.X.(*ast.Ident)].(*types.PkgName).Imported().Path(); {
 		case from == "time" && slices.Contains(clockNames, name), from == "fmt" && slices.Contains(printNames, name):
 			add(n, from+"."+name)
-		case from == "net" && slices.Contains(hostNames, name), from == "sync" && strings.HasPrefix(name, "Once") && name != "Once", strings.HasPrefix(from, p.module+"/"):
+		case from == "net" && slices.Contains(hostNames, name), from == "sync" &&
+			strings.HasPrefix(name, "Once") && name != "Once", strings.HasPrefix(from, p.module+"/"):
 		default:
 			if what, bad := impure(from); bad {
 				add(n, from+"."+name+": "+what)

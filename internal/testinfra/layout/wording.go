@@ -64,7 +64,8 @@ func WordingAsData(w Wording, files []*File) []Finding {
 	}
 	for _, c := range candidates {
 		if strings.Contains(written.String(), c.phrase) {
-			found = append(found, Finding{c.pos, "wording", "depends on the wording " + strconv.Quote(c.phrase), "give the message a code or a sentinel error, and test that"})
+			found = append(found, Finding{c.pos, "wording", "depends on the wording " + strconv.Quote(c.phrase),
+				"give the message a code or a sentinel error, and test that"})
 		}
 	}
 	return found

@@ -82,7 +82,16 @@ func (c *Canned) Add(name string, kind topology.Kind) monitor.ClusterSettings {
 	address := func(n int) string { return fmt.Sprintf("%s-%d:5432", name, n) }
 	server := func(n int) topology.Member {
 		at := topology.Position{LSN: wal.LSN(1 << 24), Timeline: 1}
-		return topology.Member{ID: address(n), Name: fmt.Sprint("s", n), SystemID: name, Kind: kind, Version: "16.4", Role: topology.Replica, Received: at, Applied: at}
+		return topology.Member{
+			ID:       address(n),
+			Name:     fmt.Sprint("s", n),
+			SystemID: name,
+			Kind:     kind,
+			Version:  "16.4",
+			Role:     topology.Replica,
+			Received: at,
+			Applied:  at,
+		}
 	}
 	primary := server(1)
 	primary.Role = topology.Primary
@@ -92,7 +101,13 @@ func (c *Canned) Add(name string, kind topology.Kind) monitor.ClusterSettings {
 		m := server(n)
 		m.Upstream = &topology.Upstream{Address: address(1), State: topology.Streaming, Applying: true, Acknowledges: true}
 		c.servers[address(n)] = m
-		primary.Downstreams = append(primary.Downstreams, topology.Downstream{Addresses: []string{address(n)}, ID: m.ID, Name: m.Name, Streaming: true, Synchronous: n == 2})
+		primary.Downstreams = append(primary.Downstreams, topology.Downstream{
+			Addresses:   []string{address(n)},
+			ID:          m.ID,
+			Name:        m.Name,
+			Streaming:   true,
+			Synchronous: n == 2,
+		})
 	}
 	c.servers[address(1)] = primary
 	return monitor.ClusterSettings{Name: name, Seeds: []string{address(1)}}

@@ -12,7 +12,7 @@ func gateBugs() []Mutation {
 		},
 		{
 			Name: "unproven failover does not hold a rejoin", Play: "last-copy-unproven-failover-holds-the-former-primary", Breaks: []string{"last copy"},
-			Edits: []Edit{{"ha/grant_duty.go", "Protect: d.rejoin.protectsCommits()", "Protect: false"}},
+			Edits: []Edit{{"ha/grant_duty.go", "Protect:  d.rejoin.protectsCommits()", "Protect: false"}},
 		},
 		{
 			Name: "primary keeps its timeline after a crash of its host", Play: "last-copy-restored-primary-begins-a-new-timeline", Breaks: []string{"last copy"},

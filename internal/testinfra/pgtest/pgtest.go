@@ -268,7 +268,8 @@ func (s *Server) Configure(lines ...string) {
 // connections.
 func (s *Server) Start() {
 	s.c.t.Helper()
-	s.c.Run("pg_ctl", "start", "-D", s.DataDir, "-l", s.DataDir+".log", "-t", "120", "-o", s.Options, "-p", filepath.Join(cmp.Or(s.BinDir, s.c.BinDir), "postgres"))
+	s.c.Run("pg_ctl", "start", "-D", s.DataDir, "-l", s.DataDir+".log", "-t", "120",
+		"-o", s.Options, "-p", filepath.Join(cmp.Or(s.BinDir, s.c.BinDir), "postgres"))
 }
 
 // Stop shuts the server down cleanly.

@@ -63,9 +63,11 @@ func Program(t testing.TB) string {
 func Start(t testing.TB, dir, ip string) *Server {
 	t.Helper()
 	program := Program(t)
-	identities := fmt.Sprintf(`{"identities": [{"name": "test", "credentials": [{"accessKey": %q, "secretKey": %q}], "actions": ["Read", "List", "Write"]}]}`, AccessKey, SecretKey)
+	identities := fmt.Sprintf(`{"identities": [{"name": "test", "credentials": [{"accessKey": %q, "secretKey": %q}], "actions": ["Read", "List", "Write"]}]}`,
+		AccessKey, SecretKey)
 	ports, err := freeport.Take(8)
-	if err := errors.Join(err, os.Mkdir(dir, 0o755), writeCertificate(dir, ip), os.WriteFile(filepath.Join(dir, "s3.json"), []byte(identities), 0o600)); err != nil {
+	if err := errors.Join(err, os.Mkdir(dir, 0o755), writeCertificate(dir, ip),
+		os.WriteFile(filepath.Join(dir, "s3.json"), []byte(identities), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	args := strings.Fields(`server -dir=. -ip=127.0.0.1 -master.telemetry=false -master.electionTimeout=100ms -master.volumeSizeLimitMB=256 -volume.max=30 -volume.minFreeSpace=0
@@ -89,7 +91,13 @@ func Start(t testing.TB, dir, ip string) *Server {
 	address := net.JoinHostPort(ip, strconv.Itoa(ports[0]))
 	shell := command.Cmd{Path: program, Dir: dir, Env: []string{"HOME=" + dir},
 		Args: []string{"shell", fmt.Sprintf("-filer=127.0.0.1:%d.%d", ports[1], ports[5]), fmt.Sprintf("-master=127.0.0.1:%d.%d", ports[2], ports[6])}}
-	return &Server{shell: shell, Endpoint: "https://" + address, CA: filepath.Join(dir, "cert.pem"), address: address, filer: fmt.Sprint("http://127.0.0.1:", ports[1])}
+	return &Server{
+		shell:    shell,
+		Endpoint: "https://" + address,
+		CA:       filepath.Join(dir, "cert.pem"),
+		address:  address,
+		filer:    fmt.Sprint("http://127.0.0.1:", ports[1]),
+	}
 }
 
 // Await waits until the server has its bucket, and stores objects.

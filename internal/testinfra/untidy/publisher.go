@@ -31,7 +31,8 @@ func NewPublisher(t testing.TB, address string) *Publisher {
 	}
 	server.SQL("SELECT pg_reload_conf()", "CREATE ROLE feed LOGIN SUPERUSER PASSWORD 'feed'", "CREATE SCHEMA untidy", feedTable,
 		"CREATE PUBLICATION feed FOR TABLE untidy.feed")
-	return &Publisher{Server{"publisher", fmt.Sprintf("host=%s port=%d user=feed password=feed dbname=postgres sslmode=disable connect_timeout=5", address, server.Port)}}
+	return &Publisher{Server{"publisher",
+		fmt.Sprintf("host=%s port=%d user=feed password=feed dbname=postgres sslmode=disable connect_timeout=5", address, server.Port)}}
 }
 
 // UsePublisher makes a publisher of a running server with wal_level = logical. The members must be able

@@ -21,7 +21,8 @@ func setUp(ctx context.Context, o options) error {
 	if len(o.args) != 1 {
 		return errors.New("setup: want the name of a database")
 	}
-	psql := exec.CommandContext(ctx, "psql", "--no-psqlrc", "--set=ON_ERROR_STOP=1", "--set=VERBOSITY=terse", "--file="+filepath.Join(podfs.Config, podfs.SetupSQL))
+	psql := exec.CommandContext(ctx, "psql", "--no-psqlrc", "--set=ON_ERROR_STOP=1",
+		"--set=VERBOSITY=terse", "--file="+filepath.Join(podfs.Config, podfs.SetupSQL))
 	psql.Env = append(os.Environ(), "PGDATABASE="+o.args[0], "PGCLIENTENCODING=UTF8")
 	_, err := output(psql)
 	return err

@@ -34,7 +34,8 @@ func (p *pass) act(ctx context.Context, steps []decide.Step) error {
 		a := attempt{step.Kind, step.Member.Number, p.cluster.Generation}
 		failed := p.session.failureOf(a)
 		const persistent = 3 // a removal, for example, is refused for a moment after the member has stopped
-		if isRefusal := slices.Contains([]decide.Kind{decide.SetParameters, decide.SetSettings, decide.Upgrade, decide.Promote}, step.Kind); failed.count >= persistent || (failed.err != nil && isRefusal) {
+		if isRefusal := slices.Contains([]decide.Kind{decide.SetParameters, decide.SetSettings, decide.Upgrade, decide.Promote},
+			step.Kind); failed.count >= persistent || (failed.err != nil && isRefusal) {
 			p.fail(string(step.Kind)+"Failed", failed.err)
 		}
 		p.pending = append(p.pending, noteOf(step))

@@ -53,7 +53,8 @@ func (p *pass) get(ctx context.Context, name string, into client.Object) (exists
 }
 
 func foreign(o client.Object) error {
-	return fmt.Errorf("%s %s exists, but %w; delete it, or hand it over by setting its label %s to the cluster's name", kindOf(o), o.GetName(), errForeign, objects.ClusterLabel)
+	return fmt.Errorf("%s %s exists, but %w; delete it, or hand it over by setting its label %s to the cluster's name",
+		kindOf(o), o.GetName(), errForeign, objects.ClusterLabel)
 }
 
 var errForeign = errors.New("does not belong to this cluster")

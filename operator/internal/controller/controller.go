@@ -57,7 +57,8 @@ type Config struct {
 // Scheme returns the types that the operator uses.
 func Scheme() (*runtime.Scheme, error) {
 	scheme := runtime.NewScheme()
-	types := runtime.NewSchemeBuilder(api.AddToScheme, appsv1.AddToScheme, corev1.AddToScheme, discoveryv1.AddToScheme, policyv1.AddToScheme, rbacv1.AddToScheme, storagev1.AddToScheme)
+	types := runtime.NewSchemeBuilder(api.AddToScheme, appsv1.AddToScheme, corev1.AddToScheme,
+		discoveryv1.AddToScheme, policyv1.AddToScheme, rbacv1.AddToScheme, storagev1.AddToScheme)
 	return scheme, types.AddToScheme(scheme)
 }
 
@@ -91,7 +92,12 @@ func Run(ctx context.Context, server *rest.Config, cfg Config) error {
 	if cfg.Namespace != "" {
 		cached.DefaultNamespaces = map[string]cache.Config{cfg.Namespace: {}}
 	}
-	m, err := manager.New(server, manager.Options{Scheme: scheme, Cache: cached, HealthProbeBindAddress: cfg.Health, Metrics: metrics.Options{BindAddress: cfg.Metrics}})
+	m, err := manager.New(server, manager.Options{
+		Scheme:                 scheme,
+		Cache:                  cached,
+		HealthProbeBindAddress: cfg.Health,
+		Metrics:                metrics.Options{BindAddress: cfg.Metrics},
+	})
 	if err != nil {
 		return fmt.Errorf("operator: %w", err)
 	}

@@ -119,7 +119,8 @@ func (p *pass) hazards() (problems []string) {
 	}
 	for _, m := range p.members {
 		if cause := p.session.reports[m.claim.Name].APIProblem; cause != "" {
-			return append(problems, fmt.Sprintf("%s cannot use the API server, so the Services would follow a failover late; check the network policies: %s", m.claim.Name, cause))
+			return append(problems,
+				fmt.Sprintf("%s cannot use the API server, so the Services would follow a failover late; check the network policies: %s", m.claim.Name, cause))
 		}
 	}
 	return problems

@@ -47,8 +47,9 @@ func (p *pass) checkBackupMount(ctx context.Context) error {
 		err = p.deleteIfExists(ctx, check)
 	case p.awaitsVolumes(check):
 		p.template.LacksBackups = true
-		p.fail("BackupVolumeMissing", fmt.Errorf("the node %s cannot mount the backup volume claim %s, so new Pods start without it, and archive no WAL. See the events of the Pod %s",
-			check.Spec.NodeName, c.Status.Database.BackupClaim, check.Name))
+		p.fail("BackupVolumeMissing",
+			fmt.Errorf("the node %s cannot mount the backup volume claim %s, so new Pods start without it, and archive no WAL. See the events of the Pod %s",
+				check.Spec.NodeName, c.Status.Database.BackupClaim, check.Name))
 	}
 	return p.tolerate("PodRefused", err)
 }

@@ -116,7 +116,8 @@ func (p *pass) adoptVolumes() error {
 		return nil
 	}
 	newest := slices.MaxFunc(found, func(a, b api.Installation) int {
-		return cmp.Or(a.Image.Since.Compare(b.Image.Since.Time), countTrue(a.Created, a.Configured, a.Next != nil, a.Upgrading)-countTrue(b.Created, b.Configured, b.Next != nil, b.Upgrading))
+		return cmp.Or(a.Image.Since.Compare(b.Image.Since.Time),
+			countTrue(a.Created, a.Configured, a.Next != nil, a.Upgrading)-countTrue(b.Created, b.Configured, b.Next != nil, b.Upgrading))
 	})
 	if newest.Engine != p.cluster.Spec.Engine {
 		p.fail("VolumesUnusable", fmt.Errorf("the volume claims of this name hold a database of %s; use that engine or another name", newest.Engine))

@@ -63,7 +63,11 @@ func (p *pass) ensureSecrets(ctx context.Context) error {
 	p.memberFiles = all
 	p.files, p.template.Certificate = objects.Hash(all), objects.Hash(all[podfs.Certificate])
 	if len(p.addresses()) > 0 {
-		p.session.configure(control.Config{Cluster: c.Name, Peers: objects.StorePeers(c, p.addresses()), Secret: etcd.Secret(strings.TrimRight(string(all[podfs.StoreSecret]), "\r\n"))})
+		p.session.configure(control.Config{
+			Cluster: c.Name,
+			Peers:   objects.StorePeers(c, p.addresses()),
+			Secret:  etcd.Secret(strings.TrimRight(string(all[podfs.StoreSecret]), "\r\n")),
+		})
 	}
 	_, err = p.secret(ctx, objects.App, p.keeper(), func(app files) error {
 		password := all[objects.PasswordFile(c.Spec.Application.User)]

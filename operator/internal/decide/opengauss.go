@@ -33,7 +33,8 @@ func (v View) upgradeOpenGauss(next *api.Image) []Step {
 	case record.Phase == upgrade.Uncommitted && v.Release.Commit == next.Name:
 		return step(CommitUpgrade, Member{}, "committing the upgrade to %s", next.Name)
 	case record.Phase == upgrade.Uncommitted:
-		return step(Wait, Member{}, "all members run %s. To commit the upgrade, set the annotation %s=%s; to undo it, set the previous image", record.ToRelease, CommitAnnotation, next.Name)
+		return step(Wait, Member{}, "all members run %s. To commit the upgrade, set the annotation %s=%s; to undo it, set the previous image",
+			record.ToRelease, CommitAnnotation, next.Name)
 	case record.Phase == upgrade.Undone && !record.Began.Before(next.Since.Time):
 		return step(UpgradeFailed, Member{}, "the upgrade to %s was undone: %s. To try again, set the old image and then the new one", next.Name, record.Problem)
 	case v.Release.Verified && !record.Phase.Active():

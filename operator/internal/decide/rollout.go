@@ -125,7 +125,8 @@ func (v View) restart() []Step {
 func lowersLimits(status *ha.ClusterStatus) bool {
 	return slices.ContainsFunc(status.Members, func(m ha.MemberReport) bool {
 		now, next := m.Status.Capacity, m.Status.Configured
-		lowered := []bool{next.Connections < now.Connections, next.Workers < now.Workers, next.Senders < now.Senders, next.Prepared < now.Prepared, next.Locks < now.Locks}
+		lowered := []bool{next.Connections < now.Connections, next.Workers < now.Workers,
+			next.Senders < now.Senders, next.Prepared < now.Prepared, next.Locks < now.Locks}
 		return m.Name == status.Primary && next != (ha.Capacity{}) && slices.Contains(lowered, true)
 	})
 }
@@ -148,7 +149,8 @@ func (v View) upgrade() []Step {
 		return step(FinishUpgrade, Member{}, "all members run version %s. %s", next.Major, strings.Join(record.Notes, " "))
 	case record.Phase == upgrade.Undone && strconv.Itoa(record.To) == next.Major && !record.Began.Before(next.Since.Time):
 		// Every attempt blocks writes, so only the user repeats it.
-		return step(UpgradeFailed, Member{}, "the upgrade to version %s was undone: %s. To try again, set the old image and then the new one", next.Major, record.Problem)
+		return step(UpgradeFailed, Member{},
+			"the upgrade to version %s was undone: %s. To try again, set the old image and then the new one", next.Major, record.Problem)
 	}
 	return step(Upgrade, Member{}, "upgrading from version %s to %s", v.Database.Image.Major, next.Major)
 }

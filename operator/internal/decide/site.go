@@ -26,7 +26,8 @@ func (v View) site() []Step {
 		return step(WrongRole, Member{}, "this cluster is not a standby. Remove standbyOf, or stop its writes with: gausskit follow-cluster %s %s",
 			want.Cluster, strings.Join(want.Addresses, " "))
 	case want == nil && !v.Database.Created:
-		return step(WrongRole, Member{}, "this cluster was created as a standby of %s. Set standbyOf again, or delete this resource and its volume claims", has.Cluster)
+		return step(WrongRole, Member{},
+			"this cluster was created as a standby of %s. Set standbyOf again, or delete this resource and its volume claims", has.Cluster)
 	case want == nil && len(has.Addresses) > 0:
 		return step(WrongRole, Member{}, "this cluster is a standby of %s. Set standbyOf, and add promote there to make it accept writes", has.Cluster)
 	case promotes && v.Database.Promoted:

@@ -117,7 +117,8 @@ func step(kind Kind, m Member, format string, args ...any) []Step {
 // again. It may skip an action that has just failed.
 func Steps(v View) []Step {
 	if len(v.Members) == 1 && v.Members[0].Condemned && v.Database.Created { // only its Pod keeps the volume from being deleted
-		return append(v.rescue(), step(VolumesMissing, v.Members[0], "the only volume claim is being deleted; set instances to 3 to copy its data while the Pod runs")...)
+		return append(v.rescue(),
+			step(VolumesMissing, v.Members[0], "the only volume claim is being deleted; set instances to 3 to copy its data while the Pod runs")...)
 	}
 	steps := v.unstarted()
 	switch {
@@ -154,7 +155,8 @@ func (v View) stop(kind Kind, m Member, why string) []Step {
 		return step(AwaitsUser, m, "%s %s, and is the primary. To continue, run: kubectl exec -it %[1]s -- gausskit switchover", m.Name, why)
 	}
 	if lost := slotsAtRisk(&v.Store.Status); len(lost) > 0 && v.PrimaryUpdate != api.Forced {
-		return step(AwaitsUser, m, "%s %s, but a switchover can lose the logical replication slots %s. To accept that, run: kubectl exec -it %[1]s -- gausskit switchover",
+		return step(AwaitsUser, m,
+			"%s %s, but a switchover can lose the logical replication slots %s. To accept that, run: kubectl exec -it %[1]s -- gausskit switchover",
 			m.Name, why, strings.Join(lost, ", "))
 	}
 	if m.ReadyFor > 0 && m.ReadyFor < settled {

@@ -61,7 +61,9 @@ func PoolerService(c *api.Cluster) *corev1.Service {
 // PoolerBudget returns the disruption budget that lets one of the pooler's Pods stop.
 func PoolerBudget(c *api.Cluster) *policyv1.PodDisruptionBudget {
 	return &policyv1.PodDisruptionBudget{ObjectMeta: Meta(c, Pooler), Spec: policyv1.PodDisruptionBudgetSpec{
-		Selector: metav1.SetAsLabelSelector(PoolerLabels(c)), MinAvailable: new(intstr.FromInt32(c.Spec.Pooler.Instances - 1)), UnhealthyPodEvictionPolicy: new(policyv1.AlwaysAllow),
+		Selector:                   metav1.SetAsLabelSelector(PoolerLabels(c)),
+		MinAvailable:               new(intstr.FromInt32(c.Spec.Pooler.Instances - 1)),
+		UnhealthyPodEvictionPolicy: new(policyv1.AlwaysAllow),
 	}}
 }
 
@@ -70,13 +72,20 @@ func (t Template) PoolerPod() (*corev1.Pod, error) {
 	t.Cluster = t.Cluster.DeepCopy()
 	c := t.Cluster
 	c.Spec.Pod = api.Pod{Labels: PoolerLabels(c), ImagePullSecrets: c.Spec.Pod.ImagePullSecrets, SecurityContext: c.Spec.Pod.SecurityContext}
-	c.Spec.Resources = corev1.ResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("100m"), corev1.ResourceMemory: resource.MustParse("64Mi")}}
+	c.Spec.Resources = corev1.ResourceRequirements{Requests: corev1.ResourceList{
+		corev1.ResourceCPU:    resource.MustParse("100m"),
+		corev1.ResourceMemory: resource.MustParse("64Mi"),
+	}}
 
 	main := t.container(Pooler, c.Spec.Pooler.Image, podfs.Helper, "pooler")
 	main.Env = []corev1.EnvVar{fromField("POD_NAMESPACE", "metadata.namespace")}
 	main.Ports = []corev1.ContainerPort{{Name: "database", ContainerPort: podfs.DatabasePort}}
-	main.VolumeMounts = append(main.VolumeMounts, corev1.VolumeMount{Name: "config", MountPath: podfs.Config, ReadOnly: true}, corev1.VolumeMount{Name: "tmp", MountPath: "/tmp"})
-	main.ReadinessProbe = &corev1.Probe{ProbeHandler: corev1.ProbeHandler{TCPSocket: &corev1.TCPSocketAction{Port: intstr.FromString("database")}}, PeriodSeconds: 5}
+	main.VolumeMounts = append(main.VolumeMounts, corev1.VolumeMount{Name: "config", MountPath: podfs.Config, ReadOnly: true},
+		corev1.VolumeMount{Name: "tmp", MountPath: "/tmp"})
+	main.ReadinessProbe = &corev1.Probe{
+		ProbeHandler:  corev1.ProbeHandler{TCPSocket: &corev1.TCPSocketAction{Port: intstr.FromString("database")}},
+		PeriodSeconds: 5,
+	}
 	main.Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Sleep: &corev1.SleepAction{Seconds: 3}}} // until the Service sends no new clients
 
 	pod := t.base(Meta(c, Pooler), main)

@@ -67,7 +67,13 @@ func RepositoryImports(c *api.Cluster, isNew bool) (list []Import) {
 func repository(r *api.Repository, namespace, prefix string) member.Repository {
 	result := member.Repository{Location: strings.TrimRight(r.Location, "/") + "/" + namespace}
 	if s3 := r.S3; s3 != nil {
-		result.S3 = member.S3{Endpoint: s3.Endpoint, Region: s3.Region, Addressing: s3.Addressing, AccessKey: file(prefix + accessKey), SecretKey: file(prefix + secretKey)}
+		result.S3 = member.S3{
+			Endpoint:   s3.Endpoint,
+			Region:     s3.Region,
+			Addressing: s3.Addressing,
+			AccessKey:  file(prefix + accessKey),
+			SecretKey:  file(prefix + secretKey),
+		}
 		if s3.CASecret != "" {
 			result.S3.CA = file(prefix + podfs.Authority).File
 		}

@@ -125,7 +125,11 @@ func (k *Keeper) Observe(o *ha.Observation, run func(func(context.Context))) {
 		if err == nil {
 			k.warning = ha.Warning{}
 		} else if !errors.Is(err, errUnknownSettings) && ctx.Err() == nil {
-			k.warning = ha.Warning{Code: ha.AlarmArchiveFailing, Since: cmp.Or(k.warning.Since, time.Now()), Text: "the WAL archive may have a gap from a change of primary: " + err.Error()}
+			k.warning = ha.Warning{
+				Code:  ha.AlarmArchiveFailing,
+				Since: cmp.Or(k.warning.Since, time.Now()),
+				Text:  "the WAL archive may have a gap from a change of primary: " + err.Error(),
+			}
 		}
 	})
 }

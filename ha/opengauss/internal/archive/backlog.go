@@ -178,5 +178,6 @@ func (k *Keeper) resolve(names []string, s Settings) error {
 	if len(names) == 0 {
 		return nil
 	}
-	return fmt.Errorf("this member did not archive %d segments up to %s as primary, and %w; take a new backup, and then delete %s", len(names), names[0], errUnconfirmed, dir)
+	return fmt.Errorf("this member did not archive %d segments up to %s as primary, and %w; take a new backup, and then delete %s",
+		len(names), names[0], errUnconfirmed, dir)
 }

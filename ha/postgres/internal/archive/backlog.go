@@ -134,7 +134,8 @@ func (ar *Archive) FlushBacklog() {
 			}
 			if err := ar.storeBacklog(ctx); err != nil && ctx.Err() == nil && time.Since(logged) > logInterval {
 				logged = time.Now()
-				ar.log.Warn("WAL files are still waiting to be archived", zap.Int("files", len(ar.backlog())), zap.String("directory", ar.dir.RunPath(backlogDir)), zap.Error(err))
+				ar.log.Warn("WAL files are still waiting to be archived", zap.Int("files", len(ar.backlog())),
+					zap.String("directory", ar.dir.RunPath(backlogDir)), zap.Error(err))
 			}
 			wait.For(ctx, delay)
 		}

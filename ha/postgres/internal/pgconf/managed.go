@@ -140,7 +140,8 @@ func (cf *Files) ClearAuto(d RoleSettings) error {
 	return cf.EditFile(AutoFile, func(t string) string {
 		t, gone := WithoutSettings(t, ours)
 		if len(gone) > 0 {
-			cf.log.Warn("removed settings from the server's configuration, because gausskit manages them", zap.String("file", cf.dir.Path(AutoFile)), zap.Strings("settings", gone))
+			cf.log.Warn("removed settings from the server's configuration, because gausskit manages them",
+				zap.String("file", cf.dir.Path(AutoFile)), zap.Strings("settings", gone))
 		}
 		return cf.withFilter(t)
 	})

@@ -52,7 +52,8 @@ func (p *PassFile) Password(create bool) (string, error) {
 	case want == "" && found:
 		return known, p.dir.CheckPassFile(file)
 	case want == "" && !create:
-		return "", fmt.Errorf("password file %s: no password for role %s: set Replication.Password, or copy the file from the member that created the database", file, user)
+		return "", fmt.Errorf("password file %s: no password for role %s: set Replication.Password, or copy the file from the member that created the database",
+			file, user)
 	case want == "":
 		want = rand.Text()
 	case found && known == want:

@@ -113,7 +113,8 @@ func (cf *Files) DisableLines(lines []BadLine, runs bool) (repaired bool, err er
 		}
 		if done {
 			repaired = true
-			cf.log.Warn("disabled an invalid configuration line, which made the server reject all configuration files", zap.String("file", l.File), zap.Int("line", l.Line), zap.String("error", l.Reason))
+			cf.log.Warn("disabled an invalid configuration line, which made the server reject all configuration files",
+				zap.String("file", l.File), zap.Int("line", l.Line), zap.String("error", l.Reason))
 		}
 	}
 	return repaired, errors.Join(failures...)

@@ -35,13 +35,15 @@ const historyFilter = `case "%p" in *RECOVERYHISTORY) test -e ` + memberMarker +
 const forkFilter = `case "%p" in *RECOVERYXLOG) test -s ` + custody.HeldMarker + ` && exit 1;; esac; `
 
 // barFilter follows forkFilter, and applies custody.BarredFile.
-const barFilter = `case "%p" in *RECOVERYXLOG) case "$(read -r s 2>/dev/null <` + custody.BarredFile + ` && echo "$s")" in ` + custody.BarredAll + `|*%f*) exit 1;; esac;; esac; `
+const barFilter = `case "%p" in *RECOVERYXLOG) case "$(read -r s 2>/dev/null <` +
+	custody.BarredFile + ` && echo "$s")" in ` + custody.BarredAll + `|*%f*) exit 1;; esac;; esac; `
 
 // SkipFile is a file in the data directory. While it exists, the server restores no segments.
 const SkipFile = "pgsql_tmp.skip-archive"
 
 // skipFilter follows barFilter, and applies SkipFile. A restore of a backup would end early without the archive.
-const skipFilter = `case "%p" in *RECOVERYXLOG) test -e ` + SkipFile + ` && test -e ` + memberMarker + ` && test ! -e ` + pgdata.RecoverySignal + ` && exit 1;; esac; `
+const skipFilter = `case "%p" in *RECOVERYXLOG) test -e ` + SkipFile + ` && test -e ` +
+	memberMarker + ` && test ! -e ` + pgdata.RecoverySignal + ` && exit 1;; esac; `
 
 // CancelTrap follows skipFilter. The server exits if its restore_command is killed. After SIGUSR2, the shell
 // reports a missing file instead, as soon as its children have exited.

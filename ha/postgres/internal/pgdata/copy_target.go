@@ -261,7 +261,8 @@ func (d *Dir) relink(link, to string) error {
 }
 
 // mentionedFile finds the paths of database files in a server's messages, whatever their language.
-var mentionedFile = regexp.MustCompile(`\./(?:base|global|pg_xact|pg_multixact|pg_commit_ts|pg_twophase|pg_logical)(?:/\w[\w.]*)*\b|/PG_\d+_\d+(?:/\w[\w.]*)+`) // read-only
+// read-only
+var mentionedFile = regexp.MustCompile(`\./(?:base|global|pg_xact|pg_multixact|pg_commit_ts|pg_twophase|pg_logical)(?:/\w[\w.]*)*\b|/PG_\d+_\d+(?:/\w[\w.]*)+`)
 
 // CheckNothingSkipped returns an error if the warnings of pg_basebackup name a database file that the
 // copy in dir lacks. The server skips symbolic links with only a warning.
@@ -281,7 +282,8 @@ func CheckNothingSkipped(dir, warnings string) error {
 			found = found || !errors.Is(err, fs.ErrNotExist)
 		}
 		if !found {
-			return fmt.Errorf("the copy lacks %s, because pg_basebackup skips symbolic links; on the upstream, replace the link with its target, or use a tablespace", strings.TrimLeft(name, "./"))
+			return fmt.Errorf("the copy lacks %s, because pg_basebackup skips symbolic links; on the upstream, replace the link with its target, or use a tablespace",
+				strings.TrimLeft(name, "./"))
 		}
 	}
 	return nil

@@ -105,7 +105,8 @@ func (d *Dir) ForeignError() error {
 		}
 		names = append(names, entry.Name())
 	}
-	return fmt.Errorf("%w: %s holds no PostgreSQL database but contains %s; move the contents away, or choose another directory", ErrForeignData, d.DataDir, strings.Join(names, ", "))
+	return fmt.Errorf("%w: %s holds no PostgreSQL database but contains %s; move the contents away, or choose another directory",
+		ErrForeignData, d.DataDir, strings.Join(names, ", "))
 }
 
 // LastRole returns the role that the data last had. A standby has a signal file.

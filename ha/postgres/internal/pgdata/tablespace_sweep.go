@@ -60,7 +60,8 @@ func (t *CopyTarget) BeginRewind(permit custody.Permit, source string, major int
 
 // sweep moves aside the files that list returns, and then calls finish, for each
 // directory of a major version in the tablespaces.
-func (t *CopyTarget) sweep(major int, own tablespace.Relations, list tablespace.Lister, finish func(space HeldDir, version string) error) (moved bool, err error) {
+func (t *CopyTarget) sweep(major int, own tablespace.Relations, list tablespace.Lister,
+	finish func(space HeldDir, version string) error) (moved bool, err error) {
 	for _, space := range t.spaces {
 		names, err := space.names(".")
 		if err != nil {

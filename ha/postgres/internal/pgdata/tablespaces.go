@@ -99,7 +99,8 @@ func (d *Dir) ReserveTablespaces(wanted []string) ([]string, error) {
 func (d *Dir) CheckUnshared(dirs []string) error {
 	for _, dir := range dirs {
 		if users := d.tablespaceUsers(dir); len(users) > 0 {
-			return fmt.Errorf("%w: the copy would replace the tablespace in %s, but on this host that directory is in use by the server in %s", ErrForeignData, dir, users[0].DataDir)
+			return fmt.Errorf("%w: the copy would replace the tablespace in %s, but on this host that directory is in use by the server in %s",
+				ErrForeignData, dir, users[0].DataDir)
 		}
 	}
 	return nil

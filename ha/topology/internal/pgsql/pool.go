@@ -314,7 +314,8 @@ func (p *Pool) explain(ctx context.Context, err error, cfg *pgconn.Config, seen 
 	}
 	wantsPassword := errors.Is(err, p.NoPassword) || (answered && strings.Contains(pg.Message, "password"))
 	if failure == topology.Denied && cfg.Password == "" && wantsPassword {
-		cause = fmt.Errorf("no password for user %s: PGPASSWORD is not set, and no line of %s matches %s:%d:%s:%[1]s", cfg.User, passwordFile(), cfg.Host, cfg.Port, cfg.Database)
+		cause = fmt.Errorf("no password for user %s: PGPASSWORD is not set, and no line of %s matches %s:%d:%s:%[1]s",
+			cfg.User, passwordFile(), cfg.Host, cfg.Port, cfg.Database)
 	}
 	return &topology.ProbeError{Failure: failure, Err: cause}
 }

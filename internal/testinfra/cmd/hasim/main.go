@@ -91,7 +91,8 @@ func run(args []string, out, errs io.Writer) int {
 	if *script != "" {
 		return play(*script, *quiet, out, errs)
 	}
-	if *seeds < 1 || *workers < 1 || *digest < 0 || *members < 0 || *members > 9 || *theme < -1 || *theme > int(hatest.ThemeData) || !slices.Contains([]string{"", "lease", "quorum"}, *mode) {
+	if *seeds < 1 || *workers < 1 || *digest < 0 || *members < 0 || *members > 9 || *theme < -1 ||
+		*theme > int(hatest.ThemeData) || !slices.Contains([]string{"", "lease", "quorum"}, *mode) {
 		fmt.Fprintf(errs, "hasim: want -seeds and -workers above 0, -members 0 to 9 and -theme -1 to %d, -mode lease or quorum\n", hatest.ThemeData)
 		return 2
 	}

@@ -101,8 +101,17 @@ func On(t testing.TB, installation, name string, hosts ...Host) *Cluster {
 	c.Port = ports[0]
 	for i, at := range hosts {
 		host := filepath.Join(base, fmt.Sprint(i+1))
-		m := Member{Name: fmt.Sprintf("dn_%d", 6001+i), Address: at.Address, Home: filepath.Join(host, "app"), Run: filepath.Join(host, "tmp"), Dir: filepath.Join(host, "dn"),
-			Enter: at.Enter, user: account(t, at), port: c.Port, real: !gaussdbsim.IsIn(installation)}
+		m := Member{
+			Name:    fmt.Sprintf("dn_%d", 6001+i),
+			Address: at.Address,
+			Home:    filepath.Join(host, "app"),
+			Run:     filepath.Join(host, "tmp"),
+			Dir:     filepath.Join(host, "dn"),
+			Enter:   at.Enter,
+			user:    account(t, at),
+			port:    c.Port,
+			real:    !gaussdbsim.IsIn(installation),
+		}
 		if at.Enter != "" {
 			m.Enter = at.Enter + " -S " + m.user.Uid + " -G " + m.user.Gid + " --"
 		}
@@ -123,7 +132,8 @@ func On(t testing.TB, installation, name string, hosts ...Host) *Cluster {
 			if peer != m {
 				slot++
 				fmt.Fprintf(&b, "replconninfo%d = 'localhost=%s localport=%d localheartbeatport=%d localservice=%d remotehost=%s "+
-					"remoteport=%d remoteheartbeatport=%d remoteservice=%d'\n", slot, m.Address, c.Port+tools, c.Port+heartbeat, c.Port+service, peer.Address, c.Port+tools, c.Port+heartbeat, c.Port+service)
+					"remoteport=%d remoteheartbeatport=%d remoteservice=%d'\n", slot, m.Address, c.Port+tools, c.Port+
+					heartbeat, c.Port+service, peer.Address, c.Port+tools, c.Port+heartbeat, c.Port+service)
 			}
 		}
 		f, err := os.OpenFile(filepath.Join(m.Dir, "postgresql.conf"), os.O_APPEND|os.O_WRONLY, 0)

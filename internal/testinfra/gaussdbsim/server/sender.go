@@ -64,7 +64,15 @@ func (snd *sender) send(kind byte, v any) error {
 // replicate serves a replication connection after its startup packet.
 func (s *Server) replicate(conn net.Conn) {
 	id := s.newID()
-	snd := &sender{s: s, conn: conn, id: 140000000000000 + int64(id), thread: int64(id) + 10000, began: s.now(), state: opengauss.SenderBackup, reloaded: make(chan struct{}, 1)}
+	snd := &sender{
+		s:        s,
+		conn:     conn,
+		id:       140000000000000 + int64(id),
+		thread:   int64(id) + 10000,
+		began:    s.now(),
+		state:    opengauss.SenderBackup,
+		reloaded: make(chan struct{}, 1),
+	}
 	rd := bufio.NewReader(conn)
 	s.mu.Lock()
 	role := s.mu.role

@@ -138,9 +138,15 @@ func (b *builder) attempt() (err error) {
 }
 
 func (b *builder) choose(kind string) {
-	modes := map[string]opengauss.BuildMode{"full": opengauss.BuildFull, "incremental": opengauss.BuildIncremental,
-		"standby_full": opengauss.BuildStandbyFull, "cross_cluster_full": opengauss.BuildCrossClusterFull,
-		"cross_cluster_incremental": opengauss.BuildCrossClusterIncremental, "cross_cluster_standby_full": opengauss.BuildCrossClusterStandbyFull, "check": opengauss.BuildCheck}
+	modes := map[string]opengauss.BuildMode{
+		"full":                       opengauss.BuildFull,
+		"incremental":                opengauss.BuildIncremental,
+		"standby_full":               opengauss.BuildStandbyFull,
+		"cross_cluster_full":         opengauss.BuildCrossClusterFull,
+		"cross_cluster_incremental":  opengauss.BuildCrossClusterIncremental,
+		"cross_cluster_standby_full": opengauss.BuildCrossClusterStandbyFull,
+		"check":                      opengauss.BuildCheck,
+	}
 	b.kind, b.mode = kind, modes[kind]
 	b.cross = strings.HasPrefix(kind, "cross_cluster_")
 	b.incr = strings.HasSuffix(kind, "incremental")
