@@ -16,7 +16,7 @@ import (
 // Decide works in four steps. First, absorb and learn update the memory (decide_learn.go). Second,
 // trigger picks the most urgent condition that holds. Third, [Transition] gives the
 // next state. Finally, duty picks the next action for that state. The arbiter implements trigger
-// and duty (arbiter.go), and components own the memory (components.go).
+// and duty (mode_arbiter.go), and components own the memory (decide_components.go).
 //
 // A program with its own loop instead of a [Node] calls Decide after every outcome, snapshot and
 // observation, and at Decision.Wake. It executes the actions, and keeps Decision.Machine for the

@@ -14,7 +14,7 @@ import (
 )
 
 // This file plans and submits the requests to stop and start a whole cluster, and waits for their results. See
-// grant_cluster_stop.go for the managers' part.
+// mode_grant_cluster_stop.go for the managers' part.
 
 // planStop plans the stop of all servers.
 func (p *Plan) planStop(c *Cluster) {

@@ -20,7 +20,7 @@ import (
 // withoutBug names the implementing file in package ha for rules that no mutation test covers.
 // Rules that concern the whole cluster or the database have no single file and are omitted.
 var withoutBug = map[string]string{
-	"N4": "leave.go", "N5": "leave.go", "G6": "group_survivor.go",
+	"N4": "decide_leave.go", "N5": "decide_leave.go", "G6": "mode_group_survivor.go",
 }
 
 // decidedIn maps each rule to the files of package ha whose planted bugs violate it. The files with

@@ -106,7 +106,7 @@ const (
 // in the manual match the code.
 func TestManualMatchesTheMemberFile(t *testing.T) {
 	comments := map[string]string{}
-	for _, pattern := range []string{"config.go", "disk.go", "backup.go", "backup_verify.go", "repository_config.go", "tls.go", "../record_member.go", "../follow_source.go"} {
+	for _, pattern := range []string{"config.go", "disk.go", "backup.go", "backup_verify.go", "repository_config.go", "tls.go", "../record_member.go", "../mode_follow_source.go"} {
 		readComments(t, pattern, comments)
 	}
 	theDefault := regexp.MustCompile(`(?:^| )(?:Default:? ([^;]*?)|(Required))\.(?: |$)`)

@@ -18,18 +18,18 @@ func TestModeLeaksFindsNamesOutsideTheirFiles(t *testing.T) {
 }
 
 // TestModesStayInTheirFiles checks that the code which all modes share names none of them. Only the
-// arbiter files select a mode, and components.go connects its memory.
+// arbiter files select a mode, and decide_components.go connects its memory.
 func TestModesStayInTheirFiles(t *testing.T) {
 	files, _ := tree(t)
 	report(t, layout.ModeLeaks("ha", []layout.Mode{
 		// Standby clusters and shadow mode extend the arbiter of lease and quorum mode.
-		{Names: []string{"ArbitrationGrant", "grantArbiter", "grantMode"}, Files: []string{"grant*.go", "follow*.go", "shadow*.go"}},
-		{Names: []string{"sourceArbiter", "sourceMode", "source()"}, Files: []string{"follow*.go"}},
-		{Names: []string{"shadowArbiter", "shadowMode", "shadow()"}, Files: []string{"shadow*.go"}},
-		{Names: []string{"ArbitrationDCF", "groupArbiter", "groupMode", "group()"}, Files: []string{"group*.go"}},
-		{Names: []string{"ArbitrationStorage", "storageArbiter", "storageMode", "storage()", "storageMemory"}, Files: []string{"storage*.go"}},
+		{Names: []string{"ArbitrationGrant", "grantArbiter", "grantMode"}, Files: []string{"mode_grant*.go", "mode_follow*.go", "mode_shadow*.go"}},
+		{Names: []string{"sourceArbiter", "sourceMode", "source()"}, Files: []string{"mode_follow*.go"}},
+		{Names: []string{"shadowArbiter", "shadowMode", "shadow()"}, Files: []string{"mode_shadow*.go"}},
+		{Names: []string{"ArbitrationDCF", "groupArbiter", "groupMode", "group()"}, Files: []string{"mode_group*.go"}},
+		{Names: []string{"ArbitrationStorage", "storageArbiter", "storageMode", "storage()", "storageMemory"}, Files: []string{"mode_storage*.go"}},
 		// DCF and shared storage have a common part, whose memory is stored in Machine.Group.
-		{Names: []string{"databaseArbiter"}, Files: []string{"database*.go", "group*.go", "storage*.go"}},
-		{Names: []string{"groupMemory"}, Files: []string{"database*.go", "group*.go"}},
-	}, []string{"arbiter*.go", "components.go"}, files))
+		{Names: []string{"databaseArbiter"}, Files: []string{"mode_database*.go", "mode_group*.go", "mode_storage*.go"}},
+		{Names: []string{"groupMemory"}, Files: []string{"mode_database*.go", "mode_group*.go"}},
+	}, []string{"mode_arbiter*.go", "decide_components.go"}, files))
 }

@@ -10,11 +10,11 @@ import "github.com/gausskit/gausskit/ha/hatest"
 func dcfBugs() []Mutation {
 	const (
 		theme = int(hatest.ThemeDCF)
-		group = "ha/group_elect.go"
-		order = "ha/group_minority.go"
-		nodes = "ha/group_nodes.go"
-		aside = "ha/group_copy.go"
-		alone = "ha/group_survivor.go"
+		group = "ha/mode_group_elect.go"
+		order = "ha/mode_group_minority.go"
+		nodes = "ha/mode_group_nodes.go"
+		aside = "ha/mode_group_copy.go"
+		alone = "ha/mode_group_survivor.go"
 	)
 	return []Mutation{
 		{
@@ -39,7 +39,7 @@ func dcfBugs() []Mutation {
 				{order,
 					"case further != \"\" && !r.Force:",
 					"case false:"},
-				{"ha/group_plan.go",
+				{"ha/mode_group_plan.go",
 					"Index); further != \"\" && !o.Force {",
 					"Index); false && further != \"\" && !o.Force {"},
 			},
@@ -88,7 +88,7 @@ func dcfBugs() []Mutation {
 		},
 		{
 			Name: "cancellation forgets the members that still need a copy", First: 9101164, Theme: theme, Breaks: []string{"G3"},
-			Edits: []Edit{{"ha/group_plan.go",
+			Edits: []Edit{{"ha/mode_group_plan.go",
 				"if c.MinorityRev != 0 && old.Step != MinorityHold {",
 				"if c.MinorityRev != 0 && old.alone() {"}},
 		},
@@ -98,7 +98,7 @@ func dcfBugs() []Mutation {
 		},
 		{
 			Name: "leader of a restored group is never recorded", Play: "reign-leader-of-a-restored-group-is-recorded", Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/group_copy.go", "return sum >= g.Quorum()", "return false"}},
+			Edits: []Edit{{"ha/mode_group_copy.go", "return sum >= g.Quorum()", "return false"}},
 		},
 		{
 			Name: "promotion because the grant is free", Theme: theme, Breaks: []string{"G0"},
@@ -114,7 +114,7 @@ func dcfBugs() []Mutation {
 		},
 		{
 			Name: "switchover during minority mode", First: 253, Theme: theme, Breaks: []string{"G1"},
-			Edits: []Edit{{"ha/group_elect.go", "case m.Alive() && c.MinorityRev != 0 && c.Minority.Step != MinorityDone:", "case false:"}},
+			Edits: []Edit{{"ha/mode_group_elect.go", "case m.Alive() && c.MinorityRev != 0 && c.Minority.Step != MinorityDone:", "case false:"}},
 		},
 		{
 			Name: "loss verdict ignores an earlier minority mode", Theme: theme, Breaks: []string{"verdict"}, First: 1490,
@@ -142,7 +142,7 @@ func dcfBugs() []Mutation {
 		},
 		{
 			Name: "change of the group removes its majority", Theme: theme, Breaks: []string{"G7"},
-			Edits: []Edit{{"ha/group_plan_nodes.go", "live < total/2+1 {\n		block", "live < 0 {\n		block"}},
+			Edits: []Edit{{"ha/mode_group_plan_nodes.go", "live < total/2+1 {\n		block", "live < 0 {\n		block"}},
 		},
 		{
 			Name: "uncertain change of the group reported as failed", Play: "G7-uncertain-change-is-no-failure", Breaks: []string{"G7"},
@@ -196,7 +196,7 @@ func dcfBugs() []Mutation {
 				{nodes,
 					"otherSurvives := d.c.alone() && d.c.Minority.Survivor != d.in.Self.Name",
 					"otherSurvives := d.c.alone()"},
-				{"ha/group_plan.go",
+				{"ha/mode_group_plan.go",
 					"case keptOut(c, m.Name):",
 					"case false:"},
 			},
@@ -209,13 +209,13 @@ func dcfBugs() []Mutation {
 		},
 		{
 			Name: "idle group is changed without evidence that its members receive WAL", Play: "G7-idle-group-shows-which-member-receives-no-WAL", Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/group_nodes.go",
+			Edits: []Edit{{"ha/mode_group_nodes.go",
 				"case m.ChangeWrote || !d.in.Self.CanCheckpoint || (m.ChangeIdle != 0 && index > m.ChangeIdle):",
 				"case m.ChangeWrote || d.in.Self.CanCheckpoint || (m.ChangeIdle != 0 && index > m.ChangeIdle):"}},
 		},
 		{
 			Name: "idle group is changed although its checkpoint has failed", Play: "G7-idle-group-is-not-changed-without-a-checkpoint", Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/group_nodes.go",
+			Edits: []Edit{{"ha/mode_group_nodes.go",
 				"return m.ChangeUnwritten != \"\" && m.ChangeFrom == 0 && d.server.fresh() && d.in.View.Obs.Group.Index <= m.ChangeIdle",
 				"return m.ChangeUnwritten != \"\" && m.ChangeFrom == 0 && d.server.fresh() && d.in.View.Obs.Group.Index < m.ChangeIdle"}},
 		},

@@ -8,15 +8,15 @@ func gateBugs() []Mutation {
 	return []Mutation{
 		{
 			Name: "synchronous rules are written without the leader lock", Play: "hold-ordinary-failover-needs-no-operator", Breaks: []string{"Q7"},
-			Edits: []Edit{{"ha/sync_keeper.go", "{Key: k.grant(), Modified: sk.lock.revision}, {Key: k.rules(),", "{Key: k.rules(),"}},
+			Edits: []Edit{{"ha/mode_grant_sync_keeper.go", "{Key: k.grant(), Modified: sk.lock.revision}, {Key: k.rules(),", "{Key: k.rules(),"}},
 		},
 		{
 			Name: "unproven failover does not hold a rejoin", Play: "last-copy-unproven-failover-holds-the-former-primary", Breaks: []string{"last copy"},
-			Edits: []Edit{{"ha/grant_duty.go", "Protect:  d.rejoin.protectsCommits()", "Protect: false"}},
+			Edits: []Edit{{"ha/mode_grant_duty.go", "Protect:  d.rejoin.protectsCommits()", "Protect: false"}},
 		},
 		{
 			Name: "primary keeps its timeline after a crash of its host", Play: "last-copy-restored-primary-begins-a-new-timeline", Breaks: []string{"last copy"},
-			Edits: []Edit{{"ha/promotion.go", "mayHaveLostWAL := !pr.in.View.Obs.Clean &&", "mayHaveLostWAL := false &&"}},
+			Edits: []Edit{{"ha/mode_grant_promotion.go", "mayHaveLostWAL := !pr.in.View.Obs.Clean &&", "mayHaveLostWAL := false &&"}},
 		},
 		{
 			Name: "election ignores the confirmed position", Play: "durability-restored-former-primary-is-not-elected", Breaks: []string{"durability"},
@@ -24,11 +24,11 @@ func gateBugs() []Mutation {
 		},
 		{
 			Name: "discarded side of a hidden fork is not copied", Play: "restored-hosts-reuse-a-timeline-and-are-copied", Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/grant_duty.go", "whole || d.recovery.copiesAfterFork()", "whole"}},
+			Edits: []Edit{{"ha/mode_grant_duty.go", "whole || d.recovery.copiesAfterFork()", "whole"}},
 		},
 		{
 			Name: "restored host resumes on an earlier timeline", Play: "durability-primary-does-not-resume-on-an-earlier-timeline", Breaks: []string{"durability"},
-			Edits: []Edit{{"ha/grant_start.go", " && !d.predatesPromotion()", ""}},
+			Edits: []Edit{{"ha/mode_grant_start.go", " && !d.predatesPromotion()", ""}},
 		},
 		{
 			Name: "WAL from the archive counts as a standby's own", Play: "durability-archive-does-not-hide-a-restore", Breaks: []string{"recovery"},

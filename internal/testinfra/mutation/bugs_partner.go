@@ -9,7 +9,7 @@ import "github.com/gausskit/gausskit/ha/hatest"
 func partnerBugs() []Mutation {
 	const (
 		theme = int(hatest.ThemeSource)
-		look  = "ha/partner_check.go"
+		look  = "ha/mode_follow_partner_check.go"
 		back  = "F6-old-site-comes-back-beside-a-promoted-one"
 		cut   = "F6-primary-that-was-cut-off-sees-a-promoted-site"
 	)
@@ -22,7 +22,7 @@ func partnerBugs() []Mutation {
 		},
 		{
 			Name: "primary keeps running although it sees a promoted site", Play: cut, Breaks: []string{"F6"},
-			Edits: []Edit{{"ha/grant.go",
+			Edits: []Edit{{"ha/mode_grant.go",
 				"		return TriggerUnfit\n	case d.remote.rival() && !d.c.Paused():\n",
 				"		return TriggerUnfit\n	case d.remote.rival() && d.c.Paused():\n"}},
 		},
@@ -34,7 +34,7 @@ func partnerBugs() []Mutation {
 		},
 		{
 			Name: "promoted site goes unnoticed if its primary is not recorded", First: 5100002683, Theme: theme, Breaks: []string{"F6"},
-			Edits: []Edit{{"ha/follow.go", "				also(p.Upstream)\n", ""}},
+			Edits: []Edit{{"ha/mode_follow.go", "				also(p.Upstream)\n", ""}},
 		},
 		{
 			Name: "member that followed a promoted partner is elected", Play: "member-that-followed-the-partner-is-not-elected", Breaks: []string{"durability"},
@@ -46,7 +46,7 @@ func partnerBugs() []Mutation {
 		},
 		{
 			Name: "superseded cluster discards its data without an operator's request", Play: back, Breaks: []string{"F6"},
-			Edits: []Edit{{"ha/grant_take.go",
+			Edits: []Edit{{"ha/mode_grant_take.go",
 				"Source: Source{Cluster: d.c.Partner.Cluster}, Rival: d.remote.source.Best, End: max(o.LSN, r.End), Timeline: o.Timeline,",
 				"Source: d.c.Partner.Source, Rival: d.remote.source.Best, End: max(o.LSN, r.End), Timeline: o.Timeline,"}},
 		},

@@ -10,7 +10,7 @@ func promotionBugs() []Mutation {
 	return []Mutation{
 		{
 			Name: "veto leaves a server running that the previous manager process promoted", First: 8400202535, Theme: int(hatest.ThemeSource), Breaks: []string{"R4"},
-			Edits: []Edit{{"ha/engine_control.go",
+			Edits: []Edit{{"ha/decide_engine_control.go",
 				"ec.serverTouched = ec.state == StateStarting",
 				"ec.serverTouched = false"}},
 		},
@@ -20,13 +20,13 @@ func promotionBugs() []Mutation {
 		},
 		{
 			Name: "promotion is cancelled although it makes progress", Play: "promotion-that-makes-progress-is-not-cancelled", Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/promotion.go",
+			Edits: []Edit{{"ha/mode_grant_promotion.go",
 				"max(pr.since, pr.replayAdvancedAt)",
 				"pr.since"}},
 		},
 		{
 			Name: "grant taken for a request that was already answered", Play: "refused-request-is-no-approval", Breaks: []string{"approval"},
-			Edits: []Edit{{"ha/grant_take.go",
+			Edits: []Edit{{"ha/mode_grant_take.go",
 				"if d.c.RequestRev != 0 { // a requested change",
 				"if d.c.RequestRev < 0 { // a requested change"}},
 		},
@@ -36,7 +36,7 @@ func promotionBugs() []Mutation {
 		},
 		{
 			Name: "second promotion in one term", Play: "R2-term-has-one-timeline", Breaks: []string{"R2"},
-			Edits: []Edit{{"ha/promotion.go",
+			Edits: []Edit{{"ha/mode_grant_promotion.go",
 				"return pr.attempts > 0 && pr.timeline() != 0 && pr.in.View.Obs.Timeline >= pr.timeline()",
 				"return pr.attempts < 0 && pr.timeline() != 0 && pr.in.View.Obs.Timeline >= pr.timeline()"}},
 		},

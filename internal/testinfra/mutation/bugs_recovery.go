@@ -15,7 +15,7 @@ func recoveryBugs() []Mutation {
 		},
 		{
 			Name: "standby creates a cluster in an empty store", Play: "standby-creates-no-cluster-in-an-empty-store", Breaks: []string{"durability"},
-			Edits: []Edit{{"ha/grant_duty.go",
+			Edits: []Edit{{"ha/mode_grant_duty.go",
 				"	d.recovery.awaitPrimaryData(&txn, systemID)\n",
 				""}},
 		},
@@ -38,13 +38,13 @@ func recoveryBugs() []Mutation {
 		},
 		{
 			Name: "read of an empty store confirms the leader lock", First: 9300006796, Theme: int(hatest.ThemeOf(9300006796)), Breaks: []string{"R3"},
-			Edits: []Edit{{"ha/leader_lock.go",
+			Edits: []Edit{{"ha/mode_grant_lock.go",
 				"lk.reread = lk.c.Revision >= o.Revision && lk.held() && lk.recordedAsMine() && lk.c.Grant.Term == lk.term",
 				"lk.reread = lk.held() && lk.recordedAsMine() && lk.c.Grant.Term == lk.term"}},
 		},
 		{
 			Name: "standby with stale records offers to be a parent", Play: "C2-standby-with-stale-records-is-not-a-parent", Breaks: []string{"C2"},
-			Edits: []Edit{{"ha/grant_status.go",
+			Edits: []Edit{{"ha/mode_grant_status.go",
 				"st.Streaming = st.Streaming && !d.aheadOfRecords()",
 				"st.Streaming = st.Streaming"}},
 		},

@@ -10,9 +10,9 @@ import "github.com/gausskit/gausskit/ha/hatest"
 func sourceBugs() []Mutation {
 	const (
 		theme    = int(hatest.ThemeSource)
-		core     = "ha/follow.go"
-		main     = "ha/follow_main.go"
-		requests = "ha/follow_requests.go"
+		core     = "ha/mode_follow.go"
+		main     = "ha/mode_follow_main.go"
+		requests = "ha/mode_follow_requests.go"
 	)
 	return []Mutation{
 		{
@@ -29,7 +29,7 @@ func sourceBugs() []Mutation {
 		},
 		{
 			Name: "cluster follows another before its WAL is closed", First: 1170, Theme: theme, Breaks: []string{"F2"},
-			Edits: []Edit{{"ha/grant_take.go",
+			Edits: []Edit{{"ha/mode_grant_take.go",
 				"if d.handover.becomesStandbyCluster(d.round) && r.Exact {",
 				"if d.handover.becomesStandbyCluster(d.round) {"}},
 		},

@@ -10,29 +10,29 @@ func standbyBugs() []Mutation {
 	return []Mutation{
 		{
 			Name: "deleted status is not written again", First: 8300082299, Theme: int(hatest.ThemeOf(8300082299)), Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/publisher.go",
+			Edits: []Edit{{"ha/decide_publisher.go",
 				"if (me == nil || me.StatusRev == 0) && pb.revision != 0 && pb.c.Revision > pb.revision {",
 				"if (me == nil || me.StatusRev == 0) && pb.revision < 0 && pb.c.Revision > pb.revision {"}},
 		},
 		{
 			Name: "silence during a promotion counts against the new primary", Play: "standbys-connect-after-a-slow-start-of-the-primary", Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/wal_stream.go",
+			Edits: []Edit{{"ha/decide_wal_stream.go",
 				"ended := r.Promoted && ws.promotingTerm == r.Term",
 				"ended := r.Promoted && ws.promotingTerm > r.Term"}},
 		},
 		{
 			Name: "standby that always appears to stream is never rejoined", Play: "standby-that-only-appears-to-stream-is-rejoined", Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/grant.go",
+			Edits: []Edit{{"ha/mode_grant.go",
 				"case o.Running && o.Answers && d.stream.interruptedSince != 0:",
 				"case o.Running && o.Answers && !o.Streaming && d.stream.interruptedSince != 0:"}},
 		},
 		{
 			Name: "standby that receives no WAL is treated as streaming", Play: "standby-that-only-appears-to-stream-is-rejoined", Breaks: []string{"recovery"},
 			Edits: []Edit{
-				{"ha/wal_stream.go",
+				{"ha/decide_wal_stream.go",
 					"up, newest := ws.c.Member(o.Upstream), r.Timeline",
 					"newest := r.Timeline"},
-				{"ha/wal_stream.go",
+				{"ha/decide_wal_stream.go",
 					"return stuckOnOldTimeline || (up != nil && up.Status.LSN > o.LSN && up.Status.Timeline >= o.Timeline)",
 					"return stuckOnOldTimeline"},
 			},

@@ -10,9 +10,9 @@ import "github.com/gausskit/gausskit/ha/hatest"
 func storageBugs() []Mutation {
 	const (
 		theme   = int(hatest.ThemeStorage)
-		own     = "ha/storage.go"
-		others  = "ha/storage_lists.go"
-		records = "ha/storage_resource.go"
+		own     = "ha/mode_storage.go"
+		others  = "ha/mode_storage_lists.go"
+		records = "ha/mode_storage_resource.go"
 	)
 	return []Mutation{
 		{
@@ -126,9 +126,9 @@ func storageBugs() []Mutation {
 func reformBugs() []Mutation {
 	const (
 		theme   = int(hatest.ThemeStorage)
-		own     = "ha/storage.go"
-		others  = "ha/storage_lists.go"
-		reforms = "ha/storage_lists.go"
+		own     = "ha/mode_storage.go"
+		others  = "ha/mode_storage_lists.go"
+		reforms = "ha/mode_storage_lists.go"
 	)
 	return []Mutation{
 		{
@@ -177,7 +177,7 @@ func reformBugs() []Mutation {
 func storageFollowBugs() []Mutation {
 	const (
 		theme = int(hatest.ThemeStorage)
-		turn  = "ha/storage_switch.go"
+		turn  = "ha/mode_storage_switch.go"
 	)
 	return []Mutation{
 		{
@@ -186,14 +186,14 @@ func storageFollowBugs() []Mutation {
 		},
 		{
 			Name: "standby cluster's server is started in the role of a primary cluster", Theme: theme, Breaks: []string{"F8"},
-			Edits: []Edit{{"ha/storage.go",
+			Edits: []Edit{{"ha/mode_storage.go",
 				"d.engine.start(Action{Mode: StartStandby, Following: d.isStandbyCluster(), Limit: d.set.PromoteLimit})",
 				"d.engine.start(Action{Mode: StartStandby, Limit: d.set.PromoteLimit})"}},
 		},
 		{
 			Name: "shared-storage site restarts writable beside its promoted partner", Theme: theme, Breaks: []string{"F7"},
 			Play: "F7-lost-site-with-a-storage-comes-back-and-stays-without-writes",
-			Edits: []Edit{{"ha/storage.go",
+			Edits: []Edit{{"ha/mode_storage.go",
 				"case first && d.remote.source.Best.Writable:",
 				"case false:"}},
 		},
@@ -212,7 +212,7 @@ func storageFollowBugs() []Mutation {
 		},
 		{
 			Name: "primary that a delayed start made the main standby does not report it", Play: "F8-server-that-comes-up-late-does-not-end-the-writes", Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/storage_switch.go",
+			Edits: []Edit{{"ha/mode_storage_switch.go",
 				"startedAsPrimary := !d.isStandbyCluster() && !r.Main && (d.storageMemory.Begun || r.Promoted)",
 				"startedAsPrimary := !d.isStandbyCluster() && r.Main && (d.storageMemory.Begun || r.Promoted)"}},
 		},

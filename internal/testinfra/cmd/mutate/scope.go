@@ -19,20 +19,20 @@ func scope() []target {
 		{"ha", []string{
 			// The election.
 			"election.go", "election_candidate.go", "election_degraded.go", "election_fitness.go", "election_last.go", "election_starting.go",
-			"loss_bound.go", "loss_reason.go:lossOf",
+			"election_loss_bound.go", "election_loss_reason.go:lossOf",
 			// The standbys that a commit waits for, and the rules that record them.
-			"quorum.go", "sync_keeper.go", "sync_confirm.go", "grant_duty.go:restartInPlace",
+			"mode_grant_sync_rules.go", "mode_grant_sync_keeper.go", "mode_grant_sync_confirm.go", "mode_grant_duty.go:restartInPlace",
 			// Taking the leader lock.
-			"grant_take.go:mayAcquire", "grant_take.go:acquireTxn", "candidacy.go:requireSameVotes",
+			"mode_grant_take.go:mayAcquire", "mode_grant_take.go:acquireTxn", "election_candidacy.go:requireSameVotes",
 			// Lost WAL.
-			"reached.go", "reached_start.go", "promote_short.go",
+			"data_reached.go", "data_reached_start.go", "data_short_wal.go",
 			// The promotion.
-			"promotion.go:advance", "promotion.go:makeWritable", "promotion.go:keepsTimeline", "promotion.go:firstSyncSet",
-			"promotion.go:formerWriter", "promotion.go:timeline*",
+			"mode_grant_promotion.go:advance", "mode_grant_promotion.go:makeWritable", "mode_grant_promotion.go:keepsTimeline", "mode_grant_promotion.go:firstSyncSet",
+			"mode_grant_promotion.go:formerWriter", "mode_grant_promotion.go:timeline*",
 			// Rewinding or replacing a member's data.
-			"grant_duty.go:dutyRebuilding", "grant_duty.go:orderRejoin", "grant_duty.go:mayAttach", "recovery_fork.go", "rejoiner.go:endedBeforeFork",
-			"savedwal_review.go:protectsCommits", "savedwal_review.go:held*", "savedwal_review.go:learnHold", "savedwal_verdict.go",
-			"data_classifier.go:replaceable", "member_job.go:reinitDue", "plan_member.go:vouched", "plan_member.go:keeps",
+			"mode_grant_duty.go:dutyRebuilding", "mode_grant_duty.go:orderRejoin", "mode_grant_duty.go:mayAttach", "recovery_fork.go", "data_rejoiner.go:endedBeforeFork",
+			"data_savedwal_review.go:protectsCommits", "data_savedwal_review.go:held*", "data_savedwal_review.go:learnHold", "data_savedwal_verdict.go",
+			"data_classifier.go:replaceable", "decide_member_job.go:reinitDue", "plan_member.go:vouched", "plan_member.go:keeps",
 		}},
 		// The gate.
 		{"internal/data/history", []string{"*.go"}},

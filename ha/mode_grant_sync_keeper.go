@@ -10,7 +10,7 @@ import (
 )
 
 // This file manages a primary's synchronous set and the rules that record the set in the store. A
-// set is always recorded before it takes effect (Q7). quorum.go chooses the set.
+// set is always recorded before it takes effect (Q7). mode_grant_sync_rules.go chooses the set.
 
 // syncKeeper keeps a primary's synchronous set consistent with the settings and with the stored
 // rules.

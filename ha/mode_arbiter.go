@@ -6,7 +6,7 @@ package ha
 import "github.com/gausskit/gausskit/ha/dcs"
 
 // arbiter is the decision logic that differs between modes, because it depends on how the primary
-// is chosen. Each arbiter embeds the decider, and works through its components (components.go).
+// is chosen. Each arbiter embeds the decider, and works through its components (decide_components.go).
 type arbiter interface {
 	// learn updates the state that this arbiter keeps between decisions.
 	learn()
@@ -25,11 +25,11 @@ type arbiter interface {
 
 var _ = [...]arbiter{grantArbiter{}, sourceArbiter{}, groupArbiter{}, storageArbiter{}, shadowArbiter{}}
 
-// grantArbiter (grant*.go) makes the holder of the grant the primary. In lease mode, the holder
+// grantArbiter (mode_grant*.go) makes the holder of the grant the primary. In lease mode, the holder
 // stays primary until its lease expires; in quorum mode, until its standbys detach from it.
 type grantArbiter struct{ *decider }
 
-// sourceArbiter (follow*.go) runs a standby cluster. No server accepts writes, and the holder of
+// sourceArbiter (mode_follow*.go) runs a standby cluster. No server accepts writes, and the holder of
 // the grant streams from the other cluster.
 type sourceArbiter struct{ grantArbiter }
 
@@ -37,14 +37,14 @@ type sourceArbiter struct{ grantArbiter }
 // managers record the result.
 type databaseArbiter struct{ *decider }
 
-// groupArbiter (group*.go) lets the database elect its leader (ArbitrationDCF).
+// groupArbiter (mode_group*.go) lets the database elect its leader (ArbitrationDCF).
 type groupArbiter struct{ databaseArbiter }
 
-// storageArbiter (storage*.go) runs servers on shared storage, where the owner of a lock is the
+// storageArbiter (mode_storage*.go) runs servers on shared storage, where the owner of a lock is the
 // primary (ArbitrationStorage).
 type storageArbiter struct{ databaseArbiter }
 
-// shadowArbiter (shadow*.go) takes no action. It observes a cluster in which another HA tool
+// shadowArbiter (mode_shadow*.go) takes no action. It observes a cluster in which another HA tool
 // chooses the primary.
 type shadowArbiter struct{ grantArbiter }
 

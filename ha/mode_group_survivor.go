@@ -382,7 +382,7 @@ func (d groupArbiter) dutyHeld() {
 // The following functions create a new group. The group's first member has a database but no
 // majority, so no leader could be elected, and the other members need a copy of its data before
 // they run. This resembles recovery from a lost majority, but needs fewer checks, because no other
-// member can have the database yet. The Minority record (group_minority.go) therefore also controls
+// member can have the database yet. The Minority record (mode_group_minority.go) therefore also controls
 // the creation, from the moment that the database's identity is recorded.
 
 // canFound reports whether this member could create the group's first database and become its

@@ -12,7 +12,7 @@ import (
 
 // With DCF, the database elects its leader (docs/internals/dcf-proof.md#the-guarantee). A manager never makes
 // its server writable or read-only, except when an operator lets one survivor of a lost majority run
-// alone; see group_minority.go.
+// alone; see mode_group_minority.go.
 
 func (d groupArbiter) trigger() Trigger {
 	switch d.state {
@@ -267,7 +267,7 @@ func (d groupArbiter) startNode() {
 
 // recordElected records that the database has elected this member. Each term of the group has at
 // most one reign, and an older term never follows a newer one unless the group's data was restored;
-// see group_copy.go.
+// see mode_group_copy.go.
 func (d groupArbiter) recordElected() {
 	o := &d.in.View.Obs
 	s := d.in.Self

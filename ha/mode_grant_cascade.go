@@ -17,7 +17,7 @@ import (
 // Cascade standbys (Tags.Cascade) receive WAL from another standby, which relieves the primary.
 // They confirm no writes, have no vote in elections, and are promoted only if that is explicitly
 // allowed. Rules C1 to C6 in docs/internals/safeguards.md apply. This file determines which members are
-// cascade standbys and chooses their parents; cascade_parent.go applies the choice.
+// cascade standbys and chooses their parents; mode_grant_cascade_parent.go applies the choice.
 
 // countsOn reports whether the cluster may still need the member's data. This is true for the last
 // primary, and for any member that a stored synchronous rule lists as its primary or as a standby.

@@ -5,7 +5,7 @@ package ha
 
 import "github.com/gausskit/gausskit/internal/message/cause"
 
-// This file holds a rejoin that would discard acknowledged commits. See savedwal_verdict.go for how they are found.
+// This file holds a rejoin that would discard acknowledged commits. See data_savedwal_verdict.go for how they are found.
 
 // HoldMemory is the state that a manager keeps while a rejoin is waiting for an operator.
 type HoldMemory struct {

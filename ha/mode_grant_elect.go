@@ -6,7 +6,7 @@ package ha
 import "github.com/gausskit/gausskit/internal/message/cause"
 
 // This file implements how a member becomes primary when no member holds the grant (the leader
-// lock). It covers the election; promotion.go has the steps that follow.
+// lock). It covers the election; mode_grant_promotion.go has the steps that follow.
 
 // dutyElecting finalizes this member's position, and takes the grant if it is the best candidate.
 func (d grantArbiter) dutyElecting() {

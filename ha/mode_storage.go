@@ -93,7 +93,7 @@ type StorageMemory struct {
 
 // On shared storage (docs/internals/storage-proof.md), the member that owns the database's
 // lock becomes the primary. A manager registers and deregisters its member, and reassigns the lock
-// when the lock's owner is stopped or fenced; see storage_lists.go.
+// when the lock's owner is stopped or fenced; see mode_storage_lists.go.
 
 func (d storageArbiter) trigger() Trigger {
 	switch d.state {
