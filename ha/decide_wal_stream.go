@@ -174,7 +174,7 @@ func (ws *walStream) interruptedTooLong() bool {
 func (ws *walStream) noteLag() {
 	old, o := ws.c.Member(ws.c.Reign.Holder), &ws.in.View.Obs
 	if ws.c.Reign.Promoted && ws.c.Reign.Holder == ws.in.Self.Name {
-		// a primary has no lag, so forget any lag from its time as a standby
+		// A primary has no lag, so forget any lag from its time as a standby.
 		ws.primaryStatusRev = 0
 		ws.primaryStatusAt = 0
 		ws.caughtUpAt = 0

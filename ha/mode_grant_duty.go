@@ -41,7 +41,7 @@ func (d grantArbiter) dutyStarting() {
 		if id.By == "" || id.By == d.in.Self.Name {
 			d.identify(o.SystemID)
 		}
-		// create a database only if this member can be its primary
+	// Create a database only if this member can be its primary.
 	case o.Data == DataNone && d.in.Self.CanInit && !d.in.Self.Tags.NeverPromote && !d.in.Self.Tags.Cascade:
 		d.createDatabase()
 	}

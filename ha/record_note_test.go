@@ -21,8 +21,8 @@ func (e *engine) KeepNote(ctx context.Context, text string) error {
 	return e.Server.KeepNote(ctx, text)
 }
 
-// restartBlind kills a member's manager and starts another one that cannot reach the store.
-func (l *lab) restartBlind(name ha.MemberID, change func(*ha.Config)) {
+// restartWithoutStore kills a member's manager and starts another one that cannot reach the store.
+func (l *lab) restartWithoutStore(name ha.MemberID, change func(*ha.Config)) {
 	l.Helper()
 	l.killManager(name)
 	cfg := l.config(name)
@@ -47,7 +47,7 @@ func (l *lab) failsOverFrom(old ha.MemberID) {
 	l.pass(time.Second)
 }
 
-func looksOnly(c *ha.Config) { c.Shadow = true }
+func shadowOnly(c *ha.Config) { c.Shadow = true }
 
 // TestTakeOverIsRemembered covers a primary's manager that restarts while cut off from the store,
 // with Shadow still in its configuration (R1).
@@ -57,7 +57,7 @@ func TestTakeOverIsRemembered(t *testing.T) {
 		if _, err := l.admin.TakeOver(l.Context(), ha.TakeOverSpec{Manager: "cm"}); err != nil {
 			l.Fatal(err)
 		}
-		l.restartBlind(l.settled(3), looksOnly)
+		l.restartWithoutStore(l.settled(3), shadowOnly)
 		l.failsOverFrom("m1")
 	})
 }
@@ -81,7 +81,7 @@ func TestChangeToLeaseModeIsRemembered(t *testing.T) {
 					}
 					l.eventually(time.Minute, "the other mode", func() bool { return l.status().Reign.Quorum == mode })
 				}
-				l.restartBlind(primary, quorum)
+				l.restartWithoutStore(primary, quorum)
 				if !modes[len(modes)-1] {
 					l.failsOverFrom(primary)
 					return
@@ -102,7 +102,7 @@ func TestIrrelevantNoteStopsNoServer(t *testing.T) {
 			if err := l.servers.Server("m1").KeepNote(l.Context(), `{"cluster":"earlier","takenOver":true}`); err != nil {
 				l.Fatal(err)
 			}
-			l.restartBlind("m1", looksOnly)
+			l.restartWithoutStore("m1", shadowOnly)
 			l.pass(time.Minute)
 			l.write("m1", "goes on")
 		})
@@ -113,7 +113,7 @@ func TestIrrelevantNoteStopsNoServer(t *testing.T) {
 				l.Fatal(err)
 			}
 			l.shadowed()
-			l.restartBlind("m1", looksOnly)
+			l.restartWithoutStore("m1", shadowOnly)
 			l.pass(time.Minute)
 			l.write("m1", "goes on")
 		})

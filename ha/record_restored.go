@@ -63,7 +63,7 @@ func (c *Cluster) promotedByHand() MemberID {
 // timeline, so the number that it reserved is unknown too.
 func (c *Cluster) unknownTimeline(systemID string, timeline uint32) bool {
 	recordsAllTimelines := c.Identity.Timeline != 0 && c.Reign.Promoted && c.PartnerRev == 0 && c.FollowingRev == 0
-	// a take-over records the other tool's highest
+	// A take-over records the other tool's highest.
 	return recordsAllTimelines && systemID == c.Identity.SystemID && timeline > max(c.Reign.Timeline, c.Identity.Timeline)
 }
 

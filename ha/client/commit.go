@@ -11,6 +11,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // Transaction states in the server's ReadyForQuery message.
@@ -88,7 +90,7 @@ func (t *transaction) commitGuarded(ctx context.Context) error {
 		t.queueToken(b)
 	}
 	err := t.send(ctx, b)
-	if t.stillOpen() && hasCode(err, codeInvalidText) {
+	if t.stillOpen() && sqlstate.Is(err, codeInvalidText) {
 		t.token, t.empty = nil, false
 		return errGuard
 	}
@@ -177,13 +179,13 @@ func (t *transaction) conclude(ctx context.Context, err error) error {
 		return unconfirmed{error: err, again: !t.session.timedOut.Load()}
 	case t.stillOpen():
 		t.session.table = nil // it may have been replaced
-		if hasCode(err, codeUndefinedTable, codeNotNull) {
+		if sqlstate.Is(err, codeUndefinedTable, codeNotNull) {
 			_ = t.tx.Rollback(ctx) // a failure closes the connection, which also rolls back
 			return transient{fmt.Errorf("client: the table for transaction tokens has been replaced: %w", err)}
 		}
 		return t.abort(ctx, err)
 	}
-	again := hasCode(err, codeSerialization, codeDeadlock)
+	again := sqlstate.Is(err, codeSerialization, codeDeadlock)
 	if t.opts.CommitQuery == "" && provesRollback(err) {
 		return transientIf(again, err)
 	}
@@ -192,7 +194,7 @@ func (t *transaction) conclude(ctx context.Context, err error) error {
 
 // abort rolls back after an error that occurred before COMMIT.
 func (t *transaction) abort(ctx context.Context, err error) error {
-	again := t.refused == nil && (t.lost(err) || hasCode(err, codeSerialization, codeDeadlock))
+	again := t.refused == nil && (t.lost(err) || sqlstate.Is(err, codeSerialization, codeDeadlock))
 	_ = t.tx.Rollback(ctx) // a failure closes the connection, which also rolls back
 	return transientIf(again, err)
 }
@@ -207,5 +209,5 @@ func provesRollback(err error) bool {
 		return false
 	}
 	class := server.Code[:2]
-	return class == classConstraint || class == classProcedure || hasCode(err, codeReadOnly, codeSerialization, codeDeadlock)
+	return class == classConstraint || class == classProcedure || sqlstate.Is(err, codeReadOnly, codeSerialization, codeDeadlock)
 }

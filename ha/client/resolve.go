@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // Resolve reports whether the transaction of an [UnknownOutcomeError] has committed. Any process with
@@ -33,7 +35,7 @@ func (c *Cluster) resolve(ctx context.Context, of *token, role string) (committe
 		confirm = "UPDATE %s SET created = now() WHERE token = $1 RETURNING applied"
 	)
 	err = c.retry(ctx, func() (err error) {
-		if committed, err = c.writeOutcome(ctx, of, role, exclude); hasCode(err, codeUniqueViolation) {
+		if committed, err = c.writeOutcome(ctx, of, role, exclude); sqlstate.Is(err, codeUniqueViolation) {
 			committed, err = c.writeOutcome(ctx, of, role, confirm)
 		}
 		return err
@@ -59,7 +61,7 @@ func (c *Cluster) writeOutcome(ctx context.Context, of *token, role, statement s
 		applied, err = c.writeRow(ctx, tx, of, role, statement)
 	}
 	if err != nil {
-		interrupted := hasCode(err, codeCanceled, codeLockTimeout, codeSerialization, codeDeadlock)
+		interrupted := sqlstate.Is(err, codeCanceled, codeLockTimeout, codeSerialization, codeDeadlock)
 		return false, transientIf(interrupted || conn.IsClosed() || errors.Is(err, pgx.ErrNoRows), err)
 	}
 	if err := s.duringCommit(conn, func() error { return tx.Commit(ctx) }); err != nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/ha/route"
 	"github.com/gausskit/gausskit/internal/host/wait"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // SQLSTATE codes and classes.
@@ -47,11 +48,6 @@ const (
 	classProcedure  = "P0"
 )
 
-func hasCode(err error, codes ...string) bool {
-	server, ok := errors.AsType[*pgconn.PgError](err)
-	return ok && slices.Contains(codes, server.Code)
-}
-
 // transient marks an error after which another attempt may succeed.
 type transient struct{ error }
 
@@ -72,7 +68,7 @@ func classifyConnect(err error) error {
 	_, rejected := errors.AsType[*pgconn.PgError](err)
 	_, network := errors.AsType[net.Error](err)
 	switch {
-	case hasCode(err, codeTooManyClients, codeAdminShutdown, codeCrashShutdown, codeCannotConnect, codeIdleTimeout):
+	case sqlstate.Is(err, codeTooManyClients, codeAdminShutdown, codeCrashShutdown, codeCannotConnect, codeIdleTimeout):
 		return transient{err}
 	case rejected, is(route.ErrUnavailable), is(gausspgx.ErrWrongPassword):
 		return err
@@ -85,7 +81,7 @@ func classifyConnect(err error) error {
 // longestPause limits the pause after a transient error. While the primary changes or starts, the
 // pool already limits the attempts to connect, so a long pause would only prolong the outage.
 func longestPause(err error) time.Duration {
-	if hasCode(err, codeCannotConnect) || errors.Is(err, route.ErrMoved) {
+	if sqlstate.Is(err, codeCannotConnect) || errors.Is(err, route.ErrMoved) {
 		return 20 * time.Millisecond
 	}
 	return 250 * time.Millisecond

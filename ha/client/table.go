@@ -9,6 +9,8 @@ import (
 	"fmt"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // owner names a token table, and the role that writes to it.
@@ -46,7 +48,7 @@ func (t *tokens) locate(ctx context.Context, conn *pgx.Conn) (*tokenTable, error
 	table, err := t.lookUp(ctx, conn)
 	// The name of a table resolves as soon as another client has created it, even if the snapshot of
 	// the lookup is too old to contain its row.
-	if hasCode(err, codeUndefinedTable) || errors.Is(err, pgx.ErrNoRows) {
+	if sqlstate.Is(err, codeUndefinedTable) || errors.Is(err, pgx.ErrNoRows) {
 		if err := t.create(ctx, conn); err != nil {
 			return nil, err
 		}
@@ -84,7 +86,7 @@ func (t *tokens) lookUp(ctx context.Context, conn *pgx.Conn) (*tokenTable, error
 	}
 	// Callers can inspect the server's own error.
 	err = execReadWrite(ctx, conn, "INSERT INTO "+table.name+" (token, applied) SELECT 'none', true WHERE false")
-	if hasCode(err, codeNoPrivilege) {
+	if sqlstate.Is(err, codeNoPrivilege) {
 		return nil, fmt.Errorf("%w; as the table's owner, run GRANT SELECT, INSERT, UPDATE, DELETE ON %s TO %s, or give this role its own Options.Table",
 			err, table.name, pgx.Identifier{role}.Sanitize())
 	}
@@ -97,7 +99,7 @@ func (t *tokens) create(ctx context.Context, conn *pgx.Conn) error {
 	statement := "CREATE TABLE IF NOT EXISTS " + t.table.Sanitize() +
 		" (token varchar(64) PRIMARY KEY, applied boolean NOT NULL, created timestamptz NOT NULL DEFAULT now())"
 	err := execReadWrite(ctx, conn, statement)
-	if err != nil && !hasCode(err, codeUniqueViolation, codeDuplicateTable, codeDuplicateObject) { // another client may have created the table
+	if err != nil && !sqlstate.Is(err, codeUniqueViolation, codeDuplicateTable, codeDuplicateObject) { // another client may have created the table
 		return fmt.Errorf("client: cannot create the table for transaction tokens (%s): %w", statement, err)
 	}
 	return nil

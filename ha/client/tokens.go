@@ -18,6 +18,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/gausskit/gausskit/internal/engine/commitmode"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 const (
@@ -145,7 +146,7 @@ func (t *tokens) sweep(ctx context.Context) {
 		})
 		if err == nil {
 			t.expired[in.name] = expired
-		} else if !hasCode(err, codeUndefinedTable) {
+		} else if !sqlstate.Is(err, codeUndefinedTable) {
 			t.discard(in, batch...)
 		}
 	}

@@ -58,7 +58,7 @@ func checkStandsDown(in *ha.Input, d *ha.Decision, a *ha.Action, f ha.Following,
 // created by this cluster.
 func superseded(in *ha.Input, d *ha.Decision, c *ha.Cluster) bool {
 	s := &d.Machine.Source
-	// during a follow request, the member queries the requested source instead of the partner
+	// During a follow request, the member queries the requested source instead of the partner.
 	follows := c.RequestRev != 0 && c.Request.Kind == ha.RequestFollow && d.From == ha.StatePrimary
 	recent := s.LookedAt != 0 && in.Now.Sub(s.LookedAt) <= 2*c.Settings.WithDefaults().TTL
 	newest := max(c.Identity.Timeline+uint32(c.Reign.Term), c.Reign.Timeline)

@@ -210,7 +210,7 @@ func (t *twin) switchBack(bound time.Duration) {
 	}
 	ahead := !begins(t.log, c.volume.log)
 	if left := !c.follows() && !t.writes; t.split || (ahead && (left || !begins(c.volume.log, t.log))) {
-		// the other site gets a new copy of the storage
+		// The other site gets a new copy of the storage.
 		t.writes = false
 		t.log = slices.Clone(c.volume.log)
 		t.split = false

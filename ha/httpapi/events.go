@@ -26,12 +26,12 @@ const (
 // value of each. A slow client may miss intermediate values but always gets the latest. A client
 // that stops reading is disconnected.
 func (h *Handler) serveEvents(w http.ResponseWriter, r *http.Request) {
-	c, err := h.gate.Admit(r, false)
+	c, err := h.admission.Admit(r, false)
 	if err != nil {
 		writeError(w, err)
 		return
 	}
-	free, err := h.gate.Streams.Take(c.Name)
+	free, err := h.admission.Streams.Take(c.Name)
 	if err != nil {
 		writeError(w, err)
 		return

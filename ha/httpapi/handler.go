@@ -24,7 +24,7 @@ type Handler struct {
 	log           *zap.Logger
 	mux           *http.ServeMux
 	patterns      []string // registered with the mux, which cannot list them
-	gate          *httpkit.Gate
+	admission     *httpkit.Admission
 	ctx           context.Context // canceled by Close
 	end           context.CancelFunc
 	successor     atomic.Pointer[Handler] // the handler that replaced this one; see Replace
@@ -94,7 +94,7 @@ func New(cfg Config) (*Handler, error) {
 	if h.log == nil {
 		h.log = zap.NewNop()
 	}
-	h.gate = httpkit.NewGate(cfg.access(), h.log)
+	h.admission = httpkit.NewAdmission(cfg.access(), h.log)
 	h.ctx, h.end = context.WithCancel(context.Background())
 	for path, c := range checkPaths() {
 		for _, method := range []string{"GET ", "OPTIONS "} { // GET also matches HEAD
@@ -131,7 +131,7 @@ func (h *Handler) handle(pattern string, f http.HandlerFunc) {
 // old handler, and its streams end. Replace can be called repeatedly. Close also closes the latest
 // replacement.
 func (h *Handler) Replace(next *Handler) {
-	next.gate.WarnOfCertificates(h.checksClients.Load())
+	next.admission.WarnOfCertificates(h.checksClients.Load())
 	if next.cfg.Node == h.cfg.Node {
 		next.recordings.Store(h.recordings.Load())
 	}
@@ -158,7 +158,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // serveAPI returns the handler for one route under /api/.
 func (h *Handler) serveAPI(of route) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		c, err := h.gate.Admit(r, of.orders)
+		c, err := h.admission.Admit(r, of.orders)
 		if err == nil && of.changes {
 			err = httpkit.CheckQuery(r, of.params...)
 		}
@@ -166,9 +166,9 @@ func (h *Handler) serveAPI(of route) http.HandlerFunc {
 			writeError(w, err)
 			return
 		}
-		places := &h.gate.Busy
+		places := &h.admission.Busy
 		if of.waits {
-			places = &h.gate.Streams
+			places = &h.admission.Streams
 		}
 		free, err := places.Take(c.Name)
 		if err != nil {
@@ -217,7 +217,7 @@ func (h *Handler) serveMetrics(w http.ResponseWriter, r *http.Request) {
 		writeError(w, problem(CodeNotFound, "set Config.Metrics on the handler", "metrics are not enabled"))
 		return
 	}
-	if _, err := h.gate.Admit(r, false); err != nil {
+	if _, err := h.admission.Admit(r, false); err != nil {
 		writeError(w, err)
 		return
 	}

@@ -45,7 +45,7 @@ func (h *Handler) servePledge(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if err := h.serveSignedPledge(w, r); err != nil {
-		if h.gate.MayLogDenial() {
+		if h.admission.MayLogDenial() {
 			h.log.Warn("rejected a fail-safe request", zap.String("from", r.RemoteAddr), zap.Error(err))
 		}
 		writeError(w, err)

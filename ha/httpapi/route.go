@@ -39,7 +39,7 @@ func (h *Handler) serveRoute(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(r.Context(), routing.MaxWait)
 	defer cancel()
 	defer context.AfterFunc(h.ctx, cancel)()
-	if free, ok := h.gate.Linger(r); ok {
+	if free, ok := h.admission.Linger(r); ok {
 		defer free()
 	} else {
 		w.Header().Set("Connection", "close") // the caller polls instead

@@ -16,6 +16,6 @@ import (
 // finish, and streams end immediately. Serve does not call Close.
 func (h *Handler) Serve(ctx context.Context, l net.Listener, secure *tls.Config) error {
 	h.checksClients.Store(httpkit.VerifiesClients(secure))
-	h.gate.WarnOfCertificates(h.checksClients.Load())
+	h.admission.WarnOfCertificates(h.checksClients.Load())
 	return httpkit.Serve(ctx, h, l, secure, h.log)
 }

@@ -79,7 +79,7 @@ func Init(path string, o InitOptions) (Config, error) {
 	if err != nil {
 		for _, part := range parts(err) {
 			if p, ok := errors.AsType[*Problem](part); ok {
-				// the file has not been written
+				// The file has not been written.
 				p.File = ""
 				p.Line = 0
 				p.Column = 0

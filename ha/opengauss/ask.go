@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // askerName is the application name of sessions with other members.
@@ -204,7 +204,7 @@ func connectOnce(ctx context.Context, cfg *pgconn.Config) (*pgconn.PgConn, error
 // authentication rules (class 28), its connection limit (53300), or a request for credentials that
 // the engine lacks or withholds.
 func refusesSession(err error) bool {
-	return hasCode(err, "28000", "28P01", "53300") ||
+	return sqlstate.Is(err, "28000", "28P01", "53300") ||
 		errors.Is(err, gausspgx.ErrNoPassword) || errors.Is(err, gausspgx.ErrDowngrade)
 }
 
@@ -218,10 +218,4 @@ func answers(err error) bool {
 func isStatementError(err error) bool {
 	answer, ok := errors.AsType[*pgconn.PgError](err)
 	return ok && answer.Severity == "ERROR"
-}
-
-// hasCode reports whether err is a server error with one of the SQLSTATEs.
-func hasCode(err error, codes ...string) bool {
-	var answer *pgconn.PgError
-	return errors.As(err, &answer) && slices.Contains(codes, answer.Code)
 }

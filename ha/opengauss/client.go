@@ -76,9 +76,9 @@ func (c *Client) giveUp() {
 // lookLimit is how long an abandoned query may keep running.
 const lookLimit = 10 * time.Second
 
-// look runs read-only statements and returns their rows. The statements keep running after ctx is
+// probeQuery runs read-only statements and returns their rows. The statements keep running after ctx is
 // done; see [engine.Outlast].
-func (c *Client) look(ctx context.Context, sql string) ([][]Row, error) {
+func (c *Client) probeQuery(ctx context.Context, sql string) ([][]Row, error) {
 	if err := c.take(ctx); err != nil {
 		return nil, err
 	}
@@ -165,7 +165,7 @@ func ask(ctx context.Context, conn *pgconn.PgConn, sql string) ([][]Row, error) 
 
 // one runs a statement that returns one row.
 func (c *Client) one(ctx context.Context, sql string) (Row, error) {
-	all, err := c.look(ctx, sql)
+	all, err := c.probeQuery(ctx, sql)
 	if err != nil {
 		return nil, err
 	}
@@ -204,7 +204,7 @@ type Downstream struct {
 
 // Senders returns the server's WAL senders. Builds are included, with the state [SenderBackup].
 func (c *Client) Senders(ctx context.Context) ([]Downstream, error) {
-	all, err := c.look(ctx, "SELECT * FROM pg_stat_get_wal_senders(); SELECT pid, application_name FROM pg_stat_replication")
+	all, err := c.probeQuery(ctx, "SELECT * FROM pg_stat_get_wal_senders(); SELECT pid, application_name FROM pg_stat_replication")
 	if err != nil {
 		return nil, err
 	}
@@ -243,7 +243,7 @@ func standbyName(application string) string {
 
 // Receiver returns the server's WAL receiver, or nil if there is none.
 func (c *Client) Receiver(ctx context.Context) (*Receiver, error) {
-	all, err := c.look(ctx, "SELECT * FROM pg_stat_get_wal_receiver()")
+	all, err := c.probeQuery(ctx, "SELECT * FROM pg_stat_get_wal_receiver()")
 	if err != nil {
 		return nil, err
 	}

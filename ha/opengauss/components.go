@@ -30,7 +30,7 @@ import (
 type instance struct {
 	cfg Config
 	log *zap.Logger
-	ops *postmaster.Gate // serializes the operations
+	ops *postmaster.Operations // serializes the operations
 
 	dir      *gsdata.Dir
 	control  *controlFile

@@ -79,7 +79,7 @@ const applicationName = "gausskit:manager"
 func New(cfg Config) (*Engine, error) {
 	list := []error{cfg.Validate()}
 	cfg = cfg.withDefaults()
-	e := &Engine{instance: instance{cfg: cfg, ops: postmaster.NewGate()}}
+	e := &Engine{instance: instance{cfg: cfg, ops: postmaster.NewOperations()}}
 	e.log = cfg.Logger.With(zap.String("member", string(cfg.Member)))
 	e.dir = &gsdata.Dir{DataDir: cfg.DataDir, RunDir: cfg.RunDir, Log: e.log}
 	e.conf = &gsconf.Files{Dir: e.dir}
@@ -217,5 +217,5 @@ func (in *instance) do(ctx context.Context, op string, f func(context.Context) e
 // poll calls the done function every few milliseconds until it returns true or an error, or ctx is
 // done.
 func poll(ctx context.Context, waiting string, done func() (bool, error)) error {
-	return engine.Poll(ctx, lookEvery, waiting, done)
+	return engine.Poll(ctx, pollInterval, waiting, done)
 }

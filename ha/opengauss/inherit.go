@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/internal/host/wait"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // A build omits postgresql.conf (basebackup.cpp: sendDir), and configuration sync, which would
@@ -90,7 +91,7 @@ func (co *copier) adoptExtensionSettings(ctx context.Context, up ha.Upstream, f 
 		if err == nil {
 			err = f.Set(name, rows[0][0].Value)
 		}
-		if err != nil && !hasCode(err, undefined) {
+		if err != nil && !sqlstate.Is(err, undefined) {
 			co.log.Warn("cannot copy a parameter from the upstream; add it to server.parameters", zap.String("parameter", name), zap.Error(err))
 		}
 	}

@@ -58,21 +58,21 @@ func (mo *monitor) inspect(ctx context.Context, primary bool, end ha.LSN) (found
 		found.Warnings = found.Warnings.With(ha.AlarmWALRetention, text)
 	}
 	if primary {
-		found.LongTransactions, _ = describeTransactions(ctx, mo.watch.look, ha.DefaultDrainTimeout) // only plans show them
+		found.LongTransactions, _ = describeTransactions(ctx, mo.watch.probeQuery, ha.DefaultDrainTimeout) // only plans show them
 	}
 	if mo.other.managed.Load() {
 		mo.findOtherManager(ctx)
 	}
 	found.Warnings = mo.upgrader.catalogWarnings(ctx, found.Warnings)
 	// The installed programs may be newer than the running server, so ask the server.
-	rows, err := mo.watch.look(ctx, "SELECT opengauss_version()")
+	rows, err := mo.watch.probeQuery(ctx, "SELECT opengauss_version()")
 	if err != nil {
 		return found, err
 	}
 	for _, row := range slices.Concat(rows...) {
 		found.Version = row.Field("opengauss_version")
 	}
-	rows, err = mo.watch.look(ctx, "SELECT * FROM pg_get_replication_slots()")
+	rows, err = mo.watch.probeQuery(ctx, "SELECT * FROM pg_get_replication_slots()")
 	if err != nil {
 		return found, err
 	}

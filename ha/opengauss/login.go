@@ -18,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/format/pgformat"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // openGauss's login rules (auth.cpp, hba.cpp, postinit.cpp): The initial user can connect only over
@@ -170,7 +171,7 @@ func (l *logins) connect(ctx context.Context, open func(context.Context, *pgconn
 
 // refusesUser reports whether err is an authentication failure.
 func refusesUser(err error) bool {
-	return hasCode(err, "28000", "28P01") || errors.Is(err, gausspgx.ErrNoPassword) || errors.Is(err, gausspgx.ErrDowngrade)
+	return sqlstate.Is(err, "28000", "28P01") || errors.Is(err, gausspgx.ErrNoPassword) || errors.Is(err, gausspgx.ErrDowngrade)
 }
 
 // peerLogin returns the configuration for logging in to another member. The source address is

@@ -22,6 +22,7 @@ import (
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/host/filelock"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // Native sends gs_ctl's requests to a running server without using gs_ctl. To send a request, it
@@ -138,13 +139,13 @@ func (n *Native) enter(ctx context.Context, c Command) (*visit, error) {
 		return nil, err
 	}
 	v := &visit{n: n, command: c, lock: lock}
-	if err := v.look(ctx); err != nil {
+	if err := v.inspect(ctx); err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
 	return v, nil
 }
 
-func (v *visit) look(ctx context.Context) error {
+func (v *visit) inspect(ctx context.Context) error {
 	srv, err := gsproc.Find(v.n.dataDir)
 	if err != nil {
 		return err
@@ -160,7 +161,7 @@ func (v *visit) look(ctx context.Context) error {
 	settings := c.Effective()
 	v.dcf, v.shared = isOn(settings, "enable_dcf"), isOn(settings, "ss_enable_dms")
 	v.before, err = v.n.client.State(ctx)
-	if hasCode(err, "57P03") && isPending(v.n.dataDir) {
+	if sqlstate.Is(err, "57P03") && isPending(v.n.dataDir) {
 		v.before, err = HAState{Role: ha.RolePending}, nil
 	}
 	if err != nil && ctx.Err() != nil {
@@ -234,8 +235,8 @@ func (v *visit) writeTerm(term ha.Term) error {
 }
 
 const (
-	// lookEvery is the interval for polling the result of a request.
-	lookEvery = 5 * time.Millisecond
+	// pollInterval is the interval for polling the result of a request.
+	pollInterval = 5 * time.Millisecond
 	// askAgain is the interval at which gs_ctl repeats a failover request. The server drops a
 	// request that arrives before it is ready.
 	askAgain = time.Second
@@ -253,7 +254,7 @@ func (v *visit) await(ctx context.Context, again func() error, want ...ha.Role) 
 // until polls the done function until it returns true, and periodically calls the again function,
 // which may be nil. It fails if the server exits.
 func (v *visit) until(ctx context.Context, every time.Duration, again func() error, done func() (bool, error)) error {
-	tick := time.NewTicker(lookEvery)
+	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
 	asked := time.Now()
 	for {

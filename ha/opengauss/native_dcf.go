@@ -305,7 +305,7 @@ func (v *visit) requestStatus(ctx context.Context, file string, request []byte, 
 
 // status waits for a four-byte result. The server creates the file before it writes the number.
 func (v *visit) status(ctx context.Context, file string) (int32, error) {
-	tick := time.NewTicker(lookEvery)
+	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
 	for {
 		b, err := os.ReadFile(v.path(file))

@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/message/cause"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // observeLimit bounds an observation whose context has no earlier deadline.
@@ -77,7 +78,7 @@ func (mo *monitor) observe(ctx context.Context) (o ha.Observation, err error) {
 			mo.seen.keep(srv.PID, seen)
 			return seen, nil
 		}
-		if answers := refusesSession(err) || hasCode(err, noDatabase); answers && mo.seen.recall(srv.PID, &seen) {
+		if answers := refusesSession(err) || sqlstate.Is(err, noDatabase); answers && mo.seen.recall(srv.PID, &seen) {
 			seen.Streaming = seen.Streaming && stillReceives(srv.PID)
 			seen.ProblemCode, seen.Problem = cause.ManagerRejected, "the server is running but rejects the manager's login: "+err.Error()
 			return seen, nil
@@ -192,7 +193,7 @@ func (mo *monitor) observePrimary(ctx context.Context, o *ha.Observation) (err e
 
 // settings queries the values of several parameters at once.
 func (c *Client) settings(ctx context.Context, names ...string) ([]string, error) {
-	all, err := c.look(ctx, "SHOW "+strings.Join(names, "; SHOW "))
+	all, err := c.probeQuery(ctx, "SHOW "+strings.Join(names, "; SHOW "))
 	if err != nil {
 		return nil, err
 	}

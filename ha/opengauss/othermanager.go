@@ -39,7 +39,7 @@ func (mo *monitor) observeOtherManager(ctx context.Context, o *ha.Observation) {
 
 // findOtherManager updates mo.other. If the query fails, the previous result remains.
 func (mo *monitor) findOtherManager(ctx context.Context) {
-	rows, err := mo.watch.look(ctx, "SELECT application_name FROM pg_stat_activity WHERE application_name = 'cm_agent'")
+	rows, err := mo.watch.probeQuery(ctx, "SELECT application_name FROM pg_stat_activity WHERE application_name = 'cm_agent'")
 	if err != nil {
 		return
 	}

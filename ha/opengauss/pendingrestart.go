@@ -51,7 +51,7 @@ func (mc *managedConfig) pendingRestart(ctx context.Context, pid int) ([]string,
 	if c == nil {
 		return nil, broken
 	}
-	all, err := mc.watch.look(ctx, settingsQuery)
+	all, err := mc.watch.probeQuery(ctx, settingsQuery)
 	if err != nil {
 		return nil, err
 	}

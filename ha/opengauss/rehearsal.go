@@ -18,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/message/readiness"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // Rehearse checks what a failover and the following rejoin need, without changing the server. It returns
@@ -97,7 +98,7 @@ func (e *Engine) rehearsePeer(ctx context.Context, peer ha.Upstream) error {
 	if err == nil {
 		_ = conn.Close(ctx) // the login has succeeded
 	}
-	if network, ok := errors.AsType[*net.OpError](err); (ok && network.Op == "dial") || hasCode(err, "28000") {
+	if network, ok := errors.AsType[*net.OpError](err); (ok && network.Op == "dial") || sqlstate.Is(err, "28000") {
 		return fmt.Errorf("cannot log in to %s, as a copy from it requires: %w", peer.Member, err)
 	}
 	return nil // the peer reports its other problems itself

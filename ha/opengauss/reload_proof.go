@@ -124,7 +124,7 @@ func (mc *managedConfig) runningSettings(ctx context.Context) (map[string]Row, e
 	defer cancel()
 	c := newClient(mc.own)
 	defer c.Close()
-	all, err := c.look(ctx, "SELECT name, setting, unit, vartype, context, source FROM pg_settings")
+	all, err := c.probeQuery(ctx, "SELECT name, setting, unit, vartype, context, source FROM pg_settings")
 	if err != nil {
 		return nil, err
 	}

@@ -39,7 +39,7 @@ func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules
 		}
 	}
 	rows := map[string]Row{}
-	if all, err := e.client.look(ctx, "SELECT name, context, unit, vartype, min_val, max_val FROM pg_settings"); err == nil {
+	if all, err := e.client.probeQuery(ctx, "SELECT name, context, unit, vartype, min_val, max_val FROM pg_settings"); err == nil {
 		for _, row := range slices.Concat(all...) {
 			rows[strings.ToLower(row.Field("name"))] = row
 		}

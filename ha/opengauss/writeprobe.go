@@ -16,6 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // proberName is the application name of a write probe's session.
@@ -79,7 +80,7 @@ func (e *Engine) tryWrite(ctx context.Context, conn *pgconn.PgConn) (detail stri
 			return "", err
 		}
 	}
-	if _, err = ask(ctx, conn, engine.Spill); hasCode(err, "42501") { // elog.cpp: errcode_for_file_access
+	if _, err = ask(ctx, conn, engine.Spill); sqlstate.Is(err, "42501") { // elog.cpp: errcode_for_file_access
 		err = fmt.Errorf("%w: %w", engine.ErrUnwritable, err)
 	}
 	return detail, err

@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // setUp runs Config.Setup on a database that Init has created. The server listens only on the
@@ -226,7 +227,7 @@ func (lg *logins) createOrRepairRole(ctx context.Context, first bool) error {
 			}
 		}
 		for _, s := range statements {
-			if _, err := conn.Exec(ctx, s); err != nil && !hasCode(err, codeDuplicateObject) {
+			if _, err := conn.Exec(ctx, s); err != nil && !sqlstate.Is(err, codeDuplicateObject) {
 				return err
 			}
 		}

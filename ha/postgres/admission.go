@@ -13,6 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // admissionName is the application name of the sessions that test logins.
@@ -56,7 +57,7 @@ func (lg *logins) tryLogin(ctx context.Context, srv server, second bool) error {
 		database = fallbackDatabase
 	}
 	conn, err := lg.local.loginTo(ctx, database)
-	if hasCode(err, codeNoDatabase, codeNotInState) && !second {
+	if sqlstate.Is(err, codeNoDatabase, codeNotInState) && !second {
 		conn, err = lg.local.loginTo(ctx, fallbackDatabase)
 	}
 	if transient(err) {

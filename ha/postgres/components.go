@@ -31,7 +31,7 @@ import (
 type instance struct {
 	cfg Config
 	log *zap.Logger
-	ops *postmaster.Gate // serializes the operations
+	ops *postmaster.Operations // serializes the operations
 
 	dir      *pgdata.Dir
 	control  *pgdata.ControlFile
@@ -116,11 +116,11 @@ type custodian struct {
 }
 
 type custodianState struct {
-	streamGate    streamGate
-	walWatch      walWatch
-	confirmations savedwal.Confirmations
-	flusher       flusher
-	rivals        rivalWatch
+	reconnectWatch reconnectWatch
+	walWatch       walWatch
+	confirmations  savedwal.Confirmations
+	flusher        flusher
+	rivals         rivalWatch
 }
 
 // monitor builds observations.
@@ -270,7 +270,7 @@ func (in *instance) setUp(cfg Config) {
 	log := cfg.Logger.With(zap.String("member", string(cfg.Member)))
 	in.cfg = cfg
 	in.log = log
-	in.ops = postmaster.NewGate()
+	in.ops = postmaster.NewOperations()
 	in.tasks.ctx, in.tasks.cancel = context.WithCancel(context.Background())
 	in.stream = postmaster.NewStream(in.tasks.ctx, &in.tasks.workers)
 

@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // applicationName is the application_name of the engine's sessions. It is not a valid member name.
@@ -149,9 +150,9 @@ func (s *localServer) open(ctx context.Context, application string, connect func
 // fallback returns the route to try after the server has rejected this one.
 func (d route) fallback(err error) (route, bool) {
 	switch {
-	case hasCode(err, codeNoDatabase, codeNotInState) && d.database == defaultDatabase:
+	case sqlstate.Is(err, codeNoDatabase, codeNotInState) && d.database == defaultDatabase:
 		d.database = fallbackDatabase
-	case hasCode(err, codeTooMany) && !d.sender:
+	case sqlstate.Is(err, codeTooMany) && !d.sender:
 		d.sender = true
 	default:
 		return d, false

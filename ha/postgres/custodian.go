@@ -66,7 +66,7 @@ func (cu *custodian) checkMayStream(ctx context.Context, up ha.Upstream) (pgconf
 }
 
 // manage sets whether the engine manages the server, or only observes it.
-func (cu *custodian) manage(active bool) { cu.streamGate.reset(active) }
+func (cu *custodian) manage(active bool) { cu.reconnectWatch.reset(active) }
 
 // noteConfirmed records in the background what a primary's standbys have confirmed.
 func (cu *custodian) noteConfirmed(o *ha.Observation) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gausskit/gausskit/internal/data/datacheck"
 	"github.com/gausskit/gausskit/internal/host/priority"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // ConnectDatabase opens a superuser session in a database of this member's server, over the Unix
@@ -21,7 +22,7 @@ func (e *Engine) ConnectDatabase(ctx context.Context, database string) (*pgx.Con
 		return nil, err
 	}
 	conn, err := pgx.ConnectConfig(ctx, cfg)
-	if hasCode(err, codeTooMany) { // the clients may be waiting for a standby whose rejoin needs a data check
+	if sqlstate.Is(err, codeTooMany) { // the clients may be waiting for a standby whose rejoin needs a data check
 		if sender, senderErr := connectAsSender(ctx, cfg); senderErr == nil {
 			conn, err = sender, nil
 		}

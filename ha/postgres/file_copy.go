@@ -17,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/data/datacheck"
 	"github.com/gausskit/gausskit/internal/format/walfile"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // The replay of a database's file copy (see package walfile) is wrong if its source is already in a later state: after a rewind, in a
@@ -110,7 +111,7 @@ func (hk *housekeeper) secureFileCopies(ctx context.Context, srv server) {
 	defer w.Unlock()
 	digest, err := inquire(ctx, hk.local, srv, func(ctx context.Context, conn *pgx.Conn) (string, error) {
 		row, err := runCommand(ctx, conn.PgConn(), databaseDigestQuery)
-		if hasCode(err, lockNotAvailable) {
+		if sqlstate.Is(err, lockNotAvailable) {
 			return "", nil // an error would close the session, and a new one needs the same lock
 		}
 		return strings.Join(row, " "), err

@@ -17,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // Follow writes the upstream to the managed file, creates this member's slot on the upstream, and
@@ -149,7 +150,7 @@ func (lg *logins) checkReconnect(ctx context.Context, srv server, up ha.Upstream
 	switch {
 	case err == nil:
 		return conn.Close(ctx)
-	case hasCode(err, codeTooMany): // the standby frees a connection slot when it disconnects
+	case sqlstate.Is(err, codeTooMany): // the standby frees a connection slot when it disconnects
 		return nil
 	}
 	return fmt.Errorf("keeping the current replication connection, because a new one would fail: %w", err)

@@ -32,7 +32,7 @@ func (cu *custodian) watchFsync(off bool) bool {
 	f := &cu.flusher
 	f.Lock()
 	defer f.Unlock()
-	if !cu.streamGate.isActive() { // the engine only observes this server
+	if !cu.reconnectWatch.isActive() { // the engine only observes this server
 		return false
 	}
 	if !f.loaded {

@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/internal/data/tablespace"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/message/cause"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // activityQuery reads the archiver, the slots and the sessions. It uses no catalog table,
@@ -149,7 +150,7 @@ func (mo *monitor) readActivity(ctx context.Context, conn *pgx.Conn) (found engi
 func readCatalogs(ctx context.Context, conn *pgx.Conn) (refusal, invalid string, err error) {
 	row, err := runCommand(ctx, conn.PgConn(), refusalQuery)
 	switch {
-	case err != nil && !hasCode(err, lockNotAvailable):
+	case err != nil && !sqlstate.Is(err, lockNotAvailable):
 		return "", "", fmt.Errorf("cannot check whether writes are rejected: %w", err)
 	case err != nil || len(row) != 3:
 		return "", "", nil

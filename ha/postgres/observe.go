@@ -23,6 +23,7 @@ import (
 	"github.com/gausskit/gausskit/internal/format/pgformat"
 	"github.com/gausskit/gausskit/internal/message/cause"
 	"github.com/gausskit/gausskit/internal/message/readiness"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // observeTimeout is the timeout for an observation whose context has no earlier deadline.
@@ -131,7 +132,7 @@ func (mo *monitor) observe(ctx context.Context) (o ha.Observation, err error) {
 // finishObservation adds what depends on the rest of an observation, and starts the checks that a standby needs.
 func (mo *monitor) finishObservation(o *ha.Observation, state ha.DataState, displaced bool) {
 	mo.local.streaming.Store(o.Streaming)
-	if mo.custodian.streamGate.isActive() {
+	if mo.custodian.reconnectWatch.isActive() {
 		mo.chores.watchArchive()
 	}
 	mo.archive.ReportOutage(o)
@@ -387,7 +388,7 @@ func (mo *monitor) queryServer(ctx context.Context, srv server) (observationRow,
 		return a, err
 	}
 	a, err := inquire(ctx, mo.local, srv, ask)
-	if hasCode(err, codeNotInState) { // recovery ended during the query
+	if sqlstate.Is(err, codeNotInState) { // recovery ended during the query
 		a, err = inquire(ctx, mo.local, srv, ask)
 	}
 	return a, err

@@ -25,6 +25,7 @@ import (
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/format/pgformat"
 	"github.com/gausskit/gausskit/internal/network/hostcache"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // peerClient connects to other members' servers, logging in as the replication role.
@@ -116,7 +117,7 @@ func (pc *peerClient) open(ctx context.Context, up ha.Upstream, application stri
 		if first == nil {
 			first = err
 		}
-		if !hasCode(err, codeNoDatabase, codeNotInState) {
+		if !sqlstate.Is(err, codeNoDatabase, codeNotInState) {
 			break
 		}
 	}
@@ -128,7 +129,7 @@ func (pc *peerClient) open(ctx context.Context, up ha.Upstream, application stri
 func (pc *peerClient) login(cfg *pgx.ConnConfig, connect func() error) error {
 	err := connect()
 	choose := pc.cfg.Replication.ChoosePassword
-	for tried := []string{cfg.Password}; choose != nil && hasCode(err, codeWrongPassword); tried = append(tried, cfg.Password) {
+	for tried := []string{cfg.Password}; choose != nil && sqlstate.Is(err, codeWrongPassword); tried = append(tried, cfg.Password) {
 		if inUse := choose(""); pgconf.Normalize(string(inUse)) == cfg.Password {
 			choose(inUse)
 		}
@@ -139,7 +140,7 @@ func (pc *peerClient) login(cfg *pgx.ConnConfig, connect func() error) error {
 		cfg.Password = next
 		err = connect()
 	}
-	if hasCode(err, codeUndefinedObject) {
+	if sqlstate.Is(err, codeUndefinedObject) {
 		dropNewerSettings(cfg)
 		err = connect()
 	}
@@ -188,7 +189,7 @@ func (pc *peerClient) replicate(ctx context.Context, up ha.Upstream, within time
 // addRoleAdvice adds a hint to err if the upstream rejected the replication role. The hint explains
 // how to create the role manually.
 func (pc *peerClient) addRoleAdvice(err error) error {
-	if !hasCode(err, codeNotAuthorized, codeWrongPassword) {
+	if !sqlstate.Is(err, codeNotAuthorized, codeWrongPassword) {
 		return err
 	}
 	user := pc.cfg.Replication.User

@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // askerName is the application_name of sessions that probe other members.
@@ -70,7 +71,7 @@ func (e *Engine) AskRefusal(ctx context.Context, peer ha.Upstream) (shared bool,
 		e.procs.wakeReceiver()
 		return false, e.failed("ask", fmt.Errorf("%s at %s: %w", peer.Member, peer.Address, ha.ErrAdmitted))
 	}
-	if !hasCode(err, codeNotAuthorized, codeWrongPassword, codeNoPrivilege, codeTooMany) {
+	if !sqlstate.Is(err, codeNotAuthorized, codeWrongPassword, codeNoPrivilege, codeTooMany) {
 		return false, e.failed("ask", err)
 	}
 	e.slots.recordLogin(peer, err)
@@ -103,5 +104,5 @@ func (lg *logins) rejectsLocally(ctx context.Context, refusal error) bool {
 	case err != nil:
 		return false
 	}
-	return !enters || hasCode(refusal, codeWrongPassword) && !pgconf.Verifies(stored, password)
+	return !enters || sqlstate.Is(refusal, codeWrongPassword) && !pgconf.Verifies(stored, password)
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/message/readiness"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // Rehearse tries what a failover and the following rejoin need, without changing the server. The peers are the
@@ -158,7 +159,7 @@ func (pc *peerClient) rehearse(ctx context.Context, peer ha.Upstream) error {
 	}
 	host, _, _ := splitAddress(peer.Address) // readWAL reports an invalid address
 	switch {
-	case hasCode(err, codeTooMany), notAcceptingConnections(err): // the peer reports these itself
+	case sqlstate.Is(err, codeTooMany), notAcceptingConnections(err): // the peer reports these itself
 		return nil
 	case err != nil:
 		return fmt.Errorf("cannot replicate from %s if it becomes the primary: %w", peer.Member, err)

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/internal/data/tablespace"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // relationsQuery returns the arguments of tablespace.Relations.Add for the current database.
@@ -66,7 +67,7 @@ func (rl *relationList) queryIn(ctx context.Context, database, query string, vis
 	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()
 	conn, err := rl.local.loginTo(ctx, database)
-	if hasCode(err, codeNoDatabase, codeNotInState) && database == defaultDatabase {
+	if sqlstate.Is(err, codeNoDatabase, codeNotInState) && database == defaultDatabase {
 		conn, err = rl.local.loginTo(ctx, fallbackDatabase)
 	}
 	if err != nil {

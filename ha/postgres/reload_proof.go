@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // A reload reports no result. The server logs what it rejects and keeps the old values, so the
@@ -82,7 +83,7 @@ func (lg *logins) loginAsMember(ctx context.Context) error {
 	if err == nil {
 		closeSession(conn)
 	}
-	if hasCode(err, codeTooMany) {
+	if sqlstate.Is(err, codeTooMany) {
 		return nil
 	}
 	return err
@@ -98,7 +99,7 @@ func (s *localServer) trySession(ctx context.Context, name, value string) error 
 	if err == nil {
 		closeSession(conn)
 	}
-	if unresponsive(err) || hasCode(err, codeTooMany) {
+	if unresponsive(err) || sqlstate.Is(err, codeTooMany) {
 		return nil
 	}
 	return err

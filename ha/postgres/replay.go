@@ -23,6 +23,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // errWALRemoved means that the upstream no longer has the WAL that a standby needs.
@@ -196,7 +197,7 @@ func (rj *rejoiner) checkWALAvailable(ctx context.Context, up ha.Upstream, log p
 	tli := log.TimelineAt(mine.LSN)
 	err = firstResponse(ask, conn, fmt.Sprintf("START_REPLICATION PHYSICAL %v TIMELINE %d", begin, tli))
 	switch {
-	case hasCode(err, codeUndefinedFile) && !rj.archiveHas(ctx, c.WALName(tli, begin)):
+	case sqlstate.Is(err, codeUndefinedFile) && !rj.archiveHas(ctx, c.WALName(tli, begin)):
 		return fmt.Errorf("%w: %w", errWALRemoved, err)
 	case err != nil:
 		rj.log.Info("cannot check which WAL the upstream still has", zap.Error(err))

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // closeSession closes a session and ignores any error.
@@ -200,23 +200,9 @@ const (
 	codeUndefinedFile    = "58P01"
 )
 
-// hasCode reports whether the server answered with one of the codes.
-func hasCode(err error, codes ...string) bool {
-	var pg *pgconn.PgError
-	if !errors.As(err, &pg) {
-		return false
-	}
-	for _, c := range codes {
-		if pg.Code == c {
-			return true
-		}
-	}
-	return false
-}
-
 // notAcceptingConnections reports whether the server is starting or shutting down.
 func notAcceptingConnections(err error) bool {
-	return errors.Is(err, errNotUp) || hasCode(err, codeCannotConnectNow)
+	return errors.Is(err, errNotUp) || sqlstate.Is(err, codeCannotConnectNow)
 }
 
 // queryRole finds the running server and asks whether it is a standby.

@@ -16,6 +16,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 var _ ha.SlotKeeper = (*Engine)(nil)
@@ -148,7 +149,7 @@ func (k *slotKeeper) dropNamed(ctx context.Context, v *slotView, names []string,
 		if dropped == "1" {
 			k.log.Info("dropped a replication slot", zap.String("slot", name), zap.String("reason", reason))
 		}
-		if !hasCode(err, codeObjectInUse, codeUndefinedObject) {
+		if !sqlstate.Is(err, codeObjectInUse, codeUndefinedObject) {
 			errs = append(errs, err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gausskit/gausskit/internal/host/diskspace"
 	"github.com/gausskit/gausskit/internal/host/wait"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // maxSlotWAL is the amount of WAL that a slot may retain for an absent member in PostgreSQL 12, which
@@ -23,7 +24,7 @@ func (k *slotKeeper) dropOversized(ctx context.Context, limit int64) error {
 	dropped, err := k.local.value(ctx, `SELECT coalesce(string_agg(slot_name || left(pg_drop_replication_slot(slot_name)::text, 0), ' '), '') FROM pg_get_replication_slots()
 		WHERE NOT active AND slot_type = 'physical' AND starts_with(slot_name::text, $1)
 		AND pg_wal_lsn_diff(CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END, restart_lsn) > $2::bigint`, slotPrefix, limit)
-	if hasCode(err, codeObjectInUse) {
+	if sqlstate.Is(err, codeObjectInUse) {
 		return nil // the slot's standby has just reconnected
 	} else if dropped == "" {
 		return err

@@ -65,7 +65,7 @@ func (cu *custodian) reportRival(r rival, o *ha.Observation) {
 		w.found = rival{}
 	}
 	detached := o.Answers && o.Role == ha.RoleStandby && !o.Streaming
-	if !detached || w.pending || time.Since(w.began) < rivalInterval || !cu.streamGate.isActive() {
+	if !detached || w.pending || time.Since(w.began) < rivalInterval || !cu.reconnectWatch.isActive() {
 		return
 	}
 	w.pending, w.began = true, time.Now()

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // slotKeeper manages replication slots: this member's slot on its upstream, and the slots of other
@@ -70,7 +71,7 @@ func (k *slotKeeper) ensure(ctx context.Context, up ha.Upstream) error {
 		return err
 	}
 	err = create()
-	if hasCode(err, codeDuplicateObject) {
+	if sqlstate.Is(err, codeDuplicateObject) {
 		if !k.isLost(ctx, up, name) {
 			return nil
 		}
@@ -143,7 +144,7 @@ func (k *slotKeeper) reserve(ctx context.Context, srv server, members []ha.Membe
 			WHERE name NOT IN (SELECT slot_name FROM pg_replication_slots)`, names)
 		return err
 	})
-	if err != nil && !hasCode(err, codeDuplicateObject) { // a duplicate means that the member created it first
+	if err != nil && !sqlstate.Is(err, codeDuplicateObject) { // a duplicate means that the member created it first
 		k.log.Info("cannot create replication slots for the synchronous standbys yet", zap.Error(err)) // all slots may be in use
 	}
 }
@@ -213,7 +214,7 @@ func (k *slotKeeper) maintain(ctx context.Context, up ha.Upstream) {
 	first, cancel := context.WithTimeout(ctx, soon)
 	err := k.ensure(first, up)
 	cancel()
-	full := hasCode(err, codeNoSlot)
+	full := sqlstate.Is(err, codeNoSlot)
 	k.noteFull(up.Address, full)
 	if full {
 		k.log.Warn("the upstream has no free replication slot for this member; raise max_replication_slots there. Until this server is restarted, the upstream will not retain WAL for it during a disconnection",
@@ -319,7 +320,7 @@ func (k *slotKeeper) dropOn(ctx context.Context, up ha.Upstream) error {
 	}
 	defer conn.Close(context.WithoutCancel(ctx))
 	_, err = runCommand(ctx, conn, "DROP_REPLICATION_SLOT "+k.nameAt(up))
-	if hasCode(err, codeUndefinedObject) {
+	if sqlstate.Is(err, codeUndefinedObject) {
 		return nil
 	}
 	return err
@@ -330,7 +331,7 @@ func (k *slotKeeper) dropOn(ctx context.Context, up ha.Upstream) error {
 func (k *slotKeeper) dropIdle(ctx context.Context) error {
 	_, err := k.local.value(ctx, `SELECT count(pg_drop_replication_slot(slot_name))::text FROM pg_replication_slots
 		WHERE NOT active AND slot_type = 'physical' AND starts_with(slot_name::text, $1)`, slotPrefix)
-	if hasCode(err, codeObjectInUse) {
+	if sqlstate.Is(err, codeObjectInUse) {
 		return nil // the slot's standby has just reconnected
 	}
 	return err

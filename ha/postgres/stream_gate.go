@@ -26,8 +26,8 @@ import (
 // gateDelay is how long a standby may reconnect by itself. It keeps the gate out of brief interruptions.
 const gateDelay = 2 * time.Second
 
-// streamGate owns the goroutine that runs keepGate.
-type streamGate struct {
+// reconnectWatch owns the goroutine that runs keepGate.
+type reconnectWatch struct {
 	sync.Mutex
 	active bool            // this engine manages the server, and does not only observe it
 	task   context.Context // done when the goroutine has ended
@@ -35,7 +35,7 @@ type streamGate struct {
 }
 
 // reset abandons a running comparison, and sets whether the engine may start another.
-func (g *streamGate) reset(active bool) {
+func (g *reconnectWatch) reset(active bool) {
 	g.Lock()
 	defer g.Unlock()
 	g.active = active
@@ -44,7 +44,7 @@ func (g *streamGate) reset(active bool) {
 	}
 }
 
-func (g *streamGate) isActive() bool {
+func (g *reconnectWatch) isActive() bool {
 	g.Lock()
 	defer g.Unlock()
 	return g.active
@@ -52,7 +52,7 @@ func (g *streamGate) isActive() bool {
 
 // restartGate is called when the server was given new settings.
 func (cu *custodian) restartGate(d pgconf.RoleSettings) {
-	cu.streamGate.reset(true)
+	cu.reconnectWatch.reset(true)
 	if d.Gated {
 		cu.watchGate()
 	}
@@ -60,13 +60,13 @@ func (cu *custodian) restartGate(d pgconf.RoleSettings) {
 
 // watchGate runs keepGate in the background, unless it is already running.
 func (cu *custodian) watchGate() {
-	cu.streamGate.Lock()
-	defer cu.streamGate.Unlock()
-	if running := cu.streamGate.task != nil && cu.streamGate.task.Err() == nil; running || !cu.streamGate.active || !cu.programs.caps().conninfoReload {
+	cu.reconnectWatch.Lock()
+	defer cu.reconnectWatch.Unlock()
+	if running := cu.reconnectWatch.task != nil && cu.reconnectWatch.task.Err() == nil; running || !cu.reconnectWatch.active || !cu.programs.caps().conninfoReload {
 		return
 	}
 	ctx, cancel := context.WithCancel(cu.tasks.ctx)
-	cu.streamGate.task, cu.streamGate.cancel = ctx, cancel
+	cu.reconnectWatch.task, cu.reconnectWatch.cancel = ctx, cancel
 	cu.tasks.run(func(context.Context) {
 		defer cancel()
 		cu.keepGate(ctx)

@@ -14,6 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/internal/host/wait"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // When the managers take over a running cluster, each standby reconnects with another role, name
@@ -106,7 +107,7 @@ func (e *Engine) HandBack(ctx context.Context, slots []string) error {
 			}
 			_, err := e.local.value(ctx, `SELECT count(pg_create_physical_replication_slot(name, true))::text FROM unnest($1::text[]) name
 				WHERE NOT pg_is_in_recovery() AND name NOT IN (SELECT slot_name FROM pg_replication_slots)`, slots)
-			if hasCode(err, codeNoSlot) {
+			if sqlstate.Is(err, codeNoSlot) {
 				e.log.Warn("cannot create replication slots for the other HA tool, because max_replication_slots is reached")
 				return nil
 			}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 var _ ha.TransactionEnder = (*Engine)(nil)
@@ -65,7 +66,7 @@ func describeTransactions(ctx context.Context, conn *pgx.Conn, age time.Duration
 		}
 		return err
 	})
-	if err != nil && !hasCode(err, lockNotAvailable) {
+	if err != nil && !sqlstate.Is(err, lockNotAvailable) {
 		return "", err
 	}
 	return engine.DescribeTransactions(all), nil

@@ -14,6 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // A server is considered failed only if it does not respond. A server that returns an error is
@@ -22,7 +23,7 @@ import (
 // unresponsive reports whether err indicates a server that is unresponsive, starting or shutting
 // down.
 func unresponsive(err error) bool {
-	if notAcceptingConnections(err) || hasCode(err, codeAdminShutdown, codeCrashShutdown) {
+	if notAcceptingConnections(err) || sqlstate.Is(err, codeAdminShutdown, codeCrashShutdown) {
 		return true
 	}
 	var answer *pgconn.PgError

@@ -18,6 +18,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // Versions returns the version of the running server, and the version that a restart would run. Both
@@ -201,7 +202,7 @@ func checkSequences(ctx context.Context, conn *pgx.Conn) (unreadable error) {
 		const dropped = "42P01"
 		var rows int
 		err := conn.QueryRow(ctx, "SELECT count(*) FROM "+name).Scan(&rows)
-		if err != nil && !hasCode(err, dropped) {
+		if err != nil && !sqlstate.Is(err, dropped) {
 			return fmt.Errorf("cannot read the sequence %s in database %s: %w", name, conn.Config().Database, err)
 		}
 		if err == nil && rows == 0 {

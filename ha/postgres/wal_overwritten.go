@@ -44,7 +44,7 @@ func (cu *custodian) watchWAL(o ha.Observation) {
 		w.streamed = time.Now()
 	}
 	idle := o.Streaming && positions == w.checked && !lift
-	if w.busy || idle || time.Since(w.began) < time.Second || !cu.streamGate.isActive() {
+	if w.busy || idle || time.Since(w.began) < time.Second || !cu.reconnectWatch.isActive() {
 		return
 	}
 	w.busy, w.began = true, time.Now()

@@ -17,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/data/gate"
 	"github.com/gausskit/gausskit/internal/format/walfile"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // Once the upstream has removed a standby's last segment, the WAL cannot tell an outdated standby from one
@@ -47,7 +48,7 @@ func (pc *peerClient) readTraces(ctx context.Context, up ha.Upstream, after ha.L
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	conn, err := pc.open(ctx, up, applicationName, pgx.ConnectConfig)
-	if hasCode(err, codeTooMany) { // clients that wait for this standby can occupy all connections until it has rejoined
+	if sqlstate.Is(err, codeTooMany) { // clients that wait for this standby can occupy all connections until it has rejoined
 		conn, err = pc.open(ctx, up, applicationName, connectAsSender)
 	}
 	if err != nil {
@@ -88,7 +89,7 @@ func (cu *custodian) addTraces(ctx context.Context, q *inquiry, act custody.Act)
 		return q.Traced(ctx, gate.Traces{})
 	}
 	t, err := cu.peers.readTraces(ctx, q.spec.Upstream, max(q.end.LSN, c.KnownEnd()))
-	t.Failure, t.Denied = err, hasCode(err, codeNoPrivilege, codeNotAuthorized, codeWrongPassword, codeNoDatabase, codeNotInState)
+	t.Failure, t.Denied = err, sqlstate.Is(err, codeNoPrivilege, codeNotAuthorized, codeWrongPassword, codeNoDatabase, codeNotInState)
 	if t.Denied {
 		cu.log.Warn("cannot check whether the upstream was reset or started outside gausskit", zap.Error(err))
 	}

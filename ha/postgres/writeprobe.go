@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // proberName is the application_name of a write probe's session.
@@ -94,7 +95,7 @@ func (s *localServer) connectProbe(ctx context.Context) (*pgx.Conn, error) {
 		return connectOnce(ctx, cfg)
 	}
 	conn, err := try(defaultDatabase)
-	if hasCode(err, codeNoDatabase, codeNotInState) {
+	if sqlstate.Is(err, codeNoDatabase, codeNotInState) {
 		return try(fallbackDatabase)
 	}
 	return conn, err

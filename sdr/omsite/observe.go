@@ -145,7 +145,7 @@ func (s *Site) Look(ctx context.Context) (sdr.State, error) {
 	}
 	st.Partner = r.Partner
 	st.Refused = r.Refused
-	st.Seized = r.Seized
+	st.Seized = r.Forced
 	for _, v := range all {
 		if s.c.Storage != "" && v.is(roleMain) && v.peer == "" { // on shared storage, db_state ignores replication
 			v.state = stateDisconnected

@@ -34,15 +34,15 @@ type record struct {
 	Partner string   `json:"partner,omitempty"`
 	Role    sdr.Role `json:"role,omitempty"`
 	// End and Term are the site's final WAL position and its term when it stepped down.
-	End     wal.LSN `json:"end,omitempty"`
-	Term    uint64  `json:"term,omitempty"`
-	Barred  bool    `json:"barred,omitempty"` // a switchover barrier may have been written to the running primary's WAL
-	Copied  bool    `json:"copied,omitempty"` // the site's data may have been overwritten with a copy from the other site
-	Whole   bool    `json:"whole,omitempty"`  // on shared storage: the data is a complete copy of the other site's
-	Refused wal.LSN `json:"refused,omitempty"`
-	Seized  bool    `json:"seized,omitempty"`
-	Main    string  `json:"main,omitempty"` // the node that leads the cluster, or led it last
-	User    string  `json:"user,omitempty"` // the user that main standbys log in as
+	End          wal.LSN `json:"end,omitempty"`
+	Term         uint64  `json:"term,omitempty"`
+	Barred       bool    `json:"barred,omitempty"` // a switchover barrier may have been written to the running primary's WAL
+	Copied       bool    `json:"copied,omitempty"` // the site's data may have been overwritten with a copy from the other site
+	CopyComplete bool    `json:"whole,omitempty"`  // on shared storage: the data is a complete copy of the other site's
+	Refused      wal.LSN `json:"refused,omitempty"`
+	Forced       bool    `json:"seized,omitempty"` // the site was promoted without the other site's cooperation
+	Main         string  `json:"main,omitempty"`   // the node that leads the cluster, or led it last
+	User         string  `json:"user,omitempty"`   // the user that main standbys log in as
 	// Peers are the other site's servers.
 	Peers    []netip.Addr `json:"peers,omitempty"`
 	PeerPort uint16       `json:"peerPort,omitempty"`

@@ -60,9 +60,9 @@ func (s *Site) recordRelation(other sdr.Site, role sdr.Role) plan.Step {
 				r.Peers = all
 				r.PeerPort = port
 				r.User = user
-				r.Seized = false
+				r.Forced = false
 				r.Refused = 0
-				r.Whole = false
+				r.CopyComplete = false
 				return nil
 			})
 		})},

@@ -48,7 +48,7 @@ func (s *Site) orPartial(steps []plan.Step, other sdr.Site) []plan.Step {
 	partial, _ := s.with(viewFor(sdr.PartSeize)).part(sdr.PartSettle, other) // cannot fail for PartSettle
 	isFailover := func(ctx context.Context) bool {
 		r, err := s.load(ctx)
-		return err == nil && r.Seized
+		return err == nil && r.Forced
 	}
 	for i, step := range steps {
 		for j, op := range step.Do {
@@ -192,7 +192,7 @@ func (s *Site) Refuse(ctx context.Context, yielded sdr.State) error {
 	return s.updateRecord(ctx, func(r *record) error {
 		r.Refused = max(r.Refused, yielded.End)
 		r.Role = sdr.RoleStandby
-		r.Seized = false
+		r.Forced = false
 		return nil
 	})
 }

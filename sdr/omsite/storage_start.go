@@ -374,7 +374,7 @@ func (s sharedStorage) join(other sdr.Site) []plan.Step {
 			}},
 			After: []plan.Check{check("a complete copy is recorded, or the main standby is already connected", func(ctx context.Context) (string, error) {
 				r, err := s.load(ctx)
-				if err != nil || r.Whole {
+				if err != nil || r.CopyComplete {
 					return "", err
 				}
 				return s.mainStreams(ctx)
@@ -419,7 +419,7 @@ func (s sharedStorage) copyAll(ctx context.Context, report func(plan.Advance)) e
 	if err := s.endMaintenance(ctx, n); err != nil {
 		return err
 	}
-	return s.updateRecord(ctx, func(r *record) error { r.Whole = true; return nil })
+	return s.updateRecord(ctx, func(r *record) error { r.CopyComplete = true; return nil })
 }
 
 // startAsStandby returns the step that starts the servers as the standby of the other site.

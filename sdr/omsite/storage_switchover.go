@@ -116,7 +116,7 @@ func (s sharedStorage) yield(other sdr.Site) []plan.Step {
 // down.
 func (s sharedStorage) take(other sdr.Site) []plan.Step {
 	accept := s.recordStep("take", "from this point, the other site cannot undo the switchover",
-		func(r record) bool { return r.Role == sdr.RolePrimary && !r.Seized }, nil,
+		func(r record) bool { return r.Role == sdr.RolePrimary && !r.Forced }, nil,
 		func(r *record) error { r.Role = sdr.RoleStandby; return nil })
 	accept.Do = []plan.Op{do("write "+relationFile+" on all nodes", func(ctx context.Context) error {
 		main, why, err := s.hasApplied(ctx, other)
@@ -125,7 +125,7 @@ func (s sharedStorage) take(other sdr.Site) []plan.Step {
 		}
 		return s.updateRecord(ctx, func(r *record) error {
 			r.Role = sdr.RolePrimary
-			r.Seized = false
+			r.Forced = false
 			r.Main = main
 			return nil
 		})
@@ -253,9 +253,9 @@ func (s sharedStorage) fence() []plan.Step {
 // seize promotes the main standby without the other site's cooperation.
 func (s sharedStorage) seize(other sdr.Site) []plan.Step {
 	step := s.recordStep("seize", "from this point, "+other.Name()+" is the former primary site",
-		func(r record) bool { return r.Role == sdr.RolePrimary && r.Seized },
-		func(r *record) error { r.Role, r.Seized = sdr.RolePrimary, true; return nil },
-		func(r *record) error { r.Role, r.Seized = sdr.RoleStandby, false; return nil })
+		func(r record) bool { return r.Role == sdr.RolePrimary && r.Forced },
+		func(r *record) error { r.Role, r.Forced = sdr.RolePrimary, true; return nil },
+		func(r *record) error { r.Role, r.Forced = sdr.RoleStandby, false; return nil })
 	steps := []plan.Step{{Name: "main standby", Why: "the main standby has the most WAL",
 		Do: []plan.Op{do(s.startCommands(runStandby)+", unless the servers are running", func(ctx context.Context) error {
 			if why, err := s.hasLeader(ctx); err != nil || why == "" {

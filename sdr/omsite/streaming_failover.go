@@ -39,8 +39,8 @@ func (s streaming) fence() []plan.Step {
 // seize promotes the server with the most WAL, without the other site's cooperation.
 func (s streaming) seize(other sdr.Site) []plan.Step {
 	step := s.recordStep("seize", "from this point, "+other.Name()+" is the former primary site",
-		func(r record) bool { return r.Role == sdr.RolePrimary && r.Seized }, nil,
-		func(r *record) error { r.Role, r.Seized = sdr.RoleStandby, false; return nil })
+		func(r record) bool { return r.Role == sdr.RolePrimary && r.Forced }, nil,
+		func(r *record) error { r.Role, r.Forced = sdr.RoleStandby, false; return nil })
 	step.Do = []plan.Op{do("choose the server with the highest term and the most WAL, and write "+relationFile+" on all nodes", func(ctx context.Context) error {
 		var best *server
 		all := s.servers(ctx)
@@ -55,7 +55,7 @@ func (s streaming) seize(other sdr.Site) []plan.Step {
 		}
 		return s.updateRecord(ctx, func(r *record) error {
 			r.Role = sdr.RolePrimary
-			r.Seized = true
+			r.Forced = true
 			r.Main = best.node.Name
 			return nil
 		})

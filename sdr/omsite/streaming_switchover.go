@@ -212,7 +212,7 @@ func (s streaming) endsAtBarrier(ctx context.Context) (string, error) {
 // down.
 func (s streaming) take(other sdr.Site) []plan.Step {
 	accept := s.recordStep("take", "from this point, the other site cannot undo the switchover",
-		func(r record) bool { return r.Role == sdr.RolePrimary && !r.Seized }, nil,
+		func(r record) bool { return r.Role == sdr.RolePrimary && !r.Forced }, nil,
 		func(r *record) error { r.Role = sdr.RoleStandby; return nil })
 	accept.Before = []plan.Check{s.condition("the main standby has all WAL of the former primary site "+other.Name(), func(ctx context.Context) (string, error) {
 		_, why, err := s.hasAllWAL(ctx, other)
@@ -225,7 +225,7 @@ func (s streaming) take(other sdr.Site) []plan.Step {
 		}
 		return s.updateRecord(ctx, func(r *record) error {
 			r.Role = sdr.RolePrimary
-			r.Seized = false
+			r.Forced = false
 			r.Main = main
 			return nil
 		})

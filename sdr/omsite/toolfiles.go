@@ -135,7 +135,7 @@ func (s *Site) followTool(ctx context.Context, n *Node, r record) (record, error
 		return r, err
 	}
 	return record{Saved: r.Saved, Partner: r.Partner, Role: role, User: r.User, Peers: r.Peers, PeerPort: r.PeerPort,
-		Settings: r.Settings, Moment: r.Moment, Login: r.Login, Copied: r.Copied, Whole: r.Whole}, nil
+		Settings: r.Settings, Moment: r.Moment, Login: r.Login, Copied: r.Copied, CopyComplete: r.CopyComplete}, nil
 }
 
 // removeToolSteps removes the step files that the tool left behind for an unfinished task. While

@@ -17,7 +17,7 @@ func TestBackupOfAReplacedPrimaryFails(t *testing.T) {
 	if n == nil {
 		return
 	}
-	former := n.whole()
+	former := n.awaitFullRedundancy()
 	n.addKeys("backup: {run: [/bin/sh, -c, 'touch /mnt/backup/began; until [ -e /mnt/backup/end ]; do sleep 0.1; done']}")
 	var out strings.Builder
 	cmd := n.Command(former, "backup")
@@ -50,7 +50,7 @@ func TestRestoreInPlaceReportsUnarchivedCommits(t *testing.T) {
 
 	n.Boot(n.Hosts...)
 	n.AwaitOutput(first, 0, "", "start", "--yes")
-	primary := n.whole()
+	primary := n.awaitFullRedundancy()
 	n.query("CREATE TABLE unarchived ()")
 	// The archive does not keep what the shutdown adds to it, as if the primary had crashed.
 	n.enter(primary, "cp -a /mnt/backup/wal /mnt/backup/wal.kept")

@@ -52,21 +52,21 @@ func (n *newcomer) enableArchive(keys, commands string) {
 	n.addKeys(n.example(backupManual, keys))
 	n.Signal(syscall.SIGHUP, n.Hosts...)
 	n.enter(n.Hosts[0], `timeout 120 sh -c 'until [ $(gausskit status | grep -c "^ *m[1-3] .*restart pending") = 3 ]; do sleep 1; done'`)
-	n.enter(n.whole(), n.example(backupManual, commands))
+	n.enter(n.awaitFullRedundancy(), n.example(backupManual, commands))
 	n.healthy(n.Hosts...)
 }
 
 // query runs a statement as the superuser on the primary.
 func (n *newcomer) query(statement string) string {
 	n.Helper()
-	return n.enter(n.whole(), `gausskit sql -d orders "`+statement+`" -- -Atq`)
+	return n.enter(n.awaitFullRedundancy(), `gausskit sql -d orders "`+statement+`" -- -Atq`)
 }
 
 // archiveAll switches to a new WAL segment, and waits until the previous one is archived.
 func (n *newcomer) archiveAll(wal string) {
 	segment := n.query(fmt.Sprintf("SELECT pg_%sfile_name(pg_switch_%[1]s())", wal))
 	n.enter(n.Hosts[0], `timeout 120 sh -c 'until find /mnt/backup -name "`+segment+`*" ! -name "*.tmp" ! -size -2 | grep -q .; do sleep 1; done'`)
-	n.enter(n.whole(), `timeout 120 sh -c 'while [ -e /var/lib/gausskit/data/pg_`+wal+`/archive_status/`+segment+`.ready ]; do sleep 1; done'`)
+	n.enter(n.awaitFullRedundancy(), `timeout 120 sh -c 'while [ -e /var/lib/gausskit/data/pg_`+wal+`/archive_status/`+segment+`.ready ]; do sleep 1; done'`)
 }
 
 // loseEverything stops all hosts, and deletes their databases and their store. The member files remain.
@@ -117,14 +117,14 @@ func TestRestoreWithPgBackRest(t *testing.T) {
 	n.healthy(n.Hosts...)
 	n.enableArchive("archive-push", "stanza-create")
 	for _, h := range n.Hosts {
-		n.sees(h, n.example(backupManual, "--if-primary"), map[bool]string{true: "backed up", false: "skipped"}[h == n.whole()])
+		n.sees(h, n.example(backupManual, "--if-primary"), map[bool]string{true: "backed up", false: "skipped"}[h == n.awaitFullRedundancy()])
 	}
 	n.query("CREATE TABLE steps AS SELECT 1 AS n")
 	n.enter(first, "gausskit switchover")
 	n.query("INSERT INTO steps VALUES (2)")
 	target := n.query("SELECT now()")
 	n.query("INSERT INTO steps VALUES (3)")
-	n.enter(n.whole(), "gausskit backup") // too new for the target
+	n.enter(n.awaitFullRedundancy(), "gausskit backup") // too new for the target
 	n.loseEverything()
 	source := n.fingerprint("/mnt/backup/orders")
 
@@ -143,12 +143,12 @@ func TestRestoreWithPgBackRest(t *testing.T) {
 	n.Boot(n.Hosts...)
 	n.hasSteps("1 2")
 
-	id := n.enter(n.whole(), "cat /var/lib/gausskit/data/gausskit.restored")
+	id := n.enter(n.awaitFullRedundancy(), "cat /var/lib/gausskit/data/gausskit.restored")
 	n.AwaitOutput(first, 0, id, "status")
 	n.Expect(first, 2, id, "backup")
 	n.enter(first, "gausskit status; gausskit switchover")
 	n.query("INSERT INTO steps VALUES (4); SELECT pg_switch_wal()")
-	n.sees(n.whole(), "gausskit sql 'SHOW archive_mode'", "off")
+	n.sees(n.awaitFullRedundancy(), "gausskit sql 'SHOW archive_mode'", "off")
 
 	n.oldNew = []string{"20260314-101500", id}
 	n.enableArchive("101500, --stanza", "101500 --stanza=orders stanza-create")
@@ -158,7 +158,7 @@ func TestRestoreWithPgBackRest(t *testing.T) {
 	n.addKeys("setup: {restore: {run: [/usr/bin/pgbackrest, --repo1-path=/mnt/backup/" + id + ", --stanza=orders, restore]}}")
 	n.Boot(n.Hosts...)
 	n.hasSteps("1 2 4 5")
-	n.sees(n.whole(), "gausskit sql 'SHOW archive_mode'", "off") // the files contain the ID of the previous restore
+	n.sees(n.awaitFullRedundancy(), "gausskit sql 'SHOW archive_mode'", "off") // the files contain the ID of the previous restore
 	if n.fingerprint("/mnt/backup/orders") != source {
 		t.Error("a restored cluster has changed the source's repository")
 	}
@@ -182,10 +182,10 @@ func TestRestoreFromABaseBackup(t *testing.T) {
 			n.addKeys(n.example(backupManual, c.tool))
 			n.Boot(n.Hosts...)
 			n.healthy(n.Hosts...)
-			n.enter(n.whole(), "gausskit backup")
+			n.enter(n.awaitFullRedundancy(), "gausskit backup")
 			n.enter(first, "gausskit switchover")
 			n.query("CREATE TABLE steps AS SELECT 1 AS n")
-			n.enter(n.whole(), n.example(backupManual, "pg_create_restore_point"))
+			n.enter(n.awaitFullRedundancy(), n.example(backupManual, "pg_create_restore_point"))
 			n.query("INSERT INTO steps VALUES (2)")
 			n.archiveAll(c.wal)
 			n.loseEverything()

@@ -45,7 +45,7 @@ func TestFullLoadCausesNoFailover(t *testing.T) {
 		l.Exec(l.appOn(primary), "CREATE INDEX CONCURRENTLY by_branch ON pgbench_accounts (bid)")
 		l.Exec(l.appOn(primary), "DROP INDEX CONCURRENTLY by_branch")
 		l.Expect(primary, 0, "", "backup")
-		if now := l.whole(); now != primary || l.ServerPID(primary) != server {
+		if now := l.awaitFullRedundancy(); now != primary || l.ServerPID(primary) != server {
 			t.Fatalf("after %v, the primary is %s with process %d, want %s with process %d", l.Now()-began, now, l.ServerPID(now), primary, server)
 		}
 	}

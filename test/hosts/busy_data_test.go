@@ -81,7 +81,7 @@ func (l *lab) loadPgbench(scale int) {
 
 // changeToPatroni stops the gausskit cluster, and starts Patroni on the same data directories.
 func (l *lab) changeToPatroni() {
-	primary := l.whole()
+	primary := l.awaitFullRedundancy()
 	l.Expect(primary, 0, "", "stop", "--yes")
 	l.PowerOff(l.Hosts...)
 	for _, h := range l.Hosts {

@@ -120,7 +120,7 @@ type workload struct {
 // startWorkload waits for a commit of each client, and then lets them run at full speed.
 func (l *lab) startWorkload(scale int, routes ...*route) *workload {
 	w := &workload{lab: l, scale: scale, routes: routes}
-	w.lastID.Store(int64(l.number(l.appOn(l.whole()), "SELECT coalesce(max(filler::text::bigint), 0) FROM pgbench_history")))
+	w.lastID.Store(int64(l.number(l.appOn(l.awaitFullRedundancy()), "SELECT coalesce(max(filler::text::bigint), 0) FROM pgbench_history")))
 	var started atomic.Int64
 	w.paused.Store(true)
 	defer w.paused.Store(false)
@@ -209,7 +209,7 @@ func (w *workload) pace(rate float64) {
 func (w *workload) verify() {
 	w.stop()
 	l := w.lab
-	primary := l.appOn(l.whole())
+	primary := l.appOn(l.awaitFullRedundancy())
 	for _, r := range w.routes {
 		const wrong = `SELECT count(*) FROM unnest($1::bigint[]) id
 			LEFT JOIN (SELECT filler::text::bigint id, count(*) n FROM pgbench_history GROUP BY 1) h USING (id) WHERE n IS DISTINCT FROM 1`

@@ -32,7 +32,7 @@ func TestOperationsCheckTheirResult(t *testing.T) {
 		return
 	}
 	l.create()
-	old := l.whole()
+	old := l.awaitFullRedundancy()
 	l.onSocket(old, `CREATE TABLE "Old Orders" AS SELECT generate_series(1, 1000) n`)
 	l.onSocket(old, `VACUUM FREEZE "Old Orders"`)
 	file := l.onSocket(old, `CHECKPOINT; SELECT pg_relation_filepath('"Old Orders"')`)
@@ -51,7 +51,7 @@ func TestOperationsCheckTheirResult(t *testing.T) {
 	l.Expect(other, 3, "could not become primary", "switchover", old.Name, "-y")
 	l.Restart(old)
 
-	primary := l.whole()
+	primary := l.awaitFullRedundancy()
 	standby := l.Others(old)[0]
 	if standby == primary {
 		standby = l.Others(old)[1]
@@ -94,7 +94,7 @@ func TestDamagedIndexesDoNotPreventAFailover(t *testing.T) {
 		return
 	}
 	l.create()
-	old := l.whole()
+	old := l.awaitFullRedundancy()
 	l.onSocket(old, "CREATE TABLE items AS SELECT generate_series(1, 1000) n; CREATE INDEX items_n ON items (n)")
 	file := l.onSocket(old, "CHECKPOINT; SELECT pg_relation_filepath('items_n')")
 	l.Expect(old, 0, "passed", "verify", "--table", "items") // waits for the replay
@@ -165,7 +165,7 @@ func TestReinitFromAShortFile(t *testing.T) {
 		return
 	}
 	l.create()
-	primary := l.whole()
+	primary := l.awaitFullRedundancy()
 	l.onSocket(primary, "CREATE TABLE items WITH (autovacuum_enabled = off) AS SELECT generate_series(1, 20000) n")
 	file := l.onSocket(primary, "SELECT pg_relation_filepath('items')")
 	l.verify("the table was created")

@@ -29,13 +29,13 @@ func TestEmbeddedClusterNeedsNoOperator(t *testing.T) {
 	l.healthy(l.Hosts...)
 	l.Note("three members and three voters are running")
 
-	lost := l.whole()
+	lost := l.awaitFullRedundancy()
 	l.PowerOff(lost)
 	l.verify(lost.Name + " lost power")
 	l.Boot(lost)
 	l.healthy(l.Hosts...)
 
-	cut := l.whole()
+	cut := l.awaitFullRedundancy()
 	cut.Unplug(t)
 	l.verify(cut.Name + " was cut off")
 	cut.Plug(t)

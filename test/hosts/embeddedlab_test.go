@@ -109,7 +109,7 @@ func (l *lab) connTo(hosts ...*host) *pgx.ConnConfig {
 // verify waits for a new commit, and checks that every acknowledged row exists.
 func (l *lab) verify(after string) {
 	l.Helper()
-	l.taken(l.app)
+	l.awaitWrites(l.app)
 	l.app.CheckRows(after)
 }
 

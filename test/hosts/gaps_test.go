@@ -51,7 +51,7 @@ func events() []event {
 func replaceAll(l *lab, _ *fixture.Writer, _ *host) {
 	for _, h := range l.Hosts {
 		l.system.replace(l, h)
-		l.whole()
+		l.awaitFullRedundancy()
 	}
 }
 
@@ -59,7 +59,7 @@ func rebootAll(l *lab, _ *fixture.Writer, _ *host) {
 	for _, h := range l.Hosts {
 		l.Stop(syscall.SIGTERM, h)
 		l.Start(h)
-		l.whole()
+		l.awaitFullRedundancy()
 	}
 }
 
@@ -80,14 +80,14 @@ func etcdAway(l *lab, _ *fixture.Writer, _ *host) {
 func killMember(l *lab, app *fixture.Writer, p *host) {
 	l.Kill(p)
 	l.SignalServer(syscall.SIGKILL, p)
-	l.taken(app)
+	l.awaitWrites(app)
 	l.Start(p)
 }
 
 // losePower cuts a host's power, and boots the host again after another host has taken over.
 func losePower(l *lab, app *fixture.Writer, p *host) {
 	l.PowerOff(p)
-	l.taken(app)
+	l.awaitWrites(app)
 	l.restorePower(p)
 }
 
@@ -100,12 +100,12 @@ func (l *lab) restorePower(h *host) {
 
 func cutOff(l *lab, app *fixture.Writer, p *host) {
 	p.Unplug(l.T)
-	l.taken(app)
+	l.awaitWrites(app)
 	p.Plug(l.T)
 }
 
-// taken waits until the application can write again.
-func (l *lab) taken(app *fixture.Writer) {
+// awaitWrites waits until the application can write again.
+func (l *lab) awaitWrites(app *fixture.Writer) {
 	l.Helper()
 	testbed.Wait(l.Context(), time.Second) // let in-flight writes finish
 	app.AwaitCommit()
@@ -126,7 +126,7 @@ func TestFaultsBehindHAProxyLoseNoRow(t *testing.T) {
 	}
 	cfg, err := pgx.ParseConfig(l.connString(l.balance()))
 	l.Must(err)
-	l.whole()
+	l.awaitFullRedundancy()
 	app := l.StartWriter("the application", l.Table(cfg, table), pace(5*time.Millisecond), 2*time.Second)
 
 	gaps := map[string][]time.Duration{}
@@ -164,9 +164,9 @@ func TestFaultsBehindHAProxyLoseNoRow(t *testing.T) {
 func (l *lab) settled() *host {
 	l.Helper()
 	testbed.Wait(l.Context(), time.Second) // the health check results may be stale
-	l.whole()
+	l.awaitFullRedundancy()
 	testbed.Wait(l.Context(), l.system.calm())
-	return l.whole()
+	return l.awaitFullRedundancy()
 }
 
 // rows returns the sorted rows of the application's table on a server.

@@ -92,7 +92,9 @@ func (n *newcomer) sees(h *host, commands, want string) {
 	}
 }
 
-func (n *newcomer) standby() *host { return n.Hosts[(slices.Index(n.Hosts, n.whole())+1)%len(n.Hosts)] }
+func (n *newcomer) standby() *host {
+	return n.Hosts[(slices.Index(n.Hosts, n.awaitFullRedundancy())+1)%len(n.Hosts)]
+}
 
 // metrics reads a member's metrics with the read-only token.
 func (n *newcomer) metrics(h *host) string {
@@ -132,7 +134,7 @@ func TestGettingStarted(t *testing.T) {
 	n.sees(h, n.example(firstPage, "gausskit status"), "primary")
 	n.sees(h, n.example(firstPage, "CREATE TABLE"), "PostgreSQL")
 	n.sees(h, n.example(firstPage, "PGPASSWORD"), "42")
-	n.sees(n.whole(), n.example(firstPage, "pg_dump"), "CREATE TABLE public.items")
+	n.sees(n.awaitFullRedundancy(), n.example(firstPage, "pg_dump"), "CREATE TABLE public.items")
 	n.sees(h, `psql "$(gausskit dsn --local --uri)" -Atc 'SELECT pg_is_in_recovery()::text'`, "true")
 	n.sees(h, "echo 'SELECT 6 * 9' | gausskit sql", "54")
 	n.Expect(h, 1, "read-only", "sql", "CREATE TABLE t ()")
@@ -147,7 +149,7 @@ func TestGettingStarted(t *testing.T) {
 	n.enter(h, lines[0])
 	n.healthy(n.Hosts...)
 	h = n.standby()
-	n.PowerOff(n.whole())
+	n.PowerOff(n.awaitFullRedundancy())
 	n.AwaitOutput(h, 0, "failover", "history")
 	n.AwaitOutput(h, 0, "INSERT", "sql", "-U", "app", "-d", "orders", "INSERT INTO items VALUES (43)")
 	n.sees(h, lines[2], "switchover")

@@ -185,9 +185,9 @@ func (l *lab) primaryAmong(hosts []*host) *host {
 	return nil
 }
 
-// whole waits until one host accepts writes and the others are its standbys, one of them
+// awaitFullRedundancy waits until one host accepts writes and the others are its standbys, one of them
 // synchronous. It returns the primary.
-func (l *lab) whole() *host {
+func (l *lab) awaitFullRedundancy() *host {
 	l.Helper()
 	return l.wholeAmong(l.Hosts)
 }

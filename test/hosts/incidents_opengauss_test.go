@@ -43,7 +43,7 @@ func TestOpenGaussReportsAndRepairs(t *testing.T) {
 	l.timeSwitchover(app)
 	app.Verify("the switchover")
 	app.Stop() // the members' rows are compared only while they do not change
-	l.AwaitOutput(l.whole(), 0, "", "verify")
+	l.AwaitOutput(l.awaitFullRedundancy(), 0, "", "verify")
 }
 
 // rejectOnLoopback checks that a rule takes precedence over the lines of gs_initdb.
@@ -81,7 +81,7 @@ func (l *lab) timeSwitchover(app *fixture.Writer) {
 	app.Gaps.Mark()
 	l.Expect(old, 0, "", "switchover", "--yes")
 	cutOff := <-ended
-	l.taken(app)
+	l.awaitWrites(app)
 	out, _ := l.Gausskit(old, "history", "-o", "json")
 	var history []ha.TermEntry
 	l.Must(json.Unmarshal([]byte(out), &history))
@@ -95,7 +95,7 @@ func (l *lab) timeSwitchover(app *fixture.Writer) {
 
 // stopArchivingOnAStandby checks the alarm and the plan for a standby that would not archive as the primary.
 func (l *lab) stopArchivingOnAStandby() {
-	primary := l.whole()
+	primary := l.awaitFullRedundancy()
 	h := l.Others(primary)[0]
 	file, text := l.ReadFile(h.File), "no WAL is archived while "+h.Name+" is the primary"
 	l.Configure(h, l.Replace(file, "archive_mode: on", "archive_mode: off"))
@@ -110,7 +110,7 @@ func (l *lab) stopArchivingOnAStandby() {
 // repairCrashLoop gives a standby a limit that is too low for the WAL, so that it crashes after each start.
 func (l *lab) repairCrashLoop() {
 	const prepared = 15
-	primary := l.whole()
+	primary := l.awaitFullRedundancy()
 	h, other := l.Others(primary)[0], l.Others(primary)[1]
 	file := h.Data + "/postgresql.conf"
 	l.WriteFile(file, l.ReadFile(file)+"max_prepared_transactions = 10\n", 0o600)
@@ -122,7 +122,7 @@ func (l *lab) repairCrashLoop() {
 	l.AwaitOutput(primary, 0, "starts: FATAL: maximum number of prepared transactions reached", "status", "-o", "json")
 	l.Expect(primary, 0, other.Name+" receives the change first", "edit-config", "-p", "shared_buffers=200MB", "--restart", "--dry-run")
 	l.Expect(primary, 0, "", "edit-config", "-p", "max_prepared_transactions=200", "--restart", "--yes")
-	l.whole()
+	l.awaitFullRedundancy()
 	l.expectSetting("max_prepared_transactions", "200")
 	for i := range prepared {
 		l.execOnce(l.serverOf(l.primary()), fmt.Sprintf("COMMIT PREPARED 't%d'", i))

@@ -44,7 +44,7 @@ func TestJourney(t *testing.T) {
 		n.enter(h, n.example(firstPage, "--check"))
 	}
 	n.healthy(n.Hosts...)
-	n.enter(n.whole(), fmt.Sprintf(`pgbench -q -i -I dtGvp -s %d "$(gausskit dsn --local -d orders)"`, *journeyScale))
+	n.enter(n.awaitFullRedundancy(), fmt.Sprintf(`pgbench -q -i -I dtGvp -s %d "$(gausskit dsn --local -d orders)"`, *journeyScale))
 	t.Logf("RESULT install: the database has %s", n.query("SELECT pg_size_pretty(pg_database_size('orders'))"))
 	n.enter(first, "gausskit edit-config --restart -p "+strings.NewReplacer(", ", " -p ", ": ", "=").Replace(untidy.Parameters))
 	n.healthy(n.Hosts...)
@@ -60,13 +60,13 @@ func TestJourney(t *testing.T) {
 		n.enter(first, `timeout 120 sh -c 'until [ $(gausskit status -o json | grep -c "pendingRestart.: true") = 3 ]; do sleep 1; done'`)
 		n.enter(first, "gausskit restart --pending --primary")
 	})
-	n.timeStep("back up", func() { n.enter(n.whole(), "gausskit backup") })
+	n.timeStep("back up", func() { n.enter(n.awaitFullRedundancy(), "gausskit backup") })
 	n.timeStep("restore into a second cluster", func() { n.restoreToNow("before") })
 	n.timeStep("minor upgrade", func() {
 		n.reconfigure("server: {programs: " + r.installed + "}")
 		n.sees(first, n.example(upgradePage, minorCommand), "3. switch over")
 	})
-	resume, err := n.db.FinishPrepared(t.Context(), untidyServer(n.whole()))
+	resume, err := n.db.FinishPrepared(t.Context(), untidyServer(n.awaitFullRedundancy()))
 	n.Must(err)
 	n.timeStep("check the major upgrade", func() {
 		n.reconfigure(n.example(upgradePage, "upgradePrograms"))
@@ -74,11 +74,11 @@ func TestJourney(t *testing.T) {
 	})
 	n.timeStep("major upgrade", func() {
 		n.sees(first, n.example(upgradePage, majorCommand), ": done")
-		n.rebuildIndexes(n.whole())
+		n.rebuildIndexes(n.awaitFullRedundancy())
 	})
 	resume()
 	n.timeStep("back up, switch over and restore on version 18", func() {
-		n.enter(n.whole(), "rm -r /mnt/backup/base-*; gausskit backup; gausskit switchover")
+		n.enter(n.awaitFullRedundancy(), "rm -r /mnt/backup/base-*; gausskit backup; gausskit switchover")
 		n.restoreToNow("after")
 	})
 	for _, h := range n.Hosts {
@@ -126,7 +126,7 @@ func (n *newcomer) reconfigure(keys string) {
 // restoreToNow restores the current point in time into a second cluster, whose only member runs on the
 // last host. That cluster must have every row that was acknowledged before, and no later change.
 func (n *newcomer) restoreToNow(cluster string) {
-	n.taken(n.app)
+	n.awaitWrites(n.app)
 	rows := fmt.Sprintf("SELECT count(*), sum(n), to_regclass('mistake') IS NULL FROM %s WHERE n <= %d", table, n.app.Newest())
 	resume := n.db.Pause()
 	want, target, mark := n.query(rows), n.query("SELECT now()"), n.db.Mark()

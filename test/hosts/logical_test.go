@@ -123,7 +123,7 @@ func TestLogicalSubscriber(t *testing.T) {
 	var former *host
 	for _, event := range []string{"switchover", "failover with an unreplicated row", "switchover back", "failover", "failover with an unreplicated row"} {
 		l.healthy(l.Hosts...)
-		primary := l.whole()
+		primary := l.awaitFullRedundancy()
 		var archived string
 		l.InSession(l.conn, func(conn *pgx.Conn) error {
 			return conn.QueryRow(t.Context(), "SELECT end_lsn::text FROM pg_replication_slot_advance('barman', pg_current_wal_flush_lsn())").Scan(&archived)
@@ -172,7 +172,7 @@ func TestLogicalSlotOfOpenGauss(t *testing.T) {
 	}
 	l.startMembers(true, "{name: app, ", "{name: app, options: [login, superuser, replication], ")
 	l.runBlock(logicalPage, "gausskit edit-config -p enable_slot_log")
-	old := l.whole()
+	old := l.awaitFullRedundancy()
 	next := l.Others(old)[0]
 	for _, sql := range []string{
 		"CREATE TABLE t (n int)", "SELECT pg_create_logical_replication_slot('cdc', 'mppdb_decoding')", "INSERT INTO t VALUES (4711)",

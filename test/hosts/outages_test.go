@@ -196,7 +196,7 @@ func (l *lab) measure(setup, names string, apps ...*fixture.Writer) {
 			}
 			l.Note("%s: %s", primary.Name, e.text)
 			e.do(l, apps[len(apps)-1], primary)
-			l.taken(apps[len(apps)-1])
+			l.awaitWrites(apps[len(apps)-1])
 			for i, a := range apps {
 				gap, _ := a.Blocked()
 				gaps[i] = append(gaps[i], gap.Seconds())

@@ -70,7 +70,7 @@ func (p patroni) replace(l *lab, h *host) {
 	p.pause(l, true)
 	l.Stop(syscall.SIGTERM, h)
 	l.Start(h)
-	l.whole()
+	l.awaitFullRedundancy()
 	p.pause(l, false)
 }
 

@@ -144,7 +144,7 @@ func TestPgBouncerRecipe(t *testing.T) {
 	// An open transaction keeps the change in its second stage until the fault has happened.
 	midway := func(fault func(primary *host)) *fixture.Process {
 		l.replicating(l.Hosts...)
-		primary, commit := l.whole(), sound.begin()
+		primary, commit := l.awaitFullRedundancy(), sound.begin()
 		command := l.Spawn(l.Command(l.Others(primary)[0], "switchover", "--yes"), l.Path("switchover.log"))
 		l.Until("the pause", faulty.paused)
 		fault(primary)
@@ -168,9 +168,9 @@ func TestPgBouncerRecipe(t *testing.T) {
 	}).Kill()
 
 	l.settled()
-	sound.writeDuring(func() { l.SignalServer(syscall.SIGKILL, l.whole()) })
+	sound.writeDuring(func() { l.SignalServer(syscall.SIGKILL, l.awaitFullRedundancy()) })
 	verify("a killed server")
-	sound.writeDuring(func() { l.PowerOff(l.whole()) })
+	sound.writeDuring(func() { l.PowerOff(l.awaitFullRedundancy()) })
 	verify("a power failure")
 }
 
@@ -205,7 +205,7 @@ func (p *pooler) writeDuring(fault func()) {
 
 func (l *lab) changeWithLongTransaction(p *pooler) {
 	l.replicating(l.Hosts...)
-	primary, spared, ended := l.whole(), p.begin(), p.begin()
+	primary, spared, ended := l.awaitFullRedundancy(), p.begin(), p.begin()
 	l.Expect(primary, 3, "postponed", "switchover", "--yes", "--postpone") // while clients are held
 	l.Expect(primary, 3, "postponed", "restart", primary.Name, "--primary", "--yes", "--postpone")
 	l.Must(spared())

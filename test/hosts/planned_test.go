@@ -150,7 +150,7 @@ func (l *lab) checkCommits(clients []strictClient, rows func(table string) int) 
 
 // routineChange performs one of the operations that can be repeated, and returns its name.
 func (l *lab) routineChange(i int) string {
-	primary := l.whole()
+	primary := l.awaitFullRedundancy()
 	others := l.Others(primary)
 	switch i % 4 {
 	case 0:

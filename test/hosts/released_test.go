@@ -57,7 +57,7 @@ func TestStoredDataOfTheNewestRelease(t *testing.T) {
 		if got, want := n.query("SELECT count(*) FROM steps"), fmt.Sprint(i+2); got != want {
 			t.Errorf("under %s, the table has %s rows, want %s", program, got, want)
 		}
-		n.enter(n.whole(), "gausskit backup")
+		n.enter(n.awaitFullRedundancy(), "gausskit backup")
 		after := n.awaitBackups(len(before.Backups) + 1)
 		for _, old := range before.Backups {
 			if !slices.ContainsFunc(after.Backups, func(b member.StoredBackup) bool { return b.Label == old.Label }) {

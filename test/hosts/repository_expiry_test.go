@@ -29,7 +29,7 @@ func TestSecuredExpiry(t *testing.T) {
 	n.Boot(n.Hosts...)
 	n.awaitBackups(1)
 	n.healthy(n.Hosts...)
-	n.enter(n.whole(), "gausskit backup --full")
+	n.enter(n.awaitFullRedundancy(), "gausskit backup --full")
 	before := n.awaitBackups(2)
 	needed := before.Backups[len(before.Backups)-1].Label
 	oldestWAL := n.enter(n.Hosts[0], "ls /mnt/backup/orders/archive/*/*/0*/*.zst | head -n 1")
@@ -40,7 +40,7 @@ func TestSecuredExpiry(t *testing.T) {
 	n.Signal(syscall.SIGHUP, n.Hosts...)
 	n.Until("a new backup and the expiry", func() bool { return n.awaitBackups(2).Backups[0].Label == needed })
 	n.enter(n.Hosts[0], "timeout 60 sh -c 'while [ -e "+oldestWAL+" ]; do sleep 1; done'")
-	n.enter(n.whole(), "gausskit backup verify")
+	n.enter(n.awaitFullRedundancy(), "gausskit backup verify")
 }
 
 // ageBackups moves the times in a backup.info of pgBackRest back by years. The file's checksum covers its content as JSON.

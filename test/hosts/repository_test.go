@@ -60,7 +60,7 @@ func (n *newcomer) restoreToTime(target string) {
 // writeAround commits numbered rows before and after a whole second. It returns that second, and the number of rows that
 // were acknowledged before it. If a commit is in progress at that second, it chooses the next.
 func (n *newcomer) writeAround() (target time.Time, rows int) {
-	h := n.whole()
+	h := n.awaitFullRedundancy()
 	server, err := pgx.ParseConfig(n.enter(h, "gausskit dsn"))
 	n.Must(err)
 	server.User, server.Database = "app", "orders"
@@ -127,7 +127,7 @@ func TestRestoreFromS3(t *testing.T) {
 	n.query("BEGIN; CREATE TABLE prepared (); PREPARE TRANSACTION 'open'")
 	target, rows := n.writeAround()
 	n.Expect(n.standby(), 3, "primary's host", "backup")
-	n.enter(n.whole(), "gausskit backup") // too new for the target; it waits until the WAL is archived
+	n.enter(n.awaitFullRedundancy(), "gausskit backup") // too new for the target; it waits until the WAL is archived
 	n.enter(first, n.example(repositoryManual, "backup list"))
 
 	n.loseEverything()
@@ -183,7 +183,7 @@ func TestFullRepositoryAndAbsentStandbyBlockNoCommit(t *testing.T) {
 	n.Signal(syscall.SIGHUP, n.Hosts...)
 	n.enter(first, `timeout 120 sh -c 'until [ $(gausskit status | grep -c "^ *m[1-3] .*restart pending") = 3 ]; do sleep 1; done'`)
 	n.enter(first, n.example(repositoryManual, "--pending"))
-	primary := n.whole()
+	primary := n.awaitFullRedundancy()
 	n.sees(primary, "gausskit sql 'SHOW ssl'", " on")
 	n.awaitBackups(1)
 	n.healthy(n.Hosts...)
@@ -203,7 +203,7 @@ func TestFullRepositoryAndAbsentStandbyBlockNoCommit(t *testing.T) {
 	if a := n.awaitBackups(2); len(a.Periods) != 2 {
 		t.Errorf("the list has the periods %v, want one before the gap and one after it", a.Periods)
 	}
-	if n.healthy(n.Hosts...); n.whole() != primary {
+	if n.healthy(n.Hosts...); n.awaitFullRedundancy() != primary {
 		t.Error("the primary has changed")
 	}
 
@@ -214,7 +214,7 @@ func TestFullRepositoryAndAbsentStandbyBlockNoCommit(t *testing.T) {
 	before := n.fingerprint("/mnt/backup")
 	n.Boot(n.Hosts...)
 	n.awaitAlarm("another cluster of this name")
-	if n.Expect(n.whole(), 1, "another cluster", "backup"); n.fingerprint("/mnt/backup") != before {
+	if n.Expect(n.awaitFullRedundancy(), 1, "another cluster", "backup"); n.fingerprint("/mnt/backup") != before {
 		t.Error("a new database has changed the repository of another")
 	}
 }
@@ -256,7 +256,7 @@ func TestRepositoryWithProbackup(t *testing.T) {
 	n.sees(first, "gausskit backup list", "incremental")
 
 	// All backups become older than the retention period, which then needs only the last one.
-	n.enter(n.whole(), `gausskit backup --full; cd /mnt/backup/orders; touch -d 2020-01-01 wal/*/*; sed -i "s/^end-time = '..../end-time = '2020/" backups/*/*/backup.control`)
+	n.enter(n.awaitFullRedundancy(), `gausskit backup --full; cd /mnt/backup/orders; touch -d 2020-01-01 wal/*/*; sed -i "s/^end-time = '..../end-time = '2020/" backups/*/*/backup.control`)
 	oldest := n.enter(first, "ls /mnt/backup/orders/wal/*-*/* | head -n 1")
 	n.addKeys("backupRepository: {retention: 7d, verify: off}")
 	n.Signal(syscall.SIGHUP, n.Hosts...)
@@ -264,14 +264,14 @@ func TestRepositoryWithProbackup(t *testing.T) {
 	if a := n.awaitBackups(1); len(a.Backups) != 1 {
 		t.Errorf("the backups after the expiry are %v, want only the last one", a.Backups)
 	}
-	n.enter(n.whole(), "gausskit backup verify")
+	n.enter(n.awaitFullRedundancy(), "gausskit backup verify")
 	n.interruptBackups()
 }
 
 // interruptBackups kills an exclusive backup of openGauss, and cuts the power of all hosts during the next one.
 func (n *newcomer) interruptBackups() {
 	n.healthy(n.Hosts...)
-	h := n.whole()
+	h := n.awaitFullRedundancy()
 	has := func(name string) bool {
 		_, err := os.Stat(h.Data + "/" + name)
 		return err == nil
@@ -292,6 +292,6 @@ func (n *newcomer) interruptBackups() {
 	n.PowerOff(n.Hosts...)
 	n.Boot(n.Hosts...)
 	n.hasSteps("1 2")
-	n.enter(n.whole(), "gausskit backup")
+	n.enter(n.awaitFullRedundancy(), "gausskit backup")
 	n.healthy(n.Hosts...)
 }

@@ -50,7 +50,7 @@ func startWithBackup(t *testing.T, tool string) *newcomer {
 		n.addKeys(n.example(backupManual, tool))
 	}
 	n.Boot(n.Hosts...)
-	primary := n.whole()
+	primary := n.awaitFullRedundancy()
 	if tool == "pgbackrest" {
 		n.enter(primary, strings.Split(n.example(backupManual, "stanza-create"), "\n")[0])
 	}
@@ -160,7 +160,7 @@ func TestVerifyBaseBackup(t *testing.T) {
 		t.Error("the verification has changed the member's tablespaces")
 	}
 	n.Boot(h)
-	n.AwaitOutput(n.whole(), 0, "ago: the backup of", "status", "--check")
+	n.AwaitOutput(n.awaitFullRedundancy(), 0, "ago: the backup of", "status", "--check")
 	n.checkUntidy("the verifications", n.Hosts...)
 }
 
@@ -168,7 +168,7 @@ func TestVerifyBaseBackup(t *testing.T) {
 func (n *newcomer) markPoint() (point untidy.Mark, resume func()) {
 	resume = n.db.Pause()
 	point = n.db.Mark()
-	n.enter(n.whole(), n.example(backupManual, "pg_create_restore_point"))
+	n.enter(n.awaitFullRedundancy(), n.example(backupManual, "pg_create_restore_point"))
 	resume()
 	n.checkUntidy("the restore point", n.Hosts...)
 	return point, n.db.Pause()
@@ -187,7 +187,7 @@ func (n *newcomer) setAside(hosts ...*host) (ids []string) {
 
 func (n *newcomer) isRestored(point untidy.Mark) {
 	n.Helper()
-	n.Must(n.db.CheckRestored(n.Context(), untidyServer(n.whole()), point))
+	n.Must(n.db.CheckRestored(n.Context(), untidyServer(n.awaitFullRedundancy()), point))
 	n.AwaitOutput(n.Hosts[0], 0, "", "verify")
 }
 

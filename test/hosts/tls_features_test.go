@@ -58,7 +58,7 @@ func TestSecuredLease(t *testing.T) {
 
 	n.enter(first, strings.TrimSpace(n.example("start/fail-safe.md", "failSafe"))+" --yes")
 	n.healthy(n.Hosts...)
-	primary, began := n.whole(), time.Now()
+	primary, began := n.awaitFullRedundancy(), time.Now()
 	n.Until("three leases without the store", func() bool {
 		for _, h := range n.Hosts {
 			h.Signal(t, syscall.SIGSTOP, isStoreNode)
@@ -140,7 +140,7 @@ func TestSecuredUpgrade(t *testing.T) {
 	n.awaitBackups(1)
 	n.readable(wire)
 	n.query("INSERT INTO steps VALUES (2)")
-	n.enter(n.whole(), "gausskit backup; gausskit backup verify")
+	n.enter(n.awaitFullRedundancy(), "gausskit backup; gausskit backup verify")
 	if all := n.backupList().Archives; len(all) != 2 || !all[1].Current {
 		t.Errorf("the repository has %v, want the old archive and the current one", all)
 	}
@@ -180,7 +180,7 @@ func TestSecuredFullBucket(t *testing.T) {
 	n.query("DROP TABLE steps; SELECT pg_switch_wal()")
 	n.awaitAlarm("the repository is unreachable")
 	block("del")
-	n.enter(n.whole(), "gausskit backup")
+	n.enter(n.awaitFullRedundancy(), "gausskit backup")
 	n.healthy(n.Hosts...)
 	if a := n.awaitBackups(2); len(a.Periods) != 1 {
 		t.Errorf("the list has the periods %v, want one without a gap", a.Periods)

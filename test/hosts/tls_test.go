@@ -130,7 +130,7 @@ func TestOpenGaussEncryptsAllButCopies(t *testing.T) {
 	n.readable(wire, "copy")
 	survivor := n.standby()
 	n.useSecrets("https", survivor)
-	n.PowerOff(n.whole())
+	n.PowerOff(n.awaitFullRedundancy())
 	n.AwaitOutput(survivor, 0, "failover", "history")
 	n.useSecrets("https", survivor)
 	n.readable(wire)
@@ -172,7 +172,7 @@ func (n *newcomer) turnOnTLS(engine string) {
 	n.restartWith(engine, "optional: true", "optional: false", "host all app", "hostssl all app")
 	n.request(http.MethodGet, "http://"+first.Addr+":8008/metrics", "monitor-token", http.StatusForbidden)
 	if engine == "postgresql" {
-		n.AwaitOutput(n.whole(), 0, "2 of 2", "sql", "SELECT sum(ssl::int) || ' of ' || count(*) FROM pg_stat_replication JOIN pg_stat_ssl USING (pid)")
+		n.AwaitOutput(n.awaitFullRedundancy(), 0, "2 of 2", "sql", "SELECT sum(ssl::int) || ' of ' || count(*) FROM pg_stat_replication JOIN pg_stat_ssl USING (pid)")
 	}
 	n.renewCertificates()
 	app.AwaitCommit()
@@ -206,7 +206,7 @@ func (n *newcomer) restartWith(engine string, oldNew ...string) {
 		}
 	}
 	if engine == "opengauss" {
-		primary := n.whole()
+		primary := n.awaitFullRedundancy()
 		standbys := n.Others(primary)
 		for _, command := range []string{fmt.Sprint("restart ", standbys[0], standbys[1]), "switchover", "restart " + primary.Name} {
 			n.enter(primary, "gausskit "+command)
@@ -219,7 +219,7 @@ func (n *newcomer) restartWith(engine string, oldNew ...string) {
 func (n *newcomer) renewCertificates() {
 	n.addKeys("tls: {names: [orders.example]}")
 	n.Signal(syscall.SIGHUP, n.Hosts...)
-	cfg := n.connTo(n.whole())
+	cfg := n.connTo(n.awaitFullRedundancy())
 	cfg.TLSConfig.ServerName = "orders.example"
 	n.Exec(cfg, "SELECT 1")
 }

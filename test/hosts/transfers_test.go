@@ -155,6 +155,6 @@ func loseBlockedPrimary(l *lab, app *fixture.Writer, primary *host) {
 	for _, h := range standbys {
 		h.Plug(l.T)
 	}
-	l.taken(app)
+	l.awaitWrites(app)
 	l.Boot(primary)
 }

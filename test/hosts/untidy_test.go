@@ -27,7 +27,7 @@ func untidyServers(hosts []*host) (servers []untidy.Server) {
 func (l *lab) createUntidy(cfg untidy.Config) {
 	l.Helper()
 	cfg.Servers, cfg.Publisher = untidyServers(l.Hosts), untidy.NewPublisher(l.T, "10.77.0.254")
-	primary := untidyServer(l.whole())
+	primary := untidyServer(l.awaitFullRedundancy())
 	l.Must(l.WithTimeout(func(ctx context.Context) (err error) {
 		l.db, err = untidy.Create(ctx, cfg, primary)
 		return err

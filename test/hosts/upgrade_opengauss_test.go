@@ -76,7 +76,7 @@ func TestUpgradeOpenGaussCatalogs(t *testing.T) {
 	}
 	app.Stop()
 	app.CheckRows("the last commit")
-	l.AwaitOutput(l.whole(), 0, "", "verify", "--database", "orders")
+	l.AwaitOutput(l.awaitFullRedundancy(), 0, "", "verify", "--database", "orders")
 	l.compareCatalogs(homes[len(homes)-1], fresh, reference)
 }
 
@@ -88,7 +88,7 @@ func (l *lab) losePrimaryDuringScripts() {
 		}
 		return n
 	}
-	before, former := conversions(), l.whole()
+	before, former := conversions(), l.awaitFullRedundancy()
 	stop := l.Go(func(context.Context) {
 		out, code := l.Gausskit(former, "upgrade", "--yes")
 		if l.Note("%s", out); code != 4 {

@@ -83,7 +83,7 @@ const untidySection = "server: {parameters: {" + untidy.Parameters + "}, "
 // finishPrepared ends the workload's use of prepared transactions, which prevent a major upgrade.
 func (l *lab) finishPrepared() {
 	l.Helper()
-	resume, err := l.db.FinishPrepared(l.Context(), untidyServer(l.whole()))
+	resume, err := l.db.FinishPrepared(l.Context(), untidyServer(l.awaitFullRedundancy()))
 	l.Cleanup(resume)
 	l.Must(err)
 }
@@ -147,12 +147,12 @@ func TestUpgrade(t *testing.T) {
 	l.create("server: {", untidySection+"programs: "+l.older+", ")
 	l.minorUpgrade()
 	l.createUntidy(untidy.Config{Tablespace: l.Path("space")}) // not earlier, because the older release may lack ICU
-	l.psql(l.whole(), `CREATE TABLE spaced TABLESPACE untidy AS SELECT generate_series(1, 50000) n; CREATE INDEX ON spaced (n); VACUUM spaced;
+	l.psql(l.awaitFullRedundancy(), `CREATE TABLE spaced TABLESPACE untidy AS SELECT generate_series(1, 50000) n; CREATE INDEX ON spaced (n); VACUUM spaced;
 		CREATE UNLOGGED TABLE scratch AS SELECT 1 n; SELECT lo_from_bytea(77, 'large'); CREATE EXTENSION IF NOT EXISTS amcheck`)
 	l.refusedUpgrades()
 	l.undoneUpgrades()
 
-	lost := l.whole()
+	lost := l.awaitFullRedundancy()
 	rest := l.Others(lost)
 	l.beginMajor(lost)
 	l.awaitFile(lost.Dir + upgradeDir + "/linked")
@@ -228,7 +228,7 @@ func (l *lab) minorUpgrade() {
 }
 
 func (l *lab) refusedUpgrades() {
-	primary := l.whole()
+	primary := l.awaitFullRedundancy()
 	standby := l.Others(primary)[0]
 	l.Expect(standby, 3, "is not newer", "upgrade", "--to", "12")
 	l.Expect(standby, 3, "no major upgrade", l.documented(undoCommand)...)
@@ -247,7 +247,7 @@ func (l *lab) refusedUpgrades() {
 }
 
 func (l *lab) undoneUpgrades() {
-	primary := l.whole()
+	primary := l.awaitFullRedundancy()
 	unchanged := func(after string) {
 		l.compare(after, l.Hosts...)
 		l.replicating(l.Hosts...)
@@ -294,7 +294,7 @@ func (l *lab) refillFromOldMember(old *host) {
 func (l *lab) losePrimaryAfterCommit() (primary *host, rest []*host) {
 	l.createUntidy(untidy.Config{Tablespace: l.Path("space")})
 	l.finishPrepared()
-	primary = l.whole()
+	primary = l.awaitFullRedundancy()
 	rest = l.Others(primary)
 	l.beginMajor(primary)
 	l.awaitFile(primary.Dir + upgradeDir + "/linked")
@@ -314,7 +314,7 @@ func TestUpgradeSurvivesPowerLoss(t *testing.T) {
 		return
 	}
 	l.create("server: {", untidySection+"upgradePrograms: "+l.Dir+"/bin, ", "k: 1, quorum: true", "k: 1")
-	odd := l.Others(l.whole())[1]
+	odd := l.Others(l.awaitFullRedundancy())[1]
 	l.Stop(syscall.SIGTERM, odd)
 	l.shell(`"$0" "$@"`, untidy.ChecksumsCommand(l.installed, odd.Dir+"/data", false)...)
 	l.Boot(odd)
@@ -419,14 +419,14 @@ func TestUpgradeOpenGauss(t *testing.T) {
 	}
 	l.Boot(l.Hosts...)
 	l.replicating(l.Hosts...)
-	before := l.whole()
+	before := l.awaitFullRedundancy()
 	l.Expect(before, 0, "already runs", l.documented(minorCommand)...)
 	l.Expect(before, 3, "only for PostgreSQL", l.documented(checkCommand)...)
 	const gsql = `runuser -u omm -- env GAUSSHOME=$PWD/home LD_LIBRARY_PATH=$PWD/home/lib home/bin/gsql -At -h "$0"/data.run -p 5432 -d orders -c "$1"`
 	l.shell(gsql, before.Dir, "CREATE TABLE kept AS SELECT 42 AS n")
 	l.shell(`perl -0777 -pi -e 's/(\(openGauss \S+) build/$1 BUILD/g' home/bin/gaussdb`)
 	l.Expect(before, 0, "3. switch over", l.documented(minorCommand)...)
-	if l.replicating(l.Hosts...); l.whole() == before {
+	if l.replicating(l.Hosts...); l.awaitFullRedundancy() == before {
 		t.Error("the primary has not changed")
 	}
 	for _, h := range l.Hosts {

@@ -29,7 +29,7 @@ func TestVerifyCommand(t *testing.T) {
 		return
 	}
 	l.create()
-	primary := l.whole()
+	primary := l.awaitFullRedundancy()
 	damaged, intact := l.Others(primary)[0], l.Others(primary)[1]
 	const name = `public."Old Orders; 100%"`
 	l.onSocket(primary, "CREATE TABLE "+name+" WITH (autovacuum_enabled = off) AS SELECT generate_series(1, 1000) n")

@@ -30,7 +30,7 @@ func TestAbsentOpenGaussStandbyFillsNoDisk(t *testing.T) {
 	n.addKeys("server: {parameters: {max_size_for_xlog_prune: 8GB, wal_keep_segments: 2, checkpoint_segments: 2, wal_file_init_num: 1}}")
 	n.Boot(n.Hosts...)
 	n.healthy(n.Hosts...)
-	primary := n.whole()
+	primary := n.awaitFullRedundancy()
 	absent, volume := n.Others(primary)[1], diskspace.WAL(primary.Data)
 	n.Stop(syscall.SIGTERM, absent)
 	n.enter(primary, fmt.Sprintf("mount -o remount,size=%d %s", volume.Size-volume.Free+400<<20, primary.Data))
@@ -40,7 +40,7 @@ func TestAbsentOpenGaussStandbyFillsNoDisk(t *testing.T) {
 	}
 	n.enter(primary, "mount -o remount,size=3g "+primary.Data)
 	n.AwaitOutput(primary, 0, "8GB", "sql", "SHOW max_size_for_xlog_prune")
-	if n.Start(absent); n.whole() != primary {
+	if n.Start(absent); n.awaitFullRedundancy() != primary {
 		t.Error("the primary has changed")
 	}
 	n.AwaitOutput(absent, 0, "(0 rows)", "sql", "TABLE t34")

@@ -129,8 +129,8 @@ func (s *scene) primary() testbed.Member {
 	return s.Member(st.Primary)
 }
 
-// taken waits until a member other than the given one has acknowledged a write.
-func (s *scene) taken(old testbed.Member) {
+// awaitSuccessor waits until a member other than the given one has acknowledged a write.
+func (s *scene) awaitSuccessor(old testbed.Member) {
 	s.t.Helper()
 	_, err := s.Status.Await(s.ctx, func(st *ha.ClusterStatus) bool {
 		return st.Writable && st.Primary != old.Name()
@@ -191,7 +191,7 @@ func TestMembersCrashAndComeBack(t *testing.T) {
 		s.must(s.Settle(s.ctx))
 		p = s.primary()
 		s.must(p.Crash())
-		s.taken(p)
+		s.awaitSuccessor(p)
 		s.must(p.Start(s.ctx))
 		s.must(s.Settle(s.ctx))
 		s.judge()
@@ -220,7 +220,7 @@ func TestFrozenMemberIsReplaced(t *testing.T) {
 		if !s.isAway(p.Name()) {
 			t.Error("the frozen manager is not marked as absent")
 		}
-		s.taken(p)
+		s.awaitSuccessor(p)
 		s.must(thaw())
 		if s.isAway(p.Name()) {
 			t.Error("the resumed manager is still marked as absent")
@@ -324,7 +324,7 @@ func TestClusterSurvivesOutages(t *testing.T) {
 	s.must(s.Settle(s.ctx))
 	p := s.primary()
 	heal := s.Isolate(p.Name())
-	s.taken(p)
+	s.awaitSuccessor(p)
 	heal()
 	s.judge()
 }

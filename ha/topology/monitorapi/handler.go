@@ -50,10 +50,10 @@ func (c *Config) access() httpkit.Access {
 
 // Handler serves a monitor. It is safe for concurrent use.
 type Handler struct {
-	monitor *monitor.Monitor
-	log     *zap.Logger
-	gate    *httpkit.Gate
-	mux     *http.ServeMux
+	monitor   *monitor.Monitor
+	log       *zap.Logger
+	admission *httpkit.Admission
+	mux       *http.ServeMux
 }
 
 // Time limits of a request.
@@ -88,7 +88,7 @@ func New(cfg Config) (*Handler, error) {
 		return nil, fmt.Errorf("%w: %w", httpapi.ErrConfig, errors.Join(errs...))
 	}
 	h := &Handler{monitor: cfg.Monitor, log: cmp.Or(cfg.Logger, zap.NewNop()), mux: http.NewServeMux()}
-	h.gate = httpkit.NewGate(access, h.log)
+	h.admission = httpkit.NewAdmission(access, h.log)
 	for _, r := range h.routes() {
 		h.mux.Handle(r.pattern, h.serveRoute(r, writeError))
 	}
@@ -101,7 +101,7 @@ func New(cfg Config) (*Handler, error) {
 		return nil, err
 	}
 	h.mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
-		if _, err := h.gate.Admit(r, false); err != nil {
+		if _, err := h.admission.Admit(r, false); err != nil {
 			writeError(w, asError(err))
 			return
 		}
@@ -120,7 +120,7 @@ func New(cfg Config) (*Handler, error) {
 
 // Serve is like [httpapi.Handler.Serve]. Operations that have started continue after it returns.
 func (h *Handler) Serve(ctx context.Context, l net.Listener, secure *tls.Config) error {
-	h.gate.WarnOfCertificates(httpkit.VerifiesClients(secure))
+	h.admission.WarnOfCertificates(httpkit.VerifiesClients(secure))
 	return httpkit.Serve(ctx, h, l, secure, h.log)
 }
 
@@ -158,7 +158,7 @@ func (h *Handler) serveRoute(of route, fail func(http.ResponseWriter, *httpkit.E
 type accepted struct{ body any }
 
 func (h *Handler) answer(of route, w http.ResponseWriter, r *http.Request) (any, error) {
-	caller, err := h.gate.Admit(r, of.changes)
+	caller, err := h.admission.Admit(r, of.changes)
 	if err != nil {
 		return nil, err
 	}
@@ -170,7 +170,7 @@ func (h *Handler) answer(of route, w http.ResponseWriter, r *http.Request) (any,
 			return nil, err
 		}
 	}
-	free, err := h.gate.Busy.Take(caller.Name)
+	free, err := h.admission.Busy.Take(caller.Name)
 	if err != nil {
 		return nil, err
 	}

@@ -71,7 +71,7 @@ func (e Evidence) Observe(primary string, before, now topology.Snapshot) Evidenc
 		regrouped = regrouped || m.Parent != was.Parent || p.Sync.Admits(m) != p.Sync.Admits(was)
 	}
 	if isPrimary(p) && p.Seen.After(e.Seen) {
-		e.look(p, before, regrouped || len(before.Members) != len(now.Members))
+		e.recordProbe(p, before, regrouped || len(before.Members) != len(now.Members))
 		e.findIdle(before, now)
 		e.extendTrail(p, now)
 	}
@@ -144,8 +144,8 @@ func (e *Evidence) findOwnWrites(p *topology.Member, now topology.Snapshot) {
 	}
 }
 
-// look records a successful probe of the primary.
-func (e *Evidence) look(p *topology.Member, before topology.Snapshot, regrouped bool) {
+// recordProbe records a successful probe of the primary.
+func (e *Evidence) recordProbe(p *topology.Member, before topology.Snapshot, regrouped bool) {
 	sameRule := e.Sync.Required == p.Sync.Required && slices.Equal(e.Sync.Names, p.Sync.Names)
 	unbroken := e.Sync.Strict() && p.Sync.Strict() && e.Sync.Unacknowledged == p.Sync.Unacknowledged
 	sameReplicas := !regrouped && len(e.Restarted) == 0

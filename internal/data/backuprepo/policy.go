@@ -51,7 +51,7 @@ func (a Archive) Due(n Needs, now time.Time) (reason string, full bool) {
 		return "the database was upgraded", true
 	case last.Abandoned:
 		return "a failover has discarded WAL that the last backup needs", true
-		// once for each scheduled one, because the damage may be in the database
+	// Once for each scheduled one, because the damage may be in the database.
 	case n.Unusable.After(lastFull.End) && now.Sub(lastFull.End) > day && n.Full(fullBefore.Start, lastFull.Start):
 		return "the last verification failed", true
 	case last.Gap || (n.Discarded.After(last.Start) && n.Discarded.Before(now)):

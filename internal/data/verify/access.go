@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // firstUserOID is the lowest OID of an object that initdb has not created.
@@ -73,7 +75,7 @@ func (s *session) chooseAccess(ctx context.Context, r *relation) error {
 		if err == nil {
 			r.access = byQuery
 		}
-		if err == nil || hasCode(err, codeLocked, codeCanceled, codeConflict, codeDeadlock, codeNoTable) {
+		if err == nil || sqlstate.Is(err, codeLocked, codeCanceled, codeConflict, codeDeadlock, codeNoTable) {
 			return err
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gausskit/gausskit/internal/host/wait"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // SQLSTATE codes, from appendix A of the PostgreSQL manual.
@@ -68,11 +69,6 @@ func faultf(kind Kind, format string, args ...any) error {
 	return &fault{kind, fmt.Sprintf(format, args...)}
 }
 
-func hasCode(err error, codes ...string) bool {
-	e, ok := errors.AsType[*pgconn.PgError](err)
-	return ok && slices.Contains(codes, e.Code)
-}
-
 // kindOf classifies the error of a check. Only an error that proves damage is not [Unchecked].
 func (s *session) kindOf(err error) Kind {
 	if f, ok := errors.AsType[*fault](err); ok {
@@ -116,7 +112,7 @@ func lacksResources(err error) bool {
 
 // isTransient reports whether a concurrent change or WAL replay can have caused the error.
 func isTransient(err error) bool {
-	return hasCode(err, codeConflict, codeDeadlock, codeNoTable, codeNoSchema, codeNoColumn, codeNoFunction, codeInvalidParameter)
+	return sqlstate.Is(err, codeConflict, codeDeadlock, codeNoTable, codeNoSchema, codeNoColumn, codeNoFunction, codeInvalidParameter)
 }
 
 // describe returns the text of an error, with the server's detail.
@@ -134,7 +130,7 @@ func describe(err error) string {
 
 // finding describes the error of a check of a relation, or of the database if e is zero.
 func (s *session) finding(e entry, kind Kind, err error) *Finding {
-	if tableFileExists := e.OID != 0 && e.Kind != kindIndex && !s.gauss; tableFileExists && kind == MissingFile && hasCode(err, codeNoFile) {
+	if tableFileExists := e.OID != 0 && e.Kind != kindIndex && !s.gauss; tableFileExists && kind == MissingFile && sqlstate.Is(err, codeNoFile) {
 		kind = Unreadable // checkFiles has passed, so the query lacks the file of an index or a TOAST table
 	}
 	f := &Finding{
@@ -157,15 +153,15 @@ func (s *session) finding(e entry, kind Kind, err error) *Finding {
 		f.Fix, f.needsPrimary = fixPrimary, true
 	case errors.Is(err, errNoAccess):
 		f.Fix = fixAccess
-	case e.Kind == kindIndex && hasCode(err, codeNoFunction):
+	case e.Kind == kindIndex && sqlstate.Is(err, codeNoFunction):
 		f.Fix = fixPath
 	case kind == Unchecked && lacksResources(err):
 		f.Fix = fixRoom
-	case kind == Unchecked && hasCode(err, codeLocked):
+	case kind == Unchecked && sqlstate.Is(err, codeLocked):
 		f.Fix = fixLock
-	case kind == Unchecked && hasCode(err, codeCanceled) && s.yields:
+	case kind == Unchecked && sqlstate.Is(err, codeCanceled) && s.yields:
 		f.Detail, f.Fix = "the check was canceled repeatedly, because it blocked a lock request or WAL replay", fixConflict
-	case kind == Unchecked && hasCode(err, codeConflict, codeDeadlock):
+	case kind == Unchecked && sqlstate.Is(err, codeConflict, codeDeadlock):
 		f.Fix = fixConflict
 	case kind == Unchecked:
 		f.Fix = fixRepeat
@@ -214,7 +210,7 @@ func (s *session) attempt(ctx context.Context, e entry, check func(*relation) er
 			return nil
 		case s.kindOf(err) != Unchecked:
 			seen++
-		case isTransient(err), s.yields && hasCode(err, codeCanceled):
+		case isTransient(err), s.yields && sqlstate.Is(err, codeCanceled):
 			seen = 0
 		default:
 			return s.finding(e, Unchecked, err)

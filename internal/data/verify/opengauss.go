@@ -10,6 +10,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // gaussRowText is the text form of row t. openGauss has no seeded hash functions.
@@ -54,7 +56,7 @@ func (s *session) analyzeVerify(ctx context.Context, r *relation, mode string) e
 		return nil
 	}
 	err := s.execWithWarnings(ctx, "ANALYZE VERIFY "+mode+" "+r.sqlName+" CASCADE")
-	if (s.standby || s.shared) && hasCode(err, codeReadOnly) { // a standby on shared storage is not in recovery
+	if (s.standby || s.shared) && sqlstate.Is(err, codeReadOnly) { // a standby on shared storage is not in recovery
 		s.refused = true
 		return s.scanIndexes(ctx, r)
 	}

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // On openGauss, a role that can change a relation or its schema can always run code in a query on it: no lock that a
@@ -31,7 +33,7 @@ var grantsDDL = regexp.MustCompile(`=[\w*]*[APi][\w*]*/`) // read-only
 func (s *session) chooseGaussAccess(ctx context.Context, r *relation) error {
 	rows, err := s.queryCatalog(ctx, "trust", gaussTrustQuery, r.OID)
 	switch {
-	case err != nil && !hasCode(err, codeNoTable): // 2.1 has no gs_db_privilege
+	case err != nil && !sqlstate.Is(err, codeNoTable): // 2.1 has no gs_db_privilege
 		return err
 	case len(rows) == 1 && !grantsDDL.MatchString(rows[0][0]+rows[0][1]):
 		r.access = byQuery

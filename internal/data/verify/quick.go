@@ -6,6 +6,8 @@ package verify
 import (
 	"context"
 	"slices"
+
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // Quick samples every relation of every database that accepts connections. It changes no data,
@@ -130,7 +132,7 @@ func (s *session) databaseFinding(ctx context.Context, failure error) (*Finding,
 		return nil, err
 	}
 	kind := s.kindOf(failure)
-	if hasCode(failure, codeNoDatabase, codeInvalidParameter) {
+	if sqlstate.Is(failure, codeNoDatabase, codeInvalidParameter) {
 		// The server uses these codes for a missing directory and a missing PG_VERSION, but the database
 		// may also have been dropped and created again.
 		defer s.close()

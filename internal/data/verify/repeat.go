@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/internal/data/datacheck"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // doubt is what keeps a relation from passing, although it is no proof of damage. A first check needs proof to report
@@ -53,7 +54,7 @@ func (p Repeater) Repeat(ctx context.Context, f datacheck.Finding) (datacheck.Re
 	var found Report
 	err := s.open(ctx)
 	switch {
-	case hasCode(err, codeNoDatabase) && p.wasDropped(ctx, f):
+	case sqlstate.Is(err, codeNoDatabase) && p.wasDropped(ctx, f):
 		err = nil
 	case err != nil:
 	case f.Library != "":

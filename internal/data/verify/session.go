@@ -17,6 +17,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/gausskit/gausskit/internal/engine/commitmode"
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // Connect opens a new superuser session in a database. The check sets the session's parameters and
@@ -179,10 +180,10 @@ func (s *session) query(ctx context.Context, format string, args ...any) ([]row,
 	ctx, cancel := s.bounded(ctx)
 	defer cancel()
 	rows, err := s.send(ctx, fmt.Sprintf(format, args...))
-	if hasCode(err, codeNoFunction, codeNoSchema) && !s.gauss && s.conn.TxStatus() == 'I' {
+	if sqlstate.Is(err, codeNoFunction, codeNoSchema) && !s.gauss && s.conn.TxStatus() == 'I' {
 		_ = s.findAmcheck(ctx) // its functions may be gone; after a failure, the session has none
 	}
-	if hasCode(err, codeLocked) && !s.gauss {
+	if sqlstate.Is(err, codeLocked) && !s.gauss {
 		s.lockWaits++
 		if s.lockWaits == patientLocks {
 			_, _ = s.send(ctx, "SET lock_timeout = '10ms'") // a failure only keeps the longer timeout

@@ -7,6 +7,8 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+
+	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
 // isCompared reports whether the members compare the relation's contents. The rows of a TOAST table
@@ -90,7 +92,7 @@ func (s *session) tableDigest(ctx context.Context, r *relation) (numbers, error)
 	}
 	const query = "SELECT count(*), mod(sum((%s)::numeric), 9223372036854775807)%s FROM %s %s t"
 	values, err := numbersOf(s.selectRows(ctx, r, 3, query, hash, ", sum(hashtext(textin(xidout(t.xmin)))::int8)", only, r.sqlName))
-	if hasCode(err, codeNoColumn, codeUnsupported) {
+	if sqlstate.Is(err, codeNoColumn, codeUnsupported) {
 		return numbersOf(s.selectRows(ctx, r, 2, query, hash, "", only, r.sqlName))
 	}
 	return values, err

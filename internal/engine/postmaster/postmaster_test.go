@@ -16,7 +16,7 @@ import (
 )
 
 func TestStopPreemptsOtherOperations(t *testing.T) {
-	g := postmaster.NewGate()
+	g := postmaster.NewOperations()
 	ctx, leave, err := g.Enter(t.Context())
 	if err != nil {
 		t.Fatal(err)

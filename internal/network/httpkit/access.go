@@ -9,7 +9,7 @@ import (
 	"unicode"
 )
 
-// Access says which requests a [Gate] admits.
+// Access says which requests an [Admission] admits.
 type Access struct {
 	Clients  []Client
 	OpenRead bool     // reading needs no authentication

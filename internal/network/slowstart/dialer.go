@@ -30,7 +30,7 @@ type Dialer struct {
 
 // server is a member during the time in which it has one role.
 type server struct {
-	gate
+	throttle
 	target *route.Target
 }
 
@@ -78,7 +78,7 @@ func (d *Dialer) available() *route.Target {
 	return target
 }
 
-func (d *Dialer) gateOf(target *route.Target) *gate {
+func (d *Dialer) throttleOf(target *route.Target) *throttle {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	s := d.servers[target.Address]
@@ -86,7 +86,7 @@ func (d *Dialer) gateOf(target *route.Target) *gate {
 		s = &server{target: target}
 		d.servers[target.Address] = s
 	}
-	return &s.gate
+	return &s.throttle
 }
 
 // Dial is like [route.Router.Dial], but also waits for a slot in the server's window.
@@ -102,7 +102,7 @@ func (d *Dialer) Dial(ctx context.Context, r Request) (Conn, error) {
 				return Conn{}, err
 			}
 		}
-		g := d.gateOf(target)
+		g := d.throttleOf(target)
 		switch login := g.await(ctx, r.Arrived, r.Urgent != nil && r.Urgent(target.Address)); {
 		case login == nil:
 			if !g.isOpen() {
@@ -133,7 +133,7 @@ func (d *Dialer) serves(target *route.Target) bool {
 
 // await waits for a slot for the time of one attempt, and returns nil if there is none. A connection
 // whose deadline is near exceeds the window instead, so that the window never makes it fail.
-func (g *gate) await(ctx context.Context, arrived time.Time, urgent bool) *Login {
+func (g *throttle) await(ctx context.Context, arrived time.Time, urgent bool) *Login {
 	patience, last := attemptTime, false
 	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < 2*attemptTime {
 		patience, last = time.Until(deadline)/2, true
@@ -153,7 +153,7 @@ func attempt(ctx context.Context, target *route.Target, dial route.DialFunc, log
 	defer cancel()
 	socket, err := target.Dial(limited, dial)
 	if err == nil {
-		login.gate.open()
+		login.throttle.open()
 		return socket, nil
 	}
 	if ctx.Err() == nil && target.Current() {

@@ -87,7 +87,7 @@ func arrows() []layout.Arrow {
 		{Package: "ha/params", May: []string{"ha", "ha/dcs", internal, zap}},
 		{Package: "ha/probe", May: []string{"ha"}},
 		{Package: "ha/route"},
-		{Package: "ha/client", May: []string{"ha/route", "ha/opengauss/gausspgx", "internal/engine/commitmode", "internal/network/pgxread", "internal/network/slowstart", "internal/host/wait", pgx}},
+		{Package: "ha/client", May: []string{"ha/route", "ha/opengauss/gausspgx", "internal/engine/commitmode", "internal/network/pgxread", "internal/network/sqlstate", "internal/network/slowstart", "internal/host/wait", pgx}},
 		{Package: "internal/network/slowstart", May: []string{"ha/route", "internal/host/wait"}},
 		{Package: "internal/network/pgbouncer", May: []string{"ha/route", "internal/host/wait", pgx, zap}},
 		{Package: "ha/proxy", May: []string{"ha/route", "internal/host/wait", "internal/network/slowstart", zap, "github.com/prometheus/client_golang/..."}},

@@ -15,7 +15,7 @@ import (
 )
 
 // herd starts n logins that each take the given time, and returns when each was admitted.
-func herd(t *testing.T, g *gate, n int, takes time.Duration) []time.Duration {
+func herd(t *testing.T, g *throttle, n int, takes time.Duration) []time.Duration {
 	start, admitted := time.Now(), make([]time.Duration, n)
 	var logins sync.WaitGroup
 	for i := range n {
@@ -45,7 +45,7 @@ func TestLoginsAreReleasedInOrder(t *testing.T) {
 		{"silent", time.Hour, slotTime, 8250 * time.Millisecond},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			got := herd(t, new(gate), 500, c.takes)
+			got := herd(t, new(throttle), 500, c.takes)
 			if !slices.IsSorted(got) || got[3] != 0 || got[4] != c.fifth || got[499] != c.last {
 				t.Errorf("%s logins were admitted after %v, want four at once, the fifth after %v and the last after %v", c.name, got, c.fifth, c.last)
 			}
@@ -55,7 +55,7 @@ func TestLoginsAreReleasedInOrder(t *testing.T) {
 
 func TestWindowEndsAlthoughConnectionsWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		if got := slices.Max(herd(t, new(gate), 3000, time.Second)); got != drainTime {
+		if got := slices.Max(herd(t, new(throttle), 3000, time.Second)); got != drainTime {
 			t.Errorf("the last login was admitted after %v, want %v", got, drainTime)
 		}
 	})
@@ -63,7 +63,7 @@ func TestWindowEndsAlthoughConnectionsWait(t *testing.T) {
 
 func TestWindowAppliesOnlyAfterAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := new(gate)
+		g := new(throttle)
 		g.open()
 		wait.For(t.Context(), rampTime)
 		if got := slices.Max(herd(t, g, 2000, time.Second)); got != 0 {
@@ -79,7 +79,7 @@ func TestWindowAppliesOnlyAfterAnOutage(t *testing.T) {
 
 func TestFullWindow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g, start := new(gate), time.Now()
+		g, start := new(throttle), time.Now()
 		for range firstWindow {
 			g.enter(t.Context(), start, false)
 		}

@@ -25,8 +25,8 @@ const (
 	retryTime = 20 * time.Millisecond
 )
 
-// gate is the window of one server. The zero value is for a server that has not been reached yet.
-type gate struct {
+// throttle is the window of one server. The zero value is for a server that has not been reached yet.
+type throttle struct {
 	mu      sync.Mutex
 	opened  time.Time // when the server first accepted a connection; zero during an outage
 	active  int
@@ -40,9 +40,9 @@ type waiter struct {
 
 // Login is a connection whose login is in progress. It is safe for concurrent use.
 type Login struct {
-	gate   *gate
-	free   func()      // nil if the login does not count against a window
-	expiry *time.Timer // calls free
+	throttle *throttle
+	free     func()      // nil if the login does not count against a window
+	expiry   *time.Timer // calls free
 }
 
 // Paced reports whether the login counts against a window. If not, Done has no effect.
@@ -58,21 +58,21 @@ func (l *Login) Done() {
 
 // Refused reports that the server is down, starting or stopping. The window starts again.
 func (l *Login) Refused() {
-	l.gate.reset()
+	l.throttle.reset()
 	if l.Paced() {
 		l.expiry.Reset(retryTime)
 	}
 }
 
 // reset records an outage.
-func (g *gate) reset() {
+func (g *throttle) reset() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.opened = time.Time{}
 }
 
 // open records that the server has accepted a connection.
-func (g *gate) open() {
+func (g *throttle) open() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.opened.IsZero() {
@@ -80,14 +80,14 @@ func (g *gate) open() {
 	}
 }
 
-func (g *gate) isOpen() bool {
+func (g *throttle) isOpen() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return !g.opened.IsZero()
 }
 
 // room reports whether a window applies, and whether another login may start. The caller holds g.mu.
-func (g *gate) room() (limited, free bool) {
+func (g *throttle) room() (limited, free bool) {
 	var age time.Duration
 	if !g.opened.IsZero() {
 		age = time.Since(g.opened)
@@ -98,13 +98,13 @@ func (g *gate) room() (limited, free bool) {
 
 // enter waits for a slot, behind the connections that arrived earlier. An urgent connection takes a
 // slot even if the window is full. The result is nil if ctx ends first.
-func (g *gate) enter(ctx context.Context, arrived time.Time, urgent bool) *Login {
+func (g *throttle) enter(ctx context.Context, arrived time.Time, urgent bool) *Login {
 	g.mu.Lock()
 	g.admit() // the window may have grown
 	switch limited, free := g.room(); {
 	case !limited:
 		g.mu.Unlock()
-		return &Login{gate: g}
+		return &Login{throttle: g}
 	case free || urgent:
 		g.active++
 		g.mu.Unlock()
@@ -125,7 +125,7 @@ func (g *gate) enter(ctx context.Context, arrived time.Time, urgent bool) *Login
 }
 
 // withdraw removes a waiter from the queue. It returns false if the waiter has been admitted.
-func (g *gate) withdraw(w *waiter) bool {
+func (g *throttle) withdraw(w *waiter) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	i := slices.Index(g.waiting, w)
@@ -136,7 +136,7 @@ func (g *gate) withdraw(w *waiter) bool {
 }
 
 // newLogin returns the owner of a slot that has been counted.
-func (g *gate) newLogin() *Login {
+func (g *throttle) newLogin() *Login {
 	free := sync.OnceFunc(func() {
 		g.mu.Lock()
 		defer g.mu.Unlock()
@@ -147,7 +147,7 @@ func (g *gate) newLogin() *Login {
 }
 
 // admit fills the window from the queue. The caller holds g.mu.
-func (g *gate) admit() {
+func (g *throttle) admit() {
 	for len(g.waiting) > 0 {
 		if _, free := g.room(); !free {
 			return

@@ -15,8 +15,8 @@ import (
 	"go.uber.org/zap"
 )
 
-// Gate authenticates and authorizes requests, and limits each client. It is safe for concurrent use.
-type Gate struct {
+// Admission authenticates and authorizes requests, and limits each client. It is safe for concurrent use.
+type Admission struct {
 	// Busy limits ordinary requests, and Streams limits those that wait for an event.
 	Busy, Streams Seats
 
@@ -28,9 +28,9 @@ type Gate struct {
 	lingering, lingeringFrom Seats // limits on waiting anonymous requests: in total and per address
 }
 
-// NewGate returns a Gate that enforces the given access settings, which must be valid.
-func NewGate(access Access, log *zap.Logger) *Gate {
-	return &Gate{
+// NewAdmission returns an Admission that enforces the given access settings, which must be valid.
+func NewAdmission(access Access, log *zap.Logger) *Admission {
+	return &Admission{
 		Busy: Seats{each: MaxBusy, taken: map[string]int{}}, Streams: Seats{each: MaxStreams, taken: map[string]int{}},
 		lingering: Seats{each: MaxConnections / 2, taken: map[string]int{}}, lingeringFrom: Seats{each: MaxPerAddress / 2, taken: map[string]int{}},
 		access: access, log: log, cross: http.NewCrossOriginProtection(),
@@ -54,7 +54,7 @@ func (c *Client) caller(bearer bool) Caller {
 
 // Admit authorizes a request, or returns the reason for rejecting it. Set the argument "changes" to
 // true if the request has side effects. Rejected changes and invalid tokens are logged.
-func (g *Gate) Admit(r *http.Request, changes bool) (Caller, error) {
+func (g *Admission) Admit(r *http.Request, changes bool) (Caller, error) {
 	c, err := g.allow(r, changes)
 	if err != nil && (changes || r.Header.Get("Authorization") != "") && g.MayLogDenial() {
 		g.log.Warn("rejected an HTTP request", zap.String("client", c.Name), zap.String("from", r.RemoteAddr), zap.String("method", r.Method),
@@ -66,7 +66,7 @@ func (g *Gate) Admit(r *http.Request, changes bool) (Caller, error) {
 // Linger reports whether an anonymous request may wait for an event. Such requests may use at most
 // half of the connections, so that they cannot lock out health checks. The caller must call the
 // returned function when the request ends.
-func (g *Gate) Linger(r *http.Request) (free func(), ok bool) {
+func (g *Admission) Linger(r *http.Request) (free func(), ok bool) {
 	host, _, _ := net.SplitHostPort(r.RemoteAddr) // addresses that are not host:port all share one limit
 	freeAddress, err := g.lingeringFrom.Take(host)
 	if err != nil {
@@ -82,9 +82,9 @@ func (g *Gate) Linger(r *http.Request) (free func(), ok bool) {
 
 // MayLogDenial reports whether a rejected request may be logged now. Such log lines are
 // rate-limited.
-func (g *Gate) MayLogDenial() bool { return g.denials.take("", time.Now()) }
+func (g *Admission) MayLogDenial() bool { return g.denials.take("", time.Now()) }
 
-func (g *Gate) allow(r *http.Request, changes bool) (Caller, error) {
+func (g *Admission) allow(r *http.Request, changes bool) (Caller, error) {
 	if err := g.cross.Check(r); err != nil {
 		return Caller{}, Errorf(CodeForbidden, "send the request from this server's own page, or from a non-browser client", "cross-origin request rejected")
 	}
@@ -120,7 +120,7 @@ func fromBrowser(r *http.Request) bool {
 }
 
 // identify authenticates a request. If the request has a token, other credentials are ignored.
-func (g *Gate) identify(r *http.Request) (Caller, error) {
+func (g *Admission) identify(r *http.Request) (Caller, error) {
 	if header := r.Header.Get("Authorization"); header != "" {
 		if _, password, ok := r.BasicAuth(); ok && g.access.Basic {
 			return g.byToken(password, false)
@@ -145,7 +145,7 @@ func (g *Gate) identify(r *http.Request) (Caller, error) {
 
 // byToken finds the client that the token belongs to. It always compares against the hash of every
 // configured token, so that the response time reveals nothing about the tokens.
-func (g *Gate) byToken(token string, bearer bool) (Caller, error) {
+func (g *Admission) byToken(token string, bearer bool) (Caller, error) {
 	given, found := sha256.Sum256([]byte(token)), -1
 	for i := range g.access.Clients {
 		if t := g.access.Clients[i].Token; t != "" {
@@ -162,7 +162,7 @@ func (g *Gate) byToken(token string, bearer bool) (Caller, error) {
 // knownHost reports whether the Host header is acceptable for this server. The check prevents DNS
 // rebinding, in which a malicious site points its own domain at this server's address to read the
 // responses. Names without a dot are safe, because such a domain always contains one.
-func (g *Gate) knownHost(host string) bool {
+func (g *Admission) knownHost(host string) bool {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
 	}
@@ -173,7 +173,7 @@ func (g *Gate) knownHost(host string) bool {
 
 // WarnOfCertificates warns about clients that cannot authenticate because the server does not
 // verify certificates. That is not an error, because health checks must still be served.
-func (g *Gate) WarnOfCertificates(verified bool) {
+func (g *Admission) WarnOfCertificates(verified bool) {
 	for _, c := range g.access.Clients {
 		if c.Certificate != "" && !verified {
 			g.log.Warn("a client is configured with a certificate, but this server does not verify client certificates", zap.String("client", c.Name))
