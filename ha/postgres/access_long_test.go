@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -182,5 +183,57 @@ func TestGroupReadsAllFiles(t *testing.T) {
 			}
 			return nil
 		}))
+	}
+}
+
+// byInitdb creates a database as an administrator would, and runs a statement in it.
+func (m *member) byInitdb(ctx context.Context, t testing.TB, sql string) {
+	t.Helper()
+	bin, err := postgres.FindBinaries(ctx)
+	testkit.Must(t, err)
+	testkit.Must(t, os.Mkdir(m.cfg.DataDir, 0o700))
+	if os.Getuid() == 0 {
+		testkit.Must(t, exec.Command("sh", "-c", `chown postgres "$0" || chown nobody "$0"`, m.cfg.DataDir).Run())
+	}
+	run := func(input, program string, args ...string) {
+		args = append([]string{filepath.Join(bin.Dir, program)}, args...)
+		if os.Getuid() == 0 {
+			args = append([]string{"setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"}, args...)
+		}
+		cmd := exec.CommandContext(ctx, args[0], args[1:]...)
+		cmd.Stdin = strings.NewReader(input)
+		if out, err := cmd.CombinedOutput(); err != nil || strings.Contains(string(out), "ERROR:") {
+			t.Fatalf("%s failed: %v: %s", program, err, out)
+		}
+	}
+	run("", "initdb", "-D", m.cfg.DataDir, "-U", "postgres", "-A", "trust", "-k", "--wal-segsize=1")
+	run(sql+"\n", "postgres", "--single", "-D", m.cfg.DataDir, "postgres")
+}
+
+// TestAdoptedDatabaseAdmitsMembers covers an adopted database in which the replication role is
+// missing or lacks privileges.
+func TestAdoptedDatabaseAdmitsMembers(t *testing.T) {
+	needPostgres(t)
+	for name, before := range map[string]string{"no role": "SELECT 1", "without rights": "CREATE ROLE gausskit PASSWORD 'p:a\\ss''wo rd'",
+		"password as releases before 14 store it": "SET password_encryption = md5; CREATE ROLE gausskit PASSWORD 'p:a\\ss''wo rd'"} {
+		t.Run(name, func(t *testing.T) {
+			ctx := testContext(t)
+			base := tempDir(t)
+			primary, standby := newMember(t, base, "m1"), newMember(t, base, "m2")
+			primary.byInitdb(ctx, t, before)
+			primary.start(ctx, t)
+			eventually(ctx, t, func() bool {
+				return primary.ask(ctx, t, "SELECT count(*)::text FROM pg_roles WHERE rolname = 'gausskit' AND rolcanlogin AND rolreplication") == "1" &&
+					primary.ask(ctx, t, "SELECT rolpassword FROM pg_authid WHERE rolname = 'gausskit'")[:5] == "SCRAM"
+			})
+			testkit.Must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
+			standby.streams(ctx, t)
+			testkit.Must(t, standby.engine.Detach(ctx))
+			primary.exec(ctx, t, "CREATE TABLE lost (x int)")
+			testkit.Must(t, primary.engine.Stop(ctx, ha.StopKill))
+			testkit.Must(t, standby.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+			standby.exec(ctx, t, "CREATE TABLE kept (x int)")
+			testkit.Must(t, primary.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: standby.Upstream(), NoCopy: true})) // pg_rewind reads files
+		})
 	}
 }
