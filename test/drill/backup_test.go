@@ -127,7 +127,7 @@ func (c *cluster) removeWhatWasSetAside(h *host) {
 	}
 }
 
-// giveOwnArchive follows docs/operate/backup-by-hand.md#give-the-new-cluster-its-own-archive.
+// giveOwnArchive follows docs/operate/backup-tools.md#give-the-new-cluster-its-own-archive.
 func (c *cluster) giveOwnArchive() {
 	id, err := os.ReadFile(filepath.Join(c.primary().Data, "gausskit.restored"))
 	c.Must(err)

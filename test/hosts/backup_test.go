@@ -22,7 +22,7 @@ import (
 )
 
 // backupManual lists the pages about backups, in the order in which examples are looked up.
-const backupManual = "operate/backup-by-hand.md operate/backup.md operate/restore.md operate/point-in-time-recovery.md operate/backup-tools.md opengauss/opengauss-backup.md"
+const backupManual = "operate/backup-tools.md operate/backup.md operate/restore.md operate/point-in-time-recovery.md opengauss/opengauss-backup.md"
 
 // addKeys merges the sections of a YAML example into the member files.
 func (n *newcomer) addKeys(example string) {
@@ -101,7 +101,7 @@ func (n *newcomer) installPgBackRest() {
 	}
 }
 
-// TestRestoreWithPgBackRest runs the commands of docs/operate/backup-by-hand.md. The restored clusters keep
+// TestRestoreWithPgBackRest runs the commands of docs/operate/backup-tools.md. The restored clusters keep
 // the source's member files, including its archive settings.
 func TestRestoreWithPgBackRest(t *testing.T) {
 	fixture.Programs(t, "pgbackrest")
