@@ -75,6 +75,9 @@ func (p *program) backupListText(list member.BackupList) string {
 			if b.Damaged {
 				kind += ", has damaged pages"
 			}
+			if b.Omitted != "" {
+				kind += ", not restorable: lacks the tablespace in " + plain(b.Omitted)
+			}
 			t.add(cell{text: plain(b.Label)}, cell{text: format(b.Finished)}, cell{text: fmt.Sprintf("%d MiB", b.Size>>20)}, cell{text: kind})
 		}
 		t.write(p, &w)

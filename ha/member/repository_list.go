@@ -29,7 +29,7 @@ type RestorePeriod struct {
 	To time.Time `json:"to"`
 }
 
-// StoredBackup is a complete backup in a repository.
+// StoredBackup is a finished backup in a repository.
 type StoredBackup struct {
 	Label    string    `json:"label"` // the value for setup.restore.backup
 	Full     bool      `json:"full"`
@@ -39,6 +39,8 @@ type StoredBackup struct {
 	Abandoned bool `json:"abandoned,omitempty"`
 	// Damaged is true if the backup has a page with a wrong checksum. A restore prefers an earlier backup that is intact.
 	Damaged bool `json:"damaged,omitempty"`
+	// Omitted names the locations of the tablespaces that the backup lacks. A restore skips such a backup.
+	Omitted string `json:"omitted,omitempty"`
 }
 
 // ListBackups reads [Config].BackupRepository. On a host that has no database or no such repository, it reads the
@@ -67,7 +69,7 @@ func (c *Config) ListBackups(ctx context.Context) (BackupList, error) {
 			out.Periods = append(out.Periods, RestorePeriod{p.From.UTC(), p.To.UTC()})
 		}
 		for _, b := range a.Backups {
-			out.Backups = append(out.Backups, StoredBackup{b.Label, b.Full, b.End.UTC(), b.Size, b.Abandoned, b.Damaged})
+			out.Backups = append(out.Backups, StoredBackup{b.Label, b.Full, b.End.UTC(), b.Size, b.Abandoned, b.Damaged, b.Omitted})
 		}
 		list.Archives = append(list.Archives, out)
 	}

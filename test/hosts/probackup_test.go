@@ -32,9 +32,8 @@ func TestRestoreWithProbackup(t *testing.T) {
 	n.enter(first, n.example(backupManual, "add-instance"))
 	script := n.Path("restore.sh")
 	n.WriteFile(script, n.localize(first, n.example(backupManual, "tablespace_map")), 0o644)
-	withScript := func(keys string) string {
-		return n.Replace(keys, "-c, 'gs_probackup restore -B /mnt/backup/catalog --instance=orders -D $PGDATA'", script)
-	}
+	n.WriteFile(n.Path("backup.sh"), n.localize(first, n.example(backupManual, "pg_tblspc/*")), 0o644)
+	withScript := strings.NewReplacer("/etc/gausskit/restore.sh", script, "/etc/gausskit/backup.sh", n.Path("backup.sh")).Replace
 	n.addKeys(withScript(n.example(backupManual, "enable_cbm_tracking")))
 	n.Signal(syscall.SIGHUP, n.Hosts...)
 	for _, h := range n.Hosts {
@@ -62,7 +61,7 @@ func TestRestoreWithProbackup(t *testing.T) {
 	n.archiveAll("xlog")
 	n.enter(n.standby(), "gausskit backup verify")
 
-	restore := n.example(backupManual, "restore:\n    run: [/bin/sh, -c, 'gs_probackup")
+	restore := n.example("opengauss/opengauss-backup.md", "restore:\n    run: [/bin/sh, /etc")
 	restore, walCommand, _ := strings.Cut(withScript(restore), "    walCommand: ")
 	n.WriteFile(script+".wal", strings.TrimSpace(n.ReadFile(script))+" --restore-command='"+n.localize(first, strings.TrimSpace(walCommand))+"'\n", 0o644)
 	byTool := n.Replace(restore, script, script+".wal") + "    name: third\n"

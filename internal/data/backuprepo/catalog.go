@@ -27,7 +27,7 @@ type Archive struct {
 	Written time.Time
 }
 
-// Backup is a complete backup.
+// Backup is a backup that its tool has finished.
 type Backup struct {
 	Label      string
 	Full       bool
@@ -37,6 +37,9 @@ type Backup struct {
 	EndSegment string
 	Note       Note
 	Damaged    bool // the tool has copied a page with a wrong checksum
+	// Omitted lists the locations of the tablespaces that the backup lacks. Such a backup cannot be restored.
+	Omitted  string
+	external string // gs_probackup's list of the directories that it has copied besides the data directory
 
 	// [Tool.ReadWAL] sets the following fields.
 
@@ -98,6 +101,19 @@ func (a Archive) newest(matches func(Backup) bool) Backup {
 
 // Latest returns the last backup, or a backup without a label.
 func (a Archive) Latest() Backup { return a.newest(func(Backup) bool { return true }) }
+
+// labeled returns the backup that has a label, or a backup without one.
+func (a Archive) labeled(label string) Backup {
+	return a.newest(func(b Backup) bool { return b.Label == label })
+}
+
+// usable reports whether a restore can start from the backup, and reach the cluster's WAL.
+func (b Backup) usable() bool { return !b.Abandoned && b.Omitted == "" }
+
+// hasCompleteBefore reports whether a backup with all tablespaces has ended before a time.
+func (a Archive) hasCompleteBefore(t time.Time) bool {
+	return slices.ContainsFunc(a.Backups, func(b Backup) bool { return b.Omitted == "" && b.End.Before(t) })
+}
 
 // timelineOf returns the timeline of a segment, or 0 for another name.
 func timelineOf(name string) uint32 {
@@ -187,7 +203,7 @@ const TimeLayout = "2006-01-02 15:04:05-07:00"
 func (a Archive) Periods() (list []Period) {
 	for _, b := range a.Backups {
 		switch last := len(list) - 1; {
-		case b.Abandoned:
+		case !b.usable():
 		case last >= 0 && !b.End.After(list[last].To.Add(time.Second)):
 			list[last].To = later(list[last].To, b.Until)
 		default:

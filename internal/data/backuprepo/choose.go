@@ -18,7 +18,9 @@ type Target struct {
 	Timeline        uint32
 }
 
-func (t Target) startsFrom(b Backup) bool {
+func (t Target) startsFrom(b Backup) bool { return b.Omitted == "" && t.reachedFrom(b) }
+
+func (t Target) reachedFrom(b Backup) bool {
 	inTime := t.Time.IsZero() || !b.End.After(t.Time)
 	switch {
 	case t.Backup != "":
@@ -40,9 +42,12 @@ func (c Catalog) Choose(t Target) (archive string, b Backup, err error) {
 	fitting := slices.DeleteFunc(slices.Clone(c), func(a Archive) bool {
 		return (t.Archive != "" && a.Name != t.Archive) || a.newest(t.startsFrom).Label == ""
 	})
+	incomplete := c.incompleteFor(t)
 	switch _, known := c.Find(t.Archive); {
 	case t.Archive != "" && !known:
 		return "", b, fmt.Errorf("setup.restore.archive is %q, but the repository has only %s", t.Archive, c.describe())
+	case incomplete.Label != "":
+		return "", b, fmt.Errorf("the backup %s lacks the tablespace in %s, and no complete backup reaches the target; see %s", incomplete.Label, incomplete.Omitted, incompleteHelp)
 	case len(fitting) == 0 && t.Backup != "":
 		return "", b, fmt.Errorf("cannot find the backup %q of setup.restore.backup; gausskit backup list shows the backups of each archive", t.Backup)
 	case len(fitting) == 0:
@@ -65,6 +70,25 @@ func (c Catalog) Choose(t Target) (archive string, b Backup, err error) {
 		return "", b, fmt.Errorf("the cluster has had several databases, so choose one with setup.restore.archive: %s", rivals.describe())
 	}
 	return chosen.Name, chosen.startOf(t), nil
+}
+
+const incompleteHelp = "docs/opengauss/opengauss-backup.md#incomplete-backups"
+
+// incompleteFor returns a backup if the newest archive that reaches a target does so only with backups that lack a
+// tablespace. An older database must not take its place unnoticed.
+func (c Catalog) incompleteFor(t Target) Backup {
+	for _, a := range slices.Backward(c) {
+		if t.Archive != "" && t.Archive != a.Name {
+			continue
+		}
+		if a.newest(t.startsFrom).Label != "" {
+			break
+		}
+		if found := a.newest(t.reachedFrom); found.Label != "" {
+			return found
+		}
+	}
+	return Backup{}
 }
 
 func (a Archive) precedesUpgrade(to Archive) bool {

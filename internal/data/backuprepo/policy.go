@@ -45,6 +45,8 @@ func (a Archive) Due(n Needs, now time.Time) (reason string, full bool) {
 	switch {
 	case lastFull.Label == "":
 		return "the database has no backup", true
+	case last.Omitted != "" || lastFull.Omitted != "":
+		return "the last backup lacks a tablespace", true
 	case n.Full(lastFull.Start, now):
 		return "a full backup is scheduled", true
 	case last.Note.Version != n.Note.Version && last.Note != (Note{}):
@@ -87,14 +89,14 @@ func Verifier(s *ha.ClusterStatus) ha.MemberID {
 	return s.Primary
 }
 
-// neededFulls returns the number of full backups that cover a retention period: those in it, and the last one before it.
+// neededFulls returns the number of full backups that cover a retention period: those in it, and the last complete one before it.
 func (a Archive) neededFulls(days int, now time.Time) (count int) {
 	for _, b := range slices.Backward(a.Backups) {
 		if !b.Full {
 			continue
 		}
 		count++
-		if b.End.Before(now.AddDate(0, 0, -days)) {
+		if b.Omitted == "" && b.End.Before(now.AddDate(0, 0, -days)) {
 			break
 		}
 	}
@@ -113,7 +115,7 @@ func (a Archive) Outlived(current Archive, days int, now time.Time) bool {
 	if a.precedesUpgrade(current) { // the new database is created while the old one still runs
 		replaced = replaced.Add(time.Hour)
 	}
-	return !written.After(replaced) && written.Before(start) && current.began().Before(now.AddDate(0, 0, -days))
+	return !written.After(replaced) && written.Before(start) && current.hasCompleteBefore(now.AddDate(0, 0, -days))
 }
 
 // created returns when the archive's database was created or restored: the restore ID, or else the upper half of

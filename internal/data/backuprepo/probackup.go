@@ -6,6 +6,7 @@ package backuprepo
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -74,13 +75,25 @@ func (p probackup) Script() string {
 	return p.scriptHead() + "unset LD_LIBRARY_PATH\nhome=" + quote(p.path()) + "\nrun() {\n" + archiveScript + "}\n" + p.scriptTail()
 }
 
+// listScript prints the input of parseControls. It adds a line with outerKey for each tablespace of a backup that is not
+// in the backup's data directory.
+const listScript = `[ -e "$1" ] || exit 0; cd "$1"; [ -e backups ] || exit 0; cd backups
+find . -maxdepth 3 -size +0 \( -name pg_probackup.conf -o -name backup.control \) -exec grep -H '' {} +
+for map in ./*/*/database/tablespace_map; do
+	{ cat "$map" 2>/dev/null || [ ! -e "$map" ] || echo "0 (unreadable tablespace_map)"; } | while read -r oid location; do
+		case $location in */pg_location/*) [ ! -d "${map%/*}/pg_location/${location##*/pg_location/}" ] || continue; esac
+		printf '%s\n' "${map%/database/*}/tablespace_map:` + outerKey + `$oid = $location"
+	done
+done`
+
+// outerKey is followed by the OID of a tablespace.
+const outerKey = "outer-tablespace-"
+
 func (p probackup) List(ctx context.Context) (Catalog, error) {
 	if err := p.checkDirectory(ctx); err != nil {
 		return nil, err
 	}
-	const list = `[ -e "$1" ] || exit 0; cd "$1"; [ -e backups ] || exit 0; cd backups
-		find . -maxdepth 3 -size +0 \( -name pg_probackup.conf -o -name backup.control \) -exec grep -H '' {} +`
-	out, err := p.shell(ctx, shortTimeout, list, p.path())
+	out, err := p.shell(ctx, shortTimeout, listScript, p.path())
 	if err != nil {
 		return nil, err
 	}
@@ -119,10 +132,23 @@ func parseControls(text string) (Catalog, error) {
 		size, _ := strconv.ParseInt(c["pgdata-bytes"], 10, 64) // optional
 		a := archives[id[0]]
 		a.Backups = append(a.Backups, Backup{Label: id[1], Full: c["backup-mode"] == "FULL", Size: size, Note: parseNote(c["note"]),
+			Omitted: omittedBy(c), external: c["external-dirs"],
 			Start: start, End: end.Add(time.Second), EndLSN: lsn, EndSegment: restore.SegmentAt(uint32(timeline), lsn-1, gaussSegmentSize)})
 		archives[id[0]] = a
 	}
 	return Catalog(slices.Collect(maps.Values(archives))).sorted(), nil
+}
+
+// omittedBy returns [Backup].Omitted for the lines of one backup.
+func omittedBy(control map[string]string) string {
+	var locations []string
+	for key, value := range control {
+		if strings.HasPrefix(key, outerKey) {
+			locations = append(locations, value)
+		}
+	}
+	slices.Sort(locations)
+	return strings.Join(omittedTablespaces(locations, filepath.SplitList(control["external-dirs"])), ", ")
 }
 
 func parseControlTime(text string) (time.Time, error) {
@@ -159,10 +185,7 @@ func (p probackup) Create(ctx context.Context, archive string) error {
 }
 
 func (p probackup) Backup(ctx context.Context, archive string, full bool, note Note, out io.Writer) error {
-	take := func(mode string) error {
-		return p.stream(ctx, out, p.command("backup", archive, "-b", mode, "-D", p.DataDir, "--compress", "--log-level-console=warning", "--note="+note.String(),
-			"-h", p.SocketDir, "-p", strconv.Itoa(p.Port), "-U", p.Superuser, "-d", "postgres", "-w"))
-	}
+	take := func(mode string) error { return p.takeComplete(ctx, archive, mode, note, out) }
 	if !full {
 		err := take("PTRACK")
 		if err == nil || ctx.Err() != nil {
@@ -174,13 +197,54 @@ func (p probackup) Backup(ctx context.Context, archive string, full bool, note N
 	return take("FULL")
 }
 
-func (p probackup) Expire(ctx context.Context, archive string) error {
+// takeComplete takes a backup, and deletes it again unless it has the files that the server's catalogs list.
+func (p probackup) takeComplete(ctx context.Context, archive, mode string, note Note, out io.Writer) error {
+	earlier, err := p.archive(ctx, archive)
+	if err != nil {
+		return err
+	}
+	required, err := p.takeInventory(ctx, out)
+	if err != nil {
+		return err
+	}
+	cmd := p.command("backup", archive, "-b", mode, "-D", p.DataDir, "--compress", "--log-level-console=warning", "--note="+note.String(),
+		"-h", p.SocketDir, "-p", strconv.Itoa(p.Port), "-U", p.Superuser, "-d", "postgres", "-w")
+	cmd.Args = append(cmd.Args, externalOptions(required.tablespaces)...)
+	if err := p.stream(ctx, &externalWarningFilter{out: out}, cmd); err != nil {
+		return err
+	}
+	now, err := p.archive(ctx, archive)
+	if err != nil {
+		return err
+	}
+	taken := now.newest(func(b Backup) bool { return earlier.labeled(b.Label).Label == "" })
+	if taken.Label == "" {
+		return errors.New("gs_probackup has succeeded, but its catalog has no new backup")
+	}
+	failure := p.checkComplete(ctx, archive, taken, required)
+	if failure == nil {
+		return nil
+	}
+	_, err = p.run(context.WithoutCancel(ctx), shortTimeout, p.command("delete", archive, "-i", taken.Label))
+	if err != nil {
+		return fmt.Errorf("the backup %s is not known to be complete: %w; cannot delete it: %w", taken.Label, failure, err)
+	}
+	return fmt.Errorf("discarded the new backup: %w", failure)
+}
+
+// archive lists the backups of one archive.
+func (p probackup) archive(ctx context.Context, name string) (Archive, error) {
 	all, err := p.List(ctx)
+	a, _ := all.Find(name)
+	return a, err
+}
+
+func (p probackup) Expire(ctx context.Context, archive string) error {
+	a, err := p.archive(ctx, archive)
 	if err != nil {
 		return err
 	}
 	// The tool's own window would delete the backup from which the start of the period is restored.
-	a, _ := all.Find(archive)
 	keep := fmt.Sprint("--retention-redundancy=", max(1, a.neededFulls(p.Days, time.Now())))
 	for _, args := range [][]string{{"--status=ERROR"}, {"--delete-expired", "--delete-wal", keep}} {
 		if _, err := p.run(ctx, longTimeout, p.command("delete", archive, args...)); err != nil {
@@ -205,27 +269,12 @@ func (p probackup) Restore(ctx context.Context, archive, backup string) (run []s
 	if err != nil {
 		return nil, "", nil, err
 	}
-	run = append([]string{"/bin/sh", "-c", `exec "$0" "$@" -D "$PGDATA"` + tablespaceOptions(string(tablespaces)), p.Program},
-		p.command("restore", archive, "-i", backup).Args...)
+	a, err := p.archive(ctx, archive)
+	if err != nil {
+		return nil, "", nil, err
+	}
+	script := restoreScript(string(tablespaces), filepath.SplitList(a.labeled(backup).external))
+	run = append([]string{"/bin/sh", "-c", script, p.Program}, p.command("restore", archive, "-i", backup).Args...)
 	file := strings.ReplaceAll(quote(p.path("wal", archive)), "%", "%%") + "/%f.gz"
 	return run, "test -e " + file + " && gzip -dc " + file + ` > "%p"`, nil, nil
-}
-
-// tablespaceOptions returns the shell words that move the tablespaces of a tablespace map. A relative location moves
-// into the new data directory. An absolute one moves only for a verification.
-func tablespaceOptions(tablespaceMap string) (words string) {
-	const required = " --external-mapping=/none=/none --skip-external-dirs" // the tool accepts -T only with these
-	for line := range strings.Lines(tablespaceMap) {
-		oid, dir, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
-		dir = strings.ReplaceAll(dir, "=", `\=`)
-		if at := strings.LastIndex(dir, "/pg_location/"); at >= 0 {
-			words += " -T " + quote(dir) + `="$PGDATA"` + quote(dir[at:])
-		} else if dir != "" {
-			words += " ${GAUSSKIT_TABLESPACE_DIR:+-T " + quote(dir) + `="$GAUSSKIT_TABLESPACE_DIR"/` + quote(oid) + "}"
-		}
-	}
-	if words == "" {
-		return ""
-	}
-	return words + required
 }

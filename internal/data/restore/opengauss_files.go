@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -143,6 +144,35 @@ func (j *Job) relinkRelative() error {
 			if err := os.Symlink(own, link); err != nil {
 				return err
 			}
+		}
+	}
+	return nil
+}
+
+// emptyTablespaces returns the links to tablespaces for which the tool has restored nothing. gs_probackup creates
+// such a link for an absolute location that was not among its external directories.
+func (j *Job) emptyTablespaces() (links []string) {
+	if j.Format != walfile.OpenGauss {
+		return nil
+	}
+	for _, link := range linksIn(j.DataDir) {
+		_, err := os.Readlink(link)
+		if err != nil || filepath.Base(filepath.Dir(link)) != "pg_tblspc" {
+			continue
+		}
+		if dirs, _ := fs.Glob(os.DirFS(link), "PG_*"); len(dirs) == 0 { // the pattern is valid
+			links = append(links, link)
+		}
+	}
+	return links
+}
+
+// checkDropped returns an error unless the replay has dropped the result of emptyTablespaces.
+func checkDropped(links []string) error {
+	for _, link := range links {
+		if _, err := os.Lstat(link); err == nil {
+			return fmt.Errorf("the backup has no files of the tablespace with OID %s; gs_probackup copies an absolute location only with --external-dirs, "+
+				"see docs/opengauss/opengauss-backup.md#incomplete-backups", filepath.Base(link))
 		}
 	}
 	return nil

@@ -51,13 +51,13 @@ func (j *Job) Recover(ctx context.Context, server command.Cmd, plan Recovery) er
 	if err := j.scanCopies(ctx, &copies, j.walDir()); err != nil {
 		return err
 	}
-	before := j.surveyArchive(ctx)
+	before, empty := j.surveyArchive(ctx), j.emptyTablespaces()
 	stop, err := j.serveWAL(ctx)
 	if err != nil {
 		return err
 	}
 	replay, err := j.runUntilReady(ctx, server, step, time.Minute)
-	if err := cmp.Or(stop(), j.blockedTablespace()); err != nil {
+	if err := cmp.Or(stop(), j.blockedTablespace(), checkDropped(empty)); err != nil {
 		return err
 	}
 	if err := replay.Verdict(plan, err); err != nil {
