@@ -172,6 +172,24 @@ func TestHeldRejoinOffersReinitLast(t *testing.T) {
 	}
 }
 
+func TestGroupHistoryDoesNotShowAFork(t *testing.T) {
+	elected, restored := TermEntry{Reign: Reign{Elected: 3, Cause: causeElected}}, TermEntry{Reign: Reign{Elected: 2, Cause: causeRestored}}
+	for name, x := range map[string]struct {
+		cluster Cluster
+		history []TermEntry
+		want    bool
+	}{
+		"an ordinary election": {Cluster{}, []TermEntry{elected}, false},
+		"a new group":          {Cluster{MinorityRev: 1, Minority: Minority{Founding: true}}, nil, false},
+		"minority mode":        {Cluster{MinorityRev: 1, Minority: Minority{Step: MinorityDone}}, []TermEntry{elected}, true},
+		"a restore":            {Cluster{}, []TermEntry{restored, elected}, true},
+	} {
+		if got := groupMayHaveForked(&x.cluster, x.history); got != x.want {
+			t.Errorf("groupMayHaveForked() after %s = %t, want %t", name, got, x.want)
+		}
+	}
+}
+
 func TestForkPointFromHistory(t *testing.T) {
 	history := []TermEntry{promotionEntry(1, 0, 2, 10, LossSafe), promotionEntry(2, 2, 3, 100, LossSafe), promotionEntry(4, 3, 5, 900, LossSafe)}
 	for timeline, want := range map[uint32]LSN{2: 100, 3: 900, 4: 0, 5: 0, 1: 0} {

@@ -72,11 +72,24 @@ func (r *reviewer) ForkPoint(ctx context.Context, timeline uint32) (LSN, error) 
 	if err != nil {
 		return 0, err
 	}
+	history, err := r.keys.loadTerms(ctx, r.store)
+	if err != nil || groupMayHaveForked(c, history) {
+		return 0, err
+	}
 	if primary := c.Member(c.Reign.Holder); primary != nil && primary.Status.Timeline == timeline {
 		return primary.Status.LSN, nil
 	}
-	history, err := r.keys.loadTerms(ctx, r.store)
-	return forkPoint(history, timeline), err
+	return forkPoint(history, timeline), nil
+}
+
+// groupMayHaveForked reports whether a member of a DCF group may have acknowledged WAL that the leader lacks. Neither
+// minority mode nor a restore of the group changes the timeline. The history does not show the fork either, because
+// clients can write before the new leader is recorded.
+func groupMayHaveForked(c *Cluster, history []TermEntry) bool {
+	if c.MinorityRev != 0 && !c.Minority.Founding {
+		return true
+	}
+	return slices.ContainsFunc(history, func(e TermEntry) bool { return e.Elected != 0 && e.Cause == causeRestored })
 }
 
 // HiddenFork implements RejoinEvidence.

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"time"
 
+	"go.uber.org/zap"
+
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/data/gate"
@@ -88,24 +90,41 @@ func tailAfter(path string, o *ha.Observation, fork ha.LSN) savedwal.Tail {
 
 // forkPoint returns the position up to which the upstream has this member's WAL, or 0 if that is
 // unknown. openGauss keeps no history of its terms, so only the manager knows where a term ended.
-// The position is unknown if the upstream is in another cluster, and in a DCF group, which runs its
-// own elections.
+// It does not know that for another cluster, or for a DCF group, which runs its own elections.
+//
+// An equal term does not prove an equal history: a DCF group keeps the term of its WAL in minority mode, and a
+// primary can be restored from a snapshot. The records are therefore compared.
 func (cu *custodian) forkPoint(ctx context.Context, spec ha.RejoinSpec, o *ha.Observation) (ha.LSN, error) {
-	const timeout = 2 * time.Second
-	if o.Timeline == 0 || spec.GivenUp != "" {
+	if spec.GivenUp != "" {
 		return 0, nil
 	}
-	if cu.cfg.Password != "" {
-		ask, cancel := context.WithTimeout(ctx, timeout)
-		defer cancel()
-		if p, _, err := cu.peers.askSource(ask, spec.Upstream.Address); err == nil && p.Timeline == o.Timeline {
-			return p.LSN, nil
+	upstreamEnd, sameTerm := cu.positionInTerm(ctx, spec.Upstream, o.Timeline)
+	if sameTerm || (cu.cfg.DCF && cu.cfg.Password != "") {
+		shared, err := cu.peers.sharedEnd(ctx, spec.Upstream, cu.dir.WALPath())
+		if shared != 0 || ctx.Err() != nil {
+			return shared, ctx.Err()
 		}
+		cu.log.Info("found no commit that the upstream's WAL has too", zap.String("upstream", string(spec.Upstream.Member)), zap.Error(err))
 	}
-	if spec.Reviewer == nil || cu.cfg.DCF || isAbroad(spec.Upstream) {
+	switch {
+	case sameTerm && !cu.cfg.DCF:
+		return upstreamEnd, nil // the newest segments are kept as uncompared
+	case spec.Reviewer == nil, o.Timeline == 0, isAbroad(spec.Upstream), cu.cfg.DCF && !sameTerm:
 		return 0, nil
 	}
 	return spec.Reviewer.ForkPoint(ctx, o.Timeline)
+}
+
+// positionInTerm returns the end of an upstream's WAL, and whether the upstream is known to be in the given term.
+func (cu *custodian) positionInTerm(ctx context.Context, up ha.Upstream, term uint32) (ha.LSN, bool) {
+	const timeout = 2 * time.Second
+	if term == 0 || cu.cfg.Password == "" {
+		return 0, false
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	p, _, err := cu.peers.askSource(ctx, up.Address)
+	return p.LSN, err == nil && p.Timeline == term
 }
 
 // checkReplayable returns an error if a standby's WAL is damaged between its replay position and
