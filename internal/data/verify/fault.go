@@ -205,7 +205,8 @@ func (s *session) attempt(ctx context.Context, e entry, check func(*relation) er
 		if err == nil {
 			err = check(r)
 		}
-		switch failure = err; {
+		failure = err
+		switch {
 		case err == nil:
 			return nil
 		case s.kindOf(err) != Unchecked:
