@@ -308,9 +308,18 @@ func (fd *failureDetector) switchoverGrace(old *Member) time.Duration {
 
 // noteStarted gives a newly started standby time to connect. Messages missed while the standby was
 // down do not indicate that the primary has failed.
+//
+// An engine may also restart the server to follow another upstream. Only the duration of that action is
+// excused, so a standby that follows a dead primary again and again still comes to suspect it.
 func (fd *failureDetector) noteStarted(o *Outcome) {
-	if o.Kind == ActStart && o.Result == ResultDone && fd.state == StateStandby && fd.holderServes() {
+	if o.Result != ResultDone || fd.state != StateStandby || !fd.holderServes() {
+		return
+	}
+	switch o.Kind {
+	case ActStart:
 		fd.heardAt = fd.now
+	case ActFollow:
+		fd.heardAt = min(fd.heardAt.Add(o.Ended.Sub(o.Began)), fd.now)
 	}
 }
 

@@ -234,6 +234,7 @@ type Upstream struct {
 	// Qualified asks the standby to use its qualified name; see [NameQualifier].
 	Qualified bool `json:"qualified,omitempty"`
 	// Awaited says that commits wait until this standby streams, so queries must not delay its replay.
+	// It implies that the upstream is the primary, or is being promoted.
 	Awaited bool `json:"awaited,omitempty"`
 }
 

@@ -125,7 +125,7 @@ func (d grantArbiter) dutyStandby() {
 func (d grantArbiter) awaited() bool {
 	r := &d.c.Reign
 	confirms := func(m *Member) bool { return m.Name != r.Holder && !m.Status.Tags.NeverSync && !m.Status.Tags.Cascade }
-	if !confirms(d.myself()) {
+	if !confirms(d.myself()) || d.isStandbyCluster() {
 		return false
 	}
 	ready := d.c.namesOf(func(m *Member) bool {

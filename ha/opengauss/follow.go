@@ -69,7 +69,10 @@ func (fo *follower) follow(ctx context.Context, up ha.Upstream) error {
 			return err
 		}
 	}
-	role := fo.roles.askRoleBehind(ctx, up, last)
+	role := ha.RoleStandby
+	if !up.Awaited { // otherwise the upstream is the primary, which may not answer while its commits wait
+		role = fo.roles.askRoleBehind(ctx, up, last)
+	}
 	if why == "" {
 		if role == s.Role {
 			return nil

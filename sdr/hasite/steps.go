@@ -52,9 +52,9 @@ func (s *Site) Steps(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 		return step("fence", "stop writes on all servers of "+s.cluster, w.fence, w.fenced(),
 			undo("resume writes on "+s.cluster, w.resumeWrites)), nil
 	case sdr.PartTake:
-		return step("take over", "promote "+s.cluster+" as soon as it has all WAL of "+there, w.take, w.acceptsWrites()), nil
+		return step("take over", "promote "+s.cluster+" as soon as it has all WAL of "+there, w.untilCommits(w.take), w.acceptsWrites()), nil
 	case sdr.PartSeize:
-		return step("take over", "promote "+s.cluster+" with the WAL that it has received", w.seize, w.acceptsWrites()), nil
+		return step("take over", "promote "+s.cluster+" with the WAL that it has received", w.untilCommits(w.seize), w.acceptsWrites()), nil
 	case sdr.PartFollow:
 		return step("follow", "wait until "+s.cluster+" streams from "+there, w.follow, w.follows()), nil
 	case sdr.PartDissolve:

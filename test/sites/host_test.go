@@ -58,6 +58,7 @@ type member struct {
 	Etcd    []string               // this site's etcd endpoints
 	DataDir string
 	Home    string
+	Quorum  bool // the standbys, rather than the lease, decide whether the primary has failed
 }
 
 func (m member) engine(log *zap.Logger) (*opengauss.Engine, error) {
@@ -91,9 +92,14 @@ func serve(text string) error {
 	if err != nil {
 		return errors.Join(err, e.Close())
 	}
+	settings := ha.Settings{TTL: 4 * time.Second, RejoinAfter: 8 * time.Second, Durability: ha.Durability{K: 1, Degrade: time.Second}}
+	if m.Quorum {
+		settings.TTL, settings.SuspectAfter = 10*time.Second, 3*time.Second // six servers share one machine
+		settings.Durability = ha.Durability{K: 1, Quorum: true}
+	}
 	node, err := ha.Start(ctx, ha.Config{
 		Cluster: m.Cluster, Name: m.Name, Address: net.JoinHostPort(m.Host, strconv.Itoa(m.Port)), Engine: e, Store: store, Source: m.Source, Logger: log,
-		Settings: ha.Settings{TTL: 4 * time.Second, RejoinAfter: 8 * time.Second, Durability: ha.Durability{K: 1, Degrade: time.Second}},
+		Settings: settings,
 	})
 	if err != nil {
 		return errors.Join(err, store.Close(), e.Close())

@@ -1,0 +1,57 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package hasite
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/plan"
+)
+
+// confirmTime is how long the standbys of a promoted site may take to connect. On openGauss they restart first.
+const confirmTime = 5 * time.Minute
+
+// untilCommits extends a promotion until enough standbys stream for a commit to be confirmed.
+func (w work) untilCommits(promote func(context.Context, func(plan.Advance)) error) func(context.Context, func(plan.Advance)) error {
+	return func(ctx context.Context, say func(plan.Advance)) error {
+		if err := promote(ctx, say); err != nil {
+			return err
+		}
+		watch, cancel := context.WithTimeoutCause(ctx, confirmTime, fmt.Errorf("timed out after %v; check its standbys, and resume the task", confirmTime))
+		defer cancel()
+		for st := range w.admin.Watch(watch) {
+			if !awaitsStandbys(&st) {
+				return nil
+			}
+		}
+		return fmt.Errorf("hasite: %s was promoted, but too few standbys stream to confirm a commit: %w", w.cluster, context.Cause(watch))
+	}
+}
+
+// awaitsStandbys reports whether the primary's commits wait for standbys that can be expected to connect. A site that
+// has lost too many members is not waited for, because the rest of the task must not depend on their repair.
+func awaitsStandbys(st *ha.ClusterStatus) bool {
+	primary := slices.IndexFunc(st.Members, func(m ha.MemberReport) bool { return m.Name == st.Primary })
+	if primary < 0 || !st.Writable {
+		return false // the step's postcondition reports this
+	}
+	possible, streaming := 0, 0
+	for _, m := range st.Members {
+		s := &m.Status
+		confirms := m.Name != st.Primary && !s.Tags.NeverSync && !s.Tags.Cascade
+		if !confirms || !m.Alive || s.State != ha.StateStandby {
+			continue
+		}
+		possible++
+		if s.Streaming && s.Upstream == st.Primary && s.Role == ha.RoleStandby {
+			streaming++
+		}
+	}
+	needed := st.Members[primary].Status.SyncK
+	return streaming < needed && possible >= needed
+}
