@@ -31,8 +31,8 @@ long: ## run the long and short tests that match RUN, such as RUN='^ha/postgres 
 ci: ## run the stages of CI, or only STAGES
 	@tools/with-postgres .ci/stages $(STAGES)
 
-check: ## run CI, all long tests, new seeds, all releases and the fuzz targets; resumes after an interruption
-	@tools/with-postgres .ci/check
+check: ## run CI, all long tests, new seeds, all releases and the fuzz targets, or only STEPS; resumes after an interruption
+	@tools/with-postgres .ci/check $(STEPS)
 
 opengauss: ## run the tour on the real openGauss in GAUSSHOME, or only PARTS (streaming backup dcf storage sites); needs root
 	@.ci/opengauss $(PARTS)
