@@ -97,7 +97,8 @@ func reads(n ServerNode, p Problem) string {
 // compare reports where the library and Parse read a valid configuration differently.
 func compare(config Config, reading Reading) Problems {
 	if reading.Outcome == OutcomeRefused {
-		return Problems{{Reason: ReasonServerDiffers, Index: reading.Index, Key: reading.Key, Offset: reading.Offset, Detail: "the library refuses the value here"}}
+		return Problems{{Reason: ReasonServerDiffers, Index: reading.Index, Key: reading.Key, Offset: reading.Offset,
+			Detail: "the library refuses the value here"}}
 	}
 	var found Problems
 	for i, n := range config.Nodes {

@@ -127,7 +127,8 @@ func TestBackupIsUsedForADamagedFile(t *testing.T) {
 	} {
 		got, fromBackup, err := dms.ReadControlPair(file(tt.control), file(tt.backup))
 		if (err == nil) != tt.ok || fromBackup != tt.fromBackup || got.Primary != tt.primary {
-			t.Errorf("%s: ReadControlPair = %+v, %v, %v; want primary %v, from backup %v, success %v", tt.name, got, fromBackup, err, tt.primary, tt.fromBackup, tt.ok)
+			t.Errorf("%s: ReadControlPair = %+v, %v, %v; want primary %v, from backup %v, success %v", tt.name, got,
+				fromBackup, err, tt.primary, tt.fromBackup, tt.ok)
 		}
 		if !tt.ok && !errors.Is(err, dms.ErrChecksum) {
 			t.Errorf("%s: ReadControlPair = %v, want ErrChecksum", tt.name, err)

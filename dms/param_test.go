@@ -186,7 +186,8 @@ func TestParamCheck(t *testing.T) {
 		}
 	}
 	cores, _ := dms.ParamByName("ss_rdma_work_config", dms.Newest)
-	for text, ok := range map[string]bool{"": true, "0 3": true, " 10  10 ": true, "3 0": false, "1": false, "1 2 3": false, "0 256": false, "a b": false, "1\t2": false} {
+	for text, ok := range map[string]bool{"": true, "0 3": true, " 10  10 ": true, "3 0": false, "1": false,
+		"1 2 3": false, "0 256": false, "a b": false, "1\t2": false} {
 		if err := cores.Check(text); (err == nil) != ok {
 			t.Errorf("cores %q: %v", text, err)
 		}
@@ -234,7 +235,8 @@ func TestSettingsHaveTypes(t *testing.T) {
 }
 
 func TestSettingsCheck(t *testing.T) {
-	old := dms.Settings{"ss_enable_dss": "on", "ss_enable_dms": "on", "ss_interconnect_url": two, "ss_dss_vg_name": "+data", "enable_double_write": "off", "ssl": "on"}
+	old := dms.Settings{"ss_enable_dss": "on", "ss_enable_dms": "on", "ss_interconnect_url": two, "ss_dss_vg_name": "+data",
+		"enable_double_write": "off", "ssl": "on"}
 	for _, tt := range []struct {
 		name     string
 		settings dms.Settings
@@ -281,7 +283,8 @@ func TestSettingsCheck(t *testing.T) {
 			}
 		}
 	}
-	if got := with(good(), "ss_enable_reform", "on").Check(dms.Newest).Err(); got == nil || !strings.Contains(got.Error(), "known in 3.1.1 to 6.0.0-RC1, not in 7.0.0-RC2") {
+	if got := with(good(), "ss_enable_reform", "on").Check(dms.Newest).Err(); got == nil ||
+		!strings.Contains(got.Error(), "known in 3.1.1 to 6.0.0-RC1, not in 7.0.0-RC2") {
 		t.Errorf("Check of a removed parameter = %v, want the releases that have it", got)
 	}
 	advice := with(good(), "ssl", "off").Check(dms.Newest)

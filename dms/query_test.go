@@ -110,7 +110,8 @@ func TestNodeReformsOf510(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, err := q.Row([]string{"0", "Normal reform", "2023-09-01 01:02:03.7 ", "2023-09-01 01:02:04.120 ", "true", "-", "", "-1", "-", "stable"})
-	if err != nil || !got.Start.Equal(time.Date(2023, 9, 1, 1, 2, 3, 7e6, time.UTC)) || got.End.Sub(got.Start) != 1113*time.Millisecond || !got.RedoStart.IsZero() {
+	if err != nil || !got.Start.Equal(time.Date(2023, 9, 1, 1, 2, 3, 7e6, time.UTC)) || got.End.Sub(got.Start) != 1113*time.Millisecond ||
+		!got.RedoStart.IsZero() {
 		t.Errorf("Row of 5.1.0 = %+v, %v; want a start at 01:02:03.007, a duration of 1.113s and no redo", got, err)
 	}
 	for _, bad := range []string{"2023-09-01 01:02:03", "2023-09-01 01:02:03.1000", "x.1"} {
@@ -137,8 +138,10 @@ func TestRowsOfStatisticsViews(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := demand.Row([]string{"0/2000028", "0/3000000", "1", "2", "3", "4", "true", "ONDEMAND_RECOVERY_REDO", "BUILD_TO_REDO", "PAUSE(for hashmap full)", "5", "6"})
-	if want := (dms.OnDemand{"0/2000028", "0/3000000", 1, 2, 3, 4, true, dms.ClusterOnDemandRedo, dms.BuildToRedo, dms.PauseHashmap, 5, 6}); err != nil || got != want {
+	got, err := demand.Row([]string{"0/2000028", "0/3000000", "1", "2", "3", "4", "true", "ONDEMAND_RECOVERY_REDO",
+		"BUILD_TO_REDO", "PAUSE(for hashmap full)", "5", "6"})
+	if want := (dms.OnDemand{"0/2000028", "0/3000000", 1, 2, 3, 4, true, dms.ClusterOnDemandRedo, dms.BuildToRedo, dms.PauseHashmap, 5, 6}); err != nil ||
+		got != want {
 		t.Errorf("on-demand recovery = %+v, %v; want %+v", got, err, want)
 	}
 

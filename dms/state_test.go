@@ -109,7 +109,8 @@ func TestEnumerationsMatchTheLibrary(t *testing.T) {
 	if types != 18 || phases != 6 || values["DMS_ROLE_REFORMER"] != int(dms.RoleReformer) || values["DMS_ROLE_PARTNER"] != int(dms.RolePartner) {
 		t.Errorf("%d types, %d phases in %v", types, phases, values)
 	}
-	if dms.ReformTypeOf(-1) != dms.ReformUnknown || !dms.ReformTypeOf(4).IsOpenGauss() || !dms.ReformTypeOf(7).IsOpenGauss() || dms.ReformTypeOf(8).IsOpenGauss() || dms.ReformTypeOf(3).IsOpenGauss() {
+	if dms.ReformTypeOf(-1) != dms.ReformUnknown || !dms.ReformTypeOf(4).IsOpenGauss() || !dms.ReformTypeOf(7).IsOpenGauss() ||
+		dms.ReformTypeOf(8).IsOpenGauss() || dms.ReformTypeOf(3).IsOpenGauss() {
 		t.Error("types by number")
 	}
 }

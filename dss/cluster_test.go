@@ -62,7 +62,8 @@ func TestVGsAreNotRenumbered(t *testing.T) {
 	if want := "# first\ndata : /dev/c\nlog : /dev/b\n#more : /dev/d\n"; v.String() != want {
 		t.Errorf("%q, want %q", v, want)
 	}
-	for _, err := range []error{v.Remove("data"), v.Remove("more"), v.Set("a b", "/dev/x"), v.Set("x", ""), v.Set("x", " /dev/x"), v.Set("x", "/dev/"+strings.Repeat("x", 60))} {
+	for _, err := range []error{v.Remove("data"), v.Remove("more"), v.Set("a b", "/dev/x"), v.Set("x", ""),
+		v.Set("x", " /dev/x"), v.Set("x", "/dev/"+strings.Repeat("x", 60))} {
 		if !errors.Is(err, dss.ErrInvalid) {
 			t.Errorf("invalid edit = %v, want ErrInvalid", err)
 		}
@@ -280,7 +281,8 @@ func TestLintCluster(t *testing.T) {
 	vgs[1].Home.VGs = dss.ParseVGs("v", "data:/dev/a")
 	check(t, "volume group missing", codes(dss.LintCluster(vgs, now)), []string{"n1::vgs-differ"})
 	vgs[1].Home = dss.Home{}
-	check(t, "no files", codes(dss.LintCluster(vgs, now)), []string{"n1:dss_inst.ini:no-settings", "n1:dss_vg_conf.ini:no-settings", "n0:1:DSS_NODES_LIST:node-unseen"})
+	check(t, "no files", codes(dss.LintCluster(vgs, now)),
+		[]string{"n1:dss_inst.ini:no-settings", "n1:dss_vg_conf.ini:no-settings", "n0:1:DSS_NODES_LIST:node-unseen"})
 	vgs = members("data:/dev/a", list, list+"INST_ID=1")
 	vgs[0].Host, vgs[1].Host, vgs[0].Home.Dir, vgs[1].Home.Dir = "h", "h", "/tmp", "/tmp/"
 	check(t, "one home", codes(dss.LintCluster(vgs, now)), []string{"n1:LSNR_PATH:shared-path", "n1:DSS_HOME:shared-path"})

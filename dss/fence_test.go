@@ -92,7 +92,8 @@ func TestFenceFailsIfItCannotBeVerified(t *testing.T) {
 		var unfenced *dss.FenceError
 		if !errors.Is(err, dss.ErrNotFenced) || !errors.Is(err, context.Canceled) || !errors.As(err, &unfenced) || unfenced.Victim != 1 ||
 			unfenced.Attempts < 2 || unfenced.Kicked != test.kicked || unfenced.Reason != test.reason {
-			t.Errorf("%s: Fence = %v, want a canceled *FenceError for instance 1 after at least 2 attempts, with Kicked %v and reason %q", name, err, test.kicked, test.reason)
+			t.Errorf("%s: Fence = %v, want a canceled *FenceError for instance 1 after at least 2 attempts, with Kicked %v and reason %q",
+				name, err, test.kicked, test.reason)
 		}
 		if err != nil && !strings.HasPrefix(err.Error(), "dss: cannot confirm that the instance is fenced: instance 1, after ") {
 			t.Errorf("%s: Fence = %v, want a message that says that the fence of instance 1 is unconfirmed", name, err)

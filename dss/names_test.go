@@ -47,7 +47,8 @@ func TestEveryReasonHasAText(t *testing.T) {
 	for r := dss.Reason(1); !strings.HasPrefix(r.String(), "Reason("); r++ {
 		code, err := r.MarshalText()
 		p := dss.Problem{Reason: r, Offset: -1}
-		if text := p.Error(); err != nil || !strings.HasSuffix(text, " ("+string(code)+")") || strings.HasPrefix(text, "unknown") || strings.HasPrefix(text, " ") {
+		if text := p.Error(); err != nil || !strings.HasSuffix(text, " ("+string(code)+")") || strings.HasPrefix(text, "unknown") ||
+			strings.HasPrefix(text, " ") {
 			t.Errorf("reason %d prints %q, want a description followed by its code", r, text)
 		}
 	}

@@ -73,7 +73,8 @@ func TestNodes(t *testing.T) {
 	if _, ok := nodes.Get(2); ok {
 		t.Error("Get(2) finds something")
 	}
-	if other, _ := dss.ParseNodes("0:10.0.0.1:1611,1:10.0.0.2:1612"); !nodes.Equal(other) || nodes.Equal(other[:1]) || nodes.Equal(dss.Nodes{other[0], other[0]}) {
+	if other, _ := dss.ParseNodes("0:10.0.0.1:1611,1:10.0.0.2:1612"); !nodes.Equal(other) || nodes.Equal(other[:1]) ||
+		nodes.Equal(dss.Nodes{other[0], other[0]}) {
 		t.Error("Equal")
 	}
 	text, err := json.Marshal(map[string]dss.Nodes{"a": nodes})

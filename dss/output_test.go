@@ -330,12 +330,14 @@ func TestUnknownAndMergedColumns(t *testing.T) {
 	if got, err := space(long + "3                   1.0 1.0 0.0 0.00"); err != nil || got[0].Name != long || got[0].VolumeCount != 3 {
 		t.Errorf("space of a name that fills its column = %+v, %v; want the whole name and 3 volumes", got, err)
 	}
-	for _, row := range []string{long + "13 1.0 1.0 0.0 0.00", "x1 1.0 1.0 0.0 0.00", "data 1 1.0 1.0 x 0.00", "data 1 nan 1.0 1.0 0.00", "data 1 inf 1.0 1.0 0.00", "data 1 1.0 1.0 1.0 nan"} {
+	for _, row := range []string{long + "13 1.0 1.0 0.0 0.00", "x1 1.0 1.0 0.0 0.00", "data 1 1.0 1.0 x 0.00",
+		"data 1 nan 1.0 1.0 0.00", "data 1 inf 1.0 1.0 0.00", "data 1 1.0 1.0 1.0 nan"} {
 		if got, err := space(row); !errors.Is(err, dss.ErrOutput) {
 			t.Errorf("space from row %q = %+v, %v; want ErrOutput", row, got, err)
 		}
 	}
-	for _, text := range []string{"", head, "vg_name:a\n", "vg_name:a\nSucceed to display lsvg info.\n", "vg_name:a\n volume_count:x\nSucceed to display lsvg info.\n",
+	for _, text := range []string{"", head, "vg_name:a\n", "vg_name:a\nSucceed to display lsvg info.\n",
+		"vg_name:a\n volume_count:x\nSucceed to display lsvg info.\n",
 		"vg_name:a\n volume_count:1\n vg_size:1\n vg_free:1\n vg_used:1\n vg_used_percent:1\nSucceed to display lsvg info.\n"} {
 		if got, err := dss.ParseSpace(text, dss.MeasureBytes); !errors.Is(err, dss.ErrOutput) || got != nil && len(got) == 0 {
 			t.Errorf("ParseSpace(%q) = %+v, %v; want ErrOutput", text, got, err)
@@ -383,7 +385,8 @@ func TestRegistrationsAndReservationsAreParsed(t *testing.T) {
 	const end = "Succeed to inquiry LUN information, or inquiry reservations.\n"
 	got, err := dss.ParseReservations(head + "/dev/sda             7                    0                    0,1                 \n" +
 		"/dev/mapper/a-very-long-name 8                    -                    -                   \n/dev/sdc 9 4 -1,70\n" + end)
-	if want := []dss.Reservation{{"/dev/sda", 7, 0, []int64{0, 1}}, {"/dev/mapper/a-very-long-name", 8, -1, nil}, {"/dev/sdc", 9, 4, []int64{-1, 70}}}; err != nil ||
+	if want := []dss.Reservation{{"/dev/sda", 7, 0, []int64{0, 1}}, {"/dev/mapper/a-very-long-name", 8, -1, nil},
+		{"/dev/sdc", 9, 4, []int64{-1, 70}}}; err != nil ||
 		!reflect.DeepEqual(got, want) {
 		t.Errorf("ParseReservations = %+v, %v; want %+v", got, err, want)
 	}

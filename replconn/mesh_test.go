@@ -81,7 +81,8 @@ func TestMeshWritesEveryKindOfLink(t *testing.T) {
 
 	m.Recovery = replconn.RecoveryShared
 	got = settingsOf(t, m)
-	if s := got[0].Settings.Get(replconn.CrossCluster(1)); s != "localhost=10.9.0.1 localport=5433 remotehost=10.0.0.3 remoteport=6433" || got[0].Settings.Get(replconn.Own(2)) != "" {
+	if s := got[0].Settings.Get(replconn.CrossCluster(1)); s != "localhost=10.9.0.1 localport=5433 remotehost=10.0.0.3 remoteport=6433" ||
+		got[0].Settings.Get(replconn.Own(2)) != "" {
 		t.Errorf("shared: got %+v", got[0])
 	}
 }
@@ -188,7 +189,8 @@ func TestRebuildListsContradictions(t *testing.T) {
 		{"uwal differs", func(all list) {
 			const uwal = " remotenodeid=7 remoteuwalhost=10.1.0.2 remoteuwalport=9000"
 			all[0].Settings = all[0].Settings.With(own(1), all[0].Settings.Get(own(1))+uwal)
-			all[2].Settings = all[2].Settings.With(own(2), all[2].Settings.Get(own(2))+strings.NewReplacer("10.1.0.2", "10.1.0.3", "9000", "9001").Replace(uwal))
+			all[2].Settings = all[2].Settings.With(own(2),
+				all[2].Settings.Get(own(2))+strings.NewReplacer("10.1.0.2", "10.1.0.3", "9000", "9001").Replace(uwal))
 		}, []replconn.Conflict{
 			{Kind: replconn.ConflictRemote, Member: "dn3", Slot: own(2), Peer: "dn2", Key: "remoteuwalhost", Got: "10.1.0.3", Want: "10.1.0.2"},
 			{Kind: replconn.ConflictRemote, Member: "dn3", Slot: own(2), Peer: "dn2", Key: "remoteuwalport", Got: "9001", Want: "9000"}}},
@@ -279,7 +281,8 @@ func TestUnreadableMemberIsPlacedByTheOthers(t *testing.T) {
 	// A member that has no settings at all lacks a channel to each peer.
 	whole[1].Settings = replconn.Settings{}
 	got, found := replconn.Rebuild(whole)
-	if got.Members[1].Endpoint != three(t).Members[1].Endpoint || len(found) != 2 || found[0].Kind != replconn.ConflictOneSided || found[1].Kind != replconn.ConflictOneSided {
+	if got.Members[1].Endpoint != three(t).Members[1].Endpoint || len(found) != 2 || found[0].Kind != replconn.ConflictOneSided ||
+		found[1].Kind != replconn.ConflictOneSided {
 		t.Errorf("no settings: %+v, %v", got.Members[1], found)
 	}
 }

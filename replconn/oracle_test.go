@@ -136,7 +136,8 @@ func randomText(rng *rand.Rand) string {
 	separators := []string{" ", " ", " ", " ", "  ", ",", "\t", ""}
 	for range 1 + rng.IntN(3) {
 		keys := []string{"localhost", "localport", "remotehost", "remoteport"}
-		for _, key := range []string{"localheartbeatport", "remoteheartbeatport", "remotenodeid", "remoteuwalhost", "remoteuwalport", "iscascade", "iscrossregion", "sslmode", "x"} {
+		for _, key := range []string{"localheartbeatport", "remoteheartbeatport", "remotenodeid", "remoteuwalhost",
+			"remoteuwalport", "iscascade", "iscrossregion", "sslmode", "x"} {
 			if rng.IntN(4) == 0 {
 				keys = append(keys, key)
 			}
@@ -165,7 +166,8 @@ func TestRandomTextsAreReadAsDocumented(t *testing.T) {
 		readingsHold(t, text)
 		outcomes[replconn.ParseServer(text).Outcome]++
 	}
-	for _, o := range []replconn.Outcome{replconn.OutcomeNone, replconn.OutcomeChannels, replconn.OutcomeRefused, replconn.OutcomeRaised, replconn.OutcomeOverrun} {
+	for _, o := range []replconn.Outcome{replconn.OutcomeNone, replconn.OutcomeChannels, replconn.OutcomeRefused,
+		replconn.OutcomeRaised, replconn.OutcomeOverrun} {
 		if outcomes[o] == 0 {
 			t.Errorf("no text was %s: %v", o, outcomes)
 		}
@@ -200,7 +202,8 @@ func changeAgreesWithOracle(t testing.TB, before, after, first string) {
 func TestRandomChangesAreClassifiedAsDocumented(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	texts := []string{"", " ", base, base + " iscascade=true", base + " iscascade=true iscrossregion=false", base + " iscrossregion=true",
-		strings.Replace(base, "10.0.0.1", "DB1", 1) + " iscascade=true", strings.Replace(base, "10.0.0.1", "db1", 1), strings.Replace(base, "10.0.0.1", "eb1", 1),
+		strings.Replace(base, "10.0.0.1", "DB1", 1) + " iscascade=true", strings.Replace(base, "10.0.0.1", "db1",
+			1), strings.Replace(base, "10.0.0.1", "eb1", 1),
 		"localhost=10.0.0.9 localport=5433 remotehost=10.0.0.2 remoteport=5434", ","}
 	for range 4000 {
 		pick := func() string { return texts[rng.IntN(len(texts))] }

@@ -181,7 +181,8 @@ func TestParseErrorNamesPlaceKeyAndReason(t *testing.T) {
 }
 
 func TestHostsThatAChannelCanCarry(t *testing.T) {
-	for _, s := range []string{"10.0.0.1", "::1", "fe80::1%eth0", "2001:db8::1", "::ffff:10.0.0.1", "a", "localhost", "db1.example.com", "1host", "node_1-x", "1.2.3.x"} {
+	for _, s := range []string{"10.0.0.1", "::1", "fe80::1%eth0", "2001:db8::1", "::ffff:10.0.0.1", "a", "localhost",
+		"db1.example.com", "1host", "node_1-x", "1.2.3.x"} {
 		h, err := replconn.ParseHost(s)
 		if err != nil || h.String() != s || h.IsZero() {
 			t.Errorf("ParseHost(%q) = %v, %v", s, h, err)
@@ -191,7 +192,8 @@ func TestHostsThatAChannelCanCarry(t *testing.T) {
 			t.Errorf("%q: text round trip gives %v", s, back)
 		}
 	}
-	for _, s := range []string{"", "[::1]", "10.0.0", "10.0.0.256", "010.0.0.1", "-a", "a b", "a,b", "*", "a..b", "a.", "ä", "fe80::1%", "fe80::1%a=b", "1:2", ".a", "5"} {
+	for _, s := range []string{"", "[::1]", "10.0.0", "10.0.0.256", "010.0.0.1", "-a", "a b", "a,b", "*", "a..b",
+		"a.", "ä", "fe80::1%", "fe80::1%a=b", "1:2", ".a", "5"} {
 		if h, err := replconn.ParseHost(s); !errors.Is(err, replconn.ErrBadHost) {
 			t.Errorf("ParseHost(%q) = %v, %v", s, h, err)
 		}

@@ -22,7 +22,8 @@ func FuzzLint(f *testing.F) {
 	n := base.Sites[0].Nodes[0]
 	f.Add(n.Inst.Text, n.VGs.Text, n.Postgres.Text, n.HBA.Text, goodSimulation, n.Init, "gs_ctl build -D /d -g 0")
 	f.Add("INST_ID=9\nDSS_NODES_LIST=0:1, 1:2", "a:b\na", "ss_interconnect_url='0:x'\nhost all all all trust", "local x", "X=1", "gs_inidb -w 'x", "gs_clt '")
-	f.Add("", "", "cluster_run_mode=cluster_standby\nxlog_file_path='/x'\ncross_cluster_replconninfo1='a'\nss_enable_dss=on", "host all all 1.2.3.4 5.6 trust", "", "-I", "A=b")
+	f.Add("", "", "cluster_run_mode=cluster_standby\nxlog_file_path='/x'\ncross_cluster_replconninfo1='a'\nss_enable_dss=on",
+		"host all all 1.2.3.4 5.6 trust", "", "-I", "A=b")
 	f.Fuzz(func(t *testing.T, inst, vgs, postgres, hba, simulation, init, command string) {
 		in := base
 		in.Sites = slices.Clone(base.Sites)
@@ -56,9 +57,11 @@ func FuzzInitWords(f *testing.F) {
 		in := input(pool("/srv/x"))
 		n := &in.Sites[0].Nodes[0]
 		n.DataDir = dir
-		n.Init = plan.Quote("gs_initdb", "-D", dir, "--nodename="+name, "-I", "0") + " --vgname=+data,+log --dms_url=" + url + " --socketpath=UDS:/srv/x/dss0/.dss_unix_d_socket"
+		n.Init = plan.Quote("gs_initdb", "-D", dir, "--nodename="+name, "-I",
+			"0") + " --vgname=+data,+log --dms_url=" + url + " --socketpath=UDS:/srv/x/dss0/.dss_unix_d_socket"
 		for _, f := range respool.Lint(in).Of(24) {
-			expected := name == "" && strings.Contains(f.Reason, "--nodename is missing") || strings.ToLower(name) != name && strings.Contains(f.Reason, "lower case")
+			expected := name == "" && strings.Contains(f.Reason, "--nodename is missing") ||
+				strings.ToLower(name) != name && strings.Contains(f.Reason, "lower case")
 			if !expected {
 				t.Errorf("Lint of the valid command %s reports %s", n.Init, f)
 			}

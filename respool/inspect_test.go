@@ -167,11 +167,13 @@ func TestLookIdentifiesSharedDisks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v := seen.Sites[0].Nodes[0].Facts.Volumes["/dev/sdb"]; v != (respool.Volume{Exists: true, Identity: "6001405ab", Size: 20 << 30, Owner: "omm", Block: true, Reserves: true, Group: "data"}) {
+	if v := seen.Sites[0].Nodes[0].Facts.Volumes["/dev/sdb"]; v != (respool.Volume{Exists: true, Identity: "6001405ab",
+		Size: 20 << 30, Owner: "omm", Block: true, Reserves: true, Group: "data"}) {
 		t.Errorf("/dev/sdb = %+v, want block device 6001405ab of 20 GiB, owned by omm, with reservations and group data", v)
 	}
 	r := respool.Lint(seen)
-	for rule, want := range map[respool.Rule]string{13: "network file system", 14: "dn2: /dss/cfg/dss_vg_conf.ini:1: data: /dev/sdb is device 6001405ff partition 2", 16: "dn2", 27: "dn2: clock: differs by"} {
+	for rule, want := range map[respool.Rule]string{13: "network file system",
+		14: "dn2: /dss/cfg/dss_vg_conf.ini:1: data: /dev/sdb is device 6001405ff partition 2", 16: "dn2", 27: "dn2: clock: differs by"} {
 		if text := lines(r.Of(rule)); !strings.Contains(text, want) {
 			t.Errorf("rule %d: no %q in %s", rule, want, text)
 		}

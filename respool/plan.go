@@ -172,7 +172,8 @@ func (m *planBuilder) files() {
 			plan.File{Path: dss.VGsPath(member.DSSHome), Perm: 0o600, Text: c.VGs()},
 			plan.File{Path: member.envPath(), Perm: 0o600, Text: c.EnvFile(i)},
 		}
-		m.add(i, plan.Step{Name: "configuration of " + member.Name, Why: "the configuration files of dssserver, and an environment file for operators", Do: files,
+		m.add(i, plan.Step{Name: "configuration of " + member.Name, Why: "the configuration files of dssserver, and an environment file for operators",
+			Do:   files,
 			Undo: []plan.Op{plan.Run{Args: []string{"rm", "-f", dss.InstPath(member.DSSHome), dss.VGsPath(member.DSSHome), member.envPath()}}}})
 	}
 	if c.Manager.Kind == ManagerSimulation {

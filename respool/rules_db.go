@@ -117,7 +117,8 @@ func (l *linter) ssl() {
 		}
 		for _, name := range []string{"ssl_ca_file", "ssl_cert_file", "ssl_key_file"} {
 			if value, _ := n.value(name); value == "" {
-				l.bad(n, n.guc(name), "is not set, but ss_enable_ssl and ssl are on: the instances cannot connect", "specify the file, or set ss_enable_ssl off")
+				l.bad(n, n.guc(name), "is not set, but ss_enable_ssl and ssl are on: the instances cannot connect",
+					"specify the file, or set ss_enable_ssl off")
 			}
 		}
 	}

@@ -71,7 +71,8 @@ func (l *linter) modes() {
 			mode, where := l.disaster(n)
 			switch {
 			case mode == "single" && n.hasSlots():
-				l.bad(n, where, "is single, but cross_cluster_replconninfo is set: builds and failover across clusters are refused", "set it to dorado or stream")
+				l.bad(n, where, "is single, but cross_cluster_replconninfo is set: builds and failover across clusters are refused",
+					"set it to dorado or stream")
 			case mode == string(Dorado):
 				l.dorado(n, where)
 			case mode == string(Stream):
@@ -114,7 +115,8 @@ func (l *linter) startMode(n *nodeView) {
 		case "":
 			l.needs("Node.RunMode")
 		case RunModeNone:
-			l.bad(n, at{key: "-z"}, "gaussdb is started without -z: the server treats its cluster as standalone", "start it with -z cluster_primary or cluster_standby")
+			l.bad(n, at{key: "-z"}, "gaussdb is started without -z: the server treats its cluster as standalone",
+				"start it with -z cluster_primary or cluster_standby")
 		case runPrimary, runStandby:
 		default:
 			l.bad(n, at{key: "-z"}, quoteShort(n.RunMode)+" is fatal", "use cluster_primary or cluster_standby")
@@ -211,7 +213,8 @@ func (l *linter) locks() {
 				first, have = lock, true
 			}
 			if o, taken := firsts[lock]; taken && o != s && lock != "" {
-				l.bad(n, n.guc("xlog_lock_file_path"), "is also used by cluster "+o.Name+": each cluster would lock the other out of its WAL", "give each cluster its own")
+				l.bad(n, n.guc("xlog_lock_file_path"), "is also used by cluster "+o.Name+": each cluster would lock the other out of its WAL",
+					"give each cluster its own")
 			}
 		}
 		if have {
@@ -231,7 +234,8 @@ func (l *linter) sharedLog() {
 		where := n.guc("xlog_file_path")
 		mode, _ := l.disaster(n)
 		if mode == string(Dorado) && hasLogGroup(l.in.Release) {
-			l.warn(n, where, "is set, but dorado mode already keeps its own record in the WAL volume group, so a thread copies WAL needlessly", "leave it unset")
+			l.warn(n, where, "is set, but dorado mode already keeps its own record in the WAL volume group, so a thread copies WAL needlessly",
+				"leave it unset")
 		}
 		paths[file] = true
 		if len(paths) > 1 {
@@ -244,7 +248,8 @@ func (l *linter) sharedLog() {
 			continue // the default is a multiple of the segment size
 		}
 		if v, err := p.Parse(value); err == nil && v.Int()%segment != 0 {
-			l.bad(n, n.guc("xlog_file_size"), value+" is not a multiple of 1 GiB, the size of a segment with DSS", fmt.Sprintf("use %d", (v.Int()/segment+1)*segment))
+			l.bad(n, n.guc("xlog_file_size"), value+" is not a multiple of 1 GiB, the size of a segment with DSS",
+				fmt.Sprintf("use %d", (v.Int()/segment+1)*segment))
 		}
 	}
 }

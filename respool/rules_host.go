@@ -53,7 +53,8 @@ func (l *linter) ports() {
 			for _, u := range l.uses(n) {
 				if o, taken := owner[u.port]; taken && (o.node != n || o.what != u.what) {
 					if !(o.kind != u.kind && o.kind != "db" && u.kind != "db") { // rule 12
-						l.bad(n, u.where, fmt.Sprintf("%s listens on %d, as does %s of %s", u.what, u.port, o.what, o.node.label(n)), "give each service its own port")
+						l.bad(n, u.where, fmt.Sprintf("%s listens on %d, as does %s of %s", u.what, u.port, o.what, o.node.label(n)),
+							"give each service its own port")
 					}
 				} else {
 					owner[u.port] = u
@@ -99,7 +100,8 @@ func (l *linter) lowPorts() {
 					continue
 				}
 				if o, taken := owner[u.port]; taken && o.kind != u.kind {
-					l.bad(n, u.where, fmt.Sprintf("%s listens on %d, as does %s of %s", u.what, u.port, o.what, o.node.label(n)), "give DSS and DMS different ports")
+					l.bad(n, u.where, fmt.Sprintf("%s listens on %d, as does %s of %s", u.what, u.port, o.what, o.node.label(n)),
+						"give DSS and DMS different ports")
 				} else if !taken {
 					owner[u.port] = u
 				}

@@ -33,14 +33,16 @@ func (l *linter) ids() {
 			if _, set := n.value(dms.ParamInstanceID); n.id >= 0 && n.id != id && !set {
 				l.bad(n, n.guc(dms.ParamInstanceID), fmt.Sprintf("is not set, which means %d, but INST_ID is %d", id, n.id), fmt.Sprintf("set it to %d", n.id))
 			} else if n.id >= 0 && n.id != id {
-				l.bad(n, n.ini("INST_ID"), fmt.Sprintf("is %d, but ss_instance_id is %d: the wrong host would be fenced", n.id, id), fmt.Sprintf("set INST_ID=%d", id))
+				l.bad(n, n.ini("INST_ID"), fmt.Sprintf("is %d, but ss_instance_id is %d: the wrong host would be fenced", n.id, id),
+					fmt.Sprintf("set INST_ID=%d", id))
 			}
 		}
 		l.withInst(s.nodes)
 		slices.Sort(known)
 		for i, id := range slices.Compact(known) {
 			if id != i && len(known) == len(s.nodes) {
-				l.add(SeverityError, s, nil, at{key: dms.ParamInstanceID}, fmt.Sprintf("no node has id %d, but one has id %d", i, id), "number the nodes 0 to n-1")
+				l.add(SeverityError, s, nil, at{key: dms.ParamInstanceID}, fmt.Sprintf("no node has id %d, but one has id %d", i, id),
+					"number the nodes 0 to n-1")
 				break
 			}
 		}
@@ -61,7 +63,8 @@ func (l *linter) url() {
 			continue
 		}
 		if !self.Addr.Addr().IsLoopback() && !slices.Contains(n.Facts.Addresses, self.Addr.Addr()) {
-			l.bad(n, n.guc(dms.ParamURL), fmt.Sprintf("entry %d has %s, which is not an address of this machine", id, self.Addr.Addr()), "use an address of the machine")
+			l.bad(n, n.guc(dms.ParamURL), fmt.Sprintf("entry %d has %s, which is not an address of this machine", id, self.Addr.Addr()),
+				"use an address of the machine")
 		}
 	}
 }
@@ -83,7 +86,8 @@ func (l *linter) lists() {
 		}
 		for _, i := range n.url.Instances {
 			if o, ok := n.nodes.Get(i.ID); ok && o.Addr.Addr() != i.Addr.Addr() {
-				l.warn(n, n.ini("DSS_NODES_LIST"), fmt.Sprintf("instance %d is at %s, but ss_interconnect_url lists it at %s", i.ID, o.Addr.Addr(), i.Addr.Addr()),
+				l.warn(n, n.ini("DSS_NODES_LIST"),
+					fmt.Sprintf("instance %d is at %s, but ss_interconnect_url lists it at %s", i.ID, o.Addr.Addr(), i.Addr.Addr()),
 					"check that both addresses belong to the same machine")
 			}
 		}

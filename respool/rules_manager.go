@@ -92,7 +92,8 @@ func (l *linter) simulationEnv(n *nodeView) {
 	where := at{key: "CM_CONFIG_PATH"}
 	switch p := n.Env["CM_CONFIG_PATH"]; {
 	case p == "":
-		l.bad(n, where, "is not exported: the servers assume that all instances are online and that instance 0 is the primary", "export it to dssserver and gaussdb")
+		l.bad(n, where, "is not exported: the servers assume that all instances are online and that instance 0 is the primary",
+			"export it to dssserver and gaussdb")
 	case n.Simulation.Given() && path.Clean(p) != path.Clean(n.Simulation.Path):
 		l.bad(n, where, "is "+p+", but the file is "+n.Simulation.Path, "name the same file")
 	}

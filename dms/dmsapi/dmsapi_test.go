@@ -105,7 +105,8 @@ func TestLayoutIsDetectedByProbing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, v := range []dmsstub.Version{{Number: 179, Sizes: 1472}, {Number: 178, Sizes: 1400}, {Number: 166, Sizes: 1376}, {Number: 140, Sizes: 1280}, {Number: 135, Sizes: 1176}} {
+	for _, v := range []dmsstub.Version{{Number: 179, Sizes: 1472}, {Number: 178, Sizes: 1400}, {Number: 166, Sizes: 1376},
+		{Number: 140, Sizes: 1280}, {Number: 135, Sizes: 1176}} {
 		lib := build(t, v)
 		if got, err := lib.Memory(small()); err != nil || got != want || lib.Version() != v.Number {
 			t.Errorf("%+v: version %d, %d, %v; want %d", v, lib.Version(), got, err, want)

@@ -200,7 +200,8 @@ func TestInterruptedChangesAreUncertain(t *testing.T) {
 	server.Kill()
 	err = <-errs
 	var e *dss.UnfinishedError
-	if !errors.As(err, &e) || !e.Uncertain || !errors.Is(err, dss.ErrUncertain) || !errors.Is(err, dss.ErrConnectionLost) || e.Op != "mkdir" || e.Path != "+data/x" {
+	if !errors.As(err, &e) || !e.Uncertain || !errors.Is(err, dss.ErrUncertain) || !errors.Is(err, dss.ErrConnectionLost) ||
+		e.Op != "mkdir" || e.Path != "+data/x" {
 		t.Errorf("a change that was cut off: %#v %v", err, err)
 	}
 	check(t, server.Restart())

@@ -147,7 +147,8 @@ func TestBackupsThatDifferAreFound(t *testing.T) {
 	img.change(0, offBackup+offRoot, sizeTable, false, func(b []byte) { b[9]++ })
 	list, done := check(t, img.open(t))
 	if len(list) != 2 || done.Warnings != 2 || done.Faults != 0 ||
-		!blames(list[0].Err, 0, offBackup+offCore, "backup of core control", "") || !blames(list[1].Err, 0, offBackup+offRoot, "backup of root block", "checksum") {
+		!blames(list[0].Err, 0, offBackup+offCore, "backup of core control", "") ||
+		!blames(list[1].Err, 0, offBackup+offRoot, "backup of root block", "checksum") {
 		t.Errorf("findings = %v, want two warnings, for the backups of the core control and of the root block", list)
 	}
 }
@@ -205,10 +206,12 @@ func controlEdits() []edit {
 		return control(name, "core control", offCore, sizeCore, field, offCore, put)
 	}
 	attrs := func(name, field string, put func(b []byte)) edit {
-		return control(name, "core control: volume_attrs[1]", offCore, sizeCore, field, offCore+coreAttrs+attrSize, func(b []byte) { put(b[coreAttrs+attrSize:]) })
+		return control(name, "core control: volume_attrs[1]", offCore, sizeCore, field, offCore+coreAttrs+attrSize,
+			func(b []byte) { put(b[coreAttrs+attrSize:]) })
 	}
 	defs := func(name, field string, put func(b []byte)) edit {
-		return control(name, "volume control: defs[1]", offVolumes, sizeVolumes, field, offVolumes+volsDefs+defSize, func(b []byte) { put(b[volsDefs+defSize:]) })
+		return control(name, "volume control: defs[1]", offVolumes, sizeVolumes, field, offVolumes+volsDefs+defSize,
+			func(b []byte) { put(b[volsDefs+defSize:]) })
 	}
 	return []edit{
 		free("free node in use", "flags", func(b []byte) { b[blockFlags] = flagUsed }),

@@ -223,7 +223,8 @@ func TestIncludes(t *testing.T) {
 	for s := range c.Settings() {
 		order = append(order, fmt.Sprintf("%s:%d %s=%s", s.File, s.Line, s.Name, s.Value))
 	}
-	want := []string{"/d/postgresql.conf:1 a=1", "/d/postgresql.conf:2 b=1", "/d/sub/more.conf:1 b=2", "/d/sub/more.conf:2 c=2", "/d/sub/deep.conf:1 D=3", "/d/postgresql.conf:4 c=1"}
+	want := []string{"/d/postgresql.conf:1 a=1", "/d/postgresql.conf:2 b=1", "/d/sub/more.conf:1 b=2",
+		"/d/sub/more.conf:2 c=2", "/d/sub/deep.conf:1 D=3", "/d/postgresql.conf:4 c=1"}
 	if !slices.Equal(order, want) {
 		t.Errorf("order %q", order)
 	}

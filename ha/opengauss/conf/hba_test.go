@@ -57,7 +57,8 @@ func TestHBARule(t *testing.T) {
 	if r := rule(t, `local all +"my group" peer`); r.Users[0] != (conf.HBAToken{Text: "+my group"}) || !strings.Contains(r.String(), ` +"my group" `) {
 		t.Errorf("a group became %s", r)
 	}
-	for _, bad := range []string{"local", "local all", "local all all", "host all all trust", "host all all 10.0.0.1 trust", "host all all 10.0.0.1/33 trust", "host all all 10.0.0.1 255.0.255.0 md5",
+	for _, bad := range []string{"local", "local all", "local all all", "host all all trust", "host all all 10.0.0.1 trust",
+		"host all all 10.0.0.1/33 trust", "host all all 10.0.0.1 255.0.255.0 md5",
 		"host all all 10.0.0.1/8 scram-sha-256", "host all all 10.0.0.1/8 password", "unix all all trust", "local all all trust map", `local "all all trust`, "local all, trust", ", a b c", "local a ,b all trust", "local a,,b all trust", ",local all all trust", "local a, b , c trust",
 		"local all all trust,md5", "host all all a,b trust", "local " + strings.Repeat("x", 256) + " all trust", `host all all "" trust`} {
 		if r, ok, err := conf.ParseHBARule(bad); err == nil || ok {
@@ -98,7 +99,8 @@ func TestHBASet(t *testing.T) {
 		})
 	}
 	h := conf.ParseHBA("f", text)
-	if n := h.Unset(rule(t, "host all omm 10.0.0.1/32 trust")); n != 1 || !strings.Contains(h.String(), "\n#host all omm 10.0.0.1/32\tmd5") || len(h.Rules()) != 2 {
+	if n := h.Unset(rule(t, "host all omm 10.0.0.1/32 trust")); n != 1 || !strings.Contains(h.String(), "\n#host all omm 10.0.0.1/32\tmd5") ||
+		len(h.Rules()) != 2 {
 		t.Errorf("Unset = %d, want 1 rule commented out and 2 left:\n%s", n, h)
 	}
 	for _, bad := range []conf.HBARule{{}, {Type: "local", Databases: conf.Words("all"), Users: conf.Words("all"), Method: "trust\nlocal all all trust"},

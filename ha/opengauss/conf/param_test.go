@@ -42,8 +42,10 @@ func TestParamsMatchARealServer(t *testing.T) {
 			continue
 		}
 		compared++
-		kind := map[string]conf.Kind{"bool": conf.KindBool, "integer": conf.KindInt, "int64": conf.KindInt, "real": conf.KindReal, "string": conf.KindText, "enum": conf.KindEnum}[vartype]
-		apply := map[string]conf.Apply{"postmaster": conf.ApplyRestart, "sighup": conf.ApplyReload, "user": conf.ApplySession, "superuser": conf.ApplySession}[context]
+		kind := map[string]conf.Kind{"bool": conf.KindBool, "integer": conf.KindInt, "int64": conf.KindInt,
+			"real": conf.KindReal, "string": conf.KindText, "enum": conf.KindEnum}[vartype]
+		apply := map[string]conf.Apply{"postmaster": conf.ApplyRestart, "sighup": conf.ApplyReload, "user": conf.ApplySession,
+			"superuser": conf.ApplySession}[context]
 		if p.Kind != kind || p.Apply != apply || p.Unit.String() != unit {
 			t.Errorf("%s: %v, %v, %q; the server says %v, %v, %q", name, p.Kind, p.Apply, p.Unit, kind, apply, unit)
 		}
@@ -146,7 +148,8 @@ func TestValuesAreParsedWithUnits(t *testing.T) {
 			t.Errorf("Value(%q) = %v, want ErrInvalid", name, err)
 		}
 	}
-	if v, err := param(t, "hadr_max_size_for_xlog_receiver").Parse("2147483647"); err != nil || int64(v.Bytes()) != 2147483647<<10 || v.Float() != math.MaxInt32 {
+	if v, err := param(t, "hadr_max_size_for_xlog_receiver").Parse("2147483647"); err != nil || int64(v.Bytes()) != 2147483647<<10 ||
+		v.Float() != math.MaxInt32 {
 		t.Errorf("Parse of the largest size = %v, %v; want 2147483647 kB", v, err)
 	}
 }
@@ -242,7 +245,8 @@ func TestLint(t *testing.T) {
 	if len(newer) != 2 || newer[0].Reason != conf.ReasonUnlisted || newer[0].Reason.IsFatal() || newer[1].Reason != conf.ReasonUnknown {
 		t.Errorf("for a release newer than the tables: %v", newer)
 	}
-	for r, fatal := range map[conf.Reason]bool{conf.ReasonSyntax: true, conf.ReasonUnknown: true, conf.ReasonValue: true, conf.ReasonDuplicate: false, conf.ReasonQuote: false} {
+	for r, fatal := range map[conf.Reason]bool{conf.ReasonSyntax: true, conf.ReasonUnknown: true, conf.ReasonValue: true,
+		conf.ReasonDuplicate: false, conf.ReasonQuote: false} {
 		if r.IsFatal() != fatal {
 			t.Errorf("%s: fatal %v", r, r.IsFatal())
 		}

@@ -54,7 +54,8 @@ func correctChannel(text string) (c correction, found bool) {
 		return c, false // several channels
 	}
 	if separator := wrongSeparator.FindString(text); separator != "" {
-		return correction{"pairs are separated by " + quote(separator), "separate the pairs with spaces only", "", wrongSeparator.ReplaceAllString(text, " ")}, true
+		return correction{"pairs are separated by " + quote(separator), "separate the pairs with spaces only", "",
+			wrongSeparator.ReplaceAllString(text, " ")}, true
 	}
 	if m := missingSpace.FindStringSubmatch(text); m != nil {
 		return correction{"no space before " + m[2], "add a space before " + m[2], m[2], missingSpace.ReplaceAllString(text, "$1 $2=")}, true

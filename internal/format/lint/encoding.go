@@ -25,7 +25,8 @@ func (l *Linter) decode(path string, raw []byte, effect string) string {
 		l.add(first.saying("the file is saved as UTF-16", advice{effect, saveAsUTF8}))
 	}
 	if body := strings.TrimSpace(text); strings.Contains(body, "\r") && !strings.Contains(body, "\n") {
-		l.add(first.saying("lines end with a carriage return only", advice{"the server reads the whole file as one line", "save the file with Unix line endings"}))
+		l.add(first.saying("lines end with a carriage return only",
+			advice{"the server reads the whole file as one line", "save the file with Unix line endings"}))
 		text = strings.ReplaceAll(text, "\r", "\n")
 	}
 	l.lines[path] = strings.Split(text, "\n")

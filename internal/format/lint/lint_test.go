@@ -40,7 +40,8 @@ func streaming() files {
 func group() files {
 	all := files{}
 	for i := 1; i <= 3; i++ {
-		all[fmt.Sprintf("m%d/postgresql.conf", i)] = fmt.Sprintf("enable_dcf = on\ndcf_node_id = %d\ndcf_data_path = '/dcf/data'\ndcf_log_path = '/dcf/log'\ndcf_election_timeout = 3\n", i) +
+		all[fmt.Sprintf("m%d/postgresql.conf",
+			i)] = fmt.Sprintf("enable_dcf = on\ndcf_node_id = %d\ndcf_data_path = '/dcf/data'\ndcf_log_path = '/dcf/log'\ndcf_election_timeout = 3\n", i) +
 			`dcf_config = '[{"stream_id":1,"node_id":1,"ip":"10.0.0.1","port":16683,"role":"LEADER"},` +
 			`{"stream_id":1,"node_id":2,"ip":"10.0.0.2","port":16683,"role":"FOLLOWER"},{"stream_id":1,"node_id":3,"ip":"10.0.0.3","port":16683,"role":"FOLLOWER"}]'` + "\n"
 	}
@@ -179,7 +180,8 @@ func TestOneFindingForEachMistake(t *testing.T) {
 					continue
 				}
 				f := found[0]
-				fmt.Fprintf(&got, "%.40q -> %.40q\n  %s: %s\n  effect: %s\n  fix: %s\n", e[0], e[1], map[bool]string{false: "error", true: "warning"}[f.Warning], f.Summary(), f.Effect, f.Fix)
+				fmt.Fprintf(&got, "%.40q -> %.40q\n  %s: %s\n  effect: %s\n  fix: %s\n", e[0], e[1],
+					map[bool]string{false: "error", true: "warning"}[f.Warning], f.Summary(), f.Effect, f.Fix)
 			}
 			if *update {
 				if err := os.WriteFile(golden, []byte(got.String()), 0o644); err != nil {

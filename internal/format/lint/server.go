@@ -80,7 +80,8 @@ func (l *Linter) server(path, member string, read func(string) ([]byte, error)) 
 		return nil
 	}
 	if strings.TrimSpace(strings.Join(l.lines[path], "")) == "" {
-		l.add(Finding{Warning: true, File: path}.saying("the file is empty", advice{"every parameter has its default value", "restore the file, or copy it again"}))
+		l.add(Finding{Warning: true, File: path}.saying("the file is empty",
+			advice{"every parameter has its default value", "restore the file, or copy it again"}))
 	}
 	for _, p := range conf.Lint(config, l.release) {
 		l.parameter(s, p)
