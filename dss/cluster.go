@@ -6,6 +6,8 @@ package dss
 import (
 	"path/filepath"
 	"strings"
+
+	"github.com/gausskit/gausskit/internal/message/problem"
 )
 
 // Member is one instance of a cluster and its files, for [LintCluster].
@@ -87,16 +89,8 @@ func (l *clusterLinter) add(r Reason, m known, name, text, detail string) {
 
 // identity finds instances with the same ID.
 func (l *clusterLinter) identity() {
-	owner := map[int]string{}
-	for _, m := range l.members {
-		if m.id < 0 {
-			continue
-		}
-		if other, taken := owner[m.id]; taken {
-			l.add(ReasonSameID, m, nameInstance, itoa(m.id), "instance "+other)
-			continue
-		}
-		owner[m.id] = m.Name
+	for m, before := range problem.Repeated(l.members, func(m, before known) bool { return m.id >= 0 && m.id == before.id }) {
+		l.add(ReasonSameID, m, nameInstance, itoa(m.id), "instance "+before.Name)
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/gausskit/gausskit/internal/format/hba"
 )
 
 const hbaKey = "postgresql.pg_hba"
@@ -23,8 +25,11 @@ type rule struct {
 
 // parseRule returns false for an empty or incomplete line.
 func parseRule(line string) (rule, bool) {
-	line, _, _ = strings.Cut(line, "#")
-	f := strings.Fields(strings.ReplaceAll(line, `"`, ""))
+	fields, _ := hba.Split(line) // the server accepts misplaced commas and quotes
+	var f []string
+	for _, field := range fields {
+		f = append(f, field.Text())
+	}
 	if len(f) < 4 {
 		return rule{}, false
 	}

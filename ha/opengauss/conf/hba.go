@@ -11,6 +11,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/gausskit/gausskit/internal/format/hba"
 )
 
 // HBA is a parsed pg_hba.conf. Unchanged parts are preserved byte for byte. It keeps the order of
@@ -146,7 +148,7 @@ func (h *HBA) Set(rule HBARule) error {
 // with replaces the method and options in a line. The preceding fields and any comment are
 // preserved.
 func (l hbaLine) with(rule HBARule) hbaLine {
-	_, spans, _ := hbaTokens(l.text) // the line has already been parsed successfully
+	fields, _ := hba.Split(l.text) // the line has already been parsed successfully
 	n := 3
 	if l.rule.Type != "local" {
 		n++
@@ -158,7 +160,7 @@ func (l hbaLine) with(rule HBARule) hbaLine {
 	for _, o := range rule.Options {
 		tail += " " + o.String()
 	}
-	text := l.text[:spans[n].from] + tail + l.text[spans[len(spans)-1].to:]
+	text := l.text[:fields[n].From] + tail + l.text[fields[len(fields)-1].To:]
 	l.rule.Method, l.rule.Options = rule.Method, rule.Options
 	return hbaLine{text: text, rule: l.rule, active: true}
 }

@@ -10,108 +10,32 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/gausskit/gausskit/internal/format/hba"
 )
 
 // hbaMethods lists the methods that at least one build of openGauss supports. None supports
 // scram-sha-256 or password.
 var hbaMethods = [...]string{"trust", "reject", "md5", "sha256", "sm3", "cert", "gss", "peer", "ldap", "pam", "krb5", "sspi", "ident"}
 
-// hbaTokens splits a line into words. A comma, which forms lists, is returned as a separate word.
-//
-// Source: hba.cpp (next_token).
-func hbaTokens(text string) (tokens []HBAToken, spans []span, err error) {
-	for i := 0; i < len(text); {
-		switch c := text[i]; {
-		case c == '#' || c == '\n':
-			return tokens, spans, err
-		case isBlank(c):
-			i++
-		case c == ',':
-			if n := len(spans); n == 0 || spans[n-1].to != i {
-				// The server skips such a comma and treats what follows as the next field, for
-				// example as users instead of databases.
-				err = errors.New("a comma must not be preceded by a space")
-			}
-			tokens, spans = append(tokens, HBAToken{Text: ","}), append(spans, span{i, i + 1})
-			i++
-		default:
-			t, end, whole := hbaWord(text, i)
-			if !whole {
-				err = errors.New("unterminated double quote")
-			}
-			tokens, spans = append(tokens, t), append(spans, span{i, end})
-			i = end
-		}
-	}
-	return tokens, spans, err
-}
-
-// hbaWord reads one word. Quotes may appear anywhere in it, and a doubled quote is a literal one.
-// The server considers a word quoted if it starts with a quote. The server also accepts an
-// unterminated quote; hbaWord then returns whole = false.
-func hbaWord(text string, i int) (t HBAToken, end int, whole bool) {
-	var b strings.Builder
-	quoted, inside := text[i] == '"', false
-	for ; i < len(text) && text[i] != '\n'; i++ {
-		c := text[i]
-		switch {
-		case c == '"' && inside && i+1 < len(text) && text[i+1] == '"':
-			b.WriteByte('"')
-			i++
-		case c == '"':
-			inside = !inside
-		case !inside && (isBlank(c) || c == ',' || c == '#'):
-			return HBAToken{b.String(), quoted}, i, true
-		default:
-			b.WriteByte(c)
-		}
-	}
-	return HBAToken{b.String(), quoted}, i, !inside
-}
-
 // ParseHBARule parses one line. ok is false for a blank or comment line. The error explains why the
 // server would reject the line or read it differently than intended.
 func ParseHBARule(text string) (rule HBARule, ok bool, err error) {
-	tokens, _, err := hbaTokens(text)
-	if len(tokens) == 0 || err != nil {
+	split, err := hba.Split(text)
+	if len(split) == 0 || err != nil {
 		return rule, false, err
 	}
-	for _, t := range tokens {
-		if len(t.Text) > maxToken {
-			return rule, false, fmt.Errorf("a word is longer than %d bytes", maxToken)
+	fields := make([][]HBAToken, len(split))
+	for i, f := range split {
+		for _, w := range f.Words {
+			if len(w.Text) > maxToken {
+				return rule, false, fmt.Errorf("a word is longer than %d bytes", maxToken)
+			}
+			fields[i] = append(fields[i], HBAToken(w))
 		}
-	}
-	fields, err := hbaFields(tokens)
-	if err != nil {
-		return rule, false, err
 	}
 	rule, err = hbaRule(fields)
 	return rule, err == nil, err
-}
-
-// hbaFields groups comma-separated words into fields.
-func hbaFields(tokens []HBAToken) ([][]HBAToken, error) {
-	var fields [][]HBAToken
-	glue := false
-	for _, t := range tokens {
-		if t.is(",") {
-			if glue || len(fields) == 0 {
-				return nil, errors.New("a word is missing before a comma")
-			}
-			glue = true
-			continue
-		}
-		if glue {
-			fields[len(fields)-1] = append(fields[len(fields)-1], t)
-		} else {
-			fields = append(fields, []HBAToken{t})
-		}
-		glue = false
-	}
-	if glue {
-		return nil, errors.New("a word is missing after a comma")
-	}
-	return fields, nil
 }
 
 func hbaRule(fields [][]HBAToken) (r HBARule, err error) {

@@ -126,3 +126,13 @@ func TestLintHBA(t *testing.T) {
 		t.Errorf("%q\nwant %q", got, want)
 	}
 }
+
+func TestHBASetKeepsLists(t *testing.T) {
+	h := conf.ParseHBA("f", "host db1, db2 alice,bob 10.0.0.0/8 md5 # note\n")
+	if err := h.Set(rule(t, "host db1,db2 alice,bob 10.0.0.0/8 sha256")); err != nil {
+		t.Fatal(err)
+	}
+	if want := "host db1, db2 alice,bob 10.0.0.0/8 sha256 # note\n"; h.String() != want {
+		t.Errorf("after Set, the file is %q, want %q", h, want)
+	}
+}

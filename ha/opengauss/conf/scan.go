@@ -6,6 +6,8 @@ package conf
 import (
 	"errors"
 	"strings"
+
+	"github.com/gausskit/gausskit/internal/format/guc"
 )
 
 // This file reads one line as the server's scanner does (guc-file.l).
@@ -97,20 +99,8 @@ func dotted(kind token, dots int) token {
 // quoted reads a quoted string, which must end on the same line. It may contain doubled quotes and
 // backslash escapes.
 func quoted(line string, i int) (token, span) {
-	for end := i + 1; end < len(line) && line[end] != '\n'; end++ {
-		switch line[end] {
-		case '\\':
-			end++
-			if end < len(line) && line[end] == '\n' {
-				return tokenBad, span{i, end}
-			}
-		case '\'':
-			if end+1 < len(line) && line[end+1] == '\'' {
-				end++
-				continue
-			}
-			return tokenString, span{i, end + 1}
-		}
+	if n, ok := guc.QuotedLength(line[i:]); ok {
+		return tokenString, span{i, i + n}
 	}
 	return tokenBad, span{i, len(line)}
 }
@@ -196,52 +186,18 @@ func unquote(text string) string {
 	if text == "" || text[0] != '\'' {
 		return text
 	}
-	text = text[1 : len(text)-1]
-	if strings.IndexByte(text, '\\') < 0 && strings.IndexByte(text, '\'') < 0 {
-		return text
-	}
-	var b strings.Builder
-	for i := 0; i < len(text); i++ {
-		switch c := text[i]; {
-		case c == '\'':
-			i++ // skip the second quote of a doubled quote
-			b.WriteByte('\'')
-		case c == '\\' && i+1 < len(text):
-			i++
-			b.WriteByte(escaped(text, &i))
-		default:
-			b.WriteByte(c)
-		}
-	}
-	value, _, _ := strings.Cut(b.String(), "\x00")
+	value, _, _ := strings.Cut(guc.Unquote(text), "\x00")
 	return value
-}
-
-// escaped decodes an escape. *i points to the character after the backslash on entry, and to the
-// last character consumed on return.
-func escaped(text string, i *int) byte {
-	c := text[*i]
-	if at := strings.IndexByte("bfnrt", c); at >= 0 {
-		return "\b\f\n\r\t"[at]
-	}
-	if c < '0' || c > '7' {
-		return c
-	}
-	n := int(c - '0')
-	for k := 0; k < 2 && *i+1 < len(text) && '0' <= text[*i+1] && text[*i+1] <= '7'; k++ {
-		*i++
-		n = n<<3 + int(text[*i]-'0')
-	}
-	return byte(n)
 }
 
 // Quote puts a value in single quotes for postgresql.conf, doubling embedded quotes and backslashes.
 // It returns an error if the value contains a line break or NUL byte.
 func Quote(value string) (string, error) {
-	if strings.ContainsAny(value, "\x00\n\r") {
+	text, ok := guc.Quote(value)
+	if !ok {
 		return "", errors.New("a value must not contain a line break or NUL byte")
 	}
-	return "'" + strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace(value) + "'", nil
+	return text, nil
 }
 
 // isBare reports whether a value can be written without quotes.

@@ -6,7 +6,6 @@ package hba
 import (
 	"net"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -21,14 +20,13 @@ type Rule struct {
 	head             string
 }
 
-var (
-	field = regexp.MustCompile(`#.*|(?:"[^"]*"|,\s*|[^\s",#])+`) // read-only
-	item  = regexp.MustCompile(`(?:"[^"]*"|[^\s",])+`)           // read-only
-)
-
 // Parse parses a rule. It returns false for a comment and for a line with too few fields.
 func Parse(line string) (r Rule, ok bool) {
-	fields := slices.DeleteFunc(field.FindAllString(line, -1), func(f string) bool { return f[0] == '#' })
+	split, _ := Split(line) // the server accepts misplaced commas and quotes
+	var fields []string
+	for _, f := range split {
+		fields = append(fields, line[f.From:f.To])
+	}
 	method := 4
 	if len(fields) > 0 && fields[0] == "local" {
 		method = 3
@@ -36,7 +34,7 @@ func Parse(line string) (r Rule, ok bool) {
 	if len(fields) <= method {
 		return Rule{}, false
 	}
-	r = Rule{kind: fields[0], databases: names(fields[1]), users: names(fields[2])}
+	r = Rule{kind: fields[0], databases: names(split[1]), users: names(split[2])}
 	if r.kind != "local" {
 		r.address = fields[3]
 		r.network, _ = netip.ParsePrefix(r.address) // stays invalid for a name
@@ -52,10 +50,11 @@ func Parse(line string) (r Rule, ok bool) {
 	return r, true
 }
 
-func names(list string) (all []string) {
-	for _, name := range item.FindAllString(list, -1) {
-		if plain := strings.ReplaceAll(name, `"`, ""); !isOpen(plain) && plain != "all" && plain != "replication" {
-			name = plain
+func names(list Field) (all []string) {
+	for _, w := range list.Words {
+		name := w.Text
+		if w.Quoted && (isOpen(name) || name == "all" || name == "replication") {
+			name = `"` + name + `"`
 		}
 		all = append(all, name)
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/format/guc"
+	"github.com/gausskit/gausskit/internal/format/hba"
 )
 
 // IncludeLine makes postgresql.conf include the managed file.
@@ -153,15 +154,15 @@ func (cf *Files) Stamp() string {
 // CheckRule returns an error if a pg_hba.conf rule is malformed. Such a rule would prevent a server
 // from starting, and would make a running server keep its old rules at a reload.
 func CheckRule(rule string) error {
-	fields := strings.Fields(rule)
+	fields, _ := hba.Split(rule) // the server accepts misplaced commas and quotes
 	least := 5
-	if len(fields) > 0 && fields[0] == "local" {
+	if len(fields) > 0 && fields[0].Text() == "local" {
 		least = 4
 	}
 	switch {
 	case strings.ContainsAny(rule, "\x00\n\r"):
 		return fmt.Errorf("%q: contains a newline or NUL byte", rule)
-	case len(fields) == 0 || !slices.Contains(connectionTypes[:], fields[0]):
+	case len(fields) == 0 || !slices.Contains(connectionTypes[:], fields[0].Text()):
 		return fmt.Errorf("%q: want a rule of pg_hba.conf that begins with %s", rule, strings.Join(connectionTypes[:], ", "))
 	case len(fields) < least:
 		return fmt.Errorf("%q: want type, database, user, address (except for type local) and method", rule)

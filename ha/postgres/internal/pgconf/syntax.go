@@ -8,18 +8,21 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/gausskit/gausskit/internal/format/guc"
 )
 
-// This file parses and formats configuration text, following the server's scanners for settings
-// (src/backend/utils/misc/guc-file.l) and for pg_hba.conf. It does no I/O.
+// This file parses and formats configuration text, following the server's scanner for settings
+// (src/backend/utils/misc/guc-file.l). It does no I/O.
 
 // Quote encloses a value in single quotes. It doubles quotes, and also backslashes, because
 // the scanner interprets C escapes.
 func Quote(v string) (string, error) {
-	if strings.ContainsAny(v, "\x00\n\r") {
+	text, ok := guc.Quote(v)
+	if !ok {
 		return "", fmt.Errorf("value %q: must not contain a newline or NUL byte", v)
 	}
-	return "'" + strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace(v) + "'", nil
+	return text, nil
 }
 
 // Format writes settings as lines, sorted by name.
@@ -72,10 +75,11 @@ func parseLine(line string) (name, value string, err error) {
 	case rest == "" || rest[0] == '#':
 		return "", "", fmt.Errorf("setting %s has no value", name)
 	case rest[0] == '\'':
-		value, rest, err = unquoteValue(rest)
-		if err != nil {
-			return "", "", fmt.Errorf("setting %s: %w", name, err)
+		n, ok := guc.QuotedLength(rest)
+		if !ok {
+			return "", "", fmt.Errorf("setting %s: no closing quote", name)
 		}
+		value, rest = guc.Unquote(rest[:n]), rest[n:]
 	default:
 		end := strings.IndexAny(rest, " \t\f\v#")
 		if end < 0 {
@@ -97,45 +101,4 @@ func isNameByte(c byte, first bool) bool {
 		return !first
 	}
 	return false
-}
-
-// unquoteValue reads a quoted value at the start of s and returns the rest.
-func unquoteValue(s string) (value, rest string, err error) {
-	var b strings.Builder
-	for i := 1; i < len(s); i++ {
-		switch c := s[i]; {
-		case c == '\'' && i+1 < len(s) && s[i+1] == '\'':
-			b.WriteByte('\'')
-			i++
-		case c == '\'':
-			return b.String(), s[i+1:], nil
-		case c == '\\' && i+1 < len(s):
-			i++
-			n := writeEscape(&b, s[i:])
-			i += n - 1
-		default:
-			b.WriteByte(c)
-		}
-	}
-	return "", "", fmt.Errorf("no closing quote")
-}
-
-// writeEscape decodes the escape sequence after a backslash, like DeescapeQuotedString in
-// guc-file.l, and returns the number of bytes consumed.
-func writeEscape(b *strings.Builder, s string) int {
-	if i := strings.IndexByte("bfnrt", s[0]); i >= 0 {
-		b.WriteByte("\b\f\n\r\t"[i])
-		return 1
-	}
-	n, v := 0, 0
-	for n < 3 && n < len(s) && '0' <= s[n] && s[n] <= '7' {
-		v = v<<3 + int(s[n]-'0')
-		n++
-	}
-	if n == 0 {
-		b.WriteByte(s[0])
-		return 1
-	}
-	b.WriteByte(byte(v))
-	return n
 }
