@@ -30,18 +30,43 @@ type adoptable interface{ IsUnmanaged() bool }
 // errNotAdopted means that the member was stopped while it waited to adopt its server.
 var errNotAdopted = errors.New("the running server was not adopted")
 
-// awaitAdoption returns when the node can start without harming a running server that another tool
+// adoption delays the start of the node until it can adopt the running server.
+type adoption struct {
+	cluster    string
+	name       ha.MemberID
+	shadow     bool
+	cascade    bool // the member is a cascade standby, and not in a standby cluster
+	elects     bool // the managers of a new cluster would promote one of its servers
+	handedBack func() bool
+	engine     Engine
+	store      dcs.Store
+	log        *zap.Logger
+}
+
+func (c *Config) adoption(e Engine, store dcs.Store, log *zap.Logger) adoption {
+	handedBack := func() bool {
+		_, marked, _ := c.readHandBackMarker() // startNode reports an error
+		return marked
+	}
+	return adoption{
+		cluster: c.Cluster, name: c.Name, shadow: c.Shadow, handedBack: handedBack, engine: e, store: store, log: log,
+		cascade: c.Tags.Cascade && c.StandbyOf == nil,
+		elects:  c.StandbyOf == nil && c.Settings.Arbitration == ha.ArbitrationGrant,
+	}
+}
+
+// await returns when the node can start without harming a running server that another tool
 // or an administrator has set up. It logs each new reason to wait.
-func (m *Member) awaitAdoption(ctx context.Context, store dcs.Store) error {
+func (a adoption) await(ctx context.Context) error {
 	const interval = 500 * time.Millisecond
 	logged := ""
 	for {
-		why := m.adoptionBlocker(ctx, store)
+		why := a.blocker(ctx)
 		if why == "" {
 			return nil
 		}
 		if why != logged && ctx.Err() == nil {
-			m.log.Warn("cannot adopt the running server yet; leaving it as it is", zap.String("reason", why))
+			a.log.Warn("cannot adopt the running server yet; leaving it as it is", zap.String("reason", why))
 			logged = why
 		}
 		if !wait.For(ctx, interval) {
@@ -50,15 +75,15 @@ func (m *Member) awaitAdoption(ctx context.Context, store dcs.Store) error {
 	}
 }
 
-// adoptionBlocker returns why the server cannot be adopted yet, or "" if it can.
-func (m *Member) adoptionBlocker(ctx context.Context, store dcs.Store) string {
-	if e, ok := m.engine.(adoptable); !ok || !e.IsUnmanaged() {
+// blocker returns why the server cannot be adopted yet, or "" if it can.
+func (a adoption) blocker(ctx context.Context) string {
+	if e, ok := a.engine.(adoptable); !ok || !e.IsUnmanaged() {
 		return ""
 	}
-	if _, handedBack, _ := m.Config().readHandBackMarker(); handedBack { // startNode reports an error
+	if a.handedBack() {
 		return ""
 	}
-	o, err := m.engine.Observe(ctx)
+	o, err := a.engine.Observe(ctx)
 	switch {
 	case err != nil:
 		return err.Error()
@@ -67,12 +92,12 @@ func (m *Member) adoptionBlocker(ctx context.Context, store dcs.Store) string {
 	case !o.Answers || o.Repeated:
 		return cmp.Or(o.Problem, "the server does not respond yet")
 	}
-	if e, ok := m.engine.(*opengauss.Engine); ok {
+	if e, ok := a.engine.(*opengauss.Engine); ok {
 		if why := e.AdoptionConflict(); why != "" {
 			return why + ", and start the manager again"
 		}
 	}
-	if m.Config().Shadow {
+	if a.shadow {
 		return "" // the node changes nothing until the take-over
 	}
 	if o.OtherManager != "" {
@@ -81,26 +106,25 @@ func (m *Member) adoptionBlocker(ctx context.Context, store dcs.Store) string {
 	const timeout = 5 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	c := m.Config()
-	st, err := ha.NewAdmin(store, c.Cluster, string(c.Name)).Status(ctx)
+	st, err := ha.NewAdmin(a.store, a.cluster, string(a.name)).Status(ctx)
 	if err != nil {
 		return "the store is unreachable: " + err.Error()
 	}
-	return c.upstreamBlocker(&o, &st)
+	return a.upstreamBlocker(&o, &st)
 }
 
 // upstreamBlocker returns why a standby must wait for its upstream's manager, or "" if it need not
 // wait.
-func (c *Config) upstreamBlocker(o *ha.Observation, st *ha.ClusterStatus) string {
+func (a adoption) upstreamBlocker(o *ha.Observation, st *ha.ClusterStatus) string {
 	// As the first member of a new cluster, this standby would be promoted, leaving the database
 	// with two primaries.
-	wouldLead := st.Term == 0 && c.StandbyOf == nil && c.Settings.Arbitration == ha.ArbitrationGrant
+	wouldLead := st.Term == 0 && a.elects
 	if wouldLead && o.Streaming && !o.Untaken {
 		return "the server is a standby of a primary that has no manager yet; start the primary's manager"
 	}
 	// Without a known parent, a cascade standby would switch to the primary, which requires a restart
 	// in openGauss.
-	isCascade := c.Tags.Cascade && o.Role == ha.RoleCascade && c.StandbyOf == nil
+	isCascade := a.cascade && o.Role == ha.RoleCascade
 	isParent := func(r ha.MemberReport) bool {
 		return r.Alive && r.Status.Streaming && r.Status.Upstream == st.Primary && !r.Status.Tags.Cascade
 	}

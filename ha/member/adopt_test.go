@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"go.uber.org/zap"
+
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
@@ -50,9 +52,9 @@ func TestAdoptionWaitsUntilItIsSafe(t *testing.T) {
 		"a standby before a primary": {server: foundServer{seen: standby}, store: memory.New(), want: "start the primary's manager"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m := &Member{engine: tt.server}
-			m.cfg.Store(&Config{Cluster: "orders", Name: "m1", StandbyOf: tt.standbyOf})
-			got := m.adoptionBlocker(t.Context(), tt.store)
+			c := &Config{Cluster: "orders", Name: "m1", StandbyOf: tt.standbyOf}
+			a := c.adoption(tt.server, tt.store, zap.NewNop())
+			got := a.blocker(t.Context())
 			if !strings.Contains(got, tt.want) || (got == "") != (tt.want == "") {
 				t.Errorf("the reason to wait is %q, want %q", got, tt.want)
 			}
@@ -61,7 +63,7 @@ func TestAdoptionWaitsUntilItIsSafe(t *testing.T) {
 			}
 			stopped, stop := context.WithCancel(t.Context())
 			stop()
-			if err := m.awaitAdoption(stopped, tt.store); !errors.Is(err, errNotAdopted) {
+			if err := a.await(stopped); !errors.Is(err, errNotAdopted) {
 				t.Errorf("after a signal: %v", err)
 			}
 		})
@@ -70,13 +72,14 @@ func TestAdoptionWaitsUntilItIsSafe(t *testing.T) {
 
 func TestCascadeStandbyWaitsForItsParent(t *testing.T) {
 	c := &Config{Tags: ha.Tags{Cascade: true}}
+	a := c.adoption(nil, nil, nil)
 	seen := &ha.Observation{Role: ha.RoleCascade, Streaming: true}
 	st := &ha.ClusterStatus{Term: 1, Primary: "m1", Members: []ha.MemberReport{{Name: "m1", Alive: true}, {Name: "m2", Alive: true}}}
-	if why := c.upstreamBlocker(seen, st); !strings.Contains(why, "start that standby's manager") {
+	if why := a.upstreamBlocker(seen, st); !strings.Contains(why, "start that standby's manager") {
 		t.Errorf("before a standby streams: %q", why)
 	}
 	st.Members[1].Status.Streaming, st.Members[1].Status.Upstream = true, "m1"
-	if why := c.upstreamBlocker(seen, st); why != "" {
+	if why := a.upstreamBlocker(seen, st); why != "" {
 		t.Errorf("with a parent: %q", why)
 	}
 }

@@ -6,21 +6,15 @@ package member
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"math"
-	"os"
 	"reflect"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/data/exclusive"
 	"github.com/gausskit/gausskit/internal/data/restore"
-	"github.com/gausskit/gausskit/internal/host/command"
-	"github.com/gausskit/gausskit/internal/host/privilege"
 )
 
 // Restore describes the backup from which a new cluster starts.
@@ -74,7 +68,7 @@ func (c *Config) restore() (out ha.Restore, err error) {
 	out = ha.Restore{Run: r.Run, Limit: time.Duration(r.Limit), WALCommand: r.WALCommand, Name: r.Name}
 	if c.restoresFromRepository() {
 		tool := map[EngineKind]string{PostgreSQL: "pgbackrest", OpenGauss: "gs_probackup"}[c.Engine]
-		out.Run, out.Choose = []string{tool}, c.chooseBackup
+		out.Run, out.Choose = []string{tool}, c.repositoryRestore().choose
 	}
 	if c.restores() {
 		out.Limit, out.Env = cmp.Or(out.Limit, DefaultCopyLimit), c.about()
@@ -134,97 +128,9 @@ func (k *checker) restore() {
 // If the repository lacks the cluster's last backup, RunBackup refuses unless an argument is --start-over.
 func (c *Config) RunBackup(ctx context.Context, out io.Writer, args ...string) error {
 	if c.hasRepository() {
-		return c.backUpToRepository(ctx, out, args)
+		return c.repositoryBackups().take(ctx, out, args)
 	}
-	run := c.Backup.Run
-	if len(run) == 0 {
-		return c.origin.problem("backup.run", "missing: set it to the command of your backup tool, or set backupRepository, as shown in docs/operate/backup.md")
-	}
-	if c.rejoinIsHeld(ctx) {
-		return refusal{fmt.Errorf("member: backup: the rejoin of %s is held, so its data may have left the cluster's history; "+
-			"take the backup on the primary's host, and use pg_dump or gs_dump to keep this member's rows", c.Name)}
-	}
-	local, err := c.backupServer(ctx)
-	if err != nil {
-		return err
-	}
-	if _, err := os.Stat(c.DataDir); err != nil {
-		return fmt.Errorf("member: backup: %w", err)
-	}
-	id, err := restore.ReadID(c.DataDir)
-	if err != nil {
-		return fmt.Errorf("member: backup: %w", err)
-	}
-	if !id.Permits(strings.Join(run, " ")) {
-		return c.origin.problem("backup.run", "this cluster was restored from a backup, and the command might write to the source cluster's backups; "+
-			"choose a new destination, and include the restore ID %s in the command", id)
-	}
-	dsn := local.dsn
-	host, port := splitAddress(dsn.Addresses[0])
-	env := c.about("PGHOST="+host, fmt.Sprint("PGPORT=", port), "PGUSER="+dsn.User, "PGDATABASE="+dsn.Database, "PGDATA="+c.DataDir)
-	cmd := command.Cmd{Path: run[0], Args: slices.Concat(id.ExpandAll(run[1:]), args), Env: slices.Concat(local.env, env), User: local.account.User, Output: out}
-	if restore.NamesIDFile(strings.Join(run, " ")) {
-		cmd.Dir = c.DataDir // as for archive_command
-	}
-	return c.supervisedBackup(ctx, local, out, func(ctx context.Context) (string, error) {
-		if _, err := cmd.Run(ctx); err != nil {
-			return "", fmt.Errorf("member: backup: %w", err)
-		}
-		return "", nil
-	})
-}
-
-// supervisedBackup calls take with a timeout, checks that its backup belongs to the cluster, and records it.
-// The result of take is the value for [ha.Backups].Stored.
-func (c *Config) supervisedBackup(ctx context.Context, local localServer, out io.Writer, take func(context.Context) (string, error)) error {
-	primary := c.runsAsPrimary(ctx)
-	if primary {
-		if err := c.confirmPrimary(ctx, out); err != nil {
-			return refusal{fmt.Errorf("member: backup: %w; take the backup on the primary's host", err)}
-		}
-	}
-	limit := cmp.Or(time.Duration(c.Backup.Limit), DefaultCopyLimit)
-	running, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %v", limit))
-	defer cancel()
-	database := c.backupRecords(local).SystemID()
-	var stored string
-	err := c.trackBackup(local, func() (err error) {
-		stored, err = take(running)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	if c.backupRecords(local).SystemID() != database {
-		return failure{errors.New("member: backup: the database was upgraded or replaced during the backup; take another one")}
-	}
-	if primary {
-		if err := c.confirmPrimary(ctx, out); err != nil {
-			return failure{fmt.Errorf("member: backup: %w; the backup may not be restorable, so take another one on the primary's host", err)}
-		}
-	}
-	if err := c.backupRecords(local).Update(ctx, func(b *ha.Backups, now time.Time) { b.Last, b.Stored = now.UnixNano(), stored }); err != nil {
-		_, err = fmt.Fprintf(out, "warning: the backup succeeded, but the status will not show it: %v\n", err)
-		return err
-	}
-	return nil
-}
-
-// trackBackup calls take, and lets an openGauss server recover if that backup is interrupted.
-func (c *Config) trackBackup(local localServer, take func() error) error {
-	if c.Engine != OpenGauss || c.sharesStorage() {
-		return take()
-	}
-	dirs, owner := exclusive.Dirs{Data: c.DataDir, Run: c.runDir()}, local.account.Owner
-	_ = privilege.In(c.DataDir, owner, func() error { return dirs.Begin(owner) }) // a full disk must not prevent the backup
-	if err := take(); err != nil {
-		return err
-	}
-	return privilege.In(c.DataDir, owner, dirs.End)
-}
-
-func (c *Config) backupRecords(local localServer) restore.Records {
-	return restore.Records{DataDir: c.DataDir, RunDir: c.runDir(), Owner: local.account.Owner}
+	return c.programBackup().take(ctx, out, args)
 }
 
 // awaitsRestore reports whether the cluster's database has yet to be restored. Such a member has no

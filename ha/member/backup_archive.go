@@ -31,13 +31,13 @@ const lastArchivedQuery = `SELECT 'last:' || coalesce(substring(last_archived_wa
 	FROM pg_catalog.pg_stat_get_archiver() WHERE NOT pg_catalog.pg_is_in_recovery()`
 
 // lastArchived returns the segment or timeline history file that the PostgreSQL primary has archived last, or "" if it reports none.
-func (c *Config) lastArchived(ctx context.Context, local localServer) (string, error) {
-	answer, err := c.localQuery(ctx, lastArchivedQuery)
+func (v backupVerifier) lastArchived(ctx context.Context, local localServer) (string, error) {
+	answer, err := v.sql.query(ctx, lastArchivedQuery)
 	if err != nil {
 		return "", fmt.Errorf("cannot query this member's server: %w", err)
 	}
 	if answer == "" {
-		if answer, err = c.primaryQuery(ctx, local, lastArchivedQuery); err != nil {
+		if answer, err = v.primaryQuery(ctx, local, lastArchivedQuery); err != nil {
 			return "", err
 		}
 	}
@@ -49,8 +49,8 @@ func (c *Config) lastArchived(ctx context.Context, local localServer) (string, e
 }
 
 // primaryQuery runs a statement on the primary, with the login that this standby replicates with.
-func (c *Config) primaryQuery(ctx context.Context, local localServer, statement string) (string, error) {
-	text, err := c.localQuery(ctx, "SHOW primary_conninfo")
+func (v backupVerifier) primaryQuery(ctx context.Context, local localServer, statement string) (string, error) {
+	text, err := v.sql.query(ctx, "SHOW primary_conninfo")
 	if err != nil {
 		return "", fmt.Errorf("cannot query this member's server: %w", err)
 	}
@@ -58,7 +58,7 @@ func (c *Config) primaryQuery(ctx context.Context, local localServer, statement 
 	if err != nil || text == "" {
 		return "", errors.New("this member's server has no usable primary_conninfo")
 	}
-	status, _ := c.statusInStore(ctx) // without the store, the upstream is the best guess
+	status, _ := v.status.read(ctx) // without the store, the upstream is the best guess
 	for i := range status.Members {
 		if m := &status.Members[i]; m.Name == status.Primary && m.Status.Address != "" {
 			host, port := splitAddress(m.Status.Address)
@@ -74,7 +74,7 @@ func (c *Config) primaryQuery(ctx context.Context, local localServer, statement 
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("timed out after %v", timeout))
 	defer cancel()
 	out, err := command.Cmd{Path: filepath.Join(local.bin, "psql"), Args: []string{"-d", login.String(), "-w", "-X", "-A", "-t", "-q", "-c", statement},
-		Env: env, Dir: c.DataDir, User: local.account.User}.Run(ctx)
+		Env: env, Dir: v.host.dataDir, User: local.account.User}.Run(ctx)
 	if err != nil {
 		return "", fmt.Errorf("%w: %s", err, strings.Join(strings.Fields(string(out.Stderr)), " "))
 	}
@@ -91,24 +91,39 @@ func warnOfArchiveAlarms(out io.Writer, alarms []ha.Alarm) {
 	}
 }
 
-// watchUnarchived keeps the alarm about WAL that a former primary has not archived, until the member
-// closes. The next primary archives normally, so nothing else shows the gap.
-func (m *Member) watchUnarchived() {
+// archiveGapWatch keeps the alarm about WAL that a former primary has not archived. The next primary
+// archives normally, so nothing else shows the gap.
+type archiveGapWatch struct {
+	config func() *Config
+	node   localNode
+}
+
+func (w archiveGapWatch) run(ctx context.Context) {
 	const interval = 5 * time.Second
-	dir := m.Config().runDir()
+	dir := w.config().runDir()
 	for before := ""; ; {
-		status, _ := m.node.Cluster()
+		status, _ := w.node.Cluster()
 		last := status.Backups.Last
-		text := cmp.Or(m.Config().discardWarning(last), gapWarning(filepath.Join(dir, restore.BacklogDir), last),
+		text := cmp.Or(w.discardWarning(last), gapWarning(filepath.Join(dir, restore.BacklogDir), last),
 			inheritedGapWarning(filepath.Join(dir, restore.GapDir), last))
 		if text == "" || before != "" { // a working archive takes the files within one interval
-			m.node.Warn(ha.AlarmArchiveFailing, text)
+			w.node.Warn(ha.AlarmArchiveFailing, text)
 		}
 		before = text
-		if !wait.For(m.life, interval) {
+		if !wait.For(ctx, interval) {
 			return
 		}
 	}
+}
+
+// discardWarning describes the gap that archiver.protectWALVolume has left since the last backup, or returns "".
+func (w archiveGapWatch) discardWarning(lastBackup int64) string {
+	c := w.config()
+	if !c.hasRepository() || !c.host().repositorySetup().Discarded().After(time.Unix(0, lastBackup)) {
+		return ""
+	}
+	return "the WAL archive has a gap, because unarchived WAL was discarded before it could fill the volume; " +
+		"repair the backup repository, and the primary takes a new backup"
 }
 
 // gapWarning describes the segments in dir that are newer than the last backup, or returns "".

@@ -50,7 +50,7 @@ func TestBackupFailsIfTheDatabaseIsReplaced(t *testing.T) {
 func TestUndoOfARestoreWarnsOfItsArchive(t *testing.T) {
 	for destination, want := range map[string]bool{"/backup/20260314-101500": true, "/backup/orders": false} {
 		c := backsUpWith(t, "/bin/echo", destination)
-		if risk := describeSetAside(&setaside.Plan{Undoes: "1"}, c.restoreIDInUse()).Risk; strings.Contains(risk, "change it back") != want {
+		if risk := describeSetAside(&setaside.Plan{Undoes: "1"}, c.setAsideJob().restoreIDInUse()).Risk; strings.Contains(risk, "change it back") != want {
 			t.Errorf("with backups in %s, the risk is %q", destination, risk)
 		}
 	}

@@ -32,14 +32,22 @@ func (k *checker) backupSchedule() {
 	}
 }
 
-// scheduleBackups takes the backups of backupSchedule while this member is the primary.
-func (m *Member) scheduleBackups() {
-	s := backupScheduler{observe: m.observeBackups, take: m.takeBackup, log: m.log.Logger, warn: func(text string) {
-		if !m.Config().hasRepository() { // keepRepository then keeps the alarm
-			m.node.Warn(alarmBackupFailed, text)
-		}
-	}}
-	s.run(m.life)
+// scheduledBackups is the part that takes the backups of backupSchedule while this member is the primary.
+type scheduledBackups struct {
+	config func() *Config
+	node   localNode
+	log    *zap.Logger
+}
+
+func (p scheduledBackups) run(ctx context.Context) {
+	take := func(c *Config) error { return p.take(ctx, c) }
+	backupScheduler{observe: p.observe, take: take, warn: p.warn, log: p.log}.run(ctx)
+}
+
+func (p scheduledBackups) warn(text string) {
+	if !p.config().hasRepository() { // repositoryUpkeep then keeps the alarm
+		p.node.Warn(alarmBackupFailed, text)
+	}
 }
 
 // backupState is the input of a backupScheduler.
@@ -51,11 +59,11 @@ type backupState struct {
 	last        time.Time // its last backup on any member
 }
 
-func (m *Member) observeBackups() backupState {
-	b, local := backupState{config: m.Config()}, m.node.Status()
+func (p scheduledBackups) observe() backupState {
+	b, local := backupState{config: p.config()}, p.node.Status()
 	b.responsible = b.config.BackupSchedule != "" && roleOf(local.State) == "primary"
 	if b.responsible {
-		s, _ := m.node.Cluster() // empty until the store has been read
+		s, _ := p.node.Cluster() // empty until the store has been read
 		b.system, b.takesWrites = s.SystemID, local.TakesWrites
 		if s.Backups.Last != 0 {
 			b.last = time.Unix(0, s.Backups.Last)
@@ -130,18 +138,18 @@ func (s backupScheduler) attempt(ctx context.Context, c *Config) error {
 	return s.take(c)
 }
 
-// takeBackup runs the backup program, and logs its output. An error includes the last line.
-func (m *Member) takeBackup(c *Config) error {
-	last, err := m.logged("backup", func(out io.Writer) error { return c.RunBackup(m.life, out) })
+// take runs the backup program, and logs its output. An error includes the last line.
+func (p scheduledBackups) take(ctx context.Context, c *Config) error {
+	last, err := runLogged(p.log, "backup", func(out io.Writer) error { return c.RunBackup(ctx, out) })
 	if err != nil && last != "" {
 		return fmt.Errorf("%w: %s", err, last)
 	}
 	return err
 }
 
-// logged runs a scheduled task, logs its output, and returns the last line.
-func (m *Member) logged(task string, run func(out io.Writer) error, fields ...zap.Field) (last string, err error) {
-	m.log.Info("starting a scheduled "+task, fields...)
+// runLogged runs a scheduled task, logs its output, and returns the last line.
+func runLogged(log *zap.Logger, task string, run func(out io.Writer) error, fields ...zap.Field) (last string, err error) {
+	log.Info("starting a scheduled "+task, fields...)
 	began := time.Now()
 	from, to := io.Pipe()
 	var reader sync.WaitGroup
@@ -153,7 +161,7 @@ func (m *Member) logged(task string, run func(out io.Writer) error, fields ...za
 			}
 			if text := strings.TrimSpace(string(line)); text != "" {
 				last = text
-				m.log.Named("backup").Info(text)
+				log.Named("backup").Info(text)
 			}
 		}
 	})
@@ -161,7 +169,7 @@ func (m *Member) logged(task string, run func(out io.Writer) error, fields ...za
 	_ = to.Close() // never fails
 	reader.Wait()
 	if err == nil {
-		m.log.Info("finished the scheduled "+task, zap.Duration("took", time.Since(began).Round(time.Millisecond)))
+		log.Info("finished the scheduled "+task, zap.Duration("took", time.Since(began).Round(time.Millisecond)))
 	}
 	return last, err
 }

@@ -4,6 +4,7 @@
 package member
 
 import (
+	"context"
 	"slices"
 	"strconv"
 	"time"
@@ -14,14 +15,20 @@ import (
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
-// copyBackupRecords saves the results of the backup commands that ran on other hosts, until the member
-// closes. The results and the alarms that depend on them then outlast the loss of those hosts.
-func (m *Member) copyBackupRecords() {
+// backupRecordCopier saves the results of the backup commands that ran on other hosts. The results and
+// the alarms that depend on them then outlast the loss of those hosts.
+type backupRecordCopier struct {
+	name ha.MemberID
+	host localHost
+	node localNode
+	log  *zap.Logger
+}
+
+func (p backupRecordCopier) run(ctx context.Context) {
 	const interval = 5 * time.Second
-	for failed := false; wait.For(m.life, interval); {
-		c := m.Config()
-		status, _ := m.node.Cluster()
-		i := slices.IndexFunc(status.Members, func(r ha.MemberReport) bool { return r.Name == c.Name })
+	for failed := false; wait.For(ctx, interval); {
+		status, _ := p.node.Cluster()
+		i := slices.IndexFunc(status.Members, func(r ha.MemberReport) bool { return r.Name == p.name })
 		if i < 0 || status.SystemID == "" {
 			continue
 		}
@@ -35,17 +42,17 @@ func (m *Member) copyBackupRecords() {
 		if own.Data != ha.DataPresent || own.SystemID != status.SystemID || latest == own.Backups {
 			continue
 		}
-		account, err := c.account()
+		account, err := p.host.account()
 		if err == nil {
-			records := c.backupRecords(localServer{account: account})
-			err = records.Update(m.life, func(b *ha.Backups, now time.Time) {
+			records := p.host.backupRecords(account)
+			err = records.Update(ctx, func(b *ha.Backups, now time.Time) {
 				if strconv.FormatUint(records.SystemID(), 10) == status.SystemID { // an upgrade may have replaced the database
 					*b = newerBackups(*b, latest, now)
 				}
 			})
 		}
-		if err != nil && !failed && m.life.Err() == nil {
-			m.log.Warn("cannot save the backup results that other members have reported", zap.Error(err))
+		if err != nil && !failed && ctx.Err() == nil {
+			p.log.Warn("cannot save the backup results that other members have reported", zap.Error(err))
 		}
 		failed = err != nil
 	}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/params"
 	"github.com/gausskit/gausskit/internal/data/restore"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/format/walfile"
@@ -75,51 +76,81 @@ func (k *checker) backupVerify() {
 // The member's status then shows the result. If the backup cannot be restored or is damaged, the error
 // matches [ha.ErrFailed], and the alarm backup-unusable is raised until a verification succeeds.
 func (c *Config) VerifyBackup(ctx context.Context, out io.Writer) (ha.VerifiedBackup, error) {
-	r := c.scratchRestore()
-	if c.Settings.Arbitration == ha.ArbitrationStorage {
-		return ha.VerifiedBackup{}, c.origin.problem("settings.arbitration", "a backup of a cluster on shared storage cannot be verified")
+	return c.backupVerifier().run(ctx, out)
+}
+
+// backupVerifier implements [Config.VerifyBackup].
+type backupVerifier struct {
+	restore    ha.Restore
+	dir        string             // in which the scratch directory is created
+	variables  []string           // name the cluster and the member
+	shared     bool               // the cluster is on shared storage
+	repository *repositoryBackups // nil without backupRepository
+	values     func() params.Set  // reads the server's parameters
+	host       localHost
+	sql        sqlClient
+	status     statusReader
+}
+
+func (c *Config) backupVerifier() backupVerifier {
+	v := backupVerifier{
+		restore: c.scratchRestore(), dir: cmp.Or(c.BackupVerify.Dir, c.runDir()),
+		variables: []string{"GAUSSKIT_CLUSTER=" + c.Cluster, "GAUSSKIT_MEMBER=" + string(c.Name)},
+		shared:    c.Settings.Arbitration == ha.ArbitrationStorage, values: c.ServerValues,
+		host: c.host(), sql: c.sqlClient(), status: c.statusReader(),
 	}
-	if len(r.Run) == 0 && !c.hasRepository() {
-		return ha.VerifiedBackup{}, c.origin.problem("backupVerify.run", verifyRunMissing)
+	if c.hasRepository() {
+		v.repository = c.repositoryBackups()
 	}
-	if err := restore.CheckScratchCommand(r.Run, c.DataDir); err != nil {
-		return ha.VerifiedBackup{}, c.origin.problem("backupVerify.run", "%v", err)
+	return v
+}
+
+func (v backupVerifier) run(ctx context.Context, out io.Writer) (ha.VerifiedBackup, error) {
+	r := v.restore
+	if v.shared {
+		return ha.VerifiedBackup{}, v.host.origin.problem("settings.arbitration", "a backup of a cluster on shared storage cannot be verified")
 	}
-	local, err := c.backupServer(ctx)
+	if len(r.Run) == 0 && v.repository == nil {
+		return ha.VerifiedBackup{}, v.host.origin.problem("backupVerify.run", verifyRunMissing)
+	}
+	if err := restore.CheckScratchCommand(r.Run, v.host.dataDir); err != nil {
+		return ha.VerifiedBackup{}, v.host.origin.problem("backupVerify.run", "%v", err)
+	}
+	local, err := v.host.backupServer(ctx)
 	if err != nil {
 		return ha.VerifiedBackup{}, err
 	}
-	if id, err := restore.ReadID(c.DataDir); err == nil { // the scratch directory has no ID yet
+	if id, err := restore.ReadID(v.host.dataDir); err == nil { // the scratch directory has no ID yet
 		r.Run, r.WALCommand = id.ExpandAll(r.Run), id.Expand(r.WALCommand)
 	}
 	var damage error
-	if c.hasRepository() {
-		a, err := c.openArchive(ctx)
+	if v.repository != nil {
+		a, err := v.repository.openArchive(ctx)
 		if err != nil {
 			return ha.VerifiedBackup{}, err
 		}
-		if r, err = a.restoreNewest(ctx, r); err != nil {
+		if r, err = a.restoreNewest(ctx, r, v.dir); err != nil {
 			return ha.VerifiedBackup{}, err
 		}
 		damage = a.setup.Damage(ctx, a.Archive)
 	}
-	r.Env = slices.Concat(local.env, r.Env, []string{"GAUSSKIT_CLUSTER=" + c.Cluster, "GAUSSKIT_MEMBER=" + string(c.Name)})
+	r.Env = slices.Concat(local.env, r.Env, v.variables)
 	format, archived := walfile.PostgreSQL, ""
-	if c.Engine == OpenGauss {
+	if v.host.gauss {
 		format = walfile.OpenGauss
-	} else if archived, err = c.lastArchived(ctx, local); err != nil {
+	} else if archived, err = v.lastArchived(ctx, local); err != nil {
 		fmt.Fprintf(out, "warning: cannot ask the primary what it has archived, so WAL that is missing at the end of the archive is not detected: %v\n", err)
 	} else if archived == "" {
 		fmt.Fprintln(out, "warning: the primary reports no archived WAL, so this verification cannot show that it archives to this backup's archive")
 	}
-	result, err := restore.Verification{Restore: r, Records: c.backupRecords(local), Account: local.account, Dir: cmp.Or(c.BackupVerify.Dir, c.runDir()),
-		Format: format, Programs: local.bin, Superuser: local.dsn.User, Parameters: c.ServerValues().Parameters, Progress: out, Archived: archived,
+	result, err := restore.Verification{Restore: r, Records: v.host.backupRecords(local.account), Account: local.account, Dir: v.dir,
+		Format: format, Programs: local.bin, Superuser: local.dsn.User, Parameters: v.values().Parameters, Progress: out, Archived: archived,
 		Damage: damage}.Run(ctx)
 	if errors.Is(err, restore.ErrUnusable) {
 		err = failure{err}
 	}
 	if err == nil {
-		status, _ := c.statusInStore(ctx) // the verification does not need the store
+		status, _ := v.status.read(ctx) // the verification does not need the store
 		warnOfArchiveAlarms(out, append(status.ActiveAlarms(), status.AcceptedAlarms()...))
 	}
 	return result, err

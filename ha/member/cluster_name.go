@@ -16,16 +16,27 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// checkClusterName keeps the data of one cluster from founding another. A node ignores the records that it
+// clusterNameCheck keeps the data of one cluster from founding another. A node ignores the records that it
 // saved under a different name, so after a misspelling a former primary would promote itself beside its successor.
-func (m *Member) checkClusterName(ctx context.Context, store dcs.Store) error {
-	c := m.Config()
-	former, saved := c.savedRecords(ctx)
-	if former == c.Cluster || len(saved.Members) < 2 {
+type clusterNameCheck struct {
+	cluster     string
+	recordsFile string
+	embedded    bool // the member file has store.embedded
+	origin      *origin
+}
+
+func (c *Config) clusterNameCheck() clusterNameCheck {
+	return clusterNameCheck{cluster: c.Cluster, recordsFile: c.recordsFile(), embedded: c.Store.Embedded != nil, origin: c.origin}
+}
+
+// run returns an error if the member must not start.
+func (k clusterNameCheck) run(ctx context.Context, server ha.Engine, store dcs.Store) error {
+	former, saved := readSavedRecords(ctx, k.recordsFile)
+	if former == k.cluster || len(saved.Members) < 2 {
 		return nil
 	}
 	systemID := saved.Identity.SystemID
-	o, err := m.engine.Observe(ctx)
+	o, err := server.Observe(ctx)
 	otherData := o.Data == ha.DataNone || (o.SystemID != "" && o.SystemID != systemID)
 	if err == nil && otherData {
 		return nil
@@ -33,9 +44,9 @@ func (m *Member) checkClusterName(ctx context.Context, store dcs.Store) error {
 	const timeout = 5 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	named, err := loadCluster(ctx, store, c.Cluster)
+	named, err := loadCluster(ctx, store, k.cluster)
 	if err != nil {
-		return fmt.Errorf("the data directory belongs to cluster %q, but the member file names %q, and the store is unreachable: %w", former, c.Cluster, err)
+		return fmt.Errorf("the data directory belongs to cluster %q, but the member file names %q, and the store is unreachable: %w", former, k.cluster, err)
 	}
 	if named.Identity.SystemID != "" {
 		return nil // the member joins an existing cluster
@@ -46,31 +57,28 @@ func (m *Member) checkClusterName(ctx context.Context, store dcs.Store) error {
 	}
 	// While the store has the old records, a member that keeps the old name can be elected.
 	step := fmt.Sprintf("run gausskit forget %s with the old member file", former)
-	if (err == nil && old.Identity.SystemID == "") || c.Store.Embedded != nil {
-		step = fmt.Sprintf("delete %s on every host, and move any embedded store's directory away", c.recordsFile())
+	if (err == nil && old.Identity.SystemID == "") || k.embedded {
+		step = fmt.Sprintf("delete %s on every host, and move any embedded store's directory away", k.recordsFile)
 	}
-	return c.origin.problem("cluster",
-		"the data directory belongs to cluster %q, not %q; correct the name. To rename the cluster, stop all of its managers, and then %s", former, c.Cluster, step)
+	return k.origin.problem("cluster",
+		"the data directory belongs to cluster %q, not %q; correct the name. To rename the cluster, stop all of its managers, and then %s",
+		former, k.cluster, step)
 }
 
-// clusterNameWarnings reports what checkClusterName may refuse, as far as the files on this host show it.
-func (c *Config) clusterNameWarnings() []*Problem {
-	former, saved := c.savedRecords(context.Background())
-	if former == c.Cluster || len(saved.Members) < 2 {
+// warnings reports what run may refuse, as far as the files on this host show it.
+func (k clusterNameCheck) warnings() []*Problem {
+	former, saved := readSavedRecords(context.Background(), k.recordsFile)
+	if former == k.cluster || len(saved.Members) < 2 {
 		return nil
 	}
-	return []*Problem{c.origin.problem("cluster",
-		"this member last ran in cluster %q, not %q; check the name. The manager refuses to create a second cluster from the same data", former, c.Cluster)}
+	return []*Problem{k.origin.problem("cluster",
+		"this member last ran in cluster %q, not %q; check the name. The manager refuses to create a second cluster from the same data", former, k.cluster)}
 }
 
 func (c *Config) recordsFile() string { return filepath.Join(c.runDir(), engine.RecordsName) }
 
-// savedRecords returns the records that this member's node saved last, and the name of their cluster. Both
+// readSavedRecords returns the records that this member's node saved last, and the name of their cluster. Both
 // are empty if there are none. The node reports a file that is unreadable.
-func (c *Config) savedRecords(ctx context.Context) (cluster string, records ha.Cluster) {
-	return readSavedRecords(ctx, c.recordsFile())
-}
-
 func readSavedRecords(ctx context.Context, path string) (cluster string, records ha.Cluster) {
 	var saved struct {
 		Cluster string

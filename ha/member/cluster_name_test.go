@@ -82,11 +82,11 @@ func TestDataOfOneClusterFoundsNoOther(t *testing.T) {
 		"an emptied data directory":   {"new", ha.Observation{Data: ha.DataNone}, store, ""},
 		"a directory with other data": {"new", ha.Observation{Data: ha.DataPresent, SystemID: "other"}, store, ""},
 	} {
-		m, c := &Member{engine: foundServer{seen: tt.data}}, withSavedRecords(t, records)
+		c := withSavedRecords(t, records)
 		c.Cluster = tt.cluster
-		m.cfg.Store(c)
-		if err := m.checkClusterName(t.Context(), tt.store); (err == nil) != (tt.want == "") || !strings.Contains(fmt.Sprint(err), tt.want) {
-			t.Errorf("%s: checkClusterName() = %v, want %q", name, err, tt.want)
+		err := c.clusterNameCheck().run(t.Context(), foundServer{seen: tt.data}, tt.store)
+		if (err == nil) != (tt.want == "") || !strings.Contains(fmt.Sprint(err), tt.want) {
+			t.Errorf("%s: clusterNameCheck.run() = %v, want %q", name, err, tt.want)
 		}
 	}
 }

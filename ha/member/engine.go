@@ -57,7 +57,7 @@ func newEngine(c *Config, log *zap.Logger, opts engineOptions) (Engine, error) {
 	}
 	if c.Engine == OpenGauss {
 		cfg := c.opengauss()
-		if cfg.Env, err = readEnv[opengauss.Secret](c); err != nil {
+		if cfg.Env, err = readEnv[opengauss.Secret](c.host()); err != nil {
 			return nil, err
 		}
 		cfg.Password = opengauss.Secret(password)
@@ -73,13 +73,21 @@ func newEngine(c *Config, log *zap.Logger, opts engineOptions) (Engine, error) {
 			}
 		}
 		if !c.Setup.isZero() {
-			cfg.Setup = c.gaussScripts
+			cfg.Setup = c.databaseSetup().gaussScripts
 		}
 		if c.OpenGauss != nil {
 			c.OpenGauss(&cfg)
 		}
 		if c.sharesStorage() {
-			return c.newSharedEngine(cfg)
+			shared, err := c.sharedConfig(cfg)
+			if err != nil {
+				return nil, err
+			}
+			e, err := opengauss.NewShared(shared)
+			if err != nil {
+				return nil, c.machineProblems(err)
+			}
+			return &sharedEngine{e, shared}, nil
 		}
 		e, err := opengauss.New(cfg)
 		if err != nil {
@@ -88,7 +96,7 @@ func newEngine(c *Config, log *zap.Logger, opts engineOptions) (Engine, error) {
 		return e, nil
 	}
 	cfg := c.postgres()
-	if cfg.Env, err = readEnv[postgres.Secret](c); err != nil {
+	if cfg.Env, err = readEnv[postgres.Secret](c.host()); err != nil {
 		return nil, err
 	}
 	cfg.Replication.Password = postgres.Secret(password)
@@ -102,13 +110,13 @@ func newEngine(c *Config, log *zap.Logger, opts engineOptions) (Engine, error) {
 		cfg.Replication.ChoosePassword = func(rejected postgres.Secret) postgres.Secret { return postgres.Secret(ring.Choose(string(rejected))) }
 	}
 	if !c.Setup.isZero() {
-		cfg.Setup = func(ctx context.Context, connString string) error { return setUp(ctx, c, connString) }
+		cfg.Setup = c.databaseSetup().runPostgres
 	}
 	if len(c.Server.Copy.Run) > 0 {
-		cfg.FirstCopy = func(ctx context.Context, up ha.Upstream) error { return runOnData(ctx, c, &c.Server.Copy, up) }
+		cfg.FirstCopy = c.dataProgram(c.Server.Copy).run
 	}
 	if len(c.Server.AfterCopy.Run) > 0 {
-		cfg.AfterCopy = func(ctx context.Context, up ha.Upstream) error { return runOnData(ctx, c, &c.Server.AfterCopy, up) }
+		cfg.AfterCopy = c.dataProgram(c.Server.AfterCopy).run
 	}
 	e, err := postgres.New(cfg)
 	if err != nil {

@@ -13,16 +13,18 @@ import (
 )
 
 // readEnv reads the values of server.env. After an error, the result has those that are readable.
-func readEnv[S ~string](c *Config) (map[string]S, error) {
-	env, k := map[string]S{}, &checker{c: c}
-	for name, source := range c.Server.Env {
+func readEnv[S ~string](h localHost) (map[string]S, error) {
+	env := map[string]S{}
+	var problems []*Problem
+	for name, source := range h.env {
 		value, err := source.Read()
-		k.add(err != nil, "server.env."+name, "%v", err)
 		if err == nil {
 			env[name] = S(value)
+		} else if len(problems) <= maxProblems {
+			problems = append(problems, h.origin.problem("server.env."+name, "%v", err))
 		}
 	}
-	return env, joined(k.list)
+	return env, joined(problems)
 }
 
 // environment checks server.env.
@@ -36,14 +38,14 @@ func (k *checker) environment() {
 	}
 }
 
-// backupServer is like localServer, with the whole environment of the server. Backup tools must behave the same
+// backupServer is like findServer, with the whole environment of the server. Backup tools must behave the same
 // whether the server or gausskit runs them.
-func (c *Config) backupServer(ctx context.Context) (localServer, error) {
-	env, err := readEnv[string](c)
+func (h localHost) backupServer(ctx context.Context) (localServer, error) {
+	env, err := readEnv[string](h)
 	if err != nil {
 		return localServer{}, err
 	}
-	s, err := c.localServer(ctx)
-	s.env = engine.Environment(s.bin, s.account.HomeOr(c.runDir()), append(s.env, engine.Variables(env)...)...)
+	s, err := h.findServer(ctx)
+	s.env = engine.Environment(s.bin, s.account.HomeOr(h.runDir), append(s.env, engine.Variables(env)...)...)
 	return s, err
 }

@@ -4,14 +4,9 @@
 package member
 
 import (
-	"context"
-	"crypto/x509"
-	"errors"
 	"net"
 	"slices"
 	"strings"
-	"sync"
-	"time"
 
 	"github.com/gausskit/gausskit/internal/format/guc"
 	"github.com/gausskit/gausskit/internal/format/hba"
@@ -83,55 +78,4 @@ func sameSecret(a, b Secret) bool {
 	first, _ := readRegularFile(a.File, maxFile) // a check does not require the secrets
 	second, _ := readRegularFile(b.File, maxFile)
 	return a == b || (len(first) > 0 && strings.TrimSpace(string(first)) == strings.TrimSpace(string(second)))
-}
-
-// TLSWarnings reports why the tls section would not work: the member cannot issue a certificate, or could not
-// verify the server of another member. It contacts the store and those servers if this member's server is running.
-func (c *Config) TLSWarnings(ctx context.Context) []*Problem {
-	if !c.TLS.enabled() || c.Witness {
-		return nil
-	}
-	_, trusted, problem := c.issuer().next(time.Now())
-	if problem != nil {
-		return []*Problem{problem}
-	}
-	if !c.mayRunServer() {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
-	defer cancel()
-	status, _ := c.statusInStore(ctx) // a check does not require the store
-	found := make([]*Problem, len(status.Members))
-	var probes sync.WaitGroup
-	for i, m := range status.Members {
-		probes.Go(func() {
-			switch err := verifyServer(ctx, m.Status.Address, trusted); {
-			case err == nil || m.Name == c.Name:
-			case !errors.Is(err, errNoTLS):
-				found[i] = c.origin.problem("tls.ca", "cannot verify the server of %s; all members need the same authority: %v", m.Name, err)
-			case c.TLS.required():
-				found[i] = c.origin.problem("tls", "the server of %s has no TLS, so this member cannot replicate from it; keep tls.optional until it has", m.Name)
-			}
-		})
-	}
-	probes.Wait()
-	return slices.DeleteFunc(found, func(p *Problem) bool { return p == nil })
-}
-
-// verifyServer checks the certificate of a database server. An unreachable server is no error.
-func verifyServer(ctx context.Context, address string, trusted []byte) error {
-	chain, err := serverChain(ctx, address)
-	if errors.Is(err, errNoTLS) {
-		return err
-	} else if len(chain) == 0 {
-		return nil
-	}
-	opts := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool()}
-	opts.DNSName, _ = splitAddress(address)
-	opts.Roots.AppendCertsFromPEM(trusted)
-	for _, cert := range chain[1:] {
-		opts.Intermediates.AddCert(cert)
-	}
-	_, err = chain[0].Verify(opts)
-	return err
 }

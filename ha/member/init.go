@@ -87,7 +87,7 @@ func Init(path string, o InitOptions) (Config, error) {
 		}
 		return Config{}, err
 	}
-	as, err := c.account()
+	as, err := c.host().account()
 	if err == nil && as.User != nil && as.Name == "nobody" {
 		err = errors.New("the server's operating system user (postgres, or omm for openGauss) does not exist; install the database first")
 	}

@@ -156,7 +156,7 @@ func InitSecrets(path string) (created []string, err error) {
 	if c.Witness {
 		return nil, c.origin.problem("witness", "a witness needs no certificate, because the store has its own")
 	}
-	as, err := c.account()
+	as, err := c.host().account()
 	if err == nil {
 		path, err = filepath.Abs(path)
 	}

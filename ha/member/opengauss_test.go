@@ -130,7 +130,7 @@ func TestCheckOfOpenGauss(t *testing.T) {
 		}
 	}
 	c, refusal, _ := checkGauss(t, empty, "Gauss_123", "setup: {databases: [{name: shop, compatibility: pg}]}")
-	scripts, err := c.gaussScripts(t.Context())
+	scripts, err := c.databaseSetup().gaussScripts(t.Context())
 	if refusal != "" || err != nil || scripts[0].Statements[0] != `CREATE DATABASE "shop" DBCOMPATIBILITY 'PG'` {
 		t.Errorf("a database with a compatibility mode: %s, %v", refusal, err)
 	}

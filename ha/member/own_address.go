@@ -15,14 +15,19 @@ import (
 // have to listen on an IP address that this host lacks, or its data belongs to a cluster of another
 // name. Host names are not resolved. It also reports a missing tool or secret of backupRepository.
 func (c *Config) HostWarnings() []*Problem {
-	return slices.Concat(c.addressWarnings(), c.clusterNameWarnings(), c.repositoryWarnings())
+	var list []*Problem
+	if own, err := net.InterfaceAddrs(); err == nil {
+		list = c.addressWarnings(own)
+	}
+	list = append(list, c.clusterNameCheck().warnings()...)
+	if c.hasRepository() && !c.Witness {
+		list = append(list, c.ownRepository().warnings()...)
+	}
+	return list
 }
 
-func (c *Config) addressWarnings() []*Problem {
-	own, err := net.InterfaceAddrs()
-	if err != nil {
-		return nil
-	}
+// addressWarnings reports an IP address that the member must listen on, and that is not among the host's own.
+func (c *Config) addressWarnings(own []net.Addr) []*Problem {
 	isForeign := func(host string) bool {
 		addr, err := netip.ParseAddr(strings.TrimSpace(host))
 		if err != nil || addr.IsLoopback() || addr.IsUnspecified() {
@@ -35,7 +40,8 @@ func (c *Config) addressWarnings() []*Problem {
 	}
 	for _, b := range c.boundHosts() {
 		if isForeign(b.host) {
-			return []*Problem{c.origin.problem(b.key, "%s is not an address of this host, so member %s cannot start here; if this file is a copy of another host's, give it this host's name and address", b.host, c.Name)}
+			return []*Problem{c.origin.problem(b.key, "%s is not an address of this host, so member %s cannot start here; "+
+				"if this file is a copy of another host's, give it this host's name and address", b.host, c.Name)}
 		}
 	}
 	return nil

@@ -127,7 +127,7 @@ func (c *Config) hiddenByFile(rules []string) (found []string) {
 		r, _ := hba.Parse(rule)
 		managed[r.String()] = true
 	}
-	account, _ := c.account() // the engine has already found it
+	account, _ := c.host().account() // the engine has already found it
 	for _, rule := range rules {
 		added, ok := hba.Parse(rule)
 		if !ok || slices.Contains(current, rule) {
@@ -158,7 +158,7 @@ func (k *checker) contradictions() {
 	addr, err := netip.ParseAddr(host)
 	k.add(err == nil && addr.IsUnspecified(), "address",
 		"other members cannot connect to %s; use this host's address, and set server.listen to listen on all addresses", host)
-	if p := tlsObstacle(context.Background(), k.c); p != nil {
+	if p := k.c.tlsCheck().obstacle(context.Background()); p != nil {
 		k.list = append(k.list, p)
 	}
 	if k.c.Settings.Durability.Quorum {
@@ -181,7 +181,7 @@ func (k *checker) postgresParameters() {
 	}
 	cfg, values := c.postgres(), c.ServerValues()
 	cfg.Parameters, cfg.Access = values.Parameters, values.Access
-	cfg.Env, _ = readEnv[postgres.Secret](k.c) // the secrets need not exist on the host that checks the file
+	cfg.Env, _ = readEnv[postgres.Secret](k.c.host()) // the secrets need not exist on the host that checks the file
 	if err := cfg.CheckParameters(ctx); cfg.BinDir != "" || !errors.Is(err, postgres.ErrNoPostgres) {
 		k.take(err, engineKeys)
 	}

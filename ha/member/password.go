@@ -31,7 +31,7 @@ const (
 func openRing(c *Config) error {
 	password, err := c.Replication.Password.Read()
 	if err == nil {
-		as, _ := c.account() // the engine reports the error
+		as, _ := c.host().account() // the engine reports the error
 		c.ring = rotation.OpenRing(filepath.Join(c.runDir(), "passwords.json"), as.Owner, password)
 	}
 	return err
@@ -52,7 +52,7 @@ func (c *Config) passwords() ([]string, error) {
 // replicationUser returns the role with which members log in to each other.
 func (c *Config) replicationUser() string {
 	if host, _ := splitAddress(c.Address); c.Engine == OpenGauss && (host == "127.0.0.1" || host == "::1") {
-		as, _ := c.account() // the engine reports the error
+		as, _ := c.host().account() // the engine reports the error
 		return cmp.Or(c.Replication.User, as.Name)
 	}
 	return cmp.Or(c.Replication.User, "gausskit")

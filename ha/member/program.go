@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -53,18 +54,28 @@ func (c *Config) about(more ...string) []string {
 	return append([]string{"GAUSSKIT_CLUSTER=" + c.Cluster, "GAUSSKIT_MEMBER=" + string(c.Name), "GAUSSKIT_DATA_DIR=" + c.DataDir}, more...)
 }
 
-// runOnData runs a program that changes the data directory, as the server's user.
-func runOnData(ctx context.Context, c *Config, p *Program, up ha.Upstream) error {
-	as, err := c.account()
+// dataProgram is a program that changes the data directory. It runs as the server's user.
+type dataProgram struct {
+	program   Program
+	variables []string // those that every program gets
+	host      localHost
+}
+
+func (c *Config) dataProgram(p Program) dataProgram {
+	return dataProgram{program: p, variables: c.about(), host: c.host()}
+}
+
+func (d dataProgram) run(ctx context.Context, up ha.Upstream) error {
+	as, err := d.host.account()
 	if err != nil {
 		return err
 	}
-	env, err := readEnv[string](c)
+	env, err := readEnv[string](d.host)
 	if err != nil {
 		return err
 	}
-	variables := append([]string{"HOME=" + as.HomeOr(c.runDir()), "GAUSSKIT_UPSTREAM=" + up.Address}, engine.Variables(env)...)
-	return p.run(ctx, DefaultCopyLimit, as.User, c.about(variables...)...)
+	variables := append([]string{"HOME=" + as.HomeOr(d.host.runDir), "GAUSSKIT_UPSTREAM=" + up.Address}, engine.Variables(env)...)
+	return d.program.run(ctx, DefaultCopyLimit, as.User, slices.Concat(d.variables, variables)...)
 }
 
 // hook runs the programs that can veto a role change.

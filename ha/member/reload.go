@@ -160,7 +160,7 @@ func (m *Member) canServe(ctx context.Context, c *Config) error {
 	if c.HTTP.Listen == off {
 		return nil
 	}
-	handler, _, err := c.handler(m.node, m.partner, m.disks, m.storeNode, m.log.Logger)
+	handler, _, err := m.newSite(c).newHandler(c)
 	if err != nil {
 		return err
 	}
@@ -179,7 +179,7 @@ func (m *Member) logReload(done Reloaded, err error) {
 		}
 	}
 	m.log.Info("reloaded the configuration", zap.Strings("changed", done.Changed))
-	m.logPendingRestart(done.Waiting)
+	logPendingRestart(m.log.Logger, done.Waiting)
 	if len(done.Restart) > 0 {
 		m.log.Warn("these changes need a restart of the manager; the database keeps running during that restart", zap.Strings("keys", done.Restart))
 	}

@@ -30,7 +30,7 @@ func (c *Config) withArchiving(parameters map[string]string) map[string]string {
 	}
 	maps.Copy(all, parameters)
 	maps.DeleteFunc(all, func(name, _ string) bool { return restore.IsArchiveSetting(strings.ToLower(name)) })
-	maps.Copy(all, c.localSetup().Parameters())
+	maps.Copy(all, c.host().repositorySetup().Parameters())
 	return all
 }
 
@@ -42,8 +42,8 @@ type archiveScript struct {
 }
 
 func (a *archiveScript) write(ctx context.Context, c *Config) error {
-	if s3, _ := c.BackupRepository.S3.read(); c != a.config || s3 != a.s3 { // ownRepository reports an error
-		s, err := c.ownRepository(ctx)
+	if s3, _ := c.BackupRepository.S3.read(); c != a.config || s3 != a.s3 { // open reports an error
+		s, err := c.ownRepository().open(ctx)
 		if err != nil {
 			return err
 		}
@@ -51,82 +51,83 @@ func (a *archiveScript) write(ctx context.Context, c *Config) error {
 		a.config = c
 		a.s3 = s3
 	}
-	file := c.localSetup().ScriptFile()
+	file := c.host().repositorySetup().ScriptFile()
 	if old, err := os.ReadFile(file); err == nil && string(old) == a.text {
 		return nil
 	}
-	account, err := c.account()
+	account, err := c.host().account()
 	if err != nil {
 		return err
 	}
 	return atomicfile.Write(file, []byte(a.text), 0o600, account.Owner)
 }
 
-// keepArchiving makes the server archive to backupRepository as the configuration and the credentials change, until the
-// member closes. It never contacts the repository, so it also protects the WAL volume while a tool hangs.
-func (m *Member) keepArchiving(configured bool) {
-	var script archiveScript
+// archiver makes the server archive to backupRepository as the configuration and the credentials change. It
+// never contacts the repository, so it also protects the WAL volume while a tool hangs.
+type archiver struct {
+	config func() *Config
+	server serverControl
+	node   localNode
+	log    *zap.Logger
+
+	configured bool // the server's parameters are those for a repository
+	script     archiveScript
+}
+
+func (a *archiver) run(ctx context.Context) {
 	logged := ""
-	for delay := time.Duration(0); wait.For(m.life, delay); delay = time.Second {
-		c := m.Config()
-		if !m.inCharge() {
+	for delay := time.Duration(0); wait.For(ctx, delay); delay = time.Second {
+		c := a.config()
+		if !a.server.inCharge() {
 			continue
 		}
 		var err error
 		if c.hasRepository() {
-			err = script.write(m.life, c)
-			m.protectWALVolume(c)
+			err = a.script.write(ctx, c)
+			a.protectWALVolume(ctx, c)
 		}
-		if err == nil && configured != c.hasRepository() {
-			if err = m.applyArchiving(c); err == nil {
-				configured = c.hasRepository()
+		if err == nil && a.configured != c.hasRepository() {
+			if err = a.apply(ctx, c); err == nil {
+				a.configured = c.hasRepository()
 			}
 		}
-		if text := alarmText(err); text != logged && m.life.Err() == nil {
+		if text := alarmText(err); text != logged && ctx.Err() == nil {
 			logged = text
 			if err != nil {
-				m.log.Warn("cannot set up the archiving of WAL; retrying", zap.Error(err))
+				a.log.Warn("cannot set up the archiving of WAL; retrying", zap.Error(err))
 			}
 		}
 	}
 }
 
-// applyArchiving writes the server's parameters after backupRepository was added or removed.
-func (m *Member) applyArchiving(c *Config) error {
-	m.reloads.Lock()
-	defer m.reloads.Unlock()
-	ctx, cancel := context.WithTimeout(m.life, 10*time.Second) // the engine may be busy with a copy for hours
+// apply writes the server's parameters after backupRepository was added or removed.
+func (a *archiver) apply(ctx context.Context, c *Config) error {
+	a.server.reloads.Lock()
+	defer a.server.reloads.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second) // the engine may be busy with a copy for hours
 	defer cancel()
-	waiting, err := m.parameters.SetParameters(ctx, m.Config().ownParameters())
-	m.logPendingRestart(waiting)
+	waiting, err := a.server.writeParameters(ctx)
+	logPendingRestart(a.log, waiting)
 	if err != nil || c.hasRepository() {
 		return err
 	}
-	return atomicfile.Remove(c.localSetup().ScriptFile()) // it has the credentials
+	return atomicfile.Remove(c.host().repositorySetup().ScriptFile()) // it has the credentials
 }
 
 // protectWALVolume keeps a failed repository from filling the primary's volume.
-func (m *Member) protectWALVolume(c *Config) {
+func (a *archiver) protectWALVolume(ctx context.Context, c *Config) {
 	volume := diskspace.WAL(c.DataDir)
-	if _, short := volume.WALLimit(); !short || roleOf(m.node.Status().State) != "primary" {
+	if _, short := volume.WALLimit(); !short || roleOf(a.node.Status().State) != "primary" {
 		return
 	}
-	account, _ := c.account() // the engine has already found it
-	count, err := c.localSetup().DiscardWAL(volume, account.Owner)
+	account, _ := c.host().account() // the engine has already found it
+	count, err := c.host().repositorySetup().DiscardWAL(volume, account.Owner)
 	if count > 0 {
-		m.log.Error("discarded WAL that was not archived, because it was about to fill the volume; the time until the next backup cannot be restored",
+		a.log.Error("discarded WAL that was not archived, because it was about to fill the volume; the time until the next backup cannot be restored",
 			zap.Int("segments", count), zap.Error(err))
-		_, err = c.localQuery(m.life, "CHECKPOINT") // it continues after a timeout
+		_, err = c.sqlClient().query(ctx, "CHECKPOINT") // it continues after a timeout
 	}
-	if err != nil && m.life.Err() == nil {
-		m.log.Warn("cannot free the space of unarchived WAL yet", zap.Error(err))
+	if err != nil && ctx.Err() == nil {
+		a.log.Warn("cannot free the space of unarchived WAL yet", zap.Error(err))
 	}
-}
-
-// discardWarning describes the gap that protectWALVolume has left since the last backup, or returns "".
-func (c *Config) discardWarning(lastBackup int64) string {
-	if !c.hasRepository() || !c.localSetup().Discarded().After(time.Unix(0, lastBackup)) {
-		return ""
-	}
-	return "the WAL archive has a gap, because unarchived WAL was discarded before it could fill the volume; repair the backup repository, and the primary takes a new backup"
 }

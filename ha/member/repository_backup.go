@@ -35,18 +35,40 @@ const (
 
 var errArchivingOff = errors.New("the server does not archive WAL yet; reload every member, and run gausskit restart --pending --primary")
 
+// repositoryBackups takes the local database's backups in backupRepository.
+type repositoryBackups struct {
+	name              ha.MemberID
+	full, incremental string            // the schedules
+	parameters        map[string]string // server.parameters
+	parametersFile    string
+	recordsFile       string
+	access            repositoryAccess
+	host              localHost
+	sql               sqlClient
+	status            statusReader
+	supervisor        backupSupervisor
+}
+
+func (c *Config) repositoryBackups() *repositoryBackups {
+	return &repositoryBackups{
+		name: c.Name, full: c.BackupRepository.Full, incremental: c.BackupRepository.Incremental,
+		parameters: c.Server.Parameters, parametersFile: c.parametersFile(), recordsFile: c.recordsFile(),
+		access: c.ownRepository(), host: c.host(), sql: c.sqlClient(), status: c.statusReader(), supervisor: c.backupSupervisor(),
+	}
+}
+
 // openArchive is the local database's archive in backupRepository.
 type openArchive struct {
 	backuprepo.Archive
 	exists  bool
-	config  *Config
+	local   *repositoryBackups
 	setup   backuprepo.Setup
 	catalog backuprepo.Catalog
 }
 
 // openArchive reads the repository's catalog.
-func (c *Config) openArchive(ctx context.Context) (*openArchive, error) {
-	s, err := c.ownRepository(ctx)
+func (b *repositoryBackups) openArchive(ctx context.Context) (*openArchive, error) {
+	s, err := b.access.open(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +79,7 @@ func (c *Config) openArchive(ctx context.Context) (*openArchive, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &openArchive{config: c, setup: s}
+	a := &openArchive{local: b, setup: s}
 	if a.catalog, err = s.Tool().List(ctx); err != nil {
 		return nil, inRepository(s, err)
 	}
@@ -65,18 +87,18 @@ func (c *Config) openArchive(ctx context.Context) (*openArchive, error) {
 	return a, nil
 }
 
-// recordedBackups returns the cluster's results together with this host's, which the cluster learns only after a delay.
-func (c *Config) recordedBackups(cluster ha.Backups) ha.Backups {
-	return newerBackups(c.backupRecords(localServer{}).Read(), cluster, time.Now())
+// recorded returns the cluster's results together with this host's, which the cluster learns only after a delay.
+func (b *repositoryBackups) recorded(cluster ha.Backups) ha.Backups {
+	return newerBackups(b.host.backupRecords(engine.Account{}).Read(), cluster, time.Now())
 }
 
 // ensure creates the archive if it is missing, and records it in the primary's data directory with the cluster's values.
 func (a *openArchive) ensure(ctx context.Context) error {
-	c := a.config
+	b := a.local
 	if !a.exists {
-		former, _ := restore.ReadOrigin(c.DataDir) // a damaged file proves no descent
+		former, _ := restore.ReadOrigin(b.host.dataDir) // a damaged file proves no descent
 		predecessors := []string{former.Archive}
-		if _, saved := c.savedRecords(ctx); saved.Identity.GivenUp != "" {
+		if _, saved := readSavedRecords(ctx, b.recordsFile); saved.Identity.GivenUp != "" {
 			predecessors = append(predecessors, saved.Identity.GivenUp)
 		}
 		err := a.catalog.Admit(predecessors...)
@@ -88,30 +110,30 @@ func (a *openArchive) ensure(ctx context.Context) error {
 			return inRepository(a.setup, err)
 		}
 	}
-	account, err := c.account()
+	account, err := b.host.account()
 	if err != nil {
 		return err
 	}
-	if !c.runsAsPrimary(ctx) { // the data directory may be about to be replaced
+	if !b.sql.runsAsPrimary(ctx) { // the data directory may be about to be replaced
 		return errors.New("the server no longer runs as the primary")
 	}
-	origin, _ := c.backupOrigin()
+	origin, _ := b.backupOrigin()
 	origin.Archive = a.Name
-	return privilege.In(c.DataDir, account.Owner, func() error { return origin.Write(c.DataDir, account.Owner) })
+	return privilege.In(b.host.dataDir, account.Owner, func() error { return origin.Write(b.host.dataDir, account.Owner) })
 }
 
 // backupOrigin returns the values that a restore takes from a backup, and a digest of them and of the tablespaces.
-func (c *Config) backupOrigin() (o restore.Origin, digest string) {
-	cluster, _ := params.Saved(c.parametersFile()) // the running member logs the error, and writes the file again
+func (b *repositoryBackups) backupOrigin() (o restore.Origin, digest string) {
+	cluster, _ := params.Saved(b.parametersFile) // the running member logs the error, and writes the file again
 	own := params.Set{Parameters: map[string]string{}}
 	for _, name := range restore.ReplayParameters() {
-		if value, set := c.Server.Parameters[name]; set {
+		if value, set := b.parameters[name]; set {
 			own.Parameters[name] = value
 		}
 	}
 	all := cluster.Under(own)
 	text := fmt.Appendf(nil, "%q %q", all.Parameters, all.Access)
-	tablespaces, _ := os.ReadDir(filepath.Join(c.DataDir, "pg_tblspc")) // the backup reports an error
+	tablespaces, _ := os.ReadDir(filepath.Join(b.host.dataDir, "pg_tblspc")) // the backup reports an error
 	for _, entry := range tablespaces {
 		text = fmt.Appendf(text, " %s", entry.Name())
 	}
@@ -120,11 +142,11 @@ func (c *Config) backupOrigin() (o restore.Origin, digest string) {
 
 // needs checks that the server archives to the repository, and returns what decides the next backup.
 func (a *openArchive) needs(ctx context.Context) (n backuprepo.Needs, err error) {
-	c, version := a.config, "pg_catalog.current_setting('server_version_num')::int / 10000"
-	if c.Engine == OpenGauss {
+	b, version := a.local, "pg_catalog.current_setting('server_version_num')::int / 10000"
+	if b.host.gauss {
 		version = "pg_catalog.working_version_num()"
 	}
-	answer, err := c.localQuery(ctx, "SELECT "+version+", pg_catalog.current_setting('archive_mode'), pg_catalog.string_agg(setting, '') "+
+	answer, err := b.sql.query(ctx, "SELECT "+version+", pg_catalog.current_setting('archive_mode'), pg_catalog.string_agg(setting, '') "+
 		"FROM pg_catalog.pg_settings WHERE name IN ('archive_command', 'archive_library', 'archive_dest')")
 	fields := strings.SplitN(answer, "|", 3)
 	switch {
@@ -133,28 +155,28 @@ func (a *openArchive) needs(ctx context.Context) (n backuprepo.Needs, err error)
 	case fields[1] == off:
 		return n, errArchivingOff
 	case fields[2] != a.setup.Parameters()["archive_command"]:
-		return n, errors.New("the server does not archive to backupRepository; remove the archive parameters that ALTER SYSTEM or postgresql.conf sets, and reload the member")
+		return n, errors.New("the server does not archive to backupRepository; " +
+			"remove the archive parameters that ALTER SYSTEM or postgresql.conf sets, and reload the member")
 	}
-	r := c.BackupRepository
-	n = backuprepo.Needs{Full: scheduleOf(r.Full, "@weekly"), Incremental: scheduleOf(r.Incremental, "@daily"), Discarded: a.setup.Discarded()}
-	_, n.Note.Digest = c.backupOrigin()
+	n = backuprepo.Needs{Full: scheduleOf(b.full, "@weekly"), Incremental: scheduleOf(b.incremental, "@daily"), Discarded: a.setup.Discarded()}
+	_, n.Note.Digest = b.backupOrigin()
 	n.Note.Days = a.setup.Days
 	n.Note.Version, err = strconv.Atoi(fields[0])
 	return n, err
 }
 
-// backUp takes a backup. The caller must hold the lock of lockRepository.
+// backUp takes a backup. The caller must hold the lock of the repository.
 func (a *openArchive) backUp(ctx context.Context, out io.Writer, full bool, note backuprepo.Note) error {
-	c := a.config
-	local, err := c.backupServer(ctx)
+	b := a.local
+	local, err := b.host.backupServer(ctx)
 	if err != nil {
 		return err
 	}
 	databases := func(ctx context.Context) []string {
-		rows, _ := c.localQuery(ctx, "SELECT oid, dattablespace FROM pg_catalog.pg_database") // the role is confirmed afterwards
+		rows, _ := b.sql.query(ctx, "SELECT oid, dattablespace FROM pg_catalog.pg_database") // the role is confirmed afterwards
 		return strings.Fields(rows)
 	}
-	return c.supervisedBackup(ctx, local, out, func(ctx context.Context) (string, error) {
+	return b.supervisor.run(ctx, local, out, func(ctx context.Context) (string, error) {
 		before := databases(ctx)
 		err := a.setup.Tool().Backup(ctx, a.Name, full, note, out)
 		// The replay of a database's file copy can give wrong rows if the copy was made during the backup.
@@ -186,22 +208,22 @@ func (a *openArchive) findNewBackup(ctx context.Context) (string, error) {
 
 // noteDamage records the damage of the newest backup like a failed verification, which raises the alarm.
 func (a *openArchive) noteDamage(ctx context.Context, damage error) error {
-	account, err := a.config.account()
+	account, err := a.local.host.account()
 	if err != nil {
 		return err
 	}
-	return a.config.backupRecords(localServer{account: account}).NoteUnusable(ctx, damage)
+	return a.local.host.backupRecords(account).NoteUnusable(ctx, damage)
 }
 
-// lockRepository waits until no other process of this host changes the repository.
-func (c *Config) lockRepository(ctx context.Context, out io.Writer) (io.Closer, error) {
-	account, err := c.account()
+// lock waits until no other process of this host changes the repository.
+func (b *repositoryBackups) lock(ctx context.Context, out io.Writer) (io.Closer, error) {
+	account, err := b.host.account()
 	if err != nil {
 		return nil, err
 	}
 	var f *os.File
-	err = privilege.In(c.runDir(), account.Owner, func() (err error) {
-		f, _, err = engine.OpenLog(filepath.Join(c.runDir(), "backup.lock"), account.Owner)
+	err = privilege.In(b.host.runDir, account.Owner, func() (err error) {
+		f, _, err = engine.OpenLog(filepath.Join(b.host.runDir, "backup.lock"), account.Owner)
 		return err
 	})
 	if err != nil {
@@ -217,23 +239,24 @@ func (c *Config) lockRepository(ctx context.Context, out io.Writer) (io.Closer, 
 	return f, nil
 }
 
-// backUpToRepository implements RunBackup for backupRepository.
-func (c *Config) backUpToRepository(ctx context.Context, out io.Writer, args []string) error {
+// take implements [Config.RunBackup] for backupRepository.
+func (b *repositoryBackups) take(ctx context.Context, out io.Writer, args []string) error {
 	known := []string{fullBackup, incrementalBackup, startOver}
 	if slices.ContainsFunc(args, func(arg string) bool { return !slices.Contains(known, arg) }) {
-		return c.origin.problem(repositoryKey, "the backup tool takes no arguments; for a full backup, run gausskit backup --full")
+		return b.host.origin.problem(repositoryKey, "the backup tool takes no arguments; for a full backup, run gausskit backup --full")
 	}
-	if !c.runsAsPrimary(ctx) {
-		return refusal{fmt.Errorf("member: backup: the server of %s does not respond as the primary; take the backup on the primary's host, as root or the server's user", c.Name)}
+	if !b.sql.runsAsPrimary(ctx) {
+		return refusal{fmt.Errorf("member: backup: the server of %s does not respond as the primary; "+
+			"take the backup on the primary's host, as root or the server's user", b.name)}
 	}
-	lock, err := c.lockRepository(ctx, out)
+	lock, err := b.lock(ctx, out)
 	if err != nil {
 		return fmt.Errorf("member: backup: %w", err)
 	}
 	defer lock.Close()
-	status, _ := c.statusInStore(ctx) // a backup must also work without the store
-	recorded := c.recordedBackups(status.Backups)
-	a, err := c.openArchive(ctx)
+	status, _ := b.status.read(ctx) // a backup must also work without the store
+	recorded := b.recorded(status.Backups)
+	a, err := b.openArchive(ctx)
 	if err != nil {
 		return err
 	}
@@ -257,8 +280,7 @@ func (c *Config) backUpToRepository(ctx context.Context, out io.Writer, args []s
 }
 
 // restoreNewest completes the restore of a verification with the commands for the newest usable backup.
-func (a *openArchive) restoreNewest(ctx context.Context, r ha.Restore) (ha.Restore, error) {
-	c := a.config
+func (a *openArchive) restoreNewest(ctx context.Context, r ha.Restore, scratchDir string) (ha.Restore, error) {
 	if len(a.Backups) == 0 {
 		return r, inRepository(a.setup, errors.New("it has no backup of this database yet"))
 	}
@@ -269,7 +291,7 @@ func (a *openArchive) restoreNewest(ctx context.Context, r ha.Restore) (ha.Resto
 	if err != nil {
 		return r, inRepository(a.setup, err)
 	}
-	if err := restore.CheckRoom(cmp.Or(c.BackupVerify.Dir, c.runDir()), uint64(b.Size)); err != nil {
+	if err := restore.CheckRoom(scratchDir, uint64(b.Size)); err != nil {
 		return r, err
 	}
 	r.Run, r.WALCommand, r.Env, err = a.setup.Tool().Restore(ctx, a.Name, b.Label)

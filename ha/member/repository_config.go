@@ -5,11 +5,6 @@ package member
 
 import (
 	"cmp"
-	"context"
-	"errors"
-	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -136,107 +131,4 @@ func (k *checker) repository(key string, r Repository) {
 		k.add(r.S3.CA != "" && !filepath.IsAbs(r.S3.CA), key+".s3.ca", "%q: want an absolute path", r.S3.CA)
 		k.add(!slices.Contains([]string{"", "host", "path"}, r.S3.Addressing), key+".s3.addressing", "%q: want host or path", r.S3.Addressing)
 	}
-}
-
-// localSetup returns the part of a repository's setup that describes this member's directories.
-func (c *Config) localSetup() backuprepo.Setup {
-	return backuprepo.Setup{Gauss: c.Engine == OpenGauss, DataDir: c.DataDir, RunDir: c.runDir()}
-}
-
-// ownRepository opens backupRepository.
-func (c *Config) ownRepository(ctx context.Context) (backuprepo.Setup, error) {
-	return c.openRepository(ctx, repositoryKey, c.BackupRepository.place(), c.Cluster)
-}
-
-// openRepository finds the tool and reads the credentials. It does not contact the repository.
-func (c *Config) openRepository(ctx context.Context, key string, r Repository, cluster string) (backuprepo.Setup, error) {
-	s := c.localSetup()
-	local, err := c.backupServer(ctx)
-	if err != nil {
-		return s, err
-	}
-	s.Cluster = cluster
-	s.User = local.account.User
-	s.Env = local.env
-	s.Superuser = local.dsn.User
-	s.BinDir = local.bin
-	s.SocketDir, s.Port = splitAddress(local.dsn.Addresses[0])
-	s.Days, _ = backuprepo.ParseRetention(c.BackupRepository.Retention) // a restore needs none
-	if s.Location, err = backuprepo.ParseLocation(r.Location); err != nil {
-		return s, c.origin.problem(key+".location", "%v", err)
-	}
-	if s.Program, err = c.backupTool(local.bin); err != nil {
-		return s, c.origin.problem(key, "%v", err)
-	}
-	if s.S3, err = r.S3.read(); err != nil {
-		return s, c.origin.problem(key+".s3", "%v", err)
-	}
-	if _, err := os.Stat(r.S3.CA); r.S3.CA != "" && err != nil { // the tool's message names neither the file nor the cause
-		return s, c.origin.problem(key+".s3.ca", "%v", err)
-	}
-	// The certificate of AWS does not match the host name of a bucket with a dot.
-	s.S3.PathStyle = s.S3.PathStyle || (r.S3.Addressing == "" && strings.Contains(s.Location.Bucket, "."))
-	return s, nil
-}
-
-func (s S3) read() (out backuprepo.S3, err error) {
-	out = backuprepo.S3{Region: s.Region, CA: s.CA, PathStyle: s.Addressing == "path" || (s.Addressing == "" && s.Endpoint != "")}
-	if s.Endpoint != "" {
-		out.Host, out.Port, err = backuprepo.ParseEndpoint(s.Endpoint)
-	}
-	key := func(from Secret) string {
-		text, rerr := from.Read()
-		words := strings.Fields(text)
-		if rerr == nil && !from.IsZero() && (len(words) != 1 || strings.ContainsRune(text, 0)) {
-			rerr = fmt.Errorf("%v must contain only the key", from)
-		}
-		err = cmp.Or(err, rerr)
-		return first(words)
-	}
-	out.AccessKey, out.SecretKey = key(s.AccessKey), key(s.SecretKey)
-	return out, err
-}
-
-// backupTool returns the path of the program for a repository. It takes the directory of the server's programs.
-func (c *Config) backupTool(bin string) (string, error) {
-	if c.Engine == OpenGauss {
-		path, err := exec.LookPath(filepath.Join(bin, "gs_probackup"))
-		if err != nil {
-			return "", fmt.Errorf("%s has no gs_probackup; install a package of openGauss that has it, or use backup.run", bin)
-		}
-		return path, nil
-	}
-	for _, name := range []string{"pgbackrest", "/usr/local/bin/pgbackrest", "/usr/bin/pgbackrest"} {
-		if path, err := exec.LookPath(name); err == nil {
-			return path, nil
-		}
-	}
-	return "", errors.New("cannot find pgbackrest in PATH; install pgBackRest on every host")
-}
-
-// repositoryWarnings reports a tool or credentials that this host lacks, and a tool that is too old.
-func (c *Config) repositoryWarnings() []*Problem {
-	if !c.hasRepository() || c.Witness {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	s, err := c.ownRepository(ctx)
-	if err == nil {
-		if err := s.CheckRelease(ctx, s.ServerMajor(ctx)); err != nil {
-			return []*Problem{c.origin.problem(repositoryKey, "%v", err)}
-		}
-	}
-	if p, ok := errors.AsType[*Problem](err); ok && strings.HasPrefix(p.Key, repositoryKey) {
-		return []*Problem{p}
-	}
-	return nil
-}
-
-// inRepository names the repository in an error, unless that is nil.
-func inRepository(s backuprepo.Setup, err error) error {
-	if err == nil {
-		return nil
-	}
-	return fmt.Errorf("backup repository %s: %w", s.Home(), err)
 }

@@ -51,9 +51,11 @@ type repositoryCue struct {
 // repositoryKeeper takes, verifies and expires the backups in backupRepository. Its decisions depend on the
 // repository's catalog, so a new primary continues where the former one has stopped.
 type repositoryKeeper struct {
-	m     *Member
-	duty  repositoryDuty
-	began time.Time
+	config func() *Config
+	node   localNode
+	log    *zap.Logger
+	duty   repositoryDuty
+	began  time.Time
 
 	unreadable        bool        // the last read of the catalog failed
 	due               func() bool // reports whether a scheduled time has come; nil after a failure
@@ -63,52 +65,59 @@ type repositoryKeeper struct {
 	verifyErr         error // why the last verification had no result
 }
 
-func (m *Member) repositoryDuty() (d repositoryDuty) {
-	c := m.Config()
-	if !c.hasRepository() || !m.inCharge() {
+// repositoryUpkeep is the part that runs a repositoryKeeper for each duty.
+type repositoryUpkeep struct {
+	config   func() *Config
+	node     localNode
+	inCharge func() bool
+	log      *zap.Logger
+}
+
+func (u repositoryUpkeep) currentDuty() (d repositoryDuty) {
+	c := u.config()
+	if !c.hasRepository() || !u.inCharge() {
 		return d
 	}
-	role := roleOf(m.node.Status().State)
-	if status, _ := m.node.Cluster(); role == "primary" || role == "standby" {
+	role := roleOf(u.node.Status().State)
+	if status, _ := u.node.Cluster(); role == "primary" || role == "standby" {
 		return repositoryDuty{c.BackupRepository, status.SystemID, role == "primary"}
 	}
 	return d
 }
 
-// keepRepository runs a repositoryKeeper for each duty, until the member closes.
-func (m *Member) keepRepository() {
+func (u repositoryUpkeep) run(life context.Context) {
 	const interval = time.Second / 2
-	for wait.For(m.life, interval) {
-		duty := m.repositoryDuty()
+	for wait.For(life, interval) {
+		duty := u.currentDuty()
 		if duty.system == "" {
 			continue
 		}
-		ctx, cancel := context.WithCancel(m.life)
+		ctx, cancel := context.WithCancel(life)
 		var worker sync.WaitGroup
 		// A new primary and its predecessor get some time to complete the archive.
-		k := &repositoryKeeper{m: m, duty: duty, began: time.Now(), traceAt: time.Now().Add(catalogInterval)}
+		k := &repositoryKeeper{config: u.config, node: u.node, log: u.log, duty: duty, began: time.Now(), traceAt: time.Now().Add(catalogInterval)}
 		worker.Go(func() {
 			defer cancel()
 			k.run(ctx)
 		})
 		for wait.For(ctx, interval) {
-			if m.repositoryDuty() != duty {
+			if u.currentDuty() != duty {
 				break
 			}
 		}
 		cancel()
 		worker.Wait()
-		m.node.Warn(alarmBackupFailed, "")
+		u.node.Warn(alarmBackupFailed, "")
 	}
 }
 
 func (k *repositoryKeeper) cue() repositoryCue {
-	c := k.m.Config()
-	status, _ := k.m.node.Cluster()
-	cue := repositoryCue{config: c, results: status.Backups, takesWrites: k.m.node.Status().TakesWrites}
+	c := k.config()
+	status, _ := k.node.Cluster()
+	cue := repositoryCue{config: c, results: status.Backups, takesWrites: k.node.Status().TakesWrites}
 	cue.s3, _ = c.BackupRepository.S3.read() // the next round reports an error
 	if k.duty.primary {
-		_, cue.digest = c.backupOrigin()
+		_, cue.digest = c.repositoryBackups().backupOrigin()
 		cue.lagging = slices.ContainsFunc(status.Members, func(m ha.MemberReport) bool {
 			_, raised := m.Status.Warnings.Get(ha.AlarmArchiveFailing)
 			return raised && m.Name == c.Name
@@ -131,18 +140,18 @@ func (k *repositoryKeeper) run(ctx context.Context) {
 			return
 		case err == nil:
 			failures = 0
-			k.m.node.Warn(alarmBackupFailed, alarmText(k.verifyErr))
+			k.node.Warn(alarmBackupFailed, alarmText(k.verifyErr))
 		case errors.Is(err, errArchivingOff) && time.Since(k.began) < setupGrace:
 			failures, delay = 0, minRepositoryDelay
-			k.m.node.Warn(alarmBackupFailed, "")
+			k.node.Warn(alarmBackupFailed, "")
 		default:
 			// A backup that fails after hours must not run without a break.
 			delay, k.due = min(minRepositoryDelay<<min(failures, 10), max(catalogInterval/2, time.Since(began))), nil
 			failures++
 			if failures > 1 {
-				k.m.node.Warn(alarmBackupFailed, fmt.Sprintf("%.500s", first(lines(err))))
+				k.node.Warn(alarmBackupFailed, fmt.Sprintf("%.500s", first(lines(err))))
 			}
-			k.m.log.Warn("cannot maintain the backups", zap.Error(err), zap.Duration("retryIn", delay))
+			k.log.Warn("cannot maintain the backups", zap.Error(err), zap.Duration("retryIn", delay))
 		}
 		for end := time.Now().Add(delay); wait.For(ctx, time.Second); {
 			if time.Now().After(end) || k.cue() != cue || (k.due != nil && k.due()) {
@@ -154,20 +163,21 @@ func (k *repositoryKeeper) run(ctx context.Context) {
 
 // round reads the catalog, and does the work that is due.
 func (k *repositoryKeeper) round(ctx context.Context, cue repositoryCue) error {
+	backups := cue.config.repositoryBackups()
 	if k.duty.primary {
-		lock, err := cue.config.lockRepository(ctx, io.Discard)
+		lock, err := backups.lock(ctx, io.Discard)
 		if err != nil {
 			return err
 		}
 		defer lock.Close()
 	}
-	recorded := cue.config.recordedBackups(cue.results) // before the catalog, which must then have that backup
-	a, err := cue.config.openArchive(ctx)
+	recorded := backups.recorded(cue.results) // before the catalog, which must then have that backup
+	a, err := backups.openArchive(ctx)
 	if err == nil {
 		err = k.checkRecorded(a, recorded)
 	}
 	if k.unreadable && err == nil { // the backup that follows can take hours
-		k.m.node.Warn(alarmBackupFailed, "")
+		k.node.Warn(alarmBackupFailed, "")
 	}
 	k.unreadable = err != nil
 	switch {
@@ -178,9 +188,10 @@ func (k *repositoryKeeper) round(ctx context.Context, cue repositoryCue) error {
 			return err
 		}
 	case !a.exists && cue.results.Last != 0:
-		return inRepository(a.setup, errors.New("this member does not find the cluster's backups there; all members need the same location, and a directory must be on a shared file system"))
+		return inRepository(a.setup, errors.New("this member does not find the cluster's backups there; "+
+			"all members need the same location, and a directory must be on a shared file system"))
 	}
-	k.verify(ctx, a, cue.results)
+	k.verify(ctx, a, cue.config, cue.results)
 	return nil
 }
 
@@ -224,7 +235,8 @@ func (k *repositoryKeeper) backUp(ctx context.Context, a *openArchive, cue repos
 	}
 	reason, full := a.Due(needs, time.Now())
 	if reason != "" {
-		_, err = k.m.logged("backup", func(out io.Writer) error { return a.backUp(ctx, out, full, needs.Note) }, zap.String("reason", reason), zap.Bool("full", full))
+		take := func(out io.Writer) error { return a.backUp(ctx, out, full, needs.Note) }
+		_, err = runLogged(k.log, "backup", take, zap.String("reason", reason), zap.Bool("full", full))
 	}
 	if traces && err == nil {
 		k.traceAt = time.Now().Add(upkeepInterval)
@@ -259,7 +271,7 @@ func (k *repositoryKeeper) expire(ctx context.Context, a *openArchive) error {
 			err = tool.ReadWAL(ctx, &former)
 		}
 		if outlived() {
-			k.m.log.Info("deleting the expired archive of a former database", zap.String("archive", former.Name))
+			k.log.Info("deleting the expired archive of a former database", zap.String("archive", former.Name))
 			err = tool.Delete(ctx, former.Name)
 		}
 	}
@@ -270,34 +282,34 @@ func (k *repositoryKeeper) expire(ctx context.Context, a *openArchive) error {
 }
 
 // verify verifies the newest backup if that is due on this member.
-func (k *repositoryKeeper) verify(ctx context.Context, a *openArchive, results ha.Backups) {
-	status, _ := k.m.node.Cluster()
+func (k *repositoryKeeper) verify(ctx context.Context, a *openArchive, c *Config, results ha.Backups) {
+	status, _ := k.node.Cluster()
 	schedule := scheduleOf(k.duty.repository.Verify, "0 12 * * 0")
 	// The primary of a new cluster waits for its standbys.
 	waits := k.duty.primary && len(status.Members) > 1 && time.Since(k.began) < setupGrace
 	// gs_probackup lists a backup while it still validates and locks it. The primary records the backup afterwards.
 	last := a.Latest()
 	locked := a.setup.Gauss && time.Unix(0, results.Last).Before(last.Start) && time.Since(last.End) < validationGrace
-	if waits || locked || backuprepo.Verifier(&status) != a.config.Name || !a.VerificationDue(schedule, results, time.Now()) {
+	if waits || locked || backuprepo.Verifier(&status) != c.Name || !a.VerificationDue(schedule, results, time.Now()) {
 		k.verifyErr, k.verifyFailures = nil, 0
 		return
 	}
 	if time.Now().Before(k.verifyAt) {
 		return
 	}
-	_, err := k.m.logged("verification", func(out io.Writer) error {
-		short := diskspace.WAL(a.config.DataDir).IsShortAfter(a.config.runDir(), uint64(a.Latest().Size))
-		if short && k.duty.primary && a.config.BackupVerify.Dir == "" {
+	_, err := runLogged(k.log, "verification", func(out io.Writer) error {
+		short := diskspace.WAL(c.DataDir).IsShortAfter(c.runDir(), uint64(a.Latest().Size))
+		if short && k.duty.primary && c.BackupVerify.Dir == "" {
 			return errors.New("it would take the space that the primary needs for WAL; start a standby, or set backupVerify.dir")
 		}
-		_, err := a.config.VerifyBackup(ctx, out)
+		_, err := c.VerifyBackup(ctx, out)
 		return err
 	})
 	k.verifyAt, k.verifyErr = time.Now().Add(minRepositoryDelay), nil // the status shows a result only later
 	if err == nil || ctx.Err() != nil {
 		return
 	}
-	k.m.log.Warn("the scheduled verification failed", zap.Error(err))
+	k.log.Warn("the scheduled verification failed", zap.Error(err))
 	if !errors.Is(err, ha.ErrFailed) { // that has its own alarm
 		k.verifyAt = time.Now().Add(catalogInterval / 2 << min(k.verifyFailures, 8))
 		k.verifyFailures++

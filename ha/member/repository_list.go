@@ -46,15 +46,20 @@ type StoredBackup struct {
 // ListBackups reads [Config].BackupRepository. On a host that has no database or no such repository, it reads the
 // repository of setup.restore, if there is one. It needs neither the store nor a running member.
 func (c *Config) ListBackups(ctx context.Context) (BackupList, error) {
-	own, _ := c.localSetup().Archive() // empty without a database
-	open := c.ownRepository
+	own, _ := c.host().repositorySetup().Archive() // empty without a database
+	repository := c.ownRepository()
 	if c.restoresFromRepository() && (own == "" || !c.hasRepository()) {
-		open = c.sourceRepository
+		repository = c.sourceRepository()
 	} else if !c.hasRepository() {
 		return BackupList{}, c.origin.problem(repositoryKey,
 			"missing: set it as shown in docs/operate/backup.md; the backups of backup.run are listed by their own tool")
 	}
-	s, err := open(ctx)
+	return repository.list(ctx, own)
+}
+
+// list reads the catalog and the WAL. It marks the archive with the name own as the current one.
+func (r repositoryAccess) list(ctx context.Context, own string) (BackupList, error) {
+	s, err := r.open(ctx)
 	if err != nil {
 		return BackupList{}, err
 	}

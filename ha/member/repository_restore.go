@@ -4,7 +4,6 @@
 package member
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -53,15 +52,6 @@ func (k *checker) restoreFromRepository() {
 	}
 }
 
-// sourceRepository opens the repository of setup.restore.
-func (c *Config) sourceRepository(ctx context.Context) (backuprepo.Setup, error) {
-	r := &c.Setup.Restore
-	if r.Repository != (Repository{}) {
-		return c.openRepository(ctx, sourceKey, r.Repository, cmp.Or(r.Cluster, c.Cluster))
-	}
-	return c.openRepository(ctx, repositoryKey, c.BackupRepository.place(), cmp.Or(r.Cluster, c.Cluster))
-}
-
 // tracedCatalog lists the backups and the WAL in a repository.
 func tracedCatalog(ctx context.Context, s backuprepo.Setup) (backuprepo.Catalog, error) {
 	all, err := s.Tool().List(ctx)
@@ -71,9 +61,22 @@ func tracedCatalog(ctx context.Context, s backuprepo.Setup) (backuprepo.Catalog,
 	return all, inRepository(s, err)
 }
 
-// chooseBackup implements [ha.Restore].Choose.
-func (c *Config) chooseBackup(ctx context.Context) (run []string, walCommand string, env []string, err error) {
-	s, err := c.sourceRepository(ctx)
+// repositoryRestore finds the backup in a repository from which a new cluster starts.
+type repositoryRestore struct {
+	source repositoryAccess
+	target backuprepo.Target
+}
+
+func (c *Config) repositoryRestore() repositoryRestore {
+	r := &c.Setup.Restore
+	target := backuprepo.Target{Archive: r.Archive, Backup: r.Backup, Timeline: uint32(r.Timeline)}
+	target.Time, _ = parseTargetTime(r.Time) // validated, or empty
+	return repositoryRestore{source: c.sourceRepository(), target: target}
+}
+
+// choose implements [ha.Restore].Choose.
+func (r repositoryRestore) choose(ctx context.Context) (run []string, walCommand string, env []string, err error) {
+	s, err := r.source.open(ctx)
 	if err != nil {
 		return nil, "", nil, err
 	}
@@ -81,10 +84,7 @@ func (c *Config) chooseBackup(ctx context.Context) (run []string, walCommand str
 	if err != nil {
 		return nil, "", nil, err
 	}
-	r := &c.Setup.Restore
-	target := backuprepo.Target{Archive: r.Archive, Backup: r.Backup, Timeline: uint32(r.Timeline)}
-	target.Time, _ = parseTargetTime(r.Time) // validated, or empty
-	archive, b, err := all.Choose(target)
+	archive, b, err := all.Choose(r.target)
 	if err != nil {
 		return nil, "", nil, fmt.Errorf("%w. After a change of the member files, restart the members", inRepository(s, err))
 	}

@@ -44,7 +44,7 @@ func TestRootRunsTheUsersProgramsAsThatUser(t *testing.T) {
 	t.Setenv("GAUSSKIT_TOKEN", "of root")
 	c, err := Parse("member.yaml", fmt.Appendf(nil, "%sdataDir: %s/data\nserver: {osUser: nobody}", plainMember, dir))
 	if err == nil {
-		_, err = c.localQuery(t.Context(), "SELECT 1")
+		_, err = c.sqlClient().query(t.Context(), "SELECT 1")
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -95,10 +95,10 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 		return nil, err
 	}
 	m.logWarnings(append(cfg.Warnings(), cfg.HostWarnings()...))
-	if err := provideUser(&cfg); err != nil {
+	if err := cfg.host().provideUser(); err != nil {
 		return nil, cfg.origin.problem("server.osUser", "%v", err)
 	}
-	if p := tlsObstacle(ctx, &cfg); p != nil {
+	if p := cfg.tlsCheck().obstacle(ctx); p != nil {
 		return nil, p
 	}
 	if err := cfg.issuer().provide(); err != nil {
@@ -131,12 +131,12 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	if err := checkDottedName(ctx, &cfg, store); err != nil {
 		return nil, err
 	}
-	if err := m.checkClusterName(ctx, store); err != nil {
+	if err := cfg.clusterNameCheck().run(ctx, m.engine, store); err != nil {
 		return nil, err
 	}
 	m.durability = newDurabilityFile(&cfg, m.log.Logger)
 	m.durability.note(ctx)
-	if err := m.awaitAdoption(adoptCtx, store); err != nil {
+	if err := cfg.adoption(m.engine, store, m.log.Logger).await(adoptCtx); err != nil {
 		return nil, err
 	}
 	if err := m.serveAgent(store); err != nil {
@@ -180,7 +180,7 @@ func (m *Member) serve(c *Config) {
 	}
 	ctx, end := context.WithCancel(m.life)
 	over := make(chan struct{})
-	next := &site{node: m.node, log: m.log.Logger, listener: &m.listener, cfg: c, partner: m.partner, disks: m.disks, store: m.storeNode}
+	next := m.newSite(c)
 	m.workers.Go(func() {
 		defer close(over)
 		next.serve(ctx)
@@ -192,6 +192,10 @@ func (m *Member) serve(c *Config) {
 		end()
 		<-over
 	}
+}
+
+func (m *Member) newSite(c *Config) *site {
+	return &site{node: m.node, log: m.log.Logger, listener: &m.listener, cfg: c, partner: m.partner, disks: m.disks, store: m.storeNode}
 }
 
 // serveAgain applies the current configuration to the HTTP server outside a reload.
@@ -326,7 +330,7 @@ func (m *Member) adopt() {
 		if err != nil && roleOf(m.node.Status().State) != "" {
 			logProblems(m.log.Logger, zapcore.WarnLevel, "cannot apply the configuration to the running server", err)
 		}
-		m.logPendingRestart(waiting)
+		logPendingRestart(m.log.Logger, waiting)
 		return
 	}
 }
@@ -339,8 +343,8 @@ func (m *Member) applySettings() (waiting []string, err error) {
 	return waiting, m.parameters.SetAccess(m.life, c.Server.Access)
 }
 
-func (m *Member) logPendingRestart(names []string) {
+func logPendingRestart(log *zap.Logger, names []string) {
 	if len(names) > 0 {
-		m.log.Info("these parameters need a server restart; run gausskit restart", zap.Strings("parameters", names))
+		log.Info("these parameters need a server restart; run gausskit restart", zap.Strings("parameters", names))
 	}
 }

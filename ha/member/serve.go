@@ -108,7 +108,7 @@ func (s *site) serveOnce(ctx context.Context) error {
 func (s *site) begin(ctx context.Context) (*httpapi.Handler, *tls.Config, net.Listener, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	handler, secure, err := s.cfg.handler(s.node, s.partner, s.disks, s.store, s.log)
+	handler, secure, err := s.newHandler(s.cfg)
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -126,7 +126,7 @@ func (s *site) show(c *Config) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.handler != nil {
-		next, secure, err := c.handler(s.node, s.partner, s.disks, s.store, s.log)
+		next, secure, err := s.newHandler(c)
 		if err != nil {
 			return err
 		}
@@ -147,23 +147,22 @@ func (s *site) takes(c *Config) bool {
 
 func (h *HTTP) address() string { return cmp.Or(h.Listen, DefaultHTTP) }
 
-// handler builds the HTTP handler and its TLS configuration.
-func (c *Config) handler(node *ha.Node, partner *sites, disks *diskspace.Monitor,
-	store control.Process, log *zap.Logger) (*httpapi.Handler, *tls.Config, error) {
+// newHandler builds the HTTP handler and its TLS configuration.
+func (s *site) newHandler(c *Config) (*httpapi.Handler, *tls.Config, error) {
 	secure, err := c.servedHTTP().TLSConfig()
 	if err != nil {
 		return nil, nil, c.origin.problem("http", "%v", err)
 	}
-	cfg, err := HTTPConfig(c, node, log)
+	cfg, err := HTTPConfig(c, s.node, s.log)
 	if err != nil {
 		return nil, nil, err
 	}
-	cfg.Metrics = metrics.Handler(node, disks)
-	if store != nil {
-		cfg.StoreProblem = func() string { return storeProblem(store.Status()) }
+	cfg.Metrics = metrics.Handler(s.node, s.disks)
+	if s.store != nil {
+		cfg.StoreProblem = func() string { return storeProblem(s.store.Status()) }
 	}
-	if partner != nil {
-		cfg.Sites, cfg.Metrics = partner.status, metrics.Handler(node, disks, metrics.NewSites(partner.status))
+	if s.partner != nil {
+		cfg.Sites, cfg.Metrics = s.partner.status, metrics.Handler(s.node, s.disks, metrics.NewSites(s.partner.status))
 	}
 	h, err := httpapi.New(cfg)
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 // first lines count as new.
 func (m *Member) copyServerLog() {
 	c := m.Config()
-	as, _ := c.account() // the engine has checked it
+	as, _ := c.host().account() // the engine has checked it
 	follower := serverlog.Follower{State: filepath.Join(c.runDir(), "log-position"), Owner: as.Owner}
 	collector := func() []string { return serverlog.PostgresFiles(c.DataDir) }
 	if c.Engine == OpenGauss {

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/params"
 	"github.com/gausskit/gausskit/internal/data/restore"
 	"github.com/gausskit/gausskit/internal/data/setaside"
 	"github.com/gausskit/gausskit/internal/host/privilege"
@@ -34,26 +35,51 @@ type SetAsidePlan struct {
 // node runs, and if the configuration has a lower durability.k than the cluster. After any other error,
 // the member cannot start until another call has succeeded.
 func (c *Config) SetAside(ctx context.Context, undo string, confirm func(SetAsidePlan) error) (SetAsidePlan, error) {
-	host := setaside.Host{RunDir: c.journalDir(), Keep: append(slices.Collect(maps.Values(c.files())), c.Log.File)}
+	return c.setAsideJob().run(ctx, undo, confirm)
+}
+
+// setAsideJob implements [Config.SetAside].
+type setAsideJob struct {
+	name          ha.MemberID
+	witness       bool
+	shared        bool          // the data is on shared storage
+	dirs          setaside.Host // without the data directory and the owner
+	durability    ha.Durability // of a cluster that is created from this member's file
+	recordsFile   string
+	backupCommand []string
+	values        func() params.Set // reads the server's parameters
+	host          localHost
+}
+
+func (c *Config) setAsideJob() setAsideJob {
+	dirs := setaside.Host{RunDir: c.journalDir(), Keep: append(slices.Collect(maps.Values(c.files())), c.Log.File)}
 	if c.UsesEmbeddedStore() {
-		host.StoreDir = c.storeDir()
+		dirs.StoreDir = c.storeDir()
 	}
-	if c.Witness {
+	return setAsideJob{
+		name: c.Name, witness: c.Witness, shared: c.sharesStorage(), dirs: dirs, durability: c.Settings.Durability,
+		recordsFile: c.recordsFile(), backupCommand: c.Backup.Run, values: c.ServerValues, host: c.host(),
+	}
+}
+
+func (s setAsideJob) run(ctx context.Context, undo string, confirm func(SetAsidePlan) error) (SetAsidePlan, error) {
+	host := s.dirs
+	if s.witness {
 		host.Owner = privilege.Controller(host.StoreDir)
 	} else {
-		if c.sharesStorage() {
-			return SetAsidePlan{}, c.origin.problem("settings.arbitration", "the data on shared storage cannot be set aside")
+		if s.shared {
+			return SetAsidePlan{}, s.host.origin.problem("settings.arbitration", "the data on shared storage cannot be set aside")
 		}
-		account, err := c.account()
+		account, err := s.host.account()
 		if err != nil {
-			return SetAsidePlan{}, c.origin.problem("server.osUser", "%v", err)
+			return SetAsidePlan{}, s.host.origin.problem("server.osUser", "%v", err)
 		}
-		host.DataDir, host.Owner = c.DataDir, account.Owner
+		host.DataDir, host.Owner = s.host.dataDir, account.Owner
 	}
-	staleID := c.restoreIDInUse()
+	staleID := s.restoreIDInUse()
 	p, err := host.Run(ctx, undo, func(p *setaside.Plan) error {
-		if p.Undoes == "" && !c.Witness {
-			if err := c.checkDurabilityIsKept(ctx); err != nil {
+		if p.Undoes == "" && !s.witness {
+			if err := s.checkDurabilityIsKept(ctx); err != nil {
 				return refusal{err}
 			}
 		}
@@ -82,21 +108,22 @@ func (c *Config) journalDir() string {
 
 // checkDurabilityIsKept fails if a cluster that is created from this file would be less durable than the
 // present one.
-func (c *Config) checkDurabilityIsKept(ctx context.Context) error {
-	_, saved := c.savedRecords(ctx)
+func (s setAsideJob) checkDurabilityIsKept(ctx context.Context) error {
+	_, saved := readSavedRecords(ctx, s.recordsFile)
 	had := saved.Settings.Durability
-	if had.K <= c.Settings.Durability.K {
+	if had.K <= s.durability.K {
 		return nil
 	}
-	return fmt.Errorf("cannot set aside member %s: a new cluster takes its settings from the member files, and this file has durability.k %d, so a failover could lose more writes than now. "+
+	return fmt.Errorf("cannot set aside member %s: a new cluster takes its settings from the member files, "+
+		"and this file has durability.k %d, so a failover could lose more writes than now. "+
 		"Add settings: {durability: {k: %d, quorum: %t}} to every member file; gausskit edit-config can lower it afterwards",
-		c.Name, c.Settings.Durability.K, had.K, had.Quorum)
+		s.name, s.durability.K, had.K, had.Quorum)
 }
 
 // restoreIDInUse returns the restore ID of the member's database if its archive or its backups are named after it.
-func (c *Config) restoreIDInUse() restore.ID {
-	id, _ := restore.ReadID(c.DataDir) // a damaged file has its own alarm
-	values := slices.Concat(c.Backup.Run, slices.Collect(maps.Values(c.ServerValues().Parameters)))
+func (s setAsideJob) restoreIDInUse() restore.ID {
+	id, _ := restore.ReadID(s.host.dataDir) // a damaged file has its own alarm
+	values := slices.Concat(s.backupCommand, slices.Collect(maps.Values(s.values().Parameters)))
 	if !strings.Contains(strings.Join(values, " "), string(id)) {
 		return ""
 	}

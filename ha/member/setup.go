@@ -6,6 +6,7 @@ package member
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -18,28 +19,41 @@ import (
 
 func (s *Setup) isZero() bool { return len(s.Roles)+len(s.Databases)+len(s.Program.Run) == 0 }
 
-// setUp creates the roles and databases of a new cluster, and runs setup.program.
-func setUp(ctx context.Context, c *Config, connString string) error {
+// databaseSetup creates what the setup section lists in a new database.
+type databaseSetup struct {
+	roles     []Role
+	databases []Database
+	program   Program
+	variables []string // those that every program gets
+	origin    *origin
+}
+
+func (c *Config) databaseSetup() databaseSetup {
+	return databaseSetup{roles: c.Setup.Roles, databases: c.Setup.Databases, program: c.Setup.Program, variables: c.about(), origin: c.origin}
+}
+
+// runPostgres creates the roles and databases of a new PostgreSQL cluster, and runs setup.program.
+func (n databaseSetup) runPostgres(ctx context.Context, connString string) error {
 	server, err := engine.ParseConfig(connString, false)
 	if err != nil {
 		return err
 	}
 	var statements []string
-	for i, r := range c.Setup.Roles {
+	for i, r := range n.roles {
 		s, err := r.create()
 		if err != nil {
-			return c.origin.problem(fmt.Sprintf("setup.roles[%d].password", i), "%v", err)
+			return n.origin.problem(fmt.Sprintf("setup.roles[%d].password", i), "%v", err)
 		}
 		statements = append(statements, s)
 	}
-	statements = append(statements, c.grants()...)
-	for _, d := range c.Setup.Databases {
+	statements = append(statements, n.grants()...)
+	for _, d := range n.databases {
 		statements = append(statements, d.create())
 	}
 	if err := execute(ctx, server, statements); err != nil {
 		return err
 	}
-	for _, d := range c.Setup.Databases {
+	for _, d := range n.databases {
 		var extensions []string
 		for _, e := range d.Extensions {
 			extensions = append(extensions, "CREATE EXTENSION IF NOT EXISTS "+quoted(e)+" CASCADE")
@@ -50,9 +64,9 @@ func setUp(ctx context.Context, c *Config, connString string) error {
 			return err
 		}
 	}
-	if p := &c.Setup.Program; len(p.Run) > 0 {
-		return p.run(ctx, DefaultSetupLimit, nil,
-			c.about("PGHOST="+server.Host, "PGPORT="+strconv.Itoa(int(server.Port)), "PGUSER="+server.User, "PGDATABASE="+server.Database)...)
+	if p := &n.program; len(p.Run) > 0 {
+		login := []string{"PGHOST=" + server.Host, "PGPORT=" + strconv.Itoa(int(server.Port)), "PGUSER=" + server.User, "PGDATABASE=" + server.Database}
+		return p.run(ctx, DefaultSetupLimit, nil, slices.Concat(n.variables, login)...)
 	}
 	return nil
 }
@@ -77,13 +91,13 @@ func execute(ctx context.Context, cfg *pgx.ConnConfig, statements []string) erro
 
 // gaussScripts returns the SQL that creates the roles and databases of a new openGauss cluster. As
 // in PostgreSQL, a database's owner may create tables in it.
-func (c *Config) gaussScripts(context.Context) ([]opengauss.Script, error) {
+func (n databaseSetup) gaussScripts(context.Context) ([]opengauss.Script, error) {
 	first := opengauss.Script{}
 	add := func(s *opengauss.Script, text string) { s.Statements = append(s.Statements, opengauss.Secret(text)) }
-	for i, r := range c.Setup.Roles {
+	for i, r := range n.roles {
 		password, err := r.Password.Read()
 		if err != nil {
-			return nil, c.origin.problem(fmt.Sprintf("setup.roles[%d].password", i), "%v", err)
+			return nil, n.origin.problem(fmt.Sprintf("setup.roles[%d].password", i), "%v", err)
 		}
 		text := r.head("SYSADMIN") + " PASSWORD DISABLE"
 		if password != "" {
@@ -91,11 +105,11 @@ func (c *Config) gaussScripts(context.Context) ([]opengauss.Script, error) {
 		}
 		add(&first, text)
 	}
-	for _, g := range c.grants() {
+	for _, g := range n.grants() {
 		add(&first, g)
 	}
 	scripts := []opengauss.Script{first}
-	for _, d := range c.Setup.Databases {
+	for _, d := range n.databases {
 		add(&scripts[0], d.create())
 		s := opengauss.Script{Database: d.Name}
 		if d.Owner != "" {
@@ -125,9 +139,9 @@ func (r *Role) head(superuser string) string {
 }
 
 // grants returns the statements for role memberships, which run after all roles exist.
-func (c *Config) grants() []string {
+func (n databaseSetup) grants() []string {
 	var out []string
-	for _, r := range c.Setup.Roles {
+	for _, r := range n.roles {
 		for _, group := range r.MemberOf {
 			out = append(out, "GRANT "+quoted(group)+" TO "+quoted(r.Name))
 		}

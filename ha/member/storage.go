@@ -60,10 +60,11 @@ type sharedEngine struct {
 	cfg opengauss.SharedConfig
 }
 
-func (c *Config) newSharedEngine(db opengauss.Config) (Engine, error) {
+// sharedConfig extends the engine's configuration for shared storage.
+func (c *Config) sharedConfig(db opengauss.Config) (opengauss.SharedConfig, error) {
 	in, err := opengauss.FindInstallation(db.Home)
 	if err != nil {
-		return nil, c.origin.problem("server.programs", "%v", err)
+		return opengauss.SharedConfig{}, c.origin.problem("server.programs", "%v", err)
 	}
 	db.Home = in.Home
 	cfg := opengauss.SharedConfig{
@@ -75,16 +76,12 @@ func (c *Config) newSharedEngine(db opengauss.Config) (Engine, error) {
 		cfg.Instance, err = inst.InstanceID()
 	}
 	if err != nil {
-		return nil, c.origin.problem("storage.dssHome", "%v", err)
+		return opengauss.SharedConfig{}, c.origin.problem("storage.dssHome", "%v", err)
 	}
 	if c.SharedStorage != nil {
 		c.SharedStorage(&cfg)
 	}
-	e, err := opengauss.NewShared(cfg)
-	if err != nil {
-		return nil, c.machineProblems(err)
-	}
-	return &sharedEngine{e, cfg}, nil
+	return cfg, nil
 }
 
 func (*sharedEngine) SetParameters(_ context.Context, parameters map[string]string) ([]string, error) {
@@ -135,10 +132,13 @@ func (m *Member) serveAgent(store dcs.Store) error {
 }
 
 // fenceProgram is the [ha.Fencer] that runs storage.fence.
-type fenceProgram struct{ c *Config }
+type fenceProgram struct {
+	program   Program
+	variables []string // those that every program gets
+}
 
 func (fenceProgram) Level() ha.FenceLevel { return ha.FenceDevice }
 
 func (f fenceProgram) Fence(ctx context.Context, info ha.FenceInfo) error {
-	return f.c.Storage.Fence.run(ctx, DefaultHookLimit, nil, f.c.about("GAUSSKIT_TARGET="+string(info.Old))...)
+	return f.program.run(ctx, DefaultHookLimit, nil, slices.Concat(f.variables, []string{"GAUSSKIT_TARGET=" + string(info.Old)})...)
 }

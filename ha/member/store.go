@@ -5,13 +5,16 @@ package member
 
 import (
 	"cmp"
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"time"
 
 	"go.uber.org/zap"
 
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 )
 
@@ -58,6 +61,32 @@ func (c *Config) etcdConfig(s *Store, key string) (etcd.Config, error) {
 		}
 	}
 	return cfg, errors.Join(err, terr)
+}
+
+// statusReader reads the cluster's status through a connection of its own, so it needs no running member.
+type statusReader struct {
+	cluster string
+	name    ha.MemberID
+	store   func() (etcd.Config, error) // reads the credentials
+}
+
+func (c *Config) statusReader() statusReader {
+	return statusReader{cluster: c.Cluster, name: c.Name, store: c.storeConfig}
+}
+
+func (r statusReader) read(ctx context.Context) (none ha.ClusterStatus, err error) {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	cfg, err := r.store()
+	if err != nil {
+		return none, err
+	}
+	store, err := etcd.Dial(cfg)
+	if err != nil {
+		return none, err
+	}
+	defer func() { err = errors.Join(err, store.Close()) }()
+	return ha.NewAdmin(store, r.cluster, string(r.name)).Status(ctx)
 }
 
 // client builds a TLS client configuration from the configured files. The returned configuration

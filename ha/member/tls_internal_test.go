@@ -128,7 +128,7 @@ func TestOwnCertificatesBesideTheAuthority(t *testing.T) {
 	c, other := withAuthority(t), withAuthority(t)
 	for file, refused := range map[string]bool{c.TLS.CA: false, other.TLS.CA: true, "system": true} {
 		c.Replication.Params = map[string]string{"sslrootcert": file}
-		if p := tlsObstacle(t.Context(), c); (p != nil) != refused {
+		if p := c.tlsCheck().obstacle(t.Context()); (p != nil) != refused {
 			t.Errorf("sslrootcert %s: got the problem %v, want one: %t", file, p, refused)
 		}
 	}

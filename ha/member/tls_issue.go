@@ -5,14 +5,10 @@ package member
 
 import (
 	"bytes"
-	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"net"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -74,7 +70,7 @@ type issuer struct {
 
 func (c *Config) issuer() issuer {
 	return issuer{
-		tls: c.TLS, names: c.certificateNames(), account: c.account, origin: c.origin,
+		tls: c.TLS, names: c.certificateNames(), account: c.host().account, origin: c.origin,
 		dir: c.runDir(), issuedFile: c.issuedFile(), trustedFile: c.trustedFile(),
 	}
 }
@@ -146,48 +142,4 @@ func (i issuer) provide() error {
 		return nil // certificates.renew reports the error
 	}
 	return err
-}
-
-// mayRunServer reports whether the data directory has the lock file of a server.
-func (c *Config) mayRunServer() bool {
-	_, err := os.Stat(filepath.Join(c.DataDir, "postmaster.pid"))
-	return err == nil
-}
-
-// tlsObstacle returns a problem if a start with the tls section would stop replication.
-func tlsObstacle(ctx context.Context, c *Config) *Problem {
-	return cmp.Or(distrustsAuthority(c), skippedOptional(ctx, c))
-}
-
-// distrustsAuthority returns a problem if replication.params overrides tls.ca with a file that lacks the cluster's authority.
-func distrustsAuthority(c *Config) *Problem {
-	given := c.Replication.Params["sslrootcert"]
-	if !c.TLS.enabled() || given == "" {
-		return nil
-	}
-	path := given
-	if !filepath.IsAbs(path) {
-		path = filepath.Join(c.DataDir, path)
-	}
-	roots, err := readPEM(path)
-	issued, _, problem := c.issuer().next(time.Now())
-	unknown := problem != nil || (err != nil && given != "system") // an unreadable file is reported where it is used
-	if unknown || issued.Validate(roots.Cert, time.Now()) == nil {
-		return nil
-	}
-	return c.origin.problem("replication.params.sslrootcert", "%s lacks the cluster's authority, so replication would stop; "+
-		"on all members, name a file that also has the content of %s", given, c.TLS.CA)
-}
-
-// skippedOptional returns a problem if the member would require TLS although its running server has none.
-// The other members then have none either, so replication would stop.
-func skippedOptional(ctx context.Context, c *Config) *Problem {
-	if !c.TLS.required() || !c.mayRunServer() {
-		return nil
-	}
-	if _, err := serverChain(ctx, c.Address); !errors.Is(err, errNoTLS) {
-		return nil
-	}
-	return c.origin.problem("tls", "the running server has no TLS yet, so requiring it would stop replication; "+
-		"first set tls.optional on all members, as in docs/deploy/security.md#turn-on-tls-in-a-running-cluster")
 }

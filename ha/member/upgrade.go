@@ -5,7 +5,6 @@ package member
 
 import (
 	"context"
-	"path/filepath"
 
 	"go.uber.org/zap"
 
@@ -14,9 +13,6 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/ha/upgrade"
-	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/engine/gausscatalog"
-	"github.com/gausskit/gausskit/internal/host/command"
 )
 
 var (
@@ -54,7 +50,7 @@ type backedUpEngine struct {
 
 func (e backedUpEngine) PrepareUpgrade(ctx context.Context, major int) (notes []string, err error) {
 	if c := e.config(); c.hasRepository() {
-		s, err := c.ownRepository(ctx)
+		s, err := c.ownRepository().open(ctx)
 		if err == nil {
 			err = s.CheckRelease(ctx, major)
 		}
@@ -63,20 +59,4 @@ func (e backedUpEngine) PrepareUpgrade(ctx context.Context, major int) (notes []
 		}
 	}
 	return e.Engine.PrepareUpgrade(ctx, major)
-}
-
-// gaussInstallation returns the programs that run this member's database, so that backups use them too.
-func (c *Config) gaussInstallation(ctx context.Context, as engine.Account) (opengauss.Installation, error) {
-	in, err := opengauss.FindInstallation(c.Server.Programs)
-	if err != nil || c.Server.UpgradePrograms == "" {
-		return in, err
-	}
-	version := func(home string) int {
-		return new(gausscatalog.VersionCache).Of(ctx, command.Cmd{Path: filepath.Join(home, "bin", "gaussdb"), Env: engine.GaussEnvironment(home), User: as.User})
-	}
-	pin, _ := gausscatalog.ReadPin(c.DataDir) // a client may have no access, and can use either release
-	if pin.PrefersSecond(version(in.Home), version(c.Server.UpgradePrograms)) {
-		return opengauss.FindInstallation(c.Server.UpgradePrograms)
-	}
-	return in, nil
 }

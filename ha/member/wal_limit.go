@@ -87,7 +87,7 @@ func gaussWALSize(dir string) (size int64) {
 
 // prune makes the server remove the WAL beyond a limit, if only absent standbys need that WAL.
 func (w walLimiter) prune(ctx context.Context, limit int64) error {
-	answer, err := w.config().localQuery(ctx, keptWALQuery)
+	answer, err := w.config().sqlClient().query(ctx, keptWALQuery)
 	if err != nil {
 		return err
 	}
@@ -95,9 +95,10 @@ func (w walLimiter) prune(ctx context.Context, limit int64) error {
 		if err := w.setLimit(ctx, limit); err != nil {
 			return err
 		}
-		w.log.Warn("lowered max_size_for_xlog_prune, because WAL was about to fill the volume; an absent standby may need a new copy", zap.Int64("limitBytes", limit))
+		w.log.Warn("lowered max_size_for_xlog_prune, because WAL was about to fill the volume; an absent standby may need a new copy",
+			zap.Int64("limitBytes", limit))
 	}
-	_, err = w.config().localQuery(ctx, "CHECKPOINT")
+	_, err = w.config().sqlClient().query(ctx, "CHECKPOINT")
 	return err
 }
 

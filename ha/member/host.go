@@ -1,0 +1,157 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/data/backuprepo"
+	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/engine/gausscatalog"
+	"github.com/gausskit/gausskit/internal/host/command"
+)
+
+// localHost locates the server's user, directories and programs on this host. A reload changes none of its values.
+type localHost struct {
+	gauss           bool // the engine is openGauss
+	address         string
+	dataDir         string
+	runDir          string
+	osUser          string
+	superuser       string
+	programs        string
+	upgradePrograms string
+	env             map[string]Secret
+	origin          *origin
+}
+
+func (c *Config) host() localHost {
+	s := &c.Server
+	return localHost{
+		gauss: c.Engine == OpenGauss, address: c.Address, dataDir: c.DataDir, runDir: c.runDir(), osUser: s.OSUser, superuser: s.Superuser,
+		programs: s.Programs, upgradePrograms: s.UpgradePrograms, env: s.Env, origin: c.origin,
+	}
+}
+
+// dsn implements [Config.LocalDSN].
+func (h localHost) dsn() DSN {
+	_, port := splitAddress(h.address)
+	d := DSN{Addresses: []string{net.JoinHostPort(h.socketDir(port), strconv.Itoa(port))}, Database: "postgres", User: cmp.Or(h.superuser, "postgres")}
+	if h.gauss {
+		as, _ := h.account() // without a name, the client uses that of the current user
+		d.User = as.Name
+	}
+	return d
+}
+
+// socketDir returns the directory of the server's Unix socket. An openGauss server on shared storage,
+// or one that another program started, may have it outside the run directory.
+func (h localHost) socketDir(port int) string {
+	if !h.gauss {
+		return h.runDir
+	}
+	text, _ := os.ReadFile(filepath.Join(h.dataDir, "postmaster.pid")) // missing unless the server runs
+	file, err := opengauss.ParsePIDFile(string(text))
+	switch {
+	case err != nil || file.SocketDir == "" || file.Port != port:
+		return h.runDir
+	case filepath.IsAbs(file.SocketDir):
+		return file.SocketDir
+	}
+	return filepath.Join(h.dataDir, file.SocketDir)
+}
+
+// account returns the operating system user that runs the server.
+func (h localHost) account() (engine.Account, error) {
+	if h.gauss {
+		return engine.FindAccount(h.osUser, "openGauss", "omm", "nobody")
+	}
+	return engine.FindAccount(h.osUser, "PostgreSQL", "postgres", "nobody")
+}
+
+// provideUser gives the server's programs a passwd entry for the current user, if the host has none.
+func (h localHost) provideUser() error {
+	if as, _ := h.account(); as.Unlisted { // the engine reports an error
+		return command.ProvideUser(as.Name, h.runDir)
+	}
+	return nil
+}
+
+// localServer describes how to run the database's client programs on this host.
+type localServer struct {
+	dsn     DSN
+	account engine.Account
+	bin     string   // the directory of the programs
+	env     []string // the variables that the programs need
+}
+
+// findServer finds the programs for the data directory, which may need to run them.
+func (h localHost) findServer(ctx context.Context) (s localServer, err error) {
+	s.dsn = h.dsn()
+	if s.account, err = h.account(); err == nil {
+		err = h.provideUser()
+	}
+	if err != nil {
+		return s, h.origin.problem("server.osUser", "%v", err)
+	}
+	if h.gauss {
+		var in opengauss.Installation
+		in, err = h.gaussInstallation(ctx, s.account)
+		s.bin, s.env = filepath.Join(in.Home, "bin"), []string{"GAUSSHOME=" + in.Home, "LD_LIBRARY_PATH=" + filepath.Join(in.Home, "lib")}
+	} else {
+		env, _ := readEnv[postgres.Secret](h) // a client may be unable to read the secrets, and does not need them
+		s.bin, err = postgres.BinDirFor(ctx, postgres.Config{
+			Env:           env,
+			OSUser:        h.osUser,
+			DataDir:       h.dataDir,
+			BinDir:        h.programs,
+			UpgradeBinDir: h.upgradePrograms,
+		})
+	}
+	if err != nil {
+		return s, h.origin.problem("server.programs", "%v", err)
+	}
+	return s, nil
+}
+
+// gaussInstallation returns the programs that run this member's database, so that backups use them too.
+func (h localHost) gaussInstallation(ctx context.Context, as engine.Account) (opengauss.Installation, error) {
+	in, err := opengauss.FindInstallation(h.programs)
+	if err != nil || h.upgradePrograms == "" {
+		return in, err
+	}
+	version := func(home string) int {
+		server := command.Cmd{Path: filepath.Join(home, "bin", "gaussdb"), Env: engine.GaussEnvironment(home), User: as.User}
+		return new(gausscatalog.VersionCache).Of(ctx, server)
+	}
+	pin, _ := gausscatalog.ReadPin(h.dataDir) // a client may have no access, and can use either release
+	if pin.PrefersSecond(version(in.Home), version(h.upgradePrograms)) {
+		return opengauss.FindInstallation(h.upgradePrograms)
+	}
+	return in, nil
+}
+
+// mayRunServer reports whether the data directory has the lock file of a server.
+func (h localHost) mayRunServer() bool {
+	_, err := os.Stat(filepath.Join(h.dataDir, "postmaster.pid"))
+	return err == nil
+}
+
+// backupRecords returns this host's results of backups. Reading them needs no account.
+func (h localHost) backupRecords(as engine.Account) restore.Records {
+	return restore.Records{DataDir: h.dataDir, RunDir: h.runDir, Owner: as.Owner}
+}
+
+// repositorySetup returns the part of a repository's setup that describes this member's directories.
+func (h localHost) repositorySetup() backuprepo.Setup {
+	return backuprepo.Setup{Gauss: h.gauss, DataDir: h.dataDir, RunDir: h.runDir}
+}

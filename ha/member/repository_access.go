@@ -1,0 +1,133 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/gausskit/gausskit/internal/data/backuprepo"
+)
+
+// repositoryAccess opens one cluster's part of a backup repository from this host.
+type repositoryAccess struct {
+	host      localHost
+	key       string // of the repository in the member file
+	place     Repository
+	cluster   string
+	retention string // of backupRepository; a restore needs none
+}
+
+// ownRepository returns the access to backupRepository.
+func (c *Config) ownRepository() repositoryAccess {
+	r := c.BackupRepository
+	return repositoryAccess{host: c.host(), key: repositoryKey, place: r.place(), cluster: c.Cluster, retention: r.Retention}
+}
+
+// sourceRepository returns the access to the repository of setup.restore.
+func (c *Config) sourceRepository() repositoryAccess {
+	r, source := &c.Setup.Restore, c.ownRepository()
+	source.cluster = cmp.Or(r.Cluster, c.Cluster)
+	if r.Repository != (Repository{}) {
+		source.key, source.place = sourceKey, r.Repository
+	}
+	return source
+}
+
+// open finds the tool and reads the credentials. It does not contact the repository.
+func (r repositoryAccess) open(ctx context.Context) (backuprepo.Setup, error) {
+	s := r.host.repositorySetup()
+	local, err := r.host.backupServer(ctx)
+	if err != nil {
+		return s, err
+	}
+	s.Cluster = r.cluster
+	s.User = local.account.User
+	s.Env = local.env
+	s.Superuser = local.dsn.User
+	s.BinDir = local.bin
+	s.SocketDir, s.Port = splitAddress(local.dsn.Addresses[0])
+	s.Days, _ = backuprepo.ParseRetention(r.retention) // a restore needs none
+	if s.Location, err = backuprepo.ParseLocation(r.place.Location); err != nil {
+		return s, r.host.origin.problem(r.key+".location", "%v", err)
+	}
+	if s.Program, err = r.findTool(local.bin); err != nil {
+		return s, r.host.origin.problem(r.key, "%v", err)
+	}
+	if s.S3, err = r.place.S3.read(); err != nil {
+		return s, r.host.origin.problem(r.key+".s3", "%v", err)
+	}
+	if _, err := os.Stat(r.place.S3.CA); r.place.S3.CA != "" && err != nil { // the tool's message names neither the file nor the cause
+		return s, r.host.origin.problem(r.key+".s3.ca", "%v", err)
+	}
+	// The certificate of AWS does not match the host name of a bucket with a dot.
+	s.S3.PathStyle = s.S3.PathStyle || (r.place.S3.Addressing == "" && strings.Contains(s.Location.Bucket, "."))
+	return s, nil
+}
+
+func (s S3) read() (out backuprepo.S3, err error) {
+	out = backuprepo.S3{Region: s.Region, CA: s.CA, PathStyle: s.Addressing == "path" || (s.Addressing == "" && s.Endpoint != "")}
+	if s.Endpoint != "" {
+		out.Host, out.Port, err = backuprepo.ParseEndpoint(s.Endpoint)
+	}
+	key := func(from Secret) string {
+		text, rerr := from.Read()
+		words := strings.Fields(text)
+		if rerr == nil && !from.IsZero() && (len(words) != 1 || strings.ContainsRune(text, 0)) {
+			rerr = fmt.Errorf("%v must contain only the key", from)
+		}
+		err = cmp.Or(err, rerr)
+		return first(words)
+	}
+	out.AccessKey, out.SecretKey = key(s.AccessKey), key(s.SecretKey)
+	return out, err
+}
+
+// findTool returns the path of the program for a repository. It takes the directory of the server's programs.
+func (r repositoryAccess) findTool(bin string) (string, error) {
+	if r.host.gauss {
+		path, err := exec.LookPath(filepath.Join(bin, "gs_probackup"))
+		if err != nil {
+			return "", fmt.Errorf("%s has no gs_probackup; install a package of openGauss that has it, or use backup.run", bin)
+		}
+		return path, nil
+	}
+	for _, name := range []string{"pgbackrest", "/usr/local/bin/pgbackrest", "/usr/bin/pgbackrest"} {
+		if path, err := exec.LookPath(name); err == nil {
+			return path, nil
+		}
+	}
+	return "", errors.New("cannot find pgbackrest in PATH; install pgBackRest on every host")
+}
+
+// warnings reports a tool or credentials that this host lacks, and a tool that is too old.
+func (r repositoryAccess) warnings() []*Problem {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	s, err := r.open(ctx)
+	if err == nil {
+		if err := s.CheckRelease(ctx, s.ServerMajor(ctx)); err != nil {
+			return []*Problem{r.host.origin.problem(r.key, "%v", err)}
+		}
+	}
+	if p, ok := errors.AsType[*Problem](err); ok && strings.HasPrefix(p.Key, r.key) {
+		return []*Problem{p}
+	}
+	return nil
+}
+
+// inRepository names the repository in an error, unless that is nil.
+func inRepository(s backuprepo.Setup, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("backup repository %s: %w", s.Home(), err)
+}
