@@ -23,11 +23,16 @@ func TestGapIsReportedUntilABackupCoversIt(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for backup, want := range map[time.Duration]string{-time.Hour: first + " to " + second + ",", time.Second: second + " to " + second + ",", 90 * time.Second: ""} {
+	for backup, want := range map[time.Duration]string{
+		-time.Hour:       first + " to " + second + ",",
+		time.Second:      second + " to " + second + ",",
+		90 * time.Second: "",
+	} {
 		if got := gapWarning(dir, began.Add(backup).UnixNano()); (got == "") != (want == "") || !strings.Contains(got, want) {
 			t.Errorf("with a backup at %v the warning is %q, want %q", backup, got, want)
 		}
-		if got, first := inheritedGapWarning(dir, began.Add(backup).UnixNano()), strings.Split(want, " ")[0]; (got == "") != (want == "") || !strings.Contains(got, first) {
+		got, first := inheritedGapWarning(dir, began.Add(backup).UnixNano()), strings.Split(want, " ")[0]
+		if (got == "") != (want == "") || !strings.Contains(got, first) {
 			t.Errorf("with a backup at %v the successor's warning is %q, want %q", backup, got, first)
 		}
 	}

@@ -27,9 +27,12 @@ func TestDiskAlarm(t *testing.T) {
 		w, _ := m.Node().Status().Warnings.Get(code)
 		return w.Text
 	}
-	testkit.Await(t, limit, "an alarm that names the data directory", func() bool { return strings.Contains(alarm(ha.AlarmDiskLow), cfg.DataDir+" (data, run)") })
+	testkit.Await(t, limit, "an alarm that names the data directory", func() bool {
+		return strings.Contains(alarm(ha.AlarmDiskLow), cfg.DataDir+" (data, run)")
+	})
 	testkit.Await(t, limit, "the metric", func() bool {
-		return strings.Contains(read(cfg.HTTP.Listen, "/metrics"), `gausskit_disk_free_bytes{cluster="orders",member="m1",path="`+cfg.DataDir+`",volume="data"}`)
+		return strings.Contains(read(cfg.HTTP.Listen, "/metrics"),
+			`gausskit_disk_free_bytes{cluster="orders",member="m1",path="`+cfg.DataDir+`",volume="data"}`)
 	})
 
 	cfg.Disk.Critical = "5"

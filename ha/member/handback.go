@@ -113,7 +113,8 @@ func (c *Config) handBackSteps(last bool) []string {
 		c.Name)}
 	switch {
 	case c.Engine != PostgreSQL:
-		steps = append(steps, "postgresql.conf gets its earlier replication settings again, and lists the other members as synchronous standbys if replication is synchronous")
+		steps = append(steps, "postgresql.conf gets its earlier replication settings again, "+
+			"and lists the other members as synchronous standbys if replication is synchronous")
 	case last:
 		steps = append(steps, "the manager's settings move into postgresql.conf, where Patroni replaces them",
 			"the primary gets a replication slot for each standby, with the name that Patroni uses")

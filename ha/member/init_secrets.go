@@ -81,7 +81,8 @@ func (d *secretsDir) pin(path string, f func(pinned string) error) error {
 
 func (d *secretsDir) create(path string, generate func() (string, error)) error {
 	if d.source != "" {
-		return fmt.Errorf("%s is missing; all members need the same secrets, so run gausskit init on %s first, with the same options, and copy the directory %s from there to this host", path, d.source, d.path)
+		return fmt.Errorf("%s is missing; all members need the same secrets, so run gausskit init on %s first, with the same options, "+
+			"and copy the directory %s from there to this host", path, d.source, d.path)
 	}
 	text, err := generate()
 	if err == nil {

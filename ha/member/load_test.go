@@ -269,7 +269,8 @@ server:
 			t.Errorf("%s: %v, want %s", wrong, err, want)
 		}
 	}
-	if _, err := member.Parse("m", []byte(strings.Replace(text, "10.0.0.11", "m1.example.com", 1))); err == nil || !strings.Contains(err.Error(), "m:4:1: address: ") {
+	named := strings.Replace(text, "10.0.0.11", "m1.example.com", 1)
+	if _, err := member.Parse("m", []byte(named)); err == nil || !strings.Contains(err.Error(), "m:4:1: address: ") {
 		t.Errorf("a name in the place of an address: %v", err)
 	}
 }

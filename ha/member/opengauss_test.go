@@ -174,7 +174,8 @@ func TestCheckOfInstalledRelease(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		more := "server: {programs: " + home + ", parameters: {" + tt.parameters + "}}\nsetup: {databases: [{name: shop, compatibility: " + tt.compatibility + "}]}"
+		more := "server: {programs: " + home + ", parameters: {" + tt.parameters + "}}\n" +
+			"setup: {databases: [{name: shop, compatibility: " + tt.compatibility + "}]}"
 		if _, got, _ := checkGauss(t, tt.dir, "Gauss_123", more); !strings.Contains(got, tt.want) || (got == "") != (tt.want == "") {
 			t.Errorf("case %+v: problems = %q, want %q", tt, got, tt.want)
 		}

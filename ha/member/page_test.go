@@ -48,7 +48,8 @@ func keysOf(typ reflect.Type, prefix string) []key {
 		}
 		k := key{prefix + name, typ.Name() + "." + f.Name, f.Type}
 		all = append(all, k)
-		if of.Kind() == reflect.Struct && !slices.Contains([]reflect.Type{reflect.TypeFor[member.Secret](), reflect.TypeFor[ha.Settings](), reflect.TypeFor[member.Program]()}, of) {
+		leaves := []reflect.Type{reflect.TypeFor[member.Secret](), reflect.TypeFor[ha.Settings](), reflect.TypeFor[member.Program]()}
+		if of.Kind() == reflect.Struct && !slices.Contains(leaves, of) {
 			all = append(all, keysOf(of, k.name+".")...)
 		}
 	}
@@ -106,7 +107,9 @@ const (
 // in the manual match the code.
 func TestManualMatchesTheMemberFile(t *testing.T) {
 	comments := map[string]string{}
-	for _, pattern := range []string{"config.go", "disk.go", "backup.go", "backup_verify.go", "repository_config.go", "tls.go", "../record_member.go", "../mode_follow_source.go"} {
+	for _, pattern := range []string{
+		"config.go", "disk.go", "backup.go", "backup_verify.go", "repository_config.go", "tls.go", "../record_member.go", "../mode_follow_source.go",
+	} {
 		readComments(t, pattern, comments)
 	}
 	theDefault := regexp.MustCompile(`(?:^| )(?:Default:? ([^;]*?)|(Required))\.(?: |$)`)
@@ -227,10 +230,14 @@ func TestExampleFileHasEveryKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	elsewhere := []string{"replication.peers", "replication.otherCluster", "standbyOf", "setup.restore", "backupRepository", "storage", "tags.cascade", "tags.promotable", "tags.parent", "setup.databases[].compatibility"}
+	elsewhere := []string{
+		"replication.peers", "replication.otherCluster", "standbyOf", "setup.restore", "backupRepository", "storage",
+		"tags.cascade", "tags.promotable", "tags.parent", "setup.databases[].compatibility",
+	}
 	for _, k := range keysOf(reflect.TypeFor[member.Config](), "") {
 		name := k.name[strings.LastIndex(k.name, ".")+1:]
-		if !slices.ContainsFunc(elsewhere, func(e string) bool { return strings.HasPrefix(k.name, e) }) && !strings.Contains(string(text), strings.TrimSuffix(name, "[]")+":") {
+		isElsewhere := slices.ContainsFunc(elsewhere, func(e string) bool { return strings.HasPrefix(k.name, e) })
+		if !isElsewhere && !strings.Contains(string(text), strings.TrimSuffix(name, "[]")+":") {
 			t.Errorf("the example has no %s", k.name)
 		}
 	}

@@ -113,7 +113,8 @@ func (t failoverTrial) rehearse(ctx context.Context, peers []ha.Upstream) (found
 	if c.Tags.NeverPromote {
 		return found
 	}
-	return engine.AddFailures(found, readiness.PromotionBlocked, c.Hooks.Promote.check("hooks.promote"), c.Storage.Fence.check("storage.fence"), c.checkWatchdog())
+	return engine.AddFailures(found, readiness.PromotionBlocked,
+		c.Hooks.Promote.check("hooks.promote"), c.Storage.Fence.check("storage.fence"), c.checkWatchdog())
 }
 
 // possibleUpstreams returns the healthy members that a member may have to follow after a failover.

@@ -184,7 +184,8 @@ func (m *Member) logReload(done Reloaded, err error) {
 		m.log.Warn("these changes need a restart of the manager; the database keeps running during that restart", zap.Strings("keys", done.Restart))
 	}
 	if len(done.Ignored) > 0 {
-		m.log.Warn("ignoring changes that apply only to a new cluster; use gausskit edit-config to change this cluster's settings", zap.Strings("keys", done.Ignored))
+		m.log.Warn("ignoring changes that apply only to a new cluster; use gausskit edit-config to change this cluster's settings",
+			zap.Strings("keys", done.Ignored))
 	}
 }
 

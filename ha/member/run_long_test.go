@@ -61,7 +61,9 @@ func TestStartWithAnUnreachableStore(t *testing.T) {
 	next.Server.Parameters = map[string]string{"shared_buffers": "17MB"}
 	done, err := m.Reload(t.Context(), next)
 	testkit.Must(t, err)
-	want := member.Reloaded{Changed: []string{"hooks.changed", "http.listen", "server.parameters"}, Restart: []string{"tags.zone"}, Ignored: []string{"settings.ttl"}}
+	want := member.Reloaded{
+		Changed: []string{"hooks.changed", "http.listen", "server.parameters"}, Restart: []string{"tags.zone"}, Ignored: []string{"settings.ttl"},
+	}
 	if !slices.Equal(done.Changed, want.Changed) || !slices.Equal(done.Restart, want.Restart) || !slices.Equal(done.Ignored, want.Ignored) {
 		t.Errorf("reloaded %+v, want %+v", done, want)
 	}

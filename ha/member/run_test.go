@@ -110,7 +110,8 @@ func TestSetup(t *testing.T) {
 	defer conn.Close(ctx)
 	var owner string
 	var reads bool
-	testkit.Must(t, conn.QueryRow(ctx, "SELECT pg_get_userbyid(datdba), pg_has_role('readers', 'member') FROM pg_database WHERE datname = current_database()").Scan(&owner, &reads))
+	const ownerQuery = "SELECT pg_get_userbyid(datdba), pg_has_role('readers', 'member') FROM pg_database WHERE datname = current_database()"
+	testkit.Must(t, conn.QueryRow(ctx, ownerQuery).Scan(&owner, &reads))
 	if owner != at.User || !reads {
 		t.Errorf("the owner is %q; member of readers: %v", owner, reads)
 	}
@@ -164,7 +165,8 @@ func TestSetupOfOpenGauss(t *testing.T) {
 
 	wrong := cfg.Setup.Databases
 	cfg.Setup.Databases = []member.Database{{Name: "x", Owner: "noone"}}
-	if err := start().(ha.Initialiser).Init(ctx); err == nil || !strings.Contains(err.Error(), `role "noone" does not exist`) || strings.Contains(err.Error(), "Secret") {
+	if err := start().(ha.Initialiser).Init(ctx); err == nil || !strings.Contains(err.Error(), `role "noone" does not exist`) ||
+		strings.Contains(err.Error(), "Secret") {
 		t.Errorf("a role that is not there: %v", err)
 	}
 	cfg.Setup.Databases = wrong

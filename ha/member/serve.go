@@ -233,7 +233,9 @@ func HTTPConfig(c *Config, node *ha.Node, log *zap.Logger) (httpapi.Config, erro
 		if err != nil {
 			errs = append(errs, c.origin.problem(fmt.Sprintf("http.clients[%d].token", i), "%v", err))
 		}
-		cfg.Clients = append(cfg.Clients, httpapi.Client{Name: client.Name, Token: httpapi.Secret(token), Certificate: client.Certificate, ReadOnly: client.ReadOnly})
+		cfg.Clients = append(cfg.Clients, httpapi.Client{
+			Name: client.Name, Token: httpapi.Secret(token), Certificate: client.Certificate, ReadOnly: client.ReadOnly,
+		})
 	}
 	passwords, err := c.passwords()
 	if err != nil {
@@ -272,9 +274,11 @@ func (h *HTTP) TLSConfig() (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg := &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}, GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-		return pair(), nil
-	}}
+	cfg := &tls.Config{
+		MinVersion:     tls.VersionTLS12,
+		NextProtos:     []string{"h2", "http/1.1"},
+		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return pair(), nil },
+	}
 	if h.ClientCA != "" {
 		pool, err := readCAs(h.ClientCA)
 		if err != nil {

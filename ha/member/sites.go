@@ -85,7 +85,8 @@ func (s *sites) watchOnce(ctx context.Context, c *Config, log *zap.Logger) (err 
 	}
 	last := ""
 	for now := range m.Watch(ctx, pollInterval) {
-		if a, b := &now.Sites[0], &now.Sites[1]; a.Partner == b.Cluster && b.Unseen == "" && (len(a.Unknown(b.State)) > 0 || len(a.Known) > len(b.Addresses())) {
+		a, b := &now.Sites[0], &now.Sites[1]
+		if a.Partner == b.Cluster && b.Unseen == "" && (len(a.Unknown(b.State)) > 0 || len(a.Known) > len(b.Addresses())) {
 			// Record servers that were added, moved or removed at the other site. Otherwise the
 			// clusters would eventually be unable to find each other.
 			learned, err := here.Learn(ctx, there)

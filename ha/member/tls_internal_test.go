@@ -27,7 +27,8 @@ func withAuthority(t *testing.T) *Config {
 	t.Helper()
 	dir := t.TempDir()
 	d := secretsBeside(dir + "/member.yaml")
-	c, err := Parse("member.yaml", fmt.Appendf(nil, "%sdataDir: %s/data\ntls: {authority: %s, ca: %s, names: ['fd00::1']}", plainMember, dir, d.file(authorityName), d.caFile()))
+	c, err := Parse("member.yaml", fmt.Appendf(nil, "%sdataDir: %s/data\ntls: {authority: %s, ca: %s, names: ['fd00::1']}",
+		plainMember, dir, d.file(authorityName), d.caFile()))
 	if err == nil {
 		err = d.provideTLS(&c)
 	}

@@ -206,8 +206,8 @@ func (k *checker) engine() {
 		for key, is := range map[string]bool{
 			"replication.networks": len(c.Replication.Networks) > 0, "replication.params": len(c.Replication.Params) > 0,
 			"server.superuser": c.Server.Superuser != "", "server.copyInPlace": c.Server.CopyInPlace, "server.copy": len(c.Server.Copy.Run) > 0,
-			"setup.program": len(c.Setup.Program.Run) > 0, "replication.clientCert": c.Replication.ClientCert != "", "server.prewarmRate": c.Server.PrewarmRate != 0,
-			"server.afterCopy": len(c.Server.AfterCopy.Run) > 0,
+			"setup.program": len(c.Setup.Program.Run) > 0, "replication.clientCert": c.Replication.ClientCert != "",
+			"server.prewarmRate": c.Server.PrewarmRate != 0, "server.afterCopy": len(c.Server.AfterCopy.Run) > 0,
 		} {
 			k.add(is, key, "has no effect with openGauss")
 		}
@@ -219,7 +219,8 @@ func (k *checker) engine() {
 			k.add(!gaussName(r.Name, "_$#"), fmt.Sprintf("setup.roles[%d].name", i),
 				"%q: openGauss allows only letters, digits, _, $ and #, and a name cannot start with a digit or $", r.Name)
 			for j, o := range r.Options {
-				k.add(strings.HasSuffix(strings.ToLower(o), "bypassrls"), fmt.Sprintf("setup.roles[%d].options[%d]", i, j), "%q: openGauss does not support this option", o)
+				k.add(strings.HasSuffix(strings.ToLower(o), "bypassrls"), fmt.Sprintf("setup.roles[%d].options[%d]", i, j),
+					"%q: openGauss does not support this option", o)
 			}
 		}
 		cfg := c.opengauss()
@@ -327,7 +328,8 @@ func (k *checker) rest() {
 	k.add(c.CertificateWarning < 0, "certificateWarning", "%v: must not be negative", c.CertificateWarning)
 	k.add(c.StopLimit < 0 || time.Duration(c.StopLimit) > ha.MaxLimit, "stopLimit", "%v: want 0 to %v", c.StopLimit, ha.MaxLimit)
 	k.add(c.DrainTimeout < 0 || time.Duration(c.DrainTimeout) > ha.MaxDrainTimeout, "drainTimeout", "%v: want 0 to %v", c.DrainTimeout, ha.MaxDrainTimeout)
-	k.add(c.Watchdog.Device != "" && !filepath.IsAbs(c.Watchdog.Device), "watchdog.device", "%q: want an absolute path such as /dev/watchdog", c.Watchdog.Device)
+	k.add(c.Watchdog.Device != "" && !filepath.IsAbs(c.Watchdog.Device), "watchdog.device",
+		"%q: want an absolute path such as /dev/watchdog", c.Watchdog.Device)
 	if h := &c.HTTP; h.Listen != "" && h.Listen != off {
 		_, port, err := net.SplitHostPort(h.Listen)
 		n, perr := strconv.Atoi(port)
