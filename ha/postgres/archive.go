@@ -123,7 +123,7 @@ func (la *launcher) archiveByServer(ctx context.Context, names []string, end tim
 		return names, la.stop(ctx, ha.StopKill)
 	}
 	left, progressed := len(names), time.Now()
-	err := pollEach(ctx, every, "the archive", func() (done bool, err error) {
+	err := engine.Poll(ctx, every, "the archive", func() (done bool, err error) {
 		if names, err = la.dir.Unarchived(); len(names) < left {
 			left, progressed = len(names), time.Now()
 		}

@@ -189,7 +189,7 @@ func (pc *peerClient) checkCanCopy(ctx context.Context, up ha.Upstream) error {
 func (pc *peerClient) checkCopyCapacity(ctx context.Context, up ha.Upstream) error {
 	const timeout, every = 3 * time.Second, 250 * time.Millisecond // time for the upstream to notice that the senders and slot were released
 	began := time.Now()
-	return pollEach(ctx, every, "free WAL senders and a replication slot for the copy", func() (bool, error) {
+	return engine.Poll(ctx, every, "free WAL senders and a replication slot for the copy", func() (bool, error) {
 		err := pc.tryCopy(ctx, up)
 		if err == nil || unresponsive(err) {
 			return true, nil // a timeout is not a refusal

@@ -16,6 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/internal/data/custody"
+	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
@@ -168,7 +169,7 @@ func (s *localServer) attached(ctx context.Context, srv server, up ha.Upstream) 
 	const timeout, every = 200 * time.Millisecond, 25 * time.Millisecond
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	return pollEach(ctx, every, "the WAL receiver to start streaming", func() (streams bool, err error) {
+	return engine.Poll(ctx, every, "the WAL receiver to start streaming", func() (streams bool, err error) {
 		err = s.onSession(ctx, srv, func(conn *pgx.Conn) error {
 			return conn.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_stat_wal_receiver
 				WHERE status = 'streaming' AND sender_host = $1 AND sender_port = $2 AND last_msg_send_time <> last_msg_receipt_time)`, host, int(port)).Scan(&streams)

@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/data/custody"
+	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 )
 
@@ -209,7 +210,7 @@ func (mc *managedConfig) awaitSetting(ctx context.Context, name, want string, wi
 	const settled = 200 * time.Millisecond
 	const soon = 2 * time.Millisecond // short, because a promotion waits for this check
 	began, checked := time.Now(), false
-	return pollEach(ctx, soon, "setting "+name, func() (bool, error) {
+	return engine.Poll(ctx, soon, "setting "+name, func() (bool, error) {
 		var got, file string
 		err := with(func(conn *pgx.Conn) error {
 			return conn.QueryRow(ctx, `SELECT setting, coalesce(sourcefile, source) FROM pg_settings WHERE name = $1`, name).Scan(&got, &file)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/internal/outage"
+	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/message/readiness"
 )
@@ -106,7 +107,7 @@ func (fo *follower) unblockReplay(ctx context.Context) {
 	last := ""
 	moved := time.Now()
 	replaying := time.Now()
-	err = pollEach(ctx, every, "the standby to replay its WAL", func() (bool, error) {
+	err = engine.Poll(ctx, every, "the standby to replay its WAL", func() (bool, error) {
 		var r replay
 		var receives bool
 		err := fo.local.onSession(ctx, srv, func(conn *pgx.Conn) error {

@@ -442,7 +442,7 @@ func (pc *peerClient) awaitRewindable(ctx context.Context, up ha.Upstream, tli u
 	if standby && !pc.programs.caps().rewindStandby {
 		return "", fmt.Errorf("pg_rewind in PostgreSQL %d cannot read from a standby", pc.programs.bin().Major)
 	}
-	err = pollEach(ctx, 50*time.Millisecond, "the upstream's checkpoint after its promotion", func() (bool, error) {
+	err = engine.Poll(ctx, 50*time.Millisecond, "the upstream's checkpoint after its promotion", func() (bool, error) {
 		var at uint32
 		err := conn.QueryRow(ctx, rewindQuery).Scan(&at)
 		return at >= tli || standby, err

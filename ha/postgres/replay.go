@@ -22,6 +22,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
@@ -55,7 +56,7 @@ func (fo *follower) replayed(ctx context.Context) (pgdata.Position, error) {
 	var end pgdata.Position
 	var still stallDetector
 	startup, resumed := startupProcess{data: fo.cfg.DataDir}, false
-	err := pollEach(ctx, 20*time.Millisecond, "the end of the replay", func() (bool, error) {
+	err := engine.Poll(ctx, 20*time.Millisecond, "the end of the replay", func() (bool, error) {
 		srv, err := fo.procs.running()
 		if err != nil {
 			return false, err

@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
@@ -108,7 +109,7 @@ func (pc *peerClient) findRival(ctx context.Context, up ha.Upstream) (rival, err
 func (pc *peerClient) checkNoRival(ctx context.Context, up ha.Upstream) error {
 	const timeout, every = 10 * time.Second, 250 * time.Millisecond // time for the upstream to drop the connection of a lost host
 	began := time.Now()
-	return pollEach(ctx, every, "the release of this member's replication slot", func() (bool, error) {
+	return engine.Poll(ctx, every, "the release of this member's replication slot", func() (bool, error) {
 		r, err := pc.findRival(ctx, up)
 		if err != nil || time.Since(began) < timeout {
 			return err != nil, nil // the copy reports an unreachable upstream

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/host/wait"
 	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
@@ -42,7 +43,7 @@ func (lg *logins) admitStandbys(ctx context.Context, srv server, set ha.SyncSet)
 	}
 	const interval = 10 * time.Millisecond
 	began := time.Now()
-	return pollEach(ctx, interval, "the standbys to reconnect under their member names", func() (bool, error) {
+	return engine.Poll(ctx, interval, "the standbys to reconnect under their member names", func() (bool, error) {
 		var renamed, streaming, confirming int
 		err := lg.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
 			return conn.QueryRow(ctx, `SELECT count(*) FILTER (WHERE '"' || lower(application_name) || '"' = ANY ($1)), count(*),

@@ -32,10 +32,5 @@ const pollInterval = 5 * time.Millisecond
 // poll calls the done function every few milliseconds until it returns true or an error, or until
 // ctx is done.
 func poll(ctx context.Context, waiting string, done func() (bool, error)) error {
-	return pollEach(ctx, pollInterval, waiting, done)
-}
-
-// pollEach is like poll with a custom interval.
-func pollEach(ctx context.Context, every time.Duration, waiting string, done func() (bool, error)) error {
-	return engine.Poll(ctx, every, waiting, done)
+	return engine.Poll(ctx, pollInterval, waiting, done)
 }

@@ -278,7 +278,7 @@ func signalUntilGone(ctx context.Context, dir string, programs []string, signal 
 	if err != nil {
 		return err
 	}
-	return pollEach(ctx, 50*time.Millisecond, "the upgrade's programs to exit", func() (bool, error) {
+	return engine.Poll(ctx, 50*time.Millisecond, "the upgrade's programs to exit", func() (bool, error) {
 		pids, err := postmaster.ProcessesIn(info, programs...)
 		if errors.Is(err, postmaster.ErrUnseen) {
 			err = nil // the upgrade's programs run as the server's user, whose processes are visible

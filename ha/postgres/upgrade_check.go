@@ -18,6 +18,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
@@ -291,7 +292,7 @@ func (ug *upgrader) awaitArchive(ctx context.Context, archives bool) error {
 		return err
 	}
 	began := time.Now()
-	return pollEach(ctx, 200*time.Millisecond, "the archive", func() (bool, error) {
+	return engine.Poll(ctx, 200*time.Millisecond, "the archive", func() (bool, error) {
 		now, err := ug.dir.Unarchived()
 		if waiting = slices.DeleteFunc(waiting, func(name string) bool { return !slices.Contains(now, name) }); len(waiting) > 0 &&
 			time.Since(began) > archiveTimeout {

@@ -144,7 +144,7 @@ func (rj *rejoiner) unpackBundle(ctx context.Context, next *programs, conn *pgx.
 func (rj *rejoiner) awaitReplayOf(ctx context.Context, checkpoint ha.LSN) error {
 	const stalled = time.Minute // longer than the default of max_standby_streaming_delay
 	applied, since := ha.LSN(0), time.Now()
-	return pollEach(ctx, 50*time.Millisecond, "the replay of the old primary's WAL", func() (bool, error) {
+	return engine.Poll(ctx, 50*time.Millisecond, "the replay of the old primary's WAL", func() (bool, error) {
 		o, err := rj.monitor.observeNow(ctx)
 		if o.Applied != applied {
 			applied, since = o.Applied, time.Now()

@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // uncertainError marks a failed action that may still have taken effect.
@@ -39,16 +41,10 @@ func Ended(ctx context.Context, waiting string) error {
 
 // Poll calls done at the given interval until it returns true or an error, or until ctx is done.
 func Poll(ctx context.Context, pause time.Duration, waiting string, done func() (bool, error)) error {
-	tick := time.NewTicker(pause)
-	defer tick.Stop()
-	for {
+	for range wait.Attempts(ctx, wait.Every(pause)) {
 		if ok, err := done(); ok || err != nil {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-			return Ended(ctx, waiting)
-		case <-tick.C:
-		}
 	}
+	return Ended(ctx, waiting)
 }

@@ -151,14 +151,14 @@ func (o *operation) await(ctx context.Context, done func() (bool, error)) error 
 // poll calls done until it returns true or an error. The interval grows, so that a short wait ends
 // promptly and a long wait puts little load on the server.
 func poll(ctx context.Context, done func() (bool, error)) error {
-	for start := time.Now(); ; {
+	start := time.Now()
+	pace := func() time.Duration { return min(2*time.Millisecond+time.Since(start)/20, 200*time.Millisecond) }
+	for range wait.Attempts(ctx, pace) {
 		if ok, err := done(); ok || err != nil {
 			return err
 		}
-		if !wait.For(ctx, min(2*time.Millisecond+time.Since(start)/20, 200*time.Millisecond)) {
-			return context.Cause(ctx)
-		}
 	}
+	return context.Cause(ctx)
 }
 
 // onChannel formats a replication statement with [release.sql] and runs it on the server's channel.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/wal"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // lateError means that a server did not reach a point in the WAL in time.
@@ -117,7 +118,7 @@ func (s *session) settle(ctx context.Context, limit time.Duration) error {
 func poll(ctx context.Context, limit time.Duration, obstacle func() (string, error)) error {
 	const longestDelay = 50 * time.Millisecond
 	deadline := time.Now().Add(limit)
-	for delay := time.Millisecond; ; delay = min(2*delay, longestDelay) {
+	for range wait.Attempts(ctx, wait.Doubling(time.Millisecond, longestDelay)) {
 		text, err := obstacle()
 		switch {
 		case isTransient(err) && time.Now().Before(deadline):
@@ -126,8 +127,6 @@ func poll(ctx context.Context, limit time.Duration, obstacle func() (string, err
 		case time.Now().After(deadline):
 			return lateError(text)
 		}
-		if err := sleep(ctx, delay); err != nil {
-			return err
-		}
 	}
+	return context.Cause(ctx)
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/host/command"
+	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // Signal sends sig to a process. It is not an error if the process has exited.
@@ -62,14 +63,10 @@ const pollInterval = 50 * time.Millisecond
 
 // pollGone implements WaitGone by polling.
 func pollGone(ctx context.Context, every time.Duration, alive func() bool) error {
-	tick := time.NewTicker(every)
-	defer tick.Stop()
-	for alive() {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-tick.C:
+	for range wait.Attempts(ctx, wait.Every(every)) {
+		if !alive() {
+			return nil
 		}
 	}
-	return nil
+	return ctx.Err()
 }

@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package wait provides a sleep that a context can interrupt, for the pause between two attempts.
-// Each caller keeps its own loop, because intervals and errors differ.
+// Package wait provides a sleep and a polling loop that a context can interrupt. The callers decide
+// which errors end an attempt, and how to report a timeout.
 package wait
 
 import (

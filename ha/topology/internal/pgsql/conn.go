@@ -155,12 +155,10 @@ func List(words string) string { return "('" + strings.Join(strings.Fields(words
 // Poll calls done repeatedly until it returns true or an error. On timeout, the error reads "timed
 // out waiting for <what>".
 func Poll(ctx context.Context, what string, done func() (bool, error)) error {
-	for pause := 5 * time.Millisecond; ; pause = min(2*pause, 100*time.Millisecond) {
+	for range wait.Attempts(ctx, wait.Doubling(5*time.Millisecond, 100*time.Millisecond)) {
 		if ok, err := done(); ctx.Err() == nil && (ok || err != nil) {
 			return err
 		}
-		if !wait.For(ctx, pause) {
-			return fmt.Errorf("timed out waiting for %s: %w", what, ctx.Err())
-		}
 	}
+	return fmt.Errorf("timed out waiting for %s: %w", what, ctx.Err())
 }
