@@ -15,6 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/format/quote"
 	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
@@ -123,7 +124,7 @@ func (pr *promoter) ensureUser(ctx context.Context) {
 		_, err = ask(ctx, conn, settings)
 	}
 	if err == nil {
-		_, err = ask(ctx, conn, fmt.Sprintf("CREATE USER %s SYSADMIN PASSWORD '%s'", name, strings.ReplaceAll(string(pr.cfg.password()), "'", "''")))
+		_, err = ask(ctx, conn, fmt.Sprintf("CREATE USER %s SYSADMIN PASSWORD %s", name, quote.Literal(string(pr.cfg.password()))))
 	}
 	if err != nil {
 		pr.log.Warn("cannot create the replication user; create it as a SYSADMIN with the replication password",

@@ -22,6 +22,7 @@ import (
 	"github.com/gausskit/gausskit/internal/data/datacheck"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/growth"
+	"github.com/gausskit/gausskit/internal/format/quote"
 )
 
 const (
@@ -147,10 +148,10 @@ func (iz *initializer) fill(ctx context.Context) error {
 // needs no DCF majority. That command succeeds even if a statement fails, so createUser checks that
 // the user exists.
 func (iz *initializer) createUser(ctx context.Context) error {
-	name, quote := iz.user(), strings.NewReplacer("'", "''")
+	name := iz.user()
 	cmd := iz.programs.current().cmd(Program{Name: gsproc.Program, Args: []string{"--single", "-D", iz.cfg.DataDir, "-c", "enable_dcf=off", "postgres"}})
-	cmd.Stdin = fmt.Appendf(nil, "CREATE USER %s SYSADMIN PASSWORD '%s';\nSELECT rolname FROM pg_authid WHERE rolname = '%[1]s';\n",
-		name, quote.Replace(string(iz.cfg.password())))
+	cmd.Stdin = fmt.Appendf(nil, "CREATE USER %s SYSADMIN PASSWORD %s;\nSELECT rolname FROM pg_authid WHERE rolname = '%[1]s';\n",
+		name, quote.Literal(string(iz.cfg.password())))
 	out, err := cmd.Run(ctx)
 	if err == nil && strings.Contains(string(out.Stdout), `= "`+name+`"`) {
 		return nil

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"strings"
 	"sync/atomic"
 	"syscall"
 
@@ -66,8 +65,7 @@ func (e *Engine) ConnString(database string) string {
 }
 
 func connString(host string, port int, user, database string) string {
-	quote := strings.NewReplacer("\\", "\\\\", "'", "\\'")
-	return fmt.Sprintf("host='%s' port=%d user='%s' dbname='%s' sslmode=prefer", quote.Replace(host), port, quote.Replace(user), quote.Replace(database))
+	return fmt.Sprintf("%s port=%d %s %s sslmode=prefer", pgformat.Pair("host", host), port, pgformat.Pair("user", user), pgformat.Pair("dbname", database))
 }
 
 // tlsVariables returns the environment with which the WAL receiver and the tools verify a server. They compare

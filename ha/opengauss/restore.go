@@ -14,6 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/internal/data/restore"
 	"github.com/gausskit/gausskit/internal/engine/gausscatalog"
+	"github.com/gausskit/gausskit/internal/format/quote"
 )
 
 // recoverBackup replays the archive into a backup that Config.Restore has put in the data directory.
@@ -76,8 +77,8 @@ func (iz *initializer) adoptRestored(ctx context.Context) error {
 	})
 	cmd.Stdin = []byte("UPDATE pg_catalog.pg_subscription SET subenabled = false;\n")
 	if iz.user() != iz.dir.UserName {
-		cmd.Stdin = fmt.Appendf(cmd.Stdin, "CREATE USER %s SYSADMIN PASSWORD '%s';\nALTER USER %[1]s PASSWORD '%[2]s';\n",
-			iz.user(), strings.ReplaceAll(string(iz.cfg.password()), "'", "''"))
+		cmd.Stdin = fmt.Appendf(cmd.Stdin, "CREATE USER %s SYSADMIN PASSWORD %s;\nALTER USER %[1]s PASSWORD %[2]s;\n",
+			iz.user(), quote.Literal(string(iz.cfg.password())))
 	}
 	out, err := cmd.Run(ctx)
 	said := string(out.Stderr) + string(out.Stdout)

@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
+	"github.com/gausskit/gausskit/internal/format/quote"
 )
 
 // Review validates parameters and pg_hba.conf rules as replacements for the current ones, without
@@ -70,7 +71,7 @@ func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules
 func (mc *managedConfig) lintParameters(parameters map[string]string) error {
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(parameters)) {
-		text.WriteString(name + " = '" + strings.NewReplacer(`'`, `''`, `\`, `\\`).Replace(parameters[name]) + "'\n")
+		text.WriteString(name + " = " + quote.Setting(parameters[name]) + "\n")
 	}
 	c, err := conf.LoadFunc(gsdata.ConfFile, func(string) ([]byte, error) { return []byte(text.String()), nil })
 	if err != nil {

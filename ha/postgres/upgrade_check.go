@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/format/quote"
 	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
@@ -401,7 +402,7 @@ func (v *inventory) checkExtensions(ctx context.Context, conn *pgx.Conn, major i
 		return nil, err
 	}
 	for _, library := range v.libraries {
-		if _, failed := conn.Exec(ctx, "LOAD '"+strings.ReplaceAll(library, "'", "''")+"'"); failed != nil {
+		if _, failed := conn.Exec(ctx, "LOAD "+quote.Literal(library)); failed != nil {
 			err = errors.Join(err, fmt.Errorf("a function uses library %s, which PostgreSQL %d cannot load: %w", library, major, failed))
 		}
 	}

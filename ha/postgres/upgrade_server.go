@@ -8,11 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/format/quote"
 )
 
 // quietOptions returns the server options that keep an upgrade's temporary servers from writing on
@@ -30,7 +30,7 @@ func (p *programs) quietOptions() string {
 		options += " -c event_triggers=off"
 	}
 	// See serverArgs. A shell reads these options.
-	return options + " -c data_directory='" + strings.ReplaceAll(p.cfg.DataDir, "'", `'\''`) + "'"
+	return options + " -c data_directory=" + quote.Shell(p.cfg.DataDir)
 }
 
 // inDatabase calls f with a new session in the named database.

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/format/quote"
 	"github.com/gausskit/gausskit/plan"
 )
 
@@ -88,7 +89,7 @@ func spelling(name, value string) string {
 	if name == "ss_disaster_mode" {
 		return value
 	}
-	return "'" + strings.ReplaceAll(value, "'", "''") + "'"
+	return quote.Literal(value)
 }
 
 // guc runs gs_guc and retries if needed, because gs_guc refuses to write while the server is

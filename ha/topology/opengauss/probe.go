@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/dms"
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/internal/pgsql"
+	"github.com/gausskit/gausskit/internal/format/quote"
 	"github.com/gausskit/gausskit/replconn"
 )
 
@@ -200,7 +201,7 @@ func (s state) member() topology.Member {
 		m.State += " (" + detail + ")"
 	}
 	if !s.server.Bool("may_monitor") {
-		m.MissingRights = []string{"ALTER USER " + pgsql.Identifier(s.server["login"]) + " MONADMIN"}
+		m.MissingRights = []string{"ALTER USER " + quote.Identifier(s.server["login"]) + " MONADMIN"}
 	}
 	for _, c := range s.channels() {
 		m.Peers = append(m.Peers, c.address)
@@ -244,7 +245,7 @@ func (s state) readGroup(m *topology.Member) {
 			m.Group.HasQuorum = info.Leader != nil
 			m.Group.Minority, m.Term = info.RunMode != dcf.RunNormal, info.Term
 		} else if s.dcf != nil && s.dcf["dcf_replication_info"] == "" { // a user with only MONADMIN gets a row of NULLs
-			m.MissingRights = append(m.MissingRights, "GRANT gs_role_replication TO "+pgsql.Identifier(s.server["login"]))
+			m.MissingRights = append(m.MissingRights, "GRANT gs_role_replication TO "+quote.Identifier(s.server["login"]))
 		}
 	case s.settings.Bool("ss_enable_dms"):
 		m.Group = &topology.Group{
@@ -266,7 +267,7 @@ func (s state) readGroup(m *topology.Member) {
 	case s.settings["ss_enable_dms"] == "" && cmp.Or(s.settings["ss_dss_data_vg_name"], s.settings["ss_dss_vg_name"]) != "":
 		// Only SYSADMIN sees ss_enable_dms and the list of instances, but every user sees the volume group.
 		m.Group = &topology.Group{Kind: topology.SharedStorage, HasQuorum: true}
-		m.MissingRights = []string{"ALTER USER " + pgsql.Identifier(s.server["login"]) + " SYSADMIN"}
+		m.MissingRights = []string{"ALTER USER " + quote.Identifier(s.server["login"]) + " SYSADMIN"}
 	default:
 		return
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/internal/pgsql"
+	"github.com/gausskit/gausskit/internal/format/quote"
 )
 
 // fenceName is the name of a nonexistent synchronous standby that a fenced server's commits wait
@@ -108,7 +109,7 @@ func (d *Driver) Fence(ctx context.Context, m topology.Member) error {
 		}
 		pairs := []string{"synchronous_commit", "on", "default_transaction_read_only", "on"}
 		if !s.now.Sync.Fixed || s.now.Sync.Setting == "" { // an empty fixed value leaves no way to fence, which set reports
-			pairs = append(pairs, "synchronous_standby_names", pgsql.Identifier(fenceName))
+			pairs = append(pairs, "synchronous_standby_names", quote.Identifier(fenceName))
 		}
 		if err := s.set(ctx, pairs...); err != nil {
 			return err

@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/internal/pgsql"
 	"github.com/gausskit/gausskit/internal/format/pgformat"
+	"github.com/gausskit/gausskit/internal/format/quote"
 )
 
 // Start implements [topology.Lifecycle]. The server's output goes to gausskit-start.log in its data
@@ -89,9 +90,8 @@ func (d *Driver) prepare(ctx context.Context, m, parent topology.Member) (src so
 		if src.tablespaces, err = p.tablespaces(ctx); err != nil {
 			return err
 		}
-		quote := strings.NewReplacer(`\`, `\\`, `'`, `''`, "\n", `\n`).Replace
-		src.settings = fmt.Sprintf("\nprimary_conninfo = '%s'\nprimary_slot_name = '%s'\nrecovery_target_timeline = 'latest'\n",
-			quote(conninfo.String()), quote(slot))
+		src.settings = fmt.Sprintf("\nprimary_conninfo = %s\nprimary_slot_name = %s\nrecovery_target_timeline = 'latest'\n",
+			quote.Setting(conninfo.String()), quote.Setting(slot))
 		// pg_rewind reads the parent's timeline from its control file, which a checkpoint updates.
 		if err := p.createSlot(ctx, slot); err != nil {
 			return err

@@ -17,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/internal/pgsql"
 	"github.com/gausskit/gausskit/ha/wal"
 	"github.com/gausskit/gausskit/internal/format/pgformat"
+	"github.com/gausskit/gausskit/internal/format/quote"
 )
 
 const (
@@ -173,7 +174,7 @@ func (s state) member(history []topology.Fork) topology.Member {
 		m.Purged.Timeline, m.Purged.History = m.Received.Timeline, history
 	}
 	if !s.server.Bool("may_monitor") {
-		m.MissingRights = []string{"GRANT pg_monitor TO " + pgsql.Identifier(s.server["login"])}
+		m.MissingRights = []string{"GRANT pg_monitor TO " + quote.Identifier(s.server["login"])}
 	}
 	if s.server.Bool("standby") {
 		m.Role, m.Applied = topology.Replica, at(s.server.LSN("replayed"))

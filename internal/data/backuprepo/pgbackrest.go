@@ -21,6 +21,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/format/pgformat"
+	"github.com/gausskit/gausskit/internal/format/quote"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 	"github.com/gausskit/gausskit/internal/host/command"
 )
@@ -79,9 +80,9 @@ func (p pgBackRest) command(args ...string) command.Cmd {
 func (p pgBackRest) Script() string {
 	text := p.scriptHead()
 	for _, variable := range p.command().Env {
-		text += "export " + quote(variable) + "\n"
+		text += "export " + quote.Shell(variable) + "\n"
 	}
-	return text + "run() { exec " + quote(p.Program) + ` --no-config --stanza="$archive" "$@"; }
+	return text + "run() { exec " + quote.Shell(p.Program) + ` --no-config --stanza="$archive" "$@"; }
 [ "${1-}" = archive-push ] || run "$@"
 ` + p.scriptTail()
 }
@@ -261,6 +262,6 @@ func (p pgBackRest) Delete(ctx context.Context, archive string) error {
 }
 
 func (p pgBackRest) Restore(_ context.Context, archive, backup string) (run []string, walCommand string, env []string, err error) {
-	walCommand = strings.ReplaceAll(quote(p.Program), "%", "%%") + " --no-config --stanza=" + archive + ` --pg1-path="$PWD" archive-get %f "%p"`
+	walCommand = strings.ReplaceAll(quote.Shell(p.Program), "%", "%%") + " --no-config --stanza=" + archive + ` --pg1-path="$PWD" archive-get %f "%p"`
 	return []string{p.Program, "--no-config", "--stanza=" + archive, "--set=" + backup, "restore"}, walCommand, p.variables(), nil
 }

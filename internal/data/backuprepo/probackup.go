@@ -18,6 +18,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/format/quote"
 	"github.com/gausskit/gausskit/internal/host/command"
 )
 
@@ -72,7 +73,7 @@ sync "$home/wal/$archive"
 `
 
 func (p probackup) Script() string {
-	return p.scriptHead() + "unset LD_LIBRARY_PATH\nhome=" + quote(p.path()) + "\nrun() {\n" + archiveScript + "}\n" + p.scriptTail()
+	return p.scriptHead() + "unset LD_LIBRARY_PATH\nhome=" + quote.Shell(p.path()) + "\nrun() {\n" + archiveScript + "}\n" + p.scriptTail()
 }
 
 // listScript prints the input of parseControls. It adds a line with outerKey for each tablespace of a backup that is not
@@ -275,6 +276,6 @@ func (p probackup) Restore(ctx context.Context, archive, backup string) (run []s
 	}
 	script := restoreScript(string(tablespaces), filepath.SplitList(a.labeled(backup).external))
 	run = append([]string{"/bin/sh", "-c", script, p.Program}, p.command("restore", archive, "-i", backup).Args...)
-	file := strings.ReplaceAll(quote(p.path("wal", archive)), "%", "%%") + "/%f.gz"
+	file := strings.ReplaceAll(quote.Shell(p.path("wal", archive)), "%", "%%") + "/%f.gz"
 	return run, "test -e " + file + " && gzip -dc " + file + ` > "%p"`, nil, nil
 }

@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/gausskit/gausskit/internal/format/pgformat"
 	"github.com/gausskit/gausskit/internal/host/command"
 )
 
@@ -51,7 +52,7 @@ const (
 
 // query runs a statement in a database of the local server, and returns the rows, which must have the given number of columns.
 func (p probackup) query(ctx context.Context, database, statement string, columns int) (rows [][]string, err error) {
-	name := "dbname='" + strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(database) + "'"
+	name := pgformat.Pair("dbname", database)
 	// The owner of a database can set its search path.
 	args := []string{"-h", p.SocketDir, "-p", strconv.Itoa(p.Port), "-U", p.Superuser, "-d", name, "-X", "-A", "-t", "-q", "-c", "SET search_path = pg_catalog; " + statement}
 	out, err := p.run(ctx, shortTimeout, command.Cmd{Path: filepath.Join(p.BinDir, "gsql"), Args: args})

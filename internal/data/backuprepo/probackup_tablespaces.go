@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/internal/data/tablespace"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/format/quote"
 )
 
 // gs_probackup skips everything below pg_tblspc, because it expects a tablespace's subdirectory to have no node
@@ -141,26 +142,26 @@ prepare() {
 func restoreScript(tablespaceMap string, external []string) string {
 	var before, options, after string
 	move := func(option, from, to string) {
-		options += " " + option + "=" + quote(strings.ReplaceAll(from, "=", `\=`)) + "=" + to
+		options += " " + option + "=" + quote.Shell(strings.ReplaceAll(from, "=", `\=`)) + "=" + to
 	}
 	targets := map[string]string{} // of the external directories
 	for line := range strings.Lines(tablespaceMap) {
 		oid, location, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
-		target := `"$(location ` + quote(oid) + " " + quote(location) + `)"`
+		target := `"$(location ` + quote.Shell(oid) + " " + quote.Shell(location) + `)"`
 		outside := false
 		for _, dir := range external {
 			if engine.Within(location, dir) {
-				targets[dir] = target + quote(strings.TrimPrefix(dir, filepath.Clean(location)))
+				targets[dir] = target + quote.Shell(strings.TrimPrefix(dir, filepath.Clean(location)))
 				outside = true
 			}
 		}
 		if !outside {
-			move("--tablespace-mapping", location, `"$PGDATA"/`+quote(relativeLocation(location)))
+			move("--tablespace-mapping", location, `"$PGDATA"/`+quote.Shell(relativeLocation(location)))
 			continue
 		}
-		move("--tablespace-mapping", location, `"$unused"/`+quote(oid))
+		move("--tablespace-mapping", location, `"$unused"/`+quote.Shell(oid))
 		before += "prepare " + target + "\n"
-		after += "ln -sfn " + target + ` "$PGDATA"/pg_tblspc/` + quote(oid) + "\n"
+		after += "ln -sfn " + target + ` "$PGDATA"/pg_tblspc/` + quote.Shell(oid) + "\n"
 	}
 	for i, dir := range external {
 		if targets[dir] == "" {

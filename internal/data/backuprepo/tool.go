@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/format/quote"
 	"github.com/gausskit/gausskit/internal/host/command"
 )
 
@@ -86,7 +87,7 @@ func (s Setup) Parameters() map[string]string {
 		return map[string]string{"archive_mode": "on", "archive_command": "/bin/sh " + script + " %p %f " + restore.IDFile}
 	}
 	// An exit code above 125, as for a missing program, would stop a standby.
-	run := "FOLLOWS=" + restore.IDFile + " /bin/sh " + quote(script)
+	run := "FOLLOWS=" + restore.IDFile + " /bin/sh " + quote.Shell(script)
 	return map[string]string{"archive_mode": "on", "archive_command": run + ` archive-push "%p"`, "restore_command": run + ` archive-get %f "%p" || exit 1`}
 }
 
@@ -110,7 +111,7 @@ func (s Setup) Archive() (string, error) {
 // scriptHead begins a script, and sets its variable "archive" to the system identifier.
 func (s Setup) scriptHead() string {
 	return "# gausskit writes this file from backupRepository in the member file.\nset -eu\n" +
-		"archive=$(od -An -N8 -tu8 " + quote(filepath.Join(s.DataDir, "global", "pg_control")) + ")\narchive=${archive##* }\n"
+		"archive=$(od -An -N8 -tu8 " + quote.Shell(filepath.Join(s.DataDir, "global", "pg_control")) + ")\narchive=${archive##* }\n"
 }
 
 // errorFile is the file in the run directory with the output of the last archive command, if that has failed.
@@ -118,7 +119,7 @@ const errorFile = "archive-error"
 
 // scriptTail ends a script. It calls the script's function "run", and keeps errorFile current.
 func (s Setup) scriptTail() string {
-	return "error=" + quote(filepath.Join(s.RunDir, errorFile)) + `
+	return "error=" + quote.Shell(filepath.Join(s.RunDir, errorFile)) + `
 set +e
 output=$(set -e; run "$@" 2>&1)
 [ $? != 0 ] || { rm -f "$error"; exit 0; }
@@ -135,8 +136,6 @@ func (s Setup) ArchiveError() error {
 	}
 	return nil
 }
-
-func quote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
 
 // Timeouts of the commands that read or write a few files, and of those that visit all files of an archive.
 const shortTimeout, longTimeout = 2 * time.Minute, 6 * time.Hour

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/format/quote"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
@@ -73,12 +74,10 @@ func (j *Job) Plan(found func(name string) string) Recovery {
 	}
 	j.walCommand = plan["restore_command"]
 	if j.walCommand != noArchive && j.Format == walfile.PostgreSQL {
-		plan["restore_command"] = "/bin/sh -c " + shellQuote(j.walCommand) + "; /bin/sh " + workDir + "/fetched $? %f %p"
+		plan["restore_command"] = "/bin/sh -c " + quote.Shell(j.walCommand) + "; /bin/sh " + workDir + "/fetched $? %f %p"
 	}
 	return plan
 }
-
-func shellQuote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
 
 // failsOnErrors reports whether an error of the archive stops the server. pgBackRest exits with 1 for
 // an absent file, so any higher code is an error.
@@ -117,7 +116,7 @@ func (j *Job) prepareFetch(ctx context.Context, programs string) error {
 	if _, err := os.Stat(waldump); err != nil && forbidden != "" {
 		return fmt.Errorf("cannot check the WAL for new tablespaces: %w", err)
 	}
-	script := fmt.Sprintf("highest=%d redo=%d waldump=%s\n%s", highest, uint64(j.backup.redo), shellQuote(waldump), afterFetch)
+	script := fmt.Sprintf("highest=%d redo=%d waldump=%s\n%s", highest, uint64(j.backup.redo), quote.Shell(waldump), afterFetch)
 	if err := atomicfile.Write(filepath.Join(dir, "fetched"), []byte(script), 0o600, owner); err != nil {
 		return err
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/format/quote"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/host/privilege"
@@ -62,7 +63,8 @@ func closeRestoreCommand(text []byte) (repaired []byte) {
 	const prefix = "restore_command = '"
 	for line := range strings.Lines(string(text)) {
 		if command, found := strings.CutPrefix(line, prefix); found && conf.Parse(recoveryFile, line).Err() != nil {
-			line = prefix + strings.NewReplacer(`'`, `''`, `\`, `\\`, "\r\n", "", "\n", "").Replace(command) + "'\n"
+			command = strings.NewReplacer("\r\n", "", "\n", "").Replace(command)
+			line = "restore_command = " + quote.Setting(command) + "\n"
 		}
 		repaired = append(repaired, line...)
 	}

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/gausskit/gausskit/internal/format/quote"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 )
 
@@ -70,7 +71,7 @@ func (j *Job) withOrigin(ctx context.Context, finish func(context.Context) error
 	var lines []string
 	for _, name := range ReplayParameters() {
 		if value := o.Parameters[name]; value != "" {
-			lines = append(lines, name+" = '"+strings.NewReplacer("'", "''", `\`, `\\`, "\n", " ").Replace(value)+"' # for the restore\n")
+			lines = append(lines, name+" = "+quote.Setting(strings.ReplaceAll(value, "\n", " "))+" # for the restore\n")
 		}
 	}
 	file := filepath.Join(j.DataDir, "postgresql.conf")

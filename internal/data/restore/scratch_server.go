@@ -21,6 +21,7 @@ import (
 
 	"github.com/gausskit/gausskit/internal/data/verify"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/format/quote"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/host/command"
@@ -68,9 +69,9 @@ func (j *Job) write(path, text string) error {
 
 // writeSettings replaces a configuration file.
 func (j *Job) writeSettings(path string, settings map[string]string) error {
-	text, quote := "", strings.NewReplacer(`\`, `\\`, `'`, `''`, "\n", `\n`)
+	text := ""
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
-		text += fmt.Sprintf("%s = '%s'\n", name, quote.Replace(settings[name]))
+		text += fmt.Sprintf("%s = %s\n", name, quote.Setting(settings[name]))
 	}
 	return j.write(path, text)
 }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/gausskit/gausskit/internal/format/quote"
 	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
@@ -96,7 +97,7 @@ func (s *session) selectRows(ctx context.Context, r *relation, columns int, form
 	}
 	sql := fmt.Sprintf("SELECT %s FROM (%s) q(%s)", list("::text"), fmt.Sprintf(format, args...), list(""))
 	defer s.undo(ctx)
-	return s.query(ctx, "BEGIN READ ONLY; %s SELECT * FROM %s(%s::text) q(%s)", r.reader.unchanged(), r.reader.name, literal(sql), list(" text"))
+	return s.query(ctx, "BEGIN READ ONLY; %s SELECT * FROM %s(%s::text) q(%s)", r.reader.unchanged(), r.reader.name, quote.Literal(sql), list(" text"))
 }
 
 // undo removes what a user's code may have left for the superuser to run. The rollback covers settings, cursors and
@@ -125,7 +126,7 @@ func (s *session) canCopy(r *relation) bool {
 // copyStatement reads every value of a table. It calls only the output functions of types, which are written in C.
 func (s *session) copyStatement(r *relation) string {
 	if s.gauss {
-		return "COPY " + r.sqlName + " TO STDOUT WITH (ENCODING " + literal(s.conn.ParameterStatus("server_encoding")) + ");"
+		return "COPY " + r.sqlName + " TO STDOUT WITH (ENCODING " + quote.Literal(s.conn.ParameterStatus("server_encoding")) + ");"
 	}
 	return "COPY " + r.sqlName + " TO STDOUT (ENCODING 'SQL_ASCII');" // a conversion can reject valid text
 }

@@ -8,6 +8,8 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"github.com/gausskit/gausskit/internal/format/quote"
 )
 
 // amcheck holds the functions of that extension.
@@ -20,7 +22,7 @@ func (s *session) findAmcheck(ctx context.Context) error {
 	rows, err := s.send(ctx, `SELECT proname, `+functionColumns+` FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace
 WHERE (proname = 'verify_heapam' OR proname = 'bt_index_check' AND pronargs = 2) AND prosrc = proname
 AND prolang = (SELECT oid FROM pg_language WHERE lanname = 'c') AND probin IN ('$libdir/amcheck', 'amcheck')
-AND (nspname = `+literal(s.temporary)+` OR nspname !~ '^pg_temp_') ORDER BY nspname ~ '^pg_temp_'`)
+AND (nspname = `+quote.Literal(s.temporary)+` OR nspname !~ '^pg_temp_') ORDER BY nspname ~ '^pg_temp_'`)
 	s.tools = amcheck{}
 	if len(rows) > 0 {
 		// A standby has the primary's definitions even if its host lacks the library.
@@ -78,7 +80,7 @@ func (s *session) firstVisible(ctx context.Context, r *relation, reports []row) 
 	}
 	positions := make([]string, len(reports))
 	for i, v := range reports {
-		positions[i] = literal(v[0])
+		positions[i] = quote.Literal(v[0])
 	}
 	visible, err := s.selectRows(ctx, r, 1, "SELECT t.ctid FROM ONLY %s t WHERE t.ctid = ANY (ARRAY[%s]::tid[]) LIMIT 1", r.sqlName, strings.Join(positions, ","))
 	return slices.DeleteFunc(reports, func(v row) bool { return len(visible) == 0 || v[0] != visible[0][0] }), err

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/wal"
+	"github.com/gausskit/gausskit/internal/format/quote"
 )
 
 // checkFiles checks that every segment of a relation exists and has a possible size.
@@ -57,7 +58,7 @@ func (s *session) fileSize(ctx context.Context, path string) (size int64, exists
 			return 0, false, nil
 		}
 	}
-	v, err := s.queryRow(ctx, "SELECT (pg_stat_file(%s, true)).size", literal(path))
+	v, err := s.queryRow(ctx, "SELECT (pg_stat_file(%s, true)).size", quote.Literal(path))
 	if err != nil {
 		return 0, false, err
 	}
@@ -142,7 +143,7 @@ func (s *session) readInto(ctx context.Context, path string, offset int64, buffe
 	ctx, cancel := s.bounded(ctx)
 	defer cancel()
 	const binaryFormat = 1
-	sql := fmt.Sprintf("SELECT pg_read_binary_file(%s, %d, %d, true)", literal(path), offset, len(buffer))
+	sql := fmt.Sprintf("SELECT pg_read_binary_file(%s, %d, %d, true)", quote.Literal(path), offset, len(buffer))
 	if s.simple {
 		rows, err := s.send(ctx, sql)
 		if err != nil || rows[0][0] == "" { // NULL for a missing file

@@ -7,6 +7,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/gausskit/gausskit/internal/format/quote"
 	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
@@ -157,6 +158,6 @@ func (s *session) lacksVersionFile(ctx context.Context) bool {
 	v, err := other.queryRow(ctx, `SELECT pg_stat_file(CASE WHEN spcname = 'pg_default' THEN 'base'
   ELSE format('pg_tblspc/%%s/PG_%%s_%%s', t.oid, current_setting('server_version_num')::int / 10000, (pg_control_system()).catalog_version_no)
   END || '/' || d.oid || '/PG_VERSION', true) IS NULL
-FROM pg_database d JOIN pg_tablespace t ON t.oid = dattablespace WHERE datname = %s`, literal(s.database))
+FROM pg_database d JOIN pg_tablespace t ON t.oid = dattablespace WHERE datname = %s`, quote.Literal(s.database))
 	return err == nil && v.bool(0)
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/internal/data/datacheck"
+	"github.com/gausskit/gausskit/internal/format/quote"
 	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
@@ -163,7 +164,7 @@ func (s *session) partsOf(ctx context.Context, f datacheck.Finding) (parts []par
 		rows, err = s.query(ctx, gaussPartsQuery)
 		rows = slices.DeleteFunc(rows, func(v row) bool { return v[2] != f.Relation && !slices.Contains(nodes, v[4]) })
 	} else {
-		rows, err = s.query(ctx, partsQuery, literal(f.Relation), literal(strings.Join(nodes, " ")))
+		rows, err = s.query(ctx, partsQuery, quote.Literal(f.Relation), quote.Literal(strings.Join(nodes, " ")))
 	}
 	if err == nil && len(rows) == 0 && f.Files == "" && strings.Contains(f.Relation, "?") {
 		err = faultf(Unchecked, "the name of the table may not be valid UTF-8")

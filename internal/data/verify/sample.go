@@ -6,6 +6,8 @@ package verify
 import (
 	"context"
 	"fmt"
+
+	"github.com/gausskit/gausskit/internal/format/quote"
 )
 
 const (
@@ -82,7 +84,7 @@ func visitStatement(r *relation, blocks []int64) string {
 		return fmt.Sprintf("SELECT WHERE num_nulls(pg_sequence_last_value('%d'::oid)) < 0;", r.OID)
 	}
 	return fmt.Sprintf("SELECT FROM unnest(%s) b, generate_series(1, 3) o WHERE currtid2(%s, format('(%%s,%%s)', b, o)::tid) IS NULL;",
-		arrayOf(blocks), literal(r.sqlName))
+		arrayOf(blocks), quote.Literal(r.sqlName))
 }
 
 // checkStored checks pages on disk. If a page may be harmless, the server has to read it.

@@ -250,9 +250,6 @@ func (s *session) send(ctx context.Context, sql string) ([]row, error) {
 	return rows, nil
 }
 
-// literal quotes text as an SQL string.
-func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
-
 func itoa(n int64) string { return strconv.FormatInt(n, 10) }
 
 // arrayOf formats numbers as an SQL array.

@@ -6,6 +6,8 @@ package verify
 import (
 	"context"
 	"fmt"
+
+	"github.com/gausskit/gausskit/internal/format/quote"
 )
 
 // The full check defines functions in the temporary schema of its session on the primary. The definitions are
@@ -91,5 +93,5 @@ const functionColumns = `p.pronamespace::regnamespace || '.' || p.proname, p.oid
 // unchanged returns a statement without rows that fails if the function's name now belongs to another function.
 // The server gives a temporary schema to another user when its session ends.
 func (f function) unchanged() string {
-	return fmt.Sprintf("SELECT 'replaced_function'::text::regproc WHERE %s::regprocedure::oid <> '%s'::oid;", literal(f.signature), f.oid)
+	return fmt.Sprintf("SELECT 'replaced_function'::text::regproc WHERE %s::regprocedure::oid <> '%s'::oid;", quote.Literal(f.signature), f.oid)
 }

@@ -8,6 +8,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+
+	"github.com/gausskit/gausskit/internal/format/quote"
 )
 
 // VACUUM shortens a table's file at once, but changes the visibility map and the indexes only in the cache, and the
@@ -106,7 +108,7 @@ func (s *session) flush(ctx context.Context, path, before string) (bool, error) 
 	if !s.standby {
 		before = restartpointTime
 	}
-	v, err := s.queryRow(ctx, "SELECT (pg_stat_file(%s, true)).modification < %s FROM pg_control_checkpoint()", literal(path), before)
+	v, err := s.queryRow(ctx, "SELECT (pg_stat_file(%s, true)).modification < %s FROM pg_control_checkpoint()", quote.Literal(path), before)
 	switch {
 	case err != nil, v.bool(0):
 	case !s.standby:

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/format/quote"
 )
 
 const (
@@ -142,7 +144,7 @@ func (w *worker) hello(ctx context.Context, a *reply) error {
 	}
 	a.Sizes = make(numbers, len(a.Databases))
 	for i, name := range a.Databases {
-		if v, err := s.queryRow(ctx, "SELECT pg_database_size(%s)", literal(name)); err == nil { // only for the progress
+		if v, err := s.queryRow(ctx, "SELECT pg_database_size(%s)", quote.Literal(name)); err == nil { // only for the progress
 			a.Sizes[i] = uint64(v.int(0))
 		}
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/engine/commitmode"
+	"github.com/gausskit/gausskit/internal/format/quote"
 )
 
 // Server is the local database server.
@@ -105,10 +106,10 @@ func (s *session) execute(ctx context.Context, st statement) error {
 		}
 	}
 	if secret != "" {
-		text += " PASSWORD " + literal(secret)
+		text += " PASSWORD " + quote.Literal(secret)
 	}
 	if st.old != "" {
-		text += " REPLACE " + literal(st.old)
+		text += " REPLACE " + quote.Literal(st.old)
 	}
 	_, err := s.PgConn().Exec(ctx, text).ReadAll()
 	if err == nil {
@@ -117,20 +118,18 @@ func (s *session) execute(ctx context.Context, st statement) error {
 	cause := err.Error()
 	for _, hidden := range []string{secret, st.old} {
 		if hidden != "" {
-			cause = strings.NewReplacer(literal(hidden), "***", hidden, "***").Replace(cause)
+			cause = strings.NewReplacer(quote.Literal(hidden), "***", hidden, "***").Replace(cause)
 		}
 	}
 	return fmt.Errorf("%s: %s", st.text, cause)
 }
-
-func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
 func quoted(name string) string { return pgx.Identifier{name}.Sanitize() }
 
 // Verifier returns what the server stores of a role's password. It is empty if the role has none.
 func (s Server) Verifier(ctx context.Context, role string) (verifier string, err error) {
 	err = s.with(ctx, "", func(in *session) error {
-		rows, err := in.rows(ctx, "SELECT rolpassword FROM pg_catalog.pg_authid WHERE rolname = "+literal(role))
+		rows, err := in.rows(ctx, "SELECT rolpassword FROM pg_catalog.pg_authid WHERE rolname = "+quote.Literal(role))
 		if len(rows) > 0 {
 			verifier = rows[0][0]
 		} else if err == nil {

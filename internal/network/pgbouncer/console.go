@@ -17,6 +17,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/gausskit/gausskit/internal/format/quote"
 )
 
 const commandTimeout = time.Second
@@ -84,7 +86,7 @@ func (c *console) apply(databases []string, commands ...string) error {
 		var lines []string
 		for _, name := range names {
 			for _, command := range commands {
-				lines = append(lines, command+` "`+strings.ReplaceAll(name, `"`, `""`)+`"`)
+				lines = append(lines, command+" "+quote.Identifier(name))
 			}
 		}
 		if _, err := c.exchange(append(lines, "SHOW VERSION")...); err != nil {

@@ -146,9 +146,6 @@ func Literal(text string) string {
 	return "E'" + strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace(text) + "'"
 }
 
-// Identifier quotes a name.
-func Identifier(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
-
 // List formats space-separated words as a quoted list for SQL's IN operator.
 func List(words string) string { return "('" + strings.Join(strings.Fields(words), "','") + "')" }
 

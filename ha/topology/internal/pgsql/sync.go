@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/internal/engine/othermanager"
+	"github.com/gausskit/gausskit/internal/format/quote"
 )
 
 var syncToken = regexp.MustCompile(`"(?:[^"]|"")*"|[(),]|[^\s(),"]+`) // read-only
@@ -127,10 +128,10 @@ func PromotedSync(m topology.Member, p topology.Promotion) string {
 	}
 	add(NameOf(p.Former))
 	for i, name := range names {
-		names[i] = Identifier(name)
+		names[i] = quote.Identifier(name)
 	}
 	for len(names) < sync.Required { // openGauss requires at least as many names as acknowledgements
-		names = append(names, Identifier(fmt.Sprintf("gausskit:missing%d", len(names))))
+		names = append(names, quote.Identifier(fmt.Sprintf("gausskit:missing%d", len(names))))
 	}
 	method := "FIRST"
 	if sync.Setting == "" || strings.HasPrefix(strings.ToUpper(strings.TrimSpace(sync.Setting)), "ANY") {
