@@ -4,9 +4,10 @@
 package ha
 
 import (
+	"fmt"
 	"strconv"
+	"strings"
 
-	"github.com/gausskit/gausskit/ha/internal/names"
 	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
@@ -60,7 +61,35 @@ func (t Term) String() string { return strconv.FormatUint(uint64(t), 10) }
 type MemberID string
 
 // Validate returns an error if the name is not a valid [MemberID].
-func (m MemberID) Validate() error { return names.CheckMember(string(m)) }
+func (m MemberID) Validate() error {
+	name := string(m)
+	for part := range strings.SplitSeq(name, ".") {
+		if len(name) > 63 || !isSimpleName(part) {
+			return fmt.Errorf("%q: want 1 to 63 characters from a-z, 0-9, '-', '_' and '.', with a letter or digit at the start and after each dot", name)
+		}
+	}
+	return nil
+}
 
 // ValidateClusterName returns an error unless name is a valid [MemberID] without dots.
-func ValidateClusterName(name string) error { return names.CheckCluster(name) }
+func ValidateClusterName(name string) error {
+	if !isSimpleName(name) {
+		return fmt.Errorf("%q: want 1 to 63 characters from a-z, 0-9, '-' and '_', starting with a letter or digit", name)
+	}
+	return nil
+}
+
+// isSimpleName reports whether s is a valid cluster name, or one part of a member name.
+func isSimpleName(s string) bool {
+	if len(s) == 0 || len(s) > 63 || s[0] == '-' || s[0] == '_' {
+		return false
+	}
+	for i := range len(s) {
+		switch c := s[i]; {
+		case 'a' <= c && c <= 'z', '0' <= c && c <= '9', c == '-', c == '_':
+		default:
+			return false
+		}
+	}
+	return true
+}

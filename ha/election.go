@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/ha/internal/compare"
 	"github.com/gausskit/gausskit/ha/internal/lineage"
+	"github.com/gausskit/gausskit/internal/compare"
 	"github.com/gausskit/gausskit/internal/message/enum"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/ha/internal/compare"
+	"github.com/gausskit/gausskit/internal/compare"
 )
 
 // Candidate is a member as a [Policy] sees it.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gausskit/gausskit/ha/internal/compare"
+	"github.com/gausskit/gausskit/internal/compare"
 	"github.com/gausskit/gausskit/internal/message/cause"
 )
 

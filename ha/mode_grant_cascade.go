@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gausskit/gausskit/ha/internal/compare"
 	"github.com/gausskit/gausskit/ha/internal/display"
+	"github.com/gausskit/gausskit/internal/compare"
 	"github.com/gausskit/gausskit/internal/message/enum"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/gausskit/gausskit/ha/dcs"
-	"github.com/gausskit/gausskit/ha/internal/compare"
+	"github.com/gausskit/gausskit/internal/compare"
 )
 
 // This file builds the overlay, which consists of the records that the store would hold if these

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gausskit/gausskit/ha/internal/compare"
+	"github.com/gausskit/gausskit/internal/compare"
 )
 
 // waits reports whether the obstacle is temporary, so that waiting may resolve it.

@@ -7,6 +7,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/gausskit/gausskit/internal/compare"
 )
 
 // tree indexes a snapshot, so that each rule takes constant time per member and link.
@@ -94,7 +96,7 @@ func (t *tree) findTops() {
 				m.ring = true
 			}
 			top = slices.MaxFunc(ring, func(a, b *node) int {
-				return cmp.Or(compareBool(a.Writable, b.Writable), strings.Compare(b.Address, a.Address))
+				return cmp.Or(compare.Bools(a.Writable, b.Writable), strings.Compare(b.Address, a.Address))
 			})
 		}
 		for _, m := range path {
@@ -130,11 +132,11 @@ func (t *tree) findPrimaries() {
 	serves := func(n *node) bool { return n.Up() && n.Writable && n.generation() >= newest }
 	t.main = slices.MaxFunc(t.primaries, func(a, b *node) int {
 		return cmp.Or(
-			compareBool(serves(a), serves(b)),
+			compare.Bools(serves(a), serves(b)),
 			cmp.Compare(a.up, b.up),
 			cmp.Compare(a.generation(), b.generation()),
-			compareBool(a.Writable, b.Writable),
-			compareBool(a.Up(), b.Up()),
+			compare.Bools(a.Writable, b.Writable),
+			compare.Bools(a.Up(), b.Up()),
 			a.FailedSince.Compare(b.FailedSince),
 			b.Started.Compare(a.Started), // a returning former primary has the later start time
 		)
@@ -144,16 +146,6 @@ func (t *tree) findPrimaries() {
 // generation returns a number that increases with each promotion, for databases that have a term or
 // a timeline.
 func (n *node) generation() uint64 { return n.Term + uint64(n.Received.Timeline) }
-
-func compareBool(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return 1
-	}
-	return -1
-}
 
 // Primary returns the primary that the cluster follows, or nil. If there are several primaries, it
 // prefers one that accepts writes, then the one with the most replicas, then the one that was

@@ -13,21 +13,20 @@ import (
 	"go.uber.org/zap/zapcore"
 
 	"github.com/gausskit/gausskit/ha/internal/display"
-	"github.com/gausskit/gausskit/ha/internal/logfilter"
 )
 
 // maxText limits a log message, which can quote errors and an operator's text.
 const maxText = 2000
 
-// Book is the log of one run of a manager. It is not safe for concurrent use. All times are readings of
-// the manager's clock.
+// Book is the log of one run of a manager. It is not safe for concurrent use. All times are positive
+// readings of the manager's clock.
 type Book struct {
 	log *zap.Logger
 
-	store, trouble logfilter.Condition
+	store, trouble condition
 	problem        string // the problem that was logged last
-	problems       logfilter.Limiter
-	failures       map[string]*logfilter.Limiter // for each kind of action that has failed
+	problems       limiter
+	failures       map[string]*limiter // for each kind of action that has failed
 }
 
 // New returns a book that writes to the given logger.
@@ -46,9 +45,9 @@ func (b *Book) Event(level zapcore.Level, event, text string, fields ...zap.Fiel
 // Store logs the start and the end of a store outage, once they have lasted for the given delay.
 func (b *Book) Store(now time.Duration, problem string, delay time.Duration) {
 	switch is, took := b.store.Step(now, problem != "", delay); is {
-	case logfilter.Began:
+	case began:
 		b.Event(zapcore.WarnLevel, "store lost", "the store is unavailable", zap.String("problem", problem))
-	case logfilter.Ended:
+	case ended:
 		b.Event(zapcore.InfoLevel, "store back", "the store is available again", zap.Duration("after", took.Round(time.Millisecond)))
 	}
 }
@@ -60,15 +59,15 @@ func (b *Book) Problem(now time.Duration, problem string, delay time.Duration) {
 	}
 	is, took := b.trouble.Step(now, problem != "", delay)
 	switch end := "the end of " + b.problem; {
-	case is == logfilter.Ended && b.problems.Allow(now, end):
+	case is == ended && b.problems.Allow(now, end):
 		b.Event(zapcore.InfoLevel, "problem resolved", "resolved: "+b.problem, zap.Duration("after", took.Round(time.Millisecond)))
-	case is == logfilter.Began || (b.trouble.Logged() && problem != "" && problem != b.problem):
+	case is == began || (b.trouble.Logged() && problem != "" && problem != b.problem):
 		if b.problems.Allow(now, problem) {
 			b.Event(zapcore.WarnLevel, "problem", problem)
 		}
 		b.problem = problem
 	}
-	if is == logfilter.Ended {
+	if is == ended {
 		b.problem = ""
 		b.problems.Recovered(now)
 	}
@@ -87,9 +86,9 @@ type Failure struct {
 func (b *Book) Failed(now time.Duration, f Failure) {
 	if b.failures[f.Action] == nil {
 		if b.failures == nil {
-			b.failures = map[string]*logfilter.Limiter{}
+			b.failures = map[string]*limiter{}
 		}
-		b.failures[f.Action] = &logfilter.Limiter{}
+		b.failures[f.Action] = &limiter{}
 	}
 	if f.Superseded || (!f.Always && !b.failures[f.Action].Allow(now, f.Detail)) {
 		f.Level = zapcore.DebugLevel

@@ -68,15 +68,6 @@ func (op Op) Changes() bool {
 	return true
 }
 
-// ByHandle reports whether the function works on an open file.
-func (op Op) ByHandle() bool {
-	switch op {
-	case OpClose, OpRead, OpWrite, OpTruncate, OpAllocate, OpAllocated, OpUnit, OpFstat:
-		return true
-	}
-	return false
-}
-
 // MaxText is the maximum length of the string arguments Call.A and Call.B, in bytes.
 const MaxText = 1024
 

@@ -1,17 +1,15 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-package logfilter_test
+package logbook
 
 import (
 	"testing"
 	"time"
-
-	"github.com/gausskit/gausskit/ha/internal/logfilter"
 )
 
 func TestRepeatedMessageIsSuppressed(t *testing.T) {
-	var l logfilter.Limiter
+	var l limiter
 	for _, c := range []struct {
 		second    time.Duration
 		text      string
@@ -36,11 +34,11 @@ func TestRepeatedMessageIsSuppressed(t *testing.T) {
 }
 
 func TestOnlyLastingChangesAreReported(t *testing.T) {
-	var c logfilter.Condition
+	var c condition
 	const holds, want = "+-+++-+---", "....b....e"
 	for i := range holds {
-		change, took := c.Step(time.Duration(i+1), holds[i] == '+', 2)
-		if got := ".be"[change]; got != want[i] || (change == logfilter.Ended && took != 5) {
+		is, took := c.Step(time.Duration(i+1), holds[i] == '+', 2)
+		if got := ".be"[is]; got != want[i] || (is == ended && took != 5) {
 			t.Errorf("step %d = %c after %d, want %c, and a duration of 5 at the end", i, got, took, want[i])
 		}
 	}

@@ -1,9 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package logfilter decides which repeated or short-lived events are worth a log line. All times are
-// positive durations since the caller's start, so the package reads no clock.
-package logfilter
+package logbook
 
 import (
 	"strings"
@@ -17,17 +15,17 @@ const (
 	logAgainAfter = 10 * time.Second
 )
 
-// maxTexts bounds the memory of a Limiter.
+// maxTexts bounds the memory of a limiter.
 const maxTexts = 32
 
-// Limiter suppresses repeated log messages. The zero value is ready to use.
-type Limiter struct {
+// limiter suppresses repeated log messages. The zero value is ready to use.
+type limiter struct {
 	loggedAt    map[string]time.Duration
 	recoveredAt time.Duration
 }
 
 // Allow reports whether a message should be logged now, and if so, counts it as logged.
-func (l *Limiter) Allow(now time.Duration, text string) bool {
+func (l *limiter) Allow(now time.Duration, text string) bool {
 	key := withoutNumbers(text)
 	last, known := l.loggedAt[key]
 	recurs := l.recoveredAt > last && now-last >= logAgainAfter
@@ -42,7 +40,7 @@ func (l *Limiter) Allow(now time.Duration, text string) bool {
 }
 
 // Recovered records that nothing is wrong now, so that the next failure is logged sooner.
-func (l *Limiter) Recovered(now time.Duration) { l.recoveredAt = now }
+func (l *limiter) Recovered(now time.Duration) { l.recoveredAt = now }
 
 // withoutNumbers removes digits, so that messages that differ only in numbers count as one.
 func withoutNumbers(text string) string {
@@ -54,33 +52,33 @@ func withoutNumbers(text string) string {
 	}, text)
 }
 
-// Condition debounces a condition: a change in either direction is logged only after it has lasted
+// A condition is debounced: a change in either direction is logged only after it has lasted
 // for some time. The zero value is a condition that does not hold.
-type Condition struct {
+type condition struct {
 	since  time.Duration // when the condition began; 0 if it has not occurred
 	over   time.Duration // when the condition ended; cleared once the end is logged
 	logged bool
 }
 
-// Change says which change of a [Condition] should be logged, if any.
-type Change uint8
+// change says which change of a condition should be logged, if any.
+type change uint8
 
-// The results of [Condition.Step].
+// The results of condition.Step.
 const (
-	Unchanged Change = iota
-	Began
-	Ended
+	unchanged change = iota
+	began
+	ended
 )
 
 // Idle reports whether the condition does not hold, and has no end left to log.
-func (c *Condition) Idle() bool { return c.since == 0 }
+func (c *condition) Idle() bool { return c.since == 0 }
 
 // Logged reports whether the start of the condition was logged, and its end was not.
-func (c *Condition) Logged() bool { return c.logged }
+func (c *condition) Logged() bool { return c.logged }
 
-// Step advances the condition to the given time. When it returns Ended, it also returns how long the
+// Step advances the condition to the given time. When it returns ended, it also returns how long the
 // condition lasted.
-func (c *Condition) Step(now time.Duration, holds bool, delay time.Duration) (Change, time.Duration) {
+func (c *condition) Step(now time.Duration, holds bool, delay time.Duration) (change, time.Duration) {
 	switch {
 	case holds && c.since == 0:
 		c.since = now
@@ -94,11 +92,11 @@ func (c *Condition) Step(now time.Duration, holds bool, delay time.Duration) (Ch
 	switch {
 	case holds && !c.logged && now-c.since >= delay:
 		c.logged = true
-		return Began, 0
+		return began, 0
 	case !holds && c.logged && now-c.over >= delay:
 		took := c.over - c.since
-		*c = Condition{}
-		return Ended, took
+		*c = condition{}
+		return ended, took
 	}
-	return Unchanged, 0
+	return unchanged, 0
 }
