@@ -34,6 +34,6 @@ func (dc *dataClassifier) mayRejoinFrom(lead *Member) bool {
 	if id := &dc.c.Identity; id.GivenUp != "" && lead.Status.SystemID == id.GivenUp {
 		return false // the member has not replaced its data yet
 	}
-	whole := dc.in.View.Obs.Data == DataPresent && !dc.replaceable()
-	return !whole || (lead.Status.Streaming && lead.Status.Source.Writable)
+	hasData := dc.in.View.Obs.Data == DataPresent && !dc.replaceable()
+	return !hasData || (lead.Status.Streaming && lead.Status.Source.Writable)
 }

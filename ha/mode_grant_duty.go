@@ -271,11 +271,11 @@ func (d grantArbiter) dutyRebuilding() {
 	d.job.beginRejoin()
 	// An unused database is always replaced by a copy, without a request. Copy applies only to the
 	// cluster's own database.
-	whole := d.job.Copying && !d.data.replaceable()
+	fullCopy := d.job.Copying && !d.data.replaceable()
 	d.orderRejoin(Action{
 		Upstream: d.upstreamOf(lead),
 		Term:     d.c.Reign.Term,
-		Copy:     whole || d.recovery.copiesAfterFork(),
+		Copy:     fullCopy || d.recovery.copiesAfterFork(),
 		Protect:  d.rejoin.protectsCommits(),
 		Limit:    longLimit,
 	})

@@ -43,7 +43,7 @@ func (d grantArbiter) dutyDemoting() {
 			d.demotion.noteEnd(o)
 		}
 	}
-	switch look := d.since.Add(2 * d.set.StoreLimit); {
+	switch observeBy := d.since.Add(2 * d.set.StoreLimit); {
 	case d.stopper.stopped && d.in.View.Closing && d.endsAlone():
 		d.lock.noteExpired()
 		d.session.lose()
@@ -55,7 +55,7 @@ func (d grantArbiter) dutyDemoting() {
 			d.release()
 		}
 		return
-	case d.vetoedBeforeStart() && !d.server.fresh() && !d.reached(look):
+	case d.vetoedBeforeStart() && !d.server.fresh() && !d.reached(observeBy):
 		return // the next observation shows whether a stop is needed
 	}
 	if !d.stopper.stopped {

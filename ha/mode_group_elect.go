@@ -391,8 +391,8 @@ func (d groupArbiter) dutyGroupRebuilding() {
 	turn := g.Copying != ""
 	d.rejoin.setSource(lead.Name)
 	d.job.beginRejoin()
-	whole := (turn || d.job.Copying || g.Starved) && !d.data.replaceable()
-	if whole && !turn && d.in.View.Obs.Data == DataPresent && !d.forcedReinit() {
+	fullCopy := (turn || d.job.Copying || g.Starved) && !d.data.replaceable()
+	if fullCopy && !turn && d.in.View.Obs.Data == DataPresent && !d.forcedReinit() {
 		d.askForCopy()
 		if !d.replaceDue() {
 			return
@@ -405,7 +405,7 @@ func (d groupArbiter) dutyGroupRebuilding() {
 	if g.Starved {
 		g.Copying = g.Rebuilt // the data is being copied a second time
 	}
-	d.orderRejoin(Action{Upstream: d.upstreamOf(lead), Term: d.c.Reign.Term, Copy: whole, Limit: longLimit})
+	d.orderRejoin(Action{Upstream: d.upstreamOf(lead), Term: d.c.Reign.Term, Copy: fullCopy, Limit: longLimit})
 }
 
 func (d groupArbiter) absorb(o *Outcome) {

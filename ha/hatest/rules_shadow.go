@@ -18,12 +18,12 @@ func checkShadow(in *ha.Input, d *ha.Decision) error {
 	}
 	ordered := c.TakeOverRev != 0 && c.Reign.Term == 0
 	begins := ordered && c.TakeOver.Primary == in.Self.Name
-	looks := d.To == ha.StateShadow || (d.From == ha.StateShadow && d.To != ha.StateStarting) ||
+	observesOnly := d.To == ha.StateShadow || (d.From == ha.StateShadow && d.To != ha.StateStarting) ||
 		(in.Self.Shadow && !told && d.From == ha.StateStarting && (c.TakeOverRev == 0 || (ordered && !begins)))
 	for i := range d.Actions {
 		a := &d.Actions[i]
 		switch {
-		case looks:
+		case observesOnly:
 			if l := a.Kind.Lane(); l == ha.LaneEngine || l == ha.LaneStop {
 				return fmt.Errorf("S1: action %v is issued while another HA tool is in control", a.Kind)
 			}

@@ -83,7 +83,7 @@ type member struct {
 	saving    *ha.Cluster   // the cluster records that are being written to disk
 	savedAt   int64         // when the save completes
 	backAt    int64         // when the manager was last started or unfrozen
-	blindAt   int64         // when the manager last failed to read a standby cluster's store
+	unreadAt  int64         // when the manager last failed to read a standby cluster's store
 	readAt    int64         // when the store last confirmed that this member holds the leader lock
 	readTerm  ha.Term       // the leader lock's term at readAt
 	promoted  ha.Term       // the latest term in which this run of the manager promoted the server

@@ -27,9 +27,9 @@ func (j *judge) sourceCheck() {
 	}
 	for _, m := range j.c.members {
 		if !m.readsStore() {
-			m.blindAt = j.c.now
+			m.unreadAt = j.c.now
 		}
-		if j.unseen && j.byQuorum() && m == j.top && j.c.now-m.blindAt < int64(2*time.Second) {
+		if j.unseen && j.byQuorum() && m == j.top && j.c.now-m.unreadAt < int64(2*time.Second) {
 			// The request's plan warns that the old primary may keep running briefly. That server
 			// cannot acknowledge writes, and its manager will stop it.
 			continue
@@ -67,7 +67,7 @@ func (j *judge) sourceStored(r *ha.Cluster) {
 		j.unseen = unled || r.Following.Rival.Address != ""
 		if j.unseen {
 			for _, m := range j.c.members {
-				m.blindAt = j.c.now // no member has read the change yet
+				m.unreadAt = j.c.now // no member has read the change yet
 			}
 		}
 		if r.Following.Rival.Address == "" && (unled || j.c.other.split) {

@@ -206,7 +206,7 @@ func (m *member) storageStep() {
 		return
 	}
 	m.askAgent(func(r *ha.Cluster) {
-		m.lookAtMain(r)
+		m.checkDSSLock(r)
 		owner := r.DMS.Holder(ha.LockReformer)
 		switch {
 		case r.DMS.Doubtful(ha.LockReformer) || owner == nil:
@@ -219,9 +219,9 @@ func (m *member) storageStep() {
 	})
 }
 
-// lookAtMain simulates the dssserver's periodic check of the DSS lock. The lock's owner writes the
+// checkDSSLock simulates the dssserver's periodic check of the DSS lock. The lock's owner writes the
 // volume's metadata, and if the lock is free, the first server to request it becomes the owner.
-func (m *member) lookAtMain(r *ha.Cluster) {
+func (m *member) checkDSSLock(r *ha.Cluster) {
 	owner := r.DSS.Holder(ha.LockDSS)
 	switch {
 	case r.DSS.Doubtful(ha.LockDSS):

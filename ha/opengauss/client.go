@@ -73,8 +73,8 @@ func (c *Client) giveUp() {
 	}
 }
 
-// lookLimit is how long an abandoned query may keep running.
-const lookLimit = 10 * time.Second
+// abandonedQueryTimeout is how long an abandoned query may keep running.
+const abandonedQueryTimeout = 10 * time.Second
 
 // probeQuery runs read-only statements and returns their rows. The statements keep running after ctx is
 // done; see [engine.Outlast].
@@ -82,7 +82,7 @@ func (c *Client) probeQuery(ctx context.Context, sql string) ([][]Row, error) {
 	if err := c.take(ctx); err != nil {
 		return nil, err
 	}
-	own, cancel := context.WithTimeout(context.WithoutCancel(ctx), lookLimit)
+	own, cancel := context.WithTimeout(context.WithoutCancel(ctx), abandonedQueryTimeout)
 	all, err := engine.Outlast(ctx, func(f func()) { go f() }, func() ([][]Row, error) {
 		defer func() { <-c.sem }()
 		defer cancel()

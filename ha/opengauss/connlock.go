@@ -222,7 +222,7 @@ func (c *Client) forbid(ctx context.Context, between func(context.Context), wake
 		return c.forbidExtremeRTO(ctx)
 	}
 	const (
-		look      = 2 * time.Millisecond
+		interval  = 2 * time.Millisecond
 		hangAgain = 100 * time.Millisecond // interval for disconnecting a receiver that has connected in the meantime
 		justNow   = 25 * time.Millisecond  // half of the delay before the server starts its next receiver
 		wakeAgain = 10 * time.Millisecond
@@ -264,7 +264,7 @@ func (c *Client) forbid(ctx context.Context, between func(context.Context), wake
 				return err
 			}
 		}
-		if !wait.For(ctx, look) {
+		if !wait.For(ctx, interval) {
 			return ended(ctx, "the server to replay the WAL that it has received")
 		}
 	}

@@ -44,8 +44,8 @@ func (mo *monitor) observe(ctx context.Context) (o ha.Observation, err error) {
 	if err != nil {
 		return ha.Observation{}, mo.failed("observe", err)
 	}
-	if derr != nil && srv.Blind == nil { // responses from memory do not prove that the server can write
-		srv.Blind, srv.Astray = derr, srv.PID != 0
+	if derr != nil && srv.DirErr == nil { // responses from memory do not prove that the server can write
+		srv.DirErr, srv.Astray = derr, srv.PID != 0
 	}
 	mo.noteExit()
 	defer mo.crashes.Report(&o)
@@ -55,8 +55,8 @@ func (mo *monitor) observe(ctx context.Context) (o ha.Observation, err error) {
 		mo.observeAstray(ctx, srv, &o)
 		return o, nil
 	}
-	if srv.Blind != nil {
-		o.ProblemCode, o.Problem = cause.DataUnreadable, unseenDir(srv.Blind)
+	if srv.DirErr != nil {
+		o.ProblemCode, o.Problem = cause.DataUnreadable, unseenDir(srv.DirErr)
 		return o, nil
 	}
 	if state == ha.DataNone && mo.cfg.DCF {

@@ -24,11 +24,11 @@ import (
 // keeper remembers the settings that this engine configured on a standby, so that they can be
 // restored if they are overwritten.
 type keeper struct {
-	mu      sync.Mutex
-	silence string // wal_receiver_timeout; "" if there is nothing to maintain
-	asked   string // requested timeout (Upstream.Patience); heartbeats may require a longer one
-	looked  time.Time
-	busy    bool
+	mu        sync.Mutex
+	silence   string // wal_receiver_timeout; "" if there is nothing to maintain
+	asked     string // requested timeout (Upstream.Patience); heartbeats may require a longer one
+	checkedAt time.Time
+	busy      bool
 }
 
 // configured records the wal_receiver_timeout of each file that the engine writes.
@@ -62,10 +62,10 @@ func (k *keeper) begin(got string) bool {
 	const pause = time.Second
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.silence == "" || gsconf.SameSetting(silenceName, got, k.silence) || k.busy || time.Since(k.looked) < pause {
+	if k.silence == "" || gsconf.SameSetting(silenceName, got, k.silence) || k.busy || time.Since(k.checkedAt) < pause {
 		return false
 	}
-	k.busy, k.looked = true, time.Now()
+	k.busy, k.checkedAt = true, time.Now()
 	return true
 }
 

@@ -25,8 +25,8 @@ func (mo *monitor) observeAstray(ctx context.Context, srv gsproc.Server, o *ha.O
 		o.Role = s.Role
 	}
 	o.ProblemCode, o.Problem = cause.Displaced, fmt.Sprintf("%s: %v (process %d)", mo.cfg.DataDir, errAstray, srv.PID)
-	if srv.Blind != nil {
-		o.ProblemCode, o.Problem = cause.DataUnreadable, fmt.Sprintf("%s (process %d)", unseenDir(srv.Blind), srv.PID)
+	if srv.DirErr != nil {
+		o.ProblemCode, o.Problem = cause.DataUnreadable, fmt.Sprintf("%s (process %d)", unseenDir(srv.DirErr), srv.PID)
 	}
 }
 

@@ -152,9 +152,9 @@ func (fo *follower) hurry(ctx context.Context) {
 // none has appeared.
 func (fo *follower) betweenReceivers(ctx context.Context) {
 	const (
-		look    = time.Millisecond
-		settled = 100 * time.Millisecond
-		none    = 300 * time.Millisecond
+		interval = time.Millisecond
+		settled  = 100 * time.Millisecond
+		none     = 300 * time.Millisecond
 	)
 	srv, err := gsproc.Find(fo.cfg.DataDir)
 	if err != nil || srv.PID == 0 {
@@ -171,7 +171,7 @@ func (fo *follower) betweenReceivers(ctx context.Context) {
 		case has && time.Since(since) > settled:
 			return
 		}
-		if !wait.For(ctx, look) {
+		if !wait.For(ctx, interval) {
 			return
 		}
 	}

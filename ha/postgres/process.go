@@ -82,7 +82,7 @@ func (ps *processes) find() (server, error) {
 
 // findWithoutDir finds the server's processes when the data directory is inaccessible.
 func (ps *processes) findWithoutDir(why error) (server, error) {
-	pid, others, err := ps.seen.Blind(why, serverPrograms()...)
+	pid, others, err := ps.seen.FindWithoutDir(why, serverPrograms()...)
 	return server{pid: pid, others: others, displaced: pid != 0, dirErr: why}, err
 }
 

@@ -49,8 +49,8 @@ func (k *slotKeeper) limitRetention(p *programs) {
 				if srv, err := k.procs.find(); err != nil || srv.pid == 0 {
 					continue
 				}
-				look, cancel := context.WithTimeout(ctx, rarely)
-				err := k.dropOversized(look, limit)
+				limited, cancel := context.WithTimeout(ctx, rarely)
+				err := k.dropOversized(limited, limit)
 				cancel()
 				if err != nil && !failed {
 					k.log.Info("cannot limit the amount of WAL that replication slots retain", zap.Error(err))

@@ -53,10 +53,10 @@ func (s *Seen) Lost(dir os.FileInfo, pid int, others []int, programs ...string) 
 	return pid, astray, append(others, lost...), nil
 }
 
-// Blind finds the server process when the data directory is inaccessible; see postmaster.Last.
-func (s *Seen) Blind(why error, programs ...string) (pid int, others []int, err error) {
+// FindWithoutDir finds the server process when the data directory is inaccessible; see postmaster.Last.
+func (s *Seen) FindWithoutDir(why error, programs ...string) (pid int, others []int, err error) {
 	s.recall()
-	if pid, others, err = s.last.Blind(why, programs...); err != nil {
+	if pid, others, err = s.last.FindWithoutDir(why, programs...); err != nil {
 		err = fmt.Errorf("cannot check for a running server: %w", err)
 	}
 	return pid, others, err

@@ -171,16 +171,16 @@ func unfit(st *ha.ClusterStatus) string {
 // second, and the report can be another heartbeat old.
 func safe(st *ha.ClusterStatus, now time.Time) time.Time {
 	f, set := st.Source, &st.Settings
-	told, look := set.Heartbeat+set.StoreLimit, set.Heartbeat+set.StoreLimit+time.Second
+	reportAge, pollAge := set.Heartbeat+set.StoreLimit, set.Heartbeat+set.StoreLimit+time.Second
 	switch {
 	case f.Status.LSN == 0: // the main standby has never seen the primary
 		return time.Time{}
 	case f.Lag > 0:
-		return now.Add(-time.Duration(f.LagTime) - time.Second - told) // subtract an extra second because LagTime has a resolution of one second
+		return now.Add(-time.Duration(f.LagTime) - time.Second - reportAge) // subtract an extra second because LagTime has a resolution of one second
 	case f.Status.Lost != 0: // Lost is the time of the first failed poll, so the last successful poll was the one before it
-		return time.Unix(0, f.Status.Lost).Add(-look - set.StoreLimit - time.Second)
+		return time.Unix(0, f.Status.Lost).Add(-pollAge - set.StoreLimit - time.Second)
 	}
-	return now.Add(-told - look)
+	return now.Add(-reportAge - pollAge)
 }
 
 // Refuse implements [sdr.Site].

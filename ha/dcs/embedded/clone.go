@@ -45,8 +45,8 @@ func cloneProblem(self *control.Node, id *identity, seen *sighting, r *control.R
 		"To move a member, stop the original and list the new address on all members", id.CloneOf)
 }
 
-// lookForOriginal asks the addresses at which an original would run.
-func (n *node) lookForOriginal(ctx context.Context, self *control.Node, r *control.Report) sighting {
+// findOriginal asks the addresses at which an original would run.
+func (n *node) findOriginal(ctx context.Context, self *control.Node, r *control.Report) sighting {
 	stored := n.identity().Members
 	seen := sighting{atOwn: *r.Node(self.Name), moved: self.HasData && hasMoved(self.Peer, stored)}
 	if !seen.moved {
@@ -76,7 +76,7 @@ func hasMoved(self control.Peer, stored []control.Member) bool {
 // checkClone returns why this node must not start, or "". It saves what it has seen, so that a clone
 // does not take over while its original restarts.
 func (n *node) checkClone(ctx context.Context, self *control.Node, r *control.Report) string {
-	seen := n.lookForOriginal(ctx, self, r)
+	seen := n.findOriginal(ctx, self, r)
 	n.mu.Lock()
 	before := n.id
 	if seen.atOwn.Role != control.RoleUnreachable {

@@ -48,11 +48,11 @@ func (l *Last) Saw(pid int, dir os.FileInfo) {
 	l.mu.seen = append(l.mu.seen, sighting{pid: pid, started: began, dir: dir, until: uptime()})
 }
 
-// Blind finds the server when its data directory is inaccessible, for example because the disk no
+// FindWithoutDir finds the server when its data directory is inaccessible, for example because the disk no
 // longer responds. It checks the process that was last seen there, so that the caller can still
-// confirm that the server has stopped. If no server was ever seen there, Blind returns its error
+// confirm that the server has stopped. If no server was ever seen there, FindWithoutDir returns its error
 // argument.
-func (l *Last) Blind(why error, programs ...string) (pid int, others []int, err error) {
+func (l *Last) FindWithoutDir(why error, programs ...string) (pid int, others []int, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.mu.seen) == 0 || l.mu.seen[len(l.mu.seen)-1].dir == nil {

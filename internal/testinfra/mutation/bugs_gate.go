@@ -24,7 +24,7 @@ func gateBugs() []Mutation {
 		},
 		{
 			Name: "discarded side of a hidden fork is not copied", Play: "restored-hosts-reuse-a-timeline-and-are-copied", Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/mode_grant_duty.go", "whole || d.recovery.copiesAfterFork()", "whole"}},
+			Edits: []Edit{{"ha/mode_grant_duty.go", "fullCopy || d.recovery.copiesAfterFork()", "fullCopy"}},
 		},
 		{
 			Name: "restored host resumes on an earlier timeline", Play: "durability-primary-does-not-resume-on-an-earlier-timeline", Breaks: []string{"durability"},

@@ -9,14 +9,14 @@ import "github.com/gausskit/gausskit/ha/hatest"
 func partnerBugs() []Mutation {
 	const (
 		theme = int(hatest.ThemeSource)
-		look  = "ha/mode_follow_partner_check.go"
+		check = "ha/mode_follow_partner_check.go"
 		back  = "F6-old-site-comes-back-beside-a-promoted-one"
 		cut   = "F6-primary-that-was-cut-off-sees-a-promoted-site"
 	)
 	return []Mutation{
 		{
 			Name: "old site restarts writable beside a promoted one", Play: back, Breaks: []string{"F6"},
-			Edits: []Edit{{look,
+			Edits: []Edit{{check,
 				"return rc.rival() && !rc.server.writable() && rc.state != StatePrimary",
 				"return rc.rival() && rc.server.writable() && rc.state != StatePrimary"}},
 		},
@@ -28,7 +28,7 @@ func partnerBugs() []Mutation {
 		},
 		{
 			Name: "any server of the partner that accepts writes supersedes the cluster", Theme: theme, Breaks: []string{"F6"},
-			Edits: []Edit{{look,
+			Edits: []Edit{{check,
 				"promotedLater := s.Best.Writable && s.Best.Timeline > rc.c.ownTimelines()",
 				"promotedLater := s.Best.Writable"}},
 		},

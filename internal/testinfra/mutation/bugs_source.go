@@ -75,8 +75,8 @@ func sourceBugs() []Mutation {
 		{
 			Name: "members rewound while the authoritative WAL is unknown", First: 1268, Theme: theme, Breaks: []string{"F5"},
 			Edits: []Edit{{"ha/data_classifier.go",
-				"return !whole || (lead.Status.Streaming && lead.Status.Source.Writable)",
-				"return !whole || lead.Status.Streaming"}},
+				"return !hasData || (lead.Status.Streaming && lead.Status.Source.Writable)",
+				"return !hasData || lead.Status.Streaming"}},
 		},
 		{
 			Name: "main standby rewound while the authoritative WAL is unknown", First: 21, Theme: theme, Breaks: []string{"F5"},

@@ -22,7 +22,7 @@ type Server struct {
 	File   PIDFile // the content of postmaster.pid, if it refers to this server
 	Others []int   // server processes that are not in the pid file
 	Astray bool    // running in a directory that is no longer the data directory
-	Blind  error   // why the data directory cannot be inspected; otherwise nil
+	DirErr error   // why the data directory cannot be inspected; otherwise nil
 }
 
 // Runs reports whether any server process still exists and could write to the data directory.

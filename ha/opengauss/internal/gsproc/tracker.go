@@ -48,7 +48,7 @@ func (t *Tracker) Find() (Server, error) {
 		dir, err = nil, nil
 	}
 	if err != nil {
-		return t.findBlind(err)
+		return t.findWithoutDir(err)
 	}
 	srv, err := Find(t.dir.DataDir)
 	if err != nil {
@@ -58,10 +58,10 @@ func (t *Tracker) Find() (Server, error) {
 	return srv, err
 }
 
-// findBlind finds the server's processes when the data directory cannot be inspected.
-func (t *Tracker) findBlind(why error) (Server, error) {
-	pid, others, err := t.seen.Blind(why, Program)
-	return Server{PID: pid, Others: others, Astray: pid != 0, Blind: why}, err
+// findWithoutDir finds the server's processes when the data directory cannot be inspected.
+func (t *Tracker) findWithoutDir(why error) (Server, error) {
+	pid, others, err := t.seen.FindWithoutDir(why, Program)
+	return Server{PID: pid, Others: others, Astray: pid != 0, DirErr: why}, err
 }
 
 // Remember records which server is running.
