@@ -82,7 +82,9 @@ func (e *SharedEngine) prepare() error {
 	}
 	socket := filepath.Join(valueOf(env, "GAUSSHOME"), "bin", "agent.socket") // cmagent.SocketPath
 	if ok, err := engine.Exists(socket); !ok {
-		return errors.Join(fmt.Errorf("no agent is listening on %s; gaussdb and dssserver need the agent to find out which instance is primary (see package ha/cmagent)", socket), err)
+		return errors.Join(fmt.Errorf(
+			"no agent is listening on %s; gaussdb and dssserver need the agent to find out which instance is primary (see package ha/cmagent)",
+			socket), err)
 	}
 	return nil
 }

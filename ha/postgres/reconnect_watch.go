@@ -62,7 +62,8 @@ func (cu *custodian) restartGate(d pgconf.RoleSettings) {
 func (cu *custodian) watchGate() {
 	cu.reconnectWatch.Lock()
 	defer cu.reconnectWatch.Unlock()
-	if running := cu.reconnectWatch.task != nil && cu.reconnectWatch.task.Err() == nil; running || !cu.reconnectWatch.active || !cu.programs.caps().conninfoReload {
+	running := cu.reconnectWatch.task != nil && cu.reconnectWatch.task.Err() == nil
+	if running || !cu.reconnectWatch.active || !cu.programs.caps().conninfoReload {
 		return
 	}
 	ctx, cancel := context.WithCancel(cu.tasks.ctx)

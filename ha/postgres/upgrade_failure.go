@@ -22,7 +22,8 @@ var (
 	// loggedError matches the errors of the server and of the client programs.
 	loggedError = regexp.MustCompile(`ERROR:|FATAL:|PANIC:|: error: `) // read-only
 	// followsFailure matches the errors that pg_upgrade causes by stopping the server after the first failure.
-	followsFailure = regexp.MustCompile(`due to administrator command|the database system is shutting down|server closed the connection|no connection to the server`) // read-only
+	followsFailure = regexp.MustCompile( // read-only
+		`due to administrator command|the database system is shutting down|server closed the connection|no connection to the server`)
 	// logReference matches the sentence with which pg_upgrade names a log.
 	logReference = regexp.MustCompile(`Consult the last few lines of .* for\s+the probable cause of the failure\.`) // read-only
 )

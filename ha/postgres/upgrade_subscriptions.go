@@ -30,7 +30,8 @@ const (
 	ARRAY(SELECT datname::text FROM pg_database WHERE oid IN (SELECT subdbid FROM pg_subscription) AND datconnlimit <> -2)
 FROM pg_replication_origin LEFT JOIN pg_replication_origin_status ON local_id = roident WHERE roname NOT LIKE 'pg\_%'`
 
-	localSubscriptions = `(SELECT oid, subname, subenabled FROM pg_subscription WHERE subdbid = (SELECT oid FROM pg_database WHERE datname = current_database())) s`
+	localSubscriptions = `(SELECT oid, subname, subenabled FROM pg_subscription ` +
+		`WHERE subdbid = (SELECT oid FROM pg_database WHERE datname = current_database())) s`
 
 	// pg_upgrade preserves the OIDs of tables, but not those of subscriptions.
 	subscriptionsQuery = `SELECT jsonb_agg(jsonb_build_object('name', subname, 'enabled', subenabled,

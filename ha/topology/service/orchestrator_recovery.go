@@ -216,7 +216,10 @@ func (f *legacyFile) explainKeys(c *Config) {
 		}
 	}
 	// The monitor always does what these keys ask for.
-	for _, key := range strings.Fields("DelayMasterPromotionIfSQLThreadNotUpToDate MasterFailoverDetachReplicaMasterHost MasterFailoverDetachSlaveMasterHost UseSuperReadOnly") {
+	for _, key := range []string{
+		"DelayMasterPromotionIfSQLThreadNotUpToDate", "MasterFailoverDetachReplicaMasterHost",
+		"MasterFailoverDetachSlaveMasterHost", "UseSuperReadOnly",
+	} {
 		f.key(key).used = true
 	}
 }

@@ -47,7 +47,8 @@ func (c Catalog) Choose(t Target) (archive string, b Backup, err error) {
 	case t.Archive != "" && !known:
 		return "", b, fmt.Errorf("setup.restore.archive is %q, but the repository has only %s", t.Archive, c.describe())
 	case incomplete.Label != "":
-		return "", b, fmt.Errorf("the backup %s lacks the tablespace in %s, and no complete backup reaches the target; see %s", incomplete.Label, incomplete.Omitted, incompleteHelp)
+		return "", b, fmt.Errorf("the backup %s lacks the tablespace in %s, and no complete backup reaches the target; see %s",
+			incomplete.Label, incomplete.Omitted, incompleteHelp)
 	case len(fitting) == 0 && t.Backup != "":
 		return "", b, fmt.Errorf("cannot find the backup %q of setup.restore.backup; gausskit backup list shows the backups of each archive", t.Backup)
 	case len(fitting) == 0:

@@ -54,7 +54,10 @@ const (
 func (p probackup) query(ctx context.Context, database, statement string, columns int) (rows [][]string, err error) {
 	name := pgformat.Pair("dbname", database)
 	// The owner of a database can set its search path.
-	args := []string{"-h", p.SocketDir, "-p", strconv.Itoa(p.Port), "-U", p.Superuser, "-d", name, "-X", "-A", "-t", "-q", "-c", "SET search_path = pg_catalog; " + statement}
+	args := []string{
+		"-h", p.SocketDir, "-p", strconv.Itoa(p.Port), "-U", p.Superuser, "-d", name,
+		"-X", "-A", "-t", "-q", "-c", "SET search_path = pg_catalog; " + statement,
+	}
 	out, err := p.run(ctx, shortTimeout, command.Cmd{Path: filepath.Join(p.BinDir, "gsql"), Args: args})
 	if err != nil {
 		return nil, err
@@ -192,7 +195,8 @@ func (p probackup) checkComplete(ctx context.Context, archive string, b Backup, 
 	if len(missing) == 0 {
 		return nil
 	}
-	return fmt.Errorf("it lacks %d of the files that the catalogs list, such as %s; if the server lacks them too, gausskit verify names the relations", len(missing), slices.Min(missing))
+	return fmt.Errorf("it lacks %d of the files that the catalogs list, such as %s; if the server lacks them too, gausskit verify names the relations",
+		len(missing), slices.Min(missing))
 }
 
 // unlisted reports whether a database exists, but its relations are unknown.

@@ -40,7 +40,8 @@ func findTablespace(dataDir, oid, node string) (gaussTablespace, error) {
 	}
 	// The tool has no quoting in its list of directories, its control file or its reader of the tablespace map.
 	if !filepath.IsAbs(location) || strings.ContainsAny(location, ":'\\ \t\r\n") {
-		return gaussTablespace{}, fmt.Errorf("gs_probackup cannot restore the location %q; want an absolute path without colons, quotes, backslashes or white space", location)
+		return gaussTablespace{}, fmt.Errorf(
+			"gs_probackup cannot restore the location %q; want an absolute path without colons, quotes, backslashes or white space", location)
 	}
 	entries, err := os.ReadDir(link)
 	if err != nil {

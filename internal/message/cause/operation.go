@@ -25,5 +25,6 @@ var operations = map[string]string{ // read-only
 }
 
 // UnreplicatedCommits is the risk of an operation that stops a primary which can commit without a standby.
-const UnreplicatedCommits = "commits can be acknowledged without a standby (durability.k is 0, or durability.degrade is set): if the primary does not come back, " +
-	"a failover loses those that the standbys lack, so check first that a standby is streaming without lag"
+const UnreplicatedCommits = "commits can be acknowledged without a standby (durability.k is 0, or durability.degrade is set): " +
+	"if the primary does not come back, a failover loses those that the standbys lack, " +
+	"so check first that a standby is streaming without lag"

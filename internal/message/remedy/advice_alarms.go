@@ -354,8 +354,8 @@ var alarmAdvice = append([]advice{ // read-only
 	},
 	{
 		code: "files-missing",
-		messages: []string{"the tablespace in … is missing; mount its volume …", "the WAL directory … is missing or empty; mount its volume", "tablespace files are missing: …",
-			"the tablespace in … is older than the data directory; …", "the WAL lacks the last checkpoint at …"},
+		messages: []string{"the tablespace in … is missing; mount its volume …", "the WAL directory … is missing or empty; mount its volume",
+			"tablespace files are missing: …", "the tablespace in … is older than the data directory; …", "the WAL lacks the last checkpoint at …"},
 		do: "If the file system of the tablespace or of the WAL is not mounted, mount it; a stopped server stays stopped until then. Otherwise, on a standby, run `gausskit reinit MEMBER`. If it is the only " +
 			"synchronous standby, add `--force`; writes then wait for the copy. If the alarm is on the primary, first switch over to a healthy " +
 			"standby, or run `gausskit failover` if the primary's server is stopped. Do the same for an outdated volume whose current copy is lost. Do not reinitialize the healthy standby, because a copy from the damaged primary would lack the same files. If every " +

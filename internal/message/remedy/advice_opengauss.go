@@ -60,9 +60,11 @@ var dcfProblems = []advice{ // read-only
 		do:       "Choose another survivor with `gausskit run-mode`",
 	},
 	{
-		causes:   []string{cause.UncopiedData},
-		messages: []string{"m3 has data of this database that was not copied from the leader; if that data is not needed, empty its data directory to start the copy"},
-		do:       "Empty that data directory if you do not need the data",
+		causes: []string{cause.UncopiedData},
+		messages: []string{
+			"m3 has data of this database that was not copied from the leader; if that data is not needed, empty its data directory to start the copy",
+		},
+		do: "Empty that data directory if you do not need the data",
 	},
 	{
 		causes:   []string{cause.NoDCFEngine},
