@@ -12,6 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/internal/host/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 type server = mysqltest.Server
@@ -77,7 +78,7 @@ func mysqlLayoutOddities() []oddity {
 		})},
 		{name: "leftover-channel", excludes: []string{"co-primary"}, apply: doMySQL(func(c *mysqlCluster, s *server) {
 			closed, err := freeport.Take(1)
-			c.must(err)
+			testkit.Must(c.t, err)
 			c.addChannel(s, "old", closed[0], "")
 		})},
 		{name: "named-channel", onReplica: true, apply: doMySQL(func(c *mysqlCluster, s *server) {
@@ -92,7 +93,7 @@ func mysqlLayoutOddities() []oddity {
 		})},
 		{name: "no-log-updates", onReplica: true, unfit: true, withholds: true},
 		{name: "exhausted-primary", late: true, apply: doMySQL(func(c *mysqlCluster, s *server) {
-			c.must(c.write(c.t.Context(), 0, -1000)) // the client keeps this connection
+			testkit.Must(c.t, c.write(c.t.Context(), 0, -1000)) // the client keeps this connection
 			c.exhaust(s)
 		})},
 	}
@@ -120,10 +121,10 @@ func mysqlReplicaOddities() []oddity {
 		{name: "broken", unfit: true, withholds: true, apply: doMySQL(func(c *mysqlCluster, s *server) {
 			c.Sync(c.members[0], s)
 			session, err := s.DB.Conn(c.t.Context())
-			c.must(err)
+			testkit.Must(c.t, err)
 			_, errOff := session.ExecContext(c.t.Context(), "SET sql_log_bin=0")
 			_, errRow := session.ExecContext(c.t.Context(), "INSERT INTO app.ledger VALUES (1), (2), (3)") // the client's first rows
-			c.must(errors.Join(errOff, errRow, session.Close()))
+			testkit.Must(c.t, errors.Join(errOff, errRow, session.Close()))
 		})},
 		{name: "writable-replica", apply: doMySQL(func(_ *mysqlCluster, s *server) { s.Exec("SET GLOBAL read_only=OFF") })},
 		{name: "stopped-applier", slow: true, apply: doMySQL(func(_ *mysqlCluster, s *server) { s.Exec("STOP REPLICA SQL_THREAD") })},

@@ -17,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/mysql"
 	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 )
 
@@ -170,27 +171,20 @@ func (c *mysqlCluster) status(s *mysqltest.Server, column string) string {
 // channels returns a column of the status of each of a server's channels.
 func (c *mysqlCluster) channels(s *mysqltest.Server, column string) (all []string) {
 	rows, err := s.DB.QueryContext(c.t.Context(), c.pick("SHOW REPLICA STATUS", "SHOW ALL SLAVES STATUS"))
-	c.must(err)
+	testkit.Must(c.t, err)
 	defer rows.Close()
 	names, err := rows.Columns()
-	c.must(err)
+	testkit.Must(c.t, err)
 	for i := slices.Index(names, column); i >= 0 && rows.Next(); {
 		values := make([]any, len(names))
 		for k := range values {
 			values[k] = new(sql.NullString)
 		}
-		c.must(rows.Scan(values...))
+		testkit.Must(c.t, rows.Scan(values...))
 		all = append(all, values[i].(*sql.NullString).String)
 	}
-	c.must(rows.Err())
+	testkit.Must(c.t, rows.Err())
 	return all
-}
-
-func (c *mysqlCluster) must(err error) {
-	c.t.Helper()
-	if err != nil {
-		c.t.Fatal(err)
-	}
 }
 
 func (c *mysqlCluster) pick(mysql, mariaDB string) string {
@@ -236,10 +230,10 @@ func (c *mysqlCluster) keeps(s *mysqltest.Server, column string, want ...string)
 // hold runs a statement in a session that stays open, and waits until the applier is blocked.
 func (c *mysqlCluster) hold(s *mysqltest.Server, statement, blocked string) {
 	session, err := mysqltest.Open(c.t, s.Direct, mysqltest.Root).Conn(c.t.Context())
-	c.must(err)
+	testkit.Must(c.t, err)
 	c.t.Cleanup(func() { _ = session.Close() }) // the server may be gone
 	_, err = session.ExecContext(c.t.Context(), statement)
-	c.must(err)
+	testkit.Must(c.t, err)
 	c.insert()
 	s.Await("SELECT COUNT(*) > 0 FROM information_schema.processlist WHERE user = 'system user' AND state LIKE 'Waiting for%lock' AND "+blocked, "1")
 }

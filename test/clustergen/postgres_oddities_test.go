@@ -76,7 +76,7 @@ func postgresClusterOddities() []oddity {
 		{name: "patroni-leftovers", apply: doPostgres(leavePatroniFiles)},
 		// With a setting that takes effect from Patroni's file, Patroni may merely be paused.
 		{name: "patroni-settings", blocks: true, excludes: []string{"patroni-leftovers"}, apply: doPostgres(func(c *postgresCluster, p *pgtest.Server) {
-			c.must(os.WriteFile(p.DataDir+"/postgresql.base.conf", []byte("wal_receiver_timeout = 50s\n"), 0o644))
+			testkit.Must(c.t, os.WriteFile(p.DataDir+"/postgresql.base.conf", []byte("wal_receiver_timeout = 50s\n"), 0o644))
 			p.Configure("include 'postgresql.base.conf'")
 			p.SQL("SELECT pg_reload_conf()")
 			p.Await("SHOW wal_receiver_timeout", "50s")
@@ -174,7 +174,7 @@ func writeUntil(c *postgresCluster, s *pgtest.Server, query, want string) {
 // exhaustPostgres takes all ordinary connections of a server, after the application's own.
 func exhaustPostgres(generic cluster, server int) func() error {
 	c := generic.(*postgresCluster)
-	c.must(c.use(c.t.Context(), server, func(*pgx.Conn) error { return nil }))
+	testkit.Must(c.t, c.use(c.t.Context(), server, func(*pgx.Conn) error { return nil }))
 	for {
 		conn, err := c.connect(c.t.Context(), server)
 		if err != nil {
@@ -212,7 +212,7 @@ func removeWAL(c *postgresCluster, s *pgtest.Server) {
 func leavePatroniFiles(c *postgresCluster, _ *pgtest.Server) {
 	for i, s := range c.Servers {
 		base, passFile := s.DataDir+"/postgresql.base.conf", s.DataDir+".pgpass"
-		c.must(errors.Join(
+		testkit.Must(c.t, errors.Join(
 			os.WriteFile(base, []byte("work_mem = 5MB\n"), 0o644), os.WriteFile(s.DataDir+"/patroni.dynamic.json", []byte("{}"), 0o644),
 			os.WriteFile(passFile, []byte("*:*:*:*:"+strings.ReplaceAll(pgtest.Password, `\`, `\\`)+"\n"), 0o600),
 		))

@@ -130,13 +130,6 @@ func syncSetting(l layout, names []string) string {
 	return "ANY 1 (p, " + list + ")"
 }
 
-func (c *postgresCluster) must(err error) {
-	c.t.Helper()
-	if err != nil {
-		c.t.Fatal(err)
-	}
-}
-
 func (c *postgresCluster) awaitStreams() {
 	for _, s := range c.Servers[1:] {
 		s.Await("SELECT status FROM pg_stat_wal_receiver", "streaming")
@@ -165,10 +158,10 @@ func (c *postgresCluster) insert(further ...string) {
 // hold runs a statement in a session that stays open.
 func (c *postgresCluster) hold(s *pgtest.Server, statement string) {
 	conn, err := s.Connect(c.t.Context())
-	c.must(err)
+	testkit.Must(c.t, err)
 	c.t.Cleanup(func() { conn.Close(context.Background()) })
 	_, err = conn.Exec(c.t.Context(), statement)
-	c.must(err)
+	testkit.Must(c.t, err)
 }
 
 // keeps returns a check that a query on a standby still has its present result.
@@ -189,7 +182,7 @@ func (c *postgresCluster) requireCertificates() {
 	for _, s := range c.Servers {
 		s.Configure("ssl = on", "ssl_ca_file = '"+dir+"/ca.crt'", "ssl_cert_file = '"+dir+"/server.crt'", "ssl_key_file = '"+dir+"/server.key'")
 		const rules = "host all all 127.0.0.1/32 scram-sha-256\nhostssl replication all 127.0.0.1/32 scram-sha-256 clientcert=verify-ca\n"
-		c.must(os.WriteFile(s.DataDir+"/pg_hba.conf", []byte(rules), 0o600))
+		testkit.Must(c.t, os.WriteFile(s.DataDir+"/pg_hba.conf", []byte(rules), 0o600))
 		s.SQL("SELECT pg_reload_conf()")
 	}
 	for _, s := range c.Servers[1:] {
@@ -261,14 +254,14 @@ func (c *postgresCluster) thaw(server int) { c.Servers[server].Thaw() }
 // stall suspends the standby's WAL sender, which then dies with the primary.
 func (c *postgresCluster) stall(server int) (resume func()) {
 	pid, err := strconv.Atoi(c.Primary.SQL("SELECT pid FROM pg_stat_replication WHERE usename = 'repl_" + c.Servers[server].Name + "'"))
-	c.must(err)
+	testkit.Must(c.t, err)
 	testkit.Eventually(c.t, func() error { // try again if the sender was holding a lock
 		testkit.Freeze(c.t, pid)
 		ctx, cancel := context.WithTimeout(c.t.Context(), time.Second)
 		defer cancel()
 		_, err := c.Primary.Try(ctx, "SELECT * FROM pg_stat_replication, pg_replication_slots")
 		if err != nil {
-			c.must(syscall.Kill(pid, syscall.SIGCONT))
+			testkit.Must(c.t, syscall.Kill(pid, syscall.SIGCONT))
 		}
 		return err
 	})

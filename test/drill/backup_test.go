@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // restoreKeys returns the keys that fetch the newest backup and its WAL; see docs/operate/backup-tools.md.
@@ -52,7 +54,7 @@ func backUpAndVerify(c *cluster) {
 	c.logf("gausskit backup verify: %s", lastLine(c.MustRun(c.commandOn(h, "backup", "verify"))))
 }
 
-// restoreInPlace returns the cluster to a restore point on the same hosts, as docs/operate/backup.md describes.
+// restoreInPlace returns the cluster to a restore point on the same hosts, and then repairs its subscription and archive.
 func restoreInPlace(c *cluster) {
 	c.plantLeftovers()
 	c.backUp()
@@ -65,24 +67,19 @@ func restoreInPlace(c *cluster) {
 	resume = c.app.pause()
 	defer resume()
 	c.query(c.primary(), "DROP TABLE untidy.history CASCADE")
-	segment := c.query(c.primary(), "SELECT pg_walfile_name(pg_switch_wal())")
-	c.Await("the archived WAL", func() error { _, err := os.Stat(filepath.Join(c.archive, segment)); return err })
 	c.app.giveUp(point, c.app.mark(), true)
 
-	for _, h := range c.primaryLast() {
-		c.stopManager(h, syscall.SIGTERM)
+	procedure := fixture.InPlaceRestore{Lab: c.Lab, Members: c.labHosts(), ExternalStore: !c.store.embedded, Run: c.succeed}
+	procedure.Start = func(setup string) {
+		c.setup = "  " + setup
+		for _, h := range c.others(nil) {
+			c.configure(h)
+			c.boot(h)
+		}
 	}
-	for _, h := range c.members() {
-		c.setAside(h)
-	}
-	if !c.store.embedded {
-		c.request("forget", "orders")
-	}
-	c.setup = fmt.Sprintf("  restore: {%s, name: %s}", c.restoreKeys(), name)
-	for _, h := range c.others(nil) {
-		c.configure(h)
-		c.boot(h)
-	}
+	procedure.StopCluster()
+	procedure.SetAside()
+	procedure.Restore(c.restoreKeys() + ", name: " + name)
 	c.Await("the restored cluster", func() error { return c.healthyExcept("archive-disabled") })
 	resume()
 	c.awaitWrites()
@@ -104,17 +101,6 @@ func (c *cluster) plantLeftovers() {
 		c.createDir(dir)
 		c.Must(os.WriteFile(filepath.Join(dir, "16400"), []byte("pages"), 0o644))
 	}
-}
-
-func (c *cluster) setAside(h *host) {
-	// A node of the embedded store stops only after the last member.
-	c.Await("gausskit set-aside on "+h.Name, func() error {
-		out, err := c.commandOn(h, "set-aside", "--yes").CombinedOutput()
-		if err != nil {
-			return fmt.Errorf("%w: %s", err, out)
-		}
-		return nil
-	})
 }
 
 func (c *cluster) removeWhatWasSetAside(h *host) {

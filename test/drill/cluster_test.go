@@ -267,6 +267,14 @@ func (c *cluster) members() []*host {
 	return slices.DeleteFunc(slices.Clone(c.hosts), func(h *host) bool { return !h.member })
 }
 
+// labHosts returns the members as the lab knows them.
+func (c *cluster) labHosts() (hosts []*fixture.Host) {
+	for _, h := range c.members() {
+		hosts = append(hosts, h.Host)
+	}
+	return hosts
+}
+
 // freeHost returns a host that is no member.
 func (c *cluster) freeHost() *host {
 	return c.hosts[slices.IndexFunc(c.hosts, func(h *host) bool { return !h.member })]

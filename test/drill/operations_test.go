@@ -9,10 +9,11 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/gausskit/gausskit/test/fixture"
 )
 
 // quick is about how long a command takes that only writes to the store.
@@ -95,50 +96,55 @@ func approve(c *cluster) {
 	c.operate(step{span: quick}, func(s status) bool { return s.Settings.Approve }, "edit-config", "--set", "approve=false")
 }
 
-// changeParameters follows docs/operate/parameters.md: it raises a limit that the standbys must get first, adds an
-// access rule, and undoes both.
+// changeParameters raises a limit that the standbys must get first, and undoes that. The fault strikes one of the two
+// commands that restart the servers.
 func changeParameters(c *cluster) {
-	const state = `SELECT current_setting('max_locks_per_transaction') || ' ' || count(*) FROM pg_hba_file_rules WHERE user_name = '{retired}'`
-	var changes []struct{ ID int }
-	c.Must(json.Unmarshal([]byte(c.MustRun(c.command("history", "--server", "-o", "json"))), &changes))
-	first := 1
-	for _, change := range changes {
-		first = max(first, change.ID+1)
+	change := fixture.ParameterChange{
+		Lab: c.Lab, Members: c.labHosts(), Parameter: "max_locks_per_transaction", Value: "80", Method: "scram-sha-256",
+		Run: c.succeed, Show: c.show, Disturb: c.editWithRestart,
 	}
-	apply := func(want string, args ...string) {
-		disturbed := c.pending != nil
-		// A fault that restarts the servers can complete the change, and the command then refuses to repeat it.
-		needed := func(status) bool {
-			return slices.ContainsFunc(c.members(), func(h *host) bool {
-				var got string
-				err := c.WithTimeout(func(ctx context.Context) (err error) {
-					got, err = h.server().Query(ctx, state)
-					return err
-				})
-				return err != nil || got != want
-			})
-		}
-		c.operate(step{span: 8 * time.Second}, needed, append([]string{"edit-config", "--restart"}, args...)...)
-		c.awaitHealthy()
-		for _, h := range c.members() {
-			// A member that returns with older WAL needs the former limit to replay it.
-			if disturbed && c.query(h, state) != want && h != c.primary() {
-				c.Until("the pending restart of "+h.Name, func() bool {
-					return slices.ContainsFunc(c.awaitStatus().Members, func(m memberStatus) bool { return m.Name == h.Name && m.Status.PendingRestart })
-				})
-				c.insist(nil, "restart", "--pending")
-				c.awaitHealthy()
-			}
-			if got := c.query(h, state); got != want {
-				c.Fatalf("edit-config succeeded, but the limit and the number of rules on %s are %q, want %q", h.Name, got, want)
-			}
-		}
-		c.awaitWrites()
-	}
+	change.WithReload()
 	release := c.maybeLater()
-	apply("80 1", "-p", "max_locks_per_transaction=80", "--add-rule", "host all retired all reject")
+	change.WithRestart()
+	c.awaitWrites()
 	release()
-	apply("64 0", "--server", "--undo", fmt.Sprint(first))
+	change.Undo()
+}
+
+// editWithRestart runs edit-config with the pending fault, and does what remains to be done after that fault.
+func (c *cluster) editWithRestart(args []string, isApplied func(*fixture.Host) bool) {
+	disturbed := c.pending != nil
+	isBehind := func(h *host) bool { return !isApplied(h.Host) }
+	// A fault that restarts the servers can complete the change, and the command then refuses to repeat it.
+	c.operate(step{span: 8 * time.Second}, func(status) bool { return slices.ContainsFunc(c.members(), isBehind) }, args...)
+	c.awaitHealthy()
+	if !disturbed {
+		return
+	}
+	for _, h := range fixture.Without(c.members(), c.primary()) {
+		// A member that returns with older WAL needs the former limit to replay it.
+		pending := false
+		c.Until("the change or a pending restart on "+h.Name, func() bool {
+			if !isBehind(h) {
+				return true
+			}
+			pending = c.awaitStatus().member(h).Status.PendingRestart
+			return pending
+		})
+		if pending {
+			c.insist(nil, "restart", "--pending")
+			c.awaitHealthy()
+		}
+	}
+}
+
+// show returns the value of a parameter on a member's server.
+func (c *cluster) show(on *fixture.Host, name string) (value string, err error) {
+	err = c.WithTimeout(func(ctx context.Context) (err error) {
+		value, err = c.host(on.ID()).server().Query(ctx, "SHOW "+name)
+		return err
+	})
+	return value, err
 }
 
 // query returns the first value of a query's result. It waits for a server that is restarting.

@@ -57,16 +57,33 @@ func (c *cluster) request(args ...string) {
 	c.logf("gausskit %s", strings.Join(args, " "))
 	c.Await("gausskit "+args[0], func() error {
 		out, code := c.gausskit(append(slices.Clip(args), "--yes")...)
-		c.checkExit(args[0], code, out)
-		switch code {
-		case 0:
-		case exitRefused:
-			return errors.New(out)
-		default:
-			c.Fatalf("gausskit %s: exit code %d: %s", args[0], code, out)
-		}
-		return nil
+		return c.refusal(args[0], code, out)
 	})
+}
+
+// succeed runs a command on a member's host, and returns its output. Like request, it retries a refusal. For example,
+// set-aside refuses while a node of the embedded store runs, which stops only after the last member.
+func (c *cluster) succeed(on *fixture.Host, args ...string) (output string) {
+	c.Helper()
+	c.logf("gausskit %s on %s", strings.Join(args, " "), on)
+	c.Await("gausskit "+args[0], func() error {
+		var code int
+		output, code = fixture.Result(c.commandOn(c.host(on.ID()), args...))
+		return c.refusal(args[0], code, output)
+	})
+	return output
+}
+
+// refusal returns an error if the cluster has refused a command. Any other failure ends the test.
+func (c *cluster) refusal(name string, code int, out string) error {
+	c.Helper()
+	if code == exitRefused {
+		return errors.New(out)
+	}
+	if code != 0 {
+		c.Fatalf("gausskit %s: exit code %d: %s", name, code, out)
+	}
+	return nil
 }
 
 // insist is like request for a cluster that is recovering from a fault, where the command may also fail or

@@ -157,7 +157,7 @@ func createEmptyDatabaseInNewStore(c *cluster) {
 	for _, h := range c.others(nil) {
 		c.stopManager(h, syscall.SIGTERM)
 	}
-	c.setAside(fresh)
+	c.succeed(fresh.Host, "set-aside", "--yes")
 	c.configure(fresh)
 	for _, h := range originals {
 		c.awaitStoreNodeExit(h)

@@ -39,8 +39,8 @@ func TestRestoreInPlaceReportsUnarchivedCommits(t *testing.T) {
 		return
 	}
 	defer n.db.Pause()()
-	first := n.Hosts[0]
-	n.enter(first, "gausskit stop --yes --reason restore")
+	first, procedure := n.Hosts[0], n.inPlace()
+	procedure.StopCluster()
 	n.Stop(syscall.SIGTERM, n.Hosts...)
 	for _, h := range n.Hosts {
 		if plan := n.enter(h, "gausskit set-aside --dry-run"); strings.Contains(plan, "Risk") {
@@ -60,8 +60,7 @@ func TestRestoreInPlaceReportsUnarchivedCommits(t *testing.T) {
 	for _, h := range n.Others(primary) {
 		n.Expect(h, 0, "Risk: the archive may lack", "set-aside", "--dry-run")
 	}
-	n.setAside(n.Hosts...)
-	n.addKeys("setup: {restore: {run: [/bin/cp, -a, /mnt/backup/latest/., .]}}")
-	n.Boot(n.Hosts...)
+	procedure.SetAside()
+	procedure.Restore("run: [/bin/cp, -a, /mnt/backup/latest/., .]")
 	n.AwaitOutput(first, 0, "the restore lacks commits that are in", "status", "-o", "json")
 }

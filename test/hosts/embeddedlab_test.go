@@ -25,6 +25,10 @@ import (
 
 const storePage = "deploy/store.md"
 
+// patientSettings begins the settings of a member file in a test that is not about a timeout. With the default
+// suspectAfter, a short stall of the machine causes a failover.
+const patientSettings = "settings:\n  suspectAfter: 4s\n"
+
 var prebuilt = flag.String("program", "", "the gausskit command to test; empty builds it") // read-only
 
 // newLab returns three hosts that have only PostgreSQL, the gausskit command and the password files

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -19,25 +18,36 @@ import (
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
-// runBlock runs the gausskit commands in a code block of a page, confirms their plans, and returns
-// their output.
-func (l *lab) runBlock(page, begin string, oldNew ...string) (output string) {
+// succeed runs a command once. It must succeed.
+func (l *lab) succeed(h *host, args ...string) (output string) {
 	l.Helper()
-	for line := range strings.Lines(strings.NewReplacer(oldNew...).Replace(fixture.Example(l, page, begin))) {
-		args := regexp.MustCompile(`"[^"]*"|\S+`).FindAllString(line, -1)[1:]
-		for i := range args {
-			args[i] = strings.Trim(args[i], `"`)
-		}
+	out, code := l.Gausskit(h, args...)
+	if l.Note("gausskit %s\n%s", strings.Join(args, " "), out); code != 0 {
+		l.Fatalf("exit code %d, want 0", code)
+	}
+	return out
+}
+
+// runBlock runs the gausskit commands in a code block of a page, and confirms their plans.
+func (l *lab) runBlock(page, begin string) {
+	l.Helper()
+	for _, args := range fixture.Commands(l, page, begin) {
 		if args[0] == "edit-config" {
 			args = append(args, "--yes")
 		}
-		out, code := l.Gausskit(l.Hosts[0], args...)
-		if l.Note("%s%s", line, out); code != 0 {
-			l.Fatalf("exit code %d", code)
-		}
-		output += out
+		l.succeed(l.Hosts[0], args...)
 	}
-	return output
+}
+
+// show returns the value of a parameter on a host's server.
+func (l *lab) show(h *host, name string) (value string, err error) {
+	conn, err := pgx.ConnectConfig(l.Context(), l.serverOf(h))
+	if err != nil {
+		return "", err
+	}
+	defer conn.Close(l.Context())
+	err = conn.QueryRow(l.Context(), "SHOW "+name).Scan(&value)
+	return value, err
 }
 
 // expectSetting checks the value of a parameter on every server.
@@ -45,25 +55,31 @@ func (l *lab) expectSetting(name, want string) {
 	l.Helper()
 	for _, h := range l.Hosts {
 		var got string
-		l.InSession(l.serverOf(h), func(conn *pgx.Conn) error { return conn.QueryRow(l.Context(), "SHOW "+name).Scan(&got) })
+		l.Await("the value of "+name, func() (err error) {
+			got, err = l.show(h, name)
+			return err
+		})
 		if got != want {
 			l.Fatalf("%s on %s is %s, want %s", name, h.Name, got, want)
 		}
 	}
 }
 
-// TestClusterParameters runs the steps in docs/operate/parameters.md. It uses openGauss if GAUSSHOME is set.
+// TestClusterParameters adds mistakes and the special cases of docs/operate/parameters.md to that page's procedure. It uses
+// openGauss if GAUSSHOME is set.
 func TestClusterParameters(t *testing.T) {
-	const page = "operate/parameters.md"
 	l := newLab(t)
 	if l == nil {
 		return
 	}
-	openGauss, method, defaultMemory := os.Getenv("GAUSSHOME") != "", "scram-sha-256", "4MB"
-	if openGauss {
-		method, defaultMemory = "sha256", "64MB"
+	openGauss := os.Getenv("GAUSSHOME") != ""
+	change := fixture.ParameterChange{
+		Lab: l.Lab, Members: l.Hosts, Parameter: "shared_buffers", Value: "256MB", Method: "scram-sha-256", Run: l.succeed, Show: l.show,
 	}
-	l.startMembers(openGauss)
+	if openGauss {
+		change.Method = "sha256"
+	}
+	l.startMembers(openGauss, "settings:\n", patientSettings)
 	app := l.startApplication("pool", l.primary().Addr+":5432", l.openPool())
 	edit := func(code int, text string, args ...string) {
 		t.Helper()
@@ -74,14 +90,11 @@ func TestClusterParameters(t *testing.T) {
 	edit(3, "allowFromCluster", "-p", "archive_command=true")
 	edit(3, "scram-sha256", "--add-rule", "host all all 10.77.0.0/24 scram-sha256")
 	edit(2, "use -p", "--set", "work_mem=1MB")
-	l.runBlock(page, "gausskit edit-config -p work_mem")
-	l.expectSetting("work_mem", "32MB")
-	l.runBlock(page, "gausskit edit-config --add-rule", "scram-sha-256", method)
+	change.WithReload()
 
 	// The standbys must reconnect after each restart, although these rules reject everyone.
 	edit(0, "done", "--add-rule", "host all all 10.77.0.0/24 reject", "--add-rule", "host all all 0.0.0.0/0 reject")
-	l.runBlock(page, "gausskit edit-config -p shared_buffers")
-	l.expectSetting("shared_buffers", "256MB")
+	change.WithRestart()
 	if openGauss {
 		edit(3, "would not start", "-p", "log_timezone=Mars/Base")
 		edit(4, "rolled back", "-p", "shared_buffers=200MB", "-p", "unix_socket_group=no_such_group", "--restart")
@@ -95,10 +108,9 @@ func TestClusterParameters(t *testing.T) {
 	if !openGauss {
 		l.changeLimitsAndMembers(edit)
 	}
-	if out := l.runBlock(page, "gausskit show-config"); !strings.Contains(out, "slow reports") || !strings.Contains(out, "rolled back by") {
+	if out := change.Undo(); !strings.Contains(out, "slow reports") || !strings.Contains(out, "rolled back by") {
 		t.Fatal("the history is incomplete")
 	}
-	l.expectSetting("work_mem", defaultMemory)
 	app.Verify("the undo")
 }
 

@@ -174,15 +174,12 @@ func (n *newcomer) markPoint() (point untidy.Mark, resume func()) {
 	return point, n.db.Pause()
 }
 
-// setAside runs the command on some hosts, and returns the IDs that it printed.
-func (n *newcomer) setAside(hosts ...*host) (ids []string) {
-	n.Helper()
-	for _, h := range hosts {
-		out := n.enter(h, strings.TrimSpace(n.example(backupManual, "gausskit set-aside"))+" --yes")
-		_, id, _ := strings.Cut(out, "--undo ")
-		ids = append(ids, strings.Fields(id + " none")[0])
-	}
-	return ids
+// inPlace returns the procedure for a restore on the same hosts.
+func (n *newcomer) inPlace() fixture.InPlaceRestore {
+	return fixture.InPlaceRestore{Lab: n.Lab, Members: n.Hosts, Run: n.succeed, Start: func(setup string) {
+		n.addKeys("setup: {" + setup + "}")
+		n.Boot(n.Hosts...)
+	}}
 }
 
 func (n *newcomer) isRestored(point untidy.Mark) {
@@ -202,19 +199,17 @@ func TestRestoreInPlaceAfterAFailedAttempt(t *testing.T) {
 	point, resume := n.markPoint()
 	defer resume()
 	n.query("DROP TABLE untidy.history CASCADE")
-	n.enter(first, "cd /var/lib/gausskit\n"+strings.TrimSpace(n.example(backupManual, "gausskit stop"))+" --yes")
+	procedure := n.inPlace()
+	procedure.StopCluster()
 	n.Expect(first, 3, "the member is running", "set-aside", "--yes")
 	n.Stop(syscall.SIGTERM, n.Hosts...)
 	n.Expect(first, 3, "--yes", "set-aside")
-	n.setAside(n.Hosts...)
-	const keys = "setup: {restore: {run: [/usr/bin/pgbackrest, --stanza=orders, restore], name: %s}}"
-	n.addKeys(fmt.Sprintf(keys, "misspelled"))
-	n.Boot(n.Hosts...)
+	procedure.SetAside()
+	const keys = "run: [/usr/bin/pgbackrest, --stanza=orders, restore], name: "
+	procedure.Restore(keys + "misspelled")
 	n.AwaitOutput(first, 0, "run gausskit set-aside on every host", "status", "-o", "json")
-	n.Stop(syscall.SIGTERM, n.Hosts...)
-	n.setAside(n.Hosts...)
-	n.addKeys(fmt.Sprintf(keys, "before-migration-42"))
-	n.Boot(n.Hosts...)
+	procedure.SetAside()
+	procedure.Restore(keys + "before-migration-42")
 	n.isRestored(point)
 }
 
@@ -228,7 +223,8 @@ func TestRestoreInPlaceAndUndo(t *testing.T) {
 	first := n.Hosts[0]
 	point, resume := n.markPoint()
 	defer resume()
-	n.enter(first, "gausskit stop --yes --reason restore")
+	procedure := n.inPlace()
+	procedure.StopCluster()
 	n.Stop(syscall.SIGTERM, n.Hosts...)
 	n.addKeys(n.example(backupManual, "walCommand"))
 	for _, h := range n.Hosts {
@@ -241,8 +237,8 @@ func TestRestoreInPlaceAndUndo(t *testing.T) {
 		n.enter(h, "cd /var/lib/gausskit; rm -rf data; mv by-hand data")
 	}
 
-	ids := n.setAside(n.Hosts...)
-	n.Boot(n.Hosts...)
+	ids := procedure.SetAside()
+	n.Boot(n.Hosts...) // the member files already have the target
 	n.isRestored(point)
 
 	n.Stop(syscall.SIGTERM, n.Hosts...)

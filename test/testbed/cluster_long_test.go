@@ -17,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -76,18 +77,18 @@ func newScene(t *testing.T, bin postgres.Binaries, change ...func(*ha.Settings))
 		}
 	})
 	t.Cleanup(s.end)
-	s.must(err)
+	testkit.Must(s.t, err)
 	client, err := s.Client()
-	s.must(err)
+	testkit.Must(s.t, err)
 	s.writer = &testbed.Writer{To: client, Ledger: s.ledger, Pace: time.Millisecond, Rest: 10 * time.Millisecond, Limit: 4 * time.Second}
 	for _, m := range s.Members {
 		group.Go(func() { s.watcher.Watch(ctx, m) })
-		s.must(m.Start(ctx))
+		testkit.Must(s.t, m.Start(ctx))
 	}
 	_, err = s.Admin.AwaitPrimary(ctx)
-	s.must(err)
-	s.must(s.Settle(ctx))
-	s.must(s.Prepare(ctx))
+	testkit.Must(s.t, err)
+	testkit.Must(s.t, s.Settle(ctx))
+	testkit.Must(s.t, s.Prepare(ctx))
 	writing, stop := context.WithCancel(ctx)
 	var writer sync.WaitGroup
 	writer.Go(func() { s.writer.Write(writing) })
@@ -96,15 +97,8 @@ func newScene(t *testing.T, bin postgres.Binaries, change ...func(*ha.Settings))
 		writer.Wait()
 	}
 	t.Cleanup(s.still)
-	s.must(s.writer.AwaitWrite(ctx))
+	testkit.Must(s.t, s.writer.AwaitWrite(ctx))
 	return s
-}
-
-func (s *scene) must(err error) {
-	s.t.Helper()
-	if err != nil {
-		s.t.Fatal(err)
-	}
 }
 
 func (s *scene) away(m ha.MemberID, by int) {
@@ -125,7 +119,7 @@ func (s *scene) isAway(m ha.MemberID) (away bool) {
 func (s *scene) primary() testbed.Member {
 	s.t.Helper()
 	st, err := s.Admin.AwaitPrimary(s.ctx)
-	s.must(err)
+	testkit.Must(s.t, err)
 	return s.Member(st.Primary)
 }
 
@@ -135,8 +129,8 @@ func (s *scene) awaitSuccessor(old testbed.Member) {
 	_, err := s.Status.Await(s.ctx, func(st *ha.ClusterStatus) bool {
 		return st.Writable && st.Primary != old.Name()
 	})
-	s.must(err)
-	s.must(s.writer.AwaitWrite(s.ctx))
+	testkit.Must(s.t, err)
+	testkit.Must(s.t, s.writer.AwaitWrite(s.ctx))
 	if last := s.last(); last.Member == old.Name() {
 		s.t.Errorf("the last row was acknowledged by %s", last.Member)
 	}
@@ -152,12 +146,12 @@ func (s *scene) last() testbed.Ack {
 // shuts the members down cleanly.
 func (s *scene) judge() {
 	s.t.Helper()
-	s.must(s.Settle(s.ctx))
+	testkit.Must(s.t, s.Settle(s.ctx))
 	s.still()
 	acks := s.ledger.Snapshot()
 	p := s.primary()
 	rows, err := p.Rows(s.ctx)
-	s.must(err)
+	testkit.Must(s.t, err)
 	if lost := s.ledger.Compare(acks, rows); len(lost) > 0 {
 		s.t.Errorf("lost %v", lost)
 	}
@@ -169,13 +163,13 @@ func (s *scene) judge() {
 	}
 	for _, m := range s.Members {
 		n, err := testbed.AwaitSame(s.ctx, p, m)
-		s.must(err)
+		testkit.Must(s.t, err)
 		if n < len(acks) {
 			s.t.Errorf("%s has %d rows of %d", m.Name(), n, len(acks))
 		}
 	}
 	for _, m := range append(slices.DeleteFunc(slices.Clone(s.Members), func(m testbed.Member) bool { return m == p }), p) {
-		s.must(m.Stop(s.ctx))
+		testkit.Must(s.t, m.Stop(s.ctx))
 	}
 	s.end()
 }
@@ -186,14 +180,14 @@ func TestMembersCrashAndComeBack(t *testing.T) {
 	play := func(t *testing.T, bin postgres.Binaries) {
 		s := newScene(t, bin)
 		p := s.primary()
-		s.must(p.KillServer())
-		s.must(s.writer.AwaitWrite(s.ctx))
-		s.must(s.Settle(s.ctx))
+		testkit.Must(s.t, p.KillServer())
+		testkit.Must(s.t, s.writer.AwaitWrite(s.ctx))
+		testkit.Must(s.t, s.Settle(s.ctx))
 		p = s.primary()
-		s.must(p.Crash())
+		testkit.Must(s.t, p.Crash())
 		s.awaitSuccessor(p)
-		s.must(p.Start(s.ctx))
-		s.must(s.Settle(s.ctx))
+		testkit.Must(s.t, p.Start(s.ctx))
+		testkit.Must(s.t, s.Settle(s.ctx))
 		s.judge()
 	}
 	t.Run("simulated", func(t *testing.T) { play(t, postgres.Binaries{}) })
@@ -216,12 +210,12 @@ func TestFrozenMemberIsReplaced(t *testing.T) {
 		s := newScene(t, bin)
 		p := s.primary()
 		thaw, err := p.Freeze()
-		s.must(err)
+		testkit.Must(s.t, err)
 		if !s.isAway(p.Name()) {
 			t.Error("the frozen manager is not marked as absent")
 		}
 		s.awaitSuccessor(p)
-		s.must(thaw())
+		testkit.Must(s.t, thaw())
 		if s.isAway(p.Name()) {
 			t.Error("the resumed manager is still marked as absent")
 		}
@@ -239,17 +233,17 @@ func TestFrozenManagerDecidesNothing(t *testing.T) {
 		p := s.primary()
 		before := s.last()
 		thaw, err := p.FreezeManager()
-		s.must(err)
+		testkit.Must(s.t, err)
 		// The manager's session ends when its lease expires.
 		_, err = s.Status.Await(s.ctx, func(st *ha.ClusterStatus) bool {
 			i := slices.IndexFunc(st.Members, func(m ha.MemberReport) bool { return m.Name == p.Name() })
 			return i >= 0 && !st.Members[i].Alive
 		})
-		s.must(err)
-		s.must(s.writer.AwaitWrite(s.ctx))
-		s.must(thaw())
-		s.must(s.Settle(s.ctx))
-		s.must(s.writer.AwaitWrite(s.ctx))
+		testkit.Must(s.t, err)
+		testkit.Must(s.t, s.writer.AwaitWrite(s.ctx))
+		testkit.Must(s.t, thaw())
+		testkit.Must(s.t, s.Settle(s.ctx))
+		testkit.Must(s.t, s.writer.AwaitWrite(s.ctx))
 		if after := s.last(); after.Member != p.Name() || after.Run != before.Run {
 			t.Errorf("%s acknowledges in run %s, want %s in run %s", after.Member, after.Run, p.Name(), before.Run)
 		}
@@ -269,19 +263,19 @@ func TestManagersReportStoreOutages(t *testing.T) {
 		start := s.StopEtcd()
 		for _, m := range s.Members {
 			st, err := m.Local().Await(s.ctx, func(st *ha.LocalStatus) bool { return !st.StoreSince.IsZero() })
-			s.must(err)
+			testkit.Must(s.t, err)
 			if st.StoreSince.Before(stopped.Add(-time.Second)) || st.StoreProblem == "" || st.Member != m.Name() {
 				t.Errorf("%s says %+v", m.Name(), st)
 			}
 		}
-		s.must(s.writer.AwaitWrite(s.ctx))
-		s.must(start())
+		testkit.Must(s.t, s.writer.AwaitWrite(s.ctx))
+		testkit.Must(s.t, start())
 		for _, m := range s.Members {
 			_, err := m.Local().Await(s.ctx, func(st *ha.LocalStatus) bool { return st.StoreSince.IsZero() })
-			s.must(err)
+			testkit.Must(s.t, err)
 		}
-		s.must(s.Settle(s.ctx))
-		s.must(s.writer.AwaitWrite(s.ctx))
+		testkit.Must(s.t, s.Settle(s.ctx))
+		testkit.Must(s.t, s.writer.AwaitWrite(s.ctx))
 		if after := s.last(); after.Member != p.Name() || after.Run != before.Run {
 			t.Errorf("%s acknowledges in run %s, want %s in run %s", after.Member, after.Run, p.Name(), before.Run)
 		}
@@ -298,7 +292,7 @@ func TestLoyalClientWritesOnlyToItsMember(t *testing.T) {
 		p := s.primary()
 		for _, m := range s.Members {
 			client, err := s.LoyalClient(m)
-			s.must(err)
+			testkit.Must(s.t, err)
 			ack, err := client.Insert(s.ctx, s.ledger.Number())
 			client.Close()
 			switch {
@@ -320,8 +314,8 @@ func TestClusterSurvivesOutages(t *testing.T) {
 	if err := s.Admin.Pause(withLimit(t, 200*time.Millisecond), "etcd is away"); err == nil {
 		t.Error("Pause succeeds while etcd is stopped")
 	}
-	s.must(start())
-	s.must(s.Settle(s.ctx))
+	testkit.Must(s.t, start())
+	testkit.Must(s.t, s.Settle(s.ctx))
 	p := s.primary()
 	heal := s.Isolate(p.Name())
 	s.awaitSuccessor(p)

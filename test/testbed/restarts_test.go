@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -20,7 +21,7 @@ import (
 func (s *scene) goesOn(as testbed.Ack, d time.Duration, when string) {
 	s.t.Helper()
 	for began := time.Now(); time.Since(began) < d; {
-		s.must(s.writer.AwaitWrite(s.ctx))
+		testkit.Must(s.t, s.writer.AwaitWrite(s.ctx))
 		if now := s.last(); now.Member != as.Member || now.Run != as.Run {
 			s.t.Fatalf("%s: %s acknowledges in run %s, want %s in run %s", when, now.Member, now.Run, as.Member, as.Run)
 		}
@@ -35,12 +36,12 @@ func TestManagerRestartsWithoutStore(t *testing.T) {
 	before := s.last()
 	start := s.StopEtcd()
 	s.goesOn(before, 3*time.Second, "without etcd")
-	s.must(p.(*testbed.Real).KillManager())
+	testkit.Must(s.t, p.(*testbed.Real).KillManager())
 	s.goesOn(before, time.Second, "without the manager")
-	s.must(p.Start(s.ctx))
+	testkit.Must(s.t, p.Start(s.ctx))
 	s.goesOn(before, 10*time.Second, "with a new manager")
-	s.must(start())
-	s.must(s.Settle(s.ctx))
+	testkit.Must(s.t, start())
+	testkit.Must(s.t, s.Settle(s.ctx))
 	s.goesOn(before, 3*time.Second, "with etcd")
 	s.judge()
 }
@@ -52,10 +53,10 @@ func TestManagersRestartInPause(t *testing.T) {
 		t.Run(fmt.Sprintf("quorum %v", quorum), func(t *testing.T) {
 			s := newScene(t, needPostgres(t), func(set *ha.Settings) { set.Durability.Quorum = quorum })
 			p := s.primary()
-			s.must(s.Admin.Pause(s.ctx, "upgrade of the managers"))
+			testkit.Must(s.t, s.Admin.Pause(s.ctx, "upgrade of the managers"))
 			for _, m := range s.Members {
-				s.must(m.Stop(s.ctx))
-				s.must(m.Start(s.ctx))
+				testkit.Must(s.t, m.Stop(s.ctx))
+				testkit.Must(s.t, m.Start(s.ctx))
 			}
 			_, err := s.Status.Await(s.ctx, func(st *ha.ClusterStatus) bool { // the cluster is still paused
 				back := 0
@@ -66,12 +67,12 @@ func TestManagersRestartInPause(t *testing.T) {
 				}
 				return st.Pause != nil && st.Primary == p.Name() && back == len(s.Members)
 			})
-			s.must(err)
-			s.must(s.writer.AwaitWrite(s.ctx))
+			testkit.Must(s.t, err)
+			testkit.Must(s.t, s.writer.AwaitWrite(s.ctx))
 			if now := s.last().Member; now != p.Name() {
 				t.Errorf("%s acknowledges, and %s was primary", now, p.Name())
 			}
-			s.must(s.Admin.Resume(s.ctx))
+			testkit.Must(s.t, s.Admin.Resume(s.ctx))
 			s.judge()
 		})
 	}
