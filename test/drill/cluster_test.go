@@ -29,7 +29,15 @@ import (
 const (
 	memberHosts = 4
 	password    = "Drill_pw_1"
-	ttl         = 10 * time.Second // must match the TTL in memberFile
+)
+
+// The timing of the drill's member files. Every timeout outlasts a stall of several seconds, so that a busy machine does
+// not cause a failover.
+const (
+	ttl          = 16 * time.Second
+	heartbeat    = 2 * time.Second
+	storeLimit   = 3 * time.Second
+	suspectAfter = ttl / 2
 )
 
 // cluster is the system under test, with the application that writes to it.
@@ -46,7 +54,7 @@ type cluster struct {
 	operator      *fixture.Host // the workstation, whose file names only the cluster and its store
 	desk          mounts        // of the workstation of a stock cluster, which does not depend on DNS
 	dns           *nameServer   // of a stock cluster
-	machine       *machine
+	bounds        bounds
 	store         *store
 	app           *application
 	tls           untidy.TLS
@@ -98,7 +106,7 @@ func newLab(t *testing.T, r *run) *cluster {
 		c.reconnect(h)
 	}
 	c.Build(*programFlag)
-	c.machine = c.watchMachine()
+	c.logStalls()
 	return c
 }
 
@@ -107,6 +115,7 @@ func newCluster(t *testing.T, r *run, embedded bool, previous string) *cluster {
 	c, lan := newLab(t, r), r.lan
 	c.operator = c.AddHost("operator", hostlab.Loopback())
 	c.engine = c.chooseEngine(lan)
+	c.bounds = boundsFor(ttl, heartbeat)
 	c.createDir(c.Path("tablespace"))
 	c.createArchive("archive")
 	c.WriteFile(c.Path("replication-password"), password, 0o600)
@@ -170,7 +179,7 @@ setup:
   roles: [{name: dba, password: {file: %[6]s/password}, options: [login, superuser, replication]}]
   databases: [{name: orders, owner: dba}]
 %[15]s
-settings: {ttl: 10s, heartbeat: 2s, storeLimit: 1s, suspectAfter: 3s, failoverLimit: -1, durability: {k: 1, quorum: %[12]t}}
+settings: {%[16]s, failoverLimit: -1, durability: {k: 1, quorum: %[12]t}}
 `
 
 // configure writes the member file of a host.
@@ -195,8 +204,9 @@ func (c *cluster) memberText(h *host) string {
 		}
 		replication = "peers: " + fixture.Peers(peers)
 	}
+	timing := fmt.Sprintf("ttl: %v, heartbeat: %v, storeLimit: %v, suspectAfter: %v", ttl, heartbeat, storeLimit, suspectAfter)
 	return fmt.Sprintf(memberFile, h.Name, e.name, h.Addr, h.Data, c.store.section(), c.Dir,
-		replication, h.programs, parameters+e.parameters, e.access, e.initOptions, c.quorumMode(), h.cascade, more, c.setup)
+		replication, h.programs, parameters+e.parameters, e.access, e.initOptions, c.quorumMode(), h.cascade, more, c.setup, timing)
 }
 
 func (c *cluster) quorumMode() bool { return c.session.mode == "quorum" }

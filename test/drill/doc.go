@@ -12,8 +12,8 @@
 //
 //  1. every acknowledged row is on the primary, and after each scenario every table has the
 //     same checksum on all members; on PostgreSQL the oracle of package untidy finds no difference;
-//  2. "gausskit status --check" fails and names the cause when writes have been blocked for ten
-//     seconds, and passes when the cluster is healthy;
+//  2. "gausskit status --check" fails and names the cause when writes have been blocked for longer
+//     than a lease, and passes when the cluster is healthy;
 //  3. a healthy primary is neither replaced nor restarted, and the WAL on disk stays bounded.
 //
 // # The second oracle: ordinary events need no operator

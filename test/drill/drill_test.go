@@ -51,7 +51,7 @@ func fixedSize() int {
 }
 
 func TestDrill(t *testing.T) {
-	longtest.Timed(t) // a stall of the machine can make a command fail
+	longtest.Timed(t) // the status must explain blocked writes within a bound
 	if n := fixedSize(); n != 0 && (n < 2 || n > memberHosts) {
 		t.Fatalf("-members %d: want 2 to %d", n, memberHosts)
 	}

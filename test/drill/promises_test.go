@@ -20,14 +20,20 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 )
 
-const (
-	blockedAfter = 10 * time.Second
-	// leaseExtension allows for etcd's election, plus the election timeout that etcd adds to each lease.
-	leaseExtension = ttl + 4*time.Second
-)
+// bounds are the times within which the status must explain blocked writes.
+type bounds struct {
+	blockedAfter   time.Duration // since the last acknowledgement
+	leaseExtension time.Duration // since an event after which etcd extends all leases
+}
+
+// boundsFor derives the bounds from a cluster's timing. The status shows a lost member as running until its lease has expired.
+func boundsFor(ttl, heartbeat time.Duration) bounds {
+	const election = 4 * time.Second // etcd's election, plus the election timeout that etcd adds to each lease
+	return bounds{blockedAfter: ttl + heartbeat, leaseExtension: ttl + election}
+}
 
 // watchStatus checks that "gausskit status --check" fails and names the cause whenever writes have
-// been blocked for ten seconds.
+// been blocked for longer than a lease.
 func (c *cluster) watchStatus(ctx context.Context) {
 	effect := regexp.MustCompile(`(?i)blocked|no primary|(not|no|cannot) accept|the store has no (cluster|leader)|cluster-stopped`)
 	reported := ""
@@ -35,7 +41,7 @@ func (c *cluster) watchStatus(ctx context.Context) {
 	for tick := time.NewTicker(2 * time.Second); next(ctx, tick); {
 		before := c.app.acknowledged()
 		blocked := c.app.blockedFor()
-		if blocked < blockedAfter || c.store.extendsLeases() {
+		if blocked < c.bounds.blockedAfter || c.store.extendsLeases() {
 			continue
 		}
 		cause := c.cause.Load()
@@ -54,13 +60,10 @@ func (c *cluster) watchStatus(ctx context.Context) {
 		}
 		if code == exitNoStore || strings.Contains(alarms, "the store has no leader") {
 			leaderless = time.Now()
-		} else if !explained && time.Since(leaderless) < leaseExtension {
+		} else if !explained && time.Since(leaderless) < c.bounds.leaseExtension {
 			continue
 		}
 		if !explained && code != exitNoStore && !c.writesResume(ctx, before) {
-			if c.excuses(time.Now().Add(-c.app.blockedFor()), "status does not explain the blocked writes") {
-				continue
-			}
 			c.Errorf("writes have been blocked for %v, but status --check exits with %d and does not name the cause:\n%s", blocked, code, out)
 			return
 		}
@@ -177,13 +180,12 @@ func (c *cluster) healthyExcept(alarm string) error {
 type primaryIdentity struct {
 	host      *host
 	pid, acks int
-	since     time.Time
 }
 
 // primaryStays declares that the primary must not be replaced or restarted during this scenario.
 func (c *cluster) primaryStays() {
 	h := c.primary()
-	c.unchanged = &primaryIdentity{h, c.ServerPID(h.Host), c.app.acknowledged(), time.Now()}
+	c.unchanged = &primaryIdentity{h, c.ServerPID(h.Host), c.app.acknowledged()}
 }
 
 // primaryStaysInQuorumMode expects the primary to keep running, but only in quorum mode. Use it for
@@ -295,9 +297,7 @@ func (c *cluster) checkPrimaryStayed() {
 	if was == nil {
 		return
 	}
-	if err := c.compareWith(was); err != nil && !c.excuses(was.since, "%v", err) {
-		c.Fatal(err)
-	}
+	c.Must(c.compareWith(was))
 }
 
 func (c *cluster) compareWith(was *primaryIdentity) error {

@@ -67,6 +67,7 @@ store:
 func newStockCluster(t *testing.T, r *run, k kind) *cluster {
 	c := newLab(t, r)
 	c.Pause = 100 * time.Millisecond
+	c.bounds = bounds{blockedAfter: 10 * time.Second, leaseExtension: 14 * time.Second}
 	programs := c.postgresPrograms()
 	c.engine = engine{name: "postgresql", programs: programs, olderMinor: programs, walDir: "pg_wal", maxWAL: 2 << 30, tables: []string{"acked"}}
 	c.engine.schema = []string{rowsTable, c.defectSchema()}

@@ -99,7 +99,7 @@ func (s *store) start() {
 // startup, etcd gives every stored lease a full TTL. The status is read only from the store, so it
 // still shows those managers as running.
 func (s *store) extendsLeases() bool {
-	return time.Since(time.Unix(0, s.started.Load())) < leaseExtension
+	return time.Since(time.Unix(0, s.started.Load())) < s.c.bounds.leaseExtension
 }
 
 // kill stops the external etcd. The embedded store stops with the hosts.
