@@ -104,6 +104,7 @@ func caseQuestions() map[string]caseQuestion {
 		"knowsWhatItConfirmed": func(d *decider, _ *situation) any { return d.wal.knowsWhatItConfirmed() },
 		"stillShort":           func(d *decider, s *situation) any { return d.wal.stillShort(&s.Obs) },
 		"requiredAtStart":      func(d *decider, s *situation) any { return d.requiredAtStart(s.Action.Mode, d.wal.Reached) },
+		"predatesPromotion":    func(d *decider, _ *situation) any { return d.predatesPromotion() },
 		"noteRechecked":        duty(func(d *decider, _ *situation) { d.wal.noteRechecked() }),
 		"voteAsElected": func(d *decider, s *situation) any {
 			d.wal.voteAsElected(&s.me().Status)
