@@ -36,8 +36,8 @@ func TestRunningServerIsSetUp(t *testing.T) {
 			eventually(ctx, t, func() bool { return statusOf(t, admin).Writable })
 			standby.manage(ctx, t, store, ha.Durability{})
 			testkit.Await(t, 40*time.Second, "the new member to stream", func() bool { return standby.observe(ctx, t).Streaming })
-			if !primary.acknowledges(ctx, t) {
-				t.Error("commits wait for the former synchronous set")
+			if err := primary.Write(ctx, rowKey()); err != nil {
+				t.Errorf("commits wait for the former synchronous set: %v", err)
 			}
 			if now, err := primary.pid(); now != pid {
 				t.Errorf("the server was process %d and is %d, %v", pid, now, err)

@@ -24,12 +24,17 @@ func (h *host) cutOff() {
 	h.way.sever()
 }
 
+// quorumWithShortLease is for tests that watch a primary for longer than its lease.
+func quorumWithShortLease(c *ha.Config) {
+	c.Settings = ha.Settings{TTL: 2 * time.Second, Durability: ha.Durability{K: 1, Quorum: true}}
+}
+
 // TestOneMemberAcceptsWrites cuts off a primary in quorum mode from the store and its standbys.
 // Clients can still connect, but their commits block. At most one member at a time may report
 // itself as writable to load balancers and jobs.
 func TestOneMemberAcceptsWrites(t *testing.T) {
 	ctx := testContext(t)
-	hosts, admin := newHosts(ctx, t, func(c *ha.Config) { c.Settings.Durability.Quorum = true })
+	hosts, admin := newHosts(ctx, t, quorumWithShortLease)
 	before, err := admin.Status(ctx)
 	testkit.Must(t, err)
 	old := hosts[before.Primary]
@@ -86,7 +91,7 @@ func TestOneMemberAcceptsWrites(t *testing.T) {
 // commits are still confirmed, and it can reach its successor's server.
 func TestOneMemberAcceptsWritesAfterForce(t *testing.T) {
 	ctx := testContext(t)
-	hosts, admin := newHosts(ctx, t, func(c *ha.Config) { c.Settings.Durability.Quorum = true })
+	hosts, admin := newHosts(ctx, t, quorumWithShortLease)
 	var before ha.ClusterStatus
 	eventually(ctx, t, func() bool {
 		s, err := admin.Status(ctx)

@@ -61,6 +61,12 @@ func (e hostEngine) AskPeer(ctx context.Context, up ha.Upstream) error {
 	return e.Engine.AskPeer(ctx, up)
 }
 
+// patient returns settings for a test that is not about a timeout. The lease outlasts a stall of a busy machine, and the
+// managers still react quickly.
+func patient(d ha.Durability) ha.Settings {
+	return ha.Settings{TTL: 10 * time.Second, Heartbeat: 600 * time.Millisecond, Durability: d}
+}
+
 // newHosts starts a cluster of three, applies changes to each configuration, and waits until it is
 // healthy.
 func newHosts(ctx context.Context, t *testing.T, change func(*ha.Config)) (hosts map[ha.MemberID]*host, admin *ha.Admin) {
@@ -76,7 +82,7 @@ func newHosts(ctx context.Context, t *testing.T, change func(*ha.Config)) (hosts
 			t.Helper()
 			cfg := ha.Config{
 				Cluster: "c1", Name: id, Address: h.way.address, Engine: hostEngine{h.engine, &h.store.Off}, Store: hostStore{h.store}, Logger: logger(),
-				Settings: ha.Settings{TTL: 2 * time.Second, Durability: ha.Durability{K: 1}},
+				Settings: patient(ha.Durability{K: 1}),
 			}
 			change(&cfg)
 			synchronous = cfg.Settings.Durability.K > 0

@@ -20,7 +20,7 @@ func TestPrimaryThatCannotEndItsDegradationReportsIt(t *testing.T) {
 	ctx, primary, standby := newPair(t)
 	store := memory.New()
 	admin := ha.NewAdmin(store, "c1", "test")
-	set := ha.Settings{TTL: 5 * time.Second, Durability: ha.Durability{K: 1, Degrade: time.Second}}
+	set := patient(ha.Durability{K: 1, Degrade: time.Second})
 	primary.manageWith(ctx, t, store, set)
 	eventually(ctx, t, func() bool {
 		s := statusOf(t, admin)

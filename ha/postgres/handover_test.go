@@ -15,6 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine/successor"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -36,6 +37,7 @@ func TestCheckpointWaitsForTheSuccessor(t *testing.T) {
 
 // TestHandoverWaitsOnlyForTheSuccessor stops a primary that has a hung standby and a WAL archive.
 func TestHandoverWaitsOnlyForTheSuccessor(t *testing.T) {
+	longtest.Timed(t)
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)
 	primary, next, frozen := newCopy(t, base, "m1"), newCopy(t, base, "m2"), newCopy(t, base, "m3")

@@ -13,6 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/guard"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -20,6 +21,7 @@ import (
 // turn while one session writes. The session is not affected, and all servers get the new managers'
 // parameters.
 func TestManagerIsReplaced(t *testing.T) {
+	longtest.Timed(t)
 	needPostgres(t)
 	for name, durability := range map[string]ha.Durability{"lease": {K: 1}, "quorum": {K: 1, Quorum: true}} {
 		t.Run(name, func(t *testing.T) {

@@ -21,7 +21,7 @@ import (
 // manage starts a node for a member's engine, and closes it when the test ends.
 func (m *member) manage(ctx context.Context, t testing.TB, store dcs.Store, d ha.Durability) {
 	t.Helper()
-	m.manageWith(ctx, t, store, ha.Settings{TTL: 2 * time.Second, Durability: d})
+	m.manageWith(ctx, t, store, patient(d))
 }
 
 func (m *member) manageWith(ctx context.Context, t testing.TB, store dcs.Store, s ha.Settings) {
@@ -49,10 +49,10 @@ func TestWritesWaitForAbsentMembers(t *testing.T) {
 		t.Run(fmt.Sprintf("quorum %v", quorum), func(t *testing.T) {
 			ctx := testContext(t)
 			base, store := tempDir(t), memory.New()
-			want := ha.Durability{K: 2, Quorum: quorum}
+			set := ha.Settings{TTL: 2 * time.Second, Durability: ha.Durability{K: 2, Quorum: quorum}}
 			members := map[ha.MemberID]*member{"m1": newCopy(t, base, "m1"), "m2": newCopy(t, base, "m2"), "m3": newMember(t, base, "m3")}
-			members["m1"].manage(ctx, t, store, want)
-			members["m2"].manage(ctx, t, store, want)
+			members["m1"].manageWith(ctx, t, store, set)
+			members["m2"].manageWith(ctx, t, store, set)
 			admin := ha.NewAdmin(store, "c1", "test")
 			var primary *member
 			leads := func(receivers int) bool {
@@ -100,7 +100,7 @@ func TestWritesWaitForAbsentMembers(t *testing.T) {
 
 			write := make(chan error, 1)
 			go func() { write <- primary.Write(ctx, "c") }()
-			members["m3"].manage(ctx, t, store, want)
+			members["m3"].manageWith(ctx, t, store, set)
 			select {
 			case err := <-write:
 				testkit.Must(t, err)
@@ -120,7 +120,8 @@ func TestPrimaryThatRejectsStandbys(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base, store := tempDir(t), memory.New()
-	set := ha.Settings{TTL: 2 * time.Second, HangLimit: time.Second, RejoinAfter: 2 * time.Second, Durability: ha.Durability{K: 1, Quorum: true}}
+	set := patient(ha.Durability{K: 1, Quorum: true})
+	set.HangLimit, set.RejoinAfter = time.Second, 2*time.Second
 	members := map[ha.MemberID]*member{}
 	for _, name := range []ha.MemberID{"m1", "m2", "m3"} {
 		members[name] = newCopy(t, base, name)

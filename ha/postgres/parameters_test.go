@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/rowtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
@@ -56,6 +57,7 @@ func (m *member) writes(ctx context.Context, t testing.TB) *rowtest.Group {
 // TestParametersChangeUnderWrites verifies that one session keeps writing while the server's
 // parameters change. Invalid parameters are rejected and change nothing.
 func TestParametersChangeUnderWrites(t *testing.T) {
+	longtest.Timed(t)
 	ctx, m := newPrimary(t)
 	set := ha.SyncSet{}
 	testkit.Must(t, m.engine.SetSync(ctx, set))

@@ -40,8 +40,7 @@ func newQuorumCluster(t *testing.T, change func(*ha.Config)) *quorumCluster {
 	t.Helper()
 	c := &quorumCluster{ctx: testContext(t), t: t}
 	c.hosts, c.admin = newHosts(c.ctx, t, func(cfg *ha.Config) {
-		cfg.Settings.Durability.Quorum = true
-		cfg.Settings.TTL, cfg.Settings.SuspectAfter = 6*time.Second, 3*time.Second
+		cfg.Settings = ha.Settings{TTL: 6 * time.Second, SuspectAfter: 3 * time.Second, Durability: ha.Durability{K: 1, Quorum: true}}
 		if change != nil {
 			change(cfg)
 		}

@@ -61,7 +61,10 @@ func TestPrimaryThatRejectsItsManagerIsKept(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx := testContext(t)
-			hosts, admin := newHosts(ctx, t, func(c *ha.Config) { c.Settings.Durability.Quorum, c.Settings.HangLimit = true, 2*time.Second })
+			hosts, admin := newHosts(ctx, t, func(c *ha.Config) {
+				quorumWithShortLease(c)
+				c.Settings.HangLimit = 2 * time.Second
+			})
 			before, err := admin.Status(ctx)
 			testkit.Must(t, err)
 			h := hosts[before.Primary]

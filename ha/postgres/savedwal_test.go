@@ -16,7 +16,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
@@ -130,7 +129,7 @@ func TestUnexplainedCommitsWaitForAnOperator(t *testing.T) {
 	old, next := divergedBy(ctx, t, 25)
 	store := memory.New()
 	admin := ha.NewAdmin(store, "c1", "test")
-	set := ha.Settings{TTL: 5 * time.Second, Durability: ha.Durability{K: 1}}
+	set := patient(ha.Durability{K: 1})
 	status := func() ha.ClusterStatus {
 		s, err := admin.Status(ctx)
 		testkit.Must(t, err)
@@ -168,7 +167,7 @@ func TestUnacknowledgedCommitsDoNotWait(t *testing.T) {
 	ctx := testContext(t)
 	base, store := tempDir(t), memory.New()
 	admin := ha.NewAdmin(store, "c1", "test")
-	set := ha.Settings{TTL: 5 * time.Second, Durability: ha.Durability{K: 1}}
+	set := patient(ha.Durability{K: 1})
 	old, next := newCopy(t, base, "m1"), newMember(t, base, "m2")
 	node, err := ha.Start(ctx, ha.Config{Cluster: "c1", Name: "m1", Address: old.Upstream().Address, Engine: old.engine, Store: store, Settings: set})
 	testkit.Must(t, err)

@@ -117,8 +117,9 @@ func (l *lab) verify(after string) {
 	l.app.CheckRows(after)
 }
 
-// create starts the documented three-member cluster and the application.
+// create starts the documented three-member cluster, with patientSettings, and the application.
 func (l *lab) create(oldNew ...string) {
+	oldNew = append([]string{"settings:\n", patientSettings}, oldNew...)
 	for _, h := range l.Hosts {
 		l.write(h, l.memberFile(), oldNew...)
 	}

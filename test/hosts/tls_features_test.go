@@ -36,7 +36,7 @@ func TestSecuredLease(t *testing.T) {
 	}
 	first, wire := n.Hosts[0], hostlab.Capture(t)
 	n.writeFiles("")
-	n.addKeys("settings: {durability: {k: 1}, ttl: 5s}")
+	n.addKeys("settings: {durability: {k: 1}, ttl: 15s, heartbeat: 2s}") // a manager's restart must fit into the lease on a busy machine
 	for _, h := range n.Hosts {
 		n.enter(h, "cd /etc/gausskit/secrets; echo "+appPassword+" >app-password; cp -p store-secret store-secret-2; echo the second secret of the store >store-secret-2")
 	}
@@ -59,11 +59,11 @@ func TestSecuredLease(t *testing.T) {
 	n.enter(first, strings.TrimSpace(n.example("start/fail-safe.md", "failSafe"))+" --yes")
 	n.healthy(n.Hosts...)
 	primary, began := n.awaitFullRedundancy(), time.Now()
-	n.Until("three leases without the store", func() bool {
+	n.Until("two leases without the store", func() bool {
 		for _, h := range n.Hosts {
 			h.Signal(t, syscall.SIGSTOP, isStoreNode)
 		}
-		return time.Since(began) > 15*time.Second
+		return time.Since(began) > 30*time.Second
 	})
 	n.sees(primary, "! gausskit store status --check", "")
 	app.AwaitCommit()

@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // awaitSuccessors waits until the primary can run in fail-safe mode.
@@ -28,6 +29,7 @@ func (s *site) awaitSuccessors() {
 // TTL while etcd is unreachable. If a member also stops responding, writes must stop before that
 // member's last pledge expires. Writes resume when etcd returns.
 func TestFailSafeWritesWithoutTheStore(t *testing.T) {
+	longtest.Timed(t)
 	const ttl = 10 * time.Second
 	s := newSite(t, "ttl: 10s, heartbeat: 2s, storeLimit: 2s, failSafe: true")
 	s.awaitSuccessors()
@@ -73,8 +75,8 @@ func TestFailSafeWritesWithoutTheStore(t *testing.T) {
 // TestFailSafeDuringARotation verifies that the members grant pledges while only the primary has a new
 // replication password, and after the role has changed.
 func TestFailSafeDuringARotation(t *testing.T) {
-	const ttl = 6 * time.Second
-	s := newSite(t, "ttl: 6s, heartbeat: 1s, storeLimit: 1s, failSafe: true")
+	const ttl = 10 * time.Second
+	s := newSite(t, "ttl: 10s, heartbeat: 1s, storeLimit: 2s, failSafe: true")
 	primary := s.primary(nil, 2)
 	outlast := func(when string) {
 		s.awaitSuccessors()

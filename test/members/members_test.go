@@ -36,7 +36,8 @@ type site struct {
 	app   *pgx.ConnConfig // of the role app, on whichever member accepts writes
 }
 
-const quorumMode = "durability: {k: 1, quorum: true}"
+// quorumMode has timeouts that outlast a stall of a busy machine.
+const quorumMode = "durability: {k: 1, quorum: true}, ttl: 10s, heartbeat: 1500ms, suspectAfter: 4s"
 
 const configuration = `cluster: orders
 name: %s

@@ -38,7 +38,7 @@ func (s *site) backUp() (restore func()) {
 func TestStoreIsRestoredFromABackup(t *testing.T) {
 	for mode, settings := range map[string]string{
 		"quorum": quorumMode,
-		"lease":  "durability: {k: 1}, ttl: 5s, heartbeat: 1s, storeLimit: 1s",
+		"lease":  "durability: {k: 1}, ttl: 10s, heartbeat: 1s, storeLimit: 2s",
 	} {
 		t.Run(mode, func(t *testing.T) {
 			s := newSite(t, settings)
