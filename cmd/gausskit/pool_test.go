@@ -20,7 +20,7 @@ func pool(t *testing.T) (root string, dirs []string) {
 	t.Helper()
 	root = t.TempDir()
 	c := respool.Cluster{
-		Name: "orders", Release: release.V700RC2, Data: "data", LockDir: root + "/lock", Groups: []respool.Group{{Name: "data", Volume: root + "/data", Size: 8 << 30}},
+		Name: "orders", Release: release.V700RC2, Data: "data", LockDir: root + "/lock", Groups: []respool.Group{{Name: "data", Volume: "/srv/pool/data", Size: 8 << 30}},
 		Install: respool.Install{Home: "/opt/gauss", User: "gauss", Logs: "/srv/log", OS: "omm", Root: "/home/omm"},
 	}
 	for i := range 2 {
