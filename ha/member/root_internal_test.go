@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // directoryOfNobody returns a directory that belongs to the user nobody.
@@ -53,6 +54,26 @@ func TestRootRunsTheUsersProgramsAsThatUser(t *testing.T) {
 		if got, want := contentOf(t, dir+"/"+name+".log"), fmt.Sprintln(account.Owner.UID); got != want {
 			t.Errorf("%s has recorded the user and token %q, want %q", name, got, want)
 		}
+	}
+}
+
+// The program belongs to root, but server.env can name libraries of the server's user.
+func TestRootAsksForTheVersionAsTheServersUser(t *testing.T) {
+	libraries, account := directoryOfNobody(t)
+	dir, _ := directoryOfNobody(t)
+	testkit.Must(t, os.Chown(dir, 0, 0), os.Chmod(dir, 0o755))
+	script := "#!/bin/sh\nid -u >$LD_LIBRARY_PATH/user\necho 'postgres (PostgreSQL) 15.8'\n"
+	for _, name := range []string{"postgres", "psql", "initdb", "pg_basebackup", "pg_controldata", "pg_rewind"} {
+		testkit.Must(t, os.WriteFile(filepath.Join(dir, name), []byte(script), 0o755))
+	}
+	t.Setenv("PATH", dir+":/usr/bin:/bin")
+	const keys = "%sdataDir: %s/data\nserver: {osUser: nobody, env: {LD_LIBRARY_PATH: %[2]s}}"
+	c, err := Parse("member.yaml", fmt.Appendf(nil, keys, plainMember, libraries))
+	testkit.Must(t, err)
+	_, err = c.host().findServer(t.Context())
+	testkit.Must(t, err)
+	if got, want := contentOf(t, libraries+"/user"), fmt.Sprintln(account.Owner.UID); got != want {
+		t.Errorf("postgres --version has run as the user %q, want %q", got, want)
 	}
 }
 

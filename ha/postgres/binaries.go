@@ -13,7 +13,6 @@ import (
 
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/host/command"
-	"github.com/gausskit/gausskit/internal/host/privilege"
 )
 
 // Binaries is an installation of PostgreSQL's server programs.
@@ -111,7 +110,7 @@ func binariesIn(ctx context.Context, dir string, cfg *Config) (Binaries, error) 
 		return Binaries{}, fmt.Errorf("%w: %s lacks %v", ErrNoPostgres, dir, missing)
 	}
 	probe := command.Cmd{Path: filepath.Join(dir, "postgres"), Args: []string{"--version"}, Env: engine.Environment(dir, "", cfg.variables()...)}
-	if as, err := cfg.account(); err == nil && privilege.Controls(as.Owner, probe.Path) { // that user can replace the program
+	if as, err := cfg.account(); err == nil { // that user may control the program, or a library that it loads
 		probe.User = as.User
 	}
 	out, err := probe.Run(ctx)
