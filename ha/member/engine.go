@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"go.uber.org/zap"
 
@@ -39,7 +40,7 @@ var (
 //
 // With [Config].TLS, NewEngine issues the server's certificate. Only a [Member] renews it while the server runs.
 func NewEngine(c *Config, log *zap.Logger) (Engine, error) {
-	if err := c.issuer().provide(); err != nil {
+	if err := c.issuer().provide(time.Now()); err != nil {
 		return nil, err
 	}
 	return newEngine(c, log, engineOptions{})

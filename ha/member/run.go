@@ -101,7 +101,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	if p := cfg.tlsCheck().obstacle(ctx); p != nil {
 		return nil, p
 	}
-	if err := cfg.issuer().provide(); err != nil {
+	if err := cfg.issuer().provide(time.Now()); err != nil {
 		return nil, err
 	}
 	m.files = cfg.fileStates()

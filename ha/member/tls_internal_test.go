@@ -6,6 +6,7 @@ package member
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -33,7 +34,7 @@ func withAuthority(t *testing.T) *Config {
 		err = d.provideTLS(&c)
 	}
 	if err == nil {
-		err = c.issuer().provide()
+		err = c.issuer().provide(time.Now())
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -73,6 +74,18 @@ func TestCertificateIsRenewedWhenDue(t *testing.T) {
 	}
 }
 
+func TestOldClockIsNoConfigurationError(t *testing.T) {
+	c := withAuthority(t)
+	issued := contentOf(t, c.issuedFile())
+	err := c.issuer().provide(time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC))
+	if errors.Is(err, ErrConfig) || !strings.Contains(fmt.Sprint(err), "clock shows 2000-01-01") {
+		t.Errorf("provide() = %v, want an error that names the clock and is no ErrConfig", err)
+	}
+	if err := c.issuer().provide(time.Now()); err != nil || contentOf(t, c.issuedFile()) != issued {
+		t.Errorf("with the corrected clock, provide() = %v, want the earlier certificate", err)
+	}
+}
+
 func TestWrongFilesKeepTheCertificate(t *testing.T) {
 	c, other := withAuthority(t), withAuthority(t)
 	authority, ca, issued := contentOf(t, c.TLS.Authority), contentOf(t, c.TLS.CA), contentOf(t, c.issuedFile())
@@ -91,7 +104,7 @@ func TestWrongFilesKeepTheCertificate(t *testing.T) {
 		if changed, err := c.issuer().issue(time.Now()); changed || !strings.Contains(fmt.Sprint(err), tt.want) {
 			t.Errorf("%s: issue() = %t, %v; want no change and %q", name, changed, err, tt.want)
 		}
-		if err := c.issuer().provide(); err != nil {
+		if err := c.issuer().provide(time.Now()); err != nil {
 			t.Errorf("%s: the member cannot start with its earlier certificate: %v", name, err)
 		}
 	}

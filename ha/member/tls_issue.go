@@ -75,9 +75,22 @@ func (c *Config) issuer() issuer {
 	}
 }
 
+// checkClock returns an error if the time precedes the authority's validity, as after a boot with a dead clock battery.
+func (i issuer) checkClock(now time.Time) error {
+	authority, _ := readPEM(i.tls.Authority) // next reports an error
+	if from := authority.ValidFrom(); now.Before(from) {
+		return fmt.Errorf("this host's clock shows %s, but the authority in %s is valid only from %s; set the clock",
+			now.UTC().Format(time.RFC3339), i.tls.Authority, from.UTC().Format(time.RFC3339))
+	}
+	return nil
+}
+
 // next returns the certificate that the member should have, and the authorities that it should trust.
 func (i issuer) next(now time.Time) (issued certs.Pair, trusted []byte, _ *Problem) {
 	authority, err := readAuthority(i.tls.Authority)
+	if err == nil {
+		err = i.checkClock(now)
+	}
 	if err == nil {
 		current, _ := readPEM(i.issuedFile) // a missing or damaged certificate is replaced
 		issued, err = certs.Host(current, authority, i.names, i.tls.lifetime(), now)
@@ -127,7 +140,7 @@ func (i issuer) issue(now time.Time) (changed bool, err error) {
 
 // provide gives a member that starts a certificate. If it cannot issue one, as on a full disk, an earlier
 // one suffices while it is valid.
-func (i issuer) provide() error {
+func (i issuer) provide(now time.Time) error {
 	if !i.tls.enabled() {
 		return nil
 	}
@@ -135,11 +148,15 @@ func (i issuer) provide() error {
 	if err := engine.MakeDir(i.dir, as.Owner); err != nil {
 		return fmt.Errorf("member: cannot save the certificate: %w", err)
 	}
-	_, err := i.issue(time.Now())
+	_, err := i.issue(now)
 	issued, _ := readPEM(i.issuedFile) // Validate rejects an empty pair
 	trusted, _ := readPEM(i.trustedFile)
-	if issued.Validate(trusted.Cert, time.Now()) == nil {
+	if issued.Validate(trusted.Cert, now) == nil {
 		return nil // certificates.renew reports the error
+	}
+	// This is no error of the configuration, after which systemd would not start the member again.
+	if err := i.checkClock(now); err != nil {
+		return fmt.Errorf("member: cannot issue a certificate: %w", err)
 	}
 	return err
 }

@@ -54,6 +54,15 @@ func Split(text []byte) (p Pair) {
 // PEM returns the content of a file with both parts. One rename then replaces both.
 func (p Pair) PEM() []byte { return slices.Concat(p.Cert, p.Key) }
 
+// ValidFrom returns the start of the certificate's validity, or zero if the pair is invalid.
+func (p Pair) ValidFrom() time.Time {
+	cert, _, err := p.parse()
+	if err != nil {
+		return time.Time{}
+	}
+	return cert.NotBefore
+}
+
 // CanIssue returns an error unless the pair is a certificate authority.
 func (p Pair) CanIssue() error {
 	if len(p.Cert) == 0 || len(p.Key) == 0 {
