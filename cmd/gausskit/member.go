@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gausskit/gausskit/ha/member"
+	"github.com/gausskit/gausskit/internal/host/openfiles"
 	"github.com/gausskit/gausskit/internal/host/priority"
 	"github.com/gausskit/gausskit/internal/host/supervise"
 )
@@ -51,6 +52,9 @@ func (p *memberCommand) command() *cobra.Command {
 				return p.supervise()
 			default:
 				defer priority.Raise()()
+				if err := openfiles.Raise(); err != nil {
+					fmt.Fprintln(cmd.ErrOrStderr(), "warning:", err)
+				}
 				err = member.RunFileWith(cmd.Context(), path, p.helpers)
 			}
 			if errors.Is(err, member.ErrConfig) {

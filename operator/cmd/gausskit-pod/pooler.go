@@ -21,6 +21,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/gausskit/gausskit/internal/host/openfiles"
 	"github.com/gausskit/gausskit/operator/internal/podfs"
 )
 
@@ -104,6 +105,9 @@ func runPooler(ctx context.Context, _ options) error {
 	}
 	if err != nil {
 		return err
+	}
+	if err := openfiles.Raise(); err != nil {
+		slog.Warn("the pooler may accept fewer clients than maxClients", "error", err)
 	}
 	if p.bouncer, err = startChild(exec.Command("pgbouncer", poolerINI)); err != nil {
 		return err
