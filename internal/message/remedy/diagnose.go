@@ -57,7 +57,6 @@ var causation = []struct { // read-only
 }{
 	{codes{readiness.ArchiveUnreachable}, anyMember, codes{"archive-failing", "backup-failed"}},
 	{codes{readiness.ArchiveUnreachable}, sameMember, codes{"not-streaming", cause.Unresponsive, cause.UpstreamFailed}},
-	{codes{"archive-failing"}, sameMember, codes{"backup-failed"}},
 	{codes{"disk-full"}, sameMember, codes{"crash-loop", "probe-failed", "records-not-saved", cause.ActionFailed, readiness.DetachBlocked}},
 	{codes{"disk-full", "files-missing", "crash-loop", "database-replaced"}, sameMember, serverFails},
 	{codes{"files-missing", "rejoin-held"}, sameMember, codes{cause.ServerUnfit}},

@@ -23,8 +23,9 @@ func TestRootCauseComesFirst(t *testing.T) {
 		"manager-down[] disk-full[] writes-blocked[manager-down disk-full] server-down[disk-full]": {
 			waits, on(ha.AlarmDiskFull, "m3"), on(ha.AlarmManagerDown, "m2"), on(ha.AlarmServerDown, "m3"),
 		},
-		"writes-blocked[] manager-down[]": {on(ha.AlarmWritesBlocked, "m1"), on(ha.AlarmManagerDown, "m2")}, // the primary itself rejects writes
-		"disk-full[] server-down[]":       {on(ha.AlarmDiskFull, "m3"), on(ha.AlarmServerDown, "m2")},
+		"writes-blocked[] manager-down[]":   {on(ha.AlarmWritesBlocked, "m1"), on(ha.AlarmManagerDown, "m2")}, // the primary itself rejects writes
+		"archive-failing[] backup-failed[]": {on(ha.AlarmArchiveFailing, "m1"), on("backup-failed", "m1")},    // a full repository causes both
+		"disk-full[] server-down[]":         {on(ha.AlarmDiskFull, "m3"), on(ha.AlarmServerDown, "m2")},
 	} {
 		var got []string
 		for _, f := range Diagnose(alarms, "m1") {
