@@ -4,6 +4,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -57,7 +58,7 @@ func (p *program) backupListText(list member.BackupList) string {
 		}
 		w.WriteString("\n")
 		if len(a.Backups) == 0 {
-			w.WriteString("no backups\n")
+			w.WriteString(cmp.Or(plain(a.Problem), "no backups") + "\n")
 			continue
 		}
 		for _, period := range a.Periods {

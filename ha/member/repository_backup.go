@@ -84,6 +84,9 @@ func (b *repositoryBackups) openArchive(ctx context.Context) (*openArchive, erro
 		return nil, inRepository(s, err)
 	}
 	a.Archive, a.exists = a.catalog.Find(name)
+	if a.Err != nil {
+		return nil, inRepository(s, a.Err)
+	}
 	return a, nil
 }
 
@@ -199,6 +202,9 @@ func (a *openArchive) findNewBackup(ctx context.Context) (string, error) {
 	}
 	before := a.Latest().Label
 	a.Archive, a.exists = all.Find(a.Name)
+	if a.Err != nil {
+		return "", inRepository(a.setup, a.Err)
+	}
 	label := a.Latest().Label
 	if label == "" || label == before {
 		return "", inRepository(a.setup, errors.New("the tool has reported a backup, but does not list it"))

@@ -62,7 +62,8 @@ type repositoryKeeper struct {
 	traceAt, expireAt time.Time
 	verifyAt          time.Time // the earliest time for the next verification
 	verifyFailures    int
-	verifyErr         error // why the last verification had no result
+	verifyErr         error  // why the last verification had no result
+	recycled          string // the last backup for which recycleTracking is done
 }
 
 // repositoryUpkeep is the part that runs a repositoryKeeper for each duty.
@@ -180,6 +181,9 @@ func (k *repositoryKeeper) round(ctx context.Context, cue repositoryCue) error {
 		k.node.Warn(alarmBackupFailed, "")
 	}
 	k.unreadable = err != nil
+	if err == nil && a.setup.Gauss {
+		k.recycleTracking(ctx, a)
+	}
 	switch {
 	case err != nil:
 		return err
@@ -193,6 +197,21 @@ func (k *repositoryKeeper) round(ctx context.Context, cue repositoryCue) error {
 	}
 	k.verify(ctx, a, cue.config, cue.results)
 	return nil
+}
+
+// recycleTracking bounds the files in which every openGauss member tracks the changed blocks. It acts once for each backup.
+func (k *repositoryKeeper) recycleTracking(ctx context.Context, a *openArchive) {
+	last := a.Latest()
+	if last.Label == k.recycled || last.StartLSN == 0 {
+		return
+	}
+	done, err := a.setup.RecycleTracking(ctx, last)
+	if err != nil && ctx.Err() == nil {
+		k.log.Warn("the files of change tracking stay until the next backup", zap.Error(err))
+	}
+	if done || err != nil {
+		k.recycled = last.Label
+	}
 }
 
 // checkRecorded keeps the member from using a repository that lacks the cluster's last backup.

@@ -20,6 +20,8 @@ type BackupArchive struct {
 	Current bool            `json:"current"` // it belongs to this member's database
 	Periods []RestorePeriod `json:"periods"` // more than one if the WAL has gaps
 	Backups []StoredBackup  `json:"backups"` // oldest first
+	// Problem says why the archive cannot be read. Its periods and backups are then unknown.
+	Problem string `json:"problem,omitempty"`
 }
 
 // RestorePeriod is a span of time to which a database can be restored.
@@ -70,6 +72,12 @@ func (r repositoryAccess) list(ctx context.Context, own string) (BackupList, err
 	list := BackupList{Location: s.Home().String(), Archives: []BackupArchive{}}
 	for _, a := range all {
 		out := BackupArchive{Name: a.Name, Current: a.Name == own, Periods: []RestorePeriod{}, Backups: []StoredBackup{}}
+		if a.Err != nil {
+			if a.Name == own {
+				return BackupList{}, inRepository(s, a.Err)
+			}
+			out.Problem = a.Err.Error()
+		}
 		for _, p := range a.Periods() {
 			out.Periods = append(out.Periods, RestorePeriod{p.From.UTC(), p.To.UTC()})
 		}

@@ -56,7 +56,9 @@ func (k *checker) restoreFromRepository() {
 func tracedCatalog(ctx context.Context, s backuprepo.Setup) (backuprepo.Catalog, error) {
 	all, err := s.Tool().List(ctx)
 	for i := 0; err == nil && i < len(all); i++ {
-		err = s.Tool().ReadWAL(ctx, &all[i])
+		if all[i].Err == nil {
+			err = s.Tool().ReadWAL(ctx, &all[i])
+		}
 	}
 	return all, inRepository(s, err)
 }

@@ -25,10 +25,7 @@ type gaussVolumes struct {
 
 // newGaussVolumes starts the cluster. Like newLab, it may return nil.
 func newGaussVolumes(t *testing.T) *gaussVolumes {
-	home := os.Getenv("GAUSSHOME")
-	if _, err := os.Stat(home + "/bin/gs_probackup"); err != nil || home == "" {
-		t.Skip("GAUSSHOME is not set to an installation with gs_probackup")
-	}
+	home := probackupHome(t)
 	n := newNewcomer(t, "omm")
 	if n == nil {
 		return nil

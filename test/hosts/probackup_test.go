@@ -15,10 +15,7 @@ import (
 // TestRestoreWithProbackup runs the examples for gs_probackup in docs/operate/backup.md. The full backup and the
 // incremental one are taken on different members, and the restore also needs the archive and a tablespace.
 func TestRestoreWithProbackup(t *testing.T) {
-	home := os.Getenv("GAUSSHOME")
-	if _, err := os.Stat(home + "/bin/gs_probackup"); err != nil || home == "" {
-		t.Skip("GAUSSHOME is not set to an installation with gs_probackup")
-	}
+	home := probackupHome(t)
 	n := newNewcomer(t, "omm")
 	if n == nil {
 		return
@@ -77,4 +74,13 @@ func TestRestoreWithProbackup(t *testing.T) {
 			t.Errorf("the restored table has the count and hash %s, want %s, after\n%s", got, c.want, c.keys)
 		}
 	}
+}
+
+// probackupHome returns GAUSSHOME, and skips the test unless that installation has gs_probackup.
+func probackupHome(t *testing.T) string {
+	home := os.Getenv("GAUSSHOME")
+	if _, err := os.Stat(home + "/bin/gs_probackup"); err != nil || home == "" {
+		t.Skip("GAUSSHOME is not set to an installation with gs_probackup")
+	}
+	return home
 }

@@ -221,10 +221,7 @@ func TestFullRepositoryAndAbsentStandbyBlockNoCommit(t *testing.T) {
 
 // TestRepositoryWithProbackup adds a repository to a running openGauss cluster, and restores the cluster from it.
 func TestRepositoryWithProbackup(t *testing.T) {
-	home := os.Getenv("GAUSSHOME")
-	if _, err := os.Stat(home + "/bin/gs_probackup"); err != nil || home == "" {
-		t.Skip("GAUSSHOME is not set to an installation with gs_probackup")
-	}
+	probackupHome(t)
 	n := newNewcomer(t, "omm")
 	if n == nil {
 		return

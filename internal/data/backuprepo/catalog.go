@@ -25,6 +25,8 @@ type Archive struct {
 	Backups []Backup // oldest first
 	// Written is when the archive last received WAL or a backup. [Tool.ReadWAL] sets it.
 	Written time.Time
+	// Err says why the archive's catalog cannot be read. Its backups are then unknown, and Backups is empty.
+	Err error
 }
 
 // Backup is a backup that its tool has finished.
@@ -33,6 +35,7 @@ type Backup struct {
 	Full       bool
 	Start, End time.Time // End is rounded up to a whole second
 	Size       int64     // of the restored database, in bytes
+	StartLSN   ha.LSN    // only from gs_probackup
 	EndLSN     ha.LSN
 	EndSegment string
 	Note       Note
@@ -71,6 +74,11 @@ func (c Catalog) sorted() Catalog {
 	}
 	slices.SortFunc(c, func(x, y Archive) int { return cmp.Or(x.began().Compare(y.began()), cmp.Compare(x.Name, y.Name)) })
 	return c
+}
+
+// unreadable returns the error of an archive whose catalog cannot be read.
+func unreadable(name string, cause error) Archive {
+	return Archive{Name: name, Err: fmt.Errorf("cannot read the archive %s: %w", name, cause)}
 }
 
 // Find returns the archive of a name.

@@ -4,6 +4,7 @@
 package backuprepo
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -75,6 +76,7 @@ func TestChoose(t *testing.T) {
 	upgraded := Catalog{archiveUntil("1", 9, 1), archiveUntil("2", 20, 11)}
 	upgraded[0].Backups[0].Note.Version, upgraded[1].Backups[0].Note.Version = 14, 15
 	drill := Catalog{archiveUntil("1", 20, 1, 5), archiveUntil("2", 12, 11)}
+	damaged := Catalog{unreadable("2", errors.New("empty")), archiveUntil("1", 9, 1, 5)}
 	for _, c := range []struct {
 		catalog Catalog
 		target  Target
@@ -97,10 +99,61 @@ func TestChoose(t *testing.T) {
 		{drill, Target{Archive: "1"}, "1 b5"},
 		{Catalog{failedOver}, Target{Time: onDay(9)}, "1 b1"},
 		{Catalog{failedOver}, Target{Timeline: 1}, "1 b6"},
+		{damaged, Target{Time: onDay(6)}, "cannot read the archive 2: empty; to restore from another archive"},
+		{damaged, Target{Archive: "2"}, "cannot read the archive 2: empty\n"},
+		{damaged, Target{Archive: "1"}, "1 b5"},
+		{damaged, Target{Backup: "b1"}, "1 b1"},
 	} {
 		archive, b, err := c.catalog.Choose(c.target)
 		if got := fmt.Sprintln(archive, b.Label, err); !strings.Contains(got, c.want) {
 			t.Errorf("Choose(%+v) = %s, want %s", c.target, got, c.want)
+		}
+	}
+}
+
+func TestUnreadableArchiveKeepsItsError(t *testing.T) {
+	const failed, fine = `"repo":[{"status":{"code":99,"message":"empty"}}]`, `"repo":[{"status":{"code":0}}],"backup":[{"label":"B"}]`
+	stanzas, err := parseInfo([]byte(`[{"name":"1",` + failed + `},{"name":"2",` + fine + `},{"name":"foreign",` + failed + `}]`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	controls := "./1/A/backup.control:status = OK\n"
+	for _, archive := range []string{"1", "2"} {
+		for _, line := range []string{"status = OK", "start-time = 2026-01-01 00:00:00+00", "end-time = 2026-01-01 00:00:01+00", "stop-lsn = 0/1", "timelineid = 1"} {
+			controls += "./" + archive + "/B/backup.control:" + line + "\n"
+		}
+	}
+	for tool, c := range map[string]Catalog{"pgBackRest": stanzas, "gs_probackup": parseControls(controls)} {
+		if len(c) != 2 || c[0].Err == nil || len(c[0].Backups) != 0 || c[1].Err != nil || c[1].Latest().Label != "B" {
+			t.Errorf("the catalog of %s is %+v, want an unreadable archive 1, and an archive 2 with a backup", tool, c)
+		} else if c[:1].Admit() == nil || c.Admit("1") != nil {
+			t.Errorf("%s: want that an unreadable archive admits only its successor", tool)
+		}
+	}
+	if c, err := parseInfo([]byte(`[{"name":"[invalid]",` + failed + `}]`)); err == nil {
+		t.Errorf("an unreadable repository has the catalog %v, want an error", c)
+	}
+}
+
+func TestLabelsIncreaseInEveryZone(t *testing.T) {
+	for label, want := range map[string]string{
+		"20251231-235959F":                  "UTC0",
+		"20260101-000000F":                  "UTC0",
+		"20260101-080000F":                  "UTC-08:00:02",
+		"20251228-000000F_20260101-053000I": "UTC-05:30:02",
+		"20260131-000000F":                  "UTC0",
+		"unknown":                           "UTC0",
+	} {
+		if got := labelZone(Archive{Backups: []Backup{{Label: label}}}, onDay(1)); got != want {
+			t.Errorf("the zone after the backup %s is %s, want %s", label, got, want)
+		}
+	}
+}
+
+func TestOnlyTheServersTimeoutsAreSet(t *testing.T) {
+	for version, want := range map[int]int{0: 1, 12: 3, 14: 4, 16: 4, 17: 5, 92954: 1} {
+		if got := withoutTimeouts(version); strings.Count(got, "_timeout=0") != want {
+			t.Errorf("withoutTimeouts(%d) = %s, want %d timeouts", version, got, want)
 		}
 	}
 }
@@ -197,7 +250,7 @@ func FuzzParsers(f *testing.F) {
 			t.Errorf("ParseEndpoint(%q) = %q, %v", text, host, err)
 		}
 		stanzas, _ := parseInfo([]byte(text))
-		instances, _ := parseControls(text)
+		instances := parseControls(text)
 		for _, a := range append(stanzas, instances...) {
 			if a.trace(nil, nil); strings.Trim(a.Name, "0123456789-") != "" {
 				t.Errorf("the archive name %q is not safe in a command", a.Name)

@@ -35,6 +35,9 @@ func (t Target) reachedFrom(b Backup) bool {
 // Choose returns the backup from which a target is restored. It needs [Tool.ReadWAL] for every archive. It does
 // not guess between a database and its restored copy, unless a time decides and the copy has replaced the original.
 func (c Catalog) Choose(t Target) (archive string, b Backup, err error) {
+	if err := c.checkReadable(t); err != nil {
+		return "", b, err
+	}
 	c = slices.DeleteFunc(slices.Clone(c), func(a Archive) bool { return len(a.Backups) == 0 })
 	if len(c) == 0 {
 		return "", b, errors.New("it has no backup; check the location, and the name of the cluster that was backed up")
@@ -71,6 +74,21 @@ func (c Catalog) Choose(t Target) (archive string, b Backup, err error) {
 		return "", b, fmt.Errorf("the cluster has had several databases, so choose one with setup.restore.archive: %s", rivals.describe())
 	}
 	return chosen.Name, chosen.startOf(t), nil
+}
+
+// checkReadable fails if the target may be in an archive that cannot be read. An older database must not take its place unnoticed.
+func (c Catalog) checkReadable(t Target) error {
+	labelFound := t.Backup != "" && slices.ContainsFunc(c, func(a Archive) bool { return a.labeled(t.Backup).Label != "" })
+	for _, a := range c {
+		switch {
+		case a.Err == nil:
+		case t.Archive == a.Name:
+			return a.Err
+		case t.Archive == "" && !labelFound:
+			return fmt.Errorf("%w; to restore from another archive that gausskit backup list shows, set setup.restore.archive", a.Err)
+		}
+	}
+	return nil
 }
 
 const incompleteHelp = "docs/opengauss/opengauss-backup.md#incomplete-backups"

@@ -143,21 +143,29 @@ type stanzaInfo struct {
 // parseInfo reads the output of "pgbackrest info", which reports errors in a status and not in its exit code.
 func parseInfo(text []byte) (all Catalog, err error) {
 	const missingPath, missingData, otherError = 1, 3, 99
+	const wholeRepository = "[invalid]" // the name under which the tool reports that it cannot list the stanzas
 	var stanzas []stanzaInfo
 	if err := json.Unmarshal(text, &stanzas); err != nil {
 		return nil, fmt.Errorf("cannot parse the output of pgbackrest info: %w", err)
 	}
 	for _, s := range stanzas {
 		a, exists := Archive{Name: s.Name}, archiveName.MatchString(s.Name)
+		var failure error
 		for _, r := range s.Repo {
 			if r.Status.Code == otherError {
-				return nil, errors.New(explain(r.Status.Message))
+				failure = errors.New(explain(r.Status.Message))
 			}
 			exists = exists && r.Status.Code != missingPath && r.Status.Code != missingData
+		}
+		if failure != nil && s.Name == wholeRepository {
+			return nil, failure
 		}
 		for _, b := range s.Backup {
 			a.Backups = append(a.Backups, Backup{Label: b.Label, Full: b.Type == "full", Size: b.Info.Size, Note: parseNote(b.Annotation[annotation]),
 				Start: time.Unix(b.Timestamp.Start, 0), End: time.Unix(b.Timestamp.Stop+1, 0), EndLSN: b.LSN.Stop, EndSegment: b.Archive.Stop, Damaged: b.Error})
+		}
+		if failure != nil {
+			a = unreadable(s.Name, failure)
 		}
 		if exists {
 			all = append(all, a)
@@ -250,7 +258,32 @@ func (p pgBackRest) Backup(ctx context.Context, archive string, full bool, note 
 	if full {
 		kind = "--type=full"
 	}
-	return p.stream(ctx, out, p.command("--stanza="+archive, kind, "--annotation="+annotation+"="+note.String(), "backup"))
+	earlier, err := readArchive(ctx, p, archive)
+	if err != nil {
+		return err
+	}
+	cmd := p.command("--stanza="+archive, kind, "--annotation="+annotation+"="+note.String(), "backup")
+	cmd.Env = append(cmd.Env, "TZ="+labelZone(earlier, time.Now()), withoutTimeouts(note.Version))
+	return p.stream(ctx, out, cmd)
+}
+
+// labelZone returns the time zone for the next backup. The tool labels a backup with the local time, and refuses a label
+// that is not later than all others. The zone is therefore UTC on every host, unless a label is ahead of UTC because
+// the tool ran in the host's zone. It is then just far enough to the east.
+func labelZone(a Archive, now time.Time) string {
+	const layout = "20060102-150405"
+	var ahead time.Duration
+	for _, b := range a.Backups {
+		own := b.Label[strings.LastIndex(b.Label, "_")+1:] // an incremental backup's label begins with that of the full one
+		if at, err := time.Parse(layout, strings.TrimRight(own, "FDI")); err == nil {
+			ahead = max(ahead, at.Sub(now))
+		}
+	}
+	offset := ahead + 2*time.Second
+	if ahead == 0 || offset >= day { // no zone is that far east
+		return "UTC0"
+	}
+	return "UTC-" + time.Time{}.Add(offset).Format(time.TimeOnly)
 }
 
 func (p pgBackRest) Expire(ctx context.Context, archive string) error {

@@ -19,9 +19,13 @@ const day = 24 * time.Hour
 // one was restored or upgraded. An unrelated database, such as an empty one that was created in place of a restore,
 // would become the newest backup, and the real ones would expire.
 func (c Catalog) Admit(predecessors ...string) error {
-	other := slices.IndexFunc(c, func(a Archive) bool { return len(a.Backups) > 0 })
+	other := slices.IndexFunc(c, func(a Archive) bool { return len(a.Backups) > 0 || a.Err != nil })
 	if other < 0 || slices.ContainsFunc(c, func(a Archive) bool { return slices.Contains(predecessors, a.Name) }) {
 		return nil
+	}
+	if err := c[other].Err; err != nil {
+		return fmt.Errorf("it may have the backups of another cluster of this name, so this database is not backed up; "+
+			"choose another location, or remove that archive: %w", err)
 	}
 	return fmt.Errorf("it has the backups of another cluster of this name (archive %s), so this database is not backed up; "+
 		"choose another location, or restore that cluster with setup.restore", c[other].Name)

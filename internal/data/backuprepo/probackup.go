@@ -98,11 +98,11 @@ func (p probackup) List(ctx context.Context) (Catalog, error) {
 	if err != nil {
 		return nil, err
 	}
-	return parseControls(string(out))
+	return parseControls(string(out)), nil
 }
 
 // parseControls reads the lines of a catalog's control files, each as ./INSTANCE/BACKUP/FILE:KEY = VALUE.
-func parseControls(text string) (Catalog, error) {
+func parseControls(text string) Catalog {
 	archives, controls := map[string]Archive{}, map[[2]string]map[string]string{}
 	for line := range strings.Lines(text) {
 		file, setting, _ := strings.Cut(line, ":")
@@ -120,7 +120,8 @@ func parseControls(text string) (Catalog, error) {
 		}
 	}
 	for id, c := range controls {
-		if c["status"] != "OK" && c["status"] != "DONE" {
+		finished := c["status"] == "OK" || c["status"] == "DONE"
+		if !finished || archives[id[0]].Err != nil {
 			continue
 		}
 		start, serr := parseControlTime(c["start-time"])
@@ -128,16 +129,18 @@ func parseControls(text string) (Catalog, error) {
 		lsn, lerr := ha.ParseLSN(c["stop-lsn"])
 		timeline, terr := strconv.ParseUint(c["timelineid"], 10, 32)
 		if err := cmp.Or(serr, eerr, lerr, terr); err != nil {
-			return nil, fmt.Errorf("cannot parse backups/%s/%s/backup.control: %w", id[0], id[1], err)
+			archives[id[0]] = unreadable(id[0], fmt.Errorf("cannot parse backups/%s/%s/backup.control: %w", id[0], id[1], err))
+			continue
 		}
 		size, _ := strconv.ParseInt(c["pgdata-bytes"], 10, 64) // optional
+		from, _ := ha.ParseLSN(c["start-lsn"])                 // only for RecycleTracking
 		a := archives[id[0]]
 		a.Backups = append(a.Backups, Backup{Label: id[1], Full: c["backup-mode"] == "FULL", Size: size, Note: parseNote(c["note"]),
-			Omitted: omittedBy(c), external: c["external-dirs"],
+			Omitted: omittedBy(c), external: c["external-dirs"], StartLSN: from,
 			Start: start, End: end.Add(time.Second), EndLSN: lsn, EndSegment: restore.SegmentAt(uint32(timeline), lsn-1, gaussSegmentSize)})
 		archives[id[0]] = a
 	}
-	return Catalog(slices.Collect(maps.Values(archives))).sorted(), nil
+	return Catalog(slices.Collect(maps.Values(archives))).sorted()
 }
 
 // omittedBy returns [Backup].Omitted for the lines of one backup.
@@ -200,7 +203,7 @@ func (p probackup) Backup(ctx context.Context, archive string, full bool, note N
 
 // takeComplete takes a backup, and deletes it again unless it has the files that the server's catalogs list.
 func (p probackup) takeComplete(ctx context.Context, archive, mode string, note Note, out io.Writer) error {
-	earlier, err := p.archive(ctx, archive)
+	earlier, err := readArchive(ctx, p, archive)
 	if err != nil {
 		return err
 	}
@@ -211,10 +214,11 @@ func (p probackup) takeComplete(ctx context.Context, archive, mode string, note 
 	cmd := p.command("backup", archive, "-b", mode, "-D", p.DataDir, "--compress", "--log-level-console=warning", "--note="+note.String(),
 		"-h", p.SocketDir, "-p", strconv.Itoa(p.Port), "-U", p.Superuser, "-d", "postgres", "-w")
 	cmd.Args = append(cmd.Args, externalOptions(required.tablespaces)...)
+	cmd.Env = []string{withoutTimeouts(note.Version)}
 	if err := p.stream(ctx, &externalWarningFilter{out: out}, cmd); err != nil {
 		return err
 	}
-	now, err := p.archive(ctx, archive)
+	now, err := readArchive(ctx, p, archive)
 	if err != nil {
 		return err
 	}
@@ -233,15 +237,8 @@ func (p probackup) takeComplete(ctx context.Context, archive, mode string, note 
 	return fmt.Errorf("discarded the new backup: %w", failure)
 }
 
-// archive lists the backups of one archive.
-func (p probackup) archive(ctx context.Context, name string) (Archive, error) {
-	all, err := p.List(ctx)
-	a, _ := all.Find(name)
-	return a, err
-}
-
 func (p probackup) Expire(ctx context.Context, archive string) error {
-	a, err := p.archive(ctx, archive)
+	a, err := readArchive(ctx, p, archive)
 	if err != nil {
 		return err
 	}
@@ -270,7 +267,7 @@ func (p probackup) Restore(ctx context.Context, archive, backup string) (run []s
 	if err != nil {
 		return nil, "", nil, err
 	}
-	a, err := p.archive(ctx, archive)
+	a, err := readArchive(ctx, p, archive)
 	if err != nil {
 		return nil, "", nil, err
 	}

@@ -52,7 +52,7 @@ func TestListFindsOmittedTablespaces(t *testing.T) {
 		}
 		writeFiles(t, probackup{s}.path("backups", "1", label), files)
 	}
-	a, err := probackup{s}.archive(t.Context(), "1")
+	a, err := readArchive(t.Context(), probackup{s}, "1")
 	if err != nil || len(a.Backups) != len(cases) {
 		t.Fatalf("List() = %v, %v, want %d backups", a, err, len(cases))
 	}

@@ -58,7 +58,7 @@ func (p probackup) query(ctx context.Context, database, statement string, column
 		"-h", p.SocketDir, "-p", strconv.Itoa(p.Port), "-U", p.Superuser, "-d", name,
 		"-X", "-A", "-t", "-q", "-c", "SET search_path = pg_catalog; " + statement,
 	}
-	out, err := p.run(ctx, shortTimeout, command.Cmd{Path: filepath.Join(p.BinDir, "gsql"), Args: args})
+	out, err := p.run(ctx, shortTimeout, command.Cmd{Path: filepath.Join(p.BinDir, "gsql"), Args: args, Env: []string{withoutTimeouts(0)}})
 	if err != nil {
 		return nil, err
 	}

@@ -42,7 +42,7 @@ type Setup struct {
 
 // Tool runs a backup program on one cluster's part of a repository.
 type Tool interface {
-	// List returns the archives with their complete backups, oldest first.
+	// List returns the archives with their complete backups, oldest first. The error of a single archive is in [Archive].Err.
 	List(ctx context.Context) (Catalog, error)
 	// ReadWAL adds the archived segments to an archive, and marks its abandoned backups. It lists every file.
 	ReadWAL(ctx context.Context, a *Archive) error
@@ -66,6 +66,28 @@ func (s Setup) Tool() Tool {
 		return probackup{s}
 	}
 	return pgBackRest{s}
+}
+
+// readArchive lists the backups of one archive. A missing archive has none.
+func readArchive(ctx context.Context, t Tool, name string) (Archive, error) {
+	all, err := t.List(ctx)
+	a, _ := all.Find(name)
+	return a, cmp.Or(err, a.Err)
+}
+
+// withoutTimeouts returns the variable that exempts a tool's sessions from the cluster's timeouts. A backup waits for a
+// checkpoint, and its session is then idle during the copy. The version is that of a [Note]; 0 selects what all servers have.
+func withoutTimeouts(version int) string {
+	options := "-c statement_timeout=0"
+	for _, timeout := range []struct {
+		name  string
+		since int
+	}{{"lock_timeout", 12}, {"idle_in_transaction_session_timeout", 12}, {"idle_session_timeout", 14}, {"transaction_timeout", 17}} {
+		if timeout.since <= version && version < firstGaussVersion {
+			options += " -c " + timeout.name + "=0"
+		}
+	}
+	return "PGOPTIONS=" + options
 }
 
 // Home returns the cluster's part of the repository.
@@ -199,6 +221,7 @@ func explain(output string) string {
 		{"the repository is full", "No space left", "quota exceeded", "QuotaExceeded", "StorageFull", "failed with 507", "[507]"},
 		{"pgBackRest is too old for this PostgreSQL; upgrade it on every host", "unexpected control version", "unexpected WAL magic"},
 		{"this host's clock is wrong", "RequestTimeTooSkewed"},
+		{"the last backup is dated in the future; check the clocks of all hosts", "is not later than latest backup label"},
 		{"the bucket is in another region; set s3.region", "AuthorizationHeaderMalformed", "failed with 301"},
 		{"the credentials are wrong, or lack a permission; check s3.accessKey and s3.secretKey", "failed with 403", "failed with 401", "AuthorizationQueryParametersError"},
 		{"the bucket does not exist", "NoSuchBucket"},
