@@ -18,13 +18,14 @@ import (
 // accessRules returns Config.Access, or the rules that SetAccess replaced it with.
 func (mc *managedConfig) accessRules() []string { return *mc.access.Load() }
 
-// admit writes the pg_hba.conf rules for the members of both clusters and for the clients.
-func (mc *managedConfig) admit(ctx context.Context) error {
+// admit writes the pg_hba.conf rules for the members of both clusters and for the clients. Unless
+// strict is set, it leaves the other lines of the file for the server to judge.
+func (mc *managedConfig) admit(ctx context.Context, strict bool) error {
 	admitted, err := mc.admittedServers()
 	if err != nil {
 		return err
 	}
-	a := gsconf.Admission{User: mc.user(), Clients: mc.accessRules(), Dismissed: mc.closeCrossChannels}
+	a := gsconf.Admission{User: mc.user(), Clients: mc.accessRules(), Strict: strict, Dismissed: mc.closeCrossChannels}
 	for _, p := range slices.Concat(mc.cfg.Peers, admitted, []Peer{mc.cfg.self()}) {
 		host, err := netip.ParseAddr(p.Host)
 		if err != nil {
@@ -59,7 +60,7 @@ func (e *Engine) SetAccess(ctx context.Context, rules []string) error {
 			err = errAstray
 		}
 		if err == nil {
-			err = e.managed.admit(ctx)
+			err = e.managed.admit(ctx, srv.PID != 0)
 		}
 		if err != nil {
 			e.managed.access.Store(old)

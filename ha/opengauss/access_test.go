@@ -6,6 +6,7 @@
 package opengauss_test
 
 import (
+	"errors"
 	"os"
 	"slices"
 	"strings"
@@ -67,4 +68,23 @@ func TestAccessRulesFollowTheConfig(t *testing.T) {
 	again()
 	testkit.Must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
 	check()
+}
+
+// TestAForeignRuleBlocksOnlyAReload uses a line that the engine cannot parse. A running server might
+// ignore the file, and so keep a rule that was revoked. A starting server judges the line itself.
+func TestAForeignRuleBlocksOnlyAReload(t *testing.T) {
+	const app, foreign = "host orders app 10.0.0.0/8 sha256", "host all old 10.0.0.0/8 vendor-method\n"
+	m := newMembers(t, 1)[0]
+	ctx := t.Context()
+	testkit.Must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
+	text := m.fileText("pg_hba.conf") + foreign
+	testkit.Must(t, os.WriteFile(m.path("pg_hba.conf"), []byte(text), 0o600))
+	if err := m.engine.SetAccess(ctx, []string{app}); !errors.Is(err, conf.ErrSyntax) || m.fileText("pg_hba.conf") != text {
+		t.Errorf("SetAccess on a running server = %v, want ErrSyntax and an unchanged file", err)
+	}
+	testkit.Must(t, m.engine.Stop(ctx, ha.StopImmediate))
+	testkit.Must(t, m.engine.SetAccess(ctx, []string{app}))
+	if got := m.fileText("pg_hba.conf"); !strings.Contains(got, foreign) || !strings.Contains(got, "orders") {
+		t.Errorf("the file is %q, want the foreign line and the new rule", got)
+	}
 }

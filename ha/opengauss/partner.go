@@ -83,7 +83,8 @@ func (sk *slotKeeper) revoke(ctx context.Context, addresses []string) error {
 	if len(revoked) == 0 {
 		sk.log.Info("restored the other cluster's access to this server")
 	} else {
-		sk.log.Info("revoked the other cluster's access to this server; run gausskit sdr start or gausskit partner to restore it", zap.Strings("servers", revoked))
+		sk.log.Info("revoked the other cluster's access to this server; run gausskit sdr start or gausskit partner to restore it",
+			zap.Strings("servers", revoked))
 	}
 	return nil
 }
@@ -105,7 +106,7 @@ func (mc *managedConfig) writeCrossAccess(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return mc.admit(ctx)
+	return mc.admit(ctx, true)
 }
 
 // closeCrossChannels empties the channels to hosts that are no longer admitted. Channels to other

@@ -277,7 +277,7 @@ func (mc *managedConfig) prepare(ctx context.Context, d duty, mode ha.StartMode)
 	if mc.programs.current().Knows(gsconf.NapParameter) {
 		err = mc.conf.ShortenNap(ctx)
 	}
-	if err := errors.Join(err, mc.admit(ctx)); err != nil {
+	if err := errors.Join(err, mc.admit(ctx, false)); err != nil {
 		return err
 	}
 	return mc.lint()

@@ -65,7 +65,7 @@ func (pr *promoter) setSync(ctx context.Context, set ha.SyncSet) error {
 		pr.log.Info("changing the synchronous set", zap.String("from", old), zap.String("to", names))
 	}
 	if pr.managed.assumed.written.Load() == nil { // a server that was taken over has no pg_hba.conf rules for the members yet
-		if err := pr.managed.admit(ctx); err != nil {
+		if err := pr.managed.admit(ctx, false); err != nil {
 			return err
 		}
 		pr.ensureUser(ctx)

@@ -21,9 +21,9 @@
 //
 // A file is replaced atomically and is durable when the call returns. The replacement happens under
 // the lock that gs_guc, ALTER SYSTEM and the server use, and is refused if another program has
-// changed the file since it was read. The package does not write a file that the server could not
-// parse. Nor does it write a change that would have no effect. The lock file, which has the suffix
-// .lock, is left in place; see [File.Save].
+// changed the file since it was read. The package does not write a postgresql.conf that the server
+// could not parse, and adds no such line to pg_hba.conf. Nor does it write a change that would have no
+// effect. The lock file, which has the suffix .lock, is left in place; see [File.Save].
 //
 // # What it does not promise
 //

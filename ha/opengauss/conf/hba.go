@@ -95,10 +95,18 @@ func (h *HBA) String() string {
 // Err returns a joined error with one [*SyntaxError] for every line that the server would reject or
 // misread, such as a comma after a space or an unterminated quote. A file without any rule is also
 // an error.
-func (h *HBA) Err() error {
+func (h *HBA) Err() error { return h.errSince("") }
+
+// errSince is like Err, but ignores the lines that an earlier text of the file already had. The server
+// may accept more than this package knows.
+func (h *HBA) errSince(earlier string) error {
+	old := map[string]bool{}
+	for text := range strings.Lines(earlier) {
+		old[strings.TrimRight(text, "\r\n")] = true
+	}
 	var errs []error
 	for i, l := range h.lines {
-		if l.err != nil {
+		if l.err != nil && !old[strings.TrimRight(l.text, "\r\n")] {
 			errs = append(errs, &SyntaxError{h.name, i + 1, strings.TrimRight(l.text, "\r\n"), l.err.Error() + invisible(l.text)})
 		}
 	}
@@ -178,14 +186,14 @@ func (h *HBA) Unset(rule HBARule) int {
 	return n
 }
 
-// Save writes the file back as [File.Save] does.
+// Save writes the file back as [File.Save] does. It tolerates invalid lines as [EditHBA] does.
 func (h *HBA) Save(ctx context.Context) error {
 	text := h.String()
 	err := replace(ctx, h.name, func(current string) (string, error) {
 		if current != h.origin {
 			return "", fmt.Errorf("%w: %s", ErrChanged, h.name)
 		}
-		return text, h.Err()
+		return text, h.errSince(current)
 	})
 	if err == nil {
 		h.origin = text
@@ -193,7 +201,9 @@ func (h *HBA) Save(ctx context.Context) error {
 	return err
 }
 
-// EditHBA reads the file at path, changes it and saves it, as [Edit] does.
+// EditHBA reads the file at path, changes it and saves it, as [Edit] does. An invalid line that
+// was already in the file is kept, and is not an error. If the server rejects that line too, a reload
+// ignores the change; to rule that out, return [HBA.Err] from the function.
 func EditHBA(ctx context.Context, path string, change func(*HBA) error) error {
 	return replace(ctx, path, func(current string) (string, error) {
 		h := ParseHBA(path, current)
@@ -203,7 +213,7 @@ func EditHBA(ctx context.Context, path string, change func(*HBA) error) error {
 		if h.String() == current {
 			return current, nil
 		}
-		return h.String(), h.Err()
+		return h.String(), h.errSince(current)
 	})
 }
 
@@ -225,30 +235,7 @@ func (r HBARule) sameAddress(o HBARule) bool {
 }
 
 // prefix returns the network of a rule that specifies an IP address.
-func (r HBARule) prefix() (netip.Prefix, bool) {
-	if p, err := netip.ParsePrefix(r.Address.Text); err == nil {
-		return p.Masked(), true
-	}
-	ip, err := netip.ParseAddr(r.Address.Text)
-	mask, err2 := netip.ParseAddr(r.Mask)
-	if err != nil || err2 != nil || ip.BitLen() != mask.BitLen() {
-		return netip.Prefix{}, false
-	}
-	bits, rest := 0, false
-	for _, b := range mask.AsSlice() {
-		for k := 7; k >= 0; k-- {
-			switch on := b>>k&1 == 1; {
-			case on && rest:
-				return netip.Prefix{}, false
-			case on:
-				bits++
-			default:
-				rest = true
-			}
-		}
-	}
-	return netip.PrefixFrom(ip, bits).Masked(), true
-}
+func (r HBARule) prefix() (netip.Prefix, bool) { return hba.Network(r.Address.Text, r.Mask) }
 
 // covers reports whether rule r matches every connection that rule o matches, judging only by the
 // text of the rules. In that case o has no effect if it comes after r.

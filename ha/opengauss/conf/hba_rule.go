@@ -6,7 +6,6 @@ package conf
 import (
 	"errors"
 	"fmt"
-	"net/netip"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -14,12 +13,12 @@ import (
 	"github.com/gausskit/gausskit/internal/format/hba"
 )
 
-// hbaMethods lists the methods that at least one build of openGauss supports. None supports
-// scram-sha-256 or password.
+// hbaMethods lists the methods that the server's parser knows. It has neither scram-sha-256 nor password.
 var hbaMethods = [...]string{"trust", "reject", "md5", "sha256", "sm3", "cert", "gss", "peer", "ldap", "pam", "krb5", "sspi", "ident"}
 
 // ParseHBARule parses one line. ok is false for a blank or comment line. The error explains why the
-// server would reject the line or read it differently than intended.
+// server would reject the line or read it differently than intended. If only the method or its options
+// are the cause, the rule is returned with the error, and ok is true.
 func ParseHBARule(text string) (rule HBARule, ok bool, err error) {
 	split, err := hba.Split(text)
 	if len(split) == 0 || err != nil {
@@ -34,8 +33,10 @@ func ParseHBARule(text string) (rule HBARule, ok bool, err error) {
 			fields[i] = append(fields[i], HBAToken(w))
 		}
 	}
-	rule, err = hbaRule(fields)
-	return rule, err == nil, err
+	if rule, err = hbaRule(fields); err != nil {
+		return rule, false, err
+	}
+	return rule, true, rule.checkMethod()
 }
 
 func hbaRule(fields [][]HBAToken) (r HBARule, err error) {
@@ -79,13 +80,13 @@ func hbaRule(fields [][]HBAToken) (r HBARule, err error) {
 		if err := r.checkAddress(); err != nil {
 			return r, err
 		}
-		if _, err := netip.ParseAddr(r.Address.Text); err == nil {
+		if addr, numeric := hba.ParseAddr(r.Address.Text); numeric {
 			mask, err := single("the netmask, which an address without a prefix length requires")
 			if err != nil {
 				return r, err
 			}
 			r.Mask = mask.Text
-			if _, ok := r.prefix(); !ok {
+			if m, _ := hba.ParseAddr(r.Mask); m.BitLen() != addr.BitLen() {
 				return r, fmt.Errorf("mask %q is not valid for the address", r.Mask)
 			}
 		}
@@ -98,11 +99,7 @@ func hbaRule(fields [][]HBAToken) (r HBARule, err error) {
 	if !slices.Contains(hbaMethods[:], r.Method) {
 		return r, fmt.Errorf("method %q: want one of %s", r.Method, strings.Join(hbaMethods[:], ", "))
 	}
-	for i < len(fields) {
-		o, err := single("an option")
-		if err != nil {
-			return r, err
-		}
+	for _, o := range slices.Concat(fields[i:]...) {
 		if !strings.Contains(o.Text, "=") {
 			return r, fmt.Errorf("option %q: want name=value", o.Text)
 		}
@@ -117,7 +114,7 @@ func (r HBARule) checkAddress() error {
 		return errors.New("the address is empty")
 	}
 	if strings.Contains(text, "/") {
-		if _, err := netip.ParsePrefix(text); err != nil {
+		if _, ok := r.prefix(); !ok {
 			return fmt.Errorf("address %q: want an IP address with a prefix length", text)
 		}
 	}
@@ -163,38 +160,4 @@ func (t HBAToken) String() string {
 		}
 	}
 	return quote(t.Text)
-}
-
-// LintHBA reports the problems in a pg_hba.conf: lines that the server rejects, rules that an
-// earlier rule shadows, and trust rules for remote addresses. The server applies such trust rules
-// only to its own tools.
-func LintHBA(h *HBA) []Problem {
-	var found []Problem
-	var before []int
-	for i, l := range h.lines {
-		if l.err != nil {
-			found = append(found, Problem{h.name, i + 1, "", ReasonSyntax, l.err.Error()})
-		}
-		if !l.active {
-			continue
-		}
-		for _, k := range before {
-			if h.lines[k].rule.covers(l.rule) {
-				found = append(found, Problem{h.name, i + 1, l.rule.Type, ReasonShadowed,
-					fmt.Sprintf("line %d already matches all its connections", k+1)})
-				break
-			}
-		}
-		before = append(before, i)
-		if l.rule.Method == "trust" && l.rule.Type != "local" && !l.rule.isLoopback() {
-			found = append(found, Problem{h.name, i + 1, l.rule.Type, ReasonTrust,
-				"the server refuses remote connections with trust, except from its own tools"})
-		}
-	}
-	return found
-}
-
-func (r HBARule) isLoopback() bool {
-	p, ok := r.prefix()
-	return ok && p.Addr().IsLoopback() || r.Address.is("samehost") || r.Address.Text == "localhost"
 }

@@ -5,7 +5,12 @@ package conf_test
 
 import (
 	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -58,7 +63,7 @@ func TestHBARule(t *testing.T) {
 		t.Errorf("a group became %s", r)
 	}
 	for _, bad := range []string{"local", "local all", "local all all", "host all all trust", "host all all 10.0.0.1 trust",
-		"host all all 10.0.0.1/33 trust", "host all all 10.0.0.1 255.0.255.0 md5",
+		"host all all 10.0.0.1/33 trust", "host all all 10.0.0.1 ffff:: md5",
 		"host all all 10.0.0.1/8 scram-sha-256", "host all all 10.0.0.1/8 password", "unix all all trust", "local all all trust map", `local "all all trust`, "local all, trust", ", a b c", "local a ,b all trust", "local a,,b all trust", ",local all all trust", "local a, b , c trust",
 		"local all all trust,md5", "host all all a,b trust", "local " + strings.Repeat("x", 256) + " all trust", `host all all "" trust`} {
 		if r, ok, err := conf.ParseHBARule(bad); err == nil || ok {
@@ -73,10 +78,10 @@ func TestHBARule(t *testing.T) {
 }
 
 func TestHBASet(t *testing.T) {
-	const text = "# head\nlocal  all all   trust\nhost all omm 10.0.0.1/32\tmd5  map=m # omm\nhost all all 0.0.0.0/0 reject\n#host all x 10.0.0.2/32 md5\n"
+	const text = "# head\nlocal  all all   trust\nhost all omm 10.0.0.1/32\tgss  map=m # omm\nhost all all 0.0.0.0/0 reject\n#host all x 10.0.0.2/32 md5\n"
 	for _, c := range []struct{ name, rule, old, new string }{
-		{"replaces the method", "host all omm 10.0.0.1/32 sha256", "\tmd5  map=m # omm", "\tsha256 # omm"},
-		{"the same network written otherwise", "host all omm 10.0.0.1 255.255.255.255 sha256", "\tmd5  map=m # omm", "\tsha256 # omm"},
+		{"replaces the method", "host all omm 10.0.0.1/32 sha256", "\tgss  map=m # omm", "\tsha256 # omm"},
+		{"the same network written otherwise", "host all omm 10.0.0.1 255.255.255.255 sha256", "\tgss  map=m # omm", "\tsha256 # omm"},
 		{"in front of what would decide first", "host all bob 10.0.0.0/8 sha256", "host all all 0.0.0.0/0", "NEW\nhost all all 0.0.0.0/0"},
 		{"in front: hostssl is a host", "hostssl db1 bob 10.0.0.0/8 cert", "host all all 0.0.0.0/0", "NEW\nhost all all 0.0.0.0/0"},
 		{"at the end: all is not replication", "host replication omm 10.0.0.3/32 sha256", "10.0.0.2/32 md5\n", "10.0.0.2/32 md5\nNEW\n"},
@@ -99,7 +104,7 @@ func TestHBASet(t *testing.T) {
 		})
 	}
 	h := conf.ParseHBA("f", text)
-	if n := h.Unset(rule(t, "host all omm 10.0.0.1/32 trust")); n != 1 || !strings.Contains(h.String(), "\n#host all omm 10.0.0.1/32\tmd5") ||
+	if n := h.Unset(rule(t, "host all omm 10.0.0.1/32 trust")); n != 1 || !strings.Contains(h.String(), "\n#host all omm 10.0.0.1/32\tgss") ||
 		len(h.Rules()) != 2 {
 		t.Errorf("Unset = %d, want 1 rule commented out and 2 left:\n%s", n, h)
 	}
@@ -134,5 +139,69 @@ func TestHBASetKeepsLists(t *testing.T) {
 	}
 	if want := "host db1, db2 alice,bob 10.0.0.0/8 sha256 # note\n"; h.String() != want {
 		t.Errorf("after Set, the file is %q, want %q", h, want)
+	}
+}
+
+func TestARejectedMethodCanBeReplaced(t *testing.T) {
+	h := conf.ParseHBA("f", "host all app 0/0 peer\n")
+	if err := h.Err(); !errors.Is(err, conf.ErrSyntax) {
+		t.Errorf("Err() = %v, want ErrSyntax", err)
+	}
+	if err := h.Set(rule(t, "host all app 0.0.0.0/0 sha256")); err != nil {
+		t.Fatal(err)
+	}
+	if want := "host all app 0/0 sha256\n"; h.String() != want || h.Err() != nil {
+		t.Errorf("after Set, the file is %q with error %v, want %q", h, h.Err(), want)
+	}
+}
+
+func TestEditHBAKeepsAForeignLine(t *testing.T) {
+	const foreign = "host all old 10.0.0.0/8 vendor-method"
+	path := filepath.Join(t.TempDir(), "pg_hba.conf")
+	if err := os.WriteFile(path, []byte(foreign), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	added := rule(t, "host all app 10.0.0.0/8 sha256")
+	if err := conf.EditHBA(t.Context(), path, func(h *conf.HBA) error { return h.Set(added) }); err != nil {
+		t.Fatal(err)
+	}
+	err := conf.EditHBA(t.Context(), path, func(h *conf.HBA) error {
+		*h = *conf.ParseHBA(path, h.String()+"host all\n")
+		return nil
+	})
+	if !errors.Is(err, conf.ErrSyntax) {
+		t.Errorf("EditHBA that adds an invalid line = %v, want ErrSyntax", err)
+	}
+	if got, err := os.ReadFile(path); string(got) != foreign+"\n"+added.String()+"\n" {
+		t.Errorf("the file is %q (read error %v), want the foreign line and the new rule", got, err)
+	}
+}
+
+// TestShadowingIsFoundInAnyFile compares the result for a whole file with that for each pair of its rules.
+func TestShadowingIsFoundInAnyFile(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	pick := func(words string) string {
+		all := strings.Fields(words)
+		return all[random.IntN(len(all))]
+	}
+	for range 100 {
+		var lines, want, got []string
+		for i := range 12 {
+			kind, address := pick("local host host hostssl"), pick("all samenet db1 0/0 10.0.0.0/8 10.1.0.0/16 10.1.0.1/32 10.2.0.0/16 ::/0 ::1/128")
+			if kind == "local" {
+				address = ""
+			}
+			line := fmt.Sprintln(kind, pick(`all a b a,b b,all replication "all"`), pick("all u v v,u +g"), address, "md5")
+			if k := slices.IndexFunc(lines, func(first string) bool { return len(conf.LintHBA(conf.ParseHBA("f", first+line))) > 0 }); k >= 0 {
+				want = append(want, fmt.Sprintf("f:%d: %s: shadowed: line %d already matches all its connections", i+1, kind, k+1))
+			}
+			lines = append(lines, line)
+		}
+		for _, p := range conf.LintHBA(conf.ParseHBA("f", strings.Join(lines, ""))) {
+			got = append(got, p.String())
+		}
+		if !slices.Equal(got, want) {
+			t.Fatalf("LintHBA(%q) = %q, want %q", lines, got, want)
+		}
 	}
 }

@@ -4,7 +4,6 @@
 package hba
 
 import (
-	"net"
 	"net/netip"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ type Rule struct {
 	databases, users []string // a quoted name keeps its quotes if it would otherwise be a keyword
 	address          string
 	network          netip.Prefix // valid if the address is numeric
+	hasGaps          bool         // the netmask is not contiguous, so the rule may match any address
 	method, options  string
 	head             string
 }
@@ -36,12 +36,11 @@ func Parse(line string) (r Rule, ok bool) {
 	}
 	r = Rule{kind: fields[0], databases: names(split[1]), users: names(split[2])}
 	if r.kind != "local" {
-		r.address = fields[3]
-		r.network, _ = netip.ParsePrefix(r.address) // stays invalid for a name
-		addr, err := netip.ParseAddr(r.address)
-		if mask, merr := netip.ParseAddr(fields[4]); err == nil && merr == nil && len(fields) > 5 {
-			bits, _ := net.IPMask(mask.AsSlice()).Size()
-			r.network, method = netip.PrefixFrom(addr, bits), 5
+		r.address = split[3].Text()
+		r.network, _ = Network(r.address, fields[4]) // stays invalid for a name
+		_, isAddr := ParseAddr(r.address)
+		if _, isMask := ParseAddr(fields[4]); isAddr && isMask && len(fields) > 5 {
+			r.hasGaps, method = !r.network.IsValid(), 5
 		}
 	}
 	r.method = fields[method]

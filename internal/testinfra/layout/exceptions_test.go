@@ -56,7 +56,7 @@ func knownMixedConditions() map[string]int {
 		"ha/guard":                             2,
 		"ha/member":                            3,
 		"ha/opengauss":                         15,
-		"ha/opengauss/conf":                    8,
+		"ha/opengauss/conf":                    7,
 		"ha/opengauss/gausspgx":                4,
 		"ha/postgres":                          12,
 		"ha/postgres/internal/pgconf":          2,

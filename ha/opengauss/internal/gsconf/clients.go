@@ -46,10 +46,7 @@ func (c *Files) admitClients(h *conf.HBA, before, rules []string) error {
 		return err
 	}
 	if !slices.Equal(before, rules) {
-		old, err := ParseAccess(before)
-		if err != nil {
-			return err
-		}
+		old, _ := ParseAccess(before) // an earlier release may have written a rule that the server rejects
 		for _, rule := range old {
 			h.Remove(rule)
 			h.Unset(rule) // in case the engine's line was edited

@@ -18,6 +18,10 @@ type Admission struct {
 	User    string       // database user that the engines log in as
 	Clients []string     // client rules, in order
 
+	// Strict refuses to change a file with an invalid line, because a running server might keep its old
+	// rules, and with them an access that is being revoked.
+	Strict bool
+
 	// Dismissed is called, before the file is saved, with the hosts whose rules are being removed.
 	Dismissed func(ctx context.Context, hosts []string) error
 }
@@ -43,6 +47,7 @@ func (c *Files) Admit(ctx context.Context, a Admission) error {
 		return err
 	}
 	err = conf.EditHBA(ctx, c.Dir.Path(gsdata.HBAFile), func(h *conf.HBA) error {
+		old := h.String()
 		if err := c.dismiss(ctx, h, a); err != nil {
 			return err
 		}
@@ -55,6 +60,9 @@ func (c *Files) Admit(ctx context.Context, a Admission) error {
 					return err
 				}
 			}
+		}
+		if a.Strict && h.String() != old {
+			return h.Err()
 		}
 		return nil
 	})

@@ -4,7 +4,6 @@
 package server
 
 import (
-	"fmt"
 	"net"
 	"net/netip"
 	"os/user"
@@ -13,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/format/hba"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/sql"
 	"github.com/gausskit/gausskit/replconn"
 )
@@ -144,13 +144,8 @@ func (c *client) matches(r conf.HBARule, user string) bool {
 	case "samehost", "samenet", "localhost":
 		return isLoopback(c.peer())
 	}
-	if r.Mask != "" {
-		mask := net.IPMask(net.ParseIP(r.Mask).To4())
-		ones, _ := mask.Size()
-		addr = fmt.Sprintf("%s/%d", addr, ones)
-	}
-	p, err := netip.ParsePrefix(addr)
-	return err == nil && p.Contains(c.peer())
+	network, _ := hba.Network(addr, r.Mask) // a host name matches no address
+	return network.Contains(c.peer())
 }
 
 // matchesDatabase matches a rule's database. "all" does not match replication connections, and
