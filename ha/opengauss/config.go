@@ -25,6 +25,7 @@ import (
 	"github.com/gausskit/gausskit/internal/data/restore"
 	"github.com/gausskit/gausskit/internal/data/savedwal"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/format/startcheck"
 	"github.com/gausskit/gausskit/replconn"
 )
 
@@ -302,6 +303,7 @@ var settingName = regexp.MustCompile(`^[a-z_][a-z0-9_]*(\.[a-z_][a-z0-9_]*)?$`) 
 var userName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,62}$`) // read-only
 
 func (c Config) validateParameters(v *problems) {
+	before := len(v.list)
 	for _, name := range slices.Sorted(maps.Keys(c.Parameters)) {
 		value := c.Parameters[name]
 		switch {
@@ -324,6 +326,12 @@ func (c Config) validateParameters(v *problems) {
 				}
 			}
 		}
+	}
+	if len(v.list) > before {
+		return // a conflict could follow from these errors
+	}
+	for _, conflict := range (startcheck.Values{Settings: ownValues(c.Parameters)}).Conflicts() {
+		v.add("Parameters", "%w", conflict)
 	}
 }
 

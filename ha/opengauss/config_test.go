@@ -45,6 +45,8 @@ func TestConfigNamesEveryProblem(t *testing.T) {
 		"want hot_standby or logical":           func(c *opengauss.Config) { c.Parameters = map[string]string{"wal_level": "minimal"} },
 		"contains a newline":                    func(c *opengauss.Config) { c.Parameters = map[string]string{"x.y": "a\nb"} },
 		"want an integer without a unit":        func(c *opengauss.Config) { c.Parameters = map[string]string{"max_replication_slots": "many"} },
+		"10 is not above max_wal_senders":       func(c *opengauss.Config) { c.Parameters = map[string]string{"max_connections": "10"} },
+		"peer needs the type local":             func(c *opengauss.Config) { c.Access = []string{"host all app 10.0.0.0/24 peer"} },
 		"disaster recovery standby cluster": func(c *opengauss.Config) {
 			c.Parameters = map[string]string{"stream_cluster_run_mode": "cluster_standby"}
 		},

@@ -59,7 +59,7 @@ func ruleFor(name string) (p Param, ok bool) {
 func Unchecked(c *Config) []string {
 	var names []string
 	for _, s := range c.all {
-		if _, ok := ruleFor(s.Name); !ok && Known(s.Name) != 0 {
+		if _, ok := ruleFor(s.Name); !ok && Known(s.Name) != 0 && !strings.EqualFold(s.Name, standbyNames) {
 			names = append(names, strings.ToLower(s.Name))
 		}
 	}

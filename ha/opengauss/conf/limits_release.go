@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/format/guc"
 )
 
 // This file holds the rules that only some releases have. Source: guc.cpp and guc_*.cpp of 5.0.0 to 7.0.0-RC2.
@@ -39,6 +40,8 @@ func isReadOnly(name string, r release.Release) bool {
 	return since(release.V500).Has(r) && hasWord(readOnlyNames, name)
 }
 
+const standbyNames = "synchronous_standby_names"
+
 // checkValue returns why a release rejects a value. It returns nil if no rule is known.
 func checkValue(name, value string, r release.Release) error {
 	name = strings.ToLower(name)
@@ -48,6 +51,9 @@ func checkValue(name, value string, r release.Release) error {
 		return fmt.Errorf("the parameter is read-only in release %s, so no value is allowed", r)
 	case name == "archive_command" && since(release.V602).Has(r) && !hasPlaceholders:
 		return errors.New("since 6.0.2, the command must have both %p and %f, even if archive_mode is off")
+	case name == standbyNames:
+		_, err := guc.StandbyGroups(value)
+		return err
 	}
 	p, ok := ruleFor(name)
 	if !ok {

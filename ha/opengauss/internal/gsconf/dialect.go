@@ -12,6 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/format/startcheck"
 )
 
 // Dialect says which settings a server accepts.
@@ -50,6 +51,9 @@ func (d Dialect) Judge(c *conf.Config, rewritten map[string]string) error {
 	maps.Copy(next, c.Effective())
 	maps.Copy(next, rewritten)
 	errs := []error{d.CheckRedo(next)}
+	for _, conflict := range (startcheck.Values{Settings: next}).Conflicts() {
+		errs = append(errs, conflict)
+	}
 	for _, p := range conf.Lint(c, d.Release) {
 		if p.Reason.IsFatal() && !(p.Reason == conf.ReasonUnknown && d.Accepts(p.Name)) {
 			errs = append(errs, errors.New(p.String()))
