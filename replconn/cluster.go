@@ -77,6 +77,9 @@ func (r *rebuilding) compare(i, j int) {
 	if l.crosses() {
 		want = b.cross()
 	}
+	if returns && r.hasOwnEndpoint(back, want) {
+		want = back.channel.Local
+	}
 	r.differ(l, ConflictRemote, j, l.channel.Remote, want, l.slot.IsCrossCluster())
 	r.flags(l, j)
 	r.uwal(l, j)

@@ -12,6 +12,10 @@ import (
 // there are no conflicts, calling [Mesh.Settings] on the result yields settings equivalent to the
 // input, although slots and spelling may differ and unknown keys are dropped.
 //
+// A member may listen on another address or port for each peer, if the channels of both agree. A
+// [Member] has only one endpoint, so the result then has the first one, and describes other channels than
+// the input.
+//
 // Some facts cannot be recovered from the settings: the numbering of two clusters (the first
 // member's cluster becomes 0), the SQL client port, which members are cascade standbys under
 // streaming disaster recovery, and the details of the member in a single-member mesh. If there are
@@ -25,6 +29,7 @@ func Rebuild(all []MemberSettings) (Mesh, []Conflict) {
 	for i, s := range all {
 		r.collect(i, s.Settings)
 	}
+	r.pairLinks()
 	r.recovery()
 	for i := range all {
 		r.localSide(i)
@@ -41,6 +46,7 @@ func Rebuild(all []MemberSettings) (Mesh, []Conflict) {
 		}
 	}
 	r.checkMesh()
+	r.checkOwnEndpoints()
 	return r.mesh, r.found
 }
 
@@ -56,10 +62,11 @@ func (l link) crosses() bool { return l.slot.IsCrossCluster() || l.channel.IsCro
 
 type rebuilding struct {
 	mesh   Mesh
-	all    []link          // in the order found
-	links  map[[2]int]link // keyed by the indexes of the member and its peer
-	broken []link          // the readable parts of invalid settings
-	inside int             // number of links within a cluster
+	all    []link            // in the order found
+	links  map[[2]int]link   // keyed by the indexes of the member and its peer
+	byEnds map[[2]socket]int // indexes in all, keyed by the local and the remote socket
+	broken []link            // the readable parts of invalid settings
+	inside int               // number of links within a cluster
 	found  []Conflict
 }
 
@@ -119,19 +126,14 @@ func (r *rebuilding) recovery() {
 // localSide derives a member's endpoint from the local sides of its channels.
 func (r *rebuilding) localSide(i int) {
 	m := &r.mesh.Members[i]
-	var inside, cross *Endpoint
+	inside, cross := r.usualEndpoint(i, false), r.usualEndpoint(i, true)
 	for _, l := range r.all {
-		if l.from != i {
-			continue
-		}
-		first := &inside
+		usual := inside
 		if l.crosses() {
-			first = &cross
+			usual = cross
 		}
-		if *first == nil {
-			*first = &l.channel.Local
-		} else {
-			r.differ(l, ConflictLocal, -1, l.channel.Local, **first, false)
+		if l.from == i && !r.hasOwnEndpoint(l, *usual) {
+			r.differ(l, ConflictLocal, -1, l.channel.Local, *usual, false)
 		}
 	}
 	switch {
@@ -148,7 +150,9 @@ func (r *rebuilding) localSide(i int) {
 	}
 	for _, l := range r.all {
 		if l.from == i && l.crosses() {
-			r.differ(l, ConflictLocal, -1, l.channel.Local, m.cross(), r.mesh.Recovery == RecoveryShared)
+			if !r.hasOwnEndpoint(l, m.cross()) {
+				r.differ(l, ConflictLocal, -1, l.channel.Local, m.cross(), r.mesh.Recovery == RecoveryShared)
+			}
 			return
 		}
 	}
@@ -211,6 +215,9 @@ func (r *rebuilding) resolve(l link) {
 // listener returns the member that listens at the link's remote endpoint, or -1. The member that
 // owns the link is returned only if no other member matches.
 func (r *rebuilding) listener(l link) int {
+	if back, ok := r.reverse(l); ok {
+		return back.from
+	}
 	found := -1
 	at := l.channel.Remote
 	for i, m := range r.mesh.Members {
