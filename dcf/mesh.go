@@ -17,7 +17,7 @@ type Member struct {
 	Name     string // unique display name of the server; not part of any setting
 	Node     Node   // the member's entry in the dcf_config stream that the server uses
 	DataPath string // dcf_data_path; absolute and not shared with another server
-	LogPath  string // dcf_log_path, absolute
+	LogPath  string // dcf_log_path; absolute, or empty to log into DataPath
 }
 
 // Mesh is a whole DCF cluster, with both the shared and the per-server settings.

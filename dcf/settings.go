@@ -176,9 +176,10 @@ func (k *settingsChecker) add(r Reason, name, detail string) {
 }
 
 // required finds missing parameters that DCF needs. With an empty data path, the library would use
-// the root of the file system.
+// the root of the file system. Without a log path, it logs into the data path (dcf_interface.c:
+// init_logger_param).
 func (k *settingsChecker) required() {
-	for _, name := range [...]string{ParamConfig, ParamDataPath, ParamLogPath} {
+	for _, name := range [...]string{ParamConfig, ParamDataPath} {
 		if k.Text(name) == "" {
 			k.add(ReasonMissingParam, name, "")
 		}
