@@ -55,10 +55,10 @@ func fixNode(n *Node, r release.Release, site Site) {
 	var inst *dss.Inst
 	if n.Inst.Given() {
 		inst = dss.ParseInst(n.Inst.Path, n.Inst.Text)
-		inst.Mend(dss.Target{Release: r, TestBuild: test, Debug: test, Home: n.DSSHome})
+		inst.Mend(dss.Target{Release: r, TestBuild: test, Debug: site.Debug || test, Home: n.DSSHome})
 	}
 	if n.Postgres.Given() {
-		fixPostgres(n, r, inst)
+		fixPostgres(n, r, site, inst)
 	}
 	if inst != nil {
 		fixRunMode(inst, n, r)
@@ -69,7 +69,7 @@ func fixNode(n *Node, r release.Release, site Site) {
 
 // fixPostgres fixes postgresql.conf. Content that does not belong there is moved to pg_hba.conf or
 // to the node's run mode.
-func fixPostgres(n *Node, r release.Release, inst *dss.Inst) {
+func fixPostgres(n *Node, r release.Release, site Site, inst *dss.Inst) {
 	var rules []conf.HBARule
 	var kept strings.Builder
 	whole := conf.Parse(n.Postgres.Path, n.Postgres.Text)
@@ -92,7 +92,7 @@ func fixPostgres(n *Node, r release.Release, inst *dss.Inst) {
 	f := conf.Parse(n.Postgres.Path, kept.String())
 	fixDual(n, f, r)
 	init := parseInit(n.Init).settings(r)
-	fixSettings(f, init, r, inst)
+	fixSettings(f, init, r, site, inst)
 	n.Postgres.Text = f.String()
 	if len(rules) == 0 {
 		return
@@ -142,10 +142,10 @@ func fixDual(n *Node, f *conf.File, r release.Release) {
 }
 
 // fixSettings fixes parameters that have only one valid value.
-func fixSettings(f *conf.File, init dms.Settings, r release.Release, inst *dss.Inst) {
+func fixSettings(f *conf.File, init dms.Settings, r release.Release, site Site, inst *dss.Inst) {
 	var names []string
 	for s := range f.Settings() {
-		if is, _ := s.IsInclude(); !is {
+		if is, _ := s.IsInclude(); !is && !site.hasDebugParam(s.Name, r) {
 			names = append(names, s.Name)
 		}
 	}

@@ -30,6 +30,8 @@ type Site struct {
 	// Test indicates that DSS and DMS are test builds, with the simulated CM. Nil means unknown and
 	// is treated as false.
 	Test *bool
+	// Debug indicates that the servers and DSS are debug builds, which have more parameters.
+	Debug bool
 	// DoubleMode is CM's ss_double_cluster_mode, 0 to 2, or nil if unknown.
 	DoubleMode *int
 	// Commands are the lines of a runbook, in shell syntax.

@@ -69,7 +69,7 @@ func newLinter(in Input) *linter {
 			}
 		}
 		if len(members) > 0 {
-			v.dss = dss.LintCluster(members, dss.Target{Release: in.Release, TestBuild: v.isTest(), Debug: v.isTest()})
+			v.dss = dss.LintCluster(members, dss.Target{Release: in.Release, TestBuild: v.isTest(), Debug: v.Debug || v.isTest()})
 		}
 		if len(settings) > 0 {
 			_, v.dms = dms.Rebuild(settings, l.dms)

@@ -190,8 +190,12 @@ func TestRecipeB(t *testing.T) {
 		gucAt(s, "ss_disaster_mode", "dorado")(t, &in)
 	}
 	mustFind(t, in, []string{"xlog_file_path: is set, but dorado mode"})
-	// The settings are valid for the release that the guide was written for.
+	// The settings are valid for the release that the guide was written for, once every member has the size.
 	old := respool.Input{Release: release.V500, Sites: recipeB(t)}
+	mustFind(t, old, []string{"xlog_file_size: is 549755813888, but 68719476736"})
+	for s := range old.Sites {
+		gucAt(s, "xlog_file_size", "68719476736")(t, &old)
+	}
 	for _, rule := range []respool.Rule{21, 22, 23} {
 		if found := respool.Lint(old).Of(rule); len(found) > 0 {
 			t.Errorf("Lint for 5.0.0 reports %s, want nothing for rule %d", lines(found), rule)

@@ -111,6 +111,9 @@ func (c command) check(started map[string]int) {
 
 func (c command) gsCtl(verb string, started map[string]int) {
 	dir, _ := c.flag("-D")
+	if verb != "start" && verb != "stop" { // a runbook may stop a former member, and start has its own check
+		c.memberDir(dir)
+	}
 	switch verb {
 	case "start", "restart":
 		if verb == "start" {
@@ -130,6 +133,25 @@ func (c command) gsCtl(verb string, started map[string]int) {
 			c.l.add(c.rejects(), c.site, nil, c.where, "gs_ctl does not support -g and exits with an error", "remove it")
 		}
 		c.wantDual("set the disaster mode first")
+	}
+}
+
+// memberDir reports a data directory that belongs to no member.
+func (c command) memberDir(dir string) {
+	if !path.IsAbs(dir) || strings.ContainsAny(dir, "$`*?") { // only the shell knows this directory
+		return
+	}
+	var own []string
+	for _, n := range c.l.all() {
+		if n.DataDir == "" || path.Clean(n.DataDir) == path.Clean(dir) {
+			return
+		}
+		if n.site == c.site && !slices.Contains(own, n.DataDir) {
+			own = append(own, n.DataDir)
+		}
+	}
+	if len(own) > 0 {
+		c.warn(dir+" is not the data directory of any member", "use -D "+strings.Join(own, " or -D "))
 	}
 }
 

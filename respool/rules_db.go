@@ -58,6 +58,9 @@ func (l *linter) name(n *nodeView, p conf.Problem, lines []string) {
 		}
 		l.bad(n, where, p.Detail+": the server does not start", "correct the line")
 	case conf.ReasonUnknown:
+		if n.site.hasDebugParam(p.Name, l.in.Release) {
+			return
+		}
 		fix := "remove the line"
 		switch {
 		case p.Name == "cluster_run_mode" && l.in.Release.Can(release.RunModeFlag):
@@ -73,7 +76,7 @@ func (l *linter) name(n *nodeView, p conf.Problem, lines []string) {
 	case conf.ReasonValue:
 		l.bad(n, where, p.Detail, "correct the value")
 	case conf.ReasonDebug:
-		if !n.site.isTest() {
+		if !n.site.Debug && !n.site.isTest() {
 			l.warn(n, where, p.Detail, "remove the line, or use a debug build")
 		}
 	case conf.ReasonDuplicate:
@@ -81,6 +84,13 @@ func (l *linter) name(n *nodeView, p conf.Problem, lines []string) {
 	case conf.ReasonUnlisted:
 		l.warn(n, where, p.Detail+": the server may not start", "look it up in the release's documentation")
 	}
+}
+
+// hasDebugParam reports whether the site's servers know a parameter because they are debug builds.
+func (s Site) hasDebugParam(name string, r release.Release) bool {
+	known, err := dms.ParseRelease(r.Like().String())
+	p, ok := dms.ParamByName(strings.ToLower(name), known)
+	return s.Debug && err == nil && ok && p.Build == dms.BuildDebug
 }
 
 // debugReleases returns the first and last release whose debug builds know a

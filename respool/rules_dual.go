@@ -13,6 +13,7 @@ import (
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/message/problem"
 )
 
 // disaster returns a node's disaster mode, or "single" if it has none, and the location where it is
@@ -31,6 +32,19 @@ func (l *linter) disaster(n *nodeView) (mode string, where at) {
 		return "single", n.guc("ss_enable_dorado")
 	}
 	return "single", n.guc("cluster_run_mode")
+}
+
+// dualModes returns how to select a disaster mode with the parameters of the release.
+func (l *linter) dualModes() string {
+	switch r := l.in.Release; {
+	case conf.Known(dms.ParamDisasterMode).Has(r):
+		return "set it to dorado or stream"
+	case conf.Known("ss_stream_cluster").Has(r):
+		return "set ss_enable_dorado = on, or ss_stream_cluster = on"
+	case conf.Known("ss_enable_dorado").Has(r):
+		return "set ss_enable_dorado = on"
+	}
+	return "set xlog_file_path to the WAL device that both clusters share"
 }
 
 // slots calls a function for each of the node's channels to the other cluster, in numeric order.
@@ -72,7 +86,7 @@ func (l *linter) modes() {
 			switch {
 			case mode == "single" && n.hasSlots():
 				l.bad(n, where, "is single, but cross_cluster_replconninfo is set: builds and failover across clusters are refused",
-					"set it to dorado or stream")
+					l.dualModes())
 			case mode == string(Dorado):
 				l.dorado(n, where)
 			case mode == string(Stream):
@@ -225,6 +239,7 @@ func (l *linter) locks() {
 
 // sharedLog checks rule 23: xlog_file_path and xlog_file_size suit the disaster mode.
 func (l *linter) sharedLog() {
+	l.sameLogSize()
 	paths := map[string]bool{}
 	for _, n := range l.withConf(l.all()) {
 		file := n.settings["xlog_file_path"]
@@ -251,5 +266,35 @@ func (l *linter) sharedLog() {
 			l.bad(n, n.guc("xlog_file_size"), value+" is not a multiple of 1 GiB, the size of a segment with DSS",
 				fmt.Sprintf("use %d", (v.Int()/segment+1)*segment))
 		}
+	}
+}
+
+// sameLogSize reports the nodes of a dual cluster whose xlog_file_size is not the one that most nodes set.
+// A standby exits if the shared WAL file has another size (shared_storage_walreceiver.cpp), so this is a
+// warning only on a node without that file.
+func (l *linter) sameLogSize() {
+	const name = "xlog_file_size"
+	size := func(n *nodeView) int64 {
+		v, _ := conf.Settings(n.settings).Value(name) // 0 for an invalid value, which rule 8 reports
+		return v.Int()
+	}
+	nodes := slices.DeleteFunc(l.all(), func(n *nodeView) bool {
+		mode, _ := l.disaster(n)
+		return !n.has() || mode == "single" || size(n) == 0
+	})
+	usual := problem.Most(nodes, func(a, b *nodeView) bool { return b.settings[name] != "" && size(a) == size(b) })
+	if usual < 0 {
+		return
+	}
+	for _, n := range nodes {
+		want := size(nodes[usual])
+		if size(n) == want {
+			continue
+		}
+		severity := SeverityError
+		if n.settings["xlog_file_path"] == "" {
+			severity = SeverityWarning
+		}
+		l.add(severity, nil, n, n.guc(name), fmt.Sprintf("is %d, but %d on %s", size(n), want, nodes[usual].label(n)), fmt.Sprintf("set %s = %d", name, want))
 	}
 }

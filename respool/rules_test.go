@@ -327,7 +327,7 @@ func ruleCases() []ruleCase {
 		{rule: 28, name: "one twice", do: command("gs_ctl start -D /srv/x/data/dn0", "gs_ctl start -D /srv/x/data/dn0"), want: "and never starts /srv/x/data/dn1"},
 		{rule: 28, name: "misspelt", do: command("A=b gs_clt start -D /d"), want: "use gs_ctl"},
 		{rule: 28, name: "fatal mode", do: command("gaussdb -D /d -z primary"), want: "is fatal"},
-		{rule: 28, name: "good", pair: true, do: command("# comment", "", "gs_ctl stop -D /d", "gaussdb -D /d -z cluster_primary", "gs_ctl build -D /d -b cross_cluster_full -q", "ls")},
+		{rule: 28, name: "good", pair: true, do: command("# comment", "", "gs_ctl stop -D /d", "gaussdb -D /d -z cluster_primary", "gs_ctl build -D /srv/x/data/dn0 -b cross_cluster_full -q", "ls")},
 	}
 }
 

@@ -134,6 +134,9 @@ func (l *linter) fromDMS() {
 			if dmsRule(p, n != nil && n.conf != nil) != l.rule {
 				continue
 			}
+			if p.Reason == dms.ReasonOtherBuild && s.hasDebugParam(p.Key, l.in.Release) {
+				continue
+			}
 			if p.Reason == dms.ReasonNotEnabled && l.dmsRepeats(s, p) {
 				continue
 			}
