@@ -10,8 +10,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/host/command"
@@ -83,12 +85,26 @@ func (in Installation) Run(ctx context.Context, p Program) (Output, error) {
 		return o, fmt.Errorf("opengauss: %s: %w", p.Name, errors.Join(context.Cause(ctx), ctx.Err()))
 	case errors.As(err, &exit):
 		o.Exit = exit.Code
+		o.Stderr += signalNote(exit, o)
 	case errors.Is(err, exec.ErrWaitDelay):
 		// The program succeeded, but the server that it started holds its output open.
 	case err != nil:
 		return o, fmt.Errorf("opengauss: %s: %w", p.Name, err)
 	}
 	return o, nil
+}
+
+// signalNote returns a line that names the signal that has ended a program, if its own output cannot
+// explain the failure.
+func signalNote(exit *command.ExitError, o Output) string {
+	switch {
+	case exit.Signal == syscall.SIGILL.String():
+		return fmt.Sprintf("\n%v (SIGILL): this build of openGauss uses instructions that the %s processor or virtual machine lacks; "+
+			"install a build for this processor\n", exit, runtime.GOARCH)
+	case exit.Signal != "" && o.Stdout+o.Stderr == "":
+		return exit.Error() + "\n"
+	}
+	return ""
 }
 
 // serverPrograms are the programs that an installation must have.
