@@ -17,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/format/hba"
 )
 
 var compatibilities = []string{"A", "B", "C", "D", "PG"} // read-only
@@ -34,7 +35,7 @@ func (k *checker) compatibility() {
 	}
 }
 
-// gaussWarnings lists the openGauss parameters that have no effect or weaken the cluster.
+// gaussWarnings lists the openGauss parameters and rules that have no effect or weaken the cluster.
 func (c *Config) gaussWarnings() (list []*Problem) {
 	if c.Engine != OpenGauss {
 		return nil
@@ -44,6 +45,26 @@ func (c *Config) gaussWarnings() (list []*Problem) {
 	}
 	if _, given := c.Server.Parameters["dcf_config"]; given && c.Settings.Arbitration != ha.ArbitrationDCF {
 		list = append(list, c.origin.problem("server.parameters.dcf_config", "has no effect without settings.arbitration dcf"))
+	}
+	return append(list, c.gaussAccessWarnings()...)
+}
+
+// gaussAccessWarnings lists the client rules whose address does not admit the intended clients.
+func (c *Config) gaussAccessWarnings() (list []*Problem) {
+	var rules []hba.Rule
+	for _, line := range c.Server.Access {
+		if rule, ok := hba.Parse(line); ok {
+			rules = append(rules, rule)
+		}
+	}
+	for _, rule := range rules {
+		d, found := rule.AddressDoubt()
+		if !found {
+			d, found = rule.NumericDoubt(rules)
+		}
+		if found {
+			list = append(list, c.origin.problem("server.access", "%q: %s, so %s; %s", rule, d.Problem, d.Effect, d.Fix))
+		}
 	}
 	return list
 }

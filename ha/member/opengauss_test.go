@@ -184,3 +184,19 @@ func TestCheckOfInstalledRelease(t *testing.T) {
 		t.Error("the check has created the run directory")
 	}
 }
+
+func TestOpenGaussAccessWarnings(t *testing.T) {
+	for rules, want := range map[string]string{
+		"host all app 0/0 sha256":                                      "",
+		"host all app 10.0.0.* sha256":                                 "write 10.0.0.0/24 instead",
+		"host all app samenet sha256":                                  "samenet does not replace one",
+		"host all app samenet sha256; host all ops 10.0.0.0/24 sha256": "",
+	} {
+		c := Config{Engine: OpenGauss}
+		c.Server.Access = strings.Split(rules, "; ")
+		got := c.gaussWarnings()
+		if (len(got) == 0) != (want == "") || (want != "" && !strings.Contains(got[0].Error(), want)) {
+			t.Errorf("the warnings for %q are %v, want %q", rules, got, want)
+		}
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"unicode/utf8"
 
 	"go.yaml.in/yaml/v4"
 
@@ -166,9 +167,26 @@ func parseLayout(l *layout) (*yaml.Node, error) {
 		if open := at.ContextMark; strings.Contains(at.ContextMsg, "quoted scalar") && strings.Contains(at.Message, "end of stream") {
 			return nil, &Problem{Line: open.Line, Column: l.back(open.Line, open.Column), Text: "the quote is not closed: add a quote at the end of the value"}
 		}
+		if p := l.typographicColon(at.Mark.Line); p != nil {
+			return nil, p
+		}
 		return nil, &Problem{Line: at.Mark.Line, Column: l.back(at.Mark.Line, at.Mark.Column), Text: at.Message + l.hint(at)}
 	}
 	return nil, &Problem{Text: fmt.Sprint("invalid YAML: ", err)}
+}
+
+// wideColon matches a key that ends with the colon of an East Asian keyboard.
+var wideColon = regexp.MustCompile(`^[\s-]*[\w.]+ *\x{ff1a}`) // read-only
+
+// typographicColon finds such a key up to the line of an error. YAML reads the key as the beginning of a
+// text, and fails only at a later line.
+func (l *layout) typographicColon(last int) *Problem {
+	for i, line := range l.lines[:max(0, min(last, len(l.lines)))] {
+		if key := wideColon.FindString(line); key != "" {
+			return &Problem{Line: i + 1, Column: utf8.RuneCountInString(key), Text: "the colon is a typographic character (U+FF1A): write \":\" and a space"}
+		}
+	}
+	return nil
 }
 
 // special matches a value that starts with a YAML indicator character.
