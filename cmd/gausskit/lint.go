@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -16,6 +17,8 @@ import (
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/ha/topology/service"
+	"github.com/gausskit/gausskit/internal/format/configfile"
 	"github.com/gausskit/gausskit/internal/format/lint"
 )
 
@@ -25,8 +28,9 @@ func (p *program) lintCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "lint PATH...",
 		Short: "Check openGauss configuration files, and their consistency across members",
-		Long: "Check openGauss files without a server: postgresql.conf, pg_hba.conf, dss_inst.ini, dss_vg_conf.ini, and\n" +
-			"gausskit member files. A directory must be a data directory or a DSS_HOME. Given the files of several members,\n" +
+		Long: "Check openGauss files without a server: postgresql.conf, pg_hba.conf, dss_inst.ini, dss_vg_conf.ini, OM's\n" +
+			"cluster XML, and gausskit's member and monitor files. The name of a file, or else its content, shows its kind.\n" +
+			"A directory must be a data directory or a DSS_HOME. Given the files of several members,\n" +
 			"lint also checks that they are consistent: replconninfo, dcf_config, shared storage and parameters. For\n" +
 			"shared storage, pass every DSS_HOME and every data directory to check DSS, DMS and the databases as one\n" +
 			"cluster. Each finding has the file and line, the effect and the likely fix. No file is changed.\n\n" +
@@ -137,8 +141,8 @@ func lintAll(l *lint.Linter, paths, values []string) ([]lint.Finding, error) {
 	var found []lint.Finding
 	var unread []error
 	for i, name := range separately(paths) {
-		if isMemberFile(paths[i]) {
-			more, err := lintMemberFile(paths[i])
+		if isManagerFile(paths[i]) {
+			more, err := lintManagerFile(paths[i])
 			found, unread = append(found, more...), append(unread, err)
 		} else {
 			unread = append(unread, l.Path(paths[i], name))
@@ -182,23 +186,56 @@ func separately(paths []string) []string {
 	return out
 }
 
-func isMemberFile(path string) bool {
+// isManagerFile reports whether the name of a file is that of a member file or a monitor file.
+func isManagerFile(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && !info.IsDir() && slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(path)))
 }
 
-// lintMemberFile checks a gausskit member file. Its problems already quote the value and the fix.
-func lintMemberFile(path string) ([]lint.Finding, error) {
-	var found []lint.Finding
+// These match a key that only one kind of file has at its top level.
+var (
+	memberKey  = regexp.MustCompile(`(?m)^"?(cluster|address)"?\s*:`)                                             // read-only
+	monitorKey = regexp.MustCompile(`(?m)^(clusters|mysql|opengauss|ssh)\s*:|"(clusters|MySQLTopologyUser)"\s*:`) // read-only
+	patroniKey = regexp.MustCompile(`(?m)^(scope|restapi)\s*:`)                                                   // read-only
+)
+
+// loadManagerFile loads a member file or a monitor file. It returns the warnings, and the name of the
+// program that reads the file.
+func loadManagerFile(path string) (warnings []error, reader string, err error) {
+	raw, _ := configfile.ReadFile(path, configfile.MaxSize) // Load reports these errors
+	text, _ := configfile.Decode(raw)
+	switch {
+	case memberKey.MatchString(text):
+	case patroniKey.MatchString(text):
+		return nil, "", fmt.Errorf("%s is a file of Patroni, which lint does not check; convert it with gausskit import-patroni", path)
+	case monitorKey.MatchString(text):
+		cfg, err := service.Load(path)
+		if err == nil {
+			warnings = cfg.Warnings()
+		}
+		return warnings, "monitor", err
+	}
 	cfg, err := member.Load(path)
+	if err == nil {
+		for _, w := range cfg.Warnings() {
+			warnings = append(warnings, w)
+		}
+	}
+	return warnings, "manager", err
+}
+
+// lintManagerFile checks a member file or a monitor file. Its problems already quote the value and the fix.
+func lintManagerFile(path string) ([]lint.Finding, error) {
+	var found []lint.Finding
+	warnings, reader, err := loadManagerFile(path)
 	switch {
 	case err == nil:
-		for _, w := range cfg.Warnings() {
-			found = append(found, lint.Finding{Warning: true, Problem: w.Error(), Effect: "the manager starts, and logs this warning"})
+		for _, w := range warnings {
+			found = append(found, lint.Finding{Warning: true, Problem: w.Error(), Effect: "the " + reader + " starts, and logs this warning"})
 		}
 	case errors.Is(err, member.ErrConfig):
 		for _, one := range parts(err) {
-			found = append(found, lint.Finding{Problem: one.Error(), Effect: "the manager does not start with this file"})
+			found = append(found, lint.Finding{Problem: one.Error(), Effect: "the " + reader + " does not start with this file"})
 		}
 	default:
 		return nil, err

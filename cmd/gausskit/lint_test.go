@@ -12,7 +12,8 @@ import (
 
 func TestLintListsSkippedChecks(t *testing.T) {
 	l := newLab(t)
-	l.run("lint", "--strict", "--value", "timezone=Mars", "--value", "work_mem=64MB").wants(t, exitDone, "in the checked values", "values not checked: timezone\n")
+	l.run("lint", "--strict", "--value", "timezone=Mars", "--value", "work_mem=64MB").wants(t, exitDone,
+		"in the checked values", "values not checked: timezone\n")
 	l.run("lint", "--value", "work_mem=64mb").wants(t, exitFound, "work_mem: value")
 }
 
@@ -61,9 +62,16 @@ func TestLintOfAMemberFile(t *testing.T) {
 	for _, c := range [][3]string{
 		{"dataDir", "dataDri", ":4:1: dataDri: no such key; did you mean dataDir?"},
 		{"  endpoints", "endpoints", ":6:1: endpoints: no such key here; did you mean store.endpoints?"},
+		{"cluster: ", "cluster\uff1a", ":1:8: the colon is a typographic character"},
 		{"2379'", "2379", ":6:15: the quote is not closed"},
 	} {
 		got := l.run("lint", write(t, path, strings.Replace(valid, c[0], c[1], 1)))
 		got.wants(t, exitFound, c[2], "effect: the manager does not start", "1 problem\n")
 	}
+}
+
+func TestLintRecognizesOtherYAMLFiles(t *testing.T) {
+	l, path := newLab(t), filepath.Join(t.TempDir(), "some.yaml")
+	l.run("lint", write(t, path, "clusters: []\ndataDri: /data\n")).wants(t, exitFound, "did you mean dataDir?", "effect: the monitor does not start")
+	l.run("lint", write(t, path, "scope: orders\nname: m1\n")).wants(t, exitError, "a file of Patroni", "import-patroni")
 }

@@ -5,7 +5,6 @@ package lint
 
 import (
 	"cmp"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 
 const (
 	dssRejected = "dssserver does not start"
+	maxDSSFile  = 64 << 10
 	instID      = "INST_ID"
 	nodesList   = "DSS_NODES_LIST"
 	groupsFile  = "dss_vg_conf.ini" // stands for the whole file in a set of flaws
@@ -78,17 +78,29 @@ var dssAdvice = map[dss.Reason]advice{
 // readHome reads the files whose paths are not empty.
 func (l *Linter) readHome(member, dir, inst, vgs string) error {
 	h := &home{Member: dss.Member{Name: member, Home: dss.Home{Dir: dir}}, flawed: flaws{}}
-	if vgs != "" {
-		raw, err := os.ReadFile(vgs)
+	for _, path := range []string{inst, vgs} {
+		if path == "" {
+			continue
+		}
+		raw, err := l.read(path)
 		if err != nil {
 			return err
 		}
-		h.Home.VGs = dss.ParseVGs(vgs, l.decode(vgs, raw, dssRejected))
+		if len(raw) > maxDSSFile {
+			l.add(Finding{File: path}.saying("the file is longer than 64 KiB", dssAdvice[dss.ReasonFileSize]))
+			return nil
+		}
+	}
+	if vgs != "" {
+		h.Home.VGs = dss.ParseVGs(vgs, l.decode(vgs, l.raw[vgs], dssRejected))
 	}
 	if inst != "" {
-		original, err := dss.OpenInst(inst)
-		if err != nil {
-			return err
+		original := dss.ParseInst(inst, string(l.raw[inst]))
+		if strings.Contains(strings.ToUpper(original.String()), "IFILE") { // only OpenInst reads the included files
+			var err error
+			if original, err = dss.OpenInst(inst); err != nil {
+				return err
+			}
 		}
 		h.Home.Inst = l.correctInst(original)
 	}
@@ -125,7 +137,10 @@ func (l *Linter) correctInst(original *dss.Inst) *dss.Inst {
 	}
 	// ParseInst does not read included files, so append their settings.
 	for s := range original.Settings() {
-		if _, set := dss.ParseInst(path, text).Get(s.Name); !set && s.File != path && dss.ParamReleases(s.Name) != 0 {
+		if s.File == path {
+			continue
+		}
+		if _, set := dss.ParseInst(path, text).Get(s.Name); !set && dss.ParamReleases(s.Name) != 0 {
 			text += "\n" + s.Name + "=" + s.Value
 		}
 	}

@@ -62,12 +62,33 @@ func (f Finding) saying(what string, a advice) Finding {
 	return f
 }
 
-func (f Finding) samePlace(o Finding) bool {
-	return f.File == o.File && f.Line == o.Line && (f.Line > 0 || f.Key == o.Key)
+// place is a line, or a parameter that no line of the file sets.
+type place struct {
+	file, key string
+	line      int
+}
+
+func (f Finding) place() place { return place{f.File, problem.If(f.Line == 0, f.Key), f.Line} }
+
+func (f Finding) samePlace(o Finding) bool { return f.place() == o.place() }
+
+type severity int
+
+const (
+	severityWarning severity = iota + 1
+	severityError
+)
+
+func (f Finding) severity() severity {
+	if f.Warning {
+		return severityWarning
+	}
+	return severityError
 }
 
 // Effects and fixes that several kinds of file share.
 const (
+	noStart       = "the server does not start"
 	fileRejected  = "the server does not start, and a reload ignores the whole file"
 	valueRejected = "the server does not start, and a reload keeps the old value"
 	notCompared   = "the members cannot be checked as a whole cluster"

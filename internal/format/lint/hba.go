@@ -5,19 +5,22 @@ package lint
 
 import (
 	"net/netip"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/format/hba"
 	"github.com/gausskit/gausskit/internal/format/plaintext"
 )
 
-const hbaRejected = "the server does not start, and a reload keeps the old rules"
+const (
+	hbaRejected = "the server does not start, and a reload keeps the old rules"
+	ruleForm    = "write TYPE DATABASE USER ADDRESS METHOD, as in: host all all 10.0.0.0/24 sha256"
+)
 
 func (l *Linter) hba(path string) error {
-	raw, err := os.ReadFile(path)
+	raw, err := l.read(path)
 	if err != nil {
 		return err
 	}
@@ -27,6 +30,7 @@ func (l *Linter) hba(path string) error {
 	if len(problems) == 0 && len(file.Rules()) == 0 {
 		l.add(Finding{File: path}.saying("the file has no rule", advice{hbaRejected, "restore the file, or add a rule such as: local all all sha256"}))
 	}
+	f := ruleFile{path: path, valid: len(file.Rules()) > 0}
 	for _, p := range problems {
 		at := l.at(path, p.Line, "")
 		at.Warning = !p.Reason.IsFatal()
@@ -34,12 +38,19 @@ func (l *Linter) hba(path string) error {
 		case conf.ReasonShadowed:
 			l.addOnce(at.saying(p.Detail, advice{"this rule is never used", "move it above that line, or remove it"}))
 		case conf.ReasonTrust:
-			l.addOnce(at.saying("trust is used for a remote address", advice{p.Detail, "use sha256, unless the rule is for the cluster's own members"}))
+			f.trusting = append(f.trusting, p)
 		default:
-			what, fix := diagnoseRule(l.lines[path][p.Line-1], p.Detail)
-			l.add(at.saying(what, advice{hbaRejected, fix}))
+			f.valid = false
+			line := l.lines[path][p.Line-1]
+			what, fix := diagnoseRule(line, p.Detail)
+			effect := hbaRejected
+			if _, err := hba.Split(line); err != nil {
+				effect = "the server rejects the line, or reads it differently than intended"
+			}
+			l.add(at.saying(what, advice{effect, fix}))
 		}
 	}
+	l.ruleFiles = append(l.ruleFiles, f)
 	return nil
 }
 
@@ -54,7 +65,14 @@ func diagnoseRule(line, detail string) (what, fix string) {
 	}
 	code, _, _ := strings.Cut(line, "#")
 	words := strings.Fields(code)
-	keywords := []string{"local", "host", "hostssl", "hostnossl", "trust", "reject", "md5", "sha256", "sm3", "cert", "gss", "peer", "ldap", "pam", "ident"}
+	if rule, ok, _ := conf.ParseHBARule(line); ok {
+		return methodFix(rule, detail)
+	}
+	const maxWords = 50 // each word is tried in a copy of the line
+	if len(words) > maxWords {
+		return "the line is not a rule", ruleForm
+	}
+	keywords := []string{"local", "host", "hostssl", "hostnossl", "trust", "reject", "md5", "sha256", "sm3", "cert", "gss", "peer", "ldap", "pam"}
 	for i, word := range words {
 		validWith := func(other string) bool { return valid(slices.Replace(slices.Clone(words), i, i+1, other)...) }
 		if addr, err := netip.ParseAddr(word); err == nil {
@@ -80,5 +98,21 @@ func diagnoseRule(line, detail string) (what, fix string) {
 	} else if valid(code, "sha256") {
 		return detail, "add a method, such as sha256"
 	}
-	return detail, "write TYPE DATABASE USER ADDRESS METHOD, as in: host all all 10.0.0.0/24 sha256"
+	return detail, ruleForm
+}
+
+// methodFix corrects a rule whose method does not fit its type or its options.
+func methodFix(rule conf.HBARule, detail string) (what, fix string) {
+	hasSecret := beforeSecret.MatchString(rule.String())
+	rule.Options = nil
+	if _, _, err := conf.ParseHBARule(rule.String()); err == nil {
+		if hasSecret { // the detail could quote a part of the secret
+			detail = "an option does not fit the method"
+		}
+		return detail, "remove the option, or put a value with spaces or commas in double quotes"
+	}
+	if rule.Method == "ident" && rule.Type == "local" {
+		return detail, instead("peer", "ident")
+	}
+	return detail, instead("sha256", rule.Method)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/format/configfile"
 )
 
 // Linter collects the mistakes in the files of one or more members.
@@ -23,36 +24,63 @@ type Linter struct {
 	names     []string // the parameters of the release
 	servers   []*server
 	homes     []*home
+	ruleFiles []ruleFile
+	raw       map[string][]byte   // the content of each file
 	lines     map[string][]string // the lines of each file, as written
 	corrected map[string]string   // the text of each file, with evident mistakes corrected
 	unparsed  map[string]bool
 	found     []Finding
+	worst     map[place]severity // of the findings at each place
 	unchecked []string
 }
 
 // New returns a Linter for a release of openGauss.
 func New(r release.Release) *Linter {
-	return &Linter{release: r, names: conf.Names(r), lines: map[string][]string{}, corrected: map[string]string{}, unparsed: map[string]bool{}}
+	return &Linter{release: r, names: conf.Names(r), raw: map[string][]byte{}, lines: map[string][]string{}, corrected: map[string]string{},
+		unparsed: map[string]bool{}, worst: map[place]severity{}}
 }
 
 // Path checks a file, a data directory or a DSS_HOME of the named member. The name of a file
-// determines its format. An error means that a file could not be checked.
+// determines its format, or else its content. An error means that a file could not be checked.
 func (l *Linter) Path(path, member string) error {
 	info, err := os.Stat(path)
 	if err != nil {
 		return err
 	}
-	switch name := strings.ToLower(filepath.Base(path)); {
-	case info.IsDir():
+	if info.IsDir() {
 		return l.directory(path, member)
-	case strings.Contains(name, "pg_hba"):
-		return l.hba(path)
-	case strings.Contains(name, "dss_inst"):
-		return l.readHome(member, "", path, "")
-	case strings.Contains(name, "dss_vg"):
-		return l.readHome(member, "", "", path)
 	}
-	return l.serverFile(path, member)
+	raw, err := l.read(path)
+	if err != nil {
+		return err
+	}
+	switch kind := kindOf(filepath.Base(path), raw); kind {
+	case kindServer:
+		return l.serverFile(path, member)
+	case kindHBA:
+		return l.hba(path)
+	case kindInst:
+		return l.readHome(member, "", path, "")
+	case kindGroups:
+		return l.readHome(member, "", "", path)
+	case kindXML:
+		return l.installation(path, raw)
+	default:
+		return fmt.Errorf("%s is %s, which lint does not check", path, kind)
+	}
+}
+
+// read returns the content of a file, up to a size far above that of any configuration. It reads each
+// path once, because it may be a pipe.
+func (l *Linter) read(path string) (raw []byte, err error) {
+	raw, ok := l.raw[path]
+	if ok || path == os.DevNull {
+		return raw, nil
+	}
+	if raw, err = configfile.ReadFile(path, configfile.MaxSize); err == nil {
+		l.raw[path] = raw
+	}
+	return raw, err
 }
 
 func (l *Linter) directory(dir, member string) error {
@@ -86,10 +114,16 @@ func (l *Linter) Finish() ([]Finding, error) {
 	}
 	err := l.pool()
 	l.compareHomes()
-	l.compareChannels()
-	l.compareDCF()
-	l.compareDMS()
-	l.compareParameters()
+	if !l.reportSeveralClusters() {
+		l.compareChannels()
+		l.compareDCF()
+		l.compareDMS()
+		l.compareParameters()
+		l.compareStandbyNames()
+	}
+	for _, f := range l.ruleFiles {
+		l.checkRules(f)
+	}
 
 	var found []Finding
 	seen := map[Finding]bool{} // several members can include the same file
@@ -122,18 +156,19 @@ func (l *Linter) at(file string, line int, key string) Finding {
 	return f
 }
 
-func (l *Linter) add(f Finding) { l.found = append(l.found, f) }
+func (l *Linter) add(f Finding) {
+	l.found = append(l.found, f)
+	l.worst[f.place()] = max(l.worst[f.place()], f.severity())
+}
 
 // addOnce adds a finding unless its line already has one that is at least as severe.
 func (l *Linter) addOnce(f Finding) {
-	if !l.hasError(f) && !(f.Warning && slices.ContainsFunc(l.found, f.samePlace)) {
+	if l.worst[f.place()] < f.severity() {
 		l.add(f)
 	}
 }
 
-func (l *Linter) hasError(at Finding) bool {
-	return slices.ContainsFunc(l.found, func(f Finding) bool { return !f.Warning && f.samePlace(at) })
-}
+func (l *Linter) hasError(at Finding) bool { return l.worst[at.place()] == severityError }
 
 // flaws is the set of a member's parameters that have a reported error and no evident correction.
 type flaws map[string]bool

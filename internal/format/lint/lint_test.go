@@ -37,6 +37,15 @@ func streaming() files {
 	return all
 }
 
+// synchronous returns a streaming cluster in which each member waits for one of the others.
+func synchronous() files {
+	all := streaming()
+	for member, others := range map[string]string{"m1": "m2, m3", "m2": "m1, m3", "m3": "m1, m2"} {
+		all[member+"/postgresql.conf"] += "synchronous_standby_names = 'ANY 1 (" + others + ")'\n"
+	}
+	return all
+}
+
 func group() files {
 	all := files{}
 	for i := 1; i <= 3; i++ {
@@ -74,6 +83,15 @@ func (f files) with(path, text string) files {
 // check writes the files to the current directory and lints them.
 func (f files) check(t *testing.T) []lint.Finding {
 	t.Helper()
+	return f.checkFor(t, release.Latest().String())
+}
+
+func (f files) checkFor(t *testing.T, version string) []lint.Finding {
+	t.Helper()
+	r, err := lint.ReleaseOf(version)
+	if err != nil {
+		t.Fatal(err)
+	}
 	dirs := map[string]bool{}
 	for path, text := range f {
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
@@ -85,7 +103,7 @@ func (f files) check(t *testing.T) []lint.Finding {
 		dir, _, _ := strings.Cut(path, "/")
 		dirs[dir] = true
 	}
-	l := lint.New(release.Latest())
+	l := lint.New(r)
 	for _, dir := range slices.Sorted(maps.Keys(dirs)) {
 		if err := l.Path(dir, dir); err != nil {
 			t.Fatal(err)
@@ -132,6 +150,10 @@ func commonMistakes() []mistakes {
 			{"# member", "\ufeff# member"}, {"# member", "[server]"}, {"# member", "port = 5000"}, {"# member", "max_wal_size = 1GB"},
 			{"# member", "host all all 10.0.0.0/24 sha256"}, {"# member", "include 'gone.conf'"}, {"# member", "include 'postgresql.conf'"},
 		}},
+		{"combination", synchronous(), "m2/postgresql.conf", [][2]string{
+			{"ANY 1 (m1, m3)", "ANY 1 m1, m3"}, {"ANY 1", "ANY 3"}, {"m1, m3", "n1, m3"}, {"m1, m3", "m_1, m_3"}, {"m1, m3", "first_db, third_db"},
+			{"port = 5432", "port = 5437"},
+		}},
 		{"replconninfo", streaming(), "m2/postgresql.conf", [][2]string{
 			{"localport", "localprot"}, {"localport", "LocalPort"}, {"remoteheartbeatport", "remotehearbeatport"}, {"replconninfo1", "replconinfo1"},
 			{" localport", ", localport"}, {" localport", "localport"}, {"localport=", "localport "}, {" remotehost", "\n  remotehost"}, {"remoteport", "localport"},
@@ -142,6 +164,8 @@ func commonMistakes() []mistakes {
 		{"pg_hba", streaming(), "m2/pg_hba.conf", [][2]string{
 			{"host", "hots"}, {"sha256", "sha265"}, {"sha256", "scram-sha-256"}, {" sha256", ""}, {"0/24", "7"}, {"/24", "/33"}, {"host", "local"},
 			{"host all", "host"}, {"host ", "host\u00a0"}, {"sha256", "trust"}, {"sha256\n", "sha256\nhost all app 10.0.0.7/32 reject\n"},
+			{"sha256", "peer"}, {"sha256", "cert"}, {"trust", "ident"}, {"sha256", "sha256 map=staff"}, {"sha256", "pam"}, {"0.0/24", "1.0/24"},
+			{"0/24", "1/32"}, {"sha256", "reject"}, {"trust\n", "trust\nhost all app 10.0.1.* md5\n"}, {"trust\n", "trust\nhost all app 192.168.1/24 md5\n"},
 		}},
 		{"dcf", group(), "m2/postgresql.conf", [][2]string{
 			{"= on", `= "on"`}, {"= on", "= off"}, {"id = 2", "id = 1"}, {"id = 2", "id = 4"}, {"dcf_node_id", "dcf_nodeid"}, {"= 3", "= 3s"}, {"= 3", "= 5"},

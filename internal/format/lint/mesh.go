@@ -67,12 +67,15 @@ func (l *Linter) compareChannels() {
 	if !used || len(m) < 2 {
 		return
 	}
-	const maxEdits = 10 // limits the search when the files belong to unrelated clusters
+	// These limit the search when the files belong to unrelated servers.
+	const maxEdits, maxMembers = 10, 2 * replconn.SlotsPerKind
 	left := l.conflicts(m)
-	for n := 0; n < maxEdits && len(left) > 0; n++ {
+	for n := 0; n < maxEdits && len(left) > 0 && len(m) <= maxMembers; n++ {
 		var best *edit
 		for _, e := range m.edits() {
-			if found := l.conflicts(m.with(e)); len(found) < len(left) {
+			found := l.conflicts(m.with(e))
+			isSimpler := best != nil && len(found) == len(left) && m.with(e).endpoints() < m.with(*best).endpoints()
+			if len(found) < len(left) || isSimpler {
 				best, left = &e, found
 			}
 		}
@@ -107,6 +110,18 @@ func (m mesh) with(e edit) mesh {
 	m = slices.Clone(m)
 	m[e.member].Settings = e.result
 	return m
+}
+
+// endpoints counts the local endpoints. Of two corrections, the one that leaves fewer is more likely, because
+// most members have only one.
+func (m mesh) endpoints() int {
+	seen := map[replconn.Endpoint]bool{}
+	for _, member := range m {
+		for _, c := range linksOf(member.Settings) {
+			seen[c.Local] = true
+		}
+	}
+	return len(seen)
 }
 
 // values returns the values that valid channels have for a key, on either side.
@@ -184,6 +199,7 @@ func (l *Linter) escalate(field string, where func(Finding) bool) bool {
 	i := slices.IndexFunc(l.found, func(f Finding) bool { return f.Warning && f.field == field && where(f) })
 	if i >= 0 {
 		l.found[i].Warning, l.found[i].minor = false, false
+		l.worst[l.found[i].place()] = severityError
 	}
 	return i >= 0
 }

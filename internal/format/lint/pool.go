@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -217,7 +216,7 @@ func (l *Linter) node(s *server) (respool.Node, error) {
 	path := filepath.Join(n.DataDir, "pg_hba.conf")
 	text, checked := l.corrected[path]
 	if !checked {
-		raw, err := os.ReadFile(path)
+		raw, err := l.read(path)
 		if errors.Is(err, fs.ErrNotExist) {
 			return n, nil
 		} else if err != nil {

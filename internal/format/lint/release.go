@@ -37,6 +37,6 @@ func (l *Linter) checkRedo(s *server) {
 	}
 	if !l.release.Can(release.ExtremeRTOReads) && value(workers).Int() > 1 && value("hot_standby").Bool() {
 		l.addOnce(l.setting(s, workers).saying(fmt.Sprintf("release %s does not support extreme RTO with hot_standby", l.release),
-			advice{"the server does not start", "set " + workers + " = 1"}))
+			advice{noStart, "set " + workers + " = 1"}))
 	}
 }

@@ -38,7 +38,7 @@ func (l *Linter) Values(text string) error {
 		if path == valuesFile {
 			return []byte(text), nil
 		}
-		return os.ReadFile(path)
+		return l.read(path)
 	})
 }
 
@@ -49,7 +49,7 @@ func (l *Linter) serverFile(path, member string) error {
 			return fmt.Errorf("%s belongs to PostgreSQL %d, but lint checks only openGauss files; on that server, run SELECT * FROM pg_file_settings", path, n)
 		}
 	}
-	return l.server(path, member, os.ReadFile)
+	return l.server(path, member, l.read)
 }
 
 func (l *Linter) server(path, member string, read func(string) ([]byte, error)) error {
@@ -90,6 +90,8 @@ func (l *Linter) server(path, member string, read func(string) ([]byte, error)) 
 	l.checkChannels(s)
 	if !s.incomplete {
 		l.checkRedo(s)
+		l.checkCombinations(s)
+		l.checkHeartbeatPorts(s)
 		l.checkDCF(s)
 		l.checkDMS(s)
 	}
@@ -143,7 +145,7 @@ func (l *Linter) parameter(s *server, p conf.Problem) {
 	if !f.Warning && effective.File == p.File && effective.Line == p.Line {
 		s.flawed[name] = true
 		if p.Reason == conf.ReasonValue {
-			f.Fix = cmp.Or(l.valueFix(name, effective.Value), f.Fix)
+			f.Fix = cmp.Or(l.valueFix(name, effective.Value), problem.If(name == standbyNames, standbyNamesForm), f.Fix)
 		}
 	}
 	if f.Warning || !l.hasError(f) {

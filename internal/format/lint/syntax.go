@@ -55,7 +55,7 @@ func (l *Linter) correctFile(s *server, path, text string) string {
 	if len(invalid) >= manyErrors && !slices.ContainsFunc(lines, isSetting) {
 		s.incomplete = true
 		l.add(Finding{File: path}.saying("no line sets an openGauss parameter", advice{"the file cannot be checked as a postgresql.conf",
-			"for another format, use a file name with pg_hba, dss_inst or dss_vg, or one that ends with .yaml"}))
+			"for another format, use a file name with pg_hba, dss_inst or dss_vg, or one that ends with .yaml or .xml"}))
 		return ""
 	}
 	file := conf.Parse(path, text)
