@@ -59,7 +59,11 @@ func installed(t *testing.T, root string) respool.Input {
 // TestLookInspectsTheLocalMachine inspects the local machine. The linter must report the machine's
 // actual problems and leave few rules unevaluated.
 func TestLookInspectsTheLocalMachine(t *testing.T) {
-	root := t.TempDir()
+	root, err := os.MkdirTemp("", "pool") // the name of t.TempDir can exceed the 63 bytes of a volume's path
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(root) })
 	in := installed(t, root)
 	write(t, root+"/data/dn1/postmaster.opts", `/opt/bin/gaussdb "-D" "`+root+`/data/dn1" "-z" "cluster_standby"`+"\n", 0o600)
 	seen, err := respool.Look(t.Context(), plan.Local{AnyHost: true}, in)
