@@ -26,12 +26,18 @@ func TestChangeTrackingIsRecycled(t *testing.T) {
 	primary := n.awaitFullRedundancy()
 	n.awaitBackups(1)
 
+	checkpoint := func() { // a server tracks the changes up to its last checkpoint
+		for _, h := range append([]*host{primary}, n.Others(primary)...) {
+			n.enter(h, "gausskit sql CHECKPOINT")
+		}
+	}
+
 	// A server starts a new file after 128 MiB, or on request.
 	n.query("CREATE TABLE steps AS SELECT 1 AS n")
 	var closed []string
 	for _, h := range n.Hosts {
 		n.Until("a closed file in pg_cbm of "+h.Name, func() bool {
-			n.query("CHECKPOINT")
+			checkpoint()
 			n.enter(h, "gausskit sql 'SELECT pg_cbm_rotate_file(pg_cbm_tracked_location())'")
 			files, _ := filepath.Glob(h.Data + "/pg_cbm/pg_xlog_*.cbm")
 			if len(files) > 1 {
@@ -45,7 +51,7 @@ func TestChangeTrackingIsRecycled(t *testing.T) {
 	for _, file := range closed {
 		n.Until("the removal of "+file, func() bool {
 			n.query("INSERT INTO steps VALUES (3)")
-			n.query("CHECKPOINT")
+			checkpoint()
 			_, err := os.Stat(file)
 			return os.IsNotExist(err)
 		})
