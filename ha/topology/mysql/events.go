@@ -13,10 +13,12 @@ import (
 // schedulesEvents reports whether the scheduler is running and has enabled events. Its thread shows
 // that even to an account that may not list them.
 func (r *reading) schedulesEvents() bool {
-	return slices.ContainsFunc(r.threads, func(t row) bool { return t["state"] == waitingForEvent })
+	return slices.ContainsFunc(r.threads, func(t row) bool { return t["command"] == "Daemon" && t["user"] == "event_scheduler" })
 }
 
-const waitingForEvent = "Waiting for next activation"
+// activeScheduler selects the scheduler's thread unless it has no events. While it starts an event, its state is not
+// "Waiting for next activation".
+const activeScheduler = "(command = 'Daemon' AND user = 'event_scheduler' AND COALESCE(state, '') <> 'Waiting on empty queue')"
 
 func (f *slowFacts) readEvents(ctx context.Context, s *session, r *reading) error {
 	f.events = nil

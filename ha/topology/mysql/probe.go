@@ -175,8 +175,8 @@ func (d *Driver) read(ctx context.Context, s *session) (*reading, error) {
 	if r.status, err = s.pairs(ctx, show("STATUS", statusNames)); err != nil {
 		return nil, err
 	}
-	r.threads, err = s.query(ctx, "SELECT host, command, time, state FROM information_schema.processlist "+
-		"WHERE command LIKE 'Binlog Dump%' OR state LIKE '"+waitingForAck+"%' OR state = '"+waitingForEvent+"' OR "+lockedApplier)
+	r.threads, err = s.query(ctx, "SELECT user, host, command, time, state FROM information_schema.processlist "+
+		"WHERE command LIKE 'Binlog Dump%' OR state LIKE '"+waitingForAck+"%' OR "+activeScheduler+" OR "+lockedApplier)
 	if err != nil {
 		return nil, err
 	}
