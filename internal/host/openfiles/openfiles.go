@@ -15,7 +15,7 @@ import (
 const ceiling = 1 << 20
 
 // Raise raises the soft limit to the hard one. Go does that for its own process, but gives its children the inherited
-// limit, which is 1,024 in most shells and containers. openGauss and PgBouncer are single processes that do not raise it.
+// limit, which is 1,024 in most shells and containers. openGauss is a single process that does not raise it.
 func Raise() error {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {

@@ -17,11 +17,11 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/gausskit/gausskit/internal/host/openfiles"
 	"github.com/gausskit/gausskit/operator/internal/podfs"
 )
 
@@ -96,6 +96,16 @@ type pooler struct {
 	port           int // of the proxy
 }
 
+// passOnFileLimit gives child processes the limit of open files to which Go has raised its own. They would otherwise
+// get the container's soft limit, usually 1,024, and PgBouncer does not raise it.
+func passOnFileLimit() error {
+	var limit syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
+		return err
+	}
+	return syscall.Setrlimit(syscall.RLIMIT_NOFILE, &limit)
+}
+
 // runPooler follows the Secret until ctx is done, and then lets PgBouncer finish the open transactions.
 func runPooler(ctx context.Context, _ options) error {
 	p := &pooler{password: rand.Text()}
@@ -106,7 +116,7 @@ func runPooler(ctx context.Context, _ options) error {
 	if err != nil {
 		return err
 	}
-	if err := openfiles.Raise(); err != nil {
+	if err := passOnFileLimit(); err != nil {
 		slog.Warn("the pooler may accept fewer clients than maxClients", "error", err)
 	}
 	if p.bouncer, err = startChild(exec.Command("pgbouncer", poolerINI)); err != nil {
