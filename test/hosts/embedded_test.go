@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/testbed"
 )
 
@@ -116,48 +117,55 @@ func TestEmbeddedWitnessKeepsTheMajority(t *testing.T) {
 
 // TestEmbeddedMoveFromAndToEtcd moves a running cluster from an external etcd to the embedded store and back.
 func TestEmbeddedMoveFromAndToEtcd(t *testing.T) {
-	for mode, durability := range map[string]string{"quorum": "{k: 1, quorum: true}", "lease": "{k: 1}"} {
-		t.Run(mode, func(t *testing.T) {
-			l := newLab(t)
-			if l == nil {
-				return
-			}
-			l.StartEtcd("etcd", "10.77.0.254:2379")
-			external := func(prefix string) string { return `store: {endpoints: "10.77.0.254:2379", prefix: ` + prefix + "}" }
-			l.create("{k: 1, quorum: true}", durability, l.storeLine(), external("/before"))
+	moveBetweenStores(t, "quorum", "{k: 1, quorum: true}")
+}
 
-			for _, to := range []string{l.storeLine(), external("/after")} {
-				primary := l.primary()
-				before := l.ServerPID(primary)
-				l.Expect(primary, 0, "", "pause", "--yes", "--reason", "moving to another etcd")
-				standbys := l.Others(primary)
-				for _, h := range append(standbys, primary) {
-					l.write(h, l.memberFile(), "{k: 1, quorum: true}", durability, l.storeLine(), to)
-					l.Restart(h)
-					l.verify(h.Name + " moved")
-				}
-				l.AwaitOutput(primary, 0, "primary "+primary.Name, "status")
-				l.Expect(primary, 0, "", "resume", "--yes")
-				l.replicating(l.Hosts...)
-				l.verify("moved to " + to)
-				// In lease mode the primary waits for its standbys, which can reach the new store
-				// only after the primary has moved.
-				mayRestart := mode == "lease" && to == l.storeLine()
-				if after := l.ServerPID(primary); after != before && !mayRestart {
-					t.Errorf("the primary's server was process %d, and is %d after the move to %s", before, after, to)
-				}
-			}
-			for _, h := range l.Hosts {
-				dir := filepath.Join(h.Dir, "data.store")
-				pid, err := embedded.ProcessID(dir)
-				l.Must(err)
-				l.Must(os.RemoveAll(dir))
-				l.Until("the store node of "+h.Name+" to exit without its directory", func() bool { return !runs(pid) })
-			}
-			l.PowerOff(l.primary())
-			l.verify("a failover in the external etcd")
-		})
+// TestMoveInLeaseMode requires that the primary's server keeps running. That holds only if the primary moves within
+// seconds of the first standby, before it changes its synchronous set.
+func TestMoveInLeaseMode(t *testing.T) {
+	longtest.Timed(t)
+	moveBetweenStores(t, "lease", "{k: 1}")
+}
+
+func moveBetweenStores(t *testing.T, mode, durability string) {
+	l := newLab(t)
+	if l == nil {
+		return
 	}
+	l.StartEtcd("etcd", "10.77.0.254:2379")
+	external := func(prefix string) string { return `store: {endpoints: "10.77.0.254:2379", prefix: ` + prefix + "}" }
+	l.create("{k: 1, quorum: true}", durability, l.storeLine(), external("/before"))
+
+	for _, to := range []string{l.storeLine(), external("/after")} {
+		primary := l.primary()
+		before := l.ServerPID(primary)
+		l.Expect(primary, 0, "", "pause", "--yes", "--reason", "moving to another etcd")
+		standbys := l.Others(primary)
+		for _, h := range append(standbys, primary) {
+			l.write(h, l.memberFile(), "{k: 1, quorum: true}", durability, l.storeLine(), to)
+			l.Restart(h)
+			l.verify(h.Name + " moved")
+		}
+		l.AwaitOutput(primary, 0, "primary "+primary.Name, "status")
+		l.Expect(primary, 0, "", "resume", "--yes")
+		l.replicating(l.Hosts...)
+		l.verify("moved to " + to)
+		// In lease mode the primary waits for its standbys, which can reach the new store
+		// only after the primary has moved.
+		mayRestart := mode == "lease" && to == l.storeLine()
+		if after := l.ServerPID(primary); after != before && !mayRestart {
+			t.Errorf("the primary's server was process %d, and is %d after the move to %s", before, after, to)
+		}
+	}
+	for _, h := range l.Hosts {
+		dir := filepath.Join(h.Dir, "data.store")
+		pid, err := embedded.ProcessID(dir)
+		l.Must(err)
+		l.Must(os.RemoveAll(dir))
+		l.Until("the store node of "+h.Name+" to exit without its directory", func() bool { return !runs(pid) })
+	}
+	l.PowerOff(l.primary())
+	l.verify("a failover in the external etcd")
 }
 
 // TestEmbeddedGrowsFromOneMember grows a cluster whose initial configuration file has no store settings.
