@@ -180,6 +180,10 @@ func (a *openArchive) backUp(ctx context.Context, out io.Writer, full bool, note
 		return strings.Fields(rows)
 	}
 	return b.supervisor.run(ctx, local, out, func(ctx context.Context) (string, error) {
+		// pgBackRest refuses a primary whose control file has the timeline from before its promotion.
+		if !b.host.gauss {
+			_, _ = b.sql.query(ctx, "CHECKPOINT") // after a timeout, the checkpoint continues, and the tool reports a failure
+		}
 		before := databases(ctx)
 		err := a.setup.Tool().Backup(ctx, a.Name, full, note, out)
 		// The replay of a database's file copy can give wrong rows if the copy was made during the backup.
