@@ -12,11 +12,16 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/data/setaside"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // backsUpWith returns the configuration of a restored member without a server, whose backup runs a program.
 func backsUpWith(t *testing.T, run ...string) *Config {
+	if _, err := postgres.FindBinaries(t.Context()); err != nil {
+		longtest.Missing(t, "PostgreSQL: %v", err)
+	}
 	dir, err := os.MkdirTemp("", "backup")
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	c := &Config{Name: "m1", Address: "127.0.0.1:1", DataDir: filepath.Join(dir, "data")}
