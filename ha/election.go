@@ -84,6 +84,8 @@ type elector struct {
 	force    bool          // a forced failover
 	again    bool          // the last holder may be re-elected despite its tags, because no other member is eligible
 	to       MemberID
+
+	lostLease Instant // when a lease that the store has lost expires at the latest; 0 if none can be valid
 }
 
 // elect evaluates all members. The argument me is used only to decide whose turn it is to take the
@@ -306,6 +308,8 @@ func (e elector) hold(out *Election, able []Candidate, me MemberID) {
 	switch {
 	case !needsPromises(e.c) && !oldPrimaryStopped(e.c):
 		out.Hold = HoldOldPrimary
+	case e.force && e.lostLease != 0: // without force, the election waits for all members
+		out.Hold, out.Until = HoldOldPrimary, e.lostLease
 	case e.free < e.set.ElectionWait && e.unsettled() && !(targetEligible && exact):
 		out.Hold, out.Until = HoldSettle, e.freeFrom.Add(e.set.ElectionWait)
 	case !e.force && e.c.unproven():

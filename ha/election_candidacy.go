@@ -121,6 +121,10 @@ func (cd *candidacy) mayLead() bool {
 func (cd *candidacy) elector() elector {
 	e := elector{c: cd.c, set: cd.set, policy: cd.in.Policy, freeFrom: cd.openSince, free: cd.now.Sub(cd.openSince), wall: cd.in.View.Wall}
 	e.delay = cd.electionDelay()
+	// A manager starts over when it reads a new recovery, so its state began after the store lost the lease.
+	if expiry := cd.since.Add(cd.set.TTL); cd.c.mayHideLease() && cd.now < expiry {
+		e.lostLease = expiry
+	}
 	if e.policy == nil {
 		e.policy = DefaultPolicy
 	}

@@ -87,6 +87,10 @@ func (c *Cluster) allReported() bool {
 	return !c.has(func(m *Member) bool { return !c.reported(m) || c.rivalsHolder(m) })
 }
 
+// mayHideLease reports whether a member may accept writes under a lease that the store has lost. A
+// missing session then proves nothing, and the saved records may not name the last primary.
+func (c *Cluster) mayHideLease() bool { return c.recovering() && !c.Reign.Quorum && !c.allReported() }
+
 func (c *Cluster) rivalsHolder(m *Member) bool {
 	return m.Status.Writable && m.Name != c.Reign.Holder && c.hasDatabase(m)
 }

@@ -188,6 +188,7 @@ func brokenSeeds() []brokenSeed {
 		{9101164, hatest.ThemeDCF, "a request was cancelled, and a member ran although the previous request still required its rebuild"},
 		{9200765, hatest.ThemeDCF, "a member gave up its vote based on an agreement from before its crash"},
 		{3006857, hatest.ThemeDCF, "a leader that had hung learned late that a majority had its row"},
+		{86128763601329, hatest.ThemeOf(86128763601329), "a forced failover promoted a member before a lease that the store had lost could expire"},
 	}
 }
 
