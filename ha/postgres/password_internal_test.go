@@ -48,6 +48,7 @@ func TestPasswordIsNotSentInClearText(t *testing.T) {
 		}
 		e, up := assemble(Config{DataDir: t.TempDir(), Replication: r}.withDefaults()), ha.Upstream{Address: "127.0.0.1:1"}
 		defer e.tasks.cancel()
+		e.dir.Owner.UID = os.Geteuid() // the password file must belong to the server's user
 		e.programs.installed.Store(&installation{Binaries: Binaries{Major: tt.major}})
 		cfg, err := e.peers.config(up, defaultDatabase, applicationName)
 		if err != nil {
