@@ -108,6 +108,7 @@ func TestSyncNames(t *testing.T) {
 		"dn1":                          set(1, "dn1"),
 		"dn2, DN1":                     set(1, "dn1", "dn2"),
 		"2(dn1,dn2)":                   set(2, "dn1", "dn2"),
+		"any 1 (dn1)":                  set(1, "dn1"),
 		"FIRST 2 (dn1, dn2, dn3)":      set(2, "dn1", "dn2", "dn3"),
 		`ANY 1("m-2","m-3")`:           set(1, "m-2", "m-3"),
 		`ANY 1 ("gausskit:guard")`:     set(1),
@@ -117,7 +118,7 @@ func TestSyncNames(t *testing.T) {
 			t.Errorf("%q: %v, %v, want %v", value, got, err, want)
 		}
 	}
-	for _, bad := range []string{"*", "ANY x(dn2", "ANY 1(dn1),ANY 1(dn2)", "any 1(dn1)", "0(dn1)", "ANY 3(dn1,dn2)", "dn1,,dn2", "dn1 dn2", `"dn1`, "dn1,DN1", "ANY 1()", ")"} {
+	for _, bad := range []string{"*", "ANY x(dn2", "ANY 1(dn1),ANY 1(dn2)", "all 1(dn1)", "0(dn1)", "ANY 3(dn1,dn2)", "dn1,,dn2", "dn1 dn2", `"dn1`, "dn1,DN1", "ANY 1()", ")"} {
 		if got, err := opengauss.ParseSyncNames(bad); !errors.Is(err, opengauss.ErrFormat) {
 			t.Errorf("ParseSyncNames(%q) = %v, %v; want ErrFormat", bad, got, err)
 		}

@@ -18,7 +18,7 @@ import (
 )
 
 func TestSyncGrammar(t *testing.T) {
-	opengauss, postgres := engine.SyncGrammar{}, engine.SyncGrammar{AnyCase: true, Doubled: true}
+	opengauss, postgres := engine.SyncGrammar{}, engine.SyncGrammar{Doubled: true}
 	for _, c := range []struct {
 		grammar engine.SyncGrammar
 		value   string
@@ -26,7 +26,7 @@ func TestSyncGrammar(t *testing.T) {
 		names   string // separated by spaces; "" if the value is rejected
 	}{
 		{opengauss, `ANY 2 ("m-1", m2 ,M3)`, 2, "m-1 m2 M3"},
-		{opengauss, `any 2 (m1,m2)`, 0, ""},
+		{opengauss, `any 2 (m1,m2)`, 2, "m1 m2"},
 		{opengauss, `m1,m2`, 1, "m1 m2"},
 		{opengauss, `"a""b"`, 0, ""}, // two names without a comma
 		{postgres, `First 1 (m1)`, 1, "m1"},

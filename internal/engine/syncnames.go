@@ -21,7 +21,6 @@ const GuardNames = `ANY 1 ("` + GuardName + `")`
 
 // SyncGrammar describes how a server parses synchronous_standby_names.
 type SyncGrammar struct {
-	AnyCase bool // ANY and FIRST are case-insensitive
 	Doubled bool // a doubled quote in a quoted name is a literal quote
 }
 
@@ -39,7 +38,7 @@ func (g SyncGrammar) Parse(value string, add func(name string) error) (k int, er
 		if open < 1 || open > 2 {
 			return 0, errors.New("want a number before the parenthesis")
 		}
-		if open == 2 && !g.isWord(tokens[0], "ANY") && !g.isWord(tokens[0], "FIRST") {
+		if open == 2 && !tokens[0].isWord("ANY") && !tokens[0].isWord("FIRST") {
 			return 0, fmt.Errorf("want ANY or FIRST, not %q", tokens[0].text)
 		}
 		if k, err = strconv.Atoi(tokens[open-1].text); err != nil || k < 1 {
@@ -72,9 +71,9 @@ type syncToken struct {
 	name bool // the token was quoted, so it is a name
 }
 
-func (g SyncGrammar) isWord(t syncToken, word string) bool {
-	return !t.name && (t.text == word || g.AnyCase && strings.EqualFold(t.text, word))
-}
+// isWord reports whether the token is a keyword. Both engines ignore the case of keywords; openGauss
+// does so through an option in its Makefile, not in the scanner's source.
+func (t syncToken) isWord(word string) bool { return !t.name && strings.EqualFold(t.text, word) }
 
 func (g SyncGrammar) tokens(s string) ([]syncToken, error) {
 	const blank, mark = " \t\n\r\f\v", "(),*"

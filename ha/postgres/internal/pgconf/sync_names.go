@@ -91,7 +91,7 @@ func FormatSync(s ha.SyncSet) (string, error) {
 // the same set. "*" cannot be represented and is an error, as is an invalid member name.
 func ParseSync(value string) (ha.SyncSet, error) {
 	var members, qualified []ha.MemberID
-	k, err := engine.SyncGrammar{AnyCase: true, Doubled: true}.Parse(value, func(name string) error {
+	k, err := engine.SyncGrammar{Doubled: true}.Parse(value, func(name string) error {
 		m, isQualified := SplitName(name)
 		if isQualified {
 			qualified = append(qualified, m)
