@@ -100,4 +100,9 @@
 //
 // Everything builds without cgo. With cgo, dss/dssapi, dms/dmsapi and dcf/dcflog load their C
 // libraries at run time.
+//
+// Members need Linux. All packages also compile for macOS, and for Windows except ha/member,
+// ha/patroni, ha/guard, ha/dcs/embedded and ha/topology/service. On Windows, a call that would
+// manage a server, run a local program, or lock or replace a file returns an error that matches
+// [errors.ErrUnsupported].
 package gausskit

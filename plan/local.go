@@ -1,8 +1,6 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
-
 package plan
 
 import (
@@ -15,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/internal/host/command"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // defaultPath is the search path for programs when Env has no PATH.
@@ -29,6 +28,9 @@ type Local struct {
 
 // Run implements [Executor].
 func (l Local) Run(ctx context.Context, host string, c Command) (Result, error) {
+	if err := posix.Require(); err != nil {
+		return Result{}, fmt.Errorf("plan: cannot run %s: %w", c.Args[0], err)
+	}
 	if host != "" && !l.AnyHost {
 		return Result{}, fmt.Errorf("plan: cannot run %s on %s: this executor only runs local commands", c.Args[0], host)
 	}

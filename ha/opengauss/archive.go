@@ -6,7 +6,6 @@ package opengauss
 import (
 	"context"
 	"slices"
-	"syscall"
 	"time"
 
 	"go.uber.org/zap"
@@ -15,6 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/internal/archive"
 	"github.com/gausskit/gausskit/internal/engine/archivesetup"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // archiveSetup queries the archive parameters.
@@ -75,7 +75,7 @@ func (la *launcher) limitArchiving(server int, c *archiveCommands, now time.Dura
 	}
 	for _, pid := range c.pids {
 		if slices.Contains(earlier, pid) {
-			_ = postmaster.Signal(pid, syscall.SIGSTOP) // a script must not continue, and report success
+			_ = postmaster.Signal(pid, posix.SIGSTOP) // a script must not continue, and report success
 			postmaster.KillDescendants(pid)
 			err := postmaster.Kill(pid)
 			la.log.Warn("killed archive_command, which was delaying the shutdown; the remaining WAL will be archived later", zap.Int("pid", pid), zap.Error(err))

@@ -23,6 +23,7 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/format/walfile"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // Engine runs the openGauss server of one member. Create it with New. It is safe for concurrent
@@ -77,6 +78,9 @@ const applicationName = "gausskit:manager"
 // New validates the configuration, checks it against this machine, and reports all problems at
 // once. It does not touch the data or the server.
 func New(cfg Config) (*Engine, error) {
+	if err := posix.Require(); err != nil {
+		return nil, fmt.Errorf("opengauss: cannot manage a server: %w", err)
+	}
 	list := []error{cfg.Validate()}
 	cfg = cfg.withDefaults()
 	e := &Engine{instance: instance{cfg: cfg, ops: postmaster.NewOperations()}}

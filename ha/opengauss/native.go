@@ -12,7 +12,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
@@ -22,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/host/filelock"
+	"github.com/gausskit/gausskit/internal/host/posix"
 	"github.com/gausskit/gausskit/internal/network/sqlstate"
 )
 
@@ -51,6 +51,9 @@ type Owner = atomicfile.Owner
 // server's role. Request files are created with the given owner; the zero Owner is the user of this
 // process.
 func NewNative(dataDir string, client *Client, r release.Release, owner Owner) (*Native, error) {
+	if err := posix.Require(); err != nil {
+		return nil, fmt.Errorf("opengauss: cannot signal a server: %w", err)
+	}
 	if !filepath.IsAbs(dataDir) {
 		return nil, fmt.Errorf("opengauss: data directory %q: want an absolute path", dataDir)
 	}
@@ -97,7 +100,7 @@ const (
 // lockCtl takes gs_ctl's lock (pg_ctl.cpp: pg_ctl_lock). Closing the file releases the lock. If the
 // lock is held, lockCtl returns ErrBusy instead of waiting.
 func lockCtl(dataDir string, owner atomicfile.Owner, c Command) (*os.File, error) {
-	f, err := os.OpenFile(filepath.Join(dataDir, ctlLock), os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
+	f, err := posix.OpenNoFollow(filepath.Join(dataDir, ctlLock), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, err
 	}
@@ -208,7 +211,7 @@ func (v *visit) signal() error {
 	if err != nil {
 		return err
 	}
-	return postmaster.Signal(v.pid, syscall.SIGUSR1)
+	return postmaster.Signal(v.pid, posix.SIGUSR1)
 }
 
 // take removes requests that the server has not read, and reports whether there were any.

@@ -17,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/host/command"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // Program is one invocation of an openGauss program: its name in $GAUSSHOME/bin and its arguments.
@@ -116,6 +117,9 @@ var ErrNoInstallation = errors.New("opengauss: no installation found")
 // FindInstallation looks for openGauss in home, or in $GAUSSHOME if home is empty. The error wraps
 // [ErrNoInstallation] and names what is missing.
 func FindInstallation(home string) (Installation, error) {
+	if err := posix.Require(); err != nil {
+		return Installation{}, fmt.Errorf("%w: %w", ErrNoInstallation, err)
+	}
 	if home == "" {
 		home = os.Getenv("GAUSSHOME")
 	}

@@ -9,12 +9,12 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/host/posix"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
@@ -115,7 +115,7 @@ const recoveryThread = "startup"
 // effect (gs_signal.cpp). It returns false if the thread cannot be found.
 func wakeRecovery(pid int) bool {
 	tid, _ := findThread(pid, recoveryThread)
-	return tid != 0 && postmaster.SignalThread(pid, tid, syscall.SIGUSR2) == nil
+	return tid != 0 && postmaster.SignalThread(pid, tid, posix.SIGUSR2) == nil
 }
 
 // hurry speeds up a standby's connection to its new upstream. After a receiver exits, recovery

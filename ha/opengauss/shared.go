@@ -1,8 +1,6 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build unix
-
 package opengauss
 
 import (
@@ -26,6 +24,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsproc"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/host/posix"
 	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
@@ -82,6 +81,9 @@ const (
 // NewShared validates the configuration and reports all problems at once, including an Instance
 // that contradicts dss_inst.ini or postgresql.conf. It does not touch the data or the servers.
 func NewShared(cfg SharedConfig) (*SharedEngine, error) {
+	if err := posix.Require(); err != nil {
+		return nil, fmt.Errorf("opengauss: cannot manage a server: %w", err)
+	}
 	list := []error{cfg.DSS.Validate()}
 	if cfg.Instance < 0 || cfg.Instance >= ha.MaxInstances {
 		list = append(list, fmt.Errorf("opengauss: Instance %d: want 0 to %d", cfg.Instance, ha.MaxInstances-1))

@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/host/monotime"
+	"github.com/gausskit/gausskit/internal/host/posix"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
@@ -125,7 +126,7 @@ func hurryStop(pid int) {
 	left := 100 // a server with more threads is still ending its sessions
 	eachThread(pid, func(tid int, name string) bool {
 		if name == "checkpointer" || name == "WalSender" {
-			_ = postmaster.SignalThread(pid, tid, syscall.SIGUSR2) // the thread may have exited
+			_ = postmaster.SignalThread(pid, tid, posix.SIGUSR2) // the thread may have exited
 		}
 		left--
 		return left > 0

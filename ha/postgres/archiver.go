@@ -8,13 +8,13 @@ import (
 	"errors"
 	"strings"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/archive"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // localArchiver implements archive.Archiver for the local server.
@@ -63,7 +63,7 @@ func (la *localArchiver) Wake(ctx context.Context) error {
 	if err != nil || pid == 0 {
 		return err
 	}
-	return postmaster.Signal(pid, syscall.SIGUSR1)
+	return postmaster.Signal(pid, posix.SIGUSR1)
 }
 
 // retry wakes a failing archiver at intervals, so that it notices a repaired archive well before its next minute.
@@ -74,7 +74,7 @@ func (la *localArchiver) retry() {
 	}
 	la.retried.Store(new(time.Now()))
 	if pid := la.procs.auxiliary("archiver"); pid != 0 {
-		_ = postmaster.Signal(pid, syscall.SIGUSR1) // it may have exited
+		_ = postmaster.Signal(pid, posix.SIGUSR1) // it may have exited
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/host/command"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // Binaries is an installation of PostgreSQL's server programs.
@@ -58,6 +59,9 @@ func dirsInPath() []string {
 // findBinaries prefers the given major version unless it is 0, because a server can only start on
 // data of its own major version.
 func findBinaries(ctx context.Context, major int, cfg *Config) (Binaries, error) {
+	if err := posix.Require(); err != nil {
+		return Binaries{}, fmt.Errorf("postgres: cannot run the server's programs: %w", err)
+	}
 	var best Binaries
 	for _, dir := range dirsInPath() {
 		b, err := binariesIn(ctx, dir, cfg)

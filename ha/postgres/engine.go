@@ -14,6 +14,7 @@ import (
 	"github.com/gausskit/gausskit/internal/data/restore"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // Engine runs the PostgreSQL server of one member. Create it with New. All methods are safe for
@@ -61,6 +62,9 @@ var (
 // New validates the configuration, checks it against this machine, and reports all problems at
 // once. It modifies neither the data nor the server.
 func New(cfg Config) (*Engine, error) {
+	if err := posix.Require(); err != nil {
+		return nil, fmt.Errorf("postgres: cannot manage a server: %w", err)
+	}
 	list := []error{cfg.Validate()}
 	e := assemble(cfg.withDefaults())
 

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -21,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // Promote writes the synchronous set and waits until all received WAL is replayed, terminating any
@@ -181,7 +181,7 @@ func (pr *promoter) signalPromotion(ctx context.Context, srv server, timeline ui
 	if err := ctx.Err(); err != nil { // last check before the promotion becomes irrevocable
 		return errors.Join(ended(ctx, "the promotion"), os.Remove(pr.dir.Path(pgdata.PromoteSignal)))
 	}
-	return postmaster.Signal(srv.pid, syscall.SIGUSR1)
+	return postmaster.Signal(srv.pid, posix.SIGUSR1)
 }
 
 // reload reloads the configuration and waits until all server processes have been signaled. The

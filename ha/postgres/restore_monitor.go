@@ -7,12 +7,12 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // With restore_command set, recovery does not end until it has asked the archive for more WAL and
@@ -52,11 +52,11 @@ func (r *restoreMonitor) hangs() bool {
 // acknowledge commits. It cannot become primary while it waits for the archive, so the startup
 // process is suspended first to keep it in that state.
 func (la *launcher) restartWithoutArchive(ctx context.Context, restore *restoreMonitor) error {
-	if err := postmaster.Signal(restore.startup, syscall.SIGSTOP); err != nil {
+	if err := postmaster.Signal(restore.startup, posix.SIGSTOP); err != nil {
 		return err
 	}
 	if !restore.hangs() { // the command has just returned
-		return postmaster.Signal(restore.startup, syscall.SIGCONT)
+		return postmaster.Signal(restore.startup, posix.SIGCONT)
 	}
 	la.log.Warn("restore_command is blocking the promotion; restarting the standby without it")
 	if err := la.stop(ctx, ha.StopKill); err != nil {

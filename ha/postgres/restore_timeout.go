@@ -8,7 +8,6 @@ import (
 	"context"
 	"os"
 	"strconv"
-	"syscall"
 	"time"
 
 	"go.uber.org/zap"
@@ -16,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
+	"github.com/gausskit/gausskit/internal/host/posix"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
@@ -86,7 +86,7 @@ func (hk *housekeeper) limitRestore(ctx context.Context, c *restoreCalls) {
 	}
 	skipped := hk.archive.Skipped()
 	hk.setSkipFile(skipped)
-	if skipped && c.shell != 0 && postmaster.Signal(c.shell, syscall.SIGUSR2) == nil {
+	if skipped && c.shell != 0 && postmaster.Signal(c.shell, posix.SIGUSR2) == nil {
 		postmaster.KillDescendants(c.shell)
 	}
 	if hk.archive.Unreachable() {
@@ -109,7 +109,7 @@ func (hk *housekeeper) setSkipFile(skip bool) {
 func cancelableShell(startup int) int {
 	for _, pid := range postmaster.Children(startup) {
 		args, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cmdline")
-		if err == nil && bytes.Contains(args, []byte(pgconf.CancelTrap)) && postmaster.Catches(pid, syscall.SIGUSR2) {
+		if err == nil && bytes.Contains(args, []byte(pgconf.CancelTrap)) && postmaster.Catches(pid, posix.SIGUSR2) {
 			return pid
 		}
 	}

@@ -11,10 +11,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"syscall"
 
 	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // IncompleteMarker is a file in the run directory while the data directory is being created, rewound or
@@ -38,8 +38,8 @@ func (i Incomplete) write(name, text string) error {
 
 // inode omits the device number, which can change at a reboot.
 func inode(info os.FileInfo) string {
-	if st, ok := info.Sys().(*syscall.Stat_t); ok {
-		return fmt.Sprint(st.Ino)
+	if st, ok := posix.StatOf(info); ok {
+		return fmt.Sprint(st.Inode)
 	}
 	return ""
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/host/filelock"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // managerNote is a file in the data directory. Backup tools skip its name.
@@ -29,9 +30,11 @@ type ManagerNote struct {
 
 // identity keeps the note from applying to a copy of the data directory.
 func (n ManagerNote) identity() string {
-	var st syscall.Stat_t
-	_ = syscall.Stat(n.DataDir, &st) // then there is no note either
-	return fmt.Sprintf("%d/%d\n", st.Dev, st.Ino)
+	var st posix.Stat
+	if info, err := os.Stat(n.DataDir); err == nil { // otherwise there is no note either
+		st, _ = posix.StatOf(info)
+	}
+	return fmt.Sprintf("%d/%d\n", st.Device, st.Inode)
 }
 
 func (n ManagerNote) read() string {
@@ -60,7 +63,7 @@ func (n ManagerNote) Take() error {
 }
 
 func heldByOther(path, own string) bool {
-	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
+	f, err := posix.OpenNoFollow(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return false
 	}

@@ -11,6 +11,8 @@ import (
 	"syscall"
 
 	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // Restricter removes file permissions that are unnecessary or that a database server would reject.
@@ -24,9 +26,9 @@ type Restricter struct {
 // exceeds reports whether a file belongs to the server's user and has any of the permissions to be
 // removed.
 func (r Restricter) exceeds(info fs.FileInfo, surplus fs.FileMode) bool {
-	st, ok := info.Sys().(*syscall.Stat_t)
+	st, ok := posix.StatOf(info)
 	plain := info.IsDir() || info.Mode().IsRegular()
-	return ok && plain && int(st.Uid) == r.UID && info.Mode().Perm()&surplus != 0
+	return ok && plain && int(st.UID) == r.UID && info.Mode().Perm()&surplus != 0
 }
 
 // File removes the surplus permissions from a file or directory, if it exists.

@@ -9,9 +9,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // ErrNotMounted means that the volume that holds the data is not mounted.
@@ -43,11 +43,11 @@ func deviceOf(path string) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	st, ok := info.Sys().(*syscall.Stat_t)
+	st, ok := posix.StatOf(info)
 	if !ok {
 		return 0, nil
 	}
-	return uint64(st.Dev), nil
+	return st.Device, nil
 }
 
 // Remember creates the marker if a running server's data directory is a mount point. It removes the

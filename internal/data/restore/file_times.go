@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/gausskit/gausskit/internal/data/tablespace"
 )
 
@@ -28,9 +26,10 @@ func fileChangedBefore(dir string, t time.Time) (file string) {
 		if setAside && err == nil && entry.IsDir() { // left by an earlier copy; the server does not use it
 			return fs.SkipDir
 		}
-		var st unix.Stat_t
-		regular := err == nil && entry.Type().IsRegular() && unix.Lstat(path, &st) == nil
-		if regular && time.Unix(st.Ctim.Unix()).Before(earliest) {
+		if err != nil || !entry.Type().IsRegular() {
+			return nil
+		}
+		if changed, err := changeTime(path); err == nil && changed.Before(earliest) {
 			file = path
 			return fs.SkipAll
 		}
@@ -56,11 +55,11 @@ func readFileClock(path string) (c fileClock) {
 	}
 	defer os.Remove(probe.Name())
 	defer probe.Close()
-	var st unix.Stat_t
-	if unix.Fstat(int(probe.Fd()), &st) != nil {
+	stamp, err := changeTime(probe.Name())
+	if err != nil {
 		return c
 	}
-	return fileClock{stamp: time.Unix(st.Ctim.Unix()), host: time.Now()}
+	return fileClock{stamp: stamp, host: time.Now()}
 }
 
 // earliestStamp returns the lowest change time that a file can have if it was written after the host's time t.

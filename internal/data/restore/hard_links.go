@@ -9,14 +9,14 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 
 	"github.com/gausskit/gausskit/internal/host/command"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 func isHardLink(info fs.FileInfo) bool {
-	st, ok := info.Sys().(*syscall.Stat_t)
-	return ok && info.Mode().IsRegular() && st.Nlink > 1
+	st, ok := posix.StatOf(info)
+	return ok && info.Mode().IsRegular() && st.Links > 1
 }
 
 // copyHardLinks replaces each restored hard link with a copy, because the server would otherwise write to the backup.

@@ -15,7 +15,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
@@ -23,6 +22,7 @@ import (
 	"github.com/gausskit/gausskit/internal/format/quote"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/posix"
 	"github.com/gausskit/gausskit/internal/host/privilege"
 )
 
@@ -130,7 +130,7 @@ func (s *walService) path(name string) string { return filepath.Join(s.DataDir, 
 // openPipe creates a named pipe, and opens both its ends.
 func (s *walService) openPipe(name string) (*os.File, error) {
 	path, owner := s.path(name), s.Account.Owner
-	if err := syscall.Mkfifo(path, 0o600); err != nil {
+	if err := posix.Mkfifo(path, 0o600); err != nil {
 		return nil, fmt.Errorf("cannot create the pipe %s: %w", path, err)
 	}
 	if owner.Set {
@@ -138,7 +138,7 @@ func (s *walService) openPipe(name string) (*os.File, error) {
 			return nil, err
 		}
 	}
-	return os.OpenFile(path, os.O_RDWR|syscall.O_NOFOLLOW, 0)
+	return posix.OpenNoFollow(path, os.O_RDWR, 0)
 }
 
 func (s *walService) serve(ctx context.Context, requests, replies, log *os.File) error {

@@ -13,7 +13,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/gausskit/gausskit/internal/engine"
@@ -132,11 +131,10 @@ func (s scratch) checkSpace() error { return CheckRoom(filepath.Dir(string(s)), 
 
 // CheckRoom returns an error unless a verification can write the given number of bytes below a directory.
 func CheckRoom(dir string, size uint64) error {
-	var disk syscall.Statfs_t
-	if err := syscall.Statfs(dir, &disk); err != nil {
+	free, total, err := spaceIn(dir)
+	if err != nil {
 		return fmt.Errorf("cannot read the free space in %s: %w", dir, err)
 	}
-	free, total := uint64(disk.Bavail)*uint64(disk.Bsize), disk.Blocks*uint64(disk.Bsize)
 	if reserve := size + min(total/10, 10<<30); free < reserve {
 		return fmt.Errorf("%w: less than %d MiB is free in %s; set backupVerify.dir to a directory on a larger volume", errScratchFull, reserve>>20, dir)
 	}

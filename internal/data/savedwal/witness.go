@@ -8,11 +8,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"syscall"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/format/walfile"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // A PostgreSQL standby overwrites its last segment when it reconnects, or restores that segment from the
@@ -31,7 +31,8 @@ func (w *Witness) dataIdentity(dir *walfile.Dir) string {
 	if err != nil {
 		return ""
 	}
-	return fmt.Sprint(dir.SystemID, info.Sys().(*syscall.Stat_t).Ino, info.ModTime().UnixNano())
+	st, _ := posix.StatOf(info)
+	return fmt.Sprint(dir.SystemID, st.Inode, info.ModTime().UnixNano())
 }
 
 // inspect returns the WAL directory, which is nil if it cannot be read, and the noted record. The last

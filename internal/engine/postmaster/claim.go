@@ -11,10 +11,10 @@ import (
 	"os"
 	"strings"
 	"sync"
-	"syscall"
 
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
 	"github.com/gausskit/gausskit/internal/host/filelock"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // ErrHeld means that another process holds the lock.
@@ -43,7 +43,7 @@ func (c *Claim) Take(ctx context.Context, path string, owner atomicfile.Owner) (
 	if c.mu.file != nil {
 		return c.mu.id, nil
 	}
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
+	f, err := posix.OpenNoFollow(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return "", err
 	}
@@ -92,11 +92,11 @@ func lockFile(f *os.File, owner atomicfile.Owner) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	st, ok := info.Sys().(*syscall.Stat_t)
+	st, ok := posix.StatOf(info)
 	if !ok {
 		return "", errors.ErrUnsupported
 	}
-	return fmt.Sprintf("%s/%d/%d/%s", machine, st.Dev, st.Ino, word), nil
+	return fmt.Sprintf("%s/%d/%d/%s", machine, st.Device, st.Inode, word), nil
 }
 
 // claimWord returns the token in the file, generating one if the file is empty.

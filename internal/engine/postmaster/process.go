@@ -12,12 +12,13 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/host/command"
+	"github.com/gausskit/gausskit/internal/host/posix"
 	"github.com/gausskit/gausskit/internal/host/wait"
 )
 
 // Signal sends sig to a process. It is not an error if the process has exited.
 func Signal(pid int, sig syscall.Signal) error {
-	err := syscall.Kill(pid, sig)
+	err := posix.Kill(pid, sig)
 	if errors.Is(err, syscall.ESRCH) {
 		return nil
 	}

@@ -10,6 +10,8 @@ import (
 	"errors"
 	"os"
 	"syscall"
+
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // CanScan is false because this platform cannot list the processes in a directory. Callers must
@@ -24,11 +26,8 @@ func Where(pid int, _ os.FileInfo, _ ...string) Place {
 	return Elsewhere
 }
 
-// Alive reports whether a process exists.
-func Alive(pid int) bool {
-	err := syscall.Kill(pid, 0)
-	return err == nil || errors.Is(err, syscall.EPERM)
-}
+// Alive reports whether a process may exist.
+func Alive(pid int) bool { return !errors.Is(posix.Kill(pid, 0), syscall.ESRCH) }
 
 // startTime returns 0 on this platform, relying on PIDs not being reused quickly.
 func startTime(int) (uint64, error) { return 0, nil }

@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha/wal"
 	"github.com/gausskit/gausskit/internal/data/history"
 	"github.com/gausskit/gausskit/internal/format/pgformat"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // PostgreSQL and openGauss use the same page header (XLogPageHeaderData and
@@ -113,7 +114,7 @@ func startOf(name string, size uint64) wal.LSN {
 // OpenFile opens a file in the WAL directory. It does not follow symbolic links, because the
 // manager may be running as root while the directory is owned by the database user.
 func (d *Dir) OpenFile(name string) (*os.File, error) {
-	return os.OpenFile(filepath.Join(d.Path, name), os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
+	return posix.OpenNoFollow(filepath.Join(d.Path, name), os.O_RDONLY|syscall.O_NONBLOCK, 0)
 }
 
 // header returns the page header at an offset, or zeros if it cannot be read.

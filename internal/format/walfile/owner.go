@@ -9,12 +9,14 @@ import (
 	"os"
 	"strconv"
 	"syscall"
+
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // SystemIDOf returns the system identifier in the first page header of a segment, in decimal. It returns "" for a
 // file that has no such header, such as a timeline history file.
 func SystemIDOf(path string) (string, error) {
-	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0) // see Dir.OpenFile
+	f, err := posix.OpenNoFollow(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // see Dir.OpenFile
 	if err != nil {
 		return "", err
 	}

@@ -10,6 +10,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // Owner is the owner of a new file. The zero value means the user of this process.
@@ -21,6 +23,9 @@ type Owner struct {
 // Write replaces the file at path. It writes, syncs and renames a temporary file in the same
 // directory, and then syncs the directory. A symbolic link at path is replaced, not followed.
 func Write(path string, data []byte, perm fs.FileMode, owner Owner) error {
+	if err := posix.Require(); err != nil {
+		return &fs.PathError{Op: "replace", Path: path, Err: err} // a directory cannot be synced
+	}
 	tmp, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".tmp*") // opened with O_EXCL: no link is followed
 	if err != nil {
 		return err

@@ -17,6 +17,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // Cmd is a program to run.
@@ -58,6 +60,9 @@ func (e *ExitError) Error() string {
 // group is killed and the error wraps the context's error. If the program fails, Run returns its
 // output and an *ExitError.
 func (c Cmd) Run(ctx context.Context) (Output, error) {
+	if err := posix.Require(); err != nil {
+		return Output{}, err
+	}
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, c.Path, c.Args...)
 	cmd.Dir, cmd.Env = c.dir(), c.env()
@@ -70,13 +75,11 @@ func (c Cmd) Run(ctx context.Context) (Output, error) {
 	if c.Output != nil {
 		cmd.Stdout, cmd.Stderr = c.Output, c.Output
 	}
-	cmd.SysProcAttr = c.attributes()
-	// Another user's program could type into this process's terminal. A new session is also a new process group.
-	cmd.SysProcAttr.Setsid = c.User != nil && hasTerminal()
-	cmd.SysProcAttr.Setpgid = !cmd.SysProcAttr.Setsid
+	// Another user's program could type into this process's terminal.
+	cmd.SysProcAttr = c.attributes(c.User != nil && hasTerminal())
 	dieWithParent(cmd.SysProcAttr)
 	cmd.Cancel = func() error {
-		if err := syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL); err != nil {
+		if err := posix.Kill(-cmd.Process.Pid, syscall.SIGKILL); err != nil {
 			return cmd.Process.Kill()
 		}
 		return nil
@@ -120,42 +123,22 @@ func onThread(f func() error) error {
 // the process ID without waiting. Output is appended to log, which the caller must close. Use Reap
 // to collect the exit status later.
 func (c Cmd) Detach(log *os.File) (int, error) {
+	if err := posix.Require(); err != nil {
+		return 0, err
+	}
 	null, err := os.Open(os.DevNull)
 	if err != nil {
 		return 0, err
 	}
 	defer null.Close()
-	attr := c.attributes()
-	attr.Setsid = true
 	p, err := os.StartProcess(c.Path, append([]string{c.Path}, c.Args...), &os.ProcAttr{
-		Dir: c.dir(), Env: c.env(), Files: []*os.File{null, log, log}, Sys: attr,
+		Dir: c.dir(), Env: c.env(), Files: []*os.File{null, log, log}, Sys: c.attributes(true),
 	})
 	if err != nil {
 		return 0, err
 	}
 	pid := p.Pid
 	return pid, p.Release()
-}
-
-// Reap collects the status of a child that Detach started, without blocking. The ended result is
-// true if the process has exited or is not a child of this process. The error describes how the
-// child failed, if that is known.
-func Reap(name string, pid int) (ended bool, err error) {
-	var status syscall.WaitStatus
-	for {
-		got, werr := syscall.Wait4(pid, &status, syscall.WNOHANG, nil)
-		switch {
-		case errors.Is(werr, syscall.EINTR):
-		case werr != nil:
-			return true, nil
-		case got == 0:
-			return false, nil
-		case status.Exited() && status.ExitStatus() == 0:
-			return true, nil
-		default:
-			return true, exitError(name, status)
-		}
-	}
 }
 
 func exitError(name string, status syscall.WaitStatus) *ExitError {
@@ -181,12 +164,4 @@ func (c Cmd) env() []string {
 		env = append(slices.DeleteFunc(env, func(v string) bool { return strings.HasPrefix(v, name+"=") }), variable)
 	}
 	return withUserDatabase(env)
-}
-
-func (c Cmd) attributes() *syscall.SysProcAttr {
-	attr := &syscall.SysProcAttr{}
-	if c.User != nil {
-		attr.Credential = &syscall.Credential{Uid: c.User.UID, Gid: c.User.GID, Groups: c.User.Groups}
-	}
-	return attr
 }

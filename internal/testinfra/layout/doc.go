@@ -9,5 +9,5 @@
 // repository; the allowed imports and the list of pure files are in repository_test.go.
 //
 // The rules analyze syntax, and resolve names and calls with go/types, which tolerates missing
-// imports. Only [Deps] runs the go command.
+// imports. Only [Deps], [Modules] and [TypeErrors] run the go command.
 package layout

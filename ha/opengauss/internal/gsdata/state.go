@@ -8,10 +8,10 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"syscall"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // Errors that package opengauss exports under the same names.
@@ -90,8 +90,8 @@ func (d *Dir) CheckUsable() error {
 	if err != nil {
 		return err
 	}
-	if st, ok := info.Sys().(*syscall.Stat_t); ok && int(st.Uid) != d.Owner.UID {
-		return fmt.Errorf("%w: %s belongs to uid %d, but the server runs as %s (uid %d)", ErrPermission, d.DataDir, st.Uid, d.UserName, d.Owner.UID)
+	if st, ok := posix.StatOf(info); ok && int(st.UID) != d.Owner.UID {
+		return fmt.Errorf("%w: %s belongs to uid %d, but the server runs as %s (uid %d)", ErrPermission, d.DataDir, st.UID, d.UserName, d.Owner.UID)
 	}
 	return d.repairPermissions()
 }

@@ -11,10 +11,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/gausskit/gausskit/internal/data/tablespace"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // A full build deletes a node's directory in each of the member's tablespaces (pg_build.cpp: delete_datadir)
@@ -109,7 +109,8 @@ func (d *Dir) SetOthersAside(s Spaces) error {
 		if err != nil {
 			return err
 		}
-		line := fmt.Sprintf("%d %q", info.Sys().(*syscall.Stat_t).Ino, space.Name())
+		st, _ := posix.StatOf(info)
+		line := fmt.Sprintf("%d %q", st.Inode, space.Name())
 		if slices.Contains(strings.Split(swept, "\n"), line) {
 			return nil
 		}

@@ -16,10 +16,10 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
-	"syscall"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // A bundle lets a standby repeat the primary's "pg_upgrade --link" on its own table files, as the
@@ -36,8 +36,8 @@ import (
 type fileID struct{ device, inode uint64 }
 
 func idOf(info fs.FileInfo) fileID {
-	st := info.Sys().(*syscall.Stat_t)
-	return fileID{uint64(st.Dev), st.Ino}
+	st, _ := posix.StatOf(info)
+	return fileID{st.Device, st.Inode}
 }
 
 // walkDatabase visits everything below root/dir, parents first, and follows symbolic links. In a

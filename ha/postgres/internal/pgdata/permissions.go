@@ -10,9 +10,9 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"syscall"
 
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // Permission bits that are cleared before the server starts.
@@ -64,9 +64,9 @@ func (d *Dir) groupReads() bool {
 
 // CheckOwner checks that a file belongs to the server's user.
 func (d *Dir) CheckOwner(path string, info fs.FileInfo) error {
-	st, ok := info.Sys().(*syscall.Stat_t)
-	if ok && int(st.Uid) != d.Owner.UID {
-		return fmt.Errorf("%w: %s belongs to uid %d, but the server runs as %s (uid %d)", ErrPermission, path, st.Uid, d.UserName, d.Owner.UID)
+	st, ok := posix.StatOf(info)
+	if ok && int(st.UID) != d.Owner.UID {
+		return fmt.Errorf("%w: %s belongs to uid %d, but the server runs as %s (uid %d)", ErrPermission, path, st.UID, d.UserName, d.Owner.UID)
 	}
 	return nil
 }
@@ -104,14 +104,14 @@ func (d *Dir) mayEnter(info fs.FileInfo) bool { return d.permits(info, 0o1) }
 
 // permits reports whether the server's user has the given permission on a file.
 func (d *Dir) permits(info fs.FileInfo, right fs.FileMode) bool {
-	st, ok := info.Sys().(*syscall.Stat_t)
+	st, ok := posix.StatOf(info)
 	mode := info.Mode().Perm()
 	switch {
 	case !ok:
 		return true
-	case st.Uid == d.User.UID:
+	case st.UID == d.User.UID:
 		return mode&(right<<6) != 0
-	case st.Gid == d.User.GID || slices.Contains(d.User.Groups, st.Gid):
+	case st.GID == d.User.GID || slices.Contains(d.User.Groups, st.GID):
 		return mode&(right<<3) != 0
 	}
 	return mode&right != 0

@@ -13,11 +13,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/internal/format/pgformat"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // A placeholder is the history file of a timeline that was never started. Timeline IDs follow term
@@ -118,7 +118,7 @@ func HistoryOf(newer string, tli uint32) string {
 // it is not synced.
 func (d *Dir) PutHistory(tli uint32, text string) (made bool, err error) {
 	path := d.Path(filepath.Join("pg_wal", HistoryName(tli)))
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL|syscall.O_NOFOLLOW, 0o600)
+	f, err := posix.OpenNoFollow(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
 		return false, nil
 	}

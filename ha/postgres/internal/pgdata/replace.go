@@ -12,6 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/internal/data/custody"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // MustCopyInPlace reports whether the data directory cannot be swapped for another, because it is a
@@ -48,8 +49,8 @@ func (d *Dir) mounted() (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if st, ok := info.Sys().(*syscall.Stat_t); ok {
-			devices = append(devices, uint64(st.Dev))
+		if st, ok := posix.StatOf(info); ok {
+			devices = append(devices, st.Device)
 		}
 	}
 	for _, device := range devices {

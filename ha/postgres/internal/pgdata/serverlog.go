@@ -12,9 +12,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/host/posix"
 )
 
 // LogName is the file in the run directory that receives the server's output.
@@ -182,7 +182,7 @@ func FailureLines(out string) string {
 // RotateLog rotates a log that has grown too large. The server keeps the file open for appending, so
 // the log is copied and then truncated. A line written between the two steps may be lost.
 func (d *Dir) RotateLog(limit int64) error {
-	log, err := os.OpenFile(d.RunPath(LogName), os.O_RDWR|syscall.O_NOFOLLOW, 0)
+	log, err := posix.OpenNoFollow(d.RunPath(LogName), os.O_RDWR, 0)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
