@@ -89,6 +89,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: "password-pending", severity: SeverityWarning},
 	{code: AlarmSlotRetention, severity: SeverityWarning},
 	{code: AlarmWALRetention, severity: SeverityWarning},
+	{code: "clock-skew", severity: SeverityWarning, shared: true},
 	{code: AlarmCertificateExpiring, severity: SeverityWarning},
 	{code: AlarmLongDowntime, severity: SeverityWarning, shared: true},
 	{code: AlarmRecordsNotSaved, severity: SeverityWarning},

@@ -29,7 +29,7 @@ var databaseAlarms = []AlarmCode{AlarmUnconfirmedCommits, AlarmUnsafeSetting, Al
 // measuredAlarms lists the alarms whose text has sizes, counts, times or process IDs that change while the cause stays the same.
 var measuredAlarms = []AlarmCode{ // read-only
 	AlarmDiskLow, AlarmDiskFull, AlarmSlotRetention, AlarmWALRetention, AlarmArchiveFailing, "backup-failed", AlarmCrashLoop, AlarmForeignStandby,
-	readiness.ReplayBacklog, AlarmStoreNearlyFull, AlarmSourceUnreachable, AlarmPartnerUnreachable,
+	readiness.ReplayBacklog, AlarmStoreNearlyFull, AlarmSourceUnreachable, AlarmPartnerUnreachable, "clock-skew",
 }
 
 var (

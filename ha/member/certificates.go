@@ -25,6 +25,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/member/internal/clocks"
 	"github.com/gausskit/gausskit/internal/host/wait"
 	"github.com/gausskit/gausskit/internal/message/cause"
 )
@@ -46,6 +47,7 @@ type certificate struct {
 // certificates renews the member's own certificate, and raises the alarms about all that the member depends on.
 type certificates struct {
 	config func() *Config
+	clock  func() clocks.Verdict
 	server serverControl
 	asker  *asker // nil if the member cannot ask the others
 	node   localNode
@@ -86,7 +88,7 @@ func (p *certificates) watch(ctx context.Context) {
 				found = append(found, servedCertificate(ctx, c.Address)...)
 			}
 			notice := min(defaultCertificateWarning, c.TLS.lifetime()/6) // halfway from the renewal to the expiry
-			expiring, expired := expiryWarnings(found, checkedAt, cmp.Or(time.Duration(c.CertificateWarning), notice))
+			expiring, expired := expiryWarnings(found, majorityTime(p.clock(), checkedAt), cmp.Or(time.Duration(c.CertificateWarning), notice))
 			p.node.Warn(ha.AlarmCertificateExpiring, cmp.Or(failure, expiring))
 			p.node.Warn(ha.AlarmCertificateExpired, expired)
 			interval = certificateInterval
@@ -102,11 +104,19 @@ func (p *certificates) watch(ctx context.Context) {
 	}
 }
 
+// majorityTime corrects a time if the majority of the hosts contradicts this host's clock.
+func majorityTime(v clocks.Verdict, now time.Time) time.Time {
+	if v.State == clocks.Wrong {
+		return now.Add(-v.Offset)
+	}
+	return now
+}
+
 // renew keeps the member's own certificate valid until ctx is done.
 func (p *certificates) renew(ctx context.Context) {
 	unloaded := false
 	for p.config().TLS.enabled() && wait.For(ctx, renewalInterval) {
-		changed, err := p.config().issuer().issue(time.Now())
+		changed, err := p.config().issuer().judged(p.clock()).issue(time.Now())
 		if changed {
 			p.log.Info("updated this member's certificate or its trusted authorities")
 		}

@@ -43,6 +43,7 @@ func (m *Member) startWorkers(cfg *Config, store *etcd.Store, hasData bool) {
 	m.startParts(
 		partFunc(m.syncParameters),
 		storeWatch{process: m.storeNode, node: m.node},
+		clockWatch{watch: m.clocks, source: cfg.clockSource, store: m.storeNode, node: m.node, log: m.log.Logger},
 		failSafeWatch{name: cfg.Name, asker: m.asker, node: m.node},
 		partFunc(func(ctx context.Context) { m.warnAboutSetup(ctx, hasData) }),
 		partFunc(func(ctx context.Context) { m.partner.watch(ctx, cfg, m.log.Logger) }),
@@ -59,7 +60,7 @@ func (m *Member) newParts(cfg *Config, store dcs.Store) []part {
 	guard := readOnlyGuard{server: server, readOnly: &m.overrides.readOnly, log: log}
 	return []part{
 		handBack{config: m.Config, engine: m.engine, watchdog: m.watchdog, store: store, releaseNode: m.releaseNode, log: log},
-		&certificates{config: m.Config, server: server, asker: m.asker, node: m.node, log: log},
+		&certificates{config: m.Config, clock: m.clocks.Verdict, server: server, asker: m.asker, node: m.node, log: log},
 		&diskWatch{config: m.Config, disks: m.disks, guard: guard, node: m.node},
 		failoverTrial{config: m.Config, engine: m.engine, node: m.node, inCharge: m.inCharge},
 		streamWatch{name: cfg.Name, node: m.node},

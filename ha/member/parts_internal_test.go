@@ -91,7 +91,7 @@ func TestCertificatesAreRenewedOrRaiseAnAlarm(t *testing.T) {
 		)
 		c := withAuthority(t)
 		c.TLS.Names = []string{"db.example"}
-		runPart(t, &certificates{config: fixedConfig(c), server: countingServer(&writes), node: &node, log: zap.NewNop()})
+		runPart(t, &certificates{config: fixedConfig(c), clock: confirmedClock, server: countingServer(&writes), node: &node, log: zap.NewNop()})
 		wait.For(t.Context(), 2*renewalInterval+time.Second)
 		if got := writes.Load(); got != 1 {
 			t.Errorf("server reloads after a name was added = %d, want 1", got)

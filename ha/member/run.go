@@ -17,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/ha/member/internal/clocks"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/data/setaside"
 	"github.com/gausskit/gausskit/internal/host/diskspace"
@@ -59,6 +60,7 @@ type Member struct {
 	address     string               // the manager's URL, as published to the other members
 	partner     *sites               // nil without a partner
 	disks       *diskspace.Monitor
+	clocks      *clocks.Watch
 }
 
 type closer interface{ Close() error }
@@ -83,7 +85,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	if err := setaside.CheckFinished(cfg.journalDir()); err != nil {
 		return nil, err
 	}
-	m := &Member{disks: cfg.diskMonitor(), restarts: make(chan struct{}, 1)}
+	m := &Member{disks: cfg.diskMonitor(), clocks: clocks.NewWatch(string(cfg.Name)), restarts: make(chan struct{}, 1)}
 	m.cfg.Store(&cfg)
 	m.life, m.end = context.WithCancel(context.Background())
 	defer func() {
@@ -101,7 +103,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	if p := cfg.tlsCheck().obstacle(ctx); p != nil {
 		return nil, p
 	}
-	if err := cfg.issuer().provide(time.Now()); err != nil {
+	if err := cfg.issuer().judged(m.clocks.Verdict()).provide(time.Now()); err != nil {
 		return nil, err
 	}
 	m.files = cfg.fileStates()
@@ -195,7 +197,7 @@ func (m *Member) serve(c *Config) {
 }
 
 func (m *Member) newSite(c *Config) *site {
-	return &site{node: m.node, log: m.log.Logger, listener: &m.listener, cfg: c, partner: m.partner, disks: m.disks, store: m.storeNode}
+	return &site{node: m.node, log: m.log.Logger, listener: &m.listener, cfg: c, partner: m.partner, disks: m.disks, clocks: m.clocks, store: m.storeNode}
 }
 
 // serveAgain applies the current configuration to the HTTP server outside a reload.

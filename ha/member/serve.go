@@ -15,12 +15,14 @@ import (
 	"sync"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/httpapi"
 	"github.com/gausskit/gausskit/ha/httpapi/page"
+	"github.com/gausskit/gausskit/ha/member/internal/clocks"
 	"github.com/gausskit/gausskit/ha/metrics"
 	"github.com/gausskit/gausskit/internal/host/diskspace"
 	"github.com/gausskit/gausskit/internal/host/wait"
@@ -48,6 +50,7 @@ type site struct {
 	// nil if no partner is configured.
 	partner *sites
 	disks   *diskspace.Monitor
+	clocks  *clocks.Watch   // nil outside a Member
 	store   control.Process // nil with an external etcd
 
 	mu      sync.Mutex
@@ -157,13 +160,17 @@ func (s *site) newHandler(c *Config) (*httpapi.Handler, *tls.Config, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	cfg.Metrics = metrics.Handler(s.node, s.disks)
+	collectors := []prometheus.Collector{s.disks}
+	if s.clocks != nil {
+		collectors = append(collectors, s.clocks.Metrics(c.Cluster))
+	}
 	if s.store != nil {
 		cfg.StoreProblem = func() string { return storeProblem(s.store.Status()) }
 	}
 	if s.partner != nil {
-		cfg.Sites, cfg.Metrics = s.partner.status, metrics.Handler(s.node, s.disks, metrics.NewSites(s.partner.status))
+		cfg.Sites, collectors = s.partner.status, append(collectors, metrics.NewSites(s.partner.status))
 	}
+	cfg.Metrics = metrics.Handler(s.node, collectors...)
 	h, err := httpapi.New(cfg)
 	if err != nil {
 		return nil, nil, c.origin.problem("http", "%v", err)

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gausskit/gausskit/ha/member/internal/clocks"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/format/configfile"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
@@ -66,6 +67,7 @@ type issuer struct {
 	trustedFile string
 	account     func() (engine.Account, error) // the owner of the files
 	origin      *origin
+	doubt       *clocks.Verdict // nil if the clock is trusted
 }
 
 func (c *Config) issuer() issuer {
@@ -75,12 +77,24 @@ func (c *Config) issuer() issuer {
 	}
 }
 
-// checkClock returns an error if the time precedes the authority's validity, as after a boot with a dead clock battery.
+// judged returns an issuer that renews only if the verdict allows it.
+func (i issuer) judged(v clocks.Verdict) issuer {
+	if !v.MayExpire() {
+		i.doubt = &v
+	}
+	return i
+}
+
+// checkClock returns an error if the time is outside the authority's validity, as after a boot with a dead clock battery.
 func (i issuer) checkClock(now time.Time) error {
 	authority, _ := readPEM(i.tls.Authority) // next reports an error
-	if from := authority.ValidFrom(); now.Before(from) {
+	switch from, until := authority.Validity(); {
+	case now.Before(from):
 		return fmt.Errorf("this host's clock shows %s, but the authority in %s is valid only from %s; set the clock",
 			now.UTC().Format(time.RFC3339), i.tls.Authority, from.UTC().Format(time.RFC3339))
+	case now.After(until) && !until.IsZero():
+		return fmt.Errorf("this host's clock shows %s, but the authority in %s expired on %s; set the clock, or replace the authority",
+			now.UTC().Format(time.RFC3339), i.tls.Authority, until.UTC().Format(time.RFC3339))
 	}
 	return nil
 }
@@ -92,8 +106,7 @@ func (i issuer) next(now time.Time) (issued certs.Pair, trusted []byte, _ *Probl
 		err = i.checkClock(now)
 	}
 	if err == nil {
-		current, _ := readPEM(i.issuedFile) // a missing or damaged certificate is replaced
-		issued, err = certs.Host(current, authority, i.names, i.tls.lifetime(), now)
+		issued, err = i.certificate(authority, now)
 	}
 	if err != nil {
 		return issued, nil, i.origin.problem("tls.authority", "%v", err)
@@ -109,6 +122,14 @@ func (i issuer) next(now time.Time) (issued certs.Pair, trusted []byte, _ *Probl
 		return issued, nil, i.origin.problem("tls.ca", "%s does not verify the certificates of tls.authority: %v", i.tls.CA, errors.Unwrap(err))
 	}
 	return issued, ca.Cert, nil
+}
+
+func (i issuer) certificate(authority certs.Pair, now time.Time) (certs.Pair, error) {
+	current, _ := readPEM(i.issuedFile) // a missing or damaged certificate is replaced
+	if i.doubt != nil {
+		return certs.Provisional(current, authority, i.names, i.tls.lifetime(), now, now.Add(-i.doubt.Offset))
+	}
+	return certs.Host(current, authority, i.names, i.tls.lifetime(), now)
 }
 
 // issue updates the member's certificate and its copy of tls.ca, and reports whether either has changed.

@@ -212,6 +212,12 @@ var alarmAdvice = append([]advice{ // read-only
 			"off` themselves.",
 	},
 	{
+		code:     "clock-skew",
+		messages: []string{"the clock of … is … the other hosts' clocks", "the clock of … is … the clock of …"},
+		do: "Compare `date -u` on the hosts with a reliable clock, and turn on time synchronization where it is wrong, as with " +
+			"`timedatectl set-ntp true`. The member needs no restart.",
+	},
+	{
 		code:     "durability-lowered",
 		messages: []string{"the cluster was created again or restored with durability.k 0 instead of 1, so a failover can lose more writes; …"},
 		do: "Run the `gausskit edit-config` command that the alarm shows, and add the same settings to every member file. To accept the " +

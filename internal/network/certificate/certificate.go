@@ -114,13 +114,16 @@ func renew(current, authority Pair, template *x509.Certificate, now time.Time) (
 		return current, fmt.Errorf("read the certificate authority: %w", err)
 	}
 	if cert, _, err := current.parse(); err == nil && cert.CheckSignatureFrom(parent) == nil {
-		sameNames := slices.Equal(cert.DNSNames, template.DNSNames) && slices.EqualFunc(cert.IPAddresses, template.IPAddresses, net.IP.Equal)
 		sameLifetime := cert.NotAfter.Sub(cert.NotBefore) == template.NotAfter.Sub(template.NotBefore)
-		if sameNames && sameLifetime && !now.Before(cert.NotBefore) && !isDue(cert, now.Sub(template.NotBefore), now) {
+		if sameNames(cert, template) && sameLifetime && !now.Before(cert.NotBefore) && !isDue(cert, now.Sub(template.NotBefore), now) {
 			return current, nil
 		}
 	}
 	return issue(template, parent, nil, signer)
+}
+
+func sameNames(a, b *x509.Certificate) bool {
+	return slices.Equal(a.DNSNames, b.DNSNames) && slices.EqualFunc(a.IPAddresses, b.IPAddresses, net.IP.Equal)
 }
 
 // issue generates a key if key is nil, and signs with that key if signer is nil.

@@ -30,10 +30,37 @@ func NewHostAuthority(cluster string, now time.Time) (Pair, error) {
 
 // Host is like [Server], for a host that may be reached by its IP address and may have a wrong clock.
 func Host(current, authority Pair, names []string, lifetime time.Duration, now time.Time) (Pair, error) {
+	return renew(current, authority, hostTemplate(names, lifetime, now), now)
+}
+
+func hostTemplate(names []string, lifetime time.Duration, now time.Time) *x509.Certificate {
 	template := serverTemplate(names, lifetime, now)
 	// Before version 15, libpq compares an IP address only with the DNS names. That of openGauss uses only the common name.
 	template.NotBefore, template.DNSNames = now.Add(-hostBackdate), names
-	return renew(current, authority, template, now)
+	return template
+}
+
+// Provisional replaces [Host] while it is unknown whether now or other is the right time, or neither. It keeps the
+// current certificate, even if that is due, unless it is unusable at one of those times. A new one is valid from the
+// start of the authority, and no shorter than the current one, so no host rejects it that accepted the current one.
+func Provisional(current, authority Pair, names []string, lifetime time.Duration, now, other time.Time) (Pair, error) {
+	parent, signer, err := authority.parse()
+	if err != nil {
+		return current, fmt.Errorf("read the certificate authority: %w", err)
+	}
+	latest := func(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
+	template := hostTemplate(names, lifetime, latest(now, other))
+	template.NotBefore = parent.NotBefore
+	if cert, _, err := current.parse(); err == nil && cert.CheckSignatureFrom(parent) == nil {
+		covers := func(t time.Time) bool {
+			return !cert.NotBefore.After(latest(t, parent.NotBefore)) && t.Before(cert.NotAfter)
+		}
+		if sameNames(cert, template) && covers(now) && covers(other) {
+			return current, nil
+		}
+		template.NotAfter = latest(template.NotAfter, cert.NotAfter)
+	}
+	return issue(template, parent, nil, signer)
 }
 
 // Split returns the certificates and the private key in PEM text, without any other content.
@@ -54,13 +81,13 @@ func Split(text []byte) (p Pair) {
 // PEM returns the content of a file with both parts. One rename then replaces both.
 func (p Pair) PEM() []byte { return slices.Concat(p.Cert, p.Key) }
 
-// ValidFrom returns the start of the certificate's validity, or zero if the pair is invalid.
-func (p Pair) ValidFrom() time.Time {
+// Validity returns the start and the end of the certificate's validity, or zeros if the pair is invalid.
+func (p Pair) Validity() (from, until time.Time) {
 	cert, _, err := p.parse()
 	if err != nil {
-		return time.Time{}
+		return from, until
 	}
-	return cert.NotBefore
+	return cert.NotBefore, cert.NotAfter
 }
 
 // CanIssue returns an error unless the pair is a certificate authority.
