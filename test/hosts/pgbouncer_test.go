@@ -6,10 +6,12 @@
 package hosts
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -31,6 +33,7 @@ var pgBouncerProgram = flag.String("pgbouncer", "pgbouncer", "PgBouncer's progra
 type pooler struct {
 	lab            *lab
 	port, upstream string
+	socketDir      string // empty for no Unix socket
 	bouncer, proxy *fixture.Process
 }
 
@@ -53,24 +56,38 @@ func (p *pooler) startBouncer(oldNew ...string) {
 	} else {
 		l.WriteFile(l.Path("cluster-ca.crt"), l.ReadFile(l.rootCert), 0o644)
 	}
-	file := l.Path("pgbouncer-" + p.port + ".ini")
-	l.WriteFile(file, l.Replace(text, oldNew...)+"unix_socket_dir =\nlog_connections = 0\nlog_disconnections = 0\n", 0o644)
+	file := p.file()
+	l.WriteFile(file, l.Replace(text, oldNew...)+"unix_socket_dir = "+p.socketDir+"\nlog_connections = 0\nlog_disconnections = 0\n", 0o644)
 	l.WriteFile(l.Path("userlist.txt"), fmt.Sprintf("\"app\" %q\n\"pgbouncer\" %[1]q\n", appPassword), 0o644)
 	p.bouncer = l.Spawn(exec.Command(*pgBouncerProgram, "-u", "nobody", file), file+".log")
 	p.paused() // waits for the admin console
 }
 
-func (p *pooler) startProxy() {
+func (p *pooler) file() string {
+	return cmp.Or(p.socketDir, p.lab.Dir) + "/pgbouncer-" + p.port + ".ini"
+}
+
+// startProxy applies the replacements in oldNew to the manual's command.
+func (p *pooler) startProxy(oldNew ...string) {
+	p.spawnProxy(oldNew...)
+	p.awaitProxyLog("connected to PgBouncer")
+	p.awaitProxyLog("forwarding writes")
+}
+
+func (p *pooler) spawnProxy(oldNew ...string) {
 	l := p.lab
-	line := l.Replace(fixture.Example(l, pgBouncerPage, "gausskit proxy "), "6432", p.port)
+	line := l.Replace(l.Replace(fixture.Example(l, pgBouncerPage, "gausskit proxy "), "6432", p.port), oldNew...)
 	cmd := exec.Command(l.Program, append(strings.Fields(line)[1:], "--read=off", "--write=127.0.0.1:"+p.upstream)...)
 	cmd.Env = append(cmd.Environ(), "PGPASSWORD="+appPassword)
-	log := l.Path("proxy-" + p.port + ".log")
-	l.WriteFile(log, "", 0o644)
-	p.proxy = l.Spawn(cmd, log)
-	l.Until("the proxy to find PgBouncer and the primary", func() bool {
-		return strings.Contains(l.ReadFile(log), "connected to PgBouncer") && strings.Contains(l.ReadFile(log), "forwarding writes")
-	})
+	l.WriteFile(p.proxyLog(), "", 0o644)
+	p.proxy = l.Spawn(cmd, p.proxyLog())
+}
+
+func (p *pooler) proxyLog() string { return p.lab.Path("proxy-" + p.port + ".log") }
+
+func (p *pooler) awaitProxyLog(text string) {
+	p.lab.Helper()
+	p.lab.Until("the proxy to log "+text, func() bool { return strings.Contains(p.lab.ReadFile(p.proxyLog()), text) })
 }
 
 func (p *pooler) config() *pgx.ConnConfig {
@@ -79,18 +96,23 @@ func (p *pooler) config() *pgx.ConnConfig {
 	return cfg
 }
 
-func (p *pooler) paused() (paused bool) {
+// show returns the result of a SHOW command of the admin console.
+func (p *pooler) show(what string) (result []map[string]any) {
 	admin := p.config()
+	if p.socketDir != "" {
+		admin.Host, admin.TLSConfig = p.socketDir, nil
+	}
 	admin.User, admin.Database = "pgbouncer", "pgbouncer"
-	p.lab.InSession(admin, func(conn *pgx.Conn) error {
-		rows, _ := conn.Query(p.lab.Context(), "SHOW DATABASES") // CollectRows returns the error
-		databases, err := pgx.CollectRows(rows, pgx.RowToMap)
-		for _, d := range databases {
-			paused = paused || fmt.Sprint(d["paused"]) == "1"
-		}
+	p.lab.InSession(admin, func(conn *pgx.Conn) (err error) {
+		rows, _ := conn.Query(p.lab.Context(), "SHOW "+what) // CollectRows returns the error
+		result, err = pgx.CollectRows(rows, pgx.RowToMap)
 		return err
 	})
-	return paused
+	return result
+}
+
+func (p *pooler) paused() bool {
+	return slices.ContainsFunc(p.show("DATABASES"), func(d map[string]any) bool { return fmt.Sprint(d["paused"]) == "1" })
 }
 
 func (p *pooler) startWriter() *fixture.Writer {

@@ -96,6 +96,19 @@ func (c *console) apply(databases []string, commands ...string) error {
 	return nil
 }
 
+// set changes a setting until the next reload.
+func (c *console) set(key string, value int) error {
+	command := fmt.Sprintf("SET %s = '%d'", key, value)
+	if _, err := c.exchange(command, "SHOW VERSION"); err != nil {
+		return fmt.Errorf("%s: %w", command, err)
+	}
+	return nil
+}
+
+func (c *console) usesUnixSocket() bool {
+	return c.conn != nil && c.conn.Conn().RemoteAddr().Network() == "unix"
+}
+
 // exchange sends commands, of which only the last returns rows. It is never canceled, so that the caller knows
 // whether a command has been executed.
 func (c *console) exchange(commands ...string) (rows []row, err error) {

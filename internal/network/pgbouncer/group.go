@@ -82,19 +82,27 @@ func (g *Group) watch(ctx context.Context, p *pooler) {
 		case err == nil && first:
 			log.Info("connected to PgBouncer's admin console", zap.Strings("databases", databases))
 		}
-		for _, problem := range without(problems, reported) {
-			log.Warn("PgBouncer is not ready for planned changes: " + problem)
-		}
+		g.warn(p, without(problems, reported))
 		failed, reported = err != nil, problems
+	}
+}
+
+func (g *Group) warn(p *pooler, problems []string) {
+	for _, problem := range problems {
+		g.log.Warn("PgBouncer is not ready for planned changes: "+problem, zap.String("pgbouncer", p.console.address()))
 	}
 }
 
 func (p *pooler) check() (databases, problems []string, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if err = p.resume(); err == nil {
-		problems, err = p.advice()
+	if err := p.resume(); err != nil {
+		return nil, nil, err
 	}
+	if err := p.checkProcess(); err != nil {
+		return nil, nil, err
+	}
+	problems, err = p.advice()
 	return p.ours, problems, err
 }
 
@@ -125,6 +133,7 @@ func (g *Group) Drain(ctx context.Context, d *route.Drain) {
 	heartbeat.Wait()
 	for _, p := range paused {
 		p.upgraded = d.Upgraded()
+		g.warn(p, p.refillAdvice())
 	}
 	if resumed := g.each(ready, "resume", (*pooler).resume); len(resumed) == len(ready) {
 		g.signal(resumedSignal)

@@ -24,16 +24,22 @@ type pooler struct {
 	console *console
 	proxy   *net.TCPAddr
 
+	settings row
 	ours     []string // the databases that connect through the proxy
+	refilled []string // those of them that have a min_pool_size of their own
 	stopped  []string // the databases that are paused
 	upgraded bool     // the cluster has a new major version, which PgBouncer has not seen
 	paused   []string // those that this process may have paused
 	adopted  []string // those that have been resumed in case an earlier process left them paused
 }
 
-// refresh reads the list of databases.
+// refresh reads the settings and the list of databases.
 func (p *pooler) refresh() error {
 	p.ours, p.stopped = nil, nil
+	p.refilled = nil
+	if err := p.readSettings(); err != nil {
+		return err
+	}
 	rows, err := p.console.show("DATABASES")
 	reaches := map[string]bool{}
 	for _, r := range rows {
@@ -47,8 +53,12 @@ func (p *pooler) refresh() error {
 		if _, known := reaches[hosts]; !known {
 			reaches[hosts] = slices.ContainsFunc(strings.Split(hosts, ","), p.isProxy)
 		}
-		if reaches[hosts] {
-			p.ours = append(p.ours, r["name"])
+		if !reaches[hosts] {
+			continue
+		}
+		p.ours = append(p.ours, r["name"])
+		if n := r.number(minPoolSize); n > 0 && n != p.settings.number(minPoolSize) {
+			p.refilled = append(p.refilled, r["name"])
 		}
 	}
 	return err
@@ -103,13 +113,16 @@ func (p *pooler) prepare(ctx context.Context) error {
 	if err := p.refresh(); err != nil {
 		return err
 	}
+	if err := p.checkProcess(); err != nil {
+		return err
+	}
 	return p.awaitNone(ctx, logsIn)
 }
 
 // pause pauses each database at a moment when it has no login in progress, or else when ctx is done. PgBouncer
 // would count an interrupted login as failed, and reject clients after the pause until it has retried.
 func (p *pooler) pause(ctx context.Context) error {
-	if err := p.refresh(); err != nil {
+	if err := p.suspendRefills(); err != nil {
 		return err
 	}
 	for left := without(p.ours, p.stopped); len(left) > 0; {
@@ -126,7 +139,7 @@ func (p *pooler) pause(ctx context.Context) error {
 			wait.For(ctx, pollInterval)
 		}
 	}
-	return nil
+	return p.suspendRefills() // another proxy may have restored the setting while no database was paused
 }
 
 // resume resumes the databases that this process has paused. It also resumes each of the proxy's databases when it
@@ -147,23 +160,19 @@ func (p *pooler) resume() error {
 	}
 	// A database of the entry "*" is not listed while it has no connection, and is still paused when a client returns.
 	p.paused, p.upgraded = without(p.paused, slices.Concat(p.ours, due)), false
-	return nil
+	p.stopped = without(p.stopped, due)
+	return p.restoreRefills()
 }
 
 func without(all, except []string) []string {
 	return slices.DeleteFunc(slices.Clone(all), func(name string) bool { return slices.Contains(except, name) })
 }
 
-// advice returns what would cause errors in applications during a change.
+// advice returns what would cause errors in applications during a change. It follows a refresh.
 func (p *pooler) advice() (problems []string, _ error) {
 	sessions, err := p.databasesWith(inSessionMode)
 	if err != nil {
 		return nil, err
-	}
-	rows, err := p.console.show("CONFIG")
-	settings := row{}
-	for _, r := range rows {
-		settings[r["key"]] = r["value"]
 	}
 	report := func(wrong bool, format string, args ...any) {
 		if wrong {
@@ -172,12 +181,12 @@ func (p *pooler) advice() (problems []string, _ error) {
 	}
 	user := p.console.config.User
 	listed := func(key string) bool {
-		return slices.Contains(strings.Fields(strings.ReplaceAll(settings[key], ",", " ")), user)
+		return slices.Contains(strings.Fields(strings.ReplaceAll(p.settings[key], ",", " ")), user)
 	}
-	retry, _ := strconv.ParseFloat(settings["server_login_retry"], 64) // an unknown value needs no advice
+	retry, _ := strconv.ParseFloat(p.settings["server_login_retry"], 64) // an unknown value needs no advice
 	report(len(p.ours) == 0, `none of its databases connects to %s yet; check the section [databases], where "*" counts only once it is used`, p.proxy)
 	report(listed("stats_users") && !listed("admin_users"), "%q is not allowed to pause it; add that user to admin_users", user)
 	report(len(sessions) > 0, "clients of %q lose their connections in each change; set pool_mode = transaction", slices.Compact(sessions))
 	report(retry > 1, "one interrupted login blocks clients for %g s; set server_login_retry = 1", retry)
-	return problems, err
+	return append(problems, p.refillAdvice()...), nil
 }
