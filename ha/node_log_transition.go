@@ -98,7 +98,7 @@ func (t *transitionText) electionStart() (zapcore.Level, string) {
 		return zapcore.InfoLevel, fmt.Sprintf("%s shut down cleanly at %s%s", who, r.End, next)
 	case r.Released:
 		return zapcore.WarnLevel, who + " stepped down without a clean shutdown" + next
-	case t.d.Machine.Sign == 0 || t.c.RecoveryRev != 0:
+	case t.d.Machine.Sign == 0 || t.c.recovering():
 		return zapcore.WarnLevel, who + " is unavailable: " + failure + next
 	}
 	silence := rounded(t.silence)

@@ -120,7 +120,7 @@ func (k Keys) loadTerms(ctx context.Context, store dcs.Store) ([]TermEntry, erro
 // It is empty if the holder stepped down voluntarily. Call it only after the term has ended.
 func (c *Cluster) holderFailure() string {
 	switch r := &c.Reign; {
-	case !r.Released && c.RecoveryRev != 0:
+	case !r.Released && c.recovering():
 		return "its leader lock was lost with the store's records"
 	case needsPromises(c):
 		return "it stopped responding to its standbys"

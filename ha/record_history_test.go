@@ -124,3 +124,18 @@ func TestHistoryThatCannotBeRead(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestStoreRecoveryIsNoCauseOfALaterFailover(t *testing.T) {
+	inLab(t, func(l *lab) {
+		l.healthy(3, newSavedDisk().mount)
+		l.pass(time.Second)
+		l.deleteAllKeys()
+		l.pass(time.Second)
+		old := l.settled(3)
+		l.pass(5 * time.Second)
+		l.crash(old)
+		if why := l.newPrimary(old).Why; !strings.Contains(why, "lease expired") {
+			t.Errorf("the cause of the failover is %q, want the expired lease of %s", why, old)
+		}
+	})
+}
