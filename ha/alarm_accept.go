@@ -30,6 +30,11 @@ func (a Acceptance) subject() alarmSubject {
 	return alarmSubject{Code: a.Code, Member: a.Member, Cause: a.Cause}
 }
 
+// isReplacedBy reports whether a later acceptance makes this one useless. A member's earlier outage does not recur.
+func (a Acceptance) isReplacedBy(next Acceptance) bool {
+	return a.Code == next.Code && a.Member == next.Member && (a.Cause == next.Cause || a.Code == AlarmManagerDown)
+}
+
 // maxAcceptances limits the size of the record, which every manager watches.
 const maxAcceptances = 100
 
@@ -74,9 +79,8 @@ func (a *Admin) AcceptAlarm(ctx context.Context, code AlarmCode, member MemberID
 	if added == nil {
 		return nil, refuse("no such alarm is raised")
 	}
-	subjects := convert(added, Acceptance.subject)
 	err = a.editAcceptances(ctx, func(c *Cluster) error {
-		others := slices.DeleteFunc(c.Accepted, func(old Acceptance) bool { return slices.Contains(subjects, old.subject()) })
+		others := slices.DeleteFunc(c.Accepted, func(old Acceptance) bool { return slices.ContainsFunc(added, old.isReplacedBy) })
 		c.Accepted = slices.Concat(others, added)
 		if len(c.Accepted) > maxAcceptances {
 			return refuse(fmt.Sprintf("a cluster can have at most %d acceptances; revoke one first", maxAcceptances))

@@ -78,6 +78,10 @@ func TestAcceptedOutageDoesNotCoverTheNextOne(t *testing.T) {
 		l.settled(3)
 		l.crash(standby)
 		l.eventually(time.Minute, "manager-down again", func() bool { return l.raised(ha.AlarmManagerDown) })
+		l.accept(ha.AlarmManagerDown, standby)
+		if s := l.status(); len(s.Accepted) != 1 || len(s.AcceptedAlarms()) != 1 {
+			t.Errorf("acceptances = %+v with the alarms %q, want only the one for this outage", s.Accepted, s.Alarms())
+		}
 	})
 }
 

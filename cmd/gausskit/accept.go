@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -74,8 +75,29 @@ func (p *program) changeAcceptances(ctx context.Context, label string, change fu
 
 func (p *program) writeAcceptances(w io.Writer, label string, list []ha.Acceptance) {
 	for _, a := range list {
-		p.wrapped(w, label,
-			words(fmt.Sprintf("%s (by %s on %s: %s): %s", alarmName(a.Code, a.Member), a.By, time.Unix(0, a.Wall).Format(time.DateOnly), a.Reason, a.Text)), faint)
+		p.wrapped(w, label, words(acceptanceText(a)+": "+a.Text), faint)
+	}
+}
+
+func acceptanceText(a ha.Acceptance) string {
+	return fmt.Sprintf("%s (by %s on %s: %s)", alarmName(a.Code, a.Member), a.By, time.Unix(0, a.Wall).Format(time.DateOnly), a.Reason)
+}
+
+// writeAcceptanceStates prints the acceptances. It omits the text of one that covers no current alarm.
+func (p *program) writeAcceptanceStates(w io.Writer, s *ha.ClusterStatus) {
+	accepted, active := s.AcceptedAlarms(), s.ActiveAlarms()
+	for _, a := range s.Accepted {
+		same := func(alarm ha.Alarm) bool {
+			return alarm.Code == a.Code && (alarm.Member == a.Member || (a.Member == "" && alarm.Member == s.Primary))
+		}
+		switch {
+		case slices.ContainsFunc(accepted, same):
+			p.writeAcceptances(w, "accepted: ", []ha.Acceptance{a})
+		case slices.ContainsFunc(active, same):
+			p.wrapped(w, "accepted: ", words(acceptanceText(a)+", but only for an earlier outage or cause; to cover this one, run gausskit accept again"), faint)
+		default:
+			p.wrapped(w, "accepted: ", words(acceptanceText(a)+"; not raised now"), faint)
+		}
 	}
 }
 

@@ -36,3 +36,17 @@ func TestCheckBySeverityAndAccept(t *testing.T) {
 	l.run("accept", "disk-full", "--revoke").wants(t, exitRefused)
 	l.run("status", "--check").wants(t, exitFound)
 }
+
+func TestStatusSaysWhetherAnAcceptanceApplies(t *testing.T) {
+	l := newLab(t, "m1", "m2", "m3")
+	warn := func(text string, active int) {
+		l.nodes["m2"].Warn(ha.AlarmRecordsNotSaved, text)
+		l.eventually(func(s *ha.ClusterStatus) bool { return len(s.ActiveAlarms()) == active && len(s.AcceptedAlarms()) == 0 })
+	}
+	warn("a condition", 1)
+	l.run("accept", "records-not-saved", "--reason", "test").wants(t, exitDone)
+	warn("", 0)
+	l.run("status", "--check").wants(t, exitDone, "not raised now")
+	warn("another condition", 1)
+	l.run("status", "--check").wants(t, exitFound, "another condition", "an earlier")
+}

@@ -144,11 +144,25 @@ func pauseText(q *ha.Pause) string {
 	return fmt.Sprintf("by %s since %s%s: %s", q.By, moment(q.Wall), until(q.Until), q.Reason)
 }
 
+// aloneInGroup returns the member of a DCF group that commits without a majority, or "".
+func aloneInGroup(g *ha.GroupReport) ha.MemberID {
+	switch {
+	case g == nil:
+	case g.Minority != nil && g.Minority.Step >= ha.MinorityAlone && g.Minority.Step < ha.MinorityDone:
+		return g.Minority.Survivor
+	case g.Mode == ha.RunMinority:
+		return g.Leader
+	}
+	return ""
+}
+
 // durability describes the mode, and how many standbys confirm a commit.
 func durability(s *ha.ClusterStatus) string {
 	d := s.Settings.Durability
 	mode := "lease mode"
 	switch {
+	case aloneInGroup(s.Group) != "":
+		return fmt.Sprintf("minority mode: confirmed by %s alone, so its loss can lose writes", aloneInGroup(s.Group))
 	case s.Settings.Arbitration == ha.ArbitrationDCF:
 		return "confirmed by the majority of the DCF group"
 	case d.Quorum:
@@ -272,7 +286,7 @@ func (p *program) writeAlarms(w io.Writer, s *ha.ClusterStatus) {
 		}
 		p.wrapped(w, "! ", alarmLine(a), color)
 	}
-	p.writeAcceptances(w, "accepted: ", s.Accepted)
+	p.writeAcceptanceStates(w, s)
 }
 
 // writeClusters prints one line per cluster.

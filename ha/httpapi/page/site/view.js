@@ -28,10 +28,17 @@ function showNow(s, local, sites) {
     s.scheduled && el("p", { class: "note warn" }, `A switchover${s.scheduled.to ? ` to ${s.scheduled.to}` : ""} is scheduled for `, when(s.scheduled.notBefore), el("span", { class: "do" }, button("Cancel it…", { kind: "cancel" }))));
 }
 
+// acceptedText returns the alarm's text, or says that the acceptance covers no current alarm.
+function acceptedText(s, a) {
+  const same = (alarm) => alarm.code === a.code && (alarm.member === a.member || (!a.member && alarm.member === s.primary));
+  if (s.acceptedAlarms?.some(same)) return a.text;
+  return `${a.code}${a.member ? ` on ${a.member}` : ""}: ${s.activeAlarms.some(same) ? "accepted only for an earlier outage or cause" : "not raised now"}`;
+}
+
 function showAccepted(s) {
   return s.accepted?.length > 0 && el("div", {}, el("h2", {}, count(s.accepted.length, "accepted alarm")),
     el("ul", { class: "alarms" }, s.accepted.map((a) => el("li", { class: "note plain" },
-      el("strong", {}, a.text),
+      el("strong", {}, acceptedText(s, a)),
       el("p", { class: "quiet" }, `${a.code}, accepted by ${a.by}, `, when(a.wall), `: ${a.reason}`)))));
 }
 
