@@ -26,6 +26,7 @@ type Admin struct {
 	cluster string
 	actor   string
 	keys    Keys
+	policy  Policy // of the node that created the Admin, if any
 }
 
 // NewAdmin returns an Admin for a cluster. The actor argument names the person or program that makes
@@ -38,7 +39,11 @@ func NewAdmin(store dcs.Store, cluster, actor string) *Admin {
 func (a *Admin) Cluster() string { return a.cluster }
 
 // As returns an Admin for the same cluster with a different actor.
-func (a *Admin) As(actor string) *Admin { return NewAdmin(a.store, a.cluster, actor) }
+func (a *Admin) As(actor string) *Admin {
+	other := *a
+	other.actor = actor
+	return &other
+}
 
 var (
 	// ErrRefused means that the request was rejected and nothing changed. See [RefusedError].
@@ -109,7 +114,7 @@ func (a *Admin) Status(ctx context.Context) (ClusterStatus, error) {
 		return ClusterStatus{}, err
 	}
 	space, _ := storewatch.Space(ctx, a.store)
-	return StatusAt(a.cluster, c, time.Now()).withSilent(a.silentMembers(ctx, c)).withWarnings(spaceWarnings(space)), nil
+	return statusAt(a.cluster, c, time.Now(), a.policy).withSilent(a.silentMembers(ctx, c)).withWarnings(spaceWarnings(space)), nil
 }
 
 // Settings returns the cluster's settings as stored, without defaults. [ClusterStatus].Settings has
@@ -174,7 +179,7 @@ func (a *Admin) Plan(ctx context.Context, o Order) (Plan, error) {
 	if err != nil {
 		return Plan{}, err
 	}
-	p := MakePlan(a.cluster, c, o, nil)
+	p := MakePlan(a.cluster, c, o, a.policy)
 	p.checkTime(time.Now())
 	return p, nil
 }
@@ -183,10 +188,15 @@ func (a *Admin) Plan(ctx context.Context, o Order) (Plan, error) {
 // request may still be executed, and the error is [Uncertain]. If the answer has an ID, the request
 // was stored, and [Admin.AwaitAnswer] can wait for its result.
 //
+// A switchover or failover succeeds only if it promotes the plan's Target, unless that is empty.
+//
 // Apply returns [ErrPlanStale] if the cluster has changed since the plan was created, and a
 // [*RefusedError] if the request fails or is rejected by the plan or the managers. It can also
 // return an error from the store.
-func (a *Admin) Apply(ctx context.Context, p Plan) (Answer, error) {
+func (a *Admin) Apply(ctx context.Context, p Plan) (Answer, error) { return a.apply(ctx, p.bound()) }
+
+// apply leaves the choice of the next primary to the managers, unless the request names it.
+func (a *Admin) apply(ctx context.Context, p Plan) (Answer, error) {
 	p.checkTime(time.Now())
 	if p.Refused != "" {
 		return Answer{}, &RefusedError{Order: p.Order.Kind, Why: p.Refused, Code: p.Code, Ineligible: p.Ineligible, Verdicts: p.Verdicts, Obstacles: p.Obstacles}
@@ -273,14 +283,16 @@ func (p *Plan) checkGoal(c *Cluster, ans Answer) Answer {
 		return ans
 	}
 	why := "see its manager's log"
-	if m := c.Member(p.Target); m == nil || !m.Alive() {
+	switch m := c.Member(p.Target); {
+	case p.Target == "":
+	case m == nil || !m.Alive():
 		why = ReasonDead.Description()
-	} else if problem := cmp.Or(m.Status.Problem, m.Status.Unfit); problem != "" {
-		why = problem
-	} else if c.Reign.Former == p.Target {
+	case m.Status.Problem != "" || m.Status.Unfit != "":
+		why = cmp.Or(m.Status.Problem, m.Status.Unfit)
+	case c.Reign.Former == p.Target:
 		why = "its promotion failed or was vetoed by a hook; " + why
 	}
-	ans.Code, ans.Why = AnswerFailed, fmt.Sprintf("%s is the primary again, because %s did not take over: %s", ans.Primary, p.Target, why)
+	ans.Code, ans.Why = AnswerFailed, fmt.Sprintf("%s is the primary again, because %s did not take over: %s", ans.Primary, p.successor(), why)
 	return ans
 }
 
@@ -311,7 +323,7 @@ func (a *Admin) replan(ctx context.Context, order func(*Cluster) Order) (Answer,
 		if err != nil {
 			return Answer{}, err
 		}
-		answer, err := a.Apply(ctx, MakePlan(a.cluster, c, order(c), nil))
+		answer, err := a.apply(ctx, MakePlan(a.cluster, c, order(c), a.policy))
 		if !errors.Is(err, ErrPlanStale) || try == replans || ctx.Err() != nil {
 			return answer, err
 		}

@@ -122,6 +122,11 @@ func StatusOf(name string, c *Cluster) ClusterStatus { return StatusAt(name, c, 
 
 // StatusAt is like [StatusOf], and also considers the failovers that are recent at the given time.
 func StatusAt(name string, c *Cluster, now time.Time) ClusterStatus {
+	return statusAt(name, c, now, nil)
+}
+
+// statusAt takes the managers' policy, or nil if it is unknown or the default.
+func statusAt(name string, c *Cluster, now time.Time, policy Policy) ClusterStatus {
 	s := ClusterStatus{
 		Cluster: name, Revision: c.Revision, Primary: c.Grant.Holder, Term: c.Reign.Term,
 		Reign: c.Reign, Rules: c.Rules, Settings: c.Settings.WithDefaults(), Bound: c.Settings.Bound(),
@@ -153,7 +158,7 @@ func StatusAt(name string, c *Cluster, now time.Time) ClusterStatus {
 		if m.Name == s.Primary {
 			s.Writable = m.Alive() && m.Status.Writable
 			s.Degraded, s.ExpectedOutage = degradationOf(m, s.Settings.Durability), c.expectedOutage(m)
-			s.Failover = c.forecast(m, now.UnixNano())
+			s.Failover = c.forecast(m, now.UnixNano(), policy)
 			s.ExpectedOutage = s.ExpectedOutage.given(s.Failover)
 		}
 		s.Members = append(s.Members, m.report(c, &view, last))

@@ -176,7 +176,7 @@ func (s *ClusterStatus) forecastAlarms(l *alarmList) {
 	s.candidateAlarm(l)
 	firstCopies := s.Term <= 1 && (l.has(AlarmRejoining) || l.has(AlarmDataChecking))
 	switch {
-	case f.Obstacle == "", f.Limited && l.has(AlarmAutoPaused):
+	case f.Obstacle == "", f.Limited && l.has(AlarmAutoPaused), s.storeIsFull():
 	case f.Limited:
 		l.add(AlarmFailoverLimit, "the next automatic failover would be refused: %s; find the cause with gausskit history, then run gausskit resume", f.Obstacle)
 	case !l.has(AlarmNoCandidate) && !firstCopies:

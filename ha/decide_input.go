@@ -94,6 +94,8 @@ type View struct {
 
 	Warnings Warnings `json:"warnings,omitzero"` // raised by the program with [Node.Warn]
 
+	StoreVoters StoreVoters `json:"storeVoters,omitzero"` // see [Node.SetStoreVoters]
+
 	HasClients bool `json:"hasClients,omitempty"` // clients take part in planned changes; see ActDrain
 
 	Closing bool `json:"closing,omitempty"` // the program has asked the node to shut down

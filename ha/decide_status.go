@@ -35,6 +35,9 @@ func (d *decider) status() MemberStatus {
 	st.QualifiedNames, st.CustomPolicy = s.CanQualify, s.CustomPolicy
 	st.ManagerVersion, st.EmbeddedStore = s.Version, s.EmbeddedStore
 	st.CanHalt, st.DataCheck = s.CanHalt, d.in.View.Obs.DataCheck
+	if d.state == StatePrimary { // a change of a standby's status would restart an election
+		st.StoreVoters = d.in.View.StoreVoters
+	}
 	st.Reached = d.wal.unshownReached()
 	st.Saves, st.Forked = s.CanSave, d.c.onFork(d.savedRecords())
 	showsItsEnd := d.in.View.ObsKnown && d.in.View.Obs.knowsEndOfWAL() && d.wal.shortAsPrimary() == 0

@@ -16,8 +16,8 @@ import (
 type FailoverForecast struct {
 	// Successor is the member that would be promoted without an operator. It is empty if there is none.
 	Successor MemberID `json:"successor,omitempty"`
-	// Candidates is set if a custom [Policy] would choose among several members.
-	// Successor is then only the choice of [DefaultPolicy].
+	// Candidates is set if a custom [Policy] would choose among several members, and the reader does not have
+	// that policy; see [Node.Admin]. Successor is then only the choice of [DefaultPolicy].
 	Candidates []MemberID `json:"candidates,omitempty"`
 	// LastResort is true if the successor has damaged indexes, and would be promoted because no other member can be.
 	LastResort bool `json:"lastResort,omitempty"`
@@ -32,7 +32,7 @@ type FailoverForecast struct {
 
 	// Obstacle says why there is no successor.
 	Obstacle string `json:"obstacle,omitempty"`
-	// Intended is true if an operator has chosen the obstacle, such as a pause or the members' tags.
+	// Intended is true if an operator has chosen the obstacle, such as a pause, the members' tags, or a store with two voters.
 	Intended bool `json:"intended,omitempty"`
 	// Limited is true if the obstacle is Settings.FailoverLimit.
 	Limited bool `json:"limited,omitempty"`
@@ -49,12 +49,12 @@ type FailoverForecast struct {
 }
 
 // forecast returns nil unless the cluster has a writable primary that the managers would have to replace.
-func (c *Cluster) forecast(primary *Member, wall int64) *FailoverForecast {
+func (c *Cluster) forecast(primary *Member, wall int64, policy Policy) *FailoverForecast {
 	serves := primary.Alive() && primary.Status.Writable && c.Reign.Promoted
 	if !serves || !c.elects() || suspected(c) {
 		return nil
 	}
-	o := previewOptions{wall: wall}
+	o := previewOptions{wall: wall, policy: policy}
 	p, limit := c.previewElection(o), c.failoverLimit(c.Settings, wall)
 	if p.Chosen == "" && c.has((*Member).isLastResort) {
 		o.lastResort = true
@@ -79,11 +79,14 @@ func (c *Cluster) forecast(primary *Member, wall int64) *FailoverForecast {
 			Limited:  true,
 		}
 	}
+	if f := primary.Status.StoreVoters.without(primary.Name); f != nil {
+		return f
+	}
 	f := &FailoverForecast{Successor: p.Chosen, Lossless: p.Loss.Kind == LossSafe, Behind: p.Behind, DelaySeconds: limit.delay.Seconds()}
 	_, f.LossReason = p.lossOf(p.c.Member(p.Chosen))
 	f.LastResort, f.Blockers = c.Member(p.Chosen).isLastResort(), p.c.namesOf(p.mayBlock)
 	f.setBounds(&p, limit.delay)
-	if p.c.has(func(m *Member) bool { return m.Alive() && m.Status.CustomPolicy }) {
+	if p.c.hidesPolicy(policy) {
 		f.setCandidates(&p)
 	}
 	return f

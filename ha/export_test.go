@@ -30,6 +30,7 @@ var (
 	Covered      = covered
 	LastKnown    = lastKnown
 	SwitchTarget = switchTarget
+	WithWarnings = ClusterStatus.withWarnings
 	StateHash    = stateHash
 	Ignored      = (*Config).ignored
 )

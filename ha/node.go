@@ -39,7 +39,7 @@ type Node struct {
 	done    chan struct{} // closed when the loop has exited and cleanup is complete
 	leaves  chan *leaver  // calls of Leave
 	pledges chan *pledgeCall
-	warned  chan struct{} // signaled when Warn changes mu.warnings
+	warned  chan struct{} // signaled when mu.warnings or mu.voters changes
 	once    sync.Once
 	forced  sync.Once
 
@@ -80,6 +80,7 @@ type Node struct {
 		until       Instant       // status.TakesWrites expires at this time
 		watchers    map[chan LocalStatus]struct{}
 		warnings    Warnings // raised by Warn
+		voters      StoreVoters
 		space       dcs.Space
 		ofStore     Warnings // warnings about the store's space
 
@@ -201,8 +202,12 @@ func (n *Node) Close(ctx context.Context) error {
 // Done returns a channel that is closed when the node has shut down.
 func (n *Node) Done() <-chan struct{} { return n.done }
 
-// Admin returns an [Admin] for the node's cluster.
-func (n *Node) Admin() *Admin { return NewAdmin(n.cfg.Store, n.cfg.Cluster, string(n.cfg.Name)) }
+// Admin returns an [Admin] for the node's cluster. Its plans and forecasts use Config.Policy.
+func (n *Node) Admin() *Admin {
+	a := NewAdmin(n.cfg.Store, n.cfg.Cluster, string(n.cfg.Name))
+	a.policy = n.cfg.Policy
+	return a
+}
 
 // now reads the node's clock. Readings are strictly increasing, whatever the clock's resolution, so
 // an observation that began before an action ended is never mistaken for a later one. Only the loop

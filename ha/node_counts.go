@@ -130,7 +130,7 @@ func (n *Node) Cluster() (ClusterStatus, bool) {
 	if c == nil {
 		return ClusterStatus{Cluster: n.cfg.Cluster}, false
 	}
-	s := StatusAt(n.cfg.Cluster, c, time.Now()).withWarnings(ofStore)
+	s := statusAt(n.cfg.Cluster, c, time.Now(), n.cfg.Policy).withWarnings(ofStore)
 	if by.ByPledges {
 		s.ByPledges = true
 		s.Primary = by.Primary

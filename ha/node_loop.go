@@ -89,7 +89,7 @@ func (n *Node) loop(ctx context.Context, watch <-chan dcs.Update, poke <-chan st
 		case <-n.probes.changed():
 			n.view.Health = n.probes.health()
 		case <-n.warned:
-			n.view.Warnings = n.programWarnings()
+			n.view.Warnings, n.view.StoreVoters = n.programWarnings(), n.storeVoters()
 		case <-closing:
 			closing, force = nil, n.force
 			n.view.Closing = true

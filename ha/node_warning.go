@@ -15,10 +15,15 @@ func (n *Node) Warn(code AlarmCode, text string) {
 	defer n.mu.Unlock()
 	if next := n.mu.warnings.With(code, text); next != n.mu.warnings {
 		n.mu.warnings = next
-		select {
-		case n.warned <- struct{}{}:
-		default:
-		}
+		n.signalReport()
+	}
+}
+
+// signalReport wakes the loop, which then reads what the program has reported.
+func (n *Node) signalReport() {
+	select {
+	case n.warned <- struct{}{}:
+	default:
 	}
 }
 

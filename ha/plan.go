@@ -25,6 +25,9 @@ type Plan struct {
 	Target   MemberID  `json:"target,omitempty"`
 	Verdicts []Verdict `json:"verdicts,omitempty"`
 	Steps    []string  `json:"steps,omitempty"`
+	// Candidates replaces Target if the managers will choose the next primary with information that the plan
+	// lacks: a custom [Policy], or WAL positions that can still change.
+	Candidates []MemberID `json:"candidates,omitempty"`
 	// Refused explains why the request cannot be executed now. It is empty if the request is
 	// allowed.
 	Refused string `json:"refused,omitempty"`
@@ -189,18 +192,16 @@ func (p *Plan) planSwitchover(c *Cluster, policy Policy) {
 	}
 	if !p.Order.At.IsZero() {
 		p.planSchedule(c)
-		p.Target, target = p.Order.To, p.Order.To // without a named target, choose at the scheduled time
+		p.Target = p.Order.To // without a named target, choose at the scheduled time
+	} else if c.hidesPolicy(policy) {
+		p.leaveOpen()
 	}
-	p.planSuccessor(c, target)
-	p.switchoverSteps(c.Grant.Holder, target, c.Reign.Term+1)
+	p.planSuccessors(c)
+	p.switchoverSteps(c.Grant.Holder, p.successor(), c.Reign.Term+1)
 }
 
-// switchoverSteps describes how the leader lock passes to the next primary, which begins the given term. An
-// empty target is chosen later.
+// switchoverSteps describes how the leader lock passes to the next primary, which begins the given term.
 func (p *Plan) switchoverSteps(primary, target MemberID, term Term) {
-	if target == "" {
-		target = "the best standby"
-	}
 	p.step("%s writes a checkpoint while writes continue", primary)
 	p.step("%s shuts its server down, and writes stop", primary)
 	p.step("%s releases the leader lock and records the end of its WAL", primary)
@@ -242,17 +243,21 @@ func (p *Plan) planFailover(c *Cluster, policy Policy) {
 	}
 	target = p.Target
 	p.choose(target)
-	defer p.planRecovery(c)
-	if c.GrantRev != 0 {
-		p.step("%s stops its server immediately if its manager is running; otherwise its lease must expire first", c.Grant.Holder)
-	}
-	p.step("%s acquires the leader lock for term %d and is promoted", target, c.nextTerm(q.Force))
-	p.step("the other members follow it; those that have diverged are rewound or copied")
 	if m := c.Member(target); m != nil {
 		p.failoverRisks(c, m, obstacle)
 	}
 	p.planElectionRisks(c, &election)
-	p.planSuccessor(c, target)
+	p.planRecovery(c)
+	if c.hidesPolicy(policy) {
+		p.leaveOpen()
+	}
+	p.leaveToElection(c, &election)
+	p.planSuccessors(c)
+	if c.GrantRev != 0 {
+		p.step("%s stops its server immediately if its manager is running; otherwise its lease must expire first", c.Grant.Holder)
+	}
+	p.step("%s acquires the leader lock for term %d and is promoted", p.successor(), c.nextTerm(q.Force))
+	p.step("the other members follow it; those that have diverged are rewound or copied")
 }
 
 // failoverRisks adds what a failover to m can lose. The obstacle says why an election cannot show that no
@@ -273,6 +278,12 @@ func (p *Plan) failoverRisks(c *Cluster, m *Member, obstacle string) {
 	}
 	if !c.listed(m.Name, m.Session.Claim) {
 		p.risk("%s has not named %s as a successor, and may still be accepting writes: make sure that its server is not running", c.Reign.Holder, m.Name)
+	}
+}
+
+func (p *Plan) planSuccessors(c *Cluster) {
+	for _, name := range p.successors() {
+		p.planSuccessor(c, name)
 	}
 }
 

@@ -60,8 +60,7 @@ func (p *Plan) planElectionRisks(c *Cluster, e *preview) {
 	if w, blocked := target.Status.Warnings.Get(readiness.PromotionBlocked); blocked {
 		p.risk("the promotion of %s may fail: %s", p.Target, w.Text)
 	}
-	named, busy := p.Order.To != "" && !e.force, c.Member(p.Target).Status.LSN != lastKnown(c)
-	if named && busy && c.holderStepsDown() && confirming(c.Rules) {
+	if p.Order.To != "" && !e.force && c.mayFallBehind(p.Target) {
 		p.risk("if %s lacks WAL when %s stops, the request fails and another member becomes primary; a switchover waits for that WAL", p.Target, c.Grant.Holder)
 	}
 	if d := e.set.Durability; d.Degrade == 0 && (syncMembers{c: c, me: p.Target, slow: true}).count() < d.K {

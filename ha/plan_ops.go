@@ -111,8 +111,11 @@ func (p *Plan) planApprove(c *Cluster, policy Policy) {
 	}
 	out := e.elect("")
 	p.Verdicts, p.Target = out.Verdicts, out.Chosen
-	who := string(out.Chosen)
-	if who == "" {
+	if out.Chosen != "" && c.hidesPolicy(policy) {
+		p.leaveOpen()
+	}
+	who := string(p.successor())
+	if out.Chosen == "" {
 		who = "the best member, as soon as one can be promoted (now: " + out.Hold.description() + ")"
 	}
 	p.Steps = []string{

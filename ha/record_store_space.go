@@ -75,7 +75,7 @@ func (a *Admin) withStoreWarnings(ctx context.Context, statuses <-chan ClusterSt
 // warnings with the same codes.
 func (s ClusterStatus) withWarnings(more Warnings) ClusterStatus {
 	s.Warnings.set += more.set
-	return s
+	return s.withStoreInForecast()
 }
 
 // commit writes a request's transaction to the store. If the store is known to be full, commit does

@@ -6,12 +6,14 @@ package main
 import (
 	"encoding/json"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/monitor"
+	"github.com/gausskit/gausskit/ha/topology/recovery"
 	"github.com/gausskit/gausskit/internal/testinfra/monitortest"
 )
 
@@ -79,4 +81,23 @@ func TestMonitorPassesRequestsToMembers(t *testing.T) {
 	l.monitor("switchover orders --yes --to "+string(target)+":5432").wants(t, exitDone, "ask the gausskit members")
 	l.eventually(func(s *ha.ClusterStatus) bool { return s.Writable && s.Primary == target })
 	l.monitor("history orders").wants(t, exitDone, "switchover", "anna")
+}
+
+func TestMonitorRequestsTheTargetOfAConfirmedPlan(t *testing.T) {
+	l := newLab(t, "orders-1", "orders-2", "orders-3")
+	l.startMonitor(map[string]*ha.Admin{"orders": ha.NewAdmin(l.store, "orders", "monitor")})
+	client, request := monitor.NewClient(l.store, "anna"), recovery.Request{Operation: recovery.Switchover}
+	plan, err := client.Plan(t.Context(), "orders", request)
+	if err != nil || plan.Target == "" {
+		t.Fatalf("Plan() = %+v, %v; want a target", plan, err)
+	}
+	// The other standby may have been ahead when the operator saw the plan.
+	shown := slices.DeleteFunc([]string{"orders-1:5432", "orders-2:5432", "orders-3:5432"}, func(a string) bool { return a == plan.Primary || a == plan.Target })[0]
+	id, err := client.Start(t.Context(), "orders", request, strings.Replace(plan.State, plan.Target, shown, 1))
+	if err == nil {
+		_, err = client.Await(t.Context(), id, func(recovery.Entry) {})
+	}
+	if primary := string(l.status().Primary); err != nil || primary+":5432" != shown {
+		t.Errorf("the switchover ended with %v and the primary %s, want %s", err, primary, shown)
+	}
 }

@@ -20,7 +20,8 @@ import (
 type OrderRequest struct {
 	ha.Order
 	// State is the cluster state recorded in an earlier plan of the same operation ([ha.Plan].State).
-	// If it is set, the operation runs only if the cluster has not changed since that plan.
+	// If it is set, the operation runs only if the cluster has not changed since that plan. A plan's Target
+	// also depends on WAL positions, so set To to get the member that was shown.
 	State string `json:"state,omitempty"`
 }
 

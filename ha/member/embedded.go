@@ -214,11 +214,12 @@ func isEmpty(dir string) bool {
 	return len(entries) == 0 && (err == nil || errors.Is(err, os.ErrNotExist))
 }
 
-// storeWatch tells the store node where the primary is, and raises the store's problems as
-// an alarm.
+// storeWatch tells the store node where the primary is, raises the store's problems as
+// an alarm, and reports its voters for the forecast.
 type storeWatch struct {
-	process control.Process // nil with an external etcd
-	node    localNode
+	process   control.Process // nil with an external etcd
+	node      localNode
+	setVoters func(all, down []ha.MemberID)
 }
 
 func (w storeWatch) run(ctx context.Context) {
@@ -240,7 +241,8 @@ func (w storeWatch) run(ctx context.Context) {
 		// The alarm is published through the store, so a report from a node without a majority would be
 		// out of date when it arrives. The manager raises its own alarm about an unreachable store.
 		text := ""
-		if node := w.process.Status(); node.Healthy {
+		node := w.process.Status()
+		if node.Healthy {
 			text = strings.Join(node.Warnings, "; ")
 		}
 		if text == "" {
@@ -251,6 +253,11 @@ func (w storeWatch) run(ctx context.Context) {
 			text = ""
 		}
 		w.node.Warn(ha.AlarmStoreDegraded, text)
+		var cluster ha.ClusterStatus
+		if len(node.Failing) > 0 {
+			cluster, _ = w.node.Cluster() // it is empty until the records have been read
+		}
+		w.setVoters(storeVoters(node, text != "", cluster.Members))
 	}
 }
 

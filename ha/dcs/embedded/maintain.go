@@ -87,6 +87,7 @@ func (n *node) maintain(ctx context.Context, s *etcdserver.EtcdServer) {
 		}
 		n.mu.Lock()
 		n.warnings, n.leaderless = report.Problems, report.Leader == ""
+		n.failing = report.Failing
 		n.mu.Unlock()
 		errs := []error{n.updateAddress(ctx, s), n.saveMembership(&self)}
 		if time.Since(saved) >= saveInterval {

@@ -67,6 +67,7 @@ type node struct {
 	server       *etcdserver.EtcdServer // nil until etcd runs
 	problem      string
 	warnings     []string
+	failing      []string
 	obsolete     bool // see control.Node
 	diskFull     bool
 	leaderless   bool // the warnings describe a store without a leader
@@ -339,7 +340,7 @@ func (n *node) status() control.Node {
 		Peer: n.self, Cluster: n.cfg.Cluster, Peers: n.peers, Role: control.RoleWaiting, Problem: n.problem, Warnings: n.warnings,
 		HasData: n.hasData, StoreID: n.id.StoreID, ID: n.id.ID, Epoch: n.id.Epoch, Generation: n.id.Generation, Members: n.id.Members,
 		Leaving: n.requested == signalLeave, Stopping: n.stopping, LastSnapshot: n.lastSnapshot,
-		Skipped: n.id.Skipped, Obsolete: n.obsolete, DiskFull: n.diskFull, Instance: n.instance,
+		Skipped: n.id.Skipped, Obsolete: n.obsolete, DiskFull: n.diskFull, Instance: n.instance, Failing: n.failing,
 	}
 	if n.id.CloneOf != "" {
 		st.Members = atConfiguredAddresses(st.Members, n.peers)
@@ -366,7 +367,7 @@ func (n *node) status() control.Node {
 		st.Problem = ""
 	}
 	if st.Healthy && leaderless {
-		st.Warnings = nil // the store has a leader again
+		st.Warnings, st.Failing = nil, nil // the store has a leader again
 	}
 	backend := s.Backend()
 	st.Revision = s.KV().Rev()

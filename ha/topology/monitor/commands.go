@@ -172,7 +172,7 @@ func (c *cluster) request(ctx context.Context, t *term, cmd command) (p recovery
 	}
 	admin := c.m.cfg.Admins[c.name]
 	if admin != nil {
-		if p, _, err = c.planDelegated(ctx, admin, cmd.Request); err != nil {
+		if p, _, err = c.planDelegated(ctx, admin, cmd.confirmed()); err != nil {
 			return p, "", err
 		}
 	}

@@ -17,6 +17,17 @@ import (
 // This file handles clusters that gausskit members manage. Requests for such a cluster are
 // forwarded to its managers.
 
+// targetSeparator appends a plan's target to its state, which does not cover the WAL positions that decide the target.
+const targetSeparator = "@"
+
+// confirmed returns the request with the target of the delegated plan that the operator has seen, if any.
+func (cmd command) confirmed() recovery.Request {
+	r := cmd.Request
+	_, target, _ := strings.Cut(cmd.State, targetSeparator)
+	r.To = cmp.Or(r.To, target)
+	return r
+}
+
 // planDelegated returns the managers' plan for a request, both as a recovery.Plan and as an ha.Plan.
 func (c *cluster) planDelegated(ctx context.Context, admin *ha.Admin, r recovery.Request) (recovery.Plan, ha.Plan, error) {
 	p := recovery.Plan{Request: r}
@@ -62,6 +73,9 @@ func (c *cluster) planDelegated(ctx context.Context, admin *ha.Admin, r recovery
 	p.Target = addresses[theirs.Target]
 	p.Refusal = theirs.Refused
 	p.State = theirs.State
+	if kind != ha.OrderReinit && p.Target != "" {
+		p.State += targetSeparator + p.Target
+	}
 	if theirs.Risk != "" {
 		p.Risks = []string{theirs.Risk}
 	}

@@ -71,7 +71,8 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code:     "no-failover-candidate",
 		messages: []string{"no member could take over from m1: …"},
-		do:       "For at least one member, fix the reason why it cannot take over.",
+		do: "For at least one member, fix the reason why it cannot take over. If the store would lose its majority, start the voter that " +
+			"`gausskit store status` shows as down.",
 	},
 	{
 		code:     "replay-backlog",

@@ -86,7 +86,8 @@ func (p *pass) memberProblems() (problems []string) {
 	lacksPod := slices.ContainsFunc(p.members, func(m *member) bool { return podProblem(m.pod) != "" })
 	if p.store != nil {
 		alarms = slices.DeleteFunc(p.store.Status.ActiveAlarms(), func(a ha.Alarm) bool {
-			return a.Severity <= ha.SeverityInfo || (lacksPod && (a.Code == ha.AlarmManagerDown || a.Code == "store-degraded"))
+			follows := slices.Contains([]ha.AlarmCode{ha.AlarmManagerDown, ha.AlarmStoreDegraded, ha.AlarmNoCandidate}, a.Code)
+			return a.Severity <= ha.SeverityInfo || (lacksPod && follows)
 		})
 	}
 	isDegraded := !meta.IsStatusConditionTrue(p.before.Conditions, api.Healthy)

@@ -51,6 +51,8 @@ type Node struct {
 	Obsolete bool `json:"obsolete,omitempty"`
 	// Warnings holds [Report].Problems from this node's most recent check of the store.
 	Warnings []string `json:"warnings,omitempty"`
+	// Failing holds [Report].Failing from the same check.
+	Failing []string `json:"failing,omitempty"`
 
 	HasData bool   `json:"hasData"`
 	StoreID string `json:"storeID,omitempty"` // etcd's cluster ID
@@ -85,6 +87,8 @@ type Report struct {
 	Leader  string   `json:"leader,omitempty"` // empty while the store has no majority
 	Voters  int      `json:"voters"`
 	Healthy int      `json:"healthy"` // voters that serve clients
+	// Failing names the voters that do not serve clients.
+	Failing []string `json:"failing,omitempty"`
 	// Problems describes each problem in a sentence for the operator. It is empty if the store is
 	// healthy.
 	Problems []string `json:"problems,omitempty"`
@@ -152,6 +156,8 @@ func Assess(nodes []Node) Report {
 		}
 		if !m.Learner && works {
 			r.Healthy++
+		} else if !m.Learner {
+			r.Failing = append(r.Failing, m.Name)
 		}
 		switch {
 		case works:

@@ -66,7 +66,8 @@ function openOrder(s, order, loggedIn) {
     close.textContent = "Close";
     seen.replaceChildren(el("p", { role: "status" }, "In progress…"));
     try {
-      let result = await send(`${path}/orders`, { ...wanted(), state: plan.state });
+      const to = ["switchover", "failover"].includes(order.kind) ? plan.target : wanted().to; // the member that the user has confirmed
+      let result = await send(`${path}/orders`, { ...wanted(), to, state: plan.state });
       while (!result.done && result.id && dialog.open) result = await ask(`${path}/orders/${encodeURIComponent(result.id)}`);
       if (mine !== stage) return;
       const primary = ["switchover", "failover", "approve"].includes(order.kind) && result.answer?.primary;

@@ -1,0 +1,77 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gausskit/gausskit/ha/internal/display"
+)
+
+// An election needs a store that accepts writes, so the store's state is an input of the forecast.
+
+// StoreVoters describes a store whose voters run on the members' hosts; see [Node.SetStoreVoters]. Both fields are
+// lists of names, separated by commas.
+type StoreVoters struct {
+	All  string `json:"all,omitempty"`
+	Down string `json:"down,omitempty"` // those that do not take part in the store
+}
+
+// SetStoreVoters reports the voters of a store that runs on the members' hosts, and those of them that are down. A
+// voter on a member's host has that member's name. The [FailoverForecast] then considers that the loss of the primary's
+// host also loses a voter. No decision depends on the report. Package ha/member calls it for the embedded store.
+//
+// SetStoreVoters never blocks, and repeating a call has no effect.
+func (n *Node) SetStoreVoters(all, down []MemberID) {
+	join := func(names []MemberID) string {
+		return strings.Join(slices.Sorted(slices.Values(display.Strings(names))), ",")
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if next := (StoreVoters{All: join(all), Down: join(down)}); next != n.mu.voters {
+		n.mu.voters = next
+		n.signalReport()
+	}
+}
+
+// storeVoters returns what the program has reported with SetStoreVoters.
+func (n *Node) storeVoters() StoreVoters {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.mu.voters
+}
+
+// without returns the forecast if the store would lose its majority together with the primary's host, and otherwise nil.
+func (v StoreVoters) without(primary MemberID) *FailoverForecast {
+	split := func(list string) []MemberID {
+		return convert(strings.FieldsFunc(list, func(r rune) bool { return r == ',' }), func(s string) MemberID { return MemberID(s) })
+	}
+	all, down := split(v.All), split(v.Down)
+	left := slices.DeleteFunc(slices.Clone(all), func(m MemberID) bool { return m == primary || slices.Contains(down, m) })
+	if len(all) == 0 || len(left) > len(all)/2 {
+		return nil
+	}
+	text := fmt.Sprintf("without the host of %s, the store would have %d of its %d voters, and no majority", primary, len(left), len(all))
+	if len(all) < 3 {
+		return &FailoverForecast{Obstacle: text + "; add a member or a witness", Intended: true}
+	}
+	return &FailoverForecast{Obstacle: text + "; start the store node of " + display.Names(down)}
+}
+
+// storeIsFull reports whether the store rejects the writes of an election.
+func (s *ClusterStatus) storeIsFull() bool {
+	_, full := s.Warnings.Get(AlarmStoreFull)
+	return full
+}
+
+// withStoreInForecast returns the status with a forecast that considers the warnings about the store.
+func (s ClusterStatus) withStoreInForecast() ClusterStatus {
+	if s.Failover != nil && s.Failover.Successor != "" && s.storeIsFull() {
+		s.Failover = &FailoverForecast{Obstacle: "the store is full, and rejects writes"}
+		s.ExpectedOutage = s.ExpectedOutage.given(s.Failover)
+	}
+	return s
+}

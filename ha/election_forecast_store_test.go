@@ -1,0 +1,58 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+func TestForecastCountsTheStoresVoters(t *testing.T) {
+	for _, c := range []struct {
+		name      string
+		all, down string
+		obstacle  string
+		alarm     bool
+	}{
+		{name: "external store"},
+		{name: "three voters", all: "m1,m2,m3"},
+		{name: "a standby's voter is down", all: "m1,m2,m3", down: "m3", obstacle: "1 of its 3 voters", alarm: true},
+		{name: "the witness is down", all: "m1,m2,w", down: "w", obstacle: "store node of w", alarm: true},
+		{name: "the primary's voter is down", all: "m1,m2,m3", down: "m1"},
+		{name: "the primary has no vote", all: "m2,m3,w", down: "w"},
+		{name: "one of five is down", all: "m1,m2,m3,w1,w2", down: "w1"},
+		{name: "one of four is down", all: "m1,m2,m3,w", down: "w", obstacle: "2 of its 4 voters", alarm: true},
+		{name: "two voters", all: "m1,m2", obstacle: "add a member or a witness"},
+	} {
+		voters := of("m1", func(s *ha.MemberStatus) { s.StoreVoters = ha.StoreVoters{All: c.all, Down: c.down} })
+		s := ha.StatusOf("c1", led(3, confirmedByBoth, voters))
+		if f := s.Failover; (f.Successor == "") != (c.obstacle != "") || !strings.Contains(f.Obstacle, c.obstacle) {
+			t.Errorf("%s: forecast = %+v, want the obstacle %q", c.name, f, c.obstacle)
+		}
+		if slices.Contains(alarmCodes(s), ha.AlarmNoCandidate) != c.alarm {
+			t.Errorf("%s: alarms = %q, want no-failover-candidate: %t", c.name, s.Alarms(), c.alarm)
+		}
+	}
+}
+
+func TestReportedVotersReachTheForecast(t *testing.T) {
+	inLab(t, func(l *lab) {
+		primary, all := l.healthy(3), []ha.MemberID{"m1", "m2", "m3"}
+		l.nodes[primary].SetStoreVoters(all, []ha.MemberID{l.other(primary)})
+		l.eventually(time.Minute, "no-failover-candidate", func() bool { return l.raised(ha.AlarmNoCandidate) })
+		l.nodes[primary].SetStoreVoters(all, nil)
+		l.eventually(time.Minute, "a successor", func() bool { return l.status().Failover.Successor != "" })
+	})
+}
+
+func TestForecastWithAFullStore(t *testing.T) {
+	s := ha.WithWarnings(ha.StatusOf("c1", led(3, confirmedByBoth)), ha.Warnings{}.With(ha.AlarmStoreFull, "etcd is full"))
+	if codes := alarmCodes(s); s.Failover.Successor != "" || !slices.Contains(codes, ha.AlarmStoreFull) || slices.Contains(codes, ha.AlarmNoCandidate) {
+		t.Errorf("forecast = %+v with the alarms %q, want no successor, and store-full as the only alarm about that", s.Failover, s.Alarms())
+	}
+}
