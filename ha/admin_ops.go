@@ -11,7 +11,7 @@ import (
 
 // PauseUntil suspends all automatic role changes until Resume is called or the given time is
 // reached. The pause ends as soon as the wall clock of any manager reaches that time, so a wrong
-// clock can end the pause early or late.
+// clock can end the pause early or late; see [Config].TrustsClock.
 func (a *Admin) PauseUntil(ctx context.Context, reason string, until time.Time) error {
 	_, err := a.do(ctx, Order{Kind: OrderPause, Reason: reason, Until: until})
 	return err

@@ -22,6 +22,10 @@ func forgotten(began, until, now int64, after time.Duration) bool {
 
 // checkForgotten raises and clears the warnings about open-ended pauses and downtimes.
 func (wr *warner) checkForgotten() {
+	if wr.in.View.WallUntrusted {
+		wr.Own = wr.Own.With(AlarmLongPause, "").With(AlarmLongDowntime, "") // the other members raise them
+		return
+	}
 	p, now := &wr.c.Pause, wr.in.View.Wall
 	pause, downtime := Warning{Code: AlarmLongPause}, Warning{Code: AlarmLongDowntime}
 	if byOperator := wr.c.Paused() && !p.Automatic && !p.Stopped; byOperator && forgotten(p.Wall, p.Until, now, longPause) {

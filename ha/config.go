@@ -79,6 +79,10 @@ type Config struct {
 	// ha/member sets it.
 	CheckSource func(ctx context.Context, source MemberID) (damage string, err error)
 
+	// TrustsClock, if not nil, is called before each decision, and must not block. While it returns false, this manager
+	// ends no pause or downtime, and starts no switchover that depends on the time of day. Package ha/member sets it.
+	TrustsClock func() bool
+
 	// Pledges is used to request fail-safe pledges from the other managers while the store is
 	// unreachable. ManagerAddress is this manager's address, in the format that the other managers'
 	// Pledges implementation expects. Settings.FailSafe requires both fields on all members; see also

@@ -104,6 +104,8 @@ type View struct {
 	// events that can safely happen early or late if the clock is wrong: the end of a pause, downtime
 	// or cool-down, the failover window, schedules, and FailBack's daily window.
 	Wall int64 `json:"wall"`
+	// WallUntrusted suspends expiry and schedules; see [Config].TrustsClock.
+	WallUntrusted bool `json:"wallUntrusted,omitempty"`
 }
 
 // Result is the result of an action.

@@ -55,8 +55,11 @@ func (rd *round) reached(t Instant) bool {
 }
 
 // passed reports whether the wall clock has reached wall + late. If not, it schedules a decision
-// for that time.
+// for that time. No time passes on a clock that is not trusted.
 func (rd *round) passed(wall int64, late time.Duration) bool {
+	if rd.in.View.WallUntrusted {
+		return false
+	}
 	left := time.Duration(wall-rd.in.View.Wall) + late
 	return left <= 0 || (left <= MaxLimit && rd.reached(rd.now.Add(left)))
 }

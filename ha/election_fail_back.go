@@ -126,7 +126,8 @@ func (ho *handover) failBack() {
 	}
 	due := ho.preferredFitSince.Add(cmp.Or(f.After, DefaultFailBackAfter))
 	ho.wakeAt(due)
-	if ho.now < due || !f.window().Open(ho.in.View.Wall) || !ho.store.ready() || !ho.lock.held() {
+	open := f.window().Open(ho.in.View.Wall) && (f.From == f.To || !ho.in.View.WallUntrusted)
+	if ho.now < due || !open || !ho.store.ready() || !ho.lock.held() {
 		return
 	}
 	ho.preferredFitSince = ho.now // after a rejection, the wait starts again

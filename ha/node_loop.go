@@ -41,6 +41,7 @@ func (n *Node) loop(ctx context.Context, watch <-chan dcs.Update, poke <-chan st
 		}
 		n.counter.ended(in.Outcomes)
 		n.view.Wall, n.view.HasClients = time.Now().UnixNano(), n.clients.HasClients()
+		n.view.WallUntrusted = n.cfg.TrustsClock != nil && !n.cfg.TrustsClock()
 		in.Machine, in.View = n.decision.Machine, n.view
 		d := n.decide()
 		n.holdClients(d.Machine.Drain.Holding)

@@ -151,6 +151,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 
 	node := NodeConfig(&cfg, engine, store, m.log.Logger)
 	node.Events.StateChanged = m.stateChanged
+	node.TrustsClock = func() bool { return m.clocks.Verdict().MaySchedule() }
 	if m.watchdog != nil {
 		node.Watchdog = m.watchdog
 	}
