@@ -207,6 +207,29 @@ func TestOneNodeMoves(t *testing.T) {
 	c.wantKeys("m1", "k")
 }
 
+func TestAllNodesMove(t *testing.T) {
+	c := startCluster(t, 3)
+	ports, err := freeport.Take(3, 1, 2)
+	testkit.Must(t, err)
+	old := c.configs[0].Peers
+	peers := slices.Clone(old)
+	c.wantKeys("m1", "k")
+	_, err = c.client.Snapshot(t.Context(), old[0]) // flushes the key to the file that the recovery reads
+	testkit.Must(t, err)
+	c.kill(0, 1, 2)
+	for i := range peers {
+		peers[i].Port, c.configs[i].Peers = ports[i], peers
+	}
+	c.client, err = control.NewClient(c.configs[0])
+	testkit.Must(t, err)
+	c.start(0, 1, 2)
+	want := "m3 from " + old[2].ClientAddress() + " to " + peers[2].ClientAddress()
+	c.await("the advice "+want, func(r *control.Report) bool { return strings.Contains(strings.Join(r.Problems, "\n"), want) })
+	c.retry(func(context.Context) error { return c.client.Recover(t.Context(), peers[0], nil) })
+	c.healthy(3)
+	c.wantKeys("m3", "k")
+}
+
 func TestLeaderLeavesThePrimarysHost(t *testing.T) {
 	c := startCluster(t, 3)
 	name := c.leader().Name

@@ -30,6 +30,15 @@ func TestAdviceWithoutALeader(t *testing.T) {
 		"a recovered node that cannot start": {
 			func(n []control.Node) { n[0].Epoch, n[0].Obsolete, n[0].Members = 1, true, nil }, "m1 is damaged", "0 voters",
 		},
+		"all addresses have changed": {
+			func(n []control.Node) { n[0].Host, n[1].Host, n[2].Host = "a", "b", "c" }, "m2 from m2:0 to b:0, m3 from m3:0 to c:0", "missing members",
+		},
+		"one host has moved, and two are down": {
+			func(n []control.Node) {
+				n[0].Host = "a"
+				n[1].Role, n[2].Role = control.RoleUnreachable, control.RoleUnreachable
+			}, "missing members", "have moved",
+		},
 		"an undo that skipped a host": {func(n []control.Node) { n[1].StoreID = "restored" }, "set-aside --undo", "delete"},
 		"a second host with the leader's name": {
 			func(n []control.Node) {

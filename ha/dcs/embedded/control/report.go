@@ -192,7 +192,7 @@ func Assess(nodes []Node) Report {
 // leaderProblem explains why no leader was found. It suggests a recovery only if nothing shows that
 // the majority can return.
 func (r *Report) leaderProblem() string {
-	var full, obsolete, empty, kept []string
+	var full, obsolete, empty, kept, moved []string
 	majority := r.Voters/2 + 1
 	for _, m := range r.Members {
 		switch n := r.Node(m.Name); {
@@ -205,6 +205,9 @@ func (r *Report) leaderProblem() string {
 			obsolete = append(obsolete, m.Name)
 		default:
 			kept = append(kept, m.Name)
+			if n.Peer != m.Peer {
+				moved = append(moved, fmt.Sprintf("%s from %s to %s", m.Name, m.ClientAddress(), n.ClientAddress()))
+			}
 		}
 	}
 	lacks := fmt.Sprintf("the store has no leader and needs %d of its %d voters: ", majority, r.Voters)
@@ -224,6 +227,9 @@ func (r *Report) leaderProblem() string {
 		return lacks + fmt.Sprintf("the store directories of %s are empty. If their volumes are not mounted, mount them. "+
 			"For a restore in place, stop the members and run gausskit set-aside on %s too. If the directories are lost, run gausskit store recover",
 			strings.Join(empty, ", "), cmp.Or(strings.Join(kept, ", "), "the other hosts"))
+	case len(moved) > 1 && r.Voters-len(moved) < majority: // a node that has moved can still reach those that have not
+		return lacks + fmt.Sprintf("its nodes have moved (%s), and look for each other at the old addresses. "+
+			"If the move is intended, run gausskit store recover; otherwise correct store.embedded.peers", strings.Join(moved, ", "))
 	}
 	return lacks + "start the missing members, or run gausskit store recover if they are gone for good"
 }
