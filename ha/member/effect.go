@@ -71,7 +71,9 @@ func (c *Config) creationKeys() []string {
 	return slices.DeleteFunc(setupKeys(), func(key string) bool { return c.Setup.Reconcile && isReconciled(key) })
 }
 
-func isReconciled(key string) bool { return key == "setup.roles" || key == "setup.databases" }
+func isReconciled(key string) bool {
+	return strings.HasPrefix(key, "setup.roles") || key == "setup.databases"
+}
 
 // patroniTags maps Patroni's tags to the equivalent gausskit keys.
 var patroniTags = map[string]string{ // read-only

@@ -183,9 +183,21 @@ func (m *Member) logReload(done Reloaded, err error) {
 	if len(done.Restart) > 0 {
 		m.log.Warn("these changes need a restart of the manager; the database keeps running during that restart", zap.Strings("keys", done.Restart))
 	}
-	if len(done.Ignored) > 0 {
+	var roles, others []string
+	for _, key := range done.Ignored {
+		if isReconciled(key) {
+			roles = append(roles, key)
+		} else {
+			others = append(others, key)
+		}
+	}
+	if len(roles) > 0 {
+		m.log.Warn("the database keeps its roles and their old passwords; to apply these changes, set setup.reconcile: true on all members and reload",
+			zap.Strings("keys", roles))
+	}
+	if len(others) > 0 {
 		m.log.Warn("ignoring changes that apply only to a new cluster; use gausskit edit-config to change this cluster's settings",
-			zap.Strings("keys", done.Ignored))
+			zap.Strings("keys", others))
 	}
 }
 

@@ -39,7 +39,7 @@ func (c *Config) files() map[string]string {
 		all[key+".tls.key"] = s.TLS.Key
 	}
 	for key, s := range c.secrets() {
-		if c.Setup.Reconcile || !strings.HasPrefix(key, "setup.") {
+		if c.Setup.Reconcile || !strings.HasPrefix(key, "setup.restore.") {
 			all[key] = s.File
 		}
 	}
@@ -118,6 +118,12 @@ func (m *Member) renewFiles(c *Config, done *Reloaded) []error {
 	for _, key := range slices.Sorted(maps.Keys(states)) {
 		old, now := m.files[key], states[key]
 		if old.path != now.path || old.sum == now.sum {
+			continue
+		}
+		if isReconciled(key) && !c.Setup.Reconcile {
+			if now.err == nil { // the file may be deleted once the role exists
+				done.Ignored = append(done.Ignored, key)
+			}
 			continue
 		}
 		if now.err == nil {
