@@ -8,6 +8,7 @@ require (
 	github.com/go-sql-driver/mysql v1.11.0 // ha/topology/mysql
 	github.com/jackc/pgx/v5 v5.12.0 // ha/postgres, ha/opengauss/gausspgx
 	github.com/prometheus/client_golang v1.25.0 // ha/metrics
+	github.com/prometheus/procfs v0.22.0 // ha/member: checks the host
 	github.com/robfig/cron/v3 v3.0.1 // ha/member: the backup schedule
 	github.com/spf13/cobra v1.10.2 // cmd/gausskit: commands, completion, man pages
 	github.com/spf13/pflag v1.0.10 // cmd/gausskit
@@ -53,7 +54,6 @@ require (
 	github.com/munnerz/goautoneg v0.0.0-20191010083416-a7dc8b61c822 // indirect
 	github.com/prometheus/client_model v0.6.3 // indirect
 	github.com/prometheus/common v0.72.0 // indirect
-	github.com/prometheus/procfs v0.22.0 // indirect
 	github.com/russross/blackfriday/v2 v2.1.0 // indirect
 	github.com/sirupsen/logrus v1.9.4 // indirect
 	github.com/soheilhy/cmux v0.1.5 // indirect

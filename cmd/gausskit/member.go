@@ -63,7 +63,8 @@ func (p *memberCommand) command() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().BoolVar(&p.check, "check", false, "validate the configuration, note what it exposes, and exit; with -o json, print it instead of the notes")
+	cmd.Flags().BoolVar(&p.check, "check", false,
+		"check the configuration and the host, note what the member exposes, and exit; with -o json, print the configuration instead of the notes")
 	cmd.Flags().BoolVar(&p.supervised, "supervise", false,
 		"run the manager as a child process, and restart it while the server keeps running; implied for process 1")
 	return cmd
@@ -88,10 +89,16 @@ func (p *memberCommand) supervise() error {
 
 func (p *memberCommand) checkMember(ctx context.Context, path string) error {
 	cfg, err := member.Load(path)
-	if err == nil {
-		err = cfg.Check()
-	}
 	if err != nil {
+		return err
+	}
+	// These come first, because they can be the cause of an error. Before a reload, systemd sets MAINPID.
+	if p.env("MAINPID") == "" {
+		for _, w := range cfg.SystemWarnings(ctx) {
+			fmt.Fprintln(p.errOut, "warning:", w)
+		}
+	}
+	if err := cfg.Check(); err != nil {
 		return err
 	}
 	for _, w := range slices.Concat(cfg.Warnings(), cfg.HostWarnings(), cfg.TLSWarnings(ctx)) {
