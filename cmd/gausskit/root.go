@@ -72,6 +72,7 @@ func (p *program) root() *cobra.Command {
 		{"host", "Run on a member's host:", []*cobra.Command{
 			(&demoCommand{program: p}).command(), (&initCommand{program: p}).command(), (&memberCommand{program: p}).command(),
 			clients.sqlCommand(), (&backupCommands{program: p}).command(), p.setAsideCommand(), p.lintCommand(), p.volumeCommand(),
+			p.supportBundleCommand(),
 		}},
 	} {
 		root.AddGroup(&cobra.Group{ID: group.id, Title: group.title})

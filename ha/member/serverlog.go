@@ -49,3 +49,15 @@ func (m *Member) copyServerLog() {
 		step() // the lines of the shutdown
 	})
 }
+
+// ServerLogs returns the files that the database server currently logs to. They can contain secrets and rows.
+func (c *Config) ServerLogs() []string {
+	if c.Witness {
+		return nil
+	}
+	first := []string{filepath.Join(c.runDir(), "server.log")}
+	if c.Engine == OpenGauss {
+		return append(first, (&serverlog.GaussFiles{DataDir: c.DataDir}).Current()...)
+	}
+	return append(first, serverlog.PostgresFiles(c.DataDir)...)
+}
