@@ -63,7 +63,7 @@ func knownMixedConditions() map[string]int {
 		"ha/postgres/internal/pgdata":          3,
 		"internal/host/atomicfile":             1,
 		"internal/clib/dsscall":                1,
-		"internal/engine":                      2,
+		"internal/engine":                      1,
 		"internal/network/httpkit":             1,
 		"internal/engine/postmaster":           2,
 		"internal/testinfra/cmd/haexplore":     2,
