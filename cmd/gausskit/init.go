@@ -33,12 +33,15 @@ func (p *initCommand) command() *cobra.Command {
 		Long: "Write this host's member file. List all members of the new cluster, or none for a single member on 127.0.0.1.\n\n" +
 			"Run the command on the first member's host, where it also generates passwords and an API token in the directory\n" +
 			"\"secrets\" next to the file. Copy that directory to the other hosts, and run the same command there.\n\n" +
+			"--dcf creates a DCF group of openGauss servers. --adopt describes a running openGauss cluster instead of a new one.\n" +
+			"It takes the members from the XML file of OM's installation, and the settings from this host's server.\n\n" +
 			"--tls encrypts client connections, replication and the API, and is recommended. To turn it on in an existing cluster,\n" +
 			"begin with --secrets-only; see docs/deploy/security.md.\n\n" +
 			"--timing sets how long a primary may be silent before it is replaced. With three or more members, that is 0.4 s\n" +
 			"(fast), 1 s (default), 3 s (balanced) or 10 s (careful). Choose balanced for virtual machines and shared networks,\n" +
 			"and careful if the machines are live-migrated.",
-		Example: "  gausskit init --tls --cluster orders m1=10.0.0.11 m2=10.0.0.12 m3=10.0.0.13\n  gausskit init --cluster test -c member.yaml --data-dir data",
+		Example: "  gausskit init --tls --cluster orders m1=10.0.0.11 m2=10.0.0.12 m3=10.0.0.13\n" +
+			"  gausskit init --adopt /opt/software/cluster.xml\n  gausskit init --cluster test -c member.yaml --data-dir data",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := p.options.complete(cmd, p.env); err != nil {
 				return err
@@ -48,7 +51,7 @@ func (p *initCommand) command() *cobra.Command {
 			} else if p.secretsOnly {
 				return p.initSecrets(cmp.Or(p.options.config, defaultConfig))
 			}
-			if p.options.cluster == "" {
+			if p.options.cluster == "" && p.file.Adopt == "" {
 				return usage(errors.New("name the new cluster with --cluster"))
 			}
 			split := func(list string) []string { return strings.Fields(strings.ReplaceAll(list, ",", " ")) }
@@ -56,9 +59,7 @@ func (p *initCommand) command() *cobra.Command {
 			p.file.Prefix = p.options.prefix
 			p.file.Members = split(strings.Join(args, ","))
 			p.file.Etcd = split(p.options.etcd)
-			if p.file.Engine == member.OpenGauss {
-				p.file.Programs = cmp.Or(p.file.Programs, p.env("GAUSSHOME")) // a systemd service does not inherit the variable
-			}
+			p.applyDefaults(cmd.Flags().Changed)
 			return p.initMember(cmp.Or(p.options.config, defaultConfig), p.file)
 		},
 	}
@@ -68,6 +69,8 @@ func (p *initCommand) command() *cobra.Command {
 	f.StringVar(&p.file.Timing, "timing", "default", "timing `profile`: fast, default, balanced or careful")
 	f.BoolVar(&p.file.TLS, "tls", false,
 		"encrypt clients, replication and the API with the cluster's own certificate authority, and generate a secret for each purpose")
+	f.BoolVar(&p.file.DCF, "dcf", false, "create a DCF group, in which the openGauss servers elect the primary")
+	f.StringVar(&p.file.Adopt, "adopt", "", "describe the running openGauss cluster that OM installed from this XML `file`")
 	f.BoolVar(&p.secretsOnly, "secrets-only", false, "add the authority and the secrets of --tls beside an existing member file, which stays unchanged")
 	f.IntVar(&p.file.Port, "port", 5432, "`port` of the database servers")
 	f.StringVar(&p.file.DataDir, "data-dir", member.DefaultDataDir, "the server's data `directory`")
@@ -75,9 +78,27 @@ func (p *initCommand) command() *cobra.Command {
 	return cmd
 }
 
+// applyDefaults sets the options whose defaults depend on other options.
+func (p *initCommand) applyDefaults(given func(flag string) bool) {
+	if p.file.Adopt != "" && !given("port") {
+		p.file.Port = 0
+	}
+	if p.file.Adopt != "" && !given("data-dir") {
+		p.file.DataDir = ""
+	}
+	if p.file.DCF && !given("engine") {
+		p.file.Engine = member.OpenGauss
+	}
+	if p.file.Engine == member.OpenGauss && p.file.Adopt == "" {
+		p.file.Programs = cmp.Or(p.file.Programs, p.env("GAUSSHOME")) // a systemd service does not inherit the variable
+	}
+}
+
 func (p *initCommand) initMember(path string, o member.InitOptions) (err error) {
-	if o.DataDir, err = filepath.Abs(cmp.Or(o.DataDir, member.DefaultDataDir)); err != nil {
-		return err
+	if o.DataDir != "" {
+		if o.DataDir, err = filepath.Abs(o.DataDir); err != nil {
+			return err
+		}
 	}
 	cfg, err := member.Init(path, o)
 	switch {
@@ -93,15 +114,16 @@ func (p *initCommand) initMember(path string, o member.InitOptions) (err error) 
 	for _, w := range cfg.Warnings() {
 		fmt.Fprintln(p.errOut, "warning:", w)
 	}
-	if len(o.Members) == 2 {
-		fmt.Fprintln(p.errOut, "warning: with two members the file uses asynchronous replication, so a failover can lose writes; see docs/start/modes.md")
-	}
+	p.warnOfDefaults(&cfg, o)
 	if p.options.output == outputJSON {
 		return p.writeJSON(cfg)
 	}
 	fmt.Fprintf(p.out, "Wrote %s for member %s of cluster %s.\n", path, cfg.Name, cfg.Cluster)
 	fmt.Fprintf(p.out, "The passwords and the status page's token are in %s.\n", filepath.Dir(cfg.Replication.Password.File))
-	if len(o.Members) > 1 && strings.HasPrefix(strings.ToLower(o.Members[0]), string(cfg.Name)+"=") {
+	isFirst := len(o.Members) > 1 && strings.HasPrefix(strings.ToLower(o.Members[0]), string(cfg.Name)+"=")
+	if o.Adopt != "" {
+		fmt.Fprintln(p.out, "All hosts need the same copy of that directory. The manager only observes its server until you run gausskit take-over.")
+	} else if isFirst {
 		fmt.Fprintln(p.out, "Copy that directory to the other hosts, and run the same command there.")
 	}
 	if o.TLS {
@@ -113,6 +135,20 @@ func (p *initCommand) initMember(path string, o member.InitOptions) (err error) 
 	}
 	_, err = fmt.Fprintln(p.out, "To start this member, run:", start)
 	return err
+}
+
+// warnOfDefaults reports the consequences of what the options left open.
+func (p *initCommand) warnOfDefaults(cfg *member.Config, o member.InitOptions) {
+	switch {
+	case o.DCF || cfg.Settings.Durability.K > 0 || cfg.Tags.Cascade:
+	case o.Adopt != "":
+		fmt.Fprintln(p.errOut, "warning: the server's commits wait for no standby, so a failover can lose writes; see docs/start/modes.md")
+	case len(o.Members) == 2:
+		fmt.Fprintln(p.errOut, "warning: with two members the file uses asynchronous replication, so a failover can lose writes; see docs/start/modes.md")
+	}
+	if cfg.Engine == member.OpenGauss && cfg.Server.Programs == "" {
+		fmt.Fprintln(p.errOut, "warning: without --programs or $GAUSSHOME the file names no installation of openGauss; set server.programs before you start the member")
+	}
 }
 
 func (p *initCommand) initSecrets(path string) error {

@@ -10,25 +10,26 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
+	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/host/atomicfile"
+	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
 // DefaultDataDir is the data directory in a file that [Init] writes.
 const DefaultDataDir = "/var/lib/gausskit/data"
 
-// InitOptions describes a new cluster for [Init].
+// InitOptions describes a cluster for [Init].
 type InitOptions struct {
-	// Cluster is the name of the cluster and of its first database. Required.
+	// Cluster is the name of the cluster and of its first database. Required, except with Adopt.
 	Cluster string
 	// Members lists all members as NAME=HOST, in the same order on every host. The default is a
 	// single member on 127.0.0.1.
@@ -47,6 +48,12 @@ type InitOptions struct {
 	// TLS encrypts connections with certificates from a new authority; see [ClusterTLS]. It also gives the
 	// embedded store its own secret, and adds a read-only token.
 	TLS bool
+	// DCF creates a DCF group of openGauss servers. It needs at least two members, with IP addresses.
+	DCF bool
+	// Adopt is the path of the XML file with which OM installed a running streaming cluster. The member file
+	// then describes this host's server, in shadow mode. Empty fields get their values from the XML file,
+	// Engine is openGauss, and Members lists only the servers that have other names than OM gives them.
+	Adopt string
 }
 
 // Init writes a new member file, and returns its configuration. The secrets are in the directory
@@ -62,19 +69,15 @@ func Init(path string, o InitOptions) (Config, error) {
 	if _, err := os.Lstat(path); err == nil {
 		return Config{}, fmt.Errorf("member: init: %s: %w; edit it, or delete it to start over", path, fs.ErrExist)
 	}
-	peers, self, err := o.members()
-	if err != nil {
-		return Config{}, &Problem{Text: err.Error()}
-	}
-	timing, err := timingLines(o.Timing)
-	if err != nil {
-		return Config{}, &Problem{Text: err.Error()}
-	}
 	secrets := secretsBeside(path)
-	if self != peers[0] {
-		secrets.source = peers[0].Host
+	file, err := o.plan(secrets)
+	if err != nil {
+		return Config{}, &Problem{Text: err.Error()}
 	}
-	text := []byte(o.text(peers, self, secrets, timing))
+	if file.self != file.peers[0] {
+		secrets.source = file.peers[0].Host
+	}
+	text := []byte(file.text())
 	c, err := Parse(path, text)
 	if err != nil {
 		for _, part := range parts(err) {
@@ -105,6 +108,60 @@ func Init(path string, o InitOptions) (Config, error) {
 		return Config{}, fmt.Errorf("member: init: %w", err)
 	}
 	return c, nil
+}
+
+// plan checks the options, and determines the content of the member file.
+func (o InitOptions) plan(secrets *secretsDir) (*initFile, error) {
+	var installed gssdr.Installation
+	var err error
+	if o.Adopt != "" {
+		if installed, err = o.readInstallation(); err != nil {
+			return nil, err
+		}
+	}
+	f := &initFile{InitOptions: o, secrets: secrets}
+	if f.peers, f.self, err = o.members(); err != nil {
+		return nil, err
+	}
+	if f.timing, err = timingLines(o.Timing); err != nil {
+		return nil, err
+	}
+	switch {
+	case o.Adopt != "":
+		err = f.planAdoption(installed)
+	case o.DCF:
+		err = f.planGroup()
+	case len(f.peers) >= 3: // with fewer, commits would wait whenever one member is missing
+		f.settings = []string{"durability: {k: 1, quorum: true}"}
+	}
+	return f, err
+}
+
+// planGroup adds the settings and parameters of a DCF group, whose first member is the first leader.
+func (f *initFile) planGroup() error {
+	const port = 16683
+	if f.Engine != OpenGauss || len(f.peers) < 2 {
+		return errors.New("a DCF group needs the engine opengauss, and at least two members")
+	}
+	var nodes []dcf.Node
+	for i, p := range f.peers {
+		ip, err := netip.ParseAddr(p.Host)
+		if err != nil {
+			return fmt.Errorf("member %s=%s: DCF needs an IP address", p.Name, p.Host)
+		}
+		nodes = append(nodes, dcf.Node{ID: i + 1, Addr: netip.AddrPortFrom(ip, port), Role: dcf.RoleFollower})
+	}
+	nodes[0].Role = dcf.RoleLeader
+	dataDir := cmp.Or(f.DataDir, DefaultDataDir)
+	f.settings = []string{"arbitration: dcf"}
+	f.parameters = []string{
+		fmt.Sprint("dcf_node_id: ", slices.Index(f.peers, f.self)+1),
+		"dcf_config: '" + dcf.ConfigOf(nodes...).Canonical() + "'",
+		"dcf_data_path: " + scalars(filepath.Join(dataDir, "dcf_data")),
+		"dcf_log_path: " + scalars(filepath.Join(dataDir, "dcf_log")),
+		"dcf_ssl: off    # on by default, which needs the server's certificates",
+	}
+	return nil
 }
 
 // timingLines returns the settings of a timing profile as lines of YAML.
@@ -166,76 +223,6 @@ func ownSubnet(host string) string {
 		}
 	}
 	return ""
-}
-
-// plainScalar matches the values that need no quotes in YAML.
-var plainScalar = regexp.MustCompile(`^[\w/][\w/.=-]*$`) // read-only
-
-// scalars formats values for a YAML file, separated by commas.
-func scalars(values ...string) string {
-	var out []string
-	for _, v := range values {
-		if !plainScalar.MatchString(v) || strings.EqualFold(v, "null") {
-			v = strconv.Quote(v)
-		}
-		out = append(out, v)
-	}
-	return strings.Join(out, ", ")
-}
-
-// text returns the content of the member file.
-func (o *InitOptions) text(peers []control.Peer, self control.Peer, secrets *secretsDir, timing []string) string {
-	var b strings.Builder
-	add := func(wanted bool, format string, args ...any) {
-		if wanted {
-			fmt.Fprintf(&b, format+"\n", args...)
-		}
-	}
-	secret := func(name string) string { return "{file: " + scalars(secrets.file(name)) + "}" }
-	address := func(p control.Peer) string {
-		return scalars(net.JoinHostPort(p.Host, strconv.Itoa(cmp.Or(o.Port, 5432))))
-	}
-	var others []string
-	for _, p := range peers {
-		if p != self {
-			others = append(others, fmt.Sprintf("{name: %s, address: %s}", scalars(p.Name), address(p)))
-		}
-	}
-	gauss := o.Engine == OpenGauss
-	clients := "samenet"
-	method := "scram-sha-256"
-	if gauss { // it closes the connection of a client that only samenet admits
-		clients, method = cmp.Or(ownSubnet(self.Host), clients), "sha256"
-	}
-	kind := "host"
-	if o.TLS {
-		kind = "hostssl"
-	}
-	database := strings.NewReplacer("-", "_", ".", "_").Replace(strings.ToLower(o.Cluster))
-	add(true, "# docs/reference/member-file.md describes all keys. After a change, run: gausskit member --check")
-	add(true, "cluster: %s\nname: %s\nengine: %v\naddress: %s", scalars(o.Cluster), scalars(self.Name), o.Engine, address(self))
-	add(true, "dataDir: %s\nstore:", scalars(cmp.Or(o.DataDir, DefaultDataDir)))
-	add(len(o.Etcd) == 0 && !o.TLS, "  embedded: {peers: [%s]}", scalars(o.Members...))
-	add(len(o.Etcd) == 0 && o.TLS, "  embedded:\n    peers: [%s]\n    secret: %s", scalars(o.Members...), secret(storeSecretName))
-	add(len(o.Etcd) > 0, "  endpoints: [%s]", scalars(o.Etcd...))
-	add(o.Prefix != "", "  prefix: %s", scalars(o.Prefix))
-	add(o.TLS, "tls:    # the member issues and renews its certificate\n  authority: %s\n  ca: %s",
-		scalars(secrets.file(authorityName)), scalars(secrets.caFile()))
-	add(true, "replication:\n  password: %s", secret("replication-password"))
-	add(!gauss, "  networks: [samehost, samenet]    # add the subnets of any members outside this host's subnets")
-	add(gauss, "  peers: [%s]", strings.Join(others, ", "))
-	add(true, "server:\n  access:    # pg_hba.conf rules for clients\n    - %s all app %s %s", kind, clients, method)
-	add(o.Programs != "", "  programs: %s", scalars(o.Programs))
-	add(true, "http:\n  clients:    # the status page and the API ask for this token\n    - {name: admin, token: %s}", secret("admin-token"))
-	add(o.TLS, "    - {name: monitor, token: %s, readOnly: true}", secret(monitorTokenName))
-	add(len(o.Members) == 0, "  listen: 127.0.0.1:8008")
-	add(len(peers) >= 3 || len(timing) > 0, "settings:    # once the cluster exists, change these with gausskit edit-config")
-	// With fewer than three members, commits would wait whenever one member is missing.
-	add(len(peers) >= 3, "  durability: {k: 1, quorum: true}")
-	add(len(timing) > 0, "  # the timing profile %s\n  %s", o.Timing, strings.Join(timing, "\n  "))
-	add(true, "setup:    # applies only when the database is created\n  roles: [{name: app, password: %s}]", secret("app-password"))
-	add(!slices.Contains([]string{"", "postgres", "template0", "template1"}, database), "  databases: [{name: %s, owner: app}]", scalars(database))
-	return b.String()
 }
 
 // makeStateDir creates the directory in which a member creates its data, run and store directories.

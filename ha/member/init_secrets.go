@@ -137,7 +137,11 @@ func (d *secretsDir) provideAll(c *Config) error {
 		return fmt.Errorf("the secrets in %s belong to a cluster with TLS; add --tls, as on the other hosts", d.path)
 	}
 	store, _ := c.storeSecret(&c.Store, "store")
-	for _, s := range []Secret{c.Replication.Password, c.Setup.Roles[0].Password, c.HTTP.Clients[0].Token, store} {
+	all := []Secret{c.Replication.Password, c.HTTP.Clients[0].Token, store}
+	for _, role := range c.Setup.Roles {
+		all = append(all, role.Password)
+	}
+	for _, s := range all {
 		if err := d.provide(s.File, randomSecret); err != nil {
 			return err
 		}

@@ -32,18 +32,13 @@ func TestMigrationFromCM(t *testing.T) {
 	}
 	primary, renamed := m.Hosts[0], m.Hosts[2]
 	primary.Name, m.Hosts[1].Name, renamed.Name = "dn_6001", "dn_6002", "db3.example.com"
-	tool := `env LD_LIBRARY_PATH="$GAUSSHOME/lib" PATH="$GAUSSHOME/bin:$PATH" PGHOST="$HOME" `
-	gsql := tool + "gsql -p 5432 -d postgres -c "
-	m.execute(tool+`gs_initdb -D "$HOME/data" --nodename=dn_6001_6002_6003 -w `+appPassword, primary)
-	m.execute("cp -a --sparse=always "+primary.Dir+"/data data", m.Hosts[1:]...)
-	for i, h := range m.Hosts {
-		m.configureAsOM(i, h, home)
+	m.installAsOM()
+	m.execute(gaussTool+`gsql -p 5432 -d postgres -c "SELECT * FROM disable_conn('specify_connection', '`+primary.Addr+`', 5433)"`, m.Hosts[1:]...)
+	for _, h := range m.Hosts {
+		m.WriteFile(h.File, fmt.Sprintf("cluster: orders\nname: %s\nengine: opengauss\naddress: %s:5432\ndataDir: %s/data\nstore: {endpoints: [10.77.0.1:2379]}\n"+
+			"server: {programs: %s}\nhttp: {listen: %q}\nreplication: {password: Between-members-1, peers: %s}\n%s\n",
+			h.Name, h.Addr, h.Dir, home, managerPort, fixture.Peers(m.Others(h)), fixture.Step(m, "deploy/migrate-cm.md", "shadow: true")), 0o644)
 	}
-	m.execute(tool+`gs_ctl start -t 240 -D "$HOME/data" -l server.log -M primary`, primary)
-	m.execute(tool+`gs_ctl start -t 240 -D "$HOME/data" -l server.log -M standby`, m.Hosts[1:]...)
-	m.execute(gsql+`"CREATE USER app SYSADMIN PASSWORD '`+appPassword+`'"`+"\n"+gsql+`"CREATE DATABASE orders OWNER app"`, primary)
-	m.execute(gsql+`"SELECT * FROM disable_conn('specify_connection', '`+primary.Addr+`', 5433)"`, m.Hosts[1:]...)
-	m.execute(strings.Replace(gsql, "postgres", "orders", 1)+`"GRANT ALL ON SCHEMA public TO app"`, primary)
 	app := m.startApplication("cm", primary.Addr+":5432", nil)
 	m.conn = m.applicationConfig(primary.Address())
 
@@ -83,8 +78,26 @@ func TestMigrationFromCM(t *testing.T) {
 	})
 }
 
-// configureAsOM writes a server's configuration, and the member file for it.
-func (m *migration) configureAsOM(i int, h *host, home string) {
+// gaussTool precedes a command of openGauss.
+const gaussTool = `env LD_LIBRARY_PATH="$GAUSSHOME/lib" PATH="$GAUSSHOME/bin:$PATH" PGHOST="$HOME" `
+
+// installAsOM starts a synchronous cluster with the database orders. The first host is its primary.
+func (m *migration) installAsOM() {
+	primary := m.Hosts[0]
+	m.execute(gaussTool+`gs_initdb -D "$HOME/data" --nodename=dn_6001_6002_6003 -w `+appPassword, primary)
+	m.execute("cp -a --sparse=always "+primary.Dir+"/data data", m.Hosts[1:]...)
+	for i, h := range m.Hosts {
+		m.configureAsOM(i, h)
+	}
+	m.execute(gaussTool+`gs_ctl start -t 240 -D "$HOME/data" -l server.log -M primary`, primary)
+	m.execute(gaussTool+`gs_ctl start -t 240 -D "$HOME/data" -l server.log -M standby`, m.Hosts[1:]...)
+	gsql := gaussTool + "gsql -p 5432 -d postgres -c "
+	m.execute(gsql+`"CREATE USER app SYSADMIN PASSWORD '`+appPassword+`'"`+"\n"+gsql+`"CREATE DATABASE orders OWNER app"`, primary)
+	m.execute(strings.Replace(gsql, "postgres", "orders", 1)+`"GRANT ALL ON SCHEMA public TO app"`, primary)
+}
+
+// configureAsOM writes a server's configuration.
+func (m *migration) configureAsOM(i int, h *host) {
 	settings := fmt.Sprintf("\nport = 5432\nlisten_addresses = '%s'\nunix_socket_directory = '%s'\napplication_name = 'dn_600%d'\n", h.Addr, h.Dir, i+1) +
 		"wal_level = hot_standby\nhot_standby = on\nsynchronous_commit = on\nshared_buffers = 32MB\ncstore_buffers = 16MB\n"
 	var standbys []string
@@ -98,12 +111,8 @@ func (m *migration) configureAsOM(i int, h *host, home string) {
 	for name, text := range map[string]string{
 		"data/postgresql.conf": settings + "synchronous_standby_names = 'ANY 1(" + strings.Join(standbys, ",") + ")'\n",
 		"data/pg_hba.conf":     "\nhost all omm 10.77.0.0/30 trust\nhost orders app 10.77.0.254/32 sha256\n",
-		"member.yaml": fmt.Sprintf("cluster: orders\nname: %s\nengine: opengauss\naddress: %s:5432\ndataDir: %s/data\nstore: {endpoints: [10.77.0.1:2379]}\n"+
-			"server: {programs: %s}\nhttp: {listen: %q}\nreplication: {password: Between-members-1, peers: %s}\n%s\n",
-			h.Name, h.Addr, h.Dir, home, managerPort, fixture.Peers(m.Others(h)), fixture.Step(m, "deploy/migrate-cm.md", "shadow: true")),
 	} {
 		path := filepath.Join(h.Dir, name)
-		old, _ := os.ReadFile(path) // the member file does not exist yet
-		m.Must(os.WriteFile(path, append(old, text...), 0o644))
+		m.Must(os.WriteFile(path, []byte(m.ReadFile(path)+text), 0o644))
 	}
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
-// newGroup starts three hosts with the manual's member file for DCF. It returns nil if the test has run
+// newGroup starts three hosts with the manual's command for DCF. It returns nil if the test has run
 // in another process.
 func newGroup(t *testing.T) *site {
 	t.Helper()
@@ -38,26 +38,20 @@ func newGroup(t *testing.T) *site {
 		status, _ := s.Gausskit(s.Hosts[0], "status")
 		return status
 	}
-	s.WriteFile(s.Path("password"), "Between_members1\n", 0o600)
-	example := strings.ReplaceAll(fixture.Example(t, "opengauss/dcf.md", "cluster: orders"), "10.77.0.1", "10.77.0.")
-	for i, h := range s.Hosts {
-		text := s.Replace(example, "name: m1", "name: "+h.Name, "address: 10.77.0.1:5432", "address: "+h.Address(),
-			`[{name: m2, address: "10.77.0.2:5432"}, {name: m3, address: "10.77.0.3:5432"}]`, fixture.Peers(s.Others(h)),
-			"/etc/gausskit/replication-password", s.Path("password"), "dcf_node_id: 1", fmt.Sprint("dcf_node_id: ", i+1),
-			"/opt/opengauss", home+"\n  access: [host orders app 10.77.0.0/24 sha256]",
-			"  parameters:\n", "  parameters:\n    shared_buffers: 64MB\n    cstore_buffers: 16MB\n    max_process_memory: 2GB\n")
-		s.Configure(h, strings.ReplaceAll(text, "/var/lib/gausskit", h.Dir)+`setup:
-  initOptions: [--locale=C, -E, UTF8]
-  roles: [{name: app, password: Of_the_app1}]
-  databases: [{name: orders, owner: app}]
-`)
+	s.Must(os.MkdirAll(s.Path("secrets"), 0o700))
+	s.WriteFile(s.Path("secrets/app-password"), "Of_the_app1\n", 0o600)
+	command := fixture.Commands(t, "opengauss/dcf.md", "gausskit init", "10.77.0.1", "10.77.0.", "/opt/opengauss", home)[0]
+	for _, h := range s.Hosts {
+		s.Expect(h, 0, "member "+h.Name, append(command, "--data-dir", h.Data)...)
+		s.Configure(h, s.Replace(s.ReadFile(h.File),
+			"  parameters:\n", "  parameters:\n    shared_buffers: 64MB\n    cstore_buffers: 16MB\n    max_process_memory: 2GB\n"))
 	}
 	s.Start(s.Hosts...)
 	s.openAdmin(s.Hosts[0])
 	return s
 }
 
-// TestRealDCFMemberFile runs the manual's member file with real servers, under a writer.
+// TestRealDCFMemberFile runs the member file of "gausskit init --dcf" with real servers, under a writer.
 // The hosts' directories differ, so the file that the leader sends to its followers is wrong for them.
 func TestRealDCFMemberFile(t *testing.T) {
 	s := newGroup(t)

@@ -113,6 +113,7 @@ func arrows() []layout.Arrow {
 		{Package: "ha/member/internal/schedule", May: []string{"github.com/robfig/cron/v3"}},
 		{Package: "ha/member/internal/serverlog", May: []string{"ha/opengauss/conf", internal}},
 		{Package: "ha/member", May: []string{"ha", "ha/member/internal/...", "ha/dcs", "ha/dcs/memory", "ha/dcs/etcd", "ha/dcs/embedded/control", "ha/upgrade", "ha/guard", "ha/watchdog", "ha/httpapi", "ha/httpapi/page", "ha/metrics", "ha/params", "ha/postgres", "ha/opengauss", "ha/opengauss/release", "ha/cmagent", "dss", "sdr", "sdr/hasite", internal, pgx, zap, yaml,
+			"dcf", "replconn", "sdr/gssdr", "ha/opengauss/conf",
 			"github.com/coreos/go-systemd/v22/daemon", "github.com/prometheus/client_golang/prometheus"}},
 		{Package: "ha/topology", May: []string{"ha/wal", "plan", internal}},
 		{Package: "ha/topology/internal/pgsql", May: []string{"ha/topology", "ha/wal", "plan", internal, pgx}},
