@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # A database image for "engine: opengauss". Any image works that has a shell and sets GAUSSHOME, and whose
-# programs every user may run. Unpack the server's binary release into the directory opengauss, copy the
-# package's upgrade_sql.tar.gz there too, and set BASE to the distribution that the release was built for.
+# programs every user may run. Unpack the server's binary release into the directory opengauss, copy
+# upgrade_sql.tar.gz from the openGauss-All bundle there too, and set BASE to the distribution that the release was built for.
 # PACKAGES lists the libraries that the release needs, under that distribution's names:
 #
 #   podman build -f opengauss.Containerfile --build-arg BASE=... -t opengauss:7.0.0 .

@@ -145,6 +145,9 @@ func (u *catalogUpgrade) check(ctx context.Context, span gausscatalog.Span, s *g
 	scripts, err := gausscatalog.Load(next.Home, span)
 	if err == nil {
 		s.Scripts = scripts.Digest()
+		if old != next {
+			found = append(found, scripts.CheckOrigin(old.Home))
+		}
 		if primary {
 			s.Notes, err = u.server.Risks(ctx)
 			err = errors.Join(err, u.server.CheckObjects(ctx, scripts))

@@ -4,6 +4,7 @@
 package gausscatalog
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -27,7 +28,7 @@ func (v Server) Outdated(ctx context.Context, span Span, home string) (databases
 		databases = append(databases, database)
 		scripts, err := Load(home, Span{older, span.From})
 		if err == nil {
-			err = v.checkDependents(ctx, database, scripts)
+			err = errors.Join(v.checkDependents(ctx, database, scripts), v.checkDolphin(ctx, database, scripts))
 		}
 		if err != nil {
 			return fmt.Errorf("its catalogs have version %d instead of %d, and cannot be repaired: %w", older, span.From, err)
@@ -49,15 +50,36 @@ UNION ALL SELECT nspname::text, concat('schema ', nspname) FROM pg_namespace WHE
 func (v Server) CheckObjects(ctx context.Context, s *Scripts) error {
 	var problems []error
 	err := v.eachDatabase(ctx, func(database string) error {
-		if at, err := v.stageOf(ctx, database, s.Span); err != nil || at == converted {
+		at, err := v.stageOf(ctx, database, s.Span)
+		if err != nil || at == converted {
 			return err
 		}
-		if err := v.checkDependents(ctx, database, s); err != nil {
+		err = v.checkDependents(ctx, database, s)
+		if at == untouched { // an upgrade that has begun may continue
+			err = errors.Join(err, v.checkDolphin(ctx, database, s))
+		}
+		if err != nil {
 			problems = append(problems, fmt.Errorf("database %q: %w", database, err))
 		}
 		return nil
 	})
 	return errors.Join(append(problems, err)...)
+}
+
+const dolphinQuery = "SELECT extversion FROM pg_extension WHERE extname = 'dolphin'"
+
+// checkDolphin refuses to update dolphin. Releases ship different update scripts under the same names, and the wrong
+// one fails after the servers have restarted (cpDolphinUpgradeScript in OM). No combination has been tested.
+func (v Server) checkDolphin(ctx context.Context, database string, s *Scripts) error {
+	if !s.changesDolphin() {
+		return nil
+	}
+	rows, err := v.Query(ctx, database, dolphinQuery)
+	if err != nil || len(rows) == 0 {
+		return err
+	}
+	return fmt.Errorf("the scripts would update the extension dolphin %s, which is not supported; "+
+		"use gs_upgradectl, or dump the database into a new cluster", rows[0][0])
 }
 
 func (v Server) checkDependents(ctx context.Context, database string, s *Scripts) error {
@@ -88,34 +110,61 @@ func (v Server) Risks(ctx context.Context) (notes []string, err error) {
 	return notes, err
 }
 
-// filesQuery lists the files of an installation that a database uses, as patterns. An extension's path of updates
-// can include scripts that only the old release has.
+// filesQuery lists the files of an installation that a database uses, as patterns.
 const filesQuery = `SELECT DISTINCT concat('lib/postgresql/', substr(probin, 9), '*') FROM pg_proc WHERE oid >= 16384 AND probin LIKE '$libdir/%'
-UNION ALL SELECT concat('share/postgresql/extension/', extname, '.control') FROM pg_extension WHERE oid >= 16384
-UNION ALL SELECT 'share/postgresql/extension/dolphin--*--*.sql' FROM pg_extension WHERE extname = 'dolphin'`
+UNION ALL SELECT concat('share/postgresql/extension/', extname, '.control') FROM pg_extension WHERE oid >= 16384`
 
-// CheckFiles reports the keys and the extensions in use that only the old installation has.
+// CheckFiles reports the keys and the extensions in use that only the old installation has, and keys that differ.
 func (v Server) CheckFiles(ctx context.Context, old, next string) error {
-	patterns := []string{"bin/*.key.cipher", "bin/*.key.rand"}
+	keys := []string{"bin/*.key.cipher", "bin/*.key.rand"}
+	patterns := slices.Clone(keys)
 	err := v.eachDatabase(ctx, func(database string) error {
 		rows, err := v.Query(ctx, database, filesQuery)
 		patterns = append(patterns, slices.Concat(rows...)...)
 		return err
 	})
-	var missing []string
-	for _, pattern := range patterns {
-		names, _ := fs.Glob(os.DirFS(old), pattern) // a malformed pattern matches nothing
-		missing = append(missing, slices.DeleteFunc(names, func(name string) bool {
-			_, err := os.Stat(filepath.Join(next, name))
-			return err == nil
-		})...)
-	}
-	slices.Sort(missing)
-	if err != nil || len(missing) == 0 {
+	if err != nil {
 		return err
 	}
-	return fmt.Errorf("%s lacks %s; install the extensions for the new release, and copy the other files from %s",
-		next, strings.Join(slices.Compact(missing), ", "), old)
+	missing := slices.DeleteFunc(matching(old, patterns), func(name string) bool {
+		_, err := os.Stat(filepath.Join(next, name))
+		return err == nil
+	})
+	if len(missing) > 0 {
+		return fmt.Errorf("%s lacks %s; install the extensions for the new release, and copy the other files from %s", next, strings.Join(missing, ", "), old)
+	}
+	for _, name := range matching(old, keys) {
+		ours, err := os.ReadFile(filepath.Join(old, name))
+		theirs, nextErr := os.ReadFile(filepath.Join(next, name))
+		if err := errors.Join(err, nextErr); err != nil {
+			return fmt.Errorf("cannot compare the keys: %w", err)
+		}
+		if !bytes.Equal(ours, theirs) {
+			return fmt.Errorf("%s in %s cannot decrypt what the old key has encrypted; copy the keys from %s", name, next, old)
+		}
+	}
+	return nil
+}
+
+// matching returns the sorted names of the files in dir that match any pattern.
+func matching(dir string, patterns []string) (names []string) {
+	for _, pattern := range patterns {
+		found, _ := fs.Glob(os.DirFS(dir), pattern) // a malformed pattern matches nothing
+		names = append(names, found...)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// CheckOrigin refuses the scripts of a newer series if the old installation has the same. One of the two then has the other's file.
+func (s *Scripts) CheckOrigin(old string) error {
+	if series(s.From) == series(s.To) {
+		return nil
+	}
+	if before, err := Load(old, s.Span); err != nil || before.Digest() != s.Digest() {
+		return nil
+	}
+	return fmt.Errorf("%s has the same upgrade scripts as the new release; give each directory the %s of its own release", old, Archive)
 }
 
 // CheckUndo checks that the old installation has the scripts that an undo needs. The rollback scripts of a newer

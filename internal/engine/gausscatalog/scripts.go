@@ -57,7 +57,8 @@ func Load(home string, span Span) (*Scripts, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		source = filepath.Join(home, "upgrade_sql")
 		if _, err = os.Stat(source); errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("the upgrade scripts are missing; copy %s from that release's package to %s", Archive, home)
+			return nil, fmt.Errorf("the upgrade scripts are missing; copy %s from that release's openGauss-All or lite package to %s, "+
+				"readable by the manager's user", Archive, home)
 		}
 		err = s.readDir(os.DirFS(source))
 	} else if err == nil {
@@ -129,7 +130,7 @@ func (s *Scripts) complete() error {
 	lacks := func(l Landmark) bool {
 		return l.Script > s.From && !slices.ContainsFunc(s.list, func(c script) bool { return c.number == l.Script })
 	}
-	if len(s.list) == 0 || slices.ContainsFunc(Landmarks(s.To), lacks) {
+	if len(s.list) == 0 || !s.reachesEnd() || slices.ContainsFunc(Landmarks(s.To), lacks) {
 		return fmt.Errorf("they do not lead from catalog version %d to %d, so they belong to another release", s.From, s.To)
 	}
 	return nil
@@ -154,6 +155,13 @@ func (s *Scripts) of(database, kind string) []script {
 }
 
 var dropStatement = regexp.MustCompile(`(?im)^\s*DROP\s+(VIEW|TABLE|SCHEMA)\s+(?:IF\s+EXISTS\s+)?([\w.]+)`) // read-only
+
+var dolphinStatement = regexp.MustCompile(`(?i)\b(ALTER|DROP)\s+EXTENSION\s+(IF\s+EXISTS\s+)?dolphin\b`) // read-only
+
+// changesDolphin reports whether the scripts update the extension for compatibility B.
+func (s *Scripts) changesDolphin() bool {
+	return slices.ContainsFunc(s.list, func(c script) bool { return dolphinStatement.MatchString(c.text) })
+}
 
 // dropped returns the schemas and the qualified relations that the scripts drop in a database, usually to create them again.
 func (s *Scripts) dropped(database string) map[string]bool {

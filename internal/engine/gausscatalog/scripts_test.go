@@ -21,13 +21,13 @@ import (
 // patchSpan leads from 5.0.0 to 5.0.3.
 func patchSpan() Span { return Span{92848, 92862} }
 
-// release returns scripts of all kinds with the given numbers. Each has a line that names it.
+// release returns scripts of all kinds with the given numbers, counted from 92000. Each has a line that names it.
 func release(numbers ...int) fstest.MapFS {
 	files := fstest.MapFS{"upgrade_sql/upgrade_catalog_maindb/._upgrade_catalog_maindb_92_852.sql": {Data: []byte("-- run metadata")}}
 	for _, n := range numbers {
 		for _, kind := range []string{upgradeBefore, rollbackBefore, upgradeAfter, rollbackAfter} {
 			for _, db := range []string{"main", "other"} {
-				name := fmt.Sprintf("upgrade_sql/%s_catalog_%sdb/%s_catalog_%[2]sdb_92_%[4]d.sql", strings.TrimSuffix(kind, "-post"), db, kind, n)
+				name := fmt.Sprintf("upgrade_sql/%s_catalog_%sdb/%s_catalog_%[2]sdb_%[4]d_%03[5]d.sql", strings.TrimSuffix(kind, "-post"), db, kind, 92+n/1000, n%1000)
 				files[name] = &fstest.MapFile{Data: fmt.Appendf(nil, "drop view if exists Information_Schema.tables cascade;\n-- run %s/%s/%d", kind, db, n)}
 			}
 		}
@@ -100,6 +100,33 @@ func TestUnusableScripts(t *testing.T) {
 	}
 	if err := CheckUndo(Span{92854, 92862}, t.TempDir()); err != nil {
 		t.Errorf("CheckUndo within a series: %v", err)
+	}
+}
+
+func TestScriptsOfAnEarlierReleaseAreRefused(t *testing.T) {
+	of602 := []int{941, 954, 962, 964, 967, 974, 1025, 1030}
+	for _, c := range []struct {
+		span    Span
+		numbers []int
+		usable  bool
+	}{
+		{Span{92954, 92974}, of602, true},
+		{Span{92974, 93042}, of602, false},
+		{Span{92974, 93060}, of602, false},
+		{Span{92954, 92980}, of602, false}, // a later patch release
+		{Span{92954, 92980}, append([]int{978}, of602...), true},
+		{Span{92974, 93060}, []int{1025, 1042}, false},
+		{Span{92974, 93060}, []int{1025, 1042, 1060}, true},
+		{Span{92854, 92861}, []int{856, 860}, true}, // 5.0.2 has no script of its own number
+	} {
+		if _, err := Load(install(t, release(c.numbers...)), c.span); (err == nil) != c.usable {
+			t.Errorf("Load(%v) with the scripts %v = %v, want usable = %v", c.span, c.numbers, err, c.usable)
+		}
+	}
+	home := install(t, release(1060))
+	scripts, err := Load(home, Span{92974, 93060})
+	if err != nil || scripts.CheckOrigin(home) == nil || scripts.CheckOrigin(install(t, release(of602...))) != nil {
+		t.Errorf("CheckOrigin must refuse exactly the old directory with the same scripts; Load: %v", err)
 	}
 }
 

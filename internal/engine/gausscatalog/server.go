@@ -117,12 +117,27 @@ func (v Server) apply(ctx context.Context, database string, r Request, at stage,
 			return cmp.Or(err, fmt.Errorf("gsql did not commit the scripts in %s", home))
 		}
 	}
-	if r.Action != Convert {
-		return nil
+	switch {
+	case r.Action == Prepare && at == prepared:
+		if out, err := v.Gsql(ctx, database, r.From, []byte(rebuildIndex)); err != nil {
+			return scriptFailure(out, err)
+		}
+	case r.Action == Convert:
+		return v.checkConverted(ctx, database, r.To, home)
 	}
-	older, err := v.olderVersion(ctx, database, r.To)
+	return nil
+}
+
+// checkConverted looks for the objects that the scripts must have created.
+func (v Server) checkConverted(ctx context.Context, database string, version int, home string) error {
+	if query := releaseUpTo(version).result; query != "" {
+		if rows, err := v.Query(ctx, database, query); err != nil || len(rows) == 0 {
+			return cmp.Or(err, fmt.Errorf("the scripts in %s did not create the objects of catalog version %d", home, version))
+		}
+	}
+	older, err := v.olderVersion(ctx, database, version)
 	if err == nil && older != 0 {
-		err = fmt.Errorf("the scripts in %s left the catalogs at version %d instead of %d", home, older, r.To)
+		err = fmt.Errorf("the scripts in %s left the catalogs at version %d instead of %d", home, older, version)
 	}
 	return err
 }

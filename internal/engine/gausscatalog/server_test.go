@@ -24,6 +24,8 @@ type catalogs struct {
 	databases []string
 	comments  map[string]string
 	ran       []string
+	rebuilt   []string
+	dolphin   string // the database that has the extension
 	during    func(database string) error
 }
 
@@ -33,6 +35,8 @@ func (c *catalogs) query(_ context.Context, database, sql string) (rows [][]stri
 		rows = [][]string{{c.comments[database]}}
 	case sql == dependentsQuery && database == "orders":
 		rows = [][]string{{"information_schema.tables", "view app.report"}, {"pg_catalog.pg_tables", "view app.sizes"}}
+	case sql == dolphinQuery && database == c.dolphin:
+		rows = [][]string{{"2.0"}}
 	case sql == filesQuery:
 		rows = [][]string{{"lib/postgresql/postgis*"}}
 	case strings.Contains(sql, "FROM pg_database"):
@@ -46,6 +50,10 @@ func (c *catalogs) query(_ context.Context, database, sql string) (rows [][]stri
 }
 
 func (c *catalogs) gsql(_ context.Context, database string, working int, input []byte) (command.Output, error) {
+	if string(input) == rebuildIndex {
+		c.rebuilt = append(c.rebuilt, database)
+		return command.Output{}, nil
+	}
 	if c.during != nil {
 		if err := c.during(database); err != nil {
 			return command.Output{Stdout: []byte("gausskit:a.sql\ngausskit:b.sql\n"), Stderr: []byte("gsql:<stdin>:9: ERROR:  Lock wait timeout\n")}, err
@@ -73,6 +81,9 @@ func TestEachDatabaseRunsItsScriptsOnce(t *testing.T) {
 		}
 	}
 	run(Prepare, patchSpan(), "[postgres@92848 orders@92848] <nil>")
+	if got := fmt.Sprint(c.rebuilt); got != "[postgres orders]" {
+		t.Errorf("the index was rebuilt in %s, want both databases", got)
+	}
 	c.during = func(database string) error { return map[string]error{"orders": errors.New("exit 3")}[database] }
 	run(Convert, patchSpan(), `[postgres@92848] database "orders": Lock wait timeout (exit 3, at or after b.sql)`)
 	run(Prepare, patchSpan(), "[] <nil>")
@@ -112,6 +123,47 @@ func TestPreflight(t *testing.T) {
 	const want = "lacks bin/subscription.key.rand, lib/postgresql/postgis.so;"
 	if err := v.CheckFiles(t.Context(), old, next); !strings.Contains(fmt.Sprint(err), want) {
 		t.Errorf("CheckFiles = %v, want an error with %q", err, want)
+	}
+}
+
+func TestKeysAreComparedByContent(t *testing.T) {
+	_, v := newCatalogs()
+	withKey := func(text string) string {
+		return install(t, fstest.MapFS{"bin/subscription.key.rand": {Data: []byte(text)}})
+	}
+	if err := v.CheckFiles(t.Context(), withKey("old"), withKey("new")); !strings.Contains(fmt.Sprint(err), "cannot decrypt") {
+		t.Errorf("CheckFiles with another key = %v, want a refusal", err)
+	}
+	if err := v.CheckFiles(t.Context(), withKey("old"), withKey("old")); err != nil {
+		t.Errorf("CheckFiles with the same key: %v", err)
+	}
+}
+
+func TestUpdateOfDolphinIsRefused(t *testing.T) {
+	c, v := newCatalogs()
+	c.databases, c.dolphin = []string{"postgres", "shop"}, "shop"
+	check := func(text string) error {
+		scripts := &Scripts{Span: patchSpan(), list: []script{{text: text}}}
+		return v.CheckObjects(t.Context(), scripts)
+	}
+	const update = "ALTER EXTENSION dolphin UPDATE TO '3.0';"
+	if err := check(update); !strings.Contains(fmt.Sprint(err), `"shop": the scripts would update the extension dolphin 2.0`) {
+		t.Errorf("CheckObjects = %v, want a refusal for shop", err)
+	}
+	if err := check("SELECT 1"); err != nil {
+		t.Errorf("CheckObjects with scripts that leave dolphin alone: %v", err)
+	}
+	c.comments["shop"] = patchSpan().comment(prepared)
+	if err := check(update); err != nil {
+		t.Errorf("CheckObjects in an upgrade that has begun: %v", err)
+	}
+}
+
+func TestConversionTo70IsChecked(t *testing.T) {
+	_, v := newCatalogs()
+	err := v.Run(t.Context(), permit(), Request{Action: Convert, Span: Span{92974, 93042}}, install(t, release(1042)))
+	if !strings.Contains(fmt.Sprint(err), "did not create the objects") {
+		t.Errorf("Run with scripts that create nothing = %v, want an error", err)
 	}
 }
 

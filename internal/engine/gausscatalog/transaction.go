@@ -120,6 +120,19 @@ END $$;
 `
 )
 
+// rebuildIndex follows the first scripts, as in gs_upgradectl, because this index can lack entries that the later scripts
+// need (doUpgradeCatalog in OM). It blocks function lookups, so it has its own short transaction, which can be repeated.
+const rebuildIndex = `SELECT '` + progressPrefix + `the rebuild of pg_proc_proname_args_nsp_new_index';
+START TRANSACTION READ WRITE;
+SET IsInplaceUpgrade = on;
+SET session_replication_role = replica;
+SET statement_timeout = 0;
+SET lockwait_timeout = '20s';
+SET synchronous_commit = on;
+ALTER INDEX pg_catalog.pg_proc_proname_args_nsp_new_index REBUILD;
+COMMIT;
+`
+
 // progressPrefix begins the lines of gsql's output that name the current script. After a block without
 // a closing slash, gsql sends the rest of its input at once, and prints no more of them.
 const progressPrefix = "gausskit:"
