@@ -254,6 +254,12 @@ func TestSettingsCheck(t *testing.T) {
 			`-1/-1/ss_enable_verify_page/"x" other-build` + "\n" + `-1/-1/ss_enable_verify_page/"x" bad-value`},
 		{"values", with(good(), "ss_work_thread_count", "8", "ss_log_level", "888"), dms.Newest,
 			`-1/-1/ss_log_level/"888" out-of-range` + "\n" + `-1/-1/ss_work_thread_count/"8" out-of-range`},
+		{"one channel in 6.0", with(good(), "ss_interconnect_channel_count", "1", "ss_work_thread_count", "16"), dms.V602,
+			`-1/-1/ss_interconnect_channel_count/"1" needs-parameter`},
+		{"two channels", with(good(), "ss_interconnect_channel_count", "2", "ss_work_thread_count", "16"), dms.V602, ""},
+		{"two channels and the default workers", with(good(), "ss_interconnect_channel_count", "2"), dms.V602, `-1/-1/ss_interconnect_channel_count/"2" needs-parameter`},
+		{"default channels and the most workers", with(good(), "ss_work_thread_count", "128"), dms.V602, ""},
+		{"one channel in 7.0", with(good(), "ss_interconnect_channel_count", "1"), dms.V700RC1, ""},
 		{"half on", with(good(), "ss_enable_dms", "off"), dms.Newest, `-1/-1/ss_enable_dms/"off" not-enabled`},
 		{"no volume groups", dms.Settings{"ss_enable_dss": "on", "ss_enable_dms": "on"}, dms.Newest,
 			`-1/-1/ss_dss_data_vg_name/"" missing-parameter` + "\n" + `-1/-1/ss_dss_xlog_vg_name/"" missing-parameter` + "\n" +

@@ -162,6 +162,7 @@ func (s Settings) Check(r Release) Problems {
 		k.url()
 		k.fixed()
 		k.interconnect()
+		k.threads()
 		k.disaster()
 	}
 	k.recovery()
@@ -246,6 +247,38 @@ func (k *settingsChecker) interconnect() {
 	if k.Text(paramRDMA, k.release) != "" && k.Text(ParamTransport, k.release) == "TCP" {
 		k.add(ReasonNoEffect, paramRDMA, ParamTransport+" is TCP")
 	}
+}
+
+// threads checks that the server reserves a process slot for each thread of DMS. 6.0 derives the number of receiving
+// threads from the channels (NUM_DMS_RECV_THREAD_CNT in proc.h), but DMS derives it from the workers
+// (dms_set_task_worker_num in dms_process.c). max_connections adds no such slots.
+func (k *settingsChecker) threads() {
+	const paramChannels, paramWorkers, perChannel = "ss_interconnect_channel_count", "ss_work_thread_count", 4
+	if !k.release.since(V600) || k.release.since(V700RC1) || k.Text("ss_work_thread_pool_attr", k.release) != "" {
+		return
+	}
+	u, _ := k.URL(k.release) // invalid values are reported elsewhere
+	channels, _ := k.Int(paramChannels, k.release)
+	workers, _ := k.Int(paramWorkers, k.release)
+	peers := int64(len(u.Instances) - 1)
+	if peers < 1 || channels == 0 || workers == 0 {
+		return
+	}
+	if least := (receivingThreads(workers) + perChannel*peers - 1) / (perChannel * peers); channels < least {
+		k.add(ReasonNeedsParam, paramChannels, fmt.Sprintf(
+			`want at least %d for %d instances with %s = %d, or the server hangs with "No free proc is available"`,
+			least, peers+1, paramWorkers, workers))
+	}
+}
+
+// receivingThreads returns one thread for every four workers of each message priority.
+func receivingThreads(workers int64) (n int64) {
+	rest := workers
+	for _, share := range []int64{2, 1, 1, max(1, workers/32), max(1, workers/32), max(1, workers/8)} {
+		rest -= share
+		n += max(1, share/4)
+	}
+	return n + max(1, rest/4)
 }
 
 // disaster reports parameters that have no effect when disaster recovery is enabled

@@ -76,7 +76,7 @@ func (c *sharers) describe(members int, user string) respool.Cluster {
 		Install: respool.Install{Home: c.dir(0, "app"), User: user, OS: user, Logs: filepath.Join(c.base, "log"), Root: c.base},
 		Params: map[string]string{
 			"shared_buffers": "128MB", "bulk_write_ring_size": "16MB", "cstore_buffers": "16MB", "max_connections": "30", "max_process_memory": "3GB",
-			"ss_interconnect_channel_count": "1", "ss_work_thread_count": "16", "ss_recv_msg_pool_size": "32MB",
+			"ss_interconnect_channel_count": "2", "ss_work_thread_count": "16", "ss_recv_msg_pool_size": "32MB",
 		},
 	}
 	for n := range members {

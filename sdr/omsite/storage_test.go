@@ -76,7 +76,7 @@ func newStorageSite(t *testing.T, base, name string, hosts []*hostlab.Host, key 
 		Install: respool.Install{Home: home, User: who.Username, OS: who.Username, Logs: filepath.Join(s.dir, "log"), Root: s.dir},
 		Params: map[string]string{
 			"shared_buffers": "128MB", "bulk_write_ring_size": "16MB", "cstore_buffers": "16MB", "max_connections": "30", "max_process_memory": "3GB",
-			"ss_interconnect_channel_count": "1", "ss_work_thread_count": "16", "ss_recv_msg_pool_size": "32MB",
+			"ss_interconnect_channel_count": "2", "ss_work_thread_count": "16", "ss_recv_msg_pool_size": "32MB",
 			"wal_file_init_num": "3", // 1 GB each
 		},
 	}

@@ -131,7 +131,7 @@ func (p *pool) createInstances(home string) {
 		Clients: []netip.Prefix{netip.MustParsePrefix("10.77.0.0/24")},
 		Params: map[string]string{
 			"shared_buffers": "128MB", "bulk_write_ring_size": "16MB", "cstore_buffers": "16MB", "max_connections": "60", "max_process_memory": "3GB",
-			"ss_interconnect_channel_count": "1", "ss_work_thread_count": "16", "ss_recv_msg_pool_size": "32MB",
+			"ss_interconnect_channel_count": "2", "ss_work_thread_count": "16", "ss_recv_msg_pool_size": "32MB",
 			"unix_socket_directory": ".", // OM also sets a directory, which is then not the manager's run directory
 		},
 	}
