@@ -133,7 +133,7 @@ func (g *GroupReport) alarms(l *alarmList) {
 func (r *SourceReport) alarms(l *alarmList) {
 	switch {
 	case r.Rival.Address != "":
-		l.add(AlarmSuperseded, "superseded: %s at %s was promoted to replace this cluster, which keeps its data and accepts no writes; follow %[1]s with gausskit follow-cluster --force, or abandon it with gausskit promote-cluster --force",
+		l.add(AlarmSuperseded, "superseded: %s at %s was promoted to replace this cluster, which keeps its data and accepts no writes; follow %[1]s with gausskit sdr start -m disaster_standby, or abandon it with gausskit promote-cluster --force",
 			r.Cluster, r.Rival.Address)
 	case r.held():
 		l.add(AlarmNoSource, "this cluster accepts no writes and follows no other cluster; run gausskit follow-cluster or gausskit promote-cluster")

@@ -60,10 +60,29 @@ func canOffer(primary, standby Site) plan.Check {
 		if why, err := look.Ask(ctx); why != "" || err != nil {
 			return why, err
 		}
-		from, to := seen(ctx, primary), seen(ctx, standby)
-		return from.rejects(&to.State), nil
+		to, err := standby.Look(ctx)
+		if err != nil {
+			return "", err
+		}
+		from := seen(ctx, primary)
+		if why := from.rejects(&to); why != "" {
+			return why, nil
+		}
+		return "", checkAccess(ctx, standby, primary)
 	}}
 	return c
+}
+
+// accessChecker is a site that can try the login with which it would replicate from another.
+type accessChecker interface {
+	CheckAccess(ctx context.Context, source Site) error
+}
+
+func checkAccess(ctx context.Context, s, source Site) error {
+	if c, ok := s.(accessChecker); ok {
+		return c.CheckAccess(ctx, source)
+	}
+	return nil
 }
 
 // rejects names a reachable server of this site that would refuse replication connections from a
@@ -125,7 +144,7 @@ func canSwitch(from, to Site) plan.Check {
 		case a.Writable && b.rejects(&a) != "": // the old primary site would be unable to replicate from the new one
 			return b.rejects(&a), nil
 		case a.Writable:
-			return "", errors.Join(ready(ctx, from, PartYield), ready(ctx, to, PartTake))
+			return "", errors.Join(ready(ctx, from, PartYield), ready(ctx, to, PartTake), checkAccess(ctx, from, to))
 		}
 		return "", nil
 	}}}

@@ -215,6 +215,9 @@ func stopTask(ctx context.Context, local, other sdr.Site, _ bool) (sdr.Task, err
 	if err != nil {
 		return sdr.Task{}, err
 	}
+	if _, err := other.Look(ctx); err != nil && other != sdr.Lost(other.Name()) {
+		return sdr.Task{}, &codedError{exitRefused, fmt.Errorf("%w; use --lost to stop without that site", err)}
+	}
 	if st.Role == sdr.RoleStandby || st.Role == sdr.RoleOld {
 		return sdr.Stop(other, local)
 	}

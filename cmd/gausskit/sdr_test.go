@@ -146,6 +146,9 @@ func TestSDRCommandsRunTheLifecycleOfAPair(t *testing.T) {
 		t.Fatalf("back: %v", a)
 	}
 	l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)
+	if a := l.sdr("", "switchover -m primary --yes"+toSouth); a.code != exitDone || !strings.Contains(a.out, "Nothing was done") || strings.Contains(a.out, "Successfully") {
+		t.Errorf("switchover to the primary site: %v", a)
+	}
 
 	if a := l.sdr("yes\n", "stop"+toSouth); a.code != exitDone {
 		t.Fatalf("stop: %v", a)
@@ -190,6 +193,16 @@ func TestSDRWithAnUnreachableStore(t *testing.T) {
 	}
 	if a := l.sdr("", "switchover -m disaster_standby --yes"+toSouth); a.code != exitRefused || !strings.Contains(a.errOut, "the site is unreachable") {
 		t.Errorf("switchover: %v", a)
+	}
+	for _, task := range []string{"start -m primary -n", "switchover -m disaster_standby -n", "stop -n", "start -m primary --yes", "stop --yes"} {
+		for _, partner := range []string{toSouth, " --partner soutth"} {
+			if a := l.sdr("", task+partner); a.code != exitRefused || !strings.Contains(a.errOut, "unreachable") {
+				t.Errorf("%s%s = %v, want a refusal", task, partner, a)
+			}
+		}
+	}
+	if a := l.sdr("", "query"+toSouth); strings.Contains(a.out, "In progress") {
+		t.Errorf("a refused task is in progress: %v", a)
 	}
 	l.away = northStore
 	if a := l.sdr("", "query"+toSouth); a.code != exitDone || !strings.Contains(a.out, "south  ") || !strings.Contains(a.out, "! north is unreachable: ") {

@@ -9,20 +9,21 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
-	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
 // sdrResult is the JSON output of a task.
 type sdrResult struct {
-	Task   string     `json:"task"`
-	Plan   string     `json:"plan"`
-	Ended  bool       `json:"ended"`
-	Status sdr.Status `json:"status"`
-	Token  string     `json:"token,omitempty"` // for gausskit sdr on the other site
+	Task      string     `json:"task"`
+	Plan      string     `json:"plan"`
+	Ended     bool       `json:"ended"`
+	Unchanged bool       `json:"unchanged,omitempty"` // the sites already had the requested roles
+	Status    sdr.Status `json:"status"`
+	Token     string     `json:"token,omitempty"` // for gausskit sdr on the other site
 }
 
 // executeSDR shows a task's plan, asks for confirmation, and runs it or rolls it back.
@@ -45,7 +46,11 @@ func (p *sdrCommands) executeSDR(ctx context.Context, task sdr.Task, word string
 		}
 	}
 	began, begun := time.Now(), false
+	result := sdrResult{Task: word, Plan: task.Plan.Name, Ended: true, Unchanged: word != sdrAbort}
 	r.Report = func(e plan.Event) {
+		if e.Kind == plan.EventDo {
+			result.Unchanged = false
+		}
 		if e.Kind == plan.EventBegun || e.Kind == plan.EventUndo {
 			begun = true
 		}
@@ -60,7 +65,7 @@ func (p *sdrCommands) executeSDR(ctx context.Context, task sdr.Task, word string
 	if err := do(ctx); err != nil {
 		return p.interrupted(err, begun)
 	}
-	return p.reportSDR(ctx, word, task, p.sites.storage, local, other)
+	return p.reportSDR(ctx, result, local, other)
 }
 
 // asks reports whether a plan contains its own confirmation prompt.
@@ -85,23 +90,55 @@ func planText(p plan.Plan) string {
 	return text + "\n"
 }
 
-// drySDR prints the result of each step's check.
+// drySDR prints the result of each step's check, and fails if the task could not begin.
 func (p *sdrCommands) drySDR(ctx context.Context, r *plan.Runner) error {
 	all, err := r.DryRun(ctx)
 	if err != nil {
 		return p.interrupted(err, false)
 	}
+	if err := p.writeProspects(r.Plan, all); err != nil {
+		return err
+	}
+	if err := firstObstacle(ctx, r.Plan, all); err != nil {
+		return &codedError{exitRefused, fmt.Errorf("the task would fail: %w", err)}
+	}
+	return nil
+}
+
+func (p *sdrCommands) writeProspects(task plan.Plan, all []plan.Prospect) error {
 	if p.options.output == outputJSON {
 		return p.writeJSON(struct {
 			Plan  string          `json:"plan"`
 			Steps []plan.Prospect `json:"steps"`
-		}{r.Plan.Name, all})
+		}{task.Name, all})
 	}
-	if _, err := io.WriteString(p.out, planText(r.Plan)); err != nil {
+	if _, err := io.WriteString(p.out, planText(task)); err != nil {
 		return err
 	}
 	for _, one := range all {
 		p.wrapped(p.out, "", plain(one.String()), plainStyle)
+	}
+	return nil
+}
+
+// firstObstacle returns what would stop a task before its next change. That change may satisfy the later preconditions.
+func firstObstacle(ctx context.Context, task plan.Plan, all []plan.Prospect) error {
+	for i, one := range all {
+		if one.State == plan.StateDone || one.Found {
+			continue
+		}
+		if len(one.Missing) > 0 {
+			return errors.New(strings.Join(one.Missing, "; "))
+		}
+		for _, op := range task.Steps[i].Do {
+			consent, asks := op.(plan.Consent)
+			if !asks || consent.Facts == nil {
+				return nil
+			}
+			if _, err := consent.Facts(ctx); err != nil && !errors.Is(err, plan.ErrNeedless) {
+				return err
+			}
+		}
 	}
 	return nil
 }
@@ -150,9 +187,9 @@ func (p *sdrCommands) interrupted(err error, begun bool) error {
 }
 
 // reportSDR prints the status of both sites after a task.
-func (p *sdrCommands) reportSDR(ctx context.Context, word string, task sdr.Task, storage gssdr.Storage, local, other sdr.Site) error {
+func (p *sdrCommands) reportSDR(ctx context.Context, result sdrResult, local, other sdr.Site) error {
 	s := sdr.Query(ctx, local, other)
-	result := sdrResult{Task: word, Plan: task.Plan.Name, Ended: true, Status: s}
+	result.Status = s
 	if _, isToken := other.(sdr.Token); isToken && s.Sites[0].Unseen == "" {
 		result.Token = sdr.Token{State: s.Sites[0].State, By: p.actor()}.String()
 	}
@@ -165,9 +202,15 @@ func (p *sdrCommands) reportSDR(ctx context.Context, word string, task sdr.Task,
 	if result.Token != "" {
 		fmt.Fprintf(p.out, "For gausskit sdr on %s: --token '%s'\n", plain(other.Name()), plain(result.Token))
 	}
-	last := "Successfully do streaming disaster recovery " + word + "."
-	if storage != "" {
-		last = storage.Done(word)
+	if result.Unchanged {
+		_, err := fmt.Fprintln(p.out, "Nothing was done, because the sites already have these roles.")
+		if err != nil || p.task == "" { // scripts for gs_sdr's syntax expect its last line
+			return err
+		}
+	}
+	last := "Successfully do streaming disaster recovery " + result.Task + "."
+	if storage := p.sites.storage; storage != "" {
+		last = storage.Done(result.Task)
 	}
 	_, err := fmt.Fprintln(p.out, last)
 	return err

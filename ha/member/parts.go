@@ -73,6 +73,7 @@ func (m *Member) newParts(cfg *Config, store dcs.Store) []part {
 		repositoryUpkeep{config: m.Config, node: m.node, inCharge: m.inCharge, log: log},
 		walLimiter{config: m.Config, server: server, limit: &m.overrides.walLimit, node: m.node, log: log},
 		m.newPasswordRotation(cfg, store),
+		loginTrials{config: m.Config, engine: m.engine, store: store, node: m.node},
 		upgradeService{config: m.Config, engine: m.engine, store: store, status: m.node.Cluster, drain: m.node.Drain, log: log},
 		verifyService{cluster: cfg.Cluster, name: cfg.Name, engine: m.engine, store: store},
 	}

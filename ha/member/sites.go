@@ -11,8 +11,11 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 	"github.com/gausskit/gausskit/internal/host/wait"
+	"github.com/gausskit/gausskit/internal/network/logintrial"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/hasite"
 )
@@ -102,4 +105,26 @@ func (s *sites) watchOnce(ctx context.Context, c *Config, log *zap.Logger) (err 
 		s.latest.Store(&now)
 	}
 	return nil
+}
+
+// loginTrials answers "gausskit sdr" whether this member can log in to the other site.
+type loginTrials struct {
+	config func() *Config
+	engine Engine
+	store  dcs.Store
+	node   localNode
+}
+
+func (l loginTrials) run(ctx context.Context) {
+	finder, ok := l.engine.(ha.SourceFinder)
+	if !ok {
+		return
+	}
+	account := func() (string, []string) {
+		c := l.config()
+		passwords, _ := c.passwords() // without them, only the login is tried
+		return c.replicationUser(), passwords
+	}
+	c := l.config()
+	logintrial.Responder{Store: l.store, Cluster: c.Cluster, Member: c.Name, Engine: finder, Status: l.node.Cluster, Account: account}.Run(ctx)
 }

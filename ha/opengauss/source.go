@@ -170,8 +170,13 @@ func (pc *peerClient) askSource(ctx context.Context, address string) (ha.Peer, h
 	s, err := c.State(ctx)
 	pc.noteRefusal(up, cfg, err)
 	if refusesSession(err) && pc.refused.isNews(address) {
-		pc.log.Warn("a server of the other cluster rejects the login: that cluster's members must list this cluster's addresses in replication.otherCluster and use the same user and password",
-			zap.String("address", address), zap.Error(err))
+		text := "a server of the other cluster rejects the login: " +
+			"that cluster's members must list this cluster's addresses in replication.otherCluster and use the same user and password"
+		if cfg.Password == "" {
+			text = "a server of the other cluster has rejected the password, which is withheld for ten minutes so that the account is not locked; " +
+				"gausskit sdr start or switchover tries it again"
+		}
+		pc.log.Warn(text, zap.String("address", address), zap.Error(err))
 	}
 	if err != nil {
 		return ha.Peer{}, 0, err

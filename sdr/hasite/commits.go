@@ -11,6 +11,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/plan"
+	"github.com/gausskit/gausskit/sdr"
 )
 
 // confirmTime is how long the standbys of a promoted site may take to connect. On openGauss they restart first.
@@ -33,25 +34,48 @@ func (w work) untilCommits(promote func(context.Context, func(plan.Advance)) err
 	}
 }
 
+// commits is a postcondition, so that a resumed task also waits for the standbys.
+func (w work) commits(ctx context.Context, _ sdr.State) string {
+	st, err := w.status(ctx)
+	switch {
+	case err != nil:
+		return err.Error()
+	case awaitsStandbys(&st):
+		return "too few standbys of " + w.cluster + " stream to confirm a commit"
+	}
+	return ""
+}
+
 // awaitsStandbys reports whether the primary's commits wait for standbys that can be expected to connect. A site that
-// has lost too many members is not waited for, because the rest of the task must not depend on their repair.
+// has lost too many members is not waited for, because the rest of a failover must not depend on their repair.
 func awaitsStandbys(st *ha.ClusterStatus) bool {
 	primary := slices.IndexFunc(st.Members, func(m ha.MemberReport) bool { return m.Name == st.Primary })
 	if primary < 0 || !st.Writable {
 		return false // the step's postcondition reports this
 	}
-	possible, streaming := 0, 0
+	streaming := 0
 	for _, m := range st.Members {
 		s := &m.Status
-		confirms := m.Name != st.Primary && !s.Tags.NeverSync && !s.Tags.Cascade
-		if !confirms || !m.Alive || s.State != ha.StateStandby {
-			continue
-		}
-		possible++
-		if s.Streaming && s.Upstream == st.Primary && s.Role == ha.RoleStandby {
+		follows := s.Streaming && s.Upstream == st.Primary && s.Role == ha.RoleStandby
+		if canConfirm(st, &m) && follows && s.Timeline >= st.Members[primary].Status.Timeline {
 			streaming++
 		}
 	}
 	needed := st.Members[primary].Status.SyncK
-	return streaming < needed && possible >= needed
+	return streaming < needed && confirmers(st) >= needed
+}
+
+// confirmers counts the members that can confirm commits without a repair.
+func confirmers(st *ha.ClusterStatus) (n int) {
+	for i := range st.Members {
+		if canConfirm(st, &st.Members[i]) {
+			n++
+		}
+	}
+	return n
+}
+
+func canConfirm(st *ha.ClusterStatus, m *ha.MemberReport) bool {
+	eligible := m.Name != st.Primary && !m.Status.Tags.NeverSync && !m.Status.Tags.Cascade
+	return eligible && m.Alive && m.Status.State == ha.StateStandby
 }

@@ -41,6 +41,18 @@ func (w work) revoked(ctx context.Context, st sdr.State) string {
 	return ""
 }
 
+// admits checks that no access is revoked. Recording the partner restores it.
+func (w work) admits(ctx context.Context, _ sdr.State) string {
+	status, err := w.status(ctx)
+	switch {
+	case err != nil:
+		return err.Error()
+	case len(status.Revoked) > 0:
+		return "the access of " + w.other.Name() + " is still revoked"
+	}
+	return ""
+}
+
 // otherServers returns the addresses of the other site's servers. The result combines the addresses
 // recorded at this site with those that the other site reports, if it is reachable.
 func (w work) otherServers(ctx context.Context, here sdr.State) []string {

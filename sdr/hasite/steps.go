@@ -40,7 +40,7 @@ func (s *Site) Steps(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 	switch p {
 	case sdr.PartOffer:
 		return step("know the partner", "record "+there+" as the partner of "+s.cluster, w.offer,
-			w.postcondition(there+" is the partner", func(st sdr.State) bool { return st.Role == sdr.RolePrimary && st.Partner == there }, w.knows),
+			w.postcondition(there+" is the partner", func(st sdr.State) bool { return st.Role == sdr.RolePrimary && st.Partner == there }, w.knows, w.admits),
 			undo("forget the partner", w.dissolve)), nil
 	case sdr.PartJoin:
 		return step("join", "make "+s.cluster+" a standby of "+there+"; members with different data make a full copy", w.join, w.follows(),
@@ -119,7 +119,7 @@ func (w work) writesStopped() plan.Check {
 func (w work) acceptsWrites() plan.Check {
 	return w.postcondition("it accepts writes", func(st sdr.State) bool {
 		return st.Writable && (st.Role == sdr.RolePrimary || st.Role == sdr.RoleAlone)
-	})
+	}, w.commits)
 }
 
 func (w work) follows() plan.Check {
@@ -282,10 +282,13 @@ func (w work) join(ctx context.Context, say func(plan.Advance)) error {
 		_, err := w.admin.FollowCluster(ctx, ha.FollowSpec{Source: src, Force: true, Replace: true, Reason: reason})
 		return err
 	})
-	if err != nil {
-		return err
+	if err == nil {
+		err = w.awaitStreaming(ctx, say)
 	}
-	return w.awaitStreaming(ctx, say)
+	if source := siteOf(w.other); source != nil && err == nil {
+		source.retryLogins(ctx, w.Site)
+	}
+	return err
 }
 
 // follow completes a switchover at the old primary site. It allows this site's data to be rewound
@@ -408,6 +411,11 @@ func (w work) seize(ctx context.Context, _ func(plan.Advance)) error {
 }
 
 func (w work) leave(ctx context.Context, _ func(plan.Advance)) error {
+	// A former primary site still has its partner record, which would apply again after a promotion.
+	// The status of a standby cluster does not show that record, and the request is refused if there is none.
+	if err := w.admin.SetPartner(ctx, ha.PartnerSpec{Reason: reason}); err != nil && !errors.Is(err, ha.ErrRefused) {
+		return err
+	}
 	return w.submit(ctx, func(st *ha.ClusterStatus) bool { return st.Source != nil && len(st.Source.Addresses) == 0 }, func() error {
 		_, err := w.admin.FollowCluster(ctx, ha.FollowSpec{Source: ha.Source{Cluster: w.other.Name()}, Hold: true, Reason: reason})
 		return err

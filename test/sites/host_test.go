@@ -13,6 +13,7 @@ import (
 	"net"
 	"os"
 	"strconv"
+	"sync"
 	"testing"
 	"time"
 
@@ -24,6 +25,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/internal/network/logintrial"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
 	"github.com/gausskit/gausskit/test/testbed"
@@ -104,8 +106,17 @@ func serve(text string) error {
 	if err != nil {
 		return errors.Join(err, store.Close(), e.Close())
 	}
+	trials := logintrial.Responder{
+		Store: store, Cluster: m.Cluster, Member: m.Name, Engine: e, Status: node.Cluster,
+		Account: func() (string, []string) { return "gausskit", []string{password} },
+	}
+	serving, stop := context.WithCancel(ctx)
+	var responder sync.WaitGroup
+	responder.Go(func() { trials.Run(serving) })
 	query := func(ctx context.Context, sql string) (string, error) { return ask(ctx, e, sql) }
 	err = hostlab.Serve(ctx, e, query, os.Stdin, os.Stdout)
+	stop()
+	responder.Wait()
 	ended, cancel := context.WithCancel(ctx)
 	cancel()
 	if cerr := node.Close(ended); !errors.Is(cerr, context.Canceled) {

@@ -56,8 +56,18 @@ func writeAnywhere(l *fixture.Lab, sites ...*site) (stop func() []string) {
 	}
 }
 
+// commits writes a row without waiting for the site's standbys first.
+func (s *site) commits(row string) {
+	s.Helper()
+	st, err := s.admin.Status(s.Context())
+	s.Must(err)
+	began := time.Now()
+	s.write(st.Primary, row)
+	s.Logf("the first commit on %s took %v", s.name, time.Since(began).Round(time.Millisecond))
+}
+
 // TestDisasterRecoveryLifecycle covers the life cycle of disaster recovery between two clusters of
-// three servers: start, switchover and back, loss of a site, its return, and stop.
+// three servers: start, switchover and back, loss of a site, its return, stop, and a start in the other direction.
 func TestDisasterRecoveryLifecycle(t *testing.T) {
 	l := newLab(t, 6)
 	if l == nil {
@@ -77,7 +87,9 @@ func TestDisasterRecoveryLifecycle(t *testing.T) {
 
 	stop := writeAnywhere(l, a, b)
 	perform(l)(sdr.Switchover(north, south))
+	b.commits("after the switchover")
 	perform(l)(sdr.Switchover(south, north))
+	a.commits("after the switchover back")
 	rows := stop()
 	if ours, err := a.machines[a.leads(3)].node.Query("SELECT count(*) FROM rows WHERE key IN ('" + strings.Join(rows, "', '") + "')"); err != nil || len(rows) == 0 || ours != fmt.Sprint(len(rows)) {
 		t.Errorf("%s of %d acknowledged rows are there: %v", ours, len(rows), err)
@@ -92,7 +104,8 @@ func TestDisasterRecoveryLifecycle(t *testing.T) {
 		t.Errorf("status without the first site = %+v, want north unseen and the standby south", st)
 	}
 	perform(l)(sdr.Failover(south, sdr.Lost("north")))
-	b.write(b.leads(3), "after the fire")
+	b.commits("after the fire")
+	b.leads(3)
 
 	l.Must(a.etcd.Restart(t.Context()))
 	for name := range a.machines {
@@ -104,4 +117,11 @@ func TestDisasterRecoveryLifecycle(t *testing.T) {
 	if st := sdr.Query(t.Context(), north, south); st.Sites[0].Role != sdr.RoleAlone || st.Sites[0].Writable || st.Primary != "south" {
 		t.Errorf("status after the stop = %+v, want north alone and read-only, and the primary south", st)
 	}
+
+	// The former standby site becomes the source. It has revoked the other site's access, and was a primary site before.
+	perform(l)(sdr.Failover(north, sdr.Lost("south")))
+	a.commits("of the new source")
+	perform(l)(sdr.Start(north, south))
+	b.follows()
+	l.Must(south.CheckAccess(t.Context(), north))
 }

@@ -52,7 +52,7 @@ func arrows() []layout.Arrow {
 		{Package: "plan/sshexec", May: []string{"plan", "golang.org/x/crypto/ssh/..."}},
 		{Package: "sdr", May: []string{"ha/wal", "plan", internal}},
 		{Package: "sdr/gssdr", May: []string{"replconn", "ha/opengauss/conf", internal}},
-		{Package: "sdr/hasite", May: []string{"sdr", "plan", "ha", "ha/dcs", "ha/wal", "internal/message/frozen", "internal/host/wait"}},
+		{Package: "sdr/hasite", May: []string{"sdr", "plan", "ha", "ha/dcs", "ha/wal", "internal/message/frozen", "internal/host/wait", "internal/network/logintrial"}},
 		{Package: "sdr/omsite", May: []string{"sdr", "sdr/gssdr", "plan", "dss", "replconn", "ha/wal", "ha/opengauss/conf", internal}},
 		{Package: "respool", May: []string{"plan", "dss", "dms", "replconn", "ha/opengauss/conf", "ha/opengauss/release", "internal/message/problem", "internal/message/spell", "internal/version"}},
 		{Package: "ha/dcs"},
