@@ -46,7 +46,7 @@ const (
 // server, and another member is elected. Without a watchdog nothing would stop it, so Leave returns
 // [ErrUnguarded], unless the cluster has no other member.
 //
-// Leave waits until no operation on the server is in progress. After any error other than
+// Leave waits until no operation on the server is in progress, except on a standby on shared storage. After any error other than
 // [ErrClosed], the node continues as before; Close always shuts it down.
 func (n *Node) Leave(ctx context.Context) error { return n.askToLeave(ctx, false) }
 
@@ -158,6 +158,12 @@ func (l *Leaving) UnmarshalText(text []byte) error { return enum.Unmarshal(l, le
 func (d *decider) leaving() Leaving {
 	if d.in.View.Closing || d.job.Step != JobSeen {
 		return LeaveNot
+	}
+	// On shared storage, a start or a stop hangs while a lost member is not fenced. The next manager repeats them, and
+	// may be the first that can fence. No write depends on this manager.
+	undisturbed := d.idle(LaneStore) && d.c.RequestRev == 0
+	if d.set.Arbitration.sharesData() && oneOf(d.state, StateStandby, StateJoining) && undisturbed {
+		return LeaveNow
 	}
 	for l := range d.flights {
 		reads := Lane(l) == LaneObserve || Lane(l) == LaneAsk

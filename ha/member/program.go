@@ -175,6 +175,11 @@ func (t *notifier) wait(ctx context.Context) error {
 	case <-idle:
 		return nil
 	case <-ctx.Done():
-		return errors.New("hooks.changed did not finish in time")
 	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !t.running || len(t.current().Hooks.Changed.Run) == 0 { // something else has used up the time
+		return nil
+	}
+	return errors.New("hooks.changed did not finish in time")
 }

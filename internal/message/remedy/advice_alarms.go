@@ -23,7 +23,8 @@ var alarmAdvice = append([]advice{ // read-only
 		code:     "no-primary",
 		messages: []string{"there is no primary"},
 		do: "The rest of this alarm's text and the members' alarms show what the election is waiting for. `gausskit failover --dry-run` shows " +
-			"why each member is not promoted.",
+			"why each member is not promoted. With DCF or shared storage, that command is refused: the database elects its primary, and " +
+			"waits for a majority, or until the lost member is fenced.",
 	},
 	{
 		code:     "cluster-stopped",
@@ -492,7 +493,7 @@ var alarmAdvice = append([]advice{ // read-only
 	{
 		code:     "superseded",
 		messages: []string{"superseded: south at … was promoted to replace this cluster"},
-		do: "Decide [which site's writes to keep](../operate/site-failover.md). `gausskit follow-cluster --force` makes " +
+		do: "Decide [which site's writes to keep](../operate/site-failover.md). `gausskit sdr start -m disaster_standby` makes " +
 			"this site a standby of the other site; `gausskit promote-cluster --force` keeps this site's writes and supersedes the other site.",
 	},
 	{
