@@ -98,6 +98,8 @@ func (mo *monitor) loginProblem(srv gsproc.Server, err error) cause.Problem {
 			fmt.Sprintf("the server rejects the manager's login; it needs the rule \"local all %s trust\" in pg_hba.conf: %v", mo.dir.UserName, err))
 	case starting, stopping:
 		return cause.Problem{}
+	case !answered:
+		return cause.New(cause.Unresponsive, "the server does not respond: "+err.Error()+mo.startFailure())
 	}
 	return cause.New(cause.Unresponsive, "the server does not respond: "+err.Error())
 }

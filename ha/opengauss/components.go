@@ -48,6 +48,7 @@ type instance struct {
 	stream   *postmaster.Stream
 	seen     lastSeen
 	crashes  engine.CrashLoop
+	logFrom  atomic.Pointer[logPosition] // nil until this engine starts a server
 	copied   engine.CopyMeter
 
 	// background is canceled by Close, which waits for the work that uses it.
@@ -138,6 +139,7 @@ type monitor struct {
 type monitorState struct {
 	observer  engine.Observer
 	inspector engine.Inspector
+	admission admissionWatch
 	files     *fileCheck
 	archiving archivingWatch
 	sharing   tablespace.Watch

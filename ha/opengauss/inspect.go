@@ -18,7 +18,15 @@ import (
 // block commits or prevent WAL removal.
 func (mo *monitor) addInspection(pid int, o *ha.Observation) {
 	primary, end := o.Writable, o.LSN
-	mo.inspector.Apply(pid, o, mo.inBackground, func(ctx context.Context) (engine.Inspection, error) { return mo.inspect(ctx, primary, end) })
+	commitsWait := o.Sync.K > 0
+	mo.inspector.Apply(pid, o, mo.inBackground, func(ctx context.Context) (engine.Inspection, error) {
+		found, err := mo.inspect(ctx, primary, end)
+		if err == nil && commitsWait {
+			found.WaitingCommit = mo.watch.waitingCommit(ctx)
+		}
+		return found, err
+	})
+	mo.admission.observe(mo.instance, pid, o)
 	if _, missing := o.Warnings.Get(ha.AlarmFilesMissing); missing && !primary && o.Unfit == "" {
 		o.Unfit = engine.VolumeMissing
 	}
@@ -41,7 +49,8 @@ func (mo *monitor) inspect(ctx context.Context, primary bool, end ha.LSN) (found
 		found.Warnings = found.Warnings.With(ha.AlarmFilesMissing, missing.Error())
 	}
 	found.Warnings = found.Warnings.With(tablespace.AlarmShared, mo.sharedTablespace())
-	if primary && values[0] == "on" {
+	mo.watch.countSessions(ctx, &found)
+	if primary && (values[0] == "on" || areReadOnly(mo.watch.probeRows(ctx, databaseSettingsQuery))) {
 		found.WritesRefused = engine.ReadOnlyDefault
 	}
 	if primary && values[1] == "on" {

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -16,7 +15,6 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/pgx/v5/pgproto3"
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/dss"
@@ -177,6 +175,10 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 		if err == nil {
 			o.Role, o.Writable = s.Role, s.Role == ha.RolePrimary && s.State == StateNormal
 			o.Streaming = s.Role == ha.RoleStandby && s.State == StateNormal // it reads the primary's pages, so it is never behind
+			e.db.seen.keep(srv.PID, o)
+			e.addInspection(srv.PID, &o)
+		} else if answered, _ := e.db.seen.phase(srv.PID); !answered {
+			err = fmt.Errorf("%w%s", err, e.db.startFailure())
 		}
 		note("the database does not respond", err)
 		if err == nil && o.Storage.Dual {
@@ -188,6 +190,17 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 		o.ProblemCode = cause.StorageServices
 	}
 	return o, nil
+}
+
+// addInspection adds the use of connections. It skips a server in a reform, whose queries block.
+func (e *SharedEngine) addInspection(pid int, o *ha.Observation) {
+	if !o.Writable && !o.Streaming {
+		return
+	}
+	e.db.monitor.inspector.Apply(pid, o, e.db.inBackground, func(ctx context.Context) (found engine.Inspection, err error) {
+		e.db.watch.countSessions(ctx, &found)
+		return found, nil
+	})
 }
 
 // observeStorage reads the database's identity and the end of its WAL from the storage into o. The
@@ -261,27 +274,6 @@ func (e *SharedEngine) ask(ctx context.Context) (state HAState, spoke bool, err 
 	end()
 	var answer *pgconn.PgError
 	return state, <-sign || err == nil || errors.As(err, &answer), err
-}
-
-// speaks asks a server whether it supports TLS. Any response proves that the postmaster accepts
-// connections. The request requires no login and reads no data pages.
-func speaks(ctx context.Context, cfg *pgconn.Config) bool {
-	network, address := pgconn.NetworkAddress(cfg.Host, cfg.Port)
-	conn, err := new(net.Dialer).DialContext(ctx, network, address)
-	if err != nil {
-		return false
-	}
-	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })() // if this call fails, the read fails too
-	request, err := (&pgproto3.SSLRequest{}).Encode(nil)
-	if err == nil {
-		_, err = conn.Write(request)
-	}
-	if err != nil {
-		return false
-	}
-	n, _ := conn.Read(make([]byte, 1))
-	return n == 1
 }
 
 // dataState checks for an instance created by gs_initdb. The clients' data is on the shared

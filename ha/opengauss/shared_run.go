@@ -149,6 +149,7 @@ func (e *SharedEngine) startDatabase(ctx context.Context, mode runMode) error {
 	}
 	cmd := e.command(filepath.Join(e.db.programs.current().Home, "bin", gsproc.Program), args...)
 	cmd.Dir = e.db.cfg.DataDir
+	e.db.noteStart()
 	pid, err := cmd.Detach(log)
 	if err != nil {
 		return err
@@ -157,7 +158,7 @@ func (e *SharedEngine) startDatabase(ctx context.Context, mode runMode) error {
 	e.db.log.Info("started gaussdb", zap.Int("pid", pid))
 	return poll(ctx, "gaussdb to start", func() (bool, error) {
 		if ended, err := e.db.procs.Child.Reap(gsproc.Program); ended {
-			return false, fmt.Errorf("gaussdb exited, see %s: %w", log.Name(), errors.Join(err, errGone))
+			return false, fmt.Errorf("gaussdb exited, see %s: %w%s", log.Name(), errors.Join(err, errGone), e.db.startFailure())
 		}
 		srv, err := gsproc.Find(e.db.cfg.DataDir)
 		return srv.PID != 0, err

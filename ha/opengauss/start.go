@@ -214,6 +214,7 @@ func (la *launcher) launch(ctx context.Context, d duty, mode ha.StartMode) error
 		return err
 	}
 	cmd.Dir = la.cfg.DataDir
+	la.noteStart()
 	pid, err := cmd.Detach(log)
 	if err != nil {
 		return fmt.Errorf("opengauss: %w", err)

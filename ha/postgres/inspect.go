@@ -137,11 +137,7 @@ func (mo *monitor) readActivity(ctx context.Context, conn *pgx.Conn) (found engi
 	if archives && found.ArchiveFailing {
 		mo.archiver.retry()
 	}
-	found.Connections, found.MaxConnections = clients, allowed
-	if clients >= allowed {
-		found.Warnings = found.Warnings.With(ha.AlarmConnectionsFull,
-			fmt.Sprintf("all %d connections for ordinary users are in use, so new clients are rejected; end idle sessions or raise max_connections", allowed))
-	}
+	found.SetConnections(clients, allowed)
 	return found, nil
 }
 

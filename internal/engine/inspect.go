@@ -53,6 +53,15 @@ type Inspection struct {
 	Warnings ha.Warnings // warnings that are specific to one engine
 }
 
+// SetConnections records how many of the sessions that ordinary users can open are in use.
+func (found *Inspection) SetConnections(used, allowed int) {
+	found.Connections, found.MaxConnections = used, allowed
+	if allowed > 0 && used >= allowed {
+		found.Warnings = found.Warnings.With(ha.AlarmConnectionsFull,
+			fmt.Sprintf("all %d connections for ordinary users are in use, so new clients are rejected; end idle sessions or raise max_connections", allowed))
+	}
+}
+
 // SlotUse is how much WAL a replication slot holds.
 type SlotUse struct {
 	Name   string

@@ -33,7 +33,10 @@ func (c *Files) ApplicationName() (name string, known bool) {
 
 // CollectorFile returns the newest file in log_directory if the server wrote to it within the last
 // minute, and "" otherwise.
-func (c *Files) CollectorFile() (newest string) {
+func (c *Files) CollectorFile() string { return c.NewestCollectorFile(time.Now().Add(-time.Minute)) }
+
+// NewestCollectorFile returns the collector's file that was written last, or "" if none was written after a time.
+func (c *Files) NewestCollectorFile(latest time.Time) (newest string) {
 	loaded, _ := conf.Load(c.Path())
 	if loaded == nil {
 		return ""
@@ -43,7 +46,6 @@ func (c *Files) CollectorFile() (newest string) {
 		dir = c.Dir.Path(dir)
 	}
 	entries, _ := os.ReadDir(dir) // the collector may be off
-	latest := time.Now().Add(-time.Minute)
 	for _, entry := range entries {
 		if info, err := entry.Info(); err == nil && info.Mode().IsRegular() && info.ModTime().After(latest) {
 			newest, latest = filepath.Join(dir, entry.Name()), info.ModTime()
