@@ -171,6 +171,9 @@ func (sr *storeRecovery) afterRecovery(t Trigger) Trigger {
 	if t == TriggerForeign && sr.storeMissedUpgrade() {
 		return TriggerSteady
 	}
+	if t == TriggerDiverged && sr.leftStartupEarly() && !sr.session.recordsLoaded {
+		return TriggerSteady // the cluster may have no database to copy
+	}
 	if sr.missedStoreCheck() && (t == TriggerSteady || t == TriggerGrantFree || t == TriggerDiverged) {
 		t = TriggerReady
 	}
@@ -188,13 +191,15 @@ func (sr *storeRecovery) afterRecovery(t Trigger) Trigger {
 	return t
 }
 
+// leftStartupEarly reports whether this standby may not have compared its data with the records yet.
+func (sr *storeRecovery) leftStartupEarly() bool {
+	return sr.state == StateStandby && !sr.set.Arbitration.databaseElects() && sr.lastSave.Mark == 0
+}
+
 // missedStoreCheck reports whether this manager had to stop a writable server before it could
 // refill the store or record its database. In that case the manager must restart its run.
 func (sr *storeRecovery) missedStoreCheck() bool {
-	if sr.state != StateStandby || sr.set.Arbitration.databaseElects() {
-		return false
-	}
-	if !sr.session.recordsLoaded || sr.lastSave.Mark != 0 {
+	if !sr.leftStartupEarly() || !sr.session.recordsLoaded {
 		return false
 	}
 	if s := sr.savedRecords(); s != nil && sr.c.Identity.SystemID != "" {

@@ -189,6 +189,7 @@ func brokenSeeds() []brokenSeed {
 		{9200765, hatest.ThemeDCF, "a member gave up its vote based on an agreement from before its crash"},
 		{3006857, hatest.ThemeDCF, "a leader that had hung learned late that a majority had its row"},
 		{86128763601329, hatest.ThemeOf(86128763601329), "a forced failover promoted a member before a lease that the store had lost could expire"},
+		{86128763603736, hatest.ThemeOf(86128763603736), "a founder that had stopped an unobservable server waited for a copy of a database that did not exist"},
 	}
 }
 
