@@ -56,6 +56,9 @@ func checkValue(name, value string, r release.Release) error {
 		return err
 	}
 	p, ok := ruleFor(name)
+	if !ok && r == release.V602 {
+		p, ok = ruleOf602(name, value)
+	}
 	if !ok {
 		return nil
 	}

@@ -120,9 +120,9 @@ func (l *Linter) checkChannels(s *server) {
 		across = across || slot.IsCrossCluster()
 	}
 	for slot, text := range s.channels().All() {
-		at := l.setting(s, slot.String())
+		at, written := l.setting(s, slot.String()), text
 		for c, found := correctChannel(text); found; c, found = correctChannel(text) {
-			f := at.saying(c.what, advice{channelEffect(slot, text, c.field), c.fix})
+			f := at.saying(c.what, advice{channelEffect(slot, written, c.field), c.fix})
 			f.field = c.field
 			f.Warning = len(channelErrors(slot, text)) == 0
 			if f.Warning {

@@ -48,6 +48,7 @@ var dssAdvice = map[dss.Reason]advice{
 	dss.ReasonSimulation:    {noCluster, "set DSS_CM_SO_NAME=libclient.so"},
 	dss.ReasonSocketPath:    {"dsscmd cannot connect without -U", "set LSNR_PATH to DSS_HOME, unless this directory is a copy"},
 	dss.ReasonIncomplete:    {"connections fail or are not encrypted", "set SSL_CA, SSL_CERT and SSL_KEY, or none of them"},
+	dss.ReasonBadIP:         {"the other instances cannot connect to this one", "use the instance's IPv4 address"},
 	dss.ReasonDuplicateNode: {noCluster, "give each entry its own id"},
 	dss.ReasonAddressClash:  {noCluster, "give each instance its own address or port"},
 	dss.ReasonNodeGap:       {"adding an instance requires a restart", "number the instances from 0 without gaps"},
@@ -214,6 +215,10 @@ func (l *Linter) reportDSS(h *home, p dss.Problem) {
 	f.Warning, f.minor = p.Reason.IsWarning(), p.Reason.IsWarning()
 	if !f.Warning {
 		h.flawed[h.subject(p.File, p.Key)] = true
+	}
+	if port := strings.TrimLeft(p.Text, "0"); p.Reason == dss.ReasonPort && len(dss.LintNodes("0:127.0.0.1:"+port)) == 0 {
+		f = f.saying("the port "+p.Text+" has a leading zero", advice{"dssserver ignores the zero, but " + notCompared, instead(port, p.Text)})
+		f.Warning = true
 	}
 	l.addOnce(f)
 }

@@ -60,14 +60,14 @@ func (l *Linter) addDoubt(at Finding, d hba.Doubt) {
 }
 
 func (l *Linter) checkRule(owner *server, at Finding, r hba.Rule, kind string) {
+	if slices.Contains([]string{"ldap", "pam", "krb5"}, r.Method()) {
+		l.addDoubt(at, hba.Doubt{Problem: "the usual builds of openGauss lack the method " + r.Method(),
+			Effect: noStart + ", unless it was built with this method", Fix: "use another method, such as sha256, and remove the options"})
+	}
 	if owner != nil && kind == "hostssl" {
 		if ssl, known := owner.values().Get("ssl"); known && !ssl.Bool() {
 			l.addDoubt(at, hba.Doubt{Problem: "hostssl needs ssl = on in " + owner.path, Effect: "this rule is never used", Fix: "set up TLS, or remove it"})
 		}
-	}
-	if slices.Contains([]string{"ldap", "pam", "krb5"}, r.Method()) {
-		l.addDoubt(at, hba.Doubt{Problem: "the usual builds of openGauss lack the method " + r.Method(),
-			Effect: noStart + ", unless it was built with this method", Fix: "use another method, such as sha256, and remove the options"})
 	}
 	if d, ok := r.AddressDoubt(); ok {
 		l.addDoubt(at, d)
