@@ -92,3 +92,20 @@ func TestRootCreatesNoSecretThroughTheUsersLink(t *testing.T) {
 		t.Errorf("without the link, provide() = %v", err)
 	}
 }
+
+func TestOwnQueriesIgnoreTheShellAndTheClustersTimeout(t *testing.T) {
+	dir, _ := directoryOfNobody(t)
+	for _, name := range []string{"postgres", "initdb", "pg_basebackup", "pg_controldata", "pg_rewind"} {
+		testkit.Must(t, os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\necho 'postgres (PostgreSQL) 15.8'\n"), 0o755))
+	}
+	testkit.Must(t, os.WriteFile(filepath.Join(dir, "psql"), []byte("#!/bin/sh\necho \"$PGSERVICE$PGHOSTADDR$LC_ALL $PGOPTIONS\"\n"), 0o755))
+	for _, name := range []string{"PGSERVICE", "PGHOSTADDR", "PGOPTIONS", "LC_ALL"} {
+		t.Setenv(name, "of_the_shell")
+	}
+	c, err := Parse("member.yaml", fmt.Appendf(nil, "%sdataDir: %[2]s/data\nserver: {osUser: nobody, programs: %[2]s}", plainMember, dir))
+	testkit.Must(t, err)
+	const want = "C -c statement_timeout=0 -c search_path=pg_catalog"
+	if got, err := c.sqlClient().query(t.Context(), "SELECT 1"); got != want {
+		t.Errorf("psql got the variables %q (%v), want %q", got, err, want)
+	}
+}

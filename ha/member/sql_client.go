@@ -127,6 +127,7 @@ func (s sqlClient) query(ctx context.Context, statements string) (string, error)
 	if err != nil {
 		return "", err
 	}
+	client.Env = ownQueryEnvironment(client.Environ())
 	if client.SysProcAttr != nil {
 		client.SysProcAttr.Setsid = true // the server's user must not get root's terminal
 	}
@@ -134,6 +135,13 @@ func (s sqlClient) query(ctx context.Context, statements string) (string, error)
 	client.Cancel, client.WaitDelay = func() error { return client.Process.Signal(os.Interrupt) }, time.Second
 	out, err := client.Output()
 	return strings.TrimSpace(string(out)), cmp.Or(context.Cause(ctx), err)
+}
+
+// ownQueryEnvironment adapts a client's environment to the member's own statements. It drops the variables with which
+// a user's shell redirects or configures libpq, and overrides the cluster's settings for applications.
+func ownQueryEnvironment(env []string) []string {
+	env = slices.DeleteFunc(env, func(v string) bool { return strings.HasPrefix(v, "PG") && !strings.HasPrefix(v, "PGPASS") })
+	return append(env, "LC_ALL=C", "PGCLIENTENCODING=UTF8", "PGOPTIONS=-c statement_timeout=0 -c search_path=pg_catalog")
 }
 
 // runsAsPrimary reports whether this member's server responds, and is not a standby.

@@ -31,9 +31,9 @@ func (iz *initializer) setUp(ctx context.Context) error {
 	run, kill := context.WithCancel(ctx)
 	defer kill()
 	ended := make(chan error, 1)
+	args := append(iz.setupOptions(), "-c", "listen_addresses=", "-c", "logging_collector=off")
 	go func() {
-		_, err := iz.programs.run(run, "postgres", nil, "-D", iz.cfg.DataDir, "-c",
-			"listen_addresses=", "-c", "synchronous_standby_names=", "-c", "logging_collector=off")
+		_, err := iz.programs.run(run, "postgres", nil, args...)
 		ended <- err
 	}()
 	err := poll(ctx, "the temporary server for the initial setup", func() (bool, error) {
@@ -65,6 +65,16 @@ func (iz *initializer) setUp(ctx context.Context) error {
 		return err
 	}
 	return <-ended
+}
+
+// setupOptions returns the options of a server that prepares a new database. The configuration already has the
+// user's parameters, whose limits are meant for applications. There is no standby to wait for.
+func (iz *initializer) setupOptions() []string {
+	args := []string{"-D", iz.cfg.DataDir, "-c", "synchronous_standby_names=", "-c", "default_transaction_read_only=off"}
+	for name, value := range withoutTimeouts(iz.programs.bin().Major) {
+		args = append(args, "-c", name+"="+value)
+	}
+	return args
 }
 
 // rewindFunctions lists the functions that a non-superuser role needs to run pg_rewind, according to

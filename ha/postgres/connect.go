@@ -57,6 +57,14 @@ func sessionSettings(application string, major int, super bool) map[string]strin
 	return s
 }
 
+// withoutTimeouts returns the session settings that disable timeouts. They suit a program that needs its own
+// encoding and search path.
+func withoutTimeouts(major int) map[string]string {
+	s := sessionSettings(applicationName, major, false)
+	maps.DeleteFunc(s, func(name, _ string) bool { return !strings.HasSuffix(name, "_timeout") })
+	return s
+}
+
 // parseConfig builds a connection configuration from params alone.
 func parseConfig(params []param) (*pgx.ConnConfig, error) {
 	verifies := slices.ContainsFunc(params, func(p param) bool { return p.key == "sslmode" && strings.HasPrefix(p.value, "verify-") })

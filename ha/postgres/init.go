@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -139,10 +140,9 @@ func (iz *initializer) runInitdb(ctx context.Context, password string) error {
 	if err != nil {
 		return err
 	}
-	// In single-user mode no client can connect, and synchronous commits have no standby to wait
-	// for.
-	_, err = iz.programs.run(ctx, "postgres", []byte(roleStatements(iz.cfg.Replication.User, verifier)),
-		"--single", "-D", iz.cfg.DataDir, "-c", "exit_on_error=on", "-c", "synchronous_standby_names=", "postgres")
+	// In single-user mode no client can connect.
+	args = slices.Concat([]string{"--single"}, iz.setupOptions(), []string{"-c", "exit_on_error=on", "postgres"})
+	_, err = iz.programs.run(ctx, "postgres", []byte(roleStatements(iz.cfg.Replication.User, verifier)), args...)
 	return err
 }
 

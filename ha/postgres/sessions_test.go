@@ -125,3 +125,20 @@ func TestLibpqEnvironmentIsIgnored(t *testing.T) {
 		t.Errorf("found %v, %v", peers, err)
 	}
 }
+
+func TestInitIgnoresSettingsForApplications(t *testing.T) {
+	needPostgres(t)
+	m := newMember(t, tempDir(t), "m1")
+	m.cfg.Parameters["default_transaction_read_only"], m.cfg.Parameters["statement_timeout"] = "on", "1ms"
+	m.cfg.Setup = func(ctx context.Context, connString string) error {
+		conn, err := pgx.Connect(ctx, connString)
+		if err != nil {
+			return err
+		}
+		defer conn.Close(ctx)
+		_, err = conn.Exec(ctx, "CREATE DATABASE orders")
+		return err
+	}
+	m.replaceEngine()
+	testkit.Must(t, m.engine.Init(testContext(t)))
+}

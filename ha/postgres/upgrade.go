@@ -183,7 +183,9 @@ func (ug *upgrader) runPgUpgrade(ctx context.Context, next *programs, args ...st
 		"--old-options="+ug.programs.quietOptions(), "--new-options="+next.quietOptions(),
 		"--old-bindir="+ug.programs.bin().Dir, "--old-datadir="+ug.cfg.DataDir,
 		"--new-bindir="+next.bin().Dir, "--new-datadir="+next.cfg.DataDir, "--new-port="+strconv.Itoa(ug.upgradePort()))
-	out, err := command.Cmd{Path: filepath.Join(next.bin().Dir, "pg_upgrade"), Args: args, Dir: dir, Env: next.environment(), User: ug.dir.User}.Run(ctx)
+	// pg_upgrade rejects a remote PGHOST, which an archive command may need.
+	env := append(next.environment(), "PGHOST=", "PGOPTIONS="+formatOptions(withoutTimeouts(ug.programs.bin().Major)))
+	out, err := command.Cmd{Path: filepath.Join(next.bin().Dir, "pg_upgrade"), Args: args, Dir: dir, Env: env, User: ug.dir.User}.Run(ctx)
 	exit, failed := errors.AsType[*command.ExitError](err)
 	if !failed {
 		return upgradeWarnings(string(out.Stdout)), err

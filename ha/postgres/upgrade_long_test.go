@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -406,4 +407,12 @@ func TestUpgradeKeepsTheOldDatabaseDuringACopy(t *testing.T) {
 	}
 	testkit.Must(t, p.standby.engine.Start(p.ctx, ha.StartSpec{Mode: ha.StartPrimary}))
 	p.standby.has(p.ctx, t, "a")
+}
+
+func TestUpgradeIgnoresSettingsForOtherClients(t *testing.T) {
+	p := newUpgradePair(t)
+	p.primary.exec(p.ctx, t, "ALTER ROLE postgres SET statement_timeout = '1ms'")
+	p.primary.cfg.Env = map[string]postgres.Secret{"PGHOST": "127.0.0.2"}
+	p.primary.replaceEngine()
+	testkit.Must(t, p.convert())
 }
