@@ -77,6 +77,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: readiness.DetachBlocked, severity: SeverityWarning},
 	{code: readiness.PromotionBlocked, severity: SeverityWarning},
 	{code: readiness.RejoinBlocked, severity: SeverityWarning},
+	{code: readiness.CopyBlocked, severity: SeverityWarning},
 	{code: readiness.HookUnusable, severity: SeverityWarning},
 	{code: readiness.CatalogMismatch, severity: SeverityWarning},
 	{code: readiness.ReplayBacklog, severity: SeverityWarning},

@@ -75,8 +75,8 @@ type Config struct {
 	CheckData func(Observation) DataCheck
 	// CheckSource, if not nil, is called before a rejoin rewinds or replaces existing data. It
 	// describes damage that the data would receive from the given member, or returns "" if there is
-	// none. An error means that the result is unknown; only a forced reinit then continues. Package
-	// ha/member sets it.
+	// none. An error means that the result is unknown; only a forced reinit then continues, unless
+	// the error wraps ErrCannotCopy. Package ha/member sets it.
 	CheckSource func(ctx context.Context, source MemberID) (damage string, err error)
 
 	// TrustsClock, if not nil, is called before each decision, and must not block. While it returns false, this manager

@@ -5,17 +5,22 @@ package ha
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/internal/message/cause"
+	"github.com/gausskit/gausskit/internal/message/readiness"
 )
 
 // How long an automatic rejoin and a forced reinit wait for the check of their upstream. Only the forced reinit continues
 // without a result.
 const sourceCheckTimeout, forcedCheckTimeout = 5 * time.Minute, 30 * time.Second
+
+// conditionsTimeout bounds the store request of CopyConditions.
+const conditionsTimeout = 5 * time.Second
 
 // CheckUpstream implements RejoinEvidence.
 func (r *reviewer) CheckUpstream(ctx context.Context) error {
@@ -43,12 +48,41 @@ func (r *reviewer) CheckUpstream(ctx context.Context) error {
 	switch {
 	case damage != "":
 		return &sourceError{member: r.member, source: source, damage: damage, requested: r.copy}
+	case errors.Is(err, ErrCannotCopy): // force would not make the copy succeed
+		return err
 	case err != nil && (awaited || ctx.Err() != nil):
 		return fmt.Errorf(`cannot check the data of %s before copying it ("gausskit reinit --force %s" copies it unchecked): %w`, source, r.member, err)
 	case err != nil:
 		r.log.Warn("cannot check the upstream's data; copying it because the reinit is forced", zap.String("upstream", string(source)), zap.Error(err))
 	}
 	return nil
+}
+
+// CopyConditions returns the upstream's report of a file that it cannot send, and the ID of this member's reinit. Both
+// may be empty. The engines of this module call it before a full copy.
+func (r *reviewer) CopyConditions(ctx context.Context) (obstacle, request string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, conditionsTimeout)
+	defer cancel()
+	c, err := r.keys.loadState(ctx, r.store)
+	if err != nil {
+		return "", "", err
+	}
+	if me := c.Member(r.member); me != nil && me.given() && me.Order.Kind == OrderReinit {
+		request = me.Order.ID
+	}
+	if r.upstream.As != "" { // another cluster has its own store
+		return "", request, nil
+	}
+	return copyObstacle(c.Member(r.upstream.Member)), request, nil
+}
+
+// copyObstacle returns why a member cannot be copied, or "". The member may be nil.
+func copyObstacle(source *Member) string {
+	if source == nil || !source.Alive() {
+		return ""
+	}
+	w, _ := source.Status.Warnings.Get(readiness.CopyBlocked)
+	return w.Text
 }
 
 // planSourceCheck reports whether a rejoin checks its source, and whether it must have a result.

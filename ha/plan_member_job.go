@@ -48,6 +48,9 @@ func (p *Plan) planReinit(c *Cluster, m *Member, primary bool) {
 	case c.GrantRev == 0 || !c.Reign.Promoted:
 		p.Refused = "there is no primary to copy from"
 		return
+	case m.Status.Data != DataNone && copyObstacle(c.Member(holder)) != "": // an empty member may have another source
+		p.refuse("the copy would fail: on %s, %s", holder, copyObstacle(c.Member(holder)))
+		return
 	case !spared(c, m.Name) && !o.Force:
 		p.refuse("%s has the only copy besides %s's that the synchronous set relies on: fewer than %d other standbys are streaming; use force to replace its data anyway",
 			o.Member, holder, c.Settings.Durability.K)

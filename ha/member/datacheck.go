@@ -31,6 +31,9 @@ func (m *Member) newDataChecker(store dcs.Store) *datacheck.Agent {
 	if engine, ok := m.engine.(databaseConnector); ok {
 		cfg.Repeater = verify.Repeater{Connect: engine.ConnectDatabase}
 	}
+	if engine, ok := m.engine.(interface{ CheckReadable(context.Context) error }); ok {
+		cfg.CheckFiles = engine.CheckReadable
+	}
 	return datacheck.New(cfg)
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/internal/data/savedwal"
 	"github.com/gausskit/gausskit/internal/data/tablespace"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/engine/copycheck"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 )
 
@@ -219,6 +220,7 @@ type copier struct {
 
 type copierState struct {
 	mounts *engine.MountWatch // since the rejoin inspected the data
+	pacer  copycheck.Pacer
 }
 
 // rejoiner finds the least destructive route back to an upstream.

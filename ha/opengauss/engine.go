@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/internal/data/gate"
 	"github.com/gausskit/gausskit/internal/data/restore"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/engine/copycheck"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/format/walfile"
 	"github.com/gausskit/gausskit/internal/host/posix"
@@ -54,6 +55,7 @@ type Engine struct {
 	note      engine.Note
 	records   engine.Note
 	rehearsed peerRehearsals
+	sendable  copycheck.Scanner
 }
 
 var (

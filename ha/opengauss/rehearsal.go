@@ -23,8 +23,8 @@ import (
 
 // Rehearse checks what a failover and the following rejoin need, without changing the server. It returns
 // the warning "detach-blocked" if the server's configuration cannot be written, and "rejoin-blocked" if the member could
-// not restart or be rebuilt. It checks nothing unless the server is running. It connects to the peers,
-// but sends no password, because repeated failures would lock the account.
+// not restart or be rebuilt. It returns "copy-blocked" if a peer could not copy this member. It checks nothing unless
+// the server is running. It connects to the peers, but sends no password, because repeated failures would lock the account.
 //
 // Package member calls it periodically. Other programs can pass the result to [ha.Node.Warn].
 func (e *Engine) Rehearse(ctx context.Context, peers []ha.Upstream) (found ha.Warnings) {
@@ -44,6 +44,7 @@ func (e *Engine) Rehearse(ctx context.Context, peers []ha.Upstream) (found ha.Wa
 	found = engine.AddFailures(found, readiness.RejoinBlocked, err, e.upgrader.checkCatalog(ctx), engine.CheckRunDir(e.cfg.RunDir, e.dir.Owner),
 		engine.CheckProgram(filepath.Join(e.programs.current().Home, "bin", gsproc.Program)),
 		engine.CheckProgram(filepath.Join(e.programs.current().Home, "bin", "gs_ctl")))
+	found = engine.AddFailures(found, readiness.CopyBlocked, e.sendable.Step(ctx, e.copySource()))
 	return engine.AddFailures(found, readiness.RejoinBlocked, e.rehearsePeers(ctx, peers)...)
 }
 

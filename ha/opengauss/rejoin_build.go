@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"go.uber.org/zap"
 
@@ -18,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/internal/data/exclusive"
 	"github.com/gausskit/gausskit/internal/data/tablespace"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/engine/copycheck"
 	"github.com/gausskit/gausskit/replconn"
 )
 
@@ -29,7 +31,6 @@ func (co *copier) watchMounts(ctx context.Context) (_ context.Context, stop func
 
 // copy replaces the data with the upstream's.
 func (co *copier) copy(ctx context.Context, spec ha.RejoinSpec, why error) error {
-	co.log.Info("copying the data from the upstream", zap.String("upstream", string(spec.Upstream.Member)), zap.NamedError("why", why))
 	spaces, err := co.relations.inspectTablespaces(ctx, spec.Upstream)
 	if spec.Copy && errors.Is(err, ErrForeignData) {
 		return fmt.Errorf("%w: %w", ha.ErrCannotCopy, err)
@@ -45,12 +46,23 @@ func (co *copier) copy(ctx context.Context, spec ha.RejoinSpec, why error) error
 	} else if err != nil {
 		return err
 	}
+	volumes := append([]string{co.cfg.DataDir}, spaces.Dirs...)
+	attempt := copycheck.Describe(ctx, spec, volumes...)
+	if err := co.pacer.Admit(attempt, time.Now()); err != nil {
+		return err
+	}
 	permit, err := co.haltAndSave(ctx, spec, custody.Copy)
 	if err != nil {
 		return err
 	}
-	if err := co.build(ctx, permit, spec.Upstream, BuildFull, spaces); err != nil {
-		return errors.Join(tablespace.AddSpaceAdvice(err, spaces.Dirs), why)
+	co.log.Info("copying the data from the upstream", zap.String("upstream", string(spec.Upstream.Member)), zap.NamedError("why", why))
+	began := time.Now()
+	if err = co.build(ctx, permit, spec.Upstream, BuildFull, spaces); err != nil {
+		err = tablespace.AddSpaceAdvice(err, spaces.Dirs)
+	}
+	attempt.Free = copycheck.FreeSpace(volumes...)
+	if err := co.pacer.Note(attempt, err, time.Since(began), time.Now()); err != nil {
+		return errors.Join(err, why)
 	}
 	return nil
 }
@@ -182,6 +194,9 @@ func (co *copier) runBuild(ctx context.Context, o BuildOptions) error {
 	r, err := co.tool.Build(engine.HideLateMounts(ctx), o)
 	if r.output == "" {
 		return err
+	}
+	if cause := copycheck.LastingCause(r.output); err != nil && cause != "" { // the last line of gs_ctl names no cause
+		err = fmt.Errorf("%w: %s", err, cause)
 	}
 	if werr := co.dir.Write(co.dir.RunPath(buildLog), []byte(r.output)); werr != nil {
 		co.log.Warn("cannot save the output of gs_ctl build", zap.Error(werr))

@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/internal/data/savedwal"
 	"github.com/gausskit/gausskit/internal/data/tablespace"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/engine/copycheck"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/host/monotime"
 	"github.com/gausskit/gausskit/internal/network/hostcache"
@@ -218,6 +219,7 @@ type copier struct {
 
 type copierState struct {
 	spoiled spoiledCopies
+	pacer   copycheck.Pacer
 }
 
 // rejoiner takes the route back to an upstream that the gate chooses.

@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/internal/data/datacheck"
 	"github.com/gausskit/gausskit/internal/data/tablespace"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/engine/copycheck"
 	"github.com/gausskit/gausskit/internal/engine/growth"
 	"github.com/gausskit/gausskit/internal/host/command"
 )
@@ -72,6 +73,12 @@ func (co *copier) copyAll(ctx context.Context, spec ha.RejoinSpec, because error
 	if err := target.HoldOuter(spaces); err != nil {
 		return err
 	}
+	volumes := append([]string{co.cfg.DataDir}, spaces...)
+	attempt := copycheck.Describe(ctx, spec, volumes...)
+	hasProgram := state == ha.DataNone && co.cfg.FirstCopy != nil // it does not read the upstream's files
+	if err := co.pacer.Admit(attempt, time.Now()); err != nil && (!hasProgram || attempt.Obstacle == "") {
+		return err
+	}
 	permit, err := co.custodian.permitCopy(ctx, spec, state, co.discard)
 	if err != nil {
 		return err
@@ -93,8 +100,9 @@ func (co *copier) copyAll(ctx context.Context, spec ha.RejoinSpec, because error
 	if err != nil {
 		return err
 	}
+	began := time.Now()
 	switch {
-	case state == ha.DataNone && co.cfg.FirstCopy != nil && co.runFirstCopy(ctx, permit, target, up, spaces, log.SystemID):
+	case hasProgram && co.runFirstCopy(ctx, permit, target, up, spaces, log.SystemID):
 	case inPlace || co.cfg.CopyInPlace:
 		err = co.copyInPlace(ctx, permit, target, up, spaces)
 	default:
@@ -105,9 +113,10 @@ func (co *copier) copyAll(ctx context.Context, spec ha.RejoinSpec, because error
 		}
 	}
 	if noSpace(err) {
-		return tablespace.AddSpaceAdvice(err, spaces)
+		err = tablespace.AddSpaceAdvice(err, spaces)
 	}
-	if err != nil {
+	attempt.Free = copycheck.FreeSpace(volumes...)
+	if err := co.pacer.Note(attempt, err, time.Since(began), time.Now()); err != nil {
 		return err
 	}
 	return co.finishCopy(ctx, up)

@@ -13,6 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/data/restore"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/engine/copycheck"
 	"github.com/gausskit/gausskit/internal/engine/postmaster"
 	"github.com/gausskit/gausskit/internal/host/posix"
 )
@@ -38,10 +39,11 @@ type Engine struct {
 	copier      *copier
 	rejoiner    *rejoiner
 
-	asker   *asker
-	claim   postmaster.Claim
-	note    engine.Note
-	records engine.Note
+	asker    *asker
+	claim    postmaster.Claim
+	note     engine.Note
+	records  engine.Note
+	sendable copycheck.Scanner
 }
 
 var (

@@ -29,7 +29,8 @@ import (
 // Rehearse tries what a failover and the following rejoin need, without changing the server. The peers are the
 // running members that could become the primary. It returns the warning "detach-blocked" if a standby could neither
 // leave its upstream nor be promoted, and "rejoin-blocked" if the member could not restart, be rewound or copied, or
-// stream from a peer. It waits at most 5 s for servers, and checks nothing unless the local one is running.
+// stream from a peer. It returns "copy-blocked" if a peer could not copy this member. It waits at most 5 s for servers,
+// and checks nothing unless the local one is running.
 //
 // Package member calls it periodically. Other programs can pass the result to [ha.Node.Warn].
 func (e *Engine) Rehearse(ctx context.Context, peers []ha.Upstream) (found ha.Warnings) {
@@ -63,6 +64,7 @@ func (e *Engine) Rehearse(ctx context.Context, peers []ha.Upstream) (found ha.Wa
 	found = engine.AddFailures(found, blocked, e.rehearseConfiguration(srv), e.rehearseReceiver(ctx, facts.receiver), err)
 	found = engine.AddFailures(found, readiness.RejoinBlocked, runDir, e.managed.checkSocket(srv),
 		e.rehearseStop(), e.programs.checkInstalled(), facts.check(), e.conf.CheckRestoreLength())
+	found = engine.AddFailures(found, readiness.CopyBlocked, e.sendable.Step(ctx, e.copySource()))
 	remote.Wait()
 	return engine.AddFailures(found, readiness.RejoinBlocked, logins...)
 }

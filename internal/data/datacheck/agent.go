@@ -58,6 +58,8 @@ type Config struct {
 	Repeater Repeater
 	// Leaderless reports whether the cluster has no primary.
 	Leaderless func() bool
+	// CheckFiles, if set, returns an error if the server cannot read a file that a copy or a rewind needs.
+	CheckFiles func(context.Context) error
 }
 
 // Agent runs the checks of one member.

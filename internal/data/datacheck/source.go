@@ -29,6 +29,8 @@ type inquiry struct {
 	Answered bool        `json:"answered,omitempty"`
 	Damage   []Finding   `json:"damage,omitempty"`  // tables only; an index can be rebuilt
 	Failure  string      `json:"failure,omitempty"` // why the check could not run
+	// Unreadable describes a file that the source's server cannot read.
+	Unreadable string `json:"unreadable,omitempty"`
 }
 
 // briefCheck is how long a source samples its data for a brief inquiry.
@@ -48,7 +50,8 @@ func (k keys) inquiry(m ha.MemberID) string { return k.all() + "inquiries/" + st
 
 // CheckSource has another member check its data, and waits for the result until ctx is done. It
 // describes a damaged table of that member that is not known to be damaged here too, and returns ""
-// if there is none. The inquiry is brief if ctx leaves no time for a complete check. It implements ha.Config.CheckSource.
+// if there is none. The inquiry is brief if ctx leaves no time for a complete check. The error wraps ha.ErrCannotCopy if
+// the source cannot read one of its files. It implements ha.Config.CheckSource.
 func (a *Agent) CheckSource(ctx context.Context, source ha.MemberID) (damage string, err error) {
 	answer, err := a.inquire(ctx, source)
 	if err != nil {
@@ -59,6 +62,9 @@ func (a *Agent) CheckSource(ctx context.Context, source ha.MemberID) (damage str
 		if !slices.Contains(own, f.Object) {
 			return excerpt.Shorten(f.String(), 200), nil
 		}
+	}
+	if answer.Unreadable != "" {
+		return "", fmt.Errorf("%w: on %s, %s", ha.ErrCannotCopy, source, answer.Unreadable)
 	}
 	if answer.Failure != "" {
 		return "", errors.New(answer.Failure)
@@ -185,6 +191,9 @@ func (a *Agent) inspect(ctx context.Context, brief bool) inquiry {
 	if known := a.damagedTables(); slices.ContainsFunc(known, func(f Finding) bool { return f.Outdated }) {
 		return inquiry{Source: a.cfg.Member, Answered: true, Damage: known}
 	}
+	if err := a.checkFiles(ctx); err != nil {
+		return inquiry{Source: a.cfg.Member, Answered: true, Damage: a.damagedTables(), Unreadable: err.Error()}
+	}
 	timeout := checkTimeout
 	if brief {
 		ctx, timeout = WithUrgency(ctx), briefCheck
@@ -201,6 +210,18 @@ func (a *Agent) inspect(ctx context.Context, brief bool) inquiry {
 		answer.Failure = excerpt.Shorten(err.Error(), maxCause)
 	}
 	return answer
+}
+
+// filesTimeout is short enough for a forced reinit, which also waits for a brief check.
+const filesTimeout = 5 * time.Second
+
+func (a *Agent) checkFiles(ctx context.Context) error {
+	if a.cfg.CheckFiles == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, filesTimeout)
+	defer cancel()
+	return a.cfg.CheckFiles(ctx)
 }
 
 // damagedTables returns the known damage, except that which is confined to indexes.

@@ -13,6 +13,8 @@ const (
 	// RejoinBlocked means that the member could not be restarted, rewound or copied, or could not stream from
 	// one of the other members. It can still be promoted.
 	RejoinBlocked = "rejoin-blocked"
+	// CopyBlocked means that the member's server cannot send one of its files, so that no other member can copy it.
+	CopyBlocked = "copy-blocked"
 	// ArchiveUnreachable means that restore_command does not return, and is skipped. It blocks no step.
 	ArchiveUnreachable = "archive-unreachable"
 	// HookUnusable means that a hook's program cannot be run. It blocks no step.
