@@ -79,17 +79,26 @@ type clientCommands struct {
 
 func (p *clientCommands) dsnCommand() *cobra.Command {
 	var dsn member.DSN
+	var target driver
 	local, uri := false, false
 	cmd := &cobra.Command{
 		Use:   "dsn [MEMBER]",
 		Short: "Print a connection string for the cluster or for one member",
 		Long: "Print a connection string without a password. By default it lists all members and makes the client choose the\n" +
-			"primary, so it stays valid after a failover. If the member file has tls, the string also makes the client verify the server.",
-		Example: "  gausskit dsn -d orders -U app\n  gausskit dsn m2 --uri\n  pg_dump \"$(gausskit dsn --local -d orders)\"",
+			"primary, so it stays valid after a failover. If the member file has tls, the string also makes the client verify the server.\n\n" +
+			"Use --driver for applications. With libpq (psql, gsql, psycopg) or jdbc, the string has the timeouts that detect a lost\n" +
+			"host; JDBC's socketTimeout must exceed your longest query. Go's drivers reject those timeouts; give pgx one for each query.",
+		Example: "  gausskit dsn -d orders -U app --driver libpq\n  gausskit dsn m2 --uri\n  pg_dump \"$(gausskit dsn --local -d orders)\"",
 		Args:    count(0, 1, "at most one member"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name := ha.MemberID(strings.ToLower(strings.Join(args, "")))
+			if err := target.validate(); err != nil {
+				return usage(err)
+			}
+			openGauss := false
 			switch {
+			case local && target == driverJDBC:
+				return usage(errors.New("--local cannot be combined with --driver jdbc, because JDBC cannot use a Unix socket"))
 			case local && name != "":
 				return usage(errors.New("--local cannot be combined with a member's name"))
 			case local:
@@ -108,12 +117,16 @@ func (p *clientCommands) dsnCommand() *cobra.Command {
 					return err
 				}
 				dsn.Writable, dsn.RootCert = name == "", cmp.Or(dsn.RootCert, p.rootCert)
+				openGauss = runsOpenGauss(&status)
 			}
-			text := dsn.String()
+			text, asURI := target.format(dsn, openGauss)
 			if p.options.output == outputJSON {
-				return p.writeJSON(map[string]any{"dsn": text, "uri": dsn.URI(), "addresses": dsn.Addresses})
+				return p.writeJSON(map[string]any{"dsn": text, "uri": asURI, "addresses": dsn.Addresses})
 			} else if uri {
-				text = dsn.URI()
+				text = asURI
+			}
+			if advice := target.lostHostAdvice(); advice != "" && dsn.Writable && p.screen.out {
+				defer fmt.Fprintln(p.errOut, advice)
 			}
 			_, err := fmt.Fprintln(p.out, plain(text))
 			return err
@@ -123,6 +136,7 @@ func (p *clientCommands) dsnCommand() *cobra.Command {
 	f.StringVarP(&dsn.Database, "dbname", "d", "", "`name` of the database")
 	f.StringVarP(&dsn.User, "user", "U", "", "`name` of the database user")
 	f.StringVar(&dsn.RootCert, "ca", "", "`path` of the CA certificate on the client's host (default: tls.ca of the member file)")
+	f.StringVar((*string)(&target), "driver", "", "`name` of the application's driver: libpq, jdbc or go")
 	f.BoolVar(&local, "local", false, "print the superuser's connection to the Unix socket of this host's server")
 	f.BoolVar(&uri, "uri", false, "print a postgresql:// URI instead of keywords and values")
 	return cmd

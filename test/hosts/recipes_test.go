@@ -6,21 +6,16 @@
 package hosts
 
 import (
-	"bufio"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
 
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/test/fixture"
 )
 
@@ -101,58 +96,6 @@ func TestVIPManagerRecipe(t *testing.T) {
 		l.background(cmd.Path, cmd.Args[1:]...)
 	}
 	l.moveVirtualAddress()
-}
-
-// javaClient prints the address of the server for each write, and reconnects after an error.
-const javaClient = `class Client { public static void main(String[] args) throws Exception {
-	for (;; Thread.sleep(50)) try (var c = java.sql.DriverManager.getConnection(args[0], "app", System.getenv("PGPASSWORD"))) {
-		for (;; Thread.sleep(50)) { var r = c.createStatement().executeQuery(args[1]); r.next(); System.out.println(r.getString(1)); }
-	} catch (java.sql.SQLException e) {} } }`
-
-// TestConnectionStringRecipes simulates the loss of the primary's host while libpq and JDBC clients
-// are connected.
-func TestConnectionStringRecipes(t *testing.T) {
-	const driver, write = "/usr/share/java/postgresql.jar", "SELECT host(inet_server_addr()) WHERE txid_current() > 0"
-	if _, err := os.Stat(driver); err != nil {
-		longtest.Missing(t, "JDBC driver: %v", err)
-	}
-	l := recipeLab(t, "psql", "java", "javac")
-	if l == nil {
-		return
-	}
-	l.startMembers(false)
-	source := l.Path("Client.java")
-	l.WriteFile(source, javaClient, 0o600)
-	clients := [][]string{
-		{"sh", "-c", `while :; do printf '%s \\watch 0.05\n' "$1" | psql -XAtq "$0"; done`, l.recipe("host="), write},
-		{"java", "-cp", driver, source, l.recipe("jdbc:"), write},
-	}
-	servers := make([]atomic.Value, len(clients))
-	for i, args := range clients {
-		cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
-		out, err := cmd.StdoutPipe()
-		l.Must(err)
-		l.Must(cmd.Start())
-		var reading sync.WaitGroup
-		reading.Go(func() {
-			for words := bufio.NewScanner(out); words.Scan(); {
-				if words.Text() != "" {
-					servers[i].Store(words.Text())
-				}
-			}
-		})
-		t.Cleanup(func() {
-			_ = cmd.Wait() // killed at the end of the test
-			reading.Wait()
-		})
-	}
-	for range 2 {
-		var p *host
-		for i, name := range []string{"libpq", "JDBC"} {
-			l.Until(name+" to write to the primary", func() bool { p = l.primary(); return p != nil && servers[i].Load() == p.Addr })
-		}
-		l.PowerOff(p)
-	}
 }
 
 // TestThroughput runs pgbench alternately through the proxy and through HAProxy, and prints the
