@@ -51,6 +51,54 @@ func program(path string) *exec.Cmd {
 	return cmd
 }
 
+// holdElsewhere returns when another process has locked a file.
+func holdElsewhere(t *testing.T, path string) (release func()) {
+	t.Helper()
+	holder := program(path)
+	in, err := holder.StdinPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	out, err := holder.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := holder.Start(); err != nil {
+		t.Fatal(err)
+	}
+	said := make([]byte, len("held\n"))
+	if _, err := io.ReadFull(out, said); err != nil || !strings.HasPrefix(string(said), "held") {
+		t.Fatalf("the lock holder printed %q, %v; want \"held\"", said, err)
+	}
+	return func() {
+		if err := errors.Join(in.Close(), holder.Wait()); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestRecordLockOnAnOldKernel(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "lock")
+	first, second := open(t, path), open(t, path)
+	defer first.Close()
+	defer second.Close()
+	release := holdElsewhere(t, path)
+	if err := filelock.TryRecordOnOldKernel(first); !errors.Is(err, filelock.ErrHeld) {
+		t.Errorf("of a lock that another process holds: %v", err)
+	}
+	release()
+	if err := filelock.TryRecordOnOldKernel(second); err != nil {
+		t.Fatalf("of a lock that became free: %v", err)
+	}
+	if err := filelock.TryRecordOnOldKernel(first); !errors.Is(err, filelock.ErrHeld) {
+		t.Errorf("of a lock that another open file holds: %v", err)
+	}
+	var exit *exec.ExitError
+	if out, err := program(path).Output(); !errors.As(err, &exit) || exit.ExitCode() != 1 {
+		t.Errorf("another process got the lock: %q, %v", out, err)
+	}
+}
+
 // TestRecordLockIsExclusive verifies that this package's lock and another program's F_SETLK lock
 // exclude each other, even after this process has closed another descriptor of the file.
 func TestRecordLockIsExclusive(t *testing.T) {
@@ -73,29 +121,12 @@ func TestRecordLockIsExclusive(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	holder := program(path)
-	in, err := holder.StdinPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	out, err := holder.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := holder.Start(); err != nil {
-		t.Fatal(err)
-	}
-	said := make([]byte, len("held\n"))
-	if _, err := io.ReadFull(out, said); err != nil || !strings.HasPrefix(string(said), "held") {
-		t.Fatalf("the lock holder printed %q, %v; want \"held\"", said, err)
-	}
+	release := holdElsewhere(t, path)
 	third := open(t, path)
 	if err := filelock.TryRecord(third); !errors.Is(err, filelock.ErrHeld) {
 		t.Errorf("of a lock that another process holds: %v", err)
 	}
-	if err := errors.Join(in.Close(), holder.Wait()); err != nil {
-		t.Fatal(err)
-	}
+	release()
 	if err := filelock.WaitRecord(t.Context(), third); err != nil {
 		t.Errorf("of a lock that became free: %v", err)
 	}
