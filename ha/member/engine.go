@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
@@ -184,6 +185,7 @@ func (c *Config) opengauss() opengauss.Config {
 		DCF:         c.Settings.Arbitration == ha.ArbitrationDCF,
 		SavedWAL:    ha.WALSaving(s.SavedWAL),
 	}
+	cfg.Release, _ = release.Parse(s.Release) // Validate reports an invalid one
 	if c.TLS.required() {
 		cfg.RootCert = c.trustedFile()
 	}

@@ -35,6 +35,17 @@ func (k *checker) compatibility() {
 	}
 }
 
+func (k *checker) baseRelease() {
+	switch given := k.c.Server.Release; {
+	case given == "":
+	case k.c.Engine != OpenGauss:
+		k.add(true, "server.release", "not used with PostgreSQL")
+	default:
+		_, err := release.Parse(given)
+		k.add(err != nil, "server.release", "%v", err)
+	}
+}
+
 // gaussWarnings lists the openGauss parameters and rules that have no effect or weaken the cluster.
 func (c *Config) gaussWarnings() (list []*Problem) {
 	if c.Engine != OpenGauss {

@@ -159,22 +159,27 @@ func TestCheckOfInstalledRelease(t *testing.T) {
 		os.WriteFile(existing+"/postgresql.conf", []byte("recovery_parse_workers = 2\n"), 0o644)); err != nil {
 		t.Fatal(err)
 	}
-	for _, tt := range []struct{ release, dir, parameters, compatibility, want string }{
-		{"openGauss 6.0.5", existing, "", "A", ""},
-		{"openGauss-lite 5.0.3", empty, "", "PG", ""},
-		{"openGauss 9.0.0", empty, "", "A", "server.programs"},
-		{"openGauss 6.0.2", empty, "", "d", "D requires openGauss 7.0"},
-		{"openGauss 7.0.1", empty, "", "D", ""},
-		{"openGauss 5.0.3", empty, "recovery_parse_workers: 2", "A", "extreme RTO"},
-		{"openGauss 5.0.3", existing, "", "A", "extreme RTO"},
-		{"openGauss 5.0.3", existing, "recovery_parse_workers: 1", "A", ""},
+	for _, tt := range []struct{ release, dir, parameters, compatibility, want, base string }{
+		{"openGauss 6.0.5", existing, "", "A", "", ""},
+		{"openGauss-lite 5.0.3", empty, "", "PG", "", ""},
+		{"openGauss 9.0.0", empty, "", "A", "server.programs", ""},
+		{"openGauss 6.0.2", empty, "", "d", "D requires openGauss 7.0", ""},
+		{"openGauss 7.0.1", empty, "", "D", "", ""},
+		{"openGauss 5.0.3", empty, "recovery_parse_workers: 2", "A", "extreme RTO", ""},
+		{"openGauss 5.0.3", existing, "", "A", "extreme RTO", ""},
+		{"openGauss 5.0.3", existing, "recovery_parse_workers: 1", "A", "", ""},
+		{"MogDB 5.0.6", empty, "", "A", "set server.release to", ""},
+		{"MogDB 5.0.6", empty, "", "A", "", "3.0.0"},
+		{"PanWeiDB 2.0.0 (Build0)", empty, "", "D", "D requires openGauss 7.0", "5.0.0"},
+		{"openGauss 6.0.2", empty, "", "D", "D requires openGauss 7.0", "7.0.0-RC2"},
+		{"MogDB 5.0.6", empty, "", "A", "server.release: ", "five"},
 	} {
 		for _, name := range []string{"gaussdb", "gs_ctl", "gs_guc", "gs_initdb", "pg_controldata"} {
 			if err := os.WriteFile(filepath.Join(home, "bin", name), []byte("#!/bin/sh\necho 'gaussdb ("+tt.release+" build 1)'\n"), 0o755); err != nil {
 				t.Fatal(err)
 			}
 		}
-		more := "server: {programs: " + home + ", parameters: {" + tt.parameters + "}}\n" +
+		more := "server: {programs: " + home + ", release: '" + tt.base + "', parameters: {" + tt.parameters + "}}\n" +
 			"setup: {databases: [{name: shop, compatibility: " + tt.compatibility + "}]}"
 		if _, got, _ := checkGauss(t, tt.dir, "Gauss_123", more); !strings.Contains(got, tt.want) || (got == "") != (tt.want == "") {
 			t.Errorf("case %+v: problems = %q, want %q", tt, got, tt.want)

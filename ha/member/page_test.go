@@ -231,7 +231,7 @@ func TestExampleFileHasEveryKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	elsewhere := []string{
-		"replication.peers", "replication.otherCluster", "standbyOf", "setup.restore", "backupRepository", "storage",
+		"replication.peers", "replication.otherCluster", "server.release", "standbyOf", "setup.restore", "backupRepository", "storage",
 		"tags.cascade", "tags.promotable", "tags.parent", "setup.databases[].compatibility",
 	}
 	for _, k := range keysOf(reflect.TypeFor[member.Config](), "") {

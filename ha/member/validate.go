@@ -195,6 +195,7 @@ func (k *checker) engine() {
 		k.add(c.DataDir != "", "dataDir", "%q: want an absolute path", c.DataDir)
 		c.DataDir = "/data"
 	}
+	k.baseRelease()
 	switch c.Engine {
 	case PostgreSQL:
 		k.add(len(c.Replication.Peers) > 0, "replication.peers", "not used with PostgreSQL, whose members find each other through the store")

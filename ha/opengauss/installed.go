@@ -41,7 +41,8 @@ func findInstalled(ctx context.Context, home string, as Installation, assumed re
 	}
 	dialect, err := gsconf.DialectOf(banner, assumed)
 	if err != nil {
-		return nil, fmt.Errorf("%w, or a later patch release; install one of these, or upgrade gausskit", err)
+		return nil, fmt.Errorf("%w, or a later patch release; install one of these, or upgrade gausskit; "+
+			"for a distribution such as MogDB, set server.release to the release of openGauss that it is based on", err)
 	}
 	if dialect.Unlisted {
 		log.Warn("unknown server release; assuming the features of a similar one", zap.String("installed", buildOf(banner)), zap.Stringer("release", dialect.Release))
