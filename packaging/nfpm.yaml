@@ -19,6 +19,7 @@ contents:
   - {src: packaging/systemd/gausskit-member.service, dst: /usr/lib/systemd/system/gausskit-member.service}
   - {src: packaging/systemd/gausskit-monitor.service, dst: /usr/lib/systemd/system/gausskit-monitor.service}
   - {src: packaging/systemd/gausskit-proxy.service, dst: /usr/lib/systemd/system/gausskit-proxy.service}
+  - {src: packaging/systemd/gausskit-stop, dst: /usr/share/gausskit/gausskit-stop, file_info: {mode: 0755}}
   - {src: contrib/vip/gausskit-vip, dst: /usr/share/gausskit/gausskit-vip, file_info: {mode: 0755}}
   - {src: contrib/pgbouncer/gausskit-paused, dst: /usr/share/gausskit/gausskit-paused, file_info: {mode: 0755}}
   # The member's user must be able to read the secrets here, and this package does not create that

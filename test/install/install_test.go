@@ -65,6 +65,19 @@ func TestInstall(t *testing.T) {
 		expect(t, run(t, dir, installed, "version"), "v"+version.Next())
 		expect(t, run(t, dir, installed, "demo", "--failover", "--simulated"), "SIMULATED", "has all 10 rows")
 	})
+	t.Run("rpm", func(t *testing.T) {
+		if _, err := exec.LookPath("rpm"); err != nil {
+			t.Skipf("needs rpm: %v", err)
+		}
+		packages, err := filepath.Glob(dir + "/*.rpm")
+		if len(packages) != 1 {
+			t.Fatalf("got the packages %q, %v, want one", packages, err)
+		}
+		// An empty database provides nothing, so this fails if the package has any dependency.
+		root := dir + "/rpmroot"
+		run(t, dir, "rpm", "--dbpath", root, "--install", "--test", "--noscripts", packages[0])
+		expect(t, run(t, dir, "rpm", "--dbpath", root, "--query", "--list", "--package", packages[0]), "/usr/bin/gausskit", "/usr/share/gausskit/gausskit-stop")
+	})
 	t.Run("deb", func(t *testing.T) {
 		packages, err := filepath.Glob(dir + "/*.deb")
 		if len(packages) != 1 {
