@@ -36,6 +36,7 @@ func scenarios() []scenario {
 		{name: "kill-server", min: 1, max: 4, run: killServer},
 		{name: "freeze-postmaster", min: 1, max: 4, postgres: true, run: freezePostmaster},
 		{name: "lose-host", min: 1, max: 4, run: loseHost},
+		{name: "lose-second-host", min: 3, max: 3, run: loseSecondHost},
 		{name: "lose-standbys", min: 2, max: 4, run: loseStandbys},
 		{name: "cut-off-primary", min: 2, max: 4, run: cutOffPrimary},
 		{name: "drop-large-packets", min: 3, max: 4, named: true, run: dropLargePackets},

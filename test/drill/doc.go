@@ -14,7 +14,8 @@
 //     same checksum on all members; on PostgreSQL the oracle of package untidy finds no difference;
 //  2. "gausskit status --check" fails and names the cause when writes have been blocked for longer
 //     than a lease, and passes when the cluster is healthy;
-//  3. a healthy primary is neither replaced nor restarted, and the WAL on disk stays bounded.
+//  3. a healthy primary is neither replaced nor restarted, and the WAL on disk stays bounded;
+//  4. the loss of a primary has the result that "gausskit status" predicted: a failover, or none.
 //
 // # The second oracle: ordinary events need no operator
 //

@@ -17,10 +17,20 @@ import (
 // commandTimeout bounds how long a command waits for an operation that a fault has stalled.
 const commandTimeout = "--timeout=45s"
 
+// reach is what a fault affects.
+type reach int
+
+const (
+	beyondAMember reach = iota // the store, all hosts or the command; the forecast does not apply
+	aProcess
+	aHost
+)
+
 // A fault is injected before or during an operator's command.
 type fault struct {
 	name     string
 	destroys bool // the victim loses data
+	strikes  reach
 	external bool // needs the external etcd
 	prepare  func(c *cluster, victim *host)
 	// inject returns the function that removes the fault. It is nil for Ctrl-C.
@@ -37,13 +47,16 @@ func faults() []fault {
 	}
 	return []fault{
 		{name: "interrupt"},
-		{name: "kill-server", inject: crashServer},
-		{name: "kill-manager", inject: crashManager},
-		{name: "lose-host", inject: cutPower},
-		{name: "freeze-host", inject: (*cluster).freeze},
-		{name: "cut-off", inject: (*cluster).isolate},
-		{name: "replace-disk", destroys: true, inject: reboot((*cluster).formatDisk)},
-		{name: "restore-host", destroys: true, prepare: func(c *cluster, h *host) { c.snapshotHosts(h); c.awaitRows(recordedRows) }, inject: reboot((*cluster).restoreHost)},
+		{name: "kill-server", strikes: aProcess, inject: crashServer},
+		{name: "kill-manager", strikes: aProcess, inject: crashManager},
+		{name: "lose-host", strikes: aHost, inject: cutPower},
+		{name: "freeze-host", strikes: aHost, inject: (*cluster).freeze},
+		{name: "cut-off", strikes: aHost, inject: (*cluster).isolate},
+		{name: "replace-disk", strikes: aHost, destroys: true, inject: reboot((*cluster).formatDisk)},
+		{
+			name: "restore-host", strikes: aHost, destroys: true,
+			prepare: func(c *cluster, h *host) { c.snapshotHosts(h); c.awaitRows(recordedRows) }, inject: reboot((*cluster).restoreHost),
+		},
 		{name: "blackout", inject: cutAllPower},
 		{name: "lose-store", inject: loseStore},
 		{name: "wipe-store", external: true, inject: func(c *cluster, _ *host) func() {
@@ -139,6 +152,8 @@ type step struct {
 	// weak is a member whose data the operation discards or stops counting on. A fault that destroys data
 	// strikes this member, because no cluster survives the loss of two copies with one synchronous standby.
 	weak *host
+	// foreseen means that the command changes no input of the forecast, so that one from before the command applies.
+	foreseen bool
 }
 
 // operate runs a command that changes the cluster, with the pending fault if there is one. After a fault it
@@ -203,6 +218,10 @@ func (c *cluster) disturb(s step) (output string, exitCode int) {
 	f, victim := *c.pending, c.target
 	c.pending, c.target, c.unchanged = nil, nil, nil
 	var heal func()
+	compare := func() {}
+	if s.foreseen && f.strikes != beyondAMember {
+		compare = c.foresee(victim, f.strikes == aHost)
+	}
 	delay := time.Duration(c.rand.Int64N(int64(s.span)))
 	if c.rand.IntN(5) == 0 && f.inject != nil {
 		heal = f.inject(c, victim)
@@ -224,6 +243,7 @@ func (c *cluster) disturb(s step) (output string, exitCode int) {
 	}
 	if heal != nil {
 		c.observe("")
+		compare()
 		heal()
 	}
 	_ = command.Wait() // the exit code is checked below

@@ -21,8 +21,8 @@ const alarmLifetime = 30 * time.Second
 
 // forecast is what would happen if the primary failed now.
 type forecast struct {
-	Successor                                               string
-	Lossless                                                bool
+	Successor, Obstacle                                     string
+	Lossless, Intended                                      bool
 	HostLostSeconds, ServerKilledSeconds, SwitchoverSeconds float64
 }
 
@@ -30,11 +30,11 @@ type forecast struct {
 // would hide other waits. For a release that predicts nothing, it is the worst case in that release's manual.
 func (s status) forecast() forecast {
 	if f, stuck := s.Failover, s.Settings.PromoteLimit.Seconds(); f != nil {
-		return forecast{f.Successor, f.Lossless, f.HostLostSeconds - stuck, f.ServerKilledSeconds - stuck, f.SwitchoverSeconds - stuck}
+		return forecast{f.Successor, f.Obstacle, f.Lossless, f.Intended, f.HostLostSeconds - stuck, f.ServerKilledSeconds - stuck, f.SwitchoverSeconds - stuck}
 	}
 	bound, durability := s.Settings.Bound(), s.Settings.Durability
 	seconds := func(p ha.Phases) float64 { return (p.Detect + p.Decide + durability.Degrade).Seconds() }
-	return forecast{"a standby", durability.K > 0, seconds(bound.NodeCrash), seconds(bound.ServerCrash), seconds(bound.Switchover)}
+	return forecast{"a standby", "", durability.K > 0, false, seconds(bound.NodeCrash), seconds(bound.ServerCrash), seconds(bound.Switchover)}
 }
 
 // play is the drill's second oracle. It runs a trial on a healthy cluster, which must recover without an operator, and

@@ -26,21 +26,21 @@ func (c *cluster) candidate() *host {
 
 func switchover(c *cluster) {
 	target := c.candidate()
-	c.operate(step{span: 800 * time.Millisecond}, func(s status) bool { return s.Primary != target.Name }, "switchover", target.Name)
+	c.operate(step{span: 800 * time.Millisecond, foreseen: true}, func(s status) bool { return s.Primary != target.Name }, "switchover", target.Name)
 }
 
 func failover(c *cluster) {
 	old := c.primary()
-	c.operate(step{span: 800 * time.Millisecond}, func(s status) bool { return s.Primary == old.Name }, "failover")
+	c.operate(step{span: 800 * time.Millisecond, foreseen: true}, func(s status) bool { return s.Primary == old.Name }, "failover")
 }
 
 // schedule schedules a switchover, and cancels it.
 func schedule(c *cluster) {
 	isScheduled := func(s status) bool { return s.Scheduled != nil }
 	release := c.maybeLater()
-	c.operate(step{span: quick}, func(s status) bool { return !isScheduled(s) }, "switchover", "--at", "2h")
+	c.operate(step{span: quick, foreseen: true}, func(s status) bool { return !isScheduled(s) }, "switchover", "--at", "2h")
 	release()
-	c.followUp(step{span: quick}, isScheduled, "cancel")
+	c.followUp(step{span: quick, foreseen: true}, isScheduled, "cancel")
 }
 
 func restart(c *cluster) {
@@ -163,7 +163,7 @@ func (c *cluster) query(h *host, sql string) (value string) {
 // damage that the command reports is a false report.
 func verifyData(c *cluster) {
 	if c.pending != nil {
-		out, _ := c.disturb(step{cmd: c.command("verify", "-o", "json"), span: 3 * time.Second})
+		out, _ := c.disturb(step{cmd: c.command("verify", "-o", "json"), span: 3 * time.Second, foreseen: true})
 		var report struct{ Findings []struct{ Kind string } }
 		if i := strings.Index(out, "{"); i >= 0 && json.NewDecoder(strings.NewReader(out[i:])).Decode(&report) == nil {
 			for _, finding := range report.Findings {

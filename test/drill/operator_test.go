@@ -131,6 +131,8 @@ type status struct {
 	Cluster, Primary string
 	Pause, Scheduled *struct{}
 	NeedsApproval    bool
+	Writable         bool
+	Rules            []ha.SyncRule
 	Settings         ha.Settings
 	Reign            ha.Reign
 	Failover         *forecast
@@ -143,6 +145,7 @@ type alarm struct{ Code, Severity, Text string }
 type memberStatus struct {
 	Name     string
 	Downtime *struct{}
+	Against  ha.Reason
 	Status   struct {
 		Running, Streaming, PendingRestart bool
 		Upstream                           string

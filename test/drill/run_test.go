@@ -47,6 +47,7 @@ func (d card) fits(c *cluster) bool {
 // results adds up what the clusters of a run have done.
 type results struct {
 	passed, mixed, embedded         int
+	forecasts                       int // compared with the result of a fault
 	failed                          []string
 	outages                         []time.Duration // of the events that have healed
 	writes, compared, blockedChecks int64
@@ -56,8 +57,8 @@ func (r results) isEmpty() bool { return r.passed == 0 && len(r.failed) == 0 }
 
 func (r results) String() string {
 	return fmt.Sprintf("%d scenarios passed (%d operations with a fault, %d on the embedded store), %d failed %v; "+
-		"%d acknowledged writes, %d rows compared; status was checked %d times while writes were blocked",
-		r.passed, r.mixed, r.embedded, len(r.failed), r.failed, r.writes, r.compared, r.blockedChecks)
+		"%d acknowledged writes, %d rows compared; status was checked %d times while writes were blocked, and %d forecasts",
+		r.passed, r.mixed, r.embedded, len(r.failed), r.failed, r.writes, r.compared, r.blockedChecks, r.forecasts)
 }
 
 // playAll creates clusters until one of them reaches the end of the run, or cannot be created.

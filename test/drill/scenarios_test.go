@@ -36,24 +36,30 @@ func (c *cluster) survive(lost *host) {
 
 func killServer(c *cluster) {
 	h := c.victim()
+	compare := c.foresee(h, false)
 	c.logf("kill the server of %s", h.Name)
 	c.SignalServer(syscall.SIGKILL, h.Host)
 	c.observe(h.Name + "|standby")
+	compare()
 }
 
 // freezePostmaster suspends only the postmaster. Existing sessions keep running, but new
 // connections hang.
 func freezePostmaster(c *cluster) {
 	h := c.victim()
+	compare := c.foresee(h, false)
 	c.logf("freeze the postmaster of %s", h.Name)
 	c.SignalServer(syscall.SIGSTOP, h.Host)
 	c.observe(h.Name + "|standby")
+	compare()
 }
 
 func loseHost(c *cluster) {
 	h := c.victim()
+	compare := c.foresee(h, true)
 	c.powerOff(h)
 	c.survive(h)
+	compare()
 	c.boot(h)
 }
 
@@ -99,16 +105,20 @@ func (c *cluster) reconnect(h *hostlab.Host) {
 
 func cutOffPrimary(c *cluster) {
 	h := c.primary()
+	compare := c.foresee(h, true)
 	defer c.isolate(h)()
 	c.survive(h)
+	compare()
 }
 
 func replaceDisk(c *cluster) {
 	h := c.victim()
+	compare := c.foresee(h, true)
 	c.powerOff(h)
 	c.formatDisk(h)
 	if c.rand.IntN(2) == 0 {
 		c.survive(h)
+		compare()
 	}
 	c.boot(h)
 }
