@@ -321,7 +321,11 @@ func (m Move) prepare() error {
 	if err != nil {
 		return err
 	}
-	if err := engine.MakeDir(m.To, atomicfile.OwnerOf(from)); err != nil {
+	var owner atomicfile.Owner
+	if os.Geteuid() == 0 { // another user cannot give the new directory a group that it is not in
+		owner = atomicfile.OwnerOf(from)
+	}
+	if err := engine.MakeDir(m.To, owner); err != nil {
 		return err
 	}
 	for _, l := range m.Links {
