@@ -189,6 +189,7 @@ func (a *Archive) trace(files map[string]time.Time, history []pgformat.Branch) {
 			for end, until = from, (time.Time{}); !files[nameAt(end)].IsZero(); end += size {
 				until = files[nameAt(end)]
 			}
+			until = later(until, files[nameAt(end)+".partial"]) // a restore reads the end of a timeline too
 		}
 		b.Until, b.Gap = later(b.End, until), nameAt(end) < newest
 	}

@@ -6,6 +6,7 @@ package restore
 import (
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -31,12 +32,17 @@ type ending struct {
 	next     ha.LSN
 	// lastTimeline is the highest timeline that the restore was meant to follow.
 	lastTimeline uint32
+	// partial is true if the replay ended in the .partial file of that segment.
+	partial bool
 }
 
 func (j *Job) newEnding(plan Recovery, r *Replay) *ending {
 	e := &ending{job: j, replay: r, size: j.segmentSize(), lastTimeline: ^uint32(0)}
 	last := slices.Max(r.recent)
 	e.timeline, e.next = timelineOf(last), max(startOf(last, e.size), r.End-r.End%e.size)+e.size
+	if last == j.partialSegment() {
+		e.next, e.partial = startOf(last, e.size), true
+	}
 	if plan.choosesTimeline() {
 		n, _ := strconv.ParseUint(plan[timelineTarget], 0, 32) // "current" is the timeline that was replayed
 		e.lastTimeline = max(uint32(n), e.timeline)
@@ -69,8 +75,10 @@ func (e *ending) goesOn(ctx context.Context, before survey) (string, error) {
 	if why, err := e.damage(ctx); why != "" || err != nil {
 		return why, err
 	}
-	if why, err := e.partial(ctx); why != "" || err != nil {
-		return why, err
+	if e.partial {
+		if found, err := e.has(ctx, e.nextName()); found || err != nil {
+			return fmt.Sprintf("it has the complete segment %s, but the server could fetch only its beginning", e.nextName()), err
+		}
 	}
 	// The backup tool lists only the newest segment, which says nothing about an earlier timeline.
 	hidden := before.exact && timelineOf(slices.Max(before.segments)) > e.lastTimeline
@@ -78,22 +86,6 @@ func (e *ending) goesOn(ctx context.Context, before survey) (string, error) {
 		return e.listed(before), nil
 	}
 	return e.search(ctx)
-}
-
-// partial looks for the incomplete segment that a promotion archives. The server never asks for it, because the
-// first segment of the new timeline has the same WAL, but that one is archived only when it is full. A verification
-// skips this, because its cluster is about to archive that segment.
-func (e *ending) partial(ctx context.Context) (string, error) {
-	promoted := slices.ContainsFunc(e.replay.histories, func(name string) bool { return name > walfile.HistoryName(e.timeline) })
-	if !promoted || e.job.scratch != "" || e.lastTimeline <= e.timeline {
-		return "", nil
-	}
-	name := e.nextName() + ".partial"
-	if found, err := e.has(ctx, name); !found || err != nil {
-		return "", err
-	}
-	return fmt.Sprintf("it has %s, but the server could not fetch the segment that continues it on a later timeline; if that is lost, copy the file to %s",
-		name, e.nextName()), nil
 }
 
 // listed looks for a later segment in a list.
@@ -129,7 +121,11 @@ func (e *ending) damage(ctx context.Context) (string, error) {
 		return "", err
 	}
 	for _, name := range names {
-		if code, err := e.job.fetchFile(ctx, name, dir); err != nil {
+		archived := name
+		if name == e.job.partialSegment() {
+			archived += ".partial"
+		}
+		if code, err := e.job.fetchTo(ctx, archived, filepath.Join(dir, name), io.Discard); err != nil {
 			return "", err
 		} else if code != 0 {
 			return fmt.Sprintf("it became unavailable during the restore (exit code %d for %s, which was fetched before)", code, name), nil
@@ -143,13 +139,17 @@ func (e *ending) damage(ctx context.Context) (string, error) {
 		return "", err
 	}
 	log := files.Log(e.timeline, nil)
-	reached, intact, err := log.Reach(ctx, end, e.next)
+	limit := e.next
+	if e.partial {
+		limit += e.size
+	}
+	reached, intact, err := log.Reach(ctx, end, limit)
 	if err != nil || (intact && len(log.Segments) > 0) {
 		return "", err
 	}
 	// A command may deliver an incomplete segment on purpose, and the padding of openGauss's segments
 	// is not specified. In these cases, only valid records after the end are evidence.
-	if strings.Contains(e.job.walCommand, ".partial") || e.job.Format == walfile.OpenGauss {
+	if e.partial || strings.Contains(e.job.walCommand, ".partial") || e.job.Format == walfile.OpenGauss {
 		if rest, err := log.Scan(ctx, reached); err != nil || rest.Gap == 0 {
 			return "", err
 		}

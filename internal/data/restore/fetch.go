@@ -29,12 +29,17 @@ const workDir = "gausskit.restoring"
 // The server fetches a segment with a timeline switch under the new timeline's name, but reads the prepared
 // transactions before the switch under the old one (XlogReadTwoPhaseData in twophase.c). The script provides both.
 //
+// A promotion archives the end of the old timeline as NAME.partial. The server asks for NAME only if the archive lacks
+// the new timeline's first segment, which has the same WAL. The script then provides the incomplete file.
+//
 // An exit code above 125 is fatal to the server. Lower codes mean that the archive has ended.
 const afterFetch = `code=$1 name=$2 path=$3 dir=` + workDir + `
 if [ $code != 0 ]; then
 	echo $name $code >>$dir/failures
 	[ $code -le $highest ] || exit 255
-	exit $code
+	[ $code -le 125 ] && [ ${#name} = 24 ] && [ -n "$partial" ] || exit $code
+	/bin/sh -c "$(printf %s "$partial" | sed "s|@NAME@|$name|g; s|@PATH@|$path|g")" 2>/dev/null && [ -s $path ] || exit $code
+	echo $name >$dir/` + partialFile + `
 fi
 case $name in *.history) exit 0; esac
 
@@ -62,6 +67,24 @@ rm -f $dir/wal/* && ln -s "$PWD/$path" $dir/wal/$name || exit 255
 } | grep -aF -f $dir/forbidden >$dir/blocked
 [ $? = 1 ] || exit 255
 `
+
+// partialFile is the file in workDir with the name of the last segment that afterFetch has found only as a .partial file.
+const partialFile = "partial"
+
+// partialCommand returns the command with which afterFetch fetches such a file, or "". A verification does not need
+// it, because its cluster is about to archive the complete segment.
+func (j *Job) partialCommand() string {
+	if j.scratch != "" || strings.Contains(j.walCommand, ".partial") {
+		return ""
+	}
+	return strings.NewReplacer("%%", "%", "%f", "@NAME@.partial", "%p", "@PATH@", "%r", strings.Repeat("0", segmentLength)).Replace(j.walCommand)
+}
+
+// partialSegment returns the content of partialFile.
+func (j *Job) partialSegment() string {
+	text, _ := os.ReadFile(filepath.Join(j.DataDir, workDir, partialFile)) // usually absent
+	return strings.TrimSpace(string(text))
+}
 
 // errNewTablespace means that the WAL creates a tablespace in a directory that must not be written.
 var errNewTablespace = errors.New("a tablespace was created after the backup")
@@ -116,7 +139,8 @@ func (j *Job) prepareFetch(ctx context.Context, programs string) error {
 	if _, err := os.Stat(waldump); err != nil && forbidden != "" {
 		return fmt.Errorf("cannot check the WAL for new tablespaces: %w", err)
 	}
-	script := fmt.Sprintf("highest=%d redo=%d waldump=%s\n%s", highest, uint64(j.backup.redo), quote.Shell(waldump), afterFetch)
+	script := fmt.Sprintf("highest=%d redo=%d waldump=%s partial=%s\n%s",
+		highest, uint64(j.backup.redo), quote.Shell(waldump), quote.Shell(j.partialCommand()), afterFetch)
 	if err := atomicfile.Write(filepath.Join(dir, "fetched"), []byte(script), 0o600, owner); err != nil {
 		return err
 	}
