@@ -8,7 +8,9 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
@@ -134,9 +136,20 @@ func (p *programs) adoptRestored(ctx context.Context, password string, endedEarl
 		statements += "UPDATE pg_catalog.pg_subscription SET subslotname = NULL;\n"
 	}
 	args := p.serverArgs("-c", "exit_on_error=on", "-c", "synchronous_standby_names=", "-c", "default_transaction_read_only=off",
-		"-c", "search_path=pg_catalog", fallbackDatabase)
-	_, err = p.run(ctx, "postgres", []byte(statements), append([]string{"--single"}, args...)...)
+		"-c", "search_path=pg_catalog")
+	_, err = p.run(ctx, "postgres", []byte(statements), slices.Concat([]string{"--single"}, args, p.lowestLimits(), []string{fallbackDatabase})...)
 	return err
+}
+
+// lowestLimits returns options for the last server of a restore. It writes its limits to the control file, and the
+// database then starts as a standby, which cannot have lower ones. The cluster's parameters may arrive in between.
+// The locks of prepared transactions need the room that the configured limits give them.
+func (p *programs) lowestLimits() []string {
+	if prepared, err := os.ReadDir(p.dir.Path("pg_twophase")); err != nil || len(prepared) > 0 {
+		return nil
+	}
+	return []string{"-c", "max_connections=1", "-c", "max_wal_senders=0", "-c", "max_worker_processes=0",
+		"-c", "max_prepared_transactions=0", "-c", "max_locks_per_transaction=10"}
 }
 
 // discardInterruptedInit empties the data directory after an interrupted Init. It does not follow
