@@ -93,6 +93,9 @@ func (r repositoryRestore) choose(ctx context.Context) (run []string, walCommand
 	if err := s.CheckRelease(ctx, b.Note.Version); err != nil {
 		return nil, "", nil, err
 	}
+	if err := s.CreateTablespaces(ctx, archive, b.Label); err != nil {
+		return nil, "", nil, inRepository(s, err)
+	}
 	return s.Tool().Restore(ctx, archive, b.Label)
 }
 

@@ -157,11 +157,32 @@ func (w *MountWatch) confine(dirs []string) error {
 
 // explain adds the restrictions of a confined program to its failure.
 func (w *MountWatch) explain(err error) error {
-	if _, exited := errors.AsType[*command.ExitError](err); !exited || !w.confined.Load() {
+	_, explained := errors.AsType[confinedError](err)
+	if _, exited := errors.AsType[*command.ExitError](err); !exited || explained || !w.confined.Load() {
 		return err
 	}
-	return fmt.Errorf("%w (%s is on, so the program cannot run sudo, or create or remove entries in the parents of %s)", err, ConfineVariable, w.dataDir)
+	return confinedError{err, w.dataDir}
 }
+
+// ExplainConfinement adds the restrictions of [HideLateMounts] to the failure of a program, for a caller that keeps the error.
+func ExplainConfinement(ctx context.Context, err error) error {
+	if w, watched := ctx.Value(mountWatchKey{}).(*MountWatch); watched {
+		return w.explain(err)
+	}
+	return err
+}
+
+// confinedError is the failure of a program that ran under confineWrites.
+type confinedError struct {
+	cause   error
+	dataDir string
+}
+
+func (e confinedError) Error() string {
+	return fmt.Sprintf("%v (%s is on, so the program cannot run sudo, or create or remove entries in the parents of %s)", e.cause, ConfineVariable, e.dataDir)
+}
+
+func (e confinedError) Unwrap() error { return e.cause }
 
 // parts returns the directories that the data occupies now.
 func (w *MountWatch) parts() []string {

@@ -189,7 +189,7 @@ func (j *Job) fetch(ctx context.Context) (err error) {
 		Env: slices.Concat(j.Environment, j.Env, []string{"PGDATA=" + j.DataDir, "GAUSSKIT_TARGET_TIME=" + target[timeTarget], "GAUSSKIT_TARGET_NAME=" + j.Name}),
 	}, func(*Replay) {})
 	if err != nil {
-		return output.explain(err)
+		return engine.ExplainConfinement(ctx, output.explain(err))
 	}
 	if err := j.unpack(ctx); err != nil {
 		return err
