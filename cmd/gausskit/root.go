@@ -56,7 +56,7 @@ func (p *program) root() *cobra.Command {
 		{"cluster", "Manage the cluster:", []*cobra.Command{
 			primary.pauseCommand(), primary.resumeCommand(), cluster.stopCommand(), cluster.startCommand(),
 			config.editConfigCommand(), (&upgradeCommand{program: p}).command(), (&verifyCommand{program: p}).command(),
-			p.acceptCommand(), cluster.forgetCommand(),
+			(&restoreCommand{program: p}).command(), p.acceptCommand(), cluster.forgetCommand(),
 		}},
 		{"store", "Manage the embedded store:", []*cobra.Command{store.command()}},
 		{"sites", "Disaster recovery:", []*cobra.Command{(&sdrCommands{program: p}).command()}},

@@ -21,7 +21,7 @@ func (p *program) setAsideCommand() *cobra.Command {
 		Short: "Move this stopped member's database and state aside, to restore a backup or start over",
 		Long: "Move this host's data directory, tablespaces, embedded store and saved state to new directories beside the old ones.\n" +
 			"The member then starts as on a new host. Nothing is deleted, and --undo brings the files back. The command refuses\n" +
-			"while the member runs. docs/operate/point-in-time-recovery.md describes the restore in place.",
+			"while the member runs. gausskit restore does all steps of a restore in place; see docs/operate/point-in-time-recovery.md.",
 		Example: "  gausskit set-aside --dry-run\n  gausskit set-aside\n  gausskit set-aside --undo 20260314-101500",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -68,7 +68,7 @@ func (p *program) setAsideCommand() *cobra.Command {
 // setAsideResult says what was done, and what remains to be done before the member is started.
 func setAsideResult(cfg *member.Config, done member.SetAsidePlan, undo string) string {
 	if undo != "" {
-		return fmt.Sprintf("brought back the files of %s\nDo the same on every host, remove setup.restore from the member files, and start the members; see docs/operate/point-in-time-recovery.md#undo-a-restore-in-place.\n", cfg.Name)
+		return fmt.Sprintf("brought back the files of %s\nDo the same on every host, remove setup.restore from the member files, and start the members; see docs/operate/point-in-time-recovery.md#restore-by-hand.\n", cfg.Name)
 	}
 	text := fmt.Sprintf("set aside the files of %s; gausskit set-aside --undo %s brings them back\n", cfg.Name, done.ID)
 	if len(done.Steps) == 0 {

@@ -48,20 +48,6 @@ type Restore struct {
 	Backup string `json:"backup,omitempty" yaml:"backup,omitempty"`
 }
 
-// parseTargetTime parses a time in the formats that psql, server logs and RFC 3339 use. It requires
-// an offset, because the hosts of the two clusters may be in different time zones.
-func parseTargetTime(text string) (time.Time, error) {
-	plain := strings.NewReplacer("UTC", "Z", "GMT", "Z", "T", " ").Replace(strings.ToUpper(strings.Join(strings.Fields(text), " ")))
-	for _, clock := range []string{"15:04:05", "15:04:05 ", "15:04", "15:04 "} {
-		for _, zone := range []string{"Z07:00", "Z0700", "Z07"} {
-			if t, err := time.Parse("2006-01-02 "+clock+zone, plain); err == nil && t.Unix() > 0 {
-				return t, nil
-			}
-		}
-	}
-	return time.Time{}, fmt.Errorf("%q: want a date, a time and a UTC offset, such as 2026-03-14 09:30:00+01", text)
-}
-
 // restore converts setup.restore for the engine. It fails if the target time is invalid.
 func (c *Config) restore() (out ha.Restore, err error) {
 	r := &c.Setup.Restore
@@ -78,7 +64,7 @@ func (c *Config) restore() (out ha.Restore, err error) {
 	}
 	out.AcceptEnd, _ = ha.ParseLSN(r.AcceptEnd) // the checker reports an invalid position
 	if r.Time != "" {
-		out.Time, err = parseTargetTime(r.Time)
+		out.Time, err = restore.ParseTime(r.Time)
 	}
 	return out, err
 }
@@ -136,7 +122,7 @@ func (c *Config) RunBackup(ctx context.Context, out io.Writer, args ...string) e
 // awaitsRestore reports whether the cluster's database has yet to be restored. Such a member has no
 // server to leave running when its manager restarts.
 func (m *Member) awaitsRestore(ctx context.Context) bool {
-	if s, known := m.node.Cluster(); !m.Config().restores() || !known || s.SystemID != "" {
+	if s, known := m.node.Cluster(); !m.Config().duringRestore(m.journal).restores() || !known || s.SystemID != "" {
 		return false
 	}
 	o, err := m.engine.Observe(ctx)

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/data/restore"
 )
 
 func TestTargetTimesInCommonFormats(t *testing.T) {
@@ -17,7 +19,7 @@ func TestTargetTimesInCommonFormats(t *testing.T) {
 		want := time.UnixMicro(1e15 + random.Int64N(1e15)).In(time.FixedZone("", (random.IntN(25)-12)*3600))
 		for _, text := range []string{want.Format(time.RFC3339Nano), want.Format("2006-01-02 15:04:05.999999-07"),
 			want.Format("2006-01-02  15:04:05.000000 -0700"), want.UTC().Format("2006-01-02 15:04:05.000000 MST")} {
-			if got, err := parseTargetTime(text); err != nil || !got.Equal(want) {
+			if got, err := restore.ParseTime(text); err != nil || !got.Equal(want) {
 				t.Fatalf("%q: got %v, %v", text, got, err)
 			}
 		}
@@ -29,7 +31,7 @@ func FuzzTargetTime(f *testing.F) {
 	f.Add("2026-03-14 09:30+05:30")
 	f.Add("0001-01-01T00:00:00Z")
 	f.Fuzz(func(t *testing.T, text string) {
-		if got, err := parseTargetTime(text); (err != nil) != got.IsZero() {
+		if got, err := restore.ParseTime(text); (err != nil) != got.IsZero() {
 			t.Errorf("%q: got %v, %v", text, got, err)
 		}
 	})

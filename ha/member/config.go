@@ -123,6 +123,7 @@ type Config struct {
 
 	origin *origin        // nil if it was not loaded from a file
 	ring   *rotation.Ring // the replication passwords of a running member; set by Start
+	loop   *managerLoop   // nil unless the manager can replace its Member
 }
 
 // MarshalYAML writes the configuration in the format that [Load] reads, with human-readable

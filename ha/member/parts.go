@@ -75,6 +75,7 @@ func (m *Member) newParts(cfg *Config, store dcs.Store) []part {
 		m.newPasswordRotation(cfg, store),
 		loginTrials{config: m.Config, engine: m.engine, store: store, node: m.node},
 		upgradeService{config: m.Config, engine: m.engine, store: store, status: m.node.Cluster, drain: m.node.Drain, log: log},
+		restoreService{config: m.Config, store: store, journal: m.journal, holds: m.holds, node: m.node, inCharge: m.inCharge, log: log},
 		verifyService{cluster: cfg.Cluster, name: cfg.Name, engine: m.engine, store: store},
 	}
 }

@@ -27,12 +27,14 @@ const (
 	alarmPasswordPending ha.AlarmCode = "password-pending"
 )
 
+func (c *Config) passwordsFile() string { return filepath.Join(c.runDir(), "passwords.json") }
+
 // openRing gives the configuration the passwords that this member has had.
 func openRing(c *Config) error {
 	password, err := c.Replication.Password.Read()
 	if err == nil {
 		as, _ := c.host().account() // the engine reports the error
-		c.ring = rotation.OpenRing(filepath.Join(c.runDir(), "passwords.json"), as.Owner, password)
+		c.ring = rotation.OpenRing(c.passwordsFile(), as.Owner, password)
 	}
 	return err
 }

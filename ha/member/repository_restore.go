@@ -72,7 +72,7 @@ type repositoryRestore struct {
 func (c *Config) repositoryRestore() repositoryRestore {
 	r := &c.Setup.Restore
 	target := backuprepo.Target{Archive: r.Archive, Backup: r.Backup, Timeline: uint32(r.Timeline)}
-	target.Time, _ = parseTargetTime(r.Time) // validated, or empty
+	target.Time, _ = restore.ParseTime(r.Time) // validated, or empty
 	return repositoryRestore{source: c.sourceRepository(), target: target}
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/member/internal/clocks"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/data/inplace"
 	"github.com/gausskit/gausskit/internal/data/setaside"
 	"github.com/gausskit/gausskit/internal/host/diskspace"
 )
@@ -34,6 +35,9 @@ type Member struct {
 	cfg      atomic.Pointer[Config]
 	leaving  atomic.Bool   // Leave has been called, and has not failed
 	restarts chan struct{} // asks Wait to end the manager, so that its supervisor starts a new one
+
+	journal inplace.Journal // as of the start
+	holds   chan struct{}   // closed when gausskit restore needs the node to end
 
 	parameters parameterAgent // merges the cluster's parameters and rules with those in cfg
 
@@ -82,10 +86,15 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	if cfg.Witness {
 		return nil, cfg.origin.problem("witness", "a witness has no node and no engine: use Run instead of Start")
 	}
+	journal, err := awaitRelease(adoptCtx, &cfg)
+	if err != nil {
+		return nil, err
+	}
 	if err := setaside.CheckFinished(cfg.journalDir()); err != nil {
 		return nil, err
 	}
 	m := &Member{disks: cfg.diskMonitor(), clocks: clocks.NewWatch(string(cfg.Name)), restarts: make(chan struct{}, 1)}
+	m.journal, m.holds = journal, make(chan struct{})
 	m.cfg.Store(&cfg)
 	m.life, m.end = context.WithCancel(context.Background())
 	defer func() {
@@ -118,7 +127,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	opts := m.parameters.engineOptions()
 	opts.startHook = m.inheritBeforeStart(store, opts.startHook)
 	opts.rejoinHook = m.beforeRejoin(store, opts.rejoinHook)
-	engine, eerr := newEngine(&cfg, m.log.Logger, opts)
+	engine, eerr := newEngine(cfg.duringRestore(journal), m.log.Logger, opts)
 	if eerr == nil {
 		m.engine = engine
 	}
@@ -149,7 +158,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 		return nil, err
 	}
 
-	node := NodeConfig(&cfg, engine, store, m.log.Logger)
+	node := NodeConfig(cfg.duringRestore(journal), engine, store, m.log.Logger)
 	node.Events.StateChanged = m.stateChanged
 	node.TrustsClock = func() bool { return m.clocks.Verdict().MaySchedule() }
 	if m.watchdog != nil {
@@ -283,14 +292,22 @@ func Run(ctx context.Context, cfg Config) error {
 	if cfg.Witness {
 		return runWitness(ctx, cfg, "", nil)
 	}
-	m, err := Start(ctx, cfg)
-	if err != nil {
-		return err
+	cfg.loop = &managerLoop{}
+	for {
+		m, err := Start(ctx, cfg)
+		if errors.Is(err, errStoppedWhileHeld) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		if err := m.Wait(ctx); !errors.Is(err, errHeld) {
+			return err
+		}
 	}
-	return m.Wait(ctx)
 }
 
-// Wait is like [Run], but for a member that has already been started.
+// Wait is like [Run], but for a member that has already been started. Such a member takes no part in
+// "gausskit restore", which has to start it again.
 func (m *Member) Wait(ctx context.Context) error {
 	if left, err := m.awaitEnd(ctx); left {
 		return err
@@ -298,6 +315,9 @@ func (m *Member) Wait(ctx context.Context) error {
 	limit := cmp.Or(time.Duration(m.Config().StopLimit), DefaultStopLimit)
 	last, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), limit, fmt.Errorf("the shutdown timed out after %v", limit))
 	defer cancel()
+	if ctx.Err() == nil && m.isHeld() {
+		return m.closeForRestore(last)
+	}
 	if errors.Is(context.Cause(ctx), ha.ErrLeave) && !m.awaitsRestore(last) {
 		half, cancel := context.WithTimeout(last, limit/2)
 		defer cancel()

@@ -52,9 +52,26 @@ func RunFileWith(ctx context.Context, path string, helpers Helpers) error {
 	brokenPipes := make(chan os.Signal, 1)
 	signal.Notify(brokenPipes, syscall.SIGPIPE)
 	defer signal.Stop(brokenPipes)
+	file := &memberFile{path: path, helpers: helpers, supervisor: supervise.Attach()}
+	file.loop = &managerLoop{waits: func(log *zap.Logger) {
+		file.supervisor.Send(supervise.Started)
+		notify(log, daemon.SdNotifyReady)
+	}}
+	for {
+		if err := runMember(ctx, file, signals); !errors.Is(err, errHeld) {
+			return err
+		}
+	}
+}
+
+// runMember reads the file, and runs one member until it ends.
+func runMember(ctx context.Context, file *memberFile, signals chan os.Signal) error {
+	path := file.path
 	adoptCtx, release := signal.NotifyContext(ctx, syscall.SIGTERM, os.Interrupt, syscall.SIGUSR1)
 	defer release()
-	file := &memberFile{path: path, helpers: helpers, supervisor: supervise.Attach()}
+	if file.loop.held && hasStopSignal(signals) { // it has arrived between two members
+		release()
+	}
 	file.supervisor.Send(supervise.Listening)
 	cfg, err := file.load()
 	if err == nil && cfg.Witness {
@@ -70,7 +87,7 @@ func RunFileWith(ctx context.Context, path string, helpers Helpers) error {
 		m, err = file.startPrevious(ctx, adoptCtx, err)
 	}
 	release()
-	if errors.Is(err, errNotAdopted) {
+	if errors.Is(err, errNotAdopted) || errors.Is(err, errStoppedWhileHeld) {
 		return nil // the log has the reason
 	}
 	if err != nil {
@@ -111,7 +128,20 @@ func RunFileWith(ctx context.Context, path string, helpers Helpers) error {
 	}
 	close(over)
 	listener.Wait()
+	if errors.Is(err, errHeld) && ctx.Err() != nil { // a signal has arrived while the node was ending
+		return nil
+	}
 	return err
+}
+
+// hasStopSignal empties the channel, and reports whether it had a signal other than SIGHUP.
+func hasStopSignal(signals <-chan os.Signal) (found bool) {
+	for len(signals) > 0 {
+		if <-signals != syscall.SIGHUP {
+			found = true
+		}
+	}
+	return found
 }
 
 // namesOtherData reports whether a valid member file names a data directory other than the given one.

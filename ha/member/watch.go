@@ -30,8 +30,9 @@ type memberFile struct {
 	path       string
 	helpers    Helpers
 	supervisor *supervise.Link // nil if there is none
-	text       []byte          // as last read
-	seen       filewatch.Set   // the file and those that it refers to, as last read
+	loop       *managerLoop
+	text       []byte        // as last read
+	seen       filewatch.Set // the file and those that it refers to, as last read
 }
 
 // load reads the file, and notes the state of all files that the member depends on.
@@ -47,6 +48,7 @@ func (f *memberFile) load() (cfg Config, err error) {
 func (f *memberFile) parse() (Config, error) {
 	cfg, err := Parse(f.path, f.text)
 	cfg.Guard, cfg.StoreLauncher = f.helpers.Guard, f.helpers.Store
+	cfg.loop = f.loop
 	f.seen.Add(slices.Collect(maps.Values(cfg.files()))...)
 	return cfg, err
 }
@@ -159,7 +161,7 @@ func (m *Member) leaveForRestart(ctx context.Context) (left bool, err error) {
 	return false, nil
 }
 
-// awaitEnd waits until ctx is done or the node has ended. It returns true if the manager has stopped
+// awaitEnd waits until ctx is done, or the node has ended or must end. It returns true if the manager has stopped
 // for a restart instead.
 func (m *Member) awaitEnd(ctx context.Context) (left bool, err error) {
 	var retry <-chan time.Time
@@ -168,6 +170,8 @@ func (m *Member) awaitEnd(ctx context.Context) (left bool, err error) {
 		case <-m.restarts:
 		case <-retry:
 		case <-ctx.Done():
+			return false, nil
+		case <-m.holds:
 			return false, nil
 		case <-m.node.Done():
 			if observer := m.observer.Load(); observer != nil {

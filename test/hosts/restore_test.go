@@ -244,7 +244,7 @@ func TestRestoreInPlaceAndUndo(t *testing.T) {
 	n.Stop(syscall.SIGTERM, n.Hosts...)
 	n.Expect(first, 3, ids[0], "set-aside", "--yes", "--undo", "20200101-000000")
 	for i, h := range n.Hosts {
-		n.enter(h, strings.Replace(strings.TrimSpace(n.example(backupManual, "--undo")), "20261231-141050", ids[i], 1)+" --yes")
+		n.enter(h, strings.Replace(strings.TrimSpace(n.example(backupManual, "set-aside --undo")), "20261231-141050", ids[i], 1)+" --yes")
 	}
 	n.Boot(n.Hosts...)
 	n.AwaitOutput(first, 0, "", "start", "--yes")

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gausskit/gausskit/ha"
 )
@@ -39,6 +40,20 @@ func Validate(r ha.Restore, add func(field, format string, args ...any)) {
 	if r.WALCommand != "" && (!complete || strings.ContainsAny(r.WALCommand, "\x00\r\n")) {
 		add("Restore.WALCommand", "want none, or one line that contains %%f (the name of the WAL file) and %%p (the path to copy it to)")
 	}
+}
+
+// ParseTime parses a time in the formats that psql, server logs and RFC 3339 use. It requires
+// an offset, because the hosts of the two clusters may be in different time zones.
+func ParseTime(text string) (time.Time, error) {
+	plain := strings.NewReplacer("UTC", "Z", "GMT", "Z", "T", " ").Replace(strings.ToUpper(strings.Join(strings.Fields(text), " ")))
+	for _, clock := range []string{"15:04:05", "15:04:05 ", "15:04", "15:04 "} {
+		for _, zone := range []string{"Z07:00", "Z0700", "Z07"} {
+			if t, err := time.Parse("2006-01-02 "+clock+zone, plain); err == nil && t.Unix() > 0 {
+				return t, nil
+			}
+		}
+	}
+	return time.Time{}, fmt.Errorf("%q: want a date, a time and a UTC offset, such as 2026-03-14 09:30:00+01", text)
 }
 
 // The server parameters for a target.
