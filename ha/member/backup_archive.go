@@ -66,7 +66,7 @@ func (v backupVerifier) primaryQuery(ctx context.Context, local localServer, sta
 			delete(login, "hostaddr")
 		}
 	}
-	env := slices.Concat(local.env, []string{"PGPASSWORD=" + login["password"]})
+	env := slices.Concat(local.env, []string{"PGPASSWORD=" + login["password"], "PGOPTIONS=-c statement_timeout=0"})
 	delete(login, "password")
 	login["dbname"], login["application_name"] = "postgres", "gausskit backup verify"
 
@@ -101,12 +101,28 @@ type archiveGapWatch struct {
 func (w archiveGapWatch) run(ctx context.Context) {
 	const interval = 5 * time.Second
 	dir := w.config().runDir()
-	for before := ""; ; {
+	// A promoted openGauss server passes all segments that it has received through the backlog, also those that the archive has.
+	patience := interval
+	if w.config().Engine == OpenGauss {
+		patience = 6 * interval
+	}
+	var (
+		head, before string
+		since        time.Time // when head became the oldest segment of the backlog
+		stuck        bool      // since the backlog was last empty
+	)
+	for {
 		status, _ := w.node.Cluster()
-		last := status.Backups.Last
-		text := cmp.Or(w.discardWarning(last), gapWarning(filepath.Join(dir, restore.BacklogDir), last),
-			inheritedGapWarning(filepath.Join(dir, restore.GapDir), last))
-		if text == "" || before != "" { // a working archive takes the files within one interval
+		last, backlog := status.Backups.Last, filepath.Join(dir, restore.BacklogDir)
+		if oldest := first(restore.SegmentsAfter(backlog, last)); oldest != head {
+			head, since = oldest, time.Now()
+		}
+		stuck = head != "" && (stuck || time.Since(since) >= patience)
+		text := cmp.Or(w.discardWarning(last), inheritedGapWarning(filepath.Join(dir, restore.GapDir), last))
+		switch {
+		case stuck:
+			w.node.Warn(ha.AlarmArchiveFailing, cmp.Or(w.discardWarning(last), gapWarning(backlog, last), text))
+		case text == "" || before != "": // a working archive takes the files within one interval
 			w.node.Warn(ha.AlarmArchiveFailing, text)
 		}
 		before = text

@@ -8,7 +8,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/data/restore"
+	"github.com/gausskit/gausskit/internal/host/wait"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 func TestGapIsReportedUntilABackupCoversIt(t *testing.T) {
@@ -36,4 +42,24 @@ func TestGapIsReportedUntilABackupCoversIt(t *testing.T) {
 			t.Errorf("with a backup at %v the successor's warning is %q, want %q", backup, got, first)
 		}
 	}
+}
+
+func TestBacklogThatMovesIsNoGap(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var node fakeNode
+		c := &Config{Engine: OpenGauss, Server: Server{RunDir: t.TempDir()}}
+		dir := filepath.Join(c.runDir(), restore.BacklogDir)
+		testkit.Must(t, os.MkdirAll(dir, 0o700))
+		runPart(t, archiveGapWatch{config: fixedConfig(c), node: &node})
+		for n := range ha.LSN(9) {
+			segment := filepath.Join(dir, restore.SegmentAt(1, n<<24, 1<<24))
+			overwrite(t, segment, "")
+			wait.For(t.Context(), 12*time.Second)
+			node.wantAlarm(t, ha.AlarmArchiveFailing, "")
+			testkit.Must(t, os.Remove(segment))
+		}
+		overwrite(t, filepath.Join(dir, restore.SegmentAt(1, 9<<24, 1<<24)), "")
+		wait.For(t.Context(), 40*time.Second)
+		node.wantAlarm(t, ha.AlarmArchiveFailing, "a gap from")
+	})
 }
