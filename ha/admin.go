@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/internal/latest"
+	"github.com/gausskit/gausskit/ha/internal/panics"
 	"github.com/gausskit/gausskit/ha/internal/storewatch"
 	"github.com/gausskit/gausskit/internal/message/cause"
 )
@@ -32,7 +33,7 @@ type Admin struct {
 // NewAdmin returns an Admin for a cluster. The actor argument names the person or program that makes
 // the requests. It is stored in each record that a request writes.
 func NewAdmin(store dcs.Store, cluster, actor string) *Admin {
-	return &Admin{store: store, cluster: cluster, actor: actor, keys: KeysOf(cluster)}
+	return &Admin{store: panics.Store(store, nil), cluster: cluster, actor: actor, keys: KeysOf(cluster)}
 }
 
 // Cluster returns the name of the cluster.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/internal/display"
+	"github.com/gausskit/gausskit/internal/message/condition"
 	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
@@ -45,6 +46,22 @@ type Alarm struct {
 	Since    time.Time `json:"since,omitzero"`   // when the condition began; zero if unknown
 	// ProblemCode is the [MemberStatus].ProblemCode of the problem behind the alarm, if there is one.
 	ProblemCode string `json:"problemCode,omitempty"`
+	// Condition says what is wrong, including the member's name, for products that give their own advice.
+	// Unlike Text, it has no details, and does not name the gausskit command. For a code that this
+	// release does not know, such as one of your own, it is the same as Text.
+	Condition string `json:"condition,omitempty"`
+}
+
+// condition returns the value of the field Condition.
+func (a *Alarm) condition() string {
+	if _, row := a.Code.kind(); row == len(alarmKinds) {
+		return a.Text
+	}
+	text := condition.Of(string(a.Code), a.ProblemCode)
+	if a.Member != "" {
+		return string(a.Member) + ": " + text
+	}
+	return text
 }
 
 // Alarms returns the texts of [ClusterStatus.ActiveAlarms].
@@ -101,8 +118,11 @@ func (a *Alarm) inherit(w Warning) {
 // alarmList collects alarms.
 type alarmList []Alarm
 
-// sorted sorts the alarms, worst first, and returns them.
+// sorted completes the alarms, and returns them worst first.
 func (l *alarmList) sorted() []Alarm {
+	for i := range *l {
+		(*l)[i].Condition = (*l)[i].condition()
+	}
 	slices.SortStableFunc(*l, func(a, b Alarm) int { return cmp.Or(cmp.Compare(b.Severity, a.Severity), a.Code.compare(b.Code)) })
 	return *l
 }

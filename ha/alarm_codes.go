@@ -106,6 +106,10 @@ const (
 // that are set for the whole cluster; see package ha/params.
 const AlarmParametersNotApplied AlarmCode = "parameters-not-applied"
 
+// AlarmPanicRecovered means that a manager has recovered from a panic in its engine, its store or a
+// callback. It stays until the manager restarts, or the program clears it with [Node.Warn].
+const AlarmPanicRecovered AlarmCode = "panic-recovered"
+
 // Alarms about a DCF group.
 const (
 	AlarmMajorityLost AlarmCode = "majority-lost"

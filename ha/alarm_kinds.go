@@ -69,6 +69,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: readiness.ArchiveUnreachable, severity: SeverityWarning},
 	{code: AlarmMemberProblem, severity: SeverityWarning},
 	{code: AlarmProbeFailed, severity: SeverityWarning},
+	{code: AlarmPanicRecovered, severity: SeverityWarning},
 	{code: AlarmCrashLoop, severity: SeverityWarning},
 	{code: AlarmServerDown, severity: SeverityWarning},
 	{code: AlarmNotStreaming, severity: SeverityWarning},

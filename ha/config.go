@@ -97,7 +97,7 @@ type Config struct {
 	Hook Hook
 	// Events are the callbacks that the manager notifies.
 	Events Events
-	// Logger receives the manager's log. If it is nil, nothing is logged.
+	// Logger receives the manager's log. If it is nil, nothing is logged. For log/slog, use [SlogLogger].
 	Logger *zap.Logger
 }
 
@@ -231,7 +231,7 @@ func (s Settings) Bound() Bound {
 func (c *Config) Bound() Bound { return c.Settings.Bound() }
 
 // Hook is called before a role change. For a promotion, it runs on the member about to be promoted.
-// For a switchover, it runs on the primary about to stop. An error or a timeout is a veto. The hook
+// For a switchover, it runs on the primary about to stop. An error, a timeout or a panic is a veto. The hook
 // must return soon after ctx is done. With ArbitrationDCF, a switchover calls the target's hook,
 // and a promotion calls none because the database has already elected its leader.
 type Hook func(ctx context.Context, info HookInfo) error

@@ -119,6 +119,21 @@
 // Reads on a former primary may be stale. A pause ([Admin.Pause]) suspends automatic changes, but
 // not the safety rules: a primary that cannot renew its lease still stops.
 //
+// # Panics
+//
+// A [Node] recovers from a panic in the code that its [Config] supplies, so the other managers in the
+// process keep running. It logs the stack, raises [AlarmPanicRecovered], and continues:
+//
+//   - A call of the engine, the store or the watchdog has failed, and may have taken effect (see
+//     [Uncertain]). The node will call it again, so it must release its locks with defer.
+//   - A [Hook] has vetoed, a [Fencer] has not fenced, and the verdict of a [Probe] is unknown.
+//   - [DefaultPolicy] replaces a [Policy] for that comparison.
+//   - [Events] lose only that call.
+//
+// The guarantees above hold as they do after an error. In particular, they assume that Engine.Stop
+// works, or that a watchdog stops the server. An [Admin] returns a panic of the store as an error.
+// A panic is not recovered during [Start], in a zap core, or on a goroutine that your code has started.
+//
 // # Shadow mode
 //
 // With [Config].Shadow, managers run alongside another HA tool, such as Patroni or CM, and only

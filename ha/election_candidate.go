@@ -41,7 +41,7 @@ type Candidate struct {
 // Policy compares two eligible candidates, and returns a negative number if a is preferred. With
 // synchronous replication it sees only members that have all acknowledged writes. With asynchronous
 // replication it may prefer a member that has less data, as long as that member is within the lag
-// limit.
+// limit. If it panics, a [Node] compares the two candidates with [DefaultPolicy].
 type Policy func(a, b Candidate) int
 
 // DefaultPolicy ranks candidates by these criteria, in order: no recently failed promotion, higher

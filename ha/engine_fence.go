@@ -75,14 +75,9 @@ type FenceInfo struct {
 }
 
 // askFencer calls the user's Fencer. A panic counts as a failure.
-func (n *Node) askFencer(ctx context.Context, a Action) (err error) {
-	defer func() {
-		if r := recover(); r != nil {
-			err = fmt.Errorf("ha: cannot fence %s: the Fencer panicked: %v", a.To, r)
-		}
-	}()
+func (n *Node) askFencer(ctx context.Context, a Action) error {
 	info := FenceInfo{Cluster: n.cfg.Cluster, Member: n.cfg.Name, Term: a.Term, Old: a.To, Address: a.Upstream.Address}
-	if err := n.cfg.Fencer.Fence(ctx, info); err != nil {
+	if err := n.panics.Call("the Fencer", func() error { return n.cfg.Fencer.Fence(ctx, info) }); err != nil {
 		return fmt.Errorf("ha: cannot fence %s: %w", a.To, err)
 	}
 	return ctx.Err() // a late success does not count

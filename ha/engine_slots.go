@@ -115,7 +115,7 @@ func (n *Node) keepSlots(ctx context.Context, keeper SlotKeeper) {
 			continue
 		}
 		call, cancel := context.WithTimeout(ctx, timeout)
-		err := keeper.KeepSlots(call, spec)
+		err := n.panics.Call(sourceEngine, func() error { return keeper.KeepSlots(call, spec) })
 		cancel()
 		switch {
 		case err == nil:

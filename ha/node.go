@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/internal/drain"
 	"github.com/gausskit/gausskit/ha/internal/logbook"
+	"github.com/gausskit/gausskit/ha/internal/panics"
 	"github.com/gausskit/gausskit/ha/internal/tenure"
 	"github.com/gausskit/gausskit/internal/host/monotime"
 )
@@ -54,6 +55,9 @@ type Node struct {
 	notes    notebook
 	records  recordWriter
 	clients  *drain.Board
+
+	panics     panics.Reporter // wraps each call of the program's code
+	panicSites sync.Map        // the set of each panics.Site that has been logged
 
 	// Owned by the loop.
 	view       View
@@ -130,12 +134,13 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	}
 	n.log = n.log.With(zap.String("cluster", cfg.Cluster), zap.String("member", string(cfg.Name)))
 	n.self, n.book = selfOf(&cfg), logbook.New(n.log)
+	n.recoverPanics()
 	if err := n.takeData(ctx); err != nil {
 		return nil, fmt.Errorf("ha: cannot start %s of %s: %w", cfg.Name, cfg.Cluster, err)
 	}
-	n.probes = newProbeRunner(convert(cfg.Probes, Probe.withDefaults))
+	n.probes = newProbeRunner(convert(cfg.Probes, Probe.withDefaults), n.panics)
 	n.view.Health = n.probes.health()
-	n.events = newEventQueue(cfg.Events)
+	n.events = newEventQueue(cfg.Events, n.panics)
 	n.mu.watchers = map[chan LocalStatus]struct{}{}
 	n.mu.status, n.mu.hangTimeout = LocalStatus{Member: cfg.Name, State: StateStarting}, 2*cfg.Settings.WithDefaults().TTL
 	go n.run()
@@ -223,7 +228,7 @@ func (n *Node) run() {
 	ctx, cancel := context.WithCancel(context.Background())
 	var poke <-chan struct{}
 	if p, ok := n.cfg.Engine.(Notifier); ok {
-		poke = p.Notify(ctx)
+		_ = n.panics.Run(sourceEngine, func() { poke = p.Notify(ctx) }) // the periodic observations remain
 	}
 	var background sync.WaitGroup
 	n.probes.start(ctx)
@@ -255,7 +260,7 @@ func (n *Node) run() {
 	}
 	n.records.Wait()
 	if c, ok := n.cfg.Engine.(Claimer); ok {
-		err = errors.Join(err, c.Release())
+		err = errors.Join(err, n.panics.Call(sourceEngine, c.Release))
 	}
 	n.events.Close()
 	n.mu.Lock()

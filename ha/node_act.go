@@ -12,6 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/internal/drain"
+	"github.com/gausskit/gausskit/ha/internal/panics"
 	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
@@ -20,14 +21,15 @@ import (
 var errNoAbility = errors.New("ha: the engine does not support this operation")
 
 // checkData calls Config.CheckData. After an observation has timed out, it repeats the last result instead: the
-// call could block on the same disk, and known damage must stay reported.
+// call could block on the same disk, and known damage must stay reported. A panic also keeps the last result.
 func (n *Node) checkData(o Observation, timedOut bool) (check DataCheck) {
+	checked := false
 	if !timedOut {
-		check = n.cfg.CheckData(o)
+		checked = n.panics.Run("CheckData", func() { check = n.cfg.CheckData(o) }) == nil
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if !timedOut {
+	if checked {
 		n.mu.dataCheck = check
 	}
 	return n.mu.dataCheck
@@ -42,23 +44,23 @@ func (n *Node) act(ctx context.Context, a Action, began Instant, known *Cluster,
 	case LaneRenew, LaneStore:
 		err = n.askStore(ctx, a, known, with.store, &msg)
 	case LaneObserve:
-		msg.obs, err = with.eyes.Observe(ctx)
+		msg.obs, err = panics.Value(n.panics, sourceEngine, func() (Observation, error) { return with.eyes.Observe(ctx) })
 		msg.observed, msg.obsKnown = true, err == nil
 		if n.cfg.CheckData != nil {
 			msg.obs.setDataCheck(n.checkData(msg.obs, err != nil && ctx.Err() != nil))
 		}
 	case LaneEngine, LaneStop:
-		err = n.drive(ctx, a, with)
+		err = n.panics.Call(sourceEngine, func() error { return n.drive(ctx, a, with) })
 	case LaneGuard:
-		err = n.askWatchdog(ctx, a, began, &msg.outcome)
+		err = n.panics.Call("the watchdog", func() error { return n.askWatchdog(ctx, a, began, &msg.outcome) })
 	case LaneAsk:
 		switch a.Kind {
 		case ActSeek:
-			err = n.seek(ctx, a, &msg.outcome)
+			err = n.panics.Call(sourceEngine, func() error { return n.seek(ctx, a, &msg.outcome) })
 		case ActPledge:
 			err = n.askPledges(ctx, a, &msg.outcome)
 		default:
-			err = n.askPrimary(ctx, a, &msg.outcome)
+			err = n.panics.Call(sourceEngine, func() error { return n.askPrimary(ctx, a, &msg.outcome) })
 		}
 	}
 	msg.err = err
@@ -193,19 +195,13 @@ type vetoError struct{ error }
 
 func (e vetoError) Unwrap() error { return e.error }
 
-// askHook calls the user's hook. A panic becomes a veto, because a bug in the hook must not crash
-// the manager that protects the database.
-func (n *Node) askHook(ctx context.Context, a Action) (err error) {
-	defer func() {
-		if r := recover(); r != nil {
-			err = vetoError{fmt.Errorf("the hook panicked: %v", r)}
-		}
-	}()
+// askHook calls the user's hook. A panic is a veto.
+func (n *Node) askHook(ctx context.Context, a Action) error {
 	info := HookInfo{Phase: a.Hook, Cluster: n.cfg.Cluster, Member: n.cfg.Name, Term: a.Term, To: a.To}
 	if info.Phase == HookPromote {
 		info.To = info.Member
 	}
-	if err := n.cfg.Hook(ctx, info); err != nil {
+	if err := n.panics.Call("the hook", func() error { return n.cfg.Hook(ctx, info) }); err != nil {
 		return vetoError{err}
 	}
 	return nil
@@ -260,7 +256,7 @@ func (n *Node) emergencyStop() error {
 	var err error
 	for _, how := range [...]StopMode{StopImmediate, StopKill} {
 		ctx, cancel := context.WithTimeout(context.Background(), max(time.Second, n.settings().Margin)/2)
-		err = n.cfg.Engine.Stop(ctx, how)
+		err = n.panics.Call(sourceEngine, func() error { return n.cfg.Engine.Stop(ctx, how) })
 		cancel()
 		if err == nil {
 			return nil

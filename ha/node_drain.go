@@ -97,7 +97,7 @@ func (n *Node) checkpointForSuccessor(ctx context.Context) {
 	}
 	ctx, cancel := halfOf(ctx, c.settingsOr(n.cfg.Settings).SwitchoverLimit)
 	defer cancel()
-	if err := e.Checkpoint(ctx); err != nil && ctx.Err() == nil {
+	if err := n.panics.Call(sourceEngine, func() error { return e.Checkpoint(ctx) }); err != nil && ctx.Err() == nil {
 		n.log.Warn(failedAction(ActCheckpoint), zap.Error(err))
 	}
 }
@@ -111,7 +111,10 @@ func halfOf(ctx context.Context, timeout time.Duration) (context.Context, contex
 }
 
 func (n *Node) drainClients(ctx context.Context, postpone bool) error {
-	server, _ := n.cfg.Engine.(TransactionEnder)
+	server, ok := n.cfg.Engine.(TransactionEnder)
+	if ok {
+		server = recoveringEnder{server, n.panics}
+	}
 	return n.clients.Run(ctx, drain.Spec{
 		Server: server, Timeout: cmp.Or(n.cfg.DrainTimeout, DefaultDrainTimeout), Postpone: postpone, Checkpoint: n.checkpointForSuccessor, Log: n.log,
 	})

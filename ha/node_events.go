@@ -8,11 +8,13 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/internal/eventqueue"
+	"github.com/gausskit/gausskit/ha/internal/panics"
 )
 
 // Events are callbacks that a node calls in order, one at a time, on a separate goroutine. A slow
 // callback delays later events but never the node. If the callbacks fall too far behind, events are
-// dropped and counted. Nil fields have no cost.
+// dropped and counted. Nil fields have no cost. A callback that panics raises [AlarmPanicRecovered],
+// and still receives later events.
 type Events struct {
 	// StateChanged is called when the node changes state.
 	StateChanged func(StateChange)
@@ -70,34 +72,46 @@ type ParentChange struct {
 
 // eventQueue delivers events. It starts no goroutine if there are no callbacks.
 type eventQueue struct {
-	to Events
+	to     Events
+	panics panics.Reporter
 	eventqueue.Queue
 }
 
-func newEventQueue(to Events) *eventQueue {
-	q := &eventQueue{to: to}
+func newEventQueue(to Events, report panics.Reporter) *eventQueue {
+	q := &eventQueue{to: to, panics: report}
 	wantsChanges := to.StateChanged != nil || to.DurabilityChanged != nil || to.ParentChanged != nil
 	if wantsChanges || to.Decided != nil || to.Shadowed != nil {
-		q.Start(to.Dropped)
+		q.Start(q.dropped)
 	}
 	return q
 }
 
+// deliver calls a callback. After a panic, later events are still delivered.
+func (q *eventQueue) deliver(call func()) { _ = q.panics.Run("an event callback", call) }
+
+func (q *eventQueue) push(call func()) { q.Push(func() { q.deliver(call) }) }
+
+func (q *eventQueue) dropped(n int) {
+	if q.to.Dropped != nil {
+		q.deliver(func() { q.to.Dropped(n) })
+	}
+}
+
 func (q *eventQueue) stateChanged(c StateChange) {
 	if q.to.StateChanged != nil {
-		q.Push(func() { q.to.StateChanged(c) })
+		q.push(func() { q.to.StateChanged(c) })
 	}
 }
 
 func (q *eventQueue) durabilityChanged(c DurabilityChange) {
 	if q.to.DurabilityChanged != nil {
-		q.Push(func() { q.to.DurabilityChanged(c) })
+		q.push(func() { q.to.DurabilityChanged(c) })
 	}
 }
 
 func (q *eventQueue) parentChanged(c ParentChange) {
 	if q.to.ParentChanged != nil {
-		q.Push(func() { q.to.ParentChanged(c) })
+		q.push(func() { q.to.ParentChanged(c) })
 	}
 }
 
@@ -113,7 +127,7 @@ type ShadowEvent struct {
 
 func (q *eventQueue) shadowed(e ShadowEvent) {
 	if q.to.Shadowed != nil {
-		q.Push(func() { q.to.Shadowed(e) })
+		q.push(func() { q.to.Shadowed(e) })
 	}
 }
 
@@ -122,6 +136,6 @@ func (q *eventQueue) decided(in *Input, d *Decision) {
 		record := new(Record) // allocate on the heap, to keep the record off the loop's stack
 		record.Input, record.Decision = *in, *d
 		record.Input.Outcomes = slices.Clone(in.Outcomes) // the loop reuses the slice
-		q.Push(func() { q.to.Decided(*record) })
+		q.push(func() { q.to.Decided(*record) })
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+
+	"github.com/gausskit/gausskit/ha/internal/panics"
 )
 
 // keptNote is the stored form of a note. A note of another cluster is ignored.
@@ -21,6 +23,7 @@ type keptNote struct {
 type notebook struct {
 	keeper  NoteKeeper // nil if the engine keeps no notes
 	cluster string
+	panics  panics.Reporter
 
 	mu struct {
 		sync.Mutex
@@ -73,7 +76,7 @@ func (b *notebook) keep(ctx context.Context, note Note) error {
 	if note != (Note{}) {
 		text = string(encode(keptNote{b.cluster, note}))
 	}
-	err := b.keeper.KeepNote(ctx, text)
+	err := b.panics.Call(sourceEngine, func() error { return b.keeper.KeepNote(ctx, text) })
 	b.mu.sure = err == nil
 	if err != nil {
 		return fmt.Errorf("%w: %w", errNoteNotSaved, err)

@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/gausskit/gausskit/ha/internal/panics"
 )
 
 // PledgeAsker requests pledges directly from the other members' managers, without the store.
@@ -88,16 +90,11 @@ func (n *Node) askPledges(ctx context.Context, a Action, o *Outcome) error {
 }
 
 // askPledge returns why a member did not pledge, or "" if it did.
-func (n *Node) askPledge(ctx context.Context, q PledgeRequest) (why string) {
-	defer func() {
-		if r := recover(); r != nil { // a bug in the caller's code must not crash the node
-			why = fmt.Sprintf("it panicked: %v", r)
-		}
-	}()
+func (n *Node) askPledge(ctx context.Context, q PledgeRequest) string {
 	if q.Address == "" {
 		return "the address of its manager is unknown"
 	}
-	a, err := n.cfg.Pledges.AskPledge(ctx, q)
+	a, err := panics.Value(n.panics, "the PledgeAsker", func() (PledgeAnswer, error) { return n.cfg.Pledges.AskPledge(ctx, q) })
 	switch {
 	case err != nil:
 		return err.Error()

@@ -6,11 +6,11 @@ package ha
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/gausskit/gausskit/ha/internal/panics"
 	"github.com/gausskit/gausskit/ha/internal/periodic"
 	"github.com/gausskit/gausskit/internal/message/excerpt"
 )
@@ -59,6 +59,7 @@ const maxProbeDetail = 120
 // probeRunner runs a node's probes, one goroutine for each.
 type probeRunner struct {
 	probes []Probe
+	panics panics.Reporter
 	news   chan struct{} // signals a change in the probes' results
 	group  sync.WaitGroup
 
@@ -70,8 +71,8 @@ type probeRunner struct {
 }
 
 // newProbeRunner returns a runner for probes whose defaults are filled in.
-func newProbeRunner(probes []Probe) *probeRunner {
-	b := &probeRunner{probes: probes, news: make(chan struct{}, 1)}
+func newProbeRunner(probes []Probe, report panics.Reporter) *probeRunner {
+	b := &probeRunner{probes: probes, panics: report, news: make(chan struct{}, 1)}
 	b.mu.known = make([]probed, len(probes))
 	b.mu.health = judgeProbes(b.probes, b.mu.known, time.Now())
 	return b
@@ -84,7 +85,7 @@ func (b *probeRunner) start(ctx context.Context) {
 		p := &b.probes[i]
 		c := periodic.Check[probeResult]{
 			Every: p.Every, Timeout: p.Limit, Hung: probeResult{ProbeDead, "no answer within " + p.Limit.String()},
-			Run:    func(ctx context.Context) probeResult { return runProbe(ctx, p) },
+			Run:    func(ctx context.Context) probeResult { return b.run(ctx, p) },
 			Report: func(r probeResult) { b.set(i, r.verdict, r.detail) },
 		}
 		b.group.Go(func() { c.Repeat(ctx) })
@@ -99,15 +100,12 @@ type probeResult struct {
 	detail  string
 }
 
-// runProbe runs a probe's Check function. It turns a panic into an unknown verdict, because a bug in a
+// run runs a probe's Check function. It turns a panic into an unknown verdict, because a bug in a
 // probe must not cause a failover.
-func runProbe(ctx context.Context, p *Probe) (r probeResult) {
-	defer func() {
-		if cause := recover(); cause != nil {
-			r = probeResult{ProbeUnknown, fmt.Sprintf("it panicked: %v", cause)}
-		}
-	}()
-	r.verdict, r.detail = p.Check(ctx)
+func (b *probeRunner) run(ctx context.Context, p *Probe) (r probeResult) {
+	if err := b.panics.Run("the probe", func() { r.verdict, r.detail = p.Check(ctx) }); err != nil {
+		return probeResult{ProbeUnknown, err.Error()}
+	}
 	if r.verdict > ProbeDead {
 		return probeResult{ProbeUnknown, "no such verdict"}
 	}

@@ -128,12 +128,12 @@ func (n *Node) writeRecords(records *Cluster) error {
 	w.file.Format = savedFormat
 	w.file.Cluster = n.cfg.Cluster
 	w.file.Records = records
-	err := w.write()
+	err := n.panics.Call(sourceEngine, w.write)
 	if err == nil && w.file.HistoryAt != originOf(records) { // the history is saved second, because the store may be slow
 		if failed := n.exchangeHistory(&w.file); failed != nil {
 			n.log.Debug("cannot save the history; retrying with the next change", zap.Error(failed))
 		} else {
-			err = w.write()
+			err = n.panics.Call(sourceEngine, w.write)
 		}
 	}
 	problem := ""

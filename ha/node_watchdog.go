@@ -129,5 +129,5 @@ func (n *Node) leaveWatchdog() error {
 func (n *Node) disarm(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
-	return n.cfg.Watchdog.Disarm(ctx)
+	return n.panics.Call("the watchdog", func() error { return n.cfg.Watchdog.Disarm(ctx) })
 }

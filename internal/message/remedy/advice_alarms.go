@@ -430,6 +430,12 @@ var alarmAdvice = append([]advice{ // read-only
 			"Otherwise its first backup would become the newest one.",
 	},
 	{
+		code:     "panic-recovered",
+		messages: []string{},
+		do: "Report the stack in the log line `recovered from a panic` to the program's maintainers. Then restart the manager, " +
+			"because the failed code may have left its state inconsistent. That clears the alarm.",
+	},
+	{
 		code:     "records-not-saved",
 		messages: []string{},
 		do: "Free space on the volume of the run directory, or fix its permissions. `gausskit status` shows the error, and the manager retries " +
