@@ -24,49 +24,63 @@ import (
 // just been cancelled is still running. Stop must then take precedence: once Stop has returned nil,
 // no earlier call may start the server again.
 //
-// All methods must return soon after ctx is done. A method that cannot determine whether its change
-// took effect returns an error for which [Uncertain] is true. hatest.TestEngine checks this
-// contract.
+// All methods must return soon after ctx is done, with an error that wraps the context's error. If
+// ctx is already done, a method other than Observe returns such an error and changes nothing, even
+// if it has nothing to do. [Uncertain] is true for these errors. It must also be true for any other
+// error after which the change may have taken effect.
+//
+// [Observation] lists the fields that an engine must fill. hatest.TestEngine checks this contract,
+// and the module's examples/ownengine is a minimal engine that passes.
 type Engine interface {
-	// Observe reports the current state of the server and its data, and changes nothing. Fields
-	// that cannot be determined keep their zero value and are named in Observation.Problem. It
-	// returns an error only if nothing could be determined; a stopped server is an observation, not
-	// an error.
+	// Observe reports the current state of the server and its data, and changes nothing. For an idle
+	// standby, two results differ only in Silent. Fields that cannot be determined keep their zero
+	// value and are named in Observation.Problem. It returns an error only if nothing could be
+	// determined. A stopped server is an observation, not an error, and so is one that has not
+	// responded when ctx expires.
 	Observe(ctx context.Context) (Observation, error)
 
 	// Start starts the server in spec.Mode and returns when it responds. For a standby, Start returns
-	// as soon as the server accepts connections or is performing recovery. The previous role of the
-	// data must not matter, with one exception: a former primary that is ahead of its upstream must
-	// not start as a standby. An engine that detects this case returns ErrNeedsRejoin. If the server
-	// is already running, Start returns nil for the same mode and ErrWrongMode for another.
+	// as soon as the server accepts connections or is performing recovery. It recovers a server that
+	// was killed, and fails on an empty directory. If the server is already running, Start returns nil
+	// for the same mode and ErrWrongMode for another.
+	//
+	// The data may have had either role. Starting a standby's data as a primary is a promotion, and
+	// begins a higher timeline. Start returns ErrNeedsRejoin, and leaves the server stopped, if the
+	// data is DataBroken, or if a former primary has WAL that spec.Upstream lacks.
 	Start(ctx context.Context, spec StartSpec) error
 
 	// Stop stops the server and returns once none of its processes can accept or acknowledge
-	// another write. Stopping a stopped server is not an error.
+	// another write. Stopping a stopped server is not an error. Only StopFast leaves the data Clean,
+	// and StopKill must also stop a frozen server.
 	Stop(ctx context.Context, how StopMode) error
 
 	// Promote makes a running standby the primary and returns when it is writable. It applies all
-	// received WAL first. The synchronous set in spec must be in effect before the first write can
-	// be acknowledged. An engine that cannot apply the WAL up to spec.LSN returns
-	// ErrShortPromotion, and acknowledges no write.
+	// received WAL first, and begins a higher timeline. The synchronous set in spec must be in effect
+	// before the first write can be acknowledged. An engine that cannot apply the WAL up to spec.LSN
+	// returns ErrShortPromotion, and acknowledges no write.
 	Promote(ctx context.Context, spec PromoteSpec) error
 
-	// Follow configures a running standby to receive WAL from upstream. The change persists across
-	// restarts. Follow returns when the server has applied the change; it does not wait for
-	// streaming.
+	// Follow configures a running standby to receive WAL from upstream, which may be another standby.
+	// The change persists across restarts. Follow returns when the server has applied the change; it
+	// does not wait for streaming.
 	Follow(ctx context.Context, upstream Upstream) error
 
-	// Detach disconnects a running standby from its upstream. The change persists across restarts.
-	// Detach returns once it has verified that the WAL receiver is gone.
+	// Detach disconnects a running standby from its upstream, and returns once it has verified that
+	// the WAL receiver is gone. Detaching a detached standby is not an error. The change persists
+	// across restarts, until Follow, Rejoin or Start gives the standby an upstream.
 	Detach(ctx context.Context) error
 
-	// Rejoin turns this member's data into a standby of upstream, whatever its previous role, and
-	// starts the server. If possible, the server simply follows the upstream. Otherwise Rejoin rewinds
-	// the data or, as a last resort, copies the upstream's data. Unless spec.NoCopy is set, Rejoin
-	// also makes a copy if the data directory is empty or holds a different database that is marked
-	// Unserved. If the directory holds a different database without that mark, Rejoin fails and leaves
-	// the data untouched, regardless of spec. After an interrupted Rejoin, Observe reports DataBroken
-	// until a Rejoin succeeds.
+	// Rejoin turns this member's data into a standby of spec.Upstream, whatever its previous role and
+	// whether or not the server is running, and starts the server. What it does depends on the data:
+	//
+	//   - The same database follows the upstream if possible, and is otherwise rewound. A copy of the
+	//     upstream's data is the last resort; a former primary that has only extra WAL must not need one.
+	//   - An empty directory gets a copy, even with spec.NoCopy, because nothing is discarded.
+	//   - A different database is replaced only if it is Unserved, or spec.GivenUp names it. Otherwise
+	//     Rejoin fails and leaves the data untouched, even with spec.Copy.
+	//
+	// Rejoin keeps the data if the upstream is not running. If it is interrupted while the data is
+	// incomplete, Observe reports DataBroken, and the server stays stopped, until a Rejoin succeeds.
 	Rejoin(ctx context.Context, spec RejoinSpec) error
 }
 
@@ -82,7 +96,8 @@ type (
 	}
 
 	// SyncSetter changes the synchronous set of a running primary and returns when the new set is in
-	// effect. Engines that do not implement this interface support only asynchronous replication.
+	// effect, also for statements that are already running. On a standby it returns ErrWrongMode. Engines
+	// that do not implement this interface support only asynchronous replication.
 	SyncSetter interface {
 		SetSync(ctx context.Context, sync SyncSet) error
 	}
@@ -124,15 +139,16 @@ type (
 	// Claimer locks the data directory. Claim takes an exclusive lock that the operating system
 	// releases when this process exits. It returns an identifier for the directory that is unique
 	// across machines and stable across restarts, or ErrClaimed if another process holds the lock.
-	// Release releases the lock. With a Claimer, a restarted manager can immediately take over what
-	// its dead predecessor held; without one, it waits for the lease to expire.
+	// The holder may repeat Claim. Release releases the lock, if this engine holds it. With a Claimer, a
+	// restarted manager can immediately take over what its dead predecessor held; without one, it
+	// waits for the lease to expire.
 	Claimer interface {
 		Claim(ctx context.Context) (string, error)
 		Release() error
 	}
 
-	// Notifier signals a possible change, such as a process exit, so that the manager need not wait
-	// for the next observation. Signals may be coalesced. The channel is closed when ctx is done.
+	// Notifier signals the server's exit, and any other possible change, so that the manager need not
+	// wait for the next observation. Signals may be coalesced. The channel is closed when ctx is done.
 	Notifier interface {
 		Notify(ctx context.Context) <-chan struct{}
 	}
@@ -318,11 +334,11 @@ type PromoteSpec struct {
 type RejoinSpec struct {
 	Upstream Upstream `json:"upstream"`
 	Term     Term     `json:"term"`
-	// NoCopy forbids discarding the data. If following and rewinding are not enough, Rejoin returns
+	// NoCopy forbids replacing existing data. If following and rewinding are not enough, Rejoin returns
 	// ErrNeedsRejoin.
 	NoCopy bool `json:"noCopy,omitempty"`
 	// Copy forces a copy because the data is not trusted, even if following or rewinding would be
-	// enough. It cannot be combined with NoCopy.
+	// enough. Rejoin fails if NoCopy is also set.
 	Copy bool `json:"copy,omitempty"`
 	// GivenUp is the system identifier of a local database that may be overwritten even though it
 	// differs from the upstream's. It is empty if there is none. See [FollowSpec].Replace.

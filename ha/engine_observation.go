@@ -36,6 +36,19 @@ func (d *DataState) UnmarshalText(text []byte) error {
 }
 
 // Observation is the state of an engine's server at one moment.
+//
+// Every [Engine] must fill these fields:
+//
+//   - Always: Data and Running, and Problem if anything could not be determined, as for a hung server.
+//   - For DataPresent, even if the server is stopped: SystemID, Role, Timeline, LSN and Clean, and a
+//     standby's Upstream and Address. Timeline and LSN are never 0.
+//   - For a running server: Answers, and Recovering until LSN covers all its WAL.
+//   - For a running primary: Writable, even while commits wait for standbys, and Receivers.
+//   - For a running standby: Applied and Streaming. If the upstream has sent nothing for
+//     [Upstream].Patience, either Streaming is false or Silent shows that time.
+//
+// A [SyncSetter] also fills Sync and [Receiver].Sync, an [Initialiser] Unserved, a [GroupMember] Group,
+// and a [StorageMember] Storage. All other fields are optional.
 type Observation struct {
 	Data     DataState `json:"data"`
 	Running  bool      `json:"running"`            // a server process exists, whether or not it responds

@@ -6,7 +6,6 @@ package hatest
 import (
 	"context"
 	"errors"
-	"reflect"
 	"testing"
 	"time"
 
@@ -14,8 +13,8 @@ import (
 )
 
 // EngineCluster is the fixture for TestEngine: three cleanly stopped members whose data directories
-// hold the same database, so that any of them can be started as primary and the others as its
-// standbys.
+// hold copies of one primary's data, so that any of them can be started as primary and the others as
+// its standbys.
 type EngineCluster interface {
 	// Member returns member i, from 0 to 2.
 	Member(i int) EngineMember
@@ -33,7 +32,7 @@ type EngineMember interface {
 	Upstream() ha.Upstream
 
 	// Write stores key durably through the server, and returns nil only when
-	// the server has acknowledged it.
+	// the server has acknowledged it. It returns an error when ctx is done.
 	Write(ctx context.Context, key string) error
 	// Has reports whether key can be read through the server.
 	Has(ctx context.Context, key string) (bool, error)
@@ -58,52 +57,30 @@ type SlowWriter interface {
 }
 
 // TestEngine checks the ha.Engine contract, running each test on its own cluster. It also checks
-// the optional interfaces that the engine implements.
+// the optional interfaces that the engine implements. A failure states the rule, and each wrong field
+// with the wanted value. A test waits up to 15 minutes for a server, or until shortly before the timeout of go test.
+// The module's examples/ownengine has a minimal engine with its fixture.
 func TestEngine(t *testing.T, newCluster func(testing.TB) EngineCluster) {
-	laws := []struct {
-		name string
-		law  func(*lab)
-	}{
-		{"ObserveChangesNothing", observeChangesNothing},
-		{"StartAndStopAreIdempotent", startAndStopAreIdempotent},
-		{"StandbyFollowsItsUpstream", standbyFollowsItsUpstream},
-		{"PromotionBringsTheSyncSet", promotionBringsTheSyncSet},
-		{"StandbyDataIsPromotedByStart", standbyDataIsPromotedByStart},
-		{"FollowLastsThroughARestart", followLasts},
-		{"DetachedIsDeaf", detachedReceivesNoWAL},
-		{"SilenceOfTheUpstreamShows", silenceIsReported},
-		{"AskIsASignOfLife", pingFindsOnlyAPrimary},
-		{"SourceIsFound", sourceIsFound},
-		{"RestartedStandbyKnowsItsEnd", restartedKnowsItsEnd},
-		{"SyncSetIsInForce", syncSetTakesEffect},
-		{"SyncSetWithMoreThanThereAre", writesWaitForMissingMembers},
-		{"SyncSetHoldsForWhatRuns", syncAppliesToRunningStatements},
-		{"DetachedStaysDeaf", detachSurvivesRestarts},
-		{"StopWinsOverStart", stopWinsOverStart},
-		{"StopWinsOverPromote", stopWinsOverPromote},
-		{"AcknowledgedSurvivesKill", acknowledgedSurvivesKill},
-		{"CleanPrimaryMayFollow", cleanPrimaryMayFollow},
-		{"RejoinLosesOnlyTheDivergedTail", rejoinLosesOnlyTheTail},
-		{"RefusedRejoinKeepsTheData", refusedRejoinKeepsData},
-		{"RejoinCopiesIntoAnEmptyDirectory", rejoinCopies},
-		{"InterruptedRejoinShows", interruptedRejoinShows},
-		{"EndedContextIsUncertain", endedContextIsUncertain},
-		{"ObserveOfAFrozenServerReturns", observeOfAFrozenServerReturns},
-		{"ClaimExcludesASecondOne", claimExcludes},
-		{"NoteStaysWithItsMember", noteIsKept},
-		{"NotifyTellsOfAnEnd", notifySignalsChanges},
-		{"InitKeepsItsHandsOffData", initLeavesExistingData},
-		{"CopyTakesTheWholeOfTheUpstream", copyReplacesAllData},
-		{"UnservedDataIsReplaced", unservedIsReplaced},
-		{"ServedDataOfAnotherDatabaseStays", servedDataIsKept},
-	}
-	for _, l := range laws {
-		t.Run(l.name, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), labTimeout)
+	for _, rule := range engineRules() {
+		t.Run(rule.name, func(t *testing.T) {
+			defer func() {
+				if t.Failed() {
+					t.Logf("the rule of ha.Engine: %s", rule.text)
+				}
+			}()
+			ctx, cancel := context.WithTimeout(t.Context(), timeoutOf(t))
 			defer cancel()
-			l.law(&lab{T: t, ctx: ctx, cluster: newCluster(t)})
+			rule.check(&lab{T: t, ctx: ctx, cluster: newCluster(t)})
 		})
 	}
+}
+
+// timeoutOf leaves time to report a failure before go test ends the process.
+func timeoutOf(t *testing.T) time.Duration {
+	if deadline, ok := t.Deadline(); ok {
+		return min(labTimeout, time.Until(deadline)*9/10)
+	}
+	return labTimeout
 }
 
 const (
@@ -149,7 +126,7 @@ func (l *lab) eventually(what string, ok func() bool) {
 		select {
 		case <-tick.C:
 		case <-l.ctx.Done():
-			l.Fatalf("%s: not within %v", what, labTimeout)
+			l.Fatalf("timed out waiting for %s", what)
 		}
 	}
 }
@@ -168,7 +145,7 @@ func (l *lab) startStandby(m, up EngineMember) {
 
 func (l *lab) streams(m EngineMember) {
 	l.Helper()
-	l.eventually("streaming", func() bool { return l.observe(m).Streaming })
+	l.await("a standby", func() []mismatch { return []mismatch{fieldIs("Streaming", l.observe(m).Streaming, true)} })
 }
 
 // pair starts member 0 as primary and member 1 as its standby.
@@ -204,7 +181,7 @@ func (l *lab) notAcknowledged(m EngineMember, key string) {
 	ctx, cancel := context.WithTimeout(l.ctx, hold)
 	defer cancel()
 	if err := m.Write(ctx, key); err == nil {
-		l.Fatalf("write %s was acknowledged", key)
+		l.Fatalf("write %s was acknowledged, want it to wait for a synchronous standby", key)
 	}
 }
 
@@ -212,7 +189,7 @@ func (l *lab) notAcknowledged(m EngineMember, key string) {
 func (l *lab) stopped(m EngineMember) {
 	l.Helper()
 	if o := l.observe(m); o.Running || o.Answers || o.Writable {
-		l.Fatalf("the server still runs: %+v", o)
+		l.Fatalf("a stopped server: Running = %t, Answers = %t, Writable = %t, want all false", o.Running, o.Answers, o.Writable)
 	}
 }
 
@@ -243,9 +220,8 @@ func (l *lab) healed(old, heir EngineMember) {
 	if !l.has(heir, "common") || !l.has(heir, "new") {
 		l.Error("the upstream has lost rows")
 	}
-	if o := l.observe(old); o.Role != ha.RoleStandby || o.Upstream != heir.Upstream().Member {
-		l.Errorf("unexpected state after the rejoin: %+v", o)
-	}
+	o := l.observe(old)
+	l.expect("after a rejoin", fieldIs("Role", o.Role, ha.RoleStandby), fieldIs("Upstream", o.Upstream, heir.Upstream().Member))
 }
 
 // wants fails the test unless err matches the expected sentinel error.
@@ -266,9 +242,7 @@ func (l *lab) sync(m EngineMember) ha.SyncSetter {
 }
 
 // same fails the test if the two observations differ.
-func (l *lab) same(a, b ha.Observation) {
+func (l *lab) same(before, after ha.Observation) {
 	l.Helper()
-	if !reflect.DeepEqual(a, b) {
-		l.Errorf("two observations differ:\n%+v\n%+v", a, b)
-	}
+	l.expect("the second observation of an unchanged server", differences(after, before)...)
 }

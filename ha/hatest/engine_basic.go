@@ -6,35 +6,32 @@ package hatest
 import (
 	"context"
 	"errors"
-	"reflect"
 
 	"github.com/gausskit/gausskit/ha"
 )
 
 func observeChangesNothing(l *lab) {
 	first := l.observe(l.member(0))
-	if first.Data != ha.DataPresent || first.Running || !first.Clean || first.SystemID == "" || first.LSN == 0 || first.Timeline == 0 {
-		l.Errorf("stopped: %+v", first)
-	}
+	l.expect("a cleanly stopped server", fieldIs("Data", first.Data, ha.DataPresent), fieldIs("Running", first.Running, false),
+		fieldIs("Clean", first.Clean, true), fieldIsNot("SystemID", first.SystemID, ""), fieldIsNot("LSN", first.LSN, 0),
+		fieldIsNot("Timeline", first.Timeline, 0))
 	l.same(first, l.observe(l.member(0)))
-	if other := l.observe(l.member(1)); other.SystemID != first.SystemID || other.LSN != first.LSN {
-		l.Errorf("the members report different states: %+v, %+v", first, other)
-	}
+	other := l.observe(l.member(1))
+	l.expect("a copy of the same data", fieldIs("SystemID", other.SystemID, first.SystemID), fieldIs("LSN", other.LSN, first.LSN))
 	primary, standby := l.pair()
 	var a ha.Observation
-	l.eventually("a standby that idles looks the same twice", func() bool { // the primary may still be writing WAL after startup
+	l.await("an idle standby, compared with its previous observation", func() []mismatch { // the primary may still be writing WAL after startup
 		a = l.observe(standby)
 		again := l.observe(standby)
 		a.Silent, again.Silent = 0, 0
-		return reflect.DeepEqual(a, again)
+		return differences(again, a)
 	})
-	if a.Role != ha.RoleStandby || !a.Running || !a.Answers || a.Writable || a.SystemID != first.SystemID || a.Timeline != first.Timeline {
-		l.Errorf("standby: %+v", a)
-	}
+	l.expect("a running standby", fieldIs("Role", a.Role, ha.RoleStandby), fieldIs("Running", a.Running, true),
+		fieldIs("Answers", a.Answers, true), fieldIs("Writable", a.Writable, false), fieldIs("SystemID", a.SystemID, first.SystemID),
+		fieldIs("Timeline", a.Timeline, first.Timeline))
 	p := l.observe(primary)
-	if p.Role != ha.RolePrimary || !p.Running || !p.Answers || !p.Writable || p.Upstream != "" {
-		l.Errorf("primary: %+v", p)
-	}
+	l.expect("a running primary", fieldIs("Role", p.Role, ha.RolePrimary), fieldIs("Running", p.Running, true),
+		fieldIs("Answers", p.Answers, true), fieldIs("Writable", p.Writable, true), fieldIs("Upstream", p.Upstream, ""))
 }
 
 func startAndStopAreIdempotent(l *lab) {
@@ -51,8 +48,10 @@ func startAndStopAreIdempotent(l *lab) {
 		l.must("stop "+how.String(), e.Stop(l.ctx, how))
 		l.stopped(m)
 		l.must("stop again", e.Stop(l.ctx, how))
-		if o := l.observe(m); o.Clean != (how == ha.StopFast) || o.Role != ha.RolePrimary || (o.Clean && o.LSN <= before.LSN) {
-			l.Errorf("unexpected state after stop %v: %+v", how, o)
+		o := l.observe(m)
+		l.expect("after stop "+how.String(), fieldIs("Clean", o.Clean, how == ha.StopFast), fieldIs("Role", o.Role, ha.RolePrimary))
+		if o.Clean {
+			l.expect("after a write and a clean stop", fieldAbove("LSN", o.LSN, before.LSN))
 		}
 		l.must("start after stop "+how.String(), e.Start(l.ctx, spec))
 		if !l.has(m, "a") {
@@ -69,24 +68,27 @@ func standbyFollowsItsUpstream(l *lab) {
 		l.Error("a standby accepted a write")
 	}
 	o := l.observe(standby)
-	if o.Upstream != primary.Upstream().Member || o.Address != primary.Upstream().Address {
-		l.Errorf("standby: %+v", o)
-	}
+	l.expect("a streaming standby", fieldIs("Upstream", o.Upstream, primary.Upstream().Member),
+		fieldIs("Address", o.Address, primary.Upstream().Address))
 	name := standby.Upstream().Member
-	l.eventually("the primary sees its receiver", func() bool {
+	l.await("a primary with one standby", func() []mismatch {
 		p := l.observe(primary)
-		return len(p.Receivers) == 1 && p.Receivers[0].Member == name && p.Receivers[0].Streaming && p.Receivers[0].Applied > 0
+		all := receiversAre(p, name)
+		for _, r := range p.Receivers {
+			all = append(all, fieldAbove("Receiver.Applied", r.Applied, 0))
+		}
+		return all
 	})
-	l.eventually("all is applied", func() bool {
+	l.await("a standby that has caught up", func() []mismatch {
 		o, p := l.observe(standby), l.observe(primary)
-		return o.Applied == o.LSN && o.LSN == p.LSN
+		return []mismatch{fieldIs("LSN", o.LSN, p.LSN), fieldIs("Applied", o.Applied, p.LSN)}
 	})
 	l.must("start again", standby.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: primary.Upstream()}))
 	l.wants("start in the other mode", standby.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartPrimary}), ha.ErrWrongMode)
 	l.must("stop", standby.Engine().Stop(l.ctx, ha.StopFast))
-	if o := l.observe(standby); o.Running || o.Role != ha.RoleStandby || o.Upstream != primary.Upstream().Member {
-		l.Errorf("unexpected state of a stopped standby: %+v", o)
-	}
+	stopped := l.observe(standby)
+	l.expect("a stopped standby", fieldIs("Running", stopped.Running, false), fieldIs("Role", stopped.Role, ha.RoleStandby),
+		fieldIs("Upstream", stopped.Upstream, primary.Upstream().Member))
 }
 
 func promotionBringsTheSyncSet(l *lab) {
@@ -99,9 +101,8 @@ func promotionBringsTheSyncSet(l *lab) {
 	set := ha.SyncSet{K: 1, Members: []ha.MemberID{l.member(2).Upstream().Member}}
 	l.must("promote", standby.Engine().Promote(l.ctx, ha.PromoteSpec{Term: 2, Sync: set}))
 	o := l.observe(standby)
-	if o.Role != ha.RolePrimary || !o.Writable || !o.Sync.Equal(set) || o.Upstream != "" || o.Timeline <= before.Timeline || o.LSN < before.LSN {
-		l.Errorf("promoted: %+v", o)
-	}
+	l.expect("a promoted standby", fieldIs("Role", o.Role, ha.RolePrimary), fieldIs("Writable", o.Writable, true), syncIs(o.Sync, set),
+		fieldIs("Upstream", o.Upstream, ""), fieldAbove("Timeline", o.Timeline, before.Timeline), fieldAtLeast("LSN", o.LSN, before.LSN))
 	if !l.has(standby, "a") {
 		l.Error("the promotion lost a row")
 	}
@@ -118,9 +119,8 @@ func standbyDataIsPromotedByStart(l *lab) {
 	l.must("stop", standby.Engine().Stop(l.ctx, ha.StopFast))
 	l.must("stop", primary.Engine().Stop(l.ctx, ha.StopKill))
 	l.startPrimary(standby, ha.SyncSet{})
-	if o := l.observe(standby); !o.Writable || o.Timeline <= before.Timeline {
-		l.Errorf("started: %+v, before %+v", o, before)
-	}
+	o := l.observe(standby)
+	l.expect("a standby's data started as a primary", fieldIs("Writable", o.Writable, true), fieldAbove("Timeline", o.Timeline, before.Timeline))
 	if !l.has(standby, "a") {
 		l.Error("a row is lost")
 	}
@@ -136,17 +136,17 @@ func followLasts(l *lab) {
 	l.arrives(third, "a")
 	for _, how := range []ha.StopMode{ha.StopFast, ha.StopKill} {
 		l.must("stop", third.Engine().Stop(l.ctx, how))
-		if o := l.observe(third); o.Upstream != standby.Upstream().Member || o.Role != ha.RoleStandby {
-			l.Errorf("unexpected state after Follow and stop %v: %+v", how, o)
-		}
+		o := l.observe(third)
+		l.expect("after Follow and stop "+how.String(), fieldIs("Upstream", o.Upstream, standby.Upstream().Member),
+			fieldIs("Role", o.Role, ha.RoleStandby))
 	}
 	l.startStandby(third, standby)
 	l.must("detach", third.Engine().Detach(l.ctx))
 	l.must("stop", third.Engine().Stop(l.ctx, ha.StopFast))
 	l.must("start", third.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartStandby}))
-	if o := l.observe(third); o.Upstream != "" || o.Streaming || o.Role != ha.RoleStandby {
-		l.Errorf("unexpected state after a detach and a restart: %+v", o)
-	}
+	o := l.observe(third)
+	l.expect("after Detach and a restart", fieldIs("Upstream", o.Upstream, ""), fieldIs("Streaming", o.Streaming, false),
+		fieldIs("Role", o.Role, ha.RoleStandby))
 }
 
 func detachedReceivesNoWAL(l *lab) {
@@ -156,9 +156,8 @@ func detachedReceivesNoWAL(l *lab) {
 	l.write(primary, "a")
 	l.must("detach", standby.Engine().Detach(l.ctx))
 	o := l.observe(standby)
-	if o.Upstream != "" || o.Streaming || !o.Answers {
-		l.Errorf("detached: %+v", o)
-	}
+	l.expect("a detached standby", fieldIs("Upstream", o.Upstream, ""), fieldIs("Streaming", o.Streaming, false),
+		fieldIs("Answers", o.Answers, true))
 	l.notAcknowledged(primary, "b")
 	l.must("detach again", standby.Engine().Detach(l.ctx))
 	if after := l.observe(standby); after.LSN != o.LSN {
@@ -177,9 +176,13 @@ func syncSetTakesEffect(l *lab) {
 	set := ha.SyncSet{K: 2, Members: []ha.MemberID{second.Upstream().Member, third.Upstream().Member}}
 	l.must("set sync 2", setter.SetSync(l.ctx, set))
 	l.write(primary, "a")
-	l.eventually("both are synchronous", func() bool {
+	l.await("a primary with two synchronous standbys", func() []mismatch {
 		o := l.observe(primary)
-		return o.Sync.Equal(set) && len(o.Receivers) == 2 && o.Receivers[0].Sync && o.Receivers[1].Sync
+		all := []mismatch{syncIs(o.Sync, set), fieldIs("len(Receivers)", len(o.Receivers), 2)}
+		for _, r := range o.Receivers {
+			all = append(all, fieldIs("Receiver.Sync", r.Sync, true))
+		}
+		return all
 	})
 	l.must("detach", third.Engine().Detach(l.ctx))
 	l.notAcknowledged(primary, "b")
@@ -226,7 +229,7 @@ func (l *lab) interrupt(m EngineMember, due func(ha.Observation) bool, action fu
 		err = <-done
 	}
 	if err != nil && !ha.Uncertain(err) {
-		l.Errorf("the interrupted call returned %v, want an error that reports an uncertain outcome", err)
+		l.Errorf("the interrupted call returned %v, want an error for which ha.Uncertain is true", err)
 	}
 	l.stopped(m)
 }
@@ -258,9 +261,8 @@ func acknowledgedSurvivesKill(l *lab) {
 	l.write(m, "a")
 	l.must("kill", m.Kill())
 	l.startPrimary(m, ha.SyncSet{}) // Stop was not called, so Start must clean up after the killed server
-	if o := l.observe(m); !o.Writable {
-		l.Errorf("restarted: %+v", o)
-	}
+	o := l.observe(m)
+	l.expect("a primary that was killed and started", fieldIs("Writable", o.Writable, true))
 	if !l.has(m, "a") {
 		l.Error("an acknowledged row is lost")
 	}
@@ -283,7 +285,7 @@ func cleanPrimaryMayFollow(l *lab) {
 		l.Error("a row is lost")
 	}
 	heirLog := l.observe(heir).Timeline
-	l.eventually("the new timeline arrives", func() bool { return l.observe(old).Timeline == heirLog })
+	l.await("a standby of the new primary", func() []mismatch { return []mismatch{fieldIs("Timeline", l.observe(old).Timeline, heirLog)} })
 }
 
 func rejoinLosesOnlyTheTail(l *lab) {
@@ -301,9 +303,9 @@ func rejoinCopies(l *lab) {
 	l.startPrimary(primary, ha.SyncSet{})
 	l.write(primary, "a")
 	l.must("wipe", third.Wipe())
-	if o := l.observe(third); o.Data != ha.DataNone || o.Running || o.SystemID != "" {
-		l.Errorf("wiped: %+v", o)
-	}
+	o := l.observe(third)
+	l.expect("an empty data directory", fieldIs("Data", o.Data, ha.DataNone), fieldIs("Running", o.Running, false),
+		fieldIs("SystemID", o.SystemID, ""))
 	if third.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartPrimary}) == nil {
 		l.Error("starting a primary on an empty data directory succeeded, want an error")
 	}
@@ -325,7 +327,7 @@ func interruptedRejoinShows(l *lab) {
 	}()
 	var err error
 	ended := false
-	l.eventually("broken data or the end", func() bool {
+	l.eventually("DataBroken, or the end of the rejoin", func() bool {
 		select {
 		case err = <-done:
 			ended = true
@@ -340,15 +342,13 @@ func interruptedRejoinShows(l *lab) {
 	switch o := l.observe(old); {
 	case err == nil: // the rejoin finished before it was interrupted
 	case !ha.Uncertain(err):
-		l.Errorf("the interrupted rejoin returned %v, want an error that reports an uncertain outcome", err)
+		l.Errorf("the interrupted rejoin returned %v, want an error for which ha.Uncertain is true", err)
 	case o.Data == ha.DataBroken:
-		if o.Running {
-			l.Errorf("the server is running on incomplete data: %+v", o)
-		}
+		l.expect("incomplete data", fieldIs("Running", o.Running, false))
 		l.wants("start of broken data", old.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartPrimary}), ha.ErrNeedsRejoin)
 	case o.Data == ha.DataPresent && o.Role == ha.RoleStandby: // the server had already become a standby
-	case o.Data != before.Data || o.LSN != before.LSN:
-		l.Errorf("an interrupted rejoin left the state as %+v; the previous state was %+v", o, before)
+	default:
+		l.expect("data that an interrupted rejoin has not changed", fieldIs("Data", o.Data, before.Data), fieldIs("LSN", o.LSN, before.LSN))
 	}
 	l.must("rejoin", old.Engine().Rejoin(l.ctx, ha.RejoinSpec{Upstream: heir.Upstream(), Term: 2}))
 	l.healed(old, heir)
@@ -369,15 +369,14 @@ func endedContextIsUncertain(l *lab) {
 	}
 	for name, call := range calls {
 		if err := call(); !ha.Uncertain(err) {
-			l.Errorf("%s with a cancelled context returned %v, want an error that reports an uncertain outcome", name, err)
+			l.Errorf("%s with a cancelled context returned %v, want an error for which ha.Uncertain is true", name, err)
 		}
 	}
 	if _, err := e.Observe(ctx); err != nil && !errors.Is(err, context.Canceled) {
-		l.Errorf("Observe with a cancelled context returned %v", err)
+		l.Errorf("Observe with a cancelled context returned %v, want nil or context.Canceled", err)
 	}
-	if o := l.observe(standby); o.Role != ha.RoleStandby || o.Upstream != primary.Upstream().Member {
-		l.Errorf("cancelled calls changed the state: %+v", o)
-	}
+	o := l.observe(standby)
+	l.expect("after cancelled calls", fieldIs("Role", o.Role, ha.RoleStandby), fieldIs("Upstream", o.Upstream, primary.Upstream().Member))
 }
 
 func claimExcludes(l *lab) {
@@ -400,7 +399,7 @@ func claimExcludes(l *lab) {
 	taken, err := second.Claim(l.ctx)
 	l.must("claim after release", err)
 	if name == "" || again != name || taken != name {
-		l.Errorf("unexpected claim IDs for one directory: %q, %q, %q", name, again, taken)
+		l.Errorf("the claims of one directory returned %q, %q and %q, want one identifier that is not empty", name, again, taken)
 	}
 	other, err := l.member(1).Engine().(ha.Claimer).Claim(l.ctx)
 	l.must("claim of another directory", err)
@@ -425,11 +424,11 @@ func notifySignalsChanges(l *lab) {
 	select {
 	case <-poke:
 	case <-l.ctx.Done():
-		l.Fatal("no notice of the end")
+		l.Fatal("Notify did not signal that the server was killed")
 	}
-	l.eventually("the end", func() bool { return !l.observe(m).Answers })
+	l.eventually("Answers to become false after a kill", func() bool { return !l.observe(m).Answers })
 	cancel()
-	l.eventually("the channel is closed", func() bool {
+	l.eventually("the channel of Notify to be closed", func() bool {
 		_, open := <-poke
 		return !open
 	})
@@ -447,11 +446,9 @@ func initLeavesExistingData(l *lab) {
 	l.must("wipe", m.Wipe())
 	l.must("init", i.Init(l.ctx))
 	o := l.observe(m)
-	if o.Data != ha.DataPresent || o.Running || !o.Clean || o.SystemID == "" || o.SystemID == before.SystemID {
-		l.Errorf("initialised: %+v", o)
-	}
+	l.expect("a new database", fieldIs("Data", o.Data, ha.DataPresent), fieldIs("Running", o.Running, false), fieldIs("Clean", o.Clean, true),
+		fieldIsNot("SystemID", o.SystemID, ""), fieldIsNot("SystemID", o.SystemID, before.SystemID))
 	l.startPrimary(m, ha.SyncSet{})
-	if o := l.observe(m); !o.Writable {
-		l.Errorf("started: %+v", o)
-	}
+	started := l.observe(m)
+	l.expect("a new database started as a primary", fieldIs("Writable", started.Writable, true))
 }

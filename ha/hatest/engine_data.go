@@ -33,9 +33,9 @@ func copyReplacesAllData(l *lab) {
 		}
 		l.must("copy "+how, standby.Engine().Rejoin(l.ctx, spec))
 		l.streams(standby)
-		if o := l.observe(standby); o.Data != ha.DataPresent || o.Role != ha.RoleStandby || o.Upstream != primary.Upstream().Member || o.Unserved {
-			l.Errorf("copy %s: %+v", how, o)
-		}
+		o := l.observe(standby)
+		l.expect("after a copy "+how, fieldIs("Data", o.Data, ha.DataPresent), fieldIs("Role", o.Role, ha.RoleStandby),
+			fieldIs("Upstream", o.Upstream, primary.Upstream().Member), fieldIs("Unserved", o.Unserved, false))
 		l.write(primary, how)
 		l.arrives(standby, how)
 		if !l.has(standby, "a") {
@@ -60,9 +60,9 @@ func copyReplacesAllData(l *lab) {
 	if old.Engine().Rejoin(l.ctx, ha.RejoinSpec{Upstream: gone, Copy: true}) == nil {
 		l.Error("copying from a stopped server succeeded, want an error")
 	}
-	if o := l.observe(old); o.Data != ha.DataPresent || o.SystemID != before.SystemID || o.LSN < before.LSN {
-		l.Errorf("a copy that could not start changed the state to %+v; the previous state was %+v", o, before)
-	}
+	o := l.observe(old)
+	l.expect("after a copy that could not start", fieldIs("Data", o.Data, ha.DataPresent), fieldIs("SystemID", o.SystemID, before.SystemID),
+		fieldAtLeast("LSN", o.LSN, before.LSN))
 }
 
 // createUnserved wipes member 2 and creates a new database there, and starts member 0 as the primary of a
@@ -74,9 +74,8 @@ func (l *lab) createUnserved() (born, primary EngineMember) {
 	if !ok {
 		l.Skip("the engine does not implement ha.Initialiser")
 	}
-	if o := l.observe(born); o.Unserved {
-		l.Errorf("unexpected state of data that was copied from another member: %+v", o)
-	}
+	o := l.observe(born)
+	l.expect("data that was copied from another member", fieldIs("Unserved", o.Unserved, false))
 	l.must("wipe", born.Wipe())
 	l.must("init", i.Init(l.ctx))
 	l.startPrimary(primary, ha.SyncSet{})
@@ -91,16 +90,13 @@ func unservedIsReplaced(l *lab) {
 	born, primary := l.createUnserved()
 	unserved := func(when string) {
 		l.Helper()
-		if o := l.observe(born); !o.Unserved {
-			l.Errorf("%s: Observe = %+v, want Unserved", when, o)
-		}
+		o := l.observe(born)
+		l.expect("a new database, "+when, fieldIs("Unserved", o.Unserved, true))
 	}
 	unserved("initialised")
 	twin, err := born.Twin().Observe(l.ctx)
 	l.must("observe", err)
-	if !twin.Unserved {
-		l.Errorf("another manager observes an unexpected state: %+v", twin)
-	}
+	l.expect("a new database, observed by another manager", fieldIs("Unserved", twin.Unserved, true))
 	// The data must stay Unserved when the server runs as a standby, as it does while the member is a
 	// candidate to become the first primary.
 	for _, how := range []ha.StopMode{ha.StopFast, ha.StopKill} {
@@ -115,9 +111,9 @@ func unservedIsReplaced(l *lab) {
 	l.must("rejoin", born.Engine().Rejoin(l.ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Term: 1}))
 	l.streams(born)
 	l.arrives(born, "a")
-	if o, p := l.observe(born), l.observe(primary); o.SystemID != p.SystemID || o.Unserved || p.Unserved {
-		l.Errorf("rejoined: %+v, %+v", o, p)
-	}
+	o, p := l.observe(born), l.observe(primary)
+	l.expect("a replaced database", fieldIs("SystemID", o.SystemID, p.SystemID), fieldIs("Unserved", o.Unserved, false))
+	l.expect("a primary", fieldIs("Unserved", p.Unserved, false))
 }
 
 // servedDataIsKept checks that the engine never replaces an unrelated database that clients may
@@ -145,20 +141,18 @@ func servedDataIsKept(l *lab) {
 		l.must("kill", born.Kill())
 		l.must("stop", born.Engine().Stop(l.ctx, ha.StopKill))
 		before := l.observe(born)
-		if before.Unserved {
-			l.Errorf("the database is still reported as unused after it was %s and killed: %+v", s.how, before)
-		}
+		l.expect("a new database that was "+s.how+" and killed", fieldIs("Unserved", before.Unserved, false))
 		// Recovery as a standby must not restore the data's "unserved" status.
 		l.must("start", born.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartStandby}))
 		l.must("stop", born.Engine().Stop(l.ctx, ha.StopFast))
 		for _, spec := range []ha.RejoinSpec{{}, {Copy: true}, {NoCopy: true}} {
 			spec.Upstream = primary.Upstream()
 			if born.Engine().Rejoin(l.ctx, spec) == nil {
-				l.Fatalf("%s: rejoined with %+v", s.how, spec)
+				l.Fatalf("%s: Rejoin with Copy %t and NoCopy %t succeeded, want an error", s.how, spec.Copy, spec.NoCopy)
 			}
-			if o := l.observe(born); o.Data != ha.DataPresent || o.Unserved || o.SystemID != before.SystemID {
-				l.Errorf("%s: unexpected state after a refused rejoin: %+v", s.how, o)
-			}
+			o := l.observe(born)
+			l.expect(s.how+", after a refused rejoin", fieldIs("Data", o.Data, ha.DataPresent), fieldIs("Unserved", o.Unserved, false),
+				fieldIs("SystemID", o.SystemID, before.SystemID))
 		}
 		l.must("stop", born.Engine().Stop(l.ctx, ha.StopFast))
 	}

@@ -28,12 +28,11 @@ func observeOfAFrozenServerReturns(l *lab) {
 		if took := time.Since(began); took > patience+slack {
 			l.Errorf("Observe took %v despite a timeout of %v", took, patience)
 		}
-		if !o.Running || o.Answers || o.Problem == "" || o.Data != ha.DataPresent {
-			l.Errorf("frozen: %+v", o)
-		}
+		l.expect("a frozen server", fieldIs("Running", o.Running, true), fieldIs("Answers", o.Answers, false),
+			fieldIsNot("Problem", o.Problem, ""), fieldIs("Data", o.Data, ha.DataPresent))
 	}
 	l.must("thaw", m.Thaw())
-	l.eventually("an answer after the thaw", func() bool { return l.observe(m).Writable })
+	l.eventually("Writable after the thaw", func() bool { return l.observe(m).Writable })
 	l.must("freeze", m.Freeze())
 	l.must("stop a frozen server", m.Engine().Stop(l.ctx, ha.StopKill))
 	l.stopped(m)
@@ -57,12 +56,13 @@ func silenceIsReported(l *lab) {
 	l.eventually("streaming", func() bool { return !silent() })
 	for began := time.Now(); time.Since(began) < 3*patience; {
 		if silent() {
-			l.Fatalf("an idle upstream counts as silent: %+v", l.observe(standby))
+			o := l.observe(standby)
+			l.Fatalf("the standby of an idle upstream: Streaming = %t and Silent = %v, want true and less than %v", o.Streaming, o.Silent, patience)
 		}
 	}
 	l.must("freeze", primary.Freeze())
 	began := time.Now()
-	l.eventually("silence", silent)
+	l.eventually("Streaming to become false, or Silent to reach Patience", silent)
 	if took := time.Since(began); took > 2*patience+slack {
 		l.Errorf("the unresponsive upstream was detected after %v, but the timeout is %v", took, patience)
 	}
@@ -82,7 +82,7 @@ func restartedKnowsItsEnd(l *lab) {
 	before := l.observe(standby)
 	l.must("kill", standby.Kill())
 	l.must("start on its own", standby.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartStandby}))
-	l.eventually("the end of its log", func() bool {
+	l.eventually("Answers without Recovering", func() bool {
 		o := l.observe(standby)
 		if o.Answers && !o.Recovering && o.LSN < before.LSN {
 			l.Fatalf("the server reports that its WAL ends at %v, but it had confirmed %v", o.LSN, before.LSN)

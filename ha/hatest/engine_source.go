@@ -33,19 +33,19 @@ func sourceIsFound(l *lab) {
 	l.write(primary, "before the look")
 	seen := l.observe(primary)
 	found := find()
-	if p := found[at[0]]; !p.Writable || p.SystemID != seen.SystemID || p.Timeline != seen.Timeline || p.LSN < seen.LSN {
-		l.Errorf("the primary was reported as %+v, but its actual state is %+v", p, seen)
-	}
-	if s := found[at[1]]; s.Address == "" || s.Writable || s.SystemID != seen.SystemID || s.Upstream != at[0] {
-		l.Errorf("unexpected state reported for the standby: %+v", s)
-	}
+	p := found[at[0]]
+	l.expect("the Peer of the primary", fieldIs("Writable", p.Writable, true), fieldIs("SystemID", p.SystemID, seen.SystemID),
+		fieldIs("Timeline", p.Timeline, seen.Timeline), fieldAtLeast("LSN", p.LSN, seen.LSN))
+	s := found[at[1]]
+	l.expect("the Peer of the standby", fieldIsNot("Address", s.Address, ""), fieldIs("Writable", s.Writable, false),
+		fieldIs("SystemID", s.SystemID, seen.SystemID), fieldIs("Upstream", s.Upstream, at[0]))
 	l.must("freeze", primary.Freeze())
 	if found = find(); found[at[0]].Address != "" || found[at[1]].Address == "" {
-		l.Errorf("unexpected result while the primary is frozen: %+v", found)
+		l.Errorf("FindSource while the primary is frozen = %+v, want only the standby", found)
 	}
 	l.must("thaw", primary.Thaw())
 	l.must("stop", primary.Engine().Stop(l.ctx, ha.StopFast))
 	if found = find(); found[at[0]].Address != "" {
-		l.Errorf("unexpected state reported for a stopped server: %+v", found[at[0]])
+		l.Errorf("FindSource returned %+v for a stopped server, want no Peer", found[at[0]])
 	}
 }

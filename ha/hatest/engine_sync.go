@@ -49,15 +49,17 @@ func detachSurvivesRestarts(l *lab) {
 		}},
 	} {
 		c.do()
-		l.eventually("an answer", func() bool { return l.observe(standby).Answers })
+		l.eventually("Answers", func() bool { return l.observe(standby).Answers })
 		before := l.observe(standby)
 		l.notAcknowledged(primary, c.when)
-		if o := l.observe(standby); o.Upstream != "" || o.Streaming || (!before.Recovering && o.LSN != before.LSN) {
-			l.Errorf("%s: the state is %+v; the previous state was %+v", c.when, o, before)
+		o := l.observe(standby)
+		l.expect("a detached standby "+c.when, fieldIs("Upstream", o.Upstream, ""), fieldIs("Streaming", o.Streaming, false))
+		if !before.Recovering {
+			l.expect("a detached standby "+c.when, fieldIs("LSN", o.LSN, before.LSN))
 		}
 		// Check the primary too, in case the detached standby connected briefly during startup.
 		if p := l.observe(primary); slices.ContainsFunc(p.Receivers, func(r ha.Receiver) bool { return r.Streaming }) {
-			l.Errorf("%s: receivers %+v", c.when, p.Receivers)
+			l.Errorf("%s: the primary's Receivers = %+v, want none that streams", c.when, p.Receivers)
 		}
 	}
 	l.must("start behind the primary", twin.Stop(l.ctx, ha.StopFast))
@@ -106,9 +108,8 @@ func writesWaitForMissingMembers(l *lab) {
 	two := ha.SyncSet{K: 2, Members: []ha.MemberID{second.Upstream().Member}}
 	shows := func(m EngineMember, set ha.SyncSet) {
 		l.Helper()
-		if o := l.observe(m); !o.Writable || !o.Sync.Equal(set) {
-			l.Errorf("the synchronous set %v should be in effect, but the state is %+v", set, o)
-		}
+		o := l.observe(m)
+		l.expect("a primary that waits for standbys", fieldIs("Writable", o.Writable, true), syncIs(o.Sync, set))
 	}
 	l.must("set sync", setter.SetSync(l.ctx, two))
 	shows(primary, two)
