@@ -164,6 +164,8 @@ func (w *Warnings) UnmarshalJSON(text []byte) error {
 }
 
 // WarningMemory is the part of a [Machine] that tracks warnings.
+//
+// Deprecated: This part of a [Machine] is opaque, and exported only so that a [Record] can be stored.
 type WarningMemory struct {
 	Own    Warnings `json:"own,omitzero"`    // warnings that the manager itself raised
 	Active Warnings `json:"active,omitzero"` // all current warnings, each with its start time

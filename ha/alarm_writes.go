@@ -32,6 +32,8 @@ const (
 
 // CommitMemory is the part of a [Machine] that detects blocked commits. A zero instant
 // means that the condition does not hold.
+//
+// Deprecated: This part of a [Machine] is opaque, and exported only so that a [Record] can be stored.
 type CommitMemory struct {
 	// FailingSince is when the primary was first seen unable to commit, or when the
 	// cluster was first seen without a primary.

@@ -8,6 +8,8 @@ import "github.com/gausskit/gausskit/internal/message/cause"
 // This file holds a rejoin that would discard acknowledged commits. See data_savedwal_verdict.go for how they are found.
 
 // HoldMemory is the state that a manager keeps while a rejoin is waiting for an operator.
+//
+// Deprecated: This part of a [Machine] is opaque, and exported only so that a [Record] can be stored.
 type HoldMemory struct {
 	Held bool `json:"held,omitempty"`
 	// Basis is the revision that the term and settings records had when the last rejoin started.

@@ -6,6 +6,8 @@ package ha
 import "time"
 
 // DrainMemory is the part of a [Machine] that tracks ActDrain.
+//
+// Deprecated: This part of a [Machine] is opaque, and exported only so that a [Record] can be stored.
 type DrainMemory struct {
 	ID        string  `json:"id,omitempty"`        // the request for which the clients were drained
 	Until     Instant `json:"until,omitempty"`     // when they resume, unless the change has begun

@@ -232,6 +232,8 @@ type Action struct {
 }
 
 // Flight is an action in progress.
+//
+// Deprecated: This part of a [Machine] is opaque, and exported only so that a [Record] can be stored.
 type Flight struct {
 	ID    uint64        `json:"id,omitempty"` // 0: the lane is free
 	Kind  ActionKind    `json:"kind,omitempty"`

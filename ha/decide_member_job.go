@@ -12,6 +12,8 @@ import (
 )
 
 // JobStep indicates how far a node has progressed with a restart or reinit of its member.
+//
+// Deprecated: This part of a [Machine] is opaque, and exported only so that a [Record] can be stored.
 type JobStep uint8
 
 // The steps of a [Job].
@@ -22,6 +24,8 @@ const (
 )
 
 // Job holds the in-memory state of the request that a node is executing.
+//
+// Deprecated: This part of a [Machine] is opaque, and exported only so that a [Record] can be stored.
 type Job struct {
 	ID      string  `json:"id,omitempty"`
 	Since   Instant `json:"since,omitempty"`

@@ -17,6 +17,8 @@ import (
 // promoted standby looks the same, and is no reason to stop a primary.
 
 // SuccessorMemory holds a primary's observations of the other servers during a store outage.
+//
+// Deprecated: This part of a [Machine] is opaque, and exported only so that a [Record] can be stored.
 type SuccessorMemory struct {
 	Flight uint64  `json:"flight,omitempty"` // ID of the latest check
 	AskAt  Instant `json:"askAt,omitempty"`  // earliest time for the next check

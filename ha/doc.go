@@ -151,8 +151,8 @@
 //
 //   - [Decide] makes each decision, as a pure function from an [Input] ([Self], [View], [Outcome])
 //     to a [Decision] ([Action], [Lane]). A [Record] stores both for replay.
-//   - [Machine] is the memory between two decisions. Treat it and its parts, such as [Flight],
-//     [Job] and the types named ...Memory, as opaque.
+//   - [Machine] is the memory between two decisions. Treat it as opaque. Its parts are marked as
+//     deprecated, so that documentation tools fold them; they will not be removed.
 //   - [Transition] and [Duties] are the tables of states and triggers, and [Mermaid] draws them.
 //   - [Cluster] holds the records in the store, and [Keys] names them.
 //   - [MakePlan], [StatusOf] and [ChooseParent] are also pure.

@@ -139,6 +139,8 @@ type SourceFinder interface {
 
 // SourceMemory holds a member's observations of another cluster. For a main standby, that cluster is
 // the source. For other members, it is the partner or a future source.
+//
+// Deprecated: This part of a [Machine] is opaque, and exported only so that a [Record] can be stored.
 type SourceMemory struct {
 	AskAt    Instant `json:"askAt,omitempty"`    // earliest time for the next query
 	LookedAt Instant `json:"lookedAt,omitempty"` // when the latest finished query was sent
@@ -163,6 +165,8 @@ type SourceMemory struct {
 
 // LinkMemory is what a member remembers about servers of another cluster whose addresses were
 // discovered rather than read from the store. Its slices are never modified in place.
+//
+// Deprecated: This part of a [Machine] is opaque, and exported only so that a [Record] can be stored.
 type LinkMemory struct {
 	Found []string `json:"found,omitempty"` // discovered as upstreams of that cluster's standbys
 	Asked []string `json:"asked,omitempty"` // addresses in the latest query, including the recorded ones

@@ -6,6 +6,8 @@ package ha
 import "time"
 
 // CascadeMemory is what a cascade standby's manager remembers about its parent.
+//
+// Deprecated: This part of a [Machine] is opaque, and exported only so that a [Record] can be stored.
 type CascadeMemory struct {
 	Parent MemberID     `json:"parent,omitempty"` // the chosen parent
 	Why    ParentReason `json:"why,omitempty"`

@@ -211,6 +211,8 @@ func (lk *leaderLock) noteTaken(at dcs.Revision, t Term) {
 
 // Taking describes how a node acquired its latest grant. This information is recorded in the
 // cluster's history.
+//
+// Deprecated: This part of a [Machine] is opaque, and exported only so that a [Record] can be stored.
 type Taking struct {
 	Free   Instant    `json:"free,omitempty"` // when an election became possible
 	LSN    LSN        `json:"lsn,omitempty"`

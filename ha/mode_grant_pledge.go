@@ -65,6 +65,8 @@ type PledgeAnswer struct {
 }
 
 // Pledge is a pledge that a primary has received.
+//
+// Deprecated: This part of a [Machine] is opaque, and exported only so that a [Record] can be stored.
 type Pledge struct {
 	Successor
 	Asked Instant       `json:"asked"` // when the pledge was requested; its validity period starts at this time
@@ -72,6 +74,8 @@ type Pledge struct {
 }
 
 // PledgeMemory is a manager's state for fail-safe mode.
+//
+// Deprecated: This part of a [Machine] is opaque, and exported only so that a [Record] can be stored.
 type PledgeMemory struct {
 	// Until is when this member's own pledge expires.
 	Until Instant `json:"until,omitempty"`

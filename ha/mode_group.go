@@ -229,6 +229,8 @@ type Minority struct {
 func (r *Minority) alone() bool { return r.Step >= MinorityAlone && r.Step < MinorityDone }
 
 // GroupMemory is the state that a [Machine] keeps when the cluster uses [ArbitrationDCF].
+//
+// Deprecated: This part of a [Machine] is opaque, and exported only so that a [Record] can be stored.
 type GroupMemory struct {
 	Rebuilt string  `json:"rebuilt,omitempty"` // ID of the record that required this member's completed rebuild
 	Copying string  `json:"copying,omitempty"` // ID of the record that requires the rebuild in progress

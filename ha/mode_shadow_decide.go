@@ -12,6 +12,8 @@ import (
 
 // Shadow is the state that a node in shadow mode keeps between decisions. Each decision creates a
 // new value.
+//
+// Deprecated: This part of a [Machine] is opaque, and exported only so that a [Record] can be stored.
 type Shadow struct {
 	Machine Machine `json:"machine"` // state of the simulated active manager
 

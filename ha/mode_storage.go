@@ -57,6 +57,8 @@ type Attachment struct {
 
 // StorageMemory is the part of a [Machine] that holds the state used with shared storage
 // ([ArbitrationStorage]).
+//
+// Deprecated: This part of a [Machine] is opaque, and exported only so that a [Record] can be stored.
 type StorageMemory struct {
 	// Mine is the version (ResourceInstance.Since) that this manager last wrote to its own entry in
 	// the member list, or 0 if it is no longer needed. The Asked field holds the version that is

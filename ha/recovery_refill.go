@@ -16,6 +16,8 @@ import (
 // refilled.
 
 // SaveMemory is the part of a [Machine] that says which records were last saved to disk.
+//
+// Deprecated: This part of a [Machine] is opaque, and exported only so that a [Record] can be stored.
 type SaveMemory struct {
 	Mark   int64        `json:"mark,omitempty"`   // changes whenever a record that must be saved changes
 	Status dcs.Revision `json:"status,omitempty"` // revision of this member's status

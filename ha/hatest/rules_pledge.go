@@ -71,6 +71,7 @@ func checkWithoutLease(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		return fmt.Errorf("R1: the member stays primary past its lease deadline, but the term record does not enable fail-safe mode for it: %+v", r)
 	}
 	for _, s := range r.FailSafe.Successors {
+		//lint:ignore SA1019 the simulator checks the inside of a Machine
 		holds := func(p ha.Pledge) bool {
 			return p.Successor == s && in.Now < p.Asked.Add(min(p.For, time.Duration(r.FailSafe.For))-m.LeaseMargin)
 		}

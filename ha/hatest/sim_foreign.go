@@ -342,6 +342,8 @@ func (j *judge) begun(r *ha.Cluster) {
 }
 
 // traceShadow adds new entries of a shadow node's journal to the trace.
+//
+//lint:ignore SA1019 the simulator checks the inside of a Machine
 func (m *member) traceShadow(s *ha.Shadow) {
 	if s == nil {
 		m.journal = m.c.wall()
