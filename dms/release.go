@@ -14,6 +14,7 @@ import (
 
 // Release is an openGauss release that supports shared storage. The zero Release means the newest
 // one that this package describes. A Release is formatted as opengauss_version() reports it.
+// It differs from release.Release of ha/opengauss/release, which also has the releases without shared storage.
 type Release uint8
 
 // The supported releases. Their order follows the history of parameter additions and removals.

@@ -19,7 +19,7 @@ import (
 	"github.com/gausskit/gausskit/internal/message/cause"
 )
 
-// Admin reports the status of a cluster and submits operator requests (orders). It needs only the
+// Admin reports the status of a cluster and submits operator requests. It needs only the
 // store: it writes each request there, and the managers execute it. An Admin is stateless, so a
 // program may create any number of them.
 type Admin struct {
@@ -27,7 +27,7 @@ type Admin struct {
 	cluster string
 	actor   string
 	keys    Keys
-	policy  Policy // of the node that created the Admin, if any
+	policy  Policy // of the manager that created the Admin, if any
 }
 
 // NewAdmin returns an Admin for a cluster. The actor argument names the person or program that makes

@@ -48,7 +48,7 @@ func ParseRole(s string) (Role, error) {
 }
 
 // Term is the sequence number of a leader lock. Only the holder with the highest term may have a
-// writable server, and each term is assigned once (R2). Terms are distinct from timelines, which
+// writable server, and each term is assigned once. Terms are distinct from timelines, which
 // number the branches of the database's WAL.
 type Term uint64
 

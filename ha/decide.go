@@ -9,7 +9,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Decide computes a node's next state and actions from its memory, its view and the outcomes of its
+// Decide computes a manager's next state and actions from its memory, its view and the outcomes of its
 // actions. It is a pure function: the same input gives the same decision on any machine, in a
 // simulator, or from a stored record.
 //

@@ -16,7 +16,7 @@ const (
 	ActRenew                  // renew the session's lease
 	ActRevoke                 // revoke the session's lease
 	ActLoad                   // read the cluster's records, linearizably
-	ActConfirm                // reread the records just before a promotion, to check that this member still holds the leader lock (R3)
+	ActConfirm                // reread the records just before a promotion, to check that this member still holds the leader lock
 	ActOpenSession            // bind this member's name to the lease
 	ActIdentify               // claim the right to create the cluster's database, or record its identity
 	ActAcquire                // acquire the leader lock for the next term; the lock must be free, or still be this member's from before a restart

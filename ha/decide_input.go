@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/internal/message/enum"
 )
 
-// Instant is a moment on a node's monotonic clock, counted from the node's
-// start. Instants of two nodes cannot be compared.
+// Instant is a moment on a manager's monotonic clock, counted from the manager's
+// start. Instants of two managers cannot be compared.
 type Instant time.Duration
 
 // Add returns the instant t+d.
@@ -20,18 +20,18 @@ func (t Instant) Add(d time.Duration) Instant { return t + Instant(d) }
 // Sub returns the time from u to t.
 func (t Instant) Sub(u Instant) time.Duration { return time.Duration(t - u) }
 
-// String returns the time since the node's start.
+// String returns the time since the manager's start.
 func (t Instant) String() string { return time.Duration(t).String() }
 
 // never is an instant that is never reached.
 const never Instant = 1<<63 - 1
 
-// Self describes a node. It is fixed when the node's run starts.
+// Self describes a manager. It is fixed when the manager's run starts.
 type Self struct {
 	Cluster  string   `json:"cluster"`
 	Name     MemberID `json:"name"`
 	Address  string   `json:"address"`
-	Instance string   `json:"instance"` // identifies this run of the node
+	Instance string   `json:"instance"` // identifies this run of the manager
 	Claim    string   `json:"claim,omitempty"`
 	Tags     Tags     `json:"tags,omitzero"`
 
@@ -81,7 +81,7 @@ type Self struct {
 	Continues bool     `json:"continues,omitempty"` // the previous run ended because the store reverted to older records
 }
 
-// View is everything that a decision may read, apart from the node's own memory.
+// View is everything that a decision may read, apart from the manager's own memory.
 type View struct {
 	Obs      Observation `json:"obs"`
 	ObsBegan Instant     `json:"obsBegan"` // when the observation was requested
@@ -98,7 +98,7 @@ type View struct {
 
 	HasClients bool `json:"hasClients,omitempty"` // clients take part in planned changes; see ActDrain
 
-	Closing bool `json:"closing,omitempty"` // the program has asked the node to shut down
+	Closing bool `json:"closing,omitempty"` // the program has asked the manager to shut down
 	Leaving bool `json:"leaving,omitempty"` // the program has also asked to leave the server running; see [Decision].Leaving
 	// Wall is the wall-clock time in Unix nanoseconds, for timestamps in records. It is used only for
 	// events that can safely happen early or late if the clock is wrong: the end of a pause, downtime
@@ -241,7 +241,7 @@ type Flight struct {
 	Limit time.Duration `json:"limit,omitempty"`
 }
 
-// Machine is a node's memory between two decisions. Treat it as opaque: start with the zero value,
+// Machine is a manager's memory between two decisions. Treat it as opaque: start with the zero value,
 // pass each Decision.Machine to the next call of [Decide], and read it through [StatusOf],
 // [WritesUntil] and its methods. Its fields are exported so that a [Record] can be stored. It is a
 // plain value, so a copy behaves exactly like the original.
@@ -250,7 +250,7 @@ type Machine struct {
 	Since Instant `json:"since"`
 	Seq   uint64  `json:"seq"` // ID of the latest action
 
-	// The session consists of this node's lease and the member name that is bound to the lease.
+	// The session consists of this manager's lease and the member name that is bound to the lease.
 	Lease       dcs.LeaseID   `json:"lease,omitempty"`
 	LeaseTTL    time.Duration `json:"leaseTtl,omitempty"` // TTL with which the lease was created; later settings do not change it
 	LeaseMargin time.Duration `json:"leaseMargin,omitempty"`
@@ -263,33 +263,33 @@ type Machine struct {
 
 	NameTaken Instant `json:"nameTaken,omitempty"` // when another manager was first seen to hold the member name
 
-	// The grant, while this member holds it.
+	// The leader lock, while this member holds it.
 	GrantRev   dcs.Revision `json:"grantRev,omitempty"`
 	Term       Term         `json:"term,omitempty"`
 	Taking     Term         `json:"taking,omitempty"`    // term of an acquisition in progress
-	Confirmed  bool         `json:"confirmed,omitempty"` // R3: the grant was read after it was taken
-	ConfirmAt  Instant      `json:"confirmAt,omitempty"` // when the read that confirms the grant was sent
+	Confirmed  bool         `json:"confirmed,omitempty"` // the leader lock was read after it was taken
+	ConfirmAt  Instant      `json:"confirmAt,omitempty"` // when the read that confirms the leader lock was sent
 	Hooked     HookPhase    `json:"hooked,omitempty"`    // phase that the hook has approved
 	Promoted   bool         `json:"promoted,omitempty"`  // the engine's promotion is done
 	PromoFail  bool         `json:"promoFail,omitempty"`
-	Touched    bool         `json:"touched,omitempty"`    // the server may have been started or promoted under this grant
-	Tries      int          `json:"tries,omitempty"`      // promotion attempts in this reign
+	Touched    bool         `json:"touched,omitempty"`    // the server may have been started or promoted under this leader lock
+	Tries      int          `json:"tries,omitempty"`      // promotion attempts in this term
 	Veto       string       `json:"veto,omitempty"`       // the hook's reason for vetoing the last promotion
 	Vetoes     int          `json:"vetoes,omitempty"`     // consecutive vetoes
 	Applied    LSN          `json:"applied,omitempty"`    // replay position during a promotion
 	AppliedAt  Instant      `json:"appliedAt,omitempty"`  // when Applied last advanced
 	Reached    Reached      `json:"reached,omitzero"`     // furthest WAL position that the server reached as a standby
-	Failure    Failure      `json:"failure,omitempty"`    // the failure that ends the reign
+	Failure    Failure      `json:"failure,omitempty"`    // the failure that ends the term
 	FailWhy    string       `json:"failWhy,omitempty"`    // why the server could not be restarted
 	Start      LSN          `json:"start,omitempty"`      // end of the WAL before the promotion
 	Behind     Bytes        `json:"behind,omitempty"`     // amount of WAL that the promotion may lose
 	Took       Taking       `json:"took,omitzero"`        // timings for the term's history record
-	Resumed    bool         `json:"resumed,omitempty"`    // this node adopted the grant or server of its earlier run
-	TookAt     Instant      `json:"tookAt,omitempty"`     // when the acquisition of the grant was confirmed
-	OwnAt      Instant      `json:"ownAt,omitempty"`      // the store confirmed that this node held the grant at or after this time
-	AskedOwn   bool         `json:"askedOwn,omitempty"`   // the status write in progress succeeds only if this member still holds the grant
+	Resumed    bool         `json:"resumed,omitempty"`    // this manager adopted the leader lock or server of its earlier run
+	TookAt     Instant      `json:"tookAt,omitempty"`     // when the acquisition of the leader lock was confirmed
+	OwnAt      Instant      `json:"ownAt,omitempty"`      // the store confirmed that this manager held the leader lock at or after this time
+	AskedOwn   bool         `json:"askedOwn,omitempty"`   // the status write in progress succeeds only if this member still holds the leader lock
 	ReignRev   dcs.Revision `json:"reignRev,omitempty"`   // set once the promotion is recorded
-	Quorum     bool         `json:"quorum,omitempty"`     // the stored reign is in quorum mode, so it does not depend on the lease
+	Quorum     bool         `json:"quorum,omitempty"`     // the stored term is in quorum mode, so it does not depend on the lease
 	AskedQuo   bool         `json:"askedQuo,omitempty"`   // the value of Quorum that is being written to the store
 	SyncAt     Instant      `json:"syncAt,omitempty"`     // unused
 	SyncLSN    LSN          `json:"syncLsn,omitempty"`    // end of the WAL when the active synchronous set last changed
@@ -299,10 +299,10 @@ type Machine struct {
 	SyncDoubt  bool         `json:"syncDoubt,omitempty"`  // the active set may differ from the one that the server shows
 	RulesDoubt bool         `json:"rulesDoubt,omitempty"` // the last change of the rules got no response
 
-	// These fields are inputs of WritesUntil. After the grant is taken, an earlier primary may still
-	// report that it takes writes. HushFor is the length of that period, and Hush is its end.
-	// WritesFor is the shortest claim to take writes that this node's stored status may contain, or 0
-	// if the status has no claim. VouchedAt is when the standbys last confirmed this primary.
+	// These fields are inputs of WritesUntil. After the leader lock is taken, an earlier primary may
+	// still report that it takes writes. HushFor is the length of that period, and Hush is its end.
+	// WritesFor is the shortest claim to take writes that this manager's stored status may contain,
+	// or 0 if the status has no claim. VouchedAt is when the standbys last confirmed this primary.
 	// AnsweredAt is the start of the last observation in which the server was writable.
 	HushFor    time.Duration `json:"hushFor,omitempty"`
 	Hush       Instant       `json:"hush,omitempty"`
@@ -317,9 +317,9 @@ type Machine struct {
 
 	Hold HoldMemory `json:"hold,omitzero"`
 
-	// Shadow holds the state of a node in shadow mode, and is never modified in place. Adopted is the
-	// time when the node took over a server that another program had configured. Adopted is cleared
-	// once the node has configured the server's synchronous standbys.
+	// Shadow holds the state of a manager in shadow mode, and is never modified in place. Adopted is the
+	// time when the manager took over a server that another program had configured. Adopted is cleared
+	// once the manager has configured the server's synchronous standbys.
 	Shadow  *Shadow `json:"shadow,omitempty"`
 	Adopted Instant `json:"adopted,omitempty"`
 	NoteWhy string  `json:"noteWhy,omitempty"` // why the note for a take-over could not be saved
@@ -346,13 +346,13 @@ type Machine struct {
 	StopAt   Instant      `json:"stopAt,omitempty"`  // earliest time for the next attempt
 	Stopped  bool         `json:"stopped,omitempty"` // the engine reports that the server is not running
 	GaveBack bool         `json:"gaveBack,omitempty"`
-	GaveRev  dcs.Revision `json:"gaveRev,omitempty"` // revision at which the grant was released
+	GaveRev  dcs.Revision `json:"gaveRev,omitempty"` // revision at which the leader lock was released
 	EndLSN   LSN          `json:"endLsn,omitempty"`
 	EndExact bool         `json:"endExact,omitempty"`
 	Lost     bool         `json:"lost,omitempty"` // demoting because the server was lost
 	Revoked  bool         `json:"revoked,omitempty"`
 
-	TakeAt   Instant `json:"takeAt,omitempty"`   // earliest time to take the grant again after a failed promotion
+	TakeAt   Instant `json:"takeAt,omitempty"`   // earliest time to take the leader lock again after a failed promotion
 	Fences   int     `json:"fences,omitempty"`   // number of members in Reign.ToFence fenced so far in this promotion
 	FenceWhy string  `json:"fenceWhy,omitempty"` // why fencing failed
 
@@ -369,7 +369,7 @@ type Machine struct {
 	Parting    bool `json:"parting,omitempty"` // the watchdog was last set for a manager exit that leaves the server running
 
 	// Standby and rejoin.
-	FreeSince   Instant      `json:"freeSince,omitempty"` // when this node saw that the grant was free and the old primary had stopped
+	FreeSince   Instant      `json:"freeSince,omitempty"` // when this manager saw that the leader lock was free and the old primary had stopped
 	FreeTerm    Term         `json:"freeTerm,omitempty"`  // the term to be assigned, which follows the term that ended
 	FreeMark    dcs.Revision `json:"freeMark,omitempty"`  // revision of the pause, request or approval that the wait depends on
 	Able        int          `json:"able,omitempty"`      // number of eligible candidates; 0 while the election is on hold
@@ -410,7 +410,7 @@ type Machine struct {
 	Cascade CascadeMemory `json:"cascade,omitzero"` // a cascade standby's choice of parent
 
 	NeedLoad  bool         `json:"needLoad,omitempty"`  // the cached records are known to be stale
-	Wrote     dcs.Revision `json:"wrote,omitempty"`     // revision of this node's latest write, which the cached records may lack
+	Wrote     dcs.Revision `json:"wrote,omitempty"`     // revision of this manager's latest write, which the cached records may lack
 	Loaded    bool         `json:"loaded,omitempty"`    // records were read since the session began
 	ObsAfter  Instant      `json:"obsAfter,omitempty"`  // observations that began before this time are obsolete
 	ObserveAt Instant      `json:"observeAt,omitempty"` // time of the next observation
@@ -437,8 +437,8 @@ type Machine struct {
 	Flights [numLanes]Flight `json:"flights"`
 }
 
-// Deadline returns the time by which the holder of the grant must stop its server from accepting
-// writes (R1). The deadline is measured from when the last successful renewal was sent, because the
+// Deadline returns the time by which the holder of the leader lock must stop its server from accepting
+// writes. The deadline is measured from when the last successful renewal was sent, because the
 // store cannot have received that renewal any earlier. Deadline uses the TTL and margin with which
 // the lease was created. Pledges count as a renewal; see Settings.FailSafe.
 func (m *Machine) Deadline() Instant { return m.writeRight().deadline() }
@@ -476,15 +476,15 @@ type Decision struct {
 	// Parent is this cascade standby's new parent and the reason for the choice. It is nil if the
 	// parent has not changed.
 	Parent *ParentChoice `json:"parent,omitempty"`
-	// Would holds the decision that a node in shadow mode would have made, and the input of that
-	// decision. It is set only when the node starts a new journal entry for an intended action.
+	// Would holds the decision that a manager in shadow mode would have made, and the input of that
+	// decision. It is set only when the manager starts a new journal entry for an intended action.
 	Would *Record `json:"would,omitempty"`
 
 	// Save asks the caller to write View.Cluster to disk, and to pass it to later runs as
 	// Self.Saved.
 	Save bool `json:"save,omitempty"`
 
-	// Leaving is the response to the request in View.Leaving. It says whether the node may now exit
+	// Leaving is the response to the request in View.Leaving. It says whether the manager may now exit
 	// without stopping its server.
 	Leaving Leaving `json:"leaving,omitempty"`
 	// Pledge is the response to the pledge request in Input.Pledge.

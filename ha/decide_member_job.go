@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// JobStep indicates how far a node has progressed with a restart or reinit of its member.
+// JobStep indicates how far a manager has progressed with a restart or reinit of its member.
 //
 // Deprecated: This part of a [Machine] is opaque, and exported only so that a [Record] can be stored.
 type JobStep uint8
@@ -23,7 +23,7 @@ const (
 	JobDone                 // the server was stopped, or the data copied; waiting for the server to start
 )
 
-// Job holds the in-memory state of the request that a node is executing.
+// Job holds the in-memory state of the request that a manager is executing.
 //
 // Deprecated: This part of a [Machine] is opaque, and exported only so that a [Record] can be stored.
 type Job struct {

@@ -113,7 +113,7 @@ var duties = [numStates]uint64{ // read-only
 	StateMainStandby: following,
 }
 
-// Duties returns the actions that a node may request in state s.
+// Duties returns the actions that a manager may request in state s.
 func Duties(s State) []ActionKind {
 	var kinds []ActionKind
 	for k := ActNone + 1; s < numStates && k < numActions; k++ {

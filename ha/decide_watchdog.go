@@ -12,8 +12,8 @@ import "time"
 //
 // W2: if a watchdog is required, the server is writable only while the watchdog is armed.
 
-// FireBy is the instant by which a watchdog must have reset the machine. The node must begin to stop
-// its server one margin before the lease expires (rule R1). It gets three quarters of that margin to
+// FireBy is the instant by which a watchdog must have reset the machine. The manager must begin to stop
+// its server one margin before the lease expires. It gets three quarters of that margin to
 // do so before the watchdog fires.
 func (m *Machine) FireBy() Instant { return m.writeRight().fireBy() }
 
@@ -21,10 +21,10 @@ func (m *Machine) FireBy() Instant { return m.writeRight().fireBy() }
 // its state is unknown.
 func (s *watchdogKeeperState) armed() bool { return s.device == GuardArmed && !s.disarmUnanswered }
 
-// MayDisarm reports whether the watchdog should be disarmed after the node exits. It returns true
-// if the node has used the device or stopped the server since it started. Otherwise, a previous
-// manager process may have armed the device to protect a server that this node has not checked. The
-// device must then stay armed, because nothing else would stop that server (W1).
+// MayDisarm reports whether the watchdog should be disarmed after the manager exits. It returns true
+// if the manager has used the device or stopped the server since it started. Otherwise, a previous
+// manager process may have armed the device to protect a server that this manager has not checked. The
+// device must then stay armed, because nothing else would stop that server.
 func (m *Machine) MayDisarm() bool {
 	usedDevice := m.Guard != GuardUnknown || m.GuardDoubt || m.ArmAt != 0 || m.Flights[LaneGuard].ID != 0
 	return usedDevice || m.Stopped

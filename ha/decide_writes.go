@@ -15,11 +15,11 @@ import (
 // docs/internals/routing-proof.md).
 
 // WritesUntil returns the deadline until which a member may advertise that it accepts writes, based
-// on what its node knows now. If the deadline is in the past, the member must not do so. At any
+// on what its manager knows now. If the deadline is in the past, the member must not do so. At any
 // moment, at most one member has a deadline that has not passed, even in quorum mode while an
 // isolated former primary does not know that it was replaced:
 //
-//   - In lease mode, the holder of the grant takes writes until its deadline (R1).
+//   - In lease mode, the holder of the leader lock takes writes until its deadline.
 //   - In quorum mode, the holder takes writes for a short time after each confirmation
 //     that it is primary, from the store or from enough of its standbys. Its elected
 //     successor waits for that long.

@@ -47,26 +47,29 @@
 //
 // # Terms
 //
-//   - The grant ([Grant]) is the cluster's leader key in the store. It is bound to the
-//     lease of the manager that holds it. Each new grant starts a new [Term].
-//   - The reign ([Reign]) is the record of the latest term: its primary, its timeline and
-//     how it ended. It outlives the grant.
+//   - A member is one named copy of the database, with its server and its manager.
+//   - A manager ([Node]) supervises one member's server. A DCF node, in contrast, is a server
+//     as a participant of its group.
+//   - The leader lock ([Grant]) is the record that names the member that may be primary. It is
+//     bound to the lease of the manager that holds it. Each acquisition starts a new [Term].
+//   - The term record ([Reign]) describes the latest term: its primary, its timeline and
+//     how it ended. It outlives the leader lock.
 //   - A promise is a standby's vote in quorum mode: it reports its final WAL position
 //     and accepts no more WAL from the old primary.
 //   - A pledge is a manager's confirmation that it will not become primary for a limited
 //     time. With [Settings].FailSafe, pledges from all other members let a primary keep
 //     running while the store is unreachable.
-//   - An order ([Order]) is an operator request, such as a switchover or a pause.
+//   - A request ([Order]) is an operator's command, such as a switchover or a pause.
 //
 // # Guarantees
 //
-// In each term, one member holds the grant.
+// In each term, one member holds the leader lock.
 //
-//   - R1: only the holder of the grant may have a writable server. It stops that server
+//   - R1: only the holder of the leader lock may have a writable server. It stops that server
 //     [Settings].Margin before the lease can expire, measured on its own monotonic clock
 //     from the time that it sent the last successful renewal.
 //   - R2: each term is assigned once, and each promotion carries its term.
-//   - R3: a manager rereads the grant, linearizably, as the last step before it promotes
+//   - R3: a manager rereads the leader lock, linearizably, as the last step before it promotes
 //     a server or starts one as primary.
 //   - R4: a member that returns and finds another holder never becomes writable. It
 //     rejoins as a standby.
@@ -125,7 +128,7 @@
 // process keep running. It logs the stack, raises [AlarmPanicRecovered], and continues:
 //
 //   - A call of the engine, the store or the watchdog has failed, and may have taken effect (see
-//     [Uncertain]). The node will call it again, so it must release its locks with defer.
+//     [Uncertain]). The manager will call it again, so it must release its locks with defer.
 //   - A [Hook] has vetoed, a [Fencer] has not fenced, and the verdict of a [Probe] is unknown.
 //   - [DefaultPolicy] replaces a [Policy] for that comparison.
 //   - [Events] lose only that call.

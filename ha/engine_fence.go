@@ -59,7 +59,7 @@ type Fencer interface {
 	Level() FenceLevel
 	// Fence returns nil once it is certain that the server of info.Old cannot write. The server must
 	// stay fenced until an operator or its manager brings it back. Fence also returns nil if the
-	// server was already fenced. A node calls Fence before it promotes its own server, except in a
+	// server was already fenced. A manager calls Fence before it promotes its own server, except in a
 	// handover. It must return soon after ctx is done. After an error, a promotion that requires
 	// fencing is abandoned.
 	Fence(ctx context.Context, info FenceInfo) error

@@ -217,6 +217,6 @@ type Receiver struct {
 	Applied   LSN      `json:"applied"`
 	// Silent is the time since the last message from a streaming standby, or 0 if unknown. If the
 	// server refuses the query and the engine repeats an earlier result, it must add the elapsed
-	// time, because a primary relies on this value (W3).
+	// time, because a primary relies on this value.
 	Silent time.Duration `json:"silent,omitempty"`
 }

@@ -18,7 +18,7 @@ type Arbitration uint8
 
 // The arbitration modes.
 const (
-	// ArbitrationGrant means that the grant in the store determines the primary. The grant is
+	// ArbitrationGrant means that the leader lock in the store determines the primary. The lock is
 	// protected by its holder's lease or by its synchronous standbys; see [Durability].
 	ArbitrationGrant Arbitration = iota
 	// ArbitrationDCF means that the servers form a group that elects its own leader by majority vote,

@@ -265,7 +265,7 @@ func (s FollowSpec) Order() Order {
 
 // FollowCluster makes a running cluster a standby cluster of another, or changes a standby
 // cluster's source. The primary writes a checkpoint, stops its server cleanly, and releases the
-// grant in the same transaction that makes the cluster follow. From then on, none of its servers
+// leader lock in the same transaction that makes the cluster follow. From then on, none of its servers
 // accepts writes. Answer.End is the end of its WAL. Members with WAL that the other cluster lacks
 // are rewound or copied.
 //

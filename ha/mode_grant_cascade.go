@@ -205,7 +205,7 @@ func (p ParentChoice) String() string {
 //
 // A standby is fit if it is running, streams from the primary on its timeline within MaxLag, and is
 // not a cascade standby itself. A member with the cascade tag therefore follows only members without
-// that tag, so there are no chains or cycles (C2).
+// that tag, so there are no chains or cycles.
 func ChooseParent(in *ParentInput) ParentChoice {
 	c, lead := in.Cluster, in.Cluster.lead()
 	out := ParentChoice{Parent: in.Current, Reason: ParentKept, Former: in.Current, Fault: in.fault(c.Member(in.Current), in.Current)}

@@ -209,7 +209,7 @@ func (lk *leaderLock) noteTaken(at dcs.Revision, t Term) {
 	lk.takenAt = lk.now
 }
 
-// Taking describes how a node acquired its latest grant. This information is recorded in the
+// Taking describes how a manager acquired its latest leader lock. This information is recorded in the
 // cluster's history.
 //
 // Deprecated: This part of a [Machine] is opaque, and exported only so that a [Record] can be stored.

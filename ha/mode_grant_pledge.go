@@ -85,14 +85,14 @@ type PledgeMemory struct {
 	Got      []Pledge      `json:"got,omitempty"`
 	Ends     Instant       `json:"ends,omitempty"`
 	AskedFor time.Duration `json:"askedFor,omitempty"` // duration of the pledges being requested
-	// Unleased is true if the grant expired with the lease, so only pledges keep the primary
+	// Unleased is true if the leader lock expired with the lease, so only pledges keep the primary
 	// running.
 	Unleased bool    `json:"unleased,omitempty"`
 	AskAt    Instant `json:"askAt,omitempty"` // earliest time for the next request
 	Why      string  `json:"why,omitempty"`   // why a member has not pledged
 
 	// Asked holds the requested changes to the list of successors. Each change is written only if the
-	// reign record still has revision AskedOn. Any one of them may already be in the store, or may
+	// term record still has revision AskedOn. Any one of them may already be in the store, or may
 	// still be applied later.
 	Asked     []FailSafe   `json:"asked,omitempty"`
 	AskedOn   dcs.Revision `json:"askedOn,omitempty"`

@@ -141,7 +141,7 @@ func (e ShadowEntry) String() string {
 	return fmt.Sprintf("would have, for %v: %s", time.Duration(e.End-e.Wall).Round(100*time.Millisecond), e.Would)
 }
 
-// KeptShadowEntries is the number of journal entries that the store keeps for each node.
+// KeptShadowEntries is the number of journal entries that the store keeps for each manager.
 const KeptShadowEntries = 32
 
 // ShadowRecord describes what a manager in shadow mode would report and do if it were in charge. The

@@ -10,7 +10,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Shadow is the state that a node in shadow mode keeps between decisions. Each decision creates a
+// Shadow is the state that a manager in shadow mode keeps between decisions. Each decision creates a
 // new value.
 //
 // Deprecated: This part of a [Machine] is opaque, and exported only so that a [Record] can be stored.

@@ -20,7 +20,7 @@ import (
 	"github.com/gausskit/gausskit/internal/host/monotime"
 )
 
-// ErrClosed means that the node has been closed.
+// ErrClosed means that the manager has been closed.
 var ErrClosed = errors.New("ha: node closed")
 
 // Node is the manager of one member. It watches the server and the store, calls [Decide], and
@@ -105,8 +105,8 @@ type message struct {
 	superseded bool // the action was cancelled in favour of another
 }
 
-// Start validates cfg, claims the data directory if the engine supports that, and starts the node.
-// It returns before the member has a role. The node runs until Close is called; ctx applies only to
+// Start validates cfg, claims the data directory if the engine supports that, and starts the manager.
+// It returns before the member has a role. The manager runs until Close is called; ctx applies only to
 // the startup.
 //
 // Start returns [ErrConfig] with all violations, or [ErrClaimed] if another process manages the
@@ -147,7 +147,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	return n, nil
 }
 
-// Run calls [Start] and then [Node.Wait], for programs that do not need the node.
+// Run calls [Start] and then [Node.Wait], for programs that do not need the [Node].
 func Run(ctx context.Context, cfg Config) error {
 	n, err := Start(ctx, cfg)
 	if err != nil {
@@ -156,9 +156,9 @@ func Run(ctx context.Context, cfg Config) error {
 	return n.Wait(ctx)
 }
 
-// Wait blocks until ctx is done, then closes the node, allowing enough time for a graceful
+// Wait blocks until ctx is done, then closes the manager, allowing enough time for a graceful
 // handover. If the cause of the cancellation is [ErrLeave], it leaves the server running instead,
-// where possible (see [Node.Leave]). It also returns if the node is closed by another caller.
+// where possible (see [Node.Leave]). It also returns if the manager is closed by another caller.
 func (n *Node) Wait(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
@@ -176,10 +176,10 @@ func (n *Node) Wait(ctx context.Context) error {
 	return n.Close(end)
 }
 
-// Close shuts the node down and waits for its cleanup. A primary drains its clients, stops its
-// server cleanly, and releases the grant to the best standby. A standby's server is stopped unless
+// Close shuts the manager down and waits for its cleanup. A primary drains its clients, stops its
+// server cleanly, and releases the leader lock to the best standby. A standby's server is stopped unless
 // Config.KeepServer is set. If ctx is done first, a server that may be writable is stopped
-// immediately, the grant is left to expire, and Close returns the context's error.
+// immediately, the leader lock is left to expire, and Close returns the context's error.
 func (n *Node) Close(ctx context.Context) error {
 	select {
 	case <-n.closing:
@@ -204,10 +204,10 @@ func (n *Node) Close(ctx context.Context) error {
 	return n.mu.endErr
 }
 
-// Done returns a channel that is closed when the node has shut down.
+// Done returns a channel that is closed when the manager has shut down.
 func (n *Node) Done() <-chan struct{} { return n.done }
 
-// Admin returns an [Admin] for the node's cluster. Its plans and forecasts use Config.Policy.
+// Admin returns an [Admin] for the manager's cluster. Its plans and forecasts use Config.Policy.
 func (n *Node) Admin() *Admin {
 	a := NewAdmin(n.cfg.Store, n.cfg.Cluster, string(n.cfg.Name))
 	a.policy = n.cfg.Policy

@@ -17,7 +17,7 @@ var storeBounds = [...]time.Duration{
 	100 * time.Millisecond, 200 * time.Millisecond, 500 * time.Millisecond, time.Second, 2 * time.Second, 5 * time.Second,
 }
 
-// Counts holds a node's counters since its start. They never decrease.
+// Counts holds a manager's counters since its start. They never decrease.
 type Counts struct {
 	Decisions uint64                     `json:"decisions"`
 	States    map[State]uint64           `json:"states"`  // transitions into each state
@@ -92,7 +92,7 @@ func (c *counter) decided(d *Decision) {
 	}
 }
 
-// Counts returns the node's counters since its start.
+// Counts returns the manager's counters since its start.
 func (n *Node) Counts() Counts {
 	c := &n.counter
 	c.Lock()
@@ -118,8 +118,8 @@ func (n *Node) Counts() Counts {
 	return out
 }
 
-// Cluster returns the node's view of the cluster, in the form of [Admin.Status]. It returns false
-// until the node has read the records. It works from memory and does not block, so the result is
+// Cluster returns the manager's view of the cluster, in the form of [Admin.Status]. It returns false
+// until the manager has read the records. It works from memory and does not block, so the result is
 // only as recent as the last update from the store; see LocalStatus.StoreProblem.
 func (n *Node) Cluster() (ClusterStatus, bool) {
 	n.mu.Lock()

@@ -51,7 +51,7 @@ func (n *Node) AttendClient(name string, done PlannedChange) (forget func()) {
 }
 
 // Drain lets the clients of a primary finish their transactions, and holds new ones until the result is
-// called. Use it before work that stops the server without the node. Switchovers, restarts and
+// called. Use it before work that stops the server without the manager. Switchovers, restarts and
 // [Node.Close] drain the clients by themselves.
 func (n *Node) Drain(ctx context.Context) (resume func()) {
 	if s := n.Status(); !s.servesWrites() || !n.clients.HasClients() {

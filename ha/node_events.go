@@ -11,30 +11,30 @@ import (
 	"github.com/gausskit/gausskit/ha/internal/panics"
 )
 
-// Events are callbacks that a node calls in order, one at a time, on a separate goroutine. A slow
-// callback delays later events but never the node. If the callbacks fall too far behind, events are
+// Events are callbacks that a manager calls in order, one at a time, on a separate goroutine. A slow
+// callback delays later events but never the manager. If the callbacks fall too far behind, events are
 // dropped and counted. Nil fields have no cost. A callback that panics raises [AlarmPanicRecovered],
 // and still receives later events.
 type Events struct {
-	// StateChanged is called when the node changes state.
+	// StateChanged is called when the manager changes state.
 	StateChanged func(StateChange)
 	// Decided is called for each decision that changes the state or starts a non-routine action. Lease
 	// renewals, observations and status reports are routine. The record contains the input, the
 	// actions and the reason. After an election, it also contains a verdict on each member. It may
-	// share memory with the node, so do not modify it.
+	// share memory with the manager, so do not modify it.
 	Decided func(Record)
 	// DurabilityChanged is called when a primary enters degraded mode, changes the number of
 	// confirmations while degraded, or leaves degraded mode; see [Durability].Degrade.
 	DurabilityChanged func(DurabilityChange)
 	// ParentChanged is called when a cascade standby chooses another upstream.
 	ParentChanged func(ParentChange)
-	// Shadowed is called when a node in shadow mode starts or ends a journal entry.
+	// Shadowed is called when a manager in shadow mode starts or ends a journal entry.
 	Shadowed func(ShadowEvent)
 	// Dropped reports how many events were dropped because the callbacks were too slow.
 	Dropped func(n int)
 }
 
-// StateChange is a node's transition from one state to another.
+// StateChange is a manager's transition from one state to another.
 type StateChange struct {
 	Member  MemberID  `json:"member"`
 	From    State     `json:"from"`
@@ -115,12 +115,12 @@ func (q *eventQueue) parentChanged(c ParentChange) {
 	}
 }
 
-// ShadowEvent reports a journal entry of a node in shadow mode. It is sent when the entry starts; if
+// ShadowEvent reports a journal entry of a manager in shadow mode. It is sent when the entry starts; if
 // Entry.End is set, it reports that the entry has ended.
 type ShadowEvent struct {
 	Member MemberID    `json:"member"` // the member that reports the event
 	Entry  ShadowEntry `json:"entry"`
-	// Record is the decision that the node would have made. It is set when the node adds a journal
+	// Record is the decision that the manager would have made. It is set when the manager adds a journal
 	// entry for such a decision. A Record can be stored and replayed.
 	Record *Record `json:"record,omitempty"`
 }

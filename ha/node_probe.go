@@ -55,7 +55,7 @@ const (
 	ProbeObjects
 )
 
-// Probe is a custom health check that a node runs periodically, for example of a disk (see package
+// Probe is a custom health check that a manager runs periodically, for example of a disk (see package
 // ha/probe), a network or an application.
 type Probe struct {
 	// Name must be unique among the member's probes, and consist of 1 to 16 of the characters a-z,
@@ -72,7 +72,7 @@ type Probe struct {
 	// Uses selects what the manager does when the probe's verdict is "dead".
 	Uses ProbeUse
 	// Check runs the check once. Calls never overlap. It should return soon after ctx is done; a
-	// call that hangs in the operating system is abandoned when the node is closed.
+	// call that hangs in the operating system is abandoned when the manager is closed.
 	Check func(ctx context.Context) (ProbeVerdict, string)
 	// Writes marks a probe that writes as a client does. While its verdict is dead on the primary,
 	// the cluster reports that writes are blocked.

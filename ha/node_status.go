@@ -30,7 +30,7 @@ type LocalStatus struct {
 	// is true for at most one member at any moment; see [WritesUntil]. Writable is weaker: in
 	// quorum mode an isolated former primary still accepts writes, although it acknowledges none.
 	TakesWrites bool          `json:"takesWrites"`
-	LeaseFor    time.Duration `json:"leaseFor,omitempty"` // time left until the holder's deadline (R1); nanoseconds in JSON
+	LeaseFor    time.Duration `json:"leaseFor,omitempty"` // time left until the holder's deadline; nanoseconds in JSON
 	Paused      bool          `json:"paused,omitempty"`
 	// Parent is the standby that a cascade standby has chosen to stream from, and ParentWhy is the
 	// reason.

@@ -15,8 +15,8 @@ import (
 // manager cannot handle: a killed or frozen manager does not stop its server when the lease expires.
 // Package ha/watchdog implements it for the Linux device.
 //
-// A node arms the watchdog before its server can become writable. It feeds the watchdog only if the
-// new timeout would still end before the lease can expire. The node calls one method at a time, and
+// A manager arms the watchdog before its server can become writable. It feeds the watchdog only if the
+// new timeout would still end before the lease can expire. The manager calls one method at a time, and
 // makes no more calls after the final Disarm has returned nil.
 type Watchdog interface {
 	// Arm starts the device and returns its timeout: the longest time from a feed until it fires.
@@ -33,17 +33,17 @@ type Watchdog interface {
 	Disarm(ctx context.Context) error
 }
 
-// WatchdogMode selects how a node uses the device in [Config].Watchdog.
+// WatchdogMode selects how a manager uses the device in [Config].Watchdog.
 type WatchdogMode uint8
 
 // The watchdog modes.
 const (
-	// WatchdogAutomatic uses the device if there is one. If it cannot be armed, the node continues
+	// WatchdogAutomatic uses the device if there is one. If it cannot be armed, the manager continues
 	// without it and reports that in its status. A primary in quorum mode does not use the device. Its
 	// writes do not depend on the lease, so they can continue while the manager is frozen.
 	WatchdogAutomatic WatchdogMode = iota
 	// WatchdogRequired lets the server be writable only while the device is armed. This also
-	// applies in quorum mode, where the device is fed as long as the node runs.
+	// applies in quorum mode, where the device is fed as long as the manager runs.
 	WatchdogRequired
 	// WatchdogOff never uses the device.
 	WatchdogOff
@@ -62,7 +62,7 @@ func (w *WatchdogMode) UnmarshalText(text []byte) error {
 	return enum.Unmarshal(w, watchdogNames[:], text)
 }
 
-// GuardState is the state of a node's watchdog, as far as the node knows.
+// GuardState is the state of a manager's watchdog, as far as the manager knows.
 type GuardState uint8
 
 // The states of a watchdog.

@@ -13,7 +13,7 @@ import (
 // This file defines a cluster's records in the store. All records except the history are under
 // <cluster>/state/, which managers watch. The history is read on demand.
 
-// Grant is the cluster's leader key: it names the member that may be primary. It is bound to the
+// Grant is the cluster's leader lock: it names the member that may be primary. It is bound to the
 // lease of the holder's session and expires with it.
 type Grant struct {
 	Holder   MemberID `json:"holder"`
@@ -22,7 +22,7 @@ type Grant struct {
 	Claim    string   `json:"claim,omitempty"` // identifies the holder's data directory
 }
 
-// Reign is the record of the latest term: its primary, and how it ended. It outlives the grant.
+// Reign is the record of the latest term: its primary, and how it ended. It outlives the leader lock.
 type Reign struct {
 	Term     Term     `json:"term"`
 	Holder   MemberID `json:"holder"`
@@ -70,15 +70,15 @@ type Reign struct {
 	// holder relies on it.
 	Quorum bool `json:"quorum,omitempty"`
 
-	// These fields are set when the grant was released, which happens only after the server has
+	// These fields are set when the leader lock was released, which happens only after the server has
 	// stopped.
 	Released bool     `json:"released,omitempty"`
 	End      LSN      `json:"end,omitempty"`   // end of the WAL when the server stopped
 	Exact    bool     `json:"exact,omitempty"` // End is exact because the shutdown was clean
-	To       MemberID `json:"to,omitempty"`    // member that should take the grant next
+	To       MemberID `json:"to,omitempty"`    // member that should take the leader lock next
 	Failed   bool     `json:"failed,omitempty"`
 	Lost     bool     `json:"lost,omitempty"`    // the holder's server crashed or hung, so other candidates win a tie against it
-	Failure  Failure  `json:"failure,omitempty"` // why the grant was released, if the release was unplanned
+	Failure  Failure  `json:"failure,omitempty"` // why the leader lock was released, if the release was unplanned
 	Problem  string   `json:"problem,omitempty"` // details of the failure: the server's restart error, or the failed probe or watchdog
 	// Shutdown is the time from the request to stop the server until the release.
 	Shutdown time.Duration `json:"shutdown,omitempty"`
@@ -93,11 +93,11 @@ type Reign struct {
 	ToFence []MemberID `json:"toFence,omitempty"`
 
 	// Elected is the DCF group's term in which the holder was elected (ArbitrationDCF only). At most
-	// one reign is recorded per DCF term, and Elected never decreases.
+	// one term of the cluster is recorded per DCF term, and Elected never decreases.
 	Elected Term `json:"elected,omitempty"`
 
 	// FailSafe is set while the holder may keep running without its lease (Settings.FailSafe). It
-	// lists the members that may take the grant.
+	// lists the members that may take the leader lock.
 	FailSafe *FailSafe `json:"failSafe,omitempty"`
 	// Barrier is set together with FailSafe to lock out managers of older releases. They try to decode
 	// its value into the Failure field, get an error, and so cannot use the record.

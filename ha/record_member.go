@@ -85,7 +85,7 @@ type MemberStatus struct {
 	// SuspectAfter, and 0 otherwise. It is used only in quorum mode.
 	Suspect Term `json:"suspect,omitempty"`
 	// Final is the term of the election for which this member has reported its final WAL position, or
-	// 0. The position (Timeline and LSN) was read after the member saw that the grant was gone. In
+	// 0. The position (Timeline and LSN) was read after the member saw that the leader lock was gone. In
 	// quorum mode, setting Final is also a promise: the member accepts no more WAL from the old
 	// primary unless it first withdraws the promise.
 	Final Term `json:"final,omitempty"`

@@ -13,8 +13,8 @@ import "context"
 // Note is a marker that a manager saves on disk and reads at its next start. It records how the
 // cluster's mode differs from the manager's configuration, and is zero if they match.
 type Note struct {
-	TakenOver bool `json:"takenOver,omitempty"` // the node is configured for shadow mode, but has taken over the cluster
-	ByLease   bool `json:"byLease,omitempty"`   // the node is configured for quorum mode, but the cluster is in lease mode
+	TakenOver bool `json:"takenOver,omitempty"` // the manager is configured for shadow mode, but has taken over the cluster
+	ByLease   bool `json:"byLease,omitempty"`   // the manager is configured for quorum mode, but the cluster is in lease mode
 	// The Asked flag is saved instead of TakenOver while a take-over is still pending. Saving it
 	// only verifies that notes can be written; if they cannot, the take-over is rejected. A
 	// restarted manager ignores the flag.
@@ -26,7 +26,7 @@ type Note struct {
 // durably, and an empty text removes it. KeptNote returns "" if there is none. Both may be called
 // concurrently with any other method.
 //
-// Without a NoteKeeper, a node that starts while the store is unreachable relies on its
+// Without a NoteKeeper, a manager that starts while the store is unreachable relies on its
 // configuration alone. With Config.Shadow it stops no server, even if the cluster was taken over.
 // With quorum settings it does not stop a server whose commits wait for standbys, even if the
 // cluster is in lease mode.

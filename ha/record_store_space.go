@@ -89,7 +89,7 @@ func (a *Admin) commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
 	return a.store.Commit(ctx, txn)
 }
 
-// StoreSpace returns how much of the store's quota was in use as of the node's last check. It is
+// StoreSpace returns how much of the store's quota was in use as of the manager's last check. It is
 // zero before the first check, and for a store without a quota.
 func (n *Node) StoreSpace() dcs.Space {
 	n.mu.Lock()
