@@ -18,8 +18,8 @@ import (
 // sourceEngine names the engine in the report of a panic.
 const sourceEngine = "the engine"
 
-// recoverPanics wraps the parts of the configuration that have several callers. The others are
-// wrapped where they are called.
+// recoverPanics wraps the parts of the configuration that the loop, an Admin or the engine calls. The
+// others are wrapped where they are called.
 func (n *Node) recoverPanics() {
 	n.panics = n.reportPanic
 	n.notes.panics = n.panics
@@ -30,6 +30,12 @@ func (n *Node) recoverPanics() {
 				return DefaultPolicy(a, b) // both candidates are eligible, so either order is safe
 			}
 			return order
+		}
+	}
+	if trusts := n.cfg.TrustsClock; trusts != nil {
+		n.cfg.TrustsClock = func() (trusted bool) {
+			_ = n.panics.Run("TrustsClock", func() { trusted = trusts() }) // after a panic, the clock is not trusted
+			return trusted
 		}
 	}
 	if check := n.cfg.CheckSource; check != nil {

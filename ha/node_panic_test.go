@@ -50,6 +50,10 @@ func (b *bug) plant(c *ha.Config) {
 		b.at("policy")
 		return ha.DefaultPolicy(x, y)
 	}
+	c.TrustsClock = func() bool {
+		b.at("clock")
+		return true
+	}
 	c.CheckData = func(ha.Observation) ha.DataCheck {
 		b.at("data check")
 		return ha.DataCheck{}
@@ -108,7 +112,7 @@ func (l *lab) hasPanicAlarm(place string) bool {
 // TestPanicDuringASwitchover lets one extension point of all members panic for a minute. The lab
 // checks throughout that at most one server is writable.
 func TestPanicDuringASwitchover(t *testing.T) {
-	harmless := []string{"event", "policy", "data check", "save records", "checkpoint"}
+	harmless := []string{"event", "policy", "clock", "data check", "save records", "checkpoint"}
 	for _, place := range append(harmless, "hook", "observe", "stop", "promote", "after promote", "after commit", "keepalive") {
 		t.Run(place, func(t *testing.T) {
 			inLab(t, func(l *lab) {
