@@ -31,7 +31,7 @@ type Client struct {
 // shared is the state common to a client and all pinned clients derived from it.
 type shared struct {
 	cfg   ClientConfig
-	start func(context.Context) (dsscall.Caller, string, error) // nil for an in-process client, which has only one connection
+	start func(context.Context) (dsscall.Caller, string, error) // nil for a library in this process, which has only one connection
 	log   *logReader
 
 	current  atomic.Pointer[connection]
@@ -75,7 +75,7 @@ func (l *connection) isClosed() bool {
 // reopened.
 //
 // Open fails if the server is unreachable. If the server stops later and comes back, the client
-// reconnects.
+// reconnects. If the library is missing or cannot be loaded, the error matches [errors.ErrUnsupported].
 func Open(ctx context.Context, cfg ClientConfig) (*Client, error) {
 	cfg, err := cfg.withDefaults(false)
 	if err != nil {
@@ -102,7 +102,8 @@ func Open(ctx context.Context, cfg ClientConfig) (*Client, error) {
 // load. It is intended for short-lived tools. If the server dies, the library silently terminates
 // this process (_exit), and only a new process can reach a restarted server. A call that times out
 // keeps its thread until the server responds. The library's settings are process-wide, so only one
-// such client can exist at a time.
+// such client can exist at a time. If the library is missing or cannot be loaded, the error matches
+// [errors.ErrUnsupported].
 //
 // Each call is handed to a library thread and back. [Client.Pin] avoids that cost.
 func OpenInProcess(ctx context.Context, load Loader, cfg ClientConfig) (*Client, error) {
@@ -125,6 +126,10 @@ func OpenInProcess(ctx context.Context, load Loader, cfg ClientConfig) (*Client,
 	if err := load(Loading{l}); err != nil {
 		c.s.log.close()
 		return nil, wrap("open", cfg.Server, err)
+	}
+	if l.Connect != nil {
+		c.s.start = l.Connect
+		return c.connect(ctx)
 	}
 	pool := dsscall.NewPool(l.Library, cfg.Threads, cfg.Timeout)
 	c.s.current.Store(&connection{Caller: pool, number: 1, library: l.Version, retired: new(atomic.Bool)})

@@ -7,7 +7,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"path/filepath"
+	"path"
 	"strings"
 	"time"
 
@@ -129,7 +129,7 @@ func (c ClientConfig) withDefaults(inProcess bool) (ClientConfig, error) {
 	switch {
 	case c.Server == "" && c.Home == "":
 		bad("Server", "missing; it is required unless Home is set")
-	case c.Server != "" && (!ok || !filepath.IsAbs(socket)):
+	case c.Server != "" && (!ok || !path.IsAbs(socket)):
 		bad("Server", "want UDS: and an absolute path, not %q", c.Server)
 	case len(socket) > MaxSocketPath:
 		bad("Server", "the path is %d bytes long; the maximum is %d", len(socket), MaxSocketPath)

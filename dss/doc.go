@@ -50,7 +50,8 @@
 //
 // While the server is down, calls fail; those that were in progress return an [*UnfinishedError].
 // Once it is back, the next call reconnects and open files are reopened. [OpenInProcess] needs no
-// helper, and is for tools that may exit together with the server.
+// helper, and is for tools that may exit together with the server. For tests, package
+// [github.com/gausskit/gausskit/dss/dsstest] has a server in memory.
 //
 // # Errors
 //

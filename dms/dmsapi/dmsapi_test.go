@@ -169,8 +169,8 @@ func TestOpenRejectsOtherFiles(t *testing.T) {
 	if !clib.Enabled {
 		t.Skip("built without cgo")
 	}
-	if _, err := dmsapi.Open("/nowhere/libdms.so"); err == nil || !strings.Contains(err.Error(), "/nowhere/libdms.so") {
-		t.Errorf("Open of a missing file = %v, want an error that names it", err)
+	if _, err := dmsapi.Open("/nowhere/libdms.so"); !errors.Is(err, errors.ErrUnsupported) || !strings.Contains(err.Error(), "/nowhere/libdms.so") {
+		t.Errorf("Open of a missing file = %v, want ErrUnsupported with its name", err)
 	}
 	if _, err := dmsapi.Open("libm.so.6"); !errors.Is(err, errors.ErrUnsupported) || !strings.Contains(err.Error(), "dms_get_version") {
 		t.Errorf("Open of another library = %v, want ErrUnsupported for dms_get_version", err)

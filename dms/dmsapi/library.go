@@ -19,7 +19,7 @@ type Library struct{ lib *libdms.Library }
 // Open loads the library. A name that contains a slash is a path. Any other name is searched for in
 // GAUSSHOME/lib, if GAUSSHOME is set, and then in the dynamic linker's search path. An empty name
 // means libdms.so. Open starts no threads and opens no connections. The error matches
-// errors.ErrUnsupported if the program was built without cgo or the file is not libdms.
+// errors.ErrUnsupported if the program was built without cgo, or the file is missing or is not libdms.
 func Open(name string) (*Library, error) {
 	if name == "" {
 		name = "libdms.so"

@@ -57,7 +57,7 @@ func random(n int) []byte {
 }
 
 func TestFileSystem(t *testing.T) {
-	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
+	everyWay(t, func(t *testing.T, c *dss.Client, dir string) {
 		ctx := t.Context()
 		check(t, c.Mkdir(ctx, dir+"/base"))
 		create(t, c, dir+"/base/1", random(90))
@@ -86,7 +86,7 @@ func TestFileSystem(t *testing.T) {
 }
 
 func TestReadsAndWritesOfAnyAlignment(t *testing.T) {
-	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
+	everyWay(t, func(t *testing.T, c *dss.Client, dir string) {
 		f := must[*dss.File](t)(c.Create(t.Context(), dir+"/f"))
 		defer f.Close()
 		model := []byte{}
@@ -123,7 +123,7 @@ func TestReadsAndWritesOfAnyAlignment(t *testing.T) {
 }
 
 func TestReadWriteSeek(t *testing.T) {
-	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
+	everyWay(t, func(t *testing.T, c *dss.Client, dir string) {
 		ctx := t.Context()
 		f := must[*dss.File](t)(c.Create(ctx, dir+"/f"))
 		defer f.Close()
@@ -160,7 +160,7 @@ func TestReadWriteSeek(t *testing.T) {
 // TestInvalidCallsDoNotReachTheLibrary verifies that the client rejects invalid calls itself. The
 // library would accept them, and then write to the wrong location or falsely report success.
 func TestInvalidCallsDoNotReachTheLibrary(t *testing.T) {
-	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
+	everyWay(t, func(t *testing.T, c *dss.Client, dir string) {
 		ctx := t.Context()
 		create(t, c, dir+"/f", random(1024))
 		check(t, c.Symlink(ctx, dir+"/f", dir+"/link"))
@@ -208,7 +208,7 @@ func TestInvalidCallsDoNotReachTheLibrary(t *testing.T) {
 }
 
 func TestErrorsAreTyped(t *testing.T) {
-	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
+	everyWay(t, func(t *testing.T, c *dss.Client, dir string) {
 		ctx := t.Context()
 		check(t, c.Mkdir(ctx, dir+"/d"))
 		create(t, c, dir+"/d/f", nil)
@@ -252,7 +252,7 @@ func TestErrorsAreTyped(t *testing.T) {
 }
 
 func TestRenameCopyRemove(t *testing.T) {
-	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
+	everyWay(t, func(t *testing.T, c *dss.Client, dir string) {
 		ctx := t.Context()
 		create(t, c, dir+"/a", random(10000))
 		f := must[*dss.File](t)(c.Open(ctx, dir+"/a"))
@@ -279,7 +279,7 @@ func TestRenameCopyRemove(t *testing.T) {
 }
 
 func TestInstanceStatusAndSettings(t *testing.T) {
-	bothWays(t, func(t *testing.T, c *dss.Client, _ string) {
+	everyWay(t, func(t *testing.T, c *dss.Client, _ string) {
 		ctx := t.Context()
 		s := must[dss.Status](t)(c.Status(ctx))
 		if !s.IsReady() || !s.IsMaster() {
@@ -290,7 +290,9 @@ func TestInstanceStatusAndSettings(t *testing.T) {
 		}
 		check(t, c.SetMaster(ctx))
 		check(t, c.EnableGrab(ctx))
-		check(t, c.ReopenVolumeGroup(ctx, "+"+shared.group))
+		if err := c.ReopenVolumeGroup(ctx, "+"+shared.group); !errors.Is(err, errors.ErrUnsupported) { // 6.0.2 lacks the function
+			check(t, err)
+		}
 		before := must[string](t)(c.Config(ctx, "_log_level"))
 		check(t, c.SetConfig(ctx, "_LOG_LEVEL", "7", dss.ScopeMemory))
 		if v := must[string](t)(c.Config(ctx, "_LOG_LEVEL")); v != "7" {

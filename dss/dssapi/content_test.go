@@ -47,7 +47,7 @@ func wantContent(t *testing.T, f *dss.File, want []byte) {
 // TestGapsAreZeros verifies that unwritten ranges read as zeros, even on previously used volumes.
 // The file is extended by a write, by Truncate and by Allocate.
 func TestGapsAreZeros(t *testing.T) {
-	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
+	everyWay(t, func(t *testing.T, c *dss.Client, dir string) {
 		ctx := t.Context()
 		for _, mapped := range []bool{false, true} {
 			path := fmt.Sprintf("%s/%v", dir, mapped)
@@ -80,7 +80,7 @@ func TestGapsAreZeros(t *testing.T) {
 // TestWritesIntoGapsAreRead writes to ranges of a file that another program left unwritten, and
 // reads the data back. This matters most for files in which the server tracks the written pages.
 func TestWritesIntoGapsAreRead(t *testing.T) {
-	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
+	everyWay(t, func(t *testing.T, c *dss.Client, dir string) {
 		for _, mapped := range []bool{false, true} {
 			path := fmt.Sprintf("%s/%v", dir, mapped)
 			check(t, c.Mkfile(t.Context(), path, mapped))
@@ -105,7 +105,7 @@ func TestWritesIntoGapsAreRead(t *testing.T) {
 // through a handle opened before a rename. A writer that fills a gap with zeros must not overwrite
 // another writer's data.
 func TestWritesBeyondTheEnd(t *testing.T) {
-	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
+	everyWay(t, func(t *testing.T, c *dss.Client, dir string) {
 		const writers, blocks = 16, 20
 		create(t, c, dir+"/old", nil)
 		old := must[*dss.File](t)(c.OpenFile(t.Context(), dir+"/old", os.O_RDWR))
@@ -146,7 +146,7 @@ func TestWritesBeyondTheEnd(t *testing.T) {
 }
 
 func TestCopiesAreAsLongAsTheirSource(t *testing.T) {
-	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
+	everyWay(t, func(t *testing.T, c *dss.Client, dir string) {
 		ctx := t.Context()
 		for _, n := range []int{0, 1, 511, 512, 10000, 1 << 20, 1<<20 + 5} {
 			from, to := fmt.Sprintf("%s/%d", dir, n), fmt.Sprintf("%s/copy%d", dir, n)

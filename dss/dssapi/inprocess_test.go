@@ -27,7 +27,7 @@ func openInProcess(ctx context.Context, cfg dss.ClientConfig) (*dss.Client, erro
 // TestConcurrentCallsGetTheirOwnErrors verifies that each of many concurrent threads receives its
 // own error.
 func TestConcurrentCallsGetTheirOwnErrors(t *testing.T) {
-	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
+	everyWay(t, func(t *testing.T, c *dss.Client, dir string) {
 		var workers sync.WaitGroup
 		for i := range 64 {
 			workers.Go(func() {
@@ -60,7 +60,7 @@ func TestConcurrentCallsGetTheirOwnErrors(t *testing.T) {
 }
 
 func TestPinnedThreadReadsFiles(t *testing.T) {
-	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
+	everyWay(t, func(t *testing.T, c *dss.Client, dir string) {
 		ctx := t.Context()
 		create(t, c, dir+"/f", random(9000))
 		f := must[*dss.File](t)(c.OpenFile(ctx, dir+"/f", os.O_RDWR))
@@ -153,6 +153,17 @@ func TestOpenReportsTheCause(t *testing.T) {
 		t.Errorf("a second client in this process: %v", err)
 	}
 	check(t, c.Close())
+}
+
+// TestMissingLibraryIsUnsupported also runs without cgo.
+func TestMissingLibraryIsUnsupported(t *testing.T) {
+	dir := t.TempDir()
+	cfg := dss.ClientConfig{Server: "UDS:" + filepath.Join(dir, "s"), Library: filepath.Join(dir, "libdssapi.so"), Helper: shared.helper}
+	for name, open := range map[string]func(context.Context, dss.ClientConfig) (*dss.Client, error){"Open": dss.Open, "OpenInProcess": openInProcess} {
+		if _, err := open(t.Context(), cfg); !errors.Is(err, errors.ErrUnsupported) || errors.Is(err, os.ErrNotExist) {
+			t.Errorf("%s = %v, want ErrUnsupported, and not ErrNotExist", name, err)
+		}
+	}
 }
 
 func TestLibraryLogReachesTheCallback(t *testing.T) {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/dss/dssapi"
+	"github.com/gausskit/gausskit/dss/dsstest"
 	"github.com/gausskit/gausskit/internal/clib"
 	"github.com/gausskit/gausskit/internal/testinfra/cc"
 	"github.com/gausskit/gausskit/internal/testinfra/cmstub"
@@ -91,6 +92,10 @@ func runReal(m *testing.M, library string) int {
 	}
 	if program := os.Getenv("GAUSSKIT_DSSSERVER"); program != "" {
 		shared.real = dssstub.Real{Program: program, Command: filepath.Join(filepath.Dir(program), "dsscmd"), Library: filepath.Dir(library)}
+		if err := dssstub.LeaveRoot(); err != nil {
+			fmt.Fprintln(os.Stderr, "cannot switch to the server's user:", err)
+			return 1
+		}
 	}
 	defer func() {
 		if shared.server != nil {
@@ -228,8 +233,14 @@ func opened(t testing.TB) func(*dss.Client, error) *dss.Client {
 	}
 }
 
-// bothWays runs a test with both kinds of client, each in its own directory.
-func bothWays(t *testing.T, test func(t *testing.T, c *dss.Client, dir string)) {
+func inMemory(t testing.TB, server *dsstest.Server) *dss.Client {
+	t.Helper()
+	return opened(t)(server.Open(t.Context()))
+}
+
+// everyWay runs a test with both kinds of client of the library, and with a server in memory, each in
+// its own directory. These tests are the conformance suite of package dsstest.
+func everyWay(t *testing.T, test func(t *testing.T, c *dss.Client, dir string)) {
 	for _, way := range []struct {
 		name string
 		open opener
@@ -239,6 +250,10 @@ func bothWays(t *testing.T, test func(t *testing.T, c *dss.Client, dir string)) 
 			test(t, c, newDir(t, c))
 		})
 	}
+	t.Run("in memory", func(t *testing.T) {
+		c := inMemory(t, dsstest.NewServer(shared.group))
+		test(t, c, newDir(t, c))
+	})
 }
 
 // newDir creates a directory and removes it recursively when the test ends.

@@ -20,13 +20,13 @@ import (
 
 var update = flag.Bool("update", false, "write testdata anew, from the library that the test runs on")
 
-// TestLibraryBehavesAsRecorded calls libdssapi directly and compares its behavior with recordings of two real
-// libraries: one built from the June 2026 sources and one from 7.0.0-RC2. The stubs must behave
-// identically, or tests that use them would prove nothing.
+// TestLibraryBehavesAsRecorded calls libdssapi directly and compares its behavior with recordings of real
+// libraries: those of the June 2026 sources, 7.0.0-RC2 and 6.0.2. The stubs must behave like the first
+// two, or tests that use them would prove nothing.
 func TestLibraryBehavesAsRecorded(t *testing.T) {
 	if shared.stub.Library == "" {
 		server, cfg := newServer(t)
-		testQuirks(t, server, cfg, "manners.txt", "manners-release.txt")
+		testQuirks(t, server, cfg, "manners.txt", "manners-release.txt", "manners-6.0.2.txt")
 		return
 	}
 	t.Run("newest", func(t *testing.T) {

@@ -94,7 +94,7 @@ func (op fileOp) onDSS(ctx context.Context, f *dss.File) error {
 // are truncated between rounds.
 func TestConcurrentWritersMatchALocalFile(t *testing.T) {
 	seeds := longtest.Size[uint64](3, 20)
-	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
+	everyWay(t, func(t *testing.T, c *dss.Client, dir string) {
 		local := must[*os.File](t)(os.Create(filepath.Join(t.TempDir(), "model")))
 		defer local.Close()
 		eachFileOptions(t, func(t *testing.T, o fileOptions) {

@@ -25,7 +25,7 @@ type Library struct {
 
 // Open opens a library. A name with a slash is a path. Any other name is searched in GAUSSHOME/lib,
 // if GAUSSHOME is set, and then by the dynamic linker (LD_LIBRARY_PATH, the cache). The error
-// includes the linker's message.
+// includes the linker's message, and matches errors.ErrUnsupported.
 func Open(name string) (*Library, error) {
 	if name == "" {
 		return nil, errors.New("clib: open library: the name is empty")
@@ -36,10 +36,16 @@ func Open(name string) (*Library, error) {
 	path := Find(name, os.Getenv)
 	h, err := open(path)
 	if err != nil {
-		return nil, fmt.Errorf("clib: open library %s: %w", path, err)
+		return nil, loadError{fmt.Errorf("clib: open library %s: %w", path, err)}
 	}
 	return &Library{name: path, handle: h}, nil
 }
+
+// loadError means that a library is missing or unusable. It does not match fs.ErrNotExist, which the
+// caller of a storage library would take for a missing file on the storage.
+type loadError struct{ error }
+
+func (e loadError) Unwrap() []error { return []error{e.error, errors.ErrUnsupported} }
 
 // Provide makes the functions of a system library visible to libraries that are opened later. Some
 // of those libraries use libm without linking it, because the program that normally loads them is

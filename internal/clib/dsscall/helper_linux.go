@@ -170,7 +170,7 @@ func (h *Helper) handshake(ctx context.Context, s Settings) error {
 	case hello.Version != protocolVersion:
 		return fmt.Errorf("dsscall: the helper uses protocol version %d, but this program uses %d", hello.Version, protocolVersion)
 	case hello.Problem != "":
-		return fmt.Errorf("dsscall: helper: %s", hello.Problem)
+		return &problem{text: hello.Problem, unsupported: hello.Unsupported}
 	}
 	h.Library = hello.Library
 	return nil

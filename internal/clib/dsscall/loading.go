@@ -3,7 +3,10 @@
 
 package dsscall
 
-import "errors"
+import (
+	"context"
+	"errors"
+)
 
 // Loading is a request to load the library into this process. Package dss fills in the settings,
 // and a separate package that uses cgo loads the library. Applications see Loading only as an
@@ -12,6 +15,8 @@ type Loading struct {
 	Settings Settings
 	Library  Library
 	Version  string
+	// Connect is set instead of Library by a server in memory. It starts each connection, and describes its version.
+	Connect func(context.Context) (Caller, string, error)
 }
 
 // By loads the library through the given function, which is implemented with cgo.

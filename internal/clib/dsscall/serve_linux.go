@@ -5,6 +5,7 @@ package dsscall
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/signal"
@@ -59,6 +60,7 @@ func Serve(load func(Settings) (Library, string, error)) error {
 	}
 	if err != nil {
 		hello.Problem = err.Error()
+		hello.Unsupported = errors.Is(err, errors.ErrUnsupported)
 	}
 	if err := json.NewEncoder(control).Encode(hello); err != nil || hello.Problem != "" {
 		return err

@@ -121,4 +121,16 @@ type greeting struct {
 	Version int
 	Library string // description of the library version
 	Problem string // why the library cannot be used
+	// Unsupported is true if the problem matches errors.ErrUnsupported.
+	Unsupported bool
 }
+
+// problem is the error that a helper reports in its greeting.
+type problem struct {
+	text        string
+	unsupported bool
+}
+
+func (p *problem) Error() string { return "dsscall: helper: " + p.text }
+
+func (p *problem) Is(target error) bool { return p.unsupported && target == errors.ErrUnsupported }
